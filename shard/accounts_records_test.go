@@ -10,7 +10,7 @@ import (
 // his own, wherever it is read.
 func TestRecordsMarkAuthenticatedAuthors(t *testing.T) {
 	addr, _ := serve(t)
-	ada, eve := loginOwn(t, addr, "ada"), login(t, addr, "eve")
+	ada, eve := loginAccount(t, addr, "ada"), login(t, addr, "eve")
 	ada.join("go", nil)
 	eve.join("go", nil)
 	want := map[uint64]bool{}
@@ -20,17 +20,17 @@ func TestRecordsMarkAuthenticatedAuthors(t *testing.T) {
 			t.Errorf("%s: record %d is own: %v", how, seq, own)
 		}
 	}
-	for i, c := range []*talker{ada, eve, ada} {
+	for i, c := range []*testClient{ada, eve, ada} {
 		want[uint64(i+1)] = c == ada
 		c.send(comms.SendMessage{Room: "go", ID: comms.NewSessionID(), Content: "lunch"})
-		for _, reader := range []*talker{ada, eve} {
+		for _, reader := range []*testClient{ada, eve} {
 			m := reader.message()
 			check("live", m.Seq, m.Own)
 		}
 	}
 	ada.send(comms.SetTopic{Room: "go", ID: "t", Topic: "lunch"})
 	want[4] = true
-	for _, reader := range []*talker{ada, eve} {
+	for _, reader := range []*testClient{ada, eve} {
 		if e, ok := reader.next().(comms.TopicChanged); !ok || !e.Own {
 			t.Errorf("got %+v", e)
 		}

@@ -22,8 +22,8 @@ func newKey(t *testing.T) string {
 	return comms.PublicKey(key)
 }
 
-// changeName changes a name as an operator, and returns the code of the refusal, "" if it is done.
-func (c *talker) changeName(change comms.ChangeName) string {
+// changeAccount changes a name as an operator, and returns the code of the refusal, "" if it is done.
+func (c *testClient) changeAccount(change comms.ChangeName) string {
 	c.t.Helper()
 	if refused, is := c.ask(change).(comms.Error); is {
 		return refused.Code
@@ -39,24 +39,24 @@ func TestRegisteredNameRequiresItsKey(t *testing.T) {
 	opts := optionsOn(t, memlog.NewStore().Open())
 	opts.Accounts = accounts.New()
 	addr := run(t, opts).opts.Listener.Addr().String()
-	operator, router, bob := operate(t, addr), loginRouter(t, addr, "r1"), login(t, addr, "bob")
+	operator, router, bob := loginOperator(t, addr), loginRouter(t, addr, "r1"), login(t, addr, "bob")
 	router.join("go", nil)
 	bob.join("go", nil)
-	guest, seat := login(t, addr, "ada"), router.seat("go", "ada", "")
+	guest, seat := login(t, addr, "ada"), router.joinFor("go", "ada", "")
 	guest.join("go", nil)
-	bob.follow([]string{"bob"}, "ada", "bob")
-	if code := operator.changeName(comms.ChangeName{User: "ada", Do: comms.ClaimName, Key: adas}); code != "" {
+	bob.awaitUsers([]string{"bob"}, "ada", "bob")
+	if code := operator.changeAccount(comms.ChangeName{User: "ada", Do: comms.ClaimName, Key: adas}); code != "" {
 		t.Fatalf("the claim is refused: %s", code)
 	}
-	guest.refused(comms.CodeNameTaken)
+	guest.expectError(comms.CodeNameTaken)
 	if g, ok := guest.next().(comms.Goodbye); !ok || g.Reason != comms.CodeNameTaken {
 		t.Errorf("got %+v", g)
 	}
 	if e, ok := router.next().(comms.Error); !ok || e.Code != comms.CodeReplaced || e.Seat != seat.Seat {
 		t.Errorf("got %+v", e)
 	}
-	bob.follow([]string{"ada", "bob"}, "bob")
-	router.refusedFor(comms.SendMessage{Room: "go", ID: "1", Content: "hi"}, seat, comms.CodeNotJoined)
+	bob.awaitUsers([]string{"ada", "bob"}, "bob")
+	router.expectErrorFor(comms.SendMessage{Room: "go", ID: "1", Content: "hi"}, seat, comms.CodeNotJoined)
 
 	ways := []comms.Command{
 		comms.JoinRoom{Room: "go"}, comms.History{Room: "go", Limit: 1}, comms.SearchRoom{Room: "go", Text: "a", Limit: 1},
@@ -64,11 +64,11 @@ func TestRegisteredNameRequiresItsKey(t *testing.T) {
 	}
 	for _, key := range []string{"", newKey(t)} {
 		for _, way := range ways {
-			router.refusedFor(way, comms.Person{User: "ada", Key: key}, comms.CodeNameTaken)
+			router.expectErrorFor(way, comms.Person{User: "ada", Key: key}, comms.CodeNameTaken)
 		}
 		c := dial(t, addr)
 		c.send(comms.Hello{Version: comms.Version, User: "ada", Ticket: ticketOf("ada", key)})
-		c.refused(comms.CodeNameTaken)
+		c.expectError(comms.CodeNameTaken)
 	}
 	for _, way := range ways[:5] {
 		if e, is := router.askFor(way, comms.Person{User: "ada", Key: adas}).(comms.Error); is {
@@ -89,10 +89,10 @@ func TestRemovedDeviceIsDisconnected(t *testing.T) {
 	opts := optionsOn(t, memlog.NewStore().Open())
 	opts.Accounts = accounts.New()
 	addr := run(t, opts).opts.Listener.Addr().String()
-	operator, router := operate(t, addr), loginRouter(t, addr, "r1")
+	operator, router := loginOperator(t, addr), loginRouter(t, addr, "r1")
 	change := func(c comms.ChangeName) {
 		t.Helper()
-		if code := operator.changeName(c); code != "" {
+		if code := operator.changeAccount(c); code != "" {
 			t.Fatalf("%+v: %s", c, code)
 		}
 	}
@@ -106,7 +106,7 @@ func TestRemovedDeviceIsDisconnected(t *testing.T) {
 		t.Fatalf("got %+v", seat)
 	}
 	change(comms.ChangeName{User: "ada", Do: comms.RemoveKey, Device: "laptop"})
-	laptop.refused(comms.CodeNameTaken)
+	laptop.expectError(comms.CodeNameTaken)
 	if g, ok := laptop.next().(comms.Goodbye); !ok || g.Reason != comms.CodeNameTaken {
 		t.Errorf("got %+v", g)
 	}
@@ -115,25 +115,25 @@ func TestRemovedDeviceIsDisconnected(t *testing.T) {
 	}
 	again := dial(t, addr)
 	again.send(comms.Hello{Version: comms.Version, User: "ada", Ticket: ticketOf("ada", laptops)})
-	again.refused(comms.CodeNameTaken)
+	again.expectError(comms.CodeNameTaken)
 	desk.join("go", nil)
 }
 
-// silentVersion is a log that does not say which version it has.
-type silentVersion struct{ roomlog.Log }
+// versionlessLog is a log that does not say which version it has.
+type versionlessLog struct{ roomlog.Log }
 
-func (silentVersion) Version(context.Context) (int, error) { return 0, roomlog.ErrRefused }
+func (versionlessLog) Version(context.Context) (int, error) { return 0, roomlog.ErrRefused }
 
 // TestStorageVersionIsNotReadOnceAccountsAreEnabled once names are given: with NATS, it is a question to another
 // machine, and clients tell with each message how far they have read.
 func TestStorageVersionIsNotReadOnceAccountsAreEnabled(t *testing.T) {
-	opts := optionsOn(t, silentVersion{memlog.NewStore().Open()})
-	operator := operate(t, run(t, opts).opts.Listener.Addr().String())
-	if code := operator.set("role.ada", comms.RoleMember); code != comms.CodeStorage {
+	opts := optionsOn(t, versionlessLog{memlog.NewStore().Open()})
+	operator := loginOperator(t, run(t, opts).opts.Listener.Addr().String())
+	if code := operator.setFact("role.ada", comms.RoleMember); code != comms.CodeStorage {
 		t.Errorf("before names are given: %q", code)
 	}
 	opts.Accounts.Enable()
-	if code := operator.set("role.ada", comms.RoleMember); code != "" {
+	if code := operator.setFact("role.ada", comms.RoleMember); code != "" {
 		t.Errorf("after that: %q", code)
 	}
 }
@@ -145,9 +145,9 @@ func TestMembersAreNotifiedWhenGuestNameIsRegistered(t *testing.T) {
 	mia, guest := login(t, addr, "mia"), login(t, addr, "ada")
 	mia.join("go", nil)
 	guest.join("go", nil)
-	guest.say("a1", "the code of the door?")
-	claimNames(t, addr, "ada")
-	awaitTaken := func(c *talker) {
+	guest.post("a1", "the code of the door?")
+	registerAccounts(t, addr, "ada")
+	awaitTaken := func(c *testClient) {
 		t.Helper()
 		for {
 			if e, ok := c.next().(comms.NamesTaken); ok {

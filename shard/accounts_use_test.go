@@ -24,9 +24,9 @@ func TestFirstMessagesKeepOrderWhileAccountsAreUnavailable(t *testing.T) {
 		return nil
 	}
 	addr, adas, bobs := run(t, opts).opts.Listener.Addr().String(), newKey(t), newKey(t)
-	secret := operate(t, addr)
+	secret := loginOperator(t, addr)
 	for _, change := range []comms.ChangeName{{User: "ada", Do: comms.ClaimName, Key: adas}, {User: "bob", Do: comms.ClaimName, Key: bobs}, {User: "bob", Do: comms.UseName, Key: bobs}} {
-		if code := secret.changeName(change); code != "" {
+		if code := secret.changeAccount(change); code != "" {
 			t.Fatalf("%+v: %s", change, code)
 		}
 	}
@@ -37,13 +37,13 @@ func TestFirstMessagesKeepOrderWhileAccountsAreUnavailable(t *testing.T) {
 		return comms.SendMessage{Room: "go", ID: id, Content: id, Again: again}
 	}
 	ada.send(say("1", false), say("2", false))
-	ada.refused(comms.CodeNotReady)
+	ada.expectError(comms.CodeNotReady)
 	decided.Store(true)
-	ada.refused(comms.CodeOutOfOrder)
-	bob.say("b", "hi")
+	ada.expectError(comms.CodeOutOfOrder)
+	bob.post("b", "hi")
 	ada.message()
 	ada.send(say("3", false))
-	ada.refused(comms.CodeOutOfOrder)
+	ada.expectError(comms.CodeOutOfOrder)
 	ada.send(say("1", true), say("2", true), say("3", true))
 	for _, want := range []string{"1", "2", "3"} {
 		if m := ada.message(); m.ID != want {

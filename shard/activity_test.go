@@ -25,16 +25,16 @@ func awaitRoom(t *testing.T, server *Server, what string, is func(comms.RoomActi
 
 func TestActivityReportsSlowStorage(t *testing.T) {
 	t.Parallel()
-	log := &slowRoom{Log: memlog.NewStore().Open(), room: "go", answer: make(chan struct{})}
+	log := &stuckRoomLog{Log: memlog.NewStore().Open(), room: "go", unblock: make(chan struct{})}
 	server := serverOn(t, log)
-	answer := sync.OnceFunc(func() { close(log.answer) })
+	answer := sync.OnceFunc(func() { close(log.unblock) })
 	t.Cleanup(answer)
 	ada := login(t, server.opts.Listener.Addr().String(), "ada")
 	ada.join("go", nil)
 	ada.flood("go", 3)
 	awaitRoom(t, server, "three messages that wait", func(r comms.RoomActivity) bool { return r.Waiting == 3 && r.IsSlow() })
 	answer()
-	ada.hearAll(3)
+	ada.expectMessages(3)
 	awaitRoom(t, server, "how long they took", func(r comms.RoomActivity) bool { return r.Waiting == 0 && r.Flow.P99 > comms.SlowStore })
 	if m := server.Status().Members[0]; m.Stored != 3 || m.Delays.Count() != 3 || m.Delays.P99() <= comms.SlowStore || m.BytesIn != 300 || m.BytesOut <= 300 {
 		t.Errorf("the status is %+v", m)
@@ -43,7 +43,7 @@ func TestActivityReportsSlowStorage(t *testing.T) {
 
 func TestActivityListsThrottledUsers(t *testing.T) {
 	t.Parallel()
-	server := serverOn(t, memlog.NewStore().Open(), talkAt(ratelimit.Limit{Burst: 2, Every: time.Hour}))
+	server := serverOn(t, memlog.NewStore().Open(), withMessageRate(ratelimit.Limit{Burst: 2, Every: time.Hour}))
 	eve := login(t, server.opts.Listener.Addr().String(), "eve")
 	eve.join("go", nil)
 	eve.flood("go", 5)
@@ -67,7 +67,7 @@ func TestActivityListsSlowReaders(t *testing.T) {
 	if len(a.Readers) != 2 || !isBehind(a.Readers[0]) || a.Readers[0].From != slow.nc.LocalAddr().String() || a.Readers[1].User != "ada" {
 		t.Errorf("the room's readers are %+v", a.Readers)
 	}
-	slow.hearAll(said)
+	slow.expectMessages(said)
 	await(t, "nobody behind", func() bool { return len(server.activity(all).Readers) == 0 })
 }
 
@@ -76,5 +76,5 @@ func TestActivityIsNotForClients(t *testing.T) {
 	addr, _ := serve(t)
 	ada := login(t, addr, "ada")
 	ada.send(comms.Status{Focus: &comms.Focus{Limit: 10}})
-	ada.refused(comms.CodeNotAllowed)
+	ada.expectError(comms.CodeNotAllowed)
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // loginRouter connects as a router that speaks for people.
-func loginRouter(t *testing.T, addr, name string) *talker {
+func loginRouter(t *testing.T, addr, name string) *testClient {
 	t.Helper()
 	c := dial(t, addr)
 	ticket, _ := keys.Issue(comms.AsMember, name, time.Now())
@@ -22,13 +22,13 @@ func loginRouter(t *testing.T, addr, name string) *talker {
 }
 
 // askFor sends a command for a person, and returns the answer.
-func (c *talker) askFor(command comms.Command, who comms.Person) comms.Event {
+func (c *testClient) askFor(command comms.Command, who comms.Person) comms.Event {
 	c.t.Helper()
-	return c.answer(string(comms.AppendCommandFor(nil, command, who, "")))
+	return c.askLine(string(comms.AppendCommandFor(nil, command, who, "")))
 }
 
-// seat joins a room for a person, and returns the number of the seat.
-func (c *talker) seat(room, user, client string) comms.Person {
+// joinFor joins a room for a person, and returns the number of the seat.
+func (c *testClient) joinFor(room, user, client string) comms.Person {
 	c.t.Helper()
 	e, ok := c.askFor(comms.JoinRoom{Room: room}, comms.Person{User: user, Client: client}).(comms.UserJoinedRoom)
 	if !ok || e.Seat == 0 || len(e.Users) > 0 {
@@ -37,8 +37,8 @@ func (c *talker) seat(room, user, client string) comms.Person {
 	return comms.Person{Seat: e.Seat}
 }
 
-// refusedFor checks that a command for a person is refused.
-func (c *talker) refusedFor(command comms.Command, who comms.Person, code string) {
+// expectErrorFor checks that a command for a person is refused.
+func (c *testClient) expectErrorFor(command comms.Command, who comms.Person, code string) {
 	c.t.Helper()
 	if e, ok := c.askFor(command, who).(comms.Error); !ok || e.Code != code || e.Seat != who.Seat {
 		c.t.Errorf("%+v for %+v: got %+v, want %s", command, who, e, code)
@@ -51,12 +51,12 @@ func TestRouterActsForRelayedUsers(t *testing.T) {
 	addr := serveOn(t, memlog.NewStore().Open(), func(s *Server) { s.timing.reconnectGrace = 100 * time.Millisecond })
 	bob, router := login(t, addr, "bob"), loginRouter(t, addr, "r1")
 	bob.join("go", nil)
-	router.refusedFor(comms.JoinRoom{Room: "go"}, comms.Person{User: "ada"}, comms.CodeNotJoined)
+	router.expectErrorFor(comms.JoinRoom{Room: "go"}, comms.Person{User: "ada"}, comms.CodeNotJoined)
 	if e := router.join("go", nil); !slices.Equal(e.Users, []string{"bob"}) {
 		t.Errorf("the router is told of %q", e.Users)
 	}
-	ada, eve := router.seat("go", "ada", ""), router.seat("go", "eve", "")
-	bob.follow([]string{"bob"}, "ada", "bob", "eve")
+	ada, eve := router.joinFor("go", "ada", ""), router.joinFor("go", "eve", "")
+	bob.awaitUsers([]string{"bob"}, "ada", "bob", "eve")
 	said := func(user, text string, e comms.Event) {
 		t.Helper()
 		for _, m := range []comms.Event{e, bob.next()} {
@@ -67,13 +67,13 @@ func TestRouterActsForRelayedUsers(t *testing.T) {
 	}
 	said("ada", "hi", router.askFor(comms.SendMessage{Room: "go", ID: "1", Content: "hi"}, ada))
 	said("eve", "a \"b\"", router.askFor(comms.SendMessage{Room: "go", ID: "1", Content: "a \"b\""}, eve))
-	router.refusedFor(comms.SendMessage{Room: "tea", ID: "2", Content: "hi"}, ada, comms.CodeNotJoined)
-	router.refusedFor(comms.SendMessage{Room: "go", ID: "2", Content: "hi"}, comms.Person{}, comms.CodeNotJoined)
+	router.expectErrorFor(comms.SendMessage{Room: "tea", ID: "2", Content: "hi"}, ada, comms.CodeNotJoined)
+	router.expectErrorFor(comms.SendMessage{Room: "go", ID: "2", Content: "hi"}, comms.Person{}, comms.CodeNotJoined)
 
-	if e, ok := router.askFor(comms.LeaveRoom{Room: "go"}, router.seat("go", "tom", "")).(comms.RoomLeft); !ok {
+	if e, ok := router.askFor(comms.LeaveRoom{Room: "go"}, router.joinFor("go", "tom", "")).(comms.RoomLeft); !ok {
 		t.Errorf("tom's leave is answered %+v", e)
 	}
-	if code := operate(t, addr).set("role.eve", comms.RoleBanned); code != "" {
+	if code := loginOperator(t, addr).setFact("role.eve", comms.RoleBanned); code != "" {
 		t.Fatal(code)
 	}
 	if m, ok := bob.next().(comms.UserMessage); !ok || m.Content != "banned eve" {
@@ -90,16 +90,16 @@ func TestRouterActsForRelayedUsers(t *testing.T) {
 			t.Errorf("got %+v", e)
 		}
 	}
-	router.refusedFor(comms.JoinRoom{Room: "go"}, comms.Person{User: "eve"}, comms.CodeNotAllowed)
-	router.refusedFor(comms.History{Room: "go", Limit: 1}, comms.Person{User: "eve"}, comms.CodeNotAllowed)
+	router.expectErrorFor(comms.JoinRoom{Room: "go"}, comms.Person{User: "eve"}, comms.CodeNotAllowed)
+	router.expectErrorFor(comms.History{Room: "go", Limit: 1}, comms.Person{User: "eve"}, comms.CodeNotAllowed)
 	if e, ok := router.askFor(comms.History{Room: "go", Limit: 1}, comms.Person{User: "ada"}).(comms.HistoryPage); !ok {
 		t.Errorf("ada's question is answered %+v", e)
 	}
-	bob.follow([]string{"ada", "bob", "eve"}, "ada", "bob")
-	router.refusedFor(comms.SendMessage{Room: "go", ID: "4", Content: "hi"}, eve, comms.CodeNotJoined)
+	bob.awaitUsers([]string{"ada", "bob", "eve"}, "ada", "bob")
+	router.expectErrorFor(comms.SendMessage{Room: "go", ID: "4", Content: "hi"}, eve, comms.CodeNotJoined)
 	said("ada", "still here", router.askFor(comms.SendMessage{Room: "go", ID: "4", Content: "still here"}, ada))
 	router.send(comms.Quit{})
-	bob.follow([]string{"ada", "bob"}, "bob")
+	bob.awaitUsers([]string{"ada", "bob"}, "bob")
 }
 
 // TestBanDoesNotAffectRouterWithSameName that is called like the banned one: it reads the room for its people.
@@ -107,7 +107,7 @@ func TestBanDoesNotAffectRouterWithSameName(t *testing.T) {
 	addr := serveOn(t, memlog.NewStore().Open())
 	router := loginRouter(t, addr, "eve")
 	router.join("go", nil)
-	if code := operate(t, addr).set("role.eve", comms.RoleBanned); code != "" {
+	if code := loginOperator(t, addr).setFact("role.eve", comms.RoleBanned); code != "" {
 		t.Fatal(code)
 	}
 	if m, ok := router.next().(comms.UserMessage); !ok || m.Content != "banned eve" {
@@ -125,14 +125,14 @@ func TestNewerSeatEndsTheOlder(t *testing.T) {
 	first, second := loginRouter(t, addr, "r1"), loginRouter(t, addr, "r2")
 	first.join("go", nil)
 	second.join("go", nil)
-	phone, desk := first.seat("go", "ada", "phone"), first.seat("go", "ada", "desk")
+	phone, desk := first.joinFor("go", "ada", "phone"), first.joinFor("go", "ada", "desk")
 	replaced := func(old comms.Person) {
 		t.Helper()
 		if e, ok := first.next().(comms.Error); !ok || e.Code != comms.CodeReplaced || e.Seat != old.Seat {
 			t.Errorf("got %+v, want that seat %d has ended", e, old.Seat)
 		}
 	}
-	second.seat("go", "ada", "desk")
+	second.joinFor("go", "ada", "desk")
 	replaced(desk)
 	again := comms.AppendCommandFor(nil, comms.JoinRoom{Room: "go"}, comms.Person{User: "ada", Client: "phone"}, "")
 	if _, err := first.nc.Write(again); err != nil {
@@ -143,7 +143,7 @@ func TestNewerSeatEndsTheOlder(t *testing.T) {
 		t.Errorf("got %+v, want another seat", e)
 	}
 	for _, old := range []comms.Person{phone, desk} {
-		first.refusedFor(comms.SendMessage{Room: "go", ID: "1", Content: "old"}, old, comms.CodeNotJoined)
+		first.expectErrorFor(comms.SendMessage{Room: "go", ID: "1", Content: "old"}, old, comms.CodeNotJoined)
 	}
 }
 
@@ -160,5 +160,5 @@ func TestClientCannotActForAnotherUser(t *testing.T) {
 	c := dial(t, addr)
 	ticket, _ := keys.Issue(comms.AsClient, "eve", time.Now())
 	c.send(comms.Hello{Version: comms.Version, User: "eve", Ticket: ticket, As: comms.AsRouter})
-	c.refused(comms.CodeBadTicket)
+	c.expectError(comms.CodeBadTicket)
 }

@@ -16,12 +16,12 @@ import (
 
 // auditedShard is a shard that writes its audit log as in a cluster. olga is an appointed operator; ada and bob have accounts.
 type auditedShard struct {
-	t      *testing.T
-	addr   string
-	peers  *peer.Pool
-	secret *talker
-	lose   atomic.Value // roomlog.Outcome of the notes that cannot be stored
-	read   uint64       // sequence of the last entry that expect has seen
+	t        *testing.T
+	addr     string
+	peers    *peer.Pool
+	operator *testClient
+	lose     atomic.Value // roomlog.Outcome of the notes that cannot be stored
+	read     uint64       // sequence of the last entry that expect has seen
 }
 
 func newAuditedShard(t *testing.T) *auditedShard {
@@ -30,9 +30,9 @@ func newAuditedShard(t *testing.T) *auditedShard {
 	opts.Accounts, opts.ChangeAccount = accounts.New(), s.changeName
 	run(t, opts)
 	t.Cleanup(func() { s.peers.Close() })
-	claimNames(t, s.addr, "olga", "ada", "bob")
-	s.secret = operate(t, s.addr)
-	if code := s.secret.changeName(comms.ChangeName{User: "olga", Do: comms.AppointName}); code != "" {
+	registerAccounts(t, s.addr, "olga", "ada", "bob")
+	s.operator = loginOperator(t, s.addr)
+	if code := s.operator.changeAccount(comms.ChangeName{User: "olga", Do: comms.AppointName}); code != "" {
 		t.Fatal(code)
 	}
 	s.newEntries()
@@ -50,7 +50,7 @@ func (s *auditedShard) changeName(ctx context.Context, c comms.ChangeName) error
 func (s *auditedShard) newEntries() (entries []string) {
 	last := s.read
 	for before := uint64(0); ; {
-		acts := s.secret.ask(comms.ListActs{Before: before, Limit: 1}).(comms.ActList).Acts
+		acts := s.operator.ask(comms.ListActs{Before: before, Limit: 1}).(comms.ActList).Acts
 		if len(acts) == 0 || acts[0].Seq <= last {
 			return entries
 		}
@@ -60,9 +60,9 @@ func (s *auditedShard) newEntries() (entries []string) {
 }
 
 // expect sets a fact about #go, and checks the answer and the new audit entries.
-func (s *auditedShard) expect(by *talker, key, value, wantCode string, want ...string) {
+func (s *auditedShard) expect(by *testClient, key, value, wantCode string, want ...string) {
 	s.t.Helper()
-	code := by.set(key, value)
+	code := by.setFact(key, value)
 	if got := s.newEntries(); code != wantCode || !slices.Equal(got, want) {
 		s.t.Errorf("%s=%s: got %q and the entries %q, want %q and %q", key, value, code, got, wantCode, want)
 	}
@@ -71,13 +71,13 @@ func (s *auditedShard) expect(by *talker, key, value, wantCode string, want ...s
 func TestAuditRecordsOutcomes(t *testing.T) {
 	t.Parallel()
 	s := newAuditedShard(t)
-	olga, ada, bob := loginOwn(t, s.addr, "olga"), loginOwn(t, s.addr, "ada"), loginOwn(t, s.addr, "bob")
-	s.expect(s.secret, "role.zed", comms.RoleOwner, comms.CodeNotAllowed)
+	olga, ada, bob := loginAccount(t, s.addr, "olga"), loginAccount(t, s.addr, "ada"), loginAccount(t, s.addr, "bob")
+	s.expect(s.operator, "role.zed", comms.RoleOwner, comms.CodeNotAllowed)
 	s.expect(olga, "role.zed", comms.RoleOwner, comms.CodeNotAllowed)
 	s.expect(olga, "until.zed", "+1000", comms.CodeBadField)
-	s.expect(s.secret, comms.DeletionOf(99).Key, "", comms.CodeBadRange)
-	s.expect(s.secret, "role.ada", comms.RoleOwner, "", "operator: made ada an owner in #go")
-	s.expect(s.secret, "role.ada", comms.RoleOwner, "")
+	s.expect(s.operator, comms.DeletionOf(99).Key, "", comms.CodeBadRange)
+	s.expect(s.operator, "role.ada", comms.RoleOwner, "", "operator: made ada an owner in #go")
+	s.expect(s.operator, "role.ada", comms.RoleOwner, "")
 	s.expect(ada, "role.eve", comms.RoleBanned, "")
 	s.expect(olga, "role.eve", comms.LiftBan, "", "olga: unbanned eve in #go")
 	s.expect(olga, "role.olga", comms.RoleOwner, "", "olga: made olga an owner in #go")
@@ -86,18 +86,18 @@ func TestAuditRecordsOutcomes(t *testing.T) {
 	s.expect(olga, comms.FactClosed, "yes", comms.CodeNotAllowed)
 	s.expect(bob, comms.FactClosed, "yes", comms.CodeNotAllowed)
 	s.expect(ada, comms.FactClosed, "yes", "", "ada: closed the room for ever in #go")
-	s.expect(s.secret, comms.FactClosed, "yes", comms.CodeNotAllowed)
+	s.expect(s.operator, comms.FactClosed, "yes", comms.CodeNotAllowed)
 }
 
 func TestAuditLogOutage(t *testing.T) {
 	t.Parallel()
 	s := newAuditedShard(t)
 	s.lose.Store(roomlog.OutcomePending)
-	s.expect(s.secret, "role.eve", comms.RoleBanned, comms.CodeStorage)
+	s.expect(s.operator, "role.eve", comms.RoleBanned, comms.CodeStorage)
 	s.lose.Store(roomlog.OutcomeDone)
-	s.expect(s.secret, "role.eve", comms.RoleBanned, "", "operator: outcome unknown: banned eve in #go")
+	s.expect(s.operator, "role.eve", comms.RoleBanned, "", "operator: outcome unknown: banned eve in #go")
 	s.lose.Store(roomlog.OutcomeNone)
-	s.expect(s.secret, "role.zed", comms.RoleOwner, comms.CodeNotAllowed, "operator: outcome unknown: made zed an owner in #go")
+	s.expect(s.operator, "role.zed", comms.RoleOwner, comms.CodeNotAllowed, "operator: outcome unknown: made zed an owner in #go")
 }
 
 // TestAuditListsAnActionOnce covers a note that is stored twice, and another entry between the notes of an action.
@@ -126,12 +126,12 @@ func TestAuditHasOneEntryPerDeletion(t *testing.T) {
 	eve.join("go", nil)
 	var seqs []uint64
 	for i := range comms.MaxChanged + 3 {
-		seqs = append(seqs, eve.say(fmt.Sprint(i), "spam"))
+		seqs = append(seqs, eve.post(fmt.Sprint(i), "spam"))
 	}
-	s.expect(s.secret, comms.DeletionOf(seqs[3:]...).Key, "", "", entry)
-	s.expect(s.secret, comms.DeletionOf(seqs[0]).Key, "", "") // the rest of that deletion
-	s.expect(s.secret, comms.DeletionOf(seqs[1]).Key, "", "", entry)
-	s.expect(s.secret, comms.DeletionOf(seqs[2]).Key, "", "", entry)
+	s.expect(s.operator, comms.DeletionOf(seqs[3:]...).Key, "", "", entry)
+	s.expect(s.operator, comms.DeletionOf(seqs[0]).Key, "", "") // the rest of that deletion
+	s.expect(s.operator, comms.DeletionOf(seqs[1]).Key, "", "", entry)
+	s.expect(s.operator, comms.DeletionOf(seqs[2]).Key, "", "", entry)
 }
 
 func TestAuditHasInvitationsOfAppointedOperators(t *testing.T) {
@@ -141,7 +141,7 @@ func TestAuditHasInvitationsOfAppointedOperators(t *testing.T) {
 		user   string
 		places int
 	}{{"olga", 3}, {"olga", 0}, {"bob", 1}} { // only the first is valid
-		invite := comms.ChangeName{User: c.user, Do: comms.Invite, Key: ownKey(c.user), Places: c.places, Code: comms.HashInvitation(fmt.Sprint(i))}
+		invite := comms.ChangeName{User: c.user, Do: comms.Invite, Key: accountKey(c.user), Places: c.places, Code: comms.HashInvitation(fmt.Sprint(i))}
 		if err := s.changeName(t.Context(), invite); (err == nil) != (i == 0) {
 			t.Errorf("%+v: got %v", c, err)
 		}

@@ -12,20 +12,20 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// slowRoom is a log that does not answer for one room's messages until answer is closed.
-type slowRoom struct {
+// stuckRoomLog is a log that does not answer for one room's messages until answer is closed.
+type stuckRoomLog struct {
 	roomlog.Log
-	room          string
-	begun, answer chan struct{}
+	room           string
+	begun, unblock chan struct{}
 }
 
-func (l *slowRoom) Append(ctx context.Context, partition int, epoch uint64, records []roomlog.Record) error {
+func (l *stuckRoomLog) Append(ctx context.Context, partition int, epoch uint64, records []roomlog.Record) error {
 	if records[0].Kind == roomlog.KindMessage && records[0].Room == l.room {
 		select {
 		case l.begun <- struct{}{}:
 		default:
 		}
-		<-l.answer
+		<-l.unblock
 	}
 	return l.Log.Append(ctx, partition, epoch, records)
 }
@@ -33,9 +33,9 @@ func (l *slowRoom) Append(ctx context.Context, partition int, epoch uint64, reco
 // TestSessionWithTooManyUncommittedBytesIsNotRead: others are served, and all its messages
 // are stored once the log answers.
 func TestSessionWithTooManyUncommittedBytesIsNotRead(t *testing.T) {
-	log := &slowRoom{Log: memlog.NewStore().Open(), room: "go", begun: make(chan struct{}, 1), answer: make(chan struct{})}
+	log := &stuckRoomLog{Log: memlog.NewStore().Open(), room: "go", begun: make(chan struct{}, 1), unblock: make(chan struct{})}
 	server := serverOn(t, log)
-	answer := sync.OnceFunc(func() { close(log.answer) })
+	answer := sync.OnceFunc(func() { close(log.unblock) })
 	t.Cleanup(answer) // or the shard would not end
 	addr := server.opts.Listener.Addr().String()
 	ada, bob, eve := login(t, addr, "ada"), login(t, addr, "bob"), login(t, addr, "eve")

@@ -39,21 +39,21 @@ func BenchmarkRoom(b *testing.B) {
 			}()
 			out := make([]byte, 0, 256)
 			content := strings.Repeat("x", 21)
-			under, n := 0, 0
+			inFlight, n := 0, 0
 			b.ReportAllocs()
 			for b.Loop() {
-				if under == window {
+				if inFlight == window {
 					<-acked
-					under--
+					inFlight--
 				}
 				n++
 				out = comms.AppendCommand(out[:0], comms.SendMessage{Room: "tea", Content: content, ID: fmt.Sprint("m-", n)})
 				if _, err := nc.Write(out); err != nil {
 					b.Fatal(err)
 				}
-				under++
+				inFlight++
 			}
-			for ; under > 0; under-- {
+			for ; inFlight > 0; inFlight-- {
 				<-acked
 			}
 			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/float64(readers+1), "ns/delivery")

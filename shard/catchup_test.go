@@ -13,10 +13,10 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// unreadable is a log whose records cannot be read in ascending order.
-type unreadable struct{ roomlog.Log }
+// unreadableLog is a log whose records cannot be read in ascending order.
+type unreadableLog struct{ roomlog.Log }
 
-func (unreadable) Read(context.Context, int, string, uint64, int, int) ([]roomlog.Record, error) {
+func (unreadableLog) Read(context.Context, int, string, uint64, int, int) ([]roomlog.Record, error) {
 	return nil, errors.New("no leader")
 }
 
@@ -48,18 +48,18 @@ func TestCatchUpFailureIsLogged(t *testing.T) {
 	if err := store.Open().Release(t.Context(), membership.Partition("go"), old.Epoch, roomlog.Release{}); err != nil {
 		t.Fatal(err)
 	}
-	said := &lines{}
-	opts := optionsOn(t, unreadable{store.Open()})
-	opts.Logger = said.logger()
+	logs := &logBuffer{}
+	opts := optionsOn(t, unreadableLog{store.Open()})
+	opts.Logger = logs.logger()
 	addr := run(t, opts).opts.Listener.Addr().String()
 	for i, user := range []string{"ada", "bea"} {
 		c := login(t, addr, user)
 		c.join("go", &comms.Position{Seq: 1, Epoch: old.Epoch})
-		c.refused(comms.CodeUnreadable)
+		c.expectError(comms.CodeUnreadable)
 		level := []string{"WARN", "DEBUG"}[i] // the second tells nothing new to a person
 		want := []string{"level=" + level, "user=" + user, "room=go", "behind 1", "no leader"}
 		await(t, "word of why "+user+" is out of the room", func() bool {
-			for line := range strings.Lines(said.String()) {
+			for line := range strings.Lines(logs.String()) {
 				found := 0
 				for _, w := range want {
 					if strings.Contains(line, w) {

@@ -55,9 +55,9 @@ func TestUnreadableRecordRemovesSessionFromOneRoom(t *testing.T) {
 	if store, err = sqlitelog.Open(dir, sqlitelog.Options{}); err != nil {
 		t.Fatal(err)
 	}
-	said := &lines{}
+	logs := &logBuffer{}
 	opts := optionsOn(t, store)
-	opts.Logger = said.logger()
+	opts.Logger = logs.logger()
 	addr := run(t, opts).opts.Listener.Addr().String()
 	ada, bob := login(t, addr, "ada"), login(t, addr, "bob")
 	ada.join("tea", nil)
@@ -80,8 +80,8 @@ func TestUnreadableRecordRemovesSessionFromOneRoom(t *testing.T) {
 	if last < 500 || last >= 1500 {
 		t.Errorf("put out behind #%d", last)
 	}
-	if said.with("WARN", "fell behind", "room=go", "user=ada", "malformed") != 1 {
-		t.Errorf("logged:\n%s", said)
+	if logs.countLines("WARN", "fell behind", "room=go", "user=ada", "malformed") != 1 {
+		t.Errorf("logged:\n%s", logs)
 	}
 	bob.join("tea", nil)
 	bob.send(comms.SendMessage{Room: "tea", ID: "i1", Content: "hello"})
@@ -89,7 +89,7 @@ func TestUnreadableRecordRemovesSessionFromOneRoom(t *testing.T) {
 		t.Errorf("in the other room: %+v", m)
 	}
 	ada.send(comms.SendMessage{Room: "go", ID: "i2", Content: "x"})
-	ada.refused(comms.CodeNotJoined)
+	ada.expectError(comms.CodeNotJoined)
 	ada.join("go", nil) // what is said from now on can be read
 	ada.send(comms.SendMessage{Room: "go", ID: "i3", Content: "x"})
 	if m := ada.message(); m.Seq != 2001 {

@@ -23,7 +23,7 @@ func TestSavedClientStateBelongsToOneAccount(t *testing.T) {
 	first, next := newKey(t), newKey(t)
 	change := func(do, key string) {
 		t.Helper()
-		if code := operate(t, addr).changeName(comms.ChangeName{User: "ada", Do: do, Key: key}); code != "" {
+		if code := loginOperator(t, addr).changeAccount(comms.ChangeName{User: "ada", Do: do, Key: key}); code != "" {
 			t.Fatalf("%s: %s", do, code)
 		}
 	}
@@ -34,7 +34,7 @@ func TestSavedClientStateBelongsToOneAccount(t *testing.T) {
 		facts, ok := ada.ask(comms.ListFacts{Room: "@ada", Tag: "f"}).(comms.RoomFacts)
 		page, ok2 := ada.ask(comms.History{Room: "@ada", Limit: 100, Tag: "h"}).(comms.HistoryPage)
 		if !ok || !ok2 {
-			t.Fatalf("got %+v", ada.refusal)
+			t.Fatalf("got %+v", ada.lastError)
 		}
 		for _, fact := range facts.Facts {
 			visit += comms.ParseVisit(fact.Value).Text
@@ -47,7 +47,7 @@ func TestSavedClientStateBelongsToOneAccount(t *testing.T) {
 	change(comms.ClaimName, first)
 	leave := func(text string) {
 		t.Helper()
-		if code := loginAs(t, addr, "ada", first, "").code(comms.SetFact{Room: "@ada", Key: comms.FactVisit, Value: text}); code != "" {
+		if code := loginAs(t, addr, "ada", first, "").errorCode(comms.SetFact{Room: "@ada", Key: comms.FactVisit, Value: text}); code != "" {
 			t.Fatal(code)
 		}
 	}
@@ -60,7 +60,7 @@ func TestSavedClientStateBelongsToOneAccount(t *testing.T) {
 	change(comms.UnclaimName, first)
 	change(comms.ClaimName, next)
 	await(t, "a way in for the next owner", func() bool {
-		return loginAs(t, addr, "ada", next, "").code(comms.JoinRoom{Room: "@ada"}) != comms.CodeNotReady
+		return loginAs(t, addr, "ada", next, "").errorCode(comms.JoinRoom{Room: "@ada"}) != comms.CodeNotReady
 	})
 	if visit, history := left(next); visit != "" || strings.Contains(history, "secret") {
 		t.Errorf("the next owner finds %q, and in the history %q", visit, history)

@@ -81,7 +81,7 @@ func TestResponsesEchoRequestTag(t *testing.T) {
 			answers := map[string][]string{}
 			for _, tag := range []string{"", "t.1"} {
 				server := serverOn(t, memlog.NewStore().Open())
-				client := loginLines(t, server.opts.Listener.Addr().String(), c.role)
+				client := loginRaw(t, server.opts.Listener.Addr().String(), c.role)
 				for _, before := range c.before {
 					client.answers(comms.AppendCommand(nil, before), 1)
 				}
@@ -121,7 +121,7 @@ func TestWelcomeRepeatsTheTag(t *testing.T) {
 		`{"_ct":"hello","v":1,"u":"ada","ticket":"` + ticket + `","tag":"t.1"}`: "welcome",
 		`{"_ct":"locate","r":"go","tag":"t.1"}`:                                 "error",
 	} {
-		answer := dialLines(t, addr).answers([]byte(line+"\n"), 1)[0]
+		answer := dialRaw(t, addr).answers([]byte(line+"\n"), 1)[0]
 		if !strings.HasPrefix(answer, `{"_et":"`+event) || !strings.HasSuffix(answer, `,"tag":"t.1"}`) {
 			t.Errorf("%s is answered with %s", line, answer)
 		}
@@ -138,14 +138,14 @@ func TestRedirectRepeatsTheTag(t *testing.T) {
 	}
 }
 
-// lineTalker is a client that sees the lines as they are.
-type lineTalker struct {
+// rawClient is a client that sees the lines as they are.
+type rawClient struct {
 	t  *testing.T
 	nc net.Conn
 	in *bufio.Reader
 }
 
-func dialLines(t *testing.T, addr string) *lineTalker {
+func dialRaw(t *testing.T, addr string) *rawClient {
 	t.Helper()
 	nc, err := net.Dial("tcp", addr)
 	if err != nil {
@@ -155,21 +155,21 @@ func dialLines(t *testing.T, addr string) *lineTalker {
 	if err := nc.SetDeadline(time.Now().Add(time.Minute)); err != nil {
 		t.Fatal(err)
 	}
-	return &lineTalker{t, nc, bufio.NewReader(nc)}
+	return &rawClient{t, nc, bufio.NewReader(nc)}
 }
 
-// loginLines logs somebody in; "" is the role of a client.
-func loginLines(t *testing.T, addr, role string) *lineTalker {
+// loginRaw logs somebody in; "" is the role of a client.
+func loginRaw(t *testing.T, addr, role string) *rawClient {
 	t.Helper()
-	c := dialLines(t, addr)
+	c := dialRaw(t, addr)
 	ticket, _ := keys.Issue(cmp.Or(role, comms.AsClient), "ada", time.Now())
 	c.answers(comms.AppendCommand(nil, comms.Hello{Version: comms.Version, User: "ada", Ticket: ticket, As: role}), 1)
 	return c
 }
 
 // answers sends a command and returns so many lines. Presence is skipped. It sends the command
-// again while its partition is taken over, as talker.answer does.
-func (c *lineTalker) answers(command []byte, count int) (lines []string) {
+// again while its partition is taken over, as talker.askLine does.
+func (c *rawClient) answers(command []byte, count int) (lines []string) {
 	c.t.Helper()
 	if _, err := c.nc.Write(command); err != nil {
 		c.t.Fatal(err)

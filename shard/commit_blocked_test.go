@@ -65,16 +65,16 @@ func TestOwnerKillsProcessThatBlocksItsAppends(t *testing.T) {
 // TestUnknownBlockingProcessIsLoggedOnce: the shard cannot end it, so a person has to.
 func TestUnknownBlockingProcessIsLoggedOnce(t *testing.T) {
 	log := &blockedLog{Log: memlog.NewStore().Open()}
-	said := make(blockedLines, 1000)
+	logs := make(blockedLines, 1000)
 	refused := 0
-	sendUntil(t, log, slog.New(slog.NewTextHandler(said, nil)), func(e comms.Event) bool {
-		if len(said) > 0 {
+	sendUntil(t, log, slog.New(slog.NewTextHandler(logs, nil)), func(e comms.Event) bool {
+		if len(logs) > 0 {
 			refused++
 		}
 		return refused > 3 // and said nothing anew
 	})
-	if len(said) != 1 {
-		t.Errorf("said %d times, want once", len(said))
+	if len(logs) != 1 {
+		t.Errorf("said %d times, want once", len(logs))
 	}
 }
 
@@ -97,16 +97,16 @@ func sendUntil(t *testing.T, log roomlog.Log, logger *slog.Logger, is func(comms
 	if err != nil {
 		t.Fatal(err)
 	}
-	gossip := alone{membership.Member{Name: "s1", Boot: membership.NewBoot(), Role: membership.RoleShard, State: membership.StateActive, Client: ln.Addr().String()}}
-	census := liveness.NewMonitor(log, roomlog.Process{Name: "s1", Boot: gossip.self.Boot, OS: roomlog.ThisProcess()}, liveness.Options{Alive: gossip.Alive})
-	if err := census.Register(t.Context()); err != nil {
+	gossip := soloGossip{membership.Member{Name: "s1", Boot: membership.NewBoot(), Role: membership.RoleShard, State: membership.StateActive, Client: ln.Addr().String()}}
+	monitor := liveness.NewMonitor(log, roomlog.Process{Name: "s1", Boot: gossip.self.Boot, OS: roomlog.ThisProcess()}, liveness.Options{Alive: gossip.Alive})
+	if err := monitor.Register(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	server := New(Options{Name: "s1", Boot: gossip.self.Boot, Listener: ln, Log: log, Gossip: gossip, Monitor: census, Keys: keys, Rooms: []comms.Room{{Name: "go"}}, Ownership: ownership.Options{Logger: logger}})
+	server := New(Options{Name: "s1", Boot: gossip.self.Boot, Listener: ln, Log: log, Gossip: gossip, Monitor: monitor, Keys: keys, Rooms: []comms.Room{{Name: "go"}}, Ownership: ownership.Options{Logger: logger}})
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() { server.Run(ctx) })
-	running.Go(func() { census.Run(ctx) })
+	running.Go(func() { monitor.Run(ctx) })
 	defer running.Wait()
 	defer cancel()
 

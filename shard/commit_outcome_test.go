@@ -15,15 +15,15 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// lostAnswer is a log that, once armed, stores an append without an answer, and cannot be
+// lostResponseLog is a log that, once armed, stores an append without an answer, and cannot be
 // reached for a while afterwards, like JetStream during an election.
-type lostAnswer struct {
+type lostResponseLog struct {
 	*memlog.Log
-	armed atomic.Bool
-	away  time.Duration
+	armed  atomic.Bool
+	outage time.Duration
 }
 
-func (e *lostAnswer) Append(ctx context.Context, partition int, epoch uint64, records []roomlog.Record) error {
+func (e *lostResponseLog) Append(ctx context.Context, partition int, epoch uint64, records []roomlog.Record) error {
 	lose := e.armed.CompareAndSwap(true, false)
 	if lose {
 		e.LoseResponses(1)
@@ -31,7 +31,7 @@ func (e *lostAnswer) Append(ctx context.Context, partition int, epoch uint64, re
 	err := e.Log.Append(ctx, partition, epoch, records)
 	if lose {
 		e.CutOff(true)
-		time.AfterFunc(e.away, func() { e.CutOff(false) })
+		time.AfterFunc(e.outage, func() { e.CutOff(false) })
 	}
 	return err
 }
@@ -39,7 +39,7 @@ func (e *lostAnswer) Append(ctx context.Context, partition int, epoch uint64, re
 // TestUnknownAppendOutcomeIsResolvedAfterOutage: a message that was stored without an answer
 // is acknowledged then. It is stored once, and the room goes on after it.
 func TestUnknownAppendOutcomeIsResolvedAfterOutage(t *testing.T) {
-	log := &lostAnswer{Log: memlog.NewStore().Open(), away: 700 * time.Millisecond}
+	log := &lostResponseLog{Log: memlog.NewStore().Open(), outage: 700 * time.Millisecond}
 	addr := serveOn(t, log)
 	ada, bob := login(t, addr, "ada"), login(t, addr, "bob")
 	ada.join("go", nil)
@@ -48,11 +48,11 @@ func TestUnknownAppendOutcomeIsResolvedAfterOutage(t *testing.T) {
 	ada.message()
 	bob.message()
 	log.armed.Store(true)
-	said := map[*talker]comms.SendMessage{ada: {Room: "go", Content: "two", ID: "i2"}, bob: {Room: "go", Content: "three", ID: "i3"}}
+	said := map[*testClient]comms.SendMessage{ada: {Room: "go", Content: "two", ID: "i2"}, bob: {Room: "go", Content: "three", ID: "i3"}}
 	ada.send(said[ada])
 	bob.send(said[bob])
 	// Whatever is refused meanwhile is sent again, as clients do.
-	for _, c := range []*talker{ada, bob} {
+	for _, c := range []*testClient{ada, bob} {
 		for seq := uint64(2); seq <= 3; {
 			switch e := c.next().(type) {
 			case comms.Error:
@@ -76,57 +76,59 @@ func TestUnknownAppendOutcomeIsResolvedAfterOutage(t *testing.T) {
 	}
 }
 
-// joining is the gossip of a cluster with the shard under test and, once other is set, a
+// joiningGossip is the gossip of a cluster with the shard under test and, once other is set, a
 // second one to which the table gives everything.
-type joining struct {
-	alone
+type joiningGossip struct {
+	soloGossip
 	other atomic.Pointer[membership.Member]
 	kick  chan struct{}
 }
 
-func (p *joining) Table() *membership.Table {
+func (p *joiningGossip) Table() *membership.Table {
 	if m := p.other.Load(); m != nil {
 		return membership.NewTable([]membership.Member{*m})
 	}
-	return p.alone.Table()
+	return p.soloGossip.Table()
 }
 
-func (p *joining) Members() []membership.Member {
+func (p *joiningGossip) Members() []membership.Member {
 	if m := p.other.Load(); m != nil {
 		return []membership.Member{p.self, *m}
 	}
-	return p.alone.Members()
+	return p.soloGossip.Members()
 }
 
-func (p *joining) Watch() (<-chan struct{}, func()) { return p.kick, func() {} }
+func (p *joiningGossip) Watch() (<-chan struct{}, func()) { return p.kick, func() {} }
 
-// accepting is another shard that takes every partition.
-type accepting struct{}
+// acceptingPeers is another shard that takes every partition.
+type acceptingPeers struct{}
 
-func (accepting) Yield(context.Context, string, int) (string, error) { return comms.YieldNotHeld, nil }
+func (acceptingPeers) Yield(context.Context, string, int) (string, error) {
+	return comms.YieldNotHeld, nil
+}
 
-func (accepting) Offer(context.Context, string, int, bool) (bool, error) { return true, nil }
+func (acceptingPeers) Offer(context.Context, string, int, bool) (bool, error) { return true, nil }
 
 // TestMoveDoesNotWaitForAnUnknownOutcome: to find out what became of an append, the
 // partition must be acquired again, and just then it has to move. Neither may wait for the
 // other for ever.
 func TestMoveDoesNotWaitForAnUnknownOutcome(t *testing.T) {
 	t.Parallel()
-	log := &lostAnswer{Log: memlog.NewStore().Open(), away: 500 * time.Millisecond}
+	log := &lostResponseLog{Log: memlog.NewStore().Open(), outage: 500 * time.Millisecond}
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	gossip := &joining{alone: alone{membership.Member{Name: "s1", Boot: membership.NewBoot(), Role: membership.RoleShard, State: membership.StateActive, Client: ln.Addr().String()}}, kick: make(chan struct{}, 1)}
-	census := liveness.NewMonitor(log, roomlog.Process{Name: "s1", Boot: gossip.self.Boot, OS: roomlog.ThisProcess()}, liveness.Options{Alive: gossip.Alive})
-	if err := census.Register(t.Context()); err != nil {
+	gossip := &joiningGossip{soloGossip: soloGossip{membership.Member{Name: "s1", Boot: membership.NewBoot(), Role: membership.RoleShard, State: membership.StateActive, Client: ln.Addr().String()}}, kick: make(chan struct{}, 1)}
+	monitor := liveness.NewMonitor(log, roomlog.Process{Name: "s1", Boot: gossip.self.Boot, OS: roomlog.ThisProcess()}, liveness.Options{Alive: gossip.Alive})
+	if err := monitor.Register(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	server := New(Options{Name: "s1", Boot: gossip.self.Boot, Listener: ln, Log: log, Gossip: gossip, Monitor: census, Peers: accepting{}, Keys: keys, Rooms: []comms.Room{{Name: "go"}}})
+	server := New(Options{Name: "s1", Boot: gossip.self.Boot, Listener: ln, Log: log, Gossip: gossip, Monitor: monitor, Peers: acceptingPeers{}, Keys: keys, Rooms: []comms.Room{{Name: "go"}}})
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() { server.Run(ctx) })
-	running.Go(func() { census.Run(ctx) })
+	running.Go(func() { monitor.Run(ctx) })
 	defer running.Wait()
 	defer cancel()
 

@@ -18,9 +18,9 @@ func TestStuckAppendBlocksOnlyItsPartition(t *testing.T) {
 	}
 	for _, stuck := range []string{"go", "tea"} {
 		t.Run(stuck, func(t *testing.T) {
-			log := &slowRoom{Log: memlog.NewStore().Open(), room: stuck, begun: make(chan struct{}, 1), answer: make(chan struct{})}
+			log := &stuckRoomLog{Log: memlog.NewStore().Open(), room: stuck, begun: make(chan struct{}, 1), unblock: make(chan struct{})}
 			addr := serveOn(t, log)
-			answer := sync.OnceFunc(func() { close(log.answer) })
+			answer := sync.OnceFunc(func() { close(log.unblock) })
 			t.Cleanup(answer) // or the shard would not end
 			ada, bob := login(t, addr, "ada"), login(t, addr, "bob")
 			other := map[string]string{"go": "tea", "tea": "go"}[stuck]
@@ -47,9 +47,9 @@ func TestStuckAppendBlocksOnlyItsPartition(t *testing.T) {
 func TestStuckAppendDoesNotBlockSession(t *testing.T) {
 	for name, behind := range map[string][]comms.Command{"alone": nil, "with a question behind it": {comms.Ping{N: 1}}} {
 		t.Run(name, func(t *testing.T) {
-			log := &slowRoom{Log: memlog.NewStore().Open(), room: "go", begun: make(chan struct{}, 1), answer: make(chan struct{})}
+			log := &stuckRoomLog{Log: memlog.NewStore().Open(), room: "go", begun: make(chan struct{}, 1), unblock: make(chan struct{})}
 			addr := serveOn(t, log)
-			answer := sync.OnceFunc(func() { close(log.answer) })
+			answer := sync.OnceFunc(func() { close(log.unblock) })
 			t.Cleanup(answer) // or the shard would not end
 			ada, bob := login(t, addr, "ada"), login(t, addr, "bob")
 			ada.join("go", nil)

@@ -22,7 +22,7 @@ func TestFirstStorageVersionHasNoDefaultRateLimit(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			opts := optionsOn(t, memlog.NewStore().Open())
-			opts.Accounts, opts.Limits.MessageRate = firstNames(), ratelimit.Limit{Burst: 10, Every: time.Hour}
+			opts.Accounts, opts.Limits.MessageRate = disabledAccounts(), ratelimit.Limit{Burst: 10, Every: time.Hour}
 			if c.chosen {
 				opts.ExplicitLimits = opts.Limits
 			}
@@ -44,15 +44,15 @@ func TestFirstStorageVersionHasNoDefaultRateLimit(t *testing.T) {
 // TestReservedNamesAreUsableUntilAccountsAreEnabled. Who uses one is put out once the cluster gives names.
 func TestReservedNamesAreUsableUntilAccountsAreEnabled(t *testing.T) {
 	opts := optionsOn(t, memlog.NewStore().Open())
-	opts.Accounts = firstNames()
+	opts.Accounts = disabledAccounts()
 	run(t, opts)
 	bot := login(t, opts.Listener.Addr().String(), comms.NoticeUser)
 	bot.join("go", nil)
-	if seq := bot.say("1", "hello"); seq != 1 {
+	if seq := bot.post("1", "hello"); seq != 1 {
 		t.Errorf("got %d", seq)
 	}
 	opts.Accounts.Enable()
-	bot.refused(comms.CodeBadUser)
+	bot.expectError(comms.CodeBadUser)
 	if e, ok := bot.next().(comms.Goodbye); !ok || e.Reason != comms.CodeBadUser {
 		t.Errorf("got %+v", e)
 	}

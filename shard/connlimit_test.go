@@ -34,12 +34,12 @@ func TestFullShardRejectsClientsButAcceptsNodes(t *testing.T) {
 		"plain": {nil, nil},
 		"TLS":   {certificate.Config(), roots},
 	} {
-		places := limits.NewConnLimiter(1 << 30)
-		for !places.Full() {
-			places.Add()
+		limiter := limits.NewConnLimiter(1 << 30)
+		for !limiter.Full() {
+			limiter.Add()
 		}
-		server := serverOn(t, memlog.NewStore().Open(), func(s *Server) { s.opts.TLS, s.connLimiter = c.server, places })
-		come := func(role string) *talker {
+		server := serverOn(t, memlog.NewStore().Open(), func(s *Server) { s.opts.TLS, s.connLimiter = c.server, limiter })
+		connect := func(role string) *testClient {
 			nc, err := tlsconn.Dial(t.Context(), server.opts.Listener.Addr().String(), c.client)
 			if err != nil {
 				t.Fatal(err)
@@ -47,20 +47,20 @@ func TestFullShardRejectsClientsButAcceptsNodes(t *testing.T) {
 			t.Cleanup(func() { nc.Close() })
 			conn := comms.NewClientConn(nc)
 			conn.SetIdle(time.Minute)
-			user := &talker{t: t, nc: nc, conn: conn}
+			user := &testClient{t: t, nc: nc, conn: conn}
 			ticket, _ := keys.Issue(role, "ada", time.Now())
 			user.send(comms.Hello{Version: comms.Version, User: "ada", Ticket: ticket, As: role})
 			return user
 		}
-		ada := come(comms.AsClient)
-		ada.refused(comms.CodeTooMany)
+		ada := connect(comms.AsClient)
+		ada.expectError(comms.CodeTooMany)
 		if e := ada.next(); e != comms.Event(comms.Goodbye{Reason: comms.CodeTooMany}) {
 			t.Errorf("%s: after the refusal: %+v", name, e)
 		}
 		if n := server.preLogin.Rejected(); n != 1 {
 			t.Errorf("%s: %d were counted", name, n)
 		}
-		if e, ok := come(comms.AsMember).next().(comms.Welcome); !ok {
+		if e, ok := connect(comms.AsMember).next().(comms.Welcome); !ok {
 			t.Errorf("%s: a member got %+v", name, e)
 		}
 	}

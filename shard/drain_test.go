@@ -13,13 +13,13 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// fullDisk is a log that cannot store a release while it is full.
-type fullDisk struct {
+// fullDiskLog is a log that cannot store a release while it is full.
+type fullDiskLog struct {
 	roomlog.Log
 	full bool
 }
 
-func (l *fullDisk) Release(ctx context.Context, partition int, epoch uint64, r roomlog.Release) error {
+func (l *fullDiskLog) Release(ctx context.Context, partition int, epoch uint64, r roomlog.Release) error {
 	if l.full {
 		return errors.New("the disk is full")
 	}
@@ -31,7 +31,7 @@ func TestDrainCommandReportsUnreleasedPartitions(t *testing.T) {
 	for name, full := range map[string]bool{"gave everything up": false, "held two rooms' partitions": true} {
 		t.Run(name, func(t *testing.T) {
 			drained := make(chan struct{})
-			addr := serveOn(t, &fullDisk{memlog.NewStore().Open(), full}, func(s *Server) {
+			addr := serveOn(t, &fullDiskLog{memlog.NewStore().Open(), full}, func(s *Server) {
 				s.opts.OnDrained = func() { close(drained) }
 				s.manager = ownership.NewManager(s.opts.Log, s.opts.Monitor, s.opts.Gossip, s.opts.Peers, (*ownershipHooks)(s), ownership.Options{DrainTimeout: 50 * time.Millisecond})
 			})

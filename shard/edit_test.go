@@ -19,8 +19,8 @@ import (
 	"positivity-exchange/shard/roomlog/sqlitelog"
 )
 
-// say says something in #go, which the talker has joined, and returns its sequence.
-func (c *talker) say(id, text string) uint64 {
+// post says something in #go, which the talker has joined, and returns its sequence.
+func (c *testClient) post(id, text string) uint64 {
 	c.t.Helper()
 	c.send(comms.SendMessage{Room: "go", ID: id, Content: text})
 	for {
@@ -30,22 +30,22 @@ func (c *talker) say(id, text string) uint64 {
 	}
 }
 
-// talkOn says so much in #go that the room forgets the IDs of all that was said before.
-func (c *talker) talkOn() {
+// overflowDedupWindow says so much in #go that the room forgets the IDs of all that was said before.
+func (c *testClient) overflowDedupWindow() {
 	c.t.Helper()
 	for range room.DedupWindowSize + 1 {
-		c.say(comms.NewSessionID(), "x")
+		c.post(comms.NewSessionID(), "x")
 	}
 }
 
 // change changes messages of #go and returns the code of the refusal, "" if it is done.
-func (c *talker) change(fact comms.Fact) string {
+func (c *testClient) change(fact comms.Fact) string {
 	c.t.Helper()
-	return c.set(fact.Key, fact.Value)
+	return c.setFact(fact.Key, fact.Value)
 }
 
 // page returns what #go says, the newest record last: the text, and how it has changed.
-func (c *talker) page() (lines []string) {
+func (c *testClient) page() (lines []string) {
 	c.t.Helper()
 	for _, r := range c.history(comms.History{Room: "go", From: 1, Limit: comms.MaxPage}).Records {
 		lines = append(lines, lineOf(r))
@@ -64,10 +64,10 @@ func lineOf(r comms.Record) string {
 // readers of its history.
 func TestEditsReachAllReaders(t *testing.T) {
 	addr := serveOn(t, memlog.NewStore().Open())
-	ada, bob, carol := loginOwn(t, addr, "ada"), login(t, addr, "bob"), login(t, addr, "carol")
+	ada, bob, carol := loginAccount(t, addr, "ada"), login(t, addr, "bob"), login(t, addr, "carol")
 	ada.join("go", nil)
 	bob.join("go", nil)
-	read := func(c *talker, want ...string) {
+	read := func(c *testClient, want ...string) {
 		t.Helper()
 		var got []string
 		for range want {
@@ -77,7 +77,7 @@ func TestEditsReachAllReaders(t *testing.T) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
-	first, second := ada.say("a1", "one"), ada.say("a2", "two")
+	first, second := ada.post("a1", "one"), ada.post("a2", "two")
 	read(bob, "one", "two") // now: members that have not got a text yet get the changed one
 	for _, step := range []struct {
 		fact comms.Fact
@@ -109,26 +109,26 @@ func TestEditsReachAllReaders(t *testing.T) {
 	}
 }
 
-// lateReads is a log in which reads of records return late while held is set.
-type lateReads struct{ gatedReads }
+// lateReadLog is a log in which reads of records return late while held is set.
+type lateReadLog struct{ gatedReadLog }
 
-func (l *lateReads) Read(ctx context.Context, partition int, room string, from uint64, limit, maxBytes int) ([]roomlog.Record, error) {
+func (l *lateReadLog) Read(ctx context.Context, partition int, room string, from uint64, limit, maxBytes int) ([]roomlog.Record, error) {
 	records, err := l.Log.Read(ctx, partition, room, from, limit, maxBytes)
 	if l.held.Load() {
 		l.begun <- struct{}{}
-		<-l.goOn
+		<-l.proceed
 	}
 	return records, err
 }
 
 // TestHistoryPageReflectsConcurrentDeletion does not bring the text back after the news.
 func TestHistoryPageReflectsConcurrentDeletion(t *testing.T) {
-	log := &lateReads{gatedReads{Log: memlog.NewStore().Open(), begun: make(chan struct{}), goOn: make(chan struct{})}}
+	log := &lateReadLog{gatedReadLog{Log: memlog.NewStore().Open(), begun: make(chan struct{}), proceed: make(chan struct{})}}
 	addr := serveOn(t, log)
-	ada, bob := loginOwn(t, addr, "ada"), login(t, addr, "bob")
+	ada, bob := loginAccount(t, addr, "ada"), login(t, addr, "bob")
 	ada.join("go", nil)
 	bob.join("go", nil)
-	seq := ada.say("a1", "a password")
+	seq := ada.post("a1", "a password")
 	bob.message()
 	log.held.Store(true)
 	bob.send(comms.History{Room: "go", From: 1, Limit: 9})
@@ -137,7 +137,7 @@ func TestHistoryPageReflectsConcurrentDeletion(t *testing.T) {
 	if code := ada.change(comms.ChangeOf(seq, "")); code != "" {
 		t.Fatal(code)
 	}
-	log.goOn <- struct{}{}
+	log.proceed <- struct{}{}
 	for {
 		if page, ok := bob.next().(comms.HistoryPage); ok {
 			if page.Records[0].Content != comms.DeletedWords {
@@ -150,43 +150,43 @@ func TestHistoryPageReflectsConcurrentDeletion(t *testing.T) {
 
 // TestHistoryPageReadDuringMoveIsRejected is refused: the next owner may have deleted something.
 func TestHistoryPageReadDuringMoveIsRejected(t *testing.T) {
-	log := &lateReads{gatedReads{Log: memlog.NewStore().Open(), begun: make(chan struct{}), goOn: make(chan struct{})}}
+	log := &lateReadLog{gatedReadLog{Log: memlog.NewStore().Open(), begun: make(chan struct{}), proceed: make(chan struct{})}}
 	server := serverOn(t, log)
 	addr := server.opts.Listener.Addr().String()
-	ada, bob := loginOwn(t, addr, "ada"), login(t, addr, "bob")
+	ada, bob := loginAccount(t, addr, "ada"), login(t, addr, "bob")
 	ada.join("go", nil)
-	seq := ada.say("a1", "a password")
+	seq := ada.post("a1", "a password")
 	log.held.Store(true)
 	bob.send(comms.History{Room: "go", From: 1, Limit: 9})
 	<-log.begun
 	log.held.Store(false)
 	depose(t, server, membership.Partition("go"), roomlog.Release{})
-	if code := loginOwn(t, addr, "ada").change(comms.ChangeOf(seq, "")); code != "" {
+	if code := loginAccount(t, addr, "ada").change(comms.ChangeOf(seq, "")); code != "" {
 		t.Fatal(code)
 	}
-	log.goOn <- struct{}{}
-	bob.refused(comms.CodeNotReady)
+	log.proceed <- struct{}{}
+	bob.expectError(comms.CodeNotReady)
 }
 
 // TestDuplicateAckReflectsConcurrentDeletion does not bring the text back after the news.
 func TestDuplicateAckReflectsConcurrentDeletion(t *testing.T) {
-	log := &lateReads{gatedReads{Log: memlog.NewStore().Open(), begun: make(chan struct{}), goOn: make(chan struct{})}}
+	log := &lateReadLog{gatedReadLog{Log: memlog.NewStore().Open(), begun: make(chan struct{}), proceed: make(chan struct{})}}
 	addr := serveOn(t, log)
-	before, ada := loginOwn(t, addr, "ada"), loginOwn(t, addr, "ada")
+	before, ada := loginAccount(t, addr, "ada"), loginAccount(t, addr, "ada")
 	before.join("go", nil)
-	seq := before.say("a1", "a password")
-	before.talkOn()
+	seq := before.post("a1", "a password")
+	before.overflowDedupWindow()
 	ada.join("go", nil)
 	log.held.Store(true)
 	ada.send(comms.SendMessage{Room: "go", ID: "a1", Content: "a password", Again: true})
 	<-log.begun // the shard finds the message among others
-	log.goOn <- struct{}{}
+	log.proceed <- struct{}{}
 	<-log.begun // and reads it
 	log.held.Store(false)
 	if code := before.change(comms.ChangeOf(seq, "")); code != "" {
 		t.Fatal(code)
 	}
-	log.goOn <- struct{}{}
+	log.proceed <- struct{}{}
 	for m := ada.message(); ; m = ada.message() {
 		if m.ID == "a1" {
 			if m.Seq != seq || m.Content != comms.DeletedWords {
@@ -200,10 +200,10 @@ func TestDuplicateAckReflectsConcurrentDeletion(t *testing.T) {
 // TestDeletionWinsOverConcurrentEdit whatever its author does at the same moment.
 func TestDeletionWinsOverConcurrentEdit(t *testing.T) {
 	addr := serveOn(t, memlog.NewStore().Open())
-	ada, operator := loginOwn(t, addr, "ada"), operate(t, addr)
+	ada, operator := loginAccount(t, addr, "ada"), loginOperator(t, addr)
 	ada.join("go", nil)
 	for i := range room.MaxChangesAMinute - 1 {
-		seq := ada.say(fmt.Sprint("a", i), "a password")
+		seq := ada.post(fmt.Sprint("a", i), "a password")
 		ada.send(comms.SetFact{Room: "go", Key: comms.ChangeOf(seq, "").Key, Value: "no password"})
 		for code := comms.CodeNotReady; code != ""; code = operator.change(comms.ChangeOf(seq, "")) {
 			if code != comms.CodeNotReady {
@@ -223,9 +223,9 @@ func TestFirstStorageVersionRejectsEdits(t *testing.T) {
 	if err := log.SetVersion(t.Context(), roomlog.VersionFirst); err != nil {
 		t.Fatal(err)
 	}
-	ada := loginOwn(t, serveOn(t, log), "ada")
+	ada := loginAccount(t, serveOn(t, log), "ada")
 	ada.join("go", nil)
-	if code := ada.change(comms.ChangeOf(ada.say("a1", "one"), "two")); code != comms.CodeNotAllowed {
+	if code := ada.change(comms.ChangeOf(ada.post("a1", "one"), "two")); code != comms.CodeNotAllowed {
 		t.Errorf("got %q", code)
 	}
 }
@@ -238,12 +238,12 @@ func TestDeletedTextIsErasedFromDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	addr := serveOn(t, store, func(s *Server) { s.timing.eraseQuiet = 200 * time.Millisecond })
-	ada := loginOwn(t, addr, "ada")
+	ada := loginAccount(t, addr, "ada")
 	ada.join("go", nil)
-	if code := ada.change(comms.ChangeOf(ada.say("a1", "secret-000001-x"), "")); code != "" {
+	if code := ada.change(comms.ChangeOf(ada.post("a1", "secret-000001-x"), "")); code != "" {
 		t.Fatal(code)
 	}
-	ada.say("a2", "secret-000002-x")
+	ada.post("a2", "secret-000002-x")
 	awaitErased(t, dir, "secret-000001-")
 	await(t, "a sight of the other text", func() bool { // the store may move it between the reads of two files
 		n, _ := roomlogtest.FindInFiles(t, [][]byte{[]byte("secret-000002-")}, dir)
@@ -262,7 +262,7 @@ func awaitErased(t *testing.T, dir, text string) {
 
 // follower is a reader of #go that keeps the texts which it has got.
 type follower struct {
-	*talker
+	*testClient
 	at    comms.Position
 	lines []string // by sequence, less 1
 }
@@ -270,7 +270,7 @@ type follower struct {
 // follow has a new connection go on after what former has seen, from the start if it is nil.
 func follow(t *testing.T, addr string, former *follower) *follower {
 	t.Helper()
-	f := &follower{talker: login(t, addr, "reader")}
+	f := &follower{testClient: login(t, addr, "reader")}
 	if former != nil {
 		f.at, f.lines = former.at, former.lines
 	}
@@ -305,15 +305,15 @@ func TestReadersConvergeAfterRandomEdits(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))
 			server := serverOn(t, memlog.NewStore().Open())
 			addr := server.opts.Listener.Addr().String()
-			ada := loginOwn(t, addr, "ada")
+			ada := loginAccount(t, addr, "ada")
 			ada.join("go", nil)
 			readers := []*follower{follow(t, addr, nil), follow(t, addr, nil), follow(t, addr, nil)}
-			said := []uint64{ada.say("a", "first")}
+			said := []uint64{ada.post("a", "first")}
 			for i := range 60 {
 				message := said[random.IntN(len(said))]
 				switch reader := random.IntN(len(readers)); random.IntN(8) {
 				case 0, 1, 2:
-					said = append(said, ada.say(fmt.Sprint("a", i), fmt.Sprint("text ", i)))
+					said = append(said, ada.post(fmt.Sprint("a", i), fmt.Sprint("text ", i)))
 				case 3, 4:
 					ada.change(comms.ChangeOf(message, fmt.Sprint("edit ", i)))
 				case 5:
@@ -323,14 +323,14 @@ func TestReadersConvergeAfterRandomEdits(t *testing.T) {
 					readers[reader] = follow(t, addr, readers[reader])
 				case 7:
 					depose(t, server, membership.Partition("go"), roomlog.Release{})
-					ada = loginOwn(t, addr, "ada")
+					ada = loginAccount(t, addr, "ada")
 					ada.join("go", nil)
 					for i, r := range readers {
 						readers[i] = follow(t, addr, r)
 					}
 				}
 			}
-			head := ada.say("last", "end")
+			head := ada.post("last", "end")
 			page, ok := login(t, addr, "eve").ask(comms.History{Room: "go", From: 1, Limit: comms.MaxPage}).(comms.HistoryPage)
 			if !ok || page.Head != head {
 				t.Fatalf("got %+v", page)
@@ -352,8 +352,8 @@ func TestReadersConvergeAfterRandomEdits(t *testing.T) {
 func TestDeletedTopicIsRevertedEverywhere(t *testing.T) {
 	store := memlog.NewStore().Open()
 	addr := serveOn(t, store)
-	ada, eve, operator := loginOwn(t, addr, "ada"), login(t, addr, "eve"), operate(t, addr)
-	if code := ada.code(comms.CreateRoom{Room: "den", Description: "tea"}); code != "" {
+	ada, eve, operator := loginAccount(t, addr, "ada"), login(t, addr, "eve"), loginOperator(t, addr)
+	if code := ada.errorCode(comms.CreateRoom{Room: "den", Description: "tea"}); code != "" {
 		t.Fatal(code)
 	}
 	ada.join("den", nil)
@@ -371,13 +371,13 @@ func TestDeletedTopicIsRevertedEverywhere(t *testing.T) {
 		}
 	}
 	spam := description("spam", "eve")
-	if code := ada.code(comms.SetFact{Room: "den", Key: comms.ChangeOf(spam, "").Key, Value: "ham"}); code != comms.CodeNotAllowed {
+	if code := ada.errorCode(comms.SetFact{Room: "den", Key: comms.ChangeOf(spam, "").Key, Value: "ham"}); code != comms.CodeNotAllowed {
 		t.Errorf("a description is edited: %q", code)
 	}
-	if code := eve.code(comms.SetFact{Room: "den", Key: comms.ChangeOf(spam, "").Key}); code != comms.CodeNotAllowed {
+	if code := eve.errorCode(comms.SetFact{Room: "den", Key: comms.ChangeOf(spam, "").Key}); code != comms.CodeNotAllowed {
 		t.Errorf("a guest deletes a description: %q", code)
 	}
-	if code := operator.code(comms.SetFact{Room: "den", Key: comms.ChangeOf(spam, "").Key}); code != "" {
+	if code := operator.errorCode(comms.SetFact{Room: "den", Key: comms.ChangeOf(spam, "").Key}); code != "" {
 		t.Fatal(code)
 	}
 	description("tea", comms.NoticeUser)

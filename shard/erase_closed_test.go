@@ -13,14 +13,14 @@ import (
 	"positivity-exchange/shard/roomlog/sqlitelog"
 )
 
-// refusedLook is a log that does not answer the first time that it is asked for deleted text in the
+// flakyEraseLog is a log that does not answer the first time that it is asked for deleted text in the
 // partition of #attic.
-type refusedLook struct {
+type flakyEraseLog struct {
 	roomlog.Log
 	refused atomic.Bool
 }
 
-func (l *refusedLook) HasUnerased(ctx context.Context, partition int) (bool, error) {
+func (l *flakyEraseLog) HasUnerased(ctx context.Context, partition int) (bool, error) {
 	if partition == membership.Partition("attic") && l.refused.CompareAndSwap(false, true) {
 		return false, roomlog.ErrRefused
 	}
@@ -38,16 +38,16 @@ func TestClosedRoomIsErasedFromDisk(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return serveOn(t, &refusedLook{Log: store}, func(s *Server) { s.timing.eraseQuiet = quiet })
+		return serveOn(t, &flakyEraseLog{Log: store}, func(s *Server) { s.timing.eraseQuiet = quiet })
 	}
 	const short = 200 * time.Millisecond
 	t.Run("while its shard runs", func(t *testing.T) {
 		addr := open(t, short)
-		ada, operator := login(t, addr, "ada"), operate(t, addr)
+		ada, operator := login(t, addr, "ada"), loginOperator(t, addr)
 		ada.join("go", nil)
-		ada.say("a1", "secret-000001-x")
+		ada.post("a1", "secret-000001-x")
 		ada.join("tea", nil)
-		if code := operator.set(comms.FactClosed, "yes"); code != "" {
+		if code := operator.setFact(comms.FactClosed, "yes"); code != "" {
 			t.Fatal(code)
 		}
 		awaitErased(t, dir, "secret-000001-")
@@ -55,7 +55,7 @@ func TestClosedRoomIsErasedFromDisk(t *testing.T) {
 	t.Run("after its shard has ended", func(t *testing.T) {
 		t.Run("closing", func(t *testing.T) {
 			addr := open(t, time.Hour)
-			ada := loginOwn(t, addr, "ada")
+			ada := loginAccount(t, addr, "ada")
 			if made, ok := ada.ask(comms.CreateRoom{Room: "attic", Description: "secret-000002-x"}).(comms.RoomCreated); !ok {
 				t.Fatalf("got %+v", made)
 			}
@@ -70,19 +70,19 @@ func TestClosedRoomIsErasedFromDisk(t *testing.T) {
 
 // TestHistoryPageReadDuringCloseIsRejected, though it was asked for and read before.
 func TestHistoryPageReadDuringCloseIsRejected(t *testing.T) {
-	log := &lateReads{gatedReads{Log: memlog.NewStore().Open(), begun: make(chan struct{}), goOn: make(chan struct{})}}
+	log := &lateReadLog{gatedReadLog{Log: memlog.NewStore().Open(), begun: make(chan struct{}), proceed: make(chan struct{})}}
 	addr := serveOn(t, log)
-	ada, bob, operator := login(t, addr, "ada"), login(t, addr, "bob"), operate(t, addr)
+	ada, bob, operator := login(t, addr, "ada"), login(t, addr, "bob"), loginOperator(t, addr)
 	ada.join("go", nil)
-	ada.say("a1", "a password")
+	ada.post("a1", "a password")
 	log.held.Store(true)
 	bob.send(comms.History{Room: "go", From: 1, Limit: 9})
 	<-log.begun
 	log.held.Store(false)
-	if code := operator.set(comms.FactClosed, "yes"); code != "" {
+	if code := operator.setFact(comms.FactClosed, "yes"); code != "" {
 		t.Fatal(code)
 	}
-	log.goOn <- struct{}{}
+	log.proceed <- struct{}{}
 	if e, ok := bob.next().(comms.Error); !ok || e.Code != comms.CodeNotAllowed {
 		t.Errorf("got %+v", e)
 	}

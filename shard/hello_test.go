@@ -14,12 +14,12 @@ import (
 
 // TestFrameLimitIsLowerBeforeHello: before hello, the shard keeps no more of a line than a hello needs.
 func TestFrameLimitIsLowerBeforeHello(t *testing.T) {
-	addr := serveOn(t, memlog.NewStore().Open(), patient)
+	addr := serveOn(t, memlog.NewStore().Open(), noTimeouts)
 	stranger := dial(t, addr)
 	if _, err := io.WriteString(stranger.nc, strings.Repeat("x", comms.MaxHelloFrame)); err != nil {
 		t.Fatal(err)
 	}
-	stranger.refused(comms.CodeFrameTooLong)
+	stranger.expectError(comms.CodeFrameTooLong)
 	if g, ok := stranger.next().(comms.Goodbye); !ok || g.Reason != comms.CodeFrameTooLong {
 		t.Errorf("got %+v", g)
 	}

@@ -47,26 +47,26 @@ func TestHistoryBurstDoesNotDisconnectRouter(t *testing.T) {
 	}
 }
 
-// busyLog is a log that calls a function after each read while it is armed, before it gives the records.
-type busyLog struct {
+// readHookLog is a log that calls a function after each read while it is armed, before it gives the records.
+type readHookLog struct {
 	roomlog.Log
 	armed     atomic.Bool
-	meanwhile func() // may read, too
+	afterRead func() // may read, too
 }
 
-func (l *busyLog) Read(ctx context.Context, partition int, room string, from uint64, limit, maxBytes int) ([]roomlog.Record, error) {
+func (l *readHookLog) Read(ctx context.Context, partition int, room string, from uint64, limit, maxBytes int) ([]roomlog.Record, error) {
 	defer l.delay()
 	return l.Log.Read(ctx, partition, room, from, limit, maxBytes)
 }
 
-func (l *busyLog) ReadBack(ctx context.Context, partition int, room string, before uint64, limit, maxBytes int) ([]roomlog.Record, error) {
+func (l *readHookLog) ReadBack(ctx context.Context, partition int, room string, before uint64, limit, maxBytes int) ([]roomlog.Record, error) {
 	defer l.delay()
 	return l.Log.ReadBack(ctx, partition, room, before, limit, maxBytes)
 }
 
-func (l *busyLog) delay() {
+func (l *readHookLog) delay() {
 	if l.armed.CompareAndSwap(true, false) {
-		l.meanwhile()
+		l.afterRead()
 		l.armed.Store(true)
 	}
 }
@@ -74,12 +74,12 @@ func (l *busyLog) delay() {
 // TestRequestsSucceedDuringContinuousEdits come at the first attempt, though a bot that owns the room edits again during each
 // read. They have the present texts.
 func TestRequestsSucceedDuringContinuousEdits(t *testing.T) {
-	log, edits := &busyLog{Log: memlog.NewStore().Open()}, 0
+	log, edits := &readHookLog{Log: memlog.NewStore().Open()}, 0
 	addr := serveOn(t, log)
 	makeOwners(t, addr, "bot")
-	operator, bot, eve := operate(t, addr), loginOwn(t, addr, "bot"), login(t, addr, "eve")
+	operator, bot, eve := loginOperator(t, addr), loginAccount(t, addr, "bot"), login(t, addr, "eve")
 	bot.join("go", nil)
-	secret, tea, spam := bot.say("b1", "a password"), bot.say("b2", "tea"), bot.say("b3", "spam")
+	secret, tea, spam := bot.post("b1", "a password"), bot.post("b2", "tea"), bot.post("b3", "spam")
 	edit := func() {
 		edits++
 		if code := bot.change(comms.ChangeOf(tea, fmt.Sprint("tea ", edits))); code != "" {
@@ -87,10 +87,10 @@ func TestRequestsSucceedDuringContinuousEdits(t *testing.T) {
 		}
 	}
 	edit()
-	if code := bot.code(comms.LeaveRoom{Room: "go"}); code != "" { // else its connection reads the log, too
+	if code := bot.errorCode(comms.LeaveRoom{Room: "go"}); code != "" { // else its connection reads the log, too
 		t.Fatal(code)
 	}
-	log.meanwhile = func() {
+	log.afterRead = func() {
 		edit()
 		if code := bot.change(comms.ChangeOf(secret, "")); code != "" {
 			t.Error(code)
@@ -118,13 +118,13 @@ func TestRequestsSucceedDuringContinuousEdits(t *testing.T) {
 
 // TestDuplicateFoundDuringMoveIsRejected is not answered: the next owner may have deleted the message.
 func TestDuplicateFoundDuringMoveIsRejected(t *testing.T) {
-	log := &lateReads{gatedReads{Log: memlog.NewStore().Open(), begun: make(chan struct{}), goOn: make(chan struct{})}}
-	server := serverOn(t, log, patient)
+	log := &lateReadLog{gatedReadLog{Log: memlog.NewStore().Open(), begun: make(chan struct{}), proceed: make(chan struct{})}}
+	server := serverOn(t, log, noTimeouts)
 	addr := server.opts.Listener.Addr().String()
-	before, ada := loginOwn(t, addr, "ada"), loginOwn(t, addr, "ada")
+	before, ada := loginAccount(t, addr, "ada"), loginAccount(t, addr, "ada")
 	before.join("go", nil)
-	seq := before.say("a1", "a word")
-	before.talkOn()
+	seq := before.post("a1", "a word")
+	before.overflowDedupWindow()
 	if code := before.change(comms.ChangeOf(seq, "a password")); code != "" {
 		t.Fatal(code)
 	}
@@ -132,14 +132,14 @@ func TestDuplicateFoundDuringMoveIsRejected(t *testing.T) {
 	log.held.Store(true)
 	ada.send(comms.SendMessage{Room: "go", ID: "a1", Content: "a word", Again: true})
 	<-log.begun // the shard finds the message among others
-	log.goOn <- struct{}{}
+	log.proceed <- struct{}{}
 	<-log.begun // and reads it
 	log.held.Store(false)
 	depose(t, server, membership.Partition("go"), roomlog.Release{})
-	if code := loginOwn(t, addr, "ada").change(comms.ChangeOf(seq, "")); code != "" {
+	if code := loginAccount(t, addr, "ada").change(comms.ChangeOf(seq, "")); code != "" {
 		t.Fatal(code)
 	}
-	log.goOn <- struct{}{}
+	log.proceed <- struct{}{}
 	for {
 		switch e := ada.next().(type) {
 		case comms.UserMessage:

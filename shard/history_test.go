@@ -12,10 +12,10 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// damagedEnd is a log that cannot read back from the end of a room.
-type damagedEnd struct{ *memlog.Log }
+// damagedTailLog is a log that cannot read back from the end of a room.
+type damagedTailLog struct{ *memlog.Log }
 
-func (damagedEnd) ReadBack(context.Context, int, string, uint64, int, int) ([]roomlog.Record, error) {
+func (damagedTailLog) ReadBack(context.Context, int, string, uint64, int, int) ([]roomlog.Record, error) {
 	return nil, roomlog.ErrDamaged
 }
 
@@ -26,12 +26,12 @@ func TestHistoryIsReadableBeforeDamagedTail(t *testing.T) {
 	first := serverOn(t, store.Open())
 	ada := login(t, first.opts.Listener.Addr().String(), "ada")
 	ada.join("go", nil)
-	ada.send(say("a1"))
+	ada.send(newMessage("a1"))
 	epoch := ada.message().Epoch
 	if err := first.opts.Log.Release(t.Context(), membership.Partition("go"), epoch, roomlog.Release{}); err != nil {
 		t.Fatal(err)
 	}
-	second := run(t, optionsOf(t, "s2", damagedEnd{store.Open()}))
+	second := run(t, optionsOf(t, "s2", damagedTailLog{store.Open()}))
 	bob := login(t, second.opts.Listener.Addr().String(), "bob")
 	page, is := bob.ask(comms.History{Room: "go", From: 1, Limit: 1}).(comms.HistoryPage)
 	if !is || len(page.Records) != 1 || page.Records[0].ID != "a1" {
@@ -55,13 +55,13 @@ func TestHistoryWhileTheRoomMoves(t *testing.T) {
 	}
 }
 
-// countedReads is a log that counts how often records are read.
-type countedReads struct {
+// readCountingLog is a log that counts how often records are read.
+type readCountingLog struct {
 	roomlog.Log
 	reads atomic.Int32
 }
 
-func (l *countedReads) Read(ctx context.Context, partition int, room string, from uint64, limit, maxBytes int) ([]roomlog.Record, error) {
+func (l *readCountingLog) Read(ctx context.Context, partition int, room string, from uint64, limit, maxBytes int) ([]roomlog.Record, error) {
 	l.reads.Add(1)
 	return l.Log.Read(ctx, partition, room, from, limit, maxBytes)
 }
@@ -69,17 +69,17 @@ func (l *countedReads) Read(ctx context.Context, partition int, room string, fro
 // TestAMessageIsReadOnceForAllItsEdits, as when a bot shows its progress in it: each read may be a
 // question to another machine.
 func TestAMessageIsReadOnceForAllItsEdits(t *testing.T) {
-	log := &countedReads{Log: memlog.NewStore().Open()}
-	bot := loginOwn(t, serveOn(t, log), "bot")
+	log := &readCountingLog{Log: memlog.NewStore().Open()}
+	bot := loginAccount(t, serveOn(t, log), "bot")
 	bot.join("go", nil)
-	seq := bot.say("b1", "0%")
+	seq := bot.post("b1", "0%")
 	const edits = 20
 	for i := range edits {
 		if code := bot.change(comms.ChangeOf(seq, fmt.Sprint(i+1, "%"))); code != "" {
 			t.Fatal(code)
 		}
 	}
-	bot.say("end", "x") // until then the bot's connection may read the log for what it missed
+	bot.post("end", "x") // until then the bot's connection may read the log for what it missed
 	before := log.reads.Load()
 	for e := bot.ask(comms.History{Room: "go", From: seq + 1, Limit: edits}); ; e = bot.next() {
 		if page, ok := e.(comms.HistoryPage); ok {

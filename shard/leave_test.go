@@ -23,15 +23,15 @@ func TestMessagesAreAcknowledgedBeforeLeave(t *testing.T) {
 		"quit": {comms.Quit{}, func(e comms.Event) bool { _, is := e.(comms.Goodbye); return is }},
 	} {
 		t.Run(name, func(t *testing.T) {
-			log := newGated()
-			server := serverOn(t, log, patient)
+			log := newGatedAppendLog()
+			server := serverOn(t, log, noTimeouts)
 			ada, bob := login(t, server.opts.Listener.Addr().String(), "ada"), login(t, server.opts.Listener.Addr().String(), "bob")
 			ada.join("go", nil)
 			bob.join("go", nil)
 			log.armed.Store(true)
-			bob.send(say("b1"))
+			bob.send(newMessage("b1"))
 			<-log.begun
-			ada.send(say("a1"), c.last)
+			ada.send(newMessage("a1"), c.last)
 			p := server.findPartition(membership.Partition("go"))
 			await(t, "ada's message waits", func() bool {
 				p.mu.Lock()
@@ -58,7 +58,7 @@ func TestMessagesAreAcknowledgedBeforeLeave(t *testing.T) {
 // TestLeaveDoesNotWaitForStuckAppend: the log does not answer for an earlier message.
 func TestLeaveDoesNotWaitForStuckAppend(t *testing.T) {
 	t.Parallel()
-	log := newGated()
+	log := newGatedAppendLog()
 	ada, bob := queueAfterAnother(t, log, serveOn(t, log))
 	ada.send(comms.LeaveRoom{Room: "go"})
 	if e := ada.next(); e != comms.Event(comms.RoomLeft{Room: "go"}) {
@@ -72,14 +72,14 @@ func TestLeaveDoesNotWaitForStuckAppend(t *testing.T) {
 // for came in one write with leave_room for two rooms.
 func TestLeavingDoesNotWaitForTheSessionsOwnCommit(t *testing.T) {
 	t.Parallel()
-	log := newGated()
+	log := newGatedAppendLog()
 	ada := login(t, serveOn(t, log), "ada")
 	rooms := []string{"go", "tea"}
 	for _, room := range rooms {
 		ada.join(room, nil)
 	}
 	log.armed.Store(true)
-	said := []comms.Command{say("a1")}
+	said := []comms.Command{newMessage("a1")}
 	for _, room := range rooms {
 		said = append(said, comms.LeaveRoom{Room: room})
 	}

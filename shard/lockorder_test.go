@@ -45,7 +45,7 @@ func TestTopicsChangeWhileRoomsAreLocated(t *testing.T) {
 	addr := serveOn(t, memlog.NewStore().Open())
 	ada := login(t, addr, "ada")
 	ada.join("go", nil)
-	commands := map[*talker]func(i int) comms.Command{
+	commands := map[*testClient]func(i int) comms.Command{
 		ada: func(i int) comms.Command { return comms.SetTopic{Room: "go", Topic: "gophers", ID: fmt.Sprint("t", i)} },
 	}
 	for _, user := range []string{"bob", "carol", "eve"} {

@@ -30,40 +30,40 @@ func inUse() (m runtime.MemStats, sum uint64) {
 	return m, m.HeapAlloc + m.MSpanInuse
 }
 
-// personBytes bounds what a silent session in 5 rooms costs together with the room that its
+// accountSessionBytes bounds what a silent session in 5 rooms costs together with the room that its
 // person alone is in.
-const personBytes = 6400
+const accountSessionBytes = 6400
 
 // TestIdleSessionMemoryIsBounded: the peers are bare sockets, which use no memory of the Go
 // runtime.
 func TestIdleSessionMemoryIsBounded(t *testing.T) {
-	t.Run("of a guest", func(t *testing.T) { measureSilence(t, serveChanged(t, parkSoon), false, sessionBytes) })
+	t.Run("of a guest", func(t *testing.T) { checkIdleMemory(t, serveWith(t, parkSoon), false, sessionBytes) })
 	t.Run("with a personal room", func(t *testing.T) {
 		opts := optionsOn(t, memlog.NewStore().Open())
 		opts.Accounts = accounts.New()
-		for i := range silentSessions {
+		for i := range idleSessions {
 			user := fmt.Sprint("user", i)
-			opts.Accounts.Apply(comms.Position{Seq: uint64(i) + 1, Epoch: 1}, comms.Fact{Key: user, Value: ownKey(user)}, true)
+			opts.Accounts.Apply(comms.Position{Seq: uint64(i) + 1, Epoch: 1}, comms.Fact{Key: user, Value: accountKey(user)}, true)
 		}
 		addr := run(t, opts, parkSoon).opts.Listener.Addr().String()
-		operator, opened := operate(t, addr), map[int]bool{} // personal rooms lie in all partitions, and are few in each here
+		operator, opened := loginOperator(t, addr), map[int]bool{} // personal rooms lie in all partitions, and are few in each here
 		for i := 0; len(opened) < membership.Partitions; i++ {
 			if name := fmt.Sprint("opens-", i); !opened[membership.Partition(name)] {
 				opened[membership.Partition(name)] = true
-				operator.code(comms.CreateRoom{Room: name})
+				operator.errorCode(comms.CreateRoom{Room: name})
 			}
 		}
-		measureSilence(t, addr, true, personBytes)
+		checkIdleMemory(t, addr, true, accountSessionBytes)
 	})
 }
 
-// silentSessions is how many sessions are measured.
-const silentSessions = 600
+// idleSessions is how many sessions are measured.
+const idleSessions = 600
 
-// measureSilence fails if a silent session costs more than limit. If the name is its own, it is in
+// checkIdleMemory fails if a silent session costs more than limit. If the name is its own, it is in
 // its personal room, too.
-func measureSilence(t *testing.T, addr string, own bool, limit uint64) {
-	const sessions, rooms, each = silentSessions, 24, 5
+func checkIdleMemory(t *testing.T, addr string, own bool, limit uint64) {
+	const sessions, rooms, each = idleSessions, 24, 5
 	founder := login(t, addr, "founder")
 	for r := range rooms {
 		if e, ok := founder.ask(comms.CreateRoom{Room: fmt.Sprint("room-", r)}).(comms.RoomCreated); !ok {
@@ -83,7 +83,7 @@ func measureSilence(t *testing.T, addr string, own bool, limit uint64) {
 	for i := range sessions {
 		user, key := fmt.Sprint("user", i), ""
 		if own {
-			key = ownKey(user)
+			key = accountKey(user)
 		}
 		fds = append(fds, attach(t, addr, user, key, i, each, rooms, buf))
 	}

@@ -29,21 +29,21 @@ func TestRejectedEditsAndReactionsAreNotAudited(t *testing.T) {
 		return nil
 	}
 	addr, key := run(t, opts).opts.Listener.Addr().String(), newKey(t)
-	secret, bob := operate(t, addr), login(t, addr, "bob")
+	secret, bob := loginOperator(t, addr), login(t, addr, "bob")
 	for _, do := range []string{comms.ClaimName, comms.AppointName} {
-		if code := secret.changeName(comms.ChangeName{User: "ada", Do: do, Key: key}); code != "" {
+		if code := secret.changeAccount(comms.ChangeName{User: "ada", Do: do, Key: key}); code != "" {
 			t.Fatalf("%s: %s", do, code)
 		}
 	}
 	bob.join("go", nil)
-	said := bob.say("1", "hi")
+	said := bob.post("1", "hi")
 	ada := loginAs(t, addr, "ada", key, "")
 	for _, step := range []struct{ key, value, want string }{
 		{comms.DeletionOf(said).Key, "ho", comms.CodeNotAllowed},
 		{comms.DeletionOf(said).Key, "", ""},
 		{comms.Reaction{Seq: said, Emoji: "👍"}.Fact().Key, "", comms.CodeNotAllowed}, // there is nothing any more
 	} {
-		if code := ada.set(step.key, step.value); code != step.want {
+		if code := ada.setFact(step.key, step.value); code != step.want {
 			t.Errorf("%+v: got %q", step, code)
 		}
 	}

@@ -12,14 +12,14 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// leaderless is a log that does not answer for its partitions, or for its rooms, and takes
+// leaderlessLog is a log that does not answer for its partitions, or for its rooms, and takes
 // 2 s to notice that each time, like JetStream when a stream has no leader.
-type leaderless struct {
+type leaderlessLog struct {
 	roomlog.Log
 	partitions, rooms atomic.Bool
 }
 
-func (l *leaderless) answer(ctx context.Context, away *atomic.Bool) error {
+func (l *leaderlessLog) failIfDown(ctx context.Context, away *atomic.Bool) error {
 	if !away.Load() {
 		return nil
 	}
@@ -30,15 +30,15 @@ func (l *leaderless) answer(ctx context.Context, away *atomic.Bool) error {
 	return roomlog.ErrRefused
 }
 
-func (l *leaderless) Owner(ctx context.Context, partition int) (roomlog.Owner, error) {
-	if err := l.answer(ctx, &l.partitions); err != nil {
+func (l *leaderlessLog) Owner(ctx context.Context, partition int) (roomlog.Owner, error) {
+	if err := l.failIfDown(ctx, &l.partitions); err != nil {
 		return roomlog.Owner{}, err
 	}
 	return l.Log.Owner(ctx, partition)
 }
 
-func (l *leaderless) Head(ctx context.Context, partition int, room string) (roomlog.Position, roomlog.RoomInfo, error) {
-	if err := l.answer(ctx, &l.rooms); err != nil {
+func (l *leaderlessLog) Head(ctx context.Context, partition int, room string) (roomlog.Position, roomlog.RoomInfo, error) {
+	if err := l.failIfDown(ctx, &l.rooms); err != nil {
 		return roomlog.Position{}, roomlog.RoomInfo{}, err
 	}
 	return l.Log.Head(ctx, partition, room)
@@ -50,13 +50,13 @@ func TestCommandsDoNotQueueDuringStorageOutage(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		room string
-		away func(*leaderless) *atomic.Bool
+		away func(*leaderlessLog) *atomic.Bool
 	}{
-		"of a partition": {"go", func(l *leaderless) *atomic.Bool { return &l.partitions }},
-		"of a room":      {"quiet", func(l *leaderless) *atomic.Bool { return &l.rooms }},
+		"of a partition": {"go", func(l *leaderlessLog) *atomic.Bool { return &l.partitions }},
+		"of a room":      {"quiet", func(l *leaderlessLog) *atomic.Bool { return &l.rooms }},
 	} {
 		t.Run(name, func(t *testing.T) {
-			log := &leaderless{Log: memlog.NewStore().Open()}
+			log := &leaderlessLog{Log: memlog.NewStore().Open()}
 			server := serverOn(t, log)
 			addr := server.opts.Listener.Addr().String()
 			if e, ok := login(t, addr, "eve").ask(comms.CreateRoom{Room: "quiet"}).(comms.RoomCreated); !ok {

@@ -15,38 +15,38 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// lines is a log that tests read while it is written.
-type lines struct {
+// logBuffer is a log that tests read while it is written.
+type logBuffer struct {
 	mu sync.Mutex
 	b  bytes.Buffer
 }
 
-func (l *lines) Write(line []byte) (int, error) {
+func (l *logBuffer) Write(line []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.b.Write(line)
 }
 
-func (l *lines) String() string {
+func (l *logBuffer) String() string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.b.String()
 }
 
 // logger writes all that is said to l, Debug included.
-func (l *lines) logger() *slog.Logger {
+func (l *logBuffer) logger() *slog.Logger {
 	return slog.New(slog.NewTextHandler(l, &slog.HandlerOptions{Level: slog.LevelDebug}))
 }
 
-// headless is a log that has no heads of rooms while away is set.
-type headless struct {
+// failingHeadLog is a log that has no heads of rooms while away is set.
+type failingHeadLog struct {
 	*memlog.Log
-	away atomic.Bool
+	down atomic.Bool
 }
 
 // Head finds the rooms of the rooms file when a partition is opened.
-func (l *headless) Head(ctx context.Context, partition int, room string) (roomlog.Position, roomlog.RoomInfo, error) {
-	if l.away.Load() {
+func (l *failingHeadLog) Head(ctx context.Context, partition int, room string) (roomlog.Position, roomlog.RoomInfo, error) {
+	if l.down.Load() {
 		return roomlog.Position{}, roomlog.RoomInfo{}, roomlog.ErrRefused
 	}
 	return l.Log.Head(ctx, partition, room)
@@ -55,35 +55,35 @@ func (l *headless) Head(ctx context.Context, partition int, room string) (roomlo
 // TestOutageIsLoggedOnceForAllCommands: every command is refused.
 func TestOutageIsLoggedOnceForAllCommands(t *testing.T) {
 	t.Parallel()
-	log, said := &headless{Log: memlog.NewStore().Open()}, &lines{}
+	log, logs := &failingHeadLog{Log: memlog.NewStore().Open()}, &logBuffer{}
 	opts := optionsOn(t, log)
-	opts.Logger, opts.Ownership.Logger = said.logger(), said.logger()
+	opts.Logger, opts.Ownership.Logger = logs.logger(), logs.logger()
 	c := login(t, run(t, opts).opts.Listener.Addr().String(), "ada")
-	log.away.Store(true)
+	log.down.Store(true)
 	for i := range 5 {
 		if e, ok := c.ask(comms.JoinRoom{Room: "go"}).(comms.Error); !ok || e.Code != comms.CodeStorage {
 			t.Fatalf("join %d: got %+v, want %s", i, e, comms.CodeStorage)
 		}
 	}
-	log.away.Store(false)
+	log.down.Store(false)
 	log.CutOff(true)
 	for i := range 2 {
 		if e, ok := c.ask(comms.CreateRoom{Room: fmt.Sprint("new-", i)}).(comms.Error); !ok || e.Code != comms.CodeStorage {
 			t.Fatalf("create %d: got %+v, want %s", i, e, comms.CodeStorage)
 		}
 	}
-	if n := strings.Count(said.String(), "level=WARN"); n != 2 { // of opening, and of taking over
-		t.Errorf("%d warnings, want 2:\n%s", n, said)
+	if n := strings.Count(logs.String(), "level=WARN"); n != 2 { // of opening, and of taking over
+		t.Errorf("%d warnings, want 2:\n%s", n, logs)
 	}
 }
 
 // TestMessageRejectedBeforeQueueingIsCounted among those that the store did not take.
 func TestMessageRejectedBeforeQueueingIsCounted(t *testing.T) {
 	t.Parallel()
-	log := &headless{Log: memlog.NewStore().Open()}
+	log := &failingHeadLog{Log: memlog.NewStore().Open()}
 	server := run(t, optionsOn(t, log))
 	c := login(t, server.opts.Listener.Addr().String(), "ada")
-	log.away.Store(true)
+	log.down.Store(true)
 	if e, ok := c.ask(comms.SendMessage{Room: "go", ID: "1", Content: "hello"}).(comms.Error); !ok || e.Code != comms.CodeStorage {
 		t.Fatalf("got %+v, want %s", e, comms.CodeStorage)
 	}

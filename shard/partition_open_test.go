@@ -12,17 +12,17 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// hanging is a log that, once it is silent, hangs when the next room's head is read.
-type hanging struct {
+// hangingHeadLog is a log that, once it is silent, hangs when the next room's head is read.
+type hangingHeadLog struct {
 	roomlog.Log
-	silent        atomic.Bool
-	asked, answer chan struct{}
+	armed          atomic.Bool
+	begun, unblock chan struct{}
 }
 
-func (l *hanging) Head(ctx context.Context, partition int, room string) (roomlog.Position, roomlog.RoomInfo, error) {
-	if l.silent.CompareAndSwap(true, false) {
-		close(l.asked)
-		<-l.answer
+func (l *hangingHeadLog) Head(ctx context.Context, partition int, room string) (roomlog.Position, roomlog.RoomInfo, error) {
+	if l.armed.CompareAndSwap(true, false) {
+		close(l.begun)
+		<-l.unblock
 	}
 	return l.Log.Head(ctx, partition, room)
 }
@@ -30,14 +30,14 @@ func (l *hanging) Head(ctx context.Context, partition int, room string) (roomlog
 // TestStopIsBoundedWhileARoomIsRead: Stop returns at its deadline, though the log does not
 // answer.
 func TestStopIsBoundedWhileARoomIsRead(t *testing.T) {
-	log := &hanging{Log: memlog.NewStore().Open(), asked: make(chan struct{}), answer: make(chan struct{})}
-	s := serverOn(t, log, patient)
+	log := &hangingHeadLog{Log: memlog.NewStore().Open(), begun: make(chan struct{}), unblock: make(chan struct{})}
+	s := serverOn(t, log, noTimeouts)
 	partition := membership.Partition("go")
 	p, err := s.holdPartition(t.Context(), partition)
 	if err != nil {
 		t.Fatal(err)
 	}
-	log.silent.Store(true)
+	log.armed.Store(true)
 	loaded := make(chan struct{})
 	go func() {
 		defer close(loaded)
@@ -45,7 +45,7 @@ func TestStopIsBoundedWhileARoomIsRead(t *testing.T) {
 			p.mu.Unlock()
 		}
 	}()
-	<-log.asked
+	<-log.begun
 	stopped := make(chan error, 1)
 	go func() {
 		ctx, cancel := context.WithTimeout(context.Background(), 20*time.Millisecond)
@@ -61,7 +61,7 @@ func TestStopIsBoundedWhileARoomIsRead(t *testing.T) {
 	case <-time.After(time.Minute):
 		t.Error("it waits for a log that does not answer, long after its deadline")
 	}
-	close(log.answer)
+	close(log.unblock)
 	<-loaded
 }
 
@@ -72,14 +72,14 @@ func TestStuckCommandDoesNotDelayEarlierResponses(t *testing.T) {
 		comms.JoinRoom{Room: "new"}, comms.Locate{Room: "new"}, comms.History{Room: "new", Limit: 1}, comms.SendMessage{Room: "new", ID: "a2", Content: "2"},
 	} {
 		t.Run(hangs.CommandType(), func(t *testing.T) {
-			log := &hanging{Log: memlog.NewStore().Open(), asked: make(chan struct{}), answer: make(chan struct{})}
+			log := &hangingHeadLog{Log: memlog.NewStore().Open(), begun: make(chan struct{}), unblock: make(chan struct{})}
 			addr := serveOn(t, log)
-			t.Cleanup(func() { close(log.answer) }) // or the shard would not end
+			t.Cleanup(func() { close(log.unblock) }) // or the shard would not end
 			bob, ada := login(t, addr, "bob"), login(t, addr, "ada")
 			bob.join("go", nil)
-			log.silent.Store(true)
+			log.armed.Store(true)
 			ada.send(comms.Ping{N: 1}, comms.JoinRoom{Room: "go"}, comms.SendMessage{Room: "go", ID: "a1", Content: "1"}, hangs)
-			<-log.asked
+			<-log.begun
 			if e := ada.next(); e != comms.Event(comms.PongEvent{N: 1}) {
 				t.Errorf("got %+v, want a pong", e)
 			}

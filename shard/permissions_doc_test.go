@@ -14,11 +14,11 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// pagePeople are the columns of the table on the page about people and rooms. The roles stand in the room #go.
-var pagePeople = []struct{ user, role string }{{"olga", ""}, {"ada", comms.RoleOwner}, {"meg", comms.RoleMember}, {"pia", ""}, {"new", ""}, {"gus", ""}, {"eve", comms.RoleBanned}}
+// documentedUsers are the columns of the table on the page about people and rooms. The roles stand in the room #go.
+var documentedUsers = []struct{ user, role string }{{"olga", ""}, {"ada", comms.RoleOwner}, {"meg", comms.RoleMember}, {"pia", ""}, {"new", ""}, {"gus", ""}, {"eve", comms.RoleBanned}}
 
-// seedNames stores who has a name of their own, and since when: only that of new is new, gus is a guest.
-func seedNames(t *testing.T, store *memlog.Store) {
+// seedAccounts stores who has a name of their own, and since when: only that of new is new, gus is a guest.
+func seedAccounts(t *testing.T, store *memlog.Store) {
 	t.Helper()
 	log, partition := store.Open(), membership.Partition(accounts.Room)
 	owner, err := log.Acquire(t.Context(), partition, roomlog.Owner{}, roomlog.Owner{Name: "seed", Boot: "seed"})
@@ -26,13 +26,13 @@ func seedNames(t *testing.T, store *memlog.Store) {
 		t.Fatal(err)
 	}
 	records := []roomlog.Record{{Room: accounts.Room, Kind: roomlog.KindCreated}}
-	for _, who := range pagePeople {
-		entry := comms.Fact{Key: who.user, Value: fmt.Sprint(ownKey(who.user), " since:", time.Now().Add(-48*time.Hour).UnixMilli())}
+	for _, who := range documentedUsers {
+		entry := comms.Fact{Key: who.user, Value: fmt.Sprint(accountKey(who.user), " since:", time.Now().Add(-48*time.Hour).UnixMilli())}
 		switch who.user {
 		case "gus":
 			continue
 		case "new":
-			entry.Value = fmt.Sprint(ownKey(who.user), " since:", time.Now().UnixMilli())
+			entry.Value = fmt.Sprint(accountKey(who.user), " since:", time.Now().UnixMilli())
 		case "olga":
 			entry.Value += " operator"
 		}
@@ -53,19 +53,19 @@ func TestDocumentedPermissionsMatchBehaviour(t *testing.T) {
 		t.Fatal(err)
 	}
 	store := memlog.NewStore()
-	seedNames(t, store)
+	seedAccounts(t, store)
 	addr := serveOn(t, store.Open())
-	operator, victim := operate(t, addr), login(t, addr, "victim")
+	operator, victim := loginOperator(t, addr), login(t, addr, "victim")
 	victim.join("go", nil)
-	talkers := make([]*talker, len(pagePeople))
-	for i, who := range pagePeople {
-		if talkers[i] = loginAs(t, addr, who.user, ownKey(who.user), ""); who.user == "gus" {
-			talkers[i] = login(t, addr, who.user)
+	clients := make([]*testClient, len(documentedUsers))
+	for i, who := range documentedUsers {
+		if clients[i] = loginAs(t, addr, who.user, accountKey(who.user), ""); who.user == "gus" {
+			clients[i] = login(t, addr, who.user)
 		}
 		if who.role != "" {
-			operator.set(comms.FactRole+who.user, who.role)
+			operator.setFact(comms.FactRole+who.user, who.role)
 		}
-		talkers[i].send(comms.JoinRoom{Room: "go"})
+		clients[i].send(comms.JoinRoom{Room: "go"})
 	}
 	say := func(string) comms.Command {
 		return comms.SendMessage{Room: "go", ID: comms.NewSessionID(), Content: "hi"}
@@ -85,11 +85,11 @@ func TestDocumentedPermissionsMatchBehaviour(t *testing.T) {
 			return comms.SetFact{Room: "go", Key: comms.FactRole + "banned-by-" + user, Value: comms.RoleBanned, Tag: "t"}
 		}},
 		"delete what others have said": {by: func(string) comms.Command {
-			return comms.SetFact{Room: "go", Key: comms.DeletionOf(victim.say(comms.NewSessionID(), "spam")).Key, Tag: "t"}
+			return comms.SetFact{Room: "go", Key: comms.DeletionOf(victim.post(comms.NewSessionID(), "spam")).Key, Tag: "t"}
 		}},
-		"see a private room from outside": {by: func(string) comms.Command { return comms.History{Room: board, Limit: 1, Tag: "t"} }},
+		"see a private room from outside": {by: func(string) comms.Command { return comms.History{Room: privateRoom, Limit: 1, Tag: "t"} }},
 	}
-	if code := operator.code(comms.CreateRoom{Room: board}); code != "" {
+	if code := operator.errorCode(comms.CreateRoom{Room: privateRoom}); code != "" {
 		t.Fatal(code)
 	}
 	_, table, _ := strings.Cut(string(page), "| May | ")
@@ -101,25 +101,25 @@ func TestDocumentedPermissionsMatchBehaviour(t *testing.T) {
 	for _, line := range lines {
 		cells := strings.Split(strings.Trim(line, "| "), " | ")
 		act, known := acts[cells[0]]
-		if !known || len(cells) != len(talkers)+1 {
+		if !known || len(cells) != len(clients)+1 {
 			t.Errorf("the test does not know how to %s, or its columns are others", cells[0])
 			continue
 		}
-		operator.set(comms.FactGuests, act.speak)
-		for i, by := range talkers {
+		operator.setFact(comms.FactGuests, act.speak)
+		for i, by := range clients {
 			got := "no"
-			if by.may(act.by(pagePeople[i].user)) {
+			if by.isAllowed(act.by(documentedUsers[i].user)) {
 				got = "yes"
 			}
 			if got != cells[i+1] {
-				t.Errorf("%s: %s: %s, and the page says %s", cells[0], pagePeople[i].user, got, cells[i+1])
+				t.Errorf("%s: %s: %s, and the page says %s", cells[0], documentedUsers[i].user, got, cells[i+1])
 			}
 		}
 	}
 }
 
-// may gives a command, and reports whether it is carried out. What others do meanwhile is dropped.
-func (c *talker) may(command comms.Command) bool {
+// isAllowed gives a command, and reports whether it is carried out. What others do meanwhile is dropped.
+func (c *testClient) isAllowed(command comms.Command) bool {
 	c.t.Helper()
 	c.send(command)
 	var id string

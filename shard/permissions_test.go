@@ -12,8 +12,8 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// operate is login as an operator.
-func operate(t *testing.T, addr string) *talker {
+// loginOperator is login as an operator.
+func loginOperator(t *testing.T, addr string) *testClient {
 	t.Helper()
 	c := dial(t, addr)
 	ticket, _ := keys.Issue(comms.AsOperator, "operator", time.Now())
@@ -24,9 +24,9 @@ func operate(t *testing.T, addr string) *talker {
 	return c
 }
 
-// set sets a fact about #go and returns the code of the refusal, "" if it is done. Records
+// setFact sets a fact about #go and returns the code of the refusal, "" if it is done. Records
 // that come meanwhile are dropped.
-func (c *talker) set(key, value string) string {
+func (c *testClient) setFact(key, value string) string {
 	c.t.Helper()
 	for e := c.ask(comms.SetFact{Room: "go", Key: key, Value: value, Tag: "set"}); ; e = c.next() {
 		switch e := e.(type) {
@@ -48,10 +48,10 @@ func (c *talker) set(key, value string) string {
 // makeOwners makes users owners of #go, whose names become their own.
 func makeOwners(t *testing.T, addr string, users ...string) {
 	t.Helper()
-	claimNames(t, addr, users...)
-	operator := operate(t, addr)
+	registerAccounts(t, addr, users...)
+	operator := loginOperator(t, addr)
 	for _, user := range users {
-		if code := operator.set(comms.FactRole+user, comms.RoleOwner); code != "" {
+		if code := operator.setFact(comms.FactRole+user, comms.RoleOwner); code != "" {
 			t.Fatalf("%s becomes no owner: %s", user, code)
 		}
 	}
@@ -85,12 +85,12 @@ func TestPermissionMatrix(t *testing.T) {
 		people.Check()
 	})
 	t.Run("within one batch", func(t *testing.T) {
-		log := newGated()
+		log := newGatedAppendLog()
 		addr := serveOn(t, log)
 		people := rightstest.Prepare(t, keys, addr)
-		bystander := operate(t, addr)
+		bystander := loginOperator(t, addr)
 		for _, room := range rightstest.Rooms() {
-			bystander.code(comms.JoinRoom{Room: room})
+			bystander.errorCode(comms.JoinRoom{Room: room})
 		}
 		people.CheckWithinBatch(func(room string) (release func()) {
 			log.armed.Store(true)
@@ -109,9 +109,9 @@ func TestOperatorLookalikeNamesAreRejected(t *testing.T) {
 	for _, name := range []string{"operator", "0perator"} {
 		guest := dial(t, addr)
 		guest.send(comms.Hello{Version: comms.Version, User: name, Ticket: ticketOf(name, "")})
-		guest.refused(comms.CodeBadUser)
-		for _, by := range []*talker{operate(t, addr), loginOwn(t, addr, "ada")} {
-			if code := by.set(comms.FactRole+name, comms.RoleOwner); code != comms.CodeNotAllowed {
+		guest.expectError(comms.CodeBadUser)
+		for _, by := range []*testClient{loginOperator(t, addr), loginAccount(t, addr, "ada")} {
+			if code := by.setFact(comms.FactRole+name, comms.RoleOwner); code != comms.CodeNotAllowed {
 				t.Errorf("%s becomes an owner: %q", name, code)
 			}
 		}
@@ -122,18 +122,18 @@ func TestOperatorLookalikeNamesAreRejected(t *testing.T) {
 // tries to come back. All others see the operator's name.
 func TestBanRemovesUserFromRoom(t *testing.T) {
 	addr := serveOn(t, memlog.NewStore().Open())
-	operator, ada, eve, eve2 := operate(t, addr), login(t, addr, "ada"), login(t, addr, "eve"), login(t, addr, "eve")
-	for _, c := range []*talker{ada, eve, eve2} {
+	operator, ada, eve, eve2 := loginOperator(t, addr), login(t, addr, "ada"), login(t, addr, "eve"), login(t, addr, "eve")
+	for _, c := range []*testClient{ada, eve, eve2} {
 		c.join("go", nil)
 	}
 	eve.join("tea", nil)
-	if code := operator.set("role.eve", comms.RoleBanned); code != "" {
+	if code := operator.setFact("role.eve", comms.RoleBanned); code != "" {
 		t.Fatal(code)
 	}
 	if m := ada.message(); m.User != "operator" || m.Content != "banned eve" || m.Fields != (comms.Fact{Key: "role.eve", Value: comms.RoleBanned}).Fields() {
 		t.Errorf("ada got %+v", m)
 	}
-	for _, c := range []*talker{eve, eve2} {
+	for _, c := range []*testClient{eve, eve2} {
 		e := c.next()
 		if _, told := e.(comms.UserMessage); told { // of the ban, while she was in
 			e = c.next()
@@ -151,7 +151,7 @@ func TestBanRemovesUserFromRoom(t *testing.T) {
 	}
 	eve.send(comms.SendMessage{Room: "tea", ID: "1", Content: "still here"})
 	eve.awaitMessages("1")
-	if code := operator.set("role.eve", ""); code != "" {
+	if code := operator.setFact("role.eve", ""); code != "" {
 		t.Fatal(code)
 	}
 	eve.join("go", nil)
@@ -163,14 +163,14 @@ func TestFactsRequireUpgradedStorage(t *testing.T) {
 	if err := log.SetVersion(t.Context(), roomlog.VersionFirst); err != nil {
 		t.Fatal(err)
 	}
-	operator := operate(t, serveOn(t, log))
-	if code := operator.set("role.eve", comms.RoleBanned); code != comms.CodeNotAllowed {
+	operator := loginOperator(t, serveOn(t, log))
+	if code := operator.setFact("role.eve", comms.RoleBanned); code != comms.CodeNotAllowed {
 		t.Errorf("got %q", code)
 	}
 	if err := log.SetVersion(t.Context(), roomlog.VersionFacts); err != nil {
 		t.Fatal(err)
 	}
-	if code := operator.set("role.eve", comms.RoleBanned); code != "" {
+	if code := operator.setFact("role.eve", comms.RoleBanned); code != "" {
 		t.Errorf("got %q", code)
 	}
 }

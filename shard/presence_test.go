@@ -9,10 +9,10 @@ import (
 
 func TestPresenceDistinguishesAccountsFromGuests(t *testing.T) {
 	addr := serveOn(t, memlog.NewStore().Open())
-	claimNames(t, addr, "ada")
+	registerAccounts(t, addr, "ada")
 	guest := login(t, addr, "gus")
 	guest.join("go", nil)
-	loginOwn(t, addr, "ada").join("go", nil)
+	loginAccount(t, addr, "ada").join("go", nil)
 	for {
 		if e := guest.nextPresence(); slices.Contains(e.Joined, "ada") {
 			if !slices.Equal(e.Own, []string{"ada"}) {

@@ -18,40 +18,40 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-const board = "board~k3f9q2x7"
+const privateRoom = "board~k3f9q2x7"
 
-// ownKey is the public key of a user.
-func ownKey(user string) string {
+// accountKey is the public key of a user.
+func accountKey(user string) string {
 	return base64.RawURLEncoding.EncodeToString(fmt.Appendf(nil, "%-32s", user))
 }
 
-// privately runs a shard for people with names of their own.
-func privately(t *testing.T, log *countingLog, users ...string) (addr string) {
+// serveWithAccounts runs a shard for people with names of their own.
+func serveWithAccounts(t *testing.T, log *countingLog, users ...string) (addr string) {
 	t.Helper()
-	return privateServer(t, log, users...).opts.Listener.Addr().String()
+	return serverWithAccounts(t, log, users...).opts.Listener.Addr().String()
 }
 
-// privateServer is privately, and returns the shard.
-func privateServer(t *testing.T, log *countingLog, users ...string) *Server {
+// serverWithAccounts is privately, and returns the shard.
+func serverWithAccounts(t *testing.T, log *countingLog, users ...string) *Server {
 	t.Helper()
 	server := serverOn(t, log)
-	claimNames(t, server.opts.Listener.Addr().String(), users...)
+	registerAccounts(t, server.opts.Listener.Addr().String(), users...)
 	return server
 }
 
-// claimNames makes names the users' own.
-func claimNames(t *testing.T, addr string, users ...string) {
+// registerAccounts makes names the users' own.
+func registerAccounts(t *testing.T, addr string, users ...string) {
 	t.Helper()
-	operator := operate(t, addr)
+	operator := loginOperator(t, addr)
 	for _, user := range users {
-		if got := operator.code(comms.ChangeName{User: user, Do: comms.ClaimName, Key: ownKey(user)}); got != "" {
+		if got := operator.errorCode(comms.ChangeName{User: user, Do: comms.ClaimName, Key: accountKey(user)}); got != "" {
 			t.Fatalf("%s gets no name: %s", user, got)
 		}
 	}
 }
 
-// sameButAbsent returns a name like room's, in the same partition, of a room that nobody has made.
-func sameButAbsent(room string) string {
+// similarUnusedName returns a name like room's, in the same partition, of a room that nobody has made.
+func similarUnusedName(room string) string {
 	for i := 0; ; i++ {
 		name := fmt.Sprintf("%s%04d", room[:len(room)-4], i)
 		if strings.HasPrefix(room, "ada+") || strings.HasPrefix(room, "@") {
@@ -68,12 +68,12 @@ func sameButAbsent(room string) string {
 // of the names alone has read nothing.
 func TestPrivateRoomLooksNonexistentToOutsiders(t *testing.T) {
 	log := &countingLog{Log: memlog.NewStore().Open(), wait: func() {}}
-	addr := privately(t, log, "ada", "bob", "eve")
-	ada := loginOwn(t, addr, "ada")
-	if e := ada.ask(comms.CreateRoom{Room: board}); e.EventType() != "room_created" {
+	addr := serveWithAccounts(t, log, "ada", "bob", "eve")
+	ada := loginAccount(t, addr, "ada")
+	if e := ada.ask(comms.CreateRoom{Room: privateRoom}); e.EventType() != "room_created" {
 		t.Fatalf("got %+v", e)
 	}
-	for _, room := range []string{board, "ada+bob", "@ada"} {
+	for _, room := range []string{privateRoom, "ada+bob", "@ada"} {
 		ada.join(room, nil)
 		ada.send(comms.SendMessage{Room: room, ID: "x.1", Content: "the secret plan"})
 		ada.awaitMessages("x.1")
@@ -84,20 +84,20 @@ func TestPrivateRoomLooksNonexistentToOutsiders(t *testing.T) {
 	}
 	named := regexp.MustCompile(`^\{"_ct":"(\w+)".*"r":"([^"]+)"`)
 	tried := map[string]bool{}
-	for _, who := range []*talker{loginOwn(t, addr, "eve"), login(t, addr, "gus")} {
+	for _, who := range []*testClient{loginAccount(t, addr, "eve"), login(t, addr, "gus")} {
 		answers := bufio.NewReader(who.nc)
 		for line := range strings.Lines(string(page)) {
 			parts := named.FindStringSubmatch(line)
 			if parts == nil {
 				continue
 			}
-			for _, room := range []string{board, "ada+bob", "@ada"} {
-				if parts[1] == "create_room" && room == board {
+			for _, room := range []string{privateRoom, "ada+bob", "@ada"} {
+				if parts[1] == "create_room" && room == privateRoom {
 					continue
 				}
 				tried[parts[1]] = true
 				var got [2]string
-				for i, name := range []string{room, sameButAbsent(room)} {
+				for i, name := range []string{room, similarUnusedName(room)} {
 					before := log.heads.Load() + log.reads.Load()
 					if _, err := io.WriteString(who.nc, strings.Replace(line, `"r":"`+parts[2], `"r":"`+name, 1)); err != nil {
 						t.Fatal(err)
@@ -106,7 +106,7 @@ func TestPrivateRoomLooksNonexistentToOutsiders(t *testing.T) {
 					if err != nil {
 						t.Fatal(err)
 					}
-					byName := room != board && strings.HasPrefix(answer, `{"_et":"error"`)
+					byName := room != privateRoom && strings.HasPrefix(answer, `{"_et":"error"`)
 					if read := log.heads.Load() + log.reads.Load() - before; byName && read > 0 {
 						t.Errorf("%s for %s reads %d times", parts[1], name, read)
 					}
@@ -135,20 +135,20 @@ func TestInvitationIsDeliveredDespiteSpam(t *testing.T) {
 	for i := range strangers {
 		strangers[i] = fmt.Sprint("raid-", i)
 	}
-	addr := privately(t, &countingLog{Log: memlog.NewStore().Open(), wait: func() {}}, append(strangers, "ada", "bob")...)
-	invite := func(c *talker, user, to string) {
-		if code := c.code(comms.SetFact{Room: "@bob", Key: comms.FactInvited + to, Value: user}); code != "" {
+	addr := serveWithAccounts(t, &countingLog{Log: memlog.NewStore().Open(), wait: func() {}}, append(strangers, "ada", "bob")...)
+	invite := func(c *testClient, user, to string) {
+		if code := c.errorCode(comms.SetFact{Room: "@bob", Key: comms.FactInvited + to, Value: user}); code != "" {
 			t.Fatalf("%s invites bob: %s", user, code)
 		}
 	}
 	for i, user := range strangers {
-		c := loginOwn(t, addr, user)
+		c := loginAccount(t, addr, user)
 		for n := range room.MaxOpenFromOne {
 			invite(c, user, fmt.Sprintf("x~%04d%04d", i, n))
 		}
 	}
-	invite(loginOwn(t, addr, "ada"), "ada", "ada+bob")
-	facts, ok := loginOwn(t, addr, "bob").ask(comms.ListFacts{Room: "@bob"}).(comms.RoomFacts)
+	invite(loginAccount(t, addr, "ada"), "ada", "ada+bob")
+	facts, ok := loginAccount(t, addr, "bob").ask(comms.ListFacts{Room: "@bob"}).(comms.RoomFacts)
 	if !ok || len(facts.Facts) != room.MaxOpen || !slices.Contains(facts.Facts, comms.Fact{Key: "in.ada+bob", Value: "ada"}) {
 		t.Errorf("bob has %d invitations, want %d with ada's", len(facts.Facts), room.MaxOpen)
 	}
@@ -156,19 +156,19 @@ func TestInvitationIsDeliveredDespiteSpam(t *testing.T) {
 
 // TestCreateReportsExistingPrivateRoomOnlyToMembers about the one that has the name already. Only who may enter it hears of it.
 func TestCreateReportsExistingPrivateRoomOnlyToMembers(t *testing.T) {
-	addr := privately(t, &countingLog{Log: memlog.NewStore().Open(), wait: func() {}}, "ada", "bob", "eve", "mia")
-	ada := loginOwn(t, addr, "ada")
-	create := comms.CreateRoom{Room: board}
-	if code := ada.code(create); code != "" {
+	addr := serveWithAccounts(t, &countingLog{Log: memlog.NewStore().Open(), wait: func() {}}, "ada", "bob", "eve", "mia")
+	ada := loginAccount(t, addr, "ada")
+	create := comms.CreateRoom{Room: privateRoom}
+	if code := ada.errorCode(create); code != "" {
 		t.Fatal(code)
 	}
 	for user, role := range map[string]string{"bob": comms.RoleMember, "mia": comms.RoleBanned} {
-		if code := ada.code(comms.SetFact{Room: board, Key: comms.FactRole + user, Value: role}); code != "" {
+		if code := ada.errorCode(comms.SetFact{Room: privateRoom, Key: comms.FactRole + user, Value: role}); code != "" {
 			t.Fatal(code)
 		}
 	}
 	for user, want := range map[string]string{"ada": comms.CodeRoomExists, "bob": comms.CodeRoomExists, "eve": comms.CodeNotAllowed, "mia": comms.CodeNotAllowed} {
-		if e, ok := loginOwn(t, addr, user).ask(create).(comms.Error); !ok || e.Code != want || want == comms.CodeNotAllowed && strings.Contains(e.Message, "exists") {
+		if e, ok := loginAccount(t, addr, user).ask(create).(comms.Error); !ok || e.Code != want || want == comms.CodeNotAllowed && strings.Contains(e.Message, "exists") {
 			t.Errorf("%s makes it again: %+v, want %s", user, e, want)
 		}
 	}
@@ -176,12 +176,12 @@ func TestCreateReportsExistingPrivateRoomOnlyToMembers(t *testing.T) {
 
 // TestStatusExcludesPrivateRooms: anybody can ask for a shard's status.
 func TestStatusExcludesPrivateRooms(t *testing.T) {
-	server := privateServer(t, &countingLog{Log: memlog.NewStore().Open(), wait: func() {}}, "ada", "bob")
-	ada := loginOwn(t, server.opts.Listener.Addr().String(), "ada")
-	if code := ada.code(comms.CreateRoom{Room: board}); code != "" {
+	server := serverWithAccounts(t, &countingLog{Log: memlog.NewStore().Open(), wait: func() {}}, "ada", "bob")
+	ada := loginAccount(t, server.opts.Listener.Addr().String(), "ada")
+	if code := ada.errorCode(comms.CreateRoom{Room: privateRoom}); code != "" {
 		t.Fatal(code)
 	}
-	for _, room := range []string{board, "ada+bob", "@ada", "go"} {
+	for _, room := range []string{privateRoom, "ada+bob", "@ada", "go"} {
 		ada.join(room, nil)
 		ada.send(comms.SendMessage{Room: room, ID: "x.1", Content: "tea?"})
 		ada.awaitMessages("x.1")
@@ -193,9 +193,9 @@ func TestStatusExcludesPrivateRooms(t *testing.T) {
 	}
 }
 
-// code sends a command and returns the code of its refusal, "" if there is none. Records that come
+// errorCode sends a command and returns the code of its refusal, "" if there is none. Records that come
 // before the answer are dropped.
-func (c *talker) code(command comms.Command) string {
+func (c *testClient) errorCode(command comms.Command) string {
 	c.t.Helper()
 	for e := c.ask(command); ; e = c.next() {
 		switch e := e.(type) {
@@ -213,69 +213,69 @@ func (c *talker) code(command comms.Command) string {
 func TestOnlyMembersAreInAPrivateRoom(t *testing.T) {
 	const gone = comms.CodeNoRoom
 	log := &countingLog{Log: memlog.NewStore().Open()}
-	addr := privately(t, log, "ada", "bob", "eve")
-	ada, bob := loginOwn(t, addr, "ada"), loginOwn(t, addr, "bob")
+	addr := serveWithAccounts(t, log, "ada", "bob", "eve")
+	ada, bob := loginAccount(t, addr, "ada"), loginAccount(t, addr, "bob")
 	role := func(user, value string) comms.Command {
-		return comms.SetFact{Room: board, Key: comms.FactRole + user, Value: value}
+		return comms.SetFact{Room: privateRoom, Key: comms.FactRole + user, Value: value}
 	}
-	history, search := comms.History{Room: board, Limit: 9}, comms.SearchRoom{Room: board, Text: "x", Limit: 9}
+	history, search := comms.History{Room: privateRoom, Limit: 9}, comms.SearchRoom{Room: privateRoom, Text: "x", Limit: 9}
 	for i, step := range []struct {
-		who     *talker
+		who     *testClient
 		command comms.Command
 		want    string
 	}{
-		{login(t, addr, "gus"), comms.CreateRoom{Room: board}, comms.CodeNotAllowed},
-		{ada, comms.CreateRoom{Room: board}, ""},
-		{bob, comms.JoinRoom{Room: board}, gone},
+		{login(t, addr, "gus"), comms.CreateRoom{Room: privateRoom}, comms.CodeNotAllowed},
+		{ada, comms.CreateRoom{Room: privateRoom}, ""},
+		{bob, comms.JoinRoom{Room: privateRoom}, gone},
 		{bob, role("bob", comms.RoleMember), gone},
 		{ada, role("gus", comms.RoleMember), comms.CodeNotAllowed}, // nobody has claimed that name
 		{ada, role("bob", comms.RoleMember), ""},
 		{bob, role("eve", comms.RoleMember), comms.CodeNotAllowed},
-		{bob, comms.JoinRoom{Room: board}, ""},
+		{bob, comms.JoinRoom{Room: privateRoom}, ""},
 		{bob, history, ""},
 		{bob, search, ""},
 		{ada, role("bob", ""), ""},
 		{bob, history, comms.CodeReplaced}, // which came before the answer
 	} {
-		if got := step.who.code(step.command); got != step.want {
+		if got := step.who.errorCode(step.command); got != step.want {
 			t.Fatalf("step %d, %+v: got %q, want %q", i+1, step.command, got, step.want)
 		}
 	}
-	bob.refused(gone) // the history
-	for _, command := range []comms.Command{search, comms.JoinRoom{Room: board}, sayIn(board, "x.1"), comms.LeaveRoom{Room: board}} {
-		if got := bob.code(command); got != gone {
+	bob.expectError(gone) // the history
+	for _, command := range []comms.Command{search, comms.JoinRoom{Room: privateRoom}, newMessageIn(privateRoom, "x.1"), comms.LeaveRoom{Room: privateRoom}} {
+		if got := bob.errorCode(command); got != gone {
 			t.Errorf("%+v: got %q", command, got)
 		}
 	}
-	operator := operate(t, addr)
-	if got := operator.code(history); got != "" {
+	operator := loginOperator(t, addr)
+	if got := operator.errorCode(history); got != "" {
 		t.Errorf("an operator gets %q", got)
 	}
 }
 
 // TestQueuedSearchFailsAfterAccessIsRevoked once the searcher was put out of the room.
 func TestQueuedSearchFailsAfterAccessIsRevoked(t *testing.T) {
-	server := privateServer(t, &countingLog{Log: memlog.NewStore().Open()}, "ada", "bob")
+	server := serverWithAccounts(t, &countingLog{Log: memlog.NewStore().Open()}, "ada", "bob")
 	server.timing.searchQueueTimeout = time.Hour
 	addr := server.opts.Listener.Addr().String()
-	ada, bob := loginOwn(t, addr, "ada"), loginOwn(t, addr, "bob")
+	ada, bob := loginAccount(t, addr, "ada"), loginAccount(t, addr, "bob")
 	for _, command := range []comms.Command{
-		comms.CreateRoom{Room: board}, comms.SetFact{Room: board, Key: "role.bob", Value: comms.RoleMember}, comms.JoinRoom{Room: board},
+		comms.CreateRoom{Room: privateRoom}, comms.SetFact{Room: privateRoom, Key: "role.bob", Value: comms.RoleMember}, comms.JoinRoom{Room: privateRoom},
 	} {
-		if got := ada.code(command); got != "" {
+		if got := ada.errorCode(command); got != "" {
 			t.Fatalf("%+v: got %q", command, got)
 		}
 	}
-	ada.send(sayIn(board, "x.1"))
+	ada.send(newMessageIn(privateRoom, "x.1"))
 	ada.awaitMessages("x.1")
 	server.searches.slot <- struct{}{} // somebody else searches
-	bob.send(comms.SearchRoom{Room: board, Text: "x", Limit: 9})
+	bob.send(comms.SearchRoom{Room: privateRoom, Text: "x", Limit: 9})
 	await(t, "bob waits for the search", func() bool {
 		server.searches.mu.Lock()
 		defer server.searches.mu.Unlock()
 		return len(server.searches.byUser) == 1
 	})
-	if got := ada.code(comms.SetFact{Room: board, Key: "role.bob"}); got != "" {
+	if got := ada.errorCode(comms.SetFact{Room: privateRoom, Key: "role.bob"}); got != "" {
 		t.Fatalf("got %q", got)
 	}
 	<-server.searches.slot
@@ -284,24 +284,26 @@ func TestQueuedSearchFailsAfterAccessIsRevoked(t *testing.T) {
 	}
 }
 
-// sayIn is a message in a room.
-func sayIn(room, id string) comms.Command { return comms.SendMessage{Room: room, ID: id, Content: "x"} }
+// newMessageIn is a message in a room.
+func newMessageIn(room, id string) comms.Command {
+	return comms.SendMessage{Room: room, ID: id, Content: "x"}
+}
 
 // TestDirectMessagesBetweenAccounts in a room that nobody has made, if both have names of their own.
 func TestDirectMessagesBetweenAccounts(t *testing.T) {
-	addr := privately(t, &countingLog{Log: memlog.NewStore().Open()}, "ada", "bob")
-	ada, bob := loginOwn(t, addr, "ada"), loginOwn(t, addr, "bob")
+	addr := serveWithAccounts(t, &countingLog{Log: memlog.NewStore().Open()}, "ada", "bob")
+	ada, bob := loginAccount(t, addr, "ada"), loginAccount(t, addr, "bob")
 	ada.join("ada+bob", nil)
-	ada.send(sayIn("ada+bob", "x.1"))
+	ada.send(newMessageIn("ada+bob", "x.1"))
 	ada.awaitMessages("x.1")
 	bob.join("ada+bob", &comms.Position{})
 	bob.awaitMessages("x.1")
 	edit := comms.SetFact{Room: "ada+bob", Key: "m.1", Value: "y"}
-	if mine, theirs := ada.code(edit), bob.code(edit); mine != "" || theirs != comms.CodeNotAllowed {
+	if mine, theirs := ada.errorCode(edit), bob.errorCode(edit); mine != "" || theirs != comms.CodeNotAllowed {
 		t.Errorf("ada edits her message: %q; bob edits it: %q", mine, theirs)
 	}
 	for _, command := range []comms.Command{comms.JoinRoom{Room: "ada+zoe"}, comms.SetFact{Room: "ada+bob", Key: "role.bob", Value: comms.RoleBanned}} {
-		if got := ada.code(command); got != comms.CodeNotAllowed {
+		if got := ada.errorCode(command); got != comms.CodeNotAllowed {
 			t.Errorf("%+v: got %q", command, got)
 		}
 	}
@@ -310,38 +312,38 @@ func TestDirectMessagesBetweenAccounts(t *testing.T) {
 // TestInvitations: people with names of their own can invite others to rooms. The answer does not tell
 // them what becomes of that.
 func TestInvitations(t *testing.T) {
-	addr := privately(t, &countingLog{Log: memlog.NewStore().Open()}, "ada", "bob", "eve")
-	ada, bob, eve := loginOwn(t, addr, "ada"), loginOwn(t, addr, "bob"), loginOwn(t, addr, "eve")
+	addr := serveWithAccounts(t, &countingLog{Log: memlog.NewStore().Open()}, "ada", "bob", "eve")
+	ada, bob, eve := loginAccount(t, addr, "ada"), loginAccount(t, addr, "bob"), loginAccount(t, addr, "eve")
 	invite := func(to, room, from string) comms.Command {
 		return comms.SetFact{Room: comms.PersonalRoom(to), Key: comms.FactInvited + room, Value: from}
 	}
 	own := func(key, value string) comms.Command { return comms.SetFact{Room: "@ada", Key: key, Value: value} }
 	type step struct {
-		who     *talker
+		who     *testClient
 		command comms.Command
 		want    string
 	}
 	steps := []step{
 		{bob, invite("ada", "ada+bob", "bob"), ""},
 		{bob, invite("ada", "ada+bob", "bob"), ""},
-		{bob, invite("ada", board, "bob"), ""},
-		{bob, invite("ada", board, "eve"), comms.CodeBadField},
+		{bob, invite("ada", privateRoom, "bob"), ""},
+		{bob, invite("ada", privateRoom, "eve"), comms.CodeBadField},
 		{bob, invite("ada", "bob+eve", "bob"), comms.CodeBadField},
 		{bob, own(comms.FactIgnored+"eve", "yes"), comms.CodeNoRoom},
 		{bob, comms.JoinRoom{Room: "@ada"}, comms.CodeNoRoom},
-		{bob, invite("nobody", board, "bob"), ""},
-		{login(t, addr, "gus"), invite("ada", board, "gus"), comms.CodeNoRoom},
+		{bob, invite("nobody", privateRoom, "bob"), ""},
+		{login(t, addr, "gus"), invite("ada", privateRoom, "gus"), comms.CodeNoRoom},
 		{ada, own(comms.FactIgnored+"eve", "yes"), ""},
 		{eve, invite("ada", "ada+eve", "eve"), ""},
-		{ada, own(comms.FactRoom+board, "yes"), ""},
-		{ada, own(comms.FactInvited+board, ""), ""},
-		{bob, invite("ada", board, "bob"), ""}, // where she is
+		{ada, own(comms.FactRoom+privateRoom, "yes"), ""},
+		{ada, own(comms.FactInvited+privateRoom, ""), ""},
+		{bob, invite("ada", privateRoom, "bob"), ""}, // where she is
 	}
 	for i := range 2 * room.MaxOpenFromOne {
 		steps = append(steps, step{bob, invite("ada", fmt.Sprintf("r~%08d", i), "bob"), ""})
 	}
 	for i, step := range steps {
-		if got := step.who.code(step.command); got != step.want {
+		if got := step.who.errorCode(step.command); got != step.want {
 			t.Errorf("step %d, %+v: got %q, want %q", i+1, step.command, got, step.want)
 		}
 	}
@@ -357,7 +359,7 @@ func TestInvitations(t *testing.T) {
 	for i := range room.MaxOpenFromOne - 1 {
 		want = append(want, fmt.Sprintf("in.r~%08d=bob", i))
 	}
-	if want = append(want, "room."+board+"=yes"); !slices.Equal(got, want) {
+	if want = append(want, "room."+privateRoom+"=yes"); !slices.Equal(got, want) {
 		t.Errorf("got %q\nwant %q", got, want)
 	}
 }

@@ -19,21 +19,21 @@ import (
 
 // pushRig is a shard on which bob gets push notifications with text from a mock server. Nothing is posted before flush.
 type pushRig struct {
-	t        *testing.T
-	server   *Server
-	addr     string
-	notices  chan string     // bodies that the mock has accepted
-	calls    chan comms.Call // calls that the shard has queued
-	limited  atomic.Bool     // the mock answers 429
-	dropsSeq atomic.Bool     // calls arrive as from an older shard
+	t             *testing.T
+	server        *Server
+	addr          string
+	notifications chan string     // bodies that the mock has accepted
+	calls         chan comms.Call // calls that the shard has queued
+	limited       atomic.Bool     // the mock answers 429
+	dropsSeq      atomic.Bool     // calls arrive as from an older shard
 }
 
 func newPushRig(t *testing.T) *pushRig {
 	t.Helper()
-	rig := &pushRig{t: t, notices: make(chan string, 10), calls: make(chan comms.Call, 10)}
+	rig := &pushRig{t: t, notifications: make(chan string, 10), calls: make(chan comms.Call, 10)}
 	mock := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if body, err := io.ReadAll(r.Body); err == nil && !rig.limited.Load() {
-			rig.notices <- string(body)
+			rig.notifications <- string(body)
 			return
 		}
 		w.Header().Set("Retry-After", "1")
@@ -53,10 +53,10 @@ func newPushRig(t *testing.T) *pushRig {
 		return pool.RequestPush(ctx, func() string { return rig.addr }, call)
 	}
 	rig.server = run(t, opts)
-	claimNames(t, rig.addr, "ada", "bob", "cy")
-	rig.must(operate(t, rig.addr), comms.ChangeName{User: "bob", Key: ownKey("bob"), Do: comms.SetPhone, Value: mock.URL + "/topic text"})
-	awaitPush(t, rig.notices) // the test notification
-	awaitPush(t, rig.calls)   // and its result
+	registerAccounts(t, rig.addr, "ada", "bob", "cy")
+	rig.must(loginOperator(t, rig.addr), comms.ChangeName{User: "bob", Key: accountKey("bob"), Do: comms.SetPhone, Value: mock.URL + "/topic text"})
+	awaitPush(t, rig.notifications) // the test notification
+	awaitPush(t, rig.calls)         // and its result
 	return rig
 }
 
@@ -70,9 +70,9 @@ func awaitPush[T any](t *testing.T, from chan T) (got T) {
 	return got
 }
 
-func (rig *pushRig) must(who *talker, command comms.Command) {
+func (rig *pushRig) must(who *testClient, command comms.Command) {
 	rig.t.Helper()
-	if code := who.code(command); code != "" {
+	if code := who.errorCode(command); code != "" {
 		rig.t.Fatalf("%+v: %s", command, code)
 	}
 }
@@ -80,7 +80,7 @@ func (rig *pushRig) must(who *talker, command comms.Command) {
 // send sends a message for bob, waits until its notification is queued, and returns the message's sequence.
 func (rig *pushRig) send(user, room, text string) uint64 {
 	rig.t.Helper()
-	author := loginOwn(rig.t, rig.addr, user)
+	author := loginAccount(rig.t, rig.addr, user)
 	author.join(room, nil)
 	author.send(comms.SendMessage{Room: room, ID: comms.NewSessionID(), Content: text})
 	return awaitPush(rig.t, rig.calls).Seq
@@ -112,8 +112,8 @@ func TestPushIsCheckedWhenSent(t *testing.T) {
 		"mention edited out":   {room: "go", by: "ada", key: "m.", value: "oops"},
 		"recipient banned":     {room: "go", key: "role.bob", value: comms.RoleBanned},
 		"recipient muted":      {room: "go", key: "role.bob", value: comms.RoleMuted, want: "ada in #go: bob: secret"},
-		"recipient removed":    {room: board, by: "ada", key: "role.bob"},
-		"room closed":          {room: board, by: "ada", key: comms.FactClosed, value: "yes"},
+		"recipient removed":    {room: privateRoom, by: "ada", key: "role.bob"},
+		"room closed":          {room: privateRoom, by: "ada", key: comms.FactClosed, value: "yes"},
 		"author ignored":       {room: direct, by: "bob", key: comms.FactIgnored + "ada", value: "yes"},
 		"author blocked":       {room: direct, account: comms.ChangeName{User: "ada", Do: comms.BlockName}},
 		"author blocked, 1 h":  {room: "go", account: comms.ChangeName{User: "ada", Do: comms.BlockName, Value: "1h"}},
@@ -123,17 +123,17 @@ func TestPushIsCheckedWhenSent(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			rig := newPushRig(t)
-			ada := loginOwn(t, rig.addr, "ada")
-			rig.must(ada, comms.CreateRoom{Room: board})
-			rig.must(ada, comms.SetFact{Room: board, Key: "role.bob", Value: comms.RoleMember})
-			loginOwn(t, rig.addr, "bob").join(c.room, nil)
+			ada := loginAccount(t, rig.addr, "ada")
+			rig.must(ada, comms.CreateRoom{Room: privateRoom})
+			rig.must(ada, comms.SetFact{Room: privateRoom, Key: "role.bob", Value: comms.RoleMember})
+			loginAccount(t, rig.addr, "bob").join(c.room, nil)
 			rig.dropsSeq.Store(name == "unverifiable message")
 			seq := rig.send("ada", c.room, "bob: secret")
 			rig.dropsSeq.Store(false)
 
-			who, change := operate(t, rig.addr), comms.SetFact{Room: c.room, Key: c.key, Value: c.value}
+			who, change := loginOperator(t, rig.addr), comms.SetFact{Room: c.room, Key: c.key, Value: c.value}
 			if c.by != "" {
-				who = loginOwn(t, rig.addr, c.by)
+				who = loginAccount(t, rig.addr, c.by)
 			}
 			if c.key == comms.FactMessage {
 				change.Key = comms.ChangeOf(seq, "").Key
@@ -147,7 +147,7 @@ func TestPushIsCheckedWhenSent(t *testing.T) {
 			}
 			rig.send("cy", "bob+cy", "end")
 			rig.flush()
-			if got, want := awaitPush(t, rig.notices), strings.TrimSpace(c.want+"\ncy: end"); got != want {
+			if got, want := awaitPush(t, rig.notifications), strings.TrimSpace(c.want+"\ncy: end"); got != want {
 				t.Errorf("got %q, want %q", got, want)
 			}
 		})
@@ -160,7 +160,7 @@ func TestRateLimitedPushIsReportedAndRetried(t *testing.T) {
 	rig.limited.Store(true)
 	seq := rig.send("ada", "ada+bob", "secret")
 	rig.flush()
-	awaitResult := func(bob *talker, failed bool) {
+	awaitResult := func(bob *testClient, failed bool) {
 		t.Helper()
 		for {
 			if told, is := bob.next().(comms.FactTold); is && told.Key == comms.FactPushFailure && strings.Contains(told.Value, "429") == failed {
@@ -168,18 +168,18 @@ func TestRateLimitedPushIsReportedAndRetried(t *testing.T) {
 			}
 		}
 	}
-	var bob *talker
+	var bob *testClient
 	for range 2 { // The second client certainly joins after the failure.
-		bob = loginOwn(t, rig.addr, "bob")
+		bob = loginAccount(t, rig.addr, "bob")
 		bob.join(comms.PersonalRoom("bob"), nil)
 		awaitResult(bob, true)
 	}
 	if faults := rig.server.Status().Faults; len(faults) != 1 || !strings.Contains(faults[0].What, "429") {
 		t.Errorf("the status has the faults %v, want one for the 429", faults)
 	}
-	rig.must(loginOwn(t, rig.addr, "ada"), comms.SetFact{Room: "ada+bob", Key: comms.ChangeOf(seq, "").Key, Value: "edited"})
+	rig.must(loginAccount(t, rig.addr, "ada"), comms.SetFact{Room: "ada+bob", Key: comms.ChangeOf(seq, "").Key, Value: "edited"})
 	rig.limited.Store(false)
-	if got := awaitPush(t, rig.notices); got != "ada: edited" {
+	if got := awaitPush(t, rig.notifications); got != "ada: edited" {
 		t.Errorf("the retry posts %q, want the edited text", got)
 	}
 	awaitResult(bob, false)

@@ -13,20 +13,20 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// talkAt limits how fast people speak.
-func talkAt(l ratelimit.Limit) func(*Server) {
+// withMessageRate limits how fast people speak.
+func withMessageRate(l ratelimit.Limit) func(*Server) {
 	return func(s *Server) { s.opts.Limits.MessageRate = l }
 }
 
 // flood says n messages as fast as the network takes them.
-func (c *talker) flood(room string, n int) {
+func (c *testClient) flood(room string, n int) {
 	for i := range n {
 		c.send(comms.SendMessage{Room: room, ID: strconv.Itoa(i), Content: strings.Repeat("x", 100)})
 	}
 }
 
-// hearAll expects n messages in their order.
-func (c *talker) hearAll(n int) {
+// expectMessages expects n messages in their order.
+func (c *testClient) expectMessages(n int) {
 	c.t.Helper()
 	for i := range n {
 		if m := c.message(); m.ID != strconv.Itoa(i) {
@@ -38,7 +38,7 @@ func (c *talker) hearAll(n int) {
 // TestThrottlingDoesNotDelayOtherUsersOrRooms: neither others nor the talker's own other rooms wait for what is held.
 func TestThrottlingDoesNotDelayOtherUsersOrRooms(t *testing.T) {
 	t.Parallel()
-	server := serverOn(t, memlog.NewStore().Open(), talkAt(ratelimit.Limit{Burst: 100, Every: time.Hour}))
+	server := serverOn(t, memlog.NewStore().Open(), withMessageRate(ratelimit.Limit{Burst: 100, Every: time.Hour}))
 	addr := server.opts.Listener.Addr().String()
 	eve, ada, bob := login(t, addr, "eve"), login(t, addr, "ada"), login(t, addr, "bob")
 	eve.join("go", nil)
@@ -50,7 +50,7 @@ func TestThrottlingDoesNotDelayOtherUsersOrRooms(t *testing.T) {
 	if m := bob.message(); m.ID != "other" {
 		t.Errorf("bob got %+v", m)
 	}
-	ada.hearAll(100)
+	ada.expectMessages(100)
 	ada.send(comms.SendMessage{Room: "go", ID: "own", Content: "hello"})
 	if m := ada.message(); m.ID != "own" {
 		t.Errorf("ada got %+v", m)
@@ -63,7 +63,7 @@ func TestThrottlingDoesNotDelayOtherUsersOrRooms(t *testing.T) {
 // TestThrottledMessagesAreStoredBeforeMove: nobody is there any more to say it again.
 func TestThrottledMessagesAreStoredBeforeMove(t *testing.T) {
 	t.Parallel()
-	server := serverOn(t, memlog.NewStore().Open(), talkAt(ratelimit.Limit{Burst: 10, Every: time.Hour}))
+	server := serverOn(t, memlog.NewStore().Open(), withMessageRate(ratelimit.Limit{Burst: 10, Every: time.Hour}))
 	addr := server.opts.Listener.Addr().String()
 	ada, eve := login(t, addr, "ada"), login(t, addr, "eve")
 	ada.join("go", nil)
@@ -99,7 +99,7 @@ func TestThrottledMessagesOfBlockedUserAreDropped(t *testing.T) {
 	eve.join("go", nil)
 	eve.flood("go", 100)
 	await(t, "the rest is held", func() bool { return server.totals.throttled.Load() == 90 })
-	if code := operate(t, addr).changeName(comms.ChangeName{User: "eve", Do: comms.BlockName}); code != "" {
+	if code := loginOperator(t, addr).changeAccount(comms.ChangeName{User: "eve", Do: comms.BlockName}); code != "" {
 		t.Fatal(code)
 	}
 	(*ownershipHooks)(server).Announce(membership.Partition("go"), membership.Member{}) // releases what is held

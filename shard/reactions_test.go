@@ -10,10 +10,10 @@ import (
 // TestReactionsReachAllReaders: members of the room hear of each, and whoever reads the message later has them there.
 func TestReactionsReachAllReaders(t *testing.T) {
 	addr := serveOn(t, memlog.NewStore().Open())
-	ada, bob, carol := loginOwn(t, addr, "ada"), login(t, addr, "bob"), login(t, addr, "carol")
+	ada, bob, carol := loginAccount(t, addr, "ada"), login(t, addr, "bob"), login(t, addr, "carol")
 	ada.join("go", nil)
 	bob.join("go", nil)
-	seq := ada.say("a1", "lunch?")
+	seq := ada.post("a1", "lunch?")
 	hears := func(user, text string, want comms.Reaction) {
 		t.Helper()
 		m := bob.message()
@@ -27,7 +27,7 @@ func TestReactionsReachAllReaders(t *testing.T) {
 	back := eyes
 	back.Back = true
 	for _, step := range []struct {
-		by   *talker
+		by   *testClient
 		to   comms.Reaction
 		text string // that others hear; "" for nothing
 	}{

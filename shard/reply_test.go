@@ -13,16 +13,16 @@ import (
 func TestRepliesKeepTheirReference(t *testing.T) {
 	for _, newer := range []bool{true, false} {
 		opts := optionsOn(t, memlog.NewStore().Open())
-		if opts.Accounts = firstNames(); newer {
+		if opts.Accounts = disabledAccounts(); newer {
 			opts.Accounts.Enable()
 		}
 		addr := run(t, opts).opts.Listener.Addr().String()
 		ada := login(t, addr, "ada")
 		if newer {
-			ada = loginOwn(t, addr, "ada")
+			ada = loginAccount(t, addr, "ada")
 		}
 		ada.join("go", nil)
-		ada.say("a1", "lunch?")
+		ada.post("a1", "lunch?")
 		to := comms.Answer{User: "ada", Seq: 1}
 		answer := comms.SendMessage{Room: "go", ID: "a2", Content: to.Content("yes"), Answers: 1}
 		var got []string

@@ -39,8 +39,8 @@ func TestRetentionSkipsMisdatedRecords(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			operator := operate(t, serverOn(t, log, runsFor(2*time.Hour)).opts.Listener.Addr().String())
-			if code := operator.set(comms.FactKeeps, "864000000"); code != "" { // ten days
+			operator := loginOperator(t, serverOn(t, log, withUptime(2*time.Hour)).opts.Listener.Addr().String())
+			if code := operator.setFact(comms.FactKeeps, "864000000"); code != "" { // ten days
 				t.Fatal(code)
 			}
 			for deadline := time.Now().Add(time.Minute); ; time.Sleep(10 * time.Millisecond) {

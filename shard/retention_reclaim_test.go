@@ -34,8 +34,8 @@ func (l *fullLog) Acquire(ctx context.Context, partition int, from, to roomlog.O
 
 func TestRetentionFreesALogThatIsTooFullToAcquire(t *testing.T) {
 	t.Parallel()
-	log := &fullLog{Log: logOfDays(t)}
-	server := serverOn(t, log, runsFor(2*time.Hour), func(s *Server) {
+	log := &fullLog{Log: fortyDayLog(t)}
+	server := serverOn(t, log, withUptime(2*time.Hour), func(s *Server) {
 		s.opts.Limits.Retention, s.timing.eraseQuiet, s.timing.commandTimeout = 10*aDay, 10*time.Millisecond, 200*time.Millisecond
 	})
 	for deadline := time.Now().Add(time.Minute); server.findPartition(membership.Partition("go")) == nil; time.Sleep(10 * time.Millisecond) {

@@ -15,8 +15,8 @@ import (
 
 const aDay = 24 * time.Hour
 
-// logOfDays returns a log in which ada has said something in #go on each of 40 days, the last time an hour ago.
-func logOfDays(t *testing.T) roomlog.Log {
+// fortyDayLog returns a log in which ada has said something in #go on each of 40 days, the last time an hour ago.
+func fortyDayLog(t *testing.T) roomlog.Log {
 	t.Helper()
 	log, partition, now := memlog.NewStore().Open(), membership.Partition("go"), time.Now()
 	own, err := log.Acquire(t.Context(), partition, roomlog.Owner{}, roomlog.Owner{Name: "s0", Boot: "b0"})
@@ -38,14 +38,16 @@ func logOfDays(t *testing.T) roomlog.Log {
 	return log
 }
 
-// runsFor has a shard count as started some time ago.
-func runsFor(d time.Duration) func(*Server) { return func(s *Server) { s.began = time.Now().Add(-d) } }
+// withUptime has a shard count as started some time ago.
+func withUptime(d time.Duration) func(*Server) {
+	return func(s *Server) { s.began = time.Now().Add(-d) }
+}
 
 // keepTenDays has #go keep what was said in the last ten days, from #31 on, and waits until the rest is removed.
 func keepTenDays(t *testing.T, addr string) {
 	t.Helper()
-	operator := operate(t, addr)
-	if code := operator.set(comms.FactKeeps, strconv.FormatInt((10*aDay).Milliseconds(), 10)); code != "" {
+	operator := loginOperator(t, addr)
+	if code := operator.setFact(comms.FactKeeps, strconv.FormatInt((10*aDay).Milliseconds(), 10)); code != "" {
 		t.Fatal(code)
 	}
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(10 * time.Millisecond) {
@@ -60,7 +62,7 @@ func keepTenDays(t *testing.T, addr string) {
 
 func TestRetentionRemovesExpiredMessages(t *testing.T) {
 	t.Parallel()
-	server := serverOn(t, logOfDays(t), runsFor(2*time.Hour))
+	server := serverOn(t, fortyDayLog(t), withUptime(2*time.Hour))
 	addr := server.opts.Listener.Addr().String()
 	bob := login(t, addr, "bob")
 	bob.join("go", nil)
@@ -102,7 +104,7 @@ func TestRetentionRemovesExpiredMessages(t *testing.T) {
 		}
 	})
 	t.Run("a removed message cannot be changed, and no other is in its place", func(t *testing.T) {
-		ada, operator := loginOwn(t, addr, "ada"), operate(t, addr)
+		ada, operator := loginAccount(t, addr, "ada"), loginOperator(t, addr)
 		for _, fact := range []comms.Fact{comms.DeletionOf(7), comms.DeletionOf(7, 8), comms.ChangeOf(7, "x"), comms.Reaction{Seq: 7, Emoji: "👍"}.Fact()} {
 			if code := ada.change(fact); code != comms.CodeBadRange {
 				t.Errorf("%+v: %q", fact, code)
@@ -118,10 +120,10 @@ func TestRetentionRemovesExpiredMessages(t *testing.T) {
 		}
 	})
 	t.Run("nothing is stored twice", func(t *testing.T) {
-		ada := loginOwn(t, addr, "ada")
+		ada := loginAccount(t, addr, "ada")
 		ada.join("go", nil)
 		ada.send(comms.SendMessage{Room: "go", ID: "a7", Content: "day 7", Again: true, Seen: 6})
-		ada.refused(comms.CodeBadRange)
+		ada.expectError(comms.CodeBadRange)
 		ada.send(comms.SendMessage{Room: "go", ID: "a32", Content: "day 32", Again: true, Seen: 6})
 		if m := ada.message(); m.Seq != 32 {
 			t.Errorf("a repeat of what is there: %+v", m)
@@ -142,10 +144,10 @@ func TestRetentionRemovesExpiredMessages(t *testing.T) {
 // TestRetentionWaitsAfterStartup: the machine may just have started.
 func TestRetentionWaitsAfterStartup(t *testing.T) {
 	t.Parallel()
-	log := logOfDays(t)
+	log := fortyDayLog(t)
 	server := serverOn(t, log)
-	operator := operate(t, server.opts.Listener.Addr().String())
-	if code := operator.set(comms.FactKeeps, strconv.FormatInt(aDay.Milliseconds(), 10)); code != "" {
+	operator := loginOperator(t, server.opts.Listener.Addr().String())
+	if code := operator.setFact(comms.FactKeeps, strconv.FormatInt(aDay.Milliseconds(), 10)); code != "" {
 		t.Fatal(code)
 	}
 	p := server.findPartition(membership.Partition("go"))

@@ -15,19 +15,19 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// unlistedRooms is a log that cannot list one partition's rooms while it is away or
+// failingListLog is a log that cannot list one partition's rooms while it is away or
 // damaged. While away it refuses once or twice, and then waits until it is back.
-type unlistedRooms struct {
+type failingListLog struct {
 	roomlog.Log
 	partition int
-	away      atomic.Bool
+	down      atomic.Bool
 	damaged   atomic.Bool
 	asked     chan struct{} // has room for one value, which the first refusal puts there
 	back      chan struct{} // closed after away is set to false
 }
 
-func (l *unlistedRooms) Rooms(ctx context.Context, partition int, after string, limit int) ([]roomlog.RoomInfo, error) {
-	if partition == l.partition && l.away.Load() {
+func (l *failingListLog) Rooms(ctx context.Context, partition int, after string, limit int) ([]roomlog.RoomInfo, error) {
+	if partition == l.partition && l.down.Load() {
 		select {
 		case l.asked <- struct{}{}:
 			return nil, errors.New("no leader")
@@ -48,13 +48,13 @@ func TestRoomReportIsNeverPartial(t *testing.T) {
 	t.Parallel()
 	const made = "made-since"
 	partition := membership.Partition(made)
-	log := &unlistedRooms{Log: memlog.NewStore().Open(), partition: partition, asked: make(chan struct{}, 1), back: make(chan struct{})}
+	log := &failingListLog{Log: memlog.NewStore().Open(), partition: partition, asked: make(chan struct{}, 1), back: make(chan struct{})}
 	addr := serveOn(t, log)
 	ada := login(t, addr, "ada")
 	if created, ok := ada.ask(comms.CreateRoom{Room: made}).(comms.RoomCreated); !ok || created.Room != made {
 		t.Fatalf("got %+v", created)
 	}
-	log.away.Store(true)
+	log.down.Store(true)
 	router := dial(t, addr)
 	ticket, _ := keys.Issue(comms.AsMember, "r1", time.Now())
 	router.send(comms.Hello{Version: comms.Version, User: "r1", As: comms.AsMember, Ticket: ticket}, comms.WatchRooms{})
@@ -67,7 +67,7 @@ func TestRoomReportIsNeverPartial(t *testing.T) {
 		}
 	}
 	<-log.asked
-	log.away.Store(false)
+	log.down.Store(false)
 	close(log.back)
 	for {
 		r, ok := router.next().(comms.RoomReport)
@@ -86,7 +86,7 @@ func TestRoomReportIsNeverPartial(t *testing.T) {
 func TestDamagedPartitionIsReportedAsSuch(t *testing.T) {
 	t.Parallel()
 	partition := membership.Partition("go")
-	log := &unlistedRooms{Log: memlog.NewStore().Open(), partition: partition}
+	log := &failingListLog{Log: memlog.NewStore().Open(), partition: partition}
 	log.damaged.Store(true)
 	router := dial(t, serveOn(t, log))
 	ticket, _ := keys.Issue(comms.AsMember, "r1", time.Now())

@@ -13,7 +13,7 @@ import (
 )
 
 func TestSearchFindsMessagesAndTopics(t *testing.T) {
-	addr := serveChanged(t, patient)
+	addr := serveWith(t, noTimeouts)
 	ada := login(t, addr, "ada")
 	there := ada.join("go", nil)
 	for i := range 9 {
@@ -33,7 +33,7 @@ func TestSearchFindsMessagesAndTopics(t *testing.T) {
 	if len(page.Records) != 1 || page.Records[0].Seq != 2 || page.From != 1 {
 		t.Errorf("%+v", page)
 	}
-	if code := eve.code(comms.SearchRoom{Room: "nowhere", Text: "x", Limit: 1}); code != comms.CodeNoRoom {
+	if code := eve.errorCode(comms.SearchRoom{Room: "nowhere", Text: "x", Limit: 1}); code != comms.CodeNoRoom {
 		t.Errorf("in a room that does not exist: %q", code)
 	}
 }
@@ -41,11 +41,11 @@ func TestSearchFindsMessagesAndTopics(t *testing.T) {
 // TestSearchSkipsEditAndDeletionRecords: nobody has said "deleted #1" or "(deleted)".
 func TestSearchSkipsEditAndDeletionRecords(t *testing.T) {
 	addr, _ := serve(t)
-	ada := loginOwn(t, addr, "ada")
+	ada := loginAccount(t, addr, "ada")
 	ada.join("go", nil)
 	var said []uint64
 	for i := range 5 {
-		said = append(said, ada.say(fmt.Sprint("a", i), "who has edited or deleted this?"))
+		said = append(said, ada.post(fmt.Sprint("a", i), "who has edited or deleted this?"))
 	}
 	for _, fact := range []comms.Fact{comms.ChangeOf(said[0], "I have edited it"), comms.DeletionOf(said[1]), comms.DeletionOf(said[2:4]...)} {
 		if code := ada.change(fact); code != "" {
@@ -64,17 +64,17 @@ func TestSearchSkipsEditAndDeletionRecords(t *testing.T) {
 	}
 }
 
-// longSearch is a log whose searches last until the test lets them go on, or their context ends.
-type longSearch struct {
+// gatedSearchLog is a log whose searches last until the test lets them go on, or their context ends.
+type gatedSearchLog struct {
 	roomlog.Log
-	begun chan context.Context // gets the context of each search that begins
-	goOn  chan struct{}
+	begun   chan context.Context // gets the context of each search that begins
+	proceed chan struct{}
 }
 
-func (l longSearch) Search(ctx context.Context, partition int, room string, q roomlog.Search) (roomlog.Found, error) {
+func (l gatedSearchLog) Search(ctx context.Context, partition int, room string, q roomlog.Search) (roomlog.Found, error) {
 	l.begun <- ctx
 	select {
-	case <-l.goOn:
+	case <-l.proceed:
 		return l.Log.Search(ctx, partition, room, q)
 	case <-ctx.Done():
 		return roomlog.Found{}, ctx.Err()
@@ -85,7 +85,7 @@ func (l longSearch) Search(ctx context.Context, partition int, room string, q ro
 // search of one who hangs up ends.
 func TestSearchesRunOneAtATime(t *testing.T) {
 	t.Parallel()
-	log := longSearch{memlog.NewStore().Open(), make(chan context.Context, 9), make(chan struct{})}
+	log := gatedSearchLog{memlog.NewStore().Open(), make(chan context.Context, 9), make(chan struct{})}
 	server := serverOn(t, log)
 	addr := server.opts.Listener.Addr().String()
 	ada, bob, eve := login(t, addr, "ada"), login(t, addr, "bob"), login(t, addr, "eve")
@@ -93,18 +93,18 @@ func TestSearchesRunOneAtATime(t *testing.T) {
 	ada.join("go", nil)
 	ada.send(q)
 	search := <-log.begun
-	ada.send(say("a1"))
+	ada.send(newMessage("a1"))
 	ada.message()
 	ada.send(q)
-	ada.refused(comms.CodeNotReady)
+	ada.expectError(comms.CodeNotReady)
 	bob.send(q)
-	bob.refused(comms.CodeNotReady) // after searchQueueTimeout
+	bob.expectError(comms.CodeNotReady) // after searchQueueTimeout
 	server.timing.searchQueueTimeout = time.Hour
 	eve.send(q)
 	ada.conn.Close()
 	<-search.Done()
 	<-log.begun
-	log.goOn <- struct{}{}
+	log.proceed <- struct{}{}
 	if page, is := eve.next().(comms.SearchPage); !is {
 		t.Errorf("eve got %+v", page)
 	}
@@ -116,35 +116,35 @@ func TestSearchesRunOneAtATime(t *testing.T) {
 // TestOneSearchPerUserAcrossConnections, over however many connections: others wait for their turn.
 func TestOneSearchPerUserAcrossConnections(t *testing.T) {
 	t.Parallel()
-	log := longSearch{memlog.NewStore().Open(), make(chan context.Context, 9), make(chan struct{})}
-	addr := serveOn(t, log, patient, func(s *Server) { s.timing.searchQueueTimeout = time.Hour })
+	log := gatedSearchLog{memlog.NewStore().Open(), make(chan context.Context, 9), make(chan struct{})}
+	addr := serveOn(t, log, noTimeouts, func(s *Server) { s.timing.searchQueueTimeout = time.Hour })
 	ada, phone := login(t, addr, "ada"), login(t, addr, "ada")
 	ada.join("go", nil)
 	q := comms.SearchRoom{Room: "go", Text: "x", Limit: 1}
 	ada.send(q)
 	<-log.begun
 	phone.send(q)
-	phone.refused(comms.CodeNotReady)
-	log.goOn <- struct{}{}
+	phone.expectError(comms.CodeNotReady)
+	log.proceed <- struct{}{}
 	if page, is := ada.next().(comms.SearchPage); !is {
 		t.Errorf("got %+v", page)
 	}
 	phone.send(q)
 	<-log.begun
-	log.goOn <- struct{}{}
+	log.proceed <- struct{}{}
 	if page, is := phone.next().(comms.SearchPage); !is {
 		t.Errorf("got %+v", page)
 	}
 }
 
-// lateSearch is a log that calls a function after each search, before it answers.
-type lateSearch struct {
+// searchHookLog is a log that calls a function after each search, before it answers.
+type searchHookLog struct {
 	roomlog.Log
-	meanwhile func()
+	afterSearch func()
 }
 
-func (l *lateSearch) Search(ctx context.Context, partition int, room string, q roomlog.Search) (roomlog.Found, error) {
-	defer l.meanwhile()
+func (l *searchHookLog) Search(ctx context.Context, partition int, room string, q roomlog.Search) (roomlog.Found, error) {
+	defer l.afterSearch()
 	return l.Log.Search(ctx, partition, room, q)
 }
 
@@ -152,13 +152,13 @@ func (l *lateSearch) Search(ctx context.Context, partition int, room string, q r
 // and leaves out what has changed since.
 func TestSearchEndsWhileMessagesChange(t *testing.T) {
 	t.Parallel()
-	log := &lateSearch{Log: memlog.NewStore().Open()}
+	log := &searchHookLog{Log: memlog.NewStore().Open()}
 	addr := serveOn(t, log)
-	bot, eve := loginOwn(t, addr, "bot"), login(t, addr, "eve")
+	bot, eve := loginAccount(t, addr, "bot"), login(t, addr, "eve")
 	bot.join("go", nil)
-	first, second := bot.say("b1", "lunch at 1"), bot.say("b2", "lunch at 2")
+	first, second := bot.post("b1", "lunch at 1"), bot.post("b2", "lunch at 2")
 	searches := 0
-	log.meanwhile = func() {
+	log.afterSearch = func() {
 		searches++
 		if code := bot.change(comms.ChangeOf(first, fmt.Sprint("dinner at ", searches))); code != "" {
 			t.Error(code)

@@ -13,18 +13,18 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// gatedReads is a log whose reads of records wait while held is set.
-type gatedReads struct {
+// gatedReadLog is a log whose reads of records wait while held is set.
+type gatedReadLog struct {
 	roomlog.Log
-	held  atomic.Bool
-	begun chan struct{}
-	goOn  chan struct{}
+	held    atomic.Bool
+	begun   chan struct{}
+	proceed chan struct{}
 }
 
-func (l *gatedReads) Read(ctx context.Context, partition int, room string, from uint64, limit, maxBytes int) ([]roomlog.Record, error) {
+func (l *gatedReadLog) Read(ctx context.Context, partition int, room string, from uint64, limit, maxBytes int) ([]roomlog.Record, error) {
 	if l.held.Load() {
 		l.begun <- struct{}{}
-		<-l.goOn
+		<-l.proceed
 	}
 	return l.Log.Read(ctx, partition, room, from, limit, maxBytes)
 }
@@ -76,7 +76,7 @@ func TestResendBeforeHistoryCutIsDeduplicated(t *testing.T) {
 	ada.send(comms.SendMessage{Room: "go", Content: "hello", ID: "once"})
 	stored := bob.message()
 	ada.nc.Close()
-	bob.talkOn()
+	bob.overflowDedupWindow()
 	again := login(t, addr, "ada")
 	again.send(comms.JoinRoom{Room: "go", After: &comms.Position{Seq: m.Seq + 3, Epoch: m.Epoch}}, comms.SendMessage{Room: "go", Content: "hello", ID: "once", Again: true, Seen: m.Seq + 3})
 	for {

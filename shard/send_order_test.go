@@ -54,7 +54,7 @@ func TestNothingOvertakesARefusedMessage(t *testing.T) {
 			log.CutOff(false)
 			three := comms.SendMessage{Room: "go", Content: "three", ID: "i3"}
 			ada.send(three)
-			ada.refused(comms.CodeOutOfOrder)
+			ada.expectError(comms.CodeOutOfOrder)
 			ada.send(c.first, three)
 			for i, want := range []string{"two", "three"} {
 				if m := ada.message(); m.Content != want || m.Seq != uint64(room.DedupWindowSize+3+i) {
@@ -65,22 +65,22 @@ func TestNothingOvertakesARefusedMessage(t *testing.T) {
 	}
 }
 
-// gated is a log whose appends, once armed, wait for a verdict each.
-type gated struct {
+// gatedAppendLog is a log whose appends, once armed, wait for a verdict each.
+type gatedAppendLog struct {
 	*memlog.Log
-	armed   atomic.Bool
-	begun   chan struct{}
-	verdict chan error // nil: the append is made
+	armed  atomic.Bool
+	begun  chan struct{}
+	result chan error // nil: the append is made
 }
 
-func newGated() *gated {
-	return &gated{Log: memlog.NewStore().Open(), begun: make(chan struct{}), verdict: make(chan error)}
+func newGatedAppendLog() *gatedAppendLog {
+	return &gatedAppendLog{Log: memlog.NewStore().Open(), begun: make(chan struct{}), result: make(chan error)}
 }
 
-func (g *gated) Append(ctx context.Context, partition int, epoch uint64, records []roomlog.Record) error {
+func (g *gatedAppendLog) Append(ctx context.Context, partition int, epoch uint64, records []roomlog.Record) error {
 	if g.armed.Load() {
 		g.begun <- struct{}{}
-		if err := <-g.verdict; err != nil {
+		if err := <-g.result; err != nil {
 			return err
 		}
 	}
@@ -88,17 +88,17 @@ func (g *gated) Append(ctx context.Context, partition int, epoch uint64, records
 }
 
 // finish gives the append under way its verdict, and lets all that follow be made.
-func (g *gated) finish(err error) {
+func (g *gatedAppendLog) finish(err error) {
 	g.armed.Store(false)
-	g.verdict <- err
+	g.result <- err
 }
 
-func say(id string) comms.SendMessage {
+func newMessage(id string) comms.SendMessage {
 	return comms.SendMessage{Room: "go", Content: "content of " + id, ID: id}
 }
 
 // awaitMessages reads until c got these, in this order; what is not a message is skipped.
-func (c *talker) awaitMessages(ids ...string) {
+func (c *testClient) awaitMessages(ids ...string) {
 	c.t.Helper()
 	for len(ids) > 0 {
 		if m, ok := c.next().(comms.UserMessage); ok {
@@ -111,14 +111,14 @@ func (c *talker) awaitMessages(ids ...string) {
 }
 
 // queueAfterAnother has bob's message being stored, and ada's first one queued after it.
-func queueAfterAnother(t *testing.T, log *gated, addr string) (ada, bob *talker) {
+func queueAfterAnother(t *testing.T, log *gatedAppendLog, addr string) (ada, bob *testClient) {
 	ada, bob = login(t, addr, "ada"), login(t, addr, "bob")
 	ada.join("go", nil)
 	bob.join("go", nil)
 	log.armed.Store(true)
-	bob.send(say("b1"))
+	bob.send(newMessage("b1"))
 	<-log.begun
-	ada.send(say("i1"), comms.Ping{N: 1})
+	ada.send(newMessage("i1"), comms.Ping{N: 1})
 	if pong, ok := ada.next().(comms.PongEvent); !ok {
 		t.Fatalf("got %+v", pong)
 	}

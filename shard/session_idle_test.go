@@ -16,8 +16,8 @@ import (
 	"positivity-exchange/shard/roomlog/sqlitelog"
 )
 
-// serveChanged is serve with changes.
-func serveChanged(t testing.TB, changes ...func(*Server)) (addr string) {
+// serveWith is serve with changes.
+func serveWith(t testing.TB, changes ...func(*Server)) (addr string) {
 	t.Helper()
 	store, err := sqlitelog.Open(t.TempDir(), sqlitelog.Options{})
 	if err != nil {
@@ -32,9 +32,9 @@ func parkSoon(s *Server) { s.timing.parkAfter = 50 * time.Millisecond }
 // noGrace shows users as gone at once when their connection breaks off.
 func noGrace(s *Server) { s.timing.reconnectGrace = 0 }
 
-// patient has commands wait as long as it takes: the test holds the log up, and the machine may
+// noTimeouts has commands wait as long as it takes: the test holds the log up, and the machine may
 // stand still at the same time.
-func patient(s *Server) { s.timing.commandTimeout, s.timing.prefetchTTL = time.Hour, time.Hour }
+func noTimeouts(s *Server) { s.timing.commandTimeout, s.timing.prefetchTTL = time.Hour, time.Hour }
 
 func await(t testing.TB, what string, ok func() bool) {
 	t.Helper()
@@ -51,7 +51,7 @@ func goroutinesIn(function string) int {
 	return bytes.Count(b.Bytes(), []byte("shard."+function+"("))
 }
 
-func skipWhereNothingParks(t *testing.T) {
+func skipUnlessSessionsPark(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("silent sessions keep a goroutine here")
 	}
@@ -60,10 +60,10 @@ func skipWhereNothingParks(t *testing.T) {
 // TestIdleSessionHasNoReaderGoroutine: it still gets events, and is read as soon as a command
 // comes or the connection ends.
 func TestIdleSessionHasNoReaderGoroutine(t *testing.T) {
-	skipWhereNothingParks(t)
-	addr := serveChanged(t, parkSoon, noGrace)
+	skipUnlessSessionsPark(t)
+	addr := serveWith(t, parkSoon, noGrace)
 	const n = 20
-	var crowd []*talker
+	var crowd []*testClient
 	for i := range n {
 		c := login(t, addr, fmt.Sprint("user", i))
 		c.join("tea", nil)
@@ -91,8 +91,8 @@ func TestIdleSessionHasNoReaderGoroutine(t *testing.T) {
 // TestParkedSessionIsPinged: it gets three pings and then goodbye, unless it answers.
 func TestParkedSessionIsPinged(t *testing.T) {
 	t.Parallel()
-	skipWhereNothingParks(t)
-	addr := serveChanged(t, func(s *Server) { s.timing.parkAfter, s.timing.pingAfter = 50*time.Millisecond, 400*time.Millisecond })
+	skipUnlessSessionsPark(t)
+	addr := serveWith(t, func(s *Server) { s.timing.parkAfter, s.timing.pingAfter = 50*time.Millisecond, 400*time.Millisecond })
 	c := login(t, addr, "ada")
 	for tries := 1; !c.answerPings(2); tries++ { // this process may stand still until the shard gives the session up
 		if tries == 5 {
@@ -119,7 +119,7 @@ func TestParkedSessionIsPinged(t *testing.T) {
 
 // answerPings answers so many first pings, after each of which counting begins again, and reads
 // the next one. It returns false if the session ended before.
-func (c *talker) answerPings(count int) (alive bool) {
+func (c *testClient) answerPings(count int) (alive bool) {
 	c.t.Helper()
 	for answers := 0; ; {
 		e, err := c.conn.ReadEvent()
@@ -143,7 +143,7 @@ func (c *talker) answerPings(count int) (alive bool) {
 // TestIdleTLSSessionHandlesBufferedCommands: TLS may have read more than one command at once. Those must be
 // handled before the session is parked.
 func TestIdleTLSSessionHandlesBufferedCommands(t *testing.T) {
-	skipWhereNothingParks(t)
+	skipUnlessSessionsPark(t)
 	authority, err := testcert.NewAuthority(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
@@ -160,7 +160,7 @@ func TestIdleTLSSessionHandlesBufferedCommands(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	addr := serveChanged(t, parkSoon, func(s *Server) { s.opts.TLS = certificate.Config() })
+	addr := serveWith(t, parkSoon, func(s *Server) { s.opts.TLS = certificate.Config() })
 	nc, err := tlsconn.Dial(t.Context(), addr, roots)
 	if err != nil {
 		t.Fatal(err)
@@ -168,7 +168,7 @@ func TestIdleTLSSessionHandlesBufferedCommands(t *testing.T) {
 	t.Cleanup(func() { nc.Close() })
 	conn := comms.NewClientConn(nc)
 	conn.SetIdle(time.Minute)
-	c := &talker{t: t, nc: nc, conn: conn}
+	c := &testClient{t: t, nc: nc, conn: conn}
 	ticket, _ := keys.Issue(comms.AsClient, "ada", time.Now())
 	c.send(comms.Hello{Version: comms.Version, User: "ada", Ticket: ticket})
 	if _, ok := c.next().(comms.Welcome); !ok {

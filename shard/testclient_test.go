@@ -9,16 +9,16 @@ import (
 	"positivity-exchange/comms"
 )
 
-// talker is a client that speaks the wire itself.
-type talker struct {
+// testClient is a client that speaks the wire itself.
+type testClient struct {
 	t    *testing.T
 	nc   net.Conn
 	conn *comms.Conn
 
-	refusal comms.Error // the last one
+	lastError comms.Error // the last one
 }
 
-func dial(t *testing.T, addr string) *talker {
+func dial(t *testing.T, addr string) *testClient {
 	t.Helper()
 	nc, err := net.Dial("tcp", addr)
 	if err != nil {
@@ -30,16 +30,16 @@ func dial(t *testing.T, addr string) *talker {
 	t.Cleanup(func() { nc.Close() })
 	conn := comms.NewClientConn(nc)
 	conn.SetIdle(time.Minute)
-	return &talker{t: t, nc: nc, conn: conn}
+	return &testClient{t: t, nc: nc, conn: conn}
 }
 
-func login(t *testing.T, addr, user string) *talker {
+func login(t *testing.T, addr, user string) *testClient {
 	t.Helper()
 	return loginFrom(t, addr, user, "")
 }
 
 // loginFrom is login by a client that names itself.
-func loginFrom(t *testing.T, addr, user, client string) *talker {
+func loginFrom(t *testing.T, addr, user, client string) *testClient {
 	t.Helper()
 	c := dial(t, addr)
 	ticket, _ := keys.Issue(comms.AsClient, user, time.Now())
@@ -53,14 +53,14 @@ func loginFrom(t *testing.T, addr, user, client string) *talker {
 // ticketOf returns the ticket that a user gets at a router for a login with a key, or as a guest with "".
 func ticketOf(user, key string) string { return keys.IssueOwner(user, key, time.Now()).Ticket }
 
-// loginOwn is login with a key that makes the name the user's own.
-func loginOwn(t *testing.T, addr, user string) *talker {
+// loginAccount is login with a key that makes the name the user's own.
+func loginAccount(t *testing.T, addr, user string) *testClient {
 	t.Helper()
-	return loginAs(t, addr, user, ownKey(user), "")
+	return loginAs(t, addr, user, accountKey(user), "")
 }
 
 // loginAs is loginFrom with a ticket that names a key.
-func loginAs(t *testing.T, addr, user, key, client string) *talker {
+func loginAs(t *testing.T, addr, user, key, client string) *testClient {
 	t.Helper()
 	c := dial(t, addr)
 	c.send(comms.Hello{Version: comms.Version, User: user, Ticket: ticketOf(user, key), Client: client})
@@ -70,7 +70,7 @@ func loginAs(t *testing.T, addr, user, key, client string) *talker {
 	return c
 }
 
-func (c *talker) send(commands ...comms.Command) {
+func (c *testClient) send(commands ...comms.Command) {
 	c.t.Helper()
 	if err := c.conn.WriteCommand(commands...); err != nil {
 		c.t.Fatal(err)
@@ -78,7 +78,7 @@ func (c *talker) send(commands ...comms.Command) {
 }
 
 // next returns the next event that is neither presence nor a ping.
-func (c *talker) next() comms.Event {
+func (c *testClient) next() comms.Event {
 	c.t.Helper()
 	for {
 		e, err := c.conn.ReadEvent()
@@ -89,7 +89,7 @@ func (c *talker) next() comms.Event {
 		case comms.Presence, comms.PresenceList, comms.PingEvent:
 			continue
 		case comms.Error:
-			if c.refusal = e; comms.Retryable(e.Code) && e.Retry == 0 && e.Room != "" {
+			if c.lastError = e; comms.Retryable(e.Code) && e.Retry == 0 && e.Room != "" {
 				c.t.Errorf("%+v does not say when to try again", e)
 			}
 		}
@@ -98,7 +98,7 @@ func (c *talker) next() comms.Event {
 }
 
 // nextPresence returns the next notice of users who have joined or left.
-func (c *talker) nextPresence() comms.Presence {
+func (c *testClient) nextPresence() comms.Presence {
 	c.t.Helper()
 	for {
 		e, err := c.conn.ReadEvent()
@@ -111,16 +111,16 @@ func (c *talker) nextPresence() comms.Presence {
 	}
 }
 
-func (c *talker) refused(code string) {
+func (c *testClient) expectError(code string) {
 	c.t.Helper()
 	if e := c.next(); e == nil || func() bool { x, ok := e.(comms.Error); return !ok || x.Code != code }() {
 		c.t.Fatalf("got %+v, want %s", e, code)
 	}
 }
 
-// answer sends a command, as a line, and returns what it gets once its partition is held: taking
+// askLine sends a command, as a line, and returns what it gets once its partition is held: taking
 // that over may take longer than a command waits for it.
-func (c *talker) answer(line string) comms.Event {
+func (c *testClient) askLine(line string) comms.Event {
 	c.t.Helper()
 	for tries := 0; ; tries++ {
 		if err := c.conn.WriteLines([]byte(line)); err != nil {
@@ -133,12 +133,12 @@ func (c *talker) answer(line string) comms.Event {
 	}
 }
 
-func (c *talker) ask(command comms.Command) comms.Event {
+func (c *testClient) ask(command comms.Command) comms.Event {
 	c.t.Helper()
-	return c.answer(string(comms.AppendCommand(nil, command)))
+	return c.askLine(string(comms.AppendCommand(nil, command)))
 }
 
-func (c *talker) join(room string, after *comms.Position) comms.UserJoinedRoom {
+func (c *testClient) join(room string, after *comms.Position) comms.UserJoinedRoom {
 	c.t.Helper()
 	e := c.ask(comms.JoinRoom{Room: room, After: after})
 	joined, ok := e.(comms.UserJoinedRoom)
@@ -148,7 +148,7 @@ func (c *talker) join(room string, after *comms.Position) comms.UserJoinedRoom {
 	return joined
 }
 
-func (c *talker) message() comms.UserMessage {
+func (c *testClient) message() comms.UserMessage {
 	c.t.Helper()
 	e := c.next()
 	m, ok := e.(comms.UserMessage)
@@ -159,7 +159,7 @@ func (c *talker) message() comms.UserMessage {
 }
 
 // history returns a page of a room's history. The room's news that come before it are skipped.
-func (c *talker) history(q comms.History) comms.HistoryPage {
+func (c *testClient) history(q comms.History) comms.HistoryPage {
 	c.t.Helper()
 	for e := c.ask(q); ; e = c.next() {
 		switch e := e.(type) {
@@ -172,9 +172,9 @@ func (c *talker) history(q comms.History) comms.HistoryPage {
 	}
 }
 
-// follow applies what a member is told to the list that it was given, until
+// awaitUsers applies what a member is told to the list that it was given, until
 // the list is want.
-func (c *talker) follow(list []string, want ...string) {
+func (c *testClient) awaitUsers(list []string, want ...string) {
 	c.t.Helper()
 	for !slices.Equal(list, want) {
 		p := c.nextPresence()

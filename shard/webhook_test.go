@@ -15,19 +15,19 @@ func TestWebhookPostsWithoutPresence(t *testing.T) {
 	opts := optionsOn(t, memlog.NewStore().Open())
 	opts.Accounts = accounts.New()
 	addr := run(t, opts).opts.Listener.Addr().String()
-	operator, router, ada := operate(t, addr), loginRouter(t, addr, "r1"), login(t, addr, "ada")
+	operator, router, ada := loginOperator(t, addr), loginRouter(t, addr, "r1"), login(t, addr, "ada")
 	hook, reader := comms.Person{User: "alerts", Key: comms.HookKey("s"), Client: "r1"}, comms.Person{User: "alerts", Key: comms.HookKey("r")}
 	for _, c := range []comms.ChangeName{
 		{User: "alerts", Do: comms.AddHook, Value: "go", Code: hook.Key},
 		{User: "alerts", Do: comms.AddReader, Value: "go", Code: reader.Key},
 	} {
-		if code := operator.changeName(c); code != "" {
+		if code := operator.changeAccount(c); code != "" {
 			t.Fatalf("%s: %s", c.Do, code)
 		}
 	}
 	router.join("go", nil)
 	ada.join("go", nil)
-	seated := func(router *talker) comms.Person {
+	seated := func(router *testClient) comms.Person {
 		e, ok := router.askFor(comms.JoinRoom{Room: "go"}, hook).(comms.UserJoinedRoom)
 		if !ok || e.Seat == 0 {
 			t.Fatalf("got %+v", e)
@@ -88,11 +88,11 @@ func TestWebhookPostsWithoutPresence(t *testing.T) {
 	if e, ok := router.askFor(comms.History{Room: "go", Limit: 1}, reader).(comms.HistoryPage); !ok || len(e.Records) != 1 {
 		t.Errorf("the reader gets %+v", e)
 	}
-	if code := operator.changeName(comms.ChangeName{User: "alerts", Do: comms.RemoveKey, Device: "hook-go"}); code != "" {
+	if code := operator.changeAccount(comms.ChangeName{User: "alerts", Do: comms.RemoveKey, Device: "hook-go"}); code != "" {
 		t.Fatal(code)
 	}
 	if e, ok := router.next().(comms.Error); !ok || e.Seat != seat.Seat {
 		t.Errorf("once the hook is removed: got %+v", e)
 	}
-	router.refusedFor(comms.JoinRoom{Room: "go"}, hook, comms.CodeNameTaken)
+	router.expectErrorFor(comms.JoinRoom{Room: "go"}, hook, comms.CodeNameTaken)
 }

@@ -12,13 +12,13 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// counted is a log that counts how often the roll is read.
-type counted struct {
+// countingLog is a log that counts how often the roll is read.
+type countingLog struct {
 	roomlog.Log
 	reads int
 }
 
-func (l *counted) Entries(ctx context.Context) ([]roomlog.Entry, error) {
+func (l *countingLog) Entries(ctx context.Context) ([]roomlog.Entry, error) {
 	l.reads++
 	return l.Log.Entries(ctx)
 }
@@ -26,7 +26,7 @@ func (l *counted) Entries(ctx context.Context) ([]roomlog.Entry, error) {
 // TestGoneSkipsRegistryForLiveNode: a router asks several times a second whether a
 // shard is gone that it has sent a client to and that the table does not name any more.
 func TestGoneSkipsRegistryForLiveNode(t *testing.T) {
-	log := &counted{Log: memlog.NewStore().Open()}
+	log := &countingLog{Log: memlog.NewStore().Open()}
 	c := NewMonitor(log, roomlog.Process{Name: "r1", Boot: "1"}, Options{Alive: func(boot string) bool { return boot == "2" }})
 	if c.Gone("2") || log.reads != 0 {
 		t.Errorf("one that gossip has alive: the roll was read %d times", log.reads)
@@ -70,14 +70,14 @@ func TestDeregisteredShardIsNotReportedSilent(t *testing.T) {
 // TestStaleRegistryReadDoesNotMarkNodeGone: what was read before a shard stood still says
 // nothing of the time after it.
 func TestStaleRegistryReadDoesNotMarkNodeGone(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		a := w.start("a")
 		time.Sleep(HeartbeatInterval / 4) // not in step
 		b := w.start("b")
-		a.lose(b)
+		a.markDead(b)
 		membershiptest.Within(t, "a has seen b's heartbeat", 2*time.Second, func() bool { return a.monitor.IsBeatingNow(b.self.Boot) })
 		// b is late once, so that a's last heartbeat is newer than b's.
-		b.registry.stall.Store(true)
+		b.registry.failBeats.Store(true)
 		membershiptest.Within(t, "a's next heartbeat", 2*time.Second, func() bool {
 			seen, _ := a.monitor.heartbeats.of(b.self.Boot)
 			return a.monitor.LastBeat().At.After(seen.changedAt)
@@ -87,7 +87,7 @@ func TestStaleRegistryReadDoesNotMarkNodeGone(t *testing.T) {
 		gone := make(chan bool)
 		go func() { gone <- a.monitor.Gone(b.self.Boot) }()
 		synctest.Wait()
-		b.registry.stall.Store(false)
+		b.registry.failBeats.Store(false)
 		time.Sleep(5 * time.Second) // b beats on
 		a.registry.frozen.Store(nil)
 		close(wake)
@@ -101,16 +101,16 @@ func TestStaleRegistryReadDoesNotMarkNodeGone(t *testing.T) {
 // its name, though its entry is not on the roll any more; and a heartbeat that
 // was under way must not put the entry back.
 func TestNoHeartbeatAfterDeregister(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		a := w.start("a")
-		goOn := make(chan struct{})
-		a.registry.slow.Store(&goOn)
+		proceed := make(chan struct{})
+		a.registry.slow.Store(&proceed)
 		time.Sleep(2 * HeartbeatInterval) // a heartbeat is under way, and stands
-		struck := make(chan error)
-		go func() { struck <- a.monitor.Deregister(t.Context()) }()
+		deregistered := make(chan error)
+		go func() { deregistered <- a.monitor.Deregister(t.Context()) }()
 		time.Sleep(HeartbeatInterval)
-		close(goOn)
-		if err := <-struck; err != nil {
+		close(proceed)
+		if err := <-deregistered; err != nil {
 			t.Fatal(err)
 		}
 		select {

@@ -60,12 +60,12 @@ func TestRegisterRemovesKilledProcesses(t *testing.T) {
 // TestRegisterReusesDeadNodeNameAfterFreeze: a process that stood still while it read the
 // roll has seen the entry of its dead namesake once, which does not show that it is silent.
 func TestRegisterReusesDeadNodeNameAfterFreeze(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		dead := w.start("a")
 		dead.stop()
 		dead.cancel = nil
-		next := w.boot("a")
-		next.lose(dead)
+		next := w.newNode("a")
+		next.markDead(dead)
 		wake := make(chan struct{})
 		next.registry.frozen.Store(&wake)
 		time.AfterFunc(2*nameTimeout, func() {
@@ -80,26 +80,26 @@ func TestRegisterReusesDeadNodeNameAfterFreeze(t *testing.T) {
 
 // TestRegisterWaitsForStorage: its servers may have been started at the same moment.
 func TestRegisterWaitsForStorage(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
-		a := w.boot("a")
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		a := w.newNode("a")
 		a.log.CutOff(true)
-		enrolled := make(chan error, 1)
-		go func() { enrolled <- a.monitor.Register(t.Context()) }()
+		registered := make(chan error, 1)
+		go func() { registered <- a.monitor.Register(t.Context()) }()
 		time.Sleep(30 * time.Second)
-		if lines := a.said(slog.LevelWarn); len(lines) != 1 || !strings.Contains(lines[0], "waiting for the room log") {
+		if lines := a.logged(slog.LevelWarn); len(lines) != 1 || !strings.Contains(lines[0], "waiting for the room log") {
 			t.Errorf("it said %q", lines)
 		}
 		a.log.CutOff(false)
-		if err := <-enrolled; err != nil {
+		if err := <-registered; err != nil {
 			t.Errorf("once the log answers: %v", err)
 		}
 	})
 }
 
 func TestNameBelongsToOneBoot(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		a := w.start("a")
-		twin := w.boot("a")
+		twin := w.newNode("a")
 		w.nodes["a"], w.nodes["twin"] = a, twin
 		start := time.Now()
 		err := twin.monitor.Register(t.Context())
@@ -110,7 +110,7 @@ func TestNameBelongsToOneBoot(t *testing.T) {
 			t.Errorf("it was refused after %s", took)
 		}
 		// The first one stands still, and is replaced: waking, it finds the newer.
-		twin.lose(a)
+		twin.markDead(a)
 		a.log.CutOff(true)
 		if err := twin.monitor.Register(t.Context()); err != nil {
 			t.Fatalf("after the first one fell silent: %v", err)

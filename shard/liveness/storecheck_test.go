@@ -52,13 +52,13 @@ func TestUsesDetectsSharedStorage(t *testing.T) {
 	})
 }
 
-// slowRoll is a log that takes a while for each reading of its roll, and counts them.
-type slowRoll struct {
+// slowRegistry is a log that takes a while for each reading of its roll, and counts them.
+type slowRegistry struct {
 	roomlog.Log
 	readings atomic.Int32
 }
 
-func (l *slowRoll) Entries(ctx context.Context) ([]roomlog.Entry, error) {
+func (l *slowRegistry) Entries(ctx context.Context) ([]roomlog.Entry, error) {
 	l.readings.Add(1)
 	time.Sleep(2 * storeCheckMaxAge)
 	return l.Log.Entries(ctx)
@@ -67,7 +67,7 @@ func (l *slowRoll) Entries(ctx context.Context) ([]roomlog.Entry, error) {
 // TestConcurrentUsesShareOneRegistryRead: a new member of a large cluster asks about all others at once.
 func TestConcurrentUsesShareOneRegistryRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		log := &slowRoll{Log: memlog.NewStore().Open()}
+		log := &slowRegistry{Log: memlog.NewStore().Open()}
 		c := NewMonitor(log, roomlog.Process{Name: "s1", Boot: "self", Role: roleShard}, Options{Alive: func(string) bool { return true }})
 		var asking sync.WaitGroup
 		for i := range 100 {

@@ -18,8 +18,8 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// world is a set of monitors that share one store.
-type world struct {
+// testCluster is a set of monitors that share one store.
+type testCluster struct {
 	t     *testing.T
 	store *memlog.Store
 	nodes map[string]*node
@@ -29,22 +29,22 @@ type world struct {
 type node struct {
 	self     roomlog.Process
 	log      *memlog.Log
-	registry *stalled // wraps log for the monitor
+	registry *faultyRegistry // wraps log for the monitor
 	monitor  *Monitor
 
 	cancel       context.CancelFunc // nil unless the monitor was started
 	monitorEnded chan struct{}
 	err          error // result of Run, once monitorEnded is closed
 
-	mu    sync.Mutex
-	dead  map[string]bool // boot IDs that its gossip considers dead
-	words []string        // lines that it logged
+	mu       sync.Mutex
+	dead     map[string]bool // boot IDs that its gossip considers dead
+	logLines []string        // lines that it logged
 }
 
-// inBubble runs f on virtual time, and then stops the nodes.
-func inBubble(t *testing.T, f func(*testing.T, *world)) {
+// withCluster runs f on virtual time, and then stops the nodes.
+func withCluster(t *testing.T, f func(*testing.T, *testCluster)) {
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{t: t, store: memlog.NewStore(), nodes: map[string]*node{}}
+		w := &testCluster{t: t, store: memlog.NewStore(), nodes: map[string]*node{}}
 		defer func() {
 			for _, n := range w.nodes {
 				if n.cancel != nil {
@@ -56,20 +56,20 @@ func inBubble(t *testing.T, f func(*testing.T, *world)) {
 	})
 }
 
-// boot creates a node that is neither registered nor running.
-func (w *world) boot(name string) *node {
+// newNode creates a node that is neither registered nor running.
+func (w *testCluster) newNode(name string) *node {
 	n := &node{log: w.store.Open(), dead: map[string]bool{}}
 	n.self = roomlog.Process{Name: name, Boot: membership.NewBoot() + name, Role: roleShard, Client: name + ":1", Alone: true}
-	n.registry = &stalled{Log: n.log, process: n.self}
+	n.registry = &faultyRegistry{Log: n.log, process: n.self}
 	n.monitor = NewMonitor(n.registry, n.self, Options{Logger: slog.New(slog.NewTextHandler(n, nil)), Alive: n.alive})
 	w.nodes[name] = n
 	return n
 }
 
 // start creates, registers and runs a node.
-func (w *world) start(name string) *node {
+func (w *testCluster) start(name string) *node {
 	w.t.Helper()
-	n := w.boot(name)
+	n := w.newNode(name)
 	if err := n.monitor.Register(w.t.Context()); err != nil {
 		w.t.Fatal(err)
 	}
@@ -88,8 +88,8 @@ func (n *node) stop() {
 	<-n.monitorEnded
 }
 
-// lose makes n's gossip consider other dead.
-func (n *node) lose(other *node) {
+// markDead makes n's gossip consider other dead.
+func (n *node) markDead(other *node) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.dead[other.self.Boot] = true
@@ -105,15 +105,15 @@ func (n *node) alive(boot string) bool {
 func (n *node) Write(line []byte) (int, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.words = append(n.words, string(line))
+	n.logLines = append(n.logLines, string(line))
 	return len(line), nil
 }
 
-// said lists what the node logged at a level.
-func (n *node) said(level slog.Level) (lines []string) {
+// logged lists what the node logged at a level.
+func (n *node) logged(level slog.Level) (lines []string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	for _, line := range n.words {
+	for _, line := range n.logLines {
 		if strings.Contains(line, "level="+level.String()+" ") {
 			lines = append(lines, line)
 		}
@@ -121,26 +121,26 @@ func (n *node) said(level slog.Level) (lines []string) {
 	return lines
 }
 
-// stalled is a log that takes no heartbeats while everything else works, or
+// faultyRegistry is a log that takes no heartbeats while everything else works, or
 // whose reads of the roll end long after they read.
-type stalled struct {
+type faultyRegistry struct {
 	roomlog.Log
-	process roomlog.Process
-	stall   atomic.Bool
-	slow    atomic.Pointer[chan struct{}] // a heartbeat, having read the roll, writes its entry when this is closed
-	frozen  atomic.Pointer[chan struct{}]
+	process   roomlog.Process
+	failBeats atomic.Bool
+	slow      atomic.Pointer[chan struct{}] // a heartbeat, having read the roll, writes its entry when this is closed
+	frozen    atomic.Pointer[chan struct{}]
 }
 
-func (s *stalled) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Entry, error) {
-	if s.stall.Load() {
+func (s *faultyRegistry) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Entry, error) {
+	if s.failBeats.Load() {
 		return nil, roomlog.ErrRefused
 	}
-	if goOn := s.slow.Load(); goOn != nil {
+	if proceed := s.slow.Load(); proceed != nil {
 		entries, err := s.Log.Beat(ctx, boot, wants)
 		if err != nil {
 			return nil, err
 		}
-		<-*goOn
+		<-*proceed
 		return entries, s.Log.Register(ctx, s.process)
 	}
 	entries, err := s.Log.Beat(ctx, boot, wants)
@@ -148,14 +148,14 @@ func (s *stalled) Beat(ctx context.Context, boot string, wants []int) ([]roomlog
 	return entries, err
 }
 
-func (s *stalled) Entries(ctx context.Context) ([]roomlog.Entry, error) {
+func (s *faultyRegistry) Entries(ctx context.Context) ([]roomlog.Entry, error) {
 	entries, err := s.Log.Entries(ctx)
 	s.freeze()
 	return entries, err
 }
 
 // freeze stands still between a read and its end.
-func (s *stalled) freeze() {
+func (s *faultyRegistry) freeze() {
 	if wake := s.frozen.Load(); wake != nil {
 		<-*wake
 	}

@@ -12,54 +12,54 @@ import (
 // them back.
 func TestClockSetBack(t *testing.T) {
 	t.Run("an owner goes on answering from memory", func(t *testing.T) {
-		inBubble(t, func(t *testing.T, w *world) {
+		withCluster(t, func(t *testing.T, w *testCluster) {
 			a := w.start("a")
 			p := a.partitionOf(a)
 			a.mustHold(p, 0)
-			a.astray.Store(-int64(2 * time.Hour))
+			a.clockOffset.Store(-int64(2 * time.Hour))
 			for start := time.Now(); time.Since(start) < 5*time.Second; time.Sleep(10 * time.Millisecond) {
-				if !a.keeper.Fresh(p, 1) {
+				if !a.manager.Fresh(p, 1) {
 					t.Fatalf("it reads its record again for each answer, %s after", time.Since(start))
 				}
 			}
 		})
 	})
 	t.Run("who died before is found silent", func(t *testing.T) {
-		inBubble(t, func(t *testing.T, w *world) {
+		withCluster(t, func(t *testing.T, w *testCluster) {
 			a, b := w.start("a"), w.start("b")
 			p := a.partitionOf(a)
 			a.mustHold(p, 0)
-			membershiptest.Within(t, "b has seen a's heartbeat", 2*time.Second, func() bool { return b.census.IsBeatingNow(a.self.Boot) })
+			membershiptest.Within(t, "b has seen a's heartbeat", 2*time.Second, func() bool { return b.monitor.IsBeatingNow(a.self.Boot) })
 			a.stop()
-			membershiptest.Within(t, "b has read a's last heartbeat", 2*time.Second, func() bool { return !b.census.IsBeatingNow(a.self.Boot) })
-			b.astray.Store(-int64(2 * time.Hour))
-			b.lose(a)
+			membershiptest.Within(t, "b has read a's last heartbeat", 2*time.Second, func() bool { return !b.monitor.IsBeatingNow(a.self.Boot) })
+			b.clockOffset.Store(-int64(2 * time.Hour))
+			b.markDead(a)
 			b.setTable(b.Self())
 			membershiptest.Within(t, "b takes over", 3*time.Second, func() bool {
-				_, err := b.keeper.Hold(t.Context(), p)
+				_, err := b.manager.Hold(t.Context(), p)
 				return err == nil
 			})
 		})
 	})
 	t.Run("who cannot write says so", func(t *testing.T) {
-		inBubble(t, func(t *testing.T, w *world) {
+		withCluster(t, func(t *testing.T, w *testCluster) {
 			a := w.start("a")
 			a.log.CutOff(true)
-			a.astray.Store(-int64(2 * time.Hour))
+			a.clockOffset.Store(-int64(2 * time.Hour))
 			membershiptest.Within(t, "a says it is cut", 4*time.Second, func() bool { return a.Self().Cut })
 		})
 	})
 	t.Run("wants of others count after the minute", func(t *testing.T) {
-		inBubble(t, func(t *testing.T, w *world) {
+		withCluster(t, func(t *testing.T, w *testCluster) {
 			a, b := w.start("a"), w.start("b")
 			p := a.partitionOf(a)
 			a.mustHold(p, 0)
-			a.keeper.slots[p].settledUntil.Store(a.census.Monotonic(a.census.Now()) + int64(settleTime))
-			a.astray.Store(-int64(2 * time.Hour))
-			b.set(func() { b.deaf["a"] = true })
+			a.manager.slots[p].settledUntil.Store(a.monitor.Monotonic(a.monitor.Now()) + int64(settleTime))
+			a.clockOffset.Store(-int64(2 * time.Hour))
+			b.set(func() { b.unreachable["a"] = true })
 			b.setTable(b.Self())
 			membershiptest.Within(t, "a gives it up", settleTime+5*time.Second, func() bool {
-				_, err := b.keeper.Hold(t.Context(), p)
+				_, err := b.manager.Hold(t.Context(), p)
 				return err == nil
 			})
 		})
@@ -72,14 +72,14 @@ func TestClockSetBack(t *testing.T) {
 func TestFrozenShardDoesNotReportStorageOutage(t *testing.T) {
 	for name, drains := range map[string]bool{"it goes on": false, "it drains": true} {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, func(t *testing.T, w *world) {
+			withCluster(t, func(t *testing.T, w *testCluster) {
 				a, b := w.start("a"), w.start("b")
 				p := a.partitionOf(a)
 				a.mustHold(p, 0)
 				time.Sleep(liveness.HeartbeatInterval / 4) // not in step
-				a.astray.Store(int64(time.Hour))
+				a.clockOffset.Store(int64(time.Hour))
 				if drains {
-					if err := a.keeper.Drain(t.Context(), nil); err != nil {
+					if err := a.manager.Drain(t.Context(), nil); err != nil {
 						t.Error(err)
 					}
 					b.mustHold(p, 0)
@@ -97,15 +97,15 @@ func TestFrozenShardDoesNotReportStorageOutage(t *testing.T) {
 // TestOwnerRechecksAfterSuspend: its monotonic clock stands still meanwhile, and others may depose
 // the shard. A heartbeat alone must not make it answer again.
 func TestOwnerRechecksAfterSuspend(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		a := w.start("a")
 		p := a.partitionOf(a)
 		a.mustHold(p, 0)
 		time.Sleep(liveness.HeartbeatInterval + liveness.HeartbeatInterval/4) // not in step
 		was := a.lastBeatTime()
-		a.astray.Store(int64(time.Hour))
+		a.clockOffset.Store(int64(time.Hour))
 		membershiptest.Within(t, "a reads its record again", 2*time.Second, func() bool {
-			fresh, read := a.keeper.Fresh(p, 1), a.keeper.slots[p].confirmedAt.Load() > a.census.Monotonic(liveness.Moment{At: was})
+			fresh, read := a.manager.Fresh(p, 1), a.manager.slots[p].confirmedAt.Load() > a.monitor.Monotonic(liveness.Moment{At: was})
 			if fresh && !(read && a.lastBeatTime().After(was)) {
 				t.Fatal("a would answer as if it had not slept")
 			}

@@ -16,7 +16,7 @@ import (
 )
 
 func TestFirstUseAcquiresAndOthersRedirect(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		a, b := w.start("a"), w.start("b")
 		p := a.partitionOf(a)
 		if h := a.mustHold(p, 0); h.Epoch != 1 || h.Crashed {
@@ -31,12 +31,12 @@ func TestFirstUseAcquiresAndOthersRedirect(t *testing.T) {
 }
 
 func TestUnusedPartitionIsYieldedImmediately(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		a := w.start("a")
 		p := 0
 		a.mustHold(p, 0)
-		b := w.boot("b")
-		if err := b.census.Register(t.Context()); err != nil {
+		b := w.newNode("b")
+		if err := b.monitor.Register(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		b.run()
@@ -61,9 +61,9 @@ func TestUnusedPartitionIsYieldedImmediately(t *testing.T) {
 // TestYieldWhileTheMoveIsUnderWay: a client that comes in the middle of the holder's own
 // move must not be sent to the holder, which has given the partition up by then.
 func TestYieldWhileTheMoveIsUnderWay(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		a, b := w.start("a"), w.start("b")
-		a.stops = 50 * time.Millisecond
+		a.stopDelay = 50 * time.Millisecond
 		p := a.partitionOf(a)
 		a.mustHold(p, 0)
 		b.setTable(b.Self())
@@ -76,9 +76,9 @@ func TestYieldWhileTheMoveIsUnderWay(t *testing.T) {
 }
 
 func TestMoveIsAnnouncedAndCarriesPresence(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		a := w.start("a")
-		a.set(func() { a.sessions, a.heard = 3, 3 })
+		a.set(func() { a.sessions, a.activeSessions = 3, 3 })
 		for p := range membership.Partitions {
 			a.mustHold(p, 0)
 		}
@@ -100,7 +100,7 @@ func TestMoveIsAnnouncedAndCarriesPresence(t *testing.T) {
 
 // TestFailoverFromOwnerUnknownToGossip: the record names a boot that gossip never knew.
 func TestFailoverFromOwnerUnknownToGossip(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		ghost := w.start("ghost")
 		p := ghost.partitionOf(ghost)
 		ghost.mustHold(p, 0)
@@ -116,11 +116,11 @@ func TestFailoverFromOwnerUnknownToGossip(t *testing.T) {
 }
 
 func TestRecoveryFromLostAcquireResponse(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		a, b := w.start("a"), w.start("b")
 		p := a.partitionOf(a)
 		a.log.LoseResponses(1)
-		if _, err := a.keeper.Hold(t.Context(), p); !errors.Is(err, roomlog.ErrUnknown) {
+		if _, err := a.manager.Hold(t.Context(), p); !errors.Is(err, roomlog.ErrUnknown) {
 			t.Fatalf("an acquire without an answer: %v", err)
 		}
 		// The record names a, which does not serve: a client that comes is served.
@@ -131,10 +131,10 @@ func TestRecoveryFromLostAcquireResponse(t *testing.T) {
 		q := a.partitionOf(b)
 		a.setTable(a.Self())
 		a.log.LoseResponses(1)
-		if _, err := a.keeper.Hold(t.Context(), q); !errors.Is(err, roomlog.ErrUnknown) {
+		if _, err := a.manager.Hold(t.Context(), q); !errors.Is(err, roomlog.ErrUnknown) {
 			t.Fatalf("an acquire without an answer: %v", err)
 		}
-		w.settle()
+		w.syncTables()
 		if h := b.mustHold(q, 3*time.Second); h.Epoch != 2 {
 			t.Errorf("held %+v", h)
 		}
@@ -145,23 +145,23 @@ func TestRecoveryFromLostAcquireResponse(t *testing.T) {
 // deposed. Once it reaches the log again it must find out, even in a partition that is
 // not used.
 func TestDeposedOwnerLearnsWithinASecond(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		a, b := w.start("a"), w.start("b")
-		a.gossips = 2 * time.Second
+		a.gossipDelay = 2 * time.Second
 		p := a.partitionOf(a)
 		a.mustHold(p, 0)
 		a.log.CutOff(true)
 		membershiptest.Within(t, "a says it is cut", 4*time.Second, func() bool { return a.Self().Cut })
-		if a.keeper.Fresh(p, 1) {
+		if a.manager.Fresh(p, 1) {
 			t.Error("an owner that cannot read its record would answer from memory")
 		}
 		// Who comes to it need not wait for the log's silence.
 		a.setTable(b.Self())
 		var to *RedirectError
-		if _, err := a.keeper.Hold(t.Context(), p); !errors.As(err, &to) || to.Where.Name != "b" {
+		if _, err := a.manager.Hold(t.Context(), p); !errors.As(err, &to) || to.Where.Name != "b" {
 			t.Errorf("whoever comes to it hears %v", err)
 		}
-		b.lose(a) // as the flag makes all others see it
+		b.markDead(a) // as the flag makes all others see it
 		b.setTable(b.Self())
 		if h := b.mustHold(p, 3*time.Second); h.Epoch != 2 || !h.Crashed {
 			t.Errorf("held %+v", h)
@@ -179,19 +179,19 @@ func TestDeposedOwnerLearnsWithinASecond(t *testing.T) {
 // servers) until each says that it is cut off, and it comes back for one before the
 // other. The other's heartbeat has stood still meanwhile, but no heartbeat could change.
 func TestOutageOfTheLogDeposesNoOwner(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		a, b := w.start("a"), w.start("b")
 		p := a.partitionOf(a)
 		a.mustHold(p, 0)
 		a.log.CutOff(true)
 		b.log.CutOff(true)
 		membershiptest.Within(t, "both say they are cut", 4*time.Second, func() bool { return a.Self().Cut && b.Self().Cut })
-		b.lose(a) // as the flag makes all others see it
+		b.markDead(a) // as the flag makes all others see it
 		b.setTable(b.Self())
 		b.log.CutOff(false)
 		membershiptest.Within(t, "b's next heartbeat", time.Second, func() bool { return time.Since(b.lastBeatTime()) < liveness.FreshnessWindow })
 		for start := time.Now(); time.Since(start) < 700*time.Millisecond; time.Sleep(10 * time.Millisecond) {
-			if h, err := b.keeper.Hold(t.Context(), p); err == nil {
+			if h, err := b.manager.Hold(t.Context(), p); err == nil {
 				t.Fatalf("b took it %s after its log came back: %+v", time.Since(start), h)
 			}
 			if time.Since(start) > 400*time.Millisecond {
@@ -208,7 +208,7 @@ func TestOutageOfTheLogDeposesNoOwner(t *testing.T) {
 // given to b, and b started again under another address. Clients that come to a must be
 // sent to b's new address.
 func TestRedirectUsesNewAddressOfRestartedShard(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		a, b := w.start("a"), w.start("b")
 		p := a.partitionOf(a)
 		before, err := a.log.Acquire(t.Context(), p, roomlog.Owner{}, roomlog.Owner{Name: "c", Boot: "ended", Addr: "where c was"})
@@ -219,7 +219,7 @@ func TestRedirectUsesNewAddressOfRestartedShard(t *testing.T) {
 			t.Fatal(err)
 		}
 		var to *RedirectError
-		if _, err := a.keeper.Hold(t.Context(), p); !errors.As(err, &to) || to.Where.Addr != b.Self().Client {
+		if _, err := a.manager.Hold(t.Context(), p); !errors.As(err, &to) || to.Where.Addr != b.Self().Client {
 			t.Errorf("a answers %v, want a redirect to %s", err, b.Self().Client)
 		}
 		b.mustHold(p, 0)
@@ -230,22 +230,22 @@ func TestRedirectUsesNewAddressOfRestartedShard(t *testing.T) {
 // table of its own. Clients of both sides use the partition all the time, and its owner
 // must not change.
 func TestNetworkSplitDoesNotDeposeLiveOwner(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		a, b := w.start("a"), w.start("b")
 		p := a.partitionOf(a)
 		a.mustHold(p, 0)
-		a.set(func() { a.sessions, a.heard = 1, 1 })
-		a.lose(b)
-		b.lose(a)
-		a.set(func() { a.deaf["b"] = true })
-		b.set(func() { b.deaf["a"] = true })
+		a.set(func() { a.sessions, a.activeSessions = 1, 1 })
+		a.markDead(b)
+		b.markDead(a)
+		a.set(func() { a.unreachable["b"] = true })
+		b.set(func() { b.unreachable["a"] = true })
 		a.setTable(a.Self())
 		b.setTable(b.Self())
 		for start := time.Now(); time.Since(start) < time.Minute; time.Sleep(50 * time.Millisecond) {
 			if h, err := a.hold(p, 0); err != nil || h.Epoch != 1 {
 				t.Fatalf("a after %s: %+v, %v", time.Since(start), h, err)
 			}
-			if _, err := b.keeper.Hold(t.Context(), p); err == nil {
+			if _, err := b.manager.Hold(t.Context(), p); err == nil {
 				t.Fatalf("b took it after %s", time.Since(start))
 			}
 		}
@@ -255,30 +255,30 @@ func TestNetworkSplitDoesNotDeposeLiveOwner(t *testing.T) {
 // TestIsolatedOwnerReleasesRequestedPartition: as above, but no client reaches the holder
 // either. Then it gives the partition up.
 func TestIsolatedOwnerReleasesRequestedPartition(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		a, b := w.start("a"), w.start("b")
 		p := a.partitionOf(a)
 		a.mustHold(p, 0)
-		a.set(func() { a.sessions, a.heard = 1, 0 })
-		a.lose(b)
-		b.lose(a)
-		b.set(func() { b.deaf["a"] = true })
+		a.set(func() { a.sessions, a.activeSessions = 1, 0 })
+		a.markDead(b)
+		b.markDead(a)
+		b.set(func() { b.unreachable["a"] = true })
 		b.setTable(b.Self())
-		a.uneasy.Store(true) // nobody answers its probes
-		membershiptest.Within(t, "a has seen b's heartbeat change", 2*time.Second, func() bool { return a.census.IsBeatingNow(b.self.Boot) })
+		a.probesFailing.Store(true) // nobody answers its probes
+		membershiptest.Within(t, "a has seen b's heartbeat change", 2*time.Second, func() bool { return a.monitor.IsBeatingNow(b.self.Boot) })
 		time.Sleep(liveness.HeartbeatInterval) // until a's next rest
 		// The client waits, or is sent to a, which it does not reach, and comes again.
 		took := membershiptest.Within(t, "b holds it", 450*time.Millisecond, func() bool {
-			h, err := b.keeper.Hold(t.Context(), p)
+			h, err := b.manager.Hold(t.Context(), p)
 			return err == nil && h.Epoch == 2
 		})
 		t.Logf("after %s", took)
 		membershiptest.Within(t, "word to a's sessions", time.Second, func() bool { return a.saw(fmt.Sprintf("released %d b", p)) })
 		// Nor can b reach a's clients: a may not want it back for each of them.
-		a.set(func() { a.deaf["b"] = true })
+		a.set(func() { a.unreachable["b"] = true })
 		a.setTable(a.Self())
 		for start := time.Now(); time.Since(start) < 30*time.Second; time.Sleep(100 * time.Millisecond) {
-			if _, err := a.keeper.Hold(t.Context(), p); err == nil {
+			if _, err := a.manager.Hold(t.Context(), p); err == nil {
 				t.Fatalf("it went back after %s", time.Since(start))
 			}
 		}
@@ -286,9 +286,9 @@ func TestIsolatedOwnerReleasesRequestedPartition(t *testing.T) {
 }
 
 func TestDrainHandsOverAllPartitions(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		a := w.start("a")
-		a.set(func() { a.sessions, a.heard = 1, 1 })
+		a.set(func() { a.sessions, a.activeSessions = 1, 1 })
 		for p := range 40 {
 			a.mustHold(p, 0)
 		}
@@ -303,10 +303,10 @@ func TestDrainHandsOverAllPartitions(t *testing.T) {
 			}
 			last = time.Now()
 		}
-		if err := a.keeper.Drain(t.Context(), moved); err != nil {
+		if err := a.manager.Drain(t.Context(), moved); err != nil {
 			t.Fatal(err)
 		}
-		if n := len(a.keeper.Held()); n != 0 || counts[len(counts)-1] != 0 {
+		if n := len(a.manager.Held()); n != 0 || counts[len(counts)-1] != 0 {
 			t.Errorf("it still holds %d; progress %v", n, counts)
 		}
 		if took := time.Since(start); took > 8*time.Second {
@@ -322,19 +322,19 @@ func TestDrainHandsOverAllPartitions(t *testing.T) {
 
 // TestDrainEndsByItsDeadline though the others do not answer.
 func TestDrainEndsByItsDeadline(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		a, b := w.start("a"), w.start("b")
 		p := a.partitionOf(a)
 		a.mustHold(p, 0)
-		a.set(func() { a.deaf["b"] = true })
+		a.set(func() { a.unreachable["b"] = true })
 		start := time.Now()
-		if err := a.keeper.Drain(t.Context(), nil); err != nil {
+		if err := a.manager.Drain(t.Context(), nil); err != nil {
 			t.Fatal(err)
 		}
 		if took := time.Since(start); took < 7*time.Second || took > 9*time.Second {
 			t.Errorf("the drain took %s", took)
 		}
-		if n := len(a.keeper.Held()); n != 0 {
+		if n := len(a.manager.Held()); n != 0 {
 			t.Errorf("it still holds %d", n)
 		}
 		b.mustHold(p, time.Second)
@@ -344,7 +344,7 @@ func TestDrainEndsByItsDeadline(t *testing.T) {
 // TestDrainReportsUnreleasedPartitions: the log does not answer, or not to a
 // release. It ends in time all the same, and others take over once it is gone.
 func TestDrainReportsUnreleasedPartitions(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		a := w.start("a")
 		for p := range 3 {
 			a.mustHold(p, 0)
@@ -352,15 +352,15 @@ func TestDrainReportsUnreleasedPartitions(t *testing.T) {
 		b := w.start("b")
 		a.log.CutOff(true)
 		start := time.Now()
-		err := a.keeper.Drain(t.Context(), nil)
+		err := a.manager.Drain(t.Context(), nil)
 		if !errors.Is(err, errStorageUnreachable) || !strings.Contains(err.Error(), "held: 3") {
-			t.Errorf("it holds %d and says %v", len(a.keeper.Held()), err)
+			t.Errorf("it holds %d and says %v", len(a.manager.Held()), err)
 		}
 		if took := time.Since(start); took > 9*time.Second {
 			t.Errorf("the drain took %s", took)
 		}
 		a.stop()
-		b.lose(a)
+		b.markDead(a)
 		for p := range 3 {
 			b.mustHold(p, 10*time.Second)
 		}
@@ -369,11 +369,11 @@ func TestDrainReportsUnreleasedPartitions(t *testing.T) {
 
 // TestRegisteringShardDoesNotReportStorageOutage: it may wait for its name, and reaches the log.
 func TestRegisteringShardDoesNotReportStorageOutage(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
-		a := w.boot("a")
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		a := w.newNode("a")
 		ctx, cancel := context.WithCancel(t.Context())
 		a.cancel = cancel
-		a.ended.Go(func() { a.keeper.Run(ctx) })
+		a.ended.Go(func() { a.manager.Run(ctx) })
 		time.Sleep(unreachableAfter + 2*storageCheckInterval)
 		if a.Self().Cut {
 			t.Error("it says that it is cut off from the log")

@@ -2,30 +2,32 @@ package ownership
 
 import "fmt"
 
-// fair brings states to rest: no further fault happens, what is broken stays broken, and
+// fairScheduler brings states to rest: no further fault happens, what is broken stays broken, and
 // every process does what it can in turn. Once that changes nothing any more, each
 // partition that a client has used must be owned and reachable.
-type fair struct {
-	m       *model
-	restful map[uint64]struct{} // hashes of states that come to a good rest
-	rests   int                 // different states at rest
+type fairScheduler struct {
+	m           *model
+	converging  map[uint64]struct{} // hashes of states that come to a good rest
+	fixedPoints int                 // different states at rest
 }
 
-func (m *model) newFair() *fair { return &fair{m: m, restful: map[uint64]struct{}{}} }
+func (m *model) newFairScheduler() *fairScheduler {
+	return &fairScheduler{m: m, converging: map[uint64]struct{}{}}
+}
 
 // maxRounds is more than any state needs to come to rest: one that changes after so many
 // rounds never will.
 const maxRounds = 24
 
-// bringToRest brings s to rest. It returns the property that was broken on the way or
+// converge brings s to rest. It returns the property that was broken on the way or
 // there, and where.
-func (f *fair) bringToRest(s modelState) (broken, where string) {
+func (f *fairScheduler) converge(s modelState) (broken, where string) {
 	s.faults, s.releases = 0, [maxParts]uint8{}
 	var way []uint64
 	for range maxRounds {
 		h := hash(&s)
-		if has(f.restful, h) {
-			f.addRestful(way)
+		if has(f.converging, h) {
+			f.markConverging(way)
 			return "", ""
 		}
 		way = append(way, h)
@@ -37,18 +39,18 @@ func (f *fair) bringToRest(s modelState) (broken, where string) {
 			if broken, where := f.m.checkServed(&s); broken != "" {
 				return broken, where
 			}
-			f.rests++
-			f.addRestful(way)
+			f.fixedPoints++
+			f.markConverging(way)
 			return "", ""
 		}
 	}
-	return restless, "fairly"
+	return neverConverges, "fairly"
 }
 
-// addRestful remembers all states on the way to a good rest.
-func (f *fair) addRestful(way []uint64) {
+// markConverging remembers all states on the way to a good rest.
+func (f *fairScheduler) markConverging(way []uint64) {
 	for _, h := range way {
-		f.restful[h] = struct{}{}
+		f.converging[h] = struct{}{}
 	}
 }
 

@@ -101,7 +101,7 @@ func (m *model) tryFaults(from *modelState, try func(string, int, int, func() (b
 		happen(freezeInside, "freezeInside", i, runs && (o.kind == acquiring || o.kind == appending) && from.lockedBy[p] == 0 && !from.hasFlag(i, logCut), func() {
 			to.run[i], to.lockedBy[p] = frozen, uint8(i+1)
 		})
-		happen(freezeInside, "freezeInBeat", i, runs && m.design.rollInOneFile, func() { to.run[i] = frozen; to.setFlag(i, rollLock) })
+		happen(freezeInside, "freezeInBeat", i, runs && m.design.registryInOneFile, func() { to.run[i] = frozen; to.setFlag(i, registryLock) })
 		happen(kill, "kill", i, runs || from.run[i] == frozen, func() { to.endProcess(i) })
 		happen(gossipCut, "gossipCut", i, runs && !from.hasFlag(i, gossipLost), func() { to.setFlag(i, gossipLost) })
 		happen(blackHole, "blackHole", i, runs && !from.hasFlag(i, gossipLost), func() { to.setFlag(i, gossipLost|clientsLost) })
@@ -154,7 +154,7 @@ func (m *model) thaw(s *modelState, i int) bool {
 		return false
 	}
 	s.run[i] = running
-	s.clearFlag(i, rollLock)
+	s.clearFlag(i, registryLock)
 	s.allowMoves(m)
 	return true
 }
@@ -169,20 +169,20 @@ func (m *model) heal(s *modelState, i int) bool {
 	return true
 }
 
-// found is the result of a search.
-type found struct {
-	states int            // different ones
-	rests  int            // different ones at rest
-	depth  int            // steps to the last state
-	steps  map[string]int // how often each led somewhere
-	broken string         // the property that was broken; empty: none
-	trace  []string       // the steps to that
-	took   time.Duration
+// searchResult is the result of a search.
+type searchResult struct {
+	states      int            // different ones
+	fixedPoints int            // different ones at rest
+	depth       int            // steps to the last state
+	steps       map[string]int // how often each led somewhere
+	broken      string         // the property that was broken; empty: none
+	trace       []string       // the steps to that
+	took        time.Duration
 }
 
 // search goes through all states within the bounds, those after the fewest steps first,
 // until a property is broken or limit states are reached.
-func (m *model) search(limit int) found {
+func (m *model) search(limit int) searchResult {
 	type node struct {
 		parent int32
 		depth  int16
@@ -192,8 +192,8 @@ func (m *model) search(limit int) found {
 	begin := time.Now()
 	states, nodes := []modelState{m.start()}, []node{{parent: -1}}
 	index := map[uint64]struct{}{hash(&states[0]): {}}
-	f := found{steps: map[string]int{}}
-	rests := m.newFair()
+	f := searchResult{steps: map[string]int{}}
+	rests := m.newFairScheduler()
 	fail := func(at int32, last, broken string) {
 		f.broken, f.depth = broken, int(nodes[at].depth)+1
 		f.trace = []string{last}
@@ -204,7 +204,7 @@ func (m *model) search(limit int) found {
 	for at := int32(0); int(at) < len(states) && f.broken == "" && len(states) < limit; at++ {
 		s := states[at]
 		f.depth = int(nodes[at].depth)
-		if broken, last := rests.bringToRest(s); broken != "" {
+		if broken, last := rests.converge(s); broken != "" {
 			fail(at, last, broken)
 			break
 		}
@@ -230,7 +230,7 @@ func (m *model) search(limit int) found {
 			}
 		})
 	}
-	f.states, f.rests, f.took = len(states), rests.rests, time.Since(begin)
+	f.states, f.fixedPoints, f.took = len(states), rests.fixedPoints, time.Since(begin)
 	return f
 }
 
@@ -257,6 +257,6 @@ func (m *model) check(s *modelState) string {
 	return ""
 }
 
-func (f found) String() string {
-	return fmt.Sprintf("%d states, depth %d, %d ways to rest, %.2f s", f.states, f.depth, f.rests, f.took.Seconds())
+func (f searchResult) String() string {
+	return fmt.Sprintf("%d states, depth %d, %d ways to rest, %.2f s", f.states, f.depth, f.fixedPoints, f.took.Seconds())
 }

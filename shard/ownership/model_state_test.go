@@ -32,15 +32,15 @@ const (
 
 // Flags of a process (modelState.flags).
 const (
-	draining    = 1 << iota
-	listed      // on the roll
-	saidCut     // says `cut` in its gossip
-	beating     // its last successful heartbeat is less than a second old
-	logCut      // cannot reach the room log
-	gossipLost  // gossip and member connections to and from it are cut
-	clientsLost // and no client reaches it either
-	beatsLost   // its heartbeats alone do not reach the roll
-	rollLock    // frozen inside its heartbeat (matters with one roll file for all)
+	draining     = 1 << iota
+	listed       // on the roll
+	saidCut      // says `cut` in its gossip
+	beating      // its last successful heartbeat is less than a second old
+	logCut       // cannot reach the room log
+	gossipLost   // gossip and member connections to and from it are cut
+	clientsLost  // and no client reaches it either
+	beatsLost    // its heartbeats alone do not reach the roll
+	registryLock // frozen inside its heartbeat (matters with one roll file for all)
 )
 
 // Flags of a process and a partition (modelState.partFlags).
@@ -133,7 +133,7 @@ func (s *modelState) recordNames(i, p int, e uint8) bool {
 // endProcess ends a process: what it held in memory is gone, its entry on the roll stays.
 func (s *modelState) endProcess(i int) {
 	s.run[i] = dead
-	s.clearFlag(i, beating|rollLock)
+	s.clearFlag(i, beating|registryLock)
 	s.underway[i] = operation{}
 	for p := range maxParts {
 		s.heldEpoch[i][p] = 0
@@ -152,28 +152,28 @@ func (s *modelState) forgetHolding(i, p int) {
 
 // design puts back rejected designs and earlier defects. The zero value is the protocol.
 type design struct {
-	lockHeld       bool // a file lock held as long as the partition
-	takeAnyway     bool // take from a holder that does not answer
-	goneByGossip   bool // gone is dead for gossip alone
-	goneBySilence  bool // gone is silent alone
-	goneIfSeen     bool // a process is gone only if gossip saw it alive once
-	noReread       bool // an owner learns that it was deposed by a refused append alone
-	ownerSubject   bool // expect the owner record's last sequence only
-	endNamed       bool // end the process that the owner record names
-	youngerExits   bool // of two equal names the younger exits
-	acquireAll     bool // acquire when the table changes
-	rollPerProcess bool // one roll entry for the shards of one process
-	rollInOneFile  bool // one roll file for all
-	toNobody       bool // a release names no next owner
-	unasked        bool // a release names a next owner that was not asked
-	unsettled      bool // wants count at once after a want
-	skipFence      bool // append without a check of the epoch
-	sameEpoch      bool // acquire without raising the epoch
-	beatIsFresh    bool // a heartbeat makes fresh, whatever was before it
-	timeOfAnswer   bool // an acquire counts from its answer
-	wantsOfDead    bool // wants of the dead count
-	acquireForces  bool // only an acquire ends a process frozen in a transaction, an append does not
-	wantsOfHeld    bool // only a shard that serves the partition gives it up for a want
+	lockHeld          bool // a file lock held as long as the partition
+	takeAnyway        bool // take from a holder that does not answer
+	goneByGossip      bool // gone is dead for gossip alone
+	goneBySilence     bool // gone is silent alone
+	goneIfSeen        bool // a process is gone only if gossip saw it alive once
+	noReread          bool // an owner learns that it was deposed by a refused append alone
+	ownerSubject      bool // expect the owner record's last sequence only
+	endNamed          bool // end the process that the owner record names
+	youngerExits      bool // of two equal names the younger exits
+	acquireAll        bool // acquire when the table changes
+	entryPerProcess   bool // one roll entry for the shards of one process
+	registryInOneFile bool // one roll file for all
+	toNobody          bool // a release names no next owner
+	unasked           bool // a release names a next owner that was not asked
+	unsettled         bool // wants count at once after a want
+	skipFence         bool // append without a check of the epoch
+	sameEpoch         bool // acquire without raising the epoch
+	beatIsFresh       bool // a heartbeat makes fresh, whatever was before it
+	timeOfAnswer      bool // an acquire counts from its answer
+	wantsOfDead       bool // wants of the dead count
+	acquireForces     bool // only an acquire ends a process frozen in a transaction, an append does not
+	wantsOfHeld       bool // only a shard that serves the partition gives it up for a want
 }
 
 // model is the configuration of one search.
@@ -289,9 +289,9 @@ func (m *model) tableOwner(s *modelState, o, p int) int {
 
 // canBeat reports whether i's heartbeats reach the roll.
 func (m *model) canBeat(s *modelState, i int) bool {
-	if m.design.rollInOneFile {
+	if m.design.registryInOneFile {
 		for j := range m.procs {
-			if s.hasFlag(j, rollLock) {
+			if s.hasFlag(j, registryLock) {
 				return false
 			}
 		}
@@ -302,7 +302,7 @@ func (m *model) canBeat(s *modelState, i int) bool {
 // judge is Monitor.Status: what o knows of h.
 func (m *model) judge(s *modelState, o, h int) (gone, quiet bool) {
 	silent := !s.hasFlag(h, beating)
-	if m.design.rollPerProcess && h < 2 && m.canBeat(s, 1-h) {
+	if m.design.entryPerProcess && h < 2 && m.canBeat(s, 1-h) {
 		silent = false // a and b live in one process, which beats
 	}
 	alive := s.seesAlive(o, h)

@@ -16,7 +16,7 @@ const (
 	givesToDead     = "gives to the living"
 	orphaned        = "a release has a taker"
 	unreachable     = "ends owned and reachable"
-	restless        = "comes to rest"
+	neverConverges  = "comes to rest"
 )
 
 // use is a client's command for p at process i, as in Manager.Hold, up to its first write.

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// everything is what can happen to three shards and their log.
-const everything = freeze | kill | gossipCut | blackHole | cutLog | stallBeats | drain | join | loseAnswer | freezeInside | appends | duplicate | restart
+// allFaults is what can happen to three shards and their log.
+const allFaults = freeze | kill | gossipCut | blackHole | cutLog | stallBeats | drain | join | loseAnswer | freezeInside | appends | duplicate | restart
 
 // TestModelSatisfiesInvariants searches all states of the protocol within bounds. PX_MODEL=big
 // goes further: 14 million states, a minute and a half, some gigabytes.
@@ -20,8 +20,8 @@ func TestModelSatisfiesInvariants(t *testing.T) {
 		limit int
 	}
 	bounds := []bound{
-		{"one of everything", model{procs: 3, parts: 1, faults: everything, budget: 1, epochs: 5}, 200_000},
-		{"one of everything, the third joins", model{procs: 3, parts: 1, startsLater: 4, faults: everything, budget: 2, epochs: 3}, 2_000_000},
+		{"one of everything", model{procs: 3, parts: 1, faults: allFaults, budget: 1, epochs: 5}, 200_000},
+		{"one of everything, the third joins", model{procs: 3, parts: 1, startsLater: 4, faults: allFaults, budget: 2, epochs: 3}, 2_000_000},
 		{"a frozen shard and its next boot", model{procs: 4, parts: 1, startsLater: 8, faults: freeze | restart, budget: 2, epochs: 3}, 500_000},
 		{"two partitions", model{procs: 3, parts: 2, faults: freeze | drain | gossipCut | kill, budget: 1, epochs: 2}, 1_000_000},
 	}
@@ -30,7 +30,7 @@ func TestModelSatisfiesInvariants(t *testing.T) {
 	}
 	if os.Getenv("PX_MODEL") == "big" {
 		bounds = append(bounds,
-			bound{"two of everything", model{procs: 3, parts: 1, faults: everything, budget: 2, epochs: 3}, 20_000_000},
+			bound{"two of everything", model{procs: 3, parts: 1, faults: allFaults, budget: 2, epochs: 3}, 20_000_000},
 		)
 	}
 	total, steps := 0, map[string]int{}
@@ -83,8 +83,8 @@ func TestModelCatchesRejectedDesigns(t *testing.T) {
 		{"ending whom the owner record names", design{endNamed: true}, model{faults: freeze | freezeInside | appends, budget: 2}, endsInnocent},
 		{"the younger of two equal names exits", design{youngerExits: true}, model{procs: 4, startsLater: 8, faults: freeze | restart, budget: 2}, endsInnocent},
 		{"acquiring when the table changes", design{acquireAll: true}, model{}, opensUnused},
-		{"one roll entry per process", design{rollPerProcess: true}, model{startsLater: 4, faults: kill, budget: 1}, unreachable},
-		{"one roll file for all", design{rollInOneFile: true}, model{faults: freezeInside, budget: 1}, unreachable},
+		{"one roll entry per process", design{entryPerProcess: true}, model{startsLater: 4, faults: kill, budget: 1}, unreachable},
+		{"one roll file for all", design{registryInOneFile: true}, model{faults: freezeInside, budget: 1}, unreachable},
 		{"released to nobody in particular", design{toNobody: true}, model{faults: drain, budget: 1}, orphaned},
 		{"the next named without asking it", design{unasked: true}, model{faults: gossipCut, budget: 1, epochs: 6}, bounces},
 
@@ -93,7 +93,7 @@ func TestModelCatchesRejectedDesigns(t *testing.T) {
 		{"wants of the dead count", design{wantsOfDead: true}, model{faults: gossipCut | kill, budget: 2}, givesToDead},
 		{"an acquire alone ends who stands still in a transaction", design{acquireForces: true}, model{faults: freeze | freezeInside | appends, budget: 2}, unreachable},
 		{"wants reach holders alone", design{wantsOfHeld: true}, model{faults: blackHole | loseAnswer, budget: 2}, unreachable},
-		{"wants count at once after a want", design{unsettled: true}, model{faults: gossipCut, budget: 1}, restless},
+		{"wants count at once after a want", design{unsettled: true}, model{faults: gossipCut, budget: 1}, neverConverges},
 
 		{"no check of the epoch", design{skipFence: true}, model{faults: freeze | appends, budget: 1}, twoWriters},
 		{"the epoch not raised", design{sameEpoch: true}, model{faults: freeze | appends, budget: 1}, twoWriters},

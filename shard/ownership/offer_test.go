@@ -8,13 +8,13 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// reads is a log that notes which partitions' owner records are read.
-type reads struct {
+// ownerReadLog is a log that notes which partitions' owner records are read.
+type ownerReadLog struct {
 	roomlog.Log
 	of chan int
 }
 
-func (r reads) Owner(ctx context.Context, partition int) (roomlog.Owner, error) {
+func (r ownerReadLog) Owner(ctx context.Context, partition int) (roomlog.Owner, error) {
 	r.of <- partition
 	return r.Log.Owner(ctx, partition)
 }
@@ -22,11 +22,11 @@ func (r reads) Owner(ctx context.Context, partition int) (roomlog.Owner, error) 
 // TestOfferedPartitionIsReadAhead: people wait from the release on, so the log should be
 // ready for the first of them.
 func TestOfferedPartitionIsReadAhead(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
-		n := w.boot("s1")
-		read := reads{n.log, make(chan int, 1)}
-		n.keeper.log = read
-		if !n.keeper.Offered(17, true) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		n := w.newNode("s1")
+		read := ownerReadLog{n.log, make(chan int, 1)}
+		n.manager.log = read
+		if !n.manager.Offered(17, true) {
 			t.Fatal("it does not take it")
 		}
 		synctest.Wait()

@@ -9,13 +9,13 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// countedLog is a log that counts how often owner records are read.
-type countedLog struct {
+// countingLog is a log that counts how often owner records are read.
+type countingLog struct {
 	roomlog.Log
 	reads atomic.Int64
 }
 
-func (l *countedLog) Owner(ctx context.Context, partition int) (roomlog.Owner, error) {
+func (l *countingLog) Owner(ctx context.Context, partition int) (roomlog.Owner, error) {
 	l.reads.Add(1)
 	return l.Log.Owner(ctx, partition)
 }
@@ -23,15 +23,15 @@ func (l *countedLog) Owner(ctx context.Context, partition int) (roomlog.Owner, e
 // TestUnusedPartitionsAreNotRechecked: their owner records are not read while the shard's heartbeats show others
 // that it lives.
 func TestUnusedPartitionsAreNotRechecked(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
-		a := w.boot("a")
-		log := &countedLog{Log: a.log}
-		a.keeper.log = log
-		if err := a.census.Register(t.Context()); err != nil {
+	withCluster(t, func(t *testing.T, w *testCluster) {
+		a := w.newNode("a")
+		log := &countingLog{Log: a.log}
+		a.manager.log = log
+		if err := a.monitor.Register(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		a.run()
-		w.settle()
+		w.syncTables()
 		a.mustHold(3, 0)
 		for i, step := range []struct {
 			about       string
@@ -41,8 +41,8 @@ func TestUnusedPartitionsAreNotRechecked(t *testing.T) {
 			{"nobody is there", func() {}, 0, 0},
 			{"somebody is there", func() { a.sessions = 1 }, 14, 16},
 			{"everybody has left", func() { a.sessions = 0 }, 0, 0},
-			{"the shard's heartbeats fail", func() { a.roll.stall.Store(true) }, 58, 62},
-			{"they succeed again", func() { a.roll.stall.Store(false) }, 0, 0},
+			{"the shard's heartbeats fail", func() { a.registry.failBeats.Store(true) }, 58, 62},
+			{"they succeed again", func() { a.registry.failBeats.Store(false) }, 0, 0},
 		} {
 			a.set(step.change)
 			time.Sleep(2 * time.Second) // what was under way is over

@@ -16,12 +16,12 @@ import (
 // outcome must learn its new epoch, however long the log took to answer. Otherwise it
 // appends under the old one, and is fenced for ever.
 func TestSlowReacquireReturnsNewEpoch(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		a := w.start("a")
 		p := a.partitionOf(a)
 		old := a.mustHold(p, 0)
-		a.keeper.log = &frozenInAcquire{Log: a.log, during: func() { time.Sleep(2 * liveness.FreshnessWindow) }}
-		h, err := a.keeper.Reacquire(t.Context(), p, old.Epoch)
+		a.manager.log = &frozenInAcquire{Log: a.log, during: func() { time.Sleep(2 * liveness.FreshnessWindow) }}
+		h, err := a.manager.Reacquire(t.Context(), p, old.Epoch)
 		if err != nil || h.Epoch != old.Epoch+1 {
 			t.Errorf("reacquired from epoch %d: %d, %v", old.Epoch, h.Epoch, err)
 		}
@@ -34,11 +34,11 @@ func TestSlowReacquireReturnsNewEpoch(t *testing.T) {
 // TestSlowReleaseIsNotReportedAsLoss: the record names the next owner before the answer to the
 // release has come. A shard that reads it then must not take itself for deposed.
 func TestSlowReleaseIsNotReportedAsLoss(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		a, b := w.start("a"), w.start("b")
 		p := a.partitionOf(a)
 		old := a.mustHold(p, 0)
-		a.keeper.log = &frozenInRelease{a.log}
+		a.manager.log = &frozenInRelease{a.log}
 		b.setTable(b.Self())
 		a.setTable(b.Self())
 		released := fmt.Sprintf("released %d b", p)
@@ -60,23 +60,23 @@ func (l *frozenInRelease) Release(ctx context.Context, partition int, epoch uint
 // TestFencedStaleEpochIsReportedLost: a serving side that is fenced although
 // its shard holds the partition has missed an epoch.
 func TestFencedStaleEpochIsReportedLost(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		a := w.start("a")
 		p := a.partitionOf(a)
 		old := a.mustHold(p, 0)
-		if _, err := a.keeper.Reacquire(t.Context(), p, old.Epoch); err != nil {
+		if _, err := a.manager.Reacquire(t.Context(), p, old.Epoch); err != nil {
 			t.Fatal(err)
 		}
 		lost := fmt.Sprintf("lost %d %d a", p, old.Epoch)
-		a.keeper.Fenced(p, old.Epoch+1)
+		a.manager.Fenced(p, old.Epoch+1)
 		synctest.Wait()
 		if a.saw(lost) {
 			t.Error("the side of the epoch held was ended")
 		}
-		a.keeper.Fenced(p, old.Epoch)
+		a.manager.Fenced(p, old.Epoch)
 		synctest.Wait()
 		if !a.saw(lost) {
-			t.Errorf("the side of epoch %d goes on: %q", old.Epoch, a.told)
+			t.Errorf("the side of epoch %d goes on: %q", old.Epoch, a.events)
 		}
 	})
 }

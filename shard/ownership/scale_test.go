@@ -37,13 +37,13 @@ type fleet struct {
 // fleetMember is one shard. It plays Rooms and Peers.
 type fleetMember struct {
 	*membership.Cluster
-	fleet  *fleet
-	host   *membershiptest.Host
-	census *liveness.Monitor
-	keeper *Manager
-	cancel context.CancelFunc
-	ended  sync.WaitGroup
-	given  int // moves that were announced and done; guarded by the fleet's mu
+	fleet    *fleet
+	host     *membershiptest.Host
+	monitor  *liveness.Monitor
+	manager  *Manager
+	cancel   context.CancelFunc
+	ended    sync.WaitGroup
+	released int // moves that were announced and done; guarded by the fleet's mu
 }
 
 func (f *fleet) start(name string) *fleetMember {
@@ -58,8 +58,8 @@ func (f *fleet) start(name string) *fleetMember {
 		f.t.Fatal(err)
 	}
 	log, self := f.store.Open(), m.Self()
-	m.census = liveness.NewMonitor(log, roomlog.Process{Name: name, Boot: self.Boot, Role: "shard", Client: self.Client}, liveness.Options{Alive: m.Alive})
-	m.keeper = NewManager(log, m.census, m.Cluster, m, m, Options{})
+	m.monitor = liveness.NewMonitor(log, roomlog.Process{Name: name, Boot: self.Boot, Role: "shard", Client: self.Client}, liveness.Options{Alive: m.Alive})
+	m.manager = NewManager(log, m.monitor, m.Cluster, m, m, Options{})
 	f.mu.Lock()
 	f.members[self.Client] = m
 	if len(f.seeds) < 2 {
@@ -71,12 +71,12 @@ func (f *fleet) start(name string) *fleetMember {
 	m.ended.Go(func() { m.Run(ctx) })
 	m.ended.Go(func() {
 		<-m.Ready()
-		if err := m.census.Register(ctx); err != nil {
+		if err := m.monitor.Register(ctx); err != nil {
 			f.t.Errorf("%s: %v", name, err)
 			return
 		}
-		m.ended.Go(func() { m.census.Run(ctx) })
-		m.ended.Go(func() { m.keeper.Run(ctx) })
+		m.ended.Go(func() { m.monitor.Run(ctx) })
+		m.ended.Go(func() { m.manager.Run(ctx) })
 		m.SetState(membership.StateActive)
 	})
 	return m
@@ -106,7 +106,7 @@ func (m *fleetMember) Yield(ctx context.Context, addr string, partition int) (st
 	if err != nil {
 		return "", err
 	}
-	return other.keeper.Yield(ctx, partition, m.Self().Name, m.Self().Boot), nil
+	return other.manager.Yield(ctx, partition, m.Self().Name, m.Self().Boot), nil
 }
 
 func (m *fleetMember) Offer(_ context.Context, addr string, partition int, draining bool) (bool, error) {
@@ -114,7 +114,7 @@ func (m *fleetMember) Offer(_ context.Context, addr string, partition int, drain
 	if err != nil {
 		return false, err
 	}
-	return other.keeper.Offered(partition, draining), nil
+	return other.manager.Offered(partition, draining), nil
 }
 
 func (m *fleetMember) Announce(int, membership.Member)           {}
@@ -125,7 +125,7 @@ func (m *fleetMember) Load(p int) (sessions, heard int)          { return m.flee
 func (m *fleetMember) AnyOpen(p int) bool                        { return m.fleet.rooms[p] > 0 }
 func (m *fleetMember) Released(int, uint64, Where) {
 	m.fleet.mu.Lock()
-	m.given++
+	m.released++
 	m.fleet.mu.Unlock()
 }
 
@@ -138,7 +138,7 @@ func (f *fleet) use(from *fleetMember, p int) uint64 {
 		if !ok || err != nil {
 			return 0
 		}
-		h, err := m.keeper.Hold(context.Background(), p)
+		h, err := m.manager.Hold(context.Background(), p)
 		var to *RedirectError
 		switch {
 		case err == nil:
@@ -189,7 +189,7 @@ func (f *fleet) unsettled(from *fleetMember, since []time.Time) string {
 	for p, at := range since {
 		if !at.IsZero() {
 			owner, _ := table.Owner(p)
-			record, err := from.keeper.log.Owner(context.Background(), p)
+			record, err := from.manager.log.Owner(context.Background(), p)
 			record.Handover = nil
 			fmt.Fprintf(&b, "partition %d is not served since %s, should be by %s; record %+v, %v\n", p, time.Since(at), owner.Name, record, err)
 		}
@@ -201,7 +201,7 @@ func (f *fleet) unsettled(from *fleetMember, since []time.Time) string {
 		if m.Table().Version() != table.Version() {
 			fmt.Fprintf(&b, "%s (%v) has another table, of %d shards\n", self.Name, self.State, len(m.Table().Shards()))
 		}
-		for _, h := range m.keeper.Held() {
+		for _, h := range m.manager.Held() {
 			if owner, _ := table.Owner(h.Partition); owner.Boot != self.Boot {
 				fmt.Fprintf(&b, "%s holds %d, which %s should\n", self.Name, h.Partition, owner.Name)
 			}
@@ -220,7 +220,7 @@ func (f *fleet) placed(from *fleetMember, size int) func() bool {
 			if m.Table().Version() != table.Version() {
 				return false
 			}
-			for _, h := range m.keeper.Held() {
+			for _, h := range m.manager.Held() {
 				if owner, _ := table.Owner(h.Partition); owner.Boot != m.Self().Boot {
 					return false
 				}
@@ -234,8 +234,8 @@ func (f *fleet) moved() (partitions int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, m := range f.members {
-		partitions += m.given
-		m.given = 0
+		partitions += m.released
+		m.released = 0
 	}
 	return partitions
 }
@@ -275,15 +275,15 @@ func TestHandOverInALargeCluster(t *testing.T) {
 		t.Logf("one joins: %d partitions of %d moved, all in place after %s, %d noticed, longest pause %s", f.moved(), membership.Partitions, took, len(pauses), longest(pauses))
 
 		var draining sync.WaitGroup
-		draining.Go(func() { last.keeper.Drain(context.Background(), nil) }) //nolint:errcheck // checked below
+		draining.Go(func() { last.manager.Drain(context.Background(), nil) }) //nolint:errcheck // checked below
 		took, pauses = f.settle(first, time.Minute, f.placed(first, size))
 		draining.Wait()
 		t.Logf("one drains: %d partitions moved, all in place after %s, %d noticed, longest pause %s", f.moved(), took, len(pauses), longest(pauses))
-		if n := len(last.keeper.Held()); n != 0 {
+		if n := len(last.manager.Held()); n != 0 {
 			t.Errorf("it holds %d after its drain", n)
 		}
 
-		held := len(victim.keeper.Held())
+		held := len(victim.manager.Held())
 		victim.stop()
 		took, pauses = f.settle(first, time.Minute, f.placed(first, size-1))
 		t.Logf("one is killed, known by gossip and roll alone: its %d partitions are served, all in place after %s, longest pause %s", held, took, longest(pauses))

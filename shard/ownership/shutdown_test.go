@@ -9,14 +9,14 @@ import (
 // TestStoppedManagerStartsNoGoroutines: a session's append may still be fenced, or an offer
 // come, when the keeper has ended. A goroutine started then would use a closed log.
 func TestStoppedManagerStartsNoGoroutines(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		a := w.start("a")
 		p := a.partitionOf(a)
 		a.mustHold(p, 0)
 		a.stop()
-		a.keeper.Fenced(p, 7)
-		a.keeper.background.wg.Wait()
-		if slices.ContainsFunc(a.told, func(s string) bool { return strings.HasPrefix(s, "lost") }) {
+		a.manager.Fenced(p, 7)
+		a.manager.background.wg.Wait()
+		if slices.ContainsFunc(a.events, func(s string) bool { return strings.HasPrefix(s, "lost") }) {
 			t.Error("the record was read again, and the rooms were told")
 		}
 	})

@@ -24,9 +24,9 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// world is a few keepers on one log whose gossip says what the test wants.
+// testCluster is a few keepers on one log whose gossip says what the test wants.
 // Used inside a synctest bubble.
-type world struct {
+type testCluster struct {
 	t     *testing.T
 	store *memlog.Store
 	nodes map[string]*node
@@ -34,43 +34,43 @@ type world struct {
 
 // node is one keeper with everything around it. It plays Gossip and Rooms.
 type node struct {
-	world  *world
-	log    *memlog.Log
-	roll   *stalled // the same log, for the census
-	keeper *Manager
-	census *liveness.Monitor
-	astray atomic.Int64 // by how much its wall clock was set, nanoseconds
-	cancel context.CancelFunc
-	ended  sync.WaitGroup
+	cluster     *testCluster
+	log         *memlog.Log
+	registry    *faultyRegistry // the same log, for the census
+	manager     *Manager
+	monitor     *liveness.Monitor
+	clockOffset atomic.Int64 // by how much its wall clock was set, nanoseconds
+	cancel      context.CancelFunc
+	ended       sync.WaitGroup
 
-	mu       sync.Mutex
-	self     membership.Member
-	table    *membership.Table
-	dead     map[string]bool // boots that are not alive in its view
-	uneasy   atomic.Bool
-	deaf     map[string]bool // names its questions do not reach
-	watchers []chan struct{}
-	gossips  time.Duration // how long its gossip takes to tell others something
-	stops    time.Duration // how long its rooms take to stop
-	sessions int           // of every partition
-	heard    int
-	told     []string // what the sessions were told
-	words    []string // what it logged
+	mu             sync.Mutex
+	self           membership.Member
+	table          *membership.Table
+	dead           map[string]bool // boots that are not alive in its view
+	probesFailing  atomic.Bool
+	unreachable    map[string]bool // names its questions do not reach
+	watchers       []chan struct{}
+	gossipDelay    time.Duration // how long its gossip takes to tell others something
+	stopDelay      time.Duration // how long its rooms take to stop
+	sessions       int           // of every partition
+	activeSessions int
+	events         []string // what the sessions were told
+	logLines       []string // what it logged
 }
 
 // Write takes a line of the node's log.
 func (n *node) Write(line []byte) (int, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.words = append(n.words, string(line))
+	n.logLines = append(n.logLines, string(line))
 	return len(line), nil
 }
 
-// said lists what the node logged at a level.
-func (n *node) said(level slog.Level) (lines []string) {
+// logged lists what the node logged at a level.
+func (n *node) logged(level slog.Level) (lines []string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	for _, line := range n.words {
+	for _, line := range n.logLines {
 		if strings.Contains(line, "level="+level.String()+" ") {
 			lines = append(lines, line)
 		}
@@ -78,33 +78,33 @@ func (n *node) said(level slog.Level) (lines []string) {
 	return lines
 }
 
-func newWorld(t *testing.T) *world {
-	return &world{t: t, store: memlog.NewStore(), nodes: map[string]*node{}}
+func newTestCluster(t *testing.T) *testCluster {
+	return &testCluster{t: t, store: memlog.NewStore(), nodes: map[string]*node{}}
 }
 
 // start runs a keeper; the tables of all are set to hold it too.
-func (w *world) start(name string) *node {
+func (w *testCluster) start(name string) *node {
 	w.t.Helper()
-	n := w.boot(name)
-	if err := n.census.Register(w.t.Context()); err != nil {
+	n := w.newNode(name)
+	if err := n.monitor.Register(w.t.Context()); err != nil {
 		w.t.Fatal(err)
 	}
 	n.run()
-	w.settle()
+	w.syncTables()
 	return n
 }
 
-// boot makes a keeper that does not run yet.
-func (w *world) boot(name string) *node {
-	n := &node{world: w, log: w.store.Open(), dead: map[string]bool{}, deaf: map[string]bool{}, table: membership.NewTable(nil)}
+// newNode makes a keeper that does not run yet.
+func (w *testCluster) newNode(name string) *node {
+	n := &node{cluster: w, log: w.store.Open(), dead: map[string]bool{}, unreachable: map[string]bool{}, table: membership.NewTable(nil)}
 	n.self = membership.Member{Name: name, Boot: membership.NewBoot() + name, Role: membership.RoleShard, State: membership.StateActive, Client: name + ":1"}
 	process := roomlog.Process{Name: name, Boot: n.self.Boot, Role: "shard", Client: n.self.Client, Alone: true}
-	n.roll = &stalled{Log: n.log}
+	n.registry = &faultyRegistry{Log: n.log}
 	logger := slog.New(slog.NewTextHandler(n, nil))
 	// All clocks say a year before 1970, so that epochs count 1, 2, 3 ...
-	wall := func(t time.Time) int64 { return t.AddDate(-40, 0, 0).UnixNano() + n.astray.Load() }
-	n.census = liveness.NewMonitor(n.roll, process, liveness.Options{Logger: logger, Alive: n.Alive, ProbesFailing: n.uneasy.Load, WallClock: wall})
-	n.keeper = NewManager(n.log, n.census, n, n, n, Options{Logger: logger})
+	wall := func(t time.Time) int64 { return t.AddDate(-40, 0, 0).UnixNano() + n.clockOffset.Load() }
+	n.monitor = liveness.NewMonitor(n.registry, process, liveness.Options{Logger: logger, Alive: n.Alive, ProbesFailing: n.probesFailing.Load, WallClock: wall})
+	n.manager = NewManager(n.log, n.monitor, n, n, n, Options{Logger: logger})
 	w.nodes[name] = n
 	return n
 }
@@ -112,8 +112,8 @@ func (w *world) boot(name string) *node {
 func (n *node) run() {
 	ctx, cancel := context.WithCancel(context.Background())
 	n.cancel = cancel
-	n.ended.Go(func() { n.census.Run(ctx) })
-	n.ended.Go(func() { n.keeper.Run(ctx) })
+	n.ended.Go(func() { n.monitor.Run(ctx) })
+	n.ended.Go(func() { n.manager.Run(ctx) })
 }
 
 // stop ends a keeper as a kill does: without a word to anybody.
@@ -122,8 +122,8 @@ func (n *node) stop() {
 	n.ended.Wait()
 }
 
-// settle gives all nodes the table of all active ones.
-func (w *world) settle() {
+// syncTables gives all nodes the table of all active ones.
+func (w *testCluster) syncTables() {
 	var active []membership.Member
 	for _, n := range w.nodes {
 		if n.Self().State == membership.StateActive {
@@ -147,8 +147,8 @@ func (n *node) setTable(members ...membership.Member) {
 	}
 }
 
-// lose says that other is not alive in n's view.
-func (n *node) lose(other *node) {
+// markDead says that other is not alive in n's view.
+func (n *node) markDead(other *node) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.dead[other.self.Boot] = true
@@ -167,7 +167,7 @@ func (n *node) partitionOf(owner *node) int {
 			return p
 		}
 	}
-	n.world.t.Fatalf("%s owns nothing", owner.self.Name)
+	n.cluster.t.Fatalf("%s owns nothing", owner.self.Name)
 	return 0
 }
 
@@ -175,7 +175,7 @@ func (n *node) partitionOf(owner *node) int {
 func (n *node) hold(p int, within time.Duration) (Holding, error) {
 	deadline := time.Now().Add(within)
 	for {
-		h, err := n.keeper.Hold(context.Background(), p)
+		h, err := n.manager.Hold(context.Background(), p)
 		var redirect *RedirectError
 		if err == nil || errors.As(err, &redirect) || time.Now().After(deadline) {
 			return h, err
@@ -185,10 +185,10 @@ func (n *node) hold(p int, within time.Duration) (Holding, error) {
 }
 
 func (n *node) mustHold(p int, within time.Duration) Holding {
-	n.world.t.Helper()
+	n.cluster.t.Helper()
 	h, err := n.hold(p, within)
 	if err != nil {
-		n.world.t.Fatalf("%s does not hold %d after %s: %v", n.self.Name, p, within, err)
+		n.cluster.t.Fatalf("%s does not hold %d after %s: %v", n.self.Name, p, within, err)
 	}
 	return h
 }
@@ -196,7 +196,7 @@ func (n *node) mustHold(p int, within time.Duration) Holding {
 func (n *node) saw(what string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return slices.Contains(n.told, what)
+	return slices.Contains(n.events, what)
 }
 
 // Gossip
@@ -215,7 +215,7 @@ func (n *node) Table() *membership.Table {
 
 func (n *node) Members() []membership.Member {
 	var list []membership.Member
-	for _, other := range n.world.nodes {
+	for _, other := range n.cluster.nodes {
 		if other == n || n.Alive(other.Self().Boot) {
 			list = append(list, other.Self())
 		}
@@ -237,7 +237,7 @@ func (n *node) Alive(boot string) bool {
 	if n.dead[boot] {
 		return false
 	}
-	for _, other := range n.world.nodes {
+	for _, other := range n.cluster.nodes {
 		if other == n && n.self.Boot == boot {
 			return true
 		}
@@ -250,26 +250,26 @@ func (n *node) Alive(boot string) bool {
 
 func (n *node) SetState(s membership.State) {
 	n.set(func() { n.self.State = s })
-	n.world.settle()
+	n.cluster.syncTables()
 }
 
 func (n *node) SetCut(cut bool) {
 	was := n.Self().Cut
 	n.set(func() { n.self.Cut = cut })
 	if was != cut {
-		time.Sleep(n.gossips) // Cluster.SetCut waits until it was told, up to two seconds
+		time.Sleep(n.gossipDelay) // Cluster.SetCut waits until it was told, up to two seconds
 	}
 }
 
 // Peers
 
 func (n *node) peer(addr string) (*node, error) {
-	for _, other := range n.world.nodes {
+	for _, other := range n.cluster.nodes {
 		if other.Self().Client != addr {
 			continue
 		}
 		n.mu.Lock()
-		deaf := n.deaf[other.self.Name]
+		deaf := n.unreachable[other.self.Name]
 		n.mu.Unlock()
 		if !deaf {
 			return other, nil
@@ -283,7 +283,7 @@ func (n *node) Yield(ctx context.Context, addr string, partition int) (string, e
 	if err != nil {
 		return "", err
 	}
-	return other.keeper.Yield(ctx, partition, n.self.Name, n.self.Boot), nil
+	return other.manager.Yield(ctx, partition, n.self.Name, n.self.Boot), nil
 }
 
 func (n *node) Offer(_ context.Context, addr string, partition int, draining bool) (bool, error) {
@@ -291,28 +291,28 @@ func (n *node) Offer(_ context.Context, addr string, partition int, draining boo
 	if err != nil {
 		return false, err
 	}
-	return other.keeper.Offered(partition, draining), nil
+	return other.manager.Offered(partition, draining), nil
 }
 
 // Rooms
 
-func (n *node) tell(format string, args ...any) {
+func (n *node) recordEvent(format string, args ...any) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.told = append(n.told, fmt.Sprintf(format, args...))
+	n.events = append(n.events, fmt.Sprintf(format, args...))
 }
 
-func (n *node) Announce(p int, to membership.Member) { n.tell("announce %d %s", p, to.Name) }
+func (n *node) Announce(p int, to membership.Member) { n.recordEvent("announce %d %s", p, to.Name) }
 func (n *node) Stop(ctx context.Context, _ int) ([]byte, error) {
-	return []byte("present"), ctxsync.Sleep(ctx, n.stops)
+	return []byte("present"), ctxsync.Sleep(ctx, n.stopDelay)
 }
-func (n *node) Resume(p int)                      { n.tell("resume %d", p) }
-func (n *node) Released(p int, _ uint64, w Where) { n.tell("released %d %s", p, w.Name) }
-func (n *node) Lost(p int, epoch uint64, w Where) { n.tell("lost %d %d %s", p, epoch, w.Name) }
+func (n *node) Resume(p int)                      { n.recordEvent("resume %d", p) }
+func (n *node) Released(p int, _ uint64, w Where) { n.recordEvent("released %d %s", p, w.Name) }
+func (n *node) Lost(p int, epoch uint64, w Where) { n.recordEvent("lost %d %d %s", p, epoch, w.Name) }
 func (n *node) Load(int) (sessions, heard int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.sessions, n.heard
+	return n.sessions, n.activeSessions
 }
 func (n *node) AnyOpen(int) bool {
 	n.mu.Lock()
@@ -320,10 +320,10 @@ func (n *node) AnyOpen(int) bool {
 	return n.sessions > 0
 }
 
-// inBubble runs f on a fake clock and stops the nodes at its end.
-func inBubble(t *testing.T, f func(*testing.T, *world)) {
+// withCluster runs f on a fake clock and stops the nodes at its end.
+func withCluster(t *testing.T, f func(*testing.T, *testCluster)) {
 	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t)
+		w := newTestCluster(t)
 		defer func() {
 			for _, n := range w.nodes {
 				if n.cancel != nil {
@@ -337,7 +337,7 @@ func inBubble(t *testing.T, f func(*testing.T, *world)) {
 
 // lastBeatTime is when the last successful heartbeat began; zero if none.
 func (n *node) lastBeatTime() time.Time {
-	if last := n.census.LastBeat(); last != nil {
+	if last := n.monitor.LastBeat(); last != nil {
 		return last.At
 	}
 	return time.Time{}

@@ -15,22 +15,22 @@ import (
 // TestDeposedOwnerDoesNotServeAfterHeartbeat: a shard that was silent long enough to
 // be deposed beats again before it reads its records again. In between it must not answer.
 func TestDeposedOwnerDoesNotServeAfterHeartbeat(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		a, b := w.start("a"), w.start("b")
 		p := a.partitionOf(a)
 		a.mustHold(p, 0)
 		a.log.CutOff(true)
 		membershiptest.Within(t, "a says it is cut", 4*time.Second, func() bool { return a.Self().Cut })
-		b.lose(a)
+		b.markDead(a)
 		b.setTable(b.Self())
 		b.mustHold(p, 3*time.Second)
 		was := a.lastBeatTime()
 		a.log.CutOff(false)
 		membershiptest.Within(t, "a beats again and learns", 2*time.Second, func() bool {
-			if a.keeper.Fresh(p, 1) {
+			if a.manager.Fresh(p, 1) {
 				t.Fatalf("a would answer for a partition that is b's, %s after its last heartbeat", time.Since(a.lastBeatTime()))
 			}
-			return a.lastBeatTime().After(was) && len(a.keeper.Held()) == 0
+			return a.lastBeatTime().After(was) && len(a.manager.Held()) == 0
 		})
 	})
 }
@@ -38,23 +38,23 @@ func TestDeposedOwnerDoesNotServeAfterHeartbeat(t *testing.T) {
 // TestCutOffShardMovesNothing: on a full disk all shards are cut off, one after the other.
 // Each table in between gives everything to those that are not cut off at that moment.
 func TestCutOffShardMovesNothing(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		a, b := w.start("a"), w.start("b")
 		p := a.partitionOf(a)
 		a.mustHold(p, 0)
-		a.set(func() { a.sessions, a.heard = 1, 1 })
-		a.roll.stall.Store(true) // heartbeats fail; what needs no more room goes through
+		a.set(func() { a.sessions, a.activeSessions = 1, 1 })
+		a.registry.failBeats.Store(true) // heartbeats fail; what needs no more room goes through
 		membershiptest.Within(t, "a says it is cut", 4*time.Second, func() bool { return a.Self().Cut })
 		b.setTable(b.Self())
 		a.setTable(b.Self())
 		for start := time.Now(); time.Since(start) < 5*time.Second; time.Sleep(50 * time.Millisecond) {
-			if len(a.keeper.Held()) == 0 {
+			if len(a.manager.Held()) == 0 {
 				t.Fatalf("a gave it up after %s", time.Since(start))
 			}
 		}
-		a.roll.stall.Store(false)
+		a.registry.failBeats.Store(false)
 		membershiptest.Within(t, "a is not cut any more, and gives it up", 3*time.Second, func() bool {
-			if len(a.keeper.Held()) > 0 {
+			if len(a.manager.Held()) > 0 {
 				return false
 			}
 			if a.Self().Cut {
@@ -68,17 +68,17 @@ func TestCutOffShardMovesNothing(t *testing.T) {
 // TestOwnerWithoutHeartbeatsRechecksEveryRequest: its record may be another's
 // a moment after it was read.
 func TestOwnerWithoutHeartbeatsRechecksEveryRequest(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		a, b := w.start("a"), w.start("b")
 		p := a.partitionOf(a)
 		a.mustHold(p, 0)
-		b.lose(a)
+		b.markDead(a)
 		b.setTable(b.Self())
-		a.roll.stall.Store(true)
+		a.registry.failBeats.Store(true)
 		membershiptest.Within(t, "b holds it", 5*time.Second, func() bool {
-			_, mine := a.keeper.Hold(t.Context(), p)
-			if h, err := b.keeper.Hold(t.Context(), p); err == nil && h.Epoch == 2 {
-				if h, err := a.keeper.Hold(t.Context(), p); err == nil {
+			_, mine := a.manager.Hold(t.Context(), p)
+			if h, err := b.manager.Hold(t.Context(), p); err == nil && h.Epoch == 2 {
+				if h, err := a.manager.Hold(t.Context(), p); err == nil {
 					t.Fatalf("a answers under epoch %d once b holds it", h.Epoch)
 				}
 				return true
@@ -94,20 +94,20 @@ func TestOwnerWithoutHeartbeatsRechecksEveryRequest(t *testing.T) {
 // TestOwnerDeposedDuringAcquireDoesNotServe: the answer to an acquire reaches its shard after it
 // was deposed again.
 func TestOwnerDeposedDuringAcquireDoesNotServe(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		a, b := w.start("a"), w.start("b")
 		p := a.partitionOf(a)
-		a.keeper.log = &frozenInAcquire{Log: a.log, during: func() {
+		a.manager.log = &frozenInAcquire{Log: a.log, during: func() {
 			a.log.CutOff(true)
-			b.lose(a)
+			b.markDead(a)
 			b.setTable(b.Self())
 			b.mustHold(p, 5*time.Second)
 			a.log.CutOff(false)
 		}}
-		if h, err := a.keeper.Hold(t.Context(), p); err == nil {
+		if h, err := a.manager.Hold(t.Context(), p); err == nil {
 			t.Errorf("a answers under epoch %d, deposed meanwhile", h.Epoch)
 		}
-		if a.keeper.Fresh(p, 1) {
+		if a.manager.Fresh(p, 1) {
 			t.Error("a would answer from memory")
 		}
 	})
@@ -117,12 +117,12 @@ func TestOwnerDeposedDuringAcquireDoesNotServe(t *testing.T) {
 // wanting a partition; its holder, quiet just now, must not give it to a dead
 // shard, again and again.
 func TestPartitionRequestsOfDeadShardsAreIgnored(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		a, b := w.start("a"), w.start("b")
 		p := a.partitionOf(a)
 		a.mustHold(p, 0)
-		a.set(func() { a.sessions, a.heard = 1, 1 })
-		b.set(func() { b.deaf["a"] = true })
+		a.set(func() { a.sessions, a.activeSessions = 1, 1 })
+		b.set(func() { b.unreachable["a"] = true })
 		b.setTable(b.Self())
 		wanted := func() bool {
 			entries, err := b.log.Entries(t.Context())
@@ -137,14 +137,14 @@ func TestPartitionRequestsOfDeadShardsAreIgnored(t *testing.T) {
 			return false
 		}
 		membershiptest.Within(t, "b wants it", 3*time.Second, func() bool {
-			b.keeper.Hold(t.Context(), p) //nolint:errcheck // redirects
+			b.manager.Hold(t.Context(), p) //nolint:errcheck // redirects
 			return wanted()
 		})
 		b.stop()
 		b.cancel = nil
-		a.lose(b)
+		a.markDead(b)
 		time.Sleep(2 * time.Second) // its heartbeat has stood still for long
-		a.set(func() { a.heard = 0 })
+		a.set(func() { a.activeSessions = 0 })
 		for start := time.Now(); time.Since(start) < 10*time.Second; time.Sleep(100 * time.Millisecond) {
 			if h := a.mustHold(p, 0); h.Epoch != 1 {
 				t.Fatalf("given to a dead shard, and taken again under epoch %d, after %s", h.Epoch, time.Since(start))
@@ -156,14 +156,14 @@ func TestPartitionRequestsOfDeadShardsAreIgnored(t *testing.T) {
 	})
 }
 
-// stalled is a log that can reject heartbeats while everything else works.
-type stalled struct {
+// faultyRegistry is a log that can reject heartbeats while everything else works.
+type faultyRegistry struct {
 	roomlog.Log
-	stall atomic.Bool
+	failBeats atomic.Bool
 }
 
-func (s *stalled) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Entry, error) {
-	if s.stall.Load() {
+func (s *faultyRegistry) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Entry, error) {
+	if s.failBeats.Load() {
 		return nil, roomlog.ErrRefused
 	}
 	return s.Log.Beat(ctx, boot, wants)
@@ -190,21 +190,21 @@ func (l *frozenInAcquire) Acquire(ctx context.Context, partition int, from, to r
 // other wants it, and takes it back when its next client is there first: it must
 // not give it up for each further want.
 func TestReacquiredPartitionDoesNotFlap(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		a, b := w.start("a"), w.start("b")
 		p := a.partitionOf(a)
 		a.mustHold(p, 0)
-		a.set(func() { a.sessions, a.deaf["b"] = 1, true })
-		b.set(func() { b.deaf["a"] = true })
-		a.lose(b)
-		b.lose(a)
+		a.set(func() { a.sessions, a.unreachable["b"] = 1, true })
+		b.set(func() { b.unreachable["a"] = true })
+		a.markDead(b)
+		b.markDead(a)
 		a.setTable(a.Self())
 		b.setTable(b.Self())
 		gave := func() int {
 			a.mu.Lock()
 			defer a.mu.Unlock()
 			n := 0
-			for _, what := range a.told {
+			for _, what := range a.events {
 				if what == fmt.Sprintf("released %d b", p) {
 					n++
 				}
@@ -213,10 +213,10 @@ func TestReacquiredPartitionDoesNotFlap(t *testing.T) {
 		}
 		for i := range 3000 { // 30 s
 			time.Sleep(10 * time.Millisecond)
-			if len(a.keeper.Held()) == 0 {
+			if len(a.manager.Held()) == 0 {
 				a.mustHold(p, 0)
 			} else if i%10 == 5 {
-				b.keeper.Hold(t.Context(), p) //nolint:errcheck // it is a's, which b cannot reach
+				b.manager.Hold(t.Context(), p) //nolint:errcheck // it is a's, which b cannot reach
 			}
 		}
 		if n := gave(); n != 1 {
@@ -229,18 +229,18 @@ func TestReacquiredPartitionDoesNotFlap(t *testing.T) {
 // reaches the shard that the record names, so it never acquires again. Other shards
 // cannot ask it either.
 func TestNonServingOwnerReleasesRequestedPartition(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		a, b := w.start("a"), w.start("b")
 		p := a.partitionOf(a)
 		a.log.LoseResponses(1)
-		if _, err := a.keeper.Hold(t.Context(), p); !errors.Is(err, roomlog.ErrUnknown) {
+		if _, err := a.manager.Hold(t.Context(), p); !errors.Is(err, roomlog.ErrUnknown) {
 			t.Fatalf("an acquire without an answer: %v", err)
 		}
-		b.set(func() { b.deaf["a"] = true })
-		b.lose(a)
+		b.set(func() { b.unreachable["a"] = true })
+		b.markDead(a)
 		b.setTable(b.Self())
 		took := membershiptest.Within(t, "b holds it", 5*time.Second, func() bool {
-			h, err := b.keeper.Hold(t.Context(), p)
+			h, err := b.manager.Hold(t.Context(), p)
 			return err == nil && h.Epoch == 2
 		})
 		t.Logf("after %s", took)
@@ -250,22 +250,22 @@ func TestNonServingOwnerReleasesRequestedPartition(t *testing.T) {
 // TestPartitionFromUnreachableShardDoesNotFlap: a partition that was taken by a want stays, even if
 // the client for which it was wanted comes again late.
 func TestPartitionFromUnreachableShardDoesNotFlap(t *testing.T) {
-	inBubble(t, func(t *testing.T, w *world) {
+	withCluster(t, func(t *testing.T, w *testCluster) {
 		a, b := w.start("a"), w.start("b")
 		p := a.partitionOf(a)
 		a.mustHold(p, 0)
 		for _, n := range []*node{a, b} {
-			n.set(func() { n.sessions, n.deaf["a"], n.deaf["b"] = 1, true, true })
+			n.set(func() { n.sessions, n.unreachable["a"], n.unreachable["b"] = 1, true, true })
 			n.setTable(n.Self())
 		}
-		a.lose(b)
-		b.lose(a)
-		b.keeper.Hold(t.Context(), p) //nolint:errcheck // it is a's, which b cannot reach
-		membershiptest.Within(t, "a gives it up", 5*time.Second, func() bool { return len(a.keeper.Held()) == 0 })
+		a.markDead(b)
+		b.markDead(a)
+		b.manager.Hold(t.Context(), p) //nolint:errcheck // it is a's, which b cannot reach
+		membershiptest.Within(t, "a gives it up", 5*time.Second, func() bool { return len(a.manager.Held()) == 0 })
 		time.Sleep(5 * time.Second)
 		b.mustHold(p, 0)
 		for start := time.Now(); time.Since(start) < 30*time.Second; time.Sleep(100 * time.Millisecond) {
-			if _, err := a.keeper.Hold(t.Context(), p); err == nil {
+			if _, err := a.manager.Hold(t.Context(), p); err == nil {
 				t.Fatalf("it went back after %s", time.Since(start))
 			}
 		}

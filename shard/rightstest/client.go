@@ -8,8 +8,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// person is one user's connection to a shard. It has one command in flight at a time.
-type person struct {
+// client is one user's connection to a shard. It has one command in flight at a time.
+type client struct {
 	t      *testing.T
 	conn   *comms.Conn
 	role   string
@@ -20,13 +20,13 @@ type person struct {
 }
 
 // connect connects a person of a role to the shard at addr.
-func (p *People) connect(addr, role string) *person {
+func (p *People) connect(addr, role string) *client {
 	p.t.Helper()
 	nc, err := net.Dial("tcp", addr)
 	if err != nil {
 		p.t.Fatal(err)
 	}
-	by := &person{t: p.t, conn: comms.NewClientConn(nc), role: role, user: users[role]}
+	by := &client{t: p.t, conn: comms.NewClientConn(nc), role: role, user: users[role]}
 	by.conn.SetIdle(time.Minute)
 	p.t.Cleanup(func() { by.conn.Close() })
 	hello := comms.Hello{Version: comms.Version, User: by.user, Ticket: p.keys.IssueOwner(by.user, accountKey(by.user), time.Now()).Ticket}
@@ -41,10 +41,10 @@ func (p *People) connect(addr, role string) *person {
 }
 
 // target returns the name of the user to whom this person tries to give a role.
-func (by *person) target(role string) string { return "x" + role + "-by-" + by.role }
+func (by *client) target(role string) string { return "x" + role + "-by-" + by.role }
 
 // enter tries to join a room, and ignores the result. It does nothing if room is empty.
-func (by *person) enter(room string) {
+func (by *client) enter(room string) {
 	by.t.Helper()
 	if room != "" {
 		by.do(comms.JoinRoom{Room: room})
@@ -52,7 +52,7 @@ func (by *person) enter(room string) {
 }
 
 // post sends a message to quiet, and returns its sequence.
-func (by *person) post() uint64 {
+func (by *client) post() uint64 {
 	by.t.Helper()
 	if code := by.do(comms.SendMessage{Room: quiet, ID: comms.NewSessionID(), Content: "hi"}); code != "" {
 		by.t.Fatalf("%s says something: %s", by.role, code)
@@ -62,7 +62,7 @@ func (by *person) post() uint64 {
 
 // do sends a command and returns its error code, or "" on success. It retries while the shard is still opening the
 // room.
-func (by *person) do(command comms.Command) (code string) {
+func (by *client) do(command comms.Command) (code string) {
 	by.t.Helper()
 	for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(50 * time.Millisecond) {
 		by.send(command)
@@ -73,7 +73,7 @@ func (by *person) do(command comms.Command) (code string) {
 }
 
 // queue sends a command that stores a record, and returns once the shard has queued the record.
-func (by *person) queue(command comms.Command) {
+func (by *client) queue(command comms.Command) {
 	by.t.Helper()
 	by.send(command, comms.Ping{N: 1})
 	for {
@@ -83,7 +83,7 @@ func (by *person) queue(command comms.Command) {
 	}
 }
 
-func (by *person) send(commands ...comms.Command) {
+func (by *client) send(commands ...comms.Command) {
 	by.t.Helper()
 	if err := by.conn.WriteCommand(commands...); err != nil {
 		by.t.Fatal(err)
@@ -91,7 +91,7 @@ func (by *person) send(commands ...comms.Command) {
 }
 
 // next returns the next event.
-func (by *person) next() comms.Event {
+func (by *client) next() comms.Event {
 	by.t.Helper()
 	e, err := by.conn.ReadEvent()
 	if err != nil {
@@ -101,7 +101,7 @@ func (by *person) next() comms.Event {
 }
 
 // answer waits for the answer to a command that was sent, as do returns it.
-func (by *person) answer(command comms.Command) (code string) {
+func (by *client) answer(command comms.Command) (code string) {
 	by.t.Helper()
 	var id string // of the record that is the answer
 	switch c := command.(type) {

@@ -119,7 +119,7 @@ func rows() (all []row) {
 }
 
 // commandOf returns the command with which a user performs an action.
-func (p *People) commandOf(act string, by *person) comms.Command {
+func (p *People) commandOf(act string, by *client) comms.Command {
 	set := func(room, key, value string) comms.Command {
 		return comms.SetFact{Room: room, Key: key, Value: value}
 	}

@@ -25,22 +25,22 @@ var grantedRoles = map[string]string{"owner": comms.RoleOwner, "member": comms.R
 type People struct {
 	t        *testing.T
 	keys     comms.Keys
-	byRole   map[string]*person
-	operator *person // separate from the user with the operator role
+	byRole   map[string]*client
+	operator *client // separate from the user with the operator role
 }
 
 // Prepare connects the users to the shard at addr, has them post, and assigns their roles. The shard must own Rooms
 // and the accounts room. keys are the cluster's keys.
 func Prepare(t *testing.T, keys comms.Keys, addr string) *People {
 	t.Helper()
-	p := &People{t: t, keys: keys, byRole: map[string]*person{}}
+	p := &People{t: t, keys: keys, byRole: map[string]*client{}}
 	p.operator = p.connect(addr, "operator")
 	for _, user := range registered {
 		p.do(comms.ChangeName{User: user, Do: comms.ClaimName, Key: accountKey(user)})
 	}
 	p.do(comms.ChangeName{User: users["appointed"], Do: comms.AppointName})
 	for _, role := range roles() {
-		user := (&person{role: role}).target(comms.RoleOwner)
+		user := (&client{role: role}).target(comms.RoleOwner)
 		p.do(comms.ChangeName{User: user, Do: comms.ClaimName, Key: keyOf(user)})
 	}
 	for _, room := range Rooms() {
@@ -60,9 +60,9 @@ func Prepare(t *testing.T, keys comms.Keys, addr string) *People {
 		p.do(comms.SetFact{Room: quiet, Key: comms.FactRole + by.target(comms.LiftMute), Value: comms.RoleMuted})
 	}
 	for _, room := range Rooms() {
-		p.give(p.byRole["muted"], room, comms.RoleOwner)
+		p.setRole(p.byRole["muted"], room, comms.RoleOwner)
 		for _, by := range p.byRole {
-			p.give(by, room, grantedRoles[by.role])
+			p.setRole(by, room, grantedRoles[by.role])
 		}
 		if code := p.byRole["appointed"].do(comms.SetFact{Room: room, Key: comms.FactRole + users["delegated"], Value: comms.RoleOwner}); code != "" {
 			t.Fatalf("the appointed operator makes an owner of #%s: %s", room, code)
@@ -121,8 +121,8 @@ func (p *People) CheckWithinBatch(hold func(room string) (release func())) {
 			if opposite == grantedRoles[role] {
 				opposite = ""
 			}
-			p.give(by, room, "") // A role does not lift a sanction.
-			p.give(by, room, opposite)
+			p.setRole(by, room, "") // A role does not lift a sanction.
+			p.setRole(by, room, opposite)
 			by.enter(room)
 			release := hold(room)
 			change := comms.SetFact{Room: room, Key: comms.FactRole + by.user, Value: grantedRoles[role]}
@@ -147,8 +147,8 @@ func (p *People) compare(row row, role, got string) {
 	}
 }
 
-// give sets a user's role in a room.
-func (p *People) give(to *person, room, role string) {
+// setRole sets a user's role in a room.
+func (p *People) setRole(to *client, room, role string) {
 	p.t.Helper()
 	if to.role != "operator" {
 		p.do(comms.SetFact{Room: room, Key: comms.FactRole + to.user, Value: role})

@@ -28,7 +28,7 @@ func TestIdleRoomShrinksDedupWindow(t *testing.T) {
 // TestDedupHashesLongTexts: a hash tells whether an old message has come again, and the answer has the text all the
 // same.
 func TestDedupHashesLongTexts(t *testing.T) {
-	s := newScene(t, Limits{})
+	s := newScenario(t, Limits{})
 	long := "a" + strings.Repeat("1", 2*maxKeptText)
 	s.play(long + " store")
 	for i := range TailRecords {

@@ -9,10 +9,10 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// owned are the names that belong to somebody.
-type owned []string
+// registeredNames are the names that belong to somebody.
+type registeredNames []string
 
-func (o owned) Claimed(name string) bool { return slices.Contains(o, name) }
+func (o registeredNames) Claimed(name string) bool { return slices.Contains(o, name) }
 
 // TestGuestRecordsAreMarkedOnceNameIsRegistered: a guest has written them, and somebody else has claimed the name since.
 func TestGuestRecordsAreMarkedOnceNameIsRegistered(t *testing.T) {
@@ -20,7 +20,7 @@ func TestGuestRecordsAreMarkedOnceNameIsRegistered(t *testing.T) {
 		for author, want := range map[roomlog.Record]bool{{User: "ada"}: true, {User: "ada", Own: true}: false, {User: "bob"}: false} {
 			rec := author
 			rec.Kind, rec.Seq, rec.Content = kind, 1, comms.JoinContent("tea", "")
-			names := owned{"ada"}
+			names := registeredNames{"ada"}
 			if got := HistoryRecord(&rec, names).Taken; got != want {
 				t.Errorf("%+v in a page: taken is %t", rec, got)
 			}
@@ -40,10 +40,10 @@ func TestUnknownRecordKindsAreSentAsMessages(t *testing.T) {
 		"not of that form":                        {Room: "go", User: "ada", ID: "p", Content: unreadableText, Seq: 1},
 	} {
 		rec := roomlog.Record{Room: "go", User: "ada", ID: "p", Kind: roomlog.KindTopic + 7, Content: content, Seq: 1}
-		if got := string(AppendRecord(nil, &rec, owned{})); got != string(comms.AppendMessage(nil, &want)) {
+		if got := string(AppendRecord(nil, &rec, registeredNames{})); got != string(comms.AppendMessage(nil, &want)) {
 			t.Errorf("members get %s", got)
 		}
-		if got := HistoryRecord(&rec, owned{}); got != want.Record() {
+		if got := HistoryRecord(&rec, registeredNames{}); got != want.Record() {
 			t.Errorf("history has %+v", got)
 		}
 	}

@@ -9,9 +9,9 @@ import (
 	"testing"
 )
 
-// rules are what the tests of this package hold. Each has a text of its file, which is there once, and what breaks the
+// mutations are what the tests of this package hold. Each has a text of its file, which is there once, and what breaks the
 // rule in its place.
-var rules = map[string]struct{ file, text, broken string }{
+var mutations = map[string]struct{ file, text, broken string }{
 	"order: after a refusal, later messages wait":        {"seat.go", "if s.rejections == nil {\n\t\treturn true", "if true {\n\t\treturn true"},
 	"order: what is queued behind a refusal is refused":  {"batch.go", "if len(unstored) > 0 {", "if len(unstored) < 0 {"},
 	"order: nothing waits for what is stored already":    {"seat.go", "s.rejections.stored && 0 < i", "false && 0 < i"},
@@ -43,7 +43,7 @@ var rules = map[string]struct{ file, text, broken string }{
 
 // TestEveryRuleMutationIsCaught breaks one rule at a time, with PX_LONG=1: then another test of this package must fail.
 func TestEveryRuleMutationIsCaught(t *testing.T) {
-	for name, rule := range rules {
+	for name, rule := range mutations {
 		t.Run(name, func(t *testing.T) {
 			source, err := os.ReadFile(rule.file)
 			if err != nil || strings.Count(string(source), rule.text) != 1 {

@@ -140,7 +140,7 @@ func TestInvitationSpamDoesNotDisplaceOlderAccounts(t *testing.T) {
 
 // TestPermissionsAreCheckedAtCommit of people as their messages and changes are stored, and not as they were when these came.
 func TestPermissionsAreCheckedAtCommit(t *testing.T) {
-	scenes(t, Limits{}, map[string][2]string{
+	runScenarios(t, Limits{}, map[string][2]string{
 		"a ban among messages":                  {"x1 a1 o=bob:banned x2 a2 x3 store", "1 1 [banned bob] x out x!2 x!3 2"},
 		"the log refuses the ban":               {"x1 o=bob:banned x2 batch ok batch refused store", "1 o- 2"},
 		"a change outlives a refused message":   {"o=ada:owner store a1 batch a=bob:banned a2 refused store", "[made ada an owner of the room] a-1 a-2 [banned bob]"},
@@ -154,7 +154,7 @@ func TestPermissionsAreCheckedAtCommit(t *testing.T) {
 
 // TestPostingRestrictions where owners have decided about that, and where the cluster's door is closed to new people.
 func TestPostingRestrictions(t *testing.T) {
-	scenes(t, Limits{}, map[string][2]string{
+	runScenarios(t, Limits{}, map[string][2]string{
 		"names that are not new": {"o=guests:known store a1 y1 g1 store", "[lets nobody speak here whose name is new] y!1 g!1 1"},
 		"names of 30 s":          {"o=guests:known:30000 store a1 y1 g1 store", "[lets nobody speak here whose name is new] g!1 1 1"},
 		"members":                {"o=guests:members o=cem:member o=bob:owner store a1 y1 x1 g1 store", "[lets members alone speak here] [made cem a member of the room] [made bob an owner of the room] a!1 g!1 1 1"},
@@ -170,7 +170,7 @@ func TestPostingRestrictions(t *testing.T) {
 
 // TestTimedSanctionsExpire by themselves, and a later one not with an earlier one.
 func TestTimedSanctionsExpire(t *testing.T) {
-	scenes(t, Limits{}, map[string][2]string{
+	runScenarios(t, Limits{}, map[string][2]string{
 		"a ban":                    {"o=bob:banned o=until.bob:90s store minute x1 store minute store x2 store", "[banned bob] [lifts the ban on bob in 2 minutes] x!1 [lifted the ban on bob] 2"},
 		"the log is not to be had": {"o=bob:muted o=until.bob:30s store minute batch refused second store x1 store", "[lets bob only read here] [lets bob speak again in 1 minute] ?- [lets bob speak again] 1"},
 		"a second ban that waits":  {"o=bob:banned o=until.bob:30s store o=bob: o=bob:banned minute store x1 store", "[banned bob] [lifts the ban on bob in 1 minute] [lifted the ban on bob] [banned bob] x!1"},
@@ -182,7 +182,7 @@ func TestTimedSanctionsExpire(t *testing.T) {
 
 // TestWhoMayChangeMessages: their authors, if the name is their own, and owners and operators may delete.
 func TestWhoMayChangeMessages(t *testing.T) {
-	scenes(t, Limits{}, map[string][2]string{
+	runScenarios(t, Limits{}, map[string][2]string{
 		"the author":      {"a1 store a#1:x a#1:y a#1:y a#1: a#1: a#1:z store", "1 [edited #1] [edited #1] [deleted #1] a!"},
 		"somebody else":   {"a1 store x#1:x x#1: store", "1 x! x!"},
 		"a guest":         {"g1 store g#1:x g#1: store", "1 g! g!"},
@@ -194,7 +194,7 @@ func TestWhoMayChangeMessages(t *testing.T) {
 
 // TestEditsAreRateLimited are enough, and the count begins anew with each minute.
 func TestEditsAreRateLimited(t *testing.T) {
-	s := newScene(t, Limits{})
+	s := newScenario(t, Limits{})
 	s.play("a1 store")
 	for range 2 {
 		for i := range MaxChangesAMinute {

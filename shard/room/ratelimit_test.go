@@ -105,7 +105,7 @@ func TestFactChangesAreRateLimited(t *testing.T) {
 
 // TestThrottledMessagesAreStoredInOrder: all of it is stored once, in its order.
 func TestThrottledMessagesAreStoredInOrder(t *testing.T) {
-	scenes(t, Limits{MessageRate: ratelimit.Limit{Burst: 2, Every: time.Second}}, map[string][2]string{
+	runScenarios(t, Limits{MessageRate: ratelimit.Limit{Burst: 2, Every: time.Second}}, map[string][2]string{
 		"others go on":                              {"a1 a2 a3 a4 x5 store second store x6 store second store", "1 2 5 3 6 4"},
 		"the log refuses what came first":           {"a1 a2 a3 batch a4 refused a1+ a2+ minute a3+ a4+ minute store", "a-1 a-2 a-3 a-4 1 2 3 4"},
 		"the author comes back":                     {"a1 a2 a3 a4 store a~ b> b3+ b4+ b5 minute store minute store", "1 2 3 4 5"},
@@ -116,7 +116,7 @@ func TestThrottledMessagesAreStoredInOrder(t *testing.T) {
 
 // TestEmptyRoomStaysLoadedUntilRateLimitRecovers in which the room was empty: it stays open until the limit has recovered.
 func TestEmptyRoomStaysLoadedUntilRateLimitRecovers(t *testing.T) {
-	s := newScene(t, Limits{MessageRate: ratelimit.Limit{Burst: 2, Every: time.Minute}})
+	s := newScenario(t, Limits{MessageRate: ratelimit.Limit{Burst: 2, Every: time.Minute}})
 	s.play("a1 a2 store a<")
 	s.room.Trim(s.now)
 	if s.room.IsIdle() {

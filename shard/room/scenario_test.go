@@ -19,13 +19,13 @@ var epoch = time.Unix(1e9, 0)
 // users are the people of scenes, by the letters of their connections. All but gus and gil have names of their own.
 var users = map[byte]string{'a': "ada", 'b': "ada", 'p': "pia", 'q': "pia", 'x': "bob", 'y': "cem", 'g': "gus", 'h': "gil", 'o': "operator"}
 
-// scene is a room, the shard around it, and people who speak there.
-type scene struct {
+// scenario is a room, the shard around it, and people who speak there.
+type scenario struct {
 	t         *testing.T
 	room      *Room
 	effects   Effects
 	now       time.Time
-	people    map[byte]*Person // by connection
+	users     map[byte]*Person // by connection
 	entered   map[byte]bool    // connections that were in the room
 	log       []roomlog.Record // what is stored of the room
 	appending []roomlog.Record // the batch that is being stored
@@ -33,15 +33,15 @@ type scene struct {
 	blocked   bool             // ada may not use her name any more
 	closed    bool             // the cluster's door is closed to cem
 	changes   int              // number of changes that people have wanted
-	told      []string
+	output    []string
 }
 
-func newScene(t *testing.T, limits Limits) *scene {
-	return &scene{t: t, room: Open("go", InitialState{}, limits), now: epoch, people: map[byte]*Person{}, entered: map[byte]bool{}, unstored: map[byte]int64{}}
+func newScenario(t *testing.T, limits Limits) *scenario {
+	return &scenario{t: t, room: Open("go", InitialState{}, limits), now: epoch, users: map[byte]*Person{}, entered: map[byte]bool{}, unstored: map[byte]int64{}}
 }
 
 // CheckPolicy implements Standing.
-func (s *scene) CheckPolicy(name, _ string) error {
+func (s *scenario) CheckPolicy(name, _ string) error {
 	if s.closed && name == "cem" {
 		return NotAllowed("new people read")
 	}
@@ -49,10 +49,10 @@ func (s *scene) CheckPolicy(name, _ string) error {
 }
 
 // Since implements Standing.
-func (s *scene) Since(string) int64 { return 0 }
+func (s *scenario) Since(string) int64 { return 0 }
 
 // Age implements Standing: the name of cem is new.
-func (s *scene) Age(name string) time.Duration {
+func (s *scenario) Age(name string) time.Duration {
 	if name == "cem" {
 		return time.Minute
 	}
@@ -75,12 +75,12 @@ func (s *scene) Age(name string) time.Duration {
 //	block         ada may not use her name any more
 //	door          the cluster's door is closed to cem
 //	forget        others have said so much that the room does not recognize messages any more
-func (s *scene) play(steps string) string {
+func (s *scenario) play(steps string) string {
 	s.t.Helper()
-	s.told = nil
+	s.output = nil
 	for step := range strings.FieldsSeq(steps) {
 		s.step(step)
-		s.carryOut()
+		s.applyEffects()
 	}
 	if !s.room.HasQueued() && len(s.appending) == 0 && len(s.room.limiter.holding) == 0 {
 		for name, n := range s.unstored {
@@ -89,10 +89,10 @@ func (s *scene) play(steps string) string {
 			}
 		}
 	}
-	return strings.Join(s.told, " ")
+	return strings.Join(s.output, " ")
 }
 
-func (s *scene) step(step string) {
+func (s *scenario) step(step string) {
 	switch step {
 	case "batch":
 		s.appending = s.room.BeginBatch(&s.effects, nil, 100, 1, s.now.UnixMilli())
@@ -125,7 +125,7 @@ func (s *scene) step(step string) {
 	}
 }
 
-func (s *scene) end(stored bool) {
+func (s *scenario) end(stored bool) {
 	var err error = roomlog.ErrRefused
 	if stored {
 		err = nil
@@ -141,8 +141,8 @@ func (s *scene) end(stored bool) {
 	s.appending = nil
 }
 
-func (s *scene) act(name byte, what string) {
-	who := s.people[name]
+func (s *scenario) act(name byte, what string) {
+	who := s.users[name]
 	if who == nil {
 		who = &Person{User: users[name], Handle: name, Operator: name == 'o', Standing: s}
 		if name != 'g' && name != 'h' && name != 'o' {
@@ -151,7 +151,7 @@ func (s *scene) act(name byte, what string) {
 		if name == 'p' || name == 'q' {
 			who.Client = "px"
 		}
-		s.people[name] = who
+		s.users[name] = who
 	}
 	switch what[0] {
 	case '=', '#':
@@ -167,7 +167,7 @@ func (s *scene) act(name byte, what string) {
 	if !s.entered[name] || what == ">" {
 		s.entered[name] = true
 		s.room.Enter(&s.effects, who)
-		s.carryOut()
+		s.applyEffects()
 	}
 	if what == ">" {
 		return
@@ -175,11 +175,11 @@ func (s *scene) act(name byte, what string) {
 	id, full := strings.CutSuffix(what, ":full")
 	id, again := strings.CutSuffix(id, "+")
 	id, other := strings.CutSuffix(id, "*")
-	s.say(who, roomlog.Record{Kind: roomlog.KindMessage, User: who.User, ID: id, Content: fmt.Sprint(id, other)}, Resend{Again: again || other}, full)
+	s.submit(who, roomlog.Record{Kind: roomlog.KindMessage, User: who.User, ID: id, Content: fmt.Sprint(id, other)}, Resend{Again: again || other}, full)
 }
 
 // change does what request.setFact does.
-func (s *scene) change(who *Person, what string) {
+func (s *scenario) change(who *Person, what string) {
 	key, value, _ := strings.Cut(what[1:], ":")
 	change := &Change{}
 	if what[0] == '#' {
@@ -202,8 +202,8 @@ func (s *scene) change(who *Person, what string) {
 	s.room.Propose(&s.effects, who, roomlog.KindSet, fmt.Sprint("change", s.changes), change)
 }
 
-// say does what speaker.submit does.
-func (s *scene) say(who *Person, rec roomlog.Record, repeat Resend, full bool) {
+// submit does what speaker.submit does.
+func (s *scenario) submit(who *Person, rec roomlog.Record, repeat Resend, full bool) {
 	if full && !repeat.Again {
 		if s.room.InOrder(&s.effects, who, rec.ID) {
 			s.room.Reject(&s.effects, who, rec.ID, repeat.Again, roomlog.ErrRefused)
@@ -222,12 +222,12 @@ func (s *scene) say(who *Person, rec roomlog.Record, repeat Resend, full bool) {
 		s.room.HandleFound(&s.effects, who, &rec, &s.log[i])
 	default:
 		repeat.Seen = upTo
-		s.say(who, rec, repeat, false)
+		s.submit(who, rec, repeat, false)
 	}
 }
 
-// carryOut does what partition.applyEffects does.
-func (s *scene) carryOut() {
+// applyEffects does what partition.applyEffects does.
+func (s *scenario) applyEffects() {
 	for _, e := range s.effects {
 		name := byte('?')
 		if e.To != nil && e.To.Handle != nil {
@@ -236,43 +236,43 @@ func (s *scene) carryOut() {
 		}
 		switch e.Type {
 		case Rejected:
-			s.told = append(s.told, string(name)+sign(e.Err)+e.ID)
+			s.output = append(s.output, string(name)+rejectionMark(e.Err)+e.ID)
 		case Duplicate:
-			s.told = append(s.told, string(name)+"="+e.Record.ID)
+			s.output = append(s.output, string(name)+"="+e.Record.ID)
 		case Answered:
 			if e.Change.Answer != nil {
 				e.Change.Answer(e.Err)
 			}
 			if e.Err != nil {
-				s.told = append(s.told, string(name)+sign(e.Err))
+				s.output = append(s.output, string(name)+rejectionMark(e.Err))
 			}
 		case Published:
 			if words := e.Record.Words(); e.Record.Kind == roomlog.KindSet {
-				s.told = append(s.told, "["+words+"]")
+				s.output = append(s.output, "["+words+"]")
 			} else {
-				s.told = append(s.told, e.Record.ID)
+				s.output = append(s.output, e.Record.ID)
 			}
 		case Replaced, Evicted:
-			s.told = append(s.told, string(name)+" out")
+			s.output = append(s.output, string(name)+" out")
 			s.room.Leave(e.To, s.now.Add(time.Minute))
 		}
 	}
 	s.effects = s.effects[:0]
 }
 
-// sign tells a refusal for now from one for good.
-func sign(err error) string {
+// rejectionMark tells a refusal for now from one for good.
+func rejectionMark(err error) string {
 	if errors.Is(err, roomlog.ErrRefused) || comms.Retryable(comms.AsError(err).Code) {
 		return "-"
 	}
 	return "!"
 }
 
-// scenes plays each scene in a new room.
-func scenes(t *testing.T, limits Limits, all map[string][2]string) {
+// runScenarios plays each scene in a new room.
+func runScenarios(t *testing.T, limits Limits, all map[string][2]string) {
 	for name, c := range all {
 		t.Run(name, func(t *testing.T) {
-			if got := newScene(t, limits).play(c[0]); got != c[1] {
+			if got := newScenario(t, limits).play(c[0]); got != c[1] {
 				t.Errorf("%s:\ngot  %s\nwant %s", c[0], got, c[1])
 			}
 		})

@@ -5,7 +5,7 @@ import "testing"
 // TestMessagesKeepTheirOrderAndAppearOnce after refusals, lost connections and repeats. Nobody is out of the room for a
 // refusal. See scene.play.
 func TestMessagesKeepTheirOrderAndAppearOnce(t *testing.T) {
-	scenes(t, Limits{}, map[string][2]string{
+	runScenarios(t, Limits{}, map[string][2]string{
 		"the log refuses the first":              {"a1 batch a2 refused a3 a1+ a2+ a3+ store", "a-1 a-2 a-3 1 2 3"},
 		"one was not even queued":                {"a1:full a2 a3 a1+ a2+ a3+ store", "a-1 a-2 a-3 1 2 3"},
 		"one was not queued, and then the first": {"a1 batch a2:full a3 refused a2+ a1+ a2+ a3+ store", "a-2 a-3 a-1 a-2 1 2 3"},

@@ -13,15 +13,15 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// former is how many messages the client has said in an earlier session.
-const former = 2
+// formerMessages is how many messages the client has said in an earlier session.
+const formerMessages = 2
 
-// history is a random history of one client that says some messages in a room, of the shard around the
+// simulation is a random history of one client that says some messages in a room, of the shard around the
 // room, and of the log.
-type history struct {
+type simulation struct {
 	*rand.Rand
-	events []string // what has happened, for the report of a failure
-	calm   bool     // nothing fails any more, and the client says nothing new
+	events   []string // what has happened, for the report of a failure
+	settling bool     // nothing fails any more, and the client says nothing new
 
 	room      *Room
 	effects   Effects
@@ -32,10 +32,10 @@ type history struct {
 	// The client, which has three connections at most, one after the other.
 	client      string        // id of the client program; "": it gives none
 	connections []*connection // the last one is in use
-	said        []string      // ids of all messages that were not refused for good
+	messageIDs  []string      // ids of all messages that were not refused for good
 	repeats     int           // how many messages of its former session it has said again
 	outbox      []*unstored   // those that the client does not know to be stored, oldest first
-	underWay    int           // how many of outbox were sent since the last refusal
+	inFlight    int           // how many of outbox were sent since the last refusal
 	newest      uint64        // sequence of the last record that the client has got
 }
 
@@ -49,7 +49,7 @@ type unstored struct {
 type connection struct {
 	who    *Person
 	unread []comms.SendMessage // what the shard has not read
-	goOn   func()              // what the session's reader does after it has waited; nil: it does not wait
+	resume func()              // what the session's reader does after it has waited; nil: it does not wait
 	events []event             // what the client has not read
 }
 
@@ -60,10 +60,10 @@ type event struct {
 	err error
 }
 
-func (h *history) note(event ...any) { h.events = append(h.events, fmt.Sprintln(event...)) }
+func (h *simulation) note(event ...any) { h.events = append(h.events, fmt.Sprintln(event...)) }
 
-// carryOut does what partition.applyEffects does.
-func (h *history) carryOut() {
+// applyEffects does what partition.applyEffects does.
+func (h *simulation) applyEffects() {
 	for _, t := range h.effects {
 		switch t.Type {
 		case Rejected:
@@ -88,35 +88,35 @@ func (h *history) carryOut() {
 }
 
 // connect has the client join the room over another connection.
-func (h *history) connect() {
+func (h *simulation) connect() {
 	c := &connection{who: &Person{User: "ada", Client: h.client}}
 	c.who.Handle = c
 	h.room.Enter(&h.effects, c.who)
 	for _, rec := range h.log[min(h.newest, h.room.Head().Seq):h.room.Head().Seq] {
 		c.events = append(c.events, event{id: rec.ID, seq: rec.Seq})
 	}
-	h.connections, h.underWay = append(h.connections, c), 0
-	h.carryOut()
+	h.connections, h.inFlight = append(h.connections, c), 0
+	h.applyEffects()
 	h.note("the client connects")
 }
 
 // send has the client send the next message, which may be a new one, or one of its former session that it does not
 // know to be stored.
-func (h *history) send() {
-	if h.repeats < former && !h.calm && h.IntN(8) == 0 {
+func (h *simulation) send() {
+	if h.repeats < formerMessages && !h.settling && h.IntN(8) == 0 {
 		h.outbox = append(h.outbox, &unstored{SendMessage: comms.SendMessage{ID: h.log[h.repeats].ID, Content: "x", Again: true}, sent: true})
 		h.repeats++
 	}
-	if h.underWay == len(h.outbox) {
-		if h.calm || len(h.said) == 6 {
+	if h.inFlight == len(h.outbox) {
+		if h.settling || len(h.messageIDs) == 6 {
 			return
 		}
 		id := fmt.Sprint(len(h.events))
-		h.said = append(h.said, id)
+		h.messageIDs = append(h.messageIDs, id)
 		h.outbox = append(h.outbox, &unstored{SendMessage: comms.SendMessage{ID: id, Content: "x"}})
 	}
-	m, c := h.outbox[h.underWay], h.connections[len(h.connections)-1]
-	h.underWay++
+	m, c := h.outbox[h.inFlight], h.connections[len(h.connections)-1]
+	h.inFlight++
 	c.unread = append(c.unread, m.SendMessage)
 	if !m.sent {
 		m.sent, m.Again, m.Seen = true, true, h.newest
@@ -124,8 +124,8 @@ func (h *history) send() {
 	h.note("the client sends", m.ID)
 }
 
-// hear has the client read events. If a message was refused for now, the client begins anew with the oldest.
-func (h *history) hear(events int) {
+// receive has the client read events. If a message was refused for now, the client begins anew with the oldest.
+func (h *simulation) receive(events int) {
 	c := h.connections[len(h.connections)-1]
 	for ; events > 0 && len(c.events) > 0; events-- {
 		e := c.events[0]
@@ -139,29 +139,29 @@ func (h *history) hear(events int) {
 			h.finish(e.id)
 		case h.find(e.id) >= 0:
 			h.note("the client hears of", e.id, e.err)
-			h.underWay = 0
+			h.inFlight = 0
 		}
 	}
 }
 
-func (h *history) find(id string) int {
+func (h *simulation) find(id string) int {
 	return slices.IndexFunc(h.outbox, func(m *unstored) bool { return m.ID == id })
 }
 
 // finish takes a message out of the outbox.
-func (h *history) finish(id string) {
+func (h *simulation) finish(id string) {
 	if i := h.find(id); i >= 0 {
 		h.outbox = slices.Delete(h.outbox, i, i+1)
-		if i < h.underWay {
-			h.underWay--
+		if i < h.inFlight {
+			h.inFlight--
 		}
 	}
 }
 
 // read has the shard read the next message of a connection, or go on with the last one.
-func (h *history) read(c *connection) {
-	if goOn := c.goOn; goOn != nil {
-		c.goOn = nil
+func (h *simulation) read(c *connection) {
+	if goOn := c.resume; goOn != nil {
+		c.resume = nil
 		goOn()
 	} else if len(c.unread) > 0 {
 		m := c.unread[0]
@@ -171,23 +171,23 @@ func (h *history) read(c *connection) {
 }
 
 // submit does what speaker.submit does. Where that waits, other things happen.
-func (h *history) submit(c *connection, m comms.SendMessage) {
-	if h.calm || h.IntN(6) > 0 {
-		h.say(c, m)
+func (h *simulation) submit(c *connection, m comms.SendMessage) {
+	if h.settling || h.IntN(6) > 0 {
+		h.enqueue(c, m)
 		return
 	}
 	if h.room.Has(c.who) && !h.room.InOrder(&h.effects, c.who, m.ID) {
-		h.carryOut()
+		h.applyEffects()
 		return
 	}
-	c.goOn = func() { // the partition was not to be had at once
+	c.resume = func() { // the partition was not to be had at once
 		why := &comms.Error{Code: comms.CodeShutdown}
 		switch h.IntN(8) {
 		case 0:
 			why = &comms.Error{Code: comms.CodeNotAllowed} // so it may be stored later than others, if the client does not hear of this
-			h.said = slices.DeleteFunc(h.said, func(id string) bool { return id == m.ID })
+			h.messageIDs = slices.DeleteFunc(h.messageIDs, func(id string) bool { return id == m.ID })
 		case 1, 2, 3:
-			h.say(c, m)
+			h.enqueue(c, m)
 			return
 		}
 		h.reject(c, m, why)
@@ -195,35 +195,35 @@ func (h *history) submit(c *connection, m comms.SendMessage) {
 }
 
 // reject does what actor.rejectUnqueued does.
-func (h *history) reject(c *connection, m comms.SendMessage, why *comms.Error) {
+func (h *simulation) reject(c *connection, m comms.SendMessage, why *comms.Error) {
 	h.note("the shard does not queue", m.ID, why.Code)
 	if comms.Retryable(why.Code) && h.room.Has(c.who) {
 		h.room.Reject(&h.effects, c.who, m.ID, m.Again, why)
-		h.carryOut()
+		h.applyEffects()
 		return
 	}
 	c.events = append(c.events, event{id: m.ID, err: why})
 }
 
-func (h *history) say(c *connection, m comms.SendMessage) {
+func (h *simulation) enqueue(c *connection, m comms.SendMessage) {
 	h.note("the shard takes", m.ID, "from connection", slices.Index(h.connections, c))
 	rec := roomlog.Record{Kind: roomlog.KindMessage, User: "ada", ID: m.ID, Content: m.Content}
 	upTo := h.room.DedupCompleteAfter()
 	verdict := h.room.Submit(&h.effects, c.who, rec, Resend{m.Again, m.Seen}, h.now.UnixNano())
-	h.carryOut()
+	h.applyEffects()
 	if verdict != Search {
 		return
 	}
-	c.goOn = func() {
+	c.resume = func() {
 		found := slices.IndexFunc(h.log[:upTo], func(r roomlog.Record) bool { return r.ID == m.ID && r.Seq > m.Seen })
-		fails := !h.calm && h.IntN(3) == 0
+		fails := !h.settling && h.IntN(3) == 0
 		h.note("the shard has searched for", m.ID, found >= 0, fails)
 		switch {
 		case fails:
 			h.reject(c, m, &comms.Error{Code: comms.CodeStorage})
 		case found >= 0:
 			h.room.HandleFound(&h.effects, c.who, &rec, &h.log[found])
-			h.carryOut()
+			h.applyEffects()
 		default:
 			m.Seen = upTo
 			h.submit(c, m)
@@ -232,16 +232,16 @@ func (h *history) say(c *connection, m comms.SendMessage) {
 }
 
 // commit begins an append, or ends the one that is under way.
-func (h *history) commit() {
+func (h *simulation) commit() {
 	if len(h.appending) == 0 {
 		h.appending = h.room.BeginBatch(&h.effects, nil, 256, 1, 0)
-		h.carryOut()
+		h.applyEffects()
 		return
 	}
 	var err error
 	var stored []bool
 	switch outcome := h.IntN(6); {
-	case h.calm || outcome > 2:
+	case h.settling || outcome > 2:
 	case outcome == 2: // the log did not answer, but has the records
 		err, stored = roomlog.ErrUnknown, slices.Repeat([]bool{true}, len(h.appending))
 	default:
@@ -253,12 +253,12 @@ func (h *history) commit() {
 	h.note("the log was to store", idsOf(h.appending), err, stored)
 	h.room.EndBatch(&h.effects, h.appending, stored, err)
 	h.appending = nil
-	h.carryOut()
+	h.applyEffects()
 }
 
 // move has another shard open the room, to which the client goes. The last owner has left the newest records, or has
 // crashed, perhaps while it stored a batch.
-func (h *history) move() {
+func (h *simulation) move() {
 	past := InitialState{Away: map[string]time.Time{"ada": h.now.Add(time.Second)}}
 	if h.IntN(2) == 0 {
 		for len(h.appending) > 0 {
@@ -279,15 +279,15 @@ func (h *history) move() {
 		}
 	}
 	h.note("the room moves")
-	h.room, h.appending, h.connections = Open("go", past, talkLimit), nil, nil
+	h.room, h.appending, h.connections = Open("go", past, lowRateLimit), nil, nil
 	h.connect()
 }
 
 // forget has the room forget what is stored, as if others had said much. The shard can then not recognize a
 // message that it reads from a former connection for the first time: see Enter.
-func (h *history) forget() {
+func (h *simulation) forget() {
 	for _, c := range h.connections[:len(h.connections)-1] {
-		if h.client == "" && (c.goOn != nil || len(c.unread) > 0) {
+		if h.client == "" && (c.resume != nil || len(c.unread) > 0) {
 			return
 		}
 	}
@@ -296,18 +296,18 @@ func (h *history) forget() {
 }
 
 // releaseHeld lets a second pass.
-func (h *history) releaseHeld() {
+func (h *simulation) releaseHeld() {
 	h.now = h.now.Add(time.Second)
 	h.room.Release(&h.effects, h.now, false, func(*Person) error { return nil })
-	h.carryOut()
+	h.applyEffects()
 }
 
-func (h *history) step() {
+func (h *simulation) step() {
 	switch n := h.IntN(40); {
 	case n < 12:
 		h.send()
 	case n < 18:
-		h.hear(1 + h.IntN(8))
+		h.receive(1 + h.IntN(8))
 	case n < 30:
 		h.read(h.connections[h.IntN(len(h.connections))])
 	case n < 36:
@@ -324,27 +324,27 @@ func (h *history) step() {
 }
 
 // settle lets everything end well: the client goes on until it has no more to send.
-func (h *history) settle() {
-	h.calm = true
+func (h *simulation) settle() {
+	h.settling = true
 	for range 10 {
 		for _, c := range h.connections {
-			for c.goOn != nil || len(c.unread) > 0 {
+			for c.resume != nil || len(c.unread) > 0 {
 				h.read(c)
 			}
 		}
-		for range 2 * len(h.said) {
+		for range 2 * len(h.messageIDs) {
 			h.releaseHeld()
 			h.commit()
 		}
-		h.hear(1000)
-		for h.underWay < len(h.outbox) {
+		h.receive(1000)
+		for h.inFlight < len(h.outbox) {
 			h.send()
 		}
 	}
 }
 
-// talkLimit has people speak so slowly that messages are held.
-var talkLimit = Limits{MessageRate: ratelimit.Limit{Burst: 3, Every: time.Second}}
+// lowRateLimit has people speak so slowly that messages are held.
+var lowRateLimit = Limits{MessageRate: ratelimit.Limit{Burst: 3, Every: time.Second}}
 
 func idsOf(records []roomlog.Record) (ids []string) {
 	for _, r := range records {
@@ -357,8 +357,8 @@ func idsOf(records []roomlog.Record) (ids []string) {
 // said them, unless it was refused for good.
 func TestRandomFailuresPreserveMessageOrder(t *testing.T) {
 	for seed := range uint64(3000) {
-		h := &history{Rand: rand.New(rand.NewPCG(seed, 0)), now: epoch, room: Open("go", InitialState{Head: roomlog.Position{Seq: former, Epoch: 1}}, talkLimit)}
-		for seq := range uint64(former) {
+		h := &simulation{Rand: rand.New(rand.NewPCG(seed, 0)), now: epoch, room: Open("go", InitialState{Head: roomlog.Position{Seq: formerMessages, Epoch: 1}}, lowRateLimit)}
+		for seq := range uint64(formerMessages) {
 			h.log = append(h.log, roomlog.Record{Room: "go", Kind: roomlog.KindMessage, User: "ada", ID: fmt.Sprint("former-", seq), Content: "x", Seq: seq + 1, Epoch: 1})
 		}
 		if seed%2 == 0 {
@@ -369,9 +369,9 @@ func TestRandomFailuresPreserveMessageOrder(t *testing.T) {
 			h.step()
 		}
 		h.settle()
-		stored := slices.DeleteFunc(idsOf(h.log), func(id string) bool { return !slices.Contains(h.said, id) })
-		if !slices.Equal(stored, h.said) {
-			t.Fatalf("seed %d: the client has said %v, and %v is stored:\n%s", seed, h.said, stored, strings.Join(h.events, ""))
+		stored := slices.DeleteFunc(idsOf(h.log), func(id string) bool { return !slices.Contains(h.messageIDs, id) })
+		if !slices.Equal(stored, h.messageIDs) {
+			t.Fatalf("seed %d: the client has said %v, and %v is stored:\n%s", seed, h.messageIDs, stored, strings.Join(h.events, ""))
 		}
 	}
 }

@@ -53,7 +53,7 @@ func TestRoleAndSanctionAreIndependent(t *testing.T) {
 		"a banned owner is no successor":        {"o=ada:owner o=bob:owner x=ada:banned x=bob:", "owner"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newScene(t, Limits{})
+			s := newScenario(t, Limits{})
 			told := s.play(c[0] + " store")
 			if got := describe(s.room.Facts()); got != c[1] {
 				t.Errorf("%s: got %q, want %q, after %s", c[0], got, c[1], told)
@@ -70,7 +70,7 @@ func TestRoleAndSanctionAreIndependent(t *testing.T) {
 }
 
 func TestHistoryNamesTheRemainingSanction(t *testing.T) {
-	scenes(t, Limits{}, map[string][2]string{
+	runScenarios(t, Limits{}, map[string][2]string{
 		"unban": {"o=bob:muted o=bob:banned o=bob:unban store", "[lets bob only read here] [banned bob] [lifted the ban on bob; bob is still muted]"},
 		"mute":  {"o=bob:banned o=bob:muted o=bob:unmute store", "[banned bob] [muted bob; bob is still banned] [unmuted bob; bob is still banned]"},
 		"drop":  {"o=bob:member o=bob:muted x=bob: x=bob: store", "[made bob a member of the room] [lets bob only read here] [is no member of the room any more; bob is still muted] x!"},
@@ -81,7 +81,7 @@ func TestHistoryNamesTheRemainingSanction(t *testing.T) {
 func TestBanInPrivateRoom(t *testing.T) {
 	bob := &Person{User: "bob", Key: "B"}
 	for steps, wantIn := range map[string]bool{"": false, "o=bob:": false, "minute": true, "o=bob:unban": true, "o=bob:member": true} {
-		s := newScene(t, Limits{})
+		s := newScenario(t, Limits{})
 		s.room = Open("board~k3f9q2x7", InitialState{}, Limits{})
 		s.play("o=bob:member o=bob:banned o=until.bob:30s store")
 		if err := s.room.Facts().At(s.now.Add(time.Minute)).Allowed(bob, ActHistory); err != nil {
@@ -99,7 +99,7 @@ func TestStatusLeftByOlderShardIsIgnored(t *testing.T) {
 	for steps, role := range map[string]string{"o=bob:muted o=bob:unmute": "", "o=bob:unmute": comms.RoleMuted, "o=bob:": ""} {
 		facts := roomlog.WithFact(nil, comms.Fact{Key: "role.bob", Value: role})
 		facts = roomlog.WithFact(facts, comms.Fact{Key: "status.bob", Value: "banned owner"})
-		s := newScene(t, Limits{})
+		s := newScenario(t, Limits{})
 		s.room = Open("go", InitialState{Info: roomlog.RoomInfo{Facts: facts}}, Limits{})
 		if s.play(steps + " store"); len(s.room.Facts().Set) != 0 {
 			t.Errorf("%s: got %v, want no facts", steps, s.room.Facts().Set)
@@ -129,8 +129,8 @@ func TestWhoMayClose(t *testing.T) {
 		"i=bob:owner o=bob:muted o=until.bob:30s store minute": false,
 		"o=bob:owner o=bob:muted":                              false,
 	} {
-		s := newScene(t, Limits{})
-		s.people['i'] = &Person{User: "ada", Key: "key of ada", Handle: byte('i'), Operator: true, Standing: s}
+		s := newScenario(t, Limits{})
+		s.users['i'] = &Person{User: "ada", Key: "key of ada", Handle: byte('i'), Operator: true, Standing: s}
 		told := s.play(steps + " store x=closed:yes store")
 		if got := s.room.Facts().Closed(); got != want {
 			t.Errorf("%s: closed: %t, want %t, after %s", steps, got, want, told)
