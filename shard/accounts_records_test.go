@@ -6,8 +6,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestRecordsMarkAuthenticatedAuthors: a record keeps whether its author had shown that the name is
-// his own, wherever it is read.
+// TestRecordsMarkAuthenticatedAuthors checks the Own flag in live events, history and search results.
 func TestRecordsMarkAuthenticatedAuthors(t *testing.T) {
 	addr, _ := serve(t)
 	ada, eve := loginAccount(t, addr, "ada"), login(t, addr, "eve")

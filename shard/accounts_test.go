@@ -12,7 +12,7 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// newKey returns a new public key, as names have them.
+// newKey returns a new public key in the format that accounts use.
 func newKey(t *testing.T) string {
 	t.Helper()
 	_, key, err := ed25519.GenerateKey(nil)
@@ -22,7 +22,7 @@ func newKey(t *testing.T) string {
 	return comms.PublicKey(key)
 }
 
-// changeAccount changes a name as an operator, and returns the code of the refusal, "" if it is done.
+// changeAccount sends an account change and returns its error code, or "" on success.
 func (c *testClient) changeAccount(change comms.ChangeName) string {
 	c.t.Helper()
 	if refused, is := c.ask(change).(comms.Error); is {
@@ -31,8 +31,8 @@ func (c *testClient) changeAccount(change comms.ChangeName) string {
 	return ""
 }
 
-// TestRegisteredNameRequiresItsKey: once ada has claimed hers, guests that used it before are put out. No
-// command lets a guest in under it, or a client with another key.
+// TestRegisteredNameRequiresItsKey checks that registering a name disconnects the guests who use it, and that no
+// command then accepts a guest or another key under that name.
 func TestRegisteredNameRequiresItsKey(t *testing.T) {
 	t.Parallel()
 	adas := newKey(t)
@@ -75,14 +75,14 @@ func TestRegisteredNameRequiresItsKey(t *testing.T) {
 			t.Errorf("ada's %+v is refused: %+v", way, e)
 		}
 	}
-	// The room new is ada's, as she has made it under a name of her own.
+	// ada owns #new, because she created it while authenticated.
 	if e, ok := router.askFor(comms.SetFact{Room: "new", Key: comms.FactGuests, Value: "no"}, comms.Person{User: "ada", Key: adas}).(comms.Done); !ok {
 		t.Errorf("got %+v", e)
 	}
 	loginAs(t, addr, "ada", adas, "").join("go", nil)
 }
 
-// TestRemovedDeviceIsDisconnected, whichever way it has come. The others of the name stay.
+// TestRemovedDeviceIsDisconnected covers direct and relayed connections. The account's other devices stay connected.
 func TestRemovedDeviceIsDisconnected(t *testing.T) {
 	t.Parallel()
 	laptops, desks := newKey(t), newKey(t)
@@ -119,13 +119,13 @@ func TestRemovedDeviceIsDisconnected(t *testing.T) {
 	desk.join("go", nil)
 }
 
-// versionlessLog is a log that does not say which version it has.
+// versionlessLog fails every request for the storage version.
 type versionlessLog struct{ roomlog.Log }
 
 func (versionlessLog) Version(context.Context) (int, error) { return 0, roomlog.ErrRefused }
 
-// TestStorageVersionIsNotReadOnceAccountsAreEnabled once names are given: with NATS, it is a question to another
-// machine, and clients tell with each message how far they have read.
+// TestStorageVersionIsNotReadOnceAccountsAreEnabled guards a hot path: with NATS, reading the version is a network
+// round trip, and clients update their read position with every message.
 func TestStorageVersionIsNotReadOnceAccountsAreEnabled(t *testing.T) {
 	opts := optionsOn(t, versionlessLog{memlog.NewStore().Open()})
 	operator := loginOperator(t, run(t, opts).opts.Listener.Addr().String())
@@ -138,8 +138,8 @@ func TestStorageVersionIsNotReadOnceAccountsAreEnabled(t *testing.T) {
 	}
 }
 
-// TestMembersAreNotifiedWhenGuestNameIsRegistered: a guest has spoken, and somebody else claims the name. Who comes later hears of it,
-// too.
+// TestMembersAreNotifiedWhenGuestNameIsRegistered registers the name of a guest who has posted. Members who join
+// later are notified too.
 func TestMembersAreNotifiedWhenGuestNameIsRegistered(t *testing.T) {
 	addr := serveOn(t, memlog.NewStore().Open())
 	mia, guest := login(t, addr, "mia"), login(t, addr, "ada")

@@ -10,8 +10,8 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// TestFirstMessagesKeepOrderWhileAccountsAreUnavailable are refused for now, and keep their order when they come again. People whose names
-// are in use go on.
+// TestFirstMessagesKeepOrderWhileAccountsAreUnavailable checks that a new account's first messages get a retryable
+// error, and are stored in order when resent. Accounts that are already in use are not affected.
 func TestFirstMessagesKeepOrderWhileAccountsAreUnavailable(t *testing.T) {
 	t.Parallel()
 	var decided atomic.Bool

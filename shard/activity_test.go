@@ -13,7 +13,7 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// awaitRoom returns the shard's activity with #go in focus, once that room is as wanted.
+// awaitRoom waits until the activity of #go satisfies is, and returns the shard's activity report.
 func awaitRoom(t *testing.T, server *Server, what string, is func(comms.RoomActivity) bool) (a *comms.Activity) {
 	t.Helper()
 	await(t, what, func() bool {
@@ -59,7 +59,7 @@ func TestActivityListsSlowReaders(t *testing.T) {
 	ada.join("go", nil)
 	said, all := 0, comms.Focus{Limit: 10}
 	isBehind := func(r comms.ReaderActivity) bool { return r.User == "slow" && r.Behind > 100 }
-	for ; !slices.ContainsFunc(server.activity(all).Readers, isBehind); said++ { // until the system's buffers are full
+	for ; !slices.ContainsFunc(server.activity(all).Readers, isBehind); said++ { // until the socket buffers are full
 		ada.send(comms.SendMessage{Room: "go", ID: strconv.Itoa(said), Content: strings.Repeat("x", 16<<10)})
 		ada.message()
 	}

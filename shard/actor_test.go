@@ -9,7 +9,7 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// loginRouter connects as a router that speaks for people.
+// loginRouter connects as a router that relays users.
 func loginRouter(t *testing.T, addr, name string) *testClient {
 	t.Helper()
 	c := dial(t, addr)
@@ -21,13 +21,13 @@ func loginRouter(t *testing.T, addr, name string) *testClient {
 	return c
 }
 
-// askFor sends a command for a person, and returns the answer.
+// askFor sends a command on behalf of a relayed user, and returns the response.
 func (c *testClient) askFor(command comms.Command, who comms.Person) comms.Event {
 	c.t.Helper()
 	return c.askLine(string(comms.AppendCommandFor(nil, command, who, "")))
 }
 
-// joinFor joins a room for a person, and returns the number of the seat.
+// joinFor joins a room on behalf of a relayed user, and returns the user's seat.
 func (c *testClient) joinFor(room, user, client string) comms.Person {
 	c.t.Helper()
 	e, ok := c.askFor(comms.JoinRoom{Room: room}, comms.Person{User: user, Client: client}).(comms.UserJoinedRoom)
@@ -37,7 +37,7 @@ func (c *testClient) joinFor(room, user, client string) comms.Person {
 	return comms.Person{Seat: e.Seat}
 }
 
-// expectErrorFor checks that a command for a person is refused.
+// expectErrorFor checks that a relayed user's command is rejected with code.
 func (c *testClient) expectErrorFor(command comms.Command, who comms.Person, code string) {
 	c.t.Helper()
 	if e, ok := c.askFor(command, who).(comms.Error); !ok || e.Code != code || e.Seat != who.Seat {
@@ -45,8 +45,8 @@ func (c *testClient) expectErrorFor(command comms.Command, who comms.Person, cod
 	}
 }
 
-// TestRouterActsForRelayedUsers: they are present under their own names, each with his own rights, and
-// the router is not.
+// TestRouterActsForRelayedUsers checks that relayed users are present under their own names and have their own
+// permissions, and that the router itself is not listed as present.
 func TestRouterActsForRelayedUsers(t *testing.T) {
 	addr := serveOn(t, memlog.NewStore().Open(), func(s *Server) { s.timing.reconnectGrace = 100 * time.Millisecond })
 	bob, router := login(t, addr, "bob"), loginRouter(t, addr, "r1")
@@ -79,7 +79,7 @@ func TestRouterActsForRelayedUsers(t *testing.T) {
 	if m, ok := bob.next().(comms.UserMessage); !ok || m.Content != "banned eve" {
 		t.Errorf("got %+v", m)
 	}
-	for heard := 0; heard < 2; heard++ { // in any order: the record, and that eve's seat has ended
+	for heard := 0; heard < 2; heard++ { // the ban record and the end of eve's seat, in either order
 		switch e := router.next().(type) {
 		case comms.UserMessage:
 		case comms.Error:
@@ -102,7 +102,7 @@ func TestRouterActsForRelayedUsers(t *testing.T) {
 	bob.awaitUsers([]string{"ada", "bob"}, "bob")
 }
 
-// TestBanDoesNotAffectRouterWithSameName that is called like the banned one: it reads the room for its people.
+// TestBanDoesNotAffectRouterWithSameName checks that the router can still read the room for the users it relays.
 func TestBanDoesNotAffectRouterWithSameName(t *testing.T) {
 	addr := serveOn(t, memlog.NewStore().Open())
 	router := loginRouter(t, addr, "eve")
@@ -118,8 +118,8 @@ func TestBanDoesNotAffectRouterWithSameName(t *testing.T) {
 	}
 }
 
-// TestNewerSeatEndsTheOlder of the same user and client program, whichever connections they are
-// over. Nothing more is stored that names the older one.
+// TestNewerSeatEndsTheOlder joins twice with the same user and client ID, over the same or another router connection.
+// Messages that carry the older seat are then rejected.
 func TestNewerSeatEndsTheOlder(t *testing.T) {
 	addr := serveOn(t, memlog.NewStore().Open())
 	first, second := loginRouter(t, addr, "r1"), loginRouter(t, addr, "r2")
@@ -147,7 +147,6 @@ func TestNewerSeatEndsTheOlder(t *testing.T) {
 	}
 }
 
-// TestClientCannotActForAnotherUser, whomever else they name.
 func TestClientCannotActForAnotherUser(t *testing.T) {
 	addr := serveOn(t, memlog.NewStore().Open())
 	eve := login(t, addr, "eve")

@@ -59,7 +59,7 @@ func (s *auditedShard) newEntries() (entries []string) {
 	}
 }
 
-// expect sets a fact about #go, and checks the answer and the new audit entries.
+// expect sets a fact in #go, and checks the response and the new audit entries.
 func (s *auditedShard) expect(by *testClient, key, value, wantCode string, want ...string) {
 	s.t.Helper()
 	code := by.setFact(key, value)

@@ -12,7 +12,7 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// stuckRoomLog is a log that does not answer for one room's messages until answer is closed.
+// stuckRoomLog blocks appends of one room's messages until unblock is closed.
 type stuckRoomLog struct {
 	roomlog.Log
 	room           string
@@ -30,13 +30,13 @@ func (l *stuckRoomLog) Append(ctx context.Context, partition int, epoch uint64, 
 	return l.Log.Append(ctx, partition, epoch, records)
 }
 
-// TestSessionWithTooManyUncommittedBytesIsNotRead: others are served, and all its messages
-// are stored once the log answers.
+// TestSessionWithTooManyUncommittedBytesIsNotRead checks that other sessions are still served, and that all of the
+// session's messages are stored once storage responds.
 func TestSessionWithTooManyUncommittedBytesIsNotRead(t *testing.T) {
 	log := &stuckRoomLog{Log: memlog.NewStore().Open(), room: "go", begun: make(chan struct{}, 1), unblock: make(chan struct{})}
 	server := serverOn(t, log)
 	answer := sync.OnceFunc(func() { close(log.unblock) })
-	t.Cleanup(answer) // or the shard would not end
+	t.Cleanup(answer) // otherwise the shard cannot shut down
 	addr := server.opts.Listener.Addr().String()
 	ada, bob, eve := login(t, addr, "ada"), login(t, addr, "bob"), login(t, addr, "eve")
 	ada.join("go", nil)

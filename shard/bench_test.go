@@ -13,8 +13,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// BenchmarkRoom measures a message's whole way, real TCP and a real store: one
-// sender with a window of unacknowledged messages, so many readers beside it.
+// BenchmarkRoom measures delivery end to end, over TCP and SQLite. One sender keeps a window of unacknowledged
+// messages in flight, and the number of readers varies.
 func BenchmarkRoom(b *testing.B) {
 	for _, readers := range []int{0, 4, 99, 999} {
 		b.Run(fmt.Sprint(readers+1), func(b *testing.B) {
@@ -61,7 +61,7 @@ func BenchmarkRoom(b *testing.B) {
 	}
 }
 
-// enterRoom logs in and joins, and returns once the reply has come.
+// enterRoom logs in, joins #tea and waits for the response.
 func enterRoom(b *testing.B, addr, user string) (net.Conn, *bufio.Reader) {
 	b.Helper()
 	nc, err := net.Dial("tcp", addr)

@@ -13,15 +13,14 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// unreadableLog is a log whose records cannot be read in ascending order.
+// unreadableLog fails all forward reads.
 type unreadableLog struct{ roomlog.Log }
 
 func (unreadableLog) Read(context.Context, int, string, uint64, int, int) ([]roomlog.Record, error) {
 	return nil, errors.New("no leader")
 }
 
-// crashedOwner writes a room's first records as an owner that then crashes: it returns the
-// owner record, which is not released.
+// crashedOwner writes the first records of #go as an owner that then crashes. It returns the unreleased owner record.
 func crashedOwner(t *testing.T, store *memlog.Store, records uint64) roomlog.Owner {
 	t.Helper()
 	log, p := store.Open(), membership.Partition("go")
@@ -39,8 +38,8 @@ func crashedOwner(t *testing.T, store *memlog.Store, records uint64) roomlog.Own
 	return old
 }
 
-// TestCatchUpFailureIsLogged: as a warning once, and for debugging each time,
-// since many sessions may be affected.
+// TestCatchUpFailureIsLogged expects one warning and then only debug lines, because many sessions may be affected at
+// once.
 func TestCatchUpFailureIsLogged(t *testing.T) {
 	t.Parallel()
 	store := memlog.NewStore()
@@ -56,7 +55,7 @@ func TestCatchUpFailureIsLogged(t *testing.T) {
 		c := login(t, addr, user)
 		c.join("go", &comms.Position{Seq: 1, Epoch: old.Epoch})
 		c.expectError(comms.CodeUnreadable)
-		level := []string{"WARN", "DEBUG"}[i] // the second tells nothing new to a person
+		level := []string{"WARN", "DEBUG"}[i] // a second warning would add nothing
 		want := []string{"level=" + level, "user=" + user, "room=go", "behind 1", "no leader"}
 		await(t, "word of why "+user+" is out of the room", func() bool {
 			for line := range strings.Lines(logs.String()) {
@@ -75,8 +74,8 @@ func TestCatchUpFailureIsLogged(t *testing.T) {
 	}
 }
 
-// TestCatchUpAfterACrashSendsNoListOfUsers: the list would have only the users who are back
-// already.
+// TestCatchUpAfterACrashSendsNoListOfUsers checks that no user list is sent, because it would contain only the users
+// who have already reconnected.
 func TestCatchUpAfterACrashSendsNoListOfUsers(t *testing.T) {
 	store := memlog.NewStore()
 	old := crashedOwner(t, store, 3)

@@ -14,8 +14,8 @@ import (
 	"positivity-exchange/shard/roomlog/sqlitelog"
 )
 
-// TestUnreadableRecordRemovesSessionFromOneRoom: a session that has to catch up over it is put out of that
-// room, with a reason, and stays in its others.
+// TestUnreadableRecordRemovesSessionFromOneRoom checks that a session whose catch-up hits a corrupt record is removed
+// from that room with a reason, and stays in its other rooms.
 func TestUnreadableRecordRemovesSessionFromOneRoom(t *testing.T) {
 	t.Parallel()
 	dir, ctx, partition := t.TempDir(), t.Context(), membership.Partition("go")
@@ -90,7 +90,7 @@ func TestUnreadableRecordRemovesSessionFromOneRoom(t *testing.T) {
 	}
 	ada.send(comms.SendMessage{Room: "go", ID: "i2", Content: "x"})
 	ada.expectError(comms.CodeNotJoined)
-	ada.join("go", nil) // what is said from now on can be read
+	ada.join("go", nil) // new messages are still readable
 	ada.send(comms.SendMessage{Room: "go", ID: "i3", Content: "x"})
 	if m := ada.message(); m.Seq != 2001 {
 		t.Errorf("stored as %+v", m)

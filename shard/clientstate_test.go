@@ -9,8 +9,8 @@ import (
 	"positivity-exchange/shard/roomlog/sqlitelog"
 )
 
-// TestSavedClientStateBelongsToOneAccount is there for the next one of the same owner, until another takes its place. The next owner of
-// the name gets none of it, and it leaves the files.
+// TestSavedClientStateBelongsToOneAccount checks that an account's next client gets the most recently saved state. A
+// later account with the same name gets none of it, and it is erased from disk.
 func TestSavedClientStateBelongsToOneAccount(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -27,7 +27,7 @@ func TestSavedClientStateBelongsToOneAccount(t *testing.T) {
 			t.Fatalf("%s: %s", do, code)
 		}
 	}
-	// left returns what somebody who comes with a key finds, and all that the room has ever said.
+	// left returns the saved state and the whole history of the personal room, as seen by a client with key.
 	left := func(key string) (visit, history string) {
 		t.Helper()
 		ada := loginAs(t, addr, "ada", key, "")
@@ -52,7 +52,7 @@ func TestSavedClientStateBelongsToOneAccount(t *testing.T) {
 		}
 	}
 	leave("secret-000001-x")
-	server.closeRoom("@ada") // the next draft replaces one that this shard has to read
+	server.closeRoom("@ada") // forces the shard to reload the draft that it replaces
 	leave("secret-000002-x")
 	if visit, history := left(first); visit != "secret-000002-x" || strings.Contains(history, "secret-000001-") {
 		t.Errorf("the owner finds %q, and in the history %q", visit, history)
@@ -69,7 +69,7 @@ func TestSavedClientStateBelongsToOneAccount(t *testing.T) {
 	awaitErased(t, dir, "secret-000002-")
 }
 
-// closeRoom closes a room that nobody is in, as after a minute.
+// closeRoom unloads a room, as happens after it has been empty for a minute.
 func (s *Server) closeRoom(name string) {
 	for _, p := range s.open.allPartitions() {
 		p.mu.Lock()

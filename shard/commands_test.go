@@ -19,16 +19,16 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// TestResponsesEchoRequestTag, whatever they are and whichever goroutine sends them. The
-// answer without a tag is the same but for that.
+// TestResponsesEchoRequestTag covers every command, whichever goroutine sends the response. Responses to untagged
+// commands have no tag.
 func TestResponsesEchoRequestTag(t *testing.T) {
-	const forAnother = "s2" // the name of a shard that is not this one
+	const forAnother = "s2" // the name of another shard
 	tested := map[string]bool{}
 	for _, c := range []struct {
 		role    string
 		before  []comms.Command
 		command comms.Command
-		events  []string // types of the answers
+		events  []string // expected event types
 	}{
 		{"", nil, comms.Hello{Version: comms.Version}, []string{"error"}},
 		{"", nil, comms.JoinRoom{Room: "go"}, []string{"user_joined_room"}},
@@ -70,7 +70,7 @@ func TestResponsesEchoRequestTag(t *testing.T) {
 		{comms.AsMember, nil, comms.WatchRooms{}, slices.Repeat([]string{"room_report"}, membership.Partitions)},
 		{comms.AsOperator, nil, comms.Drain{Name: forAnother}, []string{"error"}},
 		{comms.AsOperator, nil, comms.Drain{Name: "s1"}, []string{"drain_progress", "drain_progress"}},
-		// Their id comes back instead.
+		// Responses to these commands carry the message ID instead of the tag.
 		{"", []comms.Command{comms.JoinRoom{Room: "go"}}, comms.SendMessage{Room: "go", ID: "m1", Content: "x"}, []string{"user_message"}},
 		{"", []comms.Command{comms.JoinRoom{Room: "go"}}, comms.SetTopic{Room: "go", ID: "m2", Topic: "x"}, []string{"topic_changed"}},
 		{"", nil, comms.SendMessage{Room: "go", ID: "m3", Content: "x"}, []string{"error"}},
@@ -113,7 +113,7 @@ func TestResponsesEchoRequestTag(t *testing.T) {
 	}
 }
 
-// TestWelcomeRepeatsTheTag, as does the refusal of a first command.
+// TestWelcomeRepeatsTheTag also covers the error for a first command other than hello.
 func TestWelcomeRepeatsTheTag(t *testing.T) {
 	addr := serveOn(t, memlog.NewStore().Open())
 	ticket, _ := keys.Issue(comms.AsClient, "ada", time.Now())
@@ -128,7 +128,6 @@ func TestWelcomeRepeatsTheTag(t *testing.T) {
 	}
 }
 
-// TestRedirectRepeatsTheTag of a command on a room that another shard serves.
 func TestRedirectRepeatsTheTag(t *testing.T) {
 	elsewhere := &ownership.RedirectError{Where: ownership.Where{Name: "s2", Addr: "h:2", Epoch: 4}}
 	line := appendReply(nil, errorEvent(elsewhere, "go", ""), "t.1")
@@ -138,7 +137,7 @@ func TestRedirectRepeatsTheTag(t *testing.T) {
 	}
 }
 
-// rawClient is a client that sees the lines as they are.
+// rawClient is a test client that reads undecoded protocol lines.
 type rawClient struct {
 	t  *testing.T
 	nc net.Conn
@@ -158,7 +157,7 @@ func dialRaw(t *testing.T, addr string) *rawClient {
 	return &rawClient{t, nc, bufio.NewReader(nc)}
 }
 
-// loginRaw logs somebody in; "" is the role of a client.
+// loginRaw logs in with a role. The empty role is an ordinary client.
 func loginRaw(t *testing.T, addr, role string) *rawClient {
 	t.Helper()
 	c := dialRaw(t, addr)
@@ -167,8 +166,8 @@ func loginRaw(t *testing.T, addr, role string) *rawClient {
 	return c
 }
 
-// answers sends a command and returns so many lines. Presence is skipped. It sends the command
-// again while its partition is taken over, as talker.askLine does.
+// answers sends a command and returns the next count lines, skipping presence events. Like testClient.askLine, it
+// retries while the partition is being acquired.
 func (c *rawClient) answers(command []byte, count int) (lines []string) {
 	c.t.Helper()
 	if _, err := c.nc.Write(command); err != nil {

@@ -19,7 +19,7 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// failingAppendLog is a log that answers so many appends of messages with an error.
+// failingAppendLog fails a given number of message appends with a given error.
 type failingAppendLog struct {
 	roomlog.Log
 	mu    sync.Mutex
@@ -47,7 +47,7 @@ func (l *failingAppendLog) Append(ctx context.Context, partition int, epoch uint
 	return l.Log.Append(ctx, partition, epoch, records)
 }
 
-// countLines counts the lines that have all of words.
+// countLines counts the lines that contain all of words.
 func (l *logBuffer) countLines(words ...string) (n int) {
 lines:
 	for line := range strings.Lines(l.String()) {
@@ -63,7 +63,7 @@ lines:
 
 func (l *logBuffer) logTo(s *Server) { s.logger = l.logger() }
 
-// TestRefusedMessagesAreSentAgain: the log has the store's reason.
+// TestRefusedMessagesAreSentAgain also checks that the storage error is logged.
 func TestRefusedMessagesAreSentAgain(t *testing.T) {
 	log, logs := &failingAppendLog{Log: memlog.NewStore().Open()}, &logBuffer{}
 	s := serverOn(t, log, logs.logTo)
@@ -82,20 +82,20 @@ func TestRefusedMessagesAreSentAgain(t *testing.T) {
 	if logs.countLines("WARN", "byte limit", "partition=") == 0 {
 		t.Errorf("logged:\n%s", logs)
 	}
-	await(t, "2 messages count as stored", func() bool { return s.Status().Members[0].Stored == 2 }) // ada may get them before
+	await(t, "2 messages count as stored", func() bool { return s.Status().Members[0].Stored == 2 }) // ada may receive them before they are counted
 }
 
-// newTestPartition makes partition 7 of a shard that does not run and logs to said.
+// newTestPartition creates partition 7 of a shard that is not running and that logs to logs.
 func newTestPartition(log roomlog.Log, logs *logBuffer) *partition {
 	opts := Options{Log: log, Logger: logs.logger(), Gossip: soloGossip{membership.Member{Name: "s1", Boot: membership.NewBoot()}}}
 	opts.Monitor = liveness.NewMonitor(log, roomlog.Process{Name: "s1"}, liveness.Options{Alive: opts.Gossip.Alive})
 	return newPartition(New(opts), ownership.Holding{Partition: 7, Epoch: 1})
 }
 
-// TestRefusalsAreLoggedOnce when they begin, however many there are. One message that is
-// stored between refusals does not end them.
+// TestRefusalsAreLoggedOnce expects one warning when failures begin. A single successful append between failures does
+// not count as recovery.
 func TestRefusalsAreLoggedOnce(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) { // in real time, they end if the machine stands still for 3 s
+	synctest.Test(t, func(t *testing.T) { // in real time, a 3 s stall would count as recovery
 		log, logs := &failingAppendLog{Log: memlog.NewStore().Open()}, &logBuffer{}
 		p := newTestPartition(log, logs)
 		for range 2 {
@@ -141,8 +141,8 @@ func TestPersistentAppendFailuresAreLoggedPeriodically(t *testing.T) {
 	})
 }
 
-// TestLostLogTailReloadsPartition: the partition gets a new epoch, and its
-// sessions join again.
+// TestLostLogTailReloadsPartition checks that the partition gets a new epoch, and that its sessions are told to
+// rejoin.
 func TestLostLogTailReloadsPartition(t *testing.T) {
 	for name, answer := range map[string]error{
 		"the end of a room": fmt.Errorf("%w: %w", roomlog.ErrRefused, roomlog.ErrLostTail),

@@ -17,8 +17,8 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// blockedLog is a log in which another process has stopped inside a transaction, and blocks
-// the appends of messages until it is ended.
+// blockedLog simulates another process that is frozen inside a transaction. Message appends fail until End kills that
+// process.
 type blockedLog struct {
 	roomlog.Log
 	os    roomlog.OSProcess
@@ -46,9 +46,8 @@ func (l *blockedLog) End(_ context.Context, b *roomlog.BlockedError) error {
 	return nil
 }
 
-// TestOwnerKillsProcessThatBlocksItsAppends: a shard that lost the race for a partition may
-// have been stopped inside its transaction. The owner meets that lock when it appends, and
-// ends the process.
+// TestOwnerKillsProcessThatBlocksItsAppends covers a shard that lost the race for a partition and froze inside its
+// transaction. The owner runs into that lock when it appends.
 func TestOwnerKillsProcessThatBlocksItsAppends(t *testing.T) {
 	t.Parallel()
 	store := memlog.NewStore().Open()
@@ -62,7 +61,7 @@ func TestOwnerKillsProcessThatBlocksItsAppends(t *testing.T) {
 	})
 }
 
-// TestUnknownBlockingProcessIsLoggedOnce: the shard cannot end it, so a person has to.
+// TestUnknownBlockingProcessIsLoggedOnce covers a process that the shard cannot kill, so that an operator has to.
 func TestUnknownBlockingProcessIsLoggedOnce(t *testing.T) {
 	log := &blockedLog{Log: memlog.NewStore().Open()}
 	logs := make(blockedLines, 1000)
@@ -71,15 +70,14 @@ func TestUnknownBlockingProcessIsLoggedOnce(t *testing.T) {
 		if len(logs) > 0 {
 			refused++
 		}
-		return refused > 3 // and said nothing anew
+		return refused > 3 // further failures must not be logged
 	})
 	if len(logs) != 1 {
 		t.Errorf("said %d times, want once", len(logs))
 	}
 }
 
-// blockedLines holds the lines of a shard's log that name an unknown process as the one
-// that blocks the room log.
+// blockedLines collects the log lines that report an unknown process blocking storage.
 type blockedLines chan string
 
 func (c blockedLines) Write(line []byte) (int, error) {
@@ -89,8 +87,8 @@ func (c blockedLines) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// sendUntil sends a message to a room on log, again after each refusal, until is returns
-// true for an event.
+// sendUntil starts a shard on log and sends a message, resending after each error, until is returns true for an
+// event.
 func sendUntil(t *testing.T, log roomlog.Log, logger *slog.Logger, is func(comms.Event) bool) {
 	t.Helper()
 	ln, err := net.Listen("tcp", "127.0.0.1:0")

@@ -15,8 +15,8 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// lostResponseLog is a log that, once armed, stores an append without an answer, and cannot be
-// reached for a while afterwards, like JetStream during an election.
+// lostResponseLog, once armed, stores the next append but loses the response, and is then unreachable for a while,
+// like JetStream during an election.
 type lostResponseLog struct {
 	*memlog.Log
 	armed  atomic.Bool
@@ -36,8 +36,8 @@ func (e *lostResponseLog) Append(ctx context.Context, partition int, epoch uint6
 	return err
 }
 
-// TestUnknownAppendOutcomeIsResolvedAfterOutage: a message that was stored without an answer
-// is acknowledged then. It is stored once, and the room goes on after it.
+// TestUnknownAppendOutcomeIsResolvedAfterOutage checks that a message whose append response was lost is stored once
+// and acknowledged, and that later messages follow it.
 func TestUnknownAppendOutcomeIsResolvedAfterOutage(t *testing.T) {
 	log := &lostResponseLog{Log: memlog.NewStore().Open(), outage: 700 * time.Millisecond}
 	addr := serveOn(t, log)
@@ -51,7 +51,7 @@ func TestUnknownAppendOutcomeIsResolvedAfterOutage(t *testing.T) {
 	said := map[*testClient]comms.SendMessage{ada: {Room: "go", Content: "two", ID: "i2"}, bob: {Room: "go", Content: "three", ID: "i3"}}
 	ada.send(said[ada])
 	bob.send(said[bob])
-	// Whatever is refused meanwhile is sent again, as clients do.
+	// Resend rejected messages, as real clients do.
 	for _, c := range []*testClient{ada, bob} {
 		for seq := uint64(2); seq <= 3; {
 			switch e := c.next().(type) {
@@ -76,8 +76,8 @@ func TestUnknownAppendOutcomeIsResolvedAfterOutage(t *testing.T) {
 	}
 }
 
-// joiningGossip is the gossip of a cluster with the shard under test and, once other is set, a
-// second one to which the table gives everything.
+// joiningGossip is the gossip of a single-shard cluster until other is set. The routing table then assigns every
+// partition to other.
 type joiningGossip struct {
 	soloGossip
 	other atomic.Pointer[membership.Member]
@@ -100,7 +100,7 @@ func (p *joiningGossip) Members() []membership.Member {
 
 func (p *joiningGossip) Watch() (<-chan struct{}, func()) { return p.kick, func() {} }
 
-// acceptingPeers is another shard that takes every partition.
+// acceptingPeers simulates another shard that accepts every offered partition.
 type acceptingPeers struct{}
 
 func (acceptingPeers) Yield(context.Context, string, int) (string, error) {
@@ -109,9 +109,8 @@ func (acceptingPeers) Yield(context.Context, string, int) (string, error) {
 
 func (acceptingPeers) Offer(context.Context, string, int, bool) (bool, error) { return true, nil }
 
-// TestMoveDoesNotWaitForAnUnknownOutcome: to find out what became of an append, the
-// partition must be acquired again, and just then it has to move. Neither may wait for the
-// other for ever.
+// TestMoveDoesNotWaitForAnUnknownOutcome moves a partition while it must be reacquired to resolve an append's
+// outcome. The two must not deadlock.
 func TestMoveDoesNotWaitForAnUnknownOutcome(t *testing.T) {
 	t.Parallel()
 	log := &lostResponseLog{Log: memlog.NewStore().Open(), outage: 500 * time.Millisecond}
@@ -163,8 +162,8 @@ func TestMoveDoesNotWaitForAnUnknownOutcome(t *testing.T) {
 	}
 }
 
-// TestUnconfirmedOwnerDefersLeaveEvents: its sessions may end because they go to the
-// new owner, where the users are present.
+// TestUnconfirmedOwnerDefersLeaveEvents covers an owner that cannot confirm its ownership. Its sessions may be
+// closing only because their users have moved to a new owner.
 func TestUnconfirmedOwnerDefersLeaveEvents(t *testing.T) {
 	t.Parallel()
 	log := memlog.NewStore().Open()
@@ -176,7 +175,7 @@ func TestUnconfirmedOwnerDefersLeaveEvents(t *testing.T) {
 	for {
 		ada.send(comms.History{Room: "go", Limit: 1})
 		if e, is := ada.next().(comms.Error); is && e.Code == comms.CodeNotReady {
-			break // it does not know any more whether it is the owner
+			break // the shard can no longer confirm that it is the owner
 		}
 	}
 	if err := bob.nc.Close(); err != nil {

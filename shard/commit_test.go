@@ -10,8 +10,8 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// TestStuckAppendBlocksOnlyItsPartition: one write has messages for two rooms, and the log
-// does not answer for one of them. The other room goes on.
+// TestStuckAppendBlocksOnlyItsPartition sends messages for two rooms in one write, while storage hangs for one of
+// them.
 func TestStuckAppendBlocksOnlyItsPartition(t *testing.T) {
 	if membership.Partition("go") == membership.Partition("tea") {
 		t.Fatal("the rooms are in one partition")
@@ -21,7 +21,7 @@ func TestStuckAppendBlocksOnlyItsPartition(t *testing.T) {
 			log := &stuckRoomLog{Log: memlog.NewStore().Open(), room: stuck, begun: make(chan struct{}, 1), unblock: make(chan struct{})}
 			addr := serveOn(t, log)
 			answer := sync.OnceFunc(func() { close(log.unblock) })
-			t.Cleanup(answer) // or the shard would not end
+			t.Cleanup(answer) // otherwise the shard cannot shut down
 			ada, bob := login(t, addr, "ada"), login(t, addr, "bob")
 			other := map[string]string{"go": "tea", "tea": "go"}[stuck]
 			ada.join(stuck, nil)
@@ -43,14 +43,14 @@ func TestStuckAppendBlocksOnlyItsPartition(t *testing.T) {
 	}
 }
 
-// TestStuckAppendDoesNotBlockSession: it is read and answered in its other rooms.
+// TestStuckAppendDoesNotBlockSession checks that the session is still read and answered in its other rooms.
 func TestStuckAppendDoesNotBlockSession(t *testing.T) {
 	for name, behind := range map[string][]comms.Command{"alone": nil, "with a question behind it": {comms.Ping{N: 1}}} {
 		t.Run(name, func(t *testing.T) {
 			log := &stuckRoomLog{Log: memlog.NewStore().Open(), room: "go", begun: make(chan struct{}, 1), unblock: make(chan struct{})}
 			addr := serveOn(t, log)
 			answer := sync.OnceFunc(func() { close(log.unblock) })
-			t.Cleanup(answer) // or the shard would not end
+			t.Cleanup(answer) // otherwise the shard cannot shut down
 			ada, bob := login(t, addr, "ada"), login(t, addr, "bob")
 			ada.join("go", nil)
 			ada.join("tea", nil)

@@ -9,11 +9,12 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// TestFirstStorageVersionHasNoDefaultRateLimit, unless an operator has chosen a limit.
+// TestFirstStorageVersionHasNoDefaultRateLimit also checks that an explicitly configured limit applies in every
+// version.
 func TestFirstStorageVersionHasNoDefaultRateLimit(t *testing.T) {
 	for name, c := range map[string]struct {
 		chosen, given bool
-		want          uint64 // messages that are held
+		want          uint64 // throttled messages
 	}{
 		"by itself":                 {false, false, 0},
 		"with a chosen limit":       {true, false, 90},
@@ -41,7 +42,8 @@ func TestFirstStorageVersionHasNoDefaultRateLimit(t *testing.T) {
 	}
 }
 
-// TestReservedNamesAreUsableUntilAccountsAreEnabled. Who uses one is put out once the cluster gives names.
+// TestReservedNamesAreUsableUntilAccountsAreEnabled also checks that enabling accounts disconnects a user with a
+// reserved name.
 func TestReservedNamesAreUsableUntilAccountsAreEnabled(t *testing.T) {
 	opts := optionsOn(t, memlog.NewStore().Open())
 	opts.Accounts = disabledAccounts()

@@ -12,7 +12,7 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// TestFullShardRejectsClientsButAcceptsNodes: a client is told why, with TLS too. Members get in.
+// TestFullShardRejectsClientsButAcceptsNodes checks that a rejected client gets the reason, with and without TLS.
 func TestFullShardRejectsClientsButAcceptsNodes(t *testing.T) {
 	authority, err := testcert.NewAuthority(t.TempDir())
 	if err != nil {

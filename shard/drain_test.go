@@ -13,7 +13,7 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// fullDiskLog is a log that cannot store a release while it is full.
+// fullDiskLog fails to store releases if full is set.
 type fullDiskLog struct {
 	roomlog.Log
 	full bool
@@ -26,7 +26,7 @@ func (l *fullDiskLog) Release(ctx context.Context, partition int, epoch uint64, 
 	return l.Log.Release(ctx, partition, epoch, r)
 }
 
-// TestDrainCommandReportsUnreleasedPartitions: the shard leaves either way.
+// TestDrainCommandReportsUnreleasedPartitions also checks that the shard leaves the cluster in either case.
 func TestDrainCommandReportsUnreleasedPartitions(t *testing.T) {
 	for name, full := range map[string]bool{"gave everything up": false, "held two rooms' partitions": true} {
 		t.Run(name, func(t *testing.T) {

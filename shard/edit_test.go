@@ -19,7 +19,7 @@ import (
 	"positivity-exchange/shard/roomlog/sqlitelog"
 )
 
-// post says something in #go, which the talker has joined, and returns its sequence.
+// post sends a message to #go, which the client must have joined, and returns its sequence.
 func (c *testClient) post(id, text string) uint64 {
 	c.t.Helper()
 	c.send(comms.SendMessage{Room: "go", ID: id, Content: text})
@@ -30,7 +30,7 @@ func (c *testClient) post(id, text string) uint64 {
 	}
 }
 
-// overflowDedupWindow says so much in #go that the room forgets the IDs of all that was said before.
+// overflowDedupWindow posts enough messages to #go that the room forgets all earlier message IDs.
 func (c *testClient) overflowDedupWindow() {
 	c.t.Helper()
 	for range room.DedupWindowSize + 1 {
@@ -38,13 +38,13 @@ func (c *testClient) overflowDedupWindow() {
 	}
 }
 
-// change changes messages of #go and returns the code of the refusal, "" if it is done.
+// change edits, deletes or reacts to messages in #go. It returns the error code, or "" on success.
 func (c *testClient) change(fact comms.Fact) string {
 	c.t.Helper()
 	return c.setFact(fact.Key, fact.Value)
 }
 
-// page returns what #go says, the newest record last: the text, and how it has changed.
+// page returns the history of #go as formatted by lineOf, oldest first.
 func (c *testClient) page() (lines []string) {
 	c.t.Helper()
 	for _, r := range c.history(comms.History{Room: "go", From: 1, Limit: comms.MaxPage}).Records {
@@ -60,8 +60,7 @@ func lineOf(r comms.Record) string {
 	return strings.TrimSpace(r.Content + " " + r.Fields.Change())
 }
 
-// TestEditsReachAllReaders: members of the room, members that come back after a while, and
-// readers of its history.
+// TestEditsReachAllReaders covers current members, members who catch up later, and history readers.
 func TestEditsReachAllReaders(t *testing.T) {
 	addr := serveOn(t, memlog.NewStore().Open())
 	ada, bob, carol := loginAccount(t, addr, "ada"), login(t, addr, "bob"), login(t, addr, "carol")
@@ -78,7 +77,7 @@ func TestEditsReachAllReaders(t *testing.T) {
 		}
 	}
 	first, second := ada.post("a1", "one"), ada.post("a2", "two")
-	read(bob, "one", "two") // now: members that have not got a text yet get the changed one
+	read(bob, "one", "two") // before the edits, or bob might get the edited text
 	for _, step := range []struct {
 		fact comms.Fact
 		want string
@@ -93,7 +92,7 @@ func TestEditsReachAllReaders(t *testing.T) {
 	}
 	carol.join("go", &comms.Position{})
 	read(carol, "un edited", "(deleted) deleted", `edited #1 [m.1 to "un"]`, `edited #1 [m.1 to "un"]`, `deleted #2 [m.2 to ""]`)
-	// A late repeat counts as stored, and does not bring the old text back.
+	// A late resend is acknowledged as a duplicate, and does not restore the old text.
 	ada.send(comms.SendMessage{Room: "go", ID: "a1", Content: "one", Again: true})
 	for m := ada.message(); ; m = ada.message() {
 		if m.ID == "a1" {
@@ -109,7 +108,7 @@ func TestEditsReachAllReaders(t *testing.T) {
 	}
 }
 
-// lateReadLog is a log in which reads of records return late while held is set.
+// lateReadLog is like gatedReadLog, but waits after reading, so that it returns stale records.
 type lateReadLog struct{ gatedReadLog }
 
 func (l *lateReadLog) Read(ctx context.Context, partition int, room string, from uint64, limit, maxBytes int) ([]roomlog.Record, error) {
@@ -121,7 +120,8 @@ func (l *lateReadLog) Read(ctx context.Context, partition int, room string, from
 	return records, err
 }
 
-// TestHistoryPageReflectsConcurrentDeletion does not bring the text back after the news.
+// TestHistoryPageReflectsConcurrentDeletion checks that a stale page does not deliver the text after the deletion
+// event.
 func TestHistoryPageReflectsConcurrentDeletion(t *testing.T) {
 	log := &lateReadLog{gatedReadLog{Log: memlog.NewStore().Open(), begun: make(chan struct{}), proceed: make(chan struct{})}}
 	addr := serveOn(t, log)
@@ -148,7 +148,8 @@ func TestHistoryPageReflectsConcurrentDeletion(t *testing.T) {
 	}
 }
 
-// TestHistoryPageReadDuringMoveIsRejected is refused: the next owner may have deleted something.
+// TestHistoryPageReadDuringMoveIsRejected expects a retryable error, because the next owner may have deleted a
+// message on the page.
 func TestHistoryPageReadDuringMoveIsRejected(t *testing.T) {
 	log := &lateReadLog{gatedReadLog{Log: memlog.NewStore().Open(), begun: make(chan struct{}), proceed: make(chan struct{})}}
 	server := serverOn(t, log)
@@ -168,7 +169,8 @@ func TestHistoryPageReadDuringMoveIsRejected(t *testing.T) {
 	bob.expectError(comms.CodeNotReady)
 }
 
-// TestDuplicateAckReflectsConcurrentDeletion does not bring the text back after the news.
+// TestDuplicateAckReflectsConcurrentDeletion checks that the response to a resend does not deliver the text after the
+// deletion event.
 func TestDuplicateAckReflectsConcurrentDeletion(t *testing.T) {
 	log := &lateReadLog{gatedReadLog{Log: memlog.NewStore().Open(), begun: make(chan struct{}), proceed: make(chan struct{})}}
 	addr := serveOn(t, log)
@@ -179,9 +181,9 @@ func TestDuplicateAckReflectsConcurrentDeletion(t *testing.T) {
 	ada.join("go", nil)
 	log.held.Store(true)
 	ada.send(comms.SendMessage{Room: "go", ID: "a1", Content: "a password", Again: true})
-	<-log.begun // the shard finds the message among others
+	<-log.begun // the shard scans the log for the message
 	log.proceed <- struct{}{}
-	<-log.begun // and reads it
+	<-log.begun // the shard reads the message that it found
 	log.held.Store(false)
 	if code := before.change(comms.ChangeOf(seq, "")); code != "" {
 		t.Fatal(code)
@@ -197,7 +199,6 @@ func TestDuplicateAckReflectsConcurrentDeletion(t *testing.T) {
 	}
 }
 
-// TestDeletionWinsOverConcurrentEdit whatever its author does at the same moment.
 func TestDeletionWinsOverConcurrentEdit(t *testing.T) {
 	addr := serveOn(t, memlog.NewStore().Open())
 	ada, operator := loginAccount(t, addr, "ada"), loginOperator(t, addr)
@@ -217,7 +218,7 @@ func TestDeletionWinsOverConcurrentEdit(t *testing.T) {
 	}
 }
 
-// TestFirstStorageVersionRejectsEdits: the first release could not read it any more.
+// TestFirstStorageVersionRejectsEdits protects rollback: the first release cannot read a store that contains edits.
 func TestFirstStorageVersionRejectsEdits(t *testing.T) {
 	log := memlog.NewStore().Open()
 	if err := log.SetVersion(t.Context(), roomlog.VersionFirst); err != nil {
@@ -230,7 +231,7 @@ func TestFirstStorageVersionRejectsEdits(t *testing.T) {
 	}
 }
 
-// TestDeletedTextIsErasedFromDisk by itself once the partition is quiet.
+// TestDeletedTextIsErasedFromDisk checks that erasure starts automatically once the partition is idle.
 func TestDeletedTextIsErasedFromDisk(t *testing.T) {
 	dir := t.TempDir()
 	store, err := sqlitelog.Open(dir, sqlitelog.Options{})
@@ -245,13 +246,13 @@ func TestDeletedTextIsErasedFromDisk(t *testing.T) {
 	}
 	ada.post("a2", "secret-000002-x")
 	awaitErased(t, dir, "secret-000001-")
-	await(t, "a sight of the other text", func() bool { // the store may move it between the reads of two files
+	await(t, "a sight of the other text", func() bool { // retried, as SQLite may move it between files during the scan
 		n, _ := roomlogtest.FindInFiles(t, [][]byte{[]byte("secret-000002-")}, dir)
 		return n == 1
 	})
 }
 
-// awaitErased waits until no file below dir has a text.
+// awaitErased waits until no file below dir contains text.
 func awaitErased(t *testing.T, dir, text string) {
 	t.Helper()
 	await(t, "erasure of "+text, func() bool {
@@ -260,14 +261,14 @@ func awaitErased(t *testing.T, dir, text string) {
 	})
 }
 
-// follower is a reader of #go that keeps the texts which it has got.
+// follower is a client that tracks the current text of every record in #go.
 type follower struct {
 	*testClient
 	at    comms.Position
-	lines []string // by sequence, less 1
+	lines []string // indexed by sequence-1
 }
 
-// follow has a new connection go on after what former has seen, from the start if it is nil.
+// follow connects a new follower that resumes where former stopped, or from the start if former is nil.
 func follow(t *testing.T, addr string, former *follower) *follower {
 	t.Helper()
 	f := &follower{testClient: login(t, addr, "reader")}
@@ -278,7 +279,7 @@ func follow(t *testing.T, addr string, former *follower) *follower {
 	return f
 }
 
-// readTo reads up to the record with that sequence.
+// readTo reads records up to and including seq.
 func (f *follower) readTo(seq uint64) {
 	f.t.Helper()
 	for f.at.Seq < seq {
@@ -296,8 +297,8 @@ func (f *follower) readTo(seq uint64) {
 	}
 }
 
-// TestReadersConvergeAfterRandomEdits has somebody talk, edit and delete at random, while readers come
-// and go and the room is taken anew. In the end all have what the history says.
+// TestReadersConvergeAfterRandomEdits posts, edits and deletes at random while readers reconnect and the partition is
+// reacquired. In the end every reader must match the history.
 func TestReadersConvergeAfterRandomEdits(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(20) {
@@ -348,7 +349,8 @@ func TestReadersConvergeAfterRandomEdits(t *testing.T) {
 	}
 }
 
-// TestDeletedTopicIsRevertedEverywhere: members, its history and lists have the one before it again.
+// TestDeletedTopicIsRevertedEverywhere checks that members and room lists get the previous topic, and that the
+// deleted one is gone from the history.
 func TestDeletedTopicIsRevertedEverywhere(t *testing.T) {
 	store := memlog.NewStore().Open()
 	addr := serveOn(t, store)

@@ -13,8 +13,7 @@ import (
 	"positivity-exchange/shard/roomlog/sqlitelog"
 )
 
-// flakyEraseLog is a log that does not answer the first time that it is asked for deleted text in the
-// partition of #attic.
+// flakyEraseLog fails the first HasUnerased call for the partition of #attic.
 type flakyEraseLog struct {
 	roomlog.Log
 	refused atomic.Bool
@@ -27,8 +26,8 @@ func (l *flakyEraseLog) HasUnerased(ctx context.Context, partition int) (bool, e
 	return l.Log.HasUnerased(ctx, partition)
 }
 
-// TestClosedRoomIsErasedFromDisk by itself, also if the shard has ended before, and nobody
-// uses the partition again.
+// TestClosedRoomIsErasedFromDisk checks that erasure happens automatically, even if the shard stopped first and the
+// partition is never used again.
 func TestClosedRoomIsErasedFromDisk(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -68,7 +67,7 @@ func TestClosedRoomIsErasedFromDisk(t *testing.T) {
 	})
 }
 
-// TestHistoryPageReadDuringCloseIsRejected, though it was asked for and read before.
+// TestHistoryPageReadDuringCloseIsRejected closes the room after the page was read, but before it is sent.
 func TestHistoryPageReadDuringCloseIsRejected(t *testing.T) {
 	log := &lateReadLog{gatedReadLog{Log: memlog.NewStore().Open(), begun: make(chan struct{}), proceed: make(chan struct{})}}
 	addr := serveOn(t, log)

@@ -12,7 +12,7 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// slowLog is a log whose store takes a while to say how it is.
+// slowLog delays its response to Inspect.
 type slowLog struct {
 	roomlog.Log
 	takes time.Duration
@@ -23,7 +23,8 @@ func (l slowLog) Inspect(context.Context) roomlog.Health {
 	return roomlog.Health{Stuck: true}
 }
 
-// TestSlowStorageIsReportedAsFault while it lasts, and nobody who asks for the status waits for it.
+// TestSlowStorageIsReportedAsFault checks that the fault clears afterwards, and that status requests do not wait for
+// storage.
 func TestSlowStorageIsReportedAsFault(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &Server{opts: Options{Log: slowLog{takes: time.Minute}, Health: &health.Registry{}}}

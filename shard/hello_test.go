@@ -12,7 +12,6 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// TestFrameLimitIsLowerBeforeHello: before hello, the shard keeps no more of a line than a hello needs.
 func TestFrameLimitIsLowerBeforeHello(t *testing.T) {
 	addr := serveOn(t, memlog.NewStore().Open(), noTimeouts)
 	stranger := dial(t, addr)
@@ -23,13 +22,13 @@ func TestFrameLimitIsLowerBeforeHello(t *testing.T) {
 	if g, ok := stranger.next().(comms.Goodbye); !ok || g.Reason != comms.CodeFrameTooLong {
 		t.Errorf("got %+v", g)
 	}
-	// What comes right behind hello may be as long as ever.
+	// The normal limit applies to commands that are sent in the same write as hello.
 	ada := dial(t, addr)
 	ticket, _ := keys.Issue(comms.AsClient, "ada", time.Now())
 	ada.send(
 		comms.Hello{Version: comms.Version, User: "ada", Ticket: ticket},
 		comms.JoinRoom{Room: "go"},
-		comms.SendMessage{Room: "go", ID: "1", Content: strings.Repeat("\n", comms.MaxContent-1) + "x"}, // nearly twice as long on the wire
+		comms.SendMessage{Room: "go", ID: "1", Content: strings.Repeat("\n", comms.MaxContent-1) + "x"}, // escaping nearly doubles its size
 	)
 	for {
 		switch e := ada.next().(type) {
@@ -44,8 +43,8 @@ func TestFrameLimitIsLowerBeforeHello(t *testing.T) {
 	}
 }
 
-// TestConnectionsWithoutHelloDoNotFillTheShard: if there are too many, the oldest is
-// closed. Sessions stay.
+// TestConnectionsWithoutHelloDoNotFillTheShard checks that the oldest such connection is closed when there are too
+// many, and that logged-in sessions are not affected.
 func TestConnectionsWithoutHelloDoNotFillTheShard(t *testing.T) {
 	server := serverOn(t, memlog.NewStore().Open(), func(s *Server) { s.preLogin = limits.NewPreLogin(2) })
 	addr := server.opts.Listener.Addr().String()

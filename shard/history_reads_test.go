@@ -15,8 +15,8 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// TestHistoryBurstDoesNotDisconnectRouter: they ask for more at once than the router has read, and its connection,
-// which all its people use, stays.
+// TestHistoryBurstDoesNotDisconnectRouter requests pages faster than the router reads them. The connection must
+// survive, because all relayed users share it.
 func TestHistoryBurstDoesNotDisconnectRouter(t *testing.T) {
 	const messages, asked = 40, 60
 	addr, _ := serve(t)
@@ -28,7 +28,7 @@ func TestHistoryBurstDoesNotDisconnectRouter(t *testing.T) {
 		bob.awaitMessages(id)
 	}
 	router := loginRouter(t, addr, "r1")
-	if err := router.nc.(*net.TCPConn).SetReadBuffer(64 << 10); err != nil { // so the system holds few pages
+	if err := router.nc.(*net.TCPConn).SetReadBuffer(64 << 10); err != nil { // so that the kernel buffers few pages
 		t.Fatal(err)
 	}
 	var questions []byte
@@ -47,11 +47,11 @@ func TestHistoryBurstDoesNotDisconnectRouter(t *testing.T) {
 	}
 }
 
-// readHookLog is a log that calls a function after each read while it is armed, before it gives the records.
+// readHookLog, while armed, calls afterRead after each read and before returning the records.
 type readHookLog struct {
 	roomlog.Log
 	armed     atomic.Bool
-	afterRead func() // may read, too
+	afterRead func() // may itself read the log
 }
 
 func (l *readHookLog) Read(ctx context.Context, partition int, room string, from uint64, limit, maxBytes int) ([]roomlog.Record, error) {
@@ -71,8 +71,8 @@ func (l *readHookLog) delay() {
 	}
 }
 
-// TestRequestsSucceedDuringContinuousEdits come at the first attempt, though a bot that owns the room edits again during each
-// read. They have the present texts.
+// TestRequestsSucceedDuringContinuousEdits has a bot edit a message during every log read. Requests must succeed at
+// the first attempt and return the current text.
 func TestRequestsSucceedDuringContinuousEdits(t *testing.T) {
 	log, edits := &readHookLog{Log: memlog.NewStore().Open()}, 0
 	addr := serveOn(t, log)
@@ -87,7 +87,7 @@ func TestRequestsSucceedDuringContinuousEdits(t *testing.T) {
 		}
 	}
 	edit()
-	if code := bot.errorCode(comms.LeaveRoom{Room: "go"}); code != "" { // else its connection reads the log, too
+	if code := bot.errorCode(comms.LeaveRoom{Room: "go"}); code != "" { // otherwise its session also reads the log
 		t.Fatal(code)
 	}
 	log.afterRead = func() {
@@ -116,7 +116,7 @@ func TestRequestsSucceedDuringContinuousEdits(t *testing.T) {
 	}
 }
 
-// TestDuplicateFoundDuringMoveIsRejected is not answered: the next owner may have deleted the message.
+// TestDuplicateFoundDuringMoveIsRejected expects an error, because the next owner may have deleted the message.
 func TestDuplicateFoundDuringMoveIsRejected(t *testing.T) {
 	log := &lateReadLog{gatedReadLog{Log: memlog.NewStore().Open(), begun: make(chan struct{}), proceed: make(chan struct{})}}
 	server := serverOn(t, log, noTimeouts)
@@ -131,9 +131,9 @@ func TestDuplicateFoundDuringMoveIsRejected(t *testing.T) {
 	ada.join("go", nil)
 	log.held.Store(true)
 	ada.send(comms.SendMessage{Room: "go", ID: "a1", Content: "a word", Again: true})
-	<-log.begun // the shard finds the message among others
+	<-log.begun // the shard scans the log for the message
 	log.proceed <- struct{}{}
-	<-log.begun // and reads it
+	<-log.begun // the shard reads the message that it found
 	log.held.Store(false)
 	depose(t, server, membership.Partition("go"), roomlog.Release{})
 	if code := loginAccount(t, addr, "ada").change(comms.ChangeOf(seq, "")); code != "" {

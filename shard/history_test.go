@@ -12,15 +12,15 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// damagedTailLog is a log that cannot read back from the end of a room.
+// damagedTailLog fails all backward reads.
 type damagedTailLog struct{ *memlog.Log }
 
 func (damagedTailLog) ReadBack(context.Context, int, string, uint64, int, int) ([]roomlog.Record, error) {
 	return nil, roomlog.ErrDamaged
 }
 
-// TestHistoryIsReadableBeforeDamagedTail: a room whose newest records cannot be read cannot be
-// joined, but people can still read what was said before.
+// TestHistoryIsReadableBeforeDamagedTail covers a room that cannot be joined because its newest records are
+// unreadable.
 func TestHistoryIsReadableBeforeDamagedTail(t *testing.T) {
 	store := memlog.NewStore()
 	first := serverOn(t, store.Open())
@@ -39,8 +39,7 @@ func TestHistoryIsReadableBeforeDamagedTail(t *testing.T) {
 	}
 }
 
-// TestHistoryWhileTheRoomMoves: a move that waits for the log does not keep people from
-// reading, nor their other commands from being answered.
+// TestHistoryWhileTheRoomMoves checks that history is still served while a move is waiting for storage.
 func TestHistoryWhileTheRoomMoves(t *testing.T) {
 	server := serverOn(t, memlog.NewStore().Open())
 	ada := login(t, server.opts.Listener.Addr().String(), "ada")
@@ -55,7 +54,7 @@ func TestHistoryWhileTheRoomMoves(t *testing.T) {
 	}
 }
 
-// readCountingLog is a log that counts how often records are read.
+// readCountingLog counts calls to Read.
 type readCountingLog struct {
 	roomlog.Log
 	reads atomic.Int32
@@ -66,8 +65,8 @@ func (l *readCountingLog) Read(ctx context.Context, partition int, room string, 
 	return l.Log.Read(ctx, partition, room, from, limit, maxBytes)
 }
 
-// TestAMessageIsReadOnceForAllItsEdits, as when a bot shows its progress in it: each read may be a
-// question to another machine.
+// TestAMessageIsReadOnceForAllItsEdits covers a bot that shows progress by editing one message. Each read may be a
+// network round trip.
 func TestAMessageIsReadOnceForAllItsEdits(t *testing.T) {
 	log := &readCountingLog{Log: memlog.NewStore().Open()}
 	bot := loginAccount(t, serveOn(t, log), "bot")
@@ -79,7 +78,7 @@ func TestAMessageIsReadOnceForAllItsEdits(t *testing.T) {
 			t.Fatal(code)
 		}
 	}
-	bot.post("end", "x") // until then the bot's connection may read the log for what it missed
+	bot.post("end", "x") // until this is delivered, the bot's session may read the log to catch up
 	before := log.reads.Load()
 	for e := bot.ask(comms.History{Room: "go", From: seq + 1, Limit: edits}); ; e = bot.next() {
 		if page, ok := e.(comms.HistoryPage); ok {

@@ -7,9 +7,9 @@ import (
 	"positivity-exchange/membership"
 )
 
-// TestMessagesAreAcknowledgedBeforeLeave: a session sends a message and leaves at
-// once, while another's reader stores a batch. It gets its copy before the farewell, or the
-// client would take the message for not stored. A page of history has the message, too.
+// TestMessagesAreAcknowledgedBeforeLeave sends a message and leaves immediately, while another session's batch is
+// being stored. The acknowledgement must precede the response to the leave, or the client would assume that the
+// message was lost. A history page must include the message too.
 func TestMessagesAreAcknowledgedBeforeLeave(t *testing.T) {
 	for name, c := range map[string]struct {
 		last     comms.Command
@@ -45,7 +45,7 @@ func TestMessagesAreAcknowledgedBeforeLeave(t *testing.T) {
 				switch m, said := e.(comms.UserMessage); {
 				case said && len(want) > 0 && m.ID == want[0]:
 					want = want[1:]
-				case !answered && (asks || len(want) == 0) && c.farewell(e): // a page has the messages, and may come before them
+				case !answered && (asks || len(want) == 0) && c.farewell(e): // a page may precede the messages that it contains
 					answered = true
 				default:
 					t.Fatalf("ada got %+v, and %q have not come", e, want)
@@ -55,7 +55,6 @@ func TestMessagesAreAcknowledgedBeforeLeave(t *testing.T) {
 	}
 }
 
-// TestLeaveDoesNotWaitForStuckAppend: the log does not answer for an earlier message.
 func TestLeaveDoesNotWaitForStuckAppend(t *testing.T) {
 	t.Parallel()
 	log := newGatedAppendLog()
@@ -68,8 +67,8 @@ func TestLeaveDoesNotWaitForStuckAppend(t *testing.T) {
 	bob.awaitMessages("b1", "i1")
 }
 
-// TestLeavingDoesNotWaitForTheSessionsOwnCommit: the message that the log does not answer
-// for came in one write with leave_room for two rooms.
+// TestLeavingDoesNotWaitForTheSessionsOwnCommit sends a message and two leave_room commands in one write, and blocks
+// the message's append.
 func TestLeavingDoesNotWaitForTheSessionsOwnCommit(t *testing.T) {
 	t.Parallel()
 	log := newGatedAppendLog()

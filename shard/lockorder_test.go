@@ -10,9 +10,8 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// TestPartitionIsFoundWithoutItsLock: a commit that changes a topic holds the partition's
-// lock and waits for the Server's. So nothing may hold the Server's and wait for the
-// partition's.
+// TestPartitionIsFoundWithoutItsLock guards the lock order. A commit that changes a topic takes the Server's lock
+// while holding the partition's, so nothing may take them in the opposite order.
 func TestPartitionIsFoundWithoutItsLock(t *testing.T) {
 	server := serverOn(t, memlog.NewStore().Open())
 	login(t, server.opts.Listener.Addr().String(), "ada").join("go", nil)
@@ -39,7 +38,7 @@ func TestPartitionIsFoundWithoutItsLock(t *testing.T) {
 	}
 }
 
-// TestTopicsChangeWhileRoomsAreLocated: all are answered.
+// TestTopicsChangeWhileRoomsAreLocated checks that the two operations do not deadlock.
 func TestTopicsChangeWhileRoomsAreLocated(t *testing.T) {
 	const n = 1000
 	addr := serveOn(t, memlog.NewStore().Open())

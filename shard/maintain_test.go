@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// TestIdlePartitionsAreMaintainedLessOften, but at each tick while somebody may come back.
+// TestIdlePartitionsAreMaintainedLessOften also checks that maintenance runs on every tick while users may still
+// reconnect.
 func TestIdlePartitionsAreMaintainedLessOften(t *testing.T) {
 	now := time.Now()
 	for _, c := range []struct {

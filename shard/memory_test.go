@@ -18,24 +18,22 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// sessionBytes bounds the objects of a silent session in 5 rooms. Stacks and the runtime's own memory are printed alone:
-// they grow in large steps with the number of threads, which depends on what else the machine does.
+// sessionBytes is the heap budget of an idle session in 5 rooms. Stacks and runtime memory are only logged: they grow
+// in large steps with the number of threads, which depends on machine load.
 const sessionBytes = 3800
 
-// inUse is what the process's objects use after a collection.
+// inUse returns the memory statistics and the heap usage after garbage collection.
 func inUse() (m runtime.MemStats, sum uint64) {
 	runtime.GC()
-	runtime.GC() // the stacks of goroutines that have ended go with the next one
+	runtime.GC() // the second cycle frees the stacks of finished goroutines
 	runtime.ReadMemStats(&m)
 	return m, m.HeapAlloc + m.MSpanInuse
 }
 
-// accountSessionBytes bounds what a silent session in 5 rooms costs together with the room that its
-// person alone is in.
+// accountSessionBytes is the heap budget of an idle session in 5 rooms, plus its user's personal room.
 const accountSessionBytes = 6400
 
-// TestIdleSessionMemoryIsBounded: the peers are bare sockets, which use no memory of the Go
-// runtime.
+// TestIdleSessionMemoryIsBounded uses raw sockets as clients, so that they add nothing to the Go heap.
 func TestIdleSessionMemoryIsBounded(t *testing.T) {
 	t.Run("of a guest", func(t *testing.T) { checkIdleMemory(t, serveWith(t, parkSoon), false, sessionBytes) })
 	t.Run("with a personal room", func(t *testing.T) {
@@ -46,7 +44,7 @@ func TestIdleSessionMemoryIsBounded(t *testing.T) {
 			opts.Accounts.Apply(comms.Position{Seq: uint64(i) + 1, Epoch: 1}, comms.Fact{Key: user, Value: accountKey(user)}, true)
 		}
 		addr := run(t, opts, parkSoon).opts.Listener.Addr().String()
-		operator, opened := loginOperator(t, addr), map[int]bool{} // personal rooms lie in all partitions, and are few in each here
+		operator, opened := loginOperator(t, addr), map[int]bool{} // open all partitions first, as few personal rooms share each one here
 		for i := 0; len(opened) < membership.Partitions; i++ {
 			if name := fmt.Sprint("opens-", i); !opened[membership.Partition(name)] {
 				opened[membership.Partition(name)] = true
@@ -57,11 +55,11 @@ func TestIdleSessionMemoryIsBounded(t *testing.T) {
 	})
 }
 
-// idleSessions is how many sessions are measured.
+// idleSessions is the number of sessions that are measured.
 const idleSessions = 600
 
-// checkIdleMemory fails if a silent session costs more than limit. If the name is its own, it is in
-// its personal room, too.
+// checkIdleMemory fails if an idle session uses more than limit bytes. If own is set, each session has an account and
+// also joins its personal room.
 func checkIdleMemory(t *testing.T, addr string, own bool, limit uint64) {
 	const sessions, rooms, each = idleSessions, 24, 5
 	founder := login(t, addr, "founder")
@@ -71,7 +69,7 @@ func checkIdleMemory(t *testing.T, addr string, own bool, limit uint64) {
 		}
 	}
 	buf := make([]byte, 256<<10)
-	fds := []int{attach(t, addr, "first", "", 0, rooms, rooms, buf)} // opens all
+	fds := []int{attach(t, addr, "first", "", 0, rooms, rooms, buf)} // loads all rooms
 	t.Cleanup(func() {
 		for _, fd := range fds {
 			syscall.Close(fd)
@@ -92,7 +90,7 @@ func checkIdleMemory(t *testing.T, addr string, own bool, limit uint64) {
 	end := time.Now().Add(time.Minute)
 	for {
 		for _, fd := range fds {
-			for n := 1; n > 0; { // who came and went, until there is no more of it
+			for n := 1; n > 0; { // drain presence events
 				n, _, _ = syscall.Recvfrom(fd, buf, syscall.MSG_DONTWAIT)
 			}
 		}
@@ -112,8 +110,8 @@ func checkIdleMemory(t *testing.T, addr string, own bool, limit uint64) {
 	}
 }
 
-// attach logs a session in through a bare socket and joins rooms from first on. With a key, it also
-// joins the user's personal room.
+// attach logs in over a raw socket and joins count rooms, starting at first. With a key, it also joins the user's
+// personal room.
 func attach(t *testing.T, addr, user, key string, first, count, rooms int, buf []byte) (fd int) {
 	t.Helper()
 	at, err := net.ResolveTCPAddr("tcp4", addr)

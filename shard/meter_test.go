@@ -9,10 +9,10 @@ import (
 
 func TestMeterReportsMessageRate(t *testing.T) {
 	const s = time.Second
-	start := time.Date(2026, 1, 1, 12, 0, 3, 0, time.UTC) // within a period
+	start := time.Date(2026, 1, 1, 12, 0, 3, 0, time.UTC) // not on a period boundary
 	for name, c := range map[string]struct {
 		talk, silence time.Duration // ten messages a second, then none
-		want          uint64        // a minute
+		want          uint64        // messages per minute
 	}{
 		"a room that has just come":     {2 * s, 0, 600},
 		"into the next period":          {4 * s, 0, 600},

@@ -12,8 +12,8 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// TestRejectedEditsAndReactionsAreNotAudited: an edit or a reaction takes no operator, and none could do more there. So nothing says that
-// one has deleted what somebody said, if that was only not to be edited.
+// TestRejectedEditsAndReactionsAreNotAudited checks that only actions that need the operator role are audited.
+// Operators have no extra rights to edit or react, so a rejected edit must not be recorded as a deletion.
 func TestRejectedEditsAndReactionsAreNotAudited(t *testing.T) {
 	t.Parallel()
 	var mu sync.Mutex
@@ -41,7 +41,7 @@ func TestRejectedEditsAndReactionsAreNotAudited(t *testing.T) {
 	for _, step := range []struct{ key, value, want string }{
 		{comms.DeletionOf(said).Key, "ho", comms.CodeNotAllowed},
 		{comms.DeletionOf(said).Key, "", ""},
-		{comms.Reaction{Seq: said, Emoji: "👍"}.Fact().Key, "", comms.CodeNotAllowed}, // there is nothing any more
+		{comms.Reaction{Seq: said, Emoji: "👍"}.Fact().Key, "", comms.CodeNotAllowed}, // the message has been deleted
 	} {
 		if code := ada.setFact(step.key, step.value); code != step.want {
 			t.Errorf("%+v: got %q", step, code)
@@ -54,7 +54,7 @@ func TestRejectedEditsAndReactionsAreNotAudited(t *testing.T) {
 	}
 }
 
-// TestDescribeActionForAuditLog: px audit shows this, and nothing else is kept of what a command did.
+// TestDescribeActionForAuditLog pins the text that px audit shows, which is the only record of what a command did.
 func TestDescribeActionForAuditLog(t *testing.T) {
 	for fact, want := range map[comms.Fact]string{
 		{Key: "role.eve", Value: comms.RoleBanned}:         "banned eve in #go",

@@ -12,8 +12,7 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// leaderlessLog is a log that does not answer for its partitions, or for its rooms, and takes
-// 2 s to notice that each time, like JetStream when a stream has no leader.
+// leaderlessLog fails owner reads or room head reads after 2 s each, like JetStream when a stream has no leader.
 type leaderlessLog struct {
 	roomlog.Log
 	partitions, rooms atomic.Bool
@@ -44,8 +43,8 @@ func (l *leaderlessLog) Head(ctx context.Context, partition int, room string) (r
 	return l.Log.Head(ctx, partition, room)
 }
 
-// TestCommandsDoNotQueueDuringStorageOutage: otherwise sessions whose connection has ended
-// would stay, and new ones would wait for them.
+// TestCommandsDoNotQueueDuringStorageOutage checks that commands fail concurrently. Otherwise sessions with closed
+// connections would pile up, and new sessions would wait behind them.
 func TestCommandsDoNotQueueDuringStorageOutage(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -63,13 +62,13 @@ func TestCommandsDoNotQueueDuringStorageOutage(t *testing.T) {
 				t.Fatalf("got %+v", e)
 			}
 			c.away(log).Store(true)
-			const sessions = 50 // one after the other, they would take longer than await does
+			const sessions = 50 // handled serially, they would exceed the timeout of await
 			for i := range sessions {
 				gone := login(t, addr, fmt.Sprint("user", i))
 				gone.send(comms.JoinRoom{Room: c.room})
 				gone.conn.Close()
 			}
-			// A session reads that its connection has ended after the join.
+			// A session notices that its connection is closed only after the join has finished.
 			await(t, "all but eve have gone", func() bool {
 				server.open.mu.Lock()
 				defer server.open.mu.Unlock()

@@ -15,7 +15,7 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// logBuffer is a log that tests read while it is written.
+// logBuffer collects log output and is safe for concurrent use.
 type logBuffer struct {
 	mu sync.Mutex
 	b  bytes.Buffer
@@ -33,18 +33,18 @@ func (l *logBuffer) String() string {
 	return l.b.String()
 }
 
-// logger writes all that is said to l, Debug included.
+// logger returns a logger that writes all levels to l.
 func (l *logBuffer) logger() *slog.Logger {
 	return slog.New(slog.NewTextHandler(l, &slog.HandlerOptions{Level: slog.LevelDebug}))
 }
 
-// failingHeadLog is a log that has no heads of rooms while away is set.
+// failingHeadLog fails Head while down is set.
 type failingHeadLog struct {
 	*memlog.Log
 	down atomic.Bool
 }
 
-// Head finds the rooms of the rooms file when a partition is opened.
+// Head is called for the configured rooms when a partition is opened.
 func (l *failingHeadLog) Head(ctx context.Context, partition int, room string) (roomlog.Position, roomlog.RoomInfo, error) {
 	if l.down.Load() {
 		return roomlog.Position{}, roomlog.RoomInfo{}, roomlog.ErrRefused
@@ -52,7 +52,6 @@ func (l *failingHeadLog) Head(ctx context.Context, partition int, room string) (
 	return l.Log.Head(ctx, partition, room)
 }
 
-// TestOutageIsLoggedOnceForAllCommands: every command is refused.
 func TestOutageIsLoggedOnceForAllCommands(t *testing.T) {
 	t.Parallel()
 	log, logs := &failingHeadLog{Log: memlog.NewStore().Open()}, &logBuffer{}
@@ -72,12 +71,13 @@ func TestOutageIsLoggedOnceForAllCommands(t *testing.T) {
 			t.Fatalf("create %d: got %+v, want %s", i, e, comms.CodeStorage)
 		}
 	}
-	if n := strings.Count(logs.String(), "level=WARN"); n != 2 { // of opening, and of taking over
+	if n := strings.Count(logs.String(), "level=WARN"); n != 2 { // one for opening the partition, one for acquiring it
 		t.Errorf("%d warnings, want 2:\n%s", n, logs)
 	}
 }
 
-// TestMessageRejectedBeforeQueueingIsCounted among those that the store did not take.
+// TestMessageRejectedBeforeQueueingIsCounted checks that the message is included in the status's count of storage
+// rejections.
 func TestMessageRejectedBeforeQueueingIsCounted(t *testing.T) {
 	t.Parallel()
 	log := &failingHeadLog{Log: memlog.NewStore().Open()}

@@ -12,7 +12,7 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// hangingHeadLog is a log that, once it is silent, hangs when the next room's head is read.
+// hangingHeadLog, once armed, blocks the next call to Head until unblock is closed.
 type hangingHeadLog struct {
 	roomlog.Log
 	armed          atomic.Bool
@@ -27,8 +27,7 @@ func (l *hangingHeadLog) Head(ctx context.Context, partition int, room string) (
 	return l.Log.Head(ctx, partition, room)
 }
 
-// TestStopIsBoundedWhileARoomIsRead: Stop returns at its deadline, though the log does not
-// answer.
+// TestStopIsBoundedWhileARoomIsRead checks that Stop returns at its deadline even though storage hangs.
 func TestStopIsBoundedWhileARoomIsRead(t *testing.T) {
 	log := &hangingHeadLog{Log: memlog.NewStore().Open(), begun: make(chan struct{}), unblock: make(chan struct{})}
 	s := serverOn(t, log, noTimeouts)
@@ -65,8 +64,8 @@ func TestStopIsBoundedWhileARoomIsRead(t *testing.T) {
 	<-loaded
 }
 
-// TestStuckCommandDoesNotDelayEarlierResponses: one write has several commands, and the log
-// does not answer for the last.
+// TestStuckCommandDoesNotDelayEarlierResponses sends several commands in one write, and makes storage hang for the
+// last one.
 func TestStuckCommandDoesNotDelayEarlierResponses(t *testing.T) {
 	for _, hangs := range []comms.Command{
 		comms.JoinRoom{Room: "new"}, comms.Locate{Room: "new"}, comms.History{Room: "new", Limit: 1}, comms.SendMessage{Room: "new", ID: "a2", Content: "2"},
@@ -74,7 +73,7 @@ func TestStuckCommandDoesNotDelayEarlierResponses(t *testing.T) {
 		t.Run(hangs.CommandType(), func(t *testing.T) {
 			log := &hangingHeadLog{Log: memlog.NewStore().Open(), begun: make(chan struct{}), unblock: make(chan struct{})}
 			addr := serveOn(t, log)
-			t.Cleanup(func() { close(log.unblock) }) // or the shard would not end
+			t.Cleanup(func() { close(log.unblock) }) // otherwise the shard cannot shut down
 			bob, ada := login(t, addr, "bob"), login(t, addr, "ada")
 			bob.join("go", nil)
 			log.armed.Store(true)

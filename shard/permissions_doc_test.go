@@ -14,10 +14,10 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// documentedUsers are the columns of the table on the page about people and rooms. The roles stand in the room #go.
+// documentedUsers are the columns of the permission table in the manual, with their roles in #go.
 var documentedUsers = []struct{ user, role string }{{"olga", ""}, {"ada", comms.RoleOwner}, {"meg", comms.RoleMember}, {"pia", ""}, {"new", ""}, {"gus", ""}, {"eve", comms.RoleBanned}}
 
-// seedAccounts stores who has a name of their own, and since when: only that of new is new, gus is a guest.
+// seedAccounts stores the accounts of documentedUsers. All are two days old except that of "new", and gus is a guest.
 func seedAccounts(t *testing.T, store *memlog.Store) {
 	t.Helper()
 	log, partition := store.Open(), membership.Partition(accounts.Room)
@@ -46,7 +46,7 @@ func seedAccounts(t *testing.T, store *memlog.Store) {
 	}
 }
 
-// TestDocumentedPermissionsMatchBehaviour tries every cell of the table that says who may do what in a room.
+// TestDocumentedPermissionsMatchBehaviour tries every cell of the permission table in the manual.
 func TestDocumentedPermissionsMatchBehaviour(t *testing.T) {
 	page, err := os.ReadFile("../cmd/PEOPLE.md")
 	if err != nil {
@@ -71,7 +71,7 @@ func TestDocumentedPermissionsMatchBehaviour(t *testing.T) {
 		return comms.SendMessage{Room: "go", ID: comms.NewSessionID(), Content: "hi"}
 	}
 	acts := map[string]struct {
-		speak string // who may speak meanwhile, as comms.FactGuests has it
+		speak string // value of comms.FactGuests during the action
 		by    func(user string) comms.Command
 	}{
 		"read": {by: func(string) comms.Command { return comms.History{Room: "go", Limit: 1, Tag: "t"} }},
@@ -118,7 +118,7 @@ func TestDocumentedPermissionsMatchBehaviour(t *testing.T) {
 	}
 }
 
-// isAllowed gives a command, and reports whether it is carried out. What others do meanwhile is dropped.
+// isAllowed sends a command and reports whether it succeeds. It skips unrelated events.
 func (c *testClient) isAllowed(command comms.Command) bool {
 	c.t.Helper()
 	c.send(command)

@@ -12,7 +12,7 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// loginOperator is login as an operator.
+// loginOperator logs in with the cluster secret.
 func loginOperator(t *testing.T, addr string) *testClient {
 	t.Helper()
 	c := dial(t, addr)
@@ -24,8 +24,7 @@ func loginOperator(t *testing.T, addr string) *testClient {
 	return c
 }
 
-// setFact sets a fact about #go and returns the code of the refusal, "" if it is done. Records
-// that come meanwhile are dropped.
+// setFact sets a fact in #go and returns the error code, or "" on success. It skips unrelated events.
 func (c *testClient) setFact(key, value string) string {
 	c.t.Helper()
 	for e := c.ask(comms.SetFact{Room: "go", Key: key, Value: value, Tag: "set"}); ; e = c.next() {
@@ -39,13 +38,13 @@ func (c *testClient) setFact(key, value string) string {
 			if e.Tag == "set" {
 				return e.Code
 			}
-		case comms.Redirect: // the shard takes the partition again, since the log did not answer
+		case comms.Redirect: // the shard is reacquiring the partition after a storage timeout
 			return comms.CodeNotReady
 		}
 	}
 }
 
-// makeOwners makes users owners of #go, whose names become their own.
+// makeOwners registers accounts for users and makes them owners of #go.
 func makeOwners(t *testing.T, addr string, users ...string) {
 	t.Helper()
 	registerAccounts(t, addr, users...)
@@ -57,8 +56,8 @@ func makeOwners(t *testing.T, addr string, users ...string) {
 	}
 }
 
-// TestPermissionMatrix checks what each role may do. That it is the same after a shard was killed,
-// TestTableOfRightsAfterSIGKILL tests in cmd/px.
+// TestPermissionMatrix checks what each role may do. The system tests check the same table after a shard has been
+// killed.
 func TestPermissionMatrix(t *testing.T) {
 	addrOf := func(s *Server) string { return s.opts.Listener.Addr().String() }
 	t.Run("connections that stood before the roles", func(t *testing.T) {
@@ -80,7 +79,7 @@ func TestPermissionMatrix(t *testing.T) {
 			}
 		}
 		next := run(t, optionsOf(t, "s2", store.Open()))
-		next.refreshAccounts(t.Context()) // as a member does every second
+		next.refreshAccounts(t.Context()) // a running node does this every second
 		people.Connect(addrOf(next))
 		people.Check()
 	})
@@ -101,8 +100,8 @@ func TestPermissionMatrix(t *testing.T) {
 	})
 }
 
-// TestOperatorLookalikeNamesAreRejected: shards let nobody in under a name that people may take for an operator's, and nobody
-// owns a room under one.
+// TestOperatorLookalikeNamesAreRejected checks that a name that could be mistaken for an operator's can neither log
+// in nor own a room.
 func TestOperatorLookalikeNamesAreRejected(t *testing.T) {
 	addr := serveOn(t, memlog.NewStore().Open())
 	makeOwners(t, addr, "ada")
@@ -118,8 +117,8 @@ func TestOperatorLookalikeNamesAreRejected(t *testing.T) {
 	}
 }
 
-// TestBanRemovesUserFromRoom: the banned one is out over each connection, and hears why when a client
-// tries to come back. All others see the operator's name.
+// TestBanRemovesUserFromRoom checks that all of the user's connections are removed, and that a rejoin is rejected
+// with the reason. Other members see the ban under the operator's name.
 func TestBanRemovesUserFromRoom(t *testing.T) {
 	addr := serveOn(t, memlog.NewStore().Open())
 	operator, ada, eve, eve2 := loginOperator(t, addr), login(t, addr, "ada"), login(t, addr, "eve"), login(t, addr, "eve")
@@ -135,7 +134,7 @@ func TestBanRemovesUserFromRoom(t *testing.T) {
 	}
 	for _, c := range []*testClient{eve, eve2} {
 		e := c.next()
-		if _, told := e.(comms.UserMessage); told { // of the ban, while she was in
+		if _, told := e.(comms.UserMessage); told { // the ban record may arrive first
 			e = c.next()
 		}
 		if out, ok := e.(comms.Error); !ok || out.Code != comms.CodeReplaced || out.Room != "go" {
@@ -157,7 +156,8 @@ func TestBanRemovesUserFromRoom(t *testing.T) {
 	eve.join("go", nil)
 }
 
-// TestFactsRequireUpgradedStorage of what is stored: shards of the first release may use it too.
+// TestFactsRequireUpgradedStorage protects shards of the first release, which may share the store and cannot read
+// facts.
 func TestFactsRequireUpgradedStorage(t *testing.T) {
 	log := memlog.NewStore().Open()
 	if err := log.SetVersion(t.Context(), roomlog.VersionFirst); err != nil {

@@ -20,18 +20,18 @@ import (
 
 const privateRoom = "board~k3f9q2x7"
 
-// accountKey is the public key of a user.
+// accountKey returns a fixed public key for a user.
 func accountKey(user string) string {
 	return base64.RawURLEncoding.EncodeToString(fmt.Appendf(nil, "%-32s", user))
 }
 
-// serveWithAccounts runs a shard for people with names of their own.
+// serveWithAccounts runs a shard, registers accounts for users, and returns the shard's address.
 func serveWithAccounts(t *testing.T, log *countingLog, users ...string) (addr string) {
 	t.Helper()
 	return serverWithAccounts(t, log, users...).opts.Listener.Addr().String()
 }
 
-// serverWithAccounts is privately, and returns the shard.
+// serverWithAccounts is like serveWithAccounts, but returns the Server.
 func serverWithAccounts(t *testing.T, log *countingLog, users ...string) *Server {
 	t.Helper()
 	server := serverOn(t, log)
@@ -39,7 +39,7 @@ func serverWithAccounts(t *testing.T, log *countingLog, users ...string) *Server
 	return server
 }
 
-// registerAccounts makes names the users' own.
+// registerAccounts registers an account for each user, with the key from accountKey.
 func registerAccounts(t *testing.T, addr string, users ...string) {
 	t.Helper()
 	operator := loginOperator(t, addr)
@@ -50,7 +50,7 @@ func registerAccounts(t *testing.T, addr string, users ...string) {
 	}
 }
 
-// similarUnusedName returns a name like room's, in the same partition, of a room that nobody has made.
+// similarUnusedName returns the name of a nonexistent room of the same kind and in the same partition as room.
 func similarUnusedName(room string) string {
 	for i := 0; ; i++ {
 		name := fmt.Sprintf("%s%04d", room[:len(room)-4], i)
@@ -63,9 +63,9 @@ func similarUnusedName(room string) string {
 	}
 }
 
-// TestPrivateRoomLooksNonexistentToOutsiders: each command that names a room, as PROTOCOL.md shows
-// it, gets the same bytes for a room that exists and for one that does not. What is refused because
-// of the names alone has read nothing.
+// TestPrivateRoomLooksNonexistentToOutsiders sends every example command in PROTOCOL.md that names a room, and
+// expects identical responses for an existing and a nonexistent room. A command that can be rejected by name must not
+// read storage.
 func TestPrivateRoomLooksNonexistentToOutsiders(t *testing.T) {
 	log := &countingLog{Log: memlog.NewStore().Open(), wait: func() {}}
 	addr := serveWithAccounts(t, log, "ada", "bob", "eve")
@@ -129,7 +129,7 @@ func TestPrivateRoomLooksNonexistentToOutsiders(t *testing.T) {
 	}
 }
 
-// TestInvitationIsDeliveredDespiteSpam: 90 strangers have left all that somebody's personal room takes.
+// TestInvitationIsDeliveredDespiteSpam first has 90 strangers fill the recipient's quota of pending invitations.
 func TestInvitationIsDeliveredDespiteSpam(t *testing.T) {
 	strangers := make([]string, room.MaxOpen/room.MaxOpenFromOne)
 	for i := range strangers {
@@ -154,7 +154,6 @@ func TestInvitationIsDeliveredDespiteSpam(t *testing.T) {
 	}
 }
 
-// TestCreateReportsExistingPrivateRoomOnlyToMembers about the one that has the name already. Only who may enter it hears of it.
 func TestCreateReportsExistingPrivateRoomOnlyToMembers(t *testing.T) {
 	addr := serveWithAccounts(t, &countingLog{Log: memlog.NewStore().Open(), wait: func() {}}, "ada", "bob", "eve", "mia")
 	ada := loginAccount(t, addr, "ada")
@@ -174,7 +173,7 @@ func TestCreateReportsExistingPrivateRoomOnlyToMembers(t *testing.T) {
 	}
 }
 
-// TestStatusExcludesPrivateRooms: anybody can ask for a shard's status.
+// TestStatusExcludesPrivateRooms matters because anyone can request a shard's status.
 func TestStatusExcludesPrivateRooms(t *testing.T) {
 	server := serverWithAccounts(t, &countingLog{Log: memlog.NewStore().Open(), wait: func() {}}, "ada", "bob")
 	ada := loginAccount(t, server.opts.Listener.Addr().String(), "ada")
@@ -187,14 +186,13 @@ func TestStatusExcludesPrivateRooms(t *testing.T) {
 		ada.awaitMessages("x.1")
 	}
 	var m comms.MemberStatus
-	await(t, "the open room's message counts", func() bool { m = server.Status().Members[0]; return m.Stored > 0 }) // ada may get it before
+	await(t, "the open room's message counts", func() bool { m = server.Status().Members[0]; return m.Stored > 0 }) // ada may receive it before it is counted
 	if m.Stored != 1 || m.Rooms != 1 {
 		t.Errorf("%d messages in %d rooms, want one in #go", m.Stored, m.Rooms)
 	}
 }
 
-// errorCode sends a command and returns the code of its refusal, "" if there is none. Records that come
-// before the answer are dropped.
+// errorCode sends a command and returns its error code, or "" on success. It skips records that precede the response.
 func (c *testClient) errorCode(command comms.Command) string {
 	c.t.Helper()
 	for e := c.ask(command); ; e = c.next() {
@@ -208,8 +206,8 @@ func (c *testClient) errorCode(command comms.Command) string {
 	}
 }
 
-// TestOnlyMembersAreInAPrivateRoom, from the moment on at which an owner makes them members, and
-// until one takes that back: then they are out, and find nothing any more.
+// TestOnlyMembersAreInAPrivateRoom checks that access begins when an owner grants membership. Revoking it removes the
+// user, to whom the room then appears not to exist.
 func TestOnlyMembersAreInAPrivateRoom(t *testing.T) {
 	const gone = comms.CodeNoRoom
 	log := &countingLog{Log: memlog.NewStore().Open()}
@@ -228,20 +226,20 @@ func TestOnlyMembersAreInAPrivateRoom(t *testing.T) {
 		{ada, comms.CreateRoom{Room: privateRoom}, ""},
 		{bob, comms.JoinRoom{Room: privateRoom}, gone},
 		{bob, role("bob", comms.RoleMember), gone},
-		{ada, role("gus", comms.RoleMember), comms.CodeNotAllowed}, // nobody has claimed that name
+		{ada, role("gus", comms.RoleMember), comms.CodeNotAllowed}, // gus has no account
 		{ada, role("bob", comms.RoleMember), ""},
 		{bob, role("eve", comms.RoleMember), comms.CodeNotAllowed},
 		{bob, comms.JoinRoom{Room: privateRoom}, ""},
 		{bob, history, ""},
 		{bob, search, ""},
 		{ada, role("bob", ""), ""},
-		{bob, history, comms.CodeReplaced}, // which came before the answer
+		{bob, history, comms.CodeReplaced}, // the removal precedes the response
 	} {
 		if got := step.who.errorCode(step.command); got != step.want {
 			t.Fatalf("step %d, %+v: got %q, want %q", i+1, step.command, got, step.want)
 		}
 	}
-	bob.expectError(gone) // the history
+	bob.expectError(gone) // the response to the history request
 	for _, command := range []comms.Command{search, comms.JoinRoom{Room: privateRoom}, newMessageIn(privateRoom, "x.1"), comms.LeaveRoom{Room: privateRoom}} {
 		if got := bob.errorCode(command); got != gone {
 			t.Errorf("%+v: got %q", command, got)
@@ -253,7 +251,6 @@ func TestOnlyMembersAreInAPrivateRoom(t *testing.T) {
 	}
 }
 
-// TestQueuedSearchFailsAfterAccessIsRevoked once the searcher was put out of the room.
 func TestQueuedSearchFailsAfterAccessIsRevoked(t *testing.T) {
 	server := serverWithAccounts(t, &countingLog{Log: memlog.NewStore().Open()}, "ada", "bob")
 	server.timing.searchQueueTimeout = time.Hour
@@ -268,7 +265,7 @@ func TestQueuedSearchFailsAfterAccessIsRevoked(t *testing.T) {
 	}
 	ada.send(newMessageIn(privateRoom, "x.1"))
 	ada.awaitMessages("x.1")
-	server.searches.slot <- struct{}{} // somebody else searches
+	server.searches.slot <- struct{}{} // simulates another user's search
 	bob.send(comms.SearchRoom{Room: privateRoom, Text: "x", Limit: 9})
 	await(t, "bob waits for the search", func() bool {
 		server.searches.mu.Lock()
@@ -284,12 +281,13 @@ func TestQueuedSearchFailsAfterAccessIsRevoked(t *testing.T) {
 	}
 }
 
-// newMessageIn is a message in a room.
+// newMessageIn returns a command that sends a message to room.
 func newMessageIn(room, id string) comms.Command {
 	return comms.SendMessage{Room: room, ID: id, Content: "x"}
 }
 
-// TestDirectMessagesBetweenAccounts in a room that nobody has made, if both have names of their own.
+// TestDirectMessagesBetweenAccounts checks that a direct message room need not be created, and that both users need
+// accounts.
 func TestDirectMessagesBetweenAccounts(t *testing.T) {
 	addr := serveWithAccounts(t, &countingLog{Log: memlog.NewStore().Open()}, "ada", "bob")
 	ada, bob := loginAccount(t, addr, "ada"), loginAccount(t, addr, "bob")
@@ -309,8 +307,8 @@ func TestDirectMessagesBetweenAccounts(t *testing.T) {
 	}
 }
 
-// TestInvitations: people with names of their own can invite others to rooms. The answer does not tell
-// them what becomes of that.
+// TestInvitations checks that users with accounts can invite others to rooms, and that the response does not reveal
+// whether the invitation was kept.
 func TestInvitations(t *testing.T) {
 	addr := serveWithAccounts(t, &countingLog{Log: memlog.NewStore().Open()}, "ada", "bob", "eve")
 	ada, bob, eve := loginAccount(t, addr, "ada"), loginAccount(t, addr, "bob"), loginAccount(t, addr, "eve")
@@ -337,7 +335,7 @@ func TestInvitations(t *testing.T) {
 		{eve, invite("ada", "ada+eve", "eve"), ""},
 		{ada, own(comms.FactRoom+privateRoom, "yes"), ""},
 		{ada, own(comms.FactInvited+privateRoom, ""), ""},
-		{bob, invite("ada", privateRoom, "bob"), ""}, // where she is
+		{bob, invite("ada", privateRoom, "bob"), ""}, // ada is already in that room
 	}
 	for i := range 2 * room.MaxOpenFromOne {
 		steps = append(steps, step{bob, invite("ada", fmt.Sprintf("r~%08d", i), "bob"), ""})

@@ -23,9 +23,9 @@ type pushRig struct {
 	server        *Server
 	addr          string
 	notifications chan string     // bodies that the mock has accepted
-	calls         chan comms.Call // calls that the shard has queued
+	calls         chan comms.Call // notification requests that the shard has queued
 	limited       atomic.Bool     // the mock answers 429
-	dropsSeq      atomic.Bool     // calls arrive as from an older shard
+	dropsSeq      atomic.Bool     // requests lack a sequence, as from an older shard
 }
 
 func newPushRig(t *testing.T) *pushRig {
@@ -77,7 +77,7 @@ func (rig *pushRig) must(who *testClient, command comms.Command) {
 	}
 }
 
-// send sends a message for bob, waits until its notification is queued, and returns the message's sequence.
+// send posts a message that notifies bob, waits until the notification is queued, and returns the message's sequence.
 func (rig *pushRig) send(user, room, text string) uint64 {
 	rig.t.Helper()
 	author := loginAccount(rig.t, rig.addr, user)

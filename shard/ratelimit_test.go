@@ -13,19 +13,19 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// withMessageRate limits how fast people speak.
+// withMessageRate sets the per-user message rate limit.
 func withMessageRate(l ratelimit.Limit) func(*Server) {
 	return func(s *Server) { s.opts.Limits.MessageRate = l }
 }
 
-// flood says n messages as fast as the network takes them.
+// flood sends n messages without waiting for acknowledgements.
 func (c *testClient) flood(room string, n int) {
 	for i := range n {
 		c.send(comms.SendMessage{Room: room, ID: strconv.Itoa(i), Content: strings.Repeat("x", 100)})
 	}
 }
 
-// expectMessages expects n messages in their order.
+// expectMessages reads the first n messages of a flood, and checks their order.
 func (c *testClient) expectMessages(n int) {
 	c.t.Helper()
 	for i := range n {
@@ -35,7 +35,6 @@ func (c *testClient) expectMessages(n int) {
 	}
 }
 
-// TestThrottlingDoesNotDelayOtherUsersOrRooms: neither others nor the talker's own other rooms wait for what is held.
 func TestThrottlingDoesNotDelayOtherUsersOrRooms(t *testing.T) {
 	t.Parallel()
 	server := serverOn(t, memlog.NewStore().Open(), withMessageRate(ratelimit.Limit{Burst: 100, Every: time.Hour}))
@@ -60,7 +59,7 @@ func TestThrottlingDoesNotDelayOtherUsersOrRooms(t *testing.T) {
 	}
 }
 
-// TestThrottledMessagesAreStoredBeforeMove: nobody is there any more to say it again.
+// TestThrottledMessagesAreStoredBeforeMove covers a sender who has disconnected, and therefore cannot resend.
 func TestThrottledMessagesAreStoredBeforeMove(t *testing.T) {
 	t.Parallel()
 	server := serverOn(t, memlog.NewStore().Open(), withMessageRate(ratelimit.Limit{Burst: 10, Every: time.Hour}))
@@ -87,7 +86,7 @@ func TestThrottledMessagesAreStoredBeforeMove(t *testing.T) {
 	}
 }
 
-// TestThrottledMessagesOfBlockedUserAreDropped: else a spammer would go on for as long as it is held.
+// TestThrottledMessagesOfBlockedUserAreDropped checks that a blocked spammer's backlog is not delivered.
 func TestThrottledMessagesOfBlockedUserAreDropped(t *testing.T) {
 	t.Parallel()
 	opts := optionsOn(t, memlog.NewStore().Open())
@@ -102,7 +101,7 @@ func TestThrottledMessagesOfBlockedUserAreDropped(t *testing.T) {
 	if code := loginOperator(t, addr).changeAccount(comms.ChangeName{User: "eve", Do: comms.BlockName}); code != "" {
 		t.Fatal(code)
 	}
-	(*ownershipHooks)(server).Announce(membership.Partition("go"), membership.Member{}) // releases what is held
+	(*ownershipHooks)(server).Announce(membership.Partition("go"), membership.Member{}) // flushes throttled messages
 	ada.send(comms.SendMessage{Room: "go", ID: "end", Content: "x"})
 	heard := 0
 	for e := ada.next(); ; e = ada.next() {

@@ -9,7 +9,7 @@ import (
 	"positivity-exchange/shard/roomlog/sqlitelog"
 )
 
-// storedRoom stores #go with so many messages, each of which bob may have reacted to.
+// storedRoom returns a log with the given number of messages in #go. If reacted is set, each has one reaction.
 func storedRoom(b *testing.B, messages int, reacted bool) roomlog.Log {
 	b.Helper()
 	log, err := sqlitelog.Open(b.TempDir(), sqlitelog.Options{})
@@ -46,8 +46,8 @@ func storedRoom(b *testing.B, messages int, reacted bool) roomlog.Log {
 	return log
 }
 
-// BenchmarkHistoryWithReactions is what somebody waits for who comes to a room of 100,000 messages with as many reactions, and
-// to one without: for the newest page, for 1,000 messages further up, and for all of them.
+// BenchmarkHistoryWithReactions measures reading the newest page, 1,000 messages and the whole history of a room with
+// 100,000 messages, with and without a reaction to each.
 func BenchmarkHistoryWithReactions(b *testing.B) {
 	for name, reacted := range map[string]bool{"messages": false, "reactions": true} {
 		addr := serveOn(b, storedRoom(b, 100_000, reacted))
@@ -77,7 +77,7 @@ func BenchmarkHistoryWithReactions(b *testing.B) {
 	}
 }
 
-// nextPage returns the next page that comes.
+// nextPage skips events until a history page arrives.
 func nextPage(b *testing.B, conn *comms.Conn) comms.HistoryPage {
 	b.Helper()
 	for {

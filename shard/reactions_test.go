@@ -7,7 +7,8 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// TestReactionsReachAllReaders: members of the room hear of each, and whoever reads the message later has them there.
+// TestReactionsReachAllReaders checks that members get an event for each reaction, and that later readers find the
+// reactions on the message.
 func TestReactionsReachAllReaders(t *testing.T) {
 	addr := serveOn(t, memlog.NewStore().Open())
 	ada, bob, carol := loginAccount(t, addr, "ada"), login(t, addr, "bob"), login(t, addr, "carol")
@@ -29,10 +30,10 @@ func TestReactionsReachAllReaders(t *testing.T) {
 	for _, step := range []struct {
 		by   *testClient
 		to   comms.Reaction
-		text string // that others hear; "" for nothing
+		text string // what other members receive; "" for no event
 	}{
 		{ada, thumbs, "reacted 👍 to what ada said"},
-		{ada, thumbs, ""}, // twice, as from two computers
+		{ada, thumbs, ""}, // a duplicate, as from a second device
 		{ada, back, ""},
 		{ada, eyes, "reacted 👀 to what ada said"},
 		{ada, back, "took back 👀 from what ada said"},

@@ -8,8 +8,8 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// TestRepliesKeepTheirReference, live, in history, after an edit and for a repeat. Data that the
-// first release can read have them as ordinary messages.
+// TestRepliesKeepTheirReference covers live events, history, edits and resends. In the first storage version, replies
+// are stored as ordinary messages.
 func TestRepliesKeepTheirReference(t *testing.T) {
 	for _, newer := range []bool{true, false} {
 		opts := optionsOn(t, memlog.NewStore().Open())
@@ -40,7 +40,7 @@ func TestRepliesKeepTheirReference(t *testing.T) {
 		note(ada.message().Record())
 		want := []string{"ada #1: yes", "ada #1: yes"}
 		if newer {
-			for range 2 { // the second changes nothing
+			for range 2 { // the second edit is a no-op
 				if code := ada.change(comms.ChangeOf(2, "no")); code != "" {
 					t.Error(code)
 				}

@@ -5,16 +5,16 @@ import (
 	"time"
 )
 
-// TestRetentionRequiresTrustworthyClock: what it shows may be wrong by years.
+// TestRetentionRequiresTrustworthyClock covers wall clocks that are wrong by up to years.
 func TestRetentionRequiresTrustworthyClock(t *testing.T) {
 	now, month := time.Date(2026, 12, 22, 12, 0, 0, 0, time.UTC), 30*24*time.Hour
 	type look struct {
-		ran   time.Duration // since the process has begun
-		wrong time.Duration // what the clock gains
+		ran   time.Duration // process uptime
+		wrong time.Duration // error of the wall clock
 	}
 	for name, test := range map[string]struct {
 		looks           []look
-		talked          time.Time // last, in any room
+		talked          time.Time // time of the newest message in any room
 		retentionPeriod time.Duration
 		want            bool
 	}{

@@ -10,7 +10,7 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// fullLog lets nobody acquire the partition of #go until its space was reclaimed.
+// fullLog rejects acquiring the partition of #go until Reclaim has been called.
 type fullLog struct {
 	roomlog.Log
 	reclaimedBefore atomic.Uint64

@@ -15,7 +15,7 @@ import (
 
 const aDay = 24 * time.Hour
 
-// fortyDayLog returns a log in which ada has said something in #go on each of 40 days, the last time an hour ago.
+// fortyDayLog returns a log in which ada has posted to #go once a day for 40 days, most recently an hour ago.
 func fortyDayLog(t *testing.T) roomlog.Log {
 	t.Helper()
 	log, partition, now := memlog.NewStore().Open(), membership.Partition("go"), time.Now()
@@ -28,7 +28,7 @@ func fortyDayLog(t *testing.T) roomlog.Log {
 		at := now.Add(-time.Duration(40-seq)*aDay - time.Hour).UnixMilli()
 		records = append(records, roomlog.Record{Room: "go", Seq: seq, Kind: roomlog.KindMessage, User: "ada", Own: true, ID: fmt.Sprint("a", seq), Time: at, Content: fmt.Sprint("day ", seq)})
 	}
-	records = append(records[:1], records[2:]...) // without a second creation
+	records = append(records[:1], records[2:]...) // drop the message with sequence 0
 	if err := log.Append(t.Context(), partition, own.Epoch, records); err != nil {
 		t.Fatal(err)
 	}
@@ -38,12 +38,12 @@ func fortyDayLog(t *testing.T) roomlog.Log {
 	return log
 }
 
-// withUptime has a shard count as started some time ago.
+// withUptime makes a shard behave as if it had started d ago.
 func withUptime(d time.Duration) func(*Server) {
 	return func(s *Server) { s.began = time.Now().Add(-d) }
 }
 
-// keepTenDays has #go keep what was said in the last ten days, from #31 on, and waits until the rest is removed.
+// keepTenDays sets the retention of #go to ten days, and waits until the records before #31 have been removed.
 func keepTenDays(t *testing.T, addr string) {
 	t.Helper()
 	operator := loginOperator(t, addr)
@@ -141,7 +141,8 @@ func TestRetentionRemovesExpiredMessages(t *testing.T) {
 	})
 }
 
-// TestRetentionWaitsAfterStartup: the machine may just have started.
+// TestRetentionWaitsAfterStartup checks that nothing is removed by a shard that has just started, because its clock
+// may still be wrong.
 func TestRetentionWaitsAfterStartup(t *testing.T) {
 	t.Parallel()
 	log := fortyDayLog(t)
@@ -159,13 +160,14 @@ func TestRetentionWaitsAfterStartup(t *testing.T) {
 	if _, info, err := log.Head(t.Context(), p.id, "go"); info.First != 0 || err != nil {
 		t.Errorf("removed up to #%d, %v", info.First, err)
 	}
-	isOld := func(r *roomlog.Record) bool { return r.Seq != 5 } // since the clock was wrong after that
+	isOld := func(r *roomlog.Record) bool { return r.Seq != 5 } // as if later records had been dated by a wrong clock
 	if first, err := p.findFirst(t.Context(), "go", 1, 41, isOld); first != 5 || err != nil {
 		t.Errorf("the room would begin with #%d, %v; want #5", first, err)
 	}
 }
 
-// TestSystemMessagesDoNotValidateClock: bans end by a wrong clock, too.
+// TestSystemMessagesDoNotValidateClock checks that system messages are no evidence of a correct clock: a wrong clock
+// causes them too, by expiring bans.
 func TestSystemMessagesDoNotValidateClock(t *testing.T) {
 	t.Parallel()
 	for user, want := range map[string]bool{"ada": true, comms.NoticeUser: false} {

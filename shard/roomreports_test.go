@@ -15,15 +15,15 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// failingListLog is a log that cannot list one partition's rooms while it is away or
-// damaged. While away it refuses once or twice, and then waits until it is back.
+// failingListLog cannot list one partition's rooms while down or damaged is set. While down, it fails once or twice
+// and then blocks until back is closed.
 type failingListLog struct {
 	roomlog.Log
 	partition int
 	down      atomic.Bool
 	damaged   atomic.Bool
-	asked     chan struct{} // has room for one value, which the first refusal puts there
-	back      chan struct{} // closed after away is set to false
+	asked     chan struct{} // capacity 1; receives a value on the first failure
+	back      chan struct{} // closed after down is cleared
 }
 
 func (l *failingListLog) Rooms(ctx context.Context, partition int, after string, limit int) ([]roomlog.RoomInfo, error) {
@@ -42,8 +42,7 @@ func (l *failingListLog) Rooms(ctx context.Context, partition int, after string,
 	return l.Log.Rooms(ctx, partition, after, limit)
 }
 
-// TestRoomReportIsNeverPartial: a router would take rooms that are missing in a
-// report for deleted.
+// TestRoomReportIsNeverPartial matters because a router treats rooms that are missing from a report as deleted.
 func TestRoomReportIsNeverPartial(t *testing.T) {
 	t.Parallel()
 	const made = "made-since"
@@ -81,8 +80,8 @@ func TestRoomReportIsNeverPartial(t *testing.T) {
 	}
 }
 
-// TestDamagedPartitionIsReportedAsSuch: once, and with its rooms when it has been repaired.
-// Other partitions' reports do not wait for that.
+// TestDamagedPartitionIsReportedAsSuch expects one failure report, and the rooms after the repair. Reports of other
+// partitions are not delayed.
 func TestDamagedPartitionIsReportedAsSuch(t *testing.T) {
 	t.Parallel()
 	partition := membership.Partition("go")
@@ -114,8 +113,8 @@ func TestDamagedPartitionIsReportedAsSuch(t *testing.T) {
 	}
 }
 
-// TestRepeatedWatchReportsAllAgain: the same watcher does it: two would report every later
-// change twice.
+// TestRepeatedWatchReportsAllAgain also checks that the session keeps a single reporter. A second one would report
+// every later change twice.
 func TestRepeatedWatchReportsAllAgain(t *testing.T) {
 	server := serverOn(t, memlog.NewStore().Open())
 	router := dial(t, server.opts.Listener.Addr().String())

@@ -9,8 +9,8 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// TestBanExpiresWhileRoomIsUnloaded: then the room is not open, and nothing takes the ban away. Whoever comes back after it
-// is let in at once.
+// TestBanExpiresWhileRoomIsUnloaded covers a ban whose expiry was never stored. The user must be admitted at the
+// first attempt.
 func TestBanExpiresWhileRoomIsUnloaded(t *testing.T) {
 	t.Parallel()
 	log, ctx, partition := memlog.NewStore().Open(), t.Context(), membership.Partition("go")

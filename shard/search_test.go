@@ -20,7 +20,7 @@ func TestSearchFindsMessagesAndTopics(t *testing.T) {
 		ada.send(comms.SendMessage{Room: "go", Content: fmt.Sprintf("Lunch %d?", i%3), ID: fmt.Sprint("a", i)})
 	}
 	ada.send(comms.SetTopic{Room: "go", Topic: "lunch 1? or dinner", ID: "t"})
-	ada.send(comms.SearchRoom{Room: "go", Text: "LUNCH 1?", Limit: 3, Tag: "x"}) // with the messages not stored yet
+	ada.send(comms.SearchRoom{Room: "go", Text: "LUNCH 1?", Limit: 3, Tag: "x"}) // sent before the messages are stored
 	var page comms.SearchPage
 	for is := false; !is; {
 		page, is = ada.next().(comms.SearchPage)
@@ -28,7 +28,7 @@ func TestSearchFindsMessagesAndTopics(t *testing.T) {
 	if len(page.Records) != 3 || page.Records[0].Kind != comms.KindTopic || page.Records[1].Seq != 8 || page.From != 5 || page.Tag != "x" || page.Epoch != there.Epoch || page.Time == 0 {
 		t.Errorf("%+v", page)
 	}
-	eve := login(t, addr, "eve") // who is not in the room
+	eve := login(t, addr, "eve") // not a member of the room
 	page, _ = eve.ask(comms.SearchRoom{Room: "go", Text: "LUNCH 1?", Limit: 3, Before: page.From}).(comms.SearchPage)
 	if len(page.Records) != 1 || page.Records[0].Seq != 2 || page.From != 1 {
 		t.Errorf("%+v", page)
@@ -38,7 +38,8 @@ func TestSearchFindsMessagesAndTopics(t *testing.T) {
 	}
 }
 
-// TestSearchSkipsEditAndDeletionRecords: nobody has said "deleted #1" or "(deleted)".
+// TestSearchSkipsEditAndDeletionRecords checks that generated text, such as "deleted #1" and "(deleted)", does not
+// match.
 func TestSearchSkipsEditAndDeletionRecords(t *testing.T) {
 	addr, _ := serve(t)
 	ada := loginAccount(t, addr, "ada")
@@ -64,10 +65,10 @@ func TestSearchSkipsEditAndDeletionRecords(t *testing.T) {
 	}
 }
 
-// gatedSearchLog is a log whose searches last until the test lets them go on, or their context ends.
+// gatedSearchLog blocks each search until it receives from proceed or its context ends.
 type gatedSearchLog struct {
 	roomlog.Log
-	begun   chan context.Context // gets the context of each search that begins
+	begun   chan context.Context // receives the context of each search
 	proceed chan struct{}
 }
 
@@ -81,8 +82,8 @@ func (l gatedSearchLog) Search(ctx context.Context, partition int, room string, 
 	}
 }
 
-// TestSearchesRunOneAtATime: a client talks on while it searches, others wait for their turn, and the
-// search of one who hangs up ends.
+// TestSearchesRunOneAtATime also checks that a client can post during its search, and that disconnecting cancels the
+// search.
 func TestSearchesRunOneAtATime(t *testing.T) {
 	t.Parallel()
 	log := gatedSearchLog{memlog.NewStore().Open(), make(chan context.Context, 9), make(chan struct{})}
@@ -113,7 +114,6 @@ func TestSearchesRunOneAtATime(t *testing.T) {
 	}
 }
 
-// TestOneSearchPerUserAcrossConnections, over however many connections: others wait for their turn.
 func TestOneSearchPerUserAcrossConnections(t *testing.T) {
 	t.Parallel()
 	log := gatedSearchLog{memlog.NewStore().Open(), make(chan context.Context, 9), make(chan struct{})}
@@ -137,7 +137,7 @@ func TestOneSearchPerUserAcrossConnections(t *testing.T) {
 	}
 }
 
-// searchHookLog is a log that calls a function after each search, before it answers.
+// searchHookLog calls afterSearch after each search and before returning the result.
 type searchHookLog struct {
 	roomlog.Log
 	afterSearch func()
@@ -148,8 +148,8 @@ func (l *searchHookLog) Search(ctx context.Context, partition int, room string, 
 	return l.Log.Search(ctx, partition, room, q)
 }
 
-// TestSearchEndsWhileMessagesChange, as a bot edits one again and again: it searches the room once,
-// and leaves out what has changed since.
+// TestSearchEndsWhileMessagesChange has a bot edit a message during every search. The shard must search once, and
+// omit results that have changed since.
 func TestSearchEndsWhileMessagesChange(t *testing.T) {
 	t.Parallel()
 	log := &searchHookLog{Log: memlog.NewStore().Open()}

@@ -6,83 +6,81 @@ import (
 	"testing"
 )
 
-// Why nothing is stored twice when people reach a room through routers.
+// This file models how seats prevent duplicate messages from relayed clients.
 //
-// A router may freeze while it holds messages of a person's connection. The person's client
-// gives the connection up, joins through another router, and repeats them there. Later the
-// first router wakes up and passes its old copies on. The owner of the room compares new
-// messages with the newest ones of the room only, and by then others may have said more than
-// that.
+// A router may freeze while it holds a client's messages. The client abandons the connection, joins through another
+// router and resends them there. Later the first router resumes and forwards its old copies. The partition owner
+// deduplicates only against the room's newest messages, and by then the originals may have left that window.
 //
-// So the owner gives each join a seat, and:
+// The owner therefore issues a seat for each join, with these rules:
 //
-//  1. A new seat ends the older one of the same user and client.
-//  2. Messages carry the seat that their connection had when the router passed them on. The
-//     owner refuses those whose seat has ended.
-//  3. A router answers a join once the owner has given the seat, not before.
-//  4. When the room gets another owner, all seats end. Routers have px's clients join again,
-//     and they repeat what is not acknowledged. Routers take no new seats for them.
+//  1. A new seat ends the previous seat of the same user and client.
+//  2. A message carries the seat that its connection had when the router forwarded it. The owner rejects messages
+//     whose seat has ended.
+//  3. A router answers a join only after the owner has issued the seat.
+//  4. When the room moves, all seats end. Routers do not renew the seats of px clients. They make the clients rejoin
+//     and resend their unacknowledged messages.
 //
-// TestSeatModelStoresMessagesOnceInOrder tries all orders in which one client, two routers and the owners can act.
+// The tests explore every interleaving of one client, two routers and the successive owners.
 
-// design is the rule, or the rule without one of its sentences.
+// design selects the protocol rules to omit. The zero value is the real protocol.
 type design struct {
-	endedSeatsSpeak bool // without 1 and 2
-	answersEarly    bool // without 3
-	renewsSeats     bool // without 4
+	endedSeatsSpeak bool // omit rules 1 and 2
+	answersEarly    bool // omit rule 3
+	renewsSeats     bool // omit rule 4
 }
 
-// bounds say how much can happen in a search.
+// bounds limits how often each event can happen in a search.
 type bounds struct {
-	messages uint8 // that the client has to say
-	giveUps  uint8 // times that the client gives a connection up for one to the other router
-	moves    uint8 // times that the room gets another owner
-	breaks   uint8 // times that a router loses its connection to the owner
-	floods   uint8 // times that others say more than the owner compares with
+	messages uint8 // messages that the client sends
+	giveUps  uint8 // times the client abandons its connection for the other router
+	moves    uint8 // ownership changes
+	breaks   uint8 // times a router loses its connection to the owner
+	floods   uint8 // times other users' messages overflow the dedup window
 }
 
-// world is one state of everything.
+// world is one state of the model.
 type world struct {
-	left   bounds // what can still happen; messages stays as it is
+	left   bounds // remaining events; messages is not decremented
 	client person
-	conns  [3]conn // of the client, one after another; the routers are at their ends in turn
-	links  [2]link // of the routers
+	conns  [3]conn // the client's successive connections, alternating between routers
+	links  [2]link // by router
 
-	log    [6]uint8 // the room's messages of this client; 0: none yet
-	recent set      // those that the owner compares each new message with
-	seat   uint8    // the client's seat; 0: none
-	seats  uint8    // given so far
+	log    [6]uint8 // the client's stored messages; 0 is an empty slot
+	recent set      // messages in the owner's dedup window
+	seat   uint8    // the client's seat; 0 if none
+	seats  uint8    // seats issued so far
 }
 
-// person is what a client knows.
+// person is the client's state.
 type person struct {
-	conn   uint8 // the connection that it uses
-	joined bool  // its join there was answered
-	said   set   // since that join
-	tried  set   // ever
-	heard  set   // acknowledged: its own copy came back
+	conn   uint8 // index of the current connection
+	joined bool  // the join on that connection was answered
+	said   set   // sent since that join
+	tried  set   // sent at least once
+	heard  set   // acknowledged
 }
 
-// conn is a client's connection to a router, with what the router knows of it.
+// conn is a client's connection to a router, and the router's state for it.
 type conn struct {
-	lines queue // that the router has not read yet
-	asked bool  // the owner was asked for a seat
-	seat  uint8 // 0: none
+	lines queue // not yet read by the router
+	asked bool  // a seat request is pending
+	seat  uint8 // 0 if none
 }
 
 // link is a router's connection to the owner.
 type link struct {
-	lines queue // that the owner has not read yet
-	late  queue // of the connection before, which broke: the owner still reads them
-	dead  bool  // the room has another owner, which the router has not noticed
+	lines queue // not yet read by the owner
+	late  queue // left on the previous, broken connection; the owner still reads them
+	dead  bool  // the room has moved, and the router has not noticed yet
 }
 
 // line is a join or a message.
 type line struct {
-	message uint8 // from 1; 0: a join
+	message uint8 // message number from 1, or 0 for a join
 	again   bool  // the client has sent this message before
-	conn    uint8 // that it came over
-	seat    uint8 // that the router gave the message
+	conn    uint8 // index of the client connection
+	seat    uint8 // attached by the router
 }
 
 // queue holds lines, the oldest first.
@@ -107,11 +105,10 @@ type set uint8
 func (s set) has(message uint8) bool { return s&(1<<message) != 0 }
 func (s set) with(message uint8) set { return s | 1<<message }
 
-// owner is the connection to the owner of the router at which a client's connection ends.
+// owner returns the link of the router that serves a client connection.
 func (w *world) owner(conn int) *link { return &w.links[conn%len(w.links)] }
 
-// joinAgain ends what the router knows of a connection. If the client still uses it, it is
-// told to join again.
+// joinAgain clears the router's state for connection k. If the client still uses that connection, it rejoins.
 func (w *world) joinAgain(k int) {
 	w.conns[k].seat, w.conns[k].asked = 0, false
 	if int(w.client.conn) == k {
@@ -120,7 +117,7 @@ func (w *world) joinAgain(k int) {
 	}
 }
 
-// steps calls next with each state that can follow on w.
+// steps calls next with each successor of w.
 func (d design) steps(w world, next func(what string, after world)) {
 	d.clientSteps(w, next)
 	for k := range w.conns {
@@ -205,7 +202,7 @@ func (d design) clientSteps(w world, next func(string, world)) {
 func (d design) routerReads(w world, k int, next func(string, world)) {
 	c, owner := &w.conns[k], w.owner(k)
 	if c.asked && c.lines.lines[0].message != 0 || owner.lines.n > 3 {
-		return // later
+		return // retry in a later step
 	}
 	l := c.lines.pop()
 	l.conn, l.seat = uint8(k), c.seat
@@ -244,8 +241,8 @@ func (d design) routerNotices(w world, x int, next func(string, world)) {
 	next("a router connects anew to the owner", w)
 }
 
-// ownerReads lets the owner read a line from a router. If it came late, nobody gets the
-// answer.
+// ownerReads lets the owner read a line from a router. If late is set, the line's connection has broken and the
+// response is lost.
 func (d design) ownerReads(w world, l line, late bool, next func(string, world)) {
 	switch {
 	case l.message == 0:
@@ -278,7 +275,7 @@ func (d design) ownerReads(w world, l line, late bool, next func(string, world))
 
 func digit(message uint8) string { return string('0' + rune(message)) }
 
-// wrong returns what must never be; "" if w is right.
+// wrong returns the invariant that w violates, or "".
 func (w *world) wrong() string {
 	var seen set
 	last := uint8(0)
@@ -296,12 +293,11 @@ func (w *world) wrong() string {
 	return ""
 }
 
-// search goes through all states within the bounds. It returns how many there are, and for
-// each wrong that was found the shortest way there.
+// search explores all states within the bounds. It returns their number, and the shortest trace to each violation.
 func (d design) search(b bounds) (states int, wrongs map[string]string) {
 	type reached struct {
 		world
-		before int // index of the state before
+		before int // index of the predecessor
 		what   string
 	}
 	start := world{left: b}
@@ -354,8 +350,7 @@ func TestSeatModelStoresMessagesOnceInOrder(t *testing.T) {
 	}
 }
 
-// TestSeatModelNeedsEveryRule leaves out one sentence of the rule at a time. A message is then
-// stored twice.
+// TestSeatModelNeedsEveryRule omits one rule at a time, and expects a message to be stored twice.
 func TestSeatModelNeedsEveryRule(t *testing.T) {
 	for name, d := range map[string]design{
 		"the owner takes messages whose seat has ended": {endedSeatsSpeak: true},

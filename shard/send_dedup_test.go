@@ -13,7 +13,7 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// gatedReadLog is a log whose reads of records wait while held is set.
+// gatedReadLog, while held is set, blocks each Read until it receives from proceed.
 type gatedReadLog struct {
 	roomlog.Log
 	held    atomic.Bool
@@ -29,7 +29,8 @@ func (l *gatedReadLog) Read(ctx context.Context, partition int, room string, fro
 	return l.Log.Read(ctx, partition, room, from, limit, maxBytes)
 }
 
-// TestResendsShareOneLogScan: others talk on meanwhile, and the client has to catch up.
+// TestResendsShareOneLogScan checks that the shard does not scan the log again for each resent message. The room
+// stays busy meanwhile, and the client has to catch up.
 func TestResendsShareOneLogScan(t *testing.T) {
 	log := &countingLog{Log: memlog.NewStore().Open()}
 	addr := serveOn(t, log)
@@ -41,21 +42,21 @@ func TestResendsShareOneLogScan(t *testing.T) {
 	}
 	ada.join("go", nil)
 	read := log.reads.Load()
-	const first, repeated = 1000, 20 // behind the first page of the log, and not among the newest records
+	const first, repeated = 1000, 20 // after the log's first page, and outside the dedup window
 	for i := range repeated {
 		ada.send(comms.SendMessage{Room: "go", ID: fmt.Sprint("n", first+i), Content: "x", Again: true})
 		if m := ada.message(); m.Seq != uint64(first+i+1) {
 			t.Fatalf("the answer to n%d is %+v", first+i, m)
 		}
 	}
-	if read = log.reads.Load() - read; read > repeated+3 { // one for each answer, and the pages in which they were found
+	if read = log.reads.Load() - read; read > repeated+3 { // one read per response, plus the scanned pages
 		t.Errorf("read the log %d times for %d repeats", read, repeated)
 	}
 }
 
-// TestResendBeforeHistoryCutIsDeduplicated: ada has seen 1 to 6 when she sends a message. The log has
-// lost 4 to 6 and gives the message number 4, and her connection breaks before the answer.
-// The SDK sends the message again as soon as it has joined, before it reads the cut.
+// TestResendBeforeHistoryCutIsDeduplicated covers this sequence: ada has seen records 1 to 6 when she sends a
+// message. The log has lost 4 to 6, so it stores the message as 4, and her connection breaks before the
+// acknowledgement. The SDK resends the message right after rejoining, before it has read the history cut.
 func TestResendBeforeHistoryCutIsDeduplicated(t *testing.T) {
 	server := serverOn(t, memlog.NewStore().Open())
 	addr := server.opts.Listener.Addr().String()

@@ -13,14 +13,13 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// TestNothingOvertakesARefusedMessage: a client has sent more messages when it reads that
-// one was refused. They must not be stored before that one comes again, whatever the reason
-// was.
+// TestNothingOvertakesARefusedMessage covers a client that has sent further messages by the time it learns of a
+// rejection. They must not be stored before the rejected message is resent, whatever the reason for the rejection.
 func TestNothingOvertakesARefusedMessage(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		first comms.SendMessage
-		await bool // until the owner may not answer without its log
+		await bool // first wait until the shard can no longer confirm its ownership
 	}{
 		"the partition is not to be had": {comms.SendMessage{Room: "go", Content: "two", ID: "i2"}, true},
 		"the append is refused":          {comms.SendMessage{Room: "go", Content: "two", ID: "i2"}, false},
@@ -33,7 +32,7 @@ func TestNothingOvertakesARefusedMessage(t *testing.T) {
 			addr := serveOn(t, log)
 			ada, other := login(t, addr, "ada"), login(t, addr, "bob")
 			ada.join("go", nil)
-			for i := range uint64(room.DedupWindowSize + 2) { // the room has forgotten the first
+			for i := range uint64(room.DedupWindowSize + 2) { // overflows the dedup window
 				ada.send(comms.SendMessage{Room: "go", Content: "x", ID: fmt.Sprint("n", i)})
 				ada.message()
 			}
@@ -65,12 +64,12 @@ func TestNothingOvertakesARefusedMessage(t *testing.T) {
 	}
 }
 
-// gatedAppendLog is a log whose appends, once armed, wait for a verdict each.
+// gatedAppendLog, once armed, blocks each append until it receives a result.
 type gatedAppendLog struct {
 	*memlog.Log
 	armed  atomic.Bool
 	begun  chan struct{}
-	result chan error // nil: the append is made
+	result chan error // nil lets the append proceed
 }
 
 func newGatedAppendLog() *gatedAppendLog {
@@ -87,7 +86,7 @@ func (g *gatedAppendLog) Append(ctx context.Context, partition int, epoch uint64
 	return g.Log.Append(ctx, partition, epoch, records)
 }
 
-// finish gives the append under way its verdict, and lets all that follow be made.
+// finish passes err to the blocked append, and stops blocking later ones.
 func (g *gatedAppendLog) finish(err error) {
 	g.armed.Store(false)
 	g.result <- err
@@ -97,7 +96,7 @@ func newMessage(id string) comms.SendMessage {
 	return comms.SendMessage{Room: "go", Content: "content of " + id, ID: id}
 }
 
-// awaitMessages reads until c got these, in this order; what is not a message is skipped.
+// awaitMessages expects the messages with these IDs, in order. It skips other events.
 func (c *testClient) awaitMessages(ids ...string) {
 	c.t.Helper()
 	for len(ids) > 0 {
@@ -110,7 +109,7 @@ func (c *testClient) awaitMessages(ids ...string) {
 	}
 }
 
-// queueAfterAnother has bob's message being stored, and ada's first one queued after it.
+// queueAfterAnother blocks the append of a message from bob, and queues one from ada behind it.
 func queueAfterAnother(t *testing.T, log *gatedAppendLog, addr string) (ada, bob *testClient) {
 	ada, bob = login(t, addr, "ada"), login(t, addr, "bob")
 	ada.join("go", nil)

@@ -16,7 +16,7 @@ import (
 	"positivity-exchange/shard/roomlog/sqlitelog"
 )
 
-// serveWith is serve with changes.
+// serveWith is like serve, but applies changes before the shard starts.
 func serveWith(t testing.TB, changes ...func(*Server)) (addr string) {
 	t.Helper()
 	store, err := sqlitelog.Open(t.TempDir(), sqlitelog.Options{})
@@ -26,14 +26,13 @@ func serveWith(t testing.TB, changes ...func(*Server)) (addr string) {
 	return serveOn(t, store, changes...)
 }
 
-// parkSoon parks sessions after a moment of silence.
+// parkSoon parks sessions after a short idle time.
 func parkSoon(s *Server) { s.timing.parkAfter = 50 * time.Millisecond }
 
-// noGrace shows users as gone at once when their connection breaks off.
+// noGrace reports users as gone as soon as their connection breaks.
 func noGrace(s *Server) { s.timing.reconnectGrace = 0 }
 
-// noTimeouts has commands wait as long as it takes: the test holds the log up, and the machine may
-// stand still at the same time.
+// noTimeouts lets commands wait indefinitely, for tests that block storage and must tolerate a stalled machine.
 func noTimeouts(s *Server) { s.timing.commandTimeout, s.timing.prefetchTTL = time.Hour, time.Hour }
 
 func await(t testing.TB, what string, ok func() bool) {
@@ -41,13 +40,13 @@ func await(t testing.TB, what string, ok func() bool) {
 	membershiptest.Within(t, what, time.Minute, ok)
 }
 
-// readers counts the sessions that have a goroutine.
+// readers counts the sessions that have a reader goroutine.
 func readers() int { return goroutinesIn("(*session).read") }
 
-// goroutinesIn counts the goroutines that are in a function of this package.
+// goroutinesIn counts the goroutines whose stack includes the named function of this package.
 func goroutinesIn(function string) int {
 	var b bytes.Buffer
-	pprof.Lookup("goroutine").WriteTo(&b, 2) //nolint:errcheck // to memory
+	pprof.Lookup("goroutine").WriteTo(&b, 2) //nolint:errcheck // writes to a buffer
 	return bytes.Count(b.Bytes(), []byte("shard."+function+"("))
 }
 
@@ -57,8 +56,8 @@ func skipUnlessSessionsPark(t *testing.T) {
 	}
 }
 
-// TestIdleSessionHasNoReaderGoroutine: it still gets events, and is read as soon as a command
-// comes or the connection ends.
+// TestIdleSessionHasNoReaderGoroutine checks that a parked session still receives events, and wakes when a command
+// arrives or the connection closes.
 func TestIdleSessionHasNoReaderGoroutine(t *testing.T) {
 	skipUnlessSessionsPark(t)
 	addr := serveWith(t, parkSoon, noGrace)
@@ -84,17 +83,17 @@ func TestIdleSessionHasNoReaderGoroutine(t *testing.T) {
 	for left := false; !left; {
 		left = slices.Contains(crowd[1].nextPresence().Left, "user0")
 	}
-	// The others are parked when the shard ends, with the test.
+	// Leave the other sessions parked, so that shutdown is tested with parked sessions.
 	await(t, "the rest is silent", func() bool { return readers() == 0 })
 }
 
-// TestParkedSessionIsPinged: it gets three pings and then goodbye, unless it answers.
+// TestParkedSessionIsPinged expects three pings and then a goodbye, unless the client answers.
 func TestParkedSessionIsPinged(t *testing.T) {
 	t.Parallel()
 	skipUnlessSessionsPark(t)
 	addr := serveWith(t, func(s *Server) { s.timing.parkAfter, s.timing.pingAfter = 50*time.Millisecond, 400*time.Millisecond })
 	c := login(t, addr, "ada")
-	for tries := 1; !c.answerPings(2); tries++ { // this process may stand still until the shard gives the session up
+	for tries := 1; !c.answerPings(2); tries++ { // a stall of this process can make the session time out
 		if tries == 5 {
 			t.Fatal("the session ends, though it answers")
 		}
@@ -117,8 +116,8 @@ func TestParkedSessionIsPinged(t *testing.T) {
 	}
 }
 
-// answerPings answers so many first pings, after each of which counting begins again, and reads
-// the next one. It returns false if the session ended before.
+// answerPings answers count pings, each of which resets the ping number to 1, and then reads one more. It returns
+// false if the session ends first.
 func (c *testClient) answerPings(count int) (alive bool) {
 	c.t.Helper()
 	for answers := 0; ; {
@@ -130,7 +129,7 @@ func (c *testClient) answerPings(count int) (alive bool) {
 		switch {
 		case !is || answers == 0 && ping.N != 1:
 			c.t.Fatalf("got %+v, want ping 1", e)
-		case ping.N != 1: // it crossed the answer
+		case ping.N != 1: // sent before the pong arrived
 		case answers == count:
 			return true
 		default:
@@ -140,8 +139,8 @@ func (c *testClient) answerPings(count int) (alive bool) {
 	}
 }
 
-// TestIdleTLSSessionHandlesBufferedCommands: TLS may have read more than one command at once. Those must be
-// handled before the session is parked.
+// TestIdleTLSSessionHandlesBufferedCommands checks that commands which TLS has already buffered are handled before
+// the session is parked.
 func TestIdleTLSSessionHandlesBufferedCommands(t *testing.T) {
 	skipUnlessSessionsPark(t)
 	authority, err := testcert.NewAuthority(t.TempDir())
@@ -177,7 +176,7 @@ func TestIdleTLSSessionHandlesBufferedCommands(t *testing.T) {
 	c.join("tea", nil)
 	for round := range 3 {
 		await(t, "it is silent and has no reader", func() bool { return readers() == 0 })
-		// Each in a record of its own, read together.
+		// Each command is a separate TLS record, but one read may fetch several.
 		for i := range 5 {
 			c.send(comms.SendMessage{Room: "tea", Content: fmt.Sprint(round, i), ID: fmt.Sprint(round, "-", i)})
 		}

@@ -10,8 +10,7 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// TestSessionsGetGoodbyeWhenTheShardEnds: without it, clients would have to guess the
-// reason.
+// TestSessionsGetGoodbyeWhenTheShardEnds checks that clients need not guess why their connection closed.
 func TestSessionsGetGoodbyeWhenTheShardEnds(t *testing.T) {
 	log := memlog.NewStore().Open()
 	defer log.Close()
@@ -25,8 +24,8 @@ func TestSessionsGetGoodbyeWhenTheShardEnds(t *testing.T) {
 	ada := login(t, server.opts.Listener.Addr().String(), "ada")
 	server.open.mu.Lock()
 	for sess := range server.open.sessions {
-		sess.out.WaitWritten(t.Context()) //nolint:errcheck // ends with the test
-	} // the writer of the welcome has ended: the shard does not wait long for it
+		sess.out.WaitWritten(t.Context()) //nolint:errcheck // bounded by the test's context
+	} // the welcome must be written first: shutdown waits only briefly for writers
 	server.open.mu.Unlock()
 	cancel()
 	if e, err := ada.conn.ReadEvent(); err != nil || e != comms.Event(comms.Goodbye{Reason: comms.CodeShutdown}) {

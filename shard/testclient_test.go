@@ -9,13 +9,13 @@ import (
 	"positivity-exchange/comms"
 )
 
-// testClient is a client that speaks the wire itself.
+// testClient speaks the wire protocol directly, without the SDK.
 type testClient struct {
 	t    *testing.T
 	nc   net.Conn
 	conn *comms.Conn
 
-	lastError comms.Error // the last one
+	lastError comms.Error // the most recent error event
 }
 
 func dial(t *testing.T, addr string) *testClient {
@@ -38,7 +38,7 @@ func login(t *testing.T, addr, user string) *testClient {
 	return loginFrom(t, addr, user, "")
 }
 
-// loginFrom is login by a client that names itself.
+// loginFrom is like login, but sends a client ID.
 func loginFrom(t *testing.T, addr, user, client string) *testClient {
 	t.Helper()
 	c := dial(t, addr)
@@ -50,16 +50,16 @@ func loginFrom(t *testing.T, addr, user, client string) *testClient {
 	return c
 }
 
-// ticketOf returns the ticket that a user gets at a router for a login with a key, or as a guest with "".
+// ticketOf returns the ticket that a router issues for a login with key, or for a guest if key is empty.
 func ticketOf(user, key string) string { return keys.IssueOwner(user, key, time.Now()).Ticket }
 
-// loginAccount is login with a key that makes the name the user's own.
+// loginAccount logs in as an authenticated user, with the key from accountKey.
 func loginAccount(t *testing.T, addr, user string) *testClient {
 	t.Helper()
 	return loginAs(t, addr, user, accountKey(user), "")
 }
 
-// loginAs is loginFrom with a ticket that names a key.
+// loginAs is like loginFrom, but authenticates with key.
 func loginAs(t *testing.T, addr, user, key, client string) *testClient {
 	t.Helper()
 	c := dial(t, addr)
@@ -97,7 +97,7 @@ func (c *testClient) next() comms.Event {
 	}
 }
 
-// nextPresence returns the next notice of users who have joined or left.
+// nextPresence skips events until a presence event arrives.
 func (c *testClient) nextPresence() comms.Presence {
 	c.t.Helper()
 	for {
@@ -118,8 +118,8 @@ func (c *testClient) expectError(code string) {
 	}
 }
 
-// askLine sends a command, as a line, and returns what it gets once its partition is held: taking
-// that over may take longer than a command waits for it.
+// askLine sends a raw command line and returns the response. It retries on comms.CodeNotReady, because acquiring the
+// partition may take longer than the command timeout.
 func (c *testClient) askLine(line string) comms.Event {
 	c.t.Helper()
 	for tries := 0; ; tries++ {
@@ -158,7 +158,7 @@ func (c *testClient) message() comms.UserMessage {
 	return m
 }
 
-// history returns a page of a room's history. The room's news that come before it are skipped.
+// history requests a history page. It skips live records that precede the response.
 func (c *testClient) history(q comms.History) comms.HistoryPage {
 	c.t.Helper()
 	for e := c.ask(q); ; e = c.next() {
@@ -172,8 +172,7 @@ func (c *testClient) history(q comms.History) comms.HistoryPage {
 	}
 }
 
-// awaitUsers applies what a member is told to the list that it was given, until
-// the list is want.
+// awaitUsers applies presence events to list until it equals want.
 func (c *testClient) awaitUsers(list []string, want ...string) {
 	c.t.Helper()
 	for !slices.Equal(list, want) {

@@ -5,5 +5,5 @@ import (
 	"positivity-exchange/comms/tlsconn"
 )
 
-// Without this, sessions under TLS would each have a goroutine that may block.
+// If tlsconn.Conn were not a Sealer, each TLS session would need a goroutine for blocking writes.
 var _ fanout.Sealer = (*tlsconn.Conn)(nil)

@@ -9,7 +9,8 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// TestWebhookPostsWithoutPresence: people read what it says under its name, and nothing tells them that it comes or goes.
+// TestWebhookPostsWithoutPresence checks that a webhook's messages appear under its name, and that it never shows up
+// in presence.
 func TestWebhookPostsWithoutPresence(t *testing.T) {
 	t.Parallel()
 	opts := optionsOn(t, memlog.NewStore().Open())
@@ -51,7 +52,7 @@ func TestWebhookPostsWithoutPresence(t *testing.T) {
 	}
 	other := loginRouter(t, addr, "r2")
 	other.join("go", nil)
-	second := seated(other) // of the same client: the first one ends
+	second := seated(other) // same client ID, so it replaces the first seat
 	if e, ok := router.next().(comms.Error); !ok || e.Code != comms.CodeReplaced || e.Seat != seat.Seat {
 		t.Errorf("got %+v", e)
 	}

@@ -45,7 +45,7 @@ func TestDelayAndFailApplyWhileArmed(t *testing.T) {
 		return time.Since(start)
 	}
 	least := time.Hour
-	for range 10 { // at some of them the machine may stand still
+	for range 10 { // take the minimum, as the machine may stall
 		least = min(least, took())
 	}
 	if least > 10*time.Millisecond {

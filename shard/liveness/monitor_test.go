@@ -12,7 +12,7 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// countingLog is a log that counts how often the roll is read.
+// countingLog counts reads of the heartbeat registry.
 type countingLog struct {
 	roomlog.Log
 	reads int
@@ -23,8 +23,8 @@ func (l *countingLog) Entries(ctx context.Context) ([]roomlog.Entry, error) {
 	return l.Log.Entries(ctx)
 }
 
-// TestGoneSkipsRegistryForLiveNode: a router asks several times a second whether a
-// shard is gone that it has sent a client to and that the table does not name any more.
+// TestGoneSkipsRegistryForLiveNode guards a hot path: a router calls Gone several times a second for a shard that it
+// has sent a client to and that is no longer in the routing table.
 func TestGoneSkipsRegistryForLiveNode(t *testing.T) {
 	log := &countingLog{Log: memlog.NewStore().Open()}
 	c := NewMonitor(log, roomlog.Process{Name: "r1", Boot: "1"}, Options{Alive: func(boot string) bool { return boot == "2" }})
@@ -36,10 +36,10 @@ func TestGoneSkipsRegistryForLiveNode(t *testing.T) {
 	}
 }
 
-// TestDeregisteredShardIsNotReportedSilent, although its process ends before the roll is read again.
+// TestDeregisteredShardIsNotReportedSilent covers a shard whose process exits before the registry is read again.
 func TestDeregisteredShardIsNotReportedSilent(t *testing.T) {
 	ended := roomlog.ThisProcess()
-	ended.PID = 1<<22 + 1 // above the highest that Linux gives
+	ended.PID = 1<<22 + 1 // above the largest PID on Linux
 	if known, gone := roomlog.ProcessGone(ended); !known || !gone {
 		t.Skip("this system does not tell which processes have ended")
 	}
@@ -52,7 +52,7 @@ func TestDeregisteredShardIsNotReportedSilent(t *testing.T) {
 			}
 		}
 		router := NewMonitor(store.Open(), roomlog.Process{Name: "r1", Boot: "1"}, Options{})
-		router.readRegistry(t.Context()) //nolint:errcheck // it is in memory
+		router.readRegistry(t.Context()) //nolint:errcheck // memlog does not fail
 		if err := store.Open().Deregister(t.Context(), "drained"); err != nil {
 			t.Fatal(err)
 		}
@@ -60,23 +60,23 @@ func TestDeregisteredShardIsNotReportedSilent(t *testing.T) {
 			t.Errorf("at once %v are missed", missed)
 		}
 		time.Sleep(silenceTimeout)
-		router.readRegistry(t.Context()) //nolint:errcheck // the same
+		router.readRegistry(t.Context()) //nolint:errcheck // memlog does not fail
 		if missed := router.SilentShards(); !slices.Equal(missed, []string{"killed"}) {
 			t.Errorf("later %v are missed", missed)
 		}
 	})
 }
 
-// TestStaleRegistryReadDoesNotMarkNodeGone: what was read before a shard stood still says
-// nothing of the time after it.
+// TestStaleRegistryReadDoesNotMarkNodeGone freezes a shard during a registry read. The result says nothing about the
+// time after the freeze.
 func TestStaleRegistryReadDoesNotMarkNodeGone(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		a := w.start("a")
-		time.Sleep(HeartbeatInterval / 4) // not in step
+		time.Sleep(HeartbeatInterval / 4) // offset from the heartbeat schedule
 		b := w.start("b")
 		a.markDead(b)
 		membershiptest.Within(t, "a has seen b's heartbeat", 2*time.Second, func() bool { return a.monitor.IsBeatingNow(b.self.Boot) })
-		// b is late once, so that a's last heartbeat is newer than b's.
+		// Make b miss a heartbeat, so that a's last heartbeat is newer than b's.
 		b.registry.failBeats.Store(true)
 		membershiptest.Within(t, "a's next heartbeat", 2*time.Second, func() bool {
 			seen, _ := a.monitor.heartbeats.of(b.self.Boot)
@@ -88,7 +88,7 @@ func TestStaleRegistryReadDoesNotMarkNodeGone(t *testing.T) {
 		go func() { gone <- a.monitor.Gone(b.self.Boot) }()
 		synctest.Wait()
 		b.registry.failBeats.Store(false)
-		time.Sleep(5 * time.Second) // b beats on
+		time.Sleep(5 * time.Second) // b keeps sending heartbeats
 		a.registry.frozen.Store(nil)
 		close(wake)
 		if <-gone {
@@ -97,15 +97,14 @@ func TestStaleRegistryReadDoesNotMarkNodeGone(t *testing.T) {
 	})
 }
 
-// TestNoHeartbeatAfterDeregister: a member that has left in order has not lost
-// its name, though its entry is not on the roll any more; and a heartbeat that
-// was under way must not put the entry back.
+// TestNoHeartbeatAfterDeregister checks that a heartbeat in flight does not restore the entry, and that a node that
+// shuts down cleanly does not mistake its missing entry for the loss of its name.
 func TestNoHeartbeatAfterDeregister(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		a := w.start("a")
 		proceed := make(chan struct{})
 		a.registry.slow.Store(&proceed)
-		time.Sleep(2 * HeartbeatInterval) // a heartbeat is under way, and stands
+		time.Sleep(2 * HeartbeatInterval) // a heartbeat is now blocked in flight
 		deregistered := make(chan error)
 		go func() { deregistered <- a.monitor.Deregister(t.Context()) }()
 		time.Sleep(HeartbeatInterval)

@@ -14,8 +14,8 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// TestRegisterRemovesKilledProcesses, whatever their names. Routers have random
-// names, so no later process would replace their entries, and each heartbeat reads all.
+// TestRegisterRemovesKilledProcesses covers entries of any name. Routers have random names, so no later process would
+// replace their entries, and every heartbeat reads all entries.
 func TestRegisterRemovesKilledProcesses(t *testing.T) {
 	killed := roomlog.ThisProcess()
 	if killed.PID == 0 {
@@ -51,14 +51,14 @@ func TestRegisterRemovesKilledProcesses(t *testing.T) {
 		boots = append(boots, e.Boot)
 	}
 	slices.Sort(boots)
-	// Processes of another machine, and those that run, are not known to be gone.
+	// Running processes and those on other machines are not known to be gone.
 	if want := []string{"3", "4", "5", "9"}; err != nil || !slices.Equal(boots, want) {
 		t.Errorf("on the roll are %v, %v; want %v", boots, err, want)
 	}
 }
 
-// TestRegisterReusesDeadNodeNameAfterFreeze: a process that stood still while it read the
-// roll has seen the entry of its dead namesake once, which does not show that it is silent.
+// TestRegisterReusesDeadNodeNameAfterFreeze freezes a process during its first registry read. It has then seen its
+// dead predecessor's entry only once, which does not yet prove that the heartbeat has stopped.
 func TestRegisterReusesDeadNodeNameAfterFreeze(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		dead := w.start("a")
@@ -78,7 +78,7 @@ func TestRegisterReusesDeadNodeNameAfterFreeze(t *testing.T) {
 	})
 }
 
-// TestRegisterWaitsForStorage: its servers may have been started at the same moment.
+// TestRegisterWaitsForStorage covers storage servers that start at the same time as the node.
 func TestRegisterWaitsForStorage(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		a := w.newNode("a")
@@ -109,7 +109,7 @@ func TestNameBelongsToOneBoot(t *testing.T) {
 		if took := time.Since(start); took < 5*time.Second || took > 6*time.Second {
 			t.Errorf("it was refused after %s", took)
 		}
-		// The first one stands still, and is replaced: waking, it finds the newer.
+		// The first process stalls and is replaced. When it recovers, it finds the newer entry.
 		twin.markDead(a)
 		a.log.CutOff(true)
 		if err := twin.monitor.Register(t.Context()); err != nil {

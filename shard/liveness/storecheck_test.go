@@ -13,8 +13,8 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// TestUsesDetectsSharedStorage: an entry tells it that is new, or is renewed. That of a copied roll stands
-// still.
+// TestUsesDetectsSharedStorage checks that a new or renewed registry entry proves that a node shares the store. An
+// entry in a copied registry never changes.
 func TestUsesDetectsSharedStorage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log := memlog.NewStore().Open()
@@ -52,7 +52,7 @@ func TestUsesDetectsSharedStorage(t *testing.T) {
 	})
 }
 
-// slowRegistry is a log that takes a while for each reading of its roll, and counts them.
+// slowRegistry delays and counts reads of the heartbeat registry.
 type slowRegistry struct {
 	roomlog.Log
 	readings atomic.Int32
@@ -64,7 +64,7 @@ func (l *slowRegistry) Entries(ctx context.Context) ([]roomlog.Entry, error) {
 	return l.Log.Entries(ctx)
 }
 
-// TestConcurrentUsesShareOneRegistryRead: a new member of a large cluster asks about all others at once.
+// TestConcurrentUsesShareOneRegistryRead covers a new node in a large cluster, which checks all other nodes at once.
 func TestConcurrentUsesShareOneRegistryRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		log := &slowRegistry{Log: memlog.NewStore().Open()}

@@ -101,7 +101,7 @@ func (n *node) alive(boot string) bool {
 	return !n.dead[boot]
 }
 
-// Write takes a line of the node's log.
+// Write records a line of the node's log output.
 func (n *node) Write(line []byte) (int, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -109,7 +109,7 @@ func (n *node) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// logged lists what the node logged at a level.
+// logged returns the lines that the node logged at a level.
 func (n *node) logged(level slog.Level) (lines []string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -121,13 +121,13 @@ func (n *node) logged(level slog.Level) (lines []string) {
 	return lines
 }
 
-// faultyRegistry is a log that takes no heartbeats while everything else works, or
-// whose reads of the roll end long after they read.
+// faultyRegistry can fail or delay heartbeats, and delay the results of registry reads, while the rest of the log
+// works.
 type faultyRegistry struct {
 	roomlog.Log
 	process   roomlog.Process
 	failBeats atomic.Bool
-	slow      atomic.Pointer[chan struct{}] // a heartbeat, having read the roll, writes its entry when this is closed
+	slow      atomic.Pointer[chan struct{}] // if set, a heartbeat blocks between its read and its write until this is closed
 	frozen    atomic.Pointer[chan struct{}]
 }
 
@@ -154,7 +154,7 @@ func (s *faultyRegistry) Entries(ctx context.Context) ([]roomlog.Entry, error) {
 	return entries, err
 }
 
-// freeze stands still between a read and its end.
+// freeze blocks until the channel in frozen, if any, is closed.
 func (s *faultyRegistry) freeze() {
 	if wake := s.frozen.Load(); wake != nil {
 		<-*wake

@@ -8,8 +8,7 @@ import (
 	"positivity-exchange/shard/liveness"
 )
 
-// TestClockSetBack: machines start with clocks that are hours fast, and NTP sets
-// them back.
+// TestClockSetBack covers machines that boot with a clock that is hours fast, which NTP then corrects.
 func TestClockSetBack(t *testing.T) {
 	t.Run("an owner goes on answering from memory", func(t *testing.T) {
 		withCluster(t, func(t *testing.T, w *testCluster) {
@@ -66,9 +65,9 @@ func TestClockSetBack(t *testing.T) {
 	})
 }
 
-// TestFrozenShardDoesNotReportStorageOutage: no heartbeat succeeded meanwhile, since none was
-// tried. A shard that took that for an outage would be left out of the others' tables,
-// and would end without giving its partitions up.
+// TestFrozenShardDoesNotReportStorageOutage checks that heartbeats which were never attempted do not count as
+// failures. A shard that reported an outage would be dropped from the routing tables, and would exit without
+// releasing its partitions.
 func TestFrozenShardDoesNotReportStorageOutage(t *testing.T) {
 	for name, drains := range map[string]bool{"it goes on": false, "it drains": true} {
 		t.Run(name, func(t *testing.T) {
@@ -76,7 +75,7 @@ func TestFrozenShardDoesNotReportStorageOutage(t *testing.T) {
 				a, b := w.start("a"), w.start("b")
 				p := a.partitionOf(a)
 				a.mustHold(p, 0)
-				time.Sleep(liveness.HeartbeatInterval / 4) // not in step
+				time.Sleep(liveness.HeartbeatInterval / 4) // offset from the heartbeat schedule
 				a.clockOffset.Store(int64(time.Hour))
 				if drains {
 					if err := a.manager.Drain(t.Context(), nil); err != nil {
@@ -94,14 +93,14 @@ func TestFrozenShardDoesNotReportStorageOutage(t *testing.T) {
 	}
 }
 
-// TestOwnerRechecksAfterSuspend: its monotonic clock stands still meanwhile, and others may depose
-// the shard. A heartbeat alone must not make it answer again.
+// TestOwnerRechecksAfterSuspend covers a machine whose monotonic clock stops during suspend, while other shards may
+// depose it. A heartbeat alone must not let it serve again.
 func TestOwnerRechecksAfterSuspend(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		a := w.start("a")
 		p := a.partitionOf(a)
 		a.mustHold(p, 0)
-		time.Sleep(liveness.HeartbeatInterval + liveness.HeartbeatInterval/4) // not in step
+		time.Sleep(liveness.HeartbeatInterval + liveness.HeartbeatInterval/4) // offset from the heartbeat schedule
 		was := a.lastBeatTime()
 		a.clockOffset.Store(int64(time.Hour))
 		membershiptest.Within(t, "a reads its record again", 2*time.Second, func() bool {

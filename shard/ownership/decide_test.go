@@ -12,7 +12,7 @@ func TestDecideNeverTakesFromLiveOwner(t *testing.T) {
 	draining := me
 	draining.State = membership.StateDraining
 	other := membership.Member{Name: "other", Boot: "b-other", Client: "other:1", State: membership.StateActive}
-	third := membership.Member{Name: "third", Boot: "b-third", Client: "third:2", State: membership.StateActive} // started again since
+	third := membership.Member{Name: "third", Boot: "b-third", Client: "third:2", State: membership.StateActive} // restarted since the release
 	held := roomlog.Owner{Epoch: 4, Name: "holder", Boot: "b-holder", Addr: "holder:1"}
 	mine := roomlog.Owner{Epoch: 4, Name: "me", Boot: "b-me", Addr: "me:1"}
 	released := roomlog.Owner{Epoch: 4, Name: "holder", Boot: "b-holder", Released: true}

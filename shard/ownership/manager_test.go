@@ -40,7 +40,7 @@ func TestUnusedPartitionIsYieldedImmediately(t *testing.T) {
 			t.Fatal(err)
 		}
 		b.run()
-		// b's table gives p to b alone; a knows nothing of it yet and keeps it.
+		// Only b's table assigns p to b. a does not know that yet, and keeps it.
 		b.setTable(b.Self())
 		_, err := b.hold(p, 0)
 		var to *RedirectError
@@ -58,8 +58,8 @@ func TestUnusedPartitionIsYieldedImmediately(t *testing.T) {
 	})
 }
 
-// TestYieldWhileTheMoveIsUnderWay: a client that comes in the middle of the holder's own
-// move must not be sent to the holder, which has given the partition up by then.
+// TestYieldWhileTheMoveIsUnderWay covers a client that arrives during a move that the owner has started. It must not
+// be redirected to that owner, which will have released the partition by then.
 func TestYieldWhileTheMoveIsUnderWay(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		a, b := w.start("a"), w.start("b")
@@ -68,7 +68,7 @@ func TestYieldWhileTheMoveIsUnderWay(t *testing.T) {
 		a.mustHold(p, 0)
 		b.setTable(b.Self())
 		a.setTable(b.Self())
-		synctest.Wait() // a's mover is in Stop
+		synctest.Wait() // a's move is blocked in Stop
 		if h := b.mustHold(p, 0); h.Epoch != 2 || h.Crashed {
 			t.Errorf("held %+v", h)
 		}
@@ -98,7 +98,6 @@ func TestMoveIsAnnouncedAndCarriesPresence(t *testing.T) {
 	})
 }
 
-// TestFailoverFromOwnerUnknownToGossip: the record names a boot that gossip never knew.
 func TestFailoverFromOwnerUnknownToGossip(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		ghost := w.start("ghost")
@@ -123,11 +122,11 @@ func TestRecoveryFromLostAcquireResponse(t *testing.T) {
 		if _, err := a.manager.Hold(t.Context(), p); !errors.Is(err, roomlog.ErrUnknown) {
 			t.Fatalf("an acquire without an answer: %v", err)
 		}
-		// The record names a, which does not serve: a client that comes is served.
+		// The owner record names a, which is not serving the partition. The next request must succeed.
 		if h := a.mustHold(p, 3*time.Second); h.Epoch != 2 {
 			t.Errorf("held %+v", h)
 		}
-		// And if it should be another's by then, that one gets it.
+		// If the table assigns the partition to another shard by then, that shard gets it.
 		q := a.partitionOf(b)
 		a.setTable(a.Self())
 		a.log.LoseResponses(1)
@@ -141,9 +140,8 @@ func TestRecoveryFromLostAcquireResponse(t *testing.T) {
 	})
 }
 
-// TestDeposedOwnerLearnsWithinASecond cuts the owner off the log for so long that it is
-// deposed. Once it reaches the log again it must find out, even in a partition that is
-// not used.
+// TestDeposedOwnerLearnsWithinASecond cuts the owner off from storage until it is deposed. Once storage is back, it
+// must notice the loss even in an unused partition.
 func TestDeposedOwnerLearnsWithinASecond(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		a, b := w.start("a"), w.start("b")
@@ -155,13 +153,13 @@ func TestDeposedOwnerLearnsWithinASecond(t *testing.T) {
 		if a.manager.Fresh(p, 1) {
 			t.Error("an owner that cannot read its record would answer from memory")
 		}
-		// Who comes to it need not wait for the log's silence.
+		// Clients are redirected without waiting for a storage timeout.
 		a.setTable(b.Self())
 		var to *RedirectError
 		if _, err := a.manager.Hold(t.Context(), p); !errors.As(err, &to) || to.Where.Name != "b" {
 			t.Errorf("whoever comes to it hears %v", err)
 		}
-		b.markDead(a) // as the flag makes all others see it
+		b.markDead(a) // the effect of the Cut flag on other nodes
 		b.setTable(b.Self())
 		if h := b.mustHold(p, 3*time.Second); h.Epoch != 2 || !h.Crashed {
 			t.Errorf("held %+v", h)
@@ -175,9 +173,9 @@ func TestDeposedOwnerLearnsWithinASecond(t *testing.T) {
 	})
 }
 
-// TestOutageOfTheLogDeposesNoOwner: all shards lose the log (an election among its
-// servers) until each says that it is cut off, and it comes back for one before the
-// other. The other's heartbeat has stood still meanwhile, but no heartbeat could change.
+// TestOutageOfTheLogDeposesNoOwner cuts all shards off from storage, as during a JetStream election, and restores it
+// for one shard first. The other's heartbeat is stale then, but that proves nothing, because no heartbeat could be
+// written.
 func TestOutageOfTheLogDeposesNoOwner(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		a, b := w.start("a"), w.start("b")
@@ -186,7 +184,7 @@ func TestOutageOfTheLogDeposesNoOwner(t *testing.T) {
 		a.log.CutOff(true)
 		b.log.CutOff(true)
 		membershiptest.Within(t, "both say they are cut", 4*time.Second, func() bool { return a.Self().Cut && b.Self().Cut })
-		b.markDead(a) // as the flag makes all others see it
+		b.markDead(a) // the effect of the Cut flag on other nodes
 		b.setTable(b.Self())
 		b.log.CutOff(false)
 		membershiptest.Within(t, "b's next heartbeat", time.Second, func() bool { return time.Since(b.lastBeatTime()) < liveness.FreshnessWindow })
@@ -204,9 +202,8 @@ func TestOutageOfTheLogDeposesNoOwner(t *testing.T) {
 	})
 }
 
-// TestRedirectUsesNewAddressOfRestartedShard: the whole cluster ended after a partition was
-// given to b, and b started again under another address. Clients that come to a must be
-// sent to b's new address.
+// TestRedirectUsesNewAddressOfRestartedShard covers a cluster that stopped after a partition was released to b, and a
+// b that restarted on another address.
 func TestRedirectUsesNewAddressOfRestartedShard(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		a, b := w.start("a"), w.start("b")
@@ -226,9 +223,8 @@ func TestRedirectUsesNewAddressOfRestartedShard(t *testing.T) {
 	})
 }
 
-// TestNetworkSplitDoesNotDeposeLiveOwner separates two shards that reach one log, each with a
-// table of its own. Clients of both sides use the partition all the time, and its owner
-// must not change.
+// TestNetworkSplitDoesNotDeposeLiveOwner separates two shards that share storage but have different routing tables.
+// Clients on both sides use the partition continuously, and its owner must not change.
 func TestNetworkSplitDoesNotDeposeLiveOwner(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		a, b := w.start("a"), w.start("b")
@@ -252,8 +248,8 @@ func TestNetworkSplitDoesNotDeposeLiveOwner(t *testing.T) {
 	})
 }
 
-// TestIsolatedOwnerReleasesRequestedPartition: as above, but no client reaches the holder
-// either. Then it gives the partition up.
+// TestIsolatedOwnerReleasesRequestedPartition is like TestNetworkSplitDoesNotDeposeLiveOwner, but no client reaches
+// the owner either. The owner then honours the request in the heartbeat registry.
 func TestIsolatedOwnerReleasesRequestedPartition(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		a, b := w.start("a"), w.start("b")
@@ -264,17 +260,17 @@ func TestIsolatedOwnerReleasesRequestedPartition(t *testing.T) {
 		b.markDead(a)
 		b.set(func() { b.unreachable["a"] = true })
 		b.setTable(b.Self())
-		a.probesFailing.Store(true) // nobody answers its probes
+		a.probesFailing.Store(true) // its gossip probes go unanswered
 		membershiptest.Within(t, "a has seen b's heartbeat change", 2*time.Second, func() bool { return a.monitor.IsBeatingNow(b.self.Boot) })
-		time.Sleep(liveness.HeartbeatInterval) // until a's next rest
-		// The client waits, or is sent to a, which it does not reach, and comes again.
+		time.Sleep(liveness.HeartbeatInterval) // until a's next pause between heartbeats
+		// The client retries, after waiting or after failing to follow a redirect to a.
 		took := membershiptest.Within(t, "b holds it", 450*time.Millisecond, func() bool {
 			h, err := b.manager.Hold(t.Context(), p)
 			return err == nil && h.Epoch == 2
 		})
 		t.Logf("after %s", took)
 		membershiptest.Within(t, "word to a's sessions", time.Second, func() bool { return a.saw(fmt.Sprintf("released %d b", p)) })
-		// Nor can b reach a's clients: a may not want it back for each of them.
+		// a's clients cannot reach b either, but they must not pull the partition back.
 		a.set(func() { a.unreachable["b"] = true })
 		a.setTable(a.Self())
 		for start := time.Now(); time.Since(start) < 30*time.Second; time.Sleep(100 * time.Millisecond) {
@@ -320,7 +316,7 @@ func TestDrainHandsOverAllPartitions(t *testing.T) {
 	})
 }
 
-// TestDrainEndsByItsDeadline though the others do not answer.
+// TestDrainEndsByItsDeadline covers peers that do not respond.
 func TestDrainEndsByItsDeadline(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		a, b := w.start("a"), w.start("b")
@@ -341,8 +337,8 @@ func TestDrainEndsByItsDeadline(t *testing.T) {
 	})
 }
 
-// TestDrainReportsUnreleasedPartitions: the log does not answer, or not to a
-// release. It ends in time all the same, and others take over once it is gone.
+// TestDrainReportsUnreleasedPartitions drains while storage is unreachable. The drain still ends on time, and other
+// shards take over once the shard is gone.
 func TestDrainReportsUnreleasedPartitions(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		a := w.start("a")
@@ -367,7 +363,8 @@ func TestDrainReportsUnreleasedPartitions(t *testing.T) {
 	})
 }
 
-// TestRegisteringShardDoesNotReportStorageOutage: it may wait for its name, and reaches the log.
+// TestRegisteringShardDoesNotReportStorageOutage covers a shard that has sent no heartbeat yet, for example because
+// it is waiting for its name to become free.
 func TestRegisteringShardDoesNotReportStorageOutage(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		a := w.newNode("a")

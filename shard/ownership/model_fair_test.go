@@ -2,25 +2,23 @@ package ownership
 
 import "fmt"
 
-// fairScheduler brings states to rest: no further fault happens, what is broken stays broken, and
-// every process does what it can in turn. Once that changes nothing any more, each
-// partition that a client has used must be owned and reachable.
+// fairScheduler checks liveness. From a given state it injects no further faults, repairs nothing, and lets every
+// process take every possible step in turn. Once the state stops changing, every partition that a client has used
+// must be owned and reachable.
 type fairScheduler struct {
 	m           *model
-	converging  map[uint64]struct{} // hashes of states that come to a good rest
-	fixedPoints int                 // different states at rest
+	converging  map[uint64]struct{} // hashes of states known to converge correctly
+	fixedPoints int                 // distinct final states
 }
 
 func (m *model) newFairScheduler() *fairScheduler {
 	return &fairScheduler{m: m, converging: map[uint64]struct{}{}}
 }
 
-// maxRounds is more than any state needs to come to rest: one that changes after so many
-// rounds never will.
+// maxRounds is more rounds than any state needs to converge. A state that still changes after that never will.
 const maxRounds = 24
 
-// converge brings s to rest. It returns the property that was broken on the way or
-// there, and where.
+// converge runs rounds until s stops changing. It returns the property that was violated, if any, and where.
 func (f *fairScheduler) converge(s modelState) (broken, where string) {
 	s.faults, s.releases = 0, [maxParts]uint8{}
 	var way []uint64
@@ -47,14 +45,14 @@ func (f *fairScheduler) converge(s modelState) (broken, where string) {
 	return neverConverges, "fairly"
 }
 
-// markConverging remembers all states on the way to a good rest.
+// markConverging records that all states on a path converge correctly.
 func (f *fairScheduler) markConverging(way []uint64) {
 	for _, h := range way {
 		f.converging[h] = struct{}{}
 	}
 }
 
-// round lets every process and client do each step that it can.
+// round lets every process and client take every possible step.
 func (m *model) round(s *modelState) (broken string) {
 	also := func(_ bool, b string) {
 		if broken == "" {
@@ -120,7 +118,7 @@ func (m *model) round(s *modelState) (broken string) {
 	return broken
 }
 
-// serveClient has a client use p at i, and follow redirects.
+// serveClient simulates a client that uses p at i and follows redirects.
 func (m *model) serveClient(s *modelState, i, p int, settle func()) (broken string) {
 	for range 4 {
 		if s.run[i] != running || s.hasFlag(i, clientsLost) {
@@ -175,8 +173,8 @@ func (m *model) checkServed(s *modelState) (broken, where string) {
 	return "", ""
 }
 
-// followRedirects returns the process that a client of p comes to if it begins at i: the
-// owner, or one that would acquire p now.
+// followRedirects returns the process that a client of p reaches if it starts at i: the owner, or a process that
+// would acquire p now.
 func (m *model) followRedirects(s *modelState, i, p int) int {
 	for range 4 {
 		if i == noProc || s.run[i] != running || s.hasFlag(i, clientsLost|logCut) {
@@ -194,7 +192,7 @@ func (m *model) followRedirects(s *modelState, i, p int) int {
 	return noProc
 }
 
-// hasTaker reports whether a client can get p served before gossip says anything new.
+// hasTaker reports whether a client can get p served without any further gossip.
 func (m *model) hasTaker(s *modelState, p int) bool {
 	for i := range m.procs {
 		if m.followRedirects(s, i, p) != noProc {

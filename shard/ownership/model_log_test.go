@@ -1,9 +1,9 @@
 package ownership
 
-// Steps of operations on the log. An operation is written some steps after it was
-// decided, when the state may have changed, and its answer comes even later.
+// This file models storage operations. An operation takes effect some steps after it was decided, when the state may
+// have changed, and its response arrives later still.
 
-// proceed takes i's operation one step further: into the log, or back with the answer.
+// proceed advances i's operation by one step: it applies the operation to storage, or delivers the response.
 func (m *model) proceed(s *modelState, i int) (changed bool, broken string) {
 	o := s.underway[i]
 	p := int(o.part)
@@ -14,7 +14,7 @@ func (m *model) proceed(s *modelState, i int) (changed bool, broken string) {
 		return true, m.finishAcquire(s, i)
 	}
 	if s.hasFlag(i, logCut) {
-		s.underway[i] = operation{} // refused
+		s.underway[i] = operation{} // rejected
 		return true, ""
 	}
 	if l := int(s.lockedBy[p]); l != 0 && l != i+1 {
@@ -23,7 +23,7 @@ func (m *model) proceed(s *modelState, i int) (changed bool, broken string) {
 				return true, broken
 			}
 		}
-		s.underway[i] = operation{} // refused
+		s.underway[i] = operation{} // rejected
 		if o.kind == releasing && !s.owns(i, p) {
 			s.forgetHolding(i, p)
 		}
@@ -54,7 +54,7 @@ func (m *model) proceed(s *modelState, i int) (changed bool, broken string) {
 		}
 	case appending:
 		if !m.design.skipFence && (r.epoch != o.epoch || r.released) {
-			m.reread(s, i, p) // Fenced
+			m.reread(s, i, p) // as in Manager.Fenced
 			return true, ""
 		}
 		if int(r.holder) != i || r.epoch != o.epoch || o.epoch < s.newestEpoch[p] {
@@ -79,8 +79,8 @@ func (m *model) proceed(s *modelState, i int) (changed bool, broken string) {
 	return true, broken
 }
 
-// depose notes that h was deposed without being able to know: it was silent for a second,
-// and may not answer any more.
+// depose records that h was deposed without its knowledge. It sent no heartbeat for a second, and must no longer
+// serve p.
 func (m *model) depose(s *modelState, h, p int) {
 	if s.hasFlag(h, beating) {
 		return
@@ -93,19 +93,19 @@ func (m *model) depose(s *modelState, h, p int) {
 	}
 }
 
-// finishAcquire is the answer to an acquire.
+// finishAcquire delivers the response to an acquire.
 func (m *model) finishAcquire(s *modelState, i int) (broken string) {
 	o := s.underway[i]
 	p := int(o.part)
 	s.underway[i] = operation{}
 	s.heldEpoch[i][p] = o.epoch
-	s.partFlags[i][p] = 0 // also the want
+	s.partFlags[i][p] = 0 // also clears wants
 	if o.flags&beatsBroken == 0 || m.design.timeOfAnswer {
 		s.partFlags[i][p] |= confirmed
 	}
 	if o.flags&beatMissed == 0 || m.design.timeOfAnswer {
 		if o.flags&deposed != 0 && o.flags&beatMissed != 0 {
-			broken = answersDeposed // it answers the command that it acquired for, a second and more ago
+			broken = answersDeposed // it serves the command that triggered the acquire over a second ago
 		}
 	}
 	if m.design.beatIsFresh {
@@ -120,10 +120,10 @@ func (m *model) finishAcquire(s *modelState, i int) (broken string) {
 	return broken
 }
 
-// endBlocker is Manager.killBlocker: i's write waits for process l, frozen in a transaction.
+// endBlocker models Manager.killBlocker: i's write is blocked by process l, which is frozen in a transaction.
 func (m *model) endBlocker(s *modelState, i, l, p int) (changed bool, broken string) {
 	if m.design.lockHeld {
-		return false, "" // the lock says nothing of a transaction
+		return false, "" // in this design, holding the lock does not imply a transaction
 	}
 	victim := l
 	if m.design.endNamed && s.record[p].epoch != 0 {
@@ -150,8 +150,8 @@ func (m *model) write(s *modelState, i, p int) (changed bool) {
 	return true
 }
 
-// arrive brings the log a late copy of an append that is stored already. The log must
-// refuse it, since the partition has a newer message than the copy expects.
+// arrive delivers a delayed duplicate of an append that is already stored. Storage must reject it, because the
+// partition has a newer record than the duplicate expects.
 func (m *model) arrive(s *modelState, p int) (changed bool, broken string) {
 	if s.lateCopy[p] == 0 {
 		return false, ""

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// step is one step of the model, with the process and the partition that it is about.
+// step is one transition of the model, with the process and the partition that it involves.
 type step struct {
 	name string
 	i, p int
@@ -45,7 +45,7 @@ func (m *model) trySteps(from *modelState, emit func(a step, to *modelState, bro
 		for p := range m.parts {
 			for _, empty := range []bool{true, false} {
 				if from.hasFlag(i, clientsLost) {
-					break // no client comes
+					break // no client can reach i
 				}
 				name := "use"
 				if empty {
@@ -56,7 +56,7 @@ func (m *model) trySteps(from *modelState, emit func(a step, to *modelState, bro
 					return changed, broken
 				})
 				if !from.recordNames(int(from.record[p].holder), p, from.record[p].epoch) {
-					break // no holder is asked to yield, so empty makes no difference
+					break // no owner is asked to yield, so empty makes no difference
 				}
 			}
 			if !m.design.noReread {
@@ -112,7 +112,7 @@ func (m *model) tryFaults(from *modelState, try func(string, int, int, func() (b
 		happen(restart, "restart", i, i == 3 && from.run[i] == notStarted && from.run[0] != running && !from.hasFlag(0, beating), func() {
 			m.startProcess(to, i)
 			if !m.design.youngerExits {
-				to.clearFlag(0, listed) // Enroll strikes the entries of the gone
+				to.clearFlag(0, listed) // Monitor.Register removes the entries of dead processes
 			}
 		})
 		happen(loseAnswer, "loseAnswer", i, runs && o.kind == acquired, func() { to.underway[i] = operation{} })
@@ -124,8 +124,8 @@ func (m *model) tryFaults(from *modelState, try func(string, int, int, func() (b
 	}
 }
 
-// allowMoves follows a fault, or its end. Such changes are so rare that settled partitions
-// may move again, and that wants of living shards have ended.
+// allowMoves runs when a fault begins or ends. Faults are rare enough that, by then, settled partitions may move
+// again and the requests of live shards have expired.
 func (s *modelState) allowMoves(m *model) {
 	s.releases = [maxParts]uint8{}
 	for i := range m.procs {
@@ -139,7 +139,7 @@ func (s *modelState) allowMoves(m *model) {
 	}
 }
 
-// startProcess starts a process, which learns from its first exchange who is alive.
+// startProcess starts a process, which learns who is alive from its first gossip exchange.
 func (m *model) startProcess(s *modelState, i int) {
 	s.run[i] = running
 	s.flags[i] = listed | beating
@@ -148,7 +148,7 @@ func (m *model) startProcess(s *modelState, i int) {
 	}
 }
 
-// thaw lets a frozen process go on.
+// thaw resumes a frozen process.
 func (m *model) thaw(s *modelState, i int) bool {
 	if s.run[i] != frozen {
 		return false
@@ -159,7 +159,7 @@ func (m *model) thaw(s *modelState, i int) bool {
 	return true
 }
 
-// heal ends all losses of connections around i.
+// heal restores all of i's connections.
 func (m *model) heal(s *modelState, i int) bool {
 	if !s.hasFlag(i, logCut|gossipLost|clientsLost|beatsLost) {
 		return false
@@ -171,17 +171,17 @@ func (m *model) heal(s *modelState, i int) bool {
 
 // searchResult is the result of a search.
 type searchResult struct {
-	states      int            // different ones
-	fixedPoints int            // different ones at rest
+	states      int            // distinct states
+	fixedPoints int            // distinct final states
 	depth       int            // steps to the last state
-	steps       map[string]int // how often each led somewhere
-	broken      string         // the property that was broken; empty: none
-	trace       []string       // the steps to that
+	steps       map[string]int // number of transitions, by step name
+	broken      string         // the violated property, or ""
+	trace       []string       // the steps that lead to the violation
 	took        time.Duration
 }
 
-// search goes through all states within the bounds, those after the fewest steps first,
-// until a property is broken or limit states are reached.
+// search explores the states within the bounds breadth-first, until a property is violated or limit states are
+// reached.
 func (m *model) search(limit int) searchResult {
 	type node struct {
 		parent int32
@@ -234,15 +234,14 @@ func (m *model) search(limit int) searchResult {
 	return f
 }
 
-// States are remembered by a hash of 64 bits. Among 10 million states the chance that two
-// have the same is 1 in 400,000.
+// Visited states are stored as 64-bit hashes. With 10 million states, the chance of a collision is 1 in 400,000.
 var seed = maphash.MakeSeed()
 
 func hash(s *modelState) uint64 { return maphash.Comparable(seed, *s) }
 
 func has(known map[uint64]struct{}, h uint64) bool { _, ok := known[h]; return ok }
 
-// check returns the property that a state breaks by itself.
+// check returns the safety property that s violates, or "".
 func (m *model) check(s *modelState) string {
 	for p := range m.parts {
 		for i := range m.procs {

@@ -8,23 +8,22 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// The state model of the ownership protocol: three shards, a second process of the
-// first, one or two partitions, and everything that can happen to them. The decisions
-// are made by the functions of decide.go and rules.go. The model adds the reads, writes
-// and waits between them, and the faults. Time is abstract: the step "gap" means that a
-// second went by without a heartbeat.
+// This is a state model of the ownership protocol: three shards, a restarted process of the first shard, one or two
+// partitions, and the faults that can affect them. Decisions are made by the real functions in decide.go and
+// rules.go. The model adds the reads, writes and waits between them. Time is abstract: the step "gap" means that a
+// second has passed without a heartbeat.
 //
-// In all of the model i, j, o and h are numbers of processes, p that of a partition.
+// Throughout the model, i, j, o and h are process indexes, and p is a partition index.
 
 const (
 	maxProcs = 4 // shards a, b, c, and a's second boot
 	maxParts = 2
-	noProc   = 9 // the number of no process
+	noProc   = 9 // stands for no process
 )
 
-// Whether a process runs.
+// Process states (modelState.run).
 const (
-	notStarted = iota // not started yet
+	notStarted = iota
 	running
 	frozen
 	dead
@@ -33,26 +32,26 @@ const (
 // Flags of a process (modelState.flags).
 const (
 	draining     = 1 << iota
-	listed       // on the roll
-	saidCut      // says `cut` in its gossip
+	listed       // has an entry in the heartbeat registry
+	saidCut      // gossips that it is cut off from storage
 	beating      // its last successful heartbeat is less than a second old
-	logCut       // cannot reach the room log
-	gossipLost   // gossip and member connections to and from it are cut
-	clientsLost  // and no client reaches it either
-	beatsLost    // its heartbeats alone do not reach the roll
-	registryLock // frozen inside its heartbeat (matters with one roll file for all)
+	logCut       // cannot reach storage
+	gossipLost   // its gossip and peer connections are cut
+	clientsLost  // clients cannot reach it either
+	beatsLost    // only its heartbeats fail
+	registryLock // frozen inside a heartbeat; see design.registryInOneFile
 )
 
 // Flags of a process and a partition (modelState.partFlags).
 const (
-	confirmed       = 1 << iota // the record was read, and ours, since the heartbeats are unbroken
-	deposedSilently             // deposed when it had been silent, so that it could not know
-	settled                     // it came by a want
-	wants                       // the process's entry on the roll wants it
-	recent                      // the record was read within a second (a fallen design asks)
+	confirmed       = 1 << iota // ownership was verified after the last gap in heartbeats
+	deposedSilently             // deposed during a gap in heartbeats, without its knowledge
+	settled                     // acquired through a request in the registry
+	wants                       // the process's registry entry requests the partition
+	recent                      // the owner record was read within a second; see design.beatIsFresh
 )
 
-// What a member is for another's gossip.
+// Gossip states of one node as seen by another (modelState.sees).
 const (
 	seesDead = iota
 	seesActive
@@ -60,62 +59,64 @@ const (
 	seesCut
 )
 
-// Operations on the log that are under way.
+// Kinds of storage operations in flight.
 const (
 	noOp = iota
 	acquiring
-	acquired // in the log, the answer on its way
+	acquired // stored, with the response in flight
 	appending
 	releasing
 )
 
 // Flags of operations.
 const (
-	beatMissed  = 1 << iota // a second without a heartbeat went by since it began
-	beatsBroken             // the heartbeats began anew since it began
-	deposed                 // another acquired over the one whose answer is on its way
-	released                // the record was released when looked at
-	settling                // it shall stay for a while
-	offered                 // the next agreed
+	beatMissed  = 1 << iota // a second without a heartbeat has passed since it began
+	beatsBroken             // heartbeats have resumed after a gap since it began
+	deposed                 // another process acquired the partition before the response arrived
+	released                // the owner record was released when it was read
+	settling                // the partition must stay for a while
+	offered                 // the next owner accepted the offer
 )
 
 type operation struct{ kind, part, epoch, to, flags uint8 }
 
-// ownerRecord is roomlog.Owner with numbers for names.
+// ownerRecord is roomlog.Owner with process indexes instead of names.
 type ownerRecord struct {
 	epoch, holder, next uint8
 	released            bool
 }
 
-// modelState is one state of the model. It is comparable, since the search remembers the
-// states that it has seen. Arrays are by process, by partition, or both.
+// modelState is one state of the model. It must be comparable, because the search hashes it. Arrays are indexed by
+// process, by partition, or by both.
 type modelState struct {
 	run       [maxProcs]uint8           // notStarted, running, frozen or dead
 	flags     [maxProcs]uint16          // draining, listed ...
-	sees      [maxProcs][maxProcs]uint8 // what a process's gossip says of another
+	sees      [maxProcs][maxProcs]uint8 // each process's gossip view of the others
 	everSaw   [maxProcs]uint8           // processes that its gossip ever saw alive; used by design.goneIfSeen
-	heldEpoch [maxProcs][maxParts]uint8 // the epoch that a process believes it holds a partition under; 0: none
+	heldEpoch [maxProcs][maxParts]uint8 // the epoch that a process believes it holds; 0 if none
 	partFlags [maxProcs][maxParts]uint8 // confirmed, settled ...
-	underway  [maxProcs]operation       // its operation on the log
+	underway  [maxProcs]operation       // each process's storage operation in flight
 
 	record      [maxParts]ownerRecord
-	newestEpoch [maxParts]uint8 // of a room's newest record
+	newestEpoch [maxParts]uint8 // epoch of the newest record
 	lockedBy    [maxParts]uint8 // 1 + the process frozen inside its transaction
-	lateCopy    [maxParts]uint8 // 1 + the epoch of an append whose copy is still on its way
-	releases    [maxParts]uint8 // since anything else changed
-	usedParts   uint8           // partitions that a client has used, as bits
-	faults      uint8           // how many have happened
+	lateCopy    [maxParts]uint8 // 1 + the epoch of an append whose duplicate is in flight
+	releases    [maxParts]uint8 // releases since the last other change
+	usedParts   uint8           // bit set of the partitions that clients have used
+	faults      uint8           // number of faults so far
 }
 
-// connected reports whether gossip and member connections between a and b work, canReach
-// whether both run, too.
 func (s *modelState) hasFlag(i int, f uint16) bool       { return s.flags[i]&f != 0 }
 func (s *modelState) setFlag(i int, f uint16)            { s.flags[i] |= f }
 func (s *modelState) clearFlag(i int, f uint16)          { s.flags[i] &^= f }
 func (s *modelState) hasPartFlag(i, p int, b uint8) bool { return s.partFlags[i][p]&b != 0 }
+
+// connected reports whether gossip and peer connections between a and b work.
 func (s *modelState) connected(a, b int) bool {
 	return !s.hasFlag(a, gossipLost) && !s.hasFlag(b, gossipLost)
 }
+
+// canReach reports whether a and b are connected and both running.
 func (s *modelState) canReach(a, b int) bool {
 	return s.run[a] == running && s.run[b] == running && s.connected(a, b)
 }
@@ -130,7 +131,7 @@ func (s *modelState) recordNames(i, p int, e uint8) bool {
 	return int(r.holder) == i && r.epoch == e && !r.released
 }
 
-// endProcess ends a process: what it held in memory is gone, its entry on the roll stays.
+// endProcess kills a process. Its memory is lost, but its registry entry remains.
 func (s *modelState) endProcess(i int) {
 	s.run[i] = dead
 	s.clearFlag(i, beating|registryLock)
@@ -150,39 +151,39 @@ func (s *modelState) forgetHolding(i, p int) {
 	s.partFlags[i][p] &= wants
 }
 
-// design puts back rejected designs and earlier defects. The zero value is the protocol.
+// design enables rejected designs and past defects. The zero value is the real protocol.
 type design struct {
-	lockHeld          bool // a file lock held as long as the partition
-	takeAnyway        bool // take from a holder that does not answer
-	goneByGossip      bool // gone is dead for gossip alone
-	goneBySilence     bool // gone is silent alone
+	lockHeld          bool // hold a file lock for as long as the partition
+	takeAnyway        bool // take over from an owner that does not respond
+	goneByGossip      bool // a node is gone as soon as gossip considers it dead
+	goneBySilence     bool // a node is gone as soon as its heartbeats stop
 	goneIfSeen        bool // a process is gone only if gossip saw it alive once
-	noReread          bool // an owner learns that it was deposed by a refused append alone
-	ownerSubject      bool // expect the owner record's last sequence only
-	endNamed          bool // end the process that the owner record names
-	youngerExits      bool // of two equal names the younger exits
-	acquireAll        bool // acquire when the table changes
-	entryPerProcess   bool // one roll entry for the shards of one process
-	registryInOneFile bool // one roll file for all
+	noReread          bool // an owner learns of its loss only from a fenced append
+	ownerSubject      bool // appends check only the owner record's last sequence
+	endNamed          bool // kill the process that the owner record names
+	youngerExits      bool // of two processes with one name, the younger exits
+	acquireAll        bool // acquire partitions whenever the routing table changes
+	entryPerProcess   bool // shards in one process share a registry entry
+	registryInOneFile bool // the whole registry is one file
 	toNobody          bool // a release names no next owner
-	unasked           bool // a release names a next owner that was not asked
-	unsettled         bool // wants count at once after a want
-	skipFence         bool // append without a check of the epoch
+	unasked           bool // a release names a next owner without asking it
+	unsettled         bool // honour a request immediately after the previous one
+	skipFence         bool // append without checking the epoch
 	sameEpoch         bool // acquire without raising the epoch
-	beatIsFresh       bool // a heartbeat makes fresh, whatever was before it
-	timeOfAnswer      bool // an acquire counts from its answer
-	wantsOfDead       bool // wants of the dead count
-	acquireForces     bool // only an acquire ends a process frozen in a transaction, an append does not
-	wantsOfHeld       bool // only a shard that serves the partition gives it up for a want
+	beatIsFresh       bool // a heartbeat confirms ownership, even after a gap
+	timeOfAnswer      bool // an acquire confirms ownership as of its response
+	wantsOfDead       bool // honour the requests of dead shards
+	acquireForces     bool // only an acquire, not an append, kills a process frozen in a transaction
+	wantsOfHeld       bool // only a shard that serves the partition honours requests for it
 }
 
 // model is the configuration of one search.
 type model struct {
 	procs, parts int
-	startsLater  uint8 // processes that are not there at first
-	faults       fault // kinds that may happen
-	budget       int   // how many of them
-	epochs       uint8 // how many acquisitions of a partition are searched
+	startsLater  uint8 // bit set of the processes that are not running at first
+	faults       fault // kinds of faults to inject
+	budget       int   // maximum number of faults
+	epochs       uint8 // maximum number of acquisitions per partition
 	design       design
 }
 
@@ -221,7 +222,7 @@ func procAt(addr string) int {
 	return noProc
 }
 
-// member is process i as gossip has it.
+// member returns process i as it appears in gossip.
 func (s *modelState) member(i int) membership.Member {
 	m := membership.Member{Name: procName[i], Boot: procBoot[i], Client: procAddr[i], State: membership.StateActive, Cut: s.hasFlag(i, saidCut)}
 	if s.hasFlag(i, draining) {
@@ -230,7 +231,7 @@ func (s *modelState) member(i int) membership.Member {
 	return m
 }
 
-// start is the state before anything happened.
+// start returns the initial state.
 func (m *model) start() modelState {
 	var s modelState
 	for i := range m.procs {
@@ -248,9 +249,8 @@ func (m *model) start() modelState {
 	return s
 }
 
-// tableOwner returns the process that o's table gives p to. The choice follows the list
-// of members without any order, so that tables of different lists can disagree in
-// circles, as real ones can.
+// tableOwner returns the process to which o's routing table assigns p. The choice depends arbitrarily on the member
+// list, so that different tables can form redirect cycles, as real ones can.
 func (m *model) tableOwner(s *modelState, o, p int) int {
 	list := func(cut bool) (mask int) {
 		for i := range m.procs {
@@ -266,7 +266,7 @@ func (m *model) tableOwner(s *modelState, o, p int) int {
 			}
 		}
 		if mask&8 != 0 {
-			mask &^= 1 // of two boots of one name the newest counts
+			mask &^= 1 // of two boots with one name, the newer counts
 		}
 		return mask
 	}
@@ -287,7 +287,7 @@ func (m *model) tableOwner(s *modelState, o, p int) int {
 	return members[(byName+p+1)%n]
 }
 
-// canBeat reports whether i's heartbeats reach the roll.
+// canBeat reports whether i's heartbeats reach the registry.
 func (m *model) canBeat(s *modelState, i int) bool {
 	if m.design.registryInOneFile {
 		for j := range m.procs {
@@ -299,11 +299,11 @@ func (m *model) canBeat(s *modelState, i int) bool {
 	return s.run[i] == running && !s.hasFlag(i, logCut) && !s.hasFlag(i, beatsLost)
 }
 
-// judge is Monitor.Status: what o knows of h.
+// judge models Monitor.Status: it returns o's view of h.
 func (m *model) judge(s *modelState, o, h int) (gone, quiet bool) {
 	silent := !s.hasFlag(h, beating)
 	if m.design.entryPerProcess && h < 2 && m.canBeat(s, 1-h) {
-		silent = false // a and b live in one process, which beats
+		silent = false // a and b share a process, whose heartbeat continues
 	}
 	alive := s.seesAlive(o, h)
 	gone, quiet = liveness.Classify(alive, s.hasFlag(h, listed), silent && s.hasFlag(o, beating), silent)
@@ -318,7 +318,7 @@ func (m *model) judge(s *modelState, o, h int) (gone, quiet bool) {
 	return gone, quiet
 }
 
-// gatherView is Manager.gatherView.
+// gatherView models Manager.gatherView.
 func (m *model) gatherView(s *modelState, i, p int) view {
 	v := view{self: s.member(i)}
 	if t := m.tableOwner(s, i, p); t != noProc {
@@ -345,7 +345,7 @@ func (m *model) gatherView(s *modelState, i, p int) view {
 	return v
 }
 
-// mayAnswer reports whether i would answer for p without reading the record.
+// mayAnswer reports whether i would serve p without reading the owner record.
 func (m *model) mayAnswer(s *modelState, i, p int) bool {
 	if s.run[i] != running || s.heldEpoch[i][p] == 0 {
 		return false

@@ -1,8 +1,7 @@
 package ownership
 
-// A step changes a state in place. It returns whether it changed anything, and which
-// property it broke. The search tries each step on a copy of a state; the fair schedule
-// of model_fair_test.go applies them one after the other.
+// A step changes a state in place. It returns whether it changed anything, and which property it violated. The search
+// tries each step on a copy of a state, and fairScheduler applies the steps in sequence.
 
 // The properties that the search checks.
 const (
@@ -19,9 +18,9 @@ const (
 	neverConverges  = "comes to rest"
 )
 
-// use is a client's command for p at process i, as in Manager.Hold, up to its first write.
-// With empty, no session is in the rooms of a holder that is asked to yield. to is the
-// process that the client is sent to, noProc if it has to wait.
+// use models Manager.Hold, up to its first write, for a client's command for p at process i. If empty is set, an
+// owner that is asked to yield has no sessions in p. to is the process that the client is redirected to, or noProc if
+// it has to wait.
 func (m *model) use(s *modelState, i, p int, empty bool) (to int, changed bool, broken string) {
 	to = noProc
 	if s.run[i] != running || s.heldEpoch[i][p] != 0 || s.underway[i].kind != noOp || s.hasFlag(i, logCut) {
@@ -72,10 +71,10 @@ func (m *model) use(s *modelState, i, p int, empty bool) (to int, changed bool, 
 	return to, *s != before, broken
 }
 
-// yield is Manager.Yield at h; i asks.
+// yield models Manager.Yield at h, called by i.
 func (m *model) yield(s *modelState, h, i, p int, empty bool) {
 	if s.underway[h].kind != noOp {
-		return // h is busy with another operation: its answer comes too late
+		return // h is busy with another operation, so the request times out
 	}
 	sessions := 1
 	if empty {
@@ -89,7 +88,7 @@ func (m *model) yield(s *modelState, h, i, p int, empty bool) {
 	}
 }
 
-// releaseUnserved is Manager.releaseUnserved at h.
+// releaseUnserved models Manager.releaseUnserved at h.
 func (m *model) releaseUnserved(s *modelState, h, to, p int) (changed bool) {
 	if !s.recordNames(h, p, s.record[p].epoch) || s.record[p].epoch == 0 || s.hasFlag(h, logCut) || s.lockedBy[p] != 0 && int(s.lockedBy[p]) != h+1 {
 		return false
@@ -107,7 +106,7 @@ func (m *model) release(s *modelState, p, to int) {
 	}
 }
 
-// reread is Manager.recheck.
+// reread models Manager.recheck.
 func (m *model) reread(s *modelState, i, p int) (changed bool) {
 	if s.run[i] != running || s.heldEpoch[i][p] == 0 || s.hasFlag(i, logCut) || s.underway[i].kind == releasing {
 		return false
@@ -124,7 +123,7 @@ func (m *model) reread(s *modelState, i, p int) (changed bool) {
 	return s.partFlags[i][p] != was
 }
 
-// gap is a second that goes by without a heartbeat of i.
+// gap lets a second pass without a heartbeat from i.
 func (m *model) gap(s *modelState, i int) (changed bool) {
 	if s.run[i] != running && s.run[i] != frozen || !s.hasFlag(i, beating) || m.canBeat(s, i) {
 		return false
@@ -139,7 +138,7 @@ func (m *model) gap(s *modelState, i int) (changed bool) {
 	return true
 }
 
-// beat is Monitor.beat. After a success gossip no longer says that i is cut off.
+// beat models Monitor.beat. A successful heartbeat clears i's Cut flag in gossip.
 func (m *model) beat(s *modelState, i int) (changed bool, broken string) {
 	if !m.canBeat(s, i) {
 		return false, ""
@@ -177,7 +176,7 @@ func (m *model) beat(s *modelState, i int) (changed bool, broken string) {
 	return true, ""
 }
 
-// sayCut makes gossip say that i is cut off, after two seconds without a heartbeat.
+// sayCut sets i's Cut flag in gossip, as happens after two seconds without a heartbeat.
 func (m *model) sayCut(s *modelState, i int) (changed bool) {
 	if s.run[i] != running || s.hasFlag(i, beating|saidCut) || m.canBeat(s, i) {
 		return false
@@ -186,7 +185,7 @@ func (m *model) sayCut(s *modelState, i int) (changed bool) {
 	return true
 }
 
-// learn brings o what gossip, or a refused connection, says of i.
+// learn updates o's view of i, from gossip or from a refused connection.
 func (m *model) learn(s *modelState, o, i int) (changed bool) {
 	if o == i || s.run[o] != running {
 		return false
@@ -237,8 +236,7 @@ func (m *model) move(s *modelState, i, p int) (changed bool) {
 	return true
 }
 
-// leave is the end of a drain. A process that cannot reach the log ends although it holds
-// partitions.
+// leave completes a drain. A process that cannot reach storage exits even if it still holds partitions.
 func (m *model) leave(s *modelState, i int) (changed bool) {
 	if s.run[i] != running || !s.hasFlag(i, draining) || s.underway[i].kind != noOp {
 		return false
@@ -254,8 +252,8 @@ func (m *model) leave(s *modelState, i int) (changed bool) {
 	return true
 }
 
-// serveWant gives p up to o, which wants it. The sessions of p have been quiet for two
-// seconds, in which gossip has told both processes whether they can reach each other.
+// serveWant releases p to o, which has requested it in the registry. The sessions of p have been idle for two
+// seconds, which is long enough for gossip to tell both processes whether they can reach each other.
 func (m *model) serveWant(s *modelState, i, o, p int) (changed bool, broken string) {
 	if i == o || s.run[i] != running || s.underway[i].kind != noOp || s.hasFlag(i, logCut) || !s.hasFlag(o, listed) || !s.hasPartFlag(o, p, wants) {
 		return false, ""
@@ -276,7 +274,7 @@ func (m *model) serveWant(s *modelState, i, o, p int) (changed bool, broken stri
 	return true, broken
 }
 
-// unwant ends a want that was not renewed.
+// unwant expires a partition request that was not renewed.
 func (m *model) unwant(s *modelState, i, p int) (changed bool) {
 	if s.run[i] != running || s.hasFlag(i, logCut) || !s.hasPartFlag(i, p, wants) {
 		return false

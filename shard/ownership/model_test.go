@@ -7,11 +7,11 @@ import (
 	"testing"
 )
 
-// allFaults is what can happen to three shards and their log.
+// allFaults enables every kind of fault.
 const allFaults = freeze | kill | gossipCut | blackHole | cutLog | stallBeats | drain | join | loseAnswer | freezeInside | appends | duplicate | restart
 
-// TestModelSatisfiesInvariants searches all states of the protocol within bounds. PX_MODEL=big
-// goes further: 14 million states, a minute and a half, some gigabytes.
+// TestModelSatisfiesInvariants explores all states of the protocol within bounds. PX_MODEL=big widens the bounds to
+// 14 million states, which takes 90 seconds and several gigabytes.
 func TestModelSatisfiesInvariants(t *testing.T) {
 	t.Parallel()
 	type bound struct {
@@ -61,9 +61,8 @@ func TestModelSatisfiesInvariants(t *testing.T) {
 	}
 }
 
-// TestModelCatchesRejectedDesigns puts back, one at a time, designs that were rejected,
-// defects that the program once had, and defects of the log. The model must break on
-// each, and on the same property as before.
+// TestModelCatchesRejectedDesigns enables rejected designs, past defects and storage defects one at a time. Each must
+// violate the expected property.
 func TestModelCatchesRejectedDesigns(t *testing.T) {
 	t.Parallel()
 	table := "\n| Fallen design | what it breaks | states searched | steps | s |\n|---|---|---|---|---|\n"

@@ -8,7 +8,7 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// ownerReadLog is a log that notes which partitions' owner records are read.
+// ownerReadLog reports the partition of each owner record that is read.
 type ownerReadLog struct {
 	roomlog.Log
 	of chan int
@@ -19,8 +19,8 @@ func (r ownerReadLog) Owner(ctx context.Context, partition int) (roomlog.Owner, 
 	return r.Log.Owner(ctx, partition)
 }
 
-// TestOfferedPartitionIsReadAhead: people wait from the release on, so the log should be
-// ready for the first of them.
+// TestOfferedPartitionIsReadAhead checks that storage is warmed up on an offer, because clients are kept waiting from
+// the moment of the release.
 func TestOfferedPartitionIsReadAhead(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		n := w.newNode("s1")

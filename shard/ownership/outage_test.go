@@ -9,8 +9,8 @@ import (
 	"positivity-exchange/membership/membershiptest"
 )
 
-// TestStorageOutageIsLoggedOnce: while the log is away every caller asks it again and again. It is
-// logged when that begins and when it is over.
+// TestStorageOutageIsLoggedOnce expects log lines only when the outage begins and ends, although callers keep
+// retrying.
 func TestStorageOutageIsLoggedOnce(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		a := w.start("a")
@@ -22,9 +22,9 @@ func TestStorageOutageIsLoggedOnce(t *testing.T) {
 				if h, err := a.manager.Hold(t.Context(), unused); err == nil {
 					t.Fatalf("it took %+v without its log", h)
 				}
-				a.manager.Hold(t.Context(), held) //nolint:errcheck // may be answered for a second
+				a.manager.Hold(t.Context(), held) //nolint:errcheck // may succeed during the first second
 			}
-			// Of the heartbeats, which have other consequences, and of the partitions.
+			// One warning is for heartbeats and one for partitions, because their consequences differ.
 			if lines := a.logged(slog.LevelWarn); len(lines) != 2*outage {
 				t.Fatalf("outage %d: %d warnings, want %d:\n%s", outage, len(lines), 2*outage, strings.Join(lines[:min(len(lines), 9)], ""))
 			}

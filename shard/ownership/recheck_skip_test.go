@@ -9,7 +9,7 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// countingLog is a log that counts how often owner records are read.
+// countingLog counts reads of owner records.
 type countingLog struct {
 	roomlog.Log
 	reads atomic.Int64
@@ -20,8 +20,8 @@ func (l *countingLog) Owner(ctx context.Context, partition int) (roomlog.Owner, 
 	return l.Log.Owner(ctx, partition)
 }
 
-// TestUnusedPartitionsAreNotRechecked: their owner records are not read while the shard's heartbeats show others
-// that it lives.
+// TestUnusedPartitionsAreNotRechecked checks that the owner record of a partition without sessions is not read as
+// long as the shard's heartbeats succeed.
 func TestUnusedPartitionsAreNotRechecked(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		a := w.newNode("a")
@@ -36,7 +36,7 @@ func TestUnusedPartitionsAreNotRechecked(t *testing.T) {
 		for i, step := range []struct {
 			about       string
 			change      func()
-			least, most int64 // reads in a minute
+			least, most int64 // reads per minute
 		}{
 			{"nobody is there", func() {}, 0, 0},
 			{"somebody is there", func() { a.sessions = 1 }, 14, 16},
@@ -45,7 +45,7 @@ func TestUnusedPartitionsAreNotRechecked(t *testing.T) {
 			{"they succeed again", func() { a.registry.failBeats.Store(false) }, 0, 0},
 		} {
 			a.set(step.change)
-			time.Sleep(2 * time.Second) // what was under way is over
+			time.Sleep(2 * time.Second) // let reads in flight finish
 			before := log.reads.Load()
 			time.Sleep(time.Minute)
 			if n := log.reads.Load() - before; n < step.least || n > step.most {

@@ -12,9 +12,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// TestSlowReacquireReturnsNewEpoch: an owner that acquires again after an append of unknown
-// outcome must learn its new epoch, however long the log took to answer. Otherwise it
-// appends under the old one, and is fenced for ever.
+// TestSlowReacquireReturnsNewEpoch covers an owner that reacquires after an append with an unknown outcome. It must
+// learn its new epoch however slowly storage responds, or all its later appends would be fenced.
 func TestSlowReacquireReturnsNewEpoch(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		a := w.start("a")
@@ -31,8 +30,8 @@ func TestSlowReacquireReturnsNewEpoch(t *testing.T) {
 	})
 }
 
-// TestSlowReleaseIsNotReportedAsLoss: the record names the next owner before the answer to the
-// release has come. A shard that reads it then must not take itself for deposed.
+// TestSlowReleaseIsNotReportedAsLoss covers the time in which the owner record already names the next owner, but the
+// release has not returned. A shard that reads the record then must not consider itself deposed.
 func TestSlowReleaseIsNotReportedAsLoss(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		a, b := w.start("a"), w.start("b")
@@ -49,7 +48,7 @@ func TestSlowReleaseIsNotReportedAsLoss(t *testing.T) {
 	})
 }
 
-// frozenInRelease is a log that takes long to answer a release.
+// frozenInRelease delays the response to Release.
 type frozenInRelease struct{ roomlog.Log }
 
 func (l *frozenInRelease) Release(ctx context.Context, partition int, epoch uint64, r roomlog.Release) error {
@@ -57,8 +56,8 @@ func (l *frozenInRelease) Release(ctx context.Context, partition int, epoch uint
 	return l.Log.Release(ctx, partition, epoch, r)
 }
 
-// TestFencedStaleEpochIsReportedLost: a serving side that is fenced although
-// its shard holds the partition has missed an epoch.
+// TestFencedStaleEpochIsReportedLost covers an append that is fenced although the shard holds the partition, which
+// means that the serving code has missed an epoch change.
 func TestFencedStaleEpochIsReportedLost(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		a := w.start("a")

@@ -20,9 +20,8 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// fleet is a cluster of many shards that serve nothing but ownership: real
-// gossip over a network in memory, real keepers, one log, 100,000 rooms that
-// clients use all the time.
+// fleet is a large cluster of shards that run only the ownership protocol. It uses real gossip over an in-memory
+// network, real managers and one store, with 100,000 rooms in constant use.
 type fleet struct {
 	t       *testing.T
 	network *membershiptest.Network
@@ -34,7 +33,7 @@ type fleet struct {
 	members map[string]*fleetMember // by client address
 }
 
-// fleetMember is one shard. It plays Rooms and Peers.
+// fleetMember is one shard of a fleet. It also stands in for the shard's rooms and peers.
 type fleetMember struct {
 	*membership.Cluster
 	fleet    *fleet
@@ -43,7 +42,7 @@ type fleetMember struct {
 	manager  *Manager
 	cancel   context.CancelFunc
 	ended    sync.WaitGroup
-	released int // moves that were announced and done; guarded by the fleet's mu
+	released int // partitions released; guarded by fleet.mu
 }
 
 func (f *fleet) start(name string) *fleetMember {
@@ -82,7 +81,7 @@ func (f *fleet) start(name string) *fleetMember {
 	return m
 }
 
-// stop ends a member as a kill does.
+// stop simulates a crash.
 func (m *fleetMember) stop() {
 	m.fleet.mu.Lock()
 	delete(m.fleet.members, m.Self().Client)
@@ -129,7 +128,8 @@ func (m *fleetMember) Released(int, uint64, Where) {
 	m.fleet.mu.Unlock()
 }
 
-// use is a client's command for p, which begins at from's router; the epoch it is served under, 0 if not now.
+// use simulates a client's command for p, routed by from's table. It returns the epoch under which p is served, or 0
+// if p is unavailable.
 func (f *fleet) use(from *fleetMember, p int) uint64 {
 	owner, ok := from.Table().Owner(p)
 	addr := owner.Client
@@ -151,8 +151,8 @@ func (f *fleet) use(from *fleetMember, p int) uint64 {
 	return 0
 }
 
-// settle has clients use every partition until done, every 20 ms, and returns
-// how long the rooms of each partition were without an owner.
+// settle uses every partition every 20 ms, until all are served and done returns true. It returns the total time and
+// the sorted durations of all interruptions.
 func (f *fleet) settle(from *fleetMember, limit time.Duration, done func() bool) (took time.Duration, pauses []time.Duration) {
 	f.t.Helper()
 	start := time.Now()
@@ -210,7 +210,8 @@ func (f *fleet) unsettled(from *fleetMember, since []time.Time) string {
 	return b.String()
 }
 
-// placed reports whether every member holds what from's table gives it.
+// placed returns a function that reports whether the cluster has size shards, which all share from's table and hold
+// only partitions that it assigns to them.
 func (f *fleet) placed(from *fleetMember, size int) func() bool {
 	return func() bool {
 		table := from.Table()
@@ -240,8 +241,8 @@ func (f *fleet) moved() (partitions int) {
 	return partitions
 }
 
-// TestHandOverInALargeCluster prints what a join, a drain and a death cost the
-// rooms of a cluster of many shards. PX_SIM_MEMBERS=100 asks for more of them.
+// TestHandOverInALargeCluster logs the interruptions that a join, a drain and a crash cause. Set PX_SIM_MEMBERS=100
+// for a larger cluster.
 func TestHandOverInALargeCluster(t *testing.T) {
 	t.Parallel()
 	size := 20
@@ -259,7 +260,7 @@ func TestHandOverInALargeCluster(t *testing.T) {
 			for _, m := range f.members {
 				m.stop()
 			}
-			time.Sleep(10 * time.Second) // the gossip library leaves probes and dials to their timeouts
+			time.Sleep(10 * time.Second) // let memberlist's probes and dials time out
 		}()
 		first := f.start("s000")
 		var last, victim *fleetMember

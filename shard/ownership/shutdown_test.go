@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestStoppedManagerStartsNoGoroutines: a session's append may still be fenced, or an offer
-// come, when the keeper has ended. A goroutine started then would use a closed log.
+// TestStoppedManagerStartsNoGoroutines covers a fenced append or an offer that arrives after the manager has stopped.
+// A goroutine started then would use a closed log.
 func TestStoppedManagerStartsNoGoroutines(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		a := w.start("a")

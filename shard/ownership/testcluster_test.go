@@ -24,41 +24,41 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// testCluster is a few keepers on one log whose gossip says what the test wants.
-// Used inside a synctest bubble.
+// testCluster is a set of managers that share one store, with gossip controlled by the test. It must be used inside a
+// synctest bubble.
 type testCluster struct {
 	t     *testing.T
 	store *memlog.Store
 	nodes map[string]*node
 }
 
-// node is one keeper with everything around it. It plays Gossip and Rooms.
+// node is one manager and its dependencies. It fakes gossip, peers and rooms.
 type node struct {
 	cluster     *testCluster
 	log         *memlog.Log
-	registry    *faultyRegistry // the same log, for the census
+	registry    *faultyRegistry // wraps log for the monitor
 	manager     *Manager
 	monitor     *liveness.Monitor
-	clockOffset atomic.Int64 // by how much its wall clock was set, nanoseconds
+	clockOffset atomic.Int64 // added to the wall clock, in nanoseconds
 	cancel      context.CancelFunc
 	ended       sync.WaitGroup
 
 	mu             sync.Mutex
 	self           membership.Member
 	table          *membership.Table
-	dead           map[string]bool // boots that are not alive in its view
+	dead           map[string]bool // boot IDs that its gossip considers dead
 	probesFailing  atomic.Bool
-	unreachable    map[string]bool // names its questions do not reach
+	unreachable    map[string]bool // names of the peers that it cannot reach
 	watchers       []chan struct{}
-	gossipDelay    time.Duration // how long its gossip takes to tell others something
-	stopDelay      time.Duration // how long its rooms take to stop
-	sessions       int           // of every partition
+	gossipDelay    time.Duration // how long SetCut blocks
+	stopDelay      time.Duration // how long Stop blocks
+	sessions       int           // reported for every partition
 	activeSessions int
-	events         []string // what the sessions were told
-	logLines       []string // what it logged
+	events         []string // callbacks received from the manager
+	logLines       []string
 }
 
-// Write takes a line of the node's log.
+// Write records a line of the node's log output.
 func (n *node) Write(line []byte) (int, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -66,7 +66,7 @@ func (n *node) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// logged lists what the node logged at a level.
+// logged returns the lines that the node logged at a level.
 func (n *node) logged(level slog.Level) (lines []string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -82,7 +82,7 @@ func newTestCluster(t *testing.T) *testCluster {
 	return &testCluster{t: t, store: memlog.NewStore(), nodes: map[string]*node{}}
 }
 
-// start runs a keeper; the tables of all are set to hold it too.
+// start creates, registers and runs a node, and adds it to all routing tables.
 func (w *testCluster) start(name string) *node {
 	w.t.Helper()
 	n := w.newNode(name)
@@ -94,14 +94,14 @@ func (w *testCluster) start(name string) *node {
 	return n
 }
 
-// newNode makes a keeper that does not run yet.
+// newNode creates a node that is neither registered nor running.
 func (w *testCluster) newNode(name string) *node {
 	n := &node{cluster: w, log: w.store.Open(), dead: map[string]bool{}, unreachable: map[string]bool{}, table: membership.NewTable(nil)}
 	n.self = membership.Member{Name: name, Boot: membership.NewBoot() + name, Role: membership.RoleShard, State: membership.StateActive, Client: name + ":1"}
 	process := roomlog.Process{Name: name, Boot: n.self.Boot, Role: "shard", Client: n.self.Client, Alone: true}
 	n.registry = &faultyRegistry{Log: n.log}
 	logger := slog.New(slog.NewTextHandler(n, nil))
-	// All clocks say a year before 1970, so that epochs count 1, 2, 3 ...
+	// Wall clocks are set before 1970, so that epochs count 1, 2, 3 and so on.
 	wall := func(t time.Time) int64 { return t.AddDate(-40, 0, 0).UnixNano() + n.clockOffset.Load() }
 	n.monitor = liveness.NewMonitor(n.registry, process, liveness.Options{Logger: logger, Alive: n.Alive, ProbesFailing: n.probesFailing.Load, WallClock: wall})
 	n.manager = NewManager(n.log, n.monitor, n, n, n, Options{Logger: logger})
@@ -116,13 +116,13 @@ func (n *node) run() {
 	n.ended.Go(func() { n.manager.Run(ctx) })
 }
 
-// stop ends a keeper as a kill does: without a word to anybody.
+// stop simulates a crash: no other node is notified.
 func (n *node) stop() {
 	n.cancel()
 	n.ended.Wait()
 }
 
-// syncTables gives all nodes the table of all active ones.
+// syncTables gives every node a routing table of all active nodes.
 func (w *testCluster) syncTables() {
 	var active []membership.Member
 	for _, n := range w.nodes {
@@ -147,7 +147,7 @@ func (n *node) setTable(members ...membership.Member) {
 	}
 }
 
-// markDead says that other is not alive in n's view.
+// markDead makes n's gossip consider other dead.
 func (n *node) markDead(other *node) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -160,7 +160,7 @@ func (n *node) set(f func()) {
 	f()
 }
 
-// partitionOf finds a partition that n's table gives to owner.
+// partitionOf returns a partition that n's table assigns to owner.
 func (n *node) partitionOf(owner *node) int {
 	for p := range membership.Partitions {
 		if m, _ := n.Table().Owner(p); m.Name == owner.self.Name {
@@ -171,7 +171,7 @@ func (n *node) partitionOf(owner *node) int {
 	return 0
 }
 
-// hold uses a partition as a shard does: again while it is not ready.
+// hold calls Manager.Hold as a shard does, retrying until it succeeds, redirects or runs out of time.
 func (n *node) hold(p int, within time.Duration) (Holding, error) {
 	deadline := time.Now().Add(within)
 	for {
@@ -199,7 +199,7 @@ func (n *node) saw(what string) bool {
 	return slices.Contains(n.events, what)
 }
 
-// Gossip
+// The following methods fake gossip.
 
 func (n *node) Self() membership.Member {
 	n.mu.Lock()
@@ -257,11 +257,11 @@ func (n *node) SetCut(cut bool) {
 	was := n.Self().Cut
 	n.set(func() { n.self.Cut = cut })
 	if was != cut {
-		time.Sleep(n.gossipDelay) // Cluster.SetCut waits until it was told, up to two seconds
+		time.Sleep(n.gossipDelay) // like Cluster.SetCut, which waits up to 2 s for the broadcast
 	}
 }
 
-// Peers
+// The following methods fake peer connections.
 
 func (n *node) peer(addr string) (*node, error) {
 	for _, other := range n.cluster.nodes {
@@ -294,7 +294,7 @@ func (n *node) Offer(_ context.Context, addr string, partition int, draining boo
 	return other.manager.Offered(partition, draining), nil
 }
 
-// Rooms
+// The following methods fake the shard's rooms.
 
 func (n *node) recordEvent(format string, args ...any) {
 	n.mu.Lock()
@@ -320,7 +320,7 @@ func (n *node) AnyOpen(int) bool {
 	return n.sessions > 0
 }
 
-// withCluster runs f on a fake clock and stops the nodes at its end.
+// withCluster runs f on virtual time, and then stops the nodes.
 func withCluster(t *testing.T, f func(*testing.T, *testCluster)) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newTestCluster(t)
@@ -335,7 +335,7 @@ func withCluster(t *testing.T, f func(*testing.T, *testCluster)) {
 	})
 }
 
-// lastBeatTime is when the last successful heartbeat began; zero if none.
+// lastBeatTime returns when the last successful heartbeat began, or the zero time.
 func (n *node) lastBeatTime() time.Time {
 	if last := n.monitor.LastBeat(); last != nil {
 		return last.At

@@ -12,8 +12,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// TestDeposedOwnerDoesNotServeAfterHeartbeat: a shard that was silent long enough to
-// be deposed beats again before it reads its records again. In between it must not answer.
+// TestDeposedOwnerDoesNotServeAfterHeartbeat covers a deposed shard whose heartbeats resume before it rereads its
+// owner records. It must not serve in between.
 func TestDeposedOwnerDoesNotServeAfterHeartbeat(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		a, b := w.start("a"), w.start("b")
@@ -35,15 +35,15 @@ func TestDeposedOwnerDoesNotServeAfterHeartbeat(t *testing.T) {
 	})
 }
 
-// TestCutOffShardMovesNothing: on a full disk all shards are cut off, one after the other.
-// Each table in between gives everything to those that are not cut off at that moment.
+// TestCutOffShardMovesNothing covers a full disk, which cuts off all shards one after another. Each intermediate
+// routing table assigns everything to the shards that are not cut off yet.
 func TestCutOffShardMovesNothing(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		a, b := w.start("a"), w.start("b")
 		p := a.partitionOf(a)
 		a.mustHold(p, 0)
 		a.set(func() { a.sessions, a.activeSessions = 1, 1 })
-		a.registry.failBeats.Store(true) // heartbeats fail; what needs no more room goes through
+		a.registry.failBeats.Store(true) // heartbeats fail, but writes that need no new space succeed
 		membershiptest.Within(t, "a says it is cut", 4*time.Second, func() bool { return a.Self().Cut })
 		b.setTable(b.Self())
 		a.setTable(b.Self())
@@ -65,8 +65,8 @@ func TestCutOffShardMovesNothing(t *testing.T) {
 	})
 }
 
-// TestOwnerWithoutHeartbeatsRechecksEveryRequest: its record may be another's
-// a moment after it was read.
+// TestOwnerWithoutHeartbeatsRechecksEveryRequest covers an owner that can be deposed immediately after any read of
+// its owner record.
 func TestOwnerWithoutHeartbeatsRechecksEveryRequest(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		a, b := w.start("a"), w.start("b")
@@ -91,8 +91,7 @@ func TestOwnerWithoutHeartbeatsRechecksEveryRequest(t *testing.T) {
 	})
 }
 
-// TestOwnerDeposedDuringAcquireDoesNotServe: the answer to an acquire reaches its shard after it
-// was deposed again.
+// TestOwnerDeposedDuringAcquireDoesNotServe delays the response to an acquire until the shard has been deposed again.
 func TestOwnerDeposedDuringAcquireDoesNotServe(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		a, b := w.start("a"), w.start("b")
@@ -113,9 +112,8 @@ func TestOwnerDeposedDuringAcquireDoesNotServe(t *testing.T) {
 	})
 }
 
-// TestPartitionRequestsOfDeadShardsAreIgnored: the roll keeps the entry of a shard that died
-// wanting a partition; its holder, quiet just now, must not give it to a dead
-// shard, again and again.
+// TestPartitionRequestsOfDeadShardsAreIgnored covers a request that remains in the registry entry of a dead shard.
+// The owner must not release the partition to that shard whenever it is idle.
 func TestPartitionRequestsOfDeadShardsAreIgnored(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		a, b := w.start("a"), w.start("b")
@@ -137,13 +135,13 @@ func TestPartitionRequestsOfDeadShardsAreIgnored(t *testing.T) {
 			return false
 		}
 		membershiptest.Within(t, "b wants it", 3*time.Second, func() bool {
-			b.manager.Hold(t.Context(), p) //nolint:errcheck // redirects
+			b.manager.Hold(t.Context(), p) //nolint:errcheck // returns a redirect
 			return wanted()
 		})
 		b.stop()
 		b.cancel = nil
 		a.markDead(b)
-		time.Sleep(2 * time.Second) // its heartbeat has stood still for long
+		time.Sleep(2 * time.Second) // b's heartbeat is now clearly stale
 		a.set(func() { a.activeSessions = 0 })
 		for start := time.Now(); time.Since(start) < 10*time.Second; time.Sleep(100 * time.Millisecond) {
 			if h := a.mustHold(p, 0); h.Epoch != 1 {
@@ -156,7 +154,7 @@ func TestPartitionRequestsOfDeadShardsAreIgnored(t *testing.T) {
 	})
 }
 
-// faultyRegistry is a log that can reject heartbeats while everything else works.
+// faultyRegistry can fail heartbeats while the rest of the log works.
 type faultyRegistry struct {
 	roomlog.Log
 	failBeats atomic.Bool
@@ -169,8 +167,7 @@ func (s *faultyRegistry) Beat(ctx context.Context, boot string, wants []int) ([]
 	return s.Log.Beat(ctx, boot, wants)
 }
 
-// frozenInAcquire is a log whose process stands still, once, between an
-// acquire and its answer.
+// frozenInAcquire calls during once, between storing an acquire and returning from it.
 type frozenInAcquire struct {
 	roomlog.Log
 	during func()
@@ -185,10 +182,9 @@ func (l *frozenInAcquire) Acquire(ctx context.Context, partition int, from, to r
 	return own, err
 }
 
-// TestReacquiredPartitionDoesNotFlap: two shards that cannot reach each other, each with
-// clients of its own now and then. One gives a quiet partition up because the
-// other wants it, and takes it back when its next client is there first: it must
-// not give it up for each further want.
+// TestReacquiredPartitionDoesNotFlap covers two shards that cannot reach each other, each with occasional clients.
+// One releases an idle partition at the other's request, and reacquires it because its own client arrives first. It
+// must not release the partition again on every further request.
 func TestReacquiredPartitionDoesNotFlap(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		a, b := w.start("a"), w.start("b")
@@ -216,7 +212,7 @@ func TestReacquiredPartitionDoesNotFlap(t *testing.T) {
 			if len(a.manager.Held()) == 0 {
 				a.mustHold(p, 0)
 			} else if i%10 == 5 {
-				b.manager.Hold(t.Context(), p) //nolint:errcheck // it is a's, which b cannot reach
+				b.manager.Hold(t.Context(), p) //nolint:errcheck // a owns it, and b cannot reach a
 			}
 		}
 		if n := gave(); n != 1 {
@@ -225,9 +221,8 @@ func TestReacquiredPartitionDoesNotFlap(t *testing.T) {
 	})
 }
 
-// TestNonServingOwnerReleasesRequestedPartition: the answer to an acquire was lost, and no client
-// reaches the shard that the record names, so it never acquires again. Other shards
-// cannot ask it either.
+// TestNonServingOwnerReleasesRequestedPartition covers an acquire whose response was lost. No client reaches the
+// recorded owner, so it never reacquires, and other shards cannot ask it to yield either.
 func TestNonServingOwnerReleasesRequestedPartition(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		a, b := w.start("a"), w.start("b")
@@ -247,8 +242,8 @@ func TestNonServingOwnerReleasesRequestedPartition(t *testing.T) {
 	})
 }
 
-// TestPartitionFromUnreachableShardDoesNotFlap: a partition that was taken by a want stays, even if
-// the client for which it was wanted comes again late.
+// TestPartitionFromUnreachableShardDoesNotFlap checks that a partition acquired through a registry request stays,
+// even if the client that caused the request retries late.
 func TestPartitionFromUnreachableShardDoesNotFlap(t *testing.T) {
 	withCluster(t, func(t *testing.T, w *testCluster) {
 		a, b := w.start("a"), w.start("b")
@@ -260,7 +255,7 @@ func TestPartitionFromUnreachableShardDoesNotFlap(t *testing.T) {
 		}
 		a.markDead(b)
 		b.markDead(a)
-		b.manager.Hold(t.Context(), p) //nolint:errcheck // it is a's, which b cannot reach
+		b.manager.Hold(t.Context(), p) //nolint:errcheck // a owns it, and b cannot reach a
 		membershiptest.Within(t, "a gives it up", 5*time.Second, func() bool { return len(a.manager.Held()) == 0 })
 		time.Sleep(5 * time.Second)
 		b.mustHold(p, 0)

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// TestHostAllowlist: no other host, no other port than the usual one, unless it is named.
+// TestHostAllowlist checks that only listed hosts are allowed, and only on the default port unless another is listed.
 func TestHostAllowlist(t *testing.T) {
 	hosts, bad := ParseHosts([]string{"ntfy.sh", "Ntfy.lan:2586", "10.0.0.0/8", "192.0.2.7:443", "[fd00::7]:80"})
 	if bad != "" {
@@ -35,7 +35,6 @@ func TestHostAllowlist(t *testing.T) {
 	}
 }
 
-// TestHostsMustResolveToPublicOrAllowedAddresses: public ones, and those that operators name.
 func TestHostsMustResolveToPublicOrAllowedAddresses(t *testing.T) {
 	hosts, _ := ParseHosts([]string{"ntfy.sh", "10.1.0.0/16", "192.168.1.5", "[::1]:2586"})
 	for _, c := range []struct {
@@ -55,7 +54,8 @@ func TestHostsMustResolveToPublicOrAllowedAddresses(t *testing.T) {
 	}
 }
 
-// TestPostSendsOneRequestToAllowedHost: once, as text, to the address that was checked when it was dialled, and no further.
+// TestPostSendsOneRequestToAllowedHost checks that the body is sent once and verbatim, that the address is checked
+// when dialling, and that redirects are not followed.
 func TestPostSendsOneRequestToAllowedHost(t *testing.T) {
 	var got []string
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -77,7 +77,7 @@ func TestPostSendsOneRequestToAllowedHost(t *testing.T) {
 		{allowed, "/topic", ""},
 		{allowed, "/secret", "403"},
 		{allowed, "/elsewhere", "307"},
-		{Hosts{names: []string{host}}, "/topic", "no public address"}, // as if it were a name that leads there
+		{Hosts{names: []string{host}}, "/topic", "no public address"}, // like a host name that resolves to loopback
 		{Hosts{}, "/topic", "an operator could allow it"},
 	} {
 		got = nil

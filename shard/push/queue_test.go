@@ -9,13 +9,14 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestQueueBatchesAndCancelsNotifications: what comes and what the person does, each with the second in which it happens. "late" is a message
-// that was stored two seconds before, and "due" asks for what the phone hears, after a pause of a minute.
+// TestQueueBatchesAndCancelsNotifications runs scripts of SECOND:EVENT steps. "call" queues a notification, "late"
+// queues one for a message stored two seconds earlier, "look" marks the user as active, and "due" collects the
+// notifications that are due after a delay of one minute.
 func TestQueueBatchesAndCancelsNotifications(t *testing.T) {
 	start := time.UnixMilli(1_800_000_000_000)
 	for name, c := range map[string]struct {
 		steps string
-		heard []int // messages in each notice
+		heard []int // number of messages in each notification
 	}{
 		"five within a minute":        {"0:call 10:call 20:call 40:call 59:call 59:due 60:due", []int{5}},
 		"once":                        {"0:call 60:due 61:due 200:due", []int{1}},
@@ -54,7 +55,6 @@ func TestQueueBatchesAndCancelsNotifications(t *testing.T) {
 	}
 }
 
-// TestWantsDirectMessagesAndMentionsInJoinedRooms: what is for them alone, and mentions where they take part.
 func TestWantsDirectMessagesAndMentionsInJoinedRooms(t *testing.T) {
 	facts := map[string]string{comms.FactRead: "go:7 tea:9", comms.FactRead + ".2": "zoo:1", comms.FactIgnored + "eve": "yes"}
 	for _, c := range []struct {
@@ -77,7 +77,8 @@ func TestWantsDirectMessagesAndMentionsInJoinedRooms(t *testing.T) {
 	}
 }
 
-// TestNotificationText have the texts, and the names of private rooms, only for who wants them, and no text looks like another line.
+// TestNotificationText checks that message text and private room names appear only if the user has opted in, and that
+// a message cannot forge another line.
 func TestNotificationText(t *testing.T) {
 	call := func(room, by, text string) comms.Call {
 		return comms.Call{User: "ada", Room: room, By: by, Text: Preview(text)}

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// waysTable says who can read and post in a public room, with registration open and closed. The answers are the same
-// over every way in. All accounts are new, so with registration closed only owners and members post.
+// waysTable says who can read and post in a public room, with registration open and closed. The results are the same
+// for every access method. All accounts are new, so with registration closed only owners and members post.
 //
 // The last column lists what happens to the user beforehand: an operator sets these values of comms.FactRole, and at
 // "drop" the user gives up her own role.
@@ -27,13 +27,13 @@ banned-muted    no    no    no      no      banned muted unmute
 unbanned-muted  yes   no    yes     no      member muted banned unban
 `
 
-// Guest is the user in the table of ways who has no account.
+// Guest is the user in waysTable who has no account.
 const Guest = "guest"
 
 // Drop is the step in which a user gives up her own role.
 const Drop = "drop"
 
-// User is a row of the table of ways.
+// User is a row of waysTable.
 type User struct {
 	Name  string
 	Steps []string // values of comms.FactRole, or Drop
@@ -41,7 +41,7 @@ type User struct {
 	answers []string
 }
 
-// Users returns the rows of the table of ways.
+// Users returns the rows of waysTable.
 func Users() (users []User) {
 	for _, line := range strings.Split(strings.TrimSpace(waysTable), "\n")[2:] {
 		cells := strings.Fields(line)
@@ -57,7 +57,7 @@ type Way struct {
 	AccountsOnly bool
 }
 
-// CheckWays has every user read and post over every way, and compares the results with the table.
+// CheckWays has every user read and post through every access method, and compares the results with waysTable.
 func CheckWays(t *testing.T, registrationClosed bool, ways ...Way) {
 	t.Helper()
 	for _, user := range Users() {

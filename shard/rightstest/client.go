@@ -19,7 +19,7 @@ type client struct {
 	seq    uint64   // sequence of the user's newest record
 }
 
-// connect connects a person of a role to the shard at addr.
+// connect logs in to the shard at addr as the user with a role.
 func (p *People) connect(addr, role string) *client {
 	p.t.Helper()
 	nc, err := net.Dial("tcp", addr)
@@ -40,7 +40,7 @@ func (p *People) connect(addr, role string) *client {
 	return by
 }
 
-// target returns the name of the user to whom this person tries to give a role.
+// target returns the name of the user to whom this client tries to give a role.
 func (by *client) target(role string) string { return "x" + role + "-by-" + by.role }
 
 // enter tries to join a room, and ignores the result. It does nothing if room is empty.
@@ -100,10 +100,10 @@ func (by *client) next() comms.Event {
 	return e
 }
 
-// answer waits for the answer to a command that was sent, as do returns it.
+// answer waits for the response to a command, and returns its error code, or "" on success.
 func (by *client) answer(command comms.Command) (code string) {
 	by.t.Helper()
-	var id string // of the record that is the answer
+	var id string // ID of the record that acknowledges the command
 	switch c := command.(type) {
 	case comms.SendMessage:
 		id = c.ID
@@ -114,7 +114,7 @@ func (by *client) answer(command comms.Command) (code string) {
 		switch e := by.next().(type) {
 		case comms.Error:
 			switch e.Code {
-			case comms.CodeReplaced: // no answer: the person was put out of a room
+			case comms.CodeReplaced: // not a response: the user was removed from a room
 			case comms.CodeJoined: // in the room already
 				return ""
 			default:

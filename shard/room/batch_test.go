@@ -6,7 +6,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// TestChangeIsBatchedSeparately: else a refusal of the change would refuse what is said in other rooms.
+// TestChangeIsBatchedSeparately matters because a rejected change would otherwise also fail the messages of other
+// rooms.
 func TestChangeIsBatchedSeparately(t *testing.T) {
 	r, effects, operator := Open("go", InitialState{}, Limits{}), Effects{}, &Person{Operator: true}
 	r.Propose(&effects, operator, roomlog.KindSet, "1", &Change{Decide: func(*roomlog.Record) (bool, error) { return true, nil }})

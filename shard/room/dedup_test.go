@@ -8,7 +8,7 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// TestIdleRoomShrinksDedupWindow: though it has members.
+// TestIdleRoomShrinksDedupWindow covers a room that still has members.
 func TestIdleRoomShrinksDedupWindow(t *testing.T) {
 	r, effects, ada := Open("go", InitialState{}, Limits{}), Effects{}, &Person{User: "ada"}
 	r.Enter(&effects, ada)
@@ -25,8 +25,8 @@ func TestIdleRoomShrinksDedupWindow(t *testing.T) {
 	}
 }
 
-// TestDedupHashesLongTexts: a hash tells whether an old message has come again, and the answer has the text all the
-// same.
+// TestDedupHashesLongTexts checks that a hash is enough to recognize a resend, and that the resend is still
+// acknowledged.
 func TestDedupHashesLongTexts(t *testing.T) {
 	s := newScenario(t, Limits{})
 	long := "a" + strings.Repeat("1", 2*maxKeptText)

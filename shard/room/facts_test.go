@@ -9,7 +9,7 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// TestRoomRetentionOverridesClusterDefault where the cluster has a time for all: owners decide first, and private rooms keep all.
+// TestRoomRetentionOverridesClusterDefault also checks that the cluster default does not apply to private rooms.
 func TestRoomRetentionOverridesClusterDefault(t *testing.T) {
 	set := map[string]string{comms.FactKeeps: "7200000"}
 	for name, c := range map[string]struct {

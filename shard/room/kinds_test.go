@@ -9,12 +9,11 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// registeredNames are the names that belong to somebody.
+// registeredNames is a fake account directory.
 type registeredNames []string
 
 func (o registeredNames) Claimed(name string) bool { return slices.Contains(o, name) }
 
-// TestGuestRecordsAreMarkedOnceNameIsRegistered: a guest has written them, and somebody else has claimed the name since.
 func TestGuestRecordsAreMarkedOnceNameIsRegistered(t *testing.T) {
 	for _, kind := range []roomlog.Kind{roomlog.KindMessage, roomlog.KindTopic, roomlog.KindChanged} {
 		for author, want := range map[roomlog.Record]bool{{User: "ada"}: true, {User: "ada", Own: true}: false, {User: "bob"}: false} {
@@ -31,8 +30,8 @@ func TestGuestRecordsAreMarkedOnceNameIsRegistered(t *testing.T) {
 	}
 }
 
-// TestUnknownRecordKindsAreSentAsMessages: a newer shard has written kinds that this version does not know. Everybody gets them as
-// messages in words, with the further fields.
+// TestUnknownRecordKindsAreSentAsMessages covers records written by a newer version. Clients receive their fallback
+// text and their extra fields.
 func TestUnknownRecordKindsAreSentAsMessages(t *testing.T) {
 	const fields = comms.Fields(`"kind":"poll","ends":5`)
 	for content, want := range map[string]comms.UserMessage{

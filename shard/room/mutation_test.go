@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// mutations are what the tests of this package hold. Each has a text of its file, which is there once, and what breaks the
-// rule in its place.
+// mutations lists the rules that this package's tests must enforce. Each entry has a text that occurs exactly once in
+// a source file, and a replacement that breaks the rule.
 var mutations = map[string]struct{ file, text, broken string }{
 	"order: after a refusal, later messages wait":        {"seat.go", "if s.rejections == nil {\n\t\treturn true", "if true {\n\t\treturn true"},
 	"order: what is queued behind a refusal is refused":  {"batch.go", "if len(unstored) > 0 {", "if len(unstored) < 0 {"},
@@ -41,7 +41,8 @@ var mutations = map[string]struct{ file, text, broken string }{
 	"limits: thirty changes a minute":                    {"edit.go", "return c.byUser[person.User] <= MaxChangesAMinute", "return true"},
 }
 
-// TestEveryRuleMutationIsCaught breaks one rule at a time, with PX_LONG=1: then another test of this package must fail.
+// TestEveryRuleMutationIsCaught checks that every mutation still applies. With PX_LONG=1 it applies each in turn, and
+// expects another test in this package to fail.
 func TestEveryRuleMutationIsCaught(t *testing.T) {
 	for name, rule := range mutations {
 		t.Run(name, func(t *testing.T) {

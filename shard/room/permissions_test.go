@@ -10,8 +10,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// TestFactsPerRoomAreLimited at most. Each can be changed and taken away then, and the room can be closed to
-// guests, or for ever.
+// TestFactsPerRoomAreLimited checks that, at the limit, existing facts can still be changed or removed, and the room
+// can still be restricted or closed.
 func TestFactsPerRoomAreLimited(t *testing.T) {
 	f, operator := Facts{Set: map[string]string{}}, &Person{Operator: true}
 	for i := range maxFacts {
@@ -34,8 +34,8 @@ func TestFactsPerRoomAreLimited(t *testing.T) {
 	}
 }
 
-// TestGuestCannotOwnRoom: anybody can use a name that nobody has claimed. Earlier versions made such names
-// owners, and they are still in rooms.
+// TestGuestCannotOwnRoom matters because anyone can use an unregistered name. Earlier versions granted the owner role
+// to such names, and those roles are still stored.
 func TestGuestCannotOwnRoom(t *testing.T) {
 	f := Facts{Room: "go", Set: map[string]string{"role.ada": comms.RoleOwner, "role.bob": comms.RoleOwner, "role.meg": comms.RoleMember, comms.FactGuests: "no"}}
 	operator, guest, ada, meg := &Person{User: "operator", Operator: true}, &Person{User: "ada"}, &Person{User: "ada", Key: "A"}, &Person{User: "meg"}
@@ -46,7 +46,7 @@ func TestGuestCannotOwnRoom(t *testing.T) {
 	}{
 		{guest, comms.Fact{Key: comms.FactClosed, Value: "yes"}, false, false},
 		{guest, comms.Fact{Key: "role.eve", Value: comms.RoleBanned}, false, false},
-		{guest, comms.Fact{Key: "role.ada"}, false, false}, // the role that the name has
+		{guest, comms.Fact{Key: "role.ada"}, false, false}, // dropping the name's own role
 		{meg, comms.Fact{Key: "role.meg"}, false, false},
 		{ada, comms.Fact{Key: comms.FactClosed, Value: "yes"}, false, true},
 		{ada, comms.Fact{Key: "role.ada"}, false, true},
@@ -67,8 +67,8 @@ func TestGuestCannotOwnRoom(t *testing.T) {
 	}
 }
 
-// TestNobodyBansThemselves, neither as an owner nor as an operator: nobody who does so means it. Another person of the same
-// name, as seen by the cluster's secret, can be banned.
+// TestNobodyBansThemselves covers owners and appointed operators, for whom a self-ban is always a mistake. The holder
+// of the cluster secret can ban a user who happens to have the same name.
 func TestNobodyBansThemselves(t *testing.T) {
 	f := Facts{Room: "go", Set: map[string]string{"role.ada": comms.RoleOwner, "role.bob": comms.RoleOwner}}
 	ada, inCharge, secret := &Person{User: "ada", Key: "A"}, &Person{User: "ada", Key: "A", Operator: true}, &Person{User: "ada", Operator: true}
@@ -85,7 +85,8 @@ func TestNobodyBansThemselves(t *testing.T) {
 	}
 }
 
-// TestAcceptedInvitationsDoNotCountTowardsLimits from others, or from the people that somebody ignores.
+// TestAcceptedInvitationsDoNotCountTowardsLimits checks that accepted invitations leave room for new invitations and
+// for ignored users.
 func TestAcceptedInvitationsDoNotCountTowardsLimits(t *testing.T) {
 	f := Facts{Set: map[string]string{}}
 	name := func(i int) string { return fmt.Sprintf("r~%08d", i) }
@@ -100,8 +101,8 @@ func TestAcceptedInvitationsDoNotCountTowardsLimits(t *testing.T) {
 	}
 }
 
-// TestInvitationSpamDoesNotDisplaceOlderAccounts: however many people invite somebody who is away, as often as they like, all who have
-// been in the cluster for longer get through, and stay.
+// TestInvitationSpamDoesNotDisplaceOlderAccounts floods an absent user with invitations. Invitations from accounts
+// older than the spammers' must be accepted and kept.
 func TestInvitationSpamDoesNotDisplaceOlderAccounts(t *testing.T) {
 	for strangers, each := range map[int]int{90: MaxOpenFromOne + 1, MaxOpen + 1: 1} {
 		f, open := Facts{Set: map[string]string{}}, map[string]int{}
@@ -138,7 +139,8 @@ func TestInvitationSpamDoesNotDisplaceOlderAccounts(t *testing.T) {
 	}
 }
 
-// TestPermissionsAreCheckedAtCommit of people as their messages and changes are stored, and not as they were when these came.
+// TestPermissionsAreCheckedAtCommit checks that the permissions in effect when a record is stored apply, not those at
+// the time it arrived.
 func TestPermissionsAreCheckedAtCommit(t *testing.T) {
 	runScenarios(t, Limits{}, map[string][2]string{
 		"a ban among messages":                  {"x1 a1 o=bob:banned x2 a2 x3 store", "1 1 [banned bob] x out x!2 x!3 2"},
@@ -152,7 +154,7 @@ func TestPermissionsAreCheckedAtCommit(t *testing.T) {
 	})
 }
 
-// TestPostingRestrictions where owners have decided about that, and where the cluster's door is closed to new people.
+// TestPostingRestrictions covers room settings, mutes, slow mode and closed registration.
 func TestPostingRestrictions(t *testing.T) {
 	runScenarios(t, Limits{}, map[string][2]string{
 		"names that are not new": {"o=guests:known store a1 y1 g1 store", "[lets nobody speak here whose name is new] y!1 g!1 1"},
@@ -168,7 +170,7 @@ func TestPostingRestrictions(t *testing.T) {
 	})
 }
 
-// TestTimedSanctionsExpire by themselves, and a later one not with an earlier one.
+// TestTimedSanctionsExpire also checks that the expiry of an earlier ban does not lift a later one.
 func TestTimedSanctionsExpire(t *testing.T) {
 	runScenarios(t, Limits{}, map[string][2]string{
 		"a ban":                    {"o=bob:banned o=until.bob:90s store minute x1 store minute store x2 store", "[banned bob] [lifts the ban on bob in 2 minutes] x!1 [lifted the ban on bob] 2"},
@@ -180,7 +182,8 @@ func TestTimedSanctionsExpire(t *testing.T) {
 	})
 }
 
-// TestWhoMayChangeMessages: their authors, if the name is their own, and owners and operators may delete.
+// TestWhoMayChangeMessages checks that authors with accounts may edit and delete, and that owners and operators may
+// only delete.
 func TestWhoMayChangeMessages(t *testing.T) {
 	runScenarios(t, Limits{}, map[string][2]string{
 		"the author":      {"a1 store a#1:x a#1:y a#1:y a#1: a#1: a#1:z store", "1 [edited #1] [edited #1] [deleted #1] a!"},
@@ -192,7 +195,7 @@ func TestWhoMayChangeMessages(t *testing.T) {
 	})
 }
 
-// TestEditsAreRateLimited are enough, and the count begins anew with each minute.
+// TestEditsAreRateLimited also checks that the count resets every minute.
 func TestEditsAreRateLimited(t *testing.T) {
 	s := newScenario(t, Limits{})
 	s.play("a1 store")
@@ -208,8 +211,8 @@ func TestEditsAreRateLimited(t *testing.T) {
 	}
 }
 
-// TestStaleExpiryDoesNotRevokeOwnerRole: a shard of an earlier version, which knows of no ends, may have made somebody an owner who was banned for a
-// time.
+// TestStaleExpiryDoesNotRevokeOwnerRole covers an older shard that does not know about expiry times, and that made a
+// temporarily banned user an owner.
 func TestStaleExpiryDoesNotRevokeOwnerRole(t *testing.T) {
 	facts := map[string]string{"role.ada": comms.RoleOwner, "until.ada": "5", "until.eve": "5"}
 	r := Open("go", InitialState{Info: roomlog.RoomInfo{Facts: facts}}, Limits{})
@@ -218,7 +221,8 @@ func TestStaleExpiryDoesNotRevokeOwnerRole(t *testing.T) {
 	}
 }
 
-// TestNobodyIsMutedInAPrivateRoom: without the role of a member people would be out.
+// TestNobodyIsMutedInAPrivateRoom checks that the mute is rejected: without the member role, the user would lose
+// access.
 func TestNobodyIsMutedInAPrivateRoom(t *testing.T) {
 	f := Facts{Room: "board~k3f9q2x7", Set: map[string]string{"role.ada": comms.RoleOwner, "role.bob": comms.RoleMember}}
 	err := f.allowedToSet(&Person{User: "ada", Key: "A"}, comms.Fact{Key: "role.bob", Value: comms.RoleMuted}, true)

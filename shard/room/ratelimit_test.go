@@ -10,8 +10,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// TestBotLoopIsThrottled: two users that only answer each other are slowed down until a third one speaks, and
-// the room's owners are mentioned.
+// TestBotLoopIsThrottled checks that two users who only answer each other are throttled until a third one posts, and
+// that the notice mentions the room's owners.
 func TestBotLoopIsThrottled(t *testing.T) {
 	past := InitialState{Info: roomlog.RoomInfo{Facts: map[string]string{"role.ada": comms.RoleOwner}}}
 	r, effects, now := Open("go", past, Limits{MessageRate: ratelimit.PerSecond(50, 5000)}), Effects{}, epoch
@@ -47,7 +47,8 @@ func TestBotLoopIsThrottled(t *testing.T) {
 	}
 }
 
-// TestSlowModeCountsMultipartMessageOnce, also if it has to wait. Parts of one that was refused are refused, too.
+// TestSlowModeCountsMultipartMessageOnce also covers a message that is throttled. If a message is rejected, so are
+// all its parts.
 func TestSlowModeCountsMultipartMessageOnce(t *testing.T) {
 	past := InitialState{Info: roomlog.RoomInfo{Facts: map[string]string{comms.FactSlow: "60"}}}
 	r, effects, now, eve := Open("go", past, Limits{MessageRate: ratelimit.PerSecond(50, 5000)}), Effects{}, epoch, &Person{User: "eve"}
@@ -81,7 +82,7 @@ func TestSlowModeCountsMultipartMessageOnce(t *testing.T) {
 	release(1)
 }
 
-// TestFactChangesAreRateLimited, but for operators: each costs a sync of the disk.
+// TestFactChangesAreRateLimited matters because each change costs a disk sync. Operators are exempt.
 func TestFactChangesAreRateLimited(t *testing.T) {
 	past := InitialState{Info: roomlog.RoomInfo{Facts: map[string]string{"role.ada": comms.RoleOwner}}}
 	r := Open("go", past, Limits{MessageRate: ratelimit.PerSecond(50, 5000)})
@@ -103,7 +104,6 @@ func TestFactChangesAreRateLimited(t *testing.T) {
 	}
 }
 
-// TestThrottledMessagesAreStoredInOrder: all of it is stored once, in its order.
 func TestThrottledMessagesAreStoredInOrder(t *testing.T) {
 	runScenarios(t, Limits{MessageRate: ratelimit.Limit{Burst: 2, Every: time.Second}}, map[string][2]string{
 		"others go on":                              {"a1 a2 a3 a4 x5 store second store x6 store second store", "1 2 5 3 6 4"},
@@ -114,7 +114,8 @@ func TestThrottledMessagesAreStoredInOrder(t *testing.T) {
 	})
 }
 
-// TestEmptyRoomStaysLoadedUntilRateLimitRecovers in which the room was empty: it stays open until the limit has recovered.
+// TestEmptyRoomStaysLoadedUntilRateLimitRecovers checks that a user cannot reset the rate limit by leaving the room
+// empty.
 func TestEmptyRoomStaysLoadedUntilRateLimitRecovers(t *testing.T) {
 	s := newScenario(t, Limits{MessageRate: ratelimit.Limit{Burst: 2, Every: time.Minute}})
 	s.play("a1 a2 store a<")

@@ -84,14 +84,14 @@ func TestReactionsHaveLimits(t *testing.T) {
 	}
 	now = now.Truncate(time.Minute).Add(time.Minute)
 	for i := range MaxChangesAMinute + 1 {
-		now = now.Add(-time.Minute / MaxChangesAMinute) // react adds it
+		now = now.Add(-time.Minute / MaxChangesAMinute) // cancels out the time that react adds
 		if code := react("bob", '🍀', i%2 == 0); (code == "") != (i < MaxChangesAMinute) {
 			t.Errorf("reaction %d in a minute: %q", i+1, code)
 		}
 	}
 }
 
-// codeOf returns the code of a refusal, "" for none.
+// codeOf returns the protocol error code of err, or "" if err is nil.
 func codeOf(err error) string {
 	if err == nil {
 		return ""

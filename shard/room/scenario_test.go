@@ -13,26 +13,26 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// epoch is when most tests take place.
+// epoch is the start time of most tests.
 var epoch = time.Unix(1e9, 0)
 
-// users are the people of scenes, by the letters of their connections. All but gus and gil have names of their own.
+// users maps the connection letters of scenarios to usernames. gus and gil are guests.
 var users = map[byte]string{'a': "ada", 'b': "ada", 'p': "pia", 'q': "pia", 'x': "bob", 'y': "cem", 'g': "gus", 'h': "gil", 'o': "operator"}
 
-// scenario is a room, the shard around it, and people who speak there.
+// scenario drives a room from a script, and stands in for the shard, storage and clients.
 type scenario struct {
 	t         *testing.T
 	room      *Room
 	effects   Effects
 	now       time.Time
 	users     map[byte]*Person // by connection
-	entered   map[byte]bool    // connections that were in the room
-	log       []roomlog.Record // what is stored of the room
+	entered   map[byte]bool    // connections that have joined at least once
+	log       []roomlog.Record // the room's stored records
 	appending []roomlog.Record // the batch that is being stored
-	unstored  map[byte]int64   // bytes of messages that wait, by connection
-	blocked   bool             // ada may not use her name any more
-	closed    bool             // the cluster's door is closed to cem
-	changes   int              // number of changes that people have wanted
+	unstored  map[byte]int64   // bytes of uncommitted messages, by connection
+	blocked   bool             // ada's account is blocked
+	closed    bool             // the registration policy does not let cem post
+	changes   int              // number of changes proposed
 	output    []string
 }
 
@@ -51,7 +51,7 @@ func (s *scenario) CheckPolicy(name, _ string) error {
 // Since implements Standing.
 func (s *scenario) Since(string) int64 { return 0 }
 
-// Age implements Standing: the name of cem is new.
+// Age implements Standing. Only cem's account is new.
 func (s *scenario) Age(name string) time.Duration {
 	if name == "cem" {
 		return time.Minute
@@ -59,22 +59,35 @@ func (s *scenario) Age(name string) time.Duration {
 	return 48 * time.Hour
 }
 
-// play has things happen, and returns what follows: "1" is a message that all get, "[banned bob]" a change, "a=1" the
-// answer to a repeat, "a-1" a refusal for now, "a!1" one for good, and "a out" the end of a seat. The steps are
+// play runs a script of space-separated steps, and returns the resulting effects.
 //
-//	a1            somebody says message 1; a1+ says it again, a1* with another text
-//	a=bob:owner   somebody gives a role, or takes it away without one; a=guests:no sets another fact, and
-//	              a=until.bob:50s one that is a time
-//	a#2:text      somebody edits record 2, or deletes it without a text
-//	a1:full       the partition is not to be had, or the log cannot be searched
-//	a> a< a~      somebody enters, as at the first message, leaves, or may be back within a minute
-//	batch         the shard begins to store what waits,
-//	ok refused    and the log has done so, or has not
-//	store         both, until nothing waits
-//	second minute time passes; later: a second, and the shard has not released yet what is held
-//	block         ada may not use her name any more
-//	door          the cluster's door is closed to cem
-//	forget        others have said so much that the room does not recognize messages any more
+// In the steps, "a" stands for any connection letter in users:
+//
+//	a1               send message 1; a1+ resends it, and a1* resends it with a different text
+//	a1:full          send message 1 while the partition is unavailable or the log cannot be searched
+//	a=bob:owner      grant a role; an empty role revokes it
+//	a=guests:no      set another fact; in a=until.bob:50s the value is a time from now
+//	a#2:text         edit record 2; an empty text deletes it
+//	a>               join, which a connection's first message also does
+//	a<               leave
+//	a~               disconnect, with a minute to return
+//	batch            begin appending the queued records
+//	ok, refused      complete that append with success or failure
+//	store            append batches until the queue is empty
+//	second, minute   advance time, release throttled messages and expire sanctions
+//	later            advance time by a second, and do nothing else
+//	block            block ada's account
+//	door             close registration, so that cem may not post
+//	forget           empty the dedup window
+//
+// The effects are:
+//
+//	1                message 1 was published
+//	[banned bob]     a change was published
+//	a=1              a resend was acknowledged as a duplicate
+//	a-1              message 1 was rejected with a retryable error
+//	a!1              message 1 was rejected permanently
+//	a out            the connection lost its seat
 func (s *scenario) play(steps string) string {
 	s.t.Helper()
 	s.output = nil
@@ -130,7 +143,7 @@ func (s *scenario) end(stored bool) {
 	if stored {
 		err = nil
 		for _, rec := range s.appending {
-			if rec.Seq <= uint64(len(s.log)) { // a message that has changed
+			if rec.Seq <= uint64(len(s.log)) { // replaces a changed message
 				s.log[rec.Seq-1] = rec
 			} else {
 				s.log = append(s.log, rec)
@@ -178,7 +191,7 @@ func (s *scenario) act(name byte, what string) {
 	s.submit(who, roomlog.Record{Kind: roomlog.KindMessage, User: who.User, ID: id, Content: fmt.Sprint(id, other)}, Resend{Again: again || other}, full)
 }
 
-// change does what request.setFact does.
+// change mirrors request.setFact in package shard.
 func (s *scenario) change(who *Person, what string) {
 	key, value, _ := strings.Cut(what[1:], ":")
 	change := &Change{}
@@ -202,7 +215,7 @@ func (s *scenario) change(who *Person, what string) {
 	s.room.Propose(&s.effects, who, roomlog.KindSet, fmt.Sprint("change", s.changes), change)
 }
 
-// submit does what speaker.submit does.
+// submit mirrors actor.submit in package shard.
 func (s *scenario) submit(who *Person, rec roomlog.Record, repeat Resend, full bool) {
 	if full && !repeat.Again {
 		if s.room.InOrder(&s.effects, who, rec.ID) {
@@ -226,7 +239,7 @@ func (s *scenario) submit(who *Person, rec roomlog.Record, repeat Resend, full b
 	}
 }
 
-// applyEffects does what partition.applyEffects does.
+// applyEffects mirrors partition.applyEffects in package shard.
 func (s *scenario) applyEffects() {
 	for _, e := range s.effects {
 		name := byte('?')
@@ -260,7 +273,7 @@ func (s *scenario) applyEffects() {
 	s.effects = s.effects[:0]
 }
 
-// rejectionMark tells a refusal for now from one for good.
+// rejectionMark returns "-" for a retryable error and "!" for a permanent one.
 func rejectionMark(err error) string {
 	if errors.Is(err, roomlog.ErrRefused) || comms.Retryable(comms.AsError(err).Code) {
 		return "-"
@@ -268,7 +281,7 @@ func rejectionMark(err error) string {
 	return "!"
 }
 
-// runScenarios plays each scene in a new room.
+// runScenarios plays each script in a new room, and compares its output with the expected one.
 func runScenarios(t *testing.T, limits Limits, all map[string][2]string) {
 	for name, c := range all {
 		t.Run(name, func(t *testing.T) {

@@ -2,8 +2,8 @@ package room
 
 import "testing"
 
-// TestMessagesKeepTheirOrderAndAppearOnce after refusals, lost connections and repeats. Nobody is out of the room for a
-// refusal. See scene.play.
+// TestMessagesKeepTheirOrderAndAppearOnce covers rejections, lost connections and resends. A rejection never removes
+// a user from the room. See scenario.play for the notation.
 func TestMessagesKeepTheirOrderAndAppearOnce(t *testing.T) {
 	runScenarios(t, Limits{}, map[string][2]string{
 		"the log refuses the first":              {"a1 batch a2 refused a3 a1+ a2+ a3+ store", "a-1 a-2 a-3 1 2 3"},

@@ -13,47 +13,46 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// formerMessages is how many messages the client has said in an earlier session.
+// formerMessages is the number of messages that the client sent in an earlier session.
 const formerMessages = 2
 
-// simulation is a random history of one client that says some messages in a room, of the shard around the
-// room, and of the log.
+// simulation is a random run of one client that posts to a room, the shard that hosts the room, and storage.
 type simulation struct {
 	*rand.Rand
-	events   []string // what has happened, for the report of a failure
-	settling bool     // nothing fails any more, and the client says nothing new
+	events   []string // trace for failure reports
+	settling bool     // no more failures and no new messages
 
 	room      *Room
 	effects   Effects
-	log       []roomlog.Record // what is stored of the room
+	log       []roomlog.Record // the room's stored records
 	appending []roomlog.Record // the batch that is being stored
 	now       time.Time
 
-	// The client, which has three connections at most, one after the other.
-	client      string        // id of the client program; "": it gives none
+	// The client's state. It uses up to three successive connections.
+	client      string        // client ID; "" if it sends none
 	connections []*connection // the last one is in use
-	messageIDs  []string      // ids of all messages that were not refused for good
-	repeats     int           // how many messages of its former session it has said again
-	outbox      []*unstored   // those that the client does not know to be stored, oldest first
-	inFlight    int           // how many of outbox were sent since the last refusal
-	newest      uint64        // sequence of the last record that the client has got
+	messageIDs  []string      // all messages that were not permanently rejected
+	repeats     int           // messages of the earlier session that it has resent
+	outbox      []*unstored   // unacknowledged messages, oldest first
+	inFlight    int           // outbox entries sent since the last rejection
+	newest      uint64        // sequence of the last record received
 }
 
-// unstored is a message that the client does not know to be stored.
+// unstored is a message that has not been acknowledged.
 type unstored struct {
 	comms.SendMessage
 	sent bool
 }
 
-// connection is one of the client's. The shard may read it late.
+// connection is one of the client's connections. The shard may still read it after the client has opened another.
 type connection struct {
 	who    *Person
-	unread []comms.SendMessage // what the shard has not read
-	resume func()              // what the session's reader does after it has waited; nil: it does not wait
-	events []event             // what the client has not read
+	unread []comms.SendMessage // not yet read by the shard
+	resume func()              // continues the session's blocked reader; nil if it is not blocked
+	events []event             // not yet read by the client
 }
 
-// event tells the client of a record, or of a message that was refused.
+// event is a record or a rejection that is sent to the client.
 type event struct {
 	id  string
 	seq uint64
@@ -62,7 +61,7 @@ type event struct {
 
 func (h *simulation) note(event ...any) { h.events = append(h.events, fmt.Sprintln(event...)) }
 
-// applyEffects does what partition.applyEffects does.
+// applyEffects mirrors partition.applyEffects in package shard.
 func (h *simulation) applyEffects() {
 	for _, t := range h.effects {
 		switch t.Type {
@@ -87,7 +86,7 @@ func (h *simulation) applyEffects() {
 	h.effects = h.effects[:0]
 }
 
-// connect has the client join the room over another connection.
+// connect has the client join the room over a new connection.
 func (h *simulation) connect() {
 	c := &connection{who: &Person{User: "ada", Client: h.client}}
 	c.who.Handle = c
@@ -100,8 +99,8 @@ func (h *simulation) connect() {
 	h.note("the client connects")
 }
 
-// send has the client send the next message, which may be a new one, or one of its former session that it does not
-// know to be stored.
+// send has the client send its next message, which may be new, a retry, or an unacknowledged message from its earlier
+// session.
 func (h *simulation) send() {
 	if h.repeats < formerMessages && !h.settling && h.IntN(8) == 0 {
 		h.outbox = append(h.outbox, &unstored{SendMessage: comms.SendMessage{ID: h.log[h.repeats].ID, Content: "x", Again: true}, sent: true})
@@ -124,14 +123,14 @@ func (h *simulation) send() {
 	h.note("the client sends", m.ID)
 }
 
-// receive has the client read events. If a message was refused for now, the client begins anew with the oldest.
+// receive has the client read events. After a retryable rejection, the client resends its outbox from the start.
 func (h *simulation) receive(events int) {
 	c := h.connections[len(h.connections)-1]
 	for ; events > 0 && len(c.events) > 0; events-- {
 		e := c.events[0]
 		c.events = c.events[1:]
 		switch {
-		case e.err == nil && e.seq <= h.newest+1: // else it answers a repeat, and comes once more
+		case e.err == nil && e.seq <= h.newest+1: // a later sequence acknowledges a resend, and is delivered again in order
 			h.newest = max(h.newest, e.seq)
 			h.finish(e.id)
 		case e.err == nil:
@@ -158,7 +157,7 @@ func (h *simulation) finish(id string) {
 	}
 }
 
-// read has the shard read the next message of a connection, or go on with the last one.
+// read has the shard resume a connection's blocked reader, or read its next message.
 func (h *simulation) read(c *connection) {
 	if goOn := c.resume; goOn != nil {
 		c.resume = nil
@@ -170,7 +169,7 @@ func (h *simulation) read(c *connection) {
 	}
 }
 
-// submit does what speaker.submit does. Where that waits, other things happen.
+// submit mirrors actor.submit in package shard. Other steps can run wherever that function would block.
 func (h *simulation) submit(c *connection, m comms.SendMessage) {
 	if h.settling || h.IntN(6) > 0 {
 		h.enqueue(c, m)
@@ -180,11 +179,11 @@ func (h *simulation) submit(c *connection, m comms.SendMessage) {
 		h.applyEffects()
 		return
 	}
-	c.resume = func() { // the partition was not to be had at once
+	c.resume = func() { // the partition was not immediately available
 		why := &comms.Error{Code: comms.CodeShutdown}
 		switch h.IntN(8) {
 		case 0:
-			why = &comms.Error{Code: comms.CodeNotAllowed} // so it may be stored later than others, if the client does not hear of this
+			why = &comms.Error{Code: comms.CodeNotAllowed} // if the client misses this rejection, the message may be stored out of order
 			h.messageIDs = slices.DeleteFunc(h.messageIDs, func(id string) bool { return id == m.ID })
 		case 1, 2, 3:
 			h.enqueue(c, m)
@@ -194,7 +193,7 @@ func (h *simulation) submit(c *connection, m comms.SendMessage) {
 	}
 }
 
-// reject does what actor.rejectUnqueued does.
+// reject mirrors actor.rejectUnqueued in package shard.
 func (h *simulation) reject(c *connection, m comms.SendMessage, why *comms.Error) {
 	h.note("the shard does not queue", m.ID, why.Code)
 	if comms.Retryable(why.Code) && h.room.Has(c.who) {
@@ -231,7 +230,7 @@ func (h *simulation) enqueue(c *connection, m comms.SendMessage) {
 	}
 }
 
-// commit begins an append, or ends the one that is under way.
+// commit begins an append, or completes the one in flight.
 func (h *simulation) commit() {
 	if len(h.appending) == 0 {
 		h.appending = h.room.BeginBatch(&h.effects, nil, 256, 1, 0)
@@ -242,7 +241,7 @@ func (h *simulation) commit() {
 	var stored []bool
 	switch outcome := h.IntN(6); {
 	case h.settling || outcome > 2:
-	case outcome == 2: // the log did not answer, but has the records
+	case outcome == 2: // stored, but the response was lost
 		err, stored = roomlog.ErrUnknown, slices.Repeat([]bool{true}, len(h.appending))
 	default:
 		err = &comms.Error{Code: comms.CodeStorage}
@@ -256,8 +255,8 @@ func (h *simulation) commit() {
 	h.applyEffects()
 }
 
-// move has another shard open the room, to which the client goes. The last owner has left the newest records, or has
-// crashed, perhaps while it stored a batch.
+// move reopens the room on another shard and reconnects the client. The previous owner has either handed over its
+// tail or crashed, possibly during an append.
 func (h *simulation) move() {
 	past := InitialState{Away: map[string]time.Time{"ada": h.now.Add(time.Second)}}
 	if h.IntN(2) == 0 {
@@ -283,8 +282,8 @@ func (h *simulation) move() {
 	h.connect()
 }
 
-// forget has the room forget what is stored, as if others had said much. The shard can then not recognize a
-// message that it reads from a former connection for the first time: see Enter.
+// forget empties the dedup window, as if other users had posted many messages. It does nothing while a client without
+// an ID has unread messages on an old connection, because the shard could then not recognize them: see Room.Enter.
 func (h *simulation) forget() {
 	for _, c := range h.connections[:len(h.connections)-1] {
 		if h.client == "" && (c.resume != nil || len(c.unread) > 0) {
@@ -295,7 +294,7 @@ func (h *simulation) forget() {
 	h.note("the room forgets what is stored")
 }
 
-// releaseHeld lets a second pass.
+// releaseHeld advances time by a second, and releases the throttled messages that are due.
 func (h *simulation) releaseHeld() {
 	h.now = h.now.Add(time.Second)
 	h.room.Release(&h.effects, h.now, false, func(*Person) error { return nil })
@@ -323,7 +322,7 @@ func (h *simulation) step() {
 	}
 }
 
-// settle lets everything end well: the client goes on until it has no more to send.
+// settle stops injecting failures, and runs until the client has nothing left to send.
 func (h *simulation) settle() {
 	h.settling = true
 	for range 10 {
@@ -343,7 +342,7 @@ func (h *simulation) settle() {
 	}
 }
 
-// lowRateLimit has people speak so slowly that messages are held.
+// lowRateLimit is low enough that messages get throttled.
 var lowRateLimit = Limits{MessageRate: ratelimit.Limit{Burst: 3, Every: time.Second}}
 
 func idsOf(records []roomlog.Record) (ids []string) {
@@ -353,8 +352,8 @@ func idsOf(records []roomlog.Record) (ids []string) {
 	return ids
 }
 
-// TestRandomFailuresPreserveMessageOrder in random histories: each is stored once, in the order in which the client has
-// said them, unless it was refused for good.
+// TestRandomFailuresPreserveMessageOrder checks that every message that is not permanently rejected is stored once,
+// in the order in which the client sent it.
 func TestRandomFailuresPreserveMessageOrder(t *testing.T) {
 	for seed := range uint64(3000) {
 		h := &simulation{Rand: rand.New(rand.NewPCG(seed, 0)), now: epoch, room: Open("go", InitialState{Head: roomlog.Position{Seq: formerMessages, Epoch: 1}}, lowRateLimit)}

@@ -22,7 +22,7 @@ func describe(f *Facts) string {
 	return text
 }
 
-// TestRoleAndSanctionAreIndependent plays scenes in which x is bob, and compares his facts afterwards.
+// TestRoleAndSanctionAreIndependent plays scenarios in which x is bob, and compares his facts afterwards.
 func TestRoleAndSanctionAreIndependent(t *testing.T) {
 	const minute = " store minute store "
 	for name, c := range map[string][2]string{
@@ -107,7 +107,8 @@ func TestStatusLeftByOlderShardIsIgnored(t *testing.T) {
 	}
 }
 
-// TestWhoMayClose plays scenes in which i is ada with the powers of an appointed operator. Then bob tries to close.
+// TestWhoMayClose plays scenarios in which i is ada with the powers of an appointed operator. Then bob tries to close
+// the room.
 func TestWhoMayClose(t *testing.T) {
 	for steps, want := range map[string]bool{
 		"o=bob:owner":                                          true,

@@ -10,15 +10,15 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// TestDeletingTopicRestoresPreviousOne when the present one is deleted: the newest of somebody else.
+// TestDeletingTopicRestoresPreviousOne checks that the room falls back to the newest topic that another user set.
 func TestDeletingTopicRestoresPreviousOne(t *testing.T) {
 	const unchanged = "as it is"
 	for name, c := range map[string]struct {
-		topics  string // who has set which, the creation first; px gives former ones back, and a dash is deleted
-		by      string // who deletes
-		deletes string // which of them, without the creation
-		want    string // description afterwards
-		all     string // what is deleted then
+		topics  string // USER:TOPIC records, the creation first; px restores topics, and "-" is a deleted one
+		by      string // the user who deletes
+		deletes string // sequences to delete; the creation is 0
+		want    string // the topic afterwards
+		all     string // sequences that end up deleted
 	}{
 		"a vandal's":                        {"ada:tea bob:pie eve:spam", "ada", "2", "pie", "2"},
 		"several of a vandal's":             {"ada:tea eve:spam bob:pie eve:spam eve:ham", "operator", "4", "pie", "4"},
@@ -77,7 +77,8 @@ func TestDeletingTopicRestoresPreviousOne(t *testing.T) {
 	}
 }
 
-// TestWhoMayDeleteTopics: who has set them with a key, owners and operators. What px has given back is nobody's.
+// TestWhoMayDeleteTopics checks that authenticated authors, owners and operators may delete a topic. A topic that px
+// has restored belongs to no user.
 func TestWhoMayDeleteTopics(t *testing.T) {
 	f := Facts{Room: "go", Set: map[string]string{"role.olga": comms.RoleOwner}}
 	kept := Facts{Room: "go", Set: map[string]string{"role.olga": comms.RoleOwner, comms.FactTopics: "owners"}}
