@@ -64,7 +64,7 @@ func TestCloseReadsUntilShardDisconnects(t *testing.T) {
 			t.Error("the shard was hung up on")
 		}
 		if got := commands[comms.SendMessage](c); len(got) != len(ids) {
-			t.Errorf("%d of %d messages were heard", len(got), len(ids))
+			t.Errorf("the shard received %d of %d messages", len(got), len(ids))
 		}
 		if got := len(commands[comms.JoinRoom](c)); got != 1 {
 			t.Errorf("the room was joined %d times", got)
@@ -113,12 +113,12 @@ func TestCloseAccountsForEveryMessage(t *testing.T) {
 				}
 				for _, p := range s.Unacknowledged() {
 					if !want[p.ID] {
-						t.Errorf("%s is told of twice", p.ID)
+						t.Errorf("%s was reported twice", p.ID)
 					}
 					delete(want, p.ID)
 				}
 				if len(want) > 0 {
-					t.Errorf("nobody knows what became of %v", want)
+					t.Errorf("no outcome was reported for %v", want)
 				}
 			})
 		})
@@ -154,7 +154,7 @@ func TestClosedSessionKeepsUserAndUnacknowledged(t *testing.T) {
 		t.Fatal(err)
 	}
 	if user := s.User(); user != "guest" {
-		t.Errorf("it was of %q", user)
+		t.Errorf("got user %q, want guest", user)
 	}
 	left := s.Unacknowledged()
 	if len(left) != 2 || left[0].ID != ids[0] || left[1].ID != ids[1] {
@@ -203,7 +203,7 @@ func TestCloseSendsQuit(t *testing.T) {
 		}
 		c.waitForDisconnects()
 		if n := len(commands[comms.Quit](c)); n != 1 {
-			t.Errorf("quit was said %d times", n)
+			t.Errorf("quit was sent %d times, want 1", n)
 		}
 	}, "s1")
 }

@@ -104,14 +104,14 @@ func TestSessionStaysWithItsCluster(t *testing.T) {
 					}
 				}
 				if heard := len(commands[comms.JoinRoom](c.second)) + len(commands[comms.Locate](c.second)) + len(commands[comms.SendMessage](c.second)); heard > 0 {
-					t.Errorf("the other one heard of it: %+v", commands[comms.Command](c.second))
+					t.Errorf("the second cluster received %+v", commands[comms.Command](c.second))
 				}
 				c.restore()
 				if m := next[client.Message](t, s); m.Content != "meant for the first" || !m.Mine {
 					t.Errorf("got %+v", m)
 				}
 				if sent := commands[comms.SendMessage](c.first); len(sent) == 0 {
-					t.Error("the first heard nothing")
+					t.Error("the first cluster received no message")
 				}
 			})
 		})

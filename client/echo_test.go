@@ -58,7 +58,7 @@ func TestEchoExampleRepliesExactlyOnce(t *testing.T) {
 				synctest.Wait()
 				kill()
 				if err := <-ended; !errors.Is(err, context.Canceled) {
-					t.Errorf("it ended with %v", err)
+					t.Errorf("got error %v", err)
 				}
 				var got []string
 				for _, m := range commands[comms.SendMessage](c) {
@@ -68,7 +68,7 @@ func TestEchoExampleRepliesExactlyOnce(t *testing.T) {
 					}
 				}
 				if !slices.Equal(got, test.want) {
-					t.Errorf("it answered %q, want %q", got, test.want)
+					t.Errorf("echoed %q, want %q", got, test.want)
 				}
 			})
 		})

@@ -24,6 +24,6 @@ func TestEmptyEditIsRejected(t *testing.T) {
 		}
 	}
 	if asked := commands[comms.SetFact](c); len(asked) != 0 {
-		t.Errorf("the shard heard %+v", asked)
+		t.Errorf("the shard received %+v", asked)
 	}
 }

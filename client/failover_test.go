@@ -41,7 +41,7 @@ func TestUnresponsiveShardIsReportedToRouter(t *testing.T) {
 		select {
 		case <-told:
 		case err := <-joined:
-			t.Fatalf("it was joined, and the router was not told: %v", err)
+			t.Fatalf("Join returned before the shard was reported to the router: %v", err)
 		}
 		c.set(func() { c.owner["go"], c.guess, c.intercept = "s1", "s1", nil })
 		start := time.Now()
@@ -50,7 +50,7 @@ func TestUnresponsiveShardIsReportedToRouter(t *testing.T) {
 			t.Fatal(err)
 		}
 		if took := time.Since(start); took > 1500*time.Millisecond {
-			t.Errorf("it took %s from the router's word to the join", took)
+			t.Errorf("the join finished %s after the router's announcement", took)
 		}
 	}, "s1", "s2")
 }
@@ -79,7 +79,7 @@ func TestRejectedReportDoesNotConsumeNextResponse(t *testing.T) {
 			t.Fatal(err)
 		}
 		if took := time.Since(start); took > 1500*time.Millisecond {
-			t.Errorf("the room was away for %s: an answer was taken for another", took)
+			t.Errorf("the room was unavailable for %s: responses were mismatched", took)
 		}
 	}, "s1", "s2")
 }

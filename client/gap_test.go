@@ -87,7 +87,7 @@ func TestPermanentGapIsRetriedWithBackoff(t *testing.T) {
 					}
 				}
 				if err := s.Join(t.Context(), "go", nil); err != nil {
-					t.Errorf("joined anew: %v", err)
+					t.Errorf("rejoin: %v", err)
 				}
 			}, "s1")
 		})

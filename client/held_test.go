@@ -48,7 +48,7 @@ func TestHeldEventReportsLastingRejection(t *testing.T) {
 						t.Errorf("got %+v", held)
 					}
 					if took := time.Since(began); took < time.Second || took > 2*time.Second {
-						t.Errorf("told after %s", took)
+						t.Errorf("reported after %s", took)
 					}
 				}
 				var told []client.Held
@@ -61,7 +61,7 @@ func TestHeldEventReportsLastingRejection(t *testing.T) {
 					}
 				}
 				if test.told && (len(told) != 1 || told[0].Err != nil) || !test.told && len(told) > 0 {
-					t.Errorf("told %+v", told)
+					t.Errorf("got %+v", told)
 				}
 			}, "s1")
 		})
@@ -134,11 +134,11 @@ func TestCancelledSendIsDroppedOrUnacknowledged(t *testing.T) {
 				defer cancel()
 				m, err := s.Send(ctx, "go", "x")
 				if !errors.Is(err, context.DeadlineExceeded) {
-					t.Errorf("it ended with %v", err)
+					t.Errorf("got error %v", err)
 				}
 				left := s.Unacknowledged()
 				if sent && (m.ID == "" || len(left) != 1 || left[0].ID != m.ID) || !sent && (m.ID != "" || len(left) > 0) {
-					t.Errorf("it is %q, and left are %+v", m.ID, left)
+					t.Errorf("got ID %q, unacknowledged %+v", m.ID, left)
 				}
 			}, "s1")
 		})

@@ -69,7 +69,7 @@ func TestResendAfterCutLowersSeen(t *testing.T) {
 		acknowledged(t, s, 2, ids)
 		sent := commands[comms.SendMessage](c)
 		if last := sent[len(sent)-1]; !last.Again || last.Seen != 1 {
-			t.Errorf("the repeat says %+v", last)
+			t.Errorf("resent %+v", last)
 		}
 	}, "s1")
 }

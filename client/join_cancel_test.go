@@ -48,7 +48,7 @@ func TestCancelledJoinBehindCreateLeavesRoom(t *testing.T) {
 		c.set(func() { c.records["go"] = []comms.Record{{Seq: 1, Epoch: 1, User: "bob", ID: "x"}} })
 		acknowledged(t, s, 2, post(t, s, 1))
 		if left := commands[comms.LeaveRoom](c); !slices.Contains(left, comms.LeaveRoom{Room: "tea"}) {
-			t.Errorf("ada stays in #tea, which she is not in")
+			t.Errorf("the client did not leave #tea after the cancelled join")
 		}
 		var refused *client.RefusedError
 		select {
@@ -57,7 +57,7 @@ func TestCancelledJoinBehindCreateLeavesRoom(t *testing.T) {
 				t.Errorf("Create: %v", err)
 			}
 		case <-asked:
-			t.Error("Create has not had its answer, and asks again")
+			t.Error("Create missed its response and retried")
 		}
 	}, "s1")
 }

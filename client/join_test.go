@@ -65,7 +65,7 @@ func TestJoinFailsWhenEveryTicketIsExpired(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 	if _, err := s.History(ctx, comms.History{Room: "go", Limit: 1}); !errors.As(err, &refused) || refused.Code != comms.CodeExpired {
-		t.Errorf("a question: %v", err)
+		t.Errorf("request: %v", err)
 	}
 }
 
@@ -255,7 +255,7 @@ func TestAbandonedJoinIsUndone(t *testing.T) {
 				}
 				cluster.mu.Unlock()
 				if !reflect.DeepEqual(got, c.want) {
-					t.Errorf("heard %+v, want %+v", got, c.want)
+					t.Errorf("received %+v, want %+v", got, c.want)
 				}
 			}, "s1")
 		})

@@ -41,7 +41,7 @@ func TestRejectedLeaveStillLeavesRoom(t *testing.T) {
 					t.Errorf("left with %v", left.Err)
 				}
 				if said := len(commands[comms.LeaveRoom](c)); said != want {
-					t.Errorf("it was said %d times, want %d", said, want)
+					t.Errorf("leave sent %d times, want %d", said, want)
 				}
 			}, "s1")
 		})

@@ -69,7 +69,7 @@ func TestRevokedLoginFailsAllCalls(t *testing.T) {
 			tries := len(commands[comms.Hello](c))
 			time.Sleep(time.Minute)
 			if more := len(commands[comms.Hello](c)) - tries; more != 0 {
-				t.Errorf("it has tried %d times since", more)
+				t.Errorf("%d more login attempts, want 0", more)
 			}
 		}, "s1")
 	}

@@ -39,7 +39,7 @@ func TestLoopVisitsOnlyDirtyRoomsBetweenFullScans(t *testing.T) {
 	} {
 		step.change()
 		if n := len(s.dirty.rooms); n != step.listed {
-			t.Errorf("step %d, %s: the agenda has %d rooms, want %d: %v", i+1, step.about, n, step.listed, slices.Collect(maps.Keys(s.dirty.rooms)))
+			t.Errorf("step %d, %s: %d dirty rooms, want %d: %v", i+1, step.about, n, step.listed, slices.Collect(maps.Keys(s.dirty.rooms)))
 		}
 		s.dirty.step(s.rooms, now)
 		if pause := s.dirty.nextDelay(s.rooms, now); pause != step.nextDelay {

@@ -33,7 +33,7 @@ func TestMessagesSurviveRoomMove(t *testing.T) {
 			joins := commands[comms.JoinRoom](c)
 			last := joins[len(joins)-1]
 			if last.After == nil || last.After.Seq < 5 || last.After.Epoch == 0 {
-				t.Errorf("it joined again from %+v", last.After)
+				t.Errorf("rejoined after %+v", last.After)
 			}
 		})
 	}
@@ -92,7 +92,7 @@ func TestStaleRedirectIsIgnored(t *testing.T) {
 		defer c.mu.Unlock()
 		for _, h := range c.received[before:] {
 			if _, joins := h.command.(comms.JoinRoom); joins && h.server == "s1" {
-				t.Error("it followed an older word to s1")
+				t.Error("the client followed a stale redirect to s1")
 			}
 		}
 	}, "s1", "s2")

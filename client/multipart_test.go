@@ -52,7 +52,7 @@ func TestMultipartMessageRoundTrip(t *testing.T) {
 			t.Fatalf("%s: %d messages are read", name, len(read))
 		}
 		if to, _, _ := read[0].Answer(); to.Seq != p.Answers {
-			t.Errorf("%s: it answers #%d, want #%d", name, to.Seq, p.Answers)
+			t.Errorf("%s: replies to #%d, want #%d", name, to.Seq, p.Answers)
 		}
 	}
 }

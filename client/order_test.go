@@ -120,7 +120,7 @@ func nextSendResult(t *testing.T, s *client.Session) client.Event {
 				return e
 			}
 		case <-deadline:
-			t.Fatal("nothing came")
+			t.Fatal("timed out waiting for an event")
 		}
 	}
 }

@@ -29,7 +29,7 @@ func TestRoomLinkReportsOutageCauseOnce(t *testing.T) {
 			link := next[client.RoomLink](t, s)
 			if errors.As(link.Err, &refused) && refused.Code == comms.CodeNoShard && link.State == client.LinkReconnecting {
 				if told == 1 {
-					t.Error("nothing was told when the shard was lost")
+					t.Error("no event was sent when the shard was lost")
 				}
 				break
 			}
@@ -43,7 +43,7 @@ func TestRoomLinkReportsOutageCauseOnce(t *testing.T) {
 		for e := range s.Events() {
 			switch e := e.(type) {
 			case client.RoomLink:
-				t.Errorf("told again: %+v", e)
+				t.Errorf("reported again: %+v", e)
 			case client.Left:
 				return
 			}

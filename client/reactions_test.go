@@ -31,16 +31,16 @@ func TestReactionIsSentAsOneEmoji(t *testing.T) {
 			t.Errorf("sent %+v", got)
 		}
 		if err := s.TakeBack(t.Context(), "go", 7, "👍"); err == nil {
-			t.Error("an older shard has done it")
+			t.Error("TakeBack succeeded on an older shard")
 		}
 		if got := <-sent; got.Key != "m.7-👍" {
 			t.Errorf("sent %+v", got)
 		}
 		if err := s.React(t.Context(), "go", 7, "lgtm"); !errors.As(err, &refused) || refused.Code != comms.CodeBadContent {
-			t.Errorf("a word: %v", err)
+			t.Errorf("non-emoji reaction: %v", err)
 		}
 		if len(sent) > 0 {
-			t.Errorf("a word was sent: %+v", <-sent)
+			t.Errorf("a non-emoji reaction was sent: %+v", <-sent)
 		}
 	}, "s1")
 }

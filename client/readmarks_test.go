@@ -49,7 +49,7 @@ func TestOnlyClientDoesNotSendReadMarks(t *testing.T) {
 			if step.clients > 0 {
 				c.shards["s1"].broadcast(comms.FactTold{Room: personal, Key: comms.FactRead, Clients: step.clients})
 				if told := next[client.FactTold](t, s); told.Clients != step.clients {
-					t.Errorf("step %d: told %+v", i+1, told)
+					t.Errorf("step %d: got %+v", i+1, told)
 				}
 			}
 			if err := s.TellRead(t.Context(), comms.Marks{"go": {Read: 7}}); err != nil {
@@ -58,10 +58,10 @@ func TestOnlyClientDoesNotSendReadMarks(t *testing.T) {
 			if step.hears {
 				heard++
 			} else if told := next[client.FactTold](t, s); told.Fact.Value != "go:7" {
-				t.Errorf("step %d: the program hears %+v", i+1, told)
+				t.Errorf("step %d: the program received %+v", i+1, told)
 			}
 			if n := len(commands[comms.SetFact](c)); n != heard {
-				t.Fatalf("step %d, %s: the shard has heard %d commands, want %d", i+1, step.about, n, heard)
+				t.Fatalf("step %d, %s: the shard received %d commands, want %d", i+1, step.about, n, heard)
 			}
 		}
 	}, "s1")

@@ -120,10 +120,10 @@ func TestHistoryRejectionDoesNotFailPendingJoin(t *testing.T) {
 				t.Errorf("joined: %v", err)
 			}
 		case <-time.After(time.Second):
-			t.Error("the answer to the join was taken by nobody")
+			t.Error("Join did not receive its response")
 		}
 		if n := len(commands[comms.JoinRoom](c)); n != 1 {
-			t.Errorf("it was joined %d times", n)
+			t.Errorf("joined %d times, want 1", n)
 		}
 	}, "s1")
 }

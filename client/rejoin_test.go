@@ -40,7 +40,7 @@ func checkRejoinAfterError(t *testing.T, code string) {
 			t.Errorf("joined by %+v", joins)
 		}
 		if n := len(commands[comms.Hello](c)); n != before {
-			t.Errorf("%d connections for it", n-before)
+			t.Errorf("%d new connections, want 0", n-before)
 		}
 	}, "s1")
 }

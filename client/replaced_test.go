@@ -36,7 +36,7 @@ func TestReplacedWithMessagesInFlightKeepsConnection(t *testing.T) {
 			switch e := (<-s.Events()).(type) {
 			case client.RoomLink:
 				if e.Room == "tea" && e.State == client.LinkReconnecting {
-					t.Fatalf("#tea is lost with it: %v", e.Err)
+					t.Fatalf("#tea was disconnected too: %v", e.Err)
 				}
 			case client.Message:
 				if e.ID == ids[0] {

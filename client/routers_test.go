@@ -203,7 +203,7 @@ func TestConnectFailsClearly(t *testing.T) {
 	} {
 		// These fail before dialling, which would retry until the context ends.
 		if _, err := client.Connect(t.Context(), opts); err == nil {
-			t.Errorf("%s: it is connected", what)
+			t.Errorf("%s: Connect succeeded, want an error", what)
 		}
 	}
 	var refused *client.RefusedError

@@ -19,7 +19,7 @@ func storedSince(t *testing.T, c *fakeCluster, s *client.Session, back *time.Tim
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	took := time.Since(*back)
-	t.Logf("it was stored %s after the client was sent back", took)
+	t.Logf("stored %s after the redirect", took)
 	return took
 }
 
@@ -33,9 +33,9 @@ func storedAfterPush(t *testing.T, c *fakeCluster, s *client.Session, to string)
 		t.Fatal(err)
 	}
 	took := time.Since(start)
-	t.Logf("it was stored %s after the router's word", took)
+	t.Logf("stored %s after the router's announcement", took)
 	if took > 1500*time.Millisecond {
-		t.Error("it waited for a shard of which a router said that it is gone")
+		t.Error("the client waited for a shard that a router reported as failed")
 	}
 }
 
@@ -59,7 +59,7 @@ func TestRedirectToUnresponsiveShardTimesOutQuickly(t *testing.T) {
 		}
 		c.mu.Unlock()
 		if took := storedSince(t, c, s, &back); took > 2*time.Second {
-			t.Error("it waited for a shard from which it had just fled")
+			t.Error("the client waited for a shard that it had just abandoned")
 		}
 		// The room moves back to s1 while the old connection still hangs.
 		c.mu.Lock()
@@ -104,7 +104,7 @@ func TestWelcomeDoesNotClearSuspectShard(t *testing.T) {
 		}
 		c.mu.Unlock()
 		if took := storedSince(t, c, s, &back); took > 2*time.Second {
-			t.Error("a greeting was taken for an answer")
+			t.Error("the welcome was treated as a sign of recovery")
 		}
 	}, "s1", "s2")
 }
@@ -192,7 +192,7 @@ func TestRejectionDoesNotDelayFailover(t *testing.T) {
 		took := time.Since(start)
 		t.Logf("it was stored after %s", took)
 		if took > 2200*time.Millisecond {
-			t.Error("a refusal put off the question where the room is")
+			t.Error("the rejection delayed locating the room")
 		}
 	}, "s1", "s2")
 }

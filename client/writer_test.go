@@ -96,7 +96,7 @@ func TestStalledShardBlocksOnlyItsOwnRooms(t *testing.T) {
 		select {
 		case <-posted:
 		default:
-			t.Error("posting to it stands still")
+			t.Error("posting to the stalled shard blocks")
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
@@ -113,7 +113,7 @@ func TestStalledShardBlocksOnlyItsOwnRooms(t *testing.T) {
 				}
 				said[m.Room]++
 			case <-ctx.Done():
-				t.Fatalf("it heard %v", said)
+				t.Fatalf("timed out; received per room: %v", said)
 			}
 		}
 	})
@@ -130,7 +130,7 @@ func TestStalledConnectionIsClosedWhenQueueFills(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
 		for i := range 4000 {
-			c.wg.Go(func() { s.Create(ctx, fmt.Sprint("room-", i), strings.Repeat("x", comms.MaxDescription)) }) //nolint:errcheck // ended below
+			c.wg.Go(func() { s.Create(ctx, fmt.Sprint("room-", i), strings.Repeat("x", comms.MaxDescription)) }) //nolint:errcheck // cancelled when the test ends
 		}
 		if at := next[client.RoomLink](t, s); at.State != client.LinkReconnecting || time.Since(start) > time.Second {
 			t.Errorf("after %s: %+v", time.Since(start), at)

@@ -74,7 +74,7 @@ func TestCheckSignerRejectsDroppedSecret(t *testing.T) {
 		}
 	}
 	if err := keys.CheckSigner(Signer{}); err != nil || keys.Version() != before+2 {
-		t.Errorf("who needs no secret: %v; version %d after %d", err, keys.Version(), before)
+		t.Errorf("zero signer: %v; version %d after %d", err, keys.Version(), before)
 	}
 }
 

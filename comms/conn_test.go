@@ -134,7 +134,7 @@ func TestClientWaitsForSlowLine(t *testing.T) {
 			t.Errorf("got %v, %v", e, err)
 		}
 		if conn.Reads() == 0 {
-			t.Error("nothing came, it says")
+			t.Error("Reads returned 0")
 		}
 		began := time.Now() // one byte of the next line is still to come
 		var e *Error
@@ -186,7 +186,7 @@ func TestIdleTimeoutsAreBatched(t *testing.T) {
 				t.Error("a buffer is kept")
 			}
 			if !time.Now().Equal(time.Now().Truncate(step)) {
-				t.Errorf("told at %s, within a step", time.Now())
+				t.Errorf("timed out at %s, not at a step boundary", time.Now())
 			}
 			client.Close()
 			server.Close()
@@ -301,7 +301,7 @@ func FuzzTicket(f *testing.F) {
 	f.Add("1.client.ada.5.")
 	f.Fuzz(func(t *testing.T, ticket string) {
 		if err := keys.Check(ticket, AsClient, "eve", time.Unix(0, 0)); err == nil {
-			t.Fatalf("%q was taken for eve's", ticket)
+			t.Fatalf("%q was accepted as eve's ticket", ticket)
 		}
 	})
 }
@@ -314,11 +314,11 @@ func FuzzNames(f *testing.F) {
 		ok := CheckRoomName(s) == nil && !IsPrivate(s)
 		for _, r := range s {
 			if ok && !strings.ContainsRune("abcdefghijklmnopqrstuvwxyz0123456789-", r) {
-				t.Fatalf("%q was taken for a room name", s)
+				t.Fatalf("%q was accepted as a room name", s)
 			}
 		}
 		if CheckContent(s) == nil && strings.ContainsAny(s, "\x00\x1b\r\x7f\u009b") {
-			t.Fatalf("%q was taken for content", s)
+			t.Fatalf("%q was accepted as content", s)
 		}
 	})
 }
@@ -333,7 +333,7 @@ func TestBlankMessageIsAcceptedButBlankEditIsNot(t *testing.T) {
 		line := `{"_ct":"send_message","r":"go","id":"a","c":"` + strings.NewReplacer("\n", `\n`, "\t", `\t`).Replace(text) + `"}`
 		_, fast := ViewSend([]byte(line))
 		if _, slow := DecodeCommand([]byte(line)); slow != nil || !fast && !strings.Contains(line, `\`) {
-			t.Errorf("%+q: decoded as %v, taken on the short way: %v", text, slow, fast)
+			t.Errorf("%+q: decode error %v, accepted by the fast path: %v", text, slow, fast)
 		}
 		if err := CheckFact(ChangeOf(1, text)); IsBlank(text) != blank || (err != nil) != blank {
 			t.Errorf("%+q: blank: %v; an edit to it: %v", text, IsBlank(text), err)

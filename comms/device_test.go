@@ -15,7 +15,7 @@ func TestDeviceCodesIgnoreCaseAndSeparators(t *testing.T) {
 		}
 		seen[code] = true
 		if !IsDeviceCode(code) || IsDeviceCode("ada"+code) || IsDeviceCode(code[:9]) {
-			t.Fatalf("%q is not taken for what it is", code)
+			t.Fatalf("IsDeviceCode misjudges %q or a variant of it", code)
 		}
 		hash := HashDeviceCode("ada", code)
 		for _, typed := range []string{strings.ToUpper(code), strings.ReplaceAll(code, "-", ""), " " + strings.ReplaceAll(code, "-", " ")} {

@@ -42,7 +42,7 @@ func TestJoinAndSplitContentRoundTrip(t *testing.T) {
 	}
 	for _, content := range []string{"", "hello", `{"x":1}`, `{"c":5}`, `{"c":"a"} b`, `{"c":"a","c":"b"}`} {
 		if words, _, ok := SplitContent(content); ok {
-			t.Errorf("%q has the words %q", content, words)
+			t.Errorf("%q was split, with text %q", content, words)
 		}
 	}
 }

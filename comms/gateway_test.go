@@ -46,7 +46,7 @@ func TestGatewaySignatureIsBoundToOneLogin(t *testing.T) {
 		t.Errorf("a ticket, at a shard: %v", err)
 	}
 	if err := keys.CheckVisit(change(keys.Vouch(visit, "", nil), func(h *Hello) { h.From = "192.0.2.8" })); err == nil {
-		t.Error("a ticket with another address is taken")
+		t.Error("a ticket with another address was accepted")
 	}
 	if err := keys.CheckLogin((Hello{User: "ada"}).Sign(newKey(t), "s1", nil), "s1", nil, false); err != nil {
 		t.Errorf("a client without a gateway: %v", err)

@@ -73,7 +73,7 @@ func TestTicketIsBoundToKey(t *testing.T) {
 	for name, ticket := range map[string]string{"another key": forged, "another user": own} {
 		user := map[string]string{"another key": "ada", "another user": "eve"}[name]
 		if err := keys.Check(ticket, AsClient, user, now); err == nil {
-			t.Errorf("%s: the ticket is taken", name)
+			t.Errorf("%s: the ticket was accepted", name)
 		}
 	}
 	if err := keys.Check(own, AsClient, "ada", now.Add(time.Hour)); err == nil || AsError(err).Code != CodeExpired {

@@ -12,7 +12,7 @@ func TestParsePosition(t *testing.T) {
 	}
 	for _, text := range []string{"x", "-1", "5@", "@3", "5@-3", "5@3@1", "5 @3", "5.0", "-5@3"} {
 		if got, err := ParsePosition(text); err == nil {
-			t.Errorf("%q is taken for %v", text, got)
+			t.Errorf("%q parsed as %v, want an error", text, got)
 		}
 	}
 }

@@ -47,12 +47,12 @@ func TestRoomNameEncodesPrivacyAndMembers(t *testing.T) {
 		}
 		line := AppendCommand(nil, SendMessage{Room: c.room, ID: "x.1", Content: "hi"})
 		if _, ok := ViewSend(line); ok != c.ok {
-			t.Errorf("%q: taken on the short way is %v", c.room, ok)
+			t.Errorf("%q: accepted by the fast path: %v", c.room, ok)
 		}
 	}
 	result := NewPrivateRoom("board")
 	if CheckRoomName(result) != nil || RoomTitle(result, "ada") != "board" || result == NewPrivateRoom("board") {
-		t.Errorf("drew %q", result)
+		t.Errorf("NewPrivateRoom returned %q", result)
 	}
 }
 
@@ -93,7 +93,7 @@ func FuzzMarks(f *testing.F) {
 func TestSystemNamesCannotBeRegistered(t *testing.T) {
 	for _, name := range []string{accountsUser, NoticeUser, "p-x", "-px-"} {
 		if CheckOwnName(name) == nil {
-			t.Errorf("somebody can own the name %s", name)
+			t.Errorf("the name %s can be registered", name)
 		}
 	}
 }

@@ -48,7 +48,7 @@ func TestMergedMarkCoversMarkWithTooManyRanges(t *testing.T) {
 				m.Unseen = m.Unseen.Add(seq, seq)
 			}
 			if told = told.With(m); !told.Covers(m) {
-				t.Fatalf("%v was told, and is to be told again: %v", m, told)
+				t.Fatalf("%v is not covered by the merged mark %v", m, told)
 			}
 		}
 	})

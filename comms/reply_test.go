@@ -55,7 +55,7 @@ func TestReplyContentMustNameOriginal(t *testing.T) {
 			t.Errorf("%s: %v", strings.TrimSpace(string(line)), err)
 		}
 		if _, ok := ViewSend(line); ok {
-			t.Errorf("%s is taken for an ordinary message", line)
+			t.Errorf("the fast path accepted the reply %s", line)
 		}
 	}
 }

@@ -89,7 +89,7 @@ func TestPrivateRoomIsShownInBrackets(t *testing.T) {
 	s := state.State{User: "ada"}.Apply(client.Joined{Room: board}).Apply(client.Joined{Room: "go"}).Apply(client.Joined{Room: "ada+bob"})
 	for room, want := range map[string]string{board: "[board]", "go": "#go", "ada+bob": "bob"} {
 		if got := s.DisplayName(room); got != want {
-			t.Errorf("%s stands as %s, want %s", room, got, want)
+			t.Errorf("%s is displayed as %s, want %s", room, got, want)
 		}
 	}
 	for _, query := range []string{"boa", "#bo", "#board"} {

@@ -18,7 +18,7 @@ func TestKeyIsUsedOnlyAtConfirmedAddresses(t *testing.T) {
 	made, err := MakeKey("ada", here)
 	again, err2 := MakeKey("ada", here[1:])
 	if err := errors.Join(err, err2, SetPlace("127.0.0.1:8080", here, "C"), SetPlace("127.0.0.1:8080", there, "C")); err != nil || !made.Equal(again) {
-		t.Fatalf("made anew: %v, %v", !made.Equal(again), err)
+		t.Fatalf("key was regenerated: %v, %v", !made.Equal(again), err)
 	}
 	if key, err := Key("ada", there); key != nil || err != nil {
 		t.Errorf("at an address that nobody has confirmed: %v, %v", key, err)

@@ -119,7 +119,7 @@ func TestLegacyProfileIsAssignedToCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := Place("ada", addr, "B"); got != addr[0] {
-		t.Errorf("nobody's: %q", got)
+		t.Errorf("unassigned profile: %q", got)
 	}
 	if err := SetPlace(addr[0], addr, "A"); err != nil { // as that version did
 		t.Fatal(err)

@@ -39,7 +39,7 @@ func TestStateIsSavedWhenCacheIsUnwritable(t *testing.T) {
 		t.Errorf("kept is %+v, %v", saved, err)
 	}
 	if _, _, err := p.LoadRoom("go"); err == nil {
-		t.Error("nothing tells that the cache cannot be read")
+		t.Error("LoadRoom returned no error for an unreadable cache")
 	}
 }
 
@@ -61,7 +61,7 @@ func TestProfileRoundTrip(t *testing.T) {
 	if second, err := Open("ada@localhost:8080"); !errors.Is(err, ErrInUse) {
 		t.Errorf("a second client: %v", err)
 	} else if err := second.Save(state.Saved{}); err != nil {
-		t.Errorf("its save, which is to do nothing: %v", err)
+		t.Errorf("Save on the second client: got %v, want a no-op", err)
 	}
 	if err := p.Close(); err != nil {
 		t.Fatal(err)

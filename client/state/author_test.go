@@ -25,11 +25,11 @@ func TestGuestIsDistinguishedFromAccountOfSameName(t *testing.T) {
 	say(1, "ada", false)
 	say(2, "eve", false)
 	if got := shown(); got != "ada eve " {
-		t.Errorf("where nobody has a name: %s", got)
+		t.Errorf("without accounts: %s", got)
 	}
 	s.HasNames = true
 	if got := shown(); got != "ada(guest) eve(guest) " {
-		t.Errorf("before ada has hers: %s", got)
+		t.Errorf("before ada registers: %s", got)
 	}
 	say(3, "ada", true)
 	s = s.WithHistory("go", comms.HistoryPage{Head: 4, Records: []comms.Record{{Kind: comms.KindMessage, Seq: 4, User: "bob", Content: "x", Own: true}}})
@@ -46,6 +46,6 @@ func TestGuestIsDistinguishedFromAccountOfSameName(t *testing.T) {
 	say(2, "zed", false)
 	s = s.Apply(client.NamesTaken{Room: "go", Users: []string{"zed"}})
 	if got := shown(); got != "ada?(guest) zed?(guest) " {
-		t.Errorf("once somebody has claimed the name: %s", got)
+		t.Errorf("after the name is registered: %s", got)
 	}
 }

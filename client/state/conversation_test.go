@@ -114,7 +114,7 @@ func TestInactiveRoomsStayBounded(t *testing.T) {
 	}
 	s.Shares = true
 	if n := len(s.Apply(textMessage("go", "bob", "x", 6001)).Room("go").Lines); n > maxOther*11/10 {
-		t.Errorf("%d lines where many people share a process", n)
+		t.Errorf("%d lines in a shared process", n)
 	}
 }
 

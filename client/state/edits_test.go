@@ -38,7 +38,7 @@ func TestEditsAndDeletionsApplyInPlace(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	if calls := s.Current().ForYou; len(calls) != 1 || calls[0].Content != "zwei" {
-		t.Errorf("what was said to ada is %+v", calls)
+		t.Errorf("ada's mentions are %+v", calls)
 	}
 	if got := texts(before); got[0] != "one" {
 		t.Errorf("the state before has %q", got)
@@ -126,7 +126,7 @@ func TestChangeRecordsAreHiddenAndNotUnread(t *testing.T) {
 			}
 		}
 		if want := []string{"4 messages deleted"}; !slices.Equal(told, want) {
-			t.Errorf("%s: told is %q, want %q", when, told, want)
+			t.Errorf("%s: got %q, want %q", when, told, want)
 		}
 		if _, _, hole := r.Hole(); r.Unread() != 0 || r.Last != 9 || r.Oldest() != 1 || hole {
 			t.Errorf("%s: %d are unread; loaded are %d to %d, with a hole: %v", when, r.Unread(), r.Oldest(), r.Last, hole)

@@ -53,7 +53,7 @@ func TestDirectConversationsAreListedAfterRooms(t *testing.T) {
 			labels = append(labels, s.Label(r.Name))
 		}
 		if got := strings.Join(labels, " "); got != want || s.FirstDirect() != people {
-			t.Errorf("got %s, people from %d on", got, s.FirstDirect())
+			t.Errorf("got %s, first conversation at %d", got, s.FirstDirect())
 		}
 	}
 	check(s, "#go #board ada mia", 2)
@@ -79,7 +79,7 @@ func TestLeftNoticeDistinguishesRoomsAndConversations(t *testing.T) {
 func TestHighestReadMarkWins(t *testing.T) {
 	s := State{User: "ada"}.Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 5}})
 	if marks := s.Marks(); len(marks) > 0 {
-		t.Errorf("a first visit tells %v", marks)
+		t.Errorf("first visit: got marks %v, want none", marks)
 	}
 	for seq := uint64(6); seq <= 9; seq++ {
 		s = s.Apply(client.Message{Room: "go", Record: comms.Record{Kind: comms.KindMessage, Seq: seq, User: "bob", Content: "x"}})

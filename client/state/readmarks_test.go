@@ -154,9 +154,9 @@ func TestReadMarksSyncBetweenTwoDevices(t *testing.T) {
 						isMention := isNews && rec.Content == "ada: look"
 						switch unseen, called := r.Unseen.Overlaps(rec.Seq, rec.Seq), r.Calls.Overlaps(rec.Seq, rec.Seq); {
 						case c.shown[rec.Seq] && unseen:
-							t.Fatalf("#%d was shown, and is news on computer %d: %+v", rec.Seq, i, r.Reading)
+							t.Fatalf("#%d was displayed but is unseen on device %d: %+v", rec.Seq, i, r.Reading)
 						case isNews && !unseen, isMention && !called:
-							t.Fatalf("#%d was on no screen, and is lost on computer %d: %+v", rec.Seq, i, r.Reading)
+							t.Fatalf("#%d was never displayed but is not unseen on device %d: %+v", rec.Seq, i, r.Reading)
 						}
 					}
 				}
@@ -205,11 +205,11 @@ func TestMarksCoverOnlyDisplayedMessages(t *testing.T) {
 		"a first visit": visited, "another join": again, "an earlier version": State{User: "ada", Now: noon}.Restore(earlier).Apply(joined),
 	} {
 		if marks := s.Marks(); len(marks) > 0 {
-			t.Errorf("%s: told is %v", name, marks)
+			t.Errorf("%s: got marks %v, want none", name, marks)
 		}
 		s = s.Open("go").WithHistory("go", pageOf("go", 51, 40, 51)).Shown([]uint64{40, 51})
 		if got := s.Marks().String(); got != "go:51!1-39!41-50" {
-			t.Errorf("%s: told is %q", name, got)
+			t.Errorf("%s: got marks %q", name, got)
 		}
 	}
 }

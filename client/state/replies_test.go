@@ -36,7 +36,7 @@ func TestRepliedToMessageFollowsChanges(t *testing.T) {
 	}
 	asked := s.WithOriginal("go", comms.Record{Seq: 2})
 	if _, lacks := asked.Current().NeedsOriginal(asked.Current().Lines[0]); lacks || original(asked) != "?" {
-		t.Errorf("it is asked for twice")
+		t.Errorf("the original is requested twice")
 	}
 	loaded := asked.WithOriginal("go", textMessage("go", "bob", "lunch?", 2).Record)
 	edited := loaded.Apply(changeRecord("bob", comms.ChangeOf(2, "dinner?"), far+1))

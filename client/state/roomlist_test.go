@@ -30,7 +30,7 @@ func TestRoomNavigationSkipsUnjoinedRooms(t *testing.T) {
 		t.Errorf("after a restart %v, want %v", got, want)
 	}
 	if s = s.Apply(client.Left{Room: "tea"}); s.Room("tea").Place != 0 || s.Save().Rooms["tea"].Joined {
-		t.Error("a room that was left is still taken part in")
+		t.Error("the room is still joined after leaving")
 	}
 }
 

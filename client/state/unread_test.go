@@ -215,7 +215,7 @@ func TestNothingIsReadWithoutFocus(t *testing.T) {
 		"opened": away.Open("tea").Focus(false).Apply(joined).Open("go"),
 	} {
 		if r := s.Room("go"); r.Unread() != 4 || s.Marks()["go"].Read != 10 {
-			t.Errorf("%s: %d unread, others hear of %v", name, r.Unread(), s.Marks())
+			t.Errorf("%s: %d unread, marks %v", name, r.Unread(), s.Marks())
 		}
 		if r := s.Focus(true).Room("go"); r.Unread() != 0 || r.Read != 14 || r.Marker != 10 || r.New != 4 {
 			t.Errorf("%s, then looked at: %d unread, read %d, %d new after #%d", name, r.Unread(), r.Read, r.New, r.Marker)
@@ -322,7 +322,7 @@ func TestOnlyDisplayedMessagesAreSeen(t *testing.T) {
 	s = s.Shown([]uint64{1, 2, 3, 4, 5})
 	check("some were shown", s, 36, 0, 6)
 	if s = s.Focus(false).Shown([]uint64{6}); s.Room("tea").Unseen.First() != 6 {
-		t.Error("seen by nobody")
+		t.Error("a message was marked as seen without focus")
 	}
 	if r := s.ReadAll().Room("tea"); len(r.Unseen) != 0 {
 		t.Errorf("all are read but %v", r.Unseen)
@@ -369,7 +369,7 @@ func TestMessagesStayUnseenUntilDisplayed(t *testing.T) {
 			"": func(t *rapid.T) {
 				for seq := uint64(1); seq <= last; seq++ {
 					if got := s.Room("tea").Unseen.Overlaps(seq, seq); unseen[seq] && !got {
-						t.Fatalf("#%d was never shown, and is no news: %v", seq, s.Room("tea").Unseen)
+						t.Fatalf("#%d was never displayed but is not unseen: %v", seq, s.Room("tea").Unseen)
 					}
 				}
 			},

@@ -57,7 +57,7 @@ func TestOutageIsReportedOnce(t *testing.T) {
 				}
 				listen(time.After(time.Hour))
 				if got := strings.Join(told, "|"); got != c.want {
-					t.Errorf("told %q, want %q", got, c.want)
+					t.Errorf("got %q, want %q", got, c.want)
 				}
 			})
 		})

@@ -131,10 +131,10 @@ func TestOnlyValidRenewalReplacesCertificate(t *testing.T) {
 			before, cert, key := r.presented(), r.read(r.files.Cert), r.read(r.files.Key)
 			c.renew(r)
 			if !r.presented().Equal(before) {
-				t.Error("it is used")
+				t.Error("the invalid certificate is being served")
 			}
 			if err := r.certificate.ReloadError(); err == nil || !strings.Contains(err.Error(), c.want) {
-				t.Errorf("it is not used: %v; want %q", err, c.want)
+				t.Errorf("got reload error %v, want %q", err, c.want)
 			}
 			r.save(cert, key)
 			if err := r.certificate.ReloadError(); err != nil {
@@ -163,7 +163,7 @@ func TestUntrustedCertificateIsReplacedByAnyOther(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := c.Check([]*Authorities{trusted}); err == nil || c.VerifyError() == nil {
-		t.Fatal("nobody trusts its authority, and it is accepted")
+		t.Fatal("a certificate from an untrusted authority was accepted")
 	}
 	if otherFiles, err = other.Sign(time.Now().Add(time.Hour), "127.0.0.1"); err != nil {
 		t.Fatal(err)
@@ -186,7 +186,7 @@ func TestExpiryIsEarliestInChain(t *testing.T) {
 	soon := time.Now().Add(time.Minute).Truncate(time.Second)
 	r.sign(r.newIntermediate(soon), soon.Add(time.Hour), "127.0.0.1")
 	if ends := r.certificate.Expires(); !ends.Equal(soon) {
-		t.Errorf("it ends at %s, want %s", ends, soon)
+		t.Errorf("expires at %s, want %s", ends, soon)
 	}
 }
 
@@ -216,12 +216,12 @@ func TestUnusableFilesAreNamedInError(t *testing.T) {
 		"expired":     {old.Cert, old.Key, "expired"},
 	} {
 		if _, err := LoadCertificate(c.cert, c.key, nil); err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s: %v; want a word of %q", name, err, c.want)
+			t.Errorf("%s: got %v, want an error containing %q", name, err, c.want)
 		}
 	}
 	for name, want := range map[string]string{files.Key: "no certificate", files.CA + "x": "ca.pemx"} {
 		if _, err := Roots(name); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("authorities in %s: %v; want a word of %q", name, err, want)
+			t.Errorf("authorities in %s: got %v, want an error containing %q", name, err, want)
 		}
 	}
 	c, err := LoadCertificate(files.Cert, files.Key, nil)

@@ -67,7 +67,7 @@ func TestServeLogsAcceptFailureOnce(t *testing.T) {
 		}
 		cancel()
 		if err := <-ended; err != context.Canceled {
-			t.Errorf("it ended with %v", err)
+			t.Errorf("got error %v", err)
 		}
 		lines := strings.Split(strings.TrimSpace(log.String()), "\n")
 		if len(lines) != 2 || !strings.Contains(lines[0], "level=WARN") || !strings.Contains(lines[1], "level=INFO") {

@@ -172,7 +172,7 @@ func TestPlaintextClientReceivesError(t *testing.T) {
 		}
 		e, err := comms.NewClientConn(nc).ReadEvent()
 		if told, ok := e.(comms.Error); !ok || told.Code != comms.CodeTLS || !strings.Contains(told.Message, "the router speaks TLS: use --tls or --tls-ca") || !IsConfigError(&told) {
-			t.Errorf("told %+v, %v", e, err)
+			t.Errorf("got %+v, %v", e, err)
 		}
 		nc.Close()
 		if err := <-errs; err == nil {
@@ -226,7 +226,7 @@ func TestHandshakeHasADeadline(t *testing.T) {
 			t.Errorf("silent: %v after %s", err, time.Since(start))
 		}
 		if e, ok := (<-told).(comms.Error); !ok || e.Code != comms.CodeTLS {
-			t.Errorf("told %+v", e)
+			t.Errorf("got %+v", e)
 		}
 
 		ours, theirs := net.Pipe()
@@ -254,7 +254,7 @@ func TestCloseDoesNotWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ours, theirs := net.Pipe()
 		defer theirs.Close()
-		go Client(t.Context(), theirs, "px.test:1", client) //nolint:errcheck // the other half tells
+		go Client(t.Context(), theirs, "px.test:1", client) //nolint:errcheck // Accept reports any failure
 		nc, err := Accept(t.Context(), ours, server, "shard")
 		if err != nil {
 			t.Fatal(err)

@@ -25,7 +25,7 @@ func TestRandomEditsKeepCursorValid(t *testing.T) {
 				in = rapid.SampledFrom(moves).Draw(t, "move")(in)
 			}
 			if in.text == "" && in.aside != "" {
-				t.Fatalf("an empty line, and %q stands aside", in.aside)
+				t.Fatalf("the line is empty but %q is set aside", in.aside)
 			}
 			if in.cursor < 0 || in.cursor > len(in.text) || in.Before()+in.text[in.cursor:] != in.text {
 				t.Fatalf("cursor %d in %q", in.cursor, in.text)

@@ -49,14 +49,14 @@ func TestAccountDeletion(t *testing.T) {
 	} {
 		_, code := do(step.change)
 		if e, _ := d.Entry("ada"); code != step.code || (e.DeletionRequested != 0) != step.asks {
-			t.Errorf("step %d, %s: %q, and she asks since %d", i+1, step.change.Do, code, e.DeletionRequested)
+			t.Errorf("step %d, %s: got code %q, deletion requested at %d", i+1, step.change.Do, code, e.DeletionRequested)
 		}
 	}
 	saved := string(d.Save("log"))
 	if strings.Contains(saved, "K") || strings.Contains(saved, "desk") || !d.IsDeleted("ada") || d.DeletedCount() != 1 {
-		t.Errorf("%d people are gone, and this is left: %s", d.DeletedCount(), saved)
+		t.Errorf("%d accounts deleted; snapshot: %s", d.DeletedCount(), saved)
 	}
 	if again := NewUnloaded(); !again.Load([]byte(saved), "log") || !again.IsDeleted("ada") || again.DeletedCount() != 1 {
-		t.Error("the saved names do not know that she is gone")
+		t.Error("the snapshot lost the deletion")
 	}
 }

@@ -90,7 +90,7 @@ func TestRemovingDeviceFromReservedName(t *testing.T) {
 	}
 	err = applyChanges(t, d, comms.ChangeName{User: "ada", Do: comms.UnkeepName})
 	if guests := d.CheckLogin("ada", ""); err != nil || guests == nil || d.CheckLogin("ada", "B") != nil {
-		t.Errorf("after that it is hers again: %v, %v", err, guests)
+		t.Errorf("after unreserving: error %v, guest login %v", err, guests)
 	}
 }
 
@@ -107,10 +107,10 @@ func TestOnlyOperatorsRemoveLastDevice(t *testing.T) {
 		t.Errorf("an operator removes it: %v, %s", err, deviceNames(d))
 	}
 	if err := applyChanges(t, d, comms.ChangeName{User: "ada", Do: comms.ClaimName, Key: "B"}); err == nil || !d.Claimed("ada") {
-		t.Errorf("somebody else has ada's name: %v", err)
+		t.Errorf("another key registered ada's name: %v", err)
 	}
 	if _, err := d.Check("ada", ""); err == nil {
-		t.Error("a guest is taken for ada")
+		t.Error("a guest can log in as ada")
 	}
 }
 

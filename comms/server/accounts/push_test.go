@@ -41,7 +41,7 @@ func TestPushTargetPermissions(t *testing.T) {
 		}
 		for _, d := range []*Directory{d, saved} {
 			if got := d.PushTarget("ada"); got != test.phone {
-				t.Errorf("%s: the phone is %+v, want %+v", test.what, got, test.phone)
+				t.Errorf("%s: push target is %+v, want %+v", test.what, got, test.phone)
 			}
 		}
 	}
@@ -75,7 +75,7 @@ func BenchmarkPushCandidates(b *testing.B) {
 	const text = "the build of yesterday is green again, thanks to whoever has found that it was the clock of the second machine"
 	for b.Loop() {
 		if d.PushCandidates(text) != nil {
-			b.Fatal("somebody is called")
+			b.Fatal("unexpected push candidate")
 		}
 	}
 }

@@ -70,7 +70,7 @@ func TestRegistrationPolicyControlsPostingAndRegistration(t *testing.T) {
 			}
 		}
 		if speaks != test.speaks && speaks != " "+test.speaks {
-			t.Errorf("%s: %q speak, want %q", test.door, speaks, test.speaks)
+			t.Errorf("%s: %q may post, want %q", test.door, speaks, test.speaks)
 		}
 		if outside := d.CheckLogin("gus", "") != nil; outside != (test.door == "shut") {
 			t.Errorf("%s: guests are outside: %t", test.door, outside)

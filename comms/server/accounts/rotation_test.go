@@ -39,7 +39,7 @@ func TestClusterIDSurvivesSecretRotation(t *testing.T) {
 			}
 		}
 		if i == 2 && d.LastApplied().Seq != records {
-			t.Error("a step that was taken again is stored again")
+			t.Error("a retried step was stored twice")
 		}
 		again := NewUnloaded()
 		again.Load(d.Save("log"), "log")

@@ -55,11 +55,11 @@ func TestSnapshotLoadsCompletelyOrNotAtAll(t *testing.T) {
 		"a later form":     bytes.Replace(saved, []byte("px-names-1"), []byte("px-names-2"), 1),
 	} {
 		if fresh := New(); fresh.Load(spoilt, "log 1") || !reflect.DeepEqual(fresh.byFolded, New().byFolded) {
-			t.Errorf("%s: it was taken", name)
+			t.Errorf("%s: the snapshot was loaded", name)
 		}
 	}
 	if New().Load(saved, "log 2") {
-		t.Error("names of another log were taken")
+		t.Error("a snapshot of another log was loaded")
 	}
 }
 

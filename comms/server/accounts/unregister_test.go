@@ -48,16 +48,16 @@ func TestUnregisterConditions(t *testing.T) {
 				return
 			}
 			if err != nil || d.Claimed("ada") || len(d.All()) != 0 {
-				t.Fatalf("it is not free: %v, %+v", err, d.All())
+				t.Fatalf("the name was not released: %v, %+v", err, d.All())
 			}
 			if err := applyChanges(t, d, do(comms.UseName, "A")); err == nil || !strings.Contains(err.Error(), "was given back") {
-				t.Errorf("who gave it back speaks under it: %v", err)
+				t.Errorf("the former owner posts under the name: %v", err)
 			}
 			if err := applyChanges(t, d, comms.ChangeName{User: "a-da", Do: comms.ClaimName, Key: "B"}); err != nil || !d.Claimed("a-da") || d.InUse("a-da") {
-				t.Errorf("somebody else claims one that looks like it: %v", err)
+				t.Errorf("registering a lookalike name: %v", err)
 			}
 			if err := d.CheckLogin("ada", "A"); err == nil {
-				t.Error("then who gave it back is still in")
+				t.Error("the former owner can still log in")
 			}
 		})
 	}
@@ -68,14 +68,14 @@ func TestUsedNamesStayInUse(t *testing.T) {
 	d := New()
 	d.Apply(comms.Position{Seq: 1, Epoch: 1}, comms.Fact{Key: "bob", Value: "B device:1:laptop"}, true)
 	if !d.InUse("bob") || d.InUse("ada") {
-		t.Error("who has claimed a name earlier has used it, and nobody else")
+		t.Error("want only the name from an older version to be in use")
 	}
 	if err := applyChanges(t, d, comms.ChangeName{User: "ada", Do: comms.ClaimName, Key: "A"}); err != nil || d.InUse("ada") {
 		t.Errorf("a new name: %v", err)
 	}
 	again := New()
 	if !again.Load(d.Save("log"), "log") || again.InUse("ada") || !again.InUse("bob") {
-		t.Error("it is not saved")
+		t.Error("the snapshot lost which names are in use")
 	}
 	if err := applyChanges(t, d, comms.ChangeName{User: "ada", Do: comms.UseName, Key: "A"}, comms.ChangeName{User: "ada", Do: comms.ClaimName, Key: "A"}); err != nil || !d.InUse("ada") {
 		t.Errorf("a used one, claimed again: %v", err)

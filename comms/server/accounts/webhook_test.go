@@ -70,7 +70,7 @@ func TestWebhookKeyHasNoDeviceRights(t *testing.T) {
 		t.Fatalf("%v, %s", err, deviceNames(d))
 	}
 	if d.IsOperator("ada", key) || d.CheckLogin("ada", key) != nil {
-		t.Error("it speaks for ada, and is no operator")
+		t.Error("want the webhook key to log in as ada without operator rights")
 	}
 	for what, c := range map[string]comms.ChangeName{
 		"a code":            {Do: comms.AddCode, Code: "c"},
@@ -92,7 +92,7 @@ func TestWebhookKeyHasNoDeviceRights(t *testing.T) {
 		t.Errorf("ada removes a hook: %v, %s", err, deviceNames(d))
 	}
 	if _, ok := d.Webhook(key); ok || d.CheckLogin("ada", key) == nil {
-		t.Error("the removed hook still speaks")
+		t.Error("the removed webhook still works")
 	}
 }
 

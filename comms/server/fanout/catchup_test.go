@@ -64,7 +64,7 @@ func TestIdleRingReleasesMemory(t *testing.T) {
 		r.Wake()
 		m.expectLine(t, word)
 		if r.ReleaseIfIdle(); r.events.chunks == nil {
-			t.Errorf("%s was let go of as soon as it was there", word)
+			t.Errorf("%s was released before the ring was idle", word)
 		}
 		if r.ReleaseIfIdle(); r.events.chunks != nil || r.events.index != nil {
 			t.Errorf("%s is kept", word)

@@ -24,7 +24,7 @@ func TestFlushRepliesDoesNotLockRings(t *testing.T) {
 	select {
 	case <-flushed:
 	case <-time.After(time.Minute):
-		t.Error("it waits for the ring")
+		t.Error("FlushReplies blocked on the ring's lock")
 	}
 	r.mu.Unlock()
 	<-flushed

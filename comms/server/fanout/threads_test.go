@@ -43,7 +43,7 @@ func (l subscriber) expectLine(t *testing.T, want string) {
 	t.Helper()
 	l.SetReadDeadline(time.Now().Add(time.Minute))
 	if !l.lines.Scan() || l.lines.Text() != want {
-		t.Fatalf("heard %q, want %q: %v", l.lines.Text(), want, l.lines.Err())
+		t.Fatalf("got %q, want %q: %v", l.lines.Text(), want, l.lines.Err())
 	}
 }
 
@@ -157,7 +157,7 @@ func TestThreadTakesOverAfterSeveralWalks(t *testing.T) {
 	select {
 	case <-returned:
 	case <-time.After(time.Minute):
-		t.Fatal("it still walks")
+		t.Fatal("the sender is still walking the ring")
 	}
 	begin()
 	for seq := 1; seq < 2+walksByCaller; seq++ {
@@ -196,7 +196,7 @@ func TestMediumRingUsesThreadOnlyUnderContention(t *testing.T) {
 	}
 	select {
 	case <-first:
-		t.Error("a thread walks a ring that is alone")
+		t.Error("a thread walked an uncontended ring")
 	default:
 	}
 	for _, m := range members {
@@ -246,7 +246,7 @@ func TestQueuedRingIsWalkedOnce(t *testing.T) {
 		again := r.walk.again
 		r.mu.Unlock()
 		if at && again {
-			t.Error("it is to be walked once more")
+			t.Error("a second walk is scheduled")
 		}
 	}
 	last()

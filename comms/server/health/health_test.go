@@ -27,7 +27,7 @@ func TestFaultsKeepStartTimeUntilCleared(t *testing.T) {
 		b.Set("reach")
 		b.Set("store")
 		if found := b.Faults(); len(found) > 0 {
-			t.Errorf("after all was mended: %+v", found)
+			t.Errorf("after clearing all faults: %+v", found)
 		}
 		b.Set("store", make([]comms.Fault, 1000)...)
 		if n := len(b.Faults()); n > maxFaults {

@@ -138,7 +138,7 @@ func TestWakesOnClose(t *testing.T) {
 	l, _ := startWatcher(t)
 	for name, end := range map[string]func(p *parkedConn){
 		"the peer closes":      func(p *parkedConn) { p.far.Close() },
-		"the peer resets":      func(p *parkedConn) { p.far.(*net.TCPConn).SetLinger(0); p.far.Close() }, //nolint:errcheck // a test's
+		"the peer resets":      func(p *parkedConn) { p.far.(*net.TCPConn).SetLinger(0); p.far.Close() }, //nolint:errcheck // best effort in a test
 		"the peer half closes": func(p *parkedConn) { p.far.(*net.TCPConn).CloseWrite() },
 		"closed here":          func(p *parkedConn) { p.Close(); l.Wake(&p.entry) },
 	} {
@@ -179,7 +179,7 @@ func TestWakesAtDeadline(t *testing.T) {
 func TestNothingParksWithoutRun(t *testing.T) {
 	p := newParkedConn(t)
 	if NewWatcher().Park(&p.entry, inOneHour()) {
-		t.Error("parked where nobody looks")
+		t.Error("parked although the watcher is not running")
 	}
 	l, stop := startWatcher(t)
 	if !l.Park(&p.entry, inOneHour()) {
@@ -240,7 +240,7 @@ func TestReusedDescriptorWakesCorrectOwner(t *testing.T) {
 	l.Wake(&old.entry)
 	old.expect(t, false)
 	if len(heir.woken) > 0 {
-		t.Error("the heir was woken by the old one's end")
+		t.Error("closing the old connection woke the one that reuses its descriptor")
 	}
 	heir.far.Write([]byte("x"))
 	heir.expect(t, false)

@@ -110,7 +110,7 @@ func TestLimitsEnabledLaterCountExistingConnections(t *testing.T) {
 			}
 		}
 		if p.LimitedAddr(eve).IsValid() {
-			t.Error("the lobby would limit strangers from there")
+			t.Error("the address is limited although limits are off")
 		}
 		limited = true
 		if connect() == nil || !p.LimitedAddr(eve).IsValid() {
@@ -172,7 +172,7 @@ func TestPreLoginLimitPerAddress(t *testing.T) {
 			s.Leave()
 		}
 		if len(l.byAddr) != 0 || l.pending.Len() != 0 {
-			t.Errorf("%d addresses and %d strangers are left", len(l.byAddr), l.pending.Len())
+			t.Errorf("%d addresses and %d pending connections are left", len(l.byAddr), l.pending.Len())
 		}
 	})
 }

@@ -71,11 +71,11 @@ func TestConnectionOverLimitIsRejectedWithReason(t *testing.T) {
 		for range 2 {
 			ok, heard := come(false)
 			if lines := strings.Split(heard, "\r\n"); ok || len(lines) != 3 || !strings.Contains(lines[0], `"code":"too_many"`) || lines[1] != `{"_et":"goodbye","reason":"too_many"}` {
-				t.Errorf("accepted: %t, told %q", ok, heard)
+				t.Errorf("accepted: %t, received %q", ok, heard)
 			}
 		}
 		if ok, heard := come(true); ok || heard != "" {
-			t.Errorf("with TLS: accepted: %t, told %q", ok, heard)
+			t.Errorf("with TLS: accepted: %t, received %q", ok, heard)
 		}
 		if n := strings.Count(log.String(), "LimitNOFILE"); n != 1 {
 			t.Errorf("logged %d times:\n%s", n, &log)

@@ -235,12 +235,12 @@ func TestLateResponseIsDiscarded(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 		defer cancel()
 		if _, err := p.Call(ctx, "s1", comms.Yield{Partition: 7}); !errors.Is(err, context.DeadlineExceeded) {
-			t.Fatalf("an unanswered question: %v", err)
+			t.Fatalf("unanswered call: %v", err)
 		}
 		close(first)
 		e, err := p.Call(t.Context(), "s1", comms.Yield{Partition: 7})
 		if y, ok := e.(comms.Yielded); err != nil || !ok || y.Answer != comms.YieldNo {
-			t.Errorf("the second question got %+v, %v", e, err)
+			t.Errorf("the second call got %+v, %v", e, err)
 		}
 	})
 }
@@ -288,7 +288,7 @@ func TestBrokenConnectionFailsPendingCalls(t *testing.T) {
 		<-asked
 		s.stop()
 		if err := <-answer; err == nil {
-			t.Error("a question over a broken connection was answered")
+			t.Error("a call over a broken connection succeeded")
 		}
 	})
 }

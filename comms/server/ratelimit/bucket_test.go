@@ -33,7 +33,7 @@ func TestBucketEnforcesBurstAndRate(t *testing.T) {
 			} else if ok {
 				taken = append(taken, now)
 			} else if now-lastTry >= int64(l.Every) {
-				t.Fatalf("-seed %d: %+v refuses who has waited for %s", from, l, time.Duration(now-lastTry))
+				t.Fatalf("-seed %d: %+v rejected a request after a wait of %s", from, l, time.Duration(now-lastTry))
 			}
 			lastTry = now
 		}
