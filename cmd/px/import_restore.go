@@ -13,7 +13,7 @@ import (
 
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/cmdline"
-	"positivity-exchange/cmd/internal/gateway"
+	"positivity-exchange/cmd/internal/gateway/sshd"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/transfer"
@@ -85,7 +85,7 @@ func rekey(c *cli.Context, log roomlog.Log, former membership.Secret, note func(
 	if created {
 		note("generated a new secret in %s; do not overwrite it with an older one", membership.SecretFile(data, file, env))
 	}
-	done, err := app.Rekey(c.Context, log, former, secret, gateway.ResealHostKey)
+	done, err := app.Rekey(c.Context, log, former, secret, sshd.ResealHostKey)
 	if errors.Is(err, app.ErrNoAccounts) {
 		note("%v, so clients will see a different cluster unless its nodes use the backup's secret", err)
 		return nil

@@ -10,7 +10,7 @@ import (
 
 	"positivity-exchange/cmd/internal/admin"
 	"positivity-exchange/cmd/internal/cmdline"
-	"positivity-exchange/cmd/internal/gateway"
+	"positivity-exchange/cmd/internal/gateway/sshd"
 	"positivity-exchange/membership"
 )
 
@@ -51,7 +51,7 @@ func secretCommand() *cli.Command {
 				return err
 			}
 			file := membership.SecretFile(c.String("data"), c.String("secret-file"), os.Getenv("PX_SECRET"))
-			rotation := admin.NewRotation(o.Client, s, admin.RotationOptions{File: file, Routers: routers, SealHostKey: gateway.SealHostKey})
+			rotation := admin.NewRotation(o.Client, s, admin.RotationOptions{File: file, Routers: routers, SealHostKey: sshd.SealHostKey})
 			if !known {
 				return rotateSecret(c.Context, rotation, file)
 			}

@@ -13,7 +13,7 @@ import (
 
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/cmdline"
-	"positivity-exchange/cmd/internal/gateway"
+	"positivity-exchange/cmd/internal/gateway/sshd"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms/server/peer"
 	"positivity-exchange/membership"
@@ -53,7 +53,7 @@ func runSSH(c *cli.Context) error {
 	}
 	service.HandleReload(c.Context, func() {})
 	debug.SetGCPercent(sshGCPercent)
-	opts := gateway.Options{MaxSessions: c.Int("places"), Public: c.String("advertise")}
+	opts := sshd.Options{MaxSessions: c.Int("places"), Public: c.String("advertise")}
 	if opts.MaxSessions < 1 {
 		return cmdline.Usagef("--places %d: at least one person has to have a place", opts.MaxSessions)
 	}
@@ -79,14 +79,14 @@ func runSSH(c *cli.Context) error {
 
 // sshServer is a gateway with its listener.
 type sshServer struct {
-	*gateway.Gateway
+	*sshd.Server
 	listener net.Listener
 	host     ssh.Signer // nil: use the host key stored in the cluster
 	former   []byte     // the previous cluster secret; nil if there is none
 }
 
 // newSSHServer creates a gateway and listens on addr.
-func newSSHServer(c *cli.Context, addr string, opts gateway.Options) (*sshServer, error) {
+func newSSHServer(c *cli.Context, addr string, opts sshd.Options) (*sshServer, error) {
 	var err error
 	if err = resolveDataDir(c); err != nil {
 		return nil, err
@@ -116,7 +116,7 @@ func newSSHServer(c *cli.Context, addr string, opts gateway.Options) (*sshServer
 		return nil, fmt.Errorf("%w: name another address, or port 0 for any free one", err)
 	}
 	opts.Command = runRemoteCommand
-	s.Gateway = gateway.New(opts)
+	s.Server = sshd.New(opts)
 	return s, nil
 }
 
@@ -161,7 +161,7 @@ func (s *sshServer) run(ctx context.Context, printReady func(ready string)) (err
 }
 
 // runRemoteCommand runs a command received over SSH.
-func runRemoteCommand(ctx context.Context, s gateway.Script) (exit int) {
+func runRemoteCommand(ctx context.Context, s sshd.Script) (exit int) {
 	v := &remoteUser{user: s.User, logIn: s.LogIn, in: s.In, out: s.Out, errs: s.Errs, zone: s.Zone}
 	return v.run(ctx, splitRemoteCommand(s.Line))
 }
@@ -176,7 +176,7 @@ func startEmbeddedSSH(ctx context.Context, c *cli.Context, cfg app.Config, route
 	if err != nil {
 		return "", nil, err
 	}
-	server, err := newSSHServer(c, c.String("ssh"), gateway.Options{
+	server, err := newSSHServer(c, c.String("ssh"), sshd.Options{
 		Routers: []string{router}, Dial: dialLocalRouter(dial, cfg.Public, router), MaxSessions: defaultSSHSessions, LimitExempt: cfg.LimitExempt, Logger: cfg.Logger,
 	})
 	if err != nil {

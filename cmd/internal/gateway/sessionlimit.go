@@ -6,8 +6,8 @@ import (
 	"sync"
 )
 
-// sessionLimiter limits the number of open SSH sessions, in total and per address.
-type sessionLimiter struct {
+// SessionLimiter limits the number of open sessions, in total and per address.
+type SessionLimiter struct {
 	limit int // maximum number of sessions
 
 	mu     sync.Mutex
@@ -15,28 +15,33 @@ type sessionLimiter struct {
 	byAddr map[netip.Addr]int // open sessions per address
 }
 
-// acquire reserves a session for an address, or returns an error if a limit is reached. One address may use at most
+// NewSessionLimiter returns a limiter for at most limit sessions.
+func NewSessionLimiter(limit int) *SessionLimiter {
+	return &SessionLimiter{limit: limit, byAddr: map[netip.Addr]int{}}
+}
+
+// Acquire reserves a session for an address, or returns an error if a limit is reached. One address may use at most
 // half of all sessions. The zero Addr is exempt from that limit.
-func (v *sessionLimiter) acquire(from netip.Addr) error {
-	v.mu.Lock()
-	defer v.mu.Unlock()
+func (l *SessionLimiter) Acquire(from netip.Addr) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	switch {
-	case v.total >= v.limit:
-		return fmt.Errorf("there is no place left for more than %d people; try again later", v.total)
-	case from.IsValid() && v.byAddr[from] >= max(v.limit/2, 1):
-		return fmt.Errorf("there is no place left for more than %d people from your address", v.byAddr[from])
+	case l.total >= l.limit:
+		return fmt.Errorf("there is no place left for more than %d people; try again later", l.total)
+	case from.IsValid() && l.byAddr[from] >= max(l.limit/2, 1):
+		return fmt.Errorf("there is no place left for more than %d people from your address", l.byAddr[from])
 	}
-	v.total++
-	v.byAddr[from]++
+	l.total++
+	l.byAddr[from]++
 	return nil
 }
 
-// release frees a session that acquire has reserved.
-func (v *sessionLimiter) release(from netip.Addr) {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	v.total--
-	if v.byAddr[from]--; v.byAddr[from] == 0 {
-		delete(v.byAddr, from)
+// Release frees a session that Acquire has reserved.
+func (l *SessionLimiter) Release(from netip.Addr) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.total--
+	if l.byAddr[from]--; l.byAddr[from] == 0 {
+		delete(l.byAddr, from)
 	}
 }

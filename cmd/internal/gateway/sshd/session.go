@@ -1,4 +1,4 @@
-package gateway
+package sshd
 
 import (
 	"cmp"
@@ -31,7 +31,7 @@ type Script struct {
 
 // session is one SSH session channel. It runs either the interactive client or a command.
 type session struct {
-	gateway  *Gateway
+	server   *Server
 	user     *identity
 	stopping context.Context // cancelled when the gateway stops
 	channel  ssh.Channel
@@ -149,14 +149,14 @@ func (s *session) command(ctx context.Context, line string) int {
 	if why := s.user.refusal(line); why != "" {
 		return s.fail("%s", why)
 	}
-	script := Script{Line: line, LogIn: s.gateway.logIn(s.user), In: s.channel, Out: s.channel, Errs: s.channel.Stderr()}
+	script := Script{Line: line, LogIn: s.server.logIn(s.user), In: s.channel, Out: s.channel, Errs: s.channel.Stderr()}
 	if s.user.key.id != "" {
 		script.User = s.user.name
 	}
 	if zone, err := time.LoadLocation(s.vars["TZ"]); err == nil && s.vars["TZ"] != "" {
 		script.Zone = zone
 	}
-	return s.gateway.opts.Command(ctx, script)
+	return s.server.opts.Command(ctx, script)
 }
 
 // chat returns the program that runs the interactive client. It opens the terminal immediately, because later
@@ -164,23 +164,23 @@ func (s *session) command(ctx context.Context, line string) int {
 func (s *session) chat() func(context.Context) int {
 	if !s.hasPTY {
 		return func(context.Context) int {
-			return s.fail("the chat needs a terminal: add -t. For the commands available to scripts, run %s help", access.SSHCommand(s.gateway.address(s.local), cmp.Or(s.user.name, "NAME")))
+			return s.fail("the chat needs a terminal: add -t. For the commands available to scripts, run %s help", access.SSHCommand(s.server.address(s.local), cmp.Or(s.user.name, "NAME")))
 		}
 	}
 	if term.IsLineTerminal(s.vars["TERM"]) {
 		return s.lineMode
 	}
-	terminal, err := s.gateway.terminals.Open(s.channel, s.vars)
+	terminal, err := s.server.terminals.Open(s.channel, s.vars)
 	if err != nil {
 		return func(context.Context) int { return s.fail("%v", err) }
 	}
 	s.terminal, terminal.Ping = terminal, s.ping
 	s.terminal.Resize(s.columns, s.rows)
 	return func(ctx context.Context) int {
-		g := s.gateway
+		srv := s.server
 		err := tui.Run(ctx, tui.Options{
-			Routers: g.opts.Routers, Dial: g.opts.Dial, User: s.user.name, Warning: s.user.notice, Terminal: terminal, SSH: g.address(s.local),
-			LogIn: g.logIn(s.user), RunDetached: s.later,
+			Routers: srv.opts.Routers, Dial: srv.opts.Dial, User: s.user.name, Warning: s.user.notice, Terminal: terminal, SSH: srv.address(s.local),
+			LogIn: srv.logIn(s.user), RunDetached: s.later,
 		})
 		return s.exitStatus(err)
 	}
@@ -192,8 +192,8 @@ func (s *session) lineMode(ctx context.Context) int {
 	defer interrupt()
 	terminal := newLineTerminal(s.channel, s.echo, interrupt)
 	return s.exitStatus(plain.RunRemote(ctx, plain.RemoteOptions{
-		In: terminal, Out: terminal, User: s.user.name, SSH: s.gateway.address(s.local), TZ: s.vars["TZ"],
-		Warning: s.user.notice, LogIn: s.gateway.logIn(s.user),
+		In: terminal, Out: terminal, User: s.user.name, SSH: s.server.address(s.local), TZ: s.vars["TZ"],
+		Warning: s.user.notice, LogIn: s.server.logIn(s.user),
 	}))
 }
 
@@ -218,7 +218,7 @@ func (s *session) ping() error {
 // later runs work in the background, possibly beyond the end of the session. Its context ends after
 // backgroundTimeout, or stopTimeout after the gateway begins to stop.
 func (s *session) later(work func(ctx context.Context)) {
-	s.gateway.wg.Go(func() {
+	s.server.wg.Go(func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(s.stopping), backgroundTimeout)
 		defer cancel()
 		defer context.AfterFunc(s.stopping, func() { time.AfterFunc(stopTimeout, cancel) })()

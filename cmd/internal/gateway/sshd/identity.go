@@ -1,4 +1,4 @@
-package gateway
+package sshd
 
 import (
 	"crypto/sha256"
@@ -42,15 +42,6 @@ func (p *identity) refusal(command string) string {
 	case p.wanted != "" && len(words) > 0 && words[0] == "send":
 		return fmt.Sprintf("authentication as %s failed: no SSH key was offered. Use a key of that account (ssh -i FILE), "+
 			"or an unregistered name to send as a guest", p.wanted)
-	}
-	return ""
-}
-
-// keyFor returns the key with which the user logs in as name, which may differ from the SSH username. An unproven key
-// could be anyone's, so it only counts for the account whose device code admitted it.
-func (p *identity) keyFor(name string) string {
-	if p.proven || name == p.name {
-		return p.key.id
 	}
 	return ""
 }

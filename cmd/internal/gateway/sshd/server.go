@@ -1,4 +1,4 @@
-package gateway
+package sshd
 
 import (
 	"cmp"
@@ -15,6 +15,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"positivity-exchange/client/tui/term"
+	"positivity-exchange/cmd/internal/gateway"
 	"positivity-exchange/comms/server/limits"
 	"positivity-exchange/comms/server/peer"
 	"positivity-exchange/comms/server/redact"
@@ -32,7 +33,7 @@ const (
 	acceptPause       = time.Second      // after an error, such as too many open files
 )
 
-// Options configures a Gateway. All fields except Public, Shared and Logger are required.
+// Options configures a Server. All fields except Public, LimitExempt and Logger are required.
 type Options struct {
 	Routers     []string                 // router addresses
 	Secret      func() membership.Secret // returns the current cluster secret
@@ -45,51 +46,53 @@ type Options struct {
 	Logger      *slog.Logger   // nil: no logging
 }
 
-// Gateway is an SSH server for chat users.
-type Gateway struct {
+// Server is an SSH server for chat users.
+type Server struct {
 	opts       Options
 	logger     *slog.Logger
 	terminals  *term.Terminals
-	sessions   sessionLimiter
+	cluster    gateway.Cluster
+	sessions   *gateway.SessionLimiter
 	connLimits *limits.ConnLimiter // connection limits
 	preLogin   *limits.PreLogin    // connections that have not authenticated yet
 	wg         sync.WaitGroup      // connections and background work
 }
 
 // New returns a gateway. It modifies the process's environment; see term.ServeTerminals.
-func New(opts Options) *Gateway {
+func New(opts Options) *Server {
 	if opts.Logger == nil {
 		opts.Logger = slog.New(slog.DiscardHandler)
 	}
 	// Each SSH connection opens further connections to the cluster, so reserve file descriptors as if for storage.
-	places := limits.NewConnLimiter(math.MaxInt32)
+	connLimits := limits.NewConnLimiter(math.MaxInt32)
 	if opts.LimitExempt != nil {
-		places.SetExempt(opts.LimitExempt)
+		connLimits.SetExempt(opts.LimitExempt)
 	}
-	return &Gateway{
-		opts: opts, logger: opts.Logger, terminals: term.ServeTerminals(), connLimits: places, preLogin: limits.NewPreLogin(0),
-		sessions: sessionLimiter{limit: opts.MaxSessions, byAddr: map[netip.Addr]int{}},
+	return &Server{
+		opts: opts, logger: opts.Logger, terminals: term.ServeTerminals(), connLimits: connLimits, preLogin: limits.NewPreLogin(0),
+		cluster:  gateway.Cluster{Routers: opts.Routers, Secret: opts.Secret, Dial: opts.Dial, Protocol: "ssh"},
+		sessions: gateway.NewSessionLimiter(opts.MaxSessions),
 	}
 }
 
 // Run serves connections until ctx is cancelled. It then notifies the users, and returns once all connections have
 // ended. It closes the listener.
-func (g *Gateway) Run(ctx context.Context, ln net.Listener, host ssh.Signer) error {
-	defer g.wg.Wait()
+func (srv *Server) Run(ctx context.Context, ln net.Listener, host ssh.Signer) error {
+	defer srv.wg.Wait()
 	defer context.AfterFunc(ctx, func() { ln.Close() })()
 	for {
 		nc, err := ln.Accept()
 		switch {
 		case err == nil:
-			if g.connLimits.Accept(nc, g.preLogin, true, g.logger) {
-				g.wg.Go(func() { g.serve(ctx, nc, host) })
+			if srv.connLimits.Accept(nc, srv.preLogin, true, srv.logger) {
+				srv.wg.Go(func() { srv.serve(ctx, nc, host) })
 			}
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case errors.Is(err, net.ErrClosed):
 			return err
 		default:
-			g.logger.Warn("a connection cannot be accepted", "err", err)
+			srv.logger.Warn("a connection cannot be accepted", "err", err)
 			select {
 			case <-time.After(acceptPause):
 			case <-ctx.Done():
@@ -99,19 +102,19 @@ func (g *Gateway) Run(ctx context.Context, ln net.Listener, host ssh.Signer) err
 }
 
 // serve handles one connection. stopping is cancelled when the gateway stops.
-func (g *Gateway) serve(stopping context.Context, nc net.Conn, host ssh.Signer) {
-	defer g.connLimits.Free(nc.RemoteAddr())
+func (srv *Server) serve(stopping context.Context, nc net.Conn, host ssh.Signer) {
+	defer srv.connLimits.Free(nc.RemoteAddr())
 	defer nc.Close()
-	conn, channels, requests, err := g.handshake(stopping, nc, host)
+	conn, channels, requests, err := srv.handshake(stopping, nc, host)
 	if err != nil {
-		g.logger.Debug("SSH login failed", redact.Error(err))
+		srv.logger.Debug("SSH login failed", redact.Error(err))
 		return
 	}
 	user := conn.Permissions.ExtraData[identityKey{}].(*identity)
 	began := time.Now()
-	g.logger.Info("came", "user", user.name, "guest", user.key.id == "")
+	srv.logger.Info("came", "user", user.name, "guest", user.key.id == "")
 	defer func() {
-		g.logger.Info("went", "user", user.name, "took", time.Since(began).Round(time.Second))
+		srv.logger.Info("went", "user", user.name, "took", time.Since(began).Round(time.Second))
 	}()
 	ctx, hangUp := context.WithCancel(stopping)
 	defer hangUp()
@@ -122,7 +125,7 @@ func (g *Gateway) serve(stopping context.Context, nc net.Conn, host ssh.Signer) 
 	parts.Go(func() { keepAlive(ctx, conn) })
 	var sessions sync.WaitGroup
 	var open atomic.Int32
-	from := g.connLimits.LimitedAddr(nc.RemoteAddr())
+	from := srv.connLimits.LimitedAddr(nc.RemoteAddr())
 	defer sessions.Wait()
 	for {
 		select {
@@ -139,18 +142,18 @@ func (g *Gateway) serve(stopping context.Context, nc net.Conn, host ssh.Signer) 
 				offered.Reject(ssh.ResourceShortage, "there are too many sessions over this connection") //nolint:errcheck // the same
 				continue
 			}
-			if err := g.sessions.acquire(from); err != nil {
+			if err := srv.sessions.Acquire(from); err != nil {
 				offered.Reject(ssh.ResourceShortage, err.Error()) //nolint:errcheck // the same
 				continue
 			}
 			if channel, requests, err := offered.Accept(); err != nil {
-				g.sessions.release(from)
+				srv.sessions.Release(from)
 			} else {
 				open.Add(1)
-				s := &session{gateway: g, user: user, stopping: stopping, channel: channel, local: nc.LocalAddr(), vars: map[string]string{}}
+				s := &session{server: srv, user: user, stopping: stopping, channel: channel, local: nc.LocalAddr(), vars: map[string]string{}}
 				sessions.Go(func() {
 					defer open.Add(-1)
-					defer g.sessions.release(from)
+					defer srv.sessions.Release(from)
 					s.run(ctx, requests)
 				})
 			}
@@ -169,8 +172,8 @@ func (g *Gateway) serve(stopping context.Context, nc net.Conn, host ssh.Signer) 
 }
 
 // handshake runs the SSH handshake, including authentication.
-func (g *Gateway) handshake(ctx context.Context, nc net.Conn, host ssh.Signer) (*ssh.ServerConn, <-chan ssh.NewChannel, <-chan *ssh.Request, error) {
-	defer g.preLogin.Enter(g.connLimits.LimitedAddr(nc.RemoteAddr()), func(string) { nc.Close() }).Leave()
+func (srv *Server) handshake(ctx context.Context, nc net.Conn, host ssh.Signer) (*ssh.ServerConn, <-chan ssh.NewChannel, <-chan *ssh.Request, error) {
+	defer srv.preLogin.Enter(srv.connLimits.LimitedAddr(nc.RemoteAddr()), func(string) { nc.Close() }).Leave()
 	defer context.AfterFunc(ctx, func() { nc.Close() })()
 	nc.SetDeadline(time.Now().Add(loginTimeout))
 	defer nc.SetDeadline(time.Time{})
@@ -178,7 +181,7 @@ func (g *Gateway) handshake(ctx context.Context, nc net.Conn, host ssh.Signer) (
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	l := &login{gateway: g, local: nc.LocalAddr(), ctx: ctx, from: from.Addr().Unmap().WithZone("").String()}
+	l := &login{server: srv, local: nc.LocalAddr(), ctx: ctx, from: from.Addr().Unmap().WithZone("").String()}
 	return ssh.NewServerConn(nc, l.config(host))
 }
 
@@ -207,4 +210,4 @@ func awaitClose(conn ssh.Conn) {
 }
 
 // address returns where users reach the gateway. local is the address at which a connection has arrived.
-func (g *Gateway) address(local net.Addr) string { return cmp.Or(g.opts.Public, local.String()) }
+func (srv *Server) address(local net.Addr) string { return cmp.Or(srv.opts.Public, local.String()) }

@@ -1,4 +1,4 @@
-package gateway
+package sshd
 
 import (
 	"context"
@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"positivity-exchange/cmd/internal/gateway"
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
 )
@@ -23,21 +24,18 @@ const hostKeyRetryDelay = time.Second
 
 var errWrongSecret = errors.New("the host key of this cluster was kept with another secret: name that one with --former-secret, or another host key with --host-key")
 
-// routerRequest sends a command to a router, authenticated with the cluster secret.
-type routerRequest func(context.Context, comms.Command) (comms.Event, error)
-
 // HostKey returns the host key that all gateways of the cluster share; the first gateway generates it. The key is
 // stored with the accounts, and is encrypted with the cluster secret because exports and backups include it.
 //
 // If the secret was replaced manually, pass the previous one as former, and the key is re-encrypted. HostKey retries
 // while no router responds.
-func (g *Gateway) HostKey(ctx context.Context, former []byte) (ssh.Signer, error) {
+func (srv *Server) HostKey(ctx context.Context, former []byte) (ssh.Signer, error) {
 	for warned := false; ; {
 		var host ssh.Signer
-		secret := g.opts.Secret()
-		list, err := routerRequest(g.ask).listKeys(ctx, comms.OperatorUser)
+		secret := srv.opts.Secret()
+		list, err := gateway.ListKeys(ctx, srv.cluster.Ask, comms.OperatorUser)
 		if err == nil {
-			host, err = routerRequest(g.ask).openHostKey(ctx, list.Host, secret, former)
+			host, err = openHostKey(ctx, srv.cluster.Ask, list.Host, secret, former)
 		}
 		var refused *comms.Error
 		switch errors.As(err, &refused); {
@@ -47,7 +45,7 @@ func (g *Gateway) HostKey(ctx context.Context, former []byte) (ssh.Signer, error
 		case refused != nil && !comms.Retryable(refused.Code):
 			return nil, err
 		case !warned:
-			g.logger.Warn("waiting for a router", "err", err)
+			srv.logger.Warn("waiting for a router", "err", err)
 			warned = true
 		}
 		select {
@@ -62,16 +60,16 @@ func (g *Gateway) HostKey(ctx context.Context, former []byte) (ssh.Signer, error
 // Otherwise the key would be lost with the former secret, and SSH clients would warn of an attack. ask must behave
 // like app.AskAsOperator for some router.
 func SealHostKey(ctx context.Context, ask func(context.Context, comms.Command) (comms.Event, error), secret membership.Secret) error {
-	list, err := routerRequest(ask).listKeys(ctx, comms.OperatorUser)
+	list, err := gateway.ListKeys(ctx, ask, comms.OperatorUser)
 	if err == nil && list.Host != "" {
-		_, err = routerRequest(ask).openHostKey(ctx, list.Host, secret, nil)
+		_, err = openHostKey(ctx, ask, list.Host, secret, nil)
 	}
 	return err
 }
 
 // openHostKey decrypts the stored host key. It generates a key if none is stored, and stores the key again if it was
 // encrypted with a former secret.
-func (ask routerRequest) openHostKey(ctx context.Context, stored string, secret membership.Secret, former []byte) (ssh.Signer, error) {
+func openHostKey(ctx context.Context, ask gateway.AskFunc, stored string, secret membership.Secret, former []byte) (ssh.Signer, error) {
 	for _, present := range [][]byte{secret.Present, secret.Next} {
 		if seed, err := unseal(present, stored); err == nil {
 			return ssh.NewSignerFromKey(ed25519.NewKeyFromSeed(seed))

@@ -1,23 +1,19 @@
-package gateway
+package sshd
 
 import (
-	"context"
 	"crypto/ecdsa"
 	"crypto/ed25519"
 	"crypto/elliptic"
 	"crypto/rand"
 	"crypto/rsa"
 	"errors"
-	"net"
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 
 	"golang.org/x/crypto/ssh"
 
 	"positivity-exchange/comms"
-	"positivity-exchange/membership"
 )
 
 // TestWhichKeysLetSomebodyIn, and who is asked for a code.
@@ -59,19 +55,6 @@ func TestWhichKeysLetSomebodyIn(t *testing.T) {
 	for answer, want := range map[string]string{" 2 ": "D", "1": "C", "0": "", "3": "", "D": "", "": ""} {
 		if got, err := a.chosenKey(answer); got.id != want || (err == nil) != (want != "") {
 			t.Errorf("answer %q: key %q, %v", answer, got.id, err)
-		}
-	}
-}
-
-// TestAKeyThatNobodyHasProven counts for the name whose owner has let it in, and for no other: it may be anybody's.
-func TestAKeyThatNobodyHasProven(t *testing.T) {
-	offered, proven := identity{name: "ada", key: sshKey{id: "K"}}, identity{name: "ada", key: sshKey{id: "K"}, proven: true}
-	for _, c := range []struct {
-		person    identity
-		name, key string
-	}{{offered, "ada", "K"}, {offered, "bob", ""}, {offered, "", ""}, {proven, "ada", "K"}, {proven, "bob", "K"}, {identity{name: "ada"}, "ada", ""}} {
-		if got := c.person.keyFor(c.name); got != c.key {
-			t.Errorf("%+v logs in as %q with the key %q", c.person, c.name, got)
 		}
 	}
 }
@@ -144,22 +127,4 @@ func TestAConnectionIsForOneName(t *testing.T) {
 	if a, err := l.lookup("bob"); !errors.Is(err, errOtherName) {
 		t.Errorf("another name: %+v, %v", a, err)
 	}
-}
-
-// TestARouterThatHangs takes no time from the next one.
-func TestARouterThatHangs(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		asked := false
-		g := &Gateway{opts: Options{Routers: []string{"hangs", "next"}, Secret: func() membership.Secret { return membership.Secret{} }, Dial: func(ctx context.Context, addr string) (net.Conn, error) {
-			if addr == "next" {
-				asked = ctx.Err() == nil
-				return nil, errors.New("no answer")
-			}
-			<-ctx.Done()
-			return nil, ctx.Err()
-		}}}
-		if _, err := routerRequest(g.ask).listKeys(t.Context(), "ada"); err == nil || !asked {
-			t.Errorf("the next one is asked in time: %t, %v", asked, err)
-		}
-	})
 }

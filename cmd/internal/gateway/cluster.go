@@ -1,0 +1,56 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/peer"
+	"positivity-exchange/membership"
+)
+
+// requestTimeout is how long a router may take to respond.
+const requestTimeout = 5 * time.Second
+
+// Cluster is a gateway's access to the cluster.
+type Cluster struct {
+	Routers  []string                 // router addresses
+	Secret   func() membership.Secret // returns the current cluster secret
+	Dial     peer.Dial                // connects to cluster nodes
+	Protocol string                   // names the gateway in errors, as its px command does: "ssh"
+}
+
+// AskFunc sends a command to a router, authenticated with the cluster secret, as Cluster.Ask does.
+type AskFunc func(context.Context, comms.Command) (comms.Event, error)
+
+// Ask sends a command, authenticated with the cluster secret, to the first reachable router.
+func (c Cluster) Ask(ctx context.Context, command comms.Command) (answer comms.Event, err error) {
+	for _, router := range c.Routers {
+		asking, cancel := context.WithTimeout(ctx, requestTimeout)
+		answer, err = app.AskAsOperator(asking, c.Dial, router, c.Secret().Present, command)
+		cancel()
+		var refused *comms.Error
+		switch errors.As(err, &refused); {
+		case refused != nil && refused.Code == comms.CodeUnknownType:
+			return nil, &comms.Error{Code: refused.Code, Message: "the router at " + router + " is of an earlier version, and knows nobody who comes over " + c.Protocol + ": update it first"}
+		case refused != nil && refused.Code == comms.CodeBadTicket:
+			return nil, &comms.Error{Code: refused.Code, Message: "the cluster has another secret than px " + c.Protocol + ": copy its file from a machine where px runs"}
+		case err == nil || refused != nil:
+			return answer, err
+		}
+	}
+	return nil, err
+}
+
+// ListKeys fetches whether a name is registered, and its keys.
+func ListKeys(ctx context.Context, ask AskFunc, name string) (comms.KeyList, error) {
+	answer, err := ask(ctx, comms.ListKeys{User: name})
+	list, ok := answer.(comms.KeyList)
+	if err == nil && !ok {
+		err = fmt.Errorf("a router has answered with %T", answer)
+	}
+	return list, err
+}

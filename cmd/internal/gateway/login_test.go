@@ -1,0 +1,16 @@
+package gateway
+
+import "testing"
+
+// TestAKeyThatNobodyHasProven counts for the name whose owner has let it in, and for no other: it may be anybody's.
+func TestAKeyThatNobodyHasProven(t *testing.T) {
+	offered, proven := User{Name: "ada", Key: "K"}, User{Name: "ada", Key: "K", Proven: true}
+	for _, c := range []struct {
+		user      User
+		name, key string
+	}{{offered, "ada", "K"}, {offered, "bob", ""}, {offered, "", ""}, {proven, "ada", "K"}, {proven, "bob", "K"}, {User{Name: "ada"}, "ada", ""}} {
+		if got := c.user.keyFor(c.name); got != c.key {
+			t.Errorf("%+v logs in as %q with the key %q", c.user, c.name, got)
+		}
+	}
+}
