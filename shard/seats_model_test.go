@@ -25,24 +25,24 @@ import (
 
 // design selects the protocol rules to omit. The zero value is the real protocol.
 type design struct {
-	endedSeatsSpeak bool // omit rules 1 and 2
-	answersEarly    bool // omit rule 3
-	renewsSeats     bool // omit rule 4
+	acceptsEndedSeats bool // omit rules 1 and 2
+	answersEarly      bool // omit rule 3
+	renewsSeats       bool // omit rule 4
 }
 
 // bounds limits how often each event can happen in a search.
 type bounds struct {
-	messages uint8 // messages that the client sends
-	giveUps  uint8 // times the client abandons its connection for the other router
-	moves    uint8 // ownership changes
-	breaks   uint8 // times a router loses its connection to the owner
-	floods   uint8 // times other users' messages overflow the dedup window
+	messages   uint8 // messages that the client sends
+	reconnects uint8 // times the client abandons its connection for the other router
+	moves      uint8 // ownership changes
+	breaks     uint8 // times a router loses its connection to the owner
+	floods     uint8 // times other users' messages overflow the dedup window
 }
 
-// world is one state of the model.
-type world struct {
+// modelState is one state of the model.
+type modelState struct {
 	left   bounds // remaining events; messages is not decremented
-	client person
+	client clientState
 	conns  [3]conn // the client's successive connections, alternating between routers
 	links  [2]link // by router
 
@@ -52,13 +52,13 @@ type world struct {
 	seats  uint8    // seats issued so far
 }
 
-// person is the client's state.
-type person struct {
-	conn   uint8 // index of the current connection
-	joined bool  // the join on that connection was answered
-	said   set   // sent since that join
-	tried  set   // sent at least once
-	heard  set   // acknowledged
+// clientState tracks the client's connection and the progress of its messages.
+type clientState struct {
+	conn     uint8 // index of the current connection
+	joined   bool  // the join on that connection was answered
+	sent     set   // sent since that join
+	everSent set   // sent at least once
+	acked    set   // acknowledged
 }
 
 // conn is a client's connection to a router, and the router's state for it.
@@ -106,19 +106,19 @@ func (s set) has(message uint8) bool { return s&(1<<message) != 0 }
 func (s set) with(message uint8) set { return s | 1<<message }
 
 // owner returns the link of the router that serves a client connection.
-func (w *world) owner(conn int) *link { return &w.links[conn%len(w.links)] }
+func (w *modelState) owner(conn int) *link { return &w.links[conn%len(w.links)] }
 
-// joinAgain clears the router's state for connection k. If the client still uses that connection, it rejoins.
-func (w *world) joinAgain(k int) {
+// rejoin clears the router's state for connection k. If the client still uses that connection, it rejoins.
+func (w *modelState) rejoin(k int) {
 	w.conns[k].seat, w.conns[k].asked = 0, false
 	if int(w.client.conn) == k {
-		w.client.joined, w.client.said = false, 0
+		w.client.joined, w.client.sent = false, 0
 		w.conns[k].lines.push(line{})
 	}
 }
 
 // steps calls next with each successor of w.
-func (d design) steps(w world, next func(what string, after world)) {
+func (d design) steps(w modelState, next func(what string, after modelState)) {
 	d.clientSteps(w, next)
 	for k := range w.conns {
 		if w.conns[k].lines.n > 0 {
@@ -164,12 +164,12 @@ func (d design) steps(w world, next func(what string, after world)) {
 	}
 }
 
-func (d design) clientSteps(w world, next func(string, world)) {
-	if w.left.giveUps > 0 {
+func (d design) clientSteps(w modelState, next func(string, modelState)) {
+	if w.left.reconnects > 0 {
 		w := w
-		w.left.giveUps--
+		w.left.reconnects--
 		w.client.conn++
-		w.client.joined, w.client.said = false, 0
+		w.client.joined, w.client.sent = false, 0
 		w.conns[w.client.conn].lines.push(line{})
 		next("the client gives its connection up and joins through the other router", w)
 	}
@@ -177,21 +177,21 @@ func (d design) clientSteps(w world, next func(string, world)) {
 		return
 	}
 	for _, m := range w.log {
-		if m != 0 && !w.client.heard.has(m) {
+		if m != 0 && !w.client.acked.has(m) {
 			w := w
-			w.client.heard = w.client.heard.with(m)
+			w.client.acked = w.client.acked.with(m)
 			next("the client hears "+digit(m), w)
 			break
 		}
 	}
 	lines := &w.conns[w.client.conn].lines
 	for m := uint8(1); m <= w.left.messages; m++ {
-		if w.client.heard.has(m) || w.client.said.has(m) {
+		if w.client.acked.has(m) || w.client.sent.has(m) {
 			continue
 		}
 		if lines.n < 3 {
-			lines.push(line{message: m, again: w.client.tried.has(m)})
-			w.client.said, w.client.tried = w.client.said.with(m), w.client.tried.with(m)
+			lines.push(line{message: m, again: w.client.everSent.has(m)})
+			w.client.sent, w.client.everSent = w.client.sent.with(m), w.client.everSent.with(m)
 			next("the client says "+digit(m), w)
 		}
 		break
@@ -199,7 +199,7 @@ func (d design) clientSteps(w world, next func(string, world)) {
 }
 
 // routerReads lets a router read the next line of a client's connection.
-func (d design) routerReads(w world, k int, next func(string, world)) {
+func (d design) routerReads(w modelState, k int, next func(string, modelState)) {
 	c, owner := &w.conns[k], w.owner(k)
 	if c.asked && c.lines.lines[0].message != 0 || owner.lines.n > 3 {
 		return // retry in a later step
@@ -226,7 +226,7 @@ func (d design) routerReads(w world, k int, next func(string, world)) {
 
 // routerNotices lets a router notice that its connection has ended, or that the room has
 // another owner.
-func (d design) routerNotices(w world, x int, next func(string, world)) {
+func (d design) routerNotices(w modelState, x int, next func(string, modelState)) {
 	w.links[x].dead = false
 	for k := x; k < len(w.conns); k += len(w.links) {
 		c := &w.conns[k]
@@ -235,7 +235,7 @@ func (d design) routerNotices(w world, x int, next func(string, world)) {
 			c.seat, c.asked = 0, true
 			w.links[x].lines.push(line{conn: uint8(k)})
 		case c.seat != 0 || c.asked:
-			w.joinAgain(k)
+			w.rejoin(k)
 		}
 	}
 	next("a router connects anew to the owner", w)
@@ -243,12 +243,12 @@ func (d design) routerNotices(w world, x int, next func(string, world)) {
 
 // ownerReads lets the owner read a line from a router. If late is set, the line's connection has broken and the
 // response is lost.
-func (d design) ownerReads(w world, l line, late bool, next func(string, world)) {
+func (d design) ownerReads(w modelState, l line, late bool, next func(string, modelState)) {
 	switch {
 	case l.message == 0:
 		for k := range w.conns {
 			if w.seat != 0 && w.conns[k].seat == w.seat {
-				w.joinAgain(k)
+				w.rejoin(k)
 			}
 		}
 		w.seats++
@@ -262,7 +262,7 @@ func (d design) ownerReads(w world, l line, late bool, next func(string, world))
 			w.client.joined = true
 		}
 		next("the owner gives a seat", w)
-	case l.seat != w.seat && !d.endedSeatsSpeak:
+	case l.seat != w.seat && !d.acceptsEndedSeats:
 		next("the owner refuses a message whose seat has ended", w)
 	case w.recent.has(l.message), l.again && slices.Contains(w.log[:], l.message):
 		next("the owner knows the message", w)
@@ -275,8 +275,8 @@ func (d design) ownerReads(w world, l line, late bool, next func(string, world))
 
 func digit(message uint8) string { return string('0' + rune(message)) }
 
-// wrong returns the invariant that w violates, or "".
-func (w *world) wrong() string {
+// violation returns the invariant that w violates, or "".
+func (w *modelState) violation() string {
 	var seen set
 	last := uint8(0)
 	for _, m := range w.log {
@@ -294,57 +294,57 @@ func (w *world) wrong() string {
 }
 
 // search explores all states within the bounds. It returns their number, and the shortest trace to each violation.
-func (d design) search(b bounds) (states int, wrongs map[string]string) {
+func (d design) search(b bounds) (states int, violations map[string]string) {
 	type reached struct {
-		world
+		modelState
 		before int // index of the predecessor
 		what   string
 	}
-	start := world{left: b}
+	start := modelState{left: b}
 	start.conns[0].lines.push(line{})
-	all, known := []reached{{world: start}}, map[world]struct{}{start: {}}
-	wrongs = map[string]string{}
+	all, known := []reached{{modelState: start}}, map[modelState]struct{}{start: {}}
+	violations = map[string]string{}
 	for i := 0; i < len(all); i++ {
-		w := all[i].world
-		wrong := w.wrong()
-		if wrong == "" {
+		w := all[i].modelState
+		violation := w.violation()
+		if violation == "" {
 			next := 0
-			d.steps(w, func(what string, after world) {
+			d.steps(w, func(what string, after modelState) {
 				next++
 				if _, is := known[after]; !is {
 					known[after] = struct{}{}
 					all = append(all, reached{after, i, what})
 				}
 			})
-			if next == 0 && w.client.heard != 1<<(b.messages+1)-2 {
-				wrong = "lost"
+			if next == 0 && w.client.acked != 1<<(b.messages+1)-2 {
+				violation = "lost"
 			}
 		}
-		if wrong != "" && wrongs[wrong] == "" {
-			var way []string
+		if violation != "" && violations[violation] == "" {
+			var trace []string
 			for at := i; at > 0; at = all[at].before {
-				way = append(way, all[at].what)
+				trace = append(trace, all[at].what)
 			}
-			slices.Reverse(way)
-			wrongs[wrong] = strings.Join(way, "; ")
+			slices.Reverse(trace)
+			violations[violation] = strings.Join(trace, "; ")
 		}
 	}
-	return len(all), wrongs
+	return len(all), violations
 }
 
 func TestSeatModelStoresMessagesOnceInOrder(t *testing.T) {
 	t.Parallel()
 	for name, b := range map[string]bounds{
-		"one change of owner, two connections given up":            {messages: 2, giveUps: 2, moves: 1, floods: 1},
-		"two changes of owner, one connection given up":            {messages: 2, giveUps: 1, moves: 2, floods: 1},
-		"a broken connection of a router, one connection given up": {messages: 2, giveUps: 1, moves: 1, breaks: 1, floods: 1},
-		"three messages": {messages: 3, giveUps: 1, moves: 1, floods: 1},
+		"one change of owner, two connections given up":            {messages: 2, reconnects: 2, moves: 1, floods: 1},
+		"two changes of owner, one connection given up":            {messages: 2, reconnects: 1, moves: 2, floods: 1},
+		"a broken connection of a router, one connection given up": {messages: 2, reconnects: 1, moves: 1, breaks: 1, floods: 1},
+		"three messages": {messages: 3, reconnects: 1, moves: 1, floods: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			states, wrongs := design{}.search(b)
+			states, violations := design{}.search(b)
 			t.Logf("%d states", states)
-			for wrong, way := range wrongs {
-				t.Errorf("%s: %s", wrong, way)
+			for violation, trace := range violations {
+				t.Errorf("%s: %s", violation, trace)
 			}
 		})
 	}
@@ -353,16 +353,16 @@ func TestSeatModelStoresMessagesOnceInOrder(t *testing.T) {
 // TestSeatModelNeedsEveryRule omits one rule at a time, and expects a message to be stored twice.
 func TestSeatModelNeedsEveryRule(t *testing.T) {
 	for name, d := range map[string]design{
-		"the owner takes messages whose seat has ended": {endedSeatsSpeak: true},
+		"the owner takes messages whose seat has ended": {acceptsEndedSeats: true},
 		"routers answer joins before the owner does":    {answersEarly: true},
 		"routers renew the seats of px's clients":       {renewsSeats: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			states, wrongs := d.search(bounds{messages: 1, giveUps: 1, moves: 1, floods: 1})
-			if wrongs["stored twice"] == "" {
-				t.Errorf("nothing is stored twice in %d states; wrong is %v", states, wrongs)
+			states, violations := d.search(bounds{messages: 1, reconnects: 1, moves: 1, floods: 1})
+			if violations["stored twice"] == "" {
+				t.Errorf("nothing is stored twice in %d states; wrong is %v", states, violations)
 			}
-			t.Logf("%d states: %s", states, wrongs["stored twice"])
+			t.Logf("%d states: %s", states, violations["stored twice"])
 		})
 	}
 }
