@@ -130,7 +130,7 @@ func TestStorageVersionIsNotReadOnceAccountsAreEnabled(t *testing.T) {
 	opts := optionsOn(t, versionlessLog{memlog.NewStore().Open()})
 	operator := loginOperator(t, run(t, opts).opts.Listener.Addr().String())
 	if code := operator.setFact("role.ada", comms.RoleMember); code != comms.CodeStorage {
-		t.Errorf("before names are given: %q", code)
+		t.Errorf("before accounts are enabled: got %q", code)
 	}
 	opts.Accounts.Enable()
 	if code := operator.setFact("role.ada", comms.RoleMember); code != "" {

@@ -129,7 +129,7 @@ func TestNewerSeatEndsTheOlder(t *testing.T) {
 	replaced := func(old comms.Person) {
 		t.Helper()
 		if e, ok := first.next().(comms.Error); !ok || e.Code != comms.CodeReplaced || e.Seat != old.Seat {
-			t.Errorf("got %+v, want that seat %d has ended", e, old.Seat)
+			t.Errorf("got %+v, want the end of seat %d", e, old.Seat)
 		}
 	}
 	second.joinFor("go", "ada", "desk")

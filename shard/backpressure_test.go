@@ -62,7 +62,7 @@ func TestSessionWithTooManyUncommittedBytesIsNotRead(t *testing.T) {
 	}
 	server.open.mu.Unlock()
 	if bytes > maxUncommitted+3000 {
-		t.Errorf("%d bytes wait", bytes)
+		t.Errorf("%d bytes are uncommitted, which exceeds the limit", bytes)
 	}
 	eve.send(comms.SendMessage{Room: "tea", ID: "1", Content: "hello"})
 	if m := eve.message(); m.ID != "1" {

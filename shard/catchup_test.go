@@ -83,10 +83,10 @@ func TestCatchUpAfterACrashSendsNoListOfUsers(t *testing.T) {
 	ada, bea := login(t, addr, "ada"), login(t, addr, "bea")
 	ada.join("go", &comms.Position{Seq: 3, Epoch: old.Epoch})
 	if joined := bea.join("go", &comms.Position{Seq: 2, Epoch: old.Epoch}); !joined.Silent {
-		t.Fatalf("it is known who is there: %+v", joined)
+		t.Fatalf("got %+v, want a join without a user list", joined)
 	}
 	if m := bea.message(); m.Seq != 3 {
-		t.Fatalf("got %+v, want what was missed", m)
+		t.Fatalf("got %+v, want the missed record 3", m)
 	}
 	ada.send(comms.SendMessage{Room: "go", ID: "a", Content: "new"})
 	for {

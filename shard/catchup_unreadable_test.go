@@ -67,7 +67,7 @@ func TestUnreadableRecordRemovesSessionFromOneRoom(t *testing.T) {
 		switch e := ada.next().(type) {
 		case comms.UserMessage:
 			if last++; e.Seq != last {
-				t.Fatalf("got #%d behind #%d", e.Seq, last-1)
+				t.Fatalf("got #%d after #%d", e.Seq, last-1)
 			}
 		case comms.Error:
 			if out = true; e.Code != comms.CodeUnreadable || e.Room != "go" || e.Retry == 0 {
@@ -78,7 +78,7 @@ func TestUnreadableRecordRemovesSessionFromOneRoom(t *testing.T) {
 		}
 	}
 	if last < 500 || last >= 1500 {
-		t.Errorf("put out behind #%d", last)
+		t.Errorf("removed from the room after #%d, want 500 to 1499", last)
 	}
 	if logs.countLines("WARN", "fell behind", "room=go", "user=ada", "malformed") != 1 {
 		t.Errorf("logged:\n%s", logs)

@@ -131,7 +131,7 @@ func TestPersistentAppendFailuresAreLoggedPeriodically(t *testing.T) {
 		log.failWith(roomlog.ErrUnknown, math.MaxInt)
 		appendFor(roomlog.ErrUnknown, 5*time.Second)
 		if logs.countLines("takes", "again") != 0 {
-			t.Errorf("an answer that tells nothing counts:\n%s", logs)
+			t.Errorf("an unknown outcome was logged as recovery:\n%s", logs)
 		}
 		log.failWith(nil, math.MaxInt)
 		appendFor(nil, time.Second)
@@ -158,7 +158,7 @@ func TestLostLogTailReloadsPartition(t *testing.T) {
 				switch e := ada.next().(type) {
 				case comms.RoomMoved:
 					if moved = true; e.Shard != "s1" || e.Epoch <= before.Epoch {
-						t.Errorf("it is to be found at %+v", e)
+						t.Errorf("got %+v, want a move to s1 with a newer epoch", e)
 					}
 				case comms.Error:
 					refused = true

@@ -73,7 +73,7 @@ func TestUnknownBlockingProcessIsLoggedOnce(t *testing.T) {
 		return refused > 3 // further failures must not be logged
 	})
 	if len(logs) != 1 {
-		t.Errorf("said %d times, want once", len(logs))
+		t.Errorf("logged %d times, want once", len(logs))
 	}
 }
 
@@ -123,7 +123,7 @@ func sendUntil(t *testing.T, log roomlog.Log, logger *slog.Logger, is func(comms
 			}
 		}
 		if time.Now().After(deadline) {
-			t.Fatal("what is waited for has not come after a minute")
+			t.Fatal("the expected event did not arrive within a minute")
 		}
 	}
 }

@@ -36,7 +36,7 @@ func TestFirstStorageVersionHasNoDefaultRateLimit(t *testing.T) {
 			eve.flood("go", 100)
 			await(t, "all is stored or held", func() bool { return server.totals.stored.Load()+server.totals.throttled.Load() >= 100 })
 			if held := server.totals.throttled.Load(); held != c.want {
-				t.Errorf("%d messages are held, want %d", held, c.want)
+				t.Errorf("%d messages were throttled, want %d", held, c.want)
 			}
 		})
 	}

@@ -62,7 +62,7 @@ func TestConnectionsWithoutHelloDoNotFillTheShard(t *testing.T) {
 		t.Errorf("got %+v", g)
 	}
 	if _, err := first.conn.ReadEvent(); !errors.Is(err, io.EOF) {
-		t.Errorf("it goes on after its goodbye: %v", err)
+		t.Errorf("after the goodbye: got %v, want EOF", err)
 	}
 	ada.send(comms.Ping{N: 1})
 	if e := ada.next(); e != comms.Event(comms.PongEvent{N: 1}) {

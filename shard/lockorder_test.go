@@ -34,7 +34,7 @@ func TestPartitionIsFoundWithoutItsLock(t *testing.T) {
 			t.Error(err)
 		}
 	case <-time.After(time.Minute):
-		t.Error("it waits for the partition's lock, and has the Server's")
+		t.Error("openPartition waits for the partition's lock while holding the Server's")
 	}
 }
 

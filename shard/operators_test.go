@@ -50,7 +50,7 @@ func TestRejectedEditsAndReactionsAreNotAudited(t *testing.T) {
 	mu.Lock()
 	defer mu.Unlock()
 	if want := []string{"deleted messages in #go"}; !slices.Equal(acts, want) {
-		t.Errorf("kept are %q, want %q", acts, want)
+		t.Errorf("got audit entries %q, want %q", acts, want)
 	}
 }
 

@@ -58,7 +58,7 @@ func TestStopIsBoundedWhileARoomIsRead(t *testing.T) {
 			t.Error("stopped while a room was being read")
 		}
 	case <-time.After(time.Minute):
-		t.Error("it waits for a log that does not answer, long after its deadline")
+		t.Error("Stop is still waiting for storage long after its deadline")
 	}
 	close(log.unblock)
 	<-loaded

@@ -51,7 +51,7 @@ func makeOwners(t *testing.T, addr string, users ...string) {
 	operator := loginOperator(t, addr)
 	for _, user := range users {
 		if code := operator.setFact(comms.FactRole+user, comms.RoleOwner); code != "" {
-			t.Fatalf("%s becomes no owner: %s", user, code)
+			t.Fatalf("cannot make %s an owner: %s", user, code)
 		}
 	}
 }

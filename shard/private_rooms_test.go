@@ -45,7 +45,7 @@ func registerAccounts(t *testing.T, addr string, users ...string) {
 	operator := loginOperator(t, addr)
 	for _, user := range users {
 		if got := operator.errorCode(comms.ChangeName{User: user, Do: comms.ClaimName, Key: accountKey(user)}); got != "" {
-			t.Fatalf("%s gets no name: %s", user, got)
+			t.Fatalf("cannot register %s: %s", user, got)
 		}
 	}
 }

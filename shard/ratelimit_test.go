@@ -55,7 +55,7 @@ func TestThrottlingDoesNotDelayOtherUsersOrRooms(t *testing.T) {
 		t.Errorf("ada got %+v", m)
 	}
 	if slowed := server.totals.throttled.Load(); slowed != 300 {
-		t.Errorf("%d were slowed, want 300", slowed)
+		t.Errorf("%d messages were throttled, want 300", slowed)
 	}
 }
 

@@ -61,7 +61,7 @@ func TestReactionsReachAllReaders(t *testing.T) {
 	}
 	carol.join("go", &comms.Position{})
 	if got := carol.message(); got.Seq != seq || got.Fields != "" && got.Fields != all {
-		t.Errorf("who joins late gets %+v", got)
+		t.Errorf("a late joiner got %+v", got)
 	}
 	if code := ada.change(comms.ChangeOf(seq, "dinner?")); code != "" {
 		t.Fatal(code)

@@ -48,7 +48,7 @@ func TestNothingOvertakesARefusedMessage(t *testing.T) {
 			}
 			ada.send(c.first)
 			if e, ok := ada.next().(comms.Error); !ok || !comms.Retryable(e.Code) || e.ID != "i2" {
-				t.Fatalf("got %+v, want that it comes again", e)
+				t.Fatalf("got %+v, want a retryable error for i2", e)
 			}
 			log.CutOff(false)
 			three := comms.SendMessage{Room: "go", Content: "three", ID: "i3"}

@@ -32,7 +32,7 @@ func TestSessionsGetGoodbyeWhenTheShardEnds(t *testing.T) {
 		t.Errorf("ada got %+v, %v", e, err)
 	}
 	if _, err := ada.conn.ReadEvent(); !errors.Is(err, io.EOF) {
-		t.Errorf("it goes on after its goodbye: %v", err)
+		t.Errorf("after the goodbye: got %v, want EOF", err)
 	}
 	<-ended
 }

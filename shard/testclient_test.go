@@ -90,7 +90,7 @@ func (c *testClient) next() comms.Event {
 			continue
 		case comms.Error:
 			if c.lastError = e; comms.Retryable(e.Code) && e.Retry == 0 && e.Room != "" {
-				c.t.Errorf("%+v does not say when to try again", e)
+				c.t.Errorf("retryable error %+v has no retry delay", e)
 			}
 		}
 		return e

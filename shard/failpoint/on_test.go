@@ -15,7 +15,7 @@ func TestParse(t *testing.T) {
 	}
 	for _, bad := range []string{"a", "a=fly", "=stop", "a=stop*0", "a=stop*x", "a=fail*2", "a=delay", "a=delay:5", "a=delay:5ms-1ms", "a=delay:-1ms", "a=delay:1ms*2", "a=delay:1ms-"} {
 		if _, err := parsePoints(bad); err == nil {
-			t.Errorf("%q was taken", bad)
+			t.Errorf("%q was accepted, want an error", bad)
 		}
 	}
 }
@@ -24,14 +24,14 @@ func TestPointFiresOnNthHitEachTimeItIsArmed(t *testing.T) {
 	file := t.TempDir() + "/armed"
 	p := &point{fireAt: 2, hitsLeft: 2, armedBy: file}
 	if p.due() || p.hitsLeft != 2 {
-		t.Error("it counted without its file")
+		t.Error("hits were counted while the point was not armed")
 	}
 	for range 2 {
 		if err := os.WriteFile(file, nil, 0o600); err != nil {
 			t.Fatal(err)
 		}
 		if p.due() || !p.due() || p.due() {
-			t.Error("want the second passage, once")
+			t.Error("want the point to fire once, on the second hit")
 		}
 	}
 }
@@ -52,7 +52,7 @@ func TestDelayAndFailApplyWhileArmed(t *testing.T) {
 		t.Errorf("%s without its file", least)
 	}
 	if Fails("slow") || Fails("elsewhere") {
-		t.Error("it fails without its file")
+		t.Error("Fails returned true while the point was not armed")
 	}
 	if err := os.WriteFile(file, nil, 0o600); err != nil {
 		t.Fatal(err)
@@ -62,7 +62,7 @@ func TestDelayAndFailApplyWhileArmed(t *testing.T) {
 			t.Errorf("it took %s", d)
 		}
 		if !Fails("slow") || Fails("elsewhere") {
-			t.Error("with its file the one place fails, and no other")
+			t.Error("once armed, want only the point named slow to fail")
 		}
 	}
 }

@@ -29,10 +29,10 @@ func TestGoneSkipsRegistryForLiveNode(t *testing.T) {
 	log := &countingLog{Log: memlog.NewStore().Open()}
 	c := NewMonitor(log, roomlog.Process{Name: "r1", Boot: "1"}, Options{Alive: func(boot string) bool { return boot == "2" }})
 	if c.Gone("2") || log.reads != 0 {
-		t.Errorf("one that gossip has alive: the roll was read %d times", log.reads)
+		t.Errorf("live node: the registry was read %d times, want 0", log.reads)
 	}
 	if !c.Gone("3") || log.reads != 1 {
-		t.Errorf("one that is nowhere: the roll was read %d times", log.reads)
+		t.Errorf("unknown node: the registry was read %d times, want 1", log.reads)
 	}
 }
 
@@ -57,12 +57,12 @@ func TestDeregisteredShardIsNotReportedSilent(t *testing.T) {
 			t.Fatal(err)
 		}
 		if missed := router.SilentShards(); slices.Contains(missed, "drained") {
-			t.Errorf("at once %v are missed", missed)
+			t.Errorf("immediately after deregistering: silent shards are %v", missed)
 		}
 		time.Sleep(silenceTimeout)
 		router.readRegistry(t.Context()) //nolint:errcheck // memlog does not fail
 		if missed := router.SilentShards(); !slices.Equal(missed, []string{"killed"}) {
-			t.Errorf("later %v are missed", missed)
+			t.Errorf("after the timeout: silent shards are %v, want only killed", missed)
 		}
 	})
 }
@@ -92,7 +92,7 @@ func TestStaleRegistryReadDoesNotMarkNodeGone(t *testing.T) {
 		a.registry.frozen.Store(nil)
 		close(wake)
 		if <-gone {
-			t.Error("a takes b for gone, which beat all the time")
+			t.Error("a reports b as gone, although b's heartbeats continued")
 		}
 	})
 }
@@ -114,11 +114,11 @@ func TestNoHeartbeatAfterDeregister(t *testing.T) {
 		}
 		select {
 		case <-a.monitorEnded:
-			t.Errorf("the monitor ended with %v after the strike", a.err)
+			t.Errorf("the monitor ended with %v after Deregister", a.err)
 		case <-time.After(5 * HeartbeatInterval):
 		}
 		if entries, err := a.log.Entries(t.Context()); err != nil || len(entries) != 0 {
-			t.Errorf("on the roll after the strike: %v, %v", entries, err)
+			t.Errorf("registry after Deregister: got %v, %v; want no entries", entries, err)
 		}
 	})
 }

@@ -53,7 +53,7 @@ func TestRegisterRemovesKilledProcesses(t *testing.T) {
 	slices.Sort(boots)
 	// Running processes and those on other machines are not known to be gone.
 	if want := []string{"3", "4", "5", "9"}; err != nil || !slices.Equal(boots, want) {
-		t.Errorf("on the roll are %v, %v; want %v", boots, err, want)
+		t.Errorf("registered boots: got %v, %v; want %v", boots, err, want)
 	}
 }
 
@@ -87,7 +87,7 @@ func TestRegisterWaitsForStorage(t *testing.T) {
 		go func() { registered <- a.monitor.Register(t.Context()) }()
 		time.Sleep(30 * time.Second)
 		if lines := a.logged(slog.LevelWarn); len(lines) != 1 || !strings.Contains(lines[0], "waiting for the room log") {
-			t.Errorf("it said %q", lines)
+			t.Errorf("logged %q, want one warning about waiting for storage", lines)
 		}
 		a.log.CutOff(false)
 		if err := <-registered; err != nil {

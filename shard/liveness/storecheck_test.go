@@ -75,7 +75,7 @@ func TestConcurrentUsesShareOneRegistryRead(t *testing.T) {
 		}
 		asking.Wait()
 		if n := log.readings.Load(); n != 1 {
-			t.Errorf("the roll was read %d times", n)
+			t.Errorf("the registry was read %d times, want 1", n)
 		}
 	})
 }

@@ -85,7 +85,7 @@ func TestFrozenShardDoesNotReportStorageOutage(t *testing.T) {
 				}
 				for start := time.Now(); time.Since(start) < 5*time.Second; time.Sleep(10 * time.Millisecond) {
 					if a.Self().Cut {
-						t.Fatalf("it says that it is cut off from the log, %s after", time.Since(start))
+						t.Fatalf("the shard reports a storage outage, %s after", time.Since(start))
 					}
 				}
 			})
@@ -106,7 +106,7 @@ func TestOwnerRechecksAfterSuspend(t *testing.T) {
 		membershiptest.Within(t, "a reads its record again", 2*time.Second, func() bool {
 			fresh, read := a.manager.Fresh(p, 1), a.manager.slots[p].confirmedAt.Load() > a.monitor.Monotonic(liveness.Moment{At: was})
 			if fresh && !(read && a.lastBeatTime().After(was)) {
-				t.Fatal("a would answer as if it had not slept")
+				t.Fatal("a would serve without rechecking ownership after the suspend")
 			}
 			return fresh
 		})

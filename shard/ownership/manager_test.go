@@ -157,7 +157,7 @@ func TestDeposedOwnerLearnsWithinASecond(t *testing.T) {
 		a.setTable(b.Self())
 		var to *RedirectError
 		if _, err := a.manager.Hold(t.Context(), p); !errors.As(err, &to) || to.Where.Name != "b" {
-			t.Errorf("whoever comes to it hears %v", err)
+			t.Errorf("got %v, want a redirect to b", err)
 		}
 		b.markDead(a) // the effect of the Cut flag on other nodes
 		b.setTable(b.Self())
@@ -295,7 +295,7 @@ func TestDrainHandsOverAllPartitions(t *testing.T) {
 		moved := func(held int) {
 			counts = append(counts, held)
 			if gap := time.Since(last); len(counts) > 2 && gap < moveInterval {
-				t.Errorf("%d moved %s after the one before: those who take over want the log at once", held, gap)
+				t.Errorf("with %d still held, a move came only %s after the previous one", held, gap)
 			}
 			last = time.Now()
 		}
@@ -373,7 +373,7 @@ func TestRegisteringShardDoesNotReportStorageOutage(t *testing.T) {
 		a.ended.Go(func() { a.manager.Run(ctx) })
 		time.Sleep(unreachableAfter + 2*storageCheckInterval)
 		if a.Self().Cut {
-			t.Error("it says that it is cut off from the log")
+			t.Error("the shard reports a storage outage")
 		}
 	})
 }

@@ -27,16 +27,16 @@ func TestOfferedPartitionIsReadAhead(t *testing.T) {
 		read := ownerReadLog{n.log, make(chan int, 1)}
 		n.manager.log = read
 		if !n.manager.Offered(17, true) {
-			t.Fatal("it does not take it")
+			t.Fatal("the offer was declined")
 		}
 		synctest.Wait()
 		select {
 		case p := <-read.of:
 			if p != 17 {
-				t.Errorf("it looked at %d", p)
+				t.Errorf("read partition %d, want 17", p)
 			}
 		default:
-			t.Error("it did not look at it")
+			t.Error("the owner record was not read")
 		}
 	})
 }

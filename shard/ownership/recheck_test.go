@@ -70,12 +70,12 @@ func TestFencedStaleEpochIsReportedLost(t *testing.T) {
 		a.manager.Fenced(p, old.Epoch+1)
 		synctest.Wait()
 		if a.saw(lost) {
-			t.Error("the side of the epoch held was ended")
+			t.Error("the current epoch was reported as lost")
 		}
 		a.manager.Fenced(p, old.Epoch)
 		synctest.Wait()
 		if !a.saw(lost) {
-			t.Errorf("the side of epoch %d goes on: %q", old.Epoch, a.events)
+			t.Errorf("epoch %d was not reported as lost: %q", old.Epoch, a.events)
 		}
 	})
 }

@@ -287,7 +287,7 @@ func TestHandOverInALargeCluster(t *testing.T) {
 		held := len(victim.manager.Held())
 		victim.stop()
 		took, pauses = f.settle(first, time.Minute, f.placed(first, size-1))
-		t.Logf("one is killed, known by gossip and roll alone: its %d partitions are served, all in place after %s, longest pause %s", held, took, longest(pauses))
+		t.Logf("one is killed, detected only by gossip and heartbeats: its %d partitions are served, all in place after %s, longest pause %s", held, took, longest(pauses))
 		if len(pauses) < held {
 			t.Errorf("%d partitions paused, the killed shard held %d", len(pauses), held)
 		}

@@ -26,11 +26,11 @@ func TestHostAllowlist(t *testing.T) {
 		}
 	}
 	if (Hosts{}).Check("https://ntfy.sh/t") == nil {
-		t.Error("without the flag, px posts")
+		t.Error("an empty allowlist allows a host")
 	}
 	for _, value := range []string{"", "https://ntfy.sh", "ntfy.sh/topic", "a b", "user@ntfy.sh", "10.0.0.0/64"} {
 		if _, bad := ParseHosts([]string{"ntfy.sh", value}); bad != value {
-			t.Errorf("%q is taken", value)
+			t.Errorf("%q was accepted, want it rejected", value)
 		}
 	}
 }

@@ -47,10 +47,10 @@ func TestQueueBatchesAndCancelsNotifications(t *testing.T) {
 			}
 		}
 		if !slices.Equal(heard, c.heard) {
-			t.Errorf("%s: heard %v, want %v", name, heard, c.heard)
+			t.Errorf("%s: got %v, want %v", name, heard, c.heard)
 		}
 		if !calls.IsIdle(start.Add(time.Hour)) {
-			t.Errorf("%s: something waits for ever", name)
+			t.Errorf("%s: the queue is not idle after an hour", name)
 		}
 	}
 }

@@ -55,7 +55,7 @@ func (by *client) enter(room string) {
 func (by *client) post() uint64 {
 	by.t.Helper()
 	if code := by.do(comms.SendMessage{Room: quiet, ID: comms.NewSessionID(), Content: "hi"}); code != "" {
-		by.t.Fatalf("%s says something: %s", by.role, code)
+		by.t.Fatalf("%s cannot post: %s", by.role, code)
 	}
 	return by.seq
 }

@@ -13,9 +13,9 @@ func TestChangeIsBatchedSeparately(t *testing.T) {
 	r.Propose(&effects, operator, roomlog.KindSet, "1", &Change{Decide: func(*roomlog.Record) (bool, error) { return true, nil }})
 	others := []roomlog.Record{{Room: "tea"}}
 	if got := r.BeginBatch(&effects, others, 10, 1, 0); len(got) != 1 || r.BatchIsChange() {
-		t.Errorf("it is in a batch with others: %+v", got)
+		t.Errorf("the change was batched with other records: %+v", got)
 	}
 	if got := r.BeginBatch(&effects, nil, 10, 1, 0); len(got) != 1 || !r.BatchIsChange() {
-		t.Errorf("it is not in the next one: %+v", got)
+		t.Errorf("the change is not in the next batch: %+v", got)
 	}
 }

@@ -121,10 +121,10 @@ func TestEmptyRoomStaysLoadedUntilRateLimitRecovers(t *testing.T) {
 	s.play("a1 a2 store a<")
 	s.room.Trim(s.now)
 	if s.room.IsIdle() {
-		t.Error("it could be closed at once")
+		t.Error("the room is idle before the rate limit has recovered")
 	}
 	s.play("minute minute")
 	if s.room.Trim(s.now); !s.room.IsIdle() {
-		t.Error("it stays open for ever")
+		t.Error("the room is not idle after the rate limit has recovered")
 	}
 }

@@ -370,7 +370,7 @@ func TestRandomFailuresPreserveMessageOrder(t *testing.T) {
 		h.settle()
 		stored := slices.DeleteFunc(idsOf(h.log), func(id string) bool { return !slices.Contains(h.messageIDs, id) })
 		if !slices.Equal(stored, h.messageIDs) {
-			t.Fatalf("seed %d: the client has said %v, and %v is stored:\n%s", seed, h.messageIDs, stored, strings.Join(h.events, ""))
+			t.Fatalf("seed %d: the client sent %v, but %v is stored:\n%s", seed, h.messageIDs, stored, strings.Join(h.events, ""))
 		}
 	}
 }
