@@ -9,6 +9,7 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/tlsconn"
+	"positivity-exchange/resources/ctxtime"
 )
 
 // query is a request made by an API call. It is retried, on other servers if necessary, until it gets a final
@@ -86,10 +87,8 @@ func (s *Session) awaitResponse(ctx context.Context, q *query) (comms.Event, err
 			addr = e.(comms.Located).Addr
 			continue
 		}
-		select {
-		case <-time.After(2 * minBackoff):
-		case <-ctx.Done():
-			return nil, ctx.Err()
+		if err := ctxtime.Sleep(ctx, 2*minBackoff); err != nil {
+			return nil, err
 		}
 	}
 }

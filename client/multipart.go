@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"time"
 
 	"positivity-exchange/client/parts"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/ctxtime"
 )
 
 // Parts splits p into the records to post. It returns just p if Content fits into one message, and otherwise parts
@@ -93,9 +93,7 @@ func (s *Session) setFactWithRetry(ctx context.Context, room string, fact comms.
 		if !ok || refused.Code != comms.CodeTooMany || refused.Retry == 0 {
 			return err
 		}
-		select {
-		case <-time.After(refused.Retry):
-		case <-ctx.Done():
+		if ctxtime.Sleep(ctx, refused.Retry) != nil {
 			return err
 		}
 	}

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/memberlist"
+
+	"positivity-exchange/resources/ctxtime"
 )
 
 // announcer broadcasts this node's state, which memberlist reads from delegate.NodeMeta.
@@ -58,10 +60,8 @@ func (a *announcer) repeatLoop(ctx context.Context) {
 			return
 		case <-a.again:
 		}
-		select {
-		case <-ctx.Done():
+		if ctxtime.Sleep(ctx, 500*time.Millisecond) != nil {
 			return
-		case <-time.After(500 * time.Millisecond):
 		}
 		a.update(time.Millisecond) // short, because it blocks the next announce
 	}

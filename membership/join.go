@@ -14,6 +14,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"positivity-exchange/resources/ctxtime"
 )
 
 // maxAttempts is how many addresses are tried concurrently. An unresponsive address takes two seconds, and should not
@@ -177,13 +179,11 @@ func (c *Cluster) join(ctx context.Context, addr string) bool {
 // rejoinLoop calls rejoin about every two seconds until ctx ends.
 func (c *Cluster) rejoinLoop(ctx context.Context) {
 	for {
-		select {
-		case <-ctx.Done():
+		if ctxtime.Sleep(ctx, 1500*time.Millisecond+mathrand.N(time.Second)) != nil {
 			return
-		case <-time.After(1500*time.Millisecond + mathrand.N(time.Second)):
-			c.renew()
-			c.rejoin(ctx)
 		}
+		c.renew()
+		c.rejoin(ctx)
 	}
 }
 

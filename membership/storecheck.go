@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"time"
+
+	"positivity-exchange/resources/ctxtime"
 )
 
 // StoreCheck checks whether other nodes use the same storage as this one. A copy of the storage has the same ID as its
@@ -37,10 +39,8 @@ func (c *Cluster) storeCheckLoop(ctx context.Context) {
 			if uses {
 				return
 			}
-			select {
-			case <-ctx.Done():
+			if ctxtime.Sleep(ctx, storeCheckInterval) != nil {
 				return
-			case <-time.After(storeCheckInterval):
 			}
 		}
 	})

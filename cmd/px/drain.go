@@ -16,6 +16,7 @@ import (
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/ctxtime"
 )
 
 func drainCommand() *cli.Command {
@@ -98,10 +99,8 @@ func awaitUnlisted(c *cli.Context, boot string) {
 			if err != nil || !slices.ContainsFunc(report.Members, func(m comms.MemberStatus) bool { return m.Boot == boot }) {
 				return err
 			}
-			select {
-			case <-time.After(50 * time.Millisecond):
-			case <-ctx.Done():
-				return ctx.Err()
+			if err := ctxtime.Sleep(ctx, 50*time.Millisecond); err != nil {
+				return err
 			}
 		}
 	})

@@ -13,6 +13,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/tlsconn"
 	"positivity-exchange/comms/tlsconn/testcert"
+	"positivity-exchange/resources/ctxtime"
 )
 
 // target is a server that can be measured. Each run starts a fresh instance.
@@ -160,10 +161,8 @@ func awaitOneTable(ctx context.Context, d stress.Dialect, addrs []string, shards
 		if len(tables) == 1 {
 			return nil
 		}
-		select {
-		case <-ctx.Done():
+		if ctxtime.Sleep(ctx, 50*time.Millisecond) != nil {
 			return fmt.Errorf("the members do not agree on one table: %v", tables)
-		case <-time.After(50 * time.Millisecond):
 		}
 	}
 }

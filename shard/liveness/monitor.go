@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/internal/ctxsync"
 	"positivity-exchange/shard/roomlog"
 )
@@ -107,7 +108,7 @@ func (c *Monitor) Register(ctx context.Context) error {
 			return err
 		}
 		waiting.Observe(err)
-		if err := ctxsync.Sleep(ctx, 50*time.Millisecond); err != nil {
+		if err := ctxtime.Sleep(ctx, 50*time.Millisecond); err != nil {
 			return err
 		}
 	}
@@ -127,7 +128,7 @@ func (c *Monitor) register(ctx context.Context) error {
 		if checks > minNameChecks && time.Now().After(deadline) {
 			return fmt.Errorf("the name %q belongs to a living process (pid %d, %s): choose another --name, or stop it first", c.self.Name, holder.OS.PID, holder.Client)
 		}
-		if err := ctxsync.Sleep(ctx, 50*time.Millisecond); err != nil {
+		if err := ctxtime.Sleep(ctx, 50*time.Millisecond); err != nil {
 			return err
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"positivity-exchange/membership"
-	"positivity-exchange/shard/internal/ctxsync"
+	"positivity-exchange/resources/ctxtime"
 )
 
 // finalReleaseTimeout bounds the releases at the end of a drain, which are neither announced nor paced.
@@ -39,7 +39,7 @@ func (k *Manager) Drain(ctx context.Context, progress func(held int)) error {
 			break // No shard is left to take them.
 		}
 		k.moveAll(paced, true, report)
-		if len(k.Held()) > 0 && ctxsync.Sleep(paced, 100*time.Millisecond) != nil {
+		if len(k.Held()) > 0 && ctxtime.Sleep(paced, 100*time.Millisecond) != nil {
 			break
 		}
 	}

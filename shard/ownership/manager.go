@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/internal/ctxsync"
 	"positivity-exchange/shard/liveness"
 	"positivity-exchange/shard/roomlog"
@@ -160,10 +161,8 @@ func (k *Manager) Outage() *roomlog.Outage { return k.recordOutage }
 func (k *Manager) storageStateLoop(ctx context.Context) {
 	wait := storageCheckInterval
 	for {
-		select {
-		case <-ctx.Done():
+		if ctxtime.Sleep(ctx, wait) != nil {
 			return
-		case <-time.After(wait):
 		}
 		away := k.storageUnreachable()
 		k.gossip.SetCut(away)

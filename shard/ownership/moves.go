@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"positivity-exchange/membership"
-	"positivity-exchange/shard/internal/ctxsync"
+	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -105,7 +105,7 @@ func (k *Manager) move(ctx context.Context, partition int, to membership.Member,
 	if announce {
 		if sessions, _ := k.rooms.Load(partition); sessions > 0 {
 			k.rooms.Announce(partition, to)
-			if err := ctxsync.Sleep(ctx, announceDelay); err != nil {
+			if err := ctxtime.Sleep(ctx, announceDelay); err != nil {
 				return err
 			}
 			if err := k.stops.wait(ctx); err != nil {
@@ -164,7 +164,7 @@ func (p *pacer) wait(ctx context.Context) error {
 	delay := max(0, p.next.Sub(now))
 	p.next = now.Add(delay + moveInterval)
 	p.mu.Unlock()
-	return ctxsync.Sleep(ctx, delay)
+	return ctxtime.Sleep(ctx, delay)
 }
 
 // serveWants releases the partitions that other shards want but cannot ask for directly, provided that no clients of

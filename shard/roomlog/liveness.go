@@ -3,6 +3,8 @@ package roomlog
 import (
 	"context"
 	"time"
+
+	"positivity-exchange/resources/ctxtime"
 )
 
 // Process identifies one run of a node. Several nodes may share one operating system process, as in px up.
@@ -56,10 +58,9 @@ func LiveNodes(ctx context.Context, log Registry) (living []Entry, err error) {
 	if len(beats) == 0 {
 		return living, nil
 	}
-	select { // the rest run on other hosts or in other containers, so wait for their heartbeats
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	case <-time.After(heartbeatWait):
+	// The remaining nodes run on other hosts or in other containers, so wait for their heartbeats.
+	if err := ctxtime.Sleep(ctx, heartbeatWait); err != nil {
+		return nil, err
 	}
 	after, err := log.Entries(ctx)
 	for _, e := range after {

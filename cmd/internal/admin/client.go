@@ -13,6 +13,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/peer"
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/ctxtime"
 )
 
 // Options configures a Client.
@@ -103,10 +104,8 @@ func (c *Client) Ask(ctx context.Context, s *client.Session, command comms.Comma
 			return answer, nil
 		}
 		addr = redirect.Addr
-		select {
-		case <-ctx.Done():
+		if ctxtime.Sleep(ctx, 50*time.Millisecond) != nil {
 			return nil, lastErr
-		case <-time.After(50 * time.Millisecond):
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/roomlog/query"
 )
 
@@ -71,9 +72,7 @@ func (p *Purge) undo(ctx context.Context, names map[string]bool, factsFor func(q
 		if isLast {
 			return p.deleteReactionRecords(ctx, names, hasReactions)
 		}
-		select {
-		case <-time.After(time.Until(known)):
-		case <-ctx.Done():
+		if ctxtime.Sleep(ctx, time.Until(known)) != nil {
 			return service.ErrInterrupted
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/ctxtime"
 )
 
 // RotationOptions configures a Rotation. All fields except File are required.
@@ -98,10 +99,8 @@ func (r *Rotation) DropFormer(ctx context.Context) error {
 	if err := r.opts.SealHostKey(ctx, r.askRouter, r.client.secret); err != nil {
 		return fmt.Errorf("the host key of px ssh: %w", err)
 	}
-	select {
-	case <-ctx.Done():
+	if ctxtime.Sleep(ctx, ticketRenewalTime) != nil {
 		return service.ErrInterrupted
-	case <-time.After(ticketRenewalTime):
 	}
 	return r.save(ctx, comms.SecretDrop, membership.Secret{Present: r.client.secret.Present})
 }

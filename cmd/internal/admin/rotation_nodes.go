@@ -11,6 +11,7 @@ import (
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/ctxtime"
 )
 
 // secretReloadTimeout is how long nodes may take to load a new secret. They check twice a second.
@@ -46,10 +47,8 @@ func (r *Rotation) await(ctx context.Context, do string, wanted func(fingerprint
 		if time.Now().After(deadline) || r.opts.File == "" { // With PX_SECRET, nodes must be restarted, so waiting is pointless.
 			return fmt.Errorf("not all members %s yet: %s", do, strings.Join(lagging, "; "))
 		}
-		select {
-		case <-ctx.Done():
+		if ctxtime.Sleep(ctx, 100*time.Millisecond) != nil {
 			return service.ErrInterrupted
-		case <-time.After(100 * time.Millisecond):
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/query"
 )
@@ -119,10 +120,8 @@ func (m *node) watchAccounts(ctx context.Context) error {
 				return err
 			}
 		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(accountsInterval):
+		if err := ctxtime.Sleep(ctx, accountsInterval); err != nil {
+			return err
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard"
 	"positivity-exchange/shard/roomlog"
 )
@@ -79,10 +80,8 @@ func (c Config) awaitShardNames(log roomlog.Log, n int) error {
 		if taken = c.checkShardNames(entries, n); taken == nil {
 			return nil
 		}
-		select {
-		case <-ctx.Done():
+		if ctxtime.Sleep(ctx, 100*time.Millisecond) != nil {
 			return taken
-		case <-time.After(100 * time.Millisecond):
 		}
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"time"
+
+	"positivity-exchange/resources/ctxtime"
 )
 
 // waitFor polls done until it returns true, the timeout expires or ctx is done.
@@ -21,10 +23,5 @@ func waitFor(ctx context.Context, timeout time.Duration, what string, done func(
 
 // sleep waits for d or until ctx is done.
 func sleep(ctx context.Context, d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-ctx.Done():
-	}
+	ctxtime.Sleep(ctx, d) //nolint:errcheck // callers notice cancellation at their next step
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/resources/ctxtime"
 )
 
 // Schedule is a send schedule: the first message is due after Offset, and the others at intervals of Every.
@@ -73,12 +74,5 @@ func (p *Person) ReconnectLoop(ctx context.Context, stay Stay, rng *rand.Rand, e
 
 // Pause waits for d and returns true, or returns false as soon as ctx is done.
 func Pause(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return ctx.Err() == nil
-	case <-ctx.Done():
-		return false
-	}
+	return ctxtime.Sleep(ctx, d) == nil && ctx.Err() == nil
 }

@@ -13,6 +13,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/ctxtime"
 )
 
 const (
@@ -122,7 +123,7 @@ func (f *flooder) sendLoop(nc net.Conn) {
 // holdSilentConn keeps one silent connection open, moving to the next server each time it is closed. Start times are
 // staggered to 1,000 per second, because opening all at once would distort the measurement.
 func (f *flooder) holdSilentConn(ctx context.Context, i int) {
-	sleep(ctx, time.Duration(i)*time.Millisecond) //nolint:errcheck // the loop condition checks ctx
+	ctxtime.Sleep(ctx, time.Duration(i)*time.Millisecond) //nolint:errcheck // the loop condition checks ctx
 	servers := append(f.px.Addrs(), f.px.routers...)
 	for ; ctx.Err() == nil; i++ {
 		if nc, err := (&net.Dialer{Timeout: comms.DialTimeout}).DialContext(ctx, "tcp", servers[i%len(servers)]); err == nil {
@@ -135,7 +136,7 @@ func (f *flooder) holdSilentConn(ctx context.Context, i int) {
 			}
 			nc.Close()
 		}
-		sleep(ctx, silentRedialDelay) //nolint:errcheck // the loop condition checks ctx
+		ctxtime.Sleep(ctx, silentRedialDelay) //nolint:errcheck // the loop condition checks ctx
 	}
 }
 

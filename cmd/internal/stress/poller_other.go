@@ -2,7 +2,11 @@
 
 package stress
 
-import "net"
+import (
+	"net"
+
+	"positivity-exchange/resources/ctxtime"
+)
 
 // poller sends the messages that are due in open loop. On this system it reads no
 // connections: each has a goroutine.
@@ -15,7 +19,7 @@ func (p *poller) run() {
 		p.engine.mu.Lock()
 		wait := p.engine.sendDue() - p.engine.now()
 		p.engine.mu.Unlock()
-		if sleep(p.engine.ctx, wait) != nil {
+		if ctxtime.Sleep(p.engine.ctx, wait) != nil {
 			return
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/ctxtime"
 )
 
 // A probe is an SDK client outside the generated load, which results call a guest. One runs each second, and should
@@ -41,7 +42,7 @@ func (r *run) probeIdle() {
 
 // probeLoop runs one probe after another until the run ends.
 func (r *run) probeLoop() {
-	for sleep(r.ctx, probeInterval) == nil {
+	for ctxtime.Sleep(r.ctx, probeInterval) == nil {
 		r.probeOnce()
 	}
 }

@@ -160,13 +160,3 @@ func (p *Px) Prepare(ctx context.Context, rooms []string) error {
 	}
 	return nil
 }
-
-// sleep waits for d, or returns the cause if ctx is done first.
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
-}

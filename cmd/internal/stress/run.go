@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"positivity-exchange/cmd/internal/checker"
+	"positivity-exchange/resources/ctxtime"
 )
 
 // Options configures a run. All fields may be zero.
@@ -115,7 +116,7 @@ func (r *run) setPhase(phase string) {
 func (r *run) reportProgress() {
 	var before int64
 	last := r.now()
-	for sleep(r.ctx, time.Second) == nil {
+	for ctxtime.Sleep(r.ctx, time.Second) == nil {
 		r.mu.Lock()
 		now := r.now()
 		p := Progress{Phase: r.phase, Elapsed: now - r.began, Tally: r.tally, Sessions: len(r.sessions)}

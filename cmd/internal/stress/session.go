@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"positivity-exchange/cmd/internal/checker"
+	"positivity-exchange/resources/ctxtime"
 )
 
 // session is one user with its connections.
@@ -112,7 +113,7 @@ func (e *engine) retryJoin(st *seat, addr string, retry time.Duration, text stri
 		at = addr
 	}
 	e.wg.Go(func() {
-		if sleep(e.ctx, retry) != nil {
+		if ctxtime.Sleep(e.ctx, retry) != nil {
 			return
 		}
 		ctx, cancel := context.WithTimeout(e.ctx, connectTimeout)
@@ -178,7 +179,7 @@ func (e *engine) addSessions(ctx context.Context, count int, over time.Duration)
 	start := time.Now()
 	for i := range count {
 		logins <- struct{}{}
-		if sleep(ctx, time.Until(start.Add(over*time.Duration(i)/time.Duration(count)))) != nil {
+		if ctxtime.Sleep(ctx, time.Until(start.Add(over*time.Duration(i)/time.Duration(count)))) != nil {
 			break
 		}
 		wg.Go(func() {

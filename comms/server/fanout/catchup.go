@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"positivity-exchange/resources/ctxtime"
 )
 
 const (
@@ -88,9 +90,7 @@ func (o *Writer) retryPage(c *cursor, last uint64) {
 	ctx, src := o.pool.ctx, c.ring.src
 	var err error
 	for pause := minBackoff; pause <= maxBackoff; pause *= 2 {
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if ctxtime.Sleep(ctx, pause) != nil {
 			return
 		}
 		if !o.isAttached(c) {

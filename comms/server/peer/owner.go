@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/ctxtime"
 )
 
 const (
@@ -62,10 +63,8 @@ func (p *Pool) callOwner(ctx context.Context, owner func() string, command comms
 		}
 		redirect, _ := response.(comms.Redirect)
 		addr = redirect.Addr
-		select {
-		case <-ctx.Done():
+		if ctxtime.Sleep(ctx, ownerRetryDelay) != nil {
 			return errOwnerUnavailable
-		case <-time.After(ownerRetryDelay):
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/router/internal/relay"
 	"positivity-exchange/router/internal/webhook"
 )
@@ -92,10 +93,8 @@ func (t webhookRooms) Say(ctx context.Context, who comms.Person, p client.Pendin
 			return err
 		}
 		unstored, again = unstored[stored:], true
-		select {
-		case <-time.After(retryDelay):
-		case <-ctx.Done():
-			return ctx.Err()
+		if err := ctxtime.Sleep(ctx, retryDelay); err != nil {
+			return err
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/router/internal/webhook/payload"
 )
 
@@ -95,10 +96,8 @@ func (b *alertTracker) post(ctx context.Context, group string, plan payload.Aler
 			if isPosted() {
 				return nil
 			}
-			select {
-			case <-time.After(recordPollInterval):
-			case <-ctx.Done():
-				return ctx.Err()
+			if err := ctxtime.Sleep(ctx, recordPollInterval); err != nil {
+				return err
 			}
 		}
 		// The room remembers the ID from a message that has expired, or that the tracker has dropped.

@@ -12,6 +12,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -75,7 +76,7 @@ func (l *Log) getFromLeader(ctx context.Context, stream string, r request) (mess
 		if err == nil || errors.Is(err, errNoMessage) {
 			return m, err
 		}
-		if ctx.Err() != nil || pause(ctx, 20*time.Millisecond) != nil {
+		if ctx.Err() != nil || ctxtime.Sleep(ctx, 20*time.Millisecond) != nil {
 			return message{}, unreachable(stream, err)
 		}
 	}

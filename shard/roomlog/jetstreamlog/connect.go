@@ -14,6 +14,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -208,7 +209,7 @@ func connect(urls []string, o Options, lost func(), denied func(error)) (*nats.C
 			return nc, nil
 		case (absent || isTimeout(err)) && time.Now().Before(deadline):
 			waiting.Observe(fmt.Errorf("%w%s", err, o.adviceOnConnect(err)), "addr", Redacted(o.URL))
-			if err := pause(o.Opening, 100*time.Millisecond); err != nil {
+			if err := ctxtime.Sleep(o.Opening, 100*time.Millisecond); err != nil {
 				return nil, err
 			}
 		case absent:

@@ -11,6 +11,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -107,7 +108,7 @@ func (l *Log) awaitReplicas(ctx context.Context, stream string) error {
 			return unreachable(stream, err)
 		}
 		isAway := info.checkReplicas(math.MaxUint64) != nil // do not block appends for an offline replica
-		if err = info.checkReplicas(0); err == nil || isAway || pause(ctx, replicaPollInterval) != nil {
+		if err = info.checkReplicas(0); err == nil || isAway || ctxtime.Sleep(ctx, replicaPollInterval) != nil {
 			return err
 		}
 	}
@@ -354,7 +355,7 @@ func (l *Log) eraseMessage(ctx context.Context, stream string, streamSeq uint64)
 		if _, look := l.getFromLeader(ctx, stream, request{Seq: streamSeq}); errors.Is(look, errNoMessage) {
 			return nil
 		}
-		if ctx.Err() != nil || pause(ctx, eraseRetryDelay) != nil {
+		if ctx.Err() != nil || ctxtime.Sleep(ctx, eraseRetryDelay) != nil {
 			return unreachable(stream, err)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/failpoint"
 	"positivity-exchange/shard/roomlog"
 )
@@ -111,7 +112,7 @@ func (l *Log) publish(ctx context.Context, msgs []*nats.Msg, failpointName strin
 				return 0, fmt.Errorf("%w: %w", roomlog.ErrUnknown, a.Error)
 			}
 		}
-		if ctx.Err() != nil || pause(ctx, wait) != nil {
+		if ctx.Err() != nil || ctxtime.Sleep(ctx, wait) != nil {
 			if unanswered {
 				return 0, fmt.Errorf("%w: %w: %w", roomlog.ErrUnknown, roomlog.ErrNoAnswer, err)
 			}

@@ -11,6 +11,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -131,7 +132,7 @@ func (l *Log) purge(ctx context.Context, stream, subject string, below uint64) e
 		if err == nil || errors.Is(err, nats.ErrPermissionViolation) {
 			return err
 		}
-		if ctx.Err() != nil || pause(ctx, eraseRetryDelay) != nil {
+		if ctx.Err() != nil || ctxtime.Sleep(ctx, eraseRetryDelay) != nil {
 			return unreachable(stream, err)
 		}
 	}

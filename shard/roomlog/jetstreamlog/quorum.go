@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -58,7 +59,7 @@ func (l *Log) checkLeader(ctx context.Context, stream string) error {
 			l.leaders.record(stream, now)
 			return nil
 		}
-		if ctx.Err() != nil || pause(ctx, 50*time.Millisecond) != nil {
+		if ctx.Err() != nil || ctxtime.Sleep(ctx, 50*time.Millisecond) != nil {
 			return unreachable(stream, err)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -135,7 +136,7 @@ func (l *Log) newestSince(ctx context.Context, p *partitionState, seen uint64, s
 		if err == nil {
 			err = errLagging
 		}
-		if ctx.Err() != nil || pause(ctx, 5*time.Millisecond) != nil {
+		if ctx.Err() != nil || ctxtime.Sleep(ctx, 5*time.Millisecond) != nil {
 			return nil, unreachable(p.stream, err)
 		}
 	}
@@ -339,7 +340,7 @@ func (l *Log) readPage(ctx context.Context, p *partitionState, room string, from
 		if err == nil {
 			err = errLagging
 		}
-		if ctx.Err() != nil || pause(ctx, wait) != nil {
+		if ctx.Err() != nil || ctxtime.Sleep(ctx, wait) != nil {
 			return nil, unreachable(p.stream, err)
 		}
 		wait = min(2*wait, 50*time.Millisecond)

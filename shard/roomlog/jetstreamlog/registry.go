@@ -13,6 +13,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -129,7 +130,7 @@ func (l *Log) Deregister(ctx context.Context, boot string) error {
 		if err == nil {
 			return nil
 		}
-		if ctx.Err() != nil || pause(ctx, 20*time.Millisecond) != nil {
+		if ctx.Err() != nil || ctxtime.Sleep(ctx, 20*time.Millisecond) != nil {
 			return fmt.Errorf("strike %s off the roll: %w", boot, unreachable(registryStream(l.cluster), err))
 		}
 	}
@@ -177,7 +178,7 @@ func (l *Log) readRegistry(ctx context.Context) ([]registryEntry, error) {
 		if err == nil {
 			return decodeEntries(stream, found), nil
 		}
-		if ctx.Err() != nil || pause(ctx, 5*time.Millisecond) != nil {
+		if ctx.Err() != nil || ctxtime.Sleep(ctx, 5*time.Millisecond) != nil {
 			return nil, unreachable(stream, err)
 		}
 	}

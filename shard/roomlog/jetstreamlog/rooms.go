@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -60,7 +61,7 @@ func (l *Log) roomNames(ctx context.Context, p *partitionState) (names []string,
 			slices.Sort(names)
 			return slices.Compact(names), info.State.LastSeq, nil
 		}
-		if ctx.Err() != nil || pause(ctx, 20*time.Millisecond) != nil {
+		if ctx.Err() != nil || ctxtime.Sleep(ctx, 20*time.Millisecond) != nil {
 			return nil, 0, err
 		}
 	}
@@ -88,7 +89,7 @@ func (l *Log) readRoomInfos(ctx context.Context, p *partitionState, names []stri
 		if err == nil {
 			err = errLagging
 		}
-		if ctx.Err() != nil || pause(ctx, 5*time.Millisecond) != nil {
+		if ctx.Err() != nil || ctxtime.Sleep(ctx, 5*time.Millisecond) != nil {
 			return nil, err
 		}
 	}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/nats-io/nats.go/jetstream"
 
+	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -147,7 +148,7 @@ func (l *Log) ensureStream(ctx context.Context, want jetstream.StreamConfig, opt
 			return want, fmt.Errorf("stream %s with %d replicas: %w", want.Name, want.Replicas, cmp.Or(answer, err))
 		}
 		waiting.Observe(err, "stream", want.Name)
-		if pause(ctx, 250*time.Millisecond) != nil {
+		if ctxtime.Sleep(ctx, 250*time.Millisecond) != nil {
 			return want, fmt.Errorf("stream %s with %d replicas: %w", want.Name, want.Replicas, cmp.Or(answer, err))
 		}
 	}

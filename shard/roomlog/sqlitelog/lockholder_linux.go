@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -120,10 +121,8 @@ func (l *Log) End(ctx context.Context, b *roomlog.BlockedError) error {
 		return fmt.Errorf("end process %d: %w", b.OS.PID, err)
 	}
 	for lockHolder(path) == b.OS {
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(time.Millisecond):
+		if err := ctxtime.Sleep(ctx, time.Millisecond); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -31,10 +32,8 @@ func retryRefused(ctx context.Context, f func() error) error {
 		if !errors.Is(err, roomlog.ErrRefused) || errors.Is(err, roomlog.ErrDamaged) || time.Now().After(deadline) {
 			return err
 		}
-		select {
-		case <-ctx.Done():
+		if ctxtime.Sleep(ctx, retryInterval) != nil {
 			return errors.Join(ctx.Err(), err)
-		case <-time.After(retryInterval):
 		}
 	}
 }
