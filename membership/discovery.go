@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"positivity-exchange/resources/atomicfile"
 )
 
 // discoveryFile is the content of a file through which processes that share a data directory find each other.
@@ -89,11 +91,7 @@ func (c *Cluster) writeDiscoveryFile() error {
 	if err != nil {
 		return err
 	}
-	path := c.discoveryPath()
-	if err := os.WriteFile(path+".tmp", b, 0o600); err != nil {
-		return fmt.Errorf("data directory: %w", err)
-	}
-	if err := os.Rename(path+".tmp", path); err != nil {
+	if err := atomicfile.Replace(c.discoveryPath(), b); err != nil {
 		return fmt.Errorf("data directory: %w", err)
 	}
 	return nil

@@ -9,8 +9,8 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
-	"syscall"
 
+	"positivity-exchange/resources/atomicfile"
 	"positivity-exchange/resources/textfile"
 )
 
@@ -101,17 +101,13 @@ func (s Secret) Save(file string) error {
 // synced first: a power failure must not leave an empty secret, with which no process could start.
 func writeSecret(file string, s Secret, install func(written, file string) error) error {
 	dir := filepath.Dir(file)
-	tmp, err := os.CreateTemp(dir, "secret-*")
+	tmp, err := atomicfile.WriteTemp(dir, "secret-*", s.String())
 	if err != nil {
 		return fmt.Errorf("secret: %w", err)
 	}
-	defer os.Remove(tmp.Name())
-	_, err = tmp.WriteString(s.String())
-	if err = errors.Join(err, tmp.Sync(), tmp.Close()); err == nil {
-		err = install(tmp.Name(), file)
-	}
-	if err == nil {
-		err = syncDir(dir)
+	defer os.Remove(tmp)
+	if err = install(tmp, file); err == nil {
+		err = atomicfile.SyncDir(dir)
 	}
 	if err != nil {
 		return fmt.Errorf("secret: %w", err)
@@ -123,17 +119,4 @@ func writeSecret(file string, s Secret, install func(written, file string) error
 func OtherSecret(dir string, secret Secret) bool {
 	own, err := ReadSecret(dir, "", "")
 	return err == nil && !bytes.Equal(own.Present, secret.Present)
-}
-
-// syncDir makes a directory's entries durable.
-func syncDir(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	err = d.Sync()
-	if errors.Is(err, syscall.EINVAL) || errors.Is(err, errors.ErrUnsupported) {
-		err = nil // this file system cannot sync directories
-	}
-	return errors.Join(err, d.Close())
 }

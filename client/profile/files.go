@@ -8,6 +8,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"positivity-exchange/resources/atomicfile"
 )
 
 // version is the format version of all JSON files. Files with a higher version are neither read nor overwritten.
@@ -84,11 +86,7 @@ func writeJSON(path string, v any) error {
 	if err != nil {
 		return err
 	}
-	tmp := path + ".tmp"
-	if err := os.WriteFile(tmp, b, 0o600); err != nil {
-		return fmt.Errorf("profile: %w", err)
-	}
-	if err := os.Rename(tmp, path); err != nil {
+	if err := atomicfile.Replace(path, b); err != nil {
 		return fmt.Errorf("profile: %w", err)
 	}
 	return nil

@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 	"syscall"
+
+	"positivity-exchange/resources/atomicfile"
 )
 
 // Keys are stored per user and router address, and are only used at that address. They are not selected by cluster
@@ -74,19 +76,15 @@ func SaveKey(user string, routers []string, key ed25519.PrivateKey) error {
 	if err := makeDir(dir); err != nil {
 		return fmt.Errorf("key: %w", err)
 	}
-	tmp, err := os.CreateTemp(dir, "new-*") // Mode 0600. The file is complete before it is linked into place.
+	text := base64.RawURLEncoding.EncodeToString(key.Seed()) + "\n"
+	tmp, err := atomicfile.WriteTemp(dir, "new-*", text) // The file is complete before it is linked into place.
 	if err != nil {
 		return fmt.Errorf("key: %w", err)
 	}
-	defer os.Remove(tmp.Name())
-	text := base64.RawURLEncoding.EncodeToString(key.Seed()) + "\n"
-	_, err = tmp.WriteString(text)
-	if err := errors.Join(err, tmp.Sync(), tmp.Close()); err != nil {
-		return fmt.Errorf("key: %w", err)
-	}
+	defer os.Remove(tmp)
 	for _, r := range routers {
 		path := keyPath(user, r)
-		err := link(tmp.Name(), path)
+		err := link(tmp, path)
 		if err != nil && !errors.Is(err, fs.ErrExist) {
 			err = writeNew(path, text)
 		}
@@ -97,10 +95,8 @@ func SaveKey(user string, routers []string, key ed25519.PrivateKey) error {
 			return fmt.Errorf("key: %w", err)
 		}
 	}
-	if d, err := os.Open(dir); err == nil { // Sync the directory too: the cluster will require this key after a power failure.
-		d.Sync() //nolint:errcheck // not supported by all file systems
-		d.Close()
-	}
+	// Sync the directory too: the cluster will require this key after a power failure.
+	atomicfile.SyncDir(dir) //nolint:errcheck // best effort; the key has been written
 	return nil
 }
 

@@ -1,11 +1,6 @@
 package roomlog
 
-import (
-	"errors"
-	"fmt"
-	"os"
-	"syscall"
-)
+import "fmt"
 
 // Durability modes for appends.
 const (
@@ -22,17 +17,4 @@ func ParseSync(s string) (string, error) {
 		return SyncFull, nil
 	}
 	return "", fmt.Errorf("use %s or %s", SyncNormal, SyncFull)
-}
-
-// SyncDir flushes a directory's entries to disk, if the file system supports that.
-func SyncDir(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	err = d.Sync()
-	if errors.Is(err, syscall.EINVAL) || errors.Is(err, errors.ErrUnsupported) {
-		err = nil
-	}
-	return errors.Join(err, d.Close())
 }

@@ -13,6 +13,7 @@ import (
 	"runtime"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/atomicfile"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -182,7 +183,7 @@ func (l *Log) SetVersion(_ context.Context, version int) error {
 		err = f.write(l.clusterPath(), os.Rename)
 	}
 	if err == nil {
-		err = roomlog.SyncDir(l.dir)
+		err = atomicfile.SyncDir(l.dir)
 	}
 	if err != nil {
 		return fmt.Errorf("%w: data directory %s: %w", roomlog.ErrRefused, l.dir, err)
@@ -219,7 +220,7 @@ func (f clusterFile) write(path string, place func(from, to string) error) error
 func syncDirs(dir string) error {
 	for _, path := range []string{filepath.Dir(dir), dir} {
 		// A directory that this process may not open is not one in which it created anything.
-		if err := roomlog.SyncDir(path); err != nil && !errors.Is(err, fs.ErrPermission) {
+		if err := atomicfile.SyncDir(path); err != nil && !errors.Is(err, fs.ErrPermission) {
 			return err
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"positivity-exchange/resources/atomicfile"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -81,7 +82,7 @@ func ExportFile(ctx context.Context, log roomlog.Log, path string, opts Options)
 	if err := os.Rename(path+".part", path); err != nil {
 		return s, err
 	}
-	return s, roomlog.SyncDir(filepath.Dir(path)) // the operator may delete the exported log after this
+	return s, atomicfile.SyncDir(filepath.Dir(path)) // the operator may delete the exported log after this
 }
 
 // exportTo writes all rooms of log to f, keeping what an interrupted export has already written there.
