@@ -1,22 +1,20 @@
 package main
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"os/exec"
-	"regexp"
-	"syscall"
 	"time"
+
+	"positivity-exchange/cmd/internal/child"
 )
 
 // process is a child process of yardstick.
 type process struct {
-	cmd   *exec.Cmd
-	ready string        // its first line of output
-	done  chan struct{} // closed when it has ended
+	*child.Process
+	ready string // its first line of output
 }
 
 // startServer is like start, but uses the CPUs that --apart reserves for servers.
@@ -37,58 +35,25 @@ func start(ctx context.Context, logTo *os.File, path string, args ...string) (*p
 	cmd := exec.Command(path, args...)
 	cmd.Env = append(os.Environ(), "PX_TALK_RATE=1000000") // the rate limiter runs but never throttles
 	cmd.Stderr = logTo
-	out, err := cmd.StdoutPipe()
+	p, err := child.Start(cmd, child.Options{Name: fmt.Sprint(path, " ", args), Timeout: readyTimeout})
 	if err != nil {
 		return nil, err
 	}
-	if err := cmd.Start(); err != nil {
+	ready, err := p.AwaitReady(ctx)
+	if err != nil {
 		return nil, err
 	}
-	p := &process{cmd: cmd, done: make(chan struct{})}
-	line := make(chan string, 1)
-	go func() {
-		defer close(p.done)
-		lines := bufio.NewScanner(out)
-		for lines.Scan() {
-			select {
-			case line <- lines.Text():
-			default:
-			}
-		}
-		cmd.Wait() //nolint:errcheck // it was told to end
-	}()
-	select {
-	case p.ready = <-line:
-		return p, nil
-	case <-p.done:
-		return nil, fmt.Errorf("%s %v ended before it was ready: %s", path, args, cmd.ProcessState)
-	case <-ctx.Done():
-		err = context.Cause(ctx)
-	case <-time.After(readyTimeout):
-		err = fmt.Errorf("not ready within %s", readyTimeout)
-	}
-	p.stop()
-	return nil, fmt.Errorf("%s %v: %w", path, args, err)
+	return &process{Process: p, ready: ready}, nil
 }
 
 // addr returns the address that follows "key=" in the ready line.
-func (p *process) addr(key string) string {
-	m := regexp.MustCompile(key + `=(\S+)`).FindStringSubmatch(p.ready)
-	if m == nil {
-		return ""
-	}
-	return m[1]
-}
+func (p *process) addr(key string) string { return child.Value(p.ready, key) }
 
-func (p *process) pid() int { return p.cmd.Process.Pid }
+func (p *process) pid() int { return p.PID() }
 
 // stop sends SIGTERM and, if the process is still running after 5 s, SIGKILL.
 func (p *process) stop() {
-	p.cmd.Process.Signal(syscall.SIGTERM)
-	select {
-	case <-p.done:
-	case <-time.After(5 * time.Second):
-		p.cmd.Process.Kill()
-		<-p.done
+	if p.Terminate(context.Background(), 5*time.Second) != nil {
+		p.Kill()
 	}
 }

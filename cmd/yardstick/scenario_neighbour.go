@@ -56,8 +56,8 @@ func (b *bench) p99Beside(quiet, busy running) (float64, error) {
 	}
 	result, err := b.load(quiet, mustProfile("latency", b.Duration("duration")))
 	talk.stop()
-	if err == nil && !talk.cmd.ProcessState.Success() {
-		err = fmt.Errorf("the busy room: %s", talk.cmd.ProcessState)
+	if err == nil && !talk.Exit().Success() {
+		err = fmt.Errorf("the busy room: %s", talk.Exit())
 	}
 	return float64(result.Latency.P99), err
 }

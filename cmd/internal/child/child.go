@@ -1,11 +1,12 @@
 // Package child runs px as a child process: it starts the process, reads its ready line, signals it and waits for it
-// to exit. It does not assemble clusters; the fault tests and the demo do that.
+// to exit. It does not assemble clusters; the fault tests, the demo and yardstick do that.
 //
 // Each Process has one goroutine, which reads its output and exits with it.
 package child
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -15,15 +16,16 @@ import (
 	"time"
 )
 
-// StartTimeout is how long a process may take to become ready.
+// StartTimeout is the default for Options.Timeout.
 const StartTimeout = 30 * time.Second
 
-// Options configures Start. Name and Log are required.
+// Options configures Start. Name is required.
 type Options struct {
-	Name  string                // identifies the process in errors
-	Log   string                // file to which standard error is appended
-	Ready string                // prefix of the ready line; empty means the first line
-	Start func(*exec.Cmd) error // starts it, for example in a network namespace; nil means cmd.Start
+	Name    string                // identifies the process in errors
+	Log     string                // file to which standard error is appended; empty leaves cmd.Stderr unchanged
+	Ready   string                // prefix of the ready line; empty means the first line
+	Timeout time.Duration         // how long the process may take to become ready; 0 means StartTimeout
+	Start   func(*exec.Cmd) error // starts it, for example in a network namespace; nil means cmd.Start
 }
 
 // Process is a child process running px.
@@ -36,12 +38,15 @@ type Process struct {
 
 // Start starts a command without waiting until it is ready.
 func Start(cmd *exec.Cmd, opts Options) (*Process, error) {
-	log, err := os.OpenFile(opts.Log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	if err != nil {
-		return nil, err
+	if opts.Log != "" {
+		log, err := os.OpenFile(opts.Log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+		if err != nil {
+			return nil, err
+		}
+		defer log.Close()
+		cmd.Stderr = log
 	}
-	defer log.Close()
-	cmd.Stderr = log
+	opts.Timeout = cmp.Or(opts.Timeout, StartTimeout)
 	out, err := cmd.StdoutPipe()
 	if err != nil {
 		return nil, err
@@ -76,9 +81,9 @@ func (p *Process) AwaitReady(ctx context.Context) (line string, err error) {
 		return line, nil
 	case <-p.ended:
 		return "", fmt.Errorf("%s ended with %v before it was ready: %s", p.opts.Name, p.Exit(), p.LastLine())
-	case <-time.After(StartTimeout):
+	case <-time.After(p.opts.Timeout):
 		p.Kill()
-		return "", fmt.Errorf("%s was not ready after %s: %s", p.opts.Name, StartTimeout, p.LastLine())
+		return "", fmt.Errorf("%s was not ready after %s: %s", p.opts.Name, p.opts.Timeout, p.LastLine())
 	case <-ctx.Done():
 		p.Kill()
 		return "", ctx.Err()
@@ -145,8 +150,11 @@ func (p *Process) Exit() *os.ProcessState {
 	return p.cmd.ProcessState
 }
 
-// Logged returns what the process has written to standard error.
+// Logged returns what the process has written to Options.Log.
 func (p *Process) Logged() string {
+	if p.opts.Log == "" {
+		return "see its standard error"
+	}
 	b, err := os.ReadFile(p.opts.Log)
 	if err != nil {
 		return err.Error()
