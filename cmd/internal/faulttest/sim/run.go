@@ -25,7 +25,7 @@ type Options struct {
 type Result struct {
 	Seed     uint64
 	Digest   uint64 // hash of the history; equal for identical runs
-	Start    uint64 // identifies how the process started (see whereItStarts); set by the child
+	Start    uint64 // identifies how the process started (see startFingerprint); set by the child
 	Breaches []string
 	Schedule []string `json:",omitempty"`
 	Lines    []string `json:",omitempty"`
