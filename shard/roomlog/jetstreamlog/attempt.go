@@ -40,13 +40,3 @@ func (a *attempts) begin(ctx context.Context) (context.Context, context.CancelFu
 	stop := context.AfterFunc(connected, cancel)
 	return ctx, func() { stop(); cancel() }
 }
-
-// pause sleeps for d, or returns an error if ctx is done first.
-func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
-}

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
@@ -25,7 +26,7 @@ func TestDisconnectCancelsPendingRequest(t *testing.T) {
 			asked <- err
 		}()
 		for l.nc.Stats().OutMsgs == before { // wait until the request is sent
-			if pause(t.Context(), time.Millisecond) != nil {
+			if ctxtime.Sleep(t.Context(), time.Millisecond) != nil {
 				return
 			}
 		}

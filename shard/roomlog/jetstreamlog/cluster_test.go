@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 	"positivity-exchange/shard/roomlog/roomlogtest"
@@ -44,7 +45,7 @@ func leaderOf(ctx context.Context, l *Log, stream string, servers []*natstest.Se
 // of kills.
 func killLeaders(ctx context.Context, t *testing.T, l *Log, stream string, servers []*natstest.Server, n int, every time.Duration) (killed int) {
 	for killed < n && ctx.Err() == nil {
-		if pause(ctx, every) != nil {
+		if ctxtime.Sleep(ctx, every) != nil {
 			break
 		}
 		leader := leaderOf(ctx, l, stream, servers)
@@ -118,7 +119,7 @@ func (c *contest) contend(ctx context.Context, l *Log, partition int, name strin
 		if err != nil {
 			continue
 		}
-		for seq := head.Seq; pause(ctx, c.pace) == nil; {
+		for seq := head.Seq; ctxtime.Sleep(ctx, c.pace) == nil; {
 			batch := make([]roomlog.Record, 1+rng.IntN(8))
 			for i := range batch {
 				n++
@@ -134,7 +135,7 @@ func (c *contest) contend(ctx context.Context, l *Log, partition int, name strin
 				seq += uint64(len(batch))
 			}
 		}
-		if pause(ctx, time.Duration(100+rng.IntN(400))*time.Millisecond) != nil {
+		if ctxtime.Sleep(ctx, time.Duration(100+rng.IntN(400))*time.Millisecond) != nil {
 			return
 		}
 	}
@@ -234,7 +235,7 @@ func checkIsolatedLeaderIsDistrusted(t *testing.T, l *Log, servers []*natstest.S
 		if err == nil && alone > ownerTimeout {
 			t.Fatalf("the leader is still trusted after %s without a quorum", alone)
 		}
-		pause(t.Context(), 10*time.Millisecond) //nolint:errcheck // the next attempt returns the error, too
+		ctxtime.Sleep(t.Context(), 10*time.Millisecond) //nolint:errcheck // the next attempt returns the error, too
 	}
 	if !errors.Is(err, errNoMajority) && !errors.Is(err, roomlog.ErrNoAnswer) {
 		t.Errorf("got %v", err)
@@ -271,7 +272,7 @@ func TestLeaderFailureDuringTakeoversLosesNothing(t *testing.T) {
 	}
 	for p, c := range contests { // wait for a fenced append in each partition
 		for fought := false; !fought; c.locked(func() { fought = c.fenced > 0 }) {
-			if pause(ctx, 10*time.Millisecond) != nil {
+			if ctxtime.Sleep(ctx, 10*time.Millisecond) != nil {
 				t.Fatalf("no append to partition %d was fenced", p)
 			}
 		}
@@ -284,7 +285,7 @@ func TestLeaderFailureDuringTakeoversLosesNothing(t *testing.T) {
 		c.locked(func() { before = len(c.acked) })
 		deadline := time.Now().Add(2 * time.Minute)
 		for after := before; after == before; c.locked(func() { after = len(c.acked) }) {
-			if time.Now().After(deadline) || pause(ctx, 10*time.Millisecond) != nil {
+			if time.Now().After(deadline) || ctxtime.Sleep(ctx, 10*time.Millisecond) != nil {
 				t.Fatalf("partition %d is not writable 2 minutes after the last kill", p)
 			}
 		}

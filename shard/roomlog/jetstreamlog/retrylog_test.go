@@ -8,6 +8,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -177,7 +178,7 @@ func (p retryLog) Version(ctx context.Context) (version int, err error) {
 func (p retryLog) SetVersion(ctx context.Context, version int) (err error) {
 	retryNoAnswer(func() error {
 		err = p.Log.SetVersion(ctx, version)
-		if err == nil || errors.Is(err, nats.ErrPermissionViolation) || pause(ctx, 20*time.Millisecond) != nil {
+		if err == nil || errors.Is(err, nats.ErrPermissionViolation) || ctxtime.Sleep(ctx, 20*time.Millisecond) != nil {
 			return nil
 		}
 		return unreachable("", err)
