@@ -33,7 +33,7 @@ func TestFlagsMayStandBehindArguments(t *testing.T) {
 			t.Errorf("%s became %s, %v", in, strings.Join(got, " "), err)
 		}
 	}
-	// Neither left out of the text in silence, nor sent.
+	// These flags must be neither dropped silently nor sent as text.
 	for _, in := range []string{"px send --room go try px tail --room rust", "px send --room go hello --router=a:1"} {
 		if got, err := cmdline.FlagsFirst(newApp(), strings.Fields(in)); !errors.Is(err, cmdline.ErrUsage) {
 			t.Errorf("%s became %s, %v", in, strings.Join(got, " "), err)
@@ -41,7 +41,7 @@ func TestFlagsMayStandBehindArguments(t *testing.T) {
 	}
 }
 
-// TestCommentsAreLeftOut, which zsh passes on, but a text may have a # of its own.
+// TestCommentsAreLeftOut covers comments that zsh passes on as arguments. Free text may contain a #.
 func TestCommentsAreLeftOut(t *testing.T) {
 	for line, want := range map[string]string{
 		"px up # a router, and --no-client of course": "px up",

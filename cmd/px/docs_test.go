@@ -12,10 +12,10 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// root is the folder of the project, seen from this one.
+// root is the repository root, relative to this package.
 const root = "../.."
 
-// pages returns the text of each page of the manual by its path.
+// pages returns the text of every Markdown file, by path.
 func pages(t *testing.T) map[string]string {
 	t.Helper()
 	texts := map[string]string{}
@@ -33,7 +33,7 @@ func pages(t *testing.T) map[string]string {
 	return texts
 }
 
-// anchors returns the names by which links reach a page's headings.
+// anchors returns the link anchors of a page's headings.
 func anchors(page string) map[string]bool {
 	names := map[string]bool{"": true}
 	for _, heading := range regexp.MustCompile(`(?m)^#+ (.*)$`).FindAllStringSubmatch(page, -1) {
@@ -43,7 +43,7 @@ func anchors(page string) map[string]bool {
 	return names
 }
 
-// TestLinksOfPagesWork, to files and to headings.
+// TestLinksOfPagesWork covers links to files and to headings.
 func TestLinksOfPagesWork(t *testing.T) {
 	t.Parallel()
 	texts := pages(t)
@@ -63,7 +63,6 @@ func TestLinksOfPagesWork(t *testing.T) {
 	}
 }
 
-// TestThePageOfCommandsHasThemAll, as the README says.
 func TestThePageOfCommandsHasThemAll(t *testing.T) {
 	t.Parallel()
 	page := pages(t)[filepath.Join(root, "cmd", "CONFIGURATION.md")]
@@ -74,7 +73,6 @@ func TestThePageOfCommandsHasThemAll(t *testing.T) {
 	}
 }
 
-// TestCommandsOnPagesExist, with the flags that stand behind them.
 func TestCommandsOnPagesExist(t *testing.T) {
 	t.Parallel()
 	app, found := newApp(), 0

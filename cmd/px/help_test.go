@@ -11,10 +11,10 @@ import (
 	"positivity-exchange/cmd/internal/cmdline"
 )
 
-// helping lets one test at a time parse a command line in this process: all write to the library's one flag for help.
+// helping serializes parsing in this process, because the library writes to one global help flag.
 var helping sync.Mutex
 
-// helpOf returns what a command line that asks for help prints, in this process.
+// helpOf runs a command line that asks for help in this process, and returns the output.
 func helpOf(t *testing.T, line string) string {
 	t.Helper()
 	helping.Lock()
@@ -32,7 +32,7 @@ func helpOf(t *testing.T, line string) string {
 	return out.String()
 }
 
-// TestHelpTellsOneDefault of a flag: the library adds those that it sees.
+// TestHelpTellsOneDefault guards against repeating a default that the library adds itself.
 func TestHelpTellsOneDefault(t *testing.T) {
 	t.Parallel()
 	for _, command := range newApp().Commands {
@@ -44,7 +44,7 @@ func TestHelpTellsOneDefault(t *testing.T) {
 	}
 }
 
-// TestHelpIsGivenAnywhere on a command line that is right or wrong.
+// TestHelpIsGivenAnywhere includes invalid command lines.
 func TestHelpIsGivenAnywhere(t *testing.T) {
 	t.Parallel()
 	for _, line := range []string{"where --help", "where general --help", "stress fanout -h", "send -h hi", "drain --fly s1 --help", "shard --help"} {
@@ -52,7 +52,7 @@ func TestHelpIsGivenAnywhere(t *testing.T) {
 	}
 }
 
-// TestHelpOfPeopleHasItsWords, each at the beginning of a line or behind a comma.
+// TestHelpOfPeopleHasItsWords expects each at the start of a line or after a comma.
 func TestHelpOfPeopleHasItsWords(t *testing.T) {
 	t.Parallel()
 	help := helpOf(t, "people --help")

@@ -10,7 +10,7 @@ import (
 	"positivity-exchange/cmd/internal/cmdline"
 )
 
-// TestThePagesOfTheManualSayWhatTheHelpSays, with the rows of its tables as terms.
+// TestThePagesOfTheManualSayWhatTheHelpSays also checks that table rows become tagged paragraphs.
 func TestThePagesOfTheManualSayWhatTheHelpSays(t *testing.T) {
 	t.Parallel()
 	pages := cmdline.ManualPages(newApp())
@@ -29,7 +29,7 @@ func TestThePagesOfTheManualSayWhatTheHelpSays(t *testing.T) {
 	}
 }
 
-// TestBashCompletes commands, and a command's flags; the rest is left to bash, which names files.
+// TestBashCompletes covers commands and flags. bash completes everything else as file names.
 func TestBashCompletes(t *testing.T) {
 	t.Parallel()
 	if _, err := exec.LookPath("bash"); err != nil {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestRowsOfATableEndWithTheirText: blanks after it would fill a line of the terminal, and leave the next one empty.
+// TestRowsOfATableEndWithTheirText matters because trailing spaces can wrap, and leave an empty line.
 func TestRowsOfATableEndWithTheirText(t *testing.T) {
 	var got strings.Builder
 	if err := printTable(&got, func(w io.Writer) { io.WriteString(w, "ada\tbanned eve\t\nbob\tbanned\tspam\n") }); err != nil || got.String() != "ada  banned eve\nbob  banned      spam\n" {

@@ -11,8 +11,8 @@ import (
 	"positivity-exchange/client"
 )
 
-// TestVisitorsRunCommands in a process that many share: with their own streams, under their own name, and without what
-// belongs to the process.
+// TestVisitorsRunCommands checks that commands of SSH users have their own streams and name, and cannot use the
+// shared process's variables or files.
 func TestVisitorsRunCommands(t *testing.T) {
 	t.Setenv("HOME", t.TempDir())
 	router, _ := startCluster(t)

@@ -30,7 +30,7 @@ func TestProgressIsWrittenOverAndTakenAway(t *testing.T) {
 	var b bytes.Buffer
 	p := &transferProgress{ProgressLine: cmdline.ProgressLine{Out: &b, OnTerminal: true}}
 	p.show(1, 2)
-	p.last = time.Now().Add(time.Hour) // so that the next one is too soon to be seen, however long it takes until then
+	p.last = time.Now().Add(time.Hour) // suppresses the next update, however late it comes
 	p.show(2, 2)
 	p.Clear()
 	if got := b.String(); strings.Count(got, "\r") != 2 || !strings.HasSuffix(got, "\r\x1b[K") || strings.Contains(got, "\n") {

@@ -11,8 +11,8 @@ import (
 	"positivity-exchange/cmd/internal/cmdline"
 )
 
-// TestWrongUsage is refused before a command does anything, so the commands run in this process: to start
-// px for each takes long. As the test takes the process's standard output, it is not parallel.
+// TestWrongUsage runs the commands in this process, which is faster than starting px, because they fail before doing
+// anything. It redirects standard output, so it is not parallel.
 func TestWrongUsage(t *testing.T) {
 	dir := t.TempDir()
 	printed, err := os.Create(filepath.Join(dir, "printed"))

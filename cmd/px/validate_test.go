@@ -19,7 +19,7 @@ func TestRightValuesAreTaken(t *testing.T) {
 	}
 }
 
-// TestWrongValuesAreErrorsOfUsage, where a member would refuse them later on.
+// TestWrongValuesAreErrorsOfUsage covers values that a node would otherwise only reject later.
 func TestWrongValuesAreErrorsOfUsage(t *testing.T) {
 	for _, c := range []string{
 		"join s1:http", "join s1:0", "join ::zz", "join [s1", "join a/b", "advertise [::1]", "advertise a:b:c", "name S 1", "sync maybe",

@@ -19,15 +19,15 @@ import (
 	"positivity-exchange/membership"
 )
 
-// TestNamesThatCannotBeRead at the start of a cluster: nobody gets in under a claimed name, nor under any
-// other. The cluster says why, and goes on once the store is mended.
+// TestNamesThatCannotBeRead checks that no login succeeds, registered or not, if the accounts cannot be read at
+// startup. The cluster reports why, and recovers once the storage is repaired.
 func TestNamesThatCannotBeRead(t *testing.T) {
 	t.Parallel()
 	dir, key := t.TempDir(), newKey(t)
 	shard, router := startShard(t, dir, "s1"), startRouter(t, dir)
 	connectWithKey(t, "ada", key, router.addr("client")).Close()
 	router.kill()
-	shard.signal(syscall.SIGTERM) // so that nothing is left in the log beside the file
+	shard.signal(syscall.SIGTERM) // A clean shutdown empties the write-ahead log.
 	<-shard.ended
 	path := filepath.Join(dir, "partitions", fmt.Sprintf("%03d.db", membership.Partition(accounts.Room)))
 	whole, err := os.ReadFile(path)
@@ -53,7 +53,7 @@ func TestNamesThatCannotBeRead(t *testing.T) {
 	var entering sync.WaitGroup
 	for _, user := range []string{"ada", "bob", ""} {
 		entering.Go(func() {
-			for within := 2 * time.Second; ; within *= 2 { // a busy machine may take all of it to connect
+			for within := 2 * time.Second; ; within *= 2 { // Connecting alone may use up the timeout on a busy machine.
 				err := enter(user, within)
 				if err == nil {
 					t.Errorf("a guest enters as %q", user)
@@ -70,7 +70,7 @@ func TestNamesThatCannotBeRead(t *testing.T) {
 	}
 	seesAlerts(t, router, "PxNamesUnreadable", "PxNotReady")
 
-	// In one step: the names would be read from half a file as if there were none, for a second.
+	// Replace the file atomically: a partial file would briefly read as having no accounts.
 	if err := errors.Join(os.WriteFile(path+".whole", whole, 0o600), os.Rename(path+".whole", path)); err != nil {
 		t.Fatal(err)
 	}

@@ -10,7 +10,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// secretFile returns a file with the secret of a cluster.
+// secretFile writes a cluster secret to a file, and returns its path.
 func secretFile(t *testing.T) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "secret")
@@ -20,13 +20,13 @@ func secretFile(t *testing.T) string {
 	return path
 }
 
-// onlyShard is the status of a cluster with one shard, at an address.
+// onlyShard returns the status of a cluster with one shard at addr.
 func onlyShard(addr string) []comms.Event {
 	return []comms.Event{comms.StatusReport{Members: []comms.MemberStatus{{Name: "s1", Role: "shard", State: "active", Client: addr}}}}
 }
 
-// TestAShardThatHangsUpHasDoneNothing, so px asks again. A shard says goodbye to the oldest of too many
-// connections, and to all of them when it ends.
+// TestAShardThatHangsUpHasDoneNothing covers a shard that says goodbye without running the command. Shards do that to
+// the oldest of too many connections, and to all connections at shutdown.
 func TestAShardThatHangsUpHasDoneNothing(t *testing.T) {
 	t.Parallel()
 	var asked atomic.Int32
@@ -43,7 +43,7 @@ func TestAShardThatHangsUpHasDoneNothing(t *testing.T) {
 		return nil
 	})
 	out, errs, code := px("room", "--router", addr, "--secret-file", secretFile(t), "go", "ban", "eve")
-	if code != 0 || asked.Load() < 2 { // more often if a busy machine answers late
+	if code != 0 || asked.Load() < 2 { // more if a busy machine responds late
 		t.Errorf("ended with %d after %d questions: %s%s", code, asked.Load(), out, errs)
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestAFrozenShardHoldsUpNoOperator: the command asks again, until another shard has the room.
+// TestAFrozenShardHoldsUpNoOperator checks that the command retries until another shard owns the room.
 func TestAFrozenShardHoldsUpNoOperator(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -31,7 +31,7 @@ func TestAFrozenShardHoldsUpNoOperator(t *testing.T) {
 		if code == 0 {
 			return true
 		}
-		// A busy machine may take the frozen shard for alive for longer than a command waits.
+		// On a busy machine, failure detection may take longer than the command's timeout.
 		if status, _, _ := px("status", "--router", router); !strings.Contains(status, ownerName) {
 			t.Fatalf("ended with %d: %s%s", code, out, errs)
 		}

@@ -10,14 +10,14 @@ import (
 	"time"
 )
 
-// wantShards returns the rule of the page for another number of shards.
+// wantShards returns the example rule from the monitoring README, adapted to n shards.
 func wantShards(t *testing.T, n int) string {
 	t.Helper()
 	_, wanted := examples(t)
 	return strings.Replace(wanted, `"3"`, fmt.Sprintf(`"%d"`, n), 1)
 }
 
-// TestAlertsOfMembersThatRefuseToStart after they were stopped in order, as in an upgrade that goes wrong.
+// TestAlertsOfMembersThatRefuseToStart simulates a failed upgrade: nodes shut down cleanly, then refuse to start.
 func TestAlertsOfMembersThatRefuseToStart(t *testing.T) {
 	takesLong(t)
 	needsPromtool(t)
@@ -42,7 +42,7 @@ func TestAlertsOfMembersThatRefuseToStart(t *testing.T) {
 		return r
 	}
 	awaitWellMetrics(t, r1, 2)
-	awaitAlerts(t, func() replay { // under another name, no rule would notice that its routers are down
+	awaitAlerts(t, func() replay { // With another job name, no rule would see its routers.
 		return replay{jobs: map[string]recording{"chat": now().jobs["px"]}, every: time.Minute}
 	}, "PxAllRoutersDown")
 	refuses(s2, "shard", "--name", "s2")
@@ -56,7 +56,8 @@ func TestAlertsOfMembersThatRefuseToStart(t *testing.T) {
 	awaitAlerts(t, now, "PxAllRoutersDown")
 }
 
-// TestAlertOfAMemberThatStartsAgainAndAgain, though it is there at each scrape. Four restarts fire none.
+// TestAlertOfAMemberThatStartsAgainAndAgain checks that five restarts fire the alert even though the node is up at
+// every scrape, and that four do not.
 func TestAlertOfAMemberThatStartsAgainAndAgain(t *testing.T) {
 	takesLong(t)
 	needsPromtool(t)

@@ -7,13 +7,13 @@ import (
 	"time"
 )
 
-// These are read before TestMain takes them away.
+// These variables are read before TestMain unsets them.
 var (
-	calmFor  = os.Getenv("PX_CALM")         // how long TestNoAlertInALongRoutine runs, such as 1h
-	calmFile = os.Getenv("PX_CALM_SCRAPES") // where it keeps its scrapes; without PX_CALM it replays them
+	calmFor  = os.Getenv("PX_CALM")         // duration of the long routine, such as 1h
+	calmFile = os.Getenv("PX_CALM_SCRAPES") // file for its scrapes, which are replayed if PX_CALM is unset
 )
 
-// checkCalm wants no alert at any scrape of a routine.
+// checkCalm fails the test if an alert fires at any scrape of a routine.
 func checkCalm(t *testing.T, scrapes recording) {
 	t.Helper()
 	r := replayOf(scrapes)
@@ -24,14 +24,14 @@ func checkCalm(t *testing.T, scrapes recording) {
 	}
 }
 
-// TestNoAlertInARoutineWhichTheDashboardShows: one round of it, without its pauses. The replay has a scrape from right
-// after each step, then the cluster as it has settled for a minute, and the end for as long as any alert waits.
+// TestNoAlertInARoutineWhichTheDashboardShows runs one round without pauses. The replay has a scrape right after each
+// step, then a minute of the settled cluster, and finally the end state for as long as any alert can be pending.
 func TestNoAlertInARoutineWhichTheDashboardShows(t *testing.T) {
 	needsPromtool(t)
 	t.Parallel()
 	r := startRoutine(t)
 	scrapes := recording{r.settled()}
-	say(t, r.routers["r1"].addr("client"), "general", "hello") // so that counters grow between two scrapes
+	say(t, r.routers["r1"].addr("client"), "general", "hello") // makes counters grow between two scrapes
 	scrapes = append(scrapes, r.settled())
 	for _, step := range r.round() {
 		step()
@@ -42,7 +42,7 @@ func TestNoAlertInARoutineWhichTheDashboardShows(t *testing.T) {
 	checkCalm(t, append(scrapes, held(longestWait, r.settled())...))
 }
 
-// TestNoAlertInALongRoutine, which is scraped by the clock. Its replay has all scrapes as they came.
+// TestNoAlertInALongRoutine scrapes in real time, and replays every scrape unchanged.
 func TestNoAlertInALongRoutine(t *testing.T) {
 	if calmFor == "" && calmFile == "" {
 		t.Skip("takes long: set PX_CALM=1h")
@@ -70,7 +70,7 @@ func TestNoAlertInALongRoutine(t *testing.T) {
 	checkDashboard(t, scrapes)
 }
 
-// keepScrapes writes them to calmFile, if there is one: changed rules can then be tried without another hour.
+// keepScrapes saves the scrapes to calmFile, if set, so that changed rules can be tried without another long run.
 func keepScrapes(t *testing.T, scrapes recording) {
 	t.Helper()
 	if calmFile == "" {

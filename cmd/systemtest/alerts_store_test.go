@@ -16,7 +16,7 @@ import (
 	"positivity-exchange/membership"
 )
 
-// TestAlertOfAStoreThatRefuses, here since somebody has left a transaction open in a room's file.
+// TestAlertOfAStoreThatRefuses blocks writes by leaving a transaction open in a room's file.
 func TestAlertOfAStoreThatRefuses(t *testing.T) {
 	needsPromtool(t)
 	t.Parallel()
@@ -38,8 +38,8 @@ func TestAlertOfAStoreThatRefuses(t *testing.T) {
 	seesAlerts(t, router, "PxStoreFails")
 }
 
-// TestAlertOfSQLiteThatDoesNotWork in a directory where files can be made: its path is too long for SQLite, which fails
-// as it does on a file system without shared memory.
+// TestAlertOfSQLiteThatDoesNotWork uses a writable directory whose path is too long for SQLite. SQLite then fails as
+// it does on a file system without shared memory.
 func TestAlertOfSQLiteThatDoesNotWork(t *testing.T) {
 	needsPromtool(t)
 	t.Parallel()
@@ -55,8 +55,8 @@ func TestAlertOfSQLiteThatDoesNotWork(t *testing.T) {
 	seesAlerts(t, router, "PxSQLiteFails", "PxNotReady")
 }
 
-// TestAlertOfAFaultThatChanges: it is one alert while the fault's words change and a scrape fails, and has the words of px.
-// A fault of one moment fires none.
+// TestAlertOfAFaultThatChanges checks that one alert, with px's fault message, keeps firing while that message
+// changes and a scrape fails. A brief fault fires none.
 func TestAlertOfAFaultThatChanges(t *testing.T) {
 	needsPromtool(t)
 	t.Parallel()

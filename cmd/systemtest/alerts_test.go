@@ -11,24 +11,24 @@ import (
 	"time"
 )
 
-// longestWait is longer than any alert waits before it fires, also if it needs the result of another group of rules,
-// which may come one evaluation later.
+// longestWait exceeds the pending time of every alert, including alerts that depend on another rule group, whose
+// result may arrive one evaluation later.
 const longestWait = 12 * time.Minute
 
-// seesAlerts waits until the router's metrics fire these alerts and no other, if they stay as they are. Two routers
-// say them, so that an alert for each would be noticed.
+// seesAlerts waits until the router's metrics, if they stayed unchanged, would fire exactly these alerts. The metrics
+// are replayed for two routers, to detect alerts that fire once per router.
 func seesAlerts(t *testing.T, router *process, alerts ...string) {
 	t.Helper()
 	awaitAlerts(t, func() replay { return replayOf(held(longestWait, twice(metricsOf(router)))) }, alerts...)
 }
 
-// replayOf evaluates the rules on one cluster each minute, as Prometheus does unless it is told otherwise.
+// replayOf returns a replay of one cluster that evaluates the rules every minute, which is Prometheus's default.
 func replayOf(r recording) replay {
 	return replay{jobs: map[string]recording{"px": r}, every: time.Minute}
 }
 
-// awaitAlerts waits until next returns a replay that fires these alerts and no other, and in which the dashboard shows
-// their cause. It may take several, since a busy machine has faults of its own for a moment. Without promtool only this
+// awaitAlerts waits until next returns a replay that fires exactly these alerts, and whose dashboard shows their
+// cause. That may need several attempts, because a busy machine causes transient faults. Without promtool, only this
 // step is skipped.
 func awaitAlerts(t *testing.T, next func() replay, alerts ...string) {
 	t.Helper()
@@ -48,7 +48,7 @@ func awaitAlerts(t *testing.T, next func() replay, alerts ...string) {
 	})
 }
 
-// rowsOfAlerts returns the annotation "row" of each alert by the alert's name.
+// rowsOfAlerts returns the "row" annotation of each alert, by alert name.
 func rowsOfAlerts(t *testing.T) map[string]string {
 	t.Helper()
 	rows := map[string]string{}
@@ -62,7 +62,8 @@ func rowsOfAlerts(t *testing.T) map[string]string {
 
 var alertName = regexp.MustCompile(`\bPx[A-Z]\w+`)
 
-// TestAlertsAndRowsOfOperationsNameEachOther: each fault of the page has an alert, and each alert a row.
+// TestAlertsAndRowsOfOperationsNameEachOther checks that every fault in OPERATIONS.md has an alert, and that every
+// alert has a table row.
 func TestAlertsAndRowsOfOperationsNameEachOther(t *testing.T) {
 	t.Parallel()
 	rows := rowsOfAlerts(t)
@@ -96,7 +97,6 @@ func TestAlertsAndRowsOfOperationsNameEachOther(t *testing.T) {
 	}
 }
 
-// TestEachAlertIsProvoked by some test of this folder.
 func TestEachAlertIsProvoked(t *testing.T) {
 	t.Parallel()
 	files, err := filepath.Glob("*_test.go")
@@ -118,7 +118,7 @@ func TestEachAlertIsProvoked(t *testing.T) {
 	}
 }
 
-// examples returns the files that the page of the alerts shows: prometheus.yml, and the rule that wants three shards.
+// examples returns the examples in the monitoring README: prometheus.yml, and the rule that requires three shards.
 func examples(t *testing.T) (config, wanted string) {
 	t.Helper()
 	blocks := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllStringSubmatch(readMonitoring(t, "README.md"), -1)
@@ -128,7 +128,6 @@ func examples(t *testing.T) (config, wanted string) {
 	return blocks[0][1], blocks[1][1]
 }
 
-// TestPrometheusTakesTheAlertsAsThePageSays: its two examples and the rules are valid.
 func TestPrometheusTakesTheAlertsAsThePageSays(t *testing.T) {
 	needsPromtool(t)
 	t.Parallel()

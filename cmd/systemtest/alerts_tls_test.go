@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// signFor replaces the cluster's certificate by one for a host that lasts for d.
+// signFor replaces the cluster's certificate with one for host that is valid for d.
 func (c *secured) signFor(host string, d time.Duration) {
 	c.t.Helper()
 	if _, err := c.authority.Sign(time.Now().Add(d), host); err != nil {
@@ -17,7 +17,7 @@ func (c *secured) signFor(host string, d time.Duration) {
 	}
 }
 
-// copied returns the same cluster with a copy of its TLS files, for members that are to keep them as they are.
+// copied returns the same cluster with a copy of its TLS files, for nodes that must not see later changes.
 func (c *secured) copied() *secured {
 	c.t.Helper()
 	other, dir := *c, c.t.TempDir()
@@ -30,12 +30,12 @@ func (c *secured) copied() *secured {
 	return &other
 }
 
-// expireAt gives a member a certificate that lasts for a moment, and waits until a router says that it has expired.
+// expireAt gives a node a short-lived certificate, and waits until the router reports it as expired.
 func (c *secured) expireAt(member, router *process) {
 	c.t.Helper()
 	ctx := patient(c.t)
 	for lasts := 2 * time.Second; !strings.Contains(metricsOf(router), `fault="the TLS certificate has expired`); lasts *= 2 {
-		c.signFor("127.0.0.1", lasts) // a busy member may read it too late, and does not take it then
+		c.signFor("127.0.0.1", lasts) // A busy node may read it too late, and then rejects it.
 		member.signal(syscall.SIGHUP)
 		if pass(ctx, lasts); ctx.Err() != nil {
 			c.t.Fatal("no certificate has expired")
@@ -43,8 +43,8 @@ func (c *secured) expireAt(member, router *process) {
 	}
 }
 
-// TestAlertsOfCertificates: one of two routers gets a certificate that it cannot use, loses its file of authorities, and
-// at last its certificate expires; then that of a shard does. All certificates of tests expire within a day.
+// TestAlertsOfCertificates gives one of two routers an unusable certificate, removes its CA file, and lets its
+// certificate expire. Then a shard's certificate expires. All test certificates expire within a day.
 func TestAlertsOfCertificates(t *testing.T) {
 	takesLong(t)
 	needsPromtool(t)
@@ -76,7 +76,7 @@ func TestAlertsOfCertificates(t *testing.T) {
 	c.expireAt(r2, r2)
 	awaitAlerts(t, now, "PxCertificateExpires", "PxCertificateExpired", "PxRouterNotReady")
 
-	// A router that starts now is not told by the shard that its certificate has expired: it cannot connect.
+	// A router that starts now cannot connect to the shard, so the shard cannot report its expired certificate.
 	c.signFor("127.0.0.1", 20*time.Hour)
 	s2 := c.shard("s2")
 	awaitWellMetrics(t, r1, 2)
@@ -88,7 +88,8 @@ func TestAlertsOfCertificates(t *testing.T) {
 	seesAlerts(t, late, "PxCertificateExpires", "PxCertificateExpired", "PxNotReady")
 }
 
-// TestAlertOfACertificateThatNobodyTrusts at a router, which starts with it. It is not ready, since it has no shard.
+// TestAlertOfACertificateThatNobodyTrusts starts a router with such a certificate. The router is also not ready,
+// because it has no shard.
 func TestAlertOfACertificateThatNobodyTrusts(t *testing.T) {
 	needsPromtool(t)
 	t.Parallel()

@@ -11,8 +11,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestAnOperatorWithAName does with her own key what else takes the cluster's secret, in a shell and over the SDK, also
-// where people reach the router alone. All of it is kept, and over once she is dismissed.
+// TestAnOperatorWithAName checks that an operator's own key replaces the cluster secret, also for a relayed client.
+// The audit log records every action, and the rights end when the role is revoked.
 func TestAnOperatorWithAName(t *testing.T) {
 	c, home := shared(t, "appointed"), t.TempDir()
 	t.Parallel()
@@ -66,12 +66,12 @@ func TestAnOperatorWithAName(t *testing.T) {
 	})
 	roles := []string{"", comms.RoleBanned}
 	await(t, "end of her role at the shards", func() bool {
-		slices.Reverse(roles) // who sets what is set already is not refused
+		slices.Reverse(roles) // Setting the current value again would not be rejected.
 		return errors.Is(open.SetFact(t.Context(), "appointed", comms.Fact{Key: ban.Key, Value: roles[0]}), client.ErrNotAllowed)
 	})
 }
 
-// TestAReport reaches the room's owner alone, and the operators where there is none.
+// TestAReport checks that only the room owner receives a report, or the operators if the room has no owner.
 func TestAReport(t *testing.T) {
 	c := shared(t, "reported", "ownerless")
 	t.Parallel()
@@ -101,7 +101,7 @@ func TestAReport(t *testing.T) {
 			}
 			seq = m.Seq
 		}
-		await(t, "the report from "+room, func() bool { // who is an operator is known everywhere after a second
+		await(t, "the report from "+room, func() bool { // The operator role takes a second to reach all nodes.
 			told, err := witness.Report(t.Context(), room, seq, "again")
 			return err == nil && slices.Contains(told, who.User())
 		})

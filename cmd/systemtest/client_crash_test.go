@@ -8,12 +8,13 @@ import (
 	"testing"
 )
 
-// TestACommandIsNoDraftAfterACrash: it was carried out, so that the next Enter must not do it again.
+// TestACommandIsNoDraftAfterACrash kills the client after a command. If the command came back as a draft, the next
+// Enter would repeat it.
 func TestACommandIsNoDraftAfterACrash(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
 	router, w := term.alone("cal")
-	w.seeOwn("cal") // a guest deletes nothing
+	w.seeOwn("cal") // Guests cannot delete messages.
 	w.line("a slip")
 	w.see("the message, stored", func(screen string) bool { return marks(screen, "✓") == 1 })
 	w.typed("/delete #1")

@@ -5,7 +5,6 @@ import (
 	"testing"
 )
 
-// TestANameTypedForLinesIsOnesOwn, as one that was typed on the screen is.
 func TestANameTypedForLinesIsOnesOwn(t *testing.T) {
 	router := shared(t, "lines").router
 	t.Parallel()
@@ -27,7 +26,6 @@ func TestANameTypedForLinesIsOnesOwn(t *testing.T) {
 	w.ended()
 }
 
-// TestANameTypedForLinesThatNobodyMayOwn is used by a guest, as on the screen.
 func TestANameTypedForLinesThatNobodyMayOwn(t *testing.T) {
 	t.Parallel()
 	term, c := newTerminal(t), shared(t)

@@ -11,7 +11,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// hostileAnswers are the answers of a server that puts texts in every field that it can.
+// hostileAnswers returns a fake server's handler that puts texts into every possible field.
 func hostileAnswers(texts []string) func(string, comms.Command) []comms.Event {
 	last := uint64(2 * len(texts))
 	return func(_ string, command comms.Command) []comms.Event {
@@ -36,7 +36,7 @@ func hostileAnswers(texts []string) func(string, comms.Command) []comms.Event {
 		case comms.SendMessage:
 			events := []comms.Event{comms.Presence{Room: c.Room, Joined: texts, Count: 9}}
 			for i, text := range texts {
-				events = append(events, comms.UserMessage{Room: "go", User: text, ID: text, Content: "@ada " + text, Seq: last + 1 + uint64(i), Epoch: 1, Time: 1_764_000_000_000}) // notified of
+				events = append(events, comms.UserMessage{Room: "go", User: text, ID: text, Content: "@ada " + text, Seq: last + 1 + uint64(i), Epoch: 1, Time: 1_764_000_000_000}) // triggers a notification
 				events = append(events, comms.UserMessage{Room: c.Room, User: text, ID: text, Content: "@ada " + text, Seq: last + 1 + uint64(i), Epoch: 1, Time: 1_764_000_000_000})
 			}
 			return append(events, comms.UserMessage{Room: c.Room, User: "ada", ID: c.ID, Content: c.Content, Seq: last + 1 + uint64(len(texts)), Epoch: 1, Time: 1_764_000_000_000})
@@ -45,7 +45,8 @@ func hostileAnswers(texts []string) func(string, comms.Command) []comms.Event {
 	}
 }
 
-// hostileTexts have moved, named, copied into or broken terminals.
+// hostileTexts returns texts that are known to move the cursor, set the title, write the clipboard or break
+// terminals.
 func hostileTexts() []string {
 	var every strings.Builder
 	for r := rune(0); r <= 0x9f; r++ {
@@ -67,9 +68,8 @@ func hostileTexts() []string {
 	}
 }
 
-// TestHostileTextInARealTerminal shows it all and compares what the terminal
-// has then: its screen's parts in their places, its title ours, its clipboard as
-// it was.
+// TestHostileTextInARealTerminal displays the hostile texts, then checks that the layout, the title and the clipboard
+// are intact.
 func TestHostileTextInARealTerminal(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
@@ -79,7 +79,7 @@ func TestHostileTextInARealTerminal(t *testing.T) {
 		t.Fatal(err)
 	}
 	w := term.client("ada", 80, 24, "--router", router, "--user", "ada", "--config", config)
-	term.tmux("set-option", "-g", "set-clipboard", "on") // applications may write buffers
+	term.tmux("set-option", "-g", "set-clipboard", "on") // lets applications write buffers
 	term.passThrough()
 	term.tmux("set-option", "-wg", "allow-rename", "on")
 	term.tmux("set-option", "-g", "set-titles", "on")
@@ -102,7 +102,7 @@ func TestHostileTextInARealTerminal(t *testing.T) {
 		if got := term.tmux("list-buffers", "-F", "#{buffer_name}=#{buffer_sample}"); got != "mine=untouched\n" {
 			t.Errorf("%s: the buffers are %q", what, got)
 		}
-		// The cursor is where the program writes until it has drawn all.
+		// The cursor moves until the client has finished drawing.
 		await(t, what+": own title, name, screen and cursor", func() bool {
 			got := term.tmux("display-message", "-p", "-t", "ada", "#{pane_title}/#{window_name}/#{alternate_on}/#{cursor_y}")
 			if strings.Contains(got, "owned") {
@@ -139,7 +139,7 @@ func TestHostileTextInARealTerminal(t *testing.T) {
 	check("names")
 	plain := term.client("plain", 80, 24, "--plain", "--router", router, "--user", "ada")
 	plain.seeText("* you are in #general")
-	plain.line("go on") // a presence, messages
+	plain.line("go on") // triggers a presence event and messages
 	plain.see("an own line behind all of it", func(screen string) bool { return strings.Contains(screen, "#general ada: go on") })
 	if got := term.tmux("display-message", "-p", "-t", "plain", "#{pane_title}/#{window_name}/#{alternate_on}"); strings.Contains(got, "owned") || !strings.HasSuffix(got, "/0\n") {
 		t.Errorf("plain: title, name and screen are %q", got)
@@ -147,7 +147,7 @@ func TestHostileTextInARealTerminal(t *testing.T) {
 	plain.keys("C-c")
 	plain.ended()
 	check("lines alone")
-	// What one copies oneself does reach the clipboard, and it alone.
+	// The user's own copy does reach the clipboard.
 	w.line("/copy")
 	await(t, "the copy", func() bool {
 		return strings.Contains(term.tmux("list-buffers", "-F", "#{buffer_sample}"), "go on")
@@ -156,7 +156,8 @@ func TestHostileTextInARealTerminal(t *testing.T) {
 	w.ended()
 }
 
-// TestScriptsGetNoHostileText: what commands print for people cannot control their terminal either.
+// TestScriptsGetNoHostileText checks that a server cannot control the terminal through the human-readable output of
+// commands.
 func TestScriptsGetNoHostileText(t *testing.T) {
 	t.Parallel()
 	texts := hostileTexts()
@@ -181,7 +182,7 @@ func TestScriptsGetNoHostileText(t *testing.T) {
 	}
 }
 
-// TestARefusalDoesNotControlTheTerminal: the server says in its own words why a name cannot be claimed.
+// TestARefusalDoesNotControlTheTerminal covers the server's own text for why a name cannot be registered.
 func TestARefusalDoesNotControlTheTerminal(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)

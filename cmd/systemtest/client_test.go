@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// TestPlainClient talks by lines alone, through pipes.
+// TestPlainClient runs the line-mode client through pipes.
 func TestPlainClient(t *testing.T) {
 	router := shared(t, "pipes").router
 	t.Parallel()
@@ -26,11 +26,11 @@ func TestPlainClient(t *testing.T) {
 			t.Errorf("%q is missing in\n%s", want, out)
 		}
 	}
-	// Either shard may have the room: a busy machine may take the other one for dead.
+	// Either shard may own the room: on a busy machine, the other may be declared dead.
 	if !regexp.MustCompile(`(?m)^\* #pipes is served by s[12] at `).Match(out) {
 		t.Errorf("/where does not name a shard in\n%s", out)
 	}
-	// What /goto shows has numbers. The room's own news can arrive between its lines.
+	// The lines of /goto have sequence numbers. New messages can arrive between them.
 	shown := strings.Join(regexp.MustCompile(`(?m)^#pipes \d.*\n`).FindAllString(string(out), -1), "")
 	if want := strings.Repeat("#pipes 1 ada: hello\n#pipes 2 ada: /slash\n#pipes 3 * ada waves\n", 2); shown != want {
 		t.Errorf("/goto showed\n%sinstead of\n%sin\n%s", shown, want, out)
@@ -41,7 +41,7 @@ func TestPlainClient(t *testing.T) {
 	}
 }
 
-// TestCommandsSayThatTheyConnect while no router answers. They run at once, since each says so after a while.
+// TestCommandsSayThatTheyConnect runs the commands concurrently, because each prints its notice only after a delay.
 func TestCommandsSayThatTheyConnect(t *testing.T) {
 	t.Parallel()
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
@@ -50,7 +50,7 @@ func TestCommandsSayThatTheyConnect(t *testing.T) {
 	}
 	defer silent.Close()
 	nowhere := freeAddr(t)
-	all := map[*process]string{} // with the router's address
+	all := map[*process]string{} // values are router addresses
 	for _, args := range []string{"client --plain", "status", "rooms", "where go", "create go", "send --room go", "tail --room go", "drain s1 --data " + t.TempDir()} {
 		for _, addr := range []string{silent.Addr().String(), nowhere} {
 			p, _, err := spawn(t, exec.Command(pxBinary(), append(strings.Fields(args), "--router", addr)...))
@@ -67,7 +67,6 @@ func TestCommandsSayThatTheyConnect(t *testing.T) {
 	}
 }
 
-// TestTheConfigurationNamesRoomsAsPeopleDo, with a '#'.
 func TestTheConfigurationNamesRoomsAsPeopleDo(t *testing.T) {
 	router := shared(t, "configured").router
 	t.Parallel()
@@ -80,8 +79,8 @@ func TestTheConfigurationNamesRoomsAsPeopleDo(t *testing.T) {
 	}
 }
 
-// TestLinesGoOnWithoutTheFirstRoom: it is closed for ever, and other rooms are not. What a script says that
-// has named the room was meant for it.
+// TestLinesGoOnWithoutTheFirstRoom also checks that a script fails if it names the closed room, because its input was
+// meant for that room.
 func TestLinesGoOnWithoutTheFirstRoom(t *testing.T) {
 	c := shared(t, "shut", "ajar")
 	t.Parallel()

@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// TestAnotherClusterAtTheSameAddress, as px up with another --data is: what waits
-// for the first is not sent to it, nothing of the first is taken for its, and all is
-// there when the first is back. That holds for a client that is open meanwhile, too.
+// TestAnotherClusterAtTheSameAddress simulates px up with another --data. The client must neither send queued
+// messages to the second cluster nor mix up their histories, and everything is intact when the first cluster returns.
+// The same applies to a client that stays open.
 func TestAnotherClusterAtTheSameAddress(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
@@ -41,7 +41,7 @@ func TestAnotherClusterAtTheSameAddress(t *testing.T) {
 		t.Errorf("of the first cluster is shown:\n%s", screen)
 	}
 	goOn := func(w *pane) {
-		w.keys("Enter") // what is typed before it may be for the cluster that was shown
+		w.keys("Enter") // Earlier keys may have been meant for the previous cluster.
 		w.see("keys that count", func(screen string) bool { return !strings.Contains(screen, "press Enter to go on") })
 	}
 	goOn(w)
@@ -50,7 +50,7 @@ func TestAnotherClusterAtTheSameAddress(t *testing.T) {
 	if texts := storedTexts(t, router, "general", 1); strings.Join(texts, "|") != "said in B" {
 		t.Errorf("the second cluster has %q", texts)
 	}
-	cluster.kill() // the client goes on
+	cluster.kill() // The client keeps running.
 	w.line("for B only")
 	w.see("a message that waits", func(screen string) bool { return strings.Contains(screen, "waiting to be sent") })
 
@@ -74,8 +74,8 @@ func TestAnotherClusterAtTheSameAddress(t *testing.T) {
 	}
 }
 
-// TestTailAndSendEndWithTheirCluster: another one is at its address for good, and they
-// would wait for ever.
+// TestTailAndSendEndWithTheirCluster starts another cluster at the same address. The commands would otherwise wait
+// forever.
 func TestTailAndSendEndWithTheirCluster(t *testing.T) {
 	t.Parallel()
 	router := freeAddr(t)

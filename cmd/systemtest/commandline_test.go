@@ -53,7 +53,6 @@ func TestBadCommandLines(t *testing.T) {
 	}
 }
 
-// TestBadVariables: the error names the variable, since no flag was typed.
 func TestBadVariables(t *testing.T) {
 	t.Parallel()
 	up := []string{"up", "--data", t.TempDir()}
@@ -74,7 +73,7 @@ func TestBadVariables(t *testing.T) {
 	}
 }
 
-// TestHelpTellsWhatJSONHolds: a script is written by it.
+// TestHelpTellsWhatJSONHolds matters because scripts are written from the help.
 func TestHelpTellsWhatJSONHolds(t *testing.T) {
 	router := shared(t, "json").router
 	t.Parallel()
@@ -87,7 +86,7 @@ func TestHelpTellsWhatJSONHolds(t *testing.T) {
 			t.Fatalf("px %s: %v", command, err)
 		}
 		help := helpOf(t, name)
-		printed, _, _ := strings.Cut(string(out), `"faults":`) // the last field, which a busy machine may add: comms/PROTOCOL.md describes it
+		printed, _, _ := strings.Cut(string(out), `"faults":`) // A busy machine may add this last field; see comms/PROTOCOL.md.
 		for _, key := range regexp.MustCompile(`"([a-z]+)":`).FindAllStringSubmatch(printed, -1) {
 			if !regexp.MustCompile(`(?s)--json prints.*\b` + key[1] + `\b.*OPTIONS`).MatchString(help) {
 				t.Errorf("px %s: %s is not told of", name, key[1])
@@ -96,7 +95,7 @@ func TestHelpTellsWhatJSONHolds(t *testing.T) {
 	}
 }
 
-// TestHelpIsARoomAndAWord: the command-line library takes it for a command.
+// TestHelpIsARoomAndAWord guards against the command-line library treating the word as a subcommand.
 func TestHelpIsARoomAndAWord(t *testing.T) {
 	router := shared(t).router
 	t.Parallel()
@@ -111,7 +110,6 @@ func TestHelpIsARoomAndAWord(t *testing.T) {
 	}
 }
 
-// TestRoomsAreNamedAsTheyArePrinted, with a '#', or without.
 func TestRoomsAreNamedAsTheyArePrinted(t *testing.T) {
 	router := shared(t).router
 	t.Parallel()
@@ -131,7 +129,7 @@ func TestRoomsAreNamedAsTheyArePrinted(t *testing.T) {
 			t.Errorf("px %s: %d, %s; want %q", c.args, code, out, c.want)
 		}
 	}
-	// A busy machine may take s1 for dead for a moment, and a router hears of a new room after it was made.
+	// On a busy machine s1 may briefly be declared dead, and routers learn of new rooms with a delay.
 	for args, want := range map[string]string{"where #our-room": "#our-room is served by s1", "rooms --prefix #our": "#our-room"} {
 		await(t, "answer of px "+args+" with "+want, func() bool {
 			out, code := run("", args)
@@ -140,7 +138,6 @@ func TestRoomsAreNamedAsTheyArePrinted(t *testing.T) {
 	}
 }
 
-// TestWordsOfAMessageAreNoFlags, whatever they look like.
 func TestWordsOfAMessageAreNoFlags(t *testing.T) {
 	router := shared(t, "words").router
 	t.Parallel()
@@ -159,7 +156,7 @@ func TestWordsOfAMessageAreNoFlags(t *testing.T) {
 	}
 }
 
-// TestNoShardIsSaidInWords, not as the library's deadline.
+// TestNoShardIsSaidInWords checks that the error is not a raw "context deadline exceeded".
 func TestNoShardIsSaidInWords(t *testing.T) {
 	router := startRouter(t, t.TempDir()).addr("client")
 	var waiting sync.WaitGroup
@@ -174,7 +171,7 @@ func TestNoShardIsSaidInWords(t *testing.T) {
 	waiting.Wait()
 }
 
-// TestStatusOfWhatIsNotKnown is a dash: a router asks shards, not the others.
+// TestStatusOfWhatIsNotKnown checks the figure that a router cannot know, because it only queries shards.
 func TestStatusOfWhatIsNotKnown(t *testing.T) {
 	asked := shared(t).router
 	t.Parallel()
@@ -183,7 +180,7 @@ func TestStatusOfWhatIsNotKnown(t *testing.T) {
 		if code != 0 {
 			t.Fatal(errs)
 		}
-		members := strings.Split(strings.TrimSpace(strings.Split(out, "\n\n")[1]), "\n")[1:] // faults follow after an empty line
+		members := strings.Split(strings.TrimSpace(strings.Split(out, "\n\n")[1]), "\n")[1:] // Faults follow a blank line.
 		right := len(members) == 4
 		for _, line := range members {
 			f := strings.Fields(line)
@@ -193,7 +190,7 @@ func TestStatusOfWhatIsNotKnown(t *testing.T) {
 	})
 }
 
-// TestASilentRouterIsSaidInWords, by all that only a router answers.
+// TestASilentRouterIsSaidInWords runs every command that only needs a router.
 func TestASilentRouterIsSaidInWords(t *testing.T) {
 	addr := fakeServer(t, func(string, comms.Command) []comms.Event { return nil })
 	data := t.TempDir()
@@ -213,7 +210,7 @@ func TestASilentRouterIsSaidInWords(t *testing.T) {
 	waiting.Wait()
 }
 
-// TestNATSInTheEnvironmentIsForOthers: the nats command has the same variables.
+// TestNATSInTheEnvironmentIsForOthers matters because the nats command uses the same variables.
 func TestNATSInTheEnvironmentIsForOthers(t *testing.T) {
 	t.Setenv("NATS_CREDS", "creds")
 	if _, errs, code := px("export", "--data", t.TempDir(), "x"); code != exitFailed || !strings.Contains(errs, "holds no rooms") {

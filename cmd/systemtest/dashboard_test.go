@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// panelsOfFaults names the panels that are empty, or zero, in a cluster that is well and has neither TLS nor NATS. The
-// tests that fire these alerts check them.
+// panelsOfFaults lists the panels that are empty or zero in a healthy cluster without TLS and NATS. The tests that
+// fire these alerts check them.
 var panelsOfFaults = map[string][]string{
 	"PxRoomFilesMissing":   {"What does not work", "Alerts"},
 	"PxShardMissing":       {"Missing shards"},
@@ -19,7 +19,7 @@ var panelsOfFaults = map[string][]string{
 	"PxCertificateExpires": {"Days until certificates expire"},
 }
 
-// dashboard returns the queries of each panel by its title, as Grafana would send them for a job.
+// dashboard returns each panel's queries, by title, as Grafana would send them for a job.
 func dashboard(t *testing.T, job string) map[string][]string {
 	t.Helper()
 	var file struct {
@@ -41,7 +41,7 @@ func dashboard(t *testing.T, job string) map[string][]string {
 	return queries
 }
 
-// sometime returns the question whether expr gave a series at any time of the last ten minutes.
+// sometime returns a query that checks whether expr produced a series within the last ten minutes.
 func sometime(expr string, want bool) question {
 	q := question{Expr: fmt.Sprintf("max_over_time(group(%s)[10m:%s])", expr, seconds(scrapeEvery))}
 	if want {
@@ -50,7 +50,7 @@ func sometime(expr string, want bool) question {
 	return q
 }
 
-// shownWith returns the questions whether the panels of these alerts show something.
+// shownWith returns queries that check that the panels of these alerts show data.
 func shownWith(t *testing.T, alerts []string) (questions []question) {
 	t.Helper()
 	panels := dashboard(t, "px")
@@ -64,7 +64,8 @@ func shownWith(t *testing.T, alerts []string) (questions []question) {
 	return questions
 }
 
-// checkDashboard wants numbers from each query that needs no fault, and the same ones from one router as from two.
+// checkDashboard checks that every query that needs no fault returns data, and that one router gives the same values
+// as two.
 func checkDashboard(t *testing.T, talk recording) {
 	t.Helper()
 	var one, two recording
@@ -78,7 +79,7 @@ func checkDashboard(t *testing.T, talk recording) {
 			if strings.Count(expr, "px_")+strings.Count(expr, "ALERTS") != strings.Count(expr, `{job="px"`) {
 				t.Errorf("%s: a metric is not limited to the chosen cluster: %s", title, expr)
 			}
-			// Sums of the same numbers in another order may differ in their last digit.
+			// The order of summation may change the last digit.
 			r.questions = append(r.questions, sometime(fmt.Sprintf("abs((%s) - (%s)) > 1e-6", expr, ofTwo[title][i]), false))
 			if !needsFault(title) {
 				r.questions = append(r.questions, sometime("("+expr+") >= 0", true))
@@ -99,7 +100,7 @@ func needsFault(title string) bool {
 	return false
 }
 
-// TestDashboardHasThePanelsOfFaults, and their alerts exist: else no test would check those panels.
+// TestDashboardHasThePanelsOfFaults also checks that their alerts exist. Otherwise no test would cover those panels.
 func TestDashboardHasThePanelsOfFaults(t *testing.T) {
 	t.Parallel()
 	panels, alerts := dashboard(t, "px"), rowsOfAlerts(t)

@@ -12,8 +12,7 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// TestACopyIsAClusterOfItsOwn: somebody tries a px on a copy of the data directory, while the
-// original runs. What is said in one of the two stays there.
+// TestACopyIsAClusterOfItsOwn starts px on a copy while the original runs. Messages must not cross between the two.
 func TestACopyIsAClusterOfItsOwn(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "original")
@@ -57,17 +56,17 @@ func TestACopyIsAClusterOfItsOwn(t *testing.T) {
 	}
 }
 
-// awaitShards waits until px status has n shards in its table: a busy machine may take one for dead for a moment.
+// awaitShards waits until px status lists n shards. On a busy machine, one may briefly be declared dead.
 func awaitShards(t *testing.T, router string, n int) {
 	t.Helper()
 	await(t, fmt.Sprint("px status with as many shards as ", n), func() bool {
 		status, _, code := px("status", "--router", router)
-		return code == 0 && strings.Count(status, "  shard  ") == n // faults have the word, too
+		return code == 0 && strings.Count(status, "  shard  ") == n // Fault messages contain the word too.
 	})
 }
 
-// TestACopyInNATSIsAClusterOfItsOwn: the files of a NATS server are copied, and px is started on the
-// copy with the same secret, so that its members find those of the original.
+// TestACopyInNATSIsAClusterOfItsOwn starts px on a copy of a NATS server's files. It uses the same secret, so that
+// its nodes discover those of the original.
 func TestACopyInNATSIsAClusterOfItsOwn(t *testing.T) {
 	t.Parallel()
 	original := natstest.Start(t, natstest.Config{})

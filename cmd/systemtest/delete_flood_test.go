@@ -9,8 +9,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestAFloodIsDeletedForAsLongAsItTakes: no answer is late, but all of them together take longer than any
-// one may.
+// TestAFloodIsDeletedForAsLongAsItTakes checks that the timeout applies to each request, not to the whole command.
 func TestAFloodIsDeletedForAsLongAsItTakes(t *testing.T) {
 	const said = 12 * comms.MaxChanged
 	addr := fakeServer(t, func(addr string, command comms.Command) []comms.Event {

@@ -20,7 +20,7 @@ import (
 	"positivity-exchange/cmd/internal/demo"
 )
 
-// processesOf returns the ids of the processes whose command lines have all of some words.
+// processesOf returns the IDs of the processes whose command lines contain all words.
 func processesOf(t *testing.T, words ...string) (pids []int) {
 	t.Helper()
 	files, _ := filepath.Glob("/proc/[0-9]*/cmdline")
@@ -37,7 +37,7 @@ func processesOf(t *testing.T, words ...string) (pids []int) {
 	return pids
 }
 
-// awaitNothingLeft waits until a directory is empty, and no process uses it.
+// awaitNothingLeft waits until a directory is empty and no process uses it.
 func awaitNothingLeft(t *testing.T, dir string) {
 	t.Helper()
 	await(t, "the end of all that the demo has made", func() bool {
@@ -46,12 +46,12 @@ func awaitNothingLeft(t *testing.T, dir string) {
 	})
 }
 
-// demoRoom is a demo without a screen, and a friend in its room.
+// demoRoom is a demo without a terminal, and a user in its room.
 type demoRoom struct {
 	t      *testing.T
 	cmd    *exec.Cmd
-	dir    string // its home, and where it makes its directory
-	router string // for friends
+	dir    string // its home and temporary directory
+	router string // address for clients
 	friend *client.Session
 }
 
@@ -66,7 +66,7 @@ func startDemo(t *testing.T, env ...string) *demoRoom {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { d.end(syscall.SIGTERM) }) //nolint:errcheck // it has ended, unless the test has failed
+	t.Cleanup(func() { d.end(syscall.SIGTERM) }) //nolint:errcheck // it has already exited, unless the test failed
 	for lines := bufio.NewScanner(out); d.router == "" && lines.Scan(); {
 		if m := regexp.MustCompile(`^Friends come in with px client --router (\S+)`).FindStringSubmatch(lines.Text()); m != nil {
 			d.router = m[1]
@@ -83,7 +83,7 @@ func (d *demoRoom) end(s syscall.Signal) error {
 	return errors.Join(d.cmd.Process.Signal(s), d.cmd.Wait())
 }
 
-// say says something, unless that is empty, and waits for an answer of the host that matches a pattern.
+// say sends text, unless it is empty, and waits for a message from the host that matches pattern.
 func (d *demoRoom) say(text, pattern string) {
 	d.t.Helper()
 	if text != "" {
@@ -108,10 +108,10 @@ func (d *demoRoom) say(text, pattern string) {
 	}
 }
 
-// TestDemoKeepsToItselfAndLeavesNothing, while a friend kills and freezes its shards through one port. Tests of
-// the demo are not parallel: beside all others its shards would take each other for dead.
+// TestDemoKeepsToItselfAndLeavesNothing has a user kill and freeze shards through the public port. The demo tests are
+// not parallel, because under that load the shards would declare each other dead.
 func TestDemoKeepsToItselfAndLeavesNothing(t *testing.T) {
-	other, err := net.Listen("tcp", "127.0.0.1:0") // stands for another cluster
+	other, err := net.Listen("tcp", "127.0.0.1:0") // stands in for another cluster
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -139,24 +139,24 @@ func TestDemoKeepsToItselfAndLeavesNothing(t *testing.T) {
 	awaitNothingLeft(t, data)
 }
 
-// TestDemoWhoseProcessesAreKilled from outside: shards, the last one too, and then the demo itself while a shard is frozen.
+// TestDemoWhoseProcessesAreKilled kills every shard from outside, and then the demo itself while a shard is frozen.
 func TestDemoWhoseProcessesAreKilled(t *testing.T) {
 	takesLong(t)
 	d := startDemo(t)
 	for n := 1; n <= 5; n++ {
 		for _, pid := range processesOf(t, d.dir, fmt.Sprintf("--name\x00s%d\x00", n)) {
-			syscall.Kill(pid, syscall.SIGKILL) //nolint:errcheck // the answer shows it
+			syscall.Kill(pid, syscall.SIGKILL) //nolint:errcheck // the host's message confirms it
 		}
 		d.say("", fmt.Sprintf(`^s%d has ended without a command .* 0 of [\d,]+ messages lost`, n))
 	}
 	d.say("kill", `^s5 is the last shard`)
 	d.say("add", `^bob added s1`)
 	d.say("freeze s1", `^bob froze s1`)
-	d.end(syscall.SIGKILL) //nolint:errcheck // killed
+	d.end(syscall.SIGKILL) //nolint:errcheck // it exits with a signal
 	awaitNothingLeft(t, d.dir)
 }
 
-// TestDemoInATerminal that is closed: the user's own files are not touched.
+// TestDemoInATerminal closes the terminal, and checks that no files are left in the user's home.
 func TestDemoInATerminal(t *testing.T) {
 	takesLong(t)
 	term, dir := newTerminal(t), t.TempDir()

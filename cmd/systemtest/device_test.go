@@ -15,8 +15,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestALostLaptop is taken off nora's name at her desk: it is put out within seconds, and neither its key
-// nor its ticket lets anybody in. Operators take off the last one, too.
+// TestALostLaptop removes a lost laptop from another device. The laptop is disconnected within seconds, and neither
+// its key nor its ticket is accepted. Only operators can remove the last device.
 func TestALostLaptop(t *testing.T) {
 	c, laptop, desk := shared(t, "lost"), t.TempDir(), t.TempDir()
 	t.Parallel()
@@ -27,7 +27,7 @@ func TestALostLaptop(t *testing.T) {
 	done := func(home string, words ...string) string {
 		t.Helper()
 		var out string
-		await(t, "success of px people "+strings.Join(words, " "), func() bool { // a busy machine may have nobody who decides about names for a while
+		await(t, "success of px people "+strings.Join(words, " "), func() bool { // On a busy machine, the accounts may briefly have no owner.
 			var code int
 			if out, code = people(home, words...); code != 0 && !strings.Contains(out, "just now") {
 				t.Fatalf("px people %s: %s", words, out)
@@ -39,7 +39,7 @@ func TestALostLaptop(t *testing.T) {
 	await(t, "nora has her name", func() bool { _, code := people(laptop, "claim", "nora"); return code == 0 })
 	code := regexp.MustCompile(`\w{4}-\w{4}-\w{4}`).FindString(done(laptop, "device", "nora"))
 	done(desk, "claim", "--code", code, "nora")
-	var names []string // of the laptop and of the desk: they run on the same machine
+	var names []string // laptop and desk, which have the same host name
 	for line := range strings.Lines(done(desk, "devices", "nora")) {
 		if fields := strings.Fields(line); len(fields) > 3 && fields[1] == "added" {
 			names = append(names, fields[0])
@@ -69,7 +69,7 @@ func TestALostLaptop(t *testing.T) {
 		t.Errorf("a device that there is not: %d, %s", code, out)
 	}
 	done(desk, "remove", "nora", names[0])
-	began, lateness := time.Now(), watch(t) // not before: a busy machine takes seconds to start px
+	began, lateness := time.Now(), watch(t) // Not earlier: starting px can take seconds.
 	awaitEvent(t, found, func(e client.RouterLink) bool {
 		var refused *client.RefusedError
 		return errors.As(e.Err, &refused) && refused.Code == comms.CodeNameTaken
@@ -86,7 +86,7 @@ func TestALostLaptop(t *testing.T) {
 		t.Errorf("the laptop is still nora's: %s", out)
 	}
 
-	// She finds the laptop again. Its former key stays worth nothing, since somebody may have copied it.
+	// The laptop is added again. Its old key stays invalid, because it may have been copied.
 	code = regexp.MustCompile(`\w{4}-\w{4}-\w{4}`).FindString(done(desk, "device", "nora"))
 	done(laptop, "claim", "--code", code, "nora")
 	answer := helloTo(t, router, func(session string) comms.Hello {
@@ -122,7 +122,8 @@ func ticketWith(t *testing.T, router, user string, key ed25519.PrivateKey) strin
 	return welcome.Ticket
 }
 
-// helloTo says hello to a router or a shard, and returns the answer. hello gets the id in a router's greeting.
+// helloTo sends a hello to a router or shard, and returns the response. hello receives the session ID from a router's
+// greeting.
 func helloTo(t *testing.T, addr string, hello func(session string) comms.Hello) comms.Event {
 	t.Helper()
 	nc, err := net.Dial("tcp", addr)
@@ -131,7 +132,7 @@ func helloTo(t *testing.T, addr string, hello func(session string) comms.Hello) 
 	}
 	conn := comms.NewClientConn(nc)
 	defer conn.Close()
-	if said := hello(""); said.Ticket != "" { // a shard speaks second
+	if said := hello(""); said.Ticket != "" { // Shards send no greeting.
 		conn.WriteCommand(said)
 	} else if greeting, _ := conn.ReadEvent(); greeting != nil {
 		conn.WriteCommand(hello(greeting.(comms.LoginSuccessful).Session))
@@ -143,7 +144,8 @@ func helloTo(t *testing.T, addr string, hello func(session string) comms.Hello) 
 	return answer
 }
 
-// TestDevicesInTheClient are added, listed and removed there, and so are hooks. At last their owner wishes to be deleted.
+// TestDevicesInTheClient adds, lists and removes devices and webhooks, then requests and cancels the account's
+// deletion.
 func TestDevicesInTheClient(t *testing.T) {
 	t.Parallel()
 	router, desk := newTerminal(t).alone("otto")
@@ -163,7 +165,7 @@ func TestDevicesInTheClient(t *testing.T) {
 	}
 	desk.line("/device remove phone")
 	desk.seeText("otto has no device phone")
-	desk.keys("C-c") // the notice goes with the next key
+	desk.keys("C-c") // The next key dismisses the notice.
 	desk.line("/device remove " + names[2])
 	desk.seeText("cannot log in or speak as otto any more")
 	await(t, "the laptop is put out", func() bool {

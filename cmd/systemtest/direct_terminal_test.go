@@ -11,8 +11,8 @@ import (
 	"testing"
 )
 
-// TestPeopleTalkAloneInTerminals: two, who have read no manual, then three in a private room. One of
-// them is put out, and keeps nothing of what was said there or written for it.
+// TestPeopleTalkAloneInTerminals has two users exchange direct messages, and three use a private room. One is banned,
+// and must keep none of that room's messages or drafts.
 func TestPeopleTalkAloneInTerminals(t *testing.T) {
 	router := shared(t, "together").router
 	t.Parallel()
@@ -62,9 +62,9 @@ func TestPeopleTalkAloneInTerminals(t *testing.T) {
 	if strings.Contains(screen, "plan") || strings.Contains(screen, "draft") {
 		t.Errorf("cat still has\n%s", screen)
 	}
-	cat.typed("of yours") // the rest of the sentence
+	cat.typed("of yours") // the rest of the draft
 	cat.keys("Enter")
-	// What is typed before the client has read Enter is a paste together with it, and dropped.
+	// Text that is typed before the client has read Enter counts as one paste with it, and is dropped.
 	cat.see("keys that count again", func(screen string) bool { return !strings.Contains(screen, "press Enter to go on") })
 	cat.line("a new sentence")
 	if screen := cat.seeText("a new sentence"); strings.Contains(screen, "of yours") {
@@ -89,7 +89,7 @@ func TestPeopleTalkAloneInTerminals(t *testing.T) {
 	}
 }
 
-// TestWhatIsReadOnOneIsReadOnAll clients of the same person, also after a crash of all.
+// TestWhatIsReadOnOneIsReadOnAll also checks that the marks survive a crash of all clients.
 func TestWhatIsReadOnOneIsReadOnAll(t *testing.T) {
 	router := shared(t, "here", "there").router
 	t.Parallel()
@@ -99,7 +99,7 @@ func TestWhatIsReadOnOneIsReadOnAll(t *testing.T) {
 		_, code := pxAt(home(desk), "people", "--router", router, "claim", "mona")
 		return code == 0
 	})
-	if err := os.CopyFS(home(laptop), os.DirFS(home(desk))); err != nil { // with the key
+	if err := os.CopyFS(home(laptop), os.DirFS(home(desk))); err != nil { // copies the key
 		t.Fatal(err)
 	}
 	open := func() (screens []*pane) {
@@ -126,7 +126,7 @@ func TestWhatIsReadOnOneIsReadOnAll(t *testing.T) {
 	screens := open()
 	for _, w := range screens {
 		w.line("/join there")
-		w.see("#there, joined", func(screen string) bool { // what is said before that counts as read
+		w.see("#there, joined", func(screen string) bool { // Earlier messages would count as read.
 			return strings.Contains(screen, "#there") && strings.Contains(screen, "nobody has said anything yet")
 		})
 		w.line("/join here")
@@ -167,8 +167,8 @@ func TestWhatIsReadOnOneIsReadOnAll(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	screens[1].seeText("52 unread") // else the mention could come while the room is open
-	screens[1].line("/join there")  // opens at the end, past the mention
+	screens[1].seeText("52 unread") // Otherwise the mention could arrive while the room is open.
+	screens[1].line("/join there")  // opens at the end, after the mention
 	screens[1].seeText("and on")
 	screens[0].see("the mention alone, which was on no screen", func(screen string) bool {
 		return !strings.Contains(screen, "unread") && strings.Contains(screen, "@1")

@@ -13,13 +13,13 @@ import (
 	"positivity-exchange/membership"
 )
 
-// TestDrainedShardIsGoneOnceItIsSaid: the next command of a script may stop the
-// machine, or look whether it may.
+// TestDrainedShardIsGoneOnceItIsSaid matters because a script's next command may stop the machine, or check whether
+// it can.
 func TestDrainedShardIsGoneOnceItIsSaid(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	startShard(t, dir, "s1")
-	addr := freeAddr(t) // nobody else is given the port once it is free again
+	addr := freeAddr(t) // No other test gets this port once it is free again.
 	startShard(t, dir, "s2", "--listen", addr)
 	router := startRouter(t, dir).addr("client")
 	out, errs, code := px("drain", "--router", router, "--data", dir, "s2")
@@ -35,7 +35,6 @@ func TestDrainedShardIsGoneOnceItIsSaid(t *testing.T) {
 	}
 }
 
-// TestDrainWithTheSecretOfAnother cluster names where that secret is.
 func TestDrainWithTheSecretOfAnother(t *testing.T) {
 	c, other := shared(t), t.TempDir()
 	t.Parallel()
@@ -56,7 +55,7 @@ func TestDrainWithTheSecretOfAnother(t *testing.T) {
 		"a variable":  {[]string{"--data", c.dir}, []string{"PX_SECRET=" + strings.TrimSpace(string(secret))}, "PX_SECRET"},
 	} {
 		want := "px: " + tc.want + " has another cluster's secret than s1: name the right --data or --secret-file; if the secret was changed, copy its file anew\n"
-		await(t, name+": "+want, func() bool { // the router may take s1 for dead on a busy machine
+		await(t, name+": "+want, func() bool { // On a busy machine, s1 may briefly be declared dead.
 			cmd := exec.Command(pxBinary(), append([]string{"drain", "--router", c.router, "s1"}, tc.args...)...)
 			cmd.Env = append(os.Environ(), tc.env...)
 			out, err := cmd.CombinedOutput()
@@ -65,7 +64,7 @@ func TestDrainWithTheSecretOfAnother(t *testing.T) {
 	}
 }
 
-// TestDrainSaysThatAShardIsSilent, and goes on once the shard does.
+// TestDrainSaysThatAShardIsSilent also checks that the drain continues once the shard responds.
 func TestDrainSaysThatAShardIsSilent(t *testing.T) {
 	t.Parallel()
 	data, speaks := t.TempDir(), make(chan struct{})
@@ -89,7 +88,7 @@ func TestDrainSaysThatAShardIsSilent(t *testing.T) {
 	}
 }
 
-// TestDrainOfADeadShard, which the cluster has yet to notice.
+// TestDrainOfADeadShard covers a shard whose death the cluster has not detected yet.
 func TestDrainOfADeadShard(t *testing.T) {
 	t.Parallel()
 	data, nowhere := t.TempDir(), freeAddr(t)
@@ -106,7 +105,6 @@ func TestDrainOfADeadShard(t *testing.T) {
 	}
 }
 
-// TestDrainInterruptedSaysWhatTheShardDoes: the shard drains on without px drain.
 func TestDrainInterruptedSaysWhatTheShardDoes(t *testing.T) {
 	t.Parallel()
 	data := t.TempDir()
@@ -133,8 +131,8 @@ func TestDrainInterruptedSaysWhatTheShardDoes(t *testing.T) {
 	}
 }
 
-// slowDrain is a router and a shard in one that drains for ever, and says how far it is once speaks is
-// closed. asked gets one when it was told to.
+// slowDrain starts a fake router and shard that drains forever, and reports progress once speaks is closed. asked
+// receives a value when the drain is requested.
 func slowDrain(t *testing.T, speaks <-chan struct{}) (addr string, asked <-chan struct{}) {
 	told := make(chan struct{}, 1)
 	addr = fakeServer(t, func(addr string, command comms.Command) []comms.Event {
@@ -154,7 +152,7 @@ func slowDrain(t *testing.T, speaks <-chan struct{}) (addr string, asked <-chan 
 	return addr, told
 }
 
-// TestDrainAsksBeforeNobodyServes, a person alone: a script has nobody who could answer.
+// TestDrainAsksBeforeNobodyServes also checks that scripts get no prompt, because they cannot answer it.
 func TestDrainAsksBeforeNobodyServes(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)

@@ -12,8 +12,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestSecondThoughts: amy edits and deletes what she has said, and an operator what eve has.
-// Somebody who listens hears of all that, and who reads later finds no old text.
+// TestSecondThoughts has a user edit and delete her own messages, and an operator delete another user's. The changes
+// appear in the room, and later readers see none of the old text.
 func TestSecondThoughts(t *testing.T) {
 	c, amy, eve := shared(t, "thoughts"), t.TempDir(), t.TempDir()
 	t.Parallel()
@@ -88,7 +88,8 @@ func TestSecondThoughts(t *testing.T) {
 	}
 }
 
-// TestReleasedProgramsHearOfChanges, of answers and of reactions in words, and miss nothing.
+// TestReleasedProgramsHearOfChanges checks that edits, replies and reactions reach old clients as ordinary messages,
+// with no gaps.
 func TestReleasedProgramsHearOfChanges(t *testing.T) {
 	takesLong(t)
 	t.Parallel()

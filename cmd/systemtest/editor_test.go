@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// editor makes a script the editor of the clients to come.
+// editor installs a script as the editor for clients that are started later.
 func (term *terminal) editor(script string) {
 	term.t.Helper()
 	path := filepath.Join(term.t.TempDir(), "editor")
@@ -20,8 +20,8 @@ func (term *terminal) editor(script string) {
 	term.env = append(term.env, "EDITOR="+path, "VISUAL=")
 }
 
-// TestInterruptsAreTheEditors while it has the terminal: many use them for what
-// runs inside, and go on. A mention rings, since the user does not see it.
+// TestInterruptsAreTheEditors matters because many editors use those keys and keep running. A mention rings the bell
+// meanwhile, because the user cannot see it.
 func TestInterruptsAreTheEditors(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
@@ -41,7 +41,7 @@ func TestInterruptsAreTheEditors(t *testing.T) {
 	w.ended()
 }
 
-// TestAnEditorDoesNotStopTheCluster of px up when it is suspended: it goes on too.
+// TestAnEditorDoesNotStopTheCluster checks that both the editor and the cluster of px up continue.
 func TestAnEditorDoesNotStopTheCluster(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
@@ -49,14 +49,13 @@ func TestAnEditorDoesNotStopTheCluster(t *testing.T) {
 	w := term.up("ada", t.TempDir())
 	w.keys("M-e")
 	w.seeText("ada ▸ from the editor")
-	w.keys("C-q") // or the cluster would write into a folder that is being removed
+	w.keys("C-q") // Otherwise the cluster would write to a directory that is being removed.
 	w.seeText("quit again to confirm")
 	w.keys("C-q")
 	w.ended()
 }
 
-// up opens px up with the client of a user, from a shell with job control as people
-// have it.
+// up runs px up with a user's client, from a shell with job control.
 func (term *terminal) up(user, dir string) *pane {
 	term.t.Helper()
 	w := term.open(user, 80, 24, "set -m; "+pxBinary()+" up --shards 1 --listen 127.0.0.1:0 --http 127.0.0.1:0 --gossip 127.0.0.1:0 --data "+dir+" --user "+user+"; exit")
@@ -64,8 +63,8 @@ func (term *terminal) up(user, dir string) *pane {
 	return w
 }
 
-// TestAClosedTerminalIsToldOfTwice, by the kernel and by the shell: the second time
-// hurries nobody, and what the editor saved is the draft of the next client.
+// TestAClosedTerminalIsToldOfTwice simulates a closed terminal, for which both the kernel and the shell send SIGHUP.
+// The second signal must not force an exit, and the editor's text becomes the next client's draft.
 func TestAClosedTerminalIsToldOfTwice(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
@@ -90,13 +89,13 @@ func TestAClosedTerminalIsToldOfTwice(t *testing.T) {
 	w.seeText("sam ▸ from the editor")
 }
 
-// TestSuspendedAndContinued by a key, by a signal, and by one that px cannot see coming: the shell
-// has the terminal meanwhile, and the client draws itself again.
+// TestSuspendedAndContinued suspends the client with Ctrl-Z, SIGTSTP and SIGSTOP. The shell has the terminal
+// meanwhile.
 func TestSuspendedAndContinued(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
 	router, _ := term.alone("tess")
-	w := term.open("shell", 80, 24, "PS1='shell> ' exec bash --norc --noprofile -i") // which puts the terminal in order for itself
+	w := term.open("shell", 80, 24, "PS1='shell> ' exec bash --norc --noprofile -i") // bash restores the terminal modes itself.
 	w.seeText("shell>")
 	w.line(pxBinary() + " client --user tom --router " + router)
 	w.seeText("tom ▸")
@@ -113,7 +112,7 @@ func TestSuspendedAndContinued(t *testing.T) {
 		stop()
 		w.see("the shell", func(screen string) bool { return strings.HasSuffix(strings.TrimSpace(screen), "shell>") })
 		w.line("clear; fg")
-		w.see("the client, drawn again", func(screen string) bool { // a signal leaves its former picture, with the shell's line in it
+		w.see("the client, drawn again", func(screen string) bool { // After a signal, the old screen remains around the shell's prompt.
 			return !strings.Contains(screen, "shell>") && strings.Contains(screen, strings.TrimSpace("tom ▸ "+draft[1:]))
 		})
 		w.typed("x")

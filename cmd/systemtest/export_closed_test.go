@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// closeWithSecret has a secret said in a room, and closes it.
+// closeWithSecret sends a confidential text to a room, and closes the room.
 func closeWithSecret(t *testing.T, dir, router, room string) {
 	t.Helper()
 	for _, args := range [][]string{
@@ -21,7 +21,7 @@ func closeWithSecret(t *testing.T, dir, router, room string) {
 	}
 }
 
-// TestAnExportLacksTheTextOfAClosedRoom from the moment on at which it is closed.
+// TestAnExportLacksTheTextOfAClosedRoom exports immediately after closing the room.
 func TestAnExportLacksTheTextOfAClosedRoom(t *testing.T) {
 	c := shared(t, "closing")
 	t.Parallel()
@@ -32,7 +32,8 @@ func TestAnExportLacksTheTextOfAClosedRoom(t *testing.T) {
 	}
 }
 
-// TestTheTextOfAClosedRoomIsErasedAfterACrash, although nobody uses the room's partition again.
+// TestTheTextOfAClosedRoomIsErasedAfterACrash checks that the text is erased even if the room's partition is never
+// used again.
 func TestTheTextOfAClosedRoomIsErasedAfterACrash(t *testing.T) {
 	takesLong(t)
 	t.Parallel()

@@ -9,8 +9,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// fakeServer is a router and a shard in one. It welcomes clients and serves every room
-// itself. answer returns what it sends after any other command; nil: nothing.
+// fakeServer acts as both router and shard. It accepts every login and serves every room. answer returns the events
+// for any other command, or nil for no response.
 func fakeServer(t testing.TB, answer func(addr string, command comms.Command) []comms.Event) (addr string) {
 	t.Helper()
 	ln, err := net.Listen("tcp", "127.0.0.1:0")

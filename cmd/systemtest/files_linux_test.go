@@ -13,8 +13,8 @@ import (
 	"positivity-exchange/membership"
 )
 
-// TestNewcomersLeaveFilesForTheStore fills a shard that may open few files. Those who come
-// too late are told so. Those who were there before talk in rooms that nobody had opened.
+// TestNewcomersLeaveFilesForTheStore fills a shard that has a low file limit. Further connections are rejected with a
+// reason, and existing users can still open new rooms.
 func TestNewcomersLeaveFilesForTheStore(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -57,7 +57,7 @@ func TestNewcomersLeaveFilesForTheStore(t *testing.T) {
 		conn, e := come()
 		if _, ok := e.(comms.Welcome); ok {
 			people = append(people, conn)
-			go answerPings(conn) // else the shard puts them out if this takes more than a minute
+			go answerPings(conn) // Otherwise the shard disconnects them after a minute.
 			continue
 		}
 		refused++
@@ -86,7 +86,7 @@ func TestNewcomersLeaveFilesForTheStore(t *testing.T) {
 			t.Fatalf("%s: %v", room, err)
 		}
 	}
-	// Who comes to a full shard gets in once there is a place.
+	// A client that waits for a full shard connects once there is capacity.
 	eve := connectTo(t, "eve", router)
 	drainEvents(eve)
 	joined := make(chan error, 1)
@@ -102,13 +102,13 @@ func TestNewcomersLeaveFilesForTheStore(t *testing.T) {
 	if err := <-joined; err != nil {
 		t.Errorf("eve, after others had left: %v", err)
 	}
-	// Operators get in however many people there are.
+	// Operators are exempt from the limit.
 	if err := app.Drain(t.Context(), nil, shard.addr("client"), "s1", secret.Present, func(comms.DrainProgress) {}); err != nil {
 		t.Errorf("drain: %v", err)
 	}
 }
 
-// answerPings keeps a connection that is silent otherwise, until it is closed.
+// answerPings keeps an idle connection alive until it is closed.
 func answerPings(conn *comms.Conn) {
 	for {
 		e, err := conn.ReadEvent()

@@ -10,7 +10,7 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// TestTheReleaseOpensWhatIsRestored from its export by today's px, wherever that has stored it.
+// TestTheReleaseOpensWhatIsRestored imports the release's export with the current px, into each kind of storage.
 func TestTheReleaseOpensWhatIsRestored(t *testing.T) {
 	takesLong(t)
 	t.Parallel()
@@ -38,8 +38,8 @@ func TestTheReleaseOpensWhatIsRestored(t *testing.T) {
 	}
 }
 
-// TestTheReleaseSendsWhatASpinnerPrints: frames of which nothing can be seen end neither px send nor the program
-// that feeds it.
+// TestTheReleaseSendsWhatASpinnerPrints sends the invisible frames of a spinner. They must not end px send, or the
+// program that pipes into it.
 func TestTheReleaseSendsWhatASpinnerPrints(t *testing.T) {
 	takesLong(t)
 	t.Parallel()

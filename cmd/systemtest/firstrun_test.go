@@ -11,8 +11,7 @@ import (
 	"testing"
 )
 
-// TestFromFirstRunToFirstMessage answers the only question and types; then
-// pastes 30 lines, which are one message.
+// TestFromFirstRunToFirstMessage enters a name and a message, then pastes 30 lines, which become one message.
 func TestFromFirstRunToFirstMessage(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
@@ -36,7 +35,7 @@ func TestFromFirstRunToFirstMessage(t *testing.T) {
 	term.tmux("paste-buffer", "-p", "-t", "ada")
 	w.seeText("A paste of 30 lines, as one message")
 	w.keys("Enter")
-	w.seeText("ada ▸ line 25 of what was pasted") // the end of it, with the cursor
+	w.seeText("ada ▸ line 25 of what was pasted") // the end of the paste, with the cursor
 	w.keys("Enter")
 	w.see("the paste, stored and folded", func(screen string) bool {
 		return strings.Contains(screen, "line 6 of what was pasted") && strings.Contains(screen, "… 24 more lines ✓") && marks(screen, "✓") == 1
@@ -52,7 +51,7 @@ func TestFromFirstRunToFirstMessage(t *testing.T) {
 	}
 	w.keys("C-q")
 	w.ended()
-	w = term.client("again", 80, 24) // which goes back there
+	w = term.client("again", 80, 24) // reconnects to the last router
 	w.seeText("line 6 of what was pasted")
 	w.line("/whoami")
 	w.see("the router", func(screen string) bool { return strings.Contains(words(screen), "router "+router) })
@@ -60,8 +59,8 @@ func TestFromFirstRunToFirstMessage(t *testing.T) {
 	w.ended()
 }
 
-// TestTheFileOfTheLastRoutersIsMissing, as after somebody has tried TLS with a certificate of their own. Nothing on
-// the command line names that file.
+// TestTheFileOfTheLastRoutersIsMissing covers a saved CA path, as after trying TLS with a self-signed certificate.
+// The command line does not mention that file.
 func TestTheFileOfTheLastRoutersIsMissing(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
@@ -75,8 +74,8 @@ func TestTheFileOfTheLastRoutersIsMissing(t *testing.T) {
 	})
 }
 
-// TestTheConfigurationIsFollowed: its room is opened first, and the last one after
-// that; its words are mentions.
+// TestTheConfigurationIsFollowed checks that the configured room opens on the first run and the last room later, and
+// that highlight words count as mentions.
 func TestTheConfigurationIsFollowed(t *testing.T) {
 	router := shared(t, "first", "last").router
 	t.Parallel()
@@ -94,7 +93,7 @@ func TestTheConfigurationIsFollowed(t *testing.T) {
 	w.ended()
 	w = term.client("second", 80, 24, args...)
 	w.seeText(" #last  ")
-	// The client joins each room by itself. A mention that came before that is shown only in its room.
+	// The client joins each room separately. A mention that arrives earlier only appears in its room.
 	w.line("/join first")
 	w.see("#first, joined", func(screen string) bool {
 		return strings.Contains(screen, " #first  ") && strings.Contains(screen, "nobody has said anything yet")
@@ -107,8 +106,7 @@ func TestTheConfigurationIsFollowed(t *testing.T) {
 	w.seeText("@1")
 }
 
-// TestLinesAskAndRememberAName as the screen does, where a person reads them; a
-// pipe's lines are a guest's.
+// TestLinesAskAndRememberAName applies to terminals only; through a pipe, the user is a guest.
 func TestLinesAskAndRememberAName(t *testing.T) {
 	router := shared(t).router
 	t.Parallel()
@@ -139,8 +137,8 @@ func TestLinesAskAndRememberAName(t *testing.T) {
 	}
 }
 
-// TestAChosenThemeBeatsNoColor, as no-color.org has it; without one px has no colours, also beside people who come
-// over ssh, for whom the variable does not count.
+// TestAChosenThemeBeatsNoColor follows no-color.org. Without a theme the client has no colours, even if the process
+// also runs the SSH gateway, whose users the variable does not affect.
 func TestAChosenThemeBeatsNoColor(t *testing.T) {
 	router := shared(t).router
 	t.Parallel()
@@ -155,13 +153,13 @@ func TestAChosenThemeBeatsNoColor(t *testing.T) {
 			t.Fatal(err)
 		}
 		w := term.open(theme, 80, 24, "NO_COLOR=1 exec "+pxBinary()+command)
-		w.see("the room, joined", regexp.MustCompile(`\d here`).MatchString) // there are no colours before
+		w.see("the room, joined", regexp.MustCompile(`\d here`).MatchString) // There are no colours before this.
 		if screen := term.tmux("capture-pane", "-e", "-p", "-t", theme); strings.Contains(screen, "\x1b[38;5;") != coloured {
 			t.Errorf("%s: colours: %v\n%q", theme, !coloured, screen)
 		}
 		w.keys("C-q")
 		if theme == "ssh" {
-			w.keys("C-q") // it asks first
+			w.keys("C-q") // confirms quitting
 		}
 		w.ended()
 	}

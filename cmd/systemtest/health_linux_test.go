@@ -12,10 +12,10 @@ import (
 	"testing"
 )
 
-// nobody is a user for whom files can be read-only.
+// nobody is the ID of an unprivileged user, to whom file permissions apply.
 const nobody = 65534
 
-// startAsNobody starts px as that user, with a data directory of its own.
+// startAsNobody starts px as an unprivileged user who owns dir.
 func startAsNobody(t *testing.T, dir string, args ...string) *process {
 	t.Helper()
 	cmd := exec.Command(pxBinary(), append(args, "--data", dir, "--gossip", "127.0.0.1:0", "--listen", "127.0.0.1:0")...)
@@ -27,8 +27,8 @@ func startAsNobody(t *testing.T, dir string, args ...string) *process {
 	return p
 }
 
-// TestRoomFilesThatBecomeReadOnly are named at once. /readyz changes its mind once no room
-// that has messages takes any.
+// TestRoomFilesThatBecomeReadOnly checks that the fault appears immediately, and that /readyz fails once no room with
+// messages is writable.
 func TestRoomFilesThatBecomeReadOnly(t *testing.T) {
 	t.Parallel()
 	if os.Getuid() != 0 {
@@ -58,7 +58,7 @@ func TestRoomFilesThatBecomeReadOnly(t *testing.T) {
 		t.Fatalf("where: %s", out)
 		return ""
 	}
-	var used []string // rooms with messages, all of one shard
+	var used []string // rooms with messages, all on one shard
 	for _, room := range []string{"general", "go", "rust", "music", "tea", "help", "books", "games"} {
 		if len(used) == 0 || owner(room) == owner(used[0]) {
 			if code := send(room, "5m"); code != 0 {
@@ -68,7 +68,7 @@ func TestRoomFilesThatBecomeReadOnly(t *testing.T) {
 		}
 	}
 	awaitWell(t, router)
-	files, err := filepath.Glob(filepath.Join(dir, "partitions", "[0-9]*.db")) // px makes others for a moment, to try the disk
+	files, err := filepath.Glob(filepath.Join(dir, "partitions", "[0-9]*.db")) // px creates other files briefly, to probe the disk.
 	if err != nil || len(files) == 0 {
 		t.Fatal(files, err)
 	}
@@ -80,7 +80,7 @@ func TestRoomFilesThatBecomeReadOnly(t *testing.T) {
 	awaitHealth(t, router, http.StatusOK, "of the room files cannot be written, the first is "+files[0]+": permission denied")
 	seesFault(t, router, "of the room files cannot be written")
 	seesAlerts(t, router, "PxRoomFilesReadOnly")
-	if code := send(used[0], "5m"); code != 0 { // the shard has the file open
+	if code := send(used[0], "5m"); code != 0 { // The shard already has the file open.
 		t.Errorf("send ended with %d though /readyz answers 200", code)
 	}
 
@@ -89,7 +89,7 @@ func TestRoomFilesThatBecomeReadOnly(t *testing.T) {
 	if code := send(used[0], "1s"); code == 0 {
 		t.Error("a message was stored though /readyz answers 503")
 	}
-	// As px advises: a shard that has opened a read-only file has made others beside it that are read-only, too.
+	// Follow px's advice: opening a read-only database creates further read-only files next to it.
 	if out, err := exec.Command("chmod", "-R", "u+rwX", filepath.Join(dir, "partitions")).CombinedOutput(); err != nil {
 		t.Fatalf("%v %s", err, out)
 	}
@@ -99,7 +99,7 @@ func TestRoomFilesThatBecomeReadOnly(t *testing.T) {
 	}
 }
 
-// TestAFullDiskUnderTheRooms, while the shard's heartbeats lie on another.
+// TestAFullDiskUnderTheRooms keeps the shard's heartbeats on another disk.
 func TestAFullDiskUnderTheRooms(t *testing.T) {
 	t.Parallel()
 	small, dir := mountSmall(t, 16), t.TempDir()
@@ -112,8 +112,8 @@ func TestAFullDiskUnderTheRooms(t *testing.T) {
 	awaitMetric(t, router, `px_disk_size_bytes\{.*\} 16777216`)
 	ballast := filepath.Join(small, "ballast")
 	more, noneFree := make([]byte, 17<<20), regexp.MustCompile(`(?m)^px_disk_free_bytes\{.*\} 0$`)
-	// The ballast grows until px finds no free byte. px tries the disk with a file now and then: if that is
-	// there as the disk becomes full, there is space again once it is removed.
+	// Grow the ballast until px sees no free byte. px occasionally writes a probe file, whose removal frees space
+	// again if it existed when the disk filled up.
 	await(t, "disk without a free byte", func() bool {
 		f, err := os.OpenFile(ballast, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 		if err != nil {

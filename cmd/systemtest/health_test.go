@@ -17,7 +17,7 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// ask returns what a path of the router's HTTP server answers.
+// ask fetches a path from the router's health and metrics server.
 func ask(t *testing.T, router *process, path string) (code int, body string) {
 	t.Helper()
 	answer, err := http.Get("http://" + router.addr("http") + path)
@@ -32,7 +32,7 @@ func ask(t *testing.T, router *process, path string) (code int, body string) {
 	return answer.StatusCode, string(text)
 }
 
-// awaitHealth waits for an answer of /readyz with a word of why.
+// awaitHealth waits until /readyz returns code and a body that contains why.
 func awaitHealth(t *testing.T, router *process, code int, why string) {
 	t.Helper()
 	last := ""
@@ -48,7 +48,7 @@ func awaitHealth(t *testing.T, router *process, code int, why string) {
 	})
 }
 
-// awaitWell waits until /readyz names nothing that is wrong.
+// awaitWell waits until /readyz reports no fault.
 func awaitWell(t *testing.T, router *process) {
 	t.Helper()
 	await(t, "cluster without a fault", func() bool { _, body := ask(t, router, "/readyz"); return body == "ready\n" })
@@ -61,18 +61,18 @@ func awaitMetric(t *testing.T, router *process, line string) {
 	await(t, "metric like "+line, func() bool { _, body := ask(t, router, "/metrics"); return pattern.MatchString(body) })
 }
 
-// seesFault waits until px status and the metrics show a fault, as /readyz does.
+// seesFault waits until px status and the metrics show a fault.
 func seesFault(t *testing.T, router *process, fault string) {
 	t.Helper()
-	await(t, "px status with "+fault, func() bool { // a busy machine may have forgotten the fault for a moment
+	await(t, "px status with "+fault, func() bool { // On a busy machine, the fault may briefly disappear.
 		out, _, code := px("status", "--router", router.addr("client"))
 		return code == 0 && strings.Contains(out, fault)
 	})
 	awaitMetric(t, router, `px_fault\{.*`+regexp.QuoteMeta(fault)+`.*\} 1`)
 }
 
-// TestReadyNoMoreOnceTheStoreOrTheShardsAreGone: load balancers ask /readyz, and are answered at once, also while
-// the store does not answer. px status shows the reason.
+// TestReadyNoMoreOnceTheStoreOrTheShardsAreGone also checks that /readyz responds immediately while the storage
+// hangs, as load balancers require, and that px status shows the reason.
 func TestReadyNoMoreOnceTheStoreOrTheShardsAreGone(t *testing.T) {
 	server := natstest.Start(t, natstest.Config{})
 	a := newApart(t, server.URL())
@@ -94,13 +94,13 @@ func TestReadyNoMoreOnceTheStoreOrTheShardsAreGone(t *testing.T) {
 		t.Error("that is more than 1 s")
 	}
 	server.Thaw()
-	t.Parallel() // not before: it has measured time
+	t.Parallel() // Not earlier: the code above measures time.
 	awaitHealth(t, router, http.StatusOK, "ready")
 
 	server.Kill()
 	awaitHealth(t, router, http.StatusServiceUnavailable, "cut off from the room log")
 	awaitHealth(t, router, http.StatusServiceUnavailable, "s1: there is no connection to any of the NATS servers")
-	await(t, "px status with a shard that is cut off", func() bool { // a busy machine may take the shard for dead for a moment
+	await(t, "px status with a shard that is cut off", func() bool { // On a busy machine, the shard may briefly be declared dead.
 		out, _, code := px("status", "--router", router.addr("client"))
 		return code == 0 && strings.Contains(out, "  active, cut off from the log  ")
 	})
@@ -112,8 +112,7 @@ func TestReadyNoMoreOnceTheStoreOrTheShardsAreGone(t *testing.T) {
 	awaitHealth(t, router, http.StatusServiceUnavailable, "no shard serves")
 }
 
-// TestNoHTTP where its address is empty: there is none then, not one on every
-// interface at any port.
+// TestNoHTTP guards against listening on a random port of every interface.
 func TestNoHTTP(t *testing.T) {
 	t.Parallel()
 	args := []string{"router", "--data", t.TempDir(), "--listen", "127.0.0.1:0", "--gossip", "127.0.0.1:0"}
@@ -137,8 +136,8 @@ func TestNoHTTP(t *testing.T) {
 	}
 }
 
-// TestRoomsTakenAway: px neither stays "ready" nor stores messages in files that nobody will
-// find again. Put back, the rooms go on.
+// TestRoomsTakenAway checks that px neither stays ready nor writes to files that are no longer reachable. The rooms
+// work again once the files are back.
 func TestRoomsTakenAway(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -164,7 +163,7 @@ func TestRoomsTakenAway(t *testing.T) {
 	}
 	awaitMetric(t, router, "px_ready 0")
 	seesAlerts(t, router, "PxRoomFilesMissing", "PxNotReady")
-	// An empty directory, as where a disk was mounted, is no new cluster.
+	// An empty directory, such as an unused mount point, is not a new cluster.
 	if err := os.Mkdir(rooms, 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -172,7 +171,7 @@ func TestRoomsTakenAway(t *testing.T) {
 	if errs, code := send("into an empty room", "1s"); code != exitFailed {
 		t.Errorf("the room began anew: %d, %s", code, errs)
 	}
-	// The empty directory is not removed: px makes a file there now and then, to try the disk.
+	// Rename the directory instead of removing it, because px occasionally writes a probe file there.
 	if err := errors.Join(os.Rename(rooms, filepath.Join(dir, "empty")), os.Rename(away, rooms)); err != nil {
 		t.Fatal(err)
 	}
@@ -185,8 +184,7 @@ func TestRoomsTakenAway(t *testing.T) {
 	}
 }
 
-// TestAddressesThatMembersDoNotReach, as behind a router whose public address does not lead
-// back inside.
+// TestAddressesThatMembersDoNotReach simulates NAT without hairpinning.
 func TestAddressesThatMembersDoNotReach(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -203,7 +201,8 @@ func TestAddressesThatMembersDoNotReach(t *testing.T) {
 	awaitHealth(t, router, http.StatusOK, "s2: router outside cannot be reached at 127.0.0.34:")
 }
 
-// TestANATSServerThatIsGone changes nothing for people, but the next one would.
+// TestANATSServerThatIsGone checks that the first loss is reported although it does not affect users, and that the
+// second makes px not ready.
 func TestANATSServerThatIsGone(t *testing.T) {
 	t.Parallel()
 	servers := natstest.StartCluster(t, 3)
@@ -227,7 +226,7 @@ func TestANATSServerThatIsGone(t *testing.T) {
 	seesAlerts(t, router, "PxNATSWithoutMajority", "PxNotReady")
 }
 
-// TestNATSWithoutSpace says whether the stream or the server needs more.
+// TestNATSWithoutSpace checks that the fault says whether the stream or the server is full.
 func TestNATSWithoutSpace(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -246,7 +245,7 @@ func TestNATSWithoutSpace(t *testing.T) {
 			router := a.start("router", append([]string{"--listen", "127.0.0.1:0", "--http", "127.0.0.1:0"}, c.flags...)...)
 			awaitWell(t, router)
 			send := exec.Command(pxBinary(), "send", "--router", router.addr("client"), "--room", "go")
-			send.Stdin = strings.NewReader(strings.Repeat(strings.Repeat("x", 15<<10)+"\n", 30)) // more than there is space for
+			send.Stdin = strings.NewReader(strings.Repeat(strings.Repeat("x", 15<<10)+"\n", 30)) // more than fits
 			if _, _, err := spawn(t, send); err != nil {
 				t.Fatal(err)
 			}
@@ -258,12 +257,11 @@ func TestNATSWithoutSpace(t *testing.T) {
 	}
 }
 
-// TestOneRoomFileThatCannotBeRead keeps no new router from being ready.
 func TestOneRoomFileThatCannotBeRead(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	startShard(t, dir, "s1")
-	if err := os.Mkdir(filepath.Join(dir, "partitions", "003.db"), 0o700); err != nil { // which SQLite cannot open
+	if err := os.Mkdir(filepath.Join(dir, "partitions", "003.db"), 0o700); err != nil { // SQLite cannot open a directory.
 		t.Fatal(err)
 	}
 	router := startRouter(t, dir)
@@ -274,7 +272,7 @@ func TestOneRoomFileThatCannotBeRead(t *testing.T) {
 	awaitWell(t, router)
 }
 
-// TestAKilledShardIsMissed by the metrics alone, until it is back or was stopped in order.
+// TestAKilledShardIsMissed checks that only the metrics report it, until it returns or shuts down cleanly.
 func TestAKilledShardIsMissed(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -294,7 +292,7 @@ func TestAKilledShardIsMissed(t *testing.T) {
 	await(t, "metric that misses s2", missing)
 	awaitWell(t, router)
 	seesAlerts(t, router, "PxShardMissing")
-	startShard(t, dir, "s3") // whoever comes leaves the killed one's entry where it is
+	startShard(t, dir, "s3") // A new shard must not remove the killed shard's entry.
 	again := startRouter(t, dir)
 	awaitMetric(t, again, `px_missing\{name="s2".*\} 1`)
 

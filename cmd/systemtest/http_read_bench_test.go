@@ -8,11 +8,11 @@ import (
 	"time"
 )
 
-// BenchmarkReadersByHTTP has 500 people follow a room by HTTP, each of whom gets 100 messages, and reports what they add to
-// the router's memory. It is once a run: -benchtime 1x.
+// BenchmarkReadersByHTTP reports the router memory used by 500 HTTP readers who receive 100 messages each. Run it
+// with -benchtime 1x.
 func BenchmarkReadersByHTTP(b *testing.B) {
 	const readers, messages = 500, 100
-	const quietAfter = 10 * time.Second // px has given back by then what it needed for a moment
+	const quietAfter = 10 * time.Second // time for px to release temporary memory
 	dir := b.TempDir()
 	startShard(b, dir, "s1")
 	router := startToolRouter(b, dir, "127.0.0.1:0")

@@ -16,8 +16,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// forgetAllButOne makes a room of somebody that is on the web, and says something in it. It returns the first message, and the last one when
-// that alone is left.
+// forgetAllButOne creates a published room, sends messages, and waits until retention has removed all but the last.
+// It returns the positions of the first and last messages.
 func forgetAllButOne(t *testing.T, owner *client.Session, room string) (first, last comms.Position) {
 	t.Helper()
 	drainEvents(owner)
@@ -49,7 +49,7 @@ func forgetAllButOne(t *testing.T, owner *client.Session, room string) (first, l
 	return first, last
 }
 
-// TestReadersByHTTPGoOnWhereMessagesAreRemoved, and no web page has these.
+// TestReadersByHTTPGoOnWhereMessagesAreRemoved also checks that no published page shows removed messages.
 func TestReadersByHTTPGoOnWhereMessagesAreRemoved(t *testing.T) {
 	c := shared(t)
 	t.Parallel()
@@ -75,8 +75,8 @@ func TestReadersByHTTPGoOnWhereMessagesAreRemoved(t *testing.T) {
 	}
 }
 
-// TestProgramsGoOnWhereMessagesAreRemoved: released ones, too, however they reach the room. They have read its first
-// message, and come back when it has the last one alone.
+// TestProgramsGoOnWhereMessagesAreRemoved covers released versions and relayed clients too. They have read the first
+// message, and return when only the last is left.
 func TestProgramsGoOnWhereMessagesAreRemoved(t *testing.T) {
 	takesLong(t)
 	c := shared(t)
@@ -91,7 +91,7 @@ func TestProgramsGoOnWhereMessagesAreRemoved(t *testing.T) {
 			for _, since := range []string{"0", "1", seen.String(), comms.Position{Seq: last.Seq - 1, Epoch: last.Epoch}.String()} {
 				for _, until := range []string{"--count=1", "--no-follow"} {
 					if version == released.Commit && (until == "--no-follow" || strings.Contains(since, "@")) {
-						continue // it has neither
+						continue // The first release supports neither.
 					}
 					out, errs, code := finish(exec.Command(program, "tail", "--router", router, "--room", "den", "--since", since, until))
 					if code != 0 || !strings.HasSuffix(out, "dora: last\n") || strings.Count(out, "\n") != 1 {

@@ -18,16 +18,16 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestReadersComeBack: people follow a room by HTTP, hang up at any moment and come back with the last position
-// that they have. The room's shard is killed, and the next one drained. Everybody gets each message once, in order,
-// and nobody is seen in the room.
+// TestReadersComeBack has readers disconnect at random and resume from their last position, while the room's shard is
+// killed and its successor drained. Each reader gets every message once and in order, and none appears in the room's
+// user list.
 func TestReadersComeBack(t *testing.T) {
 	t.Parallel()
 	const messages, readers = 3000, 6
 	dir := t.TempDir()
 	shards := map[string]*process{"s1": startShard(t, dir, "s1"), "s2": startShard(t, dir, "s2"), "s3": startShard(t, dir, "s3")}
 	var routers []*process
-	for range 2 { // one may not have what a reader has got from the other
+	for range 2 { // One router may lag behind what a reader got from the other.
 		routers = append(routers, start(t, "router", "--data", dir, "--listen", "127.0.0.1:0", "--http=", "--gossip", "127.0.0.1:0", "--hooks", "127.0.0.1:0"))
 	}
 	router := routers[0]
@@ -99,7 +99,7 @@ func ownerOf(t *testing.T, router *process, room string) string {
 	return at.Shard
 }
 
-// readSome follows a room from a position on, and hangs up after so many records.
+// readSome follows a room from a position, and disconnects after at most the given number of records.
 func readSome(t *testing.T, url, since string, events bool, most int) (got []comms.RecordObject) {
 	req, err := http.NewRequestWithContext(patient(t), http.MethodGet, url+"?follow", nil)
 	if err != nil {
@@ -113,14 +113,14 @@ func readSome(t *testing.T, url, since string, events bool, most int) (got []com
 		req.URL.RawQuery += "&since=" + since
 	}
 	answer, err := http.DefaultClient.Do(req)
-	if err != nil { // the room has no shard just now
+	if err != nil { // The room has no shard at the moment.
 		return nil
 	}
 	defer answer.Body.Close()
 	for lines := bufio.NewScanner(answer.Body); len(got) < most && lines.Scan(); {
 		text := strings.TrimPrefix(lines.Text(), "data: ")
 		var o comms.RecordObject
-		if strings.HasPrefix(text, "{") && json.Unmarshal([]byte(text), &o) == nil && o.Kind != "start" { // else it may be cut off
+		if strings.HasPrefix(text, "{") && json.Unmarshal([]byte(text), &o) == nil && o.Kind != "start" { // A line that does not parse may be truncated.
 			got = append(got, o)
 		}
 		if o.Content == "message 3000" {
@@ -130,8 +130,8 @@ func readSome(t *testing.T, url, since string, events bool, most int) (got []com
 	return got
 }
 
-// TestWhoReadsByHTTP: everybody reads rooms that guests may enter. Others take a secret for that room, by somebody who
-// may read it, and for everybody else look like no room at all. Who is put out hears no more.
+// TestWhoReadsByHTTP checks that anyone can read rooms that are open to guests. Other rooms require a token for that
+// room from a user who may read it, and otherwise look nonexistent. Losing access ends the stream.
 func TestWhoReadsByHTTP(t *testing.T) {
 	c := shared(t, "gazette", "burnt")
 	t.Parallel()
@@ -199,7 +199,7 @@ func TestWhoReadsByHTTP(t *testing.T) {
 	if status, _ := request(t, http.MethodGet, web+"/rooms/"+desk, secrets["sven's"], ""); status != http.StatusNotFound {
 		t.Errorf("sven was put out, and gets %d", status)
 	}
-	<-herself // she may come back
+	<-herself // She may reconnect.
 	herself = follow("rita's")
 	if err := rita.RemoveDevice(patient(t), "reader-private"); err != nil {
 		t.Fatal(err)
@@ -207,7 +207,8 @@ func TestWhoReadsByHTTP(t *testing.T) {
 	<-herself
 }
 
-// TestARoomOnTheWeb: it is there while its owners want that, and has what was said as it is now.
+// TestARoomOnTheWeb checks that the pages exist only while the room is published, and show the current state of its
+// messages.
 func TestARoomOnTheWeb(t *testing.T) {
 	c := shared(t, "bulletin")
 	t.Parallel()
@@ -246,7 +247,7 @@ func TestARoomOnTheWeb(t *testing.T) {
 		t.Fatal(errs)
 	}
 	day := time.UnixMilli(third.Time).UTC().Format(time.DateOnly)
-	for _, address := range []string{web, web + "/" + day, fmt.Sprint(web, "/", third.Seq)} { // the last one leads to the day
+	for _, address := range []string{web, web + "/" + day, fmt.Sprint(web, "/", third.Seq)} { // The last one redirects to the day.
 		if status, page := get(address); status != http.StatusOK || strings.Contains(page, "secnd") || !strings.Contains(page, fmt.Sprintf(`id="%d"`, third.Seq)) {
 			t.Errorf("%s: %d, %s", address, status, page)
 		}

@@ -12,8 +12,8 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// TestHalfARestoreIsServedByNobody: an import is killed, then gets a copy of the export that was cut
-// short. No command takes what is loaded for all rooms, until the import has ended.
+// TestHalfARestoreIsServedByNobody kills an import, then imports a truncated export. No command may use the storage
+// until the import is finished.
 func TestHalfARestoreIsServedByNobody(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -41,8 +41,8 @@ func TestHalfARestoreIsServedByNobody(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		inNATS bool
-		goOn   []string // arguments of the px import that ends it
-		rooms  int      // that have their message then
+		goOn   []string // arguments of the px import that finishes it
+		rooms  int      // rooms that have their message afterwards
 	}{
 		"SQLite, without the rest": {false, []string{"--without-rest"}, 2},
 		"JetStream":                {true, []string{backup}, len(rooms)},

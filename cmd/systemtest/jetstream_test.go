@@ -15,8 +15,8 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// apart starts processes as if each had its own machine: with a data directory of its
-// own, --join to find the cluster, and a room log on NATS.
+// apart starts processes as if on separate machines: each has its own data directory, finds the cluster with --join,
+// and stores rooms in NATS.
 type apart struct {
 	t      testing.TB
 	log    string
@@ -41,7 +41,7 @@ func (a *apart) start(command string, more ...string) *process {
 	}
 	args = append(args, more...)
 	p, err := launch(a.t, exec.Command(pxBinary(), args...))
-	for err != nil && strings.Contains(p.log(), "context deadline exceeded") { // a busy machine makes the streams in more than one start
+	for err != nil && strings.Contains(p.log(), "context deadline exceeded") { // On a busy machine, creating the streams can take several starts.
 		p, err = launch(a.t, exec.Command(pxBinary(), args...))
 	}
 	if err != nil {
@@ -56,8 +56,7 @@ func (a *apart) router() string {
 	return a.start("router", "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0").addr("client")
 }
 
-// TestShardsThatShareNoDirectory runs a cluster on JetStream: a shard is
-// killed, one joins, one is drained, and the room is whole.
+// TestShardsThatShareNoDirectory kills, adds and drains shards, and checks that the room is complete.
 func TestShardsThatShareNoDirectory(t *testing.T) {
 	t.Parallel()
 	server := natstest.Start(t, natstest.Config{})
@@ -88,7 +87,7 @@ func TestShardsThatShareNoDirectory(t *testing.T) {
 	if owner() == "s1" {
 		first.kill()
 	} else {
-		// The room is s2's: it goes to s1 in order.
+		// s2 owns the room, so hand it over to s1.
 		if _, errs, code := px("drain", "s2", "--router", router, "--secret-file", a.secret); code != 0 {
 			t.Fatal(errs)
 		}
@@ -113,8 +112,7 @@ func TestShardsThatShareNoDirectory(t *testing.T) {
 	}
 }
 
-// TestShardEndsThoughItsLogIsGone: a shard that is told to stop must end although it
-// cannot release its partitions.
+// TestShardEndsThoughItsLogIsGone checks that the shard exits although it cannot release its partitions.
 func TestShardEndsThoughItsLogIsGone(t *testing.T) {
 	takesLong(t)
 	t.Parallel()
@@ -137,7 +135,7 @@ func TestShardEndsThoughItsLogIsGone(t *testing.T) {
 	case <-time.After(20 * time.Second):
 		t.Errorf("it runs 20 s after it was told to stop:\n%s", shard.log())
 	}
-	// The other one goes on when the log is back.
+	// The other shard recovers when the storage is back.
 	server.Start(t)
 	if _, errs, code := px("send", "--router", router, "--room", "go", "y"); code != 0 {
 		t.Error(errs)
@@ -164,9 +162,8 @@ func TestLogsThatAreRefused(t *testing.T) {
 	starting.Wait()
 }
 
-// TestServerThatLostTheEndOfARoom has the NATS server's machine lose its power
-// while px runs on another one: the room continues after what is left, and clients that
-// had seen more are told.
+// TestServerThatLostTheEndOfARoom simulates a power cut on the NATS server only. The room continues after the
+// remaining messages, and clients that had seen more are notified.
 func TestServerThatLostTheEndOfARoom(t *testing.T) {
 	t.Parallel()
 	server := natstest.Start(t, natstest.Config{})

@@ -9,8 +9,7 @@ import (
 	"time"
 )
 
-// TestAncestorSession speaks the ancestor's protocol byte for byte, beside an
-// aware client in the same room.
+// TestAncestorSession checks the legacy protocol byte for byte, with a px client in the same room.
 func TestAncestorSession(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -56,7 +55,7 @@ func TestAncestorSession(t *testing.T) {
 	expect(`{"_et":"user_message","r":"general","u":"ada","c":"hello <you>"}`)
 	say(`{"_ct":"send_message","r":"general","c":"hello"}`)
 	expect(`{"_et":"user_message","r":"general","u":"` + me + `","c":"hello"}`)
-	// Its room moves; nothing of that is seen, unless this machine is so slow that people are away for ten seconds.
+	// The room moves. That is invisible, unless the machine is so slow that users are absent for ten seconds.
 	startShard(t, dir, "s2")
 	began := time.Now()
 	if out, errs, code := px("drain", "--router", router, "--data", dir, "s1"); code != 0 {

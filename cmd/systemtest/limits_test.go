@@ -16,8 +16,8 @@ import (
 	"positivity-exchange/membership"
 )
 
-// TestSendReadsOnWhileItIsSlowed: the program that feeds it does not wait. More lines are slowed than
-// px send has under way (maxInFlight) and the pipe between the two takes.
+// TestSendReadsOnWhileItIsSlowed checks that the producing program does not block. More lines are throttled than fit
+// into the pipe and the in-flight window of px send.
 func TestSendReadsOnWhileItIsSlowed(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -47,7 +47,7 @@ func TestSendReadsOnWhileItIsSlowed(t *testing.T) {
 	}
 	input.Close()
 	written := time.Now()
-	later := 0 // messages that were stored after all lines had been written
+	later := 0 // messages stored after all lines had been written
 	for i := range lines {
 		m := awaitEvent(t, ada, func(client.Message) bool { return true })
 		if !strings.HasPrefix(m.Content, fmt.Sprint(i, " ")) {
@@ -63,13 +63,12 @@ func TestSendReadsOnWhileItIsSlowed(t *testing.T) {
 	if later < slowed/2 {
 		t.Errorf("whoever feeds px send waited until all but %d of %d slowed messages were stored", later, slowed)
 	}
-	if time.Since(began) < 5*slowed/rate*time.Second/4 { // else the machine itself was slower than the limit
+	if time.Since(began) < 5*slowed/rate*time.Second/4 { // Otherwise the machine was slower than the rate limit.
 		awaitMetric(t, router, `px_slowed_total\{.*\} [1-9].*`)
 	}
 }
 
-// TestNobodyAtARouterWaitsForAFastTalker, whether that is one of px's clients or of the
-// original's.
+// TestNobodyAtARouterWaitsForAFastTalker covers both a relayed client and a legacy client.
 func TestNobodyAtARouterWaitsForAFastTalker(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -112,8 +111,8 @@ func TestNobodyAtARouterWaitsForAFastTalker(t *testing.T) {
 	}
 }
 
-// TestOneAddressHasLimits: silent connections and new rooms. Others at the address, and
-// operators, can see what happens.
+// TestOneAddressHasLimits covers new rooms, new accounts and idle connections. Both users and operators are told why
+// a request is rejected.
 func TestOneAddressHasLimits(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -145,7 +144,7 @@ func TestOneAddressHasLimits(t *testing.T) {
 	if want := "100 new names from your address"; why == nil || !strings.Contains(why.Error(), want) || names < 100 {
 		t.Errorf("after %d names: %v, want %s", names, why, want)
 	}
-	await(t, "px status with --shared-address", func() bool { // a shard that answers late is left out
+	await(t, "px status with --shared-address", func() bool { // A shard that responds late is omitted.
 		out, _, code := px("status", "--router", addr)
 		return code == 0 && strings.Contains(out, "--shared-address")
 	})
@@ -176,8 +175,7 @@ func TestOneAddressHasLimits(t *testing.T) {
 	}
 }
 
-// roomsOfOnePartition returns the names of n rooms. One partition has them all, so that a shard makes
-// one file for them and not n.
+// roomsOfOnePartition returns n room names in one partition, so that a shard creates one file instead of n.
 func roomsOfOnePartition(n int) (rooms []string) {
 	for i := 0; len(rooms) < n; i++ {
 		if room := fmt.Sprint("room-", i); membership.Partition(room) == 0 {
@@ -187,8 +185,8 @@ func roomsOfOnePartition(n int) (rooms []string) {
 	return rooms
 }
 
-// releasedTalker is a program written against the release's SDK. It says more at once than one
-// person may, and ends with an error if anything is refused or takes another place.
+// releasedTalker is a program for the first release's SDK. It exceeds the rate limit, and fails if a message is
+// rejected or reordered.
 const releasedTalker = `package main
 
 import (
@@ -232,7 +230,7 @@ func main() {
 }
 `
 
-// TestReleasedProgramIsSlowed: nothing is refused, and it does not connect again.
+// TestReleasedProgramIsSlowed checks that no message is rejected, and that the program does not reconnect.
 func TestReleasedProgramIsSlowed(t *testing.T) {
 	takesLong(t)
 	t.Parallel()

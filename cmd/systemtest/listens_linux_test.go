@@ -8,7 +8,6 @@ import (
 	"testing"
 )
 
-// TestNothingListensForToolsByDefault: with --hooks, a router listens at one address more.
 func TestNothingListensForToolsByDefault(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -20,7 +19,7 @@ func TestNothingListensForToolsByDefault(t *testing.T) {
 	}
 }
 
-// listeners returns at how many TCP ports a process listens.
+// listeners returns the number of TCP ports on which a process listens.
 func listeners(t *testing.T, p *process) (n int) {
 	t.Helper()
 	sockets, err := os.ReadFile("/proc/net/tcp")

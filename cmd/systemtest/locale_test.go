@@ -4,8 +4,7 @@ package systemtest
 
 import "testing"
 
-// TestTypingInTheCLocale: a bare container or service has it, and its terminal
-// shows UTF-8 all the same.
+// TestTypingInTheCLocale matters because minimal containers and services use that locale with UTF-8 terminals.
 func TestTypingInTheCLocale(t *testing.T) {
 	t.Parallel()
 	for _, locale := range []string{"LC_ALL=C", "LC_ALL=POSIX"} {
@@ -19,7 +18,6 @@ func TestTypingInTheCLocale(t *testing.T) {
 	}
 }
 
-// TestACharacterSetThatIsNotUTF8 is named, with what to do.
 func TestACharacterSetThatIsNotUTF8(t *testing.T) {
 	t.Parallel()
 	p := onPty(t, append(homes(t), "LC_ALL=en_US.ISO-8859-1"))

@@ -9,9 +9,8 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// BenchmarkLogs puts the same load on one shard whose rooms are in SQLite, in
-// one NATS server and in three, and reports processor time: the shard's and the
-// NATS servers', a delivery and a message. It is once a run: -benchtime 1x.
+// BenchmarkLogs puts the same load on one shard with SQLite, one NATS server and three. It reports the CPU time of
+// the shard and the servers, per delivery and per message. Run it with -benchtime 1x.
 func BenchmarkLogs(b *testing.B) {
 	for _, log := range []struct {
 		name    string

@@ -48,10 +48,10 @@ var pxBinary = sync.OnceValue(func() string {
 	return binaryPath
 })
 
-// long is true if the tests that take long are wanted.
-var long = os.Getenv("PX_LONG") != "" // before TestMain takes it away
+// long reports whether long tests are enabled.
+var long = os.Getenv("PX_LONG") != "" // read before TestMain unsets it
 
-// takesLong skips a test unless such tests are wanted.
+// takesLong skips a test unless long tests are enabled.
 func takesLong(t *testing.T) {
 	t.Helper()
 	os.Getenv("PX_LONG") // This makes a cached skip depend on the variable; see pxBinary.
@@ -60,27 +60,26 @@ func takesLong(t *testing.T) {
 	}
 }
 
-// commandPatience is how long commands wait for an answer in tests. It is more than a busy machine takes, so
-// that a command which waits for nothing is told from a slow one.
+// commandPatience is the request timeout of commands in tests. It exceeds any delay of a busy machine, so that a
+// command that hangs can be told from a slow one.
 const commandPatience = time.Minute
 
-// TestMain builds px for all tests. They mostly wait for processes, so that more of
-// them run at once than there are processors. What measures time is not parallel, as
-// the others would add to it. Commands that wait for seconds until they give up are started
-// before t.Parallel: they wait while other tests run, and take the place of none.
+// TestMain builds px for all tests. The tests mostly wait for processes, so more run in parallel than there are CPUs.
+// Tests that measure time are not parallel. Commands that take seconds to time out are started before t.Parallel, so
+// that they wait without occupying a slot.
 func TestMain(m *testing.M) {
 	natstest.Main()
-	// Else each of px's servers would start twice, to relax its timers: it has those of this process.
+	// Servers inherit the timer slack. Otherwise each would re-execute itself to set it.
 	service.RelaxTimers()
-	testflag.Set("test.parallel", fmt.Sprint(6*runtime.NumCPU())) //nolint:errcheck // a number; the command line comes later and wins
-	// Variables for the tester's own cluster must not reach the tests' processes.
+	testflag.Set("test.parallel", fmt.Sprint(6*runtime.NumCPU())) //nolint:errcheck // the value is valid; the command line is parsed later and overrides it
+	// The developer's own PX_ variables must not reach the tested processes.
 	for _, v := range os.Environ() {
 		if name, _, _ := strings.Cut(v, "="); strings.HasPrefix(name, "PX_") {
 			os.Unsetenv(name)
 		}
 	}
 	os.Setenv("PX_PATIENCE", commandPatience.String())
-	if signal.Ignored(syscall.SIGHUP) { // by nohup: px would ignore it, too
+	if signal.Ignored(syscall.SIGHUP) { // as under nohup; px would inherit that
 		signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP)
 	}
 	dir, err := os.MkdirTemp("", "px-test-")

@@ -8,9 +8,8 @@ import (
 	"testing"
 )
 
-// TestAnotherModulePath that scripts/module gives to whoever publishes px, here in a git repository of this machine: go
-// installs px from there, and a program that was written against the release moves there with the command that the
-// script prints.
+// TestAnotherModulePath runs scripts/module in a local git clone. go install must work from there, and the command
+// that the script prints must migrate a program written for the first release.
 func TestAnotherModulePath(t *testing.T) {
 	takesLong(t)
 	t.Parallel()
@@ -55,7 +54,7 @@ func TestAnotherModulePath(t *testing.T) {
 	runsInAnEmptyHome(t, filepath.Join(dir, "px"))
 }
 
-// runsInAnEmptyHome starts a cluster of a px that was installed, in which two people talk.
+// runsInAnEmptyHome starts a cluster with an installed px in an empty home directory, and exchanges messages.
 func runsInAnEmptyHome(t *testing.T, px string) {
 	t.Helper()
 	router := freeAddr(t)
@@ -68,7 +67,7 @@ func runsInAnEmptyHome(t *testing.T, px string) {
 	twoTalk(t, px, router)
 }
 
-// twoTalk has two people say something to each other, each with an empty home.
+// twoTalk has two users exchange messages, each with an empty home directory.
 func twoTalk(t *testing.T, px, router string) {
 	t.Helper()
 	command := func(home, name string, args ...string) string {

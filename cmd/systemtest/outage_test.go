@@ -10,8 +10,7 @@ import (
 	"testing"
 )
 
-// TestTypingThroughTheOwnersDeath kills the shard that serves the room, with a
-// draft in another room, and types twenty messages meanwhile.
+// TestTypingThroughTheOwnersDeath kills the room's shard and types twenty messages, with a draft in another room.
 func TestTypingThroughTheOwnersDeath(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
@@ -40,7 +39,7 @@ func TestTypingThroughTheOwnersDeath(t *testing.T) {
 	want := []string{"before"}
 	shards[owner].signal(syscall.SIGKILL)
 	for i := range 20 {
-		text := fmt.Sprintf("message-%02d", i+1) // one word: the status line may have the number, and w.line would not wait
+		text := fmt.Sprintf("message-%02d", i+1) // One word: w.line would not wait if the status line contained the number.
 		w.line(text)
 		want = append(want, text)
 	}
@@ -59,9 +58,8 @@ func TestTypingThroughTheOwnersDeath(t *testing.T) {
 	w.ended()
 }
 
-// TestKilledWithAQueuedOutbox ends the servers, then the client without a
-// warning: what waits, drafts and history are there again, with servers or not,
-// and beside another router of the cluster.
+// TestKilledWithAQueuedOutbox kills the servers and then the client. Queued messages, drafts and history must be
+// restored, both offline and at another router of the cluster.
 func TestKilledWithAQueuedOutbox(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
@@ -73,7 +71,7 @@ func TestKilledWithAQueuedOutbox(t *testing.T) {
 	w.seeText("nobody has said anything yet")
 	w.line("stored before")
 	w.see("stored before", func(screen string) bool { return marks(screen, "✓") == 1 })
-	w.keys("C-q") // so that the cache has it
+	w.keys("C-q") // saves the cache
 	w.ended()
 	shard.kill()
 	routing.kill()
@@ -88,7 +86,7 @@ func TestKilledWithAQueuedOutbox(t *testing.T) {
 	w.keys("M-/")
 	w.seeText("stored before")
 	for i := range 3 {
-		w.line(fmt.Sprint("queued-", i+1)) // one word: the status line has an address with these numbers, and w.line would not wait
+		w.line(fmt.Sprint("queued-", i+1)) // One word: w.line would not wait, because the status line contains these digits.
 	}
 	w.typed("half a sentence")
 	w.see("three queued", func(screen string) bool {
@@ -109,7 +107,7 @@ func TestKilledWithAQueuedOutbox(t *testing.T) {
 	startShard(t, dir, "s1")
 	router = startRouter(t, dir).addr("client")
 	w = term.client("third", 80, 24, "--router", router, "--user", "ada")
-	w.seeText("This looks like the cluster that you know") // the new router has another address
+	w.seeText("This looks like the cluster that you know") // The new router has another address.
 	w.typed("y")
 	w.see("all stored", func(screen string) bool {
 		return marks(screen, "✓") == 1 && !strings.Contains(screen, "waiting") && strings.Contains(screen, "half a sentence")
@@ -120,7 +118,7 @@ func TestKilledWithAQueuedOutbox(t *testing.T) {
 	if texts := storedTexts(t, router, "go", 1); texts[0] != "queued in go" {
 		t.Errorf("stored in the other room: %q", texts)
 	}
-	// The terminal goes away: SIGHUP.
+	// Closing the terminal sends SIGHUP.
 	w.typed(", and more")
 	w.seeText("half a sentence, and more")
 	w.tmux("kill-session", "-t", "third")
@@ -135,7 +133,7 @@ func TestKilledWithAQueuedOutbox(t *testing.T) {
 	})
 }
 
-// TestWhatNobodyServesIsSaid once, by commands that would wait for ever in silence.
+// TestWhatNobodyServesIsSaid covers the commands that would otherwise wait silently forever.
 func TestWhatNobodyServesIsSaid(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -15,8 +15,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// TestPackages that scripts/package makes of the last commit: those of one commit are the same, and px runs from each
-// with an empty home.
+// TestPackages runs scripts/package on the last commit. The packages must be reproducible, and px must run from each
+// with an empty home directory.
 func TestPackages(t *testing.T) {
 	takesLong(t)
 	var sums [2]string
@@ -75,7 +75,7 @@ func TestPackages(t *testing.T) {
 	})
 }
 
-// shell runs a line in a directory, with another one as its $0.
+// shell runs a shell command in dir, with other as its $0.
 func shell(t *testing.T, dir, line, other string) {
 	t.Helper()
 	cmd := exec.Command("bash", "-ec", line, other)
@@ -85,8 +85,8 @@ func shell(t *testing.T, dir, line, other string) {
 	}
 }
 
-// contained returns a command of an image that was unpacked into dir, as container engines run it: with the user, the
-// program and the environment that it names, and namespaces of its own. Its files are read-only, but for its volume.
+// contained returns a command that runs the image unpacked in dir as a container engine would: with its user, entry
+// point and environment, in new namespaces. Only its volume is writable.
 func contained(t *testing.T, dir string, args ...string) *exec.Cmd {
 	t.Helper()
 	b, err := os.ReadFile(filepath.Join(dir, "config.json"))
@@ -110,7 +110,7 @@ func contained(t *testing.T, dir string, args ...string) *exec.Cmd {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if want := fmt.Sprintf("sha256:%x", sha256.Sum256(b)); image.RootFS.DiffIDs[i] != want { // engines refuse it
+		if want := fmt.Sprintf("sha256:%x", sha256.Sum256(b)); image.RootFS.DiffIDs[i] != want { // Container engines would reject the image.
 			t.Errorf("%s is said to be %q, and is %q", layer, image.RootFS.DiffIDs[i], want)
 		}
 	}
@@ -130,12 +130,12 @@ func contained(t *testing.T, dir string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// publish passes connections on to an address in the network of a process, as docker run -p does.
+// publish forwards connections to an address in a process's network namespace, like docker run -p.
 func publish(from net.Listener, pid int, to string) {
-	runtime.LockOSThread() // and never unlocked: the thread ends here, with its network
+	runtime.LockOSThread() // Never unlocked, so that the thread exits with its namespace.
 	network, err := os.Open(fmt.Sprintf("/proc/%d/ns/net", pid))
 	if err != nil {
-		return // the process has ended, which the test notices
+		return // The process has exited, which the test detects.
 	}
 	defer network.Close()
 	if err := unix.Setns(int(network.Fd()), unix.CLONE_NEWNET); err == nil {

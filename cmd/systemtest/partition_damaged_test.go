@@ -16,7 +16,7 @@ import (
 	"positivity-exchange/membership"
 )
 
-// TestOneDamagedPartition: the rooms of all other partitions can be used and exported.
+// TestOneDamagedPartition checks that the other partitions can be used and exported.
 func TestOneDamagedPartition(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -38,7 +38,7 @@ func TestOneDamagedPartition(t *testing.T) {
 	if err := os.WriteFile(path, bytes.Repeat([]byte("garbage "), 4096), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Remove(path + "-wal"); err != nil { // which would put it right
+	if err := os.Remove(path + "-wal"); err != nil { // The write-ahead log would repair the file.
 		t.Fatal(err)
 	}
 	startShard(t, dir, "s1")
@@ -48,7 +48,7 @@ func TestOneDamagedPartition(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	awaitMetric(t, router, `px_fault\{.*rooms cannot be opened.*`) // which is no second alert
+	awaitMetric(t, router, `px_fault\{.*rooms cannot be opened.*`) // must not fire a second alert
 	seesAlerts(t, router, "PxRoomFileDamaged")
 	trying.kill()
 	if errs, code := send(router, "go"); code != 0 {
@@ -61,7 +61,7 @@ func TestOneDamagedPartition(t *testing.T) {
 	if code != exitFailed || !strings.Contains(errs, fmt.Sprintf("px: partition %d: ", damaged)) || !strings.Contains(errs, "--leave-out") {
 		t.Errorf("an export ended with %d: %s", code, errs)
 	}
-	if took := time.Since(start); took >= 30*time.Second { // for so long px asks a log that only refuses
+	if took := time.Since(start); took >= 30*time.Second { // how long px retries if storage only rejects requests
 		t.Errorf("it said so after %s", took)
 	}
 	_, errs, code = px("export", "--data", dir, "--leave-out", fmt.Sprint(damaged), file)
@@ -70,8 +70,8 @@ func TestOneDamagedPartition(t *testing.T) {
 	}
 }
 
-// TestTailSaysWhatCannotBeRead, rather than to fall silent. The shard's log says it, too, but names no private
-// room: more people see logs than may know who talks to whom.
+// TestTailSaysWhatCannotBeRead also checks that the shard logs the error without naming the private room: readers of
+// logs must not learn who talks to whom.
 func TestTailSaysWhatCannotBeRead(t *testing.T) {
 	t.Parallel()
 	const room, records = "ada+bob", 2000
@@ -110,6 +110,6 @@ func TestTailSaysWhatCannotBeRead(t *testing.T) {
 	awaitLog(t, tail, room+": what follows cannot be read from the store; trying again")
 	awaitLog(t, shard, "fell behind")
 	if strings.Contains(shard.log(), room) {
-		t.Error("the log names the room") // and is printed, since the test has failed
+		t.Error("the log names the room") // The failure prints the log.
 	}
 }

@@ -21,7 +21,7 @@ import (
 	"positivity-exchange/shard/rightstest"
 )
 
-// waysCluster is a cluster with every way in, and the credentials of the users of rightstest.Users.
+// waysCluster is a cluster with every access method, and the credentials of rightstest.Users.
 type waysCluster struct {
 	t                        *testing.T
 	dir, home                string
@@ -120,7 +120,7 @@ func (c *waysCluster) keyFile(user string) string {
 	return files[0]
 }
 
-// apply carries out a step of a rightstest.User.
+// apply performs a step of a rightstest.User.
 func (c *waysCluster) apply(user, step string) {
 	if step == rightstest.Drop {
 		c.must(c.shell("room", "--user", user, "general", "none", user))

@@ -2,7 +2,7 @@ package systemtest
 
 import "testing"
 
-// TestPowerCutAfterAClaim: the cluster gives the name to nobody else, so its key must be there.
+// TestPowerCutAfterAClaim checks that the key survives, because the name cannot be registered again.
 func TestPowerCutAfterAClaim(t *testing.T) {
 	router, d := shared(t, "kept").router, newDisk(t)
 	t.Parallel()

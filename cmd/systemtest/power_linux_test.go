@@ -17,8 +17,8 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// witness follows a room from its beginning and writes in it. It keeps the records that
-// it has seen, also those that a power cut took from the store.
+// witness follows a room from its start and posts to it. It remembers every record that it has seen, including those
+// lost in a power cut.
 type witness struct {
 	session *client.Session
 	room    string
@@ -26,9 +26,9 @@ type witness struct {
 	mu    sync.Mutex
 	saw   map[uint64]comms.Record // by sequence, without lost records
 	last  uint64
-	lost  map[uint64]comms.Record // records that the store lost, as client.Cut says
+	lost  map[uint64]comms.Record // records that client.Cut reported as lost
 	cuts  []uint64                // sequences of the records before each loss
-	acked int                     // the witness's own stored messages
+	acked int                     // number of its own stored messages
 	wrong []string                // errors seen
 }
 
@@ -75,7 +75,7 @@ func (w *witness) take(e client.Event) {
 	}
 }
 
-// write posts as fast as acknowledgements come, a few at a time, until stop is closed.
+// write posts with a few messages in flight until stop is closed.
 func (w *witness) write(t testing.TB, stop <-chan struct{}) {
 	for n := 0; ; {
 		select {
@@ -93,7 +93,7 @@ func (w *witness) write(t testing.TB, stop <-chan struct{}) {
 	}
 }
 
-// awaitQuiet waits until the witness has everything acknowledged and has read up to the head.
+// awaitQuiet waits until the room has been read up to head.
 func (w *witness) awaitQuiet(t testing.TB, head uint64) {
 	t.Helper()
 	await(t, "end of #"+w.room, func() bool {
@@ -103,8 +103,8 @@ func (w *witness) awaitQuiet(t testing.TB, head uint64) {
 	})
 }
 
-// cutUnderLoad has people talk in some rooms, one of them made by hand, cuts the
-// power under them, lets them go on, and returns what they saw.
+// cutUnderLoad has users post to several rooms, one of them newly created, cuts the power, and lets them continue. It
+// returns the observers by room.
 func cutUnderLoad(t *testing.T, c *powered, talkFor time.Duration) map[string][]*witness {
 	t.Helper()
 	rooms := []string{"general", "go", "rust", "music", "tea", "made"}
@@ -146,7 +146,7 @@ func cutUnderLoad(t *testing.T, c *powered, talkFor time.Duration) map[string][]
 	return all
 }
 
-// readHistory reads a room's whole history through a fresh client.
+// readHistory reads a room's whole history.
 func readHistory(t testing.TB, s *client.Session, room string) (all []comms.Record) {
 	t.Helper()
 	drainEvents(s)
@@ -163,8 +163,8 @@ func readHistory(t testing.TB, s *client.Session, room string) (all []comms.Reco
 	}
 }
 
-// checkWitnesses holds what people saw of a room to its history now, and
-// returns how many records were lost that somebody had seen.
+// checkWitnesses compares what the observers saw with the room's current history, and returns how many seen records
+// were lost.
 func checkWitnesses(t *testing.T, c *powered, room string, all []*witness) (lost int) {
 	t.Helper()
 	final := readHistory(t, connectTo(t, "", c.router), room)
@@ -194,7 +194,7 @@ func checkWitnesses(t *testing.T, c *powered, room string, all []*witness) (lost
 			}
 		}
 		for seq, saw := range w.lost {
-			// A hole would be a record that is still there though it was said to be lost.
+			// A record that was reported as lost must not still exist.
 			if seq <= uint64(len(final)) && final[seq-1] == saw {
 				t.Errorf("#%s, witness %d: %d was said to be lost and is there", room, i, seq)
 			}
@@ -205,8 +205,8 @@ func checkWitnesses(t *testing.T, c *powered, room string, all []*witness) (lost
 	return lost
 }
 
-// TestPowerCutWithSyncFull cuts the power under load, twice: with --sync full nothing that
-// was acknowledged, or shown to anybody, may be lost.
+// TestPowerCutWithSyncFull cuts the power twice under load. With --sync full, no acknowledged or delivered message
+// may be lost.
 func TestPowerCutWithSyncFull(t *testing.T) {
 	takesLong(t)
 	t.Parallel()
@@ -230,8 +230,8 @@ func TestPowerCutWithSyncFull(t *testing.T) {
 	t.Logf("%d epochs issued, none twice", c.issued())
 }
 
-// TestPowerCutWithoutSync cuts the power under load where appends are not
-// synced: what is lost is each room's end, and all who had seen it are told.
+// TestPowerCutWithoutSync cuts the power under load while appends are not synced. Only the end of each room may be
+// lost, and every client that saw it is notified.
 func TestPowerCutWithoutSync(t *testing.T) {
 	takesLong(t)
 	t.Parallel()
@@ -255,9 +255,8 @@ func TestPowerCutWithoutSync(t *testing.T) {
 	}
 }
 
-// TestPowerCutOfAJetStreamServer cuts the power of the machine with the NATS
-// server, while shards and clients elsewhere live on: with sync_interval: always,
-// which --sync full demands, nothing acknowledged or shown is lost.
+// TestPowerCutOfAJetStreamServer cuts the power of the NATS server only. With sync_interval: always, which --sync
+// full requires, no acknowledged or delivered message is lost.
 func TestPowerCutOfAJetStreamServer(t *testing.T) {
 	takesLong(t)
 	t.Parallel()
@@ -293,7 +292,7 @@ func TestPowerCutOfAJetStreamServer(t *testing.T) {
 	}
 }
 
-// TestPowerCutAfterAnExport: what px said is exported is there, under its name.
+// TestPowerCutAfterAnExport checks that a finished export is durable under its final name.
 func TestPowerCutAfterAnExport(t *testing.T) {
 	t.Parallel()
 	c := newPowered(t, "full")
@@ -315,10 +314,9 @@ func TestPowerCutAfterAnExport(t *testing.T) {
 	}
 }
 
-// TestPowerCutSeenInATerminal shows messages to two people that are then lost.
-// One client is there all the time; the other is ended in the dark, so that it
-// has them on its disk, and comes back when the room has gone on. Both must draw
-// where the store lost its end, and show nothing that is not in the store.
+// TestPowerCutSeenInATerminal shows two users messages that are then lost. One client stays open. The other exits
+// during the outage with those messages in its cache, and returns after new ones were sent. Both must mark the loss,
+// and show only stored messages.
 func TestPowerCutSeenInATerminal(t *testing.T) {
 	t.Parallel()
 	c := newPowered(t, "normal")
@@ -326,7 +324,7 @@ func TestPowerCutSeenInATerminal(t *testing.T) {
 		return term.client("px", 80, 30, "--router", c.router, "--user", "bob", "--room", "general")
 	}
 	stays, goes := open(newTerminal(t)), newTerminal(t)
-	stays.seeText("nobody has said anything yet") // before eve's coming is told
+	stays.seeText("nobody has said anything yet") // before eve's arrival is announced
 	away := goes.client("px", 80, 30, "--router", c.router, "--user", "eve", "--room", "general")
 	for _, w := range []*pane{stays, away} {
 		w.seeText("2 here")
@@ -365,8 +363,7 @@ func TestPowerCutSeenInATerminal(t *testing.T) {
 	}
 }
 
-// checkpointed tells whether a text is in a partition's file proper: what is
-// there was synced.
+// checkpointed reports whether text is in a partition's main database file, which means that it was synced.
 func checkpointed(t *testing.T, data, text string) bool {
 	files, err := filepath.Glob(filepath.Join(data, "partitions", "*.db"))
 	if err != nil {

@@ -12,19 +12,18 @@ import (
 	"time"
 )
 
-// disk is an ext4 file system in a file, on a loop device. Data that was written and not
-// synced is in the kernel's memory only, so that a copy of the file is what a power cut
-// leaves.
+// disk is an ext4 file system on a loop device. Unsynced data is only in the kernel's memory, so a copy of the image
+// file is what a power cut would leave.
 type disk struct {
 	t     testing.TB
-	dir   string // where it is mounted
+	dir   string // mount point
 	image string
 	loop  string
 	cuts  int
-	kept  string // a copy of the image that the next power cut leaves; empty: it leaves what is synced by then
+	kept  string // snapshot for the next power cut; empty: take it at the cut
 }
 
-// newDisk mounts an empty disk, or skips where that is not allowed.
+// newDisk mounts an empty disk, or skips the test if that is not permitted.
 func newDisk(t testing.TB) *disk {
 	t.Helper()
 	base := t.TempDir()
@@ -50,8 +49,8 @@ func newDisk(t testing.TB) *disk {
 	return d
 }
 
-// mount keeps data that was not synced out of the image. The options turn off the
-// journal's timer, and what ext4 syncs for programs that forget to.
+// mount mounts the image so that unsynced data stays out of it. The options disable the journal's timer and ext4's
+// implicit syncs.
 func (d *disk) mount() error {
 	out, err := exec.Command("losetup", "--find", "--show", d.image).CombinedOutput()
 	if err != nil {
@@ -67,7 +66,7 @@ func (d *disk) unmount() {
 	}
 	err := syscall.Unmount(d.dir, 0)
 	for end := time.Now().Add(10 * time.Second); err == syscall.EBUSY && time.Now().Before(end); err = syscall.Unmount(d.dir, 0) {
-		time.Sleep(10 * time.Millisecond) // until it runs, a program that another test starts has all files open that this one has
+		time.Sleep(10 * time.Millisecond) // Until it execs, another test's child process shares this process's open files.
 	}
 	if err != nil && err != syscall.EINVAL { // EINVAL: it was not mounted
 		d.t.Errorf("unmount: %v", err)
@@ -78,7 +77,7 @@ func (d *disk) unmount() {
 	d.loop = ""
 }
 
-// keep has the next power cut leave what is synced now. Nothing may use the disk meanwhile.
+// keep makes the next power cut leave what is synced now. The disk must not be in use meanwhile.
 func (d *disk) keep() {
 	d.t.Helper()
 	d.cuts++
@@ -88,7 +87,7 @@ func (d *disk) keep() {
 	}
 }
 
-// cut leaves of the disk what was synced. Nothing may use it any more.
+// cut discards everything that was not synced. The disk must not be in use.
 func (d *disk) cut() {
 	d.t.Helper()
 	if d.kept == "" {
@@ -101,14 +100,14 @@ func (d *disk) cut() {
 	}
 }
 
-// powered is a cluster on a disk, that always listens at the same place.
+// powered is a cluster on a disk whose power can be cut. Its router keeps its address.
 type powered struct {
 	disk   *disk
 	sync   string
 	router string
 	all    []*process
 	logs   strings.Builder
-	again  func() // cuts the power, and has it back
+	again  func() // cuts and restores the power
 }
 
 func newPowered(t testing.TB, sync string) *powered {
@@ -129,12 +128,12 @@ func (c *powered) start() {
 		c.all = append(c.all, startShard(c.disk.t, dir, name, "--sync", c.sync))
 	}
 	if c.router == "" {
-		c.router = freeAddr(c.disk.t) // nobody else is given the port while the power is off
+		c.router = freeAddr(c.disk.t) // No other test gets this port during the outage.
 	}
 	c.all = append(c.all, start(c.disk.t, "router", "--data", dir, "--sync", c.sync, "--listen", c.router, "--http", "127.0.0.1:0", "--gossip", "127.0.0.1:0"))
 }
 
-// keep has the next power cut leave what is synced now, however late it comes.
+// keep makes the next power cut leave what is synced now, whenever it happens.
 func (c *powered) keep() {
 	c.disk.t.Helper()
 	for _, p := range c.all {
@@ -147,7 +146,7 @@ func (c *powered) keep() {
 	}
 }
 
-// lose cuts the power. Everything is off then.
+// lose cuts the power, which stops all processes.
 func (c *powered) lose() {
 	c.disk.t.Helper()
 	for _, p := range c.all {
@@ -161,7 +160,7 @@ func (c *powered) lose() {
 	c.disk.cut()
 }
 
-// issued holds that no epoch of a partition was issued twice, and returns how many there were.
+// issued checks that no partition's epoch was issued twice, and returns the number of epochs.
 func (c *powered) issued() (n int) {
 	logs := c.logs.String()
 	for _, p := range c.all {

@@ -13,8 +13,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestPeopleTalkInPrivate in scripts: two alone, then three in a room, of which one is put out: he
-// finds nothing, and what is exported and imported is all there.
+// TestPeopleTalkInPrivate has two users exchange direct messages, and three use a private room. A removed member can
+// no longer find the room, and an export contains everything.
 func TestPeopleTalkInPrivate(t *testing.T) {
 	c := shared(t)
 	t.Parallel()
@@ -46,7 +46,7 @@ func TestPeopleTalkInPrivate(t *testing.T) {
 	ended := make(chan error, 1)
 	go func() { ended <- tail.Wait() }()
 	t.Cleanup(func() { tail.Process.Kill() })
-	await(t, "gil has read two messages", func() bool { // the first may come before he listens
+	await(t, "gil has read two messages", func() bool { // The first may be sent before he subscribes.
 		step("fay", 0, "", "send", "--user", "fay", "--to", "gil", "hello", "you")
 		return len(ended) == 1
 	})
@@ -75,7 +75,7 @@ func TestPeopleTalkInPrivate(t *testing.T) {
 	}
 }
 
-// ownSessions connects people whose names are their own.
+// ownSessions registers users, and returns their sessions.
 func ownSessions(t *testing.T, router string, users ...string) map[string]*client.Session {
 	t.Helper()
 	people := map[string]*client.Session{}
@@ -94,7 +94,7 @@ func ownSessions(t *testing.T, router string, users ...string) map[string]*clien
 	return people
 }
 
-// TestReleasedProgramsMissNothing beside private rooms, and see nothing of them.
+// TestReleasedProgramsMissNothing checks that old clients miss no public message and see no private one.
 func TestReleasedProgramsMissNothing(t *testing.T) {
 	takesLong(t)
 	t.Parallel()

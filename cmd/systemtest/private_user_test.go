@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestPrivateRoomsTakeTheNameOfPxClient: a script need not repeat it for each command. A guest hears what
-// is missing.
+// TestPrivateRoomsTakeTheNameOfPxClient checks that scripts need not repeat --user, and that guests are told what is
+// missing.
 func TestPrivateRoomsTakeTheNameOfPxClient(t *testing.T) {
 	router, pia := shared(t).router, t.TempDir()
 	t.Parallel()

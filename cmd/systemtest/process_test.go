@@ -23,7 +23,7 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// process is one px process that the test owns.
+// process is a process that a test has started.
 type process struct {
 	cmd   *exec.Cmd
 	ready string
@@ -68,7 +68,7 @@ func launch(t testing.TB, cmd *exec.Cmd) (*process, error) {
 	return p, p.awaitReady(t, line)
 }
 
-// awaitReady waits for the ready line, which comes on line.
+// awaitReady waits for the ready line to arrive on line.
 func (p *process) awaitReady(t testing.TB, line <-chan string) error {
 	select {
 	case p.ready = <-line:
@@ -80,7 +80,7 @@ func (p *process) awaitReady(t testing.TB, line <-chan string) error {
 	}
 }
 
-// spawn runs a process until the test ends. Its first line comes on line.
+// spawn runs a process until the test ends. line receives its first line of output.
 func spawn(t testing.TB, cmd *exec.Cmd) (p *process, line chan string, err error) {
 	if p, line, err = run(cmd); err != nil {
 		return p, nil, err
@@ -92,7 +92,7 @@ func spawn(t testing.TB, cmd *exec.Cmd) (p *process, line chan string, err error
 	return p, line, nil
 }
 
-// run starts a process, which runs until it is killed. Its first line comes on line.
+// run starts a process that the caller must kill. line receives its first line of output.
 func run(cmd *exec.Cmd) (p *process, line chan string, err error) {
 	p = &process{cmd: cmd, err: &bytes.Buffer{}, ended: make(chan struct{}), mu: &sync.Mutex{}}
 	p.cmd.Stderr = lockedWriter{p.mu, p.err}
@@ -125,7 +125,7 @@ func (p *process) logFailure(t testing.TB) {
 	}
 }
 
-// said is the log without what the process has said about its waiting.
+// said returns the log without notices about waiting.
 func (p *process) said() string { return saysWaiting.ReplaceAllString(p.log(), "") }
 
 func (p *process) signal(s syscall.Signal) { p.cmd.Process.Signal(s) }
@@ -135,7 +135,7 @@ func (p *process) kill() {
 	<-p.ended
 }
 
-// addr takes an address out of the ready line.
+// addr returns the value of key in the ready line.
 func (p *process) addr(key string) string {
 	m := regexp.MustCompile(key + `=(\S+)`).FindStringSubmatch(p.ready)
 	if m == nil {
@@ -169,16 +169,14 @@ func drainEvents(s *client.Session) {
 	}()
 }
 
-// freeAddr tries one port after another. The first is a random one, since tests of another process may do
-// the same.
+// freeAddr tries ports in sequence. It starts at a random one, because another test process may be running.
 var (
 	firstTried = rand.Int64N(10_000)
-	triedPorts atomic.Int64 // how many it has tried
+	triedPorts atomic.Int64 // number of ports tried so far
 )
 
-// freeAddr is an address without a listener. Its port is outside of
-// the range from which the system gives one to each connection. Each call returns another port: the
-// process for which one is meant may not listen there yet, or not just now.
+// freeAddr returns an unused address outside the ephemeral port range. Each call returns a different port, because
+// the process that an earlier one is meant for may not be listening at the moment.
 func freeAddr(t testing.TB) string {
 	t.Helper()
 	for range 100 {
@@ -192,7 +190,7 @@ func freeAddr(t testing.TB) string {
 	return ""
 }
 
-// These match what a command says while it waits, as it does for everything on a busy machine.
+// These patterns match the notices that a command prints while it waits, which can happen anywhere on a busy machine.
 var (
 	saysConnecting = regexp.MustCompile(`(?m)^px: connecting to .*\n`)
 	saysWaiting    = regexp.MustCompile(`(?m)^px: (connecting to .*|waiting for .*|no router answers; trying again|#\S+: (no shard serves( it)? just now|the room is being taken over); trying again)\n`)
@@ -210,7 +208,7 @@ func dialPlain(t testing.TB, addr string) net.Conn {
 	return nc
 }
 
-// passOn connects whoever comes to a listener with what dial reaches, until the listener is closed.
+// passOn forwards each accepted connection to a connection from dial, until the listener is closed.
 func passOn(ln net.Listener, dial func() (net.Conn, error)) {
 	for {
 		from, err := ln.Accept()
@@ -231,14 +229,14 @@ func passOn(ln net.Listener, dial func() (net.Conn, error)) {
 	}
 }
 
-// px runs a command to its end. stderr lacks what the command has said about its waiting.
+// px runs a command to completion. Notices about waiting are removed from stderr.
 func px(args ...string) (stdout, stderr string, code int) {
 	stdout, stderr, code = finish(exec.Command(pxBinary(), args...))
 	return stdout, saysWaiting.ReplaceAllString(stderr, ""), code
 }
 
-// pxWaiting is px for commands that wait in vain, for as long as people have them wait: stderr also has which
-// answer is missing.
+// pxWaiting is like px for commands that are expected to time out. It uses the default timeout, and keeps the notices
+// that say which response is missing.
 func pxWaiting(args ...string) (stdout, stderr string, code int) {
 	cmd := exec.Command(pxBinary(), args...)
 	cmd.Env = append(os.Environ(), "PX_PATIENCE=")
@@ -256,8 +254,8 @@ func finish(cmd *exec.Cmd) (stdout, stderr string, code int) {
 	return out.String(), saysConnecting.ReplaceAllString(errs.String(), ""), code
 }
 
-// stateOf is the process's state in /proc: 'T' stopped, 'Z' ended and not yet
-// waited for; 'Z' too when it is no more.
+// stateOf returns the process's state from /proc: 'T' if it is stopped, and 'Z' if it has exited, whether reaped or
+// not.
 func stateOf(p *process) byte {
 	state, _, err := roomlog.ProcessStat(p.cmd.Process.Pid)
 	if err != nil {
@@ -266,20 +264,20 @@ func stateOf(p *process) byte {
 	return state
 }
 
-// awaitState waits until the process is in a state of /proc.
+// awaitState waits until the process has the given state in /proc.
 func awaitState(t testing.TB, p *process, want byte) {
 	t.Helper()
 	await(t, fmt.Sprintf("state %c of process %d", want, p.cmd.Process.Pid), func() bool { return stateOf(p) == want })
 }
 
-// awaitLog waits until the process has logged what is wanted.
+// awaitLog waits until the process's log contains want.
 func awaitLog(t testing.TB, p *process, want string) {
 	t.Helper()
 	await(t, "a log line with "+want, func() bool { return strings.Contains(p.log(), want) })
 }
 
-// await waits until done returns true. It asks ever less often, since some questions start
-// processes or have the whole cluster answer.
+// await waits until done returns true. It backs off, because some conditions start processes or query the whole
+// cluster.
 func await(t testing.TB, what string, done func() bool) {
 	t.Helper()
 	ctx := patient(t)
@@ -291,8 +289,8 @@ func await(t testing.TB, what string, done func() bool) {
 	}
 }
 
-// patient returns a context for what takes a moment, and any time on a busy machine. It ends shortly
-// before the test binary would be ended for taking too long, so that the test can say what it waited for.
+// patient returns a context for operations that are quick, but can take arbitrarily long on a busy machine. It
+// expires shortly before the test binary's timeout, so that the test can report what it was waiting for.
 func patient(t testing.TB) context.Context {
 	test, ok := t.(interface{ Deadline() (time.Time, bool) })
 	if !ok { // a benchmark
@@ -307,7 +305,7 @@ func patient(t testing.TB) context.Context {
 	return ctx
 }
 
-// pass lets d pass, or less if ctx ends.
+// pass waits for d, or until ctx is cancelled.
 func pass(ctx context.Context, d time.Duration) {
 	select {
 	case <-time.After(d):

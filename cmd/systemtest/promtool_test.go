@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// monitoring is the folder with the alert rules and the dashboard.
+// monitoring is the directory with the alert rules and the dashboard.
 const monitoring = root + "/resources/monitoring"
 
 func needsPromtool(t *testing.T) {
@@ -23,17 +23,17 @@ func needsPromtool(t *testing.T) {
 	}
 }
 
-// replay is one run of promtool test rules: Prometheus scrapes a recording, evaluates the alert rules, and is asked
-// questions at the end.
+// replay is one run of promtool test rules, which loads recordings, evaluates the alert rules, and runs queries at
+// the end.
 type replay struct {
-	jobs      map[string]recording // by the name of the job; all of one length
-	every     time.Duration        // between two evaluations of the rules; zero: there are no rules
-	moreRules string               // the text of another file of rules
+	jobs      map[string]recording // by job name; all have the same length
+	every     time.Duration        // rule evaluation interval; zero: no rules
+	moreRules string               // contents of an additional rule file
 	questions []question
 	texts     []alertText
 }
 
-// question is an expression, and all that it must give.
+// question is an expression and its complete expected result.
 type question struct {
 	Expr string   `json:"expr"`
 	At   string   `json:"eval_time"`
@@ -45,17 +45,18 @@ type sample struct {
 	Value  float64 `json:"value"`
 }
 
-// alertText is all that alerts of one name must say.
+// alertText has the expected labels and annotations of the alerts with one name.
 type alertText struct {
 	Name string                         `json:"alertname"`
 	At   string                         `json:"eval_time"`
 	Want []map[string]map[string]string `json:"exp_alerts"` // with the keys exp_labels and exp_annotations
 }
 
-// ever is a range that is longer than all recordings.
+// ever is a range that is longer than any recording.
 const ever = "[1y]"
 
-// firing returns the questions that want these alerts to fire at the end, each once, and no other to have fired before.
+// firing returns queries that check that these alerts each fire once at the end, and that no other alert has ever
+// fired.
 func firing(alerts ...string) []question {
 	var want []sample
 	for _, name := range alerts {
@@ -67,7 +68,7 @@ func firing(alerts ...string) []question {
 	}
 }
 
-// run returns an error with promtool's words unless each answer is as wanted.
+// run returns an error with promtool's output unless every result is as expected.
 func (r replay) run(t *testing.T) error {
 	t.Helper()
 	dir := t.TempDir()
@@ -94,13 +95,13 @@ func (r replay) run(t *testing.T) error {
 		texts[i].At = end
 	}
 	file := map[string]any{
-		"evaluation_interval": seconds(cmp.Or(r.every, scrapeEvery)), // also without rules: promtool reads no scrape after the last evaluation
+		"evaluation_interval": seconds(cmp.Or(r.every, scrapeEvery)), // Needed even without rules: promtool reads no scrape after the last evaluation.
 		"tests":               []any{map[string]any{"interval": seconds(scrapeEvery), "input_series": input, "promql_expr_test": questions, "alert_rule_test": texts}},
 	}
 	if r.every != 0 {
 		file["rule_files"] = []string{write("alerts.yml", []byte(readMonitoring(t, "alerts.yml"))), write("more.yml", []byte(r.moreRules))}
 	}
-	text, err := json.Marshal(file) // which is YAML, too
+	text, err := json.Marshal(file) // JSON is valid YAML.
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,7 +14,7 @@ import (
 	"positivity-exchange/comms/tlsconn"
 )
 
-// connectWithin connects a client that reaches these addresses and no others.
+// connectWithin connects a client that can only reach the given addresses.
 func connectWithin(t *testing.T, user string, reach ...string) *client.Session {
 	t.Helper()
 	s, err := client.Connect(patient(t), client.Options{Routers: reach, User: user, Dial: func(ctx context.Context, addr string) (net.Conn, error) {
@@ -31,7 +31,7 @@ func connectWithin(t *testing.T, user string, reach ...string) *client.Session {
 	return s
 }
 
-// awaitEvent reads events until one fits.
+// awaitEvent reads events until one matches.
 func awaitEvent[E client.Event](t *testing.T, s *client.Session, fits func(E) bool) E {
 	t.Helper()
 	ctx := patient(t)
@@ -48,8 +48,7 @@ func awaitEvent[E client.Event](t *testing.T, s *client.Session, fits func(E) bo
 	}
 }
 
-// TestPeopleWhoReachOnlyRouters do everything that others do: through whichever router they are, and
-// while rooms move and routers end.
+// TestPeopleWhoReachOnlyRouters uses several routers, while rooms move and a router is killed.
 func TestPeopleWhoReachOnlyRouters(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -61,7 +60,7 @@ func TestPeopleWhoReachOnlyRouters(t *testing.T) {
 	first, firstAddr := public()
 	_, secondAddr := public()
 	inner := startRouter(t, dir).addr("client")
-	inside := connectTo(t, "eve", inner) // reaches the shards
+	inside := connectTo(t, "eve", inner) // connects to shards directly
 	ada, bob := connectWithin(t, "ada", firstAddr, secondAddr), connectWithin(t, "bob", secondAddr, firstAddr)
 	if err := ada.Create(t.Context(), "den", "for friends"); err != nil {
 		t.Fatal(err)
@@ -156,7 +155,6 @@ func TestPeopleWhoReachOnlyRouters(t *testing.T) {
 	awaitEvent(t, bob, func(e client.Left) bool { return e.Room == "den" && errors.Is(e.Err, client.ErrNotAllowed) })
 }
 
-// TestPublicAddressMustBeOne that clients can dial.
 func TestPublicAddressMustBeOne(t *testing.T) {
 	t.Parallel()
 	for _, addr := range []string{"chat.example.org", ":8080", "h:0"} {
@@ -166,7 +164,7 @@ func TestPublicAddressMustBeOne(t *testing.T) {
 	}
 }
 
-// TestOnePortOfAContainer: px up listens everywhere, as it must there, and people come from outside.
+// TestOnePortOfAContainer runs px up as in a container: it listens on all interfaces, and clients reach one port.
 func TestOnePortOfAContainer(t *testing.T) {
 	t.Parallel()
 	public := freeAddr(t)
@@ -188,7 +186,7 @@ func TestOnePortOfAContainer(t *testing.T) {
 		t.Fatal(err)
 	}
 	start(t, "router", "--data", dir, "--listen", "0.0.0.0:"+port, "--http", "", "--gossip", "127.0.0.1:0", "--public", second)
-	if err := connectWithin(t, "bob", second, public).Join(t.Context(), "go", nil); err != nil { // the routers share their people
+	if err := connectWithin(t, "bob", second, public).Join(t.Context(), "go", nil); err != nil { // Both routers serve the same users.
 		t.Error(err)
 	}
 	if _, errs, code := px("router", "--data", dir, "--listen", "0.0.0.0:0", "--http", ""); code != exitFailed || !strings.Contains(errs, "add --advertise HOST") {

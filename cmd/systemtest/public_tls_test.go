@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// newPublic is newSecured with a certificate for localhost alone, where people reach the cluster. The
-// returned flags are those of its px up, whose own parts reach each other at 127.0.0.1.
+// newPublic is like newSecured, but the certificate only covers the public host, localhost. It also returns the flags
+// for px up, whose nodes connect to each other at 127.0.0.1.
 func newPublic(t *testing.T) (c *secured, flags []string) {
 	t.Helper()
 	c = newSecured(t)
@@ -25,8 +25,7 @@ func newPublic(t *testing.T) (c *secured, flags []string) {
 	return c, append(c.flags(), "--data", c.dir, "--listen", listen, "--http", "", "--gossip", "127.0.0.1:0", "--public", c.router)
 }
 
-// TestACertificateForThePublicHost is enough for px up, and for operators, who reach its shards as it
-// does itself.
+// TestACertificateForThePublicHost checks px up and the operator commands, which connect to shards as px up does.
 func TestACertificateForThePublicHost(t *testing.T) {
 	t.Parallel()
 	c, flags := newPublic(t)
@@ -40,7 +39,6 @@ func TestACertificateForThePublicHost(t *testing.T) {
 	}
 }
 
-// TestTheClientBesideAPublicHost is in the same process, and takes the certificate, too.
 func TestTheClientBesideAPublicHost(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)

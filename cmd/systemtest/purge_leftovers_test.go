@@ -16,12 +16,12 @@ import (
 	"positivity-exchange/shard/roomlog/sqlitelog"
 )
 
-// traceStore is a running cluster with the flags that name its storage.
+// traceStore is a running cluster and the flags that select its storage.
 type traceStore struct {
 	t       *testing.T
 	members []*process // a shard and a router
 	storage []string
-	dir     string // has the storage's files
+	dir     string // directory of the storage's files
 	open    func() (roomlog.Log, error)
 }
 
@@ -69,7 +69,7 @@ func (s *traceStore) export(to string) string {
 	return s.run(append(append([]string{"export"}, s.storage...), to)...)
 }
 
-// leaveTraces has ada write where deleting her messages does not reach: descriptions, reactions and a report.
+// leaveTraces has ada write what deleting her messages does not remove: topics, reactions and a report.
 func leaveTraces(t *testing.T, router string) {
 	t.Helper()
 	ctx := patient(t)
@@ -122,7 +122,7 @@ func leaveTraces(t *testing.T, router string) {
 	}
 }
 
-// TestCleanUpFindsDescriptionsReactionsAndReports for both commands that delete what a user has written, on both kinds of
+// TestCleanUpFindsDescriptionsReactionsAndReports covers both commands that delete a user's content, on both kinds of
 // storage, with and without a restore.
 func TestCleanUpFindsDescriptionsReactionsAndReports(t *testing.T) {
 	for name, c := range map[string]struct {
@@ -154,17 +154,17 @@ func TestCleanUpFindsDescriptionsReactionsAndReports(t *testing.T) {
 			for text, want := range map[string]bool{
 				adas: false, "🌈": false, "🦄": false, "👍": true, "bob: who comes along?": true,
 				`"description":"bob's first"`: true, `"description":"bob's garden"`: true, `"description":"bob's topic"`: true,
-				"closed the room": c.command == "out", // #baking, which nobody else has used
+				"closed the room": c.command == "out", // #baking, which only she has used
 			} {
 				if strings.Contains(left, text) != want {
 					t.Errorf("the rooms have %q: %v, want %v\n%s", text, !want, want, left)
 				}
 			}
-			if long { // eraseFiles leaves the erasing to the shards
+			if long { // eraseFiles would leave the erasing to the shards.
 				return
 			}
 			eraseFiles(t, s.members, s.open)
-			// What retention has removed stays in the files of NATS until their space is reused.
+			// Records removed by retention stay in the NATS files until their space is reused.
 			if found, _ := exec.Command("grep", "-raoE", adas+" (first|replaced|reported|second|topic of garden)|🌈|🦄", s.dir).Output(); len(found) > 0 {
 				t.Errorf("the files still have:\n%s", found)
 			}

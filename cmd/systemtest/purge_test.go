@@ -15,20 +15,20 @@ import (
 	"positivity-exchange/comms"
 )
 
-// raiders are people from five addresses who spoil rooms.
+// raiders are users from five addresses who spam rooms.
 type raiders struct {
 	t        *testing.T
 	router   string
 	rooms    []string
-	victim   string // is invited, and written to alone
+	victim   string // receives invitations and direct messages
 	sessions []*client.Session
-	out      sync.WaitGroup // until all were put out
+	out      sync.WaitGroup // done when all are blocked
 }
 
-// marker is a part of all that raiders write.
+// marker is part of every text that raiders write.
 const marker = "cheap pills"
 
-// come has somebody come and do what a raider does. A guest has no key.
+// come connects one raider and sends its spam. Unless own is set, the raider is a guest.
 func (r *raiders) come(i int, user string, own bool) *client.Session {
 	from := &net.TCPAddr{IP: net.IPv4(127, 0, 0, byte(2+i%5))}
 	opts := client.Options{Routers: []string{r.router}, User: user, Dial: func(ctx context.Context, addr string) (net.Conn, error) {
@@ -38,7 +38,7 @@ func (r *raiders) come(i int, user string, own bool) *client.Session {
 		opts.Key, opts.Claim = newKey(r.t), true
 	}
 	s, err := client.Connect(patient(r.t), opts)
-	if own && err != nil { // the door is closed to new names
+	if own && err != nil { // Registration is closed.
 		opts.Key, opts.Claim = nil, false
 		s, err = client.Connect(patient(r.t), opts)
 	}
@@ -60,23 +60,23 @@ func (r *raiders) come(i int, user string, own bool) *client.Session {
 	ctx := r.t.Context()
 	for n := range 2 {
 		room := r.rooms[(i+n)%len(r.rooms)]
-		s.Join(ctx, room, nil) //nolint:errcheck // the messages tell
+		s.Join(ctx, room, nil) //nolint:errcheck // the messages show the result
 		for range 3 {
-			s.Post(room, marker) //nolint:errcheck // what is stored counts
+			s.Post(room, marker) //nolint:errcheck // only stored messages matter
 		}
-		s.PostTopic(room, marker+" here") //nolint:errcheck // the same
+		s.PostTopic(room, marker+" here") //nolint:errcheck // as above
 	}
 	if own {
 		alone := comms.Conversation(user, r.victim)
-		s.Join(ctx, alone, nil)                                                                               //nolint:errcheck // the same
-		s.Post(alone, marker)                                                                                 //nolint:errcheck // the same
-		s.SetFact(ctx, comms.PersonalRoom(r.victim), comms.Fact{Key: comms.FactInvited + alone, Value: user}) //nolint:errcheck // the same
-		s.Create(ctx, "pills-of-"+user, marker)                                                               //nolint:errcheck // the same
+		s.Join(ctx, alone, nil)                                                                               //nolint:errcheck // as above
+		s.Post(alone, marker)                                                                                 //nolint:errcheck // as above
+		s.SetFact(ctx, comms.PersonalRoom(r.victim), comms.Fact{Key: comms.FactInvited + alone, Value: user}) //nolint:errcheck // as above
+		s.Create(ctx, "pills-of-"+user, marker)                                                               //nolint:errcheck // as above
 	}
 	return s
 }
 
-// comeAll has so many people come who want names, and so many guests.
+// comeAll connects the given numbers of registering raiders and guests.
 func (r *raiders) comeAll(names, guests int) {
 	var wg sync.WaitGroup
 	r.sessions = make([]*client.Session, names+guests)
@@ -96,7 +96,7 @@ func (r *raiders) comeAll(names, guests int) {
 	wg.Wait()
 }
 
-// TestADoorStopsARaid: who has no invitation only reads.
+// TestADoorStopsARaid checks that users without an invitation can only read.
 func TestADoorStopsARaid(t *testing.T) {
 	t.Parallel()
 	names, guests := 6, 3
@@ -127,14 +127,14 @@ func TestADoorStopsARaid(t *testing.T) {
 	}
 }
 
-// talk is how long the messages of people took who talk on, in two phases: before px people out, and meanwhile.
+// talk records the send latency of ordinary users in two phases: before and during px people out.
 type talk struct {
 	mu    sync.Mutex
 	phase int
 	took  [2][]time.Duration
 }
 
-// goOn has somebody say something ten times a second, until ctx ends.
+// goOn sends ten messages per second until ctx is cancelled.
 func (k *talk) goOn(ctx context.Context, s *client.Session, room string) {
 	for ctx.Err() == nil {
 		began := time.Now()
@@ -147,7 +147,7 @@ func (k *talk) goOn(ctx context.Context, s *client.Session, room string) {
 	}
 }
 
-// next begins the next phase, and returns the p99 of the last one.
+// next starts the second phase, and returns the p99 of the current one.
 func (k *talk) next() time.Duration {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -159,8 +159,8 @@ func (k *talk) next() time.Duration {
 	return took[len(took)*99/100]
 }
 
-// TestARaidEndsInOneCommand: new names and guests flood rooms, change descriptions, invite people and write to them alone.
-// With PX_LONG=1 they are 250.
+// TestARaidEndsInOneCommand has new accounts and guests flood rooms, change topics, and send invitations and direct
+// messages. PX_LONG=1 uses 250 raiders.
 func TestARaidEndsInOneCommand(t *testing.T) {
 	t.Parallel()
 	rooms, people, names, guests := 3, 4, 15, 5
@@ -181,7 +181,7 @@ func TestARaidEndsInOneCommand(t *testing.T) {
 		if err := ada.Join(t.Context(), r.rooms[i], nil); err != nil {
 			t.Fatal(err)
 		}
-		ada.PostTopic(r.rooms[i], fmt.Sprint("about things ", i)) //nolint:errcheck // seen below
+		ada.PostTopic(r.rooms[i], fmt.Sprint("about things ", i)) //nolint:errcheck // checked below
 	}
 	var others talk
 	talkOn, stopTalk := context.WithCancel(t.Context())

@@ -12,8 +12,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestAPhoneHearsWhatNobodyHasSeen: one notice for five mentions, none for what was on a screen, and each once while a
-// shard is killed and another one leaves. The phone's topic is a server of the test's own.
+// TestAPhoneHearsWhatNobodyHasSeen expects one notification for five mentions, none for displayed messages, and no
+// duplicates while one shard is killed and another stops. The push server is the test's own.
 func TestAPhoneHearsWhatNobodyHasSeen(t *testing.T) {
 	t.Parallel()
 	notices := make(chan string, 100)
@@ -53,12 +53,12 @@ func TestAPhoneHearsWhatNobodyHasSeen(t *testing.T) {
 	}
 	join("general")
 
-	public := freeAddr(t) // she reaches no shard
+	public := freeAddr(t) // Her client is relayed.
 	start(t, "router", "--data", dir, "--gossip", "127.0.0.1:0", "--http", "", "--listen", public, "--public", public)
 	ada := newTerminal(t).client("ada", 100, 30, "--router", public, "--user", "ada", "--room", "general")
-	looksAway := func() { // until her client counts what comes as unread
+	looksAway := func() { // waits until new messages count as unread
 		t.Helper()
-		ada.typed("\x1b[O") // as a terminal tells it
+		ada.typed("\x1b[O") // focus-out event
 		unread := regexp.MustCompile(`general +\d`)
 		ada.see("what is unread in #general", func(screen string) bool {
 			say("general", "the kettle boils")
@@ -67,7 +67,7 @@ func TestAPhoneHearsWhatNobodyHasSeen(t *testing.T) {
 	}
 	ada.seeOwn("ada")
 	ada.line("/phone " + topic.URL + "/k3f9q2x7")
-	hears(greeting) // from the shard that serves the names, and #general, too. The other one knows of it a moment later
+	hears(greeting) // from the owner of the accounts and #general; the other shard learns later
 	looksAway()
 	for range 5 {
 		if _, err := bob.Post("general", "ada: are you there?"); err != nil {
@@ -101,7 +101,7 @@ func TestAPhoneHearsWhatNobodyHasSeen(t *testing.T) {
 		return err == nil && now.Shard != served.Shard
 	})
 	say("general", "all is well again")
-	ada.seeText("all is well again") // and she is in the room again
+	ada.seeText("all is well again") // She has rejoined the room.
 	say("general", "ada: it was a crash")
 	hears("bob in #general: ada: it was a crash")
 

@@ -9,8 +9,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestReadPositionsInManyRooms reach the user's other clients, and are kept: with long names, those of
-// 1,000 rooms take 66 KB.
+// TestReadPositionsInManyRooms uses 1,000 rooms with long names, whose marks take 66 KB.
 func TestReadPositionsInManyRooms(t *testing.T) {
 	router, key := shared(t).router, newKey(t)
 	t.Parallel()
@@ -58,8 +57,8 @@ func TestReadPositionsInManyRooms(t *testing.T) {
 	}
 }
 
-// TestClientsHearOfEachOther, wherever they are: who is alone tells nobody what was read, and has to tell a
-// newcomer.
+// TestClientsHearOfEachOther covers direct and relayed clients. A user's only client does not broadcast read marks,
+// so it must learn when another connects.
 func TestClientsHearOfEachOther(t *testing.T) {
 	c, key := shared(t), newKey(t)
 	t.Parallel()

@@ -7,7 +7,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestADoorKeepsNewPeopleOut of the talk, whatever program they use: what they hear tells them how to come in.
+// TestADoorKeepsNewPeopleOut also checks that the errors explain how to get access.
 func TestADoorKeepsNewPeopleOut(t *testing.T) {
 	t.Parallel()
 	dir, founder, friend := t.TempDir(), t.TempDir(), t.TempDir()

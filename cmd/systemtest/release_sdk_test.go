@@ -14,8 +14,8 @@ import (
 	"positivity-exchange/shard/roomlog/sqlitelog"
 )
 
-// releasedReader is a program written against the release's SDK. It prints what is said
-// in a room, and each time that it has to join again, until somebody says "the end".
+// releasedReader is a program for the first release's SDK. It prints a room's messages and every reconnect, until it
+// receives "the end".
 const releasedReader = `package main
 
 import (
@@ -53,7 +53,7 @@ func main() {
 }
 `
 
-// appendOffline stores a record in a room whose cluster does not run.
+// appendOffline stores a record in a room of a stopped cluster.
 func appendOffline(t testing.TB, dir string, record roomlog.Record) {
 	t.Helper()
 	log, err := sqlitelog.Open(dir, sqlitelog.Options{})
@@ -83,9 +83,8 @@ func appendOffline(t testing.TB, dir string, record roomlog.Record) {
 	}
 }
 
-// TestReleasedProgramsReadNewKindsOfRecord stores a record of a kind that only this test
-// knows. Programs written against the release show its words and go on; a program
-// written against this version gets its fields, too.
+// TestReleasedProgramsReadNewKindsOfRecord stores a record of a kind that only this test knows. Programs for the
+// first release show its text and continue, and current programs also get its fields.
 func TestReleasedProgramsReadNewKindsOfRecord(t *testing.T) {
 	takesLong(t)
 	t.Parallel()
@@ -123,7 +122,7 @@ func TestReleasedProgramsReadNewKindsOfRecord(t *testing.T) {
 	}
 
 	session := connectTo(t, "bob", router)
-	go session.Join(t.Context(), "go", &comms.Position{}) //nolint:errcheck // else there is no event
+	go session.Join(t.Context(), "go", &comms.Position{}) //nolint:errcheck // a failure shows as a missing event
 	for event := range session.Events() {
 		m, ok := event.(client.Message)
 		if !ok || m.Seq < 2 {

@@ -15,11 +15,11 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// release is the commit whose users' files are in testdata, in a folder of that name.
-// They were written by a cluster whose processes were all killed while people talked.
+// release is the commit whose files are in the testdata directory of that name. They come from a cluster whose
+// processes were all killed under load.
 const release = released.Commit
 
-// unpack extracts one of the release's archives into a new folder.
+// unpack extracts one of the release's archives into a new directory.
 func unpack(t testing.TB, archive string) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -36,8 +36,8 @@ func unpack(t testing.TB, archive string) string {
 	return dir
 }
 
-// untar writes the files of an archive below dir, as old as they were: px watches heartbeats of another
-// machine that seem to be young.
+// untar extracts an archive into dir. It keeps modification times, because px waits on recent heartbeats from another
+// machine.
 func untar(t testing.TB, archive io.Reader, dir string) {
 	t.Helper()
 	for files := tar.NewReader(archive); ; {
@@ -59,7 +59,7 @@ func untar(t testing.TB, archive io.Reader, dir string) {
 	}
 }
 
-// holds checks how many messages rooms have, topics aside, and that they take more.
+// holds checks the number of messages in each room, not counting topics, and that the rooms accept new ones.
 func holds(t testing.TB, router string, rooms map[string]int) {
 	t.Helper()
 	session := connectTo(t, "ada", router)
@@ -120,8 +120,8 @@ func TestReleasedExportIsImported(t *testing.T) {
 	holds(t, startRouter(t, dir).addr("client"), map[string]int{"general": 6, "go": 8, "release-room": 6})
 }
 
-// TestReleasedClientGoesOn opens the client with what the release saved: two messages
-// that waited for a server are sent.
+// TestReleasedClientGoesOn starts the client with files saved by the first release, and checks that two queued
+// messages are sent.
 func TestReleasedClientGoesOn(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)

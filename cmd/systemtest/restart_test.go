@@ -10,8 +10,7 @@ import (
 	"time"
 )
 
-// TestEverythingKilledAndStartedAgain prints how long a cluster takes from its start
-// after a crash until it stores a message.
+// TestEverythingKilledAndStartedAgain logs the time from restarting a crashed cluster until it stores a message.
 func TestEverythingKilledAndStartedAgain(t *testing.T) {
 	dir := t.TempDir()
 	start := time.Now()
@@ -24,7 +23,7 @@ func TestEverythingKilledAndStartedAgain(t *testing.T) {
 		t.Fatalf("%v: %s", err, out)
 	}
 	first := time.Since(start)
-	const tries = 3 // a busy machine may be slow once
+	const tries = 3 // A busy machine may be slow once.
 	stored := 50
 	for try := 1; try <= tries; try++ {
 		all := append(shards, router)
@@ -44,7 +43,7 @@ func TestEverythingKilledAndStartedAgain(t *testing.T) {
 		if stored++; code != 0 || !strings.Contains(out, fmt.Sprintf(`"seq":%d`, stored)) {
 			t.Fatalf("%d: %s%s", code, out, errs)
 		}
-		if took <= 2*time.Second+10*late || took <= 2*first || testing.Short() { // a busy machine may also be slow each time
+		if took <= 2*time.Second+10*late || took <= 2*first || testing.Short() { // A busy machine may also be slow every time.
 			break
 		}
 		if try == tries {
@@ -57,8 +56,8 @@ func TestEverythingKilledAndStartedAgain(t *testing.T) {
 	}
 }
 
-// TestANameIsOneShards: a second process of a living shard's name ends with an error that names the first.
-// After a kill -9 the same name can be used at once, several times over.
+// TestANameIsOneShards checks that the error names the running process, and that the name is reusable immediately
+// after each SIGKILL.
 func TestANameIsOneShards(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -80,8 +79,7 @@ func TestANameIsOneShards(t *testing.T) {
 	}
 }
 
-// watch measures how late the machine wakes a process. What it returns ends that
-// and tells the worst delay.
+// watch measures the machine's scheduling delay. The returned function stops measuring and returns the worst delay.
 func watch(t testing.TB) func() time.Duration {
 	const nap = 5 * time.Millisecond
 	ctx, end := context.WithCancel(t.Context())

@@ -11,8 +11,8 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// TestAnOwnerKeepsOrder: an operator names ada, she bans eve, and what was done survives the
-// room's shard. Then the operator closes the room.
+// TestAnOwnerKeepsOrder has an operator make ada the owner, who bans eve. The roles survive the shard's death, and
+// the operator finally closes the room.
 func TestAnOwnerKeepsOrder(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -74,8 +74,8 @@ func TestAnOwnerKeepsOrder(t *testing.T) {
 	room("", "ban", "fay", "1h")
 	room("banned eve fay may speak names that are 10 minutes old slow one message every 30 s description changed by owners alone")
 	room("", "close")
-	room("", "close")                                      // as when the first answer comes late
-	await(t, "list without the closed room", func() bool { // the shard reports its rooms to the router after it has closed one
+	room("", "close")                                      // a retry after a late response
+	await(t, "list without the closed room", func() bool { // The router learns of the closed room with a delay.
 		out, _, code := px("rooms", "--router", router, "--prefix", "go")
 		return code == 0 && !strings.Contains(out, "#go ")
 	})
@@ -84,7 +84,8 @@ func TestAnOwnerKeepsOrder(t *testing.T) {
 	}
 }
 
-// TestReleasedClusterTurnsPeopleOn: until then it has no roles, and keeps its version.
+// TestReleasedClusterTurnsPeopleOn checks that the first release's storage has no roles until px people on upgrades
+// it.
 func TestReleasedClusterTurnsPeopleOn(t *testing.T) {
 	t.Parallel()
 	for store, more := range map[string]func(dir string) (data string, log []string){
@@ -112,6 +113,6 @@ func TestReleasedClusterTurnsPeopleOn(t *testing.T) {
 		if errs, code := member(); code != 0 {
 			t.Errorf("%s: after: %d, %q", store, code, errs)
 		}
-		holds(t, router, map[string]int{"release-room": 7}) // the record of the member counts
+		holds(t, router, map[string]int{"release-room": 7}) // includes the record of the new member
 	}
 }

@@ -10,21 +10,21 @@ import (
 	"time"
 )
 
-// routine is a cluster with two routers in which people talk while an operator does what operators do every day.
-// Nothing in it is a fault.
+// routine is a cluster with two routers under load, on which an operator performs routine maintenance. None of it is
+// a fault.
 type routine struct {
 	t       *testing.T
 	dir     string
-	order   []string // the names of shards: those that run, the oldest first, then the others
+	order   []string // shard names: running ones first, oldest first
 	shards  map[string]*process
 	rounds  int
-	endTalk func() // ends the talk of the people who are there
+	endTalk func() // disconnects the current users
 
 	mu      sync.Mutex
 	routers map[string]*process
 }
 
-// routineShards is how many shards a routine has between its rounds.
+// routineShards is the number of shards between rounds.
 const routineShards = 2
 
 func startRoutine(t *testing.T) *routine {
@@ -49,7 +49,7 @@ func (r *routine) startRouter(name string) {
 	r.routers[name] = p
 }
 
-// talk has two people say something in some rooms, five messages a second each, until leave is called.
+// talk has two users each send five messages per second to several rooms, until leave is called.
 func (r *routine) talk() (leave func()) {
 	ctx, cancel := context.WithCancel(r.t.Context())
 	var people sync.WaitGroup
@@ -75,8 +75,8 @@ func (r *routine) talk() (leave func()) {
 	return func() { cancel(); people.Wait() }
 }
 
-// round returns the next steps: a shard joins, the oldest is drained, and another one and a router are restarted, as
-// in an upgrade.
+// round returns the next round's steps: a shard joins, the oldest is drained, and another shard and a router restart,
+// as in an upgrade.
 func (r *routine) round() []func() {
 	oldest, restarted, added := r.order[0], r.order[1], r.order[routineShards]
 	r.order = append(r.order[1:], oldest)
@@ -89,7 +89,7 @@ func (r *routine) round() []func() {
 	return []func(){
 		func() { r.startShard(added) },
 		func() {
-			await(r.t, "drained shard", func() bool { // a busy router may not know it for a moment
+			await(r.t, "drained shard", func() bool { // A busy router may briefly not know the shard.
 				_, _, code := px("drain", oldest, "--data", r.dir, "--router", r.routers[router].addr("client"))
 				return code == 0
 			})
@@ -104,13 +104,13 @@ func (r *routine) round() []func() {
 		func() { stop(r.routers[router]) },
 		func() {
 			r.startRouter(router)
-			r.endTalk() // those people do not know its new port
+			r.endTalk() // Those users do not know the new port.
 			r.endTalk = r.talk()
 		},
 	}
 }
 
-// scrape asks both routers. It may be called during a step.
+// scrape scrapes both routers. It may be called during a step.
 func (r *routine) scrape() scrape {
 	r.mu.Lock()
 	routers := maps.Clone(r.routers)
@@ -122,8 +122,8 @@ func (r *routine) scrape() scrape {
 	return s
 }
 
-// settled returns a scrape in which the routers that run know what became of each shard. A busy machine takes some
-// time for that, and may take a shard for dead for a moment.
+// settled returns a scrape in which the running routers know the state of every shard. That takes time on a busy
+// machine, where a shard may briefly be declared dead.
 func (r *routine) settled() scrape {
 	s := scrape{}
 	for name, router := range r.routers {
@@ -134,7 +134,7 @@ func (r *routine) settled() scrape {
 	return s
 }
 
-// record goes on with rounds for d, a step each 20 s, and scrapes the routers meanwhile by the clock.
+// record runs rounds for d, with one step every 20 s, and scrapes the routers in real time.
 func (r *routine) record(d time.Duration) (scrapes recording) {
 	ctx, cancel := context.WithTimeout(r.t.Context(), d)
 	defer cancel()

@@ -12,19 +12,19 @@ import (
 	"time"
 )
 
-// scrapeEvery is the time between two scrapes of a recording.
+// scrapeEvery is the scrape interval of a recording.
 const scrapeEvery = 15 * time.Second
 
-// scrape is what /metrics answered at one moment, by the name of the router. It is "" for one that did not answer.
+// scrape is the response of /metrics at one moment, by router name. It is "" for a router that did not respond.
 type scrape map[string]string
 
-// recording is what Prometheus would have scraped, one scrape each scrapeEvery.
+// recording is a series of scrapes, scrapeEvery apart.
 type recording []scrape
 
-// metricsOf returns what a router answers at /metrics, "" if it does not answer.
+// metricsOf returns a router's metrics, or "" if it does not respond.
 func metricsOf(router *process) string {
 	select {
-	case <-router.ended: // its port may be another's by now
+	case <-router.ended: // Another process may have its port by now.
 		return ""
 	default:
 	}
@@ -40,37 +40,35 @@ func metricsOf(router *process) string {
 	return string(text)
 }
 
-// isWell reports whether metrics are those of a ready cluster without a fault, in which that many shards answer.
+// isWell reports whether the metrics show a ready cluster without faults, in which that many shards respond.
 func isWell(metrics string, shards int) bool {
 	return strings.Contains(metrics, "\npx_ready 1") && strings.Count(metrics, "\npx_stored_total{") == shards &&
 		!strings.Contains(metrics, "\npx_fault{") && !strings.Contains(metrics, "\npx_missing{")
 }
 
-// awaitMetrics returns a router's metrics once they are as wanted.
+// awaitMetrics returns a router's metrics once wanted accepts them.
 func awaitMetrics(t *testing.T, router *process, what string, wanted func(metrics string) bool) (metrics string) {
 	t.Helper()
 	await(t, "scrape with "+what, func() bool { metrics = metricsOf(router); return wanted(metrics) })
 	return metrics
 }
 
-// awaitWellMetrics returns a router's metrics once isWell holds of them.
+// awaitWellMetrics returns a router's metrics once they satisfy isWell.
 func awaitWellMetrics(t *testing.T, router *process, shards int) string {
 	t.Helper()
 	return awaitMetrics(t, router, "a cluster that is well", func(metrics string) bool { return isWell(metrics, shards) })
 }
 
-// held returns a recording in which a scrape stays as it is for d. So tests need not wait for the minutes that an
-// alert waits.
+// held returns a recording that repeats one scrape for d, so that tests need not wait while an alert is pending.
 func held(d time.Duration, s scrape) recording {
 	return slices.Repeat(recording{s}, int(d/scrapeEvery))
 }
 
-// twice is the scrape of two routers that say the same.
+// twice returns a scrape of two routers with the same metrics.
 func twice(metrics string) scrape { return scrape{"r1": metrics, "r2": metrics} }
 
-// series returns what Prometheus would have stored of a recording, as promtool reads it: a value for each series and
-// scrape. Like Prometheus it adds the labels job and instance and the series up, and marks a series as stale when a
-// scrape lacks it.
+// series converts a recording to promtool's input: one value per series and scrape. Like Prometheus, it adds the job
+// and instance labels and the up series, and marks a series as stale when a scrape lacks it.
 func (r recording) series(job string) map[string][]string {
 	all := map[string][]string{}
 	for i, s := range r {
@@ -91,7 +89,7 @@ func (r recording) series(job string) map[string][]string {
 				}
 				all[series][i] = strings.TrimSpace(line[at:])
 				if i+1 < len(r) {
-					all[series][i+1] = "stale" // unless the next scrape has it
+					all[series][i+1] = "stale" // overwritten if the next scrape has it
 				}
 			}
 		}
@@ -101,8 +99,8 @@ func (r recording) series(job string) map[string][]string {
 
 var diskMetrics = regexp.MustCompile(`(?m)^px_disk_free_bytes\{.*\} (\d+)\n(?s:.*?)^px_disk_size_bytes\{.*\} (\d+)$`)
 
-// withoutLargeDiskNearlyFull says that the disk is empty if it is the machine's own, and nearly full. Else each test
-// would get an alert there that has nothing to do with it. The disks that tests fill are small.
+// withoutLargeDiskNearlyFull reports the machine's own disk as empty if it is nearly full. Otherwise every test would
+// get an unrelated alert. The disks that tests fill are small.
 func withoutLargeDiskNearlyFull(metrics string) string {
 	disk := diskMetrics.FindStringSubmatch(metrics)
 	if disk == nil {

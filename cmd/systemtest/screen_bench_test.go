@@ -20,16 +20,16 @@ import (
 	"positivity-exchange/cmd/internal/checker"
 )
 
-// pty is a terminal whose other side the test reads: it sees the very bytes.
+// pty is a pseudo-terminal whose raw output the test reads.
 type pty struct {
 	master *os.File
 	mu     sync.Mutex
 	out    []byte
-	last   time.Time // of a byte
+	last   time.Time // time of the last output
 	cmd    *exec.Cmd
 }
 
-// onPty starts px client with 80x24.
+// onPty starts px client on an 80x24 pseudo-terminal.
 func onPty(t testing.TB, env []string, args ...string) *pty {
 	t.Helper()
 	master, err := os.OpenFile("/dev/ptmx", os.O_RDWR|syscall.O_NOCTTY, 0)
@@ -92,7 +92,7 @@ func (p *pty) bytes() int {
 	return len(p.out)
 }
 
-// until waits for a text that comes in one piece, looking every millisecond.
+// until polls every millisecond until the output contains text in one piece.
 func (p *pty) until(t testing.TB, text string) {
 	t.Helper()
 	deadline := time.Now().Add(20 * time.Second)
@@ -110,8 +110,7 @@ func (p *pty) until(t testing.TB, text string) {
 	}
 }
 
-// answers does something and returns how many bytes came for it, once the first
-// has come and then none for a while.
+// answers calls do, waits for output to start and stop, and returns its size in bytes.
 func (p *pty) answers(t testing.TB, do func()) int {
 	t.Helper()
 	before := p.bytes()
@@ -127,7 +126,7 @@ func (p *pty) answers(t testing.TB, do func()) int {
 	return p.bytes() - before
 }
 
-// quiet waits until nothing was written for a while.
+// quiet waits until the output has paused.
 func (p *pty) quiet() {
 	for {
 		p.mu.Lock()
@@ -149,11 +148,9 @@ func homes(b testing.TB) []string {
 	return env
 }
 
-// BenchmarkClientStarts is the time from starting the program until a room of
-// 100,000 messages is on its terminal: first with nothing on disk (a first
-// visit: router, shard and history page lie between; the files of the program
-// are in the system's cache), then from its own cache, then from it with no
-// server at all. Medians of twenty.
+// BenchmarkClientStarts measures the time from starting the client until a room of 100,000 messages is displayed. It
+// reports medians of twenty runs for a first visit (with the binary in the page cache), with the client's cache, and
+// with that cache but no server.
 func BenchmarkClientStarts(b *testing.B) {
 	const messages = 100_000
 	dir := b.TempDir()
@@ -178,7 +175,7 @@ func BenchmarkClientStarts(b *testing.B) {
 		b.ReportMetric(float64(checker.Percentile(took, 0.5).Microseconds())/1000, name+"-median-ms")
 		b.ReportMetric(float64(checker.Percentile(took, 1).Microseconds())/1000, name+"-max-ms")
 	}
-	report("first-visit", func(i int) time.Duration { return run(fmt.Sprint("visitor", i), homes(b)) }) // each claims a name
+	report("first-visit", func(i int) time.Duration { return run(fmt.Sprint("visitor", i), homes(b)) }) // Each registers an account.
 	env := homes(b)
 	again := func(int) time.Duration { return run("ada", env) }
 	again(0)
@@ -189,9 +186,8 @@ func BenchmarkClientStarts(b *testing.B) {
 	b.ReportMetric(0, "ns/op")
 }
 
-// BenchmarkBytesPerMessage is what the client writes to a terminal of 80x24 for
-// one message that comes, in a full room: those of one author, of two in turn,
-// and for a key that is pressed.
+// BenchmarkBytesPerMessage measures the client's output to a full 80x24 terminal: per message from one author, per
+// message from two alternating authors, and per keystroke.
 func BenchmarkBytesPerMessage(b *testing.B) {
 	dir := b.TempDir()
 	startShard(b, dir, "s1")
@@ -221,7 +217,7 @@ func BenchmarkBytesPerMessage(b *testing.B) {
 					b.Fatal(err)
 				}
 			})
-			if i >= 20 { // the screen is full of such messages by now
+			if i >= 20 { // The screen is now full of such messages.
 				total += came
 			}
 		}

@@ -5,15 +5,14 @@ import (
 	"testing"
 )
 
-// TestSearch finds what was said in a room, the newest first, and tells by its exit code if
-// there is nothing.
+// TestSearch checks that results are printed newest first, and that the exit status shows when there are none.
 func TestSearch(t *testing.T) {
 	router := shared(t, "searched").router
 	t.Parallel()
 	fillRoom(t, router, "searched", 1200)
 	for _, c := range []struct {
 		args       string
-		out, error string // ends of what is printed
+		out, error string // ends of the output
 		lines      int
 		code       int
 	}{

@@ -16,8 +16,8 @@ import (
 	"positivity-exchange/membership"
 )
 
-// TestTheClusterGetsANewSecret while people are in. One shard has a file of its own, as on another machine. What hangs on
-// the secret goes on, and the former one opens nothing afterwards.
+// TestTheClusterGetsANewSecret gives one shard its own secret file, as on another machine. Everything that depends on
+// the secret keeps working, and the old secret is rejected afterwards.
 func TestTheClusterGetsANewSecret(t *testing.T) {
 	t.Parallel()
 	dir, elsewhere := t.TempDir(), t.TempDir()
@@ -61,7 +61,7 @@ func TestTheClusterGetsANewSecret(t *testing.T) {
 	secret("use", exitFailed, "px secret new")
 	secret("new", 0, "s2 has not read")
 	secret("use", exitFailed, "s2 has not read")
-	follow := func() (stop func()) { // another machine gets each new file
+	follow := func() (stop func()) { // copies each new file to the other machine
 		ended, end := context.WithCancel(t.Context())
 		var copying sync.WaitGroup
 		copying.Go(func() {
@@ -80,7 +80,7 @@ func TestTheClusterGetsANewSecret(t *testing.T) {
 			t.Errorf("a shard that was down meanwhile: %v, %s", err, out)
 		}
 	}
-	startLate() // others still accept its secret
+	startLate() // The other nodes still accept its secret.
 	stop()
 	copyFile(former, copied)
 	await(t, "word of a shard that finds an earlier file, and goes on", func() bool {
@@ -89,7 +89,7 @@ func TestTheClusterGetsANewSecret(t *testing.T) {
 	})
 	stop = follow()
 	secret("change", 0, "the former secret opens nothing")
-	secret("drop", 0, "the former secret opens nothing") // again
+	secret("drop", 0, "the former secret opens nothing") // idempotent
 	stop()
 
 	if _, err := ada.Post("general", "still here"); err != nil {
@@ -127,7 +127,7 @@ func TestTheClusterGetsANewSecret(t *testing.T) {
 	startLate()
 }
 
-// enterAsOperator connects to a shard with the secret in a file.
+// enterAsOperator connects to a shard with the secret from a file.
 func enterAsOperator(t *testing.T, addr, file string) *comms.Conn {
 	t.Helper()
 	secret, err := membership.ReadSecret("", file, "")

@@ -16,21 +16,22 @@ import (
 	"positivity-exchange/comms"
 )
 
-// saysRest matches what px send says if it still stores messages for a while after the end of its input, as
-// it does on a busy machine.
+// saysRest matches the notice that px send prints if messages are still pending a while after its input has ended, as
+// on a busy machine.
 var saysRest = regexp.MustCompile(`(?m)^px: the input has ended, and #\S+ does not take it so fast: .*\n`)
 
-// pxReading runs a command to its end with an input. The output lacks what the command has said about its waiting.
+// pxReading runs a command to completion with the given standard input. Notices about waiting are removed from the
+// output.
 func pxReading(input string, args ...string) (output string, code int) {
 	cmd := exec.Command(pxBinary(), args...)
 	var out bytes.Buffer
-	cmd.Env = append(os.Environ(), "XDG_CONFIG_HOME="+filepath.Join(filepath.Dir(pxBinary()), "none")) // not the tester's configuration
+	cmd.Env = append(os.Environ(), "XDG_CONFIG_HOME="+filepath.Join(filepath.Dir(pxBinary()), "none")) // ignores the developer's configuration
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(input), &out, &out
 	cmd.Run()
 	return saysRest.ReplaceAllString(saysWaiting.ReplaceAllString(out.String(), ""), ""), cmd.ProcessState.ExitCode()
 }
 
-// say sends messages of one line each to a room.
+// say sends single-line messages to a room.
 func say(t *testing.T, router, room string, texts ...string) {
 	t.Helper()
 	if out, code := pxReading(strings.Join(texts, "\n")+"\n", "send", "--router", router, "--room", room); code != 0 {
@@ -38,8 +39,7 @@ func say(t *testing.T, router, room string, texts ...string) {
 	}
 }
 
-// TestSendReadsWhateverComes: px send must not end before the program that writes to it,
-// which would be killed.
+// TestSendReadsWhateverComes matters because an early exit of px send would kill the program that pipes into it.
 func TestSendReadsWhateverComes(t *testing.T) {
 	router := shared(t, "sent", "typed").router
 	t.Parallel()
@@ -62,7 +62,7 @@ func TestSendReadsWhateverComes(t *testing.T) {
 	}
 }
 
-// TestALineThatIsNotSentIsNoEnd: it is named, and what follows is sent.
+// TestALineThatIsNotSentIsNoEnd also checks that the error names the line.
 func TestALineThatIsNotSentIsNoEnd(t *testing.T) {
 	router := shared(t, "one-id").router
 	t.Parallel()
@@ -79,8 +79,7 @@ func TestALineThatIsNotSentIsNoEnd(t *testing.T) {
 	}
 }
 
-// TestAnIDIsStoredOnce, however often px send runs, and also behind more messages than a
-// shard remembers.
+// TestAnIDIsStoredOnce repeats the ID after more messages than a shard's deduplication window holds.
 func TestAnIDIsStoredOnce(t *testing.T) {
 	router := shared(t, "once").router
 	t.Parallel()
@@ -109,8 +108,7 @@ func TestAnIDIsStoredOnce(t *testing.T) {
 	}
 }
 
-// TestSendReadsStandardInput without a text, or with a dash in its place. After a --
-// the dash is the text.
+// TestSendReadsStandardInput covers both no text and a dash. After --, the dash is the text.
 func TestSendReadsStandardInput(t *testing.T) {
 	router := shared(t, "no-text", "dash", "dashes").router
 	t.Parallel()
@@ -127,7 +125,6 @@ func TestSendReadsStandardInput(t *testing.T) {
 	}
 }
 
-// TestSendSaysWhatWasWrong, and no more.
 func TestSendSaysWhatWasWrong(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -139,7 +136,7 @@ func TestSendSaysWhatWasWrong(t *testing.T) {
 		"no shard":  {[]string{"--router", router, "--timeout", "4s"}, "px: #go could not be joined within 4s: nothing was sent: no shard serves just now; try again\n"},
 		"no router": {[]string{"--router", "127.0.0.1:1", "--timeout", "1s"}, "px: could not reach 127.0.0.1:1: connection refused (select a router with --router ADDR, or start a cluster with px up)\n"},
 	} {
-		start := time.Now() // of one command: together they leave a busy machine little time
+		start := time.Now() // per command: a shared limit would be tight on a busy machine
 		out, errs, code := px(append(append([]string{"send", "--room", "go"}, c.args...), "hello")...)
 		if code != exitFailed || out != "" || !strings.HasPrefix(errs, c.want) {
 			t.Errorf("%s: %d, %s%s", name, code, out, errs)
@@ -150,7 +147,7 @@ func TestSendSaysWhatWasWrong(t *testing.T) {
 	}
 }
 
-// TestSendTimesOutWhileItReads with nothing under way.
+// TestSendTimesOutWhileItReads has no message in flight when the timeout expires.
 func TestSendTimesOutWhileItReads(t *testing.T) {
 	router := shared(t, "late").router
 	in, input, err := os.Pipe()
@@ -158,7 +155,7 @@ func TestSendTimesOutWhileItReads(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer in.Close()
-	defer input.Close() // not before: the input does not end
+	defer input.Close() // Not earlier: the input must stay open.
 	cmd := exec.Command(pxBinary(), "send", "--router", router, "--room", "late", "--timeout", "10s", "--json")
 	cmd.Stdin = in
 	p, line, err := spawn(t, cmd)
@@ -178,8 +175,7 @@ func TestSendTimesOutWhileItReads(t *testing.T) {
 	}
 }
 
-// TestPlainTakesNoGuesses: where nobody can be asked, a mistyped profile must
-// not send what is written somewhere else.
+// TestPlainTakesNoGuesses checks that a mistyped profile does not send a script's input to another cluster.
 func TestPlainTakesNoGuesses(t *testing.T) {
 	t.Parallel()
 	config := filepath.Join(t.TempDir(), "client.toml")
@@ -194,7 +190,7 @@ func TestPlainTakesNoGuesses(t *testing.T) {
 	}
 }
 
-// TestTailSignsEveryLine: a message's second line cannot look like another user's message.
+// TestTailSignsEveryLine checks that a message's second line cannot imitate another user's message.
 func TestTailSignsEveryLine(t *testing.T) {
 	router := shared(t, "signed").router
 	t.Parallel()
@@ -208,7 +204,6 @@ func TestTailSignsEveryLine(t *testing.T) {
 	}
 }
 
-// TestTailSinceWhatIsNotThere names the newest that is.
 func TestTailSinceWhatIsNotThere(t *testing.T) {
 	router := shared(t, "since").router
 	t.Parallel()
@@ -222,7 +217,7 @@ func TestTailSinceWhatIsNotThere(t *testing.T) {
 	}
 }
 
-// TestDrainMakesNoSecret where it finds none: a shard started there later would use it.
+// TestDrainMakesNoSecret matters because a shard that later started in that directory would use the secret.
 func TestDrainMakesNoSecret(t *testing.T) {
 	router, other := shared(t).router, filepath.Join(t.TempDir(), "other")
 	t.Parallel()
@@ -236,8 +231,7 @@ func TestDrainMakesNoSecret(t *testing.T) {
 	}
 }
 
-// TestUpAtAnotherAddress serves at the address it was given, its shards too, and
-// is known by it.
+// TestUpAtAnotherAddress covers both the router and the shards.
 func TestUpAtAnotherAddress(t *testing.T) {
 	t.Parallel()
 	const host = "127.0.0.2"
@@ -247,7 +241,7 @@ func TestUpAtAnotherAddress(t *testing.T) {
 	}
 	ln.Close()
 	_, port, _ := net.SplitHostPort(freeAddr(t))
-	here, everywhere := host+":"+port, net.JoinHostPort("", port) // the latter is that of all interfaces
+	here, everywhere := host+":"+port, net.JoinHostPort("", port) // The second is the wildcard address.
 	for name, args := range map[string][]string{
 		"one address, health for all":        {"--listen", here, "--http", ":0"},
 		"all addresses":                      {"--listen", everywhere, "--advertise", host},
@@ -265,12 +259,12 @@ func TestUpAtAnotherAddress(t *testing.T) {
 	}
 }
 
-// TestAltEnterBeginsALine as terminals send it, and what a killed client's
-// editor had saved is the draft of the next.
+// TestAltEnterBeginsALine also checks that the text saved by a killed client's editor becomes the next client's
+// draft.
 func TestAltEnterBeginsALine(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
-	term.editor("echo from the editor > \"$1\"\necho saved\nexec sleep 60\n") // it saves, and stays
+	term.editor("echo from the editor > \"$1\"\necho saved\nexec sleep 60\n") // saves, and keeps running
 	router, w := term.alone("vera")
 	w.typed("one")
 	w.keys("M-Enter")
@@ -288,8 +282,8 @@ func TestAltEnterBeginsALine(t *testing.T) {
 	w.ended()
 }
 
-// TestTheClientHearsWhatFollowsAnyKey, and any paste, in a terminal that sends ESC
-// and the character for Alt.
+// TestTheClientHearsWhatFollowsAnyKey types after Alt keys and after a paste, in a terminal that sends Alt as an ESC
+// prefix.
 func TestTheClientHearsWhatFollowsAnyKey(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)

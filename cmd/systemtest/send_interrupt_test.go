@@ -12,20 +12,20 @@ import (
 	"time"
 )
 
-// TestSendInterruptedSaysWhatIsStored: a script can continue after that line.
+// TestSendInterruptedSaysWhatIsStored matters because a script can resume after that line.
 func TestSendInterruptedSaysWhatIsStored(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	shard := startShard(t, dir, "s1")
 	router := startRouter(t, dir).addr("client")
-	// interrupt ends px send once it has read more, if the shard is frozen, and had so long to send it.
+	// interrupt stops px send after pause. If freeze is set, it first freezes the shard and supplies more input.
 	interrupt := func(freeze bool, pause time.Duration) (log string, code int) {
 		in, input, err := os.Pipe()
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer in.Close()
-		defer input.Close() // not before: the input does not end
+		defer input.Close() // Not earlier: the input must stay open.
 		cmd := exec.Command(pxBinary(), "send", "--router", router, "--room", "go", "--json")
 		cmd.Stdin = in
 		send, stored, err := spawn(t, cmd)
@@ -43,7 +43,7 @@ func TestSendInterruptedSaysWhatIsStored(t *testing.T) {
 			shard.signal(syscall.SIGSTOP)
 			defer shard.signal(syscall.SIGCONT)
 			awaitState(t, shard, 'T')
-			// Most of it was read once it is written: no pipe holds so much.
+			// This exceeds the pipe's buffer, so most of it has been read when the write returns.
 			write(strings.Repeat(strings.Repeat("x", 1000)+"\n", 200))
 			pass(t.Context(), pause)
 		}
@@ -58,7 +58,7 @@ func TestSendInterruptedSaysWhatIsStored(t *testing.T) {
 		"all":  {false, `^px: interrupted: everything up to line 1 of the input is stored\n$`},
 		"some": {true, `^px: interrupted: everything up to line 1 of the input is stored; \d+ messages not acknowledged: \S+( \S+){50,}\n$`},
 	} {
-		for pause := 20 * time.Millisecond; ; pause *= 4 { // what was read is sent a moment later
+		for pause := 20 * time.Millisecond; ; pause *= 4 { // Input is sent shortly after it is read.
 			log, code := interrupt(c.freeze, pause)
 			if code == exitInterrupted && regexp.MustCompile(c.want).MatchString(log) {
 				break
@@ -71,15 +71,15 @@ func TestSendInterruptedSaysWhatIsStored(t *testing.T) {
 	}
 }
 
-// TestExportInterruptedPromisesNothingItCannotKeep: what went to standard output
-// cannot be looked at by the next.
+// TestExportInterruptedPromisesNothingItCannotKeep checks that px does not offer to resume, because the next run
+// cannot inspect standard output.
 func TestExportInterruptedPromisesNothingItCannotKeep(t *testing.T) {
 	c := shared(t, "exported")
 	t.Parallel()
 	if out, code := pxReading(strings.Repeat(strings.Repeat("x", 1000)+"\n", 200), "send", "--router", c.router, "--room", "exported"); code != 0 {
 		t.Fatal(out)
 	}
-	out, stdout, err := os.Pipe() // without a reader: it is full before all is written
+	out, stdout, err := os.Pipe() // It fills up before the export is complete.
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -96,7 +96,7 @@ func TestExportInterruptedPromisesNothingItCannotKeep(t *testing.T) {
 	}
 	cmd.Process.Signal(syscall.SIGINT)
 	go func() {
-		// Slowly: it must not have written all before it has looked at the signal.
+		// Read slowly, so that px handles the signal before it finishes.
 		for _, err := out.Read(make([]byte, 4096)); err == nil; _, err = out.Read(make([]byte, 4096)) {
 			<-time.After(20 * time.Millisecond)
 		}

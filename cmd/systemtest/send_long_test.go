@@ -11,8 +11,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestLongMessages are one message to those who send, read, edit and delete them, though a room keeps their
-// parts.
+// TestLongMessages checks that a message that is stored in parts is sent, read, edited and deleted as one.
 func TestLongMessages(t *testing.T) {
 	c, home := shared(t, "long"), t.TempDir()
 	t.Parallel()
@@ -51,7 +50,7 @@ func TestLongMessages(t *testing.T) {
 			t.Errorf("the room has %.60q, want %.60q", got, want)
 		}
 	}
-	for _, router := range []string{c.router, c.public} { // the second time, nothing is stored
+	for _, router := range []string{c.router, c.public} { // The second attempt stores nothing.
 		if out, code := send(router, log+"\n", "--whole", "--id", "build"); code != 0 {
 			t.Fatalf("%d, %s", code, out)
 		}

@@ -9,7 +9,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestAnswersFromAShellAndAProgram, also of somebody who reaches no shard.
+// TestAnswersFromAShellAndAProgram uses relayed clients.
 func TestAnswersFromAShellAndAProgram(t *testing.T) {
 	addr := shared(t, "answers").public
 	t.Parallel()

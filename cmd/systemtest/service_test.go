@@ -13,8 +13,8 @@ import (
 	"positivity-exchange/comms/tlsconn"
 )
 
-// TestServicesOutliveAHangup, which log rotation and "reload" send, and read their certificates again. That they do
-// also without it, a little later, while people talk.
+// TestServicesOutliveAHangup checks that servers survive the signal, which log rotation and reloads send. They also
+// pick up new certificates without it, after a delay, while users stay connected.
 func TestServicesOutliveAHangup(t *testing.T) {
 	t.Parallel()
 	c := newSecured(t)
@@ -50,7 +50,7 @@ func TestServicesOutliveAHangup(t *testing.T) {
 	for _, p := range all {
 		p.signal(syscall.SIGHUP)
 	}
-	for i, member := range []string{"s1", "router-", "s1"} { // which the first ready line names
+	for i, member := range []string{"s1", "router-", "s1"} { // the node that each first ready line names
 		p := all[i]
 		awaitLog(t, p, `"read the TLS files again" member=`+member)
 		if got := serial(p.addr("client")); got != 4 {
@@ -74,7 +74,7 @@ func TestServicesOutliveAHangup(t *testing.T) {
 	}
 }
 
-// TestServicesOutliveTheReaderOfTheirOutput, which may have wanted the ready line alone.
+// TestServicesOutliveTheReaderOfTheirOutput covers a reader that only wanted the ready line.
 func TestServicesOutliveTheReaderOfTheirOutput(t *testing.T) {
 	t.Parallel()
 	r, w, err := os.Pipe()
@@ -90,7 +90,7 @@ func TestServicesOutliveTheReaderOfTheirOutput(t *testing.T) {
 	}
 	w.Close()
 	await(t, "router", func() bool {
-		nc, err := net.Dial("tcp", router) // px send waits ten seconds for it
+		nc, err := net.Dial("tcp", router) // px send would only wait ten seconds.
 		if err == nil {
 			nc.Close()
 		}
@@ -105,7 +105,6 @@ func TestServicesOutliveTheReaderOfTheirOutput(t *testing.T) {
 	}
 }
 
-// TestAClosedTerminalEndsWhatItStarted, a service too.
 func TestAClosedTerminalEndsWhatItStarted(t *testing.T) {
 	t.Parallel()
 	for name, how := range map[string]string{"in front": "exec ", "behind": "set -m; "} {
@@ -120,7 +119,7 @@ func TestAClosedTerminalEndsWhatItStarted(t *testing.T) {
 		await(t, "ready line", func() bool { b, _ := os.ReadFile(out); return strings.Contains(string(b), "ready router") })
 		pid := strings.TrimSpace(w.tmux("display-message", "-p", "-t", "service", "#{pane_pid}"))
 		if name == "behind" {
-			await(t, "number of the process", func() bool { // the shell writes it once it has started px
+			await(t, "number of the process", func() bool { // The shell writes it after starting px.
 				b, err := os.ReadFile(out + ".pid")
 				pid = strings.TrimSpace(string(b))
 				return err == nil && pid != ""
@@ -130,7 +129,7 @@ func TestAClosedTerminalEndsWhatItStarted(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		// From a person it is no reason to end.
+		// A manual SIGHUP does not stop it.
 		if err := syscall.Kill(n, syscall.SIGHUP); err != nil {
 			t.Fatal(err)
 		}
@@ -143,8 +142,7 @@ func TestAClosedTerminalEndsWhatItStarted(t *testing.T) {
 	}
 }
 
-// TestWithoutAHome px asks where the data are to be, and uses what lies in the current
-// directory already.
+// TestWithoutAHome also checks that px points to existing data below the current directory.
 func TestWithoutAHome(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -184,7 +182,7 @@ func TestWithoutAHome(t *testing.T) {
 	}
 }
 
-// TestTimesNeedNoZoneFiles of the system, nor those that come with Go.
+// TestTimesNeedNoZoneFiles hides both the system's files and Go's.
 func TestTimesNeedNoZoneFiles(t *testing.T) {
 	t.Parallel()
 	const hide = "for d in /usr/share/zoneinfo /usr/share/lib/zoneinfo /usr/lib/locale/TZ /etc/zoneinfo \"$GOROOT/lib/time\"; do [ ! -d \"$d\" ] || mount -t tmpfs none \"$d\" || exit 9; done; "
@@ -197,7 +195,7 @@ func TestTimesNeedNoZoneFiles(t *testing.T) {
 	}
 	cmd := exec.Command("unshare", "-rm", "sh", "-c", hide+`exec "$0" shard --name s1 --data "$1" --gossip 127.0.0.1:0`, pxBinary(), t.TempDir())
 	cmd.Env = append(os.Environ(), "TZ=Asia/Tokyo", "GOROOT="+strings.TrimSpace(string(root)))
-	p, err := launch(t, cmd) // its log has the times
+	p, err := launch(t, cmd) // Its log has timestamps.
 	if err != nil {
 		t.Fatalf("%v, %s", err, p.log())
 	}

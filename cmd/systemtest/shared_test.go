@@ -9,26 +9,26 @@ import (
 	"testing"
 )
 
-// cluster is two shards and two routers, which many tests use at the same time.
+// cluster is two shards and two routers that many tests use concurrently.
 type cluster struct {
-	dir     string // data directory of all its processes
+	dir     string // data directory of all nodes
 	router  string // address of a router
-	public  string // address of the other one, for people who reach no shard
+	public  string // address of the other router, which relays its clients
 	members []*process
 }
 
-// sharing has the cluster that tests share. It runs while they do.
+// sharing holds the shared cluster, which runs while any test uses it.
 var sharing struct {
 	mu      sync.Mutex
-	tests   int // that use the cluster
+	tests   int // number of tests that use the cluster
 	cluster *cluster
 }
 
-// shared makes rooms for a test in a cluster that many tests share, since to start one takes longer than
-// most of them. The test leaves the cluster's processes alone, and speaks in no other test's rooms. It
-// claims no name that another test uses there, and px client claims the name of its user.
+// shared returns the shared cluster and creates rooms in it, because starting a cluster takes longer than most tests.
+// A test must not disturb the processes, post in another test's rooms, or register a name that another test uses.
+// Note that px client registers its user's name.
 //
-// A call before t.Parallel keeps the cluster running until it is the test's turn.
+// A call before t.Parallel keeps the cluster running until the test resumes.
 func shared(t testing.TB, rooms ...string) *cluster {
 	t.Helper()
 	c := enterShared(t)
@@ -42,7 +42,7 @@ func shared(t testing.TB, rooms ...string) *cluster {
 	return c
 }
 
-// enterShared starts the cluster for the first test, and ends it after the last.
+// enterShared starts the cluster for the first test, and stops it after the last.
 func enterShared(t testing.TB) *cluster {
 	t.Helper()
 	sharing.mu.Lock()
@@ -67,7 +67,7 @@ func enterShared(t testing.TB) *cluster {
 
 func startCluster(t testing.TB) *cluster {
 	t.Helper()
-	dir, err := os.MkdirTemp(filepath.Dir(pxBinary()), "shared-") // TestMain removes it
+	dir, err := os.MkdirTemp(filepath.Dir(pxBinary()), "shared-") // TestMain removes it.
 	if err != nil {
 		t.Fatal(err)
 	}

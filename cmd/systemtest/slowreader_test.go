@@ -15,14 +15,13 @@ import (
 	"positivity-exchange/cmd/internal/checker"
 )
 
-// BenchmarkStalledReader lets 2,500 messages a second pass through a room while
-// one of its readers reads nothing for 20 s. The others' latency is compared
-// with that of the 5 s before; the stalled one must get all of it afterwards,
-// in order; the shard's memory is reported.
+// BenchmarkStalledReader sends 2,500 messages per second to a room while one reader stalls for 20 s. It compares the
+// other readers' latency with the preceding 5 s, and reports the shard's memory. The stalled reader must then receive
+// everything in order.
 func BenchmarkStalledReader(b *testing.B) {
 	const (
 		senders, readers = 5, 10
-		every            = 2 * time.Millisecond // and sender
+		every            = 2 * time.Millisecond // per sender
 		before           = 12_500               // messages until the stall
 		total            = before + 50_000
 	)
@@ -116,7 +115,7 @@ func BenchmarkStalledReader(b *testing.B) {
 	b.ReportMetric(0, "ns/op")
 }
 
-// readSequence reads records 1 to last, which must come in order.
+// readSequence reads records 1 to last, which must arrive in order.
 func readSequence(t testing.TB, s *client.Session, last uint64, each func(client.Message)) {
 	next := uint64(1)
 	for e := range s.Events() {
@@ -135,7 +134,7 @@ func readSequence(t testing.TB, s *client.Session, last uint64, each func(client
 	}
 }
 
-// readFrom goes on reading in order from next to last.
+// readFrom reads records next to last, which must arrive in order.
 func readFrom(t testing.TB, s *client.Session, next, last uint64) {
 	t.Helper()
 	for deadline := time.After(60 * time.Second); next <= last; {
@@ -155,7 +154,7 @@ func readFrom(t testing.TB, s *client.Session, next, last uint64) {
 	}
 }
 
-// residentMiB is a process's resident memory.
+// residentMiB returns a process's resident memory.
 func residentMiB(t testing.TB, p *process) float64 {
 	t.Helper()
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.cmd.Process.Pid))

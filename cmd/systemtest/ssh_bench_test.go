@@ -15,16 +15,16 @@ import (
 	"positivity-exchange/cmd/internal/stress"
 )
 
-// visitorScreen is the terminal of somebody who has come over ssh.
+// visitorScreen is the terminal of an SSH user.
 type visitorScreen struct {
 	keys io.Writer
-	more chan struct{} // gets a value when there is more in drawn
+	more chan struct{} // signalled when drawn grows
 
 	mu    sync.Mutex
-	drawn []byte // since the last key
+	drawn []byte // output since the last key
 }
 
-// Write takes what the client draws.
+// Write records the client's output.
 func (s *visitorScreen) Write(drawn []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -36,7 +36,7 @@ func (s *visitorScreen) Write(drawn []byte) (int, error) {
 	return len(drawn), nil
 }
 
-// sees waits until the client has drawn a text in one piece.
+// sees waits until the client has drawn text in one piece.
 func (s *visitorScreen) sees(text string) error {
 	for late := time.After(commandPatience); ; {
 		s.mu.Lock()
@@ -53,7 +53,7 @@ func (s *visitorScreen) sees(text string) error {
 	}
 }
 
-// types presses one key, and returns the time until its letter is on the screen.
+// types presses one key, and returns the time until its letter is drawn.
 func (s *visitorScreen) types(letter string) (time.Duration, error) {
 	s.mu.Lock()
 	s.drawn = nil
@@ -66,7 +66,7 @@ func (s *visitorScreen) types(letter string) (time.Duration, error) {
 	return time.Since(began), err
 }
 
-// visit comes to a px ssh with a new name, in a window of 120x35, and waits for the chat.
+// visit logs in to px ssh with a new account and a 120x35 window, and waits for the chat screen.
 func visit(b *testing.B, addr, name string) (*visitorScreen, error) {
 	_, private, err := ed25519.GenerateKey(nil)
 	if err != nil {
@@ -101,9 +101,9 @@ func visit(b *testing.B, addr, name string) (*visitorScreen, error) {
 	return s, s.sees("▸")
 }
 
-// BenchmarkPeopleOverSSH has 10 people and then 500 in one room, where 10 of them type. It reports what they add to the
-// memory of px ssh, and the time from a key to the screen: while the room is quiet, and while a message comes every second.
-// On a busy machine, the processor time that px ssh takes meanwhile tells more.
+// BenchmarkPeopleOverSSH connects 10 and then 500 users to one room, of whom 10 type. It reports the memory of px ssh
+// and the keystroke latency, both in a quiet room and with one message per second. On a busy machine, the reported
+// CPU time is more meaningful.
 func BenchmarkPeopleOverSSH(b *testing.B) {
 	dir := b.TempDir()
 	startShard(b, dir, "s1")
@@ -125,7 +125,7 @@ func BenchmarkPeopleOverSSH(b *testing.B) {
 	empty := usage().Memory
 	for _, n := range []int{10, 500} {
 		come(b, server.addr("ssh"), &people, n)
-		pass(b.Context(), 10*time.Second) // what it needs for a moment is given back
+		pass(b.Context(), 10*time.Second) // lets px release temporary memory
 		for _, room := range []string{"quiet", "talk"} {
 			var keys, work []time.Duration
 			spokeAt := time.Now()
@@ -154,7 +154,7 @@ func BenchmarkPeopleOverSSH(b *testing.B) {
 	b.ReportMetric(0, "ns/op")
 }
 
-// come brings more people in, 8 at a time, until there are n.
+// come connects more users, 8 at a time, until there are n.
 func come(b *testing.B, addr string, people *[]*visitorScreen, n int) {
 	var coming sync.WaitGroup
 	var mu sync.Mutex

@@ -15,15 +15,15 @@ import (
 	"golang.org/x/crypto/ssh"
 )
 
-// sshHost is a px ssh, and the folder of somebody who comes there with OpenSSH.
+// sshHost is a running px ssh, and the directory of an OpenSSH user.
 type sshHost struct {
 	t    *testing.T
-	dir  string // has keys, and the host keys that ssh has seen
+	dir  string // holds the user's keys and known hosts
 	addr string
 	key  string // fingerprint of the host key
 }
 
-// startSSH starts px ssh at a cluster. Without OpenSSH the test is skipped.
+// startSSH starts px ssh for a cluster. It skips the test if OpenSSH is missing.
 func startSSH(t *testing.T, c *cluster, args ...string) *sshHost {
 	t.Helper()
 	for _, program := range []string{"ssh", "ssh-keygen"} {
@@ -35,7 +35,7 @@ func startSSH(t *testing.T, c *cluster, args ...string) *sshHost {
 	return &sshHost{t, t.TempDir(), p.addr("ssh"), p.addr("host-key")}
 }
 
-// newKey makes a key, and returns its file.
+// newKey generates a key, and returns its path.
 func (h *sshHost) newKey(name, kind string) string {
 	h.t.Helper()
 	file := filepath.Join(h.dir, name)
@@ -45,7 +45,7 @@ func (h *sshHost) newKey(name, kind string) string {
 	return file
 }
 
-// ssh returns the command with which somebody comes who has some keys.
+// ssh returns the ssh command line for a user with the given keys.
 func (h *sshHost) ssh(user string, keys ...string) []string {
 	host, port, _ := net.SplitHostPort(h.addr)
 	command := []string{"ssh", "-F", "none", "-o", "IdentityAgent=none", "-o", "IdentitiesOnly=yes", "-o", "StrictHostKeyChecking=accept-new", "-o", "UserKnownHostsFile=" + filepath.Join(h.dir, "known"), "-p", port}
@@ -72,13 +72,13 @@ func (h *sshHost) says(input string, command []string, words ...string) (out, er
 	return stdout.String(), stderr.String(), cmd.ProcessState.ExitCode()
 }
 
-// TestScriptsComeOverSSH with keys of all kinds. There is no shell, and nothing is forwarded.
+// TestScriptsComeOverSSH uses every key type, and checks that there is no shell and no forwarding.
 func TestScriptsComeOverSSH(t *testing.T) {
 	t.Parallel()
 	c := shared(t, "sshd")
 	h := startSSH(t, c)
 	saskia := h.newKey("saskia", "ed25519")
-	h.says("", h.ssh("saskia", saskia), "rooms") // ssh tells that it has learned the host key
+	h.says("", h.ssh("saskia", saskia), "rooms") // The first connection prints a notice about the host key.
 	for name, key := range map[string]string{"saskia": saskia, "sue": h.newKey("sue", "rsa"), "sid": h.newKey("sid", "ecdsa")} {
 		if out, errs, exit := h.says("from "+name, h.ssh(name, key), "send", "sshd"); exit != 0 || out+errs != "" {
 			t.Errorf("%s: %d, %s%s", name, exit, out, errs)
@@ -143,7 +143,8 @@ func TestScriptsComeOverSSH(t *testing.T) {
 	}
 }
 
-// TestEachSessionOverSSHTakesAPlace, also one that does nothing yet: ssh keeps what comes for it in memory.
+// TestEachSessionOverSSHTakesAPlace matters because the SSH library buffers data even for a session that runs nothing
+// yet.
 func TestEachSessionOverSSHTakesAPlace(t *testing.T) {
 	t.Parallel()
 	h := startSSH(t, shared(t), "--places", "1")
@@ -168,8 +169,8 @@ func TestEachSessionOverSSHTakesAPlace(t *testing.T) {
 	})
 }
 
-// TestACodeLetsAKeyIn, and nothing else does: not even that the key becomes the name's while somebody is asked for the
-// code who has only offered it.
+// TestACodeLetsAKeyIn checks that a client that has merely offered a key is not admitted, even if that key is added
+// to the account during the code prompt.
 func TestACodeLetsAKeyIn(t *testing.T) {
 	t.Parallel()
 	c := shared(t)
@@ -181,7 +182,7 @@ func TestACodeLetsAKeyIn(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// comes logs in as lena. code is asked for each time that the gateway has a question.
+	// comes logs in as lena, and calls code for each prompt.
 	comes := func(key ssh.Signer, code func() string) (asked int, err error) {
 		conn, err := ssh.Dial("tcp", h.addr, &ssh.ClientConfig{
 			User: "lena", HostKeyCallback: ssh.InsecureIgnoreHostKey(),
@@ -210,7 +211,7 @@ func TestACodeLetsAKeyIn(t *testing.T) {
 		if asked, err := comes(key, newCode); err != nil || asked != 1 {
 			t.Errorf("with the code: %d questions, %v", asked, err)
 		}
-		return "aaaa-bbbb-cccc" // the key is lena's by now
+		return "aaaa-bbbb-cccc" // The key now belongs to the account.
 	})
 	if err == nil || asked != 1 {
 		t.Errorf("without the code: %d questions, %v", asked, err)
@@ -220,8 +221,8 @@ func TestACodeLetsAKeyIn(t *testing.T) {
 	}
 }
 
-// TestWhatOneLeavesBehindIsEverywhere, also at a px ssh with a disk of its own: a draft, a message that was not taken, and the
-// open room. What was written last counts, whichever connection has died.
+// TestWhatOneLeavesBehindIsEverywhere covers a draft, a rejected message and the open room, at a gateway with a
+// separate disk. The last write wins, whichever connection has died.
 func TestWhatOneLeavesBehindIsEverywhere(t *testing.T) {
 	t.Parallel()
 	c := shared(t, "sshdraft", "sshquiet")
@@ -269,7 +270,7 @@ func TestWhatOneLeavesBehindIsEverywhere(t *testing.T) {
 	phone.seeText("hear me")
 }
 
-// TestHostKeyStaysAfterANewSecret, which would else look like an attack.
+// TestHostKeyStaysAfterANewSecret matters because a new host key would look like an attack.
 func TestHostKeyStaysAfterANewSecret(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -299,8 +300,8 @@ func TestHostKeyStaysAfterANewSecret(t *testing.T) {
 	writesInAnOutage(t, c.members[0], hosts[0], hosts[1])
 }
 
-// writesInAnOutage has somebody write while the only shard is stopped, and go. At the other px ssh it is there once the shard
-// goes on: the draft in the line, and the message in the room, one time.
+// writesInAnOutage has a user type and disconnect while the only shard is stopped. Once the shard resumes, the other
+// gateway must show the draft, and the message exactly once.
 func writesInAnOutage(t *testing.T, shard *process, h, other *sshHost) {
 	t.Helper()
 	key, term := h.newKey("kit", "ed25519"), newTerminal(t)
@@ -314,7 +315,7 @@ func writesInAnOutage(t *testing.T, shard *process, h, other *sshHost) {
 	first.end(syscall.SIGKILL)
 	shard.signal(syscall.SIGCONT)
 	var second *pane
-	await(t, "the draft at the other px ssh", func() bool { // who comes before the shard has gone on finds nothing yet
+	await(t, "the draft at the other px ssh", func() bool { // A login before the shard has resumed finds nothing yet.
 		second = term.open("second", 80, 24, "exec "+strings.Join(other.ssh("kit", key), " "))
 		if strings.Contains(second.seeText("kit ▸"), "half a thought") {
 			return true

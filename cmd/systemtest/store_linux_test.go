@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// mountSmall mounts a file system of the given size, or skips where that is not allowed.
+// mountSmall mounts a file system of the given size, or skips the test if that is not permitted.
 func mountSmall(t *testing.T, mib int) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -27,9 +27,8 @@ func mountSmall(t *testing.T, mib int) string {
 	return dir
 }
 
-// TestFullDiskIsSaidAndForgotten fills the disk below a living cluster: what
-// is sent then is not acknowledged and says so; once there is room again all
-// goes on without a restart.
+// TestFullDiskIsSaidAndForgotten checks that px send reports unacknowledged messages while the disk is full, and that
+// no restart is needed afterwards.
 func TestFullDiskIsSaidAndForgotten(t *testing.T) {
 	t.Parallel()
 	dir := mountSmall(t, 16)
@@ -39,7 +38,7 @@ func TestFullDiskIsSaidAndForgotten(t *testing.T) {
 		return px(append([]string{"send", "--router", router, "--room", "go"}, args...)...)
 	}
 	sendLong := func(timeout time.Duration) (errs string, code int) {
-		for ; ; timeout *= 2 { // a busy machine may take all of the time to join the room
+		for ; ; timeout *= 2 { // Joining alone may use up the timeout on a busy machine.
 			_, errs, code = send("--timeout", timeout.String(), strings.Repeat("x", 16<<10))
 			if !strings.Contains(errs, "nothing was sent") {
 				return errs, code
@@ -58,7 +57,7 @@ func TestFullDiskIsSaidAndForgotten(t *testing.T) {
 		_, err = f.Write(block)
 	}
 	f.Close()
-	// What fits into pages already there may still be stored; a long one is not.
+	// Messages that fit into existing pages may still be stored; a long one eventually does not.
 	for i := 0; ; i++ {
 		errs, code := sendLong(2 * time.Second)
 		if code == exitFailed && strings.Contains(errs, "not acknowledged") {
@@ -68,7 +67,7 @@ func TestFullDiskIsSaidAndForgotten(t *testing.T) {
 			t.Fatalf("send number %d on a full disk ended with %d: %s", i, code, errs)
 		}
 	}
-	// Past the time after which members call themselves cut.
+	// Wait until the nodes consider themselves cut off from storage.
 	if errs, code := sendLong(3 * time.Second); code != exitFailed || !strings.Contains(errs, "not acknowledged") {
 		t.Errorf("on a full disk: %d, %s", code, errs)
 	}
@@ -120,7 +119,7 @@ func TestDataDirectoriesThatAreRefused(t *testing.T) {
 	}
 }
 
-// TestShardOfAnotherLogIsRefused joins two clusters by mistake.
+// TestShardOfAnotherLogIsRefused simulates joining two clusters by mistake.
 func TestShardOfAnotherLogIsRefused(t *testing.T) {
 	t.Parallel()
 	one, two := t.TempDir(), t.TempDir()
@@ -137,7 +136,7 @@ func TestShardOfAnotherLogIsRefused(t *testing.T) {
 		select {
 		case <-second.ended:
 			return true
-		case <-ready: // the first one did not answer within two seconds, so the second one is a cluster of its own
+		case <-ready: // The first did not respond within two seconds, so the second formed its own cluster.
 			second.kill()
 			return false
 		}
@@ -150,7 +149,7 @@ func TestShardOfAnotherLogIsRefused(t *testing.T) {
 	}
 }
 
-// TestRouterWithoutShards answers that there is none, and when to come again.
+// TestRouterWithoutShards checks that the error says that there is no shard, and when to retry.
 func TestRouterWithoutShards(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -169,7 +168,7 @@ func TestRouterWithoutShards(t *testing.T) {
 	if got := in.Text(); !strings.Contains(got, `"code":"no_shard"`) || !strings.Contains(got, `"retry":`) {
 		t.Errorf("locate without shards: %s", got)
 	}
-	// A waiting client is served as soon as there is one.
+	// A waiting client is served as soon as a shard starts.
 	sent := make(chan string, 1)
 	go func() {
 		_, errs, code := px("send", "--router", router, "--room", "go", "--timeout", "5m", "early")

@@ -14,7 +14,7 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// replaceDir puts a copy in the place of a directory.
+// replaceDir replaces a directory with a copy of another.
 func replaceDir(t *testing.T, dir, by string) {
 	t.Helper()
 	if err := os.RemoveAll(dir); err != nil {
@@ -25,17 +25,16 @@ func replaceDir(t *testing.T, dir, by string) {
 	}
 }
 
-// TestStorePutBackFromACopy: everybody who has seen messages that are lost is told so, and gets those
-// that were said in their place: clients that stay while px is started again, through a router with
-// --public, too, and programs that go on from a position that they have saved.
+// TestStorePutBackFromACopy restores the storage from a copy. Everyone who saw lost messages is notified and receives
+// the new ones: direct and relayed clients that stay open, and programs that resume from a saved position.
 func TestStorePutBackFromACopy(t *testing.T) {
 	t.Parallel()
 	file := fmt.Sprintf("partitions/%03d.db", membership.Partition("go"))
 	for name, c := range map[string]struct {
 		inNATS     bool
-		endRouters bool                                      // routers end, too, while the store is put back
-		allRun     bool                                      // not even the shard ends
-		putBack    func(t *testing.T, stored, copied string) // nil: the whole store
+		endRouters bool                                      // routers also stop during the restore
+		allRun     bool                                      // not even the shard stops
+		putBack    func(t *testing.T, stored, copied string) // nil: restore all storage
 	}{
 		"one room file, under a shard that runs": {allRun: true, putBack: func(t *testing.T, stored, copied string) {
 			for _, end := range []string{"", "-wal", "-shm"} {
@@ -84,7 +83,7 @@ func TestStorePutBackFromACopy(t *testing.T) {
 					}
 				}
 			}
-			// down ends processes, and calls change while nobody writes to the store.
+			// down stops the processes, and calls change while nothing writes to the storage.
 			down := func(change func()) {
 				if c.allRun {
 					change()

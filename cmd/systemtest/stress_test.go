@@ -10,15 +10,15 @@ import (
 	"positivity-exchange/cmd/internal/stress"
 )
 
-// TestStressMeasuresACluster: it finds the shard's process by itself, prints
-// one object, and ends with 0.
+// TestStressMeasuresACluster checks that px stress finds the shard's process, prints one object, and exits with
+// status 0.
 func TestStressMeasuresACluster(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	shard := startShard(t, dir, "s1")
 	router := startRouter(t, dir).addr("client")
 	var r stress.Result
-	// On a busy machine, the time may be over before anything is delivered.
+	// On a busy machine, the time may run out before anything is delivered.
 	for duration := 300 * time.Millisecond; r.Measured == 0 && duration < 10*time.Second; duration *= 2 {
 		out, errs, code := px("stress", "small", "--router", router, "--room-count", "3", "--sessions", "9", "--warmup", "0s", "--duration", duration.String(), "--json")
 		if code != 0 {
@@ -40,7 +40,7 @@ func TestStressMeasuresACluster(t *testing.T) {
 		t.Errorf("exit code %d\n%s%s", code, out, errs)
 	}
 
-	// With the original's clients it measures the router, too, and what px's own client has to wait for meanwhile.
+	// With legacy clients, it also measures the router and the latency of a px client.
 	out, errs, code = px("stress", "original", "--router", router, "--sessions", "10", "--every", "100ms", "--ramp", "100ms", "--duration", "1s", "--json")
 	if code != 0 {
 		t.Fatalf("exit code %d\n%s", code, errs)
@@ -54,7 +54,6 @@ func TestStressMeasuresACluster(t *testing.T) {
 	}
 }
 
-// TestStressOfNothing: what cannot be measured is said.
 func TestStressOfNothing(t *testing.T) {
 	t.Parallel()
 	if runtime.GOOS == "linux" {

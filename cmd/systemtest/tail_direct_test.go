@@ -15,7 +15,7 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// saidLongAgo stores what ada has said in a room an hour ago, in a cluster that does not run.
+// saidLongAgo stores an hour-old message from ada in a stopped cluster.
 func saidLongAgo(t *testing.T, dir, room, text string) {
 	t.Helper()
 	log, err := app.OpenLog(app.Config{Data: dir})
@@ -39,8 +39,8 @@ func saidLongAgo(t *testing.T, dir, room, text string) {
 	}
 }
 
-// TestDirectTellsNewsAlone: of an old conversation that is taken up again, what is said now; of a room that
-// bob was put out of and comes back to, what he has missed; and nothing of somebody whom he ignores.
+// TestDirectTellsNewsAlone expects only the new messages of a resumed conversation, the missed messages of a room
+// that bob rejoins, and nothing from a user whom he ignores.
 func TestDirectTellsNewsAlone(t *testing.T) {
 	t.Parallel()
 	dir, ctx, key := t.TempDir(), t.Context(), newKey(t)
@@ -122,7 +122,7 @@ func TestDirectTellsNewsAlone(t *testing.T) {
 		t.Errorf("bob hears\n%s", heard)
 	}
 
-	t.Run("lines", func(t *testing.T) { // a screen reader would read a whole old conversation out
+	t.Run("lines", func(t *testing.T) { // A screen reader would read out the whole old conversation.
 		term, plans := newTerminal(t), comms.NewPrivateRoom("plans")
 		await(t, "ben claims his name", func() bool {
 			_, code := pxAt(strings.TrimPrefix(term.env[0], "XDG_STATE_HOME="), "people", "--router", router, "claim", "ben")

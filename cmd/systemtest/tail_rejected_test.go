@@ -10,8 +10,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestTailEndsWithItsRoom, which the store may have lost: it would print nothing
-// any more, and never end.
+// TestTailEndsWithItsRoom simulates a room that storage has lost. px tail would otherwise stay silent forever.
 func TestTailEndsWithItsRoom(t *testing.T) {
 	t.Parallel()
 	var joins atomic.Int32
@@ -38,8 +37,7 @@ func TestTailEndsWithItsRoom(t *testing.T) {
 	}
 }
 
-// TestWhatAShardRefusesForNowIsSaid: a full disk is not to be taken for a cluster
-// that is not there.
+// TestWhatAShardRefusesForNowIsSaid checks that a full disk does not look like an unreachable cluster.
 func TestWhatAShardRefusesForNowIsSaid(t *testing.T) {
 	addr := fakeServer(t, func(addr string, command comms.Command) []comms.Event {
 		full := comms.Error{Code: comms.CodeStorage, Message: "the disk is full", Retry: 100}
@@ -73,7 +71,7 @@ func TestWhatAShardRefusesForNowIsSaid(t *testing.T) {
 			args := append([]string{name, "--router", addr}, strings.Fields(rest)...)
 			_, errs, code := pxWaiting(args...)
 			if name == "send" {
-				errs = strings.TrimPrefix(errs, wait) // it says so if a busy machine takes a second to join the room
+				errs = strings.TrimPrefix(errs, wait) // printed if joining takes a second
 			}
 			if code != exitFailed || !strings.HasPrefix(errs, want) {
 				t.Errorf("px %s: %d, %s", command, code, errs)

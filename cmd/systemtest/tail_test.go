@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// TestTailGoesOnAfterARestoredBackup: the position of a message that the backup has not is
-// recognised, though another message has its number by now.
+// TestTailGoesOnAfterARestoredBackup checks that the position of a message missing from the backup is recognised,
+// even if a new message has its sequence number.
 func TestTailGoesOnAfterARestoredBackup(t *testing.T) {
 	takesLong(t)
 	t.Parallel()
@@ -94,7 +94,6 @@ func TestTailGoesOnAfterARestoredBackup(t *testing.T) {
 	}
 }
 
-// TestTailPrintsWhatIsThere and ends, in an empty room too.
 func TestTailPrintsWhatIsThere(t *testing.T) {
 	router := shared(t, "tailed").router
 	t.Parallel()

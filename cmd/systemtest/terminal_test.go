@@ -14,21 +14,20 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// terminal is a tmux server of the test's own, with clients in its windows: the
-// nearest thing to a person at a terminal.
+// terminal is a private tmux server that runs clients in its windows, to test them as users see them.
 type terminal struct {
 	t      testing.TB
 	socket string
 	env    []string
 }
 
-// newTerminal starts nothing yet; without tmux the test is skipped.
+// newTerminal returns a terminal whose server starts with its first window. It skips the test if tmux is missing.
 func newTerminal(t testing.TB) *terminal {
 	t.Helper()
 	if _, err := exec.LookPath("tmux"); err != nil {
 		t.Skip("tmux is not installed: the client is not tried in a real terminal")
 	}
-	dir, err := os.MkdirTemp("", "px-tmux") // short: the path of a socket has a bound
+	dir, err := os.MkdirTemp("", "px-tmux") // short, because socket paths are limited in length
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -45,8 +44,8 @@ func newTerminal(t testing.TB) *terminal {
 	return term
 }
 
-// awaitEnds waits, for a while, until processes have ended that are not our
-// children: a client that loses its terminal saves first, into its folders.
+// awaitEnds waits up to ten seconds for processes that are not our children. A client that loses its terminal still
+// writes its files before it exits.
 func awaitEnds(pids []string) {
 	deadline := time.Now().Add(10 * time.Second)
 	for _, pid := range pids {
@@ -56,14 +55,14 @@ func awaitEnds(pids []string) {
 	}
 }
 
-// hasEnded reports whether a process has ended that is not our child. Its parent may never ask for its
-// exit code, as the first process of a container.
+// hasEnded reports whether a process that is not our child has exited. Zombies count, because a container's init
+// process may never reap them.
 func hasEnded(pid int) bool {
 	state, _, err := roomlog.ProcessStat(pid)
 	return err == nil && state == 'Z' || syscall.Kill(pid, 0) != nil
 }
 
-// tmux runs one command of tmux.
+// tmux runs a tmux command.
 func (term *terminal) tmux(args ...string) string {
 	term.t.Helper()
 	cmd := exec.Command("tmux", append([]string{"-S", term.socket, "-f", "/dev/null"}, args...)...)
@@ -75,21 +74,21 @@ func (term *terminal) tmux(args ...string) string {
 	return string(out)
 }
 
-// passThrough lets programs write to the terminal that tmux itself runs in, as TERMINAL.md asks for
-// it: those in hidden windows, too, if this tmux can.
+// passThrough lets programs write to the outer terminal, as TERMINAL.md recommends. That includes hidden windows if
+// this tmux supports it.
 func (term *terminal) passThrough() {
 	term.t.Helper()
 	term.tmux("set-option", "-wg", "allow-passthrough", "on")
 	exec.Command("tmux", "-S", term.socket, "set-option", "-wg", "allow-passthrough", "all").Run()
 }
 
-// pane is a session of one client.
+// pane is the tmux session of one client.
 type pane struct {
 	*terminal
 	name string
 }
 
-// client opens px client in a window of its own.
+// client opens px client in a new window.
 func (term *terminal) client(name string, width, height int, args ...string) *pane {
 	term.t.Helper()
 	command := "exec " + pxBinary() + " client"
@@ -99,16 +98,15 @@ func (term *terminal) client(name string, width, height int, args ...string) *pa
 	return term.open(name, width, height, command)
 }
 
-// open has a shell run a command in a window of its own.
+// open runs a shell command in a new window.
 func (term *terminal) open(name string, width, height int, command string) *pane {
 	term.t.Helper()
-	// Without a window the server would end, and a window that is opened just then with it.
+	// Keep the server running without windows. Otherwise its exit could race with opening the next one.
 	term.tmux("new-session", "-d", "-s", name, "-x", strconv.Itoa(width), "-y", strconv.Itoa(height), command, ";", "set-option", "-g", "exit-empty", "off")
 	return &pane{term, name}
 }
 
-// alone opens the client of a user of the shared cluster in a room that has the user's name, too. Nobody
-// else is there.
+// alone opens a user's client on the shared cluster, in an otherwise empty room named after the user.
 func (term *terminal) alone(user string) (router string, w *pane) {
 	term.t.Helper()
 	router = shared(term.t, user).router
@@ -122,14 +120,14 @@ func (w *pane) keys(names ...string) {
 	w.tmux(append([]string{"send-keys", "-t", w.name}, names...)...)
 }
 
-// line types text and sends it, once the client has read it: text and Enter in one piece, with
-// more after them, are a paste.
+// line types text, and presses Enter once the client has read it. Text, Enter and further keys in one read would
+// count as a paste.
 func (w *pane) line(text string) {
 	w.t.Helper()
 	w.typed(text)
 	words := strings.Fields(text)
 	last := words[len(words)-1]
-	w.see(last, func(screen string) bool { // in the client's line: it may stand elsewhere, too
+	w.see(last, func(screen string) bool { // Only look at the input line; the word may appear elsewhere.
 		return strings.Contains(screen[max(0, strings.LastIndex(screen, "▸")):], last)
 	})
 	w.keys("Enter")
@@ -145,11 +143,11 @@ func (w *pane) screen() string {
 	return w.tmux("capture-pane", "-p", "-t", w.name)
 }
 
-// see waits until the screen is as it is to be.
+// see waits until done accepts the screen, and returns the screen.
 func (w *pane) see(what string, done func(screen string) bool) string {
 	w.t.Helper()
 	ctx := patient(w.t)
-	for pause := 30 * time.Millisecond; ; pause = min(pause*3/2, 250*time.Millisecond) { // each look starts a tmux
+	for pause := 30 * time.Millisecond; ; pause = min(pause*3/2, 250*time.Millisecond) { // Each poll starts a tmux process.
 		screen := w.screen()
 		if done(screen) {
 			if testing.Verbose() {
@@ -158,7 +156,7 @@ func (w *pane) see(what string, done func(screen string) bool) string {
 			return screen
 		}
 		if strings.Contains(screen, "could not reach") && strings.Contains(screen, "Enter connects") {
-			w.keys("Enter") // at a first visit the client gives a router two seconds, and then leaves the next try to the user
+			w.keys("Enter") // On a first visit, the client waits two seconds for a router and then asks to retry.
 		}
 		select {
 		case <-ctx.Done():
@@ -173,13 +171,13 @@ func (w *pane) seeText(text string) string {
 	return w.see(text, func(screen string) bool { return strings.Contains(screen, text) })
 }
 
-// words returns the words on a screen with one blank between two, wherever the client has broken a line.
+// words returns the words of a screen separated by single spaces, regardless of line wrapping.
 func words(screen string) string {
 	return strings.Join(strings.Fields(strings.ReplaceAll(screen, "│", "")), " ")
 }
 
-// seeOwn waits until the client says that the name is the user's own. If nobody decides about that in
-// time, as on a busy machine, /claim asks again.
+// seeOwn waits until the client confirms that the name is registered. If registration times out, as on a busy
+// machine, it retries with /claim.
 func (w *pane) seeOwn(user string) {
 	w.t.Helper()
 	own, asked := user+" is your name from now on", time.Time{}
@@ -196,7 +194,7 @@ func (w *pane) seeOwn(user string) {
 	})
 }
 
-// pid is the client's process.
+// pid returns the client's process ID.
 func (w *pane) pid() int {
 	w.t.Helper()
 	pid, err := strconv.Atoi(strings.TrimSpace(w.tmux("display-message", "-p", "-t", w.name, "#{pane_pid}")))
@@ -222,12 +220,12 @@ func (w *pane) ended() {
 	})
 }
 
-// marks counts a mark behind own messages, at the end of a row or before its time.
+// marks counts a status mark after the user's own messages, at the end of a row or before the time.
 func marks(screen, mark string) int {
 	return len(regexp.MustCompile(`(?m) `+mark+`( +\d\d:\d\d)? *$`).FindAllString(screen, -1))
 }
 
-// storedTexts are the messages of a room as a fresh client reads them.
+// storedTexts returns the first n messages of a room, as a new client reads them.
 func storedTexts(t testing.TB, router, room string, n int) (texts []string) {
 	t.Helper()
 	out, errs, code := px("tail", "--router", router, "--room", room, "--since", "0", "--count", strconv.Itoa(n), "--json")
@@ -242,8 +240,8 @@ func storedTexts(t testing.TB, router, room string, n int) (texts []string) {
 	return texts
 }
 
-// TestTerminalsOfAllKinds: windows of any size keep what was written; a broken
-// configuration is named with its line; what cannot draw gets lines.
+// TestTerminalsOfAllKinds checks that a draft survives any window size, that a configuration error names its line,
+// and that dumb terminals get line mode.
 func TestTerminalsOfAllKinds(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
@@ -255,7 +253,7 @@ func TestTerminalsOfAllKinds(t *testing.T) {
 			if size[1] == "10" || size[1] == "50" {
 				return strings.Contains(screen, "half a sentence") && strings.Contains(screen, "? help")
 			}
-			return w.pid() > 0 // too small for anything: it lives on
+			return w.pid() > 0 // The window is too small to draw in, but the client survives.
 		})
 	}
 	w.line(", whole now")
@@ -265,7 +263,7 @@ func TestTerminalsOfAllKinds(t *testing.T) {
 		t.Fatal(err)
 	}
 	bea := term.client("bea", 80, 24, "--router", router, "--user", "bea", "--room", "abe", "--config", config)
-	bea.see("what is wrong with the configuration", func(screen string) bool { // over several rows, if the path is long
+	bea.see("what is wrong with the configuration", func(screen string) bool { // A long path wraps over several rows.
 		return strings.Contains(strings.Join(strings.Fields(screen), ""), "client.toml,line2")
 	})
 	term.tmux("new-session", "-d", "-s", "dumb", "-x", "80", "-y", "24", "TERM=dumb exec "+pxBinary()+" client --router "+router+" --user eve --room abe")
@@ -276,8 +274,8 @@ func TestTerminalsOfAllKinds(t *testing.T) {
 	w.seeText("from a dumb one")
 }
 
-// TestNothingIsLeftOfWideClusters: a terminal may draw an emoji with a skin tone
-// wider than the client counts, over the text after it.
+// TestNothingIsLeftOfWideClusters covers terminals that draw an emoji with a skin tone wider than the client expects,
+// over the following text.
 func TestNothingIsLeftOfWideClusters(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
@@ -294,7 +292,7 @@ func TestNothingIsLeftOfWideClusters(t *testing.T) {
 	}
 }
 
-// lineOf is the line of a screen that has a text.
+// lineOf returns the first line of a screen that contains text.
 func lineOf(screen, text string) string {
 	for _, line := range strings.Split(screen, "\n") {
 		if strings.Contains(line, text) {
@@ -304,8 +302,8 @@ func lineOf(screen, text string) string {
 	return ""
 }
 
-// TestCopyThroughTmux, where the screen library knows of no clipboard; what tmux must
-// be told to allow is said.
+// TestCopyThroughTmux uses a terminal type for which the screen library knows no clipboard. The client must name the
+// tmux option that copying requires.
 func TestCopyThroughTmux(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
@@ -322,7 +320,8 @@ func TestCopyThroughTmux(t *testing.T) {
 	})
 }
 
-// TestALinkIsSelectedAsAWhole among the messages alone: the terminal knows that its rows are one.
+// TestALinkIsSelectedAsAWhole checks that the terminal knows the rows belong together, so that the link can be
+// selected.
 func TestALinkIsSelectedAsAWhole(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)

@@ -16,8 +16,8 @@ import (
 	"positivity-exchange/cmd/internal/service"
 )
 
-// TestServersRelaxTheirTimers: all threads of a server, the runtime's own
-// included, and under the program's name as ps shows it.
+// TestServersRelaxTheirTimers checks every thread, including the runtime's, and that the process keeps its name in
+// ps.
 func TestServersRelaxTheirTimers(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -27,8 +27,8 @@ func TestServersRelaxTheirTimers(t *testing.T) {
 		{"up", "--no-client", "--shards", "1", "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0"},
 	} {
 		t.Run(args[0], func(t *testing.T) {
-			// TestMain has relaxed this process's timers. px inherits those of the thread that starts it,
-			// which ends with this test.
+			// TestMain has raised this process's timer slack, so reset it. px inherits it from the starting thread,
+			// which exits with this test.
 			runtime.LockOSThread()
 			if err := unix.Prctl(unix.PR_SET_TIMERSLACK, 50_000, 0, 0, 0); err != nil {
 				t.Fatal(err)
@@ -45,7 +45,7 @@ func TestServersRelaxTheirTimers(t *testing.T) {
 			for _, thread := range threads {
 				slack, err := os.ReadFile("/proc/" + filepath.Base(thread) + "/timerslack_ns")
 				if errors.Is(err, os.ErrNotExist) || errors.Is(err, syscall.ESRCH) {
-					continue // the thread has ended
+					continue // The thread has exited.
 				}
 				if errors.Is(err, syscall.EPERM) {
 					t.Skip("only root may read another process's timer slack")

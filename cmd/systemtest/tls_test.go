@@ -20,7 +20,7 @@ import (
 	"positivity-exchange/comms/tlsconn/testcert"
 )
 
-// secured is a cluster under TLS.
+// secured is a cluster that uses TLS.
 type secured struct {
 	t         testing.TB
 	dir       string
@@ -69,7 +69,7 @@ func (c *secured) startRouter() *process {
 	return p
 }
 
-// px runs a client command under TLS and wants it to succeed.
+// px runs a client command over TLS, and fails the test unless it succeeds.
 func (c *secured) px(args ...string) string {
 	c.t.Helper()
 	out, errs, code := px(slices.Concat(args[:1], []string{"--router", c.router, "--tls-ca", c.files.CA}, args[1:])...)
@@ -89,8 +89,7 @@ func (c *secured) connect(user string) *client.Session {
 	return s
 }
 
-// TestClusterUnderTLS: everything that is said between processes, with members
-// asking each other and rooms that move meanwhile.
+// TestClusterUnderTLS exercises every kind of connection, including queries between nodes and rooms that move.
 func TestClusterUnderTLS(t *testing.T) {
 	t.Parallel()
 	c := newSecured(t)
@@ -119,7 +118,7 @@ func TestClusterUnderTLS(t *testing.T) {
 	}
 	was := owner()
 	c.shard("s3")
-	await(t, "drained shard", func() bool { // a busy router may not know it for a moment
+	await(t, "drained shard", func() bool { // A busy router may briefly not know the shard.
 		_, _, code := px("drain", was, "--data", c.dir, "--router", c.router, "--tls-ca", c.files.CA)
 		return code == 0
 	})
@@ -130,7 +129,7 @@ func TestClusterUnderTLS(t *testing.T) {
 	c.px("send", "--room", "go", "from", "a", "command")
 	sent++
 	c.px("create", "baking", "--description", "Bread and butter")
-	await(t, "list with the new room", func() bool { // the shard reports it after all rooms that it has just got from the drained one
+	await(t, "list with the new room", func() bool { // The shard first reports all rooms that it has taken over.
 		return strings.Contains(c.px("rooms", "--prefix", "baking"), "Bread")
 	})
 	if out := c.px("tail", "--room", "go", "--since", "0", "--count", "3"); strings.Count(out, "\n") != 3 {
@@ -144,7 +143,7 @@ func TestClusterUnderTLS(t *testing.T) {
 			t.Fatalf("bob got #%d, want #%d", m.Seq, seq)
 		}
 	}
-	// The router has watched the shards' rooms and asked them how they are.
+	// Readiness shows that the router can watch the shards' rooms and query their health.
 	await(t, "ready router", func() bool {
 		r, err := http.Get("http://" + c.web + "/readyz")
 		if err != nil {
@@ -159,7 +158,7 @@ func TestClusterUnderTLS(t *testing.T) {
 	c.ancestorTalks()
 }
 
-// ancestorTalks has a client of the original talk under TLS: it is greeted at once, and relayed to a shard.
+// ancestorTalks checks that a legacy client is greeted immediately over TLS, and relayed to a shard.
 func (c *secured) ancestorTalks() {
 	t := c.t
 	t.Helper()
@@ -194,7 +193,7 @@ func (c *secured) ancestorTalks() {
 	}
 }
 
-// TestEndsThatDisagreeOnTLS: each command says in one line, soon, what is wrong.
+// TestEndsThatDisagreeOnTLS checks that each command fails promptly with one line.
 func TestEndsThatDisagreeOnTLS(t *testing.T) {
 	plain := shared(t).router
 	t.Parallel()
@@ -234,8 +233,7 @@ func TestEndsThatDisagreeOnTLS(t *testing.T) {
 	}
 }
 
-// TestShardThatSpeaksNoTLS in a cluster that does: both sides say so in their
-// logs, and no client is sent there.
+// TestShardThatSpeaksNoTLS checks that both sides log the mismatch, and that no client is directed to that shard.
 func TestShardThatSpeaksNoTLS(t *testing.T) {
 	t.Parallel()
 	c := newSecured(t)
@@ -247,7 +245,7 @@ func TestShardThatSpeaksNoTLS(t *testing.T) {
 	awaitLog(t, secure, "others serve in its place")
 	awaitLog(t, router, "others serve in its place")
 	ada := c.connect("ada")
-	for _, room := range []string{"general", "go", "web", "rust", "music", "tea", "books", "games"} { // of which that shard would have half
+	for _, room := range []string{"general", "go", "web", "rust", "music", "tea", "books", "games"} { // That shard would own half of these.
 		if err := ada.Join(patient(t), room, nil); err != nil {
 			t.Fatal(err)
 		}
@@ -257,8 +255,7 @@ func TestShardThatSpeaksNoTLS(t *testing.T) {
 	}
 }
 
-// TestStrangersInTheHandshake cost those who talk nothing: hundreds who never
-// finish it, at router and shard.
+// TestStrangersInTheHandshake opens hundreds of them at both the router and the shard.
 func TestStrangersInTheHandshake(t *testing.T) {
 	c := newSecured(t)
 	shard := c.shard("s1")
@@ -297,11 +294,10 @@ func TestStrangersInTheHandshake(t *testing.T) {
 	}
 }
 
-// TestUpUnderTLS: the one process too.
 func TestUpUnderTLS(t *testing.T) {
 	t.Parallel()
 	c := newSecured(t)
-	c.router = freeAddr(t) // the first line that is printed is a shard's
+	c.router = freeAddr(t) // The first ready line is a shard's.
 	start(t, append([]string{"up", "--no-client", "--shards", "1", "--data", c.dir, "--listen", c.router, "--http", "127.0.0.1:0", "--gossip", "127.0.0.1:0"}, c.flags()...)...)
 	c.px("send", "--room", "go", "hello")
 	for _, with := range []struct {

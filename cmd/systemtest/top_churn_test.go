@@ -17,10 +17,10 @@ import (
 	"positivity-exchange/comms"
 )
 
-// shardRows has the state, and the numbers of partitions, open rooms and sessions, of each shard that answers.
+// shardRows has the state and the numbers of partitions, loaded rooms and sessions of each shard that responds.
 type shardRows map[string]string
 
-// rowsOnScreen reads them from what px top shows.
+// rowsOnScreen parses the shard rows of px top.
 func rowsOnScreen(screen string) shardRows {
 	rows := shardRows{}
 	for _, row := range regexp.MustCompile(`(?m)^\S +(s\d+) +(\w+ +\d+ +\d+ +\d+) `).FindAllStringSubmatch(screen, -1) {
@@ -29,10 +29,10 @@ func rowsOnScreen(screen string) shardRows {
 	return rows
 }
 
-// glance is what px status and the metrics say, one after the other.
+// glance holds the results of px status and the metrics, read one after the other.
 type glance struct {
 	status, metrics shardRows
-	stored          map[string]uint64 // by boot, as the metrics have it
+	stored          map[string]uint64 // by boot ID, from the metrics
 	missing         []string
 }
 
@@ -59,7 +59,7 @@ func glanceAt(t *testing.T, router *process) glance {
 			values[metric+name] = m[4]
 		case "px_missing":
 			g.missing = append(g.missing, name)
-		case "px_stored_total": // the last of these
+		case "px_stored_total": // the last of these metrics
 			g.stored[m[3]], _ = strconv.ParseUint(m[5], 10, 64)
 			g.metrics[name] = strings.Join([]string{values["px_member"+name], values["px_partitions_owned"+name], values["px_rooms_open"+name], values["px_sessions"+name]}, " ")
 		}
@@ -67,11 +67,11 @@ func glanceAt(t *testing.T, router *process) glance {
 	return g
 }
 
-// TestTopAgreesWithStatusAndMetrics while 20 shards are killed and started again, one after the other, and people talk.
+// TestTopAgreesWithStatusAndMetrics kills and restarts shards of a 20-shard cluster one at a time, under load.
 //
-// Nothing can be read at the same moment. So px top is read between two glances, and must show each row that is the same in both.
-// A number may change and change back meanwhile, but not three times in a row. The open screen is a second late: it must agree
-// before the next kill.
+// The sources cannot be read simultaneously, so px top is read between two snapshots and must show every row on which
+// they agree. A number may change and change back in between, but not three times in a row. The interactive screen
+// lags by a second, and must agree before the next kill.
 func TestTopAgreesWithStatusAndMetrics(t *testing.T) {
 	takesLong(t)
 	const shards, kills = 20, 10
@@ -125,7 +125,7 @@ func TestTopAgreesWithStatusAndMetrics(t *testing.T) {
 	}
 }
 
-// talkEverywhere has somebody say something in all rooms, one after the other, until stop is called.
+// talkEverywhere posts to all rooms in turn until stop is called.
 func talkEverywhere(t testing.TB, router string) (stop func()) {
 	s := connectTo(t, "talker", router)
 	drainEvents(s)
@@ -147,7 +147,7 @@ func talkEverywhere(t testing.TB, router string) (stop func()) {
 	var wg sync.WaitGroup
 	wg.Go(func() {
 		for i := 0; ctx.Err() == nil; i++ {
-			s.Post(rooms[i%len(rooms)].Name, "hello") //nolint:errcheck // it is only load
+			s.Post(rooms[i%len(rooms)].Name, "hello") //nolint:errcheck // this only generates load
 			pass(ctx, 40*time.Millisecond)
 		}
 	})

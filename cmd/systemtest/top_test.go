@@ -17,7 +17,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// topOf returns what px top --once --json prints.
+// topOf returns the report of px top --once --json.
 func topOf(t *testing.T, args ...string) (report comms.StatusReport) {
 	t.Helper()
 	out, errs, _ := px(append([]string{"top", "--once", "--json"}, args...)...)
@@ -27,7 +27,8 @@ func topOf(t *testing.T, args ...string) (report comms.StatusReport) {
 	return report
 }
 
-// TestTopInATerminal finds a room, drains its shard, starts that again as the screen says, and outlives a router.
+// TestTopInATerminal finds a room, drains its shard, restarts the shard with the displayed command, and survives the
+// loss of a router.
 func TestTopInATerminal(t *testing.T) {
 	t.Parallel()
 	term, dir := newTerminal(t), filepath.Join(t.TempDir(), "it's here")
@@ -64,7 +65,7 @@ func TestTopInATerminal(t *testing.T) {
 	w.ended()
 }
 
-// TestTopIsForOperators, by the secret or by name. Neither sees the names of private rooms.
+// TestTopIsForOperators covers both the secret and an operator account. Neither sees the names of private rooms.
 func TestTopIsForOperators(t *testing.T) {
 	c, home := shared(t, "watched"), t.TempDir()
 	t.Parallel()
@@ -110,7 +111,6 @@ func TestTopIsForOperators(t *testing.T) {
 	})
 }
 
-// TestTopNamesWhoDoesNotReadAtARouter, where people reach no shard.
 func TestTopNamesWhoDoesNotReadAtARouter(t *testing.T) {
 	c := shared(t, "unread")
 	t.Parallel()
@@ -139,7 +139,7 @@ func TestTopNamesWhoDoesNotReadAtARouter(t *testing.T) {
 	})
 }
 
-// TestTopBesideReleasedPrograms, as during an upgrade.
+// TestTopBesideReleasedPrograms simulates an upgrade in progress.
 func TestTopBesideReleasedPrograms(t *testing.T) {
 	takesLong(t)
 	t.Parallel()

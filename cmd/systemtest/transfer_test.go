@@ -11,8 +11,8 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// TestExportOfARunningClusterAndImport carries rooms from a cluster that runs
-// on SQLite to one on NATS that is started afterwards.
+// TestExportOfARunningClusterAndImport moves rooms from a running SQLite cluster to a NATS cluster that starts
+// afterwards.
 func TestExportOfARunningClusterAndImport(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -51,7 +51,8 @@ func TestExportOfARunningClusterAndImport(t *testing.T) {
 	}
 }
 
-// TestExportOfNoRooms is no backup: the place was mistyped, or is another user's.
+// TestExportOfNoRooms matters because such an export is no backup: the location was mistyped, or belongs to another
+// user.
 func TestExportOfNoRooms(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -82,8 +83,7 @@ func TestExportOfNoRooms(t *testing.T) {
 	}
 }
 
-// TestImportOfNoFileMakesNothing: a directory with a new cluster in it would be
-// in the way of the next try.
+// TestImportOfNoFileMakesNothing matters because a new cluster in the directory would block the next attempt.
 func TestImportOfNoFileMakesNothing(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "new")

@@ -2,8 +2,8 @@ package systemtest
 
 import "testing"
 
-// TestATerminalThatNobodyKnows is written to in lines, as a dumb one is: its
-// description need not be installed where px runs, as over ssh.
+// TestATerminalThatNobodyKnows covers a terminal whose description is not installed where px runs, as can happen over
+// SSH.
 func TestATerminalThatNobodyKnows(t *testing.T) {
 	router := shared(t).router
 	t.Parallel()

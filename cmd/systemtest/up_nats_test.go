@@ -9,7 +9,7 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// TestUpWaitsForNATS if that is started at the same moment, and says so on the terminal.
+// TestUpWaitsForNATS starts NATS late, and checks that the terminal shows the wait.
 func TestUpWaitsForNATS(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
@@ -22,7 +22,6 @@ func TestUpWaitsForNATS(t *testing.T) {
 	w.seeOwn("ada")
 }
 
-// TestWaitingForNATSCanBeEnded with one signal, as everything else.
 func TestWaitingForNATSCanBeEnded(t *testing.T) {
 	t.Parallel()
 	server := natstest.Start(t, natstest.Config{})

@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-// TestWhoRunsTheCluster keeps order without a step before: rooms that come with px have no owner, and this
-// user becomes an operator with what takes an owner. An edit takes the author, and makes nobody an operator.
-// Quitting takes two, since others may be served by the cluster.
+// TestWhoRunsTheCluster checks that moderation needs no setup: the default rooms have no owner, so the user becomes
+// an operator with the first action that requires one. An edit requires the author, and grants nothing. Quitting
+// needs a confirmation, because others may be using the cluster.
 func TestWhoRunsTheCluster(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -9,8 +9,8 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// TestSecondUpSaysWhereTheFirstIs, which has the names and the rooms: not that a
-// port is taken, nor that another --name is to be chosen, which px up has not.
+// TestSecondUpSaysWhereTheFirstIs checks that the error is not about a port in use, or about --name, which px up does
+// not have.
 func TestSecondUpSaysWhereTheFirstIs(t *testing.T) {
 	t.Parallel()
 	if _, err := os.Stat("/proc/self/stat"); err != nil {
@@ -27,11 +27,9 @@ func TestSecondUpSaysWhereTheFirstIs(t *testing.T) {
 		}
 	}
 	first.kill()
-	start(t, append(args, "127.0.0.1:0")...) // the killed one's names are free again
+	start(t, append(args, "127.0.0.1:0")...) // The killed process's node names are free again.
 }
 
-// TestSecondUpTellsNobodyThePassword of the NATS servers, which others may see on
-// the screen or in a log.
 func TestSecondUpTellsNobodyThePassword(t *testing.T) {
 	t.Parallel()
 	if _, err := os.Stat("/proc/self/stat"); err != nil {

@@ -15,8 +15,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// sayHello sends one hello over a connection of its own, which ends with the test, and returns
-// the answer. Routers greet first; change may sign the hello for that greeting.
+// sayHello sends a hello over a new connection, which lasts until the test ends, and returns the response. Routers
+// send a greeting first, for which change may sign the hello.
 func sayHello(t *testing.T, addr string, router bool, hello comms.Hello, change func(comms.Hello, string) comms.Hello) (*comms.Conn, comms.Event) {
 	t.Helper()
 	conn := comms.NewClientConn(dialPlain(t, addr))
@@ -40,8 +40,8 @@ func sayHello(t *testing.T, addr string, router bool, hello comms.Hello, change 
 	return conn, answer
 }
 
-// TestWhoMayNotUseANameIsPutOut of every router and shard within 10 s: somebody who is blocked, a guest whose
-// name somebody claims, and a device that was taken off a name. Their tickets and signatures are worth nothing.
+// TestWhoMayNotUseANameIsPutOut covers a blocked user, a guest whose name gets registered, and a removed device.
+// Every router and shard must disconnect them within 10 s, and reject their tickets and signatures.
 func TestWhoMayNotUseANameIsPutOut(t *testing.T) {
 	t.Parallel()
 	dir, public := t.TempDir(), freeAddr(t)
@@ -59,7 +59,7 @@ func TestWhoMayNotUseANameIsPutOut(t *testing.T) {
 			t.Errorf("%s is answered %+v, want %s", what, answer, code)
 		}
 	}
-	tickets, open := map[string]string{}, map[*comms.Conn]string{} // code with which each connection must end
+	tickets, open := map[string]string{}, map[*comms.Conn]string{} // expected goodbye code of each connection
 	for user, hello := range map[string]comms.Hello{"eve": {User: "eve", Claim: true}, "fay": {User: "fay", Claim: true, Device: "laptop"}, "dora": {User: "dora"}} {
 		change, code := sign, comms.CodeNameTaken
 		switch user {
@@ -71,7 +71,7 @@ func TestWhoMayNotUseANameIsPutOut(t *testing.T) {
 		for _, router := range []string{inner, public} {
 			var conn *comms.Conn
 			var welcome comms.Welcome
-			await(t, "decision about "+user, func() bool { // if there is none within three seconds, the client is a guest
+			await(t, "decision about "+user, func() bool { // After three seconds without a decision, the client is a guest.
 				var answer comms.Event
 				conn, answer = sayHello(t, router, true, hello, change)
 				var ok bool
@@ -100,7 +100,7 @@ func TestWhoMayNotUseANameIsPutOut(t *testing.T) {
 	for _, words := range [][]string{{"block", "eve"}, {"remove", "fay", "laptop"}} {
 		await(t, fmt.Sprint(words), func() bool {
 			_, problem, code := px(append([]string{"people", "--router", inner, "--data", dir}, words...)...)
-			return code == 0 || strings.Contains(problem, "no device") // the answer before was lost
+			return code == 0 || strings.Contains(problem, "no device") // An earlier response was lost.
 		})
 	}
 	connectWithKey(t, "dora", newKey(t), inner)
@@ -131,9 +131,8 @@ func TestWhoMayNotUseANameIsPutOut(t *testing.T) {
 	refused("a blocked person", inner, true, comms.Hello{User: "eve", Claim: true}, sign, comms.CodeNameBlocked)
 }
 
-// TestOneOfTwoGetsANameWhileItsOwnerDies: two people claim it at the same moment through different
-// routers, while the shards that could decide are killed in turn and come back. With PX_LONG=1 a thousand
-// times.
+// TestOneOfTwoGetsANameWhileItsOwnerDies has two users register the same name through different routers, while the
+// shards are killed and restarted in turn. PX_LONG=1 uses a thousand names.
 func TestOneOfTwoGetsANameWhileItsOwnerDies(t *testing.T) {
 	t.Parallel()
 	names := 40
@@ -150,9 +149,9 @@ func TestOneOfTwoGetsANameWhileItsOwnerDies(t *testing.T) {
 			switch {
 			case errors.As(err, &refused) && refused.Code == comms.CodeNameTaken:
 				return false
-			case t.Context().Err() != nil: // the test has failed elsewhere
+			case t.Context().Err() != nil: // The test has failed elsewhere.
 				return false
-			case err != nil: // the router could not say
+			case err != nil: // The router got no decision.
 				t.Logf("%s: %v", user, err)
 				continue
 			}
@@ -165,7 +164,7 @@ func TestOneOfTwoGetsANameWhileItsOwnerDies(t *testing.T) {
 	}
 	var next, killed atomic.Int64
 	var wg sync.WaitGroup
-	t.Cleanup(wg.Wait) // a test that logs after its end would end all others
+	t.Cleanup(wg.Wait) // Logging after the test has ended would panic.
 	for range 4 {
 		wg.Go(func() {
 			for n := next.Add(1); t.Context().Err() == nil && (n <= int64(names) || killed.Load() < 4); n = next.Add(1) {
@@ -178,13 +177,13 @@ func TestOneOfTwoGetsANameWhileItsOwnerDies(t *testing.T) {
 				if owns[0] == owns[1] {
 					t.Errorf("%s belongs to both: %t", user, owns[0])
 				}
-				for i := range keys { // later, and through the other router
+				for i := range keys { // later, through the other router
 					if own := claim(user, keys[i], routers[1-i]); own != owns[i] {
 						t.Errorf("%s changes hands: %t, then %t", user, owns[i], own)
 					}
 				}
 				if !long {
-					pass(t.Context(), 200*time.Millisecond) // so that the names are spread over the deaths
+					pass(t.Context(), 200*time.Millisecond) // spreads the registrations over the kills
 				}
 			}
 		})
@@ -198,7 +197,7 @@ func TestOneOfTwoGetsANameWhileItsOwnerDies(t *testing.T) {
 		select {
 		case <-done:
 			running = false
-		case <-time.After(500 * time.Millisecond): // for claims without a dead shard, and moves
+		case <-time.After(500 * time.Millisecond): // allows registrations and moves while all shards run
 		}
 	}
 	t.Logf("%d names, %d shards killed", next.Load(), killed.Load())

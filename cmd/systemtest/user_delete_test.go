@@ -16,8 +16,8 @@ import (
 	"positivity-exchange/shard/roomlog/sqlitelog"
 )
 
-// TestNothingIsLeftOfWhoIsDeleted, in any file of the cluster: neither texts nor keys, nor what a computer was called. Ada asks
-// for it, and an operator does it. With PX_LONG=1 the shards erase the files by themselves, which takes minutes.
+// TestNothingIsLeftOfWhoIsDeleted looks for texts, keys and device names. Ada requests the deletion, and an operator
+// performs it. With PX_LONG=1 the shards erase the files themselves, which takes minutes.
 func TestNothingIsLeftOfWhoIsDeleted(t *testing.T) {
 	t.Run("SQLite", func(t *testing.T) {
 		t.Parallel()
@@ -37,15 +37,15 @@ func TestNothingIsLeftOfWhoIsDeleted(t *testing.T) {
 		eraseFiles(t, []*process{shard, router}, func() (roomlog.Log, error) {
 			return jetstreamlog.Open(jetstreamlog.Options{URL: a.log, Cluster: "px", Partitions: membership.Partitions})
 		})
-		checkErased(t, key, server.Config.Dir, filepath.Dir(t.TempDir())) // the latter has all that the test has made
+		checkErased(t, key, server.Config.Dir, filepath.Dir(t.TempDir())) // The second holds all of the test's directories.
 	})
 }
 
-// adas begins all texts of Ada's, and the name of her computer.
+// adas is the prefix of all of Ada's texts and of her device name.
 const adas = "secret-of-ada"
 
-// deleteAda has Ada do what px stores, and deletes her with the secret and the rooms that the flags name. It returns her
-// public key.
+// deleteAda has Ada create every kind of stored data, and deletes her account. The flags select the secret and the
+// storage. It returns her public key.
 func deleteAda(t *testing.T, router string, secret ...string) (key string) {
 	t.Helper()
 	own := newKey(t)
@@ -91,7 +91,7 @@ func deleteAda(t *testing.T, router string, secret ...string) (key string) {
 	must(ada.ChangeName(ctx, comms.ChangeName{User: "ada", Do: comms.LeaveName}))
 	people("ada  1 key, asks to be deleted since 20", append(secret, "list")...)
 	people("ada is deleted", append(secret, "delete", "ada")...)
-	people("ada is deleted", append(secret, "delete", "ada")...) // as after an interruption
+	people("ada is deleted", append(secret, "delete", "ada")...) // a retry, as after an interruption
 	await(t, "the end of ada's session", func() bool { return ada.Join(ctx, "tea", nil) != nil })
 	if _, err := client.Connect(ctx, client.Options{Routers: []string{router}, User: "ada", Key: own}); err == nil || !strings.Contains(err.Error(), "nobody gets it again") {
 		t.Errorf("ada comes again: %v", err)
@@ -107,8 +107,8 @@ func deleteAda(t *testing.T, router string, secret ...string) (key string) {
 	return comms.PublicKey(own)
 }
 
-// eraseFiles has what is deleted leave the files. Unless the test may take long, it ends the processes, and does what a shard
-// does once its rooms are quiet.
+// eraseFiles stops the processes and erases deleted data, as a shard does once its rooms are idle. In long tests it
+// leaves that to the shards.
 func eraseFiles(t *testing.T, members []*process, open func() (roomlog.Log, error)) {
 	t.Helper()
 	if long {
@@ -139,8 +139,8 @@ func eraseFiles(t *testing.T, members []*process, open func() (roomlog.Log, erro
 	}
 }
 
-// checkErased waits until no file below the directories has something of Ada's. Other programs look into the files: a process
-// that closes a file of SQLite's loses its locks on it.
+// checkErased waits until no file in the directories contains Ada's data. It searches with grep, because a process
+// that closes an SQLite file loses its locks on it.
 func checkErased(t *testing.T, key string, dirs ...string) {
 	t.Helper()
 	if out, err := exec.Command("grep", append([]string{"-raF", "yes, ada"}, dirs...)...).Output(); err != nil || len(out) == 0 {

@@ -10,7 +10,7 @@ import (
 	"positivity-exchange/shard/roomlog/sqlitelog"
 )
 
-// firstData returns a data directory as the first release makes it.
+// firstData returns a data directory in the first release's format.
 func firstData(t testing.TB) (dir string) {
 	t.Helper()
 	dir = t.TempDir()
@@ -20,8 +20,8 @@ func firstData(t testing.TB) (dir string) {
 	return dir
 }
 
-// TestAMemberOfTheReleaseIsNamed also if it has started while names were turned on: it does not know
-// who is banned.
+// TestAMemberOfTheReleaseIsNamed covers a node of the first release, even one that started while accounts were being
+// enabled. Such a node does not enforce bans.
 func TestAMemberOfTheReleaseIsNamed(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -39,8 +39,7 @@ func TestAMemberOfTheReleaseIsNamed(t *testing.T) {
 	}
 }
 
-// TestNamesAreKeptFromTheFirstMoment: a name that is claimed before the routers have read that there
-// are names belongs to who has claimed it.
+// TestNamesAreKeptFromTheFirstMoment registers before the routers have noticed the change.
 func TestNamesAreKeptFromTheFirstMoment(t *testing.T) {
 	t.Parallel()
 	dir, home := firstData(t), t.TempDir()
@@ -55,7 +54,7 @@ func TestNamesAreKeptFromTheFirstMoment(t *testing.T) {
 	for _, command := range []string{"claim", "device"} {
 		var out string
 		var code int
-		await(t, "decision about ada", func() bool { // a router waits three seconds for it
+		await(t, "decision about ada", func() bool { // A router only waits three seconds for the decision.
 			out, code = pxAt(home, "people", "--router", router, command, "ada")
 			return !strings.Contains(out, "gives no name just now")
 		})
@@ -65,7 +64,7 @@ func TestNamesAreKeptFromTheFirstMoment(t *testing.T) {
 	}
 }
 
-// TestReservedNamesAreNamed by px people on, and nobody can use them from then on.
+// TestReservedNamesAreNamed also checks that those names are rejected afterwards.
 func TestReservedNamesAreNamed(t *testing.T) {
 	t.Parallel()
 	dir := firstData(t)

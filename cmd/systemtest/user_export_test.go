@@ -8,8 +8,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestPeopleReadWhatPxKnowsOfThem, and nothing of what others have said or decided. Paula has the key of her name; operators
-// have the secret.
+// TestPeopleReadWhatPxKnowsOfThem exports with the user's key and with the secret. Other users' messages and settings
+// must be absent.
 func TestPeopleReadWhatPxKnowsOfThem(t *testing.T) {
 	c, home := shared(t), t.TempDir()
 	t.Parallel()

@@ -9,8 +9,8 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// TestPeopleMoveWithTheirRooms: who exports a cluster and imports it elsewhere, with its secret, has
-// everybody's name, roles and private rooms there. With PX_LONG=1 it is tried without NATS, too.
+// TestPeopleMoveWithTheirRooms imports a cluster elsewhere with its secret, including private rooms. PX_LONG=1 also
+// imports into SQLite.
 func TestPeopleMoveWithTheirRooms(t *testing.T) {
 	t.Parallel()
 	dir, addr := t.TempDir(), freeAddr(t)

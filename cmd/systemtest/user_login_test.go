@@ -17,10 +17,10 @@ import (
 	"positivity-exchange/comms/tlsconn/testcert"
 )
 
-// connectWithKey connects a client that has a key for its name, and claims the name.
+// connectWithKey connects a client with a key, and registers its name.
 func connectWithKey(t *testing.T, user string, key ed25519.PrivateKey, routers ...string) (s *client.Session) {
 	t.Helper()
-	await(t, user+" with a name", func() bool { // a router waits three seconds for the decision, and a busy machine takes longer for the first one
+	await(t, user+" with a name", func() bool { // A router waits three seconds for the decision; the first can take longer.
 		var err error
 		if s, err = client.Connect(t.Context(), client.Options{Routers: routers, User: user, Key: key, Claim: true}); err != nil {
 			t.Log(err)
@@ -44,7 +44,7 @@ func newKey(t *testing.T) ed25519.PrivateKey {
 	return key
 }
 
-// keyFile writes a key as px takes it with --key.
+// keyFile writes a key in the format of --key, and returns the path.
 func keyFile(t *testing.T, key ed25519.PrivateKey) string {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "key")
@@ -54,7 +54,7 @@ func keyFile(t *testing.T, key ed25519.PrivateKey) string {
 	return file
 }
 
-// startProxy runs a proxy that ends TLS, until the test ends. It returns the proxy's address.
+// startProxy runs a TLS-terminating proxy until the test ends, and returns its address.
 func startProxy(t *testing.T, files testcert.Files, target func() string) string {
 	t.Helper()
 	certificate, err := tls.LoadX509KeyPair(files.Cert, files.Key)
@@ -70,7 +70,7 @@ func startProxy(t *testing.T, files testcert.Files, target func() string) string
 	return ln.Addr().String()
 }
 
-// TestKeysBehindAProxyThatEndsTLS: the router takes logins with a key only if it was told of the proxy.
+// TestKeysBehindAProxyThatEndsTLS checks that the router only accepts such logins with --behind-proxy.
 func TestKeysBehindAProxyThatEndsTLS(t *testing.T) {
 	t.Parallel()
 	secure, key := newSecured(t), newKey(t)
@@ -95,7 +95,7 @@ func TestKeysBehindAProxyThatEndsTLS(t *testing.T) {
 		t.Errorf("ada joins: %v; her name is hers: %t", err, ada.Own())
 	}
 	options.TLS = options.TLS.Clone()
-	options.TLS.Renegotiation = tls.RenegotiateOnceAsClient // then Go gives no binding, as with an old proxy's TLS 1.2
+	options.TLS.Renegotiation = tls.RenegotiateOnceAsClient // disables channel binding, like an old TLS 1.2 proxy
 	unbound, err := client.Connect(t.Context(), options)
 	if err != nil || !unbound.Own() {
 		t.Fatalf("over TLS without a binding: %v", err)

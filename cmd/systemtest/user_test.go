@@ -15,7 +15,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// pxAt runs a command as somebody whose files are below home. The output is as that of px.
+// pxAt runs a command with the given home directory, and returns its combined output without notices about waiting.
 func pxAt(home string, args ...string) (out string, code int) {
 	cmd := exec.Command(pxBinary(), args...)
 	cmd.Env = append(os.Environ(), "HOME="+home, "XDG_STATE_HOME="+home)
@@ -25,7 +25,7 @@ func pxAt(home string, args ...string) (out string, code int) {
 	return saysWaiting.ReplaceAllString(both.String(), ""), cmd.ProcessState.ExitCode()
 }
 
-// TestANameIsOnesOwn: willa claims hers. From then on others cannot use it, also those who did.
+// TestANameIsOnesOwn checks that others cannot use the name, including guests who already did.
 func TestANameIsOnesOwn(t *testing.T) {
 	c, willa, eve := shared(t, "owned"), t.TempDir(), t.TempDir()
 	t.Parallel()
@@ -42,7 +42,7 @@ func TestANameIsOnesOwn(t *testing.T) {
 		t.Fatal(err)
 	}
 	step(willa, 0, "your own", "people", "--router", router, "claim", "willa")
-	for e := range guest.Events() { // until the name is refused to the guest
+	for e := range guest.Events() { // until the guest is rejected
 		if link, ok := e.(client.RouterLink); ok {
 			var refused *client.RefusedError
 			if errors.As(link.Err, &refused) && refused.Code == comms.CodeNameTaken {
@@ -81,7 +81,6 @@ func TestANameIsOnesOwn(t *testing.T) {
 	step(eve, 0, "deploy-bot kept for programs without a key", operator("list")...)
 }
 
-// TestAClaimNeedsNoOtherFile than the key: one that is damaged does not make it fail.
 func TestAClaimNeedsNoOtherFile(t *testing.T) {
 	router, home := shared(t).router, t.TempDir()
 	t.Parallel()
@@ -95,8 +94,8 @@ func TestAClaimNeedsNoOtherFile(t *testing.T) {
 	})
 }
 
-// TestANameOnAnotherComputer: it takes a code, which is good for one computer, also if two use it at
-// the same moment through different routers. For lost keys, operators give one.
+// TestANameOnAnotherComputer has two devices use one code at the same time through different routers. It also covers
+// recovery codes from operators.
 func TestANameOnAnotherComputer(t *testing.T) {
 	c := shared(t, "computers")
 	t.Parallel()
@@ -142,7 +141,7 @@ func TestANameOnAnotherComputer(t *testing.T) {
 	}
 }
 
-// TestANameAtANewAddress of the same cluster: px says what to do, and does not use the key unasked.
+// TestANameAtANewAddress also checks that px explains how to confirm that it is the same cluster.
 func TestANameAtANewAddress(t *testing.T) {
 	c, home := shared(t, "moved"), t.TempDir()
 	t.Parallel()
@@ -163,7 +162,7 @@ func TestANameAtANewAddress(t *testing.T) {
 	}
 }
 
-// TestWhoIsBlockedIsPutOut: the commands that run end, and say why and what is stored.
+// TestWhoIsBlockedIsPutOut checks that they print the reason, and what was stored.
 func TestWhoIsBlockedIsPutOut(t *testing.T) {
 	c := shared(t, "blocked")
 	t.Parallel()
@@ -173,7 +172,7 @@ func TestWhoIsBlockedIsPutOut(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer in.Close()
-	defer input.Close() // not before: the input does not end
+	defer input.Close() // Not earlier: the input must stay open.
 	start := func(args ...string) (*process, <-chan string) {
 		cmd := exec.Command(pxBinary(), append(args, "--router", router)...)
 		cmd.Stdin = in

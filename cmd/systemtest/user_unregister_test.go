@@ -9,8 +9,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestANameIsUsedOrGivenBack, and never both: while its owner's first message is on its way, the owner gives it back
-// over two connections at once. Whoever claims it next inherits no word.
+// TestANameIsUsedOrGivenBack unregisters twice concurrently while the first message is in flight. Only one of the two
+// operations may succeed, so that the name's next owner inherits no messages.
 func TestANameIsUsedOrGivenBack(t *testing.T) {
 	router := shared(t, "given-back").router
 	t.Parallel()

@@ -7,8 +7,7 @@ import (
 	"testing"
 )
 
-// TestVersion is told however it is asked for: an error may say that a newer px is
-// needed.
+// TestVersion covers every way to ask, because errors may tell users that they need a newer px.
 func TestVersion(t *testing.T) {
 	t.Parallel()
 	out, errs, code := px("version")

@@ -15,17 +15,17 @@ import (
 	"positivity-exchange/comms"
 )
 
-// tools is a cluster of a test's own, where tools post to one room.
+// tools is a private cluster with a webhook for one room.
 type tools struct {
 	t       testing.TB
 	dir     string
 	room    string
 	shards  []*process
 	routers []*process
-	secret  string // of the hook alerts
+	secret  string // token of the webhook "alerts"
 }
 
-// startTools starts shards, and routers that tools reach.
+// startTools starts shards, and routers that accept webhooks.
 func startTools(t testing.TB, shards, routers int) *tools {
 	c := &tools{t: t, dir: t.TempDir(), room: "go"}
 	for i := range shards {
@@ -43,10 +43,10 @@ func startToolRouter(t testing.TB, dir, hooks string) *process {
 	return start(t, "router", "--data", dir, "--listen", "127.0.0.1:0", "--http=", "--gossip", "127.0.0.1:0", "--hooks", hooks)
 }
 
-// url returns where tools post at a router.
+// url returns the webhook URL at a router.
 func (c *tools) url(router int) string { return c.routers[router].addr("hooks") + "/hook/" + c.secret }
 
-// said returns what the hook has said, as it stands in the room.
+// said returns the current texts of the webhook's messages.
 func (c *tools) said() (texts []string) {
 	c.t.Helper()
 	s := connectTo(c.t, "", c.routers[len(c.routers)-1].addr("client"))
@@ -68,7 +68,7 @@ func (c *tools) said() (texts []string) {
 	}
 }
 
-// makeHook returns the address at which tools post into a room under a name.
+// makeHook creates a webhook for a name and room, and returns its URL.
 func makeHook(t testing.TB, router *process, dir, name, room string) string {
 	t.Helper()
 	out, errs, code := px("hook", "--router", router.addr("client"), "--data", dir, name, room)
@@ -78,7 +78,7 @@ func makeHook(t testing.TB, router *process, dir, name, room string) string {
 	return strings.TrimSpace(out)
 }
 
-// post posts as tools do that repeat what came too late, as on a busy machine. headers are in pairs.
+// post posts to a webhook, and retries on status 503, which a busy machine can cause. headers are name-value pairs.
 func post(t testing.TB, url, body string, headers ...string) (status int, answer string) {
 	t.Helper()
 	for ctx := patient(t); ; pass(ctx, 100*time.Millisecond) {
@@ -110,7 +110,7 @@ func postOnce(t testing.TB, url, body string, headers ...string) (status int, an
 	return res.StatusCode, string(text)
 }
 
-// TestPostsDuringADrainAndAKill: a tool that never repeats loses nothing while the shards of its room end.
+// TestPostsDuringADrainAndAKill checks that a sender that never retries loses nothing while the room's shards stop.
 func TestPostsDuringADrainAndAKill(t *testing.T) {
 	t.Parallel()
 	posts := 300
@@ -171,7 +171,7 @@ func TestPostsDuringADrainAndAKill(t *testing.T) {
 	}
 }
 
-// alert is what Alertmanager posts of a group of alerts, each of which fires or not.
+// alert returns Alertmanager's payload for a group of alerts, each firing or resolved.
 func alert(group string, fires ...bool) string {
 	var alerts []string
 	all := "resolved"
@@ -185,8 +185,8 @@ func alert(group string, fires ...bool) string {
 	return fmt.Sprintf(`{"version":"4","groupKey":"{}:{alertname=%s}","status":%q,"receiver":"px","externalURL":"http://am","commonLabels":{"alertname":%q},"alerts":[%s]}`, group, all, group, strings.Join(alerts, ","))
 }
 
-// TestTwoRoutersForTools: what comes to both is stored once. A group of alerts has one message, which is edited through any
-// router until all is well, and says who takes care.
+// TestTwoRoutersForTools checks that a delivery to both routers is stored once. An alert group has one message, which
+// any router edits until it is resolved, and which shows who is handling it.
 func TestTwoRoutersForTools(t *testing.T) {
 	t.Parallel()
 	c := startTools(t, 2, 2)
@@ -246,11 +246,11 @@ func TestTwoRoutersForTools(t *testing.T) {
 	c.routers[0].kill()
 	c.shards[0].kill()
 	c.routers[0] = startToolRouter(t, c.dir, "127.0.0.1:0")
-	tell(0, true, false) // nothing new
+	tell(0, true, false) // no change
 	tell(0, false, false)
 	shows("✅ *Disk* · 2 alerts")
 	tell(1, false, false)
-	tell(1, true, true) // they began when the last ones did
+	tell(1, true, true) // same start time as the previous alerts
 	shows("✅", "🔥")
 	again := awaitEvent(t, ada, func(m client.Message) bool { return m.Seq > line.Seq && strings.HasPrefix(m.Content, "🔥") })
 	if _, errs, code := px("delete", "--router", c.routers[0].addr("client"), "--data", c.dir, c.room, fmt.Sprint(again.Seq)); code != 0 {
@@ -260,7 +260,7 @@ func TestTwoRoutersForTools(t *testing.T) {
 	tell(0, true, false)
 	shows("✅", comms.DeletedWords, "🔥")
 
-	// The room removes all of that. What tools say then is new.
+	// Retention removes all of that, so later deliveries are new messages.
 	carl := connectWithKey(t, "carl", newKey(t), c.routers[0].addr("client"))
 	if _, errs, code := px("room", "--router", c.routers[0].addr("client"), "--data", c.dir, c.room, "owner", "carl"); code != 0 {
 		t.Fatal(errs)
@@ -276,7 +276,7 @@ func TestTwoRoutersForTools(t *testing.T) {
 	}
 }
 
-// TestManyAlertsEndAtOnce: more than a person may edit in a minute.
+// TestManyAlertsEndAtOnce needs more edits than a user may make in a minute.
 func TestManyAlertsEndAtOnce(t *testing.T) {
 	both := shared(t, "disks")
 	t.Parallel()
@@ -297,7 +297,7 @@ func TestManyAlertsEndAtOnce(t *testing.T) {
 	}
 }
 
-// TestAnswersToTools: tools take the answer for a success or not, repeat what they sent or not.
+// TestAnswersToTools checks status codes and bodies, from which senders decide whether to retry.
 func TestAnswersToTools(t *testing.T) {
 	c := shared(t, "builds", "locked")
 	t.Parallel()

@@ -14,8 +14,8 @@ import (
 	"time"
 )
 
-// TestNothingIsRefusedWhileTheRouterRestarts: the test holds the port, as systemd does. A tool that never repeats posts
-// on, and another one follows the room.
+// TestNothingIsRefusedWhileTheRouterRestarts holds the listening socket, as systemd does. One client posts without
+// retries, and another follows the room.
 func TestNothingIsRefusedWhileTheRouterRestarts(t *testing.T) {
 	t.Parallel()
 	c := startTools(t, 1, 1)
@@ -70,8 +70,8 @@ func TestNothingIsRefusedWhileTheRouterRestarts(t *testing.T) {
 	}
 }
 
-// TestASenderThatHangsUp: what it has said is stored all the same. If it sends that again, this is the same message; after
-// an answer, it is another one.
+// TestASenderThatHangsUp checks that a post is stored even if its sender disconnects. Sending it again is a retry,
+// but after a response the same text is a new message.
 func TestASenderThatHangsUp(t *testing.T) {
 	t.Parallel()
 	c := startTools(t, 1, 1)

@@ -9,17 +9,17 @@ import (
 	"testing"
 )
 
-// TestHooks are made by operators and by the owner of a name, listed among its devices, and taken back.
+// TestHooks covers both operators and the account's owner.
 func TestHooks(t *testing.T) {
 	c, home := shared(t, "alarms"), t.TempDir()
 	t.Parallel()
 	step := func(router, want string, code int, args ...string) (out string) {
 		t.Helper()
 		args = append([]string{args[0], "--router", router}, args[1:]...)
-		await(t, "answer to px "+strings.Join(args, " "), func() bool { // a busy machine may have nobody who decides about names for a while
+		await(t, "answer to px "+strings.Join(args, " "), func() bool { // On a busy machine, the accounts may briefly have no owner.
 			var got int
 			out, got = pxAt(home, args...)
-			if got != code && regexp.MustCompile("just now|try again|only operators").MatchString(out) { // the router may not know yet who is one
+			if got != code && regexp.MustCompile("just now|try again|only operators").MatchString(out) { // The router may not know the new operator yet.
 				return false
 			}
 			if got != code || !strings.Contains(out, want) {
@@ -65,7 +65,7 @@ func TestHooks(t *testing.T) {
 	}
 }
 
-// request sends a request of a tool, perhaps with a secret, and returns the answer.
+// request sends an HTTP request, with secret as its bearer token unless it is empty, and returns the response.
 func request(t *testing.T, method, address, secret, text string) (status int, answer string) {
 	t.Helper()
 	req, err := http.NewRequestWithContext(t.Context(), method, address, strings.NewReader(text))

@@ -10,7 +10,6 @@ import (
 	"positivity-exchange/membership"
 )
 
-// TestARouterThatHangs takes no time from the next one.
 func TestARouterThatHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		asked := false

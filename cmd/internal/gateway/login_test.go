@@ -2,7 +2,7 @@ package gateway
 
 import "testing"
 
-// TestAKeyThatNobodyHasProven counts for the name whose owner has let it in, and for no other: it may be anybody's.
+// TestAKeyThatNobodyHasProven matters because such a key could be anyone's: only a device code has admitted it.
 func TestAKeyThatNobodyHasProven(t *testing.T) {
 	offered, proven := User{Name: "ada", Key: "K"}, User{Name: "ada", Key: "K", Proven: true}
 	for _, c := range []struct {

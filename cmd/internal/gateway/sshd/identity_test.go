@@ -16,15 +16,15 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestWhichKeysLetSomebodyIn, and who is asked for a code.
+// TestWhichKeysLetSomebodyIn checks which offered key is accepted, and who is asked for a device code.
 func TestWhichKeysLetSomebodyIn(t *testing.T) {
 	key := func(id string) sshKey { return sshKey{id: id, fingerprint: "rsa " + id} }
 	free, adas, lost := comms.KeyList{}, comms.KeyList{Claimed: true, Keys: []string{"A", "B"}}, comms.KeyList{Claimed: true}
 	for name, c := range map[string]struct {
 		known  comms.KeyList
 		offers []string
-		in     string // the first key that lets the person in; empty: none does
-		code   bool   // the person is asked for one
+		in     string // the first key that is accepted; empty: none
+		code   bool   // the user is asked for a device code
 	}{
 		"a free name, and a key":              {free, []string{"C", "D"}, "C", false},
 		"a free name, and no key":             {free, nil, "", false},
@@ -59,7 +59,7 @@ func TestWhichKeysLetSomebodyIn(t *testing.T) {
 	}
 }
 
-// TestKeysOfAllKinds become keys of a name, each another one. Certificates do not.
+// TestKeysOfAllKinds also checks that certificates are rejected.
 func TestKeysOfAllKinds(t *testing.T) {
 	ed, private, err := ed25519.GenerateKey(nil)
 	if err != nil {
@@ -81,7 +81,7 @@ func TestKeysOfAllKinds(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	seen := map[string]bool{comms.PublicKey(private): true} // a key of px's own client is another one
+	seen := map[string]bool{comms.PublicKey(private): true} // the ID must differ from that of a native client's key
 	for kind, public := range map[string]any{"ed25519": ed, "rsa": &r.PublicKey, "ecdsa": &ec.PublicKey, "sk": hardware} {
 		key, isSSH := public.(ssh.PublicKey)
 		if !isSSH {
@@ -104,7 +104,6 @@ func TestKeysOfAllKinds(t *testing.T) {
 	}
 }
 
-// TestTheHostKeyIsSealed: only who has the secret can open it.
 func TestTheHostKeyIsSealed(t *testing.T) {
 	seed := make([]byte, ed25519.SeedSize)
 	sealed := seal([]byte("secret"), seed)
@@ -118,7 +117,7 @@ func TestTheHostKeyIsSealed(t *testing.T) {
 	}
 }
 
-// TestAConnectionIsForOneName: it tells of no other whether it belongs to somebody.
+// TestAConnectionIsForOneName guards against enumerating accounts over one connection.
 func TestAConnectionIsForOneName(t *testing.T) {
 	l := &login{attempt: &authAttempt{name: "ada"}}
 	if a, err := l.lookup("ada"); err != nil || a != l.attempt {
