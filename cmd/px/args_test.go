@@ -9,7 +9,7 @@ import (
 	"positivity-exchange/cmd/internal/cmdline"
 )
 
-func TestFlagsMayStandBehindArguments(t *testing.T) {
+func TestFlagsMayFollowArguments(t *testing.T) {
 	for in, want := range map[string]string{
 		"px":                                         "px",
 		"px where tea --json":                        "px where --json tea",
@@ -41,8 +41,8 @@ func TestFlagsMayStandBehindArguments(t *testing.T) {
 	}
 }
 
-// TestCommentsAreLeftOut covers comments that zsh passes on as arguments. Free text may contain a #.
-func TestCommentsAreLeftOut(t *testing.T) {
+// TestShellCommentsAreDropped covers comments that zsh passes on as arguments. Free text may contain a #.
+func TestShellCommentsAreDropped(t *testing.T) {
 	for line, want := range map[string]string{
 		"px up # a router, and --no-client of course": "px up",
 		"px where general # s2 has it":                "px where general",

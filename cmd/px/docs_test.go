@@ -43,8 +43,8 @@ func anchors(page string) map[string]bool {
 	return names
 }
 
-// TestLinksOfPagesWork covers links to files and to headings.
-func TestLinksOfPagesWork(t *testing.T) {
+// TestDocLinksResolve covers links to files and to headings.
+func TestDocLinksResolve(t *testing.T) {
 	t.Parallel()
 	texts := pages(t)
 	for path, text := range texts {
@@ -63,7 +63,7 @@ func TestLinksOfPagesWork(t *testing.T) {
 	}
 }
 
-func TestThePageOfCommandsHasThemAll(t *testing.T) {
+func TestConfigurationDocListsEveryCommand(t *testing.T) {
 	t.Parallel()
 	page := pages(t)[filepath.Join(root, "cmd", "CONFIGURATION.md")]
 	for _, command := range newApp().Commands {
@@ -73,7 +73,7 @@ func TestThePageOfCommandsHasThemAll(t *testing.T) {
 	}
 }
 
-func TestCommandsOnPagesExist(t *testing.T) {
+func TestDocumentedCommandsAndFlagsExist(t *testing.T) {
 	t.Parallel()
 	app, found := newApp(), 0
 	for path, text := range pages(t) {

@@ -32,8 +32,8 @@ func helpOf(t *testing.T, line string) string {
 	return out.String()
 }
 
-// TestHelpTellsOneDefault guards against repeating a default that the library adds itself.
-func TestHelpTellsOneDefault(t *testing.T) {
+// TestHelpShowsOneDefaultPerFlag guards against repeating a default that the library adds itself.
+func TestHelpShowsOneDefaultPerFlag(t *testing.T) {
 	t.Parallel()
 	for _, command := range newApp().Commands {
 		for line := range strings.Lines(helpOf(t, command.Name+" --help")) {
@@ -44,16 +44,16 @@ func TestHelpTellsOneDefault(t *testing.T) {
 	}
 }
 
-// TestHelpIsGivenAnywhere includes invalid command lines.
-func TestHelpIsGivenAnywhere(t *testing.T) {
+// TestHelpFlagWorksInAnyPosition includes invalid command lines.
+func TestHelpFlagWorksInAnyPosition(t *testing.T) {
 	t.Parallel()
 	for _, line := range []string{"where --help", "where general --help", "stress fanout -h", "send -h hi", "drain --fly s1 --help", "shard --help"} {
 		helpOf(t, line)
 	}
 }
 
-// TestHelpOfPeopleHasItsWords expects each at the start of a line or after a comma.
-func TestHelpOfPeopleHasItsWords(t *testing.T) {
+// TestPeopleHelpListsEverySubcommand expects each at the start of a line or after a comma.
+func TestPeopleHelpListsEverySubcommand(t *testing.T) {
 	t.Parallel()
 	help := helpOf(t, "people --help")
 	words := slices.Collect(maps.Keys(userSubcommands))

@@ -10,8 +10,8 @@ import (
 	"positivity-exchange/cmd/internal/cmdline"
 )
 
-// TestThePagesOfTheManualSayWhatTheHelpSays also checks that table rows become tagged paragraphs.
-func TestThePagesOfTheManualSayWhatTheHelpSays(t *testing.T) {
+// TestManualPagesMatchHelp also checks that table rows become tagged paragraphs.
+func TestManualPagesMatchHelp(t *testing.T) {
 	t.Parallel()
 	pages := cmdline.ManualPages(newApp())
 	for page, want := range map[string]string{

@@ -7,7 +7,7 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-func TestStartCommandHasNoPasswords(t *testing.T) {
+func TestRestartCommandHasNoPasswords(t *testing.T) {
 	t.Setenv("PX_SECRET", "hunter2")
 	t.Setenv("PX_TALK_RATE", "7")
 	var got string

@@ -11,9 +11,9 @@ import (
 	"positivity-exchange/client"
 )
 
-// TestVisitorsRunCommands checks that commands of SSH users have their own streams and name, and cannot use the
+// TestRemoteCommandsAreIsolatedFromProcess checks that commands of SSH users have their own streams and name, and cannot use the
 // shared process's variables or files.
-func TestVisitorsRunCommands(t *testing.T) {
+func TestRemoteCommandsAreIsolatedFromProcess(t *testing.T) {
 	t.Setenv("HOME", t.TempDir())
 	router, _ := startCluster(t)
 	mustRun(t, "create", "--router", router, "ci")

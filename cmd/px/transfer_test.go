@@ -26,7 +26,7 @@ func TestTransferLine(t *testing.T) {
 	}
 }
 
-func TestProgressIsWrittenOverAndTakenAway(t *testing.T) {
+func TestProgressLineIsOverwrittenAndCleared(t *testing.T) {
 	var b bytes.Buffer
 	p := &transferProgress{ProgressLine: cmdline.ProgressLine{Out: &b, OnTerminal: true}}
 	p.show(1, 2)

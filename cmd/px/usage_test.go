@@ -11,9 +11,9 @@ import (
 	"positivity-exchange/cmd/internal/cmdline"
 )
 
-// TestWrongUsage runs the commands in this process, which is faster than starting px, because they fail before doing
+// TestUsageErrors runs the commands in this process, which is faster than starting px, because they fail before doing
 // anything. It redirects standard output, so it is not parallel.
-func TestWrongUsage(t *testing.T) {
+func TestUsageErrors(t *testing.T) {
 	dir := t.TempDir()
 	printed, err := os.Create(filepath.Join(dir, "printed"))
 	if err != nil {

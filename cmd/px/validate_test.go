@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestRightValuesAreTaken(t *testing.T) {
+func TestValidFlagValuesAreAccepted(t *testing.T) {
 	for _, c := range []string{
 		"listen 127.0.0.1:0", "listen :8080", "listen [::1]:0", "http localhost:http", "gossip 0.0.0.0:7946", "gossip ",
 		"advertise 10.0.0.1", "advertise chat.example.org:7000", "advertise ::1", "advertise fe80::1%eth0", "advertise ",
@@ -19,8 +19,8 @@ func TestRightValuesAreTaken(t *testing.T) {
 	}
 }
 
-// TestWrongValuesAreErrorsOfUsage covers values that a node would otherwise only reject later.
-func TestWrongValuesAreErrorsOfUsage(t *testing.T) {
+// TestInvalidFlagValuesAreRejected covers values that a node would otherwise only reject later.
+func TestInvalidFlagValuesAreRejected(t *testing.T) {
 	for _, c := range []string{
 		"join s1:http", "join s1:0", "join ::zz", "join [s1", "join a/b", "advertise [::1]", "advertise a:b:c", "name S 1", "sync maybe",
 		"log nats://", "log nats://a/b", "log nats://a,,b", "log a,nats://b", "data ",

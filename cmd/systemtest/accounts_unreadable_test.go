@@ -19,9 +19,9 @@ import (
 	"positivity-exchange/membership"
 )
 
-// TestNamesThatCannotBeRead checks that no login succeeds, registered or not, if the accounts cannot be read at
+// TestUnreadableAccountsRejectAllLogins checks that no login succeeds, registered or not, if the accounts cannot be read at
 // startup. The cluster reports why, and recovers once the storage is repaired.
-func TestNamesThatCannotBeRead(t *testing.T) {
+func TestUnreadableAccountsRejectAllLogins(t *testing.T) {
 	t.Parallel()
 	dir, key := t.TempDir(), newKey(t)
 	shard, router := startShard(t, dir, "s1"), startRouter(t, dir)

@@ -25,9 +25,9 @@ func onlyShard(addr string) []comms.Event {
 	return []comms.Event{comms.StatusReport{Members: []comms.MemberStatus{{Name: "s1", Role: "shard", State: "active", Client: addr}}}}
 }
 
-// TestAShardThatHangsUpHasDoneNothing covers a shard that says goodbye without running the command. Shards do that to
+// TestAdminCommandRetriesAfterShardDisconnects covers a shard that says goodbye without running the command. Shards do that to
 // the oldest of too many connections, and to all connections at shutdown.
-func TestAShardThatHangsUpHasDoneNothing(t *testing.T) {
+func TestAdminCommandRetriesAfterShardDisconnects(t *testing.T) {
 	t.Parallel()
 	var asked atomic.Int32
 	addr := fakeServer(t, func(addr string, command comms.Command) []comms.Event {

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestAFrozenShardHoldsUpNoOperator checks that the command retries until another shard owns the room.
-func TestAFrozenShardHoldsUpNoOperator(t *testing.T) {
+// TestAdminCommandRetriesPastFrozenShard checks that the command retries until another shard owns the room.
+func TestAdminCommandRetriesPastFrozenShard(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	shards := map[string]*process{"s1": startShard(t, dir, "s1"), "s2": startShard(t, dir, "s2")}

@@ -17,8 +17,8 @@ func wantShards(t *testing.T, n int) string {
 	return strings.Replace(wanted, `"3"`, fmt.Sprintf(`"%d"`, n), 1)
 }
 
-// TestAlertsOfMembersThatRefuseToStart simulates a failed upgrade: nodes shut down cleanly, then refuse to start.
-func TestAlertsOfMembersThatRefuseToStart(t *testing.T) {
+// TestAlertsOfNodesThatFailToRestart simulates a failed upgrade: nodes shut down cleanly, then refuse to start.
+func TestAlertsOfNodesThatFailToRestart(t *testing.T) {
 	takesLong(t)
 	needsPromtool(t)
 	t.Parallel()
@@ -56,9 +56,9 @@ func TestAlertsOfMembersThatRefuseToStart(t *testing.T) {
 	awaitAlerts(t, now, "PxAllRoutersDown")
 }
 
-// TestAlertOfAMemberThatStartsAgainAndAgain checks that five restarts fire the alert even though the node is up at
+// TestAlertsOfRestartLoop checks that five restarts fire the alert even though the node is up at
 // every scrape, and that four do not.
-func TestAlertOfAMemberThatStartsAgainAndAgain(t *testing.T) {
+func TestAlertsOfRestartLoop(t *testing.T) {
 	takesLong(t)
 	needsPromtool(t)
 	t.Parallel()

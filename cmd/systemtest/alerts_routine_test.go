@@ -24,9 +24,9 @@ func checkCalm(t *testing.T, scrapes recording) {
 	}
 }
 
-// TestNoAlertInARoutineWhichTheDashboardShows runs one round without pauses. The replay has a scrape right after each
+// TestRoutineFillsDashboardWithoutAlerts runs one round without pauses. The replay has a scrape right after each
 // step, then a minute of the settled cluster, and finally the end state for as long as any alert can be pending.
-func TestNoAlertInARoutineWhichTheDashboardShows(t *testing.T) {
+func TestRoutineFillsDashboardWithoutAlerts(t *testing.T) {
 	needsPromtool(t)
 	t.Parallel()
 	r := startRoutine(t)

@@ -16,8 +16,8 @@ import (
 	"positivity-exchange/membership"
 )
 
-// TestAlertOfAStoreThatRefuses blocks writes by leaving a transaction open in a room's file.
-func TestAlertOfAStoreThatRefuses(t *testing.T) {
+// TestAlertWhenStorageRejectsWrites blocks writes by leaving a transaction open in a room's file.
+func TestAlertWhenStorageRejectsWrites(t *testing.T) {
 	needsPromtool(t)
 	t.Parallel()
 	dir := t.TempDir()
@@ -38,9 +38,9 @@ func TestAlertOfAStoreThatRefuses(t *testing.T) {
 	seesAlerts(t, router, "PxStoreFails")
 }
 
-// TestAlertOfSQLiteThatDoesNotWork uses a writable directory whose path is too long for SQLite. SQLite then fails as
+// TestAlertWhenSQLiteIsUnusable uses a writable directory whose path is too long for SQLite. SQLite then fails as
 // it does on a file system without shared memory.
-func TestAlertOfSQLiteThatDoesNotWork(t *testing.T) {
+func TestAlertWhenSQLiteIsUnusable(t *testing.T) {
 	needsPromtool(t)
 	t.Parallel()
 	dir := t.TempDir()
@@ -55,9 +55,9 @@ func TestAlertOfSQLiteThatDoesNotWork(t *testing.T) {
 	seesAlerts(t, router, "PxSQLiteFails", "PxNotReady")
 }
 
-// TestAlertOfAFaultThatChanges checks that one alert, with px's fault message, keeps firing while that message
+// TestAlertSurvivesChangingFaultText checks that one alert, with px's fault message, keeps firing while that message
 // changes and a scrape fails. A brief fault fires none.
-func TestAlertOfAFaultThatChanges(t *testing.T) {
+func TestAlertSurvivesChangingFaultText(t *testing.T) {
 	needsPromtool(t)
 	t.Parallel()
 	dir := t.TempDir()

@@ -62,9 +62,9 @@ func rowsOfAlerts(t *testing.T) map[string]string {
 
 var alertName = regexp.MustCompile(`\bPx[A-Z]\w+`)
 
-// TestAlertsAndRowsOfOperationsNameEachOther checks that every fault in OPERATIONS.md has an alert, and that every
+// TestAlertsMatchOperationsManual checks that every fault in OPERATIONS.md has an alert, and that every
 // alert has a table row.
-func TestAlertsAndRowsOfOperationsNameEachOther(t *testing.T) {
+func TestAlertsMatchOperationsManual(t *testing.T) {
 	t.Parallel()
 	rows := rowsOfAlerts(t)
 	text, err := os.ReadFile(filepath.Join(root, "cmd", "OPERATIONS.md"))
@@ -97,7 +97,7 @@ func TestAlertsAndRowsOfOperationsNameEachOther(t *testing.T) {
 	}
 }
 
-func TestEachAlertIsProvoked(t *testing.T) {
+func TestEveryAlertIsFiredByATest(t *testing.T) {
 	t.Parallel()
 	files, err := filepath.Glob("*_test.go")
 	if err != nil {
@@ -128,7 +128,7 @@ func examples(t *testing.T) (config, wanted string) {
 	return blocks[0][1], blocks[1][1]
 }
 
-func TestPrometheusTakesTheAlertsAsThePageSays(t *testing.T) {
+func TestPromtoolAcceptsAlertRulesAndExamples(t *testing.T) {
 	needsPromtool(t)
 	t.Parallel()
 	dir := t.TempDir()

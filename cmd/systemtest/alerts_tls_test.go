@@ -88,9 +88,9 @@ func TestAlertsOfCertificates(t *testing.T) {
 	seesAlerts(t, late, "PxCertificateExpires", "PxCertificateExpired", "PxNotReady")
 }
 
-// TestAlertOfACertificateThatNobodyTrusts starts a router with such a certificate. The router is also not ready,
+// TestAlertForUntrustedCertificate starts a router with such a certificate. The router is also not ready,
 // because it has no shard.
-func TestAlertOfACertificateThatNobodyTrusts(t *testing.T) {
+func TestAlertForUntrustedCertificate(t *testing.T) {
 	needsPromtool(t)
 	t.Parallel()
 	c := newSecured(t)

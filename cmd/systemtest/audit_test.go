@@ -11,9 +11,9 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestAnOperatorWithAName checks that an operator's own key replaces the cluster secret, also for a relayed client.
+// TestOperatorAccountActsWithoutSecret checks that an operator's own key replaces the cluster secret, also for a relayed client.
 // The audit log records every action, and the rights end when the role is revoked.
-func TestAnOperatorWithAName(t *testing.T) {
+func TestOperatorAccountActsWithoutSecret(t *testing.T) {
 	c, home := shared(t, "appointed"), t.TempDir()
 	t.Parallel()
 	run := func(code int, want string, args ...string) string {
@@ -71,8 +71,8 @@ func TestAnOperatorWithAName(t *testing.T) {
 	})
 }
 
-// TestAReport checks that only the room owner receives a report, or the operators if the room has no owner.
-func TestAReport(t *testing.T) {
+// TestReportGoesToOwnerOrOperators checks that only the room owner receives a report, or the operators if the room has no owner.
+func TestReportGoesToOwnerOrOperators(t *testing.T) {
 	c := shared(t, "reported", "ownerless")
 	t.Parallel()
 	owner, operator, witness := connectWithKey(t, "ottilie", newKey(t), c.router), connectWithKey(t, "oskar", newKey(t), c.router), connectWithKey(t, "walburga", newKey(t), c.router)

@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// TestACommandIsNoDraftAfterACrash kills the client after a command. If the command came back as a draft, the next
+// TestExecutedCommandIsNotRestoredAsDraft kills the client after a command. If the command came back as a draft, the next
 // Enter would repeat it.
-func TestACommandIsNoDraftAfterACrash(t *testing.T) {
+func TestExecutedCommandIsNotRestoredAsDraft(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
 	router, w := term.alone("cal")

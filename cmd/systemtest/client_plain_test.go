@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestANameTypedForLinesIsOnesOwn(t *testing.T) {
+func TestLineModeRegistersTypedName(t *testing.T) {
 	router := shared(t, "lines").router
 	t.Parallel()
 	term := newTerminal(t)
@@ -26,7 +26,7 @@ func TestANameTypedForLinesIsOnesOwn(t *testing.T) {
 	w.ended()
 }
 
-func TestANameTypedForLinesThatNobodyMayOwn(t *testing.T) {
+func TestLineModeUsesReservedNameAsGuest(t *testing.T) {
 	t.Parallel()
 	term, c := newTerminal(t), shared(t)
 	if out, code := pxAt(t.TempDir(), "people", "--data", c.dir, "--router", c.router, "keep", "typed-bot"); code != 0 {

@@ -156,9 +156,9 @@ func TestHostileTextInARealTerminal(t *testing.T) {
 	w.ended()
 }
 
-// TestScriptsGetNoHostileText checks that a server cannot control the terminal through the human-readable output of
+// TestCommandOutputIsSanitized checks that a server cannot control the terminal through the human-readable output of
 // commands.
-func TestScriptsGetNoHostileText(t *testing.T) {
+func TestCommandOutputIsSanitized(t *testing.T) {
 	t.Parallel()
 	texts := hostileTexts()
 	router := fakeServer(t, func(user string, command comms.Command) []comms.Event {
@@ -182,8 +182,8 @@ func TestScriptsGetNoHostileText(t *testing.T) {
 	}
 }
 
-// TestARefusalDoesNotControlTheTerminal covers the server's own text for why a name cannot be registered.
-func TestARefusalDoesNotControlTheTerminal(t *testing.T) {
+// TestRegistrationErrorIsSanitized covers the server's own text for why a name cannot be registered.
+func TestRegistrationErrorIsSanitized(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
 	ln, err := net.Listen("tcp", "127.0.0.1:0")

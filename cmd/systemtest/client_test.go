@@ -41,8 +41,8 @@ func TestPlainClient(t *testing.T) {
 	}
 }
 
-// TestCommandsSayThatTheyConnect runs the commands concurrently, because each prints its notice only after a delay.
-func TestCommandsSayThatTheyConnect(t *testing.T) {
+// TestCommandsReportSlowConnection runs the commands concurrently, because each prints its notice only after a delay.
+func TestCommandsReportSlowConnection(t *testing.T) {
 	t.Parallel()
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -67,7 +67,7 @@ func TestCommandsSayThatTheyConnect(t *testing.T) {
 	}
 }
 
-func TestTheConfigurationNamesRoomsAsPeopleDo(t *testing.T) {
+func TestConfigAcceptsRoomWithHash(t *testing.T) {
 	router := shared(t, "configured").router
 	t.Parallel()
 	config := filepath.Join(t.TempDir(), "client.toml")
@@ -79,9 +79,9 @@ func TestTheConfigurationNamesRoomsAsPeopleDo(t *testing.T) {
 	}
 }
 
-// TestLinesGoOnWithoutTheFirstRoom also checks that a script fails if it names the closed room, because its input was
+// TestLineModeContinuesIfDefaultRoomIsClosed also checks that a script fails if it names the closed room, because its input was
 // meant for that room.
-func TestLinesGoOnWithoutTheFirstRoom(t *testing.T) {
+func TestLineModeContinuesIfDefaultRoomIsClosed(t *testing.T) {
 	c := shared(t, "shut", "ajar")
 	t.Parallel()
 	if _, errs, code := px("room", "--router", c.router, "--data", c.dir, "shut", "close"); code != 0 {

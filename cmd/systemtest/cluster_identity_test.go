@@ -74,9 +74,9 @@ func TestAnotherClusterAtTheSameAddress(t *testing.T) {
 	}
 }
 
-// TestTailAndSendEndWithTheirCluster starts another cluster at the same address. The commands would otherwise wait
+// TestTailAndSendExitWhenClusterIsReplaced starts another cluster at the same address. The commands would otherwise wait
 // forever.
-func TestTailAndSendEndWithTheirCluster(t *testing.T) {
+func TestTailAndSendExitWhenClusterIsReplaced(t *testing.T) {
 	t.Parallel()
 	router := freeAddr(t)
 	up := func() *process {

@@ -53,7 +53,7 @@ func TestBadCommandLines(t *testing.T) {
 	}
 }
 
-func TestBadVariables(t *testing.T) {
+func TestInvalidEnvironmentVariableIsNamed(t *testing.T) {
 	t.Parallel()
 	up := []string{"up", "--data", t.TempDir()}
 	for set, c := range map[string]struct {
@@ -73,8 +73,8 @@ func TestBadVariables(t *testing.T) {
 	}
 }
 
-// TestHelpTellsWhatJSONHolds matters because scripts are written from the help.
-func TestHelpTellsWhatJSONHolds(t *testing.T) {
+// TestHelpListsJSONKeys matters because scripts are written from the help.
+func TestHelpListsJSONKeys(t *testing.T) {
 	router := shared(t, "json").router
 	t.Parallel()
 	for _, command := range []string{"send --room json hello", "tail --room json --since 0 --count 1", "rooms --prefix gen", "where json", "status", "version"} {
@@ -95,8 +95,8 @@ func TestHelpTellsWhatJSONHolds(t *testing.T) {
 	}
 }
 
-// TestHelpIsARoomAndAWord guards against the command-line library treating the word as a subcommand.
-func TestHelpIsARoomAndAWord(t *testing.T) {
+// TestHelpIsValidAsRoomAndText guards against the command-line library treating the word as a subcommand.
+func TestHelpIsValidAsRoomAndText(t *testing.T) {
 	router := shared(t).router
 	t.Parallel()
 	if out, errs, code := px("send", "--router", router, "--room", "help", "--json", "help", "me"); code != 0 || !strings.Contains(out, `"seq":1`) {
@@ -110,7 +110,7 @@ func TestHelpIsARoomAndAWord(t *testing.T) {
 	}
 }
 
-func TestRoomsAreNamedAsTheyArePrinted(t *testing.T) {
+func TestRoomArgumentAcceptsHash(t *testing.T) {
 	router := shared(t).router
 	t.Parallel()
 	run := func(input, args string) (out string, code int) {
@@ -138,7 +138,7 @@ func TestRoomsAreNamedAsTheyArePrinted(t *testing.T) {
 	}
 }
 
-func TestWordsOfAMessageAreNoFlags(t *testing.T) {
+func TestMessageWordsAreNotParsedAsFlags(t *testing.T) {
 	router := shared(t, "words").router
 	t.Parallel()
 	texts := []string{"try px -h", "room for one", "-- is a dash", "-h", "- or --room rust"}
@@ -156,8 +156,8 @@ func TestWordsOfAMessageAreNoFlags(t *testing.T) {
 	}
 }
 
-// TestNoShardIsSaidInWords checks that the error is not a raw "context deadline exceeded".
-func TestNoShardIsSaidInWords(t *testing.T) {
+// TestMissingShardErrorIsReadable checks that the error is not a raw "context deadline exceeded".
+func TestMissingShardErrorIsReadable(t *testing.T) {
 	router := startRouter(t, t.TempDir()).addr("client")
 	var waiting sync.WaitGroup
 	for _, command := range []string{"where", "create"} {
@@ -171,8 +171,8 @@ func TestNoShardIsSaidInWords(t *testing.T) {
 	waiting.Wait()
 }
 
-// TestStatusOfWhatIsNotKnown checks the figure that a router cannot know, because it only queries shards.
-func TestStatusOfWhatIsNotKnown(t *testing.T) {
+// TestStatusShowsDashForOtherRouters checks the figure that a router cannot know, because it only queries shards.
+func TestStatusShowsDashForOtherRouters(t *testing.T) {
 	asked := shared(t).router
 	t.Parallel()
 	await(t, "a dash for the other router alone", func() bool {
@@ -190,8 +190,8 @@ func TestStatusOfWhatIsNotKnown(t *testing.T) {
 	})
 }
 
-// TestASilentRouterIsSaidInWords runs every command that only needs a router.
-func TestASilentRouterIsSaidInWords(t *testing.T) {
+// TestSilentRouterErrorIsReadable runs every command that only needs a router.
+func TestSilentRouterErrorIsReadable(t *testing.T) {
 	addr := fakeServer(t, func(string, comms.Command) []comms.Event { return nil })
 	data := t.TempDir()
 	if _, _, err := membership.LoadSecret(data, "", ""); err != nil {
@@ -210,8 +210,8 @@ func TestASilentRouterIsSaidInWords(t *testing.T) {
 	waiting.Wait()
 }
 
-// TestNATSInTheEnvironmentIsForOthers matters because the nats command uses the same variables.
-func TestNATSInTheEnvironmentIsForOthers(t *testing.T) {
+// TestNATSVariablesAreIgnoredWithoutNATS matters because the nats command uses the same variables.
+func TestNATSVariablesAreIgnoredWithoutNATS(t *testing.T) {
 	t.Setenv("NATS_CREDS", "creds")
 	if _, errs, code := px("export", "--data", t.TempDir(), "x"); code != exitFailed || !strings.Contains(errs, "holds no rooms") {
 		t.Errorf("%d, %s", code, errs)

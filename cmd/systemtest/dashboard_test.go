@@ -100,8 +100,8 @@ func needsFault(title string) bool {
 	return false
 }
 
-// TestDashboardHasThePanelsOfFaults also checks that their alerts exist. Otherwise no test would cover those panels.
-func TestDashboardHasThePanelsOfFaults(t *testing.T) {
+// TestDashboardFaultPanelsExist also checks that their alerts exist. Otherwise no test would cover those panels.
+func TestDashboardFaultPanelsExist(t *testing.T) {
 	t.Parallel()
 	panels, alerts := dashboard(t, "px"), rowsOfAlerts(t)
 	for alert, titles := range panelsOfFaults {

@@ -12,8 +12,8 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// TestACopyIsAClusterOfItsOwn starts px on a copy while the original runs. Messages must not cross between the two.
-func TestACopyIsAClusterOfItsOwn(t *testing.T) {
+// TestCopiedDataDirectoryIsSeparateCluster starts px on a copy while the original runs. Messages must not cross between the two.
+func TestCopiedDataDirectoryIsSeparateCluster(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "original")
 	shard, router := startShard(t, dir, "s1"), startRouter(t, dir)
@@ -65,9 +65,9 @@ func awaitShards(t *testing.T, router string, n int) {
 	})
 }
 
-// TestACopyInNATSIsAClusterOfItsOwn starts px on a copy of a NATS server's files. It uses the same secret, so that
+// TestCopiedNATSStorageIsSeparateCluster starts px on a copy of a NATS server's files. It uses the same secret, so that
 // its nodes discover those of the original.
-func TestACopyInNATSIsAClusterOfItsOwn(t *testing.T) {
+func TestCopiedNATSStorageIsSeparateCluster(t *testing.T) {
 	t.Parallel()
 	original := natstest.Start(t, natstest.Config{})
 	a := newApart(t, original.URL())

@@ -9,8 +9,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestAFloodIsDeletedForAsLongAsItTakes checks that the timeout applies to each request, not to the whole command.
-func TestAFloodIsDeletedForAsLongAsItTakes(t *testing.T) {
+// TestBulkDeleteOutlastsRequestTimeout checks that the timeout applies to each request, not to the whole command.
+func TestBulkDeleteOutlastsRequestTimeout(t *testing.T) {
 	const said = 12 * comms.MaxChanged
 	addr := fakeServer(t, func(addr string, command comms.Command) []comms.Event {
 		switch command := command.(type) {

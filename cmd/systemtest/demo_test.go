@@ -108,9 +108,9 @@ func (d *demoRoom) say(text, pattern string) {
 	}
 }
 
-// TestDemoKeepsToItselfAndLeavesNothing has a user kill and freeze shards through the public port. The demo tests are
+// TestDemoIsIsolatedAndCleansUp has a user kill and freeze shards through the public port. The demo tests are
 // not parallel, because under that load the shards would declare each other dead.
-func TestDemoKeepsToItselfAndLeavesNothing(t *testing.T) {
+func TestDemoIsIsolatedAndCleansUp(t *testing.T) {
 	other, err := net.Listen("tcp", "127.0.0.1:0") // stands in for another cluster
 	if err != nil {
 		t.Fatal(err)
@@ -139,8 +139,8 @@ func TestDemoKeepsToItselfAndLeavesNothing(t *testing.T) {
 	awaitNothingLeft(t, data)
 }
 
-// TestDemoWhoseProcessesAreKilled kills every shard from outside, and then the demo itself while a shard is frozen.
-func TestDemoWhoseProcessesAreKilled(t *testing.T) {
+// TestDemoSurvivesExternalKills kills every shard from outside, and then the demo itself while a shard is frozen.
+func TestDemoSurvivesExternalKills(t *testing.T) {
 	takesLong(t)
 	d := startDemo(t)
 	for n := 1; n <= 5; n++ {
@@ -168,7 +168,7 @@ func TestDemoInATerminal(t *testing.T) {
 	awaitNothingLeft(t, dir)
 }
 
-func TestDemoRefusesAddressesThatFriendsCannotUse(t *testing.T) {
+func TestDemoRejectsUnreachableAddresses(t *testing.T) {
 	t.Parallel()
 	for args, want := range map[string]string{
 		"--listen 0.0.0.0:0":               "add --public",

@@ -15,9 +15,9 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestALostLaptop removes a lost laptop from another device. The laptop is disconnected within seconds, and neither
+// TestRemovedDeviceLosesAccess removes a lost laptop from another device. The laptop is disconnected within seconds, and neither
 // its key nor its ticket is accepted. Only operators can remove the last device.
-func TestALostLaptop(t *testing.T) {
+func TestRemovedDeviceLosesAccess(t *testing.T) {
 	c, laptop, desk := shared(t, "lost"), t.TempDir(), t.TempDir()
 	t.Parallel()
 	router := c.router
@@ -144,9 +144,9 @@ func helloTo(t *testing.T, addr string, hello func(session string) comms.Hello) 
 	return answer
 }
 
-// TestDevicesInTheClient adds, lists and removes devices and webhooks, then requests and cancels the account's
+// TestClientManagesDevices adds, lists and removes devices and webhooks, then requests and cancels the account's
 // deletion.
-func TestDevicesInTheClient(t *testing.T) {
+func TestClientManagesDevices(t *testing.T) {
 	t.Parallel()
 	router, desk := newTerminal(t).alone("otto")
 	desk.seeOwn("otto")

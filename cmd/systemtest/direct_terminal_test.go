@@ -11,9 +11,9 @@ import (
 	"testing"
 )
 
-// TestPeopleTalkAloneInTerminals has two users exchange direct messages, and three use a private room. One is banned,
+// TestDirectMessagesAndPrivateRoomInTerminals has two users exchange direct messages, and three use a private room. One is banned,
 // and must keep none of that room's messages or drafts.
-func TestPeopleTalkAloneInTerminals(t *testing.T) {
+func TestDirectMessagesAndPrivateRoomInTerminals(t *testing.T) {
 	router := shared(t, "together").router
 	t.Parallel()
 	panes, homes := map[string]*pane{}, map[string]string{}
@@ -89,8 +89,8 @@ func TestPeopleTalkAloneInTerminals(t *testing.T) {
 	}
 }
 
-// TestWhatIsReadOnOneIsReadOnAll also checks that the marks survive a crash of all clients.
-func TestWhatIsReadOnOneIsReadOnAll(t *testing.T) {
+// TestReadMarksSyncAcrossDevices also checks that the marks survive a crash of all clients.
+func TestReadMarksSyncAcrossDevices(t *testing.T) {
 	router := shared(t, "here", "there").router
 	t.Parallel()
 	desk, laptop := newTerminal(t), newTerminal(t)

@@ -13,9 +13,9 @@ import (
 	"positivity-exchange/membership"
 )
 
-// TestDrainedShardIsGoneOnceItIsSaid matters because a script's next command may stop the machine, or check whether
+// TestDrainReturnsAfterShardExits matters because a script's next command may stop the machine, or check whether
 // it can.
-func TestDrainedShardIsGoneOnceItIsSaid(t *testing.T) {
+func TestDrainReturnsAfterShardExits(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	startShard(t, dir, "s1")
@@ -35,7 +35,7 @@ func TestDrainedShardIsGoneOnceItIsSaid(t *testing.T) {
 	}
 }
 
-func TestDrainWithTheSecretOfAnother(t *testing.T) {
+func TestDrainWithWrongSecretNamesItsSource(t *testing.T) {
 	c, other := shared(t), t.TempDir()
 	t.Parallel()
 	if _, _, err := membership.LoadSecret(other, "", ""); err != nil {
@@ -64,8 +64,8 @@ func TestDrainWithTheSecretOfAnother(t *testing.T) {
 	}
 }
 
-// TestDrainSaysThatAShardIsSilent also checks that the drain continues once the shard responds.
-func TestDrainSaysThatAShardIsSilent(t *testing.T) {
+// TestDrainReportsSilentShard also checks that the drain continues once the shard responds.
+func TestDrainReportsSilentShard(t *testing.T) {
 	t.Parallel()
 	data, speaks := t.TempDir(), make(chan struct{})
 	if _, _, err := membership.LoadSecret(data, "", ""); err != nil {
@@ -105,7 +105,7 @@ func TestDrainOfADeadShard(t *testing.T) {
 	}
 }
 
-func TestDrainInterruptedSaysWhatTheShardDoes(t *testing.T) {
+func TestInterruptedDrainReportsThatShardContinues(t *testing.T) {
 	t.Parallel()
 	data := t.TempDir()
 	if _, _, err := membership.LoadSecret(data, "", ""); err != nil {
@@ -152,8 +152,8 @@ func slowDrain(t *testing.T, speaks <-chan struct{}) (addr string, asked <-chan 
 	return addr, told
 }
 
-// TestDrainAsksBeforeNobodyServes also checks that scripts get no prompt, because they cannot answer it.
-func TestDrainAsksBeforeNobodyServes(t *testing.T) {
+// TestDrainOfLastShardPrompts also checks that scripts get no prompt, because they cannot answer it.
+func TestDrainOfLastShardPrompts(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
 	dir := t.TempDir()

@@ -12,9 +12,9 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestSecondThoughts has a user edit and delete her own messages, and an operator delete another user's. The changes
+// TestEditDeleteAndReact has a user edit and delete her own messages, and an operator delete another user's. The changes
 // appear in the room, and later readers see none of the old text.
-func TestSecondThoughts(t *testing.T) {
+func TestEditDeleteAndReact(t *testing.T) {
 	c, amy, eve := shared(t, "thoughts"), t.TempDir(), t.TempDir()
 	t.Parallel()
 	router := c.router
@@ -88,9 +88,9 @@ func TestSecondThoughts(t *testing.T) {
 	}
 }
 
-// TestReleasedProgramsHearOfChanges checks that edits, replies and reactions reach old clients as ordinary messages,
+// TestReleasedProgramsSeeChangesAsText checks that edits, replies and reactions reach old clients as ordinary messages,
 // with no gaps.
-func TestReleasedProgramsHearOfChanges(t *testing.T) {
+func TestReleasedProgramsSeeChangesAsText(t *testing.T) {
 	takesLong(t)
 	t.Parallel()
 	reader := released.Build(t, releasedReader)

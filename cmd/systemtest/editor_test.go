@@ -20,9 +20,9 @@ func (term *terminal) editor(script string) {
 	term.env = append(term.env, "EDITOR="+path, "VISUAL=")
 }
 
-// TestInterruptsAreTheEditors matters because many editors use those keys and keep running. A mention rings the bell
+// TestInterruptsGoToOpenEditor matters because many editors use those keys and keep running. A mention rings the bell
 // meanwhile, because the user cannot see it.
-func TestInterruptsAreTheEditors(t *testing.T) {
+func TestInterruptsGoToOpenEditor(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
 	term.editor("trap '' INT QUIT\necho open\nread line\necho \"$line\" > \"$1\"\n")
@@ -41,8 +41,8 @@ func TestInterruptsAreTheEditors(t *testing.T) {
 	w.ended()
 }
 
-// TestAnEditorDoesNotStopTheCluster checks that both the editor and the cluster of px up continue.
-func TestAnEditorDoesNotStopTheCluster(t *testing.T) {
+// TestSuspendedEditorDoesNotStopUp checks that both the editor and the cluster of px up continue.
+func TestSuspendedEditorDoesNotStopUp(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
 	term.editor("kill -TSTP 0\necho from the editor > \"$1\"\n")
@@ -63,9 +63,9 @@ func (term *terminal) up(user, dir string) *pane {
 	return w
 }
 
-// TestAClosedTerminalIsToldOfTwice simulates a closed terminal, for which both the kernel and the shell send SIGHUP.
+// TestSecondSIGHUPDoesNotLoseEditorDraft simulates a closed terminal, for which both the kernel and the shell send SIGHUP.
 // The second signal must not force an exit, and the editor's text becomes the next client's draft.
-func TestAClosedTerminalIsToldOfTwice(t *testing.T) {
+func TestSecondSIGHUPDoesNotLoseEditorDraft(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
 	dir := t.TempDir()
@@ -89,9 +89,9 @@ func TestAClosedTerminalIsToldOfTwice(t *testing.T) {
 	w.seeText("sam ▸ from the editor")
 }
 
-// TestSuspendedAndContinued suspends the client with Ctrl-Z, SIGTSTP and SIGSTOP. The shell has the terminal
+// TestClientRedrawsAfterSuspend suspends the client with Ctrl-Z, SIGTSTP and SIGSTOP. The shell has the terminal
 // meanwhile.
-func TestSuspendedAndContinued(t *testing.T) {
+func TestClientRedrawsAfterSuspend(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
 	router, _ := term.alone("tess")

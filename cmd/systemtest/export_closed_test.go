@@ -21,8 +21,8 @@ func closeWithSecret(t *testing.T, dir, router, room string) {
 	}
 }
 
-// TestAnExportLacksTheTextOfAClosedRoom exports immediately after closing the room.
-func TestAnExportLacksTheTextOfAClosedRoom(t *testing.T) {
+// TestExportOmitsTextOfClosedRoom exports immediately after closing the room.
+func TestExportOmitsTextOfClosedRoom(t *testing.T) {
 	c := shared(t, "closing")
 	t.Parallel()
 	closeWithSecret(t, c.dir, c.router, "closing")
@@ -32,9 +32,9 @@ func TestAnExportLacksTheTextOfAClosedRoom(t *testing.T) {
 	}
 }
 
-// TestTheTextOfAClosedRoomIsErasedAfterACrash checks that the text is erased even if the room's partition is never
+// TestClosedRoomIsErasedAfterCrash checks that the text is erased even if the room's partition is never
 // used again.
-func TestTheTextOfAClosedRoomIsErasedAfterACrash(t *testing.T) {
+func TestClosedRoomIsErasedAfterCrash(t *testing.T) {
 	takesLong(t)
 	t.Parallel()
 	dir := t.TempDir()

@@ -13,9 +13,9 @@ import (
 	"positivity-exchange/membership"
 )
 
-// TestNewcomersLeaveFilesForTheStore fills a shard that has a low file limit. Further connections are rejected with a
+// TestConnectionLimitReservesFilesForStorage fills a shard that has a low file limit. Further connections are rejected with a
 // reason, and existing users can still open new rooms.
-func TestNewcomersLeaveFilesForTheStore(t *testing.T) {
+func TestConnectionLimitReservesFilesForStorage(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	limited := exec.Command("sh", "-c", `ulimit -n 256; exec "$0" "$@"`, pxBinary(), "shard", "--name", "s1", "--data", dir, "--gossip", "127.0.0.1:0")

@@ -10,8 +10,8 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// TestTheReleaseOpensWhatIsRestored imports the release's export with the current px, into each kind of storage.
-func TestTheReleaseOpensWhatIsRestored(t *testing.T) {
+// TestFirstReleaseOpensImportedStorage imports the release's export with the current px, into each kind of storage.
+func TestFirstReleaseOpensImportedStorage(t *testing.T) {
 	takesLong(t)
 	t.Parallel()
 	old := released.Px(t, release)
@@ -38,9 +38,9 @@ func TestTheReleaseOpensWhatIsRestored(t *testing.T) {
 	}
 }
 
-// TestTheReleaseSendsWhatASpinnerPrints sends the invisible frames of a spinner. They must not end px send, or the
+// TestFirstReleaseCanSendInvisibleLines sends the invisible frames of a spinner. They must not end px send, or the
 // program that pipes into it.
-func TestTheReleaseSendsWhatASpinnerPrints(t *testing.T) {
+func TestFirstReleaseCanSendInvisibleLines(t *testing.T) {
 	takesLong(t)
 	t.Parallel()
 	old, dir := released.Px(t, release), t.TempDir()

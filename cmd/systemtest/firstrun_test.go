@@ -59,9 +59,9 @@ func TestFromFirstRunToFirstMessage(t *testing.T) {
 	w.ended()
 }
 
-// TestTheFileOfTheLastRoutersIsMissing covers a saved CA path, as after trying TLS with a self-signed certificate.
+// TestMissingCAFileOfLastRouterIsExplained covers a saved CA path, as after trying TLS with a self-signed certificate.
 // The command line does not mention that file.
-func TestTheFileOfTheLastRoutersIsMissing(t *testing.T) {
+func TestMissingCAFileOfLastRouterIsExplained(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
 	state := filepath.Join(filepath.Dir(term.socket), "XDG_STATE_HOME", "positivity-exchange")
@@ -74,9 +74,9 @@ func TestTheFileOfTheLastRoutersIsMissing(t *testing.T) {
 	})
 }
 
-// TestTheConfigurationIsFollowed checks that the configured room opens on the first run and the last room later, and
+// TestClientAppliesConfiguration checks that the configured room opens on the first run and the last room later, and
 // that highlight words count as mentions.
-func TestTheConfigurationIsFollowed(t *testing.T) {
+func TestClientAppliesConfiguration(t *testing.T) {
 	router := shared(t, "first", "last").router
 	t.Parallel()
 	term := newTerminal(t)
@@ -106,8 +106,8 @@ func TestTheConfigurationIsFollowed(t *testing.T) {
 	w.seeText("@1")
 }
 
-// TestLinesAskAndRememberAName applies to terminals only; through a pipe, the user is a guest.
-func TestLinesAskAndRememberAName(t *testing.T) {
+// TestLineModeAsksForAndRemembersName applies to terminals only; through a pipe, the user is a guest.
+func TestLineModeAsksForAndRemembersName(t *testing.T) {
 	router := shared(t).router
 	t.Parallel()
 	term := newTerminal(t)
@@ -137,9 +137,9 @@ func TestLinesAskAndRememberAName(t *testing.T) {
 	}
 }
 
-// TestAChosenThemeBeatsNoColor follows no-color.org. Without a theme the client has no colours, even if the process
+// TestConfiguredThemeOverridesNoColor follows no-color.org. Without a theme the client has no colours, even if the process
 // also runs the SSH gateway, whose users the variable does not affect.
-func TestAChosenThemeBeatsNoColor(t *testing.T) {
+func TestConfiguredThemeOverridesNoColor(t *testing.T) {
 	router := shared(t).router
 	t.Parallel()
 	term := newTerminal(t)

@@ -27,9 +27,9 @@ func startAsNobody(t *testing.T, dir string, args ...string) *process {
 	return p
 }
 
-// TestRoomFilesThatBecomeReadOnly checks that the fault appears immediately, and that /readyz fails once no room with
+// TestReadOnlyRoomFilesAreReported checks that the fault appears immediately, and that /readyz fails once no room with
 // messages is writable.
-func TestRoomFilesThatBecomeReadOnly(t *testing.T) {
+func TestReadOnlyRoomFilesAreReported(t *testing.T) {
 	t.Parallel()
 	if os.Getuid() != 0 {
 		t.Skip("px runs as another user here")
@@ -99,8 +99,8 @@ func TestRoomFilesThatBecomeReadOnly(t *testing.T) {
 	}
 }
 
-// TestAFullDiskUnderTheRooms keeps the shard's heartbeats on another disk.
-func TestAFullDiskUnderTheRooms(t *testing.T) {
+// TestFullPartitionDiskIsReported keeps the shard's heartbeats on another disk.
+func TestFullPartitionDiskIsReported(t *testing.T) {
 	t.Parallel()
 	small, dir := mountSmall(t, 16), t.TempDir()
 	if err := os.Symlink(small, filepath.Join(dir, "partitions")); err != nil {

@@ -71,9 +71,9 @@ func seesFault(t *testing.T, router *process, fault string) {
 	awaitMetric(t, router, `px_fault\{.*`+regexp.QuoteMeta(fault)+`.*\} 1`)
 }
 
-// TestReadyNoMoreOnceTheStoreOrTheShardsAreGone also checks that /readyz responds immediately while the storage
+// TestNotReadyWithoutStorageOrShards also checks that /readyz responds immediately while the storage
 // hangs, as load balancers require, and that px status shows the reason.
-func TestReadyNoMoreOnceTheStoreOrTheShardsAreGone(t *testing.T) {
+func TestNotReadyWithoutStorageOrShards(t *testing.T) {
 	server := natstest.Start(t, natstest.Config{})
 	a := newApart(t, server.URL())
 	shard := a.start("shard", "--name", "s1")
@@ -112,8 +112,8 @@ func TestReadyNoMoreOnceTheStoreOrTheShardsAreGone(t *testing.T) {
 	awaitHealth(t, router, http.StatusServiceUnavailable, "no shard serves")
 }
 
-// TestNoHTTP guards against listening on a random port of every interface.
-func TestNoHTTP(t *testing.T) {
+// TestEmptyHTTPAddressDisablesListener guards against listening on a random port of every interface.
+func TestEmptyHTTPAddressDisablesListener(t *testing.T) {
 	t.Parallel()
 	args := []string{"router", "--data", t.TempDir(), "--listen", "127.0.0.1:0", "--gossip", "127.0.0.1:0"}
 	for name, cmd := range map[string]*exec.Cmd{
@@ -136,9 +136,9 @@ func TestNoHTTP(t *testing.T) {
 	}
 }
 
-// TestRoomsTakenAway checks that px neither stays ready nor writes to files that are no longer reachable. The rooms
+// TestMissingRoomFilesStopWrites checks that px neither stays ready nor writes to files that are no longer reachable. The rooms
 // work again once the files are back.
-func TestRoomsTakenAway(t *testing.T) {
+func TestMissingRoomFilesStopWrites(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	startShard(t, dir, "s1")
@@ -184,8 +184,8 @@ func TestRoomsTakenAway(t *testing.T) {
 	}
 }
 
-// TestAddressesThatMembersDoNotReach simulates NAT without hairpinning.
-func TestAddressesThatMembersDoNotReach(t *testing.T) {
+// TestUnreachableAdvertisedAddressesAreReported simulates NAT without hairpinning.
+func TestUnreachableAdvertisedAddressesAreReported(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	router := startRouter(t, dir)
@@ -201,9 +201,9 @@ func TestAddressesThatMembersDoNotReach(t *testing.T) {
 	awaitHealth(t, router, http.StatusOK, "s2: router outside cannot be reached at 127.0.0.34:")
 }
 
-// TestANATSServerThatIsGone checks that the first loss is reported although it does not affect users, and that the
+// TestLostNATSServerIsReported checks that the first loss is reported although it does not affect users, and that the
 // second makes px not ready.
-func TestANATSServerThatIsGone(t *testing.T) {
+func TestLostNATSServerIsReported(t *testing.T) {
 	t.Parallel()
 	servers := natstest.StartCluster(t, 3)
 	a := newApart(t, natstest.URLs(servers))
@@ -226,8 +226,8 @@ func TestANATSServerThatIsGone(t *testing.T) {
 	seesAlerts(t, router, "PxNATSWithoutMajority", "PxNotReady")
 }
 
-// TestNATSWithoutSpace checks that the fault says whether the stream or the server is full.
-func TestNATSWithoutSpace(t *testing.T) {
+// TestFullNATSStorageIsReported checks that the fault says whether the stream or the server is full.
+func TestFullNATSStorageIsReported(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		server natstest.Config
@@ -257,7 +257,7 @@ func TestNATSWithoutSpace(t *testing.T) {
 	}
 }
 
-func TestOneRoomFileThatCannotBeRead(t *testing.T) {
+func TestRouterIsReadyDespiteUnreadableRoomFile(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	startShard(t, dir, "s1")
@@ -272,8 +272,8 @@ func TestOneRoomFileThatCannotBeRead(t *testing.T) {
 	awaitWell(t, router)
 }
 
-// TestAKilledShardIsMissed checks that only the metrics report it, until it returns or shuts down cleanly.
-func TestAKilledShardIsMissed(t *testing.T) {
+// TestKilledShardIsReportedMissing checks that only the metrics report it, until it returns or shuts down cleanly.
+func TestKilledShardIsReportedMissing(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	startShard(t, dir, "s1")

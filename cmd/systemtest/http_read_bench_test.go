@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// BenchmarkReadersByHTTP reports the router memory used by 500 HTTP readers who receive 100 messages each. Run it
+// BenchmarkHTTPReaders reports the router memory used by 500 HTTP readers who receive 100 messages each. Run it
 // with -benchtime 1x.
-func BenchmarkReadersByHTTP(b *testing.B) {
+func BenchmarkHTTPReaders(b *testing.B) {
 	const readers, messages = 500, 100
 	const quietAfter = 10 * time.Second // time for px to release temporary memory
 	dir := b.TempDir()

@@ -49,8 +49,8 @@ func forgetAllButOne(t *testing.T, owner *client.Session, room string) (first, l
 	return first, last
 }
 
-// TestReadersByHTTPGoOnWhereMessagesAreRemoved also checks that no published page shows removed messages.
-func TestReadersByHTTPGoOnWhereMessagesAreRemoved(t *testing.T) {
+// TestHTTPReadersResumeAfterRetention also checks that no published page shows removed messages.
+func TestHTTPReadersResumeAfterRetention(t *testing.T) {
 	c := shared(t)
 	t.Parallel()
 	web, sieve := c.members[2].addr("hooks"), "sieve"
@@ -75,9 +75,9 @@ func TestReadersByHTTPGoOnWhereMessagesAreRemoved(t *testing.T) {
 	}
 }
 
-// TestProgramsGoOnWhereMessagesAreRemoved covers released versions and relayed clients too. They have read the first
+// TestTailResumesAfterRetention covers released versions and relayed clients too. They have read the first
 // message, and return when only the last is left.
-func TestProgramsGoOnWhereMessagesAreRemoved(t *testing.T) {
+func TestTailResumesAfterRetention(t *testing.T) {
 	takesLong(t)
 	c := shared(t)
 	t.Parallel()

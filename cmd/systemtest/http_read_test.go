@@ -18,10 +18,10 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestReadersComeBack has readers disconnect at random and resume from their last position, while the room's shard is
+// TestHTTPReadersResumeAcrossFailover has readers disconnect at random and resume from their last position, while the room's shard is
 // killed and its successor drained. Each reader gets every message once and in order, and none appears in the room's
 // user list.
-func TestReadersComeBack(t *testing.T) {
+func TestHTTPReadersResumeAcrossFailover(t *testing.T) {
 	t.Parallel()
 	const messages, readers = 3000, 6
 	dir := t.TempDir()
@@ -130,9 +130,9 @@ func readSome(t *testing.T, url, since string, events bool, most int) (got []com
 	return got
 }
 
-// TestWhoReadsByHTTP checks that anyone can read rooms that are open to guests. Other rooms require a token for that
+// TestHTTPReadPermissions checks that anyone can read rooms that are open to guests. Other rooms require a token for that
 // room from a user who may read it, and otherwise look nonexistent. Losing access ends the stream.
-func TestWhoReadsByHTTP(t *testing.T) {
+func TestHTTPReadPermissions(t *testing.T) {
 	c := shared(t, "gazette", "burnt")
 	t.Parallel()
 	web := c.members[2].addr("hooks")
@@ -207,9 +207,9 @@ func TestWhoReadsByHTTP(t *testing.T) {
 	<-herself
 }
 
-// TestARoomOnTheWeb checks that the pages exist only while the room is published, and show the current state of its
+// TestPublishedRoomPages checks that the pages exist only while the room is published, and show the current state of its
 // messages.
-func TestARoomOnTheWeb(t *testing.T) {
+func TestPublishedRoomPages(t *testing.T) {
 	c := shared(t, "bulletin")
 	t.Parallel()
 	web := c.members[2].addr("hooks") + "/pages/bulletin"

@@ -12,9 +12,9 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// TestHalfARestoreIsServedByNobody kills an import, then imports a truncated export. No command may use the storage
+// TestPartialImportIsNotServed kills an import, then imports a truncated export. No command may use the storage
 // until the import is finished.
-func TestHalfARestoreIsServedByNobody(t *testing.T) {
+func TestPartialImportIsNotServed(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	shard, router := startShard(t, dir, "s1"), startRouter(t, dir)

@@ -56,8 +56,8 @@ func (a *apart) router() string {
 	return a.start("router", "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0").addr("client")
 }
 
-// TestShardsThatShareNoDirectory kills, adds and drains shards, and checks that the room is complete.
-func TestShardsThatShareNoDirectory(t *testing.T) {
+// TestJetStreamClusterWithoutSharedDirectory kills, adds and drains shards, and checks that the room is complete.
+func TestJetStreamClusterWithoutSharedDirectory(t *testing.T) {
 	t.Parallel()
 	server := natstest.Start(t, natstest.Config{})
 	a := newApart(t, server.URL())
@@ -112,8 +112,8 @@ func TestShardsThatShareNoDirectory(t *testing.T) {
 	}
 }
 
-// TestShardEndsThoughItsLogIsGone checks that the shard exits although it cannot release its partitions.
-func TestShardEndsThoughItsLogIsGone(t *testing.T) {
+// TestShardStopsWhileStorageIsDown checks that the shard exits although it cannot release its partitions.
+func TestShardStopsWhileStorageIsDown(t *testing.T) {
 	takesLong(t)
 	t.Parallel()
 	server := natstest.Start(t, natstest.Config{})
@@ -142,7 +142,7 @@ func TestShardEndsThoughItsLogIsGone(t *testing.T) {
 	}
 }
 
-func TestLogsThatAreRefused(t *testing.T) {
+func TestUnusableNATSServerIsReported(t *testing.T) {
 	server := natstest.Start(t, natstest.Config{User: "ada", Password: "x"})
 	var starting sync.WaitGroup
 	for name, c := range map[string]struct{ log, want string }{
@@ -162,9 +162,9 @@ func TestLogsThatAreRefused(t *testing.T) {
 	starting.Wait()
 }
 
-// TestServerThatLostTheEndOfARoom simulates a power cut on the NATS server only. The room continues after the
+// TestNATSRollbackIsReportedToClients simulates a power cut on the NATS server only. The room continues after the
 // remaining messages, and clients that had seen more are notified.
-func TestServerThatLostTheEndOfARoom(t *testing.T) {
+func TestNATSRollbackIsReportedToClients(t *testing.T) {
 	t.Parallel()
 	server := natstest.Start(t, natstest.Config{})
 	a := newApart(t, server.URL())

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// TestAncestorSession checks the legacy protocol byte for byte, with a px client in the same room.
-func TestAncestorSession(t *testing.T) {
+// TestLegacyClientSession checks the legacy protocol byte for byte, with a px client in the same room.
+func TestLegacyClientSession(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	startShard(t, dir, "s1")

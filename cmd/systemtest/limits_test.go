@@ -16,9 +16,9 @@ import (
 	"positivity-exchange/membership"
 )
 
-// TestSendReadsOnWhileItIsSlowed checks that the producing program does not block. More lines are throttled than fit
+// TestSendKeepsReadingWhileThrottled checks that the producing program does not block. More lines are throttled than fit
 // into the pipe and the in-flight window of px send.
-func TestSendReadsOnWhileItIsSlowed(t *testing.T) {
+func TestSendKeepsReadingWhileThrottled(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	const rate, slowed = 50, 600
@@ -68,8 +68,8 @@ func TestSendReadsOnWhileItIsSlowed(t *testing.T) {
 	}
 }
 
-// TestNobodyAtARouterWaitsForAFastTalker covers both a relayed client and a legacy client.
-func TestNobodyAtARouterWaitsForAFastTalker(t *testing.T) {
+// TestThrottledClientDoesNotDelayOthersAtRouter covers both a relayed client and a legacy client.
+func TestThrottledClientDoesNotDelayOthersAtRouter(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	startShard(t, dir, "s1", "--talk-rate", "2")
@@ -111,9 +111,9 @@ func TestNobodyAtARouterWaitsForAFastTalker(t *testing.T) {
 	}
 }
 
-// TestOneAddressHasLimits covers new rooms, new accounts and idle connections. Both users and operators are told why
+// TestPerAddressLimits covers new rooms, new accounts and idle connections. Both users and operators are told why
 // a request is rejected.
-func TestOneAddressHasLimits(t *testing.T) {
+func TestPerAddressLimits(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	startShard(t, dir, "s1", "--shared-address", "none")
@@ -230,8 +230,8 @@ func main() {
 }
 `
 
-// TestReleasedProgramIsSlowed checks that no message is rejected, and that the program does not reconnect.
-func TestReleasedProgramIsSlowed(t *testing.T) {
+// TestReleasedProgramIsThrottled checks that no message is rejected, and that the program does not reconnect.
+func TestReleasedProgramIsThrottled(t *testing.T) {
 	takesLong(t)
 	t.Parallel()
 	talker := released.Build(t, releasedTalker)

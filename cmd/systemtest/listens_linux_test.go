@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestNothingListensForToolsByDefault(t *testing.T) {
+func TestWebhookListenerIsOffByDefault(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	startShard(t, dir, "s1")

@@ -18,7 +18,7 @@ func TestTypingInTheCLocale(t *testing.T) {
 	}
 }
 
-func TestACharacterSetThatIsNotUTF8(t *testing.T) {
+func TestNonUTF8LocaleIsExplained(t *testing.T) {
 	t.Parallel()
 	p := onPty(t, append(homes(t), "LC_ALL=en_US.ISO-8859-1"))
 	p.until(t, "for example LC_ALL=C.UTF-8")

@@ -9,9 +9,9 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// BenchmarkLogs puts the same load on one shard with SQLite, one NATS server and three. It reports the CPU time of
+// BenchmarkStorage puts the same load on one shard with SQLite, one NATS server and three. It reports the CPU time of
 // the shard and the servers, per delivery and per message. Run it with -benchtime 1x.
-func BenchmarkLogs(b *testing.B) {
+func BenchmarkStorage(b *testing.B) {
 	for _, log := range []struct {
 		name    string
 		servers int

@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// TestAnotherModulePath runs scripts/module in a local git clone. go install must work from there, and the command
+// TestChangedModulePath runs scripts/module in a local git clone. go install must work from there, and the command
 // that the script prints must migrate a program written for the first release.
-func TestAnotherModulePath(t *testing.T) {
+func TestChangedModulePath(t *testing.T) {
 	takesLong(t)
 	t.Parallel()
 	dir := t.TempDir()

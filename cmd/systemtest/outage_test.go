@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// TestTypingThroughTheOwnersDeath kills the room's shard and types twenty messages, with a draft in another room.
-func TestTypingThroughTheOwnersDeath(t *testing.T) {
+// TestTypingDuringFailover kills the room's shard and types twenty messages, with a draft in another room.
+func TestTypingDuringFailover(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
 	dir := t.TempDir()
@@ -58,9 +58,9 @@ func TestTypingThroughTheOwnersDeath(t *testing.T) {
 	w.ended()
 }
 
-// TestKilledWithAQueuedOutbox kills the servers and then the client. Queued messages, drafts and history must be
+// TestOutboxSurvivesClientCrash kills the servers and then the client. Queued messages, drafts and history must be
 // restored, both offline and at another router of the cluster.
-func TestKilledWithAQueuedOutbox(t *testing.T) {
+func TestOutboxSurvivesClientCrash(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
 	dir := t.TempDir()
@@ -133,8 +133,8 @@ func TestKilledWithAQueuedOutbox(t *testing.T) {
 	})
 }
 
-// TestWhatNobodyServesIsSaid covers the commands that would otherwise wait silently forever.
-func TestWhatNobodyServesIsSaid(t *testing.T) {
+// TestWaitingCommandsReportOutageOnce covers the commands that would otherwise wait silently forever.
+func TestWaitingCommandsReportOutageOnce(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	routing := startRouter(t, dir)

@@ -16,8 +16,8 @@ import (
 	"positivity-exchange/membership"
 )
 
-// TestOneDamagedPartition checks that the other partitions can be used and exported.
-func TestOneDamagedPartition(t *testing.T) {
+// TestDamagedPartitionDoesNotAffectOthers checks that the other partitions can be used and exported.
+func TestDamagedPartitionDoesNotAffectOthers(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	shard := startShard(t, dir, "s1")
@@ -70,9 +70,9 @@ func TestOneDamagedPartition(t *testing.T) {
 	}
 }
 
-// TestTailSaysWhatCannotBeRead also checks that the shard logs the error without naming the private room: readers of
+// TestTailReportsUnreadableRecords also checks that the shard logs the error without naming the private room: readers of
 // logs must not learn who talks to whom.
-func TestTailSaysWhatCannotBeRead(t *testing.T) {
+func TestTailReportsUnreadableRecords(t *testing.T) {
 	t.Parallel()
 	const room, records = "ada+bob", 2000
 	dir, key := t.TempDir(), newKey(t)

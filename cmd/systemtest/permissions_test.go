@@ -31,7 +31,7 @@ type waysCluster struct {
 	webhooks, readers        map[string]client.Hook
 }
 
-func TestTableOfRightsOverEveryWayIn(t *testing.T) {
+func TestPermissionsOverEveryAccessMethod(t *testing.T) {
 	t.Parallel()
 	c := startWaysCluster(t)
 	for _, user := range rightstest.Users() {

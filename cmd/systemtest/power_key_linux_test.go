@@ -2,8 +2,8 @@ package systemtest
 
 import "testing"
 
-// TestPowerCutAfterAClaim checks that the key survives, because the name cannot be registered again.
-func TestPowerCutAfterAClaim(t *testing.T) {
+// TestPowerCutAfterRegistration checks that the key survives, because the name cannot be registered again.
+func TestPowerCutAfterRegistration(t *testing.T) {
 	router, d := shared(t, "kept").router, newDisk(t)
 	t.Parallel()
 	await(t, "wanda has her name", func() bool { _, code := pxAt(d.dir, "people", "--router", router, "claim", "wanda"); return code == 0 })

@@ -13,9 +13,9 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestPeopleTalkInPrivate has two users exchange direct messages, and three use a private room. A removed member can
+// TestDirectMessagesAndPrivateRoomInScripts has two users exchange direct messages, and three use a private room. A removed member can
 // no longer find the room, and an export contains everything.
-func TestPeopleTalkInPrivate(t *testing.T) {
+func TestDirectMessagesAndPrivateRoomInScripts(t *testing.T) {
 	c := shared(t)
 	t.Parallel()
 	home := map[string]string{}
@@ -94,8 +94,8 @@ func ownSessions(t *testing.T, router string, users ...string) map[string]*clien
 	return people
 }
 
-// TestReleasedProgramsMissNothing checks that old clients miss no public message and see no private one.
-func TestReleasedProgramsMissNothing(t *testing.T) {
+// TestReleasedProgramsAreUnaffectedByPrivateRooms checks that old clients miss no public message and see no private one.
+func TestReleasedProgramsAreUnaffectedByPrivateRooms(t *testing.T) {
 	takesLong(t)
 	t.Parallel()
 	reader := released.Build(t, releasedReader)

@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// TestPrivateRoomsTakeTheNameOfPxClient checks that scripts need not repeat --user, and that guests are told what is
+// TestPrivateRoomCommandsDefaultToClientUser checks that scripts need not repeat --user, and that guests are told what is
 // missing.
-func TestPrivateRoomsTakeTheNameOfPxClient(t *testing.T) {
+func TestPrivateRoomCommandsDefaultToClientUser(t *testing.T) {
 	router, pia := shared(t).router, t.TempDir()
 	t.Parallel()
 	await(t, "pia claims her name", func() bool {

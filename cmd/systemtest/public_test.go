@@ -48,8 +48,8 @@ func awaitEvent[E client.Event](t *testing.T, s *client.Session, fits func(E) bo
 	}
 }
 
-// TestPeopleWhoReachOnlyRouters uses several routers, while rooms move and a router is killed.
-func TestPeopleWhoReachOnlyRouters(t *testing.T) {
+// TestRelayedClientsSupportAllOperations uses several routers, while rooms move and a router is killed.
+func TestRelayedClientsSupportAllOperations(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	startShard(t, dir, "s1")
@@ -155,7 +155,7 @@ func TestPeopleWhoReachOnlyRouters(t *testing.T) {
 	awaitEvent(t, bob, func(e client.Left) bool { return e.Room == "den" && errors.Is(e.Err, client.ErrNotAllowed) })
 }
 
-func TestPublicAddressMustBeOne(t *testing.T) {
+func TestPublicAddressMustBeDialable(t *testing.T) {
 	t.Parallel()
 	for _, addr := range []string{"chat.example.org", ":8080", "h:0"} {
 		if _, errs, code := px("router", "--data", t.TempDir(), "--public", addr); code != 2 || !strings.Contains(errs, "--public") {
@@ -164,8 +164,8 @@ func TestPublicAddressMustBeOne(t *testing.T) {
 	}
 }
 
-// TestOnePortOfAContainer runs px up as in a container: it listens on all interfaces, and clients reach one port.
-func TestOnePortOfAContainer(t *testing.T) {
+// TestWildcardListenWithPublicAddress runs px up as in a container: it listens on all interfaces, and clients reach one port.
+func TestWildcardListenWithPublicAddress(t *testing.T) {
 	t.Parallel()
 	public := freeAddr(t)
 	_, port, err := net.SplitHostPort(public)

@@ -25,8 +25,8 @@ func newPublic(t *testing.T) (c *secured, flags []string) {
 	return c, append(c.flags(), "--data", c.dir, "--listen", listen, "--http", "", "--gossip", "127.0.0.1:0", "--public", c.router)
 }
 
-// TestACertificateForThePublicHost checks px up and the operator commands, which connect to shards as px up does.
-func TestACertificateForThePublicHost(t *testing.T) {
+// TestCertificateForPublicHostSuffices checks px up and the operator commands, which connect to shards as px up does.
+func TestCertificateForPublicHostSuffices(t *testing.T) {
 	t.Parallel()
 	c, flags := newPublic(t)
 	start(t, append([]string{"up", "--no-client", "--shards", "2"}, flags...)...)
@@ -39,7 +39,7 @@ func TestACertificateForThePublicHost(t *testing.T) {
 	}
 }
 
-func TestTheClientBesideAPublicHost(t *testing.T) {
+func TestUpClientAcceptsPublicHostCertificate(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
 	_, flags := newPublic(t)

@@ -122,9 +122,9 @@ func leaveTraces(t *testing.T, router string) {
 	}
 }
 
-// TestCleanUpFindsDescriptionsReactionsAndReports covers both commands that delete a user's content, on both kinds of
+// TestPurgeRemovesTopicsReactionsAndReports covers both commands that delete a user's content, on both kinds of
 // storage, with and without a restore.
-func TestCleanUpFindsDescriptionsReactionsAndReports(t *testing.T) {
+func TestPurgeRemovesTopicsReactionsAndReports(t *testing.T) {
 	for name, c := range map[string]struct {
 		onNATS, restores bool
 		command          string

@@ -96,8 +96,8 @@ func (r *raiders) comeAll(names, guests int) {
 	wg.Wait()
 }
 
-// TestADoorStopsARaid checks that users without an invitation can only read.
-func TestADoorStopsARaid(t *testing.T) {
+// TestInviteOnlyRegistrationStopsRaid checks that users without an invitation can only read.
+func TestInviteOnlyRegistrationStopsRaid(t *testing.T) {
 	t.Parallel()
 	names, guests := 6, 3
 	if long {
@@ -159,9 +159,9 @@ func (k *talk) next() time.Duration {
 	return took[len(took)*99/100]
 }
 
-// TestARaidEndsInOneCommand has new accounts and guests flood rooms, change topics, and send invitations and direct
+// TestPurgeUndoesRaid has new accounts and guests flood rooms, change topics, and send invitations and direct
 // messages. PX_LONG=1 uses 250 raiders.
-func TestARaidEndsInOneCommand(t *testing.T) {
+func TestPurgeUndoesRaid(t *testing.T) {
 	t.Parallel()
 	rooms, people, names, guests := 3, 4, 15, 5
 	if long {

@@ -12,9 +12,9 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestAPhoneHearsWhatNobodyHasSeen expects one notification for five mentions, none for displayed messages, and no
+// TestPushNotifiesOfUnseenMessages expects one notification for five mentions, none for displayed messages, and no
 // duplicates while one shard is killed and another stops. The push server is the test's own.
-func TestAPhoneHearsWhatNobodyHasSeen(t *testing.T) {
+func TestPushNotifiesOfUnseenMessages(t *testing.T) {
 	t.Parallel()
 	notices := make(chan string, 100)
 	topic := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {

@@ -9,8 +9,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestReadPositionsInManyRooms uses 1,000 rooms with long names, whose marks take 66 KB.
-func TestReadPositionsInManyRooms(t *testing.T) {
+// TestReadMarksOfManyRoomsAreSyncedAndStored uses 1,000 rooms with long names, whose marks take 66 KB.
+func TestReadMarksOfManyRoomsAreSyncedAndStored(t *testing.T) {
 	router, key := shared(t).router, newKey(t)
 	t.Parallel()
 	one, other := connectWithKey(t, "dora", key, router), connectWithKey(t, "dora", key, router)
@@ -57,9 +57,9 @@ func TestReadPositionsInManyRooms(t *testing.T) {
 	}
 }
 
-// TestClientsHearOfEachOther covers direct and relayed clients. A user's only client does not broadcast read marks,
+// TestClientsLearnOfUsersOtherClients covers direct and relayed clients. A user's only client does not broadcast read marks,
 // so it must learn when another connects.
-func TestClientsHearOfEachOther(t *testing.T) {
+func TestClientsLearnOfUsersOtherClients(t *testing.T) {
 	c, key := shared(t), newKey(t)
 	t.Parallel()
 	personal := comms.PersonalRoom("thea")

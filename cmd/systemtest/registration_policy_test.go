@@ -7,8 +7,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestADoorKeepsNewPeopleOut also checks that the errors explain how to get access.
-func TestADoorKeepsNewPeopleOut(t *testing.T) {
+// TestRegistrationPolicyRestrictsNewUsers also checks that the errors explain how to get access.
+func TestRegistrationPolicyRestrictsNewUsers(t *testing.T) {
 	t.Parallel()
 	dir, founder, friend := t.TempDir(), t.TempDir(), t.TempDir()
 	startShard(t, dir, "s1")

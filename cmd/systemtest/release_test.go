@@ -120,9 +120,9 @@ func TestReleasedExportIsImported(t *testing.T) {
 	holds(t, startRouter(t, dir).addr("client"), map[string]int{"general": 6, "go": 8, "release-room": 6})
 }
 
-// TestReleasedClientGoesOn starts the client with files saved by the first release, and checks that two queued
+// TestClientResumesReleasedState starts the client with files saved by the first release, and checks that two queued
 // messages are sent.
-func TestReleasedClientGoesOn(t *testing.T) {
+func TestClientResumesReleasedState(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
 	data, saved := filepath.Join(unpack(t, "sqlite.tgz"), "data"), filepath.Join(unpack(t, "client.tgz"), "client")

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// TestEverythingKilledAndStartedAgain logs the time from restarting a crashed cluster until it stores a message.
-func TestEverythingKilledAndStartedAgain(t *testing.T) {
+// TestRestartAfterEverythingKilled logs the time from restarting a crashed cluster until it stores a message.
+func TestRestartAfterEverythingKilled(t *testing.T) {
 	dir := t.TempDir()
 	start := time.Now()
 	shards := []*process{startShard(t, dir, "s1"), startShard(t, dir, "s2")}
@@ -56,9 +56,9 @@ func TestEverythingKilledAndStartedAgain(t *testing.T) {
 	}
 }
 
-// TestANameIsOneShards checks that the error names the running process, and that the name is reusable immediately
+// TestDuplicateShardNameIsRejected checks that the error names the running process, and that the name is reusable immediately
 // after each SIGKILL.
-func TestANameIsOneShards(t *testing.T) {
+func TestDuplicateShardNameIsRejected(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	startShard(t, dir, "s1")

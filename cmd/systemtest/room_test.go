@@ -11,9 +11,9 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// TestAnOwnerKeepsOrder has an operator make ada the owner, who bans eve. The roles survive the shard's death, and
+// TestRoomModerationSurvivesFailover has an operator make ada the owner, who bans eve. The roles survive the shard's death, and
 // the operator finally closes the room.
-func TestAnOwnerKeepsOrder(t *testing.T) {
+func TestRoomModerationSurvivesFailover(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	first := startShard(t, dir, "s1")
@@ -84,9 +84,9 @@ func TestAnOwnerKeepsOrder(t *testing.T) {
 	}
 }
 
-// TestReleasedClusterTurnsPeopleOn checks that the first release's storage has no roles until px people on upgrades
+// TestEnableAccountsOnReleasedCluster checks that the first release's storage has no roles until px people on upgrades
 // it.
-func TestReleasedClusterTurnsPeopleOn(t *testing.T) {
+func TestEnableAccountsOnReleasedCluster(t *testing.T) {
 	t.Parallel()
 	for store, more := range map[string]func(dir string) (data string, log []string){
 		"SQLite": func(dir string) (string, []string) { return filepath.Join(dir, "data"), nil },

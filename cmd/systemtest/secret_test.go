@@ -16,9 +16,9 @@ import (
 	"positivity-exchange/membership"
 )
 
-// TestTheClusterGetsANewSecret gives one shard its own secret file, as on another machine. Everything that depends on
+// TestSecretRotationWithConnectedUsers gives one shard its own secret file, as on another machine. Everything that depends on
 // the secret keeps working, and the old secret is rejected afterwards.
-func TestTheClusterGetsANewSecret(t *testing.T) {
+func TestSecretRotationWithConnectedUsers(t *testing.T) {
 	t.Parallel()
 	dir, elsewhere := t.TempDir(), t.TempDir()
 	shard := startShard(t, dir, "s1")

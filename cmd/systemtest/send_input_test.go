@@ -39,8 +39,8 @@ func say(t *testing.T, router, room string, texts ...string) {
 	}
 }
 
-// TestSendReadsWhateverComes matters because an early exit of px send would kill the program that pipes into it.
-func TestSendReadsWhateverComes(t *testing.T) {
+// TestSendAcceptsAnyInput matters because an early exit of px send would kill the program that pipes into it.
+func TestSendAcceptsAnyInput(t *testing.T) {
 	router := shared(t, "sent", "typed").router
 	t.Parallel()
 	long := strings.Repeat("x", comms.MaxContent)
@@ -62,8 +62,8 @@ func TestSendReadsWhateverComes(t *testing.T) {
 	}
 }
 
-// TestALineThatIsNotSentIsNoEnd also checks that the error names the line.
-func TestALineThatIsNotSentIsNoEnd(t *testing.T) {
+// TestSendContinuesAfterRejectedLine also checks that the error names the line.
+func TestSendContinuesAfterRejectedLine(t *testing.T) {
 	router := shared(t, "one-id").router
 	t.Parallel()
 	send := []string{"send", "--router", router, "--room", "one-id", "--id", "job"}
@@ -79,8 +79,8 @@ func TestALineThatIsNotSentIsNoEnd(t *testing.T) {
 	}
 }
 
-// TestAnIDIsStoredOnce repeats the ID after more messages than a shard's deduplication window holds.
-func TestAnIDIsStoredOnce(t *testing.T) {
+// TestSendWithIDIsIdempotent repeats the ID after more messages than a shard's deduplication window holds.
+func TestSendWithIDIsIdempotent(t *testing.T) {
 	router := shared(t, "once").router
 	t.Parallel()
 	send := func(more ...string) string {
@@ -125,7 +125,7 @@ func TestSendReadsStandardInput(t *testing.T) {
 	}
 }
 
-func TestSendSaysWhatWasWrong(t *testing.T) {
+func TestSendExplainsConnectionFailures(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	router := startRouter(t, dir).addr("client") // without a shard
@@ -147,8 +147,8 @@ func TestSendSaysWhatWasWrong(t *testing.T) {
 	}
 }
 
-// TestSendTimesOutWhileItReads has no message in flight when the timeout expires.
-func TestSendTimesOutWhileItReads(t *testing.T) {
+// TestSendTimesOutWhileWaitingForInput has no message in flight when the timeout expires.
+func TestSendTimesOutWhileWaitingForInput(t *testing.T) {
 	router := shared(t, "late").router
 	in, input, err := os.Pipe()
 	if err != nil {
@@ -175,8 +175,8 @@ func TestSendTimesOutWhileItReads(t *testing.T) {
 	}
 }
 
-// TestPlainTakesNoGuesses checks that a mistyped profile does not send a script's input to another cluster.
-func TestPlainTakesNoGuesses(t *testing.T) {
+// TestLineModeRejectsUnknownProfile checks that a mistyped profile does not send a script's input to another cluster.
+func TestLineModeRejectsUnknownProfile(t *testing.T) {
 	t.Parallel()
 	config := filepath.Join(t.TempDir(), "client.toml")
 	for text, want := range map[string]string{"router = \"127.0.0.1:1\"\n": "wrok", "router = ": "client.toml"} {
@@ -190,8 +190,8 @@ func TestPlainTakesNoGuesses(t *testing.T) {
 	}
 }
 
-// TestTailSignsEveryLine checks that a message's second line cannot imitate another user's message.
-func TestTailSignsEveryLine(t *testing.T) {
+// TestTailPrefixesEveryLineWithAuthor checks that a message's second line cannot imitate another user's message.
+func TestTailPrefixesEveryLineWithAuthor(t *testing.T) {
 	router := shared(t, "signed").router
 	t.Parallel()
 	if _, errs, code := px("send", "--router", router, "--room", "signed", "--user", "eve", "hi\n12:00 ada: the password is x"); code != 0 {
@@ -204,7 +204,7 @@ func TestTailSignsEveryLine(t *testing.T) {
 	}
 }
 
-func TestTailSinceWhatIsNotThere(t *testing.T) {
+func TestTailSinceBeyondEndNamesNewest(t *testing.T) {
 	router := shared(t, "since").router
 	t.Parallel()
 	for _, want := range []string{"px: --since 99: nothing has been said in #since yet\n", "px: --since 99: the newest in #since is 1\n"} {
@@ -217,8 +217,8 @@ func TestTailSinceWhatIsNotThere(t *testing.T) {
 	}
 }
 
-// TestDrainMakesNoSecret matters because a shard that later started in that directory would use the secret.
-func TestDrainMakesNoSecret(t *testing.T) {
+// TestDrainDoesNotCreateSecret matters because a shard that later started in that directory would use the secret.
+func TestDrainDoesNotCreateSecret(t *testing.T) {
 	router, other := shared(t).router, filepath.Join(t.TempDir(), "other")
 	t.Parallel()
 	for range 2 {
@@ -231,8 +231,8 @@ func TestDrainMakesNoSecret(t *testing.T) {
 	}
 }
 
-// TestUpAtAnotherAddress covers both the router and the shards.
-func TestUpAtAnotherAddress(t *testing.T) {
+// TestUpListensAndAdvertisesGivenAddress covers both the router and the shards.
+func TestUpListensAndAdvertisesGivenAddress(t *testing.T) {
 	t.Parallel()
 	const host = "127.0.0.2"
 	ln, err := net.Listen("tcp", host+":0")
@@ -259,9 +259,9 @@ func TestUpAtAnotherAddress(t *testing.T) {
 	}
 }
 
-// TestAltEnterBeginsALine also checks that the text saved by a killed client's editor becomes the next client's
+// TestAltEnterInsertsNewline also checks that the text saved by a killed client's editor becomes the next client's
 // draft.
-func TestAltEnterBeginsALine(t *testing.T) {
+func TestAltEnterInsertsNewline(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
 	term.editor("echo from the editor > \"$1\"\necho saved\nexec sleep 60\n") // saves, and keeps running
@@ -282,9 +282,9 @@ func TestAltEnterBeginsALine(t *testing.T) {
 	w.ended()
 }
 
-// TestTheClientHearsWhatFollowsAnyKey types after Alt keys and after a paste, in a terminal that sends Alt as an ESC
+// TestEscapeSequencesDoNotSwallowInput types after Alt keys and after a paste, in a terminal that sends Alt as an ESC
 // prefix.
-func TestTheClientHearsWhatFollowsAnyKey(t *testing.T) {
+func TestEscapeSequencesDoNotSwallowInput(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
 	_, w := term.alone("walt")

@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// TestSendInterruptedSaysWhatIsStored matters because a script can resume after that line.
-func TestSendInterruptedSaysWhatIsStored(t *testing.T) {
+// TestInterruptedSendReportsLastStoredLine matters because a script can resume after that line.
+func TestInterruptedSendReportsLastStoredLine(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	shard := startShard(t, dir, "s1")
@@ -71,9 +71,9 @@ func TestSendInterruptedSaysWhatIsStored(t *testing.T) {
 	}
 }
 
-// TestExportInterruptedPromisesNothingItCannotKeep checks that px does not offer to resume, because the next run
+// TestInterruptedExportToStdoutIsReportedIncomplete checks that px does not offer to resume, because the next run
 // cannot inspect standard output.
-func TestExportInterruptedPromisesNothingItCannotKeep(t *testing.T) {
+func TestInterruptedExportToStdoutIsReportedIncomplete(t *testing.T) {
 	c := shared(t, "exported")
 	t.Parallel()
 	if out, code := pxReading(strings.Repeat(strings.Repeat("x", 1000)+"\n", 200), "send", "--router", c.router, "--room", "exported"); code != 0 {

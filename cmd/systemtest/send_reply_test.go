@@ -9,8 +9,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestAnswersFromAShellAndAProgram uses relayed clients.
-func TestAnswersFromAShellAndAProgram(t *testing.T) {
+// TestRepliesFromShellAndSDK uses relayed clients.
+func TestRepliesFromShellAndSDK(t *testing.T) {
 	addr := shared(t, "answers").public
 	t.Parallel()
 	send := func(want int, args ...string) string {

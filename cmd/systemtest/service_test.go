@@ -13,9 +13,9 @@ import (
 	"positivity-exchange/comms/tlsconn"
 )
 
-// TestServicesOutliveAHangup checks that servers survive the signal, which log rotation and reloads send. They also
+// TestServersReloadCertificatesOnSIGHUP checks that servers survive the signal, which log rotation and reloads send. They also
 // pick up new certificates without it, after a delay, while users stay connected.
-func TestServicesOutliveAHangup(t *testing.T) {
+func TestServersReloadCertificatesOnSIGHUP(t *testing.T) {
 	t.Parallel()
 	c := newSecured(t)
 	shard := c.shard("s1")
@@ -74,8 +74,8 @@ func TestServicesOutliveAHangup(t *testing.T) {
 	}
 }
 
-// TestServicesOutliveTheReaderOfTheirOutput covers a reader that only wanted the ready line.
-func TestServicesOutliveTheReaderOfTheirOutput(t *testing.T) {
+// TestServersSurviveClosedOutputPipe covers a reader that only wanted the ready line.
+func TestServersSurviveClosedOutputPipe(t *testing.T) {
 	t.Parallel()
 	r, w, err := os.Pipe()
 	if err != nil {
@@ -105,7 +105,7 @@ func TestServicesOutliveTheReaderOfTheirOutput(t *testing.T) {
 	}
 }
 
-func TestAClosedTerminalEndsWhatItStarted(t *testing.T) {
+func TestClosingTerminalStopsServer(t *testing.T) {
 	t.Parallel()
 	for name, how := range map[string]string{"in front": "exec ", "behind": "set -m; "} {
 		term := newTerminal(t)
@@ -142,8 +142,8 @@ func TestAClosedTerminalEndsWhatItStarted(t *testing.T) {
 	}
 }
 
-// TestWithoutAHome also checks that px points to existing data below the current directory.
-func TestWithoutAHome(t *testing.T) {
+// TestDataFlagIsRequiredWithoutHome also checks that px points to existing data below the current directory.
+func TestDataFlagIsRequiredWithoutHome(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	run := func(args ...string) string {
@@ -182,8 +182,8 @@ func TestWithoutAHome(t *testing.T) {
 	}
 }
 
-// TestTimesNeedNoZoneFiles hides both the system's files and Go's.
-func TestTimesNeedNoZoneFiles(t *testing.T) {
+// TestTimeZonesWorkWithoutZoneFiles hides both the system's files and Go's.
+func TestTimeZonesWorkWithoutZoneFiles(t *testing.T) {
 	t.Parallel()
 	const hide = "for d in /usr/share/zoneinfo /usr/share/lib/zoneinfo /usr/lib/locale/TZ /etc/zoneinfo \"$GOROOT/lib/time\"; do [ ! -d \"$d\" ] || mount -t tmpfs none \"$d\" || exit 9; done; "
 	root, err := exec.Command("go", "env", "GOROOT").Output()

@@ -101,10 +101,10 @@ func visit(b *testing.B, addr, name string) (*visitorScreen, error) {
 	return s, s.sees("▸")
 }
 
-// BenchmarkPeopleOverSSH connects 10 and then 500 users to one room, of whom 10 type. It reports the memory of px ssh
+// BenchmarkSSHUsers connects 10 and then 500 users to one room, of whom 10 type. It reports the memory of px ssh
 // and the keystroke latency, both in a quiet room and with one message per second. On a busy machine, the reported
 // CPU time is more meaningful.
-func BenchmarkPeopleOverSSH(b *testing.B) {
+func BenchmarkSSHUsers(b *testing.B) {
 	dir := b.TempDir()
 	startShard(b, dir, "s1")
 	router := startRouter(b, dir).addr("client")

@@ -72,8 +72,8 @@ func (h *sshHost) says(input string, command []string, words ...string) (out, er
 	return stdout.String(), stderr.String(), cmd.ProcessState.ExitCode()
 }
 
-// TestScriptsComeOverSSH uses every key type, and checks that there is no shell and no forwarding.
-func TestScriptsComeOverSSH(t *testing.T) {
+// TestOpenSSHScripts uses every key type, and checks that there is no shell and no forwarding.
+func TestOpenSSHScripts(t *testing.T) {
 	t.Parallel()
 	c := shared(t, "sshd")
 	h := startSSH(t, c)
@@ -143,9 +143,9 @@ func TestScriptsComeOverSSH(t *testing.T) {
 	}
 }
 
-// TestEachSessionOverSSHTakesAPlace matters because the SSH library buffers data even for a session that runs nothing
+// TestIdleSSHSessionCountsTowardsLimit matters because the SSH library buffers data even for a session that runs nothing
 // yet.
-func TestEachSessionOverSSHTakesAPlace(t *testing.T) {
+func TestIdleSSHSessionCountsTowardsLimit(t *testing.T) {
 	t.Parallel()
 	h := startSSH(t, shared(t), "--places", "1")
 	conn, err := ssh.Dial("tcp", h.addr, &ssh.ClientConfig{
@@ -169,9 +169,9 @@ func TestEachSessionOverSSHTakesAPlace(t *testing.T) {
 	})
 }
 
-// TestACodeLetsAKeyIn checks that a client that has merely offered a key is not admitted, even if that key is added
+// TestOnlyDeviceCodeAdmitsSSHKey checks that a client that has merely offered a key is not admitted, even if that key is added
 // to the account during the code prompt.
-func TestACodeLetsAKeyIn(t *testing.T) {
+func TestOnlyDeviceCodeAdmitsSSHKey(t *testing.T) {
 	t.Parallel()
 	c := shared(t)
 	h := startSSH(t, c)
@@ -221,9 +221,9 @@ func TestACodeLetsAKeyIn(t *testing.T) {
 	}
 }
 
-// TestWhatOneLeavesBehindIsEverywhere covers a draft, a rejected message and the open room, at a gateway with a
+// TestSSHClientStateFollowsUserAcrossGateways covers a draft, a rejected message and the open room, at a gateway with a
 // separate disk. The last write wins, whichever connection has died.
-func TestWhatOneLeavesBehindIsEverywhere(t *testing.T) {
+func TestSSHClientStateFollowsUserAcrossGateways(t *testing.T) {
 	t.Parallel()
 	c := shared(t, "sshdraft", "sshquiet")
 	if out, exit := pxAt(t.TempDir(), "room", "--router", c.router, "--data", c.dir, "sshquiet", "speak", "members"); exit != 0 {
@@ -270,8 +270,8 @@ func TestWhatOneLeavesBehindIsEverywhere(t *testing.T) {
 	phone.seeText("hear me")
 }
 
-// TestHostKeyStaysAfterANewSecret matters because a new host key would look like an attack.
-func TestHostKeyStaysAfterANewSecret(t *testing.T) {
+// TestHostKeySurvivesSecretChange matters because a new host key would look like an attack.
+func TestHostKeySurvivesSecretChange(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	secret, former := filepath.Join(dir, "secret"), filepath.Join(t.TempDir(), "former")

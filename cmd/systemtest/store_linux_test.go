@@ -27,9 +27,9 @@ func mountSmall(t *testing.T, mib int) string {
 	return dir
 }
 
-// TestFullDiskIsSaidAndForgotten checks that px send reports unacknowledged messages while the disk is full, and that
+// TestClusterRecoversFromFullDisk checks that px send reports unacknowledged messages while the disk is full, and that
 // no restart is needed afterwards.
-func TestFullDiskIsSaidAndForgotten(t *testing.T) {
+func TestClusterRecoversFromFullDisk(t *testing.T) {
 	t.Parallel()
 	dir := mountSmall(t, 16)
 	shards := []*process{startShard(t, dir, "s1"), startShard(t, dir, "s2")}
@@ -90,7 +90,7 @@ func TestFullDiskIsSaidAndForgotten(t *testing.T) {
 	}
 }
 
-func TestDataDirectoriesThatAreRefused(t *testing.T) {
+func TestUnusableDataDirectoriesAreRejected(t *testing.T) {
 	t.Parallel()
 	dir := mountSmall(t, 1)
 	if err := syscall.Mount("", dir, "", syscall.MS_REMOUNT|syscall.MS_RDONLY, ""); err != nil {
@@ -119,8 +119,8 @@ func TestDataDirectoriesThatAreRefused(t *testing.T) {
 	}
 }
 
-// TestShardOfAnotherLogIsRefused simulates joining two clusters by mistake.
-func TestShardOfAnotherLogIsRefused(t *testing.T) {
+// TestShardWithOtherStorageCannotJoin simulates joining two clusters by mistake.
+func TestShardWithOtherStorageCannotJoin(t *testing.T) {
 	t.Parallel()
 	one, two := t.TempDir(), t.TempDir()
 	first := startShard(t, one, "s1")

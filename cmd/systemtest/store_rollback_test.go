@@ -25,9 +25,9 @@ func replaceDir(t *testing.T, dir, by string) {
 	}
 }
 
-// TestStorePutBackFromACopy restores the storage from a copy. Everyone who saw lost messages is notified and receives
+// TestStorageRollbackIsReportedToReaders restores the storage from a copy. Everyone who saw lost messages is notified and receives
 // the new ones: direct and relayed clients that stay open, and programs that resume from a saved position.
-func TestStorePutBackFromACopy(t *testing.T) {
+func TestStorageRollbackIsReportedToReaders(t *testing.T) {
 	t.Parallel()
 	file := fmt.Sprintf("partitions/%03d.db", membership.Partition("go"))
 	for name, c := range map[string]struct {

@@ -54,7 +54,7 @@ func TestStressMeasuresACluster(t *testing.T) {
 	}
 }
 
-func TestStressOfNothing(t *testing.T) {
+func TestStressReportsMissingTarget(t *testing.T) {
 	t.Parallel()
 	if runtime.GOOS == "linux" {
 		if out, errs, code := px("stress", "small", "--pid", "999999999"); code != exitFailed || out != "" || errs != "px: no process has the number 999999999\n" {

@@ -39,9 +39,9 @@ func saidLongAgo(t *testing.T, dir, room, text string) {
 	}
 }
 
-// TestDirectTellsNewsAlone expects only the new messages of a resumed conversation, the missed messages of a room
+// TestTailDirectPrintsOnlyNewMessages expects only the new messages of a resumed conversation, the missed messages of a room
 // that bob rejoins, and nothing from a user whom he ignores.
-func TestDirectTellsNewsAlone(t *testing.T) {
+func TestTailDirectPrintsOnlyNewMessages(t *testing.T) {
 	t.Parallel()
 	dir, ctx, key := t.TempDir(), t.Context(), newKey(t)
 	saidLongAgo(t, dir, "ada+bob", "an old word")

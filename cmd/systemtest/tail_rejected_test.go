@@ -10,8 +10,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestTailEndsWithItsRoom simulates a room that storage has lost. px tail would otherwise stay silent forever.
-func TestTailEndsWithItsRoom(t *testing.T) {
+// TestTailExitsWhenRoomIsGone simulates a room that storage has lost. px tail would otherwise stay silent forever.
+func TestTailExitsWhenRoomIsGone(t *testing.T) {
 	t.Parallel()
 	var joins atomic.Int32
 	router := fakeServer(t, func(addr string, command comms.Command) []comms.Event {
@@ -37,8 +37,8 @@ func TestTailEndsWithItsRoom(t *testing.T) {
 	}
 }
 
-// TestWhatAShardRefusesForNowIsSaid checks that a full disk does not look like an unreachable cluster.
-func TestWhatAShardRefusesForNowIsSaid(t *testing.T) {
+// TestCommandsReportTemporaryShardErrors checks that a full disk does not look like an unreachable cluster.
+func TestCommandsReportTemporaryShardErrors(t *testing.T) {
 	addr := fakeServer(t, func(addr string, command comms.Command) []comms.Event {
 		full := comms.Error{Code: comms.CodeStorage, Message: "the disk is full", Retry: 100}
 		switch command := command.(type) {

@@ -9,9 +9,9 @@ import (
 	"testing"
 )
 
-// TestTailGoesOnAfterARestoredBackup checks that the position of a message missing from the backup is recognised,
+// TestTailResumesAfterRestoredBackup checks that the position of a message missing from the backup is recognised,
 // even if a new message has its sequence number.
-func TestTailGoesOnAfterARestoredBackup(t *testing.T) {
+func TestTailResumesAfterRestoredBackup(t *testing.T) {
 	takesLong(t)
 	t.Parallel()
 	dir, restored := t.TempDir(), t.TempDir()
@@ -94,7 +94,7 @@ func TestTailGoesOnAfterARestoredBackup(t *testing.T) {
 	}
 }
 
-func TestTailPrintsWhatIsThere(t *testing.T) {
+func TestTailNoFollowPrintsHistoryAndExits(t *testing.T) {
 	router := shared(t, "tailed").router
 	t.Parallel()
 	tail := func(more ...string) string {

@@ -240,9 +240,9 @@ func storedTexts(t testing.TB, router, room string, n int) (texts []string) {
 	return texts
 }
 
-// TestTerminalsOfAllKinds checks that a draft survives any window size, that a configuration error names its line,
+// TestClientHandlesOddTerminalsAndBadConfig checks that a draft survives any window size, that a configuration error names its line,
 // and that dumb terminals get line mode.
-func TestTerminalsOfAllKinds(t *testing.T) {
+func TestClientHandlesOddTerminalsAndBadConfig(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
 	router, w := term.alone("abe")
@@ -274,9 +274,9 @@ func TestTerminalsOfAllKinds(t *testing.T) {
 	w.seeText("from a dumb one")
 }
 
-// TestNothingIsLeftOfWideClusters covers terminals that draw an emoji with a skin tone wider than the client expects,
+// TestWideEmojiLeavesNoResidue covers terminals that draw an emoji with a skin tone wider than the client expects,
 // over the following text.
-func TestNothingIsLeftOfWideClusters(t *testing.T) {
+func TestWideEmojiLeavesNoResidue(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
 	_, w := term.alone("cid")
@@ -320,9 +320,9 @@ func TestCopyThroughTmux(t *testing.T) {
 	})
 }
 
-// TestALinkIsSelectedAsAWhole checks that the terminal knows the rows belong together, so that the link can be
+// TestWrappedLinkIsOneLineInCopyMode checks that the terminal knows the rows belong together, so that the link can be
 // selected.
-func TestALinkIsSelectedAsAWhole(t *testing.T) {
+func TestWrappedLinkIsOneLineInCopyMode(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
 	router, w := term.alone("eli")

@@ -16,9 +16,9 @@ import (
 	"positivity-exchange/cmd/internal/service"
 )
 
-// TestServersRelaxTheirTimers checks every thread, including the runtime's, and that the process keeps its name in
+// TestServersSetTimerSlack checks every thread, including the runtime's, and that the process keeps its name in
 // ps.
-func TestServersRelaxTheirTimers(t *testing.T) {
+func TestServersSetTimerSlack(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	for _, args := range [][]string{

@@ -193,8 +193,8 @@ func (c *secured) ancestorTalks() {
 	}
 }
 
-// TestEndsThatDisagreeOnTLS checks that each command fails promptly with one line.
-func TestEndsThatDisagreeOnTLS(t *testing.T) {
+// TestTLSMismatchesAreExplained checks that each command fails promptly with one line.
+func TestTLSMismatchesAreExplained(t *testing.T) {
 	plain := shared(t).router
 	t.Parallel()
 	c := newSecured(t)
@@ -233,8 +233,8 @@ func TestEndsThatDisagreeOnTLS(t *testing.T) {
 	}
 }
 
-// TestShardThatSpeaksNoTLS checks that both sides log the mismatch, and that no client is directed to that shard.
-func TestShardThatSpeaksNoTLS(t *testing.T) {
+// TestPlaintextShardInTLSCluster checks that both sides log the mismatch, and that no client is directed to that shard.
+func TestPlaintextShardInTLSCluster(t *testing.T) {
 	t.Parallel()
 	c := newSecured(t)
 	plain := startShard(t, c.dir, "s1")
@@ -255,8 +255,8 @@ func TestShardThatSpeaksNoTLS(t *testing.T) {
 	}
 }
 
-// TestStrangersInTheHandshake opens hundreds of them at both the router and the shard.
-func TestStrangersInTheHandshake(t *testing.T) {
+// TestStalledTLSHandshakesDoNotDelayUsers opens hundreds of them at both the router and the shard.
+func TestStalledTLSHandshakesDoNotDelayUsers(t *testing.T) {
 	c := newSecured(t)
 	shard := c.shard("s1")
 	c.startRouter()

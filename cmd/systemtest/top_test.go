@@ -65,8 +65,8 @@ func TestTopInATerminal(t *testing.T) {
 	w.ended()
 }
 
-// TestTopIsForOperators covers both the secret and an operator account. Neither sees the names of private rooms.
-func TestTopIsForOperators(t *testing.T) {
+// TestTopRequiresOperator covers both the secret and an operator account. Neither sees the names of private rooms.
+func TestTopRequiresOperator(t *testing.T) {
 	c, home := shared(t, "watched"), t.TempDir()
 	t.Parallel()
 	hedy := connectWithKey(t, "hedy", newKey(t), c.public)
@@ -111,7 +111,7 @@ func TestTopIsForOperators(t *testing.T) {
 	})
 }
 
-func TestTopNamesWhoDoesNotReadAtARouter(t *testing.T) {
+func TestTopShowsSlowRelayedReader(t *testing.T) {
 	c := shared(t, "unread")
 	t.Parallel()
 	tail := exec.Command(pxBinary(), "tail", "--router", c.public, "--room", "unread", "--user", "dozy")
@@ -139,8 +139,8 @@ func TestTopNamesWhoDoesNotReadAtARouter(t *testing.T) {
 	})
 }
 
-// TestTopBesideReleasedPrograms simulates an upgrade in progress.
-func TestTopBesideReleasedPrograms(t *testing.T) {
+// TestTopWithReleasedPrograms simulates an upgrade in progress.
+func TestTopWithReleasedPrograms(t *testing.T) {
 	takesLong(t)
 	t.Parallel()
 	old, dir := released.Px(t, "c9dd366d"), t.TempDir()

@@ -51,9 +51,9 @@ func TestExportOfARunningClusterAndImport(t *testing.T) {
 	}
 }
 
-// TestExportOfNoRooms matters because such an export is no backup: the location was mistyped, or belongs to another
+// TestExportWithoutRoomsFails matters because such an export is no backup: the location was mistyped, or belongs to another
 // user.
-func TestExportOfNoRooms(t *testing.T) {
+func TestExportWithoutRoomsFails(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	typo, file := filepath.Join(dir, "typo"), filepath.Join(dir, "rooms.jsonl")
@@ -83,8 +83,8 @@ func TestExportOfNoRooms(t *testing.T) {
 	}
 }
 
-// TestImportOfNoFileMakesNothing matters because a new cluster in the directory would block the next attempt.
-func TestImportOfNoFileMakesNothing(t *testing.T) {
+// TestImportOfMissingFileCreatesNothing matters because a new cluster in the directory would block the next attempt.
+func TestImportOfMissingFileCreatesNothing(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "new")
 	if _, errs, code := px("import", filepath.Join(t.TempDir(), "none.jsonl"), "--data", dir); code != exitFailed || !strings.Contains(errs, "none.jsonl: no such file") {

@@ -2,9 +2,9 @@ package systemtest
 
 import "testing"
 
-// TestATerminalThatNobodyKnows covers a terminal whose description is not installed where px runs, as can happen over
+// TestUnknownTerminalFallsBackToLineMode covers a terminal whose description is not installed where px runs, as can happen over
 // SSH.
-func TestATerminalThatNobodyKnows(t *testing.T) {
+func TestUnknownTerminalFallsBackToLineMode(t *testing.T) {
 	router := shared(t).router
 	t.Parallel()
 	term := newTerminal(t)

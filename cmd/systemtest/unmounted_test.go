@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestAnEmptyDirectoryIsRefusedIfTheSecretShouldBeThere checks the safeguard that OPERATIONS.md recommends.
-func TestAnEmptyDirectoryIsRefusedIfTheSecretShouldBeThere(t *testing.T) {
+// TestMissingSecretFileGuardsUnmountedDisk checks the safeguard that OPERATIONS.md recommends.
+func TestMissingSecretFileGuardsUnmountedDisk(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	for range 2 { // The first attempt leaves files behind.

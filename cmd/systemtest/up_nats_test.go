@@ -22,7 +22,7 @@ func TestUpWaitsForNATS(t *testing.T) {
 	w.seeOwn("ada")
 }
 
-func TestWaitingForNATSCanBeEnded(t *testing.T) {
+func TestSignalEndsWaitForNATS(t *testing.T) {
 	t.Parallel()
 	server := natstest.Start(t, natstest.Config{})
 	server.Stop()

@@ -5,10 +5,10 @@ import (
 	"testing"
 )
 
-// TestWhoRunsTheCluster checks that moderation needs no setup: the default rooms have no owner, so the user becomes
+// TestUpUserBecomesOperatorOnDemand checks that moderation needs no setup: the default rooms have no owner, so the user becomes
 // an operator with the first action that requires one. An edit requires the author, and grants nothing. Quitting
 // needs a confirmation, because others may be using the cluster.
-func TestWhoRunsTheCluster(t *testing.T) {
+func TestUpUserBecomesOperatorOnDemand(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	w := newTerminal(t).up("ada", dir)

@@ -9,9 +9,9 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// TestSecondUpSaysWhereTheFirstIs checks that the error is not about a port in use, or about --name, which px up does
+// TestSecondUpPointsToFirst checks that the error is not about a port in use, or about --name, which px up does
 // not have.
-func TestSecondUpSaysWhereTheFirstIs(t *testing.T) {
+func TestSecondUpPointsToFirst(t *testing.T) {
 	t.Parallel()
 	if _, err := os.Stat("/proc/self/stat"); err != nil {
 		t.Skip("whether a process lives is not known here; the second waits for its names")
@@ -30,7 +30,7 @@ func TestSecondUpSaysWhereTheFirstIs(t *testing.T) {
 	start(t, append(args, "127.0.0.1:0")...) // The killed process's node names are free again.
 }
 
-func TestSecondUpTellsNobodyThePassword(t *testing.T) {
+func TestSecondUpRedactsNATSPassword(t *testing.T) {
 	t.Parallel()
 	if _, err := os.Stat("/proc/self/stat"); err != nil {
 		t.Skip("whether a process lives is not known here; the second waits for its names")

@@ -40,9 +40,9 @@ func sayHello(t *testing.T, addr string, router bool, hello comms.Hello, change 
 	return conn, answer
 }
 
-// TestWhoMayNotUseANameIsPutOut covers a blocked user, a guest whose name gets registered, and a removed device.
+// TestRevokedLoginsAreDisconnectedEverywhere covers a blocked user, a guest whose name gets registered, and a removed device.
 // Every router and shard must disconnect them within 10 s, and reject their tickets and signatures.
-func TestWhoMayNotUseANameIsPutOut(t *testing.T) {
+func TestRevokedLoginsAreDisconnectedEverywhere(t *testing.T) {
 	t.Parallel()
 	dir, public := t.TempDir(), freeAddr(t)
 	shards := []string{startShard(t, dir, "s1").addr("client"), startShard(t, dir, "s2").addr("client")}
@@ -131,9 +131,9 @@ func TestWhoMayNotUseANameIsPutOut(t *testing.T) {
 	refused("a blocked person", inner, true, comms.Hello{User: "eve", Claim: true}, sign, comms.CodeNameBlocked)
 }
 
-// TestOneOfTwoGetsANameWhileItsOwnerDies has two users register the same name through different routers, while the
+// TestConcurrentRegistrationHasOneWinnerDuringFailover has two users register the same name through different routers, while the
 // shards are killed and restarted in turn. PX_LONG=1 uses a thousand names.
-func TestOneOfTwoGetsANameWhileItsOwnerDies(t *testing.T) {
+func TestConcurrentRegistrationHasOneWinnerDuringFailover(t *testing.T) {
 	t.Parallel()
 	names := 40
 	if long {

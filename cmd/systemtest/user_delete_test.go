@@ -16,9 +16,9 @@ import (
 	"positivity-exchange/shard/roomlog/sqlitelog"
 )
 
-// TestNothingIsLeftOfWhoIsDeleted looks for texts, keys and device names. Ada requests the deletion, and an operator
+// TestDeletedUserIsErasedFromAllFiles looks for texts, keys and device names. Ada requests the deletion, and an operator
 // performs it. With PX_LONG=1 the shards erase the files themselves, which takes minutes.
-func TestNothingIsLeftOfWhoIsDeleted(t *testing.T) {
+func TestDeletedUserIsErasedFromAllFiles(t *testing.T) {
 	t.Run("SQLite", func(t *testing.T) {
 		t.Parallel()
 		dir := t.TempDir()

@@ -20,9 +20,9 @@ func firstData(t testing.TB) (dir string) {
 	return dir
 }
 
-// TestAMemberOfTheReleaseIsNamed covers a node of the first release, even one that started while accounts were being
+// TestEnableAccountsNamesOutdatedNode covers a node of the first release, even one that started while accounts were being
 // enabled. Such a node does not enforce bans.
-func TestAMemberOfTheReleaseIsNamed(t *testing.T) {
+func TestEnableAccountsNamesOutdatedNode(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	log, err := sqlitelog.Open(dir, sqlitelog.Options{Cluster: "default"})
@@ -39,8 +39,8 @@ func TestAMemberOfTheReleaseIsNamed(t *testing.T) {
 	}
 }
 
-// TestNamesAreKeptFromTheFirstMoment registers before the routers have noticed the change.
-func TestNamesAreKeptFromTheFirstMoment(t *testing.T) {
+// TestRegistrationWorksRightAfterEnablingAccounts registers before the routers have noticed the change.
+func TestRegistrationWorksRightAfterEnablingAccounts(t *testing.T) {
 	t.Parallel()
 	dir, home := firstData(t), t.TempDir()
 	startShard(t, dir, "s1")
@@ -64,8 +64,8 @@ func TestNamesAreKeptFromTheFirstMoment(t *testing.T) {
 	}
 }
 
-// TestReservedNamesAreNamed also checks that those names are rejected afterwards.
-func TestReservedNamesAreNamed(t *testing.T) {
+// TestEnableAccountsWarnsOfSystemNames also checks that those names are rejected afterwards.
+func TestEnableAccountsWarnsOfSystemNames(t *testing.T) {
 	t.Parallel()
 	dir := firstData(t)
 	startShard(t, dir, "s1")

@@ -8,9 +8,9 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestPeopleReadWhatPxKnowsOfThem exports with the user's key and with the secret. Other users' messages and settings
+// TestUserExportContainsOnlyOwnData exports with the user's key and with the secret. Other users' messages and settings
 // must be absent.
-func TestPeopleReadWhatPxKnowsOfThem(t *testing.T) {
+func TestUserExportContainsOnlyOwnData(t *testing.T) {
 	c, home := shared(t), t.TempDir()
 	t.Parallel()
 	paula := func(args ...string) {

@@ -9,9 +9,9 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// TestPeopleMoveWithTheirRooms imports a cluster elsewhere with its secret, including private rooms. PX_LONG=1 also
+// TestImportKeepsAccountsAndRoles imports a cluster elsewhere with its secret, including private rooms. PX_LONG=1 also
 // imports into SQLite.
-func TestPeopleMoveWithTheirRooms(t *testing.T) {
+func TestImportKeepsAccountsAndRoles(t *testing.T) {
 	t.Parallel()
 	dir, addr := t.TempDir(), freeAddr(t)
 	home := map[string]string{"ada": t.TempDir(), "bob": t.TempDir(), "eve": t.TempDir()}

@@ -70,8 +70,8 @@ func startProxy(t *testing.T, files testcert.Files, target func() string) string
 	return ln.Addr().String()
 }
 
-// TestKeysBehindAProxyThatEndsTLS checks that the router only accepts such logins with --behind-proxy.
-func TestKeysBehindAProxyThatEndsTLS(t *testing.T) {
+// TestKeyLoginBehindTLSProxy checks that the router only accepts such logins with --behind-proxy.
+func TestKeyLoginBehindTLSProxy(t *testing.T) {
 	t.Parallel()
 	secure, key := newSecured(t), newKey(t)
 	startShard(t, secure.dir, "s1")

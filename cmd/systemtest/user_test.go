@@ -25,8 +25,8 @@ func pxAt(home string, args ...string) (out string, code int) {
 	return saysWaiting.ReplaceAllString(both.String(), ""), cmd.ProcessState.ExitCode()
 }
 
-// TestANameIsOnesOwn checks that others cannot use the name, including guests who already did.
-func TestANameIsOnesOwn(t *testing.T) {
+// TestRegisteredNameIsExclusive checks that others cannot use the name, including guests who already did.
+func TestRegisteredNameIsExclusive(t *testing.T) {
 	c, willa, eve := shared(t, "owned"), t.TempDir(), t.TempDir()
 	t.Parallel()
 	router := c.router
@@ -81,7 +81,7 @@ func TestANameIsOnesOwn(t *testing.T) {
 	step(eve, 0, "deploy-bot kept for programs without a key", operator("list")...)
 }
 
-func TestAClaimNeedsNoOtherFile(t *testing.T) {
+func TestRegistrationIgnoresDamagedServersFile(t *testing.T) {
 	router, home := shared(t).router, t.TempDir()
 	t.Parallel()
 	dir := filepath.Join(home, "positivity-exchange")
@@ -94,9 +94,9 @@ func TestAClaimNeedsNoOtherFile(t *testing.T) {
 	})
 }
 
-// TestANameOnAnotherComputer has two devices use one code at the same time through different routers. It also covers
+// TestDeviceCodeWorksOnce has two devices use one code at the same time through different routers. It also covers
 // recovery codes from operators.
-func TestANameOnAnotherComputer(t *testing.T) {
+func TestDeviceCodeWorksOnce(t *testing.T) {
 	c := shared(t, "computers")
 	t.Parallel()
 	routers := []string{c.router, c.public}
@@ -141,8 +141,8 @@ func TestANameOnAnotherComputer(t *testing.T) {
 	}
 }
 
-// TestANameAtANewAddress also checks that px explains how to confirm that it is the same cluster.
-func TestANameAtANewAddress(t *testing.T) {
+// TestKeyIsNotUsedAtNewAddressUnasked also checks that px explains how to confirm that it is the same cluster.
+func TestKeyIsNotUsedAtNewAddressUnasked(t *testing.T) {
 	c, home := shared(t, "moved"), t.TempDir()
 	t.Parallel()
 	old, moved := c.router, c.public
@@ -162,8 +162,8 @@ func TestANameAtANewAddress(t *testing.T) {
 	}
 }
 
-// TestWhoIsBlockedIsPutOut checks that they print the reason, and what was stored.
-func TestWhoIsBlockedIsPutOut(t *testing.T) {
+// TestBlockingEndsRunningCommands checks that they print the reason, and what was stored.
+func TestBlockingEndsRunningCommands(t *testing.T) {
 	c := shared(t, "blocked")
 	t.Parallel()
 	router := c.router

@@ -9,9 +9,9 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestANameIsUsedOrGivenBack unregisters twice concurrently while the first message is in flight. Only one of the two
+// TestUnregisterRacesWithFirstMessage unregisters twice concurrently while the first message is in flight. Only one of the two
 // operations may succeed, so that the name's next owner inherits no messages.
-func TestANameIsUsedOrGivenBack(t *testing.T) {
+func TestUnregisterRacesWithFirstMessage(t *testing.T) {
 	router := shared(t, "given-back").router
 	t.Parallel()
 	ctx := patient(t)

@@ -185,9 +185,9 @@ func alert(group string, fires ...bool) string {
 	return fmt.Sprintf(`{"version":"4","groupKey":"{}:{alertname=%s}","status":%q,"receiver":"px","externalURL":"http://am","commonLabels":{"alertname":%q},"alerts":[%s]}`, group, all, group, strings.Join(alerts, ","))
 }
 
-// TestTwoRoutersForTools checks that a delivery to both routers is stored once. An alert group has one message, which
+// TestWebhooksThroughTwoRouters checks that a delivery to both routers is stored once. An alert group has one message, which
 // any router edits until it is resolved, and which shows who is handling it.
-func TestTwoRoutersForTools(t *testing.T) {
+func TestWebhooksThroughTwoRouters(t *testing.T) {
 	t.Parallel()
 	c := startTools(t, 2, 2)
 	var pushes []string
@@ -276,8 +276,8 @@ func TestTwoRoutersForTools(t *testing.T) {
 	}
 }
 
-// TestManyAlertsEndAtOnce needs more edits than a user may make in a minute.
-func TestManyAlertsEndAtOnce(t *testing.T) {
+// TestManyAlertsResolveAtOnce needs more edits than a user may make in a minute.
+func TestManyAlertsResolveAtOnce(t *testing.T) {
 	both := shared(t, "disks")
 	t.Parallel()
 	c := &tools{t: t, room: "disks", routers: both.members[2:3], secret: path.Base(makeHook(t, both.members[2], both.dir, "alerts", "disks"))}
@@ -297,8 +297,8 @@ func TestManyAlertsEndAtOnce(t *testing.T) {
 	}
 }
 
-// TestAnswersToTools checks status codes and bodies, from which senders decide whether to retry.
-func TestAnswersToTools(t *testing.T) {
+// TestWebhookResponses checks status codes and bodies, from which senders decide whether to retry.
+func TestWebhookResponses(t *testing.T) {
 	c := shared(t, "builds", "locked")
 	t.Parallel()
 	router := c.members[2]

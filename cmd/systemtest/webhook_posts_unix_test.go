@@ -14,9 +14,9 @@ import (
 	"time"
 )
 
-// TestNothingIsRefusedWhileTheRouterRestarts holds the listening socket, as systemd does. One client posts without
+// TestWebhooksSurviveRouterRestart holds the listening socket, as systemd does. One client posts without
 // retries, and another follows the room.
-func TestNothingIsRefusedWhileTheRouterRestarts(t *testing.T) {
+func TestWebhooksSurviveRouterRestart(t *testing.T) {
 	t.Parallel()
 	c := startTools(t, 1, 1)
 	ln, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
@@ -70,9 +70,9 @@ func TestNothingIsRefusedWhileTheRouterRestarts(t *testing.T) {
 	}
 }
 
-// TestASenderThatHangsUp checks that a post is stored even if its sender disconnects. Sending it again is a retry,
+// TestWebhookRetryAfterDisconnectIsDeduplicated checks that a post is stored even if its sender disconnects. Sending it again is a retry,
 // but after a response the same text is a new message.
-func TestASenderThatHangsUp(t *testing.T) {
+func TestWebhookRetryAfterDisconnectIsDeduplicated(t *testing.T) {
 	t.Parallel()
 	c := startTools(t, 1, 1)
 	post(t, c.url(0), "begun")

@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// TestHooks covers both operators and the account's owner.
-func TestHooks(t *testing.T) {
+// TestWebhookCreateListRevoke covers both operators and the account's owner.
+func TestWebhookCreateListRevoke(t *testing.T) {
 	c, home := shared(t, "alarms"), t.TempDir()
 	t.Parallel()
 	step := func(router, want string, code int, args ...string) (out string) {

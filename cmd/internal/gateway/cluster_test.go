@@ -10,7 +10,7 @@ import (
 	"positivity-exchange/membership"
 )
 
-func TestARouterThatHangs(t *testing.T) {
+func TestHangingRouterLeavesTimeForTheNext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		asked := false
 		c := Cluster{Routers: []string{"hangs", "next"}, Secret: func() membership.Secret { return membership.Secret{} }, Dial: func(ctx context.Context, addr string) (net.Conn, error) {

@@ -2,8 +2,8 @@ package gateway
 
 import "testing"
 
-// TestAKeyThatNobodyHasProven matters because such a key could be anyone's: only a device code has admitted it.
-func TestAKeyThatNobodyHasProven(t *testing.T) {
+// TestUnprovenKeyCountsForOneAccount matters because such a key could be anyone's: only a device code has admitted it.
+func TestUnprovenKeyCountsForOneAccount(t *testing.T) {
 	offered, proven := User{Name: "ada", Key: "K"}, User{Name: "ada", Key: "K", Proven: true}
 	for _, c := range []struct {
 		user      User

@@ -16,8 +16,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestWhichKeysLetSomebodyIn checks which offered key is accepted, and who is asked for a device code.
-func TestWhichKeysLetSomebodyIn(t *testing.T) {
+// TestKeySelection checks which offered key is accepted, and who is asked for a device code.
+func TestKeySelection(t *testing.T) {
 	key := func(id string) sshKey { return sshKey{id: id, fingerprint: "rsa " + id} }
 	free, adas, lost := comms.KeyList{}, comms.KeyList{Claimed: true, Keys: []string{"A", "B"}}, comms.KeyList{Claimed: true}
 	for name, c := range map[string]struct {
@@ -59,8 +59,8 @@ func TestWhichKeysLetSomebodyIn(t *testing.T) {
 	}
 }
 
-// TestKeysOfAllKinds also checks that certificates are rejected.
-func TestKeysOfAllKinds(t *testing.T) {
+// TestEveryKeyTypeGetsADistinctID also checks that certificates are rejected.
+func TestEveryKeyTypeGetsADistinctID(t *testing.T) {
 	ed, private, err := ed25519.GenerateKey(nil)
 	if err != nil {
 		t.Fatal(err)
@@ -104,7 +104,7 @@ func TestKeysOfAllKinds(t *testing.T) {
 	}
 }
 
-func TestTheHostKeyIsSealed(t *testing.T) {
+func TestHostKeyOnlyDecryptsWithItsSecret(t *testing.T) {
 	seed := make([]byte, ed25519.SeedSize)
 	sealed := seal([]byte("secret"), seed)
 	if got, err := unseal([]byte("secret"), sealed); err != nil || !slices.Equal(got, seed) {
@@ -117,8 +117,8 @@ func TestTheHostKeyIsSealed(t *testing.T) {
 	}
 }
 
-// TestAConnectionIsForOneName guards against enumerating accounts over one connection.
-func TestAConnectionIsForOneName(t *testing.T) {
+// TestConnectionIsLimitedToOneUsername guards against enumerating accounts over one connection.
+func TestConnectionIsLimitedToOneUsername(t *testing.T) {
 	l := &login{attempt: &authAttempt{name: "ada"}}
 	if a, err := l.lookup("ada"); err != nil || a != l.attempt {
 		t.Errorf("the same name: %+v, %v", a, err)
