@@ -16,7 +16,7 @@ import (
 	"go.uber.org/goleak"
 
 	"positivity-exchange/membership"
-	"positivity-exchange/shard/internal/ctxsync"
+	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/liveness"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/memlog"
@@ -304,7 +304,7 @@ func (n *node) recordEvent(format string, args ...any) {
 
 func (n *node) Announce(p int, to membership.Member) { n.recordEvent("announce %d %s", p, to.Name) }
 func (n *node) Stop(ctx context.Context, _ int) ([]byte, error) {
-	return []byte("present"), ctxsync.Sleep(ctx, n.stopDelay)
+	return []byte("present"), ctxtime.Sleep(ctx, n.stopDelay)
 }
 func (n *node) Resume(p int)                      { n.recordEvent("resume %d", p) }
 func (n *node) Released(p int, _ uint64, w Where) { n.recordEvent("released %d %s", p, w.Name) }

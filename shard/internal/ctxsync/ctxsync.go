@@ -1,9 +1,6 @@
 package ctxsync
 
-import (
-	"context"
-	"time"
-)
+import "context"
 
 // Mutex is a mutex that may be held during I/O. Waiting for it can be cancelled with a context.
 type Mutex chan struct{}
@@ -23,16 +20,6 @@ func (l Mutex) Lock(ctx context.Context) error {
 
 // Unlock releases the mutex.
 func (l Mutex) Unlock() { <-l }
-
-// Sleep sleeps for d, or returns an error if ctx ends first.
-func Sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
-}
 
 // Signal wakes the loop that receives from c, which must have a capacity of one. Signals sent before the loop
 // receives are coalesced.
