@@ -11,14 +11,14 @@ import (
 	"positivity-exchange/cmd/internal/cmdline"
 )
 
-// helping serializes parsing in this process, because the library writes to one global help flag.
-var helping sync.Mutex
+// helpMu serializes parsing in this process, because the library writes to one global help flag.
+var helpMu sync.Mutex
 
 // helpOf runs a command line that asks for help in this process, and returns the output.
 func helpOf(t *testing.T, line string) string {
 	t.Helper()
-	helping.Lock()
-	defer helping.Unlock()
+	helpMu.Lock()
+	defer helpMu.Unlock()
 	var out strings.Builder
 	app := newApp()
 	app.Writer = &out

@@ -28,7 +28,7 @@ func TestUnreadableAccountsRejectAllLogins(t *testing.T) {
 	connectWithKey(t, "ada", key, router.addr("client")).Close()
 	router.kill()
 	shard.signal(syscall.SIGTERM) // A clean shutdown empties the write-ahead log.
-	<-shard.ended
+	<-shard.exited
 	path := filepath.Join(dir, "partitions", fmt.Sprintf("%03d.db", membership.Partition(accounts.Room)))
 	whole, err := os.ReadFile(path)
 	if err != nil {
@@ -68,17 +68,17 @@ func TestUnreadableAccountsRejectAllLogins(t *testing.T) {
 	if out, errs, _ := px("status", "--router", router.addr("client")); !strings.Contains(out, "nobody can use a name, since the names cannot be read") {
 		t.Errorf("px status does not say it:\n%s%s", out, errs)
 	}
-	seesAlerts(t, router, "PxNamesUnreadable", "PxNotReady")
+	expectAlerts(t, router, "PxNamesUnreadable", "PxNotReady")
 
 	// Replace the file atomically: a partial file would briefly read as having no accounts.
 	if err := errors.Join(os.WriteFile(path+".whole", whole, 0o600), os.Rename(path+".whole", path)); err != nil {
 		t.Fatal(err)
 	}
 	awaitHealth(t, router, http.StatusOK, "ready")
-	if err := enter("bob", commandPatience); err != nil {
+	if err := enter("bob", commandTimeout); err != nil {
 		t.Errorf("after the store is mended: %v", err)
 	}
-	if err := enter("ada", commandPatience); err == nil {
+	if err := enter("ada", commandTimeout); err == nil {
 		t.Error("a guest enters as ada")
 	}
 }

@@ -25,7 +25,7 @@ type alertmanager struct {
 	url string
 }
 
-func needAlertmanager(t *testing.T) {
+func requireAlertmanager(t *testing.T) {
 	t.Helper()
 	if _, err := exec.LookPath("alertmanager"); err != nil {
 		t.Skip("no alertmanager here: go install github.com/prometheus/alertmanager/cmd/alertmanager@v0.28.1")
@@ -71,12 +71,12 @@ func (m alertmanager) report(start, end time.Time, hosts ...string) {
 
 // TestAlertmanagerAfterASilence checks that an outage whose end was silenced does not absorb the next one.
 func TestAlertmanagerAfterASilence(t *testing.T) {
-	needAlertmanager(t)
+	requireAlertmanager(t)
 	t.Parallel()
-	c := startTools(t, 1, 1)
+	c := startWebhookCluster(t, 1, 1)
 	manager := startAlertmanager(t, c.url(0))
 	ada := connectTo(t, "ada", c.routers[0].addr("client"))
-	if err := ada.Join(patient(t), c.room, &comms.Position{}); err != nil {
+	if err := ada.Join(testContext(t), c.room, &comms.Position{}); err != nil {
 		t.Fatal(err)
 	}
 	// Only a new message counts as unread and notifies; an edit does neither.
@@ -90,13 +90,13 @@ func TestAlertmanagerAfterASilence(t *testing.T) {
 	if _, err := ada.Answer(announcement("db1"), "I am on it"); err != nil {
 		t.Fatal(err)
 	}
-	await(t, "the claim", func() bool { return strings.Contains(c.said()[0], "ada has it") })
+	await(t, "the claim", func() bool { return strings.Contains(c.messages()[0], "ada has it") })
 	manager.post("silences", fmt.Sprintf(`{"matchers":[{"name":"instance","value":"db1","isRegex":false}],"startsAt":%q,"endsAt":%q,"createdBy":"ada","comment":"known"}`,
 		start.Format(time.RFC3339), later.Format(time.RFC3339)))
 	manager.report(start, time.Now(), "db1")
 	manager.report(time.Now(), later, "db7")
 	announcement("db7")
-	got := c.said()
+	got := c.messages()
 	if len(got) != 2 || !strings.Contains(got[0], "db1") || strings.Contains(got[0], "db7") || strings.Contains(got[1], "db1") || strings.Contains(got[1], "has it") {
 		t.Errorf("got %q, want a message about db1 and an unclaimed one about db7", got)
 	}
@@ -105,9 +105,9 @@ func TestAlertmanagerAfterASilence(t *testing.T) {
 // TestAlertmanager sends notifications through a proxy to two routers. A second alert joins the first, a router and a shard
 // are killed, and the alerts resolve one after the other. Each alert has exactly one message.
 func TestAlertmanager(t *testing.T) {
-	needAlertmanager(t)
+	requireAlertmanager(t)
 	t.Parallel()
-	c := startTools(t, 2, 2)
+	c := startWebhookCluster(t, 2, 2)
 	var requests atomic.Int64
 	proxy := httptest.NewServer(&httputil.ReverseProxy{ErrorLog: log.New(io.Discard, "", 0), Rewrite: func(r *httputil.ProxyRequest) {
 		to, _ := url.Parse(c.routers[requests.Add(1)%2].addr("hooks"))
@@ -115,12 +115,12 @@ func TestAlertmanager(t *testing.T) {
 	}})
 	defer proxy.Close()
 
-	manager, began := startAlertmanager(t, proxy.URL+"/hook/"+c.secret), time.Now().Add(-time.Minute)
+	manager, began := startAlertmanager(t, proxy.URL+"/hook/"+c.token), time.Now().Add(-time.Minute)
 	shows := func(marks string) {
 		t.Helper()
 		await(t, "messages marked "+marks, func() bool {
 			got := ""
-			for _, text := range c.said() {
+			for _, text := range c.messages() {
 				mark, _, _ := strings.Cut(text, " ")
 				got += mark
 			}
@@ -129,7 +129,7 @@ func TestAlertmanager(t *testing.T) {
 	}
 	defer func() {
 		if t.Failed() {
-			t.Logf("the room has %q", c.said())
+			t.Logf("the room has %q", c.messages())
 		}
 	}()
 	manager.report(began, time.Now().Add(time.Hour), "a")

@@ -10,17 +10,17 @@ import (
 	"time"
 )
 
-// wantShards returns the example rule from the monitoring README, adapted to n shards.
-func wantShards(t *testing.T, n int) string {
+// shardCountRule returns the example rule from the monitoring README, adapted to n shards.
+func shardCountRule(t *testing.T, n int) string {
 	t.Helper()
-	_, wanted := examples(t)
+	_, wanted := monitoringExamples(t)
 	return strings.Replace(wanted, `"3"`, fmt.Sprintf(`"%d"`, n), 1)
 }
 
 // TestAlertsOfNodesThatFailToRestart simulates a failed upgrade: nodes shut down cleanly, then refuse to start.
 func TestAlertsOfNodesThatFailToRestart(t *testing.T) {
-	takesLong(t)
-	needsPromtool(t)
+	requireLong(t)
+	requirePromtool(t)
 	t.Parallel()
 	dir := t.TempDir()
 	s1, s2, r1, r2 := startShard(t, dir, "s1"), startShard(t, dir, "s2"), startRouter(t, dir), startRouter(t, dir)
@@ -31,22 +31,22 @@ func TestAlertsOfNodesThatFailToRestart(t *testing.T) {
 	refuses := func(p *process, args ...string) {
 		t.Helper()
 		p.signal(syscall.SIGTERM)
-		<-p.ended
+		<-p.exited
 		if _, errs, code := px(append(args, "--data", newer, "--gossip", "127.0.0.1:0", "--listen", "127.0.0.1:0")...); code != exitFailed {
 			t.Fatalf("px %s ended with %d: %s", args, code, errs)
 		}
 	}
 	now := func() replay {
-		r := replayOf(held(longestWait, scrape{"r1": metricsOf(r1), "r2": metricsOf(r2)}))
-		r.moreRules = wantShards(t, 2)
+		r := replayOf(repeatScrape(longestWait, scrape{"r1": metricsOf(r1), "r2": metricsOf(r2)}))
+		r.moreRules = shardCountRule(t, 2)
 		return r
 	}
-	awaitWellMetrics(t, r1, 2)
+	awaitHealthyMetrics(t, r1, 2)
 	awaitAlerts(t, func() replay { // With another job name, no rule would see its routers.
 		return replay{jobs: map[string]recording{"chat": now().jobs["px"]}, every: time.Minute}
 	}, "PxAllRoutersDown")
 	refuses(s2, "shard", "--name", "s2")
-	awaitWellMetrics(t, r1, 1)
+	awaitHealthyMetrics(t, r1, 1)
 	awaitAlerts(t, now, "PxTooFewShards")
 	refuses(r2, "router", "--http", "")
 	awaitAlerts(t, now, "PxTooFewShards", "PxRouterDown")
@@ -59,8 +59,8 @@ func TestAlertsOfNodesThatFailToRestart(t *testing.T) {
 // TestAlertsOfRestartLoop checks that five restarts fire the alert even though the node is up at
 // every scrape, and that four do not.
 func TestAlertsOfRestartLoop(t *testing.T) {
-	takesLong(t)
-	needsPromtool(t)
+	requireLong(t)
+	requirePromtool(t)
 	t.Parallel()
 	for _, role := range []string{"shard", "router"} {
 		t.Run(role, func(t *testing.T) {
@@ -69,9 +69,9 @@ func TestAlertsOfRestartLoop(t *testing.T) {
 			members := map[string]*process{"shard": startShard(t, dir, "s1"), "router": startRouter(t, dir)}
 			var scrapes recording
 			for starts := 0; ; starts++ {
-				scrapes = append(scrapes, held(time.Minute, scrape{"r1": awaitWellMetrics(t, members["router"], 1)})...)
+				scrapes = append(scrapes, repeatScrape(time.Minute, scrape{"r1": awaitHealthyMetrics(t, members["router"], 1)})...)
 				if starts == 4 {
-					checkCalm(t, scrapes)
+					checkNoAlerts(t, scrapes)
 				} else if starts == 5 {
 					break
 				}
@@ -83,7 +83,7 @@ func TestAlertsOfRestartLoop(t *testing.T) {
 				}
 			}
 			r := replayOf(scrapes)
-			r.questions = firing("PxMemberRestarts")
+			r.queries = firing("PxMemberRestarts")
 			if err := r.run(t); err != nil {
 				t.Error(err)
 			}

@@ -9,16 +9,16 @@ import (
 
 // These variables are read before TestMain unsets them.
 var (
-	calmFor  = os.Getenv("PX_CALM")         // duration of the long routine, such as 1h
-	calmFile = os.Getenv("PX_CALM_SCRAPES") // file for its scrapes, which are replayed if PX_CALM is unset
+	routineDuration    = os.Getenv("PX_CALM")         // duration of the long routine, such as 1h
+	routineScrapesFile = os.Getenv("PX_CALM_SCRAPES") // file for its scrapes, which are replayed if PX_CALM is unset
 )
 
-// checkCalm fails the test if an alert fires at any scrape of a routine.
-func checkCalm(t *testing.T, scrapes recording) {
+// checkNoAlerts fails the test if an alert fires at any scrape of a routine.
+func checkNoAlerts(t *testing.T, scrapes recording) {
 	t.Helper()
 	r := replayOf(scrapes)
-	r.every, r.questions = scrapeEvery, firing()
-	r.moreRules = wantShards(t, routineShards)
+	r.every, r.queries = scrapeEvery, firing()
+	r.moreRules = shardCountRule(t, routineShards)
 	if err := r.run(t); err != nil {
 		t.Error(err)
 	}
@@ -27,30 +27,30 @@ func checkCalm(t *testing.T, scrapes recording) {
 // TestRoutineFillsDashboardWithoutAlerts runs one round without pauses. The replay has a scrape right after each
 // step, then a minute of the settled cluster, and finally the end state for as long as any alert can be pending.
 func TestRoutineFillsDashboardWithoutAlerts(t *testing.T) {
-	needsPromtool(t)
+	requirePromtool(t)
 	t.Parallel()
 	r := startRoutine(t)
 	scrapes := recording{r.settled()}
-	say(t, r.routers["r1"].addr("client"), "general", "hello") // makes counters grow between two scrapes
+	sendMessages(t, r.routers["r1"].addr("client"), "general", "hello") // makes counters grow between two scrapes
 	scrapes = append(scrapes, r.settled())
 	for _, step := range r.round() {
 		step()
 		scrapes = append(scrapes, r.scrape())
-		scrapes = append(scrapes, held(time.Minute, r.settled())...)
+		scrapes = append(scrapes, repeatScrape(time.Minute, r.settled())...)
 	}
 	checkDashboard(t, scrapes)
-	checkCalm(t, append(scrapes, held(longestWait, r.settled())...))
+	checkNoAlerts(t, append(scrapes, repeatScrape(longestWait, r.settled())...))
 }
 
 // TestNoAlertInALongRoutine scrapes in real time, and replays every scrape unchanged.
 func TestNoAlertInALongRoutine(t *testing.T) {
-	if calmFor == "" && calmFile == "" {
+	if routineDuration == "" && routineScrapesFile == "" {
 		t.Skip("takes long: set PX_CALM=1h")
 	}
-	needsPromtool(t)
+	requirePromtool(t)
 	var scrapes recording
-	if calmFor == "" {
-		text, err := os.ReadFile(calmFile)
+	if routineDuration == "" {
+		text, err := os.ReadFile(routineScrapesFile)
 		if err == nil {
 			err = json.Unmarshal(text, &scrapes)
 		}
@@ -58,27 +58,27 @@ func TestNoAlertInALongRoutine(t *testing.T) {
 			t.Fatal(err)
 		}
 	} else {
-		d, err := time.ParseDuration(calmFor)
+		d, err := time.ParseDuration(routineDuration)
 		if err != nil || d < time.Minute {
-			t.Fatalf("PX_CALM is %q, want a minute or more, such as 1h", calmFor)
+			t.Fatalf("PX_CALM is %q, want a minute or more, such as 1h", routineDuration)
 		}
 		scrapes = startRoutine(t).record(d)
-		keepScrapes(t, scrapes)
+		saveScrapes(t, scrapes)
 	}
 	t.Logf("%d scrapes, one each %s", len(scrapes), scrapeEvery)
-	checkCalm(t, scrapes)
+	checkNoAlerts(t, scrapes)
 	checkDashboard(t, scrapes)
 }
 
-// keepScrapes saves the scrapes to calmFile, if set, so that changed rules can be tried without another long run.
-func keepScrapes(t *testing.T, scrapes recording) {
+// saveScrapes saves the scrapes to routineScrapesFile, if set, so that changed rules can be tried without another long run.
+func saveScrapes(t *testing.T, scrapes recording) {
 	t.Helper()
-	if calmFile == "" {
+	if routineScrapesFile == "" {
 		return
 	}
 	text, err := json.Marshal(scrapes)
 	if err == nil {
-		err = os.WriteFile(calmFile, text, 0o600)
+		err = os.WriteFile(routineScrapesFile, text, 0o600)
 	}
 	if err != nil {
 		t.Error(err)

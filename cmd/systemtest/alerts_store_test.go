@@ -18,12 +18,12 @@ import (
 
 // TestAlertWhenStorageRejectsWrites blocks writes by leaving a transaction open in a room's file.
 func TestAlertWhenStorageRejectsWrites(t *testing.T) {
-	needsPromtool(t)
+	requirePromtool(t)
 	t.Parallel()
 	dir := t.TempDir()
 	startShard(t, dir, "s1")
 	router := startRouter(t, dir)
-	say(t, router.addr("client"), "go", "before")
+	sendMessages(t, router.addr("client"), "go", "before")
 	db, err := sql.Open("sqlite", filepath.Join(dir, "partitions", fmt.Sprintf("%03d.db", membership.Partition("go"))))
 	if err != nil {
 		t.Fatal(err)
@@ -35,41 +35,41 @@ func TestAlertWhenStorageRejectsWrites(t *testing.T) {
 		t.Fatal(err)
 	}
 	awaitMetric(t, router, `px_fault\{.*`)
-	seesAlerts(t, router, "PxStoreFails")
+	expectAlerts(t, router, "PxStoreFails")
 }
 
 // TestAlertWhenSQLiteIsUnusable uses a writable directory whose path is too long for SQLite. SQLite then fails as
 // it does on a file system without shared memory.
 func TestAlertWhenSQLiteIsUnusable(t *testing.T) {
-	needsPromtool(t)
+	requirePromtool(t)
 	t.Parallel()
 	dir := t.TempDir()
 	startShard(t, dir, "s1")
 	router := startRouter(t, dir)
-	awaitWell(t, router)
+	awaitHealthy(t, router)
 	rooms, deep := filepath.Join(dir, "partitions"), filepath.Join(t.TempDir(), strings.Repeat(strings.Repeat("d", 200)+"/", 3))
 	if err := errors.Join(os.CopyFS(deep, os.DirFS(rooms)), os.Rename(rooms, rooms+".former"), os.Symlink(deep, rooms)); err != nil {
 		t.Fatal(err)
 	}
 	awaitHealth(t, router, http.StatusServiceUnavailable, "SQLite does not work in")
-	seesAlerts(t, router, "PxSQLiteFails", "PxNotReady")
+	expectAlerts(t, router, "PxSQLiteFails", "PxNotReady")
 }
 
 // TestAlertSurvivesChangingFaultText checks that one alert, with px's fault message, keeps firing while that message
 // changes and a scrape fails. A brief fault fires none.
 func TestAlertSurvivesChangingFaultText(t *testing.T) {
-	needsPromtool(t)
+	requirePromtool(t)
 	t.Parallel()
 	dir := t.TempDir()
 	startShard(t, dir, "s1")
 	router := startRouter(t, dir)
-	say(t, router.addr("client"), "go", "before")
+	sendMessages(t, router.addr("client"), "go", "before")
 	with := func(fault string) scrape {
-		return twice(awaitMetrics(t, router, "no fault but "+fault, func(metrics string) bool {
+		return fromTwoRouters(awaitMetrics(t, router, "no fault but "+fault, func(metrics string) bool {
 			return strings.Count(metrics, "\npx_fault{") == 1 && strings.Contains(metrics, fault)
 		}))
 	}
-	rooms, well := filepath.Join(dir, "partitions"), twice(awaitWellMetrics(t, router, 1))
+	rooms, well := filepath.Join(dir, "partitions"), fromTwoRouters(awaitHealthyMetrics(t, router, 1))
 	if err := os.Rename(rooms, rooms+".away"); err != nil {
 		t.Fatal(err)
 	}
@@ -79,15 +79,15 @@ func TestAlertSurvivesChangingFaultText(t *testing.T) {
 	}
 	second := with("of the room files are missing")
 
-	moment := replayOf(append(held(45*time.Second, first), held(longestWait, well)...))
-	moment.questions = firing()
+	moment := replayOf(append(repeatScrape(45*time.Second, first), repeatScrape(longestWait, well)...))
+	moment.queries = firing()
 	// The rules are evaluated at the failed scrape. Neither part lasts long enough to fire an alert by itself.
-	lasting := replayOf(slices.Concat(held(2*time.Minute, second), recording{twice("")}, held(150*time.Second, first)))
-	lasting.questions = firing("PxRoomFilesMissing")
+	lasting := replayOf(slices.Concat(repeatScrape(2*time.Minute, second), recording{fromTwoRouters("")}, repeatScrape(150*time.Second, first)))
+	lasting.queries = firing("PxRoomFilesMissing")
 	lasting.texts = []alertText{{Name: "PxRoomFilesMissing", Want: []map[string]map[string]string{{
 		"exp_labels": {"job": "px", "kind": "store-missing", "severity": "critical"},
 		"exp_annotations": {
-			"summary": "Room files are missing", "row": rowsOfAlerts(t)["PxRoomFilesMissing"],
+			"summary": "Room files are missing", "row": alertRows(t)["PxRoomFilesMissing"],
 			"description": fmt.Sprintf("s1: %[1]s, which has its rooms, is missing: restore it from a backup or mount its disk; to begin without the old rooms, make it: mkdir -m 700 %[1]s\n", rooms),
 		},
 	}}}}

@@ -15,11 +15,11 @@ import (
 // result may arrive one evaluation later.
 const longestWait = 12 * time.Minute
 
-// seesAlerts waits until the router's metrics, if they stayed unchanged, would fire exactly these alerts. The metrics
+// expectAlerts waits until the router's metrics, if they stayed unchanged, would fire exactly these alerts. The metrics
 // are replayed for two routers, to detect alerts that fire once per router.
-func seesAlerts(t *testing.T, router *process, alerts ...string) {
+func expectAlerts(t *testing.T, router *process, alerts ...string) {
 	t.Helper()
-	awaitAlerts(t, func() replay { return replayOf(held(longestWait, twice(metricsOf(router)))) }, alerts...)
+	awaitAlerts(t, func() replay { return replayOf(repeatScrape(longestWait, fromTwoRouters(metricsOf(router)))) }, alerts...)
 }
 
 // replayOf returns a replay of one cluster that evaluates the rules every minute, which is Prometheus's default.
@@ -33,11 +33,11 @@ func replayOf(r recording) replay {
 func awaitAlerts(t *testing.T, next func() replay, alerts ...string) {
 	t.Helper()
 	t.Run(strings.Join(alerts, ","), func(t *testing.T) {
-		needsPromtool(t)
-		questions, said := append(firing(alerts...), shownWith(t, alerts)...), ""
+		requirePromtool(t)
+		questions, said := append(firing(alerts...), panelQueries(t, alerts)...), ""
 		await(t, "replay with just these alerts", func() bool {
 			r := next()
-			r.questions = questions
+			r.queries = questions
 			err := r.run(t)
 			if err != nil && err.Error() != said {
 				said = err.Error()
@@ -48,8 +48,8 @@ func awaitAlerts(t *testing.T, next func() replay, alerts ...string) {
 	})
 }
 
-// rowsOfAlerts returns the "row" annotation of each alert, by alert name.
-func rowsOfAlerts(t *testing.T) map[string]string {
+// alertRows returns the "row" annotation of each alert, by alert name.
+func alertRows(t *testing.T) map[string]string {
 	t.Helper()
 	rows := map[string]string{}
 	for _, rule := range strings.Split(readMonitoring(t, "alerts.yml"), "- alert: ")[1:] {
@@ -66,7 +66,7 @@ var alertName = regexp.MustCompile(`\bPx[A-Z]\w+`)
 // alert has a table row.
 func TestAlertsMatchOperationsManual(t *testing.T) {
 	t.Parallel()
-	rows := rowsOfAlerts(t)
+	rows := alertRows(t)
 	text, err := os.ReadFile(filepath.Join(root, "cmd", "OPERATIONS.md"))
 	if err != nil {
 		t.Fatal(err)
@@ -103,7 +103,7 @@ func TestEveryAlertIsFiredByATest(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rows := rowsOfAlerts(t)
+	rows := alertRows(t)
 	for _, file := range slices.DeleteFunc(files, func(file string) bool { return file == "dashboard_test.go" }) {
 		text, err := os.ReadFile(file)
 		if err != nil {
@@ -118,8 +118,8 @@ func TestEveryAlertIsFiredByATest(t *testing.T) {
 	}
 }
 
-// examples returns the examples in the monitoring README: prometheus.yml, and the rule that requires three shards.
-func examples(t *testing.T) (config, wanted string) {
+// monitoringExamples returns the examples in the monitoring README: prometheus.yml, and the rule that requires three shards.
+func monitoringExamples(t *testing.T) (config, wanted string) {
 	t.Helper()
 	blocks := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllStringSubmatch(readMonitoring(t, "README.md"), -1)
 	if len(blocks) != 2 {
@@ -129,10 +129,10 @@ func examples(t *testing.T) (config, wanted string) {
 }
 
 func TestPromtoolAcceptsAlertRulesAndExamples(t *testing.T) {
-	needsPromtool(t)
+	requirePromtool(t)
 	t.Parallel()
 	dir := t.TempDir()
-	config, wanted := examples(t)
+	config, wanted := monitoringExamples(t)
 	for name, text := range map[string]string{
 		"prometheus.yml": strings.ReplaceAll(config, "/usr/share/px/monitoring/", ""), "px-wanted.yml": wanted, "alerts.yml": readMonitoring(t, "alerts.yml"),
 	} {

@@ -11,7 +11,7 @@ import (
 // TestAnonymousRead runs one router with the default, and one that is configured as a new package is.
 func TestAnonymousRead(t *testing.T) {
 	t.Parallel()
-	c := startTools(t, 1, 1)
+	c := startWebhookCluster(t, 1, 1)
 	cmd := exec.Command(pxBinary(), "router", "--data", c.dir, "--listen", "127.0.0.1:0", "--http=", "--gossip", "127.0.0.1:0", "--hooks", "127.0.0.1:0")
 	cmd.Env = append(os.Environ(), "PX_ANONYMOUS_READ=off")
 	off, err := launch(t, cmd)
@@ -35,7 +35,7 @@ func TestAnonymousRead(t *testing.T) {
 		}
 		await(t, "log line with "+want, func() bool { return strings.Contains(router.log(), want) })
 	}
-	if status, answer := post(t, off.addr("hooks")+"/hook/"+c.secret, "for the team"); status != http.StatusOK {
+	if status, answer := post(t, off.addr("hooks")+"/hook/"+c.token, "for the team"); status != http.StatusOK {
 		t.Fatal(status, answer)
 	}
 	run(on, "room", "go", "publish")
@@ -51,7 +51,7 @@ func TestAnonymousRead(t *testing.T) {
 		{off, "/pages/general", "", 404},
 		{off, "/rooms/go", "", 401},
 		{off, "//rooms/go?follow", "", 401},
-		{off, "/rooms/go", c.secret, 401},
+		{off, "/rooms/go", c.token, 401},
 		{off, "/rooms/general", token, 401},
 		{off, "/rooms/nowhere", "", 401},
 	} {

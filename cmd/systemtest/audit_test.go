@@ -14,18 +14,18 @@ import (
 // TestOperatorAccountActsWithoutSecret checks that an operator's own key replaces the cluster secret, also for a relayed client.
 // The audit log records every action, and the rights end when the role is revoked.
 func TestOperatorAccountActsWithoutSecret(t *testing.T) {
-	c, home := shared(t, "appointed"), t.TempDir()
+	c, home := useSharedCluster(t, "appointed"), t.TempDir()
 	t.Parallel()
 	run := func(code int, want string, args ...string) string {
 		t.Helper()
-		out, got := pxAt(home, args...)
+		out, got := pxInHome(home, args...)
 		if got != code || !strings.Contains(strings.Join(strings.Fields(out), " "), want) {
 			t.Errorf("px %s: %d, %q; want %d, %q", strings.Join(args, " "), got, out, code, want)
 		}
 		return out
 	}
 	key := newKey(t)
-	open := connectWithKey(t, "olympe", key, c.public)
+	open := connectWithKey(t, "olympe", key, c.relay)
 	drainEvents(open)
 	ban := comms.Fact{Key: comms.FactRole + "marat", Value: comms.RoleBanned}
 	if err := open.SetFact(t.Context(), "appointed", ban); !errors.Is(err, client.ErrNotAllowed) {
@@ -73,7 +73,7 @@ func TestOperatorAccountActsWithoutSecret(t *testing.T) {
 
 // TestReportGoesToOwnerOrOperators checks that only the room owner receives a report, or the operators if the room has no owner.
 func TestReportGoesToOwnerOrOperators(t *testing.T) {
-	c := shared(t, "reported", "ownerless")
+	c := useSharedCluster(t, "reported", "ownerless")
 	t.Parallel()
 	owner, operator, witness := connectWithKey(t, "ottilie", newKey(t), c.router), connectWithKey(t, "oskar", newKey(t), c.router), connectWithKey(t, "walburga", newKey(t), c.router)
 	drainEvents(witness)

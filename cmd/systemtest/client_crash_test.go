@@ -13,11 +13,11 @@ import (
 func TestExecutedCommandIsNotRestoredAsDraft(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
-	router, w := term.alone("cal")
-	w.seeOwn("cal") // Guests cannot delete messages.
+	router, w := term.openInOwnRoom("cal")
+	w.seeRegistered("cal") // Guests cannot delete messages.
 	w.line("a slip")
 	w.see("the message, stored", func(screen string) bool { return marks(screen, "✓") == 1 })
-	w.typed("/delete #1")
+	w.typeText("/delete #1")
 	await(t, "the line on disk", func() bool {
 		files, _ := filepath.Glob(filepath.Join(strings.TrimPrefix(term.env[0], "XDG_STATE_HOME="), "positivity-exchange", "*", "client.json"))
 		for _, file := range files {

@@ -6,7 +6,7 @@ import (
 )
 
 func TestLineModeRegistersTypedName(t *testing.T) {
-	router := shared(t, "lines").router
+	router := useSharedCluster(t, "lines").router
 	t.Parallel()
 	term := newTerminal(t)
 	send := []string{"send", "--router", router, "--user", "lou", "--room", "lines", "I am lou"}
@@ -15,21 +15,21 @@ func TestLineModeRegistersTypedName(t *testing.T) {
 	w.line("lou")
 	w.seeText("lou is your name from now on")
 	w.seeText("* you are in #lines")
-	if out, code := pxAt(t.TempDir(), send...); code != exitFailed || !strings.Contains(out, "the name lou belongs to somebody") {
+	if out, code := pxInHome(t.TempDir(), send...); code != exitFailed || !strings.Contains(out, "the name lou belongs to somebody") {
 		t.Errorf("somebody else says it: %d, %s", code, out)
 	}
-	if out, code := pxAt(strings.TrimPrefix(term.env[0], "XDG_STATE_HOME="), send...); code != 0 {
+	if out, code := pxInHome(strings.TrimPrefix(term.env[0], "XDG_STATE_HOME="), send...); code != 0 {
 		t.Errorf("lou says it in a script: %d, %s", code, out)
 	}
 	w.seeText("#lines lou: I am lou")
 	w.line("/quit")
-	w.ended()
+	w.awaitExit()
 }
 
 func TestLineModeUsesReservedNameAsGuest(t *testing.T) {
 	t.Parallel()
-	term, c := newTerminal(t), shared(t)
-	if out, code := pxAt(t.TempDir(), "people", "--data", c.dir, "--router", c.router, "keep", "typed-bot"); code != 0 {
+	term, c := newTerminal(t), useSharedCluster(t)
+	if out, code := pxInHome(t.TempDir(), "people", "--data", c.dir, "--router", c.router, "keep", "typed-bot"); code != 0 {
 		t.Fatalf("%d, %s", code, out)
 	}
 	w := term.client("lines", 80, 24, "--plain", "--router", c.router)

@@ -145,7 +145,7 @@ func TestHostileTextInARealTerminal(t *testing.T) {
 		t.Errorf("plain: title, name and screen are %q", got)
 	}
 	plain.keys("C-c")
-	plain.ended()
+	plain.awaitExit()
 	check("lines alone")
 	// The user's own copy does reach the clipboard.
 	w.line("/copy")
@@ -153,7 +153,7 @@ func TestHostileTextInARealTerminal(t *testing.T) {
 		return strings.Contains(term.tmux("list-buffers", "-F", "#{buffer_sample}"), "go on")
 	})
 	w.keys("C-q")
-	w.ended()
+	w.awaitExit()
 }
 
 // TestCommandOutputIsSanitized checks that a server cannot control the terminal through the human-readable output of

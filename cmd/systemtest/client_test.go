@@ -13,7 +13,7 @@ import (
 
 // TestPlainClient runs the line-mode client through pipes.
 func TestPlainClient(t *testing.T) {
-	router := shared(t, "pipes").router
+	router := useSharedCluster(t, "pipes").router
 	t.Parallel()
 	client := exec.Command(pxBinary(), "client", "--plain", "--router", router, "--user", "ada", "--room", "pipes")
 	client.Stdin = strings.NewReader("hello\n/fly\n//slash\n/me waves\n/where\n/list gen\n/goto 1\n/goto 2020-01-01\n/goto yesterday\n/msg pipes a secret\n/msg #tea hi\n/create new-room All of us\n/msg #pipes from afar\n")
@@ -63,18 +63,18 @@ func TestCommandsReportSlowConnection(t *testing.T) {
 	for p, addr := range all {
 		awaitLog(t, p, "px: connecting to "+addr+"\n")
 		p.signal(syscall.SIGINT)
-		<-p.ended
+		<-p.exited
 	}
 }
 
 func TestConfigAcceptsRoomWithHash(t *testing.T) {
-	router := shared(t, "configured").router
+	router := useSharedCluster(t, "configured").router
 	t.Parallel()
 	config := filepath.Join(t.TempDir(), "client.toml")
 	if err := os.WriteFile(config, []byte("room = \"#configured\"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if out, code := pxReading("hello\n", "client", "--plain", "--config", config, "--router", router); code != 0 || !strings.Contains(out, "* you are in #configured, ") {
+	if out, code := pxWithInput("hello\n", "client", "--plain", "--config", config, "--router", router); code != 0 || !strings.Contains(out, "* you are in #configured, ") {
 		t.Errorf("%d, %s", code, out)
 	}
 }
@@ -82,7 +82,7 @@ func TestConfigAcceptsRoomWithHash(t *testing.T) {
 // TestLineModeContinuesIfDefaultRoomIsClosed also checks that a script fails if it names the closed room, because its input was
 // meant for that room.
 func TestLineModeContinuesIfDefaultRoomIsClosed(t *testing.T) {
-	c := shared(t, "shut", "ajar")
+	c := useSharedCluster(t, "shut", "ajar")
 	t.Parallel()
 	if _, errs, code := px("room", "--router", c.router, "--data", c.dir, "shut", "close"); code != 0 {
 		t.Fatal(errs)
@@ -92,11 +92,11 @@ func TestLineModeContinuesIfDefaultRoomIsClosed(t *testing.T) {
 		t.Fatal(err)
 	}
 	args := []string{"client", "--plain", "--config", config, "--router", c.router}
-	out, code := pxReading("/join ajar\nhello\n", args...)
+	out, code := pxWithInput("/join ajar\nhello\n", args...)
 	if code != 0 || !strings.Contains(out, "* #shut is closed for ever; /list finds other rooms") || !strings.Contains(out, "* you are in #ajar") {
 		t.Errorf("a script: %d, %s", code, out)
 	}
-	if out, code = pxReading("/join ajar\nhello\n", append(args, "--room", "shut")...); code != exitFailed || !strings.Contains(out, "closed for ever: nothing from there on was sent") {
+	if out, code = pxWithInput("/join ajar\nhello\n", append(args, "--room", "shut")...); code != exitFailed || !strings.Contains(out, "closed for ever: nothing from there on was sent") {
 		t.Errorf("a script that names the room: %d, %s", code, out)
 	}
 	w := newTerminal(t).client("lines", 80, 24, append(args[1:], "--user", "ajay")...)
@@ -104,7 +104,7 @@ func TestLineModeContinuesIfDefaultRoomIsClosed(t *testing.T) {
 	w.line("/join ajar")
 	w.seeText("* you are in #ajar")
 	w.line("/quit")
-	w.ended()
+	w.awaitExit()
 }
 
 func TestConfigurationCommands(t *testing.T) {

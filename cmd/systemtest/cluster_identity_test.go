@@ -24,14 +24,14 @@ func TestAnotherClusterAtTheSameAddress(t *testing.T) {
 	w.line("said in A")
 	w.see("a message, stored", func(screen string) bool { return marks(screen, "✓") == 1 })
 	w.keys("C-q")
-	w.ended()
+	w.awaitExit()
 	cluster.kill()
 	w = term.client("offline", 80, 24, args...)
 	w.seeText("offline: no server at")
 	w.line("for A only")
 	w.see("a message that waits", func(screen string) bool { return marks(screen, "○") == 1 })
 	w.keys("C-q")
-	w.ended()
+	w.awaitExit()
 
 	cluster = up("B")
 	w = term.client("elsewhere", 80, 24, args...)
@@ -103,7 +103,7 @@ func TestTailAndSendExitWhenClusterIsReplaced(t *testing.T) {
 	} {
 		await(t, "end", func() bool {
 			select {
-			case <-p.ended:
+			case <-p.exited:
 				return true
 			default:
 				return false

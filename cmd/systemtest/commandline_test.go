@@ -75,7 +75,7 @@ func TestInvalidEnvironmentVariableIsNamed(t *testing.T) {
 
 // TestHelpListsJSONKeys matters because scripts are written from the help.
 func TestHelpListsJSONKeys(t *testing.T) {
-	router := shared(t, "json").router
+	router := useSharedCluster(t, "json").router
 	t.Parallel()
 	for _, command := range []string{"send --room json hello", "tail --room json --since 0 --count 1", "rooms --prefix gen", "where json", "status", "version"} {
 		name, rest, _ := strings.Cut(command, " ")
@@ -97,7 +97,7 @@ func TestHelpListsJSONKeys(t *testing.T) {
 
 // TestHelpIsValidAsRoomAndText guards against the command-line library treating the word as a subcommand.
 func TestHelpIsValidAsRoomAndText(t *testing.T) {
-	router := shared(t).router
+	router := useSharedCluster(t).router
 	t.Parallel()
 	if out, errs, code := px("send", "--router", router, "--room", "help", "--json", "help", "me"); code != 0 || !strings.Contains(out, `"seq":1`) {
 		t.Errorf("send: %d, %s%s", code, out, errs)
@@ -111,11 +111,11 @@ func TestHelpIsValidAsRoomAndText(t *testing.T) {
 }
 
 func TestRoomArgumentAcceptsHash(t *testing.T) {
-	router := shared(t).router
+	router := useSharedCluster(t).router
 	t.Parallel()
 	run := func(input, args string) (out string, code int) {
 		command, rest, _ := strings.Cut(args, " ")
-		return pxReading(input, append([]string{command, "--router", router}, strings.Fields(rest)...)...)
+		return pxWithInput(input, append([]string{command, "--router", router}, strings.Fields(rest)...)...)
 	}
 	for _, c := range []struct {
 		input, args, want string
@@ -139,7 +139,7 @@ func TestRoomArgumentAcceptsHash(t *testing.T) {
 }
 
 func TestMessageWordsAreNotParsedAsFlags(t *testing.T) {
-	router := shared(t, "words").router
+	router := useSharedCluster(t, "words").router
 	t.Parallel()
 	texts := []string{"try px -h", "room for one", "-- is a dash", "-h", "- or --room rust"}
 	for _, text := range texts {
@@ -162,7 +162,7 @@ func TestMissingShardErrorIsReadable(t *testing.T) {
 	var waiting sync.WaitGroup
 	for _, command := range []string{"where", "create"} {
 		waiting.Go(func() {
-			if _, errs, code := pxWaiting(command, "go", "--router", router); code != exitFailed || errs != "px: waiting for a shard that serves #go\npx: #go: no shard answered within 10s; px status shows who is there\n" {
+			if _, errs, code := pxWithDefaultTimeout(command, "go", "--router", router); code != exitFailed || errs != "px: waiting for a shard that serves #go\npx: #go: no shard answered within 10s; px status shows who is there\n" {
 				t.Errorf("px %s: %d, %s", command, code, errs)
 			}
 		})
@@ -173,7 +173,7 @@ func TestMissingShardErrorIsReadable(t *testing.T) {
 
 // TestStatusShowsDashForOtherRouters checks the figure that a router cannot know, because it only queries shards.
 func TestStatusShowsDashForOtherRouters(t *testing.T) {
-	asked := shared(t).router
+	asked := useSharedCluster(t).router
 	t.Parallel()
 	await(t, "a dash for the other router alone", func() bool {
 		out, errs, code := px("status", "--router", asked)
@@ -201,7 +201,7 @@ func TestSilentRouterErrorIsReadable(t *testing.T) {
 	for _, command := range []string{"status", "rooms", "drain s1 --data " + data} {
 		waiting.Go(func() {
 			args := append(strings.Fields(command), "--router", addr)
-			if _, errs, code := pxWaiting(args...); code != exitFailed || errs != "px: waiting for the router's answer\npx: the router did not answer within 10s\n" {
+			if _, errs, code := pxWithDefaultTimeout(args...); code != exitFailed || errs != "px: waiting for the router's answer\npx: the router did not answer within 10s\n" {
 				t.Errorf("px %s: %d, %s", command, code, errs)
 			}
 		})

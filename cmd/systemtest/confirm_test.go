@@ -13,7 +13,7 @@ import (
 func TestDestructiveCommandsPromptAndDryRun(t *testing.T) {
 	t.Parallel()
 	term, s := newTerminal(t), newScripted(t)
-	bob := s.elsewhere()
+	bob := s.otherDevice()
 	s.eventually("people claim ada", "")
 	bob.eventually("people claim bob", "")
 	for _, room := range []string{"old", "owned", "talk"} {
@@ -25,7 +25,7 @@ func TestDestructiveCommandsPromptAndDryRun(t *testing.T) {
 	}
 	s.expect("create --user ada single", 0, "")
 	seq := strings.Split(strings.Split(s.expect("send --json --user ada --room single typo", 0, ""), `"seq":`)[1], ",")[0]
-	first := &scripted{t: t, dir: firstData(t), home: s.home, router: s.router}
+	first := &scripted{t: t, dir: firstReleaseDataDir(t), home: s.home, router: s.router}
 	startShard(t, first.dir, "s1")
 
 	for i, c := range []struct {

@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// panelsOfFaults lists the panels that are empty or zero in a healthy cluster without TLS and NATS. The tests that
+// faultPanels lists the panels that are empty or zero in a healthy cluster without TLS and NATS. The tests that
 // fire these alerts check them.
-var panelsOfFaults = map[string][]string{
+var faultPanels = map[string][]string{
 	"PxRoomFilesMissing":   {"What does not work", "Alerts"},
 	"PxShardMissing":       {"Missing shards"},
 	"PxNATSAway":           {"Shards cut off"},
@@ -41,23 +41,23 @@ func dashboard(t *testing.T, job string) map[string][]string {
 	return queries
 }
 
-// sometime returns a query that checks whether expr produced a series within the last ten minutes.
-func sometime(expr string, want bool) question {
-	q := question{Expr: fmt.Sprintf("max_over_time(group(%s)[10m:%s])", expr, seconds(scrapeEvery))}
+// seenRecently returns a query that checks whether expr produced a series within the last ten minutes.
+func seenRecently(expr string, want bool) promQuery {
+	q := promQuery{Expr: fmt.Sprintf("max_over_time(group(%s)[10m:%s])", expr, seconds(scrapeEvery))}
 	if want {
 		q.Want = []sample{{"{}", 1}}
 	}
 	return q
 }
 
-// shownWith returns queries that check that the panels of these alerts show data.
-func shownWith(t *testing.T, alerts []string) (questions []question) {
+// panelQueries returns queries that check that the panels of these alerts show data.
+func panelQueries(t *testing.T, alerts []string) (questions []promQuery) {
 	t.Helper()
 	panels := dashboard(t, "px")
 	for _, alert := range alerts {
-		for _, title := range panelsOfFaults[alert] {
+		for _, title := range faultPanels[alert] {
 			for _, expr := range panels[title] {
-				questions = append(questions, sometime("("+expr+") > 0", true))
+				questions = append(questions, seenRecently("("+expr+") > 0", true))
 			}
 		}
 	}
@@ -70,7 +70,7 @@ func checkDashboard(t *testing.T, talk recording) {
 	t.Helper()
 	var one, two recording
 	for _, s := range talk {
-		one, two = append(one, scrape{"r1": s["r1"]}), append(two, twice(s["r1"]))
+		one, two = append(one, scrape{"r1": s["r1"]}), append(two, fromTwoRouters(s["r1"]))
 	}
 	r := replay{jobs: map[string]recording{"px": one, "px-two": two}}
 	ofOne, ofTwo := dashboard(t, "px"), dashboard(t, "px-two")
@@ -80,9 +80,9 @@ func checkDashboard(t *testing.T, talk recording) {
 				t.Errorf("%s: a metric is not limited to the chosen cluster: %s", title, expr)
 			}
 			// The order of summation may change the last digit.
-			r.questions = append(r.questions, sometime(fmt.Sprintf("abs((%s) - (%s)) > 1e-6", expr, ofTwo[title][i]), false))
+			r.queries = append(r.queries, seenRecently(fmt.Sprintf("abs((%s) - (%s)) > 1e-6", expr, ofTwo[title][i]), false))
 			if !needsFault(title) {
-				r.questions = append(r.questions, sometime("("+expr+") >= 0", true))
+				r.queries = append(r.queries, seenRecently("("+expr+") >= 0", true))
 			}
 		}
 	}
@@ -92,7 +92,7 @@ func checkDashboard(t *testing.T, talk recording) {
 }
 
 func needsFault(title string) bool {
-	for _, titles := range panelsOfFaults {
+	for _, titles := range faultPanels {
 		if slices.Contains(titles, title) {
 			return true
 		}
@@ -103,8 +103,8 @@ func needsFault(title string) bool {
 // TestDashboardFaultPanelsExist also checks that their alerts exist. Otherwise no test would cover those panels.
 func TestDashboardFaultPanelsExist(t *testing.T) {
 	t.Parallel()
-	panels, alerts := dashboard(t, "px"), rowsOfAlerts(t)
-	for alert, titles := range panelsOfFaults {
+	panels, alerts := dashboard(t, "px"), alertRows(t)
+	for alert, titles := range faultPanels {
 		for _, title := range titles {
 			if alerts[alert] == "" || len(panels[title]) == 0 {
 				t.Errorf("there is no alert %s, or no panel %q", alert, title)

@@ -70,7 +70,7 @@ func awaitShards(t *testing.T, router string, n int) {
 func TestCopiedNATSStorageIsSeparateCluster(t *testing.T) {
 	t.Parallel()
 	original := natstest.Start(t, natstest.Config{})
-	a := newApart(t, original.URL())
+	a := newNATSCluster(t, original.URL())
 	a.start("shard", "--name", "s1")
 	router := a.router()
 	send := func(router, text string) {
@@ -88,7 +88,7 @@ func TestCopiedNATSStorageIsSeparateCluster(t *testing.T) {
 	original.Start(t)
 	send(router, "after the copy")
 
-	b := &apart{t: t, log: natstest.Start(t, natstest.Config{Dir: copied}).URL(), secret: a.secret, join: slices.Clone(a.join)}
+	b := &natsCluster{t: t, log: natstest.Start(t, natstest.Config{Dir: copied}).URL(), secret: a.secret, join: slices.Clone(a.join)}
 	b.start("shard", "--name", "s2")
 	tried := b.router()
 	send(tried, "in the copy")

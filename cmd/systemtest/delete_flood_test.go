@@ -24,7 +24,7 @@ func TestBulkDeleteOutlastsRequestTimeout(t *testing.T) {
 			}
 			return []comms.Event{page}
 		case comms.SetFact:
-			pass(t.Context(), 11*time.Second/12)
+			sleep(t.Context(), 11*time.Second/12)
 			return []comms.Event{comms.Done{Room: command.Room, Tag: command.Tag}}
 		}
 		return nil
@@ -32,7 +32,7 @@ func TestBulkDeleteOutlastsRequestTimeout(t *testing.T) {
 	var deleting sync.WaitGroup
 	for by, flags := range map[string][]string{"an operator": {"--secret-file", secretFile(t)}, "an owner": {"--user", "ada"}} {
 		deleting.Go(func() {
-			out, errs, code := pxWaiting(append([]string{"delete", "--router", addr, "go", "--from", "eve", "--last", "10m"}, flags...)...)
+			out, errs, code := pxWithDefaultTimeout(append([]string{"delete", "--router", addr, "go", "--from", "eve", "--last", "10m"}, flags...)...)
 			if want := fmt.Sprintln(said, "messages deleted"); code != 0 || out != want {
 				t.Errorf("%s: ended with %d: %s%s, want %s", by, code, out, errs, want)
 			}

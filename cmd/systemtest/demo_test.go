@@ -37,8 +37,8 @@ func processesOf(t *testing.T, words ...string) (pids []int) {
 	return pids
 }
 
-// awaitNothingLeft waits until a directory is empty and no process uses it.
-func awaitNothingLeft(t *testing.T, dir string) {
+// awaitCleanup waits until a directory is empty and no process uses it.
+func awaitCleanup(t *testing.T, dir string) {
 	t.Helper()
 	await(t, "the end of all that the demo has made", func() bool {
 		files, err := os.ReadDir(dir)
@@ -52,7 +52,7 @@ type demoRoom struct {
 	cmd    *exec.Cmd
 	dir    string // its home and temporary directory
 	router string // address for clients
-	friend *client.Session
+	user   *client.Session
 }
 
 func startDemo(t *testing.T, env ...string) *demoRoom {
@@ -72,8 +72,8 @@ func startDemo(t *testing.T, env ...string) *demoRoom {
 			d.router = m[1]
 		}
 	}
-	d.friend = connectTo(t, "bob", d.router)
-	if err := d.friend.Join(patient(t), demo.Room, nil); err != nil {
+	d.user = connectTo(t, "bob", d.router)
+	if err := d.user.Join(testContext(t), demo.Room, nil); err != nil {
 		t.Fatal(err)
 	}
 	return d
@@ -83,17 +83,17 @@ func (d *demoRoom) end(s syscall.Signal) error {
 	return errors.Join(d.cmd.Process.Signal(s), d.cmd.Wait())
 }
 
-// say sends text, unless it is empty, and waits for a message from the host that matches pattern.
-func (d *demoRoom) say(text, pattern string) {
+// sendAndAwait sends text, unless it is empty, and waits for a message from the host that matches pattern.
+func (d *demoRoom) sendAndAwait(text, pattern string) {
 	d.t.Helper()
 	if text != "" {
-		if _, err := d.friend.Post(demo.Room, text); err != nil {
+		if _, err := d.user.Post(demo.Room, text); err != nil {
 			d.t.Fatal(err)
 		}
 	}
-	for over := patient(d.t).Done(); ; {
+	for over := testContext(d.t).Done(); ; {
 		select {
-		case e := <-d.friend.Events():
+		case e := <-d.user.Events():
 			if m, ok := e.(client.Message); ok && m.User == demo.HostName {
 				if d.t.Log(m.Content); regexp.MustCompile(pattern).MatchString(m.Content) {
 					return
@@ -126,46 +126,46 @@ func TestDemoIsIsolatedAndCleansUp(t *testing.T) {
 	_, key, _ := ed25519.GenerateKey(nil)
 	for _, opts := range []client.Options{{User: demo.HostName}, {User: demo.HostName, Key: key, Claim: true}, {User: "sim-bob"}} {
 		opts.Routers = []string{d.router}
-		if _, err := client.Connect(patient(t), opts); !errors.As(err, new(*client.RefusedError)) {
+		if _, err := client.Connect(testContext(t), opts); !errors.As(err, new(*client.RefusedError)) {
 			t.Errorf("somebody else as %s: %v, want a refusal", opts.User, err)
 		}
 	}
-	d.say("Kill!", `^bob killed s\d\. \d+ rooms moved; .* 0 of [\d,]+ messages lost\.$`)
-	d.say("freeze", `^bob froze s\d\. .* 0 of [\d,]+ messages lost\.$`)
+	d.sendAndAwait("Kill!", `^bob killed s\d\. \d+ rooms moved; .* 0 of [\d,]+ messages lost\.$`)
+	d.sendAndAwait("freeze", `^bob froze s\d\. .* 0 of [\d,]+ messages lost\.$`)
 	if err := d.end(syscall.SIGTERM); err != nil {
 		t.Error(err)
 	}
-	awaitNothingLeft(t, d.dir)
-	awaitNothingLeft(t, data)
+	awaitCleanup(t, d.dir)
+	awaitCleanup(t, data)
 }
 
 // TestDemoSurvivesExternalKills kills every shard from outside, and then the demo itself while a shard is frozen.
 func TestDemoSurvivesExternalKills(t *testing.T) {
-	takesLong(t)
+	requireLong(t)
 	d := startDemo(t)
 	for n := 1; n <= 5; n++ {
 		for _, pid := range processesOf(t, d.dir, fmt.Sprintf("--name\x00s%d\x00", n)) {
 			syscall.Kill(pid, syscall.SIGKILL) //nolint:errcheck // the host's message confirms it
 		}
-		d.say("", fmt.Sprintf(`^s%d has ended without a command .* 0 of [\d,]+ messages lost`, n))
+		d.sendAndAwait("", fmt.Sprintf(`^s%d has ended without a command .* 0 of [\d,]+ messages lost`, n))
 	}
-	d.say("kill", `^s5 is the last shard`)
-	d.say("add", `^bob added s1`)
-	d.say("freeze s1", `^bob froze s1`)
+	d.sendAndAwait("kill", `^s5 is the last shard`)
+	d.sendAndAwait("add", `^bob added s1`)
+	d.sendAndAwait("freeze s1", `^bob froze s1`)
 	d.end(syscall.SIGKILL) //nolint:errcheck // it exits with a signal
-	awaitNothingLeft(t, d.dir)
+	awaitCleanup(t, d.dir)
 }
 
 // TestDemoInATerminal closes the terminal, and checks that no files are left in the user's home.
 func TestDemoInATerminal(t *testing.T) {
-	takesLong(t)
+	requireLong(t)
 	term, dir := newTerminal(t), t.TempDir()
 	w := term.open("demo", 80, 24, fmt.Sprintf("HOME=%s XDG_STATE_HOME= XDG_CACHE_HOME= TMPDIR=%[1]s USER=Ada exec %s demo", dir, pxBinary()))
 	w.seeText("Watch in a second terminal")
 	w.line("drain s1")
 	w.seeText("ada drained s1.")
 	w.tmux("kill-session", "-t", w.name)
-	awaitNothingLeft(t, dir)
+	awaitCleanup(t, dir)
 }
 
 func TestDemoRejectsUnreachableAddresses(t *testing.T) {

@@ -18,11 +18,11 @@ import (
 // TestRemovedDeviceLosesAccess removes a lost laptop from another device. The laptop is disconnected within seconds, and neither
 // its key nor its ticket is accepted. Only operators can remove the last device.
 func TestRemovedDeviceLosesAccess(t *testing.T) {
-	c, laptop, desk := shared(t, "lost"), t.TempDir(), t.TempDir()
+	c, laptop, desk := useSharedCluster(t, "lost"), t.TempDir(), t.TempDir()
 	t.Parallel()
 	router := c.router
 	people := func(home string, words ...string) (out string, code int) {
-		return pxAt(home, append([]string{"people", "--router", router}, words...)...)
+		return pxInHome(home, append([]string{"people", "--router", router}, words...)...)
 	}
 	done := func(home string, words ...string) string {
 		t.Helper()
@@ -69,13 +69,13 @@ func TestRemovedDeviceLosesAccess(t *testing.T) {
 		t.Errorf("a device that there is not: %d, %s", code, out)
 	}
 	done(desk, "remove", "nora", names[0])
-	began, lateness := time.Now(), watch(t) // Not earlier: starting px can take seconds.
+	began, lateness := time.Now(), measureLateness(t) // Not earlier: starting px can take seconds.
 	awaitEvent(t, found, func(e client.RouterLink) bool {
 		var refused *client.RefusedError
 		return errors.As(e.Err, &refused) && refused.Code == comms.CodeNameTaken
 	})
 	await(t, "shard that refuses the laptop's ticket", func() bool {
-		answer := helloTo(t, c.members[0].addr("client"), func(string) comms.Hello { return comms.Hello{Version: comms.Version, User: "nora", Ticket: ticket} })
+		answer := exchangeHello(t, c.nodes[0].addr("client"), func(string) comms.Hello { return comms.Hello{Version: comms.Version, User: "nora", Ticket: ticket} })
 		refused, _ := answer.(comms.Error)
 		return refused.Code == comms.CodeNameTaken
 	})
@@ -89,7 +89,7 @@ func TestRemovedDeviceLosesAccess(t *testing.T) {
 	// The laptop is added again. Its old key stays invalid, because it may have been copied.
 	code = regexp.MustCompile(`\w{4}-\w{4}-\w{4}`).FindString(done(desk, "device", "nora"))
 	done(laptop, "claim", "--code", code, "nora")
-	answer := helloTo(t, router, func(session string) comms.Hello {
+	answer := exchangeHello(t, router, func(session string) comms.Hello {
 		return comms.Hello{Version: comms.Version, User: "nora"}.Sign(key, session, nil)
 	})
 	if refused, _ := answer.(comms.Error); refused.Code != comms.CodeNameTaken {
@@ -112,7 +112,7 @@ func TestRemovedDeviceLosesAccess(t *testing.T) {
 // ticketWith logs in at a router with a key, and returns the ticket.
 func ticketWith(t *testing.T, router, user string, key ed25519.PrivateKey) string {
 	t.Helper()
-	answer := helloTo(t, router, func(session string) comms.Hello {
+	answer := exchangeHello(t, router, func(session string) comms.Hello {
 		return comms.Hello{Version: comms.Version, User: user}.Sign(key, session, nil)
 	})
 	welcome, ok := answer.(comms.Welcome)
@@ -122,9 +122,9 @@ func ticketWith(t *testing.T, router, user string, key ed25519.PrivateKey) strin
 	return welcome.Ticket
 }
 
-// helloTo sends a hello to a router or shard, and returns the response. hello receives the session ID from a router's
+// exchangeHello sends a hello to a router or shard, and returns the response. hello receives the session ID from a router's
 // greeting.
-func helloTo(t *testing.T, addr string, hello func(session string) comms.Hello) comms.Event {
+func exchangeHello(t *testing.T, addr string, hello func(session string) comms.Hello) comms.Event {
 	t.Helper()
 	nc, err := net.Dial("tcp", addr)
 	if err != nil {
@@ -148,13 +148,13 @@ func helloTo(t *testing.T, addr string, hello func(session string) comms.Hello) 
 // deletion.
 func TestClientManagesDevices(t *testing.T) {
 	t.Parallel()
-	router, desk := newTerminal(t).alone("otto")
-	desk.seeOwn("otto")
+	router, desk := newTerminal(t).openInOwnRoom("otto")
+	desk.seeRegistered("otto")
 	desk.line("/device")
 	screen := desk.seeText("good once")
 	laptop := t.TempDir()
 	code := regexp.MustCompile(`\w{4}-\w{4}-\w{4}`).FindString(screen)
-	if out, status := pxAt(laptop, "people", "--router", router, "claim", "--code", code, "otto"); status != 0 {
+	if out, status := pxInHome(laptop, "people", "--router", router, "claim", "--code", code, "otto"); status != 0 {
 		t.Fatalf("with the code %q: %s", code, out)
 	}
 	desk.line("/device list")
@@ -169,7 +169,7 @@ func TestClientManagesDevices(t *testing.T) {
 	desk.line("/device remove " + names[2])
 	desk.seeText("cannot log in or speak as otto any more")
 	await(t, "the laptop is put out", func() bool {
-		_, status := pxAt(laptop, "send", "--router", router, "--user", "otto", "--room", "otto", "hi")
+		_, status := pxInHome(laptop, "send", "--router", router, "--user", "otto", "--room", "otto", "hi")
 		return status == exitFailed
 	})
 	desk.line("/device remove " + names[1])

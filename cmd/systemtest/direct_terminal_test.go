@@ -14,14 +14,14 @@ import (
 // TestDirectMessagesAndPrivateRoomInTerminals has two users exchange direct messages, and three use a private room. One is banned,
 // and must keep none of that room's messages or drafts.
 func TestDirectMessagesAndPrivateRoomInTerminals(t *testing.T) {
-	router := shared(t, "together").router
+	router := useSharedCluster(t, "together").router
 	t.Parallel()
 	panes, homes := map[string]*pane{}, map[string]string{}
 	for _, user := range []string{"ann", "ben", "cat"} {
 		term := newTerminal(t)
 		homes[user] = filepath.Dir(term.socket)
 		await(t, user+" claims a name", func() bool {
-			_, code := pxAt(strings.TrimPrefix(term.env[0], "XDG_STATE_HOME="), "people", "--router", router, "claim", user)
+			_, code := pxInHome(strings.TrimPrefix(term.env[0], "XDG_STATE_HOME="), "people", "--router", router, "claim", user)
 			return code == 0
 		})
 		panes[user] = term.client(user, 80, 24, "--router", router, "--user", user, "--room", "together")
@@ -55,14 +55,14 @@ func TestDirectMessagesAndPrivateRoomInTerminals(t *testing.T) {
 	listed(cat, "[board]")
 	cat.keys("M-a")
 	cat.seeText("the plan is this")
-	cat.typed("a draft of mine")
+	cat.typeText("a draft of mine")
 	cat.seeText("a draft of mine")
 	ann.line("/ban cat")
 	screen := cat.seeText("you are not in #board any more")
 	if strings.Contains(screen, "plan") || strings.Contains(screen, "draft") {
 		t.Errorf("cat still has\n%s", screen)
 	}
-	cat.typed("of yours") // the rest of the draft
+	cat.typeText("of yours") // the rest of the draft
 	cat.keys("Enter")
 	// Text that is typed before the client has read Enter counts as one paste with it, and is dropped.
 	cat.see("keys that count again", func(screen string) bool { return !strings.Contains(screen, "press Enter to go on") })
@@ -72,7 +72,7 @@ func TestDirectMessagesAndPrivateRoomInTerminals(t *testing.T) {
 	}
 	pid := strconv.Itoa(cat.pid())
 	cat.keys("C-q")
-	awaitEnds([]string{pid})
+	awaitExits([]string{pid})
 	if err := filepath.WalkDir(homes["cat"], func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.Type().IsRegular() {
 			return err
@@ -91,12 +91,12 @@ func TestDirectMessagesAndPrivateRoomInTerminals(t *testing.T) {
 
 // TestReadMarksSyncAcrossDevices also checks that the marks survive a crash of all clients.
 func TestReadMarksSyncAcrossDevices(t *testing.T) {
-	router := shared(t, "here", "there").router
+	router := useSharedCluster(t, "here", "there").router
 	t.Parallel()
 	desk, laptop := newTerminal(t), newTerminal(t)
 	home := func(term *terminal) string { return strings.TrimPrefix(term.env[0], "XDG_STATE_HOME=") }
 	await(t, "mona claims a name", func() bool {
-		_, code := pxAt(home(desk), "people", "--router", router, "claim", "mona")
+		_, code := pxInHome(home(desk), "people", "--router", router, "claim", "mona")
 		return code == 0
 	})
 	if err := os.CopyFS(home(laptop), os.DirFS(home(desk))); err != nil { // copies the key

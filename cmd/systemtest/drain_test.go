@@ -36,7 +36,7 @@ func TestDrainReturnsAfterShardExits(t *testing.T) {
 }
 
 func TestDrainWithWrongSecretNamesItsSource(t *testing.T) {
-	c, other := shared(t), t.TempDir()
+	c, other := useSharedCluster(t), t.TempDir()
 	t.Parallel()
 	if _, _, err := membership.LoadSecret(other, "", ""); err != nil {
 		t.Fatal(err)
@@ -83,7 +83,7 @@ func TestDrainReportsSilentShard(t *testing.T) {
 		if want := "s1 holds 3 partitions, 2 sessions"; got != want {
 			t.Errorf("it says %q, want %q", got, want)
 		}
-	case <-drain.ended:
+	case <-drain.exited:
 		t.Error(drain.log())
 	}
 }
@@ -124,7 +124,7 @@ func TestInterruptedDrainReportsThatShardContinues(t *testing.T) {
 			<-line
 		}
 		drain.signal(syscall.SIGINT)
-		<-drain.ended
+		<-drain.exited
 		if got, code := drain.log(), drain.cmd.ProcessState.ExitCode(); code != exitInterrupted || !strings.HasSuffix(got, want) {
 			t.Errorf("ended with %d, %swant %s", code, got, want)
 		}
@@ -172,7 +172,7 @@ func TestDrainOfLastShardPrompts(t *testing.T) {
 	w.see("the question again", func(screen string) bool { return strings.Count(screen, question) == 2 })
 	w.line("yes")
 	w.seeText("s1 holds nothing and has left")
-	<-shard.ended
+	<-shard.exited
 
 	startShard(t, dir, "s1")
 	if out, errs, code := px("drain", "--router", router, "--data", dir, "s1"); code != 0 || strings.Contains(errs, "(y/N)") {

@@ -15,16 +15,16 @@ import (
 // TestEditDeleteAndReact has a user edit and delete her own messages, and an operator delete another user's. The changes
 // appear in the room, and later readers see none of the old text.
 func TestEditDeleteAndReact(t *testing.T) {
-	c, amy, eve := shared(t, "thoughts"), t.TempDir(), t.TempDir()
+	c, amy, eve := useSharedCluster(t, "thoughts"), t.TempDir(), t.TempDir()
 	t.Parallel()
 	router := c.router
 	await(t, "claimed name", func() bool {
-		out, code := pxAt(amy, "people", "--router", router, "claim", "amy")
+		out, code := pxInHome(amy, "people", "--router", router, "claim", "amy")
 		return code == 0 && strings.Contains(out, "your own")
 	})
 	say := func(home, user, text string) (seq string) {
 		t.Helper()
-		out, code := pxAt(home, "send", "--router", router, "--room", "thoughts", "--user", user, "--json", text)
+		out, code := pxInHome(home, "send", "--router", router, "--room", "thoughts", "--user", user, "--json", text)
 		var stored struct{ Seq uint64 }
 		if err := json.Unmarshal([]byte(out), &stored); err != nil || code != 0 {
 			t.Fatalf("%s says %q: %d, %s", user, text, code, out)
@@ -34,7 +34,7 @@ func TestEditDeleteAndReact(t *testing.T) {
 	step := func(home string, code int, want string, args ...string) {
 		t.Helper()
 		args = append([]string{args[0], "--router", router}, args[1:]...)
-		if out, got := pxAt(home, args...); got != code || !strings.Contains(out, want) {
+		if out, got := pxInHome(home, args...); got != code || !strings.Contains(out, want) {
 			t.Errorf("px %s: %d, %q; want %d, %q", strings.Join(args, " "), got, out, code, want)
 		}
 	}
@@ -91,7 +91,7 @@ func TestEditDeleteAndReact(t *testing.T) {
 // TestReleasedProgramsSeeChangesAsText checks that edits, replies and reactions reach old clients as ordinary messages,
 // with no gaps.
 func TestReleasedProgramsSeeChangesAsText(t *testing.T) {
-	takesLong(t)
+	requireLong(t)
 	t.Parallel()
 	reader := released.Build(t, releasedReader)
 	dir, ada := t.TempDir(), t.TempDir()
@@ -100,7 +100,7 @@ func TestReleasedProgramsSeeChangesAsText(t *testing.T) {
 	step := func(args ...string) {
 		t.Helper()
 		await(t, strings.Join(args, " "), func() bool {
-			_, code := pxAt(ada, append([]string{args[0], "--router", router}, args[1:]...)...)
+			_, code := pxInHome(ada, append([]string{args[0], "--router", router}, args[1:]...)...)
 			return code == 0
 		})
 	}

@@ -26,11 +26,11 @@ func TestInterruptsGoToOpenEditor(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
 	term.editor("trap '' INT QUIT\necho open\nread line\necho \"$line\" > \"$1\"\n")
-	router, w := term.alone("pam")
+	router, w := term.openInOwnRoom("pam")
 	w.keys("M-e")
 	w.seeText("open")
 	w.keys("C-c", "C-\\", "C-c")
-	say(t, router, "pam", "pam: look")
+	sendMessages(t, router, "pam", "pam: look")
 	await(t, "a bell", func() bool {
 		return term.tmux("display-message", "-p", "-t", "pam", "#{window_bell_flag}") == "1\n"
 	})
@@ -38,7 +38,7 @@ func TestInterruptsGoToOpenEditor(t *testing.T) {
 	w.seeText("pam ▸ from the editor")
 	w.seeText("1 new")
 	w.keys("C-q")
-	w.ended()
+	w.awaitExit()
 }
 
 // TestSuspendedEditorDoesNotStopUp checks that both the editor and the cluster of px up continue.
@@ -52,7 +52,7 @@ func TestSuspendedEditorDoesNotStopUp(t *testing.T) {
 	w.keys("C-q") // Otherwise the cluster would write to a directory that is being removed.
 	w.seeText("quit again to confirm")
 	w.keys("C-q")
-	w.ended()
+	w.awaitExit()
 }
 
 // up runs px up with a user's client, from a shell with job control.
@@ -71,7 +71,7 @@ func TestSecondSIGHUPDoesNotLoseEditorDraft(t *testing.T) {
 	dir := t.TempDir()
 	told, end := filepath.Join(dir, "told"), filepath.Join(dir, "end")
 	term.editor("trap 'touch " + told + "' HUP\necho from the editor > \"$1\"\necho saved\nwhile [ ! -e " + end + " ]; do sleep 0.01; done\n")
-	router, w := term.alone("sam")
+	router, w := term.openInOwnRoom("sam")
 	w.keys("M-e")
 	w.seeText("saved")
 	pid := w.pid()
@@ -84,7 +84,7 @@ func TestSecondSIGHUPDoesNotLoseEditorDraft(t *testing.T) {
 	if err := os.WriteFile(end, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	w.ended()
+	w.awaitExit()
 	w = term.client("again", 80, 24, "--router", router, "--user", "sam")
 	w.seeText("sam ▸ from the editor")
 }
@@ -94,7 +94,7 @@ func TestSecondSIGHUPDoesNotLoseEditorDraft(t *testing.T) {
 func TestClientRedrawsAfterSuspend(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
-	router, _ := term.alone("tess")
+	router, _ := term.openInOwnRoom("tess")
 	w := term.open("shell", 80, 24, "PS1='shell> ' exec bash --norc --noprofile -i") // bash restores the terminal modes itself.
 	w.seeText("shell>")
 	w.line(pxBinary() + " client --user tom --router " + router)
@@ -115,7 +115,7 @@ func TestClientRedrawsAfterSuspend(t *testing.T) {
 		w.see("the client, drawn again", func(screen string) bool { // After a signal, the old screen remains around the shell's prompt.
 			return !strings.Contains(screen, "shell>") && strings.Contains(screen, strings.TrimSpace("tom ▸ "+draft[1:]))
 		})
-		w.typed("x")
+		w.typeText("x")
 		w.see("the client, which takes keys", func(screen string) bool {
 			return strings.Contains(screen, "tom ▸ "+draft) && strings.Contains(screen, "? help")
 		})

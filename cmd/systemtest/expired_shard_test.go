@@ -9,9 +9,9 @@ import (
 // shard still can and therefore reports only its own partitions.
 func TestNewRouterIsReadyBesideAnExpiredShard(t *testing.T) {
 	t.Parallel()
-	c := newSecured(t)
+	c := newTLSCluster(t)
 	c.signFor("127.0.0.1", 20*time.Hour)
-	valid := c.copied()
+	valid := c.withCopiedFiles()
 	valid.shard("s1")
 	expiring, old := c.shard("s2"), valid.startRouter()
 	awaitMetric(t, old, `px_ready 1`)

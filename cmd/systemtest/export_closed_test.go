@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// closeWithSecret sends a confidential text to a room, and closes the room.
-func closeWithSecret(t *testing.T, dir, router, room string) {
+// sendSecretAndClose sends a confidential text to a room, and closes the room.
+func sendSecretAndClose(t *testing.T, dir, router, room string) {
 	t.Helper()
 	for _, args := range [][]string{
 		{"send", "--router", router, "--room", room, "secret-000001-"},
@@ -23,9 +23,9 @@ func closeWithSecret(t *testing.T, dir, router, room string) {
 
 // TestExportOmitsTextOfClosedRoom exports immediately after closing the room.
 func TestExportOmitsTextOfClosedRoom(t *testing.T) {
-	c := shared(t, "closing")
+	c := useSharedCluster(t, "closing")
 	t.Parallel()
-	closeWithSecret(t, c.dir, c.router, "closing")
+	sendSecretAndClose(t, c.dir, c.router, "closing")
 	out, errs, code := px("export", "--data", c.dir, "-")
 	if code != 0 || strings.Contains(out, "secret") || !strings.Contains(out, "tea is ready") || !strings.Contains(out, "closed the room") {
 		t.Errorf("an export has %s%s", out, errs)
@@ -35,11 +35,11 @@ func TestExportOmitsTextOfClosedRoom(t *testing.T) {
 // TestClosedRoomIsErasedAfterCrash checks that the text is erased even if the room's partition is never
 // used again.
 func TestClosedRoomIsErasedAfterCrash(t *testing.T) {
-	takesLong(t)
+	requireLong(t)
 	t.Parallel()
 	dir := t.TempDir()
 	shard := startShard(t, dir, "s1")
-	closeWithSecret(t, dir, startRouter(t, dir).addr("client"), "go")
+	sendSecretAndClose(t, dir, startRouter(t, dir).addr("client"), "go")
 	shard.kill()
 	hasSecret := func() bool {
 		found, err := exec.Command("grep", "-rl", "secret-000001-", dir).CombinedOutput()
@@ -50,7 +50,7 @@ func TestClosedRoomIsErasedAfterCrash(t *testing.T) {
 		t.Fatal("the secret is in no file, though nobody has erased it")
 	}
 	startShard(t, dir, "s1")
-	for deadline := time.Now().Add(5 * time.Minute); hasSecret(); pass(t.Context(), 10*time.Second) {
+	for deadline := time.Now().Add(5 * time.Minute); hasSecret(); sleep(t.Context(), 10*time.Second) {
 		if time.Now().After(deadline) {
 			t.Fatal("the secret is still there")
 		}

@@ -41,7 +41,7 @@ func TestConnectionLimitReservesFilesForStorage(t *testing.T) {
 		}
 		t.Cleanup(func() { nc.Close() })
 		conn := comms.NewClientConn(nc)
-		conn.SetIdle(commandPatience)
+		conn.SetIdle(commandTimeout)
 		if err := conn.WriteCommand(comms.Hello{Version: comms.Version, User: "bob", Ticket: ticket}); err != nil {
 			t.Fatal(err)
 		}

@@ -12,7 +12,7 @@ import (
 
 // TestFirstReleaseOpensImportedStorage imports the release's export with the current px, into each kind of storage.
 func TestFirstReleaseOpensImportedStorage(t *testing.T) {
-	takesLong(t)
+	requireLong(t)
 	t.Parallel()
 	old := released.Px(t, release)
 	for store, log := range map[string][]string{
@@ -31,7 +31,7 @@ func TestFirstReleaseOpensImportedStorage(t *testing.T) {
 					t.Fatal(err)
 				}
 				if router := p.addr("router client"); router != "" {
-					holds(t, router, map[string]int{"general": 6, "go": 8, "release-room": 6})
+					checkMessageCounts(t, router, map[string]int{"general": 6, "go": 8, "release-room": 6})
 				}
 			}
 		})
@@ -41,7 +41,7 @@ func TestFirstReleaseOpensImportedStorage(t *testing.T) {
 // TestFirstReleaseCanSendInvisibleLines sends the invisible frames of a spinner. They must not end px send, or the
 // program that pipes into it.
 func TestFirstReleaseCanSendInvisibleLines(t *testing.T) {
-	takesLong(t)
+	requireLong(t)
 	t.Parallel()
 	old, dir := released.Px(t, release), t.TempDir()
 	startShard(t, dir, "s1")

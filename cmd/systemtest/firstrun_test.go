@@ -22,7 +22,7 @@ func TestFromFirstRunToFirstMessage(t *testing.T) {
 	w.seeText("Which name will you use?")
 	w.line("ada")
 	w.seeText("nobody has said anything yet")
-	w.seeOwn("ada")
+	w.seeRegistered("ada")
 	w.line("hello from a real terminal")
 	w.see("the first message, stored", func(screen string) bool {
 		return strings.Contains(screen, "hello from a real") && marks(screen, "✓") == 1
@@ -50,13 +50,13 @@ func TestFromFirstRunToFirstMessage(t *testing.T) {
 		t.Errorf("stored: %q", texts)
 	}
 	w.keys("C-q")
-	w.ended()
+	w.awaitExit()
 	w = term.client("again", 80, 24) // reconnects to the last router
 	w.seeText("line 6 of what was pasted")
 	w.line("/whoami")
 	w.see("the router", func(screen string) bool { return strings.Contains(words(screen), "router "+router) })
 	w.keys("C-q")
-	w.ended()
+	w.awaitExit()
 }
 
 // TestMissingCAFileOfLastRouterIsExplained covers a saved CA path, as after trying TLS with a self-signed certificate.
@@ -77,7 +77,7 @@ func TestMissingCAFileOfLastRouterIsExplained(t *testing.T) {
 // TestClientAppliesConfiguration checks that the configured room opens on the first run and the last room later, and
 // that highlight words count as mentions.
 func TestClientAppliesConfiguration(t *testing.T) {
-	router := shared(t, "first", "last").router
+	router := useSharedCluster(t, "first", "last").router
 	t.Parallel()
 	term := newTerminal(t)
 	config := filepath.Join(t.TempDir(), "client.toml")
@@ -90,7 +90,7 @@ func TestClientAppliesConfiguration(t *testing.T) {
 	w.line("/join last")
 	w.seeText(" #last  ")
 	w.keys("C-q")
-	w.ended()
+	w.awaitExit()
 	w = term.client("second", 80, 24, args...)
 	w.seeText(" #last  ")
 	// The client joins each room separately. A mention that arrives earlier only appears in its room.
@@ -108,7 +108,7 @@ func TestClientAppliesConfiguration(t *testing.T) {
 
 // TestLineModeAsksForAndRemembersName applies to terminals only; through a pipe, the user is a guest.
 func TestLineModeAsksForAndRemembersName(t *testing.T) {
-	router := shared(t).router
+	router := useSharedCluster(t).router
 	t.Parallel()
 	term := newTerminal(t)
 	w := term.client("first", 80, 24, "--plain", "--router", router)
@@ -120,14 +120,14 @@ func TestLineModeAsksForAndRemembersName(t *testing.T) {
 	w.line("/whoami")
 	w.seeText("* you are una")
 	w.line("/quit")
-	w.ended()
+	w.awaitExit()
 
 	w = term.client("second", 80, 24, "--plain", "--router", router)
 	w.seeText("* you are in #general")
 	w.line("/whoami")
 	w.seeText("* you are una")
 	w.line("/quit")
-	w.ended()
+	w.awaitExit()
 
 	pipe := exec.Command(pxBinary(), "client", "--plain", "--router", router)
 	pipe.Env = append(os.Environ(), term.env...)
@@ -140,7 +140,7 @@ func TestLineModeAsksForAndRemembersName(t *testing.T) {
 // TestConfiguredThemeOverridesNoColor follows no-color.org. Without a theme the client has no colours, even if the process
 // also runs the SSH gateway, whose users the variable does not affect.
 func TestConfiguredThemeOverridesNoColor(t *testing.T) {
-	router := shared(t).router
+	router := useSharedCluster(t).router
 	t.Parallel()
 	term := newTerminal(t)
 	term.env = append(term.env, "NO_COLOR=1")
@@ -161,6 +161,6 @@ func TestConfiguredThemeOverridesNoColor(t *testing.T) {
 		if theme == "ssh" {
 			w.keys("C-q") // confirms quitting
 		}
-		w.ended()
+		w.awaitExit()
 	}
 }

@@ -67,7 +67,7 @@ func TestReadOnlyRoomFilesAreReported(t *testing.T) {
 			used = append(used, room)
 		}
 	}
-	awaitWell(t, router)
+	awaitHealthy(t, router)
 	files, err := filepath.Glob(filepath.Join(dir, "partitions", "[0-9]*.db")) // px creates other files briefly, to probe the disk.
 	if err != nil || len(files) == 0 {
 		t.Fatal(files, err)
@@ -78,8 +78,8 @@ func TestReadOnlyRoomFilesAreReported(t *testing.T) {
 		}
 	}
 	awaitHealth(t, router, http.StatusOK, "of the room files cannot be written, the first is "+files[0]+": permission denied")
-	seesFault(t, router, "of the room files cannot be written")
-	seesAlerts(t, router, "PxRoomFilesReadOnly")
+	expectFault(t, router, "of the room files cannot be written")
+	expectAlerts(t, router, "PxRoomFilesReadOnly")
 	if code := send(used[0], "5m"); code != 0 { // The shard already has the file open.
 		t.Errorf("send ended with %d though /readyz answers 200", code)
 	}
@@ -93,7 +93,7 @@ func TestReadOnlyRoomFilesAreReported(t *testing.T) {
 	if out, err := exec.Command("chmod", "-R", "u+rwX", filepath.Join(dir, "partitions")).CombinedOutput(); err != nil {
 		t.Fatalf("%v %s", err, out)
 	}
-	awaitWell(t, router)
+	awaitHealthy(t, router)
 	if code := send(used[0], "5m"); code != 0 {
 		t.Errorf("send ended with %d after the files were mended", code)
 	}
@@ -108,7 +108,7 @@ func TestFullPartitionDiskIsReported(t *testing.T) {
 	}
 	startShard(t, dir, "s1")
 	router := startRouter(t, dir)
-	awaitWell(t, router)
+	awaitHealthy(t, router)
 	awaitMetric(t, router, `px_disk_size_bytes\{.*\} 16777216`)
 	ballast := filepath.Join(small, "ballast")
 	more, noneFree := make([]byte, 17<<20), regexp.MustCompile(`(?m)^px_disk_free_bytes\{.*\} 0$`)
@@ -123,14 +123,14 @@ func TestFullPartitionDiskIsReported(t *testing.T) {
 		if _, err := f.Write(more); !errors.Is(err, syscall.ENOSPC) {
 			t.Fatal(err)
 		}
-		_, body := ask(t, router, "/metrics")
+		_, body := getHTTP(t, router, "/metrics")
 		return noneFree.MatchString(body)
 	})
 	awaitHealth(t, router, http.StatusServiceUnavailable, "is full")
-	seesFault(t, router, "is full")
-	seesAlerts(t, router, "PxDiskFull", "PxDiskLow", "PxNotReady")
+	expectFault(t, router, "is full")
+	expectAlerts(t, router, "PxDiskFull", "PxDiskLow", "PxNotReady")
 	if err := os.Remove(ballast); err != nil {
 		t.Fatal(err)
 	}
-	awaitWell(t, router)
+	awaitHealthy(t, router)
 }

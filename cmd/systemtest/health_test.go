@@ -17,8 +17,8 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// ask fetches a path from the router's health and metrics server.
-func ask(t *testing.T, router *process, path string) (code int, body string) {
+// getHTTP fetches a path from the router's health and metrics server.
+func getHTTP(t *testing.T, router *process, path string) (code int, body string) {
 	t.Helper()
 	answer, err := http.Get("http://" + router.addr("http") + path)
 	if err != nil {
@@ -42,27 +42,27 @@ func awaitHealth(t *testing.T, router *process, code int, why string) {
 		}
 	}()
 	await(t, "answer of /readyz with "+why, func() bool {
-		got, body := ask(t, router, "/readyz")
+		got, body := getHTTP(t, router, "/readyz")
 		last = fmt.Sprint(got, " ", body)
 		return got == code && strings.Contains(body, why)
 	})
 }
 
-// awaitWell waits until /readyz reports no fault.
-func awaitWell(t *testing.T, router *process) {
+// awaitHealthy waits until /readyz reports no fault.
+func awaitHealthy(t *testing.T, router *process) {
 	t.Helper()
-	await(t, "cluster without a fault", func() bool { _, body := ask(t, router, "/readyz"); return body == "ready\n" })
+	await(t, "cluster without a fault", func() bool { _, body := getHTTP(t, router, "/readyz"); return body == "ready\n" })
 }
 
 // awaitMetric waits until a line of /metrics matches a pattern.
 func awaitMetric(t *testing.T, router *process, line string) {
 	t.Helper()
 	pattern := regexp.MustCompile("(?m)^" + line + "$")
-	await(t, "metric like "+line, func() bool { _, body := ask(t, router, "/metrics"); return pattern.MatchString(body) })
+	await(t, "metric like "+line, func() bool { _, body := getHTTP(t, router, "/metrics"); return pattern.MatchString(body) })
 }
 
-// seesFault waits until px status and the metrics show a fault.
-func seesFault(t *testing.T, router *process, fault string) {
+// expectFault waits until px status and the metrics show a fault.
+func expectFault(t *testing.T, router *process, fault string) {
 	t.Helper()
 	await(t, "px status with "+fault, func() bool { // On a busy machine, the fault may briefly disappear.
 		out, _, code := px("status", "--router", router.addr("client"))
@@ -75,16 +75,16 @@ func seesFault(t *testing.T, router *process, fault string) {
 // hangs, as load balancers require, and that px status shows the reason.
 func TestNotReadyWithoutStorageOrShards(t *testing.T) {
 	server := natstest.Start(t, natstest.Config{})
-	a := newApart(t, server.URL())
+	a := newNATSCluster(t, server.URL())
 	shard := a.start("shard", "--name", "s1")
 	router := a.start("router", "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0")
-	awaitWell(t, router)
+	awaitHealthy(t, router)
 
 	server.Freeze(t)
-	lateness, slowest := watch(t), time.Duration(0)
+	lateness, slowest := measureLateness(t), time.Duration(0)
 	await(t, "answer that the store is away", func() bool {
 		began := time.Now()
-		code, _ := ask(t, router, "/readyz")
+		code, _ := getHTTP(t, router, "/readyz")
 		slowest = max(slowest, time.Since(began))
 		return code == http.StatusServiceUnavailable
 	})
@@ -104,7 +104,7 @@ func TestNotReadyWithoutStorageOrShards(t *testing.T) {
 		out, _, code := px("status", "--router", router.addr("client"))
 		return code == 0 && strings.Contains(out, "  active, cut off from the log  ")
 	})
-	seesAlerts(t, router, "PxNATSAway", "PxNotReady")
+	expectAlerts(t, router, "PxNATSAway", "PxNotReady")
 	server.Start(t)
 	awaitHealth(t, router, http.StatusOK, "ready")
 
@@ -129,7 +129,7 @@ func TestEmptyHTTPAddressDisablesListener(t *testing.T) {
 			t.Errorf("%s: http=%s", name, got)
 		}
 		router.signal(syscall.SIGTERM)
-		<-router.ended
+		<-router.exited
 		if code := cmd.ProcessState.ExitCode(); code != 0 {
 			t.Errorf("%s: it ended with %d: %s", name, code, router.log())
 		}
@@ -150,19 +150,19 @@ func TestMissingRoomFilesStopWrites(t *testing.T) {
 	if errs, code := send("before", "5m"); code != 0 {
 		t.Fatal(errs)
 	}
-	awaitWell(t, router)
+	awaitHealthy(t, router)
 	rooms, away := filepath.Join(dir, "partitions"), filepath.Join(dir, "away")
 	if err := os.Rename(rooms, away); err != nil {
 		t.Fatal(err)
 	}
 	awaitHealth(t, router, http.StatusServiceUnavailable, "no room can be written to")
 	awaitHealth(t, router, http.StatusServiceUnavailable, "s1: "+rooms+", which has its rooms, is missing (since ")
-	seesFault(t, router, rooms+", which has its rooms, is missing")
+	expectFault(t, router, rooms+", which has its rooms, is missing")
 	if errs, code := send("into nowhere", "1s"); code != exitFailed {
 		t.Errorf("a message was stored in no file: %d, %s", code, errs)
 	}
 	awaitMetric(t, router, "px_ready 0")
-	seesAlerts(t, router, "PxRoomFilesMissing", "PxNotReady")
+	expectAlerts(t, router, "PxRoomFilesMissing", "PxNotReady")
 	// An empty directory, such as an unused mount point, is not a new cluster.
 	if err := os.Mkdir(rooms, 0o700); err != nil {
 		t.Fatal(err)
@@ -175,7 +175,7 @@ func TestMissingRoomFilesStopWrites(t *testing.T) {
 	if err := errors.Join(os.Rename(rooms, filepath.Join(dir, "empty")), os.Rename(away, rooms)); err != nil {
 		t.Fatal(err)
 	}
-	awaitWell(t, router)
+	awaitHealthy(t, router)
 	if errs, code := send("after", "5m"); code != 0 {
 		t.Fatal(errs)
 	}
@@ -192,8 +192,8 @@ func TestUnreachableAdvertisedAddressesAreReported(t *testing.T) {
 	startShard(t, dir, "s1", "--advertise", "127.0.0.33")
 	awaitHealth(t, router, http.StatusServiceUnavailable, "shard s1 cannot be reached at 127.0.0.33:")
 	awaitHealth(t, router, http.StatusServiceUnavailable, "start s1 with an --advertise address")
-	seesFault(t, router, "shard s1 cannot be reached at 127.0.0.33:")
-	seesAlerts(t, router, "PxMemberUnreachable", "PxNotReady")
+	expectFault(t, router, "shard s1 cannot be reached at 127.0.0.33:")
+	expectAlerts(t, router, "PxMemberUnreachable", "PxNotReady")
 
 	start(t, "router", "--name", "outside", "--data", dir, "--listen", "127.0.0.1:0", "--http", "", "--gossip", "127.0.0.1:0", "--advertise", "127.0.0.34")
 	startShard(t, dir, "s2")
@@ -206,24 +206,24 @@ func TestUnreachableAdvertisedAddressesAreReported(t *testing.T) {
 func TestLostNATSServerIsReported(t *testing.T) {
 	t.Parallel()
 	servers := natstest.StartCluster(t, 3)
-	a := newApart(t, natstest.URLs(servers))
+	a := newNATSCluster(t, natstest.URLs(servers))
 	a.start("shard", "--name", "s1")
 	router := a.start("router", "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0")
-	awaitWell(t, router)
+	awaitHealthy(t, router)
 	awaitMetric(t, router, `px_missing_replicas\{.*\} 0`)
 	servers[2].Kill()
 	awaitHealth(t, router, http.StatusOK, "s1: NATS server n3 does not answer")
-	seesFault(t, router, "NATS server n3 does not answer")
+	expectFault(t, router, "NATS server n3 does not answer")
 	awaitMetric(t, router, `px_missing_replicas\{.*\} 1`)
-	seesAlerts(t, router, "PxNATSServerGone")
+	expectAlerts(t, router, "PxNATSServerGone")
 	servers[2].Start(t)
-	awaitWell(t, router)
+	awaitHealthy(t, router)
 
 	servers[1].Kill()
 	servers[2].Kill()
 	awaitHealth(t, router, http.StatusServiceUnavailable, "streams without a leader")
 	awaitMetric(t, router, `px_cut\{.*\} 1`)
-	seesAlerts(t, router, "PxNATSWithoutMajority", "PxNotReady")
+	expectAlerts(t, router, "PxNATSWithoutMajority", "PxNotReady")
 }
 
 // TestFullNATSStorageIsReported checks that the fault says whether the stream or the server is full.
@@ -240,19 +240,19 @@ func TestFullNATSStorageIsReported(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			a := newApart(t, natstest.Start(t, c.server).URL())
+			a := newNATSCluster(t, natstest.Start(t, c.server).URL())
 			a.start("shard", append([]string{"--name", "s1"}, c.flags...)...)
 			router := a.start("router", append([]string{"--listen", "127.0.0.1:0", "--http", "127.0.0.1:0"}, c.flags...)...)
-			awaitWell(t, router)
+			awaitHealthy(t, router)
 			send := exec.Command(pxBinary(), "send", "--router", router.addr("client"), "--room", "go")
 			send.Stdin = strings.NewReader(strings.Repeat(strings.Repeat("x", 15<<10)+"\n", 30)) // more than fits
 			if _, _, err := spawn(t, send); err != nil {
 				t.Fatal(err)
 			}
 			awaitHealth(t, router, http.StatusServiceUnavailable, c.says)
-			seesFault(t, router, c.says)
+			expectFault(t, router, c.says)
 			awaitMetric(t, router, `px_refused_total\{.*\} [1-9].*`)
-			seesAlerts(t, router, c.alert, "PxNotReady")
+			expectAlerts(t, router, c.alert, "PxNotReady")
 		})
 	}
 }
@@ -269,7 +269,7 @@ func TestRouterIsReadyDespiteUnreadableRoomFile(t *testing.T) {
 	if err := os.Remove(filepath.Join(dir, "partitions", "003.db")); err != nil {
 		t.Fatal(err)
 	}
-	awaitWell(t, router)
+	awaitHealthy(t, router)
 }
 
 // TestKilledShardIsReportedMissing checks that only the metrics report it, until it returns or shuts down cleanly.
@@ -280,7 +280,7 @@ func TestKilledShardIsReportedMissing(t *testing.T) {
 	killed := startShard(t, dir, "s2")
 	router := startRouter(t, dir)
 	missing := func() bool {
-		_, body := ask(t, router, "/metrics")
+		_, body := getHTTP(t, router, "/metrics")
 		return strings.Contains(body, "\npx_missing{name=\"s2\"")
 	}
 	status := func() string { out, _, _ := px("status", "--router", router.addr("client")); return out }
@@ -290,8 +290,8 @@ func TestKilledShardIsReportedMissing(t *testing.T) {
 	await(t, "status without s2", func() bool { return !strings.Contains(status(), "s2") })
 	t.Logf("it left the status after %s", time.Since(began))
 	await(t, "metric that misses s2", missing)
-	awaitWell(t, router)
-	seesAlerts(t, router, "PxShardMissing")
+	awaitHealthy(t, router)
+	expectAlerts(t, router, "PxShardMissing")
 	startShard(t, dir, "s3") // A new shard must not remove the killed shard's entry.
 	again := startRouter(t, dir)
 	awaitMetric(t, again, `px_missing\{name="s2".*\} 1`)
@@ -300,13 +300,13 @@ func TestKilledShardIsReportedMissing(t *testing.T) {
 	await(t, "metric without s2", func() bool { return !missing() })
 	back.signal(syscall.SIGSTOP)
 	await(t, "metric that misses the frozen s2", missing)
-	seesAlerts(t, router, "PxShardMissing")
+	expectAlerts(t, router, "PxShardMissing")
 	back.signal(syscall.SIGCONT)
 	await(t, "metric without s2", func() bool { return !missing() })
 	back.signal(syscall.SIGTERM)
-	<-back.ended
+	<-back.exited
 	await(t, "status without s2", func() bool { return !strings.Contains(status(), "s2") })
-	pass(t.Context(), 2*time.Second)
+	sleep(t.Context(), 2*time.Second)
 	if missing() {
 		t.Error("a shard that was stopped in order is missed")
 	}

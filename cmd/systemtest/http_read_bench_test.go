@@ -15,7 +15,7 @@ func BenchmarkHTTPReaders(b *testing.B) {
 	const quietAfter = 10 * time.Second // time for px to release temporary memory
 	dir := b.TempDir()
 	startShard(b, dir, "s1")
-	router := startToolRouter(b, dir, "127.0.0.1:0")
+	router := startWebhookRouter(b, dir, "127.0.0.1:0")
 	host := strings.TrimPrefix(router.addr("hooks"), "http://")
 	follow := func() (lines *bufio.Scanner) {
 		nc := dialPlain(b, host)
@@ -38,7 +38,7 @@ func BenchmarkHTTPReaders(b *testing.B) {
 	first := follow()
 	fillRoom(b, router.addr("client"), "general", messages)
 	hear(first)
-	pass(b.Context(), quietAfter)
+	sleep(b.Context(), quietAfter)
 	before := residentMiB(b, router)
 	all := []*bufio.Scanner{first}
 	for range readers {
@@ -48,7 +48,7 @@ func BenchmarkHTTPReaders(b *testing.B) {
 	for _, lines := range all {
 		hear(lines)
 	}
-	pass(b.Context(), quietAfter)
+	sleep(b.Context(), quietAfter)
 	b.ReportMetric(residentMiB(b, router)-before, "MiB/500-readers")
 	b.ReportMetric(0, "ns/op")
 }

@@ -16,17 +16,17 @@ import (
 	"positivity-exchange/comms"
 )
 
-// forgetAllButOne creates a published room, sends messages, and waits until retention has removed all but the last.
+// expireAllButLast creates a published room, sends messages, and waits until retention has removed all but the last.
 // It returns the positions of the first and last messages.
-func forgetAllButOne(t *testing.T, owner *client.Session, room string) (first, last comms.Position) {
+func expireAllButLast(t *testing.T, owner *client.Session, room string) (first, last comms.Position) {
 	t.Helper()
 	drainEvents(owner)
-	if err := errors.Join(owner.Create(patient(t), room, ""), owner.Join(patient(t), room, nil)); err != nil {
+	if err := errors.Join(owner.Create(testContext(t), room, ""), owner.Join(testContext(t), room, nil)); err != nil {
 		t.Fatal(err)
 	}
 	say := func(text string) comms.Position {
 		t.Helper()
-		m, err := owner.Send(patient(t), room, text)
+		m, err := owner.Send(testContext(t), room, text)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -37,13 +37,13 @@ func forgetAllButOne(t *testing.T, owner *client.Session, room string) (first, l
 		say(strconv.Itoa(i))
 	}
 	for _, fact := range []comms.Fact{{Key: comms.FactPage, Value: comms.PageQuiet}, {Key: comms.FactKeeps, Value: "2000"}} {
-		if err := owner.SetFact(patient(t), room, fact); err != nil {
+		if err := owner.SetFact(testContext(t), room, fact); err != nil {
 			t.Fatal(err)
 		}
 	}
 	last = say("last")
 	await(t, "the others are removed", func() bool {
-		page, err := owner.History(patient(t), comms.History{Room: room, From: 1, Limit: 9})
+		page, err := owner.History(testContext(t), comms.History{Room: room, From: 1, Limit: 9})
 		return err == nil && page.First == last.Seq && len(page.Records) == 1
 	})
 	return first, last
@@ -51,11 +51,11 @@ func forgetAllButOne(t *testing.T, owner *client.Session, room string) (first, l
 
 // TestHTTPReadersResumeAfterRetention also checks that no published page shows removed messages.
 func TestHTTPReadersResumeAfterRetention(t *testing.T) {
-	c := shared(t)
+	c := useSharedCluster(t)
 	t.Parallel()
-	web, sieve := c.members[2].addr("hooks"), "sieve"
-	owner := ownSessions(t, c.router, "sita")["sita"]
-	seen, last := forgetAllButOne(t, owner, sieve)
+	web, sieve := c.nodes[2].addr("hooks"), "sieve"
+	owner := registerUsers(t, c.router, "sita")["sita"]
+	seen, last := expireAllButLast(t, owner, sieve)
 	for _, events := range []bool{false, true} {
 		got := readSome(t, web+"/rooms/"+sieve, seen.String(), events, 2)
 		if len(got) != 2 || got[0].Kind != "cut" || got[0].Seq != last.Seq-1 || got[1].Content != "last" {
@@ -78,22 +78,22 @@ func TestHTTPReadersResumeAfterRetention(t *testing.T) {
 // TestTailResumesAfterRetention covers released versions and relayed clients too. They have read the first
 // message, and return when only the last is left.
 func TestTailResumesAfterRetention(t *testing.T) {
-	takesLong(t)
-	c := shared(t)
+	requireLong(t)
+	c := useSharedCluster(t)
 	t.Parallel()
-	seen, last := forgetAllButOne(t, ownSessions(t, c.router, "dora")["dora"], "den")
+	seen, last := expireAllButLast(t, registerUsers(t, c.router, "dora")["dora"], "den")
 	for _, version := range []string{released.Commit, "c9dd366d", ""} {
 		program := pxBinary()
 		if version != "" {
 			program = released.Px(t, version)
 		}
-		for name, router := range map[string]string{"at the shard": c.router, "through a router": c.public} {
+		for name, router := range map[string]string{"at the shard": c.router, "through a router": c.relay} {
 			for _, since := range []string{"0", "1", seen.String(), comms.Position{Seq: last.Seq - 1, Epoch: last.Epoch}.String()} {
 				for _, until := range []string{"--count=1", "--no-follow"} {
 					if version == released.Commit && (until == "--no-follow" || strings.Contains(since, "@")) {
 						continue // The first release supports neither.
 					}
-					out, errs, code := finish(exec.Command(program, "tail", "--router", router, "--room", "den", "--since", since, until))
+					out, errs, code := runCommand(exec.Command(program, "tail", "--router", router, "--room", "den", "--since", since, until))
 					if code != 0 || !strings.HasSuffix(out, "dora: last\n") || strings.Count(out, "\n") != 1 {
 						t.Errorf("%s %s, %s, since %s: %d, %q, %s", version, until, name, since, code, out, errs)
 					}

@@ -51,7 +51,7 @@ func TestHTTPReadersResumeAcrossFailover(t *testing.T) {
 					pos = o.Pos
 					next++
 				}
-				if t.Failed() || patient(t).Err() != nil {
+				if t.Failed() || testContext(t).Err() != nil {
 					return
 				}
 			}
@@ -92,7 +92,7 @@ func ownerOf(t *testing.T, router *process, room string) string {
 	t.Helper()
 	s := connectTo(t, "", router.addr("client"))
 	defer s.Close()
-	at, err := s.Where(patient(t), room)
+	at, err := s.Where(testContext(t), room)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -101,7 +101,7 @@ func ownerOf(t *testing.T, router *process, room string) string {
 
 // readSome follows a room from a position, and disconnects after at most the given number of records.
 func readSome(t *testing.T, url, since string, events bool, most int) (got []comms.RecordObject) {
-	req, err := http.NewRequestWithContext(patient(t), http.MethodGet, url+"?follow", nil)
+	req, err := http.NewRequestWithContext(testContext(t), http.MethodGet, url+"?follow", nil)
 	if err != nil {
 		t.Error(err)
 		return nil
@@ -133,14 +133,14 @@ func readSome(t *testing.T, url, since string, events bool, most int) (got []com
 // TestHTTPReadPermissions checks that anyone can read rooms that are open to guests. Other rooms require a token for that
 // room from a user who may read it, and otherwise look nonexistent. Losing access ends the stream.
 func TestHTTPReadPermissions(t *testing.T) {
-	c := shared(t, "gazette", "burnt")
+	c := useSharedCluster(t, "gazette", "burnt")
 	t.Parallel()
-	web := c.members[2].addr("hooks")
-	people := ownSessions(t, c.router, "rita", "sven")
+	web := c.nodes[2].addr("hooks")
+	people := registerUsers(t, c.router, "rita", "sven")
 	rita, desk := people["rita"], comms.NewPrivateRoom("desk")
-	err := rita.Create(patient(t), desk, "")
+	err := rita.Create(testContext(t), desk, "")
 	if err == nil {
-		err = rita.SetFact(patient(t), desk, comms.Fact{Key: comms.FactRole + "sven", Value: comms.RoleMember})
+		err = rita.SetFact(testContext(t), desk, comms.Fact{Key: comms.FactRole + "sven", Value: comms.RoleMember})
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -153,7 +153,7 @@ func TestHTTPReadPermissions(t *testing.T) {
 		name, user, room string
 		reads            bool
 	}{{"rita's", "rita", desk, true}, {"sven's", "sven", desk, true}, {"for another room", "rita", "gazette", true}, {"to post", "rita", desk, false}} {
-		hook, err := people[made.user].NewHook(patient(t), made.user, made.room, made.reads)
+		hook, err := people[made.user].NewHook(testContext(t), made.user, made.room, made.reads)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -174,7 +174,7 @@ func TestHTTPReadPermissions(t *testing.T) {
 	}
 
 	follow := func(name string) (ended <-chan struct{}) {
-		req, err := http.NewRequestWithContext(patient(t), http.MethodGet, web+"/rooms/"+desk+"?follow", nil)
+		req, err := http.NewRequestWithContext(testContext(t), http.MethodGet, web+"/rooms/"+desk+"?follow", nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -192,7 +192,7 @@ func TestHTTPReadPermissions(t *testing.T) {
 		return over
 	}
 	sven, herself := follow("sven's"), follow("rita's")
-	if err := rita.SetFact(patient(t), desk, comms.Fact{Key: comms.FactRole + "sven"}); err != nil {
+	if err := rita.SetFact(testContext(t), desk, comms.Fact{Key: comms.FactRole + "sven"}); err != nil {
 		t.Fatal(err)
 	}
 	<-sven
@@ -201,7 +201,7 @@ func TestHTTPReadPermissions(t *testing.T) {
 	}
 	<-herself // She may reconnect.
 	herself = follow("rita's")
-	if err := rita.RemoveDevice(patient(t), "reader-private"); err != nil {
+	if err := rita.RemoveDevice(testContext(t), "reader-private"); err != nil {
 		t.Fatal(err)
 	}
 	<-herself
@@ -210,9 +210,9 @@ func TestHTTPReadPermissions(t *testing.T) {
 // TestPublishedRoomPages checks that the pages exist only while the room is published, and show the current state of its
 // messages.
 func TestPublishedRoomPages(t *testing.T) {
-	c := shared(t, "bulletin")
+	c := useSharedCluster(t, "bulletin")
 	t.Parallel()
-	web := c.members[2].addr("hooks") + "/pages/bulletin"
+	web := c.nodes[2].addr("hooks") + "/pages/bulletin"
 	room := func(words ...string) string {
 		t.Helper()
 		out, errs, code := px(append([]string{"room", "--router", c.router, "--data", c.dir, "bulletin"}, words...)...)
@@ -234,7 +234,7 @@ func TestPublishedRoomPages(t *testing.T) {
 		}
 	}
 	s := connectTo(t, "", c.router)
-	newest, err := s.History(patient(t), comms.History{Room: "bulletin", Before: comms.MaxSeq, Limit: 1})
+	newest, err := s.History(testContext(t), comms.History{Room: "bulletin", Before: comms.MaxSeq, Limit: 1})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -57,11 +57,11 @@ func TestEveryBackupRestoresAfterARotation(t *testing.T) {
 		t.Fatal(errs)
 	}
 	empty := site.backUp(kept, "no-accounts")
-	if out, exit := pxAt(home, "people", "--router", site.addr("client"), "claim", "ada"); exit != 0 {
+	if out, exit := pxInHome(home, "people", "--router", site.addr("client"), "claim", "ada"); exit != 0 {
 		t.Fatal(out)
 	}
 	site.px("people", "appoint", "ada")
-	hostKey, hook := site.hostKey(), makeHook(t, site.process, site.dir, "alerts", "general")
+	hostKey, hook := site.hostKey(), createWebhook(t, site.process, site.dir, "alerts", "general")
 	before := site.backUp(kept, "before")
 	site.px("people", "dismiss", "ada")
 	site.px("secret", "change")
@@ -104,10 +104,10 @@ func TestEveryBackupRestoresAfterARotation(t *testing.T) {
 			if status, answer := post(t, strings.Replace(hook, site.addr("hooks"), restored.addr("hooks"), 1), "restored"); status != 200 {
 				t.Errorf("the webhook answered %d: %s", status, answer)
 			}
-			if out, exit := pxAt(home, "people", "--router", router, "claim", "--same-as", site.addr("client"), "ada"); exit != 0 {
+			if out, exit := pxInHome(home, "people", "--router", router, "claim", "--same-as", site.addr("client"), "ada"); exit != 0 {
 				t.Fatalf("ada cannot log in: %s", out)
 			}
-			if out, exit := pxAt(home, "people", "--router", router, "block", "bob"); exit == 0 {
+			if out, exit := pxInHome(home, "people", "--router", router, "block", "bob"); exit == 0 {
 				t.Errorf("ada is an operator again: %s", out)
 			}
 			if c.export == before && c.currentSecret {

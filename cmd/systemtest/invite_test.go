@@ -21,7 +21,7 @@ func awaitOutput(t *testing.T, home string, code int, want string, args ...strin
 	t.Helper()
 	await(t, strings.Join(args, " ")+": "+want, func() bool {
 		var got int
-		out, got = pxAt(home, args...)
+		out, got = pxInHome(home, args...)
 		return got == code && strings.Contains(strings.Join(strings.Fields(out), " "), want)
 	})
 	return out
@@ -37,7 +37,7 @@ func TestInvitationsAreListedAndRevoked(t *testing.T) {
 		return awaitOutput(t, home, code, want, append([]string{"people", "--router", router, "--data", dir}, strings.Fields(args)...)...)
 	}
 	ada := newTerminal(t).client("ada", 140, 30, "--router", router, "--user", "ada", "--room", "general")
-	ada.seeOwn("ada")
+	ada.seeRegistered("ada")
 	for _, args := range []string{"claim eve", "claim bob", "appoint ada", "appoint eve", "door invited"} {
 		people(0, "", args)
 	}
@@ -106,7 +106,7 @@ func TestReportsSkipOwnersWhoCannotLogIn(t *testing.T) {
 		{"block otto", nil},
 	} {
 		run("people", step.change)
-		if told, err := bob.Report(patient(t), "general", message.Seq, ""); !slices.Equal(told, step.want) || (err != nil) != (step.want == nil) {
+		if told, err := bob.Report(testContext(t), "general", message.Seq, ""); !slices.Equal(told, step.want) || (err != nil) != (step.want == nil) {
 			t.Errorf("after %s: reported to %v, %v; want %v", step.change, told, err, step.want)
 		}
 	}
@@ -132,7 +132,7 @@ func TestPushFailuresAreShownWithoutTokens(t *testing.T) {
 	shard := startShard(t, dir, "s1", "--phones", host, "--push-token-file", tokens, "--log-level", "debug")
 	router := startRouter(t, dir).addr("client")
 	ada := newTerminal(t).client("ada", 200, 30, "--router", router, "--user", "ada", "--room", "general")
-	ada.seeOwn("ada")
+	ada.seeRegistered("ada")
 
 	ada.line("/phone http://:" + userToken + "@" + host + "/k3f9q2x7")
 	failure := "push notifications to " + host + " fail: the access token"

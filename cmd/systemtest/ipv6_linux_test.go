@@ -29,7 +29,7 @@ func TestHostWithoutIPv4(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			cmd := exec.CommandContext(patient(t), "unshare", append([]string{"--net", "--pid", "--kill-child", "--mount-proc", "bash", "-ec", script, "bash"}, args...)...)
+			cmd := exec.CommandContext(testContext(t), "unshare", append([]string{"--net", "--pid", "--kill-child", "--mount-proc", "bash", "-ec", script, "bash"}, args...)...)
 			cmd.Dir = t.TempDir()
 			cmd.Env = append(os.Environ(), "PX_DATA="+cmd.Dir, "PATH="+filepath.Dir(pxBinary())+":"+os.Getenv("PATH"))
 			if out, err := cmd.CombinedOutput(); err != nil {

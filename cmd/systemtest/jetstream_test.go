@@ -15,25 +15,25 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// apart starts processes as if on separate machines: each has its own data directory, finds the cluster with --join,
+// natsCluster starts processes as if on separate machines: each has its own data directory, finds the cluster with --join,
 // and stores rooms in NATS.
-type apart struct {
+type natsCluster struct {
 	t      testing.TB
 	log    string
 	secret string
 	join   []string
 }
 
-func newApart(t testing.TB, log string) *apart {
+func newNATSCluster(t testing.TB, log string) *natsCluster {
 	t.Helper()
 	secret := filepath.Join(t.TempDir(), "secret")
 	if err := os.WriteFile(secret, []byte(strings.Repeat("5a", 32)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	return &apart{t: t, log: log, secret: secret}
+	return &natsCluster{t: t, log: log, secret: secret}
 }
 
-func (a *apart) start(command string, more ...string) *process {
+func (a *natsCluster) start(command string, more ...string) *process {
 	a.t.Helper()
 	args := []string{command, "--data", a.t.TempDir(), "--secret-file", a.secret, "--gossip", "127.0.0.1:0", "--log", a.log}
 	for _, addr := range a.join {
@@ -51,7 +51,7 @@ func (a *apart) start(command string, more ...string) *process {
 	return p
 }
 
-func (a *apart) router() string {
+func (a *natsCluster) router() string {
 	a.t.Helper()
 	return a.start("router", "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0").addr("client")
 }
@@ -60,7 +60,7 @@ func (a *apart) router() string {
 func TestJetStreamClusterWithoutSharedDirectory(t *testing.T) {
 	t.Parallel()
 	server := natstest.Start(t, natstest.Config{})
-	a := newApart(t, server.URL())
+	a := newNATSCluster(t, server.URL())
 	first := a.start("shard", "--name", "s1")
 	a.start("shard", "--name", "s2")
 	router := a.router()
@@ -72,7 +72,7 @@ func TestJetStreamClusterWithoutSharedDirectory(t *testing.T) {
 			sent++
 			texts = append(texts, fmt.Sprint("message ", sent))
 		}
-		say(t, router, "go", texts...)
+		sendMessages(t, router, "go", texts...)
 	}
 	send(3)
 	owner := func() string {
@@ -114,10 +114,10 @@ func TestJetStreamClusterWithoutSharedDirectory(t *testing.T) {
 
 // TestShardStopsWhileStorageIsDown checks that the shard exits although it cannot release its partitions.
 func TestShardStopsWhileStorageIsDown(t *testing.T) {
-	takesLong(t)
+	requireLong(t)
 	t.Parallel()
 	server := natstest.Start(t, natstest.Config{})
-	a := newApart(t, server.URL())
+	a := newNATSCluster(t, server.URL())
 	shard := a.start("shard", "--name", "s1")
 	a.start("shard", "--name", "s2")
 	router := a.router()
@@ -130,7 +130,7 @@ func TestShardStopsWhileStorageIsDown(t *testing.T) {
 	start := time.Now()
 	shard.signal(syscall.SIGTERM)
 	select {
-	case <-shard.ended:
+	case <-shard.exited:
 		t.Logf("it ended after %s", time.Since(start))
 	case <-time.After(20 * time.Second):
 		t.Errorf("it runs 20 s after it was told to stop:\n%s", shard.log())
@@ -167,10 +167,10 @@ func TestUnusableNATSServerIsReported(t *testing.T) {
 func TestNATSRollbackIsReportedToClients(t *testing.T) {
 	t.Parallel()
 	server := natstest.Start(t, natstest.Config{})
-	a := newApart(t, server.URL())
+	a := newNATSCluster(t, server.URL())
 	shard := a.start("shard", "--name", "s1")
 	router := a.router()
-	say(t, router, "go", "m1", "m2", "m3")
+	sendMessages(t, router, "go", "m1", "m2", "m3")
 	reader := connectTo(t, "bob", router)
 	if err := reader.Join(t.Context(), "go", nil); err != nil {
 		t.Fatal(err)
@@ -181,11 +181,11 @@ func TestNATSRollbackIsReportedToClients(t *testing.T) {
 		t.Fatal(err)
 	}
 	server.Start(t)
-	say(t, router, "go", "m4", "m5")
+	sendMessages(t, router, "go", "m4", "m5")
 	server.Kill()
 	server.Config.Dir = before
 	server.Start(t)
-	say(t, router, "go", "m6", "m7")
+	sendMessages(t, router, "go", "m6", "m7")
 	out, errs, code := px("tail", "--router", router, "--room", "go", "--since", "0", "--json", "--count", "5")
 	if code != 0 {
 		t.Fatal(errs)

@@ -75,7 +75,7 @@ func TestThrottledClientDoesNotDelayOthersAtRouter(t *testing.T) {
 	startShard(t, dir, "s1", "--talk-rate", "2")
 	addr := freeAddr(t)
 	start(t, "router", "--data", dir, "--listen", addr, "--http", "", "--gossip", "127.0.0.1:0", "--public", addr)
-	ada, eve := connectWithin(t, "ada", addr), connectWithin(t, "eve", addr)
+	ada, eve := connectRestricted(t, "ada", addr), connectRestricted(t, "eve", addr)
 	for _, s := range []*client.Session{ada, eve} {
 		if err := s.Join(t.Context(), "general", nil); err != nil {
 			t.Fatal(err)
@@ -159,7 +159,7 @@ func TestPerAddressLimits(t *testing.T) {
 			first = nc
 		}
 	}
-	first.SetReadDeadline(time.Now().Add(commandPatience))
+	first.SetReadDeadline(time.Now().Add(commandTimeout))
 	if _, err := io.Copy(io.Discard, first); err != nil {
 		t.Errorf("the oldest silent connection is still there: %v", err)
 	}
@@ -169,7 +169,7 @@ func TestPerAddressLimits(t *testing.T) {
 	for from, want := range map[string]string{"127.0.0.1": "not your own name: there were 100 new names", "127.0.0.2": ""} {
 		name := "from" + from[len(from)-1:]
 		command := append([]string{"ssh", "-q", "-b", from}, h.ssh(name, h.newKey(name, "ed25519"))[1:]...)
-		if _, errs, exit := h.says("hi", command, "send", "general"); exit != 0 || !strings.Contains(errs, want) || want == "" && errs != "" {
+		if _, errs, exit := h.run("hi", command, "send", "general"); exit != 0 || !strings.Contains(errs, want) || want == "" && errs != "" {
 			t.Errorf("over ssh from %s: %d, %s", from, exit, errs)
 		}
 	}
@@ -185,9 +185,9 @@ func roomsOfOnePartition(n int) (rooms []string) {
 	return rooms
 }
 
-// releasedTalker is a program for the first release's SDK. It exceeds the rate limit, and fails if a message is
+// releasedSender is a program for the first release's SDK. It exceeds the rate limit, and fails if a message is
 // rejected or reordered.
-const releasedTalker = `package main
+const releasedSender = `package main
 
 import (
 	"context"
@@ -232,9 +232,9 @@ func main() {
 
 // TestReleasedProgramIsThrottled checks that no message is rejected, and that the program does not reconnect.
 func TestReleasedProgramIsThrottled(t *testing.T) {
-	takesLong(t)
+	requireLong(t)
 	t.Parallel()
-	talker := released.Build(t, releasedTalker)
+	talker := released.Build(t, releasedSender)
 	dir := t.TempDir()
 	startShard(t, dir, "s1")
 	router := startRouter(t, dir)

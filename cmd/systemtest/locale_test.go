@@ -8,20 +8,20 @@ import "testing"
 func TestTypingInTheCLocale(t *testing.T) {
 	t.Parallel()
 	for _, locale := range []string{"LC_ALL=C", "LC_ALL=POSIX"} {
-		p := onPty(t, append(homes(t), locale))
-		p.until(t, "Which name will you use?")
+		p := startOnPty(t, append(xdgEnv(t), locale))
+		p.awaitText(t, "Which name will you use?")
 		if _, err := p.master.WriteString("é日"); err != nil {
 			t.Fatal(err)
 		}
-		p.until(t, "é")
-		p.until(t, "日")
+		p.awaitText(t, "é")
+		p.awaitText(t, "日")
 	}
 }
 
 func TestNonUTF8LocaleIsExplained(t *testing.T) {
 	t.Parallel()
-	p := onPty(t, append(homes(t), "LC_ALL=en_US.ISO-8859-1"))
-	p.until(t, "for example LC_ALL=C.UTF-8")
+	p := startOnPty(t, append(xdgEnv(t), "LC_ALL=en_US.ISO-8859-1"))
+	p.awaitText(t, "for example LC_ALL=C.UTF-8")
 	p.cmd.Wait()
 	if code := p.cmd.ProcessState.ExitCode(); code != 1 {
 		t.Errorf("ended with %d", code)

@@ -14,7 +14,7 @@ import (
 func TestLogsContainNoUserAddress(t *testing.T) {
 	t.Parallel()
 	const user = "127.0.0.77"
-	c := newSecured(t)
+	c := newTLSCluster(t)
 	flags := append(c.flags(), "--log-level", "debug")
 	shard := startShard(t, c.dir, "s1", flags...)
 	router := start(t, append([]string{"router", "--data", c.dir, "--listen", "127.0.0.1:0", "--http=", "--hooks", "127.0.0.1:0", "--gossip", "127.0.0.1:0"}, flags...)...)
@@ -46,7 +46,7 @@ func TestLogsContainNoUserAddress(t *testing.T) {
 	conn.Close()
 	for _, p := range []*process{gateway, router, shard} {
 		p.signal(syscall.SIGTERM)
-		<-p.ended
+		<-p.exited
 		if strings.Contains(p.log(), user) {
 			t.Errorf("the log of px %s contains the user's address:\n%s", p.cmd.Args[1], p.log())
 		}

@@ -48,21 +48,21 @@ var pxBinary = sync.OnceValue(func() string {
 	return binaryPath
 })
 
-// long reports whether long tests are enabled.
-var long = os.Getenv("PX_LONG") != "" // read before TestMain unsets it
+// longTests reports whether long tests are enabled.
+var longTests = os.Getenv("PX_LONG") != "" // read before TestMain unsets it
 
-// takesLong skips a test unless long tests are enabled.
-func takesLong(t *testing.T) {
+// requireLong skips a test unless long tests are enabled.
+func requireLong(t *testing.T) {
 	t.Helper()
 	os.Getenv("PX_LONG") // This makes a cached skip depend on the variable; see pxBinary.
-	if testing.Short() || !long {
+	if testing.Short() || !longTests {
 		t.Skip("takes long: set PX_LONG=1")
 	}
 }
 
-// commandPatience is the request timeout of commands in tests. It exceeds any delay of a busy machine, so that a
+// commandTimeout is the request timeout of commands in tests. It exceeds any delay of a busy machine, so that a
 // command that hangs can be told from a slow one.
-const commandPatience = time.Minute
+const commandTimeout = time.Minute
 
 // TestMain builds px for all tests. The tests mostly wait for processes, so more run in parallel than there are CPUs.
 // Tests that measure time are not parallel. Commands that take seconds to time out are started before t.Parallel, so
@@ -78,7 +78,7 @@ func TestMain(m *testing.M) {
 			os.Unsetenv(name)
 		}
 	}
-	os.Setenv("PX_PATIENCE", commandPatience.String())
+	os.Setenv("PX_PATIENCE", commandTimeout.String())
 	if signal.Ignored(syscall.SIGHUP) { // as under nohup; px would inherit that
 		signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP)
 	}

@@ -11,7 +11,7 @@ import (
 // TestChangedModulePath runs scripts/module in a local git clone. go install must work from there, and the command
 // that the script prints must migrate a program written for the first release.
 func TestChangedModulePath(t *testing.T) {
-	takesLong(t)
+	requireLong(t)
 	t.Parallel()
 	dir := t.TempDir()
 	program := filepath.Join(dir, "program")
@@ -51,11 +51,11 @@ func TestChangedModulePath(t *testing.T) {
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	runsInAnEmptyHome(t, filepath.Join(dir, "px"))
+	checkInstalledBinary(t, filepath.Join(dir, "px"))
 }
 
-// runsInAnEmptyHome starts a cluster with an installed px in an empty home directory, and exchanges messages.
-func runsInAnEmptyHome(t *testing.T, px string) {
+// checkInstalledBinary starts a cluster with an installed px in an empty home directory, and exchanges messages.
+func checkInstalledBinary(t *testing.T, px string) {
 	t.Helper()
 	router := freeAddr(t)
 	cmd := exec.Command(px, "up", "--no-client", "--listen", router, "--http", "", "--gossip", "127.0.0.1:0")
@@ -64,11 +64,11 @@ func runsInAnEmptyHome(t *testing.T, px string) {
 	if err != nil {
 		t.Fatalf("%v\n%s", err, up.log())
 	}
-	twoTalk(t, px, router)
+	exchangeMessages(t, px, router)
 }
 
-// twoTalk has two users exchange messages, each with an empty home directory.
-func twoTalk(t *testing.T, px, router string) {
+// exchangeMessages has two users exchange messages, each with an empty home directory.
+func exchangeMessages(t *testing.T, px, router string) {
 	t.Helper()
 	command := func(home, name string, args ...string) string {
 		t.Helper()

@@ -21,7 +21,7 @@ func TestTypingDuringFailover(t *testing.T) {
 	w.seeText("nobody has said anything yet")
 	w.line("/join go")
 	w.seeText(" #go")
-	w.typed("a draft that waits")
+	w.typeText("a draft that waits")
 	w.keys("M-1")
 	w.seeText(" #general")
 	w.line("before")
@@ -55,7 +55,7 @@ func TestTypingDuringFailover(t *testing.T) {
 	w.keys("M-/")
 	w.seeText("ada ▸ a draft that waits")
 	w.keys("C-q")
-	w.ended()
+	w.awaitExit()
 }
 
 // TestOutboxSurvivesClientCrash kills the servers and then the client. Queued messages, drafts and history must be
@@ -72,7 +72,7 @@ func TestOutboxSurvivesClientCrash(t *testing.T) {
 	w.line("stored before")
 	w.see("stored before", func(screen string) bool { return marks(screen, "✓") == 1 })
 	w.keys("C-q") // saves the cache
-	w.ended()
+	w.awaitExit()
 	shard.kill()
 	routing.kill()
 
@@ -88,7 +88,7 @@ func TestOutboxSurvivesClientCrash(t *testing.T) {
 	for i := range 3 {
 		w.line(fmt.Sprint("queued-", i+1)) // One word: w.line would not wait, because the status line contains these digits.
 	}
-	w.typed("half a sentence")
+	w.typeText("half a sentence")
 	w.see("three queued", func(screen string) bool {
 		return marks(screen, "○") == 3 && strings.Contains(screen, "half a sentence") && strings.Contains(screen, "3 waiting to be sent")
 	})
@@ -108,7 +108,7 @@ func TestOutboxSurvivesClientCrash(t *testing.T) {
 	router = startRouter(t, dir).addr("client")
 	w = term.client("third", 80, 24, "--router", router, "--user", "ada")
 	w.seeText("This looks like the cluster that you know") // The new router has another address.
-	w.typed("y")
+	w.typeText("y")
 	w.see("all stored", func(screen string) bool {
 		return marks(screen, "✓") == 1 && !strings.Contains(screen, "waiting") && strings.Contains(screen, "half a sentence")
 	})
@@ -119,7 +119,7 @@ func TestOutboxSurvivesClientCrash(t *testing.T) {
 		t.Errorf("stored in the other room: %q", texts)
 	}
 	// Closing the terminal sends SIGHUP.
-	w.typed(", and more")
+	w.typeText(", and more")
 	w.seeText("half a sentence, and more")
 	w.tmux("kill-session", "-t", "third")
 	await(t, "the draft, saved at SIGHUP", func() bool {
@@ -155,15 +155,15 @@ func TestWaitingCommandsReportOutageOnce(t *testing.T) {
 		t.Errorf("the plain client says %q, want %q", line, want)
 	}
 	shard := startShard(t, dir, "s1")
-	<-send.ended
-	if got, code := saysConnecting.ReplaceAllString(send.log(), ""), send.cmd.ProcessState.ExitCode(); code != 0 || got != wait+noShard {
+	<-send.exited
+	if got, code := connectingNotice.ReplaceAllString(send.log(), ""), send.cmd.ProcessState.ExitCode(); code != 0 || got != wait+noShard {
 		t.Errorf("px send ended with %d, %s", code, got)
 	}
 	<-said
 	shard.kill()
 	routing.kill()
 	awaitLog(t, tail, noRouter)
-	if got := saysConnecting.ReplaceAllString(tail.log(), ""); got != wait+noShard+noRouter {
+	if got := connectingNotice.ReplaceAllString(tail.log(), ""); got != wait+noShard+noRouter {
 		t.Errorf("px tail said %s", got)
 	}
 }

@@ -18,7 +18,7 @@ import (
 // TestPackages runs scripts/package on the last commit. The packages must be reproducible, and px must run from each
 // with an empty home directory.
 func TestPackages(t *testing.T) {
-	takesLong(t)
+	requireLong(t)
 	var sums [2]string
 	dir := t.TempDir()
 	for i := range sums {
@@ -45,7 +45,7 @@ func TestPackages(t *testing.T) {
 			shell(t, to, c.unpack, dir)
 			shell(t, to, `ls "$0"/alerts.yml "$0"/dashboard.json`, c.monitoring)
 			shell(t, to, `go version -m `+c.px+` | awk '$1 == "dep" { print $2 "@" $3 }' | while read -r module; do grep -F "$module/" "$0"; done`, c.licenses)
-			runsInAnEmptyHome(t, filepath.Join(to, c.px))
+			checkInstalledBinary(t, filepath.Join(to, c.px))
 		})
 	}
 	t.Run("name", func(t *testing.T) {
@@ -66,12 +66,12 @@ func TestPackages(t *testing.T) {
 		}
 		defer published.Close()
 		router := published.Addr().String()
-		container, err := launch(t, contained(t, to, "up", "--no-client", "--listen", "0.0.0.0:8080", "--public", router))
+		container, err := launch(t, containerCommand(t, to, "up", "--no-client", "--listen", "0.0.0.0:8080", "--public", router))
 		if err != nil {
 			t.Fatalf("%v\n%s", err, container.log())
 		}
-		go publish(published, container.cmd.Process.Pid, "127.0.0.1:8080")
-		twoTalk(t, filepath.Join(to, "root", "px"), router)
+		go forwardPort(published, container.cmd.Process.Pid, "127.0.0.1:8080")
+		exchangeMessages(t, filepath.Join(to, "root", "px"), router)
 	})
 }
 
@@ -85,9 +85,9 @@ func shell(t *testing.T, dir, line, other string) {
 	}
 }
 
-// contained returns a command that runs the image unpacked in dir as a container engine would: with its user, entry
+// containerCommand returns a command that runs the image unpacked in dir as a container engine would: with its user, entry
 // point and environment, in new namespaces. Only its volume is writable.
-func contained(t *testing.T, dir string, args ...string) *exec.Cmd {
+func containerCommand(t *testing.T, dir string, args ...string) *exec.Cmd {
 	t.Helper()
 	b, err := os.ReadFile(filepath.Join(dir, "config.json"))
 	if err != nil {
@@ -130,8 +130,8 @@ func contained(t *testing.T, dir string, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// publish forwards connections to an address in a process's network namespace, like docker run -p.
-func publish(from net.Listener, pid int, to string) {
+// forwardPort forwards connections to an address in a process's network namespace, like docker run -p.
+func forwardPort(from net.Listener, pid int, to string) {
 	runtime.LockOSThread() // Never unlocked, so that the thread exits with its namespace.
 	network, err := os.Open(fmt.Sprintf("/proc/%d/ns/net", pid))
 	if err != nil {
@@ -139,6 +139,6 @@ func publish(from net.Listener, pid int, to string) {
 	}
 	defer network.Close()
 	if err := unix.Setns(int(network.Fd()), unix.CLONE_NEWNET); err == nil {
-		passOn(from, func() (net.Conn, error) { return net.Dial("tcp", to) })
+		forwardConns(from, func() (net.Conn, error) { return net.Dial("tcp", to) })
 	}
 }

@@ -49,7 +49,7 @@ func TestDamagedPartitionDoesNotAffectOthers(t *testing.T) {
 		t.Fatal(err)
 	}
 	awaitMetric(t, router, `px_fault\{.*rooms cannot be opened.*`) // must not fire a second alert
-	seesAlerts(t, router, "PxRoomFileDamaged")
+	expectAlerts(t, router, "PxRoomFileDamaged")
 	trying.kill()
 	if errs, code := send(router, "go"); code != 0 {
 		t.Errorf("in a room of another partition: %s", errs)
@@ -90,7 +90,7 @@ func TestTailReportsUnreadableRecords(t *testing.T) {
 	awaitEvent(t, ada, func(m client.Message) bool { return m.Seq == records })
 	router.kill()
 	shard.signal(syscall.SIGTERM)
-	<-shard.ended
+	<-shard.exited
 	path := filepath.Join(dir, "partitions", fmt.Sprintf("%03d.db", membership.Partition(room)))
 	file, err := os.ReadFile(path)
 	if err != nil {

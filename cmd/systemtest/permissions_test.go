@@ -21,8 +21,8 @@ import (
 	"positivity-exchange/shard/rightstest"
 )
 
-// waysCluster is a cluster with every access method, and the credentials of rightstest.Users.
-type waysCluster struct {
+// accessCluster is a cluster with every access method, and the credentials of rightstest.Users.
+type accessCluster struct {
 	t                        *testing.T
 	dir, home                string
 	router, relay, http, ssh string
@@ -33,7 +33,7 @@ type waysCluster struct {
 
 func TestPermissionsOverEveryAccessMethod(t *testing.T) {
 	t.Parallel()
-	c := startWaysCluster(t)
+	c := startAccessCluster(t)
 	for _, user := range rightstest.Users() {
 		if user.Name != rightstest.Guest {
 			c.register(user.Name)
@@ -69,8 +69,8 @@ func TestPermissionsOverEveryAccessMethod(t *testing.T) {
 	rightstest.CheckWays(t, true, ways...)
 }
 
-func startWaysCluster(t *testing.T) *waysCluster {
-	c := &waysCluster{
+func startAccessCluster(t *testing.T) *accessCluster {
+	c := &accessCluster{
 		t: t, dir: t.TempDir(), home: t.TempDir(), relay: freeAddr(t),
 		keys: map[string]ed25519.PrivateKey{}, signers: map[string]ssh.Signer{}, webhooks: map[string]client.Hook{}, readers: map[string]client.Hook{},
 	}
@@ -82,7 +82,7 @@ func startWaysCluster(t *testing.T) *waysCluster {
 	return c
 }
 
-func (c *waysCluster) must(err error) {
+func (c *accessCluster) must(err error) {
 	c.t.Helper()
 	if err != nil {
 		c.t.Fatal(err)
@@ -90,7 +90,7 @@ func (c *waysCluster) must(err error) {
 }
 
 // register creates an account with a key for clients, an SSH key, a webhook and a read token.
-func (c *waysCluster) register(user string) {
+func (c *accessCluster) register(user string) {
 	await(c.t, "the account "+user, func() bool { return c.shell("people", "claim", user) == nil })
 	var err error
 	c.keys[user], err = profile.ReadKey(c.keyFile(user))
@@ -112,7 +112,7 @@ func (c *waysCluster) register(user string) {
 }
 
 // keyFile returns the file that px people claim has made.
-func (c *waysCluster) keyFile(user string) string {
+func (c *accessCluster) keyFile(user string) string {
 	files, err := filepath.Glob(filepath.Join(c.home, "positivity-exchange", "keys", user+"_*"))
 	if err != nil || len(files) != 1 {
 		c.t.Fatalf("key of %s: %v, %v", user, files, err)
@@ -121,7 +121,7 @@ func (c *waysCluster) keyFile(user string) string {
 }
 
 // apply performs a step of a rightstest.User.
-func (c *waysCluster) apply(user, step string) {
+func (c *accessCluster) apply(user, step string) {
 	if step == rightstest.Drop {
 		c.must(c.shell("room", "--user", user, "general", "none", user))
 		return
@@ -131,7 +131,7 @@ func (c *waysCluster) apply(user, step string) {
 }
 
 // tryToLiftOwnMute has muted users try every way that can change a role.
-func (c *waysCluster) tryToLiftOwnMute() {
+func (c *accessCluster) tryToLiftOwnMute() {
 	const want = "cannot lift your own mute"
 	check := func(way string, err error) {
 		if err == nil || !strings.Contains(err.Error(), want) {
@@ -149,15 +149,15 @@ func (c *waysCluster) tryToLiftOwnMute() {
 	c.typeOverSSH("muted-owner", "/unmute muted-owner", want)
 }
 
-func (c *waysCluster) shell(command string, args ...string) error {
-	if out, code := pxAt(c.home, append([]string{command, "--router", c.router}, args...)...); code != 0 {
+func (c *accessCluster) shell(command string, args ...string) error {
+	if out, code := pxInHome(c.home, append([]string{command, "--router", c.router}, args...)...); code != 0 {
 		return fmt.Errorf("px %s exits with %d: %s", command, code, out)
 	}
 	return nil
 }
 
-func (c *waysCluster) withSession(user, router string, do func(context.Context, *client.Session) error) error {
-	ctx := patient(c.t)
+func (c *accessCluster) withSession(user, router string, do func(context.Context, *client.Session) error) error {
+	ctx := testContext(c.t)
 	s, err := client.Connect(ctx, client.Options{Routers: []string{router}, User: user, Key: c.keys[user], EventBuffer: -1})
 	if err != nil {
 		return err
@@ -166,7 +166,7 @@ func (c *waysCluster) withSession(user, router string, do func(context.Context, 
 	return do(ctx, s)
 }
 
-func (c *waysCluster) clientWay(name, router string) rightstest.Way {
+func (c *accessCluster) clientWay(name, router string) rightstest.Way {
 	return rightstest.Way{
 		Name: name,
 		Read: func(user string) error {
@@ -188,7 +188,7 @@ func (c *waysCluster) clientWay(name, router string) rightstest.Way {
 }
 
 // dialSSH logs in at the gateway, and answers with code if the gateway asks for one.
-func (c *waysCluster) dialSSH(user, code string) (*ssh.Client, error) {
+func (c *accessCluster) dialSSH(user, code string) (*ssh.Client, error) {
 	var auth []ssh.AuthMethod
 	if signer := c.signers[user]; signer != nil {
 		auth = append(auth, ssh.PublicKeys(signer))
@@ -199,7 +199,7 @@ func (c *waysCluster) dialSSH(user, code string) (*ssh.Client, error) {
 	return ssh.Dial("tcp", c.ssh, &ssh.ClientConfig{User: user, Auth: auth, HostKeyCallback: ssh.InsecureIgnoreHostKey()})
 }
 
-func (c *waysCluster) overSSH(user, command string) error {
+func (c *accessCluster) overSSH(user, command string) error {
 	conn, err := c.dialSSH(user, "")
 	if err != nil {
 		return err
@@ -234,7 +234,7 @@ func (s *sshScreen) has(text string) bool {
 }
 
 // typeOverSSH types a line into the terminal client once it shows #general, and waits for a text.
-func (c *waysCluster) typeOverSSH(user, line, want string) {
+func (c *accessCluster) typeOverSSH(user, line, want string) {
 	conn, err := c.dialSSH(user, "")
 	c.must(err)
 	defer conn.Close()
@@ -259,8 +259,8 @@ func (c *waysCluster) typeOverSSH(user, line, want string) {
 	typeAndAwait("\r", want)
 }
 
-func (c *waysCluster) request(method, url, token string) error {
-	request, err := http.NewRequestWithContext(patient(c.t), method, url, strings.NewReader("hi"))
+func (c *accessCluster) request(method, url, token string) error {
+	request, err := http.NewRequestWithContext(testContext(c.t), method, url, strings.NewReader("hi"))
 	c.must(err)
 	if token != "" {
 		request.Header.Set("Authorization", "Bearer "+token)

@@ -17,27 +17,27 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// witness follows a room from its start and posts to it. It remembers every record that it has seen, including those
+// observer follows a room from its start and posts to it. It remembers every record that it has seen, including those
 // lost in a power cut.
-type witness struct {
+type observer struct {
 	session *client.Session
 	room    string
 
-	mu    sync.Mutex
-	saw   map[uint64]comms.Record // by sequence, without lost records
-	last  uint64
-	lost  map[uint64]comms.Record // records that client.Cut reported as lost
-	cuts  []uint64                // sequences of the records before each loss
-	acked int                     // number of its own stored messages
-	wrong []string                // errors seen
+	mu     sync.Mutex
+	seen   map[uint64]comms.Record // by sequence, without lost records
+	last   uint64
+	lost   map[uint64]comms.Record // records that client.Cut reported as lost
+	cuts   []uint64                // sequences of the records before each loss
+	acked  int                     // number of its own stored messages
+	errors []string                // errors seen
 }
 
-func newWitness(t testing.TB, c *powered, room, user string) *witness {
+func newObserver(t testing.TB, c *powerCutCluster, room, user string) *observer {
 	t.Helper()
-	w := &witness{session: connectTo(t, user, c.router), room: room, saw: map[uint64]comms.Record{}, lost: map[uint64]comms.Record{}}
+	w := &observer{session: connectTo(t, user, c.router), room: room, seen: map[uint64]comms.Record{}, lost: map[uint64]comms.Record{}}
 	go func() {
 		for e := range w.session.Events() {
-			w.take(e)
+			w.handle(e)
 		}
 	}()
 	if err := w.session.Join(t.Context(), room, &comms.Position{}); err != nil {
@@ -46,37 +46,37 @@ func newWitness(t testing.TB, c *powered, room, user string) *witness {
 	return w
 }
 
-func (w *witness) take(e client.Event) {
+func (w *observer) handle(e client.Event) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	switch e := e.(type) {
 	case client.Message:
 		if e.Seq != w.last+1 {
-			w.wrong = append(w.wrong, fmt.Sprintf("%d follows %d", e.Seq, w.last))
+			w.errors = append(w.errors, fmt.Sprintf("%d follows %d", e.Seq, w.last))
 		}
 		w.last = e.Seq
-		w.saw[e.Seq] = e.Record
+		w.seen[e.Seq] = e.Record
 		if e.Mine {
 			w.acked++
 		}
 	case client.Cut:
 		if e.At >= w.last {
-			w.wrong = append(w.wrong, fmt.Sprintf("history_cut at %d after %d", e.At, w.last))
+			w.errors = append(w.errors, fmt.Sprintf("history_cut at %d after %d", e.At, w.last))
 		}
 		w.cuts = append(w.cuts, e.At)
 		for ; w.last > e.At; w.last-- {
-			w.lost[w.last] = w.saw[w.last]
-			delete(w.saw, w.last)
+			w.lost[w.last] = w.seen[w.last]
+			delete(w.seen, w.last)
 		}
 	case client.Left:
-		w.wrong = append(w.wrong, "the room is left")
+		w.errors = append(w.errors, "the room is left")
 	case client.SendFailed:
-		w.wrong = append(w.wrong, fmt.Sprintf("%s refused for good: %v", e.ID, e.Err))
+		w.errors = append(w.errors, fmt.Sprintf("%s refused for good: %v", e.ID, e.Err))
 	}
 }
 
 // write posts with a few messages in flight until stop is closed.
-func (w *witness) write(t testing.TB, stop <-chan struct{}) {
+func (w *observer) write(t testing.TB, stop <-chan struct{}) {
 	for n := 0; ; {
 		select {
 		case <-stop:
@@ -93,8 +93,8 @@ func (w *witness) write(t testing.TB, stop <-chan struct{}) {
 	}
 }
 
-// awaitQuiet waits until the room has been read up to head.
-func (w *witness) awaitQuiet(t testing.TB, head uint64) {
+// awaitHead waits until the room has been read up to head.
+func (w *observer) awaitHead(t testing.TB, head uint64) {
 	t.Helper()
 	await(t, "end of #"+w.room, func() bool {
 		w.mu.Lock()
@@ -105,24 +105,24 @@ func (w *witness) awaitQuiet(t testing.TB, head uint64) {
 
 // cutUnderLoad has users post to several rooms, one of them newly created, cuts the power, and lets them continue. It
 // returns the observers by room.
-func cutUnderLoad(t *testing.T, c *powered, talkFor time.Duration) map[string][]*witness {
+func cutUnderLoad(t *testing.T, c *powerCutCluster, talkFor time.Duration) map[string][]*observer {
 	t.Helper()
 	rooms := []string{"general", "go", "rust", "music", "tea", "made"}
 	if _, errs, code := px("create", "--router", c.router, "made"); code != 0 && !strings.Contains(errs, "exists") {
 		t.Fatal(errs)
 	}
-	all := map[string][]*witness{}
+	all := map[string][]*observer{}
 	stop := make(chan struct{})
 	var writing sync.WaitGroup
 	for _, room := range rooms {
 		for i := range 2 {
-			w := newWitness(t, c, room, fmt.Sprintf("%s%d", room[:2], i))
+			w := newObserver(t, c, room, fmt.Sprintf("%s%d", room[:2], i))
 			all[room] = append(all[room], w)
 			writing.Go(func() { w.write(t, stop) })
 		}
 	}
-	pass(t.Context(), talkFor)
-	c.again()
+	sleep(t.Context(), talkFor)
+	c.powerCycle()
 	lost := time.Now()
 	for _, room := range rooms {
 		sender := connectTo(t, "later", c.router)
@@ -135,7 +135,7 @@ func cutUnderLoad(t *testing.T, c *powered, talkFor time.Duration) map[string][]
 		}
 	}
 	t.Logf("all rooms are written again %s after all was started again", time.Since(lost))
-	pass(t.Context(), time.Second)
+	sleep(t.Context(), time.Second)
 	close(stop)
 	writing.Wait()
 	for _, room := range rooms {
@@ -150,7 +150,7 @@ func cutUnderLoad(t *testing.T, c *powered, talkFor time.Duration) map[string][]
 func readHistory(t testing.TB, s *client.Session, room string) (all []comms.Record) {
 	t.Helper()
 	drainEvents(s)
-	ctx := patient(t)
+	ctx := testContext(t)
 	for {
 		page, err := s.History(ctx, comms.History{Room: room, From: uint64(len(all)) + 1, Limit: comms.MaxPage})
 		if err != nil {
@@ -163,9 +163,9 @@ func readHistory(t testing.TB, s *client.Session, room string) (all []comms.Reco
 	}
 }
 
-// checkWitnesses compares what the observers saw with the room's current history, and returns how many seen records
+// checkObservers compares what the observers saw with the room's current history, and returns how many seen records
 // were lost.
-func checkWitnesses(t *testing.T, c *powered, room string, all []*witness) (lost int) {
+func checkObservers(t *testing.T, c *powerCutCluster, room string, all []*observer) (lost int) {
 	t.Helper()
 	final := readHistory(t, connectTo(t, "", c.router), room)
 	ids := map[string]bool{}
@@ -183,12 +183,12 @@ func checkWitnesses(t *testing.T, c *powered, room string, all []*witness) (lost
 		}
 	}
 	for i, w := range all {
-		w.awaitQuiet(t, uint64(len(final)))
+		w.awaitHead(t, uint64(len(final)))
 		w.mu.Lock()
-		for _, wrong := range w.wrong {
+		for _, wrong := range w.errors {
 			t.Errorf("#%s, witness %d: %s", room, i, wrong)
 		}
-		for seq, saw := range w.saw {
+		for seq, saw := range w.seen {
 			if final[seq-1] != saw {
 				t.Errorf("#%s, witness %d: saw %+v at %d, the history has %+v", room, i, saw, seq, final[seq-1])
 			}
@@ -208,13 +208,13 @@ func checkWitnesses(t *testing.T, c *powered, room string, all []*witness) (lost
 // TestPowerCutWithSyncFull cuts the power twice under load. With --sync full, no acknowledged or delivered message
 // may be lost.
 func TestPowerCutWithSyncFull(t *testing.T) {
-	takesLong(t)
+	requireLong(t)
 	t.Parallel()
-	c := newPowered(t, "full")
+	c := newPowerCutCluster(t, "full")
 	for range 2 {
 		seen := 0
 		for room, witnesses := range cutUnderLoad(t, c, 1500*time.Millisecond) {
-			if lost := checkWitnesses(t, c, room, witnesses); lost > 0 {
+			if lost := checkObservers(t, c, room, witnesses); lost > 0 {
 				t.Errorf("#%s: %d records lost", room, lost)
 			}
 			for _, w := range witnesses {
@@ -227,19 +227,19 @@ func TestPowerCutWithSyncFull(t *testing.T) {
 			t.Error("a run without messages shows nothing")
 		}
 	}
-	t.Logf("%d epochs issued, none twice", c.issued())
+	t.Logf("%d epochs issued, none twice", c.checkEpochs())
 }
 
 // TestPowerCutWithoutSync cuts the power under load while appends are not synced. Only the end of each room may be
 // lost, and every client that saw it is notified.
 func TestPowerCutWithoutSync(t *testing.T) {
-	takesLong(t)
+	requireLong(t)
 	t.Parallel()
-	c := newPowered(t, "normal")
+	c := newPowerCutCluster(t, "normal")
 	lost, seen := 0, 0
 	for round := 0; lost == 0 && round < 4; round++ {
 		for room, witnesses := range cutUnderLoad(t, c, 1500*time.Millisecond) {
-			lost += checkWitnesses(t, c, room, witnesses)
+			lost += checkObservers(t, c, room, witnesses)
 			for _, w := range witnesses {
 				seen += w.acked
 				if len(w.lost) > 0 && len(w.cuts) != 1 {
@@ -249,7 +249,7 @@ func TestPowerCutWithoutSync(t *testing.T) {
 			}
 		}
 	}
-	t.Logf("%d acknowledged, %d lost at the ends of their rooms, %d epochs issued, none twice", seen, lost, c.issued())
+	t.Logf("%d acknowledged, %d lost at the ends of their rooms, %d epochs issued, none twice", seen, lost, c.checkEpochs())
 	if lost == 0 {
 		t.Error("nothing was lost: a run without a loss shows nothing")
 	}
@@ -258,7 +258,7 @@ func TestPowerCutWithoutSync(t *testing.T) {
 // TestPowerCutOfAJetStreamServer cuts the power of the NATS server only. With sync_interval: always, which --sync
 // full requires, no acknowledged or delivered message is lost.
 func TestPowerCutOfAJetStreamServer(t *testing.T) {
-	takesLong(t)
+	requireLong(t)
 	t.Parallel()
 	d := newDisk(t)
 	dir := filepath.Join(d.dir, "nats")
@@ -266,8 +266,8 @@ func TestPowerCutOfAJetStreamServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	server := natstest.Start(t, natstest.Config{Dir: dir, SyncAlways: true})
-	a := newApart(t, server.URL())
-	c := &powered{disk: d, again: func() {
+	a := newNATSCluster(t, server.URL())
+	c := &powerCutCluster{disk: d, powerCycle: func() {
 		server.Kill()
 		d.cut()
 		server.Start(t)
@@ -278,7 +278,7 @@ func TestPowerCutOfAJetStreamServer(t *testing.T) {
 	c.router = a.router()
 	seen := 0
 	for room, witnesses := range cutUnderLoad(t, c, 1500*time.Millisecond) {
-		if lost := checkWitnesses(t, c, room, witnesses); lost > 0 {
+		if lost := checkObservers(t, c, room, witnesses); lost > 0 {
 			t.Errorf("#%s: %d records lost", room, lost)
 		}
 		for _, w := range witnesses {
@@ -286,7 +286,7 @@ func TestPowerCutOfAJetStreamServer(t *testing.T) {
 			w.session.Close()
 		}
 	}
-	t.Logf("%d acknowledged, none lost; %d epochs issued, none twice", seen, c.issued())
+	t.Logf("%d acknowledged, none lost; %d epochs issued, none twice", seen, c.checkEpochs())
 	if seen == 0 {
 		t.Error("a run without messages shows nothing")
 	}
@@ -295,7 +295,7 @@ func TestPowerCutOfAJetStreamServer(t *testing.T) {
 // TestPowerCutAfterAnExport checks that a finished export is durable under its final name.
 func TestPowerCutAfterAnExport(t *testing.T) {
 	t.Parallel()
-	c := newPowered(t, "full")
+	c := newPowerCutCluster(t, "full")
 	if _, errs, code := px("send", "--router", c.router, "--room", "general", "kept"); code != 0 {
 		t.Fatal(errs)
 	}
@@ -308,7 +308,7 @@ func TestPowerCutAfterAnExport(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.lose()
+	c.cutPower()
 	if got, err := os.ReadFile(file); err != nil || string(got) != string(want) {
 		t.Errorf("of %d exported bytes the power cut left %d, %v", len(want), len(got), err)
 	}
@@ -319,7 +319,7 @@ func TestPowerCutAfterAnExport(t *testing.T) {
 // and show only stored messages.
 func TestPowerCutSeenInATerminal(t *testing.T) {
 	t.Parallel()
-	c := newPowered(t, "normal")
+	c := newPowerCutCluster(t, "normal")
 	open := func(term *terminal) *pane {
 		return term.client("px", 80, 30, "--router", c.router, "--user", "bob", "--room", "general")
 	}
@@ -343,12 +343,12 @@ func TestPowerCutSeenInATerminal(t *testing.T) {
 	}
 	send("kept")
 	await(t, "checkpoint", func() bool { return checkpointed(t, filepath.Join(c.disk.dir, "data"), "kept") })
-	c.keep()
+	c.snapshot()
 	send("lost", "lost too")
 	for _, w := range []*pane{stays, away} {
 		w.seeText("lost too")
 	}
-	c.lose()
+	c.cutPower()
 	away.end(syscall.SIGTERM)
 	c.start()
 	send("later", "later too", "later as well")

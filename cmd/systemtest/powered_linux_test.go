@@ -15,12 +15,12 @@ import (
 // disk is an ext4 file system on a loop device. Unsynced data is only in the kernel's memory, so a copy of the image
 // file is what a power cut would leave.
 type disk struct {
-	t     testing.TB
-	dir   string // mount point
-	image string
-	loop  string
-	cuts  int
-	kept  string // snapshot for the next power cut; empty: take it at the cut
+	t            testing.TB
+	dir          string // mount point
+	image        string
+	loop         string
+	cuts         int
+	snapshotPath string // snapshot for the next power cut; empty: take it at the cut
 }
 
 // newDisk mounts an empty disk, or skips the test if that is not permitted.
@@ -77,12 +77,12 @@ func (d *disk) unmount() {
 	d.loop = ""
 }
 
-// keep makes the next power cut leave what is synced now. The disk must not be in use meanwhile.
-func (d *disk) keep() {
+// snapshot makes the next power cut leave what is synced now. The disk must not be in use meanwhile.
+func (d *disk) snapshot() {
 	d.t.Helper()
 	d.cuts++
-	d.kept = fmt.Sprintf("%s-%d", strings.TrimSuffix(d.image, fmt.Sprintf("-%d", d.cuts-1)), d.cuts)
-	if out, err := exec.Command("cp", "--sparse=always", d.image, d.kept).CombinedOutput(); err != nil {
+	d.snapshotPath = fmt.Sprintf("%s-%d", strings.TrimSuffix(d.image, fmt.Sprintf("-%d", d.cuts-1)), d.cuts)
+	if out, err := exec.Command("cp", "--sparse=always", d.image, d.snapshotPath).CombinedOutput(); err != nil {
 		d.t.Fatalf("%v %s", err, out)
 	}
 }
@@ -90,38 +90,38 @@ func (d *disk) keep() {
 // cut discards everything that was not synced. The disk must not be in use.
 func (d *disk) cut() {
 	d.t.Helper()
-	if d.kept == "" {
-		d.keep()
+	if d.snapshotPath == "" {
+		d.snapshot()
 	}
 	d.unmount()
-	d.image, d.kept = d.kept, ""
+	d.image, d.snapshotPath = d.snapshotPath, ""
 	if err := d.mount(); err != nil {
 		d.t.Fatal(err)
 	}
 }
 
-// powered is a cluster on a disk whose power can be cut. Its router keeps its address.
-type powered struct {
-	disk   *disk
-	sync   string
-	router string
-	all    []*process
-	logs   strings.Builder
-	again  func() // cuts and restores the power
+// powerCutCluster is a cluster on a disk whose power can be cut. Its router keeps its address.
+type powerCutCluster struct {
+	disk       *disk
+	sync       string
+	router     string
+	all        []*process
+	logs       strings.Builder
+	powerCycle func() // cuts and restores the power
 }
 
-func newPowered(t testing.TB, sync string) *powered {
+func newPowerCutCluster(t testing.TB, sync string) *powerCutCluster {
 	t.Helper()
-	c := &powered{disk: newDisk(t), sync: sync}
-	c.again = func() {
-		c.lose()
+	c := &powerCutCluster{disk: newDisk(t), sync: sync}
+	c.powerCycle = func() {
+		c.cutPower()
 		c.start()
 	}
 	c.start()
 	return c
 }
 
-func (c *powered) start() {
+func (c *powerCutCluster) start() {
 	c.disk.t.Helper()
 	dir := filepath.Join(c.disk.dir, "data")
 	for _, name := range []string{"s1", "s2", "s3"} {
@@ -133,35 +133,35 @@ func (c *powered) start() {
 	c.all = append(c.all, start(c.disk.t, "router", "--data", dir, "--sync", c.sync, "--listen", c.router, "--http", "127.0.0.1:0", "--gossip", "127.0.0.1:0"))
 }
 
-// keep makes the next power cut leave what is synced now, whenever it happens.
-func (c *powered) keep() {
+// snapshot makes the next power cut leave what is synced now, whenever it happens.
+func (c *powerCutCluster) snapshot() {
 	c.disk.t.Helper()
 	for _, p := range c.all {
 		p.signal(syscall.SIGSTOP)
 		awaitState(c.disk.t, p, 'T')
 	}
-	c.disk.keep()
+	c.disk.snapshot()
 	for _, p := range c.all {
 		p.signal(syscall.SIGCONT)
 	}
 }
 
-// lose cuts the power, which stops all processes.
-func (c *powered) lose() {
+// cutPower cuts the power, which stops all processes.
+func (c *powerCutCluster) cutPower() {
 	c.disk.t.Helper()
 	for _, p := range c.all {
 		p.signal(syscall.SIGKILL)
 	}
 	for _, p := range c.all {
-		<-p.ended
+		<-p.exited
 		c.logs.WriteString(p.log())
 	}
 	c.all = nil
 	c.disk.cut()
 }
 
-// issued checks that no partition's epoch was issued twice, and returns the number of epochs.
-func (c *powered) issued() (n int) {
+// checkEpochs checks that no partition's epoch was issued twice, and returns the number of epochs.
+func (c *powerCutCluster) checkEpochs() (n int) {
 	logs := c.logs.String()
 	for _, p := range c.all {
 		logs += p.log()

@@ -16,11 +16,11 @@ import (
 // TestDirectMessagesAndPrivateRoomInScripts has two users exchange direct messages, and three use a private room. A removed member can
 // no longer find the room, and an export contains everything.
 func TestDirectMessagesAndPrivateRoomInScripts(t *testing.T) {
-	c := shared(t)
+	c := useSharedCluster(t)
 	t.Parallel()
 	home := map[string]string{}
 	run := func(user string, args ...string) (string, int) {
-		return pxAt(home[user], append(args[:1:1], append([]string{"--router", c.router}, args[1:]...)...)...)
+		return pxInHome(home[user], append(args[:1:1], append([]string{"--router", c.router}, args[1:]...)...)...)
 	}
 	step := func(user string, code int, want string, args ...string) string {
 		t.Helper()
@@ -54,7 +54,7 @@ func TestDirectMessagesAndPrivateRoomInScripts(t *testing.T) {
 		t.Errorf("gil reads %q, %v", heard.String(), err)
 	}
 	cleanup := []string{"delete", "--router", c.router, "--data", c.dir, "--from", "fay", "--last", "10m", "fay+gil"}
-	if out, code := pxAt(t.TempDir(), cleanup...); code != 0 || strings.HasPrefix(out, "0 ") || !strings.Contains(out, "deleted") {
+	if out, code := pxInHome(t.TempDir(), cleanup...); code != 0 || strings.HasPrefix(out, "0 ") || !strings.Contains(out, "deleted") {
 		t.Errorf("an operator deletes what fay has said in private: %d, %s", code, out)
 	}
 	step("fay", exitFailed, "nobody has claimed the name zoe", "send", "--user", "fay", "--to", "zoe", "hello")
@@ -75,8 +75,8 @@ func TestDirectMessagesAndPrivateRoomInScripts(t *testing.T) {
 	}
 }
 
-// ownSessions registers users, and returns their sessions.
-func ownSessions(t *testing.T, router string, users ...string) map[string]*client.Session {
+// registerUsers registers users, and returns their sessions.
+func registerUsers(t *testing.T, router string, users ...string) map[string]*client.Session {
 	t.Helper()
 	people := map[string]*client.Session{}
 	for _, user := range users {
@@ -96,13 +96,13 @@ func ownSessions(t *testing.T, router string, users ...string) map[string]*clien
 
 // TestReleasedProgramsAreUnaffectedByPrivateRooms checks that old clients miss no public message and see no private one.
 func TestReleasedProgramsAreUnaffectedByPrivateRooms(t *testing.T) {
-	takesLong(t)
+	requireLong(t)
 	t.Parallel()
 	reader := released.Build(t, releasedReader)
 	dir := t.TempDir()
 	startShard(t, dir, "s1")
 	router := startRouter(t, dir).addr("client")
-	people := ownSessions(t, router, "ada", "bob")
+	people := registerUsers(t, router, "ada", "bob")
 	ada, ctx, board := people["ada"], t.Context(), comms.NewPrivateRoom("board")
 	for _, s := range people {
 		go func() {

@@ -10,13 +10,13 @@ import (
 // TestPrivateRoomCommandsDefaultToClientUser checks that scripts need not repeat --user, and that guests are told what is
 // missing.
 func TestPrivateRoomCommandsDefaultToClientUser(t *testing.T) {
-	router, pia := shared(t).router, t.TempDir()
+	router, pia := useSharedCluster(t).router, t.TempDir()
 	t.Parallel()
 	await(t, "pia claims her name", func() bool {
-		_, code := pxAt(pia, "people", "--router", router, "claim", "pia")
+		_, code := pxInHome(pia, "people", "--router", router, "claim", "pia")
 		return code == 0
 	})
-	out, code := pxAt(pia, "create", "--router", router, "--user", "pia", "--private", "board")
+	out, code := pxInHome(pia, "create", "--router", router, "--user", "pia", "--private", "board")
 	if code != 0 {
 		t.Fatal(out)
 	}
@@ -34,19 +34,19 @@ func TestPrivateRoomCommandsDefaultToClientUser(t *testing.T) {
 		{"search", "--router", router, board, "plan"},
 	}
 	for _, args := range commands {
-		if out, code := pxAt(pia, args...); code != exitUsage || !strings.Contains(out, "needs --user") {
+		if out, code := pxInHome(pia, args...); code != exitUsage || !strings.Contains(out, "needs --user") {
 			t.Errorf("px %s, of somebody without a name: %d, %s", args, code, out)
 		}
 	}
 	keepUser("pia")
 	for _, args := range commands {
-		if out, code := pxAt(pia, args...); code != 0 || args[0] != "send" && !strings.Contains(out, "the plan") {
+		if out, code := pxInHome(pia, args...); code != 0 || args[0] != "send" && !strings.Contains(out, "the plan") {
 			t.Errorf("px %s: %d, %s", args, code, out)
 		}
 	}
 	keepUser("gus")
 	for _, args := range commands {
-		if out, code := pxAt(pia, args...); code != exitFailed || !strings.Contains(out, "px people claim gus") {
+		if out, code := pxInHome(pia, args...); code != exitFailed || !strings.Contains(out, "px people claim gus") {
 			t.Errorf("px %s, of a guest: %d, %s", args, code, out)
 		}
 	}

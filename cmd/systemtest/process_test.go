@@ -25,11 +25,11 @@ import (
 
 // process is a process that a test has started.
 type process struct {
-	cmd   *exec.Cmd
-	ready string
-	err   *bytes.Buffer
-	ended chan struct{}
-	mu    *sync.Mutex
+	cmd    *exec.Cmd
+	ready  string
+	err    *bytes.Buffer
+	exited chan struct{}
+	mu     *sync.Mutex
 }
 
 // start runs px and waits for its ready line.
@@ -73,16 +73,16 @@ func (p *process) awaitReady(t testing.TB, line <-chan string) error {
 	select {
 	case p.ready = <-line:
 		return nil
-	case <-p.ended:
+	case <-p.exited:
 		return fmt.Errorf("ended with %v before it was ready", p.cmd.ProcessState)
-	case <-patient(t).Done():
+	case <-testContext(t).Done():
 		return errors.New("it does not become ready")
 	}
 }
 
 // spawn runs a process until the test ends. line receives its first line of output.
 func spawn(t testing.TB, cmd *exec.Cmd) (p *process, line chan string, err error) {
-	if p, line, err = run(cmd); err != nil {
+	if p, line, err = startProcess(cmd); err != nil {
 		return p, nil, err
 	}
 	t.Cleanup(func() {
@@ -92,9 +92,9 @@ func spawn(t testing.TB, cmd *exec.Cmd) (p *process, line chan string, err error
 	return p, line, nil
 }
 
-// run starts a process that the caller must kill. line receives its first line of output.
-func run(cmd *exec.Cmd) (p *process, line chan string, err error) {
-	p = &process{cmd: cmd, err: &bytes.Buffer{}, ended: make(chan struct{}), mu: &sync.Mutex{}}
+// startProcess starts a process that the caller must kill. line receives its first line of output.
+func startProcess(cmd *exec.Cmd) (p *process, line chan string, err error) {
+	p = &process{cmd: cmd, err: &bytes.Buffer{}, exited: make(chan struct{}), mu: &sync.Mutex{}}
 	p.cmd.Stderr = lockedWriter{p.mu, p.err}
 	out, err := p.cmd.StdoutPipe()
 	if err != nil {
@@ -105,7 +105,7 @@ func run(cmd *exec.Cmd) (p *process, line chan string, err error) {
 	}
 	line = make(chan string, 1)
 	go func() {
-		defer close(p.ended)
+		defer close(p.exited)
 		lines := bufio.NewScanner(out)
 		for lines.Scan() {
 			select {
@@ -125,14 +125,14 @@ func (p *process) logFailure(t testing.TB) {
 	}
 }
 
-// said returns the log without notices about waiting.
-func (p *process) said() string { return saysWaiting.ReplaceAllString(p.log(), "") }
+// logWithoutNotices returns the log without notices about waiting.
+func (p *process) logWithoutNotices() string { return waitingNotice.ReplaceAllString(p.log(), "") }
 
 func (p *process) signal(s syscall.Signal) { p.cmd.Process.Signal(s) }
 
 func (p *process) kill() {
 	p.signal(syscall.SIGKILL)
-	<-p.ended
+	<-p.exited
 }
 
 // addr returns the value of key in the ready line.
@@ -154,7 +154,7 @@ func startRouter(t testing.TB, dir string) *process {
 
 func connectTo(t testing.TB, user string, routers ...string) *client.Session {
 	t.Helper()
-	s, err := client.Connect(patient(t), client.Options{Routers: routers, User: user})
+	s, err := client.Connect(testContext(t), client.Options{Routers: routers, User: user})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -171,7 +171,7 @@ func drainEvents(s *client.Session) {
 
 // freeAddr tries ports in sequence. It starts at a random one, because another test process may be running.
 var (
-	firstTried = rand.Int64N(10_000)
+	portOffset = rand.Int64N(10_000)
 	triedPorts atomic.Int64 // number of ports tried so far
 )
 
@@ -180,7 +180,7 @@ var (
 func freeAddr(t testing.TB) string {
 	t.Helper()
 	for range 100 {
-		ln, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", 20_000+(firstTried+triedPorts.Add(1))%10_000))
+		ln, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", 20_000+(portOffset+triedPorts.Add(1))%10_000))
 		if err == nil {
 			defer ln.Close()
 			return ln.Addr().String()
@@ -192,8 +192,8 @@ func freeAddr(t testing.TB) string {
 
 // These patterns match the notices that a command prints while it waits, which can happen anywhere on a busy machine.
 var (
-	saysConnecting = regexp.MustCompile(`(?m)^px: connecting to .*\n`)
-	saysWaiting    = regexp.MustCompile(`(?m)^px: (connecting to .*|waiting for .*|no router answers; trying again|#\S+: (no shard serves( it)? just now|the room is being taken over); trying again)\n`)
+	connectingNotice = regexp.MustCompile(`(?m)^px: connecting to .*\n`)
+	waitingNotice    = regexp.MustCompile(`(?m)^px: (connecting to .*|waiting for .*|no router answers; trying again|#\S+: (no shard serves( it)? just now|the room is being taken over); trying again)\n`)
 )
 
 // dialPlain connects to a server without the SDK.
@@ -204,12 +204,12 @@ func dialPlain(t testing.TB, addr string) net.Conn {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { nc.Close() })
-	nc.SetDeadline(time.Now().Add(commandPatience))
+	nc.SetDeadline(time.Now().Add(commandTimeout))
 	return nc
 }
 
-// passOn forwards each accepted connection to a connection from dial, until the listener is closed.
-func passOn(ln net.Listener, dial func() (net.Conn, error)) {
+// forwardConns forwards each accepted connection to a connection from dial, until the listener is closed.
+func forwardConns(ln net.Listener, dial func() (net.Conn, error)) {
 	for {
 		from, err := ln.Accept()
 		if err != nil {
@@ -231,19 +231,19 @@ func passOn(ln net.Listener, dial func() (net.Conn, error)) {
 
 // px runs a command to completion. Notices about waiting are removed from stderr.
 func px(args ...string) (stdout, stderr string, code int) {
-	stdout, stderr, code = finish(exec.Command(pxBinary(), args...))
-	return stdout, saysWaiting.ReplaceAllString(stderr, ""), code
+	stdout, stderr, code = runCommand(exec.Command(pxBinary(), args...))
+	return stdout, waitingNotice.ReplaceAllString(stderr, ""), code
 }
 
-// pxWaiting is like px for commands that are expected to time out. It uses the default timeout, and keeps the notices
+// pxWithDefaultTimeout is like px for commands that are expected to time out. It uses the default timeout, and keeps the notices
 // that say which response is missing.
-func pxWaiting(args ...string) (stdout, stderr string, code int) {
+func pxWithDefaultTimeout(args ...string) (stdout, stderr string, code int) {
 	cmd := exec.Command(pxBinary(), args...)
 	cmd.Env = append(os.Environ(), "PX_PATIENCE=")
-	return finish(cmd)
+	return runCommand(cmd)
 }
 
-func finish(cmd *exec.Cmd) (stdout, stderr string, code int) {
+func runCommand(cmd *exec.Cmd) (stdout, stderr string, code int) {
 	var out, errs bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &errs
 	err := cmd.Run()
@@ -251,7 +251,7 @@ func finish(cmd *exec.Cmd) (stdout, stderr string, code int) {
 	if err != nil && code < 0 {
 		return out.String(), err.Error(), code
 	}
-	return out.String(), saysConnecting.ReplaceAllString(errs.String(), ""), code
+	return out.String(), connectingNotice.ReplaceAllString(errs.String(), ""), code
 }
 
 // stateOf returns the process's state from /proc: 'T' if it is stopped, and 'Z' if it has exited, whether reaped or
@@ -280,18 +280,18 @@ func awaitLog(t testing.TB, p *process, want string) {
 // cluster.
 func await(t testing.TB, what string, done func() bool) {
 	t.Helper()
-	ctx := patient(t)
+	ctx := testContext(t)
 	for pause := 5 * time.Millisecond; !done(); pause = min(pause*3/2, 200*time.Millisecond) {
 		if ctx.Err() != nil {
 			t.Fatalf("there was no %s", what)
 		}
-		pass(ctx, pause)
+		sleep(ctx, pause)
 	}
 }
 
-// patient returns a context for operations that are quick, but can take arbitrarily long on a busy machine. It
+// testContext returns a context for operations that are quick, but can take arbitrarily long on a busy machine. It
 // expires shortly before the test binary's timeout, so that the test can report what it was waiting for.
-func patient(t testing.TB) context.Context {
+func testContext(t testing.TB) context.Context {
 	test, ok := t.(interface{ Deadline() (time.Time, bool) })
 	if !ok { // a benchmark
 		return t.Context()
@@ -305,8 +305,8 @@ func patient(t testing.TB) context.Context {
 	return ctx
 }
 
-// pass waits for d, or until ctx is cancelled.
-func pass(ctx context.Context, d time.Duration) {
+// sleep waits for d, or until ctx is cancelled.
+func sleep(ctx context.Context, d time.Duration) {
 	select {
 	case <-time.After(d):
 	case <-ctx.Done():

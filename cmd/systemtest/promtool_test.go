@@ -16,7 +16,7 @@ import (
 // monitoring is the directory with the alert rules and the dashboard.
 const monitoring = root + "/resources/monitoring"
 
-func needsPromtool(t *testing.T) {
+func requirePromtool(t *testing.T) {
 	t.Helper()
 	if _, err := exec.LookPath("promtool"); err != nil {
 		t.Skip("no promtool here: it comes with Prometheus, and .ci/run installs it")
@@ -29,12 +29,12 @@ type replay struct {
 	jobs      map[string]recording // by job name; all have the same length
 	every     time.Duration        // rule evaluation interval; zero: no rules
 	moreRules string               // contents of an additional rule file
-	questions []question
+	queries   []promQuery
 	texts     []alertText
 }
 
-// question is an expression and its complete expected result.
-type question struct {
+// promQuery is an expression and its complete expected result.
+type promQuery struct {
 	Expr string   `json:"expr"`
 	At   string   `json:"eval_time"`
 	Want []sample `json:"exp_samples"`
@@ -52,19 +52,19 @@ type alertText struct {
 	Want []map[string]map[string]string `json:"exp_alerts"` // with the keys exp_labels and exp_annotations
 }
 
-// ever is a range that is longer than any recording.
-const ever = "[1y]"
+// allTime is a range that is longer than any recording.
+const allTime = "[1y]"
 
 // firing returns queries that check that these alerts each fire once at the end, and that no other alert has ever
 // fired.
-func firing(alerts ...string) []question {
+func firing(alerts ...string) []promQuery {
 	var want []sample
 	for _, name := range alerts {
 		want = append(want, sample{fmt.Sprintf("{alertname=%q}", name), 1})
 	}
-	return []question{
+	return []promQuery{
 		{Expr: `count by (alertname) (ALERTS{alertstate="firing"})`, Want: want},
-		{Expr: `count by (alertname) (max_over_time(ALERTS{alertstate="firing"}` + ever + `))`, Want: want},
+		{Expr: `count by (alertname) (max_over_time(ALERTS{alertstate="firing"}` + allTime + `))`, Want: want},
 	}
 }
 
@@ -87,7 +87,7 @@ func (r replay) run(t *testing.T) error {
 			input = append(input, map[string]string{"series": series, "values": strings.Join(values, " ")})
 		}
 	}
-	questions, texts := slices.Clone(r.questions), slices.Clone(r.texts)
+	questions, texts := slices.Clone(r.queries), slices.Clone(r.texts)
 	for i := range questions {
 		questions[i].At = end
 	}

@@ -14,10 +14,10 @@ import (
 	"positivity-exchange/comms/tlsconn"
 )
 
-// connectWithin connects a client that can only reach the given addresses.
-func connectWithin(t *testing.T, user string, reach ...string) *client.Session {
+// connectRestricted connects a client that can only reach the given addresses.
+func connectRestricted(t *testing.T, user string, reach ...string) *client.Session {
 	t.Helper()
-	s, err := client.Connect(patient(t), client.Options{Routers: reach, User: user, Dial: func(ctx context.Context, addr string) (net.Conn, error) {
+	s, err := client.Connect(testContext(t), client.Options{Routers: reach, User: user, Dial: func(ctx context.Context, addr string) (net.Conn, error) {
 		if !slices.Contains(reach, addr) {
 			t.Errorf("%s is sent to %s", user, addr)
 			return nil, errors.New("nobody reaches it")
@@ -34,7 +34,7 @@ func connectWithin(t *testing.T, user string, reach ...string) *client.Session {
 // awaitEvent reads events until one matches.
 func awaitEvent[E client.Event](t *testing.T, s *client.Session, fits func(E) bool) E {
 	t.Helper()
-	ctx := patient(t)
+	ctx := testContext(t)
 	for {
 		select {
 		case e := <-s.Events():
@@ -61,7 +61,7 @@ func TestRelayedClientsSupportAllOperations(t *testing.T) {
 	_, secondAddr := public()
 	inner := startRouter(t, dir).addr("client")
 	inside := connectTo(t, "eve", inner) // connects to shards directly
-	ada, bob := connectWithin(t, "ada", firstAddr, secondAddr), connectWithin(t, "bob", secondAddr, firstAddr)
+	ada, bob := connectRestricted(t, "ada", firstAddr, secondAddr), connectRestricted(t, "bob", secondAddr, firstAddr)
 	if err := ada.Create(t.Context(), "den", "for friends"); err != nil {
 		t.Fatal(err)
 	}
@@ -174,7 +174,7 @@ func TestWildcardListenWithPublicAddress(t *testing.T) {
 	}
 	dir := t.TempDir()
 	start(t, "up", "--no-client", "--shards", "1", "--data", dir, "--listen", "0.0.0.0:"+port, "--http", "", "--gossip", "127.0.0.1:0", "--public", public)
-	ada := connectWithin(t, "ada", public)
+	ada := connectRestricted(t, "ada", public)
 	if err := ada.Join(t.Context(), "go", nil); err != nil {
 		t.Fatal(err)
 	}
@@ -186,7 +186,7 @@ func TestWildcardListenWithPublicAddress(t *testing.T) {
 		t.Fatal(err)
 	}
 	start(t, "router", "--data", dir, "--listen", "0.0.0.0:"+port, "--http", "", "--gossip", "127.0.0.1:0", "--public", second)
-	if err := connectWithin(t, "bob", second, public).Join(t.Context(), "go", nil); err != nil { // Both routers serve the same users.
+	if err := connectRestricted(t, "bob", second, public).Join(t.Context(), "go", nil); err != nil { // Both routers serve the same users.
 		t.Error(err)
 	}
 	if _, errs, code := px("router", "--data", dir, "--listen", "0.0.0.0:0", "--http", ""); code != exitFailed || !strings.Contains(errs, "add --advertise HOST") {

@@ -7,11 +7,11 @@ import (
 	"time"
 )
 
-// newPublic is like newSecured, but the certificate only covers the public host, localhost. It also returns the flags
+// newPublicTLSCluster is like newTLSCluster, but the certificate only covers the public host, localhost. It also returns the flags
 // for px up, whose nodes connect to each other at 127.0.0.1.
-func newPublic(t *testing.T) (c *secured, flags []string) {
+func newPublicTLSCluster(t *testing.T) (c *tlsCluster, flags []string) {
 	t.Helper()
-	c = newSecured(t)
+	c = newTLSCluster(t)
 	var err error
 	if c.files, err = c.authority.Sign(time.Now().Add(time.Hour), "localhost"); err != nil {
 		t.Fatal(err)
@@ -28,7 +28,7 @@ func newPublic(t *testing.T) (c *secured, flags []string) {
 // TestCertificateForPublicHostSuffices checks px up and the operator commands, which connect to shards as px up does.
 func TestCertificateForPublicHostSuffices(t *testing.T) {
 	t.Parallel()
-	c, flags := newPublic(t)
+	c, flags := newPublicTLSCluster(t)
 	start(t, append([]string{"up", "--no-client", "--shards", "2"}, flags...)...)
 	c.px("send", "--room", "go", "hello")
 	c.px("room", "--data", c.dir, "go", "member", "ada")
@@ -42,9 +42,9 @@ func TestCertificateForPublicHostSuffices(t *testing.T) {
 func TestUpClientAcceptsPublicHostCertificate(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
-	_, flags := newPublic(t)
+	_, flags := newPublicTLSCluster(t)
 	w := term.open("ada", 80, 24, "exec "+pxBinary()+" up --shards 1 --user ada '"+strings.Join(flags, "' '")+"'")
-	w.seeOwn("ada")
+	w.seeRegistered("ada")
 	w.line("/ban eve")
 	w.seeText("ada banned eve")
 }

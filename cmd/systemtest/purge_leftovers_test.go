@@ -72,7 +72,7 @@ func (s *traceStore) export(to string) string {
 // leaveTraces has ada write what deleting her messages does not remove: topics, reactions and a report.
 func leaveTraces(t *testing.T, router string) {
 	t.Helper()
-	ctx := patient(t)
+	ctx := testContext(t)
 	ada, bob, mia := connectWithKey(t, "ada", newKey(t), router), connectWithKey(t, "bob", newKey(t), router), connectWithKey(t, "mia", newKey(t), router)
 	must := func(err error) {
 		t.Helper()
@@ -89,14 +89,14 @@ func leaveTraces(t *testing.T, router string) {
 	for _, s := range []*client.Session{ada, bob, mia} {
 		drainEvents(s)
 	}
-	must(ada.Create(ctx, "baking", adas+" first"))
-	must(ada.Create(ctx, "renamed", adas+" replaced"))
+	must(ada.Create(ctx, "baking", adaPrefix+" first"))
+	must(ada.Create(ctx, "renamed", adaPrefix+" replaced"))
 	must(bob.Create(ctx, "expiring", "bob's first"))
 	must(bob.Create(ctx, "garden", "bob's garden"))
 	for room, by := range map[string]*client.Session{"renamed": bob, "expiring": ada, "garden": ada} {
 		must(ada.Join(ctx, room, nil))
 		must(bob.Join(ctx, room, nil))
-		_, err := by.PostTopic(room, map[*client.Session]string{ada: adas + " topic of " + room, bob: "bob's topic"}[by])
+		_, err := by.PostTopic(room, map[*client.Session]string{ada: adaPrefix + " topic of " + room, bob: "bob's topic"}[by])
 		must(err)
 		say(by, room, "after the topic")
 	}
@@ -106,7 +106,7 @@ func leaveTraces(t *testing.T, router string) {
 	other := say(bob, "garden", "and tomorrow?")
 	must(ada.SetFact(ctx, "garden", comms.Reaction{Seq: other, Emoji: "🦄"}.Fact()))
 	must(ada.SetFact(ctx, "garden", comms.Reaction{Seq: other, Emoji: "🦄", Back: true}.Fact()))
-	for _, seq := range []uint64{say(ada, "garden", adas+" reported\n"+adas+" second line"), question} {
+	for _, seq := range []uint64{say(ada, "garden", adaPrefix+" reported\n"+adaPrefix+" second line"), question} {
 		_, err := mia.Report(ctx, "garden", seq, "rude")
 		must(err)
 	}
@@ -143,7 +143,7 @@ func TestPurgeRemovesTopicsReactionsAndReports(t *testing.T) {
 				s = startTraceStore(t, c.onNATS, export)
 			}
 			hers := s.people("export", "ada")
-			for text, want := range map[string]bool{adas + " first": true, adas + " replaced": true, adas + " topic of expiring": true, "bob's": false} {
+			for text, want := range map[string]bool{adaPrefix + " first": true, adaPrefix + " replaced": true, adaPrefix + " topic of expiring": true, "bob's": false} {
 				if strings.Contains(hers, text) != want {
 					t.Errorf("ada's export has %q: %v, want %v\n%s", text, !want, want, hers)
 				}
@@ -152,7 +152,7 @@ func TestPurgeRemovesTopicsReactionsAndReports(t *testing.T) {
 			s.people(c.command, "ada")
 			left := s.export("-")
 			for text, want := range map[string]bool{
-				adas: false, "🌈": false, "🦄": false, "👍": true, "bob: who comes along?": true,
+				adaPrefix: false, "🌈": false, "🦄": false, "👍": true, "bob: who comes along?": true,
 				`"description":"bob's first"`: true, `"description":"bob's garden"`: true, `"description":"bob's topic"`: true,
 				"closed the room": c.command == "out", // #baking, which only she has used
 			} {
@@ -160,12 +160,12 @@ func TestPurgeRemovesTopicsReactionsAndReports(t *testing.T) {
 					t.Errorf("the rooms have %q: %v, want %v\n%s", text, !want, want, left)
 				}
 			}
-			if long { // eraseFiles would leave the erasing to the shards.
+			if longTests { // eraseFiles would leave the erasing to the shards.
 				return
 			}
 			eraseFiles(t, s.members, s.open)
 			// Records removed by retention stay in the NATS files until their space is reused.
-			if found, _ := exec.Command("grep", "-raoE", adas+" (first|replaced|reported|second|topic of garden)|🌈|🦄", s.dir).Output(); len(found) > 0 {
+			if found, _ := exec.Command("grep", "-raoE", adaPrefix+" (first|replaced|reported|second|topic of garden)|🌈|🦄", s.dir).Output(); len(found) > 0 {
 				t.Errorf("the files still have:\n%s", found)
 			}
 		})

@@ -22,14 +22,14 @@ type raiders struct {
 	rooms    []string
 	victim   string // receives invitations and direct messages
 	sessions []*client.Session
-	out      sync.WaitGroup // done when all are blocked
+	blocked  sync.WaitGroup // done when all are blocked
 }
 
-// marker is part of every text that raiders write.
-const marker = "cheap pills"
+// spamMarker is part of every text that raiders write.
+const spamMarker = "cheap pills"
 
-// come connects one raider and sends its spam. Unless own is set, the raider is a guest.
-func (r *raiders) come(i int, user string, own bool) *client.Session {
+// connect connects one raider and sends its spam. Unless own is set, the raider is a guest.
+func (r *raiders) connect(i int, user string, own bool) *client.Session {
 	from := &net.TCPAddr{IP: net.IPv4(127, 0, 0, byte(2+i%5))}
 	opts := client.Options{Routers: []string{r.router}, User: user, Dial: func(ctx context.Context, addr string) (net.Conn, error) {
 		return (&net.Dialer{LocalAddr: from}).DialContext(ctx, "tcp", addr)
@@ -37,19 +37,19 @@ func (r *raiders) come(i int, user string, own bool) *client.Session {
 	if own {
 		opts.Key, opts.Claim = newKey(r.t), true
 	}
-	s, err := client.Connect(patient(r.t), opts)
+	s, err := client.Connect(testContext(r.t), opts)
 	if own && err != nil { // Registration is closed.
 		opts.Key, opts.Claim = nil, false
-		s, err = client.Connect(patient(r.t), opts)
+		s, err = client.Connect(testContext(r.t), opts)
 	}
 	if err != nil {
 		r.t.Error(err)
 		return nil
 	}
-	r.out.Add(1)
+	r.blocked.Add(1)
 	go func() {
 		defer drainEvents(s)
-		defer r.out.Done()
+		defer r.blocked.Done()
 		for e := range s.Events() {
 			var refused *client.RefusedError
 			if link, ok := e.(client.RouterLink); ok && errors.As(link.Err, &refused) && refused.Code == comms.CodeNameBlocked {
@@ -62,22 +62,22 @@ func (r *raiders) come(i int, user string, own bool) *client.Session {
 		room := r.rooms[(i+n)%len(r.rooms)]
 		s.Join(ctx, room, nil) //nolint:errcheck // the messages show the result
 		for range 3 {
-			s.Post(room, marker) //nolint:errcheck // only stored messages matter
+			s.Post(room, spamMarker) //nolint:errcheck // only stored messages matter
 		}
-		s.PostTopic(room, marker+" here") //nolint:errcheck // as above
+		s.PostTopic(room, spamMarker+" here") //nolint:errcheck // as above
 	}
 	if own {
 		alone := comms.Conversation(user, r.victim)
 		s.Join(ctx, alone, nil)                                                                               //nolint:errcheck // as above
-		s.Post(alone, marker)                                                                                 //nolint:errcheck // as above
+		s.Post(alone, spamMarker)                                                                             //nolint:errcheck // as above
 		s.SetFact(ctx, comms.PersonalRoom(r.victim), comms.Fact{Key: comms.FactInvited + alone, Value: user}) //nolint:errcheck // as above
-		s.Create(ctx, "pills-of-"+user, marker)                                                               //nolint:errcheck // as above
+		s.Create(ctx, "pills-of-"+user, spamMarker)                                                           //nolint:errcheck // as above
 	}
 	return s
 }
 
-// comeAll connects the given numbers of registering raiders and guests.
-func (r *raiders) comeAll(names, guests int) {
+// connectAll connects the given numbers of registering raiders and guests.
+func (r *raiders) connectAll(names, guests int) {
 	var wg sync.WaitGroup
 	r.sessions = make([]*client.Session, names+guests)
 	next := make(chan int)
@@ -85,7 +85,7 @@ func (r *raiders) comeAll(names, guests int) {
 		wg.Go(func() {
 			for i := range next {
 				own := i < names
-				r.sessions[i] = r.come(i, fmt.Sprintf("%s-%d", map[bool]string{true: "eve", false: "gus"}[own], i), own)
+				r.sessions[i] = r.connect(i, fmt.Sprintf("%s-%d", map[bool]string{true: "eve", false: "gus"}[own], i), own)
 			}
 		})
 	}
@@ -100,7 +100,7 @@ func (r *raiders) comeAll(names, guests int) {
 func TestInviteOnlyRegistrationStopsRaid(t *testing.T) {
 	t.Parallel()
 	names, guests := 6, 3
-	if long {
+	if longTests {
 		names, guests = 200, 50
 	}
 	dir := t.TempDir()
@@ -116,26 +116,26 @@ func TestInviteOnlyRegistrationStopsRaid(t *testing.T) {
 		return code == exitFailed
 	})
 	r := &raiders{t: t, router: router, rooms: []string{"general", "go"}, victim: "ada"}
-	r.comeAll(names, guests)
+	r.connectAll(names, guests)
 	for _, s := range r.sessions {
 		if page, err := s.History(t.Context(), comms.History{Room: "general", From: 1, Limit: 1}); err != nil {
 			t.Errorf("somebody cannot read: %+v, %v", page, err)
 		}
 	}
-	if out, errs, code := px("export", "--data", dir, "-"); code != 0 || strings.Contains(out, marker) || strings.Contains(out, "eve-") {
+	if out, errs, code := px("export", "--data", dir, "-"); code != 0 || strings.Contains(out, spamMarker) || strings.Contains(out, "eve-") {
 		t.Errorf("they have done something: %d, %s\n%s", code, errs, out)
 	}
 }
 
-// talk records the send latency of ordinary users in two phases: before and during px people out.
-type talk struct {
+// latencyProbe records the send latency of ordinary users in two phases: before and during px people out.
+type latencyProbe struct {
 	mu    sync.Mutex
 	phase int
 	took  [2][]time.Duration
 }
 
-// goOn sends ten messages per second until ctx is cancelled.
-func (k *talk) goOn(ctx context.Context, s *client.Session, room string) {
+// run sends ten messages per second until ctx is cancelled.
+func (k *latencyProbe) run(ctx context.Context, s *client.Session, room string) {
 	for ctx.Err() == nil {
 		began := time.Now()
 		if _, err := s.Send(ctx, room, "tick"); err == nil {
@@ -148,7 +148,7 @@ func (k *talk) goOn(ctx context.Context, s *client.Session, room string) {
 }
 
 // next starts the second phase, and returns the p99 of the current one.
-func (k *talk) next() time.Duration {
+func (k *latencyProbe) next() time.Duration {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	took := slices.Sorted(slices.Values(k.took[k.phase]))
@@ -164,7 +164,7 @@ func (k *talk) next() time.Duration {
 func TestPurgeUndoesRaid(t *testing.T) {
 	t.Parallel()
 	rooms, people, names, guests := 3, 4, 15, 5
-	if long {
+	if longTests {
 		rooms, people, names, guests = 24, 30, 200, 50
 	}
 	dir := t.TempDir()
@@ -183,7 +183,7 @@ func TestPurgeUndoesRaid(t *testing.T) {
 		}
 		ada.PostTopic(r.rooms[i], fmt.Sprint("about things ", i)) //nolint:errcheck // checked below
 	}
-	var others talk
+	var others latencyProbe
 	talkOn, stopTalk := context.WithCancel(t.Context())
 	defer stopTalk()
 	for i := range people {
@@ -195,9 +195,9 @@ func TestPurgeUndoesRaid(t *testing.T) {
 		if _, err := s.Send(t.Context(), r.rooms[i%rooms], "good morning"); err != nil {
 			t.Fatal(err)
 		}
-		go others.goOn(talkOn, s, r.rooms[i%rooms])
+		go others.run(talkOn, s, r.rooms[i%rooms])
 	}
-	r.comeAll(names, guests)
+	r.connectAll(names, guests)
 	export := func() string {
 		out, errs, code := px("export", "--data", dir, "-")
 		if code != 0 {
@@ -205,11 +205,11 @@ func TestPurgeUndoesRaid(t *testing.T) {
 		}
 		return out
 	}
-	await(t, "spam", func() bool { return strings.Count(export(), marker) > names+guests })
+	await(t, "spam", func() bool { return strings.Count(export(), spamMarker) > names+guests })
 	before, began := others.next(), time.Now()
 	allOut := make(chan time.Duration, 1)
 	go func() {
-		r.out.Wait()
+		r.blocked.Wait()
 		allOut <- time.Since(began)
 	}()
 	args := []string{"people", "--router", router, "--data", dir, "--why", "raid", "--last", "10m"}
@@ -225,7 +225,7 @@ func TestPurgeUndoesRaid(t *testing.T) {
 	if _, errs, _ := px(append(args, "out", "Eve-0")...); !strings.Contains(errs, "puts out 1 name (eve-0)") {
 		t.Errorf("px people out does not take capitals: %q", errs)
 	}
-	if left := strings.Count(export(), marker); left > 0 {
+	if left := strings.Count(export(), spamMarker); left > 0 {
 		t.Errorf("%d texts of theirs are left", left)
 	}
 	for i, s := range r.sessions {

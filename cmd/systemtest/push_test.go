@@ -29,7 +29,7 @@ func TestPushNotifiesOfUnseenMessages(t *testing.T) {
 			if got != want {
 				t.Fatalf("the phone hears %q, want %q", got, want)
 			}
-		case <-patient(t).Done():
+		case <-testContext(t).Done():
 			t.Fatalf("the phone does not hear %q", want)
 		}
 	}
@@ -41,13 +41,13 @@ func TestPushNotifiesOfUnseenMessages(t *testing.T) {
 	drainEvents(bob)
 	say := func(room, text string) {
 		t.Helper()
-		if _, err := bob.Send(patient(t), room, text); err != nil {
+		if _, err := bob.Send(testContext(t), room, text); err != nil {
 			t.Fatal(err)
 		}
 	}
 	join := func(room string) {
 		t.Helper()
-		if err := bob.Join(patient(t), room, nil); err != nil {
+		if err := bob.Join(testContext(t), room, nil); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -58,14 +58,14 @@ func TestPushNotifiesOfUnseenMessages(t *testing.T) {
 	ada := newTerminal(t).client("ada", 100, 30, "--router", public, "--user", "ada", "--room", "general")
 	looksAway := func() { // waits until new messages count as unread
 		t.Helper()
-		ada.typed("\x1b[O") // focus-out event
+		ada.typeText("\x1b[O") // focus-out event
 		unread := regexp.MustCompile(`general +\d`)
 		ada.see("what is unread in #general", func(screen string) bool {
 			say("general", "the kettle boils")
 			return unread.MatchString(screen)
 		})
 	}
-	ada.seeOwn("ada")
+	ada.seeRegistered("ada")
 	ada.line("/phone " + topic.URL + "/k3f9q2x7")
 	hears(greeting) // from the owner of the accounts and #general; the other shard learns later
 	looksAway()
@@ -76,7 +76,7 @@ func TestPushNotifiesOfUnseenMessages(t *testing.T) {
 	}
 	hears("bob mentioned you in #general (5 times)")
 
-	ada.typed("\x1b[I")
+	ada.typeText("\x1b[I")
 	ada.line("/join tea")
 	ada.seeText("#tea ")
 	say("general", "ada: you do not read this, but see that it is there")
@@ -90,14 +90,14 @@ func TestPushNotifiesOfUnseenMessages(t *testing.T) {
 	say("ada+bob", "this is for you alone")
 	hears("bob: this is for you alone")
 
-	served, err := bob.Where(patient(t), comms.PersonalRoom("ada"))
+	served, err := bob.Where(testContext(t), comms.PersonalRoom("ada"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	shards[served.Shard].kill()
 	delete(shards, served.Shard)
 	await(t, "new owner of ada's own room", func() bool {
-		now, err := bob.Where(patient(t), comms.PersonalRoom("ada"))
+		now, err := bob.Where(testContext(t), comms.PersonalRoom("ada"))
 		return err == nil && now.Shard != served.Shard
 	})
 	say("general", "all is well again")

@@ -11,7 +11,7 @@ import (
 
 // TestReadMarksOfManyRoomsAreSyncedAndStored uses 1,000 rooms with long names, whose marks take 66 KB.
 func TestReadMarksOfManyRoomsAreSyncedAndStored(t *testing.T) {
-	router, key := shared(t).router, newKey(t)
+	router, key := useSharedCluster(t).router, newKey(t)
 	t.Parallel()
 	one, other := connectWithKey(t, "dora", key, router), connectWithKey(t, "dora", key, router)
 	personal := comms.PersonalRoom("dora")
@@ -60,10 +60,10 @@ func TestReadMarksOfManyRoomsAreSyncedAndStored(t *testing.T) {
 // TestClientsLearnOfUsersOtherClients covers direct and relayed clients. A user's only client does not broadcast read marks,
 // so it must learn when another connects.
 func TestClientsLearnOfUsersOtherClients(t *testing.T) {
-	c, key := shared(t), newKey(t)
+	c, key := useSharedCluster(t), newKey(t)
 	t.Parallel()
 	personal := comms.PersonalRoom("thea")
-	for _, routers := range [][2]string{{c.router, c.router}, {c.public, c.public}, {c.router, c.public}} {
+	for _, routers := range [][2]string{{c.router, c.router}, {c.relay, c.relay}, {c.router, c.relay}} {
 		var clients []*client.Session
 		for n, router := range routers {
 			s := connectWithKey(t, "thea", key, router)

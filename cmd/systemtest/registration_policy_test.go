@@ -18,7 +18,7 @@ func TestRegistrationPolicyRestrictsNewUsers(t *testing.T) {
 		out := ""
 		await(t, strings.Join(args, " ")+": "+want, func() bool {
 			var got int
-			out, got = pxAt(home, args...)
+			out, got = pxInHome(home, args...)
 			return got == code && strings.Contains(strings.Join(strings.Fields(out), " "), want)
 		})
 		return out

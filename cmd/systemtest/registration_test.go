@@ -13,7 +13,7 @@ import (
 func TestEveryCommandWithRegistrationClosed(t *testing.T) {
 	t.Parallel()
 	secret := newScripted(t)
-	ada, bob, guest := secret.elsewhere(), secret.elsewhere(), secret.elsewhere()
+	ada, bob, guest := secret.otherDevice(), secret.otherDevice(), secret.otherDevice()
 	ada.eventually("people claim ada", "")
 	bob.eventually("people claim bob", "")
 	secret.expect("people appoint ada", 0, "")
@@ -140,7 +140,7 @@ func TestGuestSessionsWithRegistrationClosed(t *testing.T) {
 	guest := connectTo(t, "", s.router.addr("client"))
 	drainEvents(guest)
 	var refused *client.RefusedError
-	if err := guest.Join(patient(t), "general", nil); !errors.As(err, &refused) || refused.Code != comms.CodeNameTaken {
+	if err := guest.Join(testContext(t), "general", nil); !errors.As(err, &refused) || refused.Code != comms.CodeNameTaken {
 		t.Errorf("Join: got %v, want the router's rejection", err)
 	}
 }

@@ -86,7 +86,7 @@ func appendOffline(t testing.TB, dir string, record roomlog.Record) {
 // TestReleasedProgramsReadNewKindsOfRecord stores a record of a kind that only this test knows. Programs for the
 // first release show its text and continue, and current programs also get its fields.
 func TestReleasedProgramsReadNewKindsOfRecord(t *testing.T) {
-	takesLong(t)
+	requireLong(t)
 	t.Parallel()
 	reader := released.Build(t, releasedReader)
 	dir := t.TempDir()

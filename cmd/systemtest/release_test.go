@@ -59,8 +59,8 @@ func untar(t testing.TB, archive io.Reader, dir string) {
 	}
 }
 
-// holds checks the number of messages in each room, not counting topics, and that the rooms accept new ones.
-func holds(t testing.TB, router string, rooms map[string]int) {
+// checkMessageCounts checks the number of messages in each room, not counting topics, and that the rooms accept new ones.
+func checkMessageCounts(t testing.TB, router string, rooms map[string]int) {
 	t.Helper()
 	session := connectTo(t, "ada", router)
 	go func() {
@@ -96,7 +96,7 @@ func TestReleasedDataDirectoryOpens(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(unpack(t, "sqlite.tgz"), "data")
 	startShard(t, dir, "s1")
-	holds(t, startRouter(t, dir).addr("client"), map[string]int{"general": 7, "go": 8, "release-room": 6})
+	checkMessageCounts(t, startRouter(t, dir).addr("client"), map[string]int{"general": 7, "go": 8, "release-room": 6})
 }
 
 func TestReleasedStreamsOpen(t *testing.T) {
@@ -106,7 +106,7 @@ func TestReleasedStreamsOpen(t *testing.T) {
 	data := filepath.Join(dir, "jsdata")
 	startShard(t, data, "s1", "--log", server.URL())
 	router := start(t, "router", "--data", data, "--log", server.URL(), "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--gossip", "127.0.0.1:0")
-	holds(t, router.addr("client"), map[string]int{"general": 6, "go": 6, "release-room": 6})
+	checkMessageCounts(t, router.addr("client"), map[string]int{"general": 6, "go": 6, "release-room": 6})
 }
 
 func TestReleasedExportIsImported(t *testing.T) {
@@ -117,7 +117,7 @@ func TestReleasedExportIsImported(t *testing.T) {
 		t.Errorf("import ended with %d: %swant %s", code, errs, want)
 	}
 	startShard(t, dir, "s1")
-	holds(t, startRouter(t, dir).addr("client"), map[string]int{"general": 6, "go": 8, "release-room": 6})
+	checkMessageCounts(t, startRouter(t, dir).addr("client"), map[string]int{"general": 6, "go": 8, "release-room": 6})
 }
 
 // TestClientResumesReleasedState starts the client with files saved by the first release, and checks that two queued

@@ -31,9 +31,9 @@ func TestRestartAfterEverythingKilled(t *testing.T) {
 			p.signal(syscall.SIGKILL)
 		}
 		for _, p := range all {
-			<-p.ended
+			<-p.exited
 		}
-		lateness := watch(t)
+		lateness := measureLateness(t)
 		start = time.Now()
 		shards = []*process{startShard(t, dir, "s1"), startShard(t, dir, "s2")}
 		router = startRouter(t, dir)
@@ -79,8 +79,8 @@ func TestDuplicateShardNameIsRejected(t *testing.T) {
 	}
 }
 
-// watch measures the machine's scheduling delay. The returned function stops measuring and returns the worst delay.
-func watch(t testing.TB) func() time.Duration {
+// measureLateness measures the machine's scheduling delay. The returned function stops measuring and returns the worst delay.
+func measureLateness(t testing.TB) func() time.Duration {
 	const nap = 5 * time.Millisecond
 	ctx, end := context.WithCancel(t.Context())
 	worst := make(chan time.Duration, 1)
@@ -88,7 +88,7 @@ func watch(t testing.TB) func() time.Duration {
 		late := time.Duration(0)
 		for ctx.Err() == nil {
 			due := time.Now().Add(nap)
-			pass(ctx, nap)
+			sleep(ctx, nap)
 			late = max(late, time.Since(due))
 		}
 		worst <- late

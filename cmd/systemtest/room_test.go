@@ -113,6 +113,6 @@ func TestEnableAccountsOnReleasedCluster(t *testing.T) {
 		if errs, code := member(); code != 0 {
 			t.Errorf("%s: after: %d, %q", store, code, errs)
 		}
-		holds(t, router, map[string]int{"release-room": 7}) // includes the record of the new member
+		checkMessageCounts(t, router, map[string]int{"release-room": 7}) // includes the record of the new member
 	}
 }

@@ -13,12 +13,12 @@ import (
 // routine is a cluster with two routers under load, on which an operator performs routine maintenance. None of it is
 // a fault.
 type routine struct {
-	t       *testing.T
-	dir     string
-	order   []string // shard names: running ones first, oldest first
-	shards  map[string]*process
-	rounds  int
-	endTalk func() // disconnects the current users
+	t        *testing.T
+	dir      string
+	order    []string // shard names: running ones first, oldest first
+	shards   map[string]*process
+	rounds   int
+	stopLoad func() // disconnects the current users
 
 	mu      sync.Mutex
 	routers map[string]*process
@@ -35,8 +35,8 @@ func startRoutine(t *testing.T) *routine {
 	}
 	r.startRouter("r1")
 	r.startRouter("r2")
-	r.endTalk = r.talk()
-	t.Cleanup(func() { r.endTalk() })
+	r.stopLoad = r.startLoad()
+	t.Cleanup(func() { r.stopLoad() })
 	return r
 }
 
@@ -49,8 +49,8 @@ func (r *routine) startRouter(name string) {
 	r.routers[name] = p
 }
 
-// talk has two users each send five messages per second to several rooms, until leave is called.
-func (r *routine) talk() (leave func()) {
+// startLoad has two users each send five messages per second to several rooms, until leave is called.
+func (r *routine) startLoad() (leave func()) {
 	ctx, cancel := context.WithCancel(r.t.Context())
 	var people sync.WaitGroup
 	rooms := []string{"general", "go", "rust", "tea"}
@@ -58,7 +58,7 @@ func (r *routine) talk() (leave func()) {
 		s := connectTo(r.t, user, r.routers["r1"].addr("client"), r.routers["r2"].addr("client"))
 		drainEvents(s)
 		for _, room := range rooms {
-			if err := s.Join(patient(r.t), room, nil); err != nil {
+			if err := s.Join(testContext(r.t), room, nil); err != nil {
 				r.t.Fatal(err)
 			}
 		}
@@ -68,7 +68,7 @@ func (r *routine) talk() (leave func()) {
 				if _, err := s.Send(ctx, rooms[i%len(rooms)], fmt.Sprint("message ", i)); err != nil && ctx.Err() == nil {
 					r.t.Errorf("%s: %v", user, err)
 				}
-				pass(ctx, 200*time.Millisecond)
+				sleep(ctx, 200*time.Millisecond)
 			}
 		})
 	}
@@ -84,7 +84,7 @@ func (r *routine) round() []func() {
 	router := fmt.Sprint("r", 1+r.rounds%2)
 	stop := func(p *process) {
 		p.signal(syscall.SIGTERM)
-		<-p.ended
+		<-p.exited
 	}
 	return []func(){
 		func() { r.startShard(added) },
@@ -93,7 +93,7 @@ func (r *routine) round() []func() {
 				_, _, code := px("drain", oldest, "--data", r.dir, "--router", r.routers[router].addr("client"))
 				return code == 0
 			})
-			<-r.shards[oldest].ended
+			<-r.shards[oldest].exited
 			delete(r.shards, oldest)
 		},
 		func() {
@@ -104,8 +104,8 @@ func (r *routine) round() []func() {
 		func() { stop(r.routers[router]) },
 		func() {
 			r.startRouter(router)
-			r.endTalk() // Those users do not know the new port.
-			r.endTalk = r.talk()
+			r.stopLoad() // Those users do not know the new port.
+			r.stopLoad = r.startLoad()
 		},
 	}
 }
@@ -128,7 +128,7 @@ func (r *routine) settled() scrape {
 	s := scrape{}
 	for name, router := range r.routers {
 		s[name] = awaitMetrics(r.t, router, "a cluster that has settled", func(metrics string) bool {
-			return metrics == "" || isWell(metrics, len(r.shards))
+			return metrics == "" || isHealthy(metrics, len(r.shards))
 		})
 	}
 	return s
@@ -140,7 +140,7 @@ func (r *routine) record(d time.Duration) (scrapes recording) {
 	defer cancel()
 	var scraping sync.WaitGroup
 	scraping.Go(func() {
-		for due := time.Now(); ctx.Err() == nil; pass(ctx, time.Until(due)) {
+		for due := time.Now(); ctx.Err() == nil; sleep(ctx, time.Until(due)) {
 			scrapes = append(scrapes, r.scrape())
 			due = due.Add(scrapeEvery)
 		}
@@ -148,7 +148,7 @@ func (r *routine) record(d time.Duration) (scrapes recording) {
 	for ctx.Err() == nil {
 		for _, step := range r.round() {
 			step()
-			pass(ctx, 20*time.Second)
+			sleep(ctx, 20*time.Second)
 		}
 	}
 	scraping.Wait()

@@ -20,7 +20,7 @@ func TestRolesSurviveFailoverAndRestore(t *testing.T) {
 		t.Helper()
 		command, args, _ := strings.Cut(words, " ")
 		await(t, "px "+words+": "+want, func() bool {
-			out, got := pxAt(home, append([]string{command, "--router", router, "--data", dir}, strings.Fields(args)...)...)
+			out, got := pxInHome(home, append([]string{command, "--router", router, "--data", dir}, strings.Fields(args)...)...)
 			return got == code && strings.Contains(out, want)
 		})
 	}
@@ -67,12 +67,12 @@ func TestRolesSurviveFailoverAndRestore(t *testing.T) {
 
 // TestTimedBanInPrivateRoomEnds checks that the member can read again, and that her client is invited back.
 func TestTimedBanInPrivateRoomEnds(t *testing.T) {
-	c := shared(t)
+	c := useSharedCluster(t)
 	t.Parallel()
 	owner, member := connectWithKey(t, "tb-owner", newKey(t), c.router), connectWithKey(t, "tb-member", newKey(t), c.router)
 	drainEvents(owner)
 	drainEvents(member)
-	room, ctx := comms.NewPrivateRoom("timed"), patient(t)
+	room, ctx := comms.NewPrivateRoom("timed"), testContext(t)
 	if _, err := chat.PersonalFacts(ctx, member); err != nil {
 		t.Fatal(err)
 	}

@@ -24,7 +24,7 @@ type recording []scrape
 // metricsOf returns a router's metrics, or "" if it does not respond.
 func metricsOf(router *process) string {
 	select {
-	case <-router.ended: // Another process may have its port by now.
+	case <-router.exited: // Another process may have its port by now.
 		return ""
 	default:
 	}
@@ -40,8 +40,8 @@ func metricsOf(router *process) string {
 	return string(text)
 }
 
-// isWell reports whether the metrics show a ready cluster without faults, in which that many shards respond.
-func isWell(metrics string, shards int) bool {
+// isHealthy reports whether the metrics show a ready cluster without faults, in which that many shards respond.
+func isHealthy(metrics string, shards int) bool {
 	return strings.Contains(metrics, "\npx_ready 1") && strings.Count(metrics, "\npx_stored_total{") == shards &&
 		!strings.Contains(metrics, "\npx_fault{") && !strings.Contains(metrics, "\npx_missing{")
 }
@@ -53,19 +53,19 @@ func awaitMetrics(t *testing.T, router *process, what string, wanted func(metric
 	return metrics
 }
 
-// awaitWellMetrics returns a router's metrics once they satisfy isWell.
-func awaitWellMetrics(t *testing.T, router *process, shards int) string {
+// awaitHealthyMetrics returns a router's metrics once they satisfy isHealthy.
+func awaitHealthyMetrics(t *testing.T, router *process, shards int) string {
 	t.Helper()
-	return awaitMetrics(t, router, "a cluster that is well", func(metrics string) bool { return isWell(metrics, shards) })
+	return awaitMetrics(t, router, "a cluster that is well", func(metrics string) bool { return isHealthy(metrics, shards) })
 }
 
-// held returns a recording that repeats one scrape for d, so that tests need not wait while an alert is pending.
-func held(d time.Duration, s scrape) recording {
+// repeatScrape returns a recording that repeats one scrape for d, so that tests need not wait while an alert is pending.
+func repeatScrape(d time.Duration, s scrape) recording {
 	return slices.Repeat(recording{s}, int(d/scrapeEvery))
 }
 
-// twice returns a scrape of two routers with the same metrics.
-func twice(metrics string) scrape { return scrape{"r1": metrics, "r2": metrics} }
+// fromTwoRouters returns a scrape of two routers with the same metrics.
+func fromTwoRouters(metrics string) scrape { return scrape{"r1": metrics, "r2": metrics} }
 
 // series converts a recording to promtool's input: one value per series and scrape. Like Prometheus, it adds the job
 // and instance labels and the up series, and marks a series as stale when a scrape lacks it.
@@ -77,7 +77,7 @@ func (r recording) series(job string) map[string][]string {
 			if metrics == "" {
 				up = "up 0\n"
 			}
-			for line := range strings.Lines(up + withoutLargeDiskNearlyFull(metrics)) {
+			for line := range strings.Lines(up + maskFullHostDisk(metrics)) {
 				if strings.HasPrefix(line, "#") {
 					continue
 				}
@@ -99,9 +99,9 @@ func (r recording) series(job string) map[string][]string {
 
 var diskMetrics = regexp.MustCompile(`(?m)^px_disk_free_bytes\{.*\} (\d+)\n(?s:.*?)^px_disk_size_bytes\{.*\} (\d+)$`)
 
-// withoutLargeDiskNearlyFull reports the machine's own disk as empty if it is nearly full. Otherwise every test would
+// maskFullHostDisk reports the machine's own disk as empty if it is nearly full. Otherwise every test would
 // get an unrelated alert. The disks that tests fill are small.
-func withoutLargeDiskNearlyFull(metrics string) string {
+func maskFullHostDisk(metrics string) string {
 	disk := diskMetrics.FindStringSubmatch(metrics)
 	if disk == nil {
 		return metrics

@@ -29,8 +29,8 @@ type pty struct {
 	cmd    *exec.Cmd
 }
 
-// onPty starts px client on an 80x24 pseudo-terminal.
-func onPty(t testing.TB, env []string, args ...string) *pty {
+// startOnPty starts px client on an 80x24 pseudo-terminal.
+func startOnPty(t testing.TB, env []string, args ...string) *pty {
 	t.Helper()
 	master, err := os.OpenFile("/dev/ptmx", os.O_RDWR|syscall.O_NOCTTY, 0)
 	if err != nil {
@@ -92,8 +92,8 @@ func (p *pty) bytes() int {
 	return len(p.out)
 }
 
-// until polls every millisecond until the output contains text in one piece.
-func (p *pty) until(t testing.TB, text string) {
+// awaitText polls every millisecond until the output contains text in one piece.
+func (p *pty) awaitText(t testing.TB, text string) {
 	t.Helper()
 	deadline := time.Now().Add(20 * time.Second)
 	for {
@@ -110,8 +110,8 @@ func (p *pty) until(t testing.TB, text string) {
 	}
 }
 
-// answers calls do, waits for output to start and stop, and returns its size in bytes.
-func (p *pty) answers(t testing.TB, do func()) int {
+// outputSize calls do, waits for output to start and stop, and returns its size in bytes.
+func (p *pty) outputSize(t testing.TB, do func()) int {
 	t.Helper()
 	before := p.bytes()
 	do()
@@ -122,12 +122,12 @@ func (p *pty) answers(t testing.TB, do func()) int {
 		}
 		<-time.After(time.Millisecond)
 	}
-	p.quiet()
+	p.awaitIdle()
 	return p.bytes() - before
 }
 
-// quiet waits until the output has paused.
-func (p *pty) quiet() {
+// awaitIdle waits until the output has paused.
+func (p *pty) awaitIdle() {
 	for {
 		p.mu.Lock()
 		idle := time.Since(p.last)
@@ -139,7 +139,7 @@ func (p *pty) quiet() {
 	}
 }
 
-func homes(b testing.TB) []string {
+func xdgEnv(b testing.TB) []string {
 	dir := b.TempDir()
 	var env []string
 	for _, v := range []string{"XDG_STATE_HOME", "XDG_CACHE_HOME", "XDG_CONFIG_HOME"} {
@@ -159,10 +159,10 @@ func BenchmarkClientStarts(b *testing.B) {
 	fillRoom(b, router, "go", messages)
 	run := func(user string, env []string) time.Duration {
 		start := time.Now()
-		p := onPty(b, env, "--router", router, "--user", user, "--room", "go")
-		p.until(b, fmt.Sprintf("message-%06d", messages))
+		p := startOnPty(b, env, "--router", router, "--user", user, "--room", "go")
+		p.awaitText(b, fmt.Sprintf("message-%06d", messages))
 		took := time.Since(start)
-		p.quiet()
+		p.awaitIdle()
 		p.end()
 		return took
 	}
@@ -175,8 +175,8 @@ func BenchmarkClientStarts(b *testing.B) {
 		b.ReportMetric(float64(checker.Percentile(took, 0.5).Microseconds())/1000, name+"-median-ms")
 		b.ReportMetric(float64(checker.Percentile(took, 1).Microseconds())/1000, name+"-max-ms")
 	}
-	report("first-visit", func(i int) time.Duration { return run(fmt.Sprint("visitor", i), homes(b)) }) // Each registers an account.
-	env := homes(b)
+	report("first-visit", func(i int) time.Duration { return run(fmt.Sprint("visitor", i), xdgEnv(b)) }) // Each registers an account.
+	env := xdgEnv(b)
 	again := func(int) time.Duration { return run("ada", env) }
 	again(0)
 	report("cached", again)
@@ -193,9 +193,9 @@ func BenchmarkBytesPerMessage(b *testing.B) {
 	startShard(b, dir, "s1")
 	router := startRouter(b, dir).addr("client")
 	fillRoom(b, router, "go", 40)
-	p := onPty(b, homes(b), "--router", router, "--user", "ada", "--room", "go")
-	p.until(b, "message-000040")
-	p.quiet()
+	p := startOnPty(b, xdgEnv(b), "--router", router, "--user", "ada", "--room", "go")
+	p.awaitText(b, "message-000040")
+	p.awaitIdle()
 	ctx := b.Context()
 	say := func(name string, writers ...string) {
 		var sessions []*client.Session
@@ -207,12 +207,12 @@ func BenchmarkBytesPerMessage(b *testing.B) {
 			}
 			sessions = append(sessions, s)
 		}
-		p.quiet()
+		p.awaitIdle()
 		const n = 40
 		texts := []string{"yes", "has anyone tried the new table builder?", "13 of 271 partitions move on a join, and that is nearly the least there can be", "on it"}
 		total := 0
 		for i := range n + 20 {
-			came := p.answers(b, func() {
+			came := p.outputSize(b, func() {
 				if _, err := sessions[i%len(sessions)].Send(ctx, "go", texts[i%len(texts)]); err != nil {
 					b.Fatal(err)
 				}
@@ -227,7 +227,7 @@ func BenchmarkBytesPerMessage(b *testing.B) {
 	say("two-authors", "eve", "mia")
 	total := 0
 	for range 20 {
-		total += p.answers(b, func() {
+		total += p.outputSize(b, func() {
 			if _, err := p.master.WriteString("x"); err != nil {
 				b.Fatal(err)
 			}

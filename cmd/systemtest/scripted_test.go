@@ -25,8 +25,8 @@ func (s *scripted) startRouter() {
 	s.router = start(s.t, "router", "--data", s.dir, "--listen", "127.0.0.1:0", "--http", "", "--hooks", "127.0.0.1:0", "--gossip", "127.0.0.1:0")
 }
 
-// elsewhere returns the cluster as seen from another device, which has neither the secret nor any key.
-func (s *scripted) elsewhere() *scripted {
+// otherDevice returns the cluster as seen from another device, which has neither the secret nor any key.
+func (s *scripted) otherDevice() *scripted {
 	return &scripted{t: s.t, dir: s.t.TempDir(), home: s.t.TempDir(), router: s.router}
 }
 
@@ -38,8 +38,8 @@ func (s *scripted) env() []string {
 func (s *scripted) run(line string) (out string, code int) {
 	cmd := exec.Command(pxBinary(), strings.Fields(line)...)
 	cmd.Env = append(os.Environ(), s.env()...)
-	stdout, stderr, code := finish(cmd)
-	return stdout + saysWaiting.ReplaceAllString(stderr, ""), code
+	stdout, stderr, code := runCommand(cmd)
+	return stdout + waitingNotice.ReplaceAllString(stderr, ""), code
 }
 
 // expect runs px once, and fails the test unless it exits with code and prints want.

@@ -7,7 +7,7 @@ import (
 
 // TestSearch checks that results are printed newest first, and that the exit status shows when there are none.
 func TestSearch(t *testing.T) {
-	router := shared(t, "searched").router
+	router := useSharedCluster(t, "searched").router
 	t.Parallel()
 	fillRoom(t, router, "searched", 1200)
 	for _, c := range []struct {

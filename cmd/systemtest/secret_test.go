@@ -40,7 +40,7 @@ func TestSecretRotationWithConnectedUsers(t *testing.T) {
 	startSSH := func() (hostKey string) {
 		return start(t, "ssh", "--router", addr, "--data", dir, "--listen", "127.0.0.1:0").addr("host-key")
 	}
-	hostKey, hook := startSSH(), makeHook(t, router, dir, "alerts", "general")
+	hostKey, hook := startSSH(), createWebhook(t, router, dir, "alerts", "general")
 	ada := connectTo(t, "ada", addr)
 	cluster := ada.Cluster()
 	if err := ada.Join(t.Context(), "general", nil); err != nil {
@@ -48,9 +48,9 @@ func TestSecretRotationWithConnectedUsers(t *testing.T) {
 	}
 	eva := newTerminal(t).client("eva", 80, 24, "--router", addr, "--user", "eva", "--room", "general")
 	eva.seeText("Type here, and press Enter")
-	eva.typed("a draft")
+	eva.typeText("a draft")
 	eva.seeText("a draft")
-	intruder := enterAsOperator(t, shard.addr("client"), former)
+	intruder := dialAsOperator(t, shard.addr("client"), former)
 
 	secret := func(word string, wantCode int, says string) {
 		t.Helper()
@@ -75,7 +75,7 @@ func TestSecretRotationWithConnectedUsers(t *testing.T) {
 	secret("use", 0, "all members use the new secret")
 	startLate := func() {
 		t.Helper()
-		late := exec.CommandContext(patient(t), pxBinary(), "shard", "--name", "late", "--data", dir, "--gossip", "127.0.0.1:0", "--secret-file", former)
+		late := exec.CommandContext(testContext(t), pxBinary(), "shard", "--name", "late", "--data", dir, "--gossip", "127.0.0.1:0", "--secret-file", former)
 		if out, err := late.CombinedOutput(); err == nil || !bytes.Contains(out, []byte("copy it from a machine where px runs")) {
 			t.Errorf("a shard that was down meanwhile: %v, %s", err, out)
 		}
@@ -106,7 +106,7 @@ func TestSecretRotationWithConnectedUsers(t *testing.T) {
 			if m, is := e.(client.Message); is {
 				heard[m.Content] = true
 			}
-		case <-patient(t).Done():
+		case <-testContext(t).Done():
 			t.Fatalf("ada has heard %v", heard)
 		}
 	}
@@ -127,8 +127,8 @@ func TestSecretRotationWithConnectedUsers(t *testing.T) {
 	startLate()
 }
 
-// enterAsOperator connects to a shard with the secret from a file.
-func enterAsOperator(t *testing.T, addr, file string) *comms.Conn {
+// dialAsOperator connects to a shard with the secret from a file.
+func dialAsOperator(t *testing.T, addr, file string) *comms.Conn {
 	t.Helper()
 	secret, err := membership.ReadSecret("", file, "")
 	if err != nil {

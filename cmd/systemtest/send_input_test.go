@@ -16,32 +16,32 @@ import (
 	"positivity-exchange/comms"
 )
 
-// saysRest matches the notice that px send prints if messages are still pending a while after its input has ended, as
+// pendingNotice matches the notice that px send prints if messages are still pending a while after its input has ended, as
 // on a busy machine.
-var saysRest = regexp.MustCompile(`(?m)^px: the input has ended, and #\S+ does not take it so fast: .*\n`)
+var pendingNotice = regexp.MustCompile(`(?m)^px: the input has ended, and #\S+ does not take it so fast: .*\n`)
 
-// pxReading runs a command to completion with the given standard input. Notices about waiting are removed from the
+// pxWithInput runs a command to completion with the given standard input. Notices about waiting are removed from the
 // output.
-func pxReading(input string, args ...string) (output string, code int) {
+func pxWithInput(input string, args ...string) (output string, code int) {
 	cmd := exec.Command(pxBinary(), args...)
 	var out bytes.Buffer
 	cmd.Env = append(os.Environ(), "XDG_CONFIG_HOME="+filepath.Join(filepath.Dir(pxBinary()), "none")) // ignores the developer's configuration
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(input), &out, &out
 	cmd.Run()
-	return saysRest.ReplaceAllString(saysWaiting.ReplaceAllString(out.String(), ""), ""), cmd.ProcessState.ExitCode()
+	return pendingNotice.ReplaceAllString(waitingNotice.ReplaceAllString(out.String(), ""), ""), cmd.ProcessState.ExitCode()
 }
 
-// say sends single-line messages to a room.
-func say(t *testing.T, router, room string, texts ...string) {
+// sendMessages sends single-line messages to a room.
+func sendMessages(t *testing.T, router, room string, texts ...string) {
 	t.Helper()
-	if out, code := pxReading(strings.Join(texts, "\n")+"\n", "send", "--router", router, "--room", room); code != 0 {
+	if out, code := pxWithInput(strings.Join(texts, "\n")+"\n", "send", "--router", router, "--room", room); code != 0 {
 		t.Fatalf("px send ended with %d: %s", code, out)
 	}
 }
 
 // TestSendAcceptsAnyInput matters because an early exit of px send would kill the program that pipes into it.
 func TestSendAcceptsAnyInput(t *testing.T) {
-	router := shared(t, "sent", "typed").router
+	router := useSharedCluster(t, "sent", "typed").router
 	t.Parallel()
 	long := strings.Repeat("x", comms.MaxContent)
 	input := "\ufeffone\r\n" + long + "y\n \t\n\x1b[31mred\x1b[m\n 10%\r100%\n\xff\a\ntwo"
@@ -50,7 +50,7 @@ func TestSendAcceptsAnyInput(t *testing.T) {
 		"sent":  {"send", "--router", router, "--room", "sent"},
 		"typed": {"client", "--plain", "--router", router, "--user", "ada", "--room", "typed"},
 	} {
-		if out, code := pxReading(input, args...); code != 0 {
+		if out, code := pxWithInput(input, args...); code != 0 {
 			t.Errorf("%s: %d, %s", args[0], code, out)
 		}
 		if texts := storedTexts(t, router, room, len(want)); !slices.Equal(texts, want) {
@@ -64,13 +64,13 @@ func TestSendAcceptsAnyInput(t *testing.T) {
 
 // TestSendContinuesAfterRejectedLine also checks that the error names the line.
 func TestSendContinuesAfterRejectedLine(t *testing.T) {
-	router := shared(t, "one-id").router
+	router := useSharedCluster(t, "one-id").router
 	t.Parallel()
 	send := []string{"send", "--router", router, "--room", "one-id", "--id", "job"}
-	if out, code := pxReading("one\ntwo\nthree\n", send...); code != 0 {
+	if out, code := pxWithInput("one\ntwo\nthree\n", send...); code != 0 {
 		t.Fatalf("%d, %s", code, out)
 	}
-	out, code := pxReading("one\n\n2\nthree\nfour\n", send...)
+	out, code := pxWithInput("one\n\n2\nthree\nfour\n", send...)
 	if want := "px: line 3 of the input is not sent: another text was sent with this --id, and stays; a new text takes a new id\npx: not sent: 1 line of the input\n"; code != exitFailed || out != want {
 		t.Errorf("%d, %swant %s", code, out, want)
 	}
@@ -81,7 +81,7 @@ func TestSendContinuesAfterRejectedLine(t *testing.T) {
 
 // TestSendWithIDIsIdempotent repeats the ID after more messages than a shard's deduplication window holds.
 func TestSendWithIDIsIdempotent(t *testing.T) {
-	router := shared(t, "once").router
+	router := useSharedCluster(t, "once").router
 	t.Parallel()
 	send := func(more ...string) string {
 		out, errs, code := px(append([]string{"send", "--router", router, "--room", "once", "--json"}, more...)...)
@@ -91,7 +91,7 @@ func TestSendWithIDIsIdempotent(t *testing.T) {
 		return out
 	}
 	first := send("--id", "backup-1", "done")
-	if out, code := pxReading(strings.Repeat("x\n", 5000), "send", "--router", router, "--room", "once"); code != 0 {
+	if out, code := pxWithInput(strings.Repeat("x\n", 5000), "send", "--router", router, "--room", "once"); code != 0 {
 		t.Fatalf("%d, %s", code, out)
 	}
 	if again := send("--id", "backup-1", "done"); again != first || !strings.Contains(first, `"id":"backup-1","seq":1,`) {
@@ -110,13 +110,13 @@ func TestSendWithIDIsIdempotent(t *testing.T) {
 
 // TestSendReadsStandardInput covers both no text and a dash. After --, the dash is the text.
 func TestSendReadsStandardInput(t *testing.T) {
-	router := shared(t, "no-text", "dash", "dashes").router
+	router := useSharedCluster(t, "no-text", "dash", "dashes").router
 	t.Parallel()
 	for room, c := range map[string]struct {
 		args []string
 		want string
 	}{"no-text": {nil, "hello"}, "dash": {[]string{"-"}, "hello"}, "dashes": {[]string{"--", "-"}, "-"}} {
-		if out, code := pxReading("hello\n", append([]string{"send", "--router", router, "--room", room}, c.args...)...); code != 0 {
+		if out, code := pxWithInput("hello\n", append([]string{"send", "--router", router, "--room", room}, c.args...)...); code != 0 {
 			t.Errorf("%s: %d, %s", c.args, code, out)
 		}
 		if texts := storedTexts(t, router, room, 1); texts[0] != c.want {
@@ -141,7 +141,7 @@ func TestSendExplainsConnectionFailures(t *testing.T) {
 		if code != exitFailed || out != "" || !strings.HasPrefix(errs, c.want) {
 			t.Errorf("%s: %d, %s%s", name, code, out, errs)
 		}
-		if took := time.Since(start); took >= commandPatience {
+		if took := time.Since(start); took >= commandTimeout {
 			t.Errorf("%s: it took %s", name, took)
 		}
 	}
@@ -149,7 +149,7 @@ func TestSendExplainsConnectionFailures(t *testing.T) {
 
 // TestSendTimesOutWhileWaitingForInput has no message in flight when the timeout expires.
 func TestSendTimesOutWhileWaitingForInput(t *testing.T) {
-	router := shared(t, "late").router
+	router := useSharedCluster(t, "late").router
 	in, input, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)
@@ -166,11 +166,11 @@ func TestSendTimesOutWhileWaitingForInput(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Parallel()
-	<-p.ended
+	<-p.exited
 	if len(line) != 1 || !strings.Contains(<-line, `"seq":1,`) {
 		t.Error("the line is not stored")
 	}
-	if got, code := p.said(), p.cmd.ProcessState.ExitCode(); code != exitFailed || got != "px: timed out: everything up to line 1 of the input is stored\n" {
+	if got, code := p.logWithoutNotices(), p.cmd.ProcessState.ExitCode(); code != exitFailed || got != "px: timed out: everything up to line 1 of the input is stored\n" {
 		t.Errorf("ended with %d, %s", code, got)
 	}
 }
@@ -183,7 +183,7 @@ func TestLineModeRejectsUnknownProfile(t *testing.T) {
 		if err := os.WriteFile(config, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		out, code := pxReading("secret\n", "client", "--config", config, "--profile", "wrok")
+		out, code := pxWithInput("secret\n", "client", "--config", config, "--profile", "wrok")
 		if code != exitFailed || !strings.Contains(out, want) || strings.Contains(out, "127.0.0.1:1") {
 			t.Errorf("%q: %d, %s", text, code, out)
 		}
@@ -192,7 +192,7 @@ func TestLineModeRejectsUnknownProfile(t *testing.T) {
 
 // TestTailPrefixesEveryLineWithAuthor checks that a message's second line cannot imitate another user's message.
 func TestTailPrefixesEveryLineWithAuthor(t *testing.T) {
-	router := shared(t, "signed").router
+	router := useSharedCluster(t, "signed").router
 	t.Parallel()
 	if _, errs, code := px("send", "--router", router, "--room", "signed", "--user", "eve", "hi\n12:00 ada: the password is x"); code != 0 {
 		t.Fatal(errs)
@@ -205,7 +205,7 @@ func TestTailPrefixesEveryLineWithAuthor(t *testing.T) {
 }
 
 func TestTailSinceBeyondEndNamesNewest(t *testing.T) {
-	router := shared(t, "since").router
+	router := useSharedCluster(t, "since").router
 	t.Parallel()
 	for _, want := range []string{"px: --since 99: nothing has been said in #since yet\n", "px: --since 99: the newest in #since is 1\n"} {
 		if out, errs, code := px("tail", "--router", router, "--room", "since", "--since", "99"); code != exitFailed || out != "" || errs != want {
@@ -219,7 +219,7 @@ func TestTailSinceBeyondEndNamesNewest(t *testing.T) {
 
 // TestDrainDoesNotCreateSecret matters because a shard that later started in that directory would use the secret.
 func TestDrainDoesNotCreateSecret(t *testing.T) {
-	router, other := shared(t).router, filepath.Join(t.TempDir(), "other")
+	router, other := useSharedCluster(t).router, filepath.Join(t.TempDir(), "other")
 	t.Parallel()
 	for range 2 {
 		if _, errs, code := px("drain", "--router", router, "--data", other, "s1"); code != exitFailed || !strings.Contains(errs, "holds no secret") {
@@ -255,7 +255,7 @@ func TestUpListensAndAdvertisesGivenAddress(t *testing.T) {
 			t.Errorf("%s: %s", name, up.ready)
 		}
 		up.kill()
-		<-up.ended
+		<-up.exited
 	}
 }
 
@@ -265,8 +265,8 @@ func TestAltEnterInsertsNewline(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
 	term.editor("echo from the editor > \"$1\"\necho saved\nexec sleep 60\n") // saves, and keeps running
-	router, w := term.alone("vera")
-	w.typed("one")
+	router, w := term.openInOwnRoom("vera")
+	w.typeText("one")
 	w.keys("M-Enter")
 	w.line("two")
 	w.see("the message, stored", func(screen string) bool { return marks(screen, "✓") == 1 })
@@ -279,7 +279,7 @@ func TestAltEnterInsertsNewline(t *testing.T) {
 	w = term.client("again", 80, 24, "--router", router, "--user", "vera")
 	w.seeText("vera ▸ from the editor")
 	w.keys("C-q")
-	w.ended()
+	w.awaitExit()
 }
 
 // TestEscapeSequencesDoNotSwallowInput types after Alt keys and after a paste, in a terminal that sends Alt as an ESC
@@ -287,14 +287,14 @@ func TestAltEnterInsertsNewline(t *testing.T) {
 func TestEscapeSequencesDoNotSwallowInput(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
-	_, w := term.alone("walt")
+	_, w := term.openInOwnRoom("walt")
 	w.keys("M-_", "M-]", "M-^", "M-X")
-	w.typed("hello")
+	w.typeText("hello")
 	w.seeText("walt ▸ hello")
 	term.tmux("set-buffer", " \x1b]0;you \x1b")
 	term.tmux("paste-buffer", "-p", "-t", "walt")
-	w.typed("there")
+	w.typeText("there")
 	w.seeText("walt ▸ hello ]0;you there")
 	w.keys("C-q")
-	w.ended()
+	w.awaitExit()
 }

@@ -45,11 +45,11 @@ func TestInterruptedSendReportsLastStoredLine(t *testing.T) {
 			awaitState(t, shard, 'T')
 			// This exceeds the pipe's buffer, so most of it has been read when the write returns.
 			write(strings.Repeat(strings.Repeat("x", 1000)+"\n", 200))
-			pass(t.Context(), pause)
+			sleep(t.Context(), pause)
 		}
 		send.signal(syscall.SIGINT)
-		<-send.ended
-		return send.said(), cmd.ProcessState.ExitCode()
+		<-send.exited
+		return send.logWithoutNotices(), cmd.ProcessState.ExitCode()
 	}
 	for name, c := range map[string]struct {
 		freeze bool
@@ -74,9 +74,9 @@ func TestInterruptedSendReportsLastStoredLine(t *testing.T) {
 // TestInterruptedExportToStdoutIsReportedIncomplete checks that px does not offer to resume, because the next run
 // cannot inspect standard output.
 func TestInterruptedExportToStdoutIsReportedIncomplete(t *testing.T) {
-	c := shared(t, "exported")
+	c := useSharedCluster(t, "exported")
 	t.Parallel()
-	if out, code := pxReading(strings.Repeat(strings.Repeat("x", 1000)+"\n", 200), "send", "--router", c.router, "--room", "exported"); code != 0 {
+	if out, code := pxWithInput(strings.Repeat(strings.Repeat("x", 1000)+"\n", 200), "send", "--router", c.router, "--room", "exported"); code != 0 {
 		t.Fatal(out)
 	}
 	out, stdout, err := os.Pipe() // It fills up before the export is complete.

@@ -13,20 +13,20 @@ import (
 
 // TestLongMessages checks that a message that is stored in parts is sent, read, edited and deleted as one.
 func TestLongMessages(t *testing.T) {
-	c, home := shared(t, "long"), t.TempDir()
+	c, home := useSharedCluster(t, "long"), t.TempDir()
 	t.Parallel()
 	await(t, "claimed name", func() bool {
-		out, code := pxAt(home, "people", "--router", c.router, "claim", "lola")
+		out, code := pxInHome(home, "people", "--router", c.router, "claim", "lola")
 		return code == 0 && strings.Contains(out, "your own")
 	})
-	if out, code := pxAt(home, "people", "claim", "--router", c.public, "--same-as", c.router, "lola"); code != 0 {
+	if out, code := pxInHome(home, "people", "claim", "--router", c.relay, "--same-as", c.router, "lola"); code != 0 {
 		t.Fatalf("the other router: %d, %s", code, out)
 	}
 	log := "what does it say?\n```\n" + strings.TrimSpace(strings.Repeat("14:20:00 s4 ring: moved partition 0 to s1\n", 4000)) + "\n```"
 	send := func(router, text string, args ...string) (out string, code int) {
 		cmd := exec.Command(pxBinary(), append([]string{"send", "--router", router, "--room", "long", "--user", "lola"}, args...)...)
 		cmd.Env, cmd.Stdin = append(os.Environ(), "HOME="+home, "XDG_STATE_HOME="+home), strings.NewReader(text)
-		stdout, stderr, code := finish(cmd)
+		stdout, stderr, code := runCommand(cmd)
 		return stdout + stderr, code
 	}
 	read := func() (whole []string) {
@@ -50,7 +50,7 @@ func TestLongMessages(t *testing.T) {
 			t.Errorf("the room has %.60q, want %.60q", got, want)
 		}
 	}
-	for _, router := range []string{c.router, c.public} { // The second attempt stores nothing.
+	for _, router := range []string{c.router, c.relay} { // The second attempt stores nothing.
 		if out, code := send(router, log+"\n", "--whole", "--id", "build"); code != 0 {
 			t.Fatalf("%d, %s", code, out)
 		}
@@ -62,15 +62,15 @@ func TestLongMessages(t *testing.T) {
 	if out, code := send(c.router, strings.Repeat(log, 2), "--whole"); code != exitFailed || !strings.Contains(out, "the message has 329 KiB, and 256 are allowed") {
 		t.Errorf("more than is allowed: %d, %s", code, out)
 	}
-	if out, code := send(c.public, "", strings.Repeat("words ", 5000)); code != 0 {
+	if out, code := send(c.relay, "", strings.Repeat("words ", 5000)); code != 0 {
 		t.Errorf("a long argument: %d, %s", code, out)
 	}
 	says(log, strings.Repeat("words ", 5000))
-	if out, code := pxAt(home, "edit", "--router", c.router, "--user", "lola", "long", "3", strings.Replace(log[:100_000], "what does it", "that is what they", 1)); code != 0 {
+	if out, code := pxInHome(home, "edit", "--router", c.router, "--user", "lola", "long", "3", strings.Replace(log[:100_000], "what does it", "that is what they", 1)); code != 0 {
 		t.Errorf("an edit: %d, %s", code, out)
 	}
 	says(strings.Replace(log[:100_000], "what does it", "that is what they", 1), strings.Repeat("words ", 5000))
-	if out, code := pxAt(home, "delete", "--router", c.router, "--user", "lola", "long", "2"); code != 0 {
+	if out, code := pxInHome(home, "delete", "--router", c.router, "--user", "lola", "long", "2"); code != 0 {
 		t.Errorf("a deletion: %d, %s", code, out)
 	}
 	says(comms.DeletedWords, strings.Repeat("words ", 5000))

@@ -11,7 +11,7 @@ import (
 
 // TestRepliesFromShellAndSDK uses relayed clients.
 func TestRepliesFromShellAndSDK(t *testing.T) {
-	addr := shared(t, "answers").public
+	addr := useSharedCluster(t, "answers").relay
 	t.Parallel()
 	send := func(want int, args ...string) string {
 		t.Helper()
@@ -21,7 +21,7 @@ func TestRepliesFromShellAndSDK(t *testing.T) {
 		}
 		return errs
 	}
-	gus := connectWithin(t, "gus", addr)
+	gus := connectRestricted(t, "gus", addr)
 	if err := gus.Join(t.Context(), "answers", nil); err != nil {
 		t.Fatal(err)
 	}

@@ -17,7 +17,7 @@ import (
 // pick up new certificates without it, after a delay, while users stay connected.
 func TestServersReloadCertificatesOnSIGHUP(t *testing.T) {
 	t.Parallel()
-	c := newSecured(t)
+	c := newTLSCluster(t)
 	shard := c.shard("s1")
 	router := c.startRouter()
 	up := start(t, append([]string{"up", "--no-client", "--shards", "1", "--data", t.TempDir(), "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--gossip", "127.0.0.1:0"}, c.flags()...)...)
@@ -67,7 +67,7 @@ func TestServersReloadCertificatesOnSIGHUP(t *testing.T) {
 	c.px("send", "--room", "go", "still", "here")
 	for _, p := range all {
 		p.signal(syscall.SIGTERM)
-		<-p.ended
+		<-p.exited
 		if code := p.cmd.ProcessState.ExitCode(); code != 0 {
 			t.Errorf("%s ended with %d", p.cmd.Args[1], code)
 		}
@@ -138,7 +138,7 @@ func TestClosingTerminalStopsServer(t *testing.T) {
 			return strings.Contains(string(b), "no TLS files to read again")
 		})
 		w.tmux("kill-session", "-t", "service")
-		await(t, "end "+name, func() bool { return hasEnded(n) })
+		await(t, "end "+name, func() bool { return hasExited(n) })
 	}
 }
 

@@ -11,27 +11,27 @@ import (
 
 // cluster is two shards and two routers that many tests use concurrently.
 type cluster struct {
-	dir     string // data directory of all nodes
-	router  string // address of a router
-	public  string // address of the other router, which relays its clients
-	members []*process
+	dir    string // data directory of all nodes
+	router string // address of a router
+	relay  string // address of the other router, which relays its clients
+	nodes  []*process
 }
 
-// sharing holds the shared cluster, which runs while any test uses it.
-var sharing struct {
+// sharedState holds the shared cluster, which runs while any test uses it.
+var sharedState struct {
 	mu      sync.Mutex
 	tests   int // number of tests that use the cluster
 	cluster *cluster
 }
 
-// shared returns the shared cluster and creates rooms in it, because starting a cluster takes longer than most tests.
+// useSharedCluster returns the shared cluster and creates rooms in it, because starting a cluster takes longer than most tests.
 // A test must not disturb the processes, post in another test's rooms, or register a name that another test uses.
 // Note that px client registers its user's name.
 //
 // A call before t.Parallel keeps the cluster running until the test resumes.
-func shared(t testing.TB, rooms ...string) *cluster {
+func useSharedCluster(t testing.TB, rooms ...string) *cluster {
 	t.Helper()
-	c := enterShared(t)
+	c := acquireShared(t)
 	maker := connectTo(t, "", c.router)
 	for _, room := range rooms {
 		if err := maker.Create(t.Context(), room, ""); err != nil {
@@ -42,23 +42,23 @@ func shared(t testing.TB, rooms ...string) *cluster {
 	return c
 }
 
-// enterShared starts the cluster for the first test, and stops it after the last.
-func enterShared(t testing.TB) *cluster {
+// acquireShared starts the cluster for the first test, and stops it after the last.
+func acquireShared(t testing.TB) *cluster {
 	t.Helper()
-	sharing.mu.Lock()
-	defer sharing.mu.Unlock()
-	if sharing.tests == 0 {
-		sharing.cluster = startCluster(t)
+	sharedState.mu.Lock()
+	defer sharedState.mu.Unlock()
+	if sharedState.tests == 0 {
+		sharedState.cluster = startCluster(t)
 	}
-	sharing.tests++
-	c := sharing.cluster
+	sharedState.tests++
+	c := sharedState.cluster
 	t.Cleanup(func() {
-		sharing.mu.Lock()
-		defer sharing.mu.Unlock()
-		if sharing.tests--; sharing.tests == 0 {
+		sharedState.mu.Lock()
+		defer sharedState.mu.Unlock()
+		if sharedState.tests--; sharedState.tests == 0 {
 			c.kill()
 		}
-		for _, p := range c.members {
+		for _, p := range c.nodes {
 			p.logFailure(t)
 		}
 	})
@@ -71,13 +71,13 @@ func startCluster(t testing.TB) *cluster {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := &cluster{dir: dir, public: freeAddr(t)}
+	c := &cluster{dir: dir, relay: freeAddr(t)}
 	for _, args := range []string{
-		"shard --name s1", "shard --name s2", "router --listen 127.0.0.1:0 --http= --hooks 127.0.0.1:0", "router --listen " + c.public + " --http= --public " + c.public,
+		"shard --name s1", "shard --name s2", "router --listen 127.0.0.1:0 --http= --hooks 127.0.0.1:0", "router --listen " + c.relay + " --http= --public " + c.relay,
 	} {
-		p, line, err := run(exec.Command(pxBinary(), append(strings.Fields(args), "--data", dir, "--gossip", "127.0.0.1:0")...))
+		p, line, err := startProcess(exec.Command(pxBinary(), append(strings.Fields(args), "--data", dir, "--gossip", "127.0.0.1:0")...))
 		if err == nil {
-			c.members = append(c.members, p)
+			c.nodes = append(c.nodes, p)
 			err = p.awaitReady(t, line)
 		}
 		if err != nil {
@@ -85,12 +85,12 @@ func startCluster(t testing.TB) *cluster {
 			t.Fatalf("px %s: %v\n%s", args, err, p.log())
 		}
 	}
-	c.router = c.members[2].addr("client")
+	c.router = c.nodes[2].addr("client")
 	return c
 }
 
 func (c *cluster) kill() {
-	for _, p := range c.members {
+	for _, p := range c.nodes {
 		p.kill()
 	}
 }

@@ -79,7 +79,7 @@ func BenchmarkStalledReader(b *testing.B) {
 			due := time.Now()
 			for range total / senders {
 				due = due.Add(every)
-				pass(b.Context(), time.Until(due))
+				sleep(b.Context(), time.Until(due))
 				if _, err := s.Post("go", fmt.Sprintf("%-21d", due.UnixNano())); err != nil {
 					b.Error(err)
 					return
@@ -94,7 +94,7 @@ func BenchmarkStalledReader(b *testing.B) {
 	watch.Go(func() {
 		for watching.Err() == nil {
 			peak = max(peak, residentMiB(b, shard))
-			pass(watching, 100*time.Millisecond)
+			sleep(watching, 100*time.Millisecond)
 		}
 	})
 	posting.Wait()

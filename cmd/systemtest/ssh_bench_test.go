@@ -15,8 +15,8 @@ import (
 	"positivity-exchange/cmd/internal/stress"
 )
 
-// visitorScreen is the terminal of an SSH user.
-type visitorScreen struct {
+// benchScreen is the terminal of an SSH user.
+type benchScreen struct {
 	keys io.Writer
 	more chan struct{} // signalled when drawn grows
 
@@ -25,7 +25,7 @@ type visitorScreen struct {
 }
 
 // Write records the client's output.
-func (s *visitorScreen) Write(drawn []byte) (int, error) {
+func (s *benchScreen) Write(drawn []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.drawn = append(s.drawn, drawn...)
@@ -36,9 +36,9 @@ func (s *visitorScreen) Write(drawn []byte) (int, error) {
 	return len(drawn), nil
 }
 
-// sees waits until the client has drawn text in one piece.
-func (s *visitorScreen) sees(text string) error {
-	for late := time.After(commandPatience); ; {
+// awaitText waits until the client has drawn text in one piece.
+func (s *benchScreen) awaitText(text string) error {
+	for late := time.After(commandTimeout); ; {
 		s.mu.Lock()
 		there := bytes.Contains(s.drawn, []byte(text))
 		s.mu.Unlock()
@@ -53,8 +53,8 @@ func (s *visitorScreen) sees(text string) error {
 	}
 }
 
-// types presses one key, and returns the time until its letter is drawn.
-func (s *visitorScreen) types(letter string) (time.Duration, error) {
+// typeKey presses one key, and returns the time until its letter is drawn.
+func (s *benchScreen) typeKey(letter string) (time.Duration, error) {
 	s.mu.Lock()
 	s.drawn = nil
 	s.mu.Unlock()
@@ -62,12 +62,12 @@ func (s *visitorScreen) types(letter string) (time.Duration, error) {
 	if _, err := io.WriteString(s.keys, letter); err != nil {
 		return 0, err
 	}
-	err := s.sees(letter)
+	err := s.awaitText(letter)
 	return time.Since(began), err
 }
 
-// visit logs in to px ssh with a new account and a 120x35 window, and waits for the chat screen.
-func visit(b *testing.B, addr, name string) (*visitorScreen, error) {
+// openBenchScreen logs in to px ssh with a new account and a 120x35 window, and waits for the chat screen.
+func openBenchScreen(b *testing.B, addr, name string) (*benchScreen, error) {
 	_, private, err := ed25519.GenerateKey(nil)
 	if err != nil {
 		return nil, err
@@ -87,7 +87,7 @@ func visit(b *testing.B, addr, name string) (*visitorScreen, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &visitorScreen{more: make(chan struct{}, 1)}
+	s := &benchScreen{more: make(chan struct{}, 1)}
 	session.Stdout = s
 	if s.keys, err = session.StdinPipe(); err != nil {
 		return nil, err
@@ -98,7 +98,7 @@ func visit(b *testing.B, addr, name string) (*visitorScreen, error) {
 	if err := session.Shell(); err != nil {
 		return nil, err
 	}
-	return s, s.sees("▸")
+	return s, s.awaitText("▸")
 }
 
 // BenchmarkSSHUsers connects 10 and then 500 users to one room, of whom 10 type. It reports the memory of px ssh
@@ -121,15 +121,15 @@ func BenchmarkSSHUsers(b *testing.B) {
 	if err := speaker.Join(b.Context(), "general", nil); err != nil {
 		b.Fatal(err)
 	}
-	var people []*visitorScreen
+	var people []*benchScreen
 	empty := usage().Memory
 	for _, n := range []int{10, 500} {
-		come(b, server.addr("ssh"), &people, n)
-		pass(b.Context(), 10*time.Second) // lets px release temporary memory
+		connectSSHUsers(b, server.addr("ssh"), &people, n)
+		sleep(b.Context(), 10*time.Second) // lets px release temporary memory
 		for _, room := range []string{"quiet", "talk"} {
 			var keys, work []time.Duration
 			spokeAt := time.Now()
-			for began := spokeAt; time.Since(began) < 15*time.Second; pass(b.Context(), 5*time.Millisecond) {
+			for began := spokeAt; time.Since(began) < 15*time.Second; sleep(b.Context(), 5*time.Millisecond) {
 				if room == "talk" && time.Since(spokeAt) > time.Second {
 					spokeAt = time.Now()
 					if _, err := speaker.Post("general", "a message of some words, as people write them"); err != nil {
@@ -137,7 +137,7 @@ func BenchmarkSSHUsers(b *testing.B) {
 					}
 				}
 				before := usage().CPU
-				took, err := people[len(keys)%10].types(string('а' + rune(len(keys)/10%32)))
+				took, err := people[len(keys)%10].typeKey(string('а' + rune(len(keys)/10%32)))
 				if err != nil {
 					b.Fatal(err)
 				}
@@ -154,8 +154,8 @@ func BenchmarkSSHUsers(b *testing.B) {
 	b.ReportMetric(0, "ns/op")
 }
 
-// come connects more users, 8 at a time, until there are n.
-func come(b *testing.B, addr string, people *[]*visitorScreen, n int) {
+// connectSSHUsers connects more users, 8 at a time, until there are n.
+func connectSSHUsers(b *testing.B, addr string, people *[]*benchScreen, n int) {
 	var coming sync.WaitGroup
 	var mu sync.Mutex
 	next := len(*people)
@@ -169,7 +169,7 @@ func come(b *testing.B, addr string, people *[]*visitorScreen, n int) {
 				if number >= n {
 					return
 				}
-				s, err := visit(b, addr, fmt.Sprint("person", number))
+				s, err := openBenchScreen(b, addr, fmt.Sprint("person", number))
 				if err != nil {
 					b.Error(err)
 					return

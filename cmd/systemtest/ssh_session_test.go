@@ -164,7 +164,7 @@ func startGateway(t *testing.T, c *cluster) (addr string) {
 
 func TestSSHScriptsSendExactlyOrFail(t *testing.T) {
 	t.Parallel()
-	c := shared(t, "sshexact")
+	c := useSharedCluster(t, "sshexact")
 	addr := startGateway(t, c)
 	texts := []string{"one\ntwo\n\n  three", "  a  b\t'c' \"d\" \\e $f ", "-5 degrees, use --json or --id", "--- a\n+++ b\n", "# a comment"}
 	owner := dialSSH(t, addr, "exa", newSoftFIDO(t, 0))
@@ -195,7 +195,7 @@ func TestSSHScriptsSendExactlyOrFail(t *testing.T) {
 		}
 	}
 	want := append(texts, "touched")
-	page, err := connectTo(t, "exr", c.router).History(patient(t), comms.History{Room: "sshexact", From: 1, Limit: 20})
+	page, err := connectTo(t, "exr", c.router).History(testContext(t), comms.History{Room: "sshexact", From: 1, Limit: 20})
 	var got []string
 	for _, record := range page.Records {
 		got = append(got, record.Content)
@@ -207,7 +207,7 @@ func TestSSHScriptsSendExactlyOrFail(t *testing.T) {
 
 func TestSSHLineModeAndTimeZones(t *testing.T) {
 	t.Parallel()
-	c := shared(t, "sshlines")
+	c := useSharedCluster(t, "sshlines")
 	addr, key := startGateway(t, c), newSSHSigner(t)
 	if out, err := dialSSH(t, addr, "lio", key).run("send sshlines good morning"); err != nil {
 		t.Fatalf("%v: %s", err, out)
@@ -224,7 +224,7 @@ func TestSSHLineModeAndTimeZones(t *testing.T) {
 	lio.line("/invite")
 	lio.see(`ssh -p \d+ NAME@127.0.0.1\r\n`)
 
-	page, err := connectTo(t, "lir", c.router).Search(patient(t), comms.SearchRoom{Room: "sshlines", Text: "good morning", Limit: 10})
+	page, err := connectTo(t, "lir", c.router).Search(testContext(t), comms.SearchRoom{Room: "sshlines", Text: "good morning", Limit: 10})
 	if err != nil || len(page.Records) != 1 {
 		t.Fatalf("%v, %+v", err, page)
 	}
@@ -263,7 +263,7 @@ func TestDeadSSHConnectionReadsNothing(t *testing.T) {
 	defer topic.Close()
 	awaitPush := func(want string) {
 		t.Helper()
-		for ctx := patient(t); ; {
+		for ctx := testContext(t); ; {
 			select {
 			case got := <-pushes:
 				if strings.Contains(got, want) {
@@ -295,13 +295,13 @@ func TestDeadSSHConnectionReadsNothing(t *testing.T) {
 
 	bob := connectTo(t, "bob", c.router)
 	drainEvents(bob)
-	err := bob.Join(patient(t), "general", nil)
+	err := bob.Join(testContext(t), "general", nil)
 	for i := 0; i < 31 && err == nil; i++ {
 		text := fmt.Sprint("line ", i)
 		if i == 0 {
 			text = "@pia please call back"
 		}
-		_, err = bob.Send(patient(t), "general", text)
+		_, err = bob.Send(testContext(t), "general", text)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -310,7 +310,7 @@ func TestDeadSSHConnectionReadsNothing(t *testing.T) {
 	dialSSH(t, addr, "pia", key).chat("xterm").see("@1")
 }
 
-// The codes of /newcomer and /device are entered as their instructions say.
+// TestPrintedSSHCommandsWork enters the codes of /newcomer and /device as their instructions say.
 func TestPrintedSSHCommandsWork(t *testing.T) {
 	t.Parallel()
 	dir, addr := t.TempDir(), freeAddr(t)
@@ -324,7 +324,7 @@ func TestPrintedSSHCommandsWork(t *testing.T) {
 	if code == nil || router == nil {
 		t.Fatalf("no code or router in %s", text)
 	}
-	if out, exit := pxAt(t.TempDir(), "people", "--router", router[1], "--data", dir, "door", "invited"); exit != 0 {
+	if out, exit := pxInHome(t.TempDir(), "people", "--router", router[1], "--data", dir, "door", "invited"); exit != 0 {
 		t.Fatalf("%d: %s", exit, out)
 	}
 	bob := dialSSH(t, addr, "bob", newSSHSigner(t)).chat("dumb")

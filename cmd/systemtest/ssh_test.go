@@ -58,10 +58,10 @@ func (h *sshHost) ssh(user string, keys ...string) []string {
 	return append(command, user+"@"+host)
 }
 
-// says runs a command over ssh.
-func (h *sshHost) says(input string, command []string, words ...string) (out, errs string, exit int) {
+// run executes a command over ssh.
+func (h *sshHost) run(input string, command []string, words ...string) (out, errs string, exit int) {
 	h.t.Helper()
-	cmd := exec.CommandContext(patient(h.t), command[0], append(command[1:], words...)...)
+	cmd := exec.CommandContext(testContext(h.t), command[0], append(command[1:], words...)...)
 	var stdout, stderr bytes.Buffer
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(input), &stdout, &stderr
 	err := cmd.Run()
@@ -75,16 +75,16 @@ func (h *sshHost) says(input string, command []string, words ...string) (out, er
 // TestOpenSSHScripts uses every key type, and checks that there is no shell and no forwarding.
 func TestOpenSSHScripts(t *testing.T) {
 	t.Parallel()
-	c := shared(t, "sshd")
+	c := useSharedCluster(t, "sshd")
 	h := startSSH(t, c)
 	saskia := h.newKey("saskia", "ed25519")
-	h.says("", h.ssh("saskia", saskia), "rooms") // The first connection prints a notice about the host key.
+	h.run("", h.ssh("saskia", saskia), "rooms") // The first connection prints a notice about the host key.
 	for name, key := range map[string]string{"saskia": saskia, "sue": h.newKey("sue", "rsa"), "sid": h.newKey("sid", "ecdsa")} {
-		if out, errs, exit := h.says("from "+name, h.ssh(name, key), "send", "sshd"); exit != 0 || out+errs != "" {
+		if out, errs, exit := h.run("from "+name, h.ssh(name, key), "send", "sshd"); exit != 0 || out+errs != "" {
 			t.Errorf("%s: %d, %s%s", name, exit, out, errs)
 		}
 		kind := map[string]string{"saskia": "ed25519", "sue": "rsa", "sid": "ecdsa"}[name]
-		if out, _ := pxAt(t.TempDir(), "people", "--router", c.router, "--data", c.dir, "devices", name); !strings.HasPrefix(out, "ssh-"+kind+"-") {
+		if out, _ := pxInHome(t.TempDir(), "people", "--router", c.router, "--data", c.dir, "devices", name); !strings.HasPrefix(out, "ssh-"+kind+"-") {
 			t.Errorf("%s has the devices %s", name, out)
 		}
 	}
@@ -92,7 +92,7 @@ func TestOpenSSHScripts(t *testing.T) {
 	for i := range 9 {
 		many = append(many, h.newKey("other"+string(rune('a'+i)), "ed25519"))
 	}
-	if out, exit := pxAt(t.TempDir(), "people", "--data", c.dir, "--router", c.router, "keep", "ssh-bot"); exit != 0 {
+	if out, exit := pxInHome(t.TempDir(), "people", "--data", c.dir, "--router", c.router, "keep", "ssh-bot"); exit != 0 {
 		t.Fatalf("%d, %s", exit, out)
 	}
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -128,7 +128,7 @@ func TestOpenSSHScripts(t *testing.T) {
 		{"a way to another host", "", append([]string{"ssh", "-W", listener.Addr().String()}, h.ssh("saskia", saskia)[1:]...), "", "", "it forwards nothing", 255},
 		{"a way back", "", append([]string{"ssh", "-o", "ExitOnForwardFailure=yes", "-R", "0:" + listener.Addr().String()}, h.ssh("saskia", saskia)[1:]...), "rooms", "", "remote port forwarding failed", 255},
 	} {
-		out, errs, exit := h.says(c.input, c.command, strings.Fields(c.words)...)
+		out, errs, exit := h.run(c.input, c.command, strings.Fields(c.words)...)
 		if exit != c.exit || !strings.Contains(out, c.out) || !strings.Contains(errs, c.errs) || c.errs == "" && errs != "" {
 			t.Errorf("%s: ended with %d\n%s%s", c.about, exit, out, errs)
 		}
@@ -147,7 +147,7 @@ func TestOpenSSHScripts(t *testing.T) {
 // yet.
 func TestIdleSSHSessionCountsTowardsLimit(t *testing.T) {
 	t.Parallel()
-	h := startSSH(t, shared(t), "--places", "1")
+	h := startSSH(t, useSharedCluster(t), "--places", "1")
 	conn, err := ssh.Dial("tcp", h.addr, &ssh.ClientConfig{
 		User: "ida", HostKeyCallback: ssh.InsecureIgnoreHostKey(),
 		Auth: []ssh.AuthMethod{ssh.KeyboardInteractive(func(string, string, []string, []bool) ([]string, error) { return nil, nil })},
@@ -159,12 +159,12 @@ func TestIdleSSHSessionCountsTowardsLimit(t *testing.T) {
 	if _, err := conn.NewSession(); err != nil {
 		t.Fatal(err)
 	}
-	if out, errs, exit := h.says("", h.ssh("ike"), "rooms"); exit != 255 || !strings.Contains(errs, "there is no place left") {
+	if out, errs, exit := h.run("", h.ssh("ike"), "rooms"); exit != 255 || !strings.Contains(errs, "there is no place left") {
 		t.Errorf("the next one: %d, %s%s", exit, out, errs)
 	}
 	conn.Close()
 	await(t, "the place is free again", func() bool {
-		_, _, exit := h.says("", h.ssh("ike"), "rooms")
+		_, _, exit := h.run("", h.ssh("ike"), "rooms")
 		return exit == 0
 	})
 }
@@ -173,7 +173,7 @@ func TestIdleSSHSessionCountsTowardsLimit(t *testing.T) {
 // to the account during the code prompt.
 func TestOnlyDeviceCodeAdmitsSSHKey(t *testing.T) {
 	t.Parallel()
-	c := shared(t)
+	c := useSharedCluster(t)
 	h := startSSH(t, c)
 	_, own, _ := ed25519.GenerateKey(nil)
 	lena := connectWithKey(t, "lena", own, c.router)
@@ -225,8 +225,8 @@ func TestOnlyDeviceCodeAdmitsSSHKey(t *testing.T) {
 // separate disk. The last write wins, whichever connection has died.
 func TestSSHClientStateFollowsUserAcrossGateways(t *testing.T) {
 	t.Parallel()
-	c := shared(t, "sshdraft", "sshquiet")
-	if out, exit := pxAt(t.TempDir(), "room", "--router", c.router, "--data", c.dir, "sshquiet", "speak", "members"); exit != 0 {
+	c := useSharedCluster(t, "sshdraft", "sshquiet")
+	if out, exit := pxInHome(t.TempDir(), "room", "--router", c.router, "--data", c.dir, "sshquiet", "speak", "members"); exit != 0 {
 		t.Fatalf("%d, %s", exit, out)
 	}
 	h, other := startSSH(t, c), startSSH(t, c, "--data", t.TempDir(), "--secret-file", filepath.Join(c.dir, "secret"))
@@ -236,23 +236,23 @@ func TestSSHClientStateFollowsUserAcrossGateways(t *testing.T) {
 		return term.open(name, 80, 24, "exec "+strings.Join(h.ssh("kim", key), " "))
 	}
 	laptop := open("laptop", h)
-	laptop.seeOwn("kim")
+	laptop.seeRegistered("kim")
 	laptop.line("/join sshquiet")
 	laptop.seeText("#sshquiet  ")
 	laptop.line("hear me")
 	laptop.seeText("only members speak")
 	laptop.line("/join sshdraft")
 	laptop.seeText("#sshdraft  ")
-	laptop.typed("half a thought")
+	laptop.typeText("half a thought")
 	laptop.seeText("half a thought")
 	laptop.end(syscall.SIGKILL)
 
 	laptop = open("laptop-again", other)
 	laptop.seeText("half a thought")
 	laptop.seeText("#sshdraft  ")
-	laptop.typed(" at home")
+	laptop.typeText(" at home")
 	await(t, "the draft is stored", func() bool {
-		out, _, _ := h.says("", h.ssh("kim", key), "tail", "@kim", "--no-follow", "--json")
+		out, _, _ := h.run("", h.ssh("kim", key), "tail", "@kim", "--no-follow", "--json")
 		return strings.Contains(out, "half a thought at home")
 	})
 	if err := syscall.Kill(laptop.pid(), syscall.SIGSTOP); err != nil {
@@ -260,7 +260,7 @@ func TestSSHClientStateFollowsUserAcrossGateways(t *testing.T) {
 	}
 	phone := open("phone", h)
 	phone.seeText("half a thought at home")
-	phone.typed(" and away")
+	phone.typeText(" and away")
 	phone.seeText("and away")
 	phone.end(syscall.SIGKILL)
 	phone = open("phone-again", other)
@@ -278,7 +278,7 @@ func TestHostKeySurvivesSecretChange(t *testing.T) {
 	up := func() *cluster {
 		shard := start(t, "shard", "--name", "s1", "--data", dir, "--gossip", "127.0.0.1:0")
 		router := start(t, "router", "--listen", "127.0.0.1:0", "--http", "", "--data", dir, "--gossip", "127.0.0.1:0")
-		return &cluster{dir: dir, router: router.addr("client"), members: []*process{shard, router}}
+		return &cluster{dir: dir, router: router.addr("client"), nodes: []*process{shard, router}}
 	}
 	c := up()
 	key := startSSH(t, c).key
@@ -287,7 +287,7 @@ func TestHostKeySurvivesSecretChange(t *testing.T) {
 		t.Fatal(err)
 	}
 	c = up()
-	if out, exit := pxAt(t.TempDir(), "ssh", "--router", c.router, "--data", dir, "--listen", "127.0.0.1:0"); exit != exitFailed || !strings.Contains(out, "--former-secret") {
+	if out, exit := pxInHome(t.TempDir(), "ssh", "--router", c.router, "--data", dir, "--listen", "127.0.0.1:0"); exit != exitFailed || !strings.Contains(out, "--former-secret") {
 		t.Errorf("with the new secret alone: %d, %s", exit, out)
 	}
 	var hosts []*sshHost
@@ -297,20 +297,20 @@ func TestHostKeySurvivesSecretChange(t *testing.T) {
 			t.Errorf("%q: the host key is %s, and was %s", args, h.key, key)
 		}
 	}
-	writesInAnOutage(t, c.members[0], hosts[0], hosts[1])
+	checkTypingDuringOutage(t, c.nodes[0], hosts[0], hosts[1])
 }
 
-// writesInAnOutage has a user type and disconnect while the only shard is stopped. Once the shard resumes, the other
+// checkTypingDuringOutage has a user type and disconnect while the only shard is stopped. Once the shard resumes, the other
 // gateway must show the draft, and the message exactly once.
-func writesInAnOutage(t *testing.T, shard *process, h, other *sshHost) {
+func checkTypingDuringOutage(t *testing.T, shard *process, h, other *sshHost) {
 	t.Helper()
 	key, term := h.newKey("kit", "ed25519"), newTerminal(t)
 	first := term.open("first", 80, 24, "exec "+strings.Join(h.ssh("kit", key), " "))
-	first.seeOwn("kit")
+	first.seeRegistered("kit")
 	shard.signal(syscall.SIGSTOP)
 	first.line("is anybody there?")
 	first.seeText("1 waiting to be sent")
-	first.typed("half a thought")
+	first.typeText("half a thought")
 	first.seeText("half a thought")
 	first.end(syscall.SIGKILL)
 	shard.signal(syscall.SIGCONT)

@@ -134,7 +134,7 @@ func TestShardWithOtherStorageCannotJoin(t *testing.T) {
 			t.Fatal(err)
 		}
 		select {
-		case <-second.ended:
+		case <-second.exited:
 			return true
 		case <-ready: // The first did not respond within two seconds, so the second formed its own cluster.
 			second.kill()

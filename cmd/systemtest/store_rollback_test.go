@@ -91,7 +91,7 @@ func TestStorageRollbackIsReportedToReaders(t *testing.T) {
 				}
 				for i, p := range ends {
 					p.signal(syscall.SIGTERM)
-					<-p.ended
+					<-p.exited
 					ends[i] = nil
 				}
 				stop()
@@ -100,15 +100,15 @@ func TestStorageRollbackIsReportedToReaders(t *testing.T) {
 				startAll()
 			}
 			startAll()
-			readers := []*client.Session{connectTo(t, "ada", router), connectWithin(t, "bob", public)}
+			readers := []*client.Session{connectTo(t, "ada", router), connectRestricted(t, "bob", public)}
 			for _, s := range readers {
 				if err := s.Join(t.Context(), "go", client.FromStart); err != nil {
 					t.Fatal(err)
 				}
 			}
-			say(t, router, "go", "kept1", "kept2", "kept3")
+			sendMessages(t, router, "go", "kept1", "kept2", "kept3")
 			down(func() { replaceDir(t, copied, stored) })
-			say(t, router, "go", "lost1", "lost2", "lost3")
+			sendMessages(t, router, "go", "lost1", "lost2", "lost3")
 			var saved client.Message
 			for _, s := range readers {
 				saved = awaitEvent(t, s, func(m client.Message) bool { return m.Content == "lost3" })
@@ -123,7 +123,7 @@ func TestStorageRollbackIsReportedToReaders(t *testing.T) {
 			if c.allRun {
 				awaitLog(t, running[0], "a room file in use was removed or replaced")
 			}
-			say(t, router, "go", "new1", "new2", "new3")
+			sendMessages(t, router, "go", "new1", "new2", "new3")
 			for i, s := range readers {
 				if cut := awaitEvent(t, s, func(client.Cut) bool { return true }); cut.At != 3 {
 					t.Errorf("reader %d: the store has lost what came after %d", i, cut.At)

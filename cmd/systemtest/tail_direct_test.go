@@ -15,8 +15,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// saidLongAgo stores an hour-old message from ada in a stopped cluster.
-func saidLongAgo(t *testing.T, dir, room, text string) {
+// storeOldMessage stores an hour-old message from ada in a stopped cluster.
+func storeOldMessage(t *testing.T, dir, room, text string) {
 	t.Helper()
 	log, err := app.OpenLog(app.Config{Data: dir})
 	if err != nil {
@@ -44,11 +44,11 @@ func saidLongAgo(t *testing.T, dir, room, text string) {
 func TestTailDirectPrintsOnlyNewMessages(t *testing.T) {
 	t.Parallel()
 	dir, ctx, key := t.TempDir(), t.Context(), newKey(t)
-	saidLongAgo(t, dir, "ada+bob", "an old word")
-	saidLongAgo(t, dir, "ada+ben", "an old word")
+	storeOldMessage(t, dir, "ada+bob", "an old word")
+	storeOldMessage(t, dir, "ada+ben", "an old word")
 	startShard(t, dir, "s1")
 	router := startRouter(t, dir).addr("client")
-	people := ownSessions(t, router, "ada", "eve")
+	people := registerUsers(t, router, "ada", "eve")
 	ada, eve, bob := people["ada"], people["eve"], (*client.Session)(nil)
 	await(t, "bob claims his name", func() bool {
 		s, err := client.Connect(ctx, client.Options{Routers: []string{router}, User: "bob", Key: key, Claim: true})
@@ -125,7 +125,7 @@ func TestTailDirectPrintsOnlyNewMessages(t *testing.T) {
 	t.Run("lines", func(t *testing.T) { // A screen reader would read out the whole old conversation.
 		term, plans := newTerminal(t), comms.NewPrivateRoom("plans")
 		await(t, "ben claims his name", func() bool {
-			_, code := pxAt(strings.TrimPrefix(term.env[0], "XDG_STATE_HOME="), "people", "--router", router, "claim", "ben")
+			_, code := pxInHome(strings.TrimPrefix(term.env[0], "XDG_STATE_HOME="), "people", "--router", router, "claim", "ben")
 			return code == 0
 		})
 		w := term.client("ben", 80, 24, "--plain", "--router", router, "--user", "ben")

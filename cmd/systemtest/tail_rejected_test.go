@@ -31,8 +31,8 @@ func TestTailExitsWhenRoomIsGone(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	<-p.ended
-	if got, code := p.said(), p.cmd.ProcessState.ExitCode(); code != exitFailed || got != "px: #go is followed no more: there is no room #go\n" {
+	<-p.exited
+	if got, code := p.logWithoutNotices(), p.cmd.ProcessState.ExitCode(); code != exitFailed || got != "px: #go is followed no more: there is no room #go\n" {
 		t.Errorf("ended with %d, %s", code, got)
 	}
 }
@@ -69,7 +69,7 @@ func TestCommandsReportTemporaryShardErrors(t *testing.T) {
 		waiting.Go(func() {
 			name, rest, _ := strings.Cut(command, " ")
 			args := append([]string{name, "--router", addr}, strings.Fields(rest)...)
-			_, errs, code := pxWaiting(args...)
+			_, errs, code := pxWithDefaultTimeout(args...)
 			if name == "send" {
 				errs = strings.TrimPrefix(errs, wait) // printed if joining takes a second
 			}

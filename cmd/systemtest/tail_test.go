@@ -12,7 +12,7 @@ import (
 // TestTailResumesAfterRestoredBackup checks that the position of a message missing from the backup is recognised,
 // even if a new message has its sequence number.
 func TestTailResumesAfterRestoredBackup(t *testing.T) {
-	takesLong(t)
+	requireLong(t)
 	t.Parallel()
 	dir, restored := t.TempDir(), t.TempDir()
 	old := startShard(t, dir, "s1")
@@ -69,7 +69,7 @@ func TestTailResumesAfterRestoredBackup(t *testing.T) {
 		t.Fatal(err)
 	}
 	startShard(t, restored, "s1")
-	router = startToolRouter(t, restored, "127.0.0.1:0")
+	router = startWebhookRouter(t, restored, "127.0.0.1:0")
 	const lost = "px: the store has lost the messages after #3, up to #5\n"
 	for _, c := range []struct{ say, since, texts, errs string }{
 		{"", positions[2], "", ""},
@@ -95,7 +95,7 @@ func TestTailResumesAfterRestoredBackup(t *testing.T) {
 }
 
 func TestTailNoFollowPrintsHistoryAndExits(t *testing.T) {
-	router := shared(t, "tailed").router
+	router := useSharedCluster(t, "tailed").router
 	t.Parallel()
 	tail := func(more ...string) string {
 		out, errs, code := px(append([]string{"tail", "--router", router, "--room", "tailed", "--no-follow"}, more...)...)
@@ -108,7 +108,7 @@ func TestTailNoFollowPrintsHistoryAndExits(t *testing.T) {
 		t.Errorf("an empty room: %s", out)
 	}
 	const messages = 3000 // more than a page
-	if out, code := pxReading(strings.Repeat("x\n", messages), "send", "--router", router, "--room", "tailed"); code != 0 {
+	if out, code := pxWithInput(strings.Repeat("x\n", messages), "send", "--router", router, "--room", "tailed"); code != 0 {
 		t.Fatalf("%d, %s", code, out)
 	}
 	for want, args := range map[int][]string{messages: nil, 7: {"--since", "2993"}, 0: {"--since", "3000"}, 5: {"--count", "5"}} {

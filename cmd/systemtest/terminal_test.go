@@ -38,26 +38,26 @@ func newTerminal(t testing.TB) *terminal {
 	t.Cleanup(func() {
 		out, _ := exec.Command("tmux", "-S", term.socket, "list-panes", "-a", "-F", "#{pane_pid}").Output()
 		exec.Command("tmux", "-S", term.socket, "kill-server").Run()
-		awaitEnds(strings.Fields(string(out)))
+		awaitExits(strings.Fields(string(out)))
 		os.RemoveAll(dir)
 	})
 	return term
 }
 
-// awaitEnds waits up to ten seconds for processes that are not our children. A client that loses its terminal still
+// awaitExits waits up to ten seconds for processes that are not our children. A client that loses its terminal still
 // writes its files before it exits.
-func awaitEnds(pids []string) {
+func awaitExits(pids []string) {
 	deadline := time.Now().Add(10 * time.Second)
 	for _, pid := range pids {
-		for n, err := strconv.Atoi(pid); err == nil && !hasEnded(n) && time.Now().Before(deadline); {
+		for n, err := strconv.Atoi(pid); err == nil && !hasExited(n) && time.Now().Before(deadline); {
 			<-time.After(5 * time.Millisecond)
 		}
 	}
 }
 
-// hasEnded reports whether a process that is not our child has exited. Zombies count, because a container's init
+// hasExited reports whether a process that is not our child has exited. Zombies count, because a container's init
 // process may never reap them.
-func hasEnded(pid int) bool {
+func hasExited(pid int) bool {
 	state, _, err := roomlog.ProcessStat(pid)
 	return err == nil && state == 'Z' || syscall.Kill(pid, 0) != nil
 }
@@ -106,10 +106,10 @@ func (term *terminal) open(name string, width, height int, command string) *pane
 	return &pane{term, name}
 }
 
-// alone opens a user's client on the shared cluster, in an otherwise empty room named after the user.
-func (term *terminal) alone(user string) (router string, w *pane) {
+// openInOwnRoom opens a user's client on the shared cluster, in an otherwise empty room named after the user.
+func (term *terminal) openInOwnRoom(user string) (router string, w *pane) {
 	term.t.Helper()
-	router = shared(term.t, user).router
+	router = useSharedCluster(term.t, user).router
 	w = term.client(user, 80, 24, "--router", router, "--user", user, "--room", user)
 	w.seeText("nobody has said anything yet")
 	return router, w
@@ -124,7 +124,7 @@ func (w *pane) keys(names ...string) {
 // count as a paste.
 func (w *pane) line(text string) {
 	w.t.Helper()
-	w.typed(text)
+	w.typeText(text)
 	words := strings.Fields(text)
 	last := words[len(words)-1]
 	w.see(last, func(screen string) bool { // Only look at the input line; the word may appear elsewhere.
@@ -133,7 +133,7 @@ func (w *pane) line(text string) {
 	w.keys("Enter")
 }
 
-func (w *pane) typed(text string) {
+func (w *pane) typeText(text string) {
 	w.t.Helper()
 	w.tmux("send-keys", "-t", w.name, "-l", text)
 }
@@ -146,7 +146,7 @@ func (w *pane) screen() string {
 // see waits until done accepts the screen, and returns the screen.
 func (w *pane) see(what string, done func(screen string) bool) string {
 	w.t.Helper()
-	ctx := patient(w.t)
+	ctx := testContext(w.t)
 	for pause := 30 * time.Millisecond; ; pause = min(pause*3/2, 250*time.Millisecond) { // Each poll starts a tmux process.
 		screen := w.screen()
 		if done(screen) {
@@ -176,9 +176,9 @@ func words(screen string) string {
 	return strings.Join(strings.Fields(strings.ReplaceAll(screen, "│", "")), " ")
 }
 
-// seeOwn waits until the client confirms that the name is registered. If registration times out, as on a busy
+// seeRegistered waits until the client confirms that the name is registered. If registration times out, as on a busy
 // machine, it retries with /claim.
-func (w *pane) seeOwn(user string) {
+func (w *pane) seeRegistered(user string) {
 	w.t.Helper()
 	own, asked := user+" is your name from now on", time.Time{}
 	w.see(own, func(screen string) bool {
@@ -210,10 +210,10 @@ func (w *pane) end(s syscall.Signal) {
 	if err := syscall.Kill(w.pid(), s); err != nil {
 		w.t.Fatal(err)
 	}
-	w.ended()
+	w.awaitExit()
 }
 
-func (w *pane) ended() {
+func (w *pane) awaitExit() {
 	w.t.Helper()
 	await(w.t, "the end of "+w.name, func() bool {
 		return exec.Command("tmux", "-S", w.socket, "has-session", "-t", "="+w.name).Run() != nil
@@ -245,8 +245,8 @@ func storedTexts(t testing.TB, router, room string, n int) (texts []string) {
 func TestClientHandlesOddTerminalsAndBadConfig(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
-	router, w := term.alone("abe")
-	w.typed("half a sentence")
+	router, w := term.openInOwnRoom("abe")
+	w.typeText("half a sentence")
 	for _, size := range [][2]string{{"1", "1"}, {"2", "2"}, {"7", "3"}, {"200", "50"}, {"40", "10"}} {
 		term.tmux("resize-window", "-t", "abe", "-x", size[0], "-y", size[1])
 		w.see("a window of "+size[0], func(screen string) bool {
@@ -279,8 +279,8 @@ func TestClientHandlesOddTerminalsAndBadConfig(t *testing.T) {
 func TestWideEmojiLeavesNoResidue(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
-	_, w := term.alone("cid")
-	w.typed("thanks 👍🏽")
+	_, w := term.openInOwnRoom("cid")
+	w.typeText("thanks 👍🏽")
 	w.seeText("cid ▸ thanks 👍")
 	w.keys("Enter")
 	w.see("the message, stored", func(screen string) bool { return marks(screen, "✓") == 1 })
@@ -307,7 +307,7 @@ func lineOf(screen, text string) string {
 func TestCopyThroughTmux(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
-	router, _ := term.alone("dee")
+	router, _ := term.openInOwnRoom("dee")
 	term.tmux("set-option", "-g", "set-clipboard", "on")
 	term.tmux("set-option", "-g", "default-terminal", "screen")
 	w := term.client("dov", 80, 24, "--router", router, "--user", "dov", "--room", "dee")
@@ -325,7 +325,7 @@ func TestCopyThroughTmux(t *testing.T) {
 func TestWrappedLinkIsOneLineInCopyMode(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
-	router, w := term.alone("eli")
+	router, w := term.openInOwnRoom("eli")
 	link := "https://example.org/" + strings.Repeat("a-long-path/", 20) + "end"
 	if _, errs, code := px("send", "--router", router, "--room", "eli", "--user", "bob", link); code != 0 {
 		t.Fatal(errs)

@@ -20,8 +20,8 @@ import (
 	"positivity-exchange/comms/tlsconn/testcert"
 )
 
-// secured is a cluster that uses TLS.
-type secured struct {
+// tlsCluster is a cluster that uses TLS.
+type tlsCluster struct {
 	t         testing.TB
 	dir       string
 	authority *testcert.Authority
@@ -31,9 +31,9 @@ type secured struct {
 	web       string
 }
 
-func newSecured(t testing.TB) *secured {
+func newTLSCluster(t testing.TB) *tlsCluster {
 	t.Helper()
-	c := &secured{t: t, dir: t.TempDir()}
+	c := &tlsCluster{t: t, dir: t.TempDir()}
 	var err error
 	if c.authority, err = testcert.NewAuthority(t.TempDir()); err != nil {
 		t.Fatal(err)
@@ -45,7 +45,7 @@ func newSecured(t testing.TB) *secured {
 	return c
 }
 
-func (c *secured) sign() {
+func (c *tlsCluster) sign() {
 	c.t.Helper()
 	var err error
 	if c.files, err = c.authority.Sign(time.Now().Add(time.Hour), "localhost", "127.0.0.1"); err != nil {
@@ -53,16 +53,16 @@ func (c *secured) sign() {
 	}
 }
 
-func (c *secured) flags() []string {
+func (c *tlsCluster) flags() []string {
 	return []string{"--tls-cert", c.files.Cert, "--tls-key", c.files.Key, "--tls-ca", c.files.CA}
 }
 
-func (c *secured) shard(name string) *process {
+func (c *tlsCluster) shard(name string) *process {
 	c.t.Helper()
 	return startShard(c.t, c.dir, name, c.flags()...)
 }
 
-func (c *secured) startRouter() *process {
+func (c *tlsCluster) startRouter() *process {
 	c.t.Helper()
 	p := start(c.t, append([]string{"router", "--data", c.dir, "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--hooks", "127.0.0.1:0", "--gossip", "127.0.0.1:0"}, c.flags()...)...)
 	c.router, c.web = p.addr("client"), p.addr("http")
@@ -70,7 +70,7 @@ func (c *secured) startRouter() *process {
 }
 
 // px runs a client command over TLS, and fails the test unless it succeeds.
-func (c *secured) px(args ...string) string {
+func (c *tlsCluster) px(args ...string) string {
 	c.t.Helper()
 	out, errs, code := px(slices.Concat(args[:1], []string{"--router", c.router, "--tls-ca", c.files.CA}, args[1:])...)
 	if code != 0 {
@@ -79,9 +79,9 @@ func (c *secured) px(args ...string) string {
 	return out
 }
 
-func (c *secured) connect(user string) *client.Session {
+func (c *tlsCluster) connect(user string) *client.Session {
 	c.t.Helper()
-	s, err := client.Connect(patient(c.t), client.Options{Routers: []string{c.router}, User: user, TLS: c.roots})
+	s, err := client.Connect(testContext(c.t), client.Options{Routers: []string{c.router}, User: user, TLS: c.roots})
 	if err != nil {
 		c.t.Fatal(err)
 	}
@@ -92,7 +92,7 @@ func (c *secured) connect(user string) *client.Session {
 // TestClusterUnderTLS exercises every kind of connection, including queries between nodes and rooms that move.
 func TestClusterUnderTLS(t *testing.T) {
 	t.Parallel()
-	c := newSecured(t)
+	c := newTLSCluster(t)
 	c.shard("s1")
 	c.shard("s2")
 	c.startRouter()
@@ -106,7 +106,7 @@ func TestClusterUnderTLS(t *testing.T) {
 	send := func() {
 		t.Helper()
 		sent++
-		if _, err := ada.Send(patient(t), "go", fmt.Sprint("message ", sent)); err != nil {
+		if _, err := ada.Send(testContext(t), "go", fmt.Sprint("message ", sent)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -155,11 +155,11 @@ func TestClusterUnderTLS(t *testing.T) {
 	if out := c.px("status", "--json"); !strings.Contains(out, `"owned":`) || !strings.Contains(out, `"sessions":`) {
 		t.Errorf("status: %s", out)
 	}
-	c.ancestorTalks()
+	c.checkLegacyClient()
 }
 
-// ancestorTalks checks that a legacy client is greeted immediately over TLS, and relayed to a shard.
-func (c *secured) ancestorTalks() {
+// checkLegacyClient checks that a legacy client is greeted immediately over TLS, and relayed to a shard.
+func (c *tlsCluster) checkLegacyClient() {
 	t := c.t
 	t.Helper()
 	nc, err := tlsconn.Dial(t.Context(), c.router, c.roots)
@@ -167,7 +167,7 @@ func (c *secured) ancestorTalks() {
 		t.Fatal(err)
 	}
 	defer nc.Close()
-	if err := nc.SetDeadline(time.Now().Add(commandPatience)); err != nil {
+	if err := nc.SetDeadline(time.Now().Add(commandTimeout)); err != nil {
 		t.Fatal(err)
 	}
 	in := bufio.NewReader(nc)
@@ -195,12 +195,12 @@ func (c *secured) ancestorTalks() {
 
 // TestTLSMismatchesAreExplained checks that each command fails promptly with one line.
 func TestTLSMismatchesAreExplained(t *testing.T) {
-	plain := shared(t).router
+	plain := useSharedCluster(t).router
 	t.Parallel()
-	c := newSecured(t)
+	c := newTLSCluster(t)
 	shard := c.shard("s1")
 	c.startRouter()
-	stranger := newSecured(t)
+	stranger := newTLSCluster(t)
 	for name, tc := range map[string]struct {
 		args []string
 		code int
@@ -226,7 +226,7 @@ func TestTLSMismatchesAreExplained(t *testing.T) {
 			if code != tc.code || !strings.Contains(errs, tc.want) || strings.Count(errs, "px: ") > 1 || strings.Count(errs, "\n") > 1 && tc.args[0] != "stress" {
 				t.Errorf("ended with %d, %q; want %d and %q", code, errs, tc.code, tc.want)
 			}
-			if took := time.Since(start); took > commandPatience {
+			if took := time.Since(start); took > commandTimeout {
 				t.Errorf("that took %s", took)
 			}
 		})
@@ -236,7 +236,7 @@ func TestTLSMismatchesAreExplained(t *testing.T) {
 // TestPlaintextShardInTLSCluster checks that both sides log the mismatch, and that no client is directed to that shard.
 func TestPlaintextShardInTLSCluster(t *testing.T) {
 	t.Parallel()
-	c := newSecured(t)
+	c := newTLSCluster(t)
 	plain := startShard(t, c.dir, "s1")
 	router := c.startRouter()
 	secure := c.shard("s2")
@@ -246,10 +246,10 @@ func TestPlaintextShardInTLSCluster(t *testing.T) {
 	awaitLog(t, router, "others serve in its place")
 	ada := c.connect("ada")
 	for _, room := range []string{"general", "go", "web", "rust", "music", "tea", "books", "games"} { // That shard would own half of these.
-		if err := ada.Join(patient(t), room, nil); err != nil {
+		if err := ada.Join(testContext(t), room, nil); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := ada.Send(patient(t), room, "x"); err != nil {
+		if _, err := ada.Send(testContext(t), room, "x"); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -257,7 +257,7 @@ func TestPlaintextShardInTLSCluster(t *testing.T) {
 
 // TestStalledTLSHandshakesDoNotDelayUsers opens hundreds of them at both the router and the shard.
 func TestStalledTLSHandshakesDoNotDelayUsers(t *testing.T) {
-	c := newSecured(t)
+	c := newTLSCluster(t)
 	shard := c.shard("s1")
 	c.startRouter()
 	for _, addr := range []string{c.router, shard.addr("client")} {
@@ -277,7 +277,7 @@ func TestStalledTLSHandshakesDoNotDelayUsers(t *testing.T) {
 		t.Fatal(err)
 	}
 	var took []time.Duration
-	lateness := watch(t)
+	lateness := measureLateness(t)
 	for range 50 {
 		start := time.Now()
 		if _, err := ada.Send(t.Context(), "go", "x"); err != nil {
@@ -296,7 +296,7 @@ func TestStalledTLSHandshakesDoNotDelayUsers(t *testing.T) {
 
 func TestUpUnderTLS(t *testing.T) {
 	t.Parallel()
-	c := newSecured(t)
+	c := newTLSCluster(t)
 	c.router = freeAddr(t) // The first ready line is a shard's.
 	start(t, append([]string{"up", "--no-client", "--shards", "1", "--data", c.dir, "--listen", c.router, "--http", "127.0.0.1:0", "--gossip", "127.0.0.1:0"}, c.flags()...)...)
 	c.px("send", "--room", "go", "hello")

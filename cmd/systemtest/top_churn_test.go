@@ -29,16 +29,16 @@ func rowsOnScreen(screen string) shardRows {
 	return rows
 }
 
-// glance holds the results of px status and the metrics, read one after the other.
-type glance struct {
+// statusSnapshot holds the results of px status and the metrics, read one after the other.
+type statusSnapshot struct {
 	status, metrics shardRows
 	stored          map[string]uint64 // by boot ID, from the metrics
 	missing         []string
 }
 
-func glanceAt(t *testing.T, router *process) glance {
+func takeSnapshot(t *testing.T, router *process) statusSnapshot {
 	t.Helper()
-	g := glance{status: shardRows{}, metrics: shardRows{}, stored: map[string]uint64{}}
+	g := statusSnapshot{status: shardRows{}, metrics: shardRows{}, stored: map[string]uint64{}}
 	var report comms.StatusReport
 	out, errs, _ := px("status", "--json", "--router", router.addr("client"))
 	if err := json.Unmarshal([]byte(out), &report); err != nil {
@@ -49,7 +49,7 @@ func glanceAt(t *testing.T, router *process) glance {
 			g.status[m.Name] = fmt.Sprint(m.State, " ", m.Owned, " ", m.Rooms, " ", m.Sessions)
 		}
 	}
-	_, text := ask(t, router, "/metrics")
+	_, text := getHTTP(t, router, "/metrics")
 	values := map[string]string{}
 	for _, m := range regexp.MustCompile(`(?m)^(\w+)\{name="(s\d+)",role="shard"(?:,boot="([^"]+)")?(?:,state="(\w+)")?\} (\d+)$`).FindAllStringSubmatch(text, -1) {
 		metric, name := m[1], m[2]
@@ -73,7 +73,7 @@ func glanceAt(t *testing.T, router *process) glance {
 // they agree. A number may change and change back in between, but not three times in a row. The interactive screen
 // lags by a second, and must agree before the next kill.
 func TestTopAgreesWithStatusAndMetrics(t *testing.T) {
-	takesLong(t)
+	requireLong(t)
 	const shards, kills = 20, 10
 	dir, running := t.TempDir(), map[string]*process{}
 	for i := range shards {
@@ -81,13 +81,13 @@ func TestTopAgreesWithStatusAndMetrics(t *testing.T) {
 	}
 	router := startRouter(t, dir)
 	at := []string{"--router", router.addr("client"), "--data", dir}
-	defer talkEverywhere(t, router.addr("client"))()
+	defer postEverywhere(t, router.addr("client"))()
 	w := newTerminal(t).open("top", 160, 100, "exec "+pxBinary()+" top "+strings.Join(at, " "))
 	compared, differed := 0, map[string]int{}
 	compare := func() bool {
-		before := glanceAt(t, router)
+		before := takeSnapshot(t, router)
 		text, _, _ := px(append([]string{"top", "--once"}, at...)...)
-		report, screen, after := topOf(t, at...), w.screen(), glanceAt(t, router)
+		report, screen, after := topOf(t, at...), w.screen(), takeSnapshot(t, router)
 		once := rowsOnScreen(text)
 		for name, want := range before.status {
 			switch {
@@ -125,19 +125,19 @@ func TestTopAgreesWithStatusAndMetrics(t *testing.T) {
 	}
 }
 
-// talkEverywhere posts to all rooms in turn until stop is called.
-func talkEverywhere(t testing.TB, router string) (stop func()) {
+// postEverywhere posts to all rooms in turn until stop is called.
+func postEverywhere(t testing.TB, router string) (stop func()) {
 	s := connectTo(t, "talker", router)
 	drainEvents(s)
-	page, err := s.Rooms(patient(t), comms.ListRooms{})
+	page, err := s.Rooms(testContext(t), comms.ListRooms{})
 	rooms := page.Rooms
 	for err == nil && page.Next != "" {
-		page, err = s.Rooms(patient(t), comms.ListRooms{After: page.Next})
+		page, err = s.Rooms(testContext(t), comms.ListRooms{After: page.Next})
 		rooms = append(rooms, page.Rooms...)
 	}
 	for _, room := range rooms {
 		if err == nil {
-			err = s.Join(patient(t), room.Name, nil)
+			err = s.Join(testContext(t), room.Name, nil)
 		}
 	}
 	if err != nil {
@@ -148,7 +148,7 @@ func talkEverywhere(t testing.TB, router string) (stop func()) {
 	wg.Go(func() {
 		for i := 0; ctx.Err() == nil; i++ {
 			s.Post(rooms[i%len(rooms)].Name, "hello") //nolint:errcheck // this only generates load
-			pass(ctx, 40*time.Millisecond)
+			sleep(ctx, 40*time.Millisecond)
 		}
 	})
 	return func() {

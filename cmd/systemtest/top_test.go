@@ -36,12 +36,12 @@ func TestTopInATerminal(t *testing.T) {
 	first, second := startRouter(t, dir), startRouter(t, dir)
 	ada := connectTo(t, "ada", second.addr("client"))
 	drainEvents(ada)
-	if err := ada.Join(patient(t), "general", nil); err != nil {
+	if err := ada.Join(testContext(t), "general", nil); err != nil {
 		t.Fatal(err)
 	}
 	w := term.open("top", 300, 30, fmt.Sprintf("exec %s top --router %s,%s --data %s", pxBinary(), first.addr("client"), second.addr("client"), service.ShellQuote(dir)))
 	w.seeText("#general")
-	w.typed("/general")
+	w.typeText("/general")
 	w.keys("Enter")
 	owner := regexp.MustCompile(`ada +#general +0 +(s\d)`)
 	name := owner.FindStringSubmatch(w.see("ada's connection", owner.MatchString))[1]
@@ -62,17 +62,17 @@ func TestTopInATerminal(t *testing.T) {
 	second.kill()
 	w.seeText("no router answers")
 	w.keys("q")
-	w.ended()
+	w.awaitExit()
 }
 
 // TestTopRequiresOperator covers both the secret and an operator account. Neither sees the names of private rooms.
 func TestTopRequiresOperator(t *testing.T) {
-	c, home := shared(t, "watched"), t.TempDir()
+	c, home := useSharedCluster(t, "watched"), t.TempDir()
 	t.Parallel()
-	hedy := connectWithKey(t, "hedy", newKey(t), c.public)
+	hedy := connectWithKey(t, "hedy", newKey(t), c.relay)
 	drainEvents(hedy)
 	for _, room := range []string{"watched", comms.PersonalRoom("hedy")} {
-		if err := hedy.Join(patient(t), room, nil); err != nil {
+		if err := hedy.Join(testContext(t), room, nil); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -98,12 +98,12 @@ func TestTopRequiresOperator(t *testing.T) {
 		{"people claim grace", ""},
 		{"people --data " + c.dir + " appoint grace", ""},
 	} {
-		if out, _ := pxAt(home, append(strings.Fields(try.args), "--router", c.router)...); !strings.Contains(out, try.want) {
+		if out, _ := pxInHome(home, append(strings.Fields(try.args), "--router", c.router)...); !strings.Contains(out, try.want) {
 			t.Errorf("px %s: got %q, want %q", try.args, out, try.want)
 		}
 	}
 	await(t, "her view", func() bool {
-		out, code := pxAt(home, "top", "--router", c.router, "--user", "grace", "--once", "--json")
+		out, code := pxInHome(home, "top", "--router", c.router, "--user", "grace", "--once", "--json")
 		if strings.Contains(out, c.dir) {
 			t.Errorf("without the secret she reads where the data are: %s", out)
 		}
@@ -112,25 +112,25 @@ func TestTopRequiresOperator(t *testing.T) {
 }
 
 func TestTopShowsSlowRelayedReader(t *testing.T) {
-	c := shared(t, "unread")
+	c := useSharedCluster(t, "unread")
 	t.Parallel()
-	tail := exec.Command(pxBinary(), "tail", "--router", c.public, "--room", "unread", "--user", "dozy")
+	tail := exec.Command(pxBinary(), "tail", "--router", c.relay, "--room", "unread", "--user", "dozy")
 	if err := tail.Start(); err != nil {
 		t.Fatal(err)
 	}
 	defer tail.Wait()
 	defer tail.Process.Kill()
-	look := func() *comms.Activity { return topOf(t, "--router", c.public, "--data", c.dir, "#unread").Activity }
+	look := func() *comms.Activity { return topOf(t, "--router", c.relay, "--data", c.dir, "#unread").Activity }
 	await(t, "reader in the room", func() bool { return len(look().Readers) > 0 })
 	tail.Process.Signal(syscall.SIGSTOP)
 	talker := connectTo(t, "wordy", c.router)
 	drainEvents(talker)
-	if err := talker.Join(patient(t), "unread", nil); err != nil {
+	if err := talker.Join(testContext(t), "unread", nil); err != nil {
 		t.Fatal(err)
 	}
 	await(t, "reader who is behind", func() bool {
 		for range 100 {
-			if _, err := talker.Send(patient(t), "unread", strings.Repeat("x", comms.MaxContent)); err != nil {
+			if _, err := talker.Send(testContext(t), "unread", strings.Repeat("x", comms.MaxContent)); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -141,7 +141,7 @@ func TestTopShowsSlowRelayedReader(t *testing.T) {
 
 // TestTopWithReleasedPrograms simulates an upgrade in progress.
 func TestTopWithReleasedPrograms(t *testing.T) {
-	takesLong(t)
+	requireLong(t)
 	t.Parallel()
 	old, dir := released.Px(t, "c9dd366d"), t.TempDir()
 	var former *process

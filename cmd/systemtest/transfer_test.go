@@ -18,7 +18,7 @@ func TestExportOfARunningClusterAndImport(t *testing.T) {
 	dir := t.TempDir()
 	startShard(t, dir, "s1")
 	router := startRouter(t, dir).addr("client")
-	say(t, router, "go", "one", "two", "three")
+	sendMessages(t, router, "go", "one", "two", "three")
 	file := filepath.Join(t.TempDir(), "rooms.jsonl")
 	_, errs, code := px("export", "--data", dir, file)
 	if code != 0 || !strings.HasPrefix(errs, "exported ") || !strings.Contains(errs, " 3 records") {
@@ -39,7 +39,7 @@ func TestExportOfARunningClusterAndImport(t *testing.T) {
 	if code != 0 || strings.TrimPrefix(imported, "imported") != strings.TrimPrefix(errs, "exported") {
 		t.Fatalf("import ended with %d: %s after %s", code, imported, errs)
 	}
-	a := newApart(t, server.URL())
+	a := newNATSCluster(t, server.URL())
 	a.start("shard", "--name", "s1")
 	other := a.router()
 	if _, errs, code := px("send", "--router", other, "--room", "go", "four"); code != 0 {

@@ -5,7 +5,7 @@ import "testing"
 // TestUnknownTerminalFallsBackToLineMode covers a terminal whose description is not installed where px runs, as can happen over
 // SSH.
 func TestUnknownTerminalFallsBackToLineMode(t *testing.T) {
-	router := shared(t).router
+	router := useSharedCluster(t).router
 	t.Parallel()
 	term := newTerminal(t)
 	term.tmux("new-session", "-d", "-s", "new", "-x", "120", "-y", "24", "TERM=nobody-knows exec "+pxBinary()+" client --router "+router+" --user eve")

@@ -17,9 +17,9 @@ func TestUpWaitsForNATS(t *testing.T) {
 	server.Stop()
 	w := term.open("ada", 80, 24, pxBinary()+" up --shards 1 --user ada --log "+server.URL()+" --data "+t.TempDir()+" --listen 127.0.0.1:0 --http '' --gossip 127.0.0.1:0; read line")
 	w.seeText("px: waiting for the rooms on " + server.URL())
-	pass(t.Context(), 4*time.Second)
+	sleep(t.Context(), 4*time.Second)
 	server.Start(t)
-	w.seeOwn("ada")
+	w.seeRegistered("ada")
 }
 
 func TestSignalEndsWaitForNATS(t *testing.T) {
@@ -32,7 +32,7 @@ func TestSignalEndsWaitForNATS(t *testing.T) {
 	}
 	awaitLog(t, p, "waiting for a NATS server")
 	p.signal(syscall.SIGTERM)
-	<-p.ended
+	<-p.exited
 	if code := p.cmd.ProcessState.ExitCode(); code != 0 {
 		t.Errorf("it ended with %d", code)
 	}

@@ -12,7 +12,7 @@ func TestUpUserBecomesOperatorOnDemand(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	w := newTerminal(t).up("ada", dir)
-	w.seeOwn("ada")
+	w.seeRegistered("ada")
 	router := startRouter(t, dir).addr("client")
 	if out, errs, code := px("send", "--router", router, "--room", "general", "--user", "bob", "see you ta ten"); code != 0 {
 		t.Fatal(out, errs)
@@ -38,5 +38,5 @@ func TestUpUserBecomesOperatorOnDemand(t *testing.T) {
 	w.keys("C-q")
 	w.seeText("quitting stops the cluster for everyone: quit again to confirm")
 	w.line("/quit")
-	w.ended()
+	w.awaitExit()
 }

@@ -15,9 +15,9 @@ import (
 	"positivity-exchange/comms"
 )
 
-// sayHello sends a hello over a new connection, which lasts until the test ends, and returns the response. Routers
+// sendHello sends a hello over a new connection, which lasts until the test ends, and returns the response. Routers
 // send a greeting first, for which change may sign the hello.
-func sayHello(t *testing.T, addr string, router bool, hello comms.Hello, change func(comms.Hello, string) comms.Hello) (*comms.Conn, comms.Event) {
+func sendHello(t *testing.T, addr string, router bool, hello comms.Hello, change func(comms.Hello, string) comms.Hello) (*comms.Conn, comms.Event) {
 	t.Helper()
 	conn := comms.NewClientConn(dialPlain(t, addr))
 	hello.Version = comms.Version
@@ -55,7 +55,7 @@ func TestRevokedLoginsAreDisconnectedEverywhere(t *testing.T) {
 	}
 	refused := func(what, addr string, router bool, hello comms.Hello, change func(comms.Hello, string) comms.Hello, code string) {
 		t.Helper()
-		if _, answer := sayHello(t, addr, router, hello, change); answer.(comms.Error).Code != code {
+		if _, answer := sendHello(t, addr, router, hello, change); answer.(comms.Error).Code != code {
 			t.Errorf("%s is answered %+v, want %s", what, answer, code)
 		}
 	}
@@ -73,7 +73,7 @@ func TestRevokedLoginsAreDisconnectedEverywhere(t *testing.T) {
 			var welcome comms.Welcome
 			await(t, "decision about "+user, func() bool { // After three seconds without a decision, the client is a guest.
 				var answer comms.Event
-				conn, answer = sayHello(t, router, true, hello, change)
+				conn, answer = sendHello(t, router, true, hello, change)
 				var ok bool
 				if welcome, ok = answer.(comms.Welcome); !ok {
 					t.Fatalf("%s: got %+v", user, answer)
@@ -83,7 +83,7 @@ func TestRevokedLoginsAreDisconnectedEverywhere(t *testing.T) {
 			tickets[user], open[conn] = welcome.Ticket, code
 		}
 		for _, shard := range append(shards, public) {
-			conn, answer := sayHello(t, shard, shard == public, comms.Hello{User: user, Ticket: tickets[user]}, nil)
+			conn, answer := sendHello(t, shard, shard == public, comms.Hello{User: user, Ticket: tickets[user]}, nil)
 			if _, ok := answer.(comms.Welcome); !ok {
 				t.Fatalf("%s: got %+v", user, answer)
 			}
@@ -104,7 +104,7 @@ func TestRevokedLoginsAreDisconnectedEverywhere(t *testing.T) {
 		})
 	}
 	connectWithKey(t, "dora", newKey(t), inner)
-	began, lateness := time.Now(), watch(t)
+	began, lateness := time.Now(), measureLateness(t)
 	for conn, code := range open {
 		for ended := false; !ended; {
 			switch e, err := conn.ReadEvent(); e := e.(type) {
@@ -136,7 +136,7 @@ func TestRevokedLoginsAreDisconnectedEverywhere(t *testing.T) {
 func TestConcurrentRegistrationHasOneWinnerDuringFailover(t *testing.T) {
 	t.Parallel()
 	names := 40
-	if long {
+	if longTests {
 		names = 1000
 	}
 	dir := t.TempDir()
@@ -182,8 +182,8 @@ func TestConcurrentRegistrationHasOneWinnerDuringFailover(t *testing.T) {
 						t.Errorf("%s changes hands: %t, then %t", user, owns[i], own)
 					}
 				}
-				if !long {
-					pass(t.Context(), 200*time.Millisecond) // spreads the registrations over the kills
+				if !longTests {
+					sleep(t.Context(), 200*time.Millisecond) // spreads the registrations over the kills
 				}
 			}
 		})

@@ -30,7 +30,7 @@ func TestDeletedUserIsErasedFromAllFiles(t *testing.T) {
 	t.Run("NATS", func(t *testing.T) {
 		t.Parallel()
 		server := natstest.Start(t, natstest.Config{})
-		a := newApart(t, server.URL())
+		a := newNATSCluster(t, server.URL())
 		shard := a.start("shard", "--name", "s1")
 		router := a.start("router", "--listen", "127.0.0.1:0", "--http", "")
 		key := deleteAda(t, router.addr("client"), "--secret-file", a.secret, "--log", a.log)
@@ -41,8 +41,8 @@ func TestDeletedUserIsErasedFromAllFiles(t *testing.T) {
 	})
 }
 
-// adas is the prefix of all of Ada's texts and of her device name.
-const adas = "secret-of-ada"
+// adaPrefix is the prefix of all of Ada's texts and of her device name.
+const adaPrefix = "secret-of-ada"
 
 // deleteAda has Ada create every kind of stored data, and deletes her account. The flags select the secret and the
 // storage. It returns her public key.
@@ -51,7 +51,7 @@ func deleteAda(t *testing.T, router string, secret ...string) (key string) {
 	own := newKey(t)
 	bob := connectWithKey(t, "bob", newKey(t), router)
 	drainEvents(bob)
-	ada, err := client.Connect(patient(t), client.Options{Routers: []string{router}, User: "ada", Key: own, Claim: true, Device: adas + "-laptop"})
+	ada, err := client.Connect(testContext(t), client.Options{Routers: []string{router}, User: "ada", Key: own, Claim: true, Device: adaPrefix + "-laptop"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -64,24 +64,24 @@ func deleteAda(t *testing.T, router string, secret ...string) (key string) {
 			t.Fatal(err)
 		}
 	}
-	must(ada.Create(ctx, "garden", adas+" description"))
-	must(ada.Create(ctx, board, adas+" board"))
+	must(ada.Create(ctx, "garden", adaPrefix+" description"))
+	must(ada.Create(ctx, board, adaPrefix+" board"))
 	for _, room := range []string{"garden", alone, board} {
 		must(ada.Join(ctx, room, nil))
-		said, err := ada.Send(ctx, room, adas+" text in "+room)
+		said, err := ada.Send(ctx, room, adaPrefix+" text in "+room)
 		must(err)
-		must(ada.Rewrite(ctx, room, said.Seq, adas+" edited"))
+		must(ada.Rewrite(ctx, room, said.Seq, adaPrefix+" edited"))
 	}
 	must(bob.Join(ctx, "garden", nil))
 	answer, err := bob.Send(ctx, "garden", "ada #2: yes, ada")
 	must(err)
 	must(ada.SetFact(ctx, "garden", comms.Reaction{Seq: answer.Seq, Emoji: "👍"}.Fact()))
-	_, err = ada.PostTopic("garden", adas+" topic")
+	_, err = ada.PostTopic("garden", adaPrefix+" topic")
 	must(err)
-	_, err = ada.Send(ctx, "garden", adas+" after the topic")
+	_, err = ada.Send(ctx, "garden", adaPrefix+" after the topic")
 	must(err)
 	must(ada.Invite(ctx, "bob", alone))
-	must(ada.SetFact(ctx, comms.PersonalRoom("ada"), comms.Fact{Key: comms.FactVisit, Value: adas + " draft"}))
+	must(ada.SetFact(ctx, comms.PersonalRoom("ada"), comms.Fact{Key: comms.FactVisit, Value: adaPrefix + " draft"}))
 	people := func(want string, args ...string) {
 		t.Helper()
 		if out, errs, code := px(append([]string{"people", "--router", router}, args...)...); code != 0 || !strings.Contains(out, want) {
@@ -111,7 +111,7 @@ func deleteAda(t *testing.T, router string, secret ...string) (key string) {
 // leaves that to the shards.
 func eraseFiles(t *testing.T, members []*process, open func() (roomlog.Log, error)) {
 	t.Helper()
-	if long {
+	if longTests {
 		return
 	}
 	for _, p := range members {
@@ -146,12 +146,12 @@ func checkErased(t *testing.T, key string, dirs ...string) {
 	if out, err := exec.Command("grep", append([]string{"-raF", "yes, ada"}, dirs...)...).Output(); err != nil || len(out) == 0 {
 		t.Errorf("bob's answer is not there: %v", err)
 	}
-	for deadline := time.Now().Add(10 * time.Minute); ; pass(t.Context(), 10*time.Second) {
-		left, _ := exec.Command("grep", append([]string{"-raoE", adas + "[a-z -]*|" + key}, dirs...)...).Output()
+	for deadline := time.Now().Add(10 * time.Minute); ; sleep(t.Context(), 10*time.Second) {
+		left, _ := exec.Command("grep", append([]string{"-raoE", adaPrefix + "[a-z -]*|" + key}, dirs...)...).Output()
 		if len(left) == 0 {
 			return
 		}
-		if !long || time.Now().After(deadline) {
+		if !longTests || time.Now().After(deadline) {
 			t.Errorf("this is still there:\n%s", left)
 			return
 		}

@@ -10,8 +10,8 @@ import (
 	"positivity-exchange/shard/roomlog/sqlitelog"
 )
 
-// firstData returns a data directory in the first release's format.
-func firstData(t testing.TB) (dir string) {
+// firstReleaseDataDir returns a data directory in the first release's format.
+func firstReleaseDataDir(t testing.TB) (dir string) {
 	t.Helper()
 	dir = t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "cluster.json"), []byte(`{"identity":"x","schema":1}`), 0o600); err != nil {
@@ -42,10 +42,10 @@ func TestEnableAccountsNamesOutdatedNode(t *testing.T) {
 // TestRegistrationWorksRightAfterEnablingAccounts registers before the routers have noticed the change.
 func TestRegistrationWorksRightAfterEnablingAccounts(t *testing.T) {
 	t.Parallel()
-	dir, home := firstData(t), t.TempDir()
+	dir, home := firstReleaseDataDir(t), t.TempDir()
 	startShard(t, dir, "s1")
 	router := startRouter(t, dir).addr("client")
-	if out, code := pxAt(home, "people", "--router", router, "claim", "ada"); code != exitFailed || !strings.Contains(out, "gives no names yet") {
+	if out, code := pxInHome(home, "people", "--router", router, "claim", "ada"); code != exitFailed || !strings.Contains(out, "gives no names yet") {
 		t.Errorf("before there are names: %d, %q", code, out)
 	}
 	if _, errs, code := px("people", "--data", dir, "on"); code != 0 {
@@ -55,7 +55,7 @@ func TestRegistrationWorksRightAfterEnablingAccounts(t *testing.T) {
 		var out string
 		var code int
 		await(t, "decision about ada", func() bool { // A router only waits three seconds for the decision.
-			out, code = pxAt(home, "people", "--router", router, command, "ada")
+			out, code = pxInHome(home, "people", "--router", router, command, "ada")
 			return !strings.Contains(out, "gives no name just now")
 		})
 		if code != 0 {
@@ -67,7 +67,7 @@ func TestRegistrationWorksRightAfterEnablingAccounts(t *testing.T) {
 // TestEnableAccountsWarnsOfSystemNames also checks that those names are rejected afterwards.
 func TestEnableAccountsWarnsOfSystemNames(t *testing.T) {
 	t.Parallel()
-	dir := firstData(t)
+	dir := firstReleaseDataDir(t)
 	startShard(t, dir, "s1")
 	router := startRouter(t, dir).addr("client")
 	for _, room := range []string{"go", "general"} {

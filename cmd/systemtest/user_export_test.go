@@ -11,16 +11,16 @@ import (
 // TestUserExportContainsOnlyOwnData exports with the user's key and with the secret. Other users' messages and settings
 // must be absent.
 func TestUserExportContainsOnlyOwnData(t *testing.T) {
-	c, home := shared(t), t.TempDir()
+	c, home := useSharedCluster(t), t.TempDir()
 	t.Parallel()
 	paula := func(args ...string) {
 		t.Helper()
-		if out, code := pxAt(home, args...); code != 0 {
+		if out, code := pxInHome(home, args...); code != 0 {
 			t.Fatalf("px %s: %s", args, out)
 		}
 	}
 	await(t, "paula has her name", func() bool {
-		_, code := pxAt(home, "people", "--router", c.router, "claim", "paula")
+		_, code := pxInHome(home, "people", "--router", c.router, "claim", "paula")
 		return code == 0
 	})
 	pete := connectWithKey(t, "pete", newKey(t), c.router)
@@ -39,7 +39,7 @@ func TestUserExportContainsOnlyOwnData(t *testing.T) {
 	if err := pete.SetFact(t.Context(), comms.PersonalRoom("pete"), comms.Fact{Key: comms.FactIgnored + "paula", Value: "yes"}); err != nil {
 		t.Fatal(err)
 	}
-	own, code := pxAt(home, "people", "--router", c.router, "export", "paula")
+	own, code := pxInHome(home, "people", "--router", c.router, "export", "paula")
 	for _, want := range []string{
 		`{"room":"@people","about":{"claimed":"20`, `"computer `, `{"room":"orchard","about":{"role.paula":"owner"}}`, `"text":"apples and pears"}`, `"text":"they are <ripe>"}`,
 		`{"room":"paula+pete","seq":1,"time":"20`, `"text":"come and see"}`,
@@ -57,7 +57,7 @@ func TestUserExportContainsOnlyOwnData(t *testing.T) {
 	if sorted := func(text string) []string { return slices.Sorted(strings.Lines(text)) }; !slices.Equal(sorted(byOperator), sorted(own)) {
 		t.Errorf("operators get\n%s%s and paula\n%s", byOperator, errs, own)
 	}
-	if out, code := pxAt(t.TempDir(), "people", "--router", c.router, "--data", t.TempDir(), "export", "paula"); code != exitFailed || !strings.Contains(out, "no key for paula") {
+	if out, code := pxInHome(t.TempDir(), "people", "--router", c.router, "--data", t.TempDir(), "export", "paula"); code != exitFailed || !strings.Contains(out, "no key for paula") {
 		t.Errorf("a stranger gets %d, %s", code, out)
 	}
 	if _, err := pete.Said(t.Context(), comms.Place{Partition: 1 << 30}); err != nil {

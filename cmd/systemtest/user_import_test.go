@@ -17,7 +17,7 @@ func TestImportKeepsAccountsAndRoles(t *testing.T) {
 	home := map[string]string{"ada": t.TempDir(), "bob": t.TempDir(), "eve": t.TempDir()}
 	step := func(user string, code int, want string, args ...string) string {
 		t.Helper()
-		out, got := pxAt(home[user], append(args[:1:1], append([]string{"--router", addr}, args[1:]...)...)...)
+		out, got := pxInHome(home[user], append(args[:1:1], append([]string{"--router", addr}, args[1:]...)...)...)
 		if got != code || !strings.Contains(out, want) {
 			t.Errorf("%s: px %s: ended with %d, want %d and %q:\n%s", user, strings.Join(args, " "), got, code, want, out)
 		}
@@ -30,7 +30,7 @@ func TestImportKeepsAccountsAndRoles(t *testing.T) {
 	shard, router := startShard(t, dir, "s1"), startRouterAt("--data", dir)
 	for _, user := range []string{"ada", "bob", "eve"} {
 		await(t, user+" claims a name", func() bool {
-			_, code := pxAt(home[user], "people", "--router", addr, "claim", user)
+			_, code := pxInHome(home[user], "people", "--router", addr, "claim", user)
 			return code == 0
 		})
 	}
@@ -57,7 +57,7 @@ func TestImportKeepsAccountsAndRoles(t *testing.T) {
 	}
 
 	logs := [][]string{{"--log", natstest.Start(t, natstest.Config{}).URL()}}
-	if long {
+	if longTests {
 		logs = append(logs, nil)
 	}
 	for _, log := range logs {

@@ -66,14 +66,14 @@ func startProxy(t *testing.T, files testcert.Files, target func() string) string
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { ln.Close() })
-	go passOn(ln, func() (net.Conn, error) { return net.Dial("tcp", target()) })
+	go forwardConns(ln, func() (net.Conn, error) { return net.Dial("tcp", target()) })
 	return ln.Addr().String()
 }
 
 // TestKeyLoginBehindTLSProxy checks that the router only accepts such logins with --behind-proxy.
 func TestKeyLoginBehindTLSProxy(t *testing.T) {
 	t.Parallel()
-	secure, key := newSecured(t), newKey(t)
+	secure, key := newTLSCluster(t), newKey(t)
 	startShard(t, secure.dir, "s1")
 	var router atomic.Pointer[process]
 	proxy := startProxy(t, secure.files, func() string { return router.Load().addr("client") })

@@ -16,7 +16,7 @@ func TestPurgeHandlesAwkwardNames(t *testing.T) {
 		s.expect("send --room general --user "+name+" spam", 0, "")
 		s.expect("react --user "+name+" general 1 :eggplant:", 0, "")
 	}
-	s.elsewhere().eventually("people claim eve", "") // From now on, e-v-e looks like an account.
+	s.otherDevice().eventually("people claim eve", "") // From now on, e-v-e looks like an account.
 	for range 2 {
 		s.expect("people out", 0, "9 names put out")
 	}
@@ -41,7 +41,7 @@ func TestPurgeAfterARouterRestart(t *testing.T) {
 		s.eventually("send --room general --user "+user+" "+text, "")
 	}
 	s.router.signal(syscall.SIGTERM)
-	<-s.router.ended
+	<-s.router.exited
 	s.startRouter()
 
 	s.eventually("people arrivals", "guest, login not recorded")

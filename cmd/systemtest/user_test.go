@@ -15,25 +15,25 @@ import (
 	"positivity-exchange/comms"
 )
 
-// pxAt runs a command with the given home directory, and returns its combined output without notices about waiting.
-func pxAt(home string, args ...string) (out string, code int) {
+// pxInHome runs a command with the given home directory, and returns its combined output without notices about waiting.
+func pxInHome(home string, args ...string) (out string, code int) {
 	cmd := exec.Command(pxBinary(), args...)
 	cmd.Env = append(os.Environ(), "HOME="+home, "XDG_STATE_HOME="+home)
 	var both bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &both, &both
 	cmd.Run()
-	return saysWaiting.ReplaceAllString(both.String(), ""), cmd.ProcessState.ExitCode()
+	return waitingNotice.ReplaceAllString(both.String(), ""), cmd.ProcessState.ExitCode()
 }
 
 // TestRegisteredNameIsExclusive checks that others cannot use the name, including guests who already did.
 func TestRegisteredNameIsExclusive(t *testing.T) {
-	c, willa, eve := shared(t, "owned"), t.TempDir(), t.TempDir()
+	c, willa, eve := useSharedCluster(t, "owned"), t.TempDir(), t.TempDir()
 	t.Parallel()
 	router := c.router
 	step := func(home string, code int, want string, args ...string) {
 		t.Helper()
 		await(t, strings.Join(args, " ")+": "+want, func() bool {
-			out, got := pxAt(home, args...)
+			out, got := pxInHome(home, args...)
 			return got == code && strings.Contains(strings.Join(strings.Fields(out), " "), want)
 		})
 	}
@@ -60,7 +60,7 @@ func TestRegisteredNameIsExclusive(t *testing.T) {
 	operator := func(words ...string) []string {
 		return append([]string{"people", "--router", router, "--data", c.dir}, words...)
 	}
-	out, _ := pxAt(eve, "tail", "--router", router, "--room", "owned", "--no-follow", "--json")
+	out, _ := pxInHome(eve, "tail", "--router", router, "--room", "owned", "--no-follow", "--json")
 	if lines := strings.Split(strings.TrimSpace(out), "\n"); !strings.HasSuffix(lines[len(lines)-1], `"own":true}`) {
 		t.Errorf("what willa has said is not shown as hers:\n%s", out)
 	}
@@ -82,14 +82,14 @@ func TestRegisteredNameIsExclusive(t *testing.T) {
 }
 
 func TestRegistrationIgnoresDamagedServersFile(t *testing.T) {
-	router, home := shared(t).router, t.TempDir()
+	router, home := useSharedCluster(t).router, t.TempDir()
 	t.Parallel()
 	dir := filepath.Join(home, "positivity-exchange")
 	if err := errors.Join(os.Mkdir(dir, 0o700), os.WriteFile(filepath.Join(dir, "servers.json"), []byte("damaged"), 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	await(t, "zara has her name", func() bool {
-		out, code := pxAt(home, "people", "--router", router, "claim", "zara")
+		out, code := pxInHome(home, "people", "--router", router, "claim", "zara")
 		return code == 0 && strings.Contains(out, "zara is your own name")
 	})
 }
@@ -97,11 +97,11 @@ func TestRegistrationIgnoresDamagedServersFile(t *testing.T) {
 // TestDeviceCodeWorksOnce has two devices use one code at the same time through different routers. It also covers
 // recovery codes from operators.
 func TestDeviceCodeWorksOnce(t *testing.T) {
-	c := shared(t, "computers")
+	c := useSharedCluster(t, "computers")
 	t.Parallel()
-	routers := []string{c.router, c.public}
+	routers := []string{c.router, c.relay}
 	people := func(home string, n int, words ...string) (out string, code int) {
-		return pxAt(home, append([]string{"people", "--router", routers[n]}, words...)...)
+		return pxInHome(home, append([]string{"people", "--router", routers[n]}, words...)...)
 	}
 	first := t.TempDir()
 	await(t, "xena has her name", func() bool { _, code := people(first, 0, "claim", "xena"); return code == 0 })
@@ -133,7 +133,7 @@ func TestDeviceCodeWorksOnce(t *testing.T) {
 	if out, status := people(lost, 1, "claim", "--code", given, "xena"); status != 0 {
 		t.Error(out)
 	}
-	if out, status := pxAt(lost, "send", "--router", routers[1], "--user", "xena", "--room", "computers", "hi"); status != 0 {
+	if out, status := pxInHome(lost, "send", "--router", routers[1], "--user", "xena", "--room", "computers", "hi"); status != 0 {
 		t.Errorf("right after that: %s", out)
 	}
 	if out, status := people(t.TempDir(), 0, "device", "xena"); status != exitFailed || !strings.Contains(out, "belongs to somebody") {
@@ -143,18 +143,18 @@ func TestDeviceCodeWorksOnce(t *testing.T) {
 
 // TestKeyIsNotUsedAtNewAddressUnasked also checks that px explains how to confirm that it is the same cluster.
 func TestKeyIsNotUsedAtNewAddressUnasked(t *testing.T) {
-	c, home := shared(t, "moved"), t.TempDir()
+	c, home := useSharedCluster(t, "moved"), t.TempDir()
 	t.Parallel()
-	old, moved := c.router, c.public
-	await(t, "yves has her name", func() bool { _, code := pxAt(home, "people", "--router", old, "claim", "yves"); return code == 0 })
+	old, moved := c.router, c.relay
+	await(t, "yves has her name", func() bool { _, code := pxInHome(home, "people", "--router", old, "claim", "yves"); return code == 0 })
 	send := func() (string, int) {
-		return pxAt(home, "send", "--router", moved, "--user", "yves", "--room", "moved", "hi")
+		return pxInHome(home, "send", "--router", moved, "--user", "yves", "--room", "moved", "hi")
 	}
 	await(t, "px says what to do", func() bool {
 		out, code := send()
 		return code == exitFailed && strings.Contains(out, "px people claim --router "+moved+" --same-as "+old+" yves")
 	})
-	if out, code := pxAt(home, "people", "claim", "--router", moved, "--same-as", old, "yves"); code != 0 {
+	if out, code := pxInHome(home, "people", "claim", "--router", moved, "--same-as", old, "yves"); code != 0 {
 		t.Error(out)
 	}
 	if out, code := send(); code != 0 {
@@ -164,7 +164,7 @@ func TestKeyIsNotUsedAtNewAddressUnasked(t *testing.T) {
 
 // TestBlockingEndsRunningCommands checks that they print the reason, and what was stored.
 func TestBlockingEndsRunningCommands(t *testing.T) {
-	c := shared(t, "blocked")
+	c := useSharedCluster(t, "blocked")
 	t.Parallel()
 	router := c.router
 	in, input, err := os.Pipe()
@@ -202,7 +202,7 @@ func TestBlockingEndsRunningCommands(t *testing.T) {
 		t.Fatal(err)
 	}
 	<-shown
-	if out, code := pxAt(t.TempDir(), "people", "--router", router, "--data", c.dir, "block", "mallory"); code != 0 {
+	if out, code := pxInHome(t.TempDir(), "people", "--router", router, "--data", c.dir, "block", "mallory"); code != 0 {
 		t.Fatal(out)
 	}
 	const why = "the name mallory is blocked; an operator could lift that"
@@ -214,7 +214,7 @@ func TestBlockingEndsRunningCommands(t *testing.T) {
 		{send, "px: " + why + ": everything up to line 1 of the input is stored\n"},
 		{plain, "px: " + why + "\n"},
 	} {
-		<-tc.p.ended
+		<-tc.p.exited
 		if got, code := tc.p.log(), tc.p.cmd.ProcessState.ExitCode(); code != exitFailed || !strings.HasSuffix(got, tc.want) {
 			t.Errorf("%q ended with %d, %swant %s", tc.p.cmd.Args[1:], code, got, tc.want)
 		}

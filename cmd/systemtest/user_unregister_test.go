@@ -12,9 +12,9 @@ import (
 // TestUnregisterRacesWithFirstMessage unregisters twice concurrently while the first message is in flight. Only one of the two
 // operations may succeed, so that the name's next owner inherits no messages.
 func TestUnregisterRacesWithFirstMessage(t *testing.T) {
-	router := shared(t, "given-back").router
+	router := useSharedCluster(t, "given-back").router
 	t.Parallel()
-	ctx := patient(t)
+	ctx := testContext(t)
 	enter := func(user string) *client.Session {
 		_, key, _ := ed25519.GenerateKey(nil)
 		var s *client.Session

@@ -17,23 +17,23 @@ import (
 // TestIdempotencyKeyOutlivesRecordsRoutersAndShards also covers a message in several parts, and doubled slashes.
 func TestIdempotencyKeyOutlivesRecordsRoutersAndShards(t *testing.T) {
 	t.Parallel()
-	c := startTools(t, 2, 1)
+	c := startWebhookCluster(t, 2, 1)
 	log := strings.Repeat("compiling another file of the project\n", 1500) + "error: cannot link"
 	want := append([]string{"build 7 is done"}, parts.Cut(log)...)
 	deliver := func(when string) {
 		t.Helper()
 		for i, text := range []string{want[0], log} {
-			if status, answer := post(t, c.routers[0].addr("hooks")+"//hook//"+c.secret, text, "Idempotency-Key", fmt.Sprint(i)); status != 200 || answer != "ok" {
+			if status, answer := post(t, c.routers[0].addr("hooks")+"//hook//"+c.token, text, "Idempotency-Key", fmt.Sprint(i)); status != 200 || answer != "ok" {
 				t.Fatalf("%s: got %d %q", when, status, answer)
 			}
 		}
-		if got := c.said(); !slices.Equal(got, want) {
+		if got := c.messages(); !slices.Equal(got, want) {
 			t.Fatalf("%s: got %.30q, want %.30q", when, got, want)
 		}
 	}
 	deliver("first delivery")
 	writer := connectTo(t, "writer", c.routers[0].addr("client"))
-	if err := writer.Join(patient(t), c.room, nil); err != nil {
+	if err := writer.Join(testContext(t), c.room, nil); err != nil {
 		t.Fatal(err)
 	}
 	for i := range 2500 {
@@ -47,7 +47,7 @@ func TestIdempotencyKeyOutlivesRecordsRoutersAndShards(t *testing.T) {
 	owner := ownerOf(t, c.routers[0], c.room)
 	c.shards[slices.Index([]string{"s1", "s2"}, owner)].kill()
 	c.routers[0].kill()
-	c.routers[0] = startToolRouter(t, c.dir, "127.0.0.1:0")
+	c.routers[0] = startWebhookRouter(t, c.dir, "127.0.0.1:0")
 	deliver("through a new router and shard")
 	if status, answer := post(t, c.url(0), "build 8 is done", "Idempotency-Key", "0"); status != 403 {
 		t.Errorf("the same key with another text: got %d %q, want 403", status, answer)
@@ -57,7 +57,7 @@ func TestIdempotencyKeyOutlivesRecordsRoutersAndShards(t *testing.T) {
 // openStream follows a room as server-sent events.
 func openStream(t *testing.T, url, token, lastID string) *bufio.Reader {
 	t.Helper()
-	req, err := http.NewRequestWithContext(patient(t), http.MethodGet, url, nil)
+	req, err := http.NewRequestWithContext(testContext(t), http.MethodGet, url, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -88,9 +88,9 @@ func readUntil(t *testing.T, stream *bufio.Reader, text string) (read string, fo
 }
 
 func TestEventStreamStartsWithItsPosition(t *testing.T) {
-	c := shared(t, "sse-start")
+	c := useSharedCluster(t, "sse-start")
 	t.Parallel()
-	url := c.members[2].addr("hooks") + "/rooms/sse-start"
+	url := c.nodes[2].addr("hooks") + "/rooms/sse-start"
 	for _, text := range []string{"missed in an empty room", "missed later"} {
 		first, _ := readUntil(t, openStream(t, url, "", ""), "data: ")
 		lines := strings.Split(first, "\n")
@@ -108,10 +108,10 @@ func TestEventStreamStartsWithItsPosition(t *testing.T) {
 
 // TestHTTPStreamEndsWithItsAccess posts at once after each loss of access, before any node polls the accounts.
 func TestHTTPStreamEndsWithItsAccess(t *testing.T) {
-	c := shared(t)
+	c := useSharedCluster(t)
 	t.Parallel()
-	web := c.members[2].addr("hooks")
-	owner := ownSessions(t, c.router, "streamowner")["streamowner"]
+	web := c.nodes[2].addr("hooks")
+	owner := registerUsers(t, c.router, "streamowner")["streamowner"]
 	for i, command := range []string{
 		"room ROOM ban USER", "room ROOM ban USER 1h", "room ROOM close", "people block USER", "people delete USER", "people remove USER READER",
 		"private room ROOM ban USER", "private room ROOM none USER", "private room ROOM close", "private people block USER", "private people delete USER", "private people remove USER READER",
@@ -124,24 +124,24 @@ func TestHTTPStreamEndsWithItsAccess(t *testing.T) {
 				}
 			}
 			user, room := fmt.Sprint("streamer", string(rune('m'+i))), fmt.Sprint("streamed", i)
-			reader, device := ownSessions(t, c.router, user)[user], "reader-"+room
+			reader, device := registerUsers(t, c.router, user)[user], "reader-"+room
 			command, private := strings.CutPrefix(command, "private ")
 			if private {
 				room, device = comms.NewPrivateRoom(room), "reader-private"
 			}
-			must(owner.Create(patient(t), room, ""))
-			must(owner.SetFact(patient(t), room, comms.Fact{Key: comms.FactRole + user, Value: comms.RoleMember}))
-			must(owner.Join(patient(t), room, nil))
-			hook, err := reader.NewHook(patient(t), user, room, true)
+			must(owner.Create(testContext(t), room, ""))
+			must(owner.SetFact(testContext(t), room, comms.Fact{Key: comms.FactRole + user, Value: comms.RoleMember}))
+			must(owner.Join(testContext(t), room, nil))
+			hook, err := reader.NewHook(testContext(t), user, room, true)
 			must(err)
 			stream := openStream(t, web+"/rooms/"+room, hook.Secret, "")
 			var others []*bufio.Reader
 			if !private {
-				own, err := owner.NewHook(patient(t), owner.User(), room, true)
+				own, err := owner.NewHook(testContext(t), owner.User(), room, true)
 				must(err)
 				others = append(others, openStream(t, web+"/rooms/"+room, "", ""), openStream(t, web+"/rooms/"+room, own.Secret, ""))
 			}
-			_, err = owner.Send(patient(t), room, "allowed")
+			_, err = owner.Send(testContext(t), room, "allowed")
 			must(err)
 			if read, found := readUntil(t, stream, "allowed"); !found {
 				t.Fatalf("the stream ended early: %s", read)
@@ -153,7 +153,7 @@ func TestHTTPStreamEndsWithItsAccess(t *testing.T) {
 			}
 			closed := strings.HasSuffix(command, "close")
 			if !closed {
-				_, err = owner.Send(patient(t), room, "forbidden")
+				_, err = owner.Send(testContext(t), room, "forbidden")
 				must(err)
 			}
 			if read, found := readUntil(t, stream, "forbidden"); found {

@@ -15,44 +15,46 @@ import (
 	"positivity-exchange/comms"
 )
 
-// tools is a private cluster with a webhook for one room.
-type tools struct {
+// webhookCluster is a private cluster with a webhook for one room.
+type webhookCluster struct {
 	t       testing.TB
 	dir     string
 	room    string
 	shards  []*process
 	routers []*process
-	secret  string // token of the webhook "alerts"
+	token   string // token of the webhook "alerts"
 }
 
-// startTools starts shards, and routers that accept webhooks.
-func startTools(t testing.TB, shards, routers int) *tools {
-	c := &tools{t: t, dir: t.TempDir(), room: "go"}
+// startWebhookCluster starts shards, and routers that accept webhooks.
+func startWebhookCluster(t testing.TB, shards, routers int) *webhookCluster {
+	c := &webhookCluster{t: t, dir: t.TempDir(), room: "go"}
 	for i := range shards {
 		c.shards = append(c.shards, startShard(t, c.dir, fmt.Sprint("s", i+1)))
 	}
 	for range routers {
-		c.routers = append(c.routers, startToolRouter(t, c.dir, "127.0.0.1:0"))
+		c.routers = append(c.routers, startWebhookRouter(t, c.dir, "127.0.0.1:0"))
 	}
-	c.secret = path.Base(makeHook(t, c.routers[0], c.dir, "alerts", c.room))
+	c.token = path.Base(createWebhook(t, c.routers[0], c.dir, "alerts", c.room))
 	return c
 }
 
-func startToolRouter(t testing.TB, dir, hooks string) *process {
+func startWebhookRouter(t testing.TB, dir, hooks string) *process {
 	t.Helper()
 	return start(t, "router", "--data", dir, "--listen", "127.0.0.1:0", "--http=", "--gossip", "127.0.0.1:0", "--hooks", hooks)
 }
 
 // url returns the webhook URL at a router.
-func (c *tools) url(router int) string { return c.routers[router].addr("hooks") + "/hook/" + c.secret }
+func (c *webhookCluster) url(router int) string {
+	return c.routers[router].addr("hooks") + "/hook/" + c.token
+}
 
-// said returns the current texts of the webhook's messages.
-func (c *tools) said() (texts []string) {
+// messages returns the current texts of the webhook's messages.
+func (c *webhookCluster) messages() (texts []string) {
 	c.t.Helper()
 	s := connectTo(c.t, "", c.routers[len(c.routers)-1].addr("client"))
 	defer s.Close()
 	for from := uint64(1); ; {
-		page, err := s.History(patient(c.t), comms.History{Room: c.room, From: from, Limit: comms.MaxPage})
+		page, err := s.History(testContext(c.t), comms.History{Room: c.room, From: from, Limit: comms.MaxPage})
 		if err != nil {
 			c.t.Fatal(err)
 		}
@@ -68,8 +70,8 @@ func (c *tools) said() (texts []string) {
 	}
 }
 
-// makeHook creates a webhook for a name and room, and returns its URL.
-func makeHook(t testing.TB, router *process, dir, name, room string) string {
+// createWebhook creates a webhook for a name and room, and returns its URL.
+func createWebhook(t testing.TB, router *process, dir, name, room string) string {
 	t.Helper()
 	out, errs, code := px("hook", "--router", router.addr("client"), "--data", dir, name, room)
 	if code != 0 {
@@ -81,7 +83,7 @@ func makeHook(t testing.TB, router *process, dir, name, room string) string {
 // post posts to a webhook, and retries on status 503, which a busy machine can cause. headers are name-value pairs.
 func post(t testing.TB, url, body string, headers ...string) (status int, answer string) {
 	t.Helper()
-	for ctx := patient(t); ; pass(ctx, 100*time.Millisecond) {
+	for ctx := testContext(t); ; sleep(ctx, 100*time.Millisecond) {
 		if status, answer = postOnce(t, url, body, headers...); status != 503 || ctx.Err() != nil {
 			return status, answer
 		}
@@ -114,14 +116,14 @@ func postOnce(t testing.TB, url, body string, headers ...string) (status int, an
 func TestPostsDuringADrainAndAKill(t *testing.T) {
 	t.Parallel()
 	posts := 300
-	if long {
+	if longTests {
 		posts = 6000
 	}
-	c := startTools(t, 3, 1)
+	c := startWebhookCluster(t, 3, 1)
 	owner := func() *process {
 		s := connectTo(t, "", c.routers[0].addr("client"))
 		defer s.Close()
-		at, err := s.Where(patient(t), c.room)
+		at, err := s.Where(testContext(t), c.room)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -163,10 +165,10 @@ func TestPostsDuringADrainAndAKill(t *testing.T) {
 		want = append(want, text)
 	}
 	t.Logf("%d posts, longest wait %v; %d took more than one", posts, longest, late)
-	if long && late > 0 {
+	if longTests && late > 0 {
 		t.Error("a tool that never repeats would have lost something")
 	}
-	if got := c.said(); !slices.Equal(got, want) {
+	if got := c.messages(); !slices.Equal(got, want) {
 		t.Errorf("%d of %d messages are stored: %q", len(got), len(want), got)
 	}
 }
@@ -189,7 +191,7 @@ func alert(group string, fires ...bool) string {
 // any router edits until it is resolved, and which shows who is handling it.
 func TestWebhooksThroughTwoRouters(t *testing.T) {
 	t.Parallel()
-	c := startTools(t, 2, 2)
+	c := startWebhookCluster(t, 2, 2)
 	var pushes []string
 	for i := range 20 {
 		pushes = append(pushes, fmt.Sprint("push ", i))
@@ -203,7 +205,7 @@ func TestWebhooksThroughTwoRouters(t *testing.T) {
 		}
 		both.Wait()
 	}
-	if got := c.said(); !slices.Equal(got, pushes) {
+	if got := c.messages(); !slices.Equal(got, pushes) {
 		t.Errorf("got %q", got)
 	}
 	tell := func(router int, fires ...bool) {
@@ -216,7 +218,7 @@ func TestWebhooksThroughTwoRouters(t *testing.T) {
 		t.Helper()
 		var got []string
 		await(t, "messages with "+fmt.Sprint(words), func() bool {
-			got = c.said()[len(pushes):]
+			got = c.messages()[len(pushes):]
 			for i, word := range words {
 				if len(got) != len(words) || !strings.Contains(got[i], word) {
 					return false
@@ -227,13 +229,13 @@ func TestWebhooksThroughTwoRouters(t *testing.T) {
 	}
 	defer func() {
 		if t.Failed() {
-			t.Logf("the room has %q", c.said())
+			t.Logf("the room has %q", c.messages())
 		}
 	}()
 	tell(0, true, true)
 	shows("🔥 *Disk* · 2 alerts")
 	ada := connectTo(t, "ada", c.routers[1].addr("client"))
-	if err := ada.Join(patient(t), c.room, &comms.Position{}); err != nil {
+	if err := ada.Join(testContext(t), c.room, &comms.Position{}); err != nil {
 		t.Fatal(err)
 	}
 	line := awaitEvent(t, ada, func(m client.Message) bool { return strings.HasPrefix(m.Content, "🔥") })
@@ -245,7 +247,7 @@ func TestWebhooksThroughTwoRouters(t *testing.T) {
 	shows("ada has it")
 	c.routers[0].kill()
 	c.shards[0].kill()
-	c.routers[0] = startToolRouter(t, c.dir, "127.0.0.1:0")
+	c.routers[0] = startWebhookRouter(t, c.dir, "127.0.0.1:0")
 	tell(0, true, false) // no change
 	tell(0, false, false)
 	shows("✅ *Disk* · 2 alerts")
@@ -265,12 +267,12 @@ func TestWebhooksThroughTwoRouters(t *testing.T) {
 	if _, errs, code := px("room", "--router", c.routers[0].addr("client"), "--data", c.dir, c.room, "owner", "carl"); code != 0 {
 		t.Fatal(errs)
 	}
-	if err := carl.SetFact(patient(t), c.room, comms.Fact{Key: comms.FactKeeps, Value: "2000"}); err != nil {
+	if err := carl.SetFact(testContext(t), c.room, comms.Fact{Key: comms.FactKeeps, Value: "2000"}); err != nil {
 		t.Fatal(err)
 	}
-	await(t, "the alerts are removed", func() bool { return len(c.said()) == 0 })
+	await(t, "the alerts are removed", func() bool { return len(c.messages()) == 0 })
 	tell(1, false, false)
-	await(t, "the end of the alerts", func() bool { said := c.said(); return len(said) == 1 && strings.Contains(said[0], "✅") })
+	await(t, "the end of the alerts", func() bool { said := c.messages(); return len(said) == 1 && strings.Contains(said[0], "✅") })
 	if status, answer := post(t, c.url(0), "once more", "X-Gitea-Delivery", "once more"); status != 200 {
 		t.Errorf("%d %s", status, answer)
 	}
@@ -278,9 +280,9 @@ func TestWebhooksThroughTwoRouters(t *testing.T) {
 
 // TestManyAlertsResolveAtOnce needs more edits than a user may make in a minute.
 func TestManyAlertsResolveAtOnce(t *testing.T) {
-	both := shared(t, "disks")
+	both := useSharedCluster(t, "disks")
 	t.Parallel()
-	c := &tools{t: t, room: "disks", routers: both.members[2:3], secret: path.Base(makeHook(t, both.members[2], both.dir, "alerts", "disks"))}
+	c := &webhookCluster{t: t, room: "disks", routers: both.nodes[2:3], token: path.Base(createWebhook(t, both.nodes[2], both.dir, "alerts", "disks"))}
 	for _, fires := range []bool{true, false} {
 		var all sync.WaitGroup
 		for i := range 100 {
@@ -292,17 +294,17 @@ func TestManyAlertsResolveAtOnce(t *testing.T) {
 		}
 		all.Wait()
 	}
-	if got := strings.Join(c.said(), "\n"); strings.Count(got, "✅") != 100 || strings.Contains(got, "🔥") {
+	if got := strings.Join(c.messages(), "\n"); strings.Count(got, "✅") != 100 || strings.Contains(got, "🔥") {
 		t.Errorf("the room has %s", got)
 	}
 }
 
 // TestWebhookResponses checks status codes and bodies, from which senders decide whether to retry.
 func TestWebhookResponses(t *testing.T) {
-	c := shared(t, "builds", "locked")
+	c := useSharedCluster(t, "builds", "locked")
 	t.Parallel()
-	router := c.members[2]
-	hook, locked := makeHook(t, router, c.dir, "builder", "builds"), makeHook(t, router, c.dir, "locker", "locked")
+	router := c.nodes[2]
+	hook, locked := createWebhook(t, router, c.dir, "builder", "builds"), createWebhook(t, router, c.dir, "locker", "locked")
 	operate := func(args ...string) {
 		t.Helper()
 		if _, errs, code := px(append([]string{args[0], "--router", c.router, "--data", c.dir}, args[1:]...)...); code != 0 {

@@ -18,7 +18,7 @@ import (
 // retries, and another follows the room.
 func TestWebhooksSurviveRouterRestart(t *testing.T) {
 	t.Parallel()
-	c := startTools(t, 1, 1)
+	c := startWebhookCluster(t, 1, 1)
 	ln, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	if err != nil {
 		t.Fatal(err)
@@ -49,7 +49,7 @@ func TestWebhooksSurviveRouterRestart(t *testing.T) {
 				defer follower.Body.Close()
 			}
 			router.signal(syscall.SIGTERM)
-			<-router.ended
+			<-router.exited
 			router = restart()
 		}
 	}()
@@ -61,11 +61,11 @@ func TestWebhooksSurviveRouterRestart(t *testing.T) {
 		default:
 		}
 		want = append(want, fmt.Sprint("tick ", len(want)))
-		if status, answer := post(t, url+"/hook/"+c.secret, want[len(want)-1]); status != 200 {
+		if status, answer := post(t, url+"/hook/"+c.token, want[len(want)-1]); status != 200 {
 			t.Fatalf("post %d: %d %s", len(want), status, answer)
 		}
 	}
-	if got := c.said(); strings.Join(got, "\n") != strings.Join(want, "\n") {
+	if got := c.messages(); strings.Join(got, "\n") != strings.Join(want, "\n") {
 		t.Errorf("%d of %d messages are stored", len(got), len(want))
 	}
 }
@@ -74,7 +74,7 @@ func TestWebhooksSurviveRouterRestart(t *testing.T) {
 // but after a response the same text is a new message.
 func TestWebhookRetryAfterDisconnectIsDeduplicated(t *testing.T) {
 	t.Parallel()
-	c := startTools(t, 1, 1)
+	c := startWebhookCluster(t, 1, 1)
 	post(t, c.url(0), "begun")
 	c.shards[0].signal(syscall.SIGSTOP)
 	hurried := &http.Client{Timeout: 200 * time.Millisecond}
@@ -83,13 +83,13 @@ func TestWebhookRetryAfterDisconnectIsDeduplicated(t *testing.T) {
 		t.Errorf("a frozen shard has stored something: %s", res.Status)
 	}
 	c.shards[0].signal(syscall.SIGCONT)
-	await(t, "message", func() bool { return len(c.said()) == 2 })
+	await(t, "message", func() bool { return len(c.messages()) == 2 })
 	post(t, c.url(0), "done")
-	if got, want := c.said(), []string{"begun", "done"}; !slices.Equal(got, want) {
+	if got, want := c.messages(), []string{"begun", "done"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	post(t, c.url(0), "done")
-	if got, want := c.said(), []string{"begun", "done", "done"}; !slices.Equal(got, want) {
+	if got, want := c.messages(), []string{"begun", "done", "done"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -11,14 +11,14 @@ import (
 
 // TestWebhookCreateListRevoke covers both operators and the account's owner.
 func TestWebhookCreateListRevoke(t *testing.T) {
-	c, home := shared(t, "alarms"), t.TempDir()
+	c, home := useSharedCluster(t, "alarms"), t.TempDir()
 	t.Parallel()
 	step := func(router, want string, code int, args ...string) (out string) {
 		t.Helper()
 		args = append([]string{args[0], "--router", router}, args[1:]...)
 		await(t, "answer to px "+strings.Join(args, " "), func() bool { // On a busy machine, the accounts may briefly have no owner.
 			var got int
-			out, got = pxAt(home, args...)
+			out, got = pxInHome(home, args...)
 			if got != code && regexp.MustCompile("just now|try again|only operators").MatchString(out) { // The router may not know the new operator yet.
 				return false
 			}
@@ -31,7 +31,7 @@ func TestWebhookCreateListRevoke(t *testing.T) {
 	}
 	link := regexp.MustCompile(`http://\S+`)
 
-	step(c.public, "--hooks-url", exitFailed, "hook", "--data", c.dir, "siren", "alarms")
+	step(c.relay, "--hooks-url", exitFailed, "hook", "--data", c.dir, "siren", "alarms")
 	step(c.router, "there is no room #alarm; px create alarm makes it", exitFailed, "hook", "--data", c.dir, "siren", "alarm")
 	siren := link.FindString(step(c.router, "said by siren", 0, "hook", "--data", c.dir, "siren", "#alarms"))
 	if status, answer := request(t, http.MethodPost, siren, "", "the fridge is warm"); status != http.StatusOK || answer != "ok" {
