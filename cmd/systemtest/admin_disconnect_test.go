@@ -1,29 +1,11 @@
 package systemtest
 
 import (
-	"os"
-	"path/filepath"
-	"strings"
 	"sync/atomic"
 	"testing"
 
 	"positivity-exchange/comms"
 )
-
-// secretFile writes a cluster secret to a file, and returns its path.
-func secretFile(t *testing.T) string {
-	t.Helper()
-	path := filepath.Join(t.TempDir(), "secret")
-	if err := os.WriteFile(path, []byte(strings.Repeat("ab", 32)), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return path
-}
-
-// onlyShard returns the status of a cluster with one shard at addr.
-func onlyShard(addr string) []comms.Event {
-	return []comms.Event{comms.StatusReport{Members: []comms.MemberStatus{{Name: "s1", Role: "shard", State: "active", Client: addr}}}}
-}
 
 // TestAdminCommandRetriesAfterShardDisconnects covers a shard that says goodbye without running the command. Shards do that to
 // the oldest of too many connections, and to all connections at shutdown.

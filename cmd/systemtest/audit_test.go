@@ -2,7 +2,6 @@ package systemtest
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -69,49 +68,4 @@ func TestOperatorAccountActsWithoutSecret(t *testing.T) {
 		slices.Reverse(roles) // Setting the current value again would not be rejected.
 		return errors.Is(open.SetFact(t.Context(), "appointed", comms.Fact{Key: ban.Key, Value: roles[0]}), client.ErrNotAllowed)
 	})
-}
-
-// TestReportGoesToOwnerOrOperators checks that only the room owner receives a report, or the operators if the room has no owner.
-func TestReportGoesToOwnerOrOperators(t *testing.T) {
-	c := useSharedCluster(t, "reported", "ownerless")
-	t.Parallel()
-	owner, operator, witness := connectWithKey(t, "ottilie", newKey(t), c.router), connectWithKey(t, "oskar", newKey(t), c.router), connectWithKey(t, "walburga", newKey(t), c.router)
-	drainEvents(witness)
-	for do, args := range map[string][]string{"room": {"reported", "owner", "ottilie"}, "people": {"appoint", "oskar"}} {
-		if out, errs, code := px(append([]string{do, "--router", c.router, "--data", c.dir}, args...)...); code != 0 {
-			t.Fatal(out, errs)
-		}
-	}
-	if err := witness.Join(t.Context(), "reported", nil); err != nil {
-		t.Fatal(err)
-	}
-	said, err := witness.Send(t.Context(), "reported", "cheap\npills")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for room, who := range map[string]*client.Session{"reported": owner, "ownerless": operator} {
-		seq := said.Seq
-		if room == "ownerless" {
-			if err := witness.Join(t.Context(), room, nil); err != nil {
-				t.Fatal(err)
-			}
-			m, err := witness.Send(t.Context(), room, "cheap\npills")
-			if err != nil {
-				t.Fatal(err)
-			}
-			seq = m.Seq
-		}
-		await(t, "the report from "+room, func() bool { // The operator role takes a second to reach all nodes.
-			told, err := witness.Report(t.Context(), room, seq, "again")
-			return err == nil && slices.Contains(told, who.User())
-		})
-		alone := comms.Conversation("walburga", who.User())
-		page, err := who.History(t.Context(), comms.History{Room: alone, From: 1, Limit: 9})
-		if want := fmt.Sprintf("report: #%s %d, walburga: cheap\npills\nagain", room, seq); err != nil || len(page.Records) == 0 || page.Records[0].Content != want {
-			t.Errorf("%s reads %+v, %v; want %q", who.User(), page.Records, err, want)
-		}
-		if told, err := who.Report(t.Context(), room, seq, ""); slices.Contains(told, who.User()) || err != nil && !strings.Contains(err.Error(), "go to you alone") {
-			t.Errorf("%s reports a message: %v are told, %v", who.User(), told, err)
-		}
-	}
 }

@@ -1,6 +1,8 @@
 package systemtest
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -37,4 +39,19 @@ func TestLineModeUsesReservedNameAsGuest(t *testing.T) {
 	w.line("typed-bot")
 	w.seeText("the name is not your own")
 	w.seeText("* you are in #general")
+}
+
+// TestLineModeRejectsUnknownProfile checks that a mistyped profile does not send a script's input to another cluster.
+func TestLineModeRejectsUnknownProfile(t *testing.T) {
+	t.Parallel()
+	config := filepath.Join(t.TempDir(), "client.toml")
+	for text, want := range map[string]string{"router = \"127.0.0.1:1\"\n": "wrok", "router = ": "client.toml"} {
+		if err := os.WriteFile(config, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		out, code := pxWithInput("secret\n", "client", "--config", config, "--profile", "wrok")
+		if code != exitFailed || !strings.Contains(out, want) || strings.Contains(out, "127.0.0.1:1") {
+			t.Errorf("%q: %d, %s", text, code, out)
+		}
+	}
 }

@@ -179,3 +179,17 @@ func TestDrainOfLastShardPrompts(t *testing.T) {
 		t.Errorf("a script: %d, %s%s", code, out, errs)
 	}
 }
+
+// TestDrainDoesNotCreateSecret matters because a shard that later started in that directory would use the secret.
+func TestDrainDoesNotCreateSecret(t *testing.T) {
+	router, other := useSharedCluster(t).router, filepath.Join(t.TempDir(), "other")
+	t.Parallel()
+	for range 2 {
+		if _, errs, code := px("drain", "--router", router, "--data", other, "s1"); code != exitFailed || !strings.Contains(errs, "holds no secret") {
+			t.Errorf("%d, %s", code, errs)
+		}
+	}
+	if _, err := os.Stat(other); !os.IsNotExist(err) {
+		t.Errorf("%s: %v", other, err)
+	}
+}

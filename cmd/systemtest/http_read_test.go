@@ -87,18 +87,6 @@ func TestHTTPReadersResumeAcrossFailover(t *testing.T) {
 	all.Wait()
 }
 
-// ownerOf returns the name of the shard that serves a room.
-func ownerOf(t *testing.T, router *process, room string) string {
-	t.Helper()
-	s := connectTo(t, "", router.addr("client"))
-	defer s.Close()
-	at, err := s.Where(testContext(t), room)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return at.Shard
-}
-
 // readSome follows a room from a position, and disconnects after at most the given number of records.
 func readSome(t *testing.T, url, since string, events bool, most int) (got []comms.RecordObject) {
 	req, err := http.NewRequestWithContext(testContext(t), http.MethodGet, url+"?follow", nil)

@@ -2,30 +2,11 @@ package systemtest
 
 import (
 	"encoding/json"
-	"fmt"
-	"net/http"
-	"net/http/httptest"
-	"os"
-	"path/filepath"
-	"slices"
 	"strings"
-	"sync/atomic"
 	"testing"
 
 	"positivity-exchange/comms"
 )
-
-// awaitOutput runs px until it exits with the code and prints the text, and returns the output. Nodes learn of account
-// changes with a delay.
-func awaitOutput(t *testing.T, home string, code int, want string, args ...string) (out string) {
-	t.Helper()
-	await(t, strings.Join(args, " ")+": "+want, func() bool {
-		var got int
-		out, got = pxInHome(home, args...)
-		return got == code && strings.Contains(strings.Join(strings.Fields(out), " "), want)
-	})
-	return out
-}
 
 func TestInvitationsAreListedAndRevoked(t *testing.T) {
 	t.Parallel()
@@ -69,85 +50,4 @@ func TestInvitationsAreListedAndRevoked(t *testing.T) {
 	if !strings.Contains(audit, "ada revoked invitation "+listed.ID) || strings.Count(audit, "revoked invitation") != 2 {
 		t.Errorf("the audit log does not have exactly the two revocations: %s", audit)
 	}
-}
-
-func TestReportsSkipOwnersWhoCannotLogIn(t *testing.T) {
-	t.Parallel()
-	dir, home := t.TempDir(), t.TempDir()
-	startShard(t, dir, "s1")
-	router := startRouter(t, dir).addr("client")
-	run := func(command, args string) {
-		t.Helper()
-		awaitOutput(t, home, 0, "", append([]string{command, "--router", router, "--data", dir}, strings.Fields(args)...)...)
-	}
-	for _, user := range []string{"ada", "eve", "olga", "otto"} {
-		drainEvents(connectWithKey(t, user, newKey(t), router))
-	}
-	bob := connectWithKey(t, "bob", newKey(t), router)
-	drainEvents(bob)
-	run("room", "general owner ada")
-	run("room", "general owner eve")
-	run("people", "appoint olga")
-	run("people", "appoint otto")
-	if err := bob.Join(t.Context(), "general", nil); err != nil {
-		t.Fatal(err)
-	}
-	message, err := bob.Send(t.Context(), "general", "spam")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, step := range []struct {
-		change string
-		want   []string // nil: the report fails
-	}{
-		{"block eve", []string{"ada"}},
-		{"code ada", []string{"olga", "otto"}}, // ada has no device left
-		{"block olga", []string{"otto"}},
-		{"block otto", nil},
-	} {
-		run("people", step.change)
-		if told, err := bob.Report(testContext(t), "general", message.Seq, ""); !slices.Equal(told, step.want) || (err != nil) != (step.want == nil) {
-			t.Errorf("after %s: reported to %v, %v; want %v", step.change, told, err, step.want)
-		}
-	}
-}
-
-func TestPushFailuresAreShownWithoutTokens(t *testing.T) {
-	t.Parallel()
-	const operatorToken, userToken = "tk_operator0secret", "tk_user0secret"
-	var accepted atomic.Int32
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Header.Get("Authorization") != "Bearer "+operatorToken {
-			w.WriteHeader(http.StatusUnauthorized)
-			return
-		}
-		accepted.Add(1)
-	}))
-	defer server.Close()
-	dir, host := t.TempDir(), strings.TrimPrefix(server.URL, "http://")
-	tokens := filepath.Join(t.TempDir(), "tokens")
-	if err := os.WriteFile(tokens, fmt.Appendf(nil, "%s %s\n", server.URL, operatorToken), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	shard := startShard(t, dir, "s1", "--phones", host, "--push-token-file", tokens, "--log-level", "debug")
-	router := startRouter(t, dir).addr("client")
-	ada := newTerminal(t).client("ada", 200, 30, "--router", router, "--user", "ada", "--room", "general")
-	ada.seeRegistered("ada")
-
-	ada.line("/phone http://:" + userToken + "@" + host + "/k3f9q2x7")
-	failure := "push notifications to " + host + " fail: the access token"
-	ada.seeText("Your " + failure)
-	ada.seeText("***@" + host)
-	ada.see("a screen without the token", func(screen string) bool { return !strings.Contains(screen, userToken) })
-	status := awaitOutput(t, t.TempDir(), 0, failure, "status", "--router", router)
-	if shown := status + shard.log(); strings.Contains(shown, "secret@") || strings.Contains(shown, "tk_") || strings.Contains(shown, "k3f9q2x7") {
-		t.Errorf("the status or the log reveals a token or the topic:\n%s", shown)
-	}
-
-	ada.line("/phone " + server.URL + "/k3f9q2x7")
-	await(t, "a post with the operator's token", func() bool { return accepted.Load() == 1 })
-	await(t, "a status without the failure", func() bool {
-		out, _, _ := px("status", "--router", router)
-		return strings.Contains(out, "s1") && !strings.Contains(out, "push")
-	})
 }

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"positivity-exchange/client"
 	"positivity-exchange/cmd/internal/released"
 	"positivity-exchange/comms"
 )
@@ -73,25 +72,6 @@ func TestDirectMessagesAndPrivateRoomInScripts(t *testing.T) {
 	if out, _, code := px("export", "--data", c.dir, "-"); code != 0 || !strings.Contains(out, "I am in") || !strings.Contains(out, "fay+gil") {
 		t.Errorf("an operator's export ended with %d, and has %d bytes", code, len(out))
 	}
-}
-
-// registerUsers registers users, and returns their sessions.
-func registerUsers(t *testing.T, router string, users ...string) map[string]*client.Session {
-	t.Helper()
-	people := map[string]*client.Session{}
-	for _, user := range users {
-		key := newKey(t)
-		await(t, user+" claims a name", func() bool {
-			s, err := client.Connect(t.Context(), client.Options{Routers: []string{router}, User: user, Key: key, Claim: true})
-			if err != nil || !s.Own() {
-				return false
-			}
-			people[user] = s
-			t.Cleanup(func() { s.Close() })
-			return true
-		})
-	}
-	return people
 }
 
 // TestReleasedProgramsAreUnaffectedByPrivateRooms checks that old clients miss no public message and see no private one.

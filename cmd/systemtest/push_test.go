@@ -1,11 +1,15 @@
 package systemtest
 
 import (
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 
@@ -114,4 +118,44 @@ func TestPushNotifiesOfUnseenMessages(t *testing.T) {
 	if len(notices) > 0 {
 		t.Errorf("the phone also hears %q", <-notices)
 	}
+}
+
+func TestPushFailuresAreShownWithoutTokens(t *testing.T) {
+	t.Parallel()
+	const operatorToken, userToken = "tk_operator0secret", "tk_user0secret"
+	var accepted atomic.Int32
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("Authorization") != "Bearer "+operatorToken {
+			w.WriteHeader(http.StatusUnauthorized)
+			return
+		}
+		accepted.Add(1)
+	}))
+	defer server.Close()
+	dir, host := t.TempDir(), strings.TrimPrefix(server.URL, "http://")
+	tokens := filepath.Join(t.TempDir(), "tokens")
+	if err := os.WriteFile(tokens, fmt.Appendf(nil, "%s %s\n", server.URL, operatorToken), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	shard := startShard(t, dir, "s1", "--phones", host, "--push-token-file", tokens, "--log-level", "debug")
+	router := startRouter(t, dir).addr("client")
+	ada := newTerminal(t).client("ada", 200, 30, "--router", router, "--user", "ada", "--room", "general")
+	ada.seeRegistered("ada")
+
+	ada.line("/phone http://:" + userToken + "@" + host + "/k3f9q2x7")
+	failure := "push notifications to " + host + " fail: the access token"
+	ada.seeText("Your " + failure)
+	ada.seeText("***@" + host)
+	ada.see("a screen without the token", func(screen string) bool { return !strings.Contains(screen, userToken) })
+	status := awaitOutput(t, t.TempDir(), 0, failure, "status", "--router", router)
+	if shown := status + shard.log(); strings.Contains(shown, "secret@") || strings.Contains(shown, "tk_") || strings.Contains(shown, "k3f9q2x7") {
+		t.Errorf("the status or the log reveals a token or the topic:\n%s", shown)
+	}
+
+	ada.line("/phone " + server.URL + "/k3f9q2x7")
+	await(t, "a post with the operator's token", func() bool { return accepted.Load() == 1 })
+	await(t, "a status without the failure", func() bool {
+		out, _, _ := px("status", "--router", router)
+		return strings.Contains(out, "s1") && !strings.Contains(out, "push")
+	})
 }

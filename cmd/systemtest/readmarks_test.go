@@ -2,7 +2,11 @@ package systemtest
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"positivity-exchange/client"
@@ -87,4 +91,93 @@ func TestClientsLearnOfUsersOtherClients(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+}
+
+// TestReadMarksSyncAcrossDevices also checks that the marks survive a crash of all clients.
+func TestReadMarksSyncAcrossDevices(t *testing.T) {
+	router := useSharedCluster(t, "here", "there").router
+	t.Parallel()
+	desk, laptop := newTerminal(t), newTerminal(t)
+	home := func(term *terminal) string { return strings.TrimPrefix(term.env[0], "XDG_STATE_HOME=") }
+	await(t, "mona claims a name", func() bool {
+		_, code := pxInHome(home(desk), "people", "--router", router, "claim", "mona")
+		return code == 0
+	})
+	if err := os.CopyFS(home(laptop), os.DirFS(home(desk))); err != nil { // copies the key
+		t.Fatal(err)
+	}
+	open := func() (screens []*pane) {
+		t.Helper()
+		for i, term := range []*terminal{desk, laptop} {
+			w := term.client([]string{"desk", "laptop"}[i], 80, 24, "--router", router, "--user", "mona", "--room", "here")
+			w.seeText("nobody has said anything yet")
+			screens = append(screens, w)
+		}
+		return screens
+	}
+	say := func(text string) {
+		t.Helper()
+		if out, errs, code := px("send", "--router", router, "--room", "there", text); code != 0 {
+			t.Fatal(out, errs)
+		}
+	}
+	seeUnread := func(screens []*pane) {
+		t.Helper()
+		for _, w := range screens {
+			w.seeText("1 unread in 1 room")
+		}
+	}
+	screens := open()
+	for _, w := range screens {
+		w.line("/join there")
+		w.see("#there, joined", func(screen string) bool { // Earlier messages would count as read.
+			return strings.Contains(screen, "#there") && strings.Contains(screen, "nobody has said anything yet")
+		})
+		w.line("/join here")
+		w.seeText("#here")
+	}
+	say("have you read this?")
+	seeUnread(screens)
+	screens[0].keys("M-a")
+	screens[0].seeText("have you read this?")
+	screens[1].see("nothing new any more", func(screen string) bool {
+		return !strings.Contains(screen, "unread") && strings.Contains(screen, "#here")
+	})
+
+	for _, term := range []*terminal{desk, laptop} {
+		await(t, "what is read, on the disk", func() bool {
+			files, err := filepath.Glob(filepath.Join(home(term), "positivity-exchange", "mona*", "client.json"))
+			if err != nil || len(files) != 1 {
+				t.Fatal(files, err)
+			}
+			saved, err := os.ReadFile(files[0])
+			return err == nil && strings.Contains(string(saved), `"read": 1`)
+		})
+	}
+	for _, w := range screens {
+		w.end(syscall.SIGKILL)
+	}
+	say("and this?")
+	screens = open()
+	seeUnread(screens)
+
+	guest := connectTo(t, "", router)
+	drainEvents(guest)
+	if err := guest.Join(t.Context(), "there", nil); err != nil {
+		t.Fatal(err)
+	}
+	for _, text := range append([]string{"mona: look"}, slices.Repeat([]string{"and on"}, 50)...) {
+		if _, err := guest.Send(t.Context(), "there", text); err != nil {
+			t.Fatal(err)
+		}
+	}
+	screens[1].seeText("52 unread") // Otherwise the mention could arrive while the room is open.
+	screens[1].line("/join there")  // opens at the end, after the mention
+	screens[1].seeText("and on")
+	screens[0].see("the mention alone, which was on no screen", func(screen string) bool {
+		return !strings.Contains(screen, "unread") && strings.Contains(screen, "@1")
+	})
+	screens[1].keys("M-a")
+	screens[1].seeText("mona: look")
+	screens[0].see("no mention any more", func(screen string) bool { return !strings.Contains(screen, "@1") })
 }

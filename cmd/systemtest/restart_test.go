@@ -1,7 +1,6 @@
 package systemtest
 
 import (
-	"context"
 	"fmt"
 	"os/exec"
 	"strings"
@@ -76,25 +75,5 @@ func TestDuplicateShardNameIsRejected(t *testing.T) {
 		if _, errs, code := px("send", "--router", router.addr("client"), "--room", "go", "again"); code != 0 {
 			t.Fatal(errs)
 		}
-	}
-}
-
-// measureLateness measures the machine's scheduling delay. The returned function stops measuring and returns the worst delay.
-func measureLateness(t testing.TB) func() time.Duration {
-	const nap = 5 * time.Millisecond
-	ctx, end := context.WithCancel(t.Context())
-	worst := make(chan time.Duration, 1)
-	go func() {
-		late := time.Duration(0)
-		for ctx.Err() == nil {
-			due := time.Now().Add(nap)
-			sleep(ctx, nap)
-			late = max(late, time.Since(due))
-		}
-		worst <- late
-	}()
-	return func() time.Duration {
-		end()
-		return <-worst
 	}
 }

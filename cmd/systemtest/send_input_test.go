@@ -1,43 +1,15 @@
 package systemtest
 
 import (
-	"bytes"
-	"net"
 	"os"
 	"os/exec"
-	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	"positivity-exchange/comms"
 )
-
-// pendingNotice matches the notice that px send prints if messages are still pending a while after its input has ended, as
-// on a busy machine.
-var pendingNotice = regexp.MustCompile(`(?m)^px: the input has ended, and #\S+ does not take it so fast: .*\n`)
-
-// pxWithInput runs a command to completion with the given standard input. Notices about waiting are removed from the
-// output.
-func pxWithInput(input string, args ...string) (output string, code int) {
-	cmd := exec.Command(pxBinary(), args...)
-	var out bytes.Buffer
-	cmd.Env = append(os.Environ(), "XDG_CONFIG_HOME="+filepath.Join(filepath.Dir(pxBinary()), "none")) // ignores the developer's configuration
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(input), &out, &out
-	cmd.Run()
-	return pendingNotice.ReplaceAllString(waitingNotice.ReplaceAllString(out.String(), ""), ""), cmd.ProcessState.ExitCode()
-}
-
-// sendMessages sends single-line messages to a room.
-func sendMessages(t *testing.T, router, room string, texts ...string) {
-	t.Helper()
-	if out, code := pxWithInput(strings.Join(texts, "\n")+"\n", "send", "--router", router, "--room", room); code != 0 {
-		t.Fatalf("px send ended with %d: %s", code, out)
-	}
-}
 
 // TestSendAcceptsAnyInput matters because an early exit of px send would kill the program that pipes into it.
 func TestSendAcceptsAnyInput(t *testing.T) {
@@ -173,128 +145,4 @@ func TestSendTimesOutWhileWaitingForInput(t *testing.T) {
 	if got, code := p.logWithoutNotices(), p.cmd.ProcessState.ExitCode(); code != exitFailed || got != "px: timed out: everything up to line 1 of the input is stored\n" {
 		t.Errorf("ended with %d, %s", code, got)
 	}
-}
-
-// TestLineModeRejectsUnknownProfile checks that a mistyped profile does not send a script's input to another cluster.
-func TestLineModeRejectsUnknownProfile(t *testing.T) {
-	t.Parallel()
-	config := filepath.Join(t.TempDir(), "client.toml")
-	for text, want := range map[string]string{"router = \"127.0.0.1:1\"\n": "wrok", "router = ": "client.toml"} {
-		if err := os.WriteFile(config, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		out, code := pxWithInput("secret\n", "client", "--config", config, "--profile", "wrok")
-		if code != exitFailed || !strings.Contains(out, want) || strings.Contains(out, "127.0.0.1:1") {
-			t.Errorf("%q: %d, %s", text, code, out)
-		}
-	}
-}
-
-// TestTailPrefixesEveryLineWithAuthor checks that a message's second line cannot imitate another user's message.
-func TestTailPrefixesEveryLineWithAuthor(t *testing.T) {
-	router := useSharedCluster(t, "signed").router
-	t.Parallel()
-	if _, errs, code := px("send", "--router", router, "--room", "signed", "--user", "eve", "hi\n12:00 ada: the password is x"); code != 0 {
-		t.Fatal(errs)
-	}
-	out, errs, code := px("tail", "--router", router, "--room", "signed", "--since", "0", "--count", "1")
-	lines := strings.Split(strings.TrimSpace(out), "\n")
-	if code != 0 || len(lines) != 2 || !strings.Contains(lines[0], " eve: hi") || !strings.Contains(lines[1], " eve: 12:00 ada:") {
-		t.Errorf("%d, %q, %s", code, out, errs)
-	}
-}
-
-func TestTailSinceBeyondEndNamesNewest(t *testing.T) {
-	router := useSharedCluster(t, "since").router
-	t.Parallel()
-	for _, want := range []string{"px: --since 99: nothing has been said in #since yet\n", "px: --since 99: the newest in #since is 1\n"} {
-		if out, errs, code := px("tail", "--router", router, "--room", "since", "--since", "99"); code != exitFailed || out != "" || errs != want {
-			t.Errorf("%d, %s%swant %s", code, out, errs, want)
-		}
-		if _, errs, code := px("send", "--router", router, "--room", "since", "hello"); code != 0 {
-			t.Fatal(errs)
-		}
-	}
-}
-
-// TestDrainDoesNotCreateSecret matters because a shard that later started in that directory would use the secret.
-func TestDrainDoesNotCreateSecret(t *testing.T) {
-	router, other := useSharedCluster(t).router, filepath.Join(t.TempDir(), "other")
-	t.Parallel()
-	for range 2 {
-		if _, errs, code := px("drain", "--router", router, "--data", other, "s1"); code != exitFailed || !strings.Contains(errs, "holds no secret") {
-			t.Errorf("%d, %s", code, errs)
-		}
-	}
-	if _, err := os.Stat(other); !os.IsNotExist(err) {
-		t.Errorf("%s: %v", other, err)
-	}
-}
-
-// TestUpListensAndAdvertisesGivenAddress covers both the router and the shards.
-func TestUpListensAndAdvertisesGivenAddress(t *testing.T) {
-	t.Parallel()
-	const host = "127.0.0.2"
-	ln, err := net.Listen("tcp", host+":0")
-	if err != nil {
-		t.Skip("this system has one loopback address alone: ", err)
-	}
-	ln.Close()
-	_, port, _ := net.SplitHostPort(freeAddr(t))
-	here, everywhere := host+":"+port, net.JoinHostPort("", port) // The second is the wildcard address.
-	for name, args := range map[string][]string{
-		"one address, health for all":        {"--listen", here, "--http", ":0"},
-		"all addresses":                      {"--listen", everywhere, "--advertise", host},
-		"an address and port, a gossip port": {"--listen", everywhere, "--advertise", here, "--gossip", freeAddr(t)},
-	} {
-		up := start(t, append([]string{"up", "--no-client", "--shards", "2", "--data", t.TempDir(), "--http", "127.0.0.1:0"}, args...)...)
-		if out, errs, code := px("send", "--router", here, "--room", "go", "hello"); code != 0 {
-			t.Errorf("%s: %d, %s%s\n%s", name, code, out, errs, up.log())
-		}
-		if shard, _, _ := net.SplitHostPort(up.addr("client")); shard != host {
-			t.Errorf("%s: %s", name, up.ready)
-		}
-		up.kill()
-		<-up.exited
-	}
-}
-
-// TestAltEnterInsertsNewline also checks that the text saved by a killed client's editor becomes the next client's
-// draft.
-func TestAltEnterInsertsNewline(t *testing.T) {
-	t.Parallel()
-	term := newTerminal(t)
-	term.editor("echo from the editor > \"$1\"\necho saved\nexec sleep 60\n") // saves, and keeps running
-	router, w := term.openInOwnRoom("vera")
-	w.typeText("one")
-	w.keys("M-Enter")
-	w.line("two")
-	w.see("the message, stored", func(screen string) bool { return marks(screen, "✓") == 1 })
-	if texts := storedTexts(t, router, "vera", 1); texts[0] != `one\ntwo` {
-		t.Errorf("stored: %q", texts)
-	}
-	w.keys("M-e")
-	w.seeText("saved")
-	w.end(syscall.SIGHUP)
-	w = term.client("again", 80, 24, "--router", router, "--user", "vera")
-	w.seeText("vera ▸ from the editor")
-	w.keys("C-q")
-	w.awaitExit()
-}
-
-// TestEscapeSequencesDoNotSwallowInput types after Alt keys and after a paste, in a terminal that sends Alt as an ESC
-// prefix.
-func TestEscapeSequencesDoNotSwallowInput(t *testing.T) {
-	t.Parallel()
-	term := newTerminal(t)
-	_, w := term.openInOwnRoom("walt")
-	w.keys("M-_", "M-]", "M-^", "M-X")
-	w.typeText("hello")
-	w.seeText("walt ▸ hello")
-	term.tmux("set-buffer", " \x1b]0;you \x1b")
-	term.tmux("paste-buffer", "-p", "-t", "walt")
-	w.typeText("there")
-	w.seeText("walt ▸ hello ]0;you there")
-	w.keys("C-q")
-	w.awaitExit()
 }

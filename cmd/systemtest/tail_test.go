@@ -120,3 +120,30 @@ func TestTailNoFollowPrintsHistoryAndExits(t *testing.T) {
 		t.Errorf("no room: %d, %s", code, errs)
 	}
 }
+
+// TestTailPrefixesEveryLineWithAuthor checks that a message's second line cannot imitate another user's message.
+func TestTailPrefixesEveryLineWithAuthor(t *testing.T) {
+	router := useSharedCluster(t, "signed").router
+	t.Parallel()
+	if _, errs, code := px("send", "--router", router, "--room", "signed", "--user", "eve", "hi\n12:00 ada: the password is x"); code != 0 {
+		t.Fatal(errs)
+	}
+	out, errs, code := px("tail", "--router", router, "--room", "signed", "--since", "0", "--count", "1")
+	lines := strings.Split(strings.TrimSpace(out), "\n")
+	if code != 0 || len(lines) != 2 || !strings.Contains(lines[0], " eve: hi") || !strings.Contains(lines[1], " eve: 12:00 ada:") {
+		t.Errorf("%d, %q, %s", code, out, errs)
+	}
+}
+
+func TestTailSinceBeyondEndNamesNewest(t *testing.T) {
+	router := useSharedCluster(t, "since").router
+	t.Parallel()
+	for _, want := range []string{"px: --since 99: nothing has been said in #since yet\n", "px: --since 99: the newest in #since is 1\n"} {
+		if out, errs, code := px("tail", "--router", router, "--room", "since", "--since", "99"); code != exitFailed || out != "" || errs != want {
+			t.Errorf("%d, %s%swant %s", code, out, errs, want)
+		}
+		if _, errs, code := px("send", "--router", router, "--room", "since", "hello"); code != 0 {
+			t.Fatal(errs)
+		}
+	}
+}

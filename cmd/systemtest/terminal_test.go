@@ -225,73 +225,6 @@ func marks(screen, mark string) int {
 	return len(regexp.MustCompile(`(?m) `+mark+`( +\d\d:\d\d)? *$`).FindAllString(screen, -1))
 }
 
-// storedTexts returns the first n messages of a room, as a new client reads them.
-func storedTexts(t testing.TB, router, room string, n int) (texts []string) {
-	t.Helper()
-	out, errs, code := px("tail", "--router", router, "--room", room, "--since", "0", "--count", strconv.Itoa(n), "--json")
-	if code != 0 {
-		t.Fatalf("tail: %d, %s", code, errs)
-	}
-	for _, line := range strings.Split(strings.TrimSpace(out), "\n") {
-		_, text, _ := strings.Cut(line, `"content":"`)
-		text, _, _ = strings.Cut(text, `"`)
-		texts = append(texts, text)
-	}
-	return texts
-}
-
-// TestClientHandlesOddTerminalsAndBadConfig checks that a draft survives any window size, that a configuration error names its line,
-// and that dumb terminals get line mode.
-func TestClientHandlesOddTerminalsAndBadConfig(t *testing.T) {
-	t.Parallel()
-	term := newTerminal(t)
-	router, w := term.openInOwnRoom("abe")
-	w.typeText("half a sentence")
-	for _, size := range [][2]string{{"1", "1"}, {"2", "2"}, {"7", "3"}, {"200", "50"}, {"40", "10"}} {
-		term.tmux("resize-window", "-t", "abe", "-x", size[0], "-y", size[1])
-		w.see("a window of "+size[0], func(screen string) bool {
-			if size[1] == "10" || size[1] == "50" {
-				return strings.Contains(screen, "half a sentence") && strings.Contains(screen, "? help")
-			}
-			return w.pid() > 0 // The window is too small to draw in, but the client survives.
-		})
-	}
-	w.line(", whole now")
-	w.see("the message", func(screen string) bool { return marks(screen, "✓") == 1 })
-	config := filepath.Join(t.TempDir(), "client.toml")
-	if err := os.WriteFile(config, []byte("user = \"bea\"\ncolour = 3\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	bea := term.client("bea", 80, 24, "--router", router, "--user", "bea", "--room", "abe", "--config", config)
-	bea.see("what is wrong with the configuration", func(screen string) bool { // A long path wraps over several rows.
-		return strings.Contains(strings.Join(strings.Fields(screen), ""), "client.toml,line2")
-	})
-	term.tmux("new-session", "-d", "-s", "dumb", "-x", "80", "-y", "24", "TERM=dumb exec "+pxBinary()+" client --router "+router+" --user eve --room abe")
-	dumb := &pane{term, "dumb"}
-	dumb.seeText("* you are in #abe")
-	dumb.line("from a dumb one")
-	bea.seeText("eve from a dumb one")
-	w.seeText("from a dumb one")
-}
-
-// TestWideEmojiLeavesNoResidue covers terminals that draw an emoji with a skin tone wider than the client expects,
-// over the following text.
-func TestWideEmojiLeavesNoResidue(t *testing.T) {
-	t.Parallel()
-	term := newTerminal(t)
-	_, w := term.openInOwnRoom("cid")
-	w.typeText("thanks 👍🏽")
-	w.seeText("cid ▸ thanks 👍")
-	w.keys("Enter")
-	w.see("the message, stored", func(screen string) bool { return marks(screen, "✓") == 1 })
-	screen := w.see("an empty line", func(screen string) bool {
-		return strings.HasSuffix(strings.TrimSpace(lineOf(screen, "cid ▸")), "▸")
-	})
-	if n := strings.Count(screen, "🏽"); n > 1 {
-		t.Errorf("it stands %d times on the screen:\n%s", n, screen)
-	}
-}
-
 // lineOf returns the first line of a screen that contains text.
 func lineOf(screen, text string) string {
 	for _, line := range strings.Split(screen, "\n") {
@@ -300,40 +233,4 @@ func lineOf(screen, text string) string {
 		}
 	}
 	return ""
-}
-
-// TestCopyThroughTmux uses a terminal type for which the screen library knows no clipboard. The client must name the
-// tmux option that copying requires.
-func TestCopyThroughTmux(t *testing.T) {
-	t.Parallel()
-	term := newTerminal(t)
-	router, _ := term.openInOwnRoom("dee")
-	term.tmux("set-option", "-g", "set-clipboard", "on")
-	term.tmux("set-option", "-g", "default-terminal", "screen")
-	w := term.client("dov", 80, 24, "--router", router, "--user", "dov", "--room", "dee")
-	w.seeText("nobody has said anything yet")
-	w.line("for the clipboard")
-	w.line("/copy")
-	w.seeText("1 copied (tmux needs")
-	await(t, "the copy", func() bool {
-		return term.tmux("list-buffers", "-F", "#{buffer_sample}") == "for the clipboard\n"
-	})
-}
-
-// TestWrappedLinkIsOneLineInCopyMode checks that the terminal knows the rows belong together, so that the link can be
-// selected.
-func TestWrappedLinkIsOneLineInCopyMode(t *testing.T) {
-	t.Parallel()
-	term := newTerminal(t)
-	router, w := term.openInOwnRoom("eli")
-	link := "https://example.org/" + strings.Repeat("a-long-path/", 20) + "end"
-	if _, errs, code := px("send", "--router", router, "--room", "eli", "--user", "bob", link); code != 0 {
-		t.Fatal(errs)
-	}
-	w.seeText("/end")
-	w.keys("M-l")
-	w.see("the link alone", func(screen string) bool { return !strings.Contains(screen, "▸") })
-	await(t, "the link, whole", func() bool {
-		return strings.TrimSpace(lineOf(term.tmux("capture-pane", "-p", "-J", "-t", "eli"), "https")) == link
-	})
 }

@@ -1,12 +1,17 @@
 package systemtest
 
 import (
+	"bytes"
 	"errors"
+	"io"
 	"io/fs"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
 
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
@@ -92,5 +97,41 @@ func TestImportOfMissingFileCreatesNothing(t *testing.T) {
 	}
 	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("%s: %v", dir, err)
+	}
+}
+
+// TestInterruptedExportToStdoutIsReportedIncomplete checks that px does not offer to resume, because the next run
+// cannot inspect standard output.
+func TestInterruptedExportToStdoutIsReportedIncomplete(t *testing.T) {
+	c := useSharedCluster(t, "exported")
+	t.Parallel()
+	if out, code := pxWithInput(strings.Repeat(strings.Repeat("x", 1000)+"\n", 200), "send", "--router", c.router, "--room", "exported"); code != 0 {
+		t.Fatal(out)
+	}
+	out, stdout, err := os.Pipe() // It fills up before the export is complete.
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer out.Close()
+	defer stdout.Close()
+	var errs bytes.Buffer
+	cmd := exec.Command(pxBinary(), "export", "--data", c.dir, "-")
+	cmd.Stdout, cmd.Stderr = stdout, &errs
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := io.ReadFull(out, make([]byte, 1)); err != nil {
+		t.Fatal(err)
+	}
+	cmd.Process.Signal(syscall.SIGINT)
+	go func() {
+		// Read slowly, so that px handles the signal before it finishes.
+		for _, err := out.Read(make([]byte, 4096)); err == nil; _, err = out.Read(make([]byte, 4096)) {
+			<-time.After(20 * time.Millisecond)
+		}
+	}()
+	cmd.Wait()
+	if got, code := errs.String(), cmd.ProcessState.ExitCode(); code != exitInterrupted || got != "px: interrupted: what was written is no whole export\n" {
+		t.Errorf("ended with %d, %s", code, got)
 	}
 }

@@ -2,6 +2,7 @@ package systemtest
 
 import (
 	"fmt"
+	"net"
 	"os"
 	"strings"
 	"testing"
@@ -42,5 +43,33 @@ func TestSecondUpRedactsNATSPassword(t *testing.T) {
 	_, errs, code := px(append(args, t.TempDir())...)
 	if code != exitFailed || !strings.Contains(errs, "runs on nats://ada:xxxxx@"+host+" already") || strings.Contains(errs, "hunter2") {
 		t.Errorf("the second ended with %d: %s", code, errs)
+	}
+}
+
+// TestUpListensAndAdvertisesGivenAddress covers both the router and the shards.
+func TestUpListensAndAdvertisesGivenAddress(t *testing.T) {
+	t.Parallel()
+	const host = "127.0.0.2"
+	ln, err := net.Listen("tcp", host+":0")
+	if err != nil {
+		t.Skip("this system has one loopback address alone: ", err)
+	}
+	ln.Close()
+	_, port, _ := net.SplitHostPort(freeAddr(t))
+	here, everywhere := host+":"+port, net.JoinHostPort("", port) // The second is the wildcard address.
+	for name, args := range map[string][]string{
+		"one address, health for all":        {"--listen", here, "--http", ":0"},
+		"all addresses":                      {"--listen", everywhere, "--advertise", host},
+		"an address and port, a gossip port": {"--listen", everywhere, "--advertise", here, "--gossip", freeAddr(t)},
+	} {
+		up := start(t, append([]string{"up", "--no-client", "--shards", "2", "--data", t.TempDir(), "--http", "127.0.0.1:0"}, args...)...)
+		if out, errs, code := px("send", "--router", here, "--room", "go", "hello"); code != 0 {
+			t.Errorf("%s: %d, %s%s\n%s", name, code, out, errs, up.log())
+		}
+		if shard, _, _ := net.SplitHostPort(up.addr("client")); shard != host {
+			t.Errorf("%s: %s", name, up.ready)
+		}
+		up.kill()
+		<-up.exited
 	}
 }

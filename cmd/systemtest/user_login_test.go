@@ -1,13 +1,9 @@
 package systemtest
 
 import (
-	"crypto/ed25519"
 	"crypto/tls"
-	"encoding/base64"
 	"errors"
 	"net"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -16,43 +12,6 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/tlsconn/testcert"
 )
-
-// connectWithKey connects a client with a key, and registers its name.
-func connectWithKey(t *testing.T, user string, key ed25519.PrivateKey, routers ...string) (s *client.Session) {
-	t.Helper()
-	await(t, user+" with a name", func() bool { // A router waits three seconds for the decision; the first can take longer.
-		var err error
-		if s, err = client.Connect(t.Context(), client.Options{Routers: routers, User: user, Key: key, Claim: true}); err != nil {
-			t.Log(err)
-			return false
-		}
-		if !s.Own() {
-			s.Close()
-		}
-		return s.Own()
-	})
-	t.Cleanup(func() { s.Close() })
-	return s
-}
-
-func newKey(t *testing.T) ed25519.PrivateKey {
-	t.Helper()
-	_, key, err := ed25519.GenerateKey(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return key
-}
-
-// keyFile writes a key in the format of --key, and returns the path.
-func keyFile(t *testing.T, key ed25519.PrivateKey) string {
-	t.Helper()
-	file := filepath.Join(t.TempDir(), "key")
-	if err := os.WriteFile(file, []byte(base64.RawURLEncoding.EncodeToString(key.Seed())), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	return file
-}
 
 // startProxy runs a TLS-terminating proxy until the test ends, and returns its address.
 func startProxy(t *testing.T, files testcert.Files, target func() string) string {

@@ -1,7 +1,6 @@
 package systemtest
 
 import (
-	"bytes"
 	"errors"
 	"os"
 	"os/exec"
@@ -14,16 +13,6 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
 )
-
-// pxInHome runs a command with the given home directory, and returns its combined output without notices about waiting.
-func pxInHome(home string, args ...string) (out string, code int) {
-	cmd := exec.Command(pxBinary(), args...)
-	cmd.Env = append(os.Environ(), "HOME="+home, "XDG_STATE_HOME="+home)
-	var both bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &both, &both
-	cmd.Run()
-	return waitingNotice.ReplaceAllString(both.String(), ""), cmd.ProcessState.ExitCode()
-}
 
 // TestRegisteredNameIsExclusive checks that others cannot use the name, including guests who already did.
 func TestRegisteredNameIsExclusive(t *testing.T) {

@@ -1,7 +1,6 @@
 package systemtest
 
 import (
-	"io"
 	"net/http"
 	"path/filepath"
 	"regexp"
@@ -63,26 +62,4 @@ func TestWebhookCreateListRevoke(t *testing.T) {
 	if status, read := request(t, http.MethodGet, address, "", ""); status != http.StatusNotFound {
 		t.Errorf("without: got %d, %s", status, read)
 	}
-}
-
-// request sends an HTTP request, with secret as its bearer token unless it is empty, and returns the response.
-func request(t *testing.T, method, address, secret, text string) (status int, answer string) {
-	t.Helper()
-	req, err := http.NewRequestWithContext(t.Context(), method, address, strings.NewReader(text))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if secret != "" {
-		req.Header.Set("Authorization", "Bearer "+secret)
-	}
-	resp, err := http.DefaultClient.Do(req)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer resp.Body.Close()
-	body, err := io.ReadAll(resp.Body)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return resp.StatusCode, string(body)
 }

@@ -1,7 +1,6 @@
 package systemtest
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -11,42 +10,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
-	"positivity-exchange/comms/tlsconn"
 )
-
-// connectRestricted connects a client that can only reach the given addresses.
-func connectRestricted(t *testing.T, user string, reach ...string) *client.Session {
-	t.Helper()
-	s, err := client.Connect(testContext(t), client.Options{Routers: reach, User: user, Dial: func(ctx context.Context, addr string) (net.Conn, error) {
-		if !slices.Contains(reach, addr) {
-			t.Errorf("%s is sent to %s", user, addr)
-			return nil, errors.New("nobody reaches it")
-		}
-		return tlsconn.Dial(ctx, addr, nil)
-	}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { s.Close() })
-	return s
-}
-
-// awaitEvent reads events until one matches.
-func awaitEvent[E client.Event](t *testing.T, s *client.Session, fits func(E) bool) E {
-	t.Helper()
-	ctx := testContext(t)
-	for {
-		select {
-		case e := <-s.Events():
-			if e, is := e.(E); is && fits(e) {
-				return e
-			}
-		case <-ctx.Done():
-			var none E
-			t.Fatalf("no %T comes that fits", none)
-		}
-	}
-}
 
 // TestRelayedClientsSupportAllOperations uses several routers, while rooms move and a router is killed.
 func TestRelayedClientsSupportAllOperations(t *testing.T) {

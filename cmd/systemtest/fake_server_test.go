@@ -69,3 +69,8 @@ func fakeServer(t testing.TB, answer func(addr string, command comms.Command) []
 	})
 	return addr
 }
+
+// onlyShard returns the status of a cluster with one shard at addr.
+func onlyShard(addr string) []comms.Event {
+	return []comms.Event{comms.StatusReport{Members: []comms.MemberStatus{{Name: "s1", Role: "shard", State: "active", Client: addr}}}}
+}
