@@ -53,7 +53,7 @@ func TestRemoteCommandsAreIsolatedFromProcess(t *testing.T) {
 		var out, errs bytes.Buffer
 		v := &remoteUser{user: "eve", logIn: logIn, in: strings.NewReader(c.in), out: &out, errs: &errs, zone: time.UTC}
 		if exit := v.run(t.Context(), strings.Fields(c.words)); exit != c.exit || !strings.Contains(out.String(), c.out) || !strings.Contains(errs.String(), c.errs) || c.errs == "" && errs.Len() > 0 {
-			t.Errorf("%s: ended with %d\n%s%s", c.words, exit, &out, &errs)
+			t.Errorf("%s: exited with %d\n%s%s", c.words, exit, &out, &errs)
 		}
 	}
 	if files, _ := os.ReadDir(home); len(files) > 0 {
@@ -63,6 +63,6 @@ func TestRemoteCommandsAreIsolatedFromProcess(t *testing.T) {
 	cancel()
 	v := &remoteUser{logIn: logIn, in: strings.NewReader(""), out: new(bytes.Buffer), errs: new(bytes.Buffer)}
 	if exit := v.run(ctx, []string{"tail", "ci"}); exit != exitInterrupted {
-		t.Errorf("interrupted, it ends with %d", exit)
+		t.Errorf("interrupted, it exited with %d", exit)
 	}
 }

@@ -92,7 +92,7 @@ func TestUsageErrors(t *testing.T) {
 			err = app.RunContext(t.Context(), args)
 		}
 		if size, _ := printed.Seek(0, io.SeekCurrent); !errors.Is(err, cmdline.ErrUsage) || !strings.Contains(err.Error(), c.want) || size > 0 {
-			t.Errorf("%s: ended with %v after %d bytes of output; want a word of %q", name, err, size, c.want)
+			t.Errorf("%s: ended with %v after %d bytes of output; want it to contain %q", name, err, size, c.want)
 		}
 	}
 }

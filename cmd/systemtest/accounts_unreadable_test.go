@@ -76,7 +76,7 @@ func TestUnreadableAccountsRejectAllLogins(t *testing.T) {
 	}
 	awaitHealth(t, router, http.StatusOK, "ready")
 	if err := enter("bob", commandTimeout); err != nil {
-		t.Errorf("after the store is mended: %v", err)
+		t.Errorf("after the store is repaired: %v", err)
 	}
 	if err := enter("ada", commandTimeout); err == nil {
 		t.Error("a guest enters as ada")

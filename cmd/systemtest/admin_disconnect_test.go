@@ -26,6 +26,6 @@ func TestAdminCommandRetriesAfterShardDisconnects(t *testing.T) {
 	})
 	out, errs, code := px("room", "--router", addr, "--secret-file", secretFile(t), "go", "ban", "eve")
 	if code != 0 || asked.Load() < 2 { // more if a busy machine responds late
-		t.Errorf("ended with %d after %d questions: %s%s", code, asked.Load(), out, errs)
+		t.Errorf("exited with %d after %d requests: %s%s", code, asked.Load(), out, errs)
 	}
 }

@@ -33,7 +33,7 @@ func TestAdminCommandRetriesPastFrozenShard(t *testing.T) {
 		}
 		// On a busy machine, failure detection may take longer than the command's timeout.
 		if status, _, _ := px("status", "--router", router); !strings.Contains(status, ownerName) {
-			t.Fatalf("ended with %d: %s%s", code, out, errs)
+			t.Fatalf("exited with %d: %s%s", code, out, errs)
 		}
 		return false
 	})

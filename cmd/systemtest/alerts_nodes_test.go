@@ -33,7 +33,7 @@ func TestAlertsOfNodesThatFailToRestart(t *testing.T) {
 		p.signal(syscall.SIGTERM)
 		<-p.exited
 		if _, errs, code := px(append(args, "--data", newer, "--gossip", "127.0.0.1:0", "--listen", "127.0.0.1:0")...); code != exitFailed {
-			t.Fatalf("px %s ended with %d: %s", args, code, errs)
+			t.Fatalf("px %s exited with %d: %s", args, code, errs)
 		}
 	}
 	now := func() replay {

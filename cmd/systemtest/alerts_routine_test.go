@@ -45,7 +45,7 @@ func TestRoutineFillsDashboardWithoutAlerts(t *testing.T) {
 // TestNoAlertInALongRoutine scrapes in real time, and replays every scrape unchanged.
 func TestNoAlertInALongRoutine(t *testing.T) {
 	if routineDuration == "" && routineScrapesFile == "" {
-		t.Skip("takes long: set PX_CALM=1h")
+		t.Skip("long test: set PX_CALM=1h")
 	}
 	requirePromtool(t)
 	var scrapes recording

@@ -56,7 +56,7 @@ func TestOperatorAccountActsWithoutSecret(t *testing.T) {
 		}
 	}
 	if got := strings.Join(hers, ", "); got != "banned marat in #appointed: spam, block marat: spam, too, took the role or the ban from olympe in #appointed: a mistake" {
-		t.Errorf("the log says %q", got)
+		t.Errorf("the audit log has %q", got)
 	}
 	run(0, "appoint olympe founder", "audit", "--router", c.router, "--data", c.dir)
 	run(0, "", "people", "--router", c.router, "--data", c.dir, "dismiss", "olympe")

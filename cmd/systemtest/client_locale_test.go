@@ -24,6 +24,6 @@ func TestNonUTF8LocaleIsExplained(t *testing.T) {
 	p.awaitText(t, "for example LC_ALL=C.UTF-8")
 	p.cmd.Wait()
 	if code := p.cmd.ProcessState.ExitCode(); code != 1 {
-		t.Errorf("ended with %d", code)
+		t.Errorf("exited with %d", code)
 	}
 }

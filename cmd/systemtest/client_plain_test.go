@@ -18,7 +18,7 @@ func TestLineModeRegistersTypedName(t *testing.T) {
 	w.seeText("lou is your name from now on")
 	w.seeText("* you are in #lines")
 	if out, code := pxInHome(t.TempDir(), send...); code != exitFailed || !strings.Contains(out, "the name lou belongs to somebody") {
-		t.Errorf("somebody else says it: %d, %s", code, out)
+		t.Errorf("another user says it: %d, %s", code, out)
 	}
 	if out, code := pxInHome(strings.TrimPrefix(term.env[0], "XDG_STATE_HOME="), send...); code != 0 {
 		t.Errorf("lou says it in a script: %d, %s", code, out)

@@ -110,7 +110,7 @@ func TestTailAndSendExitWhenClusterIsReplaced(t *testing.T) {
 			}
 		})
 		if got, code := p.log(), p.cmd.ProcessState.ExitCode(); code != exitFailed || !strings.Contains(got, want) {
-			t.Errorf("ended with %d, %s", code, got)
+			t.Errorf("exited with %d, %s", code, got)
 		}
 	}
 }

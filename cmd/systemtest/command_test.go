@@ -71,7 +71,7 @@ func runCommand(cmd *exec.Cmd) (stdout, stderr string, code int) {
 func sendMessages(t *testing.T, router, room string, texts ...string) {
 	t.Helper()
 	if out, code := pxWithInput(strings.Join(texts, "\n")+"\n", "send", "--router", router, "--room", room); code != 0 {
-		t.Fatalf("px send ended with %d: %s", code, out)
+		t.Fatalf("px send exited with %d: %s", code, out)
 	}
 }
 

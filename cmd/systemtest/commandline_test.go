@@ -47,7 +47,7 @@ func TestBadCommandLines(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			out, errs, code := px(c.args...)
 			if code != c.code || out != "" || !strings.Contains(errs, c.want) || strings.Contains(errs, "panic") {
-				t.Errorf("ended with %d, %q, %q; want %d and a word of %q", code, out, errs, c.code, c.want)
+				t.Errorf("exited with %d, %q, %q; want %d and %q", code, out, errs, c.code, c.want)
 			}
 		})
 	}
@@ -89,7 +89,7 @@ func TestHelpListsJSONKeys(t *testing.T) {
 		printed, _, _ := strings.Cut(string(out), `"faults":`) // A busy machine may add this last field; see comms/PROTOCOL.md.
 		for _, key := range regexp.MustCompile(`"([a-z]+)":`).FindAllStringSubmatch(printed, -1) {
 			if !regexp.MustCompile(`(?s)--json prints.*\b` + key[1] + `\b.*OPTIONS`).MatchString(help) {
-				t.Errorf("px %s: %s is not told of", name, key[1])
+				t.Errorf("px %s: %s is missing from the help", name, key[1])
 			}
 		}
 	}

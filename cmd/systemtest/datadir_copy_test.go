@@ -30,7 +30,7 @@ func TestCopiedDataDirectoryIsSeparateCluster(t *testing.T) {
 
 	_, errs, code := px("shard", "--name", "s2", "--data", dir+"-copy", "--gossip", "127.0.0.1:0", "--join", shard.addr("gossip"))
 	if code != exitFailed || !strings.Contains(errs, "start it without --join") {
-		t.Errorf("a shard on the copy that was to join the original ended with %d: %s", code, errs)
+		t.Errorf("a shard on the copy that was to join the original exited with %d: %s", code, errs)
 	}
 	startShard(t, dir+"-copy", "s1")
 	startShard(t, dir+"-copy", "s2")

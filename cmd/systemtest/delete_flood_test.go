@@ -34,7 +34,7 @@ func TestBulkDeleteOutlastsRequestTimeout(t *testing.T) {
 		deleting.Go(func() {
 			out, errs, code := pxWithDefaultTimeout(append([]string{"delete", "--router", addr, "go", "--from", "eve", "--last", "10m"}, flags...)...)
 			if want := fmt.Sprintln(said, "messages deleted"); code != 0 || out != want {
-				t.Errorf("%s: ended with %d: %s%s, want %s", by, code, out, errs, want)
+				t.Errorf("%s: exited with %d: %s%s, want %s", by, code, out, errs, want)
 			}
 		})
 	}

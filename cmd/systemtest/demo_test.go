@@ -127,7 +127,7 @@ func TestDemoIsIsolatedAndCleansUp(t *testing.T) {
 	for _, opts := range []client.Options{{User: demo.HostName}, {User: demo.HostName, Key: key, Claim: true}, {User: "sim-bob"}} {
 		opts.Routers = []string{d.router}
 		if _, err := client.Connect(testContext(t), opts); !errors.As(err, new(*client.RefusedError)) {
-			t.Errorf("somebody else as %s: %v, want a refusal", opts.User, err)
+			t.Errorf("another user as %s: %v, want a refusal", opts.User, err)
 		}
 	}
 	d.sendAndAwait("Kill!", `^bob killed s\d\. \d+ rooms moved; .* 0 of [\d,]+ messages lost\.$`)
@@ -178,7 +178,7 @@ func TestDemoRejectsUnreachableAddresses(t *testing.T) {
 		"--ssh nowhere":                    "use host:port",
 	} {
 		if _, stderr, code := px(strings.Fields("demo " + args)...); code != exitUsage || !strings.Contains(stderr, want) {
-			t.Errorf("px demo %s ends with %d and %q, want %d and %q", args, code, stderr, exitUsage, want)
+			t.Errorf("px demo %s exited with %d and %q, want %d and %q", args, code, stderr, exitUsage, want)
 		}
 	}
 }

@@ -80,7 +80,7 @@ func TestRemovedDeviceLosesAccess(t *testing.T) {
 		return refused.Code == comms.CodeNameTaken
 	})
 	if took := time.Since(began); took > 10*time.Second+10*lateness() {
-		t.Errorf("the laptop is put out after %s", took)
+		t.Errorf("the laptop was disconnected after %s", took)
 	}
 	if out, code := people(laptop, "devices", "nora"); code != exitFailed || !strings.Contains(out, "belongs to somebody") {
 		t.Errorf("the laptop is still nora's: %s", out)
@@ -105,7 +105,7 @@ func TestRemovedDeviceLosesAccess(t *testing.T) {
 		t.Errorf("devices are left: %s", out)
 	}
 	if out, code := people(t.TempDir(), "claim", "nora"); code != exitFailed {
-		t.Errorf("somebody else has the name: %s", out)
+		t.Errorf("another user has the name: %s", out)
 	}
 }
 

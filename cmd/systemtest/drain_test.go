@@ -81,7 +81,7 @@ func TestDrainReportsSilentShard(t *testing.T) {
 	select {
 	case got := <-line:
 		if want := "s1 holds 3 partitions, 2 sessions"; got != want {
-			t.Errorf("it says %q, want %q", got, want)
+			t.Errorf("got %q, want %q", got, want)
 		}
 	case <-drain.exited:
 		t.Error(drain.log())
@@ -101,7 +101,7 @@ func TestDrainOfADeadShard(t *testing.T) {
 	})
 	_, errs, code := px("drain", "--router", router, "--data", data, "s2")
 	if want := "px: shard s2 does not answer at " + nowhere + " and may have died: others take over its rooms then, px status shows it\n"; code != exitFailed || errs != want {
-		t.Errorf("ended with %d, %swant %s", code, errs, want)
+		t.Errorf("exited with %d, %swant %s", code, errs, want)
 	}
 }
 
@@ -126,7 +126,7 @@ func TestInterruptedDrainReportsThatShardContinues(t *testing.T) {
 		drain.signal(syscall.SIGINT)
 		<-drain.exited
 		if got, code := drain.log(), drain.cmd.ProcessState.ExitCode(); code != exitInterrupted || !strings.HasSuffix(got, want) {
-			t.Errorf("ended with %d, %swant %s", code, got, want)
+			t.Errorf("exited with %d, %swant %s", code, got, want)
 		}
 	}
 }

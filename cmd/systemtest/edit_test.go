@@ -75,7 +75,7 @@ func TestEditDeleteAndReact(t *testing.T) {
 	}
 	want := "amy: (deleted)\namy: see you at ten\neve: (deleted)\neve: (deleted)\neve: (deleted)\namy: edited #2\namy: deleted #1\neve: reacted 👍 to what amy said\namy: reacted 👍 to what amy said\namy: took back 👍 from what amy said\noperator: deleted 3 messages"
 	if got := strings.Join(lines, "\n"); got != want {
-		t.Errorf("the room says\n%s\nwant\n%s", got, want)
+		t.Errorf("the room has\n%s\nwant\n%s", got, want)
 	}
 	out, _, _ := px("tail", "--router", router, "--room", "thoughts", "--json", "--since", "0", "--no-follow")
 	for _, want := range []string{`"content":"see you at ten","own":true,"changed":"edited","reactions":{"👍":["eve`, `"content":"edited #2","own":true,"key":"m.2","val":"see you at ten"}`} {

@@ -72,7 +72,7 @@ func TestConnectionLimitReservesFilesForStorage(t *testing.T) {
 		t.Errorf("of 300, %d were let in and %d refused", len(people), refused)
 	}
 	if n := strings.Count(shard.log(), "LimitNOFILE"); n != 1 {
-		t.Errorf("the log says %d times what to do", n)
+		t.Errorf("the log has the advice %d times, want 1", n)
 	}
 	for i := range 10 {
 		room := fmt.Sprint("new-", i)

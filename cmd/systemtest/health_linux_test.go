@@ -62,7 +62,7 @@ func TestReadOnlyRoomFilesAreReported(t *testing.T) {
 	for _, room := range []string{"general", "go", "rust", "music", "tea", "help", "books", "games"} {
 		if len(used) == 0 || owner(room) == owner(used[0]) {
 			if code := send(room, "5m"); code != 0 {
-				t.Fatalf("send ended with %d", code)
+				t.Fatalf("send exited with %d", code)
 			}
 			used = append(used, room)
 		}
@@ -81,7 +81,7 @@ func TestReadOnlyRoomFilesAreReported(t *testing.T) {
 	expectFault(t, router, "of the room files cannot be written")
 	expectAlerts(t, router, "PxRoomFilesReadOnly")
 	if code := send(used[0], "5m"); code != 0 { // The shard already has the file open.
-		t.Errorf("send ended with %d though /readyz answers 200", code)
+		t.Errorf("send exited with %d though /readyz answers 200", code)
 	}
 
 	shards[owner(used[0])].kill()
@@ -95,7 +95,7 @@ func TestReadOnlyRoomFilesAreReported(t *testing.T) {
 	}
 	awaitHealthy(t, router)
 	if code := send(used[0], "5m"); code != 0 {
-		t.Errorf("send ended with %d after the files were mended", code)
+		t.Errorf("send exited with %d after the files were repaired", code)
 	}
 }
 

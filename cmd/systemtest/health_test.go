@@ -38,7 +38,7 @@ func awaitHealth(t *testing.T, router *process, code int, why string) {
 	last := ""
 	defer func() {
 		if t.Failed() {
-			t.Logf("/readyz said last: %s", last)
+			t.Logf("last response of /readyz: %s", last)
 		}
 	}()
 	await(t, "answer of /readyz with "+why, func() bool {
@@ -131,7 +131,7 @@ func TestEmptyHTTPAddressDisablesListener(t *testing.T) {
 		router.signal(syscall.SIGTERM)
 		<-router.exited
 		if code := cmd.ProcessState.ExitCode(); code != 0 {
-			t.Errorf("%s: it ended with %d: %s", name, code, router.log())
+			t.Errorf("%s: it exited with %d: %s", name, code, router.log())
 		}
 	}
 }

@@ -185,7 +185,7 @@ func TestHTTPReadPermissions(t *testing.T) {
 	}
 	<-sven
 	if status, _ := request(t, http.MethodGet, web+"/rooms/"+desk, secrets["sven's"], ""); status != http.StatusNotFound {
-		t.Errorf("sven was put out, and gets %d", status)
+		t.Errorf("sven was removed, and gets %d", status)
 	}
 	<-herself // She may reconnect.
 	herself = follow("rita's")

@@ -75,7 +75,7 @@ func TestPartialImportIsNotServed(t *testing.T) {
 			killed.Process.Signal(syscall.SIGKILL)
 			killed.Wait()
 			if _, errs, code := px(on("import", cut)...); code != exitFailed || !strings.Contains(errs, "the file ends early") {
-				t.Errorf("the import of a part ends with %d: %s", code, errs)
+				t.Errorf("the import of a part exited with %d: %s", code, errs)
 			}
 			for _, command := range [][]string{
 				{"shard", "--name", "s1", "--gossip", "127.0.0.1:0"},
@@ -88,7 +88,7 @@ func TestPartialImportIsNotServed(t *testing.T) {
 				}
 			}
 			if _, errs, code := px(on("import", c.goOn...)...); code != 0 || !strings.HasPrefix(errs, "imported") {
-				t.Fatalf("px import %s ends with %d: %s", c.goOn, code, errs)
+				t.Fatalf("px import %s exited with %d: %s", c.goOn, code, errs)
 			}
 			start(t, on("shard", "--name", "s1", "--gossip", "127.0.0.1:0")...)
 			router := start(t, on("router", "--listen", "127.0.0.1:0", "--http", "", "--gossip", "127.0.0.1:0")...).addr("client")

@@ -154,7 +154,7 @@ func TestUnusableNATSServerIsReported(t *testing.T) {
 		starting.Go(func() {
 			_, errs, code := px("shard", "--name", "s1", "--data", data, "--gossip", "127.0.0.1:0", "--log", c.log)
 			if code != exitFailed || !strings.Contains(errs, c.want) || strings.Contains(errs, "wrong@") || strings.Contains(errs, "panic") {
-				t.Errorf("%s: ended with %d, %q; want a word of %q", name, code, errs, c.want)
+				t.Errorf("%s: exited with %d, %q; want it to contain %q", name, code, errs, c.want)
 			}
 		})
 	}

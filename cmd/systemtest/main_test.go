@@ -56,7 +56,7 @@ func requireLong(t *testing.T) {
 	t.Helper()
 	os.Getenv("PX_LONG") // This makes a cached skip depend on the variable; see pxBinary.
 	if testing.Short() || !longTests {
-		t.Skip("takes long: set PX_LONG=1")
+		t.Skip("long test: set PX_LONG=1")
 	}
 }
 

@@ -152,18 +152,18 @@ func TestWaitingCommandsReportOutageOnce(t *testing.T) {
 	awaitLog(t, send, noShard)
 	awaitLog(t, tail, noShard)
 	if line, want := <-plain, "* #go: no shard serves just now, trying again"; line != want {
-		t.Errorf("the plain client says %q, want %q", line, want)
+		t.Errorf("the plain client printed %q, want %q", line, want)
 	}
 	shard := startShard(t, dir, "s1")
 	<-send.exited
 	if got, code := connectingNotice.ReplaceAllString(send.log(), ""), send.cmd.ProcessState.ExitCode(); code != 0 || got != wait+noShard {
-		t.Errorf("px send ended with %d, %s", code, got)
+		t.Errorf("px send exited with %d, %s", code, got)
 	}
 	<-said
 	shard.kill()
 	routing.kill()
 	awaitLog(t, tail, noRouter)
 	if got := connectingNotice.ReplaceAllString(tail.log(), ""); got != wait+noShard+noRouter {
-		t.Errorf("px tail said %s", got)
+		t.Errorf("px tail printed %s", got)
 	}
 }

@@ -59,14 +59,14 @@ func TestDamagedPartitionDoesNotAffectOthers(t *testing.T) {
 	start := time.Now()
 	_, errs, code := px("export", "--data", dir, file)
 	if code != exitFailed || !strings.Contains(errs, fmt.Sprintf("px: partition %d: ", damaged)) || !strings.Contains(errs, "--leave-out") {
-		t.Errorf("an export ended with %d: %s", code, errs)
+		t.Errorf("an export exited with %d: %s", code, errs)
 	}
 	if took := time.Since(start); took >= 30*time.Second { // how long px retries if storage only rejects requests
-		t.Errorf("it said so after %s", took)
+		t.Errorf("it failed only after %s", took)
 	}
 	_, errs, code = px("export", "--data", dir, "--leave-out", fmt.Sprint(damaged), file)
 	if code != 0 || !strings.Contains(errs, fmt.Sprintf("px: partition %d is left out", damaged)) || !strings.Contains(errs, " 2 records") {
-		t.Errorf("an export without it ended with %d: %s", code, errs)
+		t.Errorf("an export without it exited with %d: %s", code, errs)
 	}
 }
 

@@ -186,17 +186,17 @@ func checkObservers(t *testing.T, c *powerCutCluster, room string, all []*observ
 		w.awaitHead(t, uint64(len(final)))
 		w.mu.Lock()
 		for _, wrong := range w.errors {
-			t.Errorf("#%s, witness %d: %s", room, i, wrong)
+			t.Errorf("#%s, observer %d: %s", room, i, wrong)
 		}
 		for seq, saw := range w.seen {
 			if final[seq-1] != saw {
-				t.Errorf("#%s, witness %d: saw %+v at %d, the history has %+v", room, i, saw, seq, final[seq-1])
+				t.Errorf("#%s, observer %d: saw %+v at %d, the history has %+v", room, i, saw, seq, final[seq-1])
 			}
 		}
 		for seq, saw := range w.lost {
 			// A record that was reported as lost must not still exist.
 			if seq <= uint64(len(final)) && final[seq-1] == saw {
-				t.Errorf("#%s, witness %d: %d was said to be lost and is there", room, i, seq)
+				t.Errorf("#%s, observer %d: %d was reported as lost but exists", room, i, seq)
 			}
 		}
 		lost = max(lost, len(w.lost))
@@ -243,7 +243,7 @@ func TestPowerCutWithoutSync(t *testing.T) {
 			for _, w := range witnesses {
 				seen += w.acked
 				if len(w.lost) > 0 && len(w.cuts) != 1 {
-					t.Errorf("#%s: %d cuts were told, want 1", room, len(w.cuts))
+					t.Errorf("#%s: %d cuts were reported, want 1", room, len(w.cuts))
 				}
 				w.session.Close()
 			}

@@ -25,7 +25,7 @@ func TestDirectMessagesAndPrivateRoomInScripts(t *testing.T) {
 		t.Helper()
 		out, got := run(user, args...)
 		if got != code || !strings.Contains(out, want) {
-			t.Fatalf("%s: px %s: ended with %d, want %d and %q:\n%s", user, strings.Join(args, " "), got, code, want, out)
+			t.Fatalf("%s: px %s: exited with %d, want %d and %q:\n%s", user, strings.Join(args, " "), got, code, want, out)
 		}
 		return out
 	}
@@ -70,7 +70,7 @@ func TestDirectMessagesAndPrivateRoomInScripts(t *testing.T) {
 		t.Errorf("the list has private rooms: %s", out)
 	}
 	if out, _, code := px("export", "--data", c.dir, "-"); code != 0 || !strings.Contains(out, "I am in") || !strings.Contains(out, "fay+gil") {
-		t.Errorf("an operator's export ended with %d, and has %d bytes", code, len(out))
+		t.Errorf("an operator's export exited with %d, and has %d bytes", code, len(out))
 	}
 }
 

@@ -119,7 +119,7 @@ func TestInviteOnlyRegistrationStopsRaid(t *testing.T) {
 	r.connectAll(names, guests)
 	for _, s := range r.sessions {
 		if page, err := s.History(t.Context(), comms.History{Room: "general", From: 1, Limit: 1}); err != nil {
-			t.Errorf("somebody cannot read: %+v, %v", page, err)
+			t.Errorf("a raider cannot read: %+v, %v", page, err)
 		}
 	}
 	if out, errs, code := px("export", "--data", dir, "-"); code != 0 || strings.Contains(out, spamMarker) || strings.Contains(out, "eve-") {

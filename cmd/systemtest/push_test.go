@@ -31,10 +31,10 @@ func TestPushNotifiesOfUnseenMessages(t *testing.T) {
 		select {
 		case got := <-notices:
 			if got != want {
-				t.Fatalf("the phone hears %q, want %q", got, want)
+				t.Fatalf("got the push notification %q, want %q", got, want)
 			}
 		case <-testContext(t).Done():
-			t.Fatalf("the phone does not hear %q", want)
+			t.Fatalf("missing push notification %q", want)
 		}
 	}
 	const greeting = "px tells you here when somebody mentions ada, or writes to ada alone."
@@ -116,7 +116,7 @@ func TestPushNotifiesOfUnseenMessages(t *testing.T) {
 	}
 	hears("bob in #general: ada: now it moves")
 	if len(notices) > 0 {
-		t.Errorf("the phone also hears %q", <-notices)
+		t.Errorf("unexpected push notification %q", <-notices)
 	}
 }
 

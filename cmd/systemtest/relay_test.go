@@ -123,7 +123,7 @@ func TestPublicAddressMustBeDialable(t *testing.T) {
 	t.Parallel()
 	for _, addr := range []string{"chat.example.org", ":8080", "h:0"} {
 		if _, errs, code := px("router", "--data", t.TempDir(), "--public", addr); code != 2 || !strings.Contains(errs, "--public") {
-			t.Errorf("--public %s ended with %d: %s", addr, code, errs)
+			t.Errorf("--public %s exited with %d: %s", addr, code, errs)
 		}
 	}
 }

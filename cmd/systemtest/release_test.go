@@ -114,7 +114,7 @@ func TestReleasedExportIsImported(t *testing.T) {
 	dir := t.TempDir()
 	_, errs, code := px("import", "--data", dir, filepath.Join("testdata", release, "export.jsonl"))
 	if want := "3 rooms, 21 records, sha256 ed897936b23b56099aebfbaa81958173e6eb2184356654af4a6bb8d83e684dec"; code != 0 || !strings.Contains(errs, want) {
-		t.Errorf("import ended with %d: %swant %s", code, errs, want)
+		t.Errorf("import exited with %d: %swant %s", code, errs, want)
 	}
 	startShard(t, dir, "s1")
 	checkMessageCounts(t, startRouter(t, dir).addr("client"), map[string]int{"general": 6, "go": 8, "release-room": 6})

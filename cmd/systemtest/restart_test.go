@@ -65,7 +65,7 @@ func TestDuplicateShardNameIsRejected(t *testing.T) {
 	router := startRouter(t, dir)
 	_, errs, code := px("shard", "--name", "s2", "--data", dir, "--gossip", "127.0.0.1:0")
 	if code != exitFailed || !strings.Contains(errs, `"s2"`) || !strings.Contains(errs, fmt.Sprint(second.cmd.Process.Pid)) {
-		t.Errorf("a twin ended with %d: %s", code, errs)
+		t.Errorf("a shard with a duplicate name exited with %d: %s", code, errs)
 	}
 	for range 3 {
 		second.kill()

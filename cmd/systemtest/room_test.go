@@ -51,11 +51,11 @@ func TestRoomModerationSurvivesFailover(t *testing.T) {
 		t.Fatal(err)
 	}
 	if l := <-left; l.Room != "go" || !errors.Is(l.Err, client.ErrNotAllowed) {
-		t.Errorf("eve heard %+v", l)
+		t.Errorf("eve got %+v", l)
 	}
 	page, err := ada.History(t.Context(), comms.History{Room: "go", From: 1, Limit: 10})
 	if err != nil || len(page.Records) != 2 || page.Records[1].Content != "banned eve" {
-		t.Fatalf("the room says %+v, %v", page.Records, err)
+		t.Fatalf("the room has %+v, %v", page.Records, err)
 	}
 	if fact, ok := page.Records[1].Fields.Fact(); !ok || fact != ban {
 		t.Errorf("a program reads %+v", fact)

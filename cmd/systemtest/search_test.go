@@ -27,7 +27,7 @@ func TestSearch(t *testing.T) {
 	} {
 		out, errs, code := px(append([]string{"search", "--router", router}, strings.Fields(c.args)...)...)
 		if !strings.HasSuffix(out, c.out) || strings.Count(out, "\n") != c.lines || !strings.Contains(errs, c.error) || code != c.code {
-			t.Errorf("px search %s ends with %d, and printed %d lines up to %q, and %q", c.args, code, strings.Count(out, "\n"), out[max(0, len(out)-100):], errs)
+			t.Errorf("px search %s exited with %d, and printed %d lines up to %q, and %q", c.args, code, strings.Count(out, "\n"), out[max(0, len(out)-100):], errs)
 		}
 	}
 }

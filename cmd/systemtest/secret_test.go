@@ -55,7 +55,7 @@ func TestSecretRotationWithConnectedUsers(t *testing.T) {
 	secret := func(word string, wantCode int, says string) {
 		t.Helper()
 		if out, errs, code := px("secret", "--router", addr, "--data", dir, word); code != wantCode || !strings.Contains(out+errs, says) {
-			t.Errorf("px secret %s ended with %d: %s%s", word, code, out, errs)
+			t.Errorf("px secret %s exited with %d: %s%s", word, code, out, errs)
 		}
 	}
 	secret("use", exitFailed, "px secret new")
@@ -107,7 +107,7 @@ func TestSecretRotationWithConnectedUsers(t *testing.T) {
 				heard[m.Content] = true
 			}
 		case <-testContext(t).Done():
-			t.Fatalf("ada has heard %v", heard)
+			t.Fatalf("ada got only %v", heard)
 		}
 	}
 	if now := connectTo(t, "", addr).Cluster(); now != cluster {

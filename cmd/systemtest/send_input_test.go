@@ -143,6 +143,6 @@ func TestSendTimesOutWhileWaitingForInput(t *testing.T) {
 		t.Error("the line is not stored")
 	}
 	if got, code := p.logWithoutNotices(), p.cmd.ProcessState.ExitCode(); code != exitFailed || got != "px: timed out: everything up to line 1 of the input is stored\n" {
-		t.Errorf("ended with %d, %s", code, got)
+		t.Errorf("exited with %d, %s", code, got)
 	}
 }

@@ -62,7 +62,7 @@ func TestInterruptedSendReportsLastStoredLine(t *testing.T) {
 				break
 			}
 			if code != exitInterrupted || !c.freeze || pause > time.Minute {
-				t.Errorf("%s: ended with %d, %swant %s", name, code, log, c.want)
+				t.Errorf("%s: exited with %d, %swant %s", name, code, log, c.want)
 				break
 			}
 		}

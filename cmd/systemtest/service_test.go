@@ -69,7 +69,7 @@ func TestServersReloadCertificatesOnSIGHUP(t *testing.T) {
 		p.signal(syscall.SIGTERM)
 		<-p.exited
 		if code := p.cmd.ProcessState.ExitCode(); code != 0 {
-			t.Errorf("%s ended with %d", p.cmd.Args[1], code)
+			t.Errorf("%s exited with %d", p.cmd.Args[1], code)
 		}
 	}
 }

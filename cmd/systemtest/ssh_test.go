@@ -130,12 +130,12 @@ func TestOpenSSHScripts(t *testing.T) {
 	} {
 		out, errs, exit := h.run(c.input, c.command, strings.Fields(c.words)...)
 		if exit != c.exit || !strings.Contains(out, c.out) || !strings.Contains(errs, c.errs) || c.errs == "" && errs != "" {
-			t.Errorf("%s: ended with %d\n%s%s", c.about, exit, out, errs)
+			t.Errorf("%s: exited with %d\n%s%s", c.about, exit, out, errs)
 		}
 	}
 	select {
 	case <-reached:
-		t.Error("somebody has reached another port")
+		t.Error("a connection was forwarded")
 	default:
 	}
 	if again := startSSH(t, c); again.key != h.key {

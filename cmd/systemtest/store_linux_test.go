@@ -64,7 +64,7 @@ func TestClusterRecoversFromFullDisk(t *testing.T) {
 			break
 		}
 		if code != 0 || i == 100 {
-			t.Fatalf("send number %d on a full disk ended with %d: %s", i, code, errs)
+			t.Fatalf("send number %d on a full disk exited with %d: %s", i, code, errs)
 		}
 	}
 	// Wait until the nodes consider themselves cut off from storage.
@@ -114,7 +114,7 @@ func TestUnusableDataDirectoriesAreRejected(t *testing.T) {
 	} {
 		_, errs, code := px("shard", "--name", "s1", "--data", c.dir, "--gossip", "127.0.0.1:0")
 		if code != exitFailed || !strings.Contains(errs, c.want) || strings.Count(errs, "\n") > 1 {
-			t.Errorf("%s: ended with %d, %q; want one line with %q", name, code, errs, c.want)
+			t.Errorf("%s: exited with %d, %q; want one line with %q", name, code, errs, c.want)
 		}
 	}
 }
@@ -142,7 +142,7 @@ func TestShardWithOtherStorageCannotJoin(t *testing.T) {
 		}
 	})
 	if errs, code := second.log(), second.cmd.ProcessState.ExitCode(); code != exitFailed || !strings.Contains(errs, "share one log (--data, or --log nats://") {
-		t.Errorf("ended with %d: %s", code, errs)
+		t.Errorf("exited with %d: %s", code, errs)
 	}
 	if state := stateOf(first); state == 'Z' {
 		t.Error("the first shard has ended")

@@ -119,7 +119,7 @@ func TestTailDirectPrintsOnlyNewMessages(t *testing.T) {
 	must(ada.Invite(ctx, "bob", board))
 	await(t, "better plan", func() bool { return hears("a better plan") })
 	if strings.Contains(heard, "an old word") || strings.Contains(heard, "buy now") || strings.Count(heard, "a plan") != 1 {
-		t.Errorf("bob hears\n%s", heard)
+		t.Errorf("bob got\n%s", heard)
 	}
 
 	t.Run("lines", func(t *testing.T) { // A screen reader would read out the whole old conversation.

@@ -33,7 +33,7 @@ func TestTailExitsWhenRoomIsGone(t *testing.T) {
 	}
 	<-p.exited
 	if got, code := p.logWithoutNotices(), p.cmd.ProcessState.ExitCode(); code != exitFailed || got != "px: #go is followed no more: there is no room #go\n" {
-		t.Errorf("ended with %d, %s", code, got)
+		t.Errorf("exited with %d, %s", code, got)
 	}
 }
 

@@ -74,7 +74,7 @@ func (c *tlsCluster) px(args ...string) string {
 	c.t.Helper()
 	out, errs, code := px(slices.Concat(args[:1], []string{"--router", c.router, "--tls-ca", c.files.CA}, args[1:])...)
 	if code != 0 {
-		c.t.Fatalf("px %s ended with %d: %s%s", strings.Join(args, " "), code, out, errs)
+		c.t.Fatalf("px %s exited with %d: %s%s", strings.Join(args, " "), code, out, errs)
 	}
 	return out
 }
@@ -189,7 +189,7 @@ func (c *tlsCluster) checkLegacyClient() {
 		t.Fatal(err)
 	}
 	if _, err := in.ReadByte(); err != io.EOF {
-		t.Errorf("the end was not said: %v", err)
+		t.Errorf("got no clean end of the stream: %v", err)
 	}
 }
 
@@ -224,7 +224,7 @@ func TestTLSMismatchesAreExplained(t *testing.T) {
 			start := time.Now()
 			_, errs, code := px(tc.args...)
 			if code != tc.code || !strings.Contains(errs, tc.want) || strings.Count(errs, "px: ") > 1 || strings.Count(errs, "\n") > 1 && tc.args[0] != "stress" {
-				t.Errorf("ended with %d, %q; want %d and %q", code, errs, tc.code, tc.want)
+				t.Errorf("exited with %d, %q; want %d and %q", code, errs, tc.code, tc.want)
 			}
 			if took := time.Since(start); took > commandTimeout {
 				t.Errorf("that took %s", took)
@@ -309,7 +309,7 @@ func TestUpUnderTLS(t *testing.T) {
 		tail.Env = append(os.Environ(), "PX_ROUTER="+c.router, with.variable)
 		out, _ := tail.CombinedOutput()
 		if code := tail.ProcessState.ExitCode(); code != with.code || !strings.Contains(string(out), with.want) {
-			t.Errorf("with %s: ended with %d, %s", with.variable, code, out)
+			t.Errorf("with %s: exited with %d, %s", with.variable, code, out)
 		}
 	}
 }

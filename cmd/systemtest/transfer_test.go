@@ -27,7 +27,7 @@ func TestExportOfARunningClusterAndImport(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "rooms.jsonl")
 	_, errs, code := px("export", "--data", dir, file)
 	if code != 0 || !strings.HasPrefix(errs, "exported ") || !strings.Contains(errs, " 3 records") {
-		t.Fatalf("export ended with %d: %s", code, errs)
+		t.Fatalf("export exited with %d: %s", code, errs)
 	}
 	out, _, code := px("export", "--data", dir, "-")
 	if b, err := os.ReadFile(file); code != 0 || err != nil || string(b) != out {
@@ -42,7 +42,7 @@ func TestExportOfARunningClusterAndImport(t *testing.T) {
 	server := natstest.Start(t, natstest.Config{})
 	_, imported, code := px("import", "--log", server.URL(), file)
 	if code != 0 || strings.TrimPrefix(imported, "imported") != strings.TrimPrefix(errs, "exported") {
-		t.Fatalf("import ended with %d: %s after %s", code, imported, errs)
+		t.Fatalf("import exited with %d: %s after %s", code, imported, errs)
 	}
 	a := newNATSCluster(t, server.URL())
 	a.start("shard", "--name", "s1")
@@ -132,6 +132,6 @@ func TestInterruptedExportToStdoutIsReportedIncomplete(t *testing.T) {
 	}()
 	cmd.Wait()
 	if got, code := errs.String(), cmd.ProcessState.ExitCode(); code != exitInterrupted || got != "px: interrupted: what was written is no whole export\n" {
-		t.Errorf("ended with %d, %s", code, got)
+		t.Errorf("exited with %d, %s", code, got)
 	}
 }

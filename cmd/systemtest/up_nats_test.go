@@ -34,6 +34,6 @@ func TestSignalEndsWaitForNATS(t *testing.T) {
 	p.signal(syscall.SIGTERM)
 	<-p.exited
 	if code := p.cmd.ProcessState.ExitCode(); code != 0 {
-		t.Errorf("it ended with %d", code)
+		t.Errorf("it exited with %d", code)
 	}
 }

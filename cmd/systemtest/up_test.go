@@ -42,7 +42,7 @@ func TestSecondUpRedactsNATSPassword(t *testing.T) {
 	start(t, append(args, t.TempDir())...)
 	_, errs, code := px(append(args, t.TempDir())...)
 	if code != exitFailed || !strings.Contains(errs, "runs on nats://ada:xxxxx@"+host+" already") || strings.Contains(errs, "hunter2") {
-		t.Errorf("the second ended with %d: %s", code, errs)
+		t.Errorf("the second exited with %d: %s", code, errs)
 	}
 }
 

@@ -19,7 +19,7 @@ func TestImportKeepsAccountsAndRoles(t *testing.T) {
 		t.Helper()
 		out, got := pxInHome(home[user], append(args[:1:1], append([]string{"--router", addr}, args[1:]...)...)...)
 		if got != code || !strings.Contains(out, want) {
-			t.Errorf("%s: px %s: ended with %d, want %d and %q:\n%s", user, strings.Join(args, " "), got, code, want, out)
+			t.Errorf("%s: px %s: exited with %d, want %d and %q:\n%s", user, strings.Join(args, " "), got, code, want, out)
 		}
 		return out
 	}

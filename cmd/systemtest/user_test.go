@@ -205,7 +205,7 @@ func TestBlockingEndsRunningCommands(t *testing.T) {
 	} {
 		<-tc.p.exited
 		if got, code := tc.p.log(), tc.p.cmd.ProcessState.ExitCode(); code != exitFailed || !strings.HasSuffix(got, tc.want) {
-			t.Errorf("%q ended with %d, %swant %s", tc.p.cmd.Args[1:], code, got, tc.want)
+			t.Errorf("%q exited with %d, %swant %s", tc.p.cmd.Args[1:], code, got, tc.want)
 		}
 	}
 }

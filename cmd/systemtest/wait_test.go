@@ -15,7 +15,7 @@ func await(t testing.TB, what string, done func() bool) {
 	ctx := testContext(t)
 	for pause := 5 * time.Millisecond; !done(); pause = min(pause*3/2, 200*time.Millisecond) {
 		if ctx.Err() != nil {
-			t.Fatalf("there was no %s", what)
+			t.Fatalf("timed out waiting for: %s", what)
 		}
 		sleep(ctx, pause)
 	}
