@@ -1,7 +1,66 @@
-// Package chat holds the session operations that all interactive front ends share: logging in and registering a name,
-// running requests in the background, keeping the personal room up to date, changing room settings, finding a date in
-// the history, and time zones. It also words their results for the user.
+// Package chat drives a user's session for an interactive front end: login and accounts, posting and the outbox, slash
+// commands, history, read marks, private rooms, search, and saving the state on disk or in the cluster. It does not
+// draw, read keys or run an event loop. Read controller.go first, then events.go and post.go.
 //
-// It does not own the state or an event loop, and does not draw or read keys. A front end owns a state.State and an
-// Effects, and runs the functions that arrive on Effects.Results in its own goroutine. Read effects.go first.
+// # Driving a Controller
+//
+// A front end owns a state.State, an [Effects] and one goroutine, which makes every call to the [Controller]. Only
+// Stop and Close wait for the network; other methods start an effect, whose result arrives on Effects.Results.
+//
+//	ctx, cancel := context.WithCancel(ctx)
+//	var st state.State
+//	effects := &chat.Effects{Ctx: ctx, Results: make(chan func())}
+//	c := chat.New(&st, effects, &options)
+//	c.Start()
+//	for running {
+//		select {
+//		case e, ok := <-c.SessionEvents(): // a new channel after each login
+//			if running = ok; ok {
+//				c.Apply(e)
+//			}
+//		case result := <-effects.Results:
+//			result()
+//		case line := <-input:
+//			c.RecordActivity()
+//			c.Run(line, views)
+//		case <-ticker.C: // a few times a second
+//			c.Tick()
+//		}
+//		st.Now = time.Now()
+//		for _, e := range c.TakeEvents() { ... }
+//		view := render(st)
+//		st = st.Shown(view.Records) // only displayed records count as read
+//		c.SetView(view)
+//		c.FrameSent()
+//		c.Maintain()
+//	}
+//	c.Stop(cancel)
+//	_, err := c.Close()
+//
+// Results appear in the state: lines in rooms, and errors and confirmations in State.Notice, which the front end
+// clears. Everything else is an [Event]. The controller calls the front end only through what a call passes in ([Views],
+// [ShowFunc]) and the functions in [Options]. The front end changes the parts of the state that describe its screen,
+// such as drafts, scroll positions and overlays, and leaves the rest to the controller.
+//
+//   - Login. While State.Page is PageConnect, show State.Connect, and call EditLoginField and LogIn. If Connect.Known
+//     is set, ask the user and call ConfirmKnownCluster.
+//   - Input. Submit runs the active room's draft, Run runs any line, and Send runs a line that the user's device may
+//     repeat. Discard input while InputIsStale.
+//   - Navigation. Use Open, GoTo, JumpTo and ShowNewest, and call LoadAround after scrolling. [Search] and [Selection]
+//     have their own methods.
+//   - Attention. RecordActivity and SetFocus decide what counts as read, what causes an [Alert], and whether a late
+//     response may still switch rooms.
+//
+// A server that runs one controller per remote user sets Options.Remote, Options.LogIn and Options.Ping.
+//
+// # Inside
+//
+// History loading (history.go), read marks (readmarks.go), persistence (persist.go) and search (search.go) each have a
+// type that owns its fields. A slash command is declared in client/command, and takes effect in a method of the type
+// commands (commands.go, queries.go, account.go).
+//
+// # Operations without a Controller
+//
+// Line mode (client/plain) receives a session that is already logged in, waits for each request and keeps no history,
+// so it has its own loop. It shares the package-level functions, such as [LogIn], [SetFact] and [PersonalFacts].
 package chat

@@ -2,44 +2,261 @@ package chat
 
 import (
 	"context"
-	"errors"
-	"strconv"
-	"strings"
+	"slices"
 	"time"
 
+	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
-	"positivity-exchange/comms/timeline"
 )
 
-// historyFunc fetches a page of history.
-type historyFunc func(comms.History) (comms.HistoryPage, error)
+// This file loads history: records missed while offline, holes between loaded records, and pages that the user
+// scrolls to.
 
-// WithPageTimeout returns a historyFunc that applies RequestTimeout to each page.
-func WithPageTimeout(ctx context.Context, history func(context.Context, comms.History) (comms.HistoryPage, error)) historyFunc {
-	return func(q comms.History) (comms.HistoryPage, error) {
-		ctx, cancel := context.WithTimeout(ctx, RequestTimeout)
-		defer cancel()
-		return history(ctx, q)
-	}
+const (
+	historyPage = 100 // records per page
+
+	// holeRetryDelay separates two requests for the same hole, since a server may return an empty page.
+	holeRetryDelay = 200 * time.Millisecond
+
+	// refusedRetryDelay replaces holeRetryDelay after an error, since the store may hold an unreadable record.
+	refusedRetryDelay = 30 * time.Second
+)
+
+// history loads records into the state.
+type history struct {
+	*core
+	missedLoaded func() // called after each page of loadMissed
+
+	fillingHole map[string]bool // rooms whose missing records are being loaded
+	filledBy    comms.History   // the last request of loadToFill
+	gapStatus   gapStatus       // since when the active room has had missing records
 }
 
-// FirstSince returns the sequence of the first record since a time, in Unix milliseconds,
-// or last if there is none.
-func FirstSince(history historyFunc, room string, since int64, last uint64) (uint64, error) {
-	return timeline.First(since, last, func(from uint64, limit int) ([]comms.Record, error) {
-		page, err := history(comms.History{Room: room, From: from, Limit: limit})
-		return page.Records, err
+// loadPage fetches a page of history and merges it into the state. It calls then on both success and failure.
+func (h *history) loadPage(q comms.History, timeout time.Duration, then func(err error)) {
+	s := h.session
+	q.Brief = true
+	h.effects.Start(func(ctx context.Context) func() {
+		ctx, cancel := context.WithTimeout(ctx, timeout)
+		defer cancel()
+		p, err := s.History(ctx, q)
+		return func() {
+			if err != nil {
+				h.showError(err)
+			} else {
+				h.mergePage(q.Room, p)
+			}
+			then(err)
+		}
 	})
 }
 
-// ParseGoToTarget parses a message number, with an optional '#', or a date such as 2026-11-24 in the given zone. The
-// other result is zero.
-func ParseGoToTarget(text string, zone *time.Location) (seq uint64, day time.Time, err error) {
-	if seq, err = strconv.ParseUint(strings.TrimPrefix(text, "#"), 10, 64); err == nil {
-		return max(seq, 1), day, nil
+// mergePage merges a page of history, unless the user is no longer in the room.
+func (h *history) mergePage(room string, p comms.HistoryPage) (taken bool) {
+	r := h.st.Room(room)
+	if taken = r != nil && r.Joined; taken {
+		*h.st = h.st.WithHistory(room, p)
 	}
-	if day, err = time.ParseInLocation(time.DateOnly, text, zone); err != nil {
-		err = errors.New("/goto takes a message number or a date like 2026-11-24")
+	return taken
+}
+
+// loadMissed loads a room's unread records, newest first, to find mentions of the user. It also loads records that
+// may have edited the mentions shown in other rooms. After a long absence it loads only the newest part.
+func (h *history) loadMissed(name string, before uint64, limit int) {
+	// Do not fill holes meanwhile: a page from the middle of a hole would not reveal that the store has lost its
+	// newest records.
+	h.fillingHole[name] = true
+	h.loadPage(comms.History{Room: name, Before: before, Limit: limit}, BackgroundTimeout, func(error) {
+		delete(h.fillingHole, name)
+		if h.session == nil {
+			return // the session has ended in the meantime
+		}
+		h.missedLoaded()
+		r := h.st.Room(name)
+		if r == nil {
+			return
+		}
+		_, missingTo, hole := r.Hole()
+		if !hole {
+			missingTo = max(r.Oldest(), 1) - 1
+		}
+		hasNews := len(r.Unseen) > 0 && missingTo >= r.Unseen.First()
+		mayChange := len(r.ForYou) > 0 && r.MissesAfter(r.ForYou[0].Seq)
+		if (hasNews || mayChange) && missingTo+1 < before && r.Last-missingTo < state.LargeHole {
+			h.loadMissed(name, missingTo+1, comms.MaxPage)
+		}
+	})
+}
+
+// checkSent refetches the user's own messages before a sequence number, so that those deleted while this client was
+// offline leave the input history. loadMissed does not cover them after a long absence.
+func (h *history) checkSent(room string, before uint64) {
+	s := h.session
+	sent := slices.DeleteFunc(h.st.SentTo(room), func(seq uint64) bool { return seq >= before })
+	if len(sent) == 0 {
+		return
 	}
-	return 0, day, err
+	h.effects.Start(func(ctx context.Context) func() {
+		ctx, cancel := context.WithTimeout(ctx, BackgroundTimeout)
+		defer cancel()
+		var messages []comms.Record
+		for _, seq := range sent {
+			page, err := s.History(ctx, comms.History{Room: room, From: seq, Limit: 1})
+			if err != nil {
+				break // the next login retries
+			}
+			messages = append(messages, page.Records...)
+		}
+		return func() { *h.st = h.st.PruneInputs(room, messages) }
+	})
+}
+
+// fillHole loads one page of the active room's missing records: from the gap on the screen if there is one, and
+// otherwise from the newest hole unless it is large.
+func (h *history) fillHole() {
+	r := h.st.Current()
+	if !r.Joined || r.Joining || r.Loading || h.session == nil || h.fillingHole[r.Name] || len(r.Lines) == 0 {
+		return
+	}
+	gap := h.view.Gap
+	if gap == (SeqRange{}) || h.view.Room != r.Name { // the active room has changed since the last frame
+		from, to, ok := r.Hole()
+		if !ok || to-from >= state.LargeHole {
+			return
+		}
+		gap = SeqRange{From: from, To: to}
+	}
+	name := r.Name
+	h.fillingHole[name] = true
+	// Load the newest part first. Include the record before the gap, which shows whether the store still has the
+	// loaded records.
+	from := max(gap.From-min(gap.From-1, 1), gap.To-min(gap.To-1, historyPage-1))
+	h.loadPage(comms.History{Room: name, From: from, Limit: historyPage}, BackgroundTimeout, func(err error) {
+		pause := holeRetryDelay
+		if err != nil {
+			pause = refusedRetryDelay
+		}
+		h.effects.After(pause, func() { delete(h.fillingHole, name) })
+	})
+}
+
+// loadToFill loads the previous page if the loaded lines do not fill the screen (for example, because their authors
+// are ignored), or if they visibly start in the middle of a multipart message. It requests each page only once, since
+// the page may be empty.
+func (h *history) loadToFill() {
+	r := h.st.Current()
+	q := comms.History{Room: r.Name, Before: r.Oldest(), Limit: historyPage}
+	isCut := len(r.Lines)-r.Scroll <= h.view.Lines && r.BeginsWithin()
+	if (h.view.HasSpace || isCut) && h.view.Room == r.Name && !r.HasOldest() && q != h.filledBy && !h.fillingHole[r.Name] && !r.Loading && h.CanQuery(r.Name) {
+		h.filledBy = q
+		h.loadScrolled(q)
+	}
+}
+
+// loadReplyTargets loads the messages to which visible messages reply, each only once.
+func (h *history) loadReplyTargets() {
+	r, s := h.st.Current(), h.session
+	if s == nil || !r.Joined || h.view.Room != r.Name {
+		return
+	}
+	for _, l := range r.Lines[max(0, len(r.Lines)-r.Scroll-h.view.Lines) : len(r.Lines)-r.Scroll] {
+		seq, lacks := h.st.Current().NeedsOriginal(l)
+		if !lacks {
+			continue
+		}
+		*h.st = h.st.WithOriginal(r.Name, comms.Record{Seq: seq})
+		h.effects.Start(func(ctx context.Context) func() {
+			page, err := s.History(ctx, comms.History{Room: r.Name, From: seq, Limit: 1})
+			return func() {
+				if err == nil && len(page.Records) == 1 && page.Records[0].Seq == seq && h.st.Room(r.Name) != nil {
+					*h.st = h.st.WithOriginal(r.Name, page.Records[0])
+				}
+			}
+		})
+	}
+}
+
+// reportCaughtUpAfter is how long records must have been missing for their arrival to be announced. Users do not
+// notice shorter gaps.
+const reportCaughtUpAfter = 2 * time.Second
+
+// gapStatus records since when a room has had missing records.
+type gapStatus struct {
+	room  string
+	since time.Time
+}
+
+// reportCaughtUp shows a notice when the active room becomes complete, if the status line has reported missing
+// records for long enough.
+func (h *history) reportCaughtUp() {
+	r := h.st.Current()
+	_, _, hole := r.Hole()
+	switch was := h.gapStatus; {
+	case hole && len(r.Lines) > 0 && was.room != r.Name:
+		h.gapStatus = gapStatus{r.Name, h.st.Now}
+	case !hole && was.room != "" && was.room == r.Name:
+		if h.gapStatus = (gapStatus{}); h.st.Now.Sub(was.since) >= reportCaughtUpAfter {
+			h.Say("nothing is missing any more")
+		}
+	}
+}
+
+// loadScrolled loads a page that the user has scrolled to, one at a time.
+func (h *history) loadScrolled(q comms.History) {
+	if !h.CanQuery(q.Room) || h.st.Room(q.Room).Loading {
+		return
+	}
+	*h.st = h.st.Update(q.Room, func(r *state.Room) { r.Loading, r.LoadingSince = true, h.st.Now })
+	h.loadPage(q, PageTimeout, func(err error) {
+		if h.st.Room(q.Room) == nil {
+			return // the user has been removed from the room
+		}
+		*h.st = h.st.Update(q.Room, func(r *state.Room) { r.Loading, r.LoadFailed = false, err != nil })
+	})
+}
+
+// loadAround prefetches the next missing records above or below the screen if they will soon be visible.
+func (h *history) loadAround(r *state.Room, above bool) {
+	newest := len(r.Lines) - 1
+	at := newest - r.Scroll
+	first, last := r.Stretch(at)
+	soon := 2*h.view.Lines + historyPage/4 // in lines
+	q := comms.History{Room: r.Name, Limit: historyPage}
+	switch {
+	case above && (at-first >= soon || first == 0 && r.HasOldest()), !above && (last-at >= soon || last >= newest):
+		return
+	case !above:
+		q.From, _, _ = r.Gap(last + 1)
+	case first > 0:
+		_, to, _ := r.Gap(first)
+		q.Before = to + 1
+	default:
+		q.Before = r.Oldest()
+		if !h.CanQuery(r.Name) && len(r.Lines)-r.Scroll <= h.view.Lines { // the oldest line is on the screen
+			h.Say("no connection: what was said before #%d cannot be loaded now", q.Before)
+		}
+	}
+	h.loadScrolled(q)
+}
+
+// fetchRole checks whether the user owns the active room once another user's message is selected, because owners can
+// delete it.
+func (h *history) fetchRole() {
+	r, s := h.st.Current(), h.session
+	if l, ok := h.st.SelectedMessage(); !ok || l.Mine || s == nil || !s.Own() || !r.Joined || r.Role.Asked {
+		return
+	}
+	setRole := func(role string) {
+		*h.st = h.st.Update(r.Name, func(r *state.Room) { r.Role = state.Role{Name: role, Asked: true} })
+	}
+	setRole("") // prevent repeated requests
+	h.effects.Start(func(ctx context.Context) func() {
+		facts, err := s.Facts(ctx, r.Name)
+		owns := err == nil && slices.Contains(facts, comms.Fact{Key: comms.FactRole + s.User(), Value: comms.RoleOwner})
+		return func() {
+			if owns && h.st.Room(r.Name) != nil {
+				setRole(comms.RoleOwner)
+			}
+		}
+	})
 }

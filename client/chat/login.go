@@ -1,106 +1,283 @@
 package chat
 
 import (
+	"cmp"
 	"context"
-	"errors"
-	"time"
+	"crypto/ed25519"
+	"strings"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/profile"
+	"positivity-exchange/client/state"
+	"positivity-exchange/client/textio"
+	"positivity-exchange/comms"
 )
 
-const (
-	ConnectTimeout  = 2 * time.Second // per router, before the user is told that none responds
-	registerTimeout = 5 * time.Second
-	loginRetryDelay = ConnectTimeout / 4 // after an error such as a TLS mismatch
-)
+// loginAttempt is the state of the current or most recent login.
+type loginAttempt struct {
+	number int                // attempt counter; results of earlier attempts are dropped
+	cancel context.CancelFunc // nil before the first attempt
 
-// LogInFunc creates a session with external credentials; see tui.Options.LogIn.
-type LogInFunc = func(context.Context, client.Options) (*client.Session, error)
-
-// LoginRequest holds the parameters of a login.
-type LoginRequest struct {
-	Name    string // empty: log in as a guest with an assigned name
-	Code    string // optional code that adds this device to an account
-	Claim   bool   // register the name even if it was used as a guest name before
-	Persist bool   // retry until the login succeeds or is rejected, instead of timing out
-
-	MinTimeout time.Duration // minimum timeout; 0: the defaults
-	LogIn      LogInFunc     // nil: use the key in the profile
+	newName       bool               // the first login has just registered the name, so the personal room does not exist yet
+	accountNotice string             // pending text for printAccountNotice; empty if none
+	showWelcome   bool               // printAccountNotice also prints the welcome text
+	listed        bool               // the room list request has finished or failed
+	knownKey      ed25519.PrivateKey // the user's key for the cluster at Connect.Known; nil if none
 }
 
-// LoginResult is the outcome of a successful login.
-type LoginResult struct {
-	Session  *client.Session
-	Claimed  bool  // this login registered the name or added this device to the account
-	ClaimErr error // why registration failed; nil if it succeeded or was not attempted
-}
-
-// LogIn logs in. On the first login to a cluster it also registers the name, if it is unregistered.
-func LogIn(ctx context.Context, opts client.Options, request LoginRequest) (result LoginResult, err error) {
-	if opts.Code = request.Code; opts.Code != "" {
-		result.Session, err = request.registerName(ctx, opts)
-		result.Claimed = err == nil && result.Session.Own()
-		return result, err
+// abandon cancels the attempt and invalidates its result.
+func (l *loginAttempt) abandon() {
+	l.number++
+	if l.cancel != nil {
+		l.cancel()
 	}
-	result.Session, err = request.NewSession(ctx, opts)
-	if err != nil || !request.shouldRegister(result.Session, opts) {
-		return result, err
-	}
-	result.Session.Close()
-	if result.Session, result.ClaimErr = request.registerName(ctx, opts); result.ClaimErr == nil {
-		result.Claimed, result.ClaimErr = result.Session.Own(), result.Session.WhyGuest()
-		return result, nil
-	}
-	// The registration may have succeeded although its response was lost. In that case only its key can log in.
-	result.Session, err = request.NewSession(ctx, opts)
-	result.Claimed = err == nil && result.Session.Own()
-	return result, err
 }
 
-// shouldRegister reports whether the session's name is unregistered and should be registered now. A name that was
-// used as a guest before needs the user's consent, because bots and scripts may share it.
-func (r *LoginRequest) shouldRegister(s *client.Session, opts client.Options) bool {
-	isFree := r.Name != "" && s.HasNames() && !s.Own()
-	return isFree && (r.Claim || r.LogIn != nil || !profile.Visited(r.Name, opts.Routers, s.Cluster()))
-}
-
-// registerName registers the name and logs in, with a timeout.
-func (r *LoginRequest) registerName(ctx context.Context, opts client.Options) (*client.Session, error) {
-	ctx, stop := context.WithTimeout(ctx, max(registerTimeout, r.MinTimeout))
-	defer stop()
-	if r.LogIn != nil {
-		opts.Claim = true
-		return r.LogIn(ctx, opts)
+// resume shows the saved rooms immediately and logs in in the background. Without saved state, the connect page stays
+// until a server responds.
+func (c *Controller) resume(router, name string) {
+	if !c.persist.openProfile(profile.LastPlace(c.opts.Routers), name) {
+		c.LogIn()
+		return
 	}
-	return profile.Claim(ctx, opts)
+	c.st.Page, c.st.User = state.PageChat, name
+	c.openFirst()
+	c.logIn(router, name, true)
+	c.effects.After(ConnectTimeout, func() {
+		if c.session == nil {
+			c.st.Offline = "no server at " + router // the log has the reasons
+			c.probeFallback(router)
+		}
+	})
 }
 
-// NewSession connects. With persist, it retries every error except a rejection until ctx ends. An unresponsive router
-// is not an error: the session tries the routers in turn.
-func (r *LoginRequest) NewSession(ctx context.Context, opts client.Options) (s *client.Session, err error) {
-	connect := r.LogIn
-	if connect == nil {
-		connect = client.Connect
-		if opts.Key, err = profile.Key(r.Name, opts.Routers); err != nil {
-			return nil, err
+// LogIn logs in with the values on the connect page.
+func (c *Controller) LogIn() {
+	page := &c.st.Connect
+	name, code, err := page.Who()
+	if page.Error = ""; err != nil {
+		page.Error = err.Error()
+		page.GoTo(state.FieldName)
+		return
+	}
+	page.Busy = true
+	onlyServer := c.opts.Remote // a remote user cannot try another server
+	c.logInAs(strings.TrimSpace(page.Router.String()), LoginRequest{Name: name, Code: code, Persist: onlyServer})
+}
+
+// logIn starts a login. With persist, it retries until it succeeds or is rejected. Otherwise it times out after a few
+// seconds, and the connect page shows the error.
+func (c *Controller) logIn(router, name string, persist bool) {
+	c.logInAs(router, LoginRequest{Name: name, Persist: persist})
+}
+
+// logInAs starts a login in the background. Its result goes to loggedIn or to loginFailed, unless
+// another login was started meanwhile.
+func (c *Controller) logInAs(router string, request LoginRequest) {
+	routers, err := client.ParseRouters(router)
+	if err != nil {
+		c.st.Connect.Busy, c.st.Connect.Error = false, err.Error()
+		c.st.Connect.GoTo(state.FieldServer)
+		return
+	}
+	c.login.abandon()
+	request.MinTimeout, request.LogIn = c.opts.MinTimeout, c.opts.LogIn
+	number := c.login.number
+	ctx, cancel := context.WithCancel(c.effects.Ctx)
+	c.login.cancel = cancel
+	opts := client.Options{Routers: routers, User: request.Name, TLS: c.opts.TLS, Dial: c.opts.Dial, Logger: c.opts.Logger}
+	if !c.opts.Remote {
+		opts.Device = profile.Device()
+	}
+	c.effects.Go(func() {
+		defer cancel()
+		result, err := LogIn(ctx, opts, request)
+		wasFree := result.Claimed && request.Code == ""
+		var left *remoteState
+		if err == nil && c.opts.Remote && result.Session.Own() {
+			left = loadRemoteState(ctx, result.Session, wasFree)
+		}
+		delivered := c.effects.Deliver(func() {
+			switch isCurrent := c.login.number == number; {
+			case isCurrent && err == nil:
+				c.persist.fetched = left
+				c.login.newName = wasFree && !request.Claim
+				c.loggedIn(result.Session, routers, request.Name)
+				c.reportAccountStatus(request, result)
+			case isCurrent:
+				c.loginFailed(err)
+			case err == nil:
+				c.effects.Go(func() { result.Session.Close() })
+			}
+		})
+		if !delivered && err == nil {
+			result.Session.Close()
+		}
+	})
+}
+
+// loggedIn adopts a new session: it opens the profile for the session's cluster and joins the profile's rooms.
+func (c *Controller) loggedIn(s *client.Session, routers []string, name string) {
+	c.session, c.sessionEvents = s, s.Events()
+	c.st.Connect.Busy, c.st.Connect.Taken, c.st.Offline = false, "", ""
+	c.st.Connect.Name = lineedit.NewInput(name) // drop the single-use code
+	c.login.listed = false
+	c.updateAccessInstructions()
+	c.st.LoggedIn, c.st.User, c.st.Since, c.st.HasNames = true, s.User(), c.opts.Now(), s.HasNames()
+	if s.Own() {
+		*c.st = c.st.WithAccounts(s.User())
+	}
+	if c.opts.Remote {
+		c.openRemoteState(name)
+	} else {
+		c.profileFor(s.Cluster(), routers, name)
+	}
+	if c.st.Page != state.PageChat {
+		c.st.Page = state.PageChat
+		c.openFirst()
+	}
+	c.joinPersonal()
+	for _, r := range c.st.Rooms {
+		if c.joinsAtLogin(r) {
+			c.join(r.Name)
 		}
 	}
-	if !r.Persist {
-		ctx, stop := context.WithTimeout(ctx, max(ConnectTimeout*time.Duration(len(opts.Routers)), r.MinTimeout))
-		defer stop()
-		return connect(ctx, opts)
-	}
-	for {
-		s, err := connect(ctx, opts)
-		var refused *client.RefusedError
-		if err == nil || errors.As(err, &refused) {
-			return s, err
+	c.listRooms("", true)
+}
+
+// openRemoteState restores a remote user's saved state, unless it is already open. Guests have none, because a guest
+// name may have belonged to another user before.
+func (c *Controller) openRemoteState(name string) {
+	switch {
+	case c.persist.fetched == nil:
+		c.persist.leaveProfile() //nolint:errcheck // it shows its own errors
+	case c.persist.name != name+"@":
+		active := c.st.Active
+		c.persist.openProfileOf("", name)
+		if c.st.Page == state.PageChat { // a guest has just registered
+			c.st.Active = cmp.Or(c.st.Active, active)
+			c.openFirst()
 		}
-		select {
-		case <-time.After(loginRetryDelay):
-		case <-ctx.Done():
-			return nil, ctx.Err()
+		config, err := profile.ParseConfig(c.persist.lastSaved.Settings)
+		if c.applyConfig(config); err != nil {
+			c.Say("%v", err)
 		}
 	}
+	c.persist.refused = ""
+}
+
+// profileFor opens the profile that a user has at a cluster, unless it is open already.
+func (c *Controller) profileFor(cluster string, routers []string, name string) {
+	if err := profile.SaveRouters(routers, c.opts.Trust); err != nil {
+		c.opts.Logger.Warn("keep the routers", "err", err)
+	}
+	if name == "" {
+		c.persist.leaveProfile() //nolint:errcheck // it shows its own errors; guests have no profile, since their name changes
+		return
+	}
+	if err := profile.SaveUser(name, name == c.opts.User); err != nil {
+		c.opts.Logger.Warn("keep the name", "err", err)
+	}
+	place := profile.Place(name, routers, cluster)
+	replaced := c.persist.name != name+"@"+place
+	if replaced {
+		c.st.Notice = textio.OneLine(c.opts.Warning) // discard notices about the previous profile
+		c.persist.openProfileOf(place, name)
+	}
+	c.persist.refused = ""
+	if c.persist.profile != nil && c.persist.profile.SetCluster(cluster) {
+		c.persist.savedText = "" // force a save, to record the cluster
+	}
+	if err := profile.SetPlace(place, routers, cluster); err != nil && c.persist.blocked == nil { // otherwise a more serious error is already shown
+		c.Say("%v", err)
+	}
+	if replaced && c.st.Page == state.PageChat {
+		c.showOtherCluster(strings.Join(routers, ","))
+	}
+}
+
+// showOtherCluster replaces the saved rooms on the screen after a different cluster has responded. Keys are dropped
+// until the user confirms with Enter.
+func (c *Controller) showOtherCluster(router string) {
+	c.st.Overlay, c.st.Paste, c.st.Search = state.OverlayNone, state.Paste{Arriving: c.st.Paste.Arriving}, ""
+	c.emit(ClusterChanged{})
+	c.staleInput = true
+	also := ""
+	if c.st.Notice != "" {
+		also = "; " + c.st.Notice
+	}
+	c.Say("a different cluster than last time answers at %s: these are its rooms%s", router, also)
+	c.openFirst()
+}
+
+// openFirst opens the initial room: Options.Room, the last active room, the configured room or the general room, in
+// that order of preference. A room that the user has left is shown but not joined, unless it is Options.Room. The
+// last active room becomes the previous room, to which State.Forget returns if the initial room does not exist.
+func (c *Controller) openFirst() {
+	notice, last := c.st.Notice, c.st.Active
+	if comms.CheckRoomName(last) != nil { // no room was saved
+		last = cmp.Or(c.config.Room, state.General)
+	}
+	room := cmp.Or(syntax.RoomName(c.opts.Room), last)
+	if err := comms.CheckRoomName(room); err != nil {
+		notice, room = cmp.Or(notice, textio.OneLine(err.Error())), last
+	}
+	c.st.Active = ""
+	if r := c.st.Room(room); c.opts.Room == "" && r != nil && r.Parted {
+		*c.st = c.st.Open(room)
+		c.handleLeft(room)
+	} else {
+		c.openRoom(room)
+	}
+	if room != last && c.st.Room(last) != nil {
+		c.st.Previous = last
+	}
+	if notice != "" {
+		c.st.Notice = notice
+	}
+}
+
+// probeFallback suggests the server at Options.FallbackRouter if it responds. It is called when the last used server does
+// not, since that one may be gone permanently.
+func (c *Controller) probeFallback(last string) {
+	if c.opts.FallbackRouter == "" || c.opts.FallbackRouter == last || last != strings.Join(c.opts.Routers, ",") { // do not second-guess an address that the user typed
+		return
+	}
+	opts, request := client.Options{Routers: []string{c.opts.FallbackRouter}, Dial: c.opts.Dial, Logger: c.opts.Logger}, LoginRequest{MinTimeout: c.opts.MinTimeout}
+	c.effects.Start(func(ctx context.Context) func() {
+		s, err := request.NewSession(ctx, opts)
+		if err != nil {
+			return func() {}
+		}
+		s.Close()
+		return func() {
+			page := &c.st.Connect
+			switch {
+			case c.session != nil:
+			case c.st.Page == state.PageConnect && !page.Busy && page.Router.String() == last:
+				page.Router = lineedit.NewInput(c.opts.FallbackRouter)
+				page.Error = "No server answers at " + last + ", where you were last. One does at " + c.opts.FallbackRouter + ": Enter goes there."
+			case c.st.Page == state.PageChat:
+				c.Tell("No server answers at " + last + ", where you were last. One does at " + c.opts.FallbackRouter + ": /connect " + c.opts.FallbackRouter + " goes there.")
+			}
+		}
+	})
+}
+
+// EditLoginField edits the focused field of the connect page. A change cancels any login in progress and discards the key that was found for
+// the old name.
+func (c *Controller) EditLoginField(change func(lineedit.Input) lineedit.Input) {
+	page := &c.st.Connect
+	field := page.Input()
+	before := field.String()
+	if *field = change(*field); field.String() == before {
+		return
+	}
+	if page.Busy {
+		c.login.abandon()
+		page.Busy = false
+	}
+	c.login.knownKey = nil
 }

@@ -1,55 +1,261 @@
 package chat
 
 import (
+	"cmp"
 	"context"
-	"errors"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
+	"positivity-exchange/client"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
-	"positivity-exchange/client/textio"
 )
 
 const (
-	SearchPage = 100 // matches per request to a shard
+	loadedPage     = 10                     // matches per step through loaded records, which needs no round trip
+	typingBudget   = 16 * time.Millisecond  // time for searching loaded records after a key
+	searchDebounce = 150 * time.Millisecond // pause in typing before shards are queried
 
-	// RecentMentions is how far back a search for mentions goes until the user asks for more. Mentions may be rare,
-	// so without a limit every key would make the shards scan the entire history.
-	RecentMentions = 30 * 24 * time.Hour
 )
 
-// TimedOutShards maps the shards whose requests timed out to the error text. Their other rooms are skipped, to avoid
-// one timeout per room.
-type TimedOutShards map[string]string
+// Scope selects where a search looks and what it looks for.
+type Scope int
 
-// ShardOf returns the name of the shard that serves a room, "" if it is not known.
-func ShardOf(st state.State, room string) string {
-	if r := st.Room(room); r != nil {
-		return r.Link.Shard
-	}
-	return ""
+const (
+	InRoom     Scope = iota // text in the active room
+	Everywhere              // text in all joined rooms
+	ForUser                 // mentions of the user in all joined rooms
+)
+
+// Search runs the user's searches. Its results are listed while State.Overlay is OverlaySearch. The
+// search stays active, and its results can be reopened, while
+// State.Search holds its text.
+type Search struct {
+	core      *core
+	viewports viewports
+
+	query    lineedit.Input
+	origin   Viewport    // the viewport before the search
+	matches  *matches    // results for the latest query; nil before the first search
+	selected int         // index into matches.Found
+	drawn    state.Match // the highlighted match in the last frame; Enter opens it even if newer ones have arrived
 }
 
-// RecordFailure marks a room as failed in search, and remembers its shard if the request timed out.
-func (s TimedOutShards) RecordFailure(search *state.Search, room, shard string, err error) {
-	reason := textio.OneLine(ErrorText(err))
-	if search.Fail(room, reason); shard != "" && errors.Is(err, context.DeadlineExceeded) {
-		s[shard] = reason
+// matches holds the results of one query. Each query gets a new value, so that late responses cannot mix with newer
+// results.
+type matches struct {
+	*state.Search
+	scope    Scope
+	rooms    []string           // the rooms to search
+	text     string             // the value of State.Search for this query
+	since    int64              // oldest time to search for now, in Unix milliseconds; 0: no limit
+	stop     context.CancelFunc // cancels the pending request; nil if there is none
+	delay    time.Duration      // wait before the next request
+	timedOut TimedOutShards
+}
+
+// Open reopens the results of the active search, or starts a new search. Changing the scope keeps the query.
+func (s *Search) Open(where Scope) {
+	switch {
+	case !s.Active() && s.core.st.Overlay != state.OverlaySearch:
+		s.query = lineedit.Input{}
+		s.searchFor(where)
+	case s.matches.scope != where:
+		s.searchFor(where)
+	}
+	s.core.st.Overlay = state.OverlaySearch
+	s.findMore()
+}
+
+// Active reports whether a search is active.
+func (s *Search) Active() bool {
+	m := s.matches
+	return m != nil && s.core.st.Search != "" && m.text == s.core.st.Search
+}
+
+// isListing reports whether m is on the screen. If it is not, a response triggers no further request.
+func (s *Search) isListing(m *matches) bool {
+	return s.matches == m && s.core.st.Overlay == state.OverlaySearch
+}
+
+// Run lists the messages that contain text, in the active room or in all rooms. An empty text jumps to the next
+// older match, by calling show.
+func (s *Search) Run(text string, all bool, show func(state.Match)) bool {
+	where := InRoom
+	if all {
+		where = Everywhere
+	}
+	switch {
+	case text == "" && s.core.st.Search == "":
+		return s.core.refuse("search for what? /search TEXT, /find TEXT")
+	case text != "" || !s.Active():
+		s.query = lineedit.NewInput(cmp.Or(text, s.core.st.Search))
+		s.searchFor(where)
+	case s.selected+1 < len(s.matches.Found):
+		s.selected++
+		show(s.matches.Found[s.selected])
+		return true
+	case s.matches.Back() == 0:
+		s.core.Say("no older message in %s is found for %q", s.scopeText(), s.query.String())
+		return true
+	}
+	s.core.st.Overlay = state.OverlaySearch
+	s.findMore()
+	return true
+}
+
+// searchFor starts a search for the current query. findMore fetches its matches.
+func (s *Search) searchFor(where Scope) {
+	s.cancelRequest()
+	if !s.Active() && s.core.st.Overlay != state.OverlaySearch { // otherwise only the query is changing
+		s.origin = s.viewports.Viewport()
+	}
+	m := &matches{scope: where, rooms: []string{s.core.st.Active}, timedOut: TimedOutShards{}}
+	if where != InRoom {
+		m.rooms = s.core.st.InRooms()
+	}
+	q := state.ParseQuery(s.query.String())
+	if q.ForUser = where == ForUser; q.ForUser {
+		m.text, m.since = s.core.st.User, s.core.st.Now.Add(-RecentMentions).UnixMilli()
+	}
+	m.text, m.Search = cmp.Or(q.Text, m.text), s.core.st.Find(q, m.rooms)
+	s.matches, s.selected, s.drawn, s.core.st.Search = m, 0, state.Match{}, m.text
+}
+
+// applyChange updates the matches after a message is edited or deleted.
+func (s *Search) applyChange(m client.Message) {
+	if s.matches != nil {
+		s.matches.Change(m.Room, m.Record)
 	}
 }
 
-// YourRooms describes the user's n joined rooms.
-func YourRooms(n int) string {
-	if n == 1 {
-		return "your one room"
+// forget removes the matches of a room that the user is no longer in.
+func (s *Search) forget(room string) {
+	if s.matches != nil {
+		s.matches.Forget(room)
+		s.matches.rooms = slices.DeleteFunc(s.matches.rooms, func(name string) bool { return name == room })
+		s.selected = max(0, min(s.selected, len(s.matches.Found)-1))
 	}
-	return fmt.Sprintf("your %d rooms", n)
 }
 
-// HasWords reports whether every word of query occurs in one of texts, ignoring case.
-func HasWords(query string, texts ...string) bool {
-	all := strings.ToLower(strings.Join(texts, " "))
-	return !slices.ContainsFunc(strings.Fields(strings.ToLower(query)), func(word string) bool { return !strings.Contains(all, word) })
+// cancelRequest cancels the pending search request, if any.
+func (s *Search) cancelRequest() {
+	if s.matches != nil && s.matches.stop != nil {
+		s.matches.stop()
+	}
+}
+
+// End ends the search and restores the previous viewport.
+func (s *Search) End() {
+	listed := s.core.st.Overlay == state.OverlaySearch
+	if listed {
+		s.core.st.Overlay = state.OverlayNone
+	}
+	if listed || s.Active() {
+		s.cancelRequest()
+		s.viewports.ReturnTo(s.origin)
+	}
+	s.core.st.Search = ""
+}
+
+// drop discards the search and its results.
+func (s *Search) drop() {
+	s.cancelRequest()
+	*s = Search{core: s.core, viewports: s.viewports}
+	if s.core.st.Search = ""; s.core.st.Overlay == state.OverlaySearch {
+		s.core.st.Overlay = state.OverlayNone
+	}
+}
+
+// Move moves the selection by some matches; positive is towards older ones.
+func (s *Search) Move(by int) {
+	if last := len(s.matches.Found) - 1; s.selected+by > last {
+		s.matches.since = 0
+	}
+	s.selected, s.drawn = max(0, min(s.selected+by, len(s.matches.Found)-1)), state.Match{}
+	s.findMore()
+}
+
+// Edit edits the query. It searches loaded records immediately, and queries the shards once the user stops
+// typing.
+func (s *Search) Edit(change func(lineedit.Input) lineedit.Input) {
+	before := s.query.String()
+	if s.query = change(s.query); s.query.String() == before {
+		return
+	}
+	s.searchFor(s.matches.scope)
+	if m := s.matches; s.findLoaded(typingBudget) {
+		s.core.effects.After(searchDebounce, func() {
+			if s.isListing(m) {
+				s.findMore()
+			}
+		})
+	}
+}
+
+// scopeText describes the search's scope.
+func (s *Search) scopeText() string {
+	if m := s.matches; m.scope != InRoom {
+		return YourRooms(len(m.rooms))
+	} else if len(m.rooms) == 1 {
+		return s.core.st.Label(m.rooms[0])
+	}
+	return "the room" // the user has been removed from the room
+}
+
+// viewports saves and restores what the user was looking at.
+type viewports interface {
+	Viewport() Viewport
+	ReturnTo(Viewport)
+}
+
+// SearchResults is a snapshot of a search. Its slices must not be modified.
+type SearchResults struct {
+	Scope     Scope
+	ScopeText string        // describes Rooms for the user
+	Rooms     []string      // the rooms to search
+	Text      string        // the text to highlight; empty while there is no query
+	Found     []state.Match // newest first
+	Selected  int           // index into Found
+
+	Back    int64    // how far back the search has gone; see state.Search.Back
+	Limited bool     // the search stops at RecentMentions until the selection moves past the last match
+	Pending bool     // a request is in progress
+	Failed  []string // the rooms that could not be searched
+	Reason  string   // why they could not
+}
+
+// Results returns the results of the latest query, or the zero value before the first search.
+func (s *Search) Results() SearchResults {
+	m := s.matches
+	if m == nil {
+		return SearchResults{}
+	}
+	failed, reason := m.Failed()
+	return SearchResults{
+		Scope: m.scope, ScopeText: s.scopeText(), Rooms: m.rooms, Text: m.text, Found: m.Found, Selected: s.selected,
+		Back: m.Back(), Limited: m.since > 0, Pending: m.stop != nil, Failed: failed, Reason: reason,
+	}
+}
+
+// Query returns the query as typed.
+func (s *Search) Query() lineedit.Input { return s.query }
+
+// Highlighted records which match the front end has displayed as selected. It ignores the zero Match.
+func (s *Search) Highlighted(match state.Match) {
+	if match.Room != "" {
+		s.drawn = match
+	}
+}
+
+// Confirm calls show for the highlighted match. Without matches, it retries the rooms that failed.
+func (s *Search) Confirm(show func(state.Match)) {
+	if len(s.matches.Found) == 0 {
+		s.Retry("")
+		return
+	}
+	if drawn := s.matches.Index(s.drawn); drawn >= 0 {
+		s.selected = drawn
+	}
+	show(s.matches.Found[s.selected])
 }

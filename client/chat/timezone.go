@@ -119,3 +119,54 @@ func StoreZone(ctx context.Context, s *client.Session, fact comms.Fact) (notice 
 	}
 	return notice + " on all your devices", err
 }
+
+// zones caches the time zones of a Controller.
+type zones struct {
+	name    string         // name of the account's zone
+	account *time.Location // nil: none is set, or the name is unknown
+	remote  *time.Location // zone of the remote terminal; nil until first used
+	system  SystemZone
+}
+
+// Location returns the zone in which times are shown.
+func (c *core) Location() *time.Location {
+	z := &c.zones
+	if name := c.st.Personal.TimeZone(); name != z.name {
+		z.name, z.account = name, LoadZone(name)
+	}
+	switch {
+	case z.account != nil:
+		return z.account
+	case c.opts.Remote:
+		if z.remote == nil {
+			z.remote = cmp.Or(LoadZone(strings.TrimPrefix(c.opts.TZ, ":")), time.Local)
+		}
+		return z.remote
+	}
+	return z.system.Location()
+}
+
+// setZone runs "/set timezone VALUE".
+func (c *commands) setZone(value string) bool {
+	fact, err := ZoneFact(value)
+	s := c.session
+	switch {
+	case err != nil:
+		return c.refuse("%v", err)
+	case s == nil:
+		return c.refuse(noConnection)
+	}
+	c.effects.Request(func(ctx context.Context) func() {
+		notice, err := StoreZone(ctx, s, fact)
+		return c.orShowError(err, func() {
+			if c.session == s {
+				*c.st = c.st.WithFact(fact)
+				c.Say("%s", notice)
+			}
+		})
+	})
+	return true
+}
+
+// local converts a time to the zone in which times are shown.
+func (c *core) local(at time.Time) time.Time { return at.In(c.Location()) }

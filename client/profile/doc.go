@@ -8,7 +8,7 @@
 // address at which the cluster was first reached. The file servers.json maps
 // every known router and cluster to its place.
 //
-// At startup, client/tui calls LastPlace to find where its routers led before,
+// At startup, client/chat calls LastPlace to find where its routers led before,
 // opens that profile and displays what Load returns. Once a router responds, Place
 // returns the place of that router's cluster. This is usually the open profile,
 // but differs if another cluster now runs at the address. SetPlace records the

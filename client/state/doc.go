@@ -2,10 +2,11 @@
 // counts and unsent messages.
 // Its functions are pure: they take a State and return a modified copy. The
 // package does no drawing, networking or file access, and has no clock;
-// client/tui does all that, and sets State.Now. Read state.go first, then apply.go.
+// client/chat and the front end do all that, and the front end sets State.Now.
+// Read state.go first, then apply.go.
 //
-// When the user types "hello" and presses Enter, client/tui passes the line to
-// command.Run. It is not a command, so Run calls Post. The front end passes the
+// When the user types "hello" and presses Enter, client/chat passes the line to
+// command.Run. It is not a command, so Run calls Post. The controller passes the
 // message to its session and calls State.Posted, which adds a Line marked Queued
 // to Room.Waiting. Later the session emits a client.Message with the same ID, and
 // State.Apply moves the line to the room's Lines, marked Stored. If the client

@@ -22,12 +22,12 @@ func visit(t *testing.T, f *chattest.Server, home string, keys ...string) (a *ap
 		t.Setenv(v, home)
 	}
 	a.st = state.State{Now: noon, Connect: state.Connect{Router: lineedit.NewInput(f.Addr()), Name: lineedit.NewInput("ada"), Field: state.FieldName}}
-	a.persist.name, a.opts.Routers, a.opts.Dial, a.opts.RunsCluster = "", []string{f.Addr()}, f.Dial, f.Own
+	*a.probe().ProfileName, a.opts.Routers, a.opts.Dial, a.opts.RunsCluster = "", []string{f.Addr()}, f.Dial, f.Own
 	settled := func() bool {
-		return a.session != nil && a.st.Current().Joined && a.login.listed || a.st.Page == state.PageConnect && !a.st.Connect.Busy
+		return a.chat.Session() != nil && a.st.Current().Joined && *a.probe().RoomsAreListed || a.st.Page == state.PageConnect && !a.st.Connect.Busy
 	}
 	if profile.LastUser() != "" {
-		a.start(f.Addr(), "ada")
+		a.probe().Resume(f.Addr(), "ada")
 	} else {
 		a.typed("\n")
 	}
@@ -45,11 +45,11 @@ func visit(t *testing.T, f *chattest.Server, home string, keys ...string) (a *ap
 // leave ends a visit.
 func (a *app) leave(t *testing.T) {
 	t.Helper()
-	if a.session != nil {
-		a.session.Close()
+	if a.chat.Session() != nil {
+		a.chat.Session().Close()
 	}
-	a.session, a.events = nil, nil
-	if err := a.leaveProfile(); err != nil {
+	*a.probe().Session, *a.probe().SessionEvents = nil, nil
+	if err := a.probe().LeaveProfile(); err != nil {
 		t.Error(err)
 	}
 }
@@ -62,31 +62,31 @@ func TestAFreeNameBecomesOnesOwn(t *testing.T) {
 		home := t.TempDir()
 		const news = "ada is your name from now on"
 		a, shown := visit(t, f, home)
-		if got := shown(); !strings.Contains(got, news) || !a.session.Own() {
+		if got := shown(); !strings.Contains(got, news) || !a.chat.Session().Own() {
 			t.Errorf("at first:\n%s", got)
 		}
 		a.leave(t)
 		a, shown = visit(t, f, home)
-		if got := shown(); strings.Contains(got, news) || strings.Contains(got, "/claim") || !a.session.Own() {
+		if got := shown(); strings.Contains(got, news) || strings.Contains(got, "/claim") || !a.chat.Session().Own() {
 			t.Errorf("the next time:\n%s", got)
 		}
 		a.leave(t)
 
 		f.Code = "k7m2-9qxe-hz3t"
 		a, shown = visit(t, f, t.TempDir())
-		if got := shown(); !strings.Contains(got, "type /device where you are logged in already") || a.session != nil {
+		if got := shown(); !strings.Contains(got, "type /device where you are logged in already") || a.chat.Session() != nil {
 			t.Errorf("on another computer:\n%s", got)
 		}
 		a.leave(t)
 		a, shown = visit(t, f, t.TempDir(), "k7m2-9qxe-hz3x\n", "\x7f")
-		if got := shown(); !strings.Contains(got, "no: bad_code") || a.session != nil {
+		if got := shown(); !strings.Contains(got, "no: bad_code") || a.chat.Session() != nil {
 			t.Errorf("with a wrong code:\n%s", got)
 		}
 		a.leave(t)
 		for _, keys := range []string{"k7m2-9qxe-hz3t\n", "ada k7m2-9qxe-hz3t\n", "Ada K7M2 9QXE HZ3T\n"} {
 			f.Code = "k7m2-9qxe-hz3t"
 			a, shown = visit(t, f, t.TempDir(), keys)
-			if got := shown(); !strings.Contains(got, "you are ada on this computer, too") || a.session == nil || !a.session.Own() {
+			if got := shown(); !strings.Contains(got, "you are ada on this computer, too") || a.chat.Session() == nil || !a.chat.Session().Own() {
 				t.Errorf("with the code, typed as %q:\n%s", keys, got)
 			}
 			a.leave(t)
@@ -134,7 +134,7 @@ func TestAClaimWithoutAnAnswer(t *testing.T) {
 		f.GiveNames("A", map[string]string{})
 		f.Mute = true
 		a, shown := visit(t, f, t.TempDir())
-		if got := shown(); a.session == nil || !a.session.Own() || !strings.Contains(got, "ada is your name from now on") {
+		if got := shown(); a.chat.Session() == nil || !a.chat.Session().Own() || !strings.Contains(got, "ada is your name from now on") {
 			t.Errorf("got\n%s", got)
 		}
 		a.leave(t)
@@ -161,7 +161,7 @@ func TestWhoWasAGuestIsAskedOnce(t *testing.T) {
 		see("once it has names", true).leave(t)
 		see("the next time", false).leave(t)
 		a := see("when she wants it", false, "/claim\n")
-		if a.session == nil || !a.session.Own() {
+		if a.chat.Session() == nil || !a.chat.Session().Own() {
 			t.Errorf("it is not hers; the notice is %q", a.st.Notice)
 		}
 		a.leave(t)
@@ -179,21 +179,21 @@ func TestAtANewAddressOneIsAsked(t *testing.T) {
 		a.leave(t)
 		moved.GiveNames("A", map[string]string{"ada": known.Owners["ada"]})
 		a, shown := visit(t, moved, home, "n")
-		if got := shown(); a.session != nil || strings.Contains(got, "looks like") || !strings.Contains(got, "Choose another name") {
+		if got := shown(); a.chat.Session() != nil || strings.Contains(got, "looks like") || !strings.Contains(got, "Choose another name") {
 			t.Errorf("after n:\n%s", got)
 		}
 		a.leave(t)
 		a, shown = visit(t, moved, home)
-		if got := shown(); a.session != nil || !strings.Contains(got, "This looks like the cluster that you know as "+known.Addr()) {
+		if got := shown(); a.chat.Session() != nil || !strings.Contains(got, "This looks like the cluster that you know as "+known.Addr()) {
 			t.Errorf("at the new address:\n%s", got)
 		}
 		a.leave(t)
 		a, shown = visit(t, moved, home, "y")
-		if got := shown(); a.session == nil || !a.session.Own() {
+		if got := shown(); a.chat.Session() == nil || !a.chat.Session().Own() {
 			t.Errorf("after y:\n%s", got)
 		}
 		a.leave(t)
-		if a, shown = visit(t, moved, home); a.session == nil || !a.session.Own() {
+		if a, shown = visit(t, moved, home); a.chat.Session() == nil || !a.chat.Session().Own() {
 			t.Errorf("the next time:\n%s", shown())
 		}
 		a.leave(t)
@@ -202,7 +202,7 @@ func TestAtANewAddressOneIsAsked(t *testing.T) {
 		a, _ = visit(t, known, home)
 		a.leave(t)
 		moved.GiveNames("A", map[string]string{"ada": known.Owners["ada"]})
-		if a, shown = visit(t, moved, home); a.session == nil || !a.session.Own() {
+		if a, shown = visit(t, moved, home); a.chat.Session() == nil || !a.chat.Session().Own() {
 			t.Errorf("where the cluster runs in the client's process:\n%s", shown())
 		}
 		a.leave(t)

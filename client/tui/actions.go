@@ -3,6 +3,7 @@ package tui
 import (
 	"fmt"
 
+	"positivity-exchange/client/chat"
 	"positivity-exchange/client/command"
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/internal/lineedit"
@@ -45,7 +46,7 @@ func actionGroups() []actionGroup {
 			{"history-older", []string{"Up"}, "older input in this room", func(a *app) { a.recall(a.st.InputsIn(a.st.Active), 1) }},
 			{"choose-older", []string{"Shift-Up"}, "choose a message", func(a *app) { a.selectNext(-1) }},
 			{"copy", []string{"Alt-C"}, "copy the chosen message", func(a *app) { a.Copy("") }},
-			{"retry", []string{"Alt-Y"}, "send failed messages again", func(a *app) { a.Retry() }},
+			{"retry", []string{"Alt-Y"}, "send failed messages again", func(a *app) { a.chat.Retry() }},
 		}},
 		{syntax.ForRooms, []action{
 			{"palette", []string{"Alt-K", "Alt-G"}, "find a room, a person", (*app).openPalette},
@@ -53,7 +54,7 @@ func actionGroups() []actionGroup {
 			{"previous-room", []string{"Ctrl-P", "Alt-Up", "Alt-Left"}, "previous room", func(a *app) { a.openNext(-1) }},
 			{"next-unread", []string{"Alt-A"}, "next room with news", (*app).openNextUnread},
 			{"last-room", []string{"Alt-/"}, "back to the room before", func(a *app) { a.openOr(a.st.Previous, "") }},
-			{"read-all", []string{"Alt-H"}, "mark all rooms as read", (*app).readAll},
+			{"read-all", []string{"Alt-H"}, "mark all rooms as read", func(a *app) { a.chat.ReadAll() }},
 			{"room-up", []string{"Alt-Shift-Up"}, "move the room in the list", moveRoom(-1)},
 			{"room-down", []string{"Alt-Shift-Down"}, "move the room in the list", moveRoom(1)},
 			{"rooms", []string{"F7"}, "hide or show the room list", func(a *app) { a.togglePane(&a.st.HideRooms, func(c view.Columns) int { return c.Rooms }) }},
@@ -62,13 +63,13 @@ func actionGroups() []actionGroup {
 		{syntax.ForReading, []action{
 			{"scroll-up", []string{"PgUp"}, "older messages", func(a *app) { a.scrollPages(1) }},
 			{"scroll-down", []string{"PgDn"}, "newer messages", func(a *app) { a.scrollPages(-1) }},
-			{"newest", []string{"Alt-End", "Alt->"}, "newest message", (*app).showNewest},
+			{"newest", []string{"Alt-End", "Alt->"}, "newest message", func(a *app) { a.chat.ShowNewest() }},
 			{"first-unread", []string{"Alt-U"}, "first new message", (*app).showFirstNew},
-			{"unread", []string{"Alt-N"}, "leave it for later", func(a *app) { command.Run(a, "/unread") }},
-			{"search", []string{"Ctrl-R"}, "find a text in the room", func(a *app) { a.openSearch(inRoom) }},
-			{"find", []string{"Ctrl-S", "F3"}, "find a text in all rooms", func(a *app) { a.openSearch(everywhere) }},
-			{"mentions", []string{"Alt-M"}, "who has mentioned you", (*app).Mentions},
-			{"search-again", []string{"Alt-R"}, "the match before", func(a *app) { a.Search("", false) }},
+			{"unread", []string{"Alt-N"}, "leave it for later", func(a *app) { a.chat.Run("/unread", a) }},
+			{"search", []string{"Ctrl-R"}, "find a text in the room", func(a *app) { a.chat.Search().Open(chat.InRoom) }},
+			{"find", []string{"Ctrl-S", "F3"}, "find a text in all rooms", func(a *app) { a.chat.Search().Open(chat.Everywhere) }},
+			{"mentions", []string{"Alt-M"}, "who has mentioned you", func(a *app) { a.chat.Search().Open(chat.ForUser) }},
+			{"search-again", []string{"Alt-R"}, "the match before", func(a *app) { a.chat.Search().Run("", false, a.ShowMatch) }},
 			{"numbers", []string{"Alt-S"}, "show messages' numbers", func(a *app) { a.showNumbers = !a.showNumbers }},
 			{"bare", []string{"Alt-L"}, "messages alone, to select", func(a *app) { a.st.Overlay = state.OverlayBare }},
 		}},

@@ -29,7 +29,7 @@ type background struct {
 // queryBackground queries the background colour if the theme depends on it. It skips the Linux console, which would
 // print the query.
 func (a *app) queryBackground() {
-	theme := cmp.Or(a.opts.Config.Theme, "auto")
+	theme := cmp.Or(a.chat.Config().Theme, "auto")
 	tty, ok := a.screen.Tty()
 	if ok && (theme == "auto" || theme == "rich") && len(a.theme.Names) > 0 && !a.opts.Terminal.IsConsole() {
 		a.background.askedAt = time.Now()

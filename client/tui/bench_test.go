@@ -109,7 +109,7 @@ func BenchmarkPour(b *testing.B) {
 		a.st.Now = time.Now()
 		a.effects.Results = make(chan func(), 16)
 		events := make(chan client.Event, 256)
-		a.events = events
+		*a.probe().SessionEvents = events
 		ctx, cancel := context.WithCancel(b.Context())
 		a.effects.Ctx = ctx
 		var ui sync.WaitGroup

@@ -24,10 +24,10 @@ func inRooms(t *testing.T, f *chattest.Server, rooms ...string) (a *app, until f
 	t.Helper()
 	a, until = visiting(t, rooms[0], f.Addr())
 	a.opts.Dial = f.Dial
-	a.logIn(f.Addr(), "ada", true)
-	until("logged in", func() bool { return a.session != nil && a.st.Router.Up })
+	a.probe().LogIn(f.Addr(), "ada", true)
+	until("logged in", func() bool { return a.chat.Session() != nil && a.st.Router.Up })
 	for _, name := range rooms {
-		a.Open(name)
+		a.chat.Open(name)
 		until("in #"+name, func() bool { return a.st.Room(name).Joined && !a.st.Room(name).Joining })
 	}
 	return a, until
@@ -157,7 +157,7 @@ func TestCopyTakesWhatIsShown(t *testing.T) {
 	a, s := showing(t, 80, 24, room(1, 60))
 	defer s.Fini()
 	a.draw()
-	a.GoTo("20")
+	a.goTo("20")
 	a.draw()
 	lowest := a.st.Current().Lines[len(a.st.Current().Lines)-1-a.st.Current().Scroll].Content
 	a.typed("/copy\n")
@@ -191,7 +191,7 @@ func TestQuestionsEnd(t *testing.T) {
 		began := time.Now()
 		a.effects.Request(func(ctx context.Context) func() {
 			<-ctx.Done()
-			return func() { a.showError(fmt.Errorf("ask the owner: %w", ctx.Err())) }
+			return func() { a.probe().ShowError(fmt.Errorf("ask the owner: %w", ctx.Err())) }
 		})
 		(<-a.effects.Results)()
 		if took := time.Since(began); a.st.Notice != "no answer from the cluster" || took > 6*time.Second {
@@ -284,8 +284,8 @@ func TestARoomThatWasLeftStaysLeftAtTheNextVisit(t *testing.T) {
 		a, until := visiting(t, "tea", f.Addr())
 		a.opts.Room, a.st.Rooms, a.st.Active = ask, nil, saved.Active
 		a.st = a.st.Restore(saved)
-		a.openFirst()
-		a.logIn(f.Addr(), "ada", true)
+		a.probe().OpenFirst()
+		a.probe().LogIn(f.Addr(), "ada", true)
 		until("the rooms are listed", func() bool { return a.st.Room("tea") != nil })
 		if ask != "" {
 			until("it is joined", func() bool { return a.st.Current().Joined })
@@ -301,7 +301,7 @@ func TestARoomThatWasLeftStaysLeftAtTheNextVisit(t *testing.T) {
 func TestARoomGivenUpBeforeItWasJoined(t *testing.T) {
 	a, s := showing(t, 80, 24, chatState().Open("milk").Take("milk"))
 	defer s.Fini()
-	a.handleJoinError("milk", client.ErrLeft)
+	a.probe().HandleJoinError("milk", client.ErrLeft)
 	if r := a.st.Room("milk"); r.Place != 0 || a.st.Active != "general" || a.st.Notice != "you have left #milk" {
 		t.Errorf("in #%s, with %q; %+v", a.st.Active, a.st.Notice, r)
 	}
@@ -329,7 +329,7 @@ func TestARoomThatIsClosedShowsNothingOfTheLastVisit(t *testing.T) {
 	a, s := showing(t, 100, 24, st.Update("go", func(r *state.Room) { r.Joined = false }))
 	defer s.Fini()
 	for range 2 { // the second refusal adds no second line
-		a.handleJoinError("go", &client.RefusedError{Code: comms.CodeNotAllowed, Message: "#go is closed for ever"})
+		a.probe().HandleJoinError("go", &client.RefusedError{Code: comms.CodeNotAllowed, Message: "#go is closed for ever"})
 	}
 	a.st.Notice = ""
 	a.draw()
@@ -370,7 +370,7 @@ func TestARefusedRoomIsNotBeingConnectedTo(t *testing.T) {
 		if a.st.Active != "milk" || !strings.Contains(status(), "connecting (3 s)") {
 			t.Fatalf("before, in #%s: %q", a.st.Active, status())
 		}
-		a.handleJoinError("milk", &client.RefusedError{Code: code, Message: "no"})
+		a.probe().HandleJoinError("milk", &client.RefusedError{Code: code, Message: "no"})
 		if a.st.Active != "milk" || strings.Contains(status(), "connecting") {
 			t.Errorf("%s: in #%s: %q", code, a.st.Active, status())
 		}
@@ -382,8 +382,8 @@ func TestARefusedRoomIsNotBeingConnectedTo(t *testing.T) {
 func TestJoinRightBehindPart(t *testing.T) {
 	f := chattest.Serve(t, "go", "tea")
 	a, until := visiting(t, "tea", f.Addr())
-	a.logIn(f.Addr(), "ada", true)
-	a.Open("go")
+	a.probe().LogIn(f.Addr(), "ada", true)
+	a.chat.Open("go")
 	until("in both", func() bool { return a.st.Room("go").Joined && a.st.Room("tea").Joined })
 	a.typed("/part\nnot in it\n")
 	if r := a.st.Current(); r.Draft.String() != "not in it" || a.st.Notice != "you have left #go: /join go first" {
@@ -418,8 +418,8 @@ func TestPartAndJoinTwice(t *testing.T) {
 func TestLeavingTwoRooms(t *testing.T) {
 	f := chattest.Serve(t, "go", "tea")
 	a, until := visiting(t, "tea", f.Addr())
-	a.logIn(f.Addr(), "ada", true)
-	a.Open("go")
+	a.probe().LogIn(f.Addr(), "ada", true)
+	a.chat.Open("go")
 	until("in both", func() bool { return a.st.Room("go").Joined && a.st.Room("tea").Joined })
 	a.typed("/part\n/part tea\n")
 	until("out of both", func() bool { return !a.st.Room("go").Joined && !a.st.Room("tea").Joined })

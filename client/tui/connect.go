@@ -23,7 +23,7 @@ func (a *app) connectKey(e *tcell.EventKey) {
 		a.st.Notice = "" // the key only dismisses the quit prompt
 	case c.Known != "":
 		if key == tcell.KeyRune && strings.ContainsRune("yYnN", e.Rune()) {
-			a.confirmKnownCluster(strings.ContainsRune("yY", e.Rune()))
+			a.chat.ConfirmKnownCluster(strings.ContainsRune("yY", e.Rune()))
 		}
 	case key == tcell.KeyTab, key == tcell.KeyDown:
 		c.GoTo((c.Field + 1) % fields)
@@ -31,7 +31,7 @@ func (a *app) connectKey(e *tcell.EventKey) {
 		c.GoTo((c.Field + fields - 1) % fields)
 	case key == tcell.KeyEnter:
 		if !c.Busy {
-			a.connect()
+			a.chat.LogIn()
 		}
 	default:
 		a.fieldKey(e)
@@ -44,22 +44,6 @@ func editsLine(action string) bool {
 		"left", "right", "word-left", "word-right", "line-start", "line-end", "delete-left", "delete-right",
 		"kill-left", "kill-right", "kill-word", "kill-word-left", "kill-word-right", "yank", "swap", "undo",
 	}, action)
-}
-
-// editField edits the focused field. A change cancels any login in progress and discards the key that was found for
-// the old name.
-func (a *app) editField(change func(lineedit.Input) lineedit.Input) {
-	c := &a.st.Connect
-	field := c.Input()
-	before := field.String()
-	if *field = change(*field); field.String() == before {
-		return
-	}
-	if c.Busy {
-		a.login.abandon()
-		c.Busy = false
-	}
-	a.login.knownKey = nil
 }
 
 // connectFields returns the number of fields on the connect page. The server field is omitted for px up, which uses
@@ -118,7 +102,7 @@ func (a *app) connectRows(width int) []connectRow {
 	c := a.st.Connect
 	keys := "Enter connects · Esc quits"
 	switch {
-	case a.dropKeys:
+	case a.chat.InputIsStale():
 		add(a.theme.Bad, 0, textio.OneLine(c.Error))
 		add(a.theme.Warn, 0, droppingKeysHint)
 	case a.confirmingQuit():
@@ -178,28 +162,4 @@ func window(in lineedit.Input, width int) (text string, cursor int) {
 		text = text[min(len(text), len(cluster)):]
 	}
 	return text, max(0, cursor)
-}
-
-// Connect shows the connect page, where the user chooses another name or server. Drafts and unsent messages stay with
-// the name and cluster for which they were written.
-func (a *app) Connect(server string) bool {
-	switch {
-	case server != "" && a.opts.RunsCluster:
-		return a.refuse("this client is at its own server; px client, in another terminal, goes to others")
-	case server != "" && a.opts.Terminal != nil:
-		return a.refuse("there is one server here; px client, on your own computer, goes to others")
-	}
-	a.login.abandon()
-	if a.session != nil {
-		a.endSession()
-	}
-	if a.persist.saver == nil { // a guest's rooms belong to no profile
-		a.st.RoomList = a.st.Empty()
-	}
-	page := &a.st.Connect
-	if a.st.Page, page.Busy, page.Error, page.Taken = state.PageConnect, false, "", ""; server != "" {
-		page.Router = lineedit.NewInput(server)
-	}
-	page.GoTo(state.FieldName)
-	return true
 }

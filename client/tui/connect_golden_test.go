@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/access"
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
@@ -20,7 +21,9 @@ func connectPages() map[string]state.State {
 		return st
 	}
 	taken := func(c *state.Connect) { c.Taken, c.Error = "ada", "the name ada belongs to somebody" }
-	welcome := state.State{Page: state.PageChat, User: "ada", Now: noon, Login: state.Login{HowIn: accessInstructions(Options{RunsCluster: true}, "127.0.0.1:8080", []net.Addr{ipNet("192.168.1.5/24")})}}
+	own := []net.Addr{&net.IPNet{IP: net.ParseIP("192.168.1.5"), Mask: net.CIDRMask(24, 32)}}
+	howIn := access.New(access.Config{Routers: "127.0.0.1:8080", RunsCluster: true}, own).Instructions()
+	welcome := state.State{Page: state.PageChat, User: "ada", Now: noon, Login: state.Login{HowIn: howIn}}
 	welcome = welcome.Apply(client.Joined{Room: "general", Users: []string{"ada"}, Count: 1, Description: "Everything and nothing"}).WithRooms([]comms.Room{{Name: "go"}, {Name: "music"}}).Open("general")
 	return map[string]state.State{
 		"welcome":     welcome,
@@ -39,8 +42,7 @@ func TestFirstPages(t *testing.T) {
 		var screens strings.Builder
 		for _, size := range [][2]int{{40, 10}, {44, 22}, {80, 24}} {
 			a, s := showing(t, size[0], size[1], st)
-			a.login = loginAttempt{accountNotice: "ada is your name from now on", showWelcome: st.Page == state.PageChat, listed: true}
-			a.printAccountNotice()
+			a.probe().Welcome("ada is your name from now on", st.Page == state.PageChat)
 			a.draw()
 			fmt.Fprintf(&screens, "%d x %d\n%s\n", size[0], size[1], strings.TrimRight(dump(s), "\n")+"\n")
 			s.Fini()

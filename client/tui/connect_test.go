@@ -57,10 +57,10 @@ func TestAnotherRouterWhileConnecting(t *testing.T) {
 			t.Fatal("Enter does not connect")
 		}
 		a.typed("\n") // the same once more is no other try
-		first := a.login.number
+		first := *a.probe().LoginNumber
 		a.input(tcell.NewEventKey(tcell.KeyCtrlU, 0, tcell.ModNone))
 		a.typed(f.Addr())
-		if a.st.Connect.Busy || a.login.number == first {
+		if a.st.Connect.Busy || *a.probe().LoginNumber == first {
 			t.Error("the first try goes on")
 		}
 		a.typed("\n")
@@ -87,7 +87,7 @@ func TestLateAnswersOfATryAreNotWanted(t *testing.T) {
 				late := <-a.effects.Results
 				a.typed("x")
 				late()
-				if a.session != nil || a.st.Page != state.PageConnect || a.st.Connect.Error != "" || a.st.Connect.Busy {
+				if a.chat.Session() != nil || a.st.Page != state.PageConnect || a.st.Connect.Error != "" || a.st.Connect.Busy {
 					t.Errorf("%+v", a.st.Connect)
 				}
 			})
@@ -129,19 +129,23 @@ func TestAnotherTextTakesThePlaceOfARefusedOne(t *testing.T) {
 		typed  string
 		want   string // server, and what stands as the name
 	}{
-		"the name is taken": {func(a *app) { a.loginFailed(taken) }, "bob", "host:1 bob"},
-		"it is corrected":   {func(a *app) { a.loginFailed(taken); press(a, tcell.KeyEnd) }, "2", "host:1 ada2"},
-		"from its start":    {func(a *app) { a.loginFailed(taken); press(a, tcell.KeyHome) }, "m", "host:1 mada"},
-		"it is deleted":     {func(a *app) { a.loginFailed(taken); press(a, tcell.KeyBackspace) }, "", "host:1 "},
+		"the name is taken": {func(a *app) { a.probe().LoginFailed(taken) }, "bob", "host:1 bob"},
+		"it is corrected":   {func(a *app) { a.probe().LoginFailed(taken); press(a, tcell.KeyEnd) }, "2", "host:1 ada2"},
+		"from its start":    {func(a *app) { a.probe().LoginFailed(taken); press(a, tcell.KeyHome) }, "m", "host:1 mada"},
+		"it is deleted":     {func(a *app) { a.probe().LoginFailed(taken); press(a, tcell.KeyBackspace) }, "", "host:1 "},
 		"it is pasted": {func(a *app) {
-			a.loginFailed(taken)
+			a.probe().LoginFailed(taken)
 			a.input(tcell.NewEventPaste(true))
 			a.typed("bob")
 			a.input(tcell.NewEventPaste(false))
 		}, "", "host:1 bob"},
-		"no name at all":            {func(a *app) { a.st.Connect.GoTo(state.FieldName); a.typed("a d\n") }, "bob", "host:1 bob"},
-		"the code is wrong":         {func(a *app) { a.loginFailed(taken); a.typed("abcd-abcd-abcd"); a.loginFailed(wrongCode) }, "efgh", "host:1 efgh"},
-		"nobody answers":            {func(a *app) { a.st.Connect.GoTo(state.FieldServer); a.loginFailed(errors.New("no answer")) }, "other:2", "other:2 ada"},
+		"no name at all": {func(a *app) { a.st.Connect.GoTo(state.FieldName); a.typed("a d\n") }, "bob", "host:1 bob"},
+		"the code is wrong": {func(a *app) {
+			a.probe().LoginFailed(taken)
+			a.typed("abcd-abcd-abcd")
+			a.probe().LoginFailed(wrongCode)
+		}, "efgh", "host:1 efgh"},
+		"nobody answers":            {func(a *app) { a.st.Connect.GoTo(state.FieldServer); a.probe().LoginFailed(errors.New("no answer")) }, "other:2", "other:2 ada"},
 		"no address":                {func(a *app) { a.st.Connect.GoTo(state.FieldServer); a.typed("a:b:c\n") }, "other:2", "other:2 ada"},
 		"the name of the last time": {func(a *app) { a.st.Connect.GoTo(state.FieldServer); press(a, tcell.KeyDown) }, "bob", "host:1 bob"},
 	} {

@@ -1,29 +1,29 @@
 // Package tui is the interactive chat client: it turns key presses into state changes and draws the state. It does
-// not define the state (client/state), its storage on disk (client/profile), or routing and retries (the SDK,
-// client). Read tui.go first, then loop.go.
+// not define the state (client/state) or drive the session (the controller, client/chat).
+// Read tui.go first, then loop.go.
 //
 // Input: tcell delivers each key to the UI goroutine (run, in loop.go), which looks up its action in the configurable
-// bindings (actions.go). An action changes the state or starts an effect: a goroutine that waits for a server and
-// returns a function for the UI goroutine to run. Enter passes the input line to command.Run, which calls Post for a
-// message and the method of the same name for a command (post.go, queries.go, goto.go, search.go).
+// bindings (actions.go). An action changes the state or calls the controller, which starts effects: goroutines that
+// wait for a server and return a function for the UI goroutine to run. Enter calls Controller.Submit (send, in app.go),
+// which posts the line or runs its command. For commands that open a view, app implements chat.Views.
 //
 // Output: at most 60 times a second the state is drawn into a canvas (draw.go), and the cells that differ from the
-// previous frame are sent to the terminal. The UI goroutine then does deferred work: it loads missing records
-// (history.go) and saves drafts and unsent messages (persist.go). Package internal/view lays out and draws the chat
-// page; the overlays draw themselves. To regenerate the README's screenshots, run
+// previous frame are sent to the terminal. Controller.Maintain then loads missing records and saves drafts and unsent
+// messages. Package internal/view lays out and draws the chat page; the connect page and the overlays have their own
+// types (connect.go, help.go, palette.go, searchresults.go). To regenerate the README's screenshots, run
 // go test ./client/tui -run Pictures -update.
 //
 // A message counts as read only once it has been drawn. All text from the network passes through markup.Clean before
 // it reaches the screen, the window title or a notification.
 //
-// At startup, the rooms of the previous run are drawn from the profile before any server has responded (login.go).
+// At startup, the rooms of the previous run are drawn from the profile before any server has responded.
 // Messages written without a session are queued in the state, and posted in order once their room is joined.
 //
 // The goroutines are the UI goroutine, which owns app, tcell's input reader, and the effects. Run waits for all of
 // them.
 //
 // One process can run many clients, each on the term.Terminal of a remote user; Options.Terminal lists their
-// restrictions. Their state is saved in the cluster instead of on disk (persist_remote.go).
+// restrictions. Their state is saved in the cluster instead of on disk.
 //
-// The line-mode client is client/plain. What the two share is in client/chat.
+// The line-mode client is client/plain.
 package tui

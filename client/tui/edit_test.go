@@ -96,7 +96,7 @@ func TestAnOwnerCanDeleteWhatOthersSay(t *testing.T) {
 		a.until(t, "the room is loaded", func() bool { return a.st.Current().Has(3) })
 		a.draw()
 		a.input(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
-		a.fetchRole()
+		a.probe().FetchRole()
 		a.until(t, "the key is offered", func() bool {
 			return strings.Contains(shown(), "Enter answers · Delete deletes · + reacts · Esc lets it go")
 		})
@@ -110,7 +110,7 @@ func TestChangesOfWhatOtherRoomsShowAreLoaded(t *testing.T) {
 	a, until := visiting(t, "tea", f.Addr())
 	shown := comms.HistoryPage{Room: "go", Head: 100, Records: []comms.Record{said("go", "bob", "ada: lunch?", 100).Record}}
 	a.st = a.st.Take("go").WithHistory("go", shown).Update("go", func(r *state.Room) { r.Read, r.Visited = f.Past, true })
-	a.logIn(f.Addr(), "ada", true)
+	a.probe().LogIn(f.Addr(), "ada", true)
 	until("nothing is missing", func() bool { r := a.st.Room("go"); return r.Has(f.Past) && !r.MissesAfter(100) })
 }
 
@@ -119,11 +119,11 @@ func TestLatePagesOfARoomThatWasLeft(t *testing.T) {
 	for way, leave := range waysOut() {
 		a := inBoard(t)
 		page := comms.HistoryPage{Room: board, Head: 1, Records: []comms.Record{said(board, "bob", "a password", 1).Record}}
-		if !a.mergePage(board, page) {
+		if !a.probe().MergePage(board, page) {
 			t.Errorf("%s: the page was not taken before", way)
 		}
 		leave(a)
-		if r := a.st.Room(board); a.mergePage(board, page) || r != nil && len(r.Lines) > 0 {
+		if r := a.st.Room(board); a.probe().MergePage(board, page) || r != nil && len(r.Lines) > 0 {
 			t.Errorf("%s: the room has %+v", way, r)
 		}
 	}
@@ -137,7 +137,7 @@ func TestWhatWasSentBeforeIsAskedFor(t *testing.T) {
 	for seq := uint64(1); seq <= 3; seq++ {
 		a.st = a.st.Remember(fmt.Sprint("password ", seq)).Apply(said("go", "ada", fmt.Sprint("password ", seq), seq))
 	}
-	a.logIn(f.Addr(), "ada", true)
+	a.probe().LogIn(f.Addr(), "ada", true)
 	until("it is asked for", func() bool {
 		f.Mu.Lock()
 		defer f.Mu.Unlock()

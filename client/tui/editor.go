@@ -118,9 +118,7 @@ func (a *app) releaseTerminal(meanwhile func()) {
 
 // resumeTerminal resumes the screen and reports whether it succeeded.
 func (a *app) resumeTerminal() bool {
-	a.attention.reportsFocus = a.opts.Terminal.ReportsFocus() // focus reports went to another program
-	a.st = a.st.Focus(true)                                   // the terminal reports only changes of focus
-	a.recordActivity()
+	a.chat.RegainFocus()
 	a.canvas.Invalidate()
 	if err := a.screen.Resume(); err != nil {
 		a.opts.Logger.Error("the screen, taken back", "err", err)

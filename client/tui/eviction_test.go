@@ -7,6 +7,7 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/chat"
 	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
@@ -45,7 +46,7 @@ func TestTheRestOfASentenceGoesToNoOtherRoom(t *testing.T) {
 			"a message":    func(a *app) { a.typed("the password is hun") },
 			"line by line": func(a *app) { a.typed("the next line has the password\n") },
 			"nothing yet":  func(*app) {},
-			"a search":     func(a *app) { a.openSearch(inRoom); a.typed("hun") },
+			"a search":     func(a *app) { a.chat.Search().Open(chat.InRoom); a.typed("hun") },
 			"in a paste":   func(a *app) { a.input(tcell.NewEventPaste(true)); a.typed("the password is hun") },
 		} {
 			t.Run(way+", "+typing, func(t *testing.T) {
@@ -85,7 +86,7 @@ func TestMatchesGoWithTheirRoom(t *testing.T) {
 	for way, leave := range waysOut() {
 		t.Run(way, func(t *testing.T) {
 			a := inBoard(t)
-			a.openSearch(inRoom)
+			a.chat.Search().Open(chat.InRoom)
 			a.typed("plan")
 			leave(a)
 			a.draw()
@@ -105,7 +106,7 @@ func TestWhoLeavesARoomWritesOnInTheNext(t *testing.T) {
 	for meanwhile, want := range map[string]string{"": "hello", "and ": ""} {
 		f := chattest.Serve(t, "go", "tea")
 		a, until := visiting(t, "go", f.Addr())
-		a.logIn(f.Addr(), "ada", true)
+		a.probe().LogIn(f.Addr(), "ada", true)
 		until("in the first room", func() bool { return a.st.Room("go").Joined })
 		a.typed("/join tea\n")
 		until("in the second one", func() bool { return a.st.Room("tea").Joined })

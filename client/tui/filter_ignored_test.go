@@ -20,12 +20,12 @@ func TestAScreenOfIgnoredPeopleIsFilled(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	f.Past = 300
 	a, until := visiting(t, "go", f.Addr())
-	a.logIn(f.Addr(), "ada", true)
+	a.probe().LogIn(f.Addr(), "ada", true)
 	until("loaded", func() bool { return a.st.Current().Has(300) })
 	a.st = a.st.WithPersonal(ignoring("bob"))
 	until("all that was said before", func() bool {
 		a.draw()
-		a.loadToFill()
+		a.probe().LoadToFill()
 		return a.st.Current().Oldest() == 1
 	})
 	f.Mu.Lock()
@@ -51,9 +51,11 @@ func TestWhatIgnoredPeopleCalledIsNotForTheUser(t *testing.T) {
 
 // TestAGuestHearsWhatIsLost, since nothing is kept for the next start.
 func TestAGuestHearsWhatIsLost(t *testing.T) {
-	a := &app{st: state.State{Now: noon}.Restore(state.Saved{Outbox: []state.SavedMessage{{Room: "go", ID: "1", Text: "hello"}}})}
+	a, s := showing(t, 80, 24, state.State{})
+	defer s.Fini()
+	a.st = state.State{Now: noon}.Restore(state.Saved{Outbox: []state.SavedMessage{{Room: "go", ID: "1", Text: "hello"}}})
 	a.st.Now = noon.Add(time.Minute)
-	if got := a.unsentText(); got != "not sent, and lost: 1 of your messages\n" {
+	if got := a.chat.UnsentText(); got != "not sent, and lost: 1 of your messages\n" {
 		t.Errorf("the last line is %q", got)
 	}
 }

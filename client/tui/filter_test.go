@@ -43,7 +43,7 @@ func TestIgnoredPeopleAreNotOnTheScreen(t *testing.T) {
 		t.Errorf("chosen is #%d", a.st.Chosen)
 	}
 	a.typed("/search watch\n")
-	if found := a.search.matches.Found; len(found) != 1 || found[0].User != "bob" {
+	if found := a.results().Found; len(found) != 1 || found[0].User != "bob" {
 		t.Errorf("found is %+v", found)
 	}
 }

@@ -47,7 +47,7 @@ func TestClaimIsAboutTheUsersName(t *testing.T) {
 func TestARoomThatIsThereIsOpened(t *testing.T) {
 	f := chattest.Serve(t, "go", "tea")
 	a, until := visiting(t, "go", f.Addr())
-	a.logIn(f.Addr(), "ada", true)
+	a.probe().LogIn(f.Addr(), "ada", true)
 	until("in the first room", func() bool { return a.st.Room("go").Joined })
 	a.typed("/create tea\n")
 	until("in the second one", func() bool { return a.st.Active == "tea" && a.st.Current().Joined })

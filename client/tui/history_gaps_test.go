@@ -36,12 +36,12 @@ func TestNothingIsJumpedOver(t *testing.T) {
 	f.Past = n
 	a, until := visiting(t, "go", f.Addr())
 	a.st = away(n)
-	a.logIn(f.Addr(), "ada", true)
-	until("connected", func() bool { return a.session != nil })
+	a.probe().LogIn(f.Addr(), "ada", true)
+	until("connected", func() bool { return a.chat.Session() != nil })
 	for key, done := range map[tcell.Key]string{tcell.KeyPgUp: "message 1\n", tcell.KeyPgDn: fmt.Sprintf("message %d\n", n)} {
 		a.st = away(n)
 		if key == tcell.KeyPgDn {
-			a.GoTo("20")
+			a.goTo("20")
 		}
 		a.draw()
 		seen := texts(a.screen.(tcell.SimulationScreen))
@@ -78,8 +78,8 @@ func TestAPageThatDoesNotComeStopsNobody(t *testing.T) {
 			f.Damage = code
 			a, until := visiting(t, "go", f.Addr())
 			a.st = away(700)
-			a.logIn(f.Addr(), "ada", true)
-			until("connected", func() bool { return a.session != nil })
+			a.probe().LogIn(f.Addr(), "ada", true)
+			until("connected", func() bool { return a.chat.Session() != nil })
 			a.st = away(700)
 			a.draw()
 			up := func() (screen string) {
@@ -114,10 +114,10 @@ func TestTheLostEndIsFoundWhereItIs(t *testing.T) {
 		page.Records = append(page.Records, said("go", user, "as it was", uint64(seq+1)).Record)
 	}
 	a.st = a.st.WithHistory("go", page)
-	a.logIn(f.Addr(), "ada", true)
+	a.probe().LogIn(f.Addr(), "ada", true)
 	until("joined", func() bool { return a.st.Current().Joined })
-	a.fillHole() // as after each drawing
-	until("all is there", func() bool { return a.st.Current().Has(4) && !a.fillingHole["go"] })
+	a.probe().FillHole() // as after each drawing
+	until("all is there", func() bool { return a.st.Current().Has(4) && !a.probe().FillingHole["go"] })
 	f.Mu.Lock()
 	defer f.Mu.Unlock()
 	if len(f.Asked) != 1 {
@@ -132,14 +132,14 @@ func TestTheLostEndIsFoundWhereItIs(t *testing.T) {
 func TestAGapIsFilledInItsOwnRoom(t *testing.T) {
 	f := chattest.Serve(t, "go", "tea")
 	a, until := visiting(t, "go", f.Addr())
-	a.logIn(f.Addr(), "ada", true)
-	until("connected", func() bool { return a.session != nil })
+	a.probe().LogIn(f.Addr(), "ada", true)
+	until("connected", func() bool { return a.chat.Session() != nil })
 	a.st = room(1, 5).Apply(said("go", "bob", "far ahead", 8)).Apply(client.Joined{Room: "tea"}).Apply(said("tea", "bob", "all of it", 1))
 	if a.draw(); a.drawn.gap != (view.SeqRange{From: 6, To: 7}) {
 		t.Fatalf("the gap is %+v", a.drawn.gap)
 	}
 	a.st = a.st.Open("tea")
-	if a.fillHole(); a.fillingHole["tea"] {
+	if a.probe().FillHole(); a.probe().FillingHole["tea"] {
 		t.Error("#tea is asked for what #go lacks")
 	}
 }
@@ -151,13 +151,13 @@ func TestWhatCannotBeReadIsAskedForNowAndThen(t *testing.T) {
 		f.Damage = comms.CodeInternal
 		a, until := visiting(t, "go", f.Addr())
 		a.opts.Dial = f.Dial
-		a.logIn(f.Addr(), "ada", true)
-		until("in the room", func() bool { return a.st.Current().Joined && !a.fillingHole["go"] })
+		a.probe().LogIn(f.Addr(), "ada", true)
+		until("in the room", func() bool { return a.st.Current().Joined && !a.probe().FillingHole["go"] })
 		a.st = room(1, 5).Apply(said("go", "bob", "far ahead", 8))
-		a.fillHole()
+		a.probe().FillHole()
 		until("refused", func() bool { return a.st.Notice != "" })
 		refused := time.Now()
-		until("asked again", func() bool { return !a.fillingHole["go"] })
+		until("asked again", func() bool { return !a.probe().FillingHole["go"] })
 		if pause := time.Since(refused); pause < 10*time.Second {
 			t.Errorf("it is asked again after %s", pause)
 		}
@@ -169,13 +169,13 @@ func TestThatAllIsThereIsSaid(t *testing.T) {
 	for missing, want := range map[time.Duration]string{time.Second: "", 3 * time.Second: "nothing is missing any more"} {
 		a, s := showing(t, 80, 24, room(1, 5).Apply(said("go", "bob", "far ahead", 8)))
 		defer s.Fini()
-		a.reportCaughtUp()
+		a.probe().ReportCaughtUp()
 		a.st.Now = a.st.Now.Add(missing)
-		if a.reportCaughtUp(); a.st.Notice != "" {
+		if a.probe().ReportCaughtUp(); a.st.Notice != "" {
 			t.Errorf("with a gap: %q", a.st.Notice)
 		}
 		a.st = a.st.WithHistory("go", comms.HistoryPage{Head: 8, Records: []comms.Record{said("go", "bob", "six", 6).Record, said("go", "bob", "seven", 7).Record}})
-		if a.reportCaughtUp(); a.st.Notice != want {
+		if a.probe().ReportCaughtUp(); a.st.Notice != want {
 			t.Errorf("after %s: %q, want %q", missing, a.st.Notice, want)
 		}
 	}

@@ -174,12 +174,12 @@ func TestGoingToAPlace(t *testing.T) {
 	a.draw()
 	for where, want := range map[string]string{"6": "no connection", "1": "", "#2": "", "9": "the newest message of #general is #8", "2026-11-23": "no connection", "yesterday": "a message number", "": "a message number"} {
 		a.st.Notice = ""
-		if a.GoTo(where); want == "" && a.st.Notice != "" || !strings.Contains(a.st.Notice, want) {
+		if a.goTo(where); want == "" && a.st.Notice != "" || !strings.Contains(a.st.Notice, want) {
 			t.Errorf("%q: %q", where, a.st.Notice)
 		}
 	}
 	a.st = a.st.Open("music")
-	if a.GoTo("2026-11-23"); !strings.Contains(a.st.Notice, "nothing has been said") {
+	if a.goTo("2026-11-23"); !strings.Contains(a.st.Notice, "nothing has been said") {
 		t.Errorf("an empty room: %q", a.st.Notice)
 	}
 }

@@ -25,7 +25,7 @@ func inTwoRooms(t *testing.T) *app {
 	a, until := visiting(t, "go", f.Addr())
 	a.opts.Dial = f.Dial
 	a.st = a.st.Take("tea")
-	a.logIn(f.Addr(), "ada", true)
+	a.probe().LogIn(f.Addr(), "ada", true)
 	until("in both rooms", func() bool { return a.st.Room("go").Has(300) && a.st.Room("tea").Has(300) && a.st.Router.Up })
 	a.settle() // else the list of all rooms may come after what a test does
 	return a
@@ -34,10 +34,10 @@ func inTwoRooms(t *testing.T) *app {
 // TestALateAnswerMakesNoRoom that is gone since the question: it may have been private.
 func TestALateAnswerMakesNoRoom(t *testing.T) {
 	for what, ask := range map[string]func(*app){
-		"a page": func(a *app) { a.loadScrolled(comms.History{Room: "tea", Before: 100, Limit: 10}) },
+		"a page": func(a *app) { a.probe().LoadScrolled(comms.History{Room: "tea", Before: 100, Limit: 10}) },
 		"an answer": func(a *app) {
 			a.st = a.st.Open("tea")
-			a.printResult(func(context.Context) (string, error) { return "it is so", nil })
+			a.probe().PrintResult(func(context.Context) (string, error) { return "it is so", nil })
 			a.st = a.st.Open("go")
 		},
 	} {
@@ -59,7 +59,7 @@ func TestWhatABanOffersIsForItsRoom(t *testing.T) {
 			a := inTwoRooms(t)
 			a.st = a.st.Update("go", func(r *state.Room) { r.Users = map[string]bool{"eve": true} })
 			a.typed("/ban eve\n")
-			a.openRoom(open)
+			a.probe().OpenRoom(open)
 			if a.settle(); strings.HasPrefix(a.st.Notice, "/clean eve") != actionable {
 				t.Errorf("in #%s it says %q", open, a.st.Notice)
 			}
@@ -73,8 +73,8 @@ func TestNothingIsLoadedAfterALogout(t *testing.T) {
 		a := inTwoRooms(t)
 		a.settle()
 		a.st = a.st.LeaveUnread("tea", comms.Mark{Read: 50})
-		a.loadMissed("tea", comms.MaxSeq, historyPage)
-		a.endSession()
+		a.probe().LoadMissed("tea", comms.MaxSeq, historyPage)
+		a.probe().EndSession()
 		a.settle()
 	})
 }

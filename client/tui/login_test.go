@@ -29,8 +29,8 @@ func TestNameGivenForOnceIsNotKept(t *testing.T) {
 					}
 				}
 				a.opts.User = c.flag
-				a.logIn(f.Addr(), c.login, false)
-				until("logged in", func() bool { return a.session != nil })
+				a.probe().LogIn(f.Addr(), c.login, false)
+				until("logged in", func() bool { return a.chat.Session() != nil })
 				if got := profile.LastUser(); got != c.want {
 					t.Errorf("%q is kept, want %q", got, c.want)
 				}

@@ -30,13 +30,13 @@ func TestWhoseNameIsRefusedTakesAnother(t *testing.T) {
 				a.opts.Dial = f.Dial
 				wasHere(t, f.Addr(), "A")
 				a.st = state.State{Now: noon, Connect: state.Connect{Router: lineedit.NewInput(f.Addr()), Name: lineedit.NewInput("ada")}}
-				a.persist.name, a.opts.Routers, f.Full = "", []string{f.Addr()}, true
+				*a.probe().ProfileName, a.opts.Routers, f.Full = "", []string{f.Addr()}, true
 				if !inTalk {
 					f.Refuse("ada")
 				}
-				a.start(f.Addr(), "ada")
+				a.probe().Resume(f.Addr(), "ada")
 				if inTalk {
-					until("in the room", func() bool { return a.session != nil && a.st.Current().Joined })
+					until("in the room", func() bool { return a.chat.Session() != nil && a.st.Current().Joined })
 					f.Refuse("ada")
 				}
 				until("refused", func() bool { return a.st.Page == state.PageConnect && a.st.Connect.Error != "" })
@@ -48,7 +48,7 @@ func TestWhoseNameIsRefusedTakesAnother(t *testing.T) {
 					t.Errorf("the page says %+v", a.st.Connect)
 				}
 				a.typed("a word of the talk\nada2\n")
-				until("in the room as ada2", func() bool { r := a.st.Current(); return a.session != nil && r.Joined })
+				until("in the room as ada2", func() bool { r := a.st.Current(); return a.chat.Session() != nil && r.Joined })
 				r := a.st.Current()
 				if a.st.User != "ada2" || r.Name != "go" || r.Draft.String() != "so " || len(r.Waiting) == 0 || r.Waiting[len(r.Waiting)-1].Reason != "written as ada" {
 					t.Errorf("%s in #%s: draft %q, waiting %+v", a.st.User, r.Name, r.Draft.String(), r.Waiting)
@@ -56,10 +56,10 @@ func TestWhoseNameIsRefusedTakesAnother(t *testing.T) {
 				if said := f.Texts(); len(said) != 0 {
 					t.Errorf("sent without being asked: %q", said)
 				}
-				a.Retry()
+				a.chat.Retry()
 				until("sent", func() bool { return slices.Contains(f.Texts(), "meant for A") })
 
-				before, err := profile.Open("ada" + strings.TrimPrefix(a.persist.name, "ada2"))
+				before, err := profile.Open("ada" + strings.TrimPrefix(*a.probe().ProfileName, "ada2"))
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -83,8 +83,8 @@ func TestKeysOfATalkReachNoConnectPage(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	a, until := visiting(t, "go", f.Addr())
 	a.st.Connect, a.opts.RunsCluster = state.Connect{Router: lineedit.NewInput(f.Addr()), Name: lineedit.NewInput("ada")}, true
-	a.logIn(f.Addr(), "ada", true)
-	until("in the room", func() bool { return a.session != nil && a.st.Current().Joined })
+	a.probe().LogIn(f.Addr(), "ada", true)
+	until("in the room", func() bool { return a.chat.Session() != nil && a.st.Current().Joined })
 	if a.typed("who wants tea? "); a.shouldQuit() {
 		t.Fatal("it ends in the middle of a talk")
 	}
@@ -135,23 +135,23 @@ func TestAComputerThatWasTakenOffANameForgetsPrivateTalk(t *testing.T) {
 			if _, err := profile.MakeKey("ada", []string{"host:1"}); err != nil {
 				t.Fatal(err)
 			}
-			a.persist.name = ""
+			*a.probe().ProfileName = ""
 			wasHere(t, "host:1", "A")
 			a.st.Connect = state.Connect{Router: lineedit.NewInput("host:1"), Name: lineedit.NewInput("ada")}
-			a.openProfile("host:1", "ada")
+			a.probe().OpenProfile("host:1", "ada")
 			for _, room := range []string{board, "ada+bob"} {
 				a.st = a.st.Apply(client.Joined{Room: room}).Apply(said(room, "bob", "a secret in "+room, 1)).Open(room)
 				a.typed("a secret of mine\n")
 				a.typed("half a secret")
 			}
-			a.save(true) //nolint:errcheck // what is kept is looked at
-			a.loginFailed(c.why)
-			a.save(false) //nolint:errcheck // the same
-			saved, err := a.persist.profile.Load()
+			a.probe().Save(true) //nolint:errcheck // what is kept is looked at
+			a.probe().LoginFailed(c.why)
+			a.probe().Save(false) //nolint:errcheck // the same
+			saved, err := a.probe().Profile.Load()
 			if err != nil {
 				t.Fatal(err)
 			}
-			kept := fmt.Sprintf("%+v %q", saved, a.persist.profile.Rooms())
+			kept := fmt.Sprintf("%+v %q", saved, a.probe().Profile.Rooms())
 			if strings.Contains(kept, "secret") == c.forgets || strings.Contains(kept, board) == c.forgets || !strings.Contains(kept, "so ") || !strings.Contains(kept, "meant for A") {
 				t.Errorf("on the disk is %s", kept)
 			}

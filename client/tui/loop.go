@@ -38,23 +38,24 @@ func (a *app) run(ctx context.Context) error {
 				return cmp.Or(ctx.Err(), errors.New("the terminal has gone away")) // input also closes when ctx ends
 			}
 			a.input(e)
-		case e, ok := <-a.events:
+		case e, ok := <-a.chat.SessionEvents():
 			if !ok {
 				return client.ErrClosed
 			}
 			a.apply(e)
-			for len(a.events) > 0 { // drain the pending events, to draw them in one frame
-				a.apply(<-a.events)
+			for len(a.chat.SessionEvents()) > 0 { // drain the pending events, to draw them in one frame
+				a.apply(<-a.chat.SessionEvents())
 			}
-			byOthers = a.opts.Terminal != nil && a.opts.Now().Sub(a.attention.keyAt) > time.Second // right after a key, the user may be waiting for the event
+			byOthers = a.opts.Terminal != nil && a.chat.Idle() > time.Second // right after a key, the user may be waiting for the event
 		case <-a.continued: // stopped externally; other programs may have written to the terminal
 			if !a.editor.open {
 				a.releaseTerminal(func() {})
 			}
 		case result := <-a.effects.Results:
 			result()
+			a.handleEvents()
 		case <-tick.C:
-			a.guessFocus()
+			a.chat.Tick()
 			a.fadeNotice()
 			a.st.Now = a.opts.Now()
 			if a.timedText() == a.drawn.timedText { // skip unchanged frames to save power
@@ -70,7 +71,7 @@ func (a *app) run(ctx context.Context) error {
 			a.st.Now = a.opts.Now()
 			if !a.editor.open {
 				a.draw()
-				a.recordFrame()
+				a.chat.FrameSent()
 			}
 			if inTurn {
 				a.opts.Terminal.EndTurn()
@@ -100,13 +101,5 @@ func (a *app) afterDraw() {
 		a.screen.SetTitle(title)
 	}
 	a.setEscapeDelay()
-	a.fillHole()
-	a.loadToFill()
-	a.loadReplyTargets()
-	a.fetchRole()
-	a.reportCaughtUp()
-	a.shareRead()
-	a.requestReceipt()
-	a.save(false) //nolint:errcheck // it shows its own errors
-	a.storeRemoteState()
+	a.chat.Maintain()
 }

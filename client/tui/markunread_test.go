@@ -51,12 +51,12 @@ func TestAMessageIsLeftForLater(t *testing.T) {
 	if n := restarted.Room("general").Unread(); n != 4 {
 		t.Errorf("after another start %d are unread", n)
 	}
-	a.openRoom("music")
+	a.probe().OpenRoom("music")
 	a.read()
 	if got := dump(s); a.st.Room("general").Badge() != "4" || !strings.Contains(got, "general  4 │") {
 		t.Errorf("from another room it has %q:\n%s", a.st.Room("general").Badge(), got)
 	}
-	a.openRoom("general")
+	a.probe().OpenRoom("general")
 	a.read()
 	if got := dump(s); a.st.Current().Unread() != 0 || !strings.Contains(got, " 4 new ") {
 		t.Errorf("back there, %d are unread:\n%s", a.st.Current().Unread(), got)
@@ -106,12 +106,12 @@ func TestOtherComputersShowItAsUnread(t *testing.T) {
 		if n := other.st.Room("go").Unread(); n != 2 {
 			t.Errorf("the other one has %d unread, after %q", n, unread())
 		}
-		a.openRoom("tea")
+		a.probe().OpenRoom("tea")
 		a.read()
 		if len(unread()) != 1 {
 			t.Errorf("nobody has shown it, and told is %q", unread())
 		}
-		a.openRoom("go")
+		a.probe().OpenRoom("go")
 		a.read()
 		until("told that it was shown", func() bool { return len(unread()) == 2 && unread()[1] == "" })
 		if tell(comms.Fact{Key: comms.FactUnread + "go"}); other.st.Room("go").Unread() != 0 {
@@ -156,12 +156,12 @@ func TestWhatWasMarkedAsReadIsOfOneLogin(t *testing.T) {
 	f, other := chattest.Serve(t, "general"), chattest.Serve(t, "general")
 	f.Past, other.Past = 300, 100
 	a, until := visiting(t, "general", f.Addr())
-	a.logIn(f.Addr(), "ada", true)
+	a.probe().LogIn(f.Addr(), "ada", true)
 	until("in the room", func() bool { return a.st.Room("general").Has(300) })
 	a.st = a.st.LeaveUnread("general", comms.Mark{Read: 50})
 	pressAlt(a, 'h')
-	a.Connect(other.Addr())
-	a.logIn(other.Addr(), "ada", true)
+	a.chat.Connect(other.Addr())
+	a.probe().LogIn(other.Addr(), "ada", true)
 	until("in the other one", func() bool { r := a.st.Room("general"); return r != nil && r.Has(100) })
 	if pressAlt(a, 'h'); a.st.Notice != "nothing is unread" {
 		t.Errorf("it says %q", a.st.Notice)

@@ -137,3 +137,16 @@ func TestNameStandsAfterAnAction(t *testing.T) {
 		t.Errorf("who said it?\n%s", got)
 	}
 }
+
+// TestAnAlarmIsRed, also if it mentions the user, as the answers of px demo do.
+func TestAnAlarmIsRed(t *testing.T) {
+	for text, want := range map[string]bool{"🔴 ada killed s2. 3 of 9 messages lost.": true, "ada killed s2 🔴": false} {
+		st := chatState()
+		a, s := showing(t, 80, 24, st.Apply(said("general", "host", text, st.Room("general").Last+1)))
+		lines := a.st.Current().Lines
+		if _, _, style := a.view().LineText(lines[len(lines)-1]); (style == a.theme.Bad) != want {
+			t.Errorf("%q is red: %v, want %v", text, !want, want)
+		}
+		s.Fini()
+	}
+}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/gdamore/tcell/v2"
 
+	"positivity-exchange/client/chat"
 	"positivity-exchange/client/tui/internal/canvas"
 	"positivity-exchange/client/tui/term"
 )
@@ -31,9 +32,9 @@ const typingWindow = 300 * time.Millisecond
 type altPrefix struct {
 	taken     rune // the last character that was treated as pressed with Alt
 	takenAt   time.Time
-	from      viewport  // the viewport before that key
-	since     time.Time // when Esc was pressed as a prefix; zero if it was not
-	hadNotice bool      // the current key has dismissed a notice
+	from      chat.Viewport // the viewport before that key
+	since     time.Time     // when Esc was pressed as a prefix; zero if it was not
+	hadNotice bool          // the current key has dismissed a notice
 }
 
 // waitsForAlt reports whether the next key is treated as pressed with Alt.
@@ -44,9 +45,9 @@ func (a *app) waitsForAlt() bool {
 // escape ends the search and clears the selection. If there was no search, selection or notice, it acts as an Alt
 // prefix for the next key.
 func (a *app) escape() {
-	closes := a.alt.hadNotice || a.st.Chosen != 0 || a.st.Search != "" || a.searchActive()
-	a.clearSelection()
-	a.endSearch()
+	closes := a.alt.hadNotice || a.st.Chosen != 0 || a.st.Search != "" || a.chat.Search().Active()
+	a.chat.Selection().Clear()
+	a.chat.Search().End()
 	if !closes {
 		a.alt.since = a.opts.Now()
 	}
@@ -67,7 +68,7 @@ func (a *app) afterEscape(e *tcell.EventKey) (meant *tcell.EventKey, ok bool) {
 			return e, true
 		}
 		if term.KeyName(e) == "" {
-			a.alt.taken, a.alt.takenAt, a.alt.from = e.Rune(), a.opts.Now(), a.currentViewport()
+			a.alt.taken, a.alt.takenAt, a.alt.from = e.Rune(), a.opts.Now(), a.chat.Viewport()
 		}
 		return with, true
 	}
@@ -77,7 +78,7 @@ func (a *app) afterEscape(e *tcell.EventKey) (meant *tcell.EventKey, ok bool) {
 // out of habit. It restores the previous viewport and inserts the first character as text.
 func (a *app) undoAltPrefix() {
 	if a.opts.Now().Sub(a.alt.takenAt) < typingWindow {
-		a.returnTo(a.alt.from)
+		a.chat.ReturnTo(a.alt.from)
 		a.insert(string(a.alt.taken))
 	}
 	a.alt.takenAt = time.Time{}
@@ -110,7 +111,7 @@ func (a *app) tap(x int) {
 		if act, bound := a.keys[key]; bound {
 			act.run(a)
 		} else if strings.HasSuffix(part, " below") {
-			a.showNewest()
+			a.chat.ShowNewest()
 		} else if strings.HasPrefix(part, "@") || strings.Contains(part, " unread") {
 			a.openNextUnread()
 		}

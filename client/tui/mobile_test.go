@@ -29,7 +29,7 @@ func TestEscAndAKey(t *testing.T) {
 		"a command":                 {nil, 0, "/msg bob a secret", "/msg bob a secret", state.OverlayNone},
 		"too late":                  {nil, 2 * time.Second, "k", "k", state.OverlayNone},
 		"Esc once more":             {nil, 0, "\x1bk", "k", state.OverlayNone},
-		"it ends a choice":          {func(a *app) { a.selectMessage(1) }, 0, "k", "k", state.OverlayNone},
+		"it ends a choice":          {func(a *app) { a.chat.Selection().Select(1) }, 0, "k", "k", state.OverlayNone},
 		"it ends the search":        {func(a *app) { a.st.Search = "joins" }, 0, "k", "k", state.OverlayNone},
 		"it removes a notice":       {func(a *app) { a.Say("no") }, 0, "k", "k", state.OverlayNone},
 		"it closes the palette":     {func(a *app) { a.openPalette() }, 0, "k", "k", state.OverlayNone},
@@ -88,7 +88,7 @@ func TestTheLowestLineCanBeTapped(t *testing.T) {
 		"1 unread":    {80, nil, func(a *app) bool { return a.st.Active == "go" }},
 		"Alt-A next":  {80, nil, func(a *app) bool { return a.st.Active == "go" }},
 		"new line":    {80, func(a *app) { press(a, tcell.KeyEscape) }, func(a *app) bool { return a.st.Current().Draft.String() == "\n" }},
-		"lets it go":  {80, func(a *app) { a.selectMessage(1) }, func(a *app) bool { return a.st.Chosen == 0 && !a.waitsForAlt() }},
+		"lets it go":  {80, func(a *app) { a.chat.Selection().Select(1) }, func(a *app) bool { return a.st.Chosen == 0 && !a.waitsForAlt() }},
 	} {
 		a, s := showing(t, c.width, 22, chatState())
 		if c.prepare != nil {

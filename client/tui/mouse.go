@@ -32,11 +32,11 @@ func (a *app) mouse(e *tcell.EventMouse) {
 		a.alt.since = time.Time{}
 		a.tap(x)
 	case b&tcell.Button1 != 0 && x < a.drawn.columns.Rooms && y < len(rooms) && rooms[y] != "":
-		a.Open(rooms[y])
+		a.chat.Open(rooms[y])
 	case b&tcell.Button1 != 0 && x >= a.drawn.columns.Rooms && x < w-a.drawn.columns.Side && y < len(a.drawn.chosen):
-		a.selectMessage(a.drawn.chosen[y])
+		a.chat.Selection().Select(a.drawn.chosen[y])
 		if _, ok := a.st.SelectedMessage(); !ok {
-			a.selectMessage(0)
+			a.chat.Selection().Select(0)
 		}
 	}
 }
@@ -52,7 +52,7 @@ func (a *app) wheel(notches int) {
 			a.st = command.Choose(a.st, -notches)
 		}
 	case state.OverlaySearch:
-		a.selectMatch(-notches)
+		a.chat.Search().Move(-notches)
 	case state.OverlayNone, state.OverlayBare:
 		a.scrollRows(notches * wheelRows)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/command"
+	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
 )
 
@@ -61,7 +62,7 @@ func TestTheMouseReachesWhatIsOnTop(t *testing.T) {
 	if want := a.drawn.choices[2].Room; a.st.Active != want || a.st.Overlay != state.OverlayNone {
 		t.Errorf("a click on #%s in the palette led to #%s", want, a.st.Active)
 	}
-	a.Open("go")
+	a.chat.Open("go")
 	a.st.Page = state.PageConnect
 	a.clicked(2, 1, tcell.Button1)
 	if a.st.Active != "go" {
@@ -98,7 +99,8 @@ func TestTheTerminalHasTheMouseToSelect(t *testing.T) {
 		a, s := showing(t, 80, 24, chatState())
 		defer s.Fini()
 		screen := &mouseScreen{SimulationScreen: s}
-		a.screen, a.opts.Config.Mouse = screen, configured
+		a.screen = screen
+		a.probe().ApplyConfig(profile.Config{Mouse: configured})
 		var taken []string
 		for _, overlay := range []int{state.OverlayNone, state.OverlayBare, state.OverlayNone} {
 			a.st.Overlay = overlay

@@ -80,7 +80,7 @@ func TestALongPasteIsOneMessage(t *testing.T) {
 	}
 	press(a, tcell.KeyEscape)
 	if a.st.Search = "step 4321 of"; true {
-		a.show("general", 5)
+		a.Show("general", 5)
 		shows("step 4321 of")
 	}
 }
@@ -107,7 +107,7 @@ func TestALongTextIsPostedInParts(t *testing.T) {
 			t.Errorf("%q is not there once:\n%s", want, dump(s))
 		}
 	}
-	a.Retry()
+	a.chat.Retry()
 	for i, l := range a.st.Current().Unposted() {
 		if l.ID != waiting[i].ID {
 			t.Errorf("part %d is sent again as %s, and was %s", i+1, l.ID, waiting[i].ID)
@@ -120,11 +120,11 @@ func TestARefusedEditStaysInTheLine(t *testing.T) {
 	a, s := showing(t, 80, 24, chatState())
 	defer s.Fini()
 	edit := comms.ChangeOf(4, steps)
-	if a.keepEdit("general", edit); a.st.Current().Draft.String() != "/edit #4 "+steps {
+	if a.probe().KeepEdit("general", edit); a.st.Current().Draft.String() != "/edit #4 "+steps {
 		t.Errorf("the line has %.50q", a.st.Current().Draft.String())
 	}
 	a.edit(func(in lineedit.Input) lineedit.Input { return in.Set("something else") })
-	if a.keepEdit("general", edit); a.st.Current().Draft.String() != "something else" {
+	if a.probe().KeepEdit("general", edit); a.st.Current().Draft.String() != "something else" {
 		t.Errorf("what was written since became %.50q", a.st.Current().Draft.String())
 	}
 	a.edit(func(in lineedit.Input) lineedit.Input { return in.Set(steps + steps) })
@@ -163,7 +163,7 @@ func TestALongPasteIsToldOfOnce(t *testing.T) {
 		inParts(st, "eve", text, func(m client.Message) {
 			before := a.st
 			a.st = a.st.Apply(m)
-			if ring, _ := a.alerts(before, m); ring {
+			if ring, _ := a.probe().Alerts(before, m); ring {
 				rung++
 			}
 		})
@@ -180,7 +180,7 @@ func TestALongPasteIsFoundOnce(t *testing.T) {
 	defer s.Fini()
 	a.draw()
 	a.typed("/search 99 of the long\n")
-	if n := len(a.search.matches.Found); n != 1 {
+	if n := len(a.results().Found); n != 1 {
 		t.Errorf("it is found %d times", n)
 	}
 	press(a, tcell.KeyEnter)
@@ -227,7 +227,7 @@ func BenchmarkLongPaste(b *testing.B) {
 		a.edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
 	})
 	b.Run("open", func(b *testing.B) {
-		a.selectMessage(5)
+		a.chat.Selection().Select(5)
 		a.expandSelected()
 		for b.Loop() {
 			a.scrollRows(-1)

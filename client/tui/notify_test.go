@@ -61,14 +61,15 @@ func TestWhatIsToldOf(t *testing.T) {
 		if c.user == "" {
 			c.user = "bob"
 		}
-		a.opts.Config = config
+		config.Highlight = st.Highlight
+		a.probe().ApplyConfig(config)
 		a.opts.Now = func() time.Time { return time.Date(2026, 1, 1, c.hour, 0, 0, 0, time.Local) }
 		if c.tellsFocus {
 			a.input(tcell.NewEventFocus(!c.blurred))
 		}
-		a.attention.keyAt = a.opts.Now().Add(-c.idle)
-		a.guessFocus()
-		if ring, show := a.alerts(a.st, said(c.room, c.user, c.text, 99)); ring != c.ring || show != c.show {
+		*a.probe().ActiveAt = a.opts.Now().Add(-c.idle)
+		a.chat.Tick()
+		if ring, show := a.probe().Alerts(a.st, said(c.room, c.user, c.text, 99)); ring != c.ring || show != c.show {
 			t.Errorf("%s: rings %v, shows %v", name, ring, show)
 		}
 		s.Fini()

@@ -47,7 +47,7 @@ func TestAnotherClusterAnswers(t *testing.T) {
 	f := chattest.Serve(t, "general", "go")
 	start := func() (a *app, until func(string, func() bool)) {
 		a, until = visiting(t, "go", "")
-		a.st, a.persist.name, a.opts.Routers = state.State{Now: noon, Connect: state.Connect{Router: lineedit.NewInput(f.Addr())}}, "", []string{f.Addr()}
+		a.st, *a.probe().ProfileName, a.opts.Routers = state.State{Now: noon, Connect: state.Connect{Router: lineedit.NewInput(f.Addr())}}, "", []string{f.Addr()}
 		return a, until
 	}
 	f.Name = "B"
@@ -55,7 +55,7 @@ func TestAnotherClusterAnswers(t *testing.T) {
 	home := os.Getenv("XDG_STATE_HOME")
 	wasHere(t, f.Addr(), "A")
 	drawn := func() string { a.draw(); return dump(a.screen.(tcell.SimulationScreen)) }
-	a.start(f.Addr(), "ada")
+	a.probe().Resume(f.Addr(), "ada")
 	if got := drawn(); !strings.Contains(got, "said in A") {
 		t.Errorf("before any answer:\n%s", got)
 	}
@@ -76,17 +76,17 @@ func TestAnotherClusterAnswers(t *testing.T) {
 	if err := a.close(cancel); err != nil || ctx.Err() == nil {
 		t.Fatal(err)
 	}
-	a.persist.saver, a.persist.profile, a.session = nil, nil, nil
+	a.probe().ForgetClosed()
 
 	f.Mu.Lock()
 	f.Name, f.Said = "A", nil
 	f.Mu.Unlock()
 	b, until := start()
 	t.Setenv("XDG_STATE_HOME", home) // the same person's
-	b.start(f.Addr(), "ada")
+	b.probe().Resume(f.Addr(), "ada")
 	until("in the first one's room", func() bool {
 		r := b.st.Current()
-		return r != nil && r.Joined && len(r.Waiting) == 0 && b.session != nil
+		return r != nil && r.Joined && len(r.Waiting) == 0 && b.chat.Session() != nil
 	})
 	if r := b.st.Current(); r.Name != "go" || r.Draft.String() != "so half a " {
 		t.Errorf("in #%s, with %q", r.Name, r.Draft.String())
@@ -105,11 +105,11 @@ func TestGuestHasNothingOfAnothers(t *testing.T) {
 		a, until := visiting(t, "go", "")
 		a.opts.Dial = f.Dial
 		wasHere(t, f.Addr(), "A")
-		a.openProfile(f.Addr(), "ada")
+		a.probe().OpenProfile(f.Addr(), "ada")
 		a.st.Page = state.PageConnect // her name was refused
-		a.logIn(f.Addr(), "", false)
+		a.probe().LogIn(f.Addr(), "", false)
 		until("in a room", func() bool { r := a.st.Current(); return r != nil && r.Joined })
-		if a.st.Active != "general" || a.persist.profile != nil || len(f.Texts()) > 0 {
+		if a.st.Active != "general" || a.probe().Profile != nil || len(f.Texts()) > 0 {
 			t.Errorf("in #%s, %q was said", a.st.Active, f.Texts())
 		}
 	})
@@ -121,7 +121,7 @@ func TestWhatGoesOnIsShown(t *testing.T) {
 	for _, notice := range []string{"there is no room #general; /create general makes it", strings.Repeat("many words ", 50)} {
 		a, s := showing(t, 80, 24, chatState())
 		defer s.Fini()
-		a.dropKeys = true
+		*a.probe().StaleInput = true
 		a.Say("%s", notice)
 		a.typed("/create general")
 		if a.draw(); !strings.Contains(dump(s), "press Enter to go on") || !strings.Contains(dump(s), notice[:30]) {

@@ -18,7 +18,7 @@ import (
 // openPalette opens the palette and refreshes its room list.
 func (a *app) openPalette() {
 	a.st = command.OpenPalette(a.st)
-	a.relist()
+	a.chat.RefreshRooms()
 }
 
 // paletteKey handles a key in the palette: it moves the selection, applies it, or edits the query.
@@ -56,7 +56,7 @@ func (a *app) noMatch() string {
 func (a *app) applyChoice(c state.Choice) {
 	switch {
 	case c.Room != "":
-		a.Open(c.Room)
+		a.chat.Open(c.Room)
 	case strings.HasPrefix(c.Name, "/"):
 		a.edit(func(in lineedit.Input) lineedit.Input { return in.Command(c.Name + " ") })
 		if a.st.Current().Draft.Aside() != "" {
@@ -115,4 +115,12 @@ func (a *app) drawChoice(c state.Choice, y, w, nameWidth int, chosen bool) {
 	about := 3 + nameWidth + 2
 	a.canvas.Put(about, y, w-about-6, a.theme.Dim, canvas.Shorten(textio.OneLine(c.About), w-about-6))
 	a.canvas.Put(w-5, y, 5, a.theme.Bold, c.Badge)
+}
+
+// List opens the palette on the rooms whose names begin with prefix. Known rooms appear immediately, and others once
+// they are fetched.
+func (a *app) List(prefix string) {
+	a.openPalette()
+	a.insert("#" + prefix)
+	a.chat.ListRooms(prefix)
 }

@@ -31,11 +31,11 @@ func TestWhatIsNotKeptIsSaid(t *testing.T) {
 			f := chattest.Serve(t, "general")
 			a, until := visiting(t, "general", "")
 			ctx, cancel := context.WithCancel(t.Context())
-			a.effects.Ctx, a.persist.name, a.opts.Routers = ctx, "", []string{f.Addr()}
+			a.effects.Ctx, *a.probe().ProfileName, a.opts.Routers = ctx, "", []string{f.Addr()}
 			if err := os.WriteFile(os.Getenv("XDG_STATE_HOME"), nil, 0o600); err != nil { // where a directory should be
 				t.Fatal(err)
 			}
-			a.logIn(f.Addr(), "ada", true)
+			a.probe().LogIn(f.Addr(), "ada", true)
 			until("in the room", func() bool { r := a.st.Current(); return r != nil && r.Joined })
 			if !strings.Contains(a.st.Notice, "not a directory") || !strings.HasSuffix(a.st.Notice, "; nothing you write is saved") {
 				t.Errorf("the notice is %q", a.st.Notice)
@@ -44,7 +44,8 @@ func TestWhatIsNotKeptIsSaid(t *testing.T) {
 			until("the server is missed", func() bool { return !a.st.Router.Up })
 			a.typed("\n" + c.typed) // Enter, since other rooms than before are shown
 			err := a.close(cancel)
-			a.st, a.persist, a.session = state.State{}, persistence{}, nil // closed
+			a.st = state.State{}
+			a.probe().ForgetClosed()
 			switch {
 			case c.lost == "" && err != nil:
 				t.Errorf("nothing is lost: %v", err)
@@ -61,13 +62,13 @@ func TestAFullDiskIsToldOnce(t *testing.T) {
 	ownHome(t)
 	a, s := showing(t, 80, 24, state.State{})
 	defer s.Fini()
-	a.openProfile("r:1", "ada")
-	defer a.persist.profile.Close()
+	a.probe().OpenProfile("r:1", "ada")
+	defer a.probe().Profile.Close()
 	full := filepath.Join(os.Getenv("XDG_STATE_HOME"), "positivity-exchange", "ada_r_1", "client.json.tmp")
 	saves := func(draft string) (notice string) {
 		a.st = a.st.Open("go").Edit(func(in lineedit.Input) lineedit.Input { return in.Set(draft) })
-		a.st.Notice, a.persist.savedAt = "", time.Time{}
-		a.save(false) //nolint:errcheck // its notice is what counts
+		a.st.Notice, *a.probe().SavedAt = "", time.Time{}
+		a.probe().Save(false) //nolint:errcheck // its notice is what counts
 		return a.st.Notice
 	}
 	for range 2 {
@@ -99,7 +100,7 @@ func TestAProfileInUseKeepsNothing(t *testing.T) {
 	defer first.Close()
 	a, s := showing(t, 80, 24, state.State{})
 	defer s.Fini()
-	a.openProfile("r:1", "ada")
+	a.probe().OpenProfile("r:1", "ada")
 	a.st = a.st.Open("go").Edit(func(in lineedit.Input) lineedit.Input { return in.Set("half a thought") })
 	_, cancel := context.WithCancel(t.Context())
 	if err := a.close(cancel); err == nil || !strings.Contains(err.Error(), "another client is already open under this name") {
@@ -122,9 +123,9 @@ func TestWhatAnotherProfileHasLostIsSaid(t *testing.T) {
 			}
 			a, s := showing(t, 80, 24, state.State{})
 			defer s.Fini()
-			a.openProfile("r:1", "ada")
+			a.probe().OpenProfile("r:1", "ada")
 			a.st = a.st.Open("go").Queue(client.Pending{Room: "go", ID: "1", Content: "hello"})
-			a.openProfile(next, "ada")
+			a.probe().OpenProfile(next, "ada")
 			lost := "1 message that was not sent could not be kept: " + profile.ErrInUse.Error()
 			if a.st.Notice != lost+also {
 				t.Errorf("the notice is %q", a.st.Notice)
@@ -155,8 +156,8 @@ func TestTheOtherClientKeepsItsOwn(t *testing.T) {
 		}
 		a, s := showing(t, 80, 24, state.State{Page: state.PageChat})
 		defer s.Fini()
-		a.openProfile("r:1", "ada")
-		a.openFirst()
+		a.probe().OpenProfile("r:1", "ada")
+		a.probe().OpenFirst()
 		a.edit(func(in lineedit.Input) lineedit.Input { return in.Insert(typed) })
 		_, cancel := context.WithCancel(t.Context())
 		err = a.close(cancel)

@@ -18,21 +18,21 @@ func TestAFullDiskNamesWhatItCosts(t *testing.T) {
 		ownHome(t)
 		a, s := showing(t, 80, 24, state.State{})
 		defer s.Fini()
-		a.openProfile("r:1", "ada")
+		a.probe().OpenProfile("r:1", "ada")
 		a.st = a.st.Open("go").Edit(func(in lineedit.Input) lineedit.Input { return in.Set("half a thought") })
-		if err := a.save(true); err != nil {
+		if err := a.probe().Save(true); err != nil {
 			t.Fatal(err)
 		}
 		if err := os.Mkdir(filepath.Join(os.Getenv("XDG_STATE_HOME"), "positivity-exchange", "ada_r_1", "client.json.tmp"), 0o700); err != nil { // no file can be written there
 			t.Fatal(err)
 		}
 		a.st = a.st.Open("tea").Open("go").Edit(func(in lineedit.Input) lineedit.Input { return in.Insert(typed) })
-		a.persist.savedAt = time.Time{}
-		a.save(false) //nolint:errcheck // its notice is what counts
+		*a.probe().SavedAt = time.Time{}
+		a.probe().Save(false) //nolint:errcheck // its notice is what counts
 		if typed != "" && !strings.HasPrefix(a.st.Notice, "what you write is not saved: ") {
 			t.Errorf("while one writes, the notice is %q", a.st.Notice)
 		}
-		err := a.leaveProfile()
+		err := a.probe().LeaveProfile()
 		if lost == "" && err != nil || lost != "" && (err == nil || !strings.HasPrefix(err.Error(), lost)) {
 			t.Errorf("%q typed: %v", typed, err)
 		}

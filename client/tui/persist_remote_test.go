@@ -3,70 +3,13 @@ package tui
 import (
 	"context"
 	"errors"
-	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/internal/chattest"
-	"positivity-exchange/client/state"
 	"positivity-exchange/client/tui/term"
-	"positivity-exchange/comms"
 )
-
-// TestWhatTheUserDidLastIsKept, of several clients: one that only listens, perhaps over a dead connection, stores nothing over
-// it, also at its end.
-func TestWhatTheUserDidLastIsKept(t *testing.T) {
-	draft := func(text string, read uint64) state.Saved {
-		return state.Saved{Active: "go", Rooms: map[string]state.SavedRoom{"go": {Draft: text, Read: read}}}
-	}
-	laptop, phone := &remoteState{found: draft("at home", 1)}, &remoteState{found: draft("at home", 1)}
-	here := map[*remoteState]state.Saved{}
-	for _, v := range []*remoteState{laptop, phone} {
-		here[v], _ = v.Load()
-	}
-	kept := "at home"
-	for i, step := range []struct {
-		at    *remoteState
-		save  state.Saved
-		ends  bool
-		want  string
-		isDue bool
-	}{
-		{phone, draft("on the way", 1), false, "on the way", true},
-		{laptop, draft("at home", 2), false, "on the way", false}, // it has only read on
-		{laptop, draft("at home", 3), true, "on the way", false},
-		{phone, draft("on the way", 2), true, "on the way", false},
-		{laptop, draft("at home again", 2), false, "at home again", true},
-		{phone, draft("on the way", 3), true, "at home again", false},
-	} {
-		here[step.at] = step.save
-		if err := step.at.Save(step.save); err != nil {
-			t.Fatal(err)
-		}
-		isDue := step.at.isDue(time.Now().Add(remoteSaveIdle))
-		if (isDue || step.ends) && step.at.text != step.at.stored {
-			step.at.store(nil)
-			kept = step.at.text
-			for v, s := range here {
-				v.handleFact(comms.Fact{Key: comms.FactVisit, Value: comms.Visit{Seq: 1, Text: kept}.String()}, s)
-			}
-		}
-		if isDue != step.isDue || !strings.Contains(kept, step.want) {
-			t.Errorf("step %d: due %v, kept is %s; want %q", i+1, isDue, kept, step.want)
-		}
-	}
-}
-
-// TestWhatIsTooLongIsNamed, while there is space for the rest.
-func TestWhatIsTooLongIsNamed(t *testing.T) {
-	v := &remoteState{}
-	err := v.Save(state.Saved{Active: "go", Rooms: map[string]state.SavedRoom{"go": {Draft: "short"}, "tea": {Draft: strings.Repeat("x", comms.MaxContent)}}})
-	if err == nil || !strings.Contains(err.Error(), "no space for 1 draft") || !strings.Contains(v.text, "short") {
-		t.Errorf("got %v, and %s", err, v.text)
-	}
-}
 
 // TestWhoClaimsANameStaysInTheRoom, also over ssh, where nothing was kept of the guest.
 func TestWhoClaimsANameStaysInTheRoom(t *testing.T) {

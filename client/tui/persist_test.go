@@ -32,20 +32,20 @@ func TestOnlyRoomsThatOneIsInAreKept(t *testing.T) {
 		t.Fatal(err)
 	}
 	a.st = state.State{Now: noon}
-	a.persist.name, a.opts.Routers = "", []string{f.Addr()}
-	a.start(f.Addr(), "ada")
+	*a.probe().ProfileName, a.opts.Routers = "", []string{f.Addr()}
+	a.probe().Resume(f.Addr(), "ada")
 	kept := func(want ...string) {
 		t.Helper()
-		if err := a.save(true); err != nil {
+		if err := a.probe().Save(true); err != nil {
 			t.Fatal(err)
 		}
-		rooms := a.persist.profile.Rooms()
+		rooms := a.probe().Profile.Rooms()
 		if !slices.Equal(rooms, want) {
 			t.Errorf("kept are %v, want %v", rooms, want)
 		}
 	}
 	kept("go")
-	until("in the room", func() bool { return a.session != nil && a.st.Current().Joined })
+	until("in the room", func() bool { return a.chat.Session() != nil && a.st.Current().Joined })
 	a.typed("hello\n")
 	until("stored", func() bool { return len(a.st.Current().Waiting) == 0 })
 	kept("go")
@@ -60,7 +60,7 @@ func TestOnlyRoomsThatOneIsInAreKept(t *testing.T) {
 // would show it again.
 func TestChangedTextLeavesTheDiskSoon(t *testing.T) {
 	a, _ := visiting(t, "go", "nowhere:1")
-	a.openProfile("nowhere:1", "ada")
+	a.probe().OpenProfile("nowhere:1", "ada")
 	a.st = a.st.Take("busy").Open("go").Take("go")
 	edit, deletion := said("go", "bob", "edited #1", 2), said("go", "bob", "deleted #1", 3)
 	edit.Fields, deletion.Fields = comms.ChangeOf(1, "a secret").Fields(), comms.DeletionOf(1).Fields()
@@ -70,11 +70,12 @@ func TestChangedTextLeavesTheDiskSoon(t *testing.T) {
 	}{{said("go", "bob", "a password", 1), "a password"}, {edit, "a secret"}, {deletion, comms.DeletedWords}} {
 		a.apply(said("busy", "eve", "and on", a.st.Room("busy").Last+1))
 		a.apply(step.event)
-		a.persist.savedAt, a.persist.cached["busy"] = time.Now().Add(-saveEvery), cachedRoom{at: time.Now().Add(-time.Hour)}
-		if err := a.save(false); err != nil {
+		*a.probe().SavedAt = time.Now().Add(-saveEvery)
+		a.probe().SetCachedAt("busy", time.Now().Add(-time.Hour))
+		if err := a.probe().Save(false); err != nil {
 			t.Fatal(err)
 		}
-		if records, _, err := a.persist.profile.LoadRoom("go"); err != nil || len(records) == 0 || records[0].Content != step.want {
+		if records, _, err := a.probe().Profile.LoadRoom("go"); err != nil || len(records) == 0 || records[0].Content != step.want {
 			t.Errorf("the disk has %+v, %v; want %q", records, err, step.want)
 		}
 	}

@@ -21,13 +21,13 @@ func TestALatePageBringsNothingBack(t *testing.T) {
 	f := chattest.Serve(t, "go", board)
 	f.Past = 10
 	a, until := visiting(t, "go", f.Addr())
-	a.logIn(f.Addr(), "ada", true)
+	a.probe().LogIn(f.Addr(), "ada", true)
 	until("in the first room", func() bool { return a.st.Room("go").Joined })
-	a.Open(board)
+	a.chat.Open(board)
 	until("in the private room", func() bool { r := a.st.Room(board); return r != nil && r.Joined && len(r.Lines) > 0 })
 	answered := false
-	a.loadPage(comms.History{Room: board, From: 1, Limit: 10}, chat.BackgroundTimeout, func(error) { answered = true })
-	a.evict(board)
+	a.probe().LoadPage(comms.History{Room: board, From: 1, Limit: 10}, chat.BackgroundTimeout, func(error) { answered = true })
+	a.probe().Evict(board)
 	until("the page has come", func() bool { return answered })
 	if a.st.Room(board) != nil || a.st.Active != "go" || !strings.Contains(a.st.Notice, "private rooms are for people whose names are their own") {
 		t.Errorf("in #%s, with %+v; the notice is %q", a.st.Active, a.st.Room(board), a.st.Notice)
@@ -41,11 +41,11 @@ func TestPrivateRoomsHaveTheirShortNames(t *testing.T) {
 	defer s.Fini()
 	for _, room := range []string{board, "ada+bob"} {
 		a.st = a.st.Open(room)
-		a.GoTo("1")
-		a.openSearch(inRoom)
+		a.goTo("1")
+		a.chat.Search().Open(chat.InRoom)
 		a.draw()
 		shown := dump(s) + a.st.Notice
-		a.endSearch()
+		a.chat.Search().End()
 		if label := a.st.Label(room); strings.Contains(shown, room) || !strings.Contains(shown, "search "+label) || !strings.Contains(shown, "in "+label+" yet") {
 			t.Errorf("%s is not called %s:\n%s", room, label, shown)
 		}
@@ -70,7 +70,7 @@ func TestAMistypedNameCanBeCorrected(t *testing.T) {
 	if a.st.Active != "ada+bbo" || len(a.st.Current().Waiting) != 1 {
 		t.Fatalf("in #%s, waiting is %+v", a.st.Active, a.st.Current().Waiting)
 	}
-	a.handleJoinError("ada+bbo", &client.RefusedError{Code: comms.CodeNotAllowed, Message: "nobody has claimed the name bbo"})
+	a.probe().HandleJoinError("ada+bbo", &client.RefusedError{Code: comms.CodeNotAllowed, Message: "nobody has claimed the name bbo"})
 	if got := a.st.Current().Draft.String(); a.st.Active != "go" || got != "/msg bbo are you there?" || a.st.Room("ada+bbo") != nil || a.st.Notice != "nobody has claimed the name bbo" {
 		t.Errorf("in #%s, the line is %q, the notice %q", a.st.Active, got, a.st.Notice)
 	}
@@ -82,7 +82,7 @@ func TestNothingOfARefusedConversationIsLost(t *testing.T) {
 	a.typed("a draft")
 	a.applyChoice(state.Choice{Name: "/msg"})
 	a.typed("bbo are you there?\nit is ur")
-	a.handleJoinError("ada+bbo", &client.RefusedError{Code: comms.CodeNotAllowed, Message: "nobody has claimed the name bbo"})
+	a.probe().HandleJoinError("ada+bbo", &client.RefusedError{Code: comms.CodeNotAllowed, Message: "nobody has claimed the name bbo"})
 	if a.st.Notice != "nobody has claimed the name bbo; Up brings back what you wrote" {
 		t.Errorf("the notice is %q", a.st.Notice)
 	}
@@ -104,7 +104,7 @@ func TestAGuestLosesNothingOfPrivateRooms(t *testing.T) {
 	a, until := visiting(t, "go", f.Addr())
 	a.st = a.st.Update(board, func(r *state.Room) { r.Visited, r.Place, r.Draft = true, 2, lineedit.NewInput("half a thought") })
 	a.st = a.st.Queue(client.Pending{Room: board, ID: "x.1", Content: "to be sent"})
-	a.logIn(f.Addr(), "ada", true)
+	a.probe().LogIn(f.Addr(), "ada", true)
 	until("refused", func() bool { return strings.Contains(a.st.Notice, "private rooms are for people") })
 	r := a.st.Room(board)
 	if r == nil || r.Draft.String() != "half a thought" || len(r.Unposted()) != 1 || r.Place == 0 {
@@ -117,8 +117,8 @@ func TestAGuestHearsHowToTalkInPrivate(t *testing.T) {
 	f := chattest.Serve(t, "general")
 	f.Name = "A"
 	a, until := visiting(t, "general", f.Addr())
-	a.logIn(f.Addr(), "", true)
-	until("in the room", func() bool { return a.session != nil && a.st.Room("general").Joined })
+	a.probe().LogIn(f.Addr(), "", true)
+	until("in the room", func() bool { return a.chat.Session() != nil && a.st.Room("general").Joined })
 	if a.typed("/private board\n"); !strings.Contains(a.st.Notice, "/connect asks for one") {
 		t.Errorf("the notice is %q", a.st.Notice)
 	}

@@ -25,7 +25,7 @@ func (a *app) confirmingQuit() bool { return a.st.Notice != "" && a.st.Notice ==
 // interrupt clears the input line; undo restores it. It requests to quit instead if the line is empty, or if keys are
 // being dropped, since the line is then not the one that the user was editing.
 func (a *app) interrupt() {
-	if a.dropKeys || a.st.Current().Draft.Empty() {
+	if a.chat.InputIsStale() || a.st.Current().Draft.Empty() {
 		a.quitting.wanted, a.quitting.interrupted = true, true
 		return
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"positivity-exchange/client/chat"
 	"positivity-exchange/client/state"
 )
 
@@ -15,22 +16,14 @@ func (a *app) reactKey(character rune) bool {
 	l, actionable := a.actionableSelection()
 	switch {
 	case actionable && character == '+':
-		a.putCommand("%s", reactCommand(l.Seq))
-	case a.draftReactsToSelected() && character > '0' && int(character-'0') <= len([]rune(state.QuickEmoji)):
+		a.putCommand("%s", chat.ReactCommand(l.Seq))
+	case a.chat.Selection().DraftReacts() && character > '0' && int(character-'0') <= len([]rune(state.QuickEmoji)):
 		a.insert(string(character))
 		a.send()
 	default:
 		return false
 	}
 	return true
-}
-
-// reactCommand returns the start of the command that reacts to a message.
-func reactCommand(seq uint64) string { return fmt.Sprintf("/react #%d ", seq) }
-
-// draftReactsToSelected reports whether the input line holds exactly the reactCommand of the selected message.
-func (a *app) draftReactsToSelected() bool {
-	return a.st.Chosen != 0 && a.st.Current().Draft.String() == reactCommand(a.st.Chosen)
 }
 
 // quickHint lists the emoji that the digits select.

@@ -19,7 +19,7 @@ func inOwnRoom(t *testing.T) (f *chattest.Server, a *app, until func(what string
 	f.GiveNames("A", map[string]string{})
 	a, until = visiting(t, "go", f.Addr())
 	a.opts.Dial = f.Dial
-	a.logIn(f.Addr(), "ada", true)
+	a.probe().LogIn(f.Addr(), "ada", true)
 	until("in the room", func() bool { return a.st.Current().Joined && a.st.Personal.Known })
 	return f, a, until
 }
@@ -31,13 +31,13 @@ func TestWhatWasReadLastIsKept(t *testing.T) {
 		for _, line := range []string{"one\n", "two\n"} {
 			a.typed(line)
 			until("stored", func() bool { return len(a.st.Current().Waiting) == 0 })
-			a.shareRead()
+			a.probe().ShareRead()
 		}
 		_, cancel := context.WithCancel(t.Context())
 		if err := a.close(cancel); err != nil {
 			t.Fatal(err)
 		}
-		a.session, a.st = nil, a.st.LoggedOut()
+		*a.probe().Session, a.st = nil, a.st.LoggedOut()
 		f.Mu.Lock()
 		defer f.Mu.Unlock()
 		if last := f.Facts[len(f.Facts)-1]; last.Live || last.Key != comms.FactRead || last.Value != "go:2" {
@@ -58,13 +58,12 @@ func TestWhatTheStoreHasLostIsReadNoMore(t *testing.T) {
 			},
 			func() { a.apply(client.Cut{Room: "go", At: 1}) },
 		} {
-			a.reads = readMarks{}
-			a.reads.record(comms.Marks{"go": {Read: 100}}, noon)
+			a.probe().ResetMarks(comms.Marks{"go": {Read: 100}}, noon)
 			lose()
 			a.typed("one\n")
 			until("stored", func() bool { return len(a.st.Current().Waiting) == 0 })
-			if a.shareRead(); a.reads.shared["go"].Read != uint64(seq+1) {
-				t.Errorf("the others hear of %v", a.reads.shared)
+			if a.probe().ShareRead(); a.probe().SharedMarks["go"].Read != uint64(seq+1) {
+				t.Errorf("the others hear of %v", a.probe().SharedMarks)
 			}
 		}
 	})
@@ -78,11 +77,11 @@ func TestWhatAnotherClientHasReadIsKept(t *testing.T) {
 		a.opts.Now = func() time.Time { return now }
 		a.apply(client.FactTold{Room: comms.PersonalRoom("ada"), Fact: comms.Fact{Key: comms.FactRead, Value: "tea:7"}})
 		for ; now.Before(noon.Add(storeReadMaxDelay)); now = now.Add(time.Minute) {
-			if a.shareRead(); f.KeptMarks() != nil {
+			if a.probe().ShareRead(); f.KeptMarks() != nil {
 				t.Fatalf("kept after %s: the other client may do that itself", now.Sub(noon))
 			}
 		}
-		a.shareRead()
+		a.probe().ShareRead()
 		until("kept", func() bool { return f.KeptMarks()["tea"].Read == 7 })
 	})
 }
@@ -96,7 +95,7 @@ func TestAConversationOfAnotherClientHasNews(t *testing.T) {
 		f.Past, f.Known = 15, []comms.Fact{{Key: comms.FactRead, Value: talk + ":12"}, {Key: comms.FactRoom + talk, Value: "yes"}}
 		a, until := visiting(t, "go", f.Addr())
 		a.opts.Dial = f.Dial
-		a.logIn(f.Addr(), "ada", true)
+		a.probe().LogIn(f.Addr(), "ada", true)
 		until("in the conversation", func() bool { r := a.st.Room(talk); return r != nil && r.Joined })
 		if n := a.st.Room(talk).Unread(); n != 3 {
 			t.Errorf("%d messages are unread, want 3", n)
@@ -113,8 +112,8 @@ func TestReadingWithoutAPauseIsKept(t *testing.T) {
 		for seq := uint64(1); seq <= 180; seq++ { // half an hour
 			now = now.Add(10 * time.Second)
 			a.apply(said("go", "bob", "and on", seq))
-			a.shareRead() // tells it
-			a.shareRead()
+			a.probe().ShareRead() // tells it
+			a.probe().ShareRead()
 			const tenMinutes = 60 // messages
 			until("kept", func() bool { return seq < tenMinutes+2 || f.KeptMarks()["go"].Read >= seq-tenMinutes-1 })
 		}
@@ -128,15 +127,15 @@ func TestWhoComesLaterHearsWhatIsNotStored(t *testing.T) {
 		now, personal := noon, comms.PersonalRoom("ada")
 		a.opts.Now = func() time.Time { return now }
 		a.apply(said("go", "bob", "hello", 1))
-		a.shareRead()
+		a.probe().ShareRead()
 		until("told", func() bool { return f.Told() == 1 })
 		now = now.Add(sendReadEvery)
 		a.apply(client.FactTold{Room: personal, Fact: comms.Fact{Key: comms.FactRead}, Clients: 2})
-		a.shareRead()
+		a.probe().ShareRead()
 		until("told again", func() bool { return f.Told() == 2 })
 		now = now.Add(sendReadEvery)
 		a.apply(said(personal, "ada", "", 1))
-		a.shareRead()
+		a.probe().ShareRead()
 		if synctest.Wait(); f.Told() != 2 {
 			t.Errorf("told %d times", f.Told())
 		}
@@ -150,7 +149,7 @@ func TestAPhoneIsToldThatSomebodyLooks(t *testing.T) {
 		f, a, _ := inOwnRoom(t)
 		now := noon
 		a.opts.Now = func() time.Time { return now }
-		a.recordActivity()
+		a.chat.RecordActivity()
 		a.apply(client.FactTold{Room: comms.PersonalRoom("ada"), Fact: comms.Fact{Key: comms.FactRead}, Clients: 2, Phone: true})
 		hears := func(room, text string, seq uint64) func() { return func() { a.apply(said(room, "bob", text, seq)) } }
 		looksAway := func() { a.input(tcell.NewEventFocus(false)) }
@@ -169,11 +168,11 @@ func TestAPhoneIsToldThatSomebodyLooks(t *testing.T) {
 			{time.Minute, func() { a.input(tcell.NewEventFocus(true)) }, 4},
 			{2 * awayAfter, hears("go", "ada: it is late", 2), 4},
 			{time.Second, hears("tea", "ada: too late", 5), 4},
-			{time.Second, a.recordActivity, 5},
+			{time.Second, a.chat.RecordActivity, 5},
 		} {
 			now = now.Add(step.after)
 			step.do()
-			a.shareRead()
+			a.probe().ShareRead()
 			if synctest.Wait(); f.Told() != step.told {
 				t.Errorf("step %d: told %d times, want %d", i+1, f.Told(), step.told)
 			}
@@ -185,14 +184,14 @@ func TestAPhoneIsToldThatSomebodyLooks(t *testing.T) {
 func TestWhatNobodyHasHeardIsToldAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, a, until := inOwnRoom(t)
-		a.events = nil
-		if err := a.session.Close(); err != nil {
+		*a.probe().SessionEvents = nil
+		if err := a.chat.Session().Close(); err != nil {
 			t.Fatal(err)
 		}
 		a.apply(said("go", "bob", "hello", 1))
-		if a.shareRead(); a.reads.shared["go"].Read != 1 {
-			t.Fatalf("told is %v", a.reads.shared)
+		if a.probe().ShareRead(); a.probe().SharedMarks["go"].Read != 1 {
+			t.Fatalf("told is %v", a.probe().SharedMarks)
 		}
-		until("to be told", func() bool { return a.reads.shared["go"].Read == 0 })
+		until("to be told", func() bool { return a.probe().SharedMarks["go"].Read == 0 })
 	})
 }

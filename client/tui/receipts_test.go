@@ -25,12 +25,12 @@ func newRemoteReader(t *testing.T, phone bool) *remoteReader {
 	r := &remoteReader{a, f, make(chan error)}
 	t.Cleanup(func() { close(r.answers) })
 	a.opts.Now = time.Now
-	a.zones.remote = time.UTC
-	a.opts.Terminal = &term.Terminal{Ping: func() error { return <-r.answers }}
-	a.initReceipt(a.st, "go")
-	a.recordActivity()
+	a.opts.Remote, a.opts.TZ = true, "UTC"
+	a.opts.Terminal, a.opts.Ping = &term.Terminal{}, func() error { return <-r.answers }
+	a.probe().InitReceipt(a.st, "go")
+	a.chat.RecordActivity()
 	a.apply(client.FactTold{Room: comms.PersonalRoom("ada"), Fact: comms.Fact{Key: comms.FactRead}, Clients: 2, Phone: phone})
-	r.recordFrame()
+	r.chat.FrameSent()
 	return r
 }
 
@@ -40,7 +40,7 @@ func (r *remoteReader) show(room, text string, seq uint64) {
 	if room == r.st.Active {
 		r.st = r.st.Shown([]uint64{seq})
 	}
-	r.recordFrame()
+	r.chat.FrameSent()
 	r.tick()
 }
 
@@ -56,8 +56,8 @@ func (r *remoteReader) tick() {
 			idle = true
 		}
 	}
-	r.shareRead()
-	r.requestReceipt()
+	r.probe().ShareRead()
+	r.probe().RequestReceipt()
 	synctest.Wait()
 }
 
@@ -72,7 +72,7 @@ func (r *remoteReader) respond() {
 
 func (r *remoteReader) wantRead(t *testing.T, want string, told int) {
 	t.Helper()
-	if got := r.received().Marks().String(); got != want || r.server.Told() != told {
+	if got := r.probe().Received().Marks().String(); got != want || r.server.Told() != told {
 		t.Errorf("read is %q, sent %d times; want %q, sent %d times", got, r.server.Told(), want, told)
 	}
 }
@@ -86,12 +86,12 @@ func TestRemoteMessagesAreReadOnlyAfterAResponse(t *testing.T) {
 			r.wantRead(t, "", 0)
 			r.respond() // to the ping that preceded the second message
 			r.wantRead(t, "go:1", 1)
-			if got := r.saved().Rooms["go"].Read; got != 1 {
+			if got := r.probe().Saved().Rooms["go"].Read; got != 1 {
 				t.Errorf("the saved position is %d, want 1", got)
 			}
 			r.respond()
 			r.wantRead(t, "go:2", 2)
-			if r.reads.receipts.pinging {
+			if r.probe().Pinging {
 				t.Error("an idle client pings the terminal")
 			}
 		})
@@ -127,7 +127,7 @@ func TestRemoteMentionKeepsItsBadgeUntilAKey(t *testing.T) {
 		r.show("go", "ada: call me", 1)
 		r.respond()
 		r.wantRead(t, "go:1!1", 1)
-		r.recordActivity()
+		r.chat.RecordActivity()
 		r.tick()
 		r.wantRead(t, "go:1", 2)
 	})
@@ -146,14 +146,14 @@ func TestRemoteClientStoresOnlyConfirmedPositionsAtExit(t *testing.T) {
 			r := newRemoteReader(t, false)
 			r.show("go", "one", 1)
 			r.respond()
-			r.opts.Terminal.Ping = c.ping
+			r.opts.Ping = c.ping
 			r.apply(said("go", "bob", "two", 2))
-			r.recordFrame()
+			r.chat.FrameSent()
 			_, cancel := context.WithCancel(t.Context())
 			if err := r.close(cancel); err != nil {
 				t.Fatal(err)
 			}
-			r.session, r.st = nil, r.st.LoggedOut()
+			*r.probe().Session, r.st = nil, r.st.LoggedOut()
 			if got := r.server.KeptMarks()["go"].Read; got != c.want {
 				t.Errorf("%s: stored %d, want %d", c.name, got, c.want)
 			}

@@ -16,7 +16,7 @@ func TestWhatIsAnsweredStandsAbove(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	f.Past = 900
 	a, until := visiting(t, "go", f.Addr())
-	a.logIn(f.Addr(), "ada", true)
+	a.probe().LogIn(f.Addr(), "ada", true)
 	until("the end of the room is loaded", func() bool { return a.st.Current().Joined && a.st.Current().Has(900) })
 	to := comms.Answer{User: "bob", Seq: 7}
 	old := said("go", "eve", to.Content("that was long ago"), 901)
@@ -53,7 +53,7 @@ func TestAnAnswerToMeIsAMention(t *testing.T) {
 	defer s.Fini()
 	m := said("go", "bob", comms.Answer{User: "ada", Seq: 9}.Content("yes"), 10)
 	m.Fields = comms.Answer{Seq: 9}.Fields()
-	if ring, _ := a.alerts(a.st, m); !ring {
+	if ring, _ := a.probe().Alerts(a.st, m); !ring {
 		t.Error("no bell rings")
 	}
 	before := a.st.Room("go").Mentions()

@@ -25,11 +25,11 @@ func TestRoomsThatOthersMakeAreSeen(t *testing.T) {
 	a, until := visiting(t, "go", f.Addr())
 	now := noon
 	a.opts.Now = func() time.Time { return now }
-	a.logIn(f.Addr(), "ada", true)
+	a.probe().LogIn(f.Addr(), "ada", true)
 	until("the rooms of the login", func() bool { return a.st.Room("old") != nil })
 	list("go", "old", "made-by-bob")
 	now = now.Add(time.Second)
-	if a.openPalette(); a.roomsListed == now {
+	if a.openPalette(); *a.probe().RoomsListedAt == now {
 		t.Error("what was listed just now is listed again")
 	}
 	now = now.Add(relistInterval)

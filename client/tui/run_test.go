@@ -120,25 +120,25 @@ func TestWhatCouldNotBeSavedIsSavedLater(t *testing.T) {
 	dir := ownHome(t)
 	a, s := showing(t, 80, 24, state.State{})
 	defer s.Fini()
-	a.openProfile("r:1", "ada")
+	a.probe().OpenProfile("r:1", "ada")
 	a.st = a.st.Open("go").Edit(func(in lineedit.Input) lineedit.Input { return in.Set("a draft") })
 	home := filepath.Join(dir, "XDG_STATE_HOME")
 	if err := os.Rename(home, home+"-away"); err != nil { // as if the disk were full
 		t.Fatal(err)
 	}
-	if err := a.save(true); err == nil || a.st.Notice == "" {
+	if err := a.probe().Save(true); err == nil || a.st.Notice == "" {
 		t.Errorf("saved nowhere: %v, %q", err, a.st.Notice)
 	}
 	if err := os.Rename(home+"-away", home); err != nil {
 		t.Fatal(err)
 	}
-	if err := a.save(true); err != nil {
+	if err := a.probe().Save(true); err != nil {
 		t.Error(err)
 	}
-	if saved, err := a.persist.profile.Load(); err != nil || saved.Rooms["go"].Draft != "a draft" {
+	if saved, err := a.probe().Profile.Load(); err != nil || saved.Rooms["go"].Draft != "a draft" {
 		t.Errorf("%+v, %v", saved, err)
 	}
-	if err := a.persist.profile.Close(); err != nil {
+	if err := a.probe().Profile.Close(); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -149,17 +149,17 @@ func TestAnotherNameOpensAnotherProfile(t *testing.T) {
 	ownHome(t)
 	a, s := showing(t, 80, 24, state.State{})
 	defer s.Fini()
-	if a.openProfile("r:1", "ada") {
+	if a.probe().OpenProfile("r:1", "ada") {
 		t.Error("there was a visit before the first")
 	}
 	a.st = a.st.Open("go").Edit(func(in lineedit.Input) lineedit.Input { return in.Set("ada's secret") })
-	if a.openProfile("r:1", "bob") || len(a.st.Rooms) != 0 || a.st.User != "bob" {
+	if a.probe().OpenProfile("r:1", "bob") || len(a.st.Rooms) != 0 || a.st.User != "bob" {
 		t.Errorf("bob has %d rooms, as %s", len(a.st.Rooms), a.st.User)
 	}
-	if !a.openProfile("r:1", "ada") || a.st.Room("go").Draft.String() != "ada's secret" {
+	if !a.probe().OpenProfile("r:1", "ada") || a.st.Room("go").Draft.String() != "ada's secret" {
 		t.Error("ada's draft is gone")
 	}
-	if err := a.persist.profile.Close(); err != nil {
+	if err := a.probe().Profile.Close(); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -169,25 +169,25 @@ func TestNextVisitShowsTheTopic(t *testing.T) {
 	ownHome(t)
 	a, s := showing(t, 80, 24, state.State{Page: state.PageChat})
 	defer s.Fini()
-	a.openProfile("r:1", "ada")
+	a.probe().OpenProfile("r:1", "ada")
 	a.st = a.st.Open("go").Take("go")
 	topic := said("go", "bob", "Tea at four", 2)
 	topic.Kind = comms.KindTopic
 	for _, m := range []client.Message{said("go", "bob", "before", 1), topic, said("go", "bob", "after", 3)} {
 		a.apply(m)
 	}
-	if err := errors.Join(a.save(true), a.persist.profile.Close()); err != nil {
+	if err := errors.Join(a.probe().Save(true), a.probe().Profile.Close()); err != nil {
 		t.Fatal(err)
 	}
 	a, s = showing(t, 80, 24, state.State{Page: state.PageChat, Login: state.Login{Offline: "no server at r:1"}})
 	defer s.Fini()
-	a.openProfile("r:1", "ada")
-	a.Open("go")
+	a.probe().OpenProfile("r:1", "ada")
+	a.chat.Open("go")
 	a.draw()
 	if got := dump(s); !strings.Contains(got, "bob set the topic: Tea at four") || strings.Contains(got, "not loaded") {
 		t.Errorf("from the disk:\n%s", got)
 	}
-	if err := a.persist.profile.Close(); err != nil {
+	if err := a.probe().Profile.Close(); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -208,8 +208,8 @@ func TestARoomToOpenFirst(t *testing.T) {
 			if a.opts.Room, a.st.Active = c.ask, c.last; c.last == "" {
 				a.st = a.st.Apply(client.Left{Room: "tea"})
 			}
-			a.openFirst()
-			a.logIn(f.Addr(), "ada", true)
+			a.probe().OpenFirst()
+			a.probe().LogIn(f.Addr(), "ada", true)
 			until("in a room", func() bool { r := a.st.Current(); return r != nil && r.Joined && a.st.Notice != "" })
 			if a.st.Active != c.want || a.st.Notice != c.notice || a.st.Room("books").Joined {
 				t.Errorf("in #%s, with %q", a.st.Active, a.st.Notice)

@@ -3,7 +3,6 @@ package tui
 import (
 	"positivity-exchange/client/chat"
 	"positivity-exchange/client/state"
-	"positivity-exchange/comms"
 )
 
 // This file implements scrolling. The state counts lines; the code here converts them to screen rows.
@@ -33,42 +32,18 @@ func (a *app) scrollRows(by int) {
 	a.st = a.st.Update(r.Name, func(r *state.Room) { r.Scroll, r.Under = newest-at, max(0, under) })
 	r = a.fillScreen(a.st.Current())
 	if by != 0 {
-		a.loadAround(r, by > 0)
+		a.chat.LoadAround(by > 0)
 	}
 	if r.AtEnd() {
-		a.viewChanged()
+		a.chat.ViewChanged()
 	}
-}
-
-// loadAround prefetches the next missing records above or below the screen if they will soon be visible.
-func (a *app) loadAround(r *state.Room, above bool) {
-	newest := len(r.Lines) - 1
-	at := newest - r.Scroll
-	first, last := r.Stretch(at)
-	soon := 2*a.drawn.lines + historyPage/4 // in lines
-	q := comms.History{Room: r.Name, Limit: historyPage}
-	switch {
-	case above && (at-first >= soon || first == 0 && r.HasOldest()), !above && (last-at >= soon || last >= newest):
-		return
-	case !above:
-		q.From, _, _ = r.Gap(last + 1)
-	case first > 0:
-		_, to, _ := r.Gap(first)
-		q.Before = to + 1
-	default:
-		q.Before = r.Oldest()
-		if !a.canQuery(r.Name) && len(r.Lines)-r.Scroll <= a.drawn.lines { // the oldest line is on the screen
-			a.Say("no connection: what was said before #%d cannot be loaded now", q.Before)
-		}
-	}
-	a.loadScrolled(q)
 }
 
 // scrollRange returns the first and last line reachable from the i-th: the range without gaps, or all lines if the
 // missing records cannot be loaded.
 func (a *app) scrollRange(r *state.Room, i int) (first, last int) {
 	late := r.Loading && a.st.Now.Sub(r.LoadingSince) >= chat.RequestTimeout
-	if late || r.LoadFailed || !r.Joined || !a.canQuery(r.Name) {
+	if late || r.LoadFailed || !r.Joined || !a.chat.CanQuery(r.Name) {
 		return 0, len(r.Lines) - 1
 	}
 	return r.Stretch(i)
@@ -95,7 +70,7 @@ func (a *app) fillScreen(r *state.Room) *state.Room {
 	}
 	a.st = a.st.Update(r.Name, func(r *state.Room) { r.Scroll, r.Under = newest-lowest, under })
 	if a.st.Current().AtEnd() {
-		a.viewChanged()
+		a.chat.ViewChanged()
 	}
 	return a.st.Current()
 }
@@ -119,12 +94,3 @@ func (a *app) rowsOf(r *state.Room, i int) (rows int) {
 	}
 	return rows
 }
-
-// showNewest shows the end of the active room.
-func (a *app) showNewest() {
-	a.st = a.st.Update(a.st.Active, (*state.Room).ToEnd)
-	a.viewChanged()
-}
-
-// viewChanged marks the active room as read if its end is visible and the terminal has focus.
-func (a *app) viewChanged() { a.st = a.st.Focus(!a.st.Blurred) }

@@ -177,10 +177,10 @@ func TestNothingIsEmptyAboveTheFirstRow(t *testing.T) {
 		"by the page":    {room(1, 30), pgUp, "Monday"},
 		"by rows":        {room(1, 30), func(a *app, _ tcell.SimulationScreen) { a.scrollRows(27) }, "Monday"},
 		"not from #1 on": {room(101, 30), pgUp, "message 101"},
-		"to a number":    {room(1, 30), func(a *app, _ tcell.SimulationScreen) { a.GoTo("2") }, "message 2"},
+		"to a number":    {room(1, 30), func(a *app, _ tcell.SimulationScreen) { a.goTo("2") }, "message 2"},
 		"a search": {room(1, 30), func(a *app, _ tcell.SimulationScreen) {
-			a.Search("message", false)
-			for press(a, tcell.KeyEnter); a.st.Notice == ""; a.Search("", false) {
+			a.chat.Search().Run("message", false, a.ShowMatch)
+			for press(a, tcell.KeyEnter); a.st.Notice == ""; a.chat.Search().Run("", false, a.ShowMatch) {
 				a.draw()
 			}
 		}, "message 1\n"},
@@ -226,7 +226,7 @@ func TestWhatFitsIsAtItsEnd(t *testing.T) {
 	a.draw()
 	want := dump(s)
 	press(a, tcell.KeyPgUp)
-	a.Search("message 1", false)
+	a.chat.Search().Run("message 1", false, a.ShowMatch)
 	press(a, tcell.KeyEnter)
 	a.draw()
 	a.st.Search, a.st.Chosen = "", 0
@@ -242,17 +242,17 @@ func TestEveryFindIsReached(t *testing.T) {
 	a, s := showing(t, 80, 24, room(1, 30))
 	defer s.Fini()
 	a.draw()
-	a.Search("message", false)
+	a.chat.Search().Run("message", false, a.ShowMatch)
 	press(a, tcell.KeyEnter)
 	for range 29 {
 		a.draw()
-		a.Search("", false)
+		a.chat.Search().Run("", false, a.ShowMatch)
 	}
 	if a.st.Notice != "" {
 		t.Errorf("not all were found: %s", a.st.Notice)
 	}
 	a.draw()
-	a.Search("", false)
+	a.chat.Search().Run("", false, a.ShowMatch)
 	if a.st.Notice == "" {
 		t.Error("found again, what was found")
 	}
@@ -263,8 +263,8 @@ func TestOlderOnesAreLoadedAtTheTop(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	a, until := visiting(t, "go", f.Addr())
 	a.st = room(101, 30)
-	a.logIn(f.Addr(), "ada", true)
-	until("connected", func() bool { return a.session != nil })
+	a.probe().LogIn(f.Addr(), "ada", true)
+	until("connected", func() bool { return a.chat.Session() != nil })
 	a.draw()
 	press(a, tcell.KeyPgUp)
 	if !a.st.Current().Loading {

@@ -11,6 +11,7 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/chat"
 	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
@@ -18,7 +19,7 @@ import (
 
 // foundIn returns where the matches are, as in "go#12".
 func (a *app) foundIn() (found []string) {
-	for _, m := range a.search.matches.Found {
+	for _, m := range a.results().Found {
 		found = append(found, fmt.Sprintf("%s#%d", m.Room, m.Seq))
 	}
 	slices.Sort(found)
@@ -34,7 +35,7 @@ func TestAllRoomsAreSearched(t *testing.T) {
 		a, until := visiting(t, "go", f.Addr())
 		a.opts.Dial = f.Dial
 		a.st = a.st.Take("tea").Take("art")
-		a.logIn(f.Addr(), "ada", true)
+		a.probe().LogIn(f.Addr(), "ada", true)
 		until("loaded", func() bool {
 			return a.st.Room("go").Has(1000) && a.st.Room("tea").Joined && a.st.Room("art").Joined
 		})
@@ -46,12 +47,12 @@ func TestAllRoomsAreSearched(t *testing.T) {
 		before, s := dump(a.screen.(tcell.SimulationScreen)), a.screen.(tcell.SimulationScreen)
 		a.input(tcell.NewEventKey(tcell.KeyCtrlS, 0, tcell.ModCtrl))
 		a.typed("message 123")
-		whole := func() bool { return a.search.matches.Back() == 0 && a.search.matches.stop == nil }
+		whole := func() bool { return a.results().Back == 0 && !a.results().Pending }
 		until("all is searched", whole)
 		if got := a.foundIn(); !slices.Equal(got, []string{"art#123", "go#123", "tea#123"}) {
 			t.Fatalf("found %v", got)
 		}
-		for a.search.matches.Found[a.search.selected].Room != "tea" {
+		for a.results().Found[a.results().Selected].Room != "tea" {
 			press(a, tcell.KeyDown)
 		}
 		press(a, tcell.KeyEnter)
@@ -68,7 +69,7 @@ func TestAllRoomsAreSearched(t *testing.T) {
 		press(a, tcell.KeyTab)
 		until("all is searched", whole)
 		press(a, tcell.KeyTab)
-		if until("the room is searched", whole); len(a.search.matches.Found) != 1 {
+		if until("the room is searched", whole); len(a.results().Found) != 1 {
 			t.Errorf("in the room %v", a.foundIn())
 		}
 	})
@@ -81,7 +82,7 @@ func TestTheSearchKeepsUp(t *testing.T) {
 	f.Past = 300
 	a, until := visiting(t, "go", f.Addr())
 	a.st = a.st.Take("tea").Take("art")
-	a.logIn(f.Addr(), "ada", true)
+	a.probe().LogIn(f.Addr(), "ada", true)
 	until("loaded", func() bool {
 		return a.st.Room("go").Has(300) && a.st.Room("tea").Joined && a.st.Room("art").Joined && a.st.Router.Up
 	})
@@ -91,7 +92,7 @@ func TestTheSearchKeepsUp(t *testing.T) {
 		press(a, tcell.KeyBackspace)
 	}
 	a.typed("77")
-	whole := func() bool { return a.search.matches.Back() == 0 && a.search.matches.stop == nil }
+	whole := func() bool { return a.results().Back == 0 && !a.results().Pending }
 	until("the second text is found", whole)
 	if got := a.foundIn(); !slices.Equal(got, []string{"art#77", "go#77", "tea#77"}) {
 		t.Fatalf("found %v", got)
@@ -111,15 +112,15 @@ func TestTheSearchKeepsUp(t *testing.T) {
 	press(a, tcell.KeyBackspace)
 	a.typed("12")
 	until("the other room is searched", func() bool {
-		rooms, _ := a.search.matches.Failed()
-		return len(rooms) == 1 && a.search.matches.stop == nil
+		rooms := a.results().Failed
+		return len(rooms) == 1 && !a.results().Pending
 	})
-	if text := a.unsearchedText(80); text != "not searched: #art (no connection)" {
+	if text := a.searchList().unsearchedText(80); text != "not searched: #art (no connection)" {
 		t.Errorf("it says %q", text)
 	}
 	a.apply(client.RoomLink{Room: "art", State: client.LinkUp})
 	until("all is searched", whole)
-	if text := a.unsearchedText(80); text != "" || !slices.Contains(a.foundIn(), "art#12") {
+	if text := a.searchList().unsearchedText(80); text != "" || !slices.Contains(a.foundIn(), "art#12") {
 		t.Errorf("then it says %q, and has %v", text, a.foundIn())
 	}
 }
@@ -138,7 +139,7 @@ func TestMentionsAreListed(t *testing.T) {
 	if got, want := a.foundIn(), []string{"build-frontend-west#1", "general#5", "go#1", "music#3", "music#4"}; !slices.Equal(got, want) {
 		t.Errorf("found %v, want %v", got, want)
 	}
-	if got := a.searchText(); got != "5 mentions in all of your 7 rooms" {
+	if got := a.searchList().heading(); got != "5 mentions in all of your 7 rooms" {
 		t.Errorf("it says %q", got)
 	}
 	a.typed("from:bob look")
@@ -155,18 +156,18 @@ func TestOldMentionsTakeAnotherKey(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	f.Past = 500 // on noon's day
 	a, until := visiting(t, "go", f.Addr())
-	a.logIn(f.Addr(), "ada", true)
+	a.probe().LogIn(f.Addr(), "ada", true)
 	until("loaded", func() bool { return a.st.Room("go").Has(500) })
 	a.st.Highlight, a.st.Now = []string{"message 12"}, noon.AddDate(0, 2, 0)
 	a.draw()
-	a.Mentions()
-	if m := a.search.matches; m.stop != nil || len(m.Found) != 0 || m.Back() == 0 {
-		t.Errorf("found %v, back to %d, and asks on: %v", a.foundIn(), m.Back(), m.stop != nil)
+	a.chat.Search().Open(chat.ForUser)
+	if m := a.results(); m.Pending || len(m.Found) != 0 || m.Back == 0 {
+		t.Errorf("found %v, back to %d, and asks on: %v", a.foundIn(), m.Back, m.Pending)
 	}
 	press(a, tcell.KeyDown)
-	until("all is searched", func() bool { return a.search.matches.Back() == 0 && a.search.matches.stop == nil })
-	if got := a.foundIn(); !slices.Equal(got, []string{"go#12"}) || a.searchText() != "1 mention in all of your one room" {
-		t.Errorf("then found %v: %s", got, a.searchText())
+	until("all is searched", func() bool { return a.results().Back == 0 && !a.results().Pending })
+	if got := a.foundIn(); !slices.Equal(got, []string{"go#12"}) || a.searchList().heading() != "1 mention in all of your one room" {
+		t.Errorf("then found %v: %s", got, a.searchList().heading())
 	}
 }
 
@@ -194,12 +195,11 @@ func TestAClosedSearchAsksNobody(t *testing.T) {
 		a := inTwoRooms(t)
 		a.settle()
 		a.draw()
-		a.openSearch(everywhere)
+		a.chat.Search().Open(chat.Everywhere)
 		a.typed("message 1")
 		press(a, tcell.KeyEscape)
-		m := a.search.matches
 		time.Sleep(2 * searchDebounce)
-		if a.settle(); m.stop != nil {
+		if a.settle(); a.results().Pending {
 			t.Error("a shard is asked")
 		}
 	})

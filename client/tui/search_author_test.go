@@ -14,7 +14,7 @@ func TestSearchForWhatOnePersonSaid(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	f.Past = 300
 	a, until := visiting(t, "go", f.Addr())
-	a.logIn(f.Addr(), "ada", true)
+	a.probe().LogIn(f.Addr(), "ada", true)
 	until("loaded", func() bool { return a.st.Current().Has(300) })
 	a.draw()
 	a.apply(client.Event(said("go", "mia", "message 299 was right", 301)))
@@ -27,15 +27,15 @@ func TestSearchForWhatOnePersonSaid(t *testing.T) {
 		"from:bob":              nil,
 	} {
 		a.typed("/search " + typed + "\n")
-		until(typed, func() bool { return a.search.matches.Back() == 0 })
+		until(typed, func() bool { return a.results().Back == 0 })
 		var found []uint64
-		for _, rec := range a.search.matches.Found {
+		for _, rec := range a.results().Found {
 			found = append(found, rec.Seq)
 		}
 		if !slices.Equal(found, want) {
 			t.Errorf("%s: found %v, want %v", typed, found, want)
 		}
-		a.endSearch()
+		a.chat.Search().End()
 		a.st.Overlay = state.OverlayNone
 	}
 }

@@ -79,8 +79,8 @@ func TestOnlyWhatWasSaidIsFound(t *testing.T) {
 	defer s.Fini()
 	a.draw()
 	for _, word := range []string{"edited", "deleted"} {
-		a.Search(word, false)
-		if found := a.search.matches.Found; len(found) != 1 || found[0].Seq != 6 {
+		a.chat.Search().Run(word, false, a.ShowMatch)
+		if found := a.results().Found; len(found) != 1 || found[0].Seq != 6 {
 			t.Errorf("%s: found %+v", word, found)
 		}
 	}
@@ -93,13 +93,13 @@ func TestSearchGoesOnAtTheShard(t *testing.T) {
 		f.Past = 2000
 		a, until := visiting(t, "go", f.Addr())
 		a.opts.Dial = f.Dial
-		a.logIn(f.Addr(), "ada", true)
+		a.probe().LogIn(f.Addr(), "ada", true)
 		until("loaded", func() bool { return a.st.Current().Has(2000) })
 		a.draw()
 		a.typed("/search message 77\n")
-		until("all found", func() bool { return a.search.matches.Back() == 0 })
+		until("all found", func() bool { return a.results().Back == 0 })
 		var found []string
-		for _, r := range a.search.matches.Found {
+		for _, r := range a.results().Found {
 			found = append(found, fmt.Sprint(r.Seq))
 		}
 		if got := strings.Join(found, " "); got != "779 778 777 776 775 774 773 772 771 770 77" {
@@ -118,10 +118,10 @@ func TestSearchGoesOnAtTheShard(t *testing.T) {
 			t.Error("Esc does not lead back")
 		}
 		f.Kill()
-		until("cut off", func() bool { return !a.canQuery("go") })
+		until("cut off", func() bool { return !a.chat.CanQuery("go") })
 		a.typed("/search nowhere\n")
 		a.draw()
-		if title := a.searchText(); !strings.Contains(title, " · no connection") {
+		if title := a.searchList().heading(); !strings.Contains(title, " · no connection") {
 			t.Errorf("%q", title)
 		}
 	})
@@ -132,15 +132,15 @@ func TestSearchShowsNoFormerText(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	f.Past = 200
 	a, until := visiting(t, "go", f.Addr())
-	a.logIn(f.Addr(), "ada", true)
+	a.probe().LogIn(f.Addr(), "ada", true)
 	until("loaded", func() bool { return a.st.Current().Has(200) })
 	a.draw()
 	a.typed("/search message 50\n")
 	news := said("go", "bob", "deleted #50", 201)
 	news.Fields = comms.DeletionOf(50).Fields()
 	a.apply(news)
-	until("found", func() bool { return a.search.matches.Back() == 0 })
-	if found := a.search.matches.Found; len(found) != 1 || found[0].Content != comms.DeletedWords {
+	until("found", func() bool { return a.results().Back == 0 })
+	if found := a.results().Found; len(found) != 1 || found[0].Content != comms.DeletedWords {
 		t.Errorf("found %+v", found)
 	}
 }
@@ -150,22 +150,22 @@ func TestSearchForWhatIsMany(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	f.Past = 2000
 	a, until := visiting(t, "go", f.Addr())
-	a.logIn(f.Addr(), "ada", true)
+	a.probe().LogIn(f.Addr(), "ada", true)
 	until("loaded", func() bool { return a.st.Current().Has(2000) })
 	a.draw()
 	a.typed("/search message\n")
-	until("found", func() bool { return a.search.matches.stop == nil })
-	if n := len(a.search.matches.Found); n < 50 || n > 300 {
+	until("found", func() bool { return !a.results().Pending })
+	if n := len(a.results().Found); n < 50 || n > 300 {
 		t.Errorf("%d found for the first screen", n)
 	}
 	for range 1000 {
 		a.input(tcell.NewEventKey(tcell.KeyPgDn, 0, tcell.ModNone))
-		until("found", func() bool { return a.search.matches.stop == nil })
-		if a.search.matches.Back() == 0 && a.search.selected == 1999 {
+		until("found", func() bool { return !a.results().Pending })
+		if a.results().Back == 0 && a.results().Selected == 1999 {
 			return
 		}
 	}
-	t.Errorf("the list ends at %d of %d", a.search.selected, len(a.search.matches.Found))
+	t.Errorf("the list ends at %d of %d", a.results().Selected, len(a.results().Found))
 }
 
 // TestAMatchIsInSight however far behind it stands in its message, and wide the characters are.

@@ -2,13 +2,12 @@ package tui
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
-	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/chat"
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/markup"
 	"positivity-exchange/client/state"
@@ -21,7 +20,7 @@ import (
 // starts at the lowest message on the screen.
 func (a *app) selectNext(by int) {
 	r := a.st.Current()
-	at := a.indexOfSelected(r.Lines)
+	at := a.chat.Selection().Index(r.Lines)
 	if at < 0 && by > 0 {
 		return
 	}
@@ -32,36 +31,11 @@ func (a *app) selectNext(by int) {
 	}
 	switch {
 	case at >= len(r.Lines): // below the newest
-		a.selectMessage(0)
+		a.chat.Selection().Select(0)
 	case at >= 0:
-		a.selectMessage(r.Lines[at].Seq)
+		a.chat.Selection().Select(r.Lines[at].Seq)
 		a.scrollToSelected(-by)
 	}
-}
-
-// selectMessage selects the message with a sequence number; 0 clears the selection. It removes a pending delete or
-// react command for the previous selection from the input line, since the next key would run it.
-func (a *app) selectMessage(seq uint64) {
-	if seq != a.st.Chosen && (a.draftDeletesSelected() || a.draftReactsToSelected()) {
-		a.st = a.st.Edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
-	}
-	if seq != a.st.Chosen && a.expanded {
-		a.collapseSelected()
-	}
-	a.st.Chosen = seq
-}
-
-// draftDeletesSelected reports whether the input line holds the command that deletes the selected message.
-func (a *app) draftDeletesSelected() bool {
-	return a.st.Chosen != 0 && a.st.Current().Draft.String() == deleteCommand(a.st.Chosen)
-}
-
-// deleteCommand returns the command that deletes a message.
-func deleteCommand(seq uint64) string { return fmt.Sprintf("/delete #%d", seq) }
-
-// indexOfSelected returns the index of the selected message in lines, or -1.
-func (a *app) indexOfSelected(lines []state.Line) int {
-	return slices.IndexFunc(lines, func(l state.Line) bool { return l.Seq != 0 && l.Seq == a.st.Chosen })
 }
 
 // scrollToSelected scrolls row by row (up for 1, down for -1) until the start of the selected message is visible.
@@ -87,28 +61,6 @@ func (a *app) actionableSelection() (l state.Line, actionable bool) {
 	return l, ok && a.st.Page == state.PageChat && a.st.Overlay == state.OverlayNone && comms.IsBlank(a.st.Current().Draft.String())
 }
 
-// fetchRole checks whether the user owns the active room once another user's message is selected, because owners can
-// delete it.
-func (a *app) fetchRole() {
-	r, s := a.st.Current(), a.session
-	if l, ok := a.st.SelectedMessage(); !ok || l.Mine || s == nil || !s.Own() || !r.Joined || r.Role.Asked {
-		return
-	}
-	setRole := func(role string) {
-		a.st = a.st.Update(r.Name, func(r *state.Room) { r.Role = state.Role{Name: role, Asked: true} })
-	}
-	setRole("") // prevent repeated requests
-	a.effects.Start(func(ctx context.Context) func() {
-		facts, err := s.Facts(ctx, r.Name)
-		owns := err == nil && slices.Contains(facts, comms.Fact{Key: comms.FactRole + s.User(), Value: comms.RoleOwner})
-		return func() {
-			if owns && a.st.Room(r.Name) != nil {
-				setRole(comms.RoleOwner)
-			}
-		}
-	})
-}
-
 // activateSelected expands the selected message if it is folded. Otherwise it fills the input line with the command
 // to edit the message or, if it cannot be edited, to reply to it.
 func (a *app) activateSelected() {
@@ -126,7 +78,7 @@ func (a *app) activateSelected() {
 // selected message.
 func (a *app) deleteRight() {
 	if l, actionable := a.actionableSelection(); actionable {
-		a.putCommand("%s", deleteCommand(l.Seq))
+		a.putCommand("%s", chat.DeleteCommand(l.Seq))
 		return
 	}
 	a.edit(func(in lineedit.Input) lineedit.Input { return in.Delete(1) })
@@ -138,30 +90,15 @@ func (a *app) putCommand(format string, args ...any) {
 	a.edit(func(in lineedit.Input) lineedit.Input { return in.Command(fmt.Sprintf(format, args...)) })
 }
 
-// clearSelection clears the selection and removes its command from the input line, since the next Enter would run it.
-// The text of a reply is kept.
-func (a *app) clearSelection() {
-	line, _ := syntax.Parse(a.st.Current().Draft.String()) // Args is empty for anything but a command
-	number, text, _ := strings.Cut(line.Args, " ")
-	switch {
-	case a.st.Chosen == 0 || number != fmt.Sprintf("#%d", a.st.Chosen):
-	case line.Command == "answer":
-		a.edit(func(in lineedit.Input) lineedit.Input { return in.Set(text) })
-	case line.Command == "edit", line.Command == "react":
-		a.edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
-	}
-	a.selectMessage(0)
-}
-
 // selectionHint lists the keys that act on the selected message. It omits the least important ones to fit width
 // columns.
 func (a *app) selectionHint(width int) string {
 	hint, ignores := "", ""
 	l, actionable := a.actionableSelection()
 	switch {
-	case a.draftReactsToSelected():
+	case a.chat.Selection().DraftReacts():
 		return a.quickHint()
-	case a.draftDeletesSelected():
+	case a.chat.Selection().DraftDeletes():
 		hint = a.view().Hint(" · ", "send", "deletes")
 	case actionable && a.view().IsFolded(l, a.drawn.columns):
 		hint = a.view().Hint(" · ", "send", "opens")
@@ -202,7 +139,7 @@ func (a *app) Copy(count string) bool {
 	if r.Scroll == 0 {
 		lines = slices.Concat(lines, r.Waiting)
 	}
-	if at := a.indexOfSelected(lines); at >= 0 {
+	if at := a.chat.Selection().Index(lines); at >= 0 {
 		lines = lines[:at+1]
 	}
 	var texts []string
@@ -237,18 +174,8 @@ func clipboardText(text string) string {
 
 // expandSelected unfolds the selected message and scrolls to its first line.
 func (a *app) expandSelected() {
-	a.expanded = true
+	a.chat.Selection().Expand()
 	a.st = a.st.Update(a.st.Active, func(r *state.Room) { r.ScrollTo(a.st.Chosen, 0) })
 	r := a.st.Current()
 	a.scrollRows(max(0, a.rowsOf(r, len(r.Lines)-1-r.Scroll)-a.drawn.height+1)) // the first row may be replaced by a header
-}
-
-// collapseSelected folds the selected message again, and brings its end into view if it was below the screen.
-func (a *app) collapseSelected() {
-	a.expanded = false
-	a.st = a.st.Update(a.st.Active, func(r *state.Room) {
-		if at := len(r.Lines) - 1 - r.Scroll; at == a.indexOfSelected(r.Lines) {
-			r.Under = 0
-		}
-	})
 }

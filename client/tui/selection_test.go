@@ -46,9 +46,9 @@ func TestADeletionGoesWithItsChoice(t *testing.T) {
 	for name, move := range map[string]func(a *app){
 		"to the message above":   func(a *app) { a.input(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift)) },
 		"below the newest":       func(a *app) { a.input(tcell.NewEventKey(tcell.KeyDown, 0, tcell.ModShift)) },
-		"to the one clicked":     func(a *app) { a.selectMessage(5) },
+		"to the one clicked":     func(a *app) { a.chat.Selection().Select(5) },
 		"to none, with the keys": func(a *app) { press(a, tcell.KeyEscape) },
-		"to another room":        func(a *app) { a.Open("go"); a.Open("general") },
+		"to another room":        func(a *app) { a.chat.Open("go"); a.chat.Open("general") },
 	} {
 		t.Run(name, func(t *testing.T) {
 			st := chatState()
@@ -74,7 +74,7 @@ func TestADeletionGoesWithItsChoice(t *testing.T) {
 // TestADeletionWaitsForNoOtherVisit, where nothing is highlighted.
 func TestADeletionWaitsForNoOtherVisit(t *testing.T) {
 	a, _ := visiting(t, "go", "nowhere:1")
-	a.openProfile("nowhere:1", "ada")
+	a.probe().OpenProfile("nowhere:1", "ada")
 	own := said("go", "ada", "a typo", 1)
 	own.Mine, own.Own = true, true
 	a.st = a.st.Open("go").Take("go").Apply(own)
@@ -83,7 +83,7 @@ func TestADeletionWaitsForNoOtherVisit(t *testing.T) {
 	if press(a, tcell.KeyDelete); a.st.Current().Draft.String() != "/delete #1" {
 		t.Fatalf("the line is %q", a.st.Current().Draft.String())
 	}
-	a.openProfile("nowhere:1", "ada")
+	a.probe().OpenProfile("nowhere:1", "ada")
 	if r := a.st.Current(); r.Name != "go" || !r.Draft.Empty() {
 		t.Errorf("in #%s, the line is %q", r.Name, r.Draft.String())
 	}

@@ -23,7 +23,7 @@ func visiting(t *testing.T, room, routers string) (a *app, until func(what strin
 	st := state.State{Page: state.PageChat, User: "ada", Now: noon}
 	a, s := showing(t, 80, 24, st.Open(room).Take(room))
 	ctx, cancel := context.WithCancel(context.Background())
-	a.effects.Ctx, a.effects.Results, a.persist.name = ctx, make(chan func(), 16), "ada@"+routers
+	a.effects.Ctx, a.effects.Results, *a.probe().ProfileName = ctx, make(chan func(), 16), "ada@"+routers
 	a.effects.MinTimeout = time.Hour
 	t.Cleanup(func() {
 		if err := a.close(cancel); err != nil {
@@ -44,7 +44,8 @@ func (a *app) until(t *testing.T, what string, holds func() bool) {
 		select {
 		case f := <-a.effects.Results:
 			f()
-		case e := <-a.events:
+			a.handleEvents()
+		case e := <-a.chat.SessionEvents():
 			a.apply(e)
 		case <-deadline:
 			t.Fatalf("%s: never; the notice is %q", what, a.st.Notice)
@@ -73,7 +74,7 @@ func TestSilentRoutersAreNotTheOnlyOnesTried(t *testing.T) {
 				routers := "silent:1,silent:2," + f.Addr()
 				a, until := visiting(t, "go", routers)
 				a.opts.Dial = f.Dial
-				a.logIn(routers, "ada", forever)
+				a.probe().LogIn(routers, "ada", forever)
 				until("in the room", func() bool { return a.st.Room("go").Joined })
 			})
 		})
@@ -94,7 +95,7 @@ func TestRoomThatIsNotThereIsAskedForOnce(t *testing.T) {
 			f := chattest.Serve(t, "go")
 			a, until := visiting(t, "go", f.Addr())
 			a.typed("/join tpyo\n" + c.keys)
-			a.logIn(f.Addr(), "ada", true)
+			a.probe().LogIn(f.Addr(), "ada", true)
 			refused := func() bool { return strings.HasPrefix(a.st.Notice, "there is no room #tpyo") }
 			until("refused", refused)
 			r := a.st.Current()
@@ -103,7 +104,7 @@ func TestRoomThatIsNotThereIsAskedForOnce(t *testing.T) {
 			}
 			a.st.Notice = ""
 			if c.failed > 0 {
-				a.Retry()
+				a.chat.Retry()
 			} else {
 				a.typed("\n")
 			}
@@ -125,7 +126,7 @@ func TestRoomWhoseShardHasAnotherTime(t *testing.T) {
 	defer a.effects.Wait()
 	defer cancel()
 	a.st = a.st.Open("go").Take("go").Queue(client.Pending{Room: "go", ID: "1", Content: "hello"})
-	a.handleJoinError("go", &client.RefusedError{Code: comms.CodeExpired, Message: "set both machines' clocks"})
+	a.probe().HandleJoinError("go", &client.RefusedError{Code: comms.CodeExpired, Message: "set both machines' clocks"})
 	if r := a.st.Room("go"); r.Place == 0 || len(r.Unposted()) != 1 || a.st.Notice != "#go: set both machines' clocks" {
 		t.Errorf("place %d, waiting %+v, notice %q", r.Place, r.Waiting, a.st.Notice)
 	}
@@ -149,7 +150,7 @@ func TestTopicWaitsAsMessagesDo(t *testing.T) {
 	saved := a.st.Save()
 	a.st.Rooms = nil
 	a.st = a.st.Restore(saved) // as the next visit does
-	a.logIn(f.Addr(), "ada", true)
+	a.probe().LogIn(f.Addr(), "ada", true)
 	until("the topic is set", func() bool { return a.st.Current().Description == "Tea at four" })
 	f.Mu.Lock()
 	defer f.Mu.Unlock()
@@ -162,7 +163,7 @@ func TestTopicWaitsAsMessagesDo(t *testing.T) {
 func TestRefusedTopicIsShown(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	a, until := visiting(t, "go", f.Addr())
-	a.logIn(f.Addr(), "ada", true)
+	a.probe().LogIn(f.Addr(), "ada", true)
 	until("in the room", func() bool { return a.st.Current().Joined })
 	a.typed("/topic refuse me once\n")
 	until("refused", func() bool { w := a.st.Current().Waiting; return len(w) == 1 && w[0].Reason == "not this one" })

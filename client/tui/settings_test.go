@@ -17,7 +17,7 @@ func TestSettingsAreChangedInTheClient(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	a.applyConfig(config)
+	a.probe().ApplyConfig(config)
 	a.st = a.st.Apply(said("general", "bob", "hello", 1))
 	shown := func() string {
 		a.draw()

@@ -18,18 +18,18 @@ func TestSaveWarningIsOnlyShownWhileItHolds(t *testing.T) {
 	st := chatState().Update("general", func(r *state.Room) { r.Waiting = nil })
 	a, s := showing(t, 80, 24, st.Posted(client.Pending{Room: "general", ID: "long", Content: strings.Repeat("x", comms.MaxContent)}))
 	defer s.Fini()
-	a.persist.saver = &remoteState{}
-	if _ = a.save(false); a.st.Notice != "" {
+	a.probe().SaveRemotely()
+	if _ = a.probe().Save(false); a.st.Notice != "" {
 		t.Errorf("a message in flight causes %q", a.st.Notice)
 	}
-	a.st.Now, a.persist.savedAt = a.st.Now.Add(time.Minute), time.Time{}
-	if _ = a.save(false); !strings.Contains(a.st.Notice, "not sent") {
+	a.st.Now, *a.probe().SavedAt = a.st.Now.Add(time.Minute), time.Time{}
+	if _ = a.probe().Save(false); !strings.Contains(a.st.Notice, "not sent") {
 		t.Errorf("an overdue message causes %q", a.st.Notice)
 	}
 	stored := said("general", "ada", "x", 5)
 	stored.ID, stored.Mine = "long", true
 	a.apply(stored)
-	if _ = a.save(false); a.st.Notice != "" {
+	if _ = a.probe().Save(false); a.st.Notice != "" {
 		t.Errorf("a stored message leaves %q", a.st.Notice)
 	}
 }
@@ -44,9 +44,9 @@ func TestNewDeviceCountsUnreadDirectMessages(t *testing.T) {
 			f.Known = append(f.Known, comms.Marks{room: {Read: read}}.Facts()...)
 		}
 		a, until := visiting(t, "go", f.Addr())
-		a.logIn(f.Addr(), "ada", true)
+		a.probe().LogIn(f.Addr(), "ada", true)
 		until("logged in", func() bool { return a.st.Room("go").Joined })
-		a.readPersonal()
+		a.probe().ReadPersonal()
 		until("in the conversation", func() bool { r := a.st.Room(room); return r != nil && r.Joined })
 		if got := a.st.Room(room).ForUser(); got != want {
 			t.Errorf("read up to %d of 10: %d unread, want %d", read, got, want)

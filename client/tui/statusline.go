@@ -17,7 +17,7 @@ const (
 	noticeDuration = 8 * time.Second // display time per row of a notice
 )
 
-// droppingKeysHint is shown while app.dropKeys is set.
+// droppingKeysHint is shown while the controller reports stale input.
 const droppingKeysHint = "press Enter to go on; what you type before that is dropped"
 
 // statusWidth returns how many columns the status line has on a screen of w columns.
@@ -25,12 +25,12 @@ func statusWidth(w int) int { return max(1, w-len(statusHelp)-2) }
 
 // noticeRows returns at most maxRows rows of the notice, which replaces the status line, or nil if there is none.
 func (a *app) noticeRows(w, maxRows int) []string {
-	if a.st.Notice == "" && !a.dropKeys {
+	if a.st.Notice == "" && !a.chat.InputIsStale() {
 		return nil
 	}
 	width := statusWidth(w)
 	lines := canvas.Wrap(a.st.Notice, width)
-	if a.dropKeys {
+	if a.chat.InputIsStale() {
 		return append(lines[:max(0, min(len(lines), maxRows-1, maxNotice-1))], canvas.Shorten(droppingKeysHint, width))
 	}
 	return lines[:max(1, min(len(lines), maxRows, maxNotice))]
@@ -49,13 +49,13 @@ func (a *app) statusRows(r *state.Room, w, maxRows int) []string {
 		return []string{canvas.Shorten(a.selectionHint(width), width)}
 	}
 	if a.st.Overlay == state.OverlaySearch {
-		return []string{canvas.Shorten(a.searchHint(width), width)}
+		return []string{canvas.Shorten(a.searchList().hint(width), width)}
 	}
 	text := a.st.Status(r, width, w < view.Narrow)
 	hint := ""
 	if w < view.Narrow {
 		hint = a.view().Hint(" · ", "palette", "rooms")
-	} else if _, mentions, rooms := a.st.Totals(); mentions+rooms > 0 && a.focusedState().NextUnread() != "" { // evaluated as if the key had been pressed
+	} else if _, mentions, rooms := a.st.Totals(); mentions+rooms > 0 && a.chat.FocusedState().NextUnread() != "" { // evaluated as if the key had been pressed
 		hint = a.view().Hint(" · ", "next-unread", "next")
 	} else if a.st.Offline != "" {
 		hint = " · /connect goes to another"
@@ -105,13 +105,14 @@ func (a *app) timedText() string {
 // fadeNotice removes the notice, which hides the status line, once there has been time to read it. Time counts only
 // while the notice is visible and the terminal has focus.
 func (a *app) fadeNotice() {
+	a.handleEvents() // a new notice restarts the timer
 	if a.confirmingQuit() {
 		a.quitting.askedAt = a.opts.Now()
 	}
 	w, _ := a.screen.Size()
 	isDrawn := a.st.Page == state.PageChat && !slices.Contains([]int{state.OverlayHelp, state.OverlayBare, state.OverlayPreview}, a.st.Overlay)
 	switch {
-	case a.st.Notice == "", !isDrawn, a.st.Blurred, a.editor.open, a.dropKeys:
+	case a.st.Notice == "", !isDrawn, a.st.Blurred, a.editor.open, a.chat.InputIsStale():
 		a.drawn.noticeSince = time.Time{}
 	case a.drawn.noticeSince.IsZero():
 		a.drawn.noticeSince = a.opts.Now()

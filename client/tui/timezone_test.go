@@ -27,7 +27,8 @@ func TestSystemZoneFollowsItsFile(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "localtime")
 	t.Setenv("TZ", ":"+file)
 	synctest.Test(t, func(t *testing.T) {
-		a := &app{zones: zones{system: chat.NewSystemZone()}}
+		a, s := showing(t, 80, 24, state.State{})
+		defer s.Fini()
 		for _, c := range []struct {
 			data []byte
 			want string
@@ -58,10 +59,10 @@ func TestTimeZoneIsStoredInTheAccount(t *testing.T) {
 		if last.Room != "@ada" || last.Key != comms.FactTimeZone || last.Value != "Asia/Kathmandu" {
 			t.Errorf("stored %+v", last)
 		}
-		if got := (state.State{}).Restore(a.saved()).Personal.Remembered().TimeZone(); got != "Asia/Kathmandu" {
+		if got := (state.State{}).Restore(a.probe().Saved()).Personal.Remembered().TimeZone(); got != "Asia/Kathmandu" {
 			t.Errorf("the next start without a server has the zone %q", got)
 		}
 		a.typed("/set timezone off\n")
-		until("the zone is removed", func() bool { return a.location() == time.Local })
+		until("the zone is removed", func() bool { return a.chat.Location() == time.Local })
 	})
 }

@@ -9,15 +9,13 @@ import (
 	"log/slog"
 	"net"
 	"os/signal"
-	"strings"
 	"time"
 
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client"
-	"positivity-exchange/client/internal/lineedit"
+	"positivity-exchange/client/chat"
 	"positivity-exchange/client/profile"
-	"positivity-exchange/client/state"
 	"positivity-exchange/client/tui/term"
 )
 
@@ -64,20 +62,8 @@ type Options struct {
 	Dial func(ctx context.Context, addr string) (net.Conn, error)
 }
 
-// Demo replaces the welcome text under px demo, where accounts and rooms do not outlive the client.
-type Demo struct {
-	AccessInstructions  string // how other users connect
-	MonitorInstructions string // how to monitor the cluster
-	IsOpen              bool   // other machines can connect
-}
-
-// welcome returns the demo's welcome text.
-func (d *Demo) welcome() []string {
-	if d.IsOpen {
-		return []string{d.AccessInstructions, d.MonitorInstructions}
-	}
-	return []string{d.MonitorInstructions}
-}
+// Demo replaces the welcome text under px demo.
+type Demo = chat.Demo
 
 // Run runs the full-screen client until the user quits or ctx ends.
 func Run(ctx context.Context, opts Options) (err error) {
@@ -126,7 +112,7 @@ func Run(ctx context.Context, opts Options) (err error) {
 	}
 	defer a.awaitBackground()
 	defer func() {
-		waiting := a.unsentText()
+		waiting := a.chat.UnsentText()
 		unsaved := a.close(cancel)
 		if unsaved == nil {
 			lastLine = waiting
@@ -136,18 +122,6 @@ func Run(ctx context.Context, opts Options) (err error) {
 		}
 		err = errors.Join(err, unsaved)
 	}()
-	router, name := strings.Join(opts.Routers, ","), opts.User
-	if opts.Terminal == nil && name == "" {
-		name = profile.LastUser()
-	}
-	a.st.Connect = state.Connect{Router: lineedit.NewInput(router), Name: lineedit.NewInput(name)}
-	a.st.Connect.GoTo(state.FieldName)
-	switch {
-	case opts.ShowConnectPage:
-	case opts.Terminal != nil:
-		a.connect()
-	case name != "":
-		a.start(router, name)
-	}
+	a.chat.Start()
 	return a.run(ctx)
 }

@@ -104,11 +104,16 @@ func showing(t interface{ Fatal(...any) }, w, h int, st state.State) (*app, tcel
 		t.Fatal(err)
 	}
 	s := screen(t, w, h)
-	return &app{
-		screen: s, st: seen(st), keys: keys, theme: canvas.NewTheme("auto", 16, tcell.ColorDefault), ids: comms.NewIDSource(), fillingHole: map[string]bool{}, persist: persistence{cached: map[string]cachedRoom{}},
-		opts:    Options{Now: func() time.Time { return noon }, Logger: slog.New(slog.DiscardHandler)},
+	a := &app{
+		screen: s, keys: keys, theme: canvas.NewTheme("auto", 16, tcell.ColorDefault),
+		opts:    settings{Options: chat.Options{Now: func() time.Time { return noon }, Logger: slog.New(slog.DiscardHandler)}},
 		effects: chat.Effects{Ctx: context.Background(), Results: make(chan func(), 1024)}, // timers that are due once the test has ended must not wait for it
-	}, s
+	}
+	a.opts.KeyOf, a.opts.CanTap = a.keyOf, a.isMobile
+	a.chat = chat.New(&a.st, &a.effects, &a.opts.Options)
+	a.chat.TakeEvents() // keep the theme above
+	a.st, *a.probe().ActiveAt = seen(st), time.Time{}
+	return a, s
 }
 
 // states are the pictures whose screens are kept.

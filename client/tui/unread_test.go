@@ -8,6 +8,7 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/chat"
 	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/state"
 )
@@ -101,7 +102,7 @@ func TestAMentionOfLongAgoIsSeen(t *testing.T) {
 	a, until := visiting(t, "go", f.Addr())
 	a.st.Highlight = []string{"205"}
 	a.st = a.st.Take("tea").Update("tea", func(r *state.Room) { r.Read, r.Visited = 200, true })
-	a.logIn(f.Addr(), "ada", true)
+	a.probe().LogIn(f.Addr(), "ada", true)
 	until("it is found", func() bool { return a.st.Room("tea").Mentions() == 1 })
 	if r := a.st.Room("tea"); r.Unread() != 400 || a.st.NextUnread() != "tea" {
 		t.Errorf("%d unread, and next is %q", r.Unread(), a.st.NextUnread())
@@ -146,7 +147,7 @@ func TestAMentionAboveTheScreenIsTheNextUnread(t *testing.T) {
 	for seq := uint64(2); seq <= 60; seq++ {
 		a.apply(said("music", "bob", "news", seq))
 	}
-	a.Open("music")
+	a.chat.Open("music")
 	a.draw()
 	a.input(tcell.NewEventKey(tcell.KeyRune, 'a', tcell.ModAlt))
 	a.draw()
@@ -181,7 +182,7 @@ func TestWhoTypesIsThere(t *testing.T) {
 func TestWhatIsCoveredIsNotRead(t *testing.T) {
 	open := map[string]func(a *app){
 		"the palette": (*app).openPalette,
-		"a search":    func(a *app) { a.openSearch(inRoom) },
+		"a search":    func(a *app) { a.chat.Search().Open(chat.InRoom) },
 		"the help":    func(a *app) { a.Help("") },
 		"a paste": func(a *app) {
 			a.input(tcell.NewEventPaste(true))
@@ -196,7 +197,7 @@ func TestWhatIsCoveredIsNotRead(t *testing.T) {
 		cover(a)
 		a.draw()
 		m := said("general", "bob", "ada: prod is down", 5)
-		if ring, _ := a.alerts(a.st, m); !ring {
+		if ring, _ := a.probe().Alerts(a.st, m); !ring {
 			t.Errorf("%s: a mention below it does not ring", name)
 		}
 		a.apply(m)

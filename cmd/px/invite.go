@@ -11,8 +11,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/chat"
 	"positivity-exchange/client/markup"
-	"positivity-exchange/client/tui"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
@@ -26,7 +26,7 @@ func runInvite(c *cli.Context) error {
 	case args.Len() == 2 && args.Get(1) == "list":
 		return listInvitations(c)
 	case args.Len() == 3 && args.Get(1) == "revoke" && args.Get(2) != "":
-		err := changeName(c, tui.Revocation(operatorName(c), args.Get(2)))
+		err := changeName(c, chat.Revocation(operatorName(c), args.Get(2)))
 		if err == nil {
 			fmt.Println("the invitation is revoked")
 		}

@@ -1,0 +1,33 @@
+package chat
+
+import (
+	"net"
+
+	"positivity-exchange/client/access"
+)
+
+// newAccessInfo returns the addresses of the cluster at routers, for a machine whose own addresses are own.
+func newAccessInfo(opts *Options, routers string, own []net.Addr) access.Info {
+	return access.New(access.Config{
+		Routers: routers, Public: opts.Public, SSH: opts.SSH, Trust: opts.Trust, Command: opts.Command,
+		Remote: opts.Remote, RunsCluster: opts.RunsCluster,
+	}, own)
+}
+
+// accessInstructions returns the text that explains how other users connect.
+func accessInstructions(opts *Options, routers string, own []net.Addr) string {
+	if opts.Demo != nil {
+		return opts.Demo.AccessInstructions
+	}
+	return newAccessInfo(opts, routers, own).Instructions()
+}
+
+// accessInfo returns the addresses of the current cluster.
+func (c *core) accessInfo() access.Info {
+	return newAccessInfo(c.opts, c.st.Connect.Router.String(), access.LocalAddresses())
+}
+
+// updateAccessInstructions stores in the state how other users connect.
+func (c *core) updateAccessInstructions() {
+	c.st.HowIn = accessInstructions(c.opts, c.st.Connect.Router.String(), access.LocalAddresses())
+}

@@ -1,0 +1,256 @@
+package chat
+
+import (
+	"context"
+	"strings"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/internal/lineedit"
+	"positivity-exchange/client/profile"
+	"positivity-exchange/client/state"
+	"positivity-exchange/client/textio"
+	"positivity-exchange/comms"
+)
+
+// reportAccountStatus tells the user after a login whether the name is registered to them, if that is new
+// information. A guest is offered registration once.
+func (c *Controller) reportAccountStatus(request LoginRequest, result LoginResult) {
+	name, isGuest := request.Name, !result.Session.Own()
+	news := ""
+	switch {
+	case request.Code != "" && result.Claimed:
+		news = "you are " + name + " on this computer, too"
+	case result.Claimed:
+		news, c.login.showWelcome = name+" is your name from now on: nobody else can use it. If you have mistyped it, /unclaim gives it back.", !request.Claim
+	case name == "":
+		news, c.login.showWelcome = guestNotice(c.st.User), true
+	case request.Claim && result.ClaimErr != nil:
+		c.Say("%v", result.ClaimErr)
+	case request.Claim && isGuest:
+		c.Say("%s is not yours yet: the cluster gives no name just now. Try /claim again later", name)
+	case isGuest && result.ClaimErr == nil && result.Session.HasNames() && !c.st.Asked:
+		news = "Shall " + name + " be your name alone? /claim makes it so. Bots and scripts on other computers that use the name are refused then."
+	case isGuest && result.ClaimErr != nil:
+		c.login.accountNotice, c.login.showWelcome = name+" is not your own name: "+result.ClaimErr.Error(), c.persist.profile == nil // without a local profile, treat it as a first login
+		c.printAccountNotice()
+		return // registration may succeed next time, so leave Asked unset
+	default:
+		return
+	}
+	c.login.accountNotice = news
+	c.st.Asked = c.st.Asked || name != ""
+	c.printAccountNotice()
+}
+
+// printAccountNotice prints the pending account notice once the active room is joined; any earlier, it would appear
+// above the room's history. For a new user it waits for the room list too, and adds the welcome text.
+func (c *Controller) printAccountNotice() {
+	if c.login.accountNotice == "" || !c.st.Current().Joined || c.login.showWelcome && !c.login.listed {
+		return
+	}
+	lines := []string{c.login.accountNotice}
+	switch {
+	case c.login.showWelcome && c.opts.Demo != nil:
+		lines = c.opts.Demo.welcome()
+	case c.login.showWelcome:
+		lines = append(lines, c.welcome()...)
+	}
+	for _, line := range lines {
+		c.Tell(line)
+	}
+	c.login.accountNotice, c.login.showWelcome = "", false
+}
+
+// noConnection is the notice for a command that needs a session when there is none.
+const noConnection = "there is no connection now; try again once there is one"
+
+// Claim registers the user's name as an account, which requires logging in again.
+func (c *commands) Claim() {
+	switch {
+	case c.session == nil:
+		c.Say(noConnection)
+	case c.session.Own():
+		c.Say("%s is your own name already", c.st.User)
+	case !c.session.HasNames():
+		c.Say("this cluster gives no names yet: an operator can turn that on with px people on")
+	case c.st.Connect.Name.Empty():
+		c.Say("you are a guest: /connect asks for a name")
+	default:
+		c.endSession()
+		c.logInAs(c.st.Connect.Router.String(), LoginRequest{Name: c.st.User, Claim: true, Persist: true})
+	}
+}
+
+// Unclaim unregisters the user's name and prompts for another. Drafts carry over to the new name.
+func (c *commands) Unclaim() {
+	s, name := c.session, c.st.User
+	switch {
+	case s == nil:
+		c.Say(noConnection)
+		return
+	case !s.Own():
+		c.Say("%s is not your own name; /connect asks for another", name)
+		return
+	case c.st.HasPending():
+		c.Say("%s stays yours: a message is on its way under it", name)
+		return
+	}
+	routers, _ := client.ParseRouters(c.st.Connect.Router.String()) // already parsed at login
+	keys := c.attention.keys
+	c.effects.Request(func(ctx context.Context) func() {
+		var err error
+		if c.opts.Remote {
+			err = s.Unclaim(ctx)
+		} else {
+			err = profile.Unclaim(ctx, s, routers)
+		}
+		return c.orShowError(err, func() {
+			if c.session != s {
+				return // the session has ended in the meantime
+			}
+			c.persist.remote = nil // the name's saved state is being deleted
+			c.Connect("")
+			c.staleInput = c.attention.keys != keys // otherwise text being typed would become the next name
+			c.persist.refused = c.persist.name
+			c.persist.closeProfile()
+			c.st.Connect.Name = lineedit.Input{}
+			c.st.Notice = name + " is free again. Which name will you use?"
+		})
+	})
+}
+
+// ForgetMe asks the operators to delete the user's account and messages. "no" withdraws the request.
+func (c *commands) ForgetMe(args string) bool {
+	if !c.requireAccount() {
+		return false
+	}
+	s, do, done := c.session, comms.LeaveName, "The operators see that you ask to be deleted, with all that you have said, for ever. Until somebody has done it, /forget-me no takes that back."
+	switch args {
+	case "":
+	case "no":
+		do, done = comms.StayName, "You stay."
+	default:
+		return c.refuse("/forget-me asks the operators to delete you; /forget-me no takes that back")
+	}
+	c.printResult(func(ctx context.Context) (string, error) {
+		return done, s.ChangeName(ctx, comms.ChangeName{User: s.User(), Do: do})
+	})
+	return true
+}
+
+// Device prints a code that adds another device to the user's account. "list" lists the devices instead, and "remove
+// NAME" revokes one.
+func (c *commands) Device(args string) bool {
+	s := c.session
+	if !c.requireAccount() {
+		return false
+	}
+	do, device, _ := strings.Cut(args, " ")
+	device = strings.TrimSpace(device)
+	start, st := c.accessInfo().WithCode(s.User()), *c.st
+	var question func(context.Context) (text string, err error)
+	switch {
+	case args == "":
+		question = func(ctx context.Context) (string, error) {
+			code, err := s.NewDeviceCode(ctx)
+			prompt := "type this there as your name: " + s.User() + " " + code
+			if c.opts.Remote {
+				prompt = "type this code there: " + code
+			}
+			return "On the other computer, run " + start + " and " + prompt + ". It is good once, for 10 minutes.", err
+		}
+	case args == "list":
+		question = func(ctx context.Context) (string, error) {
+			devices, err := s.Devices(ctx)
+			return "You log in as " + s.User() + " on " + deviceNames(devices) + ". " + webhookNames(st, devices) + "/device remove NAME takes one off your name.", err
+		}
+	case do == "remove" && device != "":
+		question = func(ctx context.Context) (string, error) {
+			return device + " cannot log in or speak as " + s.User() + " any more, and is put out within seconds.", s.RemoveDevice(ctx, device)
+		}
+	default:
+		c.Say("/device takes nothing, list, or remove and the name of a computer that is in the list")
+		return false
+	}
+	c.printResult(question)
+	return true
+}
+
+// requireAccount reports whether the user is logged in to an account. If not, it shows the reason.
+func (c *core) requireAccount() bool {
+	switch s := c.session; {
+	case s == nil:
+		c.Say(noConnection)
+		return false
+	case !s.Own():
+		c.Say("%s is not your own name yet; /claim makes it so", c.st.User)
+		return false
+	}
+	return true
+}
+
+// Hook creates a webhook that posts to a room as the user, and prints its URL.
+func (c *commands) Hook(room string) bool {
+	if !c.requireAccount() {
+		return false
+	}
+	s, label := c.session, c.st.Label(room)
+	c.printResult(func(ctx context.Context) (string, error) {
+		hook, err := s.NewHook(ctx, s.User(), room, false)
+		return "What a tool posts to " + hook.Address + " appears in " + label + " as said by you. Show the address to nobody else; /device list has its hook, and /device remove takes it back.", err
+	})
+	return true
+}
+
+// deviceNames returns a comma-separated list of a user's devices.
+func deviceNames(devices []comms.Device) string {
+	var names []string
+	for _, d := range devices {
+		if d.Room != "" {
+			continue // a webhook; see webhookNames
+		}
+		name := textio.OneLine(d.Name)
+		if d.Asks {
+			name += " (this one)"
+		}
+		names = append(names, name)
+	}
+	return strings.Join(names, ", ")
+}
+
+// webhookNames returns a sentence that lists a user's webhooks and their rooms, or "" if there are none.
+func webhookNames(st state.State, devices []comms.Device) string {
+	var names []string
+	for _, d := range devices {
+		description := "speaks in"
+		if d.Reads {
+			description = "reads"
+		}
+		if d.Room != "" {
+			names = append(names, textio.OneLine(d.Name)+" ("+description+" "+st.Label(d.Room)+")")
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return "Your hooks are " + strings.Join(names, ", ") + ". "
+}
+
+// ConfirmKnownCluster handles the user's answer to the connect page's question whether the cluster is one that they
+// know under another address.
+func (c *Controller) ConfirmKnownCluster(yes bool) {
+	page := &c.st.Connect
+	page.Known = ""
+	if !yes {
+		return
+	}
+	routers, err := client.ParseRouters(page.Router.String())
+	if err == nil {
+		err = profile.SaveKey(page.Taken, routers, c.login.knownKey)
+	}
+	if err != nil {
+		page.Error = err.Error()
+		return
+	}
+	c.LogIn()
+}

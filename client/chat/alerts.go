@@ -1,0 +1,42 @@
+package chat
+
+import (
+	"positivity-exchange/client"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// notify emits an Alert for a message that the user might miss. before is the state
+// before the message.
+func (c *Controller) notify(before state.State, m client.Message) {
+	ring, show := c.alerts(before, m)
+	if !ring && !show {
+		return
+	}
+	title := m.User
+	if !state.IsConversation(m.Room) {
+		title += " in " + c.st.Label(m.Room)
+	}
+	c.emit(Alert{Ring: ring, Show: show, Title: title, Text: state.Line{Record: m.Record}.Text()})
+}
+
+// alerts decides whether a message rings the bell and whether it shows a desktop notification. Mentions and direct
+// messages do both, unless the user is watching the room. Other messages show a notification while the terminal is
+// unfocused, if the room's level is NotifyAll. Edits, deletions, muted rooms and quiet hours never alert.
+func (c *Controller) alerts(before state.State, m client.Message) (ring, show bool) {
+	r := before.Room(m.Room)
+	if r == nil || m.Kind != comms.KindMessage || m.Fields.ChangesMessages() || m.User == before.User || before.Personal.Ignores(m.User) || r.Level == state.NotifyNone {
+		return false, false
+	}
+	if before.Watches(r) || c.isQuiet() {
+		return false, false
+	}
+	mention := before.Mentioned(m.Content) || state.IsConversation(m.Room)
+	if r.AlreadyNotified(m.Record, mention) {
+		return false, false
+	}
+	return mention, mention || before.Blurred && r.Level != state.NotifyMentions
+}
+
+// isQuiet reports whether these are the user's quiet hours.
+func (c *Controller) isQuiet() bool { return c.config.IsQuiet(c.local(c.opts.Now())) }

@@ -1,0 +1,181 @@
+package chat
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/internal/lineedit"
+	"positivity-exchange/client/profile"
+	"positivity-exchange/client/state"
+	"positivity-exchange/client/textio"
+	"positivity-exchange/comms"
+)
+
+// Controller drives one user's session for a front end; see the package documentation. It is not safe for concurrent
+// use.
+type Controller struct {
+	*core
+
+	history history
+	reads   readMarks
+	persist persistence
+	search  Search
+
+	sessionEvents    <-chan client.Event
+	login            loginAttempt     // the current or most recent attempt
+	ids              *comms.IDSource  // generates IDs for records that are queued without a session
+	roomCommand      roomCommand      // the pending join or leave, whose result may change the active room
+	roomsListed      time.Time        // when the full room list was last requested
+	invitations      Invitations      // invitations sent for direct conversations
+	invitationAlerts invitationAlerts // limits how often invitations ring the bell
+	pushFailure      string           // the push notification failure last shown to the user; "" if none
+}
+
+// core is what the parts of a Controller share: the state, the session, what is known about the user's screen, and the
+// means to report results. A part has no access to the Controller itself.
+type core struct {
+	st      *state.State
+	effects *Effects
+	opts    *Options
+	config  profile.Config
+	session *client.Session // nil until a login has succeeded
+	events  []Event         // for TakeEvents
+
+	view       View
+	selection  Selection
+	attention  attention
+	staleInput bool // see InputIsStale
+	zones      zones
+}
+
+// View describes the part of a conversation that the front end displays.
+type View struct {
+	Room     string
+	Records  []uint64 // sequence numbers of the records that start on the screen
+	Lines    int      // lines that are at least partly visible, ending at Room.Scroll
+	Height   int      // rows available; a search fetches twice as many matches
+	Gap      SeqRange // missing records between two visible lines; zero if none
+	HasSpace bool     // there is empty space above the loaded lines
+}
+
+// SeqRange is an inclusive range of sequence numbers.
+type SeqRange struct{ From, To uint64 }
+
+// New returns a controller, and resets st to the connect page. The controller keeps all three pointers: it changes st,
+// starts work on effects, and only reads opts.
+func New(st *state.State, effects *Effects, opts *Options) *Controller {
+	now := opts.Now()
+	*st = state.State{
+		Page: state.PageConnect, Now: now, Login: state.Login{Since: now},
+		Notice: textio.OneLine(opts.Warning), Shares: opts.Remote,
+	}
+	shared := &core{
+		st: st, effects: effects, opts: opts,
+		selection: Selection{st: st}, attention: attention{keyAt: now, reportsFocus: opts.ReportsFocus},
+	}
+	c := &Controller{core: shared, ids: comms.NewIDSource(), invitations: Invitations{}}
+	c.history = history{core: shared, fillingHole: map[string]bool{}, missedLoaded: func() {
+		if c.login.newName {
+			c.readPersonal()
+		}
+	}}
+	c.reads = readMarks{core: shared}
+	c.search = Search{core: shared, viewports: c}
+	c.persist = persistence{core: shared, reads: &c.reads, runDetached: opts.RunDetached, cached: map[string]cachedRoom{}}
+	if opts.RunDetached == nil {
+		c.persist.runDetached = func(work func(ctx context.Context)) {
+			effects.Go(func() {
+				ctx, cancel := context.WithTimeout(context.WithoutCancel(effects.Ctx), remoteSaveExitTimeout)
+				defer cancel()
+				work(ctx)
+			})
+		}
+	}
+	if !opts.Remote {
+		c.zones.system = NewSystemZone()
+	}
+	c.applyConfig(opts.Config)
+	return c
+}
+
+// Start fills in the connect page, and starts the first login unless the user has to be asked for a name.
+func (c *Controller) Start() {
+	router, name := strings.Join(c.opts.Routers, ","), c.opts.User
+	if !c.opts.Remote && name == "" {
+		name = profile.LastUser()
+	}
+	c.st.Connect = state.Connect{Router: lineedit.NewInput(router), Name: lineedit.NewInput(name)}
+	c.st.Connect.GoTo(state.FieldName)
+	switch {
+	case c.opts.ShowConnectPage:
+	case c.opts.Remote:
+		c.LogIn()
+	case name != "":
+		c.resume(router, name)
+	}
+}
+
+// Session returns the current session, or nil if there is none. The controller closes it.
+func (c *Controller) Session() *client.Session { return c.session }
+
+// Search returns the controller's search.
+func (c *Controller) Search() *Search { return &c.search }
+
+// Selection returns the controller's message selection.
+func (c *Controller) Selection() *Selection { return &c.selection }
+
+// SetView records what the front end displays, which decides what Maintain loads.
+func (c *Controller) SetView(v View) { c.view = v }
+
+// FrameSent records that the current state has been sent to the user's device; see Options.Ping.
+func (c *Controller) FrameSent() { c.reads.recordFrame() }
+
+// LoadAround prefetches the active room's missing records above or below the view, after the user has scrolled.
+func (c *Controller) LoadAround(above bool) { c.history.loadAround(c.st.Current(), above) }
+
+// ReadAll marks all rooms as read. Called again soon afterwards, or while nothing is unread, it undoes that.
+func (c *Controller) ReadAll() { c.reads.readAll() }
+
+// Maintain does the work that can wait until a frame is displayed: it loads what the view lacks, shares read marks and
+// saves the state. Call it after every frame and every Tick.
+func (c *Controller) Maintain() {
+	c.history.fillHole()
+	c.history.loadToFill()
+	c.history.loadReplyTargets()
+	c.history.fetchRole()
+	c.history.reportCaughtUp()
+	c.reads.shareRead()
+	c.reads.requestReceipt()
+	c.persist.save(false) //nolint:errcheck // it shows its own errors
+	c.persist.storeRemoteState()
+}
+
+// Stop stores the read marks and ends all background work. cancel must cancel Effects.Ctx. The front end may still
+// change drafts, and must then call Close.
+func (c *Controller) Stop(cancel context.CancelFunc) {
+	c.persist.save(true) //nolint:errcheck // save early, as an effect may be slow to end; Close saves again and reports errors
+	c.reads.awaitReceipt()
+	keepRead := c.reads.prepareStoreRead()
+	cancel()
+	c.effects.Wait()
+	if c.st.Router.Up {
+		ctx, stop := context.WithTimeout(context.Background(), exitReadTimeout)
+		keepRead(ctx) //nolint:errcheck // the read positions are sent at the next start
+		stop()
+	}
+}
+
+// Close saves the state, and closes the session and the profile. draftsSaved reports whether the open profile lost no
+// text. The error describes everything that could not be saved since New.
+func (c *Controller) Close() (draftsSaved bool, err error) {
+	if c.session != nil {
+		stored := c.persist.closeSession()
+		c.effects.Wait()
+		c.persist.lost = errors.Join(c.persist.lost, awaitRemoteState(stored))
+	}
+	draftsSaved = c.persist.leaveProfile() == nil
+	return draftsSaved, c.persist.lost
+}

@@ -1,0 +1,18 @@
+package chat
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestADemoSaysItselfHowOthersComeIn(t *testing.T) {
+	demo := &Demo{AccessInstructions: "come in", MonitorInstructions: "watch"}
+	if got := accessInstructions(&Options{RunsCluster: true, Demo: demo}, "127.0.0.1:1", nil); got != demo.AccessInstructions {
+		t.Errorf("/invite says %q", got)
+	}
+	closed := strings.Join(demo.welcome(), ", ")
+	demo.IsOpen = true
+	if open := strings.Join(demo.welcome(), ", "); closed != "watch" || open != "come in, watch" {
+		t.Errorf("the welcome is %q, and %q if friends can come in", closed, open)
+	}
+}

@@ -1,0 +1,24 @@
+package chat
+
+import (
+	"fmt"
+	"time"
+
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// This file edits and deletes multipart messages.
+
+// rewriteTimeout limits changing a multipart message. Every part counts against the shard's rate limit, so the last
+// ones may be delayed into the next minute.
+const rewriteTimeout = 2 * time.Minute
+
+// keepEdit puts a rejected edit back into an empty input line if it is too long for the input history.
+func (c *commands) keepEdit(room string, fact comms.Fact) {
+	seqs, _ := fact.Messages()
+	if r := c.st.Room(room); len(fact.Value) > comms.MaxContent && r != nil && r.Draft.Empty() {
+		edit := fmt.Sprintf("/edit #%d %s", seqs[0], fact.Value)
+		*c.st = c.st.Update(room, func(r *state.Room) { r.Draft = r.Draft.Command(edit) })
+	}
+}

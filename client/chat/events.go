@@ -1,0 +1,114 @@
+package chat
+
+import (
+	"errors"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// Event is something for the front end to act on that the state does not express; see Controller.TakeEvents. A front
+// end may ignore any event.
+type Event interface{ event() }
+
+// Alert asks for the user's attention. Its texts come from other users and are not sanitized.
+type Alert struct {
+	Ring        bool // ring the bell
+	Show        bool // show a desktop notification
+	Title, Text string
+}
+
+// NoticeChanged reports that State.Notice has been set, possibly to the same text, so its display time starts again.
+type NoticeChanged struct{}
+
+// ConfigChanged reports that Controller.Config has changed.
+type ConfigChanged struct{}
+
+// ClusterChanged reports that the rooms now belong to a different cluster. Text that the front end holds outside the
+// state must not become a draft in them.
+type ClusterChanged struct{}
+
+func (Alert) event()          {}
+func (NoticeChanged) event()  {}
+func (ConfigChanged) event()  {}
+func (ClusterChanged) event() {}
+
+// emit queues an event for TakeEvents.
+func (c *core) emit(e Event) { c.events = append(c.events, e) }
+
+// TakeEvents returns the events that have occurred since the last call, oldest first.
+func (c *Controller) TakeEvents() (events []Event) {
+	events, c.events = c.events, nil
+	return events
+}
+
+// SessionEvents returns the channel whose events the front end passes to Apply. It changes with every login, and is nil
+// without a session.
+func (c *Controller) SessionEvents() <-chan client.Event { return c.sessionEvents }
+
+// Apply applies a session event to the state and starts any follow-up work.
+func (c *Controller) Apply(e client.Event) {
+	if c.applyPersonal(e) {
+		return
+	}
+	before := *c.st
+	*c.st = c.st.Apply(e)
+	c.invitations.InviteIfAbsent(*c.st, e, c.effects, c.session.Invite)
+	switch e := e.(type) {
+	case client.Message:
+		c.search.applyChange(e)
+		c.persist.invalidateCache(e)
+		if e.Mine && c.persist.failure != "" {
+			c.persist.savedAt = time.Time{} // this message may be what made the save fail
+		}
+		c.notify(before, e)
+		if c.st.Mentioned(e.Content) || state.IsConversation(e.Room) {
+			c.reads.mentionedAt = c.opts.Now()
+		}
+	case client.RouterLink:
+		if refused := (*client.RefusedError)(nil); errors.As(e.Err, &refused) {
+			c.endSession()
+			c.loginFailed(refused)
+		} else if e.Up { // rooms may have been created while no router was reachable
+			c.RefreshRooms()
+		} else if c.st.Foreign != "" && before.Foreign == "" { // report it once; routers are polled every few seconds
+			c.Say("another cluster answers at %s: nothing is sent there; px client, started anew, shows it", e.Addr)
+		}
+	case client.RoomLink:
+		if e.State == client.LinkUp {
+			c.search.Retry(e.Room)
+		}
+	case client.Cut:
+		if !e.Removed {
+			c.reads.cut(e.Room, e.At)
+		}
+	case client.Joined:
+		if e.Room == c.roomCommand.room {
+			c.roomCommand = roomCommand{}
+		}
+		c.reads.initReceipt(before, e.Room)
+		c.printAccountNotice()
+		c.reads.cut(e.Room, e.Head.Seq)
+		c.submit(e.Room)
+		c.trimConversations(e.Room)
+		ShareJoined(c.st.Personal, e.Room, c.effects, c.session)
+		c.history.loadMissed(e.Room, comms.MaxSeq, historyPage)
+		if r := before.Room(e.Room); r != nil && r.Last < e.Head.Seq {
+			c.history.checkSent(e.Room, r.Last+1)
+		}
+	case client.Left:
+		if r := c.st.Room(e.Room); r.Joining {
+			return // the room is already being rejoined
+		}
+		c.search.forget(e.Room)
+		if e.Err != nil {
+			c.handleJoinError(e.Room, e.Err)
+		} else {
+			ShareLeft(c.st.Personal, e.Room, c.effects, c.session)
+			c.handleLeft(e.Room)
+			c.dropTyping(before)
+		}
+	}
+}

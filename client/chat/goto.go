@@ -1,0 +1,115 @@
+package chat
+
+import (
+	"context"
+	"errors"
+	"strconv"
+	"strings"
+	"time"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/timeline"
+)
+
+// historyFunc fetches a page of history.
+type historyFunc func(comms.History) (comms.HistoryPage, error)
+
+// WithPageTimeout returns a historyFunc that applies RequestTimeout to each page.
+func WithPageTimeout(ctx context.Context, history func(context.Context, comms.History) (comms.HistoryPage, error)) historyFunc {
+	return func(q comms.History) (comms.HistoryPage, error) {
+		ctx, cancel := context.WithTimeout(ctx, RequestTimeout)
+		defer cancel()
+		return history(ctx, q)
+	}
+}
+
+// FirstSince returns the sequence of the first record since a time, in Unix milliseconds,
+// or last if there is none.
+func FirstSince(history historyFunc, room string, since int64, last uint64) (uint64, error) {
+	return timeline.First(since, last, func(from uint64, limit int) ([]comms.Record, error) {
+		page, err := history(comms.History{Room: room, From: from, Limit: limit})
+		return page.Records, err
+	})
+}
+
+// ParseGoToTarget parses a message number, with an optional '#', or a date such as 2026-11-24 in the given zone. The
+// other result is zero.
+func ParseGoToTarget(text string, zone *time.Location) (seq uint64, day time.Time, err error) {
+	if seq, err = strconv.ParseUint(strings.TrimPrefix(text, "#"), 10, 64); err == nil {
+		return max(seq, 1), day, nil
+	}
+	if day, err = time.ParseInLocation(time.DateOnly, text, zone); err != nil {
+		err = errors.New("/goto takes a message number or a date like 2026-11-24")
+	}
+	return 0, day, err
+}
+
+// GoTo jumps to a message number or to the first message of a date. If the message has to be loaded, the jump happens
+// only if the user has pressed no key in the meantime.
+func (c *Controller) GoTo(place string, show ShowFunc) bool {
+	r := c.st.Current()
+	seq, day, err := ParseGoToTarget(place, c.Location())
+	switch {
+	case err != nil:
+		return c.refuse("%v", err)
+	case day.IsZero() && r.Has(seq):
+		show(r.Name, seq)
+		return true
+	case r.Last == 0:
+		return c.refuse("nothing has been said in %s yet", c.st.Label(r.Name))
+	case seq > r.Last:
+		c.ShowNewest()
+		c.Say("the newest message of %s is #%d", c.st.Label(r.Name), r.Last)
+		return true
+	case !c.CanQuery(r.Name):
+		return c.refuse("no connection: it cannot be loaded now")
+	}
+	name, last, s, keys := r.Name, r.Last, c.session, c.attention.keys
+	if day.IsZero() {
+		c.jumpTo(name, seq, keys, show)
+		return true
+	}
+	c.effects.Start(func(ctx context.Context) func() {
+		seq, err := FirstSince(WithPageTimeout(ctx, s.History), name, day.UnixMilli(), last)
+		return c.orShowError(err, func() { c.jumpTo(name, min(seq, last), keys, show) })
+	})
+	return true
+}
+
+// jumpTo calls show for a record of any room. If the record has to be loaded, the jump happens only if the
+// key count (attention.keys) still equals keys.
+func (c *Controller) jumpTo(name string, seq uint64, keys int, show ShowFunc) {
+	r, s := c.st.Room(name), c.session
+	if r == nil {
+		return // the user has been removed from the room
+	}
+	if r.Has(seq) {
+		show(name, seq)
+		return
+	}
+	if !c.CanQuery(name) {
+		c.Say("no connection: it cannot be loaded now")
+		return
+	}
+	c.effects.Request(func(ctx context.Context) func() {
+		page, err := s.History(ctx, comms.History{Room: name, From: seq - min(seq-1, historyPage/2), Limit: historyPage})
+		return c.orShowError(err, func() {
+			switch {
+			case !c.history.mergePage(name, page):
+			case c.attention.keys != keys:
+				c.Say("it is loaded: /goto %d in %s shows it", seq, c.st.Label(name))
+			default:
+				show(name, seq)
+			}
+		})
+	})
+}
+
+// ShowFunc brings a loaded record into view, opening its room if necessary.
+type ShowFunc func(room string, seq uint64)
+
+// JumpTo calls show for a record of any room. If the record has to be loaded, it does so only if the user has been
+// idle in the meantime.
+func (c *Controller) JumpTo(room string, seq uint64, show ShowFunc) {
+	c.jumpTo(room, seq, c.attention.keys, show)
+}

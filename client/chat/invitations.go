@@ -1,0 +1,99 @@
+package chat
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"positivity-exchange/client/access"
+	"positivity-exchange/client/textio"
+	"positivity-exchange/comms"
+)
+
+// maxInvitationsShown is how many invitations /newcomer list prints.
+const maxInvitationsShown = 50
+
+// Revocation returns the change with which a user revokes the invitation that has this ID or code.
+func Revocation(user, idOrCode string) comms.ChangeName {
+	idOrCode = strings.ToLower(idOrCode)
+	change := comms.ChangeName{User: user, Do: comms.RevokeInvitation}
+	if len(strings.ReplaceAll(idOrCode, "-", "")) == len("k7m29qxehz3t") { // IDs are shorter. Never send a code in clear text.
+		change.Code = comms.HashInvitation(idOrCode)
+	} else {
+		change.Value = idOrCode
+	}
+	return change
+}
+
+// listInvitations runs /newcomer list.
+func (c *commands) listInvitations() bool {
+	if !c.requireAccount() {
+		return false
+	}
+	s, active := c.session, c.st.Active
+	c.effects.Request(func(ctx context.Context) func() {
+		list, err := s.Invitations(ctx)
+		return c.orShowError(err, func() {
+			if len(list) == 0 {
+				c.printIn(active, "No invitations are open.")
+				return
+			}
+			for _, i := range list[max(0, len(list)-maxInvitationsShown):] {
+				line := fmt.Sprintf("%s by %s, %d of %d used, expires %s", i.ID, i.By, i.Used, i.Uses, c.local(time.UnixMilli(i.Expires)).Format("2006-01-02 15:04"))
+				if i.Suspended != "" {
+					line += ", suspended: " + i.Suspended
+				}
+				c.printIn(active, textio.OneLine(line))
+			}
+			if len(list) > maxInvitationsShown {
+				c.printIn(active, fmt.Sprintf("These are the newest of %d; px people invite list prints all.", len(list)))
+			}
+			c.printIn(active, "/newcomer revoke ID revokes an invitation.")
+		})
+	})
+	return true
+}
+
+// revokeInvitation runs /newcomer revoke.
+func (c *commands) revokeInvitation(idOrCode string) bool {
+	if !c.requireAccount() {
+		return false
+	}
+	s := c.session
+	c.printResult(func(ctx context.Context) (string, error) {
+		return "The invitation is revoked.", s.ChangeName(ctx, Revocation(s.User(), idOrCode))
+	})
+	return true
+}
+
+// Newcomer prints an invitation code, which new users need if registration is by invitation only. It also lists and
+// revokes invitations.
+func (c *commands) Newcomer(args string) bool {
+	places, err := strconv.Atoi(cmp.Or(args, "1"))
+	words := strings.Fields(args)
+	switch s := c.session; {
+	case args == "list":
+		return c.listInvitations()
+	case len(words) == 2 && words[0] == "revoke":
+		return c.revokeInvitation(words[1])
+	case err != nil || places < 1:
+		c.Say("use /newcomer, /newcomer COUNT, /newcomer list or /newcomer revoke ID")
+	case s == nil:
+		c.Say(noConnection)
+	default:
+		start := c.accessInfo().WithCode(access.AnyUser)
+		c.printResult(func(ctx context.Context) (string, error) {
+			code, err := s.NewInvitation(ctx, places)
+			if c.becameOperator(ctx, s, err, comms.CodeTooMany) {
+				code, err = s.NewInvitation(ctx, places)
+			}
+			return "New users run " + start + " (then /connect, unless asked for a name) and type a name and this code there: " + code +
+				". It is good for a week, and for so many new names: " + strconv.Itoa(places) + ".", err
+		})
+		return true
+	}
+	return false
+}

@@ -1,0 +1,75 @@
+package chat
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/access"
+	"positivity-exchange/client/markup"
+)
+
+// Say shows a notice in the status line, until the next key or for some seconds.
+func (c *core) Say(format string, args ...any) {
+	c.emit(NoticeChanged{})
+	c.st.Notice = strings.Join(strings.Fields(markup.Clean(fmt.Sprintf(format, args...))), " ")
+	if !c.opts.Remote {
+		c.st.Notice = access.RewriteCommands(c.opts.Command, c.st.Connect.Router.String(), c.opts.Trust, c.st.Notice)
+	}
+}
+
+// refuse shows a notice that explains why a command was rejected, and returns false.
+func (c *core) refuse(format string, args ...any) bool {
+	c.Say(format, args...)
+	return false
+}
+
+// Tell prints a command's output at the end of the active room.
+func (c *core) Tell(text string) { c.printIn(c.st.Active, text) }
+
+// printIn appends a local-only line to a room. If the user has since been removed from the room, it shows a notice
+// instead.
+func (c *core) printIn(room, text string) {
+	if c.st.Room(room) == nil {
+		c.Say("%s", text)
+		return
+	}
+	*c.st = c.st.Tell(room, text)
+	c.ViewChanged()
+}
+
+// showError shows a request's error as a notice. It ignores client.ErrClosed, since the end of the session has
+// already been reported.
+func (c *core) showError(err error) {
+	if !errors.Is(err, client.ErrClosed) {
+		c.Say("%s", ErrorText(err))
+	}
+}
+
+// orShowError returns then if err is nil, and otherwise a function that shows err.
+func (c *core) orShowError(err error, then func()) func() {
+	if err != nil {
+		return func() { c.showError(err) }
+	}
+	return then
+}
+
+// printResult runs a request in the background, and prints its result in the room that is active at the time of the
+// call.
+func (c *core) printResult(question func(context.Context) (text string, err error)) {
+	active := c.st.Active
+	c.effects.Request(func(ctx context.Context) func() {
+		text, err := question(ctx)
+		return c.orShowError(err, func() { c.printIn(active, text) })
+	})
+}
+
+// hint returns the key of an action and its description, preceded by after. It returns "" if the action has no key.
+func (c *core) hint(after, action, description string) string {
+	if c.opts.KeyOf == nil || c.opts.KeyOf(action) == "" {
+		return ""
+	}
+	return after + c.opts.KeyOf(action) + " " + description
+}

@@ -1,0 +1,59 @@
+package chat
+
+import (
+	"context"
+	"crypto/tls"
+	"log/slog"
+	"net"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/profile"
+)
+
+// Options configures a Controller.
+type Options struct {
+	Routers        []string      // router addresses
+	TLS            *tls.Config   // nil: no TLS
+	Trust          string        // the trust root for TLS, in the form that profile.SaveRouters accepts
+	FallbackRouter string        // server to suggest if Routers do not respond; may be empty
+	MinTimeout     time.Duration // minimum timeout for logins; 0: the default of a few seconds
+	// Dial is client.Options.Dial.
+	Dial func(ctx context.Context, addr string) (net.Conn, error)
+
+	User            string         // empty: a guest if Remote; otherwise the last username, or else the connect page asks
+	Room            string         // the initial room; empty: the last active room, or else that of Config
+	ShowConnectPage bool           // do not log in until Controller.LogIn is called
+	Config          profile.Config // the initial configuration; a remote user's saved settings replace it
+	Warning         string         // the initial notice, such as a configuration error
+
+	RunsCluster bool   // the process also runs the cluster
+	Public      string // router address for other machines; empty: that of Routers
+	Command     string // the command that starts px, such as ./px; empty: px
+	SSH         string // host, or host:port, of the cluster's SSH gateway; empty: none is known
+	Demo        *Demo  // non-nil under px demo
+	// BecomeOperator grants the operator role to the session's user. It is nil unless the user runs the cluster.
+	BecomeOperator func(ctx context.Context, s *client.Session) error
+
+	// Remote means that the user is not at this machine. The controller then uses no local profile, saves the state in
+	// the cluster, and rejects /connect to other servers. It requires LogIn.
+	Remote bool
+	// LogIn is like client.Connect, but adds the remote user's credentials. It may be called with a name other than
+	// User, with a device code, or with Claim set for an unregistered name, in which case its error explains why
+	// registration failed.
+	LogIn LogInFunc
+	// RunDetached runs work that may outlive the controller: saving a remote user's state while the cluster is
+	// unavailable. It must return immediately; the work ends when its ctx does. If it is nil, the work gets one second.
+	RunDetached func(work func(ctx context.Context))
+	// Ping returns once the remote device has received everything that was sent to it. It runs in its own goroutine,
+	// and must return an error when the connection ends. If it is nil, displayed messages count as read at once.
+	Ping func() error
+	TZ   string // the remote device's time zone; empty: that of this machine
+
+	ReportsFocus bool                       // the front end calls SetFocus; otherwise an idle user counts as not looking
+	KeyOf        func(action string) string // the key for an action that a notice suggests; nil or "": omit the hint
+	CanTap       func() bool                // reports whether the user has a touch screen; nil: no
+
+	Now    func() time.Time // required
+	Logger *slog.Logger     // required
+}

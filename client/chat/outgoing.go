@@ -1,0 +1,74 @@
+package chat
+
+import (
+	"slices"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/command"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// Outgoing is an input line that the user's device keeps, and repeats until its message is stored. A front end whose
+// controller can be replaced in the meantime, as on a web server, sends every message this way.
+type Outgoing struct {
+	Room string // the room in which the line was written, which need not be active
+	Line string
+	ID   string // the message's ID, which the device has generated
+	Seen uint64 // the room's newest sequence number on the device at the first attempt
+}
+
+// Send is like Run, but posts idempotently, in o.Room and under o.ID. Repeating a line that is a command runs the
+// command again, unless all it does is post.
+func (c *Controller) Send(o Outgoing, views Views) bool {
+	if err := comms.CheckRoomName(o.Room); err != nil {
+		return c.refuse("%v", err)
+	}
+	return command.Run(&sender{commands{c, views}, o}, o.Line)
+}
+
+// sender runs one Outgoing line.
+type sender struct {
+	commands
+	line Outgoing
+}
+
+// State returns the state as if the line's room were active.
+func (s *sender) State() state.State {
+	st := s.st.Update(s.line.Room, func(*state.Room) {})
+	st.Active = s.line.Room
+	return st
+}
+
+// Write opens a direct conversation and posts a record there.
+func (s *sender) Write(p client.Pending) bool { return s.mayWrite() && s.Open(p.Room) && s.Post(p) }
+
+// Post queues a record under the line's ID. Queued records are always sent as repeats, so the shard looks for the ID
+// among the records after Seen. It skips a record that the state already has, whether waiting, failed or stored.
+func (s *sender) Post(p client.Pending) bool {
+	if err := state.CheckText(p.Kind, p.Content); err != nil {
+		return s.refuse("%v", err)
+	}
+	p.ID = s.line.ID
+	parts, err := p.Parts()
+	if err != nil {
+		return s.refuse("%v", err)
+	}
+	if *s.st = s.st.Update(p.Room, func(*state.Room) {}); s.rejectIfLeft(p.Room) {
+		return false
+	}
+	seen := s.line.Seen
+	if p.Room != s.line.Room {
+		seen = 0 // Seen is a position in another room
+	}
+	for _, part := range parts {
+		isPart := func(l state.Line) bool { return l.ID == part.ID && l.User == s.st.User }
+		if r := s.st.Room(p.Room); !slices.ContainsFunc(r.Waiting, isPart) && !slices.ContainsFunc(r.Lines, isPart) {
+			*s.st = s.st.Queue(part).Update(p.Room, func(r *state.Room) { r.Waiting[len(r.Waiting)-1].Seen = seen })
+		}
+	}
+	s.persist.savedAt = time.Time{} // save immediately
+	s.postQueued(p.Room)
+	return true
+}

@@ -1,0 +1,253 @@
+package chat
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/profile"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+const (
+	saveEvery     = 2 * time.Second  // minimum interval between saves
+	cacheEvery    = 30 * time.Second // minimum interval between cache writes for one room
+	cachedRecords = 200              // records cached per room
+)
+
+// saver stores the state between runs.
+type saver interface {
+	Load() (state.Saved, error)
+	Save(state.Saved) error
+}
+
+// persistence tracks where the state is saved and what has been saved.
+type persistence struct {
+	*core
+	reads       *readMarks                           // decides which read positions are saved
+	runDetached func(work func(ctx context.Context)) // see Options.RunDetached
+	fetched     *remoteState                         // the saved state that the last login found; nil for guests and local users
+
+	saver     saver            // profile or remote; nil: neither is open, or the user is a guest
+	profile   *profile.Profile // local storage, including the room cache; nil for remote users
+	remote    *remoteState     // storage in the cluster; nil for local users
+	name      string           // profile name, user@place; see profile.Place
+	blocked   error            // why the profile is not writable; nil if it is
+	refused   string           // name of the profile whose username the routers reject; empty if none
+	lost      error            // errors from saving previously open profiles
+	lastSaved state.Saved      // the state last loaded or saved
+
+	savedAt   time.Time             // time of the last save; zero: save after the next frame
+	savedText string                // text form of the last saved state, to detect changes
+	failure   string                // the save error last shown to the user; empty after a successful save
+	cached    map[string]cachedRoom // by room name; a zero value: the room is cached but not yet loaded
+}
+
+// cachedRoom describes the cache entry of one room.
+type cachedRoom struct {
+	last uint64    // the room's newest sequence number when it was cached
+	at   time.Time // when it was cached; zero: write at the next save if it has changed
+}
+
+// openProfile opens a user's profile for a place (a cluster), restores its saved state, and reports whether there was
+// any.
+func (d *persistence) openProfile(place, name string) bool {
+	var problems []string
+	if lost := d.leaveProfile(); lost != nil {
+		problems = append(problems, lost.Error())
+	}
+	d.name, d.savedText, d.st.User = name+"@"+place, "", name
+	if d.blocked = nil; d.opts.Remote {
+		d.remote = d.fetched
+		d.saver = d.remote
+	} else {
+		d.profile, d.blocked = profile.Open(d.name)
+		d.saver = d.profile
+	}
+	unusable := d.blocked != nil && !errors.Is(d.blocked, profile.ErrInUse)
+	saved, err := d.saver.Load()
+	if d.blocked = cmp.Or(d.blocked, err); d.blocked != nil {
+		problems = append(problems, d.blocked.Error())
+	}
+	if unusable {
+		problems = append(problems, "nothing you write is saved")
+	}
+	if d.lastSaved = saved; len(problems) > 0 {
+		d.Say("%s", strings.Join(problems, "; "))
+	}
+	if d.profile != nil {
+		for _, room := range d.profile.Rooms() {
+			d.cached[room] = cachedRoom{}
+		}
+	}
+	*d.st = d.st.Restore(saved)
+	d.st.Active = saved.Active
+	return saved.Active != ""
+}
+
+// leaveProfile saves and closes the open profile, if any, and removes its rooms from the screen. A save error is
+// shown now and again at exit.
+func (d *persistence) leaveProfile() (lost error) {
+	if d.saver == nil {
+		return nil
+	}
+	d.selection.Select(0) // drop a pending delete command, since the selection is not restored
+	if lost = d.save(true); lost != nil {
+		d.lost = errors.Join(d.lost, lost)
+		d.Say("%v", lost)
+	}
+	d.closeProfile()
+	d.st.RoomList, d.st.Sent = d.st.Empty(), nil
+	clear(d.cached)
+	return lost
+}
+
+// closeProfile stops saving. The user's drafts and messages stay on the screen.
+func (d *persistence) closeProfile() {
+	if d.profile != nil {
+		if err := d.profile.Close(); err != nil {
+			d.opts.Logger.Warn("close the profile", "err", err)
+		}
+	}
+	d.saver, d.profile, d.remote, d.name = nil, nil, nil, ""
+}
+
+// save saves any changes if saveEvery has passed or end is set. It returns an error only if end is set and text that
+// the user wrote is lost.
+func (d *persistence) save(end bool) (err error) {
+	if d.saver == nil || !end && time.Since(d.savedAt) < saveEvery {
+		return nil
+	}
+	d.savedAt = time.Now()
+	saved, failed := d.saved(), d.blocked
+	if text := fmt.Sprintf("%+v", saved); d.blocked == nil && text != d.savedText {
+		if failed = d.saver.Save(saved); failed == nil {
+			d.savedText, d.lastSaved = text, saved
+		} else {
+			d.savedText = "" // the save may have been partial
+		}
+		d.reportSave(failed)
+	}
+	if d.blocked == nil && d.profile != nil {
+		d.saveCache(end)
+	}
+	if written := saved.DescribeUnsaved(d.lastSaved); end && failed != nil && written != "" {
+		return fmt.Errorf("%s could not be kept: %w", written, failed)
+	}
+	return nil
+}
+
+// notSaved starts the notice about a failed save.
+const notSaved = "what you write is not saved: "
+
+// reportSave shows why a save has failed, once, because a notice hides the status line. It removes that notice after a
+// successful save. A message that is too large to save is no failure while its acknowledgement is still expected.
+func (d *persistence) reportSave(failed error) {
+	switch {
+	case failed == nil:
+		if d.failure = ""; strings.HasPrefix(d.st.Notice, notSaved) {
+			d.st.Notice = ""
+		}
+	case errors.Is(failed, errNoSpace) && d.st.HasPending() && d.st.Unsent() == 0:
+	case failed.Error() != d.failure:
+		d.failure = failed.Error()
+		d.Say("%s%s", notSaved, d.failure)
+	}
+}
+
+// saved returns the state to restore at the next start.
+func (d *persistence) saved() state.Saved {
+	saved := d.reads.received().Save()
+	if d.opts.Remote {
+		saved.Settings = d.config.Text()
+	}
+	return saved
+}
+
+// UnsentText returns the line about unsent messages that is printed at exit, or "" if there are none.
+func (c *Controller) UnsentText() string {
+	next := "px client"
+	switch {
+	case c.opts.RunsCluster:
+		next = "px up"
+	case c.opts.Remote:
+		next = "visit"
+	}
+	switch n := c.st.Unsent(); {
+	case n == 0:
+		return ""
+	case c.persist.saver == nil || c.opts.Demo != nil: // nothing is saved for guests or demos
+		return fmt.Sprintf("not sent, and lost: %d of your messages\n", n)
+	case n == 1:
+		return "1 message is not sent yet: the next " + next + " sends it\n"
+	default:
+		return fmt.Sprintf("%d messages are not sent yet: the next %s sends them\n", n, next)
+	}
+}
+
+// saveCache writes changed rooms to the cache: all of them if end is set, and otherwise one per call, since a key
+// press may be waiting. It removes rooms that the user has left, because the client no longer learns of deletions in
+// them.
+func (d *persistence) saveCache(end bool) {
+	for name := range d.cached {
+		if r := d.st.Room(name); r == nil || r.Place == 0 {
+			delete(d.cached, name)
+			if err := d.profile.ForgetRoom(name); err != nil {
+				d.Say("%v", err)
+			}
+		}
+	}
+	rooms := slices.Clone(d.st.Rooms)
+	slices.SortStableFunc(rooms, func(r, other *state.Room) int { // never-written and edited rooms first
+		return d.cached[r.Name].at.Compare(d.cached[other.Name].at)
+	})
+	for _, r := range rooms {
+		done := d.cached[r.Name]
+		if r.Place == 0 || r.Last == done.last || !end && d.savedAt.Sub(done.at) < cacheEvery {
+			continue
+		}
+		records := r.Records(cachedRecords)
+		if len(records) == 0 {
+			continue
+		}
+		d.cached[r.Name] = cachedRoom{r.Last, d.savedAt}
+		if err := d.profile.SaveRoom(r.Name, records, r.Last); err != nil {
+			d.opts.Logger.Warn("save a room", "room", r.Name, "err", err)
+		}
+		if !end {
+			return
+		}
+	}
+}
+
+// invalidateCache schedules a room for the next cache write if m edits or deletes a message. Otherwise a killed
+// client would show the old text at its next start.
+func (d *persistence) invalidateCache(m client.Message) {
+	fact, _ := m.Fields.Fact()
+	_, changes := fact.Messages()
+	if _, cached := d.cached[m.Room]; cached && changes {
+		d.cached[m.Room] = cachedRoom{}
+	}
+}
+
+// loadCache fills a room that has no lines yet from the cache.
+func (d *persistence) loadCache(name string) {
+	r := d.st.Room(name)
+	if d.profile == nil || len(r.Lines) > 0 {
+		return
+	}
+	records, head, err := d.profile.LoadRoom(name)
+	if err != nil {
+		d.Say("%v", err)
+	}
+	if len(records) > 0 {
+		*d.st = d.st.WithHistory(name, comms.HistoryPage{Room: name, Records: records, Head: head})
+		d.cached[name] = cachedRoom{last: head} // rewrite after the first page, which may contain edits
+	}
+}

@@ -1,0 +1,168 @@
+package chat
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+const (
+	remoteSaveIdle        = 3 * time.Second  // idle time after which a remote user's state is stored
+	remoteSaveMaxDelay    = 30 * time.Second // store after this long even if the user never pauses
+	remoteSaveExitTimeout = time.Second      // wait for the final store at exit, which then continues in Options.RunDetached
+)
+
+// errNoSpace reports that drafts or unsent messages do not fit into the personal room's fact.
+var errNoSpace = errors.New("there is no space")
+
+// remoteState saves a remote user's state in the personal room (comms.FactVisit), where a client on any gateway finds
+// it. If several clients are running, the one that the user used last wins.
+type remoteState struct {
+	found   state.Saved // the state that the previous client saved
+	loadErr error       // why that state is unreadable; nil if it is readable
+
+	seen       state.Saved // the state at the last Save, or when another client stored its own
+	text       string      // the encoded state to store next
+	stored     string      // the encoded state that this client last stored or is storing
+	since      time.Time   // time of the oldest unstored user change; zero if none
+	doneAt     time.Time   // time of the latest user change
+	superseded bool        // another client has stored its state, and the user has been idle here since
+	storing    bool        // a store request is pending
+	failure    error       // why the last store failed; nil if it succeeded
+}
+
+// loadRemoteState fetches the state that the user's previous client saved. There is none if the name was unregistered
+// before this login (wasFree).
+func loadRemoteState(ctx context.Context, s *client.Session, wasFree bool) *remoteState {
+	v := &remoteState{}
+	if wasFree {
+		return v
+	}
+	ctx, cancel := context.WithTimeout(ctx, RequestTimeout)
+	defer cancel()
+	facts, err := s.Facts(ctx, comms.PersonalRoom(s.User()))
+	for _, fact := range facts {
+		if fact.Key == comms.FactVisit {
+			err = json.Unmarshal([]byte(comms.ParseVisit(fact.Value).Text), &v.found)
+		}
+	}
+	if err != nil {
+		v.loadErr = fmt.Errorf("what you have left behind cannot be read, come again in a moment: %w", err)
+	}
+	return v
+}
+
+// Load implements saver.
+func (v *remoteState) Load() (state.Saved, error) {
+	v.seen = v.found
+	return v.found, v.loadErr
+}
+
+// Save implements saver. It only buffers the state; storeRemoteState sends it.
+func (v *remoteState) Save(s state.Saved) error {
+	now, done := time.Now(), s.Fingerprint() != v.seen.Fingerprint()
+	switch {
+	case !done && v.superseded:
+		return nil
+	case done && v.since.IsZero():
+		v.since = now
+		fallthrough
+	case done:
+		v.doneAt = now
+	}
+	text, kept := s.EncodeWithin(comms.MaxContent)
+	v.text, v.seen, v.superseded = text, s, false
+	if left := s.DescribeUnsaved(kept); left != "" {
+		return fmt.Errorf("%w for %s", errNoSpace, left)
+	}
+	return v.failure
+}
+
+// handleFact handles a state that one of the user's clients has stored. s is this client's current state.
+func (v *remoteState) handleFact(fact comms.Fact, s state.Saved) {
+	if comms.ParseVisit(fact.Value).Text != v.stored && v.since.IsZero() {
+		v.seen, v.text, v.superseded = s, v.stored, true
+	}
+}
+
+// isDue reports whether the buffered state should be stored now.
+func (v *remoteState) isDue(now time.Time) bool {
+	return !v.storing && !v.since.IsZero() && (now.Sub(v.doneAt) >= remoteSaveIdle || now.Sub(v.since) >= remoteSaveMaxDelay)
+}
+
+// store returns a function that stores the state last passed to Save. The function may run after the state has
+// changed or the client has exited.
+func (v *remoteState) store(s *client.Session) func(ctx context.Context) error {
+	text := v.text
+	v.stored, v.since = text, time.Time{}
+	return func(ctx context.Context) error {
+		err := s.SetFact(ctx, comms.PersonalRoom(s.User()), comms.Fact{Key: comms.FactVisit, Value: text})
+		if refused := (*client.RefusedError)(nil); errors.As(err, &refused) && refused.Code == comms.CodeBadField {
+			return errors.New("a shard is of an earlier version")
+		}
+		return err
+	}
+}
+
+// storeRemoteState stores a remote user's state if that is due.
+func (d *persistence) storeRemoteState() {
+	v := d.remote
+	if v == nil || d.session == nil || !v.isDue(time.Now()) {
+		return
+	}
+	store := v.store(d.session)
+	v.storing = true
+	d.effects.Request(func(ctx context.Context) func() {
+		err := store(ctx)
+		late := ctx.Err() != nil
+		return func() {
+			v.storing, v.failure = false, nil
+			switch {
+			case late: // retry
+				v.since, v.doneAt = time.Now(), time.Now()
+			case err != nil: // retry after the user's next change
+				v.stored, v.failure = "", err
+				d.savedText = "" // make save report the failure
+			}
+		}
+	})
+}
+
+// closeSession stores a remote user's state and then closes the session. It returns immediately; the result arrives
+// on stored.
+func (d *persistence) closeSession() (stored <-chan error) {
+	s, v, result := d.session, d.remote, make(chan error, 2)
+	if v != nil {
+		d.save(true) //nolint:errcheck // it shows its own errors
+	}
+	if v == nil || v.text == v.stored && !v.storing {
+		d.effects.Go(func() { result <- s.Close() })
+		return result
+	}
+	if v.since.IsZero() && !v.storing { // only read positions changed, so the caller need not wait
+		result <- nil
+	}
+	store := v.store(s)
+	d.runDetached(func(ctx context.Context) {
+		err := store(ctx)
+		s.Close()
+		result <- err
+	})
+	return result
+}
+
+// awaitRemoteState waits briefly for the result of closeSession.
+func awaitRemoteState(stored <-chan error) error {
+	select {
+	case err := <-stored:
+		return err
+	case <-time.After(remoteSaveExitTimeout):
+		return errors.New("the chat does not answer: what you have written last is there the next time if it does so within minutes")
+	}
+}

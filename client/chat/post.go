@@ -1,0 +1,111 @@
+package chat
+
+import (
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// This file implements posting and the outbox.
+
+// Post posts a new record. If the record is for the active room, it scrolls to the end, where the record appears.
+func (c *Controller) Post(p client.Pending) bool {
+	if !c.post(p) {
+		return false
+	}
+	if p.Room != c.st.Active {
+		c.Say("sent to %s", c.st.Label(p.Room))
+		return true
+	}
+	*c.st = c.st.Update(p.Room, func(r *state.Room) {
+		r.LeftUnread = false // posting clears a manual unread mark
+		if r.ToEnd(); r.Unread() == 0 {
+			r.New = 0 // replying removes the "new" divider, unless unread messages remain
+		}
+	})
+	c.st.Search = ""
+	c.ViewChanged()
+	return true
+}
+
+// post posts a new record, or queues it until its room is joined. The record is saved and shown with a delivery mark
+// until it is acknowledged.
+func (c *Controller) post(p client.Pending) bool {
+	if c.rejectIfLeft(p.Room) {
+		return false
+	}
+	if err := state.CheckText(p.Kind, p.Content); err != nil {
+		return c.refuse("%v", err)
+	}
+	c.persist.savedAt = time.Time{} // save immediately
+	if len(p.Content) > comms.MaxContent {
+		return c.postParts(p)
+	}
+	if r := c.st.Room(p.Room); c.session == nil || !r.Joined || r.Joining || len(r.Unposted()) > 0 {
+		p.ID = c.ids.Next()
+		*c.st = c.st.Queue(p)
+		c.join(p.Room)
+		return true
+	}
+	var err error
+	if p.ID, err = c.session.PostRecord(p); err != nil {
+		return c.refuse("%v", err)
+	}
+	*c.st = c.st.Posted(p)
+	return true
+}
+
+// postParts posts a message that is too long for one record as several parts.
+func (c *Controller) postParts(p client.Pending) bool {
+	p.ID = c.ids.Next()
+	parts, err := p.Parts()
+	if err != nil {
+		return c.refuse("%v", err)
+	}
+	for _, part := range parts {
+		*c.st = c.st.Queue(part)
+	}
+	c.postQueued(p.Room)
+	return true
+}
+
+// Retry resends the failed messages of the active room.
+func (c *Controller) Retry() bool {
+	room := c.st.Active
+	if c.rejectIfLeft(room) {
+		return false
+	}
+	var failed []state.Line
+	if *c.st, failed = c.st.Discard(room); len(failed) == 0 {
+		c.Say("no message has failed here")
+	}
+	for _, l := range failed {
+		if l.Unsure || l.IsPart() { // a part's ID identifies its message
+			c.postAgain(room, l)
+		} else {
+			p := l.Pending(room)
+			p.ID = ""
+			c.post(p)
+		}
+	}
+	return true
+}
+
+// postAgain resends a failed record that may have been stored anyway. It reuses the ID, which makes the retry
+// idempotent.
+func (c *Controller) postAgain(room string, l state.Line) {
+	c.persist.savedAt = time.Time{} // save immediately
+	*c.st = c.st.Requeue(room, l)
+	c.postQueued(room)
+}
+
+// postQueued submits a room's queued records to the session, joining the room first if necessary.
+func (c *Controller) postQueued(room string) {
+	if r := c.st.Room(room); c.session != nil && r.In() && !r.Joining {
+		c.submit(room)
+	} else {
+		c.join(room)
+	}
+}

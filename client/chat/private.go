@@ -1,0 +1,219 @@
+package chat
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/internal/lineedit"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// This file handles private rooms. All of a user's clients join the user's personal room,
+// whose facts list the user's private rooms, invitations and ignored users.
+
+// trimConversations leaves the least active direct conversation if joining a new one has exceeded the limit.
+func (c *Controller) trimConversations(joined string) {
+	if !state.IsConversation(joined) || c.st.Personal.IsIn(joined) {
+		return
+	}
+	if quiet := c.st.RoomToEvict(); quiet != "" && quiet != joined {
+		c.leaveRoom(quiet)
+	}
+}
+
+// joinPersonal joins the user's personal room, and then the private rooms. For a new account it waits until the
+// active room is shown, because creating the personal room is the slowest step of a first login.
+func (c *Controller) joinPersonal() {
+	c.st.Personal, c.reads = c.st.Personal.Remembered(), readMarks{core: c.core} // discard the previous login's data
+	c.pushFailure = ""
+	switch {
+	case !c.session.Own():
+		c.st.Personal = state.Personal{} // guests have no ignore list
+	case !c.login.newName:
+		c.readPersonal()
+	}
+}
+
+// readPersonal joins the user's personal room and applies its facts.
+func (c *Controller) readPersonal() {
+	c.login.newName = false
+	s := c.session
+	c.effects.Start(func(ctx context.Context) func() {
+		facts, err := PersonalFacts(ctx, s)
+		return func() {
+			if err != nil || c.session != s {
+				c.opts.Logger.Warn("read the user's own room", "err", err)
+				return
+			}
+			*c.st = c.st.WithPersonal(facts)
+			c.joinPrivate()
+			for _, fact := range facts { // join first, because read marks apply only to known rooms
+				c.followFact(fact, true)
+			}
+			for _, fact := range facts {
+				c.reads.handleReadFact(fact, state.State.ReadBefore)
+				c.reads.handleUnreadFact(fact)
+			}
+			*c.st = c.st.Update(c.st.Active, func(r *state.Room) { r.LeftUnread = false }) // the user has just opened it
+		}
+	})
+}
+
+// joinPrivate joins the saved private rooms, except those that another of the user's clients has since left.
+func (c *Controller) joinPrivate() {
+	for _, r := range c.st.Rooms {
+		out := r.Place > 0 && !r.Joined && !r.Joining && len(r.Unposted()) == 0
+		switch {
+		case !comms.IsPrivate(r.Name):
+		case out && !c.st.Personal.IsIn(r.Name):
+			*c.st = c.st.Leave(r.Name)
+		case r.Joined: // joined while the facts were loading
+			ShareJoined(c.st.Personal, r.Name, c.effects, c.session)
+		case c.joinsAtLogin(r):
+			c.join(r.Name)
+		}
+	}
+}
+
+// applyPersonal handles an event of the user's personal room. It returns false for other events.
+func (c *Controller) applyPersonal(e client.Event) bool {
+	if !comms.IsPersonal(state.RoomOf(e)) {
+		return false
+	}
+	if _, is := e.(client.Cut); is { // the records of recent changes may be gone
+		c.readPersonal()
+	}
+	if told, is := e.(client.FactTold); is {
+		c.handlePushFailure(told)
+		c.reads.handleReadFact(told.Fact, state.State.ReadElsewhere)
+		others := told.Clients - 1
+		if told.Clients > 0 {
+			c.reads.pushEnabled = told.Phone
+		}
+		if told.Phone {
+			others--
+		}
+		if others > 0 {
+			c.reads.shared = c.st.Personal.Marks() // a newly connected client knows only the stored marks
+		}
+	}
+	m, _ := e.(client.Message)
+	fact, is := m.Fields.Fact()
+	if !is {
+		return true
+	}
+	known := c.st.Personal.Has(fact)
+	if *c.st = c.st.WithFact(fact); !known { // otherwise this client set it
+		c.reads.handleUnreadFact(fact)
+	}
+	c.reads.handleReadFact(fact, state.State.ReadElsewhere)
+	c.followFact(fact, false)
+	if c.persist.remote != nil && fact.Key == comms.FactVisit {
+		c.persist.remote.handleFact(fact, c.persist.saved())
+	}
+	ReportIgnored(fact, c.Say)
+	if m.User != c.st.User && fact.Value != "" {
+		text := "writes to you"
+		if room := fact.PrivateRoom(); !state.IsConversation(room) {
+			text = "invites you to " + c.st.Label(room)
+			c.Say("%s %s", m.User, text) // a direct message announces itself
+		}
+		if !c.isQuiet() && c.invitationAlerts.allow(m.User, c.opts.Now()) {
+			c.emit(Alert{Ring: true, Show: true, Title: m.User, Text: text})
+		}
+	}
+	return true
+}
+
+// followFact joins or leaves a private room, as a fact of the user's personal room says. In a room that is new
+// to this client, messages count as unread unless a read mark covers them. The exception is a room that another of the
+// user's clients joins while this one runs (not atLogin): the user is looking at it there.
+func (c *Controller) followFact(fact comms.Fact, atLogin bool) {
+	room := fact.PrivateRoom()
+	if room == "" {
+		return
+	}
+	r := c.st.Room(room)
+	in := r != nil && (r.In() || r.Joining)
+	invited := fact.Key == comms.FactInvited+room && !c.st.Personal.IsIn(room)
+	switch {
+	case fact.Value != "" && !in:
+		*c.st = c.st.Update(room, func(r *state.Room) { r.Visited = r.Visited || invited || atLogin })
+		c.join(room)
+	case fact.Value == "" && !invited && in && !r.Joining:
+		c.leaveRoom(room)
+	}
+}
+
+// evict forgets a private room to which the user has no access, including its messages and the user's drafts.
+func (c *Controller) evict(room string) {
+	reason, active := "there is no room "+c.st.Label(room)+" for you", c.st.Active
+	if r := c.st.Room(room); r != nil && r.Visited {
+		reason = c.st.NotIn(room) + " any more"
+	}
+	if c.search.forget(room); room == active {
+		c.search.End()
+	}
+	ShareLeft(c.st.Personal, room, c.effects, c.session)
+	*c.st = c.st.Evict(room)
+	c.persist.savedAt = time.Time{} // save immediately
+	if c.st.Active != active {
+		c.join(c.st.Active)
+	}
+	if c.session != nil && !c.session.Own() {
+		reason = c.accountRequiredText()
+	}
+	c.Say("%s", reason)
+}
+
+// abortConversation removes a direct conversation that the cluster has rejected, perhaps because of a mistyped name.
+// It puts the unsent text back into the input line, or into the input history if the line holds a draft.
+func (c *Controller) abortConversation(room, reason string) {
+	r := c.st.Room(room)
+	var written []string
+	for _, l := range r.Waiting {
+		written = append(written, l.Content)
+	}
+	if draft := r.Draft.Own(); draft != "" {
+		written = append(written, draft)
+	}
+	line := "/msg " + comms.RoomTitle(room, c.st.User) + " " + strings.Join(written, "\n")
+	*c.st = c.st.Evict(room)
+	if c.st.Current().Draft.Empty() {
+		*c.st = c.st.Edit(func(in lineedit.Input) lineedit.Input { return in.Set(line) })
+	} else {
+		*c.st = c.st.Remember(line)
+		reason += c.hint("; ", "history-older", "brings back what you wrote")
+	}
+	c.join(c.st.Active)
+	c.Say("%s", reason)
+}
+
+// accountRequiredText is like AccountRequiredText for the current user. A name assigned by the router cannot be registered.
+func (c *Controller) accountRequiredText() string {
+	if c.persist.saver == nil {
+		return AccountRequired + "/connect asks for one"
+	}
+	return AccountRequiredText("/claim")
+}
+
+// Invite invites a user to a private room. It shows no notice, since the room gets a record of the invitation.
+func (c *commands) Invite(user, room string) {
+	s := c.session
+	c.effects.Request(func(ctx context.Context) func() {
+		return c.orShowError(s.Invite(ctx, user, room), func() {})
+	})
+}
+
+// Write opens a direct conversation and posts a record there.
+func (c *commands) Write(record client.Pending) bool {
+	return c.mayWrite() && c.Open(record.Room) && c.Post(record)
+}
+
+// mayWrite reports whether the user may send direct messages. If not, it shows the reason.
+func (c *commands) mayWrite() bool {
+	return c.session == nil || c.session.Own() || c.refuse("%s", c.accountRequiredText())
+}

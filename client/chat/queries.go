@@ -1,0 +1,191 @@
+package chat
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/comms"
+)
+
+// This file implements the commands that query the cluster.
+
+const (
+	maxListed      = 2000             // rooms per listing; a prefix finds the rest
+	relistInterval = 10 * time.Second // age at which opening the palette refreshes the room list
+)
+
+// CanQuery reports whether the room's shard or a router is reachable. An empty room requires a router.
+func (c *core) CanQuery(room string) bool {
+	r := c.st.Room(room)
+	return c.session != nil && (c.st.Router.Up || r != nil && r.Joined && r.Link.State != client.LinkReconnecting)
+}
+
+// Create creates a room and opens it, unless the user has pressed a key in the meantime. A room that already exists
+// is opened too, because the client does not know every room.
+func (c *commands) Create(name, description string) bool {
+	if err := cmp.Or(comms.CheckRoomName(name), comms.CheckDescription(description)); err != nil {
+		return c.refuse("%v", err)
+	}
+	if comms.IsPrivate(name) && !c.session.Own() {
+		return c.refuse("%s", c.accountRequiredText())
+	}
+	s, keys := c.session, c.attention.keys
+	c.effects.Request(func(ctx context.Context) func() {
+		err := s.Create(ctx, name, description)
+		if errors.Is(err, client.ErrRoomExists) {
+			return func() { c.Open(name); c.showError(err) }
+		}
+		return c.orShowError(err, func() {
+			*c.st = c.st.WithRooms([]comms.Room{{Name: name, Description: description}})
+			if c.attention.keys != keys {
+				c.Say("%s is created; %s opens it", c.st.Label(name), c.st.ReopenCommand(name))
+				return
+			}
+			c.Open(name)
+			if comms.IsPrivate(name) {
+				c.Say("only you are in %s yet: /invite NAME lets somebody in", c.st.Label(name))
+			}
+		})
+	})
+	return true
+}
+
+// SetFact changes a room setting (a fact). If the user lacks permission but runs the cluster, it grants the user the
+// operator role and retries.
+func (c *commands) SetFact(room string, fact comms.Fact, only string, then ...comms.Fact) {
+	s := c.session
+	_, ofMessages := fact.Messages()
+	_, reacts := fact.Reaction()
+	takesOwner := !reacts && !(ofMessages && fact.Value != "") // only the author may edit
+	setFact, timeout := SetFact, RequestTimeout
+	if c.st.MayHaveParts(room, fact) {
+		setFact, timeout = Rewrite, rewriteTimeout
+	}
+	user, isRole := strings.CutPrefix(fact.Key, comms.FactRole)
+	seen := isRole && c.st.HasSeen(room, user) // check now, before a ban removes the user
+	c.effects.RequestWithTimeout(timeout, func(ctx context.Context) func() {
+		err := setFact(ctx, s, room, only, append([]comms.Fact{fact}, then...))
+		if takesOwner && c.becameOperator(ctx, s, err) {
+			err = setFact(ctx, s, room, only, append([]comms.Fact{fact}, then...))
+		}
+		notice := ""
+		if err == nil && fact.Key == comms.FactPage && fact.Value != comms.PageNone {
+			notice = PublishNotice(ctx, s, room)
+		}
+		return func() {
+			switch {
+			case err != nil:
+				c.showError(err)
+				c.keepEdit(room, fact)
+			case notice != "":
+				c.Say("%s", notice)
+			case isRole && fact.Value == comms.RoleBanned && room != c.st.Active: // the hints below apply only to the active room
+			case isRole && fact.Value == comms.RoleBanned && !seen:
+				c.Say("%s was not seen here; /unban %s lifts the ban", user, user)
+			case isRole && fact.Value == comms.RoleBanned:
+				c.Say("/clean %s deletes what %s has said here in the last hour", user, user)
+			case fact.Key == comms.FactGuests && fact.Value != comms.SpeakAll:
+				c.Say("/member NAME lets a friend speak who may only read now")
+			}
+		}
+	})
+}
+
+// becameOperator grants the operator role to the user who runs the cluster, if err is a refusal for lack of
+// permission or one of the given codes. It reports whether the request should be repeated.
+func (c *core) becameOperator(ctx context.Context, s *client.Session, err error, codes ...string) bool {
+	var refused *client.RefusedError
+	return c.opts.BecomeOperator != nil && s.Own() && errors.As(err, &refused) &&
+		(refused.Code == comms.CodeNotAllowed || slices.Contains(codes, refused.Code)) && c.opts.BecomeOperator(ctx, s) == nil
+}
+
+// Report reports a message to the room's owners.
+func (c *commands) Report(room string, seq uint64, reason string) {
+	s := c.session
+	c.effects.Request(func(ctx context.Context) func() {
+		told, err := s.Report(ctx, room, seq, reason)
+		return c.orShowError(err, func() { c.Say("%s", ReportNotice(told)) })
+	})
+}
+
+// Clean deletes a user's recent messages in a room.
+func (c *commands) Clean(room, user string, lately time.Duration) {
+	s := c.session
+	c.effects.RequestWithTimeout(rewriteTimeout, func(ctx context.Context) func() {
+		text, err := DeleteRecent(ctx, s, room, user, lately)
+		if c.becameOperator(ctx, s, err) {
+			text, err = DeleteRecent(ctx, s, room, user, lately)
+		}
+		return c.orShowError(err, func() { c.Say("%s", text) })
+	})
+}
+
+// Where prints which shard serves a room. The result goes to the room that is active at the time of the call.
+func (c *commands) Where(room string) {
+	s, active, label := c.session, c.st.Active, c.st.Label(room)
+	c.effects.Request(func(ctx context.Context) func() {
+		text, err := WhereIs(ctx, s, room, label)
+		return c.orShowError(err, func() { c.printIn(active, text) })
+	})
+}
+
+// listRooms fetches the rooms whose names begin with prefix into the room list. It shows notices only if the user
+// asked for the listing.
+func (c *Controller) listRooms(prefix string, asked bool) {
+	if prefix == "" {
+		c.roomsListed = c.opts.Now()
+	}
+	s := c.session
+	c.effects.Request(func(ctx context.Context) func() {
+		rooms, more, err := roomsWithPrefix(ctx, s, prefix)
+		return func() {
+			*c.st = c.st.WithRooms(rooms)
+			switch {
+			case !asked && err != nil:
+				c.opts.Logger.Warn("list the rooms", "err", err)
+			case err != nil:
+				c.showError(err)
+			case asked && more:
+				c.Say("only %d rooms are listed; /list PREFIX finds those whose names begin with PREFIX", len(rooms))
+			}
+			c.login.listed = true
+			c.printAccountNotice()
+		}
+	})
+}
+
+// RefreshRooms refreshes the room list if it is stale. Servers do not announce new rooms.
+func (c *Controller) RefreshRooms() {
+	if c.session != nil && c.opts.Now().Sub(c.roomsListed) >= relistInterval {
+		c.listRooms("", false)
+	}
+}
+
+// roomsWithPrefix fetches pages of the rooms whose names begin with prefix until it has maxListed, and reports
+// whether more exist.
+func roomsWithPrefix(ctx context.Context, s *client.Session, prefix string) (rooms []comms.Room, more bool, err error) {
+	q := comms.ListRooms{Prefix: prefix}
+	for more = true; more && len(rooms) < maxListed; {
+		list, err := s.Rooms(ctx, q)
+		if err != nil {
+			return rooms, false, err
+		}
+		rooms = append(rooms, list.Rooms...)
+		q.After, more = list.Next, list.Next != ""
+	}
+	return rooms, more, nil
+}
+
+// ListRooms fetches the rooms whose names begin with prefix into the room list, at the user's request.
+func (c *Controller) ListRooms(prefix string) {
+	if !c.CanQuery("") {
+		c.Say("no connection: only rooms seen before are listed")
+		return
+	}
+	c.listRooms(prefix, true)
+}

@@ -1,0 +1,152 @@
+package chat
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+const (
+	sendReadEvery     = 500 * time.Millisecond // minimum interval between sending read marks
+	readPause         = 30 * time.Second       // idle time after which read marks are stored
+	storeReadEvery    = 5 * time.Minute        // minimum interval between such stores
+	storeReadMaxDelay = 10 * time.Minute       // store after this long even if the user never pauses
+	exitReadTimeout   = time.Second            // timeout for storing at exit
+)
+
+// readMarks tracks the read positions that are shared with the user's other clients.
+type readMarks struct {
+	*core
+	allRead allRead // undo information for readAll
+
+	shared            comms.Marks // marks sent to or received from connected clients
+	sentAt            time.Time   // when this client last sent marks
+	storedAt          time.Time   // when this client last stored marks for future clients
+	unreadUnsupported bool        // the cluster is too old to share unread marks
+	unstoredSince     time.Time   // when the oldest possibly unstored mark was shared; zero: all are stored
+
+	pushEnabled bool      // the user gets push notifications for messages that no watched client showed
+	mentionedAt time.Time // when the last message arrived that may trigger a push notification
+	activeAt    time.Time // when the user was last present at this client
+
+	receipts receipts // what a remote terminal has confirmed
+}
+
+// record merges read marks that this or another client has sent or stored.
+func (t *readMarks) record(marks comms.Marks, now time.Time) {
+	if t.shared == nil {
+		t.shared = comms.Marks{}
+	}
+	if t.unstoredSince.IsZero() {
+		t.unstoredSince = now // also for another client's marks, since it may exit before storing them
+	}
+	for room, mark := range marks {
+		t.shared[room] = t.shared[room].With(mark)
+	}
+}
+
+// cut clamps a room's mark after its storage has lost the records after end. Their sequence numbers will be reused.
+func (t *readMarks) cut(room string, end uint64) {
+	if told := t.shared[room]; told.Read > end {
+		t.shared[room] = comms.Mark{Read: end, Unseen: told.Unseen.Remove(end+1, comms.MaxSeq)}
+	}
+}
+
+// handleReadFact applies read marks from the user's other clients.
+func (t *readMarks) handleReadFact(fact comms.Fact, mark func(state.State, comms.Marks) state.State) {
+	marks, err := comms.ParseMarks(fact.Value)
+	if !fact.TellsRead() || err != nil {
+		return
+	}
+	t.record(marks, t.opts.Now())
+	*t.st = mark(*t.st, marks)
+}
+
+// shareRead sends new read marks to the user's other clients. It stores them once the user pauses, or after
+// storeReadMaxDelay at the latest.
+func (t *readMarks) shareRead() {
+	if !t.needsReceipts() {
+		t.endUnread()
+	} else if endsUnread(*t.st) {
+		t.receipts.stale = true
+	}
+	if !t.st.Personal.Known {
+		return
+	}
+	now, news := t.opts.Now(), comms.Marks{}
+	tells := now.Sub(t.sentAt) >= sendReadEvery
+	if !t.isAway() {
+		t.activeAt = now
+	} else if t.pushEnabled { // send only right after the user leaves; later marks would cancel push notifications
+		tells = now.Sub(t.activeAt) < sendReadEvery
+	}
+	sawCall := t.pushEnabled && t.mentionedAt.After(t.sentAt) && !t.mentionedAt.After(t.activeAt)
+	if tells {
+		for room, mark := range t.received().Marks() {
+			if !t.shared[room].Covers(mark) {
+				news[room] = mark
+			}
+		}
+	}
+	paused := len(news) == 0 && t.sentAt.After(t.storedAt) && now.Sub(t.sentAt) >= readPause
+	switch tell := len(news) > 0 || tells && sawCall; {
+	case tell && (!t.pushEnabled || t.mayCancelPush()):
+		t.sendRead(news)
+	case len(news) > 0 && t.receipts.isSilent(now): // storing does not cancel push notifications
+		t.storeRead()
+	case t.unstoredSince.IsZero():
+	case paused && now.Sub(t.storedAt) >= storeReadEvery, now.Sub(t.unstoredSince) >= storeReadMaxDelay:
+		t.storeRead()
+	}
+}
+
+// storeRead stores the read marks in the background.
+func (t *readMarks) storeRead() {
+	now, keep := t.opts.Now(), t.prepareStoreRead()
+	t.storedAt, t.unstoredSince = now, time.Time{}
+	t.effects.Request(func(ctx context.Context) func() {
+		err := keep(ctx)
+		return func() {
+			if err != nil { // retry later
+				t.unstoredSince = now
+			}
+		}
+	})
+}
+
+// sendRead sends the read marks of some rooms to the user's other clients.
+func (t *readMarks) sendRead(news comms.Marks) {
+	s := t.session
+	t.sentAt = t.opts.Now()
+	t.record(news, t.sentAt)
+	t.effects.Request(func(ctx context.Context) func() {
+		err := s.TellRead(ctx, news)
+		return func() {
+			for room := range news {
+				if err != nil { // send it again
+					delete(t.shared, room)
+				}
+			}
+		}
+	})
+}
+
+// prepareStoreRead snapshots the read marks and returns a function that stores them. The function may run after the
+// state has changed.
+func (t *readMarks) prepareStoreRead() func(ctx context.Context) error {
+	t.record(t.received().Marks(), t.opts.Now()) // include marks that have not been sent yet
+	if !t.st.Personal.Known {
+		return func(context.Context) error { return nil }
+	}
+	s, changed := t.session, slices.DeleteFunc(t.shared.Facts(), t.st.Personal.Has)
+	return func(ctx context.Context) (err error) {
+		for _, fact := range changed {
+			err = errors.Join(err, s.SetFact(ctx, comms.PersonalRoom(s.User()), fact))
+		}
+		return err
+	}
+}

@@ -1,0 +1,192 @@
+package chat
+
+import (
+	"slices"
+	"time"
+
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// receipts records what a remote terminal is known to have received. Writes to a dead connection succeed until a
+// keep-alive times out, so drawing a message does not prove that the user saw it. After drawing, the client pings the
+// terminal. Only read positions from before an answered ping are shared with other clients or stored.
+//
+// A phone in a pocket may still answer pings. So a mention that appears in the open room also keeps its badge on the
+// user's other clients until the user presses a key.
+type receipts struct {
+	confirmed   map[string]state.Reading // by room
+	mentionedAt time.Time                // readMarks.mentionedAt as of the last confirmed frame
+
+	mentions comms.Spans // mentions shown in the active room since the last key press
+	room     string      // the room of those mentions
+	keys     int         // attention.keys at that time
+
+	frame     drawnFrame // the last frame drawn
+	stale     bool       // the next ping is due even if the frame has nothing new
+	pinging   bool       // a ping is unanswered
+	pingedAt  time.Time  // when the last ping was sent
+	responded bool       // a ping has been answered this instant
+}
+
+// drawnFrame is the state of the client at the moment when it was drawn.
+type drawnFrame struct {
+	st          state.State
+	mentionedAt time.Time
+}
+
+// needsReceipts reports whether the terminal must confirm what is drawn.
+func (t *readMarks) needsReceipts() bool { return t.opts.Ping != nil }
+
+// recordFrame records that the current state has been written to the terminal.
+func (t *readMarks) recordFrame() {
+	if t.needsReceipts() {
+		t.recordMentions()
+		t.receipts.frame = drawnFrame{*t.st, t.mentionedAt}
+	}
+}
+
+// initReceipt sets the read position that applies to a room until its first frame is confirmed: the saved position,
+// or for a new room the position at which it was joined.
+func (t *readMarks) initReceipt(before state.State, room string) {
+	if _, known := t.receipts.confirmed[room]; known || !t.needsReceipts() {
+		return
+	}
+	r := before.Room(room)
+	if r == nil || !r.Visited {
+		r = t.st.Room(room)
+	}
+	t.receipts.confirm(r)
+}
+
+// recordMentions records the mentions that have arrived since the last frame in the room that the user is watching.
+func (t *readMarks) recordMentions() {
+	r := &t.receipts
+	last := r.frame.st.Room(t.st.Active)
+	if last == nil || !last.Joined || !r.frame.st.Watches(last) {
+		return
+	}
+	if r.keys != t.attention.keys || r.room != last.Name {
+		r.mentions, r.room, r.keys = nil, last.Name, t.attention.keys
+	}
+	for _, line := range t.st.Current().ForYou {
+		if line.Seq > last.Last && t.st.Mentioned(line.Content) {
+			r.mentions = r.mentions.Add(line.Seq, line.Seq)
+		}
+	}
+}
+
+func (r *receipts) confirm(room *state.Room) {
+	if r.confirmed == nil {
+		r.confirmed = map[string]state.Reading{}
+	}
+	r.confirmed[room.Name] = room.Reading
+}
+
+// needsPing reports whether confirming the last frame would change anything.
+func (r *receipts) needsPing() bool {
+	return r.stale || !r.frame.mentionedAt.Equal(r.mentionedAt) || slices.ContainsFunc(r.frame.st.Rooms, func(room *state.Room) bool {
+		return room.Joined && !samePosition(room.Reading, r.confirmed[room.Name])
+	})
+}
+
+// samePosition reports whether two readings agree on what has been read. Unread messages after that do not count.
+func samePosition(a, b state.Reading) bool {
+	return a.Read == b.Read && a.Unseen.Count(1, a.Read) == b.Unseen.Count(1, a.Read) &&
+		a.Calls.Count(1, a.Read) == b.Calls.Count(1, a.Read) && slices.Equal(a.Before, b.Before)
+}
+
+// requestReceipt pings the terminal if the last frame needs confirmation. One ping is outstanding at a time.
+func (t *readMarks) requestReceipt() {
+	r := &t.receipts
+	if !t.needsReceipts() || t.session == nil || r.pinging || !r.needsPing() {
+		return
+	}
+	r.pinging, r.pingedAt, r.stale = true, t.opts.Now(), false
+	session, shown := t.session, r.frame
+	go func() { // Not an effect, since Run waits for those and only the end of the connection interrupts a ping.
+		if t.opts.Ping() != nil {
+			return
+		}
+		t.effects.Deliver(func() {
+			if t.session != session {
+				return
+			}
+			r.pinging = false
+			t.recordReceipt(shown)
+			if shown.st.Active == t.st.Active && endsUnread(shown.st) {
+				t.endUnread()
+			}
+			r.responded = true
+			t.shareRead()
+			r.responded = false
+		})
+	}()
+}
+
+// silentAfter is how long a ping may be unanswered before the terminal counts as silent.
+const silentAfter = 2 * time.Second
+
+// isSilent reports whether the terminal has stopped responding.
+func (r *receipts) isSilent(now time.Time) bool {
+	return r.pinging && now.Sub(r.pingedAt) >= silentAfter
+}
+
+// recordReceipt records that the terminal has received a frame.
+func (t *readMarks) recordReceipt(shown drawnFrame) {
+	r := &t.receipts
+	r.mentionedAt = shown.mentionedAt
+	for _, room := range shown.st.Rooms {
+		if room.Joined {
+			r.confirm(room)
+		}
+	}
+}
+
+// awaitReceipt waits briefly for confirmation of the last frame, so that quitting does not leave it unread.
+func (t *readMarks) awaitReceipt() {
+	r := &t.receipts
+	if !t.needsReceipts() || !r.needsPing() {
+		return
+	}
+	answer := make(chan error, 1)
+	go func() { answer <- t.opts.Ping() }()
+	select {
+	case err := <-answer:
+		if err == nil {
+			t.recordReceipt(r.frame)
+		}
+	case <-time.After(exitReadTimeout):
+	}
+}
+
+// mayCancelPush reports whether the user's read positions may be sent now, which cancels all pending push
+// notifications. A remote terminal must have just responded, and must have received every mention.
+func (t *readMarks) mayCancelPush() bool {
+	r := &t.receipts
+	if !t.needsReceipts() || r.responded && r.mentionedAt.Equal(t.mentionedAt) {
+		return true
+	}
+	r.stale = !r.pinging
+	return false
+}
+
+// received returns the state without the reading that the terminal has not confirmed.
+func (t *readMarks) received() state.State {
+	st := *t.st
+	for _, room := range t.st.Rooms {
+		confirmed, known := t.receipts.confirmed[room.Name]
+		// The position moves back when the user marks messages as unread, or the store loses messages.
+		if known && confirmed.Read <= room.Read && !samePosition(confirmed, room.Reading) {
+			st = st.Update(room.Name, func(r *state.Room) { r.Reading = confirmed })
+		}
+	}
+	if r := &t.receipts; len(r.mentions) > 0 && r.keys == t.attention.keys && st.Room(r.room) != nil {
+		st = st.Update(r.room, func(room *state.Room) {
+			for _, span := range r.mentions.Remove(room.Read+1, comms.MaxSeq) {
+				room.Unseen, room.Calls = room.Unseen.Add(span[0], span[1]), room.Calls.Add(span[0], span[1])
+			}
+		})
+	}
+	return st
+}

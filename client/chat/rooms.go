@@ -1,0 +1,194 @@
+package chat
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// joinRetryDelay is the delay before retrying a join that was rejected because of clock skew.
+const joinRetryDelay = 10 * time.Second
+
+// roomCommand is the user's last command to open or leave a room.
+type roomCommand struct {
+	room string // empty: none is pending
+	keys int    // attention.keys at the time of the command
+}
+
+// Open opens a room at the user's request.
+func (c *Controller) Open(name string) bool {
+	c.roomCommand = roomCommand{syntax.RoomName(name), c.attention.keys}
+	return c.openRoom(name)
+}
+
+// openRoom shows a room, and joins it if need be.
+func (c *Controller) openRoom(name string) bool {
+	if name = syntax.RoomName(name); name != c.st.Active {
+		c.selection.Select(0)
+	}
+	if *c.st = c.st.Open(name); c.st.Active != name { // an invalid name, for which the state has set a notice
+		return false
+	}
+	c.join(name)
+	return true
+}
+
+// join joins a room unless the user is already in it. Cached messages are shown immediately.
+func (c *Controller) join(name string) {
+	r := c.st.Room(name)
+	if r == nil || r.In() || r.Joining && !r.Parted {
+		return
+	}
+	*c.st = c.st.Update(name, func(r *state.Room) { r.Parted = false })
+	c.persist.loadCache(name)
+	if c.session == nil {
+		return // loggedIn joins it
+	}
+	*c.st = c.st.Join(name)
+	s := c.session
+	c.effects.Start(func(ctx context.Context) func() {
+		err := s.Join(ctx, name, nil)
+		return func() {
+			if c.session != s {
+				return // the session has ended in the meantime
+			}
+			r := c.st.Room(name)
+			joinedAgain := errors.Is(err, client.ErrLeft) && r != nil && !r.Parted // left and rejoined while this join was pending
+			if err != nil && !joinedAgain {
+				*c.st = c.st.Update(name, func(r *state.Room) { r.Joining = false })
+				c.handleJoinError(name, err)
+			}
+		}
+	})
+}
+
+// joinsAtLogin reports whether to join a room at login: it is in the user's room list, is active, or has unsent
+// messages.
+func (c *Controller) joinsAtLogin(r *state.Room) bool {
+	if comms.IsPrivate(r.Name) && !c.st.Personal.Known && c.session != nil && c.session.Own() {
+		return false // joinPersonal joins it, unless another of the user's clients has left it
+	}
+	return r.Place > 0 || r.Name == c.st.Active && !r.Parted || len(r.Unposted()) > 0
+}
+
+// submit passes a room's queued records to the session, in order.
+func (c *Controller) submit(name string) {
+	for _, l := range c.st.Room(name).Unposted() {
+		if _, err := c.session.PostRecord(l.Pending(name)); err != nil {
+			c.Say("%v", err)
+			return
+		}
+		*c.st = c.st.Submitted(name, l.ID, l.Seen)
+	}
+}
+
+// handleLeft runs after the user has left a room. If that room is active, it opens the previous room or else the
+// first in the list. If there is none, it prints how to continue.
+func (c *Controller) handleLeft(name string) {
+	if name != c.st.Active {
+		return
+	}
+	next := c.st.First()
+	if r := c.st.Room(c.st.Previous); r != nil && r.Place > 0 {
+		next = r.Name
+	}
+	if next != "" {
+		c.openRoom(next)
+		c.Say("%s", c.st.LeftNotice(name))
+		return
+	}
+	c.printIn(name, fmt.Sprintf("%s; %s opens it again", c.st.LeftNotice(name), c.st.ReopenCommand(name))+c.hint(", ", "palette", "finds others"))
+}
+
+// dropTyping drops keys until Enter if the active room has changed since before without the user asking, because the
+// next input may be meant for the old room. This applies even to an empty line, since the user may be between two
+// messages. Nothing is dropped if the change results from the user's command and no key was pressed since.
+func (c *Controller) dropTyping(before state.State) {
+	asked := c.roomCommand == roomCommand{before.Active, c.attention.keys} && c.opts.Now().Sub(c.attention.keyAt) < RequestTimeout
+	if asked || c.st.Active == before.Active {
+		return
+	}
+	c.staleInput = true
+	c.st.Overlay, c.st.Paste = state.OverlayNone, state.Paste{Arriving: c.st.Paste.Arriving}
+}
+
+// rejectIfLeft reports whether the user has left a room and, if so, shows that posting requires rejoining.
+func (c *Controller) rejectIfLeft(name string) bool {
+	if !c.st.Room(name).Parted {
+		return false
+	}
+	c.Say("%s: %s first", c.st.LeftNotice(name), c.st.ReopenCommand(name))
+	return true
+}
+
+// handleJoinError handles a failed join or the user's removal from a room. Queued messages fail, and a room that does
+// not exist is forgotten.
+func (c *Controller) handleJoinError(name string, err error) {
+	if errors.Is(err, client.ErrLeft) {
+		c.Apply(client.Left{Room: name}) // the session sends no event for a room that was never joined
+		return
+	}
+	if c.login.newName && c.session != nil { // this normally waits for the active room's first page, which will not arrive
+		c.readPersonal()
+	}
+	defer c.dropTyping(*c.st)
+	*c.st = c.st.Update(name, (*state.Room).ClearJoined)
+	var refused *client.RefusedError
+	switch {
+	case !errors.As(err, &refused):
+	case refused.Code == comms.CodeNoRoom && comms.IsPrivate(name) && c.st.Room(name).Visited && c.session != nil && !c.session.Own():
+		c.Say("%s", AccountRequiredText("/claim")) // the room may exist: the user is a guest while the cluster cannot verify accounts
+		return
+	case refused.Code == comms.CodeNoRoom && comms.IsPrivate(name):
+		c.evict(name)
+		return
+	case refused.Code == comms.CodeNotAllowed && state.IsConversation(name) && !c.st.Room(name).Visited:
+		c.abortConversation(name, refused.Message)
+		return
+	case refused.Code == comms.CodeExpired: // clock skew between two machines; the room itself is fine
+		c.effects.After(joinRetryDelay, func() {
+			if r := c.st.Room(name); r != nil && c.joinsAtLogin(r) {
+				c.join(name)
+			}
+		})
+	default:
+		*c.st = c.st.Apply(client.Left{Room: name, Err: err}) // drops the cached messages, which may have been deleted
+		if refused.Code == comms.CodeNoRoom {
+			active := c.st.Active
+			if *c.st = c.st.Forget(name); c.st.Active != active {
+				c.join(c.st.Active)
+			}
+			c.Say("there is no room #%s; /create %s makes it", name, name)
+			return
+		}
+		if name == c.st.Active { // the notice fades, and would leave an empty room unexplained
+			c.printIn(name, RoomErrorText(c.st.Label(name), err)+c.hint("; ", "palette", "finds other rooms"))
+		}
+	}
+	c.Say("%s", RoomErrorText(c.st.Label(name), err))
+}
+
+// Leave leaves a room at the user's request.
+func (c *commands) Leave(room string) {
+	c.roomCommand = roomCommand{room, c.attention.keys}
+	c.leaveRoom(room)
+}
+
+// leaveRoom leaves a room. It updates the state immediately, because the next command may rejoin the room before the
+// Left event arrives.
+func (c *Controller) leaveRoom(room string) {
+	switch err := c.session.Leave(c.effects.Ctx, room); {
+	case errors.Is(err, client.ErrNotJoined):
+		c.Say("%s", c.st.NotIn(room))
+	case err != nil:
+		c.Say("%v", err)
+	default:
+		*c.st = c.st.Leave(room)
+	}
+}

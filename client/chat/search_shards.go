@@ -1,0 +1,149 @@
+package chat
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"positivity-exchange/client/state"
+	"positivity-exchange/client/textio"
+	"positivity-exchange/comms"
+)
+
+// This file fetches search results: first from loaded records, then from the shards. Rooms are queried one at a time,
+// because a shard allows only one search per user at once.
+
+// findMore fetches older matches until there are enough for two screens: first from loaded records, then from the
+// shards.
+func (s *Search) findMore() {
+	for s.findLoaded(time.Hour) {
+		s.requestMatches(s.matches.Next())
+	}
+}
+
+// findLoaded searches loaded records for older matches, for roughly the given time. It reports whether findMore must
+// continue.
+func (s *Search) findLoaded(timeout time.Duration) (more bool) {
+	m, began := s.matches, time.Now()
+	for m.stop == nil && m.Final() <= s.selected+2*s.core.view.Height {
+		part := m.Next()
+		switch {
+		case part == nil:
+			return false
+		case time.Since(began) > timeout:
+			return true
+		}
+		if r := s.core.st.Room(part.Room); r == nil || !m.TakeLoaded(part, r, loadedPage) {
+			return part.Back >= m.since
+		}
+	}
+	return false
+}
+
+// requestMatches requests older matches from a room's shard.
+func (s *Search) requestMatches(part *state.SearchPart) {
+	session, m, timeout, shard := s.core.session, s.matches, RequestTimeout, ShardOf(*s.core.st, part.Room)
+	failed := m.timedOut[shard]
+	if !s.core.CanQuery(part.Room) {
+		failed = "no connection"
+	}
+	if failed != "" {
+		m.Fail(part.Room, failed)
+		return
+	}
+	if len(m.rooms) == 1 { // no other room is waiting for this request
+		timeout = PageTimeout
+	}
+	ctx, stop := context.WithTimeout(s.core.effects.Ctx, timeout)
+	m.stop = stop
+	asked, question, rest := *s.core.st, part.Request(SearchPage, m.since), m.delay
+	s.core.effects.Start(func(context.Context) func() {
+		select {
+		case <-time.After(rest):
+		case <-ctx.Done():
+		}
+		began := time.Now()
+		page, err := session.Search(ctx, question)
+		took := time.Since(began)
+		stop()
+		return func() {
+			m.stop, m.delay = nil, m.PauseAfter(took)
+			if err != nil {
+				m.timedOut.RecordFailure(m.Search, part.Room, shard, err)
+			} else {
+				page.Records = s.core.st.UpToDate(asked, part.Room, page.Records)
+				s.addMatches(m, part, page)
+			}
+			if s.isListing(m) {
+				s.findMore()
+			}
+		}
+	})
+}
+
+// addMatches merges a page of matches. The selection stays on the same match, unless it is on the newest.
+func (s *Search) addMatches(m *matches, part *state.SearchPart, page comms.SearchPage) {
+	if s.matches != m || s.selected == 0 {
+		m.Take(part, page)
+		return
+	}
+	chosen := m.Found[s.selected]
+	m.Take(part, page)
+	s.selected = m.Index(chosen)
+}
+
+// Retry retries the search in a room where it failed, or in all such rooms if room is empty.
+func (s *Search) Retry(room string) {
+	if m := s.matches; m != nil && s.core.st.Overlay == state.OverlaySearch {
+		if m.TryAgain(room); room == "" {
+			m.since = 0
+		}
+		clear(m.timedOut)
+		s.findMore()
+	}
+}
+
+const (
+	SearchPage = 100 // matches per request to a shard
+
+	// RecentMentions is how far back a search for mentions goes until the user asks for more. Mentions may be rare,
+	// so without a limit every key would make the shards scan the entire history.
+	RecentMentions = 30 * 24 * time.Hour
+)
+
+// TimedOutShards maps the shards whose requests timed out to the error text. Their other rooms are skipped, to avoid
+// one timeout per room.
+type TimedOutShards map[string]string
+
+// ShardOf returns the name of the shard that serves a room, "" if it is not known.
+func ShardOf(st state.State, room string) string {
+	if r := st.Room(room); r != nil {
+		return r.Link.Shard
+	}
+	return ""
+}
+
+// RecordFailure marks a room as failed in search, and remembers its shard if the request timed out.
+func (s TimedOutShards) RecordFailure(search *state.Search, room, shard string, err error) {
+	reason := textio.OneLine(ErrorText(err))
+	if search.Fail(room, reason); shard != "" && errors.Is(err, context.DeadlineExceeded) {
+		s[shard] = reason
+	}
+}
+
+// YourRooms describes the user's n joined rooms.
+func YourRooms(n int) string {
+	if n == 1 {
+		return "your one room"
+	}
+	return fmt.Sprintf("your %d rooms", n)
+}
+
+// HasWords reports whether every word of query occurs in one of texts, ignoring case.
+func HasWords(query string, texts ...string) bool {
+	all := strings.ToLower(strings.Join(texts, " "))
+	return !slices.ContainsFunc(strings.Fields(strings.ToLower(query)), func(word string) bool { return !strings.Contains(all, word) })
+}

@@ -1,0 +1,40 @@
+package chat
+
+import "fmt"
+
+// This file builds the welcome text for new users and guests.
+
+// welcome returns the text for a new user: how others connect, and what to do first. The first step comes last,
+// directly above the input line, where it is visible even on a phone.
+func (c *Controller) welcome() []string {
+	lines := []string{c.st.HowIn}
+	if others := len(c.st.Rooms) - len(c.st.Mine()); others > 0 {
+		if hint := c.hint("", "palette", fmt.Sprintf("finds %d other rooms, and people.", others)); hint != "" {
+			if c.opts.CanTap != nil && c.opts.CanTap() {
+				hint += " You can tap on it below."
+			}
+			lines = append(lines, hint)
+		}
+	}
+	return append(lines, "Type here, and press Enter: all in "+c.st.Label(c.st.Active)+" read it.")
+}
+
+// guestNotice explains the limits of logging in as a guest.
+func guestNotice(name string) string {
+	return "You are a guest this time, as " + name + ": your name has no colour, and private rooms are closed to you. /connect asks for a name of your own."
+}
+
+// Demo replaces the welcome text under px demo, where accounts and rooms do not outlive the client.
+type Demo struct {
+	AccessInstructions  string // how other users connect
+	MonitorInstructions string // how to monitor the cluster
+	IsOpen              bool   // other machines can connect
+}
+
+// welcome returns the demo's welcome text.
+func (d *Demo) welcome() []string {
+	if d.IsOpen {
+		return []string{d.AccessInstructions, d.MonitorInstructions}
+	}
+	return []string{d.MonitorInstructions}
+}
