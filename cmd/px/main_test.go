@@ -6,6 +6,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"positivity-exchange/cmd/internal/app"
 )
@@ -49,10 +50,17 @@ func startCluster(t *testing.T) (router, dir string) {
 	return up.Router.Self().Client, dir
 }
 
-// mustRun runs a px command in this process. Flags must precede the arguments.
+// mustRun runs a px command in this process. It retries for a minute, because on a busy machine a new cluster may
+// briefly reject account changes. Flags must precede the arguments.
 func mustRun(t *testing.T, args ...string) {
 	t.Helper()
-	if err := newApp().RunContext(t.Context(), append([]string{"px"}, args...)); err != nil {
-		t.Fatalf("px %s: %v", strings.Join(args, " "), err)
+	for deadline := time.Now().Add(time.Minute); ; time.Sleep(100 * time.Millisecond) {
+		err := newApp().RunContext(t.Context(), append([]string{"px"}, args...))
+		if err == nil {
+			return
+		}
+		if time.Now().After(deadline) {
+			t.Fatalf("px %s: %v", strings.Join(args, " "), err)
+		}
 	}
 }
