@@ -14,7 +14,7 @@ import (
 
 // bench is the environment shared by the measurements of one command.
 type bench struct {
-	*cli.Context        // flags
+	*cli.Context        // the command's parsed flags
 	dir          string // temporary directory
 	px           string // path of the px binary under test
 	self         string // path of this program
@@ -43,7 +43,7 @@ func newBench(c *cli.Context) (b *bench, done func(), err error) {
 	if err == nil {
 		b.px, err = pxFile(c, dir)
 	}
-	if err == nil && c.Bool("apart") { // after the build, which uses all processors
+	if err == nil && c.Bool("apart") { // Split the CPUs only after building px, so that the build can use all of them.
 		err = splitCPUs()
 	}
 	if err != nil {

@@ -36,7 +36,7 @@ func compare(c *cli.Context) error {
 		printHead(os.Stdout, name)
 		var ratios findings
 		for turn := range c.Int("runs") {
-			results := map[string]*stress.Result{} // of this turn, by target
+			results := map[string]*stress.Result{} // this repetition's results, by target name
 			// Each turn begins with a different target, because the previous one may leave the machine busy for a
 			// moment.
 			for i := range targets {

@@ -71,7 +71,7 @@ func searchRooms(b *bench, f *findings) error {
 			return err
 		}
 	}
-	if _, err := searchFor(conn, "lunch"); err != nil { // warm up: makes the shard acquire the large room, too
+	if _, err := searchFor(conn, "lunch"); err != nil { // This warm-up search makes the shard acquire the large room's partition, too.
 		return err
 	}
 	for _, text := range []string{"lunch", rareWord} {
@@ -159,7 +159,7 @@ func searchFor(conn *comms.Conn, text string) (time.Duration, error) {
 // searchAll searches the small rooms as px client does. It returns the time until the first match, and the time until
 // the search is complete or has filled a screen.
 func searchAll(conn *comms.Conn, text string) (first, all time.Duration, err error) {
-	const screen = 100 // matches
+	const screen = 100 // number of matches that fill a screen
 	began, search := time.Now(), state.State{}.Find(state.Query{Text: text}, smallRooms())
 	for part := search.Next(); part != nil && search.Final() < screen; part = search.Next() {
 		asked := time.Now()

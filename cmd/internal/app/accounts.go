@@ -57,7 +57,7 @@ func (n *accountCache) read(ctx context.Context) error {
 	return query.ReadAccounts(ctx, n.log, membership.Partition(accounts.Room), n.Directory)
 }
 
-// readAudit returns audit entries; see query.ReadAudit.
+// readAudit reads a page of the audit log from storage; query.ReadAudit describes before and limit.
 func (n *accountCache) readAudit(ctx context.Context, before uint64, limit int) ([]comms.Act, error) {
 	return query.ReadAudit(ctx, n.log, membership.Partition(accounts.Room), before, limit)
 }

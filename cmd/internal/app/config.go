@@ -28,12 +28,12 @@ type Config struct {
 	Cluster         string   // gossip label; empty: membership.DefaultCluster
 	Data            string   // shared data directory; required
 	SecretFile      string   // file with the cluster secret; empty: Secret, then Data/secret
-	Secret          string   // hexadecimal or base64 of 32 bytes (PX_SECRET)
+	Secret          string   // the cluster secret (PX_SECRET): 32 bytes in hexadecimal or base64
 	Listen          string   // host:port for clients
 	HTTP            string   // router only: host:port for health and status; empty: disabled
 	WebhookListen   string   // router only: host:port for webhooks and the HTTP API, or "systemd"; empty: disabled
-	WebhookURL      string   // public URL of Hooks, or of another router's; empty: derived from this router's host
-	NoAnonymousRead bool     // reading a room at Hooks requires a token
+	WebhookURL      string   // public URL of this or another router's webhook listener; empty: derived from this router's host
+	NoAnonymousRead bool     // reading a room through the HTTP API requires a token
 	Advertise       string   // host or host:port at which others reach this node, if not Listen
 	Public          string   // router only: public host:port for relayed clients; empty: clients connect to shards directly
 	BehindProxy     bool     // router only: a proxy terminates the clients' TLS
@@ -43,13 +43,13 @@ type Config struct {
 	RoomsFile       string   // rooms file; empty: the embedded one
 
 	Log  string // storage: empty for SQLite below Data, or nats://host[,host...]
-	NATS NATS   // used if Log is a NATS URL
+	NATS NATS   // connection settings, used if Log is a NATS URL
 	// AnyCluster opens SQLite files regardless of the cluster that they belong to, and does not assign them to one.
 	// Export and import need that; nodes must not set it.
 	AnyCluster bool
 	LocalDisk  bool // Data is on a local disk, even if its file system type suggests otherwise
-	Imports    bool // for imports: mark new storage as unfinished, and accept storage with that mark
-	TLS        TLS  // for clients and between nodes; zero: plaintext
+	Imports    bool // set by px import: mark new storage as an unfinished import, and allow opening storage with that mark
+	TLS        TLS  // certificate files for client and node connections; zero: plaintext
 
 	// RateLimit is the rate limit, in messages per second per user and room, with a burst of BurstSeconds seconds. A
 	// negative value disables it. 0 selects the default, or no limit in a cluster created by the first release.
@@ -66,9 +66,9 @@ type Config struct {
 	LimitExempt []netip.Prefix
 
 	PushHosts push.Hosts    // hosts to which shards may send push notifications
-	PushDelay time.Duration // how long a message stays unread before it is pushed; 0: PushDelay
+	PushDelay time.Duration // how long a message stays unread before it is pushed; 0: DefaultPushDelay
 
-	Sync         string // empty: roomlog.SyncNormal
+	Sync         string // when storage flushes writes to disk; empty: roomlog.SyncNormal
 	NoFenceKill  bool   // never kill a frozen shard process
 	ShardsOnly   bool   // this process runs only shards
 	Logger       *slog.Logger
@@ -76,11 +76,11 @@ type Config struct {
 	StartContext context.Context // cancels the wait for the storage servers; may be nil
 
 	connLimits *limits.ConnLimiter // connection limits shared by the nodes of a process; nil: the node creates its own
-	accounts   *accountCache       // shared like the connection limits
+	accounts   *accountCache       // account cache shared by the nodes of a process; nil: the node creates its own
 }
 
 const (
-	// DefaultRateLimit and Crowd are the defaults of the rate limit Config.RateLimit and the presence limit Config.PresenceLimit.
+	// DefaultRateLimit and DefaultPresenceLimit are the defaults of Config.RateLimit and Config.PresenceLimit.
 	DefaultRateLimit, DefaultPresenceLimit = 50, 1000
 	// BurstSeconds is the burst size of the rate limit, in seconds' worth of messages.
 	BurstSeconds = 100
@@ -106,11 +106,11 @@ func roomLimits(talkRate, crowd int) room.Limits {
 type NATS struct {
 	Creds, NKey   string   // credential files
 	CA, Cert, Key string   // TLS files
-	Replicas      int      // per stream; 0: 3 with three or more hosts, else 1
-	Monitor       []string // monitoring URLs, for roomlog.SyncFull
+	Replicas      int      // copies of each JetStream stream; 0: 3 with three or more hosts, else 1
+	Monitor       []string // the servers' monitoring URLs, required when Config.Sync is roomlog.SyncFull
 	Existing      bool     // fail instead of creating storage
 
-	TLSFirst    bool   // begin with the TLS handshake
+	TLSFirst    bool   // perform the TLS handshake before the server's greeting
 	InboxPrefix string // prefix of reply subjects; empty: _INBOX
 	Domain      string // JetStream domain; empty: that of the servers
 	StreamSize  string // size limit of each new stream; empty: none

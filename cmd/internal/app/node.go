@@ -33,7 +33,7 @@ type node struct {
 
 	// Once the node runs, these fields are only used by join and then by watchAccounts.
 	secret        membership.Secret
-	secretChecked time.Time // last run of checkSecret
+	secretChecked time.Time // when checkSecret last compared this node's secret with the shards'
 }
 
 // Version returns the module version of this program, or "(devel)" if it is unknown.
@@ -96,7 +96,7 @@ func newNode(cfg Config, role membership.Role, client string, log roomlog.Log) (
 	process := roomlog.Process{Name: cfg.Name, Boot: m.boot, Role: string(role), Client: client, OS: roomlog.ThisProcess(), Alone: cfg.ShardsOnly, Version: roomlog.NewestVersion}
 	livenessOpts := liveness.Options{Logger: logger, Alive: m.cluster.Alive}
 	if role == membership.RoleShard {
-		livenessOpts.ProbesFailing = m.cluster.ProbesFailing // Routers own no partitions that others could want.
+		livenessOpts.ProbesFailing = m.cluster.ProbesFailing // Only shards report failing gossip probes, because routers have no partitions to take over.
 	}
 	m.liveness = liveness.NewMonitor(log, process, livenessOpts)
 	return m, nil

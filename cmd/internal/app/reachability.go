@@ -17,9 +17,9 @@ import (
 )
 
 const (
-	reachabilityInterval = time.Second     // between two updates of the reachability faults
-	probeInterval        = 5 * time.Second // between two probes of the routers
-	probeTimeout         = time.Second     // for one probe
+	reachabilityInterval = time.Second     // time between updates of the health faults about unreachable nodes
+	probeInterval        = 5 * time.Second // time between test connections to the routers
+	probeTimeout         = time.Second     // timeout for a test connection to a router
 	// unreachableAfter is how long connections to an address must fail before that is a fault. By then, gossip has
 	// removed a node that was killed.
 	unreachableAfter = 3 * time.Second
@@ -35,7 +35,7 @@ type reachability struct {
 // failure describes consecutive failed attempts to connect to one address.
 type failure struct {
 	since       time.Time // time of the first attempt
-	why, advice string    // from the latest attempt
+	why, advice string    // cause of the latest failure, and the suggested fix
 }
 
 // record stores the result of an attempt to connect to addr.

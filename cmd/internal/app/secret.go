@@ -57,7 +57,7 @@ func (m *node) followSecret(ctx context.Context) error {
 	case err != nil:
 		faults = append(faults, comms.Fault{What: "changes of the secret are not known: " + err.Error(), Remedy: "copy the file from a machine whose px reads it, and make it px's own"})
 	case secret.Equal(m.secret):
-	case !m.isRotationRecorded(ctx, KeysOf(secret).Secrets()): // Clients would see a different cluster.
+	case !m.isRotationRecorded(ctx, KeysOf(secret).Secrets()): // The file was edited by hand; with its secret, clients would mistake this for another cluster.
 		faults = append(faults, comms.Fault{What: "the secret was changed by hand, and the former one is used until px is started again", Remedy: "put the file of another member in its place; px secret changes it"})
 	default:
 		if err := m.cluster.SetSecret(secret); err != nil {

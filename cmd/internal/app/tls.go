@@ -40,7 +40,7 @@ func (c Config) publicHosts() []string {
 
 // security holds a node's TLS state. A router behind a proxy may dial with TLS but listen without it.
 type security struct {
-	listener    *tls.Config          // for the client listener; nil: plaintext
+	listener    *tls.Config          // TLS configuration of the client listener; nil: plaintext
 	dial        peer.Dial            // connects to shards
 	certificate *tlsconn.Certificate // presented by the listener; nil: plaintext
 	authorities *tlsconn.Authorities // trusted when dialling; nil: plaintext

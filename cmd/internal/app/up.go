@@ -75,7 +75,7 @@ func (c Config) awaitShardNames(log roomlog.Log, n int) error {
 	for taken := error(nil); ; {
 		entries, err := log.Entries(ctx)
 		if err != nil {
-			return taken // Keep the last result. If there is none, Enroll waits for storage or reports the error.
+			return taken // Storage is unreadable: return the last result. Node registration later waits for storage or reports the error.
 		}
 		if taken = c.checkShardNames(entries, n); taken == nil {
 			return nil

@@ -17,7 +17,7 @@ const (
 	I5  = "I5 real time"
 	I6  = "I6 one writer"
 	I7  = "I7 honest owner"
-	Run = "run" // the run or its history proves nothing
+	Run = "run" // not an invariant: the test run is inconclusive, for example because it sent no messages
 )
 
 // Breach is a violation of an invariant.

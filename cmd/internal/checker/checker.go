@@ -24,8 +24,8 @@ const maxListed = 3
 
 // Report is the result of checking a history.
 type Report struct {
-	Breaches []Breach // the first few per invariant and room
-	Breached int      // total number, including unlisted ones
+	Breaches []Breach // the first few violations per invariant and room
+	Breached int      // total number of violations, including those omitted from Breaches
 
 	Tally
 	Missing                               int64 // acknowledged messages absent from the final history
@@ -35,7 +35,7 @@ type Report struct {
 	Events                                []Occurrence  // faults and room moves
 	maxSendDelay                          time.Duration // longest delay between a message's due time and its sending
 	samples                               map[string][]sample
-	owners                                map[string][]Occurrence // each room's owners, the first included
+	owners                                map[string][]Occurrence // by room, the successive shards that served it, starting with the first
 }
 
 // Occurrence is a fault, or a room's move to another owner.
@@ -59,7 +59,7 @@ type Checker struct {
 }
 
 type ownership struct {
-	of    any // partition number or room name
+	of    any // what is owned: a partition number or a room name
 	epoch uint64
 }
 
@@ -128,7 +128,7 @@ func (c *Checker) Add(e Event) {
 			at.Stream = From(e.Seq + 1)
 		}
 	case Keeps:
-		r.retention = int64(e.Seq) * int64(time.Millisecond) // a time
+		r.retention = int64(e.Seq) * int64(time.Millisecond) // For this event kind, Seq holds the retention period in ms.
 	case Removed:
 		c.removed(r, e)
 	case End:
@@ -138,7 +138,7 @@ func (c *Checker) Add(e Event) {
 		if want := r.newest() + 1; e.Seq != want && !(r.retention > 0 && len(r.final) == 0) {
 			c.breach(I3, r.name, []int{c.line}, "the history has %d where %d must be", e.Seq, want)
 		}
-		// Keep this line's version of the record, even if earlier lines disagree.
+		// Record the stored message as this event reports it, even if earlier events disagree.
 		r.final = append(r.final, &record{seq: e.Seq, epoch: e.Epoch, message: message{e.Author, e.ID}, hash: e.Hash, line: c.line, finalLine: c.line})
 	case Read:
 		r.readLine, r.readAt, r.length = c.line, e.Time, e.Seq
@@ -211,7 +211,7 @@ func (c *Checker) unacked(r *room, e Event) {
 	default:
 		c.report.Refused++
 		s.failLine = c.line
-		if s.ackLine != 0 && !r.mayHaveExpired(s, e.Time) { // a repeat of what is removed is refused
+		if s.ackLine != 0 && !r.mayHaveExpired(s, e.Time) { // A shard may reject the resend of a message that has expired.
 			c.breach(I2, r.name, []int{s.line, s.ackLine, c.line}, "%s of %s was acknowledged and then refused for good", e.ID, e.Who)
 		}
 	}

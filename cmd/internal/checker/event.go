@@ -32,7 +32,7 @@ const (
 
 // Event is one line of a history. Fields that do not apply to its kind are zero.
 type Event struct {
-	Time   int64 // nanoseconds on the driver's clock
+	Time   int64 // nanoseconds since the history began
 	Kind   Kind
 	Room   string
 	Who    string // the session's user, or a fault's name

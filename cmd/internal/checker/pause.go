@@ -24,7 +24,7 @@ type Pause struct {
 	Event Occurrence
 	Room  string
 	Owner string        // the room's owner at the time of the event
-	Took  time.Duration // the pause, excluding Base; never negative
+	Took  time.Duration // the highest message latency minus the baseline latency; never negative
 	Base  time.Duration
 	Line  int  // history line of the slowest acknowledgement
 	Moved bool // the room moved to another owner

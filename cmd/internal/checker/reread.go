@@ -19,7 +19,7 @@ func (c *Checker) reread(r *room) {
 // findMissing checks that a completed read-back contains every message that was acknowledged before it began.
 func (c *Checker) findMissing(r *room) {
 	if r.rereadLine == 0 {
-		return // Finish performs this check
+		return // This is the final read-back, in which Finish looks for missing messages.
 	}
 	stored := make(map[message]bool, len(r.final))
 	for _, rec := range r.final {

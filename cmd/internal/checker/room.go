@@ -6,25 +6,25 @@ import "fmt"
 type room struct {
 	name      string
 	sends     map[message]*send
-	orders    map[string]*Order // by author
+	orders    map[string]*Order // by author, the room sequences assigned to that author's messages
 	records   map[uint64]*record
 	retention int64 // retention period in ns; 0 means forever
 	final     []*record
-	readLine  int    // line that marks the final history as complete; 0 if none
-	readAt    int64  // time of readLine
-	length    uint64 // number of records according to readLine
+	readLine  int    // history line at which the room's read-back completed; 0 if none
+	readAt    int64  // when the room's read-back completed, in ns since the history began
+	length    uint64 // number of records that the completed read-back reported
 	readers   map[string]*reader
 	high      uint64 // highest sequence that any client has seen
-	highLine  int    // line on which high was seen
+	highLine  int    // history line on which the highest sequence was seen
 	epoch     uint64 // highest epoch seen
-	owner     string // owner in that epoch
+	owner     string // the shard that served the room in the highest epoch seen
 	samples   []sample
 	acked     int   // number of acknowledged messages
 	lastDue   int64 // latest due time of an acknowledged message
 	served    []Occurrence
 
-	rereadLine int    // line on which the last reread began; 0 if none
-	forgotten  uint64 // sequence up to which records are forgotten
+	rereadLine int    // history line on which the latest read-back under load began; 0 if none
+	forgotten  uint64 // the checker has discarded its state for records up to this sequence
 }
 
 type message struct{ author, id string }
@@ -37,17 +37,17 @@ type send struct {
 	at          int64
 	n           int // position among its author's messages in the room, from 1
 	hash        uint64
-	floor       uint64 // highest sequence seen when it was first sent
+	floor       uint64 // the room's highest observed sequence when this message was first sent
 	floorLine   int
 	due         int64
-	resent      bool // resent by the driver before its acknowledgement, so its latency is ignored
+	resent      bool // the test resent the message before its acknowledgement, so its latency is ignored
 	ackLine     int
 	ack         uint64
 	failLine    int // line of the rejection; 0 if none
-	unknownLine int // line on which the driver gave up; 0 if none
-	placedLine  int // line that first reported its sequence
+	unknownLine int // history line on which the sender stopped waiting for a response; 0 if none
+	placedLine  int // history line that first reported this message's sequence
 	final       uint64
-	missing     bool // absent from a read-back
+	missing     bool // the message was acknowledged but is absent from a read-back of the room
 }
 
 // record is the first observation of a sequence. Later observations must match it.
@@ -56,7 +56,7 @@ type record struct {
 	message
 	hash      uint64
 	line      int
-	delivered int // first line that delivered it
+	delivered int // first history line on which a reader received this record
 	finalLine int
 }
 

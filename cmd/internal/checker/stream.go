@@ -5,7 +5,7 @@ type Tally struct {
 	Sent         int64 `json:"sent"`
 	Acknowledged int64 `json:"acknowledged"`
 	Delivered    int64 `json:"delivered"`
-	Lost         int64 `json:"lost"` // never arrived, although later ones did
+	Lost         int64 `json:"lost"` // messages that never arrived, although later ones did
 	Doubled      int64 `json:"doubled"`
 	OutOfOrder   int64 `json:"out_of_order"`
 	Altered      int64 `json:"altered"`
@@ -20,16 +20,16 @@ type Verdict int
 
 // The classifications. All except Next are errors.
 const (
-	Next  Verdict = iota // it follows the previous message
+	Next  Verdict = iota // the message directly follows the previous one
 	Early                // earlier messages are missing
 	Late                 // later messages arrived first
-	Again                // it is a duplicate
+	Again                // the message is a duplicate
 )
 
 // Stream checks that a reader receives consecutively numbered messages. The zero Stream starts at the first message
 // that arrives.
 type Stream struct {
-	next      uint64              // expected number; 0 accepts any
+	next      uint64              // the next expected message number; 0 accepts any
 	overtaken map[uint64]struct{} // skipped numbers that have not arrived yet
 }
 

@@ -25,7 +25,7 @@ type Options struct {
 	Log     string                // file to which standard error is appended; empty leaves cmd.Stderr unchanged
 	Ready   string                // prefix of the ready line; empty means the first line
 	Timeout time.Duration         // how long the process may take to become ready; 0 means StartTimeout
-	Start   func(*exec.Cmd) error // starts it, for example in a network namespace; nil means cmd.Start
+	Start   func(*exec.Cmd) error // starts the process, for example in a network namespace; nil means cmd.Start
 }
 
 // Process is a child process running px.

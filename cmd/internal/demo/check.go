@@ -31,7 +31,7 @@ func (c *simUsers) recordFault(cmd command) {
 }
 
 // recordHeal pauses the simulated traffic until all messages are acknowledged, and records the end of the fault. It
-// returns the number of acknowledged messages and the highest latency of the pulse.
+// returns the number of acknowledged messages, and the highest latency of the probe messages sent during the fault.
 func (c *simUsers) recordHeal(ctx context.Context, cmd command) (messages int64, pause time.Duration, err error) {
 	c.trafficMu.Lock()
 	defer c.trafficMu.Unlock()
@@ -69,8 +69,8 @@ func (c *simUsers) reread(ctx context.Context) error {
 	return err
 }
 
-// forgetOld makes the history forget what had been read back at the previous call. This bounds its memory, while a
-// read-back after a fault still covers several minutes.
+// forgetOld makes the checker discard the messages that had already been verified at the previous call. This bounds
+// its memory, while the verification after a fault still covers several minutes.
 func (c *simUsers) forgetOld() {
 	for _, room := range c.rooms {
 		c.history.Add(checker.Event{Kind: checker.Forget, Room: room, Seq: c.old[room]})

@@ -24,15 +24,15 @@ const anyPort = "127.0.0.1:0"
 type cluster struct {
 	program string
 	workDir *workDir
-	shards  map[string]*shard // by name; an exited shard stays until the host notices
+	shards  map[string]*shard // by name; an exited shard is listed until the host bot notices its exit
 	others  []*child.Process  // routers and the SSH gateway
 }
 
 // shard is the process of a shard.
 type shard struct {
 	*child.Process
-	owner   string    // name@addr, as in a placement
-	thawsAt time.Time // zero if it is not frozen
+	owner   string    // name@addr, the form in which clients report a room's owner
+	thawsAt time.Time // when the frozen shard is due to resume; zero if it is not frozen
 }
 
 func (s *shard) isFrozen() bool  { return !s.thawsAt.IsZero() }

@@ -19,14 +19,14 @@ const (
 	status verb = "status"
 	help   verb = "help"
 	ended  verb = "ended" // a shard has exited without a command
-	check  verb = "check" // it is time to read all rooms back
+	check  verb = "check" // the periodic verification of all rooms is due
 )
 
 // command is an action requested by a user or by the host itself.
 type command struct {
-	Who   string `json:"who,omitempty"` // empty for the host itself
+	Who   string `json:"who,omitempty"` // the user who posted the command; empty if the host bot issued it
 	Verb  verb   `json:"verb"`
-	Shard string `json:"shard,omitempty"` // empty if none was named
+	Shard string `json:"shard,omitempty"` // the target shard; empty if the user named none
 }
 
 // maxCommandLen is the maximum length in bytes of a message that is parsed as a command.

@@ -20,7 +20,7 @@ type Options struct {
 	SSH      string            // host:port of the SSH gateway; empty for none
 	OnReport func(text string) // optional; receives the host's reports about the cluster
 
-	// For tests.
+	// Only tests set the following fields.
 	history       io.Writer     // receives the lines of the simulated users' history
 	onOutcome     func(outcome) // receives each outcome before the host posts it
 	checkInterval time.Duration // 0 means defaultCheckInterval
@@ -88,7 +88,7 @@ func (d *Demo) start(ctx context.Context) error {
 	if err := h.greet(ctx); err != nil {
 		return err
 	}
-	return d.openPublic(ctx) // only now that the host's and the simulated users' names are registered
+	return d.openPublic(ctx) // Admit remote users last, so that they cannot take the names of the bot and the simulated users.
 }
 
 // greet waits until all shards own their rooms, and posts the help text.
@@ -133,7 +133,7 @@ func withPort(addr string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("%w: name another address, or port 0 for any free one", err)
 	}
-	host, _, _ := net.SplitHostPort(addr) // it listens there
+	host, _, _ := net.SplitHostPort(addr) // Listen has already validated addr.
 	_, port, _ := net.SplitHostPort(ln.Addr().String())
 	return net.JoinHostPort(host, port), ln.Close()
 }

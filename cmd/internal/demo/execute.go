@@ -34,7 +34,7 @@ func (h *host) execute(ctx context.Context, c command) outcome {
 		o.Moved, o.HereMoved, h.placed = now.movedSince(h.placed), now[Room] != h.placed[Room], now
 	}
 	if c.Verb == ended {
-		o.Pause = 0 // the pause began before the pulse did
+		o.Pause = 0 // The shard exited before latency measurement began, so the pause is unknown.
 	}
 	if err := cmp.Or(moveErr, ackErr, within(h.users.reread)); err != nil {
 		o.Trouble = err.Error()
@@ -54,7 +54,7 @@ func (h *host) move(ctx context.Context, c command) error {
 		delete(h.cluster.shards, c.Shard)
 	case drain:
 		err = s.Terminate(ctx, stepTimeout)
-		s.Kill() // in case it has not exited
+		s.Kill() // in case the shard did not exit after SIGTERM
 		delete(h.cluster.shards, c.Shard)
 	case freeze:
 		s.freeze()

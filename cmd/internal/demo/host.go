@@ -11,9 +11,9 @@ import (
 
 const (
 	maxQueued            = 3                      // commands queued in addition to the running one
-	duePollInterval      = 200 * time.Millisecond // between checks for work that is due without a command
+	duePollInterval      = 200 * time.Millisecond // time between checks for exited shards, expired freezes and periodic verification
 	defaultCheckInterval = 2 * time.Minute
-	stepTimeout          = time.Minute // for each of a command's three steps: moves, acknowledgements, read-back
+	stepTimeout          = time.Minute // timeout for each of a command's three steps: room moves, acknowledgements, verification
 )
 
 // host is the bot that executes the commands that users post in Room, and replies there.
@@ -25,7 +25,7 @@ type host struct {
 	queue   chan command
 
 	// Only the goroutine of serve uses these fields.
-	placed   placement // as of the last command
+	placed   placement // each room's owner after the last command
 	breaches int       // number of violations already reported to the room
 	checkAt  time.Time
 }

@@ -15,7 +15,7 @@ const (
 // listener extracts commands from the events of Room. Its zero value is ready to use.
 type listener struct {
 	sinceHelp int             // messages since the help was last posted
-	known     map[string]bool // users seen before; all of them rejoin after a kill
+	known     map[string]bool // users seen before, who get no greeting when they rejoin after a shard is killed
 }
 
 // commandFor returns the command that an event implies. A new user's join requests the help, unless it was posted

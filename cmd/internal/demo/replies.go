@@ -21,7 +21,7 @@ func helpText(here string) string {
 // checkResult is what the checker has found since the demo began.
 type checkResult struct {
 	Messages   int64  `json:"messages"`       // acknowledged messages of simulated users
-	Lost       int64  `json:"lost,omitempty"` // not stored, or not received by the reader
+	Lost       int64  `json:"lost,omitempty"` // messages that were not stored, or not received by the reader
 	Doubled    int64  `json:"doubled,omitempty"`
 	OutOfOrder int64  `json:"out_of_order,omitempty"`
 	Breaches   int    `json:"breaches,omitempty"` // violations of all kinds
@@ -48,8 +48,8 @@ type outcome struct {
 	Shards    clusterState  `json:"shards"`               // state after the command
 	WasFrozen bool          `json:"was_frozen,omitempty"` // the shard was frozen before the command
 	Moved     int           `json:"moved,omitempty"`      // number of rooms that moved
-	HereMoved bool          `json:"here_moved,omitempty"` // Room is among them
-	Pause     time.Duration `json:"pause,omitempty"`      // pause of Room; 0 if it was not measured
+	HereMoved bool          `json:"here_moved,omitempty"` // the #demo room is among those that moved
+	Pause     time.Duration `json:"pause,omitempty"`      // how long messages in #demo were delayed; 0 if not measured
 	Figures   checkResult   `json:"figures"`
 	Trouble   string        `json:"trouble,omitempty"` // why the command or the check did not complete
 }

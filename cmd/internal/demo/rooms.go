@@ -38,7 +38,8 @@ func phrases() []string {
 	}
 }
 
-// pulseRoom returns the name of a room in the same partition as Room.
+// pulseRoom returns the name of the room that receives latency probes. It shares a partition with #demo, so both move
+// together.
 func pulseRoom() string {
 	for n := 1; ; n++ {
 		if name := fmt.Sprint("pulse-", n); membership.Partition(name) == membership.Partition(Room) {

@@ -10,15 +10,15 @@ import (
 
 const (
 	initialShards  = 5
-	maxShards      = 9                // they are named s1 to s9
-	freezeDuration = 10 * time.Second // until a shard thaws by itself
+	maxShards      = 9                // shards are named s1 to s9
+	freezeDuration = 10 * time.Second // how long a frozen shard stays stopped before it resumes automatically
 )
 
 // clusterState is the state of the demo's shards. The lists are sorted.
 type clusterState struct {
 	Running []string `json:"running"`
 	Frozen  []string `json:"frozen,omitempty"`
-	Here    string   `json:"here"` // the shard that serves Room
+	Here    string   `json:"here"` // the shard that serves the #demo room
 }
 
 func shardName(n int) string { return fmt.Sprint("s", n) }

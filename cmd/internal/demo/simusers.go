@@ -17,24 +17,24 @@ import (
 )
 
 const (
-	postInterval  = 20 * time.Millisecond // between two messages across all background rooms
-	chatInterval  = 5 * time.Second       // between two messages in the demo's room
+	postInterval  = 20 * time.Millisecond // time between simulated messages, across all background rooms
+	chatInterval  = 5 * time.Second       // time between simulated messages in #demo
 	pulseInterval = 5 * time.Millisecond
 )
 
 // simUsers is the group of simulated users. Everything that they do and observe goes into a history.
 type simUsers struct {
 	router  string
-	rooms   []string // the first two are Room and the pulse room
+	rooms   []string // the first two are #demo and the room for latency probes
 	history *checker.History
 	senders []*simuser.Person
 	reader  *simuser.Person
 
 	trafficMu sync.Mutex // held to pause the traffic
 
-	readBack  map[string]uint64 // by room, the sequence that the last read-back reached
-	old       map[string]uint64 // readBack as of the last call of forgetOld
-	forgotten map[string]uint64 // by room, the sequence up to which the history has forgotten
+	readBack  map[string]uint64 // by room, the newest sequence that the last verification read
+	old       map[string]uint64 // by room, the sequence up to which the next forgetOld discards checker state
+	forgotten map[string]uint64 // by room, the sequence up to which the checker has discarded its state
 }
 
 // newSimUsers creates the simulated users. Their history is also written to lines.

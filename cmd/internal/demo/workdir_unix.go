@@ -31,7 +31,7 @@ type workDir struct {
 	dir        string
 	lock       *os.File // lock on dir, held while the demo runs
 	guard      *exec.Cmd
-	guardStdin io.Closer // the guard's standard input
+	guardStdin io.Closer // closing this pipe makes the cleanup shell remove dir and kill the process group
 }
 
 // newWorkDir creates a workDir. It also removes the leftovers of demos that died together with their guards, as in a
@@ -99,7 +99,7 @@ func lock(dir string) (*os.File, error) {
 
 // removeStale removes the directories of this user's demos that are no longer running.
 func removeStale(tmp string) {
-	marks, _ := filepath.Glob(filepath.Join(tmp, dirPattern, markFile)) // then there are none
+	marks, _ := filepath.Glob(filepath.Join(tmp, dirPattern, markFile)) // On error, there is nothing to remove.
 	for _, mark := range marks {
 		var stat unix.Stat_t
 		if unix.Lstat(mark, &stat) != nil || int(stat.Uid) != os.Getuid() {

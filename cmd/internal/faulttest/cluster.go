@@ -29,15 +29,15 @@ type HostConfig struct {
 
 // Options configures a Cluster. Dir and Binary are required.
 type Options struct {
-	Dir     string             // holds logs and, unless Place overrides it, data
+	Dir     string             // holds the processes' logs and, unless HostFor overrides it, their data
 	Binary  string             // path of px, from Build
-	Shards  int                // initial number; 0 means 3
-	Routers int                // 0 means 2
+	Shards  int                // initial number of shards; 0 means 3
+	Routers int                // number of routers; 0 means 2
 	Up      bool               // run all shards in one px up process
 	Beside  bool               // also run a separate shard and router next to px up
 	NATS    []*natstest.Server // storage servers; nil means SQLite
 	HostFor func(name string) HostConfig
-	Site    *Site // runs processes on its machines; closed by the cluster
+	Site    *Site // optional virtual network and disk on which the processes run; Cluster.Close closes it
 	// DiskSize is the size of the disk that Site mounts at the data directory. Zero means no disk.
 	DiskSize int64
 	Args     []string // extra flags for every process
@@ -52,10 +52,10 @@ type Cluster struct {
 	peers *peer.Pool
 
 	mu          sync.Mutex
-	all         []*Process // in start order
+	all         []*Process // every process ever started, in start order
 	routers     map[string]string
-	claimed     map[string]bool // names of processes claimed by episodes; all values are true
-	natsClaimed bool            // an episode has taken a NATS server down
+	claimed     map[string]bool // names of the processes that running faults have reserved; all values are true
+	natsClaimed bool            // a running fault has taken a NATS server down
 	starts      int
 }
 

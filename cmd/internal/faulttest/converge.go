@@ -126,7 +126,7 @@ func awaitPresence(ctx context.Context, l *Load, healed time.Time) error {
 	}
 	defer s.Close()
 	go func() {
-		for range s.Events() { // not needed
+		for range s.Events() { // Discard the events, so that the session does not block.
 		}
 	}()
 	for _, room := range l.Rooms() {

@@ -12,7 +12,7 @@ import (
 	"positivity-exchange/cmd/internal/checker"
 )
 
-// Episode is one execution of a nemesis.
+// Episode is one injection of a kind of fault (a Nemesis), from its start until it is healed.
 type Episode struct {
 	Nemesis Nemesis
 	ID      string // unique within the run, such as "7-kill"
@@ -22,7 +22,7 @@ type Episode struct {
 	Load    *Load
 
 	t     testing.TB
-	alone bool // no other episode overlaps with it
+	alone bool // no other fault overlaps with this one
 
 	mu      sync.Mutex
 	began   bool

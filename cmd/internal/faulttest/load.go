@@ -17,13 +17,13 @@ import (
 
 // LoadOptions configures the load. Zero fields get the stated defaults.
 type LoadOptions struct {
-	Rooms      int           // default 40
-	Writers    int           // per room; default 3
-	Readers    int           // per room, alternately SDK and raw; default 2
-	HotWriters int           // writers in the hot room; default 20
+	Rooms      int           // number of ordinary rooms; default 40
+	Writers    int           // writers per room; default 3
+	Readers    int           // readers per room, alternately using the SDK and the raw protocol; default 2
+	HotWriters int           // writers in the busiest room; default 20
 	Every      time.Duration // interval between messages in a room; default 150 ms
 	Grace      time.Duration // final wait for acknowledgements; default 20 s
-	Guests     bool          // no user has an account until startAccountUsers
+	Guests     bool          // start only guests; the test calls startAccountUsers later
 }
 
 func (o *LoadOptions) setDefaults() {
@@ -56,7 +56,7 @@ type Load struct {
 	stopWriters       context.CancelFunc
 	stopReaders       context.CancelFunc
 	writeCtx, readCtx context.Context
-	senders           []*simuser.Person // this and the next two fields cover the rooms in Rooms
+	senders           []*simuser.Person // senders, listeners and rawReaders are the users of the rooms that Rooms returns
 	listeners         []*simuser.Person
 	rawReaders        []*rawReader
 	restart           map[string]bool // names of the senders that restart periodically

@@ -23,7 +23,7 @@ type accessTest struct {
 	owner string
 	eve   string             // the user whose access is revoked
 	roles [2]string          // eve's role without access, and with access
-	key   ed25519.PrivateKey // the owner's
+	key   ed25519.PrivateKey // the room owner's account key
 
 	mu      sync.Mutex
 	revoked int               // number of acknowledged revocations
@@ -187,7 +187,7 @@ func (d *accessTest) check(all []comms.Record) error {
 			errs = append(errs, fmt.Errorf("%d was acknowledged and is lost", seq))
 		}
 	}
-	if shut != d.revoked && shut != d.revoked+1 { // the last one may be unacknowledged
+	if shut != d.revoked && shut != d.revoked+1 { // The last revocation may be stored but unacknowledged.
 		errs = append(errs, fmt.Errorf("she is shut out %d times in the room, %d were acknowledged", shut, d.revoked))
 	}
 	return errors.Join(errs...)

@@ -31,13 +31,13 @@ type editor struct {
 
 	mu      sync.Mutex
 	texts   map[uint64][]string // every text that a message had or may have had, by sequence
-	deleted map[uint64][]string // like texts, for messages whose deletion was acknowledged
+	deleted map[uint64][]string // the former texts of messages whose deletion was acknowledged, by sequence
 	view    []string            // the reader's view of the room, indexed by sequence - 1
 }
 
 func newEditor(l *Load, seed uint64) *editor {
 	e := &editor{load: l, rand: rand.New(rand.NewPCG(seed, 4)), texts: map[uint64][]string{}, deleted: map[uint64][]string{}}
-	_, e.key, _ = ed25519.GenerateKey(nil) // never fails
+	_, e.key, _ = ed25519.GenerateKey(nil) // Key generation with the default random source never fails.
 	return e
 }
 
@@ -146,7 +146,7 @@ func (e *editor) newcomer(ctx context.Context) {
 	}
 	s, err := e.load.connect(ctx, "newcomer")
 	if err != nil {
-		return // expected during faults
+		return // Logins are expected to fail during faults.
 	}
 	defer s.Close()
 	discardEvents(s)

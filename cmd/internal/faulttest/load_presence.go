@@ -46,7 +46,7 @@ type presenceCheck struct {
 
 func (s *presenceCheck) observe(e client.Event) {
 	switch e := e.(type) {
-	case client.Joined: // a new session
+	case client.Joined: // A new session starts with no presence history.
 		s.left, s.spoke, s.began = map[string]int64{}, map[string]int64{}, map[string]int64{}
 	case client.Message:
 		if e.Time-s.spoke[e.User] > presenceGraceMillis {

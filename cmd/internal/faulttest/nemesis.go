@@ -12,7 +12,7 @@ type Nemesis struct {
 	// Needs returns the reason why the nemesis cannot run with this cluster, machine or system user, or "" if it can.
 	// If Needs is nil, the nemesis can always run.
 	Needs func(c *Cluster) string
-	// MinLength and Most bound the episode length that a schedule picks.
+	// MinLength and MaxLength bound how long a schedule lets the fault last.
 	MinLength, MaxLength time.Duration
 	// Limits bounds the pauses of rooms on the affected shards, and Others those of all other rooms.
 	Limits, Others Limits
@@ -26,12 +26,12 @@ type Nemesis struct {
 // Limits bounds the percentiles of pauses. A zero field means no limit.
 type Limits struct{ P50, P99, Max time.Duration }
 
-// Limits that several nemeses share.
+// These limits on room pauses are shared by several kinds of faults.
 var (
 	plannedLimits   = Limits{20 * time.Millisecond, 100 * time.Millisecond, 500 * time.Millisecond}
 	crashLimits     = Limits{200 * time.Millisecond, 500 * time.Millisecond, 2 * time.Second}
 	silenceLimits   = Limits{2 * time.Second, 3 * time.Second, 5 * time.Second}
-	frozenLimits    = Limits{2500 * time.Millisecond, 3500 * time.Millisecond, 5500 * time.Millisecond} // inside a transaction
+	frozenLimits    = Limits{2500 * time.Millisecond, 3500 * time.Millisecond, 5500 * time.Millisecond} // for a shard that is frozen inside a storage transaction
 	bystanderLimits = Limits{Max: 500 * time.Millisecond}
 )
 

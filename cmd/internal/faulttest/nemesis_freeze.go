@@ -28,8 +28,8 @@ func freezeNemeses() []Nemesis {
 }
 
 const (
-	successorAcks = 100         // messages that the successor acknowledges before a zombie resumes
-	redirectLimit = time.Second // for a resumed zombie to redirect its sessions
+	successorAcks = 100         // messages that the new owner must acknowledge before the frozen shard resumes
+	redirectLimit = time.Second // time allowed for a resumed former owner to redirect its sessions
 	longestStop   = time.Second // longest freeze of a shard that must not affect the others
 )
 
@@ -53,7 +53,7 @@ func zombie(place string) func(context.Context, *Episode) error {
 		}
 		e.Began(p.Name)
 		refused := strings.Count(p.Logged(), "append refused")
-		p.MayEnd() // its successor kills it if it holds a file lock
+		p.MayEnd() // The shard that takes over kills p if p holds a file lock.
 		defer p.MustLive()
 		before := e.Load.Acked(hot)
 		taken := waitFor(ctx, e.takeoverTimeout(), "successor that has acknowledged a hundred messages", func() bool {
@@ -99,7 +99,7 @@ func zombieAcquiring(ctx context.Context, e *Episode) error {
 		return err
 	}
 	place := e.acquireFailpoint()
-	q.MayEnd() // see zombie
+	q.MayEnd() // The shard that takes over kills q if q holds a file lock.
 	defer q.MustLive()
 	e.Began(p.Name, q.Name)
 	p.Kill()
@@ -180,7 +180,7 @@ func (e *Episode) watchTables(ctx context.Context, but ...*Process) func() error
 			for ; ctx.Err() == nil; sleep(ctx, 50*time.Millisecond) {
 				now, err := e.Cluster.tableOf(ctx, p.Client)
 				if err != nil {
-					continue // slow, or killed by an overlapping episode
+					continue // The shard is slow, or an overlapping fault has killed it.
 				}
 				if last != "" && now != last {
 					mu.Lock()

@@ -33,13 +33,13 @@ func zombieQuiet(ctx context.Context, e *Episode) error {
 	if err != nil {
 		return e.Missed(err)
 	}
-	defer reader.leave() //nolint:errcheck // only cleanup
+	defer reader.leave() //nolint:errcheck // deferred cleanup; the normal path checks this error below
 	if err := p.Freeze(ctx); err != nil {
 		return err
 	}
 	defer p.Thaw()
 	e.Began(p.Name)
-	p.MayEnd() // see zombie
+	p.MayEnd() // The shard that takes over kills p if p holds a file lock.
 	defer p.MustLive()
 	limited, cancel := context.WithTimeout(ctx, e.takeoverTimeout())
 	defer cancel()
@@ -62,7 +62,7 @@ func zombieQuiet(ctx context.Context, e *Episode) error {
 		return err
 	}
 	if !e.alone || e.Cluster.Named(p.Name) != p {
-		return nil // it was killed and cannot redirect the reader
+		return nil // The frozen shard was killed, so it cannot redirect the reader.
 	}
 	err = waitFor(ctx, time.Until(woke.Add(failThreshold(redirectLimit)+e.slack())), "reader without a router who has all messages", func() bool { return reader.last.Load() == successorAcks })
 	e.Note("%s had %d messages %s after that", reader.session.User(), reader.last.Load(), time.Since(woke).Round(time.Millisecond))
@@ -74,12 +74,12 @@ type routerless struct {
 	routers []string
 	session *client.Session
 	last    atomic.Uint64 // sequence of the newest message
-	wrong   error         // set before ended is closed
+	wrong   error         // first gap or reordering seen; set before ended is closed
 	ended   chan struct{}
 
 	mu    sync.Mutex
 	cut   bool
-	conns []net.Conn // to routers
+	conns []net.Conn // open connections to routers
 }
 
 // enterRouterless joins a room and then cuts the reader off from the routers.

@@ -39,7 +39,7 @@ func needsStep(step string) func(*Cluster) string {
 type handOver struct {
 	*Episode
 	giver, taker *Process
-	admitted     chan error // whether the taker became ready
+	admitted     chan error // receives nil once the joining shard is ready, or its startup error
 }
 
 // interruptHandOver starts a new shard that is assigned the hot room, among others, and freezes or kills whichever of
@@ -122,7 +122,7 @@ func (h *handOver) end() error {
 		}
 	}
 	if !h.Claim(h.taker) {
-		return nil // it has exited, or another episode has claimed it
+		return nil // The joining shard has exited, or another fault has reserved it.
 	}
 	return h.taker.Terminate(drainTimeout)
 }
@@ -155,7 +155,7 @@ func (l *Load) visitAll(ctx context.Context, timeout time.Duration) error {
 	for i, room := range rooms {
 		wg.Go(func() {
 			err := s.Join(ctx, room, nil)
-			if refused, ok := errors.AsType[*client.RefusedError](err); err != nil && !(ok && refused.Code == comms.CodeNoRoom) { // a writer is about to create it
+			if refused, ok := errors.AsType[*client.RefusedError](err); err != nil && !(ok && refused.Code == comms.CodeNoRoom) { // The room may not exist yet, if a writer is about to create it.
 				errs[i] = fmt.Errorf("enter #%s: %w", room, err)
 			}
 		})

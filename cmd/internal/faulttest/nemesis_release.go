@@ -58,7 +58,7 @@ func zombieReleasing(ctx context.Context, e *Episode) error {
 	p.Thaw()
 	var left error
 	select {
-	case <-p.Ended(): // shut down cleanly, or killed earlier
+	case <-p.Ended(): // The shard shut down cleanly, or was killed earlier.
 	case <-time.After(drainTimeout):
 		left = fmt.Errorf("%s woke while it left and has not left after %s", p.Name, drainTimeout)
 		p.Kill()

@@ -17,8 +17,8 @@ type pinnedSession struct {
 	room string
 	user string
 	conn *comms.Conn
-	done chan struct{} // closed once the shard has redirected or disconnected it
-	err  error         // set before done is closed
+	done chan struct{} // closed once the shard has redirected or disconnected the session
+	err  error         // why the session ended; set before done is closed
 }
 
 // openPinned opens a pinnedSession on the shard that serves a room.

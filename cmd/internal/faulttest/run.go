@@ -27,14 +27,14 @@ import (
 
 // Plan describes one run.
 type Plan struct {
-	Seed    uint64                        // seeds the load; Phases has its own seeds
+	Seed    uint64                        // seeds the simulated traffic; each fault in Phases has a separate seed
 	Replay  string                        // command that repeats the run, printed when it fails
 	Build   func() (px string, err error) // returns the path of px
 	NATS    int                           // number of NATS servers; 0 means SQLite
 	Cluster Options
 	Load    LoadOptions
 	Phases  []Phase
-	Course  func(ctx context.Context, r *run) // optional steps after the phases
+	Course  func(ctx context.Context, r *run) // optional custom test steps, run after the fault phases
 	// MinMoves is the minimum number of room moves. Zero means 1, and a negative value means no minimum.
 	MinMoves   int
 	Between    time.Duration // quiet time after each phase; 0 means 3 s
@@ -51,7 +51,7 @@ type run struct {
 
 	episodes  []*Episode
 	converged []time.Duration // convergence time of each phase
-	late      atomic.Int64    // longest delay of the driver's own timers
+	late      atomic.Int64    // longest lateness of the test process's timers in ns, a measure of machine load
 }
 
 // Execute runs a plan and reports each violated guarantee as an error of t.
@@ -284,7 +284,7 @@ func (r *run) awaitReaders(ctx context.Context) error {
 // discardEvents drains a session's events in the background.
 func discardEvents(s *client.Session) {
 	go func() {
-		for range s.Events() { // not needed
+		for range s.Events() { // Discard the events, so that the session does not block.
 		}
 	}()
 }

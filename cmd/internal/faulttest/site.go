@@ -52,7 +52,7 @@ func (s *Site) mount(dir string, size int64) error {
 	}
 	d, err := disk.New(dir, size, disk.Freezable)
 	if errors.Is(err, disk.ErrUnavailable) {
-		return nil // nemeses that need it are skipped
+		return nil // Without a disk, the disk faults are skipped.
 	}
 	s.Disk = d
 	return err

@@ -17,7 +17,7 @@ type Person struct {
 	Name    string
 	Connect func(ctx context.Context, user string) (*client.Session, error)
 	History *checker.History
-	Reads   bool               // read rooms from the start and record every delivery, not only own results
+	Reads   bool               // read rooms from the start and record every received message, not only acknowledgements
 	OnEvent func(client.Event) // optional; called for each event after it is recorded
 
 	mu      sync.Mutex
@@ -108,7 +108,7 @@ func (p *Person) In(room string) bool {
 }
 
 // Post sends a message without waiting for its acknowledgement. due is its scheduled time on the history's clock; 0
-// means now. Say does nothing if the user is not in the room.
+// means now. Post does nothing if the user is not in the room.
 func (p *Person) Post(room, text string, due int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

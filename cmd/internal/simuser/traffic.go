@@ -35,7 +35,7 @@ func (p *Person) resend(room string, rng *rand.Rand) {
 	m := p.acked[rng.IntN(len(p.acked))]
 	pending := slices.ContainsFunc(p.session.Unacknowledged(), func(w client.Pending) bool { return w.ID == m.ID })
 	if m.Room == room && !pending {
-		m.Seen -= min(m.Seen, uint64(rng.IntN(100))) // the shard searches for the duplicate from there
+		m.Seen -= min(m.Seen, uint64(rng.IntN(100))) // Vary the sequence from which the shard searches for the duplicate.
 		p.post(m, 0)
 	}
 }

@@ -15,15 +15,15 @@ type room struct {
 	senders     []*sender // senders that have not left
 	senderCount int       // number of senders that the room has ever had
 	base        uint64    // newest sequence before the run's first message
-	hasBase     bool      // base is set
-	origins     []origin  // numbered only: the messages at base+1, base+2, ..., as first received
+	hasBase     bool      // a join response has set base, the room's newest sequence before the run
+	origins     []origin  // if the protocol has sequence numbers: which message was first seen at base+1, base+2, ...
 }
 
 // origin identifies a message by its sender and number. The zero value means that no reader has seen the sequence
 // yet.
-type origin struct{ sender, n uint32 } // sender is the sender's id + 1, or foreign
+type origin struct{ sender, n uint32 } // sender is the sender's id + 1, or externalSender for a user outside this run
 
-// foreign stands for all senders outside this run.
+// externalSender is the sender ID of all messages that this run did not send.
 const foreign = ^uint32(0)
 
 // sender is the sending state of one session in one room.
@@ -33,8 +33,8 @@ type sender struct {
 	seat  *seat
 	sent  uint32
 	acked uint32
-	order checker.Order   // numbered only: room sequences of the sender's messages
-	times []time.Duration // when message n was due, at n-1
+	order checker.Order   // if the protocol has sequence numbers: the room sequence of each sent message
+	times []time.Duration // scheduled send time of each message; message n is at index n-1
 }
 
 // seat is one session's membership of one room.
@@ -44,11 +44,11 @@ type seat struct {
 	link    *link
 	sender  *sender // nil if the session only reads this room
 	joined  bool    // the server answered the join
-	leaving bool    // the leave was sent
+	leaving bool    // the command to leave the room was sent
 	tries   int     // failed join attempts
 
-	stream   checker.Stream   // numbered only: the room's messages
-	bySender []checker.Stream // unnumbered only: the messages of each sender
+	stream   checker.Stream   // if the protocol has sequence numbers: detects gaps and duplicates in the room
+	bySender []checker.Stream // if the protocol has no sequence numbers: detects gaps and duplicates per sender
 }
 
 // accept checks a received message and counts it. The caller holds the engine's lock.

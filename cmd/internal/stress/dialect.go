@@ -38,7 +38,7 @@ type Dialect interface {
 // Room identifies a room of the run to a Dialect.
 type Room struct {
 	Name  string
-	Index int // from 0
+	Index int // position among the run's rooms, from 0
 }
 
 // Kind is the type of a Frame.
@@ -46,16 +46,16 @@ type Kind uint8
 
 // The kinds of frames, with the Frame fields that each one sets.
 const (
-	Other      Kind = iota // ignored
-	Message                // Room, Content, ID and, if numbered, Seq
-	Joined                 // Room (nil: the oldest pending join), Seq of the newest message
-	Left                   // Room (nil: the oldest pending leave)
-	Ping                   // N
-	Record                 // Room, Seq: a record other than a message
-	Redirected             // Room, Addr at which to join it (empty: try again after Retry)
-	Refused                // Room, Text, Retry (0: do not retry)
-	Moved                  // Text: the server moves rooms away
-	Ended                  // Text: the server closes the connection
+	Other      Kind = iota // a frame that the load generator ignores
+	Message                // a chat message; sets Room, Content, ID and, if the protocol has sequence numbers, Seq
+	Joined                 // a join response; sets Room (nil: the oldest pending join) and Seq, the room's newest sequence
+	Left                   // a leave response; sets Room (nil: the oldest pending leave)
+	Ping                   // a keep-alive request; sets N, the number to echo in the pong
+	Record                 // a room record other than a message, such as a topic change; sets Room and Seq
+	Redirected             // a redirect; sets Room and Addr, the server to join (empty: try again after Retry)
+	Refused                // a rejected command; sets Room, Text and Retry (0: do not retry)
+	Moved                  // the server is moving rooms to another shard; sets Text
+	Ended                  // the server is closing the connection; sets Text to the reason
 )
 
 // Frame is one message of the protocol. Its slices point into the connection's buffer,

@@ -20,7 +20,7 @@ const maxFaults = 10
 type engine struct {
 	dialect  Dialect
 	profile  Profile
-	numbered bool   // Dialect.Numbered
+	numbered bool   // the protocol gives each message a room-wide sequence number
 	nonce    string // prefix of this run's message IDs
 	start    time.Time
 	ctx      context.Context         // ends with the run
@@ -32,22 +32,22 @@ type engine struct {
 	rooms        []*room
 	sessions     []*session
 	users        int           // number of usernames issued
-	senders      []*sender     // by id
-	schedule     []*session    // open loop: the sending sessions, in round-robin order
+	senders      []*sender     // all senders, indexed by sender ID
+	schedule     []*session    // for fixed-rate sending: the sending sessions, in round-robin order
 	turn         int           // index in schedule of the session that sends next
-	period       time.Duration // open loop: interval between a session's messages
+	period       time.Duration // for fixed-rate sending: interval between a session's messages
 	pendingJoins int           // joins without an answer yet
 	sending      bool          // senders are active
-	frame        Frame         // reused by feed
-	scratch      []byte        // reused by sendNext
+	frame        Frame         // buffer that is reused to decode each received frame
+	scratch      []byte        // buffer that is reused to build each outgoing message
 
-	tally       checker.Tally           // since the start of the run
+	tally       checker.Tally           // message counts since the start of the run
 	faults      []string                // the first verification failures
-	recording   bool                    // whether latencies and ownTimes are being recorded
-	latencies   *hdrhistogram.Histogram // from due time to each delivery
-	ownTimes    *hdrhistogram.Histogram // from due time to the acknowledgement
-	joinTimes   *hdrhistogram.Histogram // from a session's login to its last join
-	probeTimes  *hdrhistogram.Histogram // from a probe's connect to its acknowledgement
+	recording   bool                    // whether delivery and acknowledgement latencies are being recorded
+	latencies   *hdrhistogram.Histogram // latency from a message's scheduled send time to each delivery
+	ownTimes    *hdrhistogram.Histogram // latency from a message's scheduled send time to its acknowledgement
+	joinTimes   *hdrhistogram.Histogram // time from a session's login until it has joined all its rooms
+	probeTimes  *hdrhistogram.Histogram // time a probe client needs to connect, join and have a message acknowledged
 	statusTimes *hdrhistogram.Histogram // latency of the probes' status requests
 
 	waits   []*wait

@@ -15,7 +15,7 @@ type link struct {
 	owner   *session
 	seats   []*seat // the rooms joined on this connection
 	rest    []byte  // an incomplete received frame
-	out     []byte  // to be written
+	out     []byte  // bytes waiting to be written
 	blocked bool    // the pipe is full; the poller calls flush when it is writable
 	closed  bool
 }
@@ -140,5 +140,5 @@ func (l *link) seatForReply(name []byte, waits func(*seat) bool) *seat {
 			return s
 		}
 	}
-	return nil // the answer to another command
+	return nil // The response belongs to a command other than a join or leave.
 }

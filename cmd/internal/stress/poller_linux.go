@@ -29,16 +29,16 @@ const (
 type poller struct {
 	engine *engine
 	file   *os.File
-	epoll  syscall.RawConn // raw access to file
+	epoll  syscall.RawConn // raw access to the epoll descriptor
 	timer  int             // a timerfd that fires when a message is due
-	links  []*link         // by file descriptor
+	links  []*link         // open connections, indexed by file descriptor
 	buf    []byte
 }
 
 func newPoller(e *engine) (*poller, error) {
 	epoll, err := unix.EpollCreate1(unix.EPOLL_CLOEXEC)
 	if err == nil {
-		err = unix.SetNonblock(epoll, true) // so that the runtime's poller accepts it
+		err = unix.SetNonblock(epoll, true) // Go's network poller only accepts non-blocking descriptors.
 	}
 	if err != nil {
 		return nil, fmt.Errorf("epoll: %w", err)

@@ -23,8 +23,8 @@ const (
 
 // Guests holds the latencies of the probe clients.
 type Guests struct {
-	Said   Latency `json:"said"`   // to connect, join a room and have a message acknowledged
-	Status Latency `json:"status"` // to fetch everything that px status prints
+	Said   Latency `json:"said"`   // time to connect, join a room and have a message acknowledged
+	Status Latency `json:"status"` // time to fetch everything that px status prints
 }
 
 func (r *run) probeLatencies() Guests {

@@ -16,20 +16,20 @@ type Profile struct {
 	Name     string        `json:"name"`
 	Prefix   string        `json:"prefix"` // prefix of room names; empty means "stress"
 	Rooms    int           `json:"rooms"`
-	Sessions int           `json:"sessions"` // total; session i joins Joins rooms starting at room i
+	Sessions int           `json:"sessions"` // total number of sessions; session i joins consecutive rooms, starting at room i
 	Joins    int           `json:"joins"`    // rooms per session
-	Senders  int           `json:"senders"`  // per room, or All
+	Senders  int           `json:"senders"`  // sending sessions per room, or All for every session
 	Window   int           `json:"window"`   // closed loop: unacknowledged messages per sender and room
 	Rate     float64       `json:"rate"`     // open loop: total messages per second, evenly spaced
 	Every    time.Duration `json:"every"`    // open loop: interval between a session's messages, which rotate over its rooms
 	Size     int           `json:"size"`     // bytes of content
-	Messages int           `json:"messages"` // total after which senders stop; 0 means no limit
+	Messages int           `json:"messages"` // total number of messages after which senders stop; 0 means no limit
 	Warmup   time.Duration `json:"warmup"`   // traffic before measuring begins
 	Duration time.Duration `json:"duration"` // length of the measurement
 	Ramp     time.Duration `json:"ramp"`     // sessions join evenly over this time and send immediately; 0: all join first. If Duration is longer, latencies count from the last join
-	Original bool          `json:"original"` // sessions use the legacy protocol (see Original)
+	Original bool          `json:"original"` // sessions use the protocol of legacy clients
 	Flood    bool          `json:"flood"`    // measure twice, the second time during a flood (see Flood)
-	Talk     int           `json:"talk"`     // churn: messages per room before a session is replaced; 0: no churn
+	Talk     int           `json:"talk"`     // messages that a session sends per room before a new session replaces it; 0: sessions stay
 }
 
 // Profiles returns the named workloads, in the order of the documentation.

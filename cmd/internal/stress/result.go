@@ -26,7 +26,7 @@ type Result struct {
 	checker.Tally
 	Faults  []string `json:"faults,omitempty"` // the first verification failures
 	Latency Latency  `json:"latency_us"`
-	Own     Latency  `json:"own_us"` // until senders receive their own messages, including those still outstanding
+	Own     Latency  `json:"own_us"` // acknowledgement latency; unacknowledged messages count with their current age
 
 	Alone  Guests `json:"alone_us"`  // probe latency without load
 	Guests Guests `json:"guests_us"` // probe latency under load
@@ -41,7 +41,7 @@ type Result struct {
 	Measured  int64   `json:"measured"`              // deliveries during the measurement
 	PerSecond float64 `json:"deliveries_a_second"`   // delivery rate during the measurement
 	CPU       float64 `json:"cpu_us_a_delivery"`     // server CPU time in µs per delivery
-	OtherCPU  float64 `json:"other_us_a_delivery"`   // the same for Options.Others
+	OtherCPU  float64 `json:"other_us_a_delivery"`   // CPU time of the auxiliary processes (Options.Others), in µs per delivery
 	CPUCores  float64 `json:"cpu_cores"`             // average cores used by the server
 	Writes    float64 `json:"writes_a_delivery"`     // server socket writes per delivery, counted as TCP segments; 0 if unknown
 	OwnCPU    float64 `json:"own_cpu_us_a_delivery"` // generator CPU time in µs per delivery
@@ -49,9 +49,9 @@ type Result struct {
 	Memory    int64   `json:"memory"`                // the server's resident bytes at the end
 	PerHead   float64 `json:"memory_a_session"`      // growth of Memory since before the first join, per session
 
-	JoinSeconds    float64 `json:"join_seconds"`     // from the first connection to the last answer
+	JoinSeconds    float64 `json:"join_seconds"`     // time from the first connection until the last join response
 	JoinCPUSeconds float64 `json:"join_cpu_seconds"` // server CPU time for all joins
-	// JoinOtherCPUSeconds is like JoinCPUSeconds for Options.Others.
+	// JoinOtherCPUSeconds is the CPU time that the auxiliary processes (Options.Others) used for all joins.
 	JoinOtherCPUSeconds float64 `json:"join_other_cpu_seconds"`
 }
 

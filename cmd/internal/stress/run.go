@@ -17,7 +17,7 @@ import (
 type Options struct {
 	Pids         []int          // server processes whose resource usage is measured
 	Others       []int          // auxiliary server processes; only their CPU time is measured
-	Find         func() []int   // if Pids is nil, finds them after the rooms are created
+	Find         func() []int   // if Pids is nil, returns the server's process IDs once the rooms are created
 	DrainTimeout time.Duration  // timeout for outstanding messages after the last send; 0 means 15 s
 	Progress     func(Progress) // called once a second
 	Flood        *Px            // the cluster to flood if Profile.Flood is set
@@ -131,8 +131,8 @@ func (r *run) reportProgress() {
 type snapshot struct {
 	at        time.Duration
 	tally     checker.Tally
-	usage     Usage         // of Options.Pids
-	others    Usage         // of Options.Others
+	usage     Usage         // resource usage of the server processes
+	others    Usage         // resource usage of the auxiliary processes, such as routers
 	generator time.Duration // CPU time of this process
 	machine   time.Duration // CPU time of all processes; 0 if unknown
 	segments  int64         // TCP segments with data that have arrived
@@ -214,7 +214,7 @@ func (r *run) phases(ctx context.Context) error {
 	r.startSending()
 	warmup := r.profile.Warmup
 	if r.profile.Messages > 0 {
-		warmup = 0 // it could use up all messages
+		warmup = 0 // A warm-up could use up the profile's limited number of messages.
 	}
 	if err := r.runFor(ctx, warmup); err != nil {
 		return err
@@ -265,7 +265,7 @@ func (r *run) measure(ctx context.Context) error {
 			return err
 		}
 		if p.Duration > p.Ramp {
-			r.resetTimes() // they were measured with fewer sessions
+			r.resetTimes() // Discard the latencies from the ramp-up, which had fewer sessions.
 		}
 		return r.runFor(ctx, p.Duration-p.Ramp)
 	}

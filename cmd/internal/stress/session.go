@@ -18,10 +18,10 @@ type session struct {
 	began        time.Duration // when it began to log in
 	links        []*link
 	seats        []*seat
-	senders      []*sender     // the senders of its seats
-	due          time.Duration // open loop: when its next message is due
-	sent         int           // open loop: messages sent so far
-	gone         bool          // it ended as planned, so closed connections are not errors
+	senders      []*sender     // sending state for each room in which the session sends
+	due          time.Duration // for fixed-rate sending: when the session's next message is due
+	sent         int           // for fixed-rate sending: messages sent so far
+	gone         bool          // the session ended as planned, so closed connections are not errors
 }
 
 const (
@@ -134,7 +134,7 @@ func (e *engine) joined(s *seat, head uint64) {
 	s.joined, s.stream, e.recheck = true, checker.From(head+1), true
 	e.pendingJoins--
 	if r := s.room; !r.hasBase || head < r.base {
-		if r.hasBase { // this join was executed before another one, but answered after it
+		if r.hasBase { // The server executed this join before another one, but its response arrived later.
 			r.origins = slices.Insert(r.origins, 0, make([]origin, r.base-head)...)
 		}
 		r.hasBase, r.base = true, head

@@ -20,8 +20,8 @@ type Kind int
 
 // Kinds of disks.
 const (
-	Memory    Kind = iota // can be filled
-	Freezable             // can be filled and frozen
+	Memory    Kind = iota // a tmpfs, which can be filled but not frozen
+	Freezable             // ext4 on a loop device, which can be filled and frozen
 )
 
 // Disk is a file system mounted on a directory.
@@ -30,7 +30,7 @@ type Disk struct {
 	image      string // backing file of a freezable disk
 	frozen     bool
 	guard      *exec.Cmd
-	guardStdin io.Closer // closing it makes the guard clean up
+	guardStdin io.Closer // closing this pipe makes the cleanup shell unmount the disk
 }
 
 // New mounts a disk of about size bytes on dir, which it creates if necessary. A freezable disk needs at least 32

@@ -70,7 +70,7 @@ func (n *Network) build() error {
 		return err
 	}
 	third := n.subnet.Addr().As4()[2]
-	veth := fmt.Sprintf("px%d-%d", os.Getpid(), third) // at most 15 bytes
+	veth := fmt.Sprintf("px%d-%d", os.Getpid(), third) // Linux limits interface names to 15 bytes.
 	err = run("ip", fmt.Sprintf("link add %[1]s type veth peer name host netns %[2]s\naddr add %[3]s/24 dev %[1]s\nlink set %[1]s up\n",
 		veth, n.hub.path(), n.Host()), "-batch", "-")
 	if err != nil {

@@ -24,13 +24,13 @@ type cluster struct {
 	store   *memlog.Store
 	defect  Defect
 	keys    comms.Keys
-	rooms   []comms.Room // as configured in a rooms file
+	rooms   []comms.Room // the predefined rooms, as a rooms file would list them
 
 	running sync.WaitGroup // the processes' goroutines
 	late    sync.WaitGroup // writes that take effect after their call has returned
 
 	// Only the run's goroutine uses these fields.
-	processes []*process          // all that were ever started
+	processes []*process          // all processes that were ever started
 	current   map[string]*process // the newest process with each name
 	users     []*user
 	quiet     []*user // the writer of each quiet room; a subset of users

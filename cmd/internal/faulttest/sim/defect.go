@@ -55,7 +55,7 @@ func (l *defectiveLog) Owner(ctx context.Context, partition int) (roomlog.Owner,
 
 // trueOwner returns the stored owner record, which Owner may falsify.
 func (l *defectiveLog) trueOwner(partition int) roomlog.Owner {
-	o, _ := l.Log.Owner(context.Background(), partition) // the zero record will do
+	o, _ := l.Log.Owner(context.Background(), partition) // On error, the zero owner record is good enough.
 	return o
 }
 
@@ -127,7 +127,7 @@ func (l *defectiveLog) renumber(partition int, records []roomlog.Record) []rooml
 	next := map[string]uint64{}
 	for i, r := range records {
 		if next[r.Room] == 0 {
-			at, _, _ := l.Head(context.Background(), partition, r.Room) // zero will do
+			at, _, _ := l.Head(context.Background(), partition, r.Room) // On error, numbering starts from zero.
 			next[r.Room] = at.Seq
 		}
 		next[r.Room]++
@@ -145,7 +145,7 @@ func (l *defectiveLog) Read(ctx context.Context, partition int, room string, fro
 		records = records[1:]
 	}
 	if l.defect == SwappedRooms {
-		for i := range records { // fabricated, because the partition may have no other room
+		for i := range records { // Fabricate another room's content, because the partition may have no other room.
 			records[i].Content = "from another room"
 		}
 	}

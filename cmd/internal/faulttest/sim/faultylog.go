@@ -30,7 +30,7 @@ type faultyLog struct {
 	mu     sync.Mutex
 	rng    *rand.Rand
 	faults logFaults
-	armed  *trap // nil if no trap is set
+	armed  *trap // callback to fire inside a later storage call; nil if none
 }
 
 // trap calls do once, inside the next call of one kind.
@@ -82,9 +82,9 @@ type writeOutcome int
 
 const (
 	stored       writeOutcome = iota
-	refused                   // not stored, and the caller knows
-	lost                      // not stored, and the caller does not know
-	storedSilent              // stored, and the caller does not know
+	refused                   // the write is not stored, and the caller gets a definite error
+	lost                      // the write is not stored, and the caller is told that the outcome is unknown
+	storedSilent              // the write is stored, but the caller is told that the outcome is unknown
 	storedLater               // stored after the caller was told that the outcome is unknown
 )
 
@@ -221,7 +221,7 @@ func (l *faultyLog) Release(ctx context.Context, partition int, epoch uint64, r 
 }
 
 func (l *faultyLog) Append(ctx context.Context, partition int, epoch uint64, records []roomlog.Record) error {
-	own := slices.Clone(records) // a late write uses it after this call has returned
+	own := slices.Clone(records) // Copy the records, because a delayed write uses them after Append has returned.
 	return l.call(ctx, opAppend, func(ctx context.Context) error { return l.Log.Append(ctx, partition, epoch, own) })
 }
 

@@ -33,7 +33,7 @@ type process struct {
 	monitor *liveness.Monitor
 	cancel  context.CancelFunc // starts a graceful shutdown, like SIGTERM
 	ending  context.Context    // done once cancel has been called
-	end     context.CancelFunc // stops it immediately
+	end     context.CancelFunc // stops the process immediately
 	ended   chan struct{}      // closed when all its goroutines have ended
 	err     error              // why it exited; valid once ended is closed
 }

@@ -25,7 +25,7 @@ type Options struct {
 type Result struct {
 	Seed     uint64
 	Digest   uint64 // hash of the history; equal for identical runs
-	Start    uint64 // identifies how the process started (see startFingerprint); set by the child
+	Start    uint64 // fingerprint of the simulation process's initial heap layout, which a replay must match
 	Breaches []string
 	Schedule []string `json:",omitempty"`
 	Lines    []string `json:",omitempty"`
@@ -34,13 +34,13 @@ type Result struct {
 	Moves, Redirects int
 	Simulated        time.Duration
 
-	// The parent process sets these.
+	// The parent test process sets the following fields after the simulation process has exited.
 	Seeded    bool          `json:"-"` // the runtime's randomness came from the seed, so the run can be replayed
 	Took, CPU time.Duration `json:"-"` // wall and CPU time of the child process
 }
 
 const (
-	recoveryTimeout = 20 * time.Second       // for the cluster to recover from the last fault (I12)
+	recoveryTimeout = 20 * time.Second       // time allowed for the cluster to recover from the last fault (invariant I12)
 	afterFaults     = 500 * time.Millisecond // how long traffic continues after the faults
 )
 
@@ -60,7 +60,7 @@ func Run(seed uint64, opts Options) *Result {
 	c.stop()
 	cancel()
 	background.Wait()
-	report, _ := c.history.Finish() // it writes to memory
+	report, _ := c.history.Finish() // The history is written to memory, which cannot fail.
 	if trouble != nil {
 		res.Breaches = append(res.Breaches, "I12 converges: "+trouble.Error())
 	}
