@@ -1,6 +1,6 @@
 // Package ownership decides which partitions a shard owns. The partition table, computed from gossip, says which
 // shard should own a partition. The owner record in storage says which one does. The package serves no rooms: it
-// reports ownership changes to package shard through the Rooms interface. Start with manager.go and decide.go.
+// reports ownership changes to package shard through the Rooms interface. Start with manager.go and acquire_decision.go.
 //
 // A partition is acquired on first use. When a command arrives for a partition that this shard does not own, Hold
 // locks the partition's slot and reads the owner record. The pure function decide then chooses an action: acquire the
@@ -12,7 +12,7 @@
 // last heartbeat is more than a second old rereads its owner record before each response. So does an owner whose
 // heartbeats had a gap since it last read the record, because it may have been replaced during the gap.
 //
-// decide.go and rules.go contain the protocol's decisions as pure functions. The tests (model_*_test.go) search all
+// acquire_decision.go and protocol_rules.go contain the protocol's decisions as pure functions. The tests (model_*_test.go) search all
 // states of a model around them: three shards, one or two partitions, freezes, kills, network failures, lost
 // responses, drains and joins. They look for two writers, for partitions taken from live owners, for replaced owners
 // that still respond, and for partitions left without an owner that every client can find. Designs that failed the

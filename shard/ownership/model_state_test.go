@@ -9,8 +9,8 @@ import (
 )
 
 // This is a state model of the ownership protocol: three shards, a restarted process of the first shard, one or two
-// partitions, and the faults that can affect them. Decisions are made by the real functions in decide.go and
-// rules.go. The model adds the reads, writes and waits between them. Time is abstract: the step "gap" means that a
+// partitions, and the faults that can affect them. Decisions are made by the real functions in acquire_decision.go and
+// protocol_rules.go. The model adds the reads, writes and waits between them. Time is abstract: the step "gap" means that a
 // second has passed without a heartbeat.
 //
 // Throughout the model, i, j, o and h are process indexes, and p is a partition index.

@@ -1,6 +1,6 @@
 // Package rightstest is a test helper that holds the table of room permissions: whether the shard allows each action
 // for each role. Tests of package shard and of the px command check the table in different situations. It is not used
-// in production. Start with table.go.
+// in production. Start with permission_table.go.
 //
 // Prepare connects one user per role to a shard, has them post, and assigns their roles. The test then does something
 // to the shard, such as killing it, and calls Connect if the connections did not survive. Check has every user try

@@ -110,7 +110,7 @@ func (req request) listRooms(comms.ListRooms) {
 	req.reply(comms.Error{Code: comms.CodeNotAllowed, Message: "a shard knows only its own rooms; ask a router for the list"})
 }
 
-// helloAgain rejects a second hello. See hello.go for the first.
+// helloAgain rejects a second hello. See login_handshake.go for the first.
 func (req request) helloAgain(comms.Hello) {
 	req.reply(comms.Error{Code: comms.CodeHelloTwice, Message: "you said hello already"})
 }

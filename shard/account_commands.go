@@ -4,14 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 	"time"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
-	"positivity-exchange/comms/server/fanout"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
@@ -162,77 +159,4 @@ func (s *Server) enterAccountsRoom(ctx context.Context) (p *partition, r *openRo
 		return nil, nil, storageError(err, accounts.Room)
 	}
 	return p, r, nil
-}
-
-// closeUnauthorized disconnects the users who may no longer use their names, for example after a name was registered
-// or blocked. It also evicts such users if they are relayed by a router.
-func (s *Server) closeUnauthorized() {
-	ended := map[*session]error{}
-	var routers []*session
-	s.open.mu.Lock()
-	for sess := range s.open.sessions {
-		switch sess.role {
-		case comms.AsClient:
-			if err := sess.actor.checkLogin(); err != nil {
-				ended[sess] = err
-			}
-		case comms.AsRouter:
-			routers = append(routers, sess)
-		}
-	}
-	s.open.mu.Unlock()
-	for sess, err := range ended {
-		refused := comms.AsError(err)
-		sess.send(*refused)
-		sess.out.Close(comms.AppendEvent(nil, comms.Goodbye{Reason: refused.Code}), goodbyeGrace)
-	}
-	for _, sess := range routers {
-		sess.evictUnauthorized()
-	}
-}
-
-// notifyAccountChanges updates the open rooms after accounts have changed. It tells subscribers which guest names
-// have been registered, and tells each user's clients whether push notifications are enabled. It also deletes the
-// saved client state of unregistered accounts.
-func (s *Server) notifyAccountChanges() {
-	for _, p := range s.open.allPartitions() {
-		p.mu.Lock()
-		var rings []*fanout.Ring
-		for name, r := range p.rooms {
-			if comms.IsPersonal(name) {
-				r.SetPushEnabled(s.opts.Accounts.PushTarget(comms.RoomPeople(name)[0]).URL != "")
-				r.DeleteStaleClientState(s.opts.Accounts)
-				p.scheduleRoom(r)
-			}
-			taken := r.TakenNames(s.opts.Accounts)
-			if slices.ContainsFunc(taken, func(user string) bool { return !slices.Contains(r.takenNames, user) }) {
-				r.ring.Notice(comms.AppendEvent(nil, comms.NamesTaken{Room: name, Users: taken}))
-				rings = append(rings, r.ring)
-			}
-			r.takenNames = taken
-		}
-		p.ensureCommitter()
-		p.mu.Unlock()
-		for _, ring := range rings {
-			ring.Wake()
-		}
-	}
-}
-
-// evictUnauthorized evicts this router's relayed clients that may no longer use their names.
-func (s *session) evictUnauthorized() {
-	s.mu.Lock()
-	joined := maps.Clone(s.joined)
-	s.mu.Unlock()
-	for name, p := range joined {
-		p.mu.Lock()
-		if r := p.rooms[name]; r != nil {
-			for person := range r.People() {
-				if a := actorOf(person); a.session == s && a != &s.actor && a.checkLogin() != nil {
-					r.evict(a)
-				}
-			}
-		}
-		p.mu.Unlock()
-	}
 }

@@ -3,7 +3,6 @@ package room
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"positivity-exchange/comms"
@@ -130,44 +129,4 @@ func (r *Room) DecideChange(person *Person, fact comms.Fact, messages []roomlog.
 	}
 	record.Content = roomlog.SetContent(describeChange(fact, replaced), deletion)
 	return replaced, nil
-}
-
-// DecideFact checks whether a user may set a fact, and fills in the content of its record. It returns false if the
-// room already has that value. claimed is as in allowedToSet.
-func (r *Room) DecideFact(person *Person, fact comms.Fact, claimed bool, now time.Time, record *roomlog.Record) (changes bool, err error) {
-	if err := r.facts.Allowed(person, ActSet); err != nil {
-		return false, err
-	}
-	if err := r.facts.checkOwnMute(person, fact); err != nil {
-		return false, err
-	}
-	content := r.plan(person, fact, now)
-	if content == "" {
-		return false, nil
-	}
-	if err := r.facts.allowedToSet(person, fact, claimed); err != nil {
-		return false, err
-	}
-	if !r.allowFact(person, now) {
-		return false, errTooManyFacts
-	}
-	record.Content = content
-	return true, nil
-}
-
-// plan returns the content of the record that sets a fact, or "" if nothing would change.
-func (r *Room) plan(person *Person, fact comms.Fact, now time.Time) (content string) {
-	if user, isRole := strings.CutPrefix(fact.Key, comms.FactRole); isRole {
-		return r.facts.planRole(person, user, fact.Value, now)
-	}
-	if user, isEnd := strings.CutPrefix(fact.Key, comms.FactUntil); isEnd {
-		return r.facts.planUntil(user, fact.Value, now)
-	}
-	if r.facts.Set[fact.Key] == fact.Value {
-		return ""
-	}
-	if fact.Key == comms.FactVisit {
-		fact = r.newClientState(person, fact.Value)
-	}
-	return roomlog.SetContent(describeFact(person.User, fact), fact)
 }

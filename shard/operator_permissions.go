@@ -10,7 +10,7 @@ import (
 )
 
 // An operator has authenticated either with the cluster secret or with the key of an account that has the operator
-// role. audit.go records what operators do.
+// role. audit_log.go records what operators do.
 
 // operatorRetry returns a function that runs a command again with operator permissions, or nil if the user lacks the
 // operator role. It also returns nil for commands that require the cluster secret (anything in a private room, and

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
-	"positivity-exchange/comms/server/peer"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/ownership"
 )
@@ -128,61 +127,4 @@ func (r *ownershipHooks) Load(partition int) (sessions, heard int) {
 		}
 	}
 	return sessions, heard
-}
-
-// NewPeers returns an ownership.Peers that calls other shards through pool. name and boot identify this shard and its
-// process instance.
-func NewPeers(pool *peer.Pool, name, boot string) ownership.Peers {
-	return peers{pool, name, boot}
-}
-
-// peers asks other shards to release or accept a partition.
-type peers struct {
-	pool       *peer.Pool // connections to other nodes
-	name, boot string     // this shard's stable name and process instance ID
-}
-
-// Yield implements ownership.Peers.
-func (p peers) Yield(ctx context.Context, addr string, partition int) (string, error) {
-	e, err := p.pool.Call(ctx, addr, comms.Yield{Partition: partition, Name: p.name, Boot: p.boot})
-	if err != nil {
-		return "", err
-	}
-	return e.(comms.Yielded).Answer, nil
-}
-
-// Offer implements ownership.Peers.
-func (p peers) Offer(ctx context.Context, addr string, partition int, draining bool) (bool, error) {
-	e, err := p.pool.Call(ctx, addr, comms.Offer{Partition: partition, Draining: draining})
-	if err != nil {
-		return false, err
-	}
-	return e.(comms.Offered).OK, nil
-}
-
-// drain releases all partitions at an operator's request, and reports its progress. The shard then leaves the
-// cluster, even if some partitions could not be released.
-func (req request) drain(c comms.Drain) {
-	s := req.session.server
-	if c.Name != s.opts.Name {
-		req.reply(comms.Error{Code: comms.CodeNoSuchMember, Message: "this is shard " + s.opts.Name + ", not " + c.Name})
-		return
-	}
-	s.wg.Go(func() {
-		err := s.Drain(s.ctx, func(held int) {
-			req.send(comms.DrainProgress{Name: c.Name, Held: held, Sessions: s.Status().Members[0].Sessions})
-		})
-		switch {
-		case s.ctx.Err() != nil:
-			return
-		case err != nil:
-			s.logger.Warn("drain", "err", err)
-			req.send(comms.Error{Code: comms.CodeStorage, Message: c.Name + " leaves without having given everything up (" + err.Error() + "): others take that once they read in the room log that it is gone; px where ROOM shows when"})
-		default:
-			req.send(comms.DrainProgress{Name: c.Name, Left: true})
-		}
-		if s.opts.OnDrained != nil {
-			s.opts.OnDrained()
-		}
-	})
 }

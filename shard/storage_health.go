@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
-	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -97,42 +96,4 @@ func (s *Server) operationFaults(healthySince time.Time) (faults []comms.Fault) 
 		}
 	}
 	return faults
-}
-
-// describe adds the totals and the store's health to the shard's status.
-func (s *Server) describe(m *comms.MemberStatus) {
-	s.opts.Health.Describe(m)
-	s.totals.describe(m)
-	if store := s.storeHealth.Load(); store != nil {
-		m.Stuck, m.MissingReplicas, m.DiskFree, m.DiskSize = store.Stuck, store.MissingReplicas, store.DiskFree, store.DiskSize
-	}
-}
-
-// Status returns this shard's part of the cluster status. Any client can request it, so private rooms are not
-// counted.
-func (s *Server) Status() comms.StatusReport {
-	self := s.opts.Gossip.Self()
-	m := comms.MemberStatus{Name: self.Name, Role: string(self.Role), State: string(self.State), Client: self.Client, Gossip: self.Gossip, Boot: self.Boot, Cut: self.Cut}
-	s.open.mu.Lock()
-	for sess := range s.open.sessions {
-		if sess.role == comms.AsClient {
-			m.Sessions++
-		}
-	}
-	s.open.mu.Unlock()
-	for _, p := range s.open.allPartitions() {
-		p.mu.Lock()
-		for name := range p.rooms {
-			if !comms.IsPrivate(name) {
-				m.Rooms++
-			}
-		}
-		p.mu.Unlock()
-	}
-	m.Owned, m.TurnedAway = len(s.manager.Held()), s.preLogin.Rejected()
-	s.describe(&m)
-	return comms.StatusReport{
-		Cluster: s.opts.Cluster, Partitions: membership.Partitions, Table: fmt.Sprintf("%016x", s.opts.Gossip.Table().Version()), Members: []comms.MemberStatus{m},
-		Faults: s.opts.Health.Faults(),
-	}
 }

@@ -1,0 +1,59 @@
+package shard
+
+import (
+	"strings"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/shard/room"
+	"positivity-exchange/shard/roomlog"
+)
+
+// invite stores an invitation in a user's personal room. It is the only fact that other users can set there. The
+// response is always the same, so that senders cannot tell whether they are ignored.
+func (req request) invite(c comms.SetFact) {
+	a, invited := req.actor, comms.RoomPeople(c.Room)[0]
+	name, isInvitation := strings.CutPrefix(c.Key, comms.FactInvited)
+	foreign := comms.RoomPeople(name) != nil && name != comms.Conversation(a.User, invited)
+	switch {
+	case a.Key == "" || !isInvitation:
+		req.reject(comms.NoRoom(c.Room), c.Room)
+		return
+	case c.Value != a.User || foreign:
+		req.reject(&comms.Error{Code: comms.CodeBadField, Message: "people are invited in one's own name, and to one's own rooms"}, c.Room)
+		return
+	case !req.session.server.isRegistered(req.session.ctx, invited):
+		req.replyToChange(nil, c.Room)
+		return
+	}
+	err := a.markAccountUsed()
+	if err == nil {
+		err = req.session.server.markAccountUsed(req.session.ctx, invited, "")
+	}
+	if err != nil {
+		req.reject(err, c.Room)
+		return
+	}
+	p, r, _, err := a.enterRoom(c.Room, room.ActInvite)
+	if err != nil {
+		req.reject(err, c.Room)
+		return
+	}
+	defer p.mu.Unlock()
+	since := req.session.server.opts.Accounts.Since
+	p.propose(a, r, roomlog.KindSet, &room.Change{
+		Decide: func(record *roomlog.Record) (bool, error) {
+			_, displaced := r.Facts().AcceptsInvitation(a.User, name, since)
+			record.Content = roomlog.SetContent("takes the place of an older invitation", comms.Fact{Key: comms.FactInvited + displaced})
+			return displaced != "", nil
+		},
+		Answer: func(error) {}, // The next proposal sends the response.
+	})
+	p.propose(a, r, roomlog.KindSet, &room.Change{
+		Decide: func(record *roomlog.Record) (bool, error) {
+			record.Content = roomlog.SetContent("invites "+invited+" to #"+comms.RoomTitle(name, invited), comms.Fact{Key: c.Key, Value: c.Value})
+			takes, displaced := r.Facts().AcceptsInvitation(a.User, name, since)
+			return takes && displaced == "", nil
+		},
+		Answer: func(err error) { req.replyToChange(err, c.Room) },
+	})
+}

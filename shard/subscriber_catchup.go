@@ -1,0 +1,85 @@
+package shard
+
+import (
+	"context"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/fanout"
+	"positivity-exchange/shard/room"
+)
+
+// logSource serves records from the log to sessions that have fallen behind the room's ring.
+type logSource struct {
+	partition *partition
+	room      string
+}
+
+// Records implements fanout.Source. It returns a HistoryCut event in place of records that retention has removed.
+func (s logSource) Records(ctx context.Context, after, upTo uint64, maxBytes int) ([]byte, uint64, error) {
+	records, err := s.partition.server.opts.Log.Read(ctx, s.partition.id, s.room, after+1, int(min(upTo-after, 4096)), maxBytes)
+	if first := s.partition.firstOf(s.room); err == nil && after+1 < first && (len(records) == 0 || records[0].Seq > after+1) {
+		at := min(first-1, upTo)
+		return comms.AppendEvent(nil, comms.HistoryCut{Room: s.room, At: at}), at, nil
+	}
+	if err == nil {
+		records, err = s.partition.fillEditTexts(ctx, s.room, records, false)
+	}
+	if err != nil {
+		return nil, after, err
+	}
+	var out []byte
+	for i := range records {
+		out = room.AppendRecord(out, &records[i], s.partition.server.opts.Accounts)
+		after = records[i].Seq
+	}
+	return out, after, nil
+}
+
+// Snapshot implements fanout.Source. After a crash it returns nil while presence is incomplete; all subscribers get
+// the list later.
+func (s logSource) Snapshot() []byte {
+	s.partition.mu.Lock()
+	defer s.partition.mu.Unlock()
+	r := s.partition.rooms[s.room]
+	if r == nil {
+		return nil
+	}
+	users, count, known := r.Present()
+	if !known {
+		return nil
+	}
+	return comms.AppendEvent(nil, s.partition.server.withRegistered(comms.PresenceList{Room: s.room, Users: users, Count: count}))
+}
+
+// GiveUp implements fanout.Source. It removes the session from this room only. The client decides whether to rejoin.
+func (s logSource) GiveUp(o *fanout.Writer, err error) {
+	p := s.partition
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	r := p.rooms[s.room]
+	if r == nil {
+		return // The room has moved, and its sessions were redirected.
+	}
+	for sess := range r.subscribers {
+		if sess.out != o {
+			continue
+		}
+		p.server.outages.catchUp.Observe(err, "user", sess.actor.User, "room", s.room, "partition", p.id)
+		r.removeWithError(&sess.actor, comms.Error{Code: comms.CodeUnreadable, Message: "what follows cannot be read from the store", Retry: unreadableRetry})
+		return
+	}
+}
+
+// firstOf returns the sequence of an open room's oldest record, or 0 if no record was removed.
+func (p *partition) firstOf(room string) uint64 {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if r := p.rooms[room]; r != nil {
+		return r.First()
+	}
+	return 0
+}
+
+// unreadableRetry is how long, in milliseconds, a client should wait before it rejoins a room whose records could not
+// be read.
+const unreadableRetry = 3000
