@@ -16,7 +16,7 @@ type User struct {
 	Name   string // requested username
 	Key    string // identifies the key among an account's keys, as in comms.Hello.Key; empty for a guest
 	Device string // device name of the key
-	Proven bool   // the user proved possession of the key; otherwise a device code admitted it, for Name only
+	Proven bool   // the user proved possession of the key; if false, a device code authorized the key for this username only
 	From   string // IP address
 }
 

@@ -96,15 +96,15 @@ func openHostKey(ctx context.Context, ask gateway.AskFunc, stored string, secret
 func hostKeyCipher(secret []byte) cipher.AEAD {
 	key, err := hkdf.Key(sha256.New, secret, nil, "positivity-exchange ssh host key v1", 32)
 	if err != nil {
-		panic(err) // only if the length is too large for the hash
+		panic(err) // HKDF fails only if the requested length is too large for the hash.
 	}
 	block, err := aes.NewCipher(key)
 	if err != nil {
-		panic(err) // only for an invalid key length
+		panic(err) // NewCipher fails only for an invalid key length.
 	}
 	aead, err := cipher.NewGCMWithRandomNonce(block)
 	if err != nil {
-		panic(err) // only for a cipher other than AES
+		panic(err) // GCM setup fails only for a cipher other than AES.
 	}
 	return aead
 }

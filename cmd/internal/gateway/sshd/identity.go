@@ -17,7 +17,7 @@ import (
 // identity is what SSH authentication has established about a user.
 type identity struct {
 	name   string // requested username; empty if it is invalid or belongs to someone else
-	key    sshKey // zero for a guest
+	key    sshKey // the user's SSH public key; zero for a guest
 	proven bool   // the client proved that it has the private key; otherwise a device code admitted the key, for this name only
 	from   string // IP address
 	notice string // shown to the user at the start
@@ -81,8 +81,8 @@ func newKey(key ssh.PublicKey) (sshKey, error) {
 // authAttempt is the state of a client that has not authenticated yet.
 type authAttempt struct {
 	name      string
-	known     comms.KeyList // the cluster's information about the name
-	refused   []sshKey      // offered keys that are not the account's; none is proven
+	known     comms.KeyList // whether the username is registered, and its account's keys
+	refused   []sshKey      // offered keys that do not belong to the account; possession of them is unproven
 	codeError string        // why the last code was rejected
 }
 

@@ -86,7 +86,7 @@ func (t *lineTerminal) press(key rune) error {
 		t.escape = true
 	case inSequence && previous == keyEscape && (key == '[' || key == 'O'), inSequence && previous != keyEscape && key >= ' ' && key < '@':
 		t.escape = true
-	case inSequence && previous != keyEscape && key >= '@' && key <= '~': // the end of the sequence
+	case inSequence && previous != keyEscape && key >= '@' && key <= '~': // This key ends the escape sequence.
 	case key == keyInterrupt:
 		t.interrupt()
 		return io.EOF
@@ -127,7 +127,7 @@ func (t *lineTerminal) eraseFrom(n int) string {
 // wantsEcho reports whether the terminal modes of a pty-req (RFC 4254, section 8) leave echo on. Emacs turns it off,
 // because it shows the input itself.
 func wantsEcho(modes []byte) bool {
-	const firstUndefined = 160 // the length of its argument is not defined
+	const firstUndefined = 160 // Terminal mode opcodes from 160 have arguments of undefined length, so parsing stops there.
 	for ; len(modes) >= 5 && modes[0] != 0 && modes[0] < firstUndefined; modes = modes[5:] {
 		if modes[0] == ssh.ECHO {
 			return binary.BigEndian.Uint32(modes[1:]) != 0

@@ -24,13 +24,13 @@ import (
 
 const (
 	loginTimeout      = 2 * time.Minute  // long enough to look up a device code
-	keepaliveIdle     = 30 * time.Second // between two keep-alive requests
-	keepaliveWait     = 15 * time.Second // for the reply to a keep-alive request
-	stopTimeout       = 5 * time.Second  // for sessions to end when the gateway stops
-	backgroundTimeout = 10 * time.Minute // for saving a user's state after the session has ended
-	disconnectTimeout = 2 * time.Second  // for the client to disconnect during shutdown
-	maxSessions       = 10               // per connection, which ssh may share with ControlMaster
-	acceptPause       = time.Second      // after an error, such as too many open files
+	keepaliveIdle     = 30 * time.Second // time between keep-alive requests
+	keepaliveWait     = 15 * time.Second // timeout for the reply to a keep-alive request
+	stopTimeout       = 5 * time.Second  // how long sessions may take to end when the gateway stops
+	backgroundTimeout = 10 * time.Minute // timeout for saving a user's state after the session has ended
+	disconnectTimeout = 2 * time.Second  // how long the gateway waits for a client to disconnect during shutdown
+	maxSessions       = 10               // sessions per connection; ssh's ControlMaster can open several
+	acceptPause       = time.Second      // delay after a failed Accept, such as with too many open files
 )
 
 // Options configures a Server. All fields except Public, LimitExempt and Logger are required.
@@ -135,15 +135,15 @@ func (srv *Server) serve(stopping context.Context, nc net.Conn, host ssh.Signer)
 				return
 			}
 			if offered.ChannelType() != "session" {
-				offered.Reject(ssh.Prohibited, "this is a chat: it forwards nothing") //nolint:errcheck // the connection may be over
+				offered.Reject(ssh.Prohibited, "this is a chat: it forwards nothing") //nolint:errcheck // the client may have disconnected
 				continue
 			}
 			if open.Load() == maxSessions {
-				offered.Reject(ssh.ResourceShortage, "there are too many sessions over this connection") //nolint:errcheck // the same
+				offered.Reject(ssh.ResourceShortage, "there are too many sessions over this connection") //nolint:errcheck // the client may have disconnected
 				continue
 			}
 			if err := srv.sessions.Acquire(from); err != nil {
-				offered.Reject(ssh.ResourceShortage, err.Error()) //nolint:errcheck // the same
+				offered.Reject(ssh.ResourceShortage, err.Error()) //nolint:errcheck // the client may have disconnected
 				continue
 			}
 			if channel, requests, err := offered.Accept(); err != nil {
@@ -162,10 +162,10 @@ func (srv *Server) serve(stopping context.Context, nc net.Conn, host ssh.Signer)
 			sessions.Wait()
 			parts.Go(func() {
 				for offered := range channels {
-					offered.Reject(ssh.ConnectionFailed, "the chat is being stopped") //nolint:errcheck // the same
+					offered.Reject(ssh.ConnectionFailed, "the chat is being stopped") //nolint:errcheck // the client may have disconnected
 				}
 			})
-			awaitClose(conn) // Otherwise ssh would lose the exit status.
+			awaitClose(conn) // Closing first could make the ssh client lose the exit status.
 			return
 		}
 	}
@@ -206,7 +206,7 @@ func keepAlive(ctx context.Context, conn ssh.Conn) {
 func awaitClose(conn ssh.Conn) {
 	late := time.AfterFunc(disconnectTimeout, func() { conn.Close() })
 	defer late.Stop()
-	conn.Wait() //nolint:errcheck // the error only says who has closed it
+	conn.Wait() //nolint:errcheck // the error only reports which side closed the connection
 }
 
 // address returns where users reach the gateway. local is the address at which a connection has arrived.

@@ -40,7 +40,7 @@ type session struct {
 	vars          map[string]string // accepted environment variables of the client
 	columns, rows int
 	hasPTY, echo  bool           // the client has requested a terminal; that terminal expects keys to be echoed
-	terminal      *term.Terminal // nil until the client is shown
+	terminal      *term.Terminal // nil until the full-screen chat client starts
 }
 
 // maxVariable is the maximum length of an environment variable's value.
@@ -64,14 +64,14 @@ func (s *session) run(ctx context.Context, requests <-chan *ssh.Request) {
 			}
 			program, granted := s.handleRequest(r, begun != nil)
 			if r.WantReply {
-				r.Reply(granted, nil) //nolint:errcheck // the connection may be over
+				r.Reply(granted, nil) //nolint:errcheck // the client may have disconnected
 			}
 			if program != nil {
 				begun = program
 				go func() { ended <- program(ctx) }()
 			}
 		case exit := <-ended:
-			s.channel.SendRequest("exit-status", false, ssh.Marshal(struct{ Status uint32 }{uint32(exit)})) //nolint:errcheck // the same
+			s.channel.SendRequest("exit-status", false, ssh.Marshal(struct{ Status uint32 }{uint32(exit)})) //nolint:errcheck // the client may have disconnected
 			s.channel.Close()
 			ssh.DiscardRequests(requests)
 			return
