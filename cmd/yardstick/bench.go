@@ -41,7 +41,7 @@ func newBench(c *cli.Context) (b *bench, done func(), err error) {
 	b = &bench{Context: c, dir: dir, logTo: logTo}
 	b.self, err = os.Executable()
 	if err == nil {
-		b.px, err = pxFile(c, dir)
+		b.px, err = pxBinary(c, dir)
 	}
 	if err == nil && c.Bool("apart") { // Split the CPUs only after building px, so that the build can use all of them.
 		err = splitCPUs()
@@ -53,8 +53,8 @@ func newBench(c *cli.Context) (b *bench, done func(), err error) {
 	return b, done, nil
 }
 
-// pxFile returns the value of --px, or else builds px from this module.
-func pxFile(c *cli.Context, dir string) (string, error) {
+// pxBinary returns the value of --px, or else builds px from this module.
+func pxBinary(c *cli.Context, dir string) (string, error) {
 	if px := c.String("px"); px != "" {
 		return px, nil
 	}
@@ -65,9 +65,9 @@ func pxFile(c *cli.Context, dir string) (string, error) {
 	return px, nil
 }
 
-// cluster returns a px target with the given number of shards, which start on a copy of store. An empty store means
+// pxCluster returns a px target with the given number of shards, which start on a copy of store. An empty store means
 // no initial data.
-func (b *bench) cluster(shards int, store string) pxTarget {
+func (b *bench) pxCluster(shards int, store string) pxTarget {
 	return pxTarget{label: "px", path: b.px, shards: shards, logTo: b.logTo, store: store}
 }
 
@@ -82,7 +82,7 @@ func (b *bench) run(t target, p stress.Profile) (stress.Result, error) {
 }
 
 // load applies a profile's load to a running target.
-func (b *bench) load(r running, p stress.Profile) (stress.Result, error) {
+func (b *bench) load(r runningTarget, p stress.Profile) (stress.Result, error) {
 	return stress.Run(b.Context.Context, r.dialect, p, stress.Options{Pids: r.pids, Others: r.others})
 }
 

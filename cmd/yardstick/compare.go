@@ -34,7 +34,7 @@ func compare(c *cli.Context) error {
 			p.Warmup = c.Duration("warmup")
 		}
 		printHead(os.Stdout, name)
-		var ratios findings
+		var ratios metrics
 		for turn := range c.Int("runs") {
 			results := map[string]*stress.Result{} // this repetition's results, by target name
 			// Each turn begins with a different target, because the previous one may leave the machine busy for a
@@ -57,12 +57,12 @@ func compare(c *cli.Context) error {
 
 // targets lists what compare measures, px first.
 func (b *bench) targets() []target {
-	targets := []target{b.cluster(1, "")}
+	targets := []target{b.pxCluster(1, "")}
 	if !b.Bool("no-nats") {
 		targets = append(targets, natsTarget{b.self})
 	}
 	if path := b.String("against"); path != "" {
-		other := b.cluster(1, "")
+		other := b.pxCluster(1, "")
 		other.label, other.path = "against", path
 		targets = append(targets, other)
 	}

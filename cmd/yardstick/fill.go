@@ -11,15 +11,15 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// fillBatch is how many records fill writes in one transaction.
+// fillBatch is how many records fillStore writes in one transaction.
 const fillBatch = 1000
 
 // numberedText returns the text of a stored message whose content does not matter.
 func numberedText(seq int) string { return fmt.Sprintf("message number %-9d", seq) }
 
-// fill writes count messages to each room, with the text that say returns for each sequence, and releases the rooms'
-// partitions. No shard may have the store open.
-func fill(ctx context.Context, dir string, rooms []string, count int, say func(seq int) string) (err error) {
+// fillStore writes count messages to each room, with the text that textFor returns for each sequence, and releases the
+// rooms' partitions. No shard may have the store open.
+func fillStore(ctx context.Context, dir string, rooms []string, count int, textFor func(seq int) string) (err error) {
 	log, err := app.OpenLog(app.Config{Data: dir})
 	if err != nil {
 		return err
@@ -44,7 +44,7 @@ func fill(ctx context.Context, dir string, rooms []string, count int, say func(s
 		for seq := 1; seq <= count; seq++ {
 			batch = append(batch, roomlog.Record{
 				Room: room, Kind: roomlog.KindMessage, Seq: uint64(seq), User: fmt.Sprintf("user-%d", seq%50), Time: now,
-				ID: fmt.Sprintf("yardstick-fill.%d", seq), Content: say(seq),
+				ID: fmt.Sprintf("yardstick-fill.%d", seq), Content: textFor(seq),
 			})
 			if len(batch) >= fillBatch || seq == count {
 				if err := log.Append(ctx, p, owner.Epoch, batch); err != nil {

@@ -22,7 +22,7 @@ func main() {
 }
 
 func newApp() *cli.App {
-	commands := []*cli.Command{talkCommand(), readCommand(), {
+	commands := []*cli.Command{busyRoomCommand(), readCommand(), {
 		Name: "serve-nats", Hidden: true, HideHelpCommand: true, Usage: "run the NATS server that is measured",
 		Action: func(c *cli.Context) error { return serveNATS(c.Context) },
 	}}

@@ -29,7 +29,7 @@ func columns() []column {
 }
 
 // addRatios adds px's results divided by those of each other target in the same turn.
-func (f *findings) addRatios(results map[string]*stress.Result) {
+func (f *metrics) addRatios(results map[string]*stress.Result) {
 	for _, other := range slices.Sorted(maps.Keys(results)) {
 		for _, col := range columns() {
 			if theirs := col.of(results[other]); other != "px" && theirs != 0 {
@@ -61,25 +61,25 @@ func printRow(w io.Writer, turn int, target string, result *stress.Result) {
 	fmt.Fprintf(w, " %7.2f %7.3f %9.2f\n", result.CPUCores, result.OwnCPU, result.Strangers)
 }
 
-// findings holds a scenario's metrics in the order in which they were first added.
-type findings []finding
+// metrics holds a scenario's metrics in the order in which they were first added.
+type metrics []metric
 
-// finding is one metric, with a value for each turn.
-type finding struct {
+// metric is one metric, with a value for each turn.
+type metric struct {
 	name   string
 	values []float64
 }
 
-func (f *findings) add(name string, value float64) {
-	i := slices.IndexFunc(*f, func(x finding) bool { return x.name == name })
+func (f *metrics) add(name string, value float64) {
+	i := slices.IndexFunc(*f, func(x metric) bool { return x.name == name })
 	if i < 0 {
 		i = len(*f)
-		*f = append(*f, finding{name: name})
+		*f = append(*f, metric{name: name})
 	}
 	(*f)[i].values = append((*f)[i].values, value)
 }
 
-func (f *findings) print() {
+func (f *metrics) print() {
 	for _, x := range *f {
 		low, middle, high := minMedianMax(slices.Clone(x.values))
 		fmt.Printf("%-52s median %10.4g   min %10.4g   max %10.4g  ", x.name, middle, low, high)

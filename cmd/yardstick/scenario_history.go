@@ -2,11 +2,11 @@ package main
 
 import "path/filepath"
 
-// history compares the cost of messages in a new room and in one with a long history.
-func history(b *bench, f *findings) error {
+// measureLongHistory compares the cost of messages in a new room and in one with a long history.
+func measureLongHistory(b *bench, f *metrics) error {
 	store := filepath.Join(b.dir, "long")
 	if b.turn == 0 {
-		if err := fill(b.Context.Context, store, []string{"stress-0"}, storedMessages, numberedText); err != nil {
+		if err := fillStore(b.Context.Context, store, []string{"stress-0"}, storedMessages, numberedText); err != nil {
 			return err
 		}
 	}
@@ -14,7 +14,7 @@ func history(b *bench, f *findings) error {
 	p.Rooms, p.Sessions = 1, 5
 	cpu := map[string]float64{} // CPU per delivery, by store
 	for _, s := range alternate(b, "", store) {
-		r, err := b.run(b.cluster(1, s), p)
+		r, err := b.run(b.pxCluster(1, s), p)
 		if err != nil {
 			return err
 		}

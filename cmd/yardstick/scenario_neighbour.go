@@ -12,24 +12,24 @@ import (
 	"positivity-exchange/cmd/internal/stress"
 )
 
-// neighbour measures the p99 latency of a quiet room while a large room is busy, first on the same server and then on
-// another server on this machine. The second figure shows the cost of merely sharing CPUs.
-func neighbour(b *bench, f *findings) error {
-	for _, t := range alternate[target](b, b.cluster(1, ""), natsTarget{b.self}) {
-		if err := b.neighbour(t, f); err != nil {
+// measureNoisyNeighbour measures the p99 latency of a quiet room while a large room is busy, first on the same server
+// and then on another server on this machine. The second figure shows the cost of merely sharing CPUs.
+func measureNoisyNeighbour(b *bench, f *metrics) error {
+	for _, t := range alternate[target](b, b.pxCluster(1, ""), natsTarget{b.self}) {
+		if err := b.measureNoisyNeighbour(t, f); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (b *bench) neighbour(t target, f *findings) error {
+func (b *bench) measureNoisyNeighbour(t target, f *metrics) error {
 	quiet, err := t.start(b.Context.Context)
 	if err != nil {
 		return err
 	}
 	defer quiet.stop()
-	same, err := b.p99Beside(quiet, quiet)
+	same, err := b.p99WithBusyRoom(quiet, quiet)
 	if err != nil {
 		return err
 	}
@@ -39,7 +39,7 @@ func (b *bench) neighbour(t target, f *findings) error {
 		return err
 	}
 	defer busy.stop()
-	another, err := b.p99Beside(quiet, busy)
+	another, err := b.p99WithBusyRoom(quiet, busy)
 	if err != nil {
 		return err
 	}
@@ -47,9 +47,9 @@ func (b *bench) neighbour(t target, f *findings) error {
 	return nil
 }
 
-// p99Beside runs the latency profile on one server while another process keeps a large room busy. Reading that room
-// in this process would delay the measured readers.
-func (b *bench) p99Beside(quiet, busy running) (float64, error) {
+// p99WithBusyRoom runs the latency profile on one server while another process keeps a large room busy. Reading that
+// room in this process would delay the measured readers.
+func (b *bench) p99WithBusyRoom(quiet, busy runningTarget) (float64, error) {
 	talk, err := start(b.Context.Context, os.Stderr, b.self, "talk", busy.kind, busy.addr)
 	if err != nil {
 		return 0, err
@@ -62,9 +62,9 @@ func (b *bench) p99Beside(quiet, busy running) (float64, error) {
 	return float64(result.Latency.P99), err
 }
 
-// talkCommand returns the command that keeps a room busy until the process is terminated. It prints a line once all
+// busyRoomCommand returns the command that keeps a room busy until the process is terminated. It prints a line once all
 // sessions have joined.
-func talkCommand() *cli.Command {
+func busyRoomCommand() *cli.Command {
 	return &cli.Command{
 		Name: "talk", Hidden: true, HideHelpCommand: true, Usage: "keep one room busy on px, through the router at ADDR, or on nats", ArgsUsage: "px|nats ADDR",
 		Flags: []cli.Flag{

@@ -11,17 +11,17 @@ import (
 	"positivity-exchange/membership"
 )
 
-// opening starts a shard on a full store, and reads the newest page of 40 rooms that are not loaded, each in a
+// measureColdStart starts a shard on a full store, and reads the newest page of 40 rooms that are not loaded, each in a
 // different partition.
-func opening(b *bench, f *findings) error {
+func measureColdStart(b *bench, f *metrics) error {
 	rooms := roomPerPartition()
 	store := filepath.Join(b.dir, "full")
 	if b.turn == 0 {
-		if err := fill(b.Context.Context, store, rooms, storedMessages/membership.Partitions, numberedText); err != nil {
+		if err := fillStore(b.Context.Context, store, rooms, storedMessages/membership.Partitions, numberedText); err != nil {
 			return err
 		}
 	}
-	r, err := b.cluster(1, store).start(b.Context.Context)
+	r, err := b.pxCluster(1, store).start(b.Context.Context)
 	if err != nil {
 		return err
 	}

@@ -9,10 +9,10 @@ import (
 // relayRoomSize is the number of users in the room of the relay scenario.
 const relayRoomSize = 3000
 
-// relay compares a large room of relayed clients with one whose clients connect to its shard, by CPU time per message
-// and memory per idle user.
-func relay(b *bench, f *findings) error {
-	atOwner, atRouter := b.cluster(1, ""), b.cluster(1, "")
+// measureRelayCost compares a large room of relayed clients with one whose clients connect to its shard, by CPU time
+// per message and memory per idle user.
+func measureRelayCost(b *bench, f *metrics) error {
+	atOwner, atRouter := b.pxCluster(1, ""), b.pxCluster(1, "")
 	atRouter.public = true
 	talk := mustProfile("fanout", b.Duration("duration"))
 	talk.Sessions, talk.Window, talk.Rate = relayRoomSize, 0, 20

@@ -38,18 +38,18 @@ func realisticText(seq int) string {
 
 // searchRooms searches one room of 1,000,000 messages, and 50 rooms that hold as many together: first on an idle
 // server, then continuously while users post in the large room.
-func searchRooms(b *bench, f *findings) error {
+func searchRooms(b *bench, f *metrics) error {
 	store := filepath.Join(b.dir, "searched")
 	if b.turn == 0 {
-		err := fill(b.Context.Context, store, []string{"stress-0"}, storedMessages, realisticText)
+		err := fillStore(b.Context.Context, store, []string{"stress-0"}, storedMessages, realisticText)
 		if err == nil {
-			err = fill(b.Context.Context, store, smallRooms(), storedMessages/len(smallRooms()), realisticText)
+			err = fillStore(b.Context.Context, store, smallRooms(), storedMessages/len(smallRooms()), realisticText)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	r, err := b.cluster(1, store).start(b.Context.Context)
+	r, err := b.pxCluster(1, store).start(b.Context.Context)
 	if err != nil {
 		return err
 	}
@@ -102,7 +102,7 @@ func searchRooms(b *bench, f *findings) error {
 }
 
 // searchUnderLoad measures message latency without searches, and while one user searches continuously.
-func searchUnderLoad(b *bench, r running, conn *comms.Conn, f *findings) error {
+func searchUnderLoad(b *bench, r runningTarget, conn *comms.Conn, f *metrics) error {
 	searches := []struct {
 		name   string
 		search func() error // nil for no search

@@ -20,9 +20,9 @@ import (
 // readMarkInterval is the minimum time between a user's read marks.
 const readMarkInterval = 500 * time.Millisecond
 
-// silence measures the cost of a message while many idle users are connected to the same router: either each in a
-// separate room, or all in the message's room, where they send read marks to their other clients.
-func silence(b *bench, f *findings) error {
+// measureIdleUserCost measures the cost of a message while many idle users are connected to the same router: either
+// each in a separate room, or all in the message's room, where they send read marks to their other clients.
+func measureIdleUserCost(b *bench, f *metrics) error {
 	talk := mustProfile("latency", b.Duration("duration"))
 	err := b.addCPURatio(f, "beside silent people in other rooms / alone, CPU of a delivery", talk,
 		[]string{"talk", "--silent", "--sessions", b.String("silent"), "px"}, nil)
@@ -37,11 +37,11 @@ func silence(b *bench, f *findings) error {
 // addCPURatio adds the ratio of CPU time per delivery between two clusters. people and others are the yardstick
 // subcommands that add background users to each; nil adds none. Both clusters run throughout and are measured
 // alternately, because the machine's other load changes within a minute.
-func (b *bench) addCPURatio(f *findings, name string, talk stress.Profile, people, others []string) error {
+func (b *bench) addCPURatio(f *metrics, name string, talk stress.Profile, people, others []string) error {
 	const turns = 3
-	t := b.cluster(1, "")
+	t := b.pxCluster(1, "")
 	t.public = b.Bool("public")
-	var clusters [2]running
+	var clusters [2]runningTarget
 	for i, command := range [][]string{people, others} {
 		r, err := t.start(b.Context.Context)
 		if err != nil {
@@ -92,7 +92,7 @@ func readCommand() *cli.Command {
 					errs[n] = err
 					coming.Done()
 					if err == nil {
-						readAlong(c.Context, s, c.Bool("tell"))
+						readMessages(c.Context, s, c.Bool("tell"))
 					}
 				})
 			}
@@ -123,13 +123,13 @@ func enterAsReader(ctx context.Context, router, name string) (*client.Session, e
 	return s, err
 }
 
-// readAlong reads messages until ctx is done. If tells is set, it sends read marks, as px client does.
-func readAlong(ctx context.Context, s *client.Session, tells bool) {
+// readMessages reads messages until ctx is done. If sendReadMarks is set, it sends read marks, as px client does.
+func readMessages(ctx context.Context, s *client.Session, sendReadMarks bool) {
 	defer context.AfterFunc(ctx, func() { s.Close() })()
 	var toldAt time.Time
 	for e := range s.Events() {
 		m, said := e.(client.Message)
-		if !said || m.Room != readRoom || !tells || time.Since(toldAt) < readMarkInterval {
+		if !said || m.Room != readRoom || !sendReadMarks || time.Since(toldAt) < readMarkInterval {
 			continue
 		}
 		toldAt = time.Now()

@@ -9,14 +9,14 @@ import (
 
 // spreadLoad measures the same load on one shard and on four. Both run simultaneously, so that the machine's other
 // load, which changes within a minute, affects both equally.
-func spreadLoad(b *bench, f *findings) error {
+func spreadLoad(b *bench, f *metrics) error {
 	const many, runs = 4, 3
 	p := mustProfile("rooms", b.Duration("duration"))
 	p.Window, p.Rate = 0, b.Float64("rate")
 	counts := alternate(b, 1, many)
-	clusters := make([]running, len(counts))
+	clusters := make([]runningTarget, len(counts))
 	for i, n := range counts {
-		r, err := b.cluster(n, "").start(b.Context.Context)
+		r, err := b.pxCluster(n, "").start(b.Context.Context)
 		if err != nil {
 			return err
 		}

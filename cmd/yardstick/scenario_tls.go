@@ -8,8 +8,8 @@ import (
 )
 
 // compareTLS measures the profiles on px with and without TLS.
-func compareTLS(b *bench, f *findings) error {
-	plain, underTLS := b.cluster(1, ""), b.cluster(1, "")
+func compareTLS(b *bench, f *metrics) error {
+	plain, underTLS := b.pxCluster(1, ""), b.pxCluster(1, "")
 	authority, err := testcert.NewAuthority(b.dir)
 	if err != nil {
 		return err

@@ -19,11 +19,11 @@ import (
 // target is a server that can be measured. Each run starts a fresh instance.
 type target interface {
 	name() string
-	start(ctx context.Context) (running, error)
+	start(ctx context.Context) (runningTarget, error)
 }
 
-// running is a started target.
-type running struct {
+// runningTarget is a started target.
+type runningTarget struct {
 	dialect stress.Dialect
 	kind    string // px or nats
 	addr    string // host:port for clients; for px, the router's
@@ -40,12 +40,12 @@ type natsTarget struct{ self string }
 
 func (natsTarget) name() string { return "nats" }
 
-func (t natsTarget) start(ctx context.Context) (running, error) {
+func (t natsTarget) start(ctx context.Context) (runningTarget, error) {
 	p, err := startServer(ctx, os.Stderr, t.self, "serve-nats")
 	if err != nil {
-		return running{}, err
+		return runningTarget{}, err
 	}
-	return running{dialect: nats{p.addr("client")}, kind: t.name(), addr: p.addr("client"), pids: []int{p.pid()}, stop: p.stop}, nil
+	return runningTarget{dialect: nats{p.addr("client")}, kind: t.name(), addr: p.addr("client"), pids: []int{p.pid()}, stop: p.stop}, nil
 }
 
 // pxTarget is a cluster of one build of px: shards and a router, with SQLite storage in a temporary directory.
@@ -61,7 +61,7 @@ type pxTarget struct {
 
 func (t pxTarget) name() string { return t.label }
 
-func (t pxTarget) start(ctx context.Context) (r running, err error) {
+func (t pxTarget) start(ctx context.Context) (r runningTarget, err error) {
 	dir, err := os.MkdirTemp("", "yardstick-")
 	if err != nil {
 		return r, err
@@ -119,7 +119,7 @@ func (t pxTarget) start(ctx context.Context) (r running, err error) {
 	r.others = []int{router.pid()}
 	r.kind, r.addr = "px", router.addr("client")
 	r.dialect = stress.NewPx([]string{r.addr}, config)
-	return r, awaitOneTable(ctx, r.dialect, append(addrs, r.addr), t.shards)
+	return r, awaitAgreedTable(ctx, r.dialect, append(addrs, r.addr), t.shards)
 }
 
 // freeAddr returns a loopback address with an unused port.
@@ -131,9 +131,9 @@ func freeAddr() (string, error) {
 	return l.Addr().String(), l.Close()
 }
 
-// awaitOneTable waits until all nodes have the same partition table, with all shards in it. Rooms loaded earlier
+// awaitAgreedTable waits until all nodes have the same partition table, with all shards in it. Rooms loaded earlier
 // would move during the measurement.
-func awaitOneTable(ctx context.Context, d stress.Dialect, addrs []string, shards int) error {
+func awaitAgreedTable(ctx context.Context, d stress.Dialect, addrs []string, shards int) error {
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
 	ticket, err := d.Login(ctx, "yardstick")

@@ -63,7 +63,7 @@ func TestSameLoadOnNATS(t *testing.T) {
 
 // TestRatiosPairResultsOfSameRound checks that each px figure is divided by the other target's figure from the same round.
 func TestRatiosPairResultsOfSameRound(t *testing.T) {
-	var f findings
+	var f metrics
 	for turn, cpu := range []float64{1, 4, 3} {
 		f.addRatios(map[string]*stress.Result{"px": {CPU: cpu}, "nats": {CPU: float64(turn + 1)}})
 	}
@@ -86,7 +86,7 @@ func TestFillWritesValidStore(t *testing.T) {
 		t.Fatalf("rooms in %d partitions", len(seen))
 	}
 	dir, copied := t.TempDir(), t.TempDir()+"/copy"
-	if err := fill(t.Context(), dir, rooms[:2], 2500, numberedText); err != nil {
+	if err := fillStore(t.Context(), dir, rooms[:2], 2500, numberedText); err != nil {
 		t.Fatal(err)
 	}
 	if err := copyStore(dir, copied); err != nil {

@@ -83,24 +83,24 @@ func (n *accountCache) refresh(ctx context.Context) error {
 	return err
 }
 
-// changeName sends an account change to the shard that owns accounts.Room, which decides on it.
-func (m *node) changeName(ctx context.Context, change comms.ChangeName) error {
-	return m.peers.ChangeName(ctx, m.ownerOf(accounts.Room), change)
+// changeAccount sends an account change to the shard that owns accounts.Room, which decides on it.
+func (m *node) changeAccount(ctx context.Context, change comms.ChangeName) error {
+	return m.peers.ChangeName(ctx, m.ownerAddrFunc(accounts.Room), change)
 }
 
 // reinvite sends an invitation to the shard that serves a user's personal room.
 func (m *node) reinvite(ctx context.Context, invitation comms.SetFact) error {
-	return m.peers.SetFact(ctx, m.ownerOf(invitation.Room), invitation)
+	return m.peers.SetFact(ctx, m.ownerAddrFunc(invitation.Room), invitation)
 }
 
-// call notifies the shard that owns a user's personal room of a message for that user, for push notifications.
-func (m *node) call(ctx context.Context, call comms.Call) error {
-	return m.peers.RequestPush(ctx, m.ownerOf(comms.PersonalRoom(call.User)), call)
+// requestPush notifies the shard that owns a user's personal room of a message for that user, for push notifications.
+func (m *node) requestPush(ctx context.Context, call comms.Call) error {
+	return m.peers.RequestPush(ctx, m.ownerAddrFunc(comms.PersonalRoom(call.User)), call)
 }
 
-// ownerOf returns a function that returns the address of the room's probable owner, according to the current
+// ownerAddrFunc returns a function that returns the address of the room's probable owner, according to the current
 // partition table.
-func (m *node) ownerOf(room string) func() string {
+func (m *node) ownerAddrFunc(room string) func() string {
 	return func() string {
 		owner, _ := m.cluster.Table().Owner(membership.Partition(room))
 		return owner.Client
@@ -116,7 +116,7 @@ func (m *node) watchAccounts(ctx context.Context) error {
 		if ctx.Err() == nil {
 			outage.Observe(err)
 			m.health.Set("names", m.accountsFault(err)...)
-			if err := m.followSecret(ctx); err != nil {
+			if err := m.reloadSecret(ctx); err != nil {
 				return err
 			}
 		}

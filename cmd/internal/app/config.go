@@ -54,8 +54,8 @@ type Config struct {
 	// RateLimit is the rate limit, in messages per second per user and room, with a burst of BurstSeconds seconds. A
 	// negative value disables it. 0 selects the default, or no limit in a cluster created by the first release.
 	RateLimit int
-	// PresenceLimit is the presence limit: the number of users in a room from which clients no longer receive the full list
-	// of names. A negative value disables it. 0 selects the default, or no limit in a cluster created by the first
+	// PresenceLimit is the presence limit: the number of users in a room from which clients no longer receive the full
+	// list of names. A negative value disables it. 0 selects the default, or no limit in a cluster created by the first
 	// release.
 	PresenceLimit int
 	// Retention is the retention period of rooms whose owners have not set one; 0 keeps messages forever. It does not
@@ -96,10 +96,10 @@ func (c Config) limits() room.Limits {
 	return limits
 }
 
-// roomLimits converts a Config.RateLimit and a Config.PresenceLimit to room limits. It applies no defaults: zero, like a
-// negative value, means no limit.
-func roomLimits(talkRate, crowd int) room.Limits {
-	return room.Limits{MessageRate: ratelimit.PerSecond(talkRate, BurstSeconds*talkRate), PresenceLimit: max(crowd, 0)}
+// roomLimits converts a Config.RateLimit and a Config.PresenceLimit to room limits. It applies no defaults: zero, like
+// a negative value, means no limit.
+func roomLimits(rateLimit, presenceLimit int) room.Limits {
+	return room.Limits{MessageRate: ratelimit.PerSecond(rateLimit, BurstSeconds*rateLimit), PresenceLimit: max(presenceLimit, 0)}
 }
 
 // NATS configures the connection to the NATS servers of Config.Log.

@@ -31,7 +31,7 @@ func newLinker(pool *peer.Pool, logger *slog.Logger) *linker {
 func (l *linker) Link(ctx context.Context, addr, boot string) (membership.Link, error) {
 	conn, err := l.pool.Link(ctx, addr, boot)
 	l.reach.record(addr, err)
-	l.report(addr, err)
+	l.logConfigProblem(addr, err)
 	if errors.Is(err, peer.ErrBootMismatch) {
 		return nil, fmt.Errorf("%w: %w", membership.ErrOtherBoot, err)
 	}
@@ -54,8 +54,8 @@ func configProblem(err error) (problem, advice string) {
 	return "", ""
 }
 
-// report logs a configProblem, once per address until it changes.
-func (l *linker) report(addr string, err error) {
+// logConfigProblem logs a configProblem, once per address until it changes.
+func (l *linker) logConfigProblem(addr string, err error) {
 	problem, advice := configProblem(err)
 	l.mu.Lock()
 	before := l.logged[addr]

@@ -21,7 +21,7 @@ type node struct {
 	cfg      Config
 	boot     string
 	keys     comms.Keys
-	secure   security
+	tlsState nodeTLS
 	peers    *peer.Pool
 	cluster  *membership.Cluster
 	liveness *liveness.Monitor
@@ -60,7 +60,7 @@ func newNode(cfg Config, role membership.Role, client string, log roomlog.Log) (
 	if m.accounts == nil {
 		m.accounts = newAccountCache(cfg, log)
 	}
-	if m.secure, err = cfg.loadSecurity(role, client); err != nil {
+	if m.tlsState, err = cfg.loadTLS(role, client); err != nil {
 		return nil, err
 	}
 	var gossip membership.Transport
@@ -69,13 +69,13 @@ func newNode(cfg Config, role membership.Role, client string, log roomlog.Log) (
 			return nil, err
 		}
 	}
-	m.health = &health.Registry{Version: Version(), CertificateExpiry: m.secure.certificateExpiry, TLS: m.secure.faults, Secrets: m.keys.Secrets, Memory: health.Memory}
+	m.health = &health.Registry{Version: Version(), CertificateExpiry: m.tlsState.certificateExpiry, TLS: m.tlsState.faults, Secrets: m.keys.Secrets, Memory: health.Memory}
 	if cfg.LimitExempt != nil {
 		cfg.connLimits.SetExempt(cfg.LimitExempt)
 	}
 	cfg.connLimits.ReportTo(m.health, logger)
 	cfg.connLimits.LimitWhile(m.accounts.Enabled)
-	m.peers = peer.NewPool(m.keys, cfg.Name, m.boot, m.secure.dial)
+	m.peers = peer.NewPool(m.keys, cfg.Name, m.boot, m.tlsState.dial)
 	m.linker = newLinker(m.peers, logger)
 	others := client // the client address to advertise
 	public := role == membership.RoleRouter && cfg.Public != ""
@@ -121,7 +121,7 @@ func (m *node) join(ctx context.Context, g *group) error {
 		return err
 	}
 	m.accounts.refresh(ctx) //nolint:errcheck // watchAccounts logs the error; named logins are rejected until a refresh succeeds
-	if err := m.followSecret(ctx); err != nil {
+	if err := m.reloadSecret(ctx); err != nil {
 		return err
 	}
 	g.Go("names", m.watchAccounts)
@@ -141,9 +141,9 @@ func (m *node) leave() {
 
 // Reload rereads the TLS certificate and the CA certificates.
 func (m *node) Reload() {
-	if m.secure.authorities == nil {
+	if m.tlsState.authorities == nil {
 		m.logger.Info("there are no TLS files to read again")
-	} else if err := m.secure.reload(); err != nil {
+	} else if err := m.tlsState.reload(); err != nil {
 		m.logger.Warn("the TLS files cannot be used, what was read before stays", "err", err)
 	} else {
 		m.logger.Info("read the TLS files again")

@@ -29,11 +29,11 @@ const (
 // addresses, so it does not detect this.
 type reachability struct {
 	mu     sync.Mutex
-	failed map[string]failure // keyed by address
+	failed map[string]dialFailure // keyed by address
 }
 
-// failure describes consecutive failed attempts to connect to one address.
-type failure struct {
+// dialFailure describes consecutive failed attempts to connect to one address.
+type dialFailure struct {
 	since       time.Time // time of the first attempt
 	why, advice string    // cause of the latest failure, and the suggested fix
 }
@@ -48,10 +48,10 @@ func (r *reachability) record(addr string, err error) {
 		delete(r.failed, addr)
 	default:
 		if r.failed == nil {
-			r.failed = map[string]failure{}
+			r.failed = map[string]dialFailure{}
 		}
 		why, advice := configProblem(err)
-		r.failed[addr] = failure{since: cmp.Or(r.failed[addr].since, time.Now()), why: cmp.Or(why, causeOf(err)), advice: advice}
+		r.failed[addr] = dialFailure{since: cmp.Or(r.failed[addr].since, time.Now()), why: cmp.Or(why, causeOf(err)), advice: advice}
 	}
 }
 

@@ -47,9 +47,9 @@ func KeysOf(secret membership.Secret) comms.Keys {
 	return keys
 }
 
-// followSecret rereads the secret file, and applies what px secret has written there. It returns an error if the node
+// reloadSecret rereads the secret file, and applies what px secret has written there. It returns an error if the node
 // has missed a rotation. A secret from PX_SECRET never changes.
-func (m *node) followSecret(ctx context.Context) error {
+func (m *node) reloadSecret(ctx context.Context) error {
 	secret, err := membership.ReadSecret(m.cfg.Data, m.cfg.SecretFile, m.cfg.Secret)
 	var faults []comms.Fault
 	switch {

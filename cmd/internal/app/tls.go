@@ -38,8 +38,8 @@ func (c Config) publicHosts() []string {
 	return []string{host}
 }
 
-// security holds a node's TLS state. A router behind a proxy may dial with TLS but listen without it.
-type security struct {
+// nodeTLS holds a node's TLS state. A router behind a proxy may dial with TLS but listen without it.
+type nodeTLS struct {
 	listener    *tls.Config          // TLS configuration of the client listener; nil: plaintext
 	dial        peer.Dial            // connects to shards
 	certificate *tlsconn.Certificate // presented by the listener; nil: plaintext
@@ -54,22 +54,22 @@ func (c Config) dial(ctx context.Context, addr string) (net.Conn, error) {
 	return tlsconn.Dial(ctx, addr, nil)
 }
 
-// loadSecurity loads the TLS files of a node that others reach at public.
-func (c Config) loadSecurity(role membership.Role, public string) (security, error) {
+// loadTLS loads the TLS files of a node that others reach at public.
+func (c Config) loadTLS(role membership.Role, public string) (nodeTLS, error) {
 	t := c.TLS
 	if err := t.Check(); err != nil {
-		return security{}, err
+		return nodeTLS{}, err
 	}
 	switch {
 	case t == TLS{}:
-		return security{dial: c.dial}, nil
+		return nodeTLS{dial: c.dial}, nil
 	case t.Cert == "" && role == membership.RoleShard:
-		return security{}, errors.New("a shard that dials others with TLS must itself speak it: give --tls-cert and --tls-key too")
+		return nodeTLS{}, errors.New("a shard that dials others with TLS must itself speak it: give --tls-cert and --tls-key too")
 	}
-	var s security
+	var s nodeTLS
 	var err error
 	if s.authorities, err = tlsconn.LoadAuthorities(t.CA, c.Logger); err != nil {
-		return security{}, err
+		return nodeTLS{}, err
 	}
 	s.dial = func(ctx context.Context, addr string) (net.Conn, error) {
 		nc, err := c.dial(ctx, addr)
@@ -82,7 +82,7 @@ func (c Config) loadSecurity(role membership.Role, public string) (security, err
 		return s, nil
 	}
 	if s.certificate, err = tlsconn.LoadCertificate(t.Cert, t.Key, c.Logger); err != nil {
-		return security{}, err
+		return nodeTLS{}, err
 	}
 	s.listener = s.certificate.Config()
 	return s, c.checkCertificate(s, role, public)
@@ -91,7 +91,7 @@ func (c Config) loadSecurity(role membership.Role, public string) (security, err
 // checkCertificate checks whether others will reject the node's certificate. For a shard that is a startup error,
 // instead of a failure at every node and client. For a router it is only a fault, because its clients may trust CAs
 // that no node knows.
-func (c Config) checkCertificate(s security, role membership.Role, public string) error {
+func (c Config) checkCertificate(s nodeTLS, role membership.Role, public string) error {
 	trusted := []*tlsconn.Authorities{s.authorities}
 	if role == membership.RoleRouter {
 		system, err := tlsconn.LoadAuthorities("", c.Logger)
@@ -116,7 +116,7 @@ func (c Config) checkCertificate(s security, role membership.Role, public string
 }
 
 // reload rereads the files. After an error, the previous content stays in use.
-func (s security) reload() error {
+func (s nodeTLS) reload() error {
 	err := s.authorities.Reload()
 	if s.certificate != nil {
 		err = errors.Join(err, s.certificate.Reload())
@@ -125,7 +125,7 @@ func (s security) reload() error {
 }
 
 // certificateExpiry returns when the node's certificate expires, or the zero time if it has none.
-func (s security) certificateExpiry() time.Time {
+func (s nodeTLS) certificateExpiry() time.Time {
 	if s.certificate == nil {
 		return time.Time{}
 	}
@@ -133,7 +133,7 @@ func (s security) certificateExpiry() time.Time {
 }
 
 // faults lists the problems with the TLS files, and their consequences.
-func (s security) faults() (found []comms.Fault) {
+func (s nodeTLS) faults() (found []comms.Fault) {
 	if s.authorities == nil {
 		return nil
 	}

@@ -20,11 +20,11 @@ func TestNodesReloadCAFile(t *testing.T) {
 	t.Parallel()
 	_, shard := newCertificate(t, time.Now().Add(time.Hour))
 	_, router := newCertificate(t, time.Now().Add(time.Hour))
-	server, err := Config{TLS: TLS{Cert: shard.Cert, Key: shard.Key, CA: shard.CA}}.loadSecurity(membership.RoleShard, "127.0.0.1:7000")
+	server, err := Config{TLS: TLS{Cert: shard.Cert, Key: shard.Key, CA: shard.CA}}.loadTLS(membership.RoleShard, "127.0.0.1:7000")
 	if err != nil {
 		t.Fatal(err)
 	}
-	client, err := Config{TLS: TLS{CA: router.CA}}.loadSecurity(membership.RoleRouter, "127.0.0.1:8080")
+	client, err := Config{TLS: TLS{CA: router.CA}}.loadTLS(membership.RoleRouter, "127.0.0.1:8080")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -99,7 +99,7 @@ func TestBadTLSReloadIsReported(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			a, files := newCertificate(t, soon)
-			s, err := Config{TLS: TLS{Cert: files.Cert, Key: files.Key, CA: files.CA}}.loadSecurity(c.role, "127.0.0.1:7000")
+			s, err := Config{TLS: TLS{Cert: files.Cert, Key: files.Key, CA: files.CA}}.loadTLS(c.role, "127.0.0.1:7000")
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -139,7 +139,7 @@ func TestRouterStartsWithUnverifiableCertificate(t *testing.T) {
 	if err := os.WriteFile(files.Cert, bytes.TrimSuffix(full, chain), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	s, err := Config{TLS: TLS{Cert: files.Cert, Key: files.Key, CA: files.CA}}.loadSecurity(membership.RoleRouter, "127.0.0.1:8080")
+	s, err := Config{TLS: TLS{Cert: files.Cert, Key: files.Key, CA: files.CA}}.loadTLS(membership.RoleRouter, "127.0.0.1:8080")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -158,7 +158,7 @@ func TestRouterStartsWithUnverifiableCertificate(t *testing.T) {
 func TestExpiredCertificateIsReported(t *testing.T) {
 	t.Parallel()
 	_, files := newCertificate(t, time.Now().Add(3*time.Second))
-	s, err := Config{TLS: TLS{Cert: files.Cert, Key: files.Key, CA: files.CA}}.loadSecurity(membership.RoleShard, "127.0.0.1:7000")
+	s, err := Config{TLS: TLS{Cert: files.Cert, Key: files.Key, CA: files.CA}}.loadTLS(membership.RoleShard, "127.0.0.1:7000")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -37,7 +37,7 @@ func NewUp(cfg Config, n int) (up *Up, err error) {
 	up = &Up{log: log}
 	defer func() {
 		if err != nil {
-			err = errors.Join(err, up.abandon())
+			err = errors.Join(err, up.closeAfterFailure())
 			up = nil
 		}
 	}()
@@ -145,8 +145,8 @@ func (c Config) upShardConfig() (Config, error) {
 	return c, nil
 }
 
-// abandon closes what NewUp bound before it failed.
-func (u *Up) abandon() error {
+// closeAfterFailure closes what NewUp bound before it failed.
+func (u *Up) closeAfterFailure() error {
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
 	if u.Router != nil {

@@ -74,13 +74,13 @@ func Quote(history io.Reader, breaches []Breach) error {
 		kind, rest, _ := strings.Cut(rest, " ")
 		room, _, _ := strings.Cut(rest, " ")
 		for _, w := range list {
-			own := slices.Contains(w.b.Lines, n)
-			if !own && room != w.b.Room && kind != string(Fault) && kind != string(Heal) || len(w.b.Around) >= maxQuotedLines {
+			isBreachLine := slices.Contains(w.b.Lines, n)
+			if !isBreachLine && room != w.b.Room && kind != string(Fault) && kind != string(Heal) || len(w.b.Around) >= maxQuotedLines {
 				continue
 			}
 			numbered := fmt.Sprintf("%d: %s", n, text)
 			switch {
-			case own:
+			case isBreachLine:
 				w.b.Around = append(append(w.b.Around, w.last...), "> "+numbered)
 				w.last, w.more = nil, 3
 			case w.more > 0:

@@ -34,7 +34,7 @@ type Report struct {
 	Moves, Redirects, Disconnects         int
 	Events                                []Occurrence  // faults and room moves
 	maxSendDelay                          time.Duration // longest delay between a message's due time and its sending
-	samples                               map[string][]sample
+	samples                               map[string][]latencySample
 	owners                                map[string][]Occurrence // by room, the successive shards that served it, starting with the first
 }
 
@@ -90,7 +90,7 @@ func (c *Checker) breach(invariant, room string, lines []int, format string, arg
 func (c *Checker) room(name string) *room {
 	r := c.rooms[name]
 	if r == nil {
-		r = &room{name: name, sends: map[message]*send{}, orders: map[string]*Order{}, records: map[uint64]*record{}, readers: map[string]*reader{}}
+		r = &room{name: name, sends: map[message]*sentMessage{}, orders: map[string]*Order{}, records: map[uint64]*record{}, readers: map[string]*reader{}}
 		c.rooms[name] = r
 	}
 	return r
@@ -100,12 +100,12 @@ func (c *Checker) room(name string) *room {
 func (c *Checker) Add(e Event) {
 	c.line++
 	if e.Kind == Fault || e.Kind == Heal {
-		c.occurrence(e)
+		c.recordFaultEvent(e)
 		return
 	}
 	r := c.room(e.Room)
 	if (e.Kind == Deliver || e.Kind == Final) && c.opts.Foreign != nil && c.opts.Foreign(e.Author) {
-		e.Author, e.ID, e.Hash = foreign, "", 0
+		e.Author, e.ID, e.Hash = externalAuthor, "", 0
 	}
 	switch e.Kind {
 	case Send:
@@ -113,7 +113,7 @@ func (c *Checker) Add(e Event) {
 	case Ack:
 		c.ack(r, e)
 	case Error, Unknown:
-		c.unacked(r, e)
+		c.recordFailedSend(r, e)
 	case Deliver:
 		c.deliver(r, e)
 	case Joined:
@@ -130,7 +130,7 @@ func (c *Checker) Add(e Event) {
 	case Keeps:
 		r.retention = int64(e.Seq) * int64(time.Millisecond) // For this event kind, Seq holds the retention period in ms.
 	case Removed:
-		c.removed(r, e)
+		c.checkExpirySkip(r, e)
 	case End:
 		r.reader(e.Who).endLine = c.line
 	case Final:
@@ -144,7 +144,7 @@ func (c *Checker) Add(e Event) {
 		r.readLine, r.readAt, r.length = c.line, e.Time, e.Seq
 		c.findMissing(r)
 	case Reread:
-		c.reread(r)
+		c.beginReread(r)
 	case Forget:
 		c.forget(r, e.Seq)
 	}
@@ -169,7 +169,7 @@ func (c *Checker) send(r *room, e Event) {
 		r.orders[e.Who] = order
 	}
 	*order = append(*order, 0)
-	r.sends[key] = &send{line: c.line, at: e.Time, n: len(*order), hash: e.Hash, floor: r.high, floorLine: r.highLine, due: due}
+	r.sends[key] = &sentMessage{line: c.line, at: e.Time, n: len(*order), hash: e.Hash, highestSeqAtSend: r.highestSeq, highestSeqLine: r.highestSeqLine, due: due}
 }
 
 func (c *Checker) ack(r *room, e Event) {
@@ -181,26 +181,26 @@ func (c *Checker) ack(r *room, e Event) {
 		return
 	case s.failLine != 0:
 		c.breach(I2, r.name, []int{s.line, s.failLine, c.line}, "%s of %s was refused for good and then acknowledged", e.ID, e.Who)
-	case s.ackLine != 0 && s.ack != e.Seq:
-		c.breach(I2, r.name, []int{s.line, s.ackLine, c.line}, "%s of %s was acknowledged as %d and, repeated, as %d", e.ID, e.Who, s.ack, e.Seq)
+	case s.ackLine != 0 && s.ackSeq != e.Seq:
+		c.breach(I2, r.name, []int{s.line, s.ackLine, c.line}, "%s of %s was acknowledged as %d and, repeated, as %d", e.ID, e.Who, s.ackSeq, e.Seq)
 	case e.Hash != 0 && e.Hash != s.hash:
 		c.breach(I1, r.name, []int{s.line, c.line}, "%s of %s was acknowledged with other bytes", e.ID, e.Who)
 	}
 	if s.ackLine == 0 {
 		c.report.Acknowledged++
-		s.ackLine, s.ack = c.line, e.Seq
+		s.ackLine, s.ackSeq = c.line, e.Seq
 		r.acked++
 		r.lastDue = max(r.lastDue, s.due)
 		if !s.resent {
-			r.samples = append(r.samples, sample{due: s.due, took: e.Time - s.due, line: c.line})
+			r.samples = append(r.samples, latencySample{due: s.due, took: e.Time - s.due, line: c.line})
 		}
 	}
 	e.Hash = s.hash
 	c.observe(r, e)
-	r.saw(e.Seq, c.line)
+	r.recordSeen(e.Seq, c.line)
 }
 
-func (c *Checker) unacked(r *room, e Event) {
+func (c *Checker) recordFailedSend(r *room, e Event) {
 	s := r.sends[message{e.Who, e.ID}]
 	switch {
 	case s == nil:
@@ -218,7 +218,7 @@ func (c *Checker) unacked(r *room, e Event) {
 }
 
 func (c *Checker) deliver(r *room, e Event) {
-	if e.Author == foreign {
+	if e.Author == externalAuthor {
 		c.report.Foreign++
 	} else {
 		c.report.Delivered++
@@ -227,7 +227,7 @@ func (c *Checker) deliver(r *room, e Event) {
 	if rec.delivered == 0 {
 		rec.delivered = c.line
 	}
-	r.saw(e.Seq, c.line)
+	r.recordSeen(e.Seq, c.line)
 	at := r.reader(e.Who)
 	last := at.Last()
 	if at.Take(e.Seq, &c.report.Tally) != Next {
@@ -260,7 +260,7 @@ func (c *Checker) joined(r *room, e Event) {
 			c.report.Events = append(c.report.Events, now)
 		}
 		if r.owner != e.Owner {
-			r.served = append(r.served, now)
+			r.ownerChanges = append(r.ownerChanges, now)
 		}
 		r.epoch, r.owner = e.Epoch, e.Owner
 	}
@@ -281,7 +281,7 @@ func (c *Checker) observe(r *room, e Event) *record {
 	if rec == nil {
 		rec = &now
 		r.records[e.Seq] = rec
-		if rec.author != foreign {
+		if rec.author != externalAuthor {
 			c.checkNewRecord(r, rec)
 		}
 		return rec
@@ -303,8 +303,8 @@ func (c *Checker) checkNewRecord(r *room, rec *record) {
 		c.report.Altered++
 		c.breach(I1, r.name, []int{s.line, rec.line}, "%d has other bytes than %s of %s when it was sent", rec.seq, rec.id, rec.author)
 	}
-	if rec.seq <= s.floor {
-		c.breach(I5, r.name, []int{s.floorLine, s.line, rec.line}, "%s of %s was sent when %d had been seen and is %d", rec.id, rec.author, s.floor, rec.seq)
+	if rec.seq <= s.highestSeqAtSend {
+		c.breach(I5, r.name, []int{s.highestSeqLine, s.line, rec.line}, "%s of %s was sent when %d had been seen and is %d", rec.id, rec.author, s.highestSeqAtSend, rec.seq)
 	}
 	switch r.orders[rec.author].Put(s.n, rec.seq, &c.report.Tally) {
 	case Again:
@@ -315,7 +315,7 @@ func (c *Checker) checkNewRecord(r *room, rec *record) {
 	s.placedLine = rec.line
 }
 
-func (c *Checker) occurrence(e Event) {
+func (c *Checker) recordFaultEvent(e Event) {
 	if e.Kind == Fault {
 		c.report.Events = append(c.report.Events, Occurrence{Name: e.Who, Code: e.Code, Line: c.line, At: e.Time, Over: e.Time})
 		return

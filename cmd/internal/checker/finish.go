@@ -9,10 +9,10 @@ import (
 // afterwards.
 func (c *Checker) Finish() *Report {
 	c.report.Lines, c.report.Rooms = c.line, len(c.rooms)
-	c.report.samples, c.report.owners = map[string][]sample{}, map[string][]Occurrence{}
+	c.report.samples, c.report.owners = map[string][]latencySample{}, map[string][]Occurrence{}
 	for _, name := range slices.Sorted(maps.Keys(c.rooms)) {
 		r := c.rooms[name]
-		c.report.samples[name], c.report.owners[name] = r.samples, r.served
+		c.report.samples[name], c.report.owners[name] = r.samples, r.ownerChanges
 		if r.readLine == 0 {
 			c.breach(Run, name, nil, "nobody read its history in the end")
 			continue
@@ -20,9 +20,9 @@ func (c *Checker) Finish() *Report {
 		if r.length != uint64(len(r.final)) {
 			c.breach(Run, name, []int{r.readLine}, "its history is said to have %d records, %d were read", r.length, len(r.final))
 		}
-		c.finalOrder(r)
-		c.finalSends(r)
-		c.finalRecords(r)
+		c.checkFinalOrder(r)
+		c.checkAckedAreStored(r)
+		c.checkDeliveredAreStored(r)
 	}
 	fewest := func(n int64, least int, what string) {
 		if least == 0 {
@@ -37,8 +37,8 @@ func (c *Checker) Finish() *Report {
 	return &c.report
 }
 
-// finalOrder checks that epochs never decrease in the final history and that it contains no rejected message.
-func (c *Checker) finalOrder(r *room) {
+// checkFinalOrder checks that epochs never decrease in the final history and that it contains no rejected message.
+func (c *Checker) checkFinalOrder(r *room) {
 	var epoch uint64
 	var at int
 	for _, rec := range r.final {
@@ -50,15 +50,15 @@ func (c *Checker) finalOrder(r *room) {
 		if s == nil {
 			continue
 		}
-		s.final = rec.seq
+		s.finalSeq = rec.seq
 		if s.failLine != 0 {
 			c.breach(I2, r.name, []int{s.line, s.failLine, rec.finalLine}, "%s of %s was refused for good and is there as %d", rec.id, rec.author, rec.seq)
 		}
 	}
 }
 
-// finalSends checks that every acknowledged message is in the final history.
-func (c *Checker) finalSends(r *room) {
+// checkAckedAreStored checks that every acknowledged message is in the final history.
+func (c *Checker) checkAckedAreStored(r *room) {
 	keys := slices.SortedFunc(maps.Keys(r.sends), func(a, b message) int { return r.sends[a].line - r.sends[b].line })
 	for _, key := range keys {
 		s := r.sends[key]
@@ -66,18 +66,18 @@ func (c *Checker) finalSends(r *room) {
 			c.report.Unsettled++
 		}
 		switch {
-		case s.ackLine == 0 || s.ack == s.final:
-		case s.final == 0 && r.mayHaveExpired(s, r.readAt) && (len(r.final) == 0 || s.ack < r.final[0].seq):
-		case s.final == 0:
+		case s.ackLine == 0 || s.ackSeq == s.finalSeq:
+		case s.finalSeq == 0 && r.mayHaveExpired(s, r.readAt) && (len(r.final) == 0 || s.ackSeq < r.final[0].seq):
+		case s.finalSeq == 0:
 			c.reportMissing(r, key, s)
 		default:
-			c.breach(I1, r.name, []int{s.line, s.ackLine}, "%s of %s was acknowledged as %d and is %d", key.id, key.author, s.ack, s.final)
+			c.breach(I1, r.name, []int{s.line, s.ackLine}, "%s of %s was acknowledged as %d and is %d", key.id, key.author, s.ackSeq, s.finalSeq)
 		}
 	}
 }
 
-// finalRecords checks what readers received against the final history.
-func (c *Checker) finalRecords(r *room) {
+// checkDeliveredAreStored checks what readers received against the final history.
+func (c *Checker) checkDeliveredAreStored(r *room) {
 	for _, seq := range slices.Sorted(maps.Keys(r.records)) {
 		rec := r.records[seq]
 		if rec.finalLine == 0 && rec.delivered != 0 && !r.seqMayHaveExpired(seq, r.readAt) {

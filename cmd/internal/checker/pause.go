@@ -14,7 +14,7 @@ const Window = time.Second
 // settleTime is the time after a fault or move during which no window counts as free of events.
 const settleTime = 2 * time.Second
 
-type sample struct {
+type latencySample struct {
 	due, took int64
 	line      int // history line of the acknowledgement
 }
@@ -40,9 +40,9 @@ func (r *Report) Pauses(causes func(fault string) bool) []Pause {
 		if len(samples) == 0 {
 			continue
 		}
-		base := baseline(samples, r.Events, room)
+		base := baselineLatency(samples, r.Events, room)
 		add := func(e Occurrence) {
-			took, line := worst(samples, e.At)
+			took, line := worstLatencyAround(samples, e.At)
 			if line == 0 {
 				return
 			}
@@ -53,7 +53,7 @@ func (r *Report) Pauses(causes func(fault string) bool) []Pause {
 			list = append(list, p)
 		}
 		for _, e := range r.Events {
-			if e.Name != "" || e.Room == room && !r.explained(e, causes) {
+			if e.Name != "" || e.Room == room && !r.isCausedByFault(e, causes) {
 				add(e)
 			}
 		}
@@ -64,10 +64,10 @@ func (r *Report) Pauses(causes func(fault string) bool) []Pause {
 // Longest returns the highest latency, from due time to acknowledgement, of the room's messages that were due during
 // a fault.
 func (r *Report) Longest(room string, fault Occurrence) time.Duration {
-	return longest(r.samples[room], fault)
+	return longestLatencyDuring(r.samples[room], fault)
 }
 
-func longest(samples []sample, fault Occurrence) (took time.Duration) {
+func longestLatencyDuring(samples []latencySample, fault Occurrence) (took time.Duration) {
 	for _, s := range samples {
 		if s.due >= fault.At && s.due <= fault.Over {
 			took = max(took, time.Duration(s.took))
@@ -76,8 +76,8 @@ func longest(samples []sample, fault Occurrence) (took time.Duration) {
 	return took
 }
 
-// explained reports whether a fault may have caused a move.
-func (r *Report) explained(move Occurrence, causes func(string) bool) bool {
+// isCausedByFault reports whether a fault may have caused a move.
+func (r *Report) isCausedByFault(move Occurrence, causes func(string) bool) bool {
 	return slices.ContainsFunc(r.Events, func(f Occurrence) bool {
 		return f.Name != "" && causes(f.Name) && move.At >= f.At-int64(2*Window) && move.At <= f.Over+int64(settleTime)
 	})
@@ -98,7 +98,7 @@ func (r *Report) ownerAt(room string, at int64) (owner string) {
 func (r *Report) Noise() (noise time.Duration) {
 	noise = r.maxSendDelay
 	for room, samples := range r.samples {
-		free, _ := windows(samples, r.Events, room)
+		free, _ := worstLatencyPerWindow(samples, r.Events, room)
 		if len(free) > 0 {
 			noise = max(noise, slices.Max(free)-Percentile(free, 0.5))
 		}
@@ -106,7 +106,7 @@ func (r *Report) Noise() (noise time.Duration) {
 	return noise
 }
 
-func worst(samples []sample, at int64) (took time.Duration, line int) {
+func worstLatencyAround(samples []latencySample, at int64) (took time.Duration, line int) {
 	for _, s := range samples {
 		if d := s.due - at; d > -int64(Window) && d < int64(Window) && (line == 0 || time.Duration(s.took) > took) {
 			took, line = time.Duration(s.took), s.line
@@ -115,24 +115,24 @@ func worst(samples []sample, at int64) (took time.Duration, line int) {
 	return took, line
 }
 
-// baseline returns the median of the worst latencies of the windows without events, or of all windows if none is free
-// of events.
-func baseline(samples []sample, events []Occurrence, room string) time.Duration {
-	free, all := windows(samples, events, room)
+// baselineLatency returns the median of the worst latencies of the windows without events, or of all windows if none is
+// free of events.
+func baselineLatency(samples []latencySample, events []Occurrence, room string) time.Duration {
+	free, all := worstLatencyPerWindow(samples, events, room)
 	if len(free) == 0 {
 		free = all
 	}
 	return Percentile(free, 0.5)
 }
 
-// windows returns the worst latency of each of a room's windows without events, and of all its windows.
-func windows(samples []sample, events []Occurrence, room string) (free, all []time.Duration) {
+// worstLatencyPerWindow returns the worst latency of each of a room's windows without events, and of all its windows.
+func worstLatencyPerWindow(samples []latencySample, events []Occurrence, room string) (free, all []time.Duration) {
 	if len(samples) == 0 {
 		return nil, nil
 	}
 	end := samples[len(samples)-1].due
 	for at := samples[0].due + int64(Window); at < end; at += int64(Window / 2) {
-		took, line := worst(samples, at)
+		took, line := worstLatencyAround(samples, at)
 		if line == 0 {
 			continue
 		}

@@ -47,7 +47,7 @@ func (c *Checker) Breaches() (first []Breach, all int) {
 func (c *Checker) Longest(name string) time.Duration {
 	for _, o := range slices.Backward(c.report.Events) {
 		if r := c.rooms[name]; r != nil && o.Name != "" {
-			return longest(r.samples, o)
+			return longestLatencyDuring(r.samples, o)
 		}
 	}
 	return 0

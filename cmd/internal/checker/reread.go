@@ -8,8 +8,8 @@ import (
 // An endless run reads its rooms back repeatedly under load, and makes the Checker forget old records to bound its
 // memory.
 
-// reread begins a read-back of a room, which replaces the previous one.
-func (c *Checker) reread(r *room) {
+// beginReread begins a read-back of a room, which replaces the previous one.
+func (c *Checker) beginReread(r *room) {
 	for _, rec := range r.final {
 		r.records[rec.seq].finalLine = 0
 	}
@@ -33,13 +33,13 @@ func (c *Checker) findMissing(r *room) {
 }
 
 // reportMissing reports an acknowledged message that is absent from the history, at most once.
-func (c *Checker) reportMissing(r *room, key message, s *send) {
+func (c *Checker) reportMissing(r *room, key message, s *sentMessage) {
 	if s.missing {
 		return
 	}
 	s.missing = true
 	c.report.Missing++
-	c.breach(I1, r.name, []int{s.line, s.ackLine}, "%s of %s was acknowledged as %d and is not in the history of %d", key.id, key.author, s.ack, len(r.final))
+	c.breach(I1, r.name, []int{s.line, s.ackLine}, "%s of %s was acknowledged as %d and is not in the history of %d", key.id, key.author, s.ackSeq, len(r.final))
 }
 
 // forget frees the state of a room's records up to seq, and the samples from which pauses are computed.
@@ -48,10 +48,10 @@ func (c *Checker) forget(r *room, seq uint64) {
 	r.final = slices.DeleteFunc(r.final, func(rec *record) bool { return rec.seq <= seq })
 	r.length = uint64(len(r.final))
 	maps.DeleteFunc(r.records, func(n uint64, _ *record) bool { return n <= seq })
-	maps.DeleteFunc(r.sends, func(_ message, s *send) bool { return s.ackLine != 0 && s.ack <= seq })
+	maps.DeleteFunc(r.sends, func(_ message, s *sentMessage) bool { return s.ackLine != 0 && s.ackSeq <= seq })
 	r.shortenOrders()
 
-	r.samples, r.served = nil, nil
+	r.samples, r.ownerChanges = nil, nil
 	c.report.Events = slices.DeleteFunc(c.report.Events, func(o Occurrence) bool { return o.Room == r.name || o.Over > o.At })
 	maps.DeleteFunc(c.owners, func(o ownership, _ owner) bool { return o == c.ownership(r, o.epoch) && o.epoch < r.epoch })
 }

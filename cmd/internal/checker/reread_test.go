@@ -85,7 +85,7 @@ func TestForgetReleasesState(t *testing.T) {
 		}
 	}
 	r := c.rooms["go"]
-	if kept := len(r.sends) + len(r.records) + len(r.final) + len(*r.orders["ann"]) + len(r.samples) + len(r.served) + len(c.report.Events) + len(c.owners); kept != 1 {
+	if kept := len(r.sends) + len(r.records) + len(r.final) + len(*r.orders["ann"]) + len(r.samples) + len(r.ownerChanges) + len(c.report.Events) + len(c.owners); kept != 1 {
 		t.Errorf("%d entries remain, want only the current owner", kept)
 	}
 	if report := c.Finish(); report.Breached != 0 || report.Acknowledged != 100 || report.Moves != 99 {

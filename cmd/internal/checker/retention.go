@@ -3,7 +3,7 @@ package checker
 // In a room with a retention period, the oldest records may be missing, but none that is younger than the period.
 
 // mayHaveExpired reports whether retention may have removed a message by the given time.
-func (r *room) mayHaveExpired(s *send, at int64) bool {
+func (r *room) mayHaveExpired(s *sentMessage, at int64) bool {
 	return r.retention > 0 && s != nil && at-s.at > r.retention
 }
 
@@ -22,8 +22,8 @@ func (r *room) newest() uint64 {
 	return r.final[len(r.final)-1].seq
 }
 
-// removed records that a reader skips expired records, and checks that they were old enough.
-func (c *Checker) removed(r *room, e Event) {
+// checkExpirySkip records that a reader skips expired records, and checks that they were old enough.
+func (c *Checker) checkExpirySkip(r *room, e Event) {
 	at := r.reader(e.Who)
 	for seq := at.Last() + 1; seq <= e.Seq; seq++ {
 		if !r.seqMayHaveExpired(seq, e.Time) {

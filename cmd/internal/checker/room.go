@@ -4,24 +4,24 @@ import "fmt"
 
 // room is the checker's state for one room.
 type room struct {
-	name      string
-	sends     map[message]*send
-	orders    map[string]*Order // by author, the room sequences assigned to that author's messages
-	records   map[uint64]*record
-	retention int64 // retention period in ns; 0 means forever
-	final     []*record
-	readLine  int    // history line at which the room's read-back completed; 0 if none
-	readAt    int64  // when the room's read-back completed, in ns since the history began
-	length    uint64 // number of records that the completed read-back reported
-	readers   map[string]*reader
-	high      uint64 // highest sequence that any client has seen
-	highLine  int    // history line on which the highest sequence was seen
-	epoch     uint64 // highest epoch seen
-	owner     string // the shard that served the room in the highest epoch seen
-	samples   []sample
-	acked     int   // number of acknowledged messages
-	lastDue   int64 // latest due time of an acknowledged message
-	served    []Occurrence
+	name           string
+	sends          map[message]*sentMessage
+	orders         map[string]*Order // by author, the room sequences assigned to that author's messages
+	records        map[uint64]*record
+	retention      int64 // retention period in ns; 0 means forever
+	final          []*record
+	readLine       int    // history line at which the room's read-back completed; 0 if none
+	readAt         int64  // when the room's read-back completed, in ns since the history began
+	length         uint64 // number of records that the completed read-back reported
+	readers        map[string]*reader
+	highestSeq     uint64 // highest sequence that any client has seen
+	highestSeqLine int    // history line on which the highest sequence was seen
+	epoch          uint64 // highest epoch seen
+	owner          string // the shard that served the room in the highest epoch seen
+	samples        []latencySample
+	acked          int   // number of acknowledged messages
+	lastDue        int64 // latest due time of an acknowledged message
+	ownerChanges   []Occurrence
 
 	rereadLine int    // history line on which the latest read-back under load began; 0 if none
 	forgotten  uint64 // the checker has discarded its state for records up to this sequence
@@ -29,25 +29,25 @@ type room struct {
 
 type message struct{ author, id string }
 
-// foreign stands for all authors that Options.Foreign matches. It is not a valid username.
-const foreign = "somebody else"
+// externalAuthor stands for all authors that Options.Foreign matches. It is not a valid username.
+const externalAuthor = "somebody else"
 
-type send struct {
-	line        int
-	at          int64
-	n           int // position among its author's messages in the room, from 1
-	hash        uint64
-	floor       uint64 // the room's highest observed sequence when this message was first sent
-	floorLine   int
-	due         int64
-	resent      bool // the test resent the message before its acknowledgement, so its latency is ignored
-	ackLine     int
-	ack         uint64
-	failLine    int // line of the rejection; 0 if none
-	unknownLine int // history line on which the sender stopped waiting for a response; 0 if none
-	placedLine  int // history line that first reported this message's sequence
-	final       uint64
-	missing     bool // the message was acknowledged but is absent from a read-back of the room
+type sentMessage struct {
+	line             int
+	at               int64
+	n                int // position among its author's messages in the room, from 1
+	hash             uint64
+	highestSeqAtSend uint64 // the room's highest observed sequence when this message was first sent
+	highestSeqLine   int
+	due              int64
+	resent           bool // the test resent the message before its acknowledgement, so its latency is ignored
+	ackLine          int
+	ackSeq           uint64
+	failLine         int // line of the rejection; 0 if none
+	unknownLine      int // history line on which the sender stopped waiting for a response; 0 if none
+	placedLine       int // history line that first reported this message's sequence
+	finalSeq         uint64
+	missing          bool // the message was acknowledged but is absent from a read-back of the room
 }
 
 // record is the first observation of a sequence. Later observations must match it.
@@ -73,10 +73,10 @@ func (r *room) reader(who string) *reader {
 	return r.readers[who]
 }
 
-// saw records that a client has seen seq. Messages sent from now on must get higher sequences.
-func (r *room) saw(seq uint64, line int) {
-	if seq > r.high {
-		r.high, r.highLine = seq, line
+// recordSeen records that a client has seen seq. Messages sent from now on must get higher sequences.
+func (r *room) recordSeen(seq uint64, line int) {
+	if seq > r.highestSeq {
+		r.highestSeq, r.highestSeqLine = seq, line
 	}
 }
 

@@ -44,8 +44,8 @@ func (c *simUsers) recordHeal(ctx context.Context, cmd command) (messages int64,
 	return messages, pause, err
 }
 
-// reread reads all rooms back with a new session, and waits until the reader has caught up in each.
-func (c *simUsers) reread(ctx context.Context) error {
+// verifyAllRooms reads all rooms back with a new session, and waits until the reader has caught up in each.
+func (c *simUsers) verifyAllRooms(ctx context.Context) error {
 	s, err := client.Connect(ctx, client.Options{Routers: []string{c.router}, EventBuffer: -1})
 	if err != nil {
 		return err

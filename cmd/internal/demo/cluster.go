@@ -57,8 +57,9 @@ func (c *cluster) writeRooms(rooms []resources.Room) error {
 	return errors.Join(err, os.WriteFile(c.roomsFile(), text, 0o600))
 }
 
-// environment returns the variables, except those that could point px to another cluster or to a service manager.
-func environment(all []string) []string {
+// withoutClusterVars returns the variables, except those that could point px to another cluster or to a service
+// manager.
+func withoutClusterVars(all []string) []string {
 	return slices.DeleteFunc(slices.Clone(all), func(v string) bool {
 		return slices.ContainsFunc([]string{"PX_", "NATS_", "NOTIFY_SOCKET=", "LISTEN_"}, func(prefix string) bool { return strings.HasPrefix(v, prefix) })
 	})
@@ -67,8 +68,8 @@ func environment(all []string) []string {
 // start runs a px command on the demo's data and returns its ready line.
 func (c *cluster) start(ctx context.Context, name string, args ...string) (*child.Process, string, error) {
 	cmd := exec.Command(c.program, append(args, "--data", c.data(), "--log-level", "warn")...)
-	cmd.Env = environment(os.Environ())
-	c.workDir.include(cmd)
+	cmd.Env = withoutClusterVars(os.Environ())
+	c.workDir.addToProcessGroup(cmd)
 	log := filepath.Join(c.workDir.dir, name+".log")
 	os.Remove(log)
 	p, err := child.Start(cmd, child.Options{Name: name, Log: log})
@@ -92,8 +93,8 @@ func (c *cluster) startShard(ctx context.Context, name string) error {
 	return err
 }
 
-// startOther starts a process that runs until the demo ends, and returns the address under key in its ready line.
-func (c *cluster) startOther(ctx context.Context, name, key string, args ...string) (addr string, err error) {
+// startNonShard starts a process that runs until the demo ends, and returns the address under key in its ready line.
+func (c *cluster) startNonShard(ctx context.Context, name, key string, args ...string) (addr string, err error) {
 	p, ready, err := c.start(ctx, name, args...)
 	if err == nil {
 		c.others = append(c.others, p)
@@ -103,11 +104,11 @@ func (c *cluster) startOther(ctx context.Context, name, key string, args ...stri
 
 // startRouter starts a router and returns its address.
 func (c *cluster) startRouter(ctx context.Context, name, listen string, more ...string) (addr string, err error) {
-	return c.startOther(ctx, name, "client", slices.Concat(c.nodeArgs("router", name, listen), []string{"--http", ""}, more)...)
+	return c.startNonShard(ctx, name, "client", slices.Concat(c.nodeArgs("router", name, listen), []string{"--http", ""}, more)...)
 }
 
-// names returns the sorted names of the shards that match a predicate.
-func (c *cluster) names(is func(*shard) bool) []string {
+// shardNamesWhere returns the sorted names of the shards that match a predicate.
+func (c *cluster) shardNamesWhere(is func(*shard) bool) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.shards)), func(name string) bool { return !is(c.shards[name]) })
 }
 

@@ -94,8 +94,8 @@ func (d *Demo) start(ctx context.Context) error {
 // greet waits until all shards own their rooms, and posts the help text.
 func (h *host) greet(ctx context.Context) error {
 	err := await(ctx, "the shards have not shared out the rooms", func() bool {
-		h.placed = h.users.placement()
-		return len(h.cluster.names(func(s *shard) bool { return h.placed.has(s.owner) })) == initialShards && h.placed.isSettled()
+		h.lastPlacement = h.users.placement()
+		return len(h.cluster.shardNamesWhere(func(s *shard) bool { return h.lastPlacement.has(s.owner) })) == initialShards && h.lastPlacement.isSettled()
 	})
 	if err != nil {
 		return err
@@ -103,7 +103,7 @@ func (h *host) greet(ctx context.Context) error {
 	if err := h.session.Join(ctx, Room, nil); err != nil {
 		return err
 	}
-	_, err = h.session.Send(ctx, Room, helpText(h.placed.shardOf(Room)))
+	_, err = h.session.Send(ctx, Room, helpText(h.lastPlacement.shardOf(Room)))
 	return err
 }
 
@@ -112,7 +112,7 @@ func (h *host) greet(ctx context.Context) error {
 func (d *Demo) openPublic(ctx context.Context) (err error) {
 	c, opts := d.host.cluster, d.host.opts
 	if opts.Listen != "" {
-		listen, err := withPort(opts.Listen)
+		listen, err := resolveFreePort(opts.Listen)
 		if err != nil {
 			return err
 		}
@@ -122,13 +122,14 @@ func (d *Demo) openPublic(ctx context.Context) (err error) {
 		}
 	}
 	if opts.SSH != "" {
-		d.SSH, err = c.startOther(ctx, "ssh", "ssh", "ssh", "--listen", opts.SSH, "--router", d.Router)
+		d.SSH, err = c.startNonShard(ctx, "ssh", "ssh", "ssh", "--listen", opts.SSH, "--router", d.Router)
 	}
 	return err
 }
 
-// withPort replaces port 0 in addr with a free port, because a router must know its public address before it listens.
-func withPort(addr string) (string, error) {
+// resolveFreePort replaces port 0 in addr with a free port, because a router must know its public address before it
+// listens.
+func resolveFreePort(addr string) (string, error) {
 	ln, err := membership.Listen(addr)
 	if err != nil {
 		return "", fmt.Errorf("%w: name another address, or port 0 for any free one", err)

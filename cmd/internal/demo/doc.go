@@ -3,9 +3,9 @@
 // leaves verification to package checker, as the fault tests do. Read demo.go first.
 //
 // When a user posts "kill s2", the host's session receives it, parse turns it into a command, and the command is
-// queued. decide validates it. The host starts the pulse and kills the process. It waits until the simulated users
-// have found all rooms where the partition table of the remaining shards puts them, and until all their messages are
-// acknowledged. A new session then reads every room back, and the checker looks for each acknowledged message. The
+// queued. validateCommand validates it. The host starts the pulse and kills the process. It waits until the simulated
+// users have found all rooms where the partition table of the remaining shards puts them, and until all their messages
+// are acknowledged. A new session then reads every room back, and the checker looks for each acknowledged message. The
 // host posts the resulting outcome.
 //
 // The pulse measures the pause of #demo, which has little traffic itself. While a command runs, the simulated users

@@ -17,12 +17,12 @@ func (h *host) execute(ctx context.Context, c command) outcome {
 		return part(ctx)
 	}
 	if c.Shard != "" && c.Verb != ended { // the rooms of an exited shard may have moved already
-		h.placed = h.users.placement()
+		h.lastPlacement = h.users.placement()
 	}
 	h.users.recordFault(c)
 	var moveErr error
 	if c.Shard != "" {
-		moveErr = within(func(ctx context.Context) error { return h.move(ctx, c) })
+		moveErr = within(func(ctx context.Context) error { return h.applyAndAwaitMoves(ctx, c) })
 	}
 	var messages int64
 	ackErr := within(func(ctx context.Context) (err error) {
@@ -31,21 +31,21 @@ func (h *host) execute(ctx context.Context, c command) outcome {
 	})
 	if c.Shard != "" {
 		now := h.users.placement()
-		o.Moved, o.HereMoved, h.placed = now.movedSince(h.placed), now[Room] != h.placed[Room], now
+		o.Moved, o.HereMoved, h.lastPlacement = now.movedSince(h.lastPlacement), now[Room] != h.lastPlacement[Room], now
 	}
 	if c.Verb == ended {
 		o.Pause = 0 // The shard exited before latency measurement began, so the pause is unknown.
 	}
-	if err := cmp.Or(moveErr, ackErr, within(h.users.reread)); err != nil {
+	if err := cmp.Or(moveErr, ackErr, within(h.users.verifyAllRooms)); err != nil {
 		o.Trouble = err.Error()
 	}
 	o.Shards, o.Figures = h.clusterState(), h.users.checkResult(messages)
 	return o
 }
 
-// move applies a command to its shard and waits until the rooms have moved.
-func (h *host) move(ctx context.Context, c command) error {
-	defer h.users.pulse(ctx)()
+// applyAndAwaitMoves applies a command to its shard and waits until the rooms have moved.
+func (h *host) applyAndAwaitMoves(ctx context.Context, c command) error {
+	defer h.users.startLatencyProbes(ctx)()
 	s := h.cluster.shards[c.Shard]
 	var err error
 	switch c.Verb {
@@ -64,7 +64,7 @@ func (h *host) move(ctx context.Context, c command) error {
 		err = h.cluster.startShard(ctx, c.Shard)
 		s = h.cluster.shards[c.Shard]
 	}
-	if err == nil && len(h.cluster.names((*shard).Alive)) == 0 { // the last shard was killed from outside
+	if err == nil && len(h.cluster.shardNamesWhere((*shard).Alive)) == 0 { // the last shard was killed from outside
 		err = h.cluster.startShard(ctx, c.Shard)
 		s = h.cluster.shards[c.Shard]
 	}
@@ -73,16 +73,16 @@ func (h *host) move(ctx context.Context, c command) error {
 	}
 	return await(ctx, "rooms are still on their way", func() bool {
 		now := h.users.placement()
-		h.thawNeeded(now)
+		h.thawBlockingShards(now)
 		return now.has(s.owner) == s.isRunning() && now.isSettled()
 	})
 }
 
-// thawNeeded thaws the shards whose freeze has expired if rooms are waiting for them: either no other shard is
+// thawBlockingShards thaws the shards whose freeze has expired if rooms are waiting for them: either no other shard is
 // running, or they froze during a write on a system where other shards cannot kill them. All other shards thaw
 // between commands, so that each event is measured separately.
-func (h *host) thawNeeded(now placement) {
-	noneRuns := len(h.cluster.names((*shard).isRunning)) == 0
+func (h *host) thawBlockingShards(now placement) {
+	noneRuns := len(h.cluster.shardNamesWhere((*shard).isRunning)) == 0
 	for _, s := range h.cluster.shards {
 		if s.thawDue() && (noneRuns || now.has(s.owner)) {
 			s.thaw()

@@ -25,14 +25,14 @@ type host struct {
 	queue   chan command
 
 	// Only the goroutine of serve uses these fields.
-	placed   placement // each room's owner after the last command
-	breaches int       // number of violations already reported to the room
-	checkAt  time.Time
+	lastPlacement placement // each room's owner after the last command
+	breaches      int       // number of violations already reported to the room
+	checkAt       time.Time
 }
 
 // listen queues the users' commands until the session is closed.
 func (h *host) listen() {
-	var l listener
+	var l commandListener
 	saidBusy := false
 	for e := range h.session.Events() {
 		c, ok := l.commandFor(e)
@@ -65,7 +65,7 @@ func (h *host) serve(ctx context.Context) error {
 				return fmt.Errorf("a router or the gateway of the demo has ended with %v: %s", p.Exit(), p.LastLine())
 			}
 		}
-		if c, isDue := h.due(); isDue {
+		if c, isDue := h.dueCommand(); isDue {
 			h.handle(ctx, c)
 			continue
 		}
@@ -79,12 +79,12 @@ func (h *host) serve(ctx context.Context) error {
 	return nil
 }
 
-// due returns the next command that the host must issue itself, if any.
-func (h *host) due() (c command, isDue bool) {
-	if names := h.cluster.names(func(s *shard) bool { return !s.Alive() }); len(names) > 0 {
+// dueCommand returns the next command that the host must issue itself, if any.
+func (h *host) dueCommand() (c command, isDue bool) {
+	if names := h.cluster.shardNamesWhere(func(s *shard) bool { return !s.Alive() }); len(names) > 0 {
 		return command{Verb: ended, Shard: names[0]}, true
 	}
-	if names := h.cluster.names((*shard).thawDue); len(names) > 0 {
+	if names := h.cluster.shardNamesWhere((*shard).thawDue); len(names) > 0 {
 		return command{Verb: thaw, Shard: names[0]}, true
 	}
 	return command{Verb: check}, time.Now().After(h.checkAt)
@@ -93,8 +93,8 @@ func (h *host) due() (c command, isDue bool) {
 // clusterState returns the current state of the shards.
 func (h *host) clusterState() clusterState {
 	return clusterState{
-		Running: h.cluster.names((*shard).isRunning),
-		Frozen:  h.cluster.names(func(s *shard) bool { return s.Alive() && s.isFrozen() }),
+		Running: h.cluster.shardNamesWhere((*shard).isRunning),
+		Frozen:  h.cluster.shardNamesWhere(func(s *shard) bool { return s.Alive() && s.isFrozen() }),
 		Here:    h.users.placement().shardOf(Room),
 	}
 }
@@ -103,7 +103,7 @@ func (h *host) clusterState() clusterState {
 // it finds a problem.
 func (h *host) handle(ctx context.Context, c command) {
 	now := h.clusterState()
-	c, refusal := decide(now, c)
+	c, refusal := validateCommand(now, c)
 	switch {
 	case refusal != "":
 		h.post(refusal)

@@ -12,15 +12,15 @@ const (
 	maxKnownUsers   = 10000 // maximum number of remembered usernames
 )
 
-// listener extracts commands from the events of Room. Its zero value is ready to use.
-type listener struct {
+// commandListener extracts commands from the events of Room. Its zero value is ready to use.
+type commandListener struct {
 	sinceHelp int             // messages since the help was last posted
 	known     map[string]bool // users seen before, who get no greeting when they rejoin after a shard is killed
 }
 
 // commandFor returns the command that an event implies. A new user's join requests the help, unless it was posted
 // recently.
-func (l *listener) commandFor(e client.Event) (c command, ok bool) {
+func (l *commandListener) commandFor(e client.Event) (c command, ok bool) {
 	switch e := e.(type) {
 	case client.Message:
 		l.sinceHelp++
@@ -29,7 +29,7 @@ func (l *listener) commandFor(e client.Event) (c command, ok bool) {
 			c, ok = parse(e.User, text)
 		}
 	case client.Presence:
-		c, ok = command{Verb: help}, l.recordUsers(e.Joined) && l.sinceHelp > helpRepeatAfter
+		c, ok = command{Verb: help}, l.recordUsersReportNew(e.Joined) && l.sinceHelp > helpRepeatAfter
 	}
 	if ok && c.Verb == help {
 		l.sinceHelp = 0
@@ -37,8 +37,8 @@ func (l *listener) commandFor(e client.Event) (c command, ok bool) {
 	return c, ok
 }
 
-// recordUsers remembers users and reports whether a real user among them is new.
-func (l *listener) recordUsers(users []string) (isNew bool) {
+// recordUsersReportNew remembers users and reports whether a real user among them is new.
+func (l *commandListener) recordUsersReportNew(users []string) (isNew bool) {
 	if l.known == nil || len(l.known) > maxKnownUsers {
 		l.known = map[string]bool{HostName: true}
 	}

@@ -29,12 +29,12 @@ type checkResult struct {
 }
 
 func (f checkResult) text() string {
-	text := fmt.Sprintf("%s of %s messages lost", thousands(f.Lost), thousands(f.Messages))
+	text := fmt.Sprintf("%s of %s messages lost", formatThousands(f.Lost), formatThousands(f.Messages))
 	if f.Doubled > 0 {
-		text += ", " + thousands(f.Doubled) + " doubled"
+		text += ", " + formatThousands(f.Doubled) + " doubled"
 	}
 	if f.OutOfOrder > 0 {
-		text += ", " + thousands(f.OutOfOrder) + " out of order"
+		text += ", " + formatThousands(f.OutOfOrder) + " out of order"
 	}
 	if f.Breaches > 0 {
 		return fmt.Sprintf("*%s.* px has broken a promise, first in %s.", text, f.First)
@@ -57,7 +57,7 @@ type outcome struct {
 // text returns the host's reply.
 func (o outcome) text() string {
 	if o.Trouble != "" {
-		return o.failure()
+		return o.failureText()
 	}
 	text := o.actionText() + o.movesText() + o.Figures.text()
 	if o.Figures.Breaches > 0 {
@@ -66,9 +66,9 @@ func (o outcome) text() string {
 	return text
 }
 
-// failure describes an incomplete command. It includes the counts only if they show a violation: without a read-back,
-// "0 lost" would be a guess.
-func (o outcome) failure() string {
+// failureText describes an incomplete command. It includes the counts only if they show a violation: without a
+// read-back, "0 lost" would be a guess.
+func (o outcome) failureText() string {
 	what := string(o.Verb)
 	if o.Shard != "" {
 		what += " " + o.Shard
@@ -141,8 +141,8 @@ func formatPause(d time.Duration) string {
 	return fmt.Sprintf("%d.%d s", tenths/10, tenths%10)
 }
 
-// thousands formats a count as "12,408".
-func thousands(n int64) string {
+// formatThousands formats a count as "12,408".
+func formatThousands(n int64) string {
 	text := strconv.FormatInt(n, 10)
 	for at := len(text) - 3; at > 0; at -= 3 {
 		text = text[:at] + "," + text[at:]

@@ -23,8 +23,8 @@ type clusterState struct {
 
 func shardName(n int) string { return fmt.Sprint("s", n) }
 
-// free lists the names available for a new shard.
-func (s clusterState) free() (names []string) {
+// unusedShardNames lists the names available for a new shard.
+func (s clusterState) unusedShardNames() (names []string) {
 	for n := 1; n <= maxShards; n++ {
 		if name := shardName(n); !slices.Contains(s.Running, name) && !slices.Contains(s.Frozen, name) {
 			names = append(names, name)
@@ -33,13 +33,13 @@ func (s clusterState) free() (names []string) {
 	return names
 }
 
-// decide fills in the command's default shard and validates it. A non-empty refusal is the reply that rejects the
-// command.
-func decide(s clusterState, c command) (_ command, refusal string) {
+// validateCommand fills in the command's default shard and validates it. A non-empty refusal is the reply that rejects
+// the command.
+func validateCommand(s clusterState, c command) (_ command, refusal string) {
 	switch c.Verb {
 	case kill, freeze, drain:
 		c.Shard = cmp.Or(c.Shard, s.Here)
-		return c, s.refuseToStop(c)
+		return c, s.stopRefusalText(c)
 	case thaw:
 		if len(s.Frozen) == 0 {
 			return c, "No shard is frozen."
@@ -48,7 +48,7 @@ func decide(s clusterState, c command) (_ command, refusal string) {
 			return c, fmt.Sprintf("%s is not frozen. Try `thaw %s`.", c.Shard, s.Frozen[0])
 		}
 	case add:
-		free := s.free()
+		free := s.unusedShardNames()
 		if len(free) == 0 {
 			return c, fmt.Sprintf("%d shards are enough for one machine. Try `kill`.", maxShards)
 		}
@@ -59,8 +59,8 @@ func decide(s clusterState, c command) (_ command, refusal string) {
 	return c, ""
 }
 
-// refuseToStop returns the reply that rejects a kill, freeze or drain, or "" if the command is allowed.
-func (s clusterState) refuseToStop(c command) string {
+// stopRefusalText returns the reply that rejects a kill, freeze or drain, or "" if the command is allowed.
+func (s clusterState) stopRefusalText(c command) string {
 	isFrozen := slices.Contains(s.Frozen, c.Shard)
 	switch {
 	case isFrozen && c.Verb == kill:

@@ -66,7 +66,7 @@ func TestDecideChoosesShardOrRejects(t *testing.T) {
 		{full, "add", "9 shards are enough for one machine. Try `kill`."},
 	} {
 		said, _ := parse("ada", c.said)
-		done, got := decide(c.shards, said)
+		done, got := validateCommand(c.shards, said)
 		if got == "" {
 			got = done.Shard
 		}
@@ -89,7 +89,7 @@ func FuzzCommands(f *testing.F) {
 			if !ok {
 				continue
 			}
-			c, refusal := decide(s, c)
+			c, refusal := validateCommand(s, c)
 			if refusal != "" {
 				if err := comms.CheckContent(refusal); err != nil {
 					t.Fatalf("%q is answered with %q: %v", line, refusal, err)
@@ -97,7 +97,7 @@ func FuzzCommands(f *testing.F) {
 				continue
 			}
 			s = s.after(c)
-			if all := slices.Concat(s.Running, s.Frozen, s.free()); len(s.Running) == 0 || len(all) != maxShards {
+			if all := slices.Concat(s.Running, s.Frozen, s.unusedShardNames()); len(s.Running) == 0 || len(all) != maxShards {
 				t.Fatalf("after %q there are %v", line, s)
 			}
 		}
@@ -135,7 +135,7 @@ func TestListenerTurnsEventsIntoCommands(t *testing.T) {
 		"newcomers who have not":              {append(slices.Clone(talk), comes("bob"), comes("eve")), []verb{help}},
 		"people who are back after a failure": {slices.Concat([]client.Event{comes("bob")}, talk, []client.Event{comes("bob"), comes("sim-eve"), comes(HostName)}), nil},
 	} {
-		var l listener
+		var l commandListener
 		var got []verb
 		for _, e := range c.events {
 			if command, ok := l.commandFor(e); ok {

@@ -115,9 +115,9 @@ func (c *simUsers) postLoop(ctx context.Context) {
 	})
 }
 
-// pulse posts in quick succession to the pulse room until the returned function is called. The senders take turns,
-// because a single user would hit the rate limit.
-func (c *simUsers) pulse(ctx context.Context) (stop func()) {
+// startLatencyProbes posts in quick succession to the pulse room until the returned function is called. The senders
+// take turns, because a single user would hit the rate limit.
+func (c *simUsers) startLatencyProbes(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	wg.Go(func() {

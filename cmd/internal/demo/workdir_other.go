@@ -17,5 +17,5 @@ func newWorkDir() (*workDir, error) {
 	return nil, errors.New("the demo freezes processes with signals: run it on Linux, macOS or a BSD")
 }
 
-func (*workDir) include(*exec.Cmd) {}
-func (*workDir) close() error      { return nil }
+func (*workDir) addToProcessGroup(*exec.Cmd) {}
+func (*workDir) close() error                { return nil }

@@ -70,8 +70,8 @@ func (p *workDir) open() (err error) {
 	return nil
 }
 
-// include makes a command run in the process group.
-func (p *workDir) include(cmd *exec.Cmd) {
+// addToProcessGroup makes a command run in the process group.
+func (p *workDir) addToProcessGroup(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pgid: p.guard.Process.Pid}
 }
 

@@ -19,7 +19,7 @@ func TestGuardRemovesProcessesAndDirectory(t *testing.T) {
 	}
 	defer p.close() //nolint:errcheck // the test's directory is removed anyway
 	frozen := exec.Command("sleep", "3600")
-	p.include(frozen)
+	p.addToProcessGroup(frozen)
 	if err := frozen.Start(); err != nil {
 		t.Fatal(err)
 	}

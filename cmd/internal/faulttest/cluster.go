@@ -29,15 +29,15 @@ type HostConfig struct {
 
 // Options configures a Cluster. Dir and Binary are required.
 type Options struct {
-	Dir     string             // holds the processes' logs and, unless HostFor overrides it, their data
-	Binary  string             // path of px, from Build
-	Shards  int                // initial number of shards; 0 means 3
-	Routers int                // number of routers; 0 means 2
-	Up      bool               // run all shards in one px up process
-	Beside  bool               // also run a separate shard and router next to px up
-	NATS    []*natstest.Server // storage servers; nil means SQLite
-	HostFor func(name string) HostConfig
-	Site    *Site // optional virtual network and disk on which the processes run; Cluster.Close closes it
+	Dir           string             // holds the processes' logs and, unless HostFor overrides it, their data
+	Binary        string             // path of px, from Build
+	Shards        int                // initial number of shards; 0 means 3
+	Routers       int                // number of routers; 0 means 2
+	Up            bool               // run all shards in one px up process
+	SeparateShard bool               // also run a separate shard and router next to px up
+	NATS          []*natstest.Server // storage servers; nil means SQLite
+	HostFor       func(name string) HostConfig
+	Site          *Site // optional virtual network and disk on which the processes run; Cluster.Close closes it
 	// DiskSize is the size of the disk that Site mounts at the data directory. Zero means no disk.
 	DiskSize int64
 	Args     []string // extra flags for every process
@@ -69,7 +69,7 @@ func StartCluster(ctx context.Context, opts Options) (*Cluster, error) {
 	}
 	switch {
 	case opts.Site != nil:
-		opts.HostFor = opts.Site.place
+		opts.HostFor = opts.Site.hostConfig
 	case opts.HostFor == nil:
 		opts.HostFor = func(string) HostConfig { return HostConfig{} }
 	}
@@ -93,7 +93,7 @@ func (c *Cluster) start(ctx context.Context) error {
 		}
 		shards, routers = 0, 0
 	}
-	if c.opts.Beside {
+	if c.opts.SeparateShard {
 		if _, err := c.StartShard("beside"); err != nil {
 			return err
 		}
@@ -164,12 +164,12 @@ func (c *Cluster) launchOnce(kind, name string, more ...string) (*Process, error
 	if err != nil {
 		return p, err
 	}
-	return p, c.admit(p)
+	return p, c.awaitReadyAndAdd(p)
 }
 
-// spawn starts a process without waiting until it is ready; admit does that. If place is not empty, the process stops
-// the first time it reaches that failpoint.
-func (c *Cluster) spawn(kind, name, place string, more ...string) (*Process, error) {
+// spawn starts a process without waiting until it is ready; awaitReadyAndAdd does that. If failpoint is not empty, the
+// process stops the first time it reaches that failpoint.
+func (c *Cluster) spawn(kind, name, failpoint string, more ...string) (*Process, error) {
 	where := c.opts.HostFor(name)
 	if where.Host == "" {
 		where.Host = "127.0.0.1"
@@ -207,8 +207,8 @@ func (c *Cluster) spawn(kind, name, place string, more ...string) (*Process, err
 		args = append(args, "--shared-address", c.opts.Site.Net.Host())
 	}
 	env, err := failpoints(p.failpointDir)
-	if err == nil && place != "" {
-		err = p.arm(place)
+	if err == nil && failpoint != "" {
+		err = p.arm(failpoint)
 	}
 	if err != nil {
 		return p, err
@@ -223,8 +223,8 @@ func (c *Cluster) spawn(kind, name, place string, more ...string) (*Process, err
 	return p, err
 }
 
-// admit waits until a spawned process is ready and adds it to the cluster.
-func (c *Cluster) admit(p *Process) error {
+// awaitReadyAndAdd waits until a spawned process is ready and adds it to the cluster.
+func (c *Cluster) awaitReadyAndAdd(p *Process) error {
 	err := p.awaitReady()
 	if err != nil {
 		p.MayEnd()

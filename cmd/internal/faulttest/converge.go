@@ -35,9 +35,9 @@ func (p *Process) status(ctx context.Context) (report comms.StatusReport, err er
 	return report, json.NewDecoder(resp.Body).Decode(&report)
 }
 
-// OneTable checks invariant I8: all running processes have the same partition table, and every router lists exactly
+// AgreedTable checks invariant I8: all running processes have the same partition table, and every router lists exactly
 // the running processes. It returns that table, or an error that names the process that differs.
-func (c *Cluster) OneTable(ctx context.Context) (table string, err error) {
+func (c *Cluster) AgreedTable(ctx context.Context) (table string, err error) {
 	tables := map[string]string{}
 	for _, p := range append(c.Live("router"), c.Live("up")...) {
 		report, err := p.status(ctx)
@@ -52,7 +52,7 @@ func (c *Cluster) OneTable(ctx context.Context) (table string, err error) {
 				return "", fmt.Errorf("%s has %s as %s", p.Name, m.Name, m.State)
 			}
 			if p.Kind == "up" && m.Role == "shard" {
-				if tables[m.Name], err = c.tableOf(ctx, m.Client); err != nil {
+				if tables[m.Name], err = c.partitionTableVersion(ctx, m.Client); err != nil {
 					return "", fmt.Errorf("table of %s: %w", m.Name, err)
 				}
 			}
@@ -68,7 +68,7 @@ func (c *Cluster) OneTable(ctx context.Context) (table string, err error) {
 		}
 	}
 	for _, p := range c.Live("shard") {
-		if tables[p.Name], err = c.tableOf(ctx, p.Client); err != nil {
+		if tables[p.Name], err = c.partitionTableVersion(ctx, p.Client); err != nil {
 			return "", fmt.Errorf("table of %s: %w", p.Name, err)
 		}
 	}
@@ -83,7 +83,7 @@ func (c *Cluster) OneTable(ctx context.Context) (table string, err error) {
 	return table, nil
 }
 
-func (c *Cluster) tableOf(ctx context.Context, addr string) (string, error) {
+func (c *Cluster) partitionTableVersion(ctx context.Context, addr string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	e, err := c.peers.Call(ctx, addr, comms.Status{})
@@ -101,7 +101,7 @@ func (c *Cluster) tableOf(ctx context.Context, addr string) (string, error) {
 func converge(ctx context.Context, c *Cluster, l *Load, healed time.Time) (time.Duration, error) {
 	var why error
 	for {
-		_, why = c.OneTable(ctx)
+		_, why = c.AgreedTable(ctx)
 		if why == nil {
 			if rooms := l.notWritable(healed); len(rooms) > 0 {
 				why = fmt.Errorf("not writable: %v", rooms)

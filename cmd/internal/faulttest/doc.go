@@ -15,15 +15,15 @@
 // through a new shard and a new router. The checker evaluates the history, and the report compares the pauses caused
 // by each nemesis with their limits. A failing run prints the command that repeats it.
 //
-// A Plan can have a Course instead of phases: steps that the test defines itself, such as those of an upgrade. The
+// A Plan can have CustomSteps instead of phases: steps that the test defines itself, such as those of an upgrade. The
 // report lists each room's longest pause during each step.
 //
 // To add a nemesis, write a Nemesis in a nemesis_*.go file and add it to Nemeses. Its Run injects the fault, waits
 // for e.Length, and heals the fault before it returns.
 //   - Take all random numbers from e.Rand, so that a seed reproduces the run.
-//   - Call e.Began at the moment of injection. Pauses are measured from then.
+//   - Call e.RecordStart at the moment of injection. Pauses are measured from then.
 //   - Reserve processes with e.Claim, which leaves overlapping episodes a healthy shard.
-//   - Needs returns the reason why the nemesis cannot run here. The run logs it and skips the nemesis.
+//   - SkipReason returns the reason why the nemesis cannot run here. The run logs it and skips the nemesis.
 //   - Run returns an error if a requirement beyond the invariants is violated.
 //
 // Options.HostFor puts processes on separate networks or disks. It returns where a process listens and how to start it,

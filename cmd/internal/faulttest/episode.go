@@ -30,9 +30,9 @@ type Episode struct {
 	notes   []string
 }
 
-// Began records in the history that the fault hits targets now. Pauses are measured from this point. Only the first
-// call has an effect.
-func (e *Episode) Began(targets ...string) {
+// RecordStart records in the history that the fault hits targets now. Pauses are measured from this point. Only the
+// first call has an effect.
+func (e *Episode) RecordStart(targets ...string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.began {
@@ -62,13 +62,13 @@ func (e *Episode) Claim(p *Process) bool {
 	return true
 }
 
-// Shard claims a running shard: a random one, the hot room's owner or the newest.
-func (e *Episode) Shard() (*Process, error) {
+// ClaimShard claims a running shard: a random one, the hot room's owner or the newest.
+func (e *Episode) ClaimShard() (*Process, error) {
 	list := e.Cluster.Live("shard")
 	e.Rand.Shuffle(len(list), func(i, j int) { list[i], list[j] = list[j], list[i] })
 	switch e.Rand.IntN(3) {
 	case 0:
-		if p := e.Cluster.Named(e.Load.Owner(e.Load.Hot())); p != nil {
+		if p := e.Cluster.Named(e.Load.Owner(e.Load.HotRoom())); p != nil {
 			list = slices.Insert(list, 0, p)
 		}
 	case 1:
@@ -79,8 +79,8 @@ func (e *Episode) Shard() (*Process, error) {
 	return e.claimFirst(list)
 }
 
-// OwnerOf claims the shard that serves a room.
-func (e *Episode) OwnerOf(room string) (*Process, error) {
+// ClaimOwnerOf claims the shard that serves a room.
+func (e *Episode) ClaimOwnerOf(room string) (*Process, error) {
 	return e.claimFirst([]*Process{e.Cluster.Named(e.Load.Owner(room))})
 }
 
@@ -90,12 +90,12 @@ func (e *Episode) claimFirst(list []*Process) (*Process, error) {
 			return p, nil
 		}
 	}
-	return nil, errBusy
+	return nil, errNoFreeTarget
 }
 
-// Missed handles the error of a fault that could not be injected. It returns err unless episodes overlap: then
-// another episode may be the cause, and err is only noted in the report.
-func (e *Episode) Missed(err error) error {
+// ErrUnlessOverlapping handles the error of a fault that could not be injected. It returns err unless episodes overlap:
+// then another episode may be the cause, and err is only noted in the report.
+func (e *Episode) ErrUnlessOverlapping(err error) error {
 	if err == nil || e.alone {
 		return err
 	}
@@ -103,8 +103,8 @@ func (e *Episode) Missed(err error) error {
 	return nil
 }
 
-// errBusy ends an episode that finds no unclaimed process. It does not fail the run.
-var errBusy = fmt.Errorf("all that it could harm is harmed already")
+// errNoFreeTarget ends an episode that finds no unclaimed process. It does not fail the run.
+var errNoFreeTarget = fmt.Errorf("all that it could harm is harmed already")
 
 // unclaim releases the processes that this episode has claimed.
 func (e *Episode) unclaim() {

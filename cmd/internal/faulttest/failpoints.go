@@ -18,8 +18,8 @@ func failpoints(folder string) (env string, err error) {
 		return "", err
 	}
 	env = "PX_FAILPOINTS="
-	for _, place := range stopPoints {
-		env += place + "=stop@" + filepath.Join(folder, place) + ";"
+	for _, failpoint := range stopPoints {
+		env += failpoint + "=stop@" + filepath.Join(folder, failpoint) + ";"
 	}
 	return env + slowLogFailpoints(folder) + appendFailpoints(folder), nil
 }

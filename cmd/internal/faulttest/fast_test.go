@@ -113,7 +113,7 @@ func TestFast(t *testing.T) {
 		})
 		t.Run("up-and-shard", func(t *testing.T) {
 			t.Parallel()
-			fast(t, Plan{Seed: 10, Cluster: Options{Up: true, Beside: true}}, "suspend-beside", "suspend-inside")
+			fast(t, Plan{Seed: 10, Cluster: Options{Up: true, SeparateShard: true}}, "suspend-beside", "suspend-inside")
 		})
 	})
 	if brief() {

@@ -78,12 +78,12 @@ func newLoad(opts LoadOptions, routers []string, history *checker.History, seed 
 	return l
 }
 
-// Hot returns the name of the room with the most writers.
-func (l *Load) Hot() string { return "hot" }
+// HotRoom returns the name of the room with the most writers.
+func (l *Load) HotRoom() string { return "hot" }
 
 // Rooms lists the rooms with traffic.
 func (l *Load) Rooms() []string {
-	names := []string{l.Hot()}
+	names := []string{l.HotRoom()}
 	for i := range l.opts.Rooms {
 		names = append(names, fmt.Sprintf("room-%d", i))
 	}
@@ -123,12 +123,12 @@ func (l *Load) start(ctx context.Context) (err error) {
 	var talks []func()
 	for i, room := range l.Rooms() {
 		for k := range l.writersOf(room) {
-			w := l.person(fmt.Sprintf("w%d-%d", i, k))
+			w := l.newUser(fmt.Sprintf("w%d-%d", i, k))
 			l.senders = append(l.senders, w)
-			rng, again := l.rng(), (i*l.opts.Writers+k)%10 == 1
-			l.restart[w.Name] = again
+			rng, restarts := l.rng(), (i*l.opts.Writers+k)%10 == 1
+			l.restart[w.Name] = restarts
 			enter(func(ctx context.Context) error { return l.joinWithQuietRoom(ctx, w, room) })
-			talks = append(talks, func() { l.startWriter(w, room, l.beat(i, k), rng, again) })
+			talks = append(talks, func() { l.startWriter(w, room, l.writerSchedule(i, k), rng, restarts) })
 		}
 	}
 	came.Wait()
@@ -136,12 +136,12 @@ func (l *Load) start(ctx context.Context) (err error) {
 		for k := range l.opts.Readers {
 			name, rng, n := fmt.Sprintf("r%d-%d", i, k), l.rng(), (i*l.opts.Readers+k)%10
 			if k%2 == 1 {
-				r := &rawReader{load: l, room: room, user: name, rand: rng, slow: n == 3, restless: n == 6}
+				r := &rawReader{load: l, room: room, user: name, rand: rng, slow: n == 3, reconnectsOften: n == 6}
 				l.rawReaders = append(l.rawReaders, r)
 				enter(r.start)
 				continue
 			}
-			r := l.listener(name, room, n == 3, rng)
+			r := l.addSDKReader(name, room, n == 3, rng)
 			enter(func(ctx context.Context) error { return r.Enter(ctx, room) })
 			stay := simuser.Stay{Least: time.Second, More: 8 * time.Second}
 			if room == retentionRoom { // the reader misses messages that expire while it is away
@@ -172,20 +172,20 @@ func (l *Load) start(ctx context.Context) (err error) {
 // rng returns a new random source derived from the seed.
 func (l *Load) rng() *rand.Rand { return rand.New(rand.NewPCG(l.rand.Uint64(), 2)) }
 
-func (l *Load) person(name string) *simuser.Person {
+func (l *Load) newUser(name string) *simuser.Person {
 	return &simuser.Person{Name: name, Connect: l.connect, History: l.history}
 }
 
 func (l *Load) writersOf(room string) int {
-	if room == l.Hot() {
+	if room == l.HotRoom() {
 		return l.opts.HotWriters
 	}
 	return l.opts.Writers
 }
 
-// beat returns the send schedule of the k-th writer of the i-th room. Rooms are staggered; otherwise all would send
-// at the same instant, and pauses would measure queueing in storage.
-func (l *Load) beat(i, k int) simuser.Schedule {
+// writerSchedule returns the send schedule of the k-th writer of the i-th room. Rooms are staggered; otherwise all
+// would send at the same instant, and pauses would measure queueing in storage.
+func (l *Load) writerSchedule(i, k int) simuser.Schedule {
 	n := l.writersOf(l.Rooms()[i])
 	every := l.opts.Every * time.Duration(n)
 	if i == 0 {
@@ -194,11 +194,11 @@ func (l *Load) beat(i, k int) simuser.Schedule {
 	return simuser.Schedule{Every: every, Offset: l.opts.Every*time.Duration(i)/time.Duration(l.opts.Rooms+1) + every*time.Duration(k)/time.Duration(n)}
 }
 
-// startWriter makes w post to a room until the writers stop. If again is set, w also restarts every few seconds and
+// startWriter makes w post to a room until the writers stop. If restarts is set, w also restarts every few seconds and
 // resends unacknowledged messages, as a restarted client does.
-func (l *Load) startWriter(w *simuser.Person, room string, beat simuser.Schedule, rng *rand.Rand, again bool) {
+func (l *Load) startWriter(w *simuser.Person, room string, beat simuser.Schedule, rng *rand.Rand, restarts bool) {
 	l.writers.Go(func() { w.PostLoop(l.writeCtx, room, beat, rng) })
-	if again {
+	if restarts {
 		l.startReconnecting(w, simuser.Stay{Least: time.Second, More: 8 * time.Second}, l.rng(), func() error { return l.joinWithQuietRoom(l.readCtx, w, room) })
 	}
 }
@@ -222,7 +222,7 @@ func (l *Load) startReconnecting(p *simuser.Person, stay simuser.Stay, rng *rand
 // joinWithQuietRoom joins w to room and to a new room, to which w posts once and which then stays idle. Real users
 // are in several rooms, too.
 func (l *Load) joinWithQuietRoom(ctx context.Context, w *simuser.Person, room string) error {
-	quiet := l.newQuiet("q-" + w.Name)
+	quiet := l.addQuietRoom("q-" + w.Name)
 	if err := l.create(ctx, quiet); err != nil {
 		return err
 	}

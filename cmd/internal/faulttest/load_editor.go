@@ -70,26 +70,26 @@ func (e *editor) start(ctx context.Context) error {
 	e.load.writers.Go(func() {
 		defer s.Close()
 		for e.load.writeCtx.Err() == nil {
-			e.change(e.load.writeCtx, s, stored)
+			e.makeRandomChange(e.load.writeCtx, s, stored)
 			sleep(e.load.writeCtx, time.Duration(e.rand.IntN(300))*time.Millisecond)
 		}
 	})
 	e.load.writers.Go(func() {
 		for e.load.writeCtx.Err() == nil {
 			sleep(e.load.writeCtx, 2*time.Second)
-			e.newcomer(e.load.writeCtx)
+			e.checkAsNewClient(e.load.writeCtx)
 		}
 	})
 	go reader.Join(e.load.readCtx, editRoom, client.FromStart) //nolint:errcheck // fails only when the run ends
 	e.load.readers.Go(func() {
 		defer reader.Close()
-		e.follow(e.load.readCtx, reader)
+		e.applyReceivedRecords(e.load.readCtx, reader)
 	})
 	return nil
 }
 
-// change posts, edits or deletes one message at random.
-func (e *editor) change(ctx context.Context, s *client.Session, stored <-chan client.Message) {
+// makeRandomChange posts, edits or deletes one message at random.
+func (e *editor) makeRandomChange(ctx context.Context, s *client.Session, stored <-chan client.Message) {
 	text := fmt.Sprintf("text-%d.", e.rand.Uint64())
 	e.mu.Lock()
 	seqs := slices.Sorted(maps.Keys(e.texts))
@@ -136,8 +136,8 @@ func (e *editor) change(ctx context.Context, s *client.Session, stored <-chan cl
 	delete(e.texts, seq)
 }
 
-// newcomer connects as a new client and checks a page that starts at a deleted message.
-func (e *editor) newcomer(ctx context.Context) {
+// checkAsNewClient connects as a new client and checks a page that starts at a deleted message.
+func (e *editor) checkAsNewClient(ctx context.Context) {
 	e.mu.Lock()
 	deleted := maps.Clone(e.deleted)
 	e.mu.Unlock()
@@ -153,14 +153,14 @@ func (e *editor) newcomer(ctx context.Context) {
 	for from := range deleted {
 		page, err := s.History(ctx, comms.History{Room: editRoom, From: from, Limit: 50})
 		if err == nil {
-			e.check("a newcomer", page.Records, deleted)
+			e.checkNoDeletedText("a newcomer", page.Records, deleted)
 		}
 		return
 	}
 }
 
-// check fails the run if records reveal the text of a deleted message.
-func (e *editor) check(who string, records []comms.Record, deleted map[uint64][]string) {
+// checkNoDeletedText fails the run if records reveal the text of a deleted message.
+func (e *editor) checkNoDeletedText(who string, records []comms.Record, deleted map[uint64][]string) {
 	for _, r := range records {
 		if _, gone := deleted[r.Seq]; gone && r.Content != comms.DeletedWords {
 			e.load.fail("%s reads %q, which was deleted as message %d", who, r.Content, r.Seq)
@@ -175,8 +175,8 @@ func (e *editor) check(who string, records []comms.Record, deleted map[uint64][]
 	}
 }
 
-// follow applies the records that the reader receives to its view until ctx is done.
-func (e *editor) follow(ctx context.Context, s *client.Session) {
+// applyReceivedRecords applies the records that the reader receives to its view until ctx is done.
+func (e *editor) applyReceivedRecords(ctx context.Context, s *client.Session) {
 	for {
 		select {
 		case <-ctx.Done():
@@ -216,7 +216,7 @@ func (e *editor) checkFinal(ctx context.Context, s *client.Session) error {
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.check("a new shard", all, e.deleted)
+	e.checkNoDeletedText("a new shard", all, e.deleted)
 	var wrong []string
 	for i, text := range e.view {
 		if i >= len(all) || all[i].Content != text {

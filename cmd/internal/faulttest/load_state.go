@@ -15,8 +15,8 @@ func (l *Load) fail(format string, args ...any) {
 	l.errs = append(l.errs, fmt.Errorf(format, args...))
 }
 
-// newQuiet registers a room that is written to only once, and returns its unique name.
-func (l *Load) newQuiet(name string) string {
+// addQuietRoom registers a room that is written to only once, and returns its unique name.
+func (l *Load) addQuietRoom(name string) string {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	name = fmt.Sprintf("%s-%d", name, len(l.quiet))
@@ -31,17 +31,17 @@ func (l *Load) allRooms() []string {
 	return append(l.Rooms(), l.quiet...)
 }
 
-func (l *Load) standing(room string) (now checker.RoomState) {
+func (l *Load) roomState(room string) (now checker.RoomState) {
 	l.history.Query(func(c *checker.Checker) { now = c.RoomState(room) })
 	return now
 }
 
 // Acked returns how many messages in a room have been acknowledged.
-func (l *Load) Acked(room string) int { return l.standing(room).Acknowledged }
+func (l *Load) Acked(room string) int { return l.roomState(room).Acknowledged }
 
 // Owner returns the stable name of the shard that serves a room, as last seen by clients.
 func (l *Load) Owner(room string) string {
-	name, _, _ := strings.Cut(l.standing(room).Owner, "@")
+	name, _, _ := strings.Cut(l.roomState(room).Owner, "@")
 	return name
 }
 
@@ -53,7 +53,7 @@ func (l *Load) Moves() (n int) {
 
 // notWritable lists the rooms in which no message that was due after t has been acknowledged.
 func (l *Load) notWritable(t time.Time) []string {
-	return slices.DeleteFunc(l.Rooms(), func(room string) bool { return l.standing(room).LastDue > l.history.At(t) })
+	return slices.DeleteFunc(l.Rooms(), func(room string) bool { return l.roomState(room).LastDue > l.history.At(t) })
 }
 
 // readersOf lists a room's readers. Once the writers have left, only these may be listed as present.
@@ -72,8 +72,8 @@ func (l *Load) readersOf(room string) (who []string) {
 	return who
 }
 
-// lagging lists the readers of a room that have not reached seq.
-func (l *Load) lagging(room string, seq uint64) []string {
+// laggingReaders lists the readers of a room that have not reached seq.
+func (l *Load) laggingReaders(room string, seq uint64) []string {
 	who := l.readersOf(room)
 	l.history.Query(func(c *checker.Checker) {
 		who = slices.DeleteFunc(who, func(user string) bool { return c.LastReceived(room, user) == seq })

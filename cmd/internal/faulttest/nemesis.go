@@ -9,13 +9,13 @@ import (
 // Nemesis is one kind of fault.
 type Nemesis struct {
 	Name string
-	// Needs returns the reason why the nemesis cannot run with this cluster, machine or system user, or "" if it can.
-	// If Needs is nil, the nemesis can always run.
-	Needs func(c *Cluster) string
+	// SkipReason returns the reason why the nemesis cannot run with this cluster, machine or system user, or "" if it
+	// can. If SkipReason is nil, the nemesis can always run.
+	SkipReason func(c *Cluster) string
 	// MinLength and MaxLength bound how long a schedule lets the fault last.
 	MinLength, MaxLength time.Duration
-	// Limits bounds the pauses of rooms on the affected shards, and Others those of all other rooms.
-	Limits, Others Limits
+	// Limits bounds the pauses of rooms on the affected shards, and OtherRoomLimits those of all other rooms.
+	Limits, OtherRoomLimits Limits
 	// NoMoves means that no room may move to another shard.
 	NoMoves bool
 	// Run injects the fault, waits for e.Length and heals the fault before it returns, even if ctx is cancelled
@@ -44,10 +44,10 @@ func Nemeses() []Nemesis {
 		restartNemeses(),
 		releaseNemeses(),
 		handOverNemeses(),
-		serverNemeses(),
+		routerAndNATSNemeses(),
 		suspendNemeses(),
 		netNemeses(),
-		logNemeses(),
+		storageCutNemeses(),
 		slowNemeses(),
 		diskNemeses(),
 		appendNemeses(),

@@ -29,8 +29,8 @@ func appendFailpoints(folder string) (env string) {
 
 func appendNemeses() []Nemesis {
 	return []Nemesis{
-		{Name: "refuse", MinLength: time.Second, MaxLength: 3 * time.Second, Limits: Limits{Max: 5 * time.Second}, Others: bystanderLimits, NoMoves: true, Run: failAppend(armSlow, armRefuse)},
-		{Name: "lose-answer", MinLength: time.Second, MaxLength: 3 * time.Second, Limits: bystanderLimits, Others: bystanderLimits, NoMoves: true, Run: failAppend(armLose)},
+		{Name: "refuse", MinLength: time.Second, MaxLength: 3 * time.Second, Limits: Limits{Max: 5 * time.Second}, OtherRoomLimits: bystanderLimits, NoMoves: true, Run: failAppend(armSlow, armRefuse)},
+		{Name: "lose-answer", MinLength: time.Second, MaxLength: 3 * time.Second, Limits: bystanderLimits, OtherRoomLimits: bystanderLimits, NoMoves: true, Run: failAppend(armLose)},
 	}
 }
 
@@ -38,7 +38,7 @@ func appendNemeses() []Nemesis {
 // delayed, so that a writer has sent more messages by the time it learns that one was rejected.
 func failAppend(files ...string) func(context.Context, *Episode) error {
 	return func(ctx context.Context, e *Episode) error {
-		p, err := e.OwnerOf(e.Load.Hot())
+		p, err := e.ClaimOwnerOf(e.Load.HotRoom())
 		if err != nil {
 			return err
 		}
@@ -50,7 +50,7 @@ func failAppend(files ...string) func(context.Context, *Episode) error {
 			}
 		}
 		defer disarm()
-		e.Began(p.Name)
+		e.RecordStart(p.Name)
 		for _, name := range files {
 			if err := p.arm(name); err != nil {
 				return err

@@ -18,8 +18,8 @@ func diskNemeses() []Nemesis {
 	// A message sent just before the fault waits for its whole length, plus two seconds.
 	lasts := func(most time.Duration) Limits { return Limits{Max: most + 2*time.Second} }
 	return []Nemesis{
-		{Name: "disk-full", Needs: needsDisk, MinLength: 3 * time.Second, MaxLength: 8 * time.Second, Limits: lasts(8 * time.Second), Others: lasts(8 * time.Second), NoMoves: true, Run: diskFull},
-		{Name: "disk-stall", Needs: needsDisk, MinLength: 3 * time.Second, MaxLength: 6 * time.Second, Limits: lasts(7 * time.Second), Others: lasts(7 * time.Second), Run: diskStall},
+		{Name: "disk-full", SkipReason: needsDisk, MinLength: 3 * time.Second, MaxLength: 8 * time.Second, Limits: lasts(8 * time.Second), OtherRoomLimits: lasts(8 * time.Second), NoMoves: true, Run: diskFull},
+		{Name: "disk-stall", SkipReason: needsDisk, MinLength: 3 * time.Second, MaxLength: 6 * time.Second, Limits: lasts(7 * time.Second), OtherRoomLimits: lasts(7 * time.Second), Run: freezeDiskAndCutTwoShards},
 	}
 }
 
@@ -38,7 +38,7 @@ func needsDisk(c *Cluster) string {
 func diskFull(ctx context.Context, e *Episode) error {
 	d := e.Cluster.opts.Site.Disk
 	room := e.Load.Rooms()[1]
-	e.Began("all")
+	e.RecordStart("all")
 	if err := d.Fill(); err != nil {
 		return err
 	}
@@ -97,16 +97,16 @@ func diskFull(ctx context.Context, e *Episode) error {
 	return errors.Join(err, wait)
 }
 
-// diskStall freezes the file system that all shards share while two of them are cut off from each other. Gossip tells
-// each of the two that the other is dead, and neither sees a new heartbeat from any shard.
-func diskStall(ctx context.Context, e *Episode) error {
+// freezeDiskAndCutTwoShards freezes the file system that all shards share while two of them are cut off from each
+// other. Gossip tells each of the two that the other is dead, and neither sees a new heartbeat from any shard.
+func freezeDiskAndCutTwoShards(ctx context.Context, e *Episode) error {
 	site := e.Cluster.opts.Site
 	c, _, err := e.cutBetweenTwo()
 	if err != nil {
 		return err
 	}
-	before := e.Cluster.moves()
-	e.Began("all")
+	before := e.Cluster.movesPerPartition()
+	e.RecordStart("all")
 	heal, err := site.Net.Cut(c)
 	if err != nil {
 		return err
@@ -117,9 +117,9 @@ func diskStall(ctx context.Context, e *Episode) error {
 	// Allow a second in which a shard could wrongly take partitions from live shards.
 	sleep(ctx, time.Second)
 	most := 0
-	for p, n := range e.Cluster.moves() {
+	for p, n := range e.Cluster.movesPerPartition() {
 		most = max(most, n-before[p])
 	}
 	e.Note("partitions changed their owner at most %d times", most)
-	return errors.Join(froze, thawed, err, heal(), e.awaitOneTable(ctx))
+	return errors.Join(froze, thawed, err, heal(), e.awaitAgreedTable(ctx))
 }

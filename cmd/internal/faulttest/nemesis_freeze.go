@@ -16,14 +16,14 @@ import (
 
 func freezeNemeses() []Nemesis {
 	return []Nemesis{
-		{Name: "zombie", MinLength: time.Second, MaxLength: 3 * time.Second, Limits: silenceLimits, Others: bystanderLimits, Run: zombie("")},
-		{Name: "zombie-before", MinLength: time.Second, MaxLength: 3 * time.Second, Limits: silenceLimits, Others: bystanderLimits, Run: zombie("roomlog.append.beforeBegin")},
-		{Name: "zombie-inside", MinLength: time.Second, MaxLength: 3 * time.Second, Limits: frozenLimits, Others: bystanderLimits, Run: zombie("roomlog.append.inTx")},
-		{Name: "zombie-after", MinLength: time.Second, MaxLength: 3 * time.Second, Limits: silenceLimits, Others: bystanderLimits, Run: zombie("roomlog.append.afterCommit")},
-		{Name: "zombie-quiet", MinLength: time.Second, MaxLength: 3 * time.Second, Limits: silenceLimits, Others: bystanderLimits, Run: zombieQuiet},
-		{Name: "zombie-acquiring", MinLength: 5 * time.Second, MaxLength: 7 * time.Second, Limits: frozenLimits, Needs: needsThree, Run: zombieAcquiring},
-		{Name: "stops", MinLength: 4 * time.Second, MaxLength: 8 * time.Second, Limits: Limits{Max: longestStop + bystanderLimits.Max}, Others: bystanderLimits, NoMoves: true, Run: briefFreezes},
-		{Name: "slow", MinLength: 4 * time.Second, MaxLength: 10 * time.Second, Limits: bystanderLimits, Others: bystanderLimits, NoMoves: true, Run: burnCPU},
+		{Name: "zombie", MinLength: time.Second, MaxLength: 3 * time.Second, Limits: silenceLimits, OtherRoomLimits: bystanderLimits, Run: freezeOwnerUntilReplaced("")},
+		{Name: "zombie-before", MinLength: time.Second, MaxLength: 3 * time.Second, Limits: silenceLimits, OtherRoomLimits: bystanderLimits, Run: freezeOwnerUntilReplaced("roomlog.append.beforeBegin")},
+		{Name: "zombie-inside", MinLength: time.Second, MaxLength: 3 * time.Second, Limits: frozenLimits, OtherRoomLimits: bystanderLimits, Run: freezeOwnerUntilReplaced("roomlog.append.inTx")},
+		{Name: "zombie-after", MinLength: time.Second, MaxLength: 3 * time.Second, Limits: silenceLimits, OtherRoomLimits: bystanderLimits, Run: freezeOwnerUntilReplaced("roomlog.append.afterCommit")},
+		{Name: "zombie-quiet", MinLength: time.Second, MaxLength: 3 * time.Second, Limits: silenceLimits, OtherRoomLimits: bystanderLimits, Run: freezeQuietRoomOwner},
+		{Name: "zombie-acquiring", MinLength: 5 * time.Second, MaxLength: 7 * time.Second, Limits: frozenLimits, SkipReason: needsThreeShards, Run: freezeWhileAcquiring},
+		{Name: "stops", MinLength: 4 * time.Second, MaxLength: 8 * time.Second, Limits: Limits{Max: longestStop + bystanderLimits.Max}, OtherRoomLimits: bystanderLimits, NoMoves: true, Run: briefFreezes},
+		{Name: "slow", MinLength: 4 * time.Second, MaxLength: 10 * time.Second, Limits: bystanderLimits, OtherRoomLimits: bystanderLimits, NoMoves: true, Run: burnCPU},
 	}
 }
 
@@ -33,25 +33,25 @@ const (
 	longestStop   = time.Second // longest freeze of a shard that must not affect the others
 )
 
-// zombie freezes the hot room's owner, either immediately or at the given append failpoint, waits until its successor
-// has acknowledged successorAcks messages, and resumes it.
-func zombie(place string) func(context.Context, *Episode) error {
+// freezeOwnerUntilReplaced freezes the hot room's owner, either immediately or at the given append failpoint, waits
+// until its successor has acknowledged successorAcks messages, and resumes it.
+func freezeOwnerUntilReplaced(failpoint string) func(context.Context, *Episode) error {
 	return func(ctx context.Context, e *Episode) error {
-		hot := e.Load.Hot()
-		p, err := e.OwnerOf(hot)
+		hot := e.Load.HotRoom()
+		p, err := e.ClaimOwnerOf(hot)
 		if err != nil {
 			return err
 		}
 		w, err := openPinned(ctx, e.Load, hot, "witness-"+e.ID)
 		if err != nil {
-			return e.Missed(fmt.Errorf("the witness: %w", err))
+			return e.ErrUnlessOverlapping(fmt.Errorf("the witness: %w", err))
 		}
 		defer w.leave()
-		if err := p.FreezeAt(ctx, place, 5*time.Second); err != nil {
+		if err := p.FreezeAt(ctx, failpoint, 5*time.Second); err != nil {
 			p.Thaw()
-			return e.Missed(err)
+			return e.ErrUnlessOverlapping(err)
 		}
-		e.Began(p.Name)
+		e.RecordStart(p.Name)
 		refused := strings.Count(p.Logged(), "append refused")
 		p.MayEnd() // The shard that takes over kills p if p holds a file lock.
 		defer p.MustLive()
@@ -64,12 +64,12 @@ func zombie(place string) func(context.Context, *Episode) error {
 		if taken != nil {
 			return taken
 		}
-		return e.checkResumed(ctx, p, w, place, refused)
+		return e.checkResumed(ctx, p, w, failpoint, refused)
 	}
 }
 
-// checkResumed checks that a resumed zombie redirects its sessions and stores nothing.
-func (e *Episode) checkResumed(ctx context.Context, p *Process, w *pinnedSession, place string, refused int) error {
+// checkResumed checks that a former owner, once resumed, redirects its sessions and stores nothing.
+func (e *Episode) checkResumed(ctx context.Context, p *Process, w *pinnedSession, failpoint string, refused int) error {
 	start := time.Now()
 	if !w.endedWithin(redirectLimit+e.slack()) && p.Alive() {
 		return fmt.Errorf("I7 honest owner: %s woke and its session in #%s was not sent elsewhere within %s", p.Name, w.room, redirectLimit)
@@ -80,7 +80,7 @@ func (e *Episode) checkResumed(ctx context.Context, p *Process, w *pinnedSession
 		e.Note("%s had been ended by force", p.Name)
 		_, err := e.Cluster.StartShard(p.Name)
 		return err
-	case place == "roomlog.append.beforeBegin":
+	case failpoint == "roomlog.append.beforeBegin":
 		err := waitFor(ctx, 2*redirectLimit, "refused append of "+p.Name+", which stood before it", func() bool {
 			return strings.Count(p.Logged(), "append refused") > refused
 		})
@@ -91,22 +91,22 @@ func (e *Episode) checkResumed(ctx context.Context, p *Process, w *pinnedSession
 	return nil
 }
 
-// zombieAcquiring freezes a successor while it takes over. The next successor must not
+// freezeWhileAcquiring freezes a successor while it takes over. The next successor must not
 // wait for it.
-func zombieAcquiring(ctx context.Context, e *Episode) error {
-	p, q, err := e.hotAndAnother()
+func freezeWhileAcquiring(ctx context.Context, e *Episode) error {
+	p, q, err := e.claimHotOwnerAndAnother()
 	if err != nil {
 		return err
 	}
-	place := e.acquireFailpoint()
+	failpoint := e.acquireFailpoint()
 	q.MayEnd() // The shard that takes over kills q if q holds a file lock.
 	defer q.MustLive()
-	e.Began(p.Name, q.Name)
+	e.RecordStart(p.Name, q.Name)
 	p.Kill()
-	hit := q.FreezeAt(ctx, place, 4*time.Second)
+	hit := q.FreezeAt(ctx, failpoint, 4*time.Second)
 	injected := time.Now()
 	free := waitFor(ctx, e.takeoverTimeout(), "room that is writable again", func() bool { return len(e.Load.notWritable(injected)) == 0 })
-	e.Note("%s stood at %s; all rooms were writable %s later", q.Name, place, time.Since(injected).Round(time.Millisecond))
+	e.Note("%s stood at %s; all rooms were writable %s later", q.Name, failpoint, time.Since(injected).Round(time.Millisecond))
 	sleep(ctx, e.Length-time.Since(injected))
 	q.Thaw()
 	_, again := e.Cluster.StartShard(p.Name)
@@ -115,17 +115,17 @@ func zombieAcquiring(ctx context.Context, e *Episode) error {
 		e.Note("%s had been ended by force", q.Name)
 		_, err = e.Cluster.StartShard(q.Name)
 	}
-	return errors.Join(e.Missed(hit), free, again, err)
+	return errors.Join(e.ErrUnlessOverlapping(hit), free, again, err)
 }
 
 // briefFreezes freezes a shard several times, so briefly that no partition table may change.
 func briefFreezes(ctx context.Context, e *Episode) error {
-	p, err := e.Shard()
+	p, err := e.ClaimShard()
 	if err != nil {
 		return err
 	}
 	watched := e.watchTables(ctx, p)
-	e.Began(p.Name)
+	e.RecordStart(p.Name)
 	for end := time.Now().Add(e.Length); time.Now().Before(end) && ctx.Err() == nil; {
 		d := 200*time.Millisecond + time.Duration(e.Rand.Int64N(int64(longestStop-200*time.Millisecond)))
 		start := time.Now()
@@ -144,7 +144,7 @@ func briefFreezes(ctx context.Context, e *Episode) error {
 // burnCPU starts processes that saturate all CPUs.
 func burnCPU(ctx context.Context, e *Episode) error {
 	watched := e.watchTables(ctx)
-	e.Began("all")
+	e.RecordStart("all")
 	var burners []*exec.Cmd
 	defer func() {
 		for _, b := range burners {
@@ -178,7 +178,7 @@ func (e *Episode) watchTables(ctx context.Context, but ...*Process) func() error
 		wg.Go(func() {
 			last := ""
 			for ; ctx.Err() == nil; sleep(ctx, 50*time.Millisecond) {
-				now, err := e.Cluster.tableOf(ctx, p.Client)
+				now, err := e.Cluster.partitionTableVersion(ctx, p.Client)
 				if err != nil {
 					continue // The shard is slow, or an overlapping fault has killed it.
 				}

@@ -13,37 +13,37 @@ import (
 	"positivity-exchange/client"
 )
 
-// zombieQuiet freezes the owner of a room to which only its successor's clients write. The resumed owner therefore
-// cannot learn from a rejected append that it has been replaced.
-func zombieQuiet(ctx context.Context, e *Episode) error {
-	room := e.Load.newQuiet("quiet-" + e.ID)
+// freezeQuietRoomOwner freezes the owner of a room to which only its successor's clients write. The resumed owner
+// therefore cannot learn from a rejected append that it has been replaced.
+func freezeQuietRoomOwner(ctx context.Context, e *Episode) error {
+	room := e.Load.addQuietRoom("quiet-" + e.ID)
 	if err := e.Load.create(ctx, room); err != nil {
 		return err
 	}
 	w, err := openPinned(ctx, e.Load, room, "witness-"+e.ID)
 	if err != nil {
-		return e.Missed(fmt.Errorf("the witness: %w", err))
+		return e.ErrUnlessOverlapping(fmt.Errorf("the witness: %w", err))
 	}
 	defer w.leave()
-	p, err := e.OwnerOf(room)
+	p, err := e.ClaimOwnerOf(room)
 	if err != nil {
 		return err
 	}
 	reader, err := e.Load.enterRouterless(ctx, room, "routerless-"+e.ID)
 	if err != nil {
-		return e.Missed(err)
+		return e.ErrUnlessOverlapping(err)
 	}
 	defer reader.leave() //nolint:errcheck // deferred cleanup; the normal path checks this error below
 	if err := p.Freeze(ctx); err != nil {
 		return err
 	}
 	defer p.Thaw()
-	e.Began(p.Name)
+	e.RecordStart(p.Name)
 	p.MayEnd() // The shard that takes over kills p if p holds a file lock.
 	defer p.MustLive()
 	limited, cancel := context.WithTimeout(ctx, e.takeoverTimeout())
 	defer cancel()
-	writer := e.Load.person("writer-" + e.ID)
+	writer := e.Load.newUser("writer-" + e.ID)
 	if err := writer.Enter(limited, room); err != nil {
 		return fmt.Errorf("join the room of a frozen owner: %w", err)
 	}
@@ -69,8 +69,8 @@ func zombieQuiet(ctx context.Context, e *Episode) error {
 	return errors.Join(err, reader.leave())
 }
 
-// routerless is a reader that is cut off from all routers. Only shards can tell it where its room is.
-type routerless struct {
+// routerlessReader is a reader that is cut off from all routers. Only shards can tell it where its room is.
+type routerlessReader struct {
 	routers []string
 	session *client.Session
 	last    atomic.Uint64 // sequence of the newest message
@@ -83,8 +83,8 @@ type routerless struct {
 }
 
 // enterRouterless joins a room and then cuts the reader off from the routers.
-func (l *Load) enterRouterless(ctx context.Context, room, user string) (*routerless, error) {
-	r := &routerless{routers: l.routers, ended: make(chan struct{})}
+func (l *Load) enterRouterless(ctx context.Context, room, user string) (*routerlessReader, error) {
+	r := &routerlessReader{routers: l.routers, ended: make(chan struct{})}
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	var err error
@@ -104,7 +104,7 @@ func (l *Load) enterRouterless(ctx context.Context, room, user string) (*routerl
 	return r, nil
 }
 
-func (r *routerless) dial(ctx context.Context, addr string) (net.Conn, error) {
+func (r *routerlessReader) dial(ctx context.Context, addr string) (net.Conn, error) {
 	var d net.Dialer
 	nc, err := d.DialContext(ctx, "tcp", addr)
 	if err != nil || !slices.Contains(r.routers, addr) {
@@ -120,7 +120,7 @@ func (r *routerless) dial(ctx context.Context, addr string) (net.Conn, error) {
 }
 
 // read checks that the room's messages arrive in order and without gaps.
-func (r *routerless) read() {
+func (r *routerlessReader) read() {
 	defer close(r.ended)
 	for e := range r.session.Events() {
 		m, ok := e.(client.Message)
@@ -134,7 +134,7 @@ func (r *routerless) read() {
 }
 
 // leave closes the reader and returns the first ordering error that it saw.
-func (r *routerless) leave() error {
+func (r *routerlessReader) leave() error {
 	r.session.Close()
 	<-r.ended
 	return r.wrong

@@ -19,8 +19,8 @@ import (
 func handOverNemeses() (list []Nemesis) {
 	for _, step := range []string{"acquire.inTx", "acquire.afterCommit", "release.inTx", "release.afterCommit"} {
 		list = append(list,
-			Nemesis{Name: "kill-" + step, Needs: needsStep(step), MinLength: time.Second, MaxLength: 3 * time.Second, Limits: crashLimits, Others: Limits{Max: crashLimits.Max}, Run: interruptHandOver(step, true)},
-			Nemesis{Name: "freeze-" + step, Needs: needsStep(step), MinLength: time.Second, MaxLength: 3 * time.Second, Limits: frozenLimits, Others: Limits{Max: frozenLimits.Max}, Run: interruptHandOver(step, false)},
+			Nemesis{Name: "kill-" + step, SkipReason: needsStep(step), MinLength: time.Second, MaxLength: 3 * time.Second, Limits: crashLimits, OtherRoomLimits: Limits{Max: crashLimits.Max}, Run: interruptHandOver(step, true)},
+			Nemesis{Name: "freeze-" + step, SkipReason: needsStep(step), MinLength: time.Second, MaxLength: 3 * time.Second, Limits: frozenLimits, OtherRoomLimits: Limits{Max: frozenLimits.Max}, Run: interruptHandOver(step, false)},
 		)
 	}
 	return list
@@ -58,7 +58,7 @@ func interruptHandOver(step string, kill bool) func(context.Context, *Episode) e
 		victim.MayEnd() // a successor kills it if it holds a file lock
 		forced := e.Cluster.countLogged(killedLockHolder)
 		hit := waitFor(ctx, startTimeout, fmt.Sprintf("%s at %s", victim.Name, step), func() bool { return victim.State() == 'T' || !victim.Alive() })
-		e.Began(victim.Name)
+		e.RecordStart(victim.Name)
 		injected := time.Now()
 		var again error
 		if kill {
@@ -67,7 +67,7 @@ func interruptHandOver(step string, kill bool) func(context.Context, *Episode) e
 		free := waitFor(ctx, e.takeoverTimeout(), "room that is writable again", func() bool { return len(e.Load.notWritable(injected)) == 0 })
 		var wrong error
 		if !kill && strings.HasSuffix(step, ".inTx") {
-			if wrong = e.Load.visitAll(ctx, e.takeoverTimeout()); wrong == nil { // the locked partition may have no regular traffic
+			if wrong = e.Load.joinAllRooms(ctx, e.takeoverTimeout()); wrong == nil { // the locked partition may have no regular traffic
 				wrong = waitFor(ctx, e.takeoverTimeout(), "end of "+victim.Name+", which holds a file's lock", func() bool { return !victim.Alive() })
 			}
 		}
@@ -79,26 +79,26 @@ func interruptHandOver(step string, kill bool) func(context.Context, *Episode) e
 		if n := e.Cluster.countLogged(killedLockHolder) - forced; kill && n > 0 {
 			wrong = fmt.Errorf("%d processes were ended by force, though the one that held a lock was killed", n)
 		}
-		return errors.Join(e.Missed(hit), free, e.Missed(wrong), again, h.end())
+		return errors.Join(e.ErrUnlessOverlapping(hit), free, e.ErrUnlessOverlapping(wrong), again, h.end())
 	}
 }
 
 // start starts the taker. The shard that performs the step stops at its failpoint.
-func (h *handOver) start(place string, takes bool) (err error) {
-	hot := h.Load.Hot()
-	if h.giver, err = h.OwnerOf(hot); err != nil {
+func (h *handOver) start(failpoint string, takes bool) (err error) {
+	hot := h.Load.HotRoom()
+	if h.giver, err = h.ClaimOwnerOf(hot); err != nil {
 		return err
 	}
 	armed := ""
 	if takes {
-		armed = place
-	} else if err = h.giver.arm(place); err != nil {
+		armed = failpoint
+	} else if err = h.giver.arm(failpoint); err != nil {
 		return err
 	}
-	if h.taker, err = h.Cluster.spawn("shard", h.Cluster.nameFor(hot), armed); err != nil {
+	if h.taker, err = h.Cluster.spawn("shard", h.Cluster.shardNameThatWouldOwn(hot), armed); err != nil {
 		return err
 	}
-	go func(p *Process) { h.admitted <- h.Cluster.admit(p) }(h.taker)
+	go func(p *Process) { h.admitted <- h.Cluster.awaitReadyAndAdd(p) }(h.taker)
 	return nil
 }
 
@@ -127,8 +127,8 @@ func (h *handOver) end() error {
 	return h.taker.Terminate(drainTimeout)
 }
 
-// nameFor returns a name under which a new shard would be assigned room.
-func (c *Cluster) nameFor(room string) string {
+// shardNameThatWouldOwn returns a name under which a new shard would be assigned room.
+func (c *Cluster) shardNameThatWouldOwn(room string) string {
 	var shards []membership.Member
 	for _, p := range c.Live("shard") {
 		shards = append(shards, membership.Member{Name: p.Name})
@@ -139,8 +139,8 @@ func (c *Cluster) nameFor(room string) string {
 	})
 }
 
-// visitAll joins every room, so that every partition is in demand.
-func (l *Load) visitAll(ctx context.Context, timeout time.Duration) error {
+// joinAllRooms joins every room, so that every partition is in demand.
+func (l *Load) joinAllRooms(ctx context.Context, timeout time.Duration) error {
 	s, err := l.connect(ctx, "visitor")
 	if err != nil {
 		return err

@@ -7,17 +7,17 @@ import (
 
 func killNemeses() []Nemesis {
 	return []Nemesis{
-		{Name: "kill", MinLength: 2 * time.Second, MaxLength: 6 * time.Second, Limits: crashLimits, Others: bystanderLimits, Run: kill},
-		{Name: "kill-two", MinLength: 2 * time.Second, MaxLength: 6 * time.Second, Limits: crashLimits, Others: bystanderLimits, Needs: needsThree, Run: killTwo},
-		{Name: "kill-again", MinLength: 2 * time.Second, MaxLength: 6 * time.Second, Limits: Limits{Max: 4 * time.Second}, Needs: needsThree, Run: killAgain},
+		{Name: "kill", MinLength: 2 * time.Second, MaxLength: 6 * time.Second, Limits: crashLimits, OtherRoomLimits: bystanderLimits, Run: kill},
+		{Name: "kill-two", MinLength: 2 * time.Second, MaxLength: 6 * time.Second, Limits: crashLimits, OtherRoomLimits: bystanderLimits, SkipReason: needsThreeShards, Run: killTwo},
+		{Name: "kill-again", MinLength: 2 * time.Second, MaxLength: 6 * time.Second, Limits: Limits{Max: 4 * time.Second}, SkipReason: needsThreeShards, Run: killDuringFailover},
 		killAt("kill-before", "roomlog.append.beforeBegin"),
 		killAt("kill-inside", "roomlog.append.inTx"),
 		killAt("kill-after", "roomlog.append.afterCommit"),
-		{Name: "kill-acquiring", MinLength: 2 * time.Second, MaxLength: 4 * time.Second, Limits: Limits{Max: 4 * time.Second}, Needs: needsThree, Run: killAcquiring},
+		{Name: "kill-acquiring", MinLength: 2 * time.Second, MaxLength: 4 * time.Second, Limits: Limits{Max: 4 * time.Second}, SkipReason: needsThreeShards, Run: killAcquiring},
 	}
 }
 
-func needsThree(c *Cluster) string {
+func needsThreeShards(c *Cluster) string {
 	if len(c.Live("shard")) < 3 {
 		return "it needs three shards"
 	}
@@ -26,11 +26,11 @@ func needsThree(c *Cluster) string {
 
 // kill kills a shard and restarts it later.
 func kill(ctx context.Context, e *Episode) error {
-	p, err := e.Shard()
+	p, err := e.ClaimShard()
 	if err != nil {
 		return err
 	}
-	e.Began(p.Name)
+	e.RecordStart(p.Name)
 	p.Kill()
 	sleep(ctx, e.Length)
 	_, err = e.Cluster.StartShard(p.Name)
@@ -39,15 +39,15 @@ func kill(ctx context.Context, e *Episode) error {
 
 // killTwo kills two shards at once.
 func killTwo(ctx context.Context, e *Episode) error {
-	p, err := e.Shard()
+	p, err := e.ClaimShard()
 	if err != nil {
 		return err
 	}
-	q, err := e.Shard()
+	q, err := e.ClaimShard()
 	if err != nil {
 		return err
 	}
-	e.Began(p.Name, q.Name)
+	e.RecordStart(p.Name, q.Name)
 	go p.Kill()
 	q.Kill()
 	<-p.Ended()
@@ -55,13 +55,14 @@ func killTwo(ctx context.Context, e *Episode) error {
 	return e.restartShards(p, q)
 }
 
-// killAgain kills the hot room's owner and then, during the failover, another shard, which may be the successor.
-func killAgain(ctx context.Context, e *Episode) error {
-	p, q, err := e.hotAndAnother()
+// killDuringFailover kills the hot room's owner and then, during the failover, another shard, which may be the
+// successor.
+func killDuringFailover(ctx context.Context, e *Episode) error {
+	p, q, err := e.claimHotOwnerAndAnother()
 	if err != nil {
 		return err
 	}
-	e.Began(p.Name, q.Name)
+	e.RecordStart(p.Name, q.Name)
 	p.Kill()
 	sleep(ctx, time.Duration(e.Rand.IntN(300))*time.Millisecond)
 	q.Kill()
@@ -70,16 +71,16 @@ func killAgain(ctx context.Context, e *Episode) error {
 }
 
 // killAt returns a nemesis that kills the hot room's owner at an append failpoint.
-func killAt(name, place string) Nemesis {
-	return Nemesis{Name: name, MinLength: 2 * time.Second, MaxLength: 4 * time.Second, Limits: crashLimits, Others: bystanderLimits, Run: func(ctx context.Context, e *Episode) error {
-		p, err := e.OwnerOf(e.Load.Hot())
+func killAt(name, failpoint string) Nemesis {
+	return Nemesis{Name: name, MinLength: 2 * time.Second, MaxLength: 4 * time.Second, Limits: crashLimits, OtherRoomLimits: bystanderLimits, Run: func(ctx context.Context, e *Episode) error {
+		p, err := e.ClaimOwnerOf(e.Load.HotRoom())
 		if err != nil {
 			return err
 		}
-		if err := p.FreezeAt(ctx, place, 5*time.Second); err != nil {
-			return e.Missed(err)
+		if err := p.FreezeAt(ctx, failpoint, 5*time.Second); err != nil {
+			return e.ErrUnlessOverlapping(err)
 		}
-		e.Began(p.Name)
+		e.RecordStart(p.Name)
 		p.Kill()
 		sleep(ctx, e.Length)
 		_, err = e.Cluster.StartShard(p.Name)
@@ -90,11 +91,11 @@ func killAt(name, place string) Nemesis {
 // killAcquiring kills a successor during a takeover, just before or after it commits its owner record and before any
 // other process has read it.
 func killAcquiring(ctx context.Context, e *Episode) error {
-	p, q, err := e.hotAndAnother()
+	p, q, err := e.claimHotOwnerAndAnother()
 	if err != nil {
 		return err
 	}
-	e.Began(p.Name, q.Name)
+	e.RecordStart(p.Name, q.Name)
 	p.Kill()
 	hit := q.FreezeAt(ctx, e.acquireFailpoint(), 4*time.Second)
 	q.Kill()
@@ -102,15 +103,15 @@ func killAcquiring(ctx context.Context, e *Episode) error {
 	if err := e.restartShards(p, q); err != nil {
 		return err
 	}
-	return e.Missed(hit)
+	return e.ErrUnlessOverlapping(hit)
 }
 
-// hotAndAnother claims the hot room's owner and one more shard.
-func (e *Episode) hotAndAnother() (owner, other *Process, err error) {
-	if owner, err = e.OwnerOf(e.Load.Hot()); err != nil {
+// claimHotOwnerAndAnother claims the hot room's owner and one more shard.
+func (e *Episode) claimHotOwnerAndAnother() (owner, other *Process, err error) {
+	if owner, err = e.ClaimOwnerOf(e.Load.HotRoom()); err != nil {
 		return nil, nil, err
 	}
-	other, err = e.Shard()
+	other, err = e.ClaimShard()
 	return owner, other, err
 }
 

@@ -14,7 +14,7 @@ func moveNemeses() []Nemesis {
 		{Name: "join", MinLength: 2 * time.Second, MaxLength: 6 * time.Second, Limits: plannedLimits, Run: join},
 		{Name: "drain", MinLength: 2 * time.Second, MaxLength: 6 * time.Second, Limits: plannedLimits, Run: drain},
 		{Name: "drain-command", MinLength: 2 * time.Second, MaxLength: 6 * time.Second, Limits: plannedLimits, Run: drainByCommand},
-		{Name: "rolling", MinLength: time.Second, MaxLength: 3 * time.Second, Limits: plannedLimits, Run: rolling},
+		{Name: "rolling", MinLength: time.Second, MaxLength: 3 * time.Second, Limits: plannedLimits, Run: rollingRestart},
 	}
 }
 
@@ -23,14 +23,14 @@ func join(ctx context.Context, e *Episode) error {
 	if live := e.Cluster.Live("shard"); len(live) >= maxShards {
 		p := live[len(live)-1]
 		if !e.Claim(p) {
-			return errBusy
+			return errNoFreeTarget
 		}
 		if err := p.Terminate(drainTimeout); err != nil {
 			return err
 		}
 	}
 	name := e.Cluster.freeName(func(string) bool { return true })
-	e.Began(name)
+	e.RecordStart(name)
 	_, err := e.Cluster.StartShard(name)
 	sleep(ctx, e.Length)
 	return err
@@ -38,11 +38,11 @@ func join(ctx context.Context, e *Episode) error {
 
 // drain shuts a shard down with SIGTERM and restarts it later.
 func drain(ctx context.Context, e *Episode) error {
-	p, err := e.Shard()
+	p, err := e.ClaimShard()
 	if err != nil {
 		return err
 	}
-	e.Began(p.Name)
+	e.RecordStart(p.Name)
 	start := time.Now()
 	if err := p.Terminate(drainTimeout); err != nil {
 		return err
@@ -56,13 +56,13 @@ func drain(ctx context.Context, e *Episode) error {
 // drainByCommand shuts a shard down with px drain, as an operator would, and restarts it later.
 func drainByCommand(ctx context.Context, e *Episode) error {
 	if len(e.Cluster.Live("router")) == 0 {
-		return errBusy
+		return errNoFreeTarget
 	}
-	p, err := e.Shard()
+	p, err := e.ClaimShard()
 	if err != nil {
 		return err
 	}
-	e.Began(p.Name)
+	e.RecordStart(p.Name)
 	p.MayEnd()
 	if err := e.Cluster.command(ctx, "drain", e.Cluster.operatorFlags(), p.Name); err != nil && e.alone { // on a full disk, px drain reports partitions that were not released
 		return err
@@ -72,14 +72,14 @@ func drainByCommand(ctx context.Context, e *Episode) error {
 	return err
 }
 
-// rolling performs two rolling restarts of all shards.
-func rolling(ctx context.Context, e *Episode) error {
+// rollingRestart performs two rolling restarts of all shards.
+func rollingRestart(ctx context.Context, e *Episode) error {
 	for range 2 {
 		for _, p := range e.Cluster.Live("shard") {
 			if !e.Claim(p) {
 				continue
 			}
-			e.Began("all")
+			e.RecordStart("all")
 			if err := p.Terminate(drainTimeout); err != nil {
 				return err
 			}

@@ -15,33 +15,33 @@ import (
 // healLimit is how long a cluster may take to agree on one partition table after a network cut is healed.
 const healLimit = 5 * time.Second
 
-// unaffected limits the pauses during a cut in which clients still reach every shard and every shard still reaches
-// storage.
-var unaffected = Limits{Max: 500 * time.Millisecond}
+// unaffectedLimits limits the pauses during a cut in which clients still reach every shard and every shard still
+// reaches storage.
+var unaffectedLimits = Limits{Max: 500 * time.Millisecond}
 
-// changesOnce limits the pauses while the nodes' tables disagree. A partition may then change its owner once, and its
+// oneMoveLimits limits the pauses while the nodes' tables disagree. A partition may then change its owner once, and its
 // rooms pause as they do for an unresponsive shard.
-var changesOnce = Limits{Max: 5 * time.Second}
+var oneMoveLimits = Limits{Max: 5 * time.Second}
 
 func netNemeses() []Nemesis {
 	on := func(n Nemesis) Nemesis {
-		n.Needs, n.MinLength, n.MaxLength = needsNetwork, 4*time.Second, 8*time.Second
+		n.SkipReason, n.MinLength, n.MaxLength = needsNetwork, 4*time.Second, 8*time.Second
 		if n.Limits == silenceLimits { // the fault must outlast the allowed pause
 			n.MinLength, n.MaxLength = 7*time.Second, 10*time.Second
 		}
 		return n
 	}
 	return []Nemesis{
-		on(Nemesis{Name: "loss-5", Limits: unaffected, Others: unaffected, NoMoves: true, Run: loss(5)}),
-		on(Nemesis{Name: "loss-20", Limits: unaffected, Others: unaffected, NoMoves: true, Run: loss(20)}),
-		on(Nemesis{Name: "loss-50", Limits: unaffected, Others: unaffected, Run: loss(50)}),
-		on(Nemesis{Name: "alone", Limits: silenceLimits, Others: bystanderLimits, Run: isolate}),
-		on(Nemesis{Name: "halves", Limits: unaffected, Others: unaffected, Run: halves}),
-		on(Nemesis{Name: "routers-cut", Limits: unaffected, Others: unaffected, Run: routersFromShards}),
-		on(Nemesis{Name: "gossip-cut", Limits: changesOnce, Others: changesOnce, Run: gossipCut}),
-		on(Nemesis{Name: "one-way", Limits: unaffected, Others: unaffected, Run: oneWay}),
-		on(Nemesis{Name: "bridge", Limits: unaffected, Others: unaffected, Run: bridge}),
-		on(Nemesis{Name: "swizzle", Limits: unaffected, Others: unaffected, Run: swizzle}),
+		on(Nemesis{Name: "loss-5", Limits: unaffectedLimits, OtherRoomLimits: unaffectedLimits, NoMoves: true, Run: dropUDPPackets(5)}),
+		on(Nemesis{Name: "loss-20", Limits: unaffectedLimits, OtherRoomLimits: unaffectedLimits, NoMoves: true, Run: dropUDPPackets(20)}),
+		on(Nemesis{Name: "loss-50", Limits: unaffectedLimits, OtherRoomLimits: unaffectedLimits, Run: dropUDPPackets(50)}),
+		on(Nemesis{Name: "alone", Limits: silenceLimits, OtherRoomLimits: bystanderLimits, Run: isolate}),
+		on(Nemesis{Name: "halves", Limits: unaffectedLimits, OtherRoomLimits: unaffectedLimits, Run: splitNodesInHalves}),
+		on(Nemesis{Name: "routers-cut", Limits: unaffectedLimits, OtherRoomLimits: unaffectedLimits, Run: cutRoutersFromShards}),
+		on(Nemesis{Name: "gossip-cut", Limits: oneMoveLimits, OtherRoomLimits: oneMoveLimits, Run: gossipCut}),
+		on(Nemesis{Name: "one-way", Limits: unaffectedLimits, OtherRoomLimits: unaffectedLimits, Run: dropShardOutbound}),
+		on(Nemesis{Name: "bridge", Limits: unaffectedLimits, OtherRoomLimits: unaffectedLimits, Run: cutTwoShards}),
+		on(Nemesis{Name: "swizzle", Limits: unaffectedLimits, OtherRoomLimits: unaffectedLimits, Run: cutNodesOneByOne}),
 	}
 }
 
@@ -55,21 +55,21 @@ func needsNetwork(c *Cluster) string {
 	return ""
 }
 
-// loss drops UDP packets at random. At up to 20% loss, no node may be declared dead.
-func loss(percent int) func(context.Context, *Episode) error {
+// dropUDPPackets drops UDP packets at random. At up to 20% loss, no node may be declared dead.
+func dropUDPPackets(percent int) func(context.Context, *Episode) error {
 	return func(ctx context.Context, e *Episode) error {
-		before, err := e.Cluster.OneTable(ctx)
+		before, err := e.Cluster.AgreedTable(ctx)
 		if err != nil && e.alone {
 			return err // with overlapping episodes, tables may differ
 		}
-		e.Began("all")
+		e.RecordStart("all")
 		heal, err := e.Cluster.opts.Site.Net.LoseUDP(percent)
 		if err != nil {
 			return err
 		}
 		changes := 0
 		for end := time.Now().Add(e.Length); time.Now().Before(end) && ctx.Err() == nil; sleep(ctx, 50*time.Millisecond) {
-			if now, err := e.Cluster.OneTable(ctx); err == nil && now != before {
+			if now, err := e.Cluster.AgreedTable(ctx); err == nil && now != before {
 				changes++
 			}
 		}
@@ -78,14 +78,14 @@ func loss(percent int) func(context.Context, *Episode) error {
 		if changes > 0 && percent <= 20 && e.alone {
 			err = errors.Join(err, fmt.Errorf("somebody was taken for dead at a loss of %d %%", percent))
 		}
-		return errors.Join(err, e.awaitOneTable(ctx))
+		return errors.Join(err, e.awaitAgreedTable(ctx))
 	}
 }
 
 // isolate disconnects a shard from the network, so that neither nodes nor clients reach it. It can still access
 // SQLite storage.
 func isolate(ctx context.Context, e *Episode) error {
-	p, err := e.Shard()
+	p, err := e.ClaimShard()
 	if err != nil {
 		return err
 	}
@@ -94,24 +94,24 @@ func isolate(ctx context.Context, e *Episode) error {
 		return err
 	}
 	net := e.Cluster.opts.Site.Net
-	e.Began(p.Name)
+	e.RecordStart(p.Name)
 	if err := net.Isolate(m); err != nil {
 		return err
 	}
 	sleep(ctx, e.Length)
-	return errors.Join(net.Rejoin(m), e.awaitOneTable(ctx))
+	return errors.Join(net.Rejoin(m), e.awaitAgreedTable(ctx))
 }
 
-// halves partitions the shards and routers into two random halves.
-func halves(ctx context.Context, e *Episode) error {
+// splitNodesInHalves partitions the shards and routers into two random halves.
+func splitNodesInHalves(ctx context.Context, e *Episode) error {
 	all := append(e.Cluster.Live("shard"), e.Cluster.Live("router")...)
 	e.Rand.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 	a, b := all[:len(all)/2], all[len(all)/2:]
 	site := e.Cluster.opts.Site
-	return e.cut(ctx, []*Process{}, names(a)+" from "+names(b), netns.Cut{From: site.addrs(a...), To: site.addrs(b...), Both: true})
+	return e.cut(ctx, []*Process{}, joinProcessNames(a)+" from "+joinProcessNames(b), netns.Cut{From: site.addrs(a...), To: site.addrs(b...), Both: true})
 }
 
-func routersFromShards(ctx context.Context, e *Episode) error {
+func cutRoutersFromShards(ctx context.Context, e *Episode) error {
 	site := e.Cluster.opts.Site
 	return e.cut(ctx, nil, "routers from shards", netns.Cut{From: site.addrs(e.Cluster.Live("router")...), To: site.addrs(e.Cluster.Live("shard")...), Both: true})
 }
@@ -123,9 +123,9 @@ func gossipCut(ctx context.Context, e *Episode) error {
 	return e.cut(ctx, nil, "gossip of all", netns.Cut{From: all, To: all, Ports: allGossipPorts()})
 }
 
-// oneWay drops what a shard sends to other nodes. The shard still receives.
-func oneWay(ctx context.Context, e *Episode) error {
-	p, err := e.Shard()
+// dropShardOutbound drops what a shard sends to other nodes. The shard still receives.
+func dropShardOutbound(ctx context.Context, e *Episode) error {
+	p, err := e.ClaimShard()
 	if err != nil {
 		return err
 	}
@@ -134,8 +134,8 @@ func oneWay(ctx context.Context, e *Episode) error {
 	return e.cut(ctx, []*Process{p}, p.Name, netns.Cut{From: site.addrs(p), To: site.addrs(rest...)})
 }
 
-// bridge cuts two shards off from each other. All other nodes reach both.
-func bridge(ctx context.Context, e *Episode) error {
+// cutTwoShards cuts two shards off from each other. All other nodes reach both.
+func cutTwoShards(ctx context.Context, e *Episode) error {
 	c, what, err := e.cutBetweenTwo()
 	if err != nil {
 		return err
@@ -143,23 +143,24 @@ func bridge(ctx context.Context, e *Episode) error {
 	return e.cut(ctx, nil, what, c)
 }
 
-// cutBetweenTwo returns a cut between two random shards, or errBusy if overlapping episodes have left fewer than two.
+// cutBetweenTwo returns a cut between two random shards, or errNoFreeTarget if overlapping episodes have left fewer
+// than two.
 func (e *Episode) cutBetweenTwo() (c netns.Cut, what string, err error) {
 	all := e.Cluster.Live("shard")
 	if len(all) < 2 {
-		return c, "", errBusy
+		return c, "", errNoFreeTarget
 	}
 	e.Rand.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 	site := e.Cluster.opts.Site
 	return netns.Cut{From: site.addrs(all[0]), To: site.addrs(all[1]), Both: true}, all[0].Name + " from " + all[1].Name, nil
 }
 
-// swizzle cuts off the shards and routers one by one, then reconnects them one by one in a different order.
-func swizzle(ctx context.Context, e *Episode) error {
+// cutNodesOneByOne cuts off the shards and routers one by one, then reconnects them one by one in a different order.
+func cutNodesOneByOne(ctx context.Context, e *Episode) error {
 	all := append(e.Cluster.Live("shard"), e.Cluster.Live("router")...)
 	site := e.Cluster.opts.Site
 	e.Rand.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
-	e.Began(names(all))
+	e.RecordStart(joinProcessNames(all))
 	step := e.Length / time.Duration(2*len(all))
 	heals := make([]func() error, len(all))
 	var errs []error
@@ -178,28 +179,28 @@ func swizzle(ctx context.Context, e *Episode) error {
 		}
 		sleep(ctx, step)
 	}
-	return errors.Join(append(errs, e.awaitOneTable(ctx))...)
+	return errors.Join(append(errs, e.awaitAgreedTable(ctx))...)
 }
 
 // cut applies a cut for the episode's length. Partitions may change their owner
 // once meanwhile.
 func (e *Episode) cut(ctx context.Context, hit []*Process, what string, c netns.Cut) error {
 	if len(c.From) == 0 || len(c.To) == 0 { // all processes on one side are dead
-		return errBusy
+		return errNoFreeTarget
 	}
 	targets := what
 	if len(hit) > 0 {
-		targets = names(hit)
+		targets = joinProcessNames(hit)
 	}
-	before := e.Cluster.moves()
-	e.Began(targets)
+	before := e.Cluster.movesPerPartition()
+	e.RecordStart(targets)
 	heal, err := e.Cluster.opts.Site.Net.Cut(c)
 	if err != nil {
 		return err
 	}
 	sleep(ctx, e.Length)
 	moved, most, restless := 0, 0, ""
-	for p, n := range e.Cluster.moves() {
+	for p, n := range e.Cluster.movesPerPartition() {
 		if n -= before[p]; n > 0 {
 			moved++
 		}
@@ -212,18 +213,18 @@ func (e *Episode) cut(ctx context.Context, hit []*Process, what string, c netns.
 	if most > 1 && e.alone {
 		err = errors.Join(err, fmt.Errorf("ping-pong: a partition changed its owner %d times while %s were cut:\n%s", most, what, e.Cluster.partitionLog(restless)))
 	}
-	return errors.Join(err, e.awaitOneTable(ctx))
+	return errors.Join(err, e.awaitAgreedTable(ctx))
 }
 
-// awaitOneTable waits until all nodes have the same partition table again. Unless episodes overlap, that must happen
+// awaitAgreedTable waits until all nodes have the same partition table again. Unless episodes overlap, that must happen
 // within healLimit.
-func (e *Episode) awaitOneTable(ctx context.Context) error {
+func (e *Episode) awaitAgreedTable(ctx context.Context) error {
 	start := time.Now()
 	var why error
 	var slowest time.Duration // slowest poll of all tables, a measure of machine load
 	err := waitFor(ctx, 2*healLimit, "single table", func() bool {
 		look := time.Now()
-		_, why = e.Cluster.OneTable(ctx)
+		_, why = e.Cluster.AgreedTable(ctx)
 		slowest = max(slowest, time.Since(look))
 		return why == nil
 	})
@@ -240,9 +241,9 @@ func (e *Episode) awaitOneTable(ctx context.Context) error {
 	return nil
 }
 
-// moves returns how often each partition has changed its owner. An unowned partition may be acquired on first use and
-// then handed to the shard that the current table names; that counts as one move.
-func (c *Cluster) moves() map[string]int {
+// movesPerPartition returns how often each partition has changed its owner. An unowned partition may be acquired on
+// first use and then handed to the shard that the current table names; that counts as one move.
+func (c *Cluster) movesPerPartition() map[string]int {
 	count := map[string]int{}
 	for _, p := range c.All() {
 		for line := range strings.Lines(p.Logged()) {
@@ -268,7 +269,7 @@ func (c *Cluster) partitionLog(partition string) string {
 	return lines.String()
 }
 
-func names(list []*Process) string {
+func joinProcessNames(list []*Process) string {
 	var b []string
 	for _, p := range list {
 		b = append(b, p.Name)

@@ -11,26 +11,26 @@ import (
 func releaseNemeses() []Nemesis {
 	return []Nemesis{
 		{Name: "kill-releasing", MinLength: 2 * time.Second, MaxLength: 4 * time.Second, Limits: crashLimits, Run: killReleasing},
-		{Name: "zombie-releasing", MinLength: 5 * time.Second, MaxLength: 7 * time.Second, Limits: frozenLimits, Run: zombieReleasing},
+		{Name: "zombie-releasing", MinLength: 5 * time.Second, MaxLength: 7 * time.Second, Limits: frozenLimits, Run: freezeAndResumeReleasing},
 	}
 }
 
 // freezeReleasing sends SIGTERM to the hot room's owner and freezes it while it releases its first partition: just
 // before or after it commits the owner record, and before it notifies any session.
 func freezeReleasing(ctx context.Context, e *Episode) (p *Process, hit error, err error) {
-	if p, err = e.OwnerOf(e.Load.Hot()); err != nil {
+	if p, err = e.ClaimOwnerOf(e.Load.HotRoom()); err != nil {
 		return nil, nil, err
 	}
-	place := "roomlog.release.afterCommit"
+	failpoint := "roomlog.release.afterCommit"
 	if e.Rand.IntN(2) == 0 && e.Cluster.NATS() == nil {
-		place = "roomlog.release.inTx"
+		failpoint = "roomlog.release.inTx"
 	}
 	p.MayEnd()
 	p.Signal(syscall.SIGTERM)
-	hit = p.FreezeAt(ctx, place, 4*time.Second)
-	e.Began(p.Name)
-	e.Note("%s stood at %s", p.Name, place)
-	return p, e.Missed(hit), nil
+	hit = p.FreezeAt(ctx, failpoint, 4*time.Second)
+	e.RecordStart(p.Name)
+	e.Note("%s stood at %s", p.Name, failpoint)
+	return p, e.ErrUnlessOverlapping(hit), nil
 }
 
 // killReleasing kills a shard while it releases a partition.
@@ -45,9 +45,9 @@ func killReleasing(ctx context.Context, e *Episode) error {
 	return errors.Join(hit, err)
 }
 
-// zombieReleasing freezes a shard while it releases a partition, and resumes it after other shards have taken over
-// its rooms. It must then shut down cleanly.
-func zombieReleasing(ctx context.Context, e *Episode) error {
+// freezeAndResumeReleasing freezes a shard while it releases a partition, and resumes it after other shards have taken
+// over its rooms. It must then shut down cleanly.
+func freezeAndResumeReleasing(ctx context.Context, e *Episode) error {
 	p, hit, err := freezeReleasing(ctx, e)
 	if err != nil {
 		return err

@@ -10,10 +10,10 @@ import (
 
 func restartNemeses() []Nemesis {
 	return []Nemesis{
-		{Name: "restart", MinLength: 2 * time.Second, MaxLength: 4 * time.Second, Limits: crashLimits, Others: bystanderLimits, Run: restart},
-		{Name: "restart-there", MinLength: 2 * time.Second, MaxLength: 4 * time.Second, Limits: crashLimits, Others: bystanderLimits, Run: restartSameAddr},
-		{Name: "restart-frozen", MinLength: time.Second, MaxLength: 3 * time.Second, Limits: silenceLimits, Others: bystanderLimits, Run: restartFrozen},
-		{Name: "twin", MinLength: time.Second, MaxLength: 2 * time.Second, Limits: bystanderLimits, Others: bystanderLimits, NoMoves: true, Run: duplicateName},
+		{Name: "restart", MinLength: 2 * time.Second, MaxLength: 4 * time.Second, Limits: crashLimits, OtherRoomLimits: bystanderLimits, Run: restart},
+		{Name: "restart-there", MinLength: 2 * time.Second, MaxLength: 4 * time.Second, Limits: crashLimits, OtherRoomLimits: bystanderLimits, Run: restartSameAddr},
+		{Name: "restart-frozen", MinLength: time.Second, MaxLength: 3 * time.Second, Limits: silenceLimits, OtherRoomLimits: bystanderLimits, Run: restartFrozen},
+		{Name: "twin", MinLength: time.Second, MaxLength: 2 * time.Second, Limits: bystanderLimits, OtherRoomLimits: bystanderLimits, NoMoves: true, Run: duplicateName},
 	}
 }
 
@@ -32,11 +32,11 @@ func restartSameAddr(ctx context.Context, e *Episode) error {
 }
 
 func restartAt(ctx context.Context, e *Episode, args func(*Process) []string) error {
-	p, err := e.Shard()
+	p, err := e.ClaimShard()
 	if err != nil {
 		return err
 	}
-	e.Began(p.Name)
+	e.RecordStart(p.Name)
 	p.Kill()
 	sleep(ctx, time.Duration(e.Rand.Int64N(int64(maxRestartDelay))))
 	start := time.Now()
@@ -51,7 +51,7 @@ func restartAt(ctx context.Context, e *Episode, args func(*Process) []string) er
 // restartFrozen starts a shard under the name of a frozen one. When the frozen shard resumes, it must detect that it
 // has been superseded, and exit.
 func restartFrozen(ctx context.Context, e *Episode) error {
-	p, err := e.Shard()
+	p, err := e.ClaimShard()
 	if err != nil {
 		return err
 	}
@@ -59,7 +59,7 @@ func restartFrozen(ctx context.Context, e *Episode) error {
 		p.Thaw()
 		return err
 	}
-	e.Began(p.Name)
+	e.RecordStart(p.Name)
 	p.MayEnd()
 	_, err = e.Cluster.StartShard(p.Name)
 	sleep(ctx, e.Length)
@@ -77,11 +77,11 @@ func restartFrozen(ctx context.Context, e *Episode) error {
 // duplicateName starts a second shard under the name of a live one. The new shard must fail with an error that
 // includes the name, and no room may be affected.
 func duplicateName(ctx context.Context, e *Episode) error {
-	p, err := e.Shard()
+	p, err := e.ClaimShard()
 	if err != nil {
 		return err
 	}
-	e.Began(p.Name)
+	e.RecordStart(p.Name)
 	q, err := e.Cluster.StartShard(p.Name)
 	if err == nil {
 		q.Kill()

@@ -12,7 +12,7 @@ import (
 
 func secretNemeses() []Nemesis {
 	return []Nemesis{
-		{Name: "secret", MinLength: 2 * time.Second, MaxLength: 4 * time.Second, Limits: bystanderLimits, Others: bystanderLimits, NoMoves: true, Run: rotateSecret},
+		{Name: "secret", MinLength: 2 * time.Second, MaxLength: 4 * time.Second, Limits: bystanderLimits, OtherRoomLimits: bystanderLimits, NoMoves: true, Run: rotateSecret},
 	}
 }
 
@@ -23,14 +23,14 @@ const rotationStepTimeout = time.Minute
 // rotateSecret rotates the cluster secret as an operator would. Afterwards every shard must reject the old secret.
 func rotateSecret(ctx context.Context, e *Episode) error {
 	if len(e.Cluster.Live("router")) == 0 {
-		return errBusy
+		return errNoFreeTarget
 	}
 	former, err := membership.ReadSecret(e.Cluster.data, "", "")
 	if err != nil {
 		return err
 	}
 	for _, step := range []string{"new", "use", "drop"} {
-		e.Began("all")
+		e.RecordStart("all")
 		var refused error
 		late := waitFor(ctx, rotationStepTimeout, "change of the secret", func() bool {
 			refused = e.Cluster.command(ctx, "secret", e.Cluster.operatorFlags(), step)

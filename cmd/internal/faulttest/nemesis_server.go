@@ -10,12 +10,12 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-func serverNemeses() []Nemesis {
+func routerAndNATSNemeses() []Nemesis {
 	return []Nemesis{
-		{Name: "router", MinLength: 2 * time.Second, MaxLength: 5 * time.Second, Limits: bystanderLimits, Others: bystanderLimits, NoMoves: true, Run: killRouter},
-		{Name: "routers", MinLength: 5 * time.Second, MaxLength: 5 * time.Second, Limits: bystanderLimits, Others: bystanderLimits, NoMoves: true, Run: killRouters},
-		{Name: "nats", MinLength: 4 * time.Second, MaxLength: 8 * time.Second, Limits: Limits{Max: 15 * time.Second}, Needs: needsNATS, Run: killNATS},
-		{Name: "nats-and-shard", MinLength: 4 * time.Second, MaxLength: 8 * time.Second, Limits: Limits{Max: 15 * time.Second}, Needs: needsNATS, Run: killNATSAndShard},
+		{Name: "router", MinLength: 2 * time.Second, MaxLength: 5 * time.Second, Limits: bystanderLimits, OtherRoomLimits: bystanderLimits, NoMoves: true, Run: killRouter},
+		{Name: "routers", MinLength: 5 * time.Second, MaxLength: 5 * time.Second, Limits: bystanderLimits, OtherRoomLimits: bystanderLimits, NoMoves: true, Run: killRouters},
+		{Name: "nats", MinLength: 4 * time.Second, MaxLength: 8 * time.Second, Limits: Limits{Max: 15 * time.Second}, SkipReason: needsNATS, Run: killNATS},
+		{Name: "nats-and-shard", MinLength: 4 * time.Second, MaxLength: 8 * time.Second, Limits: Limits{Max: 15 * time.Second}, SkipReason: needsNATS, Run: killNATSAndShard},
 	}
 }
 
@@ -37,13 +37,13 @@ func (e *Episode) killRouters(ctx context.Context, n int) error {
 		}
 	}
 	if len(mine) == 0 {
-		return errBusy
+		return errNoFreeTarget
 	}
 	var names []string
 	for _, p := range mine {
 		names = append(names, p.Name)
 	}
-	e.Began(names...)
+	e.RecordStart(names...)
 	for _, p := range mine {
 		p.Kill()
 	}
@@ -89,7 +89,7 @@ func (l *Load) joinAsync(ctx context.Context, user string) <-chan error {
 		discardEvents(s)
 		ctx, cancel := context.WithTimeout(ctx, startTimeout)
 		defer cancel()
-		result <- s.Join(ctx, l.Hot(), nil)
+		result <- s.Join(ctx, l.HotRoom(), nil)
 	}()
 	return result
 }
@@ -107,7 +107,7 @@ func killNATS(ctx context.Context, e *Episode) error { return e.killNATS(ctx, ni
 // killNATSAndShard kills a shard together with the NATS server that leads the most streams, as when a machine loses
 // power.
 func killNATSAndShard(ctx context.Context, e *Episode) error {
-	p, err := e.Shard()
+	p, err := e.ClaimShard()
 	if err != nil {
 		return err
 	}
@@ -118,7 +118,7 @@ func killNATSAndShard(ctx context.Context, e *Episode) error {
 
 func (e *Episode) killNATS(ctx context.Context, with *Process) error {
 	if !e.Cluster.claimNATS() {
-		return errBusy
+		return errNoFreeTarget
 	}
 	defer e.Cluster.unclaimNATS()
 	servers := e.Cluster.NATS()
@@ -129,7 +129,7 @@ func (e *Episode) killNATS(ctx context.Context, with *Process) error {
 		e.Note("%s led %d streams", s.Config.Name, s.Leads(e.t))
 		names = []string{s.Config.Name, with.Name}
 	}
-	e.Began(names...)
+	e.RecordStart(names...)
 	s.Kill()
 	if with != nil {
 		with.Kill()

@@ -21,18 +21,18 @@ func slowNemeses() []Nemesis {
 	return []Nemesis{
 		// A message may wait for the append before it and for its own. A client that
 		// joins waits for the appends that joining needs.
-		{Name: "slow-log", MinLength: 4 * time.Second, MaxLength: 8 * time.Second, Limits: Limits{Max: 2 * time.Second}, Others: Limits{Max: 2 * time.Second}, NoMoves: true, Run: delayLog},
+		{Name: "slow-log", MinLength: 4 * time.Second, MaxLength: 8 * time.Second, Limits: Limits{Max: 2 * time.Second}, OtherRoomLimits: Limits{Max: 2 * time.Second}, NoMoves: true, Run: delayStorageWrites},
 		// The pause over such a link depends on the rooms' traffic; other rooms must
 		// not notice.
-		{Name: "slow-link", Needs: needsNetwork, MinLength: 4 * time.Second, MaxLength: 8 * time.Second, Limits: Limits{Max: 20 * time.Second}, Others: bystanderLimits, Run: slowLink},
+		{Name: "slow-link", SkipReason: needsNetwork, MinLength: 4 * time.Second, MaxLength: 8 * time.Second, Limits: Limits{Max: 20 * time.Second}, OtherRoomLimits: bystanderLimits, Run: slowLink},
 	}
 }
 
-// delayLog delays every append and every heartbeat of all shards by 50 to 500 ms.
-func delayLog(ctx context.Context, e *Episode) error {
+// delayStorageWrites delays every append and every heartbeat of all shards by 50 to 500 ms.
+func delayStorageWrites(ctx context.Context, e *Episode) error {
 	shards := e.Cluster.Live("shard")
 	var errs []error
-	e.Began("all")
+	e.RecordStart("all")
 	for _, p := range shards {
 		errs = append(errs, p.arm(slowLogFile))
 	}
@@ -48,7 +48,7 @@ func delayLog(ctx context.Context, e *Episode) error {
 func slowLink(ctx context.Context, e *Episode) error {
 	list := e.Cluster.Live("shard")
 	e.Rand.Shuffle(len(list), func(i, j int) { list[i], list[j] = list[j], list[i] })
-	hot := e.Load.Owner(e.Load.Hot())
+	hot := e.Load.Owner(e.Load.HotRoom())
 	list = slices.DeleteFunc(list, func(p *Process) bool { return p.Name == hot })
 	p, err := e.claimFirst(list)
 	if err != nil {
@@ -59,12 +59,12 @@ func slowLink(ctx context.Context, e *Episode) error {
 		return err
 	}
 	before := e.Load.Moves()
-	e.Began(p.Name)
+	e.RecordStart(p.Name)
 	net := e.Cluster.opts.Site.Net
 	if err := net.Slow(m, 64<<10); err != nil {
 		return err
 	}
 	sleep(ctx, e.Length)
 	e.Note("%d rooms moved meanwhile", e.Load.Moves()-before)
-	return errors.Join(net.Slow(m, 0), e.awaitOneTable(ctx))
+	return errors.Join(net.Slow(m, 0), e.awaitAgreedTable(ctx))
 }

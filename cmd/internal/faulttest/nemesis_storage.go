@@ -18,9 +18,9 @@ const (
 	cutNoise        = 500 * time.Millisecond // margin for a loaded machine
 )
 
-func logNemeses() []Nemesis {
+func storageCutNemeses() []Nemesis {
 	return []Nemesis{
-		{Name: "log-cut", Needs: needsNetworkStorage, MinLength: 6 * time.Second, MaxLength: 10 * time.Second, Limits: Limits{Max: storageCutLimit}, Others: bystanderLimits, Run: logCut},
+		{Name: "log-cut", SkipReason: needsNetworkStorage, MinLength: 6 * time.Second, MaxLength: 10 * time.Second, Limits: Limits{Max: storageCutLimit}, OtherRoomLimits: bystanderLimits, Run: cutShardFromStorage},
 	}
 }
 
@@ -31,10 +31,10 @@ func needsNetworkStorage(c *Cluster) string {
 	return needsNetwork(c)
 }
 
-// logCut cuts a shard off from all its storage servers. Gossip and clients still reach it.
-func logCut(ctx context.Context, e *Episode) error {
+// cutShardFromStorage cuts a shard off from all its storage servers. Gossip and clients still reach it.
+func cutShardFromStorage(ctx context.Context, e *Episode) error {
 	room := e.Load.Rooms()[e.Rand.IntN(len(e.Load.Rooms()))]
-	p, err := e.OwnerOf(room)
+	p, err := e.ClaimOwnerOf(room)
 	if err != nil {
 		return err
 	}
@@ -53,7 +53,7 @@ func logCut(ctx context.Context, e *Episode) error {
 	if err := person.Join(asking, room, nil); err != nil {
 		return err
 	}
-	e.Began(p.Name)
+	e.RecordStart(p.Name)
 	heal, err := site.Net.Cut(netns.Cut{From: site.addrs(p), To: []string{site.Net.Host()}, Both: true, Ports: ports})
 	if err != nil {
 		return err
@@ -65,7 +65,7 @@ func logCut(ctx context.Context, e *Episode) error {
 		err = fmt.Errorf("%s %s after a shard's log was cut, at most %s is allowed", what, took, storageCutLimit)
 	}
 	sleep(ctx, time.Until(cut.Add(e.Length)))
-	return errors.Join(err, heal(), e.awaitOneTable(ctx))
+	return errors.Join(err, heal(), e.awaitAgreedTable(ctx))
 }
 
 // postAndTime posts a message to a room that shard serves. It returns a description of the first response, which may

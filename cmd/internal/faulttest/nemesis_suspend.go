@@ -11,9 +11,9 @@ import (
 
 func suspendNemeses() []Nemesis {
 	return []Nemesis{
-		{Name: "suspend", MinLength: 3 * time.Second, MaxLength: 5 * time.Second, Limits: Limits{Max: 6 * time.Second}, Needs: needsUp(false), NoMoves: true, Run: suspend},
-		{Name: "suspend-beside", MinLength: time.Second, MaxLength: 3 * time.Second, Limits: Limits{Max: suspendTakeoverLimit}, Needs: needsUp(true), Run: suspendBeside},
-		{Name: "suspend-inside", MinLength: 4 * time.Second, MaxLength: 6 * time.Second, Needs: needsUp(true), Run: suspendInside},
+		{Name: "suspend", MinLength: 3 * time.Second, MaxLength: 5 * time.Second, Limits: Limits{Max: 6 * time.Second}, SkipReason: needsUp(false), NoMoves: true, Run: suspend},
+		{Name: "suspend-beside", MinLength: time.Second, MaxLength: 3 * time.Second, Limits: Limits{Max: suspendTakeoverLimit}, SkipReason: needsUp(true), Run: suspendWithSeparateShard},
+		{Name: "suspend-inside", MinLength: 4 * time.Second, MaxLength: 6 * time.Second, SkipReason: needsUp(true), Run: suspendInTransaction},
 	}
 }
 
@@ -23,7 +23,7 @@ const suspendTakeoverLimit = 14 * time.Second
 
 func needsUp(beside bool) func(*Cluster) string {
 	return func(c *Cluster) string {
-		if len(c.Live("up")) == 0 || beside != c.opts.Beside {
+		if len(c.Live("up")) == 0 || beside != c.opts.SeparateShard {
 			return "it needs a px up, alone or with a shard beside it"
 		}
 		return ""
@@ -35,9 +35,9 @@ func suspend(ctx context.Context, e *Episode) error {
 	return e.suspend(ctx, "", func(*Process) error { return nil })
 }
 
-// suspendBeside suspends px up while a separate shard is running. That shard takes over all rooms, unless px up
-// happens to be inside a transaction.
-func suspendBeside(ctx context.Context, e *Episode) error {
+// suspendWithSeparateShard suspends px up while a separate shard is running. That shard takes over all rooms, unless px
+// up happens to be inside a transaction.
+func suspendWithSeparateShard(ctx context.Context, e *Episode) error {
 	return e.suspend(ctx, "", func(up *Process) error {
 		injected := time.Now()
 		err := waitFor(ctx, failThreshold(suspendTakeoverLimit), "room that the shard beside px up serves", func() bool {
@@ -48,9 +48,9 @@ func suspendBeside(ctx context.Context, e *Episode) error {
 	})
 }
 
-// suspendInside suspends px up inside a transaction. The separate shard takes over all rooms except those of the
+// suspendInTransaction suspends px up inside a transaction. The separate shard takes over all rooms except those of the
 // locked partition. It must wait for these, because it may not kill a process that also runs a router.
-func suspendInside(ctx context.Context, e *Episode) error {
+func suspendInTransaction(ctx context.Context, e *Episode) error {
 	return e.suspend(ctx, "roomlog.append.inTx", func(up *Process) error {
 		injected := time.Now()
 		return waitFor(ctx, failThreshold(suspendTakeoverLimit), "cluster that waits for one partition", func() bool {
@@ -70,20 +70,20 @@ func (e *Episode) blockedBy(up *Process) bool {
 
 // suspend stops px up, either immediately or at a failpoint, calls meanwhile, and resumes px up after the episode's
 // length. It fails if anything else has killed or resumed the process.
-func (e *Episode) suspend(ctx context.Context, place string, meanwhile func(up *Process) error) error {
+func (e *Episode) suspend(ctx context.Context, failpoint string, meanwhile func(up *Process) error) error {
 	p, err := e.claimFirst(e.Cluster.Live("up"))
 	if err != nil {
 		return err
 	}
 	defer p.Thaw()
-	if err := p.FreezeAt(ctx, place, 5*time.Second); err != nil {
+	if err := p.FreezeAt(ctx, failpoint, 5*time.Second); err != nil {
 		return err
 	}
 	var shards []string
 	for i := range e.Cluster.opts.Shards {
 		shards = append(shards, fmt.Sprint("s", i+1))
 	}
-	e.Began(shards...)
+	e.RecordStart(shards...)
 	err = meanwhile(p)
 	sleep(ctx, e.Length)
 	if state := p.State(); state != 'T' {

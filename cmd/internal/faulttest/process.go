@@ -88,25 +88,25 @@ func (p *Process) awaitState(ctx context.Context, want byte, timeout time.Durati
 	return waitFor(ctx, timeout, fmt.Sprintf("%s in state %c", p.Name, want), func() bool { return p.State() == want })
 }
 
-// FreezeAt freezes the process the next time it reaches the failpoint place, and returns once it has stopped there.
-// Each failpoint fires only once per process. If place is empty, the process is frozen immediately.
-func (p *Process) FreezeAt(ctx context.Context, place string, timeout time.Duration) error {
-	if place == "" {
+// FreezeAt freezes the process the next time it reaches the given failpoint, and returns once it has stopped there.
+// Each failpoint fires only once per process. If failpoint is empty, the process is frozen immediately.
+func (p *Process) FreezeAt(ctx context.Context, failpoint string, timeout time.Duration) error {
+	if failpoint == "" {
 		return p.Freeze(ctx)
 	}
-	if err := p.arm(place); err != nil {
+	if err := p.arm(failpoint); err != nil {
 		return err
 	}
-	defer p.disarm(place)
+	defer p.disarm(failpoint)
 	return p.awaitState(ctx, 'T', timeout)
 }
 
 // arm enables a failpoint of the process.
-func (p *Process) arm(place string) error {
-	return os.WriteFile(filepath.Join(p.failpointDir, place), nil, 0o600)
+func (p *Process) arm(failpoint string) error {
+	return os.WriteFile(filepath.Join(p.failpointDir, failpoint), nil, 0o600)
 }
 
 // disarm disables a failpoint. One that has stopped the process has already removed its file.
-func (p *Process) disarm(place string) {
-	os.Remove(filepath.Join(p.failpointDir, place))
+func (p *Process) disarm(failpoint string) {
+	os.Remove(filepath.Join(p.failpointDir, failpoint))
 }

@@ -23,15 +23,15 @@ const (
 var errRestless = errors.New("restless")
 
 // rawReader follows a room from its first record without the SDK, which would hide gaps and duplicates. It adds every
-// record to the history exactly as the shard sent it. A slow reader occasionally stops reading; a restless one drops
-// its connection every few seconds.
+// record to the history exactly as the shard sent it. A slow reader occasionally stops reading; one with
+// reconnectsOften drops its connection every few seconds.
 type rawReader struct {
-	load       *Load
-	room, user string
-	rand       *rand.Rand
-	slow       bool
-	restless   bool
-	last       comms.Position
+	load            *Load
+	room, user      string
+	rand            *rand.Rand
+	slow            bool
+	reconnectsOften bool
+	last            comms.Position
 }
 
 // movedError reports that another shard serves the room.
@@ -234,7 +234,7 @@ func (r *rawReader) readConn(ctx context.Context, addr string, in func()) error 
 		return err
 	}
 	var again <-chan time.Time
-	if r.restless {
+	if r.reconnectsOften {
 		again = time.After(time.Second + time.Duration(r.rand.IntN(2000))*time.Millisecond)
 	}
 	for {

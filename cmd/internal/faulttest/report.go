@@ -29,7 +29,7 @@ func (r *run) report(c *checker.Report, usage []string) {
 	for _, line := range usage {
 		fmt.Fprintf(&b, "  %s\n", line)
 	}
-	noise := max(c.Noise(), time.Duration(r.late.Load()))
+	noise := max(c.Noise(), time.Duration(r.maxTimerLateness.Load()))
 	for i, took := range r.converged {
 		if took > failThreshold(convergeLimit)+noise && !r.plan.SkipLimits {
 			r.t.Errorf("I12 converges: phase %d took %s after its last fault, at most %s is allowed and the machine adds up to %s by itself",
@@ -38,18 +38,18 @@ func (r *run) report(c *checker.Report, usage []string) {
 	}
 	fmt.Fprintf(&b, "  pauses in ms (what the machine adds by itself: at most %d; limits in brackets):\n", noise.Milliseconds())
 	for _, f := range r.pausesByNemesis(c) {
-		if !r.solo(f.nemesis.Name) {
+		if !r.neverOverlapped(f.nemesis.Name) {
 			fmt.Fprintf(&b, "    %-20s overlapped: rooms hit %4d, max %.1f; others max %.1f\n", f.nemesis.Name, len(f.hit), ms(f.hit, 1), ms(f.others, 1))
 			continue
 		}
 		fmt.Fprintf(&b, "    %-20s hit %4d: p50 %6.1f %s p99 %6.1f %s max %6.1f %s #%s line %d | others %4d: max %6.1f %s\n", f.nemesis.Name,
 			len(f.hit), ms(f.hit, 0.5), limit(f.nemesis.Limits.P50), ms(f.hit, 0.99), limit(f.nemesis.Limits.P99), ms(f.hit, 1), limit(f.nemesis.Limits.Max), f.worst.Room, f.worst.Line,
-			len(f.others), ms(f.others, 1), limit(f.nemesis.Others.Max))
+			len(f.others), ms(f.others, 1), limit(f.nemesis.OtherRoomLimits.Max))
 		for _, over := range []struct {
 			what  string
 			pause checker.Pause
 			most  time.Duration
-		}{{"a room that it hits", f.worst, f.nemesis.Limits.Max}, {"I11 isolation: a room of another shard", f.other, f.nemesis.Others.Max}} {
+		}{{"a room that it hits", f.worst, f.nemesis.Limits.Max}, {"I11 isolation: a room of another shard", f.other, f.nemesis.OtherRoomLimits.Max}} {
 			if over.most > 0 && over.pause.Took > failThreshold(over.most)+noise && !r.plan.SkipLimits {
 				r.t.Errorf("%s: %s, #%s, paused for %s at line %d, at most %s is allowed and the machine adds up to %s by itself",
 					f.nemesis.Name, over.what, over.pause.Room, over.pause.Took.Round(time.Millisecond), over.pause.Line, over.most, noise.Round(time.Millisecond))
@@ -86,7 +86,7 @@ func (r *run) exportPauses(c *checker.Report) error {
 	}
 	for _, fig := range r.pausesByNemesis(c) {
 		kind := fig.nemesis.Name
-		if !r.solo(kind) {
+		if !r.neverOverlapped(kind) {
 			continue
 		}
 		for _, took := range fig.hit {
@@ -98,8 +98,8 @@ func (r *run) exportPauses(c *checker.Report) error {
 	return nil
 }
 
-// solo reports whether no episode of a nemesis overlapped with another nemesis.
-func (r *run) solo(nemesis string) bool {
+// neverOverlapped reports whether no episode of a nemesis overlapped with another nemesis.
+func (r *run) neverOverlapped(nemesis string) bool {
 	return !slices.ContainsFunc(r.episodes, func(e *Episode) bool { return e.Nemesis.Name == nemesis && !e.alone })
 }
 

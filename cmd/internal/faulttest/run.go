@@ -27,14 +27,14 @@ import (
 
 // Plan describes one run.
 type Plan struct {
-	Seed    uint64                        // seeds the simulated traffic; each fault in Phases has a separate seed
-	Replay  string                        // command that repeats the run, printed when it fails
-	Build   func() (px string, err error) // returns the path of px
-	NATS    int                           // number of NATS servers; 0 means SQLite
-	Cluster Options
-	Load    LoadOptions
-	Phases  []Phase
-	Course  func(ctx context.Context, r *run) // optional custom test steps, run after the fault phases
+	Seed        uint64                        // seeds the simulated traffic; each fault in Phases has a separate seed
+	Replay      string                        // command that repeats the run, printed when it fails
+	Build       func() (px string, err error) // returns the path of px
+	NATS        int                           // number of NATS servers; 0 means SQLite
+	Cluster     Options
+	Load        LoadOptions
+	Phases      []Phase
+	CustomSteps func(ctx context.Context, r *run) // optional custom test steps, run after the fault phases
 	// MinMoves is the minimum number of room moves. Zero means 1, and a negative value means no minimum.
 	MinMoves   int
 	Between    time.Duration // quiet time after each phase; 0 means 3 s
@@ -49,9 +49,9 @@ type run struct {
 	load    *Load
 	history *checker.History
 
-	episodes  []*Episode
-	converged []time.Duration // convergence time of each phase
-	late      atomic.Int64    // longest lateness of the test process's timers in ns, a measure of machine load
+	episodes         []*Episode
+	converged        []time.Duration // convergence time of each phase
+	maxTimerLateness atomic.Int64    // longest lateness of the test process's timers in ns, a measure of machine load
 }
 
 // Execute runs a plan and reports each violated guarantee as an error of t.
@@ -106,7 +106,7 @@ func Execute(t testing.TB, plan Plan) {
 	r.history = checker.NewHistory(checker.Options{PartitionOf: membership.Partition, MinMoves: plan.MinMoves}, lines)
 	r.load = newLoad(plan.Load, r.cluster.Routers(), r.history, plan.Seed, t.Logf)
 	var watching sync.WaitGroup
-	watching.Go(func() { r.watchMachine(ctx) })
+	watching.Go(func() { r.measureTimerLateness(ctx) })
 	defer watching.Wait()
 	defer cancel()
 	began := r.load.start(ctx)
@@ -115,8 +115,8 @@ func Execute(t testing.TB, plan Plan) {
 		for _, phase := range plan.Phases {
 			r.phase(ctx, phase)
 		}
-		if plan.Course != nil {
-			plan.Course(ctx, r)
+		if plan.CustomSteps != nil {
+			plan.CustomSteps(ctx, r)
 		}
 	}
 	if report, usage := r.finish(ctx, began); report != nil {
@@ -131,13 +131,13 @@ func Execute(t testing.TB, plan Plan) {
 	}
 }
 
-// watchMachine measures how late the driver's own timers fire. A busy machine may add as much to any pause.
-func (r *run) watchMachine(ctx context.Context) {
+// measureTimerLateness measures how late the driver's own timers fire. A busy machine may add as much to any pause.
+func (r *run) measureTimerLateness(ctx context.Context) {
 	const wait = 5 * time.Millisecond
 	for ctx.Err() == nil {
 		start := time.Now()
 		sleep(ctx, wait)
-		r.late.Store(max(r.late.Load(), int64(time.Since(start)-wait)))
+		r.maxTimerLateness.Store(max(r.maxTimerLateness.Load(), int64(time.Since(start)-wait)))
 	}
 }
 
@@ -155,8 +155,8 @@ func (r *run) phase(ctx context.Context, phase Phase) {
 		}
 		still = still && n.NoMoves
 		id := fmt.Sprintf("%d-%s", len(r.episodes)+1, n.Name)
-		if n.Needs != nil {
-			if why := n.Needs(r.cluster); why != "" {
+		if n.SkipReason != nil {
+			if why := n.SkipReason(r.cluster); why != "" {
 				r.t.Logf("%s is skipped: %s", id, why)
 				continue
 			}
@@ -170,7 +170,7 @@ func (r *run) phase(ctx context.Context, phase Phase) {
 			sleep(ctx, time.Until(start.Add(entry.At)))
 			err := n.Run(ctx, e)
 			e.end()
-			if errors.Is(err, errBusy) {
+			if errors.Is(err, errNoFreeTarget) {
 				r.t.Logf("%s: %v", id, err)
 			} else if err != nil {
 				r.t.Errorf("%s: %v", id, err)
@@ -272,7 +272,7 @@ func (r *run) awaitReaders(ctx context.Context) error {
 			continue
 		}
 		errs = append(errs, waitFor(ctx, convergeTimeout, fmt.Sprintf("reader at the head %d of #%s", last, room), func() bool {
-			return len(r.load.lagging(room, last)) == 0
+			return len(r.load.laggingReaders(room, last)) == 0
 		}))
 		for _, who := range r.load.readersOf(room) {
 			r.history.Add(checker.Event{Kind: checker.End, Room: room, Who: who})

@@ -18,7 +18,7 @@ func TestNewSecret(t *testing.T) {
 		Seed: 1, Build: px, SkipLimits: raceEnabled, MinMoves: -1,
 		Load:   LoadOptions{Rooms: 9, HotWriters: 50, Every: 300 * time.Millisecond},
 		Replay: "PX_FAULTS=1 go test ./cmd/internal/faulttest -v -run " + t.Name(),
-		Course: func(ctx context.Context, r *run) {
+		CustomSteps: func(ctx context.Context, r *run) {
 			session, err := r.load.connect(ctx, "observer")
 			if err != nil {
 				t.Fatal(err)

@@ -72,7 +72,7 @@ func (s *Site) Machine(name string) (*netns.Machine, error) {
 	return m, err
 }
 
-func (s *Site) place(name string) HostConfig {
+func (s *Site) hostConfig(name string) HostConfig {
 	m, err := s.Machine(name)
 	if err != nil {
 		return HostConfig{Start: func(*exec.Cmd) error { return err }}

@@ -9,8 +9,8 @@ import (
 	"positivity-exchange/cmd/internal/checker"
 )
 
-// step runs one step of Plan.Course and waits until the cluster has converged. The report lists each room's longest
-// pause during the step.
+// step runs one step of Plan.CustomSteps and waits until the cluster has converged. The report lists each room's
+// longest pause during the step.
 func (r *run) step(ctx context.Context, name string, do func() error) {
 	r.t.Helper()
 	r.history.Add(checker.Event{Kind: checker.Fault, Who: name})
@@ -26,7 +26,7 @@ func (r *run) step(ctx context.Context, name string, do func() error) {
 
 // reportSteps prints and checks the highest message latency in each room during each step.
 func (r *run) reportSteps(b *strings.Builder, c *checker.Report, noise time.Duration) {
-	if r.plan.Course == nil {
+	if r.plan.CustomSteps == nil {
 		return
 	}
 	fmt.Fprintf(b, "  the longest pause of each room in ms:\n    %-20s", "")

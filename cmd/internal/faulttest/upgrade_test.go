@@ -37,7 +37,7 @@ func upgrade(t *testing.T, old, program string, servers int) {
 		Seed: 1, NATS: servers, Build: func() (string, error) { return old, nil }, SkipLimits: raceEnabled,
 		Load:   LoadOptions{Rooms: 9, HotWriters: 6, Guests: true},
 		Replay: "PX_FAULTS=1 go test ./cmd/internal/faulttest -v -run " + t.Name(),
-		Course: func(ctx context.Context, r *run) {
+		CustomSteps: func(ctx context.Context, r *run) {
 			current, err := px()
 			if err != nil {
 				t.Fatal(err)

@@ -11,12 +11,12 @@ import (
 // room is a room of the run, with the messages that its readers have seen.
 type room struct {
 	Room
-	seats       []*seat
-	senders     []*sender // senders that have not left
-	senderCount int       // number of senders that the room has ever had
-	base        uint64    // newest sequence before the run's first message
-	hasBase     bool      // a join response has set base, the room's newest sequence before the run
-	origins     []origin  // if the protocol has sequence numbers: which message was first seen at base+1, base+2, ...
+	subscriptions []*subscription
+	senders       []*sender // senders that have not left
+	senderCount   int       // number of senders that the room has ever had
+	base          uint64    // newest sequence before the run's first message
+	hasBase       bool      // a join response has set base, the room's newest sequence before the run
+	origins       []origin  // if the protocol has sequence numbers: which message was first seen at base+1, base+2, ...
 }
 
 // origin identifies a message by its sender and number. The zero value means that no reader has seen the sequence
@@ -24,21 +24,21 @@ type room struct {
 type origin struct{ sender, n uint32 } // sender is the sender's id + 1, or externalSender for a user outside this run
 
 // externalSender is the sender ID of all messages that this run did not send.
-const foreign = ^uint32(0)
+const externalSender = ^uint32(0)
 
 // sender is the sending state of one session in one room.
 type sender struct {
-	id    uint32
-	index int // position among the room's senders, from 0
-	seat  *seat
-	sent  uint32
-	acked uint32
-	order checker.Order   // if the protocol has sequence numbers: the room sequence of each sent message
-	times []time.Duration // scheduled send time of each message; message n is at index n-1
+	id           uint32
+	index        int // position among the room's senders, from 0
+	subscription *subscription
+	sent         uint32
+	acked        uint32
+	order        checker.Order   // if the protocol has sequence numbers: the room sequence of each sent message
+	times        []time.Duration // scheduled send time of each message; message n is at index n-1
 }
 
-// seat is one session's membership of one room.
-type seat struct {
+// subscription is one session's membership of one room.
+type subscription struct {
 	room    *room
 	session *session
 	link    *link
@@ -52,14 +52,14 @@ type seat struct {
 }
 
 // accept checks a received message and counts it. The caller holds the engine's lock.
-func (s *seat) accept(e *engine, f *Frame, now time.Duration) {
+func (s *subscription) accept(e *engine, f *Frame, now time.Duration) {
 	if !s.joined && e.numbered {
-		e.recordWrong(fmt.Errorf("#%s: a message before the answer to the join", s.room.Name))
+		e.recordViolation(fmt.Errorf("#%s: a message before the answer to the join", s.room.Name))
 		return
 	}
-	if e.numbered && !e.isOurs(f.ID) {
+	if e.numbered && !e.isIDFromThisRun(f.ID) {
 		e.tally.Foreign++
-		s.acceptNumbered(e, f.Seq, origin{foreign, uint32(f.Seq)})
+		s.acceptNumbered(e, f.Seq, origin{externalSender, uint32(f.Seq)})
 		return
 	}
 	id, n, ok := parseContent(f.Content, e.profile.Size)
@@ -68,7 +68,7 @@ func (s *seat) accept(e *engine, f *Frame, now time.Duration) {
 		return
 	}
 	sp := e.senders[id]
-	if sp.seat.room != s.room || n == 0 || n > sp.sent {
+	if sp.subscription.room != s.room || n == 0 || n > sp.sent {
 		e.recordAltered(s, f)
 		return
 	}
@@ -87,7 +87,7 @@ func (s *seat) accept(e *engine, f *Frame, now time.Duration) {
 	}
 	if s.sender == sp && n > sp.acked {
 		if e.recording {
-			record(e.ownTimes, took)
+			record(e.ackTimes, took)
 		}
 		sp.acked++
 		e.tally.Acknowledged++
@@ -100,14 +100,14 @@ func (s *seat) accept(e *engine, f *Frame, now time.Duration) {
 }
 
 // recordAltered records a message that no sender sent.
-func (e *engine) recordAltered(s *seat, f *Frame) {
+func (e *engine) recordAltered(s *subscription, f *Frame) {
 	e.tally.Altered++
-	e.recordWrong(fmt.Errorf("#%s: content that nobody sent: number %d, id %q, %q", s.room.Name, f.Seq, f.ID, f.Content))
+	e.recordViolation(fmt.Errorf("#%s: content that nobody sent: number %d, id %q, %q", s.room.Name, f.Seq, f.ID, f.Content))
 }
 
 // acceptNumbered checks a message's sequence against the one that this reader expects, and against the message that
 // other readers received under it. It returns false for a duplicate.
-func (s *seat) acceptNumbered(e *engine, seq uint64, from origin) bool {
+func (s *subscription) acceptNumbered(e *engine, seq uint64, from origin) bool {
 	if !s.advance(e, &s.stream, nil, seq) {
 		return false
 	}
@@ -123,10 +123,10 @@ func (s *seat) acceptNumbered(e *engine, seq uint64, from origin) bool {
 	case known == from:
 	case known != origin{}:
 		e.tally.OutOfOrder++
-		e.recordWrong(fmt.Errorf("#%s: number %d is not the same message for all readers", r.Name, seq))
+		e.recordViolation(fmt.Errorf("#%s: number %d is not the same message for all readers", r.Name, seq))
 	default:
 		r.origins[at] = from
-		if from.sender != foreign {
+		if from.sender != externalSender {
 			e.recordSequence(e.senders[from.sender-1], from.n, seq)
 		}
 	}
@@ -137,21 +137,21 @@ func (s *seat) acceptNumbered(e *engine, seq uint64, from origin) bool {
 func (e *engine) recordSequence(sp *sender, n uint32, seq uint64) {
 	switch sp.order.Put(int(n), seq, &e.tally) {
 	case checker.Again:
-		e.recordWrong(fmt.Errorf("#%s: message %d of speaker %d stands under two numbers, %d and %d", sp.seat.room.Name, n, sp.id, sp.order[n-1], seq))
+		e.recordViolation(fmt.Errorf("#%s: message %d of speaker %d stands under two numbers, %d and %d", sp.subscription.room.Name, n, sp.id, sp.order[n-1], seq))
 	case checker.Late:
-		e.recordWrong(fmt.Errorf("#%s: message %d of speaker %d stands in a wrong place, at %d", sp.seat.room.Name, n, sp.id, seq))
+		e.recordViolation(fmt.Errorf("#%s: message %d of speaker %d stands in a wrong place, at %d", sp.subscription.room.Name, n, sp.id, seq))
 	}
 }
 
 // acceptUnnumbered checks a message's number against the last one that this reader received from the same sender. It
 // returns false for a duplicate.
-func (s *seat) acceptUnnumbered(e *engine, sp *sender, n uint32) bool {
+func (s *subscription) acceptUnnumbered(e *engine, sp *sender, n uint32) bool {
 	s.addSenders(sp.index+1, s.joined)
 	return s.advance(e, &s.bySender[sp.index], sp, uint64(n))
 }
 
 // advance adds message n to the stream of the room or of one sender. It returns false for a duplicate.
-func (s *seat) advance(e *engine, of *checker.Stream, sp *sender, n uint64) bool {
+func (s *subscription) advance(e *engine, of *checker.Stream, sp *sender, n uint64) bool {
 	last := of.Last()
 	place := of.Take(n, &e.tally)
 	if place == checker.Next || place == checker.Late { // a late message was already reported as missing
@@ -162,16 +162,16 @@ func (s *seat) advance(e *engine, of *checker.Stream, sp *sender, n uint64) bool
 		what = fmt.Sprintf("message %d of speaker %d after %d", n, sp.id, last)
 	}
 	if place == checker.Again {
-		e.recordWrong(fmt.Errorf("#%s: doubled: %s", s.room.Name, what))
+		e.recordViolation(fmt.Errorf("#%s: doubled: %s", s.room.Name, what))
 		return false
 	}
-	e.recordWrong(fmt.Errorf("#%s: %d lost or overtaken: %s", s.room.Name, n-last-1, what))
+	e.recordViolation(fmt.Errorf("#%s: %d lost or overtaken: %s", s.room.Name, n-last-1, what))
 	return true
 }
 
 // addSenders extends bySender to the given length. If fromFirst is set, the senders started after the reader joined,
 // so the reader must receive their first messages.
-func (s *seat) addSenders(count int, fromFirst bool) {
+func (s *subscription) addSenders(count int, fromFirst bool) {
 	for len(s.bySender) < count {
 		var stream checker.Stream
 		if fromFirst {
@@ -188,7 +188,7 @@ func (e *engine) undelivered() (n int64) {
 		for _, sp := range r.senders {
 			n += int64(sp.sent - sp.acked)
 		}
-		for _, s := range r.seats {
+		for _, s := range r.subscriptions {
 			switch {
 			case !s.joined || s.leaving:
 			case e.numbered:

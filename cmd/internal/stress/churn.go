@@ -44,7 +44,7 @@ func (r *run) churnSession(ctx context.Context, first int) error {
 		return err
 	}
 	err := r.await(ctx, func() bool {
-		return len(s.seats) == r.profile.Joins && !slices.ContainsFunc(s.seats, func(st *seat) bool {
+		return len(s.subscriptions) == r.profile.Joins && !slices.ContainsFunc(s.subscriptions, func(st *subscription) bool {
 			return st.sender == nil || int(st.sender.acked) < r.profile.Talk
 		})
 	})
@@ -52,13 +52,13 @@ func (r *run) churnSession(ctx context.Context, first int) error {
 		return err
 	}
 	r.mu.Lock()
-	for _, st := range s.seats {
+	for _, st := range s.subscriptions {
 		st.leaving = true
 		st.link.out = r.dialect.AppendLeave(st.link.out, &st.room.Room)
 		st.link.flush()
 	}
 	r.mu.Unlock()
-	if err := r.await(ctx, func() bool { return len(s.seats) == 0 }); err != nil {
+	if err := r.await(ctx, func() bool { return len(s.subscriptions) == 0 }); err != nil {
 		return err
 	}
 	r.mu.Lock()

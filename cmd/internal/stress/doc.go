@@ -17,6 +17,6 @@
 // systems need a goroutine per connection. One lock guards all state, because parallel readers would only take CPUs
 // from the server.
 //
-// A Dialect implements the protocol of one kind of server: Px for px, Original for legacy clients, and one in
+// A Dialect implements the protocol of one kind of server: Px for px, Legacy for legacy clients, and one in
 // cmd/yardstick for NATS.
 package stress

@@ -42,10 +42,10 @@ type engine struct {
 	scratch      []byte        // buffer that is reused to build each outgoing message
 
 	tally       checker.Tally           // message counts since the start of the run
-	faults      []string                // the first verification failures
+	violations  []string                // the first verification failures
 	recording   bool                    // whether delivery and acknowledgement latencies are being recorded
 	latencies   *hdrhistogram.Histogram // latency from a message's scheduled send time to each delivery
-	ownTimes    *hdrhistogram.Histogram // latency from a message's scheduled send time to its acknowledgement
+	ackTimes    *hdrhistogram.Histogram // latency from a message's scheduled send time to its acknowledgement
 	joinTimes   *hdrhistogram.Histogram // time from a session's login until it has joined all its rooms
 	probeTimes  *hdrhistogram.Histogram // time a probe client needs to connect, join and have a message acknowledged
 	statusTimes *hdrhistogram.Histogram // latency of the probes' status requests
@@ -63,7 +63,7 @@ type wait struct {
 func newEngine(ctx context.Context, d Dialect, p Profile, nonce string) *engine {
 	e := &engine{
 		dialect: d, profile: p, numbered: d.Numbered(), nonce: nonce, start: time.Now(),
-		latencies: histogram(), ownTimes: histogram(), joinTimes: histogram(), probeTimes: histogram(), statusTimes: histogram(),
+		latencies: histogram(), ackTimes: histogram(), joinTimes: histogram(), probeTimes: histogram(), statusTimes: histogram(),
 	}
 	e.ctx, e.fail = context.WithCancelCause(ctx)
 	prefix := p.Prefix
@@ -91,7 +91,7 @@ func record(h *hdrhistogram.Histogram, d time.Duration) {
 func (e *engine) resetTimes() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	for _, h := range []*hdrhistogram.Histogram{e.latencies, e.ownTimes, e.probeTimes, e.statusTimes} {
+	for _, h := range []*hdrhistogram.Histogram{e.latencies, e.ackTimes, e.probeTimes, e.statusTimes} {
 		h.Reset()
 	}
 }
@@ -104,7 +104,7 @@ func (e *engine) recordUnacked() {
 	now := e.now()
 	for _, sp := range e.senders {
 		for _, due := range sp.times[sp.acked:] {
-			record(e.ownTimes, now-due)
+			record(e.ackTimes, now-due)
 		}
 	}
 }
@@ -112,11 +112,11 @@ func (e *engine) recordUnacked() {
 // now is the time since the run began.
 func (e *engine) now() time.Duration { return time.Since(e.start) }
 
-// recordWrong records a verification failure. The run continues, so that all failures are counted. The caller holds
+// recordViolation records a verification failure. The run continues, so that all failures are counted. The caller holds
 // e.mu.
-func (e *engine) recordWrong(err error) {
-	if len(e.faults) < maxFaults {
-		e.faults = append(e.faults, err.Error())
+func (e *engine) recordViolation(err error) {
+	if len(e.violations) < maxFaults {
+		e.violations = append(e.violations, err.Error())
 	}
 }
 
@@ -165,8 +165,8 @@ func (e *engine) sendNext(sp *sender, due time.Duration) {
 	from := len(e.nonce) + 1
 	e.scratch = append(append(e.scratch[:0], e.nonce...), '.')
 	e.scratch = appendContent(e.scratch, sp.id, sp.sent, e.profile.Size)
-	l := sp.seat.link
-	l.out = e.dialect.AppendSend(l.out, &sp.seat.room.Room, e.scratch[:from+headSize], e.scratch[from:])
+	l := sp.subscription.link
+	l.out = e.dialect.AppendSend(l.out, &sp.subscription.room.Room, e.scratch[:from+headSize], e.scratch[from:])
 }
 
 // startSending starts the senders of all sessions. In open loop they are spread evenly over the period.
@@ -206,7 +206,7 @@ func (e *engine) startSession(s *session, after time.Duration) {
 		for range e.profile.Window {
 			e.sendNext(sp, now)
 		}
-		sp.seat.link.flush()
+		sp.subscription.link.flush()
 	}
 }
 
@@ -225,7 +225,7 @@ func (e *engine) sendDue() (again time.Duration) {
 		}
 		sp := s.senders[s.sent%len(s.senders)]
 		e.sendNext(sp, s.due)
-		sp.seat.link.flush()
+		sp.subscription.link.flush()
 		s.due += e.period
 		s.sent++
 		e.turn++
@@ -240,7 +240,7 @@ func (e *engine) stopSending() {
 	e.mu.Unlock()
 }
 
-// isOurs reports whether a message ID belongs to this run.
-func (e *engine) isOurs(id []byte) bool {
+// isIDFromThisRun reports whether a message ID belongs to this run.
+func (e *engine) isIDFromThisRun(id []byte) bool {
 	return len(id) == len(e.nonce)+1+headSize && strings.HasPrefix(string(id), e.nonce) && id[len(e.nonce)] == '.'
 }

@@ -20,13 +20,13 @@ func (*silentPipe) Close() error { return nil }
 func newTestEngine(d Dialect) (*engine, *link) {
 	e := newEngine(context.Background(), d, Profile{Rooms: 1, Sessions: 2, Joins: 1, Senders: 1, Window: 1, Size: 21}, "abcdef01")
 	r := e.rooms[0]
-	speaking := &seat{room: r, link: &link{engine: e, pipe: &silentPipe{}}}
-	sp := &sender{seat: speaking}
+	speaking := &subscription{room: r, link: &link{engine: e, pipe: &silentPipe{}}}
+	sp := &sender{subscription: speaking}
 	speaking.sender = sp
 	e.senders, r.senders, r.senderCount = []*sender{sp}, []*sender{sp}, 1
 	l := &link{engine: e, pipe: &silentPipe{}, owner: &session{user: "u"}}
-	reading := &seat{room: r, link: l, session: l.owner, joined: true, stream: checker.From(1)}
-	l.seats, r.seats, r.hasBase = []*seat{reading}, []*seat{reading}, true
+	reading := &subscription{room: r, link: l, session: l.owner, joined: true, stream: checker.From(1)}
+	l.subscriptions, r.subscriptions, r.hasBase = []*subscription{reading}, []*subscription{reading}, true
 	return e, l
 }
 
@@ -49,10 +49,10 @@ func TestFeedHandlesAnyChunkSize(t *testing.T) {
 		for data := stream(e, 40); len(data) > 0; {
 			piece := data[:min(size, len(data))]
 			data = data[len(piece):]
-			l.feed(append(bytes.Clone(l.rest), piece...), time.Second)
+			l.handleReceived(append(bytes.Clone(l.partialFrame), piece...), time.Second)
 		}
-		if e.tally.Delivered != 40 || len(e.faults) > 0 {
-			t.Fatalf("in pieces of %d: %d delivered, %v", size, e.tally.Delivered, e.faults)
+		if e.tally.Delivered != 40 || len(e.violations) > 0 {
+			t.Fatalf("in pieces of %d: %d delivered, %v", size, e.tally.Delivered, e.violations)
 		}
 	}
 }
@@ -64,11 +64,11 @@ func TestFeedDoesNotAllocate(t *testing.T) {
 	e.rooms[0].origins = make([]origin, 0, 1000)
 	e.recording = true
 	allocations := testing.AllocsPerRun(100, func() {
-		l.seats[0].stream = checker.From(1)
-		l.feed(data, time.Second)
+		l.subscriptions[0].stream = checker.From(1)
+		l.handleReceived(data, time.Second)
 	})
-	if allocations != 0 || len(e.faults) > 0 || e.tally.Delivered != 101_000 {
-		t.Errorf("%g allocations for 1000 messages; %d delivered, %v", allocations, e.tally.Delivered, e.faults)
+	if allocations != 0 || len(e.violations) > 0 || e.tally.Delivered != 101_000 {
+		t.Errorf("%g allocations for 1000 messages; %d delivered, %v", allocations, e.tally.Delivered, e.violations)
 	}
 }
 
@@ -78,8 +78,8 @@ func BenchmarkFeed(b *testing.B) {
 	e.recording = true
 	b.ReportAllocs()
 	for b.Loop() {
-		l.seats[0].stream = checker.From(1)
-		l.feed(data, time.Second)
+		l.subscriptions[0].stream = checker.From(1)
+		l.handleReceived(data, time.Second)
 	}
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/1000, "ns/message")
 }
@@ -121,7 +121,7 @@ func TestNextDecodesShardEvents(t *testing.T) {
 			if n != len(line) || err != nil {
 				t.Fatalf("got %d of %d, %v", n, len(line), err)
 			}
-			if err := slowEvent(line, &slow); err != nil {
+			if err := parseAnyEvent(line, &slow); err != nil {
 				t.Fatal(err)
 			}
 			for _, got := range []Frame{quick, slow} {
@@ -198,10 +198,10 @@ func TestJoinResponsesProcessedOutOfOrder(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			e, l := newTestEngine(NewPx(nil, nil))
 			stream(e, 5)
-			early := l.seats[0]
+			early := l.subscriptions[0]
 			early.joined, early.room.hasBase = false, false
-			late := &seat{room: early.room, link: l, session: &session{user: "late"}}
-			hear := func(s *seat, seqs ...uint64) {
+			late := &subscription{room: early.room, link: l, session: &session{user: "late"}}
+			hear := func(s *subscription, seqs ...uint64) {
 				for _, seq := range seqs {
 					content := appendContent(nil, 0, test.numbers[seq-1], e.profile.Size)
 					s.accept(e, &Frame{Kind: Message, Seq: seq, ID: []byte(e.nonce + "." + string(content[:headSize])), Content: content}, 0)
@@ -211,8 +211,8 @@ func TestJoinResponsesProcessedOutOfOrder(t *testing.T) {
 			hear(late, 4, 5)
 			e.joined(early, 0)
 			hear(early, 1, 2, 3, 4, 5)
-			if e.tally != test.want || (len(e.faults) > 0) != (name != "in order") {
-				t.Errorf("got %+v, %v; want %+v", e.tally, e.faults, test.want)
+			if e.tally != test.want || (len(e.violations) > 0) != (name != "in order") {
+				t.Errorf("got %+v, %v; want %+v", e.tally, e.violations, test.want)
 			}
 		})
 	}
@@ -223,12 +223,12 @@ func TestJoinResponsesProcessedOutOfOrder(t *testing.T) {
 func TestJoinWhileSendersStop(t *testing.T) {
 	e, l := newTestEngine(unnumbered{NewPx(nil, nil)})
 	stream(e, 2)
-	late := l.seats[0]
+	late := l.subscriptions[0]
 	late.joined = false
 	e.stopSending()
 	e.joined(late, 0)
 	late.accept(e, &Frame{Kind: Message, Content: appendContent(nil, 0, 2, e.profile.Size)}, 0)
-	if n := e.undelivered(); e.tally != (checker.Tally{Delivered: 1}) || len(e.faults) > 0 || n != 2 {
-		t.Errorf("got %+v, %v, and %d to come; want one delivery, and the two acknowledgements to come", e.tally, e.faults, n)
+	if n := e.undelivered(); e.tally != (checker.Tally{Delivered: 1}) || len(e.violations) > 0 || n != 2 {
+		t.Errorf("got %+v, %v, and %d to come; want one delivery, and the two acknowledgements to come", e.tally, e.violations, n)
 	}
 }

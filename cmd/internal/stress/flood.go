@@ -51,8 +51,8 @@ func (f *flooder) counts() Flood {
 	return Flood{f.sent.Load(), f.connected.Load(), f.open.Load(), f.names.Load(), f.claimed.Load()}
 }
 
-// measureQuiet measures the load for the profile's duration, before the flood begins.
-func (r *run) measureQuiet(ctx context.Context) error {
+// measureBeforeFlood measures the load for the profile's duration, before the flood begins.
+func (r *run) measureBeforeFlood(ctx context.Context) error {
 	r.setPhase("quiet")
 	from, err := r.snapshot(true)
 	if err != nil {

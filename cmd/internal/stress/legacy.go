@@ -42,23 +42,23 @@ func (Legacy) AppendSend(dst []byte, r *Room, _, content []byte) []byte {
 // Next implements Dialect.
 func (o Legacy) Next(b []byte, f *Frame) (int, error) {
 	if rest, ok := bytes.CutPrefix(b, messageStart); ok {
-		if rest, ok = plainMessage(rest, f); ok {
+		if rest, ok = parseLegacyMessage(rest, f); ok {
 			return len(b) - len(rest), nil
 		}
 	}
 	return o.Px.Next(b, f)
 }
 
-// plainMessage reads a message that has neither id nor sequence, without allocating. It
+// parseLegacyMessage reads a message that has neither id nor sequence, without allocating. It
 // returns false if there are escapes, or if the line has not arrived completely.
-func plainMessage(b []byte, f *Frame) (rest []byte, ok bool) {
-	if f.Room, b, ok = cut(b, `","u":"`); !ok {
+func parseLegacyMessage(b []byte, f *Frame) (rest []byte, ok bool) {
+	if f.Room, b, ok = cutAtQuote(b, `","u":"`); !ok {
 		return nil, false
 	}
-	if _, b, ok = cut(b, `","c":"`); !ok {
+	if _, b, ok = cutAtQuote(b, `","c":"`); !ok {
 		return nil, false
 	}
 	f.Kind = Message
-	f.Content, b, ok = cut(b, "\"}\r\n")
+	f.Content, b, ok = cutAtQuote(b, "\"}\r\n")
 	return b, ok && bytes.IndexByte(f.Content, '\\') < 0
 }

@@ -9,15 +9,15 @@ import (
 
 // link is one connection of a session.
 type link struct {
-	engine  *engine
-	pipe    pipe
-	addr    string
-	owner   *session
-	seats   []*seat // the rooms joined on this connection
-	rest    []byte  // an incomplete received frame
-	out     []byte  // bytes waiting to be written
-	blocked bool    // the pipe is full; the poller calls flush when it is writable
-	closed  bool
+	engine        *engine
+	pipe          pipe
+	addr          string
+	owner         *session
+	subscriptions []*subscription // the rooms joined on this connection
+	partialFrame  []byte          // an incomplete received frame
+	out           []byte          // bytes waiting to be written
+	blocked       bool            // the pipe is full; the poller calls flush when it is writable
+	closed        bool
 }
 
 // pipe is what a link writes to. If Write writes less than all and returns no error, the
@@ -56,8 +56,9 @@ func (l *link) close(err error) {
 	l.engine.fail(err)
 }
 
-// feed handles received data, to which the caller has prepended l.rest. The caller holds the engine's lock.
-func (l *link) feed(data []byte, now time.Duration) {
+// handleReceived handles received data, to which the caller has prepended l.partialFrame. The caller holds the engine's
+// lock.
+func (l *link) handleReceived(data []byte, now time.Duration) {
 	e := l.engine
 	for len(data) > 0 && !l.closed {
 		n, err := e.dialect.Next(data, &e.frame)
@@ -71,7 +72,7 @@ func (l *link) feed(data []byte, now time.Duration) {
 		data = data[n:]
 		l.handle(&e.frame, now)
 	}
-	l.rest = append(l.rest[:0], data...)
+	l.partialFrame = append(l.partialFrame[:0], data...)
 	l.flush()
 	if (e.recheck || !e.sending) && len(e.waits) > 0 {
 		e.checkWaits()
@@ -84,26 +85,26 @@ func (l *link) handle(f *Frame, now time.Duration) {
 	e := l.engine
 	switch f.Kind {
 	case Message:
-		if s := l.seat(f.Room); s != nil {
+		if s := l.subscriptionTo(f.Room); s != nil {
 			s.accept(e, f, now)
 		}
 	case Record:
-		if s := l.seat(f.Room); s != nil && s.joined {
+		if s := l.subscriptionTo(f.Room); s != nil && s.joined {
 			e.tally.Foreign++
-			s.acceptNumbered(e, f.Seq, origin{foreign, uint32(f.Seq)})
+			s.acceptNumbered(e, f.Seq, origin{externalSender, uint32(f.Seq)})
 		}
 	case Joined:
-		if s := l.seatForReply(f.Room, func(s *seat) bool { return !s.joined }); s != nil {
+		if s := l.subscriptionForReply(f.Room, func(s *subscription) bool { return !s.joined }); s != nil {
 			e.joined(s, f.Seq)
 		}
 	case Left:
-		if s := l.seatForReply(f.Room, func(s *seat) bool { return s.leaving }); s != nil {
+		if s := l.subscriptionForReply(f.Room, func(s *subscription) bool { return s.leaving }); s != nil {
 			e.left(s)
 		}
 	case Ping:
 		l.out = e.dialect.AppendPong(l.out, f)
 	case Redirected, Refused:
-		switch s := l.seat(f.Room); {
+		switch s := l.subscriptionTo(f.Room); {
 		case s != nil && !s.joined:
 			e.retryJoin(s, f.Addr, f.Retry, f.Text)
 		case f.Kind == Redirected:
@@ -118,9 +119,9 @@ func (l *link) handle(f *Frame, now time.Duration) {
 	}
 }
 
-// seat returns the seat of a room that was joined on this connection.
-func (l *link) seat(name []byte) *seat {
-	for _, s := range l.seats {
+// subscriptionTo returns the subscription of a room that was joined on this connection.
+func (l *link) subscriptionTo(name []byte) *subscription {
+	for _, s := range l.subscriptions {
 		if string(name) == s.room.Name {
 			return s
 		}
@@ -129,13 +130,13 @@ func (l *link) seat(name []byte) *seat {
 	return nil
 }
 
-// seatForReply returns the seat that a response is for. If the response names no room, that is the first seat for
-// which waits returns true.
-func (l *link) seatForReply(name []byte, waits func(*seat) bool) *seat {
+// subscriptionForReply returns the subscription that a response is for. If the response names no room, that is the
+// first subscription for which waits returns true.
+func (l *link) subscriptionForReply(name []byte, waits func(*subscription) bool) *subscription {
 	if name != nil {
-		return l.seat(name)
+		return l.subscriptionTo(name)
 	}
-	for _, s := range l.seats {
+	for _, s := range l.subscriptions {
 		if waits(s) {
 			return s
 		}

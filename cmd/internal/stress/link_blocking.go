@@ -19,10 +19,10 @@ func (e *engine) openReader(l *link, nc net.Conn) error {
 			e.mu.Lock()
 			if n > 0 && !l.closed {
 				data := buf[:n]
-				if len(l.rest) > 0 {
-					data = append(l.rest, data...)
+				if len(l.partialFrame) > 0 {
+					data = append(l.partialFrame, data...)
 				}
-				l.feed(data, e.now())
+				l.handleReceived(data, e.now())
 			}
 			if err != nil {
 				l.close(fmt.Errorf("read from %s: %w", l.addr, err))

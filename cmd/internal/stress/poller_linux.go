@@ -91,7 +91,7 @@ func (e *engine) open(l *link, nc net.Conn) error {
 		e.poller.links = append(e.poller.links, nil)
 	}
 	e.poller.links[fd] = l
-	l.pipe = &descriptor{e.poller, fd}
+	l.pipe = &socketPipe{e.poller, fd}
 	return e.poller.control(unix.EPOLL_CTL_ADD, fd, unix.EPOLLIN)
 }
 
@@ -166,13 +166,13 @@ func (p *poller) serve(l *link, ev unix.EpollEvent) {
 		return
 	}
 	now := p.engine.now()
-	if len(l.rest) > headroom {
-		l.feed(append(l.rest, p.buf[headroom:headroom+n]...), now)
+	if len(l.partialFrame) > headroom {
+		l.handleReceived(append(l.partialFrame, p.buf[headroom:headroom+n]...), now)
 		return
 	}
-	from := headroom - len(l.rest)
-	copy(p.buf[from:], l.rest)
-	l.feed(p.buf[from:headroom+n], now)
+	from := headroom - len(l.partialFrame)
+	copy(p.buf[from:], l.partialFrame)
+	l.handleReceived(p.buf[from:headroom+n], now)
 }
 
 // watch sets the events that a connection waits for.
@@ -208,10 +208,10 @@ func (p *poller) delayAcks() error {
 	return nil
 }
 
-// received counts the TCP segments with data that arrived at the open connections. The
+// receivedSegments counts the TCP segments with data that arrived at the open connections. The
 // server made one write for each, if its writes were below 64 KiB. The caller holds the
 // engine's lock.
-func (p *poller) received() (n int64) {
+func (p *poller) receivedSegments() (n int64) {
 	for fd, l := range p.links {
 		if l == nil {
 			continue
@@ -223,15 +223,15 @@ func (p *poller) received() (n int64) {
 	return n
 }
 
-// descriptor is the pipe of a connection that the poller reads.
-type descriptor struct {
+// socketPipe is the pipe of a connection that the poller reads.
+type socketPipe struct {
 	poller *poller
 	fd     int
 }
 
 // Write writes as much as the socket has room for. The poller flushes the link when
 // there is room again.
-func (d *descriptor) Write(b []byte) (int, error) {
+func (d *socketPipe) Write(b []byte) (int, error) {
 	n, err := rawconn.Write(uintptr(d.fd), b)
 	if err == rawconn.ErrWouldBlock {
 		n, err = 0, nil
@@ -242,7 +242,7 @@ func (d *descriptor) Write(b []byte) (int, error) {
 	return max(n, 0), err
 }
 
-func (d *descriptor) Close() error {
+func (d *socketPipe) Close() error {
 	d.poller.links[d.fd] = nil
 	return unix.Close(d.fd)
 }

@@ -31,6 +31,6 @@ func (p *poller) close() {}
 
 func (p *poller) delayAcks() error { return nil }
 
-func (p *poller) received() int64 { return 0 }
+func (p *poller) receivedSegments() int64 { return 0 }
 
 func (e *engine) open(l *link, nc net.Conn) error { return e.openReader(l, nc) }

@@ -54,7 +54,7 @@ func (r *run) probeOnce() {
 	switch {
 	case r.ctx.Err() != nil:
 	case err != nil:
-		r.recordWrong(fmt.Errorf("px's client beside the load: %w", err))
+		r.recordViolation(fmt.Errorf("px's client beside the load: %w", err))
 	default:
 		record(r.probeTimes, said)
 		record(r.statusTimes, status)

@@ -55,20 +55,20 @@ func (p *Px) Next(b []byte, f *Frame) (int, error) {
 	}
 	line := b[:end]
 	switch {
-	case bytes.HasPrefix(line, messageStart) && fastMessage(line[len(messageStart):], f):
+	case bytes.HasPrefix(line, messageStart) && parseMessageFast(line[len(messageStart):], f):
 	case bytes.HasPrefix(line, presenceStart), bytes.HasPrefix(line, participationStart):
 		f.Kind = Other
-	case bytes.HasPrefix(line, joinedStart) && fastJoined(line[len(joinedStart):], f):
+	case bytes.HasPrefix(line, joinedStart) && parseJoinedFast(line[len(joinedStart):], f):
 	default:
-		if err := slowEvent(line, f); err != nil {
+		if err := parseAnyEvent(line, f); err != nil {
 			return 0, fmt.Errorf("%q: %w", line[:min(len(line), 200)], err)
 		}
 	}
 	return end + 1, nil
 }
 
-// cut splits b at the next quote, at which sep must begin. ok is false if it does not.
-func cut(b []byte, sep string) (value, rest []byte, ok bool) {
+// cutAtQuote splits b at the next quote, at which sep must begin. ok is false if it does not.
+func cutAtQuote(b []byte, sep string) (value, rest []byte, ok bool) {
 	i := bytes.IndexByte(b, '"')
 	if i < 0 || len(b) < i+len(sep) || string(b[i:i+len(sep)]) != sep {
 		return nil, nil, false
@@ -76,21 +76,21 @@ func cut(b []byte, sep string) (value, rest []byte, ok bool) {
 	return b[:i], b[i+len(sep):], true
 }
 
-// fastMessage reads a message without allocating, if it has the form in which shards
-// write messages and no escapes. Otherwise it returns false, and slowEvent must read
+// parseMessageFast reads a message without allocating, if it has the form in which shards
+// write messages and no escapes. Otherwise it returns false, and parseAnyEvent must read
 // the line.
-func fastMessage(b []byte, f *Frame) bool {
+func parseMessageFast(b []byte, f *Frame) bool {
 	var ok bool
-	if f.Room, b, ok = cut(b, `","u":"`); !ok {
+	if f.Room, b, ok = cutAtQuote(b, `","u":"`); !ok {
 		return false
 	}
-	if _, b, ok = cut(b, `","c":"`); !ok {
+	if _, b, ok = cutAtQuote(b, `","c":"`); !ok {
 		return false
 	}
-	if f.Content, b, ok = cut(b, `","id":"`); !ok || bytes.IndexByte(f.Content, '\\') >= 0 {
+	if f.Content, b, ok = cutAtQuote(b, `","id":"`); !ok || bytes.IndexByte(f.Content, '\\') >= 0 {
 		return false
 	}
-	if f.ID, b, ok = cut(b, `","seq":`); !ok {
+	if f.ID, b, ok = cutAtQuote(b, `","seq":`); !ok {
 		return false
 	}
 	f.Kind = Message
@@ -108,10 +108,10 @@ func leadingNumber(b []byte) (n uint64, rest []byte, ok bool) {
 	return n, b[i:], i > 0
 }
 
-// fastJoined reads room and head from the answer to a join, which may list thousands of
+// parseJoinedFast reads room and head from the answer to a join, which may list thousands of
 // users. The key cannot be part of a string, since its quotes would be escaped there.
-func fastJoined(b []byte, f *Frame) bool {
-	room, rest, ok := cut(b, `"`)
+func parseJoinedFast(b []byte, f *Frame) bool {
+	room, rest, ok := cutAtQuote(b, `"`)
 	i := bytes.LastIndex(rest, headKey)
 	if !ok || i < 0 {
 		return false
@@ -121,8 +121,8 @@ func fastJoined(b []byte, f *Frame) bool {
 	return ok
 }
 
-// slowEvent decodes any event with the general decoder.
-func slowEvent(line []byte, f *Frame) error {
+// parseAnyEvent decodes any event with the general decoder.
+func parseAnyEvent(line []byte, f *Frame) error {
 	event, err := comms.DecodeEvent(line)
 	if err != nil {
 		return err

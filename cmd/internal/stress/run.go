@@ -69,7 +69,7 @@ func Run(ctx context.Context, d Dialect, p Profile, opts Options) (Result, error
 	if p.Flood {
 		descriptors += silentConnsPerSession * p.Sessions
 	}
-	if err := raiseDescriptors(uint64(descriptors)); err != nil {
+	if err := raiseDescriptorLimit(uint64(descriptors)); err != nil {
 		return r.result, err
 	}
 	poller, err := newPoller(e)
@@ -81,7 +81,7 @@ func Run(ctx context.Context, d Dialect, p Profile, opts Options) (Result, error
 	if opts.Progress != nil {
 		e.wg.Go(r.reportProgress)
 	}
-	err = r.phases(e.ctx)
+	err = r.runPhases(e.ctx)
 	if err == nil {
 		err = context.Cause(e.ctx)
 	}
@@ -154,7 +154,7 @@ func (r *run) snapshot(recording bool) (m snapshot, err error) {
 	}
 	r.mu.Lock()
 	m.at, m.tally, r.recording = r.now(), r.tally, recording
-	m.segments = r.poller.received()
+	m.segments = r.poller.receivedSegments()
 	r.mu.Unlock()
 	return m, nil
 }
@@ -169,8 +169,8 @@ func (r *run) runFor(ctx context.Context, d time.Duration) error {
 	return context.Cause(ctx)
 }
 
-// phases runs the profile from the first room to the last delivery.
-func (r *run) phases(ctx context.Context) error {
+// runPhases runs the profile from the first room to the last delivery.
+func (r *run) runPhases(ctx context.Context) error {
 	names := make([]string, len(r.rooms))
 	for i, room := range r.rooms {
 		names[i] = room.Name
@@ -220,7 +220,7 @@ func (r *run) phases(ctx context.Context) error {
 		return err
 	}
 	if r.profile.Flood {
-		if err := errors.Join(r.measureQuiet(ctx), r.startFlood(ctx)); err != nil {
+		if err := errors.Join(r.measureBeforeFlood(ctx), r.startFlood(ctx)); err != nil {
 			return err
 		}
 	}
@@ -244,7 +244,7 @@ func (r *run) phases(ctx context.Context) error {
 	}
 	r.setPhase("drain")
 	r.stopSending()
-	return r.drain(ctx)
+	return r.awaitDeliveries(ctx)
 }
 
 // addInitialSessions adds the sessions that join before the first message.
@@ -272,8 +272,8 @@ func (r *run) measure(ctx context.Context) error {
 	return r.runFor(ctx, r.profile.Duration)
 }
 
-// drain waits until all readers have received all messages. Messages that miss the timeout count as lost.
-func (r *run) drain(ctx context.Context) error {
+// awaitDeliveries waits until all readers have received all messages. Messages that miss the timeout count as lost.
+func (r *run) awaitDeliveries(ctx context.Context) error {
 	timeout := r.opts.DrainTimeout
 	if timeout == 0 {
 		timeout = defaultDrainTimeout
@@ -286,7 +286,7 @@ func (r *run) drain(ctx context.Context) error {
 		defer r.mu.Unlock()
 		n := r.undelivered()
 		r.tally.Lost += n
-		r.recordWrong(fmt.Errorf("%d deliveries and acknowledgements did not come within %s", n, timeout))
+		r.recordViolation(fmt.Errorf("%d deliveries and acknowledgements did not come within %s", n, timeout))
 		return nil
 	}
 	return err
@@ -294,8 +294,8 @@ func (r *run) drain(ctx context.Context) error {
 
 // finish completes the result, and returns an error if the run or its verification failed.
 func (r *run) finish(err error) (Result, error) {
-	r.result.Tally, r.result.Faults = r.tally, r.faults
-	r.result.Latency, r.result.Own = quantiles(r.latencies), quantiles(r.ownTimes)
+	r.result.Tally, r.result.Faults = r.tally, r.violations
+	r.result.Latency, r.result.Own = quantiles(r.latencies), quantiles(r.ackTimes)
 	r.result.Arrival, r.result.Arrivals = quantiles(r.joinTimes), r.joinTimes.TotalCount()
 	r.result.Guests = r.probeLatencies()
 	if err != nil {
@@ -303,7 +303,7 @@ func (r *run) finish(err error) (Result, error) {
 		return r.result, err
 	}
 	t := r.tally
-	if len(r.faults) > 0 || t.Wrong() > 0 {
+	if len(r.violations) > 0 || t.Wrong() > 0 {
 		return r.result, fmt.Errorf("%w: %d lost, %d doubled, %d out of order, %d altered", ErrWrong, t.Lost, t.Doubled, t.OutOfOrder, t.Altered)
 	}
 	return r.result, nil

@@ -14,14 +14,14 @@ import (
 
 // session is one user with its connections.
 type session struct {
-	user, ticket string
-	began        time.Duration // when it began to log in
-	links        []*link
-	seats        []*seat
-	senders      []*sender     // sending state for each room in which the session sends
-	due          time.Duration // for fixed-rate sending: when the session's next message is due
-	sent         int           // for fixed-rate sending: messages sent so far
-	gone         bool          // the session ended as planned, so closed connections are not errors
+	user, ticket  string
+	began         time.Duration // when it began to log in
+	links         []*link
+	subscriptions []*subscription
+	senders       []*sender     // sending state for each room in which the session sends
+	due           time.Duration // for fixed-rate sending: when the session's next message is due
+	sent          int           // for fixed-rate sending: messages sent so far
+	gone          bool          // the session ended as planned, so closed connections are not errors
 }
 
 const (
@@ -30,14 +30,14 @@ const (
 )
 
 // addSession logs a session in, connects it to the servers of its rooms and sends the joins. Its rooms start at index
-// first. link.feed handles the responses.
+// first. link.handleReceived handles the responses.
 func (e *engine) addSession(ctx context.Context, s *session, first int) error {
 	var err error
 	if s.ticket, err = e.dialect.Login(ctx, s.user); err != nil {
 		return fmt.Errorf("%s logs in: %w", s.user, err)
 	}
 	for j := range e.profile.Joins {
-		if err := e.join(ctx, s, &seat{room: e.rooms[(first+j)%len(e.rooms)], session: s}, ""); err != nil {
+		if err := e.join(ctx, s, &subscription{room: e.rooms[(first+j)%len(e.rooms)], session: s}, ""); err != nil {
 			return err
 		}
 	}
@@ -46,7 +46,7 @@ func (e *engine) addSession(ctx context.Context, s *session, first int) error {
 
 // join sends a join to the server at addr, or to the one that the dialect names if addr
 // is empty.
-func (e *engine) join(ctx context.Context, s *session, st *seat, addr string) error {
+func (e *engine) join(ctx context.Context, s *session, st *subscription, addr string) error {
 	if addr == "" {
 		addr = e.dialect.Place(st.room.Name)
 	}
@@ -78,31 +78,31 @@ func (e *engine) join(ctx context.Context, s *session, st *seat, addr string) er
 	l := s.links[i]
 	if st.link == nil {
 		e.pendingJoins++
-		st.room.seats = append(st.room.seats, st)
-		s.seats = append(s.seats, st)
+		st.room.subscriptions = append(st.room.subscriptions, st)
+		s.subscriptions = append(s.subscriptions, st)
 		p := e.profile
 		if !p.silent() && (p.Senders == All || len(st.room.senders) < p.Senders) {
 			if len(e.senders) > maxSenders {
 				return errors.New("too many speakers for one run")
 			}
-			st.sender = &sender{id: uint32(len(e.senders)), index: st.room.senderCount, seat: st}
+			st.sender = &sender{id: uint32(len(e.senders)), index: st.room.senderCount, subscription: st}
 			st.room.senderCount++
 			e.senders = append(e.senders, st.sender)
 			st.room.senders = append(st.room.senders, st.sender)
 			s.senders = append(s.senders, st.sender)
 		}
 	} else {
-		st.link.seats = slices.DeleteFunc(st.link.seats, func(other *seat) bool { return other == st })
+		st.link.subscriptions = slices.DeleteFunc(st.link.subscriptions, func(other *subscription) bool { return other == st })
 	}
 	st.link = l
-	l.seats = append(l.seats, st)
+	l.subscriptions = append(l.subscriptions, st)
 	l.out = e.dialect.AppendJoin(l.out, &st.room.Room)
 	l.flush()
 	return nil
 }
 
 // retryJoin retries a join after a delay, at addr if that is set. The caller holds e.mu.
-func (e *engine) retryJoin(st *seat, addr string, retry time.Duration, text string) {
+func (e *engine) retryJoin(st *subscription, addr string, retry time.Duration, text string) {
 	st.tries++
 	if st.tries > maxTries || addr == "" && retry == 0 {
 		e.fail(fmt.Errorf("#%s cannot be joined at %s after %d tries: %s", st.room.Name, st.link.addr, st.tries, text))
@@ -126,7 +126,7 @@ func (e *engine) retryJoin(st *seat, addr string, retry time.Duration, text stri
 
 // joined handles the answer to a join; head is the room's newest sequence. The caller
 // holds e.mu.
-func (e *engine) joined(s *seat, head uint64) {
+func (e *engine) joined(s *subscription, head uint64) {
 	if s.joined {
 		e.fail(fmt.Errorf("#%s answered a join twice", s.room.Name))
 		return
@@ -149,7 +149,7 @@ func (e *engine) joined(s *seat, head uint64) {
 			}
 		}
 	}
-	if len(s.session.seats) == e.profile.Joins && !slices.ContainsFunc(s.session.seats, func(other *seat) bool { return !other.joined }) {
+	if len(s.session.subscriptions) == e.profile.Joins && !slices.ContainsFunc(s.session.subscriptions, func(other *subscription) bool { return !other.joined }) {
 		record(e.joinTimes, e.now()-s.session.began)
 		if e.sending && len(s.session.senders) > 0 {
 			e.startSession(s.session, e.period)
@@ -158,11 +158,11 @@ func (e *engine) joined(s *seat, head uint64) {
 }
 
 // left handles the answer to a leave. The caller holds e.mu.
-func (e *engine) left(s *seat) {
-	remove := func(list []*seat) []*seat {
-		return slices.DeleteFunc(list, func(other *seat) bool { return other == s })
+func (e *engine) left(s *subscription) {
+	remove := func(list []*subscription) []*subscription {
+		return slices.DeleteFunc(list, func(other *subscription) bool { return other == s })
 	}
-	s.link.seats, s.room.seats, s.session.seats = remove(s.link.seats), remove(s.room.seats), remove(s.session.seats)
+	s.link.subscriptions, s.room.subscriptions, s.session.subscriptions = remove(s.link.subscriptions), remove(s.room.subscriptions), remove(s.session.subscriptions)
 	if s.sender != nil {
 		s.room.senders = slices.DeleteFunc(s.room.senders, func(other *sender) bool { return other == s.sender })
 	}

@@ -120,8 +120,8 @@ func listenInode(at netip.AddrPort) (string, error) {
 	return "", fmt.Errorf("nothing on this machine listens at %s", at)
 }
 
-// raiseDescriptors raises the limit of open file descriptors to need.
-func raiseDescriptors(need uint64) error {
+// raiseDescriptorLimit raises the limit of open file descriptors to need.
+func raiseDescriptorLimit(need uint64) error {
 	var limit unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {
 		return fmt.Errorf("limit of descriptors: %w", err)

@@ -16,5 +16,5 @@ func machineCPUTime() (time.Duration, error) { return 0, errNotHere }
 // Listener returns the local process that listens on addr. It is supported only on Linux.
 func Listener(string) (int, error) { return 0, errNotHere }
 
-// raiseDescriptors does nothing: Go's runtime has raised the limit as far as it can.
-func raiseDescriptors(uint64) error { return nil }
+// raiseDescriptorLimit does nothing: Go's runtime has raised the limit as far as it can.
+func raiseDescriptorLimit(uint64) error { return nil }

@@ -74,7 +74,7 @@ func buildWith(t *testing.T, name string) (program string) {
 	if err != nil || i < 0 {
 		t.Fatalf("there is no mutation %q: %v", name, err)
 	}
-	c, dir := &copies{root: root, text: map[string]string{}}, t.TempDir()
+	c, dir := &mutatedFiles{root: root, text: map[string]string{}}, t.TempDir()
 	if err := c.apply(mutations[i]); err != nil {
 		t.Fatal(err)
 	}

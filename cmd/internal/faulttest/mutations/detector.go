@@ -38,7 +38,7 @@ var detectors = []detector{
 type verdict struct {
 	caught bool
 	failed bool   // the test failed, possibly for an unrelated reason
-	by     string // the violated invariants, or the crash message
+	cause  string // the violated invariants, or the crash message
 	took   time.Duration
 }
 
@@ -49,7 +49,7 @@ func (v verdict) String() string {
 	if !v.caught {
 		return fmt.Sprintf("NOT CAUGHT in %.0f s", v.took.Seconds())
 	}
-	return fmt.Sprintf("%s, %.0f s", v.by, v.took.Seconds())
+	return fmt.Sprintf("%s, %.0f s", v.cause, v.took.Seconds())
 }
 
 // run runs the detector on the source with an overlay, and saves its output in dir. An error means that the test
@@ -74,8 +74,8 @@ func (w detector) run(ctx context.Context, root, dir, overlay string, m mutation
 	run.WaitDelay = 10 * time.Second
 	start := time.Now()
 	err := run.Run()
-	v := verdict{failed: err != nil, by: failureCause(out.String()), took: time.Since(start)}
-	v.caught = v.failed && v.by != ""
+	v := verdict{failed: err != nil, cause: failureCause(out.String()), took: time.Since(start)}
+	v.caught = v.failed && v.cause != ""
 	if ctx.Err() != nil {
 		return v, ctx.Err()
 	}

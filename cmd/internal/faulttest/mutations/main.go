@@ -82,7 +82,7 @@ func run(ctx context.Context, only, which, keep string) (uncaught int, err error
 		if i > 0 && !strings.Contains(m.name, only) {
 			continue
 		}
-		c := &copies{root: root, text: map[string]string{}}
+		c := &mutatedFiles{root: root, text: map[string]string{}}
 		if err := c.apply(m); err != nil {
 			return uncaught, err
 		}

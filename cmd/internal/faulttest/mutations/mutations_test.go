@@ -16,11 +16,11 @@ func TestMutationsApplyAndCompile(t *testing.T) {
 	}
 	left := mutations
 	for len(left) > 0 {
-		all := &copies{root: root, text: map[string]string{}}
+		all := &mutatedFiles{root: root, text: map[string]string{}}
 		var next []mutation
 		build := exec.Command("go", "vet", "-overlay", "")
 		for _, m := range left {
-			alone := &copies{root: root, text: map[string]string{}}
+			alone := &mutatedFiles{root: root, text: map[string]string{}}
 			if err := alone.apply(m); err != nil {
 				t.Fatal(err)
 			}
@@ -52,7 +52,7 @@ func TestMutationThatDoesNotApplyIsAnError(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, old := range []string{"no such text anywhere in there", "\n"} {
-		c := &copies{root: root, text: map[string]string{}}
+		c := &mutatedFiles{root: root, text: map[string]string{}}
 		if c.apply(mutation{name: "x", edits: []edit{{"go.mod", "module ", "x"}, {"go.mod", old, ""}}}) == nil || len(c.text) != 0 {
 			t.Errorf("%q applies", old)
 		}

@@ -9,14 +9,14 @@ import (
 	"strings"
 )
 
-// copies holds modified source files, by their path in the module.
-type copies struct {
+// mutatedFiles holds modified source files, by their path in the module.
+type mutatedFiles struct {
 	root string
 	text map[string]string
 }
 
 // apply applies a mutation to the copies, either completely or not at all.
-func (c *copies) apply(m mutation) error {
+func (c *mutatedFiles) apply(m mutation) error {
 	changed := map[string]string{}
 	for _, e := range m.edits {
 		text, known := changed[e.file]
@@ -42,7 +42,7 @@ func (c *copies) apply(m mutation) error {
 }
 
 // write writes the copies to dir and returns the path of a file for the go command's -overlay flag.
-func (c *copies) write(dir string) (overlay string, err error) {
+func (c *mutatedFiles) write(dir string) (overlay string, err error) {
 	replace := map[string]string{}
 	for file, text := range c.text {
 		path := filepath.Join(dir, strings.ReplaceAll(file, "/", "_"))

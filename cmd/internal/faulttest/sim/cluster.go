@@ -26,8 +26,8 @@ type cluster struct {
 	keys    comms.Keys
 	rooms   []comms.Room // the predefined rooms, as a rooms file would list them
 
-	running sync.WaitGroup // the processes' goroutines
-	late    sync.WaitGroup // writes that take effect after their call has returned
+	running       sync.WaitGroup // the processes' goroutines
+	delayedWrites sync.WaitGroup // writes that take effect after their call has returned
 
 	// Only the run's goroutine uses these fields.
 	processes []*process          // all processes that were ever started
@@ -131,8 +131,8 @@ func (c *cluster) heal() {
 	c.network.Heal()
 	for _, p := range c.processes {
 		p.host.Thaw()
-		p.log.set(logFaults{})
-		p.log.arm(nil)
+		p.log.setFaults(logFaults{})
+		p.log.setHook(nil)
 		p.view.SetIsolated(false)
 	}
 }
@@ -168,7 +168,7 @@ func (c *cluster) stop() {
 		p.kill()
 	}
 	c.running.Wait()
-	c.late.Wait()
+	c.delayedWrites.Wait()
 }
 
 // ownerOf returns the running shard that storage names as the room's owner, or nil.

@@ -88,7 +88,7 @@ func (l *defectiveLog) Append(ctx context.Context, partition int, epoch uint64, 
 		if o := l.trueOwner(partition); o.Epoch != epoch || o.Released {
 			return roomlog.ErrFenced
 		}
-		l.cluster.late.Go(func() {
+		l.cluster.delayedWrites.Go(func() {
 			time.Sleep(20 * time.Millisecond)
 			l.Log.Append(ctx, partition, epoch, records) //nolint:errcheck // ignoring the result is part of the injected defect
 		})

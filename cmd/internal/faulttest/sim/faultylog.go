@@ -23,45 +23,45 @@ type logFaults struct {
 // faultyLog is one process's access to the shared storage. It adds delays and faults derived from the seed. The calls
 // of a frozen process block, before or after they take effect.
 type faultyLog struct {
-	roomlog.Log // the log without faults
-	host        *membershiptest.Host
-	late        *sync.WaitGroup // writes that take effect after their call has returned
+	roomlog.Log   // the log without faults
+	host          *membershiptest.Host
+	delayedWrites *sync.WaitGroup // writes that take effect after their call has returned
 
 	mu     sync.Mutex
 	rng    *rand.Rand
 	faults logFaults
-	armed  *trap // callback to fire inside a later storage call; nil if none
+	hook   *callHook // callback to fire inside a later storage call; nil if none
 }
 
-// trap calls do once, inside the next call of one kind.
-type trap struct {
+// callHook calls do once, inside the next call of one kind.
+type callHook struct {
 	op    string
 	after bool // fire after the call's effect instead of before it
 	do    func()
 }
 
-// arm sets the trap; nil removes it.
-func (l *faultyLog) arm(t *trap) {
+// setHook sets the callback for a later storage call; nil removes it.
+func (l *faultyLog) setHook(t *callHook) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.armed = t
+	l.hook = t
 }
 
-// fireTrap fires the trap if it matches this point of the call.
-func (l *faultyLog) fireTrap(op string, after bool) {
+// fireHook runs the hook if it matches this point of the call.
+func (l *faultyLog) fireHook(op string, after bool) {
 	l.mu.Lock()
-	t := l.armed
+	t := l.hook
 	if t == nil || t.op != op || t.after != after {
 		l.mu.Unlock()
 		return
 	}
-	l.armed = nil
+	l.hook = nil
 	l.mu.Unlock()
 	t.do()
 }
 
-// set replaces the current faults. The zero value heals them.
-func (l *faultyLog) set(t logFaults) {
+// setFaults replaces the current faults. The zero value heals them.
+func (l *faultyLog) setFaults(t logFaults) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.faults = t
@@ -139,7 +139,7 @@ func (l *faultyLog) call(ctx context.Context, op string, effect func(context.Con
 		return fmt.Errorf("%w: no answer", roomlog.ErrUnknown)
 	}
 	time.Sleep(before)
-	l.fireTrap(op, false)
+	l.fireHook(op, false)
 	if !write || !sent { // a write that was sent takes effect even if its sender is frozen or dead
 		if err := l.host.WaitThawed(); err != nil {
 			return refusal(err.Error())
@@ -157,7 +157,7 @@ func (l *faultyLog) call(ctx context.Context, op string, effect func(context.Con
 			effect(ctx) //nolint:errcheck // the caller does not learn the outcome
 		}
 		if f == storedLater {
-			l.late.Go(func() {
+			l.delayedWrites.Go(func() {
 				time.Sleep(wait + 100*before)
 				effect(ctx) //nolint:errcheck // the caller does not learn the outcome
 			})
@@ -167,7 +167,7 @@ func (l *faultyLog) call(ctx context.Context, op string, effect func(context.Con
 		return unknown
 	}
 	err := effect(ctx)
-	l.fireTrap(op, true)
+	l.fireHook(op, true)
 	time.Sleep(after)
 	if dead := l.host.WaitThawed(); dead != nil && write {
 		return unknown
@@ -221,8 +221,8 @@ func (l *faultyLog) Release(ctx context.Context, partition int, epoch uint64, r 
 }
 
 func (l *faultyLog) Append(ctx context.Context, partition int, epoch uint64, records []roomlog.Record) error {
-	own := slices.Clone(records) // Copy the records, because a delayed write uses them after Append has returned.
-	return l.call(ctx, opAppend, func(ctx context.Context) error { return l.Log.Append(ctx, partition, epoch, own) })
+	cloned := slices.Clone(records) // Copy the records, because a delayed write uses them after Append has returned.
+	return l.call(ctx, opAppend, func(ctx context.Context) error { return l.Log.Append(ctx, partition, epoch, cloned) })
 }
 
 func (l *faultyLog) Cut(ctx context.Context, partition int, epoch uint64, room string, before uint64) error {

@@ -63,7 +63,7 @@ func (c *cluster) start(name string, role membership.Role, at string) *process {
 	logger := c.logger.With("member", name)
 	self := membership.Member{Name: name, Boot: membership.NewBoot(), Role: role, State: membership.StateJoining, Client: p.addr}
 	p.view = c.views.Add(h, self)
-	p.log = &faultyLog{Log: c.defect.open(c), host: h, late: &c.late, rng: rand.New(rand.NewPCG(c.seed, uint64(len(c.processes))))}
+	p.log = &faultyLog{Log: c.defect.open(c), host: h, delayedWrites: &c.delayedWrites, rng: rand.New(rand.NewPCG(c.seed, uint64(len(c.processes))))}
 	peers := peer.NewPool(c.keys, name, self.Boot, h.Dial)
 	p.monitor = liveness.NewMonitor(p.log, roomlog.Process{Name: name, Boot: self.Boot, Role: string(role), Client: self.Client, Alone: true},
 		liveness.Options{Logger: logger, Alive: p.view.Alive})

@@ -56,7 +56,7 @@ func Run(seed uint64, opts Options) *Result {
 	ctx, cancel := context.WithCancel(context.Background())
 	var background sync.WaitGroup
 	background.Go(func() { c.views.Run(ctx) })
-	trouble := c.play(schedule)
+	trouble := c.runScenario(schedule)
 	c.stop()
 	cancel()
 	background.Wait()
@@ -73,25 +73,25 @@ func Run(seed uint64, opts Options) *Result {
 	return res
 }
 
-// play starts the cluster, has users send and read during the faults, and returns an
+// runScenario starts the cluster, has users send and read during the faults, and returns an
 // error if the cluster does not recover.
-func (c *cluster) play(schedule []fault) error {
+func (c *cluster) runScenario(schedule []fault) error {
 	if err := c.boot(); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	var people sync.WaitGroup
+	var users sync.WaitGroup
 	defer func() {
 		cancel()
-		people.Wait()
+		users.Wait()
 		for _, u := range c.users {
 			u.Leave()
 		}
 	}()
 	writing, stopWriting := context.WithCancel(ctx)
 	defer stopWriting()
-	if err := c.startUsers(ctx, writing, &people); err != nil {
+	if err := c.startUsers(ctx, writing, &users); err != nil {
 		return err
 	}
 	c.runFaults(schedule)
@@ -102,7 +102,7 @@ func (c *cluster) play(schedule []fault) error {
 	c.restartMissing()
 	time.Sleep(afterFaults)
 	stopWriting()
-	people.Wait()
+	users.Wait()
 	for i, u := range c.quiet {
 		u.Post(fmt.Sprint("quiet-", i), "the last word", 0)
 	}

@@ -50,8 +50,8 @@ func (f fault) String() string {
 	return fmt.Sprintf("%7.3fs %6.3fs %s", f.at.Seconds(), f.length.Seconds(), f.kind)
 }
 
-// target picks the shard that a fault hits. Half of the time it is the owner of the first busy room.
-func (c *cluster) target(rng *rand.Rand) *process {
+// pickTargetShard picks the shard that a fault hits. Half of the time it is the owner of the first busy room.
+func (c *cluster) pickTargetShard(rng *rand.Rand) *process {
 	list := c.living(membership.RoleShard)
 	if len(list) == 0 {
 		return nil
@@ -68,7 +68,7 @@ func (c *cluster) target(rng *rand.Rand) *process {
 // inject begins a fault and returns a function that heals it, or nil if it ends by itself.
 func (c *cluster) inject(f fault) (end func()) {
 	rng := rand.New(rand.NewPCG(f.seed, 0))
-	p := c.target(rng)
+	p := c.pickTargetShard(rng)
 	if p == nil {
 		return nil
 	}
@@ -85,7 +85,7 @@ func (c *cluster) inject(f fault) (end func()) {
 		at = p.addr
 	}
 	freeze := func(op string) func() {
-		p.log.arm(&trap{op: op, after: rng.IntN(2) == 0, do: p.host.Freeze})
+		p.log.setHook(&callHook{op: op, after: rng.IntN(2) == 0, do: p.host.Freeze})
 		return p.host.Thaw
 	}
 	switch f.kind {
@@ -97,7 +97,7 @@ func (c *cluster) inject(f fault) (end func()) {
 		return again(p.name, "")
 	case "kill two":
 		p.kill()
-		if q := c.target(rng); q != nil {
+		if q := c.pickTargetShard(rng); q != nil {
 			q.kill()
 		}
 		return c.restartMissing
@@ -125,9 +125,9 @@ func (c *cluster) inject(f fault) (end func()) {
 			again(p.name, at)()
 		}
 	case "kill in append", "kill in acquire":
-		p.log.arm(&trap{op: f.kind[len("kill in "):], after: rng.IntN(2) == 0, do: func() { p.kill() }})
+		p.log.setHook(&callHook{op: f.kind[len("kill in "):], after: rng.IntN(2) == 0, do: func() { p.kill() }})
 		return func() {
-			p.log.arm(nil)
+			p.log.setHook(nil)
 			if p.host.Dead() {
 				again(p.name, at)()
 			}
@@ -175,29 +175,29 @@ func (c *cluster) injectIOFault(kind string, p *process, rng *rand.Rand) (end fu
 	}
 	logTrouble := func(t logFaults, hit ...*process) func() {
 		for _, q := range hit {
-			q.log.set(t)
+			q.log.setFaults(t)
 		}
 		return func() {
 			for _, q := range hit {
-				q.log.set(logFaults{})
+				q.log.setFaults(logFaults{})
 			}
 		}
 	}
-	own := []*membershiptest.Host{p.host}
+	targetHost := []*membershiptest.Host{p.host}
 	switch kind {
 	case "isolate":
-		return part(own, c.hosts(true, true, true))
+		return part(targetHost, c.hosts(true, true, true))
 	case "one way":
 		if rng.IntN(2) == 0 {
-			return part(c.hosts(true, true, true), own)
+			return part(c.hosts(true, true, true), targetHost)
 		}
-		return part(own, c.hosts(true, true, true))
+		return part(targetHost, c.hosts(true, true, true))
 	case "shard from shard":
-		if q := c.target(rng); q != nil {
-			return part(own, []*membershiptest.Host{q.host})
+		if q := c.pickTargetShard(rng); q != nil {
+			return part(targetHost, []*membershiptest.Host{q.host})
 		}
 	case "clients from shard":
-		return part(own, c.hosts(false, false, true))
+		return part(targetHost, c.hosts(false, false, true))
 	case "routers from shards":
 		return part(c.hosts(true, false, false), c.hosts(false, true, false))
 	case "halves":
@@ -242,7 +242,7 @@ func (c *cluster) injectIOFault(kind string, p *process, rng *rand.Rand) (end fu
 }
 
 // hosts lists the hosts of the selected groups: running routers, running shards and users.
-func (c *cluster) hosts(routers, shards, people bool) []*membershiptest.Host {
+func (c *cluster) hosts(routers, shards, users bool) []*membershiptest.Host {
 	var list []*membershiptest.Host
 	for _, p := range c.living("") {
 		if routers && p.role == membership.RoleRouter || shards && p.role == membership.RoleShard {
@@ -250,7 +250,7 @@ func (c *cluster) hosts(routers, shards, people bool) []*membershiptest.Host {
 		}
 	}
 	for _, u := range c.users {
-		if people {
+		if users {
 			list = append(list, u.host)
 		}
 	}

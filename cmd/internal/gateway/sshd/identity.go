@@ -26,9 +26,9 @@ type identity struct {
 	wanted      string // the account that a guest asked for; empty if the name is not registered
 }
 
-// refusal returns why the user may not run a command, or "". A script cannot notice that it has become a guest, so
-// it fails instead of acting under another identity.
-func (p *identity) refusal(command string) string {
+// commandRefusal returns why the user may not run a command, or "". A script cannot notice that it has become a guest,
+// so it fails instead of acting under another identity.
+func (p *identity) commandRefusal(command string) string {
 	words := strings.Fields(command)
 	switch {
 	case p.key.id != "" && p.name == "":
@@ -88,9 +88,9 @@ type authAttempt struct {
 
 var errOtherKey = errors.New("the name belongs to somebody who has other keys")
 
-// offer returns nil if key may log in once it is proven: it is one of the account's keys, or the name is
+// checkOfferedKey returns nil if key may log in once it is proven: it is one of the account's keys, or the name is
 // unregistered. It records rejected keys.
-func (a *authAttempt) offer(key sshKey) error {
+func (a *authAttempt) checkOfferedKey(key sshKey) error {
 	if !a.known.Claimed || slices.Contains(a.known.Keys, key.id) {
 		return nil
 	}

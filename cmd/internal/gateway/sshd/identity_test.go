@@ -35,7 +35,7 @@ func TestKeySelection(t *testing.T) {
 		"one's own, after all keys were lost": {lost, []string{"C"}, "", true},
 	} {
 		a := &authAttempt{name: "ada", known: c.known}
-		i := slices.IndexFunc(c.offers, func(id string) bool { return a.offer(key(id)) == nil })
+		i := slices.IndexFunc(c.offers, func(id string) bool { return a.checkOfferedKey(key(id)) == nil })
 		if in := ""; i >= 0 {
 			in = c.offers[i]
 			if in != c.in {

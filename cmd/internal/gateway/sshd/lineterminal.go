@@ -13,8 +13,8 @@ import (
 	"golang.org/x/crypto/ssh"
 )
 
-// maxEdited is how many characters of a line can be edited. The start of a longer line is passed on.
-const maxEdited = 4096
+// maxEditableLine is how many characters of a line can be edited. The start of a longer line is passed on.
+const maxEditableLine = 4096
 
 // Control keys of a lineTerminal.
 const (
@@ -104,7 +104,7 @@ func (t *lineTerminal) press(key rune) error {
 		start := strings.TrimRightFunc(strings.TrimRight(string(t.line), " "), func(r rune) bool { return r != ' ' })
 		echo = t.eraseFrom(len([]rune(start)))
 	case key == '\t' || !unicode.IsControl(key):
-		if len(t.line) == maxEdited {
+		if len(t.line) == maxEditableLine {
 			t.ready.WriteString(string(t.line))
 			t.line = nil
 		}

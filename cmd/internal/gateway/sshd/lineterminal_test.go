@@ -24,7 +24,7 @@ func typeKeys(t *testing.T, keys string, echo bool) (lines, shown string, interr
 }
 
 func TestLineTerminalEditsLines(t *testing.T) {
-	long := strings.Repeat("x", 3*maxEdited)
+	long := strings.Repeat("x", 3*maxEditableLine)
 	for _, c := range []struct{ keys, lines, shown string }{
 		{"a\rb\nc\r\n\r", "a\nb\nc\n\n", "a\r\nb\r\nc\r\n\r\n"},
 		{"\x7fa日\x7fb\bc\r", "ac\n", "a日\b \b\b \bb\b \bc\r\n"},

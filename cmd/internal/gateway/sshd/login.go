@@ -95,7 +95,7 @@ func (l *login) checkPublicKey(conn ssh.ConnMetadata, offered ssh.PublicKey) (*s
 	}
 	a, err := l.lookup(conn.User())
 	if err == nil {
-		err = a.offer(key)
+		err = a.checkOfferedKey(key)
 	}
 	if err != nil {
 		return nil, err
@@ -154,8 +154,8 @@ func (l *login) keyboardInteractive(conn ssh.ConnMetadata, ask ssh.KeyboardInter
 // errNoKey is returned when a user without an SSH key tries to register or add a device.
 var errNoKey = errors.New("that takes an ssh key; make one with ssh-keygen, and come again")
 
-// logIn returns a replacement for client.Connect that vouches for the user's key and address.
-func (srv *Server) logIn(p *identity) func(context.Context, client.Options) (*client.Session, error) {
+// logInFunc returns a replacement for client.Connect that vouches for the user's key and address.
+func (srv *Server) logInFunc(p *identity) func(context.Context, client.Options) (*client.Session, error) {
 	user := gateway.User{Name: p.name, Key: p.key.id, Device: p.key.device, Proven: p.proven, From: p.from}
 	return func(ctx context.Context, opts client.Options) (*client.Session, error) {
 		s, err := srv.cluster.LogIn(ctx, user, opts)

@@ -43,8 +43,8 @@ type session struct {
 	terminal      *term.Terminal // nil until the full-screen chat client starts
 }
 
-// maxVariable is the maximum length of an environment variable's value.
-const maxVariable = 64
+// maxEnvValueLen is the maximum length of an environment variable's value.
+const maxEnvValueLen = 64
 
 // run handles the channel's requests, and returns once the session has ended.
 func (s *session) run(ctx context.Context, requests <-chan *ssh.Request) {
@@ -90,7 +90,7 @@ func (s *session) handleRequest(r *ssh.Request, begun bool) (program func(contex
 			Width, Height uint32
 			Modes         string
 		}
-		if begun || ssh.Unmarshal(r.Payload, &p) != nil || len(p.Term) > maxVariable {
+		if begun || ssh.Unmarshal(r.Payload, &p) != nil || len(p.Term) > maxEnvValueLen {
 			return nil, false
 		}
 		s.vars["TERM"], s.columns, s.rows = p.Term, clampSize(p.Columns), clampSize(p.Rows)
@@ -107,7 +107,7 @@ func (s *session) handleRequest(r *ssh.Request, begun bool) (program func(contex
 		return nil, true
 	case "env":
 		var v struct{ Name, Value string }
-		if begun || ssh.Unmarshal(r.Payload, &v) != nil || len(v.Value) > maxVariable {
+		if begun || ssh.Unmarshal(r.Payload, &v) != nil || len(v.Value) > maxEnvValueLen {
 			return nil, false
 		}
 		switch v.Name {
@@ -117,7 +117,7 @@ func (s *session) handleRequest(r *ssh.Request, begun bool) (program func(contex
 		}
 	case "shell":
 		if !begun {
-			return s.chat(), true
+			return s.interactiveProgram(), true
 		}
 	case "exec":
 		var e struct{ Command string }
@@ -146,10 +146,10 @@ func (s *session) command(ctx context.Context, line string) int {
 	if s.vars["TERM"] != "" {
 		return s.fail("commands need no terminal here: leave out -t")
 	}
-	if why := s.user.refusal(line); why != "" {
+	if why := s.user.commandRefusal(line); why != "" {
 		return s.fail("%s", why)
 	}
-	script := Script{Line: line, LogIn: s.server.logIn(s.user), In: s.channel, Out: s.channel, Errs: s.channel.Stderr()}
+	script := Script{Line: line, LogIn: s.server.logInFunc(s.user), In: s.channel, Out: s.channel, Errs: s.channel.Stderr()}
 	if s.user.key.id != "" {
 		script.User = s.user.name
 	}
@@ -159,9 +159,9 @@ func (s *session) command(ctx context.Context, line string) int {
 	return s.server.opts.Command(ctx, script)
 }
 
-// chat returns the program that runs the interactive client. It opens the terminal immediately, because later
-// requests may resize it.
-func (s *session) chat() func(context.Context) int {
+// interactiveProgram returns the program that runs the interactive client. It opens the terminal immediately, because
+// later requests may resize it.
+func (s *session) interactiveProgram() func(context.Context) int {
 	if !s.hasPTY {
 		return func(context.Context) int {
 			return s.fail("the chat needs a terminal: add -t. For the commands available to scripts, run %s help", access.SSHCommand(s.server.address(s.local), cmp.Or(s.user.name, "NAME")))
@@ -180,7 +180,7 @@ func (s *session) chat() func(context.Context) int {
 		srv := s.server
 		err := tui.Run(ctx, tui.Options{
 			Routers: srv.opts.Routers, Dial: srv.opts.Dial, User: s.user.name, Warning: s.user.notice, Terminal: terminal, SSH: srv.address(s.local),
-			LogIn: srv.logIn(s.user), RunDetached: s.later,
+			LogIn: srv.logInFunc(s.user), RunDetached: s.runDetached,
 		})
 		return s.exitStatus(err)
 	}
@@ -193,7 +193,7 @@ func (s *session) lineMode(ctx context.Context) int {
 	terminal := newLineTerminal(s.channel, s.echo, interrupt)
 	return s.exitStatus(plain.RunRemote(ctx, plain.RemoteOptions{
 		In: terminal, Out: terminal, User: s.user.name, SSH: s.server.address(s.local), TZ: s.vars["TZ"],
-		Warning: s.user.notice, LogIn: s.server.logIn(s.user),
+		Warning: s.user.notice, LogIn: s.server.logInFunc(s.user),
 	}))
 }
 
@@ -215,9 +215,9 @@ func (s *session) ping() error {
 	return err
 }
 
-// later runs work in the background, possibly beyond the end of the session. Its context ends after
+// runDetached runs work in the background, possibly beyond the end of the session. Its context ends after
 // backgroundTimeout, or stopTimeout after the gateway begins to stop.
-func (s *session) later(work func(ctx context.Context)) {
+func (s *session) runDetached(work func(ctx context.Context)) {
 	s.server.wg.Go(func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(s.stopping), backgroundTimeout)
 		defer cancel()
