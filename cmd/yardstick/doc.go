@@ -4,12 +4,12 @@
 // it is high, measure again. To load a running cluster, use px stress instead.
 //
 // Without a subcommand, yardstick compares px with NATS core, and with another build of px if --against is set
-// (compare.go, which is the file to read first, and report.go). The subcommands measure what one profile on one
+// (compare_targets.go, which is the file to read first, and report.go). The subcommands measure what one profile on one
 // server cannot show (scenario*.go).
 //
-// Each run starts fresh servers as separate processes (target.go, process.go): px shards and a router with storage in
-// a temporary directory, or a NATS server, which is a second process of this program (nats.go). CPU time and memory
-// are those of the shards; the router's are counted separately.
+// Each run starts fresh servers as separate processes (target_servers.go, process.go): px shards and a router with
+// storage in a temporary directory, or a NATS server, which is a second process of this program (nats.go). CPU time and
+// memory are those of the shards; the router's are counted separately.
 //
 // This is a separate program so that px does not contain a NATS server.
 package main

@@ -3,7 +3,6 @@ package app
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"net"
@@ -157,81 +156,4 @@ func (c Config) rooms() ([]comms.Room, error) {
 		rooms[i] = comms.Room{Name: r.Name, Description: r.Description}
 	}
 	return rooms, nil
-}
-
-// listenHTTP listens on addr for health and status requests.
-func (c Config) listenHTTP(addr string) (net.Listener, error) { return c.listenOn("--http", addr) }
-
-// listenOn listens on addr. flag is the name of its flag, for the error message.
-func (c Config) listenOn(flag, addr string) (net.Listener, error) {
-	listen := membership.Listen
-	if c.Network != nil {
-		listen = c.Network.Listen
-	}
-	ln, err := listen(addr)
-	if call, ok := errors.AsType[*os.SyscallError](err); ok { // The message below already has the address.
-		err = call.Err
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%s %s: %w: name another, or port 0 for any free one", flag, addr, err)
-	}
-	return ln, nil
-}
-
-// listen listens on addr for clients, and returns the address to advertise.
-func (c Config) listen(addr string) (net.Listener, string, error) {
-	ln, err := c.listenOn("--listen", addr)
-	if err != nil {
-		return nil, "", err
-	}
-	advertise := c.Advertise
-	if host, _, err := net.SplitHostPort(ln.Addr().String()); err == nil && isUnspecified(host) && c.Public != "" && advertise == "" {
-		advertise = cmp.Or(advertiseHost(c.Gossip), membership.Loopback()) // Users connect to Public, and other nodes to the gossip host.
-	}
-	public, err := publicAddr(addr, ln.Addr().String(), advertise)
-	if err != nil {
-		return nil, "", errors.Join(err, ln.Close())
-	}
-	return ln, public, nil
-}
-
-// isUnspecified reports whether host is a wildcard address such as 0.0.0.0.
-func isUnspecified(host string) bool {
-	ip := net.ParseIP(host)
-	return ip != nil && ip.IsUnspecified()
-}
-
-// publicAddr returns the address at which others reach a listener. addr is the configured address, and bound the
-// actual one.
-func publicAddr(addr, bound, advertise string) (string, error) {
-	host, port, err := net.SplitHostPort(bound)
-	if err != nil {
-		return "", fmt.Errorf("address %q: %w", bound, err)
-	}
-	if advertise != "" {
-		if h, p, err := net.SplitHostPort(advertise); err == nil {
-			host = h
-			if p != "0" && p != "" {
-				port = p
-			}
-		} else {
-			host = advertise
-		}
-	}
-	if isUnspecified(host) {
-		return "", fmt.Errorf("%s is no address that others can reach: add --advertise HOST", addr)
-	}
-	public := net.JoinHostPort(host, port)
-	if len(public) > membership.MaxAddr {
-		return "", fmt.Errorf("advertised address %q is longer than %d bytes", public, membership.MaxAddr)
-	}
-	return public, nil
-}
-
-// advertiseHost returns the host part of an advertised address.
-func advertiseHost(advertise string) string {
-	if h, _, err := net.SplitHostPort(advertise); err == nil {
-		return h
-	}
-	return advertise
 }

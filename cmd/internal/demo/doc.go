@@ -15,10 +15,10 @@
 // A demo may run for days. Every two minutes the host runs a check without a command, and the checker forgets what
 // the previous check read back. Rooms have a retention of one hour.
 //
-// command.go, listener.go, rules.go, placement.go and replies.go do no I/O. rooms.go defines the rooms and the
-// simulated messages, simusers.go the simulated users, and check.go the read-back. cluster.go starts processes, and
-// workdir_unix.go ensures that they are cleaned up. host.go receives commands and replies, and execute.go executes
-// them.
+// command_parser.go, command_listener.go, command_validation.go, room_placement.go and bot_replies.go do no I/O.
+// rooms.go defines the rooms and the simulated messages, simusers.go the simulated users, and verify_messages.go the
+// read-back. cluster_processes.go starts processes, and workdir_unix.go ensures that they are cleaned up. host_bot.go
+// receives commands and replies, and command_execution.go executes them.
 //
 // Run starts one goroutine for the traffic and one that reads the host's events. It executes commands itself, with
 // one more goroutine for the pulse. Each simulated user and each process has a reader goroutine. All have exited when

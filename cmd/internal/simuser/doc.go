@@ -1,6 +1,6 @@
 // Package simuser simulates users who chat through px's SDK while the cluster changes. What
 // they do and observe goes into a checker.History, which verifies the cluster's guarantees.
-// Read person.go first.
+// Read user_session.go first.
 //
 //	ada := &simuser.Person{Name: "ada", Connect: connect, History: history, Reads: true}
 //	err := ada.Enter(ctx, "lobby")

@@ -36,5 +36,5 @@
 // same schedule, but goroutines run in a different order. PX_SIM_LOG=1 prints the processes' logs. That changes the
 // heap, and with it the order of maps with pointer keys, so it yields a different run.
 //
-// defect.go injects bugs into storage to show that the checker detects them.
+// injected_storage_bugs.go injects bugs into storage to show that the checker detects them.
 package sim

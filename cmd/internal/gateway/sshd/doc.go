@@ -12,8 +12,8 @@
 // Start with server.go.
 //
 //   - server.go: accepts connections and shuts down.
-//   - identity.go: the authentication rules, without I/O.
-//   - login.go: applies those rules to an SSH handshake.
+//   - auth_rules.go: the authentication rules, without I/O.
+//   - auth_callbacks.go: applies those rules to an SSH handshake.
 //   - session.go: handles SSH requests after authentication.
 //   - hostkey.go: the host key that all gateways of a cluster share.
 //   - lineterminal.go: echo and line editing for terminals in line mode.
