@@ -29,7 +29,7 @@ const (
 
 // Search runs the user's searches. Its results are listed while State.Overlay is OverlaySearch. The
 // search stays active, and its results can be reopened, while
-// State.Search holds its text.
+// State.Search holds its text. Call Open or Run before Edit, Move and Confirm.
 type Search struct {
 	core      *core
 	viewports viewports

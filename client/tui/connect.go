@@ -10,6 +10,7 @@ import (
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/client/tui/internal/canvas"
+	"positivity-exchange/client/tui/internal/view"
 )
 
 // connectKey handles a key of the connect page.
@@ -55,6 +56,14 @@ func (a *app) connectFields() int {
 	return state.FieldServer + 1
 }
 
+// connectPage lays out and draws the login dialog for one frame.
+type connectPage struct {
+	frame          *view.Frame
+	fields         int  // see connectFields
+	droppingKeys   bool // input is discarded until Enter
+	confirmingQuit bool // the notice is the quit prompt
+}
+
 // connectRow is one row of the connect page.
 type connectRow struct {
 	style     tcell.Style
@@ -63,34 +72,34 @@ type connectRow struct {
 	dropOrder int    // in a short window, rows with 1 are dropped first, then those with 2; 0: never
 }
 
-func (a *app) drawConnect(w, h int) {
+func (p connectPage) draw(w, h int) {
 	labels, fields := 3, 12 // starting columns
 	if w < 30 {
 		labels, fields = 0, 7
 	}
-	rows := dropOptionalRows(a.connectRows(max(1, w-labels-1)), h)
+	rows := dropOptionalRows(p.rows(max(1, w-labels-1)), h)
 	for y, row := range rows[:min(len(rows), max(h, 0))] {
 		if row.field == 0 {
-			a.canvas.Put(labels, y, w-labels, row.style, row.text)
+			p.frame.Canvas.Put(labels, y, w-labels, row.style, row.text)
 			continue
 		}
-		label, in := "name", a.st.Connect.Name
+		label, in := "name", p.frame.State.Connect.Name
 		if row.field-1 == state.FieldServer {
-			label, in = "server", a.st.Connect.Router
+			label, in = "server", p.frame.State.Connect.Router
 		}
-		a.canvas.Put(labels, y, w-labels, a.theme.Dim, label)
+		p.frame.Canvas.Put(labels, y, w-labels, p.frame.Theme.Dim, label)
 		text, at := window(in, w-fields)
-		a.canvas.Put(fields, y, w-fields, a.theme.Plain.Reverse(in.Marked()), text)
-		if a.st.Connect.Field == row.field-1 {
-			a.canvas.ShowCursor(min(fields+at, w-1), y)
+		p.frame.Canvas.Put(fields, y, w-fields, p.frame.Theme.Plain.Reverse(in.Marked()), text)
+		if p.frame.State.Connect.Field == row.field-1 {
+			p.frame.Canvas.ShowCursor(min(fields+at, w-1), y)
 		}
 	}
 }
 
-// connectRows lays the connect page out, with texts of at most width columns.
-func (a *app) connectRows(width int) []connectRow {
-	rows := []connectRow{{dropOrder: 1}, {style: a.theme.Bold, text: "Positivity Exchange", dropOrder: 2}, {dropOrder: 1}}
-	for field := range a.connectFields() {
+// rows lays the page out, with texts of at most width columns.
+func (p connectPage) rows(width int) []connectRow {
+	rows := []connectRow{{dropOrder: 1}, {style: p.frame.Theme.Bold, text: "Positivity Exchange", dropOrder: 2}, {dropOrder: 1}}
+	for field := range p.fields {
 		rows = append(rows, connectRow{field: field + 1})
 	}
 	rows = append(rows, connectRow{dropOrder: 1})
@@ -99,36 +108,36 @@ func (a *app) connectRows(width int) []connectRow {
 			rows = append(rows, connectRow{style: style, text: line, dropOrder: spare})
 		}
 	}
-	c := a.st.Connect
+	c := p.frame.State.Connect
 	keys := "Enter connects · Esc quits"
 	switch {
-	case a.chat.InputIsStale():
-		add(a.theme.Bad, 0, textio.OneLine(c.Error))
-		add(a.theme.Warn, 0, droppingKeysHint)
-	case a.confirmingQuit():
-		add(a.theme.Warn, 0, a.st.Notice)
+	case p.droppingKeys:
+		add(p.frame.Theme.Bad, 0, textio.OneLine(c.Error))
+		add(p.frame.Theme.Warn, 0, droppingKeysHint)
+	case p.confirmingQuit:
+		add(p.frame.Theme.Warn, 0, p.frame.State.Notice)
 	case c.Busy:
-		add(a.theme.Plain, 0, "connecting")
+		add(p.frame.Theme.Plain, 0, "connecting")
 	case c.Known != "":
-		add(a.theme.Plain, 0, "This looks like the cluster that you know as "+c.Known+". Is it? y logs you in there with your name, n does not.")
-		add(a.theme.Dim, 0, "Say y only if you are sure: a stranger's server can pretend to be yours, and speak in your name then.")
+		add(p.frame.Theme.Plain, 0, "This looks like the cluster that you know as "+c.Known+". Is it? y logs you in there with your name, n does not.")
+		add(p.frame.Theme.Dim, 0, "Say y only if you are sure: a stranger's server can pretend to be yours, and speak in your name then.")
 	case c.Error != "":
-		add(a.theme.Bad, 0, textio.OneLine(c.Error))
+		add(p.frame.Theme.Bad, 0, textio.OneLine(c.Error))
 		if c.Taken != "" {
 			rows = append(rows, connectRow{dropOrder: 1})
-			add(a.theme.Plain, 0, "Choose another name. If "+textio.OneLine(c.Taken)+" is you, type /device where you are logged in already, and here the code that it shows.")
-		} else if a.connectFields() > 1 {
+			add(p.frame.Theme.Plain, 0, "Choose another name. If "+textio.OneLine(c.Taken)+" is you, type /device where you are logged in already, and here the code that it shows.")
+		} else if p.fields > 1 {
 			keys += " · px up starts a server here"
 		}
-	case a.st.Notice != "":
-		add(a.theme.Warn, 0, a.st.Notice)
+	case p.frame.State.Notice != "":
+		add(p.frame.Theme.Warn, 0, p.frame.State.Notice)
 	case c.Name.Empty() && c.Field == state.FieldName:
-		add(a.theme.Plain, 0, "Which name will you use? A free one becomes yours. Leave it empty to be a guest this time.")
+		add(p.frame.Theme.Plain, 0, "Which name will you use? A free one becomes yours. Leave it empty to be a guest this time.")
 		rows = append(rows, connectRow{dropOrder: 1})
-		add(a.theme.Dim, 1, "Is it yours on another computer? Type /device there, and here what it shows.")
+		add(p.frame.Theme.Dim, 1, "Is it yours on another computer? Type /device there, and here what it shows.")
 	}
 	rows = append(rows, connectRow{dropOrder: 1})
-	add(a.theme.Dim, 0, keys)
+	add(p.frame.Theme.Dim, 0, keys)
 	return rows
 }
 

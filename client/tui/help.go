@@ -13,6 +13,7 @@ import (
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/client/tui/internal/canvas"
+	"positivity-exchange/client/tui/internal/view"
 	"positivity-exchange/client/tui/term"
 )
 
@@ -45,38 +46,42 @@ func (a *app) Help(about string) {
 // helpStep is how many rows Up and Down scroll the help by.
 const helpStep = 5
 
-// helpKey handles a key in the help overlay: it scrolls, searches or closes. Typing '?' a second time closes the help
-// and inserts the character.
-func (a *app) helpKey(e *tcell.EventKey) {
-	page := max(helpStep, a.canvas.Height-helpStep) // pages overlap by a few rows
+// key handles a key in the help overlay, on a screen of the given height. It reports whether the key closes the help,
+// and whether it is also input for the focused field. Typing '?' a second time does both.
+func (o *help) key(e *tcell.EventKey, height int) (closes, isInput bool) {
+	page := max(helpStep, height-helpStep) // pages overlap by a few rows
 	switch e.Key() {
 	case tcell.KeyUp:
-		a.help.scroll -= helpStep
+		o.scrollBy(-helpStep)
 	case tcell.KeyDown:
-		a.help.scroll += helpStep
+		o.scrollBy(helpStep)
 	case tcell.KeyPgUp:
-		a.help.scroll -= page
+		o.scrollBy(-page)
 	case tcell.KeyPgDn:
-		a.help.scroll += page
+		o.scrollBy(page)
 	case tcell.KeyEscape, tcell.KeyEnter, tcell.KeyCtrlC, tcell.KeyCtrlG, tcell.KeyF1:
-		a.st.Overlay = state.OverlayNone
+		return true, false
 	default:
-		if a.help.query.Empty() && term.KeyName(e) == "" && e.Rune() == '?' {
-			a.st.Overlay = state.OverlayNone
-		}
-		a.fieldKey(e)
+		return o.query.Empty() && term.KeyName(e) == "" && e.Rune() == '?', true
 	}
+	return false, false
 }
 
+// scrollBy scrolls down by rows. draw limits the result.
+func (o *help) scrollBy(rows int) { o.scroll += rows }
+
+// edit changes the query, and scrolls to the top.
+func (o *help) edit(change func(lineedit.Input) lineedit.Input) { *o = help{query: change(o.query)} }
+
 // helpEntries builds the help from the actions, the bindings and the commands.
-func (a *app) helpEntries() (entries []helpEntry) {
+func helpEntries(st *state.State, bound bindings) (entries []helpEntry) {
 	add := func(purpose, name, more, description string) {
 		entries = append(entries, helpEntry{purpose, name, strings.TrimSpace(name + " " + more), description})
 	}
 	addKeys := func(purpose string) {
 		for _, group := range actionGroups() {
 			for _, act := range group.actions {
-				if keys := a.keys.keysOf(act); group.purpose == purpose && len(keys) > 0 {
+				if keys := bound.keysOf(act); group.purpose == purpose && len(keys) > 0 {
 					add(purpose, keys[0], strings.Join(keys[1:], " "), act.description)
 				}
 			}
@@ -101,7 +106,7 @@ func (a *app) helpEntries() (entries []helpEntry) {
 		case syntax.ForRooms:
 			add(group.Purpose, "Alt-1", "to Alt-9", "first to ninth room")
 		case syntax.ForYou:
-			add(group.Purpose, "You are", "", fmt.Sprintf("%s, online for %s; router %s", a.st.User, a.st.Online(), textio.OneLine(a.st.Router.Addr)))
+			add(group.Purpose, "You are", "", fmt.Sprintf("%s, online for %s; router %s", st.User, st.Online(), textio.OneLine(st.Router.Addr)))
 		}
 	}
 	addKeys(forEditing)
@@ -110,13 +115,13 @@ func (a *app) helpEntries() (entries []helpEntry) {
 
 // helpBlocks lays out the help as one block of rows per group. With a query, it lists all matching entries with their
 // full usage. Without one, it omits line-editing keys and commands that duplicate a key.
-func (a *app) helpBlocks(query string, width int) (blocks [][]string) {
+func helpBlocks(entries []helpEntry, query string, width int) (blocks [][]string) {
 	column, purpose, searched := helpColumn, "", strings.TrimSpace(query) != ""
 	said := map[string]bool{}
 	if searched {
 		column = foundColumn
 	}
-	for _, e := range a.helpEntries() {
+	for _, e := range entries {
 		if !searched && (e.purpose == forEditing || said[e.description]) || !chat.HasWords(query, e.usage, e.description, e.purpose) {
 			continue
 		}
@@ -179,36 +184,36 @@ func inColumns(blocks [][]string, n int) (columns [][]string) {
 	}
 }
 
-// drawHelp draws the visible part of the help.
-func (a *app) drawHelp(w, h int) {
-	query, width := a.help.query.String(), helpWidth
+// draw draws the visible part of the help.
+func (o *help) draw(f *view.Frame, bound bindings, w, h int) {
+	query, width := o.query.String(), helpWidth
 	if query != "" {
 		width = foundWidth
 	}
 	width = max(1, min(width, w-2))
-	blocks := a.helpBlocks(query, width-1)
+	blocks := helpBlocks(helpEntries(f.State, bound), query, width-1)
 	columns := inColumns(blocks, max(1, (w-2)/width))
 	height, rows := 0, max(1, h-2)
 	for _, column := range columns {
 		height = max(height, len(column))
 	}
-	a.help.scroll = max(0, min(a.help.scroll, height-rows))
+	o.scroll = max(0, min(o.scroll, height-rows))
 	for i, column := range columns {
-		for y, text := range column[min(a.help.scroll, len(column)):min(a.help.scroll+rows, len(column))] {
-			style := a.theme.Plain
+		for y, text := range column[min(o.scroll, len(column)):min(o.scroll+rows, len(column))] {
+			style := f.Theme.Plain
 			if slices.ContainsFunc(blocks, func(block []string) bool { return block[0] == text }) {
-				style = a.theme.Bold
+				style = f.Theme.Bold
 			}
-			a.canvas.Put(2+i*width, 1+y, width-1, style, text)
+			f.Canvas.Put(2+i*width, 1+y, width-1, style, text)
 		}
 	}
-	x := a.canvas.Put(1, 0, w-1, a.theme.Bold, "Help ▸ ")
-	typed, at := window(a.help.query, max(1, w-x))
-	a.canvas.Put(x, 0, w-x, a.theme.Plain, typed)
-	a.canvas.ShowCursor(min(x+at, w-1), 0)
+	x := f.Canvas.Put(1, 0, w-1, f.Theme.Bold, "Help ▸ ")
+	typed, at := window(o.query, max(1, w-x))
+	f.Canvas.Put(x, 0, w-x, f.Theme.Plain, typed)
+	f.Canvas.ShowCursor(min(x+at, w-1), 0)
 	hint := "Type to find · Esc closes"
 	if height > rows {
 		hint += " · Up, Down scroll"
 	}
-	a.canvas.Put(1, h-1, w-1, a.theme.Dim, hint)
+	f.Canvas.Put(1, h-1, w-1, f.Theme.Dim, hint)
 }

@@ -23,9 +23,9 @@ func (a *app) mouse(e *tcell.EventMouse) {
 	case b&tcell.WheelDown != 0:
 		a.wheel(-1)
 	case a.st.Overlay == state.OverlayPalette && b&tcell.Button1 != 0 && !a.st.Paste.Arriving:
-		if i := y - a.drawn.choicesAt; i >= 0 && i < len(a.drawn.choices) {
+		if choice, ok := a.palette.at(y); ok {
 			a.st.Overlay = state.OverlayNone
-			a.applyChoice(a.drawn.choices[i])
+			a.applyChoice(choice)
 		}
 	case a.st.Overlay != state.OverlayNone || a.st.Paste.Arriving:
 	case b&tcell.Button1 != 0 && y == a.canvas.Height-1:
@@ -45,7 +45,7 @@ func (a *app) mouse(e *tcell.EventMouse) {
 func (a *app) wheel(notches int) {
 	switch a.st.Overlay {
 	case state.OverlayHelp:
-		a.help.scroll -= notches * wheelRows
+		a.help.scrollBy(-notches * wheelRows)
 	case state.OverlayPalette:
 		choices := command.Choices(a.st)
 		if to := a.st.Palette.IndexOfChosen(choices) - notches; to >= 0 && to < len(choices) {

@@ -58,8 +58,8 @@ func TestTheMouseReachesWhatIsOnTop(t *testing.T) {
 	}
 	a.openPalette()
 	a.draw()
-	a.clicked(9, a.drawn.choicesAt+2, tcell.Button1)
-	if want := a.drawn.choices[2].Room; a.st.Active != want || a.st.Overlay != state.OverlayNone {
+	a.clicked(9, a.palette.top+2, tcell.Button1)
+	if want := a.palette.visible[2].Room; a.st.Active != want || a.st.Overlay != state.OverlayNone {
 		t.Errorf("a click on #%s in the palette led to #%s", want, a.st.Active)
 	}
 	a.chat.Open("go")

@@ -12,8 +12,23 @@ import (
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/client/tui/internal/canvas"
+	"positivity-exchange/client/tui/internal/view"
 	"positivity-exchange/comms"
 )
+
+// palette is the overlay with a fuzzy finder for rooms, users and commands. State.Palette has its query and selection.
+type palette struct {
+	visible []state.Choice // the entries in the last frame
+	top     int            // screen row of visible[0]
+}
+
+// at returns the entry that was drawn in row y.
+func (p *palette) at(y int) (choice state.Choice, ok bool) {
+	if i := y - p.top; i >= 0 && i < len(p.visible) {
+		return p.visible[i], true
+	}
+	return choice, false
+}
 
 // openPalette opens the palette and refreshes its room list.
 func (a *app) openPalette() {
@@ -36,7 +51,7 @@ func (a *app) paletteKey(e *tcell.EventKey) {
 		if p.Chosen.Name != "" {
 			a.applyChoice(p.Chosen)
 		} else {
-			a.Say("%s", a.noMatch())
+			a.Say("%s", noMatch(*p))
 		}
 	default:
 		a.fieldKey(e)
@@ -44,8 +59,8 @@ func (a *app) paletteKey(e *tcell.EventKey) {
 }
 
 // noMatch returns the text for an empty palette. It suggests /create if the query is a valid room name.
-func (a *app) noMatch() string {
-	name := syntax.RoomName(strings.ToLower(strings.TrimSpace(a.st.Palette.Query.String())))
+func noMatch(p state.Palette) string {
+	name := syntax.RoomName(strings.ToLower(strings.TrimSpace(p.Query.String())))
 	if comms.CheckRoomName(name) != nil || comms.IsPrivate(name) {
 		return "no match"
 	}
@@ -72,49 +87,49 @@ func (a *app) applyChoice(c state.Choice) {
 	}
 }
 
-// drawPalette draws the palette, a fuzzy finder for rooms, users and commands, in the rows above bottom.
-func (a *app) drawPalette(w, bottom int) {
-	choices := command.Choices(a.st)
-	a.st.Palette = a.st.Palette.Choose(choices, 0) // Enter must apply the entry that is highlighted in this frame
-	chosen := a.st.Palette.IndexOfChosen(choices)
+// draw draws the palette in the rows above bottom.
+func (p *palette) draw(f *view.Frame, w, bottom int) {
+	choices := command.Choices(*f.State)
+	f.State.Palette = f.State.Palette.Choose(choices, 0) // Enter must apply the entry that is highlighted in this frame
+	chosen := f.State.Palette.IndexOfChosen(choices)
 	rows := min(max(1, len(choices)), max(1, bottom-2))
 	first := max(0, min(chosen-rows+1, len(choices)-rows))
 	title := "rooms, people, commands"
 	if rows < len(choices) {
 		title += fmt.Sprintf(": %d-%d of %d", first+1, first+rows, len(choices))
 	}
-	a.canvas.Rule(0, bottom-rows-1, w, a.theme.Dim, title)
-	a.canvas.Fill(0, bottom-rows, w, rows, a.theme.Plain, " ")
+	f.Canvas.Rule(0, bottom-rows-1, w, f.Theme.Dim, title)
+	f.Canvas.Fill(0, bottom-rows, w, rows, f.Theme.Plain, " ")
 	nameWidth := 0 // over all entries, so that the columns do not shift while scrolling
 	for _, c := range choices {
 		nameWidth = min(max(nameWidth, canvas.TextWidth(textio.OneLine(c.Name))), max(1, w/2))
 	}
-	a.drawn.choices, a.drawn.choicesAt = choices[first:min(first+rows, len(choices))], bottom-rows
-	for i, c := range a.drawn.choices {
-		a.drawChoice(c, bottom-rows+i, w, nameWidth, first+i == chosen)
+	p.visible, p.top = choices[first:min(first+rows, len(choices))], bottom-rows
+	for i, c := range p.visible {
+		drawChoice(f, c, bottom-rows+i, w, nameWidth, first+i == chosen)
 	}
 	if len(choices) == 0 {
-		a.canvas.Put(3, bottom-1, w-3, a.theme.Dim, canvas.Shorten(a.noMatch(), w-3))
+		f.Canvas.Put(3, bottom-1, w-3, f.Theme.Dim, canvas.Shorten(noMatch(f.State.Palette), w-3))
 	}
 }
 
 // drawChoice draws one palette entry in row y, underlining the matched characters.
-func (a *app) drawChoice(c state.Choice, y, w, nameWidth int, chosen bool) {
-	style := a.theme.Plain
+func drawChoice(f *view.Frame, c state.Choice, y, w, nameWidth int, chosen bool) {
+	style := f.Theme.Plain
 	if chosen {
-		style = a.theme.Selected
+		style = f.Theme.Selected
 	}
 	name := textio.OneLine(c.Name)
 	shown := canvas.Shorten(name, nameWidth)
-	a.canvas.Put(3, y, w-3, style, shown)
+	f.Canvas.Put(3, y, w-3, style, shown)
 	for _, m := range c.Marks {
 		if m < len(shown) && name == c.Name && shown[m] == name[m] {
-			a.canvas.Put(3+m, y, 1, style.Underline(true), name[m:m+1])
+			f.Canvas.Put(3+m, y, 1, style.Underline(true), name[m:m+1])
 		}
 	}
 	about := 3 + nameWidth + 2
-	a.canvas.Put(about, y, w-about-6, a.theme.Dim, canvas.Shorten(textio.OneLine(c.About), w-about-6))
-	a.canvas.Put(w-5, y, 5, a.theme.Bold, c.Badge)
+	f.Canvas.Put(about, y, w-about-6, f.Theme.Dim, canvas.Shorten(textio.OneLine(c.About), w-about-6))
+	f.Canvas.Put(w-5, y, 5, f.Theme.Bold, c.Badge)
 }
 
 // List opens the palette on the rooms whose names begin with prefix. Known rooms appear immediately, and others once

@@ -12,6 +12,7 @@ import (
 	"positivity-exchange/client/parts"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
+	"positivity-exchange/client/tui/internal/view"
 	"positivity-exchange/comms"
 )
 
@@ -102,20 +103,20 @@ func (a *app) previewKey(e *tcell.EventKey) {
 }
 
 // drawPreview shows the start of the paste.
-func (a *app) drawPreview(w, h int) {
-	lines := strings.Split(markup.Clean(a.st.Paste.Text), "\n")
-	style, title, enter := a.theme.Bold, fmt.Sprintf("A paste of %d lines, as one message:", len(lines)), "Enter adds it to your draft"
-	if size := len(a.st.Paste.Text); size > parts.MaxText {
-		style, title = a.theme.Warn, fmt.Sprintf("A paste of %d KiB, and a message holds %d:", (size+1023)>>10, parts.MaxText>>10)
+func drawPreview(f *view.Frame, w, h int) {
+	lines := strings.Split(markup.Clean(f.State.Paste.Text), "\n")
+	style, title, enter := f.Theme.Bold, fmt.Sprintf("A paste of %d lines, as one message:", len(lines)), "Enter adds it to your draft"
+	if size := len(f.State.Paste.Text); size > parts.MaxText {
+		style, title = f.Theme.Warn, fmt.Sprintf("A paste of %d KiB, and a message holds %d:", (size+1023)>>10, parts.MaxText>>10)
 		enter = "Enter adds it to your draft, to be shortened"
 	}
-	a.canvas.Put(1, 0, w-1, style, title)
+	f.Canvas.Put(1, 0, w-1, style, title)
 	for i, line := range lines {
 		if i == h-4 && len(lines) > h-3 {
-			a.canvas.Put(1, 1+i, w-1, a.theme.Dim, fmt.Sprintf("and %d more", len(lines)-i))
+			f.Canvas.Put(1, 1+i, w-1, f.Theme.Dim, fmt.Sprintf("and %d more", len(lines)-i))
 			break
 		}
-		a.canvas.Put(1, 1+i, w-1, a.theme.Plain, line)
+		f.Canvas.Put(1, 1+i, w-1, f.Theme.Plain, line)
 	}
-	a.canvas.Put(1, h-1, w-1, a.theme.Dim, enter+" · Esc drops it")
+	f.Canvas.Put(1, h-1, w-1, f.Theme.Dim, enter+" · Esc drops it")
 }
