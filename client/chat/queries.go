@@ -62,10 +62,7 @@ func (c *commands) SetFact(room string, fact comms.Fact, only string, then ...co
 	_, ofMessages := fact.Messages()
 	_, reacts := fact.Reaction()
 	takesOwner := !reacts && !(ofMessages && fact.Value != "") // only the author may edit
-	setFact, timeout := SetFact, RequestTimeout
-	if c.st.MayHaveParts(room, fact) {
-		setFact, timeout = Rewrite, rewriteTimeout
-	}
+	setFact, timeout := ChangeFor(*c.st, room, fact)
 	user, isRole := strings.CutPrefix(fact.Key, comms.FactRole)
 	seen := isRole && c.st.HasSeen(room, user) // check now, before a ban removes the user
 	c.effects.RequestWithTimeout(timeout, func(ctx context.Context) func() {
@@ -74,8 +71,8 @@ func (c *commands) SetFact(room string, fact comms.Fact, only string, then ...co
 			err = setFact(ctx, s, room, only, append([]comms.Fact{fact}, then...))
 		}
 		notice := ""
-		if err == nil && fact.Key == comms.FactPage && fact.Value != comms.PageNone {
-			notice = PublishNotice(ctx, s, room)
+		if err == nil {
+			notice = ChangeNotice(ctx, s, room, fact)
 		}
 		return func() {
 			switch {

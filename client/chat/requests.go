@@ -47,15 +47,6 @@ func DeleteRecent(ctx context.Context, s *client.Session, room, user string, lat
 	return fmt.Sprint(len(seqs), " deleted of what ", user, " has said"), s.Delete(ctx, room, seqs...)
 }
 
-// PublishNotice returns a notice with the address of a room's public web page.
-func PublishNotice(ctx context.Context, s *client.Session, room string) string {
-	address, err := s.PageAddress(ctx, room)
-	if err != nil {
-		return "nobody reads it on the web yet: " + ErrorText(err)
-	}
-	return "everybody reads it at " + address
-}
-
 // SetFact applies changes to a room's settings. If only is not empty, it requires the user named in the first change
 // to be under that sanction.
 func SetFact(ctx context.Context, s *client.Session, room, only string, changes []comms.Fact) error {
@@ -75,8 +66,8 @@ func SetFact(ctx context.Context, s *client.Session, room, only string, changes 
 	return nil
 }
 
-// Rewrite replaces setFact for an edit or deletion of a message that may have several parts.
-func Rewrite(ctx context.Context, s *client.Session, room, _ string, facts []comms.Fact) error {
+// rewrite replaces SetFact for an edit or deletion of a message that may have several parts.
+func rewrite(ctx context.Context, s *client.Session, room, _ string, facts []comms.Fact) error {
 	seqs, _ := facts[0].Messages()
 	return s.Rewrite(ctx, room, seqs[0], facts[0].Value)
 }
@@ -88,4 +79,40 @@ func WhereIs(ctx context.Context, s *client.Session, room, label string) (text s
 		return "", err
 	}
 	return fmt.Sprintf("%s is served by %s at %s, epoch %d", label, at.Shard, at.Addr, at.Epoch), nil
+}
+
+// ChangeFunc applies changes to a room; see SetFact.
+type ChangeFunc func(ctx context.Context, s *client.Session, room, only string, changes []comms.Fact) error
+
+// ChangeFor returns the function that applies a fact, and the time that it may take.
+func ChangeFor(st state.State, room string, fact comms.Fact) (ChangeFunc, time.Duration) {
+	if st.MayHaveParts(room, fact) {
+		return rewrite, rewriteTimeout
+	}
+	return SetFact, RequestTimeout
+}
+
+// ChangeNotice returns the notice that follows a successful change of a room's setting, or "" if there is none. For a
+// room that has been published, it fetches the address of the web page.
+func ChangeNotice(ctx context.Context, s *client.Session, room string, fact comms.Fact) string {
+	if fact.Key != comms.FactPage || fact.Value == comms.PageNone {
+		return ""
+	}
+	address, err := s.PageAddress(ctx, room)
+	if err != nil {
+		return "nobody reads it on the web yet: " + ErrorText(err)
+	}
+	return "everybody reads it at " + address
+}
+
+// LeaveRoom leaves a room, and returns the new state or else a notice about the failure. The state changes immediately,
+// because the next command may rejoin the room before the Left event arrives.
+func LeaveRoom(ctx context.Context, s *client.Session, st state.State, room string) (next state.State, failure string) {
+	switch err := s.Leave(ctx, room); {
+	case errors.Is(err, client.ErrNotJoined):
+		return st, st.NotIn(room)
+	case err != nil:
+		return st, err.Error()
+	}
+	return st.Leave(room), ""
 }

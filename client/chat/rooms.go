@@ -180,15 +180,10 @@ func (c *commands) Leave(room string) {
 	c.leaveRoom(room)
 }
 
-// leaveRoom leaves a room. It updates the state immediately, because the next command may rejoin the room before the
-// Left event arrives.
+// leaveRoom leaves a room, or shows why it cannot.
 func (c *Controller) leaveRoom(room string) {
-	switch err := c.session.Leave(c.effects.Ctx, room); {
-	case errors.Is(err, client.ErrNotJoined):
-		c.Say("%s", c.st.NotIn(room))
-	case err != nil:
-		c.Say("%v", err)
-	default:
-		*c.st = c.st.Leave(room)
+	var failure string
+	if *c.st, failure = LeaveRoom(c.effects.Ctx, c.session, *c.st, room); failure != "" {
+		c.Say("%s", failure)
 	}
 }

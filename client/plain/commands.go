@@ -73,15 +73,12 @@ func (p *lineClient) switchTo(room string) {
 
 // Leave leaves a room.
 func (p *lineClient) Leave(room string) {
-	switch err := p.Session.Leave(p.effects.Ctx, room); {
-	case errors.Is(err, client.ErrNotJoined):
-		p.Say("%s", p.st.NotIn(room))
-	case err != nil:
-		p.Say("%v", err)
-	default:
-		p.st = p.st.Leave(room)
-		p.switchAwayFrom(room) // switch now, since the next line may arrive before the Left event
+	var failure string
+	if p.st, failure = chat.LeaveRoom(p.effects.Ctx, p.Session, p.st, room); failure != "" {
+		p.Say("%s", failure)
+		return
 	}
+	p.switchAwayFrom(room) // switch now, since the next line may arrive before the Left event
 }
 
 // Help prints the commands available in line mode, filtered by about unless that is empty.
@@ -164,17 +161,14 @@ func (p *lineClient) List(prefix string) {
 
 // SetFact changes a room setting (a fact).
 func (p *lineClient) SetFact(room string, fact comms.Fact, only string, then ...comms.Fact) {
-	setFact := chat.SetFact
-	if p.st.MayHaveParts(room, fact) {
-		setFact = chat.Rewrite
-	}
+	setFact, _ := chat.ChangeFor(p.st, room, fact) // request chooses the timeout
 	p.request(func(ctx context.Context) func() {
 		err := setFact(ctx, p.Session, room, only, append([]comms.Fact{fact}, then...))
 		notice := ""
 		if err != nil {
 			notice = chat.ErrorText(err)
-		} else if fact.Key == comms.FactPage && fact.Value != comms.PageNone {
-			notice = chat.PublishNotice(ctx, p.Session, room)
+		} else {
+			notice = chat.ChangeNotice(ctx, p.Session, room, fact)
 		}
 		return func() {
 			if notice != "" {
