@@ -33,7 +33,7 @@ func (req request) changeAccount(c comms.ChangeName) {
 		return
 	}
 	var former []roomlog.Record
-	if c.Do == comms.DeleteName { // The caller repeats the command if there are more entries.
+	if c.Do == comms.DeleteName { // If the account has more entries to redact, the sender repeats the command.
 		former, err = query.RedactAccountEntries(s.ctx, s.server.opts.Log, membership.Partition(accounts.Room), c.User, comms.MaxChanged)
 		if err != nil {
 			req.reject(storageError(err, accounts.Room), accounts.Room)
@@ -62,7 +62,7 @@ func (req request) changeAccount(c comms.ChangeName) {
 				return false, err
 			}
 			if act.By == "" && isAboutInvitation(c) && known.IsOperator(c.User, c.Key) {
-				act.By = c.User // Routers do not set By here, since every account may invite.
+				act.By = c.User // Routers name no operator for invitations, since every account may invite.
 			}
 			record.Content = roomlog.NameContent(entry, act)
 			return true, nil

@@ -7,9 +7,9 @@ import (
 	"positivity-exchange/comms"
 )
 
-// markAccountUsed marks the actor's account as used, after which it can no longer be unregistered. It must be called
-// before anything is stored under the account. It fails if the account was already unregistered. Its errors can be
-// sent to the client.
+// markAccountUsed marks the actor's account as used, after which the account can no longer be unregistered. It must be
+// called before anything is stored under the account. It fails if the account was already unregistered. Its errors can
+// be sent to the client.
 func (a *actor) markAccountUsed() error {
 	if a.accountIsUsed() {
 		return nil
@@ -45,8 +45,9 @@ func (s *Server) markAccountUsed(ctx context.Context, user, key string) error {
 	return err
 }
 
-// markAccountsUsed marks the accounts involved in a fact as used: the actor's, and that of a user who is granted a
-// role. Read marks and saved client state are exempt, because a later holder of the username would not inherit them.
+// markAccountsUsed marks the accounts involved in a change of a room setting as used: the actor's, and that of a user
+// who is granted a role. Read marks and saved client state are exempt, because a later holder of the username would not
+// inherit them.
 func (a *actor) markAccountsUsed(in string, fact comms.Fact) error {
 	if comms.IsPersonal(in) && (fact.TellsRead() || fact.Key == comms.FactVisit) {
 		return nil

@@ -11,22 +11,22 @@ import (
 // actor is a user on one client program, on whose behalf a session sends commands. Rooms track presence and message
 // order per actor.
 //
-// A client's session has one actor, which may have a seat in many rooms. A router's session has one actor per seat,
-// that is, per relayed client and room (see comms.Person).
+// A client's session has one actor, which may join many rooms. A router's session has one actor per seat, that is, per
+// relayed client and joined room (see comms.Person).
 type actor struct {
 	session *session
 
-	room.Person // for a session's own actor, set once at the hello under Server.open.mu
+	room.Person // for the user who logged in on the session, set once at login under Server.open.mu
 
-	seat uint64 // a relayed client's seat number; 0 for a session's own actor or one without a seat
+	seat uint64 // ID of a relayed client's room membership; 0 if not relayed or not joined
 
 	accountUsed atomic.Bool // caches that the account is marked as used
 
-	dedup *dedupCache // nil after a new message; only the session's reader uses it
+	dedup *dedupCache // finds resent messages; reset by a new message; only the session's reader goroutine uses it
 }
 
-// actorFor returns the actor on whose behalf the session sends a command. Only routers may act for others. For a seat
-// that has ended, it returns an actor that is in no room.
+// actorFor returns the actor on whose behalf the session sends a command. Only routers may act for others. For the seat
+// number of a relayed client that has left its room, it returns an actor that is in no room.
 func (s *session) actorFor(person comms.Person) *actor {
 	switch {
 	case s.role != comms.AsRouter:
@@ -44,7 +44,7 @@ func (s *session) actorFor(person comms.Person) *actor {
 	return &s.actor
 }
 
-// newActor returns an actor other than the session's own, such as a relayed client.
+// newActor returns an actor for a user who did not log in on the session itself, such as a relayed client.
 func newActor(s *session, person comms.Person) *actor {
 	a := &actor{session: s, Person: room.Person{User: person.User, Key: person.Key, Client: person.Client, Webhook: comms.IsHookKey(person.Key), Standing: s.server.opts.Accounts}, seat: person.Seat}
 	a.Handle = a
@@ -57,8 +57,8 @@ func actorOf(person *room.Person) *actor {
 	return s
 }
 
-// assignSeat gives a relayed client a seat number, by which the router refers to it from now on. Numbering starts
-// from the shard's start time, so that other shards do not assign the same numbers.
+// assignSeat gives a relayed client that joins a room an ID, the seat number, by which the router refers to the client
+// from now on. Numbering starts from the shard's start time, so that other shards do not assign the same numbers.
 func (a *actor) assignSeat() {
 	s := a.session
 	a.seat = s.server.counts.seats.Add(1)
@@ -70,7 +70,7 @@ func (a *actor) assignSeat() {
 	s.relayed[a.seat] = a
 }
 
-// forgetSeat invalidates the actor's seat number, if it has one.
+// forgetSeat invalidates the ID (seat number) of a relayed client's room membership. It does nothing for other actors.
 func (a *actor) forgetSeat() {
 	if a.seat == 0 {
 		return
@@ -80,6 +80,6 @@ func (a *actor) forgetSeat() {
 	delete(a.session.relayed, a.seat)
 }
 
-// firstSeat returns the number that precedes a shard's first seat number. A shard assigns fewer than a million seats
-// per second, so its numbers stay below those that it assigns after a restart.
+// firstSeat returns the initial value of the counter that numbers relayed clients' room memberships (seats). A shard
+// assigns fewer than a million numbers per second, so its numbers stay below those that it assigns after a restart.
 func firstSeat(start time.Time) uint64 { return uint64(start.UnixMicro()) }

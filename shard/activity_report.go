@@ -14,7 +14,7 @@ type activityCollector struct {
 	focus    comms.Focus
 	name     string // the shard's name
 	now      time.Time
-	lags     map[string]map[*session]uint64 // how many records each session lags, by room
+	lags     map[string]map[*session]uint64 // how many records each session is behind, by room
 	open     map[int]int                    // number of open public rooms, by partition
 	own      comms.ShardActivity
 	delays   comms.Delays // commit latencies across all rooms
@@ -62,7 +62,7 @@ func (v *activityCollector) addLags(s *session) {
 	}
 }
 
-// addRoom adds an open room and its readers. The caller holds the partition's mu.
+// addRoom adds an open room and its subscribers to the report. The caller holds the partition's mu.
 func (v *activityCollector) addRoom(r *openRoom) {
 	shown := comms.ShownRoom(r.Name())
 	a := comms.RoomActivity{
@@ -88,7 +88,8 @@ func (v *activityCollector) addRoom(r *openRoom) {
 	}
 }
 
-// addReaders adds the room's users that match the focus, and routers that lag. The caller holds the partition's mu.
+// addReaders adds to the report the room's users that match the requested filter, and routers that are behind. The
+// caller holds the partition's mu.
 func (v *activityCollector) addReaders(r *openRoom, shown string) {
 	lags := v.lags[r.Name()]
 	add := func(s *session, reader comms.ReaderActivity) {

@@ -26,20 +26,20 @@ import (
 type audit struct {
 	actor    *actor
 	command  comms.SetFact
-	id       string // links the two notes
-	required bool   // the outcome must be recorded
+	id       string // links the audit records from before and after the command
+	required bool   // the outcome must be written to the audit log
 	changed  bool   // the command has produced a record
 }
 
-// beginAudit returns the audit of a command, or nil if the command can never need one. If the command is audited, the
-// first note is stored on return.
+// beginAudit returns the audit of a command, or nil if the command can never need one. If the command is audited, it
+// first writes a pending entry to the audit log.
 func (a *actor) beginAudit(c comms.SetFact) (*audit, error) {
 	s := a.session.server
 	mayModerate := !comms.IsPrivate(c.Room) && !a.Webhook && !isEditOrReaction(c)
 	if s.opts.ChangeAccount == nil || c.Live || !a.Operator && c.Key != comms.FactClosed && !mayModerate {
 		return nil, nil
 	}
-	p, r, _, err := a.enterRoom(c.Room, room.ActSet) // A command that is redirected must leave no note here.
+	p, r, _, err := a.enterRoom(c.Room, room.ActSet) // A command that is redirected must leave no audit entry.
 	if err != nil {
 		return nil, err
 	}
@@ -57,7 +57,8 @@ func (a *actor) beginAudit(c comms.SetFact) (*audit, error) {
 	return tracker, nil
 }
 
-// proposeFact queues the record of a SetFact command, and lets its audit see the decision. The caller holds p.mu.
+// proposeFact queues the record of a SetFact command, and tells the command's audit whether the record changes
+// anything. The caller holds p.mu.
 func (req request) proposeFact(p *partition, r *openRoom, c *room.Change) {
 	if a, decide := req.audit, c.Decide; a != nil {
 		c.Decide = func(record *roomlog.Record) (changes bool, err error) {
@@ -86,7 +87,7 @@ func (a *audit) finish(err error) {
 	}
 }
 
-// record stores one note in the audit log.
+// record writes the command and its outcome, which may still be pending, to the audit log.
 func (a *audit) record(ctx context.Context, outcome roomlog.Outcome) error {
 	if a.id == "" {
 		a.id = base64.RawURLEncoding.EncodeToString([]byte(rand.Text()[:12])) // ChangeName.Code must be base64.
@@ -119,7 +120,7 @@ func (a *audit) expectsMore() bool {
 // bulkDeletions tracks the bulk deletions that began within the last minute. Each has one audit entry.
 type bulkDeletions struct {
 	mu sync.Mutex
-	at map[string]time.Time // start times, by audit.series
+	at map[string]time.Time // when each deletion began, by the key that audit.seriesKey returns
 }
 
 // continues reports whether a command belongs to a deletion that has begun. Unless more is true, the deletion ends.

@@ -11,11 +11,11 @@ import (
 	"positivity-exchange/shard/roomlog/query"
 )
 
-// checkVersion rejects facts while storage is at the format version of the first release. Shards of that release may
-// share the storage, and do not understand facts.
+// checkVersion rejects room settings and account changes while storage is at the format version of the first release.
+// Shards of that release may share the storage, and do not understand such records.
 func (s *Server) checkVersion(ctx context.Context) error {
 	if s.opts.Accounts.Enabled() {
-		return nil // The version never decreases.
+		return nil // Accounts need the newer storage format, and the format is never downgraded.
 	}
 	version, err := s.opts.Log.Version(ctx)
 	if err != nil {
@@ -97,6 +97,6 @@ func (s *Server) isDeleted(ctx context.Context, user string) bool {
 // refreshAccounts brings the account directory up to date. It leaves the directory as it is if storage fails.
 func (s *Server) refreshAccounts(ctx context.Context) {
 	if err := query.ReadAccounts(ctx, s.opts.Log, membership.Partition(accounts.Room), s.opts.Accounts); err != nil {
-		s.logger.Debug("read the names", "err", err) // The periodic refresh logs a warning.
+		s.logger.Debug("read the names", "err", err) // Debug level suffices: the periodic refresh logs a warning.
 	}
 }

@@ -8,10 +8,10 @@ import (
 )
 
 // uncommitted counts the bytes of a session's messages that are queued but neither stored nor rejected yet. Only the
-// session's reader calls waitBelow.
+// session's reader goroutine calls waitBelow.
 type uncommitted struct {
 	bytes   atomic.Int64
-	limit   atomic.Int64  // the reader is waiting for bytes to fall below this; 0 if it is not waiting
+	limit   atomic.Int64  // waitBelow is waiting for bytes to fall below this; 0 if nothing is waiting
 	reached chan struct{} // signals that bytes may be below limit; nil before the first wait
 }
 
@@ -47,8 +47,8 @@ const (
 	// maxUncommitted is how many bytes of a session's messages may wait to be stored. Above it the shard stops
 	// reading from the session, so that unresponsive storage cannot make it buffer unlimited input.
 	maxUncommitted = comms.MaxUnstored
-	// maxRouterUncommitted is the limit for a router, which may relay thousands of clients and limits each of them
-	// itself. A hundred of them can be rate limited at once without blocking the others.
+	// maxRouterUncommitted replaces maxUncommitted for a router, which may relay thousands of clients and limits each
+	// of them itself. A hundred of them can be rate limited at once without blocking the others.
 	maxRouterUncommitted = 100 * comms.MaxUnstored
 )
 
@@ -59,8 +59,8 @@ func (s *session) awaitCommits() {
 }
 
 // awaitAcks waits briefly until all of the session's messages are stored or rejected and the responses have been
-// written. It runs before the session leaves a room, because the room's own event is the acknowledgement. A client
-// that misses it assumes that the message was not stored.
+// written. It runs before the session leaves a room, because a message is acknowledged only by its broadcast to the
+// room. A client that misses the broadcast assumes that the message was not stored.
 func (s *session) awaitAcks() { s.awaitBriefly(s.out.WaitWritten) }
 
 // awaitBriefly waits, with a timeout, until all of the session's messages are stored or rejected, and then for next.

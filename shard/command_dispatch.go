@@ -12,17 +12,17 @@ import (
 // or reject, which echo the tag.
 type request struct {
 	session *session
-	actor   *actor // on whose behalf the command was sent
-	tag     string // may be empty
+	actor   *actor // the user on whose behalf the command was sent
+	tag     string // client's request ID, echoed in the response; may be empty
 
-	retryAsOperator func() // reruns a SetFact with operator permissions, or is nil; see operatorRetry
+	retryAsOperator func() // reruns a denied SetFact command with operator permissions; nil for non-operators
 	audit           *audit // set for a SetFact that may need an audit entry
 }
 
 // command describes how the shard handles one type of command after the hello.
 type command struct {
 	role   string                       // required role: comms.AsMember or AsOperator, or "" for any
-	before func(*session)               // prepares the reader for a command that may block; nil if run does that
+	before func(*session)               // hands off pending commits in case the command blocks; nil if run does that itself
 	run    func(request, comms.Command) // handles the command and responds
 }
 
@@ -118,7 +118,7 @@ func (req request) helloAgain(comms.Hello) {
 // ping responds with a pong that has the same number.
 func (req request) ping(c comms.Ping) { req.reply(comms.PongEvent(c)) }
 
-// renew sends a client a fresh ticket. Nodes and operators issue their own.
+// renew sends a client a fresh login token (ticket). Nodes and operators sign their tokens themselves.
 func (req request) renew(comms.Renew) {
 	if s := req.session; s.role == comms.AsClient {
 		req.reply(s.server.clientTicket(&s.actor))
@@ -143,8 +143,8 @@ func (req request) status(c comms.Status) {
 // quit records the command, after which handleLine ends the session.
 func (req request) quit(comms.Quit) { req.session.quit = &req }
 
-// yield releases a partition if another shard should own it. A move is slow, so it runs in its own goroutine while
-// the session's reader continues.
+// yield releases a partition if another shard should own it. A move is slow, so it runs in its own goroutine while the
+// session's reader goroutine continues.
 func (req request) yield(c comms.Yield) {
 	s := req.session
 	s.server.wg.Go(func() {

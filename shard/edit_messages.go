@@ -46,8 +46,8 @@ func (req request) changeMessages(c comms.SetFact) {
 	}
 }
 
-// queueMessageChange queues the record that changes messages. since tracks changes to them after they were read from
-// the log. The caller holds p.mu.
+// queueMessageChange queues the record that changes messages. The since parameter tracks changes to the messages after
+// they were read from the log. The caller holds p.mu.
 func (req request) queueMessageChange(p *partition, r *openRoom, fact comms.Fact, messages []roomlog.Record, former *room.FormerTopic, since *pendingRead) {
 	change := &room.Change{Former: former, Answer: func(err error) { req.replyToChange(err, r.Name()) }}
 	change.Decide = func(record *roomlog.Record) (changes bool, err error) {
@@ -61,8 +61,8 @@ func (req request) queueMessageChange(p *partition, r *openRoom, fact comms.Fact
 	req.proposeFact(p, r, change)
 }
 
-// readMessages reads the messages that a fact changes. Its errors can be sent to the client. To clean up after a
-// user, an operator may also delete the record of a reaction, and a topic whose record has expired.
+// readMessages reads the messages that an edit, a deletion or a reaction affects. Its errors can be sent to the client.
+// To clean up after a user, an operator may also delete the record of a reaction, and a topic whose record has expired.
 func (p *partition) readMessages(ctx context.Context, name string, fact comms.Fact, isOperator bool) (messages []roomlog.Record, err error) {
 	if fact.Key == comms.FactMade {
 		made, err := p.server.opts.Log.Creation(ctx, p.id, name)
@@ -85,7 +85,7 @@ func (p *partition) readMessages(ctx context.Context, name string, fact comms.Fa
 		if err != nil {
 			return nil, storageError(err, name)
 		}
-		if found == nil && len(seqs) > 1 && fact.Value == "" { // It may have expired since the client saw it.
+		if found == nil && len(seqs) > 1 && fact.Value == "" { // The message may have expired since the client saw it.
 			continue
 		}
 		if found == nil {

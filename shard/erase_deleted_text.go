@@ -25,7 +25,7 @@ const (
 
 // eraseState schedules the erasure of a partition's deleted text from storage. The partition's mu guards it.
 type eraseState struct {
-	since    time.Time // since when text may be awaiting erasure; zero if none is
+	since    time.Time // when the oldest unerased text was deleted; zero if there is none
 	storedAt time.Time // time of the last append
 	retryAt  time.Time // earliest retry after a failure
 	running  bool
@@ -51,7 +51,7 @@ func (p *partition) eraseIfDue(now time.Time) {
 	select {
 	case s.eraseSlot <- struct{}{}:
 	default:
-		return // Another partition holds the slot.
+		return // Another partition is being erased or scanned for expired records.
 	}
 	p.erase.running = true
 	changed, epoch := p.changed, p.epoch

@@ -21,10 +21,10 @@ const (
 // minus moveGrace.
 type handover struct {
 	Deadline int64                       `json:"deadline"`           // Unix milliseconds until which the users in Rooms count as present
-	Rooms    map[string][]string         `json:"rooms"`              // users with a session, by room
+	Rooms    map[string][]string         `json:"rooms"`              // connected users, by room
 	Away     map[string]map[string]int64 `json:"away,omitempty"`     // deadlines of disconnected users who still count as present, by room
-	Silent   int64                       `json:"silent,omitempty"`   // until this time, unlisted users may also be present
-	Unerased int64                       `json:"unerased,omitempty"` // since when deleted text awaits erasure; 0 if there is none, or from older versions
+	Silent   int64                       `json:"silent,omitempty"`   // until this time, users missing from Rooms and Away may also be present
+	Unerased int64                       `json:"unerased,omitempty"` // when the oldest unerased text was deleted; 0 if there is none, or the writer is an older version
 	Ends     map[string][]room.RecordEnd `json:"tails,omitempty"`    // newest records by room; the first release reads "ends" instead, which includes text
 }
 
@@ -70,7 +70,7 @@ func (p *partition) writeHandover(now time.Time) []byte {
 	}
 	b, _ := json.Marshal(h)
 	if len(b) > maxHandover {
-		h.Ends = nil // The log has these too, but only this shard has the presence.
+		h.Ends = nil // Drop the newest records first: the log has them too, but only this shard knows who is present.
 		b, _ = json.Marshal(h)
 	}
 	if len(b) > maxHandover { // The next owner learns the presence as users rejoin.
@@ -87,7 +87,7 @@ func (p *partition) readHandover(b []byte, now time.Time) {
 		return
 	}
 	grace := moveGrace.Milliseconds()
-	written := h.Deadline - grace // by the previous owner's clock
+	written := h.Deadline - grace // when the handover was written, by the previous owner's clock
 	if h.Unerased > 0 {
 		p.erase.since = now.Add(time.Duration(h.Unerased-written) * time.Millisecond)
 	}

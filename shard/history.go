@@ -27,7 +27,7 @@ func (req request) history(c comms.History) {
 type historyPage struct {
 	command comms.History
 	head    uint64 // sequence of the room's newest record when the command arrived
-	first   uint64 // oldest sequence at that time; 0 if no record has expired
+	first   uint64 // sequence of the room's oldest record when the command arrived; 0 if no record has expired
 	epoch   uint64
 	names   room.Names
 	records []roomlog.Record

@@ -21,7 +21,7 @@ func (p *partition) readRecord(ctx context.Context, name string, seq uint64) (*r
 }
 
 // fillEditTexts adds the current text of the edited message to each edit record in a page. If the page becomes too
-// large, it is truncated as in updateTexts.
+// large, its last records are dropped, or its first records if back is true.
 func (p *partition) fillEditTexts(ctx context.Context, name string, page []roomlog.Record, back bool) ([]roomlog.Record, error) {
 	var failed error
 	older := map[uint64]roomlog.Record{} // caches messages outside the page, since a bot may edit one repeatedly

@@ -7,8 +7,8 @@ import (
 	"positivity-exchange/shard/room"
 )
 
-// join subscribes the session to a room's new records, or to all records after c.After. If a router joins on behalf
-// of a relayed client, that client gets a seat in a room that the router has already joined.
+// join subscribes the session to a room's new records, or to all records after c.After. If a router joins on behalf of
+// a relayed client, that client is added to a room that the router has already joined.
 func (req request) join(c comms.JoinRoom) {
 	s := req.session
 	var from resumePoint
@@ -53,8 +53,8 @@ func (req request) join(c comms.JoinRoom) {
 
 // resumePoint is the position from which a joining session continues.
 type resumePoint struct {
-	room  *openRoom // after and cut are valid only while this room stays open
-	after uint64    // last sequence that the session has seen and the log still agrees on
+	room  *openRoom // the other fields are valid only while this room stays loaded
+	after uint64    // sequence of the last record that the session has seen and that the log has not lost
 	cut   bool      // the session saw records that were lost, or its last record has expired
 }
 
@@ -84,8 +84,8 @@ func (p *partition) findResumePoint(s *session, c comms.JoinRoom, first uint64) 
 	return first - 1 + uint64(shared), true, err
 }
 
-// joinLocked gives the session a seat, sends the response, and attaches the session to the room's ring. The caller
-// holds p.mu.
+// joinLocked adds the session's user to the room, sends the response, and attaches the session to the room's event
+// buffer. The caller holds p.mu.
 func (req request) joinLocked(p *partition, r *openRoom, c comms.JoinRoom, from resumePoint) {
 	s := req.session
 	if req.actor != &s.actor {
@@ -133,7 +133,7 @@ func (req request) joinLocked(p *partition, r *openRoom, c comms.JoinRoom, from 
 		after = min(from.after, head.Seq)
 	}
 	if from.cut {
-		if after < c.After.Seq && !req.actor.Router { // A router reads the HistoryCut before its clients have seats.
+		if after < c.After.Seq && !req.actor.Router { // A router needs no such mark: it reads the HistoryCut before its clients join.
 			r.CutAfter(&s.actor.Person, after)
 		}
 		*events = comms.AppendEvent(*events, comms.HistoryCut{Room: c.Room, At: after})
@@ -141,8 +141,8 @@ func (req request) joinLocked(p *partition, r *openRoom, c comms.JoinRoom, from 
 	s.out.Attach(r.ring, after, *events)
 }
 
-// joinRelayed gives a relayed client a seat and responds with the seat number. The router delivers the records and
-// presence to the client. The caller holds p.mu.
+// joinRelayed adds a client that a router relays to the room, and responds with the ID of that membership (the seat
+// number). The router delivers the records and presence to the client. The caller holds p.mu.
 func (req request) joinRelayed(p *partition, r *openRoom, from resumePoint) {
 	a := req.actor
 	if !r.subscribers[req.session] {

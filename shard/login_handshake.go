@@ -14,8 +14,8 @@ import (
 	"positivity-exchange/shard/room"
 )
 
-// hello handles a session's first command, which must be a hello with a valid ticket. It returns the reason to end
-// the session, or "" on success.
+// hello handles a session's first command, which must be a hello with a valid login token (ticket). It returns the
+// reason to end the session, or "" on success.
 func (req request) hello(c comms.Command) (reason string) {
 	s := req.session
 	h, ok := c.(comms.Hello)
@@ -112,7 +112,7 @@ func (s *Server) logEnd(sess *session, why error) {
 	s.logger.Debug("a connection was ended", "user", user, redact.Error(why))
 }
 
-// clientTicket issues a fresh ticket for a client. All client tickets from this shard come from here.
+// clientTicket issues a fresh login token (ticket) for a client. The shard issues client tokens nowhere else.
 func (s *Server) clientTicket(a *actor) comms.Ticket {
 	return s.opts.Keys.IssueOwner(a.User, a.Key, time.Now())
 }

@@ -14,12 +14,12 @@ type openRoom struct {
 	*room.Room
 	partition  *partition
 	usedAt     time.Time // time of the last command or record; an empty, unused room is closed
-	waiting    bool      // the room is in commitQueue.waiting
+	waiting    bool      // the room is listed in its partition's commit queue
 	takenNames []string  // guest names that have since been registered, as last sent to subscribers
 	meter      *meter    // nil if the room has no recent traffic
 
 	ring        *fanout.Ring      // the newest events, encoded once for all subscribers
-	subscribers map[*session]bool // sessions that read the ring; all values are true
+	subscribers map[*session]bool // sessions that receive the room's events; all values are true
 }
 
 // newRoom creates an open room from its stored head, its newest records, and the record that room.ClientStateSeq refers to,
@@ -56,8 +56,8 @@ func (r *openRoom) removeSeat(a *actor, mayReturn bool) {
 	r.Leave(&a.Person, backUntil)
 }
 
-// removeConnection unsubscribes a session and removes the seats of all its actors. The caller detaches the session
-// from the ring.
+// removeConnection unsubscribes a session and removes all the users on that connection from the room. The caller
+// detaches the session from the event buffer.
 func (r *openRoom) removeConnection(s *session, mayReturn bool) {
 	delete(r.subscribers, s)
 	if at := s.idle.lastCommandAt(); at.After(r.partition.lastCommandAt) {
@@ -74,8 +74,8 @@ func (r *openRoom) removeConnection(s *session, mayReturn bool) {
 	}
 }
 
-// removeWithError forcibly removes an actor from the room and sends it the reason. Removing a session's own actor
-// also unsubscribes the session.
+// removeWithError forcibly removes an actor from the room and sends it the reason. Unless the actor is a relayed
+// client, its session is also unsubscribed.
 func (r *openRoom) removeWithError(a *actor, reason comms.Error) {
 	reason.Room = r.Name()
 	if s := a.session; a == &s.actor {
@@ -113,8 +113,8 @@ func (r *openRoom) retentionPeriod() time.Duration {
 	return r.Facts().Retention(r.partition.server.roomLimits())
 }
 
-// discardDeletedText handles the deletion of text in the room: it clears the ring, so that the text is never sent
-// again, and schedules erasure from storage.
+// discardDeletedText handles the deletion of text in the room: it clears the event buffer, so that the text is never
+// sent again, and schedules erasure from storage.
 func (r *openRoom) discardDeletedText(now time.Time) {
 	r.ring.Invalidate()
 	r.partition.changed++

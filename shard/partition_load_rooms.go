@@ -23,14 +23,14 @@ type loadLock struct {
 // mu guards it.
 type prefetched struct {
 	since time.Time                   // when the partition was opened
-	heads map[string]roomHead         // heads of the rooms from the rooms file, read when the partition was opened
+	heads map[string]roomHead         // newest position and settings of the preconfigured rooms, read when the partition was opened
 	tails map[string][]room.RecordEnd // rooms' newest records, from the previous owner's handover
 }
 
-// roomHead holds the results of roomlog.Log.Head.
+// roomHead is a room's stored metadata: the position of its newest record, and its settings.
 type roomHead struct {
 	at   roomlog.Position // sequence and epoch of the newest record
-	info roomlog.RoomInfo // name, topic and facts
+	info roomlog.RoomInfo // name, topic and settings
 }
 
 const (
@@ -65,8 +65,8 @@ func (r *loadLock) acquireWithin(ctx context.Context, wait time.Duration) error 
 	return cmp.Or(ctx.Err(), errLoadTimeout)
 }
 
-// createFileRooms creates the rooms from the rooms file that the log lacks. It does so once each time the partition
-// is opened.
+// createFileRooms creates the rooms from the configured rooms file that the log lacks. It does so once each time the
+// partition is opened.
 func (p *partition) createFileRooms(ctx context.Context) error {
 	if p.loadLock.fileRoomsMade.Load() {
 		return nil
@@ -129,7 +129,7 @@ func (p *partition) readRoom(ctx context.Context, name string) error {
 	}
 	defer p.loadLock.release()
 	p.mu.Lock()
-	decided := p.ended || p.rooms[name] != nil // This may have happened while waiting for the load lock.
+	decided := p.ended || p.rooms[name] != nil // Either may have happened during the wait for the load lock.
 	head, known := p.prefetched.heads[name]
 	tail := room.MessagesOf(name, p.prefetched.tails[name])
 	p.mu.Unlock()

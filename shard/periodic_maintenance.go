@@ -26,9 +26,9 @@ const (
 	// quietInterval is the time between maintenance rounds for a partition that has been inactive for quietAfter.
 	// Without it, thousands of idle users would cost more than the active ones.
 	quietInterval = 2 * time.Second
-	quietAfter    = moveGrace + time.Second // longer than departed users count as present
-	// trimInterval is how often rooms release memory. An inactive room keeps its ring, up to a megabyte, and its
-	// recent messages for at most twice this time.
+	quietAfter    = moveGrace + time.Second // must exceed the time for which disconnected users still count as present
+	// trimInterval is how often rooms release memory. An inactive room keeps its event buffer, up to a megabyte, and
+	// its recent messages for at most twice this time.
 	trimInterval = 30 * time.Second
 	// closeAfter is how long an empty room stays open after its last use.
 	closeAfter = time.Minute
@@ -70,7 +70,7 @@ func (s *Server) maintainLoop(ctx context.Context) {
 }
 
 // maintain runs a partition's periodic work: it publishes presence updates, releases memory, and closes unused rooms.
-// It returns the rings that have new events.
+// It returns the event buffers that have new events.
 func (p *partition) maintain(now time.Time) (rings []*fanout.Ring) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

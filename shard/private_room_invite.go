@@ -8,8 +8,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// invite stores an invitation in a user's personal room. It is the only fact that other users can set there. The
-// response is always the same, so that senders cannot tell whether they are ignored.
+// invite stores an invitation in a user's personal room. An invitation is the only entry that other users can store
+// there. The response is always the same, so that senders cannot tell whether they are ignored.
 func (req request) invite(c comms.SetFact) {
 	a, invited := req.actor, comms.RoomPeople(c.Room)[0]
 	name, isInvitation := strings.CutPrefix(c.Key, comms.FactInvited)
@@ -46,7 +46,7 @@ func (req request) invite(c comms.SetFact) {
 			record.Content = roomlog.SetContent("takes the place of an older invitation", comms.Fact{Key: comms.FactInvited + displaced})
 			return displaced != "", nil
 		},
-		Answer: func(error) {}, // The next proposal sends the response.
+		Answer: func(error) {}, // The change that is queued next, the invitation itself, sends the response.
 	})
 	p.propose(a, r, roomlog.KindSet, &room.Change{
 		Decide: func(record *roomlog.Record) (bool, error) {

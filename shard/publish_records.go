@@ -10,9 +10,9 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// finishBatch publishes the stored records of a batch and rejects the rest. It appends the rings that have new events
-// to rings. If err is not nil, stored marks the records that were stored nevertheless; nil means none. The caller
-// holds mu.
+// finishBatch publishes the stored records of a batch and rejects the rest. It appends the event buffers that have new
+// events to rings. If err is not nil, stored marks the records that were stored nevertheless; nil means none. The
+// caller holds mu.
 func (p *partition) finishBatch(rings []*fanout.Ring, stored []bool, err error) []*fanout.Ring {
 	now := time.Now()
 	p.commits.endedAt = now.UnixNano()
@@ -53,7 +53,7 @@ func (p *partition) applyEffects(r *openRoom) {
 		switch effect.Type {
 		case room.Rejected:
 			p.reject(effect, r.Name())
-		case room.Duplicate: // Only the session's own reader gets here. Holding mu orders the reply before any later edit.
+		case room.Duplicate: // Only the sender's reader goroutine gets here. Holding mu orders the reply before any later edit.
 			actorOf(effect.To).session.out.Queue(room.AppendRecord(nil, effect.Record, p.server.opts.Accounts))
 		case room.Answered:
 			effect.Change.Answer(clientError(effect.Err, r.Name()))
@@ -62,7 +62,7 @@ func (p *partition) applyEffects(r *openRoom) {
 		case room.Changed:
 			p.updatePendingReads(r.Name(), effect.Messages)
 			r.discardDeletedText(time.Now())
-		case room.Reacted: // Readers get the reaction after the message, so the ring stays valid.
+		case room.Reacted: // Subscribers get the reaction after the message, so the buffered events stay valid.
 			p.updatePendingReads(r.Name(), effect.Messages)
 		case room.Listed:
 			p.server.roomsChanged(p.id)
@@ -93,7 +93,7 @@ func (p *partition) reject(effect *room.Effect, name string) {
 	}
 }
 
-// publish appends a stored record to the room's ring. Subscribers receive it once the ring is woken.
+// publish appends a stored record to the room's event buffer. Subscribers receive the record once Ring.Wake is called.
 func (p *partition) publish(r *openRoom, effect *room.Effect) {
 	if effect.Record.Kind == roomlog.KindName {
 		entry, ok := effect.Record.Name()

@@ -118,7 +118,7 @@ func (p *partition) pushDue(now time.Time) {
 	}
 }
 
-// push posts one notification for the calls that are still valid.
+// push posts one notification for the queued messages that the user should still be notified of.
 func (p *partition) push(user string, calls []comms.Call) {
 	s := p.server
 	ctx, cancel := context.WithTimeout(s.ctx, recheckTimeout)
@@ -173,8 +173,8 @@ func (p *partition) recordPushResult(user, failure string) {
 	}
 }
 
-// repeatPushFailure queues the user's last push failure, if any, in a personal room whose clients have changed: the user
-// was probably offline when it happened. The caller holds mu, and wakes the ring.
+// repeatPushFailure queues the user's last push failure, if any, in a personal room whose clients have changed: the
+// user was probably offline when it happened. The caller holds mu, and wakes the event buffer.
 func (p *partition) repeatPushFailure(r *openRoom) {
 	if calls := p.pushQueues[comms.RoomPeople(r.Name())[0]]; calls != nil && calls.Failure() != "" {
 		r.ring.Notice(pushResultEvent(r.Name(), calls.Failure()))

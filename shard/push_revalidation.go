@@ -15,9 +15,9 @@ import (
 	"positivity-exchange/shard/roomlog/query"
 )
 
-// recheckCalls returns the calls that the user should still be notified of, each with the current text of its message.
-// Calls wait before they are posted, and meanwhile messages, rights and accounts may change. The rooms may belong to other
-// shards, so their state is read from storage.
+// recheckCalls returns the pending push notifications that the user should still get, each with the current text of its
+// message. Notifications wait before they are posted, and meanwhile messages, permissions and accounts may change. The
+// rooms may belong to other shards, so their state is read from storage.
 func (s *Server) recheckCalls(ctx context.Context, user string, calls []comms.Call) (current []comms.Call, err error) {
 	if err := query.ReadAccounts(ctx, s.opts.Log, membership.Partition(accounts.Room), s.opts.Accounts); err != nil {
 		return nil, fmt.Errorf("read accounts: %w", err)
@@ -26,7 +26,7 @@ func (s *Server) recheckCalls(ctx context.Context, user string, calls []comms.Ca
 	if err != nil {
 		return nil, err
 	}
-	readable := map[string]bool{} // by room
+	readable := map[string]bool{} // whether the user may read the room, by room name
 	for _, call := range calls {
 		if _, checked := readable[call.Room]; !checked {
 			facts, err := s.storedFacts(ctx, call.Room)
@@ -38,7 +38,7 @@ func (s *Server) recheckCalls(ctx context.Context, user string, calls []comms.Ca
 		if !readable[call.Room] || s.opts.Accounts.IsBlocked(call.By) || !push.Wants(personal.Set, call) {
 			continue
 		}
-		if call.Seq == 0 { // An older shard sent the call. Its text cannot be verified, so it is left out.
+		if call.Seq == 0 { // An older shard sent the push request. Its text cannot be verified, so it is left out.
 			call.Text = ""
 			current = append(current, call)
 			continue
@@ -55,7 +55,7 @@ func (s *Server) recheckCalls(ctx context.Context, user string, calls []comms.Ca
 	return current, nil
 }
 
-// storedFacts reads a room's facts from storage. A room that does not exist has none.
+// storedFacts reads a room's settings from storage. A room that does not exist has none.
 func (s *Server) storedFacts(ctx context.Context, name string) (room.Facts, error) {
 	_, info, err := s.opts.Log.Head(ctx, membership.Partition(name), name)
 	if err != nil && !errors.Is(err, roomlog.ErrNoRoom) {
@@ -64,7 +64,8 @@ func (s *Server) storedFacts(ctx context.Context, name string) (room.Facts, erro
 	return room.StoredFacts(name, info), nil
 }
 
-// currentText reads the text of a call's message. It returns "" if the message was deleted, expired or lost.
+// currentText reads the text of the message that a pending push notification is about. It returns "" if the message was
+// deleted, expired or lost.
 func (s *Server) currentText(ctx context.Context, call comms.Call) (string, error) {
 	records, err := s.opts.Log.Read(ctx, membership.Partition(call.Room), call.Room, call.Seq, 1, comms.MaxContent)
 	if err != nil && !errors.Is(err, roomlog.ErrNoRoom) {
@@ -77,7 +78,7 @@ func (s *Server) currentText(ctx context.Context, call comms.Call) (string, erro
 	return text, nil
 }
 
-// mayBeNotified reports whether a registered user may read a room with these facts.
+// mayBeNotified reports whether a registered user may read a room with these settings.
 func mayBeNotified(facts *room.Facts, user string) bool {
 	return facts.Allowed(&room.Person{User: user, Key: "any"}, room.ActJoin) == nil
 }

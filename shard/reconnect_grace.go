@@ -12,11 +12,11 @@ const (
 	reconnectGrace = 5 * time.Second
 )
 
-// absences tracks the users who may return to rooms that are not open. An open room tracks its own. The partition's
-// mu guards it.
+// absences tracks the disconnected users who still count as present in rooms that are not loaded in memory. A loaded
+// room tracks such users itself. The partition's mu guards all fields.
 type absences struct {
 	until        map[string]map[string]time.Time // until when a user counts as present, by room and user
-	unknownUntil time.Time                       // after a crash, unlisted users may return until this time; otherwise zero
+	unknownUntil time.Time                       // after a crash, presence is incomplete until this time; otherwise zero
 }
 
 // add makes a user count as present in a room until the given time.

@@ -31,7 +31,7 @@ func (p *partition) reinvite(lifted *roomlog.Record) {
 // set handles the command SetFact, which other shards send only to reinvite a user.
 func (req request) set(c comms.SetFact) {
 	if req.session.role == comms.AsMember && comms.IsPersonal(c.Room) && strings.HasPrefix(c.Key, comms.FactInvited) {
-		req.session.server.wg.Go(func() { req.storeReinvitation(c) }) // The shard's other commands must not wait for storage.
+		req.session.server.wg.Go(func() { req.storeReinvitation(c) }) // The sending shard's other commands must not wait for storage.
 		return
 	}
 	req.setFact(c)

@@ -7,8 +7,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// reply queues a response without flushing it. Only the session's reader may call it; the reader flushes before it
-// waits for the next command.
+// reply queues a response without flushing it. Only the session's reader goroutine may call it; the reader flushes
+// before it waits for the next command.
 func (req request) reply(e comms.Event) {
 	b := borrowBuffer()
 	defer buffers.Put(b)
@@ -22,9 +22,9 @@ func (req request) send(e comms.Event) { req.session.out.Send(appendReply(nil, e
 // reject responds to a failed command with an error or a redirect. room is the room that the command refers to.
 func (req request) reject(err error, room string) { req.send(errorEvent(err, room, "")) }
 
-// replyToChange responds to a command that sets a fact. A nil err means that the fact is stored. If permission was
-// denied but the user has the operator role, the command is retried with operator permissions. The response to an
-// audited command is sent after its outcome is recorded.
+// replyToChange responds to a command that changes a room setting. A nil err means that the change is stored. If
+// permission was denied but the user has the operator role, the command is retried with operator permissions. The
+// response to an audited command is sent after its outcome is recorded.
 func (req request) replyToChange(err error, room string) {
 	switch {
 	case req.audit != nil && req.audit.required:
@@ -43,15 +43,15 @@ func (req request) replyToChange(err error, room string) {
 	}
 }
 
-// reply queues an untagged event without flushing it. Only the session's reader may call it; the reader flushes
-// before it waits.
+// reply queues an untagged event without flushing it. Only the session's reader goroutine may call it; the reader
+// flushes before it waits.
 func (s *session) reply(e comms.Event) { request{session: s}.reply(e) }
 
 // send writes an untagged event. Any goroutine may call it.
 func (s *session) send(e comms.Event) { request{session: s}.send(e) }
 
-// send writes an untagged event to the actor. Any goroutine may call it. Errors and redirects carry the seat number,
-// so that a router can tell which relayed client they are for.
+// send writes an untagged event to the actor. Any goroutine may call it. Errors and redirects carry the ID of the room
+// membership (the seat number), so that a router can tell which relayed client they are for.
 func (a *actor) send(e comms.Event) {
 	switch refused := e.(type) {
 	case comms.Error:

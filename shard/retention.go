@@ -17,7 +17,7 @@ import (
 // removes older records from the log.
 
 const (
-	retentionScans      = 10              // scans of a room per retention period
+	retentionScans      = 10              // how many times a room is scanned per retention period
 	retentionFirstDelay = 3 * time.Second // delay after opening a partition, whose first commands are urgent
 	retentionInterval   = time.Hour       // longest time between scans
 )
@@ -37,7 +37,7 @@ func (p *partition) expireIfDue(now time.Time) {
 	select {
 	case s.eraseSlot <- struct{}{}:
 	default:
-		return // Another partition holds the slot.
+		return // Another partition is being erased or scanned for expired records.
 	}
 	p.retention = retention{next: now.Add(retentionInterval), running: true}
 	epoch := p.epoch
@@ -134,7 +134,7 @@ func (s *Server) beginExpiry(ctx context.Context, partition int, info roomlog.Ro
 		return nil, err
 	}
 	e := &expiry{from: oldest[0].Seq, before: now.Add(-period).UnixMilli(), description: info.Description}
-	isReclaimed := e.from > max(info.First, 1)                                                // Space was reclaimed, but the cut is not stored yet.
+	isReclaimed := e.from > max(info.First, 1)                                                // Old records were freed, but the room's new first sequence is not stored yet.
 	mayExpire := len(oldest) > 1 && (e.isOld(&oldest[0]) || oldest[0].Time > now.UnixMilli()) // The newest record always stays.
 	if !isReclaimed && !mayExpire {
 		return nil, nil
@@ -165,7 +165,7 @@ func (p *partition) expireRoom(ctx context.Context, epoch uint64, info roomlog.R
 	if err != nil || first <= max(info.First, 1) || r.retentionPeriod() != period { // If the period has changed, the next scan applies it.
 		return err
 	}
-	r.RemoveBefore(first) // Do this before the cut: readers check it when a record is missing.
+	r.RemoveBefore(first) // Do this before deleting from the log: readers check the first sequence when a record is missing.
 	p.mu.Unlock()
 	err = p.cut(ctx, epoch, info.Name, first, e.authorNote(first))
 	p.mu.Lock()
@@ -173,8 +173,8 @@ func (p *partition) expireRoom(ctx context.Context, epoch uint64, info roomlog.R
 	return err
 }
 
-// cut removes a room's records before first, and stores note unless that is empty. A full log accepts the note only
-// after the cut.
+// cut removes a room's records before first, and stores note unless that is empty. If the log is full, the note can be
+// stored only after the removal.
 func (p *partition) cut(ctx context.Context, epoch uint64, room string, first uint64, note []roomlog.Record) error {
 	log := p.server.opts.Log
 	isNoted := len(note) == 0 || roomlog.AllowCuts(ctx, log, room) == nil && log.Append(ctx, p.id, epoch, note) == nil
@@ -184,7 +184,7 @@ func (p *partition) cut(ctx context.Context, epoch uint64, room string, first ui
 	return log.Append(ctx, p.id, epoch, note)
 }
 
-// findFirst is firstKept for a room of the partition.
+// findFirst reads a room's records, and returns the first sequence between from and newest that retention keeps.
 func (p *partition) findFirst(ctx context.Context, room string, from, newest uint64, isOld func(*roomlog.Record) bool) (uint64, error) {
 	return firstKept(roomlog.EachRecord(ctx, p.server.opts.Log, p.id, room, from), from, newest, isOld)
 }
@@ -254,7 +254,7 @@ func (s *Server) reclaim(ctx context.Context, id int, failed error) error {
 // wall clock. If not, the clock may be wrong by years. Records by the server do not count, because a wrong clock also
 // expires timed bans, which writes such records. The caller holds eraseSlot.
 func (s *Server) hasRecentActivity(ctx context.Context) (bool, error) {
-	if s.clock.hasRecentRecord() { // This is the common case.
+	if s.clock.hasRecentRecord() { // Common case: no need to scan.
 		return true, nil
 	}
 	for id := range membership.Partitions {

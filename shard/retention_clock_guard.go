@@ -7,7 +7,7 @@ import "time"
 const (
 	clockSettleTime    = time.Hour          // how long after a jump the clock is trusted again
 	clockJumpThreshold = time.Minute        // a larger adjustment counts as a jump
-	clockTolerance     = 7 * 24 * time.Hour // the clock is suspect if no record is this close to it
+	clockTolerance     = 7 * 24 * time.Hour // the clock is distrusted if no record's time is within this distance of it
 )
 
 // clockGuard decides whether the wall clock is reliable enough for retention to delete messages.

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	reportSize      = 200         // rooms per event
+	reportSize      = 200         // most rooms in one RoomReport event
 	reportRetry     = time.Second // delay before retrying partitions that could not be read
 	maxListFailures = 3           // failures after which a partition is reported as unlistable
 )
@@ -152,7 +152,7 @@ func (s *Server) report(req request, partition int) error {
 }
 
 // listRooms returns a partition's rooms sorted by name, except private and closed ones. It includes rooms from the
-// rooms file that are not stored yet.
+// configured rooms file that are not stored yet.
 func (s *Server) listRooms(sess *session, partition int) (list []comms.Room, err error) {
 	const pageSize = 1000
 	have := map[string]bool{}

@@ -35,7 +35,7 @@ func (a *actor) enterRoom(name string, action room.Action) (p *partition, r *ope
 	if err := a.rejectByName(name, action); err != nil {
 		return nil, nil, head, err
 	}
-	if !s.server.isOpen(name) { // Loading may block. Otherwise, batch the responses to many joins.
+	if !s.server.isOpen(name) { // Flush only if loading the room may block, so that responses to many joins share a write.
 		s.out.Flush()
 	}
 	for {

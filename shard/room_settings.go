@@ -10,8 +10,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// setFact stores a fact, which is a key-value room setting. The sender need not have joined the room. The record is
-// queued like a message, and the committer sends the response.
+// setFact stores a key-value room setting. The sender need not have joined the room. The record is queued like a
+// message, and the committer sends the response.
 func (req request) setFact(c comms.SetFact) {
 	s, a := req.session, req.actor
 	req.retryAsOperator = req.operatorRetry(c)
@@ -70,14 +70,14 @@ func (req request) setFact(c comms.SetFact) {
 	})
 }
 
-// targetIsRegistered reports whether a fact sets the role of a user who has an account.
+// targetIsRegistered reports whether a setting is the role of a user who has an account.
 func (r *openRoom) targetIsRegistered(fact comms.Fact) bool {
 	user, isRole := strings.CutPrefix(fact.Key, comms.FactRole)
 	return isRole && r.partition.server.opts.Accounts.Claimed(user)
 }
 
-// listFacts responds with all of a room's facts. Operators get them even if they are banned from the room, because
-// /unban lists the facts first.
+// listFacts responds with all of a room's settings. Operators get them even if they are banned from the room, because
+// /unban lists the settings first.
 func (req request) listFacts(c comms.ListFacts) {
 	a := cmp.Or(req.actor.asOperator(c.Room), req.actor)
 	p, r, _, err := a.enterRoom(c.Room, room.ActJoin)
@@ -91,7 +91,7 @@ func (req request) listFacts(c comms.ListFacts) {
 	req.reply(comms.RoomFacts{Room: c.Room, Facts: facts, Operators: s.opts.Accounts.Operators(3), Unreachable: s.unreachableOwners(facts)})
 }
 
-// unreachableOwners returns the owners in a room's facts who cannot log in, and so would never read a report.
+// unreachableOwners returns the owners in a room's settings who cannot log in, and so would never read a report.
 func (s *Server) unreachableOwners(facts []comms.Fact) (users []string) {
 	for _, fact := range facts {
 		if user, isRole := strings.CutPrefix(fact.Key, comms.FactRole); isRole && fact.Value == comms.RoleOwner && !s.opts.Accounts.CanLogIn(user) {

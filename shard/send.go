@@ -24,10 +24,10 @@ func (s *session) submitView(v comms.SendView) {
 	a.submit(rec, v.Again, v.Seen)
 }
 
-// submit queues a message or topic from an actor. Only the session's reader calls it, which keeps an actor's records
-// in order. In the common case of a joined, open room, it does no I/O and waits only for locks.
+// submit queues a message or topic from an actor. Only the session's reader goroutine calls it, which keeps an actor's
+// records in order. In the common case of a joined, open room, it does no I/O and waits only for locks.
 //
-// again and seen are as in comms.SendMessage.
+// again marks a resend. seen is the newest sequence that the client has read without finding the message.
 func (a *actor) submit(rec roomlog.Record, again bool, seen uint64) {
 	s := a.session
 	if !again {
@@ -97,8 +97,8 @@ func (a *actor) lockOpenRoom(name string) (*partition, *openRoom) {
 	return p, r
 }
 
-// lockJoinedRoom returns a room in which the actor has a seat, with p.mu held. It returns nil if the actor has no
-// seat in that room on this shard.
+// lockJoinedRoom returns a room that the actor has joined, with p.mu held. It returns nil if the actor has not joined
+// that room on this shard.
 func (a *actor) lockJoinedRoom(name string) (*partition, *openRoom) {
 	s := a.session
 	s.mu.Lock()
@@ -176,7 +176,7 @@ func (req request) sendMessage(c comms.SendMessage) {
 		return
 	}
 	rec := roomlog.Record{Room: c.Room, Kind: roomlog.KindMessage, User: a.User, ID: c.ID, Content: c.Content}
-	if c.Answers != 0 && a.session.server.opts.Accounts.Enabled() { // Storage may contain kinds that the first release does not support.
+	if c.Answers != 0 && a.session.server.opts.Accounts.Enabled() { // Replies need the newer storage format, which is in use once accounts are enabled.
 		rec.Kind, rec.Content = roomlog.KindAnswer, comms.JoinContent(c.Content, comms.Answer{Seq: c.Answers}.Fields())
 	}
 	a.submit(rec, c.Again, c.Seen)

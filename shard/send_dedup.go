@@ -13,8 +13,8 @@ import (
 type dedupCache struct {
 	partition *partition // the room's partition when the log was read
 	room      string
-	after     uint64            // the range starts after this sequence
-	upTo      uint64            // last sequence of the range
+	after     uint64            // the indexed records start after this sequence
+	upTo      uint64            // sequence of the last indexed record
 	seqs      map[string]uint64 // sequences of the actor's records, by message ID
 }
 

@@ -10,8 +10,8 @@ import (
 type registry struct {
 	mu         sync.Mutex                 // lock order: a partition's mu, then this one
 	partitions map[int]*partition         // partitions that this shard owns and has used, by number
-	sessions   map[*session]struct{}      // includes sessions that have not completed the hello
-	reporters  map[*session]*roomReporter // by the session of the subscribing node
+	sessions   map[*session]struct{}      // all connections, including those that have not logged in yet
+	reporters  map[*session]*roomReporter // senders of room lists, by the session of the subscribing router
 }
 
 // findPartition returns a partition, or nil if the shard has not opened it.

@@ -34,7 +34,7 @@ const (
 func (s *Server) watchStore(ctx context.Context) {
 	tick := time.NewTicker(inspectInterval)
 	defer tick.Stop()
-	var healthySince time.Time // zero while storage has faults, which already explain any failures
+	var healthySince time.Time // zero while the health check finds faults, which then explain any failed operations
 	for {
 		found := s.inspectStore(ctx)
 		s.storeHealth.Store(&found)

@@ -8,7 +8,7 @@ import (
 	"positivity-exchange/shard/room"
 )
 
-// logSource serves records from the log to sessions that have fallen behind the room's ring.
+// logSource serves records from the log to sessions that have fallen behind the room's event buffer.
 type logSource struct {
 	partition *partition
 	room      string

@@ -69,12 +69,12 @@ func (r *openRoom) traffic(now int64) *traffic {
 
 // totals holds the counters since the shard started. Any client can read them, so they exclude private rooms.
 type totals struct {
-	stored            atomic.Uint64 // messages and topics
+	stored            atomic.Uint64 // records that were stored, such as messages and topics
 	rejected          atomic.Uint64 // records that storage rejected
 	throttled         atomic.Uint64 // records delayed by the rate limit
-	bytesIn, bytesOut atomic.Uint64 // as in comms.Flow
+	bytesIn, bytesOut atomic.Uint64 // bytes of stored message text, and of events sent to subscribers
 	delays            [len(comms.Delays{}.Counts)]atomic.Uint64
-	delayed           atomic.Uint64 // as in comms.Delays.Micros
+	delayed           atomic.Uint64 // sum of all commit latencies, in microseconds
 }
 
 // describe adds the totals to the shard's status. Counters that could exceed the protocol's largest number wrap

@@ -17,7 +17,7 @@ import (
 // point is one action configured for a failpoint.
 type point struct {
 	signal     syscall.Signal   // for stop and kill; otherwise 0
-	fail       bool             // the action is fail
+	fail       bool             // the action is to make Fails return true
 	delayRange [2]time.Duration // shortest and longest delay
 
 	fireAt   int    // for stop and kill, the hit at which they fire

@@ -7,7 +7,8 @@
 // function, which the model in the tests of package ownership calls.
 //
 // The registry has three other uses. It keeps node names unique (Monitor.Register), shows whether a node uses the same
-// storage (same_storage_check.go), and carries requests for partitions between shards that cannot reach each other (wanted_partitions.go).
+// storage (same_storage_check.go), and carries requests for partitions between shards that cannot reach each other
+// (wanted_partitions.go).
 //
 // The package starts no goroutines. The caller runs Monitor.Run.
 package liveness

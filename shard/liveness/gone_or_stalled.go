@@ -4,8 +4,8 @@ package liveness
 // and it is silent in the heartbeat registry or missing from it. It is stalled, and thus unresponsive, if its
 // heartbeat has stopped.
 //
-// alive is gossip's view. listed means that the owner is in the registry. silent means that its heartbeat did not
-// change while one of this process's succeeded. still means only that it did not change.
+// gossipAlive is gossip's view. registered means that the owner is in the registry. silent means that its heartbeat did
+// not change while one of this process's heartbeats succeeded. unchanged means only that its heartbeat did not change.
 func Classify(alive, listed, silent, still bool) (gone, stalled bool) {
 	if !listed {
 		return !alive, !alive

@@ -35,7 +35,7 @@ const roleShard = string(membership.RoleShard)
 // Options configures a Monitor.
 type Options struct {
 	Logger        *slog.Logger
-	Alive         func(boot string) bool // gossip's view (membership.Cluster.Alive); required
+	Alive         func(boot string) bool // reports whether gossip considers a process alive; required
 	ProbesFailing func() bool            // reports whether gossip is currently missing responses; nil means never
 
 	// WallClock returns the wall clock reading of a time in Unix nanoseconds; nil means time.Time.UnixNano. Tests use it
@@ -48,8 +48,8 @@ type Options struct {
 type Monitor struct {
 	log           roomlog.Registry
 	self          roomlog.Process
-	alive         func(boot string) bool // Options.Alive
-	probesFailing func() bool            // Options.ProbesFailing
+	alive         func(boot string) bool // reports whether gossip considers a process alive
+	probesFailing func() bool            // reports whether gossip is currently missing responses
 	logger        *slog.Logger
 	outage        *roomlog.Outage // logs when heartbeats begin to fail, and when they succeed again
 	clock
@@ -192,8 +192,8 @@ func (c *Monitor) Run(ctx context.Context) error {
 	}
 }
 
-// waitForBeat returns when the next heartbeat is due, or earlier if a want was added: the registry may be the only
-// way for the partition's owner to learn of it.
+// waitForBeat returns when the next heartbeat is due, or earlier if this shard wants a new partition: the registry may
+// be the only way for the partition's owner to learn of the request.
 func (c *Monitor) waitForBeat(ctx context.Context, due time.Time) error {
 	for {
 		left := time.Until(due)
@@ -298,7 +298,8 @@ func (c *Monitor) silent(e roomlog.Entry, needOwnBeat bool) bool {
 	return c.heartbeatStalled(e, needOwnBeat)
 }
 
-// heartbeatStalled is like silent, but considers only the heartbeat.
+// heartbeatStalled reports whether e's heartbeat has been unchanged for silenceTimeout. Unlike silent, it does not
+// check whether the process exists.
 func (c *Monitor) heartbeatStalled(e roomlog.Entry, needOwnBeat bool) bool {
 	s, ok := c.heartbeats.of(e.Boot)
 	if !ok || s.beat != e.Beat || s.latestRead.Sub(s.changedAt) < silenceTimeout {
@@ -318,7 +319,7 @@ func (c *Monitor) heartbeatStalled(e roomlog.Entry, needOwnBeat bool) bool {
 // it, or known to have exited. Only a shard that is gone can be replaced without its consent.
 func (c *Monitor) Gone(boot string) bool {
 	if c.alive(boot) {
-		return false // Status would agree, but reads the registry first.
+		return false // A shortcut that saves Status's read of the registry.
 	}
 	gone, _ := c.Status(boot)
 	return gone
@@ -340,7 +341,7 @@ func (c *Monitor) Status(boot string) (gone, stalled bool) {
 	return Classify(c.alive(boot), false, false, false)
 }
 
-// IsBeatingNow is IsBeating after a fresh read of the registry.
+// IsBeatingNow rereads the registry, and reports whether a process's heartbeat changed recently.
 func (c *Monitor) IsBeatingNow(boot string) bool {
 	_, err := c.readRegistry(context.Background())
 	return err == nil && c.IsBeating(boot)

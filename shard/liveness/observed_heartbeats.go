@@ -14,7 +14,7 @@ type heartbeats struct {
 	byBoot map[string]heartbeatState // by the boot ID of the entry's process
 
 	entries   []roomlog.Entry // result of the latest read; immutable, so callers can share it
-	entriesAt time.Time       // start of that read
+	entriesAt time.Time       // when the latest read of the registry began
 }
 
 // heartbeatState records when this process saw one entry's heartbeat change. A read can take long, because the
@@ -22,9 +22,9 @@ type heartbeats struct {
 // start of the latest read.
 type heartbeatState struct {
 	beat       uint64    // the heartbeat counter
-	changedAt  time.Time // end of the first read that showed beat
-	latestRead time.Time // start of the last read that showed beat
-	hasChanged bool      // an earlier read showed another beat, so the process was alive in between
+	changedAt  time.Time // end of the first registry read that showed the current counter value
+	latestRead time.Time // start of the last registry read that showed the current counter value
+	hasChanged bool      // an earlier read showed another counter value, so the process was alive in between
 	isNew      bool      // an earlier read lacked the entry, so the process started in between
 }
 

@@ -12,8 +12,8 @@ type clock struct {
 
 // Moment is an instant according to both clocks.
 type Moment struct {
-	At   time.Time // with its monotonic reading
-	Wall int64     // Unix nanoseconds
+	At   time.Time // the time, including its monotonic clock reading
+	Wall int64     // the wall clock time, in Unix nanoseconds
 }
 
 // Now returns the current moment.

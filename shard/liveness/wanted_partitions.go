@@ -8,24 +8,24 @@ import (
 	"positivity-exchange/shard/internal/ctxsync"
 )
 
-// wantTTL is how long heartbeats advertise a want after the last client request for the partition.
+// wantTTL is how long heartbeats keep requesting a partition from its owner after the last client command for it.
 const wantTTL = 2 * time.Second
 
-// WantList holds this shard's wants: the partitions that it should own and whose owner it cannot reach. Heartbeats
-// advertise them in the registry, where the owner reads them.
+// WantList holds the partitions that this shard should own and whose owner it cannot reach. Heartbeats advertise them
+// in the registry, where the owner reads them.
 type WantList struct {
 	mu          sync.Mutex
 	byPartition map[int]want
 	added       chan struct{} // signalled when the next heartbeat should be sent immediately
 }
 
-// want is one wanted partition.
+// partitionRequest is this shard's request for a partition whose owner it cannot reach.
 type want struct {
 	since time.Time // time of the first client request
-	until time.Time // heartbeats advertise the want until this time
+	until time.Time // heartbeats request the partition until this time
 }
 
-// Add advertises a want in the coming heartbeats. A new want triggers a heartbeat immediately.
+// Add makes the coming heartbeats request a partition from its owner. A new request triggers a heartbeat immediately.
 func (w *WantList) Add(partition int) {
 	now := time.Now()
 	w.mu.Lock()
@@ -51,7 +51,7 @@ func (w *WantList) Age(partition int) (age time.Duration, ok bool) {
 	return now.Sub(wanted.since), now.Before(wanted.until)
 }
 
-// Remove deletes the want for a partition that was acquired, and reports whether there was one.
+// Remove withdraws the request for a partition that was acquired, and reports whether there was one.
 func (w *WantList) Remove(partition int) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -60,7 +60,7 @@ func (w *WantList) Remove(partition int) bool {
 	return time.Now().Before(wanted.until)
 }
 
-// advertised returns the partitions for a heartbeat at now in ascending order, and deletes the expired wants.
+// advertised returns the partitions for a heartbeat at now in ascending order, and deletes the expired requests.
 func (w *WantList) advertised(now time.Time) []int {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -24,8 +24,8 @@ const (
 	// deadPeerTimeout replaces peerTimeout for a shard that gossip considers dead.
 	deadPeerTimeout = 100 * time.Millisecond
 
-	// wantDelay is how long an unreachable owner needs to read a want from the heartbeat registry and release the
-	// partition.
+	// wantDelay is how long an unreachable owner needs to see in the heartbeat registry that this shard wants a
+	// partition, and to release it.
 	wantDelay = 500 * time.Millisecond
 )
 
@@ -179,7 +179,7 @@ func (k *Manager) acquire(ctx context.Context, partition int, v view) (Holding, 
 	defer s.writing.Store(false)
 	own, err := k.log.Acquire(ctx, partition, v.record, to)
 	if err != nil {
-		return Holding{}, err // If the outcome is unknown, the next use finds it in the record.
+		return Holding{}, err // If the write's outcome is unknown, the next Hold learns it from the owner record.
 	}
 	h := &Holding{Partition: partition, Epoch: own.Epoch, Crashed: v.record.Epoch != 0 && !v.record.Released}
 	if v.record.Released {

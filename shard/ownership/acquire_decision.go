@@ -12,8 +12,8 @@ const (
 	acquire         verdict = iota // compare-and-swap the owner record
 	redirect                       // send the client to another shard
 	ask                            // ask the live owner to yield
-	releaseUnserved                // the record names this shard, which is draining and does not serve it
-	wait                           // no shard can serve it yet
+	releaseUnserved                // release the partition: this shard is its recorded owner, but is draining and does not serve it
+	wait                           // retry later: no shard can serve the partition yet
 )
 
 // view holds all inputs of decide.
@@ -49,7 +49,7 @@ func decide(v view) (verdict, Where) {
 	case r.Epoch == 0:
 		return byTable()
 	case r.Released && r.NextName == v.self.Name && v.self.State == membership.StateActive:
-		return acquire, Where{} // Promised to this shard, regardless of its own table.
+		return acquire, Where{} // The previous owner named this shard as its successor, which overrides the partition table.
 	case r.Released && v.promisedTo.Name != "" && v.promisedTo.Name != v.self.Name:
 		// Use the address from gossip, because the shard may have restarted since the record was written.
 		return redirect, Where{Name: v.promisedTo.Name, Addr: v.promisedTo.Client}

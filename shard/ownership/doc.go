@@ -12,13 +12,13 @@
 // last heartbeat is more than a second old rereads its owner record before each response. So does an owner whose
 // heartbeats had a gap since it last read the record, because it may have been replaced during the gap.
 //
-// acquire_decision.go and protocol_rules.go contain the protocol's decisions as pure functions. The tests (model_*_test.go) search all
-// states of a model around them: three shards, one or two partitions, freezes, kills, network failures, lost
-// responses, drains and joins. They look for two writers, for partitions taken from live owners, for replaced owners
-// that still respond, and for partitions left without an owner that every client can find. Designs that failed the
-// search are kept as tests of the search itself.
+// acquire_decision.go and protocol_rules.go contain the protocol's decisions as pure functions. The tests
+// (model_*_test.go) search all states of a model around them: three shards, one or two partitions, freezes, kills,
+// network failures, lost responses, drains and joins. They look for two writers, for partitions taken from live owners,
+// for replaced owners that still respond, and for partitions left without an owner that every client can find. Designs
+// that failed the search are kept as tests of the search itself.
 //
-// The goroutines are Run's loop, which rereads owner records and serves other shards' wants; moveLoop, with a bounded
-// number of concurrent moves; and storageStateLoop. Short-lived background goroutines read the owner record after a
-// fenced append or an offer, and kill a process that blocks an append. Run waits for all of them.
+// The goroutines are Run's loop, which rereads owner records and releases partitions that other shards want; moveLoop,
+// with a bounded number of concurrent moves; and storageStateLoop. Short-lived background goroutines read the owner
+// record after a fenced append or an offer, and kill a process that blocks an append. Run waits for all of them.
 package ownership

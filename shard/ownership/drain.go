@@ -36,7 +36,7 @@ func (k *Manager) Drain(ctx context.Context, progress func(held int)) error {
 	report()
 	for len(k.Held()) > 0 && paced.Err() == nil && !k.storageUnreachable() {
 		if len(k.gossip.Table().Shards()) == 0 {
-			break // No shard is left to take them.
+			break // No shard is left to take the partitions.
 		}
 		k.moveAll(paced, true, report)
 		if len(k.Held()) > 0 && ctxtime.Sleep(paced, 100*time.Millisecond) != nil {

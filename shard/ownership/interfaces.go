@@ -56,9 +56,9 @@ type Rooms interface {
 
 // Where identifies the shard that serves a partition, either from the owner record or as a guess.
 type Where struct {
-	Name  string // stable name
+	Name  string // the shard's name, which survives restarts
 	Addr  string // client address; empty if unknown
-	Epoch uint64 // 0 for a guess
+	Epoch uint64 // ownership epoch from the owner record; 0 if the shard is only a guess
 }
 
 // RedirectError is returned by Hold when another shard serves, or should serve, the partition.
@@ -77,7 +77,7 @@ var ErrNotReady = errors.New("partition is being taken over")
 type Holding struct {
 	Partition int
 	Epoch     uint64
-	Handover  *Handover // from the immediately preceding owner, if that released the partition
+	Handover  *Handover // state left by the previous owner; nil unless that owner released the partition
 	Crashed   bool      // the previous owner did not release the partition, so presence is unknown at first
 }
 

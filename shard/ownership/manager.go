@@ -26,12 +26,12 @@ type Store interface {
 
 const (
 	recheckInterval      = time.Second             // time between rounds of rereading owner records
-	recheckSkipTime      = 3500 * time.Millisecond // a partition with open rooms skips the rounds for this long, so it is reread in every fourth
+	recheckSkipTime      = 3500 * time.Millisecond // minimum time between rereads for a partition with open rooms: every fourth round
 	unreachableAfter     = 2 * time.Second         // storage counts as unreachable after heartbeats have failed for this long
-	storageCheckInterval = 250 * time.Millisecond  // time between checks of that; short, because users wait until gossip knows
+	storageCheckInterval = 250 * time.Millisecond  // time between checks of storage reachability; short, because failover waits for the result
 
-	// settleTime is how long a partition stays on the shard that got it through a want. It keeps the partition from
-	// bouncing between two shards that cannot reach each other.
+	// settleTime is how long a partition stays on the shard that requested it through the heartbeat registry. It keeps
+	// the partition from bouncing between two shards that cannot reach each other.
 	settleTime = time.Minute
 )
 
@@ -74,7 +74,7 @@ type slot struct {
 
 	// These times are in the monotonic time of the monitor's clock.
 	confirmedAt  atomic.Int64 // start of the last read or write that confirmed this shard as owner
-	settledUntil atomic.Int64 // other shards' wants are ignored until this time
+	settledUntil atomic.Int64 // other shards' requests for the partition in the heartbeat registry are ignored until this time
 }
 
 // NewManager returns a Manager. Its loops do not start until Run is called.

@@ -16,7 +16,7 @@ import (
 const (
 	maxParallelMoves = 8
 	announceDelay    = 100 * time.Millisecond // minimum time between announcing a move and pausing the partition
-	moveInterval     = 25 * time.Millisecond  // a shard with all partitions drains in 7 s, within DrainTimeout
+	moveInterval     = 25 * time.Millisecond  // time between moves; a shard with all partitions drains in 7 s, within DrainTimeout
 )
 
 // moveLoop moves the partitions that the table assigns to other shards.
@@ -56,7 +56,7 @@ func forEach[T any](ctx context.Context, items []T, width int, do func(T)) {
 type plannedMove struct {
 	partition int
 	to        membership.Member
-	rank      int // number of sessions in its rooms; negative if another shard has asked for it
+	rank      int // sort key: the partition's session count, or negative if another shard has asked for it
 }
 
 // moveAll moves every owned partition that the table assigns to another shard, maxParallelMoves at a time. It calls
@@ -154,7 +154,7 @@ func (k *Manager) move(ctx context.Context, partition int, to membership.Member,
 // rooms at once, and every user would wait for all of them.
 type pacer struct {
 	mu   sync.Mutex
-	next time.Time // earliest time of the next stop
+	next time.Time // earliest time at which the next partition may be paused
 }
 
 // wait blocks until the caller may stop its partition.

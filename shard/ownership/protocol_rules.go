@@ -24,9 +24,9 @@ func mayServe(sinceBeat time.Duration, unbrokenSince, confirmedAt int64) bool {
 type yieldAction int
 
 const (
-	yieldNever yieldAction = iota // this shard's table assigns the partition to this shard
-	yieldNow                      // its rooms have no sessions, so release it immediately
-	yieldLater                    // its rooms have sessions, so announce the move first
+	yieldNever yieldAction = iota // refuse: this shard's partition table assigns the partition to this shard
+	yieldNow                      // release the partition immediately: its rooms have no sessions
+	yieldLater                    // announce the move first: the partition's rooms have sessions
 )
 
 // decideYield decides what to do with an owned partition that another shard asks for. mine means that this shard's
@@ -58,12 +58,13 @@ func rebalances(self membership.Member) bool {
 
 // servesWant reports whether a shard releases a partition that another shard wants but cannot ask for directly. The
 // other shard must be sending heartbeats, because a dead shard's entry stays in the registry with its wants. The
-// partition must not be settled, and heard, the number of its recently active sessions, must be zero.
+// partition must be past its settleTime, and activeSessions, the number of its recently active sessions, must be zero.
 func servesWant(beats, settled bool, heard int) bool { return beats && !settled && heard == 0 }
 
-// settles reports whether a newly acquired partition ignores other shards' wants for a while. There are two cases. It
-// came from a shard that this one cannot reach, which would want it back for its next client. Or this shard is taking
-// back a partition that it released to another, which shows that clients reach this shard first.
+// settles reports whether a newly acquired partition is kept for a while even if other shards request it in the
+// heartbeat registry. There are two cases. It came from a shard that this one cannot reach, which would want it back
+// for its next client. Or this shard is taking back a partition that it released to another, which shows that clients
+// reach this shard first.
 func settles(v view, wanted bool) bool {
 	return v.record.Released && (wanted || v.releaserDead || v.record.Boot == v.self.Boot && v.record.NextName != v.self.Name)
 }

@@ -24,12 +24,12 @@ const (
 // still applies.
 type backoff struct {
 	mu     sync.Mutex
-	paused map[string]pause // by sender
+	paused map[string]pause // by sender, which is a push server's host plus the credentials used
 }
 
 // pause is the rate limit state of one sender.
 type pause struct {
-	since   time.Time // first 429 of the series
+	since   time.Time // time of the first HTTP 429 response in the current series
 	until   time.Time
 	probing bool
 }

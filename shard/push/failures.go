@@ -25,7 +25,7 @@ type Failure struct {
 	Reason  string    // safe to show to anyone: it contains no text from the server, and no network addresses
 	RetryAt time.Time // set if the sender is rate limited; the notification was not accepted, so a retry is no duplicate
 
-	remedy     string // for operators
+	remedy     string // advice for operators on how to fix the failure
 	serverDown bool   // the failure affects all topics of the host
 	cause      error  // details for the log; may be nil
 }

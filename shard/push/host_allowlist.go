@@ -62,11 +62,11 @@ func hostOf(u *url.URL) string { return strings.ToLower(strings.TrimSuffix(u.Hos
 
 // nonPublic lists the non-public networks that package netip does not recognize as such.
 var nonPublic = []netip.Prefix{
-	netip.MustParsePrefix("0.0.0.0/8"),     // this network
+	netip.MustParsePrefix("0.0.0.0/8"),     // "this network" addresses (RFC 791)
 	netip.MustParsePrefix("100.64.0.0/10"), // carrier-grade NAT
 	netip.MustParsePrefix("192.0.0.0/24"),  // IETF protocol assignments
-	netip.MustParsePrefix("198.18.0.0/15"), // benchmarking
-	netip.MustParsePrefix("240.0.0.0/4"),   // reserved
+	netip.MustParsePrefix("198.18.0.0/15"), // reserved for benchmarking (RFC 2544)
+	netip.MustParsePrefix("240.0.0.0/4"),   // reserved for future use (RFC 1112)
 	netip.MustParsePrefix("::/3"),          // IPv6 below the public 2000::/3, including embedded IPv4 addresses
 	netip.MustParsePrefix("4000::/2"),      // IPv6 above 2000::/3
 	netip.MustParsePrefix("8000::/1"),      // IPv6 above 2000::/3

@@ -34,9 +34,9 @@ func NewPoster(hosts Hosts) Poster {
 	}}
 }
 
-// Post makes at most one attempt to post a notice to a topic, and none while the sender is rate limited. Text from users
-// goes only into the body, which ntfy does not interpret. The error is a *Failure, and contains neither the topic nor
-// credentials.
+// Post makes at most one attempt to post a notification to a topic URL, and none while the sender is rate limited. Text
+// from users goes only into the body, which ntfy does not interpret. The error is a *Failure, and contains neither the
+// topic nor credentials.
 func (p Poster) Post(ctx context.Context, topic, notice string) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, topic, strings.NewReader(notice))
 	if err != nil {
@@ -73,7 +73,7 @@ func (p Poster) send(request *http.Request) *Failure {
 	}
 	response, err := p.client.Do(request)
 	if failed, ok := errors.AsType[*url.Error](err); ok {
-		return unreachable(host, failed.Err) // failed itself contains the URL
+		return unreachable(host, failed.Err) // Unwrap the error, whose text contains the secret topic URL.
 	}
 	defer response.Body.Close()
 	switch {

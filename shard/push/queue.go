@@ -11,7 +11,7 @@ import (
 const (
 	// maxCallDelay is how long a push request may take to arrive from another shard.
 	maxCallDelay = time.Minute
-	// maxCalls is the most messages that Calls holds. Later ones are dropped.
+	// maxCalls is the most messages that a Queue holds. Later ones are dropped.
 	maxCalls = 100
 	// maxAge is how old a message may be when its notification is retried. It outlasts the longest pause of a sender.
 	maxAge = 2 * maxRetryAfter
@@ -49,8 +49,8 @@ func (c *Queue) Due(now time.Time, pause time.Duration) []comms.Call {
 	return c.Take()
 }
 
-// Retry puts undelivered calls back, to be due at a later time. It drops those that the user has seen meanwhile, and those
-// older than maxAge.
+// Retry puts undelivered notifications back in the queue, to be due at a later time. It drops those that the user has
+// seen meanwhile, and those older than maxAge.
 func (c *Queue) Retry(calls []comms.Call, at time.Time) {
 	calls = slices.DeleteFunc(slices.Clone(calls), func(call comms.Call) bool {
 		stored := time.UnixMilli(call.Time)
@@ -85,9 +85,9 @@ func (c *Queue) IsIdle(now time.Time) bool {
 	return len(c.waiting) == 0 && c.failure == "" && now.Sub(c.activeAt) > maxCallDelay
 }
 
-// Wants reports whether a user wants a push notification for a message, given the facts of the user's
-// comms.PersonalRoom. A mention in a public room counts only if the user takes part in the room, because a username
-// may be a common word.
+// Wants reports whether a user wants a push notification for a message, given the settings of the user's
+// comms.PersonalRoom. A mention in a public room counts only if the user takes part in the room, because a username may
+// be a common word.
 func Wants(facts map[string]string, call comms.Call) bool {
 	if facts[comms.FactIgnored+call.By] != "" {
 		return false

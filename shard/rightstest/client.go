@@ -14,7 +14,7 @@ type client struct {
 	conn   *comms.Conn
 	role   string
 	user   string
-	own    []uint64 // sequences of the user's own messages in quiet
+	own    []uint64 // sequences of the user's own messages in the room where guests may not post
 	others []uint64 // sequences of another user's messages, for this user to change
 	seq    uint64   // sequence of the user's newest record
 }
@@ -51,7 +51,7 @@ func (by *client) enter(room string) {
 	}
 }
 
-// post sends a message to quiet, and returns its sequence.
+// post sends a message to the room where guests may not post, and returns its sequence.
 func (by *client) post() uint64 {
 	by.t.Helper()
 	if code := by.do(comms.SendMessage{Room: quiet, ID: comms.NewSessionID(), Content: "hi"}); code != "" {
@@ -115,7 +115,7 @@ func (by *client) answer(command comms.Command) (code string) {
 		case comms.Error:
 			switch e.Code {
 			case comms.CodeReplaced: // not a response: the user was removed from a room
-			case comms.CodeJoined: // in the room already
+			case comms.CodeJoined: // already in the room, which counts as success
 				return ""
 			default:
 				return e.Code

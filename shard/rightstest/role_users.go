@@ -26,7 +26,7 @@ type People struct {
 	t        *testing.T
 	keys     comms.Keys
 	byRole   map[string]*client
-	operator *client // separate from the user with the operator role
+	operator *client // assigns the roles with the cluster secret; not one of the users under test
 }
 
 // Prepare connects the users to the shard at addr, has them post, and assigns their roles. The shard must own Rooms

@@ -21,7 +21,7 @@ func (f *Facts) expiries() (ends map[string]int64) {
 	for key := range f.Set {
 		user, timed := strings.CutPrefix(key, comms.FactUntil)
 		if !timed {
-			user, timed = strings.CutPrefix(key, comms.FactStatus) // It holds the expiry of a banned user's mute.
+			user, timed = strings.CutPrefix(key, comms.FactStatus) // For a banned user, the expiry of a mute is stored under this key.
 		}
 		if !timed {
 			continue
@@ -55,7 +55,7 @@ func (f *Facts) firstExpiry() (first int64) {
 
 // expiredUsers returns the users who have an expired sanction.
 func (f *Facts) expiredUsers(now time.Time) (users []string) {
-	if f.nextExpiry == 0 || now.UnixMilli() < f.nextExpiry { // This is the common case.
+	if f.nextExpiry == 0 || now.UnixMilli() < f.nextExpiry { // Common case: nothing has expired.
 		return nil
 	}
 	for user, at := range f.expiries() {
@@ -66,7 +66,7 @@ func (f *Facts) expiredUsers(now time.Time) (users []string) {
 	return users
 }
 
-// At returns the facts without the sanctions that have expired by now. The record that lifts a sanction may still be
+// At returns the settings without the sanctions that have expired by now. The record that lifts a sanction may still be
 // queued, or may not exist yet because the room was not open.
 func (f *Facts) At(now time.Time) *Facts {
 	users := f.expiredUsers(now)

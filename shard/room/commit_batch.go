@@ -65,9 +65,9 @@ func (r *Room) decide(effects *Effects, q *queued) (store bool) {
 	return true
 }
 
-// EndBatch finishes the batch. records are this room's records from Batch, as the log now has them. If err is not nil,
-// stored marks those that were stored nevertheless; nil means none. End returns how many records were stored and how
-// many were rejected.
+// EndBatch finishes the batch. records are this room's records from BeginBatch, as the log now has them. If err is not
+// nil, stored marks those that were stored nevertheless; nil means none. EndBatch returns how many records were stored
+// and how many were rejected.
 func (r *Room) EndBatch(effects *Effects, records []roomlog.Record, stored []bool, err error) (kept, refused int) {
 	r.sequencer.next = 0
 	var unstored []queued
@@ -89,7 +89,7 @@ func (r *Room) EndBatch(effects *Effects, records []roomlog.Record, stored []boo
 	return kept, len(unstored)
 }
 
-// publish makes a stored record the room's newest, updates the facts and the deduplication window, and adds the
+// publish makes a stored record the room's newest, updates the settings and the deduplication window, and adds the
 // resulting effects.
 func (r *Room) publish(effects *Effects, q *queued, rec *roomlog.Record) {
 	published := Effect{Type: Published, To: q.from, Bytes: -q.size, Record: rec, Shown: rec, Accepted: q.accepted}

@@ -9,7 +9,7 @@ type Person struct {
 	Client string // ID of the client program, the same on all its connections; may be empty
 
 	Operator bool // the person acts as an operator, with an owner's permissions in every room
-	Router   bool // a router, which has no seat and reads rooms for clients that are checked individually
+	Router   bool // a router, which subscribes on behalf of clients whose permissions are checked individually
 
 	Webhook bool // a webhook that posts as the user; it does not appear in presence
 

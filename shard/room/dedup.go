@@ -22,7 +22,7 @@ const (
 type dedupWindow struct {
 	byID          map[messageID]*Message // stored and pending messages
 	stored        []*Message             // stored messages, oldest first; dropped entries are nil
-	completeAfter uint64                 // every stored record with a higher sequence is in byID
+	completeAfter uint64                 // byID contains every stored record whose sequence is above this one
 	trimmedAt     uint64                 // the room's newest sequence at the last trim
 }
 
@@ -34,7 +34,7 @@ type messageID struct {
 
 // Message is an entry in a room's deduplication window.
 type Message struct {
-	Record      roomlog.Record // its Seq is 0 until it is stored
+	Record      roomlog.Record // Record.Seq is 0 until the message is stored
 	textDropped bool           // Record.Content was replaced by textHash to save memory
 	textHash    uint16
 }
@@ -127,7 +127,7 @@ func (r *dedupWindow) authors(limit int, accept func(user string) bool) (users [
 type dedupStatus int
 
 const (
-	dedupUnknown dedupStatus = iota // new, or older than the window
+	dedupUnknown dedupStatus = iota // the message is new, or too old to be in the window
 	dedupPending                    // a duplicate of a message that is not stored yet
 	dedupStored
 	dedupConflict // a different message has the same ID

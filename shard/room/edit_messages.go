@@ -108,7 +108,7 @@ func (r *Room) DecideChange(person *Person, fact comms.Fact, messages []roomlog.
 		changed := m.WithText(fact.Value)
 		before, _ := m.Text()
 		switch after, _ := changed.Text(); {
-		case before == after: // Skipping this makes the command idempotent.
+		case before == after: // Skipping an unchanged message makes the command idempotent.
 		case m.IsDeleted():
 			return nil, NotAllowed(fmt.Sprintf("message %d is deleted: it cannot be edited", m.Seq))
 		default:

@@ -12,7 +12,7 @@ type Effects []Effect
 type Effect struct {
 	Type     EffectType
 	To       *Person          // the affected user
-	Bytes    int64            // change in the size of To's uncommitted messages
+	Bytes    int64            // amount to add to the affected user's count of uncommitted bytes
 	ID       string           // ID of a rejected message
 	Err      error            // reason for a rejection
 	Record   *roomlog.Record  // the record as stored
@@ -26,16 +26,16 @@ type Effect struct {
 type EffectType int
 
 const (
-	Counted    EffectType = iota // only apply Bytes
-	Rejected                     // tell To that the message ID was rejected with Err
-	Duplicate                    // acknowledge a duplicate by sending To the stored Record
+	Counted    EffectType = iota // only add Bytes to the user's count of uncommitted bytes
+	Rejected                     // tell the user in Effect.To that the message Effect.ID was rejected with Effect.Err
+	Duplicate                    // acknowledge a duplicate by sending the stored Effect.Record to the user in Effect.To
 	Answered                     // call Change.Answer with Err
-	Published                    // send Shown to all subscribers, including its author
-	Changed                      // discard the old text of Messages, or of the whole room if there are none
+	Published                    // send Effect.Shown to all subscribers, including its author
+	Changed                      // discard the old text of Effect.Messages, or of the whole room if that is empty
 	Reacted                      // the reactions of Messages have changed
 	Listed                       // update the room's entry in room lists
-	Replaced                     // remove To, whose client has rejoined over another connection
-	Evicted                      // evict To, who has lost access to the room
+	Replaced                     // remove the user in Effect.To, whose client has rejoined over another connection
+	Evicted                      // evict the user in Effect.To, who has lost access to the room
 	Readmitted                   // Record has lifted the ban on a member of a private room
 )
 

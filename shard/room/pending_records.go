@@ -9,12 +9,12 @@ import (
 
 // queued is a record that is waiting to be stored.
 type queued struct {
-	from     *Person  // receives the response
+	from     *Person  // the sender, who receives the response
 	message  *Message // the record's entry in the deduplication window
 	size     int64    // bytes counted against the sender's uncommitted limit
-	accepted int64    // when it was queued, in Unix nanoseconds; 0 unless it is a message or topic
-	again    bool     // the client marked it as a resend
-	change   *Change  // nil for a message or topic
+	accepted int64    // when the record was queued, in Unix nanoseconds; 0 unless it is a message or topic
+	again    bool     // the client marked the record as a resend
+	change   *Change  // validates and answers a change of settings or messages; nil for a new message or topic
 }
 
 // Change is a record that changes permissions, settings or other records. Its author gets an explicit response,
@@ -26,7 +26,7 @@ type Change struct {
 	Answer func(error) // responds to the author; the error is nil on success
 
 	Replaced []roomlog.Record // new versions of the messages that the record changes; set by Decide
-	Former   *FormerTopic     // nil unless a topic is among those messages
+	Former   *FormerTopic     // finds the topic to restore; nil unless the change deletes a topic
 }
 
 // overhead is the size in bytes that a queued record counts for, in addition to its text.

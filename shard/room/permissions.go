@@ -18,19 +18,19 @@ const (
 	ActCreate                // create it
 	actMessage               // send a message
 	actTopic                 // set the topic
-	ActSet                   // set a fact; see allowedToSet
+	ActSet                   // change a setting; allowedToSet makes further checks
 	actReact                 // react to a message
 	ActInvite                // store an invitation in another user's personal room
 
 	// The remaining actions are only used when the shard looks up a room. They are denied only to non-members of a
 	// private room.
 	ActLeave // leave the room
-	ActSend  // queue a record, whose permission Batch checks
+	ActSend  // queue a record, whose permission BeginBatch checks later
 )
 
-// Allowed checks whether a person may perform an action in a room with these facts. A room that does not exist yet
-// has no facts. A denial is usually a *comms.Error with CodeNotAllowed, whose message suggests whom to ask. It has no
-// Retry, because the same command would fail again.
+// Allowed checks whether a person may perform an action in a room with these settings. A room that does not exist yet
+// has no settings. A denial is usually a *comms.Error with CodeNotAllowed, whose message suggests whom to ask. It has
+// no Retry, because the same command would fail again.
 //
 // Allowed runs for every command, and again for every record in a batch, so it must be fast.
 func (f *Facts) Allowed(person *Person, action Action) error {
@@ -101,8 +101,8 @@ func (f *Facts) checkRegistration(person *Person, action Action) error {
 	return err
 }
 
-// allowedToSet checks whether a person may set a fact. Allowed must have passed already. claimed tells whether the
-// user whose role the fact sets has an account.
+// allowedToSet checks whether a person may change a setting. Allowed must have passed already. If the setting is a role,
+// targetRegistered tells whether the user who gets it has an account.
 func (f *Facts) allowedToSet(person *Person, fact comms.Fact, claimed bool) error {
 	room := f.Room
 	user, isRole := strings.CutPrefix(fact.Key, comms.FactRole)
@@ -126,7 +126,7 @@ func (f *Facts) allowedToSet(person *Person, fact comms.Fact, claimed bool) erro
 		return NotRegistered(user)
 	case RequiresAccount(room, fact) && !claimed:
 		return NotAllowed("any guest can use the name " + user + ", which nobody has claimed: whoever is to own the room has to claim it first, with /claim or px people claim " + user)
-	case person.Operator, comms.IsPersonal(room): // Allowed admits only its owner to a personal room.
+	case person.Operator, comms.IsPersonal(room): // Allowed has already rejected everyone but the personal room's owner.
 		return nil
 	case !isOwner && !givesUp && len(f.owners()) == 0:
 		return NotAllowed("#" + room + " has no owner yet; an operator can make you one: px room " + room + " owner " + person.User)
@@ -151,7 +151,7 @@ func (f *Facts) checkOwnMute(person *Person, fact comms.Fact) error {
 	return nil
 }
 
-// RequiresAccount reports whether a fact grants a role that requires an account.
+// RequiresAccount reports whether a setting grants a role that requires an account.
 func RequiresAccount(room string, fact comms.Fact) bool {
 	return strings.HasPrefix(fact.Key, comms.FactRole) && (fact.Value == comms.RoleOwner || fact.Value == comms.RoleMember && comms.IsPrivate(room))
 }
@@ -173,9 +173,9 @@ func (f *Facts) allowedToChange(person *Person, m *roomlog.Record, anyAuthor boo
 	return NotAllowed("only " + m.User + " may change what " + m.User + " has said" + f.suggestOwners("delete it"))
 }
 
-// IsStranger reports whether a private room is hidden from the person. If so, every command must get the same
-// response as for a room that does not exist. f holds the room's facts; if it is nil, only the names of the room and
-// the person are considered.
+// IsStranger reports whether a private room is hidden from the person. If so, every command must get the same response
+// as for a room that does not exist. f holds the room's settings; if it is nil, only the names of the room and the
+// person are considered.
 func (person *Person) IsStranger(room string, f *Facts, action Action) bool {
 	people := comms.RoomPeople(room)
 	switch {

@@ -18,7 +18,7 @@ import (
 // rateLimiter holds a room's rate limit state.
 type rateLimiter struct {
 	senders map[string]*senderLimit // recent senders, by username
-	holding []*senderLimit          // senders that have held records
+	holding []*senderLimit          // senders with records that the rate limit is delaying
 	botLoop botLoop
 }
 
@@ -26,7 +26,7 @@ type rateLimiter struct {
 type senderLimit struct {
 	user     string
 	messages ratelimit.Bucket // limits messages and topics
-	facts    ratelimit.Bucket // limits facts about the room
+	facts    ratelimit.Bucket // limits changes of the room's settings
 	held     []queued         // records delayed by the rate limit, oldest first; they count as uncommitted
 }
 
@@ -35,8 +35,8 @@ type senderLimit struct {
 type botLoop struct {
 	last, other *senderLimit // the last two distinct senders
 	at          int64        // time of the last message, in Unix nanoseconds
-	turns       int          // consecutive alternations between the two
-	throttled   bool         // last and other are throttled
+	turns       int          // how many times in a row the two senders have alternated
+	throttled   bool         // the two senders are being throttled
 }
 
 const (
@@ -51,11 +51,11 @@ const (
 // botLoopRate is the rate limit for each user in a detected bot loop.
 var botLoopRate = ratelimit.Limit{Burst: 1, Every: botLoopGap}
 
-// factRate limits how fast one user may set a room's facts. Each fact is a separate commit, during which the
+// factRate limits how fast one user may change a room's settings. Each change is a separate commit, during which the
 // partition stores nothing else.
 var factRate = ratelimit.Limit{Burst: 1000, Every: time.Second}
 
-// errTooManyFacts rejects a fact that exceeds factRate.
+// errTooManyFacts rejects a change of settings that exceeds factRate.
 var errTooManyFacts = &comms.Error{Code: comms.CodeTooMany, Message: "you have changed a thousand things about this room; go on with one a second", Retry: factRate.Every.Milliseconds()}
 
 // throttles reports whether a sender is part of a detected bot loop.
@@ -180,7 +180,7 @@ func (r *Room) allowMessage(sender *senderLimit, next *roomlog.Record, now int64
 	return true
 }
 
-// allowFact reports whether a person may set another fact now, and if so counts it against the limit.
+// allowFact reports whether a person may change another setting now, and if so counts it against the limit.
 func (r *Room) allowFact(person *Person, now time.Time) bool {
 	if r.limits.MessageRate.Every == 0 || person.Operator {
 		return true
@@ -188,8 +188,8 @@ func (r *Room) allowFact(person *Person, now time.Time) bool {
 	return r.limiter.senderOf(person.User).facts.Take(&factRate, now.UnixNano())
 }
 
-// Release queues the held records that the rate limit now allows, or all of them if all is true. It rejects those
-// whose sender forbidden returns an error for.
+// Release queues the held records that the rate limit now allows, or all of them if all is true. It rejects a record if
+// forbidden returns an error for its sender.
 func (r *Room) Release(effects *Effects, now time.Time, all bool, forbidden func(*Person) error) {
 	if len(r.limiter.holding) == 0 {
 		return

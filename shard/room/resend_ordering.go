@@ -11,26 +11,27 @@ import (
 // be in flight when one is rejected. Those are rejected too until the client restarts, as it does after every
 // rejection, with the oldest message that it does not know to be stored.
 //
-// The client keeps its seat during this. Forcing a rejoin would also preserve the order, but a client forgets at each
+// The client stays in the room meanwhile. Forcing a rejoin would also preserve the order, but a client forgets at each
 // join why its messages are waiting, and could then not report a long storage outage.
 
 // seat is one person's presence in the room over one connection.
 type seat struct {
-	number     uint64       // increases with each new seat in the room
+	number     uint64       // serial number of the join; a later join has a higher number
 	rejections *rejections  // messages that the client must resend; nil if there are none
-	deferred   *rejections  // rejections after the message that the client restarted with, until that is queued; may be nil
-	cutAfter   uint64       // after data loss, 1 + the last surviving sequence that the person saw; otherwise 0
+	deferred   *rejections  // rejections set aside until the client's first resent message is queued; may be nil
+	cutAfter   uint64       // after data loss, the sequence of the first lost record that the client saw; otherwise 0
 	sender     *senderLimit // the user's rate limit state; nil before the first message
 }
 
 // rejections lists the messages that a client must resend.
 type rejections struct {
-	ids     []string // in the order in which they were sent, as far as that is known
-	arrived int      // number of ids up to the last one that arrived, at a known position, since the rejection; 0 if none has
-	stored  bool     // the first was a resend and may already be stored, so the client may restart with a later one
+	ids     []string // IDs of the rejected messages, in sending order as far as that is known
+	arrived int      // 1 + the index in ids of the last message that arrived since the rejection, if its position is known; otherwise 0
+	stored  bool     // ids[0] was a resend and may already be stored, so the client may resume with a later message
 }
 
-// maxRejections limits the size of a seat's rejection list. Clients have far fewer messages in flight.
+// maxRejections limits the size of one connection's list of rejected messages. Clients have far fewer messages in
+// flight.
 const maxRejections = 1024
 
 // errOutOfOrder rejects a message that was sent after a rejected one.
@@ -80,7 +81,7 @@ func (s *seat) reject(id string, again bool) {
 	if i < 0 && len(r.ids) < maxRejections {
 		i = len(r.ids)
 		r.ids = append(r.ids, strings.Clone(id)) // The ID shares memory with the message's text.
-		if r.arrived < i {                       // Its position is unknown until the others arrive again.
+		if r.arrived < i {                       // The message's place in the order is unknown until the earlier ones are resent.
 			return
 		}
 	}
@@ -103,7 +104,7 @@ func (r *Room) rejectLater(effects *Effects, unstored []queued) {
 	r.deleteQueued(func(q *queued) bool {
 		for person, all := range refused {
 			said := q.from == person
-			former := r.seats[q.from] == nil && q.from.isSameClient(person) // The client will resend it over its current connection.
+			former := r.seats[q.from] == nil && q.from.isSameClient(person) // The client will resend the message over its current connection.
 			if q.change != nil || !said && !former {
 				continue
 			}
@@ -117,7 +118,7 @@ func (r *Room) rejectLater(effects *Effects, unstored []queued) {
 	})
 	for person, all := range refused {
 		if seat := r.seats[person]; seat != nil {
-			if seat.rejections != nil { // These arrived later, and were never queued.
+			if seat.rejections != nil { // These messages arrived after the failed batch, and were never queued.
 				all.ids = append(all.ids, seat.rejections.ids...)
 			}
 			seat.rejections = all

@@ -7,8 +7,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// FormerTopic finds the topic to restore when topics are deleted. The caller passes the room's records to Look,
-// newest first and ending with the creation record, until Look returns true.
+// FormerTopic finds the topic to restore when topics are deleted. The caller passes the room's records to Examine,
+// newest first and ending with the creation record, until Examine returns true.
 //
 // The newest topic by another author is restored, as a copy authored by comms.NoticeUser. If that topic is deleted
 // later, its copies are deleted too.
@@ -42,7 +42,7 @@ func (f *FormerTopic) deletes(text string) bool {
 	return slices.ContainsFunc(f.deleted, func(m roomlog.Record) bool { return m.Content == text })
 }
 
-// Examine examines a record, and reports whether the search is complete.
+// Examine considers the next older record as the topic to restore, and reports whether the search is complete.
 func (f *FormerTopic) Examine(r *roomlog.Record) (enough bool) {
 	isTopic := r.Kind == roomlog.KindTopic || r.Kind == roomlog.KindCreated
 	isTheirs := func(m roomlog.Record) bool { return m.User == r.User && r.User != f.by }

@@ -11,20 +11,20 @@ import (
 
 // userStatus is a user's role in a room and, independently, the user's sanctions.
 //
-// It is stored in three facts, which one record sets together. comms.FactRole has the value that is in effect: a ban,
-// else a mute, else the role. comms.FactUntil has the end of that ban or mute. Clients and older shards read only
+// It is stored in three settings, which one record sets together. comms.FactRole has the value that is in effect: a
+// ban, else a mute, else the role. comms.FactUntil has the end of that ban or mute. Clients and older shards read only
 // these two, so they enforce the sanction. comms.FactStatus has the rest.
 type userStatus struct {
 	role      string // comms.RoleOwner, comms.RoleMember or ""
 	delegated bool   // the ownership comes from an appointed operator, directly or through other owners
 	ban, mute sanction
-	muteLast  bool // the user was muted while banned, so a command for comms.FactUntil refers to the mute
+	muteLast  bool // the user was muted while banned, so a new time limit applies to the mute
 }
 
 // sanction is a ban or a mute.
 type sanction struct {
 	on    bool
-	until int64 // Unix milliseconds; 0: permanent
+	until int64 // when the ban or mute ends, in Unix milliseconds; 0 if it is permanent
 }
 
 // Words in the value of comms.FactStatus, besides roles.
@@ -71,7 +71,7 @@ func parseMillis(text string) (ms int64, ok bool) {
 	return ms, err == nil
 }
 
-// end returns the sanction's end as a fact's value, "" if it has none.
+// end returns the sanction's end as a setting's value, "" if it has none.
 func (s sanction) end() string {
 	if s.until == 0 {
 		return ""
@@ -148,7 +148,7 @@ func (f *Facts) statusAfter(person *Person, user, value string) userStatus {
 	default:
 		keepsFull := s.role == comms.RoleOwner && !s.delegated
 		s.role, s.delegated = value, value == comms.RoleOwner && !keepsFull && !f.hasFullOwnership(person)
-		if comms.IsPrivate(f.Room) { // A ban is how a member is removed there, and a new invitation undoes it.
+		if comms.IsPrivate(f.Room) { // Members of a private room are removed by a ban, which a new invitation lifts.
 			s.ban = sanction{}
 		}
 	}
@@ -166,7 +166,7 @@ func (f *Facts) hasFullOwnership(person *Person) bool {
 	return person.Operator && person.Key == "" || f.roleOf(person) == comms.RoleOwner && !f.statusOf(person.User).delegated
 }
 
-// IsAudited reports whether the audit log must record it when the person sets a fact with this key. It records the
+// IsAudited reports whether the audit log must record it when the person changes a setting with this key. It records the
 // actions of operators, those of owners whose role comes from an appointed operator, and every closing of a room.
 func (f *Facts) IsAudited(person *Person, key string) bool {
 	return person.Operator || f.roleOf(person) == comms.RoleOwner && (key == comms.FactClosed || f.statusOf(person.User).delegated)
@@ -193,7 +193,7 @@ func (f *Facts) planRole(person *Person, user, value string, now time.Time) (con
 }
 
 // planUntil returns the content of the record that sets the end of a user's latest sanction, or "" if nothing would
-// change. value is as in comms.FactUntil.
+// change. value is a time in Unix milliseconds, "+" and a duration in milliseconds, or "" for no limit.
 func (f *Facts) planUntil(user, value string, now time.Time) (content string) {
 	s := f.statusOf(user)
 	timed, words := &s.ban, "lifts the ban on "+user
@@ -212,7 +212,7 @@ func (f *Facts) planUntil(user, value string, now time.Time) (content string) {
 	} else {
 		words = "removed the time limit for " + user
 	}
-	if s.muteLast { // comms.FactUntil belongs to the ban.
+	if s.muteLast { // comms.FactUntil holds the end of the ban, so store the mute's end in the full status.
 		return s.stored(user).Content(words + describeRemaining(user, s))
 	}
 	return roomlog.SetContent(words, comms.Fact{Key: comms.FactUntil + user, Value: timed.end()})

@@ -16,7 +16,7 @@ func ClientStateSeq(info roomlog.RoomInfo) uint64 {
 	return comms.ParseVisit(info.Facts[comms.FactVisit]).Seq
 }
 
-// trackClientState remembers a stored record if it sets comms.FactVisit.
+// trackClientState remembers a stored record if it saves a client's state, such as drafts.
 func (f *Facts) trackClientState(fact comms.Fact, r *roomlog.Record) {
 	if fact.Key != comms.FactVisit {
 		return
@@ -26,7 +26,7 @@ func (f *Facts) trackClientState(fact comms.Fact, r *roomlog.Record) {
 	}
 }
 
-// newClientState returns the fact that saves a client's state in the room's next record.
+// newClientState returns the setting that saves a client's state in the room's next record.
 func (r *Room) newClientState(person *Person, text string) comms.Fact {
 	fact := comms.Fact{Key: comms.FactVisit}
 	if text != "" {

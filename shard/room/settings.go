@@ -11,21 +11,21 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// Facts holds a room's settings, as derived from its records. Each fact is a key-value pair.
+// Facts holds a room's settings, as derived from its records. Each setting is a key-value pair.
 type Facts struct {
 	Room  string
 	Topic string            // newest topic, or the description with which the room was created
-	Set   map[string]string // values from KindSet records, by key; see comms.Fact
+	Set   map[string]string // current value of each setting, by key; comms.Fact lists the keys
 
 	nextExpiry  int64          // when the next sanction expires, in Unix milliseconds; 0 if none does
-	clientState roomlog.Record // in a personal room, the comms.FactVisit record with its text deleted; zero if there is none
+	clientState roomlog.Record // in a personal room, the record of the saved client state, without its text; zero if there is none
 }
 
-// maxFacts limits the number of a room's facts of each kind, such as roles. The limit is per kind so that a user with
-// very many private rooms (see comms.FactRoom) can still ignore other users.
+// maxFacts limits the number of a room's settings of each kind, such as roles. The limit is per kind so that a user
+// with very many private rooms (see comms.FactRoom) can still ignore other users.
 const maxFacts = 1000
 
-// StoredFacts returns a room's facts from its stored info.
+// StoredFacts returns a room's settings from its stored info.
 func StoredFacts(room string, info roomlog.RoomInfo) Facts {
 	f := Facts{Room: room, Topic: info.Description, Set: info.Facts}
 	f.nextExpiry = f.firstExpiry()
@@ -59,7 +59,8 @@ func (f *Facts) Retention(limits Limits) time.Duration {
 	return comms.Keeps(own)
 }
 
-// role returns what is in effect for a user's name in the room: a ban, else a mute, else the role; "" for none.
+// role returns a username's effective role in the room, or "" for none. A ban overrides a mute, and both override a
+// granted role.
 func (f *Facts) role(user string) string { return f.Set[comms.FactRole+user] }
 
 // roleOf returns a person's effective role in the room, or "" for none. A guest is never an owner, because anyone can
@@ -105,8 +106,8 @@ func (f *Facts) isFull(key string) bool {
 	return n >= maxFacts
 }
 
-// Listed returns the room's facts sorted by key. It includes the default retention period if the room has not set its
-// own.
+// Listed returns the room's settings sorted by key. It includes the default retention period if the room has not set
+// its own.
 func (f *Facts) Listed(limits Limits) []comms.Fact {
 	set := f.Set
 	if keeps := f.Retention(limits); keeps > 0 {
@@ -131,7 +132,7 @@ func (f *Facts) suggestOwners(do string) string {
 	return "; " + strings.Join(owners, ", ") + " could " + do
 }
 
-// describeFact returns the readable text of a record in which author sets a fact. For roles, see describeStatus.
+// describeFact returns the readable text of a record in which author changes a setting. For roles, see describeStatus.
 func describeFact(author string, fact comms.Fact) string {
 	ignored, ignores := strings.CutPrefix(fact.Key, comms.FactIgnored)
 	switch {
@@ -189,8 +190,9 @@ func describeFact(author string, fact comms.Fact) string {
 	return "changed " + fact.Key
 }
 
-// DecideFact checks whether a user may set a fact, and fills in the content of its record. It returns false if the
-// room already has that value. claimed is as in allowedToSet.
+// DecideFact checks whether a user may change a setting, and fills in the content of its record. It returns false if the
+// room already has that value. If the setting is a role, targetRegistered tells whether the user who gets it has an
+// account.
 func (r *Room) DecideFact(person *Person, fact comms.Fact, claimed bool, now time.Time, record *roomlog.Record) (changes bool, err error) {
 	if err := r.facts.Allowed(person, ActSet); err != nil {
 		return false, err
@@ -212,7 +214,7 @@ func (r *Room) DecideFact(person *Person, fact comms.Fact, claimed bool, now tim
 	return true, nil
 }
 
-// plan returns the content of the record that sets a fact, or "" if nothing would change.
+// plan returns the content of the record that changes a setting, or "" if nothing would change.
 func (r *Room) plan(person *Person, fact comms.Fact, now time.Time) (content string) {
 	if user, isRole := strings.CutPrefix(fact.Key, comms.FactRole); isRole {
 		return r.facts.planRole(person, user, fact.Value, now)

@@ -5,20 +5,20 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// Resend holds a client's deduplication hints for a message, as in comms.SendMessage. Again marks a resend.
+// Resend holds a client's deduplication hints for a message. Again marks a resend.
 type Resend struct {
 	Again bool
-	Seen  uint64 // the message is not among the records up to this sequence
+	Seen  uint64 // the client has read the room up to this sequence without finding the message
 }
 
-// Verdict is the result of Say.
+// Verdict tells the caller of Submit what happened to the message.
 type Verdict int
 
 const (
 	Settled Verdict = iota // acknowledged, rejected, or already queued
 	Queued                 // queued for the next batch
 	Held                   // delayed by the rate limit; Release queues it later
-	Search                 // search the log from Seen to DedupCompleteAfter; then call Found, or Say again with the new Seen
+	Search                 // may be an old duplicate: search the log from Seen to DedupCompleteAfter, then call HandleFound, or Submit with the new Seen
 )
 
 var (
@@ -66,8 +66,8 @@ func (r *Room) Submit(effects *Effects, person *Person, rec roomlog.Record, repe
 	return Queued
 }
 
-// HandleFound responds to a message for which Say returned Search, after the caller has found a record with its ID in the
-// log.
+// HandleFound responds to a message for which Submit returned Search, after the caller has found a record with its ID
+// in the log.
 func (r *Room) HandleFound(effects *Effects, person *Person, rec, found *roomlog.Record) {
 	if isDuplicate(found, rec) {
 		if seat := r.seats[person]; seat != nil {
@@ -80,7 +80,8 @@ func (r *Room) HandleFound(effects *Effects, person *Person, rec, found *roomlog
 }
 
 // reassign handles a duplicate of a message that is still queued. If the two came over different connections, the
-// client has abandoned the older one. That seat ends, and the message is attributed to the newer one.
+// client has abandoned the older one. The older connection is removed from the room, and the message is attributed to
+// the newer one.
 func (r *Room) reassign(effects *Effects, m *Message, person *Person) {
 	q := r.findQueued(m)
 	q.again = true
