@@ -8,9 +8,9 @@ import (
 	"positivity-exchange/comms/server/fanout"
 )
 
-// closeUnauthorized disconnects the users who may no longer use their names, for example after a name was registered
+// closeUnauthorizedSessions disconnects the users who may no longer use their names, for example after a name was registered
 // or blocked. It also evicts such users if they are relayed by a router.
-func (s *Server) closeUnauthorized() {
+func (s *Server) closeUnauthorizedSessions() {
 	ended := map[*session]error{}
 	var routers []*session
 	s.open.mu.Lock()
@@ -48,7 +48,7 @@ func (s *Server) notifyAccountChanges() {
 				r.DeleteStaleClientState(s.opts.Accounts)
 				p.scheduleRoom(r)
 			}
-			taken := r.TakenNames(s.opts.Accounts)
+			taken := r.GuestNamesNowRegistered(s.opts.Accounts)
 			if slices.ContainsFunc(taken, func(user string) bool { return !slices.Contains(r.takenNames, user) }) {
 				r.ring.Notice(comms.AppendEvent(nil, comms.NamesTaken{Room: name, Users: taken}))
 				rings = append(rings, r.ring)

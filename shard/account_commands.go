@@ -25,7 +25,7 @@ func (req request) changeAccount(c comms.ChangeName) {
 		req.reject(err, "")
 		return
 	}
-	if err = s.server.checkVersion(s.ctx); err == nil && c.Do == comms.SetPhone {
+	if err = s.server.checkStorageVersion(s.ctx); err == nil && c.Do == comms.SetPhone {
 		err = s.server.checkPushURL(c.Value)
 	}
 	if err != nil {
@@ -47,7 +47,7 @@ func (req request) changeAccount(c comms.ChangeName) {
 	}
 	defer p.mu.Unlock()
 	known := s.server.opts.Accounts
-	p.propose(req.actor, r, roomlog.KindName, &room.Change{
+	p.queueChange(req.actor, r, roomlog.KindName, &room.Change{
 		Replaced: former,
 		Decide: func(record *roomlog.Record) (bool, error) {
 			if known.LastApplied().Seq != r.Head().Seq {
@@ -135,7 +135,7 @@ var errAccountsStale = &comms.Error{Code: comms.CodeNotReady, Message: "the name
 // enterAccountsRoom opens accounts.Room, creating it if necessary, and brings the account directory up to date with
 // it. On success it returns with p.mu held.
 func (s *Server) enterAccountsRoom(ctx context.Context) (p *partition, r *openRoom, err error) {
-	if p, err = s.holdPartition(ctx, membership.Partition(accounts.Room)); err != nil {
+	if p, err = s.acquirePartition(ctx, membership.Partition(accounts.Room)); err != nil {
 		return nil, nil, err
 	}
 	r, err = p.openRoom(ctx, accounts.Room)

@@ -57,11 +57,11 @@ func actorOf(person *room.Person) *actor {
 	return s
 }
 
-// assignSeat gives a relayed client that joins a room an ID, the seat number, by which the router refers to the client
+// assignSeatNumber gives a relayed client that joins a room an ID, the seat number, by which the router refers to the client
 // from now on. Numbering starts from the shard's start time, so that other shards do not assign the same numbers.
-func (a *actor) assignSeat() {
+func (a *actor) assignSeatNumber() {
 	s := a.session
-	a.seat = s.server.counts.seats.Add(1)
+	a.seat = s.server.counts.lastSeatNumber.Add(1)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.relayed == nil {
@@ -70,8 +70,8 @@ func (a *actor) assignSeat() {
 	s.relayed[a.seat] = a
 }
 
-// forgetSeat invalidates the ID (seat number) of a relayed client's room membership. It does nothing for other actors.
-func (a *actor) forgetSeat() {
+// releaseSeatNumber invalidates the ID (seat number) of a relayed client's room membership. It does nothing for other actors.
+func (a *actor) releaseSeatNumber() {
 	if a.seat == 0 {
 		return
 	}
@@ -80,6 +80,6 @@ func (a *actor) forgetSeat() {
 	delete(a.session.relayed, a.seat)
 }
 
-// firstSeat returns the initial value of the counter that numbers relayed clients' room memberships (seats). A shard
+// initialSeatNumber returns the initial value of the counter that numbers relayed clients' room memberships (seats). A shard
 // assigns fewer than a million numbers per second, so its numbers stay below those that it assigns after a restart.
-func firstSeat(start time.Time) uint64 { return uint64(start.UnixMicro()) }
+func initialSeatNumber(start time.Time) uint64 { return uint64(start.UnixMicro()) }

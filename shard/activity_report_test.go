@@ -17,7 +17,7 @@ import (
 func awaitRoom(t *testing.T, server *Server, what string, is func(comms.RoomActivity) bool) (a *comms.Activity) {
 	t.Helper()
 	await(t, what, func() bool {
-		a = server.activity(comms.Focus{Room: "go", Limit: 10})
+		a = server.activityReport(comms.Focus{Room: "go", Limit: 10})
 		return is(a.Rooms[0])
 	})
 	return a
@@ -59,7 +59,7 @@ func TestActivityListsSlowReaders(t *testing.T) {
 	ada.join("go", nil)
 	said, all := 0, comms.Focus{Limit: 10}
 	isBehind := func(r comms.ReaderActivity) bool { return r.User == "slow" && r.Behind > 100 }
-	for ; !slices.ContainsFunc(server.activity(all).Readers, isBehind); said++ { // until the socket buffers are full
+	for ; !slices.ContainsFunc(server.activityReport(all).Readers, isBehind); said++ { // until the socket buffers are full
 		ada.send(comms.SendMessage{Room: "go", ID: strconv.Itoa(said), Content: strings.Repeat("x", 16<<10)})
 		ada.message()
 	}
@@ -68,7 +68,7 @@ func TestActivityListsSlowReaders(t *testing.T) {
 		t.Errorf("the room's readers are %+v", a.Readers)
 	}
 	slow.expectMessages(said)
-	await(t, "nobody behind", func() bool { return len(server.activity(all).Readers) == 0 })
+	await(t, "nobody behind", func() bool { return len(server.activityReport(all).Readers) == 0 })
 }
 
 func TestActivityIsNotForClients(t *testing.T) {

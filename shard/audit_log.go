@@ -22,8 +22,8 @@ import (
 // before the action, without which the action is rejected, and one with the outcome. If the second is lost, the log
 // shows the action with an unknown outcome; see query.ReadAudit.
 
-// audit tracks one SetFact command until its outcome is known.
-type audit struct {
+// commandAudit tracks one SetFact command until its outcome is known.
+type commandAudit struct {
 	actor    *actor
 	command  comms.SetFact
 	id       string // links the audit records from before and after the command
@@ -33,7 +33,7 @@ type audit struct {
 
 // beginAudit returns the audit of a command, or nil if the command can never need one. If the command is audited, it
 // first writes a pending entry to the audit log.
-func (a *actor) beginAudit(c comms.SetFact) (*audit, error) {
+func (a *actor) beginAudit(c comms.SetFact) (*commandAudit, error) {
 	s := a.session.server
 	mayModerate := !comms.IsPrivate(c.Room) && !a.Webhook && !isEditOrReaction(c)
 	if s.opts.ChangeAccount == nil || c.Live || !a.Operator && c.Key != comms.FactClosed && !mayModerate {
@@ -43,14 +43,14 @@ func (a *actor) beginAudit(c comms.SetFact) (*audit, error) {
 	if err != nil {
 		return nil, err
 	}
-	tracker := &audit{actor: a, command: c}
+	tracker := &commandAudit{actor: a, command: c}
 	tracker.required = r.Facts().IsAudited(&a.Person, c.Key)
 	p.mu.Unlock()
-	if tracker.required && s.deletions.continues(tracker.series(), tracker.expectsMore(), time.Now()) {
+	if tracker.required && s.deletions.continues(tracker.seriesKey(), tracker.mayBeBulkDeletion(), time.Now()) {
 		return nil, nil
 	}
 	if tracker.required {
-		if err := tracker.record(a.session.ctx, roomlog.OutcomePending); err != nil {
+		if err := tracker.writeEntry(a.session.ctx, roomlog.OutcomePending); err != nil {
 			return nil, err
 		}
 	}
@@ -68,11 +68,11 @@ func (req request) proposeFact(p *partition, r *openRoom, c *room.Change) {
 			return a.changed, err
 		}
 	}
-	p.propose(req.actor, r, roomlog.KindSet, c)
+	p.queueChange(req.actor, r, roomlog.KindSet, c)
 }
 
 // finish records the outcome of a command that has ended with err. It does so even if the client has disconnected.
-func (a *audit) finish(err error) {
+func (a *commandAudit) finish(err error) {
 	s, outcome := a.actor.session.server, roomlog.OutcomeNone
 	switch {
 	case err == nil && a.changed:
@@ -80,15 +80,15 @@ func (a *audit) finish(err error) {
 	case err != nil && comms.AsError(err).Code == comms.CodeUnknownFate:
 		return
 	}
-	if err := a.record(s.ctx, outcome); err != nil {
+	if err := a.writeEntry(s.ctx, outcome); err != nil {
 		s.logger.Warn("cannot record an outcome in the audit log", "user", a.actor.User, "action", describeAction(a.command), "outcome", outcome, "err", err)
-	} else if outcome == roomlog.OutcomeDone && a.expectsMore() {
-		s.deletions.begin(a.series(), time.Now())
+	} else if outcome == roomlog.OutcomeDone && a.mayBeBulkDeletion() {
+		s.deletions.begin(a.seriesKey(), time.Now())
 	}
 }
 
-// record writes the command and its outcome, which may still be pending, to the audit log.
-func (a *audit) record(ctx context.Context, outcome roomlog.Outcome) error {
+// writeEntry writes the command and its outcome, which may still be pending, to the audit log.
+func (a *commandAudit) writeEntry(ctx context.Context, outcome roomlog.Outcome) error {
 	if a.id == "" {
 		a.id = base64.RawURLEncoding.EncodeToString([]byte(rand.Text()[:12])) // ChangeName.Code must be base64.
 	}
@@ -103,14 +103,14 @@ func (a *audit) record(ctx context.Context, outcome roomlog.Outcome) error {
 	return err
 }
 
-// series identifies the commands that may share one audit entry.
-func (a *audit) series() string {
+// seriesKey identifies the commands that may share one audit entry.
+func (a *commandAudit) seriesKey() string {
 	return strings.Join([]string{a.actor.User, a.actor.session.device, a.command.Room, describeAction(a.command), a.command.Why}, "\n")
 }
 
-// expectsMore reports whether the command may be one of many in a bulk deletion: it names as many messages as one
+// mayBeBulkDeletion reports whether the command may be one of many in a bulk deletion: it names as many messages as one
 // command can, or it concerns a reaction.
-func (a *audit) expectsMore() bool {
+func (a *commandAudit) mayBeBulkDeletion() bool {
 	fact := comms.Fact{Key: a.command.Key}
 	seqs, _ := fact.Messages()
 	_, reacts := fact.Reaction()
@@ -119,18 +119,18 @@ func (a *audit) expectsMore() bool {
 
 // bulkDeletions tracks the bulk deletions that began within the last minute. Each has one audit entry.
 type bulkDeletions struct {
-	mu sync.Mutex
-	at map[string]time.Time // when each deletion began, by the key that audit.seriesKey returns
+	mu        sync.Mutex
+	startedAt map[string]time.Time // when each deletion began, by the key that audit.seriesKey returns
 }
 
 // continues reports whether a command belongs to a deletion that has begun. Unless more is true, the deletion ends.
 func (d *bulkDeletions) continues(series string, more bool, now time.Time) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	maps.DeleteFunc(d.at, func(_ string, at time.Time) bool { return now.Sub(at) > time.Minute })
-	_, begun := d.at[series]
+	maps.DeleteFunc(d.startedAt, func(_ string, at time.Time) bool { return now.Sub(at) > time.Minute })
+	_, begun := d.startedAt[series]
 	if !more {
-		delete(d.at, series)
+		delete(d.startedAt, series)
 	}
 	return begun
 }
@@ -139,10 +139,10 @@ func (d *bulkDeletions) continues(series string, more bool, now time.Time) bool 
 func (d *bulkDeletions) begin(series string, now time.Time) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.at == nil {
-		d.at = map[string]time.Time{}
+	if d.startedAt == nil {
+		d.startedAt = map[string]time.Time{}
 	}
-	d.at[series] = now
+	d.startedAt[series] = now
 }
 
 // listAuditEntries responds with a page of the audit log. It requires the cluster secret or the operator role.

@@ -11,9 +11,9 @@ import (
 	"positivity-exchange/shard/roomlog/query"
 )
 
-// checkVersion rejects room settings and account changes while storage is at the format version of the first release.
+// checkStorageVersion rejects room settings and account changes while storage is at the format version of the first release.
 // Shards of that release may share the storage, and do not understand such records.
-func (s *Server) checkVersion(ctx context.Context) error {
+func (s *Server) checkStorageVersion(ctx context.Context) error {
 	if s.opts.Accounts.Enabled() {
 		return nil // Accounts need the newer storage format, and the format is never downgraded.
 	}
@@ -27,9 +27,9 @@ func (s *Server) checkVersion(ctx context.Context) error {
 	return nil
 }
 
-// checkWithRefresh runs an authorization check. If the check fails for a user who has a key, it reloads the accounts
+// checkWithAccountReload runs an authorization check. If the check fails for a user who has a key, it reloads the accounts
 // and runs the check again, because the key may have just been added.
-func (s *Server) checkWithRefresh(ctx context.Context, key string, check func() error) error {
+func (s *Server) checkWithAccountReload(ctx context.Context, key string, check func() error) error {
 	err := check()
 	if err != nil && key != "" {
 		s.refreshAccounts(ctx)
@@ -64,9 +64,9 @@ func (a *actor) checkWebhook(name string, action room.Action) error {
 	return nil
 }
 
-// rejectByName rejects a command for a private room if the names of the room and the user suffice to decide. This
-// stops non-members from making the shard read or open such rooms.
-func (a *actor) rejectByName(name string, action room.Action) error {
+// rejectPrivateRoomOutsider rejects a command for a private room if the names of the room and the user suffice to
+// decide. This stops non-members from making the shard read or open such rooms.
+func (a *actor) rejectPrivateRoomOutsider(name string, action room.Action) error {
 	switch {
 	case !comms.IsPrivate(name) || !a.IsStranger(name, nil, action):
 		return nil

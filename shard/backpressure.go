@@ -54,19 +54,19 @@ const (
 
 // awaitCommits waits briefly until all of the session's messages are stored or rejected, and flushes the responses.
 func (s *session) awaitCommits() {
-	s.awaitBriefly(func(context.Context) error { return nil })
+	s.awaitCommitsThen(func(context.Context) error { return nil })
 	s.out.Flush()
 }
 
 // awaitAcks waits briefly until all of the session's messages are stored or rejected and the responses have been
 // written. It runs before the session leaves a room, because a message is acknowledged only by its broadcast to the
 // room. A client that misses the broadcast assumes that the message was not stored.
-func (s *session) awaitAcks() { s.awaitBriefly(s.out.WaitWritten) }
+func (s *session) awaitAcks() { s.awaitCommitsThen(s.out.WaitWritten) }
 
-// awaitBriefly waits, with a timeout, until all of the session's messages are stored or rejected, and then for next.
+// awaitCommitsThen waits, with a timeout, until all of the session's messages are stored or rejected, and then for next.
 // After a timeout, later waits return immediately, so that a session that leaves many rooms does not spend a second
 // on each.
-func (s *session) awaitBriefly(next func(context.Context) error) {
+func (s *session) awaitCommitsThen(next func(context.Context) error) {
 	s.delegateCommits()
 	wait := s.server.timing.commandTimeout
 	if s.acksLate {

@@ -15,12 +15,12 @@ type request struct {
 	actor   *actor // the user on whose behalf the command was sent
 	tag     string // client's request ID, echoed in the response; may be empty
 
-	retryAsOperator func() // reruns a denied SetFact command with operator permissions; nil for non-operators
-	audit           *audit // set for a SetFact that may need an audit entry
+	retryAsOperator func()        // reruns a denied SetFact command with operator permissions; nil for non-operators
+	audit           *commandAudit // set for a SetFact that may need an audit entry
 }
 
-// command describes how the shard handles one type of command after the hello.
-type command struct {
+// commandHandler describes how the shard handles one type of command after the hello.
+type commandHandler struct {
 	role   string                       // required role: comms.AsMember or AsOperator, or "" for any
 	before func(*session)               // hands off pending commits in case the command blocks; nil if run does that itself
 	run    func(request, comms.Command) // handles the command and responds
@@ -28,45 +28,45 @@ type command struct {
 
 // commandTable returns the handlers of all commands, by wire name. A new command needs a type in package comms, a
 // method of request, and a row here.
-func commandTable() map[string]command {
-	return map[string]command{
-		"send_message": {"", nil, handler(request.sendMessage)},
-		"set_topic":    {"", nil, handler(request.setTopic)},
-		"join_room":    {"", (*session).delegateCommits, async(handler(request.join))},
-		"leave_room":   {"", (*session).awaitAcks, handler(request.leave)},
-		"history":      {"", (*session).awaitCommits, async(handler(request.history))},
-		"search_room":  {"", (*session).awaitCommits, async(handler(request.search))},
-		"create_room":  {"", (*session).flushAndDelegate, async(handler(request.create))},
-		"set":          {"", (*session).flushAndDelegate, async(handler(request.set))},
-		"facts":        {"", (*session).flushAndDelegate, async(handler(request.listFacts))},
-		"name":         {"", (*session).flushAndDelegate, handler(request.changeAccount)},
-		"devices":      {"", (*session).flushAndDelegate, handler(request.listDevices)},
-		"invitations":  {"", (*session).flushAndDelegate, handler(request.listInvitations)},
-		"acts":         {"", (*session).flushAndDelegate, async(handler(request.listAuditEntries))},
-		"locate":       {"", (*session).flushAndDelegate, async(handler(request.locate))},
-		"list_rooms":   {"", (*session).delegateCommits, handler(request.listRooms)},
-		"hello":        {"", (*session).delegateCommits, handler(request.helloAgain)},
-		"ping":         {"", (*session).delegateCommits, handler(request.ping)},
+func commandTable() map[string]commandHandler {
+	return map[string]commandHandler{
+		"send_message": {"", nil, typedHandler(request.sendMessage)},
+		"set_topic":    {"", nil, typedHandler(request.setTopic)},
+		"join_room":    {"", (*session).delegateCommits, asyncForRouters(typedHandler(request.join))},
+		"leave_room":   {"", (*session).awaitAcks, typedHandler(request.leave)},
+		"history":      {"", (*session).awaitCommits, asyncForRouters(typedHandler(request.history))},
+		"search_room":  {"", (*session).awaitCommits, asyncForRouters(typedHandler(request.search))},
+		"create_room":  {"", (*session).flushAndDelegate, asyncForRouters(typedHandler(request.createRoom))},
+		"set":          {"", (*session).flushAndDelegate, asyncForRouters(typedHandler(request.dispatchSetFact))},
+		"facts":        {"", (*session).flushAndDelegate, asyncForRouters(typedHandler(request.listFacts))},
+		"name":         {"", (*session).flushAndDelegate, typedHandler(request.changeAccount)},
+		"devices":      {"", (*session).flushAndDelegate, typedHandler(request.listDevices)},
+		"invitations":  {"", (*session).flushAndDelegate, typedHandler(request.listInvitations)},
+		"acts":         {"", (*session).flushAndDelegate, asyncForRouters(typedHandler(request.listAuditEntries))},
+		"locate":       {"", (*session).flushAndDelegate, asyncForRouters(typedHandler(request.locate))},
+		"list_rooms":   {"", (*session).delegateCommits, typedHandler(request.listRooms)},
+		"hello":        {"", (*session).delegateCommits, typedHandler(request.rejectSecondHello)},
+		"ping":         {"", (*session).delegateCommits, typedHandler(request.ping)},
 		"pong":         {"", (*session).delegateCommits, func(request, comms.Command) {}},
-		"renew":        {"", (*session).delegateCommits, handler(request.renew)},
-		"status":       {"", (*session).delegateCommits, handler(request.status)},
-		"quit":         {"", nil, handler(request.quit)},
-		"yield":        {comms.AsMember, (*session).delegateCommits, handler(request.yield)},
-		"offer":        {comms.AsMember, (*session).delegateCommits, handler(request.offer)},
-		"call":         {comms.AsMember, (*session).delegateCommits, handler(request.handleCall)},
-		"watch_rooms":  {comms.AsMember, (*session).delegateCommits, handler(request.watchRooms)},
-		"drain":        {comms.AsOperator, (*session).delegateCommits, handler(request.drain)},
+		"renew":        {"", (*session).delegateCommits, typedHandler(request.renewTicket)},
+		"status":       {"", (*session).delegateCommits, typedHandler(request.status)},
+		"quit":         {"", nil, typedHandler(request.quit)},
+		"yield":        {comms.AsMember, (*session).delegateCommits, typedHandler(request.yieldPartition)},
+		"offer":        {comms.AsMember, (*session).delegateCommits, typedHandler(request.answerPartitionOffer)},
+		"call":         {comms.AsMember, (*session).delegateCommits, typedHandler(request.handlePushRequest)},
+		"watch_rooms":  {comms.AsMember, (*session).delegateCommits, typedHandler(request.watchRooms)},
+		"drain":        {comms.AsOperator, (*session).delegateCommits, typedHandler(request.drain)},
 	}
 }
 
-// handler adapts a handler for one command type to the signature of command.run.
-func handler[C comms.Command](handle func(request, C)) func(request, comms.Command) {
+// typedHandler adapts a handler for one command type to the signature of command.run.
+func typedHandler[C comms.Command](handle func(request, C)) func(request, comms.Command) {
 	return func(req request, c comms.Command) { handle(req, c.(C)) }
 }
 
-// async wraps a handler that may block, so that it runs in its own goroutine if a router sent the command. Other
+// asyncForRouters wraps a handler that may block, so that it runs in its own goroutine if a router sent the command. Other
 // clients share a router's connection, and the router matches responses by tag.
-func async(run func(request, comms.Command)) func(request, comms.Command) {
+func asyncForRouters(run func(request, comms.Command)) func(request, comms.Command) {
 	return func(req request, c comms.Command) {
 		s := req.session
 		if s.role != comms.AsRouter {
@@ -110,16 +110,16 @@ func (req request) listRooms(comms.ListRooms) {
 	req.reply(comms.Error{Code: comms.CodeNotAllowed, Message: "a shard knows only its own rooms; ask a router for the list"})
 }
 
-// helloAgain rejects a second hello. See login_handshake.go for the first.
-func (req request) helloAgain(comms.Hello) {
+// rejectSecondHello rejects a second hello. See login_handshake.go for the first.
+func (req request) rejectSecondHello(comms.Hello) {
 	req.reply(comms.Error{Code: comms.CodeHelloTwice, Message: "you said hello already"})
 }
 
 // ping responds with a pong that has the same number.
 func (req request) ping(c comms.Ping) { req.reply(comms.PongEvent(c)) }
 
-// renew sends a client a fresh login token (ticket). Nodes and operators sign their tokens themselves.
-func (req request) renew(comms.Renew) {
+// renewTicket sends a client a fresh login token (ticket). Nodes and operators sign their tokens themselves.
+func (req request) renewTicket(comms.Renew) {
 	if s := req.session; s.role == comms.AsClient {
 		req.reply(s.server.clientTicket(&s.actor))
 	}
@@ -135,7 +135,7 @@ func (req request) status(c comms.Status) {
 	}
 	report := s.server.Status()
 	if c.Focus != nil {
-		report.Activity = s.server.activity(*c.Focus)
+		report.Activity = s.server.activityReport(*c.Focus)
 	}
 	req.reply(report)
 }
@@ -143,17 +143,17 @@ func (req request) status(c comms.Status) {
 // quit records the command, after which handleLine ends the session.
 func (req request) quit(comms.Quit) { req.session.quit = &req }
 
-// yield releases a partition if another shard should own it. A move is slow, so it runs in its own goroutine while the
-// session's reader goroutine continues.
-func (req request) yield(c comms.Yield) {
+// yieldPartition releases a partition if another shard should own it. A move is slow, so it runs in its own goroutine
+// while the session's reader goroutine continues.
+func (req request) yieldPartition(c comms.Yield) {
 	s := req.session
 	s.server.wg.Go(func() {
 		req.send(comms.Yielded{Partition: c.Partition, Answer: s.server.manager.Yield(s.ctx, c.Partition, c.Name, c.Boot)})
 	})
 }
 
-// offer responds with whether this shard would accept a partition.
-func (req request) offer(c comms.Offer) {
+// answerPartitionOffer responds with whether this shard would accept a partition.
+func (req request) answerPartitionOffer(c comms.Offer) {
 	ok := c.Partition >= 0 && c.Partition < membership.Partitions && req.session.server.manager.Offered(c.Partition, c.Draining)
 	req.reply(comms.Offered{Partition: c.Partition, OK: ok})
 }
@@ -162,7 +162,7 @@ func (req request) offer(c comms.Offer) {
 // because the command is used to diagnose outages.
 func (req request) locate(c comms.Locate) {
 	s := req.session
-	p, err := s.server.holdPartition(s.ctx, membership.Partition(c.Room))
+	p, err := s.server.acquirePartition(s.ctx, membership.Partition(c.Room))
 	if err != nil {
 		req.reject(err, c.Room)
 		return

@@ -12,8 +12,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// create stores a new room. The room is opened by the first command that enters it.
-func (req request) create(c comms.CreateRoom) {
+// createRoom stores a new room. The room is opened by the first command that enters it.
+func (req request) createRoom(c comms.CreateRoom) {
 	s := req.session
 	p, _, _, err := req.actor.enterRoom(c.Room, room.ActCreate)
 	if err != nil {

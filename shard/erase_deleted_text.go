@@ -75,9 +75,9 @@ func (p *partition) eraseIfDue(now time.Time) {
 	})
 }
 
-// scanClosedPartitions periodically opens the partitions that have unerased text or a retention period, until ctx
+// openPartitionsNeedingCleanup periodically opens the partitions that have unerased text or a retention period, until ctx
 // ends. A previous owner may have stopped before erasing, and no client may ever open the partition again.
-func (s *Server) scanClosedPartitions(ctx context.Context) {
+func (s *Server) openPartitionsNeedingCleanup(ctx context.Context) {
 	wait := s.timing.eraseQuiet
 	for {
 		if ctxtime.Sleep(ctx, wait) != nil {
@@ -94,8 +94,8 @@ func (s *Server) scanClosedPartitions(ctx context.Context) {
 				has, err = s.hasRetention(ctx, id)
 			}
 			if has {
-				if _, err = s.holdPartition(ctx, id); err != nil {
-					err = s.reclaim(ctx, id, err)
+				if _, err = s.acquirePartition(ctx, id); err != nil {
+					err = s.reclaimExpiredSpace(ctx, id, err)
 				}
 			}
 			if err != nil {

@@ -20,19 +20,19 @@ const (
 // The two owners' clocks may differ, so all times are interpreted relative to the time of writing, which is Deadline
 // minus moveGrace.
 type handover struct {
-	Deadline int64                       `json:"deadline"`           // Unix milliseconds until which the users in Rooms count as present
-	Rooms    map[string][]string         `json:"rooms"`              // connected users, by room
-	Away     map[string]map[string]int64 `json:"away,omitempty"`     // deadlines of disconnected users who still count as present, by room
-	Silent   int64                       `json:"silent,omitempty"`   // until this time, users missing from Rooms and Away may also be present
-	Unerased int64                       `json:"unerased,omitempty"` // when the oldest unerased text was deleted; 0 if there is none, or the writer is an older version
-	Ends     map[string][]room.RecordEnd `json:"tails,omitempty"`    // newest records by room; the first release reads "ends" instead, which includes text
+	Deadline int64                            `json:"deadline"`           // Unix milliseconds until which the users in Rooms count as present
+	Rooms    map[string][]string              `json:"rooms"`              // connected users, by room
+	Away     map[string]map[string]int64      `json:"away,omitempty"`     // deadlines of disconnected users who still count as present, by room
+	Silent   int64                            `json:"silent,omitempty"`   // until this time, users missing from Rooms and Away may also be present
+	Unerased int64                            `json:"unerased,omitempty"` // when the oldest unerased text was deleted; 0 if there is none, or the writer is an older version
+	Ends     map[string][]room.HandoverRecord `json:"tails,omitempty"`    // newest records by room; the first release reads "ends" instead, which includes text
 }
 
 // writeHandover encodes the handover of a paused partition, omitting what does not fit. The caller holds mu.
 func (p *partition) writeHandover(now time.Time) []byte {
 	h := handover{
 		Deadline: now.Add(moveGrace).UnixMilli(),
-		Rooms:    map[string][]string{}, Away: map[string]map[string]int64{}, Ends: map[string][]room.RecordEnd{},
+		Rooms:    map[string][]string{}, Away: map[string]map[string]int64{}, Ends: map[string][]room.HandoverRecord{},
 	}
 	at := func(t time.Time) int64 { return now.Add(t.Sub(now)).UnixMilli() } // correct even if the wall clock has jumped since t
 	if !p.absences.unknownUntil.IsZero() {
@@ -57,8 +57,8 @@ func (p *partition) writeHandover(now time.Time) []byte {
 	}
 	space := maxTails
 	for name, r := range p.rooms {
-		away(name, r.Away())
-		seated := r.Seated()
+		away(name, r.DisconnectedUsers())
+		seated := r.ConnectedUsers()
 		if len(seated) == 0 {
 			continue
 		}

@@ -18,7 +18,7 @@ func (req request) history(c comms.History) {
 		return
 	}
 	read := func() (logPage, error) { return p.readHistory(s.ctx, c, head) }
-	if err := req.replyFromLog(p, c.Room, read, func() {}); err != nil {
+	if err := req.replyWithLogPage(p, c.Room, read, func() {}); err != nil {
 		req.reject(err, c.Room)
 	}
 }
@@ -29,7 +29,7 @@ type historyPage struct {
 	head    uint64 // sequence of the room's newest record when the command arrived
 	first   uint64 // sequence of the room's oldest record when the command arrived; 0 if no record has expired
 	epoch   uint64
-	names   room.Names
+	names   room.RegisteredNames
 	records []roomlog.Record
 }
 
@@ -65,7 +65,7 @@ func (h *historyPage) isRedundantReaction(i int) bool {
 
 // update implements logPage.
 func (h *historyPage) update(since *pendingRead) {
-	h.records = updateTexts(h.records, h.command.Before != 0, since.update)
+	h.records = updateTextsWithinLimit(h.records, h.command.Before != 0, since.update)
 }
 
 // event implements logPage.

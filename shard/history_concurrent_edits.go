@@ -54,9 +54,9 @@ func (read *pendingRead) update(r *roomlog.Record) (updated bool) {
 	return ok
 }
 
-// replyFromLog calls read and queues the resulting page as the response. It calls ready just before queuing. It fails
+// replyWithLogPage calls read and queues the resulting page as the response. It calls ready just before queuing. It fails
 // if the room was closed or the user lost access during the read. Its errors can be sent to the client.
-func (req request) replyFromLog(p *partition, name string, read func() (logPage, error), ready func()) error {
+func (req request) replyWithLogPage(p *partition, name string, read func() (logPage, error), ready func()) error {
 	p.mu.Lock()
 	since := p.beginRead(name)
 	p.mu.Unlock()

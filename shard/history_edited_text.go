@@ -21,11 +21,11 @@ func (p *partition) readRecord(ctx context.Context, name string, seq uint64) (*r
 }
 
 // fillEditTexts adds the current text of the edited message to each edit record in a page. If the page becomes too
-// large, its last records are dropped, or its first records if back is true.
-func (p *partition) fillEditTexts(ctx context.Context, name string, page []roomlog.Record, back bool) ([]roomlog.Record, error) {
+// large, its last records are dropped, or its first records if backward is true.
+func (p *partition) fillEditTexts(ctx context.Context, name string, page []roomlog.Record, backward bool) ([]roomlog.Record, error) {
 	var failed error
 	older := map[uint64]roomlog.Record{} // caches messages outside the page, since a bot may edit one repeatedly
-	updated := updateTexts(page, back, func(r *roomlog.Record) bool {
+	updated := updateTextsWithinLimit(page, backward, func(r *roomlog.Record) bool {
 		seq, ok := room.ChangedMessage(r)
 		if !ok || failed != nil {
 			return false
@@ -47,13 +47,13 @@ func (p *partition) fillEditTexts(ctx context.Context, name string, page []rooml
 	return updated, failed
 }
 
-// updateTexts calls update on each record of a page; update reports whether it changed the text. If the page becomes
-// too large, its last records are dropped, or its first records if back is true.
-func updateTexts(page []roomlog.Record, back bool, update func(*roomlog.Record) (updated bool)) []roomlog.Record {
+// updateTextsWithinLimit calls update on each record of a page; update reports whether it changed the text. If the page
+// becomes too large, its last records are dropped, or its first records if backward is true.
+func updateTextsWithinLimit(page []roomlog.Record, backward bool, update func(*roomlog.Record) (updated bool)) []roomlog.Record {
 	updated := 0
 	for n := range page {
 		i := n
-		if back {
+		if backward {
 			i = len(page) - 1 - n
 		}
 		if update(&page[i]) {
@@ -61,7 +61,7 @@ func updateTexts(page []roomlog.Record, back bool, update func(*roomlog.Record) 
 		}
 		switch {
 		case updated < maxEditTextBytes:
-		case back:
+		case backward:
 			return page[i:]
 		default:
 			return page[:i+1]

@@ -32,7 +32,7 @@ func (req request) join(c comms.JoinRoom) {
 		}
 		first := r.First()
 		if after, known := r.ResumeAfter(c.After); c.After != nil && c.After.Seq < first {
-			from = resumePoint{room: r, after: first - 1, cut: true}
+			from = resumePoint{room: r, after: first - 1, historyLost: true}
 		} else if known {
 			from = resumePoint{room: r, after: after}
 		}
@@ -44,7 +44,7 @@ func (req request) join(c comms.JoinRoom) {
 		p.mu.Unlock()
 		s.out.Flush()
 		from.room = r
-		if from.after, from.cut, err = p.findResumePoint(s, c, first); err != nil {
+		if from.after, from.historyLost, err = p.findResumePoint(s, c, first); err != nil {
 			req.reject(storageError(err, c.Room), c.Room)
 			return
 		}
@@ -53,9 +53,9 @@ func (req request) join(c comms.JoinRoom) {
 
 // resumePoint is the position from which a joining session continues.
 type resumePoint struct {
-	room  *openRoom // the other fields are valid only while this room stays loaded
-	after uint64    // sequence of the last record that the session has seen and that the log has not lost
-	cut   bool      // the session saw records that were lost, or its last record has expired
+	room        *openRoom // the other fields are valid only while this room stays loaded
+	after       uint64    // sequence of the last record that the session has seen and that the log has not lost
+	historyLost bool      // the session saw records that were lost, or its last record has expired
 }
 
 // findResumePoint reads the log to find the resume point when Room.ResumeAfter cannot. first is the sequence of the
@@ -117,7 +117,7 @@ func (req request) joinLocked(p *partition, r *openRoom, c comms.JoinRoom, from 
 	}
 	head := r.Head()
 	joined := comms.UserJoinedRoom{Room: c.Room, Description: r.Facts().Topic, Head: head.Seq, HeadEpoch: head.Epoch, Epoch: p.epoch, Keeps: r.retentionPeriod().Milliseconds(), First: r.First()}
-	if users, count, known := r.Present(); known || c.After == nil {
+	if users, count, known := r.PresenceForJoin(); known || c.After == nil {
 		joined.Users, joined.Count, joined.Own = users, count, p.server.opts.Accounts.Registered(c.Room, users)
 	} else {
 		joined.Silent = true
@@ -132,9 +132,9 @@ func (req request) joinLocked(p *partition, r *openRoom, c comms.JoinRoom, from 
 	if c.After != nil {
 		after = min(from.after, head.Seq)
 	}
-	if from.cut {
+	if from.historyLost {
 		if after < c.After.Seq && !req.actor.Router { // A router needs no such mark: it reads the HistoryCut before its clients join.
-			r.CutAfter(&s.actor.Person, after)
+			r.MarkLostAfter(&s.actor.Person, after)
 		}
 		*events = comms.AppendEvent(*events, comms.HistoryCut{Room: c.Room, At: after})
 	}
@@ -153,12 +153,12 @@ func (req request) joinRelayed(p *partition, r *openRoom, from resumePoint) {
 		req.reject(room.NotAllowed("this hook reads the room, and says nothing there; px hook makes one that does"), r.Name())
 		return
 	}
-	a.assignSeat()
+	a.assignSeatNumber()
 	r.Enter(&p.effects, &a.Person)
 	p.applyEffects(r)
 	head := r.Head()
 	joined := comms.UserJoinedRoom{Room: r.Name(), Description: r.Facts().Topic, Head: head.Seq, HeadEpoch: head.Epoch, Epoch: p.epoch, Seat: a.seat, Keeps: r.retentionPeriod().Milliseconds(), First: r.First()}
-	if from.cut {
+	if from.historyLost {
 		at := min(from.after, head.Seq)
 		joined.Cut = &at
 	}
@@ -176,14 +176,14 @@ func (req request) leave(c comms.LeaveRoom) {
 	defer p.mu.Unlock()
 	user := a.User
 	switch {
-	case a.seat != 0 && r.Has(&a.Person):
-		r.removeSeat(a, c.Back)
+	case a.seat != 0 && r.HasJoined(&a.Person):
+		r.removeActor(a, c.Back)
 		req.reply(comms.RoomLeft{Room: c.Room})
 	case a == &s.actor && r.subscribers[s]:
 		r.removeConnection(s, c.Back)
 		s.forgetRoom(c.Room, p)
 		s.out.Detach(r.ring, appendReply(nil, comms.RoomLeft{Room: c.Room}, req.tag))
-	case !r.Away()[user].IsZero():
+	case !r.DisconnectedUsers()[user].IsZero():
 		if !c.Back { // The user still counts as present after a move or a lost connection.
 			r.Gone(user)
 		}

@@ -44,7 +44,7 @@ func (req request) hello(c comms.Command) (reason string) {
 		err = &refusal
 	}
 	if err == nil {
-		err = s.server.checkWithRefresh(s.ctx, comms.TicketKey(h.Ticket), func() error { return s.authenticate(role, h) })
+		err = s.server.checkWithAccountReload(s.ctx, comms.TicketKey(h.Ticket), func() error { return s.authenticate(role, h) })
 	}
 	if err != nil {
 		refused := comms.AsError(err)
@@ -66,8 +66,8 @@ func (req request) hello(c comms.Command) (reason string) {
 }
 
 // authenticate sets the session's user, role and key. It rejects a client that uses another user's name.
-// Server.closeUnauthorized and closeStaleSecret take the same lock, so they cannot miss a session that was admitted
-// with outdated accounts or secrets.
+// Server.closeUnauthorizedSessions and closeStaleSecretSessions take the same lock, so they cannot miss a session that
+// was admitted with outdated accounts or secrets.
 func (s *session) authenticate(role string, h comms.Hello) error {
 	s.server.open.mu.Lock()
 	defer s.server.open.mu.Unlock()
@@ -101,8 +101,8 @@ func (s *Server) handshake(nc net.Conn) (net.Conn, error) {
 	return tlsconn.Accept(ctx, nc, s.opts.TLS, "shard")
 }
 
-// logEnd logs why a connection ended, unless the session or the shard closed it deliberately.
-func (s *Server) logEnd(sess *session, why error) {
+// logDisconnect logs why a connection ended, unless the session or the shard closed it deliberately.
+func (s *Server) logDisconnect(sess *session, why error) {
 	if why == nil || errors.Is(why, context.Canceled) {
 		return
 	}

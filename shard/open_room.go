@@ -13,10 +13,10 @@ import (
 type openRoom struct {
 	*room.Room
 	partition  *partition
-	usedAt     time.Time // time of the last command or record; an empty, unused room is closed
-	waiting    bool      // the room is listed in its partition's commit queue
-	takenNames []string  // guest names that have since been registered, as last sent to subscribers
-	meter      *meter    // nil if the room has no recent traffic
+	usedAt     time.Time     // time of the last command or record; an empty, unused room is closed
+	waiting    bool          // the room is listed in its partition's commit queue
+	takenNames []string      // guest names that have since been registered, as last sent to subscribers
+	meter      *trafficMeter // nil if the room has no recent traffic
 
 	ring        *fanout.Ring      // the newest events, encoded once for all subscribers
 	subscribers map[*session]bool // sessions that receive the room's events; all values are true
@@ -24,8 +24,8 @@ type openRoom struct {
 
 // newRoom creates an open room from its stored head, its newest records, and the record that room.ClientStateSeq refers to,
 // if any.
-func newRoom(p *partition, name string, head roomHead, tail []*room.Message, visit *roomlog.Record) *openRoom {
-	past := room.InitialState{Head: head.at, Info: head.info, Tail: tail, ClientState: visit, Away: p.absences.until[name]}
+func newRoom(p *partition, name string, head roomHead, tail []*room.Message, clientState *roomlog.Record) *openRoom {
+	past := room.InitialState{Head: head.at, Info: head.info, Tail: tail, ClientState: clientState, Away: p.absences.until[name]}
 	delete(p.absences.until, name)
 	if time.Now().Before(p.absences.unknownUntil) {
 		past.UnknownUntil = p.absences.unknownUntil
@@ -35,8 +35,8 @@ func newRoom(p *partition, name string, head roomHead, tail []*room.Message, vis
 		r.SetPushEnabled(p.server.opts.Accounts.PushTarget(comms.RoomPeople(name)[0]).URL != "")
 	}
 	return &openRoom{
-		Room: r, partition: p, usedAt: time.Now(), takenNames: r.TakenNames(p.server.opts.Accounts),
-		ring:        p.server.pool.NewRing(head.at.Seq, logSource{p, name}),
+		Room: r, partition: p, usedAt: time.Now(), takenNames: r.GuestNamesNowRegistered(p.server.opts.Accounts),
+		ring:        p.server.pool.NewRing(head.at.Seq, catchUpSource{p, name}),
 		subscribers: map[*session]bool{},
 	}
 }
@@ -44,10 +44,10 @@ func newRoom(p *partition, name string, head roomHead, tail []*room.Message, vis
 // touch marks the room and its partition as recently used. This keeps the room open and its maintenance frequent.
 func (r *openRoom) touch(now time.Time) { r.usedAt, r.partition.usedAt = now, now }
 
-// removeSeat removes an actor from the room. If mayReturn is true, other users are notified only after the reconnect
+// removeActor removes an actor from the room. If mayReturn is true, other users are notified only after the reconnect
 // grace period.
-func (r *openRoom) removeSeat(a *actor, mayReturn bool) {
-	a.forgetSeat()
+func (r *openRoom) removeActor(a *actor, mayReturn bool) {
+	a.releaseSeatNumber()
 	r.touch(time.Now())
 	var backUntil time.Time
 	if mayReturn {
@@ -64,12 +64,12 @@ func (r *openRoom) removeConnection(s *session, mayReturn bool) {
 		r.partition.lastCommandAt = at
 	}
 	if s.role != comms.AsRouter {
-		r.removeSeat(&s.actor, mayReturn)
+		r.removeActor(&s.actor, mayReturn)
 		return
 	}
 	for person := range r.People() {
 		if a := actorOf(person); a.session == s {
-			r.removeSeat(a, mayReturn)
+			r.removeActor(a, mayReturn)
 		}
 	}
 }
@@ -83,7 +83,7 @@ func (r *openRoom) removeWithError(a *actor, reason comms.Error) {
 		s.forgetRoom(r.Name(), r.partition)
 		s.out.Detach(r.ring, nil)
 	} else {
-		r.removeSeat(a, true)
+		r.removeActor(a, true)
 	}
 	a.send(reason)
 }
@@ -95,8 +95,8 @@ func (r *openRoom) evict(a *actor) {
 	r.Gone(a.User) // Skip the reconnect grace period.
 }
 
-// withRegistered marks the users with an account in a presence event, so that clients can tell them from guests.
-func (s *Server) withRegistered(e comms.Event) comms.Event {
+// markRegisteredUsers marks the users with an account in a presence event, so that clients can tell them from guests.
+func (s *Server) markRegisteredUsers(e comms.Event) comms.Event {
 	switch e := e.(type) {
 	case comms.Presence:
 		e.Own = s.opts.Accounts.Registered(e.Room, e.Joined)

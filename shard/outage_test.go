@@ -88,7 +88,7 @@ func TestMessageRejectedBeforeQueueingIsCounted(t *testing.T) {
 		t.Fatalf("got %+v, want %s", e, comms.CodeStorage)
 	}
 	var status comms.MemberStatus
-	if server.describe(&status); status.Refused != 1 {
+	if server.addHealthAndTotals(&status); status.Refused != 1 {
 		t.Errorf("%d were refused", status.Refused)
 	}
 }

@@ -32,7 +32,7 @@ func (r *ownershipHooks) Announce(partition int, to membership.Member) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.releaseHeld(time.Now(), true) // The senders may have disconnected, and would not resend.
+	p.releaseThrottled(time.Now(), true) // The senders may have disconnected, and would not resend.
 	moving := map[*session][]string{}
 	for name, room := range p.rooms {
 		for sess := range room.subscribers {
@@ -108,7 +108,7 @@ const recentCommandWindow = time.Second
 
 // Load returns the number of joined clients, summed over a partition's rooms, and how many of its sessions sent a
 // command recently.
-func (r *ownershipHooks) Load(partition int) (sessions, heard int) {
+func (r *ownershipHooks) Load(partition int) (sessions, activeSessions int) {
 	p := r.find(partition)
 	if p == nil {
 		return 0, 0
@@ -117,15 +117,15 @@ func (r *ownershipHooks) Load(partition int) (sessions, heard int) {
 	defer p.mu.Unlock()
 	now := time.Now()
 	if now.Sub(p.lastCommandAt) < recentCommandWindow {
-		heard++
+		activeSessions++
 	}
 	for _, room := range p.rooms {
-		sessions += room.Seats()
+		sessions += room.ClientCount()
 		for sess := range room.subscribers {
 			if now.Sub(sess.idle.lastCommandAt()) < recentCommandWindow {
-				heard++
+				activeSessions++
 			}
 		}
 	}
-	return sessions, heard
+	return sessions, activeSessions
 }

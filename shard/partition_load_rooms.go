@@ -19,12 +19,12 @@ type loadLock struct {
 	fileRoomsMade atomic.Bool   // createFileRooms has succeeded
 }
 
-// prefetched caches the state of rooms that are not open yet, so that opening them needs fewer reads. The partition's
+// prefetchedRooms caches the state of rooms that are not open yet, so that opening them needs fewer reads. The partition's
 // mu guards it.
-type prefetched struct {
-	since time.Time                   // when the partition was opened
-	heads map[string]roomHead         // newest position and settings of the preconfigured rooms, read when the partition was opened
-	tails map[string][]room.RecordEnd // rooms' newest records, from the previous owner's handover
+type prefetchedRooms struct {
+	since time.Time                        // when the partition was opened
+	heads map[string]roomHead              // newest position and settings of the preconfigured rooms, read when the partition was opened
+	tails map[string][]room.HandoverRecord // rooms' newest records, from the previous owner's handover
 }
 
 // roomHead is a room's stored metadata: the position of its newest record, and its settings.
@@ -131,7 +131,7 @@ func (p *partition) readRoom(ctx context.Context, name string) error {
 	p.mu.Lock()
 	decided := p.ended || p.rooms[name] != nil // Either may have happened during the wait for the load lock.
 	head, known := p.prefetched.heads[name]
-	tail := room.MessagesOf(name, p.prefetched.tails[name])
+	tail := room.MessagesFromHandover(name, p.prefetched.tails[name])
 	p.mu.Unlock()
 	if decided {
 		return nil
@@ -153,20 +153,20 @@ func (p *partition) readRoom(ctx context.Context, name string) error {
 			tail = append(tail, &room.Message{Record: r})
 		}
 	}
-	var visit *roomlog.Record
+	var clientState *roomlog.Record
 	if at := room.ClientStateSeq(head.info); at > 0 {
 		records, err := log.Read(ctx, p.id, name, at, 1, 1)
 		if err != nil {
 			return err
 		}
 		if len(records) > 0 && records[0].Seq == at {
-			visit = &records[0]
+			clientState = &records[0]
 		}
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.ended {
-		r := newRoom(p, name, head, tail, visit)
+		r := newRoom(p, name, head, tail, clientState)
 		p.rooms[name] = r
 		delete(p.prefetched.heads, name)
 		delete(p.prefetched.tails, name)

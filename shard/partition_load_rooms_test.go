@@ -32,7 +32,7 @@ func TestStopIsBoundedWhileARoomIsRead(t *testing.T) {
 	log := &hangingHeadLog{Log: memlog.NewStore().Open(), begun: make(chan struct{}), unblock: make(chan struct{})}
 	s := serverOn(t, log, noTimeouts)
 	partition := membership.Partition("go")
-	p, err := s.holdPartition(t.Context(), partition)
+	p, err := s.acquirePartition(t.Context(), partition)
 	if err != nil {
 		t.Fatal(err)
 	}

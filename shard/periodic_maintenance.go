@@ -48,13 +48,13 @@ func (s *Server) maintainLoop(ctx context.Context) {
 		}
 		if now := s.opts.Accounts.State(); now != namesSeen {
 			namesSeen = now
-			s.closeUnauthorized()
+			s.closeUnauthorizedSessions()
 			s.notifyAccountChanges()
 		}
 		if now := s.opts.Keys.Version(); now != keysSeen {
 			keysSeen, staleSessions = now, true
 		}
-		staleSessions = staleSessions && s.closeStaleSecret()
+		staleSessions = staleSessions && s.closeStaleSecretSessions()
 		s.opts.Health.Set(probePush, s.opts.Push.Faults(time.Now())...)
 		next := idleInterval
 		for _, p := range s.open.allPartitions() {
@@ -77,17 +77,17 @@ func (p *partition) maintain(now time.Time) (rings []*fanout.Ring) {
 	if c := &p.commits; c.reader != nil && now.Sub(c.reader.idle.lastCommandAt()) > stuckAfter {
 		c.reader.replaceReader()
 	}
-	if !p.isDue(now) {
+	if !p.isMaintenanceDue(now) {
 		return nil
 	}
 	p.maintainedAt = now
-	p.releaseHeld(now, false)
+	p.releaseThrottled(now, false)
 	if !p.server.manager.Fresh(p.id, p.epoch) {
 		return nil // Another shard may own the partition, and departed users may be present there.
 	}
 	p.eraseIfDue(now)
 	p.expireIfDue(now)
-	p.pushDue(now)
+	p.sendDuePushes(now)
 	p.absences.expire(now)
 	p.expirePrefetched(now)
 	trim := now.After(p.trimAt)
@@ -104,28 +104,28 @@ func (p *partition) maintain(now time.Time) (rings []*fanout.Ring) {
 			}
 		}
 		if news := r.Tick(now, len(r.subscribers), limits); news != nil {
-			r.ring.Notice(comms.AppendEvent(nil, p.server.withRegistered(news)))
+			r.ring.Notice(comms.AppendEvent(nil, p.server.markRegisteredUsers(news)))
 			if _, clientsChanged := news.(comms.FactTold); clientsChanged {
 				p.repeatPushFailure(r)
 			}
 			rings = append(rings, r.ring)
-		} else if !p.isUsed(r) && now.Sub(r.usedAt) > closeAfter {
+		} else if !p.mustStayOpen(r) && now.Sub(r.usedAt) > closeAfter {
 			delete(p.rooms, name)
 		}
 	}
 	return rings
 }
 
-// isDue reports whether the partition's rooms are to be maintained now.
-func (p *partition) isDue(now time.Time) bool {
+// isMaintenanceDue reports whether the partition's rooms are to be maintained now.
+func (p *partition) isMaintenanceDue(now time.Time) bool {
 	return now.Sub(p.usedAt) < quietAfter || now.Sub(p.maintainedAt) >= quietInterval
 }
 
-// releaseHeld queues the messages that the rate limit has delayed for long enough, or all delayed messages if all is
+// releaseThrottled queues the messages that the rate limit has delayed for long enough, or all delayed messages if all is
 // true. The caller holds mu.
-func (p *partition) releaseHeld(now time.Time, all bool) {
+func (p *partition) releaseThrottled(now time.Time, all bool) {
 	for _, r := range p.rooms {
-		r.Release(&p.effects, now, all, func(person *room.Person) error { return actorOf(person).checkLogin() })
+		r.ReleaseThrottled(&p.effects, now, all, func(person *room.Person) error { return actorOf(person).checkLogin() })
 		r.ExpireSanctions(now)
 		p.applyEffects(r)
 		p.scheduleRoom(r)
@@ -133,8 +133,8 @@ func (p *partition) releaseHeld(now time.Time, all bool) {
 	p.ensureCommitter()
 }
 
-// isUsed reports whether a room must stay open regardless of when it last received a command.
-func (p *partition) isUsed(r *openRoom) bool {
+// mustStayOpen reports whether a room must stay open regardless of when it last received a command.
+func (p *partition) mustStayOpen(r *openRoom) bool {
 	return len(r.subscribers) > 0 || !r.IsIdle() || p.hasPendingRead(r.Name())
 }
 

@@ -21,7 +21,7 @@ func TestIdlePartitionsAreMaintainedLessOften(t *testing.T) {
 		{"all are silent, and it is time", time.Minute, quietInterval, true},
 	} {
 		p := &partition{usedAt: now.Add(-c.usedAgo), maintainedAt: now.Add(-c.maintainedAgo)}
-		if due := p.isDue(now); due != c.due {
+		if due := p.isMaintenanceDue(now); due != c.due {
 			t.Errorf("%s: due %t", c.about, due)
 		}
 	}

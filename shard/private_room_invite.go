@@ -13,12 +13,12 @@ import (
 func (req request) invite(c comms.SetFact) {
 	a, invited := req.actor, comms.RoomPeople(c.Room)[0]
 	name, isInvitation := strings.CutPrefix(c.Key, comms.FactInvited)
-	foreign := comms.RoomPeople(name) != nil && name != comms.Conversation(a.User, invited)
+	othersConversation := comms.RoomPeople(name) != nil && name != comms.Conversation(a.User, invited)
 	switch {
 	case a.Key == "" || !isInvitation:
 		req.reject(comms.NoRoom(c.Room), c.Room)
 		return
-	case c.Value != a.User || foreign:
+	case c.Value != a.User || othersConversation:
 		req.reject(&comms.Error{Code: comms.CodeBadField, Message: "people are invited in one's own name, and to one's own rooms"}, c.Room)
 		return
 	case !req.session.server.isRegistered(req.session.ctx, invited):
@@ -40,7 +40,7 @@ func (req request) invite(c comms.SetFact) {
 	}
 	defer p.mu.Unlock()
 	since := req.session.server.opts.Accounts.Since
-	p.propose(a, r, roomlog.KindSet, &room.Change{
+	p.queueChange(a, r, roomlog.KindSet, &room.Change{
 		Decide: func(record *roomlog.Record) (bool, error) {
 			_, displaced := r.Facts().AcceptsInvitation(a.User, name, since)
 			record.Content = roomlog.SetContent("takes the place of an older invitation", comms.Fact{Key: comms.FactInvited + displaced})
@@ -48,7 +48,7 @@ func (req request) invite(c comms.SetFact) {
 		},
 		Answer: func(error) {}, // The change that is queued next, the invitation itself, sends the response.
 	})
-	p.propose(a, r, roomlog.KindSet, &room.Change{
+	p.queueChange(a, r, roomlog.KindSet, &room.Change{
 		Decide: func(record *roomlog.Record) (bool, error) {
 			record.Content = roomlog.SetContent("invites "+invited+" to #"+comms.RoomTitle(name, invited), comms.Fact{Key: c.Key, Value: c.Value})
 			takes, displaced := r.Facts().AcceptsInvitation(a.User, name, since)

@@ -44,16 +44,16 @@ func (p *partition) notifyRecipients(r *openRoom, rec *roomlog.Record) {
 		}
 		call := comms.Call{User: user, Room: r.Name(), Seq: rec.Seq, By: rec.User, Time: rec.Time, Joins: r.IsPresent(user)}
 		s.wg.Go(func() {
-			if call.Text = push.Preview(text); isFor(user, call.Room, text) {
-				s.sendCall(call)
+			if call.Text = push.Preview(text); isDirectOrMention(user, call.Room, text) {
+				s.sendPushRequest(call)
 			}
 		})
 	}
 }
 
-// sendCall sends a push request to the shard of the user's personal room. A request that cannot be delivered is
+// sendPushRequest sends a push request to the shard of the user's personal room. A request that cannot be delivered is
 // dropped.
-func (s *Server) sendCall(call comms.Call) {
+func (s *Server) sendPushRequest(call comms.Call) {
 	if s.opts.SendPush == nil {
 		return
 	}
@@ -62,23 +62,23 @@ func (s *Server) sendCall(call comms.Call) {
 	}
 }
 
-// handleCall records a push request, or the result of a push notification, for a user whose personal room this shard
+// handlePushRequest records a push request, or the result of a push notification, for a user whose personal room this shard
 // serves.
-func (req request) handleCall(c comms.Call) {
-	s, own := req.session.server, comms.PersonalRoom(c.User)
+func (req request) handlePushRequest(c comms.Call) {
+	s, personalRoom := req.session.server, comms.PersonalRoom(c.User)
 	s.wg.Go(func() { // The node's other commands must not wait for storage.
-		p, err := s.holdPartition(s.ctx, membership.Partition(own))
+		p, err := s.acquirePartition(s.ctx, membership.Partition(personalRoom))
 		var r *openRoom
 		if err == nil {
-			r, err = p.openRoom(s.ctx, own)
+			r, err = p.openRoom(s.ctx, personalRoom)
 		}
 		if errors.Is(err, roomlog.ErrNoRoom) {
-			if err = req.session.createImplicitRoom(p, own); err == nil {
-				r, err = p.openRoom(s.ctx, own)
+			if err = req.session.createImplicitRoom(p, personalRoom); err == nil {
+				r, err = p.openRoom(s.ctx, personalRoom)
 			}
 		}
 		if err != nil {
-			req.reject(clientError(err, own), own)
+			req.reject(clientError(err, personalRoom), personalRoom)
 			return
 		}
 		if c.Room == "" {
@@ -106,34 +106,34 @@ func (p *partition) recordUserActive(user string) {
 	}
 }
 
-// pushDue posts the notifications whose delay has passed. The caller holds mu.
-func (p *partition) pushDue(now time.Time) {
-	for user, calls := range p.pushQueues {
-		if due := calls.Due(now, p.server.opts.PushDelay); len(due) > 0 {
-			p.server.wg.Go(func() { p.push(user, due) })
+// sendDuePushes posts the notifications whose delay has passed. The caller holds mu.
+func (p *partition) sendDuePushes(now time.Time) {
+	for user, pending := range p.pushQueues {
+		if due := pending.Due(now, p.server.opts.PushDelay); len(due) > 0 {
+			p.server.wg.Go(func() { p.deliverPush(user, due) })
 		}
-		if calls.IsIdle(now) {
+		if pending.IsIdle(now) {
 			delete(p.pushQueues, user)
 		}
 	}
 }
 
-// push posts one notification for the queued messages that the user should still be notified of.
-func (p *partition) push(user string, calls []comms.Call) {
+// deliverPush posts one notification for the queued messages that the user should still be notified of.
+func (p *partition) deliverPush(user string, pending []comms.Call) {
 	s := p.server
 	ctx, cancel := context.WithTimeout(s.ctx, recheckTimeout)
 	defer cancel()
-	current, err := s.recheckCalls(ctx, user, calls)
+	current, err := s.revalidatePushes(ctx, user, pending)
 	if err != nil {
 		s.outages.push.Observe(err)
-		p.updatePushQueue(user, func(c *push.Queue) { c.Retry(calls, time.Now().Add(recheckRetryDelay)) })
+		p.updatePushQueue(user, func(c *push.Queue) { c.Retry(pending, time.Now().Add(recheckRetryDelay)) })
 		return
 	}
 	to := s.opts.Accounts.PushTarget(user)
 	if len(current) == 0 || to.URL == "" {
 		return
 	}
-	failure, retryAt := s.post(to, push.Notification(current, to.Text))
+	failure, retryAt := s.postNotification(to, push.Notification(current, to.Text))
 	p.updatePushQueue(user, func(c *push.Queue) {
 		if s.opts.Accounts.PushTarget(user).URL == to.URL { // Otherwise the result is for a push URL that the user has replaced.
 			p.recordPushResult(user, failure)
@@ -144,8 +144,8 @@ func (p *partition) push(user string, calls []comms.Call) {
 	})
 }
 
-// post posts a notification. It returns why that failed, or "", and when to retry, or zero.
-func (s *Server) post(to comms.Phone, notice string) (failure string, retryAt time.Time) {
+// postNotification posts a notification. It returns why that failed, or "", and when to retry, or zero.
+func (s *Server) postNotification(to comms.Phone, notice string) (failure string, retryAt time.Time) {
 	err := s.opts.Push.Post(s.ctx, to.URL, notice)
 	s.outages.push.Observe(err)
 	if failed, is := errors.AsType[*push.Failure](err); is {
@@ -176,8 +176,8 @@ func (p *partition) recordPushResult(user, failure string) {
 // repeatPushFailure queues the user's last push failure, if any, in a personal room whose clients have changed: the
 // user was probably offline when it happened. The caller holds mu, and wakes the event buffer.
 func (p *partition) repeatPushFailure(r *openRoom) {
-	if calls := p.pushQueues[comms.RoomPeople(r.Name())[0]]; calls != nil && calls.Failure() != "" {
-		r.ring.Notice(pushResultEvent(r.Name(), calls.Failure()))
+	if pending := p.pushQueues[comms.RoomPeople(r.Name())[0]]; pending != nil && pending.Failure() != "" {
+		r.ring.Notice(pushResultEvent(r.Name(), pending.Failure()))
 	}
 }
 
@@ -189,12 +189,12 @@ func pushResultEvent(room, failure string) []byte {
 // forwardPushQueues sends all pending push notifications and failures to the partition's next owner. The caller holds
 // mu.
 func (p *partition) forwardPushQueues() {
-	for user, calls := range p.pushQueues {
-		for _, call := range calls.Take() {
-			p.server.wg.Go(func() { p.server.sendCall(call) })
+	for user, pending := range p.pushQueues {
+		for _, call := range pending.Take() {
+			p.server.wg.Go(func() { p.server.sendPushRequest(call) })
 		}
-		if failure := calls.Failure(); failure != "" {
-			p.server.wg.Go(func() { p.server.sendCall(comms.Call{User: user, Failure: failure}) })
+		if failure := pending.Failure(); failure != "" {
+			p.server.wg.Go(func() { p.server.sendPushRequest(comms.Call{User: user, Failure: failure}) })
 		}
 	}
 	clear(p.pushQueues)
@@ -215,8 +215,8 @@ func (s *Server) sendTestPush(user string) {
 	s.wg.Go(func() {
 		result := comms.Call{User: user}
 		if to := s.opts.Accounts.PushTarget(user); to.URL != "" {
-			result.Failure, _ = s.post(to, "px tells you here when somebody mentions "+user+", or writes to "+user+" alone.")
+			result.Failure, _ = s.postNotification(to, "px tells you here when somebody mentions "+user+", or writes to "+user+" alone.")
 		}
-		s.sendCall(result)
+		s.sendPushRequest(result)
 	})
 }

@@ -91,7 +91,7 @@ func (rig *pushRig) flush() {
 	p := rig.server.findPartition(membership.Partition(comms.PersonalRoom("bob")))
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.pushDue(time.Now().Add(2 * time.Hour))
+	p.sendDuePushes(time.Now().Add(2 * time.Hour))
 }
 
 func TestPushIsCheckedWhenSent(t *testing.T) {

@@ -15,10 +15,10 @@ import (
 	"positivity-exchange/shard/roomlog/query"
 )
 
-// recheckCalls returns the pending push notifications that the user should still get, each with the current text of its
+// revalidatePushes returns the pending push notifications that the user should still get, each with the current text of its
 // message. Notifications wait before they are posted, and meanwhile messages, permissions and accounts may change. The
 // rooms may belong to other shards, so their state is read from storage.
-func (s *Server) recheckCalls(ctx context.Context, user string, calls []comms.Call) (current []comms.Call, err error) {
+func (s *Server) revalidatePushes(ctx context.Context, user string, pending []comms.Call) (current []comms.Call, err error) {
 	if err := query.ReadAccounts(ctx, s.opts.Log, membership.Partition(accounts.Room), s.opts.Accounts); err != nil {
 		return nil, fmt.Errorf("read accounts: %w", err)
 	}
@@ -27,13 +27,13 @@ func (s *Server) recheckCalls(ctx context.Context, user string, calls []comms.Ca
 		return nil, err
 	}
 	readable := map[string]bool{} // whether the user may read the room, by room name
-	for _, call := range calls {
+	for _, call := range pending {
 		if _, checked := readable[call.Room]; !checked {
 			facts, err := s.storedFacts(ctx, call.Room)
 			if err != nil {
 				return nil, err
 			}
-			readable[call.Room] = mayBeNotified(facts.At(time.Now()), user)
+			readable[call.Room] = mayBeNotified(facts.WithoutExpiredSanctions(time.Now()), user)
 		}
 		if !readable[call.Room] || s.opts.Accounts.IsBlocked(call.By) || !push.Wants(personal.Set, call) {
 			continue
@@ -43,11 +43,11 @@ func (s *Server) recheckCalls(ctx context.Context, user string, calls []comms.Ca
 			current = append(current, call)
 			continue
 		}
-		text, err := s.currentText(ctx, call)
+		text, err := s.currentMessageText(ctx, call)
 		if err != nil {
 			return nil, err
 		}
-		if text != "" && isFor(user, call.Room, text) {
+		if text != "" && isDirectOrMention(user, call.Room, text) {
 			call.Text = push.Preview(text)
 			current = append(current, call)
 		}
@@ -64,9 +64,9 @@ func (s *Server) storedFacts(ctx context.Context, name string) (room.Facts, erro
 	return room.StoredFacts(name, info), nil
 }
 
-// currentText reads the text of the message that a pending push notification is about. It returns "" if the message was
-// deleted, expired or lost.
-func (s *Server) currentText(ctx context.Context, call comms.Call) (string, error) {
+// currentMessageText reads the text of the message that a pending push notification is about. It returns "" if the
+// message was deleted, expired or lost.
+func (s *Server) currentMessageText(ctx context.Context, call comms.Call) (string, error) {
 	records, err := s.opts.Log.Read(ctx, membership.Partition(call.Room), call.Room, call.Seq, 1, comms.MaxContent)
 	if err != nil && !errors.Is(err, roomlog.ErrNoRoom) {
 		return "", fmt.Errorf("read message: %w", err)
@@ -83,7 +83,7 @@ func mayBeNotified(facts *room.Facts, user string) bool {
 	return facts.Allowed(&room.Person{User: user, Key: "any"}, room.ActJoin) == nil
 }
 
-// isFor reports whether a message is a direct message, or mentions the user.
-func isFor(user, room, text string) bool {
+// isDirectOrMention reports whether a message is a direct message, or mentions the user.
+func isDirectOrMention(user, room, text string) bool {
 	return comms.RoomPeople(room) != nil || comms.Mentions(text, user)
 }

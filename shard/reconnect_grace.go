@@ -12,15 +12,15 @@ const (
 	reconnectGrace = 5 * time.Second
 )
 
-// absences tracks the disconnected users who still count as present in rooms that are not loaded in memory. A loaded
+// disconnectedUsers tracks the disconnected users who still count as present in rooms that are not loaded in memory. A loaded
 // room tracks such users itself. The partition's mu guards all fields.
-type absences struct {
+type disconnectedUsers struct {
 	until        map[string]map[string]time.Time // until when a user counts as present, by room and user
 	unknownUntil time.Time                       // after a crash, presence is incomplete until this time; otherwise zero
 }
 
 // add makes a user count as present in a room until the given time.
-func (a *absences) add(room, user string, until time.Time) {
+func (a *disconnectedUsers) add(room, user string, until time.Time) {
 	if a.until[room] == nil {
 		a.until[room] = map[string]time.Time{}
 	}
@@ -28,7 +28,7 @@ func (a *absences) add(room, user string, until time.Time) {
 }
 
 // expire removes the users who have not returned in time.
-func (a *absences) expire(now time.Time) {
+func (a *disconnectedUsers) expire(now time.Time) {
 	for name, users := range a.until {
 		maps.DeleteFunc(users, func(_ string, until time.Time) bool { return !now.Before(until) })
 		if len(users) == 0 {

@@ -28,8 +28,8 @@ func (p *partition) reinvite(lifted *roomlog.Record) {
 	})
 }
 
-// set handles the command SetFact, which other shards send only to reinvite a user.
-func (req request) set(c comms.SetFact) {
+// dispatchSetFact handles the command SetFact, which other shards send only to reinvite a user.
+func (req request) dispatchSetFact(c comms.SetFact) {
 	if req.session.role == comms.AsMember && comms.IsPersonal(c.Room) && strings.HasPrefix(c.Key, comms.FactInvited) {
 		req.session.server.wg.Go(func() { req.storeReinvitation(c) }) // The sending shard's other commands must not wait for storage.
 		return
@@ -40,7 +40,7 @@ func (req request) set(c comms.SetFact) {
 // storeReinvitation stores an invitation that another shard has sent.
 func (req request) storeReinvitation(c comms.SetFact) {
 	s, fact := req.session.server, comms.Fact{Key: c.Key, Value: c.Value}
-	p, err := s.holdPartition(s.ctx, membership.Partition(c.Room))
+	p, err := s.acquirePartition(s.ctx, membership.Partition(c.Room))
 	if err != nil {
 		req.reject(err, c.Room)
 		return
@@ -55,7 +55,7 @@ func (req request) storeReinvitation(c comms.SetFact) {
 	}
 	defer p.mu.Unlock()
 	invited := comms.RoomPeople(c.Room)[0]
-	p.propose(newActor(req.session, comms.Person{User: c.Value}), r, roomlog.KindSet, &room.Change{
+	p.queueChange(newActor(req.session, comms.Person{User: c.Value}), r, roomlog.KindSet, &room.Change{
 		Decide: func(record *roomlog.Record) (bool, error) {
 			record.Content = roomlog.SetContent("invites "+invited+" back to #"+comms.RoomTitle(fact.PrivateRoom(), invited), fact)
 			takes, displaced := r.Facts().AcceptsInvitation(c.Value, fact.PrivateRoom(), s.opts.Accounts.Since)

@@ -22,8 +22,8 @@ const (
 	retentionInterval   = time.Hour       // longest time between scans
 )
 
-// retention schedules a partition's retention scans. The partition's mu guards it.
-type retention struct {
+// retentionSchedule schedules a partition's retention scans. The partition's mu guards it.
+type retentionSchedule struct {
 	next    time.Time
 	running bool
 }
@@ -39,7 +39,7 @@ func (p *partition) expireIfDue(now time.Time) {
 	default:
 		return // Another partition is being erased or scanned for expired records.
 	}
-	p.retention = retention{next: now.Add(retentionInterval), running: true}
+	p.retention = retentionSchedule{next: now.Add(retentionInterval), running: true}
 	epoch := p.epoch
 	s.wg.Go(func() {
 		pause, err := p.expireRooms(s.ctx, epoch)
@@ -58,7 +58,7 @@ func (p *partition) expireIfDue(now time.Time) {
 
 // expireRooms removes the expired records of the partition's rooms, and returns the time until the next scan. It
 // continues after a room fails: in a full store, the next room may free the space that this one needs.
-func (p *partition) expireRooms(ctx context.Context, epoch uint64) (pause time.Duration, failed error) {
+func (p *partition) expireRooms(ctx context.Context, epoch uint64) (pause time.Duration, firstErr error) {
 	pause = retentionInterval
 	for info, err := range roomlog.EachRoom(ctx, p.server.opts.Log, p.id, "") {
 		period := p.server.retentionPeriod(info)
@@ -69,9 +69,9 @@ func (p *partition) expireRooms(ctx context.Context, epoch uint64) (pause time.D
 		if errors.Is(err, roomlog.ErrFenced) || errors.Is(err, roomlog.ErrNoAnswer) || errors.Is(err, errEnded) || ctx.Err() != nil {
 			return pause, err
 		}
-		failed = cmp.Or(failed, err)
+		firstErr = cmp.Or(firstErr, err)
 	}
-	return pause, failed
+	return pause, firstErr
 }
 
 // retentionPeriod returns a room's retention period, or 0 if it keeps messages forever.
@@ -93,26 +93,26 @@ func (s *Server) hasRetention(ctx context.Context, partition int) (bool, error) 
 	return false, nil
 }
 
-// expiry finds the expired records of one room.
-type expiry struct {
-	from        uint64 // sequence of the oldest stored record
-	before      int64  // records dated before this time have expired, in Unix milliseconds
-	description string
-	topic       roomlog.Record // newest record seen that set the current topic
+// expiryScan finds the expired records of one room.
+type expiryScan struct {
+	oldestSeq    uint64 // sequence of the oldest stored record
+	cutoffMillis int64  // records dated before this time have expired, in Unix milliseconds
+	description  string
+	topic        roomlog.Record // newest record seen that set the current topic
 }
 
 // isOld reports whether a record has expired by its own date. It also remembers the record if it set the room's
 // current topic.
-func (e *expiry) isOld(r *roomlog.Record) bool {
+func (e *expiryScan) isOld(r *roomlog.Record) bool {
 	if r.Kind == roomlog.KindTopic && r.User != comms.NoticeUser && r.Content == e.description {
 		e.topic = *r
 	}
-	return r.Time < e.before
+	return r.Time < e.cutoffMillis
 }
 
-// authorNote returns the record that preserves the author of the room's topic, if removing the records before first
+// topicAuthorNote returns the record that preserves the author of the room's topic, if removing the records before first
 // would lose it.
-func (e *expiry) authorNote(first uint64) []roomlog.Record {
+func (e *expiryScan) topicAuthorNote(first uint64) []roomlog.Record {
 	if e.topic.Content == "" || e.topic.Seq >= first {
 		return nil
 	}
@@ -121,7 +121,7 @@ func (e *expiry) authorNote(first uint64) []roomlog.Record {
 
 // beginExpiry prepares the scan of one room. It returns nil if nothing in the room can have expired, or if the clock
 // cannot be trusted. The caller holds eraseSlot.
-func (s *Server) beginExpiry(ctx context.Context, partition int, info roomlog.RoomInfo, period time.Duration) (*expiry, error) {
+func (s *Server) beginExpiry(ctx context.Context, partition int, info roomlog.RoomInfo, period time.Duration) (*expiryScan, error) {
 	now := time.Now()
 	if s.clock.began.IsZero() { // Detect jumps that happened before the first scan.
 		s.clock.observe(s.began.Round(0), 0)
@@ -133,8 +133,8 @@ func (s *Server) beginExpiry(ctx context.Context, partition int, info roomlog.Ro
 	if err != nil || len(oldest) == 0 {
 		return nil, err
 	}
-	e := &expiry{from: oldest[0].Seq, before: now.Add(-period).UnixMilli(), description: info.Description}
-	isReclaimed := e.from > max(info.First, 1)                                                // Old records were freed, but the room's new first sequence is not stored yet.
+	e := &expiryScan{oldestSeq: oldest[0].Seq, cutoffMillis: now.Add(-period).UnixMilli(), description: info.Description}
+	isReclaimed := e.oldestSeq > max(info.First, 1)                                           // Old records were freed, but the room's new first sequence is not stored yet.
 	mayExpire := len(oldest) > 1 && (e.isOld(&oldest[0]) || oldest[0].Time > now.UnixMilli()) // The newest record always stays.
 	if !isReclaimed && !mayExpire {
 		return nil, nil
@@ -158,7 +158,7 @@ func (p *partition) expireRoom(ctx context.Context, epoch uint64, info roomlog.R
 	read := p.beginRead(info.Name) // Keep the room open, so that it is not reloaded with its old first sequence.
 	head := r.Head().Seq
 	p.mu.Unlock()
-	first, err := p.findFirst(ctx, info.Name, e.from, head, e.isOld)
+	first, err := p.findFirstRetained(ctx, info.Name, e.oldestSeq, head, e.isOld)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	defer p.endRead(read)
@@ -167,15 +167,15 @@ func (p *partition) expireRoom(ctx context.Context, epoch uint64, info roomlog.R
 	}
 	r.RemoveBefore(first) // Do this before deleting from the log: readers check the first sequence when a record is missing.
 	p.mu.Unlock()
-	err = p.cut(ctx, epoch, info.Name, first, e.authorNote(first))
+	err = p.removeRecordsBefore(ctx, epoch, info.Name, first, e.topicAuthorNote(first))
 	p.mu.Lock()
 	r.discardDeletedText(time.Now())
 	return err
 }
 
-// cut removes a room's records before first, and stores note unless that is empty. If the log is full, the note can be
-// stored only after the removal.
-func (p *partition) cut(ctx context.Context, epoch uint64, room string, first uint64, note []roomlog.Record) error {
+// removeRecordsBefore removes a room's records before first, and stores note unless that is empty. If the log is full,
+// the note can be stored only after the removal.
+func (p *partition) removeRecordsBefore(ctx context.Context, epoch uint64, room string, first uint64, note []roomlog.Record) error {
 	log := p.server.opts.Log
 	isNoted := len(note) == 0 || roomlog.AllowCuts(ctx, log, room) == nil && log.Append(ctx, p.id, epoch, note) == nil
 	if err := log.Cut(ctx, p.id, epoch, room, first); err != nil || isNoted {
@@ -184,15 +184,15 @@ func (p *partition) cut(ctx context.Context, epoch uint64, room string, first ui
 	return log.Append(ctx, p.id, epoch, note)
 }
 
-// findFirst reads a room's records, and returns the first sequence between from and newest that retention keeps.
-func (p *partition) findFirst(ctx context.Context, room string, from, newest uint64, isOld func(*roomlog.Record) bool) (uint64, error) {
-	return firstKept(roomlog.EachRecord(ctx, p.server.opts.Log, p.id, room, from), from, newest, isOld)
+// findFirstRetained reads a room's records, and returns the first sequence between from and newest that retention keeps.
+func (p *partition) findFirstRetained(ctx context.Context, room string, from, newest uint64, isOld func(*roomlog.Record) bool) (uint64, error) {
+	return firstRetained(roomlog.EachRecord(ctx, p.server.opts.Log, p.id, room, from), from, newest, isOld)
 }
 
-// firstKept returns the first sequence between from and newest that retention keeps. It reads all records before that
+// firstRetained returns the first sequence between from and newest that retention keeps. It reads all records before that
 // one, because a clock that was behind makes records look older than their predecessors. A record dated in the future
 // has no known age: it expires with the next record that does.
-func firstKept(records iter.Seq2[*roomlog.Record, error], from, newest uint64, isOld func(*roomlog.Record) bool) (uint64, error) {
+func firstRetained(records iter.Seq2[*roomlog.Record, error], from, newest uint64, isOld func(*roomlog.Record) bool) (uint64, error) {
 	for record, err := range records {
 		switch {
 		case err != nil || record.Seq > newest:
@@ -206,13 +206,13 @@ func firstKept(records iter.Seq2[*roomlog.Record, error], from, newest uint64, i
 	return min(from, newest), nil
 }
 
-// reclaim frees the space of a partition's expired records if the log is too full for the partition to be acquired, and
-// then acquires it. It returns failed, the error of the last attempt, if the log is not full.
-func (s *Server) reclaim(ctx context.Context, id int, failed error) error {
+// reclaimExpiredSpace frees the space of a partition's expired records if the log is too full for the partition to be
+// acquired, and then acquires it. It returns acquireErr, the error of the last attempt, if the log is not full.
+func (s *Server) reclaimExpiredSpace(ctx context.Context, id int, acquireErr error) error {
 	log := s.opts.Log
 	reclaimer, can := log.(roomlog.Reclaimer)
 	if !can || !reclaimer.IsFull(id) {
-		return failed
+		return acquireErr
 	}
 	select {
 	case s.eraseSlot <- struct{}{}:
@@ -222,7 +222,7 @@ func (s *Server) reclaim(ctx context.Context, id int, failed error) error {
 	}
 	var notes []roomlog.Record
 	for info, err := range roomlog.EachRoom(ctx, log, id, "") {
-		var e *expiry
+		var e *expiryScan
 		if period := s.retentionPeriod(info); err == nil && period > 0 {
 			e, err = s.beginExpiry(ctx, id, info, period)
 		}
@@ -230,17 +230,17 @@ func (s *Server) reclaim(ctx context.Context, id int, failed error) error {
 			var head roomlog.Position
 			var first uint64
 			if head, _, err = log.Head(ctx, id, info.Name); err == nil {
-				first, err = firstKept(roomlog.EachRecord(ctx, log, id, info.Name, e.from), e.from, head.Seq, e.isOld)
+				first, err = firstRetained(roomlog.EachRecord(ctx, log, id, info.Name, e.oldestSeq), e.oldestSeq, head.Seq, e.isOld)
 			}
 			if err == nil {
-				notes, err = append(notes, e.authorNote(first)...), reclaimer.Reclaim(ctx, id, info.Name, first)
+				notes, err = append(notes, e.topicAuthorNote(first)...), reclaimer.Reclaim(ctx, id, info.Name, first)
 			}
 		}
 		if err != nil {
 			return err
 		}
 	}
-	p, err := s.holdPartition(ctx, id)
+	p, err := s.acquirePartition(ctx, id)
 	if err != nil || len(notes) == 0 {
 		return err
 	}

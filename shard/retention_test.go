@@ -94,7 +94,7 @@ func TestRetentionRemovesExpiredMessages(t *testing.T) {
 		}
 	})
 	t.Run("who was in the room meanwhile, and is far behind, goes on, too", func(t *testing.T) {
-		behind := logSource{server.findPartition(membership.Partition("go")), "go"}
+		behind := catchUpSource{server.findPartition(membership.Partition("go")), "go"}
 		for after, want := range map[uint64]uint64{7: 30, 29: 30, 30: 41} {
 			events, last, err := behind.Records(t.Context(), after, 41, 1<<20)
 			isCut := strings.HasPrefix(string(events), `{"_et":"history_cut","r":"go","at":30}`)
@@ -161,7 +161,7 @@ func TestRetentionWaitsAfterStartup(t *testing.T) {
 		t.Errorf("removed up to #%d, %v", info.First, err)
 	}
 	isOld := func(r *roomlog.Record) bool { return r.Seq != 5 } // as if later records had been dated by a wrong clock
-	if first, err := p.findFirst(t.Context(), "go", 1, 41, isOld); first != 5 || err != nil {
+	if first, err := p.findFirstRetained(t.Context(), "go", 1, 41, isOld); first != 5 || err != nil {
 		t.Errorf("the room would begin with #%d, %v; want #5", first, err)
 	}
 }

@@ -39,7 +39,7 @@ func (req request) watchRooms(comms.WatchRooms) {
 	s.open.mu.Lock()
 	defer s.open.mu.Unlock()
 	if w := s.open.reporters[sess]; w != nil {
-		w.change(func() { w.command, w.owned = req, map[int]bool{} })
+		w.updateAndWake(func() { w.command, w.owned = req, map[int]bool{} })
 		return
 	}
 	w := &roomReporter{session: sess, wake: make(chan struct{}, 1), command: req, changed: map[int]bool{}, owned: map[int]bool{}}
@@ -52,8 +52,8 @@ func (req request) watchRooms(comms.WatchRooms) {
 	})
 }
 
-// change calls fields with mu held, and wakes the reporter's goroutine.
-func (w *roomReporter) change(fields func()) {
+// updateAndWake calls fields with mu held, and wakes the reporter's goroutine.
+func (w *roomReporter) updateAndWake(fields func()) {
 	w.mu.Lock()
 	fields()
 	w.mu.Unlock()
@@ -75,7 +75,7 @@ func (w *roomReporter) run(s *Server) {
 	defer stop()
 	due := map[int]dueReport{} // by partition
 	for {
-		err := s.reportDue(w.collectDue(s.opts.Gossip, due), due)
+		err := s.sendDueRoomLists(w.collectDue(s.opts.Gossip, due), due)
 		if w.session.ctx.Err() != nil {
 			return
 		}
@@ -112,12 +112,12 @@ func (w *roomReporter) collectDue(gossip ownership.Gossip, due map[int]dueReport
 	return w.command
 }
 
-// reportDue reports the due partitions. Those that cannot be read stay due, and last is the last such error. A router
+// sendDueRoomLists reports the due partitions. Those that cannot be read stay due, and last is the last such error. A router
 // waits until it has a report for every partition. A partition is therefore reported as failed, once, if it is
 // damaged or keeps failing while heartbeats succeed.
-func (s *Server) reportDue(req request, due map[int]dueReport) (last error) {
+func (s *Server) sendDueRoomLists(req request, due map[int]dueReport) (last error) {
 	for p, d := range due {
-		err := s.report(req, p)
+		err := s.sendRoomList(req, p)
 		if err == nil {
 			delete(due, p)
 			continue
@@ -133,9 +133,9 @@ func (s *Server) reportDue(req request, due map[int]dueReport) (last error) {
 	return last
 }
 
-// report sends the rooms of one partition, which another shard may own. It sends all rooms or none, because the
+// sendRoomList sends the rooms of one partition, which another shard may own. It sends all rooms or none, because the
 // receiver forgets the rooms that are missing.
-func (s *Server) report(req request, partition int) error {
+func (s *Server) sendRoomList(req request, partition int) error {
 	list, err := s.listRooms(req.session, partition)
 	if err != nil {
 		return fmt.Errorf("list the rooms of partition %d: %w", partition, err)

@@ -25,21 +25,21 @@ const commandTimeout = time.Second
 func (a *actor) enterRoom(name string, action room.Action) (p *partition, r *openRoom, head roomHead, err error) {
 	s := a.session
 	if action != room.ActLeave && action != room.ActSend {
-		if err := s.server.checkWithRefresh(s.ctx, a.Key, a.checkLogin); err != nil {
+		if err := s.server.checkWithAccountReload(s.ctx, a.Key, a.checkLogin); err != nil {
 			return nil, nil, head, err
 		}
 	}
-	if err := s.server.checkWithRefresh(s.ctx, a.Key, func() error { return a.checkWebhook(name, action) }); err != nil {
+	if err := s.server.checkWithAccountReload(s.ctx, a.Key, func() error { return a.checkWebhook(name, action) }); err != nil {
 		return nil, nil, head, err
 	}
-	if err := a.rejectByName(name, action); err != nil {
+	if err := a.rejectPrivateRoomOutsider(name, action); err != nil {
 		return nil, nil, head, err
 	}
 	if !s.server.isOpen(name) { // Flush only if loading the room may block, so that responses to many joins share a write.
 		s.out.Flush()
 	}
 	for {
-		if p, err = s.server.holdPartition(s.ctx, membership.Partition(name)); err != nil {
+		if p, err = s.server.acquirePartition(s.ctx, membership.Partition(name)); err != nil {
 			return nil, nil, head, err
 		}
 		var known room.Facts
@@ -53,7 +53,7 @@ func (a *actor) enterRoom(name string, action room.Action) (p *partition, r *ope
 		case err == nil, action == room.ActCreate && errors.Is(err, roomlog.ErrNoRoom):
 			err = nil
 			if !a.Router {
-				err = known.At(time.Now()).Allowed(&a.Person, action)
+				err = known.WithoutExpiredSanctions(time.Now()).Allowed(&a.Person, action)
 			}
 			if err != nil && r != nil {
 				p.mu.Unlock()
@@ -71,9 +71,9 @@ func (a *actor) enterRoom(name string, action room.Action) (p *partition, r *ope
 	}
 }
 
-// holdPartition returns a partition if this shard owns it or can acquire it within timing.commandTimeout. Its error
+// acquirePartition returns a partition if this shard owns it or can acquire it within timing.commandTimeout. Its error
 // is a *comms.Error or an *ownership.RedirectError, and can be sent to the client.
-func (s *Server) holdPartition(ctx context.Context, id int) (*partition, error) {
+func (s *Server) acquirePartition(ctx context.Context, id int) (*partition, error) {
 	deadline := time.Now().Add(s.timing.commandTimeout)
 	for {
 		h, err := s.manager.Hold(ctx, id)

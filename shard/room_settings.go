@@ -15,7 +15,7 @@ import (
 func (req request) setFact(c comms.SetFact) {
 	s, a := req.session, req.actor
 	req.retryAsOperator = req.operatorRetry(c)
-	if err := s.server.checkVersion(s.ctx); err != nil {
+	if err := s.server.checkStorageVersion(s.ctx); err != nil {
 		req.reject(err, c.Room)
 		return
 	}
@@ -87,7 +87,7 @@ func (req request) listFacts(c comms.ListFacts) {
 	}
 	defer p.mu.Unlock()
 	s := req.session.server
-	facts := r.Facts().Listed(s.roomLimits())
+	facts := r.Facts().SortedList(s.roomLimits())
 	req.reply(comms.RoomFacts{Room: c.Room, Facts: facts, Operators: s.opts.Accounts.Operators(3), Unreachable: s.unreachableOwners(facts)})
 }
 

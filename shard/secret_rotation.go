@@ -8,9 +8,9 @@ import (
 // reconnect immediately, and would delay each other if they all did so at once.
 const maxClosedPerRound = 500
 
-// closeStaleSecret closes sessions that authenticated with a secret that is no longer accepted. It reports whether
+// closeStaleSecretSessions closes sessions that authenticated with a secret that is no longer accepted. It reports whether
 // more may remain.
-func (s *Server) closeStaleSecret() (more bool) {
+func (s *Server) closeStaleSecretSessions() (more bool) {
 	var ended []*session
 	s.open.mu.Lock()
 	for sess := range s.open.sessions {

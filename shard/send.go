@@ -10,9 +10,9 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// submitView submits a message that still points into the connection's read buffer. This is the fast path that almost
-// all messages take. It copies the text once.
-func (s *session) submitView(v comms.SendView) {
+// submitFromReadBuffer submits a message that still points into the connection's read buffer. This is the fast path
+// that almost all messages take. It copies the text once.
+func (s *session) submitFromReadBuffer(v comms.SendView) {
 	var copied strings.Builder
 	copied.Grow(len(v.Room) + len(v.ID) + len(v.Content))
 	copied.Write(v.Room)
@@ -49,14 +49,14 @@ func (a *actor) submit(rec roomlog.Record, again bool, seen uint64) {
 				return
 			}
 		}
-		seen = r.SeenBy(&a.Person, seen)
+		seen = r.ClampSeenSeq(&a.Person, seen)
 		upTo := r.DedupCompleteAfter()
 		search := p.enqueue(a, r, rec, room.Resend{Again: again, Seen: seen})
 		if search == nil {
 			return
 		}
 		s.flushAndDelegate()
-		found, err := a.searchLog(s.ctx, p, rec, seen, upTo)
+		found, err := a.findDuplicateInLog(s.ctx, p, rec, seen, upTo)
 		p.mu.Lock()
 		p.endRead(search)
 		switch {
@@ -108,7 +108,7 @@ func (a *actor) lockJoinedRoom(name string) (*partition, *openRoom) {
 		return nil, nil
 	}
 	p.mu.Lock()
-	if r := p.rooms[name]; r != nil && r.Has(&a.Person) {
+	if r := p.rooms[name]; r != nil && r.HasJoined(&a.Person) {
 		return p, r
 	}
 	p.mu.Unlock()

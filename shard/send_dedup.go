@@ -24,9 +24,9 @@ const maxDedupCache = 10_000
 // errTooOld rejects a resent message whose original may have been stored and has since expired.
 var errTooOld = &comms.Error{Code: comms.CodeBadRange, Message: "it may have been in the room before, and removed by now; say it anew if you still want to"}
 
-// searchLog looks for rec's ID among the room's records after seen and up to upTo. It returns nil if there is no such
-// record. Only the reader of the actor's session calls it.
-func (a *actor) searchLog(ctx context.Context, p *partition, rec roomlog.Record, seen, upTo uint64) (*roomlog.Record, error) {
+// findDuplicateInLog looks for rec's ID among the room's records after seen and up to upTo. It returns nil if there is
+// no such record. Only the reader of the actor's session calls it.
+func (a *actor) findDuplicateInLog(ctx context.Context, p *partition, rec roomlog.Record, seen, upTo uint64) (*roomlog.Record, error) {
 	log, known := p.server.opts.Log, a.dedup
 	if known == nil || known.partition != p || known.room != rec.Room || known.after > seen || len(known.seqs) > maxDedupCache {
 		known = &dedupCache{partition: p, room: rec.Room, after: seen, upTo: seen, seqs: map[string]uint64{}}

@@ -40,6 +40,6 @@ func (s *Server) roomsChanged(partition int) {
 	s.open.mu.Lock()
 	defer s.open.mu.Unlock()
 	for _, w := range s.open.reporters {
-		w.change(func() { w.changed[partition] = true })
+		w.updateAndWake(func() { w.changed[partition] = true })
 	}
 }

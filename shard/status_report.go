@@ -29,17 +29,17 @@ func (s *Server) Status() comms.StatusReport {
 		p.mu.Unlock()
 	}
 	m.Owned, m.TurnedAway = len(s.manager.Held()), s.preLogin.Rejected()
-	s.describe(&m)
+	s.addHealthAndTotals(&m)
 	return comms.StatusReport{
 		Cluster: s.opts.Cluster, Partitions: membership.Partitions, Table: fmt.Sprintf("%016x", s.opts.Gossip.Table().Version()), Members: []comms.MemberStatus{m},
 		Faults: s.opts.Health.Faults(),
 	}
 }
 
-// describe adds the totals and the store's health to the shard's status.
-func (s *Server) describe(m *comms.MemberStatus) {
+// addHealthAndTotals adds the totals and the store's health to the shard's status.
+func (s *Server) addHealthAndTotals(m *comms.MemberStatus) {
 	s.opts.Health.Describe(m)
-	s.totals.describe(m)
+	s.totals.addToStatus(m)
 	if store := s.storeHealth.Load(); store != nil {
 		m.Stuck, m.MissingReplicas, m.DiskFree, m.DiskSize = store.Stuck, store.MissingReplicas, store.DiskFree, store.DiskSize
 	}

@@ -45,7 +45,7 @@ func TestSlowStorageIsReportedAsFault(t *testing.T) {
 			if len(found) != c.faults || c.faults > 0 && (!strings.Contains(found[0].What, "has not answered") || found[0].Since != began.UnixMilli()) {
 				t.Errorf("after %s: %+v", c.after, found)
 			}
-			s.describe(&comms.MemberStatus{})
+			s.addHealthAndTotals(&comms.MemberStatus{})
 		}
 		<-done
 	})

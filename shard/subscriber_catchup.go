@@ -8,16 +8,16 @@ import (
 	"positivity-exchange/shard/room"
 )
 
-// logSource serves records from the log to sessions that have fallen behind the room's event buffer.
-type logSource struct {
+// catchUpSource serves records from the log to sessions that have fallen behind the room's event buffer.
+type catchUpSource struct {
 	partition *partition
 	room      string
 }
 
 // Records implements fanout.Source. It returns a HistoryCut event in place of records that retention has removed.
-func (s logSource) Records(ctx context.Context, after, upTo uint64, maxBytes int) ([]byte, uint64, error) {
+func (s catchUpSource) Records(ctx context.Context, after, upTo uint64, maxBytes int) ([]byte, uint64, error) {
 	records, err := s.partition.server.opts.Log.Read(ctx, s.partition.id, s.room, after+1, int(min(upTo-after, 4096)), maxBytes)
-	if first := s.partition.firstOf(s.room); err == nil && after+1 < first && (len(records) == 0 || records[0].Seq > after+1) {
+	if first := s.partition.oldestSeq(s.room); err == nil && after+1 < first && (len(records) == 0 || records[0].Seq > after+1) {
 		at := min(first-1, upTo)
 		return comms.AppendEvent(nil, comms.HistoryCut{Room: s.room, At: at}), at, nil
 	}
@@ -37,22 +37,22 @@ func (s logSource) Records(ctx context.Context, after, upTo uint64, maxBytes int
 
 // Snapshot implements fanout.Source. After a crash it returns nil while presence is incomplete; all subscribers get
 // the list later.
-func (s logSource) Snapshot() []byte {
+func (s catchUpSource) Snapshot() []byte {
 	s.partition.mu.Lock()
 	defer s.partition.mu.Unlock()
 	r := s.partition.rooms[s.room]
 	if r == nil {
 		return nil
 	}
-	users, count, known := r.Present()
+	users, count, known := r.PresenceForJoin()
 	if !known {
 		return nil
 	}
-	return comms.AppendEvent(nil, s.partition.server.withRegistered(comms.PresenceList{Room: s.room, Users: users, Count: count}))
+	return comms.AppendEvent(nil, s.partition.server.markRegisteredUsers(comms.PresenceList{Room: s.room, Users: users, Count: count}))
 }
 
 // GiveUp implements fanout.Source. It removes the session from this room only. The client decides whether to rejoin.
-func (s logSource) GiveUp(o *fanout.Writer, err error) {
+func (s catchUpSource) GiveUp(o *fanout.Writer, err error) {
 	p := s.partition
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -70,8 +70,8 @@ func (s logSource) GiveUp(o *fanout.Writer, err error) {
 	}
 }
 
-// firstOf returns the sequence of an open room's oldest record, or 0 if no record was removed.
-func (p *partition) firstOf(room string) uint64 {
+// oldestSeq returns the sequence of an open room's oldest record, or 0 if no record was removed.
+func (p *partition) oldestSeq(room string) uint64 {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if r := p.rooms[room]; r != nil {

@@ -11,8 +11,8 @@ import (
 // meterPeriod is the length of a meter's counting period.
 const meterPeriod = 5 * time.Second
 
-// meter counts a room's traffic in the current and the previous period. Times are Unix nanoseconds.
-type meter struct {
+// trafficMeter counts a room's traffic in the current and the previous period. Times are Unix nanoseconds.
+type trafficMeter struct {
 	began             int64 // when counting began
 	period            int64 // index of the current period
 	current, previous traffic
@@ -25,63 +25,65 @@ type traffic struct {
 	delays            comms.Delays
 }
 
-// at returns the counters for the given time, and starts a new period if necessary.
-func (m *meter) at(now int64) *traffic {
+// countersAt returns the counters for the given time, and starts a new period if necessary.
+func (m *trafficMeter) countersAt(now int64) *traffic {
 	switch period := now / int64(meterPeriod); period - m.period {
 	case 0, -1: // The caller may have read the clock before it got the lock.
 	case 1:
 		m.period, m.previous, m.current = period, m.current, traffic{}
 	default:
-		*m = meter{began: now, period: period}
+		*m = trafficMeter{began: now, period: period}
 	}
 	return &m.current
 }
 
-// flow returns the traffic per minute, and adds the meter's latencies to delays. A nil meter has no traffic.
-func (m *meter) flow(now int64, delays *comms.Delays) comms.Flow {
+// ratesPerMinute returns the traffic per minute, and adds the meter's latencies to delays. A nil meter has no traffic.
+func (m *trafficMeter) ratesPerMinute(now int64, delays *comms.Delays) comms.Flow {
 	if m == nil {
 		return comms.Flow{}
 	}
 	copied := *m
-	current, before := copied.at(now), &copied.previous
+	current, before := copied.countersAt(now), &copied.previous
 	// Divide by the time actually measured, so that a room that has just moved here shows its true rate.
 	minutes := max(time.Second, min(time.Duration(now-m.began), time.Duration(now)-time.Duration(copied.period-1)*meterPeriod)).Minutes()
 	rate := func(a, b uint64) uint64 { return uint64(math.Round(float64(a+b) / minutes)) }
-	own := current.delays
-	own.Add(&before.delays)
-	delays.Add(&own)
+	roomDelays := current.delays
+	roomDelays.Add(&before.delays)
+	delays.Add(&roomDelays)
 	return comms.Flow{
 		Messages: rate(current.stored, before.stored), Refused: rate(current.rejected, before.rejected),
-		BytesIn: rate(current.bytesIn, before.bytesIn), BytesOut: rate(current.bytesOut, before.bytesOut), P99: own.P99(),
+		BytesIn: rate(current.bytesIn, before.bytesIn), BytesOut: rate(current.bytesOut, before.bytesOut), P99: roomDelays.P99(),
 	}
 }
 
 // isStale reports whether the meter has no counts recent enough for flow to include.
-func (m *meter) isStale(now int64) bool { return m == nil || now/int64(meterPeriod) > m.period+1 }
+func (m *trafficMeter) isStale(now int64) bool {
+	return m == nil || now/int64(meterPeriod) > m.period+1
+}
 
 // traffic returns the room's counters for the given time.
 func (r *openRoom) traffic(now int64) *traffic {
 	if r.meter == nil {
-		r.meter = &meter{}
+		r.meter = &trafficMeter{}
 	}
-	return r.meter.at(now)
+	return r.meter.countersAt(now)
 }
 
-// totals holds the counters since the shard started. Any client can read them, so they exclude private rooms.
-type totals struct {
+// trafficTotals holds the counters since the shard started. Any client can read them, so they exclude private rooms.
+type trafficTotals struct {
 	stored            atomic.Uint64 // records that were stored, such as messages and topics
 	rejected          atomic.Uint64 // records that storage rejected
 	throttled         atomic.Uint64 // records delayed by the rate limit
 	bytesIn, bytesOut atomic.Uint64 // bytes of stored message text, and of events sent to subscribers
 	delays            [len(comms.Delays{}.Counts)]atomic.Uint64
-	delayed           atomic.Uint64 // sum of all commit latencies, in microseconds
+	totalDelayMicros  atomic.Uint64 // sum of all commit latencies, in microseconds
 }
 
-// describe adds the totals to the shard's status. Counters that could exceed the protocol's largest number wrap
+// addToStatus adds the totals to the shard's status. Counters that could exceed the protocol's largest number wrap
 // around.
-func (t *totals) describe(m *comms.MemberStatus) {
+func (t *trafficTotals) addToStatus(m *comms.MemberStatus) {
 	m.Stored, m.Refused, m.Slowed = t.stored.Load(), t.rejected.Load(), t.throttled.Load()
-	m.BytesIn, m.BytesOut, m.Delays.Micros = t.bytesIn.Load(), t.bytesOut.Load()%comms.MaxSeq, t.delayed.Load()%comms.MaxSeq
+	m.BytesIn, m.BytesOut, m.Delays.Micros = t.bytesIn.Load(), t.bytesOut.Load()%comms.MaxSeq, t.totalDelayMicros.Load()%comms.MaxSeq
 	for class := range t.delays {
 		m.Delays.Counts[class] = t.delays[class].Load()
 	}
@@ -108,7 +110,7 @@ func (r *openRoom) countStored(now, accepted int64, bytesIn, bytesOut int) {
 	all.bytesOut.Add(uint64(bytesOut))
 	if accepted != 0 {
 		all.delays[class].Add(1)
-		all.delayed.Add(uint64(delay.Microseconds()))
+		all.totalDelayMicros.Add(uint64(delay.Microseconds()))
 	}
 }
 

@@ -22,11 +22,11 @@ func TestMeterReportsMessageRate(t *testing.T) {
 		"silent for both periods":       {time.Minute, 10 * s, 0},
 		"the clock is set back an hour": {time.Minute, -time.Hour, 0},
 	} {
-		var m meter
+		var m trafficMeter
 		for d := time.Duration(0); d < c.talk; d += s / 10 {
-			m.at(start.Add(d).UnixNano()).stored++
+			m.countersAt(start.Add(d).UnixNano()).stored++
 		}
-		if got := m.flow(start.Add(c.talk+c.silence).UnixNano(), &comms.Delays{}).Messages; got != c.want {
+		if got := m.ratesPerMinute(start.Add(c.talk+c.silence).UnixNano(), &comms.Delays{}).Messages; got != c.want {
 			t.Errorf("%s: got %d, want %d", name, got, c.want)
 		}
 	}

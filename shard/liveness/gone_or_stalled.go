@@ -6,9 +6,9 @@ package liveness
 //
 // gossipAlive is gossip's view. registered means that the owner is in the registry. silent means that its heartbeat did
 // not change while one of this process's heartbeats succeeded. unchanged means only that its heartbeat did not change.
-func Classify(alive, listed, silent, still bool) (gone, stalled bool) {
-	if !listed {
-		return !alive, !alive
+func Classify(gossipAlive, registered, silent, unchanged bool) (gone, stalled bool) {
+	if !registered {
+		return !gossipAlive, !gossipAlive
 	}
-	return !alive && silent, still
+	return !gossipAlive && silent, unchanged
 }

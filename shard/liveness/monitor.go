@@ -52,18 +52,18 @@ type Monitor struct {
 	probesFailing func() bool            // reports whether gossip is currently missing responses
 	logger        *slog.Logger
 	outage        *roomlog.Outage // logs when heartbeats begin to fail, and when they succeed again
-	clock
+	suspendAwareClock
 
-	own          ownEntry
-	heartbeats   heartbeats    // what has been read from the registry
-	wants        WantList      // partitions that this shard's heartbeats ask for
-	registryRead chan struct{} // signalled when Run has read the registry
+	own          selfEntry
+	heartbeats   observedHeartbeats // what has been read from the registry
+	wants        WantList           // partitions that this shard's heartbeats ask for
+	registryRead chan struct{}      // signalled when Run has read the registry
 
 	storeCheckLock ctxsync.Mutex // held while Uses reads the registry
 }
 
-// ownEntry is the state of this process's entry in the heartbeat registry.
-type ownEntry struct {
+// selfEntry is the state of this process's entry in the heartbeat registry.
+type selfEntry struct {
 	writing      ctxsync.Mutex // held while a heartbeat or Deregister writes the entry
 	deregistered atomic.Bool   // Deregister was called, so no heartbeat may follow
 
@@ -88,12 +88,12 @@ func NewMonitor(log roomlog.Registry, p roomlog.Process, opts Options) *Monitor 
 	}
 	return &Monitor{
 		log: log, self: p, alive: opts.Alive, probesFailing: opts.ProbesFailing, logger: opts.Logger,
-		outage:       roomlog.NewOutage(opts.Logger, "cut off from the log: heartbeats fail; it is asked again", "back at the log: heartbeats go through again"),
-		clock:        clock{origin: time.Now(), wall: opts.WallClock},
-		own:          ownEntry{writing: ctxsync.NewMutex()},
-		heartbeats:   heartbeats{byBoot: map[string]heartbeatState{}},
-		wants:        WantList{byPartition: map[int]want{}, added: make(chan struct{}, 1)},
-		registryRead: make(chan struct{}, 1), storeCheckLock: ctxsync.NewMutex(),
+		outage:            roomlog.NewOutage(opts.Logger, "cut off from the log: heartbeats fail; it is asked again", "back at the log: heartbeats go through again"),
+		suspendAwareClock: suspendAwareClock{origin: time.Now(), wall: opts.WallClock},
+		own:               selfEntry{writing: ctxsync.NewMutex()},
+		heartbeats:        observedHeartbeats{byBoot: map[string]heartbeatState{}},
+		wants:             WantList{byPartition: map[int]partitionRequest{}, added: make(chan struct{}, 1)},
+		registryRead:      make(chan struct{}, 1), storeCheckLock: ctxsync.NewMutex(),
 	}
 }
 
@@ -301,7 +301,7 @@ func (c *Monitor) silent(e roomlog.Entry, needOwnBeat bool) bool {
 // heartbeatStalled reports whether e's heartbeat has been unchanged for silenceTimeout. Unlike silent, it does not
 // check whether the process exists.
 func (c *Monitor) heartbeatStalled(e roomlog.Entry, needOwnBeat bool) bool {
-	s, ok := c.heartbeats.of(e.Boot)
+	s, ok := c.heartbeats.stateOf(e.Boot)
 	if !ok || s.beat != e.Beat || s.latestRead.Sub(s.changedAt) < silenceTimeout {
 		return false
 	}
@@ -350,7 +350,7 @@ func (c *Monitor) IsBeatingNow(boot string) bool {
 // IsBeating reports whether a process's heartbeat changed recently, as of the last registry read. Seeing an entry for
 // the first time does not count, because its process may be dead.
 func (c *Monitor) IsBeating(boot string) bool {
-	s, ok := c.heartbeats.of(boot)
+	s, ok := c.heartbeats.stateOf(boot)
 	return ok && s.hasChanged && time.Since(s.changedAt) < HeartbeatInterval+HeartbeatInterval/2
 }
 

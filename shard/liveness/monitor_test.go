@@ -79,7 +79,7 @@ func TestStaleRegistryReadDoesNotMarkNodeGone(t *testing.T) {
 		// Make b miss a heartbeat, so that a's last heartbeat is newer than b's.
 		b.registry.failBeats.Store(true)
 		membershiptest.Within(t, "a's next heartbeat", 2*time.Second, func() bool {
-			seen, _ := a.monitor.heartbeats.of(b.self.Boot)
+			seen, _ := a.monitor.heartbeats.stateOf(b.self.Boot)
 			return a.monitor.LastBeat().At.After(seen.changedAt)
 		})
 		wake := make(chan struct{})

@@ -7,9 +7,9 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// heartbeats is this process's view of the heartbeat registry: the latest entries, and when each entry's heartbeat
+// observedHeartbeats is this process's view of the heartbeat registry: the latest entries, and when each entry's heartbeat
 // changed.
-type heartbeats struct {
+type observedHeartbeats struct {
 	mu     sync.Mutex
 	byBoot map[string]heartbeatState // by the boot ID of the entry's process
 
@@ -32,7 +32,7 @@ type heartbeatState struct {
 func (s heartbeatState) isLive() bool { return s.hasChanged || s.isNew }
 
 // record stores the result of a registry read that began at start.
-func (s *heartbeats) record(entries []roomlog.Entry, start time.Time) {
+func (s *observedHeartbeats) record(entries []roomlog.Entry, start time.Time) {
 	now := time.Now()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -52,8 +52,8 @@ func (s *heartbeats) record(entries []roomlog.Entry, start time.Time) {
 	}
 }
 
-// of returns the observed state of a process's entry.
-func (s *heartbeats) of(boot string) (seen heartbeatState, ok bool) {
+// stateOf returns the observed state of a process's entry.
+func (s *observedHeartbeats) stateOf(boot string) (seen heartbeatState, ok bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	seen, ok = s.byBoot[boot]
@@ -61,14 +61,14 @@ func (s *heartbeats) of(boot string) (seen heartbeatState, ok bool) {
 }
 
 // newest returns the entries of the newest read. The caller must not change them.
-func (s *heartbeats) newest() []roomlog.Entry {
+func (s *observedHeartbeats) newest() []roomlog.Entry {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.entries
 }
 
 // readSince reports whether a read that began after t has finished.
-func (s *heartbeats) readSince(t time.Time) bool {
+func (s *observedHeartbeats) readSince(t time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.entriesAt.After(t)

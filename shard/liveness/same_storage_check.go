@@ -7,9 +7,9 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// foreignStoreAfter is how long a live process may leave its registry entry unchanged before it is considered to be
+// copiedStoreAfter is how long a live process may leave its registry entry unchanged before it is considered to be
 // using a copy of the storage.
-const foreignStoreAfter = 10 * time.Second
+const copiedStoreAfter = 10 * time.Second
 
 // storeCheckMaxAge is the maximum age of a registry read that Uses relies on.
 const storeCheckMaxAge = 250 * time.Millisecond
@@ -17,7 +17,7 @@ const storeCheckMaxAge = 250 * time.Millisecond
 // Uses implements membership.StoreCheck. It reports whether a process uses the same storage as this one. A process that
 // uses other storage is missing from this registry, and one that uses a copy never renews its entry here.
 func (c *Monitor) Uses(ctx context.Context, boot string) (uses, known bool) {
-	if s, ok := c.heartbeats.of(boot); ok && s.isLive() {
+	if s, ok := c.heartbeats.stateOf(boot); ok && s.isLive() {
 		return true, true
 	}
 	if err := c.readForStoreCheck(ctx); err != nil {
@@ -31,7 +31,7 @@ func (c *Monitor) Uses(ctx context.Context, boot string) (uses, known bool) {
 			return true, true // The process was killed, and gossip will soon notice.
 		}
 	}
-	s, ok := c.heartbeats.of(boot)
+	s, ok := c.heartbeats.stateOf(boot)
 	switch {
 	case !ok:
 		return false, true
@@ -39,7 +39,7 @@ func (c *Monitor) Uses(ctx context.Context, boot string) (uses, known bool) {
 		return true, true
 	}
 	// A stale entry proves nothing while this process cannot renew its own.
-	return false, c.SinceBeat() < FreshnessWindow && s.latestRead.Sub(s.changedAt) > foreignStoreAfter
+	return false, c.SinceBeat() < FreshnessWindow && s.latestRead.Sub(s.changedAt) > copiedStoreAfter
 }
 
 // readForStoreCheck reads the registry, unless a heartbeat or another check has just done so. A new node checks all

@@ -36,7 +36,7 @@ func TestUsesDetectsSharedStorage(t *testing.T) {
 		check("at first sight", "renewed", false, false)
 		check("at first sight", "copied", false, false)
 		check("at first sight", "absent", false, true)
-		time.Sleep(2 * foreignStoreAfter)
+		time.Sleep(2 * copiedStoreAfter)
 		check("while this process cannot renew its own entry", "copied", false, false)
 		if err := c.Register(t.Context()); err != nil {
 			t.Fatal(err)

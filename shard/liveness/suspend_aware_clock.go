@@ -2,10 +2,10 @@ package liveness
 
 import "time"
 
-// clock measures elapsed time, including time during which the process or machine was suspended. The monotonic clock
-// never goes backwards, but it stops during a suspend, when another shard may replace this one. The wall clock keeps
-// running, but administrators and NTP can set it.
-type clock struct {
+// suspendAwareClock measures elapsed time, including time during which the process or machine was suspended. The
+// monotonic clock never goes backwards, but it stops during a suspend, when another shard may replace this one. The
+// wall clock keeps running, but administrators and NTP can set it.
+type suspendAwareClock struct {
 	origin time.Time             // origin of the monotonic time
 	wall   func(time.Time) int64 // returns a time's wall clock reading in Unix nanoseconds
 }
@@ -17,19 +17,19 @@ type Moment struct {
 }
 
 // Now returns the current moment.
-func (c *clock) Now() Moment {
+func (c *suspendAwareClock) Now() Moment {
 	t := time.Now()
 	return Moment{t, c.wall(t)}
 }
 
 // Monotonic returns m in nanoseconds since the clock was created. Only these values can be compared to order two
 // moments.
-func (c *clock) Monotonic(m Moment) int64 { return int64(m.At.Sub(c.origin)) }
+func (c *suspendAwareClock) Monotonic(m Moment) int64 { return int64(m.At.Sub(c.origin)) }
 
 // Since returns the time elapsed since m, by whichever clock reports more. A suspend therefore counts, and setting
 // the wall clock back has no effect. Setting it forward looks like a suspend, which costs one read of the owner
 // records.
-func (c *clock) Since(m Moment) time.Duration {
+func (c *suspendAwareClock) Since(m Moment) time.Duration {
 	now := c.Now()
 	return max(now.At.Sub(m.At), time.Duration(now.Wall-m.Wall))
 }

@@ -15,12 +15,12 @@ const wantTTL = 2 * time.Second
 // in the registry, where the owner reads them.
 type WantList struct {
 	mu          sync.Mutex
-	byPartition map[int]want
+	byPartition map[int]partitionRequest
 	added       chan struct{} // signalled when the next heartbeat should be sent immediately
 }
 
 // partitionRequest is this shard's request for a partition whose owner it cannot reach.
-type want struct {
+type partitionRequest struct {
 	since time.Time // time of the first client request
 	until time.Time // heartbeats request the partition until this time
 }

@@ -37,11 +37,11 @@ func (k *Manager) Hold(ctx context.Context, partition int) (Holding, error) {
 	if h != nil && k.Fresh(partition, h.Epoch) {
 		return *h, nil
 	}
-	where, cut := k.ownerInstead(partition)
-	if h != nil && k.recheckBriefly(ctx, partition, cut) {
+	where, storageUnreachable := k.redirectIfStorageUnreachable(partition)
+	if h != nil && k.recheckBriefly(ctx, partition, storageUnreachable) {
 		return *h, nil
 	}
-	if cut {
+	if storageUnreachable {
 		return Holding{}, &RedirectError{where}
 	}
 	waiting, cancel := context.WithTimeout(ctx, lockTimeout)
@@ -62,7 +62,7 @@ func (k *Manager) Hold(ctx context.Context, partition int) (Holding, error) {
 	var blocked *roomlog.BlockedError
 	switch {
 	case errors.As(err, &blocked):
-		k.killBlocker(ctx, blocked)
+		k.killLockHolder(ctx, blocked)
 		return Holding{}, ErrNotReady
 	case !errors.As(err, &to) && !errors.Is(err, ErrNotReady):
 		k.recordOutage.Observe(err, "partition", partition)
@@ -70,9 +70,10 @@ func (k *Manager) Hold(ctx context.Context, partition int) (Holding, error) {
 	return got, err
 }
 
-// ownerInstead returns the shard that the table assigns a partition to, if this shard cannot reach storage and
-// another should serve the partition. Clients are redirected there immediately instead of waiting for storage.
-func (k *Manager) ownerInstead(partition int) (where Where, ok bool) {
+// redirectIfStorageUnreachable returns the shard that the table assigns a partition to, if this shard cannot reach
+// storage and another should serve the partition. Clients are redirected there immediately instead of waiting for
+// storage.
+func (k *Manager) redirectIfStorageUnreachable(partition int) (where Where, ok bool) {
 	self := k.gossip.Self()
 	if !self.Cut {
 		return Where{}, false
@@ -85,7 +86,7 @@ func (k *Manager) ownerInstead(partition int) (where Where, ok bool) {
 // error occurs. The caller holds the slot's lock.
 func (k *Manager) acquireByRules(ctx context.Context, partition int) (Holding, error) {
 	for range 4 {
-		v, err := k.gatherView(ctx, partition)
+		v, err := k.gatherDecisionInputs(ctx, partition)
 		if err != nil {
 			return Holding{}, err
 		}
@@ -99,7 +100,7 @@ func (k *Manager) acquireByRules(ctx context.Context, partition int) (Holding, e
 			}
 			return Holding{}, &RedirectError{where}
 		case ask:
-			if err := k.askHolder(ctx, partition, v.record, where); err != nil {
+			if err := k.askOwnerToYield(ctx, partition, v.record, where); err != nil {
 				return Holding{}, err
 			}
 		case acquire:
@@ -115,13 +116,13 @@ func (k *Manager) acquireByRules(ctx context.Context, partition int) (Holding, e
 	return Holding{}, ErrNotReady
 }
 
-// gatherView collects the inputs of decide for a partition.
-func (k *Manager) gatherView(ctx context.Context, partition int) (view, error) {
+// gatherDecisionInputs collects the inputs of decide for a partition.
+func (k *Manager) gatherDecisionInputs(ctx context.Context, partition int) (decisionInputs, error) {
 	record, err := k.log.Owner(ctx, partition)
 	if err != nil {
-		return view{}, err
+		return decisionInputs{}, err
 	}
-	v := view{self: k.gossip.Self(), record: record}
+	v := decisionInputs{self: k.gossip.Self(), record: record}
 	v.tableOwner, _ = k.gossip.Table().Owner(partition)
 	if record.Epoch != 0 && !record.Released && record.Boot != v.self.Boot {
 		v.gone, v.stalled = k.monitor.Status(record.Boot)
@@ -137,9 +138,9 @@ func (k *Manager) gatherView(ctx context.Context, partition int) (view, error) {
 	return v, nil
 }
 
-// askHolder asks the current owner to release a partition, and returns nil if it did. If the owner is unreachable,
+// askOwnerToYield asks the current owner to release a partition, and returns nil if it did. If the owner is unreachable,
 // this shard's heartbeats advertise that it wants the partition.
-func (k *Manager) askHolder(ctx context.Context, partition int, holder roomlog.Owner, where Where) error {
+func (k *Manager) askOwnerToYield(ctx context.Context, partition int, holder roomlog.Owner, where Where) error {
 	age, wanted := k.monitor.Wants().Age(partition)
 	if wanted && age < wantDelay {
 		return ErrNotReady
@@ -171,7 +172,7 @@ func (k *Manager) askHolder(ctx context.Context, partition int, holder roomlog.O
 }
 
 // acquire takes a partition by compare-and-swap on the owner record in v. The caller holds the slot's lock.
-func (k *Manager) acquire(ctx context.Context, partition int, v view) (Holding, error) {
+func (k *Manager) acquire(ctx context.Context, partition int, v decisionInputs) (Holding, error) {
 	start := k.monitor.Now()
 	to := roomlog.Owner{Epoch: roomlog.NewEpoch(v.record.Epoch, time.Unix(0, start.Wall)), Name: v.self.Name, Boot: v.self.Boot, Addr: v.self.Client}
 	s := &k.slots[partition]
@@ -187,7 +188,7 @@ func (k *Manager) acquire(ctx context.Context, partition int, v view) (Holding, 
 	}
 	s.askedFor.Store(false)
 	s.confirmedAt.Store(k.monitor.Monotonic(start))
-	if settles(v, k.monitor.Wants().Remove(partition)) {
+	if shouldPinAfterAcquire(v, k.monitor.Wants().Remove(partition)) {
 		s.settledUntil.Store(k.monitor.Monotonic(k.monitor.Now()) + int64(settleTime))
 	}
 	s.held.Store(h)
@@ -206,7 +207,7 @@ func (k *Manager) Reacquire(ctx context.Context, partition int, epoch uint64) (H
 		return Holding{}, err
 	}
 	defer s.changing.Unlock()
-	v, err := k.gatherView(ctx, partition)
+	v, err := k.gatherDecisionInputs(ctx, partition)
 	if err != nil {
 		return Holding{}, err
 	}

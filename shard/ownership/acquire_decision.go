@@ -16,8 +16,8 @@ const (
 	wait                           // retry later: no shard can serve the partition yet
 )
 
-// view holds all inputs of decide.
-type view struct {
+// decisionInputs holds all inputs of decide.
+type decisionInputs struct {
 	self       membership.Member // this shard
 	record     roomlog.Owner     // the partition's owner record
 	tableOwner membership.Member // the shard that the table assigns the partition to; zero if none
@@ -33,12 +33,12 @@ type view struct {
 
 // decide is the core of the ownership protocol, and is a pure function. It returns the action for a partition, and
 // the shard to redirect to or to ask. It never takes a partition from a live shard.
-func decide(v view) (verdict, Where) {
-	mine := v.tableOwner.Boot == v.self.Boot
+func decide(v decisionInputs) (verdict, Where) {
+	assignedHere := v.tableOwner.Boot == v.self.Boot
 	tableSays := Where{Name: v.tableOwner.Name, Addr: v.tableOwner.Client}
 	byTable := func() (verdict, Where) {
 		switch {
-		case mine:
+		case assignedHere:
 			return acquire, Where{}
 		case v.tableOwner.Name == "":
 			return wait, Where{}
@@ -63,7 +63,7 @@ func decide(v view) (verdict, Where) {
 		return byTable()
 	case v.stalled:
 		return wait, Where{}
-	case mine:
+	case assignedHere:
 		return ask, Where{Name: r.Name, Addr: r.Addr, Epoch: r.Epoch}
 	default:
 		return redirect, Where{Name: r.Name, Addr: r.Addr, Epoch: r.Epoch}

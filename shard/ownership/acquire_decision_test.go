@@ -14,30 +14,30 @@ func TestDecideNeverTakesFromLiveOwner(t *testing.T) {
 	other := membership.Member{Name: "other", Boot: "b-other", Client: "other:1", State: membership.StateActive}
 	third := membership.Member{Name: "third", Boot: "b-third", Client: "third:2", State: membership.StateActive} // restarted since the release
 	held := roomlog.Owner{Epoch: 4, Name: "holder", Boot: "b-holder", Addr: "holder:1"}
-	mine := roomlog.Owner{Epoch: 4, Name: "me", Boot: "b-me", Addr: "me:1"}
+	assignedHere := roomlog.Owner{Epoch: 4, Name: "me", Boot: "b-me", Addr: "me:1"}
 	released := roomlog.Owner{Epoch: 4, Name: "holder", Boot: "b-holder", Released: true}
 	to := func(o roomlog.Owner, name, addr string) roomlog.Owner { o.NextName, o.NextAddr = name, addr; return o }
 	for name, c := range map[string]struct {
-		v     view
+		v     decisionInputs
 		want  verdict
 		where string
 	}{
-		"unused, given to us":                 {view{self: me, tableOwner: me}, acquire, ""},
-		"unused, given to another":            {view{self: me, tableOwner: other}, redirect, "other:1"},
-		"unused, given to nobody":             {view{self: me}, wait, ""},
-		"released, given to us":               {view{self: me, tableOwner: me, record: released}, acquire, ""},
-		"released to us, table says another":  {view{self: me, tableOwner: other, record: to(released, "me", "me:1")}, acquire, ""},
-		"released to us, who drain":           {view{self: draining, tableOwner: other, record: to(released, "me", "me:1")}, redirect, "other:1"},
-		"released to a living shard":          {view{self: me, tableOwner: me, record: to(released, "third", "third:1"), promisedTo: third}, redirect, "third:2"},
-		"released to a dead shard":            {view{self: me, tableOwner: me, record: to(released, "third", "third:1")}, acquire, ""},
-		"held by a living shard":              {view{self: me, tableOwner: me, record: held}, ask, "holder:1"},
-		"held by a living shard, not ours":    {view{self: me, tableOwner: other, record: held}, redirect, "holder:1"},
-		"held by a shard that stands still":   {view{self: me, tableOwner: me, record: held, stalled: true}, wait, ""},
-		"the same, not ours":                  {view{self: me, tableOwner: other, record: held, stalled: true}, wait, ""},
-		"held by a gone shard":                {view{self: me, tableOwner: me, record: held, gone: true}, acquire, ""},
-		"held by a gone shard, not ours":      {view{self: me, tableOwner: other, record: held, gone: true}, redirect, "other:1"},
-		"ours, the acquire's answer was lost": {view{self: me, tableOwner: other, record: mine}, acquire, ""},
-		"ours and not served, while we drain": {view{self: draining, tableOwner: other, record: mine}, releaseUnserved, "other:1"},
+		"unused, given to us":                 {decisionInputs{self: me, tableOwner: me}, acquire, ""},
+		"unused, given to another":            {decisionInputs{self: me, tableOwner: other}, redirect, "other:1"},
+		"unused, given to nobody":             {decisionInputs{self: me}, wait, ""},
+		"released, given to us":               {decisionInputs{self: me, tableOwner: me, record: released}, acquire, ""},
+		"released to us, table says another":  {decisionInputs{self: me, tableOwner: other, record: to(released, "me", "me:1")}, acquire, ""},
+		"released to us, who drain":           {decisionInputs{self: draining, tableOwner: other, record: to(released, "me", "me:1")}, redirect, "other:1"},
+		"released to a living shard":          {decisionInputs{self: me, tableOwner: me, record: to(released, "third", "third:1"), promisedTo: third}, redirect, "third:2"},
+		"released to a dead shard":            {decisionInputs{self: me, tableOwner: me, record: to(released, "third", "third:1")}, acquire, ""},
+		"held by a living shard":              {decisionInputs{self: me, tableOwner: me, record: held}, ask, "holder:1"},
+		"held by a living shard, not ours":    {decisionInputs{self: me, tableOwner: other, record: held}, redirect, "holder:1"},
+		"held by a shard that stands still":   {decisionInputs{self: me, tableOwner: me, record: held, stalled: true}, wait, ""},
+		"the same, not ours":                  {decisionInputs{self: me, tableOwner: other, record: held, stalled: true}, wait, ""},
+		"held by a gone shard":                {decisionInputs{self: me, tableOwner: me, record: held, gone: true}, acquire, ""},
+		"held by a gone shard, not ours":      {decisionInputs{self: me, tableOwner: other, record: held, gone: true}, redirect, "other:1"},
+		"ours, the acquire's answer was lost": {decisionInputs{self: me, tableOwner: other, record: assignedHere}, acquire, ""},
+		"ours and not served, while we drain": {decisionInputs{self: draining, tableOwner: other, record: assignedHere}, releaseUnserved, "other:1"},
 	} {
 		got, where := decide(c.v)
 		if got != c.want || where.Addr != c.where {

@@ -5,9 +5,9 @@ import (
 	"sync"
 )
 
-// background runs goroutines that outlive the call that started them. Sessions may call a Manager after its Run has
+// goroutineGroup runs goroutines that outlive the call that started them. Sessions may call a Manager after its Run has
 // returned; no goroutine is started then.
-type background struct {
+type goroutineGroup struct {
 	ctx    context.Context // cancelled when Run returns
 	cancel context.CancelFunc
 
@@ -16,7 +16,7 @@ type background struct {
 }
 
 // start runs f in a goroutine, unless end was called. f's context is cancelled when Run returns.
-func (b *background) start(f func(ctx context.Context)) {
+func (b *goroutineGroup) start(f func(ctx context.Context)) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.ctx.Err() == nil {
@@ -25,7 +25,7 @@ func (b *background) start(f func(ctx context.Context)) {
 }
 
 // end cancels the goroutines and waits for them.
-func (b *background) end() {
+func (b *goroutineGroup) end() {
 	b.mu.Lock()
 	b.cancel()
 	b.mu.Unlock()

@@ -49,7 +49,7 @@ type Rooms interface {
 	Lost(partition int, epoch uint64, where Where)
 	// Load returns the number of sessions in a partition's rooms, and how many sessions sent a command within the
 	// last second, including those that have since left.
-	Load(partition int) (sessions, heard int)
+	Load(partition int) (sessions, activeSessions int)
 	// AnyOpen reports whether a partition has an open room, that is, one that is in use or was recently.
 	AnyOpen(partition int) bool
 }

@@ -22,13 +22,13 @@ func (k *Manager) HandleWriteError(err error) {
 		return
 	}
 	if blocked, ok := errors.AsType[*roomlog.BlockedError](err); ok {
-		k.background.start(func(ctx context.Context) { k.killBlocker(ctx, blocked) })
+		k.background.start(func(ctx context.Context) { k.killLockHolder(ctx, blocked) })
 	}
 }
 
-// killBlocker kills the process that holds a partition's storage lock, if it is a shard that is gone and nothing else
+// killLockHolder kills the process that holds a partition's storage lock, if it is a shard that is gone and nothing else
 // runs in that process.
-func (k *Manager) killBlocker(ctx context.Context, b *roomlog.BlockedError) {
+func (k *Manager) killLockHolder(ctx context.Context, b *roomlog.BlockedError) {
 	if b.For < killBlockerAfter || b.OS.PID == os.Getpid() {
 		return
 	}

@@ -53,17 +53,17 @@ type Manager struct {
 	opts    Options
 	logger  *slog.Logger
 
-	slots      [membership.Partitions]slot // by partition
-	movesDue   chan struct{}               // tells moveLoop to look for partitions to move
-	stops      pacer                       // paces the moves of partitions that have sessions
-	background background
+	slots      [membership.Partitions]partitionSlot // by partition
+	movesDue   chan struct{}                        // tells moveLoop to look for partitions to move
+	stops      movePacer                            // paces the moves of partitions that have sessions
+	background goroutineGroup
 
 	recordOutage *roomlog.Outage // logs while owner records cannot be read or written
 	lockOutage   *roomlog.Outage // logs while another process holds a partition's lock
 }
 
-// slot is the ownership state of one partition.
-type slot struct {
+// partitionSlot is the ownership state of one partition.
+type partitionSlot struct {
 	// changing is held during a change of the partition's owner, including the storage I/O. Readers of the other
 	// fields do not need it.
 	changing ctxsync.Mutex
@@ -118,7 +118,7 @@ func (k *Manager) Run(ctx context.Context) error {
 		case <-changed:
 			ctxsync.Signal(k.movesDue)
 		case <-k.monitor.RegistryRead():
-			k.serveWants(ctx)
+			k.releaseWantedPartitions(ctx)
 		case <-tick.C:
 			now := time.Now()
 			wasSuspended := now.Sub(last) > liveness.FreshnessWindow+recheckInterval/2

@@ -120,7 +120,7 @@ func (m *model) finishAcquire(s *modelState, i int) (broken string) {
 	return broken
 }
 
-// endBlocker models Manager.killBlocker: i's write is blocked by process l, which is frozen in a transaction.
+// endBlocker models Manager.killLockHolder: i's write is blocked by process l, which is frozen in a transaction.
 func (m *model) endBlocker(s *modelState, i, l, p int) (changed bool, broken string) {
 	if m.design.lockHeld {
 		return false, "" // in this design, holding the lock does not imply a transaction

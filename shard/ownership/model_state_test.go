@@ -252,14 +252,14 @@ func (m *model) start() modelState {
 // tableOwner returns the process to which o's routing table assigns p. The choice depends arbitrarily on the member
 // list, so that different tables can form redirect cycles, as real ones can.
 func (m *model) tableOwner(s *modelState, o, p int) int {
-	list := func(cut bool) (mask int) {
+	list := func(storageUnreachable bool) (mask int) {
 		for i := range m.procs {
 			in := s.sees[o][i] == seesActive
-			if cut {
+			if storageUnreachable {
 				in = s.sees[o][i] == seesCut
 			}
 			if i == o {
-				in = !s.hasFlag(o, draining) && s.hasFlag(o, saidCut) == cut
+				in = !s.hasFlag(o, draining) && s.hasFlag(o, saidCut) == storageUnreachable
 			}
 			if in {
 				mask |= 1 << i
@@ -318,9 +318,9 @@ func (m *model) judge(s *modelState, o, h int) (gone, quiet bool) {
 	return gone, quiet
 }
 
-// gatherView models Manager.gatherView.
-func (m *model) gatherView(s *modelState, i, p int) view {
-	v := view{self: s.member(i)}
+// gatherView models Manager.gatherDecisionInputs.
+func (m *model) gatherView(s *modelState, i, p int) decisionInputs {
+	v := decisionInputs{self: s.member(i)}
 	if t := m.tableOwner(s, i, p); t != noProc {
 		v.tableOwner = s.member(t)
 	}

@@ -45,7 +45,7 @@ func (m *model) use(s *modelState, i, p int, empty bool) (to int, changed bool, 
 		if r.released {
 			s.underway[i].flags |= released
 		}
-		if settles(v, s.hasPartFlag(i, p, wants)) {
+		if shouldPinAfterAcquire(v, s.hasPartFlag(i, p, wants)) {
 			s.underway[i].flags |= settling
 		}
 		to = i
@@ -222,7 +222,7 @@ func (m *model) move(s *modelState, i, p int) (changed bool) {
 		return false
 	}
 	drains := s.hasFlag(i, draining)
-	if !drains && !rebalances(s.member(i)) {
+	if !drains && !shouldRebalance(s.member(i)) {
 		return false
 	}
 	agreed := to != noProc && s.canReach(i, to) && acceptsOffer(s.member(to), drains, m.tableOwner(s, to, p) == to)
@@ -258,7 +258,7 @@ func (m *model) serveWant(s *modelState, i, o, p int) (changed bool, broken stri
 	if i == o || s.run[i] != running || s.underway[i].kind != noOp || s.hasFlag(i, logCut) || !s.hasFlag(o, listed) || !s.hasPartFlag(o, p, wants) {
 		return false, ""
 	}
-	if !servesWant(s.hasFlag(o, beating) || m.design.wantsOfDead, s.hasPartFlag(i, p, settled) && !m.design.unsettled, 0) {
+	if !shouldReleaseWanted(s.hasFlag(o, beating) || m.design.wantsOfDead, s.hasPartFlag(i, p, settled) && !m.design.unsettled, 0) {
 		return false, ""
 	}
 	if s.run[o] == running && s.connected(i, o) != (s.seesAlive(i, o) || s.sees[i][o] == seesCut) || s.connected(i, o) != (s.seesAlive(o, i) || s.sees[o][i] == seesCut) {

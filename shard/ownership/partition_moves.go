@@ -27,16 +27,16 @@ func (k *Manager) moveLoop(ctx context.Context) {
 			return
 		case <-k.movesDue:
 		}
-		if rebalances(k.gossip.Self()) {
+		if shouldRebalance(k.gossip.Self()) {
 			k.moveAll(ctx, false, nil)
 		}
 	}
 }
 
-// forEach calls do for each item, at most width at a time, and waits for all calls. It stops starting calls once ctx
-// has ended.
-func forEach[T any](ctx context.Context, items []T, width int, do func(T)) {
-	running := make(chan struct{}, width)
+// forEachParallel calls do for each item, at most concurrency at a time, and waits for all calls. It stops starting
+// calls once ctx has ended.
+func forEachParallel[T any](ctx context.Context, items []T, concurrency int, do func(T)) {
+	running := make(chan struct{}, concurrency)
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	for _, item := range items {
@@ -62,7 +62,7 @@ type plannedMove struct {
 // moveAll moves every owned partition that the table assigns to another shard, maxParallelMoves at a time. It calls
 // moved, which may be nil, after each move.
 func (k *Manager) moveAll(ctx context.Context, draining bool, moved func()) {
-	forEach(ctx, k.planMoves(), maxParallelMoves, func(m plannedMove) {
+	forEachParallel(ctx, k.planMoves(), maxParallelMoves, func(m plannedMove) {
 		asking, cancel := context.WithTimeout(ctx, peerTimeout)
 		ok, err := k.peers.Offer(asking, m.to.Client, m.partition, draining)
 		cancel()
@@ -135,7 +135,7 @@ func (k *Manager) move(ctx context.Context, partition int, to membership.Member,
 		record, readErr := k.log.Owner(ctx, partition)
 		if readErr == nil && (record.Epoch != h.Epoch || record.Released) {
 			s.held.Store(nil)
-			k.rooms.Lost(partition, h.Epoch, whereFrom(record))
+			k.rooms.Lost(partition, h.Epoch, ownerLocation(record))
 		} else {
 			k.rooms.Resume(partition)
 		}
@@ -150,15 +150,15 @@ func (k *Manager) move(ctx context.Context, partition int, to membership.Member,
 	return nil
 }
 
-// pacer spaces the moves of partitions that have sessions by moveInterval. Otherwise their new owners would all load
+// movePacer spaces the moves of partitions that have sessions by moveInterval. Otherwise their new owners would all load
 // rooms at once, and every user would wait for all of them.
-type pacer struct {
+type movePacer struct {
 	mu   sync.Mutex
 	next time.Time // earliest time at which the next partition may be paused
 }
 
 // wait blocks until the caller may stop its partition.
-func (p *pacer) wait(ctx context.Context) error {
+func (p *movePacer) wait(ctx context.Context) error {
 	p.mu.Lock()
 	now := time.Now()
 	delay := max(0, p.next.Sub(now))
@@ -167,9 +167,9 @@ func (p *pacer) wait(ctx context.Context) error {
 	return ctxtime.Sleep(ctx, delay)
 }
 
-// serveWants releases the partitions that other shards want but cannot ask for directly, provided that no clients of
-// those partitions are reaching this shard either.
-func (k *Manager) serveWants(ctx context.Context) {
+// releaseWantedPartitions releases the partitions that other shards want but cannot ask for directly, provided that no
+// clients of those partitions are reaching this shard either.
+func (k *Manager) releaseWantedPartitions(ctx context.Context) {
 	self := k.gossip.Self()
 	for _, e := range k.monitor.Entries() {
 		if e.Boot == self.Boot {
@@ -180,9 +180,9 @@ func (k *Manager) serveWants(ctx context.Context) {
 				continue
 			}
 			s := &k.slots[p]
-			_, heard := k.rooms.Load(p)
+			_, activeSessions := k.rooms.Load(p)
 			settled := k.monitor.Monotonic(k.monitor.Now()) < s.settledUntil.Load()
-			if !servesWant(k.monitor.IsBeating(e.Boot), settled, heard) {
+			if !shouldReleaseWanted(k.monitor.IsBeating(e.Boot), settled, activeSessions) {
 				continue
 			}
 			var err error

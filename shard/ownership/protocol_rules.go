@@ -29,11 +29,11 @@ const (
 	yieldLater                    // announce the move first: the partition's rooms have sessions
 )
 
-// decideYield decides what to do with an owned partition that another shard asks for. mine means that this shard's
+// decideYield decides what to do with an owned partition that another shard asks for. assignedHere means that this shard's
 // table assigns it to this shard. sessions is the number of sessions in its rooms.
-func decideYield(mine bool, sessions int) yieldAction {
+func decideYield(assignedHere bool, sessions int) yieldAction {
 	switch {
-	case mine:
+	case assignedHere:
 		return yieldNever
 	case sessions == 0:
 		return yieldNow
@@ -42,29 +42,31 @@ func decideYield(mine bool, sessions int) yieldAction {
 }
 
 // acceptsOffer reports whether self would accept a partition that its owner offers. Every active shard accepts from a
-// draining owner. Otherwise self's table must also assign the partition to self (mine), or it would bounce between
+// draining owner. Otherwise self's table must also assign the partition to self (assignedHere), or it would bounce between
 // shards whose tables differ.
-func acceptsOffer(self membership.Member, draining, mine bool) bool {
-	return self.State == membership.StateActive && !self.Cut && (draining || mine)
+func acceptsOffer(self membership.Member, draining, assignedHere bool) bool {
+	return self.State == membership.StateActive && !self.Cut && (draining || assignedHere)
 }
 
-// rebalances reports whether a shard moves away the partitions that its table assigns to others. A draining shard
+// shouldRebalance reports whether a shard moves away the partitions that its table assigns to others. A draining shard
 // does not, because Drain does that itself. Nor does a shard that is cut off from storage and missing from the table
 // only for that reason: on a full disk, all shards are cut off in turn, and every partition would bounce between
 // them. If it stays cut off, other shards consider it gone.
-func rebalances(self membership.Member) bool {
+func shouldRebalance(self membership.Member) bool {
 	return self.State == membership.StateActive && !self.Cut
 }
 
-// servesWant reports whether a shard releases a partition that another shard wants but cannot ask for directly. The
+// shouldReleaseWanted reports whether a shard releases a partition that another shard wants but cannot ask for directly. The
 // other shard must be sending heartbeats, because a dead shard's entry stays in the registry with its wants. The
 // partition must be past its settleTime, and activeSessions, the number of its recently active sessions, must be zero.
-func servesWant(beats, settled bool, heard int) bool { return beats && !settled && heard == 0 }
+func shouldReleaseWanted(requesterAlive, settled bool, activeSessions int) bool {
+	return requesterAlive && !settled && activeSessions == 0
+}
 
-// settles reports whether a newly acquired partition is kept for a while even if other shards request it in the
+// shouldPinAfterAcquire reports whether a newly acquired partition is kept for a while even if other shards request it in the
 // heartbeat registry. There are two cases. It came from a shard that this one cannot reach, which would want it back
 // for its next client. Or this shard is taking back a partition that it released to another, which shows that clients
 // reach this shard first.
-func settles(v view, wanted bool) bool {
+func shouldPinAfterAcquire(v decisionInputs, wanted bool) bool {
 	return v.record.Released && (wanted || v.releaserDead || v.record.Boot == v.self.Boot && v.record.NextName != v.self.Name)
 }

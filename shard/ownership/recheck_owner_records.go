@@ -12,15 +12,15 @@ import (
 // maxParallelRechecks is how many owner records are read concurrently after this process was suspended.
 const maxParallelRechecks = 8
 
-// recheckAll rereads the owner records that are due, one at a time. After a suspend, hurry makes it read several at
+// recheckAll rereads the owner records that are due, one at a time. After a suspend, parallel makes it read several at
 // once, so that users of rooms that were taken over are redirected quickly.
-func (k *Manager) recheckAll(ctx context.Context, hurry bool) {
-	width := 1
-	if hurry {
-		width = maxParallelRechecks
+func (k *Manager) recheckAll(ctx context.Context, parallel bool) {
+	concurrency := 1
+	if parallel {
+		concurrency = maxParallelRechecks
 	}
 	due := slices.DeleteFunc(k.Held(), k.canSkipRecheck)
-	forEach(ctx, due, width, func(h Holding) { k.recheck(ctx, h.Partition) })
+	forEachParallel(ctx, due, concurrency, func(h Holding) { k.recheck(ctx, h.Partition) })
 }
 
 // canSkipRecheck reports whether rereading a partition's owner record can wait. While the ownership is fresh, no
@@ -63,7 +63,7 @@ func (k *Manager) recheck(ctx context.Context, partition int) bool {
 	}
 	if s.held.CompareAndSwap(h, nil) {
 		k.logger.Warn("deposed", "partition", partition, "epoch", h.Epoch, "owner", record.Name)
-		k.rooms.Lost(partition, h.Epoch, whereFrom(record))
+		k.rooms.Lost(partition, h.Epoch, ownerLocation(record))
 		k.log.CloseIdle(partition)
 	}
 	return false
@@ -71,8 +71,8 @@ func (k *Manager) recheck(ctx context.Context, partition int) bool {
 
 // recheckBriefly is recheck with a timeout of peerTimeout if this shard is marked as cut off from storage. The record
 // may still be readable then: where the registry is a separate stream, heartbeats can fail on their own.
-func (k *Manager) recheckBriefly(ctx context.Context, partition int, cut bool) bool {
-	if cut {
+func (k *Manager) recheckBriefly(ctx context.Context, partition int, storageUnreachable bool) bool {
+	if storageUnreachable {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, peerTimeout)
 		defer cancel()
@@ -80,8 +80,8 @@ func (k *Manager) recheckBriefly(ctx context.Context, partition int, cut bool) b
 	return k.recheck(ctx, partition)
 }
 
-// whereFrom returns the shard that serves a partition according to its owner record.
-func whereFrom(o roomlog.Owner) Where {
+// ownerLocation returns the shard that serves a partition according to its owner record.
+func ownerLocation(o roomlog.Owner) Where {
 	if o.Released {
 		return Where{Name: o.NextName, Addr: o.NextAddr}
 	}

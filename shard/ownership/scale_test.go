@@ -120,8 +120,10 @@ func (m *fleetMember) Announce(int, membership.Member)           {}
 func (m *fleetMember) Stop(context.Context, int) ([]byte, error) { return nil, nil }
 func (m *fleetMember) Resume(int)                                {}
 func (m *fleetMember) Lost(int, uint64, Where)                   {}
-func (m *fleetMember) Load(p int) (sessions, heard int)          { return m.fleet.rooms[p], m.fleet.rooms[p] }
-func (m *fleetMember) AnyOpen(p int) bool                        { return m.fleet.rooms[p] > 0 }
+func (m *fleetMember) Load(p int) (sessions, activeSessions int) {
+	return m.fleet.rooms[p], m.fleet.rooms[p]
+}
+func (m *fleetMember) AnyOpen(p int) bool { return m.fleet.rooms[p] > 0 }
 func (m *fleetMember) Released(int, uint64, Where) {
 	m.fleet.mu.Lock()
 	m.released++

@@ -253,10 +253,10 @@ func (n *node) SetState(s membership.State) {
 	n.cluster.syncTables()
 }
 
-func (n *node) SetCut(cut bool) {
+func (n *node) SetCut(storageUnreachable bool) {
 	was := n.Self().Cut
-	n.set(func() { n.self.Cut = cut })
-	if was != cut {
+	n.set(func() { n.self.Cut = storageUnreachable })
+	if was != storageUnreachable {
 		time.Sleep(n.gossipDelay) // like Cluster.SetCut, which waits up to 2 s for the broadcast
 	}
 }
@@ -309,7 +309,7 @@ func (n *node) Stop(ctx context.Context, _ int) ([]byte, error) {
 func (n *node) Resume(p int)                      { n.recordEvent("resume %d", p) }
 func (n *node) Released(p int, _ uint64, w Where) { n.recordEvent("released %d %s", p, w.Name) }
 func (n *node) Lost(p int, epoch uint64, w Where) { n.recordEvent("lost %d %d %s", p, epoch, w.Name) }
-func (n *node) Load(int) (sessions, heard int) {
+func (n *node) Load(int) (sessions, activeSessions int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.sessions, n.activeSessions

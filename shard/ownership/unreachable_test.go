@@ -76,15 +76,15 @@ func TestOwnerWithoutHeartbeatsRechecksEveryRequest(t *testing.T) {
 		b.setTable(b.Self())
 		a.registry.failBeats.Store(true)
 		membershiptest.Within(t, "b holds it", 5*time.Second, func() bool {
-			_, mine := a.manager.Hold(t.Context(), p)
+			_, assignedHere := a.manager.Hold(t.Context(), p)
 			if h, err := b.manager.Hold(t.Context(), p); err == nil && h.Epoch == 2 {
 				if h, err := a.manager.Hold(t.Context(), p); err == nil {
 					t.Fatalf("a answers under epoch %d once b holds it", h.Epoch)
 				}
 				return true
 			}
-			if mine != nil {
-				t.Fatalf("a does not answer while it holds the partition and reaches the log: %v", mine)
+			if assignedHere != nil {
+				t.Fatalf("a does not answer while it holds the partition and reaches the log: %v", assignedHere)
 			}
 			return false
 		})

@@ -44,14 +44,14 @@ func (f *Failure) Error() string {
 // Unwrap returns the underlying error, if any.
 func (f *Failure) Unwrap() error { return f.cause }
 
-func rateLimited(host string, retryAt time.Time) *Failure {
+func rateLimitFailure(host string, retryAt time.Time) *Failure {
 	return &Failure{
 		Host: host, Reason: "the server's rate limit is reached (HTTP 429)", RetryAt: retryAt,
 		remedy: "px retries later; for a higher limit, use an access token (--push-token-file) or your own ntfy server",
 	}
 }
 
-func rejected(host string, status int) *Failure {
+func httpStatusFailure(host string, status int) *Failure {
 	f := &Failure{Host: host, Reason: fmt.Sprintf("the server returns HTTP %d", status), remedy: "check the push server", serverDown: status >= 500}
 	if status == http.StatusUnauthorized || status == http.StatusForbidden {
 		f.Reason = fmt.Sprintf("the access token is missing, wrong, or not valid for the topic (HTTP %d)", status)
@@ -60,7 +60,7 @@ func rejected(host string, status int) *Failure {
 	return f
 }
 
-func unreachable(host string, cause error) *Failure {
+func unreachableFailure(host string, cause error) *Failure {
 	f := &Failure{Host: host, Reason: "the server cannot be reached", remedy: "see the shard's log for details", serverDown: true, cause: cause}
 	if _, is := errors.AsType[*tls.CertificateVerificationError](cause); is {
 		f.Reason = "the server's TLS certificate is not trusted"

@@ -82,9 +82,9 @@ func (h Hosts) allowsAddress(address netip.Addr) bool {
 	return public || slices.ContainsFunc(h.networks, within)
 }
 
-// control is the dialer's Control function. It checks each address immediately before connecting, which defeats DNS
+// checkDialAddress is the dialer's Control function. It checks each address immediately before connecting, which defeats DNS
 // rebinding.
-func (h Hosts) control(_, address string, _ syscall.RawConn) error {
+func (h Hosts) checkDialAddress(_, address string, _ syscall.RawConn) error {
 	at, err := netip.ParseAddrPort(address)
 	if err == nil && !h.allowsAddress(at.Addr()) {
 		err = &net.AddrError{Err: "no public address, and none that --phones names", Addr: at.Addr().String()}

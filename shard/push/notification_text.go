@@ -26,7 +26,7 @@ func Notification(calls []comms.Call, withText bool) string {
 	var lines []string
 	times := map[string]int{}
 	for _, call := range calls {
-		line := describeCall(call, withText && call.Text != "")
+		line := notificationLine(call, withText && call.Text != "")
 		if times[line]++; times[line] == 1 {
 			lines = append(lines, line)
 		}
@@ -44,8 +44,8 @@ func Notification(calls []comms.Call, withText bool) string {
 	return strings.Join(lines, "\n")
 }
 
-// describeCall returns the line for one message. Without withText, it also hides the name of a private room.
-func describeCall(call comms.Call, withText bool) string {
+// notificationLine returns the line for one message. Without withText, it also hides the name of a private room.
+func notificationLine(call comms.Call, withText bool) string {
 	isConversation := comms.RoomPeople(call.Room) != nil
 	room := "#" + comms.RoomTitle(call.Room, call.User)
 	switch {

@@ -26,7 +26,7 @@ type Poster struct {
 // NewPoster returns a Poster for the given hosts. It never uses a proxy, which would prevent it from checking the
 // resolved addresses.
 func NewPoster(hosts Hosts) Poster {
-	dialer := net.Dialer{Timeout: postTimeout, Control: hosts.control}
+	dialer := net.Dialer{Timeout: postTimeout, Control: hosts.checkDialAddress}
 	return Poster{Hosts: hosts, backoff: &backoff{}, failures: &failures{}, client: &http.Client{
 		Transport:     &http.Transport{DialContext: dialer.DialContext, DisableKeepAlives: true},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
@@ -66,21 +66,21 @@ func (p Poster) send(request *http.Request) *Failure {
 	sender := host + " " + request.Header.Get("Authorization")
 	wait, probe := p.backoff.admit(sender, time.Now())
 	if !wait.IsZero() {
-		return rateLimited(host, wait)
+		return rateLimitFailure(host, wait)
 	}
 	if probe {
 		defer p.backoff.endProbe(sender)
 	}
 	response, err := p.client.Do(request)
 	if failed, ok := errors.AsType[*url.Error](err); ok {
-		return unreachable(host, failed.Err) // Unwrap the error, whose text contains the secret topic URL.
+		return unreachableFailure(host, failed.Err) // Unwrap the error, whose text contains the secret topic URL.
 	}
 	defer response.Body.Close()
 	switch {
 	case response.StatusCode == http.StatusTooManyRequests:
-		return rateLimited(host, p.backoff.pause(sender, response.Header.Get("Retry-After"), time.Now()))
+		return rateLimitFailure(host, p.backoff.pause(sender, response.Header.Get("Retry-After"), time.Now()))
 	case response.StatusCode/100 != 2:
-		return rejected(host, response.StatusCode)
+		return httpStatusFailure(host, response.StatusCode)
 	}
 	return nil
 }

@@ -9,10 +9,10 @@ import (
 )
 
 const (
-	// maxCallDelay is how long a push request may take to arrive from another shard.
-	maxCallDelay = time.Minute
-	// maxCalls is the most messages that a Queue holds. Later ones are dropped.
-	maxCalls = 100
+	// maxRequestDelay is how long a push request may take to arrive from another shard.
+	maxRequestDelay = time.Minute
+	// maxQueued is the most messages that a Queue holds. Later ones are dropped.
+	maxQueued = 100
 	// maxAge is how old a message may be when its notification is retried. It outlasts the longest pause of a sender.
 	maxAge = 2 * maxRetryAfter
 )
@@ -29,7 +29,7 @@ type Queue struct {
 // Add queues a message, unless the user has been active in a client since it was stored. The report of that activity
 // may overtake the push request, so the comparison uses the clocks of two shards.
 func (c *Queue) Add(call comms.Call, now time.Time) {
-	if seen := time.UnixMilli(call.Time).Before(c.activeAt); seen || len(c.waiting) == maxCalls {
+	if seen := time.UnixMilli(call.Time).Before(c.activeAt); seen || len(c.waiting) == maxQueued {
 		return
 	}
 	if len(c.waiting) == 0 {
@@ -58,7 +58,7 @@ func (c *Queue) Retry(calls []comms.Call, at time.Time) {
 	})
 	if len(calls) > 0 {
 		calls = append(calls, c.waiting...)
-		c.waiting, c.since, c.retryAt = calls[:min(len(calls), maxCalls)], time.Time{}, at
+		c.waiting, c.since, c.retryAt = calls[:min(len(calls), maxQueued)], time.Time{}, at
 	}
 }
 
@@ -82,7 +82,7 @@ func (c *Queue) Take() []comms.Call {
 
 // IsIdle reports whether the queue holds no useful state and can be discarded.
 func (c *Queue) IsIdle(now time.Time) bool {
-	return len(c.waiting) == 0 && c.failure == "" && now.Sub(c.activeAt) > maxCallDelay
+	return len(c.waiting) == 0 && c.failure == "" && now.Sub(c.activeAt) > maxRequestDelay
 }
 
 // Wants reports whether a user wants a push notification for a message, given the settings of the user's

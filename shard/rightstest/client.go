@@ -10,13 +10,13 @@ import (
 
 // client is one user's connection to a shard. It has one command in flight at a time.
 type client struct {
-	t      *testing.T
-	conn   *comms.Conn
-	role   string
-	user   string
-	own    []uint64 // sequences of the user's own messages in the room where guests may not post
-	others []uint64 // sequences of another user's messages, for this user to change
-	seq    uint64   // sequence of the user's newest record
+	t          *testing.T
+	conn       *comms.Conn
+	role       string
+	user       string
+	ownSeqs    []uint64 // sequences of the user's own messages in the room where guests may not post
+	othersSeqs []uint64 // sequences of another user's messages, for this user to change
+	seq        uint64   // sequence of the user's newest record
 }
 
 // connect logs in to the shard at addr as the user with a role.
@@ -40,11 +40,11 @@ func (p *People) connect(addr, role string) *client {
 	return by
 }
 
-// target returns the name of the user to whom this client tries to give a role.
-func (by *client) target(role string) string { return "x" + role + "-by-" + by.role }
+// targetUser returns the name of the user to whom this client tries to give a role.
+func (by *client) targetUser(role string) string { return "x" + role + "-by-" + by.role }
 
-// enter tries to join a room, and ignores the result. It does nothing if room is empty.
-func (by *client) enter(room string) {
+// tryJoin tries to join a room, and ignores the result. It does nothing if room is empty.
+func (by *client) tryJoin(room string) {
 	by.t.Helper()
 	if room != "" {
 		by.do(comms.JoinRoom{Room: room})
@@ -66,7 +66,7 @@ func (by *client) do(command comms.Command) (code string) {
 	by.t.Helper()
 	for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(50 * time.Millisecond) {
 		by.send(command)
-		if code = by.answer(command); code != comms.CodeNotReady || time.Now().After(deadline) {
+		if code = by.awaitResponse(command); code != comms.CodeNotReady || time.Now().After(deadline) {
 			return code
 		}
 	}
@@ -100,8 +100,8 @@ func (by *client) next() comms.Event {
 	return e
 }
 
-// answer waits for the response to a command, and returns its error code, or "" on success.
-func (by *client) answer(command comms.Command) (code string) {
+// awaitResponse waits for the response to a command, and returns its error code, or "" on success.
+func (by *client) awaitResponse(command comms.Command) (code string) {
 	by.t.Helper()
 	var id string // ID of the record that acknowledges the command
 	switch c := command.(type) {

@@ -123,7 +123,7 @@ func (p *People) commandOf(act string, by *client) comms.Command {
 	set := func(room, key, value string) comms.Command {
 		return comms.SetFact{Room: room, Key: key, Value: value}
 	}
-	role := func(value string) comms.Command { return set(quiet, comms.FactRole+by.target(value), value) }
+	role := func(value string) comms.Command { return set(quiet, comms.FactRole+by.targetUser(value), value) }
 	change := func(seq uint64, text string) comms.Command {
 		return comms.SetFact{Room: quiet, Key: comms.DeletionOf(seq).Key, Value: text}
 	}
@@ -144,12 +144,12 @@ func (p *People) commandOf(act string, by *client) comms.Command {
 		"set the topic":              topic(quiet),
 		"say where guests speak":     say(open),
 		"set the topic there":        topic(open),
-		"react":                      comms.SetFact{Room: quiet, Key: comms.Reaction{Seq: by.others[0], Emoji: "👍"}.Fact().Key},
-		"edit one's own":             change(by.own[0], "ho"),
-		"edit another's":             change(by.others[0], "ho"),
-		"delete one's own":           change(by.own[1], ""),
-		"delete another's":           change(by.others[0], ""),
-		"delete all of a person":     comms.SetFact{Room: quiet, Key: comms.DeletionOf(by.others[1:]...).Key},
+		"react":                      comms.SetFact{Room: quiet, Key: comms.Reaction{Seq: by.othersSeqs[0], Emoji: "👍"}.Fact().Key},
+		"edit one's own":             change(by.ownSeqs[0], "ho"),
+		"edit another's":             change(by.othersSeqs[0], "ho"),
+		"delete one's own":           change(by.ownSeqs[1], ""),
+		"delete another's":           change(by.othersSeqs[0], ""),
+		"delete all of a person":     comms.SetFact{Room: quiet, Key: comms.DeletionOf(by.othersSeqs[1:]...).Key},
 		"make an owner":              role(comms.RoleOwner),
 		"make a member":              role(comms.RoleMember),
 		"ban":                        role(comms.RoleBanned),
@@ -161,7 +161,7 @@ func (p *People) commandOf(act string, by *client) comms.Command {
 		"drop one's own role":        set(quiet, comms.FactRole+by.user, ""),
 		"drop it again":              set(quiet, comms.FactRole+by.user, ""),
 		"say without the role":       say(quiet),
-		"ban without the role":       set(quiet, comms.FactRole+by.target("late"), comms.RoleBanned),
+		"ban without the role":       set(quiet, comms.FactRole+by.targetUser("late"), comms.RoleBanned),
 		"take a role":                role(""),
 		"take a role that is none":   set(quiet, comms.FactRole+"nobody", ""),
 		"silence guests":             set(roomToClose(by.role), comms.FactGuests, "no"),

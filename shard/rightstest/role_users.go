@@ -40,7 +40,7 @@ func Prepare(t *testing.T, keys comms.Keys, addr string) *People {
 	}
 	p.do(comms.ChangeName{User: users["appointed"], Do: comms.AppointName})
 	for _, role := range roles() {
-		user := (&client{role: role}).target(comms.RoleOwner)
+		user := (&client{role: role}).targetUser(comms.RoleOwner)
 		p.do(comms.ChangeName{User: user, Do: comms.ClaimName, Key: keyOf(user)})
 	}
 	for _, room := range Rooms() {
@@ -53,11 +53,11 @@ func Prepare(t *testing.T, keys comms.Keys, addr string) *People {
 	victim.do(comms.JoinRoom{Room: quiet})
 	for _, by := range p.byRole {
 		by.do(comms.JoinRoom{Room: quiet})
-		by.own = []uint64{by.post(), by.post()}
-		by.others = []uint64{victim.post(), victim.post(), victim.post()}
-		p.do(comms.SetFact{Room: quiet, Key: comms.FactRole + by.target(""), Value: comms.RoleMember})
-		p.do(comms.SetFact{Room: quiet, Key: comms.FactRole + by.target(comms.LiftBan), Value: comms.RoleBanned})
-		p.do(comms.SetFact{Room: quiet, Key: comms.FactRole + by.target(comms.LiftMute), Value: comms.RoleMuted})
+		by.ownSeqs = []uint64{by.post(), by.post()}
+		by.othersSeqs = []uint64{victim.post(), victim.post(), victim.post()}
+		p.do(comms.SetFact{Room: quiet, Key: comms.FactRole + by.targetUser(""), Value: comms.RoleMember})
+		p.do(comms.SetFact{Room: quiet, Key: comms.FactRole + by.targetUser(comms.LiftBan), Value: comms.RoleBanned})
+		p.do(comms.SetFact{Room: quiet, Key: comms.FactRole + by.targetUser(comms.LiftMute), Value: comms.RoleMuted})
 	}
 	for _, room := range Rooms() {
 		p.setRole(p.byRole["muted"], room, comms.RoleOwner)
@@ -81,7 +81,7 @@ func (p *People) Connect(addr string) {
 	for _, role := range roles() {
 		next := p.connect(addr, role)
 		if former := p.byRole[role]; former != nil {
-			next.own, next.others = former.own, former.others
+			next.ownSeqs, next.othersSeqs = former.ownSeqs, former.othersSeqs
 		}
 		p.byRole[role] = next
 	}
@@ -94,7 +94,7 @@ func (p *People) Check() {
 		for _, role := range roles() {
 			by := p.byRole[role]
 			command := p.commandOf(row.act, by)
-			by.enter(roomIfStored(command))
+			by.tryJoin(roomIfStored(command))
 			p.compare(row, role, by.do(command))
 		}
 	}
@@ -110,7 +110,7 @@ func (p *People) CheckWithinBatch(hold func(room string) (release func())) {
 			command := p.commandOf(row.act, by)
 			room := roomIfStored(command)
 			if !slices.Contains(Rooms(), room) || room == closed || role == "operator" || role == "delegated" || row.afterDrop {
-				by.enter(room)
+				by.tryJoin(room)
 				p.compare(row, role, by.do(command))
 				continue
 			}
@@ -123,19 +123,19 @@ func (p *People) CheckWithinBatch(hold func(room string) (release func())) {
 			}
 			p.setRole(by, room, "") // A role does not lift a sanction.
 			p.setRole(by, room, opposite)
-			by.enter(room)
+			by.tryJoin(room)
 			release := hold(room)
 			change := comms.SetFact{Room: room, Key: comms.FactRole + by.user, Value: grantedRoles[role]}
 			p.operator.queue(change)
 			by.queue(command)
 			release()
-			if code := p.operator.answer(change); code != "" {
+			if code := p.operator.awaitResponse(change); code != "" {
 				p.t.Fatalf("the role of %s: %s", role, code)
 			}
 			if row.want[role] == comms.CodeNotJoined { // The ban came after the join.
 				row.want[role] = comms.CodeNotAllowed
 			}
-			p.compare(row, role, by.answer(command))
+			p.compare(row, role, by.awaitResponse(command))
 		}
 	}
 }

@@ -66,9 +66,9 @@ func (f *Facts) expiredUsers(now time.Time) (users []string) {
 	return users
 }
 
-// At returns the settings without the sanctions that have expired by now. The record that lifts a sanction may still be
-// queued, or may not exist yet because the room was not open.
-func (f *Facts) At(now time.Time) *Facts {
+// WithoutExpiredSanctions returns the settings without the sanctions that have expired by now. The record that lifts a
+// sanction may still be queued, or may not exist yet because the room was not open.
+func (f *Facts) WithoutExpiredSanctions(now time.Time) *Facts {
 	users := f.expiredUsers(now)
 	if len(users) == 0 {
 		return f
@@ -76,7 +76,7 @@ func (f *Facts) At(now time.Time) *Facts {
 	still := *f
 	still.Set = maps.Clone(f.Set)
 	for _, user := range users {
-		expiry := roomlog.Record{Kind: roomlog.KindSet, Content: f.planExpiry(user, now)}
+		expiry := roomlog.Record{Kind: roomlog.KindSet, Content: f.expiryRecordContent(user, now)}
 		for _, fact := range expiry.RoomFacts() {
 			roomlog.WithFact(still.Set, fact)
 		}
@@ -92,18 +92,18 @@ func (r *Room) ExpireSanctions(now time.Time) {
 	}
 	for _, user := range r.facts.expiredUsers(now) {
 		r.expiryQueued = true
-		r.queue = append(r.queue, r.systemRecord(&r.expiryQueued, func() string { return r.facts.planExpiry(user, now) }))
+		r.queue = append(r.queue, r.systemRecord(&r.expiryQueued, func() string { return r.facts.expiryRecordContent(user, now) }))
 	}
 }
 
-// planExpiry returns the content of the record that lifts a user's expired sanctions, or "" if there are none.
-func (f *Facts) planExpiry(user string, now time.Time) (content string) {
+// expiryRecordContent returns the content of the record that lifts a user's expired sanctions, or "" if there are none.
+func (f *Facts) expiryRecordContent(user string, now time.Time) (content string) {
 	before := f.statusOf(user)
-	after := before.at(now)
+	after := before.withoutExpired(now)
 	if after == before {
 		return ""
 	}
-	return after.stored(user).Content(describeStatus(comms.NoticeUser, user, before, after, ""))
+	return after.toRoleChange(user).Content(describeStatus(comms.NoticeUser, user, before, after, ""))
 }
 
 // systemRecord returns a record authored by the room itself. plan is called when the batch is built, and returns the

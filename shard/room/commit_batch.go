@@ -6,22 +6,22 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// BeginBatch starts a batch. It takes up to most queued records, assigns their sequence numbers, the epoch and the time
+// BeginBatch starts a batch. It takes up to limit queued records, assigns their sequence numbers, the epoch and the time
 // now (Unix milliseconds), and appends them to records, which may hold other rooms' records. It rejects records whose
 // authors lack permission.
 //
 // A Change is always a batch of its own, because the permissions for later records depend on whether it is stored.
 // Any messages that it modifies are appended after it.
-func (r *Room) BeginBatch(effects *Effects, records []roomlog.Record, most int, epoch uint64, now int64) []roomlog.Record {
+func (r *Room) BeginBatch(effects *Effects, records []roomlog.Record, limit int, epoch uint64, now int64) []roomlog.Record {
 	taken := 0
-	for i := range r.queue[:min(most, len(r.queue))] {
+	for i := range r.queue[:min(limit, len(r.queue))] {
 		q := &r.queue[i]
 		if q.change != nil && len(records) > 0 {
 			break
 		}
 		taken++
 		if q.change != nil {
-			if !r.decide(effects, q) {
+			if !r.validateChange(effects, q) {
 				continue
 			}
 		} else if err := r.facts.Allowed(q.from, actOf(q.message.Record.Kind)); err != nil {
@@ -30,7 +30,7 @@ func (r *Room) BeginBatch(effects *Effects, records []roomlog.Record, most int, 
 		}
 		records = r.addToBatch(records, q, epoch, now)
 		if q.change != nil {
-			if topic := q.change.Former.restored(r); topic != nil {
+			if topic := q.change.Former.restoreRecord(r); topic != nil {
 				records = r.addToBatch(records, topic, epoch, now)
 			}
 			records = append(records, q.change.Replaced...)
@@ -52,8 +52,8 @@ func (r *Room) addToBatch(records []roomlog.Record, q *queued, epoch uint64, now
 // BatchIsChange reports whether the current batch is a Change. If so, no other room may add to the batch.
 func (r *Room) BatchIsChange() bool { return len(r.batch) > 0 && r.batch[0].change != nil }
 
-// decide runs a change's Decide function. If the change is not to be stored, decide adds the response to effects.
-func (r *Room) decide(effects *Effects, q *queued) (store bool) {
+// validateChange runs a change's Decide function. If the change is not to be stored, decide adds the response to effects.
+func (r *Room) validateChange(effects *Effects, q *queued) (store bool) {
 	changes, err := q.change.Decide(&q.message.Record)
 	if err != nil || !changes {
 		r.reject(effects, q, err)
@@ -84,7 +84,7 @@ func (r *Room) EndBatch(effects *Effects, records []roomlog.Record, stored []boo
 	clear(r.batch)
 	r.batch = r.batch[:0]
 	if len(unstored) > 0 {
-		r.rejectLater(effects, unstored)
+		r.rejectFollowingMessages(effects, unstored)
 	}
 	return kept, len(unstored)
 }
@@ -109,7 +109,7 @@ func (r *Room) publish(effects *Effects, q *queued, rec *roomlog.Record) {
 	q.message.Record = *rec
 	r.dedup.add(q.message)
 	r.sequencer.advance(rec)
-	if c != nil && r.facts.readmits(rec) {
+	if c != nil && r.facts.liftsPrivateRoomBan(rec) {
 		effects.add(Effect{Type: Readmitted, Record: rec})
 	}
 	if r.facts.add(rec) {
@@ -133,8 +133,8 @@ func (r *Room) publish(effects *Effects, q *queued, rec *roomlog.Record) {
 	}
 }
 
-// Abandon rejects all queued and held records, because the room has moved to another shard.
-func (r *Room) Abandon(effects *Effects, why error) {
+// RejectAllPending rejects all queued and held records, because the room has moved to another shard.
+func (r *Room) RejectAllPending(effects *Effects, why error) {
 	r.deleteQueued(func(q *queued) bool {
 		r.reject(effects, q, why)
 		return true

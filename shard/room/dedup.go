@@ -53,8 +53,8 @@ func (m *Message) hash() uint16 {
 	return hashText(m.Record.Content)
 }
 
-// same reports whether a record with this message's ID is a duplicate of it.
-func (m *Message) same(rec *roomlog.Record) bool {
+// matches reports whether a record with this message's ID is a duplicate of it.
+func (m *Message) matches(rec *roomlog.Record) bool {
 	if m.textDropped {
 		return m.Record.Kind == rec.Kind && m.textHash == hashText(rec.Content)
 	}
@@ -139,7 +139,7 @@ func (r *dedupWindow) lookup(rec *roomlog.Record) (dedupStatus, *Message) {
 	switch {
 	case m == nil:
 		return dedupUnknown, nil
-	case !m.same(rec):
+	case !m.matches(rec):
 		return dedupConflict, m
 	case m.Record.Seq == 0:
 		return dedupPending, m

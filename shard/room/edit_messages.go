@@ -17,8 +17,8 @@ const MaxChangesAMinute = 30
 // message.
 const maxWebhookChanges = 3000
 
-// changeCount counts each user's message changes in the current minute.
-type changeCount struct {
+// changesPerMinute counts each user's message changes in the current minute.
+type changesPerMinute struct {
 	minute int64 // minutes since the Unix epoch
 	byUser map[string]int
 }
@@ -37,8 +37,8 @@ func describeChange(fact comms.Fact, messages []roomlog.Record) string {
 	return fmt.Sprintf("deleted %d messages", len(messages))
 }
 
-// count counts one change. It returns false if the user has exceeded the limit for the current minute.
-func (c *changeCount) count(person *Person, now time.Time) bool {
+// allow counts one change. It returns false if the user has exceeded the limit for the current minute.
+func (c *changesPerMinute) allow(person *Person, now time.Time) bool {
 	if minute := now.Unix() / 60; c.minute != minute {
 		c.minute, c.byUser = minute, map[string]int{}
 	}
@@ -120,7 +120,7 @@ func (r *Room) DecideChange(person *Person, fact comms.Fact, messages []roomlog.
 	if len(replaced) == 0 {
 		return nil, nil
 	}
-	if !isModerator && !r.edits.count(person, now) {
+	if !isModerator && !r.edits.allow(person, now) {
 		return nil, errTooManyChanges("changes", now)
 	}
 	deletion := comms.DeletionOf(seqs...)

@@ -9,21 +9,21 @@ import (
 // longer after a move.
 const TailRecords = 32
 
-// RecordEnd is a record in a handover, without its room and its text.
-type RecordEnd struct {
+// HandoverRecord is a record in a handover, without its room and its text.
+type HandoverRecord struct {
 	roomlog.Record
 	Hash uint16 // hash of the text
 }
 
 // Tail returns the room's newest TailRecords in ascending order, and their approximate size in a handover. It returns
 // none if one of them was edited or deleted, because acknowledging a duplicate of that requires its current text.
-func (r *Room) Tail() (records []RecordEnd, size int) {
+func (r *Room) Tail() (records []HandoverRecord, size int) {
 	stored := r.dedup.stored
 	for _, m := range stored[max(0, len(stored)-TailRecords):] {
 		if m.Record.Kind == roomlog.KindChanged {
 			return nil, 0
 		}
-		end := RecordEnd{m.Record, m.hash()}
+		end := HandoverRecord{m.Record, m.hash()}
 		end.Room, end.Content = "", ""
 		records = append(records, end)
 		size += 128 + len(end.User) + len(end.ID)
@@ -31,8 +31,8 @@ func (r *Room) Tail() (records []RecordEnd, size int) {
 	return records, size
 }
 
-// MessagesOf converts a room's records from a handover to entries for the deduplication window.
-func MessagesOf(room string, ends []RecordEnd) (known []*Message) {
+// MessagesFromHandover converts a room's records from a handover to entries for the deduplication window.
+func MessagesFromHandover(room string, ends []HandoverRecord) (known []*Message) {
 	for _, end := range ends {
 		end.Record.Room = room
 		known = append(known, &Message{Record: end.Record, textDropped: true, textHash: end.Hash})

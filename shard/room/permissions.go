@@ -103,7 +103,7 @@ func (f *Facts) checkRegistration(person *Person, action Action) error {
 
 // allowedToSet checks whether a person may change a setting. Allowed must have passed already. If the setting is a role,
 // targetRegistered tells whether the user who gets it has an account.
-func (f *Facts) allowedToSet(person *Person, fact comms.Fact, claimed bool) error {
+func (f *Facts) allowedToSet(person *Person, fact comms.Fact, targetRegistered bool) error {
 	room := f.Room
 	user, isRole := strings.CutPrefix(fact.Key, comms.FactRole)
 	_, known := f.Set[fact.Key]
@@ -116,15 +116,15 @@ func (f *Facts) allowedToSet(person *Person, fact comms.Fact, claimed bool) erro
 	switch {
 	case isRole && user == person.User && person.Key != "" && (fact.Value == comms.RoleBanned || fact.Value == comms.RoleMuted):
 		return &comms.Error{Code: comms.CodeBadField, Message: user + " is your own name, and you would shut yourself out"}
-	case !known && fact.Value != "" && f.isFull(fact.Key):
+	case !known && fact.Value != "" && f.atSettingLimit(fact.Key):
 		return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("a room keeps %d roles and bans; take some away first", maxFacts)}
 	case isEnd && !f.canExpire(ends):
 		return &comms.Error{Code: comms.CodeBadField, Message: "only bans end by themselves, and " + ends + " has none"}
 	case isRole && fact.Value == comms.RoleMuted && comms.IsPrivate(room): // Older shards would treat the user as a stranger.
 		return &comms.Error{Code: comms.CodeBadField, Message: "nobody can be muted in a private room; a ban puts people out"}
-	case RequiresAccount(room, fact) && !claimed && comms.IsPrivate(room):
+	case RequiresAccount(room, fact) && !targetRegistered && comms.IsPrivate(room):
 		return NotRegistered(user)
-	case RequiresAccount(room, fact) && !claimed:
+	case RequiresAccount(room, fact) && !targetRegistered:
 		return NotAllowed("any guest can use the name " + user + ", which nobody has claimed: whoever is to own the room has to claim it first, with /claim or px people claim " + user)
 	case person.Operator, comms.IsPersonal(room): // Allowed has already rejected everyone but the personal room's owner.
 		return nil
@@ -140,8 +140,8 @@ func (f *Facts) allowedToSet(person *Person, fact comms.Fact, claimed bool) erro
 	return nil
 }
 
-// checkOwnMute rejects a muted user's attempt to lift her own mute. She may still give up a role, which leaves the mute.
-func (f *Facts) checkOwnMute(person *Person, fact comms.Fact) error {
+// rejectSelfUnmute rejects a muted user's attempt to lift her own mute. She may still give up a role, which leaves the mute.
+func (f *Facts) rejectSelfUnmute(person *Person, fact comms.Fact) error {
 	if person.Operator || fact.Key != comms.FactRole+person.User || f.role(person.User) != comms.RoleMuted {
 		return nil
 	}

@@ -96,7 +96,7 @@ func TestAcceptedInvitationsDoNotCountTowardsLimits(t *testing.T) {
 		}
 		f.Set[comms.FactInvited+name(i)], f.Set[comms.FactRoom+name(i)] = "bob", "yes"
 	}
-	if f.isFull(comms.FactIgnored + "eve") {
+	if f.atSettingLimit(comms.FactIgnored + "eve") {
 		t.Error("nobody can be ignored")
 	}
 }
@@ -216,7 +216,7 @@ func TestEditsAreRateLimited(t *testing.T) {
 func TestStaleExpiryDoesNotRevokeOwnerRole(t *testing.T) {
 	facts := map[string]string{"role.ada": comms.RoleOwner, "until.ada": "5", "until.eve": "5"}
 	r := Open("go", InitialState{Info: roomlog.RoomInfo{Facts: facts}}, Limits{})
-	if r.ExpireSanctions(epoch); r.HasQueued() || r.Facts().At(epoch).role("ada") != comms.RoleOwner {
+	if r.ExpireSanctions(epoch); r.HasQueued() || r.Facts().WithoutExpiredSanctions(epoch).role("ada") != comms.RoleOwner {
 		t.Error("ada is no owner any more")
 	}
 }

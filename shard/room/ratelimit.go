@@ -86,9 +86,9 @@ func (d *botLoop) observe(sender *senderLimit, now int64) (begins bool) {
 	return begins
 }
 
-// hold delays a record if its sender has exceeded the rate limit. Otherwise the caller queues it. now is in Unix
+// delayIfThrottled delays a record if its sender has exceeded the rate limit. Otherwise the caller queues it. now is in Unix
 // nanoseconds.
-func (r *Room) hold(q *queued, seat *seat, now int64) (held bool) {
+func (r *Room) delayIfThrottled(q *queued, seat *seat, now int64) (held bool) {
 	if r.limits.MessageRate.Every == 0 && len(r.limiter.holding) == 0 && r.slowModeRate(q.from.User).Every == 0 {
 		return false
 	}
@@ -107,9 +107,9 @@ func (r *Room) hold(q *queued, seat *seat, now int64) (held bool) {
 	return true
 }
 
-// Throttled returns up to most users who are being rate limited, longest-waiting first.
-func (r *Room) Throttled(most int) (users []string) {
-	for _, sender := range r.limiter.holding[:min(most, len(r.limiter.holding))] {
+// Throttled returns up to limit users who are being rate limited, longest-waiting first.
+func (r *Room) Throttled(limit int) (users []string) {
+	for _, sender := range r.limiter.holding[:min(limit, len(r.limiter.holding))] {
 		users = append(users, sender.user)
 	}
 	return users
@@ -180,17 +180,17 @@ func (r *Room) allowMessage(sender *senderLimit, next *roomlog.Record, now int64
 	return true
 }
 
-// allowFact reports whether a person may change another setting now, and if so counts it against the limit.
-func (r *Room) allowFact(person *Person, now time.Time) bool {
+// allowSettingChange reports whether a person may change another setting now, and if so counts it against the limit.
+func (r *Room) allowSettingChange(person *Person, now time.Time) bool {
 	if r.limits.MessageRate.Every == 0 || person.Operator {
 		return true
 	}
 	return r.limiter.senderOf(person.User).facts.Take(&factRate, now.UnixNano())
 }
 
-// Release queues the held records that the rate limit now allows, or all of them if all is true. It rejects a record if
-// forbidden returns an error for its sender.
-func (r *Room) Release(effects *Effects, now time.Time, all bool, forbidden func(*Person) error) {
+// ReleaseThrottled queues the held records that the rate limit now allows, or all of them if all is true. It rejects a
+// record if forbidden returns an error for its sender.
+func (r *Room) ReleaseThrottled(effects *Effects, now time.Time, all bool, forbidden func(*Person) error) {
 	if len(r.limiter.holding) == 0 {
 		return
 	}

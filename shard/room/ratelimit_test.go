@@ -39,7 +39,7 @@ func TestBotLoopIsThrottled(t *testing.T) {
 	}
 	say(people[2])
 	now = now.Add(botLoopGap)
-	r.Release(&effects, now, false, func(*Person) error { return nil })
+	r.ReleaseThrottled(&effects, now, false, func(*Person) error { return nil })
 	for range 10 {
 		if say(people[turn%2]) != Queued {
 			t.Error("after a word from ada, an answer is slowed")
@@ -73,7 +73,7 @@ func TestSlowModeCountsMultipartMessageOnce(t *testing.T) {
 		t.Helper()
 		now = now.Add(time.Minute)
 		before := len(r.queue)
-		if r.Release(&effects, now, false, func(*Person) error { return nil }); len(r.queue)-before != want {
+		if r.ReleaseThrottled(&effects, now, false, func(*Person) error { return nil }); len(r.queue)-before != want {
 			t.Errorf("a minute later, %d more are to be stored, want %d", len(r.queue)-before, want)
 		}
 	}

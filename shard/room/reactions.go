@@ -30,7 +30,7 @@ func (r *Room) decideReaction(person *Person, to comms.Reaction, message *roomlo
 	if err := checkReactions(changed.Reactions()); err != nil && !to.Back {
 		return nil, err
 	}
-	if !r.canModerate(person) && !r.reactions.count(person, now) {
+	if !r.canModerate(person) && !r.reactions.allow(person, now) {
 		return nil, errTooManyChanges("reactions", now)
 	}
 	words := "reacted " + to.Emoji + " to what " + message.User + " said"

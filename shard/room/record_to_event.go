@@ -19,16 +19,18 @@ func actOf(kind roomlog.Kind) Action {
 	return actMessage
 }
 
-// Names reports whether a username is registered.
-type Names interface{ Claimed(name string) bool }
+// RegisteredNames reports whether a username is registered.
+type RegisteredNames interface{ Claimed(name string) bool }
 
-// isTaken reports whether a guest wrote a record under a name that has since been registered.
-func isTaken(r *roomlog.Record, names Names) bool { return !r.Own && names.Claimed(r.User) }
+// isGuestNameNowRegistered reports whether a guest wrote a record under a name that has since been registered.
+func isGuestNameNowRegistered(r *roomlog.Record, names RegisteredNames) bool {
+	return !r.Own && names.Claimed(r.User)
+}
 
-// TakenNames returns the sorted names that guests used in recent messages and that have since been registered.
-func (r *Room) TakenNames(names Names) (taken []string) {
+// GuestNamesNowRegistered returns the sorted names that guests used in recent messages and that have since been registered.
+func (r *Room) GuestNamesNowRegistered(names RegisteredNames) (taken []string) {
 	for _, m := range r.dedup.stored {
-		if m != nil && isTaken(&m.Record, names) && !slices.Contains(taken, m.Record.User) {
+		if m != nil && isGuestNameNowRegistered(&m.Record, names) && !slices.Contains(taken, m.Record.User) {
 			taken = append(taken, m.Record.User)
 		}
 	}
@@ -37,7 +39,7 @@ func (r *Room) TakenNames(names Names) (taken []string) {
 }
 
 // AppendRecord appends the encoded event that subscribers receive for a record.
-func AppendRecord(dst []byte, r *roomlog.Record, names Names) []byte {
+func AppendRecord(dst []byte, r *roomlog.Record, names RegisteredNames) []byte {
 	if r.Kind == roomlog.KindTopic {
 		return comms.AppendEvent(dst, topicEvent(r, names))
 	}
@@ -46,7 +48,7 @@ func AppendRecord(dst []byte, r *roomlog.Record, names Names) []byte {
 }
 
 // HistoryRecord converts a record to its form in a history page.
-func HistoryRecord(r *roomlog.Record, names Names) comms.Record {
+func HistoryRecord(r *roomlog.Record, names RegisteredNames) comms.Record {
 	if r.Kind == roomlog.KindTopic {
 		return topicEvent(r, names).Record()
 	}
@@ -54,14 +56,14 @@ func HistoryRecord(r *roomlog.Record, names Names) comms.Record {
 }
 
 // topicEvent returns the event for a topic change.
-func topicEvent(r *roomlog.Record, names Names) comms.TopicChanged {
-	return comms.TopicChanged{Room: r.Room, User: r.User, Topic: r.Content, ID: r.ID, Seq: r.Seq, Epoch: r.Epoch, Time: r.Time, Own: r.Own, Taken: isTaken(r, names)}
+func topicEvent(r *roomlog.Record, names RegisteredNames) comms.TopicChanged {
+	return comms.TopicChanged{Room: r.Room, User: r.User, Topic: r.Content, ID: r.ID, Seq: r.Seq, Epoch: r.Epoch, Time: r.Time, Own: r.Own, Taken: isGuestNameNowRegistered(r, names)}
 }
 
 // messageEvent returns the event for a message. Kinds above KindTopic have content built by comms.JoinContent. Their
 // event has a readable description as its text, and extra fields for clients that support the kind.
-func messageEvent(r *roomlog.Record, names Names) comms.UserMessage {
-	m := comms.UserMessage{Room: r.Room, User: r.User, Content: r.Content, ID: r.ID, Seq: r.Seq, Epoch: r.Epoch, Time: r.Time, Own: r.Own, Taken: isTaken(r, names)}
+func messageEvent(r *roomlog.Record, names RegisteredNames) comms.UserMessage {
+	m := comms.UserMessage{Room: r.Room, User: r.User, Content: r.Content, ID: r.ID, Seq: r.Seq, Epoch: r.Epoch, Time: r.Time, Own: r.Own, Taken: isGuestNameNowRegistered(r, names)}
 	if r.Kind > roomlog.KindTopic {
 		words, fields, ok := comms.SplitContent(r.Content)
 		if !ok {

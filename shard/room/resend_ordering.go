@@ -88,9 +88,9 @@ func (s *seat) reject(id string, again bool) {
 	r.arrived = i + 1
 }
 
-// rejectLater is called after some or all of a batch was rejected. It also rejects the messages that the same clients
-// have sent since. Changes are exempt from this ordering.
-func (r *Room) rejectLater(effects *Effects, unstored []queued) {
+// rejectFollowingMessages is called after some or all of a batch was rejected. It also rejects the messages that the
+// same clients have sent since. Changes are exempt from this ordering.
+func (r *Room) rejectFollowingMessages(effects *Effects, unstored []queued) {
 	refused := map[*Person]*rejections{}
 	for _, q := range unstored {
 		if q.change != nil {
@@ -146,9 +146,9 @@ func (r *Room) Reject(effects *Effects, person *Person, id string, again bool, w
 	effects.add(Effect{Type: Rejected, To: person, ID: id, Err: why})
 }
 
-// SeenBy corrects the sequence that a client claims to have seen. The claim is too high if the log has lost records
+// ClampSeenSeq corrects the sequence that a client claims to have seen. The claim is too high if the log has lost records
 // and the client has not read the HistoryCut yet, because other records now have those sequence numbers.
-func (r *Room) SeenBy(person *Person, seen uint64) uint64 {
+func (r *Room) ClampSeenSeq(person *Person, seen uint64) uint64 {
 	if seat := r.seats[person]; seat != nil && seat.cutAfter > 0 {
 		return min(seen, seat.cutAfter-1)
 	}

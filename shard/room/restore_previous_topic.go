@@ -59,8 +59,8 @@ func (f *FormerTopic) Examine(r *roomlog.Record) (enough bool) {
 	return r.Seq <= f.deleted[0].Seq && (f.found || !f.needed)
 }
 
-// restored returns the record that restores the former topic, or nil if the current topic stays.
-func (f *FormerTopic) restored(r *Room) *queued {
+// restoreRecord returns the record that restores the former topic, or nil if the current topic stays.
+func (f *FormerTopic) restoreRecord(r *Room) *queued {
 	if f == nil || !f.deletes(r.facts.Topic) {
 		return nil
 	}

@@ -71,8 +71,8 @@ func parseMillis(text string) (ms int64, ok bool) {
 	return ms, err == nil
 }
 
-// end returns the sanction's end as a setting's value, "" if it has none.
-func (s sanction) end() string {
+// untilText returns the sanction's end as a setting's value, "" if it has none.
+func (s sanction) untilText() string {
 	if s.until == 0 {
 		return ""
 	}
@@ -86,15 +86,15 @@ func (s sanction) isOver(now time.Time) bool { return s.until != 0 && s.until <=
 func (s userStatus) effective() (role, until string) {
 	switch {
 	case s.ban.on:
-		return comms.RoleBanned, s.ban.end()
+		return comms.RoleBanned, s.ban.untilText()
 	case s.mute.on:
-		return comms.RoleMuted, s.mute.end()
+		return comms.RoleMuted, s.mute.untilText()
 	}
 	return s.role, ""
 }
 
-// stored returns the status as it is stored.
-func (s userStatus) stored(user string) roomlog.RoleChange {
+// toRoleChange returns the status as it is stored.
+func (s userStatus) toRoleChange(user string) roomlog.RoleChange {
 	c := roomlog.RoleChange{User: user}
 	c.Role, c.Until = s.effective()
 	var words []string
@@ -105,7 +105,7 @@ func (s userStatus) stored(user string) roomlog.RoleChange {
 		words = append(words, wordDelegated)
 	}
 	if s.ban.on && s.mute.on {
-		words = append(words, strings.TrimSuffix(comms.RoleMuted+":"+s.mute.end(), ":"))
+		words = append(words, strings.TrimSuffix(comms.RoleMuted+":"+s.mute.untilText(), ":"))
 	}
 	if s.muteLast {
 		words = append(words, wordMuteLast)
@@ -116,8 +116,8 @@ func (s userStatus) stored(user string) roomlog.RoleChange {
 	return c
 }
 
-// at returns the status without the sanctions that have expired.
-func (s userStatus) at(now time.Time) userStatus {
+// withoutExpired returns the status without the sanctions that have expired.
+func (s userStatus) withoutExpired(now time.Time) userStatus {
 	if s.ban.isOver(now) {
 		s.ban, s.muteLast = sanction{}, false
 	}
@@ -172,8 +172,8 @@ func (f *Facts) IsAudited(person *Person, key string) bool {
 	return person.Operator || f.roleOf(person) == comms.RoleOwner && (key == comms.FactClosed || f.statusOf(person.User).delegated)
 }
 
-// readmits reports whether a record lets a banned user back into a private room.
-func (f *Facts) readmits(r *roomlog.Record) bool {
+// liftsPrivateRoomBan reports whether a record lets a banned user back into a private room.
+func (f *Facts) liftsPrivateRoomBan(r *roomlog.Record) bool {
 	if !comms.IsPrivate(f.Room) {
 		return false
 	}
@@ -182,19 +182,19 @@ func (f *Facts) readmits(r *roomlog.Record) bool {
 	return isRole && f.role(user) == comms.RoleBanned && (fact.Value == comms.RoleOwner || fact.Value == comms.RoleMember)
 }
 
-// planRole returns the content of the record that sets a user's comms.FactRole, or "" if nothing would change.
-func (f *Facts) planRole(person *Person, user, value string, now time.Time) (content string) {
+// roleRecordContent returns the content of the record that sets a user's comms.FactRole, or "" if nothing would change.
+func (f *Facts) roleRecordContent(person *Person, user, value string, now time.Time) (content string) {
 	before, after := f.statusOf(user), f.statusAfter(person, user, value)
-	leftBehind := value == "" && f.Set[comms.FactStatus+user] != before.stored(user).Status
+	leftBehind := value == "" && f.Set[comms.FactStatus+user] != before.toRoleChange(user).Status
 	if after == before && !leftBehind {
 		return ""
 	}
-	return after.at(now).stored(user).Content(describeStatus(person.User, user, before, after, value))
+	return after.withoutExpired(now).toRoleChange(user).Content(describeStatus(person.User, user, before, after, value))
 }
 
-// planUntil returns the content of the record that sets the end of a user's latest sanction, or "" if nothing would
-// change. value is a time in Unix milliseconds, "+" and a duration in milliseconds, or "" for no limit.
-func (f *Facts) planUntil(user, value string, now time.Time) (content string) {
+// timeLimitRecordContent returns the content of the record that sets the end of a user's latest sanction, or "" if
+// nothing would change. value is a time in Unix milliseconds, "+" and a duration in milliseconds, or "" for no limit.
+func (f *Facts) timeLimitRecordContent(user, value string, now time.Time) (content string) {
 	s := f.statusOf(user)
 	timed, words := &s.ban, "lifts the ban on "+user
 	if s.muteLast || !s.ban.on {
@@ -213,9 +213,9 @@ func (f *Facts) planUntil(user, value string, now time.Time) (content string) {
 		words = "removed the time limit for " + user
 	}
 	if s.muteLast { // comms.FactUntil holds the end of the ban, so store the mute's end in the full status.
-		return s.stored(user).Content(words + describeRemaining(user, s))
+		return s.toRoleChange(user).Content(words + describeRemaining(user, s))
 	}
-	return roomlog.SetContent(words, comms.Fact{Key: comms.FactUntil + user, Value: timed.end()})
+	return roomlog.SetContent(words, comms.Fact{Key: comms.FactUntil + user, Value: timed.untilText()})
 }
 
 // describeStatus describes a change of a user's status for the room's history. value is what author has set.

@@ -84,7 +84,7 @@ func TestBanInPrivateRoom(t *testing.T) {
 		s := newScenario(t, Limits{})
 		s.room = Open("board~k3f9q2x7", InitialState{}, Limits{})
 		s.play("o=bob:member o=bob:banned o=until.bob:30s store")
-		if err := s.room.Facts().At(s.now.Add(time.Minute)).Allowed(bob, ActHistory); err != nil {
+		if err := s.room.Facts().WithoutExpiredSanctions(s.now.Add(time.Minute)).Allowed(bob, ActHistory); err != nil {
 			t.Errorf("before the expiry is stored: %v", err)
 		}
 		s.play(steps + " store")

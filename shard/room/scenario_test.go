@@ -118,7 +118,7 @@ func (s *scenario) step(step string) {
 		}
 	case "second", "minute":
 		s.now = s.now.Add(map[string]time.Duration{"second": time.Second, "minute": time.Minute}[step])
-		s.room.Release(&s.effects, s.now, false, func(who *Person) error {
+		s.room.ReleaseThrottled(&s.effects, s.now, false, func(who *Person) error {
 			if who.User == "ada" && s.blocked {
 				return &comms.Error{Code: comms.CodeNameBlocked}
 			}

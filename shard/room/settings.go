@@ -90,9 +90,9 @@ func (f *Facts) someOwners() []string {
 	return owners[:min(3, len(owners))]
 }
 
-// isFull reports whether the room has reached maxFacts for a key's kind. comms.FactGuests and comms.FactClosed can
+// atSettingLimit reports whether the room has reached maxFacts for a key's kind. comms.FactGuests and comms.FactClosed can
 // always be set, so that moderators can act when no more bans fit.
-func (f *Facts) isFull(key string) bool {
+func (f *Facts) atSettingLimit(key string) bool {
 	kind, _, many := strings.Cut(key, ".")
 	if !many || len(f.Set) < maxFacts {
 		return false
@@ -106,9 +106,9 @@ func (f *Facts) isFull(key string) bool {
 	return n >= maxFacts
 }
 
-// Listed returns the room's settings sorted by key. It includes the default retention period if the room has not set
+// SortedList returns the room's settings sorted by key. It includes the default retention period if the room has not set
 // its own.
-func (f *Facts) Listed(limits Limits) []comms.Fact {
+func (f *Facts) SortedList(limits Limits) []comms.Fact {
 	set := f.Set
 	if keeps := f.Retention(limits); keeps > 0 {
 		set = maps.Clone(set)
@@ -193,34 +193,34 @@ func describeFact(author string, fact comms.Fact) string {
 // DecideFact checks whether a user may change a setting, and fills in the content of its record. It returns false if the
 // room already has that value. If the setting is a role, targetRegistered tells whether the user who gets it has an
 // account.
-func (r *Room) DecideFact(person *Person, fact comms.Fact, claimed bool, now time.Time, record *roomlog.Record) (changes bool, err error) {
+func (r *Room) DecideFact(person *Person, fact comms.Fact, targetRegistered bool, now time.Time, record *roomlog.Record) (changes bool, err error) {
 	if err := r.facts.Allowed(person, ActSet); err != nil {
 		return false, err
 	}
-	if err := r.facts.checkOwnMute(person, fact); err != nil {
+	if err := r.facts.rejectSelfUnmute(person, fact); err != nil {
 		return false, err
 	}
-	content := r.plan(person, fact, now)
+	content := r.settingRecordContent(person, fact, now)
 	if content == "" {
 		return false, nil
 	}
-	if err := r.facts.allowedToSet(person, fact, claimed); err != nil {
+	if err := r.facts.allowedToSet(person, fact, targetRegistered); err != nil {
 		return false, err
 	}
-	if !r.allowFact(person, now) {
+	if !r.allowSettingChange(person, now) {
 		return false, errTooManyFacts
 	}
 	record.Content = content
 	return true, nil
 }
 
-// plan returns the content of the record that changes a setting, or "" if nothing would change.
-func (r *Room) plan(person *Person, fact comms.Fact, now time.Time) (content string) {
+// settingRecordContent returns the content of the record that changes a setting, or "" if nothing would change.
+func (r *Room) settingRecordContent(person *Person, fact comms.Fact, now time.Time) (content string) {
 	if user, isRole := strings.CutPrefix(fact.Key, comms.FactRole); isRole {
-		return r.facts.planRole(person, user, fact.Value, now)
+		return r.facts.roleRecordContent(person, user, fact.Value, now)
 	}
 	if user, isEnd := strings.CutPrefix(fact.Key, comms.FactUntil); isEnd {
-		return r.facts.planUntil(user, fact.Value, now)
+		return r.facts.timeLimitRecordContent(user, fact.Value, now)
 	}
 	if r.facts.Set[fact.Key] == fact.Value {
 		return ""

@@ -34,8 +34,8 @@ func TestRoomRetentionOverridesClusterDefault(t *testing.T) {
 				t.Errorf("it keeps messages for %v, want %v hours", keeps, c.hours)
 			}
 			isListed := func(f comms.Fact) bool { return f.Key == comms.FactKeeps && comms.Keeps(f.Value).Hours() == c.hours }
-			if slices.ContainsFunc(facts.Listed(limits), isListed) != (c.hours > 0 || c.set != nil) {
-				t.Errorf("the facts are %v", facts.Listed(limits))
+			if slices.ContainsFunc(facts.SortedList(limits), isListed) != (c.hours > 0 || c.set != nil) {
+				t.Errorf("the facts are %v", facts.SortedList(limits))
 			}
 		})
 	}

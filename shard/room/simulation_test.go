@@ -175,7 +175,7 @@ func (h *simulation) submit(c *connection, m comms.SendMessage) {
 		h.enqueue(c, m)
 		return
 	}
-	if h.room.Has(c.who) && !h.room.InOrder(&h.effects, c.who, m.ID) {
+	if h.room.HasJoined(c.who) && !h.room.InOrder(&h.effects, c.who, m.ID) {
 		h.applyEffects()
 		return
 	}
@@ -196,7 +196,7 @@ func (h *simulation) submit(c *connection, m comms.SendMessage) {
 // reject mirrors actor.rejectUnqueued in package shard.
 func (h *simulation) reject(c *connection, m comms.SendMessage, why *comms.Error) {
 	h.note("the shard does not queue", m.ID, why.Code)
-	if comms.Retryable(why.Code) && h.room.Has(c.who) {
+	if comms.Retryable(why.Code) && h.room.HasJoined(c.who) {
 		h.room.Reject(&h.effects, c.who, m.ID, m.Again, why)
 		h.applyEffects()
 		return
@@ -264,7 +264,7 @@ func (h *simulation) move() {
 			h.commit()
 		}
 		tail, _ := h.room.Tail()
-		past.Tail = MessagesOf("go", tail)
+		past.Tail = MessagesFromHandover("go", tail)
 	} else if h.IntN(2) == 0 {
 		h.log = append(h.log, h.appending...)
 	}
@@ -297,7 +297,7 @@ func (h *simulation) forget() {
 // releaseHeld advances time by a second, and releases the throttled messages that are due.
 func (h *simulation) releaseHeld() {
 	h.now = h.now.Add(time.Second)
-	h.room.Release(&h.effects, h.now, false, func(*Person) error { return nil })
+	h.room.ReleaseThrottled(&h.effects, h.now, false, func(*Person) error { return nil })
 	h.applyEffects()
 }
 

@@ -47,7 +47,7 @@ func (r *Room) Submit(effects *Effects, person *Person, rec roomlog.Record, repe
 		effects.add(Effect{Type: Rejected, To: person, ID: rec.ID, Err: errOutOfOrder})
 		return Settled
 	case status == dedupPending:
-		r.reassign(effects, known, person)
+		r.reassignToNewerConnection(effects, known, person)
 		return Settled
 	case repeat.Again && repeat.Seen < r.dedup.completeAfter:
 		return Search
@@ -59,7 +59,7 @@ func (r *Room) Submit(effects *Effects, person *Person, rec roomlog.Record, repe
 	seat.deferred = nil
 	q := queued{from: person, message: r.trackPending(rec), size: int64(overhead + len(rec.ID) + len(rec.Content)), accepted: now, again: repeat.Again}
 	effects.add(Effect{To: person, Bytes: q.size})
-	if r.hold(&q, seat, now) {
+	if r.delayIfThrottled(&q, seat, now) {
 		return Held
 	}
 	r.queue = append(r.queue, q)
@@ -79,10 +79,10 @@ func (r *Room) HandleFound(effects *Effects, person *Person, rec, found *roomlog
 	}
 }
 
-// reassign handles a duplicate of a message that is still queued. If the two came over different connections, the
-// client has abandoned the older one. The older connection is removed from the room, and the message is attributed to
-// the newer one.
-func (r *Room) reassign(effects *Effects, m *Message, person *Person) {
+// reassignToNewerConnection handles a duplicate of a message that is still queued. If the two came over different
+// connections, the client has abandoned the older one. The older connection is removed from the room, and the message
+// is attributed to the newer one.
+func (r *Room) reassignToNewerConnection(effects *Effects, m *Message, person *Person) {
 	q := r.findQueued(m)
 	q.again = true
 	from := q.from
