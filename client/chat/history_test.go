@@ -9,8 +9,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestADayIsFoundOverASlowLine by many questions: each of them may take as long as
-// an answer does.
+// TestDateLookupHasATimeoutPerPage covers a slow network, where the many requests together exceed one timeout.
 func TestADayIsFoundOverASlowLine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		slow := WithPageTimeout(t.Context(), func(ctx context.Context, q comms.History) (comms.HistoryPage, error) {

@@ -9,8 +9,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestWhatTheUserDidLastIsKept, of several clients: one that only listens, perhaps over a dead connection, stores nothing over
-// it, also at its end.
+// TestLastUsedClientsRemoteStateWins checks that an idle client, perhaps on a dead connection, does not overwrite it,
+// even at exit.
 func TestWhatTheUserDidLastIsKept(t *testing.T) {
 	draft := func(text string, read uint64) state.Saved {
 		return state.Saved{Active: "go", Rooms: map[string]state.SavedRoom{"go": {Draft: text, Read: read}}}
@@ -29,7 +29,7 @@ func TestWhatTheUserDidLastIsKept(t *testing.T) {
 		isDue bool
 	}{
 		{phone, draft("on the way", 1), false, "on the way", true},
-		{laptop, draft("at home", 2), false, "on the way", false}, // it has only read on
+		{laptop, draft("at home", 2), false, "on the way", false}, // only its read position changed
 		{laptop, draft("at home", 3), true, "on the way", false},
 		{phone, draft("on the way", 2), true, "on the way", false},
 		{laptop, draft("at home again", 2), false, "at home again", true},
@@ -53,7 +53,6 @@ func TestWhatTheUserDidLastIsKept(t *testing.T) {
 	}
 }
 
-// TestWhatIsTooLongIsNamed, while there is space for the rest.
 func TestWhatIsTooLongIsNamed(t *testing.T) {
 	v := &remoteState{}
 	err := v.Save(state.Saved{Active: "go", Rooms: map[string]state.SavedRoom{"go": {Draft: "short"}, "tea": {Draft: strings.Repeat("x", comms.MaxContent)}}})

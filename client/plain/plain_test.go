@@ -20,8 +20,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestRefusedJoinKeepsTheRoom: what is typed then goes where it went before, and
-// is waited for, a topic too. A script's next lines go nowhere.
+// TestRefusedJoinKeepsTheRoom checks that later input, including a topic, goes to the previous room and is waited
+// for. A script's later lines are not sent.
 func TestRefusedJoinKeepsTheRoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "go", "tea")
@@ -47,8 +47,8 @@ func TestRefusedJoinKeepsTheRoom(t *testing.T) {
 	})
 }
 
-// TestPlainGoesOnWithoutItsFirstRoom, unless a script has named it: what is written before another one is
-// joined is refused.
+// TestPlainContinuesAfterInitialJoinFails excludes a script that named the room. Input is rejected until another room
+// is joined.
 func TestPlainGoesOnWithoutItsFirstRoom(t *testing.T) {
 	const refused = "* #typo: no such room; /list finds other rooms, /join ROOM opens one\n"
 	for name, c := range map[string]struct {
@@ -79,7 +79,6 @@ func TestPlainGoesOnWithoutItsFirstRoom(t *testing.T) {
 	}
 }
 
-// TestPlainTellsWhereItSpeaks when the next lines go to another room that the user is in.
 func TestPlainTellsWhereItSpeaks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "go", "tea")
@@ -94,13 +93,13 @@ func TestPlainTellsWhereItSpeaks(t *testing.T) {
 	})
 }
 
-// TestPlainCommandsActOnTheRoomTheyName, else on the one that was opened last.
 func TestPlainCommandsActOnTheRoomTheyName(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "go", "tea")
 		ctx, s := f.Session(t)
 		var out strings.Builder
-		// Run waits until the last line is stored, which comes after the news of the leave: else it could end before that.
+		// Run waits until the last line is stored, which happens after the Left event. Otherwise it could end before
+		// that event.
 		in := strings.NewReader("/join tea\n/where #go\n/names go\n/names nowhere\n/part nowhere\n/part #go\n/where\nhello\n")
 		if err := Run(ctx, Options{Session: s, Room: "go", In: in, Out: &out}); err != nil {
 			t.Errorf("ended with %v", err)
@@ -116,8 +115,8 @@ func TestPlainCommandsActOnTheRoomTheyName(t *testing.T) {
 	})
 }
 
-// TestPlainTellsByItsEndWhatWasNotSent, whichever way it ends, and /create opens
-// the room that it makes, as the help says.
+// TestPlainReturnsErrorForUnsentMessages covers every way of ending. It also checks that /create opens the new room,
+// as the help says.
 func TestPlainTellsByItsEndWhatWasNotSent(t *testing.T) {
 	for in, c := range map[string]struct {
 		err  error
@@ -146,8 +145,7 @@ func TestPlainTellsByItsEndWhatWasNotSent(t *testing.T) {
 	}
 }
 
-// TestPlainGoesOnInAnotherRoom once the open one was left, as the screen does. What
-// a script says was meant for no other.
+// TestPlainSwitchesRoomAfterLeave excludes scripts, whose lines were meant only for the room that was left.
 func TestPlainGoesOnInAnotherRoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for script, want := range map[bool]string{
@@ -165,7 +163,7 @@ func TestPlainGoesOnInAnotherRoom(t *testing.T) {
 	})
 }
 
-// talk is Run with a person, who begins in #go: typed writes a line, until reads up to one with an answer.
+// talk starts an interactive Run in #go. typed writes a line, and until reads output up to an expected line.
 func talk(t *testing.T, ctx context.Context, s *client.Session) (typed, until func(string), end func()) {
 	in, keys := io.Pipe()
 	shown, out := io.Pipe()
@@ -197,8 +195,8 @@ func talk(t *testing.T, ctx context.Context, s *client.Session) (typed, until fu
 	return typed, until, end
 }
 
-// TestPlainDoesNotWaitForItsFirstRoom where other rooms are served. What is written for it is sent later,
-// and it does not take over once it is joined.
+// TestPlainDoesNotWaitForItsFirstRoom covers a cluster that serves other rooms. Messages for the first room are sent
+// later, and it does not become active once joined.
 func TestPlainDoesNotWaitForItsFirstRoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "go", "tea")
@@ -220,7 +218,6 @@ func TestPlainDoesNotWaitForItsFirstRoom(t *testing.T) {
 	})
 }
 
-// TestPlainDropsTheLineThatWasBegunInAnotherRoom: the open room was left with no line of the input.
 func TestPlainDropsTheLineThatWasBegunInAnotherRoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "go", "tea", "milk", "jam")
@@ -248,7 +245,8 @@ func TestPlainDropsTheLineThatWasBegunInAnotherRoom(t *testing.T) {
 	})
 }
 
-// TestPlainTellsWhyARoomIsGone. That a private one does not exist is said to those who may not enter it.
+// TestPlainExplainsRemovalFromRoom includes private rooms, which the cluster reports as nonexistent to users without
+// access.
 func TestPlainTellsWhyARoomIsGone(t *testing.T) {
 	for room, c := range map[string]struct{ code, why, want string }{
 		"go":  {comms.CodeNotAllowed, "you are banned from #go", "* you are not in #go any more: you are banned from #go\n"},
@@ -263,7 +261,6 @@ func TestPlainTellsWhyARoomIsGone(t *testing.T) {
 	}
 }
 
-// TestPlainPrintsNoFormerText: a message is deleted while the shard's answer is on its way.
 func TestPlainPrintsNoFormerText(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "go")
@@ -288,7 +285,7 @@ func TestPlainPrintsNoFormerText(t *testing.T) {
 	})
 }
 
-// TestPlainInvitesWhileItGoesOn: the race detector tells if the question reads what changes meanwhile.
+// TestPlainInviteHasNoDataRace relies on the race detector to catch a request that reads the changing state.
 func TestPlainInvitesWhileItGoesOn(t *testing.T) {
 	ctx, s := chattest.Serve(t, "go").Session(t)
 	p := &lineClient{Options: Options{Session: s, Out: io.Discard}, effects: chat.Effects{Ctx: ctx, Results: make(chan func())}, invitations: chat.Invitations{}}
@@ -300,7 +297,7 @@ func TestPlainInvitesWhileItGoesOn(t *testing.T) {
 	<-p.effects.Results
 }
 
-// TestPlainFindsInARoomThatCameBack what is newer than all that was printed, and prints nothing twice.
+// TestPlainSearchResumesInRecoveredRoom expects matches newer than all that were printed, and no duplicates.
 func TestPlainFindsInARoomThatCameBack(t *testing.T) {
 	var out strings.Builder
 	p := &lineClient{Options: Options{Out: &out}, st: state.State{User: "ada"}}
@@ -325,8 +322,7 @@ func TestPlainFindsInARoomThatCameBack(t *testing.T) {
 	}
 }
 
-// TestPlainSendsLongLinesButNoLongCommands: what follows a command's first part would go to
-// the open room.
+// TestPlainSendsLongLinesButNoLongCommands matters because the rest of a split command would go to the active room.
 func TestPlainSendsLongLinesButNoLongCommands(t *testing.T) {
 	f := chattest.Serve(t, "go", "tea")
 	ctx, s := f.Session(t)
@@ -347,7 +343,7 @@ func TestPlainSendsLongLinesButNoLongCommands(t *testing.T) {
 	}
 }
 
-// TestPlainHidesIgnoredPeople, and not what they do to a room.
+// TestPlainHidesIgnoredUsers expects their changes to a room to stay visible.
 func TestPlainHidesIgnoredPeople(t *testing.T) {
 	var out strings.Builder
 	p := &lineClient{Options: Options{Out: &out}}
@@ -364,7 +360,6 @@ func TestPlainHidesIgnoredPeople(t *testing.T) {
 	}
 }
 
-// TestPlainSaysOnceThatAnotherClusterAnswers, however often it is asked meanwhile.
 func TestPlainSaysOnceThatAnotherClusterAnswers(t *testing.T) {
 	var out strings.Builder
 	p := &lineClient{Options: Options{Out: &out}}
@@ -377,7 +372,7 @@ func TestPlainSaysOnceThatAnotherClusterAnswers(t *testing.T) {
 	}
 }
 
-// TestPlainSearchOfAllRooms prints who has said it, where and when, page by page, the newest first.
+// TestPlainSearchOfAllRooms expects author, room and time, page by page, newest first.
 func TestPlainSearchOfAllRooms(t *testing.T) {
 	f := chattest.Serve(t, "go", "tea")
 	f.Past = 100
@@ -397,7 +392,6 @@ func TestPlainSearchOfAllRooms(t *testing.T) {
 	}
 }
 
-// TestPlainSearchForWhatOnePersonSaid.
 func TestPlainSearchForWhatOnePersonSaid(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	f.Past = 300
@@ -412,7 +406,7 @@ func TestPlainSearchForWhatOnePersonSaid(t *testing.T) {
 	}
 }
 
-// TestPlainSearch prints a page, and goes on.
+// TestPlainSearch prints one page, and then the next.
 func TestPlainSearch(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	f.Past = 1000

@@ -13,8 +13,8 @@ import (
 	"positivity-exchange/client/state"
 )
 
-// visit is the start of px client on a computer of ada's. It returns what the screen shows once she
-// is in a room, or is asked for something on the connect page.
+// visit starts the client on one of ada's devices, and waits until she is in a room or the connect page prompts her.
+// shown returns the screen's text.
 func visit(t *testing.T, f *chattest.Server, home string, keys ...string) (a *app, shown func() string) {
 	t.Helper()
 	a, until := visiting(t, "general", "")
@@ -42,7 +42,7 @@ func visit(t *testing.T, f *chattest.Server, home string, keys ...string) (a *ap
 	}
 }
 
-// leave ends a visit.
+// leave closes the session and the profile.
 func (a *app) leave(t *testing.T) {
 	t.Helper()
 	if a.chat.Session() != nil {
@@ -54,7 +54,7 @@ func (a *app) leave(t *testing.T) {
 	}
 }
 
-// TestAFreeNameBecomesOnesOwn at the first visit, which is said once.
+// TestFirstLoginRegistersTheName also checks that the user is told only once.
 func TestAFreeNameBecomesOnesOwn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "general")
@@ -94,7 +94,7 @@ func TestAFreeNameBecomesOnesOwn(t *testing.T) {
 	})
 }
 
-// TestNewsAboutANameStandAtTheEnd of what was said in the room, where they are seen.
+// TestAccountNoticeFollowsTheHistory checks that the notice is the last line, where it is visible.
 func TestNewsAboutANameStandAtTheEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "general")
@@ -109,8 +109,8 @@ func TestNewsAboutANameStandAtTheEnd(t *testing.T) {
 	})
 }
 
-// TestTheRoomIsShownBeforeAPersonalOneIsMade: a shard answers one thing after the other, and to make a
-// room takes it long.
+// TestHistoryLoadsBeforePersonalRoomIsCreated matters because a shard handles requests in order, and creating a room
+// is slow.
 func TestTheRoomIsShownBeforeAPersonalOneIsMade(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "general", "@ada")
@@ -126,8 +126,8 @@ func TestTheRoomIsShownBeforeAPersonalOneIsMade(t *testing.T) {
 	})
 }
 
-// TestAClaimWithoutAnAnswer may have made the name the user's own all the same, as in a cluster that is
-// just starting: then only the key of that claim lets the user in.
+// TestRegistrationWithLostResponse covers a registration that succeeded without a response, as in a cluster that is
+// starting. Only its key can log in then.
 func TestAClaimWithoutAnAnswer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "general")
@@ -141,7 +141,7 @@ func TestAClaimWithoutAnAnswer(t *testing.T) {
 	})
 }
 
-// TestWhoWasAGuestIsAskedOnce whether the name shall be his alone: other programs may use it.
+// TestFormerGuestIsAskedOnceToRegister covers a name that other programs may be using.
 func TestWhoWasAGuestIsAskedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "general")
@@ -168,7 +168,6 @@ func TestWhoWasAGuestIsAskedOnce(t *testing.T) {
 	})
 }
 
-// TestAtANewAddressOneIsAsked whether the cluster there is the known one, before its key is used.
 func TestAtANewAddressOneIsAsked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		known, moved := chattest.ServeInBubble(t, "general"), chattest.ServeInBubble(t, "general")

@@ -21,12 +21,12 @@ import (
 
 const (
 	filmWidth, filmHeight = 84, 21
-	keyEvery              = 90   // milliseconds between two keys that ada types
-	clockEvery            = 250  // milliseconds between two looks at what time alone changes on the screen
-	lastStays             = 6000 // milliseconds until the film begins again
+	keyEvery              = 90   // milliseconds between ada's keys
+	clockEvery            = 250  // milliseconds between checks for time-dependent changes
+	lastStays             = 6000 // milliseconds until the animation repeats
 )
 
-// demoRecording is what ada has done and seen in a real px demo. The tests of cmd/internal/demo write it.
+// demoRecording is ada's input and events in a real px demo. The tests of cmd/internal/demo write it.
 type demoRecording struct {
 	Topic   string
 	Keeps   int64
@@ -35,13 +35,13 @@ type demoRecording struct {
 	Moments []moment
 }
 
-// moment is something that changes the screen, so many milliseconds after ada came.
+// moment is a change of the screen, timed in milliseconds since ada's login.
 type moment struct {
 	At         int64
 	Posts      string // ada presses Enter after this text
-	User, Text string // a message comes
+	User, Text string // a message arrives
 	Link       string // the state of the room's link changes
-	typed      string // ada's line has this by now
+	typed      string // ada's input line so far
 }
 
 // frame is the client's state from a time on.
@@ -97,8 +97,8 @@ func (m moment) change(st state.State) state.State {
 	return st
 }
 
-// TestMovingPicture compares the README's moving picture with what the client draws of the recording. The flag -update draws it
-// anew; scripts/picture records a new demo first.
+// TestMovingPicture compares the README's animation with the client's rendering of the recording. The flag -update
+// regenerates it; scripts/picture records a new demo first.
 func TestMovingPicture(t *testing.T) {
 	var r demoRecording
 	text, err := os.ReadFile("testdata/demo.json")
@@ -122,17 +122,17 @@ func TestMovingPicture(t *testing.T) {
 	}
 }
 
-// film makes a moving picture of screens. They lie one below the other, and a style sheet shifts them: forges run no scripts.
-// Rows, and the conversation as a whole, are written once however many screens have them.
+// film builds an animated SVG. The screens are stacked vertically and a style sheet shifts them, because code forges
+// run no scripts. Rows, and the conversation as a whole, are written once however many screens contain them.
 type film struct {
 	background tcell.Color
 	parts      map[string]int // number of each part, by its SVG
 	defs       strings.Builder
 	screens    []string
-	times      []int64 // at which each screen begins, in milliseconds
+	times      []int64 // start of each screen, in milliseconds
 }
 
-// use returns an element that shows a part so many rows further down.
+// use returns an element that shows a part, shifted down by rows.
 func (f *film) use(part string, rows int) string {
 	if f.parts[part] == 0 {
 		f.parts[part] = len(f.parts) + 1
@@ -156,7 +156,7 @@ func (f *film) add(at int64, s tcell.SimulationScreen) {
 	}
 }
 
-// svg returns the picture. Where nothing may move, it shows the last screen.
+// svg returns the animation. If animations are disabled, it shows the last screen.
 func (f *film) svg() string {
 	const height = (filmHeight + 1) * cellHeight
 	last := len(f.screens) - 1

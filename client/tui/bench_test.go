@@ -44,7 +44,7 @@ func full() state.State {
 	return st.Open("room-000")
 }
 
-// BenchmarkSwitchRooms is the time from the key to the other room on the screen.
+// BenchmarkSwitchRooms measures the time from the key to the other room's frame.
 func BenchmarkSwitchRooms(b *testing.B) {
 	a, s := showing(b, 80, 24, full())
 	defer s.Fini()
@@ -54,8 +54,7 @@ func BenchmarkSwitchRooms(b *testing.B) {
 	}
 }
 
-// BenchmarkFirstPaint is the time from an opened profile to its room on the
-// screen, before any server has answered.
+// BenchmarkFirstPaint measures the time from opening a profile to drawing its room, before any server has responded.
 func BenchmarkFirstPaint(b *testing.B) {
 	dir := b.TempDir()
 	for _, v := range []string{"XDG_STATE_HOME", "XDG_CACHE_HOME"} {
@@ -98,9 +97,8 @@ func BenchmarkFirstPaint(b *testing.B) {
 	}
 }
 
-// BenchmarkPour lets 5,000 messages a second pour into the open room of 200 for
-// five seconds while somebody types, and reports the time from a key to its
-// character in the line, the CPU used, and the memory.
+// BenchmarkPour delivers 5,000 messages a second for five seconds to the active one of 200 rooms while the user
+// types. It reports key latency, CPU time and memory.
 func BenchmarkPour(b *testing.B) {
 	const perSecond, seconds = 5000, 5
 	for b.Loop() {
@@ -157,7 +155,7 @@ func BenchmarkPour(b *testing.B) {
 	b.ReportMetric(0, "ns/op")
 }
 
-// inputLine is what stands in the input line.
+// inputLine returns the text of the input line.
 func inputLine(s tcell.SimulationScreen) string {
 	cells, w, h := s.GetContents()
 	var b strings.Builder
@@ -167,7 +165,7 @@ func inputLine(s tcell.SimulationScreen) string {
 	return strings.TrimSpace(b.String())
 }
 
-// talked is a room of 2,000 messages, each of which somebody may have reacted to.
+// talked returns a room of 2,000 messages, optionally with reactions.
 func talked(reacted bool) state.State {
 	st := chatState()
 	for last := st.Current().Last; st.Current().Last < last+4000; {

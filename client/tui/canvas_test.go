@@ -7,7 +7,7 @@ import (
 	"github.com/gdamore/tcell/v2"
 )
 
-// counting counts what is sent to a screen.
+// counting counts the output to a screen.
 type counting struct {
 	tcell.SimulationScreen
 	shows, cells int
@@ -20,7 +20,6 @@ func (c *counting) Put(x, y int, text string, style tcell.Style) (rest string, w
 	return c.SimulationScreen.Put(x, y, text, style)
 }
 
-// TestNothingIsSentWhileNothingChanges: an idle client is silent on the line.
 func TestNothingIsSentWhileNothingChanges(t *testing.T) {
 	a, s := showing(t, 80, 24, chatState())
 	defer s.Fini()
@@ -50,7 +49,6 @@ func TestNothingIsSentWhileNothingChanges(t *testing.T) {
 	}
 }
 
-// TestTheLinuxConsoleShowsNoBoxes in the place of what its fonts lack.
 func TestTheLinuxConsoleShowsNoBoxes(t *testing.T) {
 	st := states()
 	for name, want := range map[string]string{"help": "o + !", "answers": "→ bob", "format": "│ func"} {

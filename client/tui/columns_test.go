@@ -9,8 +9,8 @@ import (
 	"positivity-exchange/client/tui/internal/view"
 )
 
-// TestTheTextHasRoom on all screens: at least seven tenths of what is beside the room list, and never fewer
-// columns than on a narrower one, however long the names of rooms and people are.
+// TestTextColumnIsWideEnough expects at least 70% of the width beside the room list, and never fewer columns than on
+// a narrower screen, however long room and user names are.
 func TestTheTextHasRoom(t *testing.T) {
 	for _, room := range []string{"go", "release-planning", strings.Repeat("long-", 10)} {
 		for _, user := range []string{"bob", "margaret-b", "build-frontend", strings.Repeat("long-", 6)} {

@@ -19,7 +19,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// inRooms is an app that is in some rooms of a server, the last one open.
+// inRooms returns an app that has joined the rooms. The last one is active.
 func inRooms(t *testing.T, f *chattest.Server, rooms ...string) (a *app, until func(what string, holds func() bool)) {
 	t.Helper()
 	a, until = visiting(t, rooms[0], f.Addr())
@@ -33,7 +33,7 @@ func inRooms(t *testing.T, f *chattest.Server, rooms ...string) (a *app, until f
 	return a, until
 }
 
-// told reports whether some line of a room that only its reader sees has text.
+// told reports whether a local-only line of a room contains text.
 func (a *app) told(room, text string) bool {
 	for _, l := range a.st.Room(room).Lines {
 		if l.Seq == 0 && strings.Contains(l.DisplayText(), text) {
@@ -43,7 +43,6 @@ func (a *app) told(room, text string) bool {
 	return false
 }
 
-// TestCommandsActOnTheRoomTheyName, else on the open one.
 func TestCommandsActOnTheRoomTheyName(t *testing.T) {
 	a, until := inRooms(t, chattest.Serve(t, "go", "tea"), "go", "tea")
 	a.typed("/where #go\n")
@@ -66,7 +65,7 @@ func TestCommandsActOnTheRoomTheyName(t *testing.T) {
 	}
 }
 
-// TestAWrongNameJoinsNothing: the room that is open may have been left.
+// TestInvalidRoomNameJoinsNothing matters because the active room may have been left.
 func TestAWrongNameJoinsNothing(t *testing.T) {
 	a, until := inRooms(t, chattest.Serve(t, "go"), "go")
 	a.typed("/part\n")
@@ -77,8 +76,7 @@ func TestAWrongNameJoinsNothing(t *testing.T) {
 	}
 }
 
-// TestCommandsWithoutAServer say so at once, and are not carried out later, when there is
-// a server again.
+// TestCommandsFailAtOnceWithoutAServer also checks that they do not run after a reconnect.
 func TestCommandsWithoutAServer(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	a, until := inRooms(t, f, "go")
@@ -93,7 +91,7 @@ func TestCommandsWithoutAServer(t *testing.T) {
 		{"/where tea", "/where needs a connection, and there is none now"},
 		{"/goto 2026-11-20", "no connection: it cannot be loaded now"},
 		{"/goto 7", "no connection: it cannot be loaded now"},
-		{"/list g", "no connection: only rooms seen before are listed"}, // that it shows
+		{"/list g", "no connection: only rooms seen before are listed"}, // the list still opens
 	} {
 		a.edit(func(in lineedit.Input) lineedit.Input { return in.Set(c.line) })
 		a.typed("\n")
@@ -110,8 +108,8 @@ func TestCommandsWithoutAServer(t *testing.T) {
 	}
 }
 
-// TestCommandsKeepThePlace that was scrolled to, unless they answer at the end; and
-// what cannot be carried out stays in the line.
+// TestCommandsKeepTheScrollPosition excludes commands that print at the end. A rejected command stays in the input
+// line.
 func TestCommandsKeepThePlace(t *testing.T) {
 	for _, c := range []struct{ line, stays, notice string }{
 		{"/copy", "", "1 copied"},
@@ -123,7 +121,7 @@ func TestCommandsKeepThePlace(t *testing.T) {
 		{"/names tea", "/names tea", "you are not in #tea"},
 		{"/goto tomorrow", "/goto tomorrow", "/goto takes a message number or a date like 2026-11-24"},
 		{"/join Bad Room", "/join Bad Room", "a room name has 1 to 64 of a-z, 0-9 and '-'"},
-		{"/search nobody said it", "", ""}, // the list of matches says so
+		{"/search nobody said it", "", ""}, // the result list reports it
 		{"/discard", "", "no message has failed here"},
 		{"/notify all", "", "notifications in #go: all"},
 	} {
@@ -152,7 +150,6 @@ func TestCommandsKeepThePlace(t *testing.T) {
 	}
 }
 
-// TestCopyTakesWhatIsShown, where one has scrolled up.
 func TestCopyTakesWhatIsShown(t *testing.T) {
 	a, s := showing(t, 80, 24, room(1, 60))
 	defer s.Fini()
@@ -166,8 +163,7 @@ func TestCopyTakesWhatIsShown(t *testing.T) {
 	}
 }
 
-// TestCopyTakesWhatWaits: it is the lowest message shown. And where there is none, the
-// clipboard keeps what it has.
+// TestCopyIncludesUnsentMessages also checks that the clipboard is unchanged if there is no message.
 func TestCopyTakesWhatWaits(t *testing.T) {
 	a, s := showing(t, 80, 24, chatState())
 	defer s.Fini()
@@ -182,7 +178,6 @@ func TestCopyTakesWhatWaits(t *testing.T) {
 	}
 }
 
-// TestQuestionsEnd after some seconds without an answer.
 func TestQuestionsEnd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, s := showing(t, 80, 24, chatState())
@@ -200,8 +195,7 @@ func TestQuestionsEnd(t *testing.T) {
 	})
 }
 
-// TestAnAnswerMovesNobodyAway: a room that was made, or a message that was loaded, opens by
-// itself only if no key was pressed since.
+// TestLateResponseDoesNotNavigateAfterAKey covers a created room and a loaded message.
 func TestAnAnswerMovesNobodyAway(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, until := inRooms(t, chattest.ServeInBubble(t, "go"), "go")
@@ -222,7 +216,7 @@ func TestAnAnswerMovesNobodyAway(t *testing.T) {
 	})
 }
 
-// TestListShowsTheRooms of a prefix, those known here first.
+// TestListShowsRoomsWithPrefix expects known rooms to appear first.
 func TestListShowsTheRooms(t *testing.T) {
 	f := chattest.Serve(t, "tea")
 	a, until := inRooms(t, f, "tea")
@@ -236,8 +230,7 @@ func TestListShowsTheRooms(t *testing.T) {
 	}
 }
 
-// TestARoomThatWasLeftStaysLeft: what is written in it goes nowhere, and stays,
-// until one joins it again.
+// TestLeftRoomRejectsMessagesUntilRejoined also checks that the text stays in the input line.
 func TestARoomThatWasLeftStaysLeft(t *testing.T) {
 	f := chattest.Serve(t, "books", "tea")
 	a, until := inRooms(t, f, "books")
@@ -272,8 +265,7 @@ func TestARoomThatWasLeftStaysLeft(t *testing.T) {
 	until("it is said", func() bool { return len(a.st.Current().Waiting) == 0 })
 }
 
-// TestARoomThatWasLeftStaysLeftAtTheNextVisit, though it is the one that was open
-// last. Named on the command line, it is joined again.
+// TestLeftRoomIsNotRejoinedAtStart covers the last active room. It is rejoined if the command line names it.
 func TestARoomThatWasLeftStaysLeftAtTheNextVisit(t *testing.T) {
 	f := chattest.Serve(t, "books", "tea")
 	a, until := inRooms(t, f, "books")
@@ -297,7 +289,6 @@ func TestARoomThatWasLeftStaysLeftAtTheNextVisit(t *testing.T) {
 	}
 }
 
-// TestARoomGivenUpBeforeItWasJoined is left too.
 func TestARoomGivenUpBeforeItWasJoined(t *testing.T) {
 	a, s := showing(t, 80, 24, chatState().Open("milk").Take("milk"))
 	defer s.Fini()
@@ -307,8 +298,7 @@ func TestARoomGivenUpBeforeItWasJoined(t *testing.T) {
 	}
 }
 
-// TestARoomThatTheStoreLost was not left by its user: the notice says why the user is out
-// of it, and what waited is kept as failed.
+// TestRoomLostByStorageIsReported expects a notice with the reason, and unsent messages to be kept as failed.
 func TestARoomThatTheStoreLost(t *testing.T) {
 	a, s := showing(t, 80, 24, chatState().Open("milk").Take("milk").Queue(client.Pending{Room: "milk", ID: "1", Content: "hi"}))
 	defer s.Fini()
@@ -323,7 +313,7 @@ func TestARoomThatTheStoreLost(t *testing.T) {
 	}
 }
 
-// TestARoomThatIsClosedShowsNothingOfTheLastVisit: its text is deleted. Why it is empty stays on the screen.
+// TestClosedRoomDropsCachedMessages also checks that the reason stays on the screen.
 func TestARoomThatIsClosedShowsNothingOfTheLastVisit(t *testing.T) {
 	st := room(1, 5)
 	a, s := showing(t, 100, 24, st.Update("go", func(r *state.Room) { r.Joined = false }))
@@ -338,7 +328,6 @@ func TestARoomThatIsClosedShowsNothingOfTheLastVisit(t *testing.T) {
 	}
 }
 
-// TestARoomThatCannotBeMadeStaysInTheLine, to be named or described anew.
 func TestARoomThatCannotBeMadeStaysInTheLine(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	a, _ := inRooms(t, f, "go")
@@ -354,8 +343,7 @@ func TestARoomThatCannotBeMadeStaysInTheLine(t *testing.T) {
 	}
 }
 
-// TestARefusedRoomIsNotBeingConnectedTo, though its shard was away when it was asked
-// for first.
+// TestRefusedRoomStopsConnecting covers a room whose shard was unavailable at the first attempt.
 func TestARefusedRoomIsNotBeingConnectedTo(t *testing.T) {
 	for _, code := range []string{comms.CodeNotAllowed, comms.CodeNoRoom, comms.CodeExpired} {
 		a, s := showing(t, 80, 24, chatState().Open("milk").Join("milk").Edit(func(in lineedit.Input) lineedit.Input { return in.Set("kept") }))
@@ -377,8 +365,7 @@ func TestARefusedRoomIsNotBeingConnectedTo(t *testing.T) {
 	}
 }
 
-// TestJoinRightBehindPart stays in the room, with what is said next, though its shard
-// has yet to agree to the leave.
+// TestJoinRightAfterPart expects to stay in the room and send to it, although the shard has not confirmed the leave.
 func TestJoinRightBehindPart(t *testing.T) {
 	f := chattest.Serve(t, "go", "tea")
 	a, until := visiting(t, "tea", f.Addr())
@@ -397,11 +384,11 @@ func TestJoinRightBehindPart(t *testing.T) {
 	}
 }
 
-// TestPartAndJoinTwice, before the shard agrees to the first leave: the last word counts.
+// TestPartAndJoinTwice runs the commands before the shard confirms the first leave. The last command wins.
 func TestPartAndJoinTwice(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	a, until := inRooms(t, f, "go")
-	f.Mu.Lock() // it answers no leave
+	f.Mu.Lock() // blocks the response to the leave
 	a.typed("/part\n/join go\n")
 	for !a.st.Room("go").Parted { // the session may not know of the join yet
 		a.typed("/part\n")
@@ -414,7 +401,7 @@ func TestPartAndJoinTwice(t *testing.T) {
 	}
 }
 
-// TestLeavingTwoRooms leads to neither of them, in whichever order their shards agree.
+// TestLeavingTwoRooms expects neither room to become active, in whichever order the shards confirm.
 func TestLeavingTwoRooms(t *testing.T) {
 	f := chattest.Serve(t, "go", "tea")
 	a, until := visiting(t, "tea", f.Addr())
@@ -428,8 +415,8 @@ func TestLeavingTwoRooms(t *testing.T) {
 	}
 }
 
-// TestRetryOfWhatMayBeStored repeats it as the message that it is, in its order, by
-// the next visit too: as a new one it might be said twice.
+// TestRetryKeepsIDOfPossiblyStoredMessage also checks the order, and a restart. With a new ID the message could be
+// stored twice.
 func TestRetryOfWhatMayBeStored(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	a, until := inRooms(t, f, "go")
@@ -453,8 +440,7 @@ func TestRetryOfWhatMayBeStored(t *testing.T) {
 	}
 }
 
-// TestWhatIsCopiedIsWhatWasWritten: with tabs, without names and without breaks that nobody typed;
-// one message that was chosen, or several.
+// TestCopyYieldsSourceText expects tabs, and no names or wrapping, for one selected message or several.
 func TestWhatIsCopiedIsWhatWasWritten(t *testing.T) {
 	code := "```go\nfunc main() {\n\tprintln(1)\n}\n```"
 	link := "https://example.org/" + strings.Repeat("long/", 40)
@@ -489,7 +475,7 @@ func TestWhatIsCopiedIsWhatWasWritten(t *testing.T) {
 	}
 }
 
-// TestAChosenMessageIsOnTheScreen, however far one goes, and by a click too.
+// TestSelectedMessageIsVisible covers keys and clicks.
 func TestAChosenMessageIsOnTheScreen(t *testing.T) {
 	a, s := showing(t, 80, 12, room(1, 60))
 	defer s.Fini()

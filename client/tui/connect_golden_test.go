@@ -13,7 +13,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// connectPages are what the connect page shows, and the first room.
+// connectPages returns the states of the connect page, and the first room.
 func connectPages() map[string]state.State {
 	page := func(name string, change func(*state.Connect)) state.State {
 		st := state.State{Connect: state.Connect{Router: lineedit.NewInput("localhost:8080"), Name: lineedit.NewInput(name)}}
@@ -35,7 +35,7 @@ func connectPages() map[string]state.State {
 	}
 }
 
-// TestFirstPages compares the pages of the first minutes with those that files have, also in windows of phones.
+// TestConnectPagesMatchGoldenFiles includes phone-sized windows.
 func TestFirstPages(t *testing.T) {
 	t.Parallel()
 	for name, st := range connectPages() {

@@ -14,8 +14,6 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestConnectPageIsEditedAsAMessageIs: with the keys of the cursor and of words,
-// as they are bound.
 func TestConnectPageIsEditedAsAMessageIs(t *testing.T) {
 	for name, c := range map[string]struct {
 		keys []tcell.Key
@@ -44,8 +42,7 @@ func TestConnectPageIsEditedAsAMessageIs(t *testing.T) {
 	}
 }
 
-// TestAnotherRouterWhileConnecting: what is typed ends the try, so that Enter
-// asks the new one, and nothing is heard of the old one.
+// TestEditingServerCancelsLogin expects Enter to try the new address, and no result from the old one.
 func TestAnotherRouterWhileConnecting(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, until := visiting(t, "go", "")
@@ -56,7 +53,7 @@ func TestAnotherRouterWhileConnecting(t *testing.T) {
 		if !a.st.Connect.Busy {
 			t.Fatal("Enter does not connect")
 		}
-		a.typed("\n") // the same once more is no other try
+		a.typed("\n") // repeating it starts no new attempt
 		first := *a.probe().LoginNumber
 		a.input(tcell.NewEventKey(tcell.KeyCtrlU, 0, tcell.ModNone))
 		a.typed(f.Addr())
@@ -71,8 +68,7 @@ func TestAnotherRouterWhileConnecting(t *testing.T) {
 	})
 }
 
-// TestLateAnswersOfATryAreNotWanted, neither an error nor a session: another
-// address stands above them.
+// TestCancelledLoginResultIsIgnored covers an error and a session; the page shows another address by then.
 func TestLateAnswersOfATryAreNotWanted(t *testing.T) {
 	for name, answers := range map[string]bool{"an error": false, "a session": true} {
 		t.Run(name, func(t *testing.T) {
@@ -95,8 +91,7 @@ func TestLateAnswersOfATryAreNotWanted(t *testing.T) {
 	}
 }
 
-// TestConnectPageInASmallWindow has the error, or else what Enter does, and the end of what
-// is typed, followed by the cursor.
+// TestConnectPageInASmallWindow expects the error or else the key hint, and the end of the input with the cursor.
 func TestConnectPageInASmallWindow(t *testing.T) {
 	for name, c := range map[string]struct {
 		connect state.Connect
@@ -120,14 +115,13 @@ func TestConnectPageInASmallWindow(t *testing.T) {
 	}
 }
 
-// TestAnotherTextTakesThePlaceOfARefusedOne, and of one that was there before the user came to the field.
 func TestAnotherTextTakesThePlaceOfARefusedOne(t *testing.T) {
 	taken := &client.LoginError{Refused: &client.RefusedError{Code: comms.CodeNameTaken, Message: "the name ada belongs to somebody"}}
 	wrongCode := &client.LoginError{Refused: &client.RefusedError{Code: comms.CodeBadCode, Message: "this code is wrong"}}
 	for name, c := range map[string]struct {
 		before func(*app)
 		typed  string
-		want   string // server, and what stands as the name
+		want   string // server and name
 	}{
 		"the name is taken": {func(a *app) { a.probe().LoginFailed(taken) }, "bob", "host:1 bob"},
 		"it is corrected":   {func(a *app) { a.probe().LoginFailed(taken); press(a, tcell.KeyEnd) }, "2", "host:1 ada2"},

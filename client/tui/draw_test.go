@@ -11,8 +11,7 @@ import (
 	"positivity-exchange/client/state"
 )
 
-// TestRoomsOutOfSightAreCounted: the list says how many are above and below it,
-// the active room is in it, and a click opens what it hits.
+// TestRoomListCountsHiddenRooms also checks that the active room is visible, and that a click opens the right room.
 func TestRoomsOutOfSightAreCounted(t *testing.T) {
 	st := state.State{Page: state.PageChat, User: "ada", Now: noon}
 	for i := range 24 {

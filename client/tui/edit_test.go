@@ -13,8 +13,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestEditsTakeNoRow: not where they stand, and not at the end of the room, which is reached again
-// after scrolling.
+// TestEditRecordsTakeNoRow includes the end of the room, which must be reachable after scrolling.
 func TestEditsTakeNoRow(t *testing.T) {
 	st := chatState()
 	for seq := uint64(5); seq < 40; seq++ {
@@ -44,7 +43,6 @@ func TestEditsTakeNoRow(t *testing.T) {
 	}
 }
 
-// TestWhatCanBeDoneWithAChosenMessage is said in the status line, and put into an empty line.
 func TestWhatCanBeDoneWithAChosenMessage(t *testing.T) {
 	own := said("general", "ada", "a *typo*", 5)
 	own.Own = true
@@ -85,7 +83,6 @@ func TestWhatCanBeDoneWithAChosenMessage(t *testing.T) {
 	draft(tcell.KeyDelete, "")
 }
 
-// TestAnOwnerCanDeleteWhatOthersSay, and is told so.
 func TestAnOwnerCanDeleteWhatOthersSay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "general")
@@ -103,7 +100,7 @@ func TestAnOwnerCanDeleteWhatOthersSay(t *testing.T) {
 	})
 }
 
-// TestChangesOfWhatOtherRoomsShowAreLoaded, although the user has read the whole room elsewhere.
+// TestEditsOfMentionsAreLoaded covers a room that the user has fully read on another device.
 func TestChangesOfWhatOtherRoomsShowAreLoaded(t *testing.T) {
 	f := chattest.Serve(t, "tea", "go")
 	f.Past = 500
@@ -114,7 +111,7 @@ func TestChangesOfWhatOtherRoomsShowAreLoaded(t *testing.T) {
 	until("nothing is missing", func() bool { r := a.st.Room("go"); return r.Has(f.Past) && !r.MissesAfter(100) })
 }
 
-// TestLatePagesOfARoomThatWasLeft are not taken: nothing tells this client what is deleted there.
+// TestLatePageOfLeftRoomIsIgnored matters because the client no longer learns of deletions there.
 func TestLatePagesOfARoomThatWasLeft(t *testing.T) {
 	for way, leave := range waysOut() {
 		a := inBoard(t)
@@ -129,7 +126,8 @@ func TestLatePagesOfARoomThatWasLeft(t *testing.T) {
 	}
 }
 
-// TestWhatWasSentBeforeIsAskedFor after an absence: it may be deleted, and its line can be recalled.
+// TestSentMessagesAreRecheckedAfterAbsence matters because a deleted message could still be recalled from the input
+// history.
 func TestWhatWasSentBeforeIsAskedFor(t *testing.T) {
 	f := chattest.Serve(t, "go", "tea")
 	f.Past = 5000

@@ -10,8 +10,7 @@ import (
 	"positivity-exchange/client/markup"
 )
 
-// TestTheEditorWritesIntoTheRoomThatItWasOpenedIn, also when another one is open by
-// its end: rooms are left and refused meanwhile.
+// TestEditorWritesToItsOriginalRoom covers rooms that are left or refused while the editor is open.
 func TestTheEditorWritesIntoTheRoomThatItWasOpenedIn(t *testing.T) {
 	editor := filepath.Join(t.TempDir(), "editor")
 	if err := os.WriteFile(editor, []byte("#!/bin/sh\necho for go alone > \"$1\"\n"), 0o700); err != nil {
@@ -40,8 +39,7 @@ func TestTheEditorWritesIntoTheRoomThatItWasOpenedIn(t *testing.T) {
 	}
 }
 
-// TestTheScreenIsLookedAtAgainAfterTheEditor, also in a terminal that tells only when
-// that changes.
+// TestFocusReturnsAfterTheEditor includes terminals that report only changes of focus.
 func TestTheScreenIsLookedAtAgainAfterTheEditor(t *testing.T) {
 	t.Setenv("VISUAL", "true")
 	for _, term := range []string{"xterm-256color", "tmux-256color"} {
@@ -62,7 +60,6 @@ func TestTheScreenIsLookedAtAgainAfterTheEditor(t *testing.T) {
 	}
 }
 
-// TestNoLetterIsLostWithoutAWord: where a text is no UTF-8, one sees that something was there.
 func TestNoLetterIsLostWithoutAWord(t *testing.T) {
 	a, s := showing(t, 80, 24, chatState())
 	defer s.Fini()
@@ -73,7 +70,7 @@ func TestNoLetterIsLostWithoutAWord(t *testing.T) {
 	}
 }
 
-// TestWhichEditor: the first that is there of those that are named, and vi if none is named.
+// TestEditorCommandChoice expects the first installed editor among those configured, and vi if none is configured.
 func TestWhichEditor(t *testing.T) {
 	there := t.TempDir()
 	for _, name := range []string{"vi", "nano"} {

@@ -16,7 +16,7 @@ import (
 
 const board = "board~k3f9q2x7"
 
-// inBoard is an app with a private room open, where a message is the first as well as in #go.
+// inBoard returns an app with an active private room. Both that room and #go have a message number 1.
 func inBoard(t *testing.T) *app {
 	a, _ := visiting(t, "go", "nowhere:1")
 	for _, room := range []string{"go", board} {
@@ -26,7 +26,7 @@ func inBoard(t *testing.T) *app {
 	return a
 }
 
-// waysOut are the ways in which the open room closes though nobody has pressed a key here.
+// waysOut returns the ways in which the active room closes without a key press on this client.
 func waysOut() map[string]func(a *app) {
 	return map[string]func(a *app){
 		"put out": func(a *app) {
@@ -39,7 +39,6 @@ func waysOut() map[string]func(a *app) {
 	}
 }
 
-// TestTheRestOfASentenceGoesToNoOtherRoom, in whichever way the sentence was being written.
 func TestTheRestOfASentenceGoesToNoOtherRoom(t *testing.T) {
 	for way, leave := range waysOut() {
 		for typing, begin := range map[string]func(a *app){
@@ -68,7 +67,6 @@ func TestTheRestOfASentenceGoesToNoOtherRoom(t *testing.T) {
 	}
 }
 
-// TestAnInterruptEmptiesNoOtherLine than the one that was being written.
 func TestAnInterruptEmptiesNoOtherLine(t *testing.T) {
 	for way, leave := range waysOut() {
 		a := inBoard(t)
@@ -81,7 +79,8 @@ func TestAnInterruptEmptiesNoOtherLine(t *testing.T) {
 	}
 }
 
-// TestMatchesGoWithTheirRoom: they may be private, and their numbers mean other messages elsewhere.
+// TestSearchResultsOfClosedRoomAreRemoved matters because they may be private, and their numbers mean other messages
+// elsewhere.
 func TestMatchesGoWithTheirRoom(t *testing.T) {
 	for way, leave := range waysOut() {
 		t.Run(way, func(t *testing.T) {
@@ -100,8 +99,8 @@ func TestMatchesGoWithTheirRoom(t *testing.T) {
 	}
 }
 
-// TestWhoLeavesARoomWritesOnInTheNext at once: that room was asked for. If something was typed meanwhile,
-// it was for the one before.
+// TestInputContinuesAfterVoluntaryLeave also checks that input typed in the meantime, which was meant for the old
+// room, is dropped.
 func TestWhoLeavesARoomWritesOnInTheNext(t *testing.T) {
 	for meanwhile, want := range map[string]string{"": "hello", "and ": ""} {
 		f := chattest.Serve(t, "go", "tea")

@@ -15,10 +15,9 @@ import (
 	"positivity-exchange/client/state"
 )
 
-// TestTheLastLineTellsWhatWaits, since the screen that has shown it is gone. What has failed is not
-// sent by itself.
+// TestExitMessageCountsUnsentMessages excludes failed messages, which are not resent automatically.
 func TestTheLastLineTellsWhatWaits(t *testing.T) {
-	silent, err := net.Listen("tcp", "127.0.0.1:0") // takes connections, and says nothing
+	silent, err := net.Listen("tcp", "127.0.0.1:0") // accepts connections and never responds
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -49,7 +48,7 @@ func TestTheLastLineTellsWhatWaits(t *testing.T) {
 		stderr := os.Stderr
 		os.Stderr = terminal
 		s := &opened{tcell.NewSimulationScreen("UTF-8"), make(chan struct{})}
-		var seconds atomic.Int64 // each look at the clock takes one
+		var seconds atomic.Int64 // each read of the clock adds a second
 		now := func() time.Time { return noon.Add(time.Duration(seconds.Add(1)) * time.Second) }
 		ended := make(chan error, 1)
 		go func() {

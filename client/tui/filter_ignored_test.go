@@ -10,12 +10,11 @@ import (
 	"positivity-exchange/comms"
 )
 
-// ignoring is the fact by which a user ignores somebody.
+// ignoring returns the fact that ignores a user.
 func ignoring(user string) []comms.Fact {
 	return []comms.Fact{{Key: comms.FactIgnored + user, Value: "yes"}}
 }
 
-// TestAScreenOfIgnoredPeopleIsFilled with what others said before.
 func TestAScreenOfIgnoredPeopleIsFilled(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	f.Past = 300
@@ -35,7 +34,7 @@ func TestAScreenOfIgnoredPeopleIsFilled(t *testing.T) {
 	}
 }
 
-// TestWhatIgnoredPeopleCalledIsNotForTheUser, also if it was said before they were ignored.
+// TestMentionsByIgnoredUsersDoNotCount includes mentions from before the user was ignored.
 func TestWhatIgnoredPeopleCalledIsNotForTheUser(t *testing.T) {
 	call := said("go", "eve", "ada: buy a watch", 3)
 	a, s := showing(t, 200, 50, chatState().Apply(call))
@@ -49,7 +48,6 @@ func TestWhatIgnoredPeopleCalledIsNotForTheUser(t *testing.T) {
 	}
 }
 
-// TestAGuestHearsWhatIsLost, since nothing is kept for the next start.
 func TestAGuestHearsWhatIsLost(t *testing.T) {
 	a, s := showing(t, 80, 24, state.State{})
 	defer s.Fini()

@@ -10,8 +10,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestIgnoredPeopleAreNotOnTheScreen, neither in the conversation nor among the messages alone, and
-// what they have said before is no news that waits.
+// TestIgnoredUsersAreHidden covers the conversation, copy mode and the unread count.
 func TestIgnoredPeopleAreNotOnTheScreen(t *testing.T) {
 	st := chatState()
 	for i, user := range []string{"eve", "eve", "bob", "eve"} {

@@ -11,7 +11,7 @@ import (
 	"positivity-exchange/client/state"
 )
 
-// TestLongMessagesAreFolded until their reader opens them, and again after that.
+// TestLongMessagesAreFolded expects them to be folded except while the reader has expanded them.
 func TestLongMessagesAreFolded(t *testing.T) {
 	var log []string
 	for i := range 200 {
@@ -55,12 +55,11 @@ func TestLongMessagesAreFolded(t *testing.T) {
 	a.input(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
 	press(a, tcell.KeyEnter)
 	press(a, tcell.KeyPgDn)
-	a.typed("/copy\n") // which ends the choice
+	a.typed("/copy\n") // clears the selection
 	a.draw()
 	shows(folded[:3]...)
 }
 
-// TestWhatMustBeSeenIsNotFolded: a match, and why a message was not sent.
 func TestWhatMustBeSeenIsNotFolded(t *testing.T) {
 	text := strings.Repeat("a line\n", 50) + "the needle"
 	found := chatState().Apply(said("general", "eve", text, 5))

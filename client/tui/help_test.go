@@ -10,7 +10,7 @@ import (
 	"positivity-exchange/client/state"
 )
 
-// TestTheHelpFitsOnAPage of 120 columns: what each command does, if only by the key that does the same.
+// TestTheHelpFitsOnAPage uses 120 columns. Every command must be described, if only by its equivalent key.
 func TestTheHelpFitsOnAPage(t *testing.T) {
 	a, s := showing(t, 120, 35, chatState())
 	defer s.Fini()
@@ -26,7 +26,6 @@ func TestTheHelpFitsOnAPage(t *testing.T) {
 	}
 }
 
-// TestTheHelpIsReadByThePage in a small window, without a row left out.
 func TestTheHelpIsReadByThePage(t *testing.T) {
 	for _, size := range [][2]int{{80, 24}, {44, 22}, {40, 10}} {
 		a, s := showing(t, size[0], size[1], chatState())
@@ -35,7 +34,7 @@ func TestTheHelpIsReadByThePage(t *testing.T) {
 		read := ""
 		for range 20 {
 			a.draw()
-			read += strings.Join(strings.Fields(dump(s)), " ") + "\n" // a text may go over two rows
+			read += strings.Join(strings.Fields(dump(s)), " ") + "\n" // a text may span two rows
 			press(a, tcell.KeyPgDn)
 		}
 		for _, c := range syntax.Commands() {
@@ -49,7 +48,7 @@ func TestTheHelpIsReadByThePage(t *testing.T) {
 	}
 }
 
-// TestTypingSearchesTheHelp, also for what the page leaves out. Each command is found by each of its names, and alone.
+// TestTypingSearchesTheHelp includes entries that the page omits. Each name of a command finds exactly that command.
 func TestTypingSearchesTheHelp(t *testing.T) {
 	a, s := showing(t, 120, 35, chatState())
 	defer s.Fini()
@@ -79,7 +78,7 @@ func TestTypingSearchesTheHelp(t *testing.T) {
 	}
 }
 
-// TestTabAfterASlashListsTheCommands, and Enter writes the chosen one.
+// TestTabAfterASlashListsTheCommands also checks that Enter inserts the selected one.
 func TestTabAfterASlashListsTheCommands(t *testing.T) {
 	a, s := showing(t, 120, 60, chatState())
 	defer s.Fini()

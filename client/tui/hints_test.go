@@ -11,7 +11,6 @@ import (
 	"positivity-exchange/client/tui/internal/canvas"
 )
 
-// TestCommandsInNoticesReachTheCluster where the user is.
 func TestCommandsInNoticesReachTheCluster(t *testing.T) {
 	const notice = "an operator could make you one: px room general owner ada; px status may say why; px client --connect"
 	for _, c := range []struct{ routers, trust, want string }{
@@ -31,7 +30,6 @@ func TestCommandsInNoticesReachTheCluster(t *testing.T) {
 	}
 }
 
-// TestClaimIsAboutTheUsersName, and says so if another one is given.
 func TestClaimIsAboutTheUsersName(t *testing.T) {
 	a, _ := visiting(t, "go", "nowhere:1")
 	for typed, want := range map[string]string{"/claim bob": "/connect logs you in as bob", "/claim": noConnection, "/claim @Ada": noConnection} {
@@ -43,7 +41,7 @@ func TestClaimIsAboutTheUsersName(t *testing.T) {
 	}
 }
 
-// TestARoomThatIsThereIsOpened, though this client did not know of it.
+// TestCreateOpensExistingRoom covers a room that this client did not know.
 func TestARoomThatIsThereIsOpened(t *testing.T) {
 	f := chattest.Serve(t, "go", "tea")
 	a, until := visiting(t, "go", f.Addr())
@@ -56,14 +54,14 @@ func TestARoomThatIsThereIsOpened(t *testing.T) {
 	}
 }
 
-// TestAHintIsNotCut: what has no room is left out, also on a phone.
+// TestHintsAreOmittedRatherThanTruncated includes phone-sized windows.
 func TestAHintIsNotCut(t *testing.T) {
 	own := said("general", "ada", "a typo", 5)
 	own.Mine, own.Own = true, true
 	a, s := showing(t, 44, 22, chatState().Apply(own))
 	defer s.Fini()
 	a.draw()
-	for range 4 { // the own one, then others
+	for range 4 { // the user's own message, then others
 		a.selectNext(-1)
 		if hint, width := a.selectionHint(statusWidth(44)), statusWidth(44); hint == "" || canvas.TextWidth(hint) > width {
 			t.Errorf("at #%d: %q", a.st.Chosen, hint)

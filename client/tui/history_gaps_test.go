@@ -17,8 +17,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// away is a room of n messages of which the oldest and the newest hundred are
-// there, as after a long absence.
+// away returns a room of n messages with only the oldest and the newest hundred loaded, as after a long absence.
 func away(n int) state.State {
 	st := room(1, 100)
 	p := comms.HistoryPage{Head: uint64(n)}
@@ -28,8 +27,7 @@ func away(n int) state.State {
 	return st.WithHistory("go", p)
 }
 
-// TestNothingIsJumpedOver: while PgUp or PgDn is held down, every message is shown, also if
-// pages are loaded more slowly than the key repeats.
+// TestHeldPageKeySkipsNoMessage covers pages that load more slowly than the key repeats.
 func TestNothingIsJumpedOver(t *testing.T) {
 	const n = 700
 	f := chattest.Serve(t, "go")
@@ -46,7 +44,7 @@ func TestNothingIsJumpedOver(t *testing.T) {
 		a.draw()
 		seen := texts(a.screen.(tcell.SimulationScreen))
 		for presses := 0; !strings.Contains(seen, done); presses++ {
-			for range 3 { // faster than any answer
+			for range 3 { // faster than any response
 				press(a, key)
 				seen += texts(a.screen.(tcell.SimulationScreen))
 			}
@@ -69,8 +67,7 @@ func TestNothingIsJumpedOver(t *testing.T) {
 	}
 }
 
-// TestAPageThatDoesNotComeStopsNobody from reading what is above it: it was waited
-// for, or it cannot be read.
+// TestScrollingPassesAnUnloadableGap covers a page that is overdue or unreadable.
 func TestAPageThatDoesNotComeStopsNobody(t *testing.T) {
 	for name, code := range map[string]string{"not now": comms.CodeStorage, "never": comms.CodeInternal} {
 		t.Run(name, func(t *testing.T) {
@@ -103,8 +100,8 @@ func TestAPageThatDoesNotComeStopsNobody(t *testing.T) {
 	}
 }
 
-// TestTheLostEndIsFoundWhereItIs: the disk has three messages, the store lost two of them
-// and went on. A page that began at the last one would put the break there.
+// TestLostRecordsAreDetectedAtTheRightPosition has three cached messages, of which the storage lost two before it
+// continued. A page that began at the last one would put the break there.
 func TestTheLostEndIsFoundWhereItIs(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	f.Past = 4
@@ -116,7 +113,7 @@ func TestTheLostEndIsFoundWhereItIs(t *testing.T) {
 	a.st = a.st.WithHistory("go", page)
 	a.probe().LogIn(f.Addr(), "ada", true)
 	until("joined", func() bool { return a.st.Current().Joined })
-	a.probe().FillHole() // as after each drawing
+	a.probe().FillHole() // as after each frame
 	until("all is there", func() bool { return a.st.Current().Has(4) && !a.probe().FillingHole["go"] })
 	f.Mu.Lock()
 	defer f.Mu.Unlock()
@@ -128,7 +125,7 @@ func TestTheLostEndIsFoundWhereItIs(t *testing.T) {
 	}
 }
 
-// TestAGapIsFilledInItsOwnRoom: another one may be open before it is drawn.
+// TestAGapIsFilledInItsOwnRoom switches rooms before the next frame.
 func TestAGapIsFilledInItsOwnRoom(t *testing.T) {
 	f := chattest.Serve(t, "go", "tea")
 	a, until := visiting(t, "go", f.Addr())
@@ -144,7 +141,7 @@ func TestAGapIsFilledInItsOwnRoom(t *testing.T) {
 	}
 }
 
-// TestWhatCannotBeReadIsAskedForNowAndThen, and not several times a second: the store has a damaged record.
+// TestUnreadablePageIsRetriedSlowly covers a damaged record in the storage.
 func TestWhatCannotBeReadIsAskedForNowAndThen(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "go")
@@ -164,7 +161,6 @@ func TestWhatCannotBeReadIsAskedForNowAndThen(t *testing.T) {
 	})
 }
 
-// TestThatAllIsThereIsSaid if something was missing for so long that its user has read of it.
 func TestThatAllIsThereIsSaid(t *testing.T) {
 	for missing, want := range map[time.Duration]string{time.Second: "", 3 * time.Second: "nothing is missing any more"} {
 		a, s := showing(t, 80, 24, room(1, 5).Apply(said("go", "bob", "far ahead", 8)))

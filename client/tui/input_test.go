@@ -9,7 +9,6 @@ import (
 	"positivity-exchange/client/state"
 )
 
-// TestAPastedLineIsOneLine: what was copied ends with a newline more often than not.
 func TestAPastedLineIsOneLine(t *testing.T) {
 	a, s := showing(t, 80, 24, chatState())
 	defer s.Fini()
@@ -21,7 +20,7 @@ func TestAPastedLineIsOneLine(t *testing.T) {
 	}
 }
 
-// TestAQuestionMarkCanBeSaid: one opens the help, the second one is written.
+// TestSecondQuestionMarkIsTyped checks that the first opens the help.
 func TestAQuestionMarkCanBeSaid(t *testing.T) {
 	a, s := showing(t, 80, 24, chatState())
 	defer s.Fini()

@@ -27,7 +27,6 @@ func TestKeysCanBeBoundAnew(t *testing.T) {
 	}
 }
 
-// TestKeysThatAreOne are bound by the name that reaches the client.
 func TestKeysThatAreOneToATerminal(t *testing.T) {
 	for key, want := range map[string]string{
 		"Ctrl-I": "Ctrl-I", "Ctrl-H": "Ctrl-H", "Alt-Ctrl-M": "Alt-Enter", "Alt-Ctrl-H": "Alt-Backspace",
@@ -45,7 +44,7 @@ func TestKeysThatAreOneToATerminal(t *testing.T) {
 	}
 }
 
-// TestEveryActionHasAKeyThatReachesIt guards the names of keys against slips.
+// TestEveryActionHasAKeyThatReachesIt guards against misspelled key names.
 func TestEveryActionHasAKeyThatReachesIt(t *testing.T) {
 	seen := map[string]string{}
 	for _, act := range actions() {
@@ -61,7 +60,7 @@ func TestEveryActionHasAKeyThatReachesIt(t *testing.T) {
 	}
 }
 
-// TestKeysAsTerminalsSendThem: the same key comes in several ways.
+// TestKeysAsTerminalsSendThem covers the different encodings of one key.
 func TestKeysAsTerminalsSendThem(t *testing.T) {
 	const alt, ctrl, shift = tcell.ModAlt, tcell.ModCtrl, tcell.ModShift
 	b, err := bind(profile.Config{Keys: map[string]string{"Shift-Right": "next-unread"}})
@@ -75,7 +74,7 @@ func TestKeysAsTerminalsSendThem(t *testing.T) {
 		want string // action
 	}{
 		{tcell.KeyEnter, 0, alt, "newline"},
-		{tcell.KeyEnter, 0, shift, "newline"},       // where the terminal tells it from Enter
+		{tcell.KeyEnter, 0, shift, "newline"},       // if the terminal distinguishes it from Enter
 		{tcell.KeyRune, 'm', alt | ctrl, "newline"}, // ESC CR, as the library names it
 		{tcell.KeyRune, 'j', alt | ctrl, "newline"},
 		{tcell.KeyRune, '_', ctrl, "undo"},
@@ -101,7 +100,6 @@ func TestKeysAsTerminalsSendThem(t *testing.T) {
 	}
 }
 
-// TestPastes come as one piece, whatever their size.
 func TestPastes(t *testing.T) {
 	a, s := showing(t, 80, 24, chatState())
 	defer s.Fini()
@@ -129,7 +127,7 @@ func TestPastes(t *testing.T) {
 	if a.st.Overlay != state.OverlayNone || strings.Count(draft(), "line\n") != 29 {
 		t.Errorf("then: %q", draft())
 	}
-	// What an editor on another system copied ends its lines with CR and LF.
+	// Text copied on another system may end its lines with CRLF.
 	a.edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
 	a.input(tcell.NewEventPaste(true))
 	for _, key := range []tcell.Key{tcell.KeyEnter, tcell.KeyCtrlJ, tcell.KeyEnter, tcell.KeyCtrlJ, tcell.KeyCtrlJ} { // CR LF CR LF LF
@@ -147,8 +145,7 @@ func TestPastes(t *testing.T) {
 	}
 }
 
-// TestWritingWithoutASession keeps what is written, in order, and what is
-// wrong with it is said at once.
+// TestMessagesAreQueuedWithoutASession also checks their order, and that invalid ones are rejected at once.
 func TestWritingWithoutASession(t *testing.T) {
 	a, s := showing(t, 80, 24, chatState())
 	defer s.Fini()
@@ -184,8 +181,8 @@ func TestGoingToAPlace(t *testing.T) {
 	}
 }
 
-// TestSendingShowsTheEndAndReadsIt: messages that came while the user was scrolled up are
-// on the screen then, after the line "new", and count as read.
+// TestSendingScrollsToTheEndAndMarksRead covers messages that arrived while the user was scrolled up; they appear
+// below the "new" divider.
 func TestSendingShowsTheEndAndReadsIt(t *testing.T) {
 	for text, read := range map[string]bool{"hi": true, "/names": true, "/goto 1": false} {
 		a, s := showing(t, 80, 10, chatState())
@@ -205,7 +202,6 @@ func TestSendingShowsTheEndAndReadsIt(t *testing.T) {
 	}
 }
 
-// TestDraftComesBackAfterACommand that was chosen from the palette.
 func TestDraftComesBackAfterACommand(t *testing.T) {
 	for name, c := range map[string]struct {
 		then func(*app)
@@ -238,8 +234,7 @@ func TestDraftComesBackAfterACommand(t *testing.T) {
 	}
 }
 
-// TestATopicIsOneLine: the refusal of two lines speaks of lines, not of control
-// characters.
+// TestMultilineTopicIsRejected expects the error to mention lines, not control characters.
 func TestATopicIsOneLine(t *testing.T) {
 	a, s := showing(t, 80, 24, chatState())
 	defer s.Fini()
@@ -250,7 +245,7 @@ func TestATopicIsOneLine(t *testing.T) {
 	}
 }
 
-// TestAConfigurationMayNameKeysOfOtherScripts, as people had to who wanted Alt at all.
+// TestBindingsAcceptNonLatinKeys covers configurations that users once needed to get Alt at all.
 func TestAConfigurationMayNameKeysOfOtherScripts(t *testing.T) {
 	b, err := bind(profile.Config{Keys: map[string]string{"Alt-Л": "quit", "Ctrl-Ш": "help", "Alt-Ф": "none"}})
 	if _, bound := b["Alt-A"]; err != nil || bound || b["Alt-K"].name != "quit" || b["Ctrl-I"].name != "help" {

@@ -11,14 +11,14 @@ import (
 	"positivity-exchange/comms"
 )
 
-// settle takes all answers that are under way. The test runs in a bubble.
+// settle runs all pending results. It requires a synctest bubble.
 func (a *app) settle() {
 	for synctest.Wait(); len(a.effects.Results) > 0; synctest.Wait() {
 		(<-a.effects.Results)()
 	}
 }
 
-// inTwoRooms is ada in #go and #tea, with the first open.
+// inTwoRooms returns ada's app in #go and #tea, with #go active.
 func inTwoRooms(t *testing.T) *app {
 	f := chattest.ServeInBubble(t, "go", "tea")
 	f.Past = 300
@@ -27,11 +27,11 @@ func inTwoRooms(t *testing.T) *app {
 	a.st = a.st.Take("tea")
 	a.probe().LogIn(f.Addr(), "ada", true)
 	until("in both rooms", func() bool { return a.st.Room("go").Has(300) && a.st.Room("tea").Has(300) && a.st.Router.Up })
-	a.settle() // else the list of all rooms may come after what a test does
+	a.settle() // otherwise the room list may arrive in the middle of a test
 	return a
 }
 
-// TestALateAnswerMakesNoRoom that is gone since the question: it may have been private.
+// TestLateResponseDoesNotRecreateRoom matters because the room may have been private.
 func TestALateAnswerMakesNoRoom(t *testing.T) {
 	for what, ask := range map[string]func(*app){
 		"a page": func(a *app) { a.probe().LoadScrolled(comms.History{Room: "tea", Before: 100, Limit: 10}) },
@@ -52,7 +52,7 @@ func TestALateAnswerMakesNoRoom(t *testing.T) {
 	}
 }
 
-// TestWhatABanOffersIsForItsRoom: in another one, /clean would delete other messages.
+// TestBanHintAppearsOnlyInItsRoom matters because /clean would delete other messages in another room.
 func TestWhatABanOffersIsForItsRoom(t *testing.T) {
 	for open, actionable := range map[string]bool{"go": true, "tea": false} {
 		synctest.Test(t, func(t *testing.T) {
@@ -67,7 +67,7 @@ func TestWhatABanOffersIsForItsRoom(t *testing.T) {
 	}
 }
 
-// TestNothingIsLoadedAfterALogout, though more was missed than the page has that was on its way.
+// TestNoHistoryLoadsAfterLogout has more missed records than the pending page holds.
 func TestNothingIsLoadedAfterALogout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := inTwoRooms(t)
@@ -79,7 +79,6 @@ func TestNothingIsLoadedAfterALogout(t *testing.T) {
 	})
 }
 
-// TestABanOfAMistypedName keeps nobody out, and whoever meant somebody else reads that.
 func TestABanOfAMistypedName(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := inTwoRooms(t)

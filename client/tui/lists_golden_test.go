@@ -10,7 +10,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// manyTalks is a state with rooms of all kinds in which something is said about the ring.
+// manyTalks returns a state with rooms of all kinds whose messages mention the ring.
 func manyTalks() state.State {
 	st := chatState()
 	for i, said := range []struct{ room, user, text string }{
@@ -31,10 +31,10 @@ func manyTalks() state.State {
 	return st
 }
 
-// TestLists compares the lists that keys open with those that files have, in windows of all kinds.
+// TestLists compares the list overlays with golden files, at several window sizes.
 func TestLists(t *testing.T) {
 	far := manyTalks()
-	for i := range 20 { // of which nothing is loaded
+	for i := range 20 { // rooms without loaded messages
 		far = far.Apply(client.Joined{Room: fmt.Sprint("team-", i), Head: comms.Position{Seq: 9}})
 	}
 	for name, list := range map[string]struct {

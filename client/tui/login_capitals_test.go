@@ -9,7 +9,7 @@ import (
 	"positivity-exchange/client/state"
 )
 
-// TestAFirstNameMayHaveCapitals: most people write their names with one.
+// TestFirstNameMayHaveCapitals covers the way that most users type their names.
 func TestAFirstNameMayHaveCapitals(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "general")

@@ -8,8 +8,7 @@ import (
 	"positivity-exchange/client/profile"
 )
 
-// TestNameGivenForOnceIsNotKept: --user does not replace the name that is kept on the
-// machine. A name from the connect page does.
+// TestUserFlagDoesNotReplaceSavedName also checks that a name from the connect page does.
 func TestNameGivenForOnceIsNotKept(t *testing.T) {
 	for name, c := range map[string]struct{ kept, flag, login, want string }{
 		"the first name of all": {"", "ada", "ada", "ada"},

@@ -18,8 +18,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestWhoseNameIsRefusedTakesAnother, at the start or in the middle of a talk. What was written is
-// there under the new name, and nothing of it is sent before the person says so.
+// TestDraftsMoveFromRejectedNameToNewName covers a rejection at the start and during a session. Nothing is sent
+// before the user confirms it.
 func TestWhoseNameIsRefusedTakesAnother(t *testing.T) {
 	for name, inTalk := range map[string]bool{"at the start": false, "in the middle of a talk": true} {
 		t.Run(name, func(t *testing.T) {
@@ -40,7 +40,7 @@ func TestWhoseNameIsRefusedTakesAnother(t *testing.T) {
 					f.Refuse("ada")
 				}
 				until("refused", func() bool { return a.st.Page == state.PageConnect && a.st.Connect.Error != "" })
-				synctest.Wait() // for what the server has read of the old connection
+				synctest.Wait() // let the server process the old connection's input
 				f.Mu.Lock()
 				f.Full = false
 				f.Mu.Unlock()
@@ -78,7 +78,7 @@ func TestWhoseNameIsRefusedTakesAnother(t *testing.T) {
 	}
 }
 
-// TestKeysOfATalkReachNoConnectPage, which appears by itself: they would change the name, or quit.
+// TestChatKeysAreDroppedOnUnexpectedConnectPage matters because they would change the name, or quit.
 func TestKeysOfATalkReachNoConnectPage(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	a, until := visiting(t, "go", f.Addr())
@@ -115,8 +115,8 @@ func TestKeysOfATalkReachNoConnectPage(t *testing.T) {
 	}
 }
 
-// TestAComputerThatWasTakenOffANameForgetsPrivateTalk: somebody else may have it. What others decide about
-// the name, or another cluster, takes nothing from the user.
+// TestRevokedDeviceForgetsPrivateRooms matters because someone else may have the device. Other rejections, or another
+// cluster, remove nothing.
 func TestAComputerThatWasTakenOffANameForgetsPrivateTalk(t *testing.T) {
 	refusal := func(code string) *client.RefusedError { return &client.RefusedError{Code: code, Message: "no"} }
 	for name, c := range map[string]struct {
@@ -144,9 +144,9 @@ func TestAComputerThatWasTakenOffANameForgetsPrivateTalk(t *testing.T) {
 				a.typed("a secret of mine\n")
 				a.typed("half a secret")
 			}
-			a.probe().Save(true) //nolint:errcheck // what is kept is looked at
+			a.probe().Save(true) //nolint:errcheck // the test checks what was saved
 			a.probe().LoginFailed(c.why)
-			a.probe().Save(false) //nolint:errcheck // the same
+			a.probe().Save(false) //nolint:errcheck // as above
 			saved, err := a.probe().Profile.Load()
 			if err != nil {
 				t.Fatal(err)

@@ -21,14 +21,13 @@ func pressAlt(a *app, r rune) {
 	a.draw()
 }
 
-// read draws, and does what is done after that.
+// read draws a frame and does the work that follows it.
 func (a *app) read() {
 	a.draw()
 	a.afterDraw()
 }
 
-// TestAMessageIsLeftForLater: the room counts as unread from there on, with the line "new" above it, though it is on
-// the screen, and until it is opened again.
+// TestMarkUnreadLastsUntilRoomIsReopened expects the "new" divider above the message, although it is on the screen.
 func TestAMessageIsLeftForLater(t *testing.T) {
 	st := chatState().Apply(client.Joined{Room: "music", Users: []string{"ada"}, Count: 1})
 	for seq := uint64(5); seq <= 9; seq++ {
@@ -67,11 +66,12 @@ func TestAMessageIsLeftForLater(t *testing.T) {
 	}
 }
 
-// TestOtherComputersShowItAsUnread, also one that is started later and knows that all was read, until one of them has shown it.
+// TestUnreadMarkReachesOtherDevices includes a device that starts later and knows that all was read. The mark ends
+// when one device displays the room.
 func TestOtherComputersShowItAsUnread(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a, until := inOwnRoom(t)
-		unread := func() (values []string) { // as the cluster has heard them
+		unread := func() (values []string) { // as the cluster received them
 			f.Mu.Lock()
 			defer f.Mu.Unlock()
 			for _, fact := range f.Facts {
@@ -102,7 +102,7 @@ func TestOtherComputersShowItAsUnread(t *testing.T) {
 		a.typed("/unread #4\n")
 		until("told", func() bool { return len(unread()) == 1 })
 		tell(comms.Fact{Key: comms.FactUnread + "go", Value: unread()[0]})
-		tell(comms.Fact{Key: comms.FactRead, Value: "go:5"}) // which is older, or of a released client
+		tell(comms.Fact{Key: comms.FactRead, Value: "go:5"}) // older, or from a released client
 		if n := other.st.Room("go").Unread(); n != 2 {
 			t.Errorf("the other one has %d unread, after %q", n, unread())
 		}
@@ -120,7 +120,7 @@ func TestOtherComputersShowItAsUnread(t *testing.T) {
 	})
 }
 
-// TestAllRoomsAreUnreadAgain: the key that marks them as read says so, and undoes it, also when something is new by then.
+// TestReadAllCanBeUndone also checks its notice, and undoing after a new message has arrived.
 func TestAllRoomsAreUnreadAgain(t *testing.T) {
 	a, s := showing(t, 80, 24, chatState().Apply(client.Joined{Room: "music"}).Apply(client.Joined{Room: "go"}))
 	defer s.Fini()
@@ -151,7 +151,7 @@ func TestAllRoomsAreUnreadAgain(t *testing.T) {
 	}
 }
 
-// TestWhatWasMarkedAsReadIsOfOneLogin: another cluster may have rooms of the same names.
+// TestReadAllUndoEndsWithTheLogin matters because another cluster may have rooms of the same names.
 func TestWhatWasMarkedAsReadIsOfOneLogin(t *testing.T) {
 	f, other := chattest.Serve(t, "general"), chattest.Serve(t, "general")
 	f.Past, other.Past = 300, 100
@@ -168,7 +168,7 @@ func TestWhatWasMarkedAsReadIsOfOneLogin(t *testing.T) {
 	}
 }
 
-// TestWhoSpeaksInARoomHasComeBack: what was left for later there is read, and an answer on the screen is no news.
+// TestPostingClearsUnreadMark also checks that a visible reply does not count as unread.
 func TestWhoSpeaksInARoomHasComeBack(t *testing.T) {
 	a, _ := visiting(t, "go", "nowhere:1")
 	a.st = a.st.Apply(client.Joined{Room: "go", Users: []string{"ada", "bob"}, Count: 2}).Apply(said("go", "bob", "later?", 1))

@@ -11,8 +11,7 @@ import (
 	"positivity-exchange/client/tui/internal/canvas"
 )
 
-// shownIn is the conversation as it stands on a screen of 80 columns, a row a
-// string, without the room list and blanks at either end.
+// shownIn returns the conversation's rows on an 80-column screen, trimmed and without the room list.
 func shownIn(t *testing.T, st state.State) (rows []string) {
 	t.Helper()
 	a, s := showing(t, 80, 24, st)
@@ -26,8 +25,7 @@ func shownIn(t *testing.T, st state.State) (rows []string) {
 	return rows
 }
 
-// TestEveryMinuteHasItsTime: what stands above in the same minute shows it, be
-// it a message or not.
+// TestTimeIsShownOncePerMinute expects it on the minute's first line, whether that is a message or not.
 func TestEveryMinuteHasItsTime(t *testing.T) {
 	st := state.State{Page: state.PageChat, User: "ada", Now: noon}.Open("go").Apply(client.Joined{Room: "go"})
 	st = st.Apply(client.Presence{Room: "go", Joined: []string{"bob"}})
@@ -47,8 +45,8 @@ func TestEveryMinuteHasItsTime(t *testing.T) {
 	}
 }
 
-// TestADayThatIsNotTodayIsNamed though its first message is out of sight: else the last
-// words of a quiet room, a week old, look like today's.
+// TestPastDateIsShownWhenItsFirstMessageIsHidden matters because week-old messages of a quiet room would look like
+// today's.
 func TestADayThatIsNotTodayIsNamed(t *testing.T) {
 	st := state.State{Page: state.PageChat, User: "ada", Now: noon}.Open("go")
 	for seq := range uint64(60) {
@@ -62,8 +60,7 @@ func TestADayThatIsNotTodayIsNamed(t *testing.T) {
 	}
 }
 
-// TestNoRowIsEmptyThatNobodyMeantSo: a blank at which a line ends is not drawn,
-// wherever it stands.
+// TestWrappingAddsNoEmptyRow covers a space at the wrap point, in any position.
 func TestNoRowIsEmptyThatNobodyMeantSo(t *testing.T) {
 	for text, want := range map[string]string{
 		"zzzz ":        "zzzz",
@@ -92,7 +89,7 @@ func TestNoRowIsEmptyThatNobodyMeantSo(t *testing.T) {
 	}
 }
 
-// TestAMessageOfBlanksIsSeen, also one of what is not drawn at all.
+// TestBlankMessageIsVisible includes a message of invisible characters.
 func TestAMessageOfBlanksIsSeen(t *testing.T) {
 	for _, text := range []string{"  ", "\n\n", "\u200b", "\u3000\t"} {
 		st := room(1, 1).Apply(said("go", "eve", text, 2))
@@ -102,8 +99,8 @@ func TestAMessageOfBlanksIsSeen(t *testing.T) {
 	}
 }
 
-// TestNumbersAreWhole: those of a long room too, and in a narrow window, which has no part of a time that
-// could be taken for one.
+// TestMessageNumbersAreNotTruncated covers long rooms and narrow windows, where no partial time may look like a
+// number.
 func TestNumbersAreWhole(t *testing.T) {
 	for _, width := range []int{80, 40, 28} {
 		for _, n := range []int{7, 1_234_567} {
@@ -124,7 +121,7 @@ func TestNumbersAreWhole(t *testing.T) {
 	}
 }
 
-// TestNameStandsAfterAnAction: what its author says next would read as a part of it.
+// TestNameIsRepeatedAfterAnAction matters because the author's next message would read as part of the action.
 func TestNameStandsAfterAnAction(t *testing.T) {
 	st := state.State{Page: state.PageChat, User: "ada", Now: noon}.Open("go")
 	for i, text := range []string{"/me waves", "eve: hi", "and more"} {
@@ -138,7 +135,7 @@ func TestNameStandsAfterAnAction(t *testing.T) {
 	}
 }
 
-// TestAnAlarmIsRed, also if it mentions the user, as the answers of px demo do.
+// TestAnAlarmIsRed includes alarms that mention the user, as the replies in px demo do.
 func TestAnAlarmIsRed(t *testing.T) {
 	for text, want := range map[string]bool{"🔴 ada killed s2. 3 of 9 messages lost.": true, "ada killed s2 🔴": false} {
 		st := chatState()

@@ -12,7 +12,7 @@ import (
 	"positivity-exchange/client/tui/internal/canvas"
 )
 
-// TestEscAndAKey is Alt and that key, if Esc had nothing to close.
+// TestEscActsAsAltPrefix applies only if Esc had nothing to close.
 func TestEscAndAKey(t *testing.T) {
 	for name, c := range map[string]struct {
 		before func(*app)
@@ -53,8 +53,8 @@ func TestEscAndAKey(t *testing.T) {
 	}
 }
 
-// TestATextAfterEscIsSaidWhereItWasBegun: its first letter would else open another room, as with Alt. Who means Alt looks
-// at that room before writing there.
+// TestTextAfterEscStaysInItsRoom covers a first letter that would open another room with Alt. A user who means Alt
+// looks at that room before typing.
 func TestATextAfterEscIsSaidWhereItWasBegun(t *testing.T) {
 	for wait, want := range map[time.Duration]string{typingWindow / 2: "general: are you there?", typingWindow: "go: re you there?"} {
 		a, s := showing(t, 44, 22, chatState())
@@ -76,7 +76,6 @@ func TestATextAfterEscIsSaidWhereItWasBegun(t *testing.T) {
 	}
 }
 
-// TestTheLowestLineCanBeTapped, where it names keys or tells what is new.
 func TestTheLowestLineCanBeTapped(t *testing.T) {
 	for tapped, c := range map[string]struct {
 		width   int

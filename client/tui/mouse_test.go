@@ -18,12 +18,11 @@ func (a *app) clicked(x, y int, button tcell.ButtonMask) {
 	a.draw()
 }
 
-// TestTheMouseReachesWhatIsOnTop, and nothing below it.
 func TestTheMouseReachesWhatIsOnTop(t *testing.T) {
 	for _, overlay := range []int{state.OverlayHelp, state.OverlayPalette, state.OverlayBare, state.OverlayPreview} {
 		a, s := showing(t, 80, 20, pasted())
 		defer s.Fini()
-		a.draw() // so that the rooms have their rows
+		a.draw() // lays out the room list
 		a.st.Overlay, a.st.Paste = overlay, state.Paste{Text: strings.Repeat("a line\n", 9) + "end", Room: "general"}
 		a.draw()
 		before := dump(s)
@@ -70,7 +69,7 @@ func TestTheMouseReachesWhatIsOnTop(t *testing.T) {
 	}
 }
 
-// TestAPasteStaysInItsRoom, though another one opens before it is taken.
+// TestAPasteStaysInItsRoom opens another room before the paste is confirmed.
 func TestAPasteStaysInItsRoom(t *testing.T) {
 	a, s := showing(t, 80, 24, chatState())
 	defer s.Fini()
@@ -84,7 +83,7 @@ func TestAPasteStaysInItsRoom(t *testing.T) {
 	}
 }
 
-// mouseScreen is a screen that knows who has the mouse.
+// mouseScreen records whether mouse reporting is enabled.
 type mouseScreen struct {
 	tcell.SimulationScreen
 	taken bool
@@ -93,7 +92,7 @@ type mouseScreen struct {
 func (s *mouseScreen) EnableMouse(...tcell.MouseFlags) { s.taken = true }
 func (s *mouseScreen) DisableMouse()                   { s.taken = false }
 
-// TestTheTerminalHasTheMouseToSelect among the messages alone, and px has it again after that.
+// TestCopyModeReleasesTheMouse also checks that px captures it again afterwards.
 func TestTheTerminalHasTheMouseToSelect(t *testing.T) {
 	for configured, want := range map[bool]string{true: "true false true", false: "false false false"} {
 		a, s := showing(t, 80, 24, chatState())

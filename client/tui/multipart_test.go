@@ -16,7 +16,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// steps is a log that takes many records.
+// steps is a log that needs many records.
 var steps = func() string {
 	var lines []string
 	for i := range 6000 {
@@ -25,13 +25,13 @@ var steps = func() string {
 	return strings.Join(lines, "\n")
 }()
 
-// pastedBy applies a text as it comes from somebody.
+// pastedBy applies a long message from a user.
 func pastedBy(st state.State, user, text string) state.State {
 	inParts(st, user, text, func(m client.Message) { st = st.Apply(m) })
 	return st
 }
 
-// inParts tells a text as it comes from somebody. After the first part, bob speaks.
+// inParts passes the parts of a user's message to tell. bob posts after the first part.
 func inParts(st state.State, user, text string, tell func(client.Message)) {
 	seq := st.Room("general").Last + 1
 	for i, part := range parts.Cut(text) {
@@ -45,7 +45,7 @@ func inParts(st state.State, user, text string, tell func(client.Message)) {
 	}
 }
 
-// TestALongPasteIsOneMessage to whom reads it, though it takes many records, and others speak between them.
+// TestMultipartMessageIsShownAsOne has other users' messages between the parts.
 func TestALongPasteIsOneMessage(t *testing.T) {
 	a, s := showing(t, 80, 24, pastedBy(chatState(), "ada", steps))
 	defer s.Fini()
@@ -85,7 +85,7 @@ func TestALongPasteIsOneMessage(t *testing.T) {
 	}
 }
 
-// TestALongTextIsPostedInParts, which fail and are sent again as one.
+// TestALongTextIsPostedInParts also checks that the parts fail and are retried together.
 func TestALongTextIsPostedInParts(t *testing.T) {
 	a, s := showing(t, 80, 24, chatState())
 	defer s.Fini()
@@ -115,7 +115,7 @@ func TestALongTextIsPostedInParts(t *testing.T) {
 	}
 }
 
-// TestARefusedEditStaysInTheLine, since nothing else has its text.
+// TestRejectedEditReturnsToTheInputLine matters because its text exists nowhere else.
 func TestARefusedEditStaysInTheLine(t *testing.T) {
 	a, s := showing(t, 80, 24, chatState())
 	defer s.Fini()
@@ -134,7 +134,6 @@ func TestARefusedEditStaysInTheLine(t *testing.T) {
 	}
 }
 
-// TestPartsAreCodeWhereTheTextIs: the package parts follows fenced blocks by the same rules as the screen.
 func TestPartsAreCodeWhereTheTextIs(t *testing.T) {
 	line := strings.Repeat("x", 99) + "\n"
 	for _, text := range []string{
@@ -148,7 +147,6 @@ func TestPartsAreCodeWhereTheTextIs(t *testing.T) {
 	}
 }
 
-// TestALongPasteIsToldOfOnce, in whichever of its parts the user is mentioned.
 func TestALongPasteIsToldOfOnce(t *testing.T) {
 	for text, want := range map[string]int{
 		steps:                               0,
@@ -174,7 +172,7 @@ func TestALongPasteIsToldOfOnce(t *testing.T) {
 	}
 }
 
-// TestALongPasteIsFoundOnce, and shown where it has the text.
+// TestMultipartMessageIsFoundOnce also checks that the matching part is shown.
 func TestALongPasteIsFoundOnce(t *testing.T) {
 	a, s := showing(t, 80, 24, pastedBy(chatState(), "eve", steps))
 	defer s.Fini()
@@ -189,7 +187,7 @@ func TestALongPasteIsFoundOnce(t *testing.T) {
 	}
 }
 
-// TestAPasteWithoutItsEndSaysSo, once there was time for the rest to come.
+// TestIncompleteMultipartMessageIsMarked expects the mark only after the rest has had time to arrive.
 func TestAPasteWithoutItsEndSaysSo(t *testing.T) {
 	st := chatState()
 	inParts(st, "eve", steps, func(m client.Message) {
@@ -207,7 +205,7 @@ func TestAPasteWithoutItsEndSaysSo(t *testing.T) {
 	}
 }
 
-// BenchmarkLongPaste scrolls through an open paste, and types below it.
+// BenchmarkLongPaste scrolls through an expanded message, and types below it.
 func BenchmarkLongPaste(b *testing.B) {
 	a, s := showing(b, 120, 35, pastedBy(chatState(), "eve", strings.Repeat(steps[:50_000]+"\n", 5)))
 	defer s.Fini()

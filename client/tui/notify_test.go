@@ -13,7 +13,7 @@ import (
 	"positivity-exchange/client/state"
 )
 
-// TestWhatIsToldOf goes through levels, focus, rooms and hours.
+// TestAlertRules covers levels, focus, rooms and quiet hours.
 func TestWhatIsToldOf(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "client.toml")
 	if err := os.WriteFile(path, []byte("quiet = \"22:00-07:00\""), 0o600); err != nil {
@@ -76,7 +76,6 @@ func TestWhatIsToldOf(t *testing.T) {
 	}
 }
 
-// TestNotificationsThroughTmux are wrapped, so that tmux hands them on.
 func TestNotificationsThroughTmux(t *testing.T) {
 	for kind, want := range map[string]string{
 		"osc9": "\x1b]9;bob: a,b\x1b\\", "osc777": "\x1b]777;notify;bob;a,b\x1b\\", "none": "",
@@ -96,7 +95,7 @@ func TestMouse(t *testing.T) {
 	defer s.Fini()
 	a.draw()
 	a.input(tcell.NewEventMouse(40, 10, tcell.WheelUp, tcell.ModNone))
-	if r := a.st.Current(); r.Scroll != 1 || r.Under != 1 { // three rows, two of each message
+	if r := a.st.Current(); r.Scroll != 1 || r.Under != 1 { // three rows, at two per message
 		t.Errorf("the wheel scrolled by %d lines and %d rows", r.Scroll, r.Under)
 	}
 	a.input(tcell.NewEventMouse(40, 10, tcell.WheelDown, tcell.ModNone))
@@ -111,8 +110,8 @@ func TestMouse(t *testing.T) {
 	}
 }
 
-// TestTheNextUnreadRoomIsOfferedWhereThereIsOne: the key that is pressed for it reads the
-// open room, in a terminal that does not tell that somebody is back.
+// TestNextUnreadHintIgnoresTheVisibleRoom covers a terminal that does not report regaining focus, where pressing the
+// key marks the active room as read.
 func TestTheNextUnreadRoomIsOfferedWhereThereIsOne(t *testing.T) {
 	away := chatState().ReadAll().Focus(false).Apply(said("general", "bob", "ada?", 6))
 	for name, c := range map[string]struct {

@@ -19,8 +19,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// wasHere leaves a visit of ada's to a cluster: a message that was read, one that
-// waits to be sent, and a draft.
+// wasHere saves a profile of ada's for a cluster, with a read message, an unsent message and a draft.
 func wasHere(t *testing.T, addr, cluster string) {
 	t.Helper()
 	p, err := profile.Open("ada@" + addr)
@@ -40,9 +39,8 @@ func wasHere(t *testing.T, addr, cluster string) {
 	}
 }
 
-// TestAnotherClusterAnswers where the first one was: nothing of the first is shown
-// as its, or sent to it, nor is what somebody types on. All of it is there when the
-// first answers again.
+// TestDifferentClusterAtSameAddress expects nothing of the first cluster to be shown as the second's or sent to it,
+// including what the user is typing. All of it returns with the first cluster.
 func TestAnotherClusterAnswers(t *testing.T) {
 	f := chattest.Serve(t, "general", "go")
 	start := func() (a *app, until func(string, func() bool)) {
@@ -82,7 +80,7 @@ func TestAnotherClusterAnswers(t *testing.T) {
 	f.Name, f.Said = "A", nil
 	f.Mu.Unlock()
 	b, until := start()
-	t.Setenv("XDG_STATE_HOME", home) // the same person's
+	t.Setenv("XDG_STATE_HOME", home) // the same user's
 	b.probe().Resume(f.Addr(), "ada")
 	until("in the first one's room", func() bool {
 		r := b.st.Current()
@@ -96,8 +94,6 @@ func TestAnotherClusterAnswers(t *testing.T) {
 	}
 }
 
-// TestGuestHasNothingOfAnothers: after a change from ada to a guest, nothing is sent that
-// ada wrote.
 func TestGuestHasNothingOfAnothers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "general", "go")
@@ -106,7 +102,7 @@ func TestGuestHasNothingOfAnothers(t *testing.T) {
 		a.opts.Dial = f.Dial
 		wasHere(t, f.Addr(), "A")
 		a.probe().OpenProfile(f.Addr(), "ada")
-		a.st.Page = state.PageConnect // her name was refused
+		a.st.Page = state.PageConnect // her name was rejected
 		a.probe().LogIn(f.Addr(), "", false)
 		until("in a room", func() bool { r := a.st.Current(); return r != nil && r.Joined })
 		if a.st.Active != "general" || a.probe().Profile != nil || len(f.Texts()) > 0 {
@@ -115,8 +111,7 @@ func TestGuestHasNothingOfAnothers(t *testing.T) {
 	})
 }
 
-// TestWhatGoesOnIsShown for as long as all other keys are swallowed, whatever else
-// there is to say.
+// TestDroppedKeysHintStaysVisible includes times when there is another notice.
 func TestWhatGoesOnIsShown(t *testing.T) {
 	for _, notice := range []string{"there is no room #general; /create general makes it", strings.Repeat("many words ", 50)} {
 		a, s := showing(t, 80, 24, chatState())
@@ -134,14 +129,13 @@ func TestWhatGoesOnIsShown(t *testing.T) {
 	}
 }
 
-// foreign has the events of a session with two routers: one belongs to another cluster, the
-// other is dead.
+// foreign returns the events of a session with two routers: one belongs to another cluster, and the other is down.
 func foreign() []client.Event {
 	other, dead := client.RouterLink{Addr: "r:1", Err: client.ErrAnotherCluster}, client.RouterLink{Addr: "r:2", Err: errors.New("refused")}
 	return []client.Event{client.RouterLink{Addr: "r:1", Up: true}, dead, dead, other, other, dead, other, dead, client.RouterLink{Addr: "r:2", Up: true}, other}
 }
 
-// TestItIsSaidOnceThatAnotherClusterAnswers, and stays in the status line.
+// TestForeignClusterIsReportedOnce also checks that it stays in the status line.
 func TestItIsSaidOnceThatAnotherClusterAnswers(t *testing.T) {
 	a, s := showing(t, 80, 24, chatState())
 	defer s.Fini()

@@ -9,8 +9,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestLongNamesAreToldApart: in the palette they have the room that there is,
-// and what is cut, says so.
+// TestPaletteDistinguishesLongNames expects names to use the available width, and truncation to be marked.
 func TestLongNamesAreToldApart(t *testing.T) {
 	const about = "a description that goes on and on and on, and still goes on, until no window is wide enough for all of it, and then some more"
 	st := chatState().WithRooms([]comms.Room{{Name: "long-room-name-long-room-one", Description: about}, {Name: "long-room-name-long-room-two"}, {Name: strings.Repeat("x", 64), Description: about}})

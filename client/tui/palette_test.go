@@ -14,7 +14,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestEveryRoomIsInThePalette, and where there is no room for all it says so.
+// TestEveryRoomIsInThePalette also checks the count that appears when not all rooms fit.
 func TestEveryRoomIsInThePalette(t *testing.T) {
 	var rooms []comms.Room
 	for i := range 200 {
@@ -39,10 +39,9 @@ func TestEveryRoomIsInThePalette(t *testing.T) {
 	}
 }
 
-// TestNothingMovesInThePalette while one chooses: what is said meanwhile takes nobody to
-// another room than the one that is marked.
+// TestPaletteOrderIsStableWhileOpen checks that new messages do not change which room Enter opens.
 func TestNothingMovesInThePalette(t *testing.T) {
-	a, s := showing(t, 80, 24, chatState()) // with something new in #go
+	a, s := showing(t, 80, 24, chatState()) // #go has an unread message
 	defer s.Fini()
 	a.input(tcell.NewEventKey(tcell.KeyRune, 'k', tcell.ModAlt))
 	if first := command.Choices(a.st)[0].Name; first != "#go" {
@@ -56,8 +55,8 @@ func TestNothingMovesInThePalette(t *testing.T) {
 	}
 }
 
-// TestTheMarkedChoiceIsTaken, though a list that comes late puts others above it: Enter would join a room
-// that nobody has chosen. The same for a person while others come.
+// TestPaletteKeepsSelectionWhenEntriesArrive covers rooms and users that are inserted above it. Otherwise Enter would
+// join a room that the user did not select.
 func TestTheMarkedChoiceIsTaken(t *testing.T) {
 	people := func(names ...string) client.People {
 		return client.People{Room: "general", Users: names, Count: len(names)}
@@ -65,8 +64,8 @@ func TestTheMarkedChoiceIsTaken(t *testing.T) {
 	for name, c := range map[string]struct {
 		query string
 		down  int
-		room  string // that is open in the end
-		draft string // that it has
+		room  string // the active room at the end
+		draft string // its draft
 	}{
 		"the best match":         {"dep", 0, "deploy-old", ""},
 		"the second match":       {"#old", 1, "deploy-old", ""},

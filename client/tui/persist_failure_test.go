@@ -15,8 +15,7 @@ import (
 	"positivity-exchange/client/state"
 )
 
-// TestWhatIsNotKeptIsSaid where the state directory cannot be used: at once, and at
-// the end if something is lost.
+// TestUnusableStateDirectoryIsReported expects a notice at once, and an error at exit if text is lost.
 func TestWhatIsNotKeptIsSaid(t *testing.T) {
 	for name, c := range map[string]struct {
 		typed string
@@ -32,7 +31,7 @@ func TestWhatIsNotKeptIsSaid(t *testing.T) {
 			a, until := visiting(t, "general", "")
 			ctx, cancel := context.WithCancel(t.Context())
 			a.effects.Ctx, *a.probe().ProfileName, a.opts.Routers = ctx, "", []string{f.Addr()}
-			if err := os.WriteFile(os.Getenv("XDG_STATE_HOME"), nil, 0o600); err != nil { // where a directory should be
+			if err := os.WriteFile(os.Getenv("XDG_STATE_HOME"), nil, 0o600); err != nil { // a file in place of the directory
 				t.Fatal(err)
 			}
 			a.probe().LogIn(f.Addr(), "ada", true)
@@ -42,7 +41,7 @@ func TestWhatIsNotKeptIsSaid(t *testing.T) {
 			}
 			f.Kill()
 			until("the server is missed", func() bool { return !a.st.Router.Up })
-			a.typed("\n" + c.typed) // Enter, since other rooms than before are shown
+			a.typed("\n" + c.typed) // Enter confirms the change of rooms
 			err := a.close(cancel)
 			a.st = state.State{}
 			a.probe().ForgetClosed()
@@ -56,8 +55,7 @@ func TestWhatIsNotKeptIsSaid(t *testing.T) {
 	}
 }
 
-// TestAFullDiskIsToldOnce and not at each try, or nothing else could be read; again if
-// it is full again.
+// TestFullDiskIsReportedOnce matters because a notice hides the status line. A later failure is reported again.
 func TestAFullDiskIsToldOnce(t *testing.T) {
 	ownHome(t)
 	a, s := showing(t, 80, 24, state.State{})
@@ -68,11 +66,11 @@ func TestAFullDiskIsToldOnce(t *testing.T) {
 	saves := func(draft string) (notice string) {
 		a.st = a.st.Open("go").Edit(func(in lineedit.Input) lineedit.Input { return in.Set(draft) })
 		a.st.Notice, *a.probe().SavedAt = "", time.Time{}
-		a.probe().Save(false) //nolint:errcheck // its notice is what counts
+		a.probe().Save(false) //nolint:errcheck // the test checks the notice
 		return a.st.Notice
 	}
 	for range 2 {
-		if err := os.Mkdir(full, 0o700); err != nil { // no file can be written there
+		if err := os.Mkdir(full, 0o700); err != nil { // makes writing the file fail
 			t.Fatal(err)
 		}
 		if got := saves("half"); !strings.Contains(got, "client.json.tmp") {
@@ -90,7 +88,7 @@ func TestAFullDiskIsToldOnce(t *testing.T) {
 	}
 }
 
-// TestAProfileInUseKeepsNothing of the second client, which says so at its end too.
+// TestSecondClientOfAProfileSavesNothing also checks the error at its exit.
 func TestAProfileInUseKeepsNothing(t *testing.T) {
 	ownHome(t)
 	first, err := profile.Open("ada@r:1")
@@ -108,8 +106,8 @@ func TestAProfileInUseKeepsNothing(t *testing.T) {
 	}
 }
 
-// TestWhatAnotherProfileHasLostIsSaid when the next is opened, which may keep nothing
-// either, and again at the end.
+// TestSaveErrorOfPreviousProfileIsReported expects it when the next profile opens, which may be unwritable too, and
+// again at exit.
 func TestWhatAnotherProfileHasLostIsSaid(t *testing.T) {
 	for next, also := range map[string]string{"r:2": "; " + profile.ErrInUse.Error(), "r:3": ""} {
 		t.Run(next, func(t *testing.T) {
@@ -138,8 +136,6 @@ func TestWhatAnotherProfileHasLostIsSaid(t *testing.T) {
 	}
 }
 
-// TestTheOtherClientKeepsItsOwn: what the second one has only read is not lost with
-// it, what it changed is.
 func TestTheOtherClientKeepsItsOwn(t *testing.T) {
 	for typed, lost := range map[string]string{"": "", " and more": "1 draft"} {
 		ownHome(t)

@@ -11,8 +11,8 @@ import (
 	"positivity-exchange/client/state"
 )
 
-// TestAFullDiskNamesWhatItCosts: while one writes, and at the end if something is lost that was not
-// kept before the disk was full.
+// TestFullDiskErrorNamesTheLostText expects a notice while the user types, and an error at exit about text that was
+// not saved earlier.
 func TestAFullDiskNamesWhatItCosts(t *testing.T) {
 	for typed, lost := range map[string]string{"": "", " and more": "1 draft could not be kept: "} {
 		ownHome(t)
@@ -23,12 +23,12 @@ func TestAFullDiskNamesWhatItCosts(t *testing.T) {
 		if err := a.probe().Save(true); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.Mkdir(filepath.Join(os.Getenv("XDG_STATE_HOME"), "positivity-exchange", "ada_r_1", "client.json.tmp"), 0o700); err != nil { // no file can be written there
+		if err := os.Mkdir(filepath.Join(os.Getenv("XDG_STATE_HOME"), "positivity-exchange", "ada_r_1", "client.json.tmp"), 0o700); err != nil { // makes writing the file fail
 			t.Fatal(err)
 		}
 		a.st = a.st.Open("tea").Open("go").Edit(func(in lineedit.Input) lineedit.Input { return in.Insert(typed) })
 		*a.probe().SavedAt = time.Time{}
-		a.probe().Save(false) //nolint:errcheck // its notice is what counts
+		a.probe().Save(false) //nolint:errcheck // the test checks the notice
 		if typed != "" && !strings.HasPrefix(a.st.Notice, "what you write is not saved: ") {
 			t.Errorf("while one writes, the notice is %q", a.st.Notice)
 		}

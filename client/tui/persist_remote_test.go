@@ -11,7 +11,7 @@ import (
 	"positivity-exchange/client/tui/term"
 )
 
-// TestWhoClaimsANameStaysInTheRoom, also over ssh, where nothing was kept of the guest.
+// TestRemoteGuestStaysInRoomAfterRegistering covers SSH, where a guest has no saved state.
 func TestWhoClaimsANameStaysInTheRoom(t *testing.T) {
 	ownHome(t)
 	t.Setenv("LC_ALL", "") // ServeTerminals sets it

@@ -12,7 +12,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestOnlyRoomsThatOneIsInAreKept on the disk: of the others, nobody tells the client what was deleted.
+// TestOnlyJoinedRoomsAreCached matters because the client does not learn of deletions in other rooms.
 func TestOnlyRoomsThatOneIsInAreKept(t *testing.T) {
 	f := chattest.Serve(t, "general", "go")
 	f.Name = "A"
@@ -56,8 +56,7 @@ func TestOnlyRoomsThatOneIsInAreKept(t *testing.T) {
 	kept()
 }
 
-// TestChangedTextLeavesTheDiskSoon, though other rooms are due: if the client were killed, its next start
-// would show it again.
+// TestEditedRoomIsCachedFirst matters because a killed client would show the old text at its next start.
 func TestChangedTextLeavesTheDiskSoon(t *testing.T) {
 	a, _ := visiting(t, "go", "nowhere:1")
 	a.probe().OpenProfile("nowhere:1", "ada")

@@ -15,7 +15,6 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestALatePageBringsNothingBack of a room that the user was put out of meanwhile.
 func TestALatePageBringsNothingBack(t *testing.T) {
 	const board = "board~k3f9q2x7"
 	f := chattest.Serve(t, "go", board)
@@ -34,7 +33,6 @@ func TestALatePageBringsNothingBack(t *testing.T) {
 	}
 }
 
-// TestPrivateRoomsHaveTheirShortNames wherever the client names them.
 func TestPrivateRoomsHaveTheirShortNames(t *testing.T) {
 	const board = "board~k3f9q2x7"
 	a, s := showing(t, 80, 24, chatState().Apply(client.Joined{Room: board}).Apply(client.Joined{Room: "ada+bob"}).Open(board))
@@ -52,7 +50,7 @@ func TestPrivateRoomsHaveTheirShortNames(t *testing.T) {
 	}
 }
 
-// TestAnInvitationIsTold, also to a user whose terminal shows no notifications.
+// TestInvitationShowsANotice covers terminals without desktop notifications.
 func TestAnInvitationIsTold(t *testing.T) {
 	a, _ := visiting(t, "go", "nowhere:1")
 	invitation := said(comms.PersonalRoom("ada"), "bob", "invites ada", 1)
@@ -63,7 +61,6 @@ func TestAnInvitationIsTold(t *testing.T) {
 	}
 }
 
-// TestAMistypedNameCanBeCorrected: the line is there again, in the room where it was typed.
 func TestAMistypedNameCanBeCorrected(t *testing.T) {
 	a, _ := visiting(t, "go", "nowhere:1")
 	a.typed("/msg bbo are you there?\n")
@@ -76,7 +73,7 @@ func TestAMistypedNameCanBeCorrected(t *testing.T) {
 	}
 }
 
-// TestNothingOfARefusedConversationIsLost, though the line where it began has a draft: Up brings it back.
+// TestRejectedDirectMessageGoesToInputHistory covers an input line that already has a draft.
 func TestNothingOfARefusedConversationIsLost(t *testing.T) {
 	a, _ := visiting(t, "go", "nowhere:1")
 	a.typed("a draft")
@@ -96,8 +93,8 @@ func TestNothingOfARefusedConversationIsLost(t *testing.T) {
 	}
 }
 
-// TestAGuestLosesNothingOfPrivateRooms: while nobody decides about names, the user is one, and the
-// rooms do not exist for guests. What was written there stays.
+// TestTemporaryGuestKeepsPrivateDrafts covers a cluster that cannot verify accounts. The user is a guest then, and
+// private rooms do not exist for guests.
 func TestAGuestLosesNothingOfPrivateRooms(t *testing.T) {
 	const board = "board~k3f9q2x7"
 	f := chattest.Serve(t, "go")
@@ -112,7 +109,6 @@ func TestAGuestLosesNothingOfPrivateRooms(t *testing.T) {
 	}
 }
 
-// TestAGuestHearsHowToTalkInPrivate, which takes a name that the guest has chosen.
 func TestAGuestHearsHowToTalkInPrivate(t *testing.T) {
 	f := chattest.Serve(t, "general")
 	f.Name = "A"
@@ -124,7 +120,7 @@ func TestAGuestHearsHowToTalkInPrivate(t *testing.T) {
 	}
 }
 
-// TestAMutePutsNobodyOut of a private room, where members alone may read.
+// TestMuteKeepsUserInPrivateRoom matters because only members can read there.
 func TestAMutePutsNobodyOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := inTwoRooms(t)

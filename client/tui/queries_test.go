@@ -11,8 +11,6 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestWhyThereIsNoAnswer is not that nobody gave one, where a shard has refused
-// until the time was over.
 func TestWhyThereIsNoAnswer(t *testing.T) {
 	late := context.DeadlineExceeded
 	for want, err := range map[string]error{

@@ -11,8 +11,8 @@ import (
 	"positivity-exchange/client/tui/term"
 )
 
-// TestQuittingWhereOthersAreServed takes a second attempt, for as long as the question
-// can be read, and unless the user has sent a message since.
+// TestQuitNeedsConfirmationWhileServing accepts the confirmation while the prompt is visible, unless the user has
+// sent a message since.
 func TestQuittingWhereOthersAreServed(t *testing.T) {
 	a, s := showing(t, 80, 24, chatState())
 	defer s.Fini()
@@ -66,8 +66,8 @@ func TestWhichTerminalsTellFocus(t *testing.T) {
 	}
 }
 
-// TestAnInterruptEmptiesTheLine, which undo brings back; in an empty one it asks, and the second
-// one quits, unless the user has gone on meanwhile.
+// TestInterruptClearsLineThenQuits checks that undo restores the line. In an empty line the key prompts, and a second
+// one quits unless the user has typed in between.
 func TestAnInterruptEmptiesTheLine(t *testing.T) {
 	a, s := showing(t, 80, 24, chatState())
 	defer s.Fini()
@@ -102,7 +102,7 @@ func TestAnInterruptEmptiesTheLine(t *testing.T) {
 	}
 }
 
-// TestPanesAreHidden with a key, where there is room for them, and stay hidden at the next visit.
+// TestPanesCanBeHidden also checks narrow windows, and that panes stay hidden after a restart.
 func TestPanesAreHidden(t *testing.T) {
 	a, s := showing(t, 140, 24, chatState())
 	defer s.Fini()

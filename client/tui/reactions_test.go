@@ -11,14 +11,14 @@ import (
 	"positivity-exchange/comms"
 )
 
-// reactedTo is bob's message 5 with what people have given it.
+// reactedTo returns a state in which bob's message 5 has reactions.
 func reactedTo(text string, reactions comms.Fields) state.State {
 	m := said("general", "bob", text, 5)
 	m.Fields = reactions
 	return seen(chatState().Apply(m))
 }
 
-// TestReactionsStandBehindTheLastRow, as long as there is room for them: in a window of 80 columns, a text has 56.
+// TestReactionsFollowTheLastRowIfTheyFit uses 80 columns, of which the text has 56.
 func TestReactionsStandBehindTheLastRow(t *testing.T) {
 	const two, four = `"reactions":{"👍":["ada","mia"],"👀":["zoe"]}`, `"reactions":{"👍":["ada","mia","zoe","eve"]}`
 	for name, test := range map[string]struct {
@@ -50,7 +50,7 @@ func TestTheLinuxConsoleHasNamesOfEmoji(t *testing.T) {
 	}
 }
 
-// TestPlusReactsToTheChosenMessage, with a digit or whatever /react takes. Otherwise it is a character.
+// TestPlusReactsToSelectedMessage covers a digit and any argument of /react. Without a selection, + is a character.
 func TestPlusReactsToTheChosenMessage(t *testing.T) {
 	f := chattest.Serve(t, "general")
 	a, until := inRooms(t, f, "general")

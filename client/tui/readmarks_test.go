@@ -13,7 +13,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// inOwnRoom returns the client of ada, whose name is her own, in #go and in her personal room.
+// inOwnRoom returns ada's app, logged in to her account, in #go and her personal room.
 func inOwnRoom(t *testing.T) (f *chattest.Server, a *app, until func(what string, holds func() bool)) {
 	f = chattest.ServeInBubble(t, "go", comms.PersonalRoom("ada"))
 	f.GiveNames("A", map[string]string{})
@@ -24,7 +24,6 @@ func inOwnRoom(t *testing.T) (f *chattest.Server, a *app, until func(what string
 	return f, a, until
 }
 
-// TestWhatWasReadLastIsKept for the user's other clients, also if the program ends right after that.
 func TestWhatWasReadLastIsKept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a, until := inOwnRoom(t)
@@ -46,8 +45,8 @@ func TestWhatWasReadLastIsKept(t *testing.T) {
 	})
 }
 
-// TestWhatTheStoreHasLostIsReadNoMore: its numbers are given out again, and the user's other clients
-// hear how far the new messages are read.
+// TestReadMarksAreClampedAfterStorageLoss matters because sequence numbers are reused, and other clients must learn
+// which of the new messages are read.
 func TestWhatTheStoreHasLostIsReadNoMore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, a, until := inOwnRoom(t)
@@ -69,7 +68,7 @@ func TestWhatTheStoreHasLostIsReadNoMore(t *testing.T) {
 	})
 }
 
-// TestWhatAnotherClientHasReadIsKept by this one, if that has ended before.
+// TestOtherClientsReadMarksAreStored covers a client that exited before storing them.
 func TestWhatAnotherClientHasReadIsKept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a, until := inOwnRoom(t)
@@ -86,7 +85,7 @@ func TestWhatAnotherClientHasReadIsKept(t *testing.T) {
 	})
 }
 
-// TestAConversationOfAnotherClientHasNews: what was said there after the other client had ended.
+// TestConversationFromAnotherClientHasUnreadMessages covers messages that arrived after that client exited.
 func TestAConversationOfAnotherClientHasNews(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		talk := comms.Conversation("ada", "bob")
@@ -103,7 +102,8 @@ func TestAConversationOfAnotherClientHasNews(t *testing.T) {
 	})
 }
 
-// TestReadingWithoutAPauseIsKept within ten minutes: a crash may come before the pause.
+// TestReadMarksAreStoredDuringContinuousReading expects a store within ten minutes, because a crash may come before a
+// pause.
 func TestReadingWithoutAPauseIsKept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a, until := inOwnRoom(t)
@@ -112,7 +112,7 @@ func TestReadingWithoutAPauseIsKept(t *testing.T) {
 		for seq := uint64(1); seq <= 180; seq++ { // half an hour
 			now = now.Add(10 * time.Second)
 			a.apply(said("go", "bob", "and on", seq))
-			a.probe().ShareRead() // tells it
+			a.probe().ShareRead() // sends the mark
 			a.probe().ShareRead()
 			const tenMinutes = 60 // messages
 			until("kept", func() bool { return seq < tenMinutes+2 || f.KeptMarks()["go"].Read >= seq-tenMinutes-1 })
@@ -120,7 +120,7 @@ func TestReadingWithoutAPauseIsKept(t *testing.T) {
 	})
 }
 
-// TestWhoComesLaterHearsWhatIsNotStored: while nobody else was there, it was told to nobody.
+// TestNewClientReceivesUnstoredReadMarks covers marks that were sent while no other client was connected.
 func TestWhoComesLaterHearsWhatIsNotStored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a, until := inOwnRoom(t)
@@ -142,8 +142,8 @@ func TestWhoComesLaterHearsWhatIsNotStored(t *testing.T) {
 	})
 }
 
-// TestAPhoneIsToldThatSomebodyLooks: at what is in the open room, and at a mention elsewhere, once, also if the person looks
-// away right after that. While nobody has touched the keyboard for minutes, it is not.
+// TestActivityCancelsPushNotifications covers the active room, and once per mention elsewhere, even if the user looks
+// away right afterwards. It does not apply after minutes without a key.
 func TestAPhoneIsToldThatSomebodyLooks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, a, _ := inOwnRoom(t)
@@ -156,7 +156,7 @@ func TestAPhoneIsToldThatSomebodyLooks(t *testing.T) {
 		for i, step := range []struct {
 			after time.Duration
 			do    func()
-			told  int // how often since the start
+			told  int // total since the start
 		}{
 			{time.Second, hears("go", "hello", 1), 1},
 			{time.Second, hears("tea", "hello", 1), 1},
@@ -180,7 +180,6 @@ func TestAPhoneIsToldThatSomebodyLooks(t *testing.T) {
 	})
 }
 
-// TestWhatNobodyHasHeardIsToldAgain, as after an outage.
 func TestWhatNobodyHasHeardIsToldAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, a, until := inOwnRoom(t)

@@ -22,8 +22,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestClientsShareAProcess: each has the terminal of its user, and what one does leaves the other alone. The process's
-// own environment and home count for nobody.
+// TestClientsShareAProcess checks that each client has its own terminal and does not affect the other, and that
+// neither uses the process's environment or home.
 func TestClientsShareAProcess(t *testing.T) {
 	home := ownHome(t)
 	for variable, value := range map[string]string{"LC_ALL": "C", "NO_COLOR": "1", "COLORTERM": "truecolor", "TERM": "linux", "TMUX": "/tmp/x", "EDITOR": "false"} {
@@ -88,7 +88,7 @@ func TestClientsShareAProcess(t *testing.T) {
 	again.sees("/set clock 12h")
 }
 
-// withKey returns what lets somebody in who has a key.
+// withKey returns a login function for a user with a key.
 func withKey(t *testing.T) chat.LogInFunc {
 	_, key, err := ed25519.GenerateKey(nil)
 	if err != nil {
@@ -100,7 +100,7 @@ func withKey(t *testing.T) chat.LogInFunc {
 	}
 }
 
-// TestVisitorsGoToNoOtherServer, whatever they type: the process may reach more than they do.
+// TestRemoteUsersCannotDialOtherServers matters because the process may reach more hosts than they can.
 func TestVisitorsGoToNoOtherServer(t *testing.T) {
 	home := ownHome(t)
 	t.Setenv("LC_ALL", "") // ServeTerminals sets it
@@ -145,7 +145,7 @@ func TestVisitorsGoToNoOtherServer(t *testing.T) {
 	}
 }
 
-// shown is a screen of some size that keeps what it has shown last.
+// shown is a screen of a fixed size that keeps its last frame.
 type shown struct {
 	tcell.SimulationScreen
 	columns, rows int
@@ -162,7 +162,7 @@ func (s *shown) Show() {
 	s.text.Store(dump(s))
 }
 
-// TestOthersTerminalsShowWhatPxClientDraws, whatever their size.
+// TestRemoteTerminalMatchesLocalRendering covers several sizes.
 func TestOthersTerminalsShowWhatPxClientDraws(t *testing.T) {
 	ownHome(t)
 	t.Setenv("LC_ALL", "") // ServeTerminals sets it
@@ -201,7 +201,8 @@ func TestOthersTerminalsShowWhatPxClientDraws(t *testing.T) {
 	}
 }
 
-// TestKeysAreDrawnFirst: what others say may wait where many clients share a process, and what somebody types does not.
+// TestKeysAreDrawnFirst checks that in a shared process other users' messages may wait for a frame, but typing does
+// not.
 func TestKeysAreDrawnFirst(t *testing.T) {
 	ownHome(t)
 	t.Setenv("LC_ALL", "") // ServeTerminals sets it
@@ -221,7 +222,7 @@ func TestKeysAreDrawnFirst(t *testing.T) {
 		shard := f.Open[len(f.Open)-1]
 		f.Mu.Unlock()
 		for i := range 20 {
-			// What comes later than a second after a key is no answer to it.
+			// An event more than a second after a key does not count as a response to it.
 			time.Sleep(2 * time.Second)
 			shard.WriteEvent(comms.UserMessage{Room: "general", User: "bob", Content: "hello", ID: fmt.Sprint(i), Seq: uint64(i + 1), Epoch: 1, Time: time.Now().UnixMilli()})
 			time.Sleep(frameTime)

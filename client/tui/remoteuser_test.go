@@ -18,19 +18,19 @@ import (
 	"positivity-exchange/comms"
 )
 
-// person is somebody at another computer, who sees a client that runs here.
+// person is a remote user of a client that runs in this process.
 type person struct {
 	t        *testing.T
 	terminal *term.Terminal
-	conn     net.Conn // the person's end of the connection
+	conn     net.Conn // the user's end of the connection
 	ended    chan error
 
 	mu    sync.Mutex
-	drawn strings.Builder // all that the client has drawn
+	drawn strings.Builder // all output of the client
 	more  chan struct{}   // gets a value when drawn has grown
 }
 
-// comes connects somebody with a terminal that has some variables, and runs a client there.
+// comes connects a remote terminal with the given environment, and runs a client on it.
 func comes(t *testing.T, terminals *term.Terminals, vars map[string]string, opts Options) *person {
 	t.Helper()
 	near, far := net.Pipe()
@@ -71,7 +71,7 @@ func (p *person) types(keys string) {
 	}
 }
 
-// sequence matches what moves the cursor, with its row and column, and the other escape sequences of a screen.
+// sequence matches cursor movements, capturing row and column, and all other escape sequences.
 var sequence = regexp.MustCompile(`\x1b(?:\[(?:(\d+);(\d+))?H|\[[<-?]?[\d;]*[ $]?[@-~]|\][^\a\x1b]*(?:\a|\x1b\\)|\(B|[=>])`)
 
 // screen returns what a terminal shows, as dump does, in the largest window of these tests.
@@ -131,7 +131,7 @@ func (p *person) sees(text string) {
 	}
 }
 
-// says sends a message, and waits until a server has it.
+// says sends a message, and waits until the server has stored it.
 func (p *person) says(f *chattest.Server, text string) {
 	p.t.Helper()
 	p.types(text + "\r")

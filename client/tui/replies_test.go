@@ -11,7 +11,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestWhatIsAnsweredStandsAbove the answer. It is loaded if it was said long ago.
+// TestReplyTargetIsShownAboveTheReply includes an old message that has to be loaded.
 func TestWhatIsAnsweredStandsAbove(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	f.Past = 900
@@ -47,7 +47,6 @@ func TestWhatIsAnsweredStandsAbove(t *testing.T) {
 	}
 }
 
-// TestAnAnswerToMeIsAMention.
 func TestAnAnswerToMeIsAMention(t *testing.T) {
 	a, s := showing(t, 80, 24, chatState())
 	defer s.Fini()

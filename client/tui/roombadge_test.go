@@ -9,8 +9,7 @@ import (
 	"positivity-exchange/client/state"
 )
 
-// TestTheRoomListTellsWhatWasLeftBehind in other rooms: a draft, and a message that has failed since. In
-// the open room both are on the screen.
+// TestRoomListMarksDraftsAndFailures covers inactive rooms only; in the active room both are on the screen.
 func TestTheRoomListTellsWhatWasLeftBehind(t *testing.T) {
 	written := chatState().Edit(func(in lineedit.Input) lineedit.Input { return in.Set("half a thought") })
 	failed := written.Apply(client.SendFailed{Room: "general", ID: "5", Err: &client.RefusedError{Message: "you are banned"}})

@@ -9,8 +9,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestRoomsThatOthersMakeAreSeen where one looks for rooms, and after the router
-// was away; not at every look.
+// TestRoomListRefreshesWhenStale covers opening the palette, though not every time, and a router reconnect.
 func TestRoomsThatOthersMakeAreSeen(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	list := func(names ...string) {

@@ -25,7 +25,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	debug.SetGCPercent(400)                          // half of the processor time went into collecting what tests had drawn
+	debug.SetGCPercent(400)                          // garbage collection took half of the CPU time
 	for _, v := range []string{"TMUX", "NO_COLOR"} { // the tests may run in tmux, or with NO_COLOR set
 		os.Unsetenv(v)
 	}
@@ -33,7 +33,7 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// ownHome gives the test a home of its own and returns where it is.
+// ownHome gives the test its own home directory, and returns it.
 func ownHome(t *testing.T) (dir string) {
 	t.Helper()
 	dir = t.TempDir()
@@ -43,9 +43,8 @@ func ownHome(t *testing.T) (dir string) {
 	return dir
 }
 
-// TestRunWithoutAServer starts where the last visit ended, takes a message, and
-// ends with everything it started; what was written is on disk. The server
-// takes connections and says nothing at all.
+// TestRunWithoutAServer restores the last session, queues a message, saves it, and stops everything that it started.
+// The server accepts connections and never responds.
 func TestRunWithoutAServer(t *testing.T) {
 	dir := ownHome(t)
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
@@ -75,7 +74,7 @@ func TestRunWithoutAServer(t *testing.T) {
 	files := filepath.Join(dir, "XDG_STATE_HOME", "positivity-exchange", "ada*", "client.json")
 	deadline := time.After(time.Minute)
 	for {
-		// Read past the profile's lock, which is the client's.
+		// Read the file directly, because the client holds the profile's lock.
 		names, _ := filepath.Glob(files)
 		if len(names) == 1 {
 			if b, err := os.ReadFile(names[0]); err == nil && strings.Contains(string(b), `"outbox"`) { // "so what" alone may be the draft, before Enter
@@ -104,7 +103,7 @@ func TestRunWithoutAServer(t *testing.T) {
 	}
 }
 
-// opened tells when its screen is there.
+// opened signals when its screen is initialized.
 type opened struct {
 	tcell.SimulationScreen
 	opened chan struct{}
@@ -115,7 +114,7 @@ func (o *opened) Init() error {
 	return o.SimulationScreen.Init()
 }
 
-// TestWhatCouldNotBeSavedIsSavedLater, and at the end it is an error.
+// TestFailedSaveIsRetried also checks that a failure at exit is an error.
 func TestWhatCouldNotBeSavedIsSavedLater(t *testing.T) {
 	dir := ownHome(t)
 	a, s := showing(t, 80, 24, state.State{})
@@ -143,8 +142,7 @@ func TestWhatCouldNotBeSavedIsSavedLater(t *testing.T) {
 	}
 }
 
-// TestAnotherNameOpensAnotherProfile: what ada has written must not be sent as
-// another user's.
+// TestAnotherNameOpensAnotherProfile checks that ada's messages are not sent under another name.
 func TestAnotherNameOpensAnotherProfile(t *testing.T) {
 	ownHome(t)
 	a, s := showing(t, 80, 24, state.State{})
@@ -164,7 +162,7 @@ func TestAnotherNameOpensAnotherProfile(t *testing.T) {
 	}
 }
 
-// TestNextVisitShowsTheTopic from the cache, without a cluster, and no gap after it.
+// TestCachedTopicIsShownAtStart uses no cluster, and expects no gap after the topic.
 func TestNextVisitShowsTheTopic(t *testing.T) {
 	ownHome(t)
 	a, s := showing(t, 80, 24, state.State{Page: state.PageChat})
@@ -192,8 +190,7 @@ func TestNextVisitShowsTheTopic(t *testing.T) {
 	}
 }
 
-// TestARoomToOpenFirst that cannot be leads to the last one, else to general,
-// and why is said.
+// TestInvalidInitialRoomFallsBack expects the last room or else general, and a notice with the reason.
 func TestARoomToOpenFirst(t *testing.T) {
 	for name, c := range map[string]struct{ ask, last, want, notice string }{
 		"no such name":           {"Bad Room", "tea", "tea", `"Bad Room" is no room name; use 1 to 64 of a-z, 0-9 and '-'`},

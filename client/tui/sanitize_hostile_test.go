@@ -14,7 +14,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// hostile is text that has moved, named, copied into or broken terminals.
+// hostile returns texts known to move the cursor, set titles, write the clipboard or break terminals.
 func hostile() []string {
 	var every strings.Builder
 	for r := rune(0); r <= 0x9f; r++ {
@@ -40,7 +40,7 @@ func hostile() []string {
 	}
 }
 
-// TestHostileTextStaysText shows it as names, topics, messages and notices.
+// TestHostileTextIsSanitized covers names, topics, messages and notices.
 func TestHostileTextStaysText(t *testing.T) {
 	for _, text := range hostile() {
 		st := chatState()
@@ -85,7 +85,6 @@ func TestHostileTextStaysText(t *testing.T) {
 	}
 }
 
-// TestWhyARoomWasNotSearchedIsClean, whatever a server says.
 func TestWhyARoomWasNotSearchedIsClean(t *testing.T) {
 	for _, text := range hostile() {
 		search := state.State{}.Find(state.Query{Text: "x"}, []string{"go"})

@@ -13,21 +13,21 @@ import (
 	"positivity-exchange/comms"
 )
 
-// scene is a conversation that is told line by line.
+// scene builds a conversation line by line.
 type scene struct {
 	st   state.State
 	room string
-	at   time.Time // of the next message
+	at   time.Time // time of the next message
 }
 
-// say adds what somebody says, and returns its sequence.
+// say adds a user's message, and returns its sequence number.
 func (s *scene) say(user, text string) uint64 { return s.record(user, text, "") }
 
 func (s *scene) record(user, text string, fields comms.Fields) uint64 {
 	return s.recordAs("", user, text, fields)
 }
 
-// recordAs is record for one with an id of its author's.
+// recordAs is like record, with the given message ID.
 func (s *scene) recordAs(id, user, text string, fields comms.Fields) uint64 {
 	m := said(s.room, user, text, s.st.Room(s.room).Last+1)
 	m.Mine, m.Time, m.Fields, m.ID = user == "ada", s.at.UnixMilli(), fields, cmp.Or(id, m.ID)
@@ -35,7 +35,7 @@ func (s *scene) recordAs(id, user, text string, fields comms.Fields) uint64 {
 	return m.Seq
 }
 
-// scenes are what a conversation has to show well.
+// scenes returns sample conversations for the golden files.
 func scenes() map[string]state.State {
 	told := map[string]state.State{}
 	tell := func(name, room string, lines func(s *scene)) {
@@ -71,7 +71,7 @@ func scenes() map[string]state.State {
 		s.say("zoe", strings.TrimSpace(strings.Repeat("14:20:00 s4 ring: moved partition 0 to s1\n", 200)))
 		s.say("zoe", "does anybody see why?")
 	})
-	tell("parts", "general", func(s *scene) { // of a log that is too long for one record
+	tell("parts", "general", func(s *scene) { // a log that is too long for one record
 		s.say("bob", "what does it say?")
 		log := strings.TrimSpace(strings.Repeat("14:20:00 s4 ring: moved partition 0 to s1\n", 6000))
 		texts := parts.Cut("```\n" + log + "\n```")
@@ -113,7 +113,7 @@ func scenes() map[string]state.State {
 	return told
 }
 
-// TestScenes compares conversations with those that files have, each in windows of all kinds, and in colours.
+// TestScenes compares conversations with golden files, at several window sizes and in colour.
 func TestScenes(t *testing.T) {
 	for name, st := range scenes() {
 		var screens strings.Builder

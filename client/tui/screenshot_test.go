@@ -18,8 +18,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// day is a usual day: 30 rooms, people and programs with long names, code, a link, emoji,
-// what is new and what concerns ada.
+// day returns a typical state: 30 rooms, users and bots with long names, code, a link, emoji, unread messages and
+// mentions.
 func day() state.State {
 	now := time.Date(2026, 11, 23, 14, 9, 0, 0, time.UTC)
 	st := state.State{Page: state.PageChat, User: "ada", Now: now, Login: state.Login{Since: now, Router: client.RouterLink{Up: true, Addr: "localhost:8080"}}}
@@ -61,7 +61,7 @@ func day() state.State {
 	return st.Edit(func(in lineedit.Input) lineedit.Input { return in.Set("and if one of them dies in betwe") })
 }
 
-// outage is that day once a shard is gone: what was written waits.
+// outage returns day's state after a shard has failed, with unsent messages.
 func outage() state.State {
 	st := day().Apply(client.RoomLink{Room: "general", State: client.LinkReconnecting, Shard: "s2"})
 	for i, text := range []string{"is it only me?", "I shall wait"} {
@@ -71,8 +71,8 @@ func outage() state.State {
 	return st
 }
 
-// TestPictures compares the client's screens, with their colours, with pictures. The README
-// shows some of them. The flag -update draws them anew.
+// TestPictures compares the client's screens, including colours, with SVG files, some of which the README shows. The
+// flag -update regenerates them.
 func TestPictures(t *testing.T) {
 	for name, st := range map[string]state.State{"day": day(), "outage": outage()} {
 		for _, size := range [][2]int{{40, 10}, {80, 24}, {120, 35}, {200, 50}} {
@@ -81,7 +81,7 @@ func TestPictures(t *testing.T) {
 	}
 }
 
-// comparePictures compares a screen on a dark and on a light background with the pictures that files have.
+// comparePictures compares a screen on a dark and on a light background with its SVG files.
 func comparePictures(t *testing.T, name string, st state.State, w, h int) {
 	t.Helper()
 	for look, background := range backgrounds {
@@ -93,17 +93,16 @@ func comparePictures(t *testing.T, name string, st state.State, w, h int) {
 	}
 }
 
-// backgrounds are those of pictures, by their look.
+// backgrounds holds the pictures' background colours, by name.
 var backgrounds = map[string]tcell.Color{"dark": tcell.NewHexColor(0x16181d), "light": tcell.ColorWhite}
 
-// ownColours are the first 16 colours as many terminals have them, on a dark and on a light
-// background.
+// ownColours holds typical values of the first 16 terminal colours, for dark and light backgrounds.
 var ownColours = map[bool][16]int32{
 	true:  {0x16181d, 0xe06c75, 0x98c379, 0xd8b26e, 0x61afef, 0xc678dd, 0x56b6c2, 0xd7dae0, 0x7f848e, 0xe06c75, 0x98c379, 0xe5c07b, 0x61afef, 0xc678dd, 0x56b6c2, 0xffffff},
 	false: {0x24292f, 0xb31d28, 0x22863a, 0x8a6100, 0x005cc5, 0x7a3e9d, 0x0b7285, 0x6a737d, 0x6e7781, 0xb31d28, 0x22863a, 0x8a6100, 0x005cc5, 0x7a3e9d, 0x0b7285, 0xffffff},
 }
 
-const cellWidth, cellHeight = 8, 18 // of a picture, in pixels
+const cellWidth, cellHeight = 8, 18 // in pixels
 
 // picture draws a screen as SVG.
 func picture(s tcell.SimulationScreen, background tcell.Color) string {
@@ -115,19 +114,19 @@ func picture(s tcell.SimulationScreen, background tcell.Color) string {
 	return svg + pictureCursor(s, background) + "</svg>\n"
 }
 
-// pictureHead begins the picture of a screen with so many columns and rows.
+// pictureHead returns the start of the SVG for a screen of w columns and h rows.
 func pictureHead(w, h int, background tcell.Color) string {
 	return fmt.Sprintf("<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 %d %d\" font-family=\"ui-monospace,'DejaVu Sans Mono',Menlo,Consolas,monospace\" font-size=\"13.29\">\n", (w+2)*cellWidth, (h+1)*cellHeight) +
 		fmt.Sprintf("<rect width=\"100%%\" height=\"100%%\" rx=\"6\" fill=\"#%06x\"/>\n", background.Hex())
 }
 
-// textColour is that of plain text on a background.
+// textColour returns the colour of plain text on a background.
 func textColour(background tcell.Color) int32 {
 	return map[bool]int32{true: 0xd7dae0, false: 0x24292f}[canvas.Luminance(background) < 0.5]
 }
 
-// pictureRow draws row y of a screen as the row at of a picture. Text of one look is one element, stretched over its
-// columns, so that all fonts keep them.
+// pictureRow draws row y of a screen as row at of a picture. Text of one style is one element, stretched over its
+// columns so that it aligns in any font.
 func pictureRow(s tcell.SimulationScreen, y, at int, background tcell.Color) string {
 	cells, w, _ := s.GetContents()
 	cells = cells[y*w : (y+1)*w]

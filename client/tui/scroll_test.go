@@ -13,8 +13,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// pasted is a conversation with a message of 40 lines, and an own one of 30 lines that
-// waits at its end. Both are whole.
+// pasted returns a conversation with a message of 40 lines, followed by an unsent one of 30 lines. Neither is folded.
 func pasted() state.State {
 	lines := func(name string, n int) string {
 		var b strings.Builder
@@ -24,11 +23,11 @@ func pasted() state.State {
 		return b.String() + "end"
 	}
 	st := chatState().Apply(said("general", "bob", "before", 5)).Apply(said("general", "zoe", lines("row", 40), 6))
-	st.Search = "end" // a message in which something is found is not folded
+	st.Search = "end" // a message with a match is not folded
 	return st.Apply(said("general", "bob", "after", 7)).Posted(client.Pending{Room: "general", ID: "8", Content: lines("own", 30)})
 }
 
-// room is one of n messages that are there from number from on.
+// room returns a room of n messages, loaded from the sequence number from.
 func room(from, n int) state.State {
 	st := state.State{Page: state.PageChat, User: "ada", Now: noon}.Open("go").Apply(client.Joined{Room: "go"})
 	p := comms.HistoryPage{Head: uint64(from + n - 1)}
@@ -43,8 +42,7 @@ func press(a *app, key tcell.Key) {
 	a.draw()
 }
 
-// TestEveryRowIsReached: a message taller than the window is read by the page,
-// in both directions, and its author's name stands at its first row.
+// TestPagingReachesEveryRowOfATallMessage covers both directions, and expects the author's name in the first row.
 func TestEveryRowIsReached(t *testing.T) {
 	t.Parallel()
 	want := []string{"zoe row00", "bob before", "bob after"}
@@ -62,7 +60,7 @@ func TestEveryRowIsReached(t *testing.T) {
 			a, s := showing(t, size[0], size[1], st)
 			defer s.Fini()
 			a.draw()
-			for _, key := range []tcell.Key{tcell.KeyPgUp, tcell.KeyPgDn} { // the second from where the first has led
+			for _, key := range []tcell.Key{tcell.KeyPgUp, tcell.KeyPgDn} { // PgDn starts where PgUp ended
 				seen := ""
 				for range 120 {
 					seen += strings.Join(strings.Fields(strings.NewReplacer(":", "", "│", "").Replace(dump(s))), " ")
@@ -81,12 +79,11 @@ func TestEveryRowIsReached(t *testing.T) {
 	}
 }
 
-// TestThePlaceInsideAMessageIsKept while others write, come and go, while older
-// pages are loaded, and over a resize.
+// TestScrollPositionInsideAMessageIsStable covers new messages, presence changes, older pages and a resize.
 func TestThePlaceInsideAMessageIsKept(t *testing.T) {
 	a, s := showing(t, 58, 24, pasted())
 	defer s.Fini()
-	shows := func() string { // without the header and the status line, which count
+	shows := func() string { // without the header and the status line, whose counts change
 		a.draw()
 		rows := strings.Split(dump(s), "\n")
 		return strings.Join(rows[1:len(rows)-4], "\n")
@@ -122,7 +119,6 @@ func TestThePlaceInsideAMessageIsKept(t *testing.T) {
 	same("a resize, and back")
 }
 
-// TestTheEndOfATallMessageIsUnread until it is on the screen.
 func TestTheEndOfATallMessageIsUnread(t *testing.T) {
 	st := chatState()
 	st.Rooms = nil
@@ -143,7 +139,7 @@ func TestTheEndOfATallMessageIsUnread(t *testing.T) {
 	}
 }
 
-// TestTheTopRowHasItsAuthor, whose name may stand further up, out of sight.
+// TestTopRowShowsItsAuthor covers a name that has scrolled out of view.
 func TestTheTopRowHasItsAuthor(t *testing.T) {
 	for _, text := range []string{"", "/me "} {
 		st := chatState().Apply(said("general", "zoe", text+strings.Repeat("row\n", 40)+"end", 5))
@@ -161,8 +157,7 @@ func TestTheTopRowHasItsAuthor(t *testing.T) {
 	}
 }
 
-// TestNothingIsEmptyAboveTheFirstRow: however one goes up, by a search or over a
-// resize, the room's first row is at most the window's first.
+// TestNoEmptyRowsAboveTheFirstMessage covers scrolling, a search and a resize.
 func TestNothingIsEmptyAboveTheFirstRow(t *testing.T) {
 	pgUp := func(a *app, _ tcell.SimulationScreen) {
 		for range 4 {
@@ -172,7 +167,7 @@ func TestNothingIsEmptyAboveTheFirstRow(t *testing.T) {
 	for name, c := range map[string]struct {
 		st   state.State
 		up   func(*app, tcell.SimulationScreen)
-		seen string // at last
+		seen string // at the end
 	}{
 		"by the page":    {room(1, 30), pgUp, "Monday"},
 		"by rows":        {room(1, 30), func(a *app, _ tcell.SimulationScreen) { a.scrollRows(27) }, "Monday"},
@@ -218,8 +213,6 @@ func TestNothingIsEmptyAboveTheFirstRow(t *testing.T) {
 	}
 }
 
-// TestWhatFitsIsAtItsEnd: a room that fits into the window cannot be scrolled,
-// and is read.
 func TestWhatFitsIsAtItsEnd(t *testing.T) {
 	a, s := showing(t, 80, 24, room(1, 5))
 	defer s.Fini()
@@ -236,8 +229,7 @@ func TestWhatFitsIsAtItsEnd(t *testing.T) {
 	}
 }
 
-// TestEveryFindIsReached: the search goes on above what it found last, though
-// that does not stand lowest where the room begins.
+// TestSearchAgainReachesEveryMatch covers the start of the room, where the last match is not the lowest line.
 func TestEveryFindIsReached(t *testing.T) {
 	a, s := showing(t, 80, 24, room(1, 30))
 	defer s.Fini()
@@ -258,7 +250,6 @@ func TestEveryFindIsReached(t *testing.T) {
 	}
 }
 
-// TestOlderOnesAreLoadedAtTheTop of what is there.
 func TestOlderOnesAreLoadedAtTheTop(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	a, until := visiting(t, "go", f.Addr())
@@ -273,7 +264,7 @@ func TestOlderOnesAreLoadedAtTheTop(t *testing.T) {
 	until("loaded", func() bool { return !a.st.Current().Loading })
 }
 
-// TestWhatIsAskedForIsOnTheScreen, however tall the messages around it are, or it is.
+// TestJumpTargetIsVisible covers tall targets and tall neighbours.
 func TestWhatIsAskedForIsOnTheScreen(t *testing.T) {
 	tall := strings.Repeat("row\n", 10) + "end"
 	st := chatState()
@@ -303,7 +294,6 @@ func TestWhatIsAskedForIsOnTheScreen(t *testing.T) {
 	}
 }
 
-// TestTheTopOfWhatIsThereIsNotTheBeginning: without a connection the rest does not come.
 func TestTheTopOfWhatIsThereIsNotTheBeginning(t *testing.T) {
 	for from, want := range map[int]string{1: "", 501: "no connection: what was said before #501 cannot be loaded now"} {
 		a, s := showing(t, 80, 24, room(from, 100))

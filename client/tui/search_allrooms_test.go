@@ -17,7 +17,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// foundIn returns where the matches are, as in "go#12".
+// foundIn returns the positions of the matches, such as "go#12".
 func (a *app) foundIn() (found []string) {
 	for _, m := range a.results().Found {
 		found = append(found, fmt.Sprintf("%s#%d", m.Room, m.Seq))
@@ -26,8 +26,8 @@ func (a *app) foundIn() (found []string) {
 	return found
 }
 
-// TestAllRoomsAreSearched: a match in another room is shown there, wherever it stands, and Esc gives back the screen as
-// it was, with the line "new" and what is unread.
+// TestAllRoomsAreSearched checks that a match is shown in its room, and that Esc restores the screen, the "new"
+// divider and the unread counts.
 func TestAllRoomsAreSearched(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "go", "tea", "art")
@@ -65,7 +65,7 @@ func TestAllRoomsAreSearched(t *testing.T) {
 		if got := dump(s); got != before {
 			t.Errorf("Esc shows\n%s\nand before it was\n%s", got, before)
 		}
-		a.typed("/search message 123\n") // which Tab widens
+		a.typed("/search message 123\n") // Tab widens this search
 		press(a, tcell.KeyTab)
 		until("all is searched", whole)
 		press(a, tcell.KeyTab)
@@ -75,8 +75,7 @@ func TestAllRoomsAreSearched(t *testing.T) {
 	})
 }
 
-// TestTheSearchKeepsUp with what happens meanwhile: another text is typed, a room is left, a message is deleted, a shard
-// is gone and comes back.
+// TestSearchFollowsConcurrentChanges covers a new query, a left room, a deletion and a shard outage.
 func TestTheSearchKeepsUp(t *testing.T) {
 	f := chattest.Serve(t, "go", "tea", "art")
 	f.Past = 300
@@ -125,7 +124,8 @@ func TestTheSearchKeepsUp(t *testing.T) {
 	}
 }
 
-// TestMentionsAreListed in all rooms, read or not, by each word that counts as one, and no word that only has the name in it.
+// TestMentionsAreListed covers all rooms, read mentions and highlight words, and excludes words that only contain the
+// name.
 func TestMentionsAreListed(t *testing.T) {
 	st := manyTalks()
 	st.Highlight = []string{"ops"}
@@ -151,10 +151,10 @@ func TestMentionsAreListed(t *testing.T) {
 	}
 }
 
-// TestOldMentionsTakeAnotherKey: shards need not read all that was ever said whenever somebody looks for the newest.
+// TestOldMentionsLoadOnlyOnRequest matters because shards would otherwise scan the whole history for every lookup.
 func TestOldMentionsTakeAnotherKey(t *testing.T) {
 	f := chattest.Serve(t, "go")
-	f.Past = 500 // on noon's day
+	f.Past = 500 // on the same day as noon
 	a, until := visiting(t, "go", f.Addr())
 	a.probe().LogIn(f.Addr(), "ada", true)
 	until("loaded", func() bool { return a.st.Room("go").Has(500) })
@@ -171,7 +171,6 @@ func TestOldMentionsTakeAnotherKey(t *testing.T) {
 	}
 }
 
-// TestAnotherTextEndsNoSearch: Esc leads back to where the first one began.
 func TestAnotherTextEndsNoSearch(t *testing.T) {
 	a, s := showing(t, 80, 24, manyTalks())
 	defer s.Fini()
@@ -189,7 +188,7 @@ func TestAnotherTextEndsNoSearch(t *testing.T) {
 	}
 }
 
-// TestAClosedSearchAsksNobody, though its text was typed right before.
+// TestClosedSearchSendsNoRequest closes the search right after typing.
 func TestAClosedSearchAsksNobody(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := inTwoRooms(t)

@@ -9,7 +9,7 @@ import (
 	"positivity-exchange/client/state"
 )
 
-// TestSearchForWhatOnePersonSaid, among the loaded messages and at the shard.
+// TestSearchByAuthor covers loaded messages and the shard.
 func TestSearchForWhatOnePersonSaid(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	f.Past = 300

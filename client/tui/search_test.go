@@ -14,7 +14,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// listed returns the rows on the screen that are matches of a search, and what stands above them.
+// listed returns the heading and the rows of the search results.
 func listed(s tcell.SimulationScreen) (title string, rows []string) {
 	lines := strings.Split(dump(s), "\n")
 	for i, line := range lines {
@@ -32,11 +32,11 @@ func listed(s tcell.SimulationScreen) (title string, rows []string) {
 	return title, rows
 }
 
-// TestSearchListsWhatWasSaid: the newest first, each is a place to go to, and Esc leads back.
+// TestSearchListsMatchesNewestFirst also checks jumping to a match, and that Esc returns.
 func TestSearchListsWhatWasSaid(t *testing.T) {
 	st := room(1, 60)
 	st = st.Apply(client.Message{Room: "go", Record: comms.Record{Kind: comms.KindTopic, Seq: 61, User: "bob", Content: "Message 7", Time: noon.UnixMilli()}})
-	st = st.Tell("go", "message 7") // which nobody has said
+	st = st.Tell("go", "message 7") // a local line, not a message
 	a, s := showing(t, 80, 24, st)
 	defer s.Fini()
 	a.draw()
@@ -71,7 +71,6 @@ func TestSearchListsWhatWasSaid(t *testing.T) {
 	}
 }
 
-// TestOnlyWhatWasSaidIsFound, and not the words that tell of an edit or a deletion.
 func TestOnlyWhatWasSaidIsFound(t *testing.T) {
 	edit, deletion := said("go", "bob", "edited #2", 7), said("go", "bob", "deleted #3", 8)
 	edit.Fields, deletion.Fields = comms.ChangeOf(2, "another text").Fields(), comms.DeletionOf(3).Fields()
@@ -86,7 +85,7 @@ func TestOnlyWhatWasSaidIsFound(t *testing.T) {
 	}
 }
 
-// TestSearchGoesOnAtTheShard where the loaded messages end, and shows what is not loaded.
+// TestSearchContinuesAtTheShard also shows a match that is not loaded.
 func TestSearchGoesOnAtTheShard(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "go")
@@ -127,7 +126,6 @@ func TestSearchGoesOnAtTheShard(t *testing.T) {
 	})
 }
 
-// TestSearchShowsNoFormerText: a match is deleted while the shard's answer is on its way.
 func TestSearchShowsNoFormerText(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	f.Past = 200
@@ -145,7 +143,6 @@ func TestSearchShowsNoFormerText(t *testing.T) {
 	}
 }
 
-// TestSearchForWhatIsMany asks on only where the list ends.
 func TestSearchForWhatIsMany(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	f.Past = 2000
@@ -168,7 +165,7 @@ func TestSearchForWhatIsMany(t *testing.T) {
 	t.Errorf("the list ends at %d of %d", a.results().Selected, len(a.results().Found))
 }
 
-// TestAMatchIsInSight however far behind it stands in its message, and wide the characters are.
+// TestMatchIsVisibleInItsRow covers long messages and wide characters.
 func TestAMatchIsInSight(t *testing.T) {
 	st := room(1, 3)
 	st = st.Apply(said("go", "bob", strings.Repeat("some words before ", 20)+"the needle\nand more", 4))
@@ -184,7 +181,6 @@ func TestAMatchIsInSight(t *testing.T) {
 	}
 }
 
-// TestADeletedMatchSaysNothing any more, while the matches are listed.
 func TestADeletedMatchSaysNothing(t *testing.T) {
 	a, s := showing(t, 80, 24, room(1, 60))
 	defer s.Fini()

@@ -19,8 +19,8 @@ func reversedRows(s tcell.SimulationScreen) (rows []string) {
 	return rows
 }
 
-// TestTheChosenMatchIsTold from those around it, which have the text as well: in the list, and in the
-// conversation after Enter.
+// TestSelectedMatchIsHighlighted distinguishes it from neighbouring matches, in the list and in the conversation
+// after Enter.
 func TestTheChosenMatchIsTold(t *testing.T) {
 	a, s := showing(t, 80, 24, room(1, 60))
 	defer s.Fini()

@@ -6,8 +6,7 @@ import (
 	"github.com/gdamore/tcell/v2"
 )
 
-// TestEscTakesBackWhatTheChoiceHasPutIntoTheLine, or the next Enter would delete a message that
-// the user has just let go.
+// TestEscRemovesSelectionCommand matters because the next Enter would delete the deselected message.
 func TestEscTakesBackWhatTheChoiceHasPutIntoTheLine(t *testing.T) {
 	for name, c := range map[string]struct {
 		older int // messages above the newest
@@ -41,7 +40,8 @@ func TestEscTakesBackWhatTheChoiceHasPutIntoTheLine(t *testing.T) {
 	}
 }
 
-// TestADeletionGoesWithItsChoice: Enter must not delete a message that is highlighted no more.
+// TestDeleteCommandEndsWithItsSelection matters because Enter must not delete a message that is no longer
+// highlighted.
 func TestADeletionGoesWithItsChoice(t *testing.T) {
 	for name, move := range map[string]func(a *app){
 		"to the message above":   func(a *app) { a.input(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift)) },
@@ -71,7 +71,7 @@ func TestADeletionGoesWithItsChoice(t *testing.T) {
 	}
 }
 
-// TestADeletionWaitsForNoOtherVisit, where nothing is highlighted.
+// TestDeleteCommandIsNotSavedAsDraft matters because the selection is not restored.
 func TestADeletionWaitsForNoOtherVisit(t *testing.T) {
 	a, _ := visiting(t, "go", "nowhere:1")
 	a.probe().OpenProfile("nowhere:1", "ada")

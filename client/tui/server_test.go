@@ -15,8 +15,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// visiting is an app that was in a room before, and has no session yet. until
-// is its method.
+// visiting returns an app with a previously joined room and no session, and its until method.
 func visiting(t *testing.T, room, routers string) (a *app, until func(what string, holds func() bool)) {
 	t.Helper()
 	ownHome(t)
@@ -37,7 +36,7 @@ func visiting(t *testing.T, room, routers string) (a *app, until func(what strin
 	}
 }
 
-// until does what the UI goroutine does until something holds.
+// until runs the event loop until the condition holds.
 func (a *app) until(t *testing.T, what string, holds func() bool) {
 	t.Helper()
 	for deadline := time.After(time.Minute); !holds(); {
@@ -53,7 +52,7 @@ func (a *app) until(t *testing.T, what string, holds func() bool) {
 	}
 }
 
-// typed is what keys do; a line's end is Enter.
+// typed types text; a newline is Enter.
 func (a *app) typed(text string) {
 	for _, r := range text {
 		if r == '\n' {
@@ -64,8 +63,7 @@ func (a *app) typed(text string) {
 	}
 }
 
-// TestSilentRoutersAreNotTheOnlyOnesTried: the last of three answers, the others take connections
-// and say nothing.
+// TestLoginSkipsUnresponsiveRouters has three routers, of which the first two accept connections and never respond.
 func TestSilentRoutersAreNotTheOnlyOnesTried(t *testing.T) {
 	for name, forever := range map[string]bool{"behind the chat page": true, "from the connect page": false} {
 		t.Run(name, func(t *testing.T) {
@@ -81,8 +79,8 @@ func TestSilentRoutersAreNotTheOnlyOnesTried(t *testing.T) {
 	}
 }
 
-// TestRoomThatIsNotThereIsAskedForOnce: a draft or a message keeps it open, with
-// what was written, and a new attempt is the user's.
+// TestMissingRoomIsJoinedOnlyOnce checks that a draft or a message keeps the room open with its text, and that only
+// the user retries.
 func TestRoomThatIsNotThereIsAskedForOnce(t *testing.T) {
 	for name, c := range map[string]struct {
 		keys   string
@@ -116,8 +114,6 @@ func TestRoomThatIsNotThereIsAskedForOnce(t *testing.T) {
 	}
 }
 
-// TestRoomWhoseShardHasAnotherTime keeps its place and what waits: nothing is
-// wrong with it.
 func TestRoomWhoseShardHasAnotherTime(t *testing.T) {
 	a, s := showing(t, 80, 24, state.State{})
 	defer s.Fini()
@@ -132,8 +128,7 @@ func TestRoomWhoseShardHasAnotherTime(t *testing.T) {
 	}
 }
 
-// TestTopicWaitsAsMessagesDo: what was written is seen until it is stored, also
-// by the next visit.
+// TestTopicIsQueuedLikeAMessage checks that it is visible until stored, also after a restart.
 func TestTopicWaitsAsMessagesDo(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	a, until := visiting(t, "go", f.Addr())
@@ -149,7 +144,7 @@ func TestTopicWaitsAsMessagesDo(t *testing.T) {
 	}
 	saved := a.st.Save()
 	a.st.Rooms = nil
-	a.st = a.st.Restore(saved) // as the next visit does
+	a.st = a.st.Restore(saved) // as at a restart
 	a.probe().LogIn(f.Addr(), "ada", true)
 	until("the topic is set", func() bool { return a.st.Current().Description == "Tea at four" })
 	f.Mu.Lock()
@@ -159,7 +154,7 @@ func TestTopicWaitsAsMessagesDo(t *testing.T) {
 	}
 }
 
-// TestRefusedTopicIsShown, with why, and can be sent again.
+// TestRefusedTopicIsShown also checks the reason, and that the topic can be retried.
 func TestRefusedTopicIsShown(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	a, until := visiting(t, "go", f.Addr())
@@ -171,7 +166,6 @@ func TestRefusedTopicIsShown(t *testing.T) {
 	until("set", func() bool { r := a.st.Current(); return r.Description == "refuse me once" && len(r.Waiting) == 0 })
 }
 
-// TestCommandsThatNeedAConnectionStay in the line while there is none.
 func TestCommandsThatNeedAConnectionStay(t *testing.T) {
 	a, _ := visiting(t, "go", "nowhere:1")
 	a.typed("/create tea all about it\n")

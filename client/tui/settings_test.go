@@ -10,7 +10,6 @@ import (
 	"positivity-exchange/client/profile"
 )
 
-// TestSettingsAreChangedInTheClient, at once and for later.
 func TestSettingsAreChangedInTheClient(t *testing.T) {
 	a, _ := visiting(t, "general", "")
 	config, err := profile.LoadConfig("")

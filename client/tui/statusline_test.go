@@ -11,7 +11,7 @@ import (
 	"positivity-exchange/client/state"
 )
 
-// TestANoticeGoesWhenItWasRead: it hides what the status line says.
+// TestNoticeFadesAfterReadingTime matters because a notice hides the status line.
 func TestANoticeGoesWhenItWasRead(t *testing.T) {
 	const short, long = "#go: notifications of none", "there are more than 2000 rooms: /list PREFIX finds those of a prefix, as /list go does"
 	type step struct {
@@ -60,8 +60,7 @@ func TestANoticeGoesWhenItWasRead(t *testing.T) {
 	}
 }
 
-// TestTimeDrawsWhatItChanges, and nothing else: each drawing lays out anew what may be
-// a long message.
+// TestTickRedrawsOnlyOnChange matters because each frame may lay out a long message again.
 func TestTimeDrawsWhatItChanges(t *testing.T) {
 	idle := chatState().Update("general", func(r *state.Room) { r.Waiting = nil })
 	idle.Now = idle.Now.Add(time.Minute) // its mark was drawn
@@ -92,7 +91,7 @@ func TestTimeDrawsWhatItChanges(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			a, s := showing(t, 80, 24, c.st)
 			defer s.Fini()
-			a.help.scroll = 100 // its end
+			a.help.scroll = 100 // to the end
 			a.draw()
 			before := a.timedText()
 			screen := dump(s)

@@ -12,8 +12,8 @@ import (
 	"positivity-exchange/client/tui/internal/canvas"
 )
 
-// TestPeopleHaveTheirOwnColours while there are free ones; those of people who have left count
-// as free once there is no other, and nobody's changes meanwhile.
+// TestUsersGetDistinctColours checks that colours of users who have left are reused only when no other is free, and
+// that no user's colour changes.
 func TestPeopleHaveTheirOwnColours(t *testing.T) {
 	a, s := showing(t, 80, 24, chatState())
 	defer s.Fini()
@@ -55,7 +55,7 @@ func TestThemes(t *testing.T) {
 	if canvas.NewTheme("auto", 16, tcell.ColorWhite).Warn == canvas.NewTheme("auto", 16, tcell.ColorBlack).Warn {
 		t.Error("yellow on white cannot be read")
 	}
-	// no-color.org: the configuration file counts more than the variable.
+	// no-color.org: the configuration file overrides the variable.
 	a, s := showing(t, 80, 24, state.State{})
 	defer s.Fini()
 	a.opts.NoColor = "1"

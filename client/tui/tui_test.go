@@ -38,7 +38,7 @@ func screen(t interface{ Fatal(...any) }, w, h int) tcell.SimulationScreen {
 	return s
 }
 
-// dump is what a person sees.
+// dump returns the screen's text.
 func dump(s tcell.SimulationScreen) string {
 	cells, w, h := s.GetContents()
 	var b strings.Builder
@@ -59,7 +59,7 @@ func dump(s tcell.SimulationScreen) string {
 // atTheRight matches the times at the right end of rows.
 var atTheRight = regexp.MustCompile(` +\d\d:\d\d\n`)
 
-// texts is what a person sees, without the times at the right.
+// texts is like dump, without the times at the right.
 func texts(s tcell.SimulationScreen) string { return atTheRight.ReplaceAllString(dump(s), "\n") }
 
 func said(room, user, text string, seq uint64) client.Message {
@@ -88,7 +88,7 @@ func chatState() state.State {
 	return st
 }
 
-// seen is a state of which the user has seen all that is in the open room.
+// seen returns st with all of the active room displayed.
 func seen(st state.State) state.State {
 	var all []uint64
 	for _, l := range st.Current().Lines {
@@ -97,7 +97,7 @@ func seen(st state.State) state.State {
 	return st.Shown(all)
 }
 
-// showing is an app that draws st, whose open room was read so far.
+// showing returns an app that draws st, with the active room read.
 func showing(t interface{ Fatal(...any) }, w, h int, st state.State) (*app, tcell.SimulationScreen) {
 	keys, err := bind(profile.Config{})
 	if err != nil {
@@ -107,7 +107,7 @@ func showing(t interface{ Fatal(...any) }, w, h int, st state.State) (*app, tcel
 	a := &app{
 		screen: s, keys: keys, theme: canvas.NewTheme("auto", 16, tcell.ColorDefault),
 		opts:    settings{Options: chat.Options{Now: func() time.Time { return noon }, Logger: slog.New(slog.DiscardHandler)}},
-		effects: chat.Effects{Ctx: context.Background(), Results: make(chan func(), 1024)}, // timers that are due once the test has ended must not wait for it
+		effects: chat.Effects{Ctx: context.Background(), Results: make(chan func(), 1024)}, // buffered, so that timers that fire after the test do not block
 	}
 	a.opts.KeyOf, a.opts.CanTap = a.keyOf, a.isMobile
 	a.chat = chat.New(&a.st, &a.effects, &a.opts.Options)
@@ -116,7 +116,7 @@ func showing(t interface{ Fatal(...any) }, w, h int, st state.State) (*app, tcel
 	return a, s
 }
 
-// states are the pictures whose screens are kept.
+// states returns the states that have golden screens.
 func states() map[string]state.State {
 	reconnecting := chatState().Apply(client.RoomLink{Room: "general", State: client.LinkReconnecting, Shard: "s2"})
 	reconnecting.Now = reconnecting.Now.Add(3 * time.Second)
@@ -202,7 +202,7 @@ func states() map[string]state.State {
 	}
 }
 
-// golden compares a screen with the one that a file has, or with -update writes the file.
+// golden compares a screen with a file, or with -update writes the file.
 func golden(t *testing.T, file, got string) {
 	t.Helper()
 	if *update {
@@ -222,7 +222,7 @@ func golden(t *testing.T, file, got string) {
 func TestGoldenScreens(t *testing.T) {
 	t.Parallel()
 	screens := states()
-	delete(screens, "help") // TestLists has it
+	delete(screens, "help") // TestLists covers it
 	for name, st := range screens {
 		for _, size := range [][2]int{{200, 50}, {80, 24}, {40, 10}} {
 			file := fmt.Sprintf("testdata/%s-%dx%d.txt", name, size[0], size[1])
@@ -236,8 +236,8 @@ func TestGoldenScreens(t *testing.T) {
 	}
 }
 
-// TestNothingCrashesInTinyWindows draws every state at every small size.
-// TestNothingCrashesInTinyWindows tries each width and height, and with PX_LONG=1 each pair of them.
+// TestNothingCrashesInTinyWindows draws every state at each small width and height, and with PX_LONG=1 at each pair
+// of them.
 func TestNothingCrashesInTinyWindows(t *testing.T) {
 	t.Parallel()
 	step := 4
@@ -266,7 +266,7 @@ func TestCleanLeavesNothingThatMovesATerminal(t *testing.T) {
 	})
 }
 
-// TestAnyStateDraws lets any sequence of events, keys, pastes and sizes happen.
+// TestAnyStateDraws applies random sequences of events, keys, pastes and sizes.
 func TestAnyStateDraws(t *testing.T) {
 	t.Parallel()
 	var everyKey []*tcell.EventKey
@@ -356,8 +356,7 @@ func TestAnyStateDraws(t *testing.T) {
 	})
 }
 
-// TestWhatIsTypedIsSeen: the character before the cursor is the one typed last,
-// however low the window and long the message.
+// TestLastTypedCharacterIsVisible covers short windows and long messages.
 func TestWhatIsTypedIsSeen(t *testing.T) {
 	for h := 3; h <= 12; h++ {
 		a, s := showing(t, 40, h, chatState())

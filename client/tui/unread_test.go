@@ -13,7 +13,7 @@ import (
 	"positivity-exchange/client/state"
 )
 
-// TestTheFirstNewMessageIsShown, wherever it is, with the line above it.
+// TestTheFirstNewMessageIsShown expects the "new" divider above it, wherever the message is.
 func TestTheFirstNewMessageIsShown(t *testing.T) {
 	alt := func(a *app, r rune) {
 		a.input(tcell.NewEventKey(tcell.KeyRune, r, tcell.ModAlt))
@@ -62,7 +62,6 @@ func TestTheFirstNewMessageIsShown(t *testing.T) {
 	})
 }
 
-// TestAllRoomsAreRead with one key, the open one too, where one is scrolled up.
 func TestAllRoomsAreRead(t *testing.T) {
 	a, s := showing(t, 80, 10, chatState())
 	defer s.Fini()
@@ -85,7 +84,6 @@ func TestAllRoomsAreRead(t *testing.T) {
 	}
 }
 
-// TestGoingBeyondTheEnd says where it is, and shows it.
 func TestGoingBeyondTheEnd(t *testing.T) {
 	a, s := showing(t, 80, 24, chatState().Update("general", func(r *state.Room) { r.Scroll = 2 }))
 	defer s.Fini()
@@ -95,7 +93,7 @@ func TestGoingBeyondTheEnd(t *testing.T) {
 	}
 }
 
-// TestAMentionOfLongAgoIsSeen though far more was said since than a page has.
+// TestOldUnreadMentionIsFound has far more than a page of later messages.
 func TestAMentionOfLongAgoIsSeen(t *testing.T) {
 	f := chattest.Serve(t, "go", "tea")
 	f.Past = 600
@@ -109,8 +107,8 @@ func TestAMentionOfLongAgoIsSeen(t *testing.T) {
 	}
 }
 
-// TestWhatWasPassedOverIsFound: a room that opens at its end says how many messages above it
-// are new, and leads to the first of them; and so on until all were on the screen.
+// TestSkippedUnreadMessagesAreCountedAndReachable covers a room that opens at its end, and repeats until all were
+// displayed.
 func TestWhatWasPassedOverIsFound(t *testing.T) {
 	for _, size := range [][2]int{{80, 24}, {40, 10}, {200, 50}} {
 		a, s := showing(t, size[0], size[1], chatState().Apply(client.Joined{Room: "music", Users: []string{"ada"}, Count: 1}))
@@ -138,7 +136,7 @@ func TestWhatWasPassedOverIsFound(t *testing.T) {
 	}
 }
 
-// TestAMentionAboveTheScreenIsTheNextUnread: the room that opens at its end has passed it over.
+// TestAMentionAboveTheScreenIsTheNextUnread covers a room that opens at its end.
 func TestAMentionAboveTheScreenIsTheNextUnread(t *testing.T) {
 	a, s := showing(t, 80, 24, chatState().ReadAll().Apply(client.Joined{Room: "music", Users: []string{"ada"}, Count: 1}))
 	defer s.Fini()
@@ -156,7 +154,7 @@ func TestAMentionAboveTheScreenIsTheNextUnread(t *testing.T) {
 	}
 }
 
-// TestWhoTypesIsThere, though the terminal has said that nobody looks at it.
+// TestTypingImpliesFocus covers a terminal that has reported losing focus.
 func TestWhoTypesIsThere(t *testing.T) {
 	for name, e := range map[string]tcell.Event{
 		"a letter":  tcell.NewEventKey(tcell.KeyRune, 'x', tcell.ModNone),
@@ -177,8 +175,8 @@ func TestWhoTypesIsThere(t *testing.T) {
 	}
 }
 
-// TestWhatIsCoveredIsNotRead: a list, the help or a paste stands where the conversation was. It is read
-// once it can be seen again, and until then a mention rings.
+// TestCoveredMessagesStayUnread covers lists, the help and a paste preview. A mention rings until the conversation is
+// visible again.
 func TestWhatIsCoveredIsNotRead(t *testing.T) {
 	open := map[string]func(a *app){
 		"the palette": (*app).openPalette,

@@ -13,7 +13,7 @@ import (
 	"positivity-exchange/client/state"
 )
 
-// TestAGuestIsToldWhatThatMeans, and gets a name of their own without a new start.
+// TestGuestIsWelcomedAndCanRegister needs no restart.
 func TestAGuestIsToldWhatThatMeans(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "general")
@@ -31,7 +31,7 @@ func TestAGuestIsToldWhatThatMeans(t *testing.T) {
 	})
 }
 
-// TestAnotherServerThanTheLast is named if that one answers, and the last one does not.
+// TestFallbackServerIsSuggested applies if it responds and the last server does not.
 func TestAnotherServerThanTheLast(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		last, f := chattest.ServeInBubble(t, "general"), chattest.ServeInBubble(t, "general")
@@ -49,7 +49,7 @@ func TestAnotherServerThanTheLast(t *testing.T) {
 			return slices.ContainsFunc(a.st.Current().Lines, func(l state.Line) bool { return strings.Contains(l.DisplayText(), "/connect "+f.Addr()+" goes there") })
 		}
 		a.until(t, "it is named", isNamed)
-		a.st.Page = state.PageConnect // as for somebody who was never there
+		a.st.Page = state.PageConnect // as for a new user
 		a.probe().LoginFailed(errors.New("nobody answers"))
 		a.until(t, "the page names it, too", func() bool { return a.st.Connect.Router.String() == f.Addr() })
 		a.st.Page = state.PageChat
@@ -59,7 +59,7 @@ func TestAnotherServerThanTheLast(t *testing.T) {
 	})
 }
 
-// TestAMistypedNameIsGivenBack, and another one asked for. What was begun under it comes along.
+// TestUnclaimPromptsForAnotherName also checks that drafts carry over.
 func TestAMistypedNameIsGivenBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "general")
@@ -76,7 +76,6 @@ func TestAMistypedNameIsGivenBack(t *testing.T) {
 	})
 }
 
-// TestATextBecomesNoName, if it is typed while a name is being given back.
 func TestATextBecomesNoName(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "general")

@@ -16,35 +16,35 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Server is a router, and the one shard that it names.
+// Server is a router and its only shard.
 type Server struct {
 	ln    net.Listener
-	Own   bool                                            // it runs in the process of the client
-	Dial  func(context.Context, string) (net.Conn, error) // connects to it; nil: TCP does
+	Own   bool                                            // the cluster runs in the client's process
+	Dial  func(context.Context, string) (net.Conn, error) // connects to the server; nil: use TCP
 	conns sync.WaitGroup
-	Kill  func() // ends it and its connections
+	Kill  func() // stops the server and closes its connections
 
 	Mu     sync.Mutex
-	Name   string            // of the cluster, as the welcome has it
-	Rooms  []string          // that there are
-	Heads  map[string]uint64 // of rooms
-	Listed []comms.Room      // what ListRooms is answered, too
-	Past   uint64            // records that History has of each room
-	Asked  []comms.History   // and answered
-	Damage string            // that History is refused with, if any
-	Away   string            // room that cannot be joined for now
-	taken  map[string]bool   // names that are refused
-	Owners map[string]string // keys of names that belong to somebody; nil: it gives no names
+	Name   string            // cluster name in the welcome
+	Rooms  []string          // the rooms that exist
+	Heads  map[string]uint64 // newest sequence number by room
+	Listed []comms.Room      // further rooms that ListRooms returns
+	Past   uint64            // number of records in each room's history
+	Asked  []comms.History   // the history requests that were answered
+	Damage string            // if set, the error for history requests
+	Away   string            // a room that cannot be joined for now
+	taken  map[string]bool   // names that are rejected
+	Owners map[string]string // account keys by name; nil: accounts are disabled
 	Code   string            // device code that adds a key
-	Mute   bool              // claims are not answered, though they are carried out
-	Full   bool              // it stores nothing, and does not say so
-	Pages  int               // of history that were asked for before a personal room was joined
-	Open   []*comms.Conn     // connections; ended ones, too
+	Mute   bool              // registrations succeed but get no response
+	Full   bool              // messages are silently not stored
+	Pages  int               // history requests before a personal room was joined
+	Open   []*comms.Conn     // all connections, including closed ones
 	Heard  []comms.SetTopic
 	Said   []comms.SendMessage
-	stored map[string]comms.Event // by id: what was stored as a message or topic
-	Facts  []comms.SetFact        // that were set
-	Known  []comms.Fact           // that the user's personal room has at a login
+	stored map[string]comms.Event // stored messages and topics, by ID
+	Facts  []comms.SetFact        // the facts that clients have set
+	Known  []comms.Fact           // facts of the personal room at login
 }
 
 // Serve starts a server with the given rooms on a free loopback port. It stops when the test ends.
@@ -56,8 +56,8 @@ func Serve(t *testing.T, rooms ...string) *Server {
 	return serveOn(t, ln, rooms...)
 }
 
-// ServeInBubble is serve for a testing/synctest bubble, where nothing is waited for in real time. A test
-// needs it if the client gives up what it asks for after some seconds: a busy machine takes longer.
+// ServeInBubble is Serve for a testing/synctest bubble, which has a fake clock. Use it if the client's timeouts
+// matter, because a busy machine may exceed them.
 func ServeInBubble(t *testing.T, rooms ...string) *Server {
 	p := pipes{number: pipesMade.Add(1), conns: make(chan net.Conn), closed: make(chan struct{})}
 	f := serveOn(t, p, rooms...)
@@ -68,9 +68,9 @@ func ServeInBubble(t *testing.T, rooms ...string) *Server {
 // pipesMade counts the listeners of type pipes.
 var pipesMade atomic.Int64
 
-// pipes is a listener without a network.
+// pipes is an in-memory listener.
 type pipes struct {
-	number int64 // makes its address
+	number int64 // determines its address
 	conns  chan net.Conn
 	closed chan struct{}
 }
@@ -91,8 +91,8 @@ func (p pipes) Close() error {
 
 func (p pipes) Addr() net.Addr { return &net.UnixAddr{Name: fmt.Sprintf("pipes-%d:1", p.number)} }
 
-// dial connects to the listener. At another address than its own, a connection is made and nobody
-// answers, as the kernel makes one for a stopped process.
+// dial connects to the listener. Any other address gets a connection that never responds, like that of a stopped
+// process.
 func (p pipes) dial(ctx context.Context, addr string) (net.Conn, error) {
 	near, far := net.Pipe()
 	if addr != p.Addr().String() {
@@ -107,7 +107,7 @@ func (p pipes) dial(ctx context.Context, addr string) (net.Conn, error) {
 	}
 }
 
-// serveOn starts a server that takes the connections of a listener.
+// serveOn starts a server on a listener.
 func serveOn(t *testing.T, ln net.Listener, rooms ...string) *Server {
 	f := &Server{ln: ln, Rooms: rooms, Heads: map[string]uint64{}, stored: map[string]comms.Event{}}
 	ctx, cancel := context.WithCancel(context.Background())
@@ -127,8 +127,8 @@ func serveOn(t *testing.T, ln net.Listener, rooms ...string) *Server {
 				defer stop()
 				defer conn.Close()
 				if greets {
-					f.conns.Go(func() { // a pipe holds nothing, and the client speaks first
-						conn.WriteEvent(comms.LoginSuccessful{Session: "s"}) //nolint:errcheck // the read tells its end
+					f.conns.Go(func() { // a pipe is unbuffered, and the client writes first
+						conn.WriteEvent(comms.LoginSuccessful{Session: "s"}) //nolint:errcheck // the next read reports the error
 					})
 				}
 				for {
@@ -136,9 +136,9 @@ func serveOn(t *testing.T, ln net.Listener, rooms ...string) *Server {
 					if err != nil {
 						return
 					}
-					conn.WriteEvent(f.answer(c)...) //nolint:errcheck // the read tells its end
+					conn.WriteEvent(f.answer(c)...) //nolint:errcheck // the next read reports the error
 					if _, quits := c.(comms.Quit); quits {
-						return // as a shard does: the client waits for it
+						return // like a shard; the client waits for the close
 					}
 				}
 			})
@@ -153,7 +153,7 @@ func serveOn(t *testing.T, ln net.Listener, rooms ...string) *Server {
 	return f
 }
 
-// Refuse lets nobody in under a name any more, and ends all connections.
+// Refuse rejects further logins under a name, and closes all connections.
 func (f *Server) Refuse(name string) {
 	f.Mu.Lock()
 	defer f.Mu.Unlock()
@@ -163,7 +163,7 @@ func (f *Server) Refuse(name string) {
 	}
 }
 
-// GiveNames makes the server a part of the cluster called name, where names belong to owners.
+// GiveNames enables accounts with the given keys, and sets the cluster's name.
 func (f *Server) GiveNames(name string, owners map[string]string) {
 	f.Mu.Lock()
 	defer f.Mu.Unlock()
@@ -215,7 +215,7 @@ func (f *Server) answer(c comms.Command) []comms.Event {
 			return []comms.Event{comms.Error{Code: f.Damage, Message: "it cannot be read", Room: c.Room, Tag: c.Tag}}
 		}
 		return []comms.Event{f.History(c)}
-	case comms.ChangeName: // the user gives the name back
+	case comms.ChangeName: // unregisters the name
 		f.Mu.Lock()
 		defer f.Mu.Unlock()
 		delete(f.Owners, c.User)
@@ -289,7 +289,7 @@ func (f *Server) answer(c comms.Command) []comms.Event {
 	return nil
 }
 
-// History answers as the room log does: what stands before a sequence, or from one on.
+// History responds as the storage does: with the records before a sequence number, or from one on.
 func (f *Server) History(c comms.History) comms.HistoryPage {
 	f.Mu.Lock()
 	defer f.Mu.Unlock()
@@ -306,7 +306,7 @@ func (f *Server) History(c comms.History) comms.HistoryPage {
 	return p
 }
 
-// search looks at 100 records for each page.
+// search scans 100 records per page.
 func (f *Server) search(c comms.SearchRoom) comms.SearchPage {
 	p := comms.SearchPage{Room: c.Room, Tag: c.Tag, From: 1}
 	if c.Before == 0 {
@@ -325,7 +325,7 @@ func (f *Server) search(c comms.SearchRoom) comms.SearchPage {
 	return p
 }
 
-// Session is ada's with the server, for a moment.
+// Session logs in as ada for the duration of a test.
 func (f *Server) Session(t *testing.T) (context.Context, *client.Session) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -338,7 +338,7 @@ func (f *Server) Session(t *testing.T) (context.Context, *client.Session) {
 	return ctx, s
 }
 
-// Texts are what was said.
+// Texts returns the texts of the posted messages.
 func (f *Server) Texts() (texts []string) {
 	f.Mu.Lock()
 	defer f.Mu.Unlock()
@@ -348,19 +348,19 @@ func (f *Server) Texts() (texts []string) {
 	return texts
 }
 
-// KeptMarks returns what was stored last of how far the user has read.
+// KeptMarks returns the read marks that were stored last.
 func (f *Server) KeptMarks() (marks comms.Marks) {
 	f.Mu.Lock()
 	defer f.Mu.Unlock()
 	for _, fact := range f.Facts {
 		if !fact.Live {
-			marks, _ = comms.ParseMarks(fact.Value) // then it is none
+			marks, _ = comms.ParseMarks(fact.Value) // invalid marks count as none
 		}
 	}
 	return marks
 }
 
-// Told returns how often clients have told what was read.
+// Told returns how often clients have sent read marks.
 func (f *Server) Told() (times int) {
 	f.Mu.Lock()
 	defer f.Mu.Unlock()
