@@ -26,7 +26,7 @@ func TestCommandsForCodesWorkOnOtherComputers(t *testing.T) {
 }
 
 // TestAccessInstructions checks that each command works on the machine where it is to be typed.
-func TestHowOthersComeIn(t *testing.T) {
+func TestAccessInstructions(t *testing.T) {
 	own := []net.Addr{ipNet("127.0.0.1/8"), ipNet("fe80::1/64"), ipNet("172.17.0.1/16"), ipNet("192.168.1.5/24"), ipNet("10.0.0.7/8")}
 	for name, c := range map[string]struct {
 		opts    Options

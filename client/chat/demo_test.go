@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestADemoSaysItselfHowOthersComeIn(t *testing.T) {
+func TestDemoSuppliesItsOwnInstructions(t *testing.T) {
 	demo := &Demo{AccessInstructions: "come in", MonitorInstructions: "watch"}
 	if got := accessInstructions(&Options{RunsCluster: true, Demo: demo}, "127.0.0.1:1", nil); got != demo.AccessInstructions {
 		t.Errorf("/invite says %q", got)

@@ -10,7 +10,7 @@ import (
 )
 
 // TestDateLookupHasATimeoutPerPage covers a slow network, where the many requests together exceed one timeout.
-func TestADayIsFoundOverASlowLine(t *testing.T) {
+func TestDateLookupHasATimeoutPerPage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		slow := WithPageTimeout(t.Context(), func(ctx context.Context, q comms.History) (comms.HistoryPage, error) {
 			select {

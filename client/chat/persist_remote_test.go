@@ -11,7 +11,7 @@ import (
 
 // TestLastUsedClientsRemoteStateWins checks that an idle client, perhaps on a dead connection, does not overwrite it,
 // even at exit.
-func TestWhatTheUserDidLastIsKept(t *testing.T) {
+func TestLastUsedClientsRemoteStateWins(t *testing.T) {
 	draft := func(text string, read uint64) state.Saved {
 		return state.Saved{Active: "go", Rooms: map[string]state.SavedRoom{"go": {Draft: text, Read: read}}}
 	}
@@ -53,7 +53,7 @@ func TestWhatTheUserDidLastIsKept(t *testing.T) {
 	}
 }
 
-func TestWhatIsTooLongIsNamed(t *testing.T) {
+func TestOversizedDraftIsReportedAndTheRestSaved(t *testing.T) {
 	v := &remoteState{}
 	err := v.Save(state.Saved{Active: "go", Rooms: map[string]state.SavedRoom{"go": {Draft: "short"}, "tea": {Draft: strings.Repeat("x", comms.MaxContent)}}})
 	if err == nil || !strings.Contains(err.Error(), "no space for 1 draft") || !strings.Contains(v.text, "short") {

@@ -49,7 +49,7 @@ func TestRefusedJoinKeepsTheRoom(t *testing.T) {
 
 // TestPlainContinuesAfterInitialJoinFails excludes a script that named the room. Input is rejected until another room
 // is joined.
-func TestPlainGoesOnWithoutItsFirstRoom(t *testing.T) {
+func TestPlainContinuesAfterInitialJoinFails(t *testing.T) {
 	const refused = "* #typo: no such room; /list finds other rooms, /join ROOM opens one\n"
 	for name, c := range map[string]struct {
 		in            string
@@ -79,7 +79,7 @@ func TestPlainGoesOnWithoutItsFirstRoom(t *testing.T) {
 	}
 }
 
-func TestPlainTellsWhereItSpeaks(t *testing.T) {
+func TestPlainAnnouncesSwitchToJoinedRoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "go", "tea")
 		ctx, s := f.Session(t)
@@ -93,7 +93,7 @@ func TestPlainTellsWhereItSpeaks(t *testing.T) {
 	})
 }
 
-func TestPlainCommandsActOnTheRoomTheyName(t *testing.T) {
+func TestPlainCommandsActOnTheNamedOrActiveRoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "go", "tea")
 		ctx, s := f.Session(t)
@@ -117,7 +117,7 @@ func TestPlainCommandsActOnTheRoomTheyName(t *testing.T) {
 
 // TestPlainReturnsErrorForUnsentMessages covers every way of ending. It also checks that /create opens the new room,
 // as the help says.
-func TestPlainTellsByItsEndWhatWasNotSent(t *testing.T) {
+func TestPlainReturnsErrorForUnsentMessages(t *testing.T) {
 	for in, c := range map[string]struct {
 		err  error
 		want string
@@ -146,7 +146,7 @@ func TestPlainTellsByItsEndWhatWasNotSent(t *testing.T) {
 }
 
 // TestPlainSwitchesRoomAfterLeave excludes scripts, whose lines were meant only for the room that was left.
-func TestPlainGoesOnInAnotherRoom(t *testing.T) {
+func TestPlainSwitchesRoomAfterLeave(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for script, want := range map[bool]string{
 			false: "* you have left #tea; what you write goes to #go\n#go ada: hello\n",
@@ -218,7 +218,7 @@ func TestPlainDoesNotWaitForItsFirstRoom(t *testing.T) {
 	})
 }
 
-func TestPlainDropsTheLineThatWasBegunInAnotherRoom(t *testing.T) {
+func TestPlainDropsLineAfterUnexpectedLeave(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "go", "tea", "milk", "jam")
 		ctx, s := f.Session(t)
@@ -247,7 +247,7 @@ func TestPlainDropsTheLineThatWasBegunInAnotherRoom(t *testing.T) {
 
 // TestPlainExplainsRemovalFromRoom includes private rooms, which the cluster reports as nonexistent to users without
 // access.
-func TestPlainTellsWhyARoomIsGone(t *testing.T) {
+func TestPlainExplainsRemovalFromRoom(t *testing.T) {
 	for room, c := range map[string]struct{ code, why, want string }{
 		"go":  {comms.CodeNotAllowed, "you are banned from #go", "* you are not in #go any more: you are banned from #go\n"},
 		board: {comms.CodeNoRoom, "there is no room #" + board + "; create it first", "* you are not in #board any more\n"},
@@ -261,7 +261,7 @@ func TestPlainTellsWhyARoomIsGone(t *testing.T) {
 	}
 }
 
-func TestPlainPrintsNoFormerText(t *testing.T) {
+func TestPlainHidesTextDeletedDuringRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "go")
 		f.Past = 50
@@ -286,7 +286,7 @@ func TestPlainPrintsNoFormerText(t *testing.T) {
 }
 
 // TestPlainInviteHasNoDataRace relies on the race detector to catch a request that reads the changing state.
-func TestPlainInvitesWhileItGoesOn(t *testing.T) {
+func TestPlainInviteHasNoDataRace(t *testing.T) {
 	ctx, s := chattest.Serve(t, "go").Session(t)
 	p := &lineClient{Options: Options{Session: s, Out: io.Discard}, effects: chat.Effects{Ctx: ctx, Results: make(chan func())}, invitations: chat.Invitations{}}
 	p.st, p.first = state.State{User: "ada"}.Open("ada+bob"), &client.Pending{Room: "ada+bob", Content: "hi"}
@@ -298,7 +298,7 @@ func TestPlainInvitesWhileItGoesOn(t *testing.T) {
 }
 
 // TestPlainSearchResumesInRecoveredRoom expects matches newer than all that were printed, and no duplicates.
-func TestPlainFindsInARoomThatCameBack(t *testing.T) {
+func TestPlainSearchResumesInRecoveredRoom(t *testing.T) {
 	var out strings.Builder
 	p := &lineClient{Options: Options{Out: &out}, st: state.State{User: "ada"}}
 	pages := map[string]comms.SearchPage{}
@@ -344,7 +344,7 @@ func TestPlainSendsLongLinesButNoLongCommands(t *testing.T) {
 }
 
 // TestPlainHidesIgnoredUsers expects their changes to a room to stay visible.
-func TestPlainHidesIgnoredPeople(t *testing.T) {
+func TestPlainHidesIgnoredUsers(t *testing.T) {
 	var out strings.Builder
 	p := &lineClient{Options: Options{Out: &out}}
 	p.st = p.st.WithPersonal(ignoring("eve"))
@@ -360,7 +360,7 @@ func TestPlainHidesIgnoredPeople(t *testing.T) {
 	}
 }
 
-func TestPlainSaysOnceThatAnotherClusterAnswers(t *testing.T) {
+func TestPlainReportsForeignClusterOnce(t *testing.T) {
 	var out strings.Builder
 	p := &lineClient{Options: Options{Out: &out}}
 	for _, e := range foreign() {
@@ -392,7 +392,7 @@ func TestPlainSearchOfAllRooms(t *testing.T) {
 	}
 }
 
-func TestPlainSearchForWhatOnePersonSaid(t *testing.T) {
+func TestPlainSearchByAuthor(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	f.Past = 300
 	ctx, s := f.Session(t)

@@ -13,11 +13,11 @@ import (
 	"positivity-exchange/client/state"
 )
 
-// visit starts the client on one of ada's devices, and waits until she is in a room or the connect page prompts her.
+// startOnDevice starts the client on one of ada's devices, and waits until she is in a room or the connect page prompts her.
 // shown returns the screen's text.
-func visit(t *testing.T, f *chattest.Server, home string, keys ...string) (a *app, shown func() string) {
+func startOnDevice(t *testing.T, f *chattest.Server, home string, keys ...string) (a *app, shown func() string) {
 	t.Helper()
-	a, until := visiting(t, "general", "")
+	a, until := newOfflineApp(t, "general", "")
 	for _, v := range []string{"XDG_STATE_HOME", "XDG_CACHE_HOME", "XDG_CONFIG_HOME"} {
 		t.Setenv(v, home)
 	}
@@ -55,37 +55,37 @@ func (a *app) leave(t *testing.T) {
 }
 
 // TestFirstLoginRegistersTheName also checks that the user is told only once.
-func TestAFreeNameBecomesOnesOwn(t *testing.T) {
+func TestFirstLoginRegistersTheName(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "general")
 		f.GiveNames("A", map[string]string{})
 		home := t.TempDir()
 		const news = "ada is your name from now on"
-		a, shown := visit(t, f, home)
+		a, shown := startOnDevice(t, f, home)
 		if got := shown(); !strings.Contains(got, news) || !a.chat.Session().Own() {
 			t.Errorf("at first:\n%s", got)
 		}
 		a.leave(t)
-		a, shown = visit(t, f, home)
+		a, shown = startOnDevice(t, f, home)
 		if got := shown(); strings.Contains(got, news) || strings.Contains(got, "/claim") || !a.chat.Session().Own() {
 			t.Errorf("the next time:\n%s", got)
 		}
 		a.leave(t)
 
 		f.Code = "k7m2-9qxe-hz3t"
-		a, shown = visit(t, f, t.TempDir())
+		a, shown = startOnDevice(t, f, t.TempDir())
 		if got := shown(); !strings.Contains(got, "type /device where you are logged in already") || a.chat.Session() != nil {
 			t.Errorf("on another computer:\n%s", got)
 		}
 		a.leave(t)
-		a, shown = visit(t, f, t.TempDir(), "k7m2-9qxe-hz3x\n", "\x7f")
+		a, shown = startOnDevice(t, f, t.TempDir(), "k7m2-9qxe-hz3x\n", "\x7f")
 		if got := shown(); !strings.Contains(got, "no: bad_code") || a.chat.Session() != nil {
 			t.Errorf("with a wrong code:\n%s", got)
 		}
 		a.leave(t)
 		for _, keys := range []string{"k7m2-9qxe-hz3t\n", "ada k7m2-9qxe-hz3t\n", "Ada K7M2 9QXE HZ3T\n"} {
 			f.Code = "k7m2-9qxe-hz3t"
-			a, shown = visit(t, f, t.TempDir(), keys)
+			a, shown = startOnDevice(t, f, t.TempDir(), keys)
 			if got := shown(); !strings.Contains(got, "you are ada on this computer, too") || a.chat.Session() == nil || !a.chat.Session().Own() {
 				t.Errorf("with the code, typed as %q:\n%s", keys, got)
 			}
@@ -95,12 +95,12 @@ func TestAFreeNameBecomesOnesOwn(t *testing.T) {
 }
 
 // TestAccountNoticeFollowsTheHistory checks that the notice is the last line, where it is visible.
-func TestNewsAboutANameStandAtTheEnd(t *testing.T) {
+func TestAccountNoticeFollowsTheHistory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "general")
 		f.GiveNames("A", map[string]string{})
 		f.Past = 60
-		a, shown := visit(t, f, t.TempDir())
+		a, shown := startOnDevice(t, f, t.TempDir())
 		a.until(t, "the messages are there", func() bool { return a.st.Current().Has(60) })
 		if got := shown(); !strings.Contains(got, "ada is your name from now on") || !strings.Contains(got, "message 60") {
 			t.Errorf("got\n%s", got)
@@ -111,12 +111,12 @@ func TestNewsAboutANameStandAtTheEnd(t *testing.T) {
 
 // TestHistoryLoadsBeforePersonalRoomIsCreated matters because a shard handles requests in order, and creating a room
 // is slow.
-func TestTheRoomIsShownBeforeAPersonalOneIsMade(t *testing.T) {
+func TestHistoryLoadsBeforePersonalRoomIsCreated(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "general", "@ada")
 		f.GiveNames("A", map[string]string{})
 		f.Past = 60
-		a, _ := visit(t, f, t.TempDir())
+		a, _ := startOnDevice(t, f, t.TempDir())
 		a.until(t, "the personal room is known", func() bool { return a.st.Personal.Known })
 		f.Mu.Lock()
 		defer f.Mu.Unlock()
@@ -128,12 +128,12 @@ func TestTheRoomIsShownBeforeAPersonalOneIsMade(t *testing.T) {
 
 // TestRegistrationWithLostResponse covers a registration that succeeded without a response, as in a cluster that is
 // starting. Only its key can log in then.
-func TestAClaimWithoutAnAnswer(t *testing.T) {
+func TestRegistrationWithLostResponse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "general")
 		f.GiveNames("A", map[string]string{})
 		f.Mute = true
-		a, shown := visit(t, f, t.TempDir())
+		a, shown := startOnDevice(t, f, t.TempDir())
 		if got := shown(); a.chat.Session() == nil || !a.chat.Session().Own() || !strings.Contains(got, "ada is your name from now on") {
 			t.Errorf("got\n%s", got)
 		}
@@ -142,7 +142,7 @@ func TestAClaimWithoutAnAnswer(t *testing.T) {
 }
 
 // TestFormerGuestIsAskedOnceToRegister covers a name that other programs may be using.
-func TestWhoWasAGuestIsAskedOnce(t *testing.T) {
+func TestFormerGuestIsAskedOnceToRegister(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "general")
 		f.Name = "A"
@@ -150,7 +150,7 @@ func TestWhoWasAGuestIsAskedOnce(t *testing.T) {
 		const question = "Shall ada be your name alone?"
 		see := func(when string, asked bool, keys ...string) *app {
 			t.Helper()
-			a, shown := visit(t, f, home, keys...)
+			a, shown := startOnDevice(t, f, home, keys...)
 			if got := shown(); strings.Contains(got, question) != asked {
 				t.Errorf("%s:\n%s", when, got)
 			}
@@ -168,40 +168,40 @@ func TestWhoWasAGuestIsAskedOnce(t *testing.T) {
 	})
 }
 
-func TestAtANewAddressOneIsAsked(t *testing.T) {
+func TestKeyIsUsedAtNewAddressOnlyAfterConfirmation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		known, moved := chattest.ServeInBubble(t, "general"), chattest.ServeInBubble(t, "general")
 		known.GiveNames("A", map[string]string{})
 		moved.GiveNames("A", nil)
 		home := t.TempDir()
-		a, _ := visit(t, known, home)
+		a, _ := startOnDevice(t, known, home)
 		a.leave(t)
 		moved.GiveNames("A", map[string]string{"ada": known.Owners["ada"]})
-		a, shown := visit(t, moved, home, "n")
+		a, shown := startOnDevice(t, moved, home, "n")
 		if got := shown(); a.chat.Session() != nil || strings.Contains(got, "looks like") || !strings.Contains(got, "Choose another name") {
 			t.Errorf("after n:\n%s", got)
 		}
 		a.leave(t)
-		a, shown = visit(t, moved, home)
+		a, shown = startOnDevice(t, moved, home)
 		if got := shown(); a.chat.Session() != nil || !strings.Contains(got, "This looks like the cluster that you know as "+known.Addr()) {
 			t.Errorf("at the new address:\n%s", got)
 		}
 		a.leave(t)
-		a, shown = visit(t, moved, home, "y")
+		a, shown = startOnDevice(t, moved, home, "y")
 		if got := shown(); a.chat.Session() == nil || !a.chat.Session().Own() {
 			t.Errorf("after y:\n%s", got)
 		}
 		a.leave(t)
-		if a, shown = visit(t, moved, home); a.chat.Session() == nil || !a.chat.Session().Own() {
+		if a, shown = startOnDevice(t, moved, home); a.chat.Session() == nil || !a.chat.Session().Own() {
 			t.Errorf("the next time:\n%s", shown())
 		}
 		a.leave(t)
 		home, moved.Own = t.TempDir(), true
 		delete(known.Owners, "ada")
-		a, _ = visit(t, known, home)
+		a, _ = startOnDevice(t, known, home)
 		a.leave(t)
 		moved.GiveNames("A", map[string]string{"ada": known.Owners["ada"]})
-		if a, shown = visit(t, moved, home); a.chat.Session() == nil || !a.chat.Session().Own() {
+		if a, shown = startOnDevice(t, moved, home); a.chat.Session() == nil || !a.chat.Session().Own() {
 			t.Errorf("where the cluster runs in the client's process:\n%s", shown())
 		}
 		a.leave(t)

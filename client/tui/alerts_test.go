@@ -8,8 +8,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-func TestPushFailureIsToldOnce(t *testing.T) {
-	a, s := showing(t, 80, 24, chatState())
+func TestPushFailureIsReportedOnce(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, chatState())
 	defer s.Fini()
 	for _, failure := range []string{"push fails", "push fails", "", "push fails"} {
 		a.apply(client.FactTold{Room: comms.PersonalRoom("ada"), Fact: comms.Fact{Key: comms.FactPushFailure, Value: failure}})

@@ -109,8 +109,8 @@ func TestMovingPicture(t *testing.T) {
 		t.Fatal(err)
 	}
 	for look, background := range backgrounds {
-		f := film{background: background, parts: map[string]int{}}
-		a, s := showing(t, filmWidth, filmHeight, r.frames()[0].st)
+		f := animation{background: background, parts: map[string]int{}}
+		a, s := newTestApp(t, filmWidth, filmHeight, r.frames()[0].st)
 		a.theme = canvas.NewTheme("auto", 256, background)
 		for _, frame := range r.frames() {
 			a.st, a.opts.Now = frame.st, func() time.Time { return frame.st.Now }
@@ -122,9 +122,9 @@ func TestMovingPicture(t *testing.T) {
 	}
 }
 
-// film builds an animated SVG. The screens are stacked vertically and a style sheet shifts them, because code forges
+// animation builds an animated SVG. The screens are stacked vertically and a style sheet shifts them, because code forges
 // run no scripts. Rows, and the conversation as a whole, are written once however many screens contain them.
-type film struct {
+type animation struct {
 	background tcell.Color
 	parts      map[string]int // number of each part, by its SVG
 	defs       strings.Builder
@@ -133,7 +133,7 @@ type film struct {
 }
 
 // use returns an element that shows a part, shifted down by rows.
-func (f *film) use(part string, rows int) string {
+func (f *animation) use(part string, rows int) string {
 	if f.parts[part] == 0 {
 		f.parts[part] = len(f.parts) + 1
 		fmt.Fprintf(&f.defs, "<g id=\"p%d\">%s</g>\n", f.parts[part], strings.ReplaceAll(part, "\n", ""))
@@ -142,7 +142,7 @@ func (f *film) use(part string, rows int) string {
 }
 
 // add adds a screen, unless it is the same as the last.
-func (f *film) add(at int64, s tcell.SimulationScreen) {
+func (f *animation) add(at int64, s tcell.SimulationScreen) {
 	rows := func(from, to int) (svg string) {
 		for y := from; y < to; y++ {
 			svg += f.use(pictureRow(s, y, 0, f.background), y)
@@ -157,7 +157,7 @@ func (f *film) add(at int64, s tcell.SimulationScreen) {
 }
 
 // svg returns the animation. If animations are disabled, it shows the last screen.
-func (f *film) svg() string {
+func (f *animation) svg() string {
 	const height = (filmHeight + 1) * cellHeight
 	last := len(f.screens) - 1
 	length := f.times[last] + lastStays

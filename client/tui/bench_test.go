@@ -22,7 +22,7 @@ import (
 )
 
 func BenchmarkDraw(b *testing.B) {
-	a, s := showing(b, 80, 24, chatState())
+	a, s := newTestApp(b, 80, 24, chatState())
 	defer s.Fini()
 	for b.Loop() {
 		a.draw()
@@ -37,7 +37,7 @@ func full() state.State {
 		st = st.Apply(client.Joined{Room: name, Head: comms.Position{Seq: 100}})
 		p := comms.HistoryPage{Room: name, Head: 100}
 		for seq := uint64(1); seq <= 100; seq++ {
-			p.Records = append(p.Records, said(name, "bob", "a message of the usual length, with some words in it", seq).Record)
+			p.Records = append(p.Records, testMessage(name, "bob", "a message of the usual length, with some words in it", seq).Record)
 		}
 		st = st.WithHistory(name, p)
 	}
@@ -46,7 +46,7 @@ func full() state.State {
 
 // BenchmarkSwitchRooms measures the time from the key to the other room's frame.
 func BenchmarkSwitchRooms(b *testing.B) {
-	a, s := showing(b, 80, 24, full())
+	a, s := newTestApp(b, 80, 24, full())
 	defer s.Fini()
 	for b.Loop() {
 		a.st = a.st.Open(a.st.Next(1))
@@ -85,7 +85,7 @@ func BenchmarkFirstPaint(b *testing.B) {
 		if err != nil {
 			b.Fatal(err)
 		}
-		a, s := showing(b, 80, 24, state.State{Page: state.PageChat, User: "ada", Now: noon}.Restore(saved))
+		a, s := newTestApp(b, 80, 24, state.State{Page: state.PageChat, User: "ada", Now: noon}.Restore(saved))
 		a.st = a.st.Open(saved.Active)
 		records, head, _ := p.LoadRoom(saved.Active)
 		a.st = a.st.WithHistory(saved.Active, comms.HistoryPage{Records: records, Head: head})
@@ -102,7 +102,7 @@ func BenchmarkFirstPaint(b *testing.B) {
 func BenchmarkPour(b *testing.B) {
 	const perSecond, seconds = 5000, 5
 	for b.Loop() {
-		a, s := showing(b, 80, 24, full())
+		a, s := newTestApp(b, 80, 24, full())
 		a.opts.Now = time.Now
 		a.st.Now = time.Now()
 		a.effects.Results = make(chan func(), 16)
@@ -120,7 +120,7 @@ func BenchmarkPour(b *testing.B) {
 				if due := start.Add(time.Duration(seq-101) * time.Second / perSecond); time.Until(due) > time.Millisecond {
 					<-time.After(time.Until(due))
 				}
-				events <- said("room-000", "bob", "a message of the usual length, with some words in it", seq)
+				events <- testMessage("room-000", "bob", "a message of the usual length, with some words in it", seq)
 			}
 		})
 		var latencies []time.Duration
@@ -165,13 +165,13 @@ func inputLine(s tcell.SimulationScreen) string {
 	return strings.TrimSpace(b.String())
 }
 
-// talked returns a room of 2,000 messages, optionally with reactions.
-func talked(reacted bool) state.State {
+// busyRoomState returns a room of 2,000 messages, optionally with reactions.
+func busyRoomState(reacted bool) state.State {
 	st := chatState()
 	for last := st.Current().Last; st.Current().Last < last+4000; {
 		seq := st.Current().Last + 1
-		st = st.Apply(said("general", "bob", "a message of the usual length, with some words in it", seq))
-		next := said("general", "mia", "another one", seq+1)
+		st = st.Apply(testMessage("general", "bob", "a message of the usual length, with some words in it", seq))
+		next := testMessage("general", "mia", "another one", seq+1)
 		if reacted {
 			next.Content, next.Fields = "reacted", comms.Reaction{Seq: seq, Emoji: "👍"}.Fact().Fields()
 		}
@@ -182,9 +182,9 @@ func talked(reacted bool) state.State {
 
 // BenchmarkDrawReactions draws a large window of a room with and without reactions.
 func BenchmarkDrawReactions(b *testing.B) {
-	for name, st := range map[string]state.State{"messages": talked(false), "reactions": talked(true)} {
+	for name, st := range map[string]state.State{"messages": busyRoomState(false), "reactions": busyRoomState(true)} {
 		b.Run(name, func(b *testing.B) {
-			a, s := showing(b, 200, 50, st)
+			a, s := newTestApp(b, 200, 50, st)
 			defer s.Fini()
 			for b.Loop() {
 				a.draw()

@@ -20,8 +20,8 @@ func (c *counting) Put(x, y int, text string, style tcell.Style) (rest string, w
 	return c.SimulationScreen.Put(x, y, text, style)
 }
 
-func TestNothingIsSentWhileNothingChanges(t *testing.T) {
-	a, s := showing(t, 80, 24, chatState())
+func TestIdleClientWritesNothing(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, chatState())
 	defer s.Fini()
 	counts := &counting{SimulationScreen: s}
 	a.screen = counts
@@ -49,10 +49,10 @@ func TestNothingIsSentWhileNothingChanges(t *testing.T) {
 	}
 }
 
-func TestTheLinuxConsoleShowsNoBoxes(t *testing.T) {
+func TestLinuxConsoleGetsSubstituteSymbols(t *testing.T) {
 	st := states()
 	for name, want := range map[string]string{"help": "o + !", "answers": "→ bob", "format": "│ func"} {
-		a, s := showing(t, 200, 60, st[name])
+		a, s := newTestApp(t, 200, 60, st[name])
 		defer s.Fini()
 		a.canvas.Substitutes = consoleSubstitutes()
 		a.draw()

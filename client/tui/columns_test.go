@@ -11,13 +11,13 @@ import (
 
 // TestTextColumnIsWideEnough expects at least 70% of the width beside the room list, and never fewer columns than on
 // a narrower screen, however long room and user names are.
-func TestTheTextHasRoom(t *testing.T) {
+func TestTextColumnIsWideEnough(t *testing.T) {
 	for _, room := range []string{"go", "release-planning", strings.Repeat("long-", 10)} {
 		for _, user := range []string{"bob", "margaret-b", "build-frontend", strings.Repeat("long-", 6)} {
 			for _, hidden := range []string{"", "rooms", "people"} {
 				st := state.State{Page: state.PageChat, User: "ada", Now: noon}.Open(room).Apply(client.Joined{Room: room, Users: []string{user}, Count: 1})
 				st.HideRooms, st.HidePeople = hidden == "rooms", hidden == "people"
-				a, s := showing(t, 40, 10, st.Apply(said(room, user, "hello", 1)))
+				a, s := newTestApp(t, 40, 10, st.Apply(testMessage(room, user, "hello", 1)))
 				a.draw()
 				before := 0
 				for w := 40; w <= 300; w++ {

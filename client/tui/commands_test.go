@@ -22,7 +22,7 @@ import (
 // inRooms returns an app that has joined the rooms. The last one is active.
 func inRooms(t *testing.T, f *chattest.Server, rooms ...string) (a *app, until func(what string, holds func() bool)) {
 	t.Helper()
-	a, until = visiting(t, rooms[0], f.Addr())
+	a, until = newOfflineApp(t, rooms[0], f.Addr())
 	a.opts.Dial = f.Dial
 	a.probe().LogIn(f.Addr(), "ada", true)
 	until("logged in", func() bool { return a.chat.Session() != nil && a.st.Router.Up })
@@ -33,8 +33,8 @@ func inRooms(t *testing.T, f *chattest.Server, rooms ...string) (a *app, until f
 	return a, until
 }
 
-// told reports whether a local-only line of a room contains text.
-func (a *app) told(room, text string) bool {
+// hasLocalLine reports whether a local-only line of a room contains text.
+func (a *app) hasLocalLine(room, text string) bool {
 	for _, l := range a.st.Room(room).Lines {
 		if l.Seq == 0 && strings.Contains(l.DisplayText(), text) {
 			return true
@@ -43,14 +43,14 @@ func (a *app) told(room, text string) bool {
 	return false
 }
 
-func TestCommandsActOnTheRoomTheyName(t *testing.T) {
+func TestCommandsActOnTheNamedOrActiveRoom(t *testing.T) {
 	a, until := inRooms(t, chattest.Serve(t, "go", "tea"), "go", "tea")
 	a.typed("/where #go\n")
-	until("told where #go is", func() bool { return a.told("tea", "#go is served by ") })
+	until("told where #go is", func() bool { return a.hasLocalLine("tea", "#go is served by ") })
 	a.typed("/where\n")
-	until("told where #tea is", func() bool { return a.told("tea", "#tea is served by ") })
+	until("told where #tea is", func() bool { return a.hasLocalLine("tea", "#tea is served by ") })
 	a.typed("/names go\n/names\n")
-	if !a.told("tea", "1 in #go: ada") || !a.told("tea", "1 here: ada") {
+	if !a.hasLocalLine("tea", "1 in #go: ada") || !a.hasLocalLine("tea", "1 here: ada") {
 		t.Errorf("names: %+v", a.st.Current().Lines)
 	}
 	for _, line := range []string{"/part nowhere\n", "/names #nowhere\n"} {
@@ -66,7 +66,7 @@ func TestCommandsActOnTheRoomTheyName(t *testing.T) {
 }
 
 // TestInvalidRoomNameJoinsNothing matters because the active room may have been left.
-func TestAWrongNameJoinsNothing(t *testing.T) {
+func TestInvalidRoomNameJoinsNothing(t *testing.T) {
 	a, until := inRooms(t, chattest.Serve(t, "go"), "go")
 	a.typed("/part\n")
 	until("left", func() bool { return !a.st.Room("go").Joined })
@@ -77,14 +77,14 @@ func TestAWrongNameJoinsNothing(t *testing.T) {
 }
 
 // TestCommandsFailAtOnceWithoutAServer also checks that they do not run after a reconnect.
-func TestCommandsWithoutAServer(t *testing.T) {
+func TestCommandsFailAtOnceWithoutAServer(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	a, until := inRooms(t, f, "go")
 	f.Kill()
 	until("the servers are missed", func() bool {
 		return !a.st.Router.Up && a.st.Current().Link.State == client.LinkReconnecting
 	})
-	a.st = a.st.Apply(said("go", "bob", "far ahead", 50))
+	a.st = a.st.Apply(testMessage("go", "bob", "far ahead", 50))
 	for _, c := range []struct{ line, notice string }{
 		{"/create tea", "/create needs a connection, and there is none now"},
 		{"/where", "/where needs a connection, and there is none now"},
@@ -103,14 +103,14 @@ func TestCommandsWithoutAServer(t *testing.T) {
 	}
 	a.edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
 	a.typed("/whoami\n/names\n")
-	if !a.told("go", "in 1 room; no router answers") || !a.told("go", "1 here when the connection was lost: ada") {
+	if !a.hasLocalLine("go", "in 1 room; no router answers") || !a.hasLocalLine("go", "1 here when the connection was lost: ada") {
 		t.Errorf("%+v", a.st.Current().Lines)
 	}
 }
 
 // TestCommandsKeepTheScrollPosition excludes commands that print at the end. A rejected command stays in the input
 // line.
-func TestCommandsKeepThePlace(t *testing.T) {
+func TestCommandsKeepTheScrollPosition(t *testing.T) {
 	for _, c := range []struct{ line, stays, notice string }{
 		{"/copy", "", "1 copied"},
 		{"/copy x", "/copy x", "/copy takes a number of messages"},
@@ -125,7 +125,7 @@ func TestCommandsKeepThePlace(t *testing.T) {
 		{"/discard", "", "no message has failed here"},
 		{"/notify all", "", "notifications in #go: all"},
 	} {
-		a, s := showing(t, 80, 24, room(1, 60))
+		a, s := newTestApp(t, 80, 24, room(1, 60))
 		defer s.Fini()
 		a.draw()
 		press(a, tcell.KeyPgUp)
@@ -138,7 +138,7 @@ func TestCommandsKeepThePlace(t *testing.T) {
 		}
 	}
 	for _, line := range []string{"/whoami", "/names", "/topic", "hello"} {
-		a, s := showing(t, 80, 24, room(1, 60))
+		a, s := newTestApp(t, 80, 24, room(1, 60))
 		defer s.Fini()
 		a.draw()
 		press(a, tcell.KeyPgUp)
@@ -150,8 +150,8 @@ func TestCommandsKeepThePlace(t *testing.T) {
 	}
 }
 
-func TestCopyTakesWhatIsShown(t *testing.T) {
-	a, s := showing(t, 80, 24, room(1, 60))
+func TestCopyFollowsTheScrollPosition(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, room(1, 60))
 	defer s.Fini()
 	a.draw()
 	a.goTo("20")
@@ -164,8 +164,8 @@ func TestCopyTakesWhatIsShown(t *testing.T) {
 }
 
 // TestCopyIncludesUnsentMessages also checks that the clipboard is unchanged if there is no message.
-func TestCopyTakesWhatWaits(t *testing.T) {
-	a, s := showing(t, 80, 24, chatState())
+func TestCopyIncludesUnsentMessages(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, chatState())
 	defer s.Fini()
 	a.typed("/copy\n")
 	if got := string(s.GetClipboardData()); got != "restarting the seed now" {
@@ -178,9 +178,9 @@ func TestCopyTakesWhatWaits(t *testing.T) {
 	}
 }
 
-func TestQuestionsEnd(t *testing.T) {
+func TestRequestsTimeOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a, s := showing(t, 80, 24, chatState())
+		a, s := newTestApp(t, 80, 24, chatState())
 		defer s.Fini()
 		a.effects.Ctx, a.effects.Results = t.Context(), make(chan func(), 1)
 		began := time.Now()
@@ -196,7 +196,7 @@ func TestQuestionsEnd(t *testing.T) {
 }
 
 // TestLateResponseDoesNotNavigateAfterAKey covers a created room and a loaded message.
-func TestAnAnswerMovesNobodyAway(t *testing.T) {
+func TestLateResponseDoesNotNavigateAfterAKey(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, until := inRooms(t, chattest.ServeInBubble(t, "go"), "go")
 		a.typed("/create tea\n")
@@ -206,7 +206,7 @@ func TestAnAnswerMovesNobodyAway(t *testing.T) {
 		if r := a.st.Current(); r.Name != "tea" || r.Draft.String() != "so" {
 			t.Errorf("in #%s, with %q", r.Name, r.Draft.String())
 		}
-		a.st = a.st.Apply(said("tea", "bob", "far ahead", 50))
+		a.st = a.st.Apply(testMessage("tea", "bob", "far ahead", 50))
 		a.edit(func(in lineedit.Input) lineedit.Input { return in.Set("/goto 7") })
 		a.typed("\nwell")
 		until("it is loaded", func() bool { return a.st.Notice == "it is loaded: /goto 7 in #tea shows it" })
@@ -217,7 +217,7 @@ func TestAnAnswerMovesNobodyAway(t *testing.T) {
 }
 
 // TestListShowsRoomsWithPrefix expects known rooms to appear first.
-func TestListShowsTheRooms(t *testing.T) {
+func TestListShowsRoomsWithPrefix(t *testing.T) {
 	f := chattest.Serve(t, "tea")
 	a, until := inRooms(t, f, "tea")
 	f.Mu.Lock()
@@ -231,12 +231,12 @@ func TestListShowsTheRooms(t *testing.T) {
 }
 
 // TestLeftRoomRejectsMessagesUntilRejoined also checks that the text stays in the input line.
-func TestARoomThatWasLeftStaysLeft(t *testing.T) {
+func TestLeftRoomRejectsMessagesUntilRejoined(t *testing.T) {
 	f := chattest.Serve(t, "books", "tea")
 	a, until := inRooms(t, f, "books")
 	a.typed("/part\n")
 	until("it is left", func() bool {
-		return a.told("books", "you have left #books; /join books opens it again, Alt-K finds others")
+		return a.hasLocalLine("books", "you have left #books; /join books opens it again, Alt-K finds others")
 	})
 	a.st = a.st.Queue(client.Pending{Room: "books", ID: "1", Content: "unlucky"}).FailUnposted("books", "refused")
 	for _, c := range []struct{ line, notice string }{
@@ -266,14 +266,14 @@ func TestARoomThatWasLeftStaysLeft(t *testing.T) {
 }
 
 // TestLeftRoomIsNotRejoinedAtStart covers the last active room. It is rejoined if the command line names it.
-func TestARoomThatWasLeftStaysLeftAtTheNextVisit(t *testing.T) {
+func TestLeftRoomIsNotRejoinedAtStart(t *testing.T) {
 	f := chattest.Serve(t, "books", "tea")
 	a, until := inRooms(t, f, "books")
 	a.typed("/part\n")
 	until("it is left", func() bool { return a.st.Room("books").Parted })
 	saved := a.st.Save()
 	for _, ask := range []string{"", "books"} {
-		a, until := visiting(t, "tea", f.Addr())
+		a, until := newOfflineApp(t, "tea", f.Addr())
 		a.opts.Room, a.st.Rooms, a.st.Active = ask, nil, saved.Active
 		a.st = a.st.Restore(saved)
 		a.probe().OpenFirst()
@@ -283,14 +283,14 @@ func TestARoomThatWasLeftStaysLeftAtTheNextVisit(t *testing.T) {
 			until("it is joined", func() bool { return a.st.Current().Joined })
 			continue
 		}
-		if r := a.st.Current(); r.Name != "books" || r.Joining || r.Joined || !a.told("books", "you have left #books; /join books opens it again, Alt-K finds others") {
+		if r := a.st.Current(); r.Name != "books" || r.Joining || r.Joined || !a.hasLocalLine("books", "you have left #books; /join books opens it again, Alt-K finds others") {
 			t.Errorf("the next visit: %+v", r)
 		}
 	}
 }
 
-func TestARoomGivenUpBeforeItWasJoined(t *testing.T) {
-	a, s := showing(t, 80, 24, chatState().Open("milk").Take("milk"))
+func TestLeaveDuringPendingJoin(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, chatState().Open("milk").Take("milk"))
 	defer s.Fini()
 	a.probe().HandleJoinError("milk", client.ErrLeft)
 	if r := a.st.Room("milk"); r.Place != 0 || a.st.Active != "general" || a.st.Notice != "you have left #milk" {
@@ -299,8 +299,8 @@ func TestARoomGivenUpBeforeItWasJoined(t *testing.T) {
 }
 
 // TestRoomLostByStorageIsReported expects a notice with the reason, and unsent messages to be kept as failed.
-func TestARoomThatTheStoreLost(t *testing.T) {
-	a, s := showing(t, 80, 24, chatState().Open("milk").Take("milk").Queue(client.Pending{Room: "milk", ID: "1", Content: "hi"}))
+func TestRoomLostByStorageIsReported(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, chatState().Open("milk").Take("milk").Queue(client.Pending{Room: "milk", ID: "1", Content: "hi"}))
 	defer s.Fini()
 	a.apply(client.Left{Room: "milk", Err: &client.RefusedError{Code: comms.CodeNotAllowed, Message: "it is shut"}})
 	r := a.st.Room("milk")
@@ -314,9 +314,9 @@ func TestARoomThatTheStoreLost(t *testing.T) {
 }
 
 // TestClosedRoomDropsCachedMessages also checks that the reason stays on the screen.
-func TestARoomThatIsClosedShowsNothingOfTheLastVisit(t *testing.T) {
+func TestClosedRoomDropsCachedMessages(t *testing.T) {
 	st := room(1, 5)
-	a, s := showing(t, 100, 24, st.Update("go", func(r *state.Room) { r.Joined = false }))
+	a, s := newTestApp(t, 100, 24, st.Update("go", func(r *state.Room) { r.Joined = false }))
 	defer s.Fini()
 	for range 2 { // the second refusal adds no second line
 		a.probe().HandleJoinError("go", &client.RefusedError{Code: comms.CodeNotAllowed, Message: "#go is closed for ever"})
@@ -328,7 +328,7 @@ func TestARoomThatIsClosedShowsNothingOfTheLastVisit(t *testing.T) {
 	}
 }
 
-func TestARoomThatCannotBeMadeStaysInTheLine(t *testing.T) {
+func TestRejectedCreateStaysInTheInputLine(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	a, _ := inRooms(t, f, "go")
 	for line, notice := range map[string]string{
@@ -344,9 +344,9 @@ func TestARoomThatCannotBeMadeStaysInTheLine(t *testing.T) {
 }
 
 // TestRefusedRoomStopsConnecting covers a room whose shard was unavailable at the first attempt.
-func TestARefusedRoomIsNotBeingConnectedTo(t *testing.T) {
+func TestRefusedRoomStopsConnecting(t *testing.T) {
 	for _, code := range []string{comms.CodeNotAllowed, comms.CodeNoRoom, comms.CodeExpired} {
-		a, s := showing(t, 80, 24, chatState().Open("milk").Join("milk").Edit(func(in lineedit.Input) lineedit.Input { return in.Set("kept") }))
+		a, s := newTestApp(t, 80, 24, chatState().Open("milk").Join("milk").Edit(func(in lineedit.Input) lineedit.Input { return in.Set("kept") }))
 		defer s.Fini()
 		ctx, cancel := context.WithCancel(t.Context())
 		a.effects.Ctx = ctx
@@ -366,9 +366,9 @@ func TestARefusedRoomIsNotBeingConnectedTo(t *testing.T) {
 }
 
 // TestJoinRightAfterPart expects to stay in the room and send to it, although the shard has not confirmed the leave.
-func TestJoinRightBehindPart(t *testing.T) {
+func TestJoinRightAfterPart(t *testing.T) {
 	f := chattest.Serve(t, "go", "tea")
-	a, until := visiting(t, "tea", f.Addr())
+	a, until := newOfflineApp(t, "tea", f.Addr())
 	a.probe().LogIn(f.Addr(), "ada", true)
 	a.chat.Open("go")
 	until("in both", func() bool { return a.st.Room("go").Joined && a.st.Room("tea").Joined })
@@ -404,7 +404,7 @@ func TestPartAndJoinTwice(t *testing.T) {
 // TestLeavingTwoRooms expects neither room to become active, in whichever order the shards confirm.
 func TestLeavingTwoRooms(t *testing.T) {
 	f := chattest.Serve(t, "go", "tea")
-	a, until := visiting(t, "tea", f.Addr())
+	a, until := newOfflineApp(t, "tea", f.Addr())
 	a.probe().LogIn(f.Addr(), "ada", true)
 	a.chat.Open("go")
 	until("in both", func() bool { return a.st.Room("go").Joined && a.st.Room("tea").Joined })
@@ -417,7 +417,7 @@ func TestLeavingTwoRooms(t *testing.T) {
 
 // TestRetryKeepsIDOfPossiblyStoredMessage also checks the order, and a restart. With a new ID the message could be
 // stored twice.
-func TestRetryOfWhatMayBeStored(t *testing.T) {
+func TestRetryKeepsIDOfPossiblyStoredMessage(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	a, until := inRooms(t, f, "go")
 	for id, code := range map[string]string{"lost.1": comms.CodeUnknownFate, "not.2": comms.CodeNotJoined} {
@@ -441,11 +441,11 @@ func TestRetryOfWhatMayBeStored(t *testing.T) {
 }
 
 // TestCopyYieldsSourceText expects tabs, and no names or wrapping, for one selected message or several.
-func TestWhatIsCopiedIsWhatWasWritten(t *testing.T) {
+func TestCopyYieldsSourceText(t *testing.T) {
 	code := "```go\nfunc main() {\n\tprintln(1)\n}\n```"
 	link := "https://example.org/" + strings.Repeat("long/", 40)
-	st := chatState().Apply(said("general", "mia", code, 5)).Apply(said("general", "bob", link, 6)).Apply(said("general", "eve", "the last \x1b[31mone", 7))
-	a, s := showing(t, 80, 24, st.Update("general", func(r *state.Room) { r.Waiting = nil }))
+	st := chatState().Apply(testMessage("general", "mia", code, 5)).Apply(testMessage("general", "bob", link, 6)).Apply(testMessage("general", "eve", "the last \x1b[31mone", 7))
+	a, s := newTestApp(t, 80, 24, st.Update("general", func(r *state.Room) { r.Waiting = nil }))
 	defer s.Fini()
 	a.draw()
 	copied := func() string {
@@ -476,8 +476,8 @@ func TestWhatIsCopiedIsWhatWasWritten(t *testing.T) {
 }
 
 // TestSelectedMessageIsVisible covers keys and clicks.
-func TestAChosenMessageIsOnTheScreen(t *testing.T) {
-	a, s := showing(t, 80, 12, room(1, 60))
+func TestSelectedMessageIsVisible(t *testing.T) {
+	a, s := newTestApp(t, 80, 12, room(1, 60))
 	defer s.Fini()
 	a.draw()
 	for i := range 100 {

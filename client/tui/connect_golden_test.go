@@ -36,12 +36,12 @@ func connectPages() map[string]state.State {
 }
 
 // TestConnectPagesMatchGoldenFiles includes phone-sized windows.
-func TestFirstPages(t *testing.T) {
+func TestConnectPagesMatchGoldenFiles(t *testing.T) {
 	t.Parallel()
 	for name, st := range connectPages() {
 		var screens strings.Builder
 		for _, size := range [][2]int{{40, 10}, {44, 22}, {80, 24}} {
-			a, s := showing(t, size[0], size[1], st)
+			a, s := newTestApp(t, size[0], size[1], st)
 			a.probe().Welcome("ada is your name from now on", st.Page == state.PageChat)
 			a.draw()
 			fmt.Fprintf(&screens, "%d x %d\n%s\n", size[0], size[1], strings.TrimRight(dump(s), "\n")+"\n")

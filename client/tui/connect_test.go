@@ -14,7 +14,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-func TestConnectPageIsEditedAsAMessageIs(t *testing.T) {
+func TestConnectPageUsesLineEditingKeys(t *testing.T) {
 	for name, c := range map[string]struct {
 		keys []tcell.Key
 		want string
@@ -30,7 +30,7 @@ func TestConnectPageIsEditedAsAMessageIs(t *testing.T) {
 		"delete":       {[]tcell.Key{tcell.KeyHome, tcell.KeyDelete}, "Xouter:81"},
 		"no newline":   {[]tcell.Key{tcell.KeyPgUp, tcell.KeyCtrlN, tcell.KeyF1}, "router:81X"},
 	} {
-		a, s := showing(t, 80, 24, state.State{Connect: state.Connect{Router: lineedit.NewInput("router:81"), Field: state.FieldServer}})
+		a, s := newTestApp(t, 80, 24, state.State{Connect: state.Connect{Router: lineedit.NewInput("router:81"), Field: state.FieldServer}})
 		for _, key := range c.keys {
 			a.input(tcell.NewEventKey(key, 0, tcell.ModNone))
 		}
@@ -43,9 +43,9 @@ func TestConnectPageIsEditedAsAMessageIs(t *testing.T) {
 }
 
 // TestEditingServerCancelsLogin expects Enter to try the new address, and no result from the old one.
-func TestAnotherRouterWhileConnecting(t *testing.T) {
+func TestEditingServerCancelsLogin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a, until := visiting(t, "go", "")
+		a, until := newOfflineApp(t, "go", "")
 		f := chattest.ServeInBubble(t, "general")
 		a.opts.Dial = f.Dial
 		a.st = state.State{Connect: state.Connect{Router: lineedit.NewInput("silent:1"), Name: lineedit.NewInput("ada"), Field: state.FieldServer}}
@@ -69,11 +69,11 @@ func TestAnotherRouterWhileConnecting(t *testing.T) {
 }
 
 // TestCancelledLoginResultIsIgnored covers an error and a session; the page shows another address by then.
-func TestLateAnswersOfATryAreNotWanted(t *testing.T) {
+func TestCancelledLoginResultIsIgnored(t *testing.T) {
 	for name, answers := range map[string]bool{"an error": false, "a session": true} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				a, _ := visiting(t, "go", "")
+				a, _ := newOfflineApp(t, "go", "")
 				f, router := chattest.ServeInBubble(t, "go"), "silent:1"
 				if a.opts.Dial = f.Dial; answers {
 					router = f.Addr()
@@ -101,7 +101,7 @@ func TestConnectPageInASmallWindow(t *testing.T) {
 		"nothing yet": {state.Connect{}, "Enter connects ·\nEsc quits\n"},
 	} {
 		c.connect.Router, c.connect.Name, c.connect.Field = lineedit.NewInput("localhost:8080"), lineedit.NewInput("a-name-that-is-rather-long"), state.FieldName
-		a, s := showing(t, 20, 4, state.State{Connect: c.connect})
+		a, s := newTestApp(t, 20, 4, state.State{Connect: c.connect})
 		a.draw()
 		s.Show()
 		want := "name   -rather-long\nserver calhost:8080\n" + c.want
@@ -115,7 +115,7 @@ func TestConnectPageInASmallWindow(t *testing.T) {
 	}
 }
 
-func TestAnotherTextTakesThePlaceOfARefusedOne(t *testing.T) {
+func TestTypingReplacesRejectedOrPrefilledField(t *testing.T) {
 	taken := &client.LoginError{Refused: &client.RefusedError{Code: comms.CodeNameTaken, Message: "the name ada belongs to somebody"}}
 	wrongCode := &client.LoginError{Refused: &client.RefusedError{Code: comms.CodeBadCode, Message: "this code is wrong"}}
 	for name, c := range map[string]struct {
@@ -144,7 +144,7 @@ func TestAnotherTextTakesThePlaceOfARefusedOne(t *testing.T) {
 		"the name of the last time": {func(a *app) { a.st.Connect.GoTo(state.FieldServer); press(a, tcell.KeyDown) }, "bob", "host:1 bob"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			a, _ := visiting(t, "go", "host:1")
+			a, _ := newOfflineApp(t, "go", "host:1")
 			a.st.Page, a.st.Connect = state.PageConnect, state.Connect{Router: lineedit.NewInput("host:1"), Name: lineedit.NewInput("ada"), Field: state.FieldName}
 			c.before(a)
 			a.typed(c.typed)

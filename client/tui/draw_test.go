@@ -12,7 +12,7 @@ import (
 )
 
 // TestRoomListCountsHiddenRooms also checks that the active room is visible, and that a click opens the right room.
-func TestRoomsOutOfSightAreCounted(t *testing.T) {
+func TestRoomListCountsHiddenRooms(t *testing.T) {
 	st := state.State{Page: state.PageChat, User: "ada", Now: noon}
 	for i := range 24 {
 		st = st.Apply(client.Joined{Room: fmt.Sprintf("r%02d", i)})
@@ -27,7 +27,7 @@ func TestRoomsOutOfSightAreCounted(t *testing.T) {
 		23: {"↑ 5 more", "r23"},
 	} {
 		name := fmt.Sprintf("r%02d", active)
-		a, s := showing(t, 80, 24, st.Open(name))
+		a, s := newTestApp(t, 80, 24, st.Open(name))
 		defer s.Fini()
 		a.draw()
 		var list []string
@@ -52,7 +52,7 @@ func TestRoomsOutOfSightAreCounted(t *testing.T) {
 			t.Errorf("a click below the list opened %q", a.st.Active)
 		}
 	}
-	a, s := showing(t, 80, 24, state.State{Page: state.PageChat, Now: noon, RoomList: state.RoomList{Rooms: st.Rooms[:20]}}.Open("r19"))
+	a, s := newTestApp(t, 80, 24, state.State{Page: state.PageChat, Now: noon, RoomList: state.RoomList{Rooms: st.Rooms[:20]}}.Open("r19"))
 	defer s.Fini()
 	if a.draw(); strings.Contains(dump(s), " more") {
 		t.Errorf("all are there:\n%s", dump(s))

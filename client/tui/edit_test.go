@@ -14,16 +14,16 @@ import (
 )
 
 // TestEditRecordsTakeNoRow includes the end of the room, which must be reachable after scrolling.
-func TestEditsTakeNoRow(t *testing.T) {
+func TestEditRecordsTakeNoRow(t *testing.T) {
 	st := chatState()
 	for seq := uint64(5); seq < 40; seq++ {
-		m := said("general", "bob", "step", seq)
+		m := testMessage("general", "bob", "step", seq)
 		if seq%3 == 0 || seq > 35 {
 			m.Content, m.Fields = "edited #1", comms.ChangeOf(1, "one").Fields()
 		}
 		st = st.Apply(m)
 	}
-	a, s := showing(t, 80, 10, st)
+	a, s := newTestApp(t, 80, 10, st)
 	defer s.Fini()
 	a.draw()
 	atEnd := dump(s)
@@ -43,10 +43,10 @@ func TestEditsTakeNoRow(t *testing.T) {
 	}
 }
 
-func TestWhatCanBeDoneWithAChosenMessage(t *testing.T) {
-	own := said("general", "ada", "a *typo*", 5)
+func TestSelectionKeysAreHintedAndFillTheInputLine(t *testing.T) {
+	own := testMessage("general", "ada", "a *typo*", 5)
 	own.Own = true
-	a, s := showing(t, 80, 24, chatState().Apply(own).Apply(said("general", "eve", "buy!", 6)).WithPersonal(nil))
+	a, s := newTestApp(t, 80, 24, chatState().Apply(own).Apply(testMessage("general", "eve", "buy!", 6)).WithPersonal(nil))
 	defer s.Fini()
 	a.draw()
 	chosen := func(want string) {
@@ -83,12 +83,12 @@ func TestWhatCanBeDoneWithAChosenMessage(t *testing.T) {
 	draft(tcell.KeyDelete, "")
 }
 
-func TestAnOwnerCanDeleteWhatOthersSay(t *testing.T) {
+func TestRoomOwnerIsOfferedDeletion(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "general")
 		f.Past = 3
 		f.GiveNames("A", map[string]string{})
-		a, shown := visit(t, f, t.TempDir())
+		a, shown := startOnDevice(t, f, t.TempDir())
 		defer a.leave(t)
 		a.until(t, "the room is loaded", func() bool { return a.st.Current().Has(3) })
 		a.draw()
@@ -101,21 +101,21 @@ func TestAnOwnerCanDeleteWhatOthersSay(t *testing.T) {
 }
 
 // TestEditsOfMentionsAreLoaded covers a room that the user has fully read on another device.
-func TestChangesOfWhatOtherRoomsShowAreLoaded(t *testing.T) {
+func TestEditsOfMentionsAreLoaded(t *testing.T) {
 	f := chattest.Serve(t, "tea", "go")
 	f.Past = 500
-	a, until := visiting(t, "tea", f.Addr())
-	shown := comms.HistoryPage{Room: "go", Head: 100, Records: []comms.Record{said("go", "bob", "ada: lunch?", 100).Record}}
+	a, until := newOfflineApp(t, "tea", f.Addr())
+	shown := comms.HistoryPage{Room: "go", Head: 100, Records: []comms.Record{testMessage("go", "bob", "ada: lunch?", 100).Record}}
 	a.st = a.st.Take("go").WithHistory("go", shown).Update("go", func(r *state.Room) { r.Read, r.Visited = f.Past, true })
 	a.probe().LogIn(f.Addr(), "ada", true)
 	until("nothing is missing", func() bool { r := a.st.Room("go"); return r.Has(f.Past) && !r.MissesAfter(100) })
 }
 
 // TestLatePageOfLeftRoomIsIgnored matters because the client no longer learns of deletions there.
-func TestLatePagesOfARoomThatWasLeft(t *testing.T) {
-	for way, leave := range waysOut() {
+func TestLatePageOfLeftRoomIsIgnored(t *testing.T) {
+	for way, leave := range roomClosures() {
 		a := inBoard(t)
-		page := comms.HistoryPage{Room: board, Head: 1, Records: []comms.Record{said(board, "bob", "a password", 1).Record}}
+		page := comms.HistoryPage{Room: board, Head: 1, Records: []comms.Record{testMessage(board, "bob", "a password", 1).Record}}
 		if !a.probe().MergePage(board, page) {
 			t.Errorf("%s: the page was not taken before", way)
 		}
@@ -128,12 +128,12 @@ func TestLatePagesOfARoomThatWasLeft(t *testing.T) {
 
 // TestSentMessagesAreRecheckedAfterAbsence matters because a deleted message could still be recalled from the input
 // history.
-func TestWhatWasSentBeforeIsAskedFor(t *testing.T) {
+func TestSentMessagesAreRecheckedAfterAbsence(t *testing.T) {
 	f := chattest.Serve(t, "go", "tea")
 	f.Past = 5000
-	a, until := visiting(t, "go", f.Addr())
+	a, until := newOfflineApp(t, "go", f.Addr())
 	for seq := uint64(1); seq <= 3; seq++ {
-		a.st = a.st.Remember(fmt.Sprint("password ", seq)).Apply(said("go", "ada", fmt.Sprint("password ", seq), seq))
+		a.st = a.st.Remember(fmt.Sprint("password ", seq)).Apply(testMessage("go", "ada", fmt.Sprint("password ", seq), seq))
 	}
 	a.probe().LogIn(f.Addr(), "ada", true)
 	until("it is asked for", func() bool {

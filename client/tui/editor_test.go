@@ -11,7 +11,7 @@ import (
 )
 
 // TestEditorWritesToItsOriginalRoom covers rooms that are left or refused while the editor is open.
-func TestTheEditorWritesIntoTheRoomThatItWasOpenedIn(t *testing.T) {
+func TestEditorWritesToItsOriginalRoom(t *testing.T) {
 	editor := filepath.Join(t.TempDir(), "editor")
 	if err := os.WriteFile(editor, []byte("#!/bin/sh\necho for go alone > \"$1\"\n"), 0o700); err != nil {
 		t.Fatal(err)
@@ -26,7 +26,7 @@ func TestTheEditorWritesIntoTheRoomThatItWasOpenedIn(t *testing.T) {
 		"it has gone":     {func(a *app) { a.st = a.st.Forget("go") }, "tea", "half", "what you wrote is in the line of #go"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			a, until := visiting(t, "tea", "")
+			a, until := newOfflineApp(t, "tea", "")
 			a.typed("half")
 			a.st = a.st.Open("go").Take("go")
 			a.openEditor()
@@ -40,14 +40,14 @@ func TestTheEditorWritesIntoTheRoomThatItWasOpenedIn(t *testing.T) {
 }
 
 // TestFocusReturnsAfterTheEditor includes terminals that report only changes of focus.
-func TestTheScreenIsLookedAtAgainAfterTheEditor(t *testing.T) {
+func TestFocusReturnsAfterTheEditor(t *testing.T) {
 	t.Setenv("VISUAL", "true")
 	for _, term := range []string{"xterm-256color", "tmux-256color"} {
 		t.Run(term, func(t *testing.T) {
 			t.Setenv("TERM", term)
 			t.Setenv("TMUX", "")
 			t.Setenv("STY", "")
-			a, until := visiting(t, "tea", "")
+			a, until := newOfflineApp(t, "tea", "")
 			a.openEditor()
 			if !a.st.Blurred {
 				t.Error("px is looked at while the editor has the terminal")
@@ -60,8 +60,8 @@ func TestTheScreenIsLookedAtAgainAfterTheEditor(t *testing.T) {
 	}
 }
 
-func TestNoLetterIsLostWithoutAWord(t *testing.T) {
-	a, s := showing(t, 80, 24, chatState())
+func TestInvalidUTF8FromEditorStaysVisible(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, chatState())
 	defer s.Fini()
 	a.editor.room = "general"
 	a.applyEditedDraft([]byte("M\xfcller\n\xcf\xf0\xe8\xe2\xe5\xf2\n")) // Latin-1, Windows-1251
@@ -71,7 +71,7 @@ func TestNoLetterIsLostWithoutAWord(t *testing.T) {
 }
 
 // TestEditorCommandChoice expects the first installed editor among those configured, and vi if none is configured.
-func TestWhichEditor(t *testing.T) {
+func TestEditorCommandChoice(t *testing.T) {
 	there := t.TempDir()
 	for _, name := range []string{"vi", "nano"} {
 		if err := os.WriteFile(filepath.Join(there, name), []byte("#!/bin/sh\n"), 0o700); err != nil {

@@ -62,7 +62,7 @@ func TestSplitSequencesActAsWholeOnes(t *testing.T) {
 		"colour reply with BEL": {"\x1b]11;rgb:ff/80/00\a", "ab cdX"},
 	} {
 		check := func(gap time.Duration, chunks ...string) {
-			a, s := showing(t, 80, 24, chatState())
+			a, s := newTestApp(t, 80, 24, chatState())
 			defer s.Fini()
 			a.typed("ab cd")
 			background := sendSlowly(t, a, 0, gap, append(chunks, "X")...)
@@ -87,7 +87,7 @@ func TestTextAfterEscStaysText(t *testing.T) {
 		for _, chunks := range [][]string{{text}, strings.Split(text, "")} {
 			st := chatState()
 			st.Overlay = state.OverlayHelp
-			a, s := showing(t, 80, 24, st)
+			a, s := newTestApp(t, 80, 24, st)
 			sendSlowly(t, a, 0, 150*time.Millisecond, append([]string{"\x1b"}, chunks...)...)
 			if got := a.st.Current().Draft.String(); got != text || a.st.Overlay != state.OverlayNone {
 				t.Errorf("Esc and %q: draft %q, overlay %d", chunks, got, a.st.Overlay)
@@ -100,7 +100,7 @@ func TestTextAfterEscStaysText(t *testing.T) {
 func TestSplitArrowKeyClosesNothing(t *testing.T) {
 	st := chatState()
 	st.Overlay = state.OverlayPalette
-	a, s := showing(t, 80, 24, st)
+	a, s := newTestApp(t, 80, 24, st)
 	defer s.Fini()
 	sendSlowly(t, a, 0, time.Second, "\x1b", "[B")
 	if a.st.Overlay != state.OverlayPalette || !a.st.Palette.Query.Empty() {

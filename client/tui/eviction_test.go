@@ -18,16 +18,16 @@ const board = "board~k3f9q2x7"
 
 // inBoard returns an app with an active private room. Both that room and #go have a message number 1.
 func inBoard(t *testing.T) *app {
-	a, _ := visiting(t, "go", "nowhere:1")
+	a, _ := newOfflineApp(t, "go", "nowhere:1")
 	for _, room := range []string{"go", board} {
 		a.st = a.st.Apply(client.Joined{Room: room, Users: []string{"ada", "bob"}, Count: 2}).Open(room)
-		a.st = a.st.Apply(said(room, "bob", "the plan for "+a.st.Label(room), 1))
+		a.st = a.st.Apply(testMessage(room, "bob", "the plan for "+a.st.Label(room), 1))
 	}
 	return a
 }
 
-// waysOut returns the ways in which the active room closes without a key press on this client.
-func waysOut() map[string]func(a *app) {
+// roomClosures returns the ways in which the active room closes without a key press on this client.
+func roomClosures() map[string]func(a *app) {
 	return map[string]func(a *app){
 		"put out": func(a *app) {
 			a.apply(client.Left{Room: board, Err: &client.RefusedError{Code: comms.CodeNoRoom, Message: "no such room"}})
@@ -39,8 +39,8 @@ func waysOut() map[string]func(a *app) {
 	}
 }
 
-func TestTheRestOfASentenceGoesToNoOtherRoom(t *testing.T) {
-	for way, leave := range waysOut() {
+func TestInputForClosedRoomReachesNoOtherRoom(t *testing.T) {
+	for way, leave := range roomClosures() {
 		for typing, begin := range map[string]func(a *app){
 			"a message":    func(a *app) { a.typed("the password is hun") },
 			"line by line": func(a *app) { a.typed("the next line has the password\n") },
@@ -67,8 +67,8 @@ func TestTheRestOfASentenceGoesToNoOtherRoom(t *testing.T) {
 	}
 }
 
-func TestAnInterruptEmptiesNoOtherLine(t *testing.T) {
-	for way, leave := range waysOut() {
+func TestInterruptKeepsOtherRoomsDraft(t *testing.T) {
+	for way, leave := range roomClosures() {
 		a := inBoard(t)
 		a.st = a.st.Update("go", func(r *state.Room) { r.Draft = lineedit.NewInput("a draft") })
 		a.typed("the password is hun")
@@ -81,8 +81,8 @@ func TestAnInterruptEmptiesNoOtherLine(t *testing.T) {
 
 // TestSearchResultsOfClosedRoomAreRemoved matters because they may be private, and their numbers mean other messages
 // elsewhere.
-func TestMatchesGoWithTheirRoom(t *testing.T) {
-	for way, leave := range waysOut() {
+func TestSearchResultsOfClosedRoomAreRemoved(t *testing.T) {
+	for way, leave := range roomClosures() {
 		t.Run(way, func(t *testing.T) {
 			a := inBoard(t)
 			a.chat.Search().Open(chat.InRoom)
@@ -101,10 +101,10 @@ func TestMatchesGoWithTheirRoom(t *testing.T) {
 
 // TestInputContinuesAfterVoluntaryLeave also checks that input typed in the meantime, which was meant for the old
 // room, is dropped.
-func TestWhoLeavesARoomWritesOnInTheNext(t *testing.T) {
+func TestInputContinuesAfterVoluntaryLeave(t *testing.T) {
 	for meanwhile, want := range map[string]string{"": "hello", "and ": ""} {
 		f := chattest.Serve(t, "go", "tea")
-		a, until := visiting(t, "go", f.Addr())
+		a, until := newOfflineApp(t, "go", f.Addr())
 		a.probe().LogIn(f.Addr(), "ada", true)
 		until("in the first room", func() bool { return a.st.Room("go").Joined })
 		a.typed("/join tea\n")

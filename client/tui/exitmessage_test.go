@@ -16,7 +16,7 @@ import (
 )
 
 // TestExitMessageCountsUnsentMessages excludes failed messages, which are not resent automatically.
-func TestTheLastLineTellsWhatWaits(t *testing.T) {
+func TestExitMessageCountsUnsentMessages(t *testing.T) {
 	silent, err := net.Listen("tcp", "127.0.0.1:0") // accepts connections and never responds
 	if err != nil {
 		t.Fatal(err)
@@ -28,7 +28,7 @@ func TestTheLastLineTellsWhatWaits(t *testing.T) {
 		"1 message is not sent yet: the next px client sends it\n":     {{Room: "go", ID: "1", Text: "hello"}, {Room: "go", ID: "2", Text: "hello", Failed: "too long"}},
 		"2 messages are not sent yet: the next px client sends them\n": {{Room: "go", ID: "1", Text: "hello"}, {Room: "tea", ID: "2", Text: "hello"}},
 	} {
-		ownHome(t)
+		tempHome(t)
 		p, err := profile.Open("ada@" + router)
 		if err != nil {
 			t.Fatal(err)

@@ -15,10 +15,10 @@ func ignoring(user string) []comms.Fact {
 	return []comms.Fact{{Key: comms.FactIgnored + user, Value: "yes"}}
 }
 
-func TestAScreenOfIgnoredPeopleIsFilled(t *testing.T) {
+func TestOlderPagesReplaceIgnoredMessages(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	f.Past = 300
-	a, until := visiting(t, "go", f.Addr())
+	a, until := newOfflineApp(t, "go", f.Addr())
 	a.probe().LogIn(f.Addr(), "ada", true)
 	until("loaded", func() bool { return a.st.Current().Has(300) })
 	a.st = a.st.WithPersonal(ignoring("bob"))
@@ -35,9 +35,9 @@ func TestAScreenOfIgnoredPeopleIsFilled(t *testing.T) {
 }
 
 // TestMentionsByIgnoredUsersDoNotCount includes mentions from before the user was ignored.
-func TestWhatIgnoredPeopleCalledIsNotForTheUser(t *testing.T) {
-	call := said("go", "eve", "ada: buy a watch", 3)
-	a, s := showing(t, 200, 50, chatState().Apply(call))
+func TestMentionsByIgnoredUsersDoNotCount(t *testing.T) {
+	call := testMessage("go", "eve", "ada: buy a watch", 3)
+	a, s := newTestApp(t, 200, 50, chatState().Apply(call))
 	defer s.Fini()
 	if a.draw(); !strings.Contains(dump(s), "buy a watch") {
 		t.Fatalf("it is not there:\n%s", dump(s))
@@ -48,8 +48,8 @@ func TestWhatIgnoredPeopleCalledIsNotForTheUser(t *testing.T) {
 	}
 }
 
-func TestAGuestHearsWhatIsLost(t *testing.T) {
-	a, s := showing(t, 80, 24, state.State{})
+func TestExitMessageTellsGuestOfLostMessages(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, state.State{})
 	defer s.Fini()
 	a.st = state.State{Now: noon}.Restore(state.Saved{Outbox: []state.SavedMessage{{Room: "go", ID: "1", Text: "hello"}}})
 	a.st.Now = noon.Add(time.Minute)

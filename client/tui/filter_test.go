@@ -11,15 +11,15 @@ import (
 )
 
 // TestIgnoredUsersAreHidden covers the conversation, copy mode and the unread count.
-func TestIgnoredPeopleAreNotOnTheScreen(t *testing.T) {
+func TestIgnoredUsersAreHidden(t *testing.T) {
 	st := chatState()
 	for i, user := range []string{"eve", "eve", "bob", "eve"} {
-		st = st.Apply(said("general", user, "buy a watch", uint64(5+i)))
+		st = st.Apply(testMessage("general", user, "buy a watch", uint64(5+i)))
 	}
-	banned := said("general", "eve", "banned zoe", 9)
+	banned := testMessage("general", "eve", "banned zoe", 9)
 	banned.Fields = comms.Fact{Key: comms.FactRole + "zoe", Value: comms.RoleBanned}.Fields()
 	st = st.Apply(banned)
-	a, s := showing(t, 80, 24, st)
+	a, s := newTestApp(t, 80, 24, st)
 	defer s.Fini()
 	a.st = a.st.Update("general", func(r *state.Room) { r.Unseen = comms.Spans{{5, 6}, {8, 8}} })
 	a.st = a.st.WithPersonal([]comms.Fact{{Key: comms.FactIgnored + "eve", Value: "yes"}})

@@ -19,10 +19,10 @@ func TestLongMessagesAreFolded(t *testing.T) {
 	}
 	st := chatState()
 	for seq := uint64(5); seq < 50; seq++ {
-		st = st.Apply(said("general", "bob", "hm", seq))
+		st = st.Apply(testMessage("general", "bob", "hm", seq))
 	}
-	st = st.Apply(said("general", "eve", strings.Join(log, "\n"), 50)).Apply(said("general", "bob", "why?", 51))
-	a, s := showing(t, 80, 24, st)
+	st = st.Apply(testMessage("general", "eve", strings.Join(log, "\n"), 50)).Apply(testMessage("general", "bob", "why?", 51))
+	a, s := newTestApp(t, 80, 24, st)
 	defer s.Fini()
 	a.draw()
 	shows := func(want ...string) {
@@ -60,14 +60,14 @@ func TestLongMessagesAreFolded(t *testing.T) {
 	shows(folded[:3]...)
 }
 
-func TestWhatMustBeSeenIsNotFolded(t *testing.T) {
+func TestMatchesAndSendErrorsAreNotFolded(t *testing.T) {
 	text := strings.Repeat("a line\n", 50) + "the needle"
-	found := chatState().Apply(said("general", "eve", text, 5))
+	found := chatState().Apply(testMessage("general", "eve", text, 5))
 	found.Search = "needle"
 	failed := chatState().Posted(client.Pending{Room: "general", ID: "x", Content: text})
 	failed = failed.Apply(client.SendFailed{Room: "general", ID: "x", Err: &client.RefusedError{Message: "too long"}})
 	for want, st := range map[string]state.State{"the needle": found, "(too long; Alt-Y": failed} {
-		a, s := showing(t, 80, 24, st)
+		a, s := newTestApp(t, 80, 24, st)
 		if a.draw(); !strings.Contains(dump(s), want) {
 			t.Errorf("no %q on\n%s", want, dump(s))
 		}

@@ -10,7 +10,7 @@ import (
 // TestDirectMessageHeaderShowsPresence only if it is known: the client cannot see rooms that it has not joined.
 func TestDirectMessageHeaderShowsPresence(t *testing.T) {
 	st := chatState().Apply(client.Joined{Room: "ada+bob", Users: []string{"ada", "bob"}, Count: 2}).Open("ada+bob")
-	a, s := showing(t, 80, 24, st)
+	a, s := newTestApp(t, 80, 24, st)
 	defer s.Fini()
 	for i, want := range []string{"bob here", "bob here", "bob"} {
 		a.draw()

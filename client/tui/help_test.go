@@ -12,7 +12,7 @@ import (
 
 // TestTheHelpFitsOnAPage uses 120 columns. Every command must be described, if only by its equivalent key.
 func TestTheHelpFitsOnAPage(t *testing.T) {
-	a, s := showing(t, 120, 35, chatState())
+	a, s := newTestApp(t, 120, 35, chatState())
 	defer s.Fini()
 	a.typed("?")
 	a.draw()
@@ -26,9 +26,9 @@ func TestTheHelpFitsOnAPage(t *testing.T) {
 	}
 }
 
-func TestTheHelpIsReadByThePage(t *testing.T) {
+func TestHelpPagingSkipsNoRow(t *testing.T) {
 	for _, size := range [][2]int{{80, 24}, {44, 22}, {40, 10}} {
-		a, s := showing(t, size[0], size[1], chatState())
+		a, s := newTestApp(t, size[0], size[1], chatState())
 		defer s.Fini()
 		a.typed("?")
 		read := ""
@@ -50,7 +50,7 @@ func TestTheHelpIsReadByThePage(t *testing.T) {
 
 // TestTypingSearchesTheHelp includes entries that the page omits. Each name of a command finds exactly that command.
 func TestTypingSearchesTheHelp(t *testing.T) {
-	a, s := showing(t, 120, 35, chatState())
+	a, s := newTestApp(t, 120, 35, chatState())
 	defer s.Fini()
 	for typed, want := range map[string]string{
 		"?ban":            "/ban NAME [TIME] /unban NAME",
@@ -80,7 +80,7 @@ func TestTypingSearchesTheHelp(t *testing.T) {
 
 // TestTabAfterASlashListsTheCommands also checks that Enter inserts the selected one.
 func TestTabAfterASlashListsTheCommands(t *testing.T) {
-	a, s := showing(t, 120, 60, chatState())
+	a, s := newTestApp(t, 120, 60, chatState())
 	defer s.Fini()
 	a.typed("/")
 	press(a, tcell.KeyTab)

@@ -11,7 +11,7 @@ import (
 	"positivity-exchange/client/tui/internal/canvas"
 )
 
-func TestCommandsInNoticesReachTheCluster(t *testing.T) {
+func TestCommandsInNoticesNameTheCurrentCluster(t *testing.T) {
 	const notice = "an operator could make you one: px room general owner ada; px status may say why; px client --connect"
 	for _, c := range []struct{ routers, trust, want string }{
 		{"localhost:8080", "", "px room "},
@@ -30,8 +30,8 @@ func TestCommandsInNoticesReachTheCluster(t *testing.T) {
 	}
 }
 
-func TestClaimIsAboutTheUsersName(t *testing.T) {
-	a, _ := visiting(t, "go", "nowhere:1")
+func TestClaimRejectsAnotherName(t *testing.T) {
+	a, _ := newOfflineApp(t, "go", "nowhere:1")
 	for typed, want := range map[string]string{"/claim bob": "/connect logs you in as bob", "/claim": noConnection, "/claim @Ada": noConnection} {
 		a.typed("\x15" + typed + "\n")
 		if !strings.Contains(a.st.Notice, want) {
@@ -42,9 +42,9 @@ func TestClaimIsAboutTheUsersName(t *testing.T) {
 }
 
 // TestCreateOpensExistingRoom covers a room that this client did not know.
-func TestARoomThatIsThereIsOpened(t *testing.T) {
+func TestCreateOpensExistingRoom(t *testing.T) {
 	f := chattest.Serve(t, "go", "tea")
-	a, until := visiting(t, "go", f.Addr())
+	a, until := newOfflineApp(t, "go", f.Addr())
 	a.probe().LogIn(f.Addr(), "ada", true)
 	until("in the first room", func() bool { return a.st.Room("go").Joined })
 	a.typed("/create tea\n")
@@ -55,10 +55,10 @@ func TestARoomThatIsThereIsOpened(t *testing.T) {
 }
 
 // TestHintsAreOmittedRatherThanTruncated includes phone-sized windows.
-func TestAHintIsNotCut(t *testing.T) {
-	own := said("general", "ada", "a typo", 5)
+func TestHintsAreOmittedRatherThanTruncated(t *testing.T) {
+	own := testMessage("general", "ada", "a typo", 5)
 	own.Mine, own.Own = true, true
-	a, s := showing(t, 44, 22, chatState().Apply(own))
+	a, s := newTestApp(t, 44, 22, chatState().Apply(own))
 	defer s.Fini()
 	a.draw()
 	for range 4 { // the user's own message, then others

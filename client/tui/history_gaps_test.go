@@ -17,27 +17,27 @@ import (
 	"positivity-exchange/comms"
 )
 
-// away returns a room of n messages with only the oldest and the newest hundred loaded, as after a long absence.
-func away(n int) state.State {
+// stateWithGap returns a room of n messages with only the oldest and the newest hundred loaded, as after a long absence.
+func stateWithGap(n int) state.State {
 	st := room(1, 100)
 	p := comms.HistoryPage{Head: uint64(n)}
 	for seq := uint64(n - 99); seq <= uint64(n); seq++ {
-		p.Records = append(p.Records, said("go", "bob", fmt.Sprintf("message %d", seq), seq).Record)
+		p.Records = append(p.Records, testMessage("go", "bob", fmt.Sprintf("message %d", seq), seq).Record)
 	}
 	return st.WithHistory("go", p)
 }
 
 // TestHeldPageKeySkipsNoMessage covers pages that load more slowly than the key repeats.
-func TestNothingIsJumpedOver(t *testing.T) {
+func TestHeldPageKeySkipsNoMessage(t *testing.T) {
 	const n = 700
 	f := chattest.Serve(t, "go")
 	f.Past = n
-	a, until := visiting(t, "go", f.Addr())
-	a.st = away(n)
+	a, until := newOfflineApp(t, "go", f.Addr())
+	a.st = stateWithGap(n)
 	a.probe().LogIn(f.Addr(), "ada", true)
 	until("connected", func() bool { return a.chat.Session() != nil })
 	for key, done := range map[tcell.Key]string{tcell.KeyPgUp: "message 1\n", tcell.KeyPgDn: fmt.Sprintf("message %d\n", n)} {
-		a.st = away(n)
+		a.st = stateWithGap(n)
 		if key == tcell.KeyPgDn {
 			a.goTo("20")
 		}
@@ -68,16 +68,16 @@ func TestNothingIsJumpedOver(t *testing.T) {
 }
 
 // TestScrollingPassesAnUnloadableGap covers a page that is overdue or unreadable.
-func TestAPageThatDoesNotComeStopsNobody(t *testing.T) {
+func TestScrollingPassesAnUnloadableGap(t *testing.T) {
 	for name, code := range map[string]string{"not now": comms.CodeStorage, "never": comms.CodeInternal} {
 		t.Run(name, func(t *testing.T) {
 			f := chattest.Serve(t, "go")
 			f.Damage = code
-			a, until := visiting(t, "go", f.Addr())
-			a.st = away(700)
+			a, until := newOfflineApp(t, "go", f.Addr())
+			a.st = stateWithGap(700)
 			a.probe().LogIn(f.Addr(), "ada", true)
 			until("connected", func() bool { return a.chat.Session() != nil })
-			a.st = away(700)
+			a.st = stateWithGap(700)
 			a.draw()
 			up := func() (screen string) {
 				for range 100 {
@@ -102,13 +102,13 @@ func TestAPageThatDoesNotComeStopsNobody(t *testing.T) {
 
 // TestLostRecordsAreDetectedAtTheRightPosition has three cached messages, of which the storage lost two before it
 // continued. A page that began at the last one would put the break there.
-func TestTheLostEndIsFoundWhereItIs(t *testing.T) {
+func TestLostRecordsAreDetectedAtTheRightPosition(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	f.Past = 4
-	a, until := visiting(t, "go", f.Addr())
+	a, until := newOfflineApp(t, "go", f.Addr())
 	page := comms.HistoryPage{Head: 3}
 	for seq, user := range []string{"bob", "eve", "eve"} {
-		page.Records = append(page.Records, said("go", user, "as it was", uint64(seq+1)).Record)
+		page.Records = append(page.Records, testMessage("go", user, "as it was", uint64(seq+1)).Record)
 	}
 	a.st = a.st.WithHistory("go", page)
 	a.probe().LogIn(f.Addr(), "ada", true)
@@ -128,10 +128,10 @@ func TestTheLostEndIsFoundWhereItIs(t *testing.T) {
 // TestAGapIsFilledInItsOwnRoom switches rooms before the next frame.
 func TestAGapIsFilledInItsOwnRoom(t *testing.T) {
 	f := chattest.Serve(t, "go", "tea")
-	a, until := visiting(t, "go", f.Addr())
+	a, until := newOfflineApp(t, "go", f.Addr())
 	a.probe().LogIn(f.Addr(), "ada", true)
 	until("connected", func() bool { return a.chat.Session() != nil })
-	a.st = room(1, 5).Apply(said("go", "bob", "far ahead", 8)).Apply(client.Joined{Room: "tea"}).Apply(said("tea", "bob", "all of it", 1))
+	a.st = room(1, 5).Apply(testMessage("go", "bob", "far ahead", 8)).Apply(client.Joined{Room: "tea"}).Apply(testMessage("tea", "bob", "all of it", 1))
 	if a.draw(); a.drawn.gap != (view.SeqRange{From: 6, To: 7}) {
 		t.Fatalf("the gap is %+v", a.drawn.gap)
 	}
@@ -142,15 +142,15 @@ func TestAGapIsFilledInItsOwnRoom(t *testing.T) {
 }
 
 // TestUnreadablePageIsRetriedSlowly covers a damaged record in the storage.
-func TestWhatCannotBeReadIsAskedForNowAndThen(t *testing.T) {
+func TestUnreadablePageIsRetriedSlowly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "go")
 		f.Damage = comms.CodeInternal
-		a, until := visiting(t, "go", f.Addr())
+		a, until := newOfflineApp(t, "go", f.Addr())
 		a.opts.Dial = f.Dial
 		a.probe().LogIn(f.Addr(), "ada", true)
 		until("in the room", func() bool { return a.st.Current().Joined && !a.probe().FillingHole["go"] })
-		a.st = room(1, 5).Apply(said("go", "bob", "far ahead", 8))
+		a.st = room(1, 5).Apply(testMessage("go", "bob", "far ahead", 8))
 		a.probe().FillHole()
 		until("refused", func() bool { return a.st.Notice != "" })
 		refused := time.Now()
@@ -161,16 +161,16 @@ func TestWhatCannotBeReadIsAskedForNowAndThen(t *testing.T) {
 	})
 }
 
-func TestThatAllIsThereIsSaid(t *testing.T) {
+func TestCaughtUpNoticeFollowsOnlyLongGaps(t *testing.T) {
 	for missing, want := range map[time.Duration]string{time.Second: "", 3 * time.Second: "nothing is missing any more"} {
-		a, s := showing(t, 80, 24, room(1, 5).Apply(said("go", "bob", "far ahead", 8)))
+		a, s := newTestApp(t, 80, 24, room(1, 5).Apply(testMessage("go", "bob", "far ahead", 8)))
 		defer s.Fini()
 		a.probe().ReportCaughtUp()
 		a.st.Now = a.st.Now.Add(missing)
 		if a.probe().ReportCaughtUp(); a.st.Notice != "" {
 			t.Errorf("with a gap: %q", a.st.Notice)
 		}
-		a.st = a.st.WithHistory("go", comms.HistoryPage{Head: 8, Records: []comms.Record{said("go", "bob", "six", 6).Record, said("go", "bob", "seven", 7).Record}})
+		a.st = a.st.WithHistory("go", comms.HistoryPage{Head: 8, Records: []comms.Record{testMessage("go", "bob", "six", 6).Record, testMessage("go", "bob", "seven", 7).Record}})
 		if a.probe().ReportCaughtUp(); a.st.Notice != want {
 			t.Errorf("after %s: %q, want %q", missing, a.st.Notice, want)
 		}

@@ -9,8 +9,8 @@ import (
 	"positivity-exchange/client/state"
 )
 
-func TestAPastedLineIsOneLine(t *testing.T) {
-	a, s := showing(t, 80, 24, chatState())
+func TestPasteDropsTrailingNewline(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, chatState())
 	defer s.Fini()
 	a.input(tcell.NewEventPaste(true))
 	a.typed("one\ntwo\n")
@@ -21,8 +21,8 @@ func TestAPastedLineIsOneLine(t *testing.T) {
 }
 
 // TestSecondQuestionMarkIsTyped checks that the first opens the help.
-func TestAQuestionMarkCanBeSaid(t *testing.T) {
-	a, s := showing(t, 80, 24, chatState())
+func TestSecondQuestionMarkIsTyped(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, chatState())
 	defer s.Fini()
 	for typed, want := range map[string]string{"?": "", "??": "?", "???": "??", "?x?": ""} {
 		a.st.Overlay = state.OverlayNone

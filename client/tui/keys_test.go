@@ -12,7 +12,7 @@ import (
 	"positivity-exchange/client/tui/term"
 )
 
-func TestKeysCanBeBoundAnew(t *testing.T) {
+func TestKeysCanBeRebound(t *testing.T) {
 	b, err := bind(profile.Config{Keys: map[string]string{"Alt-J": "next-room", "Ctrl-N": "none", "F5": "redraw"}})
 	if err != nil || b["Alt-J"].name != "next-room" || b["F5"].name != "redraw" {
 		t.Errorf("%v", err)
@@ -27,7 +27,7 @@ func TestKeysCanBeBoundAnew(t *testing.T) {
 	}
 }
 
-func TestKeysThatAreOneToATerminal(t *testing.T) {
+func TestIndistinguishableKeysAreBoundByOneName(t *testing.T) {
 	for key, want := range map[string]string{
 		"Ctrl-I": "Ctrl-I", "Ctrl-H": "Ctrl-H", "Alt-Ctrl-M": "Alt-Enter", "Alt-Ctrl-H": "Alt-Backspace",
 		"Ctrl-/": "Ctrl-_", "Alt-Shift-X": "Alt-X", "Ctrl-F5": "F5", "Shift-A": "", "Hyper-X": "",
@@ -100,8 +100,8 @@ func TestKeysAsTerminalsSendThem(t *testing.T) {
 	}
 }
 
-func TestPastes(t *testing.T) {
-	a, s := showing(t, 80, 24, chatState())
+func TestPasteIsInsertedAsOneEdit(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, chatState())
 	defer s.Fini()
 	paste := func(text string) {
 		a.input(tcell.NewEventPaste(true))
@@ -146,8 +146,8 @@ func TestPastes(t *testing.T) {
 }
 
 // TestMessagesAreQueuedWithoutASession also checks their order, and that invalid ones are rejected at once.
-func TestWritingWithoutASession(t *testing.T) {
-	a, s := showing(t, 80, 24, chatState())
+func TestMessagesAreQueuedWithoutASession(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, chatState())
 	defer s.Fini()
 	for _, text := range []string{"one", "//two", strings.Repeat("x", 300_000), "/fly", "/where"} {
 		a.edit(func(in lineedit.Input) lineedit.Input { return in.Set(text) })
@@ -165,8 +165,8 @@ func TestWritingWithoutASession(t *testing.T) {
 	}
 }
 
-func TestGoingToAPlace(t *testing.T) {
-	a, s := showing(t, 80, 24, chatState().Apply(said("general", "bob", "far ahead", 8)))
+func TestGoToNumberOrDate(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, chatState().Apply(testMessage("general", "bob", "far ahead", 8)))
 	defer s.Fini()
 	a.draw()
 	for where, want := range map[string]string{"6": "no connection", "1": "", "#2": "", "9": "the newest message of #general is #8", "2026-11-23": "no connection", "yesterday": "a message number", "": "a message number"} {
@@ -183,14 +183,14 @@ func TestGoingToAPlace(t *testing.T) {
 
 // TestSendingScrollsToTheEndAndMarksRead covers messages that arrived while the user was scrolled up; they appear
 // below the "new" divider.
-func TestSendingShowsTheEndAndReadsIt(t *testing.T) {
+func TestSendingScrollsToTheEndAndMarksRead(t *testing.T) {
 	for text, read := range map[string]bool{"hi": true, "/names": true, "/goto 1": false} {
-		a, s := showing(t, 80, 10, chatState())
+		a, s := newTestApp(t, 80, 10, chatState())
 		defer s.Fini()
 		a.draw()
 		a.input(tcell.NewEventKey(tcell.KeyPgUp, 0, tcell.ModNone))
-		a.apply(said("general", "bob", "ada: five", 5))
-		a.apply(said("general", "bob", "six", 6))
+		a.apply(testMessage("general", "bob", "ada: five", 5))
+		a.apply(testMessage("general", "bob", "six", 6))
 		if r := a.st.Current(); r.Unread() != 2 {
 			t.Fatalf("scrolled up: %d unread", r.Unread())
 		}
@@ -202,7 +202,7 @@ func TestSendingShowsTheEndAndReadsIt(t *testing.T) {
 	}
 }
 
-func TestDraftComesBackAfterACommand(t *testing.T) {
+func TestDraftReturnsAfterPaletteCommand(t *testing.T) {
 	for name, c := range map[string]struct {
 		then func(*app)
 		want string
@@ -218,7 +218,7 @@ func TestDraftComesBackAfterACommand(t *testing.T) {
 		}, "half a thought"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			a, s := showing(t, 80, 24, chatState())
+			a, s := newTestApp(t, 80, 24, chatState())
 			defer s.Fini()
 			a.typed("half a thought")
 			a.openPalette()
@@ -235,8 +235,8 @@ func TestDraftComesBackAfterACommand(t *testing.T) {
 }
 
 // TestMultilineTopicIsRejected expects the error to mention lines, not control characters.
-func TestATopicIsOneLine(t *testing.T) {
-	a, s := showing(t, 80, 24, chatState())
+func TestMultilineTopicIsRejected(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, chatState())
 	defer s.Fini()
 	a.edit(func(in lineedit.Input) lineedit.Input { return in.Set("/topic one\ntwo") })
 	a.input(tcell.NewEventKey(tcell.KeyEnter, 0, tcell.ModNone))
@@ -246,7 +246,7 @@ func TestATopicIsOneLine(t *testing.T) {
 }
 
 // TestBindingsAcceptNonLatinKeys covers configurations that users once needed to get Alt at all.
-func TestAConfigurationMayNameKeysOfOtherScripts(t *testing.T) {
+func TestBindingsAcceptNonLatinKeys(t *testing.T) {
 	b, err := bind(profile.Config{Keys: map[string]string{"Alt-Л": "quit", "Ctrl-Ш": "help", "Alt-Ф": "none"}})
 	if _, bound := b["Alt-A"]; err != nil || bound || b["Alt-K"].name != "quit" || b["Ctrl-I"].name != "help" {
 		t.Errorf("Alt-K is %q, Ctrl-I %q, %v", b["Alt-K"].name, b["Ctrl-I"].name, err)

@@ -22,7 +22,7 @@ func (a *app) settle() {
 func inTwoRooms(t *testing.T) *app {
 	f := chattest.ServeInBubble(t, "go", "tea")
 	f.Past = 300
-	a, until := visiting(t, "go", f.Addr())
+	a, until := newOfflineApp(t, "go", f.Addr())
 	a.opts.Dial = f.Dial
 	a.st = a.st.Take("tea")
 	a.probe().LogIn(f.Addr(), "ada", true)
@@ -32,7 +32,7 @@ func inTwoRooms(t *testing.T) *app {
 }
 
 // TestLateResponseDoesNotRecreateRoom matters because the room may have been private.
-func TestALateAnswerMakesNoRoom(t *testing.T) {
+func TestLateResponseDoesNotRecreateRoom(t *testing.T) {
 	for what, ask := range map[string]func(*app){
 		"a page": func(a *app) { a.probe().LoadScrolled(comms.History{Room: "tea", Before: 100, Limit: 10}) },
 		"an answer": func(a *app) {
@@ -53,7 +53,7 @@ func TestALateAnswerMakesNoRoom(t *testing.T) {
 }
 
 // TestBanHintAppearsOnlyInItsRoom matters because /clean would delete other messages in another room.
-func TestWhatABanOffersIsForItsRoom(t *testing.T) {
+func TestBanHintAppearsOnlyInItsRoom(t *testing.T) {
 	for open, actionable := range map[string]bool{"go": true, "tea": false} {
 		synctest.Test(t, func(t *testing.T) {
 			a := inTwoRooms(t)
@@ -68,7 +68,7 @@ func TestWhatABanOffersIsForItsRoom(t *testing.T) {
 }
 
 // TestNoHistoryLoadsAfterLogout has more missed records than the pending page holds.
-func TestNothingIsLoadedAfterALogout(t *testing.T) {
+func TestNoHistoryLoadsAfterLogout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := inTwoRooms(t)
 		a.settle()
@@ -79,7 +79,7 @@ func TestNothingIsLoadedAfterALogout(t *testing.T) {
 	})
 }
 
-func TestABanOfAMistypedName(t *testing.T) {
+func TestBanOfUnseenNameWarns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := inTwoRooms(t)
 		a.typed("/ban evve\n")

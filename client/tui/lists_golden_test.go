@@ -10,8 +10,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// manyTalks returns a state with rooms of all kinds whose messages mention the ring.
-func manyTalks() state.State {
+// manyRoomsState returns a state with rooms of all kinds whose messages mention the ring.
+func manyRoomsState() state.State {
 	st := chatState()
 	for i, said := range []struct{ room, user, text string }{
 		{"go", "bob", "the ring is broken since your last commit, ada: it moves all partitions when a single shard joins"},
@@ -33,7 +33,7 @@ func manyTalks() state.State {
 
 // TestLists compares the list overlays with golden files, at several window sizes.
 func TestLists(t *testing.T) {
-	far := manyTalks()
+	far := manyRoomsState()
 	for i := range 20 { // rooms without loaded messages
 		far = far.Apply(client.Joined{Room: fmt.Sprint("team-", i), Head: comms.Position{Seq: 9}})
 	}
@@ -41,11 +41,11 @@ func TestLists(t *testing.T) {
 		st    state.State
 		typed string
 	}{
-		"find": {manyTalks(), "/find ring\n"}, "unsearched": {far, "/find ring\n"}, "mentions": {manyTalks(), "/mentions\n"}, "help": {manyTalks(), "?"},
+		"find": {manyRoomsState(), "/find ring\n"}, "unsearched": {far, "/find ring\n"}, "mentions": {manyRoomsState(), "/mentions\n"}, "help": {manyRoomsState(), "?"},
 	} {
 		var screens strings.Builder
 		for _, size := range [][2]int{{44, 22}, {80, 24}, {120, 35}, {200, 35}} {
-			a, s := showing(t, size[0], size[1], list.st)
+			a, s := newTestApp(t, size[0], size[1], list.st)
 			a.draw()
 			a.typed(list.typed)
 			a.draw()

@@ -10,10 +10,10 @@ import (
 )
 
 // TestFirstNameMayHaveCapitals covers the way that most users type their names.
-func TestAFirstNameMayHaveCapitals(t *testing.T) {
+func TestFirstNameMayHaveCapitals(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "general")
-		a, until := visiting(t, "go", "")
+		a, until := newOfflineApp(t, "go", "")
 		a.opts.Dial = f.Dial
 		a.st = state.State{Connect: state.Connect{Router: lineedit.NewInput(f.Addr()), Field: state.FieldName}}
 		a.typed("Ada\n")

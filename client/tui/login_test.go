@@ -9,7 +9,7 @@ import (
 )
 
 // TestUserFlagDoesNotReplaceSavedName also checks that a name from the connect page does.
-func TestNameGivenForOnceIsNotKept(t *testing.T) {
+func TestUserFlagDoesNotReplaceSavedName(t *testing.T) {
 	for name, c := range map[string]struct{ kept, flag, login, want string }{
 		"the first name of all": {"", "ada", "ada", "ada"},
 		"a second person":       {"ada", "eve", "eve", "ada"},
@@ -20,7 +20,7 @@ func TestNameGivenForOnceIsNotKept(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f := chattest.ServeInBubble(t, "go")
-				a, until := visiting(t, "go", f.Addr())
+				a, until := newOfflineApp(t, "go", f.Addr())
 				a.opts.Dial = f.Dial
 				if c.kept != "" {
 					if err := profile.SaveUser(c.kept, false); err != nil {

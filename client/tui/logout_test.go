@@ -20,15 +20,15 @@ import (
 
 // TestDraftsMoveFromRejectedNameToNewName covers a rejection at the start and during a session. Nothing is sent
 // before the user confirms it.
-func TestWhoseNameIsRefusedTakesAnother(t *testing.T) {
+func TestDraftsMoveFromRejectedNameToNewName(t *testing.T) {
 	for name, inTalk := range map[string]bool{"at the start": false, "in the middle of a talk": true} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f := chattest.ServeInBubble(t, "general", "go")
 				f.Name = "A"
-				a, until := visiting(t, "go", "")
+				a, until := newOfflineApp(t, "go", "")
 				a.opts.Dial = f.Dial
-				wasHere(t, f.Addr(), "A")
+				saveProfile(t, f.Addr(), "A")
 				a.st = state.State{Now: noon, Connect: state.Connect{Router: lineedit.NewInput(f.Addr()), Name: lineedit.NewInput("ada")}}
 				*a.probe().ProfileName, a.opts.Routers, f.Full = "", []string{f.Addr()}, true
 				if !inTalk {
@@ -79,9 +79,9 @@ func TestWhoseNameIsRefusedTakesAnother(t *testing.T) {
 }
 
 // TestChatKeysAreDroppedOnUnexpectedConnectPage matters because they would change the name, or quit.
-func TestKeysOfATalkReachNoConnectPage(t *testing.T) {
+func TestChatKeysAreDroppedOnUnexpectedConnectPage(t *testing.T) {
 	f := chattest.Serve(t, "go")
-	a, until := visiting(t, "go", f.Addr())
+	a, until := newOfflineApp(t, "go", f.Addr())
 	a.st.Connect, a.opts.RunsCluster = state.Connect{Router: lineedit.NewInput(f.Addr()), Name: lineedit.NewInput("ada")}, true
 	a.probe().LogIn(f.Addr(), "ada", true)
 	until("in the room", func() bool { return a.chat.Session() != nil && a.st.Current().Joined })
@@ -117,7 +117,7 @@ func TestKeysOfATalkReachNoConnectPage(t *testing.T) {
 
 // TestRevokedDeviceForgetsPrivateRooms matters because someone else may have the device. Other rejections, or another
 // cluster, remove nothing.
-func TestAComputerThatWasTakenOffANameForgetsPrivateTalk(t *testing.T) {
+func TestRevokedDeviceForgetsPrivateRooms(t *testing.T) {
 	refusal := func(code string) *client.RefusedError { return &client.RefusedError{Code: code, Message: "no"} }
 	for name, c := range map[string]struct {
 		why     error
@@ -131,16 +131,16 @@ func TestAComputerThatWasTakenOffANameForgetsPrivateTalk(t *testing.T) {
 		"the client is of a wrong time": {&client.LoginError{Cluster: "A", Refused: refusal(comms.CodeVersion)}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			a, _ := visiting(t, "go", "host:1")
+			a, _ := newOfflineApp(t, "go", "host:1")
 			if _, err := profile.MakeKey("ada", []string{"host:1"}); err != nil {
 				t.Fatal(err)
 			}
 			*a.probe().ProfileName = ""
-			wasHere(t, "host:1", "A")
+			saveProfile(t, "host:1", "A")
 			a.st.Connect = state.Connect{Router: lineedit.NewInput("host:1"), Name: lineedit.NewInput("ada")}
 			a.probe().OpenProfile("host:1", "ada")
 			for _, room := range []string{board, "ada+bob"} {
-				a.st = a.st.Apply(client.Joined{Room: room}).Apply(said(room, "bob", "a secret in "+room, 1)).Open(room)
+				a.st = a.st.Apply(client.Joined{Room: room}).Apply(testMessage(room, "bob", "a secret in "+room, 1)).Open(room)
 				a.typed("a secret of mine\n")
 				a.typed("half a secret")
 			}

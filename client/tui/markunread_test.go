@@ -21,28 +21,28 @@ func pressAlt(a *app, r rune) {
 	a.draw()
 }
 
-// read draws a frame and does the work that follows it.
-func (a *app) read() {
+// drawAndMaintain draws a frame and does the work that follows it.
+func (a *app) drawAndMaintain() {
 	a.draw()
 	a.afterDraw()
 }
 
 // TestMarkUnreadLastsUntilRoomIsReopened expects the "new" divider above the message, although it is on the screen.
-func TestAMessageIsLeftForLater(t *testing.T) {
+func TestMarkUnreadLastsUntilRoomIsReopened(t *testing.T) {
 	st := chatState().Apply(client.Joined{Room: "music", Users: []string{"ada"}, Count: 1})
 	for seq := uint64(5); seq <= 9; seq++ {
-		st = st.Apply(said("general", "bob", fmt.Sprintf("step %d", seq), seq))
+		st = st.Apply(testMessage("general", "bob", fmt.Sprintf("step %d", seq), seq))
 	}
-	a, s := showing(t, 80, 24, st.Update("general", func(r *state.Room) { r.Waiting = nil }))
+	a, s := newTestApp(t, 80, 24, st.Update("general", func(r *state.Room) { r.Waiting = nil }))
 	defer s.Fini()
-	a.read()
+	a.drawAndMaintain()
 	for range 3 { // to step 7
 		a.input(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
 	}
 	pressAlt(a, 'n')
-	a.read()
-	a.apply(said("general", "bob", "step 10", 10))
-	a.read()
+	a.drawAndMaintain()
+	a.apply(testMessage("general", "bob", "step 10", 10))
+	a.drawAndMaintain()
 	if got := dump(s); a.st.Current().Unread() != 4 || !strings.Contains(got, " 4 new ") || strings.Index(got, " 4 new ") < strings.Index(got, "step 6") || a.st.Chosen != 0 {
 		t.Errorf("%d unread, on\n%s", a.st.Current().Unread(), got)
 	}
@@ -51,12 +51,12 @@ func TestAMessageIsLeftForLater(t *testing.T) {
 		t.Errorf("after another start %d are unread", n)
 	}
 	a.probe().OpenRoom("music")
-	a.read()
+	a.drawAndMaintain()
 	if got := dump(s); a.st.Room("general").Badge() != "4" || !strings.Contains(got, "general  4 │") {
 		t.Errorf("from another room it has %q:\n%s", a.st.Room("general").Badge(), got)
 	}
 	a.probe().OpenRoom("general")
-	a.read()
+	a.drawAndMaintain()
 	if got := dump(s); a.st.Current().Unread() != 0 || !strings.Contains(got, " 4 new ") {
 		t.Errorf("back there, %d are unread:\n%s", a.st.Current().Unread(), got)
 	}
@@ -68,9 +68,9 @@ func TestAMessageIsLeftForLater(t *testing.T) {
 
 // TestUnreadMarkReachesOtherDevices includes a device that starts later and knows that all was read. The mark ends
 // when one device displays the room.
-func TestOtherComputersShowItAsUnread(t *testing.T) {
+func TestUnreadMarkReachesOtherDevices(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f, a, until := inOwnRoom(t)
+		f, a, until := newAccountApp(t)
 		unread := func() (values []string) { // as the cluster received them
 			f.Mu.Lock()
 			defer f.Mu.Unlock()
@@ -81,20 +81,20 @@ func TestOtherComputersShowItAsUnread(t *testing.T) {
 			}
 			return values
 		}
-		other, s := showing(t, 80, 24, state.State{Page: state.PageChat, User: "ada", Now: noon}.Apply(client.Joined{Room: "go"}).Apply(client.Joined{Room: "tea"}).Open("tea"))
+		other, s := newTestApp(t, 80, 24, state.State{Page: state.PageChat, User: "ada", Now: noon}.Apply(client.Joined{Room: "go"}).Apply(client.Joined{Room: "tea"}).Open("tea"))
 		defer s.Fini()
 		other.effects.Ctx, other.effects.Results = a.effects.Ctx, a.effects.Results
 		tell := func(fact comms.Fact) {
-			m := said(comms.PersonalRoom("ada"), "ada", "", 1)
+			m := testMessage(comms.PersonalRoom("ada"), "ada", "", 1)
 			m.Fields = fact.Fields()
 			other.apply(m)
 		}
 		for seq := uint64(1); seq <= 5; seq++ {
-			m := said("go", "bob", fmt.Sprint("step ", seq), seq)
+			m := testMessage("go", "bob", fmt.Sprint("step ", seq), seq)
 			a.apply(m)
 			other.apply(m)
 		}
-		a.read()
+		a.drawAndMaintain()
 		tell(comms.Fact{Key: comms.FactRead, Value: "go:5"})
 		if n := other.st.Room("go").Unread(); n != 0 {
 			t.Fatalf("before, the other one has %d", n)
@@ -107,12 +107,12 @@ func TestOtherComputersShowItAsUnread(t *testing.T) {
 			t.Errorf("the other one has %d unread, after %q", n, unread())
 		}
 		a.probe().OpenRoom("tea")
-		a.read()
+		a.drawAndMaintain()
 		if len(unread()) != 1 {
 			t.Errorf("nobody has shown it, and told is %q", unread())
 		}
 		a.probe().OpenRoom("go")
-		a.read()
+		a.drawAndMaintain()
 		until("told that it was shown", func() bool { return len(unread()) == 2 && unread()[1] == "" })
 		if tell(comms.Fact{Key: comms.FactUnread + "go"}); other.st.Room("go").Unread() != 0 {
 			t.Errorf("then the other one has %d unread", other.st.Room("go").Unread())
@@ -121,41 +121,41 @@ func TestOtherComputersShowItAsUnread(t *testing.T) {
 }
 
 // TestReadAllCanBeUndone also checks its notice, and undoing after a new message has arrived.
-func TestAllRoomsAreUnreadAgain(t *testing.T) {
-	a, s := showing(t, 80, 24, chatState().Apply(client.Joined{Room: "music"}).Apply(client.Joined{Room: "go"}))
+func TestReadAllCanBeUndone(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, chatState().Apply(client.Joined{Room: "music"}).Apply(client.Joined{Room: "go"}))
 	defer s.Fini()
 	now := noon
 	a.opts.Now = func() time.Time { return now }
-	a.read()
+	a.drawAndMaintain()
 	pressAlt(a, 'h')
 	if a.st.Notice != "nothing is unread" {
 		t.Errorf("first: %q", a.st.Notice)
 	}
-	a.apply(said("go", "bob", "ada: look", 1))
-	a.apply(said("music", "bob", "la", 1))
-	a.apply(said("music", "bob", "la la", 2))
+	a.apply(testMessage("go", "bob", "ada: look", 1))
+	a.apply(testMessage("music", "bob", "la", 1))
+	a.apply(testMessage("music", "bob", "la la", 2))
 	pressAlt(a, 'h')
 	if unread, mentions, _ := a.st.Totals(); unread+mentions != 0 || a.st.Notice != "marked as read: #go and #music; Alt-H undoes that" {
 		t.Errorf("%d unread, %d mentions, %q", unread, mentions, a.st.Notice)
 	}
-	a.apply(said("music", "bob", "la la la", 3))
+	a.apply(testMessage("music", "bob", "la la la", 3))
 	pressAlt(a, 'h')
 	if unread, mentions, _ := a.st.Totals(); unread != 4 || mentions != 1 || a.st.Notice != "unread again: #go and #music" {
 		t.Errorf("undone: %d unread, %d mentions, %q", unread, mentions, a.st.Notice)
 	}
 	pressAlt(a, 'h')
 	now = now.Add(time.Hour)
-	a.apply(said("music", "bob", "and on", 4))
+	a.apply(testMessage("music", "bob", "and on", 4))
 	if pressAlt(a, 'h'); a.st.Notice != "marked as read: #music; Alt-H undoes that" {
 		t.Errorf("an hour later: %q", a.st.Notice)
 	}
 }
 
 // TestReadAllUndoEndsWithTheLogin matters because another cluster may have rooms of the same names.
-func TestWhatWasMarkedAsReadIsOfOneLogin(t *testing.T) {
+func TestReadAllUndoEndsWithTheLogin(t *testing.T) {
 	f, other := chattest.Serve(t, "general"), chattest.Serve(t, "general")
 	f.Past, other.Past = 300, 100
-	a, until := visiting(t, "general", f.Addr())
+	a, until := newOfflineApp(t, "general", f.Addr())
 	a.probe().LogIn(f.Addr(), "ada", true)
 	until("in the room", func() bool { return a.st.Room("general").Has(300) })
 	a.st = a.st.LeaveUnread("general", comms.Mark{Read: 50})
@@ -169,16 +169,16 @@ func TestWhatWasMarkedAsReadIsOfOneLogin(t *testing.T) {
 }
 
 // TestPostingClearsUnreadMark also checks that a visible reply does not count as unread.
-func TestWhoSpeaksInARoomHasComeBack(t *testing.T) {
-	a, _ := visiting(t, "go", "nowhere:1")
-	a.st = a.st.Apply(client.Joined{Room: "go", Users: []string{"ada", "bob"}, Count: 2}).Apply(said("go", "bob", "later?", 1))
-	a.read()
+func TestPostingClearsUnreadMark(t *testing.T) {
+	a, _ := newOfflineApp(t, "go", "nowhere:1")
+	a.st = a.st.Apply(client.Joined{Room: "go", Users: []string{"ada", "bob"}, Count: 2}).Apply(testMessage("go", "bob", "later?", 1))
+	a.drawAndMaintain()
 	if pressAlt(a, 'n'); a.st.Current().Unread() != 1 {
 		t.Fatalf("%d left unread", a.st.Current().Unread())
 	}
 	a.typed("now\n")
-	a.apply(said("go", "bob", "good, ada", 2))
-	if a.read(); a.st.Current().Unread() != 0 || a.st.Current().Mentions() != 0 {
+	a.apply(testMessage("go", "bob", "good, ada", 2))
+	if a.drawAndMaintain(); a.st.Current().Unread() != 0 || a.st.Current().Mentions() != 0 {
 		t.Errorf("%d unread, %d mentions", a.st.Current().Unread(), a.st.Current().Mentions())
 	}
 }

@@ -14,7 +14,7 @@ import (
 // shownIn returns the conversation's rows on an 80-column screen, trimmed and without the room list.
 func shownIn(t *testing.T, st state.State) (rows []string) {
 	t.Helper()
-	a, s := showing(t, 80, 24, st)
+	a, s := newTestApp(t, 80, 24, st)
 	defer s.Fini()
 	a.draw()
 	for _, row := range strings.Split(dump(s), "\n") {
@@ -26,10 +26,10 @@ func shownIn(t *testing.T, st state.State) (rows []string) {
 }
 
 // TestTimeIsShownOncePerMinute expects it on the minute's first line, whether that is a message or not.
-func TestEveryMinuteHasItsTime(t *testing.T) {
+func TestTimeIsShownOncePerMinute(t *testing.T) {
 	st := state.State{Page: state.PageChat, User: "ada", Now: noon}.Open("go").Apply(client.Joined{Room: "go"})
 	st = st.Apply(client.Presence{Room: "go", Joined: []string{"bob"}})
-	st = st.Apply(said("go", "ada", "hello bob", 1)).Apply(said("go", "bob", "lost", 2)).Apply(client.Cut{Room: "go", At: 1}).Apply(said("go", "bob", "hello", 2))
+	st = st.Apply(testMessage("go", "ada", "hello bob", 1)).Apply(testMessage("go", "bob", "lost", 2)).Apply(client.Cut{Room: "go", At: 1}).Apply(testMessage("go", "bob", "hello", 2))
 	st.Now = noon.Add(40 * time.Second)
 	st = st.Tell("go", "1 here: ada")
 	want := []string{
@@ -47,10 +47,10 @@ func TestEveryMinuteHasItsTime(t *testing.T) {
 
 // TestPastDateIsShownWhenItsFirstMessageIsHidden matters because week-old messages of a quiet room would look like
 // today's.
-func TestADayThatIsNotTodayIsNamed(t *testing.T) {
+func TestPastDateIsShownWhenItsFirstMessageIsHidden(t *testing.T) {
 	st := state.State{Page: state.PageChat, User: "ada", Now: noon}.Open("go")
 	for seq := range uint64(60) {
-		st = st.Apply(said("go", "bob", fmt.Sprintf("message %d", seq+1), seq+1))
+		st = st.Apply(testMessage("go", "bob", fmt.Sprintf("message %d", seq+1), seq+1))
 	}
 	for days, first := range map[int]string{0: "bob message 41", 7: "Monday 23 November"} {
 		st.Now = noon.Add(time.Hour).AddDate(0, 0, days)
@@ -61,7 +61,7 @@ func TestADayThatIsNotTodayIsNamed(t *testing.T) {
 }
 
 // TestWrappingAddsNoEmptyRow covers a space at the wrap point, in any position.
-func TestNoRowIsEmptyThatNobodyMeantSo(t *testing.T) {
+func TestWrappingAddsNoEmptyRow(t *testing.T) {
 	for text, want := range map[string]string{
 		"zzzz ":        "zzzz",
 		"zzzz   ":      "zzzz",
@@ -90,9 +90,9 @@ func TestNoRowIsEmptyThatNobodyMeantSo(t *testing.T) {
 }
 
 // TestBlankMessageIsVisible includes a message of invisible characters.
-func TestAMessageOfBlanksIsSeen(t *testing.T) {
+func TestBlankMessageIsVisible(t *testing.T) {
 	for _, text := range []string{"  ", "\n\n", "\u200b", "\u3000\t"} {
-		st := room(1, 1).Apply(said("go", "eve", text, 2))
+		st := room(1, 1).Apply(testMessage("go", "eve", text, 2))
 		if rows := shownIn(t, st); len(rows) != 3 || rows[2] != "eve (blank)" {
 			t.Errorf("%q:\n%s", text, strings.Join(rows, "\n"))
 		}
@@ -101,10 +101,10 @@ func TestAMessageOfBlanksIsSeen(t *testing.T) {
 
 // TestMessageNumbersAreNotTruncated covers long rooms and narrow windows, where no partial time may look like a
 // number.
-func TestNumbersAreWhole(t *testing.T) {
+func TestMessageNumbersAreNotTruncated(t *testing.T) {
 	for _, width := range []int{80, 40, 28} {
 		for _, n := range []int{7, 1_234_567} {
-			a, s := showing(t, width, 24, room(n, 3).Tell("go", "without one"))
+			a, s := newTestApp(t, width, 24, room(n, 3).Tell("go", "without one"))
 			defer s.Fini()
 			a.showNumbers = true
 			a.draw()
@@ -122,12 +122,12 @@ func TestNumbersAreWhole(t *testing.T) {
 }
 
 // TestNameIsRepeatedAfterAnAction matters because the author's next message would read as part of the action.
-func TestNameStandsAfterAnAction(t *testing.T) {
+func TestNameIsRepeatedAfterAnAction(t *testing.T) {
 	st := state.State{Page: state.PageChat, User: "ada", Now: noon}.Open("go")
 	for i, text := range []string{"/me waves", "eve: hi", "and more"} {
-		st = st.Apply(said("go", "bob", text, uint64(i+1)))
+		st = st.Apply(testMessage("go", "bob", text, uint64(i+1)))
 	}
-	a, s := showing(t, 80, 24, st)
+	a, s := newTestApp(t, 80, 24, st)
 	defer s.Fini()
 	a.draw()
 	if got := dump(s); !strings.Contains(got, "* bob waves") || !strings.Contains(got, "bob eve: hi") || strings.Contains(got, "bob and more") {
@@ -139,7 +139,7 @@ func TestNameStandsAfterAnAction(t *testing.T) {
 func TestAnAlarmIsRed(t *testing.T) {
 	for text, want := range map[string]bool{"🔴 ada killed s2. 3 of 9 messages lost.": true, "ada killed s2 🔴": false} {
 		st := chatState()
-		a, s := showing(t, 80, 24, st.Apply(said("general", "host", text, st.Room("general").Last+1)))
+		a, s := newTestApp(t, 80, 24, st.Apply(testMessage("general", "host", text, st.Room("general").Last+1)))
 		lines := a.st.Current().Lines
 		if _, _, style := a.view().LineText(lines[len(lines)-1]); (style == a.theme.Bad) != want {
 			t.Errorf("%q is red: %v, want %v", text, !want, want)

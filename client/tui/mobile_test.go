@@ -13,7 +13,7 @@ import (
 )
 
 // TestEscActsAsAltPrefix applies only if Esc had nothing to close.
-func TestEscAndAKey(t *testing.T) {
+func TestEscActsAsAltPrefix(t *testing.T) {
 	for name, c := range map[string]struct {
 		before func(*app)
 		wait   time.Duration
@@ -34,7 +34,7 @@ func TestEscAndAKey(t *testing.T) {
 		"it removes a notice":       {func(a *app) { a.Say("no") }, 0, "k", "k", state.OverlayNone},
 		"it closes the palette":     {func(a *app) { a.openPalette() }, 0, "k", "k", state.OverlayNone},
 	} {
-		a, s := showing(t, 44, 22, chatState())
+		a, s := newTestApp(t, 44, 22, chatState())
 		now := noon
 		a.opts.Now = func() time.Time { return now }
 		if c.before != nil {
@@ -55,9 +55,9 @@ func TestEscAndAKey(t *testing.T) {
 
 // TestTextAfterEscStaysInItsRoom covers a first letter that would open another room with Alt. A user who means Alt
 // looks at that room before typing.
-func TestATextAfterEscIsSaidWhereItWasBegun(t *testing.T) {
+func TestTextAfterEscStaysInItsRoom(t *testing.T) {
 	for wait, want := range map[time.Duration]string{typingWindow / 2: "general: are you there?", typingWindow: "go: re you there?"} {
-		a, s := showing(t, 44, 22, chatState())
+		a, s := newTestApp(t, 44, 22, chatState())
 		defer s.Fini()
 		now := noon
 		a.opts.Now = func() time.Time { return now }
@@ -76,7 +76,7 @@ func TestATextAfterEscIsSaidWhereItWasBegun(t *testing.T) {
 	}
 }
 
-func TestTheLowestLineCanBeTapped(t *testing.T) {
+func TestStatusLineCanBeTapped(t *testing.T) {
 	for tapped, c := range map[string]struct {
 		width   int
 		prepare func(*app)
@@ -89,7 +89,7 @@ func TestTheLowestLineCanBeTapped(t *testing.T) {
 		"new line":    {80, func(a *app) { press(a, tcell.KeyEscape) }, func(a *app) bool { return a.st.Current().Draft.String() == "\n" }},
 		"lets it go":  {80, func(a *app) { a.chat.Selection().Select(1) }, func(a *app) bool { return a.st.Chosen == 0 && !a.waitsForAlt() }},
 	} {
-		a, s := showing(t, c.width, 22, chatState())
+		a, s := newTestApp(t, c.width, 22, chatState())
 		if c.prepare != nil {
 			c.prepare(a)
 		}

@@ -18,9 +18,9 @@ func (a *app) clicked(x, y int, button tcell.ButtonMask) {
 	a.draw()
 }
 
-func TestTheMouseReachesWhatIsOnTop(t *testing.T) {
+func TestMouseReachesOnlyTheTopmostView(t *testing.T) {
 	for _, overlay := range []int{state.OverlayHelp, state.OverlayPalette, state.OverlayBare, state.OverlayPreview} {
-		a, s := showing(t, 80, 20, pasted())
+		a, s := newTestApp(t, 80, 20, pasted())
 		defer s.Fini()
 		a.draw() // lays out the room list
 		a.st.Overlay, a.st.Paste = overlay, state.Paste{Text: strings.Repeat("a line\n", 9) + "end", Room: "general"}
@@ -48,7 +48,7 @@ func TestTheMouseReachesWhatIsOnTop(t *testing.T) {
 			t.Errorf("overlay %d, and back:\n%s", overlay, dump(s))
 		}
 	}
-	a, s := showing(t, 80, 24, chatState().Take("go"))
+	a, s := newTestApp(t, 80, 24, chatState().Take("go"))
 	defer s.Fini()
 	a.draw()
 	a.clicked(2, 2, tcell.Button1)
@@ -71,7 +71,7 @@ func TestTheMouseReachesWhatIsOnTop(t *testing.T) {
 
 // TestAPasteStaysInItsRoom opens another room before the paste is confirmed.
 func TestAPasteStaysInItsRoom(t *testing.T) {
-	a, s := showing(t, 80, 24, chatState())
+	a, s := newTestApp(t, 80, 24, chatState())
 	defer s.Fini()
 	a.input(tcell.NewEventPaste(true))
 	a.typed(strings.Repeat("a secret\n", 6))
@@ -93,9 +93,9 @@ func (s *mouseScreen) EnableMouse(...tcell.MouseFlags) { s.taken = true }
 func (s *mouseScreen) DisableMouse()                   { s.taken = false }
 
 // TestCopyModeReleasesTheMouse also checks that px captures it again afterwards.
-func TestTheTerminalHasTheMouseToSelect(t *testing.T) {
+func TestCopyModeReleasesTheMouse(t *testing.T) {
 	for configured, want := range map[bool]string{true: "true false true", false: "false false false"} {
-		a, s := showing(t, 80, 24, chatState())
+		a, s := newTestApp(t, 80, 24, chatState())
 		defer s.Fini()
 		screen := &mouseScreen{SimulationScreen: s}
 		a.screen = screen

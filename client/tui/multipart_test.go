@@ -35,19 +35,19 @@ func pastedBy(st state.State, user, text string) state.State {
 func inParts(st state.State, user, text string, tell func(client.Message)) {
 	seq := st.Room("general").Last + 1
 	for i, part := range parts.Cut(text) {
-		m := said("general", user, part, seq)
+		m := testMessage("general", user, part, seq)
 		m.ID, m.Time, m.Own, m.Mine = comms.Part{Of: user, Number: i + 1, Count: len(parts.Cut(text))}.ID(), noon.Add(5*time.Minute).UnixMilli(), true, user == st.User
 		tell(m)
 		if seq++; i == 0 {
-			tell(said("general", "bob", "what a log", seq))
+			tell(testMessage("general", "bob", "what a log", seq))
 			seq++
 		}
 	}
 }
 
 // TestMultipartMessageIsShownAsOne has other users' messages between the parts.
-func TestALongPasteIsOneMessage(t *testing.T) {
-	a, s := showing(t, 80, 24, pastedBy(chatState(), "ada", steps))
+func TestMultipartMessageIsShownAsOne(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, pastedBy(chatState(), "ada", steps))
 	defer s.Fini()
 	shows := func(want ...string) {
 		t.Helper()
@@ -87,7 +87,7 @@ func TestALongPasteIsOneMessage(t *testing.T) {
 
 // TestALongTextIsPostedInParts also checks that the parts fail and are retried together.
 func TestALongTextIsPostedInParts(t *testing.T) {
-	a, s := showing(t, 80, 24, chatState())
+	a, s := newTestApp(t, 80, 24, chatState())
 	defer s.Fini()
 	a.edit(func(in lineedit.Input) lineedit.Input { return in.Set(steps) })
 	press(a, tcell.KeyEnter)
@@ -116,8 +116,8 @@ func TestALongTextIsPostedInParts(t *testing.T) {
 }
 
 // TestRejectedEditReturnsToTheInputLine matters because its text exists nowhere else.
-func TestARefusedEditStaysInTheLine(t *testing.T) {
-	a, s := showing(t, 80, 24, chatState())
+func TestRejectedEditReturnsToTheInputLine(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, chatState())
 	defer s.Fini()
 	edit := comms.ChangeOf(4, steps)
 	if a.probe().KeepEdit("general", edit); a.st.Current().Draft.String() != "/edit #4 "+steps {
@@ -134,7 +134,7 @@ func TestARefusedEditStaysInTheLine(t *testing.T) {
 	}
 }
 
-func TestPartsAreCodeWhereTheTextIs(t *testing.T) {
+func TestPartsAndScreenAgreeOnCodeFences(t *testing.T) {
 	line := strings.Repeat("x", 99) + "\n"
 	for _, text := range []string{
 		"```\n", "```go\n", "``` go \n", "```x = 1\n", "```go\n```\n", "```x = 1```\n", " ```\n", "see ```\n", "```\nx```\n", "```\n``` \n```\n", "```" + strings.Repeat("c", 40) + "\n",
@@ -147,7 +147,7 @@ func TestPartsAreCodeWhereTheTextIs(t *testing.T) {
 	}
 }
 
-func TestALongPasteIsToldOfOnce(t *testing.T) {
+func TestMultipartMentionAlertsOnce(t *testing.T) {
 	for text, want := range map[string]int{
 		steps:                               0,
 		"ada: see\n" + steps:                1,
@@ -156,7 +156,7 @@ func TestALongPasteIsToldOfOnce(t *testing.T) {
 		steps[:20_000] + "\nada?\n" + steps: 1,
 	} {
 		st := chatState().Open("go")
-		a, s := showing(t, 80, 24, st)
+		a, s := newTestApp(t, 80, 24, st)
 		rung := 0
 		inParts(st, "eve", text, func(m client.Message) {
 			before := a.st
@@ -173,8 +173,8 @@ func TestALongPasteIsToldOfOnce(t *testing.T) {
 }
 
 // TestMultipartMessageIsFoundOnce also checks that the matching part is shown.
-func TestALongPasteIsFoundOnce(t *testing.T) {
-	a, s := showing(t, 80, 24, pastedBy(chatState(), "eve", steps))
+func TestMultipartMessageIsFoundOnce(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, pastedBy(chatState(), "eve", steps))
 	defer s.Fini()
 	a.draw()
 	a.typed("/search 99 of the long\n")
@@ -188,7 +188,7 @@ func TestALongPasteIsFoundOnce(t *testing.T) {
 }
 
 // TestIncompleteMultipartMessageIsMarked expects the mark only after the rest has had time to arrive.
-func TestAPasteWithoutItsEndSaysSo(t *testing.T) {
+func TestIncompleteMultipartMessageIsMarked(t *testing.T) {
 	st := chatState()
 	inParts(st, "eve", steps, func(m client.Message) {
 		if m.Seq < 8 {
@@ -197,7 +197,7 @@ func TestAPasteWithoutItsEndSaysSo(t *testing.T) {
 	})
 	for after, want := range map[time.Duration]bool{time.Second: false, time.Minute: true} {
 		st.Now = noon.Add(5*time.Minute + after)
-		a, s := showing(t, 80, 24, st)
+		a, s := newTestApp(t, 80, 24, st)
 		if a.draw(); strings.Contains(dump(s), "… the rest has not come") != want {
 			t.Errorf("after %s:\n%s", after, dump(s))
 		}
@@ -207,7 +207,7 @@ func TestAPasteWithoutItsEndSaysSo(t *testing.T) {
 
 // BenchmarkLongPaste scrolls through an expanded message, and types below it.
 func BenchmarkLongPaste(b *testing.B) {
-	a, s := showing(b, 120, 35, pastedBy(chatState(), "eve", strings.Repeat(steps[:50_000]+"\n", 5)))
+	a, s := newTestApp(b, 120, 35, pastedBy(chatState(), "eve", strings.Repeat(steps[:50_000]+"\n", 5)))
 	defer s.Fini()
 	a.draw()
 	b.Run("folded", func(b *testing.B) {

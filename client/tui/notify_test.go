@@ -14,7 +14,7 @@ import (
 )
 
 // TestAlertRules covers levels, focus, rooms and quiet hours.
-func TestWhatIsToldOf(t *testing.T) {
+func TestAlertRules(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "client.toml")
 	if err := os.WriteFile(path, []byte("quiet = \"22:00-07:00\""), 0o600); err != nil {
 		t.Fatal(err)
@@ -54,7 +54,7 @@ func TestWhatIsToldOf(t *testing.T) {
 			}
 		}).Focus(!c.blurred)
 		st.Highlight = []string{"s4"}
-		a, s := showing(t, 80, 24, st)
+		a, s := newTestApp(t, 80, 24, st)
 		if c.hour == 0 {
 			c.hour = 12
 		}
@@ -69,14 +69,14 @@ func TestWhatIsToldOf(t *testing.T) {
 		}
 		*a.probe().ActiveAt = a.opts.Now().Add(-c.idle)
 		a.chat.Tick()
-		if ring, show := a.probe().Alerts(a.st, said(c.room, c.user, c.text, 99)); ring != c.ring || show != c.show {
+		if ring, show := a.probe().Alerts(a.st, testMessage(c.room, c.user, c.text, 99)); ring != c.ring || show != c.show {
 			t.Errorf("%s: rings %v, shows %v", name, ring, show)
 		}
 		s.Fini()
 	}
 }
 
-func TestNotificationsThroughTmux(t *testing.T) {
+func TestNotificationsAreWrappedForTmux(t *testing.T) {
 	for kind, want := range map[string]string{
 		"osc9": "\x1b]9;bob: a,b\x1b\\", "osc777": "\x1b]777;notify;bob;a,b\x1b\\", "none": "",
 		"osc99": "\x1b]99;i=px:d=0;bob\x1b\\\x1b]99;i=px:p=body;a,b\x1b\\",
@@ -91,7 +91,7 @@ func TestNotificationsThroughTmux(t *testing.T) {
 }
 
 func TestMouse(t *testing.T) {
-	a, s := showing(t, 60, 24, full())
+	a, s := newTestApp(t, 60, 24, full())
 	defer s.Fini()
 	a.draw()
 	a.input(tcell.NewEventMouse(40, 10, tcell.WheelUp, tcell.ModNone))
@@ -112,17 +112,17 @@ func TestMouse(t *testing.T) {
 
 // TestNextUnreadHintIgnoresTheVisibleRoom covers a terminal that does not report regaining focus, where pressing the
 // key marks the active room as read.
-func TestTheNextUnreadRoomIsOfferedWhereThereIsOne(t *testing.T) {
-	away := chatState().ReadAll().Focus(false).Apply(said("general", "bob", "ada?", 6))
+func TestNextUnreadHintIgnoresTheVisibleRoom(t *testing.T) {
+	away := chatState().ReadAll().Focus(false).Apply(testMessage("general", "bob", "ada?", 6))
 	for name, c := range map[string]struct {
 		st      state.State
 		offered bool
 		room    string
 	}{
 		"the open one alone": {away, false, "general"},
-		"another as well":    {away.Apply(said("go", "bob", "hi", 2)), true, "go"},
+		"another as well":    {away.Apply(testMessage("go", "bob", "hi", 2)), true, "go"},
 	} {
-		a, s := showing(t, 120, 24, c.st)
+		a, s := newTestApp(t, 120, 24, c.st)
 		a.draw()
 		if offered := strings.Contains(dump(s), "Alt-A next"); offered != c.offered {
 			t.Errorf("%s: offered: %v", name, offered)

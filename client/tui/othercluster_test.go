@@ -19,8 +19,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// wasHere saves a profile of ada's for a cluster, with a read message, an unsent message and a draft.
-func wasHere(t *testing.T, addr, cluster string) {
+// saveProfile saves a profile of ada's for a cluster, with a read message, an unsent message and a draft.
+func saveProfile(t *testing.T, addr, cluster string) {
 	t.Helper()
 	p, err := profile.Open("ada@" + addr)
 	if err != nil {
@@ -41,17 +41,17 @@ func wasHere(t *testing.T, addr, cluster string) {
 
 // TestDifferentClusterAtSameAddress expects nothing of the first cluster to be shown as the second's or sent to it,
 // including what the user is typing. All of it returns with the first cluster.
-func TestAnotherClusterAnswers(t *testing.T) {
+func TestDifferentClusterAtSameAddress(t *testing.T) {
 	f := chattest.Serve(t, "general", "go")
 	start := func() (a *app, until func(string, func() bool)) {
-		a, until = visiting(t, "go", "")
+		a, until = newOfflineApp(t, "go", "")
 		a.st, *a.probe().ProfileName, a.opts.Routers = state.State{Now: noon, Connect: state.Connect{Router: lineedit.NewInput(f.Addr())}}, "", []string{f.Addr()}
 		return a, until
 	}
 	f.Name = "B"
 	a, until := start()
 	home := os.Getenv("XDG_STATE_HOME")
-	wasHere(t, f.Addr(), "A")
+	saveProfile(t, f.Addr(), "A")
 	drawn := func() string { a.draw(); return dump(a.screen.(tcell.SimulationScreen)) }
 	a.probe().Resume(f.Addr(), "ada")
 	if got := drawn(); !strings.Contains(got, "said in A") {
@@ -94,13 +94,13 @@ func TestAnotherClusterAnswers(t *testing.T) {
 	}
 }
 
-func TestGuestHasNothingOfAnothers(t *testing.T) {
+func TestGuestDoesNotSendPreviousUsersMessages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "general", "go")
 		f.Name = "A"
-		a, until := visiting(t, "go", "")
+		a, until := newOfflineApp(t, "go", "")
 		a.opts.Dial = f.Dial
-		wasHere(t, f.Addr(), "A")
+		saveProfile(t, f.Addr(), "A")
 		a.probe().OpenProfile(f.Addr(), "ada")
 		a.st.Page = state.PageConnect // her name was rejected
 		a.probe().LogIn(f.Addr(), "", false)
@@ -112,9 +112,9 @@ func TestGuestHasNothingOfAnothers(t *testing.T) {
 }
 
 // TestDroppedKeysHintStaysVisible includes times when there is another notice.
-func TestWhatGoesOnIsShown(t *testing.T) {
+func TestDroppedKeysHintStaysVisible(t *testing.T) {
 	for _, notice := range []string{"there is no room #general; /create general makes it", strings.Repeat("many words ", 50)} {
-		a, s := showing(t, 80, 24, chatState())
+		a, s := newTestApp(t, 80, 24, chatState())
 		defer s.Fini()
 		*a.probe().StaleInput = true
 		a.Say("%s", notice)
@@ -136,8 +136,8 @@ func foreign() []client.Event {
 }
 
 // TestForeignClusterIsReportedOnce also checks that it stays in the status line.
-func TestItIsSaidOnceThatAnotherClusterAnswers(t *testing.T) {
-	a, s := showing(t, 80, 24, chatState())
+func TestForeignClusterIsReportedOnce(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, chatState())
 	defer s.Fini()
 	said := 0
 	for i, e := range foreign() {

@@ -10,7 +10,7 @@ import (
 )
 
 // TestPaletteDistinguishesLongNames expects names to use the available width, and truncation to be marked.
-func TestLongNamesAreToldApart(t *testing.T) {
+func TestPaletteDistinguishesLongNames(t *testing.T) {
 	const about = "a description that goes on and on and on, and still goes on, until no window is wide enough for all of it, and then some more"
 	st := chatState().WithRooms([]comms.Room{{Name: "long-room-name-long-room-one", Description: about}, {Name: "long-room-name-long-room-two"}, {Name: strings.Repeat("x", 64), Description: about}})
 	st.Overlay = state.OverlayPalette
@@ -27,7 +27,7 @@ func TestLongNamesAreToldApart(t *testing.T) {
 			"   #xxxxxxxxxxxxxxxxxx…  a descri…",
 		},
 	} {
-		a, s := showing(t, width, 24, st)
+		a, s := newTestApp(t, width, 24, st)
 		defer s.Fini()
 		a.draw()
 		for _, row := range want {
@@ -42,7 +42,7 @@ func TestLongNamesAreToldApart(t *testing.T) {
 		40: " #long-room-name-long-room-one  … @1 +1\n",
 		28: " #long-room-name-lon… @1 +1\n",
 	} {
-		a, s := showing(t, width, 24, st.Open("long-room-name-long-room-one"))
+		a, s := newTestApp(t, width, 24, st.Open("long-room-name-long-room-one"))
 		defer s.Fini()
 		if a.draw(); !strings.HasPrefix(dump(s), want) {
 			t.Errorf("%d columns: %q is not above\n%s", width, want, dump(s))

@@ -23,7 +23,7 @@ func TestEveryRoomIsInThePalette(t *testing.T) {
 	for _, query := range []string{"", "#", "room"} {
 		st := state.State{Page: state.PageChat, User: "ada", Now: noon}.WithRooms(rooms).Open("room-000")
 		st.Overlay, st.Palette.Query = state.OverlayPalette, lineedit.NewInput(query)
-		a, s := showing(t, 80, 24, st)
+		a, s := newTestApp(t, 80, 24, st)
 		defer s.Fini()
 		a.draw()
 		if !strings.Contains(dump(s), "rooms, people, commands: 1-19 of 200") {
@@ -40,15 +40,15 @@ func TestEveryRoomIsInThePalette(t *testing.T) {
 }
 
 // TestPaletteOrderIsStableWhileOpen checks that new messages do not change which room Enter opens.
-func TestNothingMovesInThePalette(t *testing.T) {
-	a, s := showing(t, 80, 24, chatState()) // #go has an unread message
+func TestPaletteOrderIsStableWhileOpen(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, chatState()) // #go has an unread message
 	defer s.Fini()
 	a.input(tcell.NewEventKey(tcell.KeyRune, 'k', tcell.ModAlt))
 	if first := command.Choices(a.st)[0].Name; first != "#go" {
 		t.Errorf("first is %s, not what is new", first)
 	}
 	press(a, tcell.KeyDown)
-	a.st = a.st.Apply(said("music", "bob", "a song", 1))
+	a.st = a.st.Apply(testMessage("music", "bob", "a song", 1))
 	a.typed("\n")
 	if a.st.Active != "general" {
 		t.Errorf("#general was marked, #%s is open", a.st.Active)
@@ -57,7 +57,7 @@ func TestNothingMovesInThePalette(t *testing.T) {
 
 // TestPaletteKeepsSelectionWhenEntriesArrive covers rooms and users that are inserted above it. Otherwise Enter would
 // join a room that the user did not select.
-func TestTheMarkedChoiceIsTaken(t *testing.T) {
+func TestPaletteKeepsSelectionWhenEntriesArrive(t *testing.T) {
 	people := func(names ...string) client.People {
 		return client.People{Room: "general", Users: names, Count: len(names)}
 	}
@@ -75,7 +75,7 @@ func TestTheMarkedChoiceIsTaken(t *testing.T) {
 		"no name of a room":      {"x y z", 0, "general", ""},
 	} {
 		for _, drawn := range []bool{false, true} {
-			a, s := showing(t, 80, 24, chatState().ReadAll().WithRooms([]comms.Room{{Name: "deploy-old"}, {Name: "older"}}).Apply(people("zoran")))
+			a, s := newTestApp(t, 80, 24, chatState().ReadAll().WithRooms([]comms.Room{{Name: "deploy-old"}, {Name: "older"}}).Apply(people("zoran")))
 			defer s.Fini()
 			a.openPalette()
 			a.typed(c.query)

@@ -16,7 +16,7 @@ import (
 )
 
 // TestUnusableStateDirectoryIsReported expects a notice at once, and an error at exit if text is lost.
-func TestWhatIsNotKeptIsSaid(t *testing.T) {
+func TestUnusableStateDirectoryIsReported(t *testing.T) {
 	for name, c := range map[string]struct {
 		typed string
 		lost  string
@@ -28,7 +28,7 @@ func TestWhatIsNotKeptIsSaid(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := chattest.Serve(t, "general")
-			a, until := visiting(t, "general", "")
+			a, until := newOfflineApp(t, "general", "")
 			ctx, cancel := context.WithCancel(t.Context())
 			a.effects.Ctx, *a.probe().ProfileName, a.opts.Routers = ctx, "", []string{f.Addr()}
 			if err := os.WriteFile(os.Getenv("XDG_STATE_HOME"), nil, 0o600); err != nil { // a file in place of the directory
@@ -56,9 +56,9 @@ func TestWhatIsNotKeptIsSaid(t *testing.T) {
 }
 
 // TestFullDiskIsReportedOnce matters because a notice hides the status line. A later failure is reported again.
-func TestAFullDiskIsToldOnce(t *testing.T) {
-	ownHome(t)
-	a, s := showing(t, 80, 24, state.State{})
+func TestFullDiskIsReportedOnce(t *testing.T) {
+	tempHome(t)
+	a, s := newTestApp(t, 80, 24, state.State{})
 	defer s.Fini()
 	a.probe().OpenProfile("r:1", "ada")
 	defer a.probe().Profile.Close()
@@ -89,14 +89,14 @@ func TestAFullDiskIsToldOnce(t *testing.T) {
 }
 
 // TestSecondClientOfAProfileSavesNothing also checks the error at its exit.
-func TestAProfileInUseKeepsNothing(t *testing.T) {
-	ownHome(t)
+func TestSecondClientOfAProfileSavesNothing(t *testing.T) {
+	tempHome(t)
 	first, err := profile.Open("ada@r:1")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer first.Close()
-	a, s := showing(t, 80, 24, state.State{})
+	a, s := newTestApp(t, 80, 24, state.State{})
 	defer s.Fini()
 	a.probe().OpenProfile("r:1", "ada")
 	a.st = a.st.Open("go").Edit(func(in lineedit.Input) lineedit.Input { return in.Set("half a thought") })
@@ -108,10 +108,10 @@ func TestAProfileInUseKeepsNothing(t *testing.T) {
 
 // TestSaveErrorOfPreviousProfileIsReported expects it when the next profile opens, which may be unwritable too, and
 // again at exit.
-func TestWhatAnotherProfileHasLostIsSaid(t *testing.T) {
+func TestSaveErrorOfPreviousProfileIsReported(t *testing.T) {
 	for next, also := range map[string]string{"r:2": "; " + profile.ErrInUse.Error(), "r:3": ""} {
 		t.Run(next, func(t *testing.T) {
-			ownHome(t)
+			tempHome(t)
 			for _, place := range []string{"ada@r:1", "ada@r:2"} {
 				first, err := profile.Open(place)
 				if err != nil {
@@ -119,7 +119,7 @@ func TestWhatAnotherProfileHasLostIsSaid(t *testing.T) {
 				}
 				defer first.Close()
 			}
-			a, s := showing(t, 80, 24, state.State{})
+			a, s := newTestApp(t, 80, 24, state.State{})
 			defer s.Fini()
 			a.probe().OpenProfile("r:1", "ada")
 			a.st = a.st.Open("go").Queue(client.Pending{Room: "go", ID: "1", Content: "hello"})
@@ -136,9 +136,9 @@ func TestWhatAnotherProfileHasLostIsSaid(t *testing.T) {
 	}
 }
 
-func TestTheOtherClientKeepsItsOwn(t *testing.T) {
+func TestSecondClientLosesOnlyItsOwnChanges(t *testing.T) {
 	for typed, lost := range map[string]string{"": "", " and more": "1 draft"} {
-		ownHome(t)
+		tempHome(t)
 		first, err := profile.Open("ada@r:1")
 		if err != nil {
 			t.Fatal(err)
@@ -150,7 +150,7 @@ func TestTheOtherClientKeepsItsOwn(t *testing.T) {
 		}); err != nil {
 			t.Fatal(err)
 		}
-		a, s := showing(t, 80, 24, state.State{Page: state.PageChat})
+		a, s := newTestApp(t, 80, 24, state.State{Page: state.PageChat})
 		defer s.Fini()
 		a.probe().OpenProfile("r:1", "ada")
 		a.probe().OpenFirst()

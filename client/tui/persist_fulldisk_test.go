@@ -13,10 +13,10 @@ import (
 
 // TestFullDiskErrorNamesTheLostText expects a notice while the user types, and an error at exit about text that was
 // not saved earlier.
-func TestAFullDiskNamesWhatItCosts(t *testing.T) {
+func TestFullDiskErrorNamesTheLostText(t *testing.T) {
 	for typed, lost := range map[string]string{"": "", " and more": "1 draft could not be kept: "} {
-		ownHome(t)
-		a, s := showing(t, 80, 24, state.State{})
+		tempHome(t)
+		a, s := newTestApp(t, 80, 24, state.State{})
 		defer s.Fini()
 		a.probe().OpenProfile("r:1", "ada")
 		a.st = a.st.Open("go").Edit(func(in lineedit.Input) lineedit.Input { return in.Set("half a thought") })

@@ -12,14 +12,14 @@ import (
 )
 
 // TestRemoteGuestStaysInRoomAfterRegistering covers SSH, where a guest has no saved state.
-func TestWhoClaimsANameStaysInTheRoom(t *testing.T) {
-	ownHome(t)
+func TestRemoteGuestStaysInRoomAfterRegistering(t *testing.T) {
+	tempHome(t)
 	t.Setenv("LC_ALL", "") // ServeTerminals sets it
 	f := chattest.Serve(t, "general")
 	f.GiveNames("C", map[string]string{})
 	var given atomic.Bool
 	withKey := withKey(t)
-	ada := comes(t, term.ServeTerminals(), map[string]string{"TERM": "xterm"}, Options{
+	ada := connectRemoteUser(t, term.ServeTerminals(), map[string]string{"TERM": "xterm"}, Options{
 		Routers: []string{f.Addr()}, User: "ada",
 		LogIn: func(ctx context.Context, opts client.Options) (*client.Session, error) {
 			if opts.Claim && !given.Load() {
@@ -28,9 +28,9 @@ func TestWhoClaimsANameStaysInTheRoom(t *testing.T) {
 			return withKey(ctx, opts)
 		},
 	})
-	ada.sees("no names today")
+	ada.awaitText("no names today")
 	given.Store(true)
 	ada.types("/claim\r")
-	ada.sees("ada is your name from now on")
-	ada.says(f, "here I am")
+	ada.awaitText("ada is your name from now on")
+	ada.post(f, "here I am")
 }

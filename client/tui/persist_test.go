@@ -13,11 +13,11 @@ import (
 )
 
 // TestOnlyJoinedRoomsAreCached matters because the client does not learn of deletions in other rooms.
-func TestOnlyRoomsThatOneIsInAreKept(t *testing.T) {
+func TestOnlyJoinedRoomsAreCached(t *testing.T) {
 	f := chattest.Serve(t, "general", "go")
 	f.Name = "A"
-	a, until := visiting(t, "go", "")
-	wasHere(t, f.Addr(), "A")
+	a, until := newOfflineApp(t, "go", "")
+	saveProfile(t, f.Addr(), "A")
 	before, err := profile.Open("ada@" + f.Addr())
 	if err != nil {
 		t.Fatal(err)
@@ -57,17 +57,17 @@ func TestOnlyRoomsThatOneIsInAreKept(t *testing.T) {
 }
 
 // TestEditedRoomIsCachedFirst matters because a killed client would show the old text at its next start.
-func TestChangedTextLeavesTheDiskSoon(t *testing.T) {
-	a, _ := visiting(t, "go", "nowhere:1")
+func TestEditedRoomIsCachedFirst(t *testing.T) {
+	a, _ := newOfflineApp(t, "go", "nowhere:1")
 	a.probe().OpenProfile("nowhere:1", "ada")
 	a.st = a.st.Take("busy").Open("go").Take("go")
-	edit, deletion := said("go", "bob", "edited #1", 2), said("go", "bob", "deleted #1", 3)
+	edit, deletion := testMessage("go", "bob", "edited #1", 2), testMessage("go", "bob", "deleted #1", 3)
 	edit.Fields, deletion.Fields = comms.ChangeOf(1, "a secret").Fields(), comms.DeletionOf(1).Fields()
 	for _, step := range []struct {
 		event client.Event
 		want  string
-	}{{said("go", "bob", "a password", 1), "a password"}, {edit, "a secret"}, {deletion, comms.DeletedWords}} {
-		a.apply(said("busy", "eve", "and on", a.st.Room("busy").Last+1))
+	}{{testMessage("go", "bob", "a password", 1), "a password"}, {edit, "a secret"}, {deletion, comms.DeletedWords}} {
+		a.apply(testMessage("busy", "eve", "and on", a.st.Room("busy").Last+1))
 		a.apply(step.event)
 		*a.probe().SavedAt = time.Now().Add(-saveEvery)
 		a.probe().SetCachedAt("busy", time.Now().Add(-time.Hour))

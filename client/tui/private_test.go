@@ -15,11 +15,11 @@ import (
 	"positivity-exchange/comms"
 )
 
-func TestALatePageBringsNothingBack(t *testing.T) {
+func TestLatePageDoesNotRestoreRoomAfterRemoval(t *testing.T) {
 	const board = "board~k3f9q2x7"
 	f := chattest.Serve(t, "go", board)
 	f.Past = 10
-	a, until := visiting(t, "go", f.Addr())
+	a, until := newOfflineApp(t, "go", f.Addr())
 	a.probe().LogIn(f.Addr(), "ada", true)
 	until("in the first room", func() bool { return a.st.Room("go").Joined })
 	a.chat.Open(board)
@@ -33,9 +33,9 @@ func TestALatePageBringsNothingBack(t *testing.T) {
 	}
 }
 
-func TestPrivateRoomsHaveTheirShortNames(t *testing.T) {
+func TestPrivateRoomsAreShownByShortName(t *testing.T) {
 	const board = "board~k3f9q2x7"
-	a, s := showing(t, 80, 24, chatState().Apply(client.Joined{Room: board}).Apply(client.Joined{Room: "ada+bob"}).Open(board))
+	a, s := newTestApp(t, 80, 24, chatState().Apply(client.Joined{Room: board}).Apply(client.Joined{Room: "ada+bob"}).Open(board))
 	defer s.Fini()
 	for _, room := range []string{board, "ada+bob"} {
 		a.st = a.st.Open(room)
@@ -51,9 +51,9 @@ func TestPrivateRoomsHaveTheirShortNames(t *testing.T) {
 }
 
 // TestInvitationShowsANotice covers terminals without desktop notifications.
-func TestAnInvitationIsTold(t *testing.T) {
-	a, _ := visiting(t, "go", "nowhere:1")
-	invitation := said(comms.PersonalRoom("ada"), "bob", "invites ada", 1)
+func TestInvitationShowsANotice(t *testing.T) {
+	a, _ := newOfflineApp(t, "go", "nowhere:1")
+	invitation := testMessage(comms.PersonalRoom("ada"), "bob", "invites ada", 1)
 	invitation.Fields = comms.Fact{Key: comms.FactInvited + board, Value: "bob"}.Fields()
 	a.apply(invitation)
 	if a.st.Notice != "bob invites you to #board" || a.st.Active != "go" {
@@ -61,8 +61,8 @@ func TestAnInvitationIsTold(t *testing.T) {
 	}
 }
 
-func TestAMistypedNameCanBeCorrected(t *testing.T) {
-	a, _ := visiting(t, "go", "nowhere:1")
+func TestMessageToMistypedNameReturnsToTheInputLine(t *testing.T) {
+	a, _ := newOfflineApp(t, "go", "nowhere:1")
 	a.typed("/msg bbo are you there?\n")
 	if a.st.Active != "ada+bbo" || len(a.st.Current().Waiting) != 1 {
 		t.Fatalf("in #%s, waiting is %+v", a.st.Active, a.st.Current().Waiting)
@@ -74,8 +74,8 @@ func TestAMistypedNameCanBeCorrected(t *testing.T) {
 }
 
 // TestRejectedDirectMessageGoesToInputHistory covers an input line that already has a draft.
-func TestNothingOfARefusedConversationIsLost(t *testing.T) {
-	a, _ := visiting(t, "go", "nowhere:1")
+func TestRejectedDirectMessageGoesToInputHistory(t *testing.T) {
+	a, _ := newOfflineApp(t, "go", "nowhere:1")
 	a.typed("a draft")
 	a.applyChoice(state.Choice{Name: "/msg"})
 	a.typed("bbo are you there?\nit is ur")
@@ -95,10 +95,10 @@ func TestNothingOfARefusedConversationIsLost(t *testing.T) {
 
 // TestTemporaryGuestKeepsPrivateDrafts covers a cluster that cannot verify accounts. The user is a guest then, and
 // private rooms do not exist for guests.
-func TestAGuestLosesNothingOfPrivateRooms(t *testing.T) {
+func TestTemporaryGuestKeepsPrivateDrafts(t *testing.T) {
 	const board = "board~k3f9q2x7"
 	f := chattest.Serve(t, "go")
-	a, until := visiting(t, "go", f.Addr())
+	a, until := newOfflineApp(t, "go", f.Addr())
 	a.st = a.st.Update(board, func(r *state.Room) { r.Visited, r.Place, r.Draft = true, 2, lineedit.NewInput("half a thought") })
 	a.st = a.st.Queue(client.Pending{Room: board, ID: "x.1", Content: "to be sent"})
 	a.probe().LogIn(f.Addr(), "ada", true)
@@ -109,10 +109,10 @@ func TestAGuestLosesNothingOfPrivateRooms(t *testing.T) {
 	}
 }
 
-func TestAGuestHearsHowToTalkInPrivate(t *testing.T) {
+func TestGuestIsToldThatPrivateRoomsNeedAnAccount(t *testing.T) {
 	f := chattest.Serve(t, "general")
 	f.Name = "A"
-	a, until := visiting(t, "general", f.Addr())
+	a, until := newOfflineApp(t, "general", f.Addr())
 	a.probe().LogIn(f.Addr(), "", true)
 	until("in the room", func() bool { return a.chat.Session() != nil && a.st.Room("general").Joined })
 	if a.typed("/private board\n"); !strings.Contains(a.st.Notice, "/connect asks for one") {
@@ -121,7 +121,7 @@ func TestAGuestHearsHowToTalkInPrivate(t *testing.T) {
 }
 
 // TestMuteKeepsUserInPrivateRoom matters because only members can read there.
-func TestAMutePutsNobodyOut(t *testing.T) {
+func TestMuteKeepsUserInPrivateRoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := inTwoRooms(t)
 		a.st = a.st.Apply(client.Joined{Room: board, Users: []string{"ada", "bob"}, Count: 2}).Open(board)

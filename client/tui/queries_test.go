@@ -11,7 +11,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-func TestWhyThereIsNoAnswer(t *testing.T) {
+func TestTimeoutAfterRefusalsReportsTheRefusal(t *testing.T) {
 	late := context.DeadlineExceeded
 	for want, err := range map[string]error{
 		"no answer from the cluster":       fmt.Errorf("ask the owner of #go: %w", late),

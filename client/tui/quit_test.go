@@ -13,8 +13,8 @@ import (
 
 // TestQuitNeedsConfirmationWhileServing accepts the confirmation while the prompt is visible, unless the user has
 // sent a message since.
-func TestQuittingWhereOthersAreServed(t *testing.T) {
-	a, s := showing(t, 80, 24, chatState())
+func TestQuitNeedsConfirmationWhileServing(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, chatState())
 	defer s.Fini()
 	now := noon
 	a.opts.Now, a.opts.RunsCluster = func() time.Time { return now }, true
@@ -52,7 +52,7 @@ func TestQuittingWhereOthersAreServed(t *testing.T) {
 	}
 }
 
-func TestWhichTerminalsTellFocus(t *testing.T) {
+func TestWhichTerminalsReportFocus(t *testing.T) {
 	for _, c := range []struct {
 		term, tmux string
 		tells      bool
@@ -68,8 +68,8 @@ func TestWhichTerminalsTellFocus(t *testing.T) {
 
 // TestInterruptClearsLineThenQuits checks that undo restores the line. In an empty line the key prompts, and a second
 // one quits unless the user has typed in between.
-func TestAnInterruptEmptiesTheLine(t *testing.T) {
-	a, s := showing(t, 80, 24, chatState())
+func TestInterruptClearsLineThenQuits(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, chatState())
 	defer s.Fini()
 	now := noon
 	a.opts.Now = func() time.Time { return now }
@@ -103,8 +103,8 @@ func TestAnInterruptEmptiesTheLine(t *testing.T) {
 }
 
 // TestPanesCanBeHidden also checks narrow windows, and that panes stay hidden after a restart.
-func TestPanesAreHidden(t *testing.T) {
-	a, s := showing(t, 140, 24, chatState())
+func TestPanesCanBeHidden(t *testing.T) {
+	a, s := newTestApp(t, 140, 24, chatState())
 	defer s.Fini()
 	for key, pane := range map[tcell.Key]string{tcell.KeyF7: " music", tcell.KeyF8: "│ mia"} {
 		a.st = a.st.Take("music")

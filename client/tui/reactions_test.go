@@ -13,13 +13,13 @@ import (
 
 // reactedTo returns a state in which bob's message 5 has reactions.
 func reactedTo(text string, reactions comms.Fields) state.State {
-	m := said("general", "bob", text, 5)
+	m := testMessage("general", "bob", text, 5)
 	m.Fields = reactions
 	return seen(chatState().Apply(m))
 }
 
 // TestReactionsFollowTheLastRowIfTheyFit uses 80 columns, of which the text has 56.
-func TestReactionsStandBehindTheLastRow(t *testing.T) {
+func TestReactionsFollowTheLastRowIfTheyFit(t *testing.T) {
 	const two, four = `"reactions":{"👍":["ada","mia"],"👀":["zoe"]}`, `"reactions":{"👍":["ada","mia","zoe","eve"]}`
 	for name, test := range map[string]struct {
 		text   string
@@ -31,7 +31,7 @@ func TestReactionsStandBehindTheLastRow(t *testing.T) {
 		"numbers, without space": {strings.Repeat("x", 44), two, strings.Repeat("x", 44) + "  👍 2  👀 1"},
 		"a row of their own":     {strings.Repeat("x", 54), two, strings.Repeat("x", 54) + "\n            │          👍 ada mia  👀 zoe"},
 	} {
-		a, s := showing(t, 80, 24, reactedTo(test.text, test.fields))
+		a, s := newTestApp(t, 80, 24, reactedTo(test.text, test.fields))
 		a.draw()
 		if got := texts(s); !strings.Contains(got, test.want+"\n") {
 			t.Errorf("%s: got\n%s\nwant %s", name, got, test.want)
@@ -42,7 +42,7 @@ func TestReactionsStandBehindTheLastRow(t *testing.T) {
 
 func TestTheLinuxConsoleHasNamesOfEmoji(t *testing.T) {
 	t.Setenv("TERM", "linux")
-	a, s := showing(t, 80, 24, reactedTo("lunch?", `"reactions":{"👍":["ada"],"❤":["zoe"]}`))
+	a, s := newTestApp(t, 80, 24, reactedTo("lunch?", `"reactions":{"👍":["ada"],"❤":["zoe"]}`))
 	defer s.Fini()
 	a.draw()
 	if got := dump(s); !strings.Contains(got, "lunch?  :+1: ada  :red_heart: zoe") {
@@ -51,10 +51,10 @@ func TestTheLinuxConsoleHasNamesOfEmoji(t *testing.T) {
 }
 
 // TestPlusReactsToSelectedMessage covers a digit and any argument of /react. Without a selection, + is a character.
-func TestPlusReactsToTheChosenMessage(t *testing.T) {
+func TestPlusReactsToSelectedMessage(t *testing.T) {
 	f := chattest.Serve(t, "general")
 	a, until := inRooms(t, f, "general")
-	a.st = a.st.Apply(said("general", "eve", "hello", 2)).Apply(said("general", "bob", "lunch?", 3))
+	a.st = a.st.Apply(testMessage("general", "eve", "hello", 2)).Apply(testMessage("general", "bob", "lunch?", 3))
 	a.typed("+1")
 	if got := a.st.Current().Draft.String(); got != "+1" {
 		t.Fatalf("without a choice the line is %q", got)

@@ -13,20 +13,20 @@ import (
 	"positivity-exchange/comms"
 )
 
-// inOwnRoom returns ada's app, logged in to her account, in #go and her personal room.
-func inOwnRoom(t *testing.T) (f *chattest.Server, a *app, until func(what string, holds func() bool)) {
+// newAccountApp returns ada's app, logged in to her account, in #go and her personal room.
+func newAccountApp(t *testing.T) (f *chattest.Server, a *app, until func(what string, holds func() bool)) {
 	f = chattest.ServeInBubble(t, "go", comms.PersonalRoom("ada"))
 	f.GiveNames("A", map[string]string{})
-	a, until = visiting(t, "go", f.Addr())
+	a, until = newOfflineApp(t, "go", f.Addr())
 	a.opts.Dial = f.Dial
 	a.probe().LogIn(f.Addr(), "ada", true)
 	until("in the room", func() bool { return a.st.Current().Joined && a.st.Personal.Known })
 	return f, a, until
 }
 
-func TestWhatWasReadLastIsKept(t *testing.T) {
+func TestReadMarksAreStoredAtExit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f, a, until := inOwnRoom(t)
+		f, a, until := newAccountApp(t)
 		for _, line := range []string{"one\n", "two\n"} {
 			a.typed(line)
 			until("stored", func() bool { return len(a.st.Current().Waiting) == 0 })
@@ -47,9 +47,9 @@ func TestWhatWasReadLastIsKept(t *testing.T) {
 
 // TestReadMarksAreClampedAfterStorageLoss matters because sequence numbers are reused, and other clients must learn
 // which of the new messages are read.
-func TestWhatTheStoreHasLostIsReadNoMore(t *testing.T) {
+func TestReadMarksAreClampedAfterStorageLoss(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		_, a, until := inOwnRoom(t)
+		_, a, until := newAccountApp(t)
 		for seq, lose := range []func(){
 			func() {
 				a.typed("/part\n/join go\n") // as after a restored backup, the room ends early
@@ -69,9 +69,9 @@ func TestWhatTheStoreHasLostIsReadNoMore(t *testing.T) {
 }
 
 // TestOtherClientsReadMarksAreStored covers a client that exited before storing them.
-func TestWhatAnotherClientHasReadIsKept(t *testing.T) {
+func TestOtherClientsReadMarksAreStored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f, a, until := inOwnRoom(t)
+		f, a, until := newAccountApp(t)
 		now := noon
 		a.opts.Now = func() time.Time { return now }
 		a.apply(client.FactTold{Room: comms.PersonalRoom("ada"), Fact: comms.Fact{Key: comms.FactRead, Value: "tea:7"}})
@@ -86,13 +86,13 @@ func TestWhatAnotherClientHasReadIsKept(t *testing.T) {
 }
 
 // TestConversationFromAnotherClientHasUnreadMessages covers messages that arrived after that client exited.
-func TestAConversationOfAnotherClientHasNews(t *testing.T) {
+func TestConversationFromAnotherClientHasUnreadMessages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		talk := comms.Conversation("ada", "bob")
 		f := chattest.ServeInBubble(t, "go", comms.PersonalRoom("ada"), talk)
 		f.GiveNames("A", map[string]string{})
 		f.Past, f.Known = 15, []comms.Fact{{Key: comms.FactRead, Value: talk + ":12"}, {Key: comms.FactRoom + talk, Value: "yes"}}
-		a, until := visiting(t, "go", f.Addr())
+		a, until := newOfflineApp(t, "go", f.Addr())
 		a.opts.Dial = f.Dial
 		a.probe().LogIn(f.Addr(), "ada", true)
 		until("in the conversation", func() bool { r := a.st.Room(talk); return r != nil && r.Joined })
@@ -104,14 +104,14 @@ func TestAConversationOfAnotherClientHasNews(t *testing.T) {
 
 // TestReadMarksAreStoredDuringContinuousReading expects a store within ten minutes, because a crash may come before a
 // pause.
-func TestReadingWithoutAPauseIsKept(t *testing.T) {
+func TestReadMarksAreStoredDuringContinuousReading(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f, a, until := inOwnRoom(t)
+		f, a, until := newAccountApp(t)
 		now := noon
 		a.opts.Now = func() time.Time { return now }
 		for seq := uint64(1); seq <= 180; seq++ { // half an hour
 			now = now.Add(10 * time.Second)
-			a.apply(said("go", "bob", "and on", seq))
+			a.apply(testMessage("go", "bob", "and on", seq))
 			a.probe().ShareRead() // sends the mark
 			a.probe().ShareRead()
 			const tenMinutes = 60 // messages
@@ -121,12 +121,12 @@ func TestReadingWithoutAPauseIsKept(t *testing.T) {
 }
 
 // TestNewClientReceivesUnstoredReadMarks covers marks that were sent while no other client was connected.
-func TestWhoComesLaterHearsWhatIsNotStored(t *testing.T) {
+func TestNewClientReceivesUnstoredReadMarks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f, a, until := inOwnRoom(t)
+		f, a, until := newAccountApp(t)
 		now, personal := noon, comms.PersonalRoom("ada")
 		a.opts.Now = func() time.Time { return now }
-		a.apply(said("go", "bob", "hello", 1))
+		a.apply(testMessage("go", "bob", "hello", 1))
 		a.probe().ShareRead()
 		until("told", func() bool { return f.Told() == 1 })
 		now = now.Add(sendReadEvery)
@@ -134,7 +134,7 @@ func TestWhoComesLaterHearsWhatIsNotStored(t *testing.T) {
 		a.probe().ShareRead()
 		until("told again", func() bool { return f.Told() == 2 })
 		now = now.Add(sendReadEvery)
-		a.apply(said(personal, "ada", "", 1))
+		a.apply(testMessage(personal, "ada", "", 1))
 		a.probe().ShareRead()
 		if synctest.Wait(); f.Told() != 2 {
 			t.Errorf("told %d times", f.Told())
@@ -144,14 +144,16 @@ func TestWhoComesLaterHearsWhatIsNotStored(t *testing.T) {
 
 // TestActivityCancelsPushNotifications covers the active room, and once per mention elsewhere, even if the user looks
 // away right afterwards. It does not apply after minutes without a key.
-func TestAPhoneIsToldThatSomebodyLooks(t *testing.T) {
+func TestActivityCancelsPushNotifications(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f, a, _ := inOwnRoom(t)
+		f, a, _ := newAccountApp(t)
 		now := noon
 		a.opts.Now = func() time.Time { return now }
 		a.chat.RecordActivity()
 		a.apply(client.FactTold{Room: comms.PersonalRoom("ada"), Fact: comms.Fact{Key: comms.FactRead}, Clients: 2, Phone: true})
-		hears := func(room, text string, seq uint64) func() { return func() { a.apply(said(room, "bob", text, seq)) } }
+		hears := func(room, text string, seq uint64) func() {
+			return func() { a.apply(testMessage(room, "bob", text, seq)) }
+		}
 		looksAway := func() { a.input(tcell.NewEventFocus(false)) }
 		for i, step := range []struct {
 			after time.Duration
@@ -180,14 +182,14 @@ func TestAPhoneIsToldThatSomebodyLooks(t *testing.T) {
 	})
 }
 
-func TestWhatNobodyHasHeardIsToldAgain(t *testing.T) {
+func TestFailedReadMarksAreResent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		_, a, until := inOwnRoom(t)
+		_, a, until := newAccountApp(t)
 		*a.probe().SessionEvents = nil
 		if err := a.chat.Session().Close(); err != nil {
 			t.Fatal(err)
 		}
-		a.apply(said("go", "bob", "hello", 1))
+		a.apply(testMessage("go", "bob", "hello", 1))
 		if a.probe().ShareRead(); a.probe().SharedMarks["go"].Read != 1 {
 			t.Fatalf("told is %v", a.probe().SharedMarks)
 		}

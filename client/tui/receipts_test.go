@@ -21,7 +21,7 @@ type remoteReader struct {
 }
 
 func newRemoteReader(t *testing.T, phone bool) *remoteReader {
-	f, a, _ := inOwnRoom(t)
+	f, a, _ := newAccountApp(t)
 	r := &remoteReader{a, f, make(chan error)}
 	t.Cleanup(func() { close(r.answers) })
 	a.opts.Now = time.Now
@@ -36,7 +36,7 @@ func newRemoteReader(t *testing.T, phone bool) *remoteReader {
 
 // show draws a new message.
 func (r *remoteReader) show(room, text string, seq uint64) {
-	r.apply(said(room, "bob", text, seq))
+	r.apply(testMessage(room, "bob", text, seq))
 	if room == r.st.Active {
 		r.st = r.st.Shown([]uint64{seq})
 	}
@@ -147,7 +147,7 @@ func TestRemoteClientStoresOnlyConfirmedPositionsAtExit(t *testing.T) {
 			r.show("go", "one", 1)
 			r.respond()
 			r.opts.Ping = c.ping
-			r.apply(said("go", "bob", "two", 2))
+			r.apply(testMessage("go", "bob", "two", 2))
 			r.chat.FrameSent()
 			_, cancel := context.WithCancel(t.Context())
 			if err := r.close(cancel); err != nil {

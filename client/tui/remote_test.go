@@ -25,7 +25,7 @@ import (
 // TestClientsShareAProcess checks that each client has its own terminal and does not affect the other, and that
 // neither uses the process's environment or home.
 func TestClientsShareAProcess(t *testing.T) {
-	home := ownHome(t)
+	home := tempHome(t)
 	for variable, value := range map[string]string{"LC_ALL": "C", "NO_COLOR": "1", "COLORTERM": "truecolor", "TERM": "linux", "TMUX": "/tmp/x", "EDITOR": "false"} {
 		t.Setenv(variable, value)
 	}
@@ -36,20 +36,20 @@ func TestClientsShareAProcess(t *testing.T) {
 	f.Past, f.Heads["general"] = 1, 1
 	adas := withKey(t)
 	opts := Options{Routers: []string{f.Addr()}, User: "ada", LogIn: adas}
-	ada := comes(t, terminals, map[string]string{"TERM": "xterm-256color", "TZ": "Asia/Tokyo"}, opts)
+	ada := connectRemoteUser(t, terminals, map[string]string{"TERM": "xterm-256color", "TZ": "Asia/Tokyo"}, opts)
 	opts.User, opts.LogIn = "bob", client.Connect
-	bob := comes(t, terminals, map[string]string{"TERM": "-x /etc/passwd", "NO_COLOR": "1"}, opts)
+	bob := connectRemoteUser(t, terminals, map[string]string{"TERM": "-x /etc/passwd", "NO_COLOR": "1"}, opts)
 	tokyo, err := time.LoadLocation("Asia/Tokyo")
 	if err != nil {
 		t.Fatal(err)
 	}
-	written := time.UnixMilli(said("general", "bob", "", 1).Time)
-	ada.sees(" · " + written.In(tokyo).Format("15:04"))
-	bob.sees(" · " + written.Format("15:04"))
+	written := time.UnixMilli(testMessage("general", "bob", "", 1).Time)
+	ada.awaitText(" · " + written.In(tokyo).Format("15:04"))
+	bob.awaitText(" · " + written.Format("15:04"))
 	ada.types("\x1a\x1be") // Ctrl-Z, Alt-E
-	ada.says(f, "héllo")
-	bob.says(f, "so what")
-	for p, want := range map[*person]bool{ada: true, bob: false} {
+	ada.post(f, "héllo")
+	bob.post(f, "so what")
+	for p, want := range map[*remoteUser]bool{ada: true, bob: false} {
 		p.mu.Lock()
 		if coloured := strings.Contains(p.drawn.String(), "\x1b[38;5;"); coloured != want {
 			t.Errorf("it is %v that there are colours", coloured)
@@ -61,9 +61,9 @@ func TestClientsShareAProcess(t *testing.T) {
 		t.Errorf("bob's client ended with %v", err)
 	}
 	ada.types("/set clock 12h\r")
-	ada.sees("clock is set, also for later")
+	ada.awaitText("clock is set, also for later")
 	ada.terminal.Resize(44, 22)
-	ada.says(f, "again")
+	ada.post(f, "again")
 	ada.types("a draft\x11") // Ctrl-Q
 	if err := <-ada.ended; err != nil {
 		t.Error(err)
@@ -82,10 +82,10 @@ func TestClientsShareAProcess(t *testing.T) {
 	}
 	f.Mu.Unlock()
 	opts.User, opts.LogIn = "ada", adas
-	again := comes(t, terminals, map[string]string{"TERM": "xterm"}, opts)
-	again.sees("a draft")
+	again := connectRemoteUser(t, terminals, map[string]string{"TERM": "xterm"}, opts)
+	again.awaitText("a draft")
 	again.types("\x15/set clock\r")
-	again.sees("/set clock 12h")
+	again.awaitText("/set clock 12h")
 }
 
 // withKey returns a login function for a user with a key.
@@ -101,8 +101,8 @@ func withKey(t *testing.T) chat.LogInFunc {
 }
 
 // TestRemoteUsersCannotDialOtherServers matters because the process may reach more hosts than they can.
-func TestVisitorsGoToNoOtherServer(t *testing.T) {
-	home := ownHome(t)
+func TestRemoteUsersCannotDialOtherServers(t *testing.T) {
+	home := tempHome(t)
 	t.Setenv("LC_ALL", "") // ServeTerminals sets it
 	f := chattest.Serve(t, "general")
 	f.GiveNames("C", map[string]string{"ada": "her key"})
@@ -115,25 +115,25 @@ func TestVisitorsGoToNoOtherServer(t *testing.T) {
 			return new(net.Dialer).DialContext(ctx, "tcp", addr)
 		},
 	}
-	guest := comes(t, term.ServeTerminals(), map[string]string{"TERM": "xterm"}, opts)
-	guest.sees("ssh NAME@chat.example.org")
-	guest.says(f, "as a guest")
+	guest := connectRemoteUser(t, term.ServeTerminals(), map[string]string{"TERM": "xterm"}, opts)
+	guest.awaitText("ssh NAME@chat.example.org")
+	guest.post(f, "as a guest")
 	const elsewhere = "127.0.0.1:9"
 	guest.types("/connect " + elsewhere + "\r")
-	guest.sees("there is one server here")
+	guest.awaitText("there is one server here")
 	guest.types("\x15/set theme mono\r") // Ctrl-U
-	guest.sees("is set until you leave")
+	guest.awaitText("is set until you leave")
 	guest.types("/connect\r")
-	guest.sees("Which name")
+	guest.awaitText("Which name")
 	for _, field := range []string{elsewhere + "\r", "\t" + elsewhere + "\r", "\x1b[A" + elsewhere + "\r"} {
 		guest.types(field)
-		guest.sees("use 1 to")
+		guest.awaitText("use 1 to")
 	}
 	guest.types("\x15ada\r")
-	guest.sees("Choose another name")
+	guest.awaitText("Choose another name")
 	guest.types("\x15ada k7m2-9qxe-hz3t\r")
-	guest.sees("on this computer, too")
-	guest.says(f, "as ada")
+	guest.awaitText("on this computer, too")
+	guest.post(f, "as ada")
 	dialled.Range(func(addr, _ any) bool {
 		if addr != f.Addr() {
 			t.Errorf("%s was dialled", addr)
@@ -163,8 +163,8 @@ func (s *shown) Show() {
 }
 
 // TestRemoteTerminalMatchesLocalRendering covers several sizes.
-func TestOthersTerminalsShowWhatPxClientDraws(t *testing.T) {
-	ownHome(t)
+func TestRemoteTerminalMatchesLocalRendering(t *testing.T) {
+	tempHome(t)
 	t.Setenv("LC_ALL", "") // ServeTerminals sets it
 	terminals := term.ServeTerminals()
 	f := chattest.Serve(t, "general", "日本")
@@ -178,7 +178,7 @@ func TestOthersTerminalsShowWhatPxClientDraws(t *testing.T) {
 		{70, 12, map[string]string{"TERM": "tmux-256color"}},
 	} {
 		opts := Options{Routers: []string{f.Addr()}, User: "ada"}
-		p := comes(t, terminals, c.vars, opts)
+		p := connectRemoteUser(t, terminals, c.vars, opts)
 		p.terminal.Resize(c.columns, c.rows)
 		own := &shown{SimulationScreen: tcell.NewSimulationScreen("UTF-8"), columns: c.columns, rows: c.rows}
 		opts.Screen = own
@@ -204,7 +204,7 @@ func TestOthersTerminalsShowWhatPxClientDraws(t *testing.T) {
 // TestKeysAreDrawnFirst checks that in a shared process other users' messages may wait for a frame, but typing does
 // not.
 func TestKeysAreDrawnFirst(t *testing.T) {
-	ownHome(t)
+	tempHome(t)
 	t.Setenv("LC_ALL", "") // ServeTerminals sets it
 	synctest.Test(t, func(t *testing.T) {
 		terminals := term.ServeTerminals()
@@ -216,8 +216,8 @@ func TestKeysAreDrawnFirst(t *testing.T) {
 			other.Attach()
 		}
 		f := chattest.ServeInBubble(t, "general")
-		p := comes(t, terminals, map[string]string{"TERM": "xterm"}, Options{Routers: []string{f.Addr()}, User: "ada", Dial: f.Dial})
-		p.sees("ada ▸")
+		p := connectRemoteUser(t, terminals, map[string]string{"TERM": "xterm"}, Options{Routers: []string{f.Addr()}, User: "ada", Dial: f.Dial})
+		p.awaitText("ada ▸")
 		f.Mu.Lock()
 		shard := f.Open[len(f.Open)-1]
 		f.Mu.Unlock()
@@ -234,6 +234,6 @@ func TestKeysAreDrawnFirst(t *testing.T) {
 				t.Errorf("%s is not on the screen", letter)
 			}
 		}
-		p.sees("hello")
+		p.awaitText("hello")
 	})
 }

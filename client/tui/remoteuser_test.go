@@ -18,8 +18,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// person is a remote user of a client that runs in this process.
-type person struct {
+// remoteUser is a remote user of a client that runs in this process.
+type remoteUser struct {
 	t        *testing.T
 	terminal *term.Terminal
 	conn     net.Conn // the user's end of the connection
@@ -30,11 +30,11 @@ type person struct {
 	more  chan struct{}   // gets a value when drawn has grown
 }
 
-// comes connects a remote terminal with the given environment, and runs a client on it.
-func comes(t *testing.T, terminals *term.Terminals, vars map[string]string, opts Options) *person {
+// connectRemoteUser connects a remote terminal with the given environment, and runs a client on it.
+func connectRemoteUser(t *testing.T, terminals *term.Terminals, vars map[string]string, opts Options) *remoteUser {
 	t.Helper()
 	near, far := net.Pipe()
-	p := &person{t: t, conn: near, ended: make(chan error, 1), more: make(chan struct{}, 1)}
+	p := &remoteUser{t: t, conn: near, ended: make(chan error, 1), more: make(chan struct{}, 1)}
 	var err error
 	if p.terminal, err = terminals.Open(far, vars); err != nil {
 		t.Fatal(err)
@@ -54,7 +54,7 @@ func comes(t *testing.T, terminals *term.Terminals, vars map[string]string, opts
 	return p
 }
 
-func (p *person) Write(b []byte) (int, error) {
+func (p *remoteUser) Write(b []byte) (int, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	select {
@@ -64,7 +64,7 @@ func (p *person) Write(b []byte) (int, error) {
 	return p.drawn.Write(b)
 }
 
-func (p *person) types(keys string) {
+func (p *remoteUser) types(keys string) {
 	p.t.Helper()
 	if _, err := io.WriteString(p.conn, keys); err != nil {
 		p.t.Error(err)
@@ -75,7 +75,7 @@ func (p *person) types(keys string) {
 var sequence = regexp.MustCompile(`\x1b(?:\[(?:(\d+);(\d+))?H|\[[<-?]?[\d;]*[ $]?[@-~]|\][^\a\x1b]*(?:\a|\x1b\\)|\(B|[=>])`)
 
 // screen returns what a terminal shows, as dump does, in the largest window of these tests.
-func (p *person) screen() string {
+func (p *remoteUser) screen() string {
 	p.mu.Lock()
 	left := p.drawn.String()
 	p.mu.Unlock()
@@ -113,8 +113,8 @@ func (p *person) screen() string {
 	return b.String()
 }
 
-// sees waits until a text is on the screen.
-func (p *person) sees(text string) {
+// awaitText waits until a text is on the screen.
+func (p *remoteUser) awaitText(text string) {
 	p.t.Helper()
 	for deadline := time.After(time.Minute); ; {
 		shown := p.screen()
@@ -131,8 +131,8 @@ func (p *person) sees(text string) {
 	}
 }
 
-// says sends a message, and waits until the server has stored it.
-func (p *person) says(f *chattest.Server, text string) {
+// post sends a message, and waits until the server has stored it.
+func (p *remoteUser) post(f *chattest.Server, text string) {
 	p.t.Helper()
 	p.types(text + "\r")
 	for deadline := time.After(time.Minute); ; {

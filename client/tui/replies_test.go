@@ -12,14 +12,14 @@ import (
 )
 
 // TestReplyTargetIsShownAboveTheReply includes an old message that has to be loaded.
-func TestWhatIsAnsweredStandsAbove(t *testing.T) {
+func TestReplyTargetIsShownAboveTheReply(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	f.Past = 900
-	a, until := visiting(t, "go", f.Addr())
+	a, until := newOfflineApp(t, "go", f.Addr())
 	a.probe().LogIn(f.Addr(), "ada", true)
 	until("the end of the room is loaded", func() bool { return a.st.Current().Joined && a.st.Current().Has(900) })
 	to := comms.Answer{User: "bob", Seq: 7}
-	old := said("go", "eve", to.Content("that was long ago"), 901)
+	old := testMessage("go", "eve", to.Content("that was long ago"), 901)
 	old.Fields = to.Fields()
 	a.apply(old)
 	a.st = a.st.Focus(true)
@@ -47,10 +47,10 @@ func TestWhatIsAnsweredStandsAbove(t *testing.T) {
 	}
 }
 
-func TestAnAnswerToMeIsAMention(t *testing.T) {
-	a, s := showing(t, 80, 24, chatState())
+func TestReplyToUserCountsAsMention(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, chatState())
 	defer s.Fini()
-	m := said("go", "bob", comms.Answer{User: "ada", Seq: 9}.Content("yes"), 10)
+	m := testMessage("go", "bob", comms.Answer{User: "ada", Seq: 9}.Content("yes"), 10)
 	m.Fields = comms.Answer{Seq: 9}.Fields()
 	if ring, _ := a.probe().Alerts(a.st, m); !ring {
 		t.Error("no bell rings")

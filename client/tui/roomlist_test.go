@@ -10,7 +10,7 @@ import (
 )
 
 // TestRoomListRefreshesWhenStale covers opening the palette, though not every time, and a router reconnect.
-func TestRoomsThatOthersMakeAreSeen(t *testing.T) {
+func TestRoomListRefreshesWhenStale(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	list := func(names ...string) {
 		f.Mu.Lock()
@@ -21,7 +21,7 @@ func TestRoomsThatOthersMakeAreSeen(t *testing.T) {
 		}
 	}
 	list("go", "old")
-	a, until := visiting(t, "go", f.Addr())
+	a, until := newOfflineApp(t, "go", f.Addr())
 	now := noon
 	a.opts.Now = func() time.Time { return now }
 	a.probe().LogIn(f.Addr(), "ada", true)

@@ -33,8 +33,8 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// ownHome gives the test its own home directory, and returns it.
-func ownHome(t *testing.T) (dir string) {
+// tempHome gives the test its own home directory, and returns it.
+func tempHome(t *testing.T) (dir string) {
 	t.Helper()
 	dir = t.TempDir()
 	for _, v := range []string{"XDG_STATE_HOME", "XDG_CACHE_HOME", "XDG_CONFIG_HOME"} {
@@ -46,7 +46,7 @@ func ownHome(t *testing.T) (dir string) {
 // TestRunWithoutAServer restores the last session, queues a message, saves it, and stops everything that it started.
 // The server accepts connections and never responds.
 func TestRunWithoutAServer(t *testing.T) {
-	dir := ownHome(t)
+	dir := tempHome(t)
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -115,9 +115,9 @@ func (o *opened) Init() error {
 }
 
 // TestFailedSaveIsRetried also checks that a failure at exit is an error.
-func TestWhatCouldNotBeSavedIsSavedLater(t *testing.T) {
-	dir := ownHome(t)
-	a, s := showing(t, 80, 24, state.State{})
+func TestFailedSaveIsRetried(t *testing.T) {
+	dir := tempHome(t)
+	a, s := newTestApp(t, 80, 24, state.State{})
 	defer s.Fini()
 	a.probe().OpenProfile("r:1", "ada")
 	a.st = a.st.Open("go").Edit(func(in lineedit.Input) lineedit.Input { return in.Set("a draft") })
@@ -144,8 +144,8 @@ func TestWhatCouldNotBeSavedIsSavedLater(t *testing.T) {
 
 // TestAnotherNameOpensAnotherProfile checks that ada's messages are not sent under another name.
 func TestAnotherNameOpensAnotherProfile(t *testing.T) {
-	ownHome(t)
-	a, s := showing(t, 80, 24, state.State{})
+	tempHome(t)
+	a, s := newTestApp(t, 80, 24, state.State{})
 	defer s.Fini()
 	if a.probe().OpenProfile("r:1", "ada") {
 		t.Error("there was a visit before the first")
@@ -163,21 +163,21 @@ func TestAnotherNameOpensAnotherProfile(t *testing.T) {
 }
 
 // TestCachedTopicIsShownAtStart uses no cluster, and expects no gap after the topic.
-func TestNextVisitShowsTheTopic(t *testing.T) {
-	ownHome(t)
-	a, s := showing(t, 80, 24, state.State{Page: state.PageChat})
+func TestCachedTopicIsShownAtStart(t *testing.T) {
+	tempHome(t)
+	a, s := newTestApp(t, 80, 24, state.State{Page: state.PageChat})
 	defer s.Fini()
 	a.probe().OpenProfile("r:1", "ada")
 	a.st = a.st.Open("go").Take("go")
-	topic := said("go", "bob", "Tea at four", 2)
+	topic := testMessage("go", "bob", "Tea at four", 2)
 	topic.Kind = comms.KindTopic
-	for _, m := range []client.Message{said("go", "bob", "before", 1), topic, said("go", "bob", "after", 3)} {
+	for _, m := range []client.Message{testMessage("go", "bob", "before", 1), topic, testMessage("go", "bob", "after", 3)} {
 		a.apply(m)
 	}
 	if err := errors.Join(a.probe().Save(true), a.probe().Profile.Close()); err != nil {
 		t.Fatal(err)
 	}
-	a, s = showing(t, 80, 24, state.State{Page: state.PageChat, Login: state.Login{Offline: "no server at r:1"}})
+	a, s = newTestApp(t, 80, 24, state.State{Page: state.PageChat, Login: state.Login{Offline: "no server at r:1"}})
 	defer s.Fini()
 	a.probe().OpenProfile("r:1", "ada")
 	a.chat.Open("go")
@@ -191,7 +191,7 @@ func TestNextVisitShowsTheTopic(t *testing.T) {
 }
 
 // TestInvalidInitialRoomFallsBack expects the last room or else general, and a notice with the reason.
-func TestARoomToOpenFirst(t *testing.T) {
+func TestInvalidInitialRoomFallsBack(t *testing.T) {
 	for name, c := range map[string]struct{ ask, last, want, notice string }{
 		"no such name":           {"Bad Room", "tea", "tea", `"Bad Room" is no room name; use 1 to 64 of a-z, 0-9 and '-'`},
 		"no such name, no visit": {"Bad Room", "", "general", `"Bad Room" is no room name; use 1 to 64 of a-z, 0-9 and '-'`},
@@ -200,7 +200,7 @@ func TestARoomToOpenFirst(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := chattest.Serve(t, "books", "general", "tea")
-			a, until := visiting(t, "tea", f.Addr())
+			a, until := newOfflineApp(t, "tea", f.Addr())
 			a.st = a.st.WithRooms([]comms.Room{{Name: "books"}})
 			if a.opts.Room, a.st.Active = c.ask, c.last; c.last == "" {
 				a.st = a.st.Apply(client.Left{Room: "tea"})

@@ -41,7 +41,7 @@ func hostile() []string {
 }
 
 // TestHostileTextIsSanitized covers names, topics, messages and notices.
-func TestHostileTextStaysText(t *testing.T) {
+func TestHostileTextIsSanitized(t *testing.T) {
 	for _, text := range hostile() {
 		st := chatState()
 		st = st.Apply(client.Message{Room: "general", Record: comms.Record{Kind: comms.KindMessage, Seq: 5, User: text, Content: text}})
@@ -55,7 +55,7 @@ func TestHostileTextStaysText(t *testing.T) {
 			st.Palette.Query = lineedit.NewInput(text)
 			for _, page := range []int{state.PageChat, state.PageConnect} {
 				st.Page = page
-				a, s := showing(t, 80, 24, st)
+				a, s := newTestApp(t, 80, 24, st)
 				a.Say("%s", text)
 				a.draw()
 				cells, _, _ := s.GetContents()
@@ -85,7 +85,7 @@ func TestHostileTextStaysText(t *testing.T) {
 	}
 }
 
-func TestWhyARoomWasNotSearchedIsClean(t *testing.T) {
+func TestSearchErrorIsSanitized(t *testing.T) {
 	for _, text := range hostile() {
 		search := state.State{}.Find(state.Query{Text: "x"}, []string{"go"})
 		chat.TimedOutShards{}.RecordFailure(search, "go", "s1", errors.New(text))

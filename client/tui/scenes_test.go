@@ -29,7 +29,7 @@ func (s *scene) record(user, text string, fields comms.Fields) uint64 {
 
 // recordAs is like record, with the given message ID.
 func (s *scene) recordAs(id, user, text string, fields comms.Fields) uint64 {
-	m := said(s.room, user, text, s.st.Room(s.room).Last+1)
+	m := testMessage(s.room, user, text, s.st.Room(s.room).Last+1)
 	m.Mine, m.Time, m.Fields, m.ID = user == "ada", s.at.UnixMilli(), fields, cmp.Or(id, m.ID)
 	s.st, s.at = seen(s.st.Apply(m)), s.at.Add(25*time.Second)
 	return m.Seq
@@ -95,7 +95,7 @@ func scenes() map[string]state.State {
 		yes := s.say("ada", "I am in")
 		react := func(to uint64, emoji string, users ...string) {
 			for _, user := range users {
-				m := said(s.room, user, "reacted "+emoji, s.st.Room(s.room).Last+1)
+				m := testMessage(s.room, user, "reacted "+emoji, s.st.Room(s.room).Last+1)
 				m.Fields = comms.Reaction{Seq: to, Emoji: emoji}.Fact().Fields()
 				s.st = seen(s.st.Apply(m))
 			}
@@ -118,7 +118,7 @@ func TestScenes(t *testing.T) {
 	for name, st := range scenes() {
 		var screens strings.Builder
 		for _, size := range [][2]int{{40, 10}, {44, 22}, {80, 24}, {119, 20}, {120, 20}, {180, 20}, {200, 20}} {
-			a, s := showing(t, size[0], size[1], st)
+			a, s := newTestApp(t, size[0], size[1], st)
 			a.draw()
 			fmt.Fprintf(&screens, "%d x %d\n%s\n", size[0], size[1], dump(s))
 			s.Fini()

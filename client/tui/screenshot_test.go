@@ -85,7 +85,7 @@ func TestPictures(t *testing.T) {
 func comparePictures(t *testing.T, name string, st state.State, w, h int) {
 	t.Helper()
 	for look, background := range backgrounds {
-		a, s := showing(t, w, h, st)
+		a, s := newTestApp(t, w, h, st)
 		a.theme = canvas.NewTheme("auto", 256, background)
 		a.draw()
 		golden(t, fmt.Sprintf("testdata/%s-%dx%d-%s.svg", name, w, h, look), picture(s, background))
@@ -96,8 +96,8 @@ func comparePictures(t *testing.T, name string, st state.State, w, h int) {
 // backgrounds holds the pictures' background colours, by name.
 var backgrounds = map[string]tcell.Color{"dark": tcell.NewHexColor(0x16181d), "light": tcell.ColorWhite}
 
-// ownColours holds typical values of the first 16 terminal colours, for dark and light backgrounds.
-var ownColours = map[bool][16]int32{
+// ansiColours holds typical values of the first 16 terminal colours, for dark and light backgrounds.
+var ansiColours = map[bool][16]int32{
 	true:  {0x16181d, 0xe06c75, 0x98c379, 0xd8b26e, 0x61afef, 0xc678dd, 0x56b6c2, 0xd7dae0, 0x7f848e, 0xe06c75, 0x98c379, 0xe5c07b, 0x61afef, 0xc678dd, 0x56b6c2, 0xffffff},
 	false: {0x24292f, 0xb31d28, 0x22863a, 0x8a6100, 0x005cc5, 0x7a3e9d, 0x0b7285, 0x6a737d, 0x6e7781, 0xb31d28, 0x22863a, 0x8a6100, 0x005cc5, 0x7a3e9d, 0x0b7285, 0xffffff},
 }
@@ -135,7 +135,7 @@ func pictureRow(s tcell.SimulationScreen, y, at int, background tcell.Color) str
 			return fmt.Sprintf("#%06x", otherwise)
 		}
 		if n := c - tcell.ColorValid; n < 16 {
-			return fmt.Sprintf("#%06x", ownColours[canvas.Luminance(background) < 0.5][n])
+			return fmt.Sprintf("#%06x", ansiColours[canvas.Luminance(background) < 0.5][n])
 		}
 		return fmt.Sprintf("#%06x", c.Hex())
 	}

@@ -22,9 +22,9 @@ func pasted() state.State {
 		}
 		return b.String() + "end"
 	}
-	st := chatState().Apply(said("general", "bob", "before", 5)).Apply(said("general", "zoe", lines("row", 40), 6))
+	st := chatState().Apply(testMessage("general", "bob", "before", 5)).Apply(testMessage("general", "zoe", lines("row", 40), 6))
 	st.Search = "end" // a message with a match is not folded
-	return st.Apply(said("general", "bob", "after", 7)).Posted(client.Pending{Room: "general", ID: "8", Content: lines("own", 30)})
+	return st.Apply(testMessage("general", "bob", "after", 7)).Posted(client.Pending{Room: "general", ID: "8", Content: lines("own", 30)})
 }
 
 // room returns a room of n messages, loaded from the sequence number from.
@@ -32,7 +32,7 @@ func room(from, n int) state.State {
 	st := state.State{Page: state.PageChat, User: "ada", Now: noon}.Open("go").Apply(client.Joined{Room: "go"})
 	p := comms.HistoryPage{Head: uint64(from + n - 1)}
 	for seq := from; seq < from+n; seq++ {
-		p.Records = append(p.Records, said("go", "bob", fmt.Sprintf("message %d", seq), uint64(seq)).Record)
+		p.Records = append(p.Records, testMessage("go", "bob", fmt.Sprintf("message %d", seq), uint64(seq)).Record)
 	}
 	return st.WithHistory("go", p)
 }
@@ -43,7 +43,7 @@ func press(a *app, key tcell.Key) {
 }
 
 // TestPagingReachesEveryRowOfATallMessage covers both directions, and expects the author's name in the first row.
-func TestEveryRowIsReached(t *testing.T) {
+func TestPagingReachesEveryRowOfATallMessage(t *testing.T) {
 	t.Parallel()
 	want := []string{"zoe row00", "bob before", "bob after"}
 	for i := range 40 {
@@ -57,7 +57,7 @@ func TestEveryRowIsReached(t *testing.T) {
 		for overlay, want := range map[int][]string{state.OverlayNone: append(own, want...), state.OverlayBare: want} {
 			st := pasted()
 			st.Overlay = overlay
-			a, s := showing(t, size[0], size[1], st)
+			a, s := newTestApp(t, size[0], size[1], st)
 			defer s.Fini()
 			a.draw()
 			for _, key := range []tcell.Key{tcell.KeyPgUp, tcell.KeyPgDn} { // PgDn starts where PgUp ended
@@ -80,8 +80,8 @@ func TestEveryRowIsReached(t *testing.T) {
 }
 
 // TestScrollPositionInsideAMessageIsStable covers new messages, presence changes, older pages and a resize.
-func TestThePlaceInsideAMessageIsKept(t *testing.T) {
-	a, s := showing(t, 58, 24, pasted())
+func TestScrollPositionInsideAMessageIsStable(t *testing.T) {
+	a, s := newTestApp(t, 58, 24, pasted())
 	defer s.Fini()
 	shows := func() string { // without the header and the status line, whose counts change
 		a.draw()
@@ -102,7 +102,7 @@ func TestThePlaceInsideAMessageIsKept(t *testing.T) {
 			t.Fatalf("%s: got\n%s\nwant\n%s", what, got, want)
 		}
 	}
-	a.apply(said("general", "bob", "new", 8))
+	a.apply(testMessage("general", "bob", "new", 8))
 	same("a message")
 	a.apply(client.Presence{Room: "general", Joined: []string{"eve"}})
 	same("who comes")
@@ -119,16 +119,16 @@ func TestThePlaceInsideAMessageIsKept(t *testing.T) {
 	same("a resize, and back")
 }
 
-func TestTheEndOfATallMessageIsUnread(t *testing.T) {
+func TestTallMessageIsUnreadUntilItsEndIsShown(t *testing.T) {
 	st := chatState()
 	st.Rooms = nil
-	st = st.Open("go").Apply(client.Joined{Room: "go"}).WithHistory("go", comms.HistoryPage{Head: 1, Records: []comms.Record{said("go", "bob", strings.Repeat("x\n", 60)+"y", 1).Record}})
+	st = st.Open("go").Apply(client.Joined{Room: "go"}).WithHistory("go", comms.HistoryPage{Head: 1, Records: []comms.Record{testMessage("go", "bob", strings.Repeat("x\n", 60)+"y", 1).Record}})
 	st.Search = "x" // else the message is folded
-	a, s := showing(t, 80, 24, st)
+	a, s := newTestApp(t, 80, 24, st)
 	defer s.Fini()
 	a.draw()
 	press(a, tcell.KeyPgUp)
-	a.apply(said("go", "bob", "after it", 2))
+	a.apply(testMessage("go", "bob", "after it", 2))
 	if a.draw(); strings.Contains(dump(s), "after it") || a.st.Current().Unread() != 1 || !strings.Contains(dump(s), "2 messages below") {
 		t.Errorf("%d unread, on the screen\n%s", a.st.Current().Unread(), dump(s))
 	}
@@ -140,11 +140,11 @@ func TestTheEndOfATallMessageIsUnread(t *testing.T) {
 }
 
 // TestTopRowShowsItsAuthor covers a name that has scrolled out of view.
-func TestTheTopRowHasItsAuthor(t *testing.T) {
+func TestTopRowShowsItsAuthor(t *testing.T) {
 	for _, text := range []string{"", "/me "} {
-		st := chatState().Apply(said("general", "zoe", text+strings.Repeat("row\n", 40)+"end", 5))
+		st := chatState().Apply(testMessage("general", "zoe", text+strings.Repeat("row\n", 40)+"end", 5))
 		st.Search = "row" // else the message is folded
-		a, s := showing(t, 50, 12, st)
+		a, s := newTestApp(t, 50, 12, st)
 		defer s.Fini()
 		for range 2 {
 			a.draw()
@@ -158,7 +158,7 @@ func TestTheTopRowHasItsAuthor(t *testing.T) {
 }
 
 // TestNoEmptyRowsAboveTheFirstMessage covers scrolling, a search and a resize.
-func TestNothingIsEmptyAboveTheFirstRow(t *testing.T) {
+func TestNoEmptyRowsAboveTheFirstMessage(t *testing.T) {
 	pgUp := func(a *app, _ tcell.SimulationScreen) {
 		for range 4 {
 			press(a, tcell.KeyPgUp)
@@ -195,7 +195,7 @@ func TestNothingIsEmptyAboveTheFirstRow(t *testing.T) {
 		}, "message 1"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			a, s := showing(t, 80, 24, c.st)
+			a, s := newTestApp(t, 80, 24, c.st)
 			defer s.Fini()
 			a.draw()
 			c.up(a, s)
@@ -213,8 +213,8 @@ func TestNothingIsEmptyAboveTheFirstRow(t *testing.T) {
 	}
 }
 
-func TestWhatFitsIsAtItsEnd(t *testing.T) {
-	a, s := showing(t, 80, 24, room(1, 5))
+func TestShortRoomCannotScrollAndIsRead(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, room(1, 5))
 	defer s.Fini()
 	a.draw()
 	want := dump(s)
@@ -230,8 +230,8 @@ func TestWhatFitsIsAtItsEnd(t *testing.T) {
 }
 
 // TestSearchAgainReachesEveryMatch covers the start of the room, where the last match is not the lowest line.
-func TestEveryFindIsReached(t *testing.T) {
-	a, s := showing(t, 80, 24, room(1, 30))
+func TestSearchAgainReachesEveryMatch(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, room(1, 30))
 	defer s.Fini()
 	a.draw()
 	a.chat.Search().Run("message", false, a.ShowMatch)
@@ -250,9 +250,9 @@ func TestEveryFindIsReached(t *testing.T) {
 	}
 }
 
-func TestOlderOnesAreLoadedAtTheTop(t *testing.T) {
+func TestScrollingToTheTopLoadsOlderMessages(t *testing.T) {
 	f := chattest.Serve(t, "go")
-	a, until := visiting(t, "go", f.Addr())
+	a, until := newOfflineApp(t, "go", f.Addr())
 	a.st = room(101, 30)
 	a.probe().LogIn(f.Addr(), "ada", true)
 	until("connected", func() bool { return a.chat.Session() != nil })
@@ -265,7 +265,7 @@ func TestOlderOnesAreLoadedAtTheTop(t *testing.T) {
 }
 
 // TestJumpTargetIsVisible covers tall targets and tall neighbours.
-func TestWhatIsAskedForIsOnTheScreen(t *testing.T) {
+func TestJumpTargetIsVisible(t *testing.T) {
 	tall := strings.Repeat("row\n", 10) + "end"
 	st := chatState()
 	for seq := uint64(5); seq <= 64; seq++ {
@@ -273,9 +273,9 @@ func TestWhatIsAskedForIsOnTheScreen(t *testing.T) {
 		if seq > 34 {
 			text = "short"
 		}
-		st = st.Apply(said("general", "bob", fmt.Sprintf("no. %d %s", seq, text), seq))
+		st = st.Apply(testMessage("general", "bob", fmt.Sprintf("no. %d %s", seq, text), seq))
 	}
-	last := st.Apply(said("general", "bob", "no. 65\nneedle\n"+strings.Repeat("row\n", 40)+"end", 65))
+	last := st.Apply(testMessage("general", "bob", "no. 65\nneedle\n"+strings.Repeat("row\n", 40)+"end", 65))
 	for _, c := range []struct {
 		state         state.State
 		command, want string
@@ -283,7 +283,7 @@ func TestWhatIsAskedForIsOnTheScreen(t *testing.T) {
 		{st, "/goto 8", "no. 8 "}, {st, "/goto 40", "no. 40 "}, {st, "/search no. 20\n", "no. 20 "},
 		{last, "/goto 8", "no. 8 "}, {last, "/goto 65", "no. 65"}, {last, "/search needle\n", "needle"},
 	} {
-		a, s := showing(t, 80, 24, c.state)
+		a, s := newTestApp(t, 80, 24, c.state)
 		a.draw()
 		a.typed(c.command + "\n")
 		a.draw()
@@ -294,9 +294,9 @@ func TestWhatIsAskedForIsOnTheScreen(t *testing.T) {
 	}
 }
 
-func TestTheTopOfWhatIsThereIsNotTheBeginning(t *testing.T) {
+func TestScrollingToTheTopOfflineShowsANotice(t *testing.T) {
 	for from, want := range map[int]string{1: "", 501: "no connection: what was said before #501 cannot be loaded now"} {
-		a, s := showing(t, 80, 24, room(from, 100))
+		a, s := newTestApp(t, 80, 24, room(from, 100))
 		a.draw()
 		if press(a, tcell.KeyPgUp); a.st.Notice != "" {
 			t.Errorf("on the way: %q", a.st.Notice)

@@ -32,7 +32,7 @@ func TestAllRoomsAreSearched(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "go", "tea", "art")
 		f.Past = 1000
-		a, until := visiting(t, "go", f.Addr())
+		a, until := newOfflineApp(t, "go", f.Addr())
 		a.opts.Dial = f.Dial
 		a.st = a.st.Take("tea").Take("art")
 		a.probe().LogIn(f.Addr(), "ada", true)
@@ -41,8 +41,8 @@ func TestAllRoomsAreSearched(t *testing.T) {
 		})
 		a.draw()
 		press(a, tcell.KeyPgUp)
-		a.apply(said("go", "bob", "news", 1001))
-		a.apply(said("tea", "bob", "more news", 1001))
+		a.apply(testMessage("go", "bob", "news", 1001))
+		a.apply(testMessage("tea", "bob", "more news", 1001))
 		a.draw()
 		before, s := dump(a.screen.(tcell.SimulationScreen)), a.screen.(tcell.SimulationScreen)
 		a.input(tcell.NewEventKey(tcell.KeyCtrlS, 0, tcell.ModCtrl))
@@ -76,10 +76,10 @@ func TestAllRoomsAreSearched(t *testing.T) {
 }
 
 // TestSearchFollowsConcurrentChanges covers a new query, a left room, a deletion and a shard outage.
-func TestTheSearchKeepsUp(t *testing.T) {
+func TestSearchFollowsConcurrentChanges(t *testing.T) {
 	f := chattest.Serve(t, "go", "tea", "art")
 	f.Past = 300
-	a, until := visiting(t, "go", f.Addr())
+	a, until := newOfflineApp(t, "go", f.Addr())
 	a.st = a.st.Take("tea").Take("art")
 	a.probe().LogIn(f.Addr(), "ada", true)
 	until("loaded", func() bool {
@@ -96,7 +96,7 @@ func TestTheSearchKeepsUp(t *testing.T) {
 	if got := a.foundIn(); !slices.Equal(got, []string{"art#77", "go#77", "tea#77"}) {
 		t.Fatalf("found %v", got)
 	}
-	deletion := said("art", "bob", "deleted #77", 301)
+	deletion := testMessage("art", "bob", "deleted #77", 301)
 	deletion.Fields = comms.DeletionOf(77).Fields()
 	a.apply(deletion)
 	a.st = a.st.Leave("tea")
@@ -127,12 +127,12 @@ func TestTheSearchKeepsUp(t *testing.T) {
 // TestMentionsAreListed covers all rooms, read mentions and highlight words, and excludes words that only contain the
 // name.
 func TestMentionsAreListed(t *testing.T) {
-	st := manyTalks()
+	st := manyRoomsState()
 	st.Highlight = []string{"ops"}
 	for i, text := range []string{"adapters are in", "ada, ops: look", "ops?", "`ada`"} {
-		st = st.Apply(said("music", "bob", text, uint64(2+i)))
+		st = st.Apply(testMessage("music", "bob", text, uint64(2+i)))
 	}
-	a, s := showing(t, 80, 24, st.Apply(said("music", "ada", "ada is me", 6)))
+	a, s := newTestApp(t, 80, 24, st.Apply(testMessage("music", "ada", "ada is me", 6)))
 	defer s.Fini()
 	a.draw()
 	a.input(tcell.NewEventKey(tcell.KeyRune, 'm', tcell.ModAlt))
@@ -152,10 +152,10 @@ func TestMentionsAreListed(t *testing.T) {
 }
 
 // TestOldMentionsLoadOnlyOnRequest matters because shards would otherwise scan the whole history for every lookup.
-func TestOldMentionsTakeAnotherKey(t *testing.T) {
+func TestOldMentionsLoadOnlyOnRequest(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	f.Past = 500 // on the same day as noon
-	a, until := visiting(t, "go", f.Addr())
+	a, until := newOfflineApp(t, "go", f.Addr())
 	a.probe().LogIn(f.Addr(), "ada", true)
 	until("loaded", func() bool { return a.st.Room("go").Has(500) })
 	a.st.Highlight, a.st.Now = []string{"message 12"}, noon.AddDate(0, 2, 0)
@@ -171,8 +171,8 @@ func TestOldMentionsTakeAnotherKey(t *testing.T) {
 	}
 }
 
-func TestAnotherTextEndsNoSearch(t *testing.T) {
-	a, s := showing(t, 80, 24, manyTalks())
+func TestChangingQueryKeepsSearchOrigin(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, manyRoomsState())
 	defer s.Fini()
 	a.draw()
 	began := a.st.Active
@@ -189,7 +189,7 @@ func TestAnotherTextEndsNoSearch(t *testing.T) {
 }
 
 // TestClosedSearchSendsNoRequest closes the search right after typing.
-func TestAClosedSearchAsksNobody(t *testing.T) {
+func TestClosedSearchSendsNoRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := inTwoRooms(t)
 		a.settle()

@@ -10,14 +10,14 @@ import (
 )
 
 // TestSearchByAuthor covers loaded messages and the shard.
-func TestSearchForWhatOnePersonSaid(t *testing.T) {
+func TestSearchByAuthor(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	f.Past = 300
-	a, until := visiting(t, "go", f.Addr())
+	a, until := newOfflineApp(t, "go", f.Addr())
 	a.probe().LogIn(f.Addr(), "ada", true)
 	until("loaded", func() bool { return a.st.Current().Has(300) })
 	a.draw()
-	a.apply(client.Event(said("go", "mia", "message 299 was right", 301)))
+	a.apply(client.Event(testMessage("go", "mia", "message 299 was right", 301)))
 	for typed, want := range map[string][]uint64{
 		"message 299":           {301, 299},
 		"from:mia message 299":  {301},

@@ -33,11 +33,11 @@ func listed(s tcell.SimulationScreen) (title string, rows []string) {
 }
 
 // TestSearchListsMatchesNewestFirst also checks jumping to a match, and that Esc returns.
-func TestSearchListsWhatWasSaid(t *testing.T) {
+func TestSearchListsMatchesNewestFirst(t *testing.T) {
 	st := room(1, 60)
 	st = st.Apply(client.Message{Room: "go", Record: comms.Record{Kind: comms.KindTopic, Seq: 61, User: "bob", Content: "Message 7", Time: noon.UnixMilli()}})
 	st = st.Tell("go", "message 7") // a local line, not a message
-	a, s := showing(t, 80, 24, st)
+	a, s := newTestApp(t, 80, 24, st)
 	defer s.Fini()
 	a.draw()
 	press(a, tcell.KeyPgUp)
@@ -71,10 +71,10 @@ func TestSearchListsWhatWasSaid(t *testing.T) {
 	}
 }
 
-func TestOnlyWhatWasSaidIsFound(t *testing.T) {
-	edit, deletion := said("go", "bob", "edited #2", 7), said("go", "bob", "deleted #3", 8)
+func TestSearchSkipsEditAndDeletionRecords(t *testing.T) {
+	edit, deletion := testMessage("go", "bob", "edited #2", 7), testMessage("go", "bob", "deleted #3", 8)
 	edit.Fields, deletion.Fields = comms.ChangeOf(2, "another text").Fields(), comms.DeletionOf(3).Fields()
-	a, s := showing(t, 80, 24, room(1, 5).Apply(said("go", "bob", "I edited and deleted it", 6)).Apply(edit).Apply(deletion))
+	a, s := newTestApp(t, 80, 24, room(1, 5).Apply(testMessage("go", "bob", "I edited and deleted it", 6)).Apply(edit).Apply(deletion))
 	defer s.Fini()
 	a.draw()
 	for _, word := range []string{"edited", "deleted"} {
@@ -86,11 +86,11 @@ func TestOnlyWhatWasSaidIsFound(t *testing.T) {
 }
 
 // TestSearchContinuesAtTheShard also shows a match that is not loaded.
-func TestSearchGoesOnAtTheShard(t *testing.T) {
+func TestSearchContinuesAtTheShard(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "go")
 		f.Past = 2000
-		a, until := visiting(t, "go", f.Addr())
+		a, until := newOfflineApp(t, "go", f.Addr())
 		a.opts.Dial = f.Dial
 		a.probe().LogIn(f.Addr(), "ada", true)
 		until("loaded", func() bool { return a.st.Current().Has(2000) })
@@ -126,15 +126,15 @@ func TestSearchGoesOnAtTheShard(t *testing.T) {
 	})
 }
 
-func TestSearchShowsNoFormerText(t *testing.T) {
+func TestSearchHidesTextDeletedDuringRequest(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	f.Past = 200
-	a, until := visiting(t, "go", f.Addr())
+	a, until := newOfflineApp(t, "go", f.Addr())
 	a.probe().LogIn(f.Addr(), "ada", true)
 	until("loaded", func() bool { return a.st.Current().Has(200) })
 	a.draw()
 	a.typed("/search message 50\n")
-	news := said("go", "bob", "deleted #50", 201)
+	news := testMessage("go", "bob", "deleted #50", 201)
 	news.Fields = comms.DeletionOf(50).Fields()
 	a.apply(news)
 	until("found", func() bool { return a.results().Back == 0 })
@@ -143,10 +143,10 @@ func TestSearchShowsNoFormerText(t *testing.T) {
 	}
 }
 
-func TestSearchForWhatIsMany(t *testing.T) {
+func TestSearchFetchesMoreOnlyAtTheEndOfTheList(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	f.Past = 2000
-	a, until := visiting(t, "go", f.Addr())
+	a, until := newOfflineApp(t, "go", f.Addr())
 	a.probe().LogIn(f.Addr(), "ada", true)
 	until("loaded", func() bool { return a.st.Current().Has(2000) })
 	a.draw()
@@ -166,12 +166,12 @@ func TestSearchForWhatIsMany(t *testing.T) {
 }
 
 // TestMatchIsVisibleInItsRow covers long messages and wide characters.
-func TestAMatchIsInSight(t *testing.T) {
+func TestMatchIsVisibleInItsRow(t *testing.T) {
 	st := room(1, 3)
-	st = st.Apply(said("go", "bob", strings.Repeat("some words before ", 20)+"the needle\nand more", 4))
-	st = st.Apply(said("go", "bob", strings.Repeat("日本", 100)+"needle", 5))
+	st = st.Apply(testMessage("go", "bob", strings.Repeat("some words before ", 20)+"the needle\nand more", 4))
+	st = st.Apply(testMessage("go", "bob", strings.Repeat("日本", 100)+"needle", 5))
 	for _, width := range []int{30, 40, 80, 200} {
-		a, s := showing(t, width, 24, st)
+		a, s := newTestApp(t, width, 24, st)
 		a.typed("/search needle\n")
 		a.draw()
 		if _, rows := listed(s); len(rows) != 2 || !strings.Contains(rows[0], "needle") || !strings.Contains(rows[1], "needle") {
@@ -181,11 +181,11 @@ func TestAMatchIsInSight(t *testing.T) {
 	}
 }
 
-func TestADeletedMatchSaysNothing(t *testing.T) {
-	a, s := showing(t, 80, 24, room(1, 60))
+func TestDeletedMatchLosesItsText(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, room(1, 60))
 	defer s.Fini()
 	a.typed("/search message 7\n")
-	deletion := said("go", "bob", "deleted a message", 61)
+	deletion := testMessage("go", "bob", "deleted a message", 61)
 	deletion.Fields = comms.DeletionOf(7).Fields()
 	a.apply(deletion)
 	a.draw()

@@ -21,8 +21,8 @@ func reversedRows(s tcell.SimulationScreen) (rows []string) {
 
 // TestSelectedMatchIsHighlighted distinguishes it from neighbouring matches, in the list and in the conversation
 // after Enter.
-func TestTheChosenMatchIsTold(t *testing.T) {
-	a, s := showing(t, 80, 24, room(1, 60))
+func TestSelectedMatchIsHighlighted(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, room(1, 60))
 	defer s.Fini()
 	a.st.HideRooms = true
 	a.draw()

@@ -7,7 +7,7 @@ import (
 )
 
 // TestEscRemovesSelectionCommand matters because the next Enter would delete the deselected message.
-func TestEscTakesBackWhatTheChoiceHasPutIntoTheLine(t *testing.T) {
+func TestEscRemovesSelectionCommand(t *testing.T) {
 	for name, c := range map[string]struct {
 		older int // messages above the newest
 		key   tcell.Key
@@ -20,9 +20,9 @@ func TestEscTakesBackWhatTheChoiceHasPutIntoTheLine(t *testing.T) {
 		"an answer with its text": {0, tcell.KeyEnter, "not me", "not me"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			own := said("general", "ada", "a typo", 5)
+			own := testMessage("general", "ada", "a typo", 5)
 			own.Mine, own.Own = true, true
-			a, s := showing(t, 80, 24, chatState().Apply(own).Apply(said("general", "bob", "who?", 6)))
+			a, s := newTestApp(t, 80, 24, chatState().Apply(own).Apply(testMessage("general", "bob", "who?", 6)))
 			defer s.Fini()
 			a.draw()
 			for range c.older + 1 {
@@ -42,7 +42,7 @@ func TestEscTakesBackWhatTheChoiceHasPutIntoTheLine(t *testing.T) {
 
 // TestDeleteCommandEndsWithItsSelection matters because Enter must not delete a message that is no longer
 // highlighted.
-func TestADeletionGoesWithItsChoice(t *testing.T) {
+func TestDeleteCommandEndsWithItsSelection(t *testing.T) {
 	for name, move := range map[string]func(a *app){
 		"to the message above":   func(a *app) { a.input(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift)) },
 		"below the newest":       func(a *app) { a.input(tcell.NewEventKey(tcell.KeyDown, 0, tcell.ModShift)) },
@@ -53,11 +53,11 @@ func TestADeletionGoesWithItsChoice(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			st := chatState()
 			for seq := uint64(5); seq <= 6; seq++ {
-				own := said("general", "ada", "a typo", seq)
+				own := testMessage("general", "ada", "a typo", seq)
 				own.Mine, own.Own = true, true
 				st = st.Apply(own)
 			}
-			a, s := showing(t, 80, 24, st)
+			a, s := newTestApp(t, 80, 24, st)
 			defer s.Fini()
 			a.draw()
 			a.input(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
@@ -72,10 +72,10 @@ func TestADeletionGoesWithItsChoice(t *testing.T) {
 }
 
 // TestDeleteCommandIsNotSavedAsDraft matters because the selection is not restored.
-func TestADeletionWaitsForNoOtherVisit(t *testing.T) {
-	a, _ := visiting(t, "go", "nowhere:1")
+func TestDeleteCommandIsNotSavedAsDraft(t *testing.T) {
+	a, _ := newOfflineApp(t, "go", "nowhere:1")
 	a.probe().OpenProfile("nowhere:1", "ada")
-	own := said("go", "ada", "a typo", 1)
+	own := testMessage("go", "ada", "a typo", 1)
 	own.Mine, own.Own = true, true
 	a.st = a.st.Open("go").Take("go").Apply(own)
 	a.draw()

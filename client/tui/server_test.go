@@ -15,12 +15,12 @@ import (
 	"positivity-exchange/comms"
 )
 
-// visiting returns an app with a previously joined room and no session, and its until method.
-func visiting(t *testing.T, room, routers string) (a *app, until func(what string, holds func() bool)) {
+// newOfflineApp returns an app with a previously joined room and no session, and its until method.
+func newOfflineApp(t *testing.T, room, routers string) (a *app, until func(what string, holds func() bool)) {
 	t.Helper()
-	ownHome(t)
+	tempHome(t)
 	st := state.State{Page: state.PageChat, User: "ada", Now: noon}
-	a, s := showing(t, 80, 24, st.Open(room).Take(room))
+	a, s := newTestApp(t, 80, 24, st.Open(room).Take(room))
 	ctx, cancel := context.WithCancel(context.Background())
 	a.effects.Ctx, a.effects.Results, *a.probe().ProfileName = ctx, make(chan func(), 16), "ada@"+routers
 	a.effects.MinTimeout = time.Hour
@@ -64,13 +64,13 @@ func (a *app) typed(text string) {
 }
 
 // TestLoginSkipsUnresponsiveRouters has three routers, of which the first two accept connections and never respond.
-func TestSilentRoutersAreNotTheOnlyOnesTried(t *testing.T) {
+func TestLoginSkipsUnresponsiveRouters(t *testing.T) {
 	for name, forever := range map[string]bool{"behind the chat page": true, "from the connect page": false} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f := chattest.ServeInBubble(t, "go")
 				routers := "silent:1,silent:2," + f.Addr()
-				a, until := visiting(t, "go", routers)
+				a, until := newOfflineApp(t, "go", routers)
 				a.opts.Dial = f.Dial
 				a.probe().LogIn(routers, "ada", forever)
 				until("in the room", func() bool { return a.st.Room("go").Joined })
@@ -81,7 +81,7 @@ func TestSilentRoutersAreNotTheOnlyOnesTried(t *testing.T) {
 
 // TestMissingRoomIsJoinedOnlyOnce checks that a draft or a message keeps the room open with its text, and that only
 // the user retries.
-func TestRoomThatIsNotThereIsAskedForOnce(t *testing.T) {
+func TestMissingRoomIsJoinedOnlyOnce(t *testing.T) {
 	for name, c := range map[string]struct {
 		keys   string
 		failed int
@@ -91,7 +91,7 @@ func TestRoomThatIsNotThereIsAskedForOnce(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := chattest.Serve(t, "go")
-			a, until := visiting(t, "go", f.Addr())
+			a, until := newOfflineApp(t, "go", f.Addr())
 			a.typed("/join tpyo\n" + c.keys)
 			a.probe().LogIn(f.Addr(), "ada", true)
 			refused := func() bool { return strings.HasPrefix(a.st.Notice, "there is no room #tpyo") }
@@ -114,8 +114,8 @@ func TestRoomThatIsNotThereIsAskedForOnce(t *testing.T) {
 	}
 }
 
-func TestRoomWhoseShardHasAnotherTime(t *testing.T) {
-	a, s := showing(t, 80, 24, state.State{})
+func TestClockSkewKeepsRoomAndQueue(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, state.State{})
 	defer s.Fini()
 	ctx, cancel := context.WithCancel(t.Context())
 	a.effects.Ctx = ctx
@@ -129,9 +129,9 @@ func TestRoomWhoseShardHasAnotherTime(t *testing.T) {
 }
 
 // TestTopicIsQueuedLikeAMessage checks that it is visible until stored, also after a restart.
-func TestTopicWaitsAsMessagesDo(t *testing.T) {
+func TestTopicIsQueuedLikeAMessage(t *testing.T) {
 	f := chattest.Serve(t, "go")
-	a, until := visiting(t, "go", f.Addr())
+	a, until := newOfflineApp(t, "go", f.Addr())
 	a.typed("hello\n/topic Tea at four\n")
 	waiting := a.st.Current().Waiting
 	if len(waiting) != 2 || waiting[1].Kind != comms.KindTopic || waiting[1].Content != "Tea at four" {
@@ -157,7 +157,7 @@ func TestTopicWaitsAsMessagesDo(t *testing.T) {
 // TestRefusedTopicIsShown also checks the reason, and that the topic can be retried.
 func TestRefusedTopicIsShown(t *testing.T) {
 	f := chattest.Serve(t, "go")
-	a, until := visiting(t, "go", f.Addr())
+	a, until := newOfflineApp(t, "go", f.Addr())
 	a.probe().LogIn(f.Addr(), "ada", true)
 	until("in the room", func() bool { return a.st.Current().Joined })
 	a.typed("/topic refuse me once\n")
@@ -166,8 +166,8 @@ func TestRefusedTopicIsShown(t *testing.T) {
 	until("set", func() bool { r := a.st.Current(); return r.Description == "refuse me once" && len(r.Waiting) == 0 })
 }
 
-func TestCommandsThatNeedAConnectionStay(t *testing.T) {
-	a, _ := visiting(t, "go", "nowhere:1")
+func TestCommandStaysInTheInputLineWithoutAConnection(t *testing.T) {
+	a, _ := newOfflineApp(t, "go", "nowhere:1")
 	a.typed("/create tea all about it\n")
 	if got := a.st.Current().Draft.String(); got != "/create tea all about it" || a.st.Notice != "/create needs a connection, and there is none now" {
 		t.Errorf("the line is %q, the notice %q", got, a.st.Notice)

@@ -10,14 +10,14 @@ import (
 	"positivity-exchange/client/profile"
 )
 
-func TestSettingsAreChangedInTheClient(t *testing.T) {
-	a, _ := visiting(t, "general", "")
+func TestSetAppliesAndSavesSettings(t *testing.T) {
+	a, _ := newOfflineApp(t, "general", "")
 	config, err := profile.LoadConfig("")
 	if err != nil {
 		t.Fatal(err)
 	}
 	a.probe().ApplyConfig(config)
-	a.st = a.st.Apply(said("general", "bob", "hello", 1))
+	a.st = a.st.Apply(testMessage("general", "bob", "hello", 1))
 	shown := func() string {
 		a.draw()
 		return strings.Join(strings.Fields(dump(a.screen.(tcell.SimulationScreen))), " ")

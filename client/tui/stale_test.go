@@ -16,7 +16,7 @@ import (
 
 func TestSaveWarningIsOnlyShownWhileItHolds(t *testing.T) {
 	st := chatState().Update("general", func(r *state.Room) { r.Waiting = nil })
-	a, s := showing(t, 80, 24, st.Posted(client.Pending{Room: "general", ID: "long", Content: strings.Repeat("x", comms.MaxContent)}))
+	a, s := newTestApp(t, 80, 24, st.Posted(client.Pending{Room: "general", ID: "long", Content: strings.Repeat("x", comms.MaxContent)}))
 	defer s.Fini()
 	a.probe().SaveRemotely()
 	if _ = a.probe().Save(false); a.st.Notice != "" {
@@ -26,7 +26,7 @@ func TestSaveWarningIsOnlyShownWhileItHolds(t *testing.T) {
 	if _ = a.probe().Save(false); !strings.Contains(a.st.Notice, "not sent") {
 		t.Errorf("an overdue message causes %q", a.st.Notice)
 	}
-	stored := said("general", "ada", "x", 5)
+	stored := testMessage("general", "ada", "x", 5)
 	stored.ID, stored.Mine = "long", true
 	a.apply(stored)
 	if _ = a.probe().Save(false); a.st.Notice != "" {
@@ -43,7 +43,7 @@ func TestNewDeviceCountsUnreadDirectMessages(t *testing.T) {
 		if read > 0 {
 			f.Known = append(f.Known, comms.Marks{room: {Read: read}}.Facts()...)
 		}
-		a, until := visiting(t, "go", f.Addr())
+		a, until := newOfflineApp(t, "go", f.Addr())
 		a.probe().LogIn(f.Addr(), "ada", true)
 		until("logged in", func() bool { return a.st.Room("go").Joined })
 		a.probe().ReadPersonal()
@@ -56,7 +56,7 @@ func TestNewDeviceCountsUnreadDirectMessages(t *testing.T) {
 
 func TestPastedTextIsSentUnchanged(t *testing.T) {
 	paste := func(text string) (sent, notice string) {
-		a, s := showing(t, 80, 24, state.State{Page: state.PageChat, User: "ada"}.Open("go"))
+		a, s := newTestApp(t, 80, 24, state.State{Page: state.PageChat, User: "ada"}.Open("go"))
 		defer s.Fini()
 		a.input(tcell.NewEventPaste(true))
 		a.typed(text)
@@ -88,11 +88,11 @@ func TestPastedTextIsSentUnchanged(t *testing.T) {
 func TestNextUnreadShowsWhatIsForTheUser(t *testing.T) {
 	for room, text := range map[string]string{"tea": "@ada please read this", "ada+bob": "please read this"} {
 		st := state.State{Page: state.PageChat, User: "ada"}.Open("go").Apply(client.Joined{Room: "go"}).Apply(client.Joined{Room: room})
-		st = st.Apply(said(room, "bob", text, 1))
+		st = st.Apply(testMessage(room, "bob", text, 1))
 		for seq := uint64(2); seq < 100; seq++ {
-			st = st.Apply(said(room, "bob", fmt.Sprint("noise ", seq), seq))
+			st = st.Apply(testMessage(room, "bob", fmt.Sprint("noise ", seq), seq))
 		}
-		a, s := showing(t, 80, 24, st)
+		a, s := newTestApp(t, 80, 24, st)
 		a.draw()
 		a.input(tcell.NewEventKey(tcell.KeyRune, 'a', tcell.ModAlt))
 		if a.draw(); a.st.Active != room || !strings.Contains(dump(s), text) {
@@ -105,7 +105,7 @@ func TestNextUnreadShowsWhatIsForTheUser(t *testing.T) {
 func TestGuestsHaveNoColourInTheUserList(t *testing.T) {
 	st := state.State{Page: state.PageChat, User: "ada", Login: state.Login{HasNames: true}}.Open("go")
 	st = st.Apply(client.Joined{Room: "go", Users: []string{"bob", "gus"}, Count: 2, Own: []string{"bob"}})
-	a, s := showing(t, 140, 24, st)
+	a, s := newTestApp(t, 140, 24, st)
 	defer s.Fini()
 	a.draw()
 	cells, w, _ := s.GetContents()
@@ -122,9 +122,9 @@ func TestExcerptsHaveNoMarkup(t *testing.T) {
 		"2*3*4 and a lone ` tick": "2*3*4 and a lone ` tick",
 	} {
 		to := comms.Answer{User: "bob", Seq: 5}
-		reply := said("general", "eve", to.Content("ok"), 6)
+		reply := testMessage("general", "eve", to.Content("ok"), 6)
 		reply.Fields = to.Fields()
-		a, s := showing(t, 80, 24, chatState().Apply(said("general", "bob", text, 5)).Apply(reply))
+		a, s := newTestApp(t, 80, 24, chatState().Apply(testMessage("general", "bob", text, 5)).Apply(reply))
 		if a.draw(); !strings.Contains(dump(s), "↳ bob: "+want) {
 			t.Errorf("the quote of %q is not %q:\n%s", text, want, dump(s))
 		}

@@ -12,7 +12,7 @@ import (
 )
 
 // TestNoticeFadesAfterReadingTime matters because a notice hides the status line.
-func TestANoticeGoesWhenItWasRead(t *testing.T) {
+func TestNoticeFadesAfterReadingTime(t *testing.T) {
 	const short, long = "#go: notifications of none", "there are more than 2000 rooms: /list PREFIX finds those of a prefix, as /list go does"
 	type step struct {
 		after time.Duration
@@ -38,7 +38,7 @@ func TestANoticeGoesWhenItWasRead(t *testing.T) {
 		"on the connect page":  {short, []step{{0, func(a *app) { a.st.Page = 0 }}, {time.Hour, none}}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			a, s := showing(t, 80, 24, chatState())
+			a, s := newTestApp(t, 80, 24, chatState())
 			defer s.Fini()
 			now := noon
 			a.opts.Now = func() time.Time { return now }
@@ -61,12 +61,12 @@ func TestANoticeGoesWhenItWasRead(t *testing.T) {
 }
 
 // TestTickRedrawsOnlyOnChange matters because each frame may lay out a long message again.
-func TestTimeDrawsWhatItChanges(t *testing.T) {
+func TestTickRedrawsOnlyOnChange(t *testing.T) {
 	idle := chatState().Update("general", func(r *state.Room) { r.Waiting = nil })
 	idle.Now = idle.Now.Add(time.Minute) // its mark was drawn
 	waiting := idle.Posted(client.Pending{Room: "general", ID: "9", Content: "hello"})
 	stored := waiting.Apply(func() client.Message {
-		m := said("general", "ada", "hello", 5)
+		m := testMessage("general", "ada", "hello", 5)
 		m.ID, m.Mine = "9", true
 		return m
 	}())
@@ -89,7 +89,7 @@ func TestTimeDrawsWhatItChanges(t *testing.T) {
 		"behind what was looked at": {idle.Open("music"), time.Hour, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			a, s := showing(t, 80, 24, c.st)
+			a, s := newTestApp(t, 80, 24, c.st)
 			defer s.Fini()
 			a.help.scroll = 100 // to the end
 			a.draw()

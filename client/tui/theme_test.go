@@ -14,8 +14,8 @@ import (
 
 // TestUsersGetDistinctColours checks that colours of users who have left are reused only when no other is free, and
 // that no user's colour changes.
-func TestPeopleHaveTheirOwnColours(t *testing.T) {
-	a, s := showing(t, 80, 24, chatState())
+func TestUsersGetDistinctColours(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, chatState())
 	defer s.Fini()
 	a.theme = canvas.NewTheme("dark", 256, tcell.ColorDefault)
 	n := len(a.theme.Names)
@@ -56,7 +56,7 @@ func TestThemes(t *testing.T) {
 		t.Error("yellow on white cannot be read")
 	}
 	// no-color.org: the configuration file overrides the variable.
-	a, s := showing(t, 80, 24, state.State{})
+	a, s := newTestApp(t, 80, 24, state.State{})
 	defer s.Fini()
 	a.opts.NoColor = "1"
 	for name, want := range map[string]bool{"": false, "auto": false, "rich": true, "light": true, "mono": false} {

@@ -27,7 +27,7 @@ func TestSystemZoneFollowsItsFile(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "localtime")
 	t.Setenv("TZ", ":"+file)
 	synctest.Test(t, func(t *testing.T) {
-		a, s := showing(t, 80, 24, state.State{})
+		a, s := newTestApp(t, 80, 24, state.State{})
 		defer s.Fini()
 		for _, c := range []struct {
 			data []byte
@@ -50,7 +50,7 @@ func TestSystemZoneFollowsItsFile(t *testing.T) {
 
 func TestTimeZoneIsStoredInTheAccount(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f, a, until := inOwnRoom(t)
+		f, a, until := newAccountApp(t)
 		a.typed("/set timezone Asia/Kathmandu\n")
 		until("the zone is set", func() bool { return a.view().Local(noon).Format("-0700") == "+0545" })
 		f.Mu.Lock()

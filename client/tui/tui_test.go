@@ -62,7 +62,7 @@ var atTheRight = regexp.MustCompile(` +\d\d:\d\d\n`)
 // texts is like dump, without the times at the right.
 func texts(s tcell.SimulationScreen) string { return atTheRight.ReplaceAllString(dump(s), "\n") }
 
-func said(room, user, text string, seq uint64) client.Message {
+func testMessage(room, user, text string, seq uint64) client.Message {
 	return client.Message{Room: room, Record: comms.Record{Kind: comms.KindMessage, Seq: seq, User: user, ID: fmt.Sprint(seq), Time: noon.Add(time.Duration(seq) * 20 * time.Second).UnixMilli(), Content: text}}
 }
 
@@ -73,7 +73,7 @@ func chatState() state.State {
 	st = st.Apply(client.Joined{Room: "general", Users: []string{"ada", "bob"}, Count: 2, Description: "Everything and nothing"})
 	st = st.Apply(client.RoomLink{Room: "general", State: client.LinkUp, Shard: "s1"})
 	say := func(room, user, text string, seq uint64, mine bool) {
-		m := said(room, user, text, seq)
+		m := testMessage(room, user, text, seq)
 		m.Mine = mine
 		st = st.Apply(m)
 	}
@@ -97,8 +97,8 @@ func seen(st state.State) state.State {
 	return st.Shown(all)
 }
 
-// showing returns an app that draws st, with the active room read.
-func showing(t interface{ Fatal(...any) }, w, h int, st state.State) (*app, tcell.SimulationScreen) {
+// newTestApp returns an app that draws st, with the active room read.
+func newTestApp(t interface{ Fatal(...any) }, w, h int, st state.State) (*app, tcell.SimulationScreen) {
 	keys, err := bind(profile.Config{})
 	if err != nil {
 		t.Fatal(err)
@@ -122,13 +122,13 @@ func states() map[string]state.State {
 	reconnecting.Now = reconnecting.Now.Add(3 * time.Second)
 	failed := chatState().Apply(client.SendFailed{Room: "general", ID: "5", Err: &client.RefusedError{Message: "too long"}})
 	draft := chatState().Update("general", func(r *state.Room) { r.Draft = r.Draft.Insert("and if it dies in betwe\na second line") })
-	unread := chatState().Open("go").Apply(said("general", "mia", "@ada look at s4, it took https://example.org/ring/with/a/rather/long/path/that/does/not/fit and `go`", 5)).Apply(said("general", "bob", "it *really* did", 6))
+	unread := chatState().Open("go").Apply(testMessage("general", "mia", "@ada look at s4, it took https://example.org/ring/with/a/rather/long/path/that/does/not/fit and `go`", 5)).Apply(testMessage("general", "bob", "it *really* did", 6))
 	marker := unread.Open("general")
-	hole := chatState().Apply(said("general", "eve", "far ahead", 60))
+	hole := chatState().Apply(testMessage("general", "eve", "far ahead", 60))
 	quiet := unread.Update("general", func(r *state.Room) { r.Level = state.NotifyNone })
 	scrolled := chatState()
 	for seq := uint64(5); seq < 60; seq++ {
-		scrolled = scrolled.Apply(said("general", "bob", fmt.Sprintf("step %d is done", seq), seq))
+		scrolled = scrolled.Apply(testMessage("general", "bob", fmt.Sprintf("step %d is done", seq), seq))
 	}
 	scrolled = scrolled.Update("general", func(r *state.Room) { r.Scroll = 2 })
 	palette := unread
@@ -162,13 +162,13 @@ func states() map[string]state.State {
 		crowd = append(crowd, fmt.Sprintf("user-%03d-with-a-long-name", i))
 	}
 	people := chatState().Apply(client.People{Room: "general", Users: crowd, Count: 120})
-	format := chatState().Apply(said("general", "mia", "*bold* and `code` and 2*3*4, see https://example.org/a?b=c.\n```\nfunc main() {\n\tprintln(1)\n}\n```\nשלום and مرحبا stay readable", 5))
-	format = format.Apply(said("general", "a-name-that-is-longer-than-its-pl", "/me waves", 6))
-	jump := chatState().WithHistory("general", comms.HistoryPage{Head: 50_000, Records: []comms.Record{said("general", "bob", "the newest", 50_000).Record}})
+	format := chatState().Apply(testMessage("general", "mia", "*bold* and `code` and 2*3*4, see https://example.org/a?b=c.\n```\nfunc main() {\n\tprintln(1)\n}\n```\nשלום and مرحبا stay readable", 5))
+	format = format.Apply(testMessage("general", "a-name-that-is-longer-than-its-pl", "/me waves", 6))
+	jump := chatState().WithHistory("general", comms.HistoryPage{Head: 50_000, Records: []comms.Record{testMessage("general", "bob", "the newest", 50_000).Record}})
 	year := chatState().WithHistory("general", comms.HistoryPage{Head: 5, Records: []comms.Record{{Kind: comms.KindMessage, Seq: 5, User: "bob", Time: noon.AddDate(-1, 0, 0).UnixMilli(), Content: "last year"}}})
-	guests := chatState().Apply(said("general", "eve", "free names are for guests", 5))
+	guests := chatState().Apply(testMessage("general", "eve", "free names are for guests", 5))
 	guests.HasNames = true
-	owner := said("general", "bob", "that was somebody else", 6)
+	owner := testMessage("general", "bob", "that was somebody else", 6)
 	owner.Own = true
 	guests = guests.Apply(owner)
 	rooms, nothing := unread, unread
@@ -176,18 +176,18 @@ func states() map[string]state.State {
 	nothing.Overlay, nothing.Palette.Query = state.OverlayPalette, lineedit.NewInput("zzz")
 	joining := chatState().Open("music").Update("music", func(r *state.Room) { r.Joining = true })
 	private := chatState().Apply(client.Joined{Room: "ada+bob", Users: []string{"ada", "bob"}, Count: 2}).Apply(client.Joined{Room: "board~k3f9q2x7", Users: []string{"ada"}, Count: 1})
-	private = private.Apply(client.Joined{Room: "ada+mia", Users: []string{"ada"}, Count: 1}).Apply(said("ada+mia", "mia", "lunch?", 1)).Apply(said("ada+bob", "bob", "are you there?", 1)).Open("ada+bob")
+	private = private.Apply(client.Joined{Room: "ada+mia", Users: []string{"ada"}, Count: 1}).Apply(testMessage("ada+mia", "mia", "lunch?", 1)).Apply(testMessage("ada+bob", "bob", "are you there?", 1)).Open("ada+bob")
 	answers := chatState()
 	for i, text := range []string{"a second table would do, or so I think after a week with the first one, which moved everything", "yes", "no"} {
 		to := comms.Answer{User: "bob", Seq: 1}
 		if i == 1 {
 			to = comms.Answer{User: "eve", Seq: 5}
 		}
-		m := said("general", []string{"eve", "bob", "bob"}[i], to.Content(text), uint64(5+i))
+		m := testMessage("general", []string{"eve", "bob", "bob"}[i], to.Content(text), uint64(5+i))
 		m.Fields = to.Fields()
 		answers = answers.Apply(m)
 	}
-	deletion := said("general", "zoe", "deleted #3", 8)
+	deletion := testMessage("general", "zoe", "deleted #3", 8)
 	deletion.Fields = comms.DeletionOf(3).Fields()
 	answers = answers.Apply(deletion)
 	answers.Chosen = 5
@@ -227,7 +227,7 @@ func TestGoldenScreens(t *testing.T) {
 		for _, size := range [][2]int{{200, 50}, {80, 24}, {40, 10}} {
 			file := fmt.Sprintf("testdata/%s-%dx%d.txt", name, size[0], size[1])
 			t.Run(file, func(t *testing.T) {
-				a, s := showing(t, size[0], size[1], st)
+				a, s := newTestApp(t, size[0], size[1], st)
 				defer s.Fini()
 				a.draw()
 				golden(t, file, dump(s))
@@ -245,7 +245,7 @@ func TestNothingCrashesInTinyWindows(t *testing.T) {
 		step = 1
 	}
 	for _, st := range states() {
-		a, s := showing(t, 1, 1, st)
+		a, s := newTestApp(t, 1, 1, st)
 		for w := 1; w < 24; w++ {
 			for h := 1 + (w-1)%step; h < 12; h += step {
 				s.SetSize(w, h)
@@ -256,7 +256,7 @@ func TestNothingCrashesInTinyWindows(t *testing.T) {
 	}
 }
 
-func TestCleanLeavesNothingThatMovesATerminal(t *testing.T) {
+func TestCleanRemovesControlCharacters(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		for _, r := range markup.Clean(rapid.String().Draw(t, "text")) {
 			if r < 0x20 && r != '\n' || r >= 0x7f && r < 0xa0 || r >= 0x202a && r <= 0x202e || r >= 0x2066 && r <= 0x2069 {
@@ -282,7 +282,7 @@ func TestAnyStateDraws(t *testing.T) {
 		everyKey = append(everyKey, tcell.NewEventKey(tcell.KeyRune, r, tcell.ModNone), tcell.NewEventKey(tcell.KeyRune, r, tcell.ModAlt))
 	}
 	rapid.Check(t, func(t *rapid.T) {
-		a, s := showing(t, rapid.IntRange(1, 130).Draw(t, "width"), rapid.IntRange(1, 40).Draw(t, "height"), chatState())
+		a, s := newTestApp(t, rapid.IntRange(1, 130).Draw(t, "width"), rapid.IntRange(1, 40).Draw(t, "height"), chatState())
 		defer s.Fini()
 		ctx, cancel := context.WithCancel(context.Background())
 		a.effects.Ctx, a.effects.Results = ctx, make(chan func(), 16)
@@ -357,9 +357,9 @@ func TestAnyStateDraws(t *testing.T) {
 }
 
 // TestLastTypedCharacterIsVisible covers short windows and long messages.
-func TestWhatIsTypedIsSeen(t *testing.T) {
+func TestLastTypedCharacterIsVisible(t *testing.T) {
 	for h := 3; h <= 12; h++ {
-		a, s := showing(t, 40, h, chatState())
+		a, s := newTestApp(t, 40, h, chatState())
 		defer s.Fini()
 		for i := range 300 {
 			typed := 'a' + rune(i%26)

@@ -22,15 +22,15 @@ func TestTheFirstNewMessageIsShown(t *testing.T) {
 	t.Run("below, where one is scrolled up", func(t *testing.T) {
 		st := chatState()
 		for seq := uint64(5); seq <= 60; seq++ {
-			st = st.Apply(said("general", "bob", fmt.Sprint("old ", seq), seq))
+			st = st.Apply(testMessage("general", "bob", fmt.Sprint("old ", seq), seq))
 		}
-		a, s := showing(t, 80, 24, st)
+		a, s := newTestApp(t, 80, 24, st)
 		defer s.Fini()
 		a.draw()
 		for range 2 {
 			press(a, tcell.KeyPgUp)
 		}
-		a.apply(said("general", "bob", "the new one", 61))
+		a.apply(testMessage("general", "bob", "the new one", 61))
 		alt(a, 'u')
 		if got := dump(s); !strings.Contains(got, " 1 new ") || !strings.Contains(got, "the new one") || a.st.Notice != "" || a.st.Current().Unread() != 0 {
 			t.Errorf("%d unread, the notice is %q, on the screen\n%s", a.st.Current().Unread(), a.st.Notice, got)
@@ -40,13 +40,13 @@ func TestTheFirstNewMessageIsShown(t *testing.T) {
 		}
 	})
 	t.Run("the first of a room", func(t *testing.T) {
-		a, s := showing(t, 80, 24, chatState().Open("music").Apply(client.Joined{Room: "music", Users: []string{"ada"}, Count: 1}).Open("general"))
+		a, s := newTestApp(t, 80, 24, chatState().Open("music").Apply(client.Joined{Room: "music", Users: []string{"ada"}, Count: 1}).Open("general"))
 		defer s.Fini()
 		if alt(a, 'u'); a.st.Notice != "no new messages here" {
 			t.Errorf("nothing new: %q", a.st.Notice)
 		}
-		a.apply(said("music", "bob", "one", 1))
-		a.apply(said("music", "bob", "two", 2))
+		a.apply(testMessage("music", "bob", "one", 1))
+		a.apply(testMessage("music", "bob", "two", 2))
 		a.st = a.st.Open("music")
 		alt(a, 'u')
 		if got := dump(s); !strings.Contains(got, " 2 new ") || a.st.Notice != "" {
@@ -62,13 +62,13 @@ func TestTheFirstNewMessageIsShown(t *testing.T) {
 	})
 }
 
-func TestAllRoomsAreRead(t *testing.T) {
-	a, s := showing(t, 80, 10, chatState())
+func TestReadAllIncludesScrolledActiveRoom(t *testing.T) {
+	a, s := newTestApp(t, 80, 10, chatState())
 	defer s.Fini()
 	a.draw()
 	press(a, tcell.KeyPgUp)
-	a.apply(said("general", "bob", "ada: five", 5))
-	a.apply(said("music", "bob", "one", 1))
+	a.apply(testMessage("general", "bob", "ada: five", 5))
+	a.apply(testMessage("music", "bob", "one", 1))
 	if unread, mentions, rooms := a.st.Totals(); unread != 3 || mentions != 2 || rooms != 3 {
 		t.Fatalf("%d unread, %d mentions in %d rooms", unread, mentions, rooms)
 	}
@@ -84,8 +84,8 @@ func TestAllRoomsAreRead(t *testing.T) {
 	}
 }
 
-func TestGoingBeyondTheEnd(t *testing.T) {
-	a, s := showing(t, 80, 24, chatState().Update("general", func(r *state.Room) { r.Scroll = 2 }))
+func TestGoToBeyondTheEndShowsTheNewestMessage(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, chatState().Update("general", func(r *state.Room) { r.Scroll = 2 }))
 	defer s.Fini()
 	a.typed("/goto 999999\n")
 	if r := a.st.Current(); !r.AtEnd() || a.st.Notice != "the newest message of #general is #4" {
@@ -94,10 +94,10 @@ func TestGoingBeyondTheEnd(t *testing.T) {
 }
 
 // TestOldUnreadMentionIsFound has far more than a page of later messages.
-func TestAMentionOfLongAgoIsSeen(t *testing.T) {
+func TestOldUnreadMentionIsFound(t *testing.T) {
 	f := chattest.Serve(t, "go", "tea")
 	f.Past = 600
-	a, until := visiting(t, "go", f.Addr())
+	a, until := newOfflineApp(t, "go", f.Addr())
 	a.st.Highlight = []string{"205"}
 	a.st = a.st.Take("tea").Update("tea", func(r *state.Room) { r.Read, r.Visited = 200, true })
 	a.probe().LogIn(f.Addr(), "ada", true)
@@ -109,12 +109,12 @@ func TestAMentionOfLongAgoIsSeen(t *testing.T) {
 
 // TestSkippedUnreadMessagesAreCountedAndReachable covers a room that opens at its end, and repeats until all were
 // displayed.
-func TestWhatWasPassedOverIsFound(t *testing.T) {
+func TestSkippedUnreadMessagesAreCountedAndReachable(t *testing.T) {
 	for _, size := range [][2]int{{80, 24}, {40, 10}, {200, 50}} {
-		a, s := showing(t, size[0], size[1], chatState().Apply(client.Joined{Room: "music", Users: []string{"ada"}, Count: 1}))
+		a, s := newTestApp(t, size[0], size[1], chatState().Apply(client.Joined{Room: "music", Users: []string{"ada"}, Count: 1}))
 		defer s.Fini()
 		for seq := uint64(1); seq <= 60; seq++ {
-			a.apply(said("music", "bob", fmt.Sprintf("news %d.", seq), seq))
+			a.apply(testMessage("music", "bob", fmt.Sprintf("news %d.", seq), seq))
 		}
 		a.st = a.st.Open("music")
 		a.draw()
@@ -138,12 +138,12 @@ func TestWhatWasPassedOverIsFound(t *testing.T) {
 
 // TestAMentionAboveTheScreenIsTheNextUnread covers a room that opens at its end.
 func TestAMentionAboveTheScreenIsTheNextUnread(t *testing.T) {
-	a, s := showing(t, 80, 24, chatState().ReadAll().Apply(client.Joined{Room: "music", Users: []string{"ada"}, Count: 1}))
+	a, s := newTestApp(t, 80, 24, chatState().ReadAll().Apply(client.Joined{Room: "music", Users: []string{"ada"}, Count: 1}))
 	defer s.Fini()
 	a.draw()
-	a.apply(said("music", "bob", "ada: the needle", 1))
+	a.apply(testMessage("music", "bob", "ada: the needle", 1))
 	for seq := uint64(2); seq <= 60; seq++ {
-		a.apply(said("music", "bob", "news", seq))
+		a.apply(testMessage("music", "bob", "news", seq))
 	}
 	a.chat.Open("music")
 	a.draw()
@@ -155,16 +155,16 @@ func TestAMentionAboveTheScreenIsTheNextUnread(t *testing.T) {
 }
 
 // TestTypingImpliesFocus covers a terminal that has reported losing focus.
-func TestWhoTypesIsThere(t *testing.T) {
+func TestTypingImpliesFocus(t *testing.T) {
 	for name, e := range map[string]tcell.Event{
 		"a letter":  tcell.NewEventKey(tcell.KeyRune, 'x', tcell.ModNone),
 		"a page up": tcell.NewEventKey(tcell.KeyPgUp, 0, tcell.ModNone),
 		"the wheel": tcell.NewEventMouse(40, 5, tcell.WheelUp, tcell.ModNone),
 		"a paste":   tcell.NewEventPaste(true),
 	} {
-		a, s := showing(t, 80, 24, chatState())
+		a, s := newTestApp(t, 80, 24, chatState())
 		a.input(tcell.NewEventFocus(false))
-		a.apply(said("general", "bob", "five", 5))
+		a.apply(testMessage("general", "bob", "five", 5))
 		if a.draw(); a.st.Current().Unread() != 1 {
 			t.Errorf("%s: read by nobody", name)
 		}
@@ -177,7 +177,7 @@ func TestWhoTypesIsThere(t *testing.T) {
 
 // TestCoveredMessagesStayUnread covers lists, the help and a paste preview. A mention rings until the conversation is
 // visible again.
-func TestWhatIsCoveredIsNotRead(t *testing.T) {
+func TestCoveredMessagesStayUnread(t *testing.T) {
 	open := map[string]func(a *app){
 		"the palette": (*app).openPalette,
 		"a search":    func(a *app) { a.chat.Search().Open(chat.InRoom) },
@@ -189,12 +189,12 @@ func TestWhatIsCoveredIsNotRead(t *testing.T) {
 		},
 	}
 	for name, cover := range open {
-		a, s := showing(t, 80, 24, chatState().ReadAll())
+		a, s := newTestApp(t, 80, 24, chatState().ReadAll())
 		defer s.Fini()
 		a.draw()
 		cover(a)
 		a.draw()
-		m := said("general", "bob", "ada: prod is down", 5)
+		m := testMessage("general", "bob", "ada: prod is down", 5)
 		if ring, _ := a.probe().Alerts(a.st, m); !ring {
 			t.Errorf("%s: a mention below it does not ring", name)
 		}
@@ -207,7 +207,7 @@ func TestWhatIsCoveredIsNotRead(t *testing.T) {
 			t.Errorf("%s: the badge is %q, %d unread, told is %v", name, r.Badge(), r.Unread(), a.st.Marks())
 		}
 		for seq := uint64(6); seq <= 60; seq++ {
-			a.apply(said("general", "bob", "news", seq))
+			a.apply(testMessage("general", "bob", "news", seq))
 		}
 		press(a, tcell.KeyEscape)
 		if r := a.st.Current(); a.st.Overlay != state.OverlayNone || r.Unread() != 0 || r.Read != 60 || !r.Unseen.Overlaps(5, 5) || r.Unseen.Overlaps(60, 60) {

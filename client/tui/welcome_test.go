@@ -14,11 +14,11 @@ import (
 )
 
 // TestGuestIsWelcomedAndCanRegister needs no restart.
-func TestAGuestIsToldWhatThatMeans(t *testing.T) {
+func TestGuestIsWelcomedAndCanRegister(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "general")
 		f.GiveNames("A", map[string]string{})
-		a, shown := visit(t, f, t.TempDir(), "/connect\n", "\x7f\n")
+		a, shown := startOnDevice(t, f, t.TempDir(), "/connect\n", "\x7f\n")
 		if got := shown(); !strings.Contains(got, "You are a guest this time, as") || !strings.Contains(got, "Type here, and press Enter") || a.chat.Session().Own() {
 			t.Errorf("as a guest:\n%s", got)
 		}
@@ -32,13 +32,13 @@ func TestAGuestIsToldWhatThatMeans(t *testing.T) {
 }
 
 // TestFallbackServerIsSuggested applies if it responds and the last server does not.
-func TestAnotherServerThanTheLast(t *testing.T) {
+func TestFallbackServerIsSuggested(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		last, f := chattest.ServeInBubble(t, "general"), chattest.ServeInBubble(t, "general")
 		home := t.TempDir()
-		a, _ := visit(t, last, home)
+		a, _ := startOnDevice(t, last, home)
 		a.leave(t)
-		a, _ = visiting(t, "general", "")
+		a, _ = newOfflineApp(t, "general", "")
 		for _, v := range []string{"XDG_STATE_HOME", "XDG_CACHE_HOME", "XDG_CONFIG_HOME"} {
 			t.Setenv(v, home)
 		}
@@ -60,11 +60,11 @@ func TestAnotherServerThanTheLast(t *testing.T) {
 }
 
 // TestUnclaimPromptsForAnotherName also checks that drafts carry over.
-func TestAMistypedNameIsGivenBack(t *testing.T) {
+func TestUnclaimPromptsForAnotherName(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "general")
 		f.GiveNames("A", map[string]string{})
-		a, shown := visit(t, f, t.TempDir())
+		a, shown := startOnDevice(t, f, t.TempDir())
 		a.typed("/unclaim\n")
 		a.until(t, "it is free", func() bool { return a.st.Page == state.PageConnect })
 		if got := shown(); !strings.Contains(got, "ada is free again. Which name will you use?") || profile.LastUser() != "" || len(f.Owners) != 0 {
@@ -76,11 +76,11 @@ func TestAMistypedNameIsGivenBack(t *testing.T) {
 	})
 }
 
-func TestATextBecomesNoName(t *testing.T) {
+func TestTextTypedDuringUnclaimDoesNotBecomeTheName(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "general")
 		f.GiveNames("A", map[string]string{})
-		a, shown := visit(t, f, t.TempDir())
+		a, shown := startOnDevice(t, f, t.TempDir())
 		a.typed("/unclaim\nthan")
 		a.until(t, "it is free", func() bool { return a.st.Page == state.PageConnect })
 		a.typed("ks\n")
