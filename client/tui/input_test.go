@@ -40,3 +40,34 @@ func TestSecondQuestionMarkIsTyped(t *testing.T) {
 		t.Errorf("the line is %q", got)
 	}
 }
+
+func TestPastedTextIsSentUnchanged(t *testing.T) {
+	paste := func(text string) (sent, notice string) {
+		a, s := newTestApp(t, 80, 24, state.State{Page: state.PageChat, User: "ada"}.Open("go"))
+		defer s.Fini()
+		a.input(tcell.NewEventPaste(true))
+		a.typed(text)
+		a.input(tcell.NewEventPaste(false))
+		if a.st.Overlay == state.OverlayPreview {
+			a.typed("\n")
+		}
+		a.typed("\n")
+		for _, l := range a.st.Room("go").Waiting {
+			sent += l.Content
+		}
+		return sent, a.st.Notice
+	}
+	for _, text := range []string{
+		"/usr/bin/ld: cannot find -lfoo", "/usr/bin/ld: error\nmake: stopped", "/tmp is full\nagain", "/\n/bin\n/etc\n/usr\n/var",
+		"// a comment", "/* a comment */", "/quit\nnow", "/help/index.html", "/swap.img",
+	} {
+		if sent, notice := paste(text); sent != text {
+			t.Errorf("pasted %q, sent %q; notice %q", text, sent, notice)
+		}
+	}
+	for _, command := range []string{"/mgs bob a secret", "/msg bob a\nsecret", "/join tea"} {
+		if sent, _ := paste(command); sent != "" {
+			t.Errorf("the pasted command %q was posted as %q", command, sent)
+		}
+	}
+}

@@ -131,3 +131,23 @@ func TestMuteKeepsUserInPrivateRoom(t *testing.T) {
 		}
 	})
 }
+
+func TestNewDeviceCountsUnreadDirectMessages(t *testing.T) {
+	const room = "ada+bob"
+	for read, want := range map[uint64]int{0: 10, 7: 3, 10: 0} {
+		f := chattest.Serve(t, "go", room, comms.PersonalRoom("ada"))
+		f.Past = 10
+		f.Known = []comms.Fact{{Key: comms.FactInvited + room, Value: "bob"}, {Key: comms.FactRoom + room, Value: "yes"}}
+		if read > 0 {
+			f.Known = append(f.Known, comms.Marks{room: {Read: read}}.Facts()...)
+		}
+		a, until := newOfflineApp(t, "go", f.Addr())
+		a.probe().LogIn(f.Addr(), "ada", true)
+		until("logged in", func() bool { return a.st.Room("go").Joined })
+		a.probe().ReadPersonal()
+		until("in the conversation", func() bool { r := a.st.Room(room); return r != nil && r.Joined })
+		if got := a.st.Room(room).ForUser(); got != want {
+			t.Errorf("read up to %d of 10: %d unread, want %d", read, got, want)
+		}
+	}
+}

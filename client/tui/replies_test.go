@@ -60,3 +60,20 @@ func TestReplyToUserCountsAsMention(t *testing.T) {
 		t.Errorf("%d mentions", a.st.Room("go").Mentions())
 	}
 }
+
+func TestExcerptsHaveNoMarkup(t *testing.T) {
+	for text, want := range map[string]string{
+		"run `make` *now*":        "run make now",
+		"see\n```go\nx**2\n```":   "see x**2",
+		"2*3*4 and a lone ` tick": "2*3*4 and a lone ` tick",
+	} {
+		to := comms.Answer{User: "bob", Seq: 5}
+		reply := testMessage("general", "eve", to.Content("ok"), 6)
+		reply.Fields = to.Fields()
+		a, s := newTestApp(t, 80, 24, chatState().Apply(testMessage("general", "bob", text, 5)).Apply(reply))
+		if a.draw(); !strings.Contains(dump(s), "↳ bob: "+want) {
+			t.Errorf("the quote of %q is not %q:\n%s", text, want, dump(s))
+		}
+		s.Fini()
+	}
+}

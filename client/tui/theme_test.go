@@ -66,3 +66,16 @@ func TestThemes(t *testing.T) {
 		}
 	}
 }
+
+func TestGuestsHaveNoColourInTheUserList(t *testing.T) {
+	st := state.State{Page: state.PageChat, User: "ada", Login: state.Login{HasNames: true}}.Open("go")
+	st = st.Apply(client.Joined{Room: "go", Users: []string{"bob", "gus"}, Count: 2, Own: []string{"bob"}})
+	a, s := newTestApp(t, 140, 24, st)
+	defer s.Fini()
+	a.draw()
+	cells, w, _ := s.GetContents()
+	x := w - a.drawn.columns.Side + 2
+	if bob, gus := cells[w+x], cells[2*w+x]; bob.Style != a.view().NameStyle("bob") || gus.Style != a.theme.Guest || gus.Runes[0] != 'g' {
+		t.Errorf("bob is %+v, and the guest is %+v", bob, gus)
+	}
+}

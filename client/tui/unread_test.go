@@ -215,3 +215,20 @@ func TestCoveredMessagesStayUnread(t *testing.T) {
 		}
 	}
 }
+
+func TestNextUnreadShowsWhatIsForTheUser(t *testing.T) {
+	for room, text := range map[string]string{"tea": "@ada please read this", "ada+bob": "please read this"} {
+		st := state.State{Page: state.PageChat, User: "ada"}.Open("go").Apply(client.Joined{Room: "go"}).Apply(client.Joined{Room: room})
+		st = st.Apply(testMessage(room, "bob", text, 1))
+		for seq := uint64(2); seq < 100; seq++ {
+			st = st.Apply(testMessage(room, "bob", fmt.Sprint("noise ", seq), seq))
+		}
+		a, s := newTestApp(t, 80, 24, st)
+		a.draw()
+		a.input(tcell.NewEventKey(tcell.KeyRune, 'a', tcell.ModAlt))
+		if a.draw(); a.st.Active != room || !strings.Contains(dump(s), text) {
+			t.Errorf("%s does not show %q:\n%s", room, text, dump(s))
+		}
+		s.Fini()
+	}
+}
