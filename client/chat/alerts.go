@@ -21,7 +21,7 @@ func (c *Controller) notify(before state.State, m client.Message) {
 }
 
 // alerts decides whether a message rings the bell and whether it shows a desktop notification. Mentions and direct
-// messages do both, unless the user is watching the room. Other messages show a notification while the terminal is
+// messages do both, unless the user is watching the room. Other messages show a notification while the front end is
 // unfocused, if the room's level is NotifyAll. Edits, deletions, muted rooms and quiet hours never alert.
 func (c *Controller) alerts(before state.State, m client.Message) (ring, show bool) {
 	r := before.Room(m.Room)

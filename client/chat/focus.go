@@ -6,17 +6,17 @@ import (
 	"positivity-exchange/client/state"
 )
 
-// idleTimeout is how long after a key press a terminal counts as focused if it does not report focus.
+// idleTimeout is how long after a key press a front end counts as focused if it does not report focus.
 const idleTimeout = time.Minute
 
-// attention tracks whether the user is watching the terminal.
+// attention tracks whether the user is watching the front end.
 type attention struct {
 	keys         int       // count of keys, clicks and pastes; a late response does not navigate if it has changed
 	keyAt        time.Time // time of the last key, click, paste or focus gain
 	reportsFocus bool
 }
 
-// RecordActivity records a key, click or paste, which implies focus. If the terminal had reported losing focus, its
+// RecordActivity records a key, click or paste, which implies focus. If the front end had reported losing focus, its
 // reports are distrusted until the next one arrives.
 func (c *core) RecordActivity() {
 	c.attention.keys++

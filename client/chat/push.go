@@ -10,11 +10,11 @@ import (
 	"positivity-exchange/comms"
 )
 
-// awayAfter is how long after the last key a user counts as away for push notifications, even if the terminal has
+// awayAfter is how long after the last key a user counts as away for push notifications, even if the front end has
 // focus: the device may be unattended, or its connection may hang.
 const awayAfter = 5 * time.Minute
 
-// isAway reports whether the terminal is unfocused or idle.
+// isAway reports whether the front end is unfocused or idle.
 func (c *core) isAway() bool {
 	return c.st.Blurred || c.opts.Now().Sub(c.attention.keyAt) > awayAfter
 }

@@ -33,7 +33,7 @@ type readMarks struct {
 	mentionedAt time.Time // when the last message arrived that may trigger a push notification
 	activeAt    time.Time // when the user was last present at this client
 
-	receipts receipts // what a remote terminal has confirmed
+	receipts receipts // what a remote device has confirmed
 }
 
 // record merges read marks that this or another client has sent or stored.

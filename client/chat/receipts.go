@@ -8,9 +8,9 @@ import (
 	"positivity-exchange/comms"
 )
 
-// receipts records what a remote terminal is known to have received. Writes to a dead connection succeed until a
+// receipts records what a remote device is known to have received. Writes to a dead connection succeed until a
 // keep-alive times out, so drawing a message does not prove that the user saw it. After drawing, the client pings the
-// terminal. Only read positions from before an answered ping are shared with other clients or stored.
+// device. Only read positions from before an answered ping are shared with other clients or stored.
 //
 // A phone in a pocket may still answer pings. So a mention that appears in the open room also keeps its badge on the
 // user's other clients until the user presses a key.
@@ -35,10 +35,10 @@ type drawnFrame struct {
 	mentionedAt time.Time
 }
 
-// needsReceipts reports whether the terminal must confirm what is drawn.
+// needsReceipts reports whether the device must confirm what is drawn.
 func (t *readMarks) needsReceipts() bool { return t.opts.Ping != nil }
 
-// recordFrame records that the current state has been written to the terminal.
+// recordFrame records that the current state has been written to the device.
 func (t *readMarks) recordFrame() {
 	if t.needsReceipts() {
 		t.recordMentions()
@@ -96,7 +96,7 @@ func samePosition(a, b state.Reading) bool {
 		a.Calls.Count(1, a.Read) == b.Calls.Count(1, a.Read) && slices.Equal(a.Before, b.Before)
 }
 
-// requestReceipt pings the terminal if the last frame needs confirmation. One ping is outstanding at a time.
+// requestReceipt pings the device if the last frame needs confirmation. One ping is outstanding at a time.
 func (t *readMarks) requestReceipt() {
 	r := &t.receipts
 	if !t.needsReceipts() || t.session == nil || r.pinging || !r.needsPing() {
@@ -124,15 +124,15 @@ func (t *readMarks) requestReceipt() {
 	}()
 }
 
-// silentAfter is how long a ping may be unanswered before the terminal counts as silent.
+// silentAfter is how long a ping may be unanswered before the device counts as silent.
 const silentAfter = 2 * time.Second
 
-// isSilent reports whether the terminal has stopped responding.
+// isSilent reports whether the device has stopped responding.
 func (r *receipts) isSilent(now time.Time) bool {
 	return r.pinging && now.Sub(r.pingedAt) >= silentAfter
 }
 
-// recordReceipt records that the terminal has received a frame.
+// recordReceipt records that the device has received a frame.
 func (t *readMarks) recordReceipt(shown drawnFrame) {
 	r := &t.receipts
 	r.mentionedAt = shown.mentionedAt
@@ -161,7 +161,7 @@ func (t *readMarks) awaitReceipt() {
 }
 
 // mayCancelPush reports whether the user's read positions may be sent now, which cancels all pending push
-// notifications. A remote terminal must have just responded, and must have received every mention.
+// notifications. A remote device must have just responded, and must have received every mention.
 func (t *readMarks) mayCancelPush() bool {
 	r := &t.receipts
 	if !t.needsReceipts() || r.responded && r.mentionedAt.Equal(t.mentionedAt) {
@@ -171,7 +171,7 @@ func (t *readMarks) mayCancelPush() bool {
 	return false
 }
 
-// received returns the state without the reading that the terminal has not confirmed.
+// received returns the state without the reading that the device has not confirmed.
 func (t *readMarks) received() state.State {
 	st := *t.st
 	for _, room := range t.st.Rooms {

@@ -124,7 +124,7 @@ func StoreZone(ctx context.Context, s *client.Session, fact comms.Fact) (notice 
 type zones struct {
 	name    string         // name of the account's zone
 	account *time.Location // nil: none is set, or the name is unknown
-	remote  *time.Location // zone of the remote terminal; nil until first used
+	remote  *time.Location // zone of the remote device; nil until first used
 	system  SystemZone
 }
 

@@ -54,5 +54,5 @@ func (c *core) ShowNewest() {
 	c.ViewChanged()
 }
 
-// ViewChanged marks the active room as read if its end is visible and the terminal has focus.
+// ViewChanged marks the active room as read if its end is visible and the front end has focus.
 func (c *core) ViewChanged() { *c.st = c.st.Focus(!c.st.Blurred) }
