@@ -50,7 +50,7 @@ func (c *conn) changeAccount(command comms.ChangeName) comms.Event {
 		return comms.Done{}
 	}
 	aboutHooks := slices.Contains([]string{comms.AddHook, comms.AddReader, comms.RemoveKey}, command.Do)
-	forOperators := accounts.OperatorsMay(command.Do) || aboutHooks && key != "" && command.User != user // Directory.Change checks whose webhooks may be changed
+	forOperators := accounts.OperatorsMay(command.Do) || aboutHooks && key != "" && command.User != user // accounts.Directory.Change checks whose webhooks the user may change
 	switch {
 	case forOperators && !c.router.opts.Names.IsOperator(user, key):
 		return *accounts.ErrNotOperator
@@ -81,7 +81,7 @@ func (c *conn) listDevices(command comms.ListDevices) comms.Event {
 	c.mu.Lock()
 	user, key := c.user, c.key
 	c.mu.Unlock()
-	c.router.refreshAccounts(c.ctx) // the user may have changed them just now
+	c.router.refreshAccounts(c.ctx) // the user may have changed their devices just now
 	names := c.router.opts.Names
 	switch {
 	case key != "" && command.User == user:

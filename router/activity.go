@@ -10,7 +10,8 @@ import (
 	"positivity-exchange/membership"
 )
 
-// status returns the cluster's status. A request with a focus requires an operator, and also returns live activity.
+// status returns the cluster's status. A request with command.Focus, which selects the shard, room or user that px
+// top displays, requires an operator, and also returns live activity.
 func (c *conn) status(command comms.Status) comms.Event {
 	if command.Focus == nil {
 		return c.router.Status(c.ctx)
@@ -35,7 +36,8 @@ func (c *conn) status(command comms.Status) comms.Event {
 	return report
 }
 
-// addOwnActivity adds the router's own data to the activity that the shards reported.
+// addOwnActivity adds the router's data (missing shards, partition table, slow clients) to the activity that the
+// shards reported.
 func (r *Router) addOwnActivity(a *comms.Activity, focus comms.Focus) {
 	a.Missing = r.missingShards()
 	table := r.opts.Gossip.Table()
@@ -47,7 +49,7 @@ func (r *Router) addOwnActivity(a *comms.Activity, focus comms.Focus) {
 		p := membership.Partition(focus.Room)
 		a.Rooms = append(a.Rooms, comms.RoomActivity{Room: focus.Room, Partition: p, Shard: a.Table[p], Closed: true})
 	}
-	behind := map[string]int{} // by room
+	behind := map[string]int{} // number of slow clients, by room name
 	for _, reader := range r.slowReaders() {
 		if focus.Lists(&reader) {
 			a.Readers = append(a.Readers, reader)

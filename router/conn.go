@@ -26,20 +26,20 @@ type conn struct {
 	closed     chan struct{} // closed once the connection is closed
 	legacy     *relay.Legacy // nil unless this is a legacy client
 	proxy      *relay.Proxy  // nil unless this is a relayed px client
-	leaveLobby func()        // leaves the lobby, which closes connections that do not log in
+	leaveLobby func()        // cancels the login deadline, after which the connection would be closed
 
-	isRelay bool // the peer is the router's own relay, over a pipe
+	isRelay bool // the peer is this router's relay, connected through an in-memory pipe
 
-	// Only the reader uses these.
+	// Only the goroutine that reads the connection's commands uses these fields.
 	quit      bool       // the client sent quit
 	pings     int        // number of pings sent since the last command
-	canPark   bool       // idleEntry is usable: the OS can signal incoming data
+	canPark   bool       // the OS can signal incoming data, so an idle connection needs no goroutine
 	idleEntry idle.Entry // entry in idleWatcher while the connection has no reader
 
 	from     net.Addr // remote address of the connection
 	userAddr net.Addr // the user's address; differs from the remote address behind a gateway
 	session  string   // id in the greeting, which clients sign to log in
-	binding  []byte   // see tlsconn.Binding; clients sign it, too
+	binding  []byte   // TLS channel binding, which clients sign with the session ID
 	unbound  bool     // the connection has TLS, but no channel binding
 
 	mu          sync.Mutex
@@ -48,13 +48,13 @@ type conn struct {
 	helloDone   bool                   // the client has logged in with hello, so it is not a legacy client
 	hasSecret   bool                   // the client has authenticated with the cluster secret
 	signer      comms.Signer           // the cluster secret that admitted the client, if any
-	located     map[string]locatedRoom // by room
+	located     map[string]locatedRoom // rooms that the client has located, by name
 	locateCount uint64                 // number of locate commands so far
 }
 
-// serve greets a connection and handles its commands until it ends or is parked. isRelay marks the connection of the
-// router's own relay, which skips the lobby and TLS. The TLS handshake runs here so that it does not block the accept
-// loop.
+// serve greets a connection and handles its commands until it ends or is parked (handed to the idle watcher). isRelay
+// marks the connection of this router's relay, which needs neither a login deadline nor TLS. The TLS handshake runs
+// here so that it does not block the accept loop.
 func (r *Router) serve(nc net.Conn, isRelay bool) {
 	c := &conn{
 		router: r, isRelay: isRelay, from: nc.RemoteAddr(), userAddr: nc.RemoteAddr(), leaveLobby: func() {}, closed: make(chan struct{}), located: map[string]locatedRoom{},
@@ -82,7 +82,7 @@ func (r *Router) serve(nc net.Conn, isRelay bool) {
 			c.idleEntry, c.canPark = idle.NewEntry(c, descriptor), true
 		}
 	}
-	c.reader = comms.NewReader(nc, comms.MaxCommandFrame, 0) // no idle timeout yet: the lobby limits the time until the hello
+	c.reader = comms.NewReader(nc, comms.MaxCommandFrame, 0) // no idle timeout yet: the login deadline applies until the hello
 	c.out = r.pool.NewWriter(nc, func(why error) {
 		if errors.Is(why, fanout.ErrSlow) {
 			r.logger.Debug("a connection does not read")
@@ -99,8 +99,8 @@ func (r *Router) serve(nc net.Conn, isRelay bool) {
 	c.runReader(false)
 }
 
-// runReader handles commands until the connection ends or is parked. pingDue means that the connection was parked and
-// has been idle long enough to need a ping.
+// runReader handles commands until the connection ends or is parked (handed to the idle watcher). pingDue means that
+// the connection was parked and has been idle long enough to need a ping.
 func (c *conn) runReader(pingDue bool) {
 	if reason, tag := c.read(pingDue); reason != "" {
 		c.end(reason, tag)
@@ -153,7 +153,7 @@ func (c *conn) handleReadError(err error) (reason string) {
 	if !ok {
 		return comms.CodeQuit
 	}
-	c.send(*e) // the start of the next line is unknown
+	c.send(*e) // reading cannot continue: the start of the next line is unknown
 	return e.Code
 }
 

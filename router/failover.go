@@ -12,7 +12,7 @@ import (
 // locatedRoom is a room that a connection has located. The connection is notified when the room's node is gone.
 type locatedRoom struct {
 	boot       string // boot ID of the node that serves the room
-	served     bool   // the client named the shard itself, so it is connected there
+	served     bool   // the client reported that it is connected to this shard
 	lastLocate uint64 // conn.locateCount at the last locate for this room
 }
 

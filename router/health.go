@@ -85,7 +85,7 @@ func (r *Router) notReadyReason() string {
 		return ""
 	}
 	if r.directory.WaitsForUnreachable(r.opts.Gossip.Table(), r.opts.Gossip.Members()) {
-		return "" // one usable shard is enough, and a fault names the other
+		return "" // ready: one usable shard is enough, and the unreachable one is reported as a fault
 	}
 	return "the shards have not reported all rooms yet, " + r.directory.DescribeUnreported()
 }

@@ -14,7 +14,7 @@ func (c *conn) listInvitations() comms.Event {
 	if key == "" {
 		return comms.Error{Code: comms.CodeNotAllowed, Message: "only registered users have invitations; register a name first"}
 	}
-	c.router.refreshAccounts(c.ctx) // the user may have changed them just now
+	c.router.refreshAccounts(c.ctx) // the user may have created or revoked an invitation just now
 	if c.router.opts.Names.IsOperator(user, key) {
 		user = ""
 	}

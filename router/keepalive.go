@@ -8,7 +8,7 @@ import (
 
 const (
 	maxPings  = 3           // unanswered pings before the connection is closed
-	parkAfter = time.Second // idle time before a connection is parked
+	parkAfter = time.Second // idle time before a connection gives up its reader goroutine
 	forever   = 24 * time.Hour
 )
 
@@ -32,7 +32,7 @@ func (c *conn) park() bool {
 	if c.legacy != nil {
 		until = forever
 	}
-	c.router.wg.Add(1) // Wake calls Done
+	c.router.wg.Add(1) // conn.Wake calls Done when the connection is resumed
 	if c.router.idleWatcher.Park(&c.idleEntry, time.Now().Add(until)) {
 		return true
 	}

@@ -12,7 +12,8 @@ import (
 	"positivity-exchange/router/internal/relay"
 )
 
-// hello logs a client in under the requested name, and issues its ticket for the shards.
+// hello logs a client in under the requested name, and issues its ticket, the signed token with which it
+// authenticates to shards.
 func (c *conn) hello(command comms.Hello, tag string) {
 	proxied := command.Ticket != "" && c.router.opts.Public != ""
 	var key string
@@ -71,14 +72,14 @@ func (c *conn) hello(command comms.Hello, tag string) {
 		c.proxy = relay.NewProxy(c.router.relay(), relayConn{c}, command, c.key)
 	}
 	c.leaveLobby()
-	c.leaveLobby = func() {} // releases the lobby entry
+	c.leaveLobby = func() {} // lets the pre-login entry be garbage collected
 	c.setIdleTimeout()
 	router, ticket := c.router.opts, c.ticket()
 	own := key != ""
 	c.reply(comms.Welcome{
 		Version: comms.Version, Session: comms.NewSessionID(), User: c.user, Role: string(membership.RoleRouter), Name: router.Name, Boot: router.Boot,
 		Ticket: ticket.Ticket, Expires: ticket.Expires, Cluster: cmp.Or(c.router.cluster(), router.Keys.Cluster()), Own: own, Guest: guest,
-		Names: own || router.Names.Enabled(), // the shard that owns the accounts room is up to a second ahead of the router
+		Names: own || router.Names.Enabled(), // own counts because the router may learn a second late that accounts are enabled
 	}, tag)
 }
 
@@ -111,7 +112,7 @@ func (c *conn) operatorHello(hello comms.Hello, tag string) {
 	c.helloDone, c.hasSecret = true, true
 	c.mu.Unlock()
 	c.leaveLobby()
-	c.leaveLobby = func() {} // releases the lobby entry
+	c.leaveLobby = func() {} // lets the pre-login entry be garbage collected
 	c.reply(comms.Welcome{Version: comms.Version, Session: comms.NewSessionID(), User: hello.User, Name: c.router.opts.Name, Boot: c.router.opts.Boot}, tag)
 }
 

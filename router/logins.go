@@ -23,7 +23,7 @@ const (
 // memory only, because users' addresses are never written to disk.
 type recentLogins struct {
 	mu            sync.Mutex
-	newest, older map[string]loginEntry // two generations, by user name
+	newest, older map[string]loginEntry // last login by user name, in the current and the previous generation
 	began         time.Time             // when the newest generation was started
 }
 

@@ -17,7 +17,7 @@ var labelEscaper = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`)
 // metrics are exported for each node that responded to the status request.
 var metrics = []struct {
 	name, kind, help string
-	shards           bool                            // only shards have it
+	shards           bool                            // only shards report this metric
 	value            func(m *comms.MemberStatus) any // returns a number, or nil if the node has no value
 }{
 	{"px_sessions", "gauge", "Sessions of clients; of a router all connections.", false, func(m *comms.MemberStatus) any { return m.Sessions }},

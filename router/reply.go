@@ -31,7 +31,8 @@ func (c *conn) reject(tag, code, message string) {
 	c.reply(comms.Error{Code: code, Message: message}, tag)
 }
 
-// ticket issues a ticket to the connection's user. Every client ticket of the router comes from here.
+// ticket issues the signed token with which the connection's user authenticates to shards. The router issues client
+// tickets nowhere else.
 func (c *conn) ticket() comms.Ticket {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -33,10 +33,10 @@ type Gossip interface {
 // and Keys are required.
 type Options struct {
 	Name, Boot, Cluster string
-	Listener, HTTP      net.Listener // for clients, and for health, status and metrics; the Router closes both
+	Listener, HTTP      net.Listener // client port, and port for health, status and metrics; the Router closes both
 	WebhookListener     net.Listener // webhook port, for posting and reading over HTTP; may be nil; the Router closes it
 	WebhookURL          string       // public base URL of this or another router's webhook port, without a trailing slash
-	TLS                 *tls.Config  // for Listener and Hooks; nil disables TLS
+	TLS                 *tls.Config  // for Listener and WebhookListener; nil disables TLS
 	Gossip              Gossip
 	Gone                func(boot string) bool // reports whether a shard has really stopped, and is not just suspected
 	Peers               *peer.Pool
@@ -59,7 +59,8 @@ type Options struct {
 	// clients connect to shards directly.
 	Public string
 
-	// NoAnonymousRead makes /rooms/ROOM at Hooks require a token. Published pages stay readable: their owners chose that.
+	// NoAnonymousRead makes /rooms/ROOM on the webhook port require a token. Published pages stay readable, because
+	// the rooms' owners chose to publish them.
 	NoAnonymousRead bool
 
 	// BehindProxy accepts key logins even though a reverse proxy terminates the clients' TLS.
@@ -87,7 +88,7 @@ type Router struct {
 	exportSlot chan struct{} // semaphore that allows one exportUser at a time
 
 	newlyLocated atomic.Bool // a connection has located a room since watchFailover last scanned
-	namingDevice atomic.Bool // nameDevice is running
+	namingDevice atomic.Bool // an update of a device's name is in progress
 	warnUnbound  sync.Once   // logs the first TLS connection without a channel binding
 
 	mu    sync.Mutex
@@ -131,7 +132,7 @@ func (r *Router) Run(ctx context.Context) error {
 	defer r.runPool()()
 	defer r.wg.Wait()
 	if r.api != nil {
-		defer r.api.CloseStreams() // after cancel, so that a stream that starts later closes itself
+		defer r.api.CloseStreams() // runs after r.cancel, so that a stream that starts later closes itself
 	}
 	defer r.cancel()
 	stop := context.AfterFunc(ctx, r.cancel)

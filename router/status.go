@@ -39,8 +39,8 @@ func (r *Router) Status(ctx context.Context) comms.StatusReport {
 	return r.queryShards(ctx, time.Second, nil)
 }
 
-// queryShards implements Status. Shards that do not respond within timeout are marked as unknown. With a focus, the
-// report includes the shards' activity.
+// queryShards implements Status. Shards that do not respond within timeout are marked as unknown. If focus is not
+// nil, the report includes the live activity of the shards, rooms or users that it selects.
 func (r *Router) queryShards(ctx context.Context, timeout time.Duration, focus *comms.Focus) comms.StatusReport {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

@@ -15,12 +15,12 @@ import (
 
 // Directory is the list of all rooms. It is safe for concurrent use.
 type Directory struct {
-	fileRooms []comms.Room // from the rooms file
+	fileRooms []comms.Room // initial rooms, from the --rooms file
 	logger    *slog.Logger
 	watches   shardWatches
 
-	snapshot atomic.Pointer[snapshot] // stored with mu held
-	stale    atomic.Bool              // the snapshot lacks the newest reports; stored with mu held
+	snapshot atomic.Pointer[snapshot] // current room list; read without a lock, written with mu held
+	stale    atomic.Bool              // the snapshot lacks the newest reports; written with mu held
 
 	mu       sync.Mutex
 	reported map[int][]comms.Room // rooms of each partition, as the shards reported them
@@ -41,7 +41,7 @@ func (d *Directory) Record(p comms.RoomReport) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	was, known := d.reported[p.Partition]
-	if !known { // the snapshot has the partition's rooms from the rooms file
+	if !known { // first report: until now, the partition's rooms came from the rooms file
 		was = slices.DeleteFunc(sortedRooms(d.fileRooms), func(room comms.Room) bool { return membership.Partition(room.Name) != p.Partition })
 	}
 	now := sortedRooms(p.Rooms)

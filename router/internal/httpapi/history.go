@@ -16,7 +16,7 @@ const historyTimeout = 10 * time.Second
 type historyReader struct {
 	relay *client.Relay
 	room  string
-	user  comms.Person // a guest, or a webhook's user
+	user  comms.Person // user whose access is checked: a guest, or the owner of a read token
 }
 
 // guest returns an anonymous user, who can read public rooms only.

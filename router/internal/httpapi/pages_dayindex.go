@@ -18,7 +18,7 @@ const maxIndexed = 4096
 // changes.
 type dayIndex struct {
 	lock chan struct{} // holds a value while a request uses the fields below
-	runs []dayRun      // ascending by sequence
+	runs []dayRun      // consecutive records of the same day, in ascending order of sequence
 	last comms.Position
 }
 
@@ -53,7 +53,7 @@ func (d *dayIndexes) of(room string) *dayIndex {
 	return d.byRoom[room]
 }
 
-// history returns a page of one room's records.
+// history is a function that returns a page of one room's records.
 type history func(context.Context, comms.History) (comms.HistoryPage, error)
 
 // update reads the records that the index lacks, and returns the room's day pages. If ctx ends first, the next call
@@ -66,7 +66,8 @@ func (x *dayIndex) update(ctx context.Context, read history) ([]dayPart, error) 
 		return nil, ctx.Err()
 	}
 	for {
-		// The last indexed record is read again: if the store has lost its end, it is gone or has another epoch.
+		// Read the last indexed record again. If storage has lost its newest records, that record is gone or has
+		// another epoch.
 		page, err := read(ctx, comms.History{From: max(x.last.Seq, 1), Limit: comms.MaxPage})
 		if err != nil {
 			return nil, err
@@ -79,7 +80,7 @@ func (x *dayIndex) update(ctx context.Context, read history) ([]dayPart, error) 
 		for _, r := range page.Records {
 			x.add(r)
 		}
-		if x.last.Seq == known && known < page.Head { // the known record has filled the page
+		if x.last.Seq == known && known < page.Head { // the page had space only for the record that is already indexed
 			if page, err = read(ctx, comms.History{From: known + 1, Limit: 1}); err != nil || len(page.Records) == 0 {
 				return nil, cmp.Or(err, errNoPage)
 			}
@@ -115,13 +116,13 @@ const partSize = comms.MaxPage
 // dayPart is the records of one web page: a day, or a part of a long one.
 type dayPart struct {
 	day    time.Time
-	number int // within the day, from 0
+	number int // index of this part within its day, from 0
 	ranges []seqRange
 }
 
 // partsOf splits the runs into pages, ordered by day and number.
 func partsOf(runs []dayRun) (parts []dayPart) {
-	var space uint64 // left in the last part
+	var space uint64 // how many more records fit in the last part
 	for _, run := range slices.SortedStableFunc(slices.Values(runs), func(a, b dayRun) int { return a.day.Compare(b.day) }) {
 		for run.first <= run.last {
 			switch n := len(parts); {

@@ -14,7 +14,7 @@ import (
 
 const (
 	newestShown = 150 // messages on a room's first page
-	maxSkipped  = 100 // pages of records without a message, such as reactions, that one request passes over
+	maxSkipped  = 100 // most history pages without a message (only reactions, say) that a request skips
 )
 
 // roomPages builds the web pages of one room.
@@ -64,7 +64,7 @@ func (r roomPages) fill(ctx context.Context, p *page.Page, which, part string) (
 
 // fillNewest fills p with the newest messages, however many reactions, edits and deletions follow them.
 func (r roomPages) fillNewest(ctx context.Context, p *page.Page) error {
-	var shown []comms.Record // newest first
+	var shown []comms.Record // messages for the page, newest first
 	q, more := comms.History{Before: comms.MaxSeq, Limit: newestShown + 1}, true
 	for pages := 0; more && len(shown) <= newestShown && pages < maxSkipped; pages++ {
 		older, err := r.read(ctx, q)
@@ -136,7 +136,7 @@ func (r roomPages) readPart(ctx context.Context, part dayPart) (records []comms.
 				}
 			}
 			record := buffered[0]
-			if record.Seq > seqs.last { // retention has just removed the range
+			if record.Seq > seqs.last { // retention has just removed the remaining records of seqs
 				break
 			}
 			if buffered = buffered[1:]; record.Seq >= next {

@@ -160,10 +160,10 @@ func (l *streamReader) rewindIfLost(ctx context.Context, since comms.Position, f
 	if err != nil || last.Epoch == since.Epoch {
 		return err
 	}
-	// Epochs ascend with sequences. Records with a later epoch than the reader's last one have replaced what the
-	// reader had.
+	// Find the last record that the client and storage share. Epochs ascend with sequences, so records with a later
+	// epoch than the client's last record are replacements for lost ones.
 	first = max(first, 1)
-	shared := first - 1 + uint64(sort.Search(int(since.Seq+1-first), func(i int) bool { // below comms.MaxSeq
+	shared := first - 1 + uint64(sort.Search(int(since.Seq+1-first), func(i int) bool { // the count is below comms.MaxSeq, so it fits in an int
 		if err == nil { // after an error, finish the search without more requests
 			last, err = l.record(ctx, first+uint64(i))
 		}

@@ -44,7 +44,7 @@ type Options struct {
 	Topic           func(room string) string // returns a room's topic, or "" if it is unknown
 
 	Limiter     *limits.ConnLimiter
-	PreLogin    *limits.PreLogin // passed to Limiter, which shares it with the client port
+	PreLogin    *limits.PreLogin // tracks connections that have not logged in; shared with the client port
 	Pool        *fanout.Pool     // writes to the streams
 	IdleWatcher *idle.Watcher    // watches idle streams
 	Logger      *slog.Logger
@@ -59,11 +59,11 @@ type Server struct {
 	opts       Options
 	ctx        context.Context // ends when the router shuts down
 	http       http.Server
-	dayIndexes dayIndexes // for published rooms
+	dayIndexes dayIndexes // maps dates to records, for each published room
 
 	mu        cond.Mutex
 	open      int                // connections awaiting a response, plus one while the listener is open
-	responses map[netip.Addr]int // responses counted by limitPerAddress
+	responses map[netip.Addr]int // number of responses in progress, by client address
 
 	readersMu sync.Mutex
 	readers   map[*streamReader]struct{}
@@ -207,7 +207,7 @@ func (l limitListener) Accept() (net.Conn, error) {
 // otherwise exhaust the router's memory.
 func (s *Server) limitPerAddress(answer http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, req *http.Request) {
-		at, _ := netip.ParseAddrPort(req.RemoteAddr) // the server has written it
+		at, _ := netip.ParseAddrPort(req.RemoteAddr) // cannot fail: net/http has formatted the address
 		from := s.opts.Limiter.LimitedAddr(net.TCPAddrFromAddrPort(at))
 		if !s.acquire(from) {
 			w.Header().Set("Retry-After", "1")

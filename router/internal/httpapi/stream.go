@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	parkAfter    = time.Second    // time before a stream's connection is parked
-	forever      = 24 * time.Hour // time for which it is parked
+	parkAfter    = time.Second    // idle time before a stream's connection gives up its goroutine
+	forever      = 24 * time.Hour // how long the idle watcher keeps a connection before waking it
 	closeTimeout = time.Second    // how long a disconnected reader has to read its last events
 )
 
@@ -37,11 +37,11 @@ type streamReader struct {
 	nc        net.Conn
 	out       *fanout.Writer
 	idleEntry idle.Entry // watches the parked connection for its end
-	canPark   bool       // idleEntry is usable
+	canPark   bool       // the OS can signal a close, so the idle connection needs no goroutine
 }
 
 // follow streams the room to nc until the client disconnects or loses access. The response header must already be
-// written. follow returns once the connection is parked or closed.
+// written. follow returns once the connection is closed or handed to the idle watcher.
 func (l *streamReader) follow(nc net.Conn) {
 	s := l.server
 	l.nc, l.seat = nc, client.Seat{Room: l.room, Data: l}
@@ -63,12 +63,12 @@ func (l *streamReader) follow(nc net.Conn) {
 	l.waitForClose()
 }
 
-// waitForClose blocks until the connection is closed or parked, and cleans up after a close. A client that sends more
-// data has not understood that the response is endless, and is disconnected.
+// waitForClose blocks until the connection is closed or handed to the idle watcher, and cleans up after a close. A
+// client that sends more data has not understood that the response is endless, and is disconnected.
 func (l *streamReader) waitForClose() {
 	s := l.server
 	for {
-		var until time.Time // no deadline
+		var until time.Time // the zero time means no deadline
 		if l.canPark {
 			until = time.Now().Add(parkAfter)
 		}
@@ -77,12 +77,12 @@ func (l *streamReader) waitForClose() {
 			break
 		}
 		if s.opts.IdleWatcher.Park(&l.idleEntry, time.Now().Add(forever)) {
-			return // Wake may have been called already
+			return // the idle watcher now has the connection, and may already have called Wake
 		}
 		l.canPark = false
 	}
 	l.HangUp()
-	l.relay.Leave(&l.seat) //nolint:errcheck // the seat may already have ended
+	l.relay.Leave(&l.seat) //nolint:errcheck // the reader may already have left the room
 	s.readersMu.Lock()
 	delete(s.readers, l)
 	s.readersMu.Unlock()
@@ -103,7 +103,8 @@ func (l *streamReader) Joined(a *relay.Room, _ comms.UserJoinedRoom) {
 		l.feed.Attach(l)
 		return
 	}
-	// The reader may have lost access since the request was checked. Later losses end the stream as they happen.
+	// Check the reader's access again, because it may have been revoked since the request arrived. A later revocation
+	// closes the stream immediately.
 	s := l.server
 	s.opts.Running.Go(func() {
 		if l.hasToken() {

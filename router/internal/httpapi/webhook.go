@@ -17,7 +17,7 @@ import (
 
 const (
 	dedupWindow = 2000                   // records that the shard searches for a duplicate that is not in a deliveryIndex
-	retryDelay  = 100 * time.Millisecond // pause before a message is retried with a new seat
+	retryDelay  = 100 * time.Millisecond // pause before the room is rejoined to retry a message
 )
 
 // webhookRooms gives webhooks access to rooms through the relay. It implements webhook.Rooms.
@@ -26,10 +26,10 @@ type webhookRooms struct {
 	deliveries *deliveryIndexes
 }
 
-// webhookSeat is a webhook's seat in a room. It implements relay.Subscriber.
+// webhookSeat is a webhook's subscription to a room (a client.Seat). It implements relay.Subscriber.
 type webhookSeat struct {
 	granted  chan comms.UserJoinedRoom // receives the shard's response to the join
-	result   chan error                // receives why the seat ended, or the outcome of the posted message
+	result   chan error                // receives why the subscription ended, or the outcome of the posted message
 	onRecord func(comms.Record)        // called with each of the room's records; may be nil
 }
 
@@ -47,7 +47,8 @@ func (s *webhookSeat) Left(a *relay.Room, err error) {
 	s.finish(cmp.Or(err, errSeatLost))
 }
 
-// errSeatLost ends a seat for which the relay gives no reason. A nil error would mean that the message is stored.
+// errSeatLost is reported when the relay ends a room subscription without a reason. A nil error would mean that the
+// message is stored.
 var errSeatLost = errors.New("the webhook has lost its seat in the room")
 
 func (s *webhookSeat) Posted(e client.Said) { s.finish(e.Err) }
@@ -60,7 +61,8 @@ func (s *webhookSeat) finish(err error) {
 	}
 }
 
-// join requests a seat from the room's shard, and waits until it is granted. The caller must leave the seat.
+// join joins a room as the given user, and waits for the shard's response. The caller must pass seat, the resulting
+// subscription, to Leave.
 func (t webhookRooms) join(ctx context.Context, who comms.Person, room string, onRecord func(comms.Record)) (s *webhookSeat, seat *client.Seat, joined comms.UserJoinedRoom, err error) {
 	if err := relay.CheckPrivateName(room, who); err != nil {
 		return nil, nil, joined, err
@@ -76,12 +78,12 @@ func (t webhookRooms) join(ctx context.Context, who comms.Person, room string, o
 	case <-ctx.Done():
 		err = ctx.Err()
 	}
-	session.Leave(seat) //nolint:errcheck // the seat may already have ended
+	session.Leave(seat) //nolint:errcheck // the subscription may already have ended
 	return nil, nil, joined, err
 }
 
-// Say implements webhook.Rooms. Each message gets its own seat: if the same message also arrives through another
-// router, the shard ends one of the two seats and drops whatever is pending on it.
+// Say implements webhook.Rooms. It joins the room separately for each message: if the same message also arrives
+// through another router, the shard ends one of the two subscriptions and drops its pending messages.
 func (t webhookRooms) Say(ctx context.Context, who comms.Person, p client.Pending, again bool) error {
 	unstored, err := p.Parts()
 	if err != nil {
@@ -89,7 +91,7 @@ func (t webhookRooms) Say(ctx context.Context, who comms.Person, p client.Pendin
 	}
 	for {
 		stored, err := t.postOnce(ctx, who, unstored, again)
-		if refused, ok := errors.AsType[*client.RefusedError](err); err == nil || ctx.Err() != nil || ok && refused.Code != comms.CodeReplaced && refused.Code != comms.CodeBadRange { // retention may just have removed more records
+		if refused, ok := errors.AsType[*client.RefusedError](err); err == nil || ctx.Err() != nil || ok && refused.Code != comms.CodeReplaced && refused.Code != comms.CodeBadRange { // CodeBadRange is retried: retention may just have removed more records
 			return err
 		}
 		unstored, again = unstored[stored:], true
@@ -99,23 +101,23 @@ func (t webhookRooms) Say(ctx context.Context, who comms.Person, p client.Pendin
 	}
 }
 
-// postOnce posts the parts of a message in order from one seat, and returns how many were stored.
+// postOnce joins the room, posts the parts of a message in order, and returns how many were stored.
 func (t webhookRooms) postOnce(ctx context.Context, who comms.Person, parts []client.Pending, again bool) (stored int, err error) {
 	s, seat, joined, err := t.join(ctx, who, parts[0].Room, nil)
 	if err != nil {
 		return 0, err
 	}
 	session := t.server.opts.Relay().Session()
-	defer session.Leave(seat) //nolint:errcheck // the seat may already have ended
+	defer session.Leave(seat) //nolint:errcheck // the subscription may already have ended
 	for i, p := range parts {
 		p.Seen = joined.Head - min(joined.Head, dedupWindow)
 		if strings.HasPrefix(p.ID, webhook.DeliveryPrefix) {
 			room := historyReader{relay: session, room: p.Room}
 			if p.Seen, err = t.deliveries.of(p.Room, who.User).seen(ctx, room.page, p.ID); err != nil {
-				return i, fmt.Errorf("search for an earlier delivery: %s", err.Error()) // Not wrapped: the message itself is not rejected.
+				return i, fmt.Errorf("search for an earlier delivery: %s", err.Error()) // Not wrapped, or the caller would take it for a rejection of the message.
 			}
 		}
-		p.Seen = max(p.Seen, max(joined.First, 1)-1) // What retention has removed cannot be searched.
+		p.Seen = max(p.Seen, max(joined.First, 1)-1) // Start the duplicate search after the records that retention has removed.
 		if err = session.Post(seat, p, again); err != nil {
 			return i, err
 		}
@@ -155,7 +157,7 @@ func (t webhookRooms) Follow(ctx context.Context, who comms.Person, room string,
 		select {
 		case <-s.result:
 		case <-ctx.Done():
-			t.server.opts.Relay().Session().Leave(seat) //nolint:errcheck // the seat may already have ended
+			t.server.opts.Relay().Session().Leave(seat) //nolint:errcheck // the subscription may already have ended
 		}
 	})
 	return ended, nil

@@ -56,21 +56,22 @@ type historyFunc func(context.Context, comms.History) (comms.HistoryPage, error)
 // deliveryIndex maps the ids of one user's webhook deliveries in a room to their sequences.
 type deliveryIndex struct {
 	user   string
-	limit  int // size of a generation
+	limit  int // most entries in each of the maps newer and older
 	seed   maphash.Seed
 	usedAt time.Time // guarded by deliveryIndexes.mu
 
 	lock         chan struct{}     // holds a value while the fields below are in use
-	newer, older map[uint64]uint64 // two generations of sequences, by the hash of the id; newer is nil before the first read
-	upTo         comms.Position    // of the newest record that was read
+	newer, older map[uint64]uint64 // sequence by hash of the ID, in two generations; newer is nil before the first read
+	upTo         comms.Position    // position of the newest record that was indexed
 }
 
 func newDeliveryIndex(user string, limit int) *deliveryIndex {
 	return &deliveryIndex{user: user, limit: limit, seed: maphash.MakeSeed(), lock: make(chan struct{}, 1)}
 }
 
-// seen returns a sequence up to which the room does not have the id, as comms.SendMessage.Seen. If the id is stored, it
-// is the sequence just before it.
+// seen returns the sequence after which the shard must search for a duplicate of the message ID; it is the value for
+// comms.SendMessage.Seen. If the ID is already stored, that is the sequence just before its record. Otherwise it is
+// the newest indexed sequence.
 func (x *deliveryIndex) seen(ctx context.Context, history historyFunc, id string) (uint64, error) {
 	select {
 	case x.lock <- struct{}{}:
@@ -91,7 +92,8 @@ func (x *deliveryIndex) seen(ctx context.Context, history historyFunc, id string
 // update reads the records that were stored since the last call.
 func (x *deliveryIndex) update(ctx context.Context, history historyFunc) error {
 	for x.newer != nil && x.upTo.Seq > 0 {
-		// The last known record is read again. If it has changed, the store has lost its end, or retention has passed it.
+		// Read the last indexed record again. If it differs, storage has lost its newest records or retention has
+		// removed that record, and the index is rebuilt.
 		page, err := history(ctx, comms.History{From: x.upTo.Seq, Limit: comms.MaxPage})
 		if err != nil {
 			return err
@@ -108,7 +110,7 @@ func (x *deliveryIndex) update(ctx context.Context, history historyFunc) error {
 			}
 			x.upTo = positionOf(r)
 		}
-		if !page.More || len(page.Records) == 1 { // The shard searches whatever follows upTo.
+		if !page.More || len(page.Records) == 1 { // The shard itself searches any records after x.upTo.
 			return nil
 		}
 	}

@@ -50,7 +50,7 @@ type Link struct{ To, Text string }
 type Line struct {
 	Seq       uint64
 	At        time.Time
-	NewDay    bool // the first one of its day on the page
+	NewDay    bool // this is the page's first line of a new day
 	User      string
 	GoesOn    bool // continues a run of messages by the same user
 	Notice    bool // shown as a sentence that starts with the user's name, as for /me

@@ -65,7 +65,8 @@ func (a *Room) GiveUp(o *fanout.Writer, err error) {
 	o.Close(nil, 0)
 }
 
-// recordSource is the fanout.Source for px clients. It supplies the records that are not in their ring.
+// recordSource is the fanout.Source for px clients. It supplies older records, which are no longer in the room's ring
+// buffer.
 type recordSource struct{ *Room }
 
 // Records implements fanout.Source.

@@ -20,7 +20,7 @@ type Conn interface {
 	Writer() *fanout.Writer
 	// UserAddr returns the address whose quotas the client uses.
 	UserAddr() net.Addr
-	// Ticket issues a new ticket to the connection's user.
+	// Ticket issues a new signed login token to the connection's user.
 	Ticket() comms.Ticket
 	// AllowIdle lifts the time limit for logging in. A legacy client does not log in, but joins a room.
 	AllowIdle()

@@ -35,9 +35,9 @@ type Reader interface {
 type Feed struct {
 	*Room
 	format   Format
-	ring     *fanout.Ring   // numbered by the records' sequences
+	ring     *fanout.Ring   // ring buffer of encoded records, indexed by sequence
 	newest   comms.Position // position of the ring's newest record
-	gate     *tokenGate     // nil if the feed is for anonymous readers
+	gate     *tokenGate     // delays records until read tokens are rechecked; nil for anonymous readers
 	ahead    []Reader       // readers that are ahead of this router and wait for it to catch up
 	idleHead comms.Position // Room.head at the last call of releaseIdle
 }
@@ -65,7 +65,8 @@ func (f *Feed) Add(l Reader) { f.gate.add(l) }
 // Remove undoes Add.
 func (f *Feed) Remove(l Reader) { f.gate.remove(l) }
 
-// handleRecord publishes a record, through the gate if the feed has one.
+// handleRecord publishes a record. On a feed for readers with tokens, the record first waits until the tokens are
+// rechecked.
 func (f *Feed) handleRecord(r comms.Record) {
 	if f.gate != nil {
 		f.gate.hold(r)
@@ -135,8 +136,8 @@ func (f *Feed) GiveUp(o *fanout.Writer, err error) {
 	o.Close(nil, 0)
 }
 
-// closeStreamsAfter disconnects the HTTP readers that lose access to the room through a fact. The shard cannot do
-// this, because it does not know the individual readers.
+// closeStreamsAfter disconnects the HTTP readers that lose access through a changed room setting (fact), such as a
+// ban. The shard cannot do this, because it does not know the individual readers.
 func (a *Room) closeStreamsAfter(fact comms.Fact) {
 	user, isRole := strings.CutPrefix(fact.Key, comms.FactRole)
 	switch {

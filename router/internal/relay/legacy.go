@@ -27,8 +27,8 @@ type Legacy struct {
 type legacyRoom struct {
 	client   *Legacy
 	seat     *client.Seat
-	answered bool // the join was answered
-	messages int  // the client's messages in the room that are in the backlog
+	answered bool // the shard has accepted or rejected the join
+	messages int  // number of the client's messages in this room that are not stored yet
 	entered  bool // the client was added to the Room; used only by Relay.Run
 }
 
@@ -58,7 +58,7 @@ func (o *Legacy) Handle(command comms.Command) {
 	}
 }
 
-// join requests a seat in a room.
+// join asks the room's shard to add the client's user to the room.
 func (o *Legacy) join(room string) {
 	s := &legacyRoom{client: o}
 	s.seat = &client.Seat{Room: room, User: o.user, Data: s}
@@ -96,7 +96,7 @@ func (o *Legacy) leave(room string) {
 	}
 	o.mu.Await(o.relay.ctx, progressTimeout, func() bool { return s.messages == 0 })
 	if s.remove() {
-		o.relay.session.Leave(s.seat) //nolint:errcheck // the seat may already have ended, or the router is stopping
+		o.relay.session.Leave(s.seat) //nolint:errcheck // the user may already have left the room, or the router is stopping
 	}
 }
 
@@ -132,7 +132,7 @@ func (o *Legacy) reject(room string, err error) {
 	}
 	o.conn.send(refusal)
 	o.mu.Lock()
-	tell := refusal.Code != comms.CodeJoined && time.Since(o.lastErrorNotice) >= errorNoticeInterval // a duplicate join is harmless
+	tell := refusal.Code != comms.CodeJoined && time.Since(o.lastErrorNotice) >= errorNoticeInterval // a duplicate join is harmless, so the user is not told
 	if tell {
 		o.lastErrorNotice = time.Now()
 	}
@@ -154,7 +154,7 @@ func (o *Legacy) Close() {
 	o.rooms = nil
 	o.mu.Unlock()
 	for _, s := range rooms {
-		o.relay.session.Leave(s.seat) //nolint:errcheck // the seat may already have ended, or the router is stopping
+		o.relay.session.Leave(s.seat) //nolint:errcheck // the user may already have left the room, or the router is stopping
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 const (
 	maxCachedPages    = 4                // pages cached per room
 	cachePageSize     = 256              // records per request
-	cacheFetchTimeout = 10 * time.Second // for one page
+	cacheFetchTimeout = 10 * time.Second // time limit for fetching one page
 )
 
 // pageCache supplies a room's older records to slow clients. It fetches each page from the shard once for all of
@@ -22,7 +22,7 @@ const (
 type pageCache struct {
 	session *client.Relay
 	room    string
-	pages   chan cachedPages // acts as a lock: holds the value while it is not in use
+	pages   chan cachedPages // holds the cached pages; receiving them locks the cache, sending unlocks it
 	edits   *atomic.Uint64   // counts edits and deletions; pages fetched before one may contain old text
 }
 
@@ -118,14 +118,14 @@ func (p pageCache) clear() {
 // seqMap maps a ring's consecutive numbers (1, 2, 3 ...) to a room's sequences. The sequences skip records that the
 // ring does not carry, and go backwards where storage has lost the newest records.
 type seqMap struct {
-	newest uint64   // last number assigned; 0 if none
-	runs   []seqRun // ascending by first
+	newest uint64   // last ring number assigned; 0 if none
+	runs   []seqRun // ranges of consecutive sequences, sorted by their first ring number
 }
 
-// seqRun is a range of numbers that map to consecutive sequences.
-type seqRun struct{ first, sequence uint64 } // the first number, and its sequence
+// seqRun is a range of ring buffer numbers that map to consecutive record sequences.
+type seqRun struct{ first, sequence uint64 } // the run's first ring number, and the sequence that it maps to
 
-// add assigns the next number to a sequence and returns it.
+// add assigns the next ring number to a record's sequence, and returns the number.
 func (n *seqMap) add(sequence uint64) uint64 {
 	if n.newest == 0 || n.sequence(n.newest)+1 != sequence {
 		n.runs = append(n.runs, seqRun{n.newest + 1, sequence})
@@ -134,7 +134,7 @@ func (n *seqMap) add(sequence uint64) uint64 {
 	return n.newest
 }
 
-// sequence returns the sequence for an assigned number.
+// sequence returns the record sequence for a ring number that add has returned.
 func (n *seqMap) sequence(number uint64) uint64 {
 	i, found := slices.BinarySearchFunc(n.runs, number, func(r seqRun, number uint64) int {
 		switch {

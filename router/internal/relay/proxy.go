@@ -14,14 +14,14 @@ import (
 // Proxy relays the rooms of a px client that cannot reach the shards; see Options.Public. To the client, the router
 // looks like a shard that serves all its rooms.
 //
-// The client resends unacknowledged messages, possibly through another router, and none may be stored twice. Its seat
-// in a room is therefore granted by the shard, and never renewed by the router. When the room moves to another shard,
-// the client is told that it has moved to this router. The client rejoins, and only then resends its messages; see
-// comms.Person.
+// The client resends unacknowledged messages, possibly through another router, and none may be stored twice. Its
+// subscription to a room (its seat) is therefore granted by the shard, and never renewed by the router. When the room
+// moves to another shard, the client is told that the room has moved to this router. The client rejoins, and only
+// then resends its messages; see comms.Person.
 type Proxy struct {
 	conn       clientConn
 	relay      *Relay
-	user, key  string        // key is "" for a guest
+	user, key  string        // user name and public key; key is "" for a guest
 	client     string        // id of the client program
 	querySlots chan struct{} // semaphore for commands that wait for a shard
 
@@ -110,7 +110,7 @@ func (v *Proxy) Handle(command comms.Command, tag string) bool {
 	return true
 }
 
-// join requests a seat from the room's shard.
+// join asks the room's shard to add the client's user to the room.
 func (v *Proxy) join(c comms.JoinRoom, tag string) {
 	if v.resumeJoin(c, tag) {
 		return
@@ -200,7 +200,7 @@ func (v *Proxy) leave(c comms.LeaveRoom, tag string) {
 		v.conn.reply(comms.Error{Code: comms.CodeNotJoined, Message: "you are not in the room", Room: c.Room}, tag)
 	}
 	if s != nil {
-		v.relay.session.Leave(s.seat) //nolint:errcheck // if the seat has already ended, Left still sends the reply
+		v.relay.session.Leave(s.seat) //nolint:errcheck // if the subscription has already ended, proxyRoom.Left still sends the reply
 	}
 }
 
@@ -244,7 +244,7 @@ func (v *Proxy) Close(connLost bool) {
 	v.mu.Unlock()
 	leave := func() {
 		for _, s := range rooms {
-			v.relay.session.Leave(s.seat) //nolint:errcheck // the seat may already have ended
+			v.relay.session.Leave(s.seat) //nolint:errcheck // the user may already have left the room
 		}
 	}
 	if connLost {

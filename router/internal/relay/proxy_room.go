@@ -19,7 +19,7 @@ type proxyRoom struct {
 	joinTimer  *time.Timer           // calls onJoinTimeout; nil once the join was answered
 	timedOut   bool                  // the client was told to retry; its next join_room resumes the pending join
 	granted    *comms.UserJoinedRoom // the shard's response, if it arrived after the timeout
-	answered   bool                  // the join was answered
+	answered   bool                  // the client's join_room has been accepted or rejected
 	charged    bool                  // the room was new, and was charged to the quota of the client's address
 	leaveReply []byte                // reply to leave_room; nil until the client leaves
 
@@ -61,9 +61,9 @@ func (s *proxyRoom) onJoinTimeout() {
 	}
 }
 
-// joinPrivate requests a seat in a room that is named after its members. The shard creates such a room on the first
-// join. That counts against the quota of the client's address, which the shard does not know, so the router first
-// checks whether the room exists.
+// joinPrivate joins a private room that is named after its members. The shard creates such a room on the first join.
+// That counts against the quota of the client's address, which the shard does not know, so the router first checks
+// whether the room exists.
 func (s *proxyRoom) joinPrivate() {
 	v := s.proxy
 	ctx, cancel := context.WithTimeout(v.conn.Context(), queryTimeout)
@@ -85,7 +85,7 @@ func (s *proxyRoom) joinPrivate() {
 	v.mu.Lock()
 	in := v.rooms[s.seat.Room] == s
 	v.mu.Unlock()
-	if !in { // the client left before there was a seat to release
+	if !in { // the client left the room before the join was sent, so undo the join
 		v.relay.session.Leave(s.seat) //nolint:errcheck // the join may just have been rejected
 	}
 }
@@ -95,7 +95,7 @@ func (s *proxyRoom) completeJoin() {
 	s.answered = true
 	if s.joinTimer != nil {
 		s.joinTimer.Stop()
-		s.joinTimer = nil // a timer takes as much memory as the rest of the proxyRoom
+		s.joinTimer = nil // free the timer, which is as large as the rest of the proxyRoom
 	}
 }
 

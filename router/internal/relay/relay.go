@@ -15,7 +15,7 @@ import (
 
 // Options configures a Relay. All fields except Public are required.
 type Options struct {
-	Name, Boot string // of the router
+	Name, Boot string // the router's name, and the ID of this run of its process
 	Public     string // the router's address for proxied clients
 	Router     string // address at which Dial reaches the router, to locate rooms
 	Dial       func(ctx context.Context, addr string) (net.Conn, error)
@@ -40,11 +40,11 @@ type Relay struct {
 	opts    Options
 	ctx     context.Context // ends when the router shuts down
 	session *client.Relay
-	calls   chan func() // functions for Run to call
+	calls   chan func() // functions that Do has queued for the relay goroutine
 
-	// Only Run uses these.
-	rooms map[string]*Room // by room
-	dirty []*Room          // rooms whose rings need flushing
+	// Only the relay goroutine (Run) uses these fields.
+	rooms map[string]*Room // rooms that the relay has joined, by name
+	dirty []*Room          // rooms with buffered events that are not yet flushed to clients
 }
 
 // New creates a Relay that works until ctx ends. The caller must call Run, which also closes the session.
@@ -58,15 +58,17 @@ func New(ctx context.Context, opts Options) *Relay {
 	})}
 }
 
-// Session returns the session that all relayed clients share. The Data of each seat must be a Subscriber.
+// Session returns the session that all relayed clients share. The Data of each room subscription (client.Seat) must
+// be a Subscriber.
 func (r *Relay) Session() *client.Relay { return r.session }
 
-// Subscriber receives the join, leave and post results for one seat. Its methods run on the relay goroutine and must
-// not block.
+// Subscriber receives the join, leave and post results for one user's subscription to a room (a client.Seat). Its
+// methods run on the relay goroutine and must not block.
 type Subscriber interface {
-	// Joined is called when the shard has granted the seat.
+	// Joined is called when the shard has accepted the join.
 	Joined(a *Room, answer comms.UserJoinedRoom)
-	// Left is called when the seat has ended or was refused. room may be nil, and err is as in client.Unseated.
+	// Left is called when the subscription has ended or the join was rejected, with the reason in err. The Room may
+	// be nil.
 	Left(a *Room, err error)
 	// Posted is called with the outcome of a record that the subscriber has posted.
 	Posted(e client.Said)
@@ -74,10 +76,10 @@ type Subscriber interface {
 
 // Limits for each relayed client.
 const (
-	maxRoomsPerClient = 1000              // rooms that it may be in
-	maxBacklog        = comms.MaxUnstored // bytes of pending commands above which the client is not read
+	maxRoomsPerClient = 1000              // rooms that one client may join
+	maxBacklog        = comms.MaxUnstored // bytes of pending commands above which no more commands are read
 	commandSize       = 1 << 10           // bytes that a command adds to the backlog besides its text
-	progressTimeout   = time.Second       // how long a leaving client's backlog is awaited without progress
+	progressTimeout   = time.Second       // how long a leaving client's pending messages may make no progress
 )
 
 const (

@@ -25,17 +25,17 @@ type Room struct {
 	records    *fanout.Ring // recent events for px clients, numbered by sequence
 	legacyRing *fanout.Ring // recent events for legacy clients
 	feeds      []*Feed      // recent records for HTTP readers, one feed per requested format
-	dirty      bool         // the room is in relay.dirty
+	dirty      bool         // events await flushing, so the room is listed in relay.dirty
 	cache      pageCache    // older records, fetched from the shard
 	line       []byte       // buffer for the event being encoded
 
-	lastEdit  *edit                             // never nil
+	lastEdit  *edit                             // tail of the linked list of relayed edits and deletions; never nil
 	followers map[Subscriber]func(comms.Record) // called with each record
 	head      comms.Position                    // position of the last relayed record; used only by Relay.Run
 
-	mu          sync.Mutex          // locked before any connection's outlet
+	mu          sync.Mutex          // lock order: before the lock of any connection's fanout.Writer
 	present     map[string]bool     // users whom legacy clients see as present; all values are true
-	local       map[string]presence // users of this router's legacy clients
+	local       map[string]presence // users who are connected to this router as legacy clients, by name
 	count       int                 // the shard's last count of present users
 	partialList bool                // the shard lists only some of the users, but counts all
 	listed      []string            // the shard's last user list
@@ -161,13 +161,13 @@ func (a *Room) handleRecord(m client.Message) {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	known := sets || a.present[m.User] || a.isLocal(m.User) // setting a fact requires no seat in the room
+	known := sets || a.present[m.User] || a.isLocal(m.User) // a user can change a room setting without having joined
 	if !known {
 		a.setPresent(m.User, true)
 	}
 	a.publishLegacy(a.seqs.add(m.Seq), a.legacyMessage(m.User, m.Content))
 	if !known && m.Seq <= a.listedAt {
-		a.setPresent(m.User, false) // the author has left since
+		a.setPresent(m.User, false) // the message predates the last user list, which lacks its author
 	}
 }
 
@@ -177,7 +177,7 @@ func (a *Room) truncate(at uint64) {
 	a.records = a.relay.opts.Pool.NewRing(at, recordSource{a})
 	a.cache.clear()
 	a.feeds, a.head = nil, comms.Position{Seq: at}
-	a.relay.opts.CloseStreams(a.room, "") // they are told of the loss when they reconnect
+	a.relay.opts.CloseStreams(a.room, "") // HTTP readers learn of the lost records when they reconnect
 }
 
 // releaseIdle releases memory if the room has been idle.

@@ -9,7 +9,8 @@ import (
 	"positivity-exchange/comms/server/accounts"
 )
 
-// refreshTimeout bounds how long records wait for the accounts. After it, the router uses what it knows, as all nodes do.
+// refreshTimeout limits how long records are delayed while the accounts are reloaded. After the timeout, the router
+// uses the accounts that it already has, as all nodes do.
 const refreshTimeout = 2 * time.Second
 
 // tokenGate holds a feed's records back until the router has read the accounts again. Accounts are otherwise polled, and a
@@ -18,8 +19,8 @@ const refreshTimeout = 2 * time.Second
 type tokenGate struct {
 	feed    *Feed
 	readers map[Reader]struct{}
-	held    []comms.Record // not empty exactly while the accounts are being read
-	checked accounts.State // the accounts against which the readers were last checked
+	held    []comms.Record // delayed records; non-empty exactly while the accounts are being reloaded
+	checked accounts.State // version of the accounts against which the readers were last checked
 }
 
 func (g *tokenGate) add(l Reader) {
@@ -28,7 +29,8 @@ func (g *tokenGate) add(l Reader) {
 	}
 }
 
-// remove forgets a reader. The feed ends with its last one, so that the room's records cause no more reads.
+// remove unregisters a reader. Removing the last reader removes the feed, so that new records no longer trigger
+// reloads of the accounts.
 func (g *tokenGate) remove(l Reader) {
 	if g == nil {
 		return
@@ -67,7 +69,7 @@ func (g *tokenGate) release(n int) {
 		}
 	}
 	for _, r := range g.held[:n] {
-		if r.Fields.ChangesMessages() { // The old text may have been held when Room.handleRecord emptied the ring.
+		if r.Fields.ChangesMessages() { // An edit or deletion: the old text may have been published after Room.handleRecord cleared the ring buffer, so clear it again.
 			f.ring.Invalidate()
 		}
 		f.publish(r)

@@ -22,8 +22,8 @@ const (
 	lookBackRecords    = 50_000                // bounds that search if edits and reactions outnumber the messages
 	maxTrackerBytes    = 4 << 20               // memory limit for the messages of one tracker
 	messageOverhead    = 256                   // bytes that a remembered message costs in addition to its text
-	trackerIdleCheck   = time.Minute           // between checks whether a tracker is still needed
-	recordPollInterval = 20 * time.Millisecond // between polls for the record of a new message
+	trackerIdleCheck   = time.Minute           // interval between checks whether a tracker is still needed
+	recordPollInterval = 20 * time.Millisecond // interval between polls for the record of a newly posted message
 	maxRecordPolls     = 100                   // polls after which the ID is assumed to belong to an untracked message
 )
 
@@ -39,8 +39,8 @@ type alertTracker struct {
 
 	mu       sync.Mutex
 	loading  bool            // the history is being loaded; new records wait in pending
-	pending  []comms.Record  // in order of arrival
-	messages []*alertMessage // sorted by sequence
+	pending  []comms.Record  // records that arrived while the history was loading, oldest first
+	messages []*alertMessage // the tracked alert messages, sorted by sequence
 }
 
 // alertMessage is a stored message about alerts.
@@ -53,7 +53,8 @@ type alertMessage struct {
 // alertIDPrefix starts the ID of an alert message. It is followed by the group, a dot and the message's key.
 const alertIDPrefix = "al."
 
-// postAlerts posts the outages that the room does not have yet, and updates the messages about the others.
+// postAlerts posts a message for alerts that have not been announced in the room yet, and edits the messages about
+// the others.
 func (h *Handler) postAlerts(ctx context.Context, from *caller, n payload.Notice) error {
 	b := h.acquireTracker(from)
 	defer h.releaseTracker(b)
@@ -256,7 +257,7 @@ func (b *alertTracker) apply(r comms.Record) {
 	changed, _ := change.Messages()
 	for _, seq := range changed {
 		if m, _ := b.find(seq); m != nil {
-			m.Text = change.Value // "" if it is deleted
+			m.Text = change.Value // "" if the message was deleted
 			b.trim()
 		}
 	}
@@ -312,7 +313,7 @@ func (b *alertTracker) claim(seq uint64, user string) {
 	b.handler.Go(func() {
 		ctx, cancel := context.WithTimeout(b.handler.ctx, storeTimeout)
 		defer cancel()
-		if err := b.edit(ctx, seq, ""); err != nil { // the next notification adds the claim
+		if err := b.edit(ctx, seq, ""); err != nil { // on failure, the next notification adds the user's name to the message
 			b.handler.Logger.Debug("cannot add a claim to an alert message", "err", err)
 		}
 	})

@@ -29,7 +29,7 @@ func decode(req *http.Request, u upload, limit int64) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	kind, params, _ := mime.ParseMediaType(req.Header.Get("Content-Type")) // An invalid header declares nothing.
+	kind, params, _ := mime.ParseMediaType(req.Header.Get("Content-Type")) // An invalid header is treated as missing.
 	if strings.HasPrefix(kind, "multipart/") {
 		return data, nil
 	}

@@ -34,7 +34,7 @@ func (h *Handler) deliver(ctx, sender context.Context, from *caller, n post) err
 	key := from.key + n.Delivery + string(n.bodyHash[:]) + string(textHash[:])
 	h.mu.Lock()
 	d := h.deliveries[key]
-	if d == nil || d.awaited { // two concurrent senders may post the same text
+	if d == nil || d.awaited { // if d is awaited, this is no retry but another sender with the same text
 		kept, ok := acquire(nil, slices.Repeat([]slots{from.unstored}, 1+len(n.Text)/comms.MaxContent)...)
 		if !ok {
 			h.mu.Unlock()
@@ -72,7 +72,7 @@ func (h *Handler) store(d *delivery, key string, from *caller, n post) {
 	switch {
 	case n.Delivery != "":
 		p.ID = DeliveryPrefix + n.Delivery
-	case n.Repeats: // the retry may go to another router
+	case n.Repeats: // derive the ID from the body, because a retry may go to another router
 		p.ID = fmt.Sprint(DeliveryPrefix, hex.EncodeToString(n.bodyHash[:12]), ".", time.Now().Unix()/60)
 	default:
 		p.ID = comms.NewSessionID()

@@ -22,7 +22,7 @@ import (
 
 const (
 	maxRequests        = 100             // concurrent authenticated requests, except slow uploads
-	maxRequestsPerUser = 25              // the same, per user
+	maxRequestsPerUser = 25              // concurrent authenticated requests per user, except slow uploads
 	maxUnauthenticated = 500             // concurrent requests that are not authenticated yet; ntfy's format has the token in the body
 	maxParsing         = 4               // bodies that are decoded and parsed at once, which takes many times their size in memory
 	maxUnstored        = 500             // unstored messages per user; a long one counts once for each comms.MaxContent bytes
@@ -57,9 +57,9 @@ type Options struct {
 type Handler struct {
 	Options
 	ctx             context.Context
-	requests        slots // authenticated requests in progress
-	slow            slots // slow uploads, which no longer count as requests
-	unauthenticated slots // requests without a token in the URL or a header
+	requests        slots // semaphore for authenticated requests in progress
+	slow            slots // semaphore for slow uploads, which have released their request slot
+	unauthenticated slots // semaphore for requests without a token in the URL or a header
 	parsing         slots
 
 	mu         sync.Mutex
@@ -82,7 +82,7 @@ func New(ctx context.Context, opts Options) *Handler {
 type userQuota struct {
 	requests slots
 	slow     slots
-	unstored slots // messages that are not stored yet
+	unstored slots // semaphore for messages that are not stored yet
 }
 
 // quotaOf returns a user's quota, and creates it if necessary.
@@ -101,7 +101,7 @@ func (h *Handler) quotaOf(name string) *userQuota {
 type caller struct {
 	accounts.Webhook
 	*userQuota
-	key string // comms.HookKey of the token
+	key string // hash of the webhook's token, from comms.HookKey
 }
 
 // person returns the user as whom the webhook posts.
@@ -189,7 +189,8 @@ func (h *Handler) process(w http.ResponseWriter, req *http.Request) (p post, err
 	// Do not use the request's context: the message must be stored even if the sender disconnects.
 	ctx, cancel := context.WithTimeout(h.ctx, storeTimeout-waited)
 	defer cancel()
-	// Waiting has no timeout: the request holds a slot, and most senders would not repeat it.
+	// Wait for a parsing slot without a timeout: the number of waiting requests is limited, and most senders would
+	// not retry.
 	h.parsing <- struct{}{}
 	p, err = func() (post, error) {
 		defer func() { <-h.parsing }()
@@ -198,7 +199,7 @@ func (h *Handler) process(w http.ResponseWriter, req *http.Request) (p post, err
 	switch {
 	case err != nil:
 		return p, err
-	case inBody && comms.HookKey(p.Topic) != from.key: // The token is elsewhere in the body, and the message might show it.
+	case inBody && comms.HookKey(p.Topic) != from.key: // The token that matched is not the body's topic field, so posting the body might reveal it.
 		return p, errNoHook
 	case p.Quiet:
 		return p, nil
@@ -259,7 +260,8 @@ func parse(req *http.Request, u upload) (p post, err error) {
 	return p, nil
 }
 
-// authenticate returns the webhook whose token is in the request. topic is as in payload.Secrets.
+// authenticate returns the webhook whose token is in the request. topic is the ntfy topic from the body, which may be
+// the token, or "".
 func (h *Handler) authenticate(req *http.Request, topic string) (*caller, error) {
 	secrets := payload.Secrets(req, topic)
 	for try := range 2 {

@@ -11,14 +11,14 @@ import (
 
 const (
 	maxBody      = 1 << 20  // bytes of a request, before and after decompression: Alertmanager sends hundreds of alerts at once
-	maxTopicBody = 64 << 10 // the same for a request whose token is in the body
+	maxTopicBody = 64 << 10 // size limit in bytes for a request whose token is in the body
 	maxLog       = 1 << 30  // bytes of an uploaded log; only its beginning and its end are kept
 	keptStart    = 32 << 10 // bytes kept of a long log's beginning; enough for logStart in any charset
 
 	slowAfter      = time.Second   // an upload that takes longer counts as slow
-	slowTimeout    = 6 * time.Hour // for the whole of a slow upload; other requests have the server's read timeout
-	maxSlow        = 64            // slow uploads at once
-	maxSlowPerUser = 32            // the same, per user
+	slowTimeout    = 6 * time.Hour // time limit for a slow upload; other requests have the server's read timeout
+	maxSlow        = 64            // concurrent slow uploads in total
+	maxSlowPerUser = 32            // concurrent slow uploads per user
 )
 
 var (
@@ -32,7 +32,7 @@ var (
 // upload is the body of a request, as it was sent.
 type upload struct {
 	data    []byte
-	isLog   bool  // see isLog
+	isLog   bool  // plain text sent as by curl -T, which is shortened if it is too long
 	omitted int64 // bytes of a log that are missing after the first keptStart
 }
 
@@ -87,7 +87,7 @@ func readFailure(err error, timedOut *httpError) error {
 
 // readWhole reads a body of up to limit bytes.
 func readWhole(req *http.Request, limit int64) (upload, error) {
-	if req.ContentLength > limit && req.Header.Get("Expect") != "" { // Senders without Expect do not read the response while they write.
+	if req.ContentLength > limit && req.Header.Get("Expect") != "" { // Reject early only with Expect: other senders do not read the response while they write.
 		return upload{}, errTooLong
 	}
 	data, err := readAtMost(req.Body, limit)

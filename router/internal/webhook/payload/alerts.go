@@ -14,14 +14,14 @@ import (
 
 // Alerts is a notification from Alertmanager or Grafana: the alerts of a group that are firing or have just resolved.
 type Alerts struct {
-	alerts              []*alert          // firing ones first
-	labels, annotations map[string]string // common to the group
+	alerts              []*alert          // the group's alerts, firing ones first
+	labels, annotations map[string]string // labels and annotations that all alerts of the group share
 	custom              string            // Grafana's title and message, if the user has changed their templates
 	truncated           string            // how many alerts the sender has left out; "" for none
 }
 
 type alert struct {
-	outage              string // see outageID
+	outage              string // ID of this firing period of the alert, from outageID
 	firing              bool
 	labels, annotations map[string]string // the annotations include Grafana's values and image
 	start, end          time.Time
@@ -81,7 +81,7 @@ func readAlerts(root *value, secrets []string) *Alerts {
 			start: parseTime(v.get("startsAt").str()), end: parseTime(v.get("endsAt").str()),
 		}
 		a.outage = outageID(fmt.Sprintf("%q", a.labels), a.start)
-		if v.get("silenceURL") != nil { // only Grafana sends it
+		if v.get("silenceURL") != nil { // only Grafana sends silenceURL
 			a.link = cmp.Or(text(v, "panelURL"), text(v, "dashboardURL"), text(v, "generatorURL"))
 		}
 		for name, text := range map[string]string{"values": cmp.Or(pairs(set(v.get("values")), nil), text(v, "valueString")), "image": text(v, "imageURL")} {
@@ -103,7 +103,7 @@ func readAlerts(root *value, secrets []string) *Alerts {
 	return g
 }
 
-// parseTime returns the zero time for a missing or malformed one.
+// parseTime parses an RFC 3339 time. It returns the zero time if text is empty or malformed.
 func parseTime(text string) time.Time {
 	if t, err := time.Parse(time.RFC3339, text); err == nil {
 		return t

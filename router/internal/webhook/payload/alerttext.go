@@ -12,7 +12,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// The marks that begin a message about alerts, and each entry of its list.
+// Status emoji that begin an alert message, and each alert listed in it.
 const (
 	markFiring   = "🔥"
 	markResolved = "✅"
@@ -21,9 +21,9 @@ const (
 
 // A message about alerts is edited as a whole, so it must fit in one record. These are its budgets in bytes.
 const (
-	maxLabelText = 1000                   // the labels on one line, a summary, or a link
-	maxListText  = 10 << 10               // the first lines of all entries
-	maxAlertText = comms.MaxContent - 200 // everything; the rest is for the claim and for marks that change
+	maxLabelText = 1000                   // limit for a line of labels, a summary or a link
+	maxListText  = 10 << 10               // limit for the first lines of all listed alerts together
+	maxAlertText = comms.MaxContent - 200 // limit for the message; the rest is for "USER has it" and changed status emoji
 )
 
 var (
@@ -77,7 +77,8 @@ func parseEntries(text string) (head string, entries []entry) {
 	return head, entries
 }
 
-// shared returns what all alerts have in common.
+// shared returns an alert with the labels and annotations that the given alerts have in common, and their overall
+// time span.
 func (g *Alerts) shared(alerts []*alert) *alert {
 	s := &alert{labels: maps.Clone(alerts[0].labels), annotations: maps.Clone(alerts[0].annotations), link: alerts[0].link}
 	for _, a := range alerts {
@@ -125,9 +126,10 @@ func (g *Alerts) render(alerts []*alert, old AlertMessage) string {
 	for _, a := range alerts {
 		reported[a.outage[:halfID]] = true
 	}
-	// A sender reports a resolved alert once. Its entry stays, so that the message still says where the outage was.
+	// A sender reports a resolved alert only once. Keep the entries of alerts that are no longer reported, so that
+	// the message still shows what failed.
 	absent = slices.DeleteFunc(absent, func(e entry) bool { return reported[e.outage[:halfID]] })
-	if len(absent) > 0 { // what only the remaining alerts share stays in their entries
+	if len(absent) > 0 { // earlier entries remain: keep in the heading only what the old heading had
 		words := oneLine(oldHead) + " "
 		maps.DeleteFunc(shared.labels, func(name, text string) bool {
 			return !strings.Contains(words, " "+oneLine(name+"="+text)+" ") && (name != "alertname" || !strings.Contains(words, bold(oneLine(text))))
@@ -156,7 +158,7 @@ func (g *Alerts) render(alerts []*alert, old AlertMessage) string {
 	}
 
 	summary, details := describe(shared.annotations, nil)
-	if old.Text == "" || len(alerts) == len(g.alerts) { // these are about the whole group
+	if old.Text == "" || len(alerts) == len(g.alerts) { // the custom text and the truncation notice describe the whole alert group
 		details = join("\n", details, g.custom)
 		if g.truncated != "" {
 			details = join("\n", "The sender left out "+g.truncated+" more.", details)
@@ -230,7 +232,7 @@ func period(shared *alert, old AlertMessage, partial bool) string {
 	case start.IsZero():
 	case shared.firing:
 		return "since " + absolute(start)
-	case shared.end.Sub(start) >= time.Second: // otherwise the sender knows only the end
+	case shared.end.Sub(start) >= time.Second: // a shorter duration means that the sender knows only the end time
 		return "after " + comms.InWords(shared.end.Sub(start))
 	}
 	return ""
@@ -262,7 +264,7 @@ func describe(annotations, known map[string]string) (summary, details string) {
 	for _, name := range slices.Sorted(maps.Keys(rest)) {
 		lines = append(lines, labelled(name, rest[name]))
 	}
-	// A long description comes last, so that cutting it spares the error and the links.
+	// A long description comes last, so that truncating the text keeps the error and the links.
 	if len(description) > maxLabelText {
 		return summary, join("\n", append(lines, description)...)
 	}

@@ -28,7 +28,7 @@ var (
 	errManyFields = fmt.Errorf("%w: the form has more than %d fields; send them in several requests", ErrTooLarge, maxFields)
 	errBinary     = errors.New("the content is not UTF-8 text, and px does not store files; send text or a link")
 
-	payloadFields = []string{"payload", "payload_json", "data"} // contain the whole message, usually as JSON
+	payloadFields = []string{"payload", "payload_json", "data"} // form fields that contain the whole message, usually as JSON
 
 	fieldName = regexp.MustCompile(`^[A-Za-z_][\w.%\[\]-]{0,63}=`)
 	logfmt    = regexp.MustCompile(`\s\w+=`)
@@ -37,7 +37,7 @@ var (
 // content is a request body without the form around it.
 type content struct {
 	text   string   // plain text or JSON
-	fields []*value // the other fields of a form
+	fields []*value // form fields other than the one that supplied text
 	files  []string // the files of a multipart form, ready for display
 }
 
@@ -70,7 +70,7 @@ func unwrap(req *http.Request, body []byte) (c content, err error) {
 
 // contentType parses a Content-Type header. A malformed one counts as missing.
 func contentType(header string) (mediaType string, params map[string]string) {
-	mediaType, params, _ = mime.ParseMediaType(header) // see above
+	mediaType, params, _ = mime.ParseMediaType(header) // a malformed header counts as missing
 	return mediaType, params
 }
 
@@ -162,7 +162,7 @@ func unescape(raw, charset string) string {
 func toUTF8(data, charset string) (text string, ok bool) {
 	text = strings.TrimPrefix(data, "\uFEFF")
 	if strings.HasPrefix(data, "\xff\xfe") || strings.HasPrefix(data, "\xfe\xff") {
-		charset = "utf-16" // as PowerShell writes files
+		charset = "utf-16" // a UTF-16 byte order mark, as in files that PowerShell writes
 	}
 	if encoding, err := htmlindex.Get(charset); err == nil && !utf8.ValidString(text) && encoding != unicode.UTF8 {
 		if text, _, err = transform.String(unicode.BOMOverride(encoding.NewDecoder()), text); err != nil {

@@ -14,7 +14,7 @@ var textFields = []string{"text", "content", "message", "msg", "body"}
 const (
 	slackSettings = "username channel icon_url icon_emoji as_user link_names mrkdwn parse unfurl_links unfurl_media thread_ts " +
 		"reply_broadcast response_type replace_original delete_original " +
-		"alias avatar emoji displayName avatarUrl @type @context themeColor" // Rocket.Chat, Matrix bridges and Teams
+		"alias avatar emoji displayName avatarUrl @type @context themeColor" // the fields on this line come from Rocket.Chat, Matrix bridges and Teams
 	discordSettings = "username avatar_url tts allowed_mentions flags applied_tags wait"
 	matrixSettings  = "msgtype format formatted_body"
 	ntfySettings    = "topic icon markdown email call delay cache firebase sequence_id"
@@ -68,12 +68,12 @@ func discardSettings(req *http.Request, root *value) {
 	if has("heartbeat") && has("monitor") && has("msg") { // Uptime Kuma: msg is complete, and monitor may contain credentials
 		root.discard("heartbeat monitor")
 	}
-	if root.get("version").str() == "1.0" && has("type") && has("message") { // apprise
+	if root.get("version").str() == "1.0" && has("type") && has("message") { // the format of the Apprise notification library
 		if root.take("version"); root.get("type").str() == "info" {
 			root.take("type")
 		}
 	}
-	if strings.HasSuffix(req.URL.Path, "/message") && strings.Trim(root.get("priority").str(), "0123456789") == "" { // Gotify
+	if strings.HasSuffix(req.URL.Path, "/message") && strings.Trim(root.get("priority").str(), "0123456789") == "" { // Gotify's format, with a numeric priority
 		root.takeText("priority")
 	}
 }

@@ -32,7 +32,7 @@ const (
 // remains is displayed generically, so that an unknown field is never lost. All methods accept a nil value.
 type value struct {
 	key   string // the name of this value in its object
-	text  string // of a string, number or boolean
+	text  string // the value as text, if it is a string, number or boolean
 	items []*value
 	kind  kind
 	taken bool
@@ -134,7 +134,7 @@ func (v *value) str() string {
 	return v.text
 }
 
-// rest returns the members or elements that have not been taken.
+// rest returns the object members or array elements that take has not consumed.
 func (v *value) rest() []*value {
 	if v == nil {
 		return nil
@@ -142,7 +142,8 @@ func (v *value) rest() []*value {
 	return slices.DeleteFunc(slices.Clone(v.items), func(item *value) bool { return item.taken })
 }
 
-// get returns a member that has not been taken, or nil. Like encoding/json, it ignores case.
+// get returns the object member with the given key, or nil if it is missing or take has consumed it. Like
+// encoding/json, it ignores case.
 func (v *value) get(key string) *value {
 	if v.is(kindObject) {
 		for _, item := range v.items {
@@ -154,7 +155,7 @@ func (v *value) get(key string) *value {
 	return nil
 }
 
-// take returns a member and removes it from the rest.
+// take returns an object member and marks it as consumed, so that get and rest skip it.
 func (v *value) take(key string) *value {
 	item := v.get(key)
 	if item != nil {
@@ -163,7 +164,8 @@ func (v *value) take(key string) *value {
 	return item
 }
 
-// takeText takes the first of the named members that has text. Objects and arrays stay.
+// takeText consumes the first of the named members that is a non-empty scalar, and returns its text. Objects and
+// arrays are not consumed.
 func (v *value) takeText(keys ...string) string {
 	for _, key := range keys {
 		if v.get(key).str() != "" {
@@ -173,7 +175,7 @@ func (v *value) takeText(keys ...string) string {
 	return ""
 }
 
-// discard takes the members that are named in a space-separated list.
+// discard marks the members named in a space-separated list as consumed, so that they are not displayed.
 func (v *value) discard(keys string) {
 	for key := range strings.FieldsSeq(keys) {
 		v.take(key)
@@ -187,7 +189,7 @@ var credentialKey = regexp.MustCompile(`(?i)^(?:(?:access|api|auth)[_-]?)?(?:tok
 func outline(v *value) string { return strings.TrimSuffix(string(appendOutline(nil, v, "")), "\n") }
 
 func appendOutline(b []byte, v *value, indent string) []byte {
-	const maxIndent = 16 // otherwise deep values would cost many times their size
+	const maxIndent = 16 // limited, or indentation would multiply the size of deeply nested values
 	switch {
 	case v.text == "" && len(v.items) == 0:
 		return b

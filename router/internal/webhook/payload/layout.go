@@ -24,13 +24,13 @@ var layoutContent = strings.Fields(`text content description alt_text subtitle s
 // names, so one walk serves all of them.
 type layout struct {
 	parts []part
-	slack bool // the current list uses Slack's escapes
+	slack bool // the list being added uses Slack's escapes, such as &amp;
 }
 
 // part is a piece of a layout that starts on a new line.
 type part struct {
 	label, text string
-	inRow       bool // it belongs to one of several titled items, which would be incomplete without it
+	inRow       bool // the part belongs to one of several titled items, so it is kept even if it is a duplicate
 }
 
 func (l *layout) write(label, text string) {
@@ -78,7 +78,7 @@ func (l *layout) addObject(v *value) {
 		return
 	case "button", "select":
 		if v.get("text") != nil {
-			v.take("name") // identifies an attachment's action
+			v.take("name") // the name only identifies an attachment's action, so it is not displayed
 		}
 	}
 	first := len(l.parts)
@@ -118,7 +118,7 @@ func (l *layout) addHeading(v *value) {
 		l.write("", join(" ", bold(title), v.takeText("title_link", "title_url", "url")))
 	}
 	if v.get("type").str() == "button" || v.get("text").is(kindObject) {
-		v.take("value") // what a button or an option sends back
+		v.take("value") // the value is what a button or option submits, so it is not displayed
 	}
 	emoji := v.get("emoji").takeText("name")
 	text := l.takeText(v, "text", "label", "name")
@@ -145,7 +145,8 @@ func (l *layout) addTable(rows *value) {
 	}
 }
 
-// takeText takes the first of the named members that is a scalar or one of Slack's text objects.
+// takeText consumes the first of the named members that is a scalar or a Slack text object, and returns it in px's
+// markup.
 func (l *layout) takeText(v *value, keys ...string) string {
 	for _, key := range keys {
 		item := v.get(key)
@@ -168,8 +169,8 @@ func (l *layout) convert(v *value) string {
 	return chatMarkup(text, l.slack)
 }
 
-// without returns the layout without the parts that repeat one of the top-level texts, or a whole line of one. Many
-// senders provide a text for notifications, and the same text again in a block.
+// without renders the layout as text, omitting parts that repeat one of the topLevel texts or a whole line of one.
+// Many senders provide a text for notifications, and the same text again in a block.
 func (l *layout) without(topLevel ...string) string {
 	known, count := map[string]bool{}, map[string]int{}
 	for _, text := range topLevel {

@@ -132,7 +132,7 @@ func outsideCode(text string, convert func(string) string) string {
 			end++
 		}
 		if isCode[start] {
-			piece := strings.TrimSuffix(text[start:end], "\n") // what follows a block begins a line
+			piece := strings.TrimSuffix(text[start:end], "\n") // keep the newline outside the code, so that the next text still begins a line
 			code = append(code, piece)
 			prose.WriteString(placeholder + text[start+len(piece):end])
 		} else {

@@ -8,9 +8,9 @@ import (
 	"time"
 )
 
-// Each outage belongs to the message that announced it, and only that message changes when the outage does. The room is
-// the only state that routers share, so a message records its outages itself: the first one in its key, and each one in
-// the list that a message about several alerts has.
+// An outage is one period in which one alert fires. Each outage belongs to the message that announced it, and only
+// that message is edited when the outage changes. The room is the only state that routers share, so a message records
+// its outage IDs itself: the first in its key and, if it covers several alerts, all of them in its list.
 
 // AlertMessage is a message about alerts that a room has stored.
 type AlertMessage struct {
@@ -18,10 +18,10 @@ type AlertMessage struct {
 	Key     string // from AlertPlan.Key, possibly with a suffix that begins with "."
 	Text    string
 	Stored  time.Time
-	Expired bool // retention has removed it
+	Expired bool // retention has removed the message from the room
 }
 
-// AlertPlan is what a room needs in order to reflect a notification.
+// AlertPlan lists the message to post and the edits to make so that a room reflects an alert notification.
 type AlertPlan struct {
 	// Text is a new message, or "". If not all new alerts fit, the next plan has the rest.
 	Text string
@@ -120,7 +120,7 @@ func (index outageIndex) owner(a *alert) *AlertMessage {
 		return nil
 	}
 	if a.firing && !Fires(m.Text) {
-		return nil // users consider it over, and would not notice an edit
+		return nil // the message shows the alert as resolved, and users would not notice an edit
 	}
 	return m
 }

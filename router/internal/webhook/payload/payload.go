@@ -22,7 +22,7 @@ type Notice struct {
 	Quiet    bool    // a valid event that needs no message, such as a started build or a new label
 	Delivery string  // delivery ID that is stable across retries, as 24 hex digits; "" if the sender provides none
 	Group    string  // ID of the alert group, as 16 hex digits; "" unless the request contains alerts
-	Alerts   *Alerts // set with Group; Text is then the first message that an empty room would get
+	Alerts   *Alerts // the parsed alerts, if Group is set; Text then announces them as new
 	Repeats  bool    // the sender retries failed requests, but provides no delivery ID
 	AsJSON   bool    // the sender expects ntfy's JSON response instead of "ok"
 	Topic    string  // the ntfy topic, from JSON or a form
@@ -89,7 +89,7 @@ func (c *content) display(req *http.Request, root *value, raw []byte) string {
 	} else if text = readChat(req, root); text == "" {
 		text = unknownJSON(raw)
 	}
-	if c.text != "" { // the fields accompany a payload
+	if c.text != "" { // the form has a payload field, so its other fields are mostly settings
 		form.discard(slackSettings + " token")
 	}
 	return join("\n", text, cmp.Or(readChat(req, form), outline(form)), join("\n", c.files...))

@@ -40,7 +40,7 @@ func (p *push) String() string {
 	return join("\n", join(separator, head, p.message), join("\n", slices.Compact(p.links)...))
 }
 
-// takeExtras takes the tags and links of ntfy's and Gotify's JSON.
+// takeExtras moves the tags and links of ntfy's and Gotify's JSON from root into p.
 func (p *push) takeExtras(root *value) {
 	if tags := root.get("tags"); tags.is(kindArray) {
 		for _, tag := range tags.items {
@@ -62,7 +62,8 @@ func (p *push) takeExtras(root *value) {
 		extras.get("android::action").get("onReceive").takeText("intentUrl"))
 }
 
-// takeActions takes ntfy's action buttons. Their headers and bodies are not displayed: they often contain credentials.
+// takeActions adds the links of ntfy's action buttons to p. Their headers and bodies are not displayed: they often
+// contain credentials.
 func (p *push) takeActions(actions *value) {
 	for _, action := range actions.rest() {
 		if action.taken = action.get("action") != nil && action.get("label") != nil; action.taken {

@@ -38,7 +38,7 @@ type event struct {
 		}
 	}
 
-	// GitLab.
+	// Fields that GitLab sends.
 	ObjectKind        string `json:"object_kind"`
 	TotalCommitsCount int    `json:"total_commits_count"`
 	UserUsername      string `json:"user_username"`
@@ -57,7 +57,7 @@ type event struct {
 // subject is what an event is about: an issue, a build, a comment.
 type subject struct {
 	Action, Title, Name, Context, Environment, Page, Ref, Login string
-	Conclusion, Status, State, Type                             string // the outcome
+	Conclusion, Status, State, Type                             string // outcome of a build or review; the field depends on the service
 	Body, Note, Content                                         string // user-written text
 	Number, IID                                                 int
 	Merged                                                      bool

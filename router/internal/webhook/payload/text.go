@@ -20,7 +20,7 @@ var (
 	escapes  = regexp.MustCompile("\x1b(?:\\[[0-9;:?]*[ -/]*[@-~]|\\][^\a\x1b\n]*(?:\a|\x1b\\\\)|[()][0-9A-Z])")
 	progress = regexp.MustCompile(`[^\n]*\r([^\r\n])`)
 
-	emptyLines = regexp.MustCompile(`\n(?:[ \t]*\n){3,}`) // some templates leave five in a row
+	emptyLines = regexp.MustCompile(`\n(?:[ \t]*\n){3,}`) // some senders' templates leave five empty lines in a row
 )
 
 // displayed returns what a terminal would display of a program's output. It is applied to each value separately: a
