@@ -122,7 +122,7 @@ func (c *conn) listAudit(command comms.ListActs) comms.Event {
 	return comms.ActList{Acts: acts}
 }
 
-// watchAccounts calls closeUnauthorized when the accounts change, and closeStaleSecret when the cluster secret
+// watchAccounts calls closeUnauthorized when the accounts change, and closeConnsWithStaleSecret when the cluster secret
 // changes, until ctx ends.
 func (r *Router) watchAccounts(ctx context.Context) {
 	tick := time.NewTicker(accountsPollInterval)
@@ -139,7 +139,7 @@ func (r *Router) watchAccounts(ctx context.Context) {
 			keysSeen, staleRemain = now, true
 			r.renewTickets()
 		}
-		staleRemain = staleRemain && r.closeStaleSecret()
+		staleRemain = staleRemain && r.closeConnsWithStaleSecret()
 		if now := r.opts.Names.State(); now != seen {
 			seen = now
 			r.closeUnauthorized()

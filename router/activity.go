@@ -25,7 +25,7 @@ func (c *conn) status(command comms.Status) comms.Event {
 		perShard.Limit = min(focus.Limit, 2+2*focus.Limit/max(1, len(r.opts.Gossip.Table().Shards())))
 	}
 	report := r.queryShards(c.ctx, time.Second, &perShard)
-	r.addOwnActivity(report.Activity, focus)
+	r.addRouterActivity(report.Activity, focus)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if !c.hasSecret { // the start command contains file paths and server addresses
@@ -36,9 +36,9 @@ func (c *conn) status(command comms.Status) comms.Event {
 	return report
 }
 
-// addOwnActivity adds the router's data (missing shards, partition table, slow clients) to the activity that the
+// addRouterActivity adds the router's data (missing shards, partition table, slow clients) to the activity that the
 // shards reported.
-func (r *Router) addOwnActivity(a *comms.Activity, focus comms.Focus) {
+func (r *Router) addRouterActivity(a *comms.Activity, focus comms.Focus) {
 	a.Missing = r.missingShards()
 	table := r.opts.Gossip.Table()
 	for p := range membership.Partitions {

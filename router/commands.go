@@ -11,7 +11,7 @@ func (c *conn) handle(command comms.Command, tag string) {
 	case comms.Hello:
 		c.hello(command, tag)
 	case comms.Locate:
-		if !c.endIfShardsReject() {
+		if !c.closeIfLoginDenied() {
 			c.reply(c.locate(command), tag)
 		}
 	case comms.ListRooms:
@@ -21,7 +21,7 @@ func (c *conn) handle(command comms.Command, tag string) {
 			c.reject(tag, comms.CodeHelloFirst, "say hello first; a ticket belongs to a user")
 			return
 		}
-		c.reply(c.ticket(), tag)
+		c.reply(c.issueTicket(), tag)
 	case comms.ChangeName:
 		c.reply(c.changeAccount(command), tag)
 	case comms.ListDevices:
@@ -46,10 +46,10 @@ func (c *conn) handle(command comms.Command, tag string) {
 	}
 }
 
-// endIfShardsReject closes the connection of a client whose name every shard would reject, and reports whether it did. While
+// closeIfLoginDenied closes the connection of a client whose name every shard would reject, and reports whether it did. While
 // registration is closed, a guest without a name can log in to read the cluster's status, but cannot enter a room. Clients
 // treat a shard's rejection as temporary, so only the router can stop them from retrying.
-func (c *conn) endIfShardsReject() bool {
+func (c *conn) closeIfLoginDenied() bool {
 	c.mu.Lock()
 	exempt, err := !c.helloDone || c.isRelay || c.hasSecret, c.router.opts.Names.CheckLogin(c.user, c.key)
 	c.mu.Unlock()
@@ -64,7 +64,7 @@ func (c *conn) endIfShardsReject() bool {
 // node, or for the one that the client named in command.At.
 func (c *conn) locate(command comms.Locate) comms.Event {
 	c.mu.Lock()
-	m, found := c.router.placement().serving(c, command.Room)
+	m, found := c.router.placement().nodeFor(c, command.Room)
 	c.mu.Unlock()
 	if !found {
 		return comms.Error{Code: comms.CodeNoShard, Message: "no shard serves just now; try again", Room: command.Room, Retry: 500}
@@ -76,6 +76,6 @@ func (c *conn) locate(command comms.Locate) comms.Event {
 			boot = m.Boot
 		}
 	}
-	c.watchRoom(command.Room, boot, command.At != "")
+	c.watchForFailover(command.Room, boot, command.At != "")
 	return answer
 }

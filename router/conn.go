@@ -18,15 +18,15 @@ import (
 
 // conn is a client connection. At most one goroutine, its reader, handles its commands at a time.
 type conn struct {
-	router     *Router
-	reader     *comms.Reader   // reads the commands
-	out        *fanout.Writer  // writes the events
-	ctx        context.Context // ends with the connection, or with the router
-	cancel     context.CancelFunc
-	closed     chan struct{} // closed once the connection is closed
-	legacy     *relay.Legacy // nil unless this is a legacy client
-	proxy      *relay.Proxy  // nil unless this is a relayed px client
-	leaveLobby func()        // cancels the login deadline, after which the connection would be closed
+	router        *Router
+	reader        *comms.Reader   // reads the commands
+	out           *fanout.Writer  // writes the events
+	ctx           context.Context // ends with the connection, or with the router
+	cancel        context.CancelFunc
+	closed        chan struct{} // closed once the connection is closed
+	legacy        *relay.Legacy // nil unless this is a legacy client
+	proxy         *relay.Proxy  // nil unless this is a relayed px client
+	leavePreLogin func()        // cancels the login deadline, after which the connection would be closed
 
 	isRelay bool // the peer is this router's relay, connected through an in-memory pipe
 
@@ -36,11 +36,11 @@ type conn struct {
 	canPark   bool       // the OS can signal incoming data, so an idle connection needs no goroutine
 	idleEntry idle.Entry // entry in idleWatcher while the connection has no reader
 
-	from     net.Addr // remote address of the connection
-	userAddr net.Addr // the user's address; differs from the remote address behind a gateway
-	session  string   // id in the greeting, which clients sign to log in
-	binding  []byte   // TLS channel binding, which clients sign with the session ID
-	unbound  bool     // the connection has TLS, but no channel binding
+	remoteAddr   net.Addr // the TCP peer, which may be a gateway
+	userAddr     net.Addr // the user's address; differs from the remote address behind a gateway
+	session      string   // id in the greeting, which clients sign to log in
+	binding      []byte   // TLS channel binding, which clients sign with the session ID
+	lacksBinding bool     // the connection has TLS, but no channel binding
 
 	mu          sync.Mutex
 	user        string
@@ -57,25 +57,25 @@ type conn struct {
 // here so that it does not block the accept loop.
 func (r *Router) serve(nc net.Conn, isRelay bool) {
 	c := &conn{
-		router: r, isRelay: isRelay, from: nc.RemoteAddr(), userAddr: nc.RemoteAddr(), leaveLobby: func() {}, closed: make(chan struct{}), located: map[string]locatedRoom{},
+		router: r, isRelay: isRelay, remoteAddr: nc.RemoteAddr(), userAddr: nc.RemoteAddr(), leavePreLogin: func() {}, closed: make(chan struct{}), located: map[string]locatedRoom{},
 		user: accounts.NewGuestName(), session: comms.NewSessionID(),
 	}
 	c.ctx, c.cancel = context.WithCancel(r.ctx)
 	if !isRelay {
-		c.leaveLobby = r.lobby.Enter(r.limiter.LimitedAddr(nc.RemoteAddr()), func(code string) {
+		c.leavePreLogin = r.preLogin.Enter(r.limiter.LimitedAddr(nc.RemoteAddr()), func(code string) {
 			r.logger.Debug("a connection is ended that never said hello", "code", code)
 			c.cancel()
 		}).Leave
 		var err error
 		if nc, err = tlsconn.Accept(c.ctx, nc, r.opts.TLS, "router"); err != nil {
 			r.logger.Debug("a connection was not taken", redact.Error(err))
-			c.leaveLobby()
+			c.leavePreLogin()
 			c.cancel()
-			r.limiter.Free(c.from)
+			r.limiter.Free(c.remoteAddr)
 			return
 		}
 		if c.binding, err = tlsconn.Binding(nc); err != nil {
-			c.unbound = true
+			c.lacksBinding = true
 			r.warnUnbound.Do(func() { r.logger.Warn("some clients cannot log in with a key", "err", err) })
 		}
 		if descriptor := fanout.Descriptor(nc); descriptor != nil {
@@ -102,7 +102,7 @@ func (r *Router) serve(nc net.Conn, isRelay bool) {
 // runReader handles commands until the connection ends or is parked (handed to the idle watcher). pingDue means that
 // the connection was parked and has been idle long enough to need a ping.
 func (c *conn) runReader(pingDue bool) {
-	if reason, tag := c.read(pingDue); reason != "" {
+	if reason, tag := c.readCommands(pingDue); reason != "" {
 		c.end(reason, tag)
 	}
 }
@@ -115,9 +115,9 @@ func (c *conn) Wake(pingDue bool) {
 	}()
 }
 
-// read is the loop of runReader. It returns the reason for closing the connection and, after a quit command, that
+// readCommands is the loop of runReader. It returns the reason for closing the connection and, after a quit command, that
 // command's tag. An empty reason means that the connection was parked.
-func (c *conn) read(pingDue bool) (reason, tag string) {
+func (c *conn) readCommands(pingDue bool) (reason, tag string) {
 	if pingDue {
 		reason = c.handleIdle()
 	}
@@ -205,10 +205,10 @@ func (c *conn) rejectIfFull(command comms.Command, tag string) bool {
 	}
 	switch command.(type) {
 	case comms.Hello:
-		c.reply(c.router.limiter.Reject(c.router.lobby, c.router.logger), tag)
+		c.reply(c.router.limiter.Reject(c.router.preLogin, c.router.logger), tag)
 		c.send(comms.Goodbye{Reason: comms.CodeTooMany})
 	case comms.JoinRoom, comms.LeaveRoom, comms.SendMessage:
-		c.send(c.router.limiter.Reject(c.router.lobby, c.router.logger))
+		c.send(c.router.limiter.Reject(c.router.preLogin, c.router.logger))
 	default:
 		return false
 	}
@@ -223,7 +223,7 @@ func (c *conn) end(reason, tag string) {
 	case c.proxy != nil:
 		c.proxy.Close(!c.quit)
 	}
-	c.leaveLobby()
+	c.leavePreLogin()
 	r := c.router
 	r.mu.Lock()
 	delete(r.conns, c)
@@ -235,7 +235,7 @@ func (c *conn) end(reason, tag string) {
 	c.out.Close(goodbye, goodbyeTimeout)
 	<-c.closed
 	if !c.isRelay {
-		r.limiter.Free(c.from)
+		r.limiter.Free(c.remoteAddr)
 	}
 }
 

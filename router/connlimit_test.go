@@ -35,7 +35,7 @@ func TestFullRouterRejectsNewLogins(t *testing.T) {
 				t.Errorf("after %s and its refusal: %s", command, strings.TrimSpace(line))
 			}
 		}
-		if n := r.lobby.Rejected(); n != 2 {
+		if n := r.preLogin.Rejected(); n != 2 {
 			t.Errorf("got %d rejected connections, want 2", n)
 		}
 		ada.send(`{"_ct":"ping","n":7}`)

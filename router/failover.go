@@ -12,7 +12,7 @@ import (
 // locatedRoom is a room that a connection has located. The connection is notified when the room's node is gone.
 type locatedRoom struct {
 	boot       string // boot ID of the node that serves the room
-	served     bool   // the client reported that it is connected to this shard
+	connected  bool   // the client reported that it is connected to this shard
 	lastLocate uint64 // conn.locateCount at the last locate for this room
 }
 
@@ -51,7 +51,7 @@ func (r *Router) watchFailover(ctx context.Context) {
 			// Gone may read from storage, which can be slow. It is called without c.mu, which the connection's reader
 			// needs.
 			moves := false
-			for _, boot := range c.superseded(now) {
+			for _, boot := range c.supersededNodes(now) {
 				due = true
 				if _, known := gone[boot]; !known {
 					gone[boot] = r.opts.Gone(boot)
@@ -68,9 +68,9 @@ func (r *Router) watchFailover(ctx context.Context) {
 	}
 }
 
-// watchRoom records which node serves a room. At maxLocated it evicts another room, except on the relay's connection,
+// watchForFailover records which node serves a room. At maxLocated it evicts another room, except on the relay's connection,
 // which serves many users.
-func (c *conn) watchRoom(room, boot string, served bool) {
+func (c *conn) watchForFailover(room, boot string, connected bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.locateCount++
@@ -78,7 +78,7 @@ func (c *conn) watchRoom(room, boot string, served bool) {
 	if !known && len(c.located) >= maxLocated && !c.isRelay {
 		delete(c.located, c.roomToEvict())
 	}
-	c.located[room] = locatedRoom{boot, served || before.served, c.locateCount}
+	c.located[room] = locatedRoom{boot, connected || before.connected, c.locateCount}
 	c.router.newlyLocated.Store(true)
 }
 
@@ -87,19 +87,19 @@ func (c *conn) watchRoom(room, boot string, served bool) {
 func (c *conn) roomToEvict() (room string) {
 	var least locatedRoom
 	for name, l := range c.located {
-		if room == "" || !l.served && least.served || l.served == least.served && l.lastLocate < least.lastLocate {
+		if room == "" || !l.connected && least.connected || l.connected == least.connected && l.lastLocate < least.lastLocate {
 			room, least = name, l
 		}
 	}
 	return room
 }
 
-// superseded returns the boot IDs of nodes that served the connection's rooms but are no longer assigned to them.
-func (c *conn) superseded(now placement) (boots []string) {
+// supersededNodes returns the boot IDs of nodes that served the connection's rooms but are no longer assigned to them.
+func (c *conn) supersededNodes(now placement) (boots []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for room, l := range c.located {
-		if now, ok := now.serving(c, room); ok && now.Boot != l.boot && !slices.Contains(boots, l.boot) {
+		if now, ok := now.nodeFor(c, room); ok && now.Boot != l.boot && !slices.Contains(boots, l.boot) {
 			boots = append(boots, l.boot)
 		}
 	}
@@ -112,7 +112,7 @@ func (c *conn) notifyMoved(next placement, gone map[string]bool, spread int64) {
 	c.mu.Lock()
 	for room, l := range c.located {
 		p := membership.Partition(room)
-		now, ok := next.serving(c, room)
+		now, ok := next.nodeFor(c, room)
 		if !ok || now.Boot == l.boot || !gone[l.boot] {
 			continue
 		}
@@ -127,7 +127,7 @@ func (c *conn) notifyMoved(next placement, gone map[string]bool, spread int64) {
 	if len(moved) == 0 {
 		return
 	}
-	ticket := c.ticket()
+	ticket := c.issueTicket()
 	var events []comms.Event
 	for _, m := range moved {
 		m.Ticket, m.Expires = ticket.Ticket, ticket.Expires

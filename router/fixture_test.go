@@ -136,7 +136,7 @@ func newPipeRouter(rooms ...comms.Room) (r *Router, stop func()) {
 	gossip.set(shardAt("s1", "s1"))
 	r = New(Options{Name: "r1", Boot: "rb", Cluster: "px", Gossip: gossip, Keys: comms.NewKeys(make([]byte, 32)), Rooms: rooms})
 	r.opts.Dial = chattyShard.dial(r)
-	stopPool := r.runPool()
+	stopPool := r.startFanoutPool()
 	return r, func() { r.cancel(); r.wg.Wait(); stopPool() }
 }
 
@@ -228,7 +228,7 @@ func dialRemote(t *testing.T, r *Router) *rawConn {
 	t.Helper()
 	r.opts.Public = publicAddr
 	ours, theirs := net.Pipe()
-	if !r.limiter.Accept(remoteConn{theirs}, r.lobby, false, r.logger) {
+	if !r.limiter.Accept(remoteConn{theirs}, r.preLogin, false, r.logger) {
 		t.Fatal("ada is refused")
 	}
 	r.wg.Go(func() { r.serve(remoteConn{theirs}, false) })

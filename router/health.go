@@ -24,7 +24,7 @@ func (r *Router) faults() []comms.Fault {
 		}
 	}
 	add(r.opts.Name, r.opts.Health.Faults())
-	for _, report := range r.shardStatus.of(r.opts.Gossip.Members()) {
+	for _, report := range r.shardStatus.retainReports(r.opts.Gossip.Members()) {
 		add(report.Members[0].Name, report.Faults)
 	}
 	return all
@@ -46,18 +46,18 @@ func (r *Router) missingShards() []string {
 // expiredCertificates returns a message if expired TLS certificates keep new clients out: this router's, or those of
 // all the given shards. Otherwise it returns "". Open connections are not affected.
 func (r *Router) expiredCertificates(shards []membership.Member) string {
-	var own comms.MemberStatus
-	r.opts.Health.Describe(&own)
+	var self comms.MemberStatus
+	r.opts.Health.Describe(&self)
 	switch {
-	case hasExpired(own) && !r.opts.BehindProxy: // a proxy may accept an expired certificate
+	case hasExpiredCertificate(self) && !r.opts.BehindProxy: // a proxy may accept an expired certificate
 		return "the TLS certificate of this router has expired"
-	case !slices.ContainsFunc(shards, func(m membership.Member) bool { return !hasExpired(r.shardStatus.last(m.Boot)) }):
+	case !slices.ContainsFunc(shards, func(m membership.Member) bool { return !hasExpiredCertificate(r.shardStatus.last(m.Boot)) }):
 		return "the TLS certificates of all shards have expired"
 	}
 	return ""
 }
 
-func hasExpired(m comms.MemberStatus) bool {
+func hasExpiredCertificate(m comms.MemberStatus) bool {
 	return m.CertificateEnds != 0 && time.Now().UnixMilli() > m.CertificateEnds
 }
 

@@ -63,7 +63,7 @@ func (c *conn) hello(command comms.Hello, tag string) {
 	}
 	if err != nil {
 		refused := *comms.AsError(err)
-		refused.Cluster = c.router.cluster()
+		refused.Cluster = c.router.clusterID()
 		c.reply(refused, tag)
 		return
 	}
@@ -71,15 +71,15 @@ func (c *conn) hello(command comms.Hello, tag string) {
 	if proxied {
 		c.proxy = relay.NewProxy(c.router.relay(), relayConn{c}, command, c.key)
 	}
-	c.leaveLobby()
-	c.leaveLobby = func() {} // lets the pre-login entry be garbage collected
+	c.leavePreLogin()
+	c.leavePreLogin = func() {} // lets the pre-login entry be garbage collected
 	c.setIdleTimeout()
-	router, ticket := c.router.opts, c.ticket()
+	router, ticket := c.router.opts, c.issueTicket()
 	own := key != ""
 	c.reply(comms.Welcome{
 		Version: comms.Version, Session: comms.NewSessionID(), User: c.user, Role: string(membership.RoleRouter), Name: router.Name, Boot: router.Boot,
-		Ticket: ticket.Ticket, Expires: ticket.Expires, Cluster: cmp.Or(c.router.cluster(), router.Keys.Cluster()), Own: own, Guest: guest,
-		Names: own || router.Names.Enabled(), // own counts because the router may learn a second late that accounts are enabled
+		Ticket: ticket.Ticket, Expires: ticket.Expires, Cluster: cmp.Or(c.router.clusterID(), router.Keys.Cluster()), Own: own, Guest: guest,
+		Names: own || router.Names.Enabled(), // accounts are enabled; the router may learn that a second after the user has registered
 	}, tag)
 }
 
@@ -111,8 +111,8 @@ func (c *conn) operatorHello(hello comms.Hello, tag string) {
 	c.mu.Lock()
 	c.helloDone, c.hasSecret = true, true
 	c.mu.Unlock()
-	c.leaveLobby()
-	c.leaveLobby = func() {} // lets the pre-login entry be garbage collected
+	c.leavePreLogin()
+	c.leavePreLogin = func() {} // lets the pre-login entry be garbage collected
 	c.reply(comms.Welcome{Version: comms.Version, Session: comms.NewSessionID(), User: hello.User, Name: c.router.opts.Name, Boot: c.router.opts.Boot}, tag)
 }
 
@@ -129,10 +129,10 @@ const badCodeDelay = time.Second
 // authenticate checks whether a client may use the name in its hello. It returns the key with which the client has
 // authenticated, or "" for a guest. If the client asks to register an unregistered name, authenticate registers it.
 func (c *conn) authenticate(h comms.Hello) (key string, err error) {
-	if c.unbound && h.Key != "" && !c.router.opts.BehindProxy {
+	if c.lacksBinding && h.Key != "" && !c.router.opts.BehindProxy {
 		return "", errUnbound
 	}
-	if err := c.checkLogin(h); err != nil || h.User == "" || c.isRelay {
+	if err := c.verifyHelloSignature(h); err != nil || h.User == "" || c.isRelay {
 		return "", err
 	}
 	names := c.router.opts.Names
@@ -145,7 +145,7 @@ func (c *conn) authenticate(h comms.Hello) (key string, err error) {
 	switch claims := h.Key != "" && h.Claim; {
 	case proven:
 		if h.Device != "" && names.HasDefaultDeviceName(h.User, h.Key) {
-			c.router.nameDevice(change)
+			c.router.saveDeviceName(change)
 		}
 		return h.Key, nil
 	case claims && h.Code != "" && err == nil: // the name is unregistered, so the code is an invitation
@@ -161,14 +161,14 @@ func (c *conn) authenticate(h comms.Hello) (key string, err error) {
 	if change.Do == comms.AddKey {
 		return c.registerKey(change)
 	}
-	places := c.router.limiter
-	if err := places.TakeQuota(limits.AccountQuota, c.userAddr); err != nil {
+	limiter := c.router.limiter
+	if err := limiter.TakeQuota(limits.AccountQuota, c.userAddr); err != nil {
 		return "", err
 	}
 	if key, err = c.registerKey(change); err == nil {
 		return key, nil
 	}
-	places.RefundQuota(limits.AccountQuota, c.userAddr)
+	limiter.RefundQuota(limits.AccountQuota, c.userAddr)
 	if code := comms.AsError(err).Code; code == comms.CodeNameTaken || code == comms.CodeNameBlocked || code == comms.CodeBadCode {
 		return "", err
 	}
@@ -177,8 +177,8 @@ func (c *conn) authenticate(h comms.Hello) (key string, err error) {
 	return "", nil
 }
 
-// checkLogin verifies the signature of a hello, made by the user or by a gateway on the user's behalf.
-func (c *conn) checkLogin(h comms.Hello) error {
+// verifyHelloSignature verifies the signature of a hello, made by the user or by a gateway on the user's behalf.
+func (c *conn) verifyHelloSignature(h comms.Hello) error {
 	err := c.router.opts.Keys.CheckLogin(h, c.session, c.binding, c.router.opts.BehindProxy)
 	if err == nil {
 		c.recordAddress(h)
@@ -213,9 +213,9 @@ func (c *conn) registerKey(change comms.ChangeName) (key string, err error) {
 	return "", err
 }
 
-// nameDevice stores, in the background, the name of a device that was registered without one. Many such devices log
+// saveDeviceName stores, in the background, the name of a device that was registered without one. Many such devices log
 // in at once after an upgrade, so only one update runs at a time. Skipped devices are retried at their next login.
-func (r *Router) nameDevice(change comms.ChangeName) {
+func (r *Router) saveDeviceName(change comms.ChangeName) {
 	if !r.namingDevice.CompareAndSwap(false, true) {
 		return
 	}

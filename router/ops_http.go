@@ -11,9 +11,9 @@ import (
 	"positivity-exchange/comms/server/redact"
 )
 
-// serveOps serves health checks, status and metrics over HTTP until ctx ends.
-func (r *Router) serveOps(ctx context.Context) {
-	r.wg.Go(func() { r.watchHealth(ctx) })
+// serveMonitoring serves health checks, status and metrics over HTTP until ctx ends.
+func (r *Router) serveMonitoring(ctx context.Context) {
+	r.wg.Go(func() { r.pollShardStatus(ctx) })
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })
 	mux.HandleFunc("GET /readyz", r.serveReady)

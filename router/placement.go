@@ -27,12 +27,12 @@ func (r *Router) placement() placement {
 	return p
 }
 
-// serving returns the node that the connection's client should use for a room. ok is false if no shard is available.
+// nodeFor returns the node that the connection's client should use for a room. ok is false if no shard is available.
 // The caller holds c.mu.
 //
 // A hash of the user name chooses among public routers, because all clients start with the first router in their list
 // and would overload it. The room is not hashed, so that a client needs only one connection for all its rooms.
-func (p placement) serving(c *conn, room string) (m membership.Member, ok bool) {
+func (p placement) nodeFor(c *conn, room string) (m membership.Member, ok bool) {
 	m, ok = p.table.Owner(membership.Partition(room))
 	if !ok || p.routers == nil || c.isRelay || c.hasSecret { // Operator connections are never relayed.
 		return m, ok

@@ -50,7 +50,7 @@ func TestPreLoginConnectionsAreLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stop := newPipeRouter()
 		defer stop()
-		r.lobby = limits.NewPreLogin(3)
+		r.preLogin = limits.NewPreLogin(3)
 		connect := func() (*rawConn, <-chan struct{}) {
 			ours, theirs := net.Pipe()
 			ended := make(chan struct{})

@@ -40,5 +40,5 @@ func (r relayConn) Context() context.Context { return r.c.ctx }
 func (r relayConn) Cancel()                  { r.c.cancel() }
 func (r relayConn) Writer() *fanout.Writer   { return r.c.out }
 func (r relayConn) UserAddr() net.Addr       { return r.c.userAddr }
-func (r relayConn) Ticket() comms.Ticket     { return r.c.ticket() }
-func (r relayConn) AllowIdle()               { r.c.leaveLobby() }
+func (r relayConn) Ticket() comms.Ticket     { return r.c.issueTicket() }
+func (r relayConn) AllowIdle()               { r.c.leavePreLogin() }

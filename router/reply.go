@@ -31,9 +31,9 @@ func (c *conn) reject(tag, code, message string) {
 	c.reply(comms.Error{Code: code, Message: message}, tag)
 }
 
-// ticket issues the signed token with which the connection's user authenticates to shards. The router issues client
+// issueTicket issues the signed token with which the connection's user authenticates to shards. The router issues client
 // tickets nowhere else.
-func (c *conn) ticket() comms.Ticket {
+func (c *conn) issueTicket() comms.Ticket {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.router.opts.Keys.IssueOwner(c.user, c.key, time.Now())

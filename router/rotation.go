@@ -12,9 +12,9 @@ import (
 // immediately, and would slow each other down if all did so together.
 const maxClosedPerRound = 500
 
-// cluster returns the ID by which clients recognise the cluster. It returns "" until the accounts have been read,
+// clusterID returns the ID by which clients recognise the cluster. It returns "" until the accounts have been read,
 // because clients would take a different ID for a different cluster.
-func (r *Router) cluster() string {
+func (r *Router) clusterID() string {
 	if !r.opts.Names.Loaded() {
 		return ""
 	}
@@ -22,7 +22,7 @@ func (r *Router) cluster() string {
 }
 
 // recordSigner records which cluster secret admitted the client, and returns an error if that secret is no longer
-// accepted. closeStaleSecret takes the same lock, so it cannot miss a client that was checked against an old secret.
+// accepted. closeConnsWithStaleSecret takes the same lock, so it cannot miss a client that was checked against an old secret.
 func (c *conn) recordSigner(hello comms.Hello) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -45,14 +45,14 @@ func (r *Router) renewTickets() {
 		takesTickets := c.helloDone && !c.hasSecret
 		c.mu.Unlock()
 		if takesTickets {
-			c.send(c.ticket())
+			c.send(c.issueTicket())
 		}
 	}
 }
 
-// closeStaleSecret closes connections that were admitted by a secret that is no longer accepted. It reports whether
+// closeConnsWithStaleSecret closes connections that were admitted by a secret that is no longer accepted. It reports whether
 // more may remain.
-func (r *Router) closeStaleSecret() (more bool) {
+func (r *Router) closeConnsWithStaleSecret() (more bool) {
 	ended := 0
 	for _, c := range r.connections() {
 		c.mu.Lock()

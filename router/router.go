@@ -69,14 +69,14 @@ type Options struct {
 
 // Router logs clients in, locates rooms for them, and relays rooms for clients that do not connect to shards.
 type Router struct {
-	opts    Options
-	logger  *slog.Logger
-	ctx     context.Context
-	cancel  context.CancelFunc
-	wg      sync.WaitGroup
-	lobby   *limits.PreLogin
-	limiter *limits.ConnLimiter
-	pool    *fanout.Pool // writes to the connections
+	opts     Options
+	logger   *slog.Logger
+	ctx      context.Context
+	cancel   context.CancelFunc
+	wg       sync.WaitGroup
+	preLogin *limits.PreLogin
+	limiter  *limits.ConnLimiter
+	pool     *fanout.Pool // writes to the connections
 
 	idleWatcher *idle.Watcher       // watches idle connections, which have no reader goroutine
 	relay       func() *relay.Relay // returns the relay; the first call starts it
@@ -115,7 +115,7 @@ func New(opts Options) *Router {
 		opts.Limiter = limits.NewConnLimiter(0) // reserve no descriptors: a router has no storage
 	}
 	r := &Router{
-		opts: opts, logger: opts.Logger, lobby: limits.NewPreLogin(0), limiter: opts.Limiter,
+		opts: opts, logger: opts.Logger, preLogin: limits.NewPreLogin(0), limiter: opts.Limiter,
 		pool: fanout.NewPool(comms.WriteTimeout, nil), idleWatcher: idle.NewWatcher(), conns: map[*conn]struct{}{},
 		directory: directory.New(opts.Rooms, opts.Logger), exportSlot: make(chan struct{}, 1),
 	}
@@ -129,7 +129,7 @@ func New(opts Options) *Router {
 
 // Run accepts and serves connections until ctx ends. It returns after all its goroutines have ended.
 func (r *Router) Run(ctx context.Context) error {
-	defer r.runPool()()
+	defer r.startFanoutPool()()
 	defer r.wg.Wait()
 	if r.api != nil {
 		defer r.api.CloseStreams() // runs after r.cancel, so that a stream that starts later closes itself
@@ -138,7 +138,7 @@ func (r *Router) Run(ctx context.Context) error {
 	stop := context.AfterFunc(ctx, r.cancel)
 	defer stop()
 	if r.opts.HTTP != nil {
-		r.wg.Go(func() { r.serveOps(r.ctx) })
+		r.wg.Go(func() { r.serveMonitoring(r.ctx) })
 	}
 	if r.api != nil {
 		defer r.api.Close()
@@ -155,14 +155,14 @@ func (r *Router) Run(ctx context.Context) error {
 	r.wg.Go(func() { r.watchFailover(r.ctx) })
 	r.wg.Go(func() { r.watchAccounts(r.ctx) })
 	return tlsconn.Serve(ctx, r.opts.Listener, r.logger, func(nc net.Conn) {
-		if r.limiter.Accept(nc, r.lobby, r.opts.TLS != nil, r.logger) {
+		if r.limiter.Accept(nc, r.preLogin, r.opts.TLS != nil, r.logger) {
 			r.wg.Go(func() { r.serve(nc, false) })
 		}
 	})
 }
 
-// runPool starts the fan-out pool. Call stop after all connections have ended.
-func (r *Router) runPool() (stop func()) {
+// startFanoutPool starts the fan-out pool. Call stop after all connections have ended.
+func (r *Router) startFanoutPool() (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() { r.pool.Run(ctx) }) //nolint:errcheck // returns only when ctx is done

@@ -25,8 +25,8 @@ func (s *statusCache) record(boot string, report comms.StatusReport) {
 	s.byBoot[boot] = report
 }
 
-// of returns the reports of the given nodes, and deletes all others.
-func (s *statusCache) of(members []membership.Member) (reports []comms.StatusReport) {
+// retainReports returns the reports of the given nodes, and deletes all others.
+func (s *statusCache) retainReports(members []membership.Member) (reports []comms.StatusReport) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for boot := range s.byBoot {

@@ -19,8 +19,8 @@ const (
 	statusTimeout = 2 * time.Second
 )
 
-// watchHealth polls the status of all shards until ctx ends.
-func (r *Router) watchHealth(ctx context.Context) {
+// pollShardStatus polls the status of all shards until ctx ends.
+func (r *Router) pollShardStatus(ctx context.Context) {
 	tick := time.NewTicker(statusInterval)
 	defer tick.Stop()
 	for {
@@ -49,14 +49,14 @@ func (r *Router) queryShards(ctx context.Context, timeout time.Duration, focus *
 	activities := make([]*comms.Activity, len(members))
 	var wg sync.WaitGroup
 	for i, m := range members {
-		report.Members[i] = statusOf(m, comms.MemberStatus{Unknown: true})
+		report.Members[i] = withGossipMetadata(m, comms.MemberStatus{Unknown: true})
 		if m.Role != membership.RoleShard {
 			continue
 		}
 		wg.Go(func() {
 			e, err := r.opts.Peers.Call(ctx, m.Client, comms.Status{Focus: focus})
 			if s, ok := e.(comms.StatusReport); err == nil && ok && len(s.Members) == 1 && s.Members[0].Boot == m.Boot {
-				report.Members[i] = statusOf(m, s.Members[0])
+				report.Members[i] = withGossipMetadata(m, s.Members[0])
 				activities[i], s.Activity = s.Activity, nil
 				r.shardStatus.record(m.Boot, s)
 			}
@@ -77,14 +77,14 @@ func (r *Router) queryShards(ctx context.Context, timeout time.Duration, focus *
 	for i := range report.Members {
 		if report.Members[i].Boot == r.opts.Boot {
 			report.Members[i].Sessions, report.Members[i].Unknown = sessions, false
-			report.Members[i].TurnedAway = r.lobby.Rejected()
+			report.Members[i].TurnedAway = r.preLogin.Rejected()
 			r.opts.Health.Describe(&report.Members[i])
 		}
 	}
 	report.Faults = r.faults()
 	report.NoAnonymousRead = r.opts.NoAnonymousRead && r.opts.WebhookListener != nil
-	if door := r.opts.Names.Policy(); door.State != accounts.PolicyOpen {
-		report.Door = door.String()
+	if policy := r.opts.Names.Policy(); policy.State != accounts.PolicyOpen {
+		report.Door = policy.String()
 	}
 	return report
 }
@@ -100,9 +100,9 @@ func mergeActivity(activities []*comms.Activity) *comms.Activity {
 	return all
 }
 
-// statusOf adds a node's gossip metadata to the status that the node has reported.
-func statusOf(m membership.Member, own comms.MemberStatus) comms.MemberStatus {
-	own.Name, own.Role, own.State, own.Boot = m.Name, string(m.Role), string(m.State), m.Boot
-	own.Client, own.Gossip, own.Cut = m.Client, m.Gossip, m.Cut
-	return own
+// withGossipMetadata adds a node's gossip metadata to the status that the node has reported.
+func withGossipMetadata(m membership.Member, reported comms.MemberStatus) comms.MemberStatus {
+	reported.Name, reported.Role, reported.State, reported.Boot = m.Name, string(m.Role), string(m.State), m.Boot
+	reported.Client, reported.Gossip, reported.Cut = m.Client, m.Gossip, m.Cut
+	return reported
 }

@@ -7,7 +7,7 @@ func (r *Router) newAPIServer() *httpapi.Server {
 	return httpapi.New(r.ctx, httpapi.Options{
 		Listener: r.opts.WebhookListener, URL: r.opts.WebhookURL, TLS: r.opts.TLS, NoAnonymousRead: r.opts.NoAnonymousRead,
 		Names: r.opts.Names, RefreshAccounts: r.refreshAccounts, Relay: r.relay, Topic: r.directory.Topic,
-		Limiter: r.limiter, PreLogin: r.lobby, Pool: r.pool, IdleWatcher: r.idleWatcher, Running: &r.wg, Logger: r.logger,
+		Limiter: r.limiter, PreLogin: r.preLogin, Pool: r.pool, IdleWatcher: r.idleWatcher, Running: &r.wg, Logger: r.logger,
 	})
 }
 

@@ -68,9 +68,9 @@ func (d *Directory) recordListError(p comms.RoomReport) {
 	d.failed[p.Partition] = p.Failed
 }
 
-// current returns a snapshot of all reported rooms. It rebuilds the snapshot only on demand, because that
+// currentSnapshot returns a snapshot of all reported rooms. It rebuilds the snapshot only on demand, because that
 // copies all rooms and topics may change often.
-func (d *Directory) current() *snapshot {
+func (d *Directory) currentSnapshot() *snapshot {
 	if !d.stale.Load() {
 		return d.snapshot.Load()
 	}
@@ -89,7 +89,7 @@ func (d *Directory) current() *snapshot {
 }
 
 // Greeting lists the rooms that a new client is shown.
-func (d *Directory) Greeting() []comms.Room { return d.current().greeting }
+func (d *Directory) Greeting() []comms.Room { return d.currentSnapshot().greeting }
 
 // List handles comms.ListRooms.
 func (d *Directory) List(q comms.ListRooms) comms.RoomList {
@@ -97,7 +97,7 @@ func (d *Directory) List(q comms.ListRooms) comms.RoomList {
 	if limit == 0 {
 		limit = comms.MaxPage
 	}
-	s := d.current()
+	s := d.currentSnapshot()
 	from, _ := s.find(max(q.Prefix, q.After))
 	var answer comms.RoomList
 	for _, room := range s.rooms[from:] {

@@ -15,10 +15,10 @@ type snapshot struct {
 }
 
 // newSnapshot creates a snapshot from sorted rooms. Its greeting starts with the rooms in first.
-func newSnapshot(rooms, first []comms.Room) *snapshot {
+func newSnapshot(rooms, greetFirst []comms.Room) *snapshot {
 	s := &snapshot{rooms: rooms}
 	shown := map[string]bool{}
-	for _, room := range first {
+	for _, room := range greetFirst {
 		if i, ok := s.find(room.Name); ok {
 			shown[room.Name] = true
 			s.greeting = append(s.greeting, s.rooms[i])

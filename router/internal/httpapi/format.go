@@ -39,12 +39,12 @@ func (f streamFormat) Terminator() string {
 }
 
 // appendObject appends an object as a line, or as a server-sent event.
-func appendObject(to []byte, o comms.RecordObject, event bool) []byte {
+func appendObject(to []byte, o comms.RecordObject, sse bool) []byte {
 	text, err := json.Marshal(o)
 	if err != nil {
 		panic(err) // the object contains only strings and numbers
 	}
-	if event {
+	if sse {
 		return append(append(append(to, "id: "+o.Pos+"\ndata: "...), text...), "\n\n"...)
 	}
 	return append(append(to, text...), '\n')
@@ -58,12 +58,12 @@ func startEvent(room string, after comms.Position) []byte {
 	return appendObject([]byte("event: start\n"), start, true)
 }
 
-// cutObject returns the object that tells a reader of a gap: the stream continues after at, for the reason why.
-func cutObject(room string, at comms.Position, why string) comms.RecordObject {
+// gapObject returns the object that tells a reader of a gap: the stream continues after at, for the reason why.
+func gapObject(room string, at comms.Position, why string) comms.RecordObject {
 	return comms.RecordObject{Kind: "cut", Room: room, Seq: at.Seq, Epoch: at.Epoch, Pos: at.String(), Time: time.Now().UnixMilli(), Content: why}
 }
 
 // removedObject returns the object that tells a reader that retention has removed the records up to upTo.
 func removedObject(room string, upTo uint64) comms.RecordObject {
-	return cutObject(room, comms.Position{Seq: upTo}, fmt.Sprintf("the messages up to #%d are removed", upTo))
+	return gapObject(room, comms.Position{Seq: upTo}, fmt.Sprintf("the messages up to #%d are removed", upTo))
 }

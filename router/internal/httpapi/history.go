@@ -19,8 +19,8 @@ type historyReader struct {
 	user  comms.Person // user whose access is checked: a guest, or the owner of a read token
 }
 
-// guest returns an anonymous user, who can read public rooms only.
-func guest() comms.Person { return comms.Person{User: accounts.NewGuestName()} }
+// newGuest returns an anonymous user, who can read public rooms only.
+func newGuest() comms.Person { return comms.Person{User: accounts.NewGuestName()} }
 
 // page returns the records that q selects.
 func (a *historyReader) page(ctx context.Context, q comms.History) (comms.HistoryPage, error) {

@@ -35,7 +35,7 @@ func serveStyle(w http.ResponseWriter, _ *http.Request) {
 
 // ServeHTTP serves a room's newest messages, the messages of one day, or a redirect to a single message.
 func (p *pageHandler) ServeHTTP(w http.ResponseWriter, req *http.Request) {
-	text, at, err := p.render(req)
+	text, redirect, err := p.render(req)
 	var refused *client.RefusedError
 	h := w.Header()
 	h.Set("Cache-Control", "no-store") // deleted messages must disappear at once
@@ -45,8 +45,8 @@ func (p *pageHandler) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	case err != nil:
 		h.Set("Retry-After", "1")
 		http.Error(w, "the room's shard does not answer; try again", http.StatusServiceUnavailable)
-	case at != "":
-		h.Set("Location", at)
+	case redirect != "":
+		h.Set("Location", redirect)
 		w.WriteHeader(http.StatusFound)
 	default:
 		h.Set("Content-Type", "text/html; charset=utf-8")
@@ -59,7 +59,7 @@ func (p *pageHandler) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 }
 
 // render returns the requested page, or the URL to redirect to.
-func (p *pageHandler) render(req *http.Request) (text []byte, at string, err error) {
+func (p *pageHandler) render(req *http.Request) (text []byte, redirect string, err error) {
 	ctx, cancel := context.WithTimeout(req.Context(), historyTimeout)
 	defer cancel()
 	select {
@@ -69,7 +69,7 @@ func (p *pageHandler) render(req *http.Request) (text []byte, at string, err err
 		return nil, "", ctx.Err()
 	}
 	room, which := req.PathValue("room"), req.PathValue("which")
-	a := historyReader{p.server.opts.Relay().Session(), room, guest()}
+	a := historyReader{p.server.opts.Relay().Session(), room, newGuest()}
 	facts, err := a.relay.Facts(ctx, a.user, room)
 	if err != nil {
 		return nil, "", err
@@ -79,9 +79,9 @@ func (p *pageHandler) render(req *http.Request) (text []byte, at string, err err
 		return nil, "", errNoPage
 	}
 	found := page.Page{Room: room, Topic: p.server.opts.Topic(room), Found: facts.Facts[i].Value == comms.PageFound}
-	pages := roomPages{a.page, p.server.dayIndexes.of(room)}
-	if at, err = pages.fill(ctx, &found, which, req.URL.Query().Get("part")); err != nil || at != "" {
-		return nil, at, err
+	pages := roomPages{a.page, p.server.dayIndexes.indexFor(room)}
+	if redirect, err = pages.fillPage(ctx, &found, which, req.URL.Query().Get("part")); err != nil || redirect != "" {
+		return nil, redirect, err
 	}
 	var b bytes.Buffer
 	err = found.Write(&b)

@@ -40,8 +40,8 @@ type dayIndexes struct {
 	byRoom map[string]*dayIndex
 }
 
-// of returns the index of a room, which may be empty.
-func (d *dayIndexes) of(room string) *dayIndex {
+// indexFor returns the index of a room, which may be empty.
+func (d *dayIndexes) indexFor(room string) *dayIndex {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.byRoom[room] == nil {
@@ -91,7 +91,7 @@ func (x *dayIndex) update(ctx context.Context, read history) ([]dayPart, error) 
 			if len(x.runs) > 0 {
 				x.runs[0].first = max(x.runs[0].first, page.First)
 			}
-			return partsOf(x.runs), nil
+			return splitIntoPages(x.runs), nil
 		}
 	}
 }
@@ -120,8 +120,8 @@ type dayPart struct {
 	ranges []seqRange
 }
 
-// partsOf splits the runs into pages, ordered by day and number.
-func partsOf(runs []dayRun) (parts []dayPart) {
+// splitIntoPages splits the runs into pages, ordered by day and number.
+func splitIntoPages(runs []dayRun) (parts []dayPart) {
 	var space uint64 // how many more records fit in the last part
 	for _, run := range slices.SortedStableFunc(slices.Values(runs), func(a, b dayRun) int { return a.day.Compare(b.day) }) {
 		for run.first <= run.last {

@@ -36,9 +36,9 @@ func linkTo(folder string, day time.Time, part int) page.Link {
 // link returns the link to the part, as seen from the room's other day pages.
 func (p dayPart) link() page.Link { return linkTo("", p.day, p.number) }
 
-// fill fills in the page that which selects: the newest messages if it is empty, or else a date or a message's
+// fillPage fills in the page that which selects: the newest messages if it is empty, or else a date or a message's
 // sequence. If the content is on another page, fill returns that page's relative URL instead.
-func (r roomPages) fill(ctx context.Context, p *page.Page, which, part string) (redirect string, err error) {
+func (r roomPages) fillPage(ctx context.Context, p *page.Page, which, part string) (redirect string, err error) {
 	if which == "" {
 		return "", r.fillNewest(ctx, p)
 	}

@@ -68,7 +68,7 @@ func (d *datedRoom) get(t *testing.T, address string) (p page.Page, err error) {
 		}
 		_, which := path.Split(u.Path)
 		p = page.Page{Room: "go"}
-		if address, err = (roomPages{d.read, d.index.of("go")}).fill(t.Context(), &p, which, u.Query().Get("part")); address == "" {
+		if address, err = (roomPages{d.read, d.index.indexFor("go")}).fillPage(t.Context(), &p, which, u.Query().Get("part")); address == "" {
 			return p, err
 		}
 	}

@@ -35,7 +35,7 @@ func (s *Server) readRoom(w http.ResponseWriter, req *http.Request) {
 	l := &streamReader{server: s, historyReader: historyReader{s.opts.Relay().Session(), room, who}, sse: strings.Contains(req.Header.Get("Accept"), "text/event-stream")}
 	follows := l.sse || query.Has("follow")
 	if err == nil {
-		err = l.begin(req.Context(), since, follows)
+		err = l.setStartPosition(req.Context(), since, follows)
 	}
 	if err != nil {
 		writeReadError(w, err, l.sse)
@@ -58,7 +58,7 @@ func (s *Server) readRoom(w http.ResponseWriter, req *http.Request) {
 		}
 		nc := hijackStream(w, l.preamble)
 		l.preamble = nil
-		l.follow(nc)
+		l.streamTo(nc)
 	default:
 		s.limitPerAddress(func(w http.ResponseWriter, req *http.Request) { l.copyTo(req.Context(), w) })(w, req)
 	}
@@ -85,7 +85,7 @@ func hijackStream(w http.ResponseWriter, first []byte) net.Conn {
 
 // writeReadError responds to a failed read request. A room that the client may not read looks the same as one that
 // does not exist.
-func writeReadError(w http.ResponseWriter, err error, events bool) {
+func writeReadError(w http.ResponseWriter, err error, sse bool) {
 	var refused *client.RefusedError
 	switch {
 	case errors.Is(err, errTokenRequired):
@@ -95,7 +95,7 @@ func writeReadError(w http.ResponseWriter, err error, events bool) {
 		http.Error(w, refused.Message, http.StatusBadRequest)
 	case errors.As(err, &refused) && !comms.Retryable(refused.Code):
 		http.Error(w, "there is no such room for everybody to read; with a secret that px hook --read has made, say it in the header Authorization: Bearer SECRET", http.StatusNotFound)
-	case events:
+	case sse:
 		panic(http.ErrAbortHandler) // browsers reconnect after an abort, but never after a status other than 200
 	default:
 		w.Header().Set("Retry-After", "1")
@@ -123,12 +123,12 @@ func (s *Server) authenticateReader(req *http.Request, room string) (comms.Perso
 	if s.opts.NoAnonymousRead {
 		return comms.Person{}, errTokenRequired
 	}
-	return guest(), nil
+	return newGuest(), nil
 }
 
-// begin checks the reader's access and sets its start position. since is the position of the last record that the
+// setStartPosition checks the reader's access and sets its start position. since is the position of the last record that the
 // reader has. Without one, a reader that follows the room starts at the end.
-func (l *streamReader) begin(ctx context.Context, since *comms.Position, follows bool) error {
+func (l *streamReader) setStartPosition(ctx context.Context, since *comms.Position, follows bool) error {
 	newest, err := l.newest(ctx, 1)
 	if err != nil {
 		return err
@@ -173,7 +173,7 @@ func (l *streamReader) rewindIfLost(ctx context.Context, since comms.Position, f
 		last, err = l.record(ctx, shared)
 	}
 	l.after = &comms.Position{Seq: last.Seq, Epoch: last.Epoch}
-	l.preamble = appendObject(nil, cutObject(l.room, *l.after, fmt.Sprintf("the store has lost the messages after #%d, up to #%d", last.Seq, since.Seq)), l.sse)
+	l.preamble = appendObject(nil, gapObject(l.room, *l.after, fmt.Sprintf("the store has lost the messages after #%d, up to #%d", last.Seq, since.Seq)), l.sse)
 	return err
 }
 

@@ -117,9 +117,9 @@ func withCleanPaths(next http.Handler) http.Handler {
 // Start serves requests in the background until the listener is closed.
 func (s *Server) Start() {
 	s.logExposure()
-	s.addOpen(1)
+	s.addOpenConns(1)
 	s.opts.Running.Go(func() {
-		defer s.addOpen(-1)
+		defer s.addOpenConns(-1)
 		serve := s.http.Serve
 		if s.http.TLSConfig != nil {
 			serve = func(ln net.Listener) error { return s.http.ServeTLS(ln, "", "") }
@@ -147,8 +147,8 @@ func (s *Server) logExposure() {
 	s.opts.Logger.Log(s.ctx, level, "anyone who reaches the webhook port can read every public room without a token; --anonymous-read off prevents that", "addr", addr.String())
 }
 
-// addOpen adjusts the count of open connections and wakes Drain.
-func (s *Server) addOpen(by int) {
+// addOpenConns adjusts the count of open connections and wakes Drain.
+func (s *Server) addOpenConns(by int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.open += by
@@ -160,11 +160,11 @@ func (s *Server) trackConn(nc net.Conn, state http.ConnState) {
 	switch state {
 	case http.StateNew:
 		s.opts.Running.Add(1)
-		s.addOpen(1)
+		s.addOpenConns(1)
 	case http.StateHijacked:
-		s.addOpen(-1)
+		s.addOpenConns(-1)
 	case http.StateClosed:
-		s.addOpen(-1)
+		s.addOpenConns(-1)
 		s.releaseHTTPConn(nc)
 	}
 }
@@ -209,18 +209,18 @@ func (s *Server) limitPerAddress(answer http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, req *http.Request) {
 		at, _ := netip.ParseAddrPort(req.RemoteAddr) // cannot fail: net/http has formatted the address
 		from := s.opts.Limiter.LimitedAddr(net.TCPAddrFromAddrPort(at))
-		if !s.acquire(from) {
+		if !s.acquireResponseSlot(from) {
 			w.Header().Set("Retry-After", "1")
 			http.Error(w, "too many answers are on their way to your address; read them first", http.StatusServiceUnavailable)
 			return
 		}
-		defer s.release(from)
+		defer s.releaseResponseSlot(from)
 		answer(w, req)
 	}
 }
 
-// acquire counts a response to an address, or returns false at the limit. The zero Addr is not limited.
-func (s *Server) acquire(to netip.Addr) bool {
+// acquireResponseSlot counts a response to an address, or returns false at the limit. The zero Addr is not limited.
+func (s *Server) acquireResponseSlot(to netip.Addr) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if to.IsValid() && s.responses[to] >= maxResponsesPerAddr {
@@ -230,8 +230,8 @@ func (s *Server) acquire(to netip.Addr) bool {
 	return true
 }
 
-// release undoes acquire.
-func (s *Server) release(to netip.Addr) {
+// releaseResponseSlot undoes acquireResponseSlot.
+func (s *Server) releaseResponseSlot(to netip.Addr) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.responses[to]--; s.responses[to] == 0 {

@@ -40,9 +40,9 @@ type streamReader struct {
 	canPark   bool       // the OS can signal a close, so the idle connection needs no goroutine
 }
 
-// follow streams the room to nc until the client disconnects or loses access. The response header must already be
+// streamTo streams the room to nc until the client disconnects or loses access. The response header must already be
 // written. follow returns once the connection is closed or handed to the idle watcher.
-func (l *streamReader) follow(nc net.Conn) {
+func (l *streamReader) streamTo(nc net.Conn) {
 	s := l.server
 	l.nc, l.seat = nc, client.Seat{Room: l.room, Data: l}
 	beneath := nc

@@ -15,7 +15,7 @@ import (
 func (s *Server) startStream(nc net.Conn, who comms.Person) {
 	s.opts.Limiter.Add()
 	s.opts.Running.Add(1)
-	go (&streamReader{server: s, historyReader: historyReader{s.opts.Relay().Session(), "go", who}, sse: true, after: &comms.Position{}}).follow(nc)
+	go (&streamReader{server: s, historyReader: historyReader{s.opts.Relay().Session(), "go", who}, sse: true, after: &comms.Position{}}).streamTo(nc)
 }
 
 func (s *Server) countReaders() int {

@@ -26,35 +26,35 @@ type webhookRooms struct {
 	deliveries *deliveryIndexes
 }
 
-// webhookSeat is a webhook's subscription to a room (a client.Seat). It implements relay.Subscriber.
-type webhookSeat struct {
+// webhookSubscription is a webhook's subscription to a room (a client.Seat). It implements relay.Subscriber.
+type webhookSubscription struct {
 	granted  chan comms.UserJoinedRoom // receives the shard's response to the join
 	result   chan error                // receives why the subscription ended, or the outcome of the posted message
 	onRecord func(comms.Record)        // called with each of the room's records; may be nil
 }
 
-func (s *webhookSeat) Joined(a *relay.Room, answer comms.UserJoinedRoom) {
+func (s *webhookSubscription) Joined(a *relay.Room, answer comms.UserJoinedRoom) {
 	if s.onRecord != nil {
 		a.Follow(s, s.onRecord)
 	}
 	s.granted <- answer
 }
 
-func (s *webhookSeat) Left(a *relay.Room, err error) {
+func (s *webhookSubscription) Left(a *relay.Room, err error) {
 	if a != nil {
 		a.Unfollow(s)
 	}
-	s.finish(cmp.Or(err, errSeatLost))
+	s.finish(cmp.Or(err, errSubscriptionLost))
 }
 
-// errSeatLost is reported when the relay ends a room subscription without a reason. A nil error would mean that the
+// errSubscriptionLost is reported when the relay ends a room subscription without a reason. A nil error would mean that the
 // message is stored.
-var errSeatLost = errors.New("the webhook has lost its seat in the room")
+var errSubscriptionLost = errors.New("the webhook has lost its seat in the room")
 
-func (s *webhookSeat) Posted(e client.Said) { s.finish(e.Err) }
+func (s *webhookSubscription) Posted(e client.Said) { s.finish(e.Err) }
 
 // finish reports an outcome, unless an earlier one is still unread.
-func (s *webhookSeat) finish(err error) {
+func (s *webhookSubscription) finish(err error) {
 	select {
 	case s.result <- err:
 	default:
@@ -63,11 +63,11 @@ func (s *webhookSeat) finish(err error) {
 
 // join joins a room as the given user, and waits for the shard's response. The caller must pass seat, the resulting
 // subscription, to Leave.
-func (t webhookRooms) join(ctx context.Context, who comms.Person, room string, onRecord func(comms.Record)) (s *webhookSeat, seat *client.Seat, joined comms.UserJoinedRoom, err error) {
+func (t webhookRooms) join(ctx context.Context, who comms.Person, room string, onRecord func(comms.Record)) (s *webhookSubscription, seat *client.Seat, joined comms.UserJoinedRoom, err error) {
 	if err := relay.CheckPrivateName(room, who); err != nil {
 		return nil, nil, joined, err
 	}
-	s = &webhookSeat{granted: make(chan comms.UserJoinedRoom, 1), result: make(chan error, 1), onRecord: onRecord}
+	s = &webhookSubscription{granted: make(chan comms.UserJoinedRoom, 1), result: make(chan error, 1), onRecord: onRecord}
 	seat = &client.Seat{Room: room, User: who.User, Key: who.Key, Data: s}
 	session := t.server.opts.Relay().Session()
 	session.Join(seat) //nolint:errcheck // fails only if the router is stopping
@@ -113,7 +113,7 @@ func (t webhookRooms) postOnce(ctx context.Context, who comms.Person, parts []cl
 		p.Seen = joined.Head - min(joined.Head, dedupWindow)
 		if strings.HasPrefix(p.ID, webhook.DeliveryPrefix) {
 			room := historyReader{relay: session, room: p.Room}
-			if p.Seen, err = t.deliveries.of(p.Room, who.User).seen(ctx, room.page, p.ID); err != nil {
+			if p.Seen, err = t.deliveries.indexFor(p.Room, who.User).duplicateSearchStart(ctx, room.page, p.ID); err != nil {
 				return i, fmt.Errorf("search for an earlier delivery: %s", err.Error()) // Not wrapped, or the caller would take it for a rejection of the message.
 			}
 		}

@@ -32,8 +32,8 @@ type deliveryIndexes struct {
 	sweptAt time.Time
 }
 
-// of returns the index of a user's deliveries to a room.
-func (d *deliveryIndexes) of(room, user string) *deliveryIndex {
+// indexFor returns the index of a user's deliveries to a room.
+func (d *deliveryIndexes) indexFor(room, user string) *deliveryIndex {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	now := time.Now()
@@ -69,10 +69,10 @@ func newDeliveryIndex(user string, limit int) *deliveryIndex {
 	return &deliveryIndex{user: user, limit: limit, seed: maphash.MakeSeed(), lock: make(chan struct{}, 1)}
 }
 
-// seen returns the sequence after which the shard must search for a duplicate of the message ID; it is the value for
+// duplicateSearchStart returns the sequence after which the shard must search for a duplicate of the message ID; it is the value for
 // comms.SendMessage.Seen. If the ID is already stored, that is the sequence just before its record. Otherwise it is
 // the newest indexed sequence.
-func (x *deliveryIndex) seen(ctx context.Context, history historyFunc, id string) (uint64, error) {
+func (x *deliveryIndex) duplicateSearchStart(ctx context.Context, history historyFunc, id string) (uint64, error) {
 	select {
 	case x.lock <- struct{}{}:
 		defer func() { <-x.lock }()

@@ -46,7 +46,7 @@ func TestDeliveryIndex(t *testing.T) {
 	room, index := &fakeRoom{epoch: 1}, newDeliveryIndex("ci", 10)
 	expect := func(when, id string, want uint64) {
 		t.Helper()
-		if got, err := index.seen(t.Context(), room.history, id); got != want || err != nil {
+		if got, err := index.duplicateSearchStart(t.Context(), room.history, id); got != want || err != nil {
 			t.Errorf("%s: %s is searched for after %d (%v), want after %d", when, id, got, err, want)
 		}
 	}

@@ -22,7 +22,7 @@ func (a *Room) Records(ctx context.Context, after, upTo uint64, maxBytes int) (e
 		return a.seqs.sequence(number)
 	}
 	for last = after; last < upTo && len(events) < maxBytes; {
-		records, err := a.cache.from(ctx, sequence(last+1))
+		records, err := a.cache.recordsFrom(ctx, sequence(last+1))
 		if err != nil && last == after {
 			return nil, last, err
 		}
@@ -73,7 +73,7 @@ type recordSource struct{ *Room }
 func (s recordSource) Records(ctx context.Context, after, upTo uint64, maxBytes int) (events []byte, last uint64, err error) {
 	encode := func(to []byte, r comms.Record) []byte { return comms.AppendEvent(to, r.Event(s.room)) }
 	removed := func(upTo uint64) []byte { return comms.AppendEvent(nil, comms.HistoryCut{Room: s.room, At: upTo}) }
-	return s.cache.encoded(ctx, after, upTo, maxBytes, encode, removed)
+	return s.cache.encodeRange(ctx, after, upTo, maxBytes, encode, removed)
 }
 
 // Snapshot implements fanout.Source.

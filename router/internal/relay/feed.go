@@ -123,7 +123,7 @@ func (f *Feed) releaseIdle() {
 // Records implements fanout.Source.
 func (f *Feed) Records(ctx context.Context, after, upTo uint64, maxBytes int) (events []byte, last uint64, err error) {
 	removed := func(upTo uint64) []byte { return f.format.Removed(f.room, upTo) }
-	return f.cache.encoded(ctx, after, upTo, maxBytes, f.encode, removed)
+	return f.cache.encodeRange(ctx, after, upTo, maxBytes, f.encode, removed)
 }
 
 // Snapshot implements fanout.Source. The only notices are keep-alives, which need no replay.
@@ -136,9 +136,9 @@ func (f *Feed) GiveUp(o *fanout.Writer, err error) {
 	o.Close(nil, 0)
 }
 
-// closeStreamsAfter disconnects the HTTP readers that lose access through a changed room setting (fact), such as a
+// closeStreamsDeniedBy disconnects the HTTP readers that lose access through a changed room setting (fact), such as a
 // ban. The shard cannot do this, because it does not know the individual readers.
-func (a *Room) closeStreamsAfter(fact comms.Fact) {
+func (a *Room) closeStreamsDeniedBy(fact comms.Fact) {
 	user, isRole := strings.CutPrefix(fact.Key, comms.FactRole)
 	switch {
 	case fact.Key == comms.FactClosed, isRole && comms.IsPrivate(a.room):

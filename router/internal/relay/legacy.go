@@ -79,7 +79,7 @@ func (o *Legacy) join(room string) {
 	}
 	o.mu.Unlock()
 	if err != nil {
-		o.reject(room, err)
+		o.sendRejection(room, err)
 		return
 	}
 	o.relay.session.Join(s.seat) //nolint:errcheck // fails only if the router is stopping
@@ -91,7 +91,7 @@ func (o *Legacy) leave(room string) {
 	s := o.rooms[room]
 	o.mu.Unlock()
 	if s == nil {
-		o.reject(room, client.ErrNotJoined)
+		o.sendRejection(room, client.ErrNotJoined)
 		return
 	}
 	o.mu.Await(o.relay.ctx, progressTimeout, func() bool { return s.messages == 0 })
@@ -110,7 +110,7 @@ func (o *Legacy) post(m comms.SendMessage) {
 	}
 	o.mu.Unlock()
 	if s == nil {
-		o.reject(m.Room, client.ErrNotJoined)
+		o.sendRejection(m.Room, client.ErrNotJoined)
 		return
 	}
 	record := client.Pending{Room: m.Room, Content: m.Content, Kind: comms.KindMessage}
@@ -119,9 +119,9 @@ func (o *Legacy) post(m comms.SendMessage) {
 	}
 }
 
-// reject tells the client why a command failed. Legacy clients do not display error events, so the reason is also
+// sendRejection tells the client why a command failed. Legacy clients do not display error events, so the reason is also
 // sent as a chat message. Those messages are rate limited, so that a bot that replies to every message does not loop.
-func (o *Legacy) reject(room string, err error) {
+func (o *Legacy) sendRejection(room string, err error) {
 	refusal := comms.Error{Code: comms.CodeNotJoined, Message: "join the room first", Room: room}
 	var refused *client.RefusedError
 	switch {
@@ -182,7 +182,7 @@ func (s *legacyRoom) Left(a *Room, err error) {
 	s.completeJoin()
 	evicted, entered := s.remove(), s.entered
 	if evicted {
-		s.client.reject(s.seat.Room, err)
+		s.client.sendRejection(s.seat.Room, err)
 	}
 	if a != nil {
 		a.removeLegacy(s)
@@ -196,7 +196,7 @@ func (s *legacyRoom) Left(a *Room, err error) {
 // room's ring.
 func (s *legacyRoom) Posted(e client.Said) {
 	o := s.client
-	o.reject(s.seat.Room, e.Err)
+	o.sendRejection(s.seat.Room, e.Err)
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	s.messages--

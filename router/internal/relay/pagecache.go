@@ -38,10 +38,10 @@ func newPageCache(session *client.Relay, room string) pageCache {
 	return p
 }
 
-// from returns the rest of the page that contains seq, starting at seq. If retention has removed that record, the
+// recordsFrom returns the rest of the page that contains seq, starting at seq. If retention has removed that record, the
 // result starts at the oldest remaining one. Callers should use the whole result, because pages are evicted quickly
 // when many clients are behind.
-func (p pageCache) from(ctx context.Context, seq uint64) ([]comms.Record, error) {
+func (p pageCache) recordsFrom(ctx context.Context, seq uint64) ([]comms.Record, error) {
 	ctx, cancel := context.WithTimeout(ctx, cacheFetchTimeout)
 	defer cancel()
 	var known cachedPages
@@ -72,11 +72,11 @@ func (p pageCache) from(ctx context.Context, seq uint64) ([]comms.Record, error)
 	}
 }
 
-// encoded implements fanout.Source.Records with the given encoder. If retention has removed the next records, it
+// encodeRange implements fanout.Source.Records with the given encoder. If retention has removed the next records, it
 // returns the result of removed for the last removed sequence instead.
-func (p pageCache) encoded(ctx context.Context, after, upTo uint64, maxBytes int, encode func(to []byte, r comms.Record) []byte, removed func(upTo uint64) []byte) (events []byte, last uint64, err error) {
+func (p pageCache) encodeRange(ctx context.Context, after, upTo uint64, maxBytes int, encode func(to []byte, r comms.Record) []byte, removed func(upTo uint64) []byte) (events []byte, last uint64, err error) {
 	for last = after; last < upTo && len(events) < maxBytes; {
-		records, err := p.from(ctx, last+1)
+		records, err := p.recordsFrom(ctx, last+1)
 		if err != nil && last == after {
 			return nil, last, err
 		}

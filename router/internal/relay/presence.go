@@ -9,8 +9,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// presence tracks one legacy client's user in a Room.
-type presence struct {
+// localPresence tracks one legacy client's user in a Room.
+type localPresence struct {
 	conns  int       // number of the user's connections that are in the room
 	leftAt time.Time // when the last of those connections left
 }
@@ -30,8 +30,8 @@ func (a *Room) publishLegacy(number uint64, e comms.Event) {
 	a.markDirty()
 }
 
-// notify sends px clients an event that is not a record.
-func (a *Room) notify(e comms.Event) {
+// notifyProxies sends px clients an event that is not a record.
+func (a *Room) notifyProxies(e comms.Event) {
 	a.line = comms.AppendEvent(a.line[:0], e)
 	a.records.Notice(a.line)
 	a.markDirty()
@@ -70,7 +70,9 @@ func (a *Room) isLocal(user string) bool {
 }
 
 // isExpired reports whether the user left so long ago that the shard sends no more notices about it.
-func (p presence) isExpired() bool { return p.conns == 0 && time.Since(p.leftAt) > leaveNoticeDelay }
+func (p localPresence) isExpired() bool {
+	return p.conns == 0 && time.Since(p.leftAt) > leaveNoticeDelay
+}
 
 // setPresent tells legacy clients that a user has joined or left, unless they already know. The caller holds mu.
 func (a *Room) setPresent(user string, present bool) {
@@ -89,7 +91,7 @@ func (a *Room) setPresent(user string, present bool) {
 
 // handlePresence relays the joins and leaves that the shard reports.
 func (a *Room) handlePresence(e client.Presence) {
-	a.notify(comms.Presence{Room: a.room, Joined: e.Joined, Left: e.Left, Count: e.Count, Own: e.Own})
+	a.notifyProxies(comms.Presence{Room: a.room, Joined: e.Joined, Left: e.Left, Count: e.Count, Own: e.Own})
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.count = e.Count
@@ -108,7 +110,7 @@ func (a *Room) handlePresence(e client.Presence) {
 // handleUserList relays a new user list. px clients receive the list, and legacy clients receive the differences as
 // joins and leaves.
 func (a *Room) handleUserList(e client.People) {
-	a.notify(comms.PresenceList{Room: a.room, Users: e.Users, Count: e.Count, Own: e.Own})
+	a.notifyProxies(comms.PresenceList{Room: a.room, Users: e.Users, Count: e.Count, Own: e.Own})
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.setUserList(e.Users, e.Count)

@@ -20,14 +20,14 @@ const (
 // forward runs a query in the background and replies with its result, or with timeoutCode if the shard does not
 // respond in time.
 func (v *Proxy) forward(room, tag, timeoutCode string, query func(context.Context) (comms.Event, error)) {
-	v.inBackground(func(ctx context.Context) { v.conn.reply(runQuery(ctx, room, timeoutCode, query), tag) })
+	v.startQuery(func(ctx context.Context) { v.conn.reply(runQuery(ctx, room, timeoutCode, query), tag) })
 }
 
 // forwardPage is like forward for queries that return records. It orders the reply with the room's edits, so that the
 // client never receives a message's old text after the edit. If an edit was relayed while the query was in flight,
 // the query is repeated. Searches can be slow, so the edited messages are removed from their result instead.
 func (v *Proxy) forwardPage(room, tag string, query func(context.Context) (comms.Event, error)) {
-	v.inBackground(func(ctx context.Context) {
+	v.startQuery(func(ctx context.Context) {
 		r := v.relay
 		var editBefore *edit // the last edit before the query; used only by Relay.Run
 		delivered := make(chan bool, 1)
@@ -40,7 +40,7 @@ func (v *Proxy) forwardPage(room, tag string, query func(context.Context) (comms
 				inOrder := last == editBefore
 				if found, isSearch := answer.(comms.SearchPage); isSearch && !inOrder {
 					var changed []uint64
-					changed, inOrder = editBefore.until(last)
+					changed, inOrder = editBefore.seqsEditedUntil(last)
 					found.Records = slices.DeleteFunc(found.Records, func(rec comms.Record) bool { return slices.Contains(changed, rec.Seq) })
 					line = comms.AppendAnswer(nil, found, tag)
 				}
@@ -58,9 +58,9 @@ func (v *Proxy) forwardPage(room, tag string, query func(context.Context) (comms
 	})
 }
 
-// inBackground runs f in a goroutine, so that the client's next commands can be read while f waits for a shard. The
+// startQuery runs f in a goroutine, so that the client's next commands can be read while f waits for a shard. The
 // context expires after queryTimeout.
-func (v *Proxy) inBackground(f func(context.Context)) {
+func (v *Proxy) startQuery(f func(context.Context)) {
 	v.querySlots <- struct{}{}
 	v.relay.opts.Go(func() {
 		defer func() { <-v.querySlots }()
@@ -88,9 +88,9 @@ type edit struct {
 	next *edit    // the next edit that was relayed; nil if none yet
 }
 
-// until returns the sequences of the messages edited after c, up to and including last. ok is false if last does not
+// seqsEditedUntil returns the sequences of the messages edited after c, up to and including last. ok is false if last does not
 // follow c, which means that the relay has left the room in between.
-func (c *edit) until(last *edit) (seqs []uint64, ok bool) {
+func (c *edit) seqsEditedUntil(last *edit) (seqs []uint64, ok bool) {
 	for c != nil && c != last {
 		if c = c.next; c != nil {
 			seqs = append(seqs, c.seqs...)

@@ -172,17 +172,17 @@ func (r *Relay) handle(e client.Event) {
 		switch a := r.rooms[e.Room]; {
 		case a == nil:
 		case e.Removed:
-			a.notify(comms.HistoryCut{Room: e.Room, At: e.At})
+			a.notifyProxies(comms.HistoryCut{Room: e.Room, At: e.At})
 		default:
 			a.truncate(e.At)
 		}
 	case client.NamesTaken:
 		if a := r.rooms[e.Room]; a != nil {
-			a.notify(comms.NamesTaken(e))
+			a.notifyProxies(comms.NamesTaken(e))
 		}
 	case client.FactTold:
 		if a := r.rooms[e.Room]; a != nil {
-			a.notify(comms.FactTold{Room: e.Room, Key: e.Fact.Key, Value: e.Fact.Value, Clients: e.Clients, Phone: e.Phone})
+			a.notifyProxies(comms.FactTold{Room: e.Room, Key: e.Fact.Key, Value: e.Fact.Value, Clients: e.Clients, Phone: e.Phone})
 		}
 	case client.Presence:
 		if a := r.rooms[e.Room]; a != nil {

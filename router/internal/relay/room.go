@@ -33,19 +33,19 @@ type Room struct {
 	followers map[Subscriber]func(comms.Record) // called with each record
 	head      comms.Position                    // position of the last relayed record; used only by Relay.Run
 
-	mu          sync.Mutex          // lock order: before the lock of any connection's fanout.Writer
-	present     map[string]bool     // users whom legacy clients see as present; all values are true
-	local       map[string]presence // users who are connected to this router as legacy clients, by name
-	count       int                 // the shard's last count of present users
-	partialList bool                // the shard lists only some of the users, but counts all
-	listed      []string            // the shard's last user list
-	listedAt    uint64              // newest sequence at the last user list; authors of older messages may have left
-	seqs        seqMap              // maps the numbers of legacyRing to sequences
+	mu          sync.Mutex               // lock order: before the lock of any connection's fanout.Writer
+	present     map[string]bool          // users whom legacy clients see as present; all values are true
+	local       map[string]localPresence // users who are connected to this router as legacy clients, by name
+	count       int                      // the shard's last count of present users
+	partialList bool                     // the shard lists only some of the users, but counts all
+	listed      []string                 // the shard's last user list
+	listedAt    uint64                   // newest sequence at the last user list; authors of older messages may have left
+	seqs        seqMap                   // maps the numbers of legacyRing to sequences
 }
 
 // newRoom creates the state for a room that the relay has just joined.
 func newRoom(r *Relay, e client.Joined) *Room {
-	a := &Room{relay: r, room: e.Room, lastEdit: &edit{}, followers: map[Subscriber]func(comms.Record){}, present: map[string]bool{}, local: map[string]presence{}, count: e.Count, listedAt: e.Head.Seq, head: e.Head}
+	a := &Room{relay: r, room: e.Room, lastEdit: &edit{}, followers: map[Subscriber]func(comms.Record){}, present: map[string]bool{}, local: map[string]localPresence{}, count: e.Count, listedAt: e.Head.Seq, head: e.Head}
 	a.cache = newPageCache(r.session, e.Room)
 	a.legacyRing, a.records = r.opts.Pool.NewRing(0, a), r.opts.Pool.NewRing(e.Head.Seq, recordSource{a})
 	for _, u := range e.Users {
@@ -75,7 +75,7 @@ func (a *Room) addLegacy(s *legacyRoom) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	s.entered = true
-	a.local[user] = presence{conns: a.local[user].conns + 1}
+	a.local[user] = localPresence{conns: a.local[user].conns + 1}
 	known := a.present[user]
 	a.present[user] = true
 	users := slices.Sorted(maps.Keys(a.present))
@@ -124,7 +124,7 @@ func (a *Room) removeLegacy(s *legacyRoom) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	user := s.client.user
-	p := presence{conns: a.local[user].conns - 1, leftAt: time.Now()}
+	p := localPresence{conns: a.local[user].conns - 1, leftAt: time.Now()}
 	a.local[user] = p
 	if p.conns == 0 {
 		a.setPresent(user, false)
@@ -148,7 +148,7 @@ func (a *Room) handleRecord(m client.Message) {
 	a.line = append(append(a.line[:0], m.Line()...), "\r\n"...)
 	a.records.Append(m.Seq, a.line)
 	a.head = comms.Position{Seq: m.Seq, Epoch: m.Epoch}
-	a.closeStreamsAfter(fact)
+	a.closeStreamsDeniedBy(fact)
 	for _, f := range a.feeds {
 		f.handleRecord(m.Record)
 	}
@@ -190,5 +190,5 @@ func (a *Room) releaseIdle() {
 	a.cache.clear()
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	maps.DeleteFunc(a.local, func(_ string, p presence) bool { return p.isExpired() })
+	maps.DeleteFunc(a.local, func(_ string, p localPresence) bool { return p.isExpired() })
 }

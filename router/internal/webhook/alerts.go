@@ -32,7 +32,7 @@ const (
 // alerts are firing.
 type alertTracker struct {
 	handler *Handler
-	from    *caller
+	from    *authenticatedWebhook
 	ready   chan struct{} // closed once the history is loaded, or err is set
 	err     error
 	refs    int // requests that use the tracker; guarded by Handler.mu
@@ -55,7 +55,7 @@ const alertIDPrefix = "al."
 
 // postAlerts posts a message for alerts that have not been announced in the room yet, and edits the messages about
 // the others.
-func (h *Handler) postAlerts(ctx context.Context, from *caller, n payload.Notice) error {
+func (h *Handler) postAlerts(ctx context.Context, from *authenticatedWebhook, n payload.Notice) error {
 	b := h.acquireTracker(from)
 	defer h.releaseTracker(b)
 	select {
@@ -67,7 +67,7 @@ func (h *Handler) postAlerts(ctx context.Context, from *caller, n payload.Notice
 		return b.err
 	}
 	for ctx.Err() == nil {
-		plan := n.Alerts.Plan(b.group(n.Group))
+		plan := n.Alerts.Plan(b.messagesOfGroup(n.Group))
 		if plan.Text != "" {
 			if err := b.post(ctx, n.Group, plan); err != nil {
 				return err
@@ -87,7 +87,7 @@ func (b *alertTracker) post(ctx context.Context, group string, plan payload.Aler
 	key := plan.Key
 	for {
 		isPosted := func() bool {
-			return slices.ContainsFunc(b.group(group), func(m payload.AlertMessage) bool { return m.Key == key })
+			return slices.ContainsFunc(b.messagesOfGroup(group), func(m payload.AlertMessage) bool { return m.Key == key })
 		}
 		p := client.Pending{Room: b.from.Room, ID: alertIDPrefix + group + "." + key, Content: plan.Text, Kind: comms.KindMessage}
 		if err := b.handler.Rooms.Say(ctx, b.from.person(), p, true); err != nil && !isRefused(err, comms.CodeConflict) {
@@ -112,7 +112,7 @@ func isRefused(err error, code string) bool {
 }
 
 // acquireTracker returns a webhook's tracker, and starts one if necessary. Call releaseTracker afterwards.
-func (h *Handler) acquireTracker(from *caller) *alertTracker {
+func (h *Handler) acquireTracker(from *authenticatedWebhook) *alertTracker {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	b := h.trackers[from.key]
@@ -137,13 +137,13 @@ func (b *alertTracker) run() {
 	defer cancel()
 	ended, err := b.handler.Rooms.Follow(ctx, b.from.person(), b.from.Room, b.onRecord)
 	if err == nil {
-		err = b.load(ctx)
+		err = b.loadHistory(ctx)
 	}
 	b.err = err
 	close(b.ready)
 	tick := time.NewTicker(trackerIdleCheck)
 	defer tick.Stop()
-	for stopped := err != nil; !b.retire(stopped); {
+	for stopped := err != nil; !b.unregisterIfDone(stopped); {
 		select {
 		case <-tick.C:
 		case <-ended:
@@ -154,29 +154,29 @@ func (b *alertTracker) run() {
 	}
 }
 
-// retire unregisters the tracker if it has stopped or is no longer needed, and reports whether it did.
-func (b *alertTracker) retire(stopped bool) bool {
+// unregisterIfDone unregisters the tracker if it has stopped or is no longer needed, and reports whether it did.
+func (b *alertTracker) unregisterIfDone(stopped bool) bool {
 	h := b.handler
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if !stopped && (b.refs > 0 || b.fires()) {
+	if !stopped && (b.refs > 0 || b.hasFiringAlerts()) {
 		return false
 	}
 	delete(h.trackers, b.from.key)
 	return true
 }
 
-// fires reports whether any tracked alert is still firing.
-func (b *alertTracker) fires() bool {
+// hasFiringAlerts reports whether any tracked alert is still firing.
+func (b *alertTracker) hasFiringAlerts() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return slices.ContainsFunc(b.messages, (*alertMessage).fires)
+	return slices.ContainsFunc(b.messages, (*alertMessage).isFiring)
 }
 
-func (m *alertMessage) fires() bool { return payload.Fires(m.Text) && !m.Expired }
+func (m *alertMessage) isFiring() bool { return payload.Fires(m.Text) && !m.Expired }
 
-// group returns the messages about a group of alerts, oldest first.
-func (b *alertTracker) group(group string) (found []payload.AlertMessage) {
+// messagesOfGroup returns the messages about a group of alerts, oldest first.
+func (b *alertTracker) messagesOfGroup(group string) (found []payload.AlertMessage) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, m := range b.messages {
@@ -197,8 +197,8 @@ func (b *alertTracker) find(seq uint64) (*alertMessage, int) {
 	return b.messages[i], i
 }
 
-// load searches the room's newest records for alert messages.
-func (b *alertTracker) load(ctx context.Context) error {
+// loadHistory searches the room's newest records for alert messages.
+func (b *alertTracker) loadHistory(ctx context.Context) error {
 	firstReplier := map[uint64]string{} // the author of the first reply to each message
 	for before, messages, records := uint64(comms.MaxSeq), 0, 0; before > 1 && messages < lookBack && records < lookBackRecords; {
 		page, err := b.handler.Rooms.History(ctx, comms.History{Room: b.from.Room, Before: before, Limit: comms.MaxPage, Brief: true})
@@ -219,7 +219,7 @@ func (b *alertTracker) load(ctx context.Context) error {
 				firstReplier[to.Seq] = r.User
 			}
 			if b.add(r) && firstReplier[r.Seq] != "" {
-				b.claim(r.Seq, firstReplier[r.Seq])
+				b.assignResponder(r.Seq, firstReplier[r.Seq])
 			}
 		}
 		b.mu.Unlock()
@@ -251,14 +251,14 @@ func (b *alertTracker) apply(r comms.Record) {
 		return
 	}
 	if to, _, is := r.Answer(); is && r.User != b.from.User {
-		b.claim(to.Seq, r.User)
+		b.assignResponder(to.Seq, r.User)
 	}
 	change, _ := r.Fields.Fact()
 	changed, _ := change.Messages()
 	for _, seq := range changed {
 		if m, _ := b.find(seq); m != nil {
 			m.Text = change.Value // "" if the message was deleted
-			b.trim()
+			b.evictOverMemoryLimit()
 		}
 	}
 }
@@ -273,15 +273,15 @@ func (b *alertTracker) add(r comms.Record) bool {
 		group, key, _ := strings.Cut(rest, ".")
 		stored := payload.AlertMessage{Seq: r.Seq, Key: key, Text: r.Content, Stored: time.UnixMilli(r.Time)}
 		b.messages = slices.Insert(b.messages, i, &alertMessage{AlertMessage: stored, group: group})
-		b.trim()
+		b.evictOverMemoryLimit()
 	}
 	return true
 }
 
-// trim drops the oldest messages when the tracker exceeds its memory limit. Resolved ones go first, but firing ones
+// evictOverMemoryLimit drops the oldest messages when the tracker exceeds its memory limit. Resolved ones go first, but firing ones
 // accumulate too if the sender never reports an end. The newest quarter always stays, because requests in progress
 // wait for their messages. The caller holds mu.
-func (b *alertTracker) trim() {
+func (b *alertTracker) evictOverMemoryLimit() {
 	size := 0
 	for _, m := range b.messages {
 		size += messageOverhead + len(m.Text)
@@ -294,7 +294,7 @@ func (b *alertTracker) trim() {
 		b.messages = slices.DeleteFunc(b.messages, func(m *alertMessage) bool {
 			cost := messageOverhead + len(m.Text)
 			newer -= cost
-			forget := size > maxTrackerBytes && newer > maxTrackerBytes/4 && m.fires() == firing
+			forget := size > maxTrackerBytes && newer > maxTrackerBytes/4 && m.isFiring() == firing
 			if forget {
 				size -= cost
 			}
@@ -303,10 +303,10 @@ func (b *alertTracker) trim() {
 	}
 }
 
-// claim records that a user handles the alerts of a message, unless another user was first. The caller holds mu.
-func (b *alertTracker) claim(seq uint64, user string) {
+// assignResponder records that a user handles the alerts of a message, unless another user was first. The caller holds mu.
+func (b *alertTracker) assignResponder(seq uint64, user string) {
 	m, _ := b.find(seq)
-	if m == nil || m.claimedBy != "" || !m.fires() {
+	if m == nil || m.claimedBy != "" || !m.isFiring() {
 		return
 	}
 	m.claimedBy = user

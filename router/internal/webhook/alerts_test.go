@@ -91,7 +91,7 @@ func (r *alertRoom) startRouter(t *testing.T) func(status string, hosts ...strin
 		if err == nil {
 			ctx, cancel := context.WithTimeout(t.Context(), storeTimeout)
 			defer cancel()
-			err = h.postAlerts(ctx, &caller{Webhook: accounts.Webhook{User: "alerts"}}, n)
+			err = h.postAlerts(ctx, &authenticatedWebhook{Webhook: accounts.Webhook{User: "alerts"}}, n)
 		}
 		if err != nil {
 			t.Error(err)
@@ -160,16 +160,16 @@ func TestRestartedRouterLooksBackByMessages(t *testing.T) {
 
 func TestAlertTrackerMemoryIsBounded(t *testing.T) {
 	for _, mark := range []string{"✅", "🔥"} {
-		b := &alertTracker{from: &caller{Webhook: accounts.Webhook{User: "alerts"}}}
+		b := &alertTracker{from: &authenticatedWebhook{Webhook: accounts.Webhook{User: "alerts"}}}
 		b.apply(comms.Record{Seq: 1, User: "alerts", ID: alertIDPrefix + "old.x", Content: "🔥 a disk"})
 		text := mark + strings.Repeat("x", 10_000)
 		for seq := range uint64(1000) {
 			b.apply(comms.Record{Seq: seq + 2, User: "alerts", ID: fmt.Sprint(alertIDPrefix, seq, ".x"), Content: text})
 		}
-		if len(b.messages)*len(text) > maxTrackerBytes+len(text) || len(b.group("999")) != 1 {
+		if len(b.messages)*len(text) > maxTrackerBytes+len(text) || len(b.messagesOfGroup("999")) != 1 {
 			t.Errorf("%s: the tracker has %d messages", mark, len(b.messages))
 		}
-		if mark == "✅" && len(b.group("old")) != 1 {
+		if mark == "✅" && len(b.messagesOfGroup("old")) != 1 {
 			t.Error("resolved alerts have displaced a firing one")
 		}
 	}

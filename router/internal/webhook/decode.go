@@ -22,9 +22,9 @@ import (
 
 var errBinary = &httpError{http.StatusUnsupportedMediaType, "the body is binary, and px stores only text; if it is compressed, send Content-Encoding: gzip"}
 
-// decode returns the text of an upload in UTF-8, with up to limit bytes after decompression. A multipart body is only
+// decodeBody returns the text of an upload in UTF-8, with up to limit bytes after decompression. A multipart body is only
 // decompressed, because each of its parts has its own charset.
-func decode(req *http.Request, u upload, limit int64) ([]byte, error) {
+func decodeBody(req *http.Request, u upload, limit int64) ([]byte, error) {
 	data, err := decompress(contentEncodings(req), u.data, limit)
 	if err != nil {
 		return nil, err

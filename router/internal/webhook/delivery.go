@@ -29,13 +29,13 @@ type delivery struct {
 
 // deliver stores a message and waits for the result. It returns early if ctx ends or the sender disconnects, which
 // cancels sender, but the message is still stored. A retry waits for the delivery that is already in progress.
-func (h *Handler) deliver(ctx, sender context.Context, from *caller, n post) error {
+func (h *Handler) deliver(ctx, sender context.Context, from *authenticatedWebhook, n post) error {
 	textHash := sha256.Sum256([]byte(n.Text)) // Headers and the URL contribute to the text, too.
 	key := from.key + n.Delivery + string(n.bodyHash[:]) + string(textHash[:])
 	h.mu.Lock()
 	d := h.deliveries[key]
 	if d == nil || d.awaited { // if d is awaited, this is no retry but another sender with the same text
-		kept, ok := acquire(nil, slices.Repeat([]slots{from.unstored}, 1+len(n.Text)/comms.MaxContent)...)
+		kept, ok := acquire(nil, slices.Repeat([]semaphore{from.unstored}, 1+len(n.Text)/comms.MaxContent)...)
 		if !ok {
 			h.mu.Unlock()
 			return errBusy
@@ -61,13 +61,13 @@ func (h *Handler) deliver(ctx, sender context.Context, from *caller, n post) err
 		return err
 	}
 	if d.err != nil || !n.Repeats { // the next request is a new message, even if it is identical
-		h.forget(key, d)
+		h.forgetDelivery(key, d)
 	}
 	return d.err
 }
 
 // store posts a delivery under an ID by which the room recognises a retry.
-func (h *Handler) store(d *delivery, key string, from *caller, n post) {
+func (h *Handler) store(d *delivery, key string, from *authenticatedWebhook, n post) {
 	p := client.Pending{Room: from.Room, Content: n.Text, Kind: comms.KindMessage}
 	switch {
 	case n.Delivery != "":
@@ -82,12 +82,12 @@ func (h *Handler) store(d *delivery, key string, from *caller, n post) {
 	time.AfterFunc(retryWindow, func() {
 		h.mu.Lock()
 		defer h.mu.Unlock()
-		h.forget(key, d)
+		h.forgetDelivery(key, d)
 	})
 }
 
-// forget removes a delivery, so that the next request with its key starts a new one. The caller holds mu.
-func (h *Handler) forget(key string, d *delivery) {
+// forgetDelivery removes a delivery, so that the next request with its key starts a new one. The caller holds mu.
+func (h *Handler) forgetDelivery(key string, d *delivery) {
 	if h.deliveries[key] == d {
 		delete(h.deliveries, key)
 	}

@@ -57,10 +57,10 @@ type Options struct {
 type Handler struct {
 	Options
 	ctx             context.Context
-	requests        slots // semaphore for authenticated requests in progress
-	slow            slots // semaphore for slow uploads, which have released their request slot
-	unauthenticated slots // semaphore for requests without a token in the URL or a header
-	parsing         slots
+	requests        semaphore // limits authenticated requests in progress
+	slow            semaphore // limits slow uploads, which have released their request slot
+	unauthenticated semaphore // limits requests without a token in the URL or a header
+	parsing         semaphore
 
 	mu         sync.Mutex
 	quotas     map[string]*userQuota    // by user name; entries are never removed
@@ -72,7 +72,7 @@ type Handler struct {
 func New(ctx context.Context, opts Options) *Handler {
 	return &Handler{
 		Options: opts, ctx: ctx,
-		requests: make(slots, maxRequests), slow: make(slots, maxSlow), unauthenticated: make(slots, maxUnauthenticated), parsing: make(slots, maxParsing),
+		requests: make(semaphore, maxRequests), slow: make(semaphore, maxSlow), unauthenticated: make(semaphore, maxUnauthenticated), parsing: make(semaphore, maxParsing),
 		quotas: map[string]*userQuota{}, deliveries: map[string]*delivery{}, trackers: map[string]*alertTracker{},
 	}
 }
@@ -80,9 +80,9 @@ func New(ctx context.Context, opts Options) *Handler {
 // userQuota limits the work in progress for one user's webhooks, so that a noisy integration or a stalled room does
 // not block other users.
 type userQuota struct {
-	requests slots
-	slow     slots
-	unstored slots // semaphore for messages that are not stored yet
+	requests semaphore
+	slow     semaphore
+	unstored semaphore // limits the messages that are not stored yet
 }
 
 // quotaOf returns a user's quota, and creates it if necessary.
@@ -91,21 +91,21 @@ func (h *Handler) quotaOf(name string) *userQuota {
 	defer h.mu.Unlock()
 	s := h.quotas[name]
 	if s == nil {
-		s = &userQuota{make(slots, maxRequestsPerUser), make(slots, maxSlowPerUser), make(slots, maxUnstored)}
+		s = &userQuota{make(semaphore, maxRequestsPerUser), make(semaphore, maxSlowPerUser), make(semaphore, maxUnstored)}
 		h.quotas[name] = s
 	}
 	return s
 }
 
-// caller is the webhook that a request has authenticated as.
-type caller struct {
+// authenticatedWebhook is the webhook that a request has authenticated as.
+type authenticatedWebhook struct {
 	accounts.Webhook
 	*userQuota
 	key string // hash of the webhook's token, from comms.HookKey
 }
 
 // person returns the user as whom the webhook posts.
-func (c *caller) person() comms.Person { return comms.Person{User: c.User, Key: c.key} }
+func (c *authenticatedWebhook) person() comms.Person { return comms.Person{User: c.User, Key: c.key} }
 
 var (
 	errBusy           = errors.New("there is too much to do")
@@ -130,7 +130,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	var byRoom *client.RefusedError
 	answer := "ok" // Slack senders accept only this exact body, without a newline.
 	if n.omitted > 0 {
-		answer = "stored without its middle, " + omission(n.omitted) + "\n"
+		answer = "stored without its middle, " + omissionNotice(n.omitted) + "\n"
 	}
 	switch {
 	case errors.As(err, &refused):
@@ -161,12 +161,12 @@ type post struct {
 func (h *Handler) process(w http.ResponseWriter, req *http.Request) (p post, err error) {
 	began := time.Now()
 	from, err := h.authenticate(req, "")
-	var pools []slots
+	var pools []semaphore
 	switch {
 	case err == nil:
-		pools = []slots{from.requests, h.requests}
+		pools = []semaphore{from.requests, h.requests}
 	case err == errNoHook && strings.Trim(req.URL.Path, "/") == "":
-		pools = []slots{h.unauthenticated}
+		pools = []semaphore{h.unauthenticated}
 	default:
 		return p, err
 	}
@@ -179,9 +179,9 @@ func (h *Handler) process(w http.ResponseWriter, req *http.Request) (p post, err
 	var u upload
 	inBody := from == nil
 	if !inBody {
-		u, err = h.receive(w, req, from, &held)
+		u, err = h.readAuthenticatedBody(w, req, from, &held)
 	} else {
-		u, from, err = h.receiveWithTopic(req)
+		u, from, err = h.readNtfyRequest(req)
 	}
 	if err != nil {
 		return p, err
@@ -214,14 +214,14 @@ func (h *Handler) process(w http.ResponseWriter, req *http.Request) (p post, err
 // topicField matches a token in the field topic of JSON, a form or a multipart form.
 var topicField = regexp.MustCompile(`(?:"(?i:topic)"\s*:\s*"|(?:^|&)topic=|name="topic"\s+)([a-z0-9]{26})\b`)
 
-// receiveWithTopic reads and authenticates a request in ntfy's format, whose topic is the token. The body is small, and is
+// readNtfyRequest reads and authenticates a request in ntfy's format, whose topic is the token. The body is small, and is
 // only searched, not parsed.
-func (h *Handler) receiveWithTopic(req *http.Request) (upload, *caller, error) {
+func (h *Handler) readNtfyRequest(req *http.Request) (upload, *authenticatedWebhook, error) {
 	u, err := readWhole(req, maxTopicBody)
 	if err != nil {
-		return u, nil, readFailure(err, errInterrupted)
+		return u, nil, responseForReadError(err, errInterrupted)
 	}
-	text, err := decode(req, u, maxTopicBody)
+	text, err := decodeBody(req, u, maxTopicBody)
 	if err != nil {
 		return u, nil, err
 	}
@@ -236,13 +236,13 @@ func (h *Handler) receiveWithTopic(req *http.Request) (upload, *caller, error) {
 // parse returns the message in an upload. Plain text that is too long for a message is shortened. JSON is rejected
 // instead, because its middle is no less important than its end.
 func parse(req *http.Request, u upload) (p post, err error) {
-	body, err := decode(req, u, maxBody)
+	body, err := decodeBody(req, u, maxBody)
 	if err != nil {
 		return p, err
 	}
 	if u.omitted > 0 {
 		var short string
-		short, p.omitted = shorten(string(body), u.omitted)
+		short, p.omitted = omitMiddle(string(body), u.omitted)
 		body = []byte(short)
 	}
 	p.bodyHash = sha256.Sum256(body)
@@ -255,14 +255,14 @@ func parse(req *http.Request, u upload) (p post, err error) {
 	case len(p.Text) > parts.MaxText && json.Valid(body):
 		return p, &httpError{http.StatusRequestEntityTooLarge, parts.TooLong(len(p.Text)).Message}
 	case len(p.Text) > parts.MaxText:
-		p.Text, p.omitted = shorten(p.Text, p.omitted)
+		p.Text, p.omitted = omitMiddle(p.Text, p.omitted)
 	}
 	return p, nil
 }
 
 // authenticate returns the webhook whose token is in the request. topic is the ntfy topic from the body, which may be
 // the token, or "".
-func (h *Handler) authenticate(req *http.Request, topic string) (*caller, error) {
+func (h *Handler) authenticate(req *http.Request, topic string) (*authenticatedWebhook, error) {
 	secrets := payload.Secrets(req, topic)
 	for try := range 2 {
 		for _, secret := range secrets {
@@ -271,7 +271,7 @@ func (h *Handler) authenticate(req *http.Request, topic string) (*caller, error)
 			case ok && hook.Reads:
 				return nil, errReadOnly
 			case ok:
-				return &caller{hook, h.quotaOf(hook.User), key}, nil
+				return &authenticatedWebhook{hook, h.quotaOf(hook.User), key}, nil
 			}
 		}
 		if try == 0 && len(secrets) > 0 { // the webhook may just have been created

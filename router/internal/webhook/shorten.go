@@ -16,9 +16,9 @@ const (
 	logEnd   = parts.MaxText - logStart - 24<<10
 )
 
-// shorten replaces the middle of a text by a line that states how much is omitted, and returns that number of bytes.
+// omitMiddle replaces the middle of a text by a line that states how much is omitted, and returns that number of bytes.
 // dropped is how many bytes were removed from the middle earlier.
-func shorten(text string, dropped int64) (short string, omitted int64) {
+func omitMiddle(text string, dropped int64) (short string, omitted int64) {
 	from := min(logStart, len(text))
 	to := max(from, len(text)-logEnd)
 	if i := strings.LastIndexByte(text[:from], '\n'); i >= logStart/2 {
@@ -34,10 +34,10 @@ func shorten(text string, dropped int64) (short string, omitted int64) {
 		to++
 	}
 	omitted = dropped + int64(to-from)
-	return fmt.Sprintf("%s\n… (%s)\n%s", text[:from], omission(omitted), text[to:]), omitted
+	return fmt.Sprintf("%s\n… (%s)\n%s", text[:from], omissionNotice(omitted), text[to:]), omitted
 }
 
-// omission tells readers and the sender that a text was shortened.
-func omission(bytes int64) string {
+// omissionNotice tells readers and the sender that a text was shortened.
+func omissionNotice(bytes int64) string {
 	return fmt.Sprintf("%d KiB omitted: a message holds at most %d KiB", (bytes+1023)>>10, parts.MaxText>>10)
 }

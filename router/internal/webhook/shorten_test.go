@@ -66,7 +66,7 @@ func TestUnstoredLongMessagesAreBoundedBySize(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRecorder(t)
 		r.stalled = make(chan struct{})
-		from := &caller{userQuota: r.handler.quotaOf("ci")}
+		from := &authenticatedWebhook{userQuota: r.handler.quotaOf("ci")}
 		ctx := t.Context()
 		for i := range 2 * maxUnstored {
 			var p post

@@ -2,15 +2,15 @@ package webhook
 
 import "time"
 
-// slots is a counting semaphore.
-type slots chan struct{}
+// semaphore limits concurrent work. Each value in the channel is an occupied slot.
+type semaphore chan struct{}
 
-// lease is the slots that one request holds.
-type lease []slots
+// heldSlots lists the semaphores in which one request occupies a slot.
+type heldSlots []semaphore
 
 // acquire takes one slot of each pool, and waits for them until timeout fires. With a nil timeout it does not wait.
 // If it returns false, it holds nothing.
-func acquire(timeout <-chan time.Time, pools ...slots) (held lease, ok bool) {
+func acquire(timeout <-chan time.Time, pools ...semaphore) (held heldSlots, ok bool) {
 	for _, pool := range pools {
 		if !pool.take(timeout) {
 			held.release()
@@ -21,7 +21,7 @@ func acquire(timeout <-chan time.Time, pools ...slots) (held lease, ok bool) {
 	return held, true
 }
 
-func (s slots) take(timeout <-chan time.Time) bool {
+func (s semaphore) take(timeout <-chan time.Time) bool {
 	select {
 	case s <- struct{}{}:
 		return true
@@ -39,7 +39,7 @@ func (s slots) take(timeout <-chan time.Time) bool {
 }
 
 // release frees the slots.
-func (l *lease) release() {
+func (l *heldSlots) release() {
 	for _, pool := range *l {
 		<-pool
 	}

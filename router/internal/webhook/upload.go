@@ -36,21 +36,21 @@ type upload struct {
 	omitted int64 // bytes of a log that are missing after the first keptStart
 }
 
-// isLog reports whether a request uploads plain text as curl -T does: with PUT, or from a pipe. Running the build
+// isLogUpload reports whether a request uploads plain text as curl -T does: with PUT, or from a pipe. Running the build
 // again to get a log that px accepts is expensive, so a log is shortened where other bodies are rejected.
-func isLog(req *http.Request) bool {
+func isLogUpload(req *http.Request) bool {
 	kind, _, _ := strings.Cut(strings.ToLower(req.Header.Get("Content-Type")), ";")
 	isText := kind == "" || kind == "application/octet-stream" || strings.HasPrefix(kind, "text/")
 	return isText && len(contentEncodings(req)) == 0 && (req.Method == http.MethodPut || req.ContentLength < 0)
 }
 
-// receive reads the body of an authenticated request. A slow upload, such as a running build's output, exchanges its
+// readAuthenticatedBody reads the body of an authenticated request. A slow upload, such as a running build's output, exchanges its
 // slots for those of slow uploads and gets more time. So it never keeps quick requests waiting.
-func (h *Handler) receive(w http.ResponseWriter, req *http.Request, from *caller, held *lease) (u upload, err error) {
+func (h *Handler) readAuthenticatedBody(w http.ResponseWriter, req *http.Request, from *authenticatedWebhook, held *heldSlots) (u upload, err error) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		if isLog(req) {
+		if isLogUpload(req) {
 			u, err = readLog(req.Body)
 		} else {
 			u, err = readWhole(req, maxBody)
@@ -58,7 +58,7 @@ func (h *Handler) receive(w http.ResponseWriter, req *http.Request, from *caller
 	}()
 	select {
 	case <-done:
-		return u, readFailure(err, errInterrupted)
+		return u, responseForReadError(err, errInterrupted)
 	case <-time.After(slowAfter):
 	}
 	timedOut := errTooManySlow
@@ -70,11 +70,11 @@ func (h *Handler) receive(w http.ResponseWriter, req *http.Request, from *caller
 		}
 	}
 	<-done
-	return u, readFailure(err, timedOut)
+	return u, responseForReadError(err, timedOut)
 }
 
-// readFailure converts an error from reading a body to a response. It returns nil for nil.
-func readFailure(err error, timedOut *httpError) error {
+// responseForReadError converts an error from reading a body to a response. It returns nil for nil.
+func responseForReadError(err error, timedOut *httpError) error {
 	var refused *httpError
 	switch {
 	case err == nil, errors.As(err, &refused):

@@ -139,7 +139,7 @@ func FuzzDecode(f *testing.F) {
 	f.Add("gzip", "shift_jis", []byte(compressed(gzip.NewWriter, "\x93\xfa")), true)
 	f.Fuzz(func(t *testing.T, compression, charset string, data []byte, isLog bool) {
 		req := &http.Request{Header: http.Header{"Content-Encoding": {compression}, "Content-Type": {"text/plain; charset=" + charset}}}
-		if text, err := decode(req, upload{data: data, isLog: isLog}, maxTopicBody); err == nil && !utf8.Valid(text) {
+		if text, err := decodeBody(req, upload{data: data, isLog: isLog}, maxTopicBody); err == nil && !utf8.Valid(text) {
 			t.Errorf("got %q", text)
 		}
 	})

@@ -47,13 +47,15 @@ func readAlerts(root *value, secrets []string) *Alerts {
 		slices.ContainsFunc(list.items, func(v *value) bool { return v.kind != kindObject }) {
 		return nil
 	}
-	text := func(v *value, key string) string { return strings.TrimSpace(clean(v.get(key).str(), secrets)) }
+	text := func(v *value, key string) string {
+		return strings.TrimSpace(sanitizeAndRedact(v.get(key).str(), secrets))
+	}
 	set := func(v *value) map[string]string {
 		set := map[string]string{}
-		for _, item := range v.rest() {
+		for _, item := range v.unconsumed() {
 			isInternal := strings.HasPrefix(item.key, "__") && strings.HasSuffix(item.key, "__")
-			if text := strings.TrimSpace(clean(cmp.Or(item.text, outline(item)), secrets)); text != "" && !isInternal {
-				set[oneLine(clean(item.key, secrets))] = text
+			if text := strings.TrimSpace(sanitizeAndRedact(cmp.Or(item.text, formatKeyValues(item)), secrets)); text != "" && !isInternal {
+				set[oneLine(sanitizeAndRedact(item.key, secrets))] = text
 			}
 		}
 		return set
@@ -67,7 +69,7 @@ func readAlerts(root *value, secrets []string) *Alerts {
 		g.custom = title
 	}
 	if message := text(root, "message"); !strings.HasPrefix(message, "**Firing**") && !strings.HasPrefix(message, "**Resolved**") {
-		g.custom = join("\n", g.custom, markdown(message))
+		g.custom = joinNonBlank("\n", g.custom, markdownToMarkup(message))
 	}
 	groupLink, groupStatus := text(root, "externalURL"), root.get("status").str()
 	if groupLink != "" {
@@ -84,9 +86,9 @@ func readAlerts(root *value, secrets []string) *Alerts {
 		if v.get("silenceURL") != nil { // only Grafana sends silenceURL
 			a.link = cmp.Or(text(v, "panelURL"), text(v, "dashboardURL"), text(v, "generatorURL"))
 		}
-		for name, text := range map[string]string{"values": cmp.Or(pairs(set(v.get("values")), nil), text(v, "valueString")), "image": text(v, "imageURL")} {
+		for name, text := range map[string]string{"values": cmp.Or(formatLabels(set(v.get("values")), nil), text(v, "valueString")), "image": text(v, "imageURL")} {
 			if text != "" {
-				a.annotations[name] = join(" ", a.annotations[name], text)
+				a.annotations[name] = joinNonBlank(" ", a.annotations[name], text)
 			}
 		}
 		if same := seen[a.outage]; same == nil || same.firing != a.firing || !maps.Equal(same.annotations, a.annotations) {
@@ -111,8 +113,8 @@ func parseTime(text string) time.Time {
 	return time.Time{}
 }
 
-// pairs returns "name=value" for the labels that are not in known, sorted by name. The alert's name is displayed elsewhere.
-func pairs(labels, known map[string]string) string {
+// formatLabels returns "name=value" for the labels that are not in known, sorted by name. The alert's name is displayed elsewhere.
+func formatLabels(labels, known map[string]string) string {
 	var words []string
 	for _, name := range slices.Sorted(maps.Keys(labels)) {
 		if name != "alertname" && known[name] != labels[name] {

@@ -35,7 +35,7 @@ var (
 	markedLine = regexp.MustCompile(`(?m)^(🔥|✅|❔)`)
 )
 
-func mark(firing bool) string {
+func statusEmoji(firing bool) string {
 	if firing {
 		return markFiring
 	}
@@ -77,9 +77,9 @@ func parseEntries(text string) (head string, entries []entry) {
 	return head, entries
 }
 
-// shared returns an alert with the labels and annotations that the given alerts have in common, and their overall
+// commonFields returns an alert with the labels and annotations that the given alerts have in common, and their overall
 // time span.
-func (g *Alerts) shared(alerts []*alert) *alert {
+func (g *Alerts) commonFields(alerts []*alert) *alert {
 	s := &alert{labels: maps.Clone(alerts[0].labels), annotations: maps.Clone(alerts[0].annotations), link: alerts[0].link}
 	for _, a := range alerts {
 		maps.DeleteFunc(s.labels, func(name, text string) bool { return a.labels[name] != text })
@@ -97,9 +97,9 @@ func (g *Alerts) shared(alerts []*alert) *alert {
 	return s
 }
 
-// fitting returns as many of the alerts as one message can list.
-func (g *Alerts) fitting(alerts []*alert) []*alert {
-	shared, size := g.shared(alerts), 0
+// limitToOneMessage returns as many of the alerts as one message can list.
+func (g *Alerts) limitToOneMessage(alerts []*alert) []*alert {
+	shared, size := g.commonFields(alerts), 0
 	for i, a := range alerts {
 		if size += len(a.entry(shared).line()); size > maxListText {
 			return alerts[:i]
@@ -114,13 +114,13 @@ func (a *alert) entry(shared *alert) entry {
 	if shared.labels["alertname"] == "" {
 		name = bold(oneLine(a.labels["alertname"]))
 	}
-	labels := cmp.Or(join(" ", name, pairs(a.labels, shared.labels)), pairs(a.labels, nil), "alert")
-	return entry{mark: mark(a.firing), labels: shorten(labels, maxLabelText), outage: a.outage}
+	labels := cmp.Or(joinNonBlank(" ", name, formatLabels(a.labels, shared.labels)), formatLabels(a.labels, nil), "alert")
+	return entry{mark: statusEmoji(a.firing), labels: shorten(labels, maxLabelText), outage: a.outage}
 }
 
 // render returns the text of a message about alerts. old is the stored message; a new one has only a key.
 func (g *Alerts) render(alerts []*alert, old AlertMessage) string {
-	shared := g.shared(alerts)
+	shared := g.commonFields(alerts)
 	oldHead, absent := parseEntries(old.Text)
 	reported := map[string]bool{}
 	for _, a := range alerts {
@@ -140,11 +140,11 @@ func (g *Alerts) render(alerts []*alert, old AlertMessage) string {
 	if len(alerts)+len(absent) > 1 || alerts[0].outage != old.firstOutage() {
 		for _, a := range alerts {
 			e := a.entry(shared)
-			summary, details := describe(a.annotations, shared.annotations)
+			summary, details := formatAnnotations(a.annotations, shared.annotations)
 			if a.link != shared.link {
-				details = join("\n", details, a.link)
+				details = joinNonBlank("\n", details, a.link)
 			}
-			if text := join("\n", summary, details); text != "" {
+			if text := joinNonBlank("\n", summary, details); text != "" {
 				e.details = "\n  " + strings.ReplaceAll(text, "\n", "\n  ")
 			}
 			entries = append(entries, e)
@@ -157,25 +157,25 @@ func (g *Alerts) render(alerts []*alert, old AlertMessage) string {
 		entries = append(entries, e)
 	}
 
-	summary, details := describe(shared.annotations, nil)
+	summary, details := formatAnnotations(shared.annotations, nil)
 	if old.Text == "" || len(alerts) == len(g.alerts) { // the custom text and the truncation notice describe the whole alert group
-		details = join("\n", details, g.custom)
+		details = joinNonBlank("\n", details, g.custom)
 		if g.truncated != "" {
-			details = join("\n", "The sender left out "+g.truncated+" more.", details)
+			details = joinNonBlank("\n", "The sender left out "+g.truncated+" more.", details)
 		}
 	}
 	name := bold(shorten(oneLine(cmp.Or(shared.labels["alertname"], "Alerts")), 200))
-	head := join(" · ", join(" ", mark(shared.firing), name, summary), shorten(pairs(shared.labels, nil), maxLabelText),
-		count(entries), period(shared, old, len(absent) > 0), shorten(oneLine(shared.link), maxLabelText))
-	text := assemble(head, details, entries)
+	head := joinNonBlank(" · ", joinNonBlank(" ", statusEmoji(shared.firing), name, summary), shorten(formatLabels(shared.labels, nil), maxLabelText),
+		alertCountText(entries), firingPeriodText(shared, old, len(absent) > 0), shorten(oneLine(shared.link), maxLabelText))
+	text := assembleAlertMessage(head, details, entries)
 	if m := headLine.FindStringSubmatch(old.Text); m != nil && m[3] != "" {
 		return ClaimedBy(text, strings.TrimSuffix(strings.TrimPrefix(m[3], " · "), " has it"))
 	}
 	return text
 }
 
-// assemble joins the parts of a message. Every entry keeps its first line; details are cut when the space is used up.
-func assemble(head, details string, entries []entry) string {
+// assembleAlertMessage joins the parts of a message. Every entry keeps its first line; details are cut when the space is used up.
+func assembleAlertMessage(head, details string, entries []entry) string {
 	const cutMark = " …"
 	space := maxAlertText - len(head)
 	for _, e := range entries {
@@ -202,7 +202,7 @@ func assemble(head, details string, entries []entry) string {
 	return shorten(b.String(), comms.MaxContent)
 }
 
-func count(entries []entry) string {
+func alertCountText(entries []entry) string {
 	firing := 0
 	for _, e := range entries {
 		if e.mark == markFiring {
@@ -218,9 +218,9 @@ func count(entries []entry) string {
 	return fmt.Sprintf("%d alerts", len(entries))
 }
 
-// period returns when the alerts began to fire, or how long they lasted. partial means that some of the message's
+// firingPeriodText returns when the alerts began to fire, or how long they lasted. partial means that some of the message's
 // alerts are no longer reported, so the stored message has a better start time than the notification.
-func period(shared *alert, old AlertMessage, partial bool) string {
+func firingPeriodText(shared *alert, old AlertMessage, partial bool) string {
 	start := shared.start
 	if m := headLine.FindStringSubmatch(old.Text); shared.firing && partial && m != nil {
 		return strings.TrimPrefix(m[2], " · ")
@@ -231,16 +231,16 @@ func period(shared *alert, old AlertMessage, partial bool) string {
 	switch {
 	case start.IsZero():
 	case shared.firing:
-		return "since " + absolute(start)
+		return "since " + formatUTC(start)
 	case shared.end.Sub(start) >= time.Second: // a shorter duration means that the sender knows only the end time
 		return "after " + comms.InWords(shared.end.Sub(start))
 	}
 	return ""
 }
 
-// describe returns the annotations that are not in known: a one-line summary, and the rest, such as a long description,
+// formatAnnotations returns the annotations that are not in known: a one-line summary, and the rest, such as a long description,
 // the runbook link, and Grafana's values and error.
-func describe(annotations, known map[string]string) (summary, details string) {
+func formatAnnotations(annotations, known map[string]string) (summary, details string) {
 	rest := maps.Clone(annotations)
 	maps.DeleteFunc(rest, func(name, text string) bool { return known[name] == text })
 	summary, description := rest["summary"], rest["description"]
@@ -255,18 +255,18 @@ func describe(annotations, known map[string]string) (summary, details string) {
 		summary = ""
 	}
 	var lines []string
-	switch both := join(": ", strings.TrimSuffix(summary, "."), description); {
+	switch both := joinNonBlank(": ", strings.TrimSuffix(summary, "."), description); {
 	case description != "" && isShort(both):
 		summary, description = both, ""
 	case !isShort(summary):
-		summary, description = "", join("\n", summary, description)
+		summary, description = "", joinNonBlank("\n", summary, description)
 	}
 	for _, name := range slices.Sorted(maps.Keys(rest)) {
 		lines = append(lines, labelled(name, rest[name]))
 	}
 	// A long description comes last, so that truncating the text keeps the error and the links.
 	if len(description) > maxLabelText {
-		return summary, join("\n", append(lines, description)...)
+		return summary, joinNonBlank("\n", append(lines, description)...)
 	}
-	return summary, join("\n", description, join("\n", lines...))
+	return summary, joinNonBlank("\n", description, joinNonBlank("\n", lines...))
 }

@@ -41,9 +41,9 @@ type content struct {
 	files  []string // the files of a multipart form, ready for display
 }
 
-// unwrap removes the form from a body. Content types are unreliable: curl declares any text as a form, and other senders
+// unwrapForm removes the form from a body. Content types are unreliable: curl declares any text as a form, and other senders
 // declare plain text as JSON. So a body is a URL-encoded form only if it has that shape and a known field.
-func unwrap(req *http.Request, body []byte) (c content, err error) {
+func unwrapForm(req *http.Request, body []byte) (c content, err error) {
 	mediaType, params := contentType(req.Header.Get("Content-Type"))
 	if strings.HasPrefix(mediaType, "multipart/") {
 		c, err = readMultipart(body, params["boundary"], params["charset"])
@@ -63,7 +63,7 @@ func unwrap(req *http.Request, body []byte) (c content, err error) {
 		c.fields = slices.Delete(c.fields, i, i+1)
 	}
 	for _, field := range c.fields {
-		field.text = displayed(field.text)
+		field.text = applyTerminalControls(field.text)
 	}
 	return c, err
 }
@@ -115,7 +115,7 @@ func jsonEnd(rest string) int {
 	if !strings.HasPrefix(strings.TrimSpace(rest), "{") {
 		return 0
 	}
-	if validJSON(rest) != nil {
+	if repairJSON(rest) != nil {
 		return len(rest)
 	}
 	decoder := json.NewDecoder(strings.NewReader(rest))
@@ -201,10 +201,10 @@ func readMultipart(body []byte, boundary, charset string) (c content, err error)
 			return c, errBinary
 		case !isText:
 			c.files = append(c.files, name+" (not stored: px accepts only text)")
-		case name == "" || isPayload(field) && validJSON(text) != nil:
+		case name == "" || isPayload(field) && repairJSON(text) != nil:
 			c.fields = append(c.fields, field)
 		default:
-			c.files = append(c.files, name+":\n"+fenced(cmp.Or(displayed(text), "(empty)")))
+			c.files = append(c.files, name+":\n"+fenced(cmp.Or(applyTerminalControls(text), "(empty)")))
 		}
 		hasText = hasText || isText
 	}

@@ -24,14 +24,14 @@ const (
 func readChat(req *http.Request, root *value) string {
 	isNtfy := mayBeSecret(root.get("topic").str()) || root.get("topic") != nil && req.URL.Path == "/"
 	discardSettings(req, root)
-	var p push
+	var p pushNotification
 	if isNtfy {
 		p.priority = root.takeText("priority")
 		root.discard(ntfySettings)
 	}
 	var texts []string
 	for _, key := range textFields {
-		text := chatMarkup(root.takeText(key), key == "text")
+		text := convertChatMarkup(root.takeText(key), key == "text")
 		if text != "" && !slices.Contains(texts, text) {
 			texts = append(texts, text)
 		}
@@ -50,13 +50,13 @@ func readChat(req *http.Request, root *value) string {
 		return ""
 	}
 	p.takeExtras(root)
-	return join("\n", p.String(), l.without(p.title, p.message), outline(root))
+	return joinNonBlank("\n", p.String(), l.renderWithout(p.title, p.message), formatKeyValues(root))
 }
 
 // discardSettings removes the top-level fields that are not meant for display.
 func discardSettings(req *http.Request, root *value) {
 	has := func(key string) bool { return root.get(key) != nil }
-	if has("text") || has("blocks") || len(root.get("attachments").rest()) > 0 {
+	if has("text") || has("blocks") || len(root.get("attachments").unconsumed()) > 0 {
 		root.discard(slackSettings)
 	}
 	if has("content") || has("embeds") || has("components") && has("flags") {

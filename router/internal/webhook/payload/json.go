@@ -38,9 +38,9 @@ type value struct {
 	taken bool
 }
 
-// validJSON returns text as valid JSON, or nil if it is not a JSON object or array. Shell scripts put raw newlines
+// repairJSON returns text as valid JSON, or nil if it is not a JSON object or array. Shell scripts put raw newlines
 // and tabs into strings and Slack accepts that, so these are escaped.
-func validJSON(text string) []byte {
+func repairJSON(text string) []byte {
 	text = strings.TrimSpace(text)
 	if !strings.HasPrefix(text, "{") && !strings.HasPrefix(text, "[") {
 		return nil
@@ -83,7 +83,7 @@ func (p *parser) parse(depth int) (*value, error) {
 	token, err := p.Token()
 	switch token := token.(type) {
 	case string:
-		return &value{kind: kindString, text: displayed(token)}, nil
+		return &value{kind: kindString, text: applyTerminalControls(token)}, nil
 	case json.Number:
 		return &value{kind: kindNumber, text: token.String()}, nil
 	case bool:
@@ -117,7 +117,7 @@ func (p *parser) parseItems(v *value, depth int) (*value, error) {
 		if err != nil {
 			return nil, err
 		}
-		item.key = displayed(key)
+		item.key = applyTerminalControls(key)
 		v.items = append(v.items, item)
 	}
 	_, err := p.Token() // the closing bracket
@@ -134,8 +134,8 @@ func (v *value) str() string {
 	return v.text
 }
 
-// rest returns the object members or array elements that take has not consumed.
-func (v *value) rest() []*value {
+// unconsumed returns the object members or array elements that take has not consumed.
+func (v *value) unconsumed() []*value {
 	if v == nil {
 		return nil
 	}
@@ -155,7 +155,7 @@ func (v *value) get(key string) *value {
 	return nil
 }
 
-// take returns an object member and marks it as consumed, so that get and rest skip it.
+// take returns an object member and marks it as consumed, so that get and unconsumed skip it.
 func (v *value) take(key string) *value {
 	item := v.get(key)
 	if item != nil {
@@ -185,8 +185,10 @@ func (v *value) discard(keys string) {
 // credentialKey matches the names of fields that authenticate the sender to another service.
 var credentialKey = regexp.MustCompile(`(?i)^(?:(?:access|api|auth)[_-]?)?(?:token|secret|password)$|^api[_-]?key$|^authorization$`)
 
-// outline displays a value as "key: value" lines, with nested values indented. Strings are not escaped or converted.
-func outline(v *value) string { return strings.TrimSuffix(string(appendOutline(nil, v, "")), "\n") }
+// formatKeyValues displays a value as "key: value" lines, with nested values indented. Strings are not escaped or converted.
+func formatKeyValues(v *value) string {
+	return strings.TrimSuffix(string(appendOutline(nil, v, "")), "\n")
+}
 
 func appendOutline(b []byte, v *value, indent string) []byte {
 	const maxIndent = 16 // limited, or indentation would multiply the size of deeply nested values
@@ -208,7 +210,7 @@ func appendOutline(b []byte, v *value, indent string) []byte {
 		indent = (indent + "  ")[:min(len(indent)+2, maxIndent)]
 	}
 	empty := len(b)
-	for _, item := range v.rest() {
+	for _, item := range v.unconsumed() {
 		b = appendOutline(b, item, indent)
 	}
 	if len(b) == empty {
@@ -217,11 +219,11 @@ func appendOutline(b []byte, v *value, indent string) []byte {
 	return b
 }
 
-// unknownJSON displays JSON in which no field is known.
-func unknownJSON(raw []byte) string {
+// formatUnknownJSON displays JSON in which no field is known.
+func formatUnknownJSON(raw []byte) string {
 	if bytes.ContainsRune(raw, '\\') { // escapes would make the strings unreadable
 		if root, err := parseJSON(raw); err == nil {
-			return outline(root)
+			return formatKeyValues(root)
 		}
 	}
 	var b bytes.Buffer

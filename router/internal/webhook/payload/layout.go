@@ -33,7 +33,7 @@ type part struct {
 	inRow       bool // the part belongs to one of several titled items, so it is kept even if it is a duplicate
 }
 
-func (l *layout) write(label, text string) {
+func (l *layout) addPart(label, text string) {
 	if label = strings.TrimSpace(label); strings.TrimSpace(text) == "" {
 		label, text = "", label
 	}
@@ -46,7 +46,7 @@ func (l *layout) write(label, text string) {
 func (l *layout) add(v *value) {
 	switch v.kind {
 	case kindString, kindNumber:
-		l.write("", l.convert(v))
+		l.addPart("", l.toMarkup(v))
 	case kindArray:
 		for _, item := range v.items {
 			first, isRow := len(l.parts), len(v.items) > 1 && item.get("title").str() != ""
@@ -64,17 +64,17 @@ func (l *layout) addObject(v *value) {
 	blockType := v.get("type").str()
 	switch blockType {
 	case "rich_text_section":
-		l.write("", richText(v.take("elements")))
+		l.addPart("", richText(v.take("elements")))
 	case "rich_text_quote":
-		l.write("", quote(richText(v.take("elements"))))
+		l.addPart("", quote(richText(v.take("elements"))))
 	case "rich_text_preformatted":
 		v.take("language")
-		l.write("", fenced(richText(v.take("elements"))))
+		l.addPart("", fenced(richText(v.take("elements"))))
 	case "header":
 		v.take("level")
-		l.write("", bold(l.takeText(v, "text")))
+		l.addPart("", bold(l.takeText(v, "text")))
 	case "mrkdwn", "plain_text", "raw_text":
-		l.write(splitLabel(l.convert(v)))
+		l.addPart(splitLabel(l.toMarkup(v)))
 		return
 	case "button", "select":
 		if v.get("text") != nil {
@@ -82,40 +82,40 @@ func (l *layout) addObject(v *value) {
 		}
 	}
 	first := len(l.parts)
-	fallback, footer, when := l.takeText(v, "fallback"), l.takeText(v, "footer"), timestamp(v.takeText("ts", "timestamp"))
-	l.write("", l.takeText(v, "pretext"))
-	l.write("", linked(join(" ", l.takeText(v, "author_name"), l.takeText(v, "author_subname")), v.takeText("author_link")))
+	fallback, footer, when := l.takeText(v, "fallback"), l.takeText(v, "footer"), formatTimestamp(v.takeText("ts", "timestamp"))
+	l.addPart("", l.takeText(v, "pretext"))
+	l.addPart("", textWithLink(joinNonBlank(" ", l.takeText(v, "author_name"), l.takeText(v, "author_subname")), v.takeText("author_link")))
 	if v.get("author").is(kindObject) {
 		l.add(v.take("author"))
 	}
 	l.addHeading(v)
-	for _, item := range v.rest() {
+	for _, item := range v.unconsumed() {
 		switch key := strings.ToLower(item.key); {
 		case item.kind == kindBool || slices.Contains(layoutSettings, key):
 		case key == "rows" && item.kind == kindArray:
 			l.addTable(item)
 		case strings.HasSuffix(key, "url") && slices.Contains(layoutContent, key) && item.kind == kindString:
-			l.write("", item.text)
+			l.addPart("", item.text)
 		case slices.Contains(layoutContent, key):
 			l.add(item)
 		default:
-			l.write("", outline(item))
+			l.addPart("", formatKeyValues(item))
 		}
 	}
 	if len(l.parts) == first {
-		l.write("", fallback)
+		l.addPart("", fallback)
 	}
-	l.write("", join(" · ", footer, when))
+	l.addPart("", joinNonBlank(" · ", footer, when))
 }
 
 // addHeading appends the members of an object that belong on one line: a field with its value, or a text with its link.
 func (l *layout) addHeading(v *value) {
 	if v.get("text") == nil && v.get("label") == nil && v.get("value").str() != "" {
-		l.write(l.takeText(v, "title", "name"), l.takeText(v, "value"))
+		l.addPart(l.takeText(v, "title", "name"), l.takeText(v, "value"))
 		return
 	}
 	if title := l.takeText(v, "title"); title != "" {
-		l.write("", join(" ", bold(title), v.takeText("title_link", "title_url", "url")))
+		l.addPart("", joinNonBlank(" ", bold(title), v.takeText("title_link", "title_url", "url")))
 	}
 	if v.get("type").str() == "button" || v.get("text").is(kindObject) {
 		v.take("value") // the value is what a button or option submits, so it is not displayed
@@ -123,9 +123,9 @@ func (l *layout) addHeading(v *value) {
 	emoji := v.get("emoji").takeText("name")
 	text := l.takeText(v, "text", "label", "name")
 	if text != "" && v.get("url").str() != "" {
-		text = linked(text, v.takeText("url"))
+		text = textWithLink(text, v.takeText("url"))
 	}
-	l.write(splitLabel(join(" ", emoji, text)))
+	l.addPart(splitLabel(joinNonBlank(" ", emoji, text)))
 }
 
 // addTable appends a line for each row.
@@ -139,9 +139,9 @@ func (l *layout) addTable(rows *value) {
 		for _, item := range row.items {
 			cell := layout{slack: l.slack}
 			cell.add(item)
-			cells = append(cells, cell.without())
+			cells = append(cells, cell.renderWithout())
 		}
-		l.write("", strings.Join(cells, " | "))
+		l.addPart("", strings.Join(cells, " | "))
 	}
 }
 
@@ -151,27 +151,27 @@ func (l *layout) takeText(v *value, keys ...string) string {
 	for _, key := range keys {
 		item := v.get(key)
 		if item.str() != "" || item.get("type").str() != "" && item.get("text").str() != "" {
-			return l.convert(v.take(key))
+			return l.toMarkup(v.take(key))
 		}
 	}
 	return ""
 }
 
-// convert returns a scalar or a text object in px's markup.
-func (l *layout) convert(v *value) string {
+// toMarkup returns a scalar or a text object in px's markup.
+func (l *layout) toMarkup(v *value) string {
 	text := cmp.Or(v.text, v.get("text").str())
 	switch v.get("type").str() {
 	case "raw_text":
 		return text
 	case "plain_text":
-		return outsideCode(text, emojis)
+		return convertOutsideCode(text, expandEmojiNames)
 	}
-	return chatMarkup(text, l.slack)
+	return convertChatMarkup(text, l.slack)
 }
 
-// without renders the layout as text, omitting parts that repeat one of the topLevel texts or a whole line of one.
+// renderWithout renders the layout as text, omitting parts that repeat one of the topLevel texts or a whole line of one.
 // Many senders provide a text for notifications, and the same text again in a block.
-func (l *layout) without(topLevel ...string) string {
+func (l *layout) renderWithout(topLevel ...string) string {
 	known, count := map[string]bool{}, map[string]int{}
 	for _, text := range topLevel {
 		known[unbolded(text)] = true
@@ -218,27 +218,27 @@ func splitLabel(text string) (label, rest string) {
 // richText joins the inline elements of Slack's rich text. Their text is literal.
 func richText(elements *value) string {
 	var b strings.Builder
-	for _, e := range elements.rest() {
+	for _, e := range elements.unconsumed() {
 		text := e.takeText("text", "fallback", "range", "user_id", "usergroup_id", "channel_id", "team_id", "value")
 		switch {
 		case e.get("type").str() == "emoji":
-			text = emojis(":" + e.takeText("name") + ":")
+			text = expandEmojiNames(":" + e.takeText("name") + ":")
 		case e.get("style").get("code").str() == "true":
 			text = "`" + text + "`"
 		}
-		b.WriteString(linked(cmp.Or(text, timestamp(e.takeText("timestamp")), e.text), e.takeText("url")))
+		b.WriteString(textWithLink(cmp.Or(text, formatTimestamp(e.takeText("timestamp")), e.text), e.takeText("url")))
 	}
 	return b.String()
 }
 
-// timestamp formats Unix seconds. Other notations are readable as they are.
-func timestamp(text string) string {
+// formatTimestamp formats Unix seconds. Other notations are readable as they are.
+func formatTimestamp(text string) string {
 	seconds, err := strconv.ParseFloat(text, 64)
 	switch {
 	case err == nil && seconds == 0:
 		return ""
 	case err == nil && seconds > 0 && seconds < 1e11:
-		return absolute(time.Unix(int64(seconds), 0))
+		return formatUTC(time.Unix(int64(seconds), 0))
 	}
 	return text
 }

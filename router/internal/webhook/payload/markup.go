@@ -26,19 +26,19 @@ var (
 	links         = regexp.MustCompile(`!?\[([^\[\]\n]+)\]\((https?://(?:[^()\s\x00]|\([^()\s\x00]*\))+)\)`)
 
 	// Other chats also accept fences that begin within a line, and backticks that touch a word.
-	foreignCode = regexp.MustCompile("(?s)````.*?````+|```.*?```+|~~~.*?~~~+|``[^\n]+?``|`[^`\n]+`")
+	otherChatCode = regexp.MustCompile("(?s)````.*?````+|```.*?```+|~~~.*?~~~+|``[^\n]+?``|`[^`\n]+`")
 	// CommonMark and Discord let inline code continue on the next line. This is a separate expression, so that a stray
-	// backtick cannot hide code that foreignCode finds.
+	// backtick cannot hide code that otherChatCode finds.
 	multilineCode = regexp.MustCompile("`+[^`\n]+(?:\n[^`\n]+)*`+")
 )
 
-// chatMarkup converts the links, mentions, times and Markdown of other chats to px's markup. Code is unchanged.
-func chatMarkup(text string, slack bool) string {
-	return outsideCode(text, func(text string) string {
+// convertChatMarkup converts the links, mentions, times and Markdown of other chats to px's markup. Code is unchanged.
+func convertChatMarkup(text string, slack bool) string {
+	return convertOutsideCode(text, func(text string) string {
 		if strings.Contains(text, "<") {
-			text = replace(text, slackLinks, false, func(m []string) string { return linked(m[2], m[1]) })
+			text = replace(text, slackLinks, false, func(m []string) string { return textWithLink(m[2], m[1]) })
 			text = replace(text, slackMentions, false, func(m []string) string { return cmp.Or(m[3], m[2], m[1]) })
-			text = replace(text, discordTimes, false, func(m []string) string { return cmp.Or(timestamp(m[1]), m[0]) })
+			text = replace(text, discordTimes, false, func(m []string) string { return cmp.Or(formatTimestamp(m[1]), m[0]) })
 		}
 		if slack {
 			text = slackEscapes.Replace(text)
@@ -47,15 +47,15 @@ func chatMarkup(text string, slack bool) string {
 	})
 }
 
-// markdown converts the Markdown that is usual in comments. Code is unchanged.
-func markdown(text string) string { return outsideCode(text, convertMarkdown) }
+// markdownToMarkup converts the Markdown that is usual in comments. Code is unchanged.
+func markdownToMarkup(text string) string { return convertOutsideCode(text, convertMarkdown) }
 
 func convertMarkdown(text string) string {
 	text = replace(text, boldWords, true, func(m []string) string { return "*" + m[1] + "*" })
 	if strings.Contains(text, "](") {
-		text = replace(text, links, true, func(m []string) string { return linked(m[1], m[2]) })
+		text = replace(text, links, true, func(m []string) string { return textWithLink(m[1], m[2]) })
 	}
-	return emojis(text)
+	return expandEmojiNames(text)
 }
 
 // replace replaces the matches of an expression. With separate, it skips those that touch a word or a path: x**2+y**2 and
@@ -82,8 +82,8 @@ func replace(text string, pattern *regexp.Regexp, separate bool, with func(match
 	return b.String() + text[done:]
 }
 
-// emojis replaces :names: with their emoji.
-func emojis(text string) string {
+// expandEmojiNames replaces :names: with their emoji.
+func expandEmojiNames(text string) string {
 	var b strings.Builder
 	for line := range strings.Lines(text) {
 		for word := range strings.SplitAfterSeq(line, " ") {
@@ -107,7 +107,7 @@ func findCode(text string) []bool {
 			isCode[i] = true
 		}
 	}
-	for _, at := range foreignCode.FindAllStringIndex(text, -1) {
+	for _, at := range otherChatCode.FindAllStringIndex(text, -1) {
 		mark(at)
 	}
 	for _, at := range multilineCode.FindAllStringIndex(text, -1) {
@@ -118,8 +118,8 @@ func findCode(text string) []bool {
 	return isCode
 }
 
-// outsideCode applies a conversion to a text, except to its code.
-func outsideCode(text string, convert func(string) string) string {
+// convertOutsideCode applies a conversion to a text, except to its code.
+func convertOutsideCode(text string, convert func(string) string) string {
 	text = strings.ReplaceAll(text, placeholder, "")
 	if !strings.Contains(text, "`") && !strings.Contains(text, "~~~") {
 		return convert(text)
@@ -148,8 +148,8 @@ func outsideCode(text string, convert func(string) string) string {
 	return result.String() + rest
 }
 
-// linked returns a text with the URL that it links to. Either may be empty.
-func linked(text, url string) string {
+// textWithLink returns a text with the URL that it links to. Either may be empty.
+func textWithLink(text, url string) string {
 	if url == "" || url == text {
 		return text
 	}

@@ -37,7 +37,7 @@ func (g *Alerts) Plan(stored []AlertMessage) AlertPlan {
 	owned := map[*AlertMessage][]*alert{}
 	var fresh []*alert
 	for _, a := range g.alerts {
-		if m := index.owner(a); m != nil {
+		if m := index.announcingMessage(a); m != nil {
 			owned[m] = append(owned[m], a)
 		} else {
 			fresh = append(fresh, a)
@@ -60,7 +60,7 @@ func (g *Alerts) Plan(stored []AlertMessage) AlertPlan {
 			}
 		}
 		plan.Key = fmt.Sprint(fresh[0].outage, ".", strconv.FormatUint(previous, 36))
-		plan.Text = g.render(g.fitting(fresh), AlertMessage{Key: plan.Key})
+		plan.Text = g.render(g.limitToOneMessage(fresh), AlertMessage{Key: plan.Key})
 	}
 	return plan
 }
@@ -72,37 +72,37 @@ func (m *AlertMessage) firstOutage() string {
 	return id
 }
 
-// mention is an outage in a stored message.
-type mention struct {
+// outageReference is an outage in a stored message.
+type outageReference struct {
 	message *AlertMessage
 	mark    string
 }
 
 // outageIndex has the newest mention of each outage and each label set.
 type outageIndex struct {
-	byOutage, byLabels map[string]mention
+	byOutage, byLabels map[string]outageReference
 	legacy             *AlertMessage // the newest message without outage IDs, which covers its whole group
 }
 
 func indexOutages(stored []AlertMessage) outageIndex {
-	index := outageIndex{byOutage: map[string]mention{}, byLabels: map[string]mention{}}
+	index := outageIndex{byOutage: map[string]outageReference{}, byLabels: map[string]outageReference{}}
 	for i := range stored {
 		m := &stored[i]
 		_, entries := parseEntries(m.Text)
 		if id := m.firstOutage(); len(id) == 2*halfID {
-			entries = slices.Insert(entries, 0, entry{mark: mark(Fires(m.Text)), outage: id})
+			entries = slices.Insert(entries, 0, entry{mark: statusEmoji(Fires(m.Text)), outage: id})
 		} else if len(entries) == 0 {
 			index.legacy = m
 		}
 		for _, e := range entries {
-			index.byOutage[e.outage], index.byLabels[e.outage[:halfID]] = mention{m, e.mark}, mention{m, e.mark}
+			index.byOutage[e.outage], index.byLabels[e.outage[:halfID]] = outageReference{m, e.mark}, outageReference{m, e.mark}
 		}
 	}
 	return index
 }
 
-// owner returns the message that has announced an alert's outage, or nil if it needs a new message.
-func (index outageIndex) owner(a *alert) *AlertMessage {
+// announcingMessage returns the message that has announced an alert's outage, or nil if it needs a new message.
+func (index outageIndex) announcingMessage(a *alert) *AlertMessage {
 	m := index.byOutage[a.outage].message
 	if similar, ok := index.byLabels[a.outage[:halfID]]; m == nil && ok && !a.firing {
 		// A sender that has restarted, or has merged two sources, reports the end with another start time.

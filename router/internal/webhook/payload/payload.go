@@ -53,11 +53,11 @@ func Read(req *http.Request, body []byte) (n Notice, err error) {
 
 // readBody sets the fields that depend on the body.
 func (n *Notice) readBody(req *http.Request, body []byte) error {
-	c, err := unwrap(req, body)
+	c, err := unwrapForm(req, body)
 	if err != nil {
 		return err
 	}
-	root, raw := &value{kind: kindObject}, validJSON(c.text)
+	root, raw := &value{kind: kindObject}, repairJSON(c.text)
 	if raw != nil {
 		if root, err = parseJSON(raw); err != nil {
 			return err
@@ -71,11 +71,11 @@ func (n *Notice) readBody(req *http.Request, body []byte) error {
 		return nil
 	}
 	if raw == nil || !n.readEvent(req, raw) {
-		if n.Text, err = withHeaders(req, c.display(req, root, raw)); err != nil {
+		if n.Text, err = addNtfyHeaderFields(req, c.display(req, root, raw)); err != nil {
 			return err
 		}
 	}
-	n.Text = tidy(clean(n.Text, secrets))
+	n.Text = collapseBlankLines(sanitizeAndRedact(n.Text, secrets))
 	return nil
 }
 
@@ -85,14 +85,14 @@ func (c *content) display(req *http.Request, root *value, raw []byte) string {
 	form := &value{kind: kindObject, items: c.fields}
 	var text string
 	if raw == nil {
-		text = displayed(c.text)
+		text = applyTerminalControls(c.text)
 	} else if text = readChat(req, root); text == "" {
-		text = unknownJSON(raw)
+		text = formatUnknownJSON(raw)
 	}
 	if c.text != "" { // the form has a payload field, so its other fields are mostly settings
 		form.discard(slackSettings + " token")
 	}
-	return join("\n", text, cmp.Or(readChat(req, form), outline(form)), join("\n", c.files...))
+	return joinNonBlank("\n", text, cmp.Or(readChat(req, form), formatKeyValues(form)), joinNonBlank("\n", c.files...))
 }
 
 // hash returns the first bytes of the SHA-256 of name, in hexadecimal.

@@ -9,21 +9,21 @@ import (
 	"strings"
 )
 
-// push is a notification in the shape that ntfy and Gotify use.
-type push struct {
+// pushNotification is a notification in the shape that ntfy and Gotify use.
+type pushNotification struct {
 	title, message, priority string
 	tags, links              []string
 }
 
 // String puts the title above the message and the links below it. Tags that name an emoji become that emoji.
-func (p *push) String() string {
+func (p *pushNotification) String() string {
 	var marks, others []string
 	if slices.Contains([]string{"5", "max", "urgent"}, p.priority) {
 		marks = []string{"❗"}
 	}
 	for _, tag := range p.tags {
-		if name := ":" + strings.TrimSpace(tag) + ":"; emojis(name) != name {
-			marks = append(marks, emojis(name))
+		if name := ":" + strings.TrimSpace(tag) + ":"; expandEmojiNames(name) != name {
+			marks = append(marks, expandEmojiNames(name))
 		} else if name != "::" {
 			others = append(others, oneLine(tag))
 		}
@@ -32,16 +32,16 @@ func (p *push) String() string {
 	if len(others) > 0 {
 		notes = "(" + strings.Join(others, ", ") + ")"
 	}
-	head := join(" ", strings.Join(marks, " "), bold(strings.TrimSpace(p.title)), notes)
+	head := joinNonBlank(" ", strings.Join(marks, " "), bold(strings.TrimSpace(p.title)), notes)
 	separator := "\n"
 	if p.title == "" && !strings.HasPrefix(p.message, fence) {
 		separator = " "
 	}
-	return join("\n", join(separator, head, p.message), join("\n", slices.Compact(p.links)...))
+	return joinNonBlank("\n", joinNonBlank(separator, head, p.message), joinNonBlank("\n", slices.Compact(p.links)...))
 }
 
 // takeExtras moves the tags and links of ntfy's and Gotify's JSON from root into p.
-func (p *push) takeExtras(root *value) {
+func (p *pushNotification) takeExtras(root *value) {
 	if tags := root.get("tags"); tags.is(kindArray) {
 		for _, tag := range tags.items {
 			if tag.taken = tag.text != ""; tag.taken {
@@ -51,7 +51,7 @@ func (p *push) takeExtras(root *value) {
 	}
 	p.links = append(p.links, root.takeText("click"))
 	if attachment := root.takeText("attach"); attachment != "" {
-		p.links = append(p.links, linked(root.takeText("filename"), attachment))
+		p.links = append(p.links, textWithLink(root.takeText("filename"), attachment))
 	}
 	p.takeActions(root.get("actions"))
 
@@ -64,10 +64,10 @@ func (p *push) takeExtras(root *value) {
 
 // takeActions adds the links of ntfy's action buttons to p. Their headers and bodies are not displayed: they often
 // contain credentials.
-func (p *push) takeActions(actions *value) {
-	for _, action := range actions.rest() {
+func (p *pushNotification) takeActions(actions *value) {
+	for _, action := range actions.unconsumed() {
 		if action.taken = action.get("action") != nil && action.get("label") != nil; action.taken {
-			p.links = append(p.links, linked(action.takeText("label"), action.takeText("url")))
+			p.links = append(p.links, textWithLink(action.takeText("label"), action.takeText("url")))
 		}
 	}
 }
@@ -76,8 +76,8 @@ func (p *push) takeActions(actions *value) {
 var actionField = regexp.MustCompile(`\s*(?:([\w.-]+)\s*=\s*)?(?:"([^"]*)"|'([^']*)'|([^,;]*))\s*([,;]|$)`)
 
 // addActionHeader adds the buttons of ntfy's Actions header: JSON, or "view, LABEL, URL; …".
-func (p *push) addActionHeader(header string) error {
-	if raw := validJSON(header); raw != nil {
+func (p *pushNotification) addActionHeader(header string) error {
+	if raw := repairJSON(header); raw != nil {
 		actions, err := parseJSON(raw)
 		p.takeActions(actions)
 		return err
@@ -90,15 +90,15 @@ func (p *push) addActionHeader(header string) error {
 		}
 		fields[name] = strings.TrimSpace(m[2] + m[3] + m[4])
 		if position++; m[5] != "," {
-			p.links = append(p.links, linked(fields["label"], fields["url"]))
+			p.links = append(p.links, textWithLink(fields["label"], fields["url"]))
 			fields, position = map[string]string{}, 0
 		}
 	}
 	return nil
 }
 
-// withHeaders adds what ntfy's headers, or the query parameters of the same names, contribute to a text.
-func withHeaders(req *http.Request, text string) (string, error) {
+// addNtfyHeaderFields adds what ntfy's headers, or the query parameters of the same names, contribute to a text.
+func addNtfyHeaderFields(req *http.Request, text string) (string, error) {
 	query := req.URL.Query()
 	field := func(names ...string) string {
 		for _, name := range names {
@@ -106,15 +106,15 @@ func withHeaders(req *http.Request, text string) (string, error) {
 				if decoded, err := new(mime.WordDecoder).DecodeHeader(value); err == nil {
 					value = decoded
 				}
-				return displayed(value)
+				return applyTerminalControls(value)
 			}
 		}
 		return ""
 	}
-	p := push{
-		title: field("title", "t"), message: join("\n", field("message", "m"), text), priority: field("priority", "prio", "p"),
+	p := pushNotification{
+		title: field("title", "t"), message: joinNonBlank("\n", field("message", "m"), text), priority: field("priority", "prio", "p"),
 		tags:  strings.Split(field("tags", "tag", "ta"), ","),
-		links: []string{field("click"), linked(field("filename", "file", "f"), field("attach", "a"))},
+		links: []string{field("click"), textWithLink(field("filename", "file", "f"), field("attach", "a"))},
 	}
 	err := p.addActionHeader(field("actions", "action"))
 	return p.String(), err

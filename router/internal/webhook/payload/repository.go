@@ -94,7 +94,7 @@ func (n *Notice) readEvent(req *http.Request, body []byte) bool {
 	json.Unmarshal(body, &e) //nolint:errcheck // fields with an unexpected type stay empty
 	kind := cmp.Or(e.ObjectKind, req.Header.Get("X-GitHub-Event"), req.Header.Get("X-Gitea-Event"), req.Header.Get("X-Forgejo-Event"))
 	if strings.HasPrefix(kind, "action_run") && e.Run.WorkflowID+e.Run.HTMLURL != "" || e.PriorStatus != "" && e.Run.WorkflowID != "" {
-		n.Text = e.actionRun()
+		n.Text = e.describeActionRun()
 		return true
 	}
 	where := cmp.Or(e.Repository.FullName, e.Project.Path, e.Organization.Login)
@@ -103,14 +103,14 @@ func (n *Notice) readEvent(req *http.Request, body []byte) bool {
 	}
 	json.Unmarshal(body, &e.fields) //nolint:errcheck // fields with an unexpected type stay empty
 	if text := e.describe(kind); text != "" {
-		n.Text = join(" ", bold(oneLine(where)), markdown(displayed(text)))
+		n.Text = joinNonBlank(" ", bold(oneLine(where)), markdownToMarkup(applyTerminalControls(text)))
 	}
 	n.Quiet = n.Text == ""
 	return true
 }
 
-// field returns the first non-empty field with one of the names, or else the event's top-level subject.
-func (e *event) field(names ...string) *subject {
+// firstSubject returns the first non-empty field with one of the names, or else the event's top-level subject.
+func (e *event) firstSubject(names ...string) *subject {
 	for _, name := range names {
 		if s := e.fields[name]; s != nil && *s != (subject{}) {
 			return s
@@ -121,14 +121,14 @@ func (e *event) field(names ...string) *subject {
 
 func (e *event) describe(kind string) string {
 	who := oneLine(cmp.Or(e.Sender.Login, e.UserUsername, e.User.Username))
-	about := e.field("pull_request", "merge_request", "issue", "discussion", "object_attributes", "alert", "rule", "key", "member", "team", kind)
+	about := e.firstSubject("pull_request", "merge_request", "issue", "discussion", "object_attributes", "alert", "rule", "key", "member", "team", kind)
 	switch kind {
 	case "ping":
 		return "tells this room what happens there"
 	case "push", "tag_push":
-		return who + " " + e.push()
+		return who + " " + e.describePush()
 	case "create", "delete":
-		return join(" ", who, kind+"d", e.RefType, oneLine(e.Ref))
+		return joinNonBlank(" ", who, kind+"d", e.RefType, oneLine(e.Ref))
 	case "fork":
 		return who + " made a fork"
 	case "star":
@@ -140,26 +140,26 @@ func (e *event) describe(kind string) string {
 		if len(e.Pages) > 0 {
 			about = &e.Pages[0]
 		}
-		return join(" ", who, "changed the wiki:", about.name(), e.link(about))
+		return joinNonBlank(" ", who, "changed the wiki:", about.name(), e.link(about))
 	case "workflow_run", "workflow_job", "check_run", "deployment_status", "status", "pipeline", "build", "deployment":
-		return e.outcome(kind)
+		return e.describeBuildResult(kind)
 	case "release": // GitHub sends "created" in addition to "published"
 		if e.Action == "created" {
 			return ""
 		}
 	}
-	comment := e.field("comment")
+	comment := e.firstSubject("comment")
 	if kind == "note" {
-		comment = e.field("object_attributes")
+		comment = e.firstSubject("object_attributes")
 	}
 	if words := cmp.Or(comment.Body, comment.Note); words != "" && comment != &e.subject {
 		if actionVerbs[cmp.Or(e.Action, comment.Action, "create")] != "created" {
 			return ""
 		}
-		return join("\n", join(" ", who, "commented on", about.name(), e.link(comment)), quote(words))
+		return joinNonBlank("\n", joinNonBlank(" ", who, "commented on", about.name(), e.link(comment)), quote(words))
 	}
-	if review := e.field("review"); review != &e.subject {
-		return e.review(who, about, review)
+	if review := e.firstSubject("review"); review != &e.subject {
+		return e.describeReview(who, about, review)
 	}
 	did := actionVerbs[cmp.Or(e.Action, about.Action)]
 	if about.Merged && did == "closed" {
@@ -168,11 +168,11 @@ func (e *event) describe(kind string) string {
 	if did == "" {
 		return ""
 	}
-	return join(" ", who, did, strings.ReplaceAll(strings.Replace(kind, "issues", "issue", 1), "_", " "), about.name(), e.link(about))
+	return joinNonBlank(" ", who, did, strings.ReplaceAll(strings.Replace(kind, "issues", "issue", 1), "_", " "), about.name(), e.link(about))
 }
 
-// push describes pushed commits, or a created or deleted branch or tag.
-func (e *event) push() string {
+// describePush describes pushed commits, or a created or deleted branch or tag.
+func (e *event) describePush() string {
 	ref, isTag := strings.CutPrefix(e.Ref, "refs/tags/")
 	ref = oneLine(strings.TrimPrefix(ref, "refs/heads/"))
 	kind := "branch"
@@ -182,9 +182,9 @@ func (e *event) push() string {
 	none := func(commit string) bool { return commit != "" && strings.Trim(commit, "0") == "" }
 	switch {
 	case none(e.After):
-		return join(" ", "deleted", kind, ref)
+		return joinNonBlank(" ", "deleted", kind, ref)
 	case isTag || len(e.Commits) == 0 && none(e.Before):
-		return join(" ", "created", kind, ref)
+		return joinNonBlank(" ", "created", kind, ref)
 	}
 	verb := "pushed to"
 	if e.Forced {
@@ -194,7 +194,7 @@ func (e *event) push() string {
 	if link == "" && e.Project.URL != "" {
 		link = e.Project.URL + "/-/commits/" + ref
 	}
-	lines := []string{join(" ", verb, ref, link)}
+	lines := []string{joinNonBlank(" ", verb, ref, link)}
 	for _, c := range e.Commits[:min(len(e.Commits), maxCommits)] {
 		lines = append(lines, fmt.Sprintf("`%.7s` %s", c.ID, firstLine(c.Message)))
 	}
@@ -204,9 +204,9 @@ func (e *event) push() string {
 	return strings.Join(lines, "\n")
 }
 
-// outcome describes the result of a build, check or deployment.
-func (e *event) outcome(kind string) string {
-	run := e.field("object_attributes", kind)
+// describeBuildResult describes the result of a build, check or deployment.
+func (e *event) describeBuildResult(kind string) string {
+	run := e.firstSubject("object_attributes", kind)
 	end := outcomeFormats[cmp.Or(run.Conclusion, e.BuildStatus, run.State, run.Status)]
 	if end == "" {
 		return ""
@@ -223,12 +223,12 @@ func (e *event) outcome(kind string) string {
 	if e.BuildID != 0 {
 		link = fmt.Sprintf("%s/-/jobs/%d", e.Project.URL, e.BuildID)
 	}
-	return join(" ", fmt.Sprintf(end, oneLine(name)), branch, link)
+	return joinNonBlank(" ", fmt.Sprintf(end, oneLine(name)), branch, link)
 }
 
-// actionRun returns the outcome of a Forgejo Actions run. The action "failure" also covers cancelled runs, so the run's
+// describeActionRun returns the outcome of a Forgejo Actions run. The action "failure" also covers cancelled runs, so the run's
 // status takes precedence.
-func (e *event) actionRun() string {
+func (e *event) describeActionRun() string {
 	workflow, status := cmp.Or(e.Run.WorkflowID, "workflow"), cmp.Or(e.Run.Status, e.Action)
 	outcome := workflow + " ended: " + status
 	if e.Action == "recover" {
@@ -239,12 +239,12 @@ func (e *event) actionRun() string {
 	if e.Run.PrettyRef != "" {
 		outcome += " on " + e.Run.PrettyRef
 	}
-	return oneLine(join(" ", bold(cmp.Or(e.Run.Repository.FullName, e.Repository.FullName)), outcome, e.Run.HTMLURL))
+	return oneLine(joinNonBlank(" ", bold(cmp.Or(e.Run.Repository.FullName, e.Repository.FullName)), outcome, e.Run.HTMLURL))
 }
 
-// review describes a pull request review. Empty reviews are skipped: GitHub sends one for each comment, which also
+// describeReview describes a pull request review. Empty reviews are skipped: GitHub sends one for each comment, which also
 // has its own event.
-func (e *event) review(who string, about, review *subject) string {
+func (e *event) describeReview(who string, about, review *subject) string {
 	verdict, words := review.State+review.Type, cmp.Or(review.Body, review.Content)
 	did := ""
 	switch {
@@ -259,7 +259,7 @@ func (e *event) review(who string, about, review *subject) string {
 	if did == "" {
 		return ""
 	}
-	return join("\n", join(" ", who, did, about.name(), cmp.Or(e.link(review), e.link(about))), quote(words))
+	return joinNonBlank("\n", joinNonBlank(" ", who, did, about.name(), cmp.Or(e.link(review), e.link(about))), quote(words))
 }
 
 // name returns the subject's number and title.
@@ -268,7 +268,7 @@ func (s *subject) name() string {
 	if n := cmp.Or(s.Number, s.IID); n != 0 {
 		number = fmt.Sprintf("#%d", n)
 	}
-	return join(" ", number, oneLine(cmp.Or(s.Title, s.Name, s.TagName, s.Page, s.Login)))
+	return joinNonBlank(" ", number, oneLine(cmp.Or(s.Title, s.Name, s.TagName, s.Page, s.Login)))
 }
 
 func (e *event) link(s *subject) string {

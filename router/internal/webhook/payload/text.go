@@ -23,9 +23,9 @@ var (
 	emptyLines = regexp.MustCompile(`\n(?:[ \t]*\n){3,}`) // some senders' templates leave five empty lines in a row
 )
 
-// displayed returns what a terminal would display of a program's output. It is applied to each value separately: a
+// applyTerminalControls returns what a terminal would display of a program's output. It is applied to each value separately: a
 // carriage return must not erase the label in front of a value.
-func displayed(text string) string {
+func applyTerminalControls(text string) string {
 	text = escapes.ReplaceAllString(text, "")
 	if strings.Contains(text, "\r") {
 		text = progress.ReplaceAllString(strings.ReplaceAll(textfile.ConvertCR(text), "\r\n", "\n"), "$1")
@@ -33,8 +33,8 @@ func displayed(text string) string {
 	return text
 }
 
-// clean removes control characters and invalid UTF-8, and replaces secrets with "…".
-func clean(text string, secrets []string) string {
+// sanitizeAndRedact removes control characters and invalid UTF-8, and replaces secrets with "…".
+func sanitizeAndRedact(text string, secrets []string) string {
 	text = strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) && r != '\n' && r != '\t' {
 			return -1
@@ -47,8 +47,8 @@ func clean(text string, secrets []string) string {
 	return text
 }
 
-// tidy reduces long runs of empty lines, unless the text has a block of code. It returns "" if nothing is visible.
-func tidy(text string) string {
+// collapseBlankLines reduces long runs of empty lines, unless the text has a block of code. It returns "" if nothing is visible.
+func collapseBlankLines(text string) string {
 	if comms.IsBlank(text) {
 		return ""
 	}
@@ -91,8 +91,8 @@ func labelled(label, text string) string {
 	return label + " " + text
 }
 
-// join joins the parts that are not blank.
-func join(with string, parts ...string) string {
+// joinNonBlank joins the parts that are not blank.
+func joinNonBlank(with string, parts ...string) string {
 	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return strings.TrimSpace(s) == "" }), with)
 }
 
@@ -110,11 +110,11 @@ func quote(text string) string {
 	if text = strings.TrimSpace(text); text == "" {
 		return ""
 	}
-	return "> " + strings.ReplaceAll(displayed(text), "\n", "\n> ")
+	return "> " + strings.ReplaceAll(applyTerminalControls(text), "\n", "\n> ")
 }
 
-// absolute formats a time in UTC, so that it is correct wherever and whenever the message is read.
-func absolute(at time.Time) string { return at.UTC().Format("2 Jan 15:04 UTC") }
+// formatUTC formats a time in UTC, so that it is correct wherever and whenever the message is read.
+func formatUTC(at time.Time) string { return at.UTC().Format("2 Jan 15:04 UTC") }
 
 func bold(text string) string {
 	if text == "" || strings.ContainsAny(text, "*`\n") {
