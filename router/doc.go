@@ -11,12 +11,12 @@
 //
 // # Files
 //
-// Start with router.go, then read conn.go and commands.go.
+// Start with router.go, then read client_conn.go and command_dispatch.go.
 //
-//   - login.go, accounts.go, rotation.go: authentication, account commands and secret rotation.
-//   - placement.go, failover.go: which node serves a room, and notices when that changes.
-//   - status.go, health.go, metrics.go, ops_http.go: monitoring.
-//   - relay.go, webhookport.go: connect packages relay and httpapi to the router.
+//   - login.go, account_commands.go, secret_rotation.go: authentication, account commands and secret rotation.
+//   - room_placement.go, failover_notices.go: which node serves a room, and notices when that changes.
+//   - cluster_status.go, readiness_faults.go, metrics.go, monitoring_http.go: monitoring.
+//   - relay_setup.go, webhook_server_setup.go: connect packages relay and httpapi to the router.
 //   - internal/directory: the list of all rooms.
 //   - internal/relay: relayed rooms, for legacy clients, px clients and HTTP streams.
 //   - internal/httpapi: the webhook port, which serves webhooks, room streams and published pages.
@@ -24,7 +24,7 @@
 //
 // # The relay
 //
-// A connection that sends join_room without a hello belongs to a legacy client, and conn.go passes its commands to
+// A connection that sends join_room without a hello belongs to a legacy client, and client_conn.go passes its commands to
 // package relay. The relay locates rooms through an in-memory connection to this router.
 //
 // A legacy client that has joined a room may stay idle indefinitely. The router pings all other clients, and

@@ -4,7 +4,9 @@ import (
 	"context"
 	"crypto/tls"
 	"log/slog"
+	"maps"
 	"net"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -170,4 +172,11 @@ func (r *Router) startFanoutPool() (stop func()) {
 		cancel()
 		running.Wait()
 	}
+}
+
+// connections lists all connections.
+func (r *Router) connections() []*conn {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.Collect(maps.Keys(r.conns))
 }

@@ -5,6 +5,6 @@
 // Start with server.go, which has the routes and the limits.
 //
 //   - webhook*.go: stores posts, and recognises repeated deliveries.
-//   - read.go, stream.go, format.go: /rooms/ROOM, as one response or as an endless stream.
-//   - pages*.go: /pages/ROOM, and the index of a room's days.
+//   - read_room_endpoint.go, live_stream.go, stream_format.go: /rooms/ROOM, as one response or as an endless stream.
+//   - room_pages*.go: /pages/ROOM, and the index of a room's days.
 package httpapi

@@ -5,11 +5,11 @@
 //
 // Start with relay.go. A legacy client's message takes this path:
 //
-//   - legacy.go posts the message through the session on behalf of the user.
+//   - legacy_client.go posts the message through the session on behalf of the user.
 //   - relay.go receives the stored message from the shard, once for all local users of the room. One goroutine, the
 //     relay goroutine, handles all events in order.
-//   - room.go encodes it into the room's ring, from which package fanout writes to all connections. A client that is
-//     far behind catches up through catchup.go and pagecache.go.
+//   - room_fanout.go encodes it into the room's ring, from which package fanout writes to all connections. A client that is
+//     far behind catches up through slow_client_catchup.go and history_cache.go.
 //
 // Most tests of this package are in package router, because they need logins and room lookups.
 package relay

@@ -2,8 +2,6 @@ package router
 
 import (
 	"cmp"
-	"maps"
-	"slices"
 
 	"positivity-exchange/comms"
 )
@@ -28,13 +26,6 @@ func (c *conn) recordSigner(hello comms.Hello) error {
 	defer c.mu.Unlock()
 	c.signer = c.router.opts.Keys.SignerOf(hello, c.session)
 	return c.router.opts.Keys.CheckSigner(c.signer)
-}
-
-// connections lists all connections.
-func (r *Router) connections() []*conn {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return slices.Collect(maps.Keys(r.conns))
 }
 
 // renewTickets sends all clients tickets signed with the current secret, because their old tickets will soon be

@@ -3,16 +3,12 @@ package router
 import (
 	"context"
 	"slices"
-	"time"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/comms/server/limits"
 	"positivity-exchange/membership"
 )
-
-// accountsPollInterval is how often the router checks whether the accounts or the cluster secret have changed.
-const accountsPollInterval = 250 * time.Millisecond
 
 // refreshAccounts brings the account directory up to date.
 func (r *Router) refreshAccounts(ctx context.Context) {
@@ -108,64 +104,4 @@ func (c *conn) listKeys(command comms.ListKeys) comms.Event {
 		return *comms.AsError(err)
 	}
 	return list
-}
-
-// listAudit returns a page of the audit log. It requires an operator.
-func (c *conn) listAudit(command comms.ListActs) comms.Event {
-	if !c.isOperator() || c.router.opts.ReadAudit == nil {
-		return *accounts.ErrNotOperator
-	}
-	acts, err := c.router.opts.ReadAudit(c.ctx, command.Before, command.Limit)
-	if err != nil {
-		return comms.Error{Code: comms.CodeStorage, Message: "what operators have done cannot be read just now; try again", Retry: 500}
-	}
-	return comms.ActList{Acts: acts}
-}
-
-// watchAccounts calls closeUnauthorized when the accounts change, and closeConnsWithStaleSecret when the cluster secret
-// changes, until ctx ends.
-func (r *Router) watchAccounts(ctx context.Context) {
-	tick := time.NewTicker(accountsPollInterval)
-	defer tick.Stop()
-	var seen accounts.State
-	keysSeen, staleRemain := r.opts.Keys.Version(), false
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
-		if now := r.opts.Keys.Version(); now != keysSeen {
-			keysSeen, staleRemain = now, true
-			r.renewTickets()
-		}
-		staleRemain = staleRemain && r.closeConnsWithStaleSecret()
-		if now := r.opts.Names.State(); now != seen {
-			seen = now
-			r.closeUnauthorized()
-			if r.api != nil {
-				r.api.CloseRevokedStreams()
-			}
-		}
-	}
-}
-
-// closeUnauthorized closes every connection whose user name and key may no longer log in.
-func (r *Router) closeUnauthorized() {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for c := range r.conns {
-		c.mu.Lock()
-		err := r.opts.Names.CheckLogin(c.user, c.key)
-		helloDone, hasSecret := c.helloDone, c.hasSecret
-		c.mu.Unlock()
-		switch {
-		case err == nil || c.isRelay || hasSecret:
-		case helloDone:
-			refused := comms.AsError(err)
-			c.out.Close(comms.AppendEvent(comms.AppendEvent(nil, *refused), comms.Goodbye{Reason: refused.Code}), goodbyeTimeout)
-		default: // a legacy client, which gets a new name when it reconnects
-			c.cancel()
-		}
-	}
 }

@@ -102,7 +102,7 @@ func (r *Router) serve(nc net.Conn, isRelay bool) {
 // runReader handles commands until the connection ends or is parked (handed to the idle watcher). pingDue means that
 // the connection was parked and has been idle long enough to need a ping.
 func (c *conn) runReader(pingDue bool) {
-	if reason, tag := c.readCommands(pingDue); reason != "" {
+	if reason, tag := c.read(pingDue); reason != "" {
 		c.end(reason, tag)
 	}
 }
@@ -115,9 +115,9 @@ func (c *conn) Wake(pingDue bool) {
 	}()
 }
 
-// readCommands is the loop of runReader. It returns the reason for closing the connection and, after a quit command, that
+// read is the loop of runReader. It returns the reason for closing the connection and, after a quit command, that
 // command's tag. An empty reason means that the connection was parked.
-func (c *conn) readCommands(pingDue bool) (reason, tag string) {
+func (c *conn) read(pingDue bool) (reason, tag string) {
 	if pingDue {
 		reason = c.handleIdle()
 	}

@@ -1,0 +1,60 @@
+package router
+
+import (
+	"context"
+	"time"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/accounts"
+)
+
+// accountsPollInterval is how often the router checks whether the accounts or the cluster secret have changed.
+const accountsPollInterval = 250 * time.Millisecond
+
+// watchAccounts calls closeUnauthorized when the accounts change, and closeConnsWithStaleSecret when the cluster secret
+// changes, until ctx ends.
+func (r *Router) watchAccounts(ctx context.Context) {
+	tick := time.NewTicker(accountsPollInterval)
+	defer tick.Stop()
+	var seen accounts.State
+	keysSeen, staleRemain := r.opts.Keys.Version(), false
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+		if now := r.opts.Keys.Version(); now != keysSeen {
+			keysSeen, staleRemain = now, true
+			r.renewTickets()
+		}
+		staleRemain = staleRemain && r.closeConnsWithStaleSecret()
+		if now := r.opts.Names.State(); now != seen {
+			seen = now
+			r.closeUnauthorized()
+			if r.api != nil {
+				r.api.CloseRevokedStreams()
+			}
+		}
+	}
+}
+
+// closeUnauthorized closes every connection whose user name and key may no longer log in.
+func (r *Router) closeUnauthorized() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for c := range r.conns {
+		c.mu.Lock()
+		err := r.opts.Names.CheckLogin(c.user, c.key)
+		helloDone, hasSecret := c.helloDone, c.hasSecret
+		c.mu.Unlock()
+		switch {
+		case err == nil || c.isRelay || hasSecret:
+		case helloDone:
+			refused := comms.AsError(err)
+			c.out.Close(comms.AppendEvent(comms.AppendEvent(nil, *refused), comms.Goodbye{Reason: refused.Code}), goodbyeTimeout)
+		default: // a legacy client, which gets a new name when it reconnects
+			c.cancel()
+		}
+	}
+}

@@ -1,0 +1,18 @@
+package router
+
+import (
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/accounts"
+)
+
+// listAudit returns a page of the audit log. It requires an operator.
+func (c *conn) listAudit(command comms.ListActs) comms.Event {
+	if !c.isOperator() || c.router.opts.ReadAudit == nil {
+		return *accounts.ErrNotOperator
+	}
+	acts, err := c.router.opts.ReadAudit(c.ctx, command.Before, command.Limit)
+	if err != nil {
+		return comms.Error{Code: comms.CodeStorage, Message: "what operators have done cannot be read just now; try again", Retry: 500}
+	}
+	return comms.ActList{Acts: acts}
+}
