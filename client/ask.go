@@ -22,7 +22,7 @@ type query struct {
 
 	link         *link            // connection over which the command was last sent
 	sentAt       time.Time        // when the command was last sent
-	pending      *request         // the request queued on link; nil once it has a response
+	pending      *request         // the copy of the request that is queued on the connection; nil once it has a response
 	responses    chan comms.Event // receives the response to pending, or nil if the connection closes first
 	maybeApplied bool             // a server may have executed the command, but its response was lost
 	refusal      error            // last retryable rejection, if any

@@ -18,7 +18,7 @@ func (a *dirtyRooms) step(rooms map[string]*room, now time.Time) {
 	due := maps.Keys(a.rooms)
 	if !now.Before(a.nextFullScan) {
 		a.nextFullScan = now.Add(fullScanInterval)
-		a.rooms = map[string]bool{} // A map that was once large stays slow to iterate.
+		a.rooms = map[string]bool{} // Replace the map instead of clearing it: a map that was once large stays slow to iterate.
 		due = maps.Keys(rooms)
 	}
 	for name := range due {

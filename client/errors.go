@@ -35,10 +35,10 @@ var ErrUnread = errors.New("Events is not being read, so no answers can arrive")
 // These errors match the most common kinds of RefusedError when used with errors.Is. For other kinds, check
 // RefusedError.Code.
 var (
-	ErrNoRoom     = errors.New("the room does not exist")            // comms.CodeNoRoom
-	ErrRoomExists = errors.New("the room exists already")            // comms.CodeRoomExists
-	ErrBadName    = errors.New("no user or room may have that name") // comms.CodeBadUser, comms.CodeBadRoom
-	ErrNotAllowed = errors.New("the user may not do that")           // comms.CodeNotAllowed
+	ErrNoRoom     = errors.New("the room does not exist")            // matches the error code comms.CodeNoRoom
+	ErrRoomExists = errors.New("the room exists already")            // matches the error code comms.CodeRoomExists
+	ErrBadName    = errors.New("no user or room may have that name") // matches the error codes comms.CodeBadUser and comms.CodeBadRoom
+	ErrNotAllowed = errors.New("the user may not do that")           // matches the error code comms.CodeNotAllowed
 )
 
 // RefusedError is a rejection by a server. It is final when returned by a call or reported in
@@ -172,6 +172,6 @@ var errSilentRouter = errors.New("the router does not answer")
 // errNoAnswer is the reason for abandoning an unresponsive connection to a shard.
 var errNoAnswer = errors.New("the shard does not answer")
 
-// errSeatEnded fails the unacknowledged records of a relayed client that does its own retries. The seat ended because
-// the room moved or the client joined over another connection.
+// errSeatEnded fails the unacknowledged records of a relayed client that does its own retries, once its room
+// membership (seat) has ended because the room moved or the client joined over another connection.
 var errSeatEnded = errors.New("the seat has ended")

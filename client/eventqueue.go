@@ -5,7 +5,7 @@ import "time"
 // eventQueue holds the events that the application has not read yet. Only the loop uses it.
 type eventQueue struct {
 	out      chan Event    // the channel returned by Session.Events
-	waiting  []queuedEvent // events that did not fit into out yet, oldest first
+	waiting  []queuedEvent // events that do not fit into the out channel yet, oldest first
 	limit    int           // reads pause when more events than this are waiting (see full); negative: events are dropped
 	backlog  int           // number of waiting events that are history requested by Join
 	passed   uint64        // number of events sent to out
@@ -69,7 +69,7 @@ func (q *eventQueue) sent() {
 	if q.waiting[0].backlog {
 		q.backlog--
 	}
-	q.waiting[0] = queuedEvent{} // The backing array may be long-lived.
+	q.waiting[0] = queuedEvent{} // Let the event be garbage collected; the backing array may be long-lived.
 	q.waiting = q.waiting[1:]
 	q.passed++
 }

@@ -23,7 +23,7 @@ type Message struct {
 	Room string
 	comms.Record
 	Mine bool   // this session posted the record, and this is its acknowledgement
-	line string // see Line
+	line string // the record's raw protocol line; set only by a Relay
 }
 
 // Line returns the record's protocol line as the shard sent it, without the line ending. It is empty except for
@@ -40,20 +40,20 @@ type Joined struct {
 	Epoch       uint64         // ownership epoch of the room's shard
 	Keeps       time.Duration  // retention period; 0 means forever
 	First       uint64         // sequence number of the oldest remaining record; 0 if none has expired
-	Own         []string       // see People.Own
+	Own         []string       // the Users who are logged in to an account rather than guests
 }
 
 // Left reports that the session is no longer in a room. It follows Leave, or a permanent rejection of an automatic
 // rejoin, for example because storage has lost the room. The application may create or join the room again.
 type Left struct {
 	Room string
-	Err  error // *RefusedError; nil after Leave
+	Err  error // why the rejoin was rejected, a *RefusedError; nil after Leave
 }
 
 // Presence is a net change of a room's participants.
 type Presence struct {
 	Room         string
-	Joined, Left []string // users
+	Joined, Left []string // names of the users who joined and who left
 	Count        int      // number of participants after the change
 	Own          []string // the users in Joined who have an account; see People.Own
 }
@@ -74,11 +74,12 @@ type NamesTaken struct {
 	Users []string
 }
 
-// FactTold delivers a transient fact, which is broadcast but not stored. See [Session.TellRead].
+// FactTold delivers a transient key-value update, such as a user's read positions, which is broadcast but not stored.
+// See [Session.TellRead].
 type FactTold struct {
 	Room    string
 	Fact    comms.Fact
-	Clients int  // see comms.FactTold.Clients
+	Clients int  // number of the user's clients in the personal room; 0 if not reported
 	Phone   bool // the user has push notifications enabled
 }
 
@@ -95,7 +96,7 @@ type Cut struct {
 // SendFailed reports that a posted record was permanently rejected.
 type SendFailed struct {
 	Room, ID string
-	Err      error // *RefusedError
+	Err      error // the shard's rejection, a *RefusedError
 }
 
 // Held reports that posted records have been waiting for over a second because the room's shard is temporarily
@@ -103,7 +104,7 @@ type SendFailed struct {
 // that the shard accepts records again.
 type Held struct {
 	Room string
-	Err  error // *RefusedError
+	Err  error // the shard's temporary rejection, a *RefusedError; nil once records are accepted again
 }
 
 // Values of RoomLink.State.
@@ -118,8 +119,8 @@ type RoomLink struct {
 	Room  string
 	State string // LinkUp, LinkMoving or LinkReconnecting
 	Shard string // name of the shard that serves the room; empty if none does
-	Addr  string // address of that shard
-	Epoch uint64 // ownership epoch of that shard
+	Addr  string // address of the shard that serves the room
+	Epoch uint64 // ownership epoch of the shard that serves the room
 	Err   error  // why no shard serves the room
 }
 
@@ -130,13 +131,13 @@ type RouterLink struct {
 	Err  error  // why the connection closed, such as ErrAnotherCluster; a *RefusedError means that the login is permanently revoked
 }
 
-// Seated reports that the room's shard has granted a seat. See [Relay.Join].
+// Seated reports that a room's shard has admitted a relayed user to the room. See [Relay.Join].
 type Seated struct {
 	Seat   *Seat
 	Answer comms.UserJoinedRoom // the shard's response, without the user list
 }
 
-// Unseated reports that a seat has ended or was denied.
+// Unseated reports that a relayed user is no longer in a room, or was denied entry.
 type Unseated struct {
 	Seat *Seat
 	Err  error // ErrLeft after Relay.Leave; *RefusedError if the shard rejected the user; nil if the client must rejoin
@@ -146,7 +147,7 @@ type Unseated struct {
 type Said struct {
 	Seat   *Seat
 	Record Pending // the record as posted
-	Err    error   // nil if stored; otherwise a *RefusedError, or an error reporting that the seat ended
+	Err    error   // nil if stored; otherwise a *RefusedError, or an error reporting that the user is no longer in the room
 	Retry  int64   // comms.Error.Retry in milliseconds, if Err is a *RefusedError
 	Line   string  // the record's protocol line, if its Message was delivered earlier; empty if the Message directly precedes this event
 }

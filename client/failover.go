@@ -6,19 +6,19 @@ import (
 	"positivity-exchange/comms"
 )
 
-// failoverWatch tracks the router's watch for a room. The router watches one shard per room and notifies the session
-// when that shard is gone.
+// failoverWatch tracks which shard the router is monitoring for a room. The session reports the room's shard to the
+// router, which notifies the session when that shard is gone.
 type failoverWatch struct {
 	addr      string    // address of the watched shard; empty if none
-	disagrees bool      // the router responded to the report of addr with a different address
-	reportAt  time.Time // earliest time to retry a rejected report
+	disagrees bool      // told that the room is at addr, the router responded with a different address
+	reportAt  time.Time // earliest time to tell the router the room's shard again, after a rejection
 	locatedAt time.Time // when the room was last located because a record was stuck
 }
 
 const (
-	reportPause       = 250 * time.Millisecond  // minimum delay before retrying a report that the router rejected
+	reportPause       = 250 * time.Millisecond  // minimum delay before telling the router a room's shard again, after a rejection
 	stuckAfter        = 1500 * time.Millisecond // how long a record waits before the router is asked whether the room moved
-	maxLocateInterval = time.Second             // maximum interval between those queries
+	maxLocateInterval = time.Second             // maximum interval between asking the router whether a stuck room has moved
 )
 
 // reportShard tells the router at which shard the room is joined or being joined, so that the router watches it for
@@ -31,8 +31,8 @@ func (r *room) reportShard() {
 	}
 }
 
-// locate asks the router for the room's shard or, if at is not empty, reports it. handleLocateResponse handles the
-// response.
+// locate asks the router which shard owns the room. If joinedAt is not empty, it instead tells the router that the
+// room is joined at that address. handleLocateResponse handles the response.
 func (r *room) locate(router *link, at string) {
 	locate := comms.Locate{Room: r.name, At: at}
 	router.ask(&request{command: locate, room: r.name, response: comms.Located{}, done: func(comms.Event) {}})

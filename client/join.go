@@ -71,7 +71,7 @@ func (s *Session) Join(ctx context.Context, name string, after *comms.Position) 
 		}); err != nil {
 			return errors.Join(ctx.Err(), err)
 		}
-		return <-caller // nil if the join succeeded at the last moment
+		return <-caller // The result is nil if the join succeeded at the last moment.
 	}
 }
 
@@ -119,7 +119,7 @@ func (r *room) sendJoin(now time.Time) {
 func (r *room) handleJoinResponse(l *link, answer comms.Event) {
 	if r.shard != l || r.state != stateJoining {
 		refused, _ := answer.(comms.Error)
-		if _, in := answer.(comms.UserJoinedRoom); in || refused.Code == comms.CodeJoined { // joined by this attempt or an earlier one
+		if _, in := answer.(comms.UserJoinedRoom); in || refused.Code == comms.CodeJoined { // The shard has joined the user, by this attempt or an earlier one.
 			l.leaveRoom(comms.LeaveRoom{Room: r.name, Back: l.session.joinedRoom(r.name) != nil}, func(comms.Event) {})
 		}
 		return
@@ -158,7 +158,7 @@ func (r *room) stepJoining(now time.Time) {
 		r.sendJoin(now)
 	case suspect && now.Sub(r.locating.askedAt) > limit && now.Sub(s.events.lastFull) > limit:
 		r.retryLater(errNoAnswer, 0)
-		s.markSuspect(l, 2*limit) // The shard may just be slow.
+		s.markSuspect(l, 2*limit) // Double the join timeout, as the shard may just be slow.
 	case l.overdue(r.locating.askedAt, now):
 		s.shardLost(l, errNoAnswer)
 	}
@@ -179,7 +179,7 @@ func (r *room) handleJoined(e comms.UserJoinedRoom) {
 		s.events.add(People{e.Room, e.Users, e.Count, e.Head, e.Own})
 	}
 	if r.watch.disagrees {
-		r.watch.addr, r.watch.disagrees = "", false // The router may know the shard by now, so report it again.
+		r.watch.addr, r.watch.disagrees = "", false // The router may know the shard by now, so report the shard's address again.
 	}
 	r.reportShard()
 	s.events.add(RoomLink{Room: r.name, State: LinkUp, Shard: r.shard.name, Addr: r.shard.addr, Epoch: e.Epoch})

@@ -22,7 +22,7 @@ const maxPartial = 16
 //		}
 //	}
 type Joiner struct {
-	partial []partialMessage // oldest first
+	partial []partialMessage // messages that still lack parts, oldest first
 }
 
 // partialMessage is a multipart message whose last part has not arrived.

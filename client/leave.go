@@ -11,7 +11,7 @@ import (
 // leaving is the state of a room from Session.Leave until the shard confirms.
 type leaving struct {
 	begun   bool      // the application has left the room
-	back    bool      // Relay only: see comms.LeaveRoom.Back
+	back    bool      // a Relay is leaving temporarily and will rejoin; sent as comms.LeaveRoom.Back
 	askedAt time.Time // when the leave was last sent
 	retryAt time.Time // when to retry a temporarily rejected leave; zero while awaiting the response
 	next    *room     // a new Join of the same room, which starts when this leave completes
@@ -95,7 +95,7 @@ func (r *room) drop(err error) {
 	}
 }
 
-// endAllSeats ends every seat in a room that the Relay has left.
+// endAllSeats removes every relayed user from a room that the Relay has left.
 func (r *room) endAllSeats(err error) {
 	for seat := range r.seating.seats {
 		r.dropWaiting(seat, cmp.Or(err, errSeatEnded))
@@ -104,7 +104,7 @@ func (r *room) endAllSeats(err error) {
 	r.seating = seating{}
 }
 
-// dropWaiting fails a seat's waiting records with err.
+// dropWaiting fails, with err, the records of a relayed user that have not yet entered the room's outbox.
 func (r *room) dropWaiting(seat *Seat, err error) {
 	for _, o := range seat.waiting {
 		r.session.reportOutcome(o, outcome{err: err})

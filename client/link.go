@@ -16,7 +16,7 @@ type link struct {
 	session    *Session
 	addr       string        // address that was dialled
 	name       string        // server name; empty until the hello is accepted
-	ticket     string        // ticket presented to the shard on this connection
+	ticket     string        // signed credential presented to the shard on this connection
 	conn       *comms.Conn   // nil until the dial completes
 	writer     *writer       // writes commands to conn; nil until the dial completes
 	cancel     func()        // cancels the dial or closes the connection
@@ -26,7 +26,7 @@ type link struct {
 	err        error         // why a shard connection was lost; set before its requests are completed
 	requests   []*request    // commands awaiting responses, oldest first
 	traffic    traffic       // detects an unresponsive server
-	line       string        // Relay only: the raw line of the event being handled
+	line       string        // raw protocol line of the event being handled; set only in a Relay
 }
 
 // traffic tracks activity on a connection, to distinguish a slow server from an unresponsive one.

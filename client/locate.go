@@ -82,10 +82,10 @@ func (r *room) handleFailover(router *link, e comms.RoomMoved) {
 	if e.Spread > 0 {
 		pause = rand.N(milliseconds(e.Spread))
 	}
-	delete(s.shards.suspects, e.Addr) // The router reports it as alive.
+	delete(s.shards.suspects, e.Addr) // The router reports the new shard as alive.
 	r.moveTo(e.Addr, time.Now().Add(pause))
 	if from != nil && upToDate && from.addr == watched {
-		s.markSuspect(from, suspectJoinTimeout) // It is gone, though the new shard may not know yet.
+		s.markSuspect(from, suspectJoinTimeout) // The old shard is gone, though the new shard may not know that yet.
 	}
 }
 

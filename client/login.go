@@ -20,7 +20,7 @@ type login struct {
 
 const (
 	firstWaitLog = time.Second     // delay before Connect first logs that it is waiting
-	nextWaitLog  = 5 * time.Second // interval between further log entries
+	nextWaitLog  = 5 * time.Second // interval between later "waiting for a router" log entries
 )
 
 func newLogin() login { return login{outcome: make(chan error, 1), tried: map[string]error{}} }

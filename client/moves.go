@@ -10,7 +10,7 @@ import (
 
 const (
 	maxRedirects       = 2                      // consecutive redirects to follow before asking a router
-	suspectJoinTimeout = 500 * time.Millisecond // timeout for the first join at a suspect shard
+	suspectJoinTimeout = 500 * time.Millisecond // timeout for the first join at a shard that was recently unresponsive
 )
 
 // moveTo detaches the room from its current shard and schedules a join at addr, no earlier than notBefore. If addr is
@@ -30,7 +30,7 @@ func (r *room) handleRedirect(e comms.Redirect) {
 		e.Addr = "" // The redirect is stale.
 	}
 	if e.Epoch > r.epoch {
-		delete(r.session.shards.suspects, e.Addr) // That shard has since acquired the room, so it is alive.
+		delete(r.session.shards.suspects, e.Addr) // The redirect's target has since acquired the room, so it is alive.
 	}
 	pause := milliseconds(e.Retry)
 	r.locating.redirects++
@@ -85,7 +85,7 @@ const tlsMismatchTimeout = 4 * time.Second
 // shardLost closes a shard connection that failed with err. Its rooms start locating their shard again.
 func (s *Session) shardLost(l *link, err error) {
 	if l.closed {
-		return // Already handled.
+		return // The loss of this connection has already been handled.
 	}
 	l.err = err
 	s.closeShard(l)

@@ -99,7 +99,8 @@ func (s *Session) setFactWithRetry(ctx context.Context, room string, fact comms.
 	}
 }
 
-// rewriteFacts returns the facts that replace the text of the message stored in records. Empty text deletes it.
+// rewriteFacts returns the edits and deletions that replace the text of the message stored in records. Empty text
+// deletes the message.
 func rewriteFacts(records []comms.Record, text string) (changes []comms.Fact, err error) {
 	if len(records) == 1 {
 		return []comms.Fact{comms.ChangeOf(records[0].Seq, text)}, nil
@@ -139,7 +140,7 @@ const partSearchRange = 1000
 func PartsOf(room string, seq uint64, history func(comms.History) (comms.HistoryPage, error)) (records []comms.Record, err error) {
 	page, err := history(comms.History{Room: room, From: seq, Limit: 1})
 	if err != nil || len(page.Records) == 0 || page.Records[0].Seq != seq {
-		return []comms.Record{{Seq: seq}}, err // The shard will reject any change to it.
+		return []comms.Record{{Seq: seq}}, err // The record does not exist; the shard will reject any change to it.
 	}
 	one := page.Records[0]
 	part, isPart := comms.FindPart(one.ID)

@@ -89,7 +89,7 @@ func (o Options) withDefaults() Options {
 // RelayOptions configures a Relay. All fields except Logger are required.
 type RelayOptions struct {
 	Name, Boot string        // the router's node name and process instance ID
-	Ticket     func() string // returns a ticket that authenticates Name as a cluster node
+	Ticket     func() string // returns a signed credential that authenticates the router as a cluster node
 	Router     string        // address, passed to Dial, of the router that locates rooms
 	Dial       func(ctx context.Context, addr string) (net.Conn, error)
 	Logger     *slog.Logger

@@ -9,7 +9,7 @@ import (
 
 // outbox holds a room's posted but unacknowledged records.
 type outbox struct {
-	records      []*outgoing // oldest first, which is the sending order
+	records      []*outgoing // unacknowledged records, oldest first, which is the sending order
 	inFlight     int         // number of leading records sent to the current shard and not rejected
 	waitingSince time.Time   // when the oldest record began waiting for the current shard; zero if empty
 	pausedUntil  time.Time   // sending is paused until then after a temporary rejection
@@ -34,7 +34,8 @@ func (b *outbox) findByUser(user, id string) int {
 	return slices.IndexFunc(sent, func(o *outgoing) bool { return o.ID == id && o.seat.User == user })
 }
 
-// findBySeat returns the index of the record with the given seat number and ID, or -1.
+// findBySeat returns the index of the record with the given ID from the relayed user with the given seat number, or
+// -1.
 func (b *outbox) findBySeat(seat uint64, id string) int {
 	return slices.IndexFunc(b.records, func(o *outgoing) bool { return o.ID == id && o.seat.number == seat })
 }
@@ -82,8 +83,8 @@ func (b *outbox) cut(end uint64) {
 	}
 }
 
-// postWaiting moves a relayed user's waiting records into the room's outbox once the seat is granted, at most window
-// at a time. The limit keeps a throttled user from delaying others in the room.
+// postWaiting moves a relayed user's waiting records into the room's outbox once the shard has admitted the user, at
+// most window at a time. The limit keeps a throttled user from delaying others in the room.
 func (r *room) postWaiting(seat *Seat) {
 	if n := min(len(seat.waiting), window-seat.posted); seat.number != 0 && n > 0 {
 		r.outbox.records = append(r.outbox.records, seat.waiting[:n]...)

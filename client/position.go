@@ -12,18 +12,18 @@ import (
 type position struct {
 	last       comms.Position // newest record delivered
 	head       comms.Position // the room's newest record at the last join
-	refills    int            // number of rejoins caused by the current gap
-	aheadSince time.Time      // when an own record was acknowledged ahead of missing ones, which should follow soon; zero if none
+	refills    int            // number of rejoins made to fetch the currently missing records
+	aheadSince time.Time      // when a record of this session was acknowledged before earlier records had arrived; zero if none
 }
 
 const (
 	minRefillPause = time.Second      // delay before the second rejoin for the same gap; the first is immediate
-	maxRefillPause = 30 * time.Second // the delay doubles up to this maximum
+	maxRefillPause = 30 * time.Second // maximum delay between rejoins that fetch missing records; the delay doubles each time
 )
 
 // begin sets the position at the first join: to after, as passed to Session.Join, or to the room's head if after is
-// nil. If after is the head without an epoch, the head is used, because if storage loses that record, the shard
-// reports a cut for a position with an epoch but rejects one without.
+// nil. If after has the head's sequence number but no epoch, the head is used too. With an epoch, the shard reports a
+// Cut if storage loses that record; without one, it rejects the rejoin.
 func (p *position) begin(after *comms.Position) {
 	p.last = p.head
 	if after != nil && *after != (comms.Position{Seq: p.head.Seq}) {
@@ -35,7 +35,7 @@ func (p *position) begin(after *comms.Position) {
 func (p *position) cut(end uint64) {
 	p.last = comms.Position{Seq: end}
 	if end == p.head.Seq {
-		p.last = p.head // Otherwise the epoch is unknown until the next record.
+		p.last = p.head // The epoch is known only for the head; for other records it is unknown until the next one arrives.
 	}
 }
 
@@ -56,7 +56,7 @@ func (r *room) deliver(rec comms.Record) {
 		r.position.refills, r.position.aheadSince = 0, time.Time{}
 	case rec.Seq < next && own >= 0: // Acknowledges a resend; the record was delivered earlier as another session's.
 	case rec.Seq < next:
-		return // Already delivered.
+		return // The record has already been delivered.
 	case own >= 0: // Acknowledges a resend early; the shard will send the record again in order.
 		if r.position.aheadSince.IsZero() {
 			r.position.aheadSince = time.Now()
@@ -77,8 +77,8 @@ func (r *room) deliver(rec comms.Record) {
 	}
 }
 
-// relay emits a record for a Relay, unless it is out of sequence and only acknowledges a resend. own is its index in
-// the outbox, or negative.
+// emitRelayed emits a record for a Relay, unless it is out of sequence and only acknowledges a resend. outboxIndex is
+// negative if the Relay did not post the record.
 func (r *room) relay(m Message, own int, next bool) {
 	result := outcome{}
 	if m.line = r.shard.line; next {

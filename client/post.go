@@ -14,9 +14,9 @@ import (
 // bulk senders should periodically wait for acknowledgements.
 //
 // Leave p.ID empty for a new record. To retry a record from an earlier session of the same user, set p.ID to its ID;
-// the record is then stored only once. The shard searches for a duplicate after p.Seen, which must be the newest
-// sequence number known when the record was first posted, or a later one up to which the record is known to be
-// absent. If the ID is already pending in this session, PostRecord fails with comms.CodePending.
+// the record is then stored only once. The shard searches for a duplicate only after sequence number p.Seen. Set
+// p.Seen to the newest sequence number known when the record was first posted; a later one is safe only if the record
+// was not stored up to there. If the ID is already pending in this session, PostRecord fails with comms.CodePending.
 func (s *Session) PostRecord(p Pending) (id string, err error) {
 	o, err := s.enqueue(p, nil)
 	if err != nil {
@@ -72,7 +72,7 @@ func (s *Session) enqueue(p Pending, caller chan outcome) (*outgoing, error) {
 	p.Topic = p.Kind == comms.KindTopic
 	repeat := p.ID != ""
 	if !repeat {
-		p.Seen = 0 // set when the record is sent
+		p.Seen = 0 // Seen is filled in when the record is first sent.
 	}
 	command := p.command(repeat)
 	switch {
@@ -114,7 +114,7 @@ func (s *Session) Unacknowledged() (list []Pending) {
 			for ; r != nil; r = r.leave.next {
 				for _, o := range r.outbox.records {
 					p := o.Pending
-					if !o.sentBefore { // Never sent, so the room cannot have it yet.
+					if !o.sentBefore { // The record was never sent, so the room cannot contain it yet.
 						p.Seen = r.position.last.Seq
 					}
 					list = append(list, p)

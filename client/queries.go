@@ -9,9 +9,6 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Each query is one method that specifies the command and the type of its response. A response type with a room or a
-// tag also needs a case in roomAndTag.
-
 // History returns one page of a room's records. The event for an edit or deletion can arrive before a page that was
 // read earlier and does not reflect it. That event's sequence number is then greater than the page's Head.
 func (s *Session) History(ctx context.Context, q comms.History) (comms.HistoryPage, error) {
@@ -96,8 +93,8 @@ func (s *Session) TellRead(ctx context.Context, marks comms.Marks) error {
 	return nil
 }
 
-// echoIfAlone emits a transient fact locally if this session is the only client in the room, and reports whether it
-// did. Otherwise, every message in a busy room would cost one command per reader.
+// echoIfAlone emits a read-position update locally if this session is the only client in the room, and reports
+// whether it did. Otherwise, every message in a busy room would cost one command per reader.
 func (s *Session) echoIfAlone(told comms.SetFact) (alone bool) {
 	s.inspect(func() {
 		r := s.rooms[told.Room]

@@ -16,15 +16,15 @@ type outgoing struct {
 	Pending
 	sentBefore bool         // sent at least once, possibly by an earlier session; later sends are marked as retries
 	caller     chan outcome // receives the outcome for Session.Send; nil if no call is waiting
-	seat       *Seat        // Relay only: the author's seat
-	forwarded  bool         // Relay only: already sent, and only the author's client may retry it
+	seat       *Seat        // the relayed author's room membership; nil outside a Relay
+	forwarded  bool         // a Relay has sent the record, and only the author's client may retry it
 }
 
 // outcome is the result of posting a record.
 type outcome struct {
 	message Message // the stored record
 	err     error   // the permanent rejection; nil if stored
-	retry   int64   // Relay only: comms.Error.Retry of the rejection
+	retry   int64   // the rejection's retry delay in milliseconds; set only in a Relay
 }
 
 // A new record kind needs a case in command if applications can post it, and in recordOf if it has its own event

@@ -30,7 +30,7 @@ func (r *Relay) Close() error { return r.session.Close() }
 // while it is full, the Relay stops reading from the shards.
 func (r *Relay) Events() <-chan Event { return r.session.Events() }
 
-// Join requests a seat from the room's shard. The result is a Seated or Unseated event.
+// Join asks the room's shard to admit a relayed user to the room. The result is a Seated or Unseated event.
 func (r *Relay) Join(seat *Seat) error {
 	s := r.session
 	return s.call(s.ctx, func() error {
@@ -51,7 +51,8 @@ func (r *Relay) Join(seat *Seat) error {
 	})
 }
 
-// Leave ends a seat, and emits Unseated with ErrLeft. The user's unacknowledged messages may be lost.
+// Leave removes a relayed user from a room, and emits Unseated with ErrLeft. The user's unacknowledged messages may
+// be lost.
 func (r *Relay) Leave(seat *Seat) error {
 	s := r.session
 	return s.call(s.ctx, func() error {
@@ -66,7 +67,7 @@ func (r *Relay) Leave(seat *Seat) error {
 			in.shard.leaveSeat(comms.LeaveRoom{Room: seat.Room, Back: seat.Back}, seat.number)
 		case in.state == stateUp:
 			in.leave.back = seat.Back
-			in.sendLeave() // This also ends the seat.
+			in.sendLeave() // The Relay's own leave also removes this last user from the room.
 		default:
 			in.drop(nil)
 		}
@@ -74,8 +75,8 @@ func (r *Relay) Leave(seat *Seat) error {
 	})
 }
 
-// Post queues a record on behalf of a seat's user. The result is a Said event. If the seat has no Client, p.ID is
-// empty. Otherwise it is the client's ID for the record, and again reports whether the client has sent it before.
+// Post queues a record on behalf of a relayed user. The result is a Said event. If seat.Client is empty, so is p.ID.
+// Otherwise p.ID is the client's ID for the record, and again reports whether the client has sent it before.
 func (r *Relay) Post(seat *Seat, p Pending, again bool) error {
 	s := r.session
 	return s.call(s.ctx, func() error {
@@ -126,7 +127,7 @@ func (r *Relay) Where(ctx context.Context, room string) (comms.Located, error) {
 // relayState is the additional state of a Relay's session.
 type relayState struct {
 	RelayOptions
-	warnedAt time.Time // when an outdated shard was last logged
+	warnedAt time.Time // when the Relay last logged that a shard is outdated
 }
 
 // hello returns the hello with which a Relay authenticates to a shard.

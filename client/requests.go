@@ -42,7 +42,8 @@ func isInFirstRelease(c comms.Command) bool {
 	return false
 }
 
-// roomAndTag returns the room and tag of a response or error. Either may be empty.
+// roomAndTag returns the room and tag of a response or error. Either may be empty. Every response type with a room or
+// a tag needs a case here.
 func roomAndTag(e comms.Event) (room, tag string) {
 	switch e := e.(type) {
 	case comms.UserJoinedRoom:

@@ -14,7 +14,7 @@ const (
 	stateIdle     roomState = iota // waiting until locating.retryAt to look for the room's shard
 	stateLocating                  // waiting for the router to name the shard
 	stateJoining                   // waiting for the shard to respond to the join
-	stateUp                        // joined
+	stateUp                        // the room is joined and its shard serves it
 )
 
 // room is a room that the application has joined or is joining. Only the loop uses it.
@@ -33,8 +33,8 @@ type room struct {
 	position position
 	outbox   outbox
 	leave    leaving
-	seating  seating // Relay only
-	clients  int     // comms.PersonalRoom only: number of the user's clients present; 0 if unknown
+	seating  seating // the relayed users in the room; empty outside a Relay
+	clients  int     // number of the user's clients in a personal room; 0 if unknown or for other rooms
 }
 
 // step advances the room's state machine.

@@ -11,7 +11,7 @@ import (
 // routers holds the session's router connections. Only one is in use at a time.
 type routers struct {
 	current   *link     // the connection in use, or nil
-	links     []*link   // just current if it is set; otherwise the connections still in their handshake
+	links     []*link   // open connections: only current if it is set, otherwise those still in their handshake
 	nextIndex int       // index of the next router to dial, modulo len(Options.Routers)
 	failures  int       // connections lost since the last login
 	retryAt   time.Time // when to dial the next router, while current is nil
@@ -180,7 +180,7 @@ func (s *Session) loginRevoked(addr string, why error) {
 	for _, l := range s.shards.links {
 		s.closeShard(l)
 	}
-	for len(s.rooms) > 0 { // Dropping a room may install its leave.next.
+	for len(s.rooms) > 0 { // Dropping a room may put a pending rejoin (leave.next) in its place.
 		for _, r := range s.rooms {
 			if r.leave.begun {
 				r.drop(nil)
@@ -195,7 +195,7 @@ func (s *Session) loginRevoked(addr string, why error) {
 // login, and as a RouterLink afterwards.
 func (s *Session) routerLost(l *link, err error) {
 	if l.closed {
-		return // Already handled.
+		return // The loss of this connection has already been handled.
 	}
 	l.close()
 	s.routers.links = slices.DeleteFunc(s.routers.links, func(other *link) bool { return other == l })

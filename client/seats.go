@@ -11,37 +11,38 @@ import (
 type Seat struct {
 	Room string // name of the room
 	User string // user name; empty for an invisible, read-only subscription
-	Key  string // see comms.Person.Key
-	// Client is the ID of the user's client, if that client retries unacknowledged messages itself. The seat then
-	// ends when the room moves to another shard, and the client must rejoin before retrying, or a copy sent through
-	// the old seat could be stored as well. If Client is empty, the Relay keeps the user's messages until they are
-	// stored, and renews the seat at the new shard.
+	Key  string // the account key with which the user authenticated; empty for a guest
+	// Client is the ID of the user's client, if that client retries unacknowledged messages itself. The user's room
+	// membership then ends when the room moves to another shard. The client must rejoin before retrying, or a copy
+	// sent under the old membership could be stored as well. If Client is empty, the Relay keeps the user's messages
+	// until they are stored, and rejoins the user at the new shard.
 	Client string
-	After  *comms.Position // see comms.JoinRoom.After; fetch older records with History
-	Back   bool            // see comms.LeaveRoom.Back; used by Leave
+	After  *comms.Position // position of the last record that the user has received; fetch older records with History
+	Back   bool            // the user will rejoin soon, so Leave marks the departure as temporary
 	Data   any             // arbitrary caller data, for use when handling events
 
 	// Only the session's loop changes the fields below.
 
-	number    uint64      // assigned by the room's current shard; 0 until then
+	number    uint64      // identifies the user's membership at the room's current shard; 0 until the shard assigns it
 	join      *request    // the latest join, while it awaits a response
-	announced bool        // Seated has been emitted
+	announced bool        // the Seated event has been emitted
 	waiting   []*outgoing // posted records not yet in the room's outbox; see postWaiting
-	posted    int         // number of this seat's records in the room's outbox
+	posted    int         // number of this user's records in the room's outbox
 }
 
-// seating holds a Relay's granted and requested seats in a room.
+// seatSet holds the relayed users who are in a room or are joining it.
 type seating struct {
-	seats      map[*Seat]bool // all values are true
-	retryAt    time.Time      // when to retry temporarily rejected seats; zero if there are none
-	emptySince time.Time      // when the room became empty; zero while it has seats
+	seats      map[*Seat]bool // set of the users' room memberships; all values are true
+	retryAt    time.Time      // when to retry temporarily rejected joins; zero if there are none
+	emptySince time.Time      // when the last relayed user left; zero while there are users
 }
 
-// emptyRoomTimeout is how long a Relay stays in a room without seats. Clients need a moment to rejoin after a move.
+// emptyRoomTimeout is how long a Relay stays in a room that has no relayed users. Clients need a moment to rejoin
+// after a move.
 const emptyRoomTimeout = 10 * time.Second
 
-// renewSeats requests a seat for each user after the Relay itself has joined the room. A previously granted seat
-// whose client does its own retries is ended instead, and that client must rejoin. It does nothing in an ordinary
+// renewSeats rejoins each relayed user after the Relay itself has joined the room. A previously admitted user whose
+// client does its own retries is removed instead, and that client must rejoin. It does nothing in an ordinary
 // session.
 func (r *room) renewSeats() {
 	if r.session.relay == nil {
@@ -62,7 +63,7 @@ func (r *room) renewSeats() {
 	r.outbox.records, r.outbox.inFlight, r.outbox.waitingSince = nil, 0, time.Time{}
 }
 
-// requestSeat requests a seat from the room's shard.
+// requestSeat asks the room's shard to admit a relayed user.
 func (r *room) requestSeat(seat *Seat) {
 	if seat.User == "" { // Read-only: the Relay's own join is sufficient.
 		if !seat.announced {
@@ -84,7 +85,7 @@ func (r *room) requestSeat(seat *Seat) {
 	l.ask(join)
 }
 
-// handleSeatResponse handles the current shard's response to the latest seat request.
+// handleSeatResponse handles the current shard's response to a relayed user's latest join.
 func (r *room) handleSeatResponse(seat *Seat, answer comms.Event) {
 	seat.join = nil
 	switch e := answer.(type) {
@@ -108,14 +109,16 @@ func (r *room) handleSeatResponse(seat *Seat, answer comms.Event) {
 	}
 }
 
-// leaveSeat releases a seat at a shard. It does nothing if l is nil or no seat was granted.
+// leaveSeat tells a shard that a relayed user has left a room. It does nothing if l is nil or the user was never
+// admitted.
 func (l *link) leaveSeat(leave comms.LeaveRoom, number uint64) {
 	if l != nil && number != 0 {
 		l.ask(&request{command: leave, person: comms.Person{Seat: number}, room: leave.Room, response: comms.RoomLeft{}, done: func(comms.Event) {}})
 	}
 }
 
-// stepSeats retries temporarily rejected seat requests when they are due, and leaves a room that has stayed empty.
+// stepSeats retries the temporarily rejected joins of relayed users when they are due, and leaves a room that has
+// stayed empty.
 func (r *room) stepSeats(now time.Time) {
 	switch {
 	case r.session.relay == nil:
@@ -139,7 +142,7 @@ func (r *room) stepSeats(now time.Time) {
 	}
 }
 
-// removeSeat removes a seat and fails its unacknowledged records with err.
+// removeSeat removes a relayed user from the room and fails the user's unacknowledged records with err.
 func (r *room) removeSeat(seat *Seat, err error) {
 	delete(r.seating.seats, seat)
 	for i := len(r.outbox.records) - 1; i >= 0; i-- {
@@ -150,8 +153,9 @@ func (r *room) removeSeat(seat *Seat, err error) {
 	r.dropWaiting(seat, err)
 }
 
-// handleSeatEnded handles the shard's notice that a seat has ended. Its unacknowledged records are not reported as
-// rejected: some may be stored, and the client retries them after rejoining.
+// handleSeatEnded handles the shard's notice that it has removed a relayed user from the room. The user's
+// unacknowledged records are not reported as rejected: some may be stored, and the client retries them after
+// rejoining.
 func (r *room) handleSeatEnded(number uint64, why error) {
 	for seat := range r.seating.seats {
 		if seat.number == number {

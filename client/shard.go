@@ -118,7 +118,7 @@ func (s *Session) handleRoomsMoved(l *link, e comms.RoomMoved) {
 	if e.Ticket != "" {
 		s.ticket.setFromShard(e.Ticket)
 	}
-	delete(s.shards.suspects, e.Addr) // It has acquired the rooms, so it is alive.
+	delete(s.shards.suspects, e.Addr) // The new shard has acquired the rooms, so it is alive.
 	for _, name := range e.Rooms {
 		if r := l.room(name); r != nil {
 			r.moveTo(e.Addr, time.Time{})

@@ -9,7 +9,7 @@ import (
 // ticket is the signed, expiring credential that shards require in the hello. Routers issue it, and shards can renew
 // it.
 type ticket struct {
-	text         string    // opaque to the client
+	text         string    // the encoded credential, which is opaque to the client
 	fromRouterAt time.Time // wall-clock time when a router issued it; zero if a shard has renewed it since
 	askedAt      time.Time // when renewal was last requested
 }
