@@ -18,7 +18,7 @@ type query struct {
 	request       // template, copied for each connection
 	mutating bool // the command has side effects, so wait longer before resending on the same connection
 
-	// The loop changes the fields below while the caller is blocked in Session.call.
+	// The loop changes the fields below while the caller is blocked in Session.runOnLoop.
 
 	link         *link            // connection over which the command was last sent
 	sentAt       time.Time        // when the command was last sent
@@ -38,7 +38,7 @@ func ask[Answer comms.Event](ctx context.Context, s *Session, q *query) (answer 
 	q.response = answer
 	e, err := s.awaitResponse(ctx, q)
 	if err != nil && err == ctx.Err() {
-		err = s.call(context.Background(), func() error {
+		err = s.runOnLoop(context.Background(), func() error {
 			q.withdraw()
 			return s.timeoutError(err, q.refusal)
 		})
@@ -107,7 +107,7 @@ func (s *Session) servingAddr(room string) (addr string) {
 // response arrives within a few seconds.
 func (s *Session) tryQuery(ctx context.Context, q *query, addr string) (comms.Event, error) {
 	timeout := time.Duration(0)
-	if err := s.call(ctx, func() error {
+	if err := s.runOnLoop(ctx, func() error {
 		if s.revoked != nil {
 			return s.revoked
 		}

@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// call runs f on the event loop and returns its error.
-func (s *Session) call(ctx context.Context, f func() error) error {
+// runOnLoop runs f on the event loop and returns its error.
+func (s *Session) runOnLoop(ctx context.Context, f func() error) error {
 	done := make(chan error, 1)
 	select {
 	case s.calls <- func() { done <- f() }:
@@ -21,7 +21,7 @@ func (s *Session) call(ctx context.Context, f func() error) error {
 // inspect runs f, which reads the session's state, on the event loop. After the loop has stopped, it calls f
 // directly.
 func (s *Session) inspect(f func()) {
-	if s.call(context.Background(), func() error { f(); return nil }) != nil {
+	if s.runOnLoop(context.Background(), func() error { f(); return nil }) != nil {
 		s.wg.Wait()
 		f()
 	}
@@ -30,9 +30,9 @@ func (s *Session) inspect(f func()) {
 // readsPaused reports whether the session must stop reading from its connections because too many events are unread.
 func (s *Session) readsPaused() bool { return s.events.full(s.waitingCalls.Load() > 0) }
 
-// fromNetwork runs f on the event loop for a connection's reader. It blocks while too many events are unread, which
+// runFromReader runs f on the event loop for a connection's reader. It blocks while too many events are unread, which
 // applies backpressure to the connection.
-func (s *Session) fromNetwork(f func()) {
+func (s *Session) runFromReader(f func()) {
 	select {
 	case s.network <- f:
 	case <-s.ctx.Done():
@@ -45,7 +45,7 @@ func (s *Session) timeoutError(err, lastErr error) error {
 	switch {
 	case s.readsPaused():
 		lastErr = ErrUnread
-	case s.routers.foreign:
+	case s.routers.otherCluster:
 		lastErr = ErrAnotherCluster
 	}
 	if lastErr == nil {

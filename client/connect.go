@@ -47,7 +47,7 @@ func (s *Session) Close() error {
 	limit := time.AfterFunc(quitTimeout, s.cancel) // A connection may hang.
 	defer limit.Stop()
 	var notified []*link
-	s.call(s.ctx, func() error { //nolint:errcheck // fails only if the session is already closed
+	s.runOnLoop(s.ctx, func() error { //nolint:errcheck // fails only if the session is already closed
 		s.closing = true
 		for _, l := range s.shards.links {
 			if l.send(comms.Quit{}); l.writer != nil {

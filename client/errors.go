@@ -121,7 +121,7 @@ type UnreachableError struct {
 // Error returns one line with the root cause for each router. Routers with the same cause are grouped.
 func (e *UnreachableError) Error() string {
 	if e.reasons == nil { // The error was constructed outside this package.
-		return fmt.Sprintf("could not reach %s: %s", strings.Join(e.Routers, ","), reason(e.Err))
+		return fmt.Sprintf("could not reach %s: %s", strings.Join(e.Routers, ","), dialFailureReason(e.Err))
 	}
 	var parts []string
 	for i, why := range e.reasons {
@@ -142,8 +142,8 @@ func (e *UnreachableError) Error() string {
 // Unwrap returns e.Err.
 func (e *UnreachableError) Unwrap() error { return e.Err }
 
-// reason summarizes the error of a dial or first read. It omits the router's address, which the caller adds.
-func reason(err error) string {
+// dialFailureReason summarizes the error of a dial or first read. It omits the router's address, which the caller adds.
+func dialFailureReason(err error) string {
 	var name *net.DNSError
 	var slow net.Error
 	var call *os.SyscallError

@@ -4,12 +4,12 @@ import "time"
 
 // eventQueue holds the events that the application has not read yet. Only the loop uses it.
 type eventQueue struct {
-	out      chan Event    // the channel returned by Session.Events
-	waiting  []queuedEvent // events that do not fit into the out channel yet, oldest first
-	limit    int           // reads pause when more events than this are waiting (see full); negative: events are dropped
-	backlog  int           // number of waiting events that are history requested by Join
-	passed   uint64        // number of events sent to out
-	lastFull time.Time     // when reads were last paused because the queue was full
+	out       chan Event    // the channel returned by Session.Events
+	waiting   []queuedEvent // events that do not fit into the out channel yet, oldest first
+	limit     int           // reads pause when more events than this are waiting (see full); negative: events are dropped
+	backlog   int           // number of waiting events that are history requested by Join
+	sentCount uint64        // number of events sent to out
+	lastFull  time.Time     // when reads were last paused because the queue was full
 }
 
 // queuedEvent is an unread event.
@@ -47,7 +47,7 @@ func (q *eventQueue) push(e queuedEvent) {
 func (q *eventQueue) full(callWaits bool) bool {
 	counted := len(q.waiting)
 	if callWaits {
-		if q.passed > uint64(len(q.out)) {
+		if q.sentCount > uint64(len(q.out)) {
 			return false // The application has read at least one event.
 		}
 		counted -= q.backlog
@@ -64,14 +64,14 @@ func (q *eventQueue) next() (chan<- Event, Event) {
 	return q.out, q.waiting[0].event
 }
 
-// sent removes the event that next returned.
-func (q *eventQueue) sent() {
+// popSent removes the event that next returned.
+func (q *eventQueue) popSent() {
 	if q.waiting[0].backlog {
 		q.backlog--
 	}
 	q.waiting[0] = queuedEvent{} // Let the event be garbage collected; the backing array may be long-lived.
 	q.waiting = q.waiting[1:]
-	q.passed++
+	q.sentCount++
 }
 
 // close moves as many events as fit into the channel's buffer, where the application can still read them, and closes
@@ -79,7 +79,7 @@ func (q *eventQueue) sent() {
 func (q *eventQueue) close() {
 	for len(q.waiting) > 0 && len(q.out) < cap(q.out) {
 		q.out <- q.waiting[0].event // Cannot block: there is no other sender.
-		q.sent()
+		q.popSent()
 	}
 	close(q.out)
 }

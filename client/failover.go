@@ -9,10 +9,10 @@ import (
 // failoverWatch tracks which shard the router is monitoring for a room. The session reports the room's shard to the
 // router, which notifies the session when that shard is gone.
 type failoverWatch struct {
-	addr      string    // address of the watched shard; empty if none
-	disagrees bool      // told that the room is at addr, the router responded with a different address
-	reportAt  time.Time // earliest time to tell the router the room's shard again, after a rejection
-	locatedAt time.Time // when the room was last located because a record was stuck
+	addr            string    // address of the watched shard; empty if none
+	routerDisagrees bool      // told that the room is at addr, the router responded with a different address
+	reportAt        time.Time // earliest time to tell the router the room's shard again, after a rejection
+	locatedAt       time.Time // when the room was last located because a record was stuck
 }
 
 const (
@@ -33,14 +33,14 @@ func (r *room) reportShard() {
 
 // locate asks the router which shard owns the room. If joinedAt is not empty, it instead tells the router that the
 // room is joined at that address. handleLocateResponse handles the response.
-func (r *room) locate(router *link, at string) {
-	locate := comms.Locate{Room: r.name, At: at}
+func (r *room) locate(router *link, joinedAt string) {
+	locate := comms.Locate{Room: r.name, At: joinedAt}
 	router.ask(&request{command: locate, room: r.name, response: comms.Located{}, done: func(comms.Event) {}})
 }
 
-// stepWatch retries a rejected report when it is due. If the shard is not storing records, it asks the router whether
+// stepFailoverWatch retries a rejected report when it is due. If the shard is not storing records, it asks the router whether
 // the room has moved.
-func (r *room) stepWatch(now time.Time) {
+func (r *room) stepFailoverWatch(now time.Time) {
 	if r.watch.addr == "" && !now.Before(r.watch.reportAt) {
 		r.reportShard()
 	}
@@ -53,6 +53,6 @@ func (r *room) stepWatch(now time.Time) {
 // isStuck reports whether a record has waited long enough to locate the room again. The interval grows with the wait.
 // Rejections do not count as progress, because a shard that is cut off from storage rejects records indefinitely.
 func (r *room) isStuck(now time.Time) bool {
-	waited := r.outbox.waited(now)
+	waited := r.outbox.oldestWait(now)
 	return waited > stuckAfter && now.Sub(r.watch.locatedAt) > min(waited/6, maxLocateInterval)
 }

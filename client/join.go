@@ -41,7 +41,7 @@ func (s *Session) Join(ctx context.Context, name string, after *comms.Position) 
 		after = &position
 	}
 	caller := make(chan error, 1)
-	if err := s.call(ctx, func() error {
+	if err := s.runOnLoop(ctx, func() error {
 		r := &room{session: s, name: name, join: joining{after: after, caller: caller, began: time.Now()}}
 		switch {
 		case s.revoked != nil:
@@ -63,7 +63,7 @@ func (s *Session) Join(ctx context.Context, name string, after *comms.Position) 
 	case <-s.ctx.Done():
 		return ErrClosed
 	case <-ctx.Done():
-		if err := s.call(context.Background(), func() error {
+		if err := s.runOnLoop(context.Background(), func() error {
 			if r := s.joinedRoom(name); r != nil && r.join.caller == caller {
 				r.drop(s.timeoutError(ctx.Err(), r.lastErr))
 			}
@@ -84,7 +84,7 @@ func (r *room) joinAt(addr string, now time.Time) {
 	if r.mayJoin() {
 		r.sendJoin(now) // Do not wait for the loop's next tick.
 	}
-	r.watch.disagrees = false
+	r.watch.routerDisagrees = false
 	r.reportShard() // Report now, so that the router notifies us if this shard is dead.
 }
 
@@ -178,8 +178,8 @@ func (r *room) handleJoined(e comms.UserJoinedRoom) {
 	} else if !e.Silent {
 		s.events.add(People{e.Room, e.Users, e.Count, e.Head, e.Own})
 	}
-	if r.watch.disagrees {
-		r.watch.addr, r.watch.disagrees = "", false // The router may know the shard by now, so report the shard's address again.
+	if r.watch.routerDisagrees {
+		r.watch.addr, r.watch.routerDisagrees = "", false // The router may know the shard by now, so report the shard's address again.
 	}
 	r.reportShard()
 	s.events.add(RoomLink{Room: r.name, State: LinkUp, Shard: r.shard.name, Addr: r.shard.addr, Epoch: e.Epoch})

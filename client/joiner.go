@@ -27,9 +27,9 @@ type Joiner struct {
 
 // partialMessage is a multipart message whose last part has not arrived.
 type partialMessage struct {
-	first Message // the first part received
-	of    string  // ID of the whole message; see comms.Part
-	texts []string
+	first     Message // the first part received
+	messageID string  // ID of the whole message; see comms.Part
+	texts     []string
 }
 
 // Add processes the next message. An ordinary message is returned unchanged. For a multipart message, ok is false
@@ -40,10 +40,10 @@ func (j *Joiner) Add(m Message) (whole Message, ok bool) {
 		return m, true
 	}
 	at := slices.IndexFunc(j.partial, func(b partialMessage) bool {
-		return b.of == part.Of && b.first.User == m.User && b.first.Room == m.Room
+		return b.messageID == part.Of && b.first.User == m.User && b.first.Room == m.Room
 	})
 	if at < 0 {
-		j.partial = append(j.partial[max(0, len(j.partial)-maxPartial+1):], partialMessage{first: m, of: part.Of})
+		j.partial = append(j.partial[max(0, len(j.partial)-maxPartial+1):], partialMessage{first: m, messageID: part.Of})
 		at = len(j.partial) - 1
 	}
 	b := &j.partial[at]

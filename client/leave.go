@@ -23,7 +23,7 @@ type leaving struct {
 // After Leave returns, posting to the room fails and the room can be joined again. The context is ignored, so it may
 // already be canceled.
 func (s *Session) Leave(_ context.Context, name string) error {
-	return s.call(context.Background(), func() error {
+	return s.runOnLoop(context.Background(), func() error {
 		r := s.joinedRoom(name)
 		switch {
 		case r == nil:
@@ -97,11 +97,11 @@ func (r *room) drop(err error) {
 
 // endAllSeats removes every relayed user from a room that the Relay has left.
 func (r *room) endAllSeats(err error) {
-	for seat := range r.seating.seats {
+	for seat := range r.relayed.seats {
 		r.dropWaiting(seat, cmp.Or(err, errSeatEnded))
 		r.session.events.add(Unseated{seat, err})
 	}
-	r.seating = seating{}
+	r.relayed = seatSet{}
 }
 
 // dropWaiting fails, with err, the records of a relayed user that have not yet entered the room's outbox.

@@ -69,7 +69,7 @@ func (l *link) open(hello comms.Hello, handle func(comms.Event), lost func(error
 		defer close(l.readerDone)
 		defer end()
 		err := l.read(ctx, hello, handle)
-		l.session.fromNetwork(func() { lost(err) })
+		l.session.runFromReader(func() { lost(err) })
 	})
 }
 
@@ -98,7 +98,7 @@ func (l *link) read(ctx context.Context, hello comms.Hello, handle func(comms.Ev
 	writer := newWriter(conn)
 	s.wg.Go(writer.run)
 	defer writer.finish()
-	s.fromNetwork(func() { l.conn, l.writer = conn, writer })
+	s.runFromReader(func() { l.conn, l.writer = conn, writer })
 	for {
 		e, line, err := conn.ReadEventLine()
 		if err != nil {
@@ -117,7 +117,7 @@ func (l *link) read(ctx context.Context, hello comms.Hello, handle func(comms.Ev
 		if s.relay != nil {
 			kept = string(line)
 		}
-		s.fromNetwork(func() {
+		s.runFromReader(func() {
 			if !l.closed {
 				l.traffic.unansweredSince, l.line = time.Time{}, kept
 				handle(e)

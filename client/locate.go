@@ -40,7 +40,7 @@ func (r *room) handleLocateResponse(at string, e comms.Event) {
 		if at == "" {
 			r.handleLocated(e.Addr)
 		} else if r.state == stateJoining && r.watch.addr == at {
-			r.watch.disagrees = e.Addr != at
+			r.watch.routerDisagrees = e.Addr != at
 		}
 	case comms.Error:
 		if at != "" { // The router may not be watching the reported shard.

@@ -77,7 +77,7 @@ func (s *Session) unreachable() *UnreachableError {
 	for _, addr := range e.Routers {
 		why := "not tried yet"
 		if err, tried := s.login.tried[addr]; tried {
-			why = reason(err)
+			why = dialFailureReason(err)
 		}
 		e.reasons = append(e.reasons, why)
 	}

@@ -20,7 +20,7 @@ func (s *Session) loop() {
 		case <-s.ctx.Done():
 			return
 		case out <- event:
-			s.events.sent()
+			s.events.popSent()
 			continue
 		case f := <-s.calls:
 			f()

@@ -58,8 +58,8 @@ func (b *outbox) take(i int) *outgoing {
 	return o
 }
 
-// waited returns how long the oldest record has been waiting for the current shard to store it.
-func (b *outbox) waited(now time.Time) time.Duration {
+// oldestWait returns how long the oldest record has been waiting for the current shard to store it.
+func (b *outbox) oldestWait(now time.Time) time.Duration {
 	if b.waitingSince.IsZero() {
 		return 0
 	}
@@ -75,9 +75,9 @@ func (b *outbox) resendAfter(pause time.Duration) {
 	}
 }
 
-// cut handles the loss of the room's records after sequence number end. The later numbers are reused, so the
+// rewindSeen handles the loss of the room's records after sequence number end. The later numbers are reused, so the
 // duplicate of a resent record may be anywhere after end.
-func (b *outbox) cut(end uint64) {
+func (b *outbox) rewindSeen(end uint64) {
 	for _, o := range b.records {
 		o.Seen = min(o.Seen, end)
 	}
@@ -124,15 +124,15 @@ func (r *room) sendRecords(now time.Time) {
 
 // reportHeld emits Held, once, if the shard has been rejecting records for longer than heldAfter.
 func (r *room) reportHeld(now time.Time) {
-	if r.lastErr != nil && !r.outbox.heldReported && r.outbox.waited(now) > heldAfter {
+	if r.lastErr != nil && !r.outbox.heldReported && r.outbox.oldestWait(now) > heldAfter {
 		r.outbox.heldReported = true
 		r.session.events.add(Held{r.name, r.lastErr})
 	}
 }
 
-// finish removes the record at index i from the outbox and reports its outcome. It also clears any Held state, since
+// completeRecord removes the record at index i from the outbox and reports its outcome. It also clears any Held state, since
 // the shard is processing records again.
-func (r *room) finish(i int, result outcome) {
+func (r *room) completeRecord(i int, result outcome) {
 	o := r.outbox.take(i)
 	r.session.reportOutcome(o, result)
 	if o.seat != nil {

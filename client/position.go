@@ -31,8 +31,8 @@ func (p *position) begin(after *comms.Position) {
 	}
 }
 
-// cut resets the position to sequence number end after a Cut.
-func (p *position) cut(end uint64) {
+// rewind resets the position to sequence number end after a Cut.
+func (p *position) rewind(end uint64) {
 	p.last = comms.Position{Seq: end}
 	if end == p.head.Seq {
 		p.last = p.head // The epoch is known only for the head; for other records it is unknown until the next one arrives.
@@ -42,36 +42,36 @@ func (p *position) cut(end uint64) {
 // deliver passes a record from the shard to the application, ensuring that each sequence number is delivered once and
 // in order. A record posted by this session also serves as its acknowledgement.
 func (r *room) deliver(rec comms.Record) {
-	own := -1 // index in the outbox, if this session posted the record
+	outboxIndex := -1 // index in the outbox, if this session posted the record
 	switch {
 	case r.session.relay != nil:
-		own = r.outbox.findByUser(rec.User, rec.ID)
+		outboxIndex = r.outbox.findByUser(rec.User, rec.ID)
 	case rec.User == r.session.user:
-		own = r.outbox.find(rec.ID)
+		outboxIndex = r.outbox.find(rec.ID)
 	}
 	next := r.position.last.Seq + 1
 	switch {
 	case rec.Seq == next:
 		r.position.last = comms.Position{Seq: rec.Seq, Epoch: rec.Epoch}
 		r.position.refills, r.position.aheadSince = 0, time.Time{}
-	case rec.Seq < next && own >= 0: // Acknowledges a resend; the record was delivered earlier as another session's.
+	case rec.Seq < next && outboxIndex >= 0: // Acknowledges a resend; the record was delivered earlier as another session's.
 	case rec.Seq < next:
 		return // The record has already been delivered.
-	case own >= 0: // Acknowledges a resend early; the shard will send the record again in order.
+	case outboxIndex >= 0: // Acknowledges a resend early; the shard will send the record again in order.
 		if r.position.aheadSince.IsZero() {
 			r.position.aheadSince = time.Now()
 		}
 		return
 	default:
-		r.refill()
+		r.rejoinAfterGap()
 		return
 	}
-	m := Message{Room: r.name, Record: rec, Mine: own >= 0}
+	m := Message{Room: r.name, Record: rec, Mine: outboxIndex >= 0}
 	switch {
 	case r.session.relay != nil:
-		r.relay(m, own, rec.Seq == next)
-	case own >= 0:
-		r.finish(own, outcome{message: m})
+		r.emitRelayed(m, outboxIndex, rec.Seq == next)
+	case outboxIndex >= 0:
+		r.completeRecord(outboxIndex, outcome{message: m})
 	case rec.Kind != "":
 		r.session.events.push(queuedEvent{event: m, backlog: rec.Seq <= r.position.head.Seq})
 	}
@@ -79,22 +79,22 @@ func (r *room) deliver(rec comms.Record) {
 
 // emitRelayed emits a record for a Relay, unless it is out of sequence and only acknowledges a resend. outboxIndex is
 // negative if the Relay did not post the record.
-func (r *room) relay(m Message, own int, next bool) {
+func (r *room) emitRelayed(m Message, outboxIndex int, next bool) {
 	result := outcome{}
 	if m.line = r.shard.line; next {
 		r.session.events.add(m)
 	} else {
 		result.message = m
 	}
-	if own >= 0 {
-		r.finish(own, result)
+	if outboxIndex >= 0 {
+		r.completeRecord(outboxIndex, result)
 	}
 }
 
-// refill recovers from a gap in the sequence. It leaves the room and rejoins at the same shard, which then resends
+// rejoinAfterGap recovers from a gap in the sequence. It leaves the room and rejoins at the same shard, which then resends
 // everything after the last delivered record. Repeated attempts for the same gap back off exponentially. Other rooms
 // on the connection are unaffected.
-func (r *room) refill() {
+func (r *room) rejoinAfterGap() {
 	if r.leave.begun {
 		return // The room is being left, so the gap does not matter.
 	}

@@ -85,7 +85,7 @@ func (s *Session) enqueue(p Pending, caller chan outcome) (*outgoing, error) {
 		return nil, err
 	}
 	o := &outgoing{Pending: p, sentBefore: repeat, caller: caller}
-	return o, s.call(context.Background(), func() error {
+	return o, s.runOnLoop(context.Background(), func() error {
 		r := s.joinedRoom(o.Room)
 		switch {
 		case r == nil:
@@ -154,7 +154,7 @@ func (s *Session) Send(ctx context.Context, name, content string) (Message, erro
 // sent, it is removed from the outbox and the returned message is empty.
 func (s *Session) stopWaiting(o *outgoing, caller chan outcome, cause error) outcome {
 	result := outcome{message: Message{Room: o.Room, Record: comms.Record{Kind: o.Kind, ID: o.ID, Content: o.Content}}, err: cause}
-	s.call(context.Background(), func() error { //nolint:errcheck // if the session is closed, Unacknowledged lists the record
+	s.runOnLoop(context.Background(), func() error { //nolint:errcheck // if the session is closed, Unacknowledged lists the record
 		o.caller = nil
 		r := s.joinedRoom(o.Room)
 		if r == nil {

@@ -33,17 +33,17 @@ func (r *Relay) Events() <-chan Event { return r.session.Events() }
 // Join asks the room's shard to admit a relayed user to the room. The result is a Seated or Unseated event.
 func (r *Relay) Join(seat *Seat) error {
 	s := r.session
-	return s.call(s.ctx, func() error {
+	return s.runOnLoop(s.ctx, func() error {
 		in := s.joinedRoom(seat.Room)
 		if in == nil {
-			in = &room{session: s, name: seat.Room, join: joining{caller: make(chan error, 1)}, seating: seating{seats: map[*Seat]bool{}}}
+			in = &room{session: s, name: seat.Room, join: joining{caller: make(chan error, 1)}, relayed: seatSet{seats: map[*Seat]bool{}}}
 			if leaving := s.rooms[seat.Room]; leaving != nil {
 				leaving.leave.next = in
 			} else {
 				s.rooms[seat.Room] = in
 			}
 		}
-		in.seating.seats[seat] = true
+		in.relayed.seats[seat] = true
 		if in.state == stateUp {
 			in.requestSeat(seat)
 		}
@@ -55,15 +55,15 @@ func (r *Relay) Join(seat *Seat) error {
 // be lost.
 func (r *Relay) Leave(seat *Seat) error {
 	s := r.session
-	return s.call(s.ctx, func() error {
+	return s.runOnLoop(s.ctx, func() error {
 		in := s.joinedRoom(seat.Room)
-		if in == nil || !in.seating.seats[seat] {
+		if in == nil || !in.relayed.seats[seat] {
 			return ErrNotJoined
 		}
 		in.removeSeat(seat, ErrLeft)
 		s.events.add(Unseated{seat, ErrLeft})
 		switch {
-		case len(in.seating.seats) > 0:
+		case len(in.relayed.seats) > 0:
 			in.shard.leaveSeat(comms.LeaveRoom{Room: seat.Room, Back: seat.Back}, seat.number)
 		case in.state == stateUp:
 			in.leave.back = seat.Back
@@ -79,9 +79,9 @@ func (r *Relay) Leave(seat *Seat) error {
 // Otherwise p.ID is the client's ID for the record, and again reports whether the client has sent it before.
 func (r *Relay) Post(seat *Seat, p Pending, again bool) error {
 	s := r.session
-	return s.call(s.ctx, func() error {
+	return s.runOnLoop(s.ctx, func() error {
 		in := s.joinedRoom(seat.Room)
-		if in == nil || !in.seating.seats[seat] {
+		if in == nil || !in.relayed.seats[seat] {
 			return ErrNotJoined
 		}
 		if p.ID == "" {

@@ -17,27 +17,27 @@ const maxReportRecipients = 3
 // Report reports a message for moderation. It sends a direct message to up to three of the room's owners, or to the
 // cluster's operators if the room has no other owner who can log in. The reason, why, may be empty. Report returns
 // the recipients. The session stays in the conversations with them, so that they can reply.
-func (s *Session) Report(ctx context.Context, room string, seq uint64, why string) (told []string, err error) {
+func (s *Session) Report(ctx context.Context, room string, seq uint64, why string) (recipients []string, err error) {
 	facts, err := s.facts(ctx, room, comms.Person{})
 	if err != nil {
 		return nil, err
 	}
 	for _, fact := range facts.Facts {
 		if user, isRole := strings.CutPrefix(fact.Key, comms.FactRole); isRole && fact.Value == comms.RoleOwner && !slices.Contains(facts.Unreachable, user) {
-			told = append(told, user)
+			recipients = append(recipients, user)
 		}
 	}
 	isOther := func(user string) bool { return user != s.User() }
-	if !slices.ContainsFunc(told, isOther) {
-		told = append(told, facts.Operators...)
+	if !slices.ContainsFunc(recipients, isOther) {
+		recipients = append(recipients, facts.Operators...)
 	}
 	switch {
-	case len(told) == 0:
+	case len(recipients) == 0:
 		return nil, errors.New("nobody is there to tell: the room has no owner who can log in, and the cluster no operator with a name")
-	case !slices.ContainsFunc(told, isOther):
+	case !slices.ContainsFunc(recipients, isOther):
 		return nil, errors.New("reports from here go to you alone")
 	}
-	told = slices.DeleteFunc(told, func(user string) bool { return !isOther(user) })
+	recipients = slices.DeleteFunc(recipients, func(user string) bool { return !isOther(user) })
 	page, err := s.History(ctx, comms.History{Room: room, From: seq, Limit: 1})
 	if err != nil || len(page.Records) == 0 || page.Records[0].Seq != seq {
 		return nil, cmp.Or(err, fmt.Errorf("#%s has no message %d", room, seq))
@@ -50,21 +50,21 @@ func (s *Session) Report(ctx context.Context, room string, seq uint64, why strin
 	if why != "" {
 		text += "\n" + why
 	}
-	told = told[:min(len(told), maxReportRecipients)]
-	for _, user := range told {
-		alone := comms.Conversation(s.User(), user)
+	recipients = recipients[:min(len(recipients), maxReportRecipients)]
+	for _, user := range recipients {
+		conversation := comms.Conversation(s.User(), user)
 		var refused *RefusedError
-		if err := s.Join(ctx, alone, nil); err != nil && !(errors.As(err, &refused) && refused.Code == comms.CodeJoined) {
+		if err := s.Join(ctx, conversation, nil); err != nil && !(errors.As(err, &refused) && refused.Code == comms.CodeJoined) {
 			return nil, err
 		}
-		if _, err := s.Send(ctx, alone, text); err != nil {
+		if _, err := s.Send(ctx, conversation, text); err != nil {
 			return nil, err
 		}
-		if err := s.Invite(ctx, user, alone); err != nil {
+		if err := s.Invite(ctx, user, conversation); err != nil {
 			return nil, err
 		}
 	}
-	return told, nil
+	return recipients, nil
 }
 
 // maxReportBytes limits the length of a report, excluding the reason.

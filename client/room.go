@@ -33,7 +33,7 @@ type room struct {
 	position position
 	outbox   outbox
 	leave    leaving
-	seating  seating // the relayed users in the room; empty outside a Relay
+	relayed  seatSet // the relayed users in the room; empty outside a Relay
 	clients  int     // number of the user's clients in a personal room; 0 if unknown or for other rooms
 }
 
@@ -54,22 +54,22 @@ func (r *room) step(now time.Time) {
 		if r.leave.begun {
 			r.stepLeaving(now)
 		} else {
-			r.stepServed(now)
+			r.stepJoined(now)
 		}
 	}
 	if r.state == stateUp {
-		r.stepWatch(now)
+		r.stepFailoverWatch(now)
 	}
 }
 
-// stepServed sends a joined room's records and checks that its shard still responds.
-func (r *room) stepServed(now time.Time) {
+// stepJoined sends a joined room's records and checks that its shard still responds.
+func (r *room) stepJoined(now time.Time) {
 	r.stepSeats(now)
 	r.sendRecords(now)
 	r.reportHeld(now)
 	switch {
 	case !r.position.aheadSince.IsZero() && r.shard.overdue(r.position.aheadSince, now):
-		r.refill()
+		r.rejoinAfterGap()
 	case r.shardIsSilent(now):
 		r.session.shardLost(r.shard, errNoAnswer)
 	}
@@ -92,14 +92,14 @@ func (r *room) stepLeaving(now time.Time) {
 // may take. The connection may have been dropped silently while the shard is healthy, in which case no router reports
 // a move.
 func (r *room) shardIsSilent(now time.Time) bool {
-	return r.outbox.waited(now) > comms.FrameTimeout && now.Sub(r.shard.traffic.lastRead) > comms.FrameTimeout &&
+	return r.outbox.oldestWait(now) > comms.FrameTimeout && now.Sub(r.shard.traffic.lastRead) > comms.FrameTimeout &&
 		now.Sub(r.session.events.lastFull) > comms.FrameTimeout
 }
 
 // settled reports whether the room has no pending work: it is joined, has nothing to send and has no gap.
 func (r *room) settled() bool {
 	return r.state == stateUp && !r.leave.begun && len(r.outbox.records) == 0 && r.position.aheadSince.IsZero() &&
-		r.watch.addr != "" && r.seating.retryAt.IsZero()
+		r.watch.addr != "" && r.relayed.retryAt.IsZero()
 }
 
 // nextDelay returns how long the loop may sleep before the room needs another step.

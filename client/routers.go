@@ -10,14 +10,14 @@ import (
 
 // routers holds the session's router connections. Only one is in use at a time.
 type routers struct {
-	current   *link     // the connection in use, or nil
-	links     []*link   // open connections: only current if it is set, otherwise those still in their handshake
-	nextIndex int       // index of the next router to dial, modulo len(Options.Routers)
-	failures  int       // connections lost since the last login
-	retryAt   time.Time // when to dial the next router, while current is nil
-	loggedIn  bool      // a router has accepted the hello at least once
-	cluster   string    // cluster ID from the first login; the session never switches clusters
-	foreign   bool      // the last router to respond belongs to a different cluster
+	current      *link     // the connection in use, or nil
+	links        []*link   // open connections: only current if it is set, otherwise those still in their handshake
+	nextIndex    int       // index of the next router to dial, modulo len(Options.Routers)
+	failures     int       // connections lost since the last login
+	retryAt      time.Time // when to dial the next router, while current is nil
+	loggedIn     bool      // a router has accepted the hello at least once
+	cluster      string    // cluster ID from the first login; the session never switches clusters
+	otherCluster bool      // the last router to respond belongs to a different cluster
 }
 
 // nextRouterAfter is how long to wait for a router's handshake before also dialing the next router.
@@ -117,8 +117,8 @@ func (s *Session) handleRouterEvent(l *link, e comms.Event) {
 // handleRouterWelcome makes the router that accepted the hello the current one. It rejects a router from a different
 // cluster than the first login's, because an address can be reassigned.
 func (s *Session) handleRouterWelcome(l *link, e comms.Welcome) {
-	s.routers.foreign = s.routers.loggedIn && e.Cluster != s.routers.cluster
-	if s.routers.foreign {
+	s.routers.otherCluster = s.routers.loggedIn && e.Cluster != s.routers.cluster
+	if s.routers.otherCluster {
 		s.routerLost(l, ErrAnotherCluster)
 		return
 	}
@@ -163,7 +163,7 @@ func (s *Session) handleLoginError(l *link, e comms.Error) {
 	case e.Cluster == "":
 		s.routerLost(l, errors.New(refusal.Error())) // Applications would treat a RefusedError as final.
 	default:
-		s.routers.foreign = true
+		s.routers.otherCluster = true
 		s.routerLost(l, ErrAnotherCluster)
 	}
 }

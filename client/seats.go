@@ -31,7 +31,7 @@ type Seat struct {
 }
 
 // seatSet holds the relayed users who are in a room or are joining it.
-type seating struct {
+type seatSet struct {
 	seats      map[*Seat]bool // set of the users' room memberships; all values are true
 	retryAt    time.Time      // when to retry temporarily rejected joins; zero if there are none
 	emptySince time.Time      // when the last relayed user left; zero while there are users
@@ -48,7 +48,7 @@ func (r *room) renewSeats() {
 	if r.session.relay == nil {
 		return
 	}
-	for seat := range r.seating.seats {
+	for seat := range r.relayed.seats {
 		if seat.number != 0 && seat.Client != "" {
 			r.removeSeat(seat, errSeatEnded)
 			r.session.events.add(Unseated{Seat: seat})
@@ -75,10 +75,10 @@ func (r *room) requestSeat(seat *Seat) {
 	l := r.shard
 	join := &request{command: comms.JoinRoom{Room: r.name, After: seat.After}, person: comms.Person{User: seat.User, Key: seat.Key, Client: seat.Client}, room: r.name, response: comms.UserJoinedRoom{}}
 	join.done = func(e comms.Event) {
-		if seat.join == join && r.seating.seats[seat] && r.shard == l && r.state == stateUp {
+		if seat.join == join && r.relayed.seats[seat] && r.shard == l && r.state == stateUp {
 			r.handleSeatResponse(seat, e)
 		} else if e, given := e.(comms.UserJoinedRoom); given { // The user has left, or the room has moved.
-			l.leaveSeat(comms.LeaveRoom{Room: r.name, Back: r.seating.seats[seat]}, e.Seat)
+			l.leaveSeat(comms.LeaveRoom{Room: r.name, Back: r.relayed.seats[seat]}, e.Seat)
 		}
 	}
 	seat.join = join
@@ -100,7 +100,7 @@ func (r *room) handleSeatResponse(seat *Seat, answer comms.Event) {
 		r.handleRedirect(e)
 	case comms.Error:
 		if comms.Retryable(e.Code) {
-			r.seating.retryAt = time.Now().Add(max(milliseconds(e.Retry), minBackoff))
+			r.relayed.retryAt = time.Now().Add(max(milliseconds(e.Retry), minBackoff))
 			return
 		}
 		refusal := refusedBy(e)
@@ -123,19 +123,19 @@ func (r *room) stepSeats(now time.Time) {
 	switch {
 	case r.session.relay == nil:
 		return
-	case len(r.seating.seats) > 0:
-		r.seating.emptySince = time.Time{}
-	case r.seating.emptySince.IsZero():
-		r.seating.emptySince = now
-	case now.Sub(r.seating.emptySince) > emptyRoomTimeout:
+	case len(r.relayed.seats) > 0:
+		r.relayed.emptySince = time.Time{}
+	case r.relayed.emptySince.IsZero():
+		r.relayed.emptySince = now
+	case now.Sub(r.relayed.emptySince) > emptyRoomTimeout:
 		r.sendLeave()
 		return
 	}
-	if r.seating.retryAt.IsZero() || now.Before(r.seating.retryAt) {
+	if r.relayed.retryAt.IsZero() || now.Before(r.relayed.retryAt) {
 		return
 	}
-	r.seating.retryAt = time.Time{}
-	for seat := range r.seating.seats {
+	r.relayed.retryAt = time.Time{}
+	for seat := range r.relayed.seats {
 		if seat.number == 0 && seat.join == nil {
 			r.requestSeat(seat)
 		}
@@ -144,7 +144,7 @@ func (r *room) stepSeats(now time.Time) {
 
 // removeSeat removes a relayed user from the room and fails the user's unacknowledged records with err.
 func (r *room) removeSeat(seat *Seat, err error) {
-	delete(r.seating.seats, seat)
+	delete(r.relayed.seats, seat)
 	for i := len(r.outbox.records) - 1; i >= 0; i-- {
 		if r.outbox.records[i].seat == seat {
 			r.session.reportOutcome(r.outbox.take(i), outcome{err: err})
@@ -157,7 +157,7 @@ func (r *room) removeSeat(seat *Seat, err error) {
 // unacknowledged records are not reported as rejected: some may be stored, and the client retries them after
 // rejoining.
 func (r *room) handleSeatEnded(number uint64, why error) {
-	for seat := range r.seating.seats {
+	for seat := range r.relayed.seats {
 		if seat.number == number {
 			r.removeSeat(seat, errSeatEnded)
 			r.session.events.add(Unseated{seat, why})

@@ -64,8 +64,8 @@ func (s *Session) handleShardEvent(l *link, e comms.Event) {
 	case comms.HistoryCut:
 		if r := l.room(e.Room); r != nil {
 			removed := e.At >= r.position.last.Seq
-			r.position.cut(e.At)
-			r.outbox.cut(e.At)
+			r.position.rewind(e.At)
+			r.outbox.rewindSeen(e.At)
 			s.events.add(Cut{Room: r.name, At: e.At, Removed: removed})
 		}
 	case comms.Presence:
@@ -173,9 +173,9 @@ func (r *room) handleRecordError(e comms.Error) {
 	refusal := refusedBy(e)
 	switch {
 	case e.Seat != 0 && r.outbox.records[i].seat.Client != "": // The relayed client does its own retries.
-		r.finish(i, outcome{err: refusal, retry: e.Retry})
+		r.completeRecord(i, outcome{err: refusal, retry: e.Retry})
 	case e.Code == comms.CodeNotJoined && r.session.relay != nil:
-		r.refill() // Keep the connection: other rooms and users share it.
+		r.rejoinAfterGap() // Keep the connection: other rooms and users share it.
 	case e.Code == comms.CodeNotJoined:
 		r.session.shardLost(r.shard, refusal)
 	case comms.Retryable(e.Code):
@@ -184,7 +184,7 @@ func (r *room) handleRecordError(e comms.Error) {
 		}
 		r.outbox.resendAfter(milliseconds(e.Retry))
 	default:
-		r.finish(i, outcome{err: refusal})
+		r.completeRecord(i, outcome{err: refusal})
 	}
 }
 
