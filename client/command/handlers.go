@@ -88,7 +88,7 @@ func always(run func(p Program, line syntax.Parsed)) func(Program, syntax.Parsed
 	}
 }
 
-// onScreen adapts a NeedsScreen command to handler.run.
+// onScreen adapts a command that requires the full-screen client to handler.run.
 func onScreen(run func(s Screen, args string) bool) func(Program, syntax.Parsed) bool {
 	return func(p Program, line syntax.Parsed) bool { return run(p.(Screen), line.Args) }
 }

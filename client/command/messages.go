@@ -36,7 +36,7 @@ func runEdit(p Program, line syntax.Parsed) bool {
 	}
 	change := comms.ChangeOf(seq, syntax.Content(text))
 	err := comms.CheckFact(change)
-	if len(change.Value) > comms.MaxContent { // It may be a multipart message.
+	if len(change.Value) > comms.MaxContent { // Text that exceeds one record may be replacing a multipart message.
 		err = parts.Check(change.Value)
 	}
 	if err != nil {

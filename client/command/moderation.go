@@ -151,8 +151,8 @@ func pageFacts(typed string, args []string) ([]comms.Fact, error) {
 	return []comms.Fact{{Key: comms.FactPage, Value: value}}, nil
 }
 
-// runModeration returns the implementation of a moderation command for the active room. If only is set, the target
-// user must have that sanction.
+// runModeration returns the implementation of a moderation command for the active room. If requiredSanction is set,
+// the target user must currently have that ban or mute.
 func runModeration(do, only string) func(Program, syntax.Parsed) bool {
 	return func(p Program, line syntax.Parsed) bool {
 		facts, err := ModerationFacts("/"+line.Command, do, strings.Fields(line.Args))

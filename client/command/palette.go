@@ -38,7 +38,8 @@ func Choices(s state.State) []state.Choice {
 	}
 }
 
-// matchingChoices returns the choices that match query, best first. Leading characters in signs are ignored in names.
+// matchingChoices returns the choices that fuzzily match query, best first. Leading characters that are in
+// ignoredPrefixes are skipped in the choices' names.
 func matchingChoices(query string, all []state.Choice, signs string) (found []state.Choice) {
 	names := make([]string, len(all))
 	for i, c := range all {
@@ -62,7 +63,7 @@ func roomChoices(s state.State) (all []state.Choice) {
 	return all
 }
 
-// unreadFirstChoices returns all rooms, those in Palette.News first.
+// unreadFirstChoices returns all rooms, starting with those that were unread when the palette was opened.
 func unreadFirstChoices(s state.State) (all []state.Choice) {
 	var others []state.Choice
 	for _, c := range roomChoices(s) {

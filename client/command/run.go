@@ -19,14 +19,15 @@ type Program interface {
 	Say(format string, args ...any)         // shows a brief confirmation or error
 	Tell(text string)                       // shows a command's output
 	Post(record client.Pending) bool
-	Open(room string) bool            // joins the room if necessary
+	Open(room string) bool            // makes the room active, joining it if necessary
 	Write(record client.Pending) bool // opens a direct conversation and posts the record there
 	Invite(user, room string)         // invites the user to a private room
 	Leave(room string)
 	Create(room, description string) bool // creates and opens a room
 	List(prefix string)                   // shows the rooms whose names begin with prefix
-	// SetFact changes a room setting, and then the settings in then. If only is not empty, the change applies only if
-	// the user concerned currently has that sanction. Each change becomes a record of the room.
+	// SetFact changes a room setting, followed by the further settings in then. If only names a sanction (a ban or
+	// mute), the change applies only if the target user currently has that sanction. Each change becomes a record of
+	// the room.
 	SetFact(room string, fact comms.Fact, only string, then ...comms.Fact)
 	Report(room string, seq uint64, why string)    // reports a message to the room's owners
 	Clean(room, user string, lately time.Duration) // deletes a user's recent messages
@@ -36,7 +37,7 @@ type Program interface {
 	Search(text string, all bool) bool
 	Mentions()            // shows the user's mentions in all rooms
 	Help(about string)    // shows the keys and commands for a topic; "" shows all
-	Set(args string) bool // changes a setting, or lists them
+	Set(args string) bool // changes a client setting, or lists all settings
 	Quit()
 }
 
@@ -54,7 +55,7 @@ type Screen interface {
 	Hook(room string) bool      // creates a webhook that posts to the room as the user
 	Phone(args string) bool     // configures or shows push notifications
 	Retry() bool                // resends the active room's failed messages
-	LeaveUnread(comms.Marks)    // marks rooms as unread after the marks, on all the user's clients
+	LeaveUnread(comms.Marks)    // marks messages after the given positions as unread, on all the user's clients
 }
 
 // Run executes an input line and reports whether it succeeded. On failure the reason has been shown, and the caller

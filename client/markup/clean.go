@@ -45,8 +45,8 @@ func needsCheck(r rune) bool { return r < 0x20 && r != '\n' || r >= 0x7f }
 // it shows that the input had invalid UTF-8.
 func Hidden(r rune) bool {
 	switch {
-	case r < 0x20, r >= 0x7f && r < 0xa0, // C0, DEL, C1
-		r >= 0x202a && r <= 0x202e, r >= 0x2066 && r <= 0x2069, r == 0x200e, r == 0x200f, r == 0x061c, // bidi
+	case r < 0x20, r >= 0x7f && r < 0xa0, // C0 control characters, DEL and C1 control characters
+		r >= 0x202a && r <= 0x202e, r >= 0x2066 && r <= 0x2069, r == 0x200e, r == 0x200f, r == 0x061c, // bidirectional text controls
 		r == 0x200b, r == 0x2060, r == 0x2028, r == 0x2029, r == 0xfeff, r == 0x00ad,
 		r >= 0xfff0 && r <= 0xfff8, r >= 0xe0000 && r <= 0xe001f, r >= 0xe0080 && r <= 0xe0fff:
 		return true

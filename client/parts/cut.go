@@ -56,7 +56,7 @@ func SplitPoint(text string, limit int) int {
 	if i := strings.LastIndexAny(text[:limit], " \t"); i >= limit/2 {
 		return i + 1
 	}
-	start := limit - 256 // A grapheme cluster is rarely longer.
+	start := limit - 256 // Scan only the last 256 bytes; a grapheme cluster is rarely longer.
 	for !utf8.RuneStart(text[start]) {
 		start++
 	}
@@ -69,7 +69,7 @@ func SplitPoint(text string, limit int) int {
 		}
 		at += len(character)
 	}
-	if at == start { // The cluster is longer: split it between runes.
+	if at == start { // One grapheme cluster fills the scanned bytes: split it between runes.
 		for at = limit; !utf8.RuneStart(text[at]); {
 			at--
 		}

@@ -15,7 +15,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// anyName is a wildcard key in the sample's tables.
+// anyName is a wildcard key in the tables of the sample configuration.
 const anyName = "*"
 
 // checkTypes rejects a setting whose value has a different type than in the sample, and explains what is expected.

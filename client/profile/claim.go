@@ -40,7 +40,7 @@ func Claim(ctx context.Context, opts client.Options) (*client.Session, error) {
 	switch {
 	case before == nil && (errors.As(err, &refused) || err == nil && !s.HasNames() && !s.Own()):
 		removeKey(opts.User, opts.Routers, opts.Key)
-	case err == nil: // Record the place, so that KnownKey finds the key.
+	case err == nil: // Record which cluster the routers belong to, so that KnownKey finds the key.
 		SetPlace(Place(opts.User, opts.Routers, s.Cluster()), opts.Routers, s.Cluster()) //nolint:errcheck // registration has succeeded anyway, and the client reports the problem later
 	}
 	return s, err

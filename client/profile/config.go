@@ -30,7 +30,7 @@ type Config struct {
 
 	Highlight []string            `toml:"highlight"` // words that count as a mention
 	Keys      map[string]string   `toml:"keys"`      // action name or "none", by key
-	Profiles  map[string]Profiled `toml:"profiles"`  // by name
+	Profiles  map[string]Profiled `toml:"profiles"`  // the [profiles.NAME] tables, by name
 
 	quiet [2]int     // start and end of Quiet, in minutes since midnight
 	file  configFile // source of the settings
@@ -134,7 +134,7 @@ func (c Config) IsQuiet(at time.Time) bool {
 	if from <= to {
 		return minute >= from && minute < to
 	}
-	return minute >= from || minute < to // The range spans midnight.
+	return minute >= from || minute < to // The quiet hours span midnight.
 }
 
 // Where returns the file and line of a setting, for error messages. The arguments are its table names followed by its
@@ -144,7 +144,7 @@ func (c Config) Where(setting ...string) string { return c.file.where(setting...
 // configFile is the file that a configuration was read from.
 type configFile struct{ path, text string }
 
-// where implements Config.Where.
+// where returns the file and line of a setting, given its table names followed by its key.
 func (f configFile) where(setting ...string) string {
 	if len(setting) == 0 {
 		return f.path

@@ -32,7 +32,8 @@ func Home(variable, fallback string) string {
 // stateHome returns the directory for persistent data, as opposed to caches.
 func stateHome() string { return Home("XDG_STATE_HOME", ".local/state") }
 
-// errNoHome prevents saving under the current directory, where px would not find the data when run from elsewhere.
+// errNoHome is returned when there is no home directory. Saving under the current directory instead would hide the
+// data from px when it is run elsewhere.
 var errNoHome = errors.New("there is no home directory to keep it in: set HOME, or XDG_STATE_HOME to a directory of your own")
 
 // makeDir creates a profile directory. Without a home directory, it does so only if an earlier version has already

@@ -16,7 +16,8 @@ const unnamedCluster = "unnamed"
 // clusterKey is the prefix of cluster keys in serversFile.Places. No address starts with it.
 const clusterKey = "cluster "
 
-// serversFile is the content of servers.json, which maps known routers and clusters to places.
+// serversFile is the content of servers.json, which maps known routers and clusters to places. A place is the server
+// part of a profile's name, user@place.
 type serversFile struct {
 	Version int               `json:"version"`
 	Places  map[string]string `json:"places"` // keyed by router address, or by clusterKey plus the cluster ID
@@ -24,14 +25,15 @@ type serversFile struct {
 
 func serversPath() string { return filepath.Join(stateHome(), "servers.json") }
 
-// readServers reads servers.json. A missing file yields no places.
+// readServers reads servers.json. A missing file yields an empty mapping.
 func readServers() (serversFile, error) {
 	var s serversFile
 	err := readJSON(serversPath(), &s, func() int { return s.Version })
 	return s, err
 }
 
-// clusterOf returns the ID of the cluster that a place belongs to, or "" if unknown.
+// clusterOf returns the ID of the cluster that a place (the server part of a profile's name) belongs to, or "" if
+// unknown.
 func (s serversFile) clusterOf(place string) string {
 	if _, cluster, ok := strings.Cut(place, " "); ok {
 		return cluster // Place built this name from an address, which has no spaces, and a cluster ID.
@@ -44,9 +46,10 @@ func (s serversFile) clusterOf(place string) string {
 	return ""
 }
 
-// LastPlace returns the place that the routers led to last time. Its profile is displayed until a router responds.
+// LastPlace returns the server part of the profile name that was last used with these routers. That profile is
+// displayed until a router responds.
 func LastPlace(routers []string) string {
-	s, _ := readServers() // Without the file, no place is known.
+	s, _ := readServers() // An unreadable file is treated as having no known routers.
 	for _, r := range routers {
 		if place, ok := s.Places[normalizeAddr(r)]; ok {
 			return place
@@ -55,7 +58,7 @@ func LastPlace(routers []string) string {
 	return newPlace(routers)
 }
 
-// Place returns the place of a user's profile, given the cluster ID that a router reported.
+// Place returns the server part of a user's profile name, user@place, given the cluster ID that a router reported.
 //
 // All routers of a cluster share one place, so that drafts are available through any of them. Two clusters never
 // share a place, even if one has taken over the other's addresses, because a message written for one must not be sent
@@ -63,7 +66,7 @@ func LastPlace(routers []string) string {
 // there.
 func Place(user string, routers []string, cluster string) string {
 	s, _ := readServers()
-	free := func(place string) bool { // whether this cluster may use the place
+	free := func(place string) bool { // reports whether no other cluster uses the profile
 		owner, _ := peekProfile(user, place)
 		owner = cmp.Or(owner, s.clusterOf(place))
 		return owner == "" || owner == cmp.Or(cluster, unnamedCluster)
@@ -84,8 +87,8 @@ func Place(user string, routers []string, cluster string) string {
 	return place + " " + cmp.Or(cluster, unnamedCluster)
 }
 
-// SetPlace records the place of the routers and their cluster. It does nothing if the place belongs to another
-// cluster.
+// SetPlace records that the routers and their cluster use the profiles named user@place. It does nothing if those
+// profiles belong to another cluster.
 func SetPlace(place string, routers []string, cluster string) error {
 	s, err := readServers()
 	if err != nil {
@@ -138,7 +141,7 @@ func SaveRouters(routers []string, trust string) error {
 // TrustSystem selects the system's CA certificates; see SaveRouters.
 const TrustSystem = "system"
 
-// newPlace returns the place for routers that have not been seen before.
+// newPlace returns the server part of the profile name for routers that have not been seen before.
 func newPlace(routers []string) string { return normalizeAddr(strings.Join(routers, ",")) }
 
 // normalizeAddr normalizes an address or a list of them. It replaces localhost with 127.0.0.1, which px up uses.
@@ -146,13 +149,13 @@ func normalizeAddr(router string) string {
 	return strings.ReplaceAll(strings.ReplaceAll(router, " ", ""), "localhost", "127.0.0.1")
 }
 
-// peekProfile reads a user's profile at a place without locking it. It returns the profile's cluster ID ("" if
-// unknown), and whether a room has ever been opened.
+// peekProfile reads the profile user@place without locking it. It returns the profile's cluster ID ("" if unknown),
+// and whether a room has ever been opened.
 func peekProfile(user, place string) (cluster string, visited bool) {
 	var f stateFile
 	dir := filepath.Join(stateHome(), fileName(user+"@"+place))
 	if readJSON(filepath.Join(dir, "client.json"), &f, func() int { return f.Version }) != nil {
-		return "", true // Make the caller open it, so that Load reports the error.
+		return "", true // Make the caller open the unreadable profile, so that Load reports the error.
 	}
 	return f.Cluster, f.Active != ""
 }

@@ -22,7 +22,7 @@ type Profile struct {
 	cache    string          // directory of cached room records
 	cluster  string          // ID of the profile's cluster; empty if not known yet
 	lock     *os.File        // excludes other clients while open
-	readOnly bool            // nothing is saved
+	readOnly bool            // the profile is never written, as after a failure to lock or load it
 	broken   map[string]bool // rooms whose cache file is unreadable and must not be overwritten
 }
 
@@ -63,7 +63,7 @@ func (p *Profile) Close() error {
 // stateFile is the content of client.json, which has everything except the cached records.
 type stateFile struct {
 	Version int    `json:"version"`
-	Cluster string `json:"cluster,omitempty"` // see Profile.cluster; missing in files from early versions
+	Cluster string `json:"cluster,omitempty"` // ID of the profile's cluster; missing in files from early versions
 	state.Saved
 }
 
@@ -104,7 +104,7 @@ func (p *Profile) BelongsTo(cluster string) bool { return cluster != "" && p.clu
 // roomFile is the content of one room's cache file.
 type roomFile struct {
 	Version int            `json:"version"`
-	Cluster string         `json:"cluster,omitempty"` // see stateFile.Cluster
+	Cluster string         `json:"cluster,omitempty"` // ID of the cluster that the records came from; may be empty
 	Head    uint64         `json:"head"`              // the room's newest sequence number
 	Records []comms.Record `json:"records"`           // the newest records, oldest first
 }

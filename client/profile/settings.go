@@ -20,7 +20,7 @@ import (
 // Setting is a top-level setting that can be changed while the client is running.
 type Setting struct {
 	Name  string
-	Value string // in TOML syntax
+	Value string // the current value, in TOML syntax
 	About string // description of the allowed values
 }
 
@@ -132,10 +132,10 @@ func (c Config) change(path, text, name, typed string) (next Config, changed str
 	}
 	changed = withSetting(text, name, valueText(value))
 	if next, err = parseConfig(path, changed); err != nil {
-		at := configFile{path, uncommentNewer(changed)}.where(name) // Strip the location: that line is not in the file.
+		at := configFile{path, uncommentNewer(changed)}.where(name) // Strip the error's location, because the rejected line is never written to the file.
 		return c, "", errors.New(strings.TrimPrefix(err.Error(), at+": "))
 	}
-	next.Profiled = c.Profiled // Flags may have overridden these.
+	next.Profiled = c.Profiled // Keep the user, router and room, which flags may have overridden.
 	return next, changed, nil
 }
 

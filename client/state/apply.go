@@ -111,7 +111,7 @@ func (s State) applyLeft(e client.Left) State {
 		r.ClearJoined()
 		r.Parted, r.Place = e.Err == nil, 0
 		r.beginAt(r.Read)                             // A later join counts unread messages again.
-		r.Lines, r.Answered, r.ForYou = nil, nil, nil // This client will not see further deletions.
+		r.Lines, r.Answered, r.ForYou = nil, nil, nil // Drop the loaded messages, because this client will not see their later deletion.
 		r.ToEnd()
 	})
 }
@@ -125,7 +125,7 @@ func (s State) applyMessage(e client.Message) State {
 		if e.Mine {
 			r.dropWaiting(e.ID)
 		}
-		if e.Kind == comms.KindTopic && e.Seq > r.Described { // An older one only acknowledges a resend.
+		if e.Kind == comms.KindTopic && e.Seq > r.Described { // An older topic record only acknowledges a resend.
 			r.Topic = Topic{e.Content, e.Seq}
 		}
 		if r.Has(e.Seq) {

@@ -19,10 +19,10 @@ type Connect struct {
 	Name   lineedit.Input // user name, device code, or both; see Who
 	Router lineedit.Input // router addresses, which the form calls servers
 
-	Field int    // the focused field
+	Field int    // the focused input: FieldName or FieldServer
 	Error string // why the last login failed, if it did
 	Taken string // the last name rejected as already registered, if any
-	Known string // known address of the cluster that this server claims to be, where the user has an account; if set, the form asks for confirmation
+	Known string // address at which the user already has an account in the cluster that this server claims to be; if set, the form asks for confirmation
 	Busy  bool   // a login is in progress
 }
 

@@ -25,20 +25,20 @@ func (c *Conversation) isFarBehind(head uint64) bool { return c.Last+LargeHole <
 
 // Conversation holds a room's loaded records, interleaved with local lines.
 type Conversation struct {
-	Lines []Line     // sorted by compareLines
+	Lines []Line     // the loaded lines, in sequence order
 	First uint64     // sequence number of the room's oldest remaining record; 0 if none has expired
 	Last  uint64     // newest sequence number known to exist
 	Own   uint64     // sequence number of the user's newest loaded message
-	hole  comms.Span // cached result of Hole; zero if there is no gap
+	hole  comms.Span // cached range of the newest missing records; zero if there is no gap
 
 	Answered []Line // messages outside Lines, fetched because replies quote them; the ID is empty until one arrives
 
 	Loading      bool      // a page is being loaded because the user scrolled to it
-	LoadingSince time.Time // when that load began
-	LoadFailed   bool      // the last such load failed
+	LoadingSince time.Time // when the current page load began
+	LoadFailed   bool      // the last page load caused by scrolling failed
 }
 
-// trackOwn updates Own if l is the user's newest message.
+// trackOwn records the line's sequence number if it is the user's newest message.
 func (c *Conversation) trackOwn(l Line) {
 	if l.Mine && l.IsMessage() {
 		c.Own = max(c.Own, l.Seq)

@@ -31,9 +31,9 @@ func (s State) WithHistory(room string, page comms.HistoryPage) State {
 				below++
 			}
 			if r.Joined && rec.Seq > r.Last {
-				r.countNew(rec, s) // Count it now: its event will find the record already loaded.
+				r.countNew(rec, s) // Count the record as unread now: its live event will find it already loaded.
 			}
-			l := recordLine(rec, rec.User == s.User, s.Now.Add(-markAfter)) // Backdate it, so that its mark is shown immediately.
+			l := recordLine(rec, rec.User == s.User, s.Now.Add(-markAfter)) // Backdate the line, so that its delivery mark is shown immediately.
 			r.discount(l, s.Personal)
 			r.trackOwn(l)
 			added = append(added, l)
@@ -66,8 +66,8 @@ func (s State) WithHistory(room string, page comms.HistoryPage) State {
 	})
 }
 
-// UpToDate applies to records the edits and deletions that arrived while they were being fetched. asked is the state
-// at the time of the request.
+// UpToDate returns fetched records with the edits and deletions applied that arrived during the fetch. atRequest is
+// the state at the time of the request.
 func (s State) UpToDate(asked State, room string, records []comms.Record) []comms.Record {
 	before, r := asked.Room(room), s.Room(room)
 	if before == nil || r == nil {
@@ -124,8 +124,8 @@ func (r *Room) expireBefore(first uint64) {
 	r.markSeen(1, first-1)
 }
 
-// lowerSeen caps Seen for the unacknowledged records after storage has lost everything after at. Those sequence
-// numbers are reused, possibly for one of these records.
+// lowerSeen moves the start of the duplicate search (Seen) of each unacknowledged record back to at, after storage
+// has lost all later records. Their sequence numbers are reused, possibly for one of the unacknowledged records.
 func (r *Room) lowerSeen(at uint64) {
 	r.updateWaiting(func(l *Line) { l.Seen = min(l.Seen, at) })
 }

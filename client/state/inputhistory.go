@@ -13,14 +13,14 @@ const maxInputs = 500
 
 // Typed holds the input history and the kill buffer.
 type Typed struct {
-	Sent   []SentLine // oldest first
+	Sent   []SentLine // input history, oldest first
 	Killed string     // most recently cut text, shared by all rooms
 }
 
 // SentLine is an entry in the input history.
 type SentLine struct {
-	Text    string // as typed
-	Room    string // room in which it was typed; "" if unknown
+	Text    string // the input line as typed
+	Room    string // room in which the line was typed; "" if unknown
 	Message SentMessage
 }
 

@@ -33,7 +33,7 @@ func (s State) UnreadFrom(seq uint64) (mark comms.Mark, ok bool) {
 	return mark, s.LeaveUnread(s.Active, mark).Current().Unread() > 0
 }
 
-// LeaveUnread moves a room's read position back to mark.
+// LeaveUnread moves a room's read position back to mark, so that later messages count as unread again.
 func (s State) LeaveUnread(room string, mark comms.Mark) State {
 	if r := s.Room(room); r == nil || r.Place == 0 {
 		return s

@@ -27,8 +27,8 @@ func (l Line) IsPart() bool {
 	return ok
 }
 
-// MayHaveParts reports whether fact edits or deletes a single message that is multipart, or may be because it is not
-// loaded.
+// MayHaveParts reports whether a change edits or deletes a single message that may be multipart: it is known to be,
+// it is not loaded, or its new text is too long for one record.
 func (s State) MayHaveParts(room string, fact comms.Fact) bool {
 	seqs, _ := fact.Messages()
 	if len(seqs) != 1 {
@@ -161,8 +161,8 @@ func (r *Room) MessageOf(seq uint64) (l Line, ok bool) {
 	return r.Lines[i], true
 }
 
-// AlreadyNotified reports whether rec is a later part that needs no notification: the first part already announced the
-// message, and an earlier part already had any mention.
+// AlreadyNotified reports whether rec is a later part of a long message and needs no notification. The first part has
+// already triggered one, so a later part notifies only if it is the first to mention the user.
 func (r *Room) AlreadyNotified(rec comms.Record, mentions bool) bool {
 	first := r.firstPart(rec)
 	return first != rec.Seq && (!mentions || slices.ContainsFunc(r.ForYou, func(l Line) bool { return l.Seq == first }))

@@ -21,7 +21,7 @@ type Choice struct {
 	Name  string // a room's title, a command with its "/", or a user name
 	Room  string // full room name, if the choice is a room
 	About string // description shown next to the name
-	Badge string // as in the room list
+	Badge string // unread indicator, as shown in the room list
 	Marks []int  // byte offsets in Name that match the query
 }
 

@@ -8,14 +8,14 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Personal holds the account settings that all of a user's clients share. They are the facts of the user's
-// comms.PersonalRoom.
+// Personal holds the account settings that all of a user's clients share. They are stored as key-value pairs (facts)
+// in the user's comms.PersonalRoom.
 type Personal struct {
-	Known bool                  // the facts have been loaded; guests have none
-	facts map[string]comms.Fact // by key
+	Known bool                  // the account settings have been loaded; guests have none
+	facts map[string]comms.Fact // account settings by key
 }
 
-// Has reports whether fact is set, with the same value.
+// Has reports whether the account setting is present with the same value.
 func (p Personal) Has(fact comms.Fact) bool { return p.facts[fact.Key] == fact }
 
 // Ignores reports whether user is on the ignore list.
@@ -46,7 +46,7 @@ func (p Personal) Ignored() (users []string) {
 // TimeZone returns the name of the account's time zone, or "" if none is set.
 func (p Personal) TimeZone() string { return p.facts[comms.FactTimeZone].Value }
 
-// Remembered returns the subset of the settings to use until they are loaded again.
+// Remembered returns the settings to keep until all are loaded again: the ignore list and the time zone.
 func (p Personal) Remembered() Personal { return cachedPersonal(p.Ignored(), p.TimeZone()) }
 
 // Marks returns the user's stored read positions.
@@ -66,7 +66,7 @@ func (p Personal) LeavesUnread(room string) bool { return p.facts[comms.FactUnre
 // IsIn reports whether the user has joined a private room on any client.
 func (p Personal) IsIn(room string) bool { return p.facts[comms.FactRoom+room].Value != "" }
 
-// About returns the user's facts about a room: joined, invited, or marked as unread.
+// About returns the user's account settings that concern a room: joined, invited, or marked as unread.
 func (p Personal) About(room string) (facts []comms.Fact) {
 	for _, key := range []string{comms.FactRoom + room, comms.FactInvited + room, comms.FactUnread + room} {
 		if fact, known := p.facts[key]; known {

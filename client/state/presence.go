@@ -43,8 +43,8 @@ func (s State) SharesRoomWith(user string) bool {
 	return slices.ContainsFunc(s.Rooms, func(r *Room) bool { return r.Users[user] })
 }
 
-// replaceParticipants takes a new list of the users who are present, as after a reconnect. That adds no line, but it
-// corrects a last line which the list contradicts.
+// replaceParticipants sets a new list of the users who are present, as after a reconnect. It adds no line to the
+// conversation, but corrects a final join/leave line that the list contradicts.
 func (r *Room) replaceParticipants(users []string, count int, now time.Time) {
 	r.Participants = Participants{setOf(users), count}
 	n := len(r.Lines)

@@ -26,7 +26,8 @@ func (l Line) reaction() (to comms.Reaction, ok bool) {
 	return fact.Reaction()
 }
 
-// react applies the reaction recorded in by, unless the line already includes it.
+// react adds or removes a reaction on the message l, unless l already reflects it. reactionRecord is the record that
+// stored the reaction.
 func (l *Line) react(to comms.Reaction, by Line) {
 	if reacted := l.Fields.Reacted(); by.Seq > reacted && l.IsMessage() {
 		l.Record, _ = l.WithReaction(to, by.User, by.Own, reacted)

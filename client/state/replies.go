@@ -10,7 +10,7 @@ import (
 
 // A reply is displayed below a quote of the current text of the original message.
 
-// maxAnswered limits the length of Conversation.Answered.
+// maxAnswered limits how many messages a room keeps only because replies quote them.
 const maxAnswered = 500
 
 // Text returns the message's text without the reply prefix.
@@ -52,7 +52,7 @@ func (s State) WithOriginal(room string, rec comms.Record) State {
 	return s.Update(room, func(r *Room) {
 		r.Answered = slices.Clone(r.Answered)
 		if i := r.fetchedIndex(rec.Seq); i >= 0 {
-			if asked := r.Answered[i]; asked.Fields.Change() != "" { // It was edited or deleted during the fetch.
+			if asked := r.Answered[i]; asked.Fields.Change() != "" { // The original message was edited or deleted during the fetch.
 				rec.Content, rec.Fields = asked.Content, asked.Fields
 			}
 			r.Answered[i].Record = rec

@@ -18,7 +18,7 @@ const (
 
 // Room is the client's state for one room. State.Update modifies a copy, never the original.
 type Room struct {
-	Name    string         // without the #
+	Name    string         // room name without the #
 	Place   int            // 1-based position in the room list, persisted; 0 if not one of the user's rooms
 	Level   string         // notification level; empty means NotifyAll
 	Keeps   time.Duration  // retention period; 0 means forever
@@ -56,7 +56,7 @@ func (m Membership) In() bool { return m.Joined && !m.Parted }
 
 // Participants are the users present in a room. They are only known while it is joined.
 type Participants struct {
-	Users map[string]bool // by name
+	Users map[string]bool // set of the participants' names
 	Count int             // total number; Users has at most comms.MaxUsersListed
 }
 
@@ -89,7 +89,7 @@ func (v *View) ToEnd() { *v = View{} }
 
 // Service is the state of the connection to a room's shard.
 type Service struct {
-	Link      client.RoomLink // as last reported
+	Link      client.RoomLink // connection state as last reported by the session
 	LinkSince time.Time       // when Link.State last changed
 	Held      string          // why the shard is temporarily rejecting messages, if it is
 }

@@ -16,7 +16,7 @@ type RoomList struct {
 	Rooms    []*Room // the user's rooms by Place, then direct conversations by Place, then other rooms by name
 	Active   string  // name of the room being displayed
 	Previous string  // previously active room
-	NewFirst bool    // Mine sorts unread rooms first
+	NewFirst bool    // the displayed list has unread rooms first
 }
 
 // Room returns the named room, or nil.
@@ -37,7 +37,7 @@ func (l RoomList) Current() *Room {
 	return &Room{}
 }
 
-// UserRooms returns the user's rooms, which are those that have a Place.
+// UserRooms returns the rooms that the user has joined, which are those with a position in the room list.
 func (l RoomList) UserRooms() []*Room {
 	return slices.DeleteFunc(slices.Clone(l.Rooms), func(r *Room) bool { return r.Place == 0 })
 }
@@ -51,7 +51,8 @@ func (l RoomList) Mine() []*Room {
 	return l.mine()
 }
 
-// mine is like Mine, but ignores NewFirst.
+// manualOrder returns the user's rooms and the active room in the user's chosen order, without sorting unread rooms
+// first.
 func (l RoomList) mine() []*Room {
 	mine, open := l.UserRooms(), l.Current()
 	if open.Name == "" || open.Place > 0 {
@@ -64,8 +65,8 @@ func (l RoomList) mine() []*Room {
 	return slices.Insert(mine, at, open)
 }
 
-// Next returns the name of the room at the given offset from the active one in Mine, wrapping around. Other rooms are
-// skipped, because opening a room joins it.
+// Next returns the name of the room at the given offset from the active one in the displayed list, wrapping around.
+// Rooms that the user has not joined are skipped, because opening a room joins it.
 func (l RoomList) Next(by int) string {
 	rooms := l.Mine()
 	for i, r := range rooms {
@@ -76,7 +77,8 @@ func (l RoomList) Next(by int) string {
 	return l.Active
 }
 
-// At returns the name of the room at index i of Mine, or "" if there is none or it is not one of the user's rooms.
+// At returns the name of the room at index i of the displayed list, or "" if there is none or the user has not joined
+// it.
 func (l RoomList) At(i int) string {
 	if mine := l.Mine(); i >= 0 && i < len(mine) && mine[i].Place > 0 {
 		return mine[i].Name
@@ -136,7 +138,7 @@ func (r *Room) group() int {
 	return 0
 }
 
-// FirstDirect returns the index in Mine at which the direct conversations start.
+// FirstDirect returns the index in the displayed room list at which the direct-message conversations start.
 func (l RoomList) FirstDirect() int { return firstDirect(l.Mine()) }
 
 // firstDirect returns the index of the first direct conversation, or len(rooms) if there is none.
@@ -147,7 +149,7 @@ func firstDirect(rooms []*Room) int {
 	return len(rooms)
 }
 
-// Take adds a room to the user's rooms by giving it the next Place, if it has none.
+// Take appends a room to the user's room list, unless it is already there.
 func (s State) Take(name string) State {
 	last := 0
 	for _, r := range s.Rooms {
@@ -175,7 +177,7 @@ func (s State) Leave(name string) State {
 func (s State) WithRooms(rooms []comms.Room) State {
 	listed := make(map[string]string, len(rooms)) // topics by room name
 	for _, room := range rooms {
-		if comms.CheckRoomName(room.Name) == nil { // Untrusted input.
+		if comms.CheckRoomName(room.Name) == nil { // Room names from a server are untrusted input.
 			listed[room.Name] = room.Description
 		}
 	}

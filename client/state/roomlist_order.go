@@ -50,5 +50,5 @@ func (s State) Move(to int) State {
 	return s
 }
 
-// ActivePosition returns the active room's position, as passed to Move.
+// ActivePosition returns the active room's 1-based position in the manually ordered room list.
 func (l RoomList) ActivePosition() int { return slices.Index(l.mine(), l.Current()) + 1 }

@@ -10,8 +10,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// StatusOf returns what a room's facts say about a user besides comms.FactRole: the role and the mute that are
-// suspended, and whether an ownership comes from an appointed operator.
+// StatusOf returns a user's secondary status from a room's settings: the roles (owner, member or muted) that are
+// suspended while another role such as a ban applies, and whether the user's ownership was delegated by an operator.
 func StatusOf(facts []comms.Fact, user string) (suspended []string, delegated bool) {
 	i := slices.IndexFunc(facts, func(f comms.Fact) bool { return f.Key == comms.FactStatus+user })
 	if i < 0 {
@@ -38,8 +38,9 @@ func HasSanction(facts []comms.Fact, user, sanction string) bool {
 	return slices.Contains(facts, comms.Fact{Key: comms.FactRole + user, Value: sanction}) || slices.Contains(suspended, sanction)
 }
 
-// SetWithFallback calls set with a fact. Older servers reject comms.LiftBan and comms.LiftMute. For them it removes the
-// user's role instead, if list shows that this lifts the sanction and nothing else.
+// SetWithFallback changes a room setting by calling set. Older servers reject comms.LiftBan and comms.LiftMute. For
+// those servers it removes the user's role instead, provided that the settings returned by list show that this lifts
+// only the ban or mute.
 func SetWithFallback(fact comms.Fact, set func(comms.Fact) error, list func() ([]comms.Fact, error)) error {
 	err := set(fact)
 	user, isRole := strings.CutPrefix(fact.Key, comms.FactRole)

@@ -26,13 +26,13 @@ type Saved struct {
 	InputRooms []string `json:"input_rooms,omitempty"`
 	// InputMessages has the message of each entry in Inputs. Older versions drop it.
 	InputMessages []SentMessage `json:"input_messages,omitempty"`
-	Asked         bool          `json:"asked,omitempty"` // see State.Asked
+	Asked         bool          `json:"asked,omitempty"` // the user has been asked whether to register the name
 	HideRooms     bool          `json:"hide_rooms,omitempty"`
 	HidePeople    bool          `json:"hide_people,omitempty"`
 	Ignored       []string      `json:"ignored,omitempty"`  // ignore list, until it is loaded from the cluster
 	TimeZone      string        `json:"timezone,omitempty"` // the account's time zone, until it is loaded from the cluster
-	// NotesShown means that Unseen and Before cover everything that was never displayed. Older versions do not track
-	// this, and drop the field.
+	// NotesShown means that each room's Unseen and Before ranges cover every message that was never displayed. Older
+	// versions do not track this, and drop the field.
 	NotesShown bool `json:"notes_shown,omitempty"`
 	// Settings is the configuration text of a user who has no configuration file, such as an SSH user.
 	Settings string `json:"settings,omitempty"`
@@ -43,11 +43,11 @@ type SavedRoom struct {
 	Joined bool        `json:"joined,omitempty"` // rejoin at the next start
 	Parted bool        `json:"parted,omitempty"`
 	Draft  string      `json:"draft,omitempty"`
-	Aside  string      `json:"aside,omitempty"` // Input.Aside of the draft
+	Aside  string      `json:"aside,omitempty"` // draft text that a command has temporarily replaced
 	Read   uint64      `json:"read,omitempty"`
-	Unseen comms.Spans `json:"unseen,omitempty"` // only up to Read
-	Calls  comms.Spans `json:"calls,omitempty"`  // unseen mentions, only up to Read
-	Before comms.Spans `json:"before,omitempty"` // only up to Read
+	Unseen comms.Spans `json:"unseen,omitempty"` // never displayed messages, up to the read position
+	Calls  comms.Spans `json:"calls,omitempty"`  // never displayed mentions, up to the read position
+	Before comms.Spans `json:"before,omitempty"` // never displayed messages from before the user joined, up to the read position
 	Level  string      `json:"level,omitempty"`
 	Place  int         `json:"place,omitempty"`
 	About  string      `json:"about,omitempty"` // the topic
@@ -68,7 +68,7 @@ type SavedMessage struct {
 	// Answers is the message replied to; see client.Pending. Older versions drop it, but send the same text.
 	Answers uint64 `json:"answers,omitempty"`
 	Failed  string `json:"failed,omitempty"` // the error, if it failed
-	Unsure  bool   `json:"unsure,omitempty"` // it failed, but may have been stored anyway
+	Unsure  bool   `json:"unsure,omitempty"` // the message failed, but may have been stored anyway
 }
 
 // DescribeUnsaved describes the drafts and unsent messages that s has and before lacks, which the user would lose if s were
@@ -179,7 +179,7 @@ func (s State) Restore(saved Saved) State {
 		}
 		s = s.Update(name, func(r *Room) { r.restore(one) })
 		if one.Joined {
-			s = s.Take(name) // Files from early versions have no Place.
+			s = s.Take(name) // Files from early versions have no room list positions.
 		}
 	}
 	for _, m := range saved.Outbox {

@@ -8,8 +8,8 @@ import (
 	"slices"
 )
 
-// EncodeWithin encodes s as JSON of at most most bytes, which must be at least 1,000, and also returns what was kept. To
-// fit, it drops the oldest input history first, then the longest drafts and unsent messages, and finally all rooms
+// EncodeWithin encodes s as JSON of at most maxBytes, which must be at least 1,000, and also returns what was kept.
+// To fit, it drops the oldest input history first, then the longest drafts and unsent messages, and finally all rooms
 // except the active one.
 func (s Saved) EncodeWithin(most int) (text string, kept Saved) {
 	for {
@@ -24,8 +24,8 @@ func (s Saved) EncodeWithin(most int) (text string, kept Saved) {
 	}
 }
 
-// shrink returns a smaller copy of s. It drops about the given number of bytes of input history if there is any, and
-// otherwise the next item in the order described at Within.
+// shrink returns a smaller copy of s. It drops about the given number of bytes of input history if there is any, or
+// else the longest draft or unsent message, or else all rooms except the active one.
 func (s Saved) shrink(bytes int) Saved {
 	lines := 0
 	for ; lines < len(s.Inputs) && bytes > 0; lines++ {

@@ -32,7 +32,7 @@ type Match struct {
 type SearchPart struct {
 	Room, Text string
 	From       uint64 // records from this sequence number on have been searched; 0 means none and 1 means all
-	Back       int64  // Found has every match newer than this, in Unix milliseconds
+	Back       int64  // all matches newer than this time have been found; in Unix milliseconds
 	Failed     string // why the room could not be searched, if it failed
 }
 
@@ -89,14 +89,14 @@ func (s *Search) countSince(at int64) int {
 	return i
 }
 
-// Take adds a shard's response to part.Question. A response that arrives after Forget is dropped.
+// Take adds a shard's response to part.Request to the results. A response that arrives after Forget is dropped.
 func (s *Search) Take(part *SearchPart, page comms.SearchPage) {
 	if !slices.Contains(s.parts, part) {
 		return
 	}
 	for _, rec := range page.Records {
 		m := Match{part.Room, rec, part.backTo(rec.Time)}
-		mayBeFound := s.several || Line{Record: rec}.IsPart() // by another search text, or in another part of the message
+		mayBeFound := s.several || Line{Record: rec}.IsPart() // The message may already have matched another search text, or in another of its parts.
 		if s.wanted(rec) && (!mayBeFound || s.Index(m) < 0) {
 			s.Found = slices.Insert(s.Found, s.countSince(m.at), m)
 		}
@@ -148,7 +148,7 @@ func (s *Search) PauseAfter(took time.Duration) time.Duration {
 	if len(s.parts) < 2 {
 		return 0
 	}
-	return min(took, comms.SearchTime) / 2 // Anything longer was time spent waiting.
+	return min(took, comms.SearchTime) / 2 // Any time beyond the shard's search limit was spent waiting, not searching.
 }
 
 // Index returns the index in Found of m or another part of its message, or -1.

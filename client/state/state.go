@@ -58,18 +58,18 @@ type Login struct {
 	LoggedIn bool              // there is a session
 	HasNames bool              // the cluster supports accounts
 	Since    time.Time         // when the session started
-	Router   client.RouterLink // as last reported
+	Router   client.RouterLink // router connection state as last reported by the session
 	RouterAt time.Time         // when Router.Up last changed
-	Foreign  string            // address at which a different cluster responded; cleared when our own does
+	Foreign  string            // address at which a different cluster responded; cleared once a router of the session's cluster connects
 	HowIn    string            // a sentence that explains how others can connect to the cluster
 	Offline  string            // why there is no session yet; empty during the first attempt
 }
 
 // Paste is a multiline paste, which is previewed before it is added to a draft.
 type Paste struct {
-	Text     string // not sanitized
-	Room     string // the room that was active at the time
-	Arriving bool   // the terminal is still sending it
+	Text     string // the pasted text, not sanitized
+	Room     string // the room that was active when the text was pasted
+	Arriving bool   // the terminal is still sending the paste
 }
 
 // Online returns the formatted time since login.

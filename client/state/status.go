@@ -54,7 +54,7 @@ func (s State) Status(r *Room, width int, narrow bool) string {
 		}
 	}
 	switch seconds := int(s.Now.Sub(r.LinkSince).Seconds()); {
-	case s.Foreign != "": // This is the root cause of the cases below.
+	case s.Foreign != "": // Reaching the wrong cluster is the root cause of the cases below.
 		add(rankLink, "another cluster answers at "+s.Foreign, "another cluster")
 	case s.Offline != "":
 		add(rankLink, "offline: "+s.Offline, "offline")
@@ -159,7 +159,7 @@ func fitParts(parts []statusPart, width int) string {
 		case p.short != "" && p.text != p.short:
 			p.text = p.short
 		case len(parts) == 1:
-			return p.text // The screen edge truncates it.
+			return p.text // The last remaining segment is too wide; the screen edge truncates it.
 		default:
 			parts = slices.Delete(parts, least, least+1)
 		}

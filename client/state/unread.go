@@ -13,7 +13,7 @@ type Reading struct {
 	Unseen  comms.Spans // other users' messages that were never displayed; those up to Read were skipped
 	Calls   comms.Spans // the loaded messages in Unseen that mention the user
 	Before  comms.Spans // undisplayed messages from before the user joined; not unread here, but possibly on other clients
-	Counted uint64      // newest sequence number considered for Unseen
+	Counted uint64      // newest sequence number that has been checked for unread messages
 	ForYou  []Line      // the newest mentions and direct messages, read or not, oldest first
 
 	LeftUnread bool // marked as unread by the user; nothing counts as read until the room is reopened
@@ -61,7 +61,7 @@ func (s State) Watches(r *Room) bool {
 // countNew counts a newly arrived record as unread, unless the user is watching the room. The user's own record is
 // marked as read if nothing before it is unread.
 func (r *Room) countNew(rec comms.Record, s State) {
-	counted := rec.Seq <= r.Counted // Already counted through another client's read position.
+	counted := rec.Seq <= r.Counted // The record was already counted through another client's read position.
 	r.Counted = max(r.Counted, rec.Seq)
 	watched, unread := s.Watches(r), r.Unread()
 	noNews := counted || rec.User == s.User || s.Personal.Ignores(rec.User) || rec.Fields.ChangesMessages() || isLaterPart(rec.ID)
@@ -160,7 +160,7 @@ func (s State) Shown(records []uint64) State {
 	})
 }
 
-// beginAt starts tracking after seq. Earlier messages count as read.
+// beginAt starts tracking unread messages after sequence number seq. Earlier messages count as read.
 func (r *Reading) beginAt(seq uint64) {
 	r.Read, r.Counted, r.Unseen, r.Calls, r.Before = seq, seq, nil, nil, comms.Spans(nil).Add(1, seq)
 }

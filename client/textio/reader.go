@@ -35,7 +35,7 @@ func ReadLines(ctx context.Context, from io.Reader, lines chan<- InputLine) erro
 		start, _ = in.Peek(2) // the next read returns the error
 	}
 	if bytes.Equal(start, []byte("\xff\xfe")) || bytes.Equal(start, []byte("\xfe\xff")) {
-		in = bufio.NewReader(textfile.NewReader(in)) // UTF-16
+		in = bufio.NewReader(textfile.NewReader(in)) // Decode the input as UTF-16.
 	}
 	shown := lineReader{in: bufio.NewReader(textfile.NewCRReader(in))}
 	for line := (InputLine{Number: 1}); ; {
@@ -147,7 +147,7 @@ func (l *lineReader) escape() {
 	switch {
 	case r >= 0x30 && r < 0x7f && strings.ContainsRune(introducers, r):
 		l.sequence(r)
-	case r >= 0x20 && r < 0x30: // as in ESC ( B
+	case r >= 0x20 && r < 0x30: // intermediate bytes, as in the character set selection ESC ( B
 		for r >= 0x20 && r < 0x30 {
 			r = l.read()
 		}
@@ -208,7 +208,7 @@ func (l *lineReader) controlSequence() {
 			numbers = append(numbers, byte(r))
 		}
 	}
-	n, _ := strconv.Atoi(string(numbers)) // 0 is what a missing number means
+	n, _ := strconv.Atoi(string(numbers)) // A missing parameter means 0.
 	switch {
 	case r < 0x40 || r >= 0x7f:
 		l.unread()

@@ -4,7 +4,7 @@ import "slices"
 
 // Command is a slash command. CommandGroups defines them all.
 type Command struct {
-	Name  string   // without the slash
+	Name  string   // command name without the slash
 	Also  []string // aliases
 	Args  string   // argument synopsis for the help
 	Does  string   // description for the help
@@ -20,10 +20,10 @@ type Need int
 // Preconditions of commands.
 const (
 	NeedsNothing Need = iota
-	NeedsScreen       // only in the full-screen client
-	NeedsSession      // logged in, though possibly disconnected
-	NeedsRouter       // connected to a router
-	NeedsRoom         // connected to the room's shard or to a router
+	NeedsScreen       // the command works only in the full-screen client
+	NeedsSession      // the user must be logged in, though possibly disconnected
+	NeedsRouter       // the client must be connected to a router
+	NeedsRoom         // the client must be connected to the room's shard or to a router
 )
 
 // ReactsTo is the help text for /react and the '+' key.

@@ -3,7 +3,7 @@ package lineedit
 // completion is the state of a tab completion. Each further Tab selects the next candidate.
 type completion struct {
 	from       int      // byte offset of the word
-	candidates []string // best first
+	candidates []string // possible completions, best first
 	chosen     int      // index of the candidate currently in the text
 }
 

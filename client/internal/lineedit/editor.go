@@ -24,7 +24,7 @@ type Input struct {
 	undo []undoStep // earlier states, newest last
 
 	recalled int    // history entry being shown, counted from the newest; 0 if none
-	draft    string // the user's own text while a history entry is shown
+	draft    string // the text that the user had typed before recalling a history entry
 
 	completion completion // completion in progress; reset by the next change or move
 
@@ -45,7 +45,7 @@ func NewInput(text string) Input { return Input{text: text, cursor: len(text)} }
 // String returns the text.
 func (in Input) String() string { return in.text }
 
-// Own returns the user's own text, even while a history entry is shown instead.
+// Own returns the text that the user has typed, even while a history entry is shown instead.
 func (in Input) Own() string {
 	if in.Recalling() {
 		return in.draft

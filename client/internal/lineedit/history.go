@@ -23,8 +23,9 @@ func (in Input) Recall(history []string, by int) Input {
 	return in.moveTo(len(in.text))
 }
 
-// Without removes previously sent text for which is returns true: a recalled entry, a text for which isCopy also
-// returns true, and the undo steps. New text that the user is writing is kept.
+// Without removes sent text that is now obsolete from the editor. If the current text is obsolete, it is removed only
+// if it is a recalled history entry or isCopy reports true for it, so new text that the user is writing is kept. The
+// undo steps are dropped if any of them is obsolete.
 func (in Input) Without(is, isCopy func(text string) bool) Input {
 	if slices.ContainsFunc(in.undo, func(e undoStep) bool { return is(e.text) }) {
 		in.undo = nil

@@ -30,7 +30,7 @@ const (
 	altWait        = 50 * time.Millisecond  // a character that follows ESC this soon was pressed with Alt
 	introducerWait = 300 * time.Millisecond // how long a "[", "O" or "]" after Esc is held for the rest of a sequence
 	retractWindow  = 5 * time.Second        // how long an ambiguous key can still be retracted
-	maxSequence    = 256                    // bytes; a longer incomplete sequence is passed on as it is
+	maxSequence    = 256                    // maximum length of an incomplete sequence in bytes; a longer one is passed on unchanged
 )
 
 var (
@@ -46,12 +46,12 @@ var (
 	incompleteStart = regexp.MustCompile(`^\x1b(?:\[(?:\[|[<?>]?[\d:;]*)|O|\](?:\d+(?:;(?:rg?)?)?)?)$`)
 )
 
-// framer is the state that keyboard keeps between reads.
+// framer holds the state for reassembling escape sequences that are split across reads.
 type framer struct {
 	inPaste   bool      // the mark that begins a paste has arrived, and the one that ends it has not
 	held      []byte    // incomplete sequence at the end of the last read
 	ambiguous string    // the last input, if it was delivered as a key but may be the start of a sequence
-	sentAt    time.Time // when ambiguous was delivered
+	sentAt    time.Time // when the ambiguous key was delivered
 }
 
 // readFramed reads input that ends at a sequence boundary. Pasted text contains no ESC. The result may be empty.

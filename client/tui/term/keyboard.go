@@ -19,8 +19,8 @@ type Keyboard struct {
 	OnBackground func(tcell.Color)
 	wheel        func(tcell.ButtonMask) // called for each wheel notch that arrives as arrow keys; may be nil
 
-	// escapeDelay is how much longer than usual Esc is held back, as a time.Duration. The program sets it while Esc
-	// would do something that a retraction cannot undo.
+	// escapeDelay is the extra time, as a time.Duration, to wait for the rest of an escape sequence before delivering
+	// ESC as the Esc key. The program sets it while Esc would do something that cannot be undone.
 	escapeDelay atomic.Int64
 
 	framer
@@ -28,7 +28,8 @@ type Keyboard struct {
 	ready bytes.Buffer // normalized input that tcell has not yet read
 }
 
-// SetEscapeDelay sets how much longer than usual Esc is held back. Any goroutine may call it.
+// SetEscapeDelay sets the extra time to wait for the rest of an escape sequence before delivering ESC as the Esc key.
+// Any goroutine may call it.
 func (k *Keyboard) SetEscapeDelay(d time.Duration) { k.escapeDelay.Store(int64(d)) }
 
 // Read returns normalized input to tcell.

@@ -49,11 +49,11 @@ func runeName(r rune, mods tcell.ModMask) string {
 	switch {
 	case mods&(tcell.ModAlt|tcell.ModCtrl|tcell.ModMeta) == 0:
 		return ""
-	case alt && ctrl && (r == 'm' || r == 'j'): // ESC and a carriage return, as most terminals send it
+	case alt && ctrl && (r == 'm' || r == 'j'): // Alt-Enter, which most terminals send as ESC and a carriage return
 		return "Alt-Enter"
 	case alt && ctrl && r == 'h':
 		return "Alt-Backspace"
-	case ctrl && !alt && strings.ContainsRune("_-/", r): // many terminals send the same byte for all three
+	case ctrl && !alt && strings.ContainsRune("_-/", r): // many terminals send the same byte for Ctrl-_, Ctrl-- and Ctrl-/
 		return "Ctrl-_"
 	case mods&tcell.ModMeta != 0:
 		name = "Meta-" + name

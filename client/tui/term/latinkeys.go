@@ -31,7 +31,7 @@ var namedKey = regexp.MustCompile(`\x1b(?:\[(\d+):(\d*)(?::(\d*))?(?:;(\d*))?[\d
 func normalizeKeys(read []byte) []byte {
 	return namedKey.ReplaceAllFunc(read, func(key []byte) []byte {
 		m := namedKey.FindSubmatch(key)
-		number := func(i int) int { n, _ := strconv.Atoi(string(m[i])); return n } // 0 is what a missing number means
+		number := func(i int) int { n, _ := strconv.Atoi(string(m[i])); return n } // A missing parameter means 0.
 		letter, mods := rune(number(1)), max(number(4), 1)-1
 		switch shifted, place := rune(number(2)), rune(number(3)); {
 		case len(m[7]) > 0:

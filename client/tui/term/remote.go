@@ -17,7 +17,7 @@ import (
 type Terminals struct {
 	known   map[string]terminfo.Terminfo // terminal capabilities by TERM value
 	clients atomic.Int64                 // number of running clients
-	turn    atomic.Int64                 // start of the current drawing turn in Unix nanoseconds; 0: none
+	turn    atomic.Int64                 // when the client that is now drawing began, in Unix nanoseconds; 0 if none is drawing
 }
 
 // ServeTerminals prepares the process for remote terminals. It changes the environment, from which tcell takes the
@@ -50,7 +50,7 @@ type Terminal struct {
 	conn *remoteTTY
 	vars map[string]string
 	info terminfo.Terminfo
-	turn int64 // value of all.turn during this client's last turn
+	turn int64 // when this client's last turn to draw began, in Unix nanoseconds
 }
 
 // fallbackTerm is assumed for an unknown TERM, which tcell would otherwise look up by running a program.
@@ -71,7 +71,7 @@ func (ts *Terminals) Open(conn io.ReadWriter, vars map[string]string) (*Terminal
 		info = ts.known[fallbackTerm]
 	}
 	if hasAll := slices.Contains([]string{"truecolor", "24bit", "24-bit"}, vars["COLORTERM"]); hasAll && info.SetFgBgRGB+info.SetFgRGB == "" {
-		info.SetFgRGB, info.SetBgRGB = "\x1b[38;2;%p1%d;%p2%d;%p3%dm", "\x1b[48;2;%p1%d;%p2%d;%p3%dm" // ISO 8613-6
+		info.SetFgRGB, info.SetBgRGB = "\x1b[38;2;%p1%d;%p2%d;%p3%dm", "\x1b[48;2;%p1%d;%p2%d;%p3%dm" // 24-bit colour sequences from ISO 8613-6
 	}
 	t := &Terminal{all: ts, conn: newRemoteTTY(conn), vars: vars, info: info}
 	t.Resize(0, 0)
@@ -95,7 +95,7 @@ func (t *Terminal) Resize(columns, rows int) {
 // All clients in a room receive its events at the same moment. They take turns drawing them, at a limited rate, so
 // that a user who is typing does not wait for all of them.
 const (
-	turnTime = time.Millisecond       // per client; a frame takes less than half of this
+	turnTime = time.Millisecond       // drawing time allotted to each client; a frame takes less than half of this
 	maxRound = 500 * time.Millisecond // upper limit for one round of all clients' turns
 	maxTurn  = 10 * time.Millisecond  // a turn expires after this, since a connection may block
 )
@@ -106,7 +106,8 @@ func (t *Terminal) Attach() (detach func()) {
 	return func() { t.all.clients.Add(-1) }
 }
 
-// Round returns the time in which every client in the process gets one turn, but no less than least.
+// Round returns the time needed for every client in the process to have one turn to draw, but no less than the given
+// minimum.
 func (t *Terminal) Round(least time.Duration) time.Duration {
 	return min(max(time.Duration(t.all.clients.Load())*turnTime, least), maxRound)
 }
@@ -137,8 +138,8 @@ func (t *Terminal) Env(name string) string {
 // literally.
 func (t *Terminal) IsConsole() bool { return t.Env("TERM") == "linux" }
 
-// ReportsFocus guesses whether the terminal reports its focus. tmux and screen do so only
-// if their configuration asks for it; the first report shows that it does.
+// ReportsFocus guesses whether the terminal reports when its window gains or loses keyboard focus. tmux and screen do
+// so only if configured to, so they are assumed not to until their first report arrives.
 func (t *Terminal) ReportsFocus() bool {
 	term := t.Env("TERM")
 	return t.Env("TMUX") == "" && t.Env("STY") == "" && !strings.HasPrefix(term, "tmux") && !strings.HasPrefix(term, "screen")

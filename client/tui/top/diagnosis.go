@@ -12,7 +12,7 @@ const recentMoveTime = 30 * time.Second
 
 // reason is one cause of delays in a room.
 type reason struct {
-	short string // for a table column
+	short string // brief text for a table column
 	long  string // full sentences, with advice
 }
 
@@ -51,7 +51,7 @@ func (p *model) slowStoreAdvice(r comms.RoomActivity) string {
 		return "The room has just moved from " + h.from + ": that passes."
 	}
 	var own comms.Flow
-	slow, quick := 0, 0 // counts of other shards
+	slow, quick := 0, 0 // numbers of other shards that store slowly and quickly
 	for _, m := range p.report.Members {
 		switch a := p.activityOf(m); {
 		case a == nil:

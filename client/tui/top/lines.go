@@ -32,7 +32,7 @@ func bad(text string) span {
 	return span{plain(text).text, tcell.StyleDefault.Foreground(tcell.ColorMaroon).Bold(true)}
 }
 
-// badIf returns text in the error style if is holds, and unstyled otherwise.
+// badIf returns text in the error style if isBad is true, and unstyled otherwise.
 func badIf(is bool, text string) span {
 	if is {
 		return bad(text)
@@ -107,7 +107,7 @@ type row struct {
 
 // section is a part of a page.
 type section struct {
-	heading  line // nil: no heading
+	heading  line // title row; nil if the section has none
 	rows     []row
 	priority bool // the section gets rows before the others
 }
@@ -175,7 +175,7 @@ func table(columns []column, all []tableRow, width int) section {
 	}
 	s, before := section{heading: arrange(titles)}, map[string]int{}
 	for _, r := range all {
-		if before[r.id]++; before[r.id] > 1 { // IDs can repeat: private rooms share one name, and two shards briefly can.
+		if before[r.id]++; before[r.id] > 1 { // IDs can repeat: private rooms share one name, and two shards can briefly have the same name.
 			r.id += fmt.Sprint(" ", before[r.id])
 		}
 		r.line = arrange(r.cells)

@@ -18,16 +18,16 @@ const (
 
 // States of a shard that is no longer in the cluster.
 const (
-	stateDrained = "drained" // handed over its rooms
-	stateMissing = "missing" // killed or frozen
-	stateGone    = "gone"    // reason unknown
+	stateDrained = "drained" // the shard handed over its rooms and exited
+	stateMissing = "missing" // the shard was killed or is frozen
+	stateGone    = "gone"    // the shard left for an unknown reason
 )
 
 // model is the known state of a cluster: the newest report, and the history derived from earlier ones. The zero value
 // is an empty model.
 type model struct {
-	report comms.StatusReport // always has an Activity
-	focus  comms.Focus        // the focus that the report was requested for
+	report comms.StatusReport // the newest report; its Activity is never nil
+	focus  comms.Focus        // the room, user or shard that the report was requested for
 	at     time.Time          // when the report arrived
 
 	shards map[string]*shard // current and recently departed shards, by name
@@ -38,17 +38,17 @@ type model struct {
 
 // shard is what the model remembers about a shard between reports.
 type shard struct {
-	mark    rune      // its symbol on the ring
+	mark    rune      // the character that represents the shard in the partition map
 	colour  int       // palette index, assigned in order of appearance
 	start   string    // restart command from comms.ShardActivity; empty if unknown
-	leaving bool      // it was seen draining or leaving
+	leaving bool      // the shard was seen draining or leaving
 	gone    string    // one of the state constants; empty while it is in the cluster
-	goneAt  time.Time // when gone was set
+	goneAt  time.Time // when the shard was found to have left
 }
 
 // partitionOwner is the shard that was last seen to own a partition.
 type partitionOwner struct {
-	name    string // empty if none has been seen
+	name    string // the shard's name; empty if no owner has been seen
 	current bool   // confirmed by the newest report
 	rooms   int    // number of loaded rooms
 	from    string // the previous owner

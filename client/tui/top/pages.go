@@ -8,7 +8,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// page returns the sections to show for a focus.
+// page returns the sections of the page for the selected room, user or shard, or else for the whole cluster.
 func (p *model) page(focus comms.Focus, width int) []section {
 	switch {
 	case focus.Room != "":
@@ -30,7 +30,8 @@ func textSection(heading string, width int, paragraphs ...span) section {
 	return s
 }
 
-// notFound returns words, or a loading indicator if the current report is not for focus yet.
+// notFound returns the given message, or a loading indicator if the report for the selected room or user has not
+// arrived yet.
 func (p *model) notFound(focus comms.Focus, words string) span {
 	if p.focus != focus {
 		return dim("asking…")

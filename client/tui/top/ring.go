@@ -19,7 +19,8 @@ func (s *shard) style() tcell.Style {
 	return tcell.StyleDefault.Foreground(tcell.PaletteColor(colours[s.colour%len(colours)]))
 }
 
-// ring draws all partitions, in rows of equal length. If only names a shard, other shards' partitions are dimmed.
+// partitionMap draws all partitions, in rows of equal length. If onlyShard is set, other shards' partitions are
+// dimmed.
 func (p *model) ring(only string, width int) section {
 	s := section{heading: line{bold("RING"), dim("  each partition with the mark of its shard, · if it is not in use")}, priority: true}
 	rows := max(1, (len(p.owners)+width-1)/width)

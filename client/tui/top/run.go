@@ -27,7 +27,7 @@ type Options struct {
 	Open string // first page: a room, shard or @user; empty: the whole cluster
 }
 
-// First fetches the first report, and returns it with the focus that opts.Open selects.
+// First fetches the first report, and returns it with the room, user or shard that opts.Open selects.
 func First(ctx context.Context, opts Options) (comms.StatusReport, comms.Focus, error) {
 	report, err := opts.Fetch(ctx, *withLimit(comms.Focus{}))
 	if err != nil || opts.Open == "" {
@@ -48,8 +48,8 @@ func RefreshInterval(report comms.StatusReport) time.Duration {
 	return max(time.Second, time.Duration(len(report.Members))*time.Second/30)
 }
 
-// Follow calls take with the first report, and with a new report or error after each Pause. It stops when take
-// returns an error or ctx is cancelled.
+// Follow polls the cluster. It calls handle with the first report, and with a new report or error after each
+// RefreshInterval. It stops when handle returns an error or ctx is cancelled.
 func Follow(ctx context.Context, opts Options, take func(comms.StatusReport, error) error) error {
 	report, focus, err := First(ctx, opts)
 	if err != nil {

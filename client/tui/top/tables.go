@@ -20,8 +20,8 @@ func flowCells(f comms.Flow) []span {
 	return []span{plain(perSecond(f.Messages)), plain(size(f.BytesIn / 60)), plain(size(f.BytesOut / 60)), badIf(f.P99 > comms.SlowStore, delay(f.P99))}
 }
 
-// members lists the shards, and then the routers. Departed and unhealthy shards come first, because not all rows may
-// fit. If only names a shard, no other node is listed.
+// nodeTable lists the shards, and then the routers. Departed and unhealthy shards come first, because not all rows
+// may fit. If onlyShard is set, no other node is listed.
 func (p *model) members(only string, width int) section {
 	var unusual, usual, routers []tableRow
 	for _, name := range slices.SortedFunc(maps.Keys(p.shards), compareNames) {
@@ -116,7 +116,8 @@ func (p *model) rooms(only string, width int) section {
 	}, all, width)
 }
 
-// readers lists the connections that match a focus. Enter opens the user's page or, on that page, the room's.
+// readerTable lists the client connections of the selected room, user or shard. Enter opens the user's page or, on
+// that page, the room's.
 func (p *model) readers(focus comms.Focus, width int) section {
 	var all []tableRow
 	for _, r := range p.report.Activity.Readers {

@@ -29,7 +29,7 @@ type view struct {
 
 // location is a page and its selected row.
 type location struct {
-	open     comms.Focus // Limit is not set
+	open     comms.Focus // the room, user or shard that the page shows; its Limit is not set
 	selected string      // ID of the selected row
 }
 
@@ -215,7 +215,7 @@ func (v *view) askToDrain() {
 // listLimit is the number of rooms and readers to request.
 const listLimit = 100
 
-// withLimit returns focus with its Limit set, as routers require.
+// withLimit returns the report filter with its row limit set, as routers require.
 func withLimit(focus comms.Focus) *comms.Focus {
 	focus.Limit = listLimit
 	return &focus

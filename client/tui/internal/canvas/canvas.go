@@ -11,14 +11,14 @@ import (
 // screen would make tcell resend every character, which is slow over a network.
 type Canvas struct {
 	Width, Height  int         // screen size
-	cells          []frameCell // row by row
+	cells          []frameCell // the current frame, row by row
 	previous       []frameCell // the previous frame; nil: send the whole frame
 	cursor         [2]int      // column and row; negative: hidden
 	previousCursor [2]int      // the cursor's current position on the screen
 
-	styles  []tcell.Style          // indexed by canvasCell.style
+	styles  []tcell.Style          // style table, indexed by frameCell.style
 	numbers map[tcell.Style]uint16 // index of each style in styles
-	latest  uint16                 // the most recently used index
+	latest  uint16                 // index of the most recently used style
 
 	Substitutes map[string]string // replacements for characters that the terminal cannot show
 }
@@ -29,7 +29,7 @@ const maxStyles = 1 << 12
 
 // frameCell is one cell of a frame.
 type frameCell struct {
-	text  string // one grapheme cluster, "" for a blank, or covered
+	text  string // one grapheme cluster, "" for a blank, or the constant covered under a wide cluster
 	style uint16 // index into canvas.styles; a 72-byte tcell.Style is too costly to store and compare per cell
 }
 
@@ -58,7 +58,7 @@ func (c *Canvas) Begin(width, height int) {
 
 // styleIndex returns the index of a style, adding it to the table if necessary.
 func (c *Canvas) styleIndex(style tcell.Style) uint16 {
-	if style == c.styles[c.latest] { // the common case
+	if style == c.styles[c.latest] { // Fast path: consecutive cells usually share a style.
 		return c.latest
 	}
 	number, known := c.numbers[style]

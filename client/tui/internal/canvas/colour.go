@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	maxNameColours = 20  // more cannot be told apart
-	minDifference  = 130 // between any two name colours; see difference
+	maxNameColours = 20  // limit on user name colours; more cannot be told apart
+	minDifference  = 130 // minimum perceptual distance between any two user name colours
 )
 
 // nameColours picks username colours from the 256-colour palette. They are neither grey nor glaring, are legible on
@@ -18,7 +18,7 @@ const (
 func nameColours(background tcell.Color) (list []tcell.Color) {
 	backgrounds, readable := []tcell.Color{background}, 4.5 // the contrast that WCAG requires
 	if background == tcell.ColorDefault {
-		backgrounds, readable = []tcell.Color{tcell.ColorBlack, tcell.ColorWhite}, 3.2 // no colour reaches 4.6 against both
+		backgrounds, readable = []tcell.Color{tcell.ColorBlack, tcell.ColorWhite}, 3.2 // no colour has a contrast of 4.6 against both black and white
 	}
 	var fit []tcell.Color
 	for n := 16; n < 232; n++ { // 0-15 are user-configurable, and 232-255 are greys

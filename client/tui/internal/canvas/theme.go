@@ -14,7 +14,7 @@ type Theme struct {
 	Mention  tcell.Style // messages that mention the user
 
 	Guest tcell.Style   // names of guests
-	Names []tcell.Color // colours for usernames (see nameStyles); empty: names are bold
+	Names []tcell.Color // colours for user names; if empty, names are bold
 }
 
 // NewTheme returns the named theme for a terminal with the given number of colours and background, which is

@@ -15,7 +15,7 @@ import (
 // Cell is one grapheme cluster as it is drawn.
 type Cell struct {
 	Text  string
-	Width int          // in columns
+	Width int          // width in screen columns
 	Style *tcell.Style // colours and hyperlink; shared by many cells
 	code  bool         // part of a fenced code block
 }
@@ -29,12 +29,12 @@ func (c Cell) blank() bool { return c.Text == " " }
 // Styled converts sanitized text to cells, with links, *bold*, code and search highlighting. id makes the message's
 // link IDs unique, because a terminal treats adjacent rows with one link ID as a single wrapped link.
 func (t Theme) Styled(text string, base tcell.Style, id uint64, search string) []Cell {
-	if search == "" && !strings.ContainsAny(text, "*`") && !strings.Contains(text, "://") { // the common case
+	if search == "" && !strings.ContainsAny(text, "*`") && !strings.Contains(text, "://") { // Fast path for text without markup, links or search matches.
 		return PlainCells(text, base)
 	}
 	marked := markup.Parse(text)
 	looks := [...]tcell.Style{markup.Plain: base, markup.Bold: base.Bold(true), markup.Code: t.code, markup.Link: base}
-	styles := make([]tcell.Style, len(text)+1) // by byte of the text
+	styles := make([]tcell.Style, len(text)+1) // the style of each byte of the text
 	for i, look := range marked.Looks {
 		styles[i] = looks[look]
 	}
