@@ -29,67 +29,67 @@ func handlers() map[string]handler {
 		"edit":      {complete: completeEdit, run: runEdit},
 		"delete":    {run: runEdit},
 		"react":     {run: runReact},
-		"copy":      {run: onScreen(Screen.Copy)},
-		"retry":     {run: onScreen(func(s Screen, _ string) bool { return s.Retry() })},
-		"discard":   {run: onScreen(runDiscard)},
+		"copy":      {run: fullScreenOnly(Screen.Copy)},
+		"retry":     {run: fullScreenOnly(func(s Screen, _ string) bool { return s.Retry() })},
+		"discard":   {run: fullScreenOnly(runDiscard)},
 		"msg":       {complete: completeRecipient, run: runMsg},
 		"private":   {run: runPrivate},
 		"invite":    {run: runInvite},
-		"newcomer":  {run: onScreen(Screen.Newcomer)},
+		"newcomer":  {run: fullScreenOnly(Screen.Newcomer)},
 		"report":    {run: runReport},
 		"ignore":    {run: runIgnore("yes")},
 		"unignore":  {run: runIgnore("")},
 		"join":      {complete: completeAnyRoom, run: func(p Program, line syntax.Parsed) bool { return p.Open(line.Room) }},
-		"part":      {complete: completeJoinedRoom, run: always(func(p Program, line syntax.Parsed) { p.Leave(cmp.Or(line.Room, p.State().Active)) })},
+		"part":      {complete: completeJoinedRoom, run: infallible(func(p Program, line syntax.Parsed) { p.Leave(cmp.Or(line.Room, p.State().Active)) })},
 		"create":    {run: func(p Program, line syntax.Parsed) bool { return p.Create(line.Room, line.Text) }},
-		"list":      {run: always(func(p Program, line syntax.Parsed) { p.List(line.Room) })},
+		"list":      {run: infallible(func(p Program, line syntax.Parsed) { p.List(line.Room) })},
 		"topic":     {complete: completeTopic, run: runTopic},
 		"names":     {complete: completeJoinedRoom, run: runNames},
-		"notify":    {complete: completeNotifyLevel, run: onScreen(runNotify)},
-		"move":      {run: onScreen(runMove)},
-		"ban":       {run: notInDirect(runModeration("ban", ""))},
-		"unban":     {run: notInDirect(runModeration("unban", comms.RoleBanned))},
+		"notify":    {complete: completeNotifyLevel, run: fullScreenOnly(runNotify)},
+		"move":      {run: fullScreenOnly(runMove)},
+		"ban":       {run: rejectInDirectMessages(runModeration("ban", ""))},
+		"unban":     {run: rejectInDirectMessages(runModeration("unban", comms.RoleBanned))},
 		"clean":     {run: runClean},
-		"mute":      {run: notInDirect(runMute)},
-		"unmute":    {run: notInDirect(runModeration("unmute", comms.RoleMuted))},
+		"mute":      {run: rejectInDirectMessages(runMute)},
+		"unmute":    {run: rejectInDirectMessages(runModeration("unmute", comms.RoleMuted))},
 		"member":    {run: runMember},
-		"owner":     {run: notInDirect(runModeration("owner", ""))},
-		"speak":     {run: notInDirect(runModeration("speak", ""))},
-		"slow":      {run: notInDirect(runModeration("slow", ""))},
-		"history":   {run: runHistory},
-		"describe":  {run: notInDirect(runModeration("describe", ""))},
-		"publish":   {run: notInDirect(runModeration("publish", ""))},
+		"owner":     {run: rejectInDirectMessages(runModeration("owner", ""))},
+		"speak":     {run: rejectInDirectMessages(runModeration("speak", ""))},
+		"slow":      {run: rejectInDirectMessages(runModeration("slow", ""))},
+		"history":   {run: runRetention},
+		"describe":  {run: rejectInDirectMessages(runModeration("describe", ""))},
+		"publish":   {run: rejectInDirectMessages(runModeration("publish", ""))},
 		"search":    {run: func(p Program, line syntax.Parsed) bool { return p.Search(line.Args, false) }},
 		"find":      {run: func(p Program, line syntax.Parsed) bool { return p.Search(line.Args, true) }},
-		"unread":    {run: onScreen(runUnread)},
-		"mentions":  {run: always(func(p Program, _ syntax.Parsed) { p.Mentions() })},
+		"unread":    {run: fullScreenOnly(runUnread)},
+		"mentions":  {run: infallible(func(p Program, _ syntax.Parsed) { p.Mentions() })},
 		"goto":      {run: func(p Program, line syntax.Parsed) bool { return p.GoTo(line.Args) }},
-		"bare":      {run: onScreen(runBare)},
-		"connect":   {run: onScreen(Screen.Connect)},
-		"claim":     {run: onScreen(runClaim)},
-		"unclaim":   {run: onScreen(func(s Screen, _ string) bool { s.Unclaim(); return true })},
-		"forget-me": {run: onScreen(Screen.ForgetMe)},
-		"device":    {run: onScreen(Screen.Device)},
+		"bare":      {run: fullScreenOnly(runBare)},
+		"connect":   {run: fullScreenOnly(Screen.Connect)},
+		"claim":     {run: fullScreenOnly(runClaim)},
+		"unclaim":   {run: fullScreenOnly(func(s Screen, _ string) bool { s.Unclaim(); return true })},
+		"forget-me": {run: fullScreenOnly(Screen.ForgetMe)},
+		"device":    {run: fullScreenOnly(Screen.Device)},
 		"hook":      {complete: completeAnyRoom, run: func(p Program, line syntax.Parsed) bool { return p.(Screen).Hook(cmp.Or(line.Room, p.State().Active)) }},
-		"phone":     {run: onScreen(Screen.Phone)},
+		"phone":     {run: fullScreenOnly(Screen.Phone)},
 		"set":       {run: func(p Program, line syntax.Parsed) bool { return p.Set(line.Args) }},
-		"where":     {complete: completeAnyRoom, run: always(func(p Program, line syntax.Parsed) { p.Where(cmp.Or(line.Room, p.State().Active)) })},
-		"whoami":    {run: always(runWhoAmI)},
-		"help":      {run: always(runHelp)},
-		"quit":      {run: always(func(p Program, _ syntax.Parsed) { p.Quit() })},
+		"where":     {complete: completeAnyRoom, run: infallible(func(p Program, line syntax.Parsed) { p.Where(cmp.Or(line.Room, p.State().Active)) })},
+		"whoami":    {run: infallible(runWhoAmI)},
+		"help":      {run: infallible(runHelp)},
+		"quit":      {run: infallible(func(p Program, _ syntax.Parsed) { p.Quit() })},
 	}
 }
 
-// always adapts a command that cannot fail to handler.run.
-func always(run func(p Program, line syntax.Parsed)) func(Program, syntax.Parsed) bool {
+// infallible adapts a command that cannot fail to handler.run.
+func infallible(run func(p Program, line syntax.Parsed)) func(Program, syntax.Parsed) bool {
 	return func(p Program, line syntax.Parsed) bool {
 		run(p, line)
 		return true
 	}
 }
 
-// onScreen adapts a command that requires the full-screen client to handler.run.
-func onScreen(run func(s Screen, args string) bool) func(Program, syntax.Parsed) bool {
+// fullScreenOnly adapts a command that requires the full-screen client to handler.run.
+func fullScreenOnly(run func(s Screen, args string) bool) func(Program, syntax.Parsed) bool {
 	return func(p Program, line syntax.Parsed) bool { return run(p.(Screen), line.Args) }
 }
 
@@ -131,8 +131,8 @@ func runNames(p Program, line syntax.Parsed) bool {
 	return true
 }
 
-// notInDirect wraps a moderation command to reject it in a direct conversation, which has no roles.
-func notInDirect(run func(Program, syntax.Parsed) bool) func(Program, syntax.Parsed) bool {
+// rejectInDirectMessages wraps a moderation command to reject it in a direct conversation, which has no roles.
+func rejectInDirectMessages(run func(Program, syntax.Parsed) bool) func(Program, syntax.Parsed) bool {
 	return func(p Program, line syntax.Parsed) bool {
 		if s := p.State(); state.IsConversation(s.Active) {
 			p.Say("this is between the two of you; /ignore %s and you hear nothing more", comms.RoomTitle(s.Active, s.User))

@@ -20,22 +20,22 @@ var roleWords = map[string]string{
 
 // ModerationFacts translates a moderation action, such as ban or speak, and its arguments into room settings, which must
 // be set in order. typed is the action as the user typed it, for error messages.
-func ModerationFacts(typed, do string, args []string) (facts []comms.Fact, err error) {
-	role, isRole := roleWords[do]
+func ModerationFacts(typed, action string, args []string) (facts []comms.Fact, err error) {
+	role, isRole := roleWords[action]
 	switch {
 	case isRole:
 		facts, err = roleFacts(typed, role, args)
-	case do == "speak" || do == "guests":
-		facts, err = speakFacts(typed, args)
-	case do == "slow":
-		facts, err = slowFacts(typed, args)
-	case do == "history":
+	case action == "speak" || action == "guests":
+		facts, err = postingPolicyFacts(typed, args)
+	case action == "slow":
+		facts, err = slowModeFacts(typed, args)
+	case action == "history":
 		facts, err = retentionFacts(typed, args)
-	case do == "describe":
-		facts, err = topicFacts(typed, args)
-	case do == "publish":
-		facts, err = pageFacts(typed, args)
-	case do == "close" && len(args) == 0:
+	case action == "describe":
+		facts, err = topicPolicyFacts(typed, args)
+	case action == "publish":
+		facts, err = webPageFacts(typed, args)
+	case action == "close" && len(args) == 0:
 		facts = []comms.Fact{{Key: comms.FactClosed, Value: "yes"}}
 	default:
 		err = fmt.Errorf("%q is nothing that can be done to a room", strings.Join(append([]string{typed}, args...), " "))
@@ -65,8 +65,8 @@ func roleFacts(typed, role string, args []string) ([]comms.Fact, error) {
 	return append(facts, comms.Fact{Key: comms.FactUntil + user, Value: "+" + strconv.FormatInt(lasts.Milliseconds(), 10)}), nil
 }
 
-// speakFacts returns the setting for who may post in a room.
-func speakFacts(typed string, args []string) ([]comms.Fact, error) {
+// postingPolicyFacts returns the setting for who may post in a room.
+func postingPolicyFacts(typed string, args []string) ([]comms.Fact, error) {
 	values := map[string]string{
 		"everybody": comms.SpeakAll, "yes": comms.SpeakAll, "names": comms.SpeakNames, "no": comms.SpeakNames, "known": comms.SpeakKnown, "members": comms.SpeakMembers,
 	}
@@ -84,8 +84,8 @@ func speakFacts(typed string, args []string) ([]comms.Fact, error) {
 	return []comms.Fact{fact}, nil
 }
 
-// slowFacts returns the setting for slow mode, the minimum interval between a user's messages.
-func slowFacts(typed string, args []string) ([]comms.Fact, error) {
+// slowModeFacts returns the setting for slow mode, the minimum interval between a user's messages.
+func slowModeFacts(typed string, args []string) ([]comms.Fact, error) {
 	value := strings.Join(args, " ")
 	pause, ok := comms.ParseTime(value)
 	if !ok && value != "no" {
@@ -115,8 +115,8 @@ func ExpiryWarning(fact comms.Fact) string {
 	return "all that is older than " + comms.InWords(comms.Keeps(fact.Value)) + " is removed for ever, now and from now on"
 }
 
-// runHistory implements /history, which sets retention. Expiry is irreversible, so it requires a trailing "yes".
-func runHistory(p Program, line syntax.Parsed) bool {
+// runRetention implements /history, which sets retention. Expiry is irreversible, so it requires a trailing "yes".
+func runRetention(p Program, line syntax.Parsed) bool {
 	args, confirmed := strings.CutSuffix(line.Args, " yes")
 	facts, err := ModerationFacts("/history", "history", strings.Fields(args))
 	if err == nil && !confirmed && ExpiryWarning(facts[0]) != "" {
@@ -130,8 +130,8 @@ func runHistory(p Program, line syntax.Parsed) bool {
 	return true
 }
 
-// topicFacts returns the setting for who may change a room's topic.
-func topicFacts(typed string, args []string) ([]comms.Fact, error) {
+// topicPolicyFacts returns the setting for who may change a room's topic.
+func topicPolicyFacts(typed string, args []string) ([]comms.Fact, error) {
 	switch strings.Join(args, " ") {
 	case "owners":
 		return []comms.Fact{{Key: comms.FactTopics, Value: "owners"}}, nil
@@ -141,8 +141,8 @@ func topicFacts(typed string, args []string) ([]comms.Fact, error) {
 	return nil, errors.New(typed + " takes owners or everybody")
 }
 
-// pageFacts returns the setting for whether a room is published on the web.
-func pageFacts(typed string, args []string) ([]comms.Fact, error) {
+// webPageFacts returns the setting for whether a room is published on the web.
+func webPageFacts(typed string, args []string) ([]comms.Fact, error) {
 	values := map[string]string{"": comms.PageQuiet, "search": comms.PageFound, "no": comms.PageNone}
 	value, known := values[strings.Join(args, " ")]
 	if !known {
@@ -153,14 +153,14 @@ func pageFacts(typed string, args []string) ([]comms.Fact, error) {
 
 // runModeration returns the implementation of a moderation command for the active room. If requiredSanction is set,
 // the target user must currently have that ban or mute.
-func runModeration(do, only string) func(Program, syntax.Parsed) bool {
+func runModeration(action, requiredSanction string) func(Program, syntax.Parsed) bool {
 	return func(p Program, line syntax.Parsed) bool {
-		facts, err := ModerationFacts("/"+line.Command, do, strings.Fields(line.Args))
+		facts, err := ModerationFacts("/"+line.Command, action, strings.Fields(line.Args))
 		if err != nil {
 			p.Say("%v", err)
 			return false
 		}
-		p.SetFact(p.State().Active, facts[0], only, facts[1:]...)
+		p.SetFact(p.State().Active, facts[0], requiredSanction, facts[1:]...)
 		return true
 	}
 }

@@ -40,10 +40,10 @@ func Choices(s state.State) []state.Choice {
 
 // matchingChoices returns the choices that fuzzily match query, best first. Leading characters that are in
 // ignoredPrefixes are skipped in the choices' names.
-func matchingChoices(query string, all []state.Choice, signs string) (found []state.Choice) {
+func matchingChoices(query string, all []state.Choice, ignoredPrefixes string) (found []state.Choice) {
 	names := make([]string, len(all))
 	for i, c := range all {
-		names[i] = strings.TrimLeft(strings.Replace(c.Name, "[", "#", 1), signs) // The private room [board] is typed as #board.
+		names[i] = strings.TrimLeft(strings.Replace(c.Name, "[", "#", 1), ignoredPrefixes) // The private room [board] is typed as #board.
 	}
 	for _, m := range fuzzy.Find(query, names) {
 		c := all[m.Index]

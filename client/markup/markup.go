@@ -33,7 +33,7 @@ type Text struct {
 // Parse finds the formatting in text.
 func Parse(text string) Text {
 	t := Text{Looks: make([]Look, len(text)+1), Drop: make([]bool, len(text)+1)}
-	t.Block = blocks(text, t.Drop)
+	t.Block = findCodeBlocks(text, t.Drop)
 	at := 0
 	for line := range strings.Lines(text) {
 		end := at + len(line)
@@ -44,7 +44,7 @@ func Parse(text string) Text {
 		}
 		at = end
 	}
-	t.Links = links(text)
+	t.Links = findLinks(text)
 	for _, m := range t.Links {
 		paint(t.Looks[m[0]:m[1]], Link)
 		clear(t.Drop[m[0]:m[1]])
@@ -109,9 +109,9 @@ func paint(looks []Look, with Look) {
 	}
 }
 
-// blocks returns which bytes of text are in fenced code blocks, including the fences, and marks the fences in drop.
+// findCodeBlocks returns which bytes of text are in fenced code blocks, including the fences, and marks the fences in drop.
 // An unclosed block extends to the end of the text. If the text has nothing but fences, they are displayed literally.
-func blocks(text string, drop []bool) (code []bool) {
+func findCodeBlocks(text string, drop []bool) (code []bool) {
 	code = make([]bool, len(text)+1)
 	inside, at, kept := false, 0, false // at is the line's offset; kept is whether any line has visible content
 	for line := range strings.Lines(text) {
@@ -167,9 +167,9 @@ func mark(flags []bool) {
 	}
 }
 
-// links returns the start and end offsets of the URLs in text. A trailing closing bracket is part of a URL that
+// findLinks returns the start and end offsets of the URLs in text. A trailing closing bracket is part of a URL that
 // contains the matching opening bracket.
-func links(text string) [][]int {
+func findLinks(text string) [][]int {
 	found := urlPattern.FindAllStringIndex(text, -1)
 	for _, m := range found {
 		open := map[byte]int{} // number of unclosed brackets, by closing character

@@ -73,12 +73,12 @@ func (c *Config) checkValues() error {
 	for name, p := range c.Profiles {
 		p.Room = syntax.RoomName(p.Room)
 		c.Profiles[name] = p
-		if err := c.checkProfiled(p, "profiles", name); err != nil {
+		if err := c.checkUserRouterRoom(p, "profiles", name); err != nil {
 			return err
 		}
 	}
 	if err := errors.Join(
-		c.checkProfiled(c.Profiled),
+		c.checkUserRouterRoom(c.Profiled),
 		c.checkOneOf("theme", c.Theme, "auto", "dark", "light", "mono", "rich"),
 		c.checkOneOf("order", c.Order, "own", "new"),
 		c.checkOneOf("clock", c.Clock, "24h", "12h"),
@@ -103,8 +103,8 @@ func (c *Config) checkValues() error {
 	return nil
 }
 
-// checkProfiled validates the user, router and room in a table, or at the top level if table is empty.
-func (c *Config) checkProfiled(p Profiled, table ...string) error {
+// checkUserRouterRoom validates the user, router and room in a table, or at the top level if table is empty.
+func (c *Config) checkUserRouterRoom(p Profiled, table ...string) error {
 	if err := comms.CheckUserName(p.User); err != nil && p.User != "" {
 		return fmt.Errorf("%s: %w", c.Where(append(table, "user")...), err)
 	}

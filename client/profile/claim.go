@@ -22,7 +22,7 @@ func Device() string {
 // Session.Own for success, because a cluster may not allow registration.
 func Claim(ctx context.Context, opts client.Options) (*client.Session, error) {
 	if opts.Code != "" {
-		if s, err := tryKey(ctx, opts); s != nil || err != nil {
+		if s, err := loginWithExistingKey(ctx, opts); s != nil || err != nil {
 			return s, err
 		}
 	}
@@ -60,10 +60,10 @@ func Unclaim(ctx context.Context, s *client.Session, routers []string) error {
 	return nil
 }
 
-// tryKey logs in with this device's existing key for opts.User, without the device code. It returns a nil session if
-// that does not authenticate. A rejected key has been revoked and may be compromised, so tryKey deletes it, and the
+// loginWithExistingKey logs in with this device's existing key for opts.User, without the device code. It returns a nil session if
+// that does not authenticate. A rejected key has been revoked and may be compromised, so loginWithExistingKey deletes it, and the
 // code then adds a new one.
-func tryKey(ctx context.Context, opts client.Options) (*client.Session, error) {
+func loginWithExistingKey(ctx context.Context, opts client.Options) (*client.Session, error) {
 	key, err := Key(opts.User, opts.Routers)
 	if key == nil || err != nil {
 		return nil, err

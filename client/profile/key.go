@@ -86,7 +86,7 @@ func SaveKey(user string, routers []string, key ed25519.PrivateKey) error {
 		path := keyPath(user, r)
 		err := link(tmp, path)
 		if err != nil && !errors.Is(err, fs.ErrExist) {
-			err = writeNew(path, text)
+			err = createExclusive(path, text)
 		}
 		if there, _ := ReadKey(path); errors.Is(err, fs.ErrExist) && there.Equal(key) {
 			continue
@@ -103,9 +103,9 @@ func SaveKey(user string, routers []string, key ed25519.PrivateKey) error {
 // link is os.Link. Tests replace it.
 var link = os.Link
 
-// writeNew creates a file that must not exist yet. It is the fallback where hard links are unsupported (as on memory
+// createExclusive creates a file that must not exist yet. It is the fallback where hard links are unsupported (as on memory
 // cards) or forbidden. A crash can leave the file incomplete.
-func writeNew(path, text string) error {
+func createExclusive(path, text string) error {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err

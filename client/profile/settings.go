@@ -84,7 +84,7 @@ func (c Config) Set(name, typed string) (Config, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return c, err
 	}
-	next, changed, err := c.change(path, string(text), name, typed)
+	next, changed, err := c.withChangedSetting(path, string(text), name, typed)
 	if err != nil {
 		return c, err
 	}
@@ -104,12 +104,12 @@ func (c Config) Set(name, typed string) (Config, error) {
 
 // SetInMemory is like Set, but only changes the returned configuration and writes no file.
 func (c Config) SetInMemory(name, typed string) (Config, error) {
-	next, _, err := c.change(c.file.path, c.file.text, name, typed)
+	next, _, err := c.withChangedSetting(c.file.path, c.file.text, name, typed)
 	return next, err
 }
 
-// change changes a setting in a configuration text, and returns the new configuration and text.
-func (c Config) change(path, text, name, typed string) (next Config, changed string, err error) {
+// withChangedSetting changes a setting in a configuration text, and returns the new configuration and text.
+func (c Config) withChangedSetting(path, text, name, typed string) (next Config, changed string, err error) {
 	settings := c.Settings()
 	i := slices.IndexFunc(settings, func(s Setting) bool { return s.Name == name })
 	if i < 0 {

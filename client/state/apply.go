@@ -77,9 +77,9 @@ func (s State) applyJoined(e client.Joined) State {
 		if e.Head.Seq < r.Last {
 			r.dropLost(e.Head.Seq, s.Now) // The cache has records that storage has lost.
 		}
-		r.endAt(e.Head.Seq) // Another client may have read records that storage has lost.
+		r.discardAfter(e.Head.Seq) // Another client may have read records that storage has lost.
 		if !r.Visited && r.Read == 0 {
-			r.beginAt(e.Head.Seq) // On the first visit, earlier messages count as read.
+			r.startTrackingAfter(e.Head.Seq) // On the first visit, earlier messages count as read.
 		}
 		r.Membership = Membership{Joined: true, Visited: true}
 		r.replaceParticipants(e.Users, e.Count, s.Now)
@@ -110,7 +110,7 @@ func (s State) applyLeft(e client.Left) State {
 	return s.FailUnposted(e.Room, why).Update(e.Room, func(r *Room) {
 		r.ClearJoined()
 		r.Parted, r.Place = e.Err == nil, 0
-		r.beginAt(r.Read)                             // A later join counts unread messages again.
+		r.startTrackingAfter(r.Read)                  // A later join counts unread messages again.
 		r.Lines, r.Answered, r.ForYou = nil, nil, nil // Drop the loaded messages, because this client will not see their later deletion.
 		r.ToEnd()
 	})
@@ -136,8 +136,8 @@ func (s State) applyMessage(e client.Message) State {
 			keep = maxLines
 		}
 		l := recordLine(e.Record, e.User == s.User, s.Now)
-		r.discount(l, s.Personal)
-		r.trackOwn(l)
+		r.uncountIfNotNews(l, s.Personal)
+		r.trackUserNewest(l)
 		r.add(l, keep)
 		r.countNew(e.Record, s)
 		switch fact, _ := e.Fields.Fact(); fact.Key {

@@ -38,8 +38,8 @@ type Conversation struct {
 	LoadFailed   bool      // the last page load caused by scrolling failed
 }
 
-// trackOwn records the line's sequence number if it is the user's newest message.
-func (c *Conversation) trackOwn(l Line) {
+// trackUserNewest records the line's sequence number if it is the user's newest message.
+func (c *Conversation) trackUserNewest(l Line) {
 	if l.Mine && l.IsMessage() {
 		c.Own = max(c.Own, l.Seq)
 	}

@@ -11,8 +11,8 @@ import (
 
 func (l Line) isDeleted() bool { return l.Fields.Change() == comms.ChangeDeleted }
 
-// isBlank reports whether line i is a deleted message, an edit, a deletion or a reaction.
-func (c *Conversation) isBlank(i int) bool {
+// isDeletedOrHidden reports whether line i is a deleted message, an edit, a deletion or a reaction.
+func (c *Conversation) isDeletedOrHidden(i int) bool {
 	return c.Lines[i].Fields.ChangesMessages() || c.Lines[i].isDeleted()
 }
 
@@ -20,13 +20,13 @@ func (c *Conversation) isBlank(i int) bool {
 // the first of its run. A single message that its own author deleted remains that author's line.
 func (c *Conversation) deletionNotice(i int) (l Line, ok bool) {
 	l = c.Lines[i]
-	for above := i - 1; above >= 0 && c.isBlank(above); above-- {
+	for above := i - 1; above >= 0 && c.isDeletedOrHidden(above); above-- {
 		if c.Lines[above].isDeleted() && !isLaterPart(c.Lines[above].ID) {
 			return l, false
 		}
 	}
 	messages, by, author := 0, l.DeletedBy, l.User
-	for ; i < len(c.Lines) && c.isBlank(i); i++ {
+	for ; i < len(c.Lines) && c.isDeletedOrHidden(i); i++ {
 		m := c.Lines[i]
 		if !m.isDeleted() || messages > 0 && isLaterPart(m.ID) {
 			continue

@@ -47,8 +47,8 @@ func withText(message comms.Record, text string) comms.Record {
 	return message.WithText(text)
 }
 
-// replace updates a loaded message with the text and fields of rec. It keeps the loaded reactions if they are newer.
-func (r *Room) replace(rec comms.Record) {
+// refreshMessage updates a loaded message with the text and fields of rec. It keeps the loaded reactions if they are newer.
+func (r *Room) refreshMessage(rec comms.Record) {
 	r.updateMessage(rec.Seq, func(old comms.Record) comms.Record { return rec.WithReactionsOf(old) })
 }
 
@@ -71,7 +71,7 @@ func (r *Room) updateMessage(seq uint64, changed func(comms.Record) comms.Record
 	if r.Own == seq {
 		r.Own = 0
 		for _, l := range r.Lines {
-			r.trackOwn(l)
+			r.trackUserNewest(l)
 		}
 	}
 }

@@ -24,7 +24,7 @@ func (s State) WithHistory(room string, page comms.HistoryPage) State {
 				r.uncount(seq)
 			}
 			if r.Has(rec.Seq) {
-				r.replace(rec)
+				r.refreshMessage(rec)
 				continue
 			}
 			if rec.Seq > bottom {
@@ -34,8 +34,8 @@ func (s State) WithHistory(room string, page comms.HistoryPage) State {
 				r.countNew(rec, s) // Count the record as unread now: its live event will find it already loaded.
 			}
 			l := recordLine(rec, rec.User == s.User, s.Now.Add(-markAfter)) // Backdate the line, so that its delivery mark is shown immediately.
-			r.discount(l, s.Personal)
-			r.trackOwn(l)
+			r.uncountIfNotNews(l, s.Personal)
+			r.trackUserNewest(l)
 			added = append(added, l)
 		}
 		if len(added) > 0 {
@@ -68,8 +68,8 @@ func (s State) WithHistory(room string, page comms.HistoryPage) State {
 
 // UpToDate returns fetched records with the edits and deletions applied that arrived during the fetch. atRequest is
 // the state at the time of the request.
-func (s State) UpToDate(asked State, room string, records []comms.Record) []comms.Record {
-	before, r := asked.Room(room), s.Room(room)
+func (s State) UpToDate(atRequest State, room string, records []comms.Record) []comms.Record {
+	before, r := atRequest.Room(room), s.Room(room)
 	if before == nil || r == nil {
 		return records
 	}
@@ -103,9 +103,9 @@ func (r *Room) dropLost(at uint64, now time.Time) {
 	r.Answered = nil
 	r.Last, r.Own, r.Described = at, 0, min(r.Described, at)
 	for _, l := range kept {
-		r.trackOwn(l)
+		r.trackUserNewest(l)
 	}
-	r.endAt(at)
+	r.discardAfter(at)
 	r.lowerSeen(at)
 	r.ToEnd()
 }

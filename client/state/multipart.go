@@ -99,7 +99,7 @@ func (r *Room) Parts(l Line) []*Line {
 }
 
 // Beginning returns the message that starts with l, with only the text of its first part.
-func (r *Room) Beginning(l Line) Line { return beginning(l, r.Parts(l)) }
+func (r *Room) Beginning(l Line) Line { return withFirstPartText(l, r.Parts(l)) }
 
 // Whole returns the message that starts with l, with the text of all undeleted parts.
 func (r *Room) Whole(l Line) Line {
@@ -115,14 +115,14 @@ func (r *Room) Whole(l Line) Line {
 	if to, _, answers := kept[0].Answer(); answers {
 		text = to.Content(text)
 	}
-	l = beginning(l, kept)
+	l = withFirstPartText(l, kept)
 	l.Content = text
 	return l
 }
 
-// beginning returns l with the text of its first part. The result is marked as edited, queued or failed if any part
+// withFirstPartText returns l with the text of its first part. The result is marked as edited, queued or failed if any part
 // is.
-func beginning(l Line, kept []*Line) Line {
+func withFirstPartText(l Line, kept []*Line) Line {
 	if len(kept) == 0 {
 		return l
 	}

@@ -106,7 +106,7 @@ func (s State) discountIgnored() State {
 	for _, r := range s.Rooms {
 		s = s.Update(r.Name, func(r *Room) {
 			for _, l := range r.Lines {
-				r.discount(l, s.Personal)
+				r.uncountIfNotNews(l, s.Personal)
 			}
 		})
 	}

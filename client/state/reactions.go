@@ -28,9 +28,9 @@ func (l Line) reaction() (to comms.Reaction, ok bool) {
 
 // react adds or removes a reaction on the message l, unless l already reflects it. reactionRecord is the record that
 // stored the reaction.
-func (l *Line) react(to comms.Reaction, by Line) {
-	if reacted := l.Fields.Reacted(); by.Seq > reacted && l.IsMessage() {
-		l.Record, _ = l.WithReaction(to, by.User, by.Own, reacted)
+func (l *Line) react(to comms.Reaction, reactionRecord Line) {
+	if reacted := l.Fields.Reacted(); reactionRecord.Seq > reacted && l.IsMessage() {
+		l.Record, _ = l.WithReaction(to, reactionRecord.User, reactionRecord.Own, reacted)
 	}
 }
 

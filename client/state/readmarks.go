@@ -43,7 +43,7 @@ func (s State) ReadElsewhere(marks comms.Marks) State {
 		}
 		s = s.Update(name, func(r *Room) {
 			if r.Place == 0 { // As on a first visit, earlier messages count as read.
-				r.beginAt(max(r.Read, mark.Read))
+				r.startTrackingAfter(max(r.Read, mark.Read))
 				return
 			}
 			r.countMissed(mark.Read, s)

@@ -72,7 +72,7 @@ func (s State) ReplyTarget(seq uint64) (original Line, refused string) {
 	} else if seq > 0 {
 		return original, fmt.Sprintf("message %d is not loaded: /goto %d shows it", seq, seq)
 	}
-	original = s.lastToUser()
+	original = s.lastAddressedToUser()
 	switch {
 	case r.MissesAfter(original.Seq):
 		refused = "newer messages are not loaded yet, and one may be for you; /answer #1234 TEXT answers any message"
@@ -84,9 +84,9 @@ func (s State) ReplyTarget(seq uint64) (original Line, refused string) {
 	return original, refused
 }
 
-// lastToUser returns the active room's newest message that mentions the user or, in a direct conversation, is from
+// lastAddressedToUser returns the active room's newest message that mentions the user or, in a direct conversation, is from
 // the other user. It returns the zero Line if none is loaded.
-func (s State) lastToUser() Line {
+func (s State) lastAddressedToUser() Line {
 	for _, l := range slices.Backward(s.Current().Lines) {
 		if !l.Mine && l.IsMessage() && !s.Personal.Ignores(l.User) && (IsConversation(s.Active) || s.Mentioned(l.Content)) {
 			return l

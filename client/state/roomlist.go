@@ -46,14 +46,14 @@ func (l RoomList) UserRooms() []*Room {
 // joined yet appears where it will be after joining.
 func (l RoomList) Mine() []*Room {
 	if l.NewFirst {
-		return newFirst(l.mine(), l.Active)
+		return sortUnreadFirst(l.manualOrder(), l.Active)
 	}
-	return l.mine()
+	return l.manualOrder()
 }
 
 // manualOrder returns the user's rooms and the active room in the user's chosen order, without sorting unread rooms
 // first.
-func (l RoomList) mine() []*Room {
+func (l RoomList) manualOrder() []*Room {
 	mine, open := l.UserRooms(), l.Current()
 	if open.Name == "" || open.Place > 0 {
 		return mine
@@ -121,14 +121,14 @@ func sorted(rooms []*Room) []*Room {
 	rooms = slices.Clone(rooms)
 	slices.SortStableFunc(rooms, func(a, b *Room) int {
 		place := func(r *Room) uint { return uint(r.Place - 1) } // Place 0 wraps around and sorts last.
-		return cmp.Or(cmp.Compare(a.group(), b.group()), cmp.Compare(place(a), place(b)), strings.Compare(a.Name, b.Name))
+		return cmp.Or(cmp.Compare(a.listSection(), b.listSection()), cmp.Compare(place(a), place(b)), strings.Compare(a.Name, b.Name))
 	})
 	return rooms
 }
 
-// group returns the room's section of the list: 0 for the user's rooms, 1 for the user's direct conversations, and 2
+// listSection returns the room's section of the list: 0 for the user's rooms, 1 for the user's direct conversations, and 2
 // for all others.
-func (r *Room) group() int {
+func (r *Room) listSection() int {
 	switch {
 	case r.Place == 0:
 		return 2

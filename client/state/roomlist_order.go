@@ -8,9 +8,9 @@ import (
 // Empty returns an empty list with the same sort order.
 func (l RoomList) Empty() RoomList { return RoomList{NewFirst: l.NewFirst} }
 
-// newFirst sorts rooms with mentions or direct messages first, then those with other unread messages. The active room
+// sortUnreadFirst sorts rooms with mentions or direct messages first, then those with other unread messages. The active room
 // counts as unread while its "new" divider is shown.
-func newFirst(rooms []*Room, open string) []*Room {
+func sortUnreadFirst(rooms []*Room, open string) []*Room {
 	rank := func(r *Room) int {
 		switch {
 		case r.ForUser() > 0:
@@ -21,7 +21,7 @@ func newFirst(rooms []*Room, open string) []*Room {
 		return 2
 	}
 	slices.SortStableFunc(rooms, func(a, b *Room) int {
-		return cmp.Or(cmp.Compare(a.group(), b.group()), cmp.Compare(rank(a), rank(b)))
+		return cmp.Or(cmp.Compare(a.listSection(), b.listSection()), cmp.Compare(rank(a), rank(b)))
 	})
 	return rooms
 }
@@ -51,4 +51,4 @@ func (s State) Move(to int) State {
 }
 
 // ActivePosition returns the active room's 1-based position in the manually ordered room list.
-func (l RoomList) ActivePosition() int { return slices.Index(l.mine(), l.Current()) + 1 }
+func (l RoomList) ActivePosition() int { return slices.Index(l.manualOrder(), l.Current()) + 1 }

@@ -167,7 +167,7 @@ func (r *Room) save() SavedRoom {
 // Restore loads saved state into a State that has not joined any rooms. The caller must then join the rooms and post
 // the queued records.
 func (s State) Restore(saved Saved) State {
-	s.Sent, s.User = saved.sent(), cmp.Or(s.User, saved.User)
+	s.Sent, s.User = saved.inputHistory(), cmp.Or(s.User, saved.User)
 	s.Asked, s.HideRooms, s.HidePeople, s.Personal = saved.Asked, saved.HideRooms, saved.HidePeople, cachedPersonal(saved.Ignored, saved.TimeZone)
 	for _, name := range slices.Sorted(maps.Keys(saved.Rooms)) {
 		if comms.CheckRoomName(name) != nil {
@@ -200,9 +200,9 @@ func (s State) Restore(saved Saved) State {
 	return s
 }
 
-// sent returns the input history. An older version may have changed Inputs alone, in which case the rooms and
+// inputHistory returns the input history. An older version may have changed Inputs alone, in which case the rooms and
 // messages are unknown.
-func (s Saved) sent() (lines []SentLine) {
+func (s Saved) inputHistory() (lines []SentLine) {
 	for i, text := range s.Inputs {
 		line := SentLine{Text: text}
 		if len(s.InputRooms) == len(s.Inputs) {

@@ -11,16 +11,16 @@ import (
 // EncodeWithin encodes s as JSON of at most maxBytes, which must be at least 1,000, and also returns what was kept.
 // To fit, it drops the oldest input history first, then the longest drafts and unsent messages, and finally all rooms
 // except the active one.
-func (s Saved) EncodeWithin(most int) (text string, kept Saved) {
+func (s Saved) EncodeWithin(maxBytes int) (text string, kept Saved) {
 	for {
 		b, err := json.Marshal(s)
 		if err != nil {
 			panic(err) // Only possible for types that JSON cannot encode.
 		}
-		if len(b) <= most {
+		if len(b) <= maxBytes {
 			return string(b), s
 		}
-		s = s.shrink(len(b) - most)
+		s = s.shrink(len(b) - maxBytes)
 	}
 }
 

@@ -87,7 +87,7 @@ func (r *Room) countMissed(last uint64, s State) {
 		r.Unseen = r.Unseen.Remove(1, r.First-1)
 	}
 	for i := len(r.Lines) - 1; i >= 0 && r.Lines[i].Position() >= first; i-- {
-		r.discount(r.Lines[i], s.Personal)
+		r.uncountIfNotNews(r.Lines[i], s.Personal)
 		r.trackMention(r.Lines[i].Record, s)
 	}
 }
@@ -113,10 +113,10 @@ func (r *Room) trackMention(rec comms.Record, s State) {
 	}
 }
 
-// discount removes a missed line from the unread counts if it turns out not to count: an edit, deletion or reaction,
+// uncountIfNotNews removes a missed line from the unread counts if it turns out not to count: an edit, deletion or reaction,
 // a deleted message, a later part, an ignored user's message, or the user's own message from an earlier run or
 // another device.
-func (r *Room) discount(l Line, p Personal) {
+func (r *Room) uncountIfNotNews(l Line, p Personal) {
 	if l.Mine || l.Fields.ChangesMessages() || l.isDeleted() || isLaterPart(l.ID) || p.Hides(l) {
 		r.uncount(l.Seq)
 	}
@@ -160,13 +160,13 @@ func (s State) Shown(records []uint64) State {
 	})
 }
 
-// beginAt starts tracking unread messages after sequence number seq. Earlier messages count as read.
-func (r *Reading) beginAt(seq uint64) {
+// startTrackingAfter starts tracking unread messages after sequence number seq. Earlier messages count as read.
+func (r *Reading) startTrackingAfter(seq uint64) {
 	r.Read, r.Counted, r.Unseen, r.Calls, r.Before = seq, seq, nil, nil, comms.Spans(nil).Add(1, seq)
 }
 
-// endAt discards the read state after seq, because storage has lost those records and will reuse their numbers.
-func (r *Reading) endAt(seq uint64) {
+// discardAfter discards the read state after seq, because storage has lost those records and will reuse their numbers.
+func (r *Reading) discardAfter(seq uint64) {
 	r.Read, r.Counted = min(r.Read, seq), min(r.Counted, seq)
 	for _, set := range []*comms.Spans{&r.Unseen, &r.Calls, &r.Before} {
 		*set = set.Remove(seq+1, comms.MaxSeq)

@@ -83,7 +83,7 @@ func (l *lineReader) next() (text string, more bool, err error) {
 		r, size, err := l.in.ReadRune()
 		switch {
 		case errors.Is(err, io.EOF) && len(l.text) > 0, err == nil && r == '\n':
-			return l.end(), false, nil
+			return l.finishLine(), false, nil
 		case err != nil:
 			return "", false, err
 		case r == '\r':
@@ -100,8 +100,8 @@ func (l *lineReader) next() (text string, more bool, err error) {
 	}
 }
 
-// end returns the current line and starts the next.
-func (l *lineReader) end() string {
+// finishLine returns the current line and starts the next.
+func (l *lineReader) finishLine() string {
 	text := string(l.text)
 	if l.redrawn {
 		text = strings.TrimRight(text, " ")

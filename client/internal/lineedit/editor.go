@@ -138,8 +138,8 @@ func (in Input) Command(s string) Input {
 // Aside returns the text that Command replaced, or "" if there is none.
 func (in Input) Aside() string { return in.aside }
 
-// step returns the cursor's offset after moving by the given number of grapheme clusters, limited to the text.
-func (in Input) step(by int) int {
+// offsetAfterMove returns the cursor's offset after moving by the given number of grapheme clusters, limited to the text.
+func (in Input) offsetAfterMove(by int) int {
 	at := in.cursor
 	for ; by > 0 && at < len(in.text); by-- {
 		cluster, _, _, _ := uniseg.FirstGraphemeClusterInString(in.text[at:], -1)
@@ -160,7 +160,7 @@ func (in Input) step(by int) int {
 }
 
 // Move moves the cursor by the given number of grapheme clusters.
-func (in Input) Move(by int) Input { return in.moveTo(in.step(by)) }
+func (in Input) Move(by int) Input { return in.moveTo(in.offsetAfterMove(by)) }
 
 // Home moves to the start of the line.
 func (in Input) Home() Input { return in.moveTo(in.lineStart()) }
@@ -207,7 +207,7 @@ func (in Input) Delete(by int) Input {
 	if in.marked {
 		return in.change("", 0)
 	}
-	to := in.step(by)
+	to := in.offsetAfterMove(by)
 	low, high := min(in.cursor, to), max(in.cursor, to)
 	return in.change(in.text[:low]+in.text[high:], low)
 }
@@ -264,7 +264,7 @@ func (in Input) Swap() Input {
 	if at.cursor == len(at.text) {
 		at = at.Move(-1)
 	}
-	left, right := at.step(-1), at.step(1)
+	left, right := at.offsetAfterMove(-1), at.offsetAfterMove(1)
 	if left == at.cursor {
 		return in
 	}
@@ -286,7 +286,7 @@ func (in Input) Vertical(by int) (Input, bool) {
 	}
 	in = in.moveTo(to).Home()
 	for end := in.lineEnd(); column > 0 && in.cursor < end; column-- {
-		in.cursor = in.step(1)
+		in.cursor = in.offsetAfterMove(1)
 	}
 	return in, true
 }

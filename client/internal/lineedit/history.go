@@ -26,12 +26,12 @@ func (in Input) Recall(history []string, by int) Input {
 // Without removes sent text that is now obsolete from the editor. If the current text is obsolete, it is removed only
 // if it is a recalled history entry or isCopy reports true for it, so new text that the user is writing is kept. The
 // undo steps are dropped if any of them is obsolete.
-func (in Input) Without(is, isCopy func(text string) bool) Input {
-	if slices.ContainsFunc(in.undo, func(e undoStep) bool { return is(e.text) }) {
+func (in Input) Without(isObsolete, isCopy func(text string) bool) Input {
+	if slices.ContainsFunc(in.undo, func(e undoStep) bool { return isObsolete(e.text) }) {
 		in.undo = nil
 	}
 	switch {
-	case !is(in.text):
+	case !isObsolete(in.text):
 	case in.Recalling():
 		return NewInput(in.draft)
 	case isCopy(in.text):

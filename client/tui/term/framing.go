@@ -64,7 +64,7 @@ func (k *Keyboard) readFramed() ([]byte, error) {
 	var framed []byte
 	if start := k.ambiguous; start != "" && time.Since(k.sentAt) < retractWindow {
 		var joined bool
-		if read, joined = k.rejoin(start, read); joined {
+		if read, joined = k.joinSplitSequence(start, read); joined {
 			framed = append(framed, retraction...)
 		}
 	}
@@ -118,15 +118,15 @@ func (k *Keyboard) frameKeys(read []byte) (keys, rest []byte) {
 		k.ambiguous, k.sentAt = start, time.Now()
 		return append(keys, key...), nil
 	}
-	rest, joined := k.rejoin(start, rest)
+	rest, joined := k.joinSplitSequence(start, rest)
 	if joined {
 		return keys, rest
 	}
 	return append(keys, key...), rest
 }
 
-// rejoin puts start in front of the input if that makes a known sequence. It may read further input to find out.
-func (k *Keyboard) rejoin(start string, read []byte) (all []byte, joined bool) {
+// joinSplitSequence puts start in front of the input if that makes a known sequence. It may read further input to find out.
+func (k *Keyboard) joinSplitSequence(start string, read []byte) (all []byte, joined bool) {
 	all = append([]byte(start), read...)
 	for arrived := true; arrived && len(all) <= maxSequence && incompleteStart.Match(all); {
 		all, arrived = k.readRawWithin(all, introducerWait)

@@ -41,9 +41,9 @@ func (k *Keyboard) Read(b []byte) (int, error) {
 			return 0, err
 		}
 		if !wasInPaste {
-			read = k.markPaste(k.extractWheel(read))
+			read = k.bracketUnmarkedPaste(k.extractWheel(read))
 		}
-		k.ready.Write(encodeStringKeys(normalizeKeys(read)))
+		k.ready.Write(escapeControlStringKeys(normalizeKeys(read)))
 		if k.ready.Len() == 0 {
 			return 0, nil
 		}
@@ -59,9 +59,9 @@ const (
 // textAfterLine matches the end of a non-empty line that is directly followed by text.
 var textAfterLine = regexp.MustCompile(`[^\r\n][\r\n]+[\t\x20-\x7e\x80-\x{10ffff}]`)
 
-// markPaste puts paste marks around input that the terminal has pasted without them; its lines would otherwise be sent
+// bracketUnmarkedPaste puts paste marks around input that the terminal has pasted without them; its lines would otherwise be sent
 // one by one. It recognizes such a paste by its speed, and reads on until the paste ends.
-func (k *Keyboard) markPaste(read []byte) []byte {
+func (k *Keyboard) bracketUnmarkedPaste(read []byte) []byte {
 	if len(read) < 2 || !bytes.ContainsAny(read, "\r\n") {
 		return read
 	}
@@ -93,9 +93,9 @@ func (k *Keyboard) readMore(read []byte, timeout time.Duration) (all []byte, con
 // controlString matches the start of a control string, with the rest of the string if it is complete.
 var controlString = regexp.MustCompile(`\x1b[\]X^_](?:[^\a\x1b]*(?:\a|\x1b\\))?`)
 
-// encodeStringKeys rewrites Alt with one of ]X^_. To tcell those bytes start a control string, which swallows every key
+// escapeControlStringKeys rewrites Alt with one of ]X^_. To tcell those bytes start a control string, which swallows every key
 // until it ends, even Ctrl-C. A complete string is a terminal's late reply to a query, and is left for tcell to discard.
-func encodeStringKeys(read []byte) []byte {
+func escapeControlStringKeys(read []byte) []byte {
 	return controlString.ReplaceAllFunc(read, func(match []byte) []byte {
 		if len(match) > 2 {
 			return match

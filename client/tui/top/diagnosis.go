@@ -10,16 +10,16 @@ import (
 // recentMoveTime is how long after a move it counts as a possible cause of a slow room.
 const recentMoveTime = 30 * time.Second
 
-// reason is one cause of delays in a room.
-type reason struct {
+// slowReason is one cause of delays in a room.
+type slowReason struct {
 	short string // brief text for a table column
 	long  string // full sentences, with advice
 }
 
-// reasons returns why a room is slow, most serious first.
-func (p *model) reasons(r comms.RoomActivity) (all []reason) {
+// slowReasons returns why a room is slow, most serious first.
+func (p *model) slowReasons(r comms.RoomActivity) (all []slowReason) {
 	add := func(short, format string, args ...any) {
-		all = append(all, reason{short, fmt.Sprintf(format, args...)})
+		all = append(all, slowReason{short, fmt.Sprintf(format, args...)})
 	}
 	m, isMember := p.member(r.Shard)
 	switch {
@@ -31,16 +31,16 @@ func (p *model) reasons(r comms.RoomActivity) (all []reason) {
 		add("the store refuses", "The store does not take what %s writes. Clients keep their messages, and repeat them until it does.", m.Name)
 	}
 	if r.Waited > comms.SlowStore {
-		add("waits for the store", "The store has not answered for %s, with %s waiting. %s", duration(r.Waited), count(r.Waiting, "message"), p.slowStoreAdvice(r))
+		add("waits for the store", "The store has not answered for %s, with %s waiting. %s", formatDuration(r.Waited), countNoun(r.Waiting, "message"), p.slowStoreAdvice(r))
 	} else if r.Flow.P99 > comms.SlowStore {
-		add("the store is slow", "Storing is slow: 99 of 100 messages take %s. %s", delay(r.Flow.P99), p.slowStoreAdvice(r))
+		add("the store is slow", "Storing is slow: 99 of 100 messages take %s. %s", formatLatency(r.Flow.P99), p.slowStoreAdvice(r))
 	}
 	if len(r.Slowed) > 0 {
 		names := abbreviateNames(r.Slowed, len(r.Slowed))
 		add("too fast: "+names, "Messages of %s come faster than the room allows, and are stored later. Nobody else waits. px room %s shows a pause that its owners have set; else it is --talk-rate.", names, r.Room)
 	}
 	if r.Behind > 0 {
-		add(count(r.Behind, "reader")+" behind", "It is slow for %s, whose network or program does not take what is sent. Nobody else waits, and nothing is lost.", count(r.Behind, "reader"))
+		add(countNoun(r.Behind, "reader")+" behind", "It is slow for %s, whose network or program does not take what is sent. Nobody else waits, and nothing is lost.", countNoun(r.Behind, "reader"))
 	}
 	return all
 }
@@ -88,5 +88,5 @@ func (p *model) describeHealthy(r comms.RoomActivity) string {
 	case r.Flow.P99 == 0:
 		return "Nothing is slow: nothing waits, and all readers have all that was said."
 	}
-	return "Nothing is slow: messages are stored in " + delay(r.Flow.P99) + ", and all readers have them."
+	return "Nothing is slow: messages are stored in " + formatLatency(r.Flow.P99) + ", and all readers have them."
 }

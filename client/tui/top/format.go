@@ -9,8 +9,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// count formats a number with a noun: "1 room", "2 rooms".
-func count[N int | uint64](n N, thing string) string {
+// countNoun formats a number with a noun: "1 room", "2 rooms".
+func countNoun[N int | uint64](n N, thing string) string {
 	if n == 1 {
 		return "1 " + thing
 	}
@@ -33,8 +33,8 @@ func perSecond(perMinute uint64) string {
 	return fmt.Sprint((perMinute + 30) / 60)
 }
 
-// size formats a byte count in at most four columns, with the units of df -h.
-func size(bytes uint64) string {
+// formatBytes formats a byte count in at most four columns, with the units of df -h.
+func formatBytes(bytes uint64) string {
 	value, unit := float64(bytes), 0
 	for ; value >= 999.5; unit++ {
 		value /= 1024
@@ -48,8 +48,8 @@ func size(bytes uint64) string {
 	return fmt.Sprintf("%.0f%c", value, " KMGTPE"[unit])
 }
 
-// duration formats d, rounded to a precision that suits its size.
-func duration(d time.Duration) string {
+// formatDuration formats d, rounded to a precision that suits its size.
+func formatDuration(d time.Duration) string {
 	switch {
 	case d < time.Millisecond:
 		return fmt.Sprintf("%.1fms", d.Seconds()*1000)
@@ -59,15 +59,15 @@ func duration(d time.Duration) string {
 	return d.Round(100 * time.Millisecond).String()
 }
 
-// delay formats comms.Flow.P99, which is the upper limit of a histogram bucket.
-func delay(limit time.Duration) string {
+// formatLatency formats comms.Flow.P99, which is the upper limit of a histogram bucket.
+func formatLatency(limit time.Duration) string {
 	switch longest := comms.DelayLimit(len(comms.Delays{}.Counts) - 2); {
 	case limit == 0:
 		return "-"
 	case limit > longest:
-		return ">" + duration(longest)
+		return ">" + formatDuration(longest)
 	}
-	return "<" + duration(limit)
+	return "<" + formatDuration(limit)
 }
 
 // roomName formats a room name from comms.Activity, in which private rooms have an empty name.

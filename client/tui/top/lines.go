@@ -28,14 +28,14 @@ func plain(text string) span { return span{text: strings.ReplaceAll(markup.Clean
 
 func dim(text string) span  { return span{plain(text).text, tcell.StyleDefault.Dim(true)} }
 func bold(text string) span { return span{plain(text).text, tcell.StyleDefault.Bold(true)} }
-func bad(text string) span {
+func errorSpan(text string) span {
 	return span{plain(text).text, tcell.StyleDefault.Foreground(tcell.ColorMaroon).Bold(true)}
 }
 
 // badIf returns text in the error style if isBad is true, and unstyled otherwise.
-func badIf(is bool, text string) span {
-	if is {
-		return bad(text)
+func badIf(isBad bool, text string) span {
+	if isBad {
+		return errorSpan(text)
 	}
 	return plain(text)
 }

@@ -115,14 +115,14 @@ func (p *model) recordGone(name string) {
 	switch missing := slices.Contains(p.report.Activity.Missing, name); {
 	case missing && s.gone != stateMissing:
 		s.gone, s.goneAt = stateMissing, p.at
-		p.addEvent(bad(name + " was killed, or is frozen"))
+		p.addEvent(errorSpan(name + " was killed, or is frozen"))
 	case missing:
 	case s.gone == "" && s.leaving:
 		s.gone, s.goneAt = stateDrained, p.at
 		p.addEvent(plain(name + " was drained"))
 	case s.gone == "":
 		s.gone, s.goneAt = stateGone, p.at
-		p.addEvent(bad(name + " is gone"))
+		p.addEvent(errorSpan(name + " is gone"))
 	case p.at.Sub(s.goneAt) > goneRetention:
 		delete(p.shards, name)
 	}
@@ -188,9 +188,9 @@ func (p *model) describeMoves(from, to []string, rooms int) string {
 	shards := func(names []string) string {
 		return abbreviateNames(slices.Compact(slices.SortedFunc(slices.Values(names), compareNames)), 4)
 	}
-	what := count(rooms, "room")
+	what := countNoun(rooms, "room")
 	if rooms == 0 {
-		what = count(len(from), "partition")
+		what = countNoun(len(from), "partition")
 	}
 	words, before := what+" moved from "+shards(from)+" to "+shards(to), ": "
 	for _, r := range p.report.Activity.Rooms {

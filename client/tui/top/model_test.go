@@ -79,9 +79,9 @@ func TestWhyARoomIsSlow(t *testing.T) {
 func TestNumbers(t *testing.T) {
 	for want, got := range map[string]string{
 		"0": perSecond(0), "0.1": perSecond(1), "9.9": perSecond(594), "10": perSecond(600),
-		"999": size(999), "1.0K": size(1000), "10K": size(10200), "1.0M": size(1023 << 10), "80G": size(80 << 30),
-		"-": delay(0), "<0.2ms": delay(comms.DelayLimit(0)), "<500ms": delay(comms.DelayLimit(10)), "<5s": delay(comms.DelayLimit(13)), ">5s": delay(comms.DelayLimit(14)),
-		"1s": duration(999_990 * time.Microsecond),
+		"999": formatBytes(999), "1.0K": formatBytes(1000), "10K": formatBytes(10200), "1.0M": formatBytes(1023 << 10), "80G": formatBytes(80 << 30),
+		"-": formatLatency(0), "<0.2ms": formatLatency(comms.DelayLimit(0)), "<500ms": formatLatency(comms.DelayLimit(10)), "<5s": formatLatency(comms.DelayLimit(13)), ">5s": formatLatency(comms.DelayLimit(14)),
+		"1s": formatDuration(999_990 * time.Microsecond),
 	} {
 		if got != want {
 			t.Errorf("got %s, want %s", got, want)

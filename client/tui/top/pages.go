@@ -18,7 +18,7 @@ func (p *model) page(focus comms.Focus, width int) []section {
 	case focus.Shard != "":
 		return p.shardPage(focus, width)
 	}
-	return []section{p.ring("", width), p.faults(width), p.members("", width), p.rooms("", width), p.readers(focus, width), p.recentEvents()}
+	return []section{p.partitionMap("", width), p.faultSection(width), p.nodeTable("", width), p.roomTable("", width), p.readerTable(focus, width), p.recentEvents()}
 }
 
 // textSection returns a section of wrapped paragraphs.
@@ -44,18 +44,18 @@ func (p *model) roomPage(focus comms.Focus, width int) []section {
 	name, rooms := roomName(focus.Room), p.report.Activity.Rooms
 	i := slices.IndexFunc(rooms, func(r comms.RoomActivity) bool { return r.Room == focus.Room })
 	if i < 0 {
-		return []section{textSection(name, width, p.notFound(focus, "There is no such room. A person is found as @"+focus.Room+".")), p.faults(width)}
+		return []section{textSection(name, width, p.notFound(focus, "There is no such room. A person is found as @"+focus.Room+".")), p.faultSection(width)}
 	}
 	r := rooms[i]
 	var why []span
-	for _, reason := range p.reasons(r) {
-		why = append(why, bad(reason.long))
+	for _, reason := range p.slowReasons(r) {
+		why = append(why, errorSpan(reason.long))
 	}
 	if why == nil {
 		why = []span{plain(p.describeHealthy(r))}
 	}
 	heading := fmt.Sprintf("%s, partition %d", name, r.Partition)
-	return []section{textSection(heading, width, why...), p.faults(width), p.members(r.Shard, width), p.rooms(r.Shard, width), p.readers(focus, width)}
+	return []section{textSection(heading, width, why...), p.faultSection(width), p.nodeTable(r.Shard, width), p.roomTable(r.Shard, width), p.readerTable(focus, width)}
 }
 
 // userPage lists a user's connections, with a row for each room.
@@ -67,14 +67,14 @@ func (p *model) userPage(focus comms.Focus, width int) []section {
 			behind += r.Behind
 		}
 	}
-	about := plain(count(len(connections), "connection") + ", with all that was said.")
+	about := plain(countNoun(len(connections), "connection") + ", with all that was said.")
 	switch {
 	case len(connections) == 0 || p.focus != focus:
 		about = p.notFound(focus, "Nobody of this name is in a room.")
 	case behind > 0:
-		about = bad(count(len(connections), "connection") + ", " + count(behind, "record") + " behind: the network or the program does not take what is sent.")
+		about = errorSpan(countNoun(len(connections), "connection") + ", " + countNoun(behind, "record") + " behind: the network or the program does not take what is sent.")
 	}
-	return []section{textSection(focus.User, width, about), p.readers(focus, width)}
+	return []section{textSection(focus.User, width, about), p.readerTable(focus, width)}
 }
 
 // shardPage shows a shard's partitions on the ring, its rooms, and its lagging readers.
@@ -90,12 +90,12 @@ func (p *model) shardPage(focus comms.Focus, width int) []section {
 	}
 	about := "It does not answer."
 	if !m.Unknown {
-		about = fmt.Sprintf("Since its start it has stored %s, and refused %d.", count(m.Stored, "message"), m.Refused)
+		about = fmt.Sprintf("Since its start it has stored %s, and refused %d.", countNoun(m.Stored, "message"), m.Refused)
 	}
 	if m.Version != "" {
 		about += " It runs px " + m.Version + "."
 	}
-	return []section{textSection(name+" at "+m.Client, width, plain(about)), p.ring(name, width), p.faults(width), p.members(name, width), p.rooms(name, width), p.readers(focus, width)}
+	return []section{textSection(name+" at "+m.Client, width, plain(about)), p.partitionMap(name, width), p.faultSection(width), p.nodeTable(name, width), p.roomTable(name, width), p.readerTable(focus, width)}
 }
 
 // title returns the first line of every page, with the cluster's totals.
@@ -110,7 +110,7 @@ func (p *model) title(width int) line {
 	for _, a := range p.report.Activity.Shards {
 		flow.Add(a.Flow)
 	}
-	numbers := fmt.Sprintf("  %s, %s, %s messages/s, %sB/s sent", count(shards, "shard"), count(rooms, "open room"), perSecond(flow.Messages), size(flow.BytesOut/60))
+	numbers := fmt.Sprintf("  %s, %s, %s messages/s, %sB/s sent", countNoun(shards, "shard"), countNoun(rooms, "open room"), perSecond(flow.Messages), formatBytes(flow.BytesOut/60))
 	clock := dim(p.at.Format(" " + time.TimeOnly))
 	title := line{bold(p.report.Cluster), badIf(shards == 0, numbers)}.cut(width - clock.width())
 	return append(title, blanks(min(width, 160)-title.width()-clock.width()), clock)

@@ -21,7 +21,7 @@ func (s *shard) style() tcell.Style {
 
 // partitionMap draws all partitions, in rows of equal length. If onlyShard is set, other shards' partitions are
 // dimmed.
-func (p *model) ring(only string, width int) section {
+func (p *model) partitionMap(onlyShard string, width int) section {
 	s := section{heading: line{bold("RING"), dim("  each partition with the mark of its shard, · if it is not in use")}, priority: true}
 	rows := max(1, (len(p.owners)+width-1)/width)
 	if rows > maxRingRows {
@@ -32,8 +32,8 @@ func (p *model) ring(only string, width int) section {
 		if i%length == 0 {
 			s.rows = append(s.rows, row{})
 		}
-		cell, of := p.cell(i)
-		if only != "" && of != only {
+		cell, of := p.partitionCell(i)
+		if onlyShard != "" && of != onlyShard {
 			cell = dim("·")
 		}
 		last := &s.rows[len(s.rows)-1]
@@ -42,19 +42,19 @@ func (p *model) ring(only string, width int) section {
 	return s
 }
 
-// cell draws one partition, and returns the name of its shard. The cell is in reverse video during a move and shortly
+// partitionCell draws one partition, and returns the name of its shard. The cell is in reverse video during a move and shortly
 // after.
-func (p *model) cell(partition int) (cell span, of string) {
+func (p *model) partitionCell(partition int) (cell span, of string) {
 	h, should := p.owners[partition], p.report.Activity.Table[partition]
 	if h.current {
 		s := p.shards[h.name]
 		return span{string(s.mark), s.style().Reverse(h.name != should || p.at.Sub(h.movedAt) < moveHighlightTime)}, h.name
 	}
 	if m, ok := p.member(h.name); ok && m.Unknown {
-		return bad("?"), h.name
+		return errorSpan("?"), h.name
 	}
 	if s := p.shards[should]; s != nil {
 		return span{"·", s.style()}, should
 	}
-	return bad("·"), ""
+	return errorSpan("·"), ""
 }

@@ -50,13 +50,13 @@ func RefreshInterval(report comms.StatusReport) time.Duration {
 
 // Follow polls the cluster. It calls handle with the first report, and with a new report or error after each
 // RefreshInterval. It stops when handle returns an error or ctx is cancelled.
-func Follow(ctx context.Context, opts Options, take func(comms.StatusReport, error) error) error {
+func Follow(ctx context.Context, opts Options, handle func(comms.StatusReport, error) error) error {
 	report, focus, err := First(ctx, opts)
 	if err != nil {
 		return err
 	}
 	for ctx.Err() == nil {
-		if err := take(report, err); err != nil {
+		if err := handle(report, err); err != nil {
 			return err
 		}
 		select {
@@ -212,7 +212,7 @@ func (s *eventLoop) drain(ctx context.Context, name string) {
 	s.async(ctx, func() func() {
 		err := s.opts.Drain(ctx, report, m)
 		return func() {
-			v.drained(name, err)
+			v.showDrainResult(name, err)
 			s.refresh(ctx)
 		}
 	})

@@ -17,21 +17,21 @@ func number[N int | uint64](n N) span { return plain(fmt.Sprint(n)) }
 
 // flowCells returns the cells for the columns MSG/S, IN/S, OUT/S and P99.
 func flowCells(f comms.Flow) []span {
-	return []span{plain(perSecond(f.Messages)), plain(size(f.BytesIn / 60)), plain(size(f.BytesOut / 60)), badIf(f.P99 > comms.SlowStore, delay(f.P99))}
+	return []span{plain(perSecond(f.Messages)), plain(formatBytes(f.BytesIn / 60)), plain(formatBytes(f.BytesOut / 60)), badIf(f.P99 > comms.SlowStore, formatLatency(f.P99))}
 }
 
 // nodeTable lists the shards, and then the routers. Departed and unhealthy shards come first, because not all rows
 // may fit. If onlyShard is set, no other node is listed.
-func (p *model) members(only string, width int) section {
+func (p *model) nodeTable(onlyShard string, width int) section {
 	var unusual, usual, routers []tableRow
 	for _, name := range slices.SortedFunc(maps.Keys(p.shards), compareNames) {
-		if s := p.shards[name]; s.gone != "" && only == "" {
+		if s := p.shards[name]; s.gone != "" && onlyShard == "" {
 			unusual = append(unusual, tableRow{shardRow(name), []span{plain(""), plain(name), badIf(s.gone != stateDrained, s.gone), plain("to start it: " + p.restartCommand(name))}})
 		}
 	}
 	for _, m := range p.report.Members {
 		switch {
-		case only != "" && only != m.Name:
+		case onlyShard != "" && onlyShard != m.Name:
 		case !isShard(m):
 			routers = append(routers, routerCells(m))
 		case m.State != "active" || m.Unknown || m.Cut || m.Stuck:
@@ -60,11 +60,11 @@ func (p *model) shardCells(m comms.MemberStatus) tableRow {
 	all := []span{{string(s.mark), s.style()}, plain(m.Name), plain(m.State)}
 	switch {
 	case m.Unknown:
-		return tableRow{shardRow(m.Name), append(all, bad("does not answer at "+m.Client))}
+		return tableRow{shardRow(m.Name), append(all, errorSpan("does not answer at "+m.Client))}
 	case m.Cut:
-		all[2] = bad("cut off")
+		all[2] = errorSpan("cut off")
 	case m.Stuck:
-		all[2] = bad("stuck")
+		all[2] = errorSpan("stuck")
 	}
 	all = append(all, number(m.Owned), number(m.Rooms), number(m.Sessions))
 	if a := p.activityOf(m); a != nil {
@@ -74,7 +74,7 @@ func (p *model) shardCells(m comms.MemberStatus) tableRow {
 	}
 	free := plain("-")
 	if m.DiskSize > 0 {
-		free = badIf(float64(m.DiskFree) < lowDisk*float64(m.DiskSize), size(m.DiskFree))
+		free = badIf(float64(m.DiskFree) < lowDisk*float64(m.DiskSize), formatBytes(m.DiskFree))
 	}
 	return tableRow{shardRow(m.Name), append(all, memory(m), free, plain(m.Client))}
 }
@@ -92,20 +92,20 @@ func memory(m comms.MemberStatus) span {
 	if m.Memory == 0 {
 		return plain("-")
 	}
-	return plain(size(m.Memory))
+	return plain(formatBytes(m.Memory))
 }
 
-// rooms lists the rooms of all shards, or of one.
-func (p *model) rooms(only string, width int) section {
+// roomTable lists the rooms of all shards, or of one.
+func (p *model) roomTable(onlyShard string, width int) section {
 	var all []tableRow
 	for _, r := range p.report.Activity.Rooms {
-		if only != "" && r.Shard != only {
+		if onlyShard != "" && r.Shard != onlyShard {
 			continue
 		}
 		name := row{id: "room " + r.Room, opens: comms.Focus{Room: r.Room}}
 		why := plain("")
-		if reasons := p.reasons(r); len(reasons) > 0 {
-			why = bad(reasons[0].short)
+		if reasons := p.slowReasons(r); len(reasons) > 0 {
+			why = errorSpan(reasons[0].short)
 		} else if h := p.ownerOf(r.Partition); p.at.Sub(h.movedAt) < moveHighlightTime {
 			why = bold("moved from " + h.from)
 		}
@@ -118,7 +118,7 @@ func (p *model) rooms(only string, width int) section {
 
 // readerTable lists the client connections of the selected room, user or shard. Enter opens the user's page or, on
 // that page, the room's.
-func (p *model) readers(focus comms.Focus, width int) section {
+func (p *model) readerTable(focus comms.Focus, width int) section {
 	var all []tableRow
 	for _, r := range p.report.Activity.Readers {
 		if !focus.Lists(&r) {
@@ -140,9 +140,9 @@ func (p *model) readers(focus comms.Focus, width int) section {
 	return table([]column{{title: "READER"}, {title: "ROOM"}, {"BEHIND", true, 0}, {"AT", false, 1}, {title: "FROM"}}, all, width)
 }
 
-// faults lists the cluster's faults and their remedies.
-func (p *model) faults(width int) section {
-	s := section{heading: line{bad("WHAT DOES NOT WORK")}, priority: true}
+// faultSection lists the cluster's faults and their remedies.
+func (p *model) faultSection(width int) section {
+	s := section{heading: line{errorSpan("WHAT DOES NOT WORK")}, priority: true}
 	for i, f := range p.report.Faults {
 		what := f.What
 		if len(f.Members) > 0 {
@@ -151,7 +151,7 @@ func (p *model) faults(width int) section {
 		if f.Since != 0 {
 			what += ", for " + max(time.Second, p.at.Sub(time.UnixMilli(f.Since))).Round(time.Second).String()
 		}
-		rows := wrapped(bad(what), width)
+		rows := wrapped(errorSpan(what), width)
 		if f.Remedy != "" {
 			rows = append(rows, wrapped(plain("→ "+f.Remedy), width)...)
 		}

@@ -43,7 +43,7 @@ type action struct {
 func (v *view) lines() []line {
 	title := v.title(v.width)
 	if v.outage != nil {
-		title = line{bad("As at " + v.at.Format("15:04:05: ") + v.outage.Error())}
+		title = line{errorSpan("As at " + v.at.Format("15:04:05: ") + v.outage.Error())}
 	}
 	lines := append([]line{title.cut(v.width)}, layout(v.page(v.open, v.width), v.selected, v.width, v.height-2)...)
 	return append(append(lines, make([]line, max(0, v.height-1-len(lines)))...), v.lastLine().cut(v.width))
@@ -52,11 +52,11 @@ func (v *view) lines() []line {
 // lastLine returns the bottom row: a prompt, the search input, a notice, or else the key hints.
 func (v *view) lastLine() line {
 	switch {
-	case v.confirmDrain != "" && v.isLast(v.confirmDrain):
-		return line{bad("Drain " + v.confirmDrain + " (y/N)? No other shard is active: nobody can talk until one comes.")}
+	case v.confirmDrain != "" && v.isLastActiveShard(v.confirmDrain):
+		return line{errorSpan("Drain " + v.confirmDrain + " (y/N)? No other shard is active: nobody can talk until one comes.")}
 	case v.confirmDrain != "":
 		m, _ := v.member(v.confirmDrain)
-		return line{bold("Drain " + v.confirmDrain + " (y/N)?"), plain(" It hands " + count(m.Rooms, "open room") + " to the other shards, and ends.")}
+		return line{bold("Drain " + v.confirmDrain + " (y/N)?"), plain(" It hands " + countNoun(m.Rooms, "open room") + " to the other shards, and ends.")}
 	case v.searching:
 		return line{bold("room, shard or @person: "), plain(v.typed), reversed(nil, 1)[0]}
 	case v.notice.text != "":
@@ -72,8 +72,8 @@ func (v *view) lastLine() line {
 	return append(keys, bold("q"), dim(" quit  "), bold("Tab"), dim(" next list"))
 }
 
-// isLast reports whether no shard other than name is active.
-func (v *view) isLast(name string) bool {
+// isLastActiveShard reports whether no shard other than name is active.
+func (v *view) isLastActiveShard(name string) bool {
 	return !slices.ContainsFunc(v.report.Members, func(m comms.MemberStatus) bool { return isShard(m) && m.Name != name && m.State == "active" })
 }
 
@@ -102,7 +102,7 @@ func (v *view) handleKey(e *tcell.EventKey) action {
 	case letter == 'd':
 		v.askToDrain()
 	case key == tcell.KeyEnter, key == tcell.KeyRight, letter == 'l':
-		v.enter(v.selectedRow().opens)
+		v.openPage(v.selectedRow().opens)
 	case key == tcell.KeyEscape, key == tcell.KeyLeft, key == tcell.KeyBackspace, letter == 'h':
 		v.back()
 	case key == tcell.KeyDown, letter == 'j':
@@ -132,15 +132,15 @@ func (v *view) handleSearchKey(key tcell.Key, letter rune) {
 		v.searching = false
 		focus, err := v.parseFocus(v.typed)
 		if err != nil {
-			v.notice = bad(comms.AsError(err).Message)
+			v.notice = errorSpan(comms.AsError(err).Message)
 			return
 		}
-		v.enter(focus)
+		v.openPage(focus)
 	}
 }
 
-// enter opens a page.
-func (v *view) enter(focus comms.Focus) {
+// openPage opens a page.
+func (v *view) openPage(focus comms.Focus) {
 	if focus != (comms.Focus{}) && focus != v.open {
 		v.history, v.location = append(v.history, v.location), location{open: focus}
 	}
@@ -154,8 +154,8 @@ func (v *view) back() {
 	}
 }
 
-// lists returns the page's selectable rows, grouped by section.
-func (v *view) lists() (lists [][]row) {
+// selectableRows returns the page's selectable rows, grouped by section.
+func (v *view) selectableRows() (lists [][]row) {
 	for _, s := range v.page(v.open, v.width) {
 		if rows := slices.DeleteFunc(s.rows, func(r row) bool { return r.id == "" }); len(rows) > 0 {
 			lists = append(lists, rows)
@@ -168,7 +168,7 @@ func (v *view) isSelected(r row) bool { return r.id == v.selected }
 
 // selectedRow returns the selected row, or the zero row if there is none.
 func (v *view) selectedRow() row {
-	rows := slices.Concat(v.lists()...)
+	rows := slices.Concat(v.selectableRows()...)
 	if i := slices.IndexFunc(rows, v.isSelected); i >= 0 {
 		return rows[i]
 	}
@@ -177,14 +177,14 @@ func (v *view) selectedRow() row {
 
 // moveSelection moves the selection down by the given number of rows, or up if that is negative.
 func (v *view) moveSelection(by int) {
-	if rows := slices.Concat(v.lists()...); len(rows) > 0 {
+	if rows := slices.Concat(v.selectableRows()...); len(rows) > 0 {
 		v.selected = rows[max(0, min(slices.IndexFunc(rows, v.isSelected)+by, len(rows)-1))].id
 	}
 }
 
 // selectNextList selects the first row of the next section.
 func (v *view) selectNextList() {
-	if lists := v.lists(); len(lists) > 0 {
+	if lists := v.selectableRows(); len(lists) > 0 {
 		at := slices.IndexFunc(lists, func(rows []row) bool { return slices.ContainsFunc(rows, v.isSelected) })
 		v.selected = lists[(at+1)%len(lists)][0].id
 	}
@@ -206,7 +206,7 @@ func (v *view) askToDrain() {
 	case name == "":
 		v.notice = plain("Choose a shard that runs first, with the arrow keys.")
 	case !v.mayDrain:
-		v.notice = bad("A drain takes the cluster's secret: start px top without --user.")
+		v.notice = errorSpan("A drain takes the cluster's secret: start px top without --user.")
 	default:
 		v.confirmDrain = name
 	}
@@ -221,12 +221,12 @@ func withLimit(focus comms.Focus) *comms.Focus {
 	return &focus
 }
 
-// drained shows the result of a drain. A shard with few rooms leaves within a second, so possibly no report has shown
+// showDrainResult shows the result of a drain. A shard with few rooms leaves within a second, so possibly no report has shown
 // it draining.
-func (v *view) drained(name string, err error) {
+func (v *view) showDrainResult(name string, err error) {
 	s := v.shards[name]
 	if err != nil || s == nil {
-		v.notice = bad(fmt.Sprint("drain ", name, ": ", err))
+		v.notice = errorSpan(fmt.Sprint("drain ", name, ": ", err))
 		return
 	}
 	if s.leaving = true; s.gone == stateGone {

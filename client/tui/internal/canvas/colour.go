@@ -43,7 +43,7 @@ func nameColours(background tcell.Color) (list []tcell.Color) {
 		}
 		list = append(list, fit[best])
 		for i, c := range fit {
-			differs[i] = min(differs[i], difference(c, fit[best]))
+			differs[i] = min(differs[i], colourDistance(c, fit[best]))
 		}
 	}
 	return list
@@ -52,8 +52,8 @@ func nameColours(background tcell.Color) (list []tcell.Color) {
 // between reports whether low <= value <= high.
 func between(low, value, high int32) bool { return low <= value && value <= high }
 
-// difference approximates the perceptual distance between two colours, from 0 to 765.
-func difference(a, b tcell.Color) float64 {
+// colourDistance approximates the perceptual distance between two colours, from 0 to 765.
+func colourDistance(a, b tcell.Color) float64 {
 	r1, g1, b1 := a.RGB()
 	r2, g2, b2 := b.RGB()
 	red, dr, dg, db := float64(r1+r2)/2, float64(r1-r2), float64(g1-g2), float64(b1-b2)

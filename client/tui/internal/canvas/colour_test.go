@@ -32,7 +32,7 @@ func TestNamesCanBeRead(t *testing.T) {
 				}
 			}
 			for _, other := range names[:i] {
-				if difference(name, other) < minDifference {
+				if colourDistance(name, other) < minDifference {
 					t.Errorf("%v: %v looks like %v", background, name, other)
 				}
 			}
