@@ -24,13 +24,6 @@ func (s *Session) ChangeName(ctx context.Context, change comms.ChangeName) error
 	return err
 }
 
-// NewInvitation returns a code that lets up to places new users register when registration is restricted. It is valid
-// for one week.
-func (s *Session) NewInvitation(ctx context.Context, places int) (code string, err error) {
-	code = comms.NewDeviceCode()
-	return code, s.ChangeName(ctx, comms.ChangeName{User: s.User(), Do: comms.Invite, Code: comms.HashInvitation(code), Places: places})
-}
-
 // Acts returns the newest audit log entries before the given sequence number, at most limit of them, oldest first. If
 // before is 0, it reads from the end of the log. Only operators may call it.
 func (s *Session) Acts(ctx context.Context, before uint64, limit int) ([]comms.Act, error) {

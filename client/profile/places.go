@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"strings"
 )
@@ -118,28 +117,6 @@ func SetPlace(place string, routers []string, cluster string) error {
 	s.Version = version
 	return writeJSON(serversPath(), s)
 }
-
-func lastRoutersPath() string { return filepath.Join(stateHome(), "routers") }
-
-// LastRouters returns the comma-separated router addresses and the trust setting saved by SaveRouters. Both are empty
-// if nothing was saved.
-func LastRouters() (routers, trust string) {
-	b, _ := os.ReadFile(lastRoutersPath()) // a missing file means no routers
-	routers, trust, _ = strings.Cut(string(b), "\n")
-	return strings.TrimSpace(routers), strings.TrimSpace(trust)
-}
-
-// SaveRouters saves the routers of a successful login for the next start. trust is the path of a CA certificate file,
-// TrustSystem, or "" for no TLS.
-func SaveRouters(routers []string, trust string) error {
-	if err := makeDir(stateHome()); err != nil {
-		return err
-	}
-	return os.WriteFile(lastRoutersPath(), []byte(strings.Join(routers, ",")+"\n"+trust+"\n"), 0o600)
-}
-
-// TrustSystem selects the system's CA certificates; see SaveRouters.
-const TrustSystem = "system"
 
 // newPlace returns the server part of the profile name for routers that have not been seen before.
 func newPlace(routers []string) string { return normalizeAddr(strings.Join(routers, ",")) }

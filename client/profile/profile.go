@@ -160,27 +160,3 @@ func (p *Profile) ForgetRoom(name string) error {
 	}
 	return nil
 }
-
-func lastUserPath() string { return filepath.Join(stateHome(), "user") }
-
-// LastUser returns the user name saved by SaveUser, or "" if there is none.
-func LastUser() string {
-	b, err := os.ReadFile(lastUserPath())
-	name := strings.TrimSpace(string(b))
-	if err != nil || comms.CheckUserName(name) != nil {
-		return ""
-	}
-	return name
-}
-
-// SaveUser saves a user name for the next start. If given is true, the name came from a flag or the configuration and
-// does not replace a saved one, because a second person may be using the machine.
-func SaveUser(name string, given bool) error {
-	if given && LastUser() != "" {
-		return nil
-	}
-	if err := makeDir(filepath.Dir(lastUserPath())); err != nil {
-		return err
-	}
-	return os.WriteFile(lastUserPath(), []byte(name+"\n"), 0o600)
-}

@@ -168,3 +168,32 @@ func plural(n int, thing string) string {
 	}
 	return fmt.Sprint(n, " ", thing, "s")
 }
+
+// RoomOf returns the room that an event refers to, or "" if there is none.
+func RoomOf(e client.Event) string {
+	switch e := e.(type) {
+	case client.Message:
+		return e.Room
+	case client.Joined:
+		return e.Room
+	case client.Left:
+		return e.Room
+	case client.Presence:
+		return e.Room
+	case client.People:
+		return e.Room
+	case client.NamesTaken:
+		return e.Room
+	case client.FactTold:
+		return e.Room
+	case client.Cut:
+		return e.Room
+	case client.SendFailed:
+		return e.Room
+	case client.Held:
+		return e.Room
+	case client.RoomLink:
+		return e.Room
+	}
+	return ""
+}

@@ -5,6 +5,21 @@ import (
 	"strings"
 )
 
+// Shorten cuts text to width columns, with an ellipsis if it was longer.
+func Shorten(text string, width int) string {
+	if TextWidth(text) <= width {
+		return text
+	}
+	end, used := 0, 0
+	for cluster, columns := range Clusters(text) {
+		if used += columns; used >= width {
+			break
+		}
+		end += len(cluster)
+	}
+	return text[:end] + "…"
+}
+
 // ShortNames maps each name to a form of at most width columns. Names that would collide if truncated are shortened
 // in the middle instead: build-…-east and build-…-west.
 func ShortNames(names []string, width int) map[string]string {

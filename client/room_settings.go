@@ -1,0 +1,64 @@
+package client
+
+import (
+	"context"
+	"slices"
+
+	"positivity-exchange/comms"
+)
+
+// SetFact changes a room setting, such as its owners, its bans or whether guests may post. The session need not have
+// joined the room. The change is stored as a record: members receive a Message that describes it, and whose
+// Fields.Fact returns the fact.
+func (s *Session) SetFact(ctx context.Context, name string, fact comms.Fact) error {
+	_, err := s.setFact(ctx, comms.SetFact{Room: name, Key: fact.Key, Value: fact.Value}, comms.Person{})
+	return err
+}
+
+// setFact implements SetFact, optionally on behalf of a relayed user.
+func (s *Session) setFact(ctx context.Context, c comms.SetFact, who comms.Person) (comms.Done, error) {
+	c.Tag = newTag()
+	done, err := ask[comms.Done](ctx, s, &query{request: request{command: c, person: who, room: c.Room, tag: c.Tag}, mutating: true})
+	explainUnsupportedReaction(err, c)
+	return done, err
+}
+
+// Facts returns all settings of a room, sorted by key.
+func (s *Session) Facts(ctx context.Context, name string) ([]comms.Fact, error) {
+	answer, err := s.facts(ctx, name, comms.Person{})
+	return answer.Facts, err
+}
+
+// facts implements Facts, optionally on behalf of a relayed user.
+func (s *Session) facts(ctx context.Context, name string, who comms.Person) (comms.RoomFacts, error) {
+	command := comms.ListFacts{Room: name, Tag: newTag()}
+	return ask[comms.RoomFacts](ctx, s, &query{request: request{command: command, person: who, room: name, tag: command.Tag}})
+}
+
+// Invite invites a user to a private room, which then appears in their clients. Unless the room is
+// a two-person conversation, Invite also makes them a member, which requires the caller to own the
+// room. The result does not reveal whether the user ignores the invitation.
+//
+//	room := comms.Conversation(session.User(), "bob")
+//	if err := session.Join(ctx, room, nil); err != nil { // which also makes it
+//		return err
+//	}
+//	if _, err := session.Send(ctx, room, "hello"); err != nil {
+//		return err
+//	}
+//	return session.Invite(ctx, "bob", room)
+func (s *Session) Invite(ctx context.Context, user, room string) error {
+	if comms.RoomPeople(room) == nil {
+		facts, err := s.Facts(ctx, room)
+		if err != nil {
+			return err
+		}
+		isOwner := slices.Contains(facts, comms.Fact{Key: comms.FactRole + user, Value: comms.RoleOwner})
+		if member := (comms.Fact{Key: comms.FactRole + user, Value: comms.RoleMember}); !isOwner && !slices.Contains(facts, member) {
+			if err := s.SetFact(ctx, room, member); err != nil {
+				return err
+			}
+		}
+	}
+	return s.SetFact(ctx, comms.PersonalRoom(user), comms.Fact{Key: comms.FactInvited + room, Value: s.User()})
+}

@@ -1,0 +1,89 @@
+package state
+
+import (
+	"strings"
+
+	"positivity-exchange/comms"
+)
+
+// DisplayName returns a room's name for display by itself: #general, bob for a direct conversation, or [board] for another
+// private room. No public room can imitate the private forms. Use Label in sentences and input.
+func (s State) DisplayName(room string) string {
+	if comms.IsPrivate(room) {
+		return s.ListTitle(room)
+	}
+	return "#" + room
+}
+
+// ListTitle is like DisplayName, but omits the '#', for lists that contain only rooms.
+func (s State) ListTitle(room string) string {
+	switch {
+	case !comms.IsPrivate(room):
+		return room
+	case IsConversation(room):
+		return s.RoomTitle(room)
+	}
+	return "[" + s.RoomTitle(room) + "]"
+}
+
+// Label returns a room's name as users type it: its RoomTitle, with a '#' unless it is a direct conversation.
+func (s State) Label(room string) string {
+	if IsConversation(room) {
+		return s.RoomTitle(room)
+	}
+	return "#" + s.RoomTitle(room)
+}
+
+// RoomTitle returns a room's short name: general, board for a private room, or the other user's name for a direct
+// conversation. If another room has the same title, a private room gets its full name, so that it cannot be
+// impersonated.
+func (s State) RoomTitle(room string) string {
+	title := comms.RoomTitle(room, s.User)
+	if title == room || IsConversation(room) {
+		return title
+	}
+	for _, r := range s.Rooms {
+		if r.Name != room && s.hasTitle(r.Name, title) {
+			return room
+		}
+	}
+	return title
+}
+
+// hasTitle reports whether a room other than a direct conversation has the given title. It runs for thousands of
+// rooms on every redraw, so it checks the prefix first.
+func (s State) hasTitle(room, title string) bool {
+	return strings.HasPrefix(room, title) && !IsConversation(room) && comms.RoomTitle(room, s.User) == title
+}
+
+// ResolveRoom returns the room that a typed name or title refers to, preferring rooms that the user has joined.
+func (s State) ResolveRoom(title string) string {
+	if r := s.Room(title); r != nil && r.Place > 0 {
+		return title
+	}
+	for _, r := range s.Rooms { // The user's rooms come first.
+		if s.hasTitle(r.Name, title) {
+			return r.Name
+		}
+	}
+	return title
+}
+
+// ReopenCommand returns the command that reopens a room.
+func (s State) ReopenCommand(room string) string {
+	if IsConversation(room) {
+		return "/msg " + comms.RoomTitle(room, s.User)
+	}
+	return "/join " + room
+}
+
+// LeftNotice returns the notice shown after leaving a room.
+func (s State) LeftNotice(room string) string {
+	if IsConversation(room) {
+		return "your conversation with " + comms.RoomTitle(room, s.User) + " is closed"
+	}
+	return "you have left " + s.Label(room)
+}
+
+// NotIn returns the error text for a command about a room that the user has not joined.
+func (s State) NotIn(room string) string { return "you are not in " + s.Label(room) }

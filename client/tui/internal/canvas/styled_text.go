@@ -1,0 +1,75 @@
+package canvas
+
+import (
+	"hash/fnv"
+	"strconv"
+	"strings"
+
+	"github.com/gdamore/tcell/v2"
+
+	"positivity-exchange/client/markup"
+	"positivity-exchange/comms"
+)
+
+// Styled converts sanitized text to cells, with links, *bold*, code and search highlighting. id makes the message's
+// link IDs unique, because a terminal treats adjacent rows with one link ID as a single wrapped link.
+func (t Theme) Styled(text string, base tcell.Style, id uint64, search string) []Cell {
+	if search == "" && !strings.ContainsAny(text, "*`") && !strings.Contains(text, "://") { // Fast path for text without markup, links or search matches.
+		return PlainCells(text, base)
+	}
+	marked := markup.Parse(text)
+	looks := [...]tcell.Style{markup.Plain: base, markup.Bold: base.Bold(true), markup.Code: t.code, markup.Link: base}
+	styles := make([]tcell.Style, len(text)+1) // the style of each byte of the text
+	for i, look := range marked.Looks {
+		styles[i] = looks[look]
+	}
+	for i, m := range marked.Links {
+		url := text[m[0]:m[1]]
+		h := fnv.New64a()
+		h.Write([]byte(url + strconv.FormatUint(id, 10) + strconv.Itoa(i)))
+		paint(styles[m[0]:m[1]], base.Underline(true).Url(url).UrlId(strconv.FormatUint(h.Sum64(), 36)))
+	}
+	if search != "" {
+		highlight(text, search, styles)
+	}
+	cells := make([]Cell, 0, len(text))
+	at := 0
+	for cluster, columns := range Clusters(text) {
+		if !marked.Drop[at] {
+			cells = append(cells, Cell{cluster, columns, &styles[at], marked.Block[at]})
+		}
+		at += len(cluster)
+	}
+	return cells
+}
+
+// PlainCells converts sanitized text to cells of one style.
+func PlainCells(text string, style tcell.Style) []Cell {
+	cells := make([]Cell, 0, len(text))
+	for cluster, columns := range Clusters(text) {
+		cells = append(cells, Cell{Text: cluster, Width: columns, Style: &style})
+	}
+	return cells
+}
+
+// highlight applies reverse video to every occurrence of search in text.
+func highlight(text, search string, styles []tcell.Style) {
+	finder := comms.NewFinder(search)
+	for at := 0; ; {
+		from, to := finder.Find(text[at:])
+		if from < 0 {
+			return
+		}
+		for i := at + from; i < at+to; i++ {
+			styles[i] = styles[i].Reverse(true)
+		}
+		at += to
+	}
+}
+
+// paint sets every element of styles to one style.
+func paint(styles []tcell.Style, with tcell.Style) {
+	for i := range styles {
+		styles[i] = with
+	}
+}
