@@ -139,39 +139,45 @@ package client
 
 // Implementation notes
 //
-// Read session.go first, then loop.go and room.go.
+// Read session.go first, then event_loop.go and room_state_machine.go.
 //
-// The event loop (loop.go) is the only goroutine that changes the session's
-// state, and it never blocks on the network. Each connection (link.go) adds two
-// goroutines: a reader, which dials and passes events to the loop, and a writer
-// for the commands that the loop queues. Close stops all of them and waits.
+// The event loop (event_loop.go) is the only goroutine that changes the session's
+// state, and it never blocks on the network. Each connection (server_connection.go)
+// adds two goroutines: a reader, which dials and passes events to the loop, and a
+// writer for the commands that the loop queues. Close stops all of them and waits.
 //
-// To post, PostRecord adds the record to its room's outbox and wakes the loop.
-// The loop's next step calls sendRecords, which converts the record to a command
-// (record.go) and sends it to the room's shard. The shard stores the record and
-// broadcasts it to the room. When it comes back, handleShardEvent passes it to
+// To post, PostRecord adds the record to its room's outbox and wakes the loop. The
+// loop's next step calls sendRecords, which converts the record to a command
+// (pending_record.go) and sends it to the room's shard. The shard stores the record
+// and broadcasts it to the room. When it comes back, handleShardEvent passes it to
 // room.deliver, which removes it from the outbox and emits a Message with Mine set.
 //
 // If the shard hands the room over or crashes, the session locates the new owner
-// (locate.go), joins there at the position of the last delivered record, and
+// (locate_shard.go), joins there at the position of the last delivered record, and
 // resends the outbox with the same IDs.
 //
-// A Relay (relay.go) is a session that a router shares among all its relayed
-// users. It works like any other, and also obtains a seat for each user in each room.
+// A Relay (router_relay.go) is a session that a router shares among all its relayed
+// users. It works like any other, and also has the shard admit each user to each
+// room.
 //
 // Joins, leaves and queries each have a response. They wait for it as a request
-// (requests.go) in their connection's list.
+// (response_matching.go) in their connection's list.
 //
-// To add a record kind, add a case to command and recordOf in record.go. To add
-// a query, add a method to queries.go.
+// To add a record kind, add a case to command and recordOf in pending_record.go. To
+// add a query, add a method that names its command and response type, as in
+// room_cluster_queries.go.
 //
 // The files by topic:
 //
-//   - Session: session.go, connect.go, options.go, loop.go, dirtyrooms.go, calls.go, backoff.go.
+//   - Session: session.go, connect.go, options.go, event_loop.go, room_scheduler.go, loop_calls.go,
+//     backoff.go.
 //   - Events and errors: events.go, eventqueue.go, errors.go.
-//   - Connections: link.go, writer.go, requests.go, routers.go, login.go, shard.go, ticket.go.
-//   - Rooms: room.go, locate.go, join.go, position.go, moves.go, failover.go, leave.go.
-//   - Posting: post.go, record.go, outbox.go, multipart.go, joiner.go.
-//   - Other calls: ask.go, queries.go, edit.go, reactions.go, report.go, admin.go,
-//     invitations.go, webhooks.go, push.go.
-//   - Relay: relay.go, seats.go.
+//   - Connections: server_connection.go, connection_writer.go, response_matching.go,
+//     router_connections.go, first_login.go, shard_connections.go, ticket_renewal.go.
+//   - Rooms: room_state_machine.go, locate_shard.go, join.go, ordered_delivery.go, room_moves.go,
+//     failover_watch.go, leave.go.
+//   - Posting: post.go, pending_record.go, outbox.go, multipart_post_edit.go, multipart_joiner.go.
+//   - Other calls: query_retry.go, room_cluster_queries.go, room_settings.go, read_positions.go,
+//     account_devices.go, edit_delete.go, reactions.go, report_message.go, operator_actions.go,
+//     registration_invitations.go, webhooks.go, push_notifications.go.
+//   - Relay: router_relay.go, relay_room_members.go.

@@ -3,7 +3,7 @@
 // Its functions are pure: they take a State and return a modified copy. The
 // package does no drawing, networking or file access, and has no clock;
 // client/chat and the front end do all that, and the front end sets State.Now.
-// Read state.go first, then apply.go.
+// Read state.go first, then apply_events.go.
 //
 // When the user types "hello" and presses Enter, client/chat passes the line to
 // command.Run. It is not a command, so Run calls Post. The controller passes the

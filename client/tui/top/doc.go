@@ -6,9 +6,9 @@
 // among them, and draw puts them on the screen. Keys change the view, and opening a shard, room or user requests a
 // new report immediately.
 //
-// Start with run.go, which has the event loop. view.go handles keys and model.go holds the state. pages.go, tables.go
-// and ring.go build the content, diagnosis.go explains slow rooms, and lines.go, layout.go and format.go arrange
-// text.
+// Start with run.go, which has the event loop. key_navigation.go handles keys and cluster_model.go holds the state.
+// pages.go, cluster_tables.go and partition_map.go build the content, slow_room_reasons.go explains slow rooms, and
+// styled_lines_tables.go, layout.go and format_values.go arrange text.
 //
 // One goroutine reads keys, one fetches reports, and one runs each drain. Run waits for all of them.
 package top

@@ -11,7 +11,7 @@ import (
 )
 
 // Keyboard wraps a terminal and normalizes its input before tcell parses it. It reassembles split escape sequences
-// (framing.go), marks pastes that the terminal has not marked, and rewrites keys that tcell would misread.
+// (escape_reassembly.go), marks pastes that the terminal has not marked, and rewrites keys that tcell would misread.
 type Keyboard struct {
 	tcell.Tty
 	waitForInput func(timeout time.Duration) bool // reports whether input arrives before the timeout; nil if unsupported

@@ -1,6 +1,6 @@
 // Package parts splits long messages into parts and reassembles them. A stored message has at most comms.MaxContent
 // bytes, so a longer text, such as a pasted log, is sent as several. Servers, and clients that do not use this
-// package, treat the parts as ordinary messages. The package only handles text and does no I/O; read cut.go first.
+// package, treat the parts as ordinary messages. The package only handles text and does no I/O; read split_join.go first.
 //
 // The parts' IDs show that they belong together (see comms.Part), so nothing extra is sent or stored. They can be
 // matched even if other messages or a failover come between them. Their texts alone determine how they are joined.
