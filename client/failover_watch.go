@@ -10,7 +10,7 @@ import (
 // router, which notifies the session when that shard is gone.
 type failoverWatch struct {
 	addr            string    // address of the watched shard; empty if none
-	routerDisagrees bool      // told that the room is at addr, the router responded with a different address
+	routerDisagrees bool      // the router located the room at a shard other than the reported one
 	reportAt        time.Time // earliest time to tell the router the room's shard again, after a rejection
 	locatedAt       time.Time // when the room was last located because a record was stuck
 }
@@ -38,7 +38,7 @@ func (r *room) locate(router *link, joinedAt string) {
 	router.ask(&request{command: locate, room: r.name, response: comms.Located{}, done: func(comms.Event) {}})
 }
 
-// stepFailoverWatch retries a rejected report when it is due. If the shard is not storing records, it asks the router whether
+// stepFailoverWatch repeats a rejected report of the room's shard when due. If no records are being stored, it asks whether
 // the room has moved.
 func (r *room) stepFailoverWatch(now time.Time) {
 	if r.watch.addr == "" && !now.Before(r.watch.reportAt) {
