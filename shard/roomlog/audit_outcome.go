@@ -2,18 +2,19 @@ package roomlog
 
 import "positivity-exchange/comms"
 
-// Outcome is the result of an audited action in a room. The action has two notes in accounts.Room with the same ID:
-// one with OutcomePending, and a later one with the result.
+// Outcome is the result of an audited action in a room. The action has two audit records (notes) in accounts.Room
+// with the same ID: one with OutcomePending, and a later one with the result.
 type Outcome string
 
-// The values are stored.
+// Outcomes of an audited action. These strings are stored, so never change them.
 const (
-	OutcomePending Outcome = "pending" // about to be attempted
+	OutcomePending Outcome = "pending" // the action is about to be attempted
 	OutcomeDone    Outcome = "done"
 	OutcomeNone    Outcome = "none" // rejected, failed or without effect
 )
 
-// Label returns the text of a note. It includes the outcome, because older shards list every note by its text alone.
+// Label returns the text of an action's audit record. It includes the outcome, because older shards list every audit
+// record by its text only.
 func (o Outcome) Label(action string) string {
 	switch o {
 	case OutcomePending:
@@ -24,7 +25,8 @@ func (o Outcome) Label(action string) string {
 	return action
 }
 
-// NoteContent returns the Content of the KindName record for a note. id is "" if an older shard has sent the note.
+// NoteContent returns the Content of the KindName record that audits an action in a room. id identifies the action,
+// and is "" if an older shard has reported it.
 func NoteContent(act comms.Act, id string, outcome Outcome) string {
 	var fields comms.Fields
 	if id != "" {
@@ -33,7 +35,7 @@ func NoteContent(act comms.Act, id string, outcome Outcome) string {
 	return auditContent(fields, act)
 }
 
-// Note returns the action's ID and outcome if the record is a note. For other records the ID is "".
+// Note returns the action's ID and outcome if the record audits an action in a room. For other records the ID is "".
 func (r *Record) Note() (id string, outcome Outcome) {
 	_, fields, _ := comms.SplitContent(r.Content)
 	return fields.Text("action"), Outcome(fields.Text("outcome"))

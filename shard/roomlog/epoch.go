@@ -3,9 +3,11 @@ package roomlog
 import "time"
 
 const (
-	// clockSlack is the clock skew, in milliseconds, that NewEpoch tolerates without adding an era.
+	// clockSlack is how far, in milliseconds, the previous epoch may be ahead of the clock before NewEpoch assumes
+	// that a clock was wrong and skips ahead by an era.
 	clockSlack = uint64(time.Hour / time.Millisecond)
-	// era is about 35 years in milliseconds.
+	// era is the step, about 35 years in milliseconds, that NewEpoch adds to the time to exceed an epoch from the
+	// future.
 	era = 1 << 40
 )
 

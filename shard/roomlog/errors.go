@@ -25,10 +25,10 @@ var (
 	// ErrDamaged means that a partition's data is unreadable until an operator repairs it. Retrying does not help.
 	ErrDamaged = errors.New("what is stored is damaged")
 
-	ErrConflict   = errors.New("the owner record has changed")      // Acquire lost the compare-and-set
-	ErrNoRoom     = errors.New("no such room")                      // from Head, Read and ReadBack
-	ErrRoomExists = errors.New("the room exists")                   // from Append of KindCreated
-	ErrNameTaken  = errors.New("the name is taken by a newer boot") // from Beat: a newer process has the node name
+	ErrConflict   = errors.New("the owner record has changed")      // Acquire lost a race with another shard
+	ErrNoRoom     = errors.New("no such room")                      // returned by Head, Read and ReadBack
+	ErrRoomExists = errors.New("the room exists")                   // returned by Append when creating a room twice
+	ErrNameTaken  = errors.New("the name is taken by a newer boot") // returned by Beat: a newer process has the node name
 )
 
 // BlockedError reports that a write is blocked because another process was suspended inside a transaction on the
@@ -37,7 +37,7 @@ var (
 type BlockedError struct {
 	Partition int
 	OS        OSProcess     // the process that holds the lock; zero if unknown
-	For       time.Duration // how long OS has held the lock or, if OS is zero, how long it was unavailable
+	For       time.Duration // how long that process has held the lock or, if it is unknown, how long the lock was unavailable
 }
 
 func (e *BlockedError) Error() string {

@@ -6,7 +6,7 @@ import "positivity-exchange/comms"
 // key-value room setting) that it sets.
 func SetContent(words string, fact comms.Fact) string { return comms.JoinContent(words, fact.Fields()) }
 
-// Fact returns the fact that a KindSet record sets. ok is false for other kinds.
+// Fact returns the key-value room setting that a KindSet record sets. ok is false for other kinds.
 func (r *Record) Fact() (fact comms.Fact, ok bool) {
 	if r.Kind != KindSet {
 		return fact, false
@@ -14,10 +14,11 @@ func (r *Record) Fact() (fact comms.Fact, ok bool) {
 	return r.parseFact()
 }
 
-// parseFact returns the fact encoded by SetContent.
+// parseFact decodes the room setting (fact) that SetContent encoded in the record's Content.
 func (r *Record) parseFact() (fact comms.Fact, ok bool) { return comms.FactIn(r.Content) }
 
-// WithFact applies set to a room's facts and returns the result. facts may be nil, and may be modified.
+// WithFact applies one change, set, to a room's settings (facts) and returns the result. facts may be nil, and may be
+// modified.
 func WithFact(facts map[string]string, set comms.Fact) map[string]string {
 	for _, key := range ResetBy(set) {
 		delete(facts, key)

@@ -33,14 +33,14 @@ type OSProcess struct {
 type Entry struct {
 	Process
 	Beat  uint64 `json:"beat"`            // changes with every heartbeat
-	Wants []int  `json:"wants,omitempty"` // partitions whose live owner this node cannot reach
+	Wants []int  `json:"wants,omitempty"` // partitions whose owner is alive but unreachable from this node
 }
 
 // heartbeatWait is longer than the heartbeat interval of any node.
 const heartbeatWait = 1500 * time.Millisecond
 
 // LiveNodes returns the registry entries of live nodes: those whose process exists on this host, or whose heartbeat
-// changes while Living waits.
+// changes within heartbeatWait.
 func LiveNodes(ctx context.Context, log Registry) (living []Entry, err error) {
 	before, err := log.Entries(ctx)
 	if err != nil {

@@ -21,18 +21,19 @@ const (
 // Debug.
 type Outage struct {
 	logger      *slog.Logger
-	failureMsg  string // message for failures; empty disables it
+	failureMsg  string // logged when storage fails; empty logs nothing
 	recoveryMsg string // message for the end of an outage; empty disables it
 
-	failing atomic.Bool // while false, Note(nil) takes no lock
+	failing atomic.Bool // an outage is in progress; while false, Observe(nil) takes no lock
 
 	mu                        sync.Mutex
-	firstFailure, lastFailure time.Time // of the current outage
-	lastReminder              time.Time // time of the last line above Debug
-	firstErr                  error     // the error at firstFailure
+	firstFailure, lastFailure time.Time // first and latest failure of the current outage
+	lastReminder              time.Time // when the outage was last logged above Debug level
+	firstErr                  error     // the error that began the outage
 }
 
-// NewOutage returns an Outage that logs begun for failures and over on recovery. An empty message is not logged.
+// NewOutage returns an Outage that logs failureMsg for failures and recoveryMsg on recovery. An empty message is not
+// logged.
 func NewOutage(logger *slog.Logger, begun, over string) *Outage {
 	return &Outage{logger: logger, failureMsg: begun, recoveryMsg: over}
 }
@@ -66,7 +67,7 @@ func (o *Outage) Observe(err error, about ...any) {
 	o.log(level, o.failureMsg, about)
 }
 
-// Active reports whether an outage has begun and Note has not yet seen it end.
+// Active reports whether an outage has begun and Observe has not yet seen it end.
 func (o *Outage) Active() bool { return o.failing.Load() }
 
 // Ongoing returns the start time and first error of the current outage. The error is nil if there is no outage, or if

@@ -10,7 +10,7 @@ const (
 	KindCreated Kind = 0 // room creation, sequence 0; Content is the initial topic
 	KindMessage Kind = 1
 	KindTopic   Kind = 2 // Content is the new topic
-	KindSet     Kind = 3 // sets a fact about the room; see SetContent
+	KindSet     Kind = 3 // changes a room setting (fact); see SetContent
 	KindName    Kind = 4 // changes an account; only in accounts.Room
 	KindChanged Kind = 5 // edited or deleted message, or one with reactions; see Record.WithText
 	KindAnswer  Kind = 6 // reply; Content is comms.JoinContent of the text and comms.Answer.Fields
@@ -29,7 +29,7 @@ type Record struct {
 	Content string
 }
 
-// IsStateOnly reports whether Append applies the record's fact or description without storing the record.
+// IsStateOnly reports whether Append applies the record's room setting or topic without storing the record.
 func (r *Record) IsStateOnly() bool { return r.Seq == 0 && (r.Kind == KindSet || r.Kind == KindTopic) }
 
 // Words returns the human-readable text of a record. For kinds after KindTopic, Content also contains fields: see
@@ -52,7 +52,7 @@ func (r *Record) NeedsSync() bool {
 type RoomInfo struct {
 	Name        string
 	Description string            // the current topic
-	Facts       map[string]string // current value of each fact; nil if none; the caller may modify it
+	Facts       map[string]string // current room settings by key; nil if none; the caller may modify the map
 	First       uint64            // sequence of the oldest remaining record; 0 if never truncated
 }
 

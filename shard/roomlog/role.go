@@ -6,13 +6,13 @@ import (
 	"positivity-exchange/comms"
 )
 
-// RoleChange is the new value of all facts about one user in a room. One record stores it, so a crash cannot separate a
-// sanction from the role that it suspends.
+// RoleChange is the new value of all room settings (facts) about one user: role, sanction and its end. One record
+// stores all three, so a crash cannot separate a sanction from the role that it suspends.
 type RoleChange struct {
 	User   string
-	Role   string // value of comms.FactRole
-	Status string // value of comms.FactStatus
-	Until  string // value of comms.FactUntil
+	Role   string // the user's role in the room (comms.FactRole)
+	Status string // the user's sanction, such as a ban (comms.FactStatus)
+	Until  string // when the sanction ends (comms.FactUntil)
 }
 
 // Content returns the Content of the change's KindSet record. To older versions it sets comms.FactRole only.
@@ -27,8 +27,8 @@ func (c RoleChange) Content(words string) string {
 	return comms.JoinContent(words, fields)
 }
 
-// RoomFacts returns the facts that a record sets about its room, in the order in which WithFact must apply them. Records
-// that change messages or react to one set none.
+// RoomFacts returns the room settings (facts) that a record sets, in the order in which WithFact must apply them.
+// Records that change messages or react to one set none.
 func (r *Record) RoomFacts() []comms.Fact {
 	fact, ok := r.Fact()
 	if !ok || strings.HasPrefix(fact.Key, comms.FactMessage) {
@@ -47,9 +47,9 @@ func (r *Record) RoomFacts() []comms.Fact {
 	return facts
 }
 
-// ResetBy returns the keys of the facts that are removed when a fact is set. A new role resets the user's status and end
-// time, or a later ban would end with an earlier one. These keys sort after the role's, so facts can be restored in
-// key order.
+// ResetBy returns the keys of the room settings that are removed when the setting fact is stored. A new role resets
+// the user's status and end time; otherwise a later ban would expire at the end time of an earlier one. These keys
+// sort after the role's, so settings can be restored in key order.
 func ResetBy(fact comms.Fact) (keys []string) {
 	if user, isRole := strings.CutPrefix(fact.Key, comms.FactRole); isRole {
 		return []string{comms.FactStatus + user, comms.FactUntil + user}

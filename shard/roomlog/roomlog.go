@@ -10,7 +10,7 @@ import (
 type Owner struct {
 	Epoch    uint64
 	Name     string // the owner's node name
-	Boot     string // the owner's Process.Boot
+	Boot     string // ID of the owner's current run (Process.Boot)
 	Addr     string // the owner's client address
 	Released bool   // the owner gave up the partition and set the fields below
 	NextName string // the shard that agreed to take over; may be empty
@@ -35,7 +35,7 @@ type Log interface {
 
 	// Identity returns the log's permanent ID. All nodes of a cluster must see the same one.
 	Identity() string
-	// Version returns the storage format version. New logs have VersionFacts.
+	// Version returns the storage format version. A newly created log has version VersionFacts.
 	Version(ctx context.Context) (int, error)
 	// SetVersion changes the storage format version. Programs that do not support it can no longer open the log, but
 	// those that already have it open continue.
@@ -52,12 +52,14 @@ type Registry interface {
 	// Register adds p to the heartbeat registry under its boot ID. It does not check for other entries with the same
 	// node name: the caller does that with Entries, before and after.
 	Register(ctx context.Context, p Process) error
-	// Beat records a heartbeat for boot and sets its Entry.Wants. It returns the whole registry as read during the
-	// call, or ErrNameTaken if the registry has a newer boot ID under the same node name.
+	// Beat records a heartbeat for the node with the given boot ID, and stores wants as its Entry.Wants. It returns
+	// the whole registry as read during the call, or ErrNameTaken if the registry has a newer boot ID under the same
+	// node name.
 	Beat(ctx context.Context, boot string, wants []int) ([]Entry, error)
-	// Deregister removes the entry of boot from the heartbeat registry.
+	// Deregister removes the node with the given boot ID from the heartbeat registry.
 	Deregister(ctx context.Context, boot string) error
-	// Entries reads the whole heartbeat registry. It skips damaged and foreign entries.
+	// Entries reads the whole heartbeat registry. It skips entries that are damaged or that this process may not
+	// read.
 	Entries(ctx context.Context) ([]Entry, error)
 }
 
@@ -66,10 +68,10 @@ type Owners interface {
 	// Owner reads a partition's owner record (zero if never used). It does not
 	// create anything.
 	Owner(ctx context.Context, partition int) (Owner, error)
-	// Acquire makes to the owner if the owner record still equals from in Epoch, Boot and Released, and returns
-	// ErrConflict otherwise. The new epoch is the higher of to.Epoch, usually from NewEpoch, and from.Epoch+1. The
-	// release fields of to are ignored. The write is synced to disk before Acquire returns. A *BlockedError
-	// identifies a process that blocks it.
+	// Acquire replaces the partition's owner record with the record "to" if it still equals "from" in Epoch, Boot and
+	// Released, and returns ErrConflict otherwise. The new epoch is the higher of to.Epoch, usually from NewEpoch,
+	// and from.Epoch+1. The release fields of "to" are ignored. The write is synced to disk before Acquire returns. A
+	// *BlockedError identifies a process that blocks the write.
 	Acquire(ctx context.Context, partition int, from, to Owner) (Owner, error)
 	// Release gives the partition up if it is still held under epoch.
 	Release(ctx context.Context, partition int, epoch uint64, r Release) error
@@ -101,13 +103,14 @@ type Writer interface {
 	// seconds in a large partition. It returns quickly if there is nothing to erase, and may be retried after any
 	// error.
 	Erase(ctx context.Context, partition int, epoch uint64) error
-	// HasUnerased reports whether Erase would have something to do. No ownership is needed.
+	// HasUnerased reports whether the partition has deleted text or truncated records for Erase to remove from disk.
+	// The caller need not own the partition.
 	HasUnerased(ctx context.Context, partition int) (bool, error)
 }
 
 // Reader is the part of a Log that reads rooms and their records.
 type Reader interface {
-	// Head returns a room's newest position, topic and facts, or ErrNoRoom.
+	// Head returns a room's newest position, topic and settings (facts), or ErrNoRoom.
 	Head(ctx context.Context, partition int, room string) (Position, RoomInfo, error)
 	// Creation returns the record that created a room. Its text is empty if it was erased.
 	Creation(ctx context.Context, partition int, room string) (Record, error)
@@ -155,7 +158,7 @@ type Checker interface {
 // Health describes the condition of a log's underlying store.
 type Health struct {
 	Faults          []comms.Fault // problems that prevent writes, or soon will
-	Stuck           bool          // no room with messages is writable or, if there are none, no room at all
+	Stuck           bool          // storage rejects writes to every room that has messages or, if none has any, to all rooms
 	MissingReplicas int           // replicas that do not respond
 	DiskFree        uint64        // free bytes on the data disk
 	DiskSize        uint64        // size of the data disk in bytes; 0 if both figures are unknown

@@ -25,11 +25,11 @@ type Search struct {
 type Found struct {
 	Records []Record // newest first
 	From    uint64   // lowest sequence examined; 1 if there are no older records
-	Time    int64    // time of the record at From; 0 if the room has none below Search.Before
+	Time    int64    // time of the oldest record examined; 0 if the room has none below Search.Before
 }
 
-// Searcher is the state of a search, for implementations of Log.Search. They pass records to Look, newest first,
-// until Done returns true.
+// Searcher is the state of a search, for implementations of Log.Search. They pass records to Match, newest first, and
+// matching ones to Add, until Done returns true.
 type Searcher struct {
 	Found    Found
 	search   Search
@@ -87,7 +87,7 @@ func SearchBack(ctx context.Context, log Log, partition int, room string, q Sear
 			}
 		}
 		if len(page) == 0 {
-			s.Found.From = 1 // the room was truncated
+			s.Found.From = 1 // older records were removed by truncation
 		}
 		if s.Found.From == 1 {
 			return s.Found, nil

@@ -9,14 +9,15 @@ import (
 
 // A room's topic can outlive the record that names its author. Deleting or exporting a user must still find it.
 
-// FactTopicAuthor is the key of a stored fact that describes the topic record which retention has removed: its sequence,
-// author and time, and a checksum of its text. Clients neither see nor set it.
+// FactTopicAuthor is the key of a hidden room setting that describes the topic record which retention has removed:
+// its sequence, author and time, and a checksum of its text. Clients neither see nor set it.
 const FactTopicAuthor = "topic-author"
 
 // topicChecksum distinguishes topics. It is too short to reveal a deleted text.
 func topicChecksum(text string) uint16 { return uint16(crc32.ChecksumIEEE([]byte(text))) }
 
-// TopicAuthorNote returns the record to append before a cut removes the record of a room's current topic.
+// TopicAuthorNote returns a record that preserves who set a room's current topic. Append it before truncation removes
+// the topic's record.
 func TopicAuthorNote(topic *Record) Record {
 	value := fmt.Sprintf("%d %q %d %d", topic.Seq, topic.User, topic.Time, topicChecksum(topic.Content))
 	return Record{Room: topic.Room, Kind: KindSet, Content: SetContent("", comms.Fact{Key: FactTopicAuthor, Value: value})}

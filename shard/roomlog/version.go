@@ -7,8 +7,8 @@ import (
 
 // Storage format versions. A program refuses to open a log whose version it does not support.
 const (
-	VersionFirst  = 1 // no kinds after KindTopic, and no records with Own set
-	VersionFacts  = 2 // all kinds and Own; the version of new logs
+	VersionFirst  = 1 // only messages and topics; authors are never marked as authenticated
+	VersionFacts  = 2 // adds all other record kinds and authenticated authors; the version of new logs
 	VersionCuts   = 3 // rooms may be truncated; see AllowCuts
 	NewestVersion = VersionCuts
 )

@@ -86,9 +86,9 @@ func Redacted(list string) string {
 			return "the NATS servers"
 		}
 		if _, password := u.User.Password(); u.User != nil && !password {
-			u.User = url.User("xxxxx") // a token
+			u.User = url.User("xxxxx") // a user name without a password is an access token
 		}
-		u.RawQuery = "" // may also contain a token
+		u.RawQuery = "" // the query may also contain an access token
 		urls[i] = u.Redacted()
 	}
 	return strings.Join(urls, ",")

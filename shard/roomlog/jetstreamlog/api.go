@@ -22,7 +22,7 @@ const (
 	codeInFlight     jetstream.ErrorCode = 10164 // another write with the same expectation is in progress
 	codeIncomplete   jetstream.ErrorCode = 10176 // the leader received only part of a batch
 	codeTooManyOpen  jetstream.ErrorCode = 10210 // too many open batches on the stream or server
-	codeStoreFailed  jetstream.ErrorCode = 10077 // the description gives the cause
+	codeStoreFailed  jetstream.ErrorCode = 10077 // the server could not store the message; its description gives the cause
 	codeServerFull   jetstream.ErrorCode = 10023 // max_file_store is reached
 	codeAccountFull  jetstream.ErrorCode = 10002
 	codeUnavailable  jetstream.ErrorCode = 10008 // there is currently no leader
@@ -30,14 +30,14 @@ const (
 	codeNotClustered jetstream.ErrorCode = 10074 // replicas were requested from a standalone server
 	codeNotFound     jetstream.ErrorCode = 10037
 	codeNoStorage    jetstream.ErrorCode = 10047 // not enough storage for a stream of that size
-	codeRollup       jetstream.ErrorCode = 10111 // nats-server 2.12.0 returns this for every takeover
-	codeNeedsSize    jetstream.ErrorCode = 10113 // max_bytes_required
+	codeRollup       jetstream.ErrorCode = 10111 // rollup failed; nats-server 2.12.0 returns this for every takeover
+	codeNeedsSize    jetstream.ErrorCode = 10113 // the account requires a size limit on streams (max_bytes_required)
 	codeSizeTooLarge jetstream.ErrorCode = 10122 // more than the account's max_stream_bytes
 )
 
 // message is one message of a stream.
 type message struct {
-	subject   string // see the package documentation
+	subject   string // NATS subject, such as px.17.<room>
 	streamSeq uint64
 	header    nats.Header
 	data      []byte
@@ -147,7 +147,7 @@ func (l *Log) getFromReplica(ctx context.Context, stream string, r request) (fou
 		case "404":
 			return found, 0, nil
 		case "204":
-			upTo, _ = strconv.ParseUint(m.Header.Get("Nats-UpTo-Sequence"), 10, 64) // absent but for MultiLast
+			upTo, _ = strconv.ParseUint(m.Header.Get("Nats-UpTo-Sequence"), 10, 64) // only replies to MultiLast requests have this header
 			return found, upTo, nil
 		case "413":
 			return nil, 0, errTooManySubjects
@@ -183,7 +183,7 @@ type streamInfo struct {
 		Subjects map[string]uint64 `json:"subjects"`
 	} `json:"state"`
 	Cluster struct {
-		Replicas []replica `json:"replicas"` // excludes the leader
+		Replicas []replica `json:"replicas"` // the stream's followers, without the leader
 	} `json:"cluster"`
 }
 

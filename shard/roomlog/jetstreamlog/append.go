@@ -85,16 +85,16 @@ func (l *Log) tryAppend(ctx context.Context, p *partitionState, epoch uint64, re
 		}
 	}
 	for room, text := range topics {
-		// Omit headerRollup, so that eraseOldVersions can find the previous topic. A rollup would hide that message
-		// but leave its text in the servers' files.
+		// Omit the rollup header, so that eraseOldVersions can find the previous topic. A rollup would hide that
+		// message but leave its text in the servers' files.
 		m := nats.NewMsg(topicSubject(p, room))
 		m.Data = []byte(text)
 		msgs = append(msgs, m)
 	}
-	unpacked, hasChanges := slices.Clone(replaced), len(replaced) > 0 // unpacked: records not stored in a pack
+	unpacked, hasChanges := slices.Clone(replaced), len(replaced) > 0 // unpacked: records that get a NATS message each
 	for _, r := range records {
 		switch {
-		case r.IsStateOnly(): // stored only in the room's facts or topic message
+		case r.IsStateOnly(): // only updates the room's settings or topic; no record is stored
 			unpacked = append(unpacked, r)
 		case r.Kind == roomlog.KindCreated && begins[r.Room] > 1:
 			unpacked, hasChanges = append(unpacked, r), true
@@ -133,7 +133,7 @@ func (l *Log) tryAppend(ctx context.Context, p *partitionState, epoch uint64, re
 	if err != nil {
 		return err
 	}
-	if at == 0 { // stored, but no longer the partition's newest message
+	if at == 0 { // the append was stored, but newer messages follow it
 		p.forget()
 		return nil
 	}
@@ -163,9 +163,9 @@ func (l *Log) publishNext(ctx context.Context, p *partitionState, msgs []*nats.M
 	return at, err
 }
 
-// findStored is an outcomeFinder that checks whether r was stored under epoch. at is the stream sequence of its
-// message, or 0 if that is not the partition's newest. It reads from a replica that has the message at conflictSeq,
-// which may be r's own, or from the leader if conflictSeq is 0.
+// findStored checks whether r was stored under epoch, after a publish that got no reply. at is the stream sequence of
+// r's message, or 0 if that is not the partition's newest. It reads from a replica that has the message at
+// conflictSeq, which may be the one that contains r, or from the leader if conflictSeq is 0.
 func (l *Log) findStored(ctx context.Context, p *partitionState, epoch uint64, r *roomlog.Record, conflictSeq uint64) (at uint64, in bool, err error) {
 	p.minReadSeq.Store(conflictSeq)
 	head, headAt, err := l.roomHead(ctx, p, r.Room)

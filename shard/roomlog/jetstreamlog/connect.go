@@ -23,7 +23,7 @@ type Options struct {
 	URL        string   // nats://host[:port][,host...], nearest first; also tls://, ws:// (with a path) and user:password@
 	Cluster    string   // prefix of stream names and subjects; letters, digits, '-' and '_'
 	Partitions int      // fixed for the lifetime of the cluster
-	Replicas   int      // per stream; 0 means 3 if URL has three or more hosts, else 1, or more if existing streams have more
+	Replicas   int      // replicas per stream; 0 means 3 for three or more hosts, else 1, and accepts existing streams with more
 	Existing   bool     // fail instead of creating the log, and accept any number of replicas
 	Imports    bool     // open the log for an import; see roomlog.Importing
 	Sync       string   // empty means roomlog.SyncNormal; SyncFull rejects servers that do not sync every write
@@ -142,7 +142,7 @@ func (o Options) credentials(urls []string) ([]nats.Option, error) {
 	if o.InboxPrefix != "" {
 		opts = append(opts, nats.CustomInboxPrefix(o.InboxPrefix))
 	}
-	if path := commonPath(urls); path != "" { // also applies to discovered servers
+	if path := commonPath(urls); path != "" { // the WebSocket path also applies to discovered servers
 		opts = append(opts, nats.ProxyPath(path))
 	}
 	return opts, nil

@@ -76,7 +76,7 @@
 // An acknowledged write is on a majority of the stream's replicas. NATS servers sync
 // to disk every 2 minutes unless configured with sync_interval: always, so a
 // simultaneous power failure of a majority can lose the newest acknowledged writes.
-// The owner detects that on its next append (ErrLostEnd), and clients receive
+// The owner detects that on its next append (ErrLostTail), and clients receive
 // history_cut. Options.Sync "full" requires every server to sync every write, and
 // verifies that on their monitoring ports.
 package jetstreamlog

@@ -15,12 +15,12 @@ import (
 // therefore stored as a single record, under its own subject, which readers prefer to the copy in the pack. Before a
 // pack is erased, its other records are stored as single records too.
 
-// blockRecords is the number of consecutive records whose single-record subjects share a prefix. singleRecords
-// requests two such blocks, and servers allow at most 1,024 subjects per request.
+// blockRecords is the number of consecutive sequences that share a subject prefix when records are stored
+// individually. A reader requests two such blocks at once, and servers allow at most 1,024 subjects per request.
 const blockRecords = 500
 
-// singleSubject returns the subject of the single record with sequence seq. singlesSubject returns a filter for a
-// whole block.
+// singleSubject returns the subject under which the record with sequence seq is stored individually, outside its
+// original batch message (pack). singlesSubject returns a filter for a whole block of such subjects.
 func singleSubject(p *partitionState, room string, seq uint64) string {
 	return fmt.Sprintf("%s.m.%d.%d", roomSubject(p, room), seq/blockRecords, seq)
 }
@@ -29,7 +29,7 @@ func singlesSubject(p *partitionState, room string, block uint64) string {
 	return fmt.Sprintf("%s.m.%d.*", roomSubject(p, room), block)
 }
 
-// encodeSingle encodes r as a single record.
+// encodeSingle encodes r as a separate NATS message, which readers prefer to the copy in r's original batch.
 func encodeSingle(p *partitionState, r *roomlog.Record) (*nats.Msg, error) {
 	m, err := encodeRecords(p, r.Epoch, []*roomlog.Record{r})
 	if err == nil {
@@ -38,7 +38,8 @@ func encodeSingle(p *partitionState, r *roomlog.Record) (*nats.Msg, error) {
 	return m, err
 }
 
-// singleRecords lazily loads two adjacent blocks of a room's single records, and the room's first sequence.
+// singleRecords lazily loads two adjacent blocks of a room's individually stored records, such as edited messages,
+// and the room's first sequence.
 type singleRecords struct {
 	log       *Log
 	partition *partitionState
@@ -50,7 +51,7 @@ type singleRecords struct {
 	begins     uint64                    // sequence of the room's oldest record; 0 if never truncated
 }
 
-// find returns the single record with the given sequence, if there is one.
+// find returns the record with the given sequence if it is stored individually, as it is after an edit.
 func (s *singleRecords) find(ctx context.Context, seq uint64) (r roomlog.Record, there bool, err error) {
 	if err := s.load(ctx, seq); err != nil {
 		return r, false, err
@@ -108,7 +109,7 @@ type unerased map[string][]uint64
 
 func unerasedSubject(p *partitionState) string { return p.filter[:len(p.filter)-1] + "_unerased" }
 
-// readUnerased reads the list of the partition.
+// readUnerased reads the partition's list of records whose old text is yet to be erased.
 func (l *Log) readUnerased(ctx context.Context, p *partitionState) (list unerased, err error) {
 	newest, err := l.newestMessages(ctx, p, unerasedSubject(p))
 	if err != nil {
@@ -117,7 +118,7 @@ func (l *Log) readUnerased(ctx context.Context, p *partitionState) (list unerase
 	return decodeUnerased(newest[unerasedSubject(p)])
 }
 
-// decodeUnerased decodes the list. The zero message yields an empty list.
+// decodeUnerased decodes the list of records that await erasure. The zero message yields an empty list.
 func decodeUnerased(m message) (list unerased, err error) {
 	if len(m.data) == 0 {
 		return unerased{}, nil
@@ -128,7 +129,8 @@ func decodeUnerased(m message) (list unerased, err error) {
 	return list, nil
 }
 
-// message returns the message that replaces the partition's list.
+// message encodes the list of records that await erasure as a NATS message that replaces the partition's previous
+// list.
 func (list unerased) message(p *partitionState) (*nats.Msg, error) {
 	b, err := json.Marshal(list)
 	m := nats.NewMsg(unerasedSubject(p))
@@ -137,9 +139,9 @@ func (list unerased) message(p *partitionState) (*nats.Msg, error) {
 	return m, err
 }
 
-// changeMessages returns the messages that store changed records as single records and, if erase is true, list them
-// for erasure. It skips truncated records. The caller holds p.mu and has called prepareWrite, so any write after the
-// list is read here makes the append stale.
+// changeMessages returns the messages that store changed records individually and, if erase is true, list them for
+// erasure. It skips truncated records. The caller holds p.mu and has called prepareWrite, so the append is rejected
+// as stale if anything is written after the erasure list is read here.
 func (l *Log) changeMessages(ctx context.Context, p *partitionState, changed []roomlog.Record, erase bool) (msgs []*nats.Msg, err error) {
 	p.unchanged.Store(false)
 	subjects := []string{unerasedSubject(p)}
@@ -163,7 +165,7 @@ func (l *Log) changeMessages(ctx context.Context, p *partitionState, changed []r
 			return nil, err
 		}
 		if 0 < r.Seq && r.Seq < begins {
-			if erase && !p.denyDelete { // a topic outlives its record, and Erase has to find the room
+			if erase && !p.denyDelete { // list the room anyway: Erase must find old topics, which outlive their records
 				list[r.Room] = append([]uint64{}, list[r.Room]...)
 			}
 			continue

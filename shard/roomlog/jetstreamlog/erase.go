@@ -73,12 +73,12 @@ func (l *Log) eraseAll(ctx context.Context, p *partitionState, epoch uint64) err
 	if err := l.purgeDue(ctx, p, cuts); err != nil {
 		return err
 	}
-	return l.eraseListed(ctx, p, epoch, cuts) // removes the purged rooms from the list
+	return l.eraseListed(ctx, p, epoch, cuts) // removes the purged rooms from the erasure list
 }
 
 // beginErasing blocks appends to the partition until done is called, checks that all replicas are up to date, and
-// calls prepareWrite. Later reads are therefore as new as the writes expect. The returned context expires after
-// eraseStepTimeout.
+// calls prepareWrite, so that later reads see everything that precedes the next write. The returned context expires
+// after eraseStepTimeout.
 func (l *Log) beginErasing(ctx context.Context, p *partitionState, epoch uint64) (_ context.Context, done func(), err error) {
 	p.mu.Lock()
 	ctx, cancel := context.WithTimeout(ctx, eraseStepTimeout)
@@ -132,7 +132,8 @@ func (l *Log) HasUnerased(ctx context.Context, partition int) (bool, error) {
 	return len(closed) > 0, err
 }
 
-// eraseListed erases everything on the partition's unerased list. It adds rooms that need a purge to cuts.
+// eraseListed erases the old text of every record on the partition's erasure list. It adds truncated rooms that need
+// a purge to purges.
 func (l *Log) eraseListed(ctx context.Context, p *partitionState, epoch uint64, cuts *purgeTracker) error {
 	for {
 		if more, err := l.eraseBatch(ctx, p, epoch, cuts); err != nil || !more {
@@ -181,7 +182,7 @@ func (l *Log) eraseBatch(ctx context.Context, p *partitionState, epoch uint64, c
 		switch first, err := l.readFirstSeq(ctx, p, room); {
 		case err != nil:
 			return false, err
-		case first == cuts.done[room]: // both are 0 if the room was never truncated
+		case first == cuts.done[room]: // already purged, or never truncated (both 0)
 			delete(list, room)
 		default:
 			cuts.due[room] = true
@@ -197,11 +198,11 @@ func (l *Log) eraseBatch(ctx context.Context, p *partitionState, epoch uint64, c
 	return len(list) > len(cuts.due), l.publishAuxiliary(ctx, p, m)
 }
 
-// eraseMetadata erases old versions of a room's topic, facts and truncation marker. It stops early like
-// eraseOldVersions.
+// eraseMetadata erases old versions of a room's topic, settings and truncation marker. It stops at the deadline, and
+// reports whether it finished.
 func (l *Log) eraseMetadata(ctx context.Context, p *partitionState, room string, burst time.Time) (all bool, err error) {
 	if !p.denyDelete {
-		// A changed record may have set the topic or a fact, which are also stored in these subjects.
+		// A changed record may have set the topic or a room setting, which are also stored in these subjects.
 		for _, subject := range []string{topicSubject(p, room), factsSubject(p, room), markerSubject(p, room)} {
 			if all, err := l.eraseOldVersions(ctx, p, subject, burst); err != nil || !all {
 				return false, err
@@ -211,15 +212,15 @@ func (l *Log) eraseMetadata(ctx context.Context, p *partitionState, room string,
 	return true, nil
 }
 
-// eraseRecord erases the old text of a changed record: its original pack, and its earlier single records. It stops
-// early like eraseOldVersions.
+// eraseRecord erases the old text of a changed record: the batch message (pack) that first stored it, and its earlier
+// edits. It stops at the deadline, and reports whether it finished.
 func (l *Log) eraseRecord(ctx context.Context, p *partitionState, room string, seq uint64, burst time.Time) (all bool, err error) {
 	pack, err := l.findPack(ctx, p, room, seq)
 	if err != nil {
 		return false, err
 	}
 	if pack.streamSeq > 0 {
-		if target, is := reactionIn(room, pack, seq); is { // old versions of the target also contain the user and the emoji
+		if target, is := reactionIn(room, pack, seq); is { // old versions of the message reacted to also contain the user and the emoji
 			if all, err := l.eraseRecord(ctx, p, room, target, burst); err != nil || !all {
 				return false, err
 			}
@@ -235,7 +236,7 @@ func (l *Log) eraseRecord(ctx context.Context, p *partitionState, room string, s
 }
 
 // reactionIn returns the sequence that a record reacts to, if the record is a reaction and the only record in its
-// pack. Only imported reactions share a pack.
+// NATS message (pack). Only imported reactions share a message.
 func reactionIn(room string, pack message, seq uint64) (target uint64, ok bool) {
 	records, err := decodeRecords(room, pack)
 	if err != nil || len(records) != 1 {
@@ -246,7 +247,7 @@ func reactionIn(room string, pack message, seq uint64) (target uint64, ok bool) 
 }
 
 // eraseOldVersions erases all messages of a subject except the newest, and reports whether it finished. A bot may
-// have edited a message thousands of times, so it stops at the deadline burst, after erasing at least one.
+// have edited a message thousands of times, so it stops at the deadline, after erasing at least one.
 func (l *Log) eraseOldVersions(ctx context.Context, p *partitionState, subject string, burst time.Time) (all bool, err error) {
 	var former uint64 // stream sequence of the previous message
 	erased := false
@@ -268,7 +269,7 @@ func (l *Log) eraseOldVersions(ctx context.Context, p *partitionState, subject s
 	}
 }
 
-// findPack returns the pack that contains a record, or the zero message if the pack was erased.
+// findPack returns the batch message (pack) that contains a record, or the zero message if that was erased.
 func (l *Log) findPack(ctx context.Context, p *partitionState, room string, seq uint64) (message, error) {
 	head, headAt, err := l.roomHead(ctx, p, room)
 	if err != nil {
@@ -289,7 +290,7 @@ func (l *Log) findPack(ctx context.Context, p *partitionState, room string, seq 
 			return message{}, nil
 		case m.streamSeq == headAt && seq == 0: // clearNewest has already erased the creation's text
 			return message{}, nil
-		case m.streamSeq == headAt: // cannot happen, since each change adds a record
+		case m.streamSeq == headAt: // cannot happen: every edit appends a newer record to the room
 			return message{}, fmt.Errorf("%w: record %d of %s is the room's newest", roomlog.ErrRefused, seq, room)
 		case found.last >= seq:
 			return m, nil
@@ -299,14 +300,15 @@ func (l *Log) findPack(ctx context.Context, p *partitionState, room string, seq 
 	return message{}, err
 }
 
-// unpack stores each record of a pack as a single record, unless it already has one.
+// unpack stores each record of a batch message (pack) as a separate message, unless it already has one, so that the
+// batch can be erased.
 func (l *Log) unpack(ctx context.Context, p *partitionState, room string, pack message) error {
 	records, err := decodeRecords(room, pack)
 	if err != nil {
 		return err
 	}
 	singles := singleRecords{log: l, partition: p, room: room, upTo: p.minReadSeq.Load()}
-	first, err := singles.skipRemoved(ctx, 1) // skip the creation; the topic has its own message
+	first, err := singles.skipRemoved(ctx, 1) // skip the creation record; the topic is stored separately
 	if err != nil {
 		return err
 	}

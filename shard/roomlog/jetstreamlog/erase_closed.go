@@ -55,8 +55,8 @@ func (l *Log) eraseRoom(ctx context.Context, p *partitionState, epoch uint64, in
 	return l.clearTopic(ctx, p, epoch, room, info.First)
 }
 
-// clearNewest replaces the room's newest pack if it contains text. That pack cannot simply be erased, because it
-// marks the end of the room.
+// clearNewest replaces the room's newest batch message (pack) if it contains text. That message cannot simply be
+// erased, because it marks the end of the room.
 func (l *Log) clearNewest(ctx context.Context, p *partitionState, epoch uint64, room string) error {
 	ctx, done, err := l.beginErasing(ctx, p, epoch)
 	if err != nil {
@@ -76,14 +76,14 @@ func (l *Log) clearNewest(ctx context.Context, p *partitionState, epoch uint64, 
 	changes, factsAlone := false, true
 	for _, r := range records {
 		without := r.WithoutText()
-		if r.Kind == roomlog.KindCreated { // after an import, the creation may share the newest pack
+		if r.Kind == roomlog.KindCreated { // after an import, the creation record may be in the newest message
 			without.Content = ""
 		}
 		changes, factsAlone = changes || without != r, factsAlone && r.Kind == roomlog.KindSet && without == r
 		cleared = append(cleared, &without)
 	}
 	if factsAlone {
-		return nil // the usual case: the record that closed the room
+		return nil // usually the newest message holds only the record that closed the room
 	}
 	at := newest.streamSeq
 	if changes {
@@ -99,8 +99,8 @@ func (l *Log) clearNewest(ctx context.Context, p *partitionState, epoch uint64, 
 	return l.eraseCopies(ctx, p, room, records[0].Seq, at)
 }
 
-// eraseCopies erases older copies of the pack at stream sequence at, whose first record is first. An interrupted
-// clearNewest may have left some behind.
+// eraseCopies erases older copies of a batch message (pack), given its first record's sequence and its stream
+// sequence. An interrupted clearNewest may have left such copies behind.
 func (l *Log) eraseCopies(ctx context.Context, p *partitionState, room string, first, at uint64) error {
 	for from := uint64(1); ; {
 		m, err := l.getFromLeader(ctx, p.stream, request{Seq: from, NextFor: roomSubject(p, room)})
@@ -156,7 +156,7 @@ func (l *Log) deleteBatch(ctx context.Context, p *partitionState, epoch uint64, 
 	return to + 1, nil
 }
 
-// clearTopic removes a closed room's topic and marks the room as erased in its facts. first is the room's first
+// clearTopic removes a closed room's topic and marks the room as erased in its settings. first is the room's first
 // sequence if it was truncated, and otherwise 0.
 func (l *Log) clearTopic(ctx context.Context, p *partitionState, epoch uint64, room string, first uint64) error {
 	ctx, done, err := l.beginErasing(ctx, p, epoch)
@@ -177,7 +177,7 @@ func (l *Log) clearTopic(ctx context.Context, p *partitionState, epoch uint64, r
 	if err != nil {
 		return err
 	}
-	lasting.Header.Del(headerRollup) // keep old versions for eraseOldVersions
+	lasting.Header.Del(headerRollup) // keep old versions visible, so that they can be found and erased
 	cleared := []*nats.Msg{nats.NewMsg(topicSubject(p, room)), lasting}
 	if first > 0 { // the truncation marker holds the creation record
 		creation, err := l.readCreation(ctx, p, room)

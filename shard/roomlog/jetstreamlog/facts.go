@@ -11,13 +11,13 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// All facts of a room are stored in one message, which each change replaces. With one subject per fact, every removed
-// fact would leave a subject behind, and servers allow at most 1,024 subjects per request.
+// All settings (facts) of a room are stored in one message, which each change replaces. With one subject per setting,
+// every removed setting would leave a subject behind, and servers allow at most 1,024 subjects per request.
 
-// factsSubject returns the subject that holds a room's facts as a JSON object.
+// factsSubject returns the subject that holds a room's settings (facts) as a JSON object.
 func factsSubject(p *partitionState, room string) string { return roomSubject(p, room) + ".facts" }
 
-// decodeFacts decodes a facts message. The zero message yields nil.
+// decodeFacts decodes the message that holds a room's settings. The zero message yields nil.
 func decodeFacts(m message) (facts map[string]string, err error) {
 	if len(m.data) == 0 {
 		return nil, nil
@@ -31,8 +31,9 @@ func decodeFacts(m message) (facts map[string]string, err error) {
 	return facts, nil
 }
 
-// factsMessages returns the updated facts message of each room whose facts are changed by records. The caller holds
-// p.mu and has called prepareWrite, so any write after the facts are read here makes the append stale.
+// factsMessages returns an updated settings message for each room whose settings (facts) are changed by records. The
+// caller holds p.mu and has called prepareWrite, so the append is rejected as stale if anything is written after the
+// settings are read here.
 func (l *Log) factsMessages(ctx context.Context, p *partitionState, records []roomlog.Record) (msgs []*nats.Msg, err error) {
 	changed, hadVisit := map[string]map[string]string{}, map[string]bool{}
 	for i := range records {
@@ -78,7 +79,7 @@ func (l *Log) factsMessages(ctx context.Context, p *partitionState, records []ro
 	return msgs, nil
 }
 
-// encodeFacts returns the message that replaces a room's facts.
+// encodeFacts returns the message that replaces a room's settings (facts).
 func encodeFacts(p *partitionState, room string, facts map[string]string) (m *nats.Msg, err error) {
 	m = nats.NewMsg(factsSubject(p, room))
 	m.Header.Set(headerRollup, "sub")

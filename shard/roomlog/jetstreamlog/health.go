@@ -40,7 +40,7 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 	wg.Wait()
 
 	var away, silent, full []string // offline servers, leaderless streams, full streams
-	used, writable := 0, 0          // counts of non-empty record streams
+	used, writable := 0, 0          // number of non-empty record streams, and of those that accept writes
 	for i, stream := range streams {
 		info := &infos[i]
 		isFull := i > 0 && info.Config.MaxBytes > 0 && info.State.Bytes+minFreeBytes > info.Config.MaxBytes

@@ -15,11 +15,11 @@ import (
 )
 
 const (
-	appendTimeout = 10 * time.Second // Append and Cut
-	ownerTimeout  = 3 * time.Second  // Acquire, Release, Register
-	readTimeout   = 2 * time.Second  // reads, and heartbeats
-	eraseTimeout  = 5 * time.Minute  // Erase and Reclaim
-	openTimeout   = 20 * time.Second // the first connection; again for creating and checking the streams
+	appendTimeout = 10 * time.Second // time limit for Append and Cut
+	ownerTimeout  = 3 * time.Second  // time limit for Acquire, Release and Register
+	readTimeout   = 2 * time.Second  // time limit for reads and heartbeats
+	eraseTimeout  = 5 * time.Minute  // time limit for Erase and Reclaim
+	openTimeout   = 20 * time.Second // time limit for connecting, and again for creating and checking the streams
 	closeTimeout  = time.Second      // how long Close waits before cancelling calls in progress
 )
 
@@ -35,7 +35,7 @@ type Log struct {
 	cluster    string // prefix of stream names and subjects
 	apiPrefix  string // subject prefix of the JetStream API
 	identity   string
-	partitions []*partitionState // by partition
+	partitions []*partitionState // cached state, indexed by partition number
 	positions  posCache          // speeds up finding history pages
 	leaders    leaderChecks      // when each stream's leader last had a quorum
 	calls      *activeCalls      // calls in progress
@@ -46,11 +46,11 @@ var _ roomlog.Log = (*Log)(nil)
 // partitionState is a Log's cached state of one partition.
 type partitionState struct {
 	number int
-	stream string // the stream that holds its records
+	stream string // the stream that holds the partition's records
 
-	filter       string // matches all its subjects; every write's expected sequence refers to it
+	filter       string // wildcard for all the partition's subjects; writes are conditional on its newest message
 	ownerSubject string // holds the owner record
-	takenSubject string // see Acquire
+	takenSubject string // subject of the extra message that makes a takeover conditional on the owner record
 	denyDelete   bool   // the stream was created by the first release and forbids erasure
 
 	// minReadSeq is the stream sequence of this process's newest write. Replies from servers that have not reached it
@@ -61,7 +61,7 @@ type partitionState struct {
 	unchanged  atomic.Bool             // this process owns the partition, and it has no changed or truncated records
 
 	tooFullToAcquire atomic.Bool // the last Acquire failed for lack of space
-	purgedCreations  sync.Map    // room name to roomlog.Record: see Reclaim
+	purgedCreations  sync.Map    // by room name: creation records that Reclaim purged, until Cut stores them again
 
 	mu        sync.Mutex        // held for each write; guards the fields below
 	epoch     uint64            // epoch for which newestSeq and heads are valid; 0 if unknown

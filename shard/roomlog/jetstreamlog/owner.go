@@ -68,7 +68,7 @@ func (l *Log) readOwner(ctx context.Context, p *partitionState) (roomlog.Owner, 
 	}
 	o := roomlog.Owner(r)
 	kept := o
-	kept.Handover = nil // it may be large, and only the caller needs it
+	kept.Handover = nil // do not cache the handover state, which may be large
 	p.knownOwner.Store(&ownerAt{kept, m.streamSeq})
 	return o, m.streamSeq, nil
 }
@@ -94,7 +94,7 @@ func ownerMessage(p *partitionState, o roomlog.Owner) (*nats.Msg, error) {
 	return m, nil
 }
 
-// Acquire makes to the partition's owner under a new epoch.
+// Acquire replaces the partition's owner record "from" with "to", under a new epoch.
 //
 // It must win against an owner that keeps writing, but never against another Acquire, so it sets two expectations.
 // First, the partition's newest message must be unchanged, which makes the old owner's later writes stale. Second,
@@ -151,8 +151,8 @@ func sameOwner(a, b roomlog.Owner) bool {
 	return a.Epoch == b.Epoch && a.Boot == b.Boot && (a.Epoch == 0 || a.Released == b.Released)
 }
 
-// overwriteOwner replaces the owner record over with to, regardless of the owner's concurrent appends, and returns
-// the new record's stream sequence. It returns errStale if the record is no longer over.
+// overwriteOwner replaces the owner record "expected" with "to", regardless of the owner's concurrent appends, and
+// returns the new record's stream sequence. It returns errStale if the stored record is no longer the expected one.
 func (l *Log) overwriteOwner(ctx context.Context, p *partitionState, over *ownerAt, to roomlog.Owner) (uint64, error) {
 	record, err := ownerMessage(p, to)
 	if err != nil {
@@ -248,7 +248,7 @@ func (l *Log) tryRelease(ctx context.Context, p *partitionState, epoch uint64, r
 	}
 	var o roomlog.Owner
 	if known := p.knownOwner.Load(); known != nil && known.Epoch == epoch && !known.Released {
-		o = known.Owner // if it has changed since, the release is stale
+		o = known.Owner // use the cached owner record; if it is outdated, the server rejects the release
 	} else {
 		var err error
 		if o, _, err = l.readOwner(ctx, p); err != nil {
@@ -271,6 +271,6 @@ func (l *Log) tryRelease(ctx context.Context, p *partitionState, epoch uint64, r
 		}
 		return at, err == nil && now.Epoch == epoch && now.Released, err
 	})
-	p.knownOwner.Store(nil) // the outcome may be unknown, so the next use reads it
+	p.knownOwner.Store(nil) // the outcome may be unknown, so drop the cached owner record
 	return err
 }

@@ -15,13 +15,15 @@ import (
 // The records of one append for one room are stored in one NATS message, called a pack. An append to a single busy
 // room is then a plain publish. An atomic batch would cost JetStream much more, because it syncs a staging area.
 
-// Limits for one pack. JSON escaping may double its size, and NATS accepts at most 1 MiB.
+// Limits for one pack, the NATS message that holds a batch of records. JSON escaping may double its size, and NATS
+// accepts at most 1 MiB.
 const (
 	packRecords = 256
 	packBytes   = 256 << 10
 )
 
-// recordBody is one JSON line of a pack. The room is in the subject, and the sequence and epoch are in the headers.
+// recordBody is one record as a JSON line in a NATS message. The room is in the subject, and the sequence and epoch
+// are in the headers.
 type recordBody struct {
 	Kind    roomlog.Kind `json:"kind"`
 	Own     bool         `json:"own,omitempty"`
@@ -31,10 +33,10 @@ type recordBody struct {
 	Content string       `json:"content"`
 }
 
-// packByRoom groups records into packs, each with records of one room in order. A creation record gets its own pack,
-// so that it is not lost when a neighbouring record is erased.
+// packByRoom groups records into packs: batches of one room's records, in order, that each become one NATS message. A
+// creation record gets a separate pack, so that it is not lost when a neighbouring record is erased.
 func packByRoom(records []roomlog.Record) (all [][]*roomlog.Record) {
-	open := map[string]int{} // index of each room's newest pack
+	open := map[string]int{} // by room: index in the result of the batch being filled
 	size := map[string]int{}
 	for i := range records {
 		r := &records[i]
@@ -72,13 +74,13 @@ func encodeRecords(p *partitionState, epoch uint64, records []*roomlog.Record) (
 	return m, nil
 }
 
-// span is the range of records in a pack, as given by its headers.
+// span is the range of records in one NATS message, as given by its headers.
 type span struct {
 	first, last uint64 // sequences in the room
 	epoch       uint64
 }
 
-// decodeSpan parses the headers of a pack.
+// decodeSpan parses a NATS message's headers for the range of records that it holds.
 func decodeSpan(m message) (s span, err error) {
 	for header, into := range map[string]*uint64{headerFirst: &s.first, headerLast: &s.last, headerEpoch: &s.epoch} {
 		if *into, err = strconv.ParseUint(m.header.Get(header), 10, 64); err != nil {
@@ -93,7 +95,7 @@ func damagedError(m message, err error) error {
 	return fmt.Errorf("%w: %s at %d is damaged: %w", roomlog.ErrRefused, m.subject, m.streamSeq, err)
 }
 
-// decodeRecords returns the records of a pack. There is at least one.
+// decodeRecords returns the records in a NATS message. There is at least one.
 func decodeRecords(room string, m message) ([]roomlog.Record, error) {
 	s, err := decodeSpan(m)
 	if err != nil {

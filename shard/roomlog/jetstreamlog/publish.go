@@ -29,8 +29,8 @@ var errStale = errors.New("something newer is in the partition")
 
 // Message headers. Those that begin with "Nats" are defined by JetStream.
 const (
-	headerFirst  = "Px-Seq"  // sequence of the pack's first record
-	headerLast   = "Px-Last" // sequence of the pack's last record
+	headerFirst  = "Px-Seq"  // sequence of the message's first record
+	headerLast   = "Px-Last" // sequence of the message's last record
 	headerEpoch  = "Px-Epoch"
 	headerRollup = "Nats-Rollup" // with "sub", the message replaces all earlier ones of its subject
 

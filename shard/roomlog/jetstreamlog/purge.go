@@ -102,8 +102,8 @@ func (l *Log) purgeBefore(ctx context.Context, p *partitionState, room string, f
 	return err
 }
 
-// singlesBefore returns the sequences below first of a room's single records, in ascending order. The server answers
-// from its subject index, without reading messages.
+// singlesBefore returns, in ascending order, the sequences below first of a room's individually stored records. The
+// server answers from its subject index, without reading messages.
 func (l *Log) singlesBefore(ctx context.Context, p *partitionState, room string, first uint64) (seqs []uint64, err error) {
 	for listed := 0; ; {
 		info, err := l.fetchInfo(ctx, p.stream, roomSubject(p, room)+".m.>", listed)
@@ -138,8 +138,8 @@ func (l *Log) purge(ctx context.Context, stream, subject string, below uint64) e
 	}
 }
 
-// skipPurged returns from, or the room's oldest stored record if that is later. They differ between Reclaim and the Cut
-// that follows it.
+// skipPurged returns the sequence "from", or that of the room's oldest stored record if it is higher. That happens
+// after Reclaim has purged records and before Cut has recorded the truncation.
 func (s *singleRecords) skipPurged(ctx context.Context, from uint64) (uint64, error) {
 	m, err := s.log.getFromLeader(ctx, s.partition.stream, request{Seq: 1, NextFor: roomSubject(s.partition, s.room)})
 	if errors.Is(err, errNoMessage) {
@@ -152,7 +152,7 @@ func (s *singleRecords) skipPurged(ctx context.Context, from uint64) (uint64, er
 	if err != nil {
 		return 0, err
 	}
-	s.forget() // Erase may just have replaced the oldest pack with single records
+	s.forget() // Erase may just have split the oldest batch message into individual records
 	s.upTo = max(s.upTo, m.streamSeq)
 	for ; oldest.first > from; oldest.first-- {
 		if _, there, err := s.find(ctx, oldest.first-1); err != nil || !there {
@@ -164,11 +164,11 @@ func (s *singleRecords) skipPurged(ctx context.Context, from uint64) (uint64, er
 
 // purgeTracker tracks the truncated rooms to purge during one Erase.
 type purgeTracker struct {
-	due  map[string]bool   // rooms that stay on the partition's list only for their purge
+	due  map[string]bool   // rooms that stay on the erasure list only because they need a purge
 	done map[string]uint64 // by room: the sequence below which it was purged
 }
 
-// purgeDue purges the rooms in cuts.due.
+// purgeDue purges the truncated records of the rooms in purges.due.
 func (l *Log) purgeDue(ctx context.Context, p *partitionState, cuts *purgeTracker) error {
 	for room := range cuts.due {
 		first, err := l.purgeCut(ctx, p, room)

@@ -25,7 +25,7 @@ const (
 // leaderChecks remembers when each stream's leader was last known to have a majority.
 type leaderChecks struct {
 	mu sync.Mutex
-	at map[string]time.Time // by stream
+	at map[string]time.Time // time of the last successful check, by stream name
 }
 
 // isFresh reports whether the leader of stream was checked less than leaderCheckInterval before now.

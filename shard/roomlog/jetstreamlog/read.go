@@ -25,7 +25,7 @@ const catchUpTimeout = time.Second
 // errLagging means that a replica is behind the leader.
 var errLagging = errors.New("no replica has caught up")
 
-// Head returns a room's newest position, topic and facts.
+// Head returns a room's newest position, topic and settings (facts).
 func (l *Log) Head(ctx context.Context, partition int, room string) (at roomlog.Position, info roomlog.RoomInfo, err error) {
 	p, err := l.stateOf(partition)
 	if err != nil {
@@ -42,7 +42,7 @@ func (l *Log) Head(ctx context.Context, partition int, room string) (at roomlog.
 	}
 	subjects := []string{roomSubject(p, room), topicSubject(p, room), factsSubject(p, room), markerSubject(p, room)}
 	if seen > 0 {
-		subjects = append(subjects, unerasedSubject(p)) // see partitionState.unchanged
+		subjects = append(subjects, unerasedSubject(p)) // also learn whether the partition has edited or truncated records
 	}
 	newest, err := l.newestMessages(ctx, p, subjects...)
 	if err != nil {
@@ -60,9 +60,9 @@ func (l *Log) Head(ctx context.Context, partition int, room string) (at roomlog.
 	return at, info, nil
 }
 
-// cacheHead caches a room's head for the first append, and whether the partition is unchanged, which lets reads skip
-// looking for single records. The values were read at stream sequence seen, and are dropped if the partition has been
-// written since.
+// cacheHead caches a room's newest sequence for the first append. It also caches whether the partition has never had
+// an edit or truncation, which lets reads skip looking for edited records. The values were read at stream sequence
+// readAtSeq, and are dropped if the partition has been written since.
 func (p *partitionState) cacheHead(room string, head, seen uint64, unchanged bool) {
 	if !p.mu.TryLock() {
 		return // a write is in progress
@@ -117,8 +117,8 @@ func (l *Log) newestMessages(ctx context.Context, p *partitionState, subjects ..
 	return l.newestSince(ctx, p, seen, subjects...)
 }
 
-// newestSince is like newestMessages, but reads from a replica that has reached stream sequence seen. Subjects may
-// contain wildcards.
+// newestSince returns the newest message of each subject, from a replica that has reached the stream sequence "seen".
+// Subjects may contain wildcards.
 func (l *Log) newestSince(ctx context.Context, p *partitionState, seen uint64, subjects ...string) (map[string]message, error) {
 	newest := map[string]message{}
 	for began := time.Now(); ; {
@@ -142,9 +142,9 @@ func (l *Log) newestSince(ctx context.Context, p *partitionState, seen uint64, s
 	}
 }
 
-// lowerMinReadSeq is called when no replica has reached seen for a while. If the leader has not either, the stream
-// has lost its tail, and minReadSeq is lowered to the leader's last sequence; otherwise reads would fail until the
-// next write. It returns the sequence that replicas must now reach.
+// lowerMinReadSeq is called when no replica has reached the stream sequence "seen" for a while. If the leader has not
+// either, the stream has lost its newest messages, and minReadSeq is lowered to the leader's last sequence; otherwise
+// reads would fail until the next write. It returns the sequence that replicas must now reach.
 func (l *Log) lowerMinReadSeq(ctx context.Context, p *partitionState, seen uint64) uint64 {
 	info, err := l.fetchInfo(ctx, p.stream, "", 0)
 	if err != nil || !info.leaderHasMajority() || info.State.LastSeq >= seen {
@@ -156,7 +156,7 @@ func (l *Log) lowerMinReadSeq(ctx context.Context, p *partitionState, seen uint6
 	return info.State.LastSeq
 }
 
-// Creation returns the record that created a room. If its pack was erased, only Room is set.
+// Creation returns the record that created a room. If the message that held it was erased, only Room is set.
 func (l *Log) Creation(ctx context.Context, partition int, room string) (roomlog.Record, error) {
 	none := roomlog.Record{Room: room}
 	p, err := l.stateOf(partition)
@@ -235,7 +235,7 @@ func (l *Log) ReadBack(ctx context.Context, partition int, room string, before u
 		if err == nil {
 			return records, nil
 		}
-		l.positions.forget(roomSubject(p, room)) // the position is wrong if the stream has lost its tail
+		l.positions.forget(roomSubject(p, room)) // the cached position is wrong if the stream has lost its newest messages
 		return nil, err
 	}
 	head, at, err := l.roomHead(ctx, p, room)
@@ -247,7 +247,7 @@ func (l *Log) ReadBack(ctx context.Context, partition int, room string, before u
 
 // readBack implements ReadBack. high is the position of the record just below before, or of the room's head.
 func (l *Log) readBack(ctx context.Context, p *partitionState, room string, before uint64, limit, maxBytes int, high streamPos) ([]roomlog.Record, error) {
-	var records []roomlog.Record // descending
+	var records []roomlog.Record // newest first
 	for to := min(max(before, 1)-1, high.seq); to > 0 && len(records) < limit && maxBytes > 0; {
 		n := min(uint64(limit-len(records)), pageMessages, to)
 		page, err := l.readPage(ctx, p, room, to-n+1, to, int(n), math.MaxInt, high)
@@ -271,8 +271,8 @@ func (l *Log) readBack(ctx context.Context, p *partitionState, room string, befo
 }
 
 // readPage returns the records from..to, stopping early at limit records or maxBytes of content, and skipping
-// truncated ones. to must not exceed head.seq. A replica's reply is used only up to the first gap that single records
-// cannot fill; the rest is requested again, possibly from another replica.
+// truncated ones. "to" must not exceed head.seq. A replica's reply is used only up to the first gap that individually
+// stored records cannot fill; the rest is requested again, possibly from another replica.
 func (l *Log) readPage(ctx context.Context, p *partitionState, room string, from, to uint64, limit, maxBytes int, head streamPos) ([]roomlog.Record, error) {
 	subject := roomSubject(p, room)
 	singles := singleRecords{log: l, partition: p, room: room, upTo: max(p.minReadSeq.Load(), head.streamSeq)}
@@ -296,7 +296,7 @@ func (l *Log) readPage(ctx context.Context, p *partitionState, room string, from
 	}
 	for wait := time.Millisecond; from <= to && maxBytes > 0; {
 		want := min(to-from+1+seekTolerance, pageMessages)
-		most := min(min(maxBytes, pageBytes)*3/2+1<<10, int(want)*512+16<<10) // a pack may hold many records
+		most := min(min(maxBytes, pageBytes)*3/2+1<<10, int(want)*512+16<<10) // byte limit of the request; one message may hold many records
 		found, _, err := l.getFromReplica(ctx, p.stream, request{Seq: at, NextFor: subject, Batch: int(want), MaxBytes: most})
 		progress := false
 		for _, m := range found {
@@ -304,7 +304,7 @@ func (l *Log) readPage(ctx context.Context, p *partitionState, room string, from
 			if err != nil {
 				return nil, err
 			}
-			for from < pack[0].Seq && from <= to && maxBytes > 0 { // their pack was erased
+			for from < pack[0].Seq && from <= to && maxBytes > 0 { // the batch message that held these records was erased
 				single, there, err := singles.find(ctx, from)
 				if err != nil {
 					return nil, err
@@ -316,7 +316,7 @@ func (l *Log) readPage(ctx context.Context, p *partitionState, room string, from
 				progress = true
 			}
 			if pack[0].Seq > from {
-				break // a gap
+				break // records are missing before this message; request them again
 			}
 			for _, r := range pack {
 				if r.Seq != from || from > to || maxBytes <= 0 {
@@ -344,7 +344,7 @@ func (l *Log) readPage(ctx context.Context, p *partitionState, room string, from
 			return nil, unreachable(p.stream, err)
 		}
 		wait = min(2*wait, 50*time.Millisecond)
-		singles.forget() // the missing records may have been unpacked or truncated meanwhile
+		singles.forget() // the missing records may meanwhile have been stored individually, or truncated
 		begins, err := singles.skipRemoved(ctx, from)
 		if err == nil && begins == from && len(found) > 0 {
 			begins, err = singles.skipPurged(ctx, from)
@@ -353,7 +353,7 @@ func (l *Log) readPage(ctx context.Context, p *partitionState, room string, from
 			return records, err
 		}
 		from = begins
-		if len(records) == 0 { // the cached position is wrong if the stream has lost its tail
+		if len(records) == 0 { // the cached position is wrong if the stream has lost its newest messages
 			l.positions.forget(subject)
 			if at, err = l.seekRecord(ctx, p.stream, subject, from, head); err != nil {
 				return nil, err

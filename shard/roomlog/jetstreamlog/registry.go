@@ -44,7 +44,8 @@ func (l *Log) Register(ctx context.Context, p roomlog.Process) error {
 	return l.writeEntry(ctx, roomlog.Entry{Process: p, Beat: 1}, nil)
 }
 
-// writeEntry writes e. If over is not nil, it returns errStale unless over is still the current entry.
+// writeEntry writes the registry entry e. If expected is not nil, it returns errStale unless that is still the stored
+// entry.
 func (l *Log) writeEntry(ctx context.Context, e roomlog.Entry, over *registryEntry) error {
 	subject, err := l.entrySubject(e.Boot)
 	if err != nil {
@@ -70,7 +71,7 @@ func (l *Log) writeEntry(ctx context.Context, e roomlog.Entry, over *registryEnt
 	return nil
 }
 
-// Beat records a heartbeat for boot.
+// Beat records a heartbeat for the node with the given boot ID.
 func (l *Log) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Entry, error) {
 	ctx, done, err := l.calls.begin(ctx, readTimeout)
 	if err != nil {
@@ -109,7 +110,7 @@ func (l *Log) tryBeat(ctx context.Context, boot string, wants []int) ([]roomlog.
 	return entriesOf(entries), l.writeEntry(ctx, next, &own)
 }
 
-// Deregister removes the entry of boot from the heartbeat registry.
+// Deregister removes the node with the given boot ID from the heartbeat registry.
 func (l *Log) Deregister(ctx context.Context, boot string) error {
 	subject, err := l.entrySubject(boot)
 	if err != nil {
@@ -150,7 +151,7 @@ func (l *Log) Entries(ctx context.Context) ([]roomlog.Entry, error) {
 	return entriesOf(found), nil
 }
 
-// entriesOf drops the stream sequences.
+// entriesOf returns the registry entries without their stream sequences.
 func entriesOf(found []registryEntry) []roomlog.Entry {
 	entries := make([]roomlog.Entry, len(found))
 	for i, e := range found {
@@ -216,7 +217,7 @@ func (l *Log) readRegistryPaged(ctx context.Context, stream string, upTo uint64)
 	for page := range slices.Chunk(slices.Compact(subjects), pageMessages) {
 		entries, err := l.readEntries(ctx, stream, page, upTo)
 		if err != nil {
-			return nil, err // includes a page whose entries were all removed, since its reply has no sequence
+			return nil, err // also fails if all entries of a page were removed, since that reply has no sequence
 		}
 		found = append(found, entries...)
 	}

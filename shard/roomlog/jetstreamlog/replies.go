@@ -16,7 +16,7 @@ type replyMux struct {
 
 	mu       sync.Mutex
 	requests uint64                 // request counter, used to number the subjects
-	waiting  map[string]*replyQueue // by the last token of the subject
+	waiting  map[string]*replyQueue // pending requests, by the last token of their reply subject
 }
 
 // replyQueue holds the replies to one request, in order of arrival.

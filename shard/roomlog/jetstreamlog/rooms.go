@@ -67,7 +67,7 @@ func (l *Log) roomNames(ctx context.Context, p *partitionState) (names []string,
 	}
 }
 
-// readRoomInfos reads the topics, facts and truncation markers of rooms from a replica that has reached stream
+// readRoomInfos reads the topics, settings and truncation markers of rooms from a replica that has reached stream
 // sequence upTo.
 func (l *Log) readRoomInfos(ctx context.Context, p *partitionState, names []string, upTo uint64) ([]roomlog.RoomInfo, error) {
 	subjects := make([]string, 0, 3*len(names))

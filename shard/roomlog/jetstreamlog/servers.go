@@ -39,7 +39,7 @@ func isOlder(version string, than ...int) bool {
 	if len(parts) < 3 {
 		return false
 	}
-	parts[2], _, _ = strings.Cut(parts[2], "-") // "0-RC.1"
+	parts[2], _, _ = strings.Cut(parts[2], "-") // drop a pre-release suffix, as in "0-RC.1"
 	parts[2], _, _ = strings.Cut(parts[2], "+")
 	for i, part := range parts {
 		n, err := strconv.Atoi(part)

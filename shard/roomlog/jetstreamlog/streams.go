@@ -72,7 +72,7 @@ func (l *Log) ensureStreams(ctx context.Context, opts Options) error {
 		return fmt.Errorf("stream %s is not px's: it has no %s in its metadata; use another --cluster name or another NATS account", registry.Name, metaIdentity)
 	}
 	meta[metaIdentity] = l.identity
-	if opts.acceptsReplicas(info.Replicas) { // create missing streams with the same number
+	if opts.acceptsReplicas(info.Replicas) { // create missing streams with as many replicas as the existing ones
 		opts.Replicas = info.Replicas
 	}
 	for k := range recordStreams {
@@ -190,7 +190,7 @@ func (l *Log) compareConfig(have, want jetstream.StreamConfig, imports bool) err
 	note("allow direct", have.AllowDirect, true)
 	note("allow atomic publish", have.AllowAtomicPublish, want.AllowAtomicPublish)
 	note("persist mode", have.PersistMode, jetstream.DefaultPersistMode)
-	note("replicas", have.Replicas, want.Replicas) // last, so that it is next to its advice
+	note("replicas", have.Replicas, want.Replicas) // listed last, so that the advice about replicas follows it in the error
 	if len(diff) == 0 {
 		return nil
 	}

@@ -138,10 +138,11 @@ func (l *Log) tryCut(ctx context.Context, p *partitionState, epoch uint64, room 
 		return err
 	}
 	p.unchanged.Store(false)
-	return l.publishAuxiliary(ctx, p, listed, marker) // a full server may store only the list, and readers ignore a marker without it
+	return l.publishAuxiliary(ctx, p, listed, marker) // list first: a full server may store only one message, and readers ignore a marker without the list
 }
 
-// findPurgeBound returns a stream sequence below which the room's subject has only records below first.
+// findPurgeBound returns the stream sequence below which the room's messages may be purged, because they hold only
+// records older than the sequence "first".
 func (l *Log) findPurgeBound(ctx context.Context, p *partitionState, room string, first uint64) (at uint64, err error) {
 	head, headAt, err := l.roomHead(ctx, p, room)
 	if err != nil {
@@ -153,7 +154,7 @@ func (l *Log) findPurgeBound(ctx context.Context, p *partitionState, room string
 			return 0, err
 		}
 		found, err := decodeSpan(m)
-		if err != nil || found.first > first { // the pack that contained first was erased
+		if err != nil || found.first > first { // the message that held the room's first record was erased
 			return at, err
 		}
 		if at = m.streamSeq; found.last >= first {

@@ -20,7 +20,7 @@ func (l *Log) Owner(ctx context.Context, partition int) (roomlog.Owner, error) {
 	return roomlog.Owner{}, nil
 }
 
-// Acquire makes to the partition's owner under a new epoch.
+// Acquire replaces the partition's owner record "from" with "to", under a new epoch.
 func (l *Log) Acquire(ctx context.Context, partition int, from, to roomlog.Owner) (roomlog.Owner, error) {
 	if err := l.lock(ctx); err != nil {
 		return roomlog.Owner{}, err

@@ -17,7 +17,7 @@ func (l *Log) findRoom(partition int, name string) (*room, error) {
 	return nil, fmt.Errorf("%w: %s", roomlog.ErrNoRoom, name)
 }
 
-// Head returns a room's newest position, topic and facts.
+// Head returns a room's newest position, topic and settings (facts).
 func (l *Log) Head(ctx context.Context, partition int, name string) (roomlog.Position, roomlog.RoomInfo, error) {
 	if err := l.lock(ctx); err != nil {
 		return roomlog.Position{}, roomlog.RoomInfo{}, err

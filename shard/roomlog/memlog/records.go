@@ -19,7 +19,7 @@ func (l *Log) Append(ctx context.Context, partition int, epoch uint64, records [
 	if p == nil || p.owner.Epoch != epoch || p.owner.Released {
 		return roomlog.ErrFenced
 	}
-	// Looked at first, changed second: all or none.
+	// Validate every record before storing any, so that the append is atomic.
 	next := map[string]uint64{} // next sequence by room; 0 for a new room, which may start anywhere
 	for _, r := range records {
 		known := p.rooms[r.Room]

@@ -19,7 +19,7 @@ func (l *Log) Register(ctx context.Context, p roomlog.Process) error {
 	return nil
 }
 
-// Beat records a heartbeat for boot.
+// Beat records a heartbeat for the node with the given boot ID.
 func (l *Log) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Entry, error) {
 	if err := l.lock(ctx); err != nil {
 		return nil, err
@@ -41,7 +41,7 @@ func (l *Log) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Ent
 	return entries, nil
 }
 
-// Deregister removes the entry of boot from the heartbeat registry.
+// Deregister removes the node with the given boot ID from the heartbeat registry.
 func (l *Log) Deregister(ctx context.Context, boot string) error {
 	if err := l.lock(ctx); err != nil {
 		return err

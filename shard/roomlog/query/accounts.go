@@ -9,8 +9,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// ReadAccounts applies to d the records of accounts.Room that it has not seen yet. partition must be that of
-// accounts.Room. A log of VersionFirst has no accounts.
+// ReadAccounts updates the account directory d with the records of accounts.Room that d has not seen yet. partition
+// must be that of accounts.Room. A log of VersionFirst has no accounts.
 func ReadAccounts(ctx context.Context, log roomlog.Log, partition int, d *accounts.Directory) error {
 	err := readNames(ctx, log, partition, d)
 	if err == nil {
@@ -19,7 +19,7 @@ func ReadAccounts(ctx context.Context, log roomlog.Log, partition int, d *accoun
 	return err
 }
 
-// readNames implements ReadAccounts without marking the directory as read.
+// readNames applies new account records to d. Unlike ReadAccounts, it does not mark the directory as read.
 func readNames(ctx context.Context, log roomlog.Log, partition int, d *accounts.Directory) error {
 	if !d.Enabled() {
 		version, err := log.Version(ctx)
@@ -30,7 +30,7 @@ func readNames(ctx context.Context, log roomlog.Log, partition int, d *accounts.
 	}
 	for {
 		known := d.LastApplied()
-		// Read the newest known record again. If it is missing or different, the log has lost its tail.
+		// Read the newest known record again. If it is missing or different, the log has lost its newest records.
 		page, err := log.Read(ctx, partition, accounts.Room, known.Seq, 1000, 1<<20)
 		if err != nil && !errors.Is(err, roomlog.ErrNoRoom) {
 			return err

@@ -11,8 +11,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// RedactAccountEntries returns replacements, made by WithoutEntry, for up to most records of accounts.Room that still
-// contain an account entry of the deleted user name.
+// RedactAccountEntries finds up to limit records of accounts.Room that still contain an account entry of the deleted
+// user name, and returns copies without that entry, to be stored in their place.
 func RedactAccountEntries(ctx context.Context, log roomlog.Log, partition int, name string, most int) (former []roomlog.Record, err error) {
 	for r, err := range roomlog.EachRecord(ctx, log, partition, accounts.Room, 1) {
 		if err != nil || len(former) == most {
@@ -53,15 +53,15 @@ func ReadAudit(ctx context.Context, log roomlog.Log, partition int, before uint6
 	return acts, nil
 }
 
-// noteWindow is how long after its first note an action can have another, in milliseconds. It is generous, because the
-// notes may be dated by different shards.
+// noteWindow is the longest time, in milliseconds, between the audit record that announces an action and the one with
+// its outcome. It is generous, because the two may be dated by different shards.
 const noteWindow = 10 * 60 * 1000
 
-// noteFilter selects the last note of each action while accounts.Room is read backwards.
-type noteFilter map[string]bool // IDs of the actions that have a later note
+// noteFilter selects the newest audit record (note) of each action while accounts.Room is read backwards.
+type noteFilter map[string]bool // IDs of the actions that have a newer audit record
 
-// newNoteFilter returns the filter for a page of the audit log that ends before a sequence. An action's last note may be
-// on the next page, so it reads ahead.
+// newNoteFilter returns the filter for a page of the audit log that ends before a sequence. The record with an
+// action's outcome may be on the next page, so it reads ahead.
 func newNoteFilter(ctx context.Context, log roomlog.Log, partition int, before uint64) (noteFilter, error) {
 	f := noteFilter{}
 	if before >= comms.MaxSeq {
@@ -81,8 +81,8 @@ func newNoteFilter(ctx context.Context, log roomlog.Log, partition int, before u
 	return f, nil
 }
 
-// shows reports whether the audit log lists a record. It omits actions that were not done, and notes that a later one
-// supersedes.
+// shows reports whether the audit log lists a record. It omits actions that were not done, and records that a later
+// one about the same action supersedes.
 func (f noteFilter) shows(r *roomlog.Record) bool {
 	id, outcome := r.Note()
 	superseded := id != "" && f[id]

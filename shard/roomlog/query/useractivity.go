@@ -17,20 +17,21 @@ import (
 // UserActivity is the activity of a set of users in one room since a given time.
 type UserActivity struct {
 	Room            string
-	Messages        []uint64         // sequences of their undeleted messages and topics
-	HasInitialTopic bool             // they created the room, and its initial topic is still stored
-	Reactions       []comms.Reaction // their reactions, as removals on their behalf
-	Invitations     []comms.Fact     // facts that remove their invitations from a personal room
-	Roles           []comms.Fact     // facts that remove their roles and bans
-	SoleAuthor      bool             // they created the room, and nobody else has posted in it
-	Reports         []uint64         // sequences of other users' reports that quote their messages
+	Messages        []uint64         // sequences of the users' undeleted messages and topics
+	HasInitialTopic bool             // one of the users created the room, and its initial topic is still stored
+	Reactions       []comms.Reaction // requests that remove the users' reactions on their behalf
+	Invitations     []comms.Fact     // setting changes that remove the users' invitations from a personal room
+	Roles           []comms.Fact     // setting changes that remove the users' roles and bans
+	SoleAuthor      bool             // the users created the room, and nobody else has posted in it
+	Reports         []uint64         // sequences of abuse reports by others that quote the users' messages
 
-	// ReactionRecords are the sequences of the records that give or remove their reactions. They name the emoji. Delete them
-	// after Reactions, whose removal adds more of them.
+	// ReactionRecords are the sequences of the records that add or remove the users' reactions, and so contain the
+	// emoji. Delete these records after applying Reactions, because removing a reaction adds another such record.
 	ReactionRecords []uint64
 }
 
-// UndoFacts returns the facts that undo the activity, except for Roles, SoleAuthor and ReactionRecords.
+// UndoFacts returns the state changes (facts) that undo the activity, except for Roles, SoleAuthor and
+// ReactionRecords.
 func (d *UserActivity) UndoFacts() []comms.Fact {
 	facts := slices.Clone(d.Invitations)
 	for _, reaction := range d.Reactions {
@@ -43,7 +44,7 @@ func (d *UserActivity) UndoFacts() []comms.Fact {
 	return facts
 }
 
-// Deletions returns the facts that delete the records with these sequences.
+// Deletions returns the state changes (facts) that delete the records with these sequences.
 func Deletions(seqs []uint64) (facts []comms.Fact) {
 	for some := range slices.Chunk(slices.Sorted(slices.Values(seqs)), comms.MaxChanged) {
 		facts = append(facts, comms.DeletionOf(some...))
@@ -51,8 +52,8 @@ func Deletions(seqs []uint64) (facts []comms.Fact) {
 	return facts
 }
 
-// FindUserActivity calls found for each room of a partition in which the users selected by the function by were active or
-// have a role. It reads each room backwards until since, as timeline.Recent does.
+// FindUserActivity calls found for each room of a partition in which the users that isSelected accepts were active or
+// have a role. It reads each room backwards until the time since.
 func FindUserActivity(ctx context.Context, log roomlog.Log, partition int, by func(user string) bool, since time.Time, found func(UserActivity)) error {
 	for room, err := range roomlog.EachRoom(ctx, log, partition, "") {
 		if err != nil {
@@ -76,7 +77,7 @@ func FindUserActivity(ctx context.Context, log roomlog.Log, partition int, by fu
 	return nil
 }
 
-// findFacts collects the users' invitations and roles from the room's facts.
+// findFacts collects the users' invitations and roles from the room's settings (facts).
 func (d *UserActivity) findFacts(facts map[string]string, by func(user string) bool) {
 	for key, value := range facts {
 		user, isRole := strings.CutPrefix(key, comms.FactRole)
@@ -158,12 +159,13 @@ func (d *UserActivity) findRecords(ctx context.Context, log roomlog.Log, partiti
 	return nil
 }
 
-// activityItem is a record to undo if it is recent.
+// activityItem is a message, topic, report or reaction that involves one of the selected users. It is undone if it is
+// recent.
 type activityItem struct {
 	seq      uint64
 	hasText  bool           // a message or topic by one of the users
 	isReport bool           // a report that quotes one of the users
-	reaction comms.Reaction // set if neither flag is; Of is never empty
+	reaction comms.Reaction // set if the record is a reaction; its Of field is never empty
 }
 
 // activityIn returns one item if the record is by or about one of the users, and nil otherwise.

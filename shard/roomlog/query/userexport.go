@@ -19,8 +19,8 @@ const (
 
 // UserData is one page of the data that a room stores about a user.
 type UserData struct {
-	Room    string           // accounts.Room tells the caller to add the user's account entry
-	Facts   []comms.Fact     // facts about the user
+	Room    string           // room name; for accounts.Room, the caller adds the user's account entry
+	Facts   []comms.Fact     // room settings about the user, such as a role
 	Records []roomlog.Record // the user's records, oldest first
 	Next    comms.Place      // where the next call continues
 }
@@ -49,7 +49,7 @@ func (s *UserData) scanPartition(ctx context.Context, log roomlog.Log, user stri
 		if s.Facts = factsOf(&room, user); len(s.Facts) > 0 || room.Name == accounts.Room {
 			s.Room = room.Name
 		}
-		if !comms.IsPersonal(room.Name) && !room.IsClosed() { // personal rooms have only facts, closed rooms no text
+		if !comms.IsPersonal(room.Name) && !room.IsClosed() { // personal rooms hold only settings, and closed rooms no text
 			s.Next.Seq = 1
 			if err = s.readTopics(ctx, log, &room, user); err == nil {
 				err = s.readRecords(ctx, log, user, until)
@@ -96,8 +96,9 @@ func (s *UserData) readRecords(ctx context.Context, log roomlog.Log, user string
 	return nil
 }
 
-// factsOf returns a room's facts about a user, sorted by key: all facts of the user's personal room, and elsewhere
-// the user's role or ban. Facts in other users' personal rooms, such as whom they ignore, belong to those users.
+// factsOf returns a room's settings (facts) about a user, sorted by key: all settings of the user's personal room,
+// and elsewhere the user's role or ban. Settings in other users' personal rooms, such as whom they ignore, belong to
+// those users.
 func factsOf(room *roomlog.RoomInfo, user string) (facts []comms.Fact) {
 	for _, key := range slices.Sorted(maps.Keys(room.Facts)) {
 		if room.Name == comms.PersonalRoom(user) || key == comms.FactRole+user || key == comms.FactStatus+user || key == comms.FactUntil+user {

@@ -11,8 +11,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// testClosedPersonalRoom tests that Erase also removes the facts of a closed personal room, and the text of the
-// records that set them.
+// testClosedPersonalRoom tests that Erase also removes the settings (facts) of a closed personal room, and the text
+// of the records that set them.
 func testClosedPersonalRoom(t *testing.T, impl Implementation) {
 	l, ctx := open(t, impl, impl.Fresh(t)), t.Context()
 	const partition = 6
@@ -42,8 +42,8 @@ func testClosedPersonalRoom(t *testing.T, impl Implementation) {
 	}
 }
 
-// testClosedRooms tests that Erase removes the text of closed rooms, but leaves their sequences and facts, and other
-// rooms, intact.
+// testClosedRooms tests that Erase removes the text of closed rooms, but leaves their sequences and settings, and
+// other rooms, intact.
 func testClosedRooms(t *testing.T, impl Implementation) {
 	l, ctx := open(t, impl, impl.Fresh(t)), t.Context()
 	const partition = 6

@@ -43,7 +43,7 @@ func WriteAndDelete(t *testing.T, l roomlog.Log, partition int) (stays, goes [][
 		}
 		batch = nil
 	}
-	if rand.IntN(2) == 0 { // shards store each creation alone
+	if rand.IntN(2) == 0 { // shards store a room's creation in a separate append
 		store()
 	}
 	for n := range 400 {
@@ -167,7 +167,7 @@ func storeClientState(t *testing.T, l roomlog.Log, partition int, epoch uint64) 
 		}
 		visit := set(room, seq, comms.FactVisit, left)
 		batch = append(batch, visit)
-		if n > 0 { // the new record comes first
+		if n > 0 { // the new record must precede the one that replaces the old state
 			slices.Reverse(batch)
 		}
 		for _, records := range [][]roomlog.Record{batch, {set(room, seq+1, comms.FactRead, fmt.Sprint("go:", seq))}} {
@@ -186,7 +186,7 @@ func Erase(t *testing.T, l roomlog.Log, partition int, epoch uint64) {
 	t.Helper()
 	for after := time.Millisecond; after < 100*time.Millisecond; after *= 2 {
 		ctx, cancel := context.WithTimeout(t.Context(), after)
-		l.Erase(ctx, partition, epoch) //nolint:errcheck // it may end in time, or not
+		l.Erase(ctx, partition, epoch) //nolint:errcheck // the call is meant to be interrupted, but may finish first
 		cancel()
 	}
 	if err := l.Erase(t.Context(), partition, epoch); err != nil {

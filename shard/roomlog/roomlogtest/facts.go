@@ -10,14 +10,14 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// set returns a record that sets a fact.
+// set returns a record that changes a room setting (fact).
 func set(room string, seq uint64, key, value string) roomlog.Record {
 	r := message(room, seq, key)
 	r.Kind, r.Content = roomlog.KindSet, roomlog.SetContent("sets "+key, comms.Fact{Key: key, Value: value})
 	return r
 }
 
-// factsOf returns the facts that result from records according to the contract.
+// factsOf returns the room settings (facts) that a log must report after storing records.
 func factsOf(records []roomlog.Record) (facts map[string]string) {
 	for _, r := range records {
 		if fact, ok := r.Fact(); ok {
@@ -27,7 +27,8 @@ func factsOf(records []roomlog.Record) (facts map[string]string) {
 	return facts
 }
 
-// testFacts tests that the log returns the newest value of each fact, and that rejected appends change nothing.
+// testFacts tests that the log returns the newest value of each room setting (fact), and that rejected appends change
+// nothing.
 func testFacts(t *testing.T, impl Implementation) {
 	l, ctx := open(t, impl, impl.Fresh(t)), t.Context()
 	own, err := l.Acquire(ctx, 4, roomlog.Owner{}, roomlog.Owner{Boot: "b1"})
@@ -110,7 +111,7 @@ func testFacts(t *testing.T, impl Implementation) {
 	}
 }
 
-// testManyFacts tests a room with the maximum number of facts.
+// testManyFacts tests a room with the maximum number of settings (facts).
 func testManyFacts(t *testing.T, impl Implementation) {
 	l, ctx := open(t, impl, impl.Fresh(t)), t.Context()
 	if _, err := l.Acquire(ctx, 0, roomlog.Owner{}, roomlog.Owner{Boot: "b1"}); err != nil {

@@ -35,7 +35,7 @@ func testAgainstModel(t *testing.T, impl Implementation) {
 		p := partition
 		partition = (partition + 1) % 271
 		if o, err := l.Owner(t.Context(), p); err != nil || o.Epoch != 0 {
-			t.Skip("all partitions are used") // shrinking tries many
+			t.Skip("all partitions are used") // rapid uses a new partition for each attempt to shrink a failure
 		}
 		m := &model{log: l, rooms: map[string][]roomlog.Record{}, removed: map[string]int{}, epochOf: map[string]uint64{}}
 		t.Repeat(map[string]func(*rapid.T){
@@ -67,7 +67,7 @@ func fewerChecks(t *testing.T, share int) {
 	if err := checks.Value.Set(strconv.Itoa(max(1, n/share))); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { checks.Value.Set(was) }) //nolint:errcheck // it was its value
+	t.Cleanup(func() { checks.Value.Set(was) }) //nolint:errcheck // restores the flag's previous value, which is valid
 }
 
 // acquire takes the partition from its current owner, which must succeed.

@@ -26,7 +26,7 @@ func testSearch(t *testing.T, impl Implementation) {
 	fewerChecks(t, impl.Share)
 	words := rapid.SliceOfN(rapid.SampledFrom(searchedTexts), 1, 12)
 	batch := []roomlog.Record{creation("go", "a"), creation("tea", "a"), message("tea", 1, "a")}
-	for i := range 700 { // more than a page of any log
+	for i := range 700 { // more records than any implementation reads in one page
 		r := message("go", uint64(i+1), join(words.Example(i)))
 		r.Own = i%2 == 0
 		switch i % 9 {
@@ -66,7 +66,7 @@ func testSearch(t *testing.T, impl Implementation) {
 			if err != nil || len(found.Records) > q.Limit || q.Before > 1 && found.From >= q.Before {
 				t.Fatalf("%+v gave %+v, %v", q, found, err)
 			}
-			if found.Time != 0 && found.Time != int64(found.From) { // message sets Time to Seq
+			if found.Time != 0 && found.Time != int64(found.From) { // test messages use their sequence as their time
 				t.Fatalf("record %d has the time %d", found.From, found.Time)
 			}
 			if n := len(found.Records); n > 1 && found.Records[n-2].Time < q.Since {

@@ -70,7 +70,7 @@ func testTakeovers(t *testing.T, impl Implementation) {
 	if !long {
 		share *= 10
 	}
-	least, after := 2, uint64(100) // minimum takeovers per mode, appends after each
+	least, after := 2, uint64(100) // minimum takeovers per failure mode, and appends after each takeover
 	if share >= 20 {
 		least, after = 1, 20
 	}
@@ -101,7 +101,7 @@ func testTakeovers(t *testing.T, impl Implementation) {
 	type mode struct {
 		name, failpoint, binary string
 		count                   int
-		then                    syscall.Signal // sent after some appends; 0 for none
+		then                    syscall.Signal // signal sent to the writer after some appends; 0 for none
 		mustForce               bool
 	}
 	modes := []mode{
@@ -149,7 +149,7 @@ func testTakeovers(t *testing.T, impl Implementation) {
 			last[w.boot] = head.Seq
 			w.signal(syscall.SIGCONT)
 			w.read(t, math.MaxInt)
-			w.cmd.Wait() //nolint:errcheck // its fate is looked at below
+			w.cmd.Wait() //nolint:errcheck // how the writer ended is checked below
 			all.unknown += w.unknown
 			status := w.cmd.ProcessState.Sys().(syscall.WaitStatus)
 			killed := status.Signaled() && status.Signal() == syscall.SIGKILL
@@ -169,7 +169,7 @@ func testTakeovers(t *testing.T, impl Implementation) {
 			}
 		}
 		mayForce := impl.Locks && !strings.Contains(m.name, "heartbeat")
-		inside := strings.Contains(m.name, "inside") && !impl.Locks // it resumes and must be fenced
+		inside := strings.Contains(m.name, "inside") && !impl.Locks // a writer suspended in mid-append resumes and must be fenced
 		if m.mustForce && forced != count || forced != 0 && !mayForce || (inside || strings.Contains(m.name, "before")) && refused != count {
 			t.Errorf("%s: %d take-overs, %d ended by force, %d appends refused", m.name, count, forced, refused)
 		}

@@ -14,7 +14,7 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// testTruncation tests that a truncated room remains usable, and keeps its topic and facts.
+// testTruncation tests that a truncated room remains usable, and keeps its topic and settings.
 func testTruncation(t *testing.T, impl Implementation) {
 	l, ctx := open(t, impl, impl.Fresh(t)), t.Context()
 	const partition = 8
@@ -25,7 +25,7 @@ func testTruncation(t *testing.T, impl Implementation) {
 	topic := message("go", 1, "a topic")
 	topic.Kind = roomlog.KindTopic
 	posted := []roomlog.Record{topic, set("go", 2, "role.ada", "owner")}
-	for seq := uint64(3); seq <= 3000; seq++ { // more than one step
+	for seq := uint64(3); seq <= 3000; seq++ { // enough records that truncation needs several transactions
 		posted = append(posted, message("go", seq, fmt.Sprint("text ", seq)))
 	}
 	rooms := []roomlog.Record{creation("go", "d"), creation("tea", "d"), message("tea", 1, "one"), creation("empty", "d")}
@@ -160,7 +160,7 @@ func testKilledWhileTruncating(t *testing.T, impl Implementation) {
 		w.read(t, 5+rand.IntN(20))
 		w.signal(syscall.SIGKILL)
 		w.read(t, math.MaxInt)
-		w.cmd.Wait() //nolint:errcheck // killed
+		w.cmd.Wait() //nolint:errcheck // the process was killed, so Wait always fails
 		own, _ = takeOver(t, l, 0, w)
 		at, info, err := l.Head(ctx, 0, "go")
 		if err != nil || max(info.First, 1) < w.begins || info.Facts["role.ada"] != "owner" || info.Description != "d" {

@@ -102,7 +102,7 @@ func sizeOf(t *testing.T, dirs []string) (size int64) {
 	for _, dir := range dirs {
 		err := filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error {
 			if err != nil || d.IsDir() {
-				return nil // removed meanwhile
+				return nil // the file was removed during the walk
 			}
 			if info, err := d.Info(); err == nil {
 				size += info.Size()

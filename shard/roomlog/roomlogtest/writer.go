@@ -44,7 +44,7 @@ func runWriter(impl Implementation, spec string) error {
 			return err
 		}
 	}
-	keep, _ := strconv.Atoi(os.Getenv(keepEnv)) // 0: all
+	keep, _ := strconv.Atoi(os.Getenv(keepEnv)) // records to keep when truncating; 0 keeps all
 	tick := time.NewTicker(pace)
 	defer tick.Stop()
 	l, err := impl.Open(spec)
@@ -104,7 +104,7 @@ func runWriter(impl Implementation, spec string) error {
 		}
 		if errors.Is(err, roomlog.ErrRefused) { // on a busy host, a takeover can hold the lock for a long time
 			if pace > time.Nanosecond {
-				fmt.Println("refused") // a bystander's next append must then fail too
+				fmt.Println("refused") // the test fails if a bystander's last append was refused
 			}
 			continue
 		}
@@ -119,7 +119,7 @@ func runWriter(impl Implementation, spec string) error {
 				fmt.Println("cut", seq-uint64(keep))
 				err = l.Erase(ctx, partition, own.Epoch)
 			}
-			if err != nil && !errors.Is(err, roomlog.ErrRefused) && !errors.Is(err, roomlog.ErrUnknown) { // a busy machine
+			if err != nil && !errors.Is(err, roomlog.ErrRefused) && !errors.Is(err, roomlog.ErrUnknown) { // refusals and timeouts are expected on a busy machine
 				return err
 			}
 		}
@@ -134,12 +134,12 @@ func runWriter(impl Implementation, spec string) error {
 // writerProcess is the test's handle to a running writer.
 type writerProcess struct {
 	cmd     *exec.Cmd
-	lines   *bufio.Scanner    // its standard output
-	boot    string            // its boot id, which is also the content of its records
+	lines   *bufio.Scanner    // the writer's standard output
+	boot    string            // the writer's boot ID, which is also the content of its records
 	batch   uint64            // records in each append
 	begins  uint64            // the room's first sequence after its last Cut
 	acked   map[uint64]string // boot ID that each sequence was acknowledged to; shared by a partition's writers
-	fenced  bool              // it has detected the takeover
+	fenced  bool              // the writer has detected the takeover
 	refused bool              // a bystander's last append was refused
 	unknown int               // appends without a known outcome
 }
@@ -161,7 +161,7 @@ func startWriter(t *testing.T, binary, spec string, partition, batch int, failpo
 	t.Cleanup(func() {
 		if cmd.ProcessState == nil {
 			cmd.Process.Kill()
-			cmd.Wait() //nolint:errcheck // killed
+			cmd.Wait() //nolint:errcheck // the process was killed, so Wait always fails
 		}
 	})
 	return w

@@ -74,7 +74,8 @@ func (l *Log) detachFromOriginal(f *clusterFile, here string, entries []string) 
 	return nil
 }
 
-// reloadIdentity reads cluster.json, and adopts its identity if its fingerprint equals here.
+// reloadIdentity reads cluster.json, and adopts the identity in it if it was generated for a directory with the given
+// fingerprint.
 func (l *Log) reloadIdentity(here string) (clusterFile, error) {
 	f, err := readCluster(l.clusterPath())
 	if err != nil {
@@ -90,7 +91,7 @@ func (l *Log) reloadIdentity(here string) (clusterFile, error) {
 // membership uses for discovery.
 func (l *Log) nodeFiles() (paths []string) {
 	for _, sub := range []string{"roll", "members"} {
-		files, _ := os.ReadDir(filepath.Join(l.dir, sub)) // members may not be there yet
+		files, _ := os.ReadDir(filepath.Join(l.dir, sub)) // the "members" directory may not exist yet
 		for _, f := range files {
 			if !strings.HasPrefix(f.Name(), "probe-") { // probe files belong to a node that is starting
 				paths = append(paths, filepath.Join(l.dir, sub, f.Name()))
@@ -100,9 +101,9 @@ func (l *Log) nodeFiles() (paths []string) {
 	return paths
 }
 
-// contentPredates reports whether the directory's content is older than born, the directory's creation time. This
-// detects copies made from the first release, which stored no fingerprint. It also checks an owner record, because
-// some copy tools reset modification times.
+// contentPredates reports whether the directory's content is older than the directory's creation time. This detects
+// copies made from the first release, which stored no fingerprint. It also checks an owner record, because some copy
+// tools reset modification times.
 func (l *Log) contentPredates(born time.Time) bool {
 	if info, err := os.Stat(l.clusterPath()); err == nil && info.ModTime().Before(born) {
 		return true
@@ -126,7 +127,7 @@ func startedBefore(boot string, t time.Time) bool {
 }
 
 // isInUse reports whether any node is sending heartbeats to this directory's registry. It ignores nodes that started
-// before born, because those use the original.
+// before the directory was created, because those use the directory that this one was copied from.
 func (l *Log) isInUse(born time.Time) (bool, error) {
 	first := map[string]uint64{} // heartbeat by boot ID
 	for deadline := time.Now().Add(inUseWait); ; time.Sleep(50 * time.Millisecond) {

@@ -23,7 +23,7 @@ const Schema = roomlog.NewestVersion
 // clusterFile is the content of cluster.json. Older versions wrote only the first two fields; the first node to open
 // such a directory adds the others.
 type clusterFile struct {
-	Identity   string `json:"identity"` // random; see roomlog.Log.Identity
+	Identity   string `json:"identity"` // random ID of the log, shared by all its nodes
 	Schema     int    `json:"schema"`
 	Cluster    string `json:"cluster,omitempty"`    // name of the cluster
 	Partitions int    `json:"partitions,omitempty"` // number of partitions
@@ -109,7 +109,7 @@ func checkMounted(dir string) error {
 		return err
 	}
 	if len(files.partitions) > 0 { // the files were moved off the separate disk
-		if err := os.Remove(mark); err != nil && !errors.Is(err, fs.ErrNotExist) { // another process may be faster
+		if err := os.Remove(mark); err != nil && !errors.Is(err, fs.ErrNotExist) { // another process may have removed the marker
 			return err
 		}
 		return nil
@@ -219,7 +219,7 @@ func (f clusterFile) write(path string, place func(from, to string) error) error
 // have synced yet, and nothing may be acknowledged in a file whose directory entry could be lost.
 func syncDirs(dir string) error {
 	for _, path := range []string{filepath.Dir(dir), dir} {
-		// A directory that this process may not open is not one in which it created anything.
+		// Ignore permission errors: this process cannot have created anything in a directory that it may not open.
 		if err := atomicfile.SyncDir(path); err != nil && !errors.Is(err, fs.ErrPermission) {
 			return err
 		}

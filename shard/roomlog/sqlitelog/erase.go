@@ -194,7 +194,7 @@ func (l *Log) vacuum(ctx context.Context, conn *sql.Conn) error {
 		return fmt.Errorf("%w: erasing takes %d MiB for a moment, and the disk has %d", roomlog.ErrRefused, 2*size>>20+1, free>>20)
 	}
 	if size > maxInMemoryVacuum {
-		// The directory setting is process-wide, but only these copies use it.
+		// temp_store_directory applies to the whole process, but only VACUUM's temporary copies use it.
 		set := fmt.Sprintf("PRAGMA temp_store=1; PRAGMA temp_store_directory='%s'", strings.ReplaceAll(l.partitionsDir(), "'", "''"))
 		if _, err := conn.ExecContext(ctx, set); err != nil {
 			return err
@@ -213,7 +213,7 @@ func (p *partitionFile) emptyWAL(ctx context.Context, conn *sql.Conn) error {
 	p.checkpointing.Lock()
 	defer p.checkpointing.Unlock()
 	for deadline := time.Now().Add(lockWait); ; time.Sleep(lockPoll) {
-		isLast := time.Now().After(deadline) // checked before the attempt, which may itself be slow
+		isLast := time.Now().After(deadline) // check the deadline before the attempt, which may itself be slow
 		var busy, frames, moved int
 		err := conn.QueryRowContext(ctx, "PRAGMA wal_checkpoint(TRUNCATE)").Scan(&busy, &frames, &moved)
 		if err != nil || busy == 0 {

@@ -9,10 +9,11 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// createFacts creates the facts table. It is created on first use, so that older files need no migration.
+// createFacts creates the table of room settings (facts). It is created on first use, so that older files need no
+// migration.
 const createFacts = "CREATE TABLE IF NOT EXISTS facts (room INTEGER NOT NULL, key TEXT NOT NULL, value TEXT NOT NULL, PRIMARY KEY (room, key)) WITHOUT ROWID"
 
-// setFact applies a fact to the room with the given ID, as roomlog.WithFact does. This is rare, so the statements are
+// setFact stores or removes a setting (fact) of the room with the given ID. This is rare, so the statements are
 // prepared on each call.
 func (w *writer) setFact(room int64, fact comms.Fact) error {
 	if err := w.conn.Exec(createFacts); err != nil {
@@ -38,7 +39,7 @@ func (w *writer) setFact(room int64, fact comms.Fact) error {
 	return errors.Join(runBound(set, bound...), set.Close())
 }
 
-// hasFacts reports whether the partition's file has the facts table.
+// hasFacts reports whether the partition's file has the table of room settings, which is created on first use.
 func (p *partitionFile) hasFacts(ctx context.Context, db *sql.DB) (has bool, err error) {
 	if p.factsSeen.Load() {
 		return true, nil
@@ -50,7 +51,7 @@ func (p *partitionFile) hasFacts(ctx context.Context, db *sql.DB) (has bool, err
 	return has, err
 }
 
-// addFacts fills in the Facts of rooms, which must be sorted by name.
+// addFacts reads the settings of rooms into their Facts fields. rooms must be sorted by name.
 func (p *partitionFile) addFacts(ctx context.Context, db *sql.DB, rooms []roomlog.RoomInfo) error {
 	if len(rooms) == 0 {
 		return nil

@@ -76,11 +76,11 @@ type partitionFile struct {
 	path      string
 
 	commits         atomic.Int64 // commits since the last checkpoint
-	firstCommitSeen time.Time    // when the checkpointer noticed the first commit; checkpointer only
+	firstCommitSeen time.Time    // when the checkpointer noticed the first commit; used only by that goroutine
 	used            atomic.Bool  // used since the checkpointer's last sweep for idle files
 	existed         atomic.Bool  // the file was seen once, so it must not be recreated if it disappears
-	hasMessages     atomic.Bool  // cached result of anyHasMessages
-	factsSeen       atomic.Bool  // the facts table exists; false means unknown
+	hasMessages     atomic.Bool  // the partition is known to contain a message
+	factsSeen       atomic.Bool  // the table of room settings exists; false means unknown
 	lostTail        atomic.Bool  // the file was replaced since Acquire, so it may lack acknowledged records
 
 	mu sync.RWMutex // write-locked to open or close the file, read-locked while it is in use
@@ -232,7 +232,7 @@ func (p *partitionFile) ensureWriter() (w *writer, err error) {
 func retryBusy(f func() error) error {
 	err := f()
 	if !hasCode(err, sqlite3.SQLITE_BUSY) {
-		return err // the usual case; SQLite returns SQLITE_PROTOCOL only after retrying for 10 s
+		return err // success or an error that is not retried; SQLite itself retries SQLITE_PROTOCOL for 10 s
 	}
 	for deadline := time.Now().Add(lockWait); isBusy(err) && time.Now().Before(deadline); err = f() {
 		time.Sleep(lockPoll)
@@ -295,7 +295,7 @@ var errClosed = fmt.Errorf("%w: the partition is closed", roomlog.ErrRefused)
 func (p *partitionFile) withDB(f func(db *sql.DB) error) error {
 	for {
 		err := p.withOpenDB(f)
-		if err != errClosed { // only withOpenDB's own error, not one wrapped by f
+		if err != errClosed { // compared directly, so that an errClosed wrapped by f causes no retry
 			return err
 		}
 		if _, err := p.open(true); err != nil {

@@ -21,7 +21,7 @@ func checkFileSystem(dir string) error {
 		return fmt.Errorf("data directory %s: %w", dir, err)
 	}
 	kind, from := unix.ByteSliceToString(st.Fstypename[:]), unix.ByteSliceToString(st.Mntfromname[:])
-	_, program, _ := strings.Cut(kind, ".") // "fusefs.sshfs"
+	_, program, _ := strings.Cut(kind, ".") // kind looks like "fusefs.sshfs"
 	if uint64(st.Flags)&unix.MNT_LOCAL != 0 || strings.Contains(kind, "fuse") && !strings.Contains(from, ":") && !slices.Contains(networkPrograms, program) {
 		return nil
 	}

@@ -38,7 +38,7 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 	if denied := files.fault(dir); denied != nil {
 		h.Faults = append(h.Faults, *denied)
 	}
-	others := l.missingFiles(files.partitions) // unwritable partitions
+	others := l.missingFiles(files.partitions) // collects the partitions that cannot be written
 	if len(others) > 0 {
 		h.Faults = append(h.Faults, comms.Fault{
 			What:   fmt.Sprintf("%d of the room files are missing, the first is %s", len(others), l.fileOf(others[0]).path),
@@ -63,7 +63,7 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 	return h
 }
 
-// missingFiles lists the partitions whose files have disappeared. there lists the partitions that currently have
+// missingFiles lists the partitions whose files have disappeared. present lists the partitions that currently have
 // files.
 func (l *Log) missingFiles(there []int) (missing []int) {
 	for _, partition := range there {
@@ -73,7 +73,7 @@ func (l *Log) missingFiles(there []int) (missing []int) {
 		if !p.existed.Load() || slices.Contains(there, p.partition) {
 			continue
 		}
-		if _, err := os.Stat(p.path); errors.Is(err, fs.ErrNotExist) { // otherwise it was just created
+		if _, err := os.Stat(p.path); errors.Is(err, fs.ErrNotExist) { // if the file exists, it was created after the listing
 			missing = append(missing, p.partition)
 		}
 	}
@@ -85,7 +85,7 @@ func (l *Log) missingFiles(there []int) (missing []int) {
 // since become read-only.
 func (l *Log) isWriting(partition int) bool {
 	p := l.fileOf(partition)
-	if !p.mu.TryRLock() { // it is being opened or closed
+	if !p.mu.TryRLock() { // the file is being opened or closed
 		return false
 	}
 	defer p.mu.RUnlock()

@@ -8,7 +8,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// hasSpace always returns false on this system, so each heartbeat replaces its file.
+// hasSpace always reports low disk space on this system, so heartbeats replace their registry file instead of
+// overwriting it.
 func hasSpace(string) bool { return false }
 
 // lockHolder cannot identify the holder on this system, so a suspended writer is never killed.

@@ -41,8 +41,8 @@ func (l *Log) Owner(ctx context.Context, partition int) (o roomlog.Owner, err er
 	return o, fmt.Errorf("read owner of partition %d: %w", partition, err)
 }
 
-// Acquire makes to the partition's owner under a new epoch. The write is synced, because an epoch must never be
-// issued twice, even after a power failure.
+// Acquire replaces the partition's owner record "from" with "to", under a new epoch. The write is synced, because an
+// epoch must never be issued twice, even after a power failure.
 func (l *Log) Acquire(_ context.Context, partition int, from, to roomlog.Owner) (roomlog.Owner, error) {
 	p := l.fileOf(partition)
 	to.Epoch, to.Released, to.NextName, to.NextAddr, to.Handover = max(from.Epoch+1, to.Epoch), false, "", "", nil

@@ -140,7 +140,7 @@ func markDamaged(err error) error {
 	return err
 }
 
-// Head returns a room's newest position, topic and facts.
+// Head returns a room's newest position, topic and settings (facts).
 func (l *Log) Head(ctx context.Context, partition int, room string) (at roomlog.Position, info roomlog.RoomInfo, err error) {
 	err = l.withDB(partition, func(db *sql.DB) error {
 		id, description, err := findRoom(ctx, db, room)

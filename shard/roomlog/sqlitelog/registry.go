@@ -87,7 +87,7 @@ func (l *Log) Register(ctx context.Context, p roomlog.Process) error {
 	return nil
 }
 
-// Beat records a heartbeat for boot.
+// Beat records a heartbeat for the node with the given boot ID.
 func (l *Log) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Entry, error) {
 	entries, err := l.Entries(ctx)
 	if err != nil {
@@ -101,7 +101,7 @@ func (l *Log) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Ent
 	}
 	if own == nil {
 		if _, err := os.ReadFile(entryPath(l.dir, boot)); errors.Is(err, fs.ErrPermission) {
-			return nil, fmt.Errorf("roll: %w", err) // the entry exists, but Entries skips it
+			return nil, fmt.Errorf("roll: %w", err) // this node's entry exists but cannot be read
 		}
 		return nil, fmt.Errorf("%w: no entry of %s on the roll", roomlog.ErrNameTaken, boot)
 	}
@@ -117,7 +117,7 @@ func (l *Log) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Ent
 	return entries, l.writeEntry(next, sameLength)
 }
 
-// Deregister removes the entry of boot from the heartbeat registry.
+// Deregister removes the node with the given boot ID from the heartbeat registry.
 func (l *Log) Deregister(_ context.Context, boot string) error {
 	if err := os.Remove(entryPath(l.dir, boot)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("roll: %w", err)

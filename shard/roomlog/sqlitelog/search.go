@@ -18,7 +18,7 @@ const (
 	searchPause = time.Millisecond
 	recordCost  = 200 // cost of reading one record, in equivalent bytes of text
 
-	maxOpenCost = 5 * time.Millisecond // most work that opening a file takes; any excess was waiting
+	maxOpenCost = 5 * time.Millisecond // cap on the time counted as work for opening a file; the rest is waiting
 )
 
 // Search finds the newest records that contain a text. It scans every record, because an index would make every

@@ -92,7 +92,7 @@ func (p *partitionFile) runTx(t transaction, synced bool, f func() error) (known
 		if err := t.setSync(roomlog.SyncFull); err != nil {
 			return true, fmt.Errorf("%w: %w", roomlog.ErrRefused, err)
 		}
-		defer t.setSync(p.log.sync) //nolint:errcheck // if it fails, later commits sync too
+		defer t.setSync(p.log.sync) //nolint:errcheck // if restoring the mode fails, later commits are merely synced too
 	}
 	if err := retryBusy(t.begin); err != nil {
 		if isBusy(err) {

@@ -11,9 +11,9 @@ import (
 )
 
 // sameUser rejects a directory in which new files would belong to a different system user than the existing ones. For
-// example, root can write anywhere, but the other nodes could not read its files. there is an existing file, and made
-// is one just created. The directory's owner and the process's user are not compared, because a volume may have been
-// reassigned, or may show all files as belonging to one user.
+// example, root can write anywhere, but the other nodes could not read its files. It compares the owners of an
+// existing file and of one just created. The directory's owner and the process's user are not compared, because a
+// volume may have been reassigned, or may show all files as belonging to one user.
 func sameUser(dir, there, made string) error {
 	var theirs, ours syscall.Stat_t
 	if err := errors.Join(syscall.Stat(there, &theirs), syscall.Stat(made, &ours)); err != nil {

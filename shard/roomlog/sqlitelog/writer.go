@@ -91,11 +91,11 @@ func runWithRecord(s *direct.Stmt, room int64, epoch uint64, r *roomlog.Record) 
 		s.BindText(4, r.User), s.BindText(5, r.ID), s.BindInt(6, r.Time), s.BindText(7, r.Content))
 }
 
-// ownBit is set in the kind column if Record.Own is true. A separate column would require migrating the files of the
-// first release.
+// ownBit is set in the kind column if the author was authenticated (Record.Own). A separate column would require
+// migrating the files of the first release.
 const ownBit = 1 << 8
 
-// kindColumn encodes a record's Kind and Own for the kind column.
+// kindColumn encodes a record's kind, and whether its author was authenticated, for the kind column.
 func kindColumn(r *roomlog.Record) int64 {
 	if r.Own {
 		return int64(r.Kind) | ownBit

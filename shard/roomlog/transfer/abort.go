@@ -53,5 +53,5 @@ func (i *importer) previousBoot(ctx context.Context) (string, error) {
 			return o.Boot, err
 		}
 	}
-	return importName, nil // it had stored nothing yet
+	return importName, nil // the interrupted import had stored nothing yet
 }

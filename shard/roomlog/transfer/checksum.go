@@ -20,7 +20,7 @@ type partitionSum struct {
 // roomSum hashes one room's records.
 type roomSum struct {
 	description string
-	first       uint64 // roomLine.First
+	first       uint64 // sequence of the oldest record; 0 if the room was never truncated
 	records     uint64
 	head        roomlog.Position // position of the last record
 	hash        hash.Hash
@@ -44,7 +44,7 @@ func (s *partitionSum) addRecord(r *roomlog.Record) {
 	b = appendString(b, r.ID)
 	b = binary.AppendVarint(b, r.Time)
 	b = appendString(b, r.Content)
-	if r.Own { // only if set, to keep the first release's hashes valid
+	if r.Own { // hash the authenticated flag only if set, to keep the first release's hashes valid
 		b = append(b, 1)
 	}
 	room.hash.Write(b)
@@ -90,7 +90,7 @@ func (t *totalSum) add(e endLine) {
 	}
 	t.Rooms += e.Rooms
 	t.Records += e.Records
-	sum, _ := hex.DecodeString(e.Hash) // ours, or compared with ours before
+	sum, _ := hex.DecodeString(e.Hash) // cannot fail: the hash was computed here, or matched one that was
 	t.hash.Write(append(binary.AppendUvarint(nil, uint64(e.End)), sum...))
 }
 

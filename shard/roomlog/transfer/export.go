@@ -183,14 +183,14 @@ func (e *exporter) resume(ctx context.Context, f *os.File) (from int, err error)
 			e.total.add(*line)
 			e.done += line.Records
 			from, keep, s = line.End+1, in.offset, newPartitionSum()
-		case *totalLine: // the log may have grown since
+		case *totalLine: // the export was complete, but the log may have grown since
 			return from, e.truncate(f, keep)
 		}
 	}
 }
 
-// unchanged reports whether the log still has exactly the rooms in s in partition `to`,
-// and no rooms in the partitions from..to-1.
+// unchanged reports whether an interrupted export is still current: partition `to` has exactly the rooms in the
+// checksum s, and the partitions from..to-1 have no rooms.
 func (e *exporter) unchanged(ctx context.Context, from, to int, s *partitionSum) (bool, error) {
 	for p := from; p <= to; p++ {
 		var all []*roomReader

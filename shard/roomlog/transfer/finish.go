@@ -39,7 +39,7 @@ func (i *importer) finishRemaining(ctx context.Context, end func(ctx context.Con
 }
 
 // finishUnused gives a new epoch to a partition that is absent from the export, because the source cluster may have
-// used it since.
+// used that partition after the export.
 func (i *importer) finishUnused(ctx context.Context, worker *importer, partition int) error {
 	if err := worker.beginPartition(ctx, partition); err != nil {
 		return err

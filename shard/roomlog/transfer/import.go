@@ -30,17 +30,17 @@ type importer struct {
 	total    *totalSum    // checksum of the finished partitions
 	expected uint64       // number of records according to the export's header
 	done     uint64       // records stored, including those of an earlier run
-	finished map[int]bool // by partition
-	ended    int          // partitions that an earlier run has finished
+	finished map[int]bool // set of partitions whose import is complete
+	ended    int          // number of partitions that an earlier run has finished
 
 	// State of the current partition.
-	partition   int               // -1 if there is none
-	sum         *partitionSum     // checksum of its lines so far
+	partition   int               // the partition being imported; -1 if there is none
+	sum         *partitionSum     // checksum of the partition's export lines so far
 	owner       roomlog.Owner     // the log's owner record
 	heads       map[string]uint64 // newest stored sequence of each room
-	wasComplete bool              // an earlier run has imported and released it
+	wasComplete bool              // an earlier run has imported and released the partition
 	batch       []roomlog.Record  // records to append, all of one epoch
-	batchSize   int               // bytes of content
+	batchSize   int               // bytes of content in batch
 }
 
 // Import loads an export into log, which must be empty unless an import of the same export was interrupted there. No
@@ -124,7 +124,7 @@ func (i *importer) importRoom(ctx context.Context, line *roomLine) error {
 	if _, there := i.heads[line.Room]; there {
 		return nil
 	}
-	// Set the room's current topic and facts immediately. The records that originally set them follow.
+	// Set the room's current topic and settings immediately. The records that originally set them follow.
 	creation := roomlog.Record{Room: line.Room, Kind: roomlog.KindCreated, User: line.Creator, Time: line.Created, Content: line.Description}
 	if line.FirstDescription != nil {
 		creation.Content = *line.FirstDescription

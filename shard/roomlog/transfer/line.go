@@ -13,13 +13,13 @@ import (
 )
 
 // version is the newest file format version. An export has the version of its source log, and an import applies it to
-// the destination, because facts require VersionFacts and truncated rooms require VersionCuts.
+// the destination, because room settings require VersionFacts and truncated rooms require VersionCuts.
 const version = roomlog.NewestVersion
 
 // maxLine limits the length of a line. Content is at most 16 KiB, or six times that when escaped.
 const maxLine = 1 << 20
 
-// header is the first line.
+// header is the first line of an export file.
 type header struct {
 	Version    int    `json:"px_export"`
 	Log        string `json:"log"`
@@ -28,7 +28,7 @@ type header struct {
 	Records    uint64 `json:"records"`
 }
 
-// roomLine introduces a room.
+// roomLine is the line of an export file that describes a room and precedes its records.
 type roomLine struct {
 	Room        string `json:"room"`
 	Partition   int    `json:"partition"`
@@ -41,8 +41,8 @@ type roomLine struct {
 	FirstDescription *string `json:"first_description,omitempty"` // the initial topic, if it differs from the current one
 
 	// The remaining fields are set only for a truncated room.
-	First uint64            `json:"first,omitempty"` // sequence of its first record
-	Facts map[string]string `json:"facts,omitempty"` // included because the records that set them may be gone
+	First uint64            `json:"first,omitempty"` // sequence of the room's oldest record
+	Facts map[string]string `json:"facts,omitempty"` // room settings; the records that set them may be gone
 }
 
 // recordLine is one record of a room whose roomLine came before.

@@ -44,12 +44,12 @@ var errTruncated = errors.New("old records were removed meanwhile: repeat the ex
 // roomReader reads one room page by page, from its first record to head.
 type roomReader struct {
 	info        roomlog.RoomInfo
-	creation    roomlog.Record   // set by readCreations
+	creation    roomlog.Record   // the record that created the room; set by readCreations
 	head        roomlog.Position // the last record to be read
-	next        uint64           // the first sequence after page
+	next        uint64           // sequence at which the next page begins
 	page        []roomlog.Record // records read but not yet consumed
 	hidesText   bool             // strip the text from records
-	lineWritten bool             // walk has emitted the room's line
+	lineWritten bool             // the export line that describes the room was written
 }
 
 // fill reads the next page if page is empty and there are more records.
@@ -112,7 +112,7 @@ func (c *roomReader) epoch() uint64 {
 	if len(c.page) > 0 {
 		return c.page[0].Epoch
 	}
-	return c.head.Epoch // the creation's epoch, since the room has no records
+	return c.head.Epoch // a room without records has the epoch of its creation
 }
 
 // line returns the line that introduces the room.
@@ -135,7 +135,7 @@ func (c *roomReader) line(partition int) roomLine {
 	return line
 }
 
-// done reports whether walk has emitted the whole room.
+// done reports whether the room's description and all its records have been exported.
 func (c *roomReader) done() bool { return c.lineWritten && len(c.page) == 0 && c.next > c.head.Seq }
 
 // readersOf returns a reader for each of a partition's rooms, sorted by name, that reads up to the room's current
@@ -182,9 +182,9 @@ func pinnedReadersOf(ctx context.Context, log roomlog.Log, partition int) ([]*ro
 	return all, err
 }
 
-// pin determines the topic as of the head, and whether the room is closed at that point. It may advance the head to a
-// later topic change or to the closing. This is needed because a live room can change, and Head does not read its
-// position and topic atomically.
+// pin makes the reader's topic and closed state consistent with its head, the last record to export. It may advance
+// the head to a later topic change or to the closing. This is needed because a live room can change, and Log.Head
+// does not read the position and topic atomically.
 func (c *roomReader) pin(ctx context.Context, log roomlog.Log, partition int) error {
 	_, info, err := headOf(ctx, log, partition, c.info.Name)
 	if err != nil {

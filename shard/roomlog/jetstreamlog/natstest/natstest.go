@@ -34,7 +34,7 @@ type Config struct {
 	Name       string
 	Dir        string
 	Host       string // address for clients; empty means 127.0.0.1
-	Port       int    // for clients
+	Port       int    // port for client connections
 	Cluster    int    // port for cluster routes; 0 for a standalone server
 	Routes     []int  // the Cluster ports of all servers of the cluster
 	Monitor    int    // port of the monitoring server
@@ -100,7 +100,7 @@ func runServer(text string) error {
 		return fmt.Errorf("the server is not ready after 20 s; see %s", opts.LogFile)
 	}
 	fmt.Println("ready")
-	io.Copy(io.Discard, os.Stdin) //nolint:errcheck // ends with the test, however that ends
+	io.Copy(io.Discard, os.Stdin) //nolint:errcheck // blocks until the test process closes standard input or exits
 	s.Shutdown()
 	s.WaitForShutdown()
 	return nil
@@ -146,7 +146,7 @@ func freePorts(t testing.TB, n int) []int {
 		next := os.Getpid()*perProcess + int(portsTried.Add(1))
 		ln, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", lowest+next%(highest-lowest)))
 		if err != nil {
-			continue // it is in use
+			continue // the port is in use
 		}
 		defer ln.Close()
 		if free = append(free, ln.Addr().(*net.TCPAddr).Port); len(free) == n {
@@ -239,7 +239,7 @@ func (s *Server) Run() error {
 	line, err := bufio.NewReader(out).ReadString('\n')
 	if err != nil || line != "ready\n" {
 		s.Kill()
-		log, _ := os.ReadFile(filepath.Join(s.Config.Dir, "log")) // there may be none yet
+		log, _ := os.ReadFile(filepath.Join(s.Config.Dir, "log")) // the server may not have created its log file yet
 		return fmt.Errorf("NATS server %s says %q: %w; its log ends with %s", s.Config.Name, line, err, log[max(0, len(log)-500):])
 	}
 	return nil
@@ -251,7 +251,7 @@ func (s *Server) Kill() {
 		return
 	}
 	s.cmd.Process.Kill()
-	s.cmd.Wait() //nolint:errcheck // killed
+	s.cmd.Wait() //nolint:errcheck // the process was killed, so Wait always fails
 	s.cmd = nil
 }
 
@@ -261,7 +261,7 @@ func (s *Server) Stop() {
 		return
 	}
 	s.stdin.Close()
-	s.cmd.Wait() //nolint:errcheck // it ends either way
+	s.cmd.Wait() //nolint:errcheck // only the exit matters, not its status
 	s.cmd = nil
 }
 
