@@ -29,8 +29,8 @@ func auditContent(fields comms.Fields, act comms.Act) string {
 
 // AuditEntry returns the audit entry stored in a record of accounts.Room. ok is false if the record has none.
 func (r *Record) AuditEntry() (act comms.Act, ok bool) {
-	words, fields, _ := comms.SplitContent(r.Content)
-	act = comms.Act{Seq: r.Seq, Time: r.Time, By: fields.Text("by"), Device: fields.Text("device"), Did: words, Why: fields.Text("why")}
+	description, fields, _ := comms.SplitContent(r.Content)
+	act = comms.Act{Seq: r.Seq, Time: r.Time, By: fields.Text("by"), Device: fields.Text("device"), Did: description, Why: fields.Text("why")}
 	if act.By == "" && r.User == comms.OperatorUser { // written by an older version
 		act.By = r.User
 	}

@@ -17,9 +17,9 @@ func (r Record) WithText(text string) Record { return r.withMessage(r.message().
 
 // WithReaction returns a copy of the message with a reaction applied. seq is the sequence of the reaction's record.
 // See comms.Record.WithReaction.
-func (r Record) WithReaction(to comms.Reaction, user string, own bool, seq uint64) (_ Record, changes bool) {
-	message, changes := r.message().WithReaction(to, user, own, seq)
-	return r.withMessage(message), changes
+func (r Record) WithReaction(to comms.Reaction, user string, authenticated bool, seq uint64) (_ Record, changed bool) {
+	message, changed := r.message().WithReaction(to, user, authenticated, seq)
+	return r.withMessage(message), changed
 }
 
 // Reactions returns the reactions to the message.

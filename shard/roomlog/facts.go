@@ -4,7 +4,9 @@ import "positivity-exchange/comms"
 
 // SetContent returns the Content of a KindSet record: a text that describes the change to users, and the fact (a
 // key-value room setting) that it sets.
-func SetContent(words string, fact comms.Fact) string { return comms.JoinContent(words, fact.Fields()) }
+func SetContent(description string, fact comms.Fact) string {
+	return comms.JoinContent(description, fact.Fields())
+}
 
 // Fact returns the key-value room setting that a KindSet record sets. ok is false for other kinds.
 func (r *Record) Fact() (fact comms.Fact, ok bool) {

@@ -11,19 +11,19 @@ var ErrImporting = errors.New("an import into it has not ended, so that rooms ma
 
 // OpenVersion returns a stored version without the Importing marker. If the marker is present and the caller is not
 // importing, it returns ErrImporting.
-func OpenVersion(version int, imports bool) (int, error) {
+func OpenVersion(version int, forImport bool) (int, error) {
 	if version < Importing {
 		return version, nil
 	}
-	if !imports {
+	if !forImport {
 		return 0, ErrImporting
 	}
 	return version - Importing, nil
 }
 
 // NewVersion returns the version for a newly created log.
-func NewVersion(imports bool) int {
-	if imports {
+func NewVersion(forImport bool) int {
+	if forImport {
 		return VersionFacts + Importing
 	}
 	return VersionFacts

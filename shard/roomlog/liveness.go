@@ -41,7 +41,7 @@ const heartbeatWait = 1500 * time.Millisecond
 
 // LiveNodes returns the registry entries of live nodes: those whose process exists on this host, or whose heartbeat
 // changes within heartbeatWait.
-func LiveNodes(ctx context.Context, log Registry) (living []Entry, err error) {
+func LiveNodes(ctx context.Context, log Registry) (live []Entry, err error) {
 	before, err := log.Entries(ctx)
 	if err != nil {
 		return nil, err
@@ -52,11 +52,11 @@ func LiveNodes(ctx context.Context, log Registry) (living []Entry, err error) {
 		case !known:
 			beats[e.Boot] = e.Beat
 		case !gone:
-			living = append(living, e)
+			live = append(live, e)
 		}
 	}
 	if len(beats) == 0 {
-		return living, nil
+		return live, nil
 	}
 	// The remaining nodes run on other hosts or in other containers, so wait for their heartbeats.
 	if err := ctxtime.Sleep(ctx, heartbeatWait); err != nil {
@@ -65,8 +65,8 @@ func LiveNodes(ctx context.Context, log Registry) (living []Entry, err error) {
 	after, err := log.Entries(ctx)
 	for _, e := range after {
 		if beat, there := beats[e.Boot]; there && beat != e.Beat {
-			living = append(living, e)
+			live = append(live, e)
 		}
 	}
-	return living, err
+	return live, err
 }

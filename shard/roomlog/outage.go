@@ -34,13 +34,13 @@ type Outage struct {
 
 // NewOutage returns an Outage that logs failureMsg for failures and recoveryMsg on recovery. An empty message is not
 // logged.
-func NewOutage(logger *slog.Logger, begun, over string) *Outage {
-	return &Outage{logger: logger, failureMsg: begun, recoveryMsg: over}
+func NewOutage(logger *slog.Logger, failureMsg, recoveryMsg string) *Outage {
+	return &Outage{logger: logger, failureMsg: failureMsg, recoveryMsg: recoveryMsg}
 }
 
-// Observe records the result of a storage call; err is nil on success. Cancelled calls are ignored. about holds
+// Observe records the result of a storage call; err is nil on success. Cancelled calls are ignored. logAttrs holds
 // key-value pairs for the log line.
-func (o *Outage) Observe(err error, about ...any) {
+func (o *Outage) Observe(err error, logAttrs ...any) {
 	if err == nil && !o.failing.Load() || errors.Is(err, context.Canceled) {
 		return
 	}
@@ -51,20 +51,20 @@ func (o *Outage) Observe(err error, about ...any) {
 	if err == nil {
 		if o.failing.Load() && quiet >= outageEndDelay {
 			o.failing.Store(false)
-			o.log(slog.LevelInfo, o.recoveryMsg, append(about, "away", o.lastFailure.Sub(o.firstFailure).Round(time.Millisecond)))
+			o.log(slog.LevelInfo, o.recoveryMsg, append(logAttrs, "away", o.lastFailure.Sub(o.firstFailure).Round(time.Millisecond)))
 		}
 		return
 	}
-	level, about := slog.LevelDebug, append(about, "err", err)
+	level, logAttrs := slog.LevelDebug, append(logAttrs, "err", err)
 	switch {
 	case !o.failing.Load() || quiet >= outageResetDelay:
 		o.failing.Store(true)
 		o.firstFailure, o.firstErr, o.lastReminder, level = now, err, now, slog.LevelWarn
 	case now.Sub(o.lastReminder) >= outageReminderInterval:
-		o.lastReminder, level, about = now, slog.LevelError, append(about, "for", now.Sub(o.firstFailure).Round(time.Second))
+		o.lastReminder, level, logAttrs = now, slog.LevelError, append(logAttrs, "for", now.Sub(o.firstFailure).Round(time.Second))
 	}
 	o.lastFailure = now
-	o.log(level, o.failureMsg, about)
+	o.log(level, o.failureMsg, logAttrs)
 }
 
 // Active reports whether an outage has begun and Observe has not yet seen it end.
@@ -72,21 +72,21 @@ func (o *Outage) Active() bool { return o.failing.Load() }
 
 // Ongoing returns the start time and first error of the current outage. The error is nil if there is no outage, or if
 // nothing has failed recently or since wellSince, when the store was last found healthy.
-func (o *Outage) Ongoing(wellSince time.Time) (since time.Time, err error) {
+func (o *Outage) Ongoing(healthySince time.Time) (since time.Time, err error) {
 	if !o.failing.Load() {
 		return since, nil
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if time.Since(o.lastFailure) > outageReportWindow || o.lastFailure.Before(wellSince) {
+	if time.Since(o.lastFailure) > outageReportWindow || o.lastFailure.Before(healthySince) {
 		return since, nil
 	}
 	return o.firstFailure, o.firstErr
 }
 
 // log logs text, unless it is empty.
-func (o *Outage) log(level slog.Level, text string, about []any) {
+func (o *Outage) log(level slog.Level, text string, logAttrs []any) {
 	if text != "" {
-		o.logger.Log(context.Background(), level, text, about...)
+		o.logger.Log(context.Background(), level, text, logAttrs...)
 	}
 }

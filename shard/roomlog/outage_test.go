@@ -33,7 +33,7 @@ func TestLongOutageIsLoggedEveryMinute(t *testing.T) {
 			logged.Reset()
 			observe(errors.New("disk full"), c.lasts)
 			observe(nil, 10*time.Second)
-			count := func(words string) int { return strings.Count(logged.String(), words) }
+			count := func(description string) int { return strings.Count(logged.String(), description) }
 			if count("level=WARN msg=\"cut off\"") != c.warn || count("level=ERROR msg=\"cut off\"") != c.errors || count("level=INFO msg=back") != 1 || count("\n") != c.warn+c.errors+1 {
 				t.Errorf("%s:\n%s", name, logged.String())
 			}

@@ -36,8 +36,8 @@ func (r *Record) IsStateOnly() bool { return r.Seq == 0 && (r.Kind == KindSet ||
 // comms.JoinContent.
 func (r *Record) Words() string {
 	if r.Kind > KindTopic {
-		words, _, _ := comms.SplitContent(r.Content)
-		return words
+		description, _, _ := comms.SplitContent(r.Content)
+		return description
 	}
 	return r.Content
 }

@@ -16,7 +16,7 @@ type RoleChange struct {
 }
 
 // Content returns the Content of the change's KindSet record. To older versions it sets comms.FactRole only.
-func (c RoleChange) Content(words string) string {
+func (c RoleChange) Content(description string) string {
 	fields := comms.Fact{Key: comms.FactRole + c.User, Value: c.Role}.Fields()
 	if c.Status != "" {
 		fields = fields.With("status", c.Status)
@@ -24,7 +24,7 @@ func (c RoleChange) Content(words string) string {
 	if c.Until != "" {
 		fields = fields.With("until", c.Until)
 	}
-	return comms.JoinContent(words, fields)
+	return comms.JoinContent(description, fields)
 }
 
 // RoomFacts returns the room settings (facts) that a record sets, in the order in which WithFact must apply them.

@@ -50,7 +50,7 @@ func TestWarningAboutAnonymousAccess(t *testing.T) {
 			}
 			defer nc.Close()
 			var log strings.Builder
-			if err := checkServers(nc, []string{url}, Options{URL: url, Logger: slog.New(slog.NewTextHandler(&log, nil))}); err != nil {
+			if err := checkAllServerVersions(nc, []string{url}, Options{URL: url, Logger: slog.New(slog.NewTextHandler(&log, nil))}); err != nil {
 				t.Fatal(err)
 			}
 			if warned := strings.Contains(log.String(), "without credentials"); warned != c.warn || strings.Contains(log.String(), "px:p@") {

@@ -43,8 +43,8 @@ type message struct {
 	data      []byte
 }
 
-// request is a JetStream request for messages of a stream.
-type request struct {
+// getMessageRequest is a JetStream request for messages of a stream.
+type getMessageRequest struct {
 	Seq       uint64   `json:"seq,omitempty"`          // stream sequence to begin at
 	LastFor   string   `json:"last_by_subj,omitempty"` // the newest message of this subject
 	NextFor   string   `json:"next_by_subj,omitempty"` // the first message of this subject from Seq on
@@ -59,14 +59,14 @@ var errNoMessage = errors.New("no such message")
 // errTooManySubjects means that a MultiLast request matched more than the server's limit of 1,024 subjects.
 var errTooManySubjects = errors.New("more subjects than one answer may have")
 
-// unreachable wraps the last error of a request that was retried until its deadline.
-func unreachable(stream string, err error) error {
+// unreachableError wraps the last error of a request that was retried until its deadline.
+func unreachableError(stream string, err error) error {
 	return fmt.Errorf("%w: %w: stream %s: %w", roomlog.ErrRefused, roomlog.ErrNoAnswer, stream, err)
 }
 
 // getFromLeader fetches one message from the stream's leader, retrying until ctx is done. It returns errNoMessage if
 // nothing matches. Only a leader replies, and a new leader has applied all acknowledged writes.
-func (l *Log) getFromLeader(ctx context.Context, stream string, r request) (message, error) {
+func (l *Log) getFromLeader(ctx context.Context, stream string, r getMessageRequest) (message, error) {
 	body, err := json.Marshal(r)
 	if err != nil {
 		return message{}, err
@@ -77,14 +77,14 @@ func (l *Log) getFromLeader(ctx context.Context, stream string, r request) (mess
 			return m, err
 		}
 		if ctx.Err() != nil || ctxtime.Sleep(ctx, 20*time.Millisecond) != nil {
-			return message{}, unreachable(stream, err)
+			return message{}, unreachableError(stream, err)
 		}
 	}
 }
 
 // getFromLeaderOnce sends one request to the stream's leader.
 func (l *Log) getFromLeaderOnce(ctx context.Context, stream string, body []byte) (message, error) {
-	ctx, cancel := l.attempts.begin(ctx)
+	ctx, cancel := l.canceler.begin(ctx)
 	defer cancel()
 	reply, err := l.nc.RequestWithContext(ctx, l.apiPrefix+"STREAM.MSG.GET."+stream, body)
 	if err != nil {
@@ -125,15 +125,15 @@ func (l *Log) getFromLeaderOnce(ctx context.Context, stream string, body []byte)
 
 // getFromReplica fetches messages from any replica, without retrying. An empty result is not an error. For MultiLast,
 // upTo is the newest stream sequence that the replica had.
-func (l *Log) getFromReplica(ctx context.Context, stream string, r request) (found []message, upTo uint64, err error) {
-	ctx, cancel := l.attempts.begin(ctx)
+func (l *Log) getFromReplica(ctx context.Context, stream string, r getMessageRequest) (found []message, upTo uint64, err error) {
+	ctx, cancel := l.canceler.begin(ctx)
 	defer cancel()
 	body, err := json.Marshal(r)
 	if err != nil {
 		return nil, 0, err
 	}
 	answers := l.replies.newRequest()
-	defer answers.end()
+	defer answers.unregister()
 	if err := l.nc.PublishRequest(l.apiPrefix+"DIRECT.GET."+stream, answers.subject, body); err != nil {
 		return nil, 0, err
 	}
@@ -198,7 +198,7 @@ type replica struct {
 // fetchInfo requests the stream's information from its leader, including one page of the subjects that match filter,
 // starting at offset.
 func (l *Log) fetchInfo(ctx context.Context, stream, filter string, offset int) (info streamInfo, err error) {
-	ctx, cancel := l.attempts.begin(ctx)
+	ctx, cancel := l.canceler.begin(ctx)
 	defer cancel()
 	reply, err := l.nc.RequestWithContext(ctx, l.apiPrefix+"STREAM.INFO."+stream, fmt.Appendf(nil, `{"subjects_filter":%q,"offset":%d}`, filter, offset))
 	if err != nil {

@@ -44,18 +44,18 @@ func (l *Log) Append(ctx context.Context, partition int, epoch uint64, records [
 	for {
 		err := l.tryAppend(ctx, p, epoch, records)
 		if errors.Is(err, errStale) {
-			p.forget() // ownership was lost, or an earlier write arrived late
+			p.dropWriteCache() // ownership was lost, or an earlier write arrived late
 			continue
 		}
 		if errors.Is(err, roomlog.ErrUnknown) {
-			p.forget()
+			p.dropWriteCache()
 		}
 		if err != nil {
 			return fmt.Errorf("append to partition %d: %w", partition, err)
 		}
 		failpoint.Hit("roomlog.append.afterCommit")
 		if failpoint.Fails("roomlog.append.lose") {
-			p.forget()
+			p.dropWriteCache()
 			return fmt.Errorf("%w: a failpoint", roomlog.ErrUnknown)
 		}
 		return nil
@@ -68,8 +68,8 @@ func (l *Log) tryAppend(ctx context.Context, p *partitionState, epoch uint64, re
 	if err := l.prepareWrite(ctx, p, epoch); err != nil {
 		return err
 	}
-	begins := firstRecords(records)
-	heads, replaced, err := l.checkSequences(ctx, p, records, begins)
+	firstSeqs := firstSeqsOfNewRooms(records)
+	heads, replaced, err := l.checkSequences(ctx, p, records, firstSeqs)
 	if err != nil {
 		return err
 	}
@@ -96,10 +96,10 @@ func (l *Log) tryAppend(ctx context.Context, p *partitionState, epoch uint64, re
 		switch {
 		case r.IsStateOnly(): // only updates the room's settings or topic; no record is stored
 			unpacked = append(unpacked, r)
-		case r.Kind == roomlog.KindCreated && begins[r.Room] > 1:
+		case r.Kind == roomlog.KindCreated && firstSeqs[r.Room] > 1:
 			unpacked, hasChanges = append(unpacked, r), true
 			r.Epoch = epoch
-			m, err := markerMessage(p, &r, begins[r.Room])
+			m, err := markerMessage(p, &r, firstSeqs[r.Room])
 			if err != nil {
 				return err
 			}
@@ -134,7 +134,7 @@ func (l *Log) tryAppend(ctx context.Context, p *partitionState, epoch uint64, re
 		return err
 	}
 	if at == 0 { // the append was stored, but newer messages follow it
-		p.forget()
+		p.dropWriteCache()
 		return nil
 	}
 	if len(p.heads)+len(heads) > maxHeads {
@@ -148,12 +148,12 @@ func (l *Log) tryAppend(ctx context.Context, p *partitionState, epoch uint64, re
 
 // publishNext calls publish, expecting that the partition has no message newer than p.newestSeq. The caller holds
 // p.mu and has called prepareWrite.
-func (l *Log) publishNext(ctx context.Context, p *partitionState, msgs []*nats.Msg, failpointName string, findOurs outcomeFinder) (uint64, error) {
+func (l *Log) publishNext(ctx context.Context, p *partitionState, msgs []*nats.Msg, failpointName string, findOutcome outcomeFinder) (uint64, error) {
 	expectNewest(msgs[0], p.filter, p.newestSeq)
 	expectNewest(msgs[len(msgs)-1], p.filter, p.newestSeq)
-	at, err := l.publish(ctx, msgs, failpointName, findOurs)
+	at, err := l.publish(ctx, msgs, failpointName, findOutcome)
 	if errors.Is(err, errStale) && 0 < at && at < p.newestSeq {
-		// Do not call p.forget: every further write must fail until the owner acquires the partition again.
+		// Do not call p.dropWriteCache: every further write must fail until the owner acquires the partition again.
 		return 0, fmt.Errorf("%w: %w: the partition ends at %d of stream %s, not at %d", roomlog.ErrRefused, roomlog.ErrLostTail, at, p.stream, p.newestSeq)
 	}
 	if err == nil && at > 0 {
@@ -166,7 +166,7 @@ func (l *Log) publishNext(ctx context.Context, p *partitionState, msgs []*nats.M
 // findStored checks whether r was stored under epoch, after a publish that got no reply. at is the stream sequence of
 // r's message, or 0 if that is not the partition's newest. It reads from a replica that has the message at
 // conflictSeq, which may be the one that contains r, or from the leader if conflictSeq is 0.
-func (l *Log) findStored(ctx context.Context, p *partitionState, epoch uint64, r *roomlog.Record, conflictSeq uint64) (at uint64, in bool, err error) {
+func (l *Log) findStored(ctx context.Context, p *partitionState, epoch uint64, r *roomlog.Record, conflictSeq uint64) (at uint64, stored bool, err error) {
 	p.minReadSeq.Store(conflictSeq)
 	head, headAt, err := l.roomHead(ctx, p, r.Room)
 	if errors.Is(err, roomlog.ErrNoRoom) || err == nil && head.Seq < r.Seq {
@@ -200,8 +200,8 @@ func (l *Log) findStored(ctx context.Context, p *partitionState, epoch uint64, r
 	return 0, false, err
 }
 
-// firstRecords returns, for each room that records creates, the sequence of its first record after the creation.
-func firstRecords(records []roomlog.Record) map[string]uint64 {
+// firstSeqsOfNewRooms returns, for each room that records creates, the sequence of its first record after the creation.
+func firstSeqsOfNewRooms(records []roomlog.Record) map[string]uint64 {
 	first := map[string]uint64{}
 	for _, r := range records {
 		if seq, made := first[r.Room]; r.Kind == roomlog.KindCreated || made && seq == 0 {
@@ -212,8 +212,8 @@ func firstRecords(records []roomlog.Record) map[string]uint64 {
 }
 
 // checkSequences checks that records continue from their rooms' heads. It returns the new heads, and the records that
-// replace existing ones. begins is the result of firstRecords.
-func (l *Log) checkSequences(ctx context.Context, p *partitionState, records []roomlog.Record, begins map[string]uint64) (heads map[string]uint64, replaced []roomlog.Record, err error) {
+// replace existing ones. firstSeqs is the result of firstSeqsOfNewRooms.
+func (l *Log) checkSequences(ctx context.Context, p *partitionState, records []roomlog.Record, firstSeqs map[string]uint64) (heads map[string]uint64, replaced []roomlog.Record, err error) {
 	heads = map[string]uint64{}
 	for i := range records {
 		r := &records[i]
@@ -236,7 +236,7 @@ func (l *Log) checkSequences(ctx context.Context, p *partitionState, records []r
 		case r.IsStateOnly():
 		case r.Kind == roomlog.KindChanged && r.Seq <= head:
 			replaced = append(replaced, *r)
-		case head == 0 && r.Seq > 0 && r.Seq == begins[r.Room]:
+		case head == 0 && r.Seq > 0 && r.Seq == firstSeqs[r.Room]:
 			heads[r.Room] = r.Seq
 		case r.Seq > head+1:
 			l.positions.forget(roomSubject(p, r.Room))

@@ -9,22 +9,22 @@ import (
 // attemptTimeout limits the wait for the reply to one request.
 const attemptTimeout = time.Second
 
-// attempts cancels pending requests when the connection is lost. Their replies will never arrive, so callers can
+// requestCanceler cancels pending requests when the connection is lost. Their replies will never arrive, so callers can
 // retry on the next server immediately.
-type attempts struct {
+type requestCanceler struct {
 	mu        sync.Mutex
 	ctx       context.Context // cancelled when the current connection is lost
 	cancelAll context.CancelFunc
 }
 
-func newAttempts() *attempts {
-	a := &attempts{}
+func newRequestCanceler() *requestCanceler {
+	a := &requestCanceler{}
 	a.ctx, a.cancelAll = context.WithCancel(context.Background())
 	return a
 }
 
 // connectionLost cancels the requests sent so far.
-func (a *attempts) connectionLost() {
+func (a *requestCanceler) connectionLost() {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.cancelAll()
@@ -32,7 +32,7 @@ func (a *attempts) connectionLost() {
 }
 
 // begin returns the context for one request. It is cancelled after attemptTimeout, or when the connection is lost.
-func (a *attempts) begin(ctx context.Context) (context.Context, context.CancelFunc) {
+func (a *requestCanceler) begin(ctx context.Context) (context.Context, context.CancelFunc) {
 	a.mu.Lock()
 	connected := a.ctx
 	a.mu.Unlock()

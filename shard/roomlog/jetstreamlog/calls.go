@@ -25,16 +25,16 @@ func newActiveCalls() *activeCalls {
 	return c
 }
 
-// begin registers a call and returns its context, which expires after bound. The caller must call done. After close,
+// begin registers a call and returns its context, which expires after timeout. The caller must call done. After close,
 // begin returns an error.
-func (c *activeCalls) begin(ctx context.Context, bound time.Duration) (_ context.Context, done func(), err error) {
+func (c *activeCalls) begin(ctx context.Context, timeout time.Duration) (_ context.Context, done func(), err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed {
 		return nil, nil, fmt.Errorf("%w: the log is closed", roomlog.ErrRefused)
 	}
 	c.wg.Add(1)
-	ctx, cancel := context.WithTimeout(ctx, bound)
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	stop := context.AfterFunc(c.ctx, cancel)
 	return ctx, func() {
 		stop()

@@ -32,11 +32,11 @@ func (l *Log) CheckWritable(ctx context.Context) error {
 	p := l.partitions[0]
 	_, _, err = l.readOwner(ctx, p) // tests reading from the leader
 	if err == nil {
-		_, _, err = l.getFromReplica(ctx, p.stream, request{MultiLast: []string{p.ownerSubject}})
+		_, _, err = l.getFromReplica(ctx, p.stream, getMessageRequest{MultiLast: []string{p.ownerSubject}})
 	}
 	for _, subject := range []string{p.ownerSubject, topicSubject(p, "probe"), registryStream(l.cluster) + ".probe"} {
 		if err == nil {
-			err = l.tryWrite(ctx, subject)
+			err = l.probeWritePermission(ctx, subject)
 		}
 	}
 	if err == nil && !p.denyDelete {
@@ -57,16 +57,16 @@ func (l *Log) CheckWritable(ctx context.Context) error {
 	return nil
 }
 
-// tryWrite publishes a message that the server must reject as stale. It returns an error if there is no reply or a
+// probeWritePermission publishes a message that the server must reject as stale. It returns an error if there is no reply or a
 // different failure.
-func (l *Log) tryWrite(ctx context.Context, subject string) error {
+func (l *Log) probeWritePermission(ctx context.Context, subject string) error {
 	m := nats.NewMsg(subject)
 	expectNewest(m, subject, math.MaxInt64)
 	reply, err := l.nc.RequestMsgWithContext(ctx, m)
 	if err != nil {
 		return err
 	}
-	var a ack
+	var a publishAck
 	if err := json.Unmarshal(reply.Data, &a); err != nil {
 		return err
 	}

@@ -148,9 +148,9 @@ func (o Options) credentials(urls []string) ([]nats.Option, error) {
 	return opts, nil
 }
 
-// connect connects to one of the servers, and reconnects indefinitely. It calls lost on each disconnection, and
-// denied on each permission violation.
-func connect(urls []string, o Options, lost func(), denied func(error)) (*nats.Conn, error) {
+// connect connects to one of the servers, and reconnects indefinitely. It calls onDisconnect on each disconnection, and
+// onPermissionError on each permission violation.
+func connect(urls []string, o Options, onDisconnect func(), onPermissionError func(error)) (*nats.Conn, error) {
 	opts, err := o.credentials(urls)
 	if err != nil {
 		return nil, err
@@ -171,7 +171,7 @@ func connect(urls []string, o Options, lost func(), denied func(error)) (*nats.C
 		// anyway.
 		nats.DontRandomize(),
 		nats.DisconnectErrHandler(func(c *nats.Conn, err error) {
-			lost()
+			onDisconnect()
 			if !c.IsClosed() {
 				o.Logger.Warn("connection to the NATS server lost", "err", err)
 			}
@@ -179,13 +179,13 @@ func connect(urls []string, o Options, lost func(), denied func(error)) (*nats.C
 		nats.ReconnectHandler(func(c *nats.Conn) {
 			lastError = ""
 			o.Logger.Info("connected to a NATS server again", "addr", Redacted(c.ConnectedUrl()))
-			if err := checkConnected(c); err != nil { // the server may have been replaced
+			if err := checkConnectedVersion(c); err != nil { // the server may have been replaced
 				o.Logger.Error("rooms of killed shards may not come back", "err", err)
 			}
 		}),
 		nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) {
 			if errors.Is(err, nats.ErrPermissionViolation) {
-				denied(err)
+				onPermissionError(err)
 			}
 			if err.Error() != lastError { // authentication errors repeat several times a second
 				lastError = err.Error()

@@ -10,9 +10,9 @@ import (
 	"github.com/nats-io/nats.go"
 )
 
-// denials cancels contexts when the server reports a permission violation. Denied requests get no reply, so callers
+// permissionWatchers cancels contexts when the server reports a permission violation. Denied requests get no reply, so callers
 // would otherwise wait for their timeout.
-type denials struct {
+type permissionWatchers struct {
 	mu       sync.Mutex
 	watchers map[*denialWatcher]bool
 }
@@ -20,12 +20,12 @@ type denials struct {
 // denialWatcher waits for a permission violation.
 type denialWatcher struct {
 	subject string // empty matches any subject
-	end     context.CancelCauseFunc
+	cancel  context.CancelCauseFunc
 }
 
 // watch returns a context that is cancelled by the next permission violation for subject, with that error as its
 // cause. An empty subject matches all. The caller must call stop.
-func (d *denials) watch(ctx context.Context, subject string) (_ context.Context, stop func()) {
+func (d *permissionWatchers) watch(ctx context.Context, subject string) (_ context.Context, stop func()) {
 	ctx, end := context.WithCancelCause(ctx)
 	w := &denialWatcher{subject, end}
 	d.mu.Lock()
@@ -40,12 +40,12 @@ func (d *denials) watch(ctx context.Context, subject string) (_ context.Context,
 }
 
 // notify cancels the watchers that match a permission violation. The server names the subject only in the error text.
-func (d *denials) notify(err error) {
+func (d *permissionWatchers) notify(err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for w := range d.watchers {
 		if strings.Contains(err.Error(), w.subject) {
-			w.end(err)
+			w.cancel(err)
 		}
 	}
 }

@@ -41,51 +41,51 @@ func encodeSingle(p *partitionState, r *roomlog.Record) (*nats.Msg, error) {
 // singleRecords lazily loads two adjacent blocks of a room's individually stored records, such as edited messages,
 // and the room's first sequence.
 type singleRecords struct {
-	log       *Log
-	partition *partitionState
-	room      string
-	upTo      uint64 // minimum stream sequence that a replica must have reached
+	log          *Log
+	partition    *partitionState
+	room         string
+	minStreamSeq uint64 // minimum stream sequence that a replica must have reached
 
 	firstBlock uint64
 	bySeq      map[uint64]roomlog.Record // nil until loaded
-	begins     uint64                    // sequence of the room's oldest record; 0 if never truncated
+	firstSeq   uint64                    // sequence of the room's oldest record; 0 if never truncated
 }
 
 // find returns the record with the given sequence if it is stored individually, as it is after an edit.
-func (s *singleRecords) find(ctx context.Context, seq uint64) (r roomlog.Record, there bool, err error) {
+func (s *singleRecords) find(ctx context.Context, seq uint64) (r roomlog.Record, exists bool, err error) {
 	if err := s.load(ctx, seq); err != nil {
 		return r, false, err
 	}
-	r, there = s.bySeq[seq]
-	return r, there, nil
+	r, exists = s.bySeq[seq]
+	return r, exists, nil
 }
 
 // skipRemoved returns from, or the room's first sequence if that is higher.
 func (s *singleRecords) skipRemoved(ctx context.Context, from uint64) (uint64, error) {
 	err := s.load(ctx, from)
-	return max(from, s.begins), err
+	return max(from, s.firstSeq), err
 }
 
 // load reads the block that contains seq, unless it is cached or nothing in the partition was ever changed or
 // truncated.
 func (s *singleRecords) load(ctx context.Context, seq uint64) error {
 	block := seq / blockRecords
-	if s.partition.unchanged.Load() || s.bySeq != nil && s.firstBlock <= block && block <= s.firstBlock+1 {
+	if s.partition.neverEditedOrCut.Load() || s.bySeq != nil && s.firstBlock <= block && block <= s.firstBlock+1 {
 		return nil
 	}
 	return s.read(ctx, block)
 }
 
-// forget drops the cached blocks.
-func (s *singleRecords) forget() { s.bySeq = nil }
+// dropCache drops the cached blocks.
+func (s *singleRecords) dropCache() { s.bySeq = nil }
 
 func (s *singleRecords) read(ctx context.Context, block uint64) error {
 	marker := markerSubject(s.partition, s.room)
-	newest, err := s.log.newestSince(ctx, s.partition, s.upTo, singlesSubject(s.partition, s.room, block), singlesSubject(s.partition, s.room, block+1), marker)
+	newest, err := s.log.newestFromReplica(ctx, s.partition, s.minStreamSeq, singlesSubject(s.partition, s.room, block), singlesSubject(s.partition, s.room, block+1), marker)
 	if err != nil {
 		return err
 	}
-	if s.begins, err = decodeMarker(newest[marker]); err != nil {
+	if s.firstSeq, err = decodeMarker(newest[marker]); err != nil {
 		return err
 	}
 	s.firstBlock, s.bySeq = block, map[uint64]roomlog.Record{}
@@ -102,15 +102,15 @@ func (s *singleRecords) read(ctx context.Context, block uint64) error {
 	return nil
 }
 
-// unerased lists, by room, the changed records whose old text may still be in the servers' files. Truncated rooms are
+// erasureList lists, by room, the changed records whose old text may still be in the servers' files. Truncated rooms are
 // listed too, possibly without records. The list is stored as one message that each change replaces. The message is
 // kept even when the list is empty, to show that the partition has changed records.
-type unerased map[string][]uint64
+type erasureList map[string][]uint64
 
 func unerasedSubject(p *partitionState) string { return p.filter[:len(p.filter)-1] + "_unerased" }
 
 // readUnerased reads the partition's list of records whose old text is yet to be erased.
-func (l *Log) readUnerased(ctx context.Context, p *partitionState) (list unerased, err error) {
+func (l *Log) readUnerased(ctx context.Context, p *partitionState) (list erasureList, err error) {
 	newest, err := l.newestMessages(ctx, p, unerasedSubject(p))
 	if err != nil {
 		return nil, err
@@ -119,9 +119,9 @@ func (l *Log) readUnerased(ctx context.Context, p *partitionState) (list unerase
 }
 
 // decodeUnerased decodes the list of records that await erasure. The zero message yields an empty list.
-func decodeUnerased(m message) (list unerased, err error) {
+func decodeUnerased(m message) (list erasureList, err error) {
 	if len(m.data) == 0 {
-		return unerased{}, nil
+		return erasureList{}, nil
 	}
 	if err := json.Unmarshal(m.data, &list); err != nil {
 		return nil, damagedError(m, err)
@@ -131,7 +131,7 @@ func decodeUnerased(m message) (list unerased, err error) {
 
 // message encodes the list of records that await erasure as a NATS message that replaces the partition's previous
 // list.
-func (list unerased) message(p *partitionState) (*nats.Msg, error) {
+func (list erasureList) message(p *partitionState) (*nats.Msg, error) {
 	b, err := json.Marshal(list)
 	m := nats.NewMsg(unerasedSubject(p))
 	m.Data = b
@@ -143,7 +143,7 @@ func (list unerased) message(p *partitionState) (*nats.Msg, error) {
 // erasure. It skips truncated records. The caller holds p.mu and has called prepareWrite, so the append is rejected
 // as stale if anything is written after the erasure list is read here.
 func (l *Log) changeMessages(ctx context.Context, p *partitionState, changed []roomlog.Record, erase bool) (msgs []*nats.Msg, err error) {
-	p.unchanged.Store(false)
+	p.neverEditedOrCut.Store(false)
 	subjects := []string{unerasedSubject(p)}
 	for i := range changed {
 		if marker := markerSubject(p, changed[i].Room); !slices.Contains(subjects, marker) {

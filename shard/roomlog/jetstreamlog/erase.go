@@ -60,20 +60,20 @@ func (l *Log) eraseAll(ctx context.Context, p *partitionState, epoch uint64) err
 	if err != nil {
 		return err
 	}
-	cuts := &purgeTracker{due: map[string]bool{}, done: map[string]uint64{}}
+	purges := &purgeTracker{due: map[string]bool{}, done: map[string]uint64{}}
 	for _, room := range closed {
-		if err := l.eraseRoom(ctx, p, epoch, room, cuts); err != nil {
+		if err := l.eraseRoom(ctx, p, epoch, room, purges); err != nil {
 			return err
 		}
 	}
-	if err := l.eraseListed(ctx, p, epoch, cuts); err != nil || len(cuts.due) == 0 {
+	if err := l.eraseListed(ctx, p, epoch, purges); err != nil || len(purges.due) == 0 {
 		return err
 	}
 	// Purges come last: a purged text cannot be overwritten any more, and a missing permission must not stop the rest.
-	if err := l.purgeDue(ctx, p, cuts); err != nil {
+	if err := l.purgeDue(ctx, p, purges); err != nil {
 		return err
 	}
-	return l.eraseListed(ctx, p, epoch, cuts) // removes the purged rooms from the erasure list
+	return l.eraseListed(ctx, p, epoch, purges) // removes the purged rooms from the erasure list
 }
 
 // beginErasing blocks appends to the partition until done is called, checks that all replicas are up to date, and
@@ -88,7 +88,7 @@ func (l *Log) beginErasing(ctx context.Context, p *partitionState, epoch uint64)
 	}
 	info, err := l.fetchInfo(ctx, p.stream, "", 0)
 	if err != nil {
-		err = unreachable(p.stream, err)
+		err = unreachableError(p.stream, err)
 	} else if err = info.checkReplicas(eraseMaxLag); err == nil {
 		err = l.prepareWrite(ctx, p, epoch)
 	}
@@ -105,7 +105,7 @@ func (l *Log) awaitReplicas(ctx context.Context, stream string) error {
 	for {
 		info, err := l.fetchInfo(ctx, stream, "", 0)
 		if err != nil {
-			return unreachable(stream, err)
+			return unreachableError(stream, err)
 		}
 		isAway := info.checkReplicas(math.MaxUint64) != nil // do not block appends for an offline replica
 		if err = info.checkReplicas(0); err == nil || isAway || ctxtime.Sleep(ctx, replicaPollInterval) != nil {
@@ -134,16 +134,16 @@ func (l *Log) HasUnerased(ctx context.Context, partition int) (bool, error) {
 
 // eraseListed erases the old text of every record on the partition's erasure list. It adds truncated rooms that need
 // a purge to purges.
-func (l *Log) eraseListed(ctx context.Context, p *partitionState, epoch uint64, cuts *purgeTracker) error {
+func (l *Log) eraseListed(ctx context.Context, p *partitionState, epoch uint64, purges *purgeTracker) error {
 	for {
-		if more, err := l.eraseBatch(ctx, p, epoch, cuts); err != nil || !more {
+		if more, err := l.eraseBatch(ctx, p, epoch, purges); err != nil || !more {
 			return err
 		}
 	}
 }
 
 // eraseBatch erases entries of the unerased list for about eraseBurst, and reports whether more remain.
-func (l *Log) eraseBatch(ctx context.Context, p *partitionState, epoch uint64, cuts *purgeTracker) (more bool, err error) {
+func (l *Log) eraseBatch(ctx context.Context, p *partitionState, epoch uint64, purges *purgeTracker) (more bool, err error) {
 	ctx, done, err := l.beginErasing(ctx, p, epoch)
 	if err != nil {
 		return false, err
@@ -153,39 +153,39 @@ func (l *Log) eraseBatch(ctx context.Context, p *partitionState, epoch uint64, c
 	if err != nil || len(list) == 0 {
 		return false, err
 	}
-	burst := time.Now().Add(eraseBurst)
+	deadline := time.Now().Add(eraseBurst)
 	for room, seqs := range list {
-		if len(seqs) == 0 && cuts.due[room] {
+		if len(seqs) == 0 && purges.due[room] {
 			continue
 		}
-		delete(cuts.due, room)
-		for len(seqs) > 0 && time.Now().Before(burst) {
-			all, err := l.eraseRecord(ctx, p, room, seqs[0], burst)
+		delete(purges.due, room)
+		for len(seqs) > 0 && time.Now().Before(deadline) {
+			finished, err := l.eraseRecord(ctx, p, room, seqs[0], deadline)
 			if err != nil {
 				return false, err
 			}
-			if all {
+			if finished {
 				seqs = seqs[1:]
 			}
 		}
 		list[room] = seqs
-		if len(seqs) > 0 || time.Now().After(burst) {
+		if len(seqs) > 0 || time.Now().After(deadline) {
 			continue
 		}
-		all, err := l.eraseMetadata(ctx, p, room, burst)
+		finished, err := l.eraseMetadata(ctx, p, room, deadline)
 		if err != nil {
 			return false, err
 		}
-		if !all {
+		if !finished {
 			continue
 		}
 		switch first, err := l.readFirstSeq(ctx, p, room); {
 		case err != nil:
 			return false, err
-		case first == cuts.done[room]: // already purged, or never truncated (both 0)
+		case first == purges.done[room]: // already purged, or never truncated (both 0)
 			delete(list, room)
 		default:
-			cuts.due[room] = true
+			purges.due[room] = true
 		}
 	}
 	if err := l.awaitReplicas(ctx, p.stream); err != nil {
@@ -195,16 +195,16 @@ func (l *Log) eraseBatch(ctx context.Context, p *partitionState, epoch uint64, c
 	if err != nil {
 		return false, err
 	}
-	return len(list) > len(cuts.due), l.publishAuxiliary(ctx, p, m)
+	return len(list) > len(purges.due), l.publishAuxiliary(ctx, p, m)
 }
 
 // eraseMetadata erases old versions of a room's topic, settings and truncation marker. It stops at the deadline, and
 // reports whether it finished.
-func (l *Log) eraseMetadata(ctx context.Context, p *partitionState, room string, burst time.Time) (all bool, err error) {
+func (l *Log) eraseMetadata(ctx context.Context, p *partitionState, room string, deadline time.Time) (finished bool, err error) {
 	if !p.denyDelete {
 		// A changed record may have set the topic or a room setting, which are also stored in these subjects.
 		for _, subject := range []string{topicSubject(p, room), factsSubject(p, room), markerSubject(p, room)} {
-			if all, err := l.eraseOldVersions(ctx, p, subject, burst); err != nil || !all {
+			if finished, err := l.eraseOldVersions(ctx, p, subject, deadline); err != nil || !finished {
 				return false, err
 			}
 		}
@@ -214,25 +214,25 @@ func (l *Log) eraseMetadata(ctx context.Context, p *partitionState, room string,
 
 // eraseRecord erases the old text of a changed record: the batch message (pack) that first stored it, and its earlier
 // edits. It stops at the deadline, and reports whether it finished.
-func (l *Log) eraseRecord(ctx context.Context, p *partitionState, room string, seq uint64, burst time.Time) (all bool, err error) {
+func (l *Log) eraseRecord(ctx context.Context, p *partitionState, room string, seq uint64, deadline time.Time) (finished bool, err error) {
 	pack, err := l.findPack(ctx, p, room, seq)
 	if err != nil {
 		return false, err
 	}
 	if pack.streamSeq > 0 {
 		if target, is := reactionIn(room, pack, seq); is { // old versions of the message reacted to also contain the user and the emoji
-			if all, err := l.eraseRecord(ctx, p, room, target, burst); err != nil || !all {
+			if finished, err := l.eraseRecord(ctx, p, room, target, deadline); err != nil || !finished {
 				return false, err
 			}
 		}
-		if err := l.unpack(ctx, p, room, pack); err != nil {
+		if err := l.splitPack(ctx, p, room, pack); err != nil {
 			return false, err
 		}
 		if err := l.eraseMessage(ctx, p.stream, pack.streamSeq); err != nil {
 			return false, err
 		}
 	}
-	return l.eraseOldVersions(ctx, p, singleSubject(p, room, seq), burst)
+	return l.eraseOldVersions(ctx, p, singleSubject(p, room, seq), deadline)
 }
 
 // reactionIn returns the sequence that a record reacts to, if the record is a reaction and the only record in its
@@ -248,15 +248,15 @@ func reactionIn(room string, pack message, seq uint64) (target uint64, ok bool) 
 
 // eraseOldVersions erases all messages of a subject except the newest, and reports whether it finished. A bot may
 // have edited a message thousands of times, so it stops at the deadline, after erasing at least one.
-func (l *Log) eraseOldVersions(ctx context.Context, p *partitionState, subject string, burst time.Time) (all bool, err error) {
+func (l *Log) eraseOldVersions(ctx context.Context, p *partitionState, subject string, deadline time.Time) (finished bool, err error) {
 	var former uint64 // stream sequence of the previous message
 	erased := false
 	for from := uint64(1); ; from = former + 1 {
-		m, err := l.getFromLeader(ctx, p.stream, request{Seq: from, NextFor: subject})
+		m, err := l.getFromLeader(ctx, p.stream, getMessageRequest{Seq: from, NextFor: subject})
 		if errors.Is(err, errNoMessage) {
 			return true, nil
 		}
-		if err != nil || erased && time.Now().After(burst) {
+		if err != nil || erased && time.Now().After(deadline) {
 			return false, err
 		}
 		if former > 0 {
@@ -278,17 +278,17 @@ func (l *Log) findPack(ctx context.Context, p *partitionState, room string, seq 
 	from, err := l.seekRecord(ctx, p.stream, roomSubject(p, room), seq, streamPos{head.Seq, headAt})
 	for err == nil {
 		var m message
-		if m, err = l.getFromLeader(ctx, p.stream, request{Seq: from, NextFor: roomSubject(p, room)}); err != nil {
+		if m, err = l.getFromLeader(ctx, p.stream, getMessageRequest{Seq: from, NextFor: roomSubject(p, room)}); err != nil {
 			break
 		}
-		var found span
-		if found, err = decodeSpan(m); err != nil {
+		var found recordRange
+		if found, err = decodeRecordRange(m); err != nil {
 			break
 		}
 		switch {
 		case found.first > seq:
 			return message{}, nil
-		case m.streamSeq == headAt && seq == 0: // clearNewest has already erased the creation's text
+		case m.streamSeq == headAt && seq == 0: // clearNewestPack has already erased the creation's text
 			return message{}, nil
 		case m.streamSeq == headAt: // cannot happen: every edit appends a newer record to the room
 			return message{}, fmt.Errorf("%w: record %d of %s is the room's newest", roomlog.ErrRefused, seq, room)
@@ -300,14 +300,14 @@ func (l *Log) findPack(ctx context.Context, p *partitionState, room string, seq 
 	return message{}, err
 }
 
-// unpack stores each record of a batch message (pack) as a separate message, unless it already has one, so that the
+// splitPack stores each record of a batch message (pack) as a separate message, unless it already has one, so that the
 // batch can be erased.
-func (l *Log) unpack(ctx context.Context, p *partitionState, room string, pack message) error {
+func (l *Log) splitPack(ctx context.Context, p *partitionState, room string, pack message) error {
 	records, err := decodeRecords(room, pack)
 	if err != nil {
 		return err
 	}
-	singles := singleRecords{log: l, partition: p, room: room, upTo: p.minReadSeq.Load()}
+	singles := singleRecords{log: l, partition: p, room: room, minStreamSeq: p.minReadSeq.Load()}
 	first, err := singles.skipRemoved(ctx, 1) // skip the creation record; the topic is stored separately
 	if err != nil {
 		return err
@@ -341,7 +341,7 @@ func (l *Log) unpack(ctx context.Context, p *partitionState, room string, pack m
 func (l *Log) publishAuxiliary(ctx context.Context, p *partitionState, msgs ...*nats.Msg) error {
 	_, err := l.publishNext(ctx, p, msgs, "roomlog.erase.inTx", func(context.Context, uint64) (uint64, bool, error) { return 0, false, roomlog.ErrNoAnswer })
 	if err != nil && !errors.Is(err, roomlog.ErrLostTail) {
-		p.forget()
+		p.dropWriteCache()
 	}
 	return err
 }
@@ -354,11 +354,11 @@ func (l *Log) eraseMessage(ctx context.Context, stream string, streamSeq uint64)
 			return err
 		}
 		// The erasure may have succeeded even though the reply was lost.
-		if _, look := l.getFromLeader(ctx, stream, request{Seq: streamSeq}); errors.Is(look, errNoMessage) {
+		if _, look := l.getFromLeader(ctx, stream, getMessageRequest{Seq: streamSeq}); errors.Is(look, errNoMessage) {
 			return nil
 		}
 		if ctx.Err() != nil || ctxtime.Sleep(ctx, eraseRetryDelay) != nil {
-			return unreachable(stream, err)
+			return unreachableError(stream, err)
 		}
 	}
 }
@@ -374,7 +374,7 @@ func (l *Log) purgeSubject(stream string) string { return l.apiPrefix + "STREAM.
 func (l *Log) requestRemoval(ctx context.Context, subject, request string) error {
 	ctx, stop := l.denials.watch(ctx, subject)
 	defer stop()
-	ctx, cancel := l.attempts.begin(ctx)
+	ctx, cancel := l.canceler.begin(ctx)
 	defer cancel()
 	reply, err := l.nc.RequestWithContext(ctx, subject, []byte(request))
 	if denied := explainDenial(ctx, nil); err != nil && denied != nil {

@@ -36,10 +36,10 @@ func (l *Log) closedRooms(ctx context.Context, p *partitionState) (closed []room
 
 // eraseRoom deletes every message of a closed room, as a user would, and erases the text. It marks the room as erased
 // last, so that the next call starts over after an interruption.
-func (l *Log) eraseRoom(ctx context.Context, p *partitionState, epoch uint64, info roomlog.RoomInfo, cuts *purgeTracker) error {
+func (l *Log) eraseRoom(ctx context.Context, p *partitionState, epoch uint64, info roomlog.RoomInfo, purges *purgeTracker) error {
 	room := info.Name
 	if !p.denyDelete {
-		if err := l.clearNewest(ctx, p, epoch, room); err != nil {
+		if err := l.clearNewestPack(ctx, p, epoch, room); err != nil {
 			return err
 		}
 	}
@@ -48,16 +48,16 @@ func (l *Log) eraseRoom(ctx context.Context, p *partitionState, epoch uint64, in
 		if next, err = l.deleteBatch(ctx, p, epoch, room, next); err != nil {
 			return err
 		}
-		if err := l.eraseListed(ctx, p, epoch, cuts); err != nil {
+		if err := l.eraseListed(ctx, p, epoch, purges); err != nil {
 			return err
 		}
 	}
 	return l.clearTopic(ctx, p, epoch, room, info.First)
 }
 
-// clearNewest replaces the room's newest batch message (pack) if it contains text. That message cannot simply be
+// clearNewestPack replaces the room's newest batch message (pack) if it contains text. That message cannot simply be
 // erased, because it marks the end of the room.
-func (l *Log) clearNewest(ctx context.Context, p *partitionState, epoch uint64, room string) error {
+func (l *Log) clearNewestPack(ctx context.Context, p *partitionState, epoch uint64, room string) error {
 	ctx, done, err := l.beginErasing(ctx, p, epoch)
 	if err != nil {
 		return err
@@ -96,18 +96,18 @@ func (l *Log) clearNewest(ctx context.Context, p *partitionState, epoch uint64, 
 		}
 		at = p.newestSeq
 	}
-	return l.eraseCopies(ctx, p, room, records[0].Seq, at)
+	return l.eraseOldPackCopies(ctx, p, room, records[0].Seq, at)
 }
 
-// eraseCopies erases older copies of a batch message (pack), given its first record's sequence and its stream
-// sequence. An interrupted clearNewest may have left such copies behind.
-func (l *Log) eraseCopies(ctx context.Context, p *partitionState, room string, first, at uint64) error {
+// eraseOldPackCopies erases older copies of a batch message (pack), given its first record's sequence and its stream
+// sequence. An interrupted clearNewestPack may have left such copies behind.
+func (l *Log) eraseOldPackCopies(ctx context.Context, p *partitionState, room string, first, at uint64) error {
 	for from := uint64(1); ; {
-		m, err := l.getFromLeader(ctx, p.stream, request{Seq: from, NextFor: roomSubject(p, room)})
+		m, err := l.getFromLeader(ctx, p.stream, getMessageRequest{Seq: from, NextFor: roomSubject(p, room)})
 		if err != nil || m.streamSeq >= at {
 			return err
 		}
-		found, err := decodeSpan(m)
+		found, err := decodeRecordRange(m)
 		if err == nil && found.first >= first {
 			err = l.eraseMessage(ctx, p.stream, m.streamSeq)
 		}

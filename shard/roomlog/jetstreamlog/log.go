@@ -27,8 +27,8 @@ const (
 type Log struct {
 	nc       *nats.Conn
 	js       jetstream.JetStream
-	attempts *attempts
-	denials  *denials
+	canceler *requestCanceler
+	denials  *permissionWatchers
 	replies  *replyMux
 	logger   *slog.Logger
 
@@ -48,17 +48,17 @@ type partitionState struct {
 	number int
 	stream string // the stream that holds the partition's records
 
-	filter       string // wildcard for all the partition's subjects; writes are conditional on its newest message
-	ownerSubject string // holds the owner record
-	takenSubject string // subject of the extra message that makes a takeover conditional on the owner record
-	denyDelete   bool   // the stream was created by the first release and forbids erasure
+	filter          string // wildcard for all the partition's subjects; writes are conditional on its newest message
+	ownerSubject    string // holds the owner record
+	takeoverSubject string // subject of the extra message that makes a takeover conditional on the owner record
+	denyDelete      bool   // the stream was created by the first release and forbids erasure
 
 	// minReadSeq is the stream sequence of this process's newest write. Replies from servers that have not reached it
 	// are ignored, even from the leader, because a newly elected one replies before it has caught up.
 	minReadSeq atomic.Uint64
 
-	knownOwner atomic.Pointer[ownerAt] // the owner record as last read or written
-	unchanged  atomic.Bool             // this process owns the partition, and it has no changed or truncated records
+	knownOwner       atomic.Pointer[ownerAt] // the owner record as last read or written
+	neverEditedOrCut atomic.Bool             // this process owns the partition, and it has no changed or truncated records
 
 	tooFullToAcquire atomic.Bool // the last Acquire failed for lack of space
 	purgedCreations  sync.Map    // by room name: creation records that Reclaim purged, until Cut stores them again
@@ -79,7 +79,7 @@ func Open(opts Options) (*Log, error) {
 	if err != nil {
 		return nil, err
 	}
-	attempts, denials := newAttempts(), &denials{watchers: map[*denialWatcher]bool{}}
+	attempts, denials := newRequestCanceler(), &permissionWatchers{watchers: map[*denialWatcher]bool{}}
 	opening, stop := denials.watch(opts.Opening, "")
 	defer stop()
 	nc, err := connect(urls, opts, attempts.connectionLost, denials.notify)
@@ -87,19 +87,19 @@ func Open(opts Options) (*Log, error) {
 		return nil, err
 	}
 	l := &Log{
-		nc: nc, attempts: attempts, denials: denials, logger: opts.Logger, cluster: opts.Cluster, apiPrefix: opts.apiPrefix(), calls: newActiveCalls(),
+		nc: nc, canceler: attempts, denials: denials, logger: opts.Logger, cluster: opts.Cluster, apiPrefix: opts.apiPrefix(), calls: newActiveCalls(),
 		positions: posCache{bySubject: map[string][]streamPos{}},
 		leaders:   leaderChecks{at: map[string]time.Time{}},
 	}
 	for p := range opts.Partitions {
 		base := fmt.Sprintf("%s.%d.", opts.Cluster, p)
-		l.partitions = append(l.partitions, &partitionState{number: p, stream: recordStream(opts.Cluster, p%recordStreams), filter: base + ">", ownerSubject: base + "_owner", takenSubject: base + "_taken"})
+		l.partitions = append(l.partitions, &partitionState{number: p, stream: recordStream(opts.Cluster, p%recordStreams), filter: base + ">", ownerSubject: base + "_owner", takeoverSubject: base + "_taken"})
 	}
 	if l.replies, err = newReplyMux(nc); err == nil {
 		l.js, err = jetstream.NewWithAPIPrefix(nc, l.apiPrefix)
 	}
 	if err == nil {
-		err = checkServers(nc, urls, opts)
+		err = checkAllServerVersions(nc, urls, opts)
 	}
 	if err == nil {
 		err = l.ensureStreams(opening, opts)
@@ -123,14 +123,14 @@ func (l *Log) CloseIdle(partition int) {
 		return
 	}
 	p.mu.Lock()
-	p.forget()
+	p.dropWriteCache()
 	p.minReadSeq.Store(0)
-	p.unchanged.Store(false)
+	p.neverEditedOrCut.Store(false)
 	p.mu.Unlock()
 }
 
-// forget drops the cached write state, so that the next write reads it again. The caller holds p.mu.
-func (p *partitionState) forget() { p.epoch, p.newestSeq, p.heads = 0, 0, nil }
+// dropWriteCache drops the cached write state, so that the next write reads it again. The caller holds p.mu.
+func (p *partitionState) dropWriteCache() { p.epoch, p.newestSeq, p.heads = 0, 0, nil }
 
 // stateOf returns a partition's state, or an error if there is no such partition.
 func (l *Log) stateOf(partition int) (*partitionState, error) {

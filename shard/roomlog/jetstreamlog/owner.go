@@ -54,7 +54,7 @@ type ownerAt struct {
 // readOwner reads the owner record from the leader. It also returns the stream sequence of its message, or 0 if there
 // is none.
 func (l *Log) readOwner(ctx context.Context, p *partitionState) (roomlog.Owner, uint64, error) {
-	m, err := l.getFromLeader(ctx, p.stream, request{LastFor: p.ownerSubject})
+	m, err := l.getFromLeader(ctx, p.stream, getMessageRequest{LastFor: p.ownerSubject})
 	if errors.Is(err, errNoMessage) {
 		p.knownOwner.Store(&ownerAt{})
 		return roomlog.Owner{}, 0, nil
@@ -75,7 +75,7 @@ func (l *Log) readOwner(ctx context.Context, p *partitionState) (roomlog.Owner, 
 
 // newestSeq returns the stream sequence of the partition's newest message, or 0 if there is none.
 func (l *Log) newestSeq(ctx context.Context, p *partitionState) (uint64, error) {
-	m, err := l.getFromLeader(ctx, p.stream, request{LastFor: p.filter})
+	m, err := l.getFromLeader(ctx, p.stream, getMessageRequest{LastFor: p.filter})
 	if errors.Is(err, errNoMessage) {
 		return 0, nil
 	}
@@ -100,7 +100,7 @@ func ownerMessage(p *partitionState, o roomlog.Owner) (*nats.Msg, error) {
 // First, the partition's newest message must be unchanged, which makes the old owner's later writes stale. Second,
 // the owner record must be the one that was read. The first alone would miss a changed owner record, because it is
 // retried with the conflicting sequence. A message can carry only one expectation, so the second is on a separate
-// message (takenSubject).
+// message (takeoverSubject).
 func (l *Log) Acquire(ctx context.Context, partition int, from, to roomlog.Owner) (roomlog.Owner, error) {
 	p, err := l.stateOf(partition)
 	if err != nil {
@@ -117,7 +117,7 @@ func (l *Log) Acquire(ctx context.Context, partition int, from, to roomlog.Owner
 	// The caller has usually just read the owner record, so try the cached one first. If it has changed, the write is
 	// stale.
 	now := p.knownOwner.Load()
-	p.unchanged.Store(false) // another owner may have changed records
+	p.neverEditedOrCut.Store(false) // another owner may have changed records
 	for first := true; ; first = false {
 		if !first || now == nil || !sameOwner(now.Owner, from) {
 			o, at, err := l.readOwner(ctx, p)
@@ -135,7 +135,7 @@ func (l *Log) Acquire(ctx context.Context, partition int, from, to roomlog.Owner
 		case errors.Is(err, errStale):
 			continue // the owner record has changed, so read it again
 		case err != nil:
-			p.forget()
+			p.dropWriteCache()
 			return roomlog.Owner{}, fmt.Errorf("acquire partition %d: %w", partition, err)
 		}
 		failpoint.Hit("roomlog.acquire.afterCommit")
@@ -153,12 +153,12 @@ func sameOwner(a, b roomlog.Owner) bool {
 
 // overwriteOwner replaces the owner record "expected" with "to", regardless of the owner's concurrent appends, and
 // returns the new record's stream sequence. It returns errStale if the stored record is no longer the expected one.
-func (l *Log) overwriteOwner(ctx context.Context, p *partitionState, over *ownerAt, to roomlog.Owner) (uint64, error) {
+func (l *Log) overwriteOwner(ctx context.Context, p *partitionState, expected *ownerAt, to roomlog.Owner) (uint64, error) {
 	record, err := ownerMessage(p, to)
 	if err != nil {
 		return 0, err
 	}
-	findOurs := func(ctx context.Context, _ uint64) (uint64, bool, error) {
+	findOutcome := func(ctx context.Context, _ uint64) (uint64, bool, error) {
 		now, at, err := l.readOwner(ctx, p)
 		if err == nil && now.Epoch > to.Epoch {
 			err = errSuperseded
@@ -168,21 +168,21 @@ func (l *Log) overwriteOwner(ctx context.Context, p *partitionState, over *owner
 	// First assume that the owner record is the partition's newest message, as it is after a release. One expectation
 	// then covers both conditions.
 	msgs := []*nats.Msg{record}
-	for newest := over.streamSeq; ; {
+	for newest := expected.streamSeq; ; {
 		expectNewest(record, p.filter, newest)
-		at, err := l.publish(ctx, msgs, "roomlog.acquire.inTx", findOurs)
+		at, err := l.publish(ctx, msgs, "roomlog.acquire.inTx", findOutcome)
 		if !errors.Is(err, errStale) || at <= newest {
 			return at, err
 		}
-		if newest == over.streamSeq {
-			taken := nats.NewMsg(p.takenSubject)
+		if newest == expected.streamSeq {
+			taken := nats.NewMsg(p.takeoverSubject)
 			taken.Header.Set(headerRollup, "sub")
-			expectNewest(taken, p.ownerSubject, over.streamSeq)
+			expectNewest(taken, p.ownerSubject, expected.streamSeq)
 			msgs = []*nats.Msg{taken, record}
 		}
 		newest = at // the owner wrote in between; retry immediately with its sequence
 		if ctx.Err() != nil {
-			return 0, unreachable(p.stream, ctx.Err())
+			return 0, unreachableError(p.stream, ctx.Err())
 		}
 	}
 }
@@ -226,17 +226,17 @@ func (l *Log) Release(ctx context.Context, partition int, epoch uint64, r roomlo
 	defer p.mu.Unlock()
 	for {
 		if err := l.tryRelease(ctx, p, epoch, r); !errors.Is(err, errStale) {
-			p.forget()
+			p.dropWriteCache()
 			if err != nil {
 				return fmt.Errorf("release partition %d: %w", partition, err)
 			}
 			// The next owner may change messages, so later reads must not rely on what this one has seen.
 			p.minReadSeq.Store(0)
-			p.unchanged.Store(false)
+			p.neverEditedOrCut.Store(false)
 			failpoint.Hit("roomlog.release.afterCommit")
 			return nil
 		}
-		p.forget()
+		p.dropWriteCache()
 	}
 }
 

@@ -15,7 +15,7 @@ func TestAcquireAvoidsBatchWhenPossible(t *testing.T) {
 	p := l.partitions[0]
 	batched := func() bool {
 		t.Helper()
-		_, err := l.getFromLeader(ctx, p.stream, request{LastFor: p.takenSubject})
+		_, err := l.getFromLeader(ctx, p.stream, getMessageRequest{LastFor: p.takeoverSubject})
 		if err != nil && !errors.Is(err, errNoMessage) {
 			t.Fatal(err)
 		}

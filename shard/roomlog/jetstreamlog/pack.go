@@ -74,14 +74,14 @@ func encodeRecords(p *partitionState, epoch uint64, records []*roomlog.Record) (
 	return m, nil
 }
 
-// span is the range of records in one NATS message, as given by its headers.
-type span struct {
+// recordRange is the range of records in one NATS message, as given by its headers.
+type recordRange struct {
 	first, last uint64 // sequences in the room
 	epoch       uint64
 }
 
-// decodeSpan parses a NATS message's headers for the range of records that it holds.
-func decodeSpan(m message) (s span, err error) {
+// decodeRecordRange parses a NATS message's headers for the range of records that it holds.
+func decodeRecordRange(m message) (s recordRange, err error) {
 	for header, into := range map[string]*uint64{headerFirst: &s.first, headerLast: &s.last, headerEpoch: &s.epoch} {
 		if *into, err = strconv.ParseUint(m.header.Get(header), 10, 64); err != nil {
 			return s, damagedError(m, err)
@@ -97,7 +97,7 @@ func damagedError(m message, err error) error {
 
 // decodeRecords returns the records in a NATS message. There is at least one.
 func decodeRecords(room string, m message) ([]roomlog.Record, error) {
-	s, err := decodeSpan(m)
+	s, err := decodeRecordRange(m)
 	if err != nil {
 		return nil, err
 	}
@@ -119,6 +119,6 @@ func decodeRecords(room string, m message) ([]roomlog.Record, error) {
 
 // decodePosition returns the position of a message's last record.
 func decodePosition(m message) (roomlog.Position, error) {
-	s, err := decodeSpan(m)
+	s, err := decodeRecordRange(m)
 	return roomlog.Position{Seq: s.last, Epoch: s.epoch}, err
 }

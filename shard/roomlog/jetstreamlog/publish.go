@@ -48,8 +48,8 @@ func expectNewest(m *nats.Msg, filter string, at uint64) {
 	m.Header.Set(headerExpectedOf, filter)
 }
 
-// ack is JetStream's reply to a publish or a batch.
-type ack struct {
+// publishAck is JetStream's reply to a publish or a batch.
+type publishAck struct {
 	Stream string              `json:"stream"`
 	Seq    uint64              `json:"seq"`   // stream sequence of the last message
 	Size   int                 `json:"count"` // messages in the batch
@@ -58,15 +58,15 @@ type ack struct {
 
 // outcomeFinder determines whether a publish that got no reply was stored. at is the stream sequence of its last
 // message, or 0 if others have written since. It must read from a server that has the message at conflictSeq.
-type outcomeFinder func(ctx context.Context, conflictSeq uint64) (at uint64, in bool, err error)
+type outcomeFinder func(ctx context.Context, conflictSeq uint64) (at uint64, stored bool, err error)
 
 // publish publishes messages atomically. The caller has set the expected sequence on the last one, and failpointName
 // is hit just before that one is sent. publish returns the stream sequence of the last message; or errStale with the
 // conflicting sequence (0 if the server does not report it); or roomlog.ErrRefused or roomlog.ErrUnknown.
 //
 // An attempt that gets no reply is retried with the same expectation, so it is stored at most once. If the retry
-// conflicts with a newer message, no attempt can be stored any more, and findOurs determines the outcome.
-func (l *Log) publish(ctx context.Context, msgs []*nats.Msg, failpointName string, findOurs outcomeFinder) (uint64, error) {
+// conflicts with a newer message, no attempt can be stored any more, and findOutcome determines the outcome.
+func (l *Log) publish(ctx context.Context, msgs []*nats.Msg, failpointName string, findOutcome outcomeFinder) (uint64, error) {
 	if len(msgs) > maxBatch {
 		return 0, fmt.Errorf("%w: %d messages at once, at most %d", roomlog.ErrRefused, len(msgs), maxBatch)
 	}
@@ -87,11 +87,11 @@ func (l *Log) publish(ctx context.Context, msgs []*nats.Msg, failpointName strin
 			switch a.Error.ErrorCode {
 			case codeStale:
 				if unanswered {
-					at, in, err := findOurs(ctx, conflictingSeq(a.Error))
+					at, stored, err := findOutcome(ctx, conflictingSeq(a.Error))
 					if err != nil {
 						return 0, fmt.Errorf("%w: %w", roomlog.ErrUnknown, err)
 					}
-					if in {
+					if stored {
 						return at, nil
 					}
 				}
@@ -136,12 +136,12 @@ func adviceIfFull(e *jetstream.APIError) (remedy string) {
 // nothingStored reports whether none of msgs was stored after a rejection for lack of space. A standalone server may
 // run out of space in the middle of a batch, in which case the partition's newest message is no longer the expected
 // one.
-func (l *Log) nothingStored(ctx context.Context, a ack, msgs []*nats.Msg) bool {
+func (l *Log) nothingStored(ctx context.Context, a publishAck, msgs []*nats.Msg) bool {
 	if len(msgs) == 1 {
 		return true
 	}
 	expected := msgs[len(msgs)-1].Header
-	m, err := l.getFromLeader(ctx, a.Stream, request{LastFor: expected.Get(headerExpectedOf)})
+	m, err := l.getFromLeader(ctx, a.Stream, getMessageRequest{LastFor: expected.Get(headerExpectedOf)})
 	return (err == nil || errors.Is(err, errNoMessage)) && strconv.FormatUint(m.streamSeq, 10) == expected.Get(headerExpected)
 }
 
@@ -154,11 +154,11 @@ func conflictingSeq(e *jetstream.APIError) uint64 {
 
 // publishOnce sends the messages once. If it returns an error, sent reports whether they
 // may have arrived.
-func (l *Log) publishOnce(ctx context.Context, msgs []*nats.Msg, failpointName string) (a ack, sent bool, err error) {
+func (l *Log) publishOnce(ctx context.Context, msgs []*nats.Msg, failpointName string) (a publishAck, sent bool, err error) {
 	if err := ctx.Err(); err != nil {
 		return a, false, err
 	}
-	ctx, cancel := l.attempts.begin(ctx)
+	ctx, cancel := l.canceler.begin(ctx)
 	defer cancel()
 	last := msgs[len(msgs)-1]
 	if len(msgs) > 1 {

@@ -51,7 +51,7 @@ func TestReplayedAndStaleWritesAreRejected(t *testing.T) {
 		}
 		sent = append(sent, m)
 	}
-	again := func(m *nats.Msg) ack {
+	again := func(m *nats.Msg) publishAck {
 		t.Helper()
 		late := nats.NewMsg(m.Subject)
 		late.Header, late.Data = m.Header, m.Data
@@ -59,7 +59,7 @@ func TestReplayedAndStaleWritesAreRejected(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		var a ack
+		var a publishAck
 		if err := json.Unmarshal(reply.Data, &a); err != nil {
 			t.Fatal(err)
 		}

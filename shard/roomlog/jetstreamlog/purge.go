@@ -68,9 +68,9 @@ func (l *Log) Reclaim(ctx context.Context, partition int, room string, before ui
 	return l.purgeBefore(ctx, p, room, first)
 }
 
-// purgeCut purges the records that Cut has removed from a room, and returns the room's first sequence. Their text
+// purgeTruncated purges the records that Cut has removed from a room, and returns the room's first sequence. Their text
 // stays in a server's file until half of the file is unused.
-func (l *Log) purgeCut(ctx context.Context, p *partitionState, room string) (first uint64, err error) {
+func (l *Log) purgeTruncated(ctx context.Context, p *partitionState, room string) (first uint64, err error) {
 	if first, err = l.readFirstSeq(ctx, p, room); err != nil || first == 0 {
 		return first, err
 	}
@@ -108,7 +108,7 @@ func (l *Log) singlesBefore(ctx context.Context, p *partitionState, room string,
 	for listed := 0; ; {
 		info, err := l.fetchInfo(ctx, p.stream, roomSubject(p, room)+".m.>", listed)
 		if err != nil {
-			return nil, unreachable(p.stream, err)
+			return nil, unreachableError(p.stream, err)
 		}
 		for subject := range info.State.Subjects {
 			if seq, err := strconv.ParseUint(subject[strings.LastIndexByte(subject, '.')+1:], 10, 64); err == nil && seq < first {
@@ -133,7 +133,7 @@ func (l *Log) purge(ctx context.Context, stream, subject string, below uint64) e
 			return err
 		}
 		if ctx.Err() != nil || ctxtime.Sleep(ctx, eraseRetryDelay) != nil {
-			return unreachable(stream, err)
+			return unreachableError(stream, err)
 		}
 	}
 }
@@ -141,19 +141,19 @@ func (l *Log) purge(ctx context.Context, stream, subject string, below uint64) e
 // skipPurged returns the sequence "from", or that of the room's oldest stored record if it is higher. That happens
 // after Reclaim has purged records and before Cut has recorded the truncation.
 func (s *singleRecords) skipPurged(ctx context.Context, from uint64) (uint64, error) {
-	m, err := s.log.getFromLeader(ctx, s.partition.stream, request{Seq: 1, NextFor: roomSubject(s.partition, s.room)})
+	m, err := s.log.getFromLeader(ctx, s.partition.stream, getMessageRequest{Seq: 1, NextFor: roomSubject(s.partition, s.room)})
 	if errors.Is(err, errNoMessage) {
 		return from, nil
 	}
 	if err != nil {
 		return 0, err
 	}
-	oldest, err := decodeSpan(m)
+	oldest, err := decodeRecordRange(m)
 	if err != nil {
 		return 0, err
 	}
-	s.forget() // Erase may just have split the oldest batch message into individual records
-	s.upTo = max(s.upTo, m.streamSeq)
+	s.dropCache() // Erase may just have split the oldest batch message into individual records
+	s.minStreamSeq = max(s.minStreamSeq, m.streamSeq)
 	for ; oldest.first > from; oldest.first-- {
 		if _, there, err := s.find(ctx, oldest.first-1); err != nil || !there {
 			return oldest.first, err
@@ -169,14 +169,14 @@ type purgeTracker struct {
 }
 
 // purgeDue purges the truncated records of the rooms in purges.due.
-func (l *Log) purgeDue(ctx context.Context, p *partitionState, cuts *purgeTracker) error {
-	for room := range cuts.due {
-		first, err := l.purgeCut(ctx, p, room)
+func (l *Log) purgeDue(ctx context.Context, p *partitionState, purges *purgeTracker) error {
+	for room := range purges.due {
+		first, err := l.purgeTruncated(ctx, p, room)
 		if err != nil {
 			return fmt.Errorf("purge expired messages: %w", err)
 		}
-		cuts.done[room] = first
-		delete(cuts.due, room)
+		purges.done[room] = first
+		delete(purges.due, room)
 	}
 	return nil
 }
@@ -186,7 +186,7 @@ func (l *Log) purgeListed(ctx context.Context, p *partitionState) error {
 	list, err := l.readUnerased(ctx, p)
 	for room := range list {
 		if err == nil {
-			_, err = l.purgeCut(ctx, p, room)
+			_, err = l.purgeTruncated(ctx, p, room)
 		}
 	}
 	return err

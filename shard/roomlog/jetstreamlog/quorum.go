@@ -60,7 +60,7 @@ func (l *Log) checkLeader(ctx context.Context, stream string) error {
 			return nil
 		}
 		if ctx.Err() != nil || ctxtime.Sleep(ctx, 50*time.Millisecond) != nil {
-			return unreachable(stream, err)
+			return unreachableError(stream, err)
 		}
 	}
 }

@@ -63,7 +63,7 @@ func (l *Log) Head(ctx context.Context, partition int, room string) (at roomlog.
 // cacheHead caches a room's newest sequence for the first append. It also caches whether the partition has never had
 // an edit or truncation, which lets reads skip looking for edited records. The values were read at stream sequence
 // readAtSeq, and are dropped if the partition has been written since.
-func (p *partitionState) cacheHead(room string, head, seen uint64, unchanged bool) {
+func (p *partitionState) cacheHead(room string, head, seen uint64, neverEditedOrCut bool) {
 	if !p.mu.TryLock() {
 		return // a write is in progress
 	}
@@ -71,7 +71,7 @@ func (p *partitionState) cacheHead(room string, head, seen uint64, unchanged boo
 	if p.epoch == 0 || p.newestSeq != seen {
 		return
 	}
-	p.unchanged.Store(unchanged)
+	p.neverEditedOrCut.Store(neverEditedOrCut)
 	if len(p.heads) < maxHeads {
 		p.heads[room] = head
 	}
@@ -105,7 +105,7 @@ func (l *Log) newestMessages(ctx context.Context, p *partitionState, subjects ..
 	seen := p.minReadSeq.Load()
 	if seen == 0 {
 		for _, s := range subjects {
-			m, err := l.getFromLeader(ctx, p.stream, request{LastFor: s})
+			m, err := l.getFromLeader(ctx, p.stream, getMessageRequest{LastFor: s})
 			if err == nil {
 				newest[s] = m
 			} else if !errors.Is(err, errNoMessage) {
@@ -114,16 +114,16 @@ func (l *Log) newestMessages(ctx context.Context, p *partitionState, subjects ..
 		}
 		return newest, nil
 	}
-	return l.newestSince(ctx, p, seen, subjects...)
+	return l.newestFromReplica(ctx, p, seen, subjects...)
 }
 
-// newestSince returns the newest message of each subject, from a replica that has reached the stream sequence "seen".
+// newestFromReplica returns the newest message of each subject, from a replica that has reached the stream sequence "seen".
 // Subjects may contain wildcards.
-func (l *Log) newestSince(ctx context.Context, p *partitionState, seen uint64, subjects ...string) (map[string]message, error) {
+func (l *Log) newestFromReplica(ctx context.Context, p *partitionState, seen uint64, subjects ...string) (map[string]message, error) {
 	newest := map[string]message{}
 	for began := time.Now(); ; {
 		// Include the owner record, which always exists, so that the reply reports how far the replica has got.
-		found, upTo, err := l.getFromReplica(ctx, p.stream, request{MultiLast: append(slices.Clone(subjects), p.ownerSubject)})
+		found, upTo, err := l.getFromReplica(ctx, p.stream, getMessageRequest{MultiLast: append(slices.Clone(subjects), p.ownerSubject)})
 		if err == nil && upTo < seen && time.Since(began) > catchUpTimeout {
 			seen = l.lowerMinReadSeq(ctx, p, seen)
 		}
@@ -137,7 +137,7 @@ func (l *Log) newestSince(ctx context.Context, p *partitionState, seen uint64, s
 			err = errLagging
 		}
 		if ctx.Err() != nil || ctxtime.Sleep(ctx, 5*time.Millisecond) != nil {
-			return nil, unreachable(p.stream, err)
+			return nil, unreachableError(p.stream, err)
 		}
 	}
 }
@@ -177,21 +177,21 @@ func (l *Log) Creation(ctx context.Context, partition int, room string) (roomlog
 // readCreation implements Creation for a room that exists.
 func (l *Log) readCreation(ctx context.Context, p *partitionState, room string) (roomlog.Record, error) {
 	none := roomlog.Record{Room: room}
-	first, err := l.getFromLeader(ctx, p.stream, request{LastFor: markerSubject(p, room)})
+	first, err := l.getFromLeader(ctx, p.stream, getMessageRequest{LastFor: markerSubject(p, room)})
 	if errors.Is(err, errNoMessage) { // the room was never truncated
 		if purged, is := p.purgedCreations.Load(room); is {
 			return purged.(roomlog.Record), nil
 		}
-		first, err = l.getFromLeader(ctx, p.stream, request{Seq: 1, NextFor: roomSubject(p, room)})
+		first, err = l.getFromLeader(ctx, p.stream, getMessageRequest{Seq: 1, NextFor: roomSubject(p, room)})
 	}
 	if err != nil {
-		return none, unreachable(p.stream, err)
+		return none, unreachableError(p.stream, err)
 	}
 	records, err := decodeRecords(room, first)
 	if err != nil || records[0].Kind != roomlog.KindCreated {
 		return none, err
 	}
-	changed := singleRecords{log: l, partition: p, room: room, upTo: p.minReadSeq.Load()}
+	changed := singleRecords{log: l, partition: p, room: room, minStreamSeq: p.minReadSeq.Load()}
 	if deleted, is, err := changed.find(ctx, 0); is || err != nil {
 		return deleted, err
 	}
@@ -275,7 +275,7 @@ func (l *Log) readBack(ctx context.Context, p *partitionState, room string, befo
 // stored records cannot fill; the rest is requested again, possibly from another replica.
 func (l *Log) readPage(ctx context.Context, p *partitionState, room string, from, to uint64, limit, maxBytes int, head streamPos) ([]roomlog.Record, error) {
 	subject := roomSubject(p, room)
-	singles := singleRecords{log: l, partition: p, room: room, upTo: max(p.minReadSeq.Load(), head.streamSeq)}
+	singles := singleRecords{log: l, partition: p, room: room, minStreamSeq: max(p.minReadSeq.Load(), head.streamSeq)}
 	from, err := singles.skipRemoved(ctx, from)
 	if err != nil || from > to {
 		return nil, err
@@ -297,7 +297,7 @@ func (l *Log) readPage(ctx context.Context, p *partitionState, room string, from
 	for wait := time.Millisecond; from <= to && maxBytes > 0; {
 		want := min(to-from+1+seekTolerance, pageMessages)
 		most := min(min(maxBytes, pageBytes)*3/2+1<<10, int(want)*512+16<<10) // byte limit of the request; one message may hold many records
-		found, _, err := l.getFromReplica(ctx, p.stream, request{Seq: at, NextFor: subject, Batch: int(want), MaxBytes: most})
+		found, _, err := l.getFromReplica(ctx, p.stream, getMessageRequest{Seq: at, NextFor: subject, Batch: int(want), MaxBytes: most})
 		progress := false
 		for _, m := range found {
 			pack, err := decodeRecords(room, m)
@@ -341,10 +341,10 @@ func (l *Log) readPage(ctx context.Context, p *partitionState, room string, from
 			err = errLagging
 		}
 		if ctx.Err() != nil || ctxtime.Sleep(ctx, wait) != nil {
-			return nil, unreachable(p.stream, err)
+			return nil, unreachableError(p.stream, err)
 		}
 		wait = min(2*wait, 50*time.Millisecond)
-		singles.forget() // the missing records may meanwhile have been stored individually, or truncated
+		singles.dropCache() // the missing records may meanwhile have been stored individually, or truncated
 		begins, err := singles.skipRemoved(ctx, from)
 		if err == nil && begins == from && len(found) > 0 {
 			begins, err = singles.skipPurged(ctx, from)

@@ -46,7 +46,7 @@ func (l *Log) Register(ctx context.Context, p roomlog.Process) error {
 
 // writeEntry writes the registry entry e. If expected is not nil, it returns errStale unless that is still the stored
 // entry.
-func (l *Log) writeEntry(ctx context.Context, e roomlog.Entry, over *registryEntry) error {
+func (l *Log) writeEntry(ctx context.Context, e roomlog.Entry, expected *registryEntry) error {
 	subject, err := l.entrySubject(e.Boot)
 	if err != nil {
 		return err
@@ -55,11 +55,11 @@ func (l *Log) writeEntry(ctx context.Context, e roomlog.Entry, over *registryEnt
 	if m.Data, err = json.Marshal(e); err != nil {
 		return err
 	}
-	if over != nil {
-		expectNewest(m, subject, over.streamSeq)
+	if expected != nil {
+		expectNewest(m, subject, expected.streamSeq)
 	}
 	_, err = l.publish(ctx, []*nats.Msg{m}, "roomlog.beat.inWrite", func(ctx context.Context, _ uint64) (uint64, bool, error) {
-		now, err := l.getFromLeader(ctx, registryStream(l.cluster), request{LastFor: subject})
+		now, err := l.getFromLeader(ctx, registryStream(l.cluster), getMessageRequest{LastFor: subject})
 		if errors.Is(err, errNoMessage) { // the entry was removed meanwhile
 			return 0, false, nil
 		}
@@ -122,7 +122,7 @@ func (l *Log) Deregister(ctx context.Context, boot string) error {
 	}
 	defer done()
 	for {
-		attempt, cancel := l.attempts.begin(ctx)
+		attempt, cancel := l.canceler.begin(ctx)
 		s, err := l.js.Stream(attempt, registryStream(l.cluster))
 		if err == nil {
 			err = s.Purge(attempt, jetstream.WithPurgeSubject(subject))
@@ -132,7 +132,7 @@ func (l *Log) Deregister(ctx context.Context, boot string) error {
 			return nil
 		}
 		if ctx.Err() != nil || ctxtime.Sleep(ctx, 20*time.Millisecond) != nil {
-			return fmt.Errorf("strike %s off the roll: %w", boot, unreachable(registryStream(l.cluster), err))
+			return fmt.Errorf("strike %s off the roll: %w", boot, unreachableError(registryStream(l.cluster), err))
 		}
 	}
 }
@@ -164,7 +164,7 @@ func entriesOf(found []registryEntry) []roomlog.Entry {
 // would appear dead.
 func (l *Log) readRegistry(ctx context.Context) ([]registryEntry, error) {
 	stream := registryStream(l.cluster)
-	newest, err := l.getFromLeader(ctx, stream, request{LastFor: stream + ".>"})
+	newest, err := l.getFromLeader(ctx, stream, getMessageRequest{LastFor: stream + ".>"})
 	if errors.Is(err, errNoMessage) {
 		return nil, nil
 	}
@@ -180,14 +180,14 @@ func (l *Log) readRegistry(ctx context.Context) ([]registryEntry, error) {
 			return decodeEntries(stream, found), nil
 		}
 		if ctx.Err() != nil || ctxtime.Sleep(ctx, 5*time.Millisecond) != nil {
-			return nil, unreachable(stream, err)
+			return nil, unreachableError(stream, err)
 		}
 	}
 }
 
 // readEntries makes one attempt to read the entries of subjects from a replica that has reached stream sequence upTo.
 func (l *Log) readEntries(ctx context.Context, stream string, subjects []string, upTo uint64) ([]message, error) {
-	found, reached, err := l.getFromReplica(ctx, stream, request{MultiLast: subjects})
+	found, reached, err := l.getFromReplica(ctx, stream, getMessageRequest{MultiLast: subjects})
 	if err == nil && reached < upTo {
 		err = errLagging
 	}

@@ -21,7 +21,7 @@ type replyMux struct {
 
 // replyQueue holds the replies to one request, in order of arrival.
 type replyQueue struct {
-	owner   *replyMux
+	mux     *replyMux
 	subject string // the reply subject
 
 	mu      sync.Mutex
@@ -57,9 +57,9 @@ func (r *replyMux) deliver(m *nats.Msg) {
 	}
 }
 
-// newRequest returns the queue for one request's replies. The caller must call end.
+// newRequest returns the queue for one request's replies. The caller must call unregister.
 func (r *replyMux) newRequest() *replyQueue {
-	a := &replyQueue{owner: r, arrived: make(chan struct{}, 1)}
+	a := &replyQueue{mux: r, arrived: make(chan struct{}, 1)}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.requests++
@@ -69,11 +69,11 @@ func (r *replyMux) newRequest() *replyQueue {
 	return a
 }
 
-// end unregisters the queue, so that later replies are dropped.
-func (a *replyQueue) end() {
-	a.owner.mu.Lock()
-	defer a.owner.mu.Unlock()
-	delete(a.owner.waiting, strings.TrimPrefix(a.subject, a.owner.prefix))
+// unregister removes the queue, so that later replies are dropped.
+func (a *replyQueue) unregister() {
+	a.mux.mu.Lock()
+	defer a.mux.mu.Unlock()
+	delete(a.mux.waiting, strings.TrimPrefix(a.subject, a.mux.prefix))
 }
 
 // next waits for the next reply.

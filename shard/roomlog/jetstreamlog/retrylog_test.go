@@ -95,7 +95,7 @@ func (p retryLog) Acquire(ctx context.Context, partition int, from, to roomlog.O
 		case now.Epoch == from.Epoch+1 && now.Boot == to.Boot:
 			o, err = now, nil
 		case now.Epoch == from.Epoch:
-			err = unreachable("", err)
+			err = unreachableError("", err)
 		}
 		return err
 	})
@@ -113,7 +113,7 @@ func (p retryLog) Release(ctx context.Context, partition int, epoch uint64, r ro
 		case now.Epoch == epoch && now.Released:
 			err = nil
 		case now.Epoch == epoch:
-			err = unreachable("", err)
+			err = unreachableError("", err)
 		}
 		return err
 	})
@@ -125,7 +125,7 @@ func (p retryLog) Append(ctx context.Context, partition int, epoch uint64, recor
 	retryNoAnswer(func() error {
 		err = p.Log.Append(ctx, partition, epoch, records)
 		if errors.Is(err, roomlog.ErrUnknown) {
-			unknown, err = true, unreachable("", err)
+			unknown, err = true, unreachableError("", err)
 		}
 		if unknown && (errors.Is(err, roomlog.ErrRefused) && !errors.Is(err, roomlog.ErrNoAnswer) || errors.Is(err, roomlog.ErrRoomExists)) {
 			if _, in, storedErr := p.findStored(ctx, p.partitions[partition], epoch, &records[len(records)-1], p.partitions[partition].minReadSeq.Load()); in && storedErr == nil {
@@ -142,7 +142,7 @@ func (p retryLog) Cut(ctx context.Context, partition int, epoch uint64, room str
 	retryNoAnswer(func() error {
 		err = p.Log.Cut(ctx, partition, epoch, room, before)
 		if errors.Is(err, roomlog.ErrUnknown) || errors.Is(err, roomlog.ErrRefused) && ctx.Err() == nil {
-			return unreachable("", err)
+			return unreachableError("", err)
 		}
 		return err
 	})
@@ -157,7 +157,7 @@ func (p retryLog) Erase(ctx context.Context, partition int, epoch uint64) (err e
 		case ctx.Err() != nil:
 			return nil
 		case errors.Is(err, roomlog.ErrUnknown):
-			return unreachable("", err)
+			return unreachableError("", err)
 		}
 		return err
 	})
@@ -181,7 +181,7 @@ func (p retryLog) SetVersion(ctx context.Context, version int) (err error) {
 		if err == nil || errors.Is(err, nats.ErrPermissionViolation) || ctxtime.Sleep(ctx, 20*time.Millisecond) != nil {
 			return nil
 		}
-		return unreachable("", err)
+		return unreachableError("", err)
 	})
 	return err
 }

@@ -27,7 +27,7 @@ func (l *Log) Rooms(ctx context.Context, partition int, after string, limit int)
 	defer done()
 	names, upTo, err := l.roomNames(ctx, p)
 	if err != nil {
-		return nil, unreachable(p.stream, err)
+		return nil, unreachableError(p.stream, err)
 	}
 	first, found := slices.BinarySearch(names, after)
 	if found {
@@ -39,7 +39,7 @@ func (l *Log) Rooms(ctx context.Context, partition int, after string, limit int)
 	for chunk := range slices.Chunk(names, roomInfoBatchSize) {
 		described, err := l.readRoomInfos(ctx, p, chunk, upTo)
 		if err != nil {
-			return nil, unreachable(p.stream, err)
+			return nil, unreachableError(p.stream, err)
 		}
 		rooms = append(rooms, described...)
 	}
@@ -75,7 +75,7 @@ func (l *Log) readRoomInfos(ctx context.Context, p *partitionState, names []stri
 		subjects = append(subjects, topicSubject(p, name), factsSubject(p, name), markerSubject(p, name))
 	}
 	for {
-		found, reached, err := l.getFromReplica(ctx, p.stream, request{MultiLast: subjects})
+		found, reached, err := l.getFromReplica(ctx, p.stream, getMessageRequest{MultiLast: subjects})
 		newest, described := map[string]message{}, 0
 		for _, m := range found {
 			newest[m.subject] = m

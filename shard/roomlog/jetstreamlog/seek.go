@@ -92,7 +92,7 @@ func (l *Log) seekRecord(ctx context.Context, stream, subject string, want uint6
 		if err != nil {
 			return 0, err
 		}
-		found, err := decodeSpan(m)
+		found, err := decodeRecordRange(m)
 		if err != nil {
 			return 0, err
 		}
@@ -107,14 +107,14 @@ func (l *Log) seekRecord(ctx context.Context, stream, subject string, want uint6
 
 // nextMessage returns the first message of subject at or after a stream sequence.
 func (l *Log) nextMessage(ctx context.Context, stream, subject string, from uint64) (message, error) {
-	r := request{Seq: from, NextFor: subject}
+	r := getMessageRequest{Seq: from, NextFor: subject}
 	if found, _, err := l.getFromReplica(ctx, stream, r); err == nil && len(found) == 1 {
 		return found[0], nil
 	}
 	// The replica is lagging or offline. The leader has all acknowledged messages.
 	m, err := l.getFromLeader(ctx, stream, r)
 	if errors.Is(err, errNoMessage) {
-		err = unreachable(stream, err)
+		err = unreachableError(stream, err)
 	}
 	return m, err
 }

@@ -35,9 +35,9 @@ func exerciseLog(t *testing.T, o Options) {
 	}
 	var err error
 	retryIfStalled(attemptTimeout, func() {
-		attempt, done := l.attempts.begin(ctx) // avoids waiting for a response that was lost with the connection
+		attempt, done := l.canceler.begin(ctx) // avoids waiting for a response that was lost with the connection
 		defer done()
-		err = l.tryWrite(attempt, l.partitions[3].ownerSubject)
+		err = l.probeWritePermission(attempt, l.partitions[3].ownerSubject)
 	})
 	if err != nil {
 		t.Errorf("probe write: %v", err)

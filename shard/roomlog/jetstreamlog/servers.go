@@ -22,10 +22,10 @@ const versionCheckTimeout = time.Second
 // updateServers is the remedy for an unsupported server version.
 const updateServers = "px needs nats-server 2.12.1 or newer on every machine of the NATS cluster: update this one, then start px again"
 
-// checkVersion rejects servers without atomic batches, and version 2.12.0, which rejects the batch that takes over a
+// checkServerVersion rejects servers without atomic batches, and version 2.12.0, which rejects the batch that takes over a
 // killed shard's partition. server describes the server in the error. A server that hides its version passes; if it
 // is too old, creating the streams fails instead.
-func checkVersion(server, version string) error {
+func checkServerVersion(server, version string) error {
 	if !isOlder(version, 2, 12, 1) {
 		return nil
 	}
@@ -59,15 +59,15 @@ func warnIfEraseUnsafe(nc *nats.Conn, logger *slog.Logger) {
 	}
 }
 
-// checkConnected checks the version of the server that nc is connected to.
-func checkConnected(nc *nats.Conn) error {
-	return checkVersion("the NATS server at "+Redacted(nc.ConnectedUrl()), nc.ConnectedServerVersion())
+// checkConnectedVersion checks the version of the server that nc is connected to.
+func checkConnectedVersion(nc *nats.Conn) error {
+	return checkServerVersion("the NATS server at "+Redacted(nc.ConnectedUrl()), nc.ConnectedServerVersion())
 }
 
-// checkServers checks the version of every reachable server, both configured and discovered, since any of them may
+// checkAllServerVersions checks the version of every reachable server, both configured and discovered, since any of them may
 // become a stream's leader. It skips servers that do not respond, so that a shard can start while a host is down.
-func checkServers(nc *nats.Conn, urls []string, o Options) error {
-	if err := checkConnected(nc); err != nil {
+func checkAllServerVersions(nc *nats.Conn, urls []string, o Options) error {
+	if err := checkConnectedVersion(nc); err != nil {
 		return err
 	}
 	warnIfEraseUnsafe(nc, o.Logger)
@@ -84,13 +84,13 @@ func checkServers(nc *nats.Conn, urls []string, o Options) error {
 	var wg sync.WaitGroup
 	for i, server := range others {
 		wg.Go(func() {
-			other, err := nats.Connect(server, append(slices.Clip(opts), sameCertificate(nc, server))...)
+			other, err := nats.Connect(server, append(slices.Clip(opts), acceptConnectedHostCert(nc, server))...)
 			if err != nil {
 				o.Logger.Debug("the version of a NATS server is not known", "addr", Redacted(server), "err", err)
 				return
 			}
 			defer other.Close()
-			errs[i] = checkConnected(other)
+			errs[i] = checkConnectedVersion(other)
 			warnIfEraseUnsafe(other, o.Logger)
 			warnIfAnonymous(other)
 		})
@@ -99,9 +99,9 @@ func checkServers(nc *nats.Conn, urls []string, o Options) error {
 	return errors.Join(errs...)
 }
 
-// sameCertificate lets a server that is known only by IP address, as discovered servers are, present a certificate
+// acceptConnectedHostCert lets a server that is known only by IP address, as discovered servers are, present a certificate
 // for the connected server's host name. The NATS client does the same.
-func sameCertificate(nc *nats.Conn, server string) nats.Option {
+func acceptConnectedHostCert(nc *nats.Conn, server string) nats.Option {
 	return func(o *nats.Options) error {
 		connected, err := url.Parse(nc.ConnectedUrl())
 		if _, noTLS := nc.TLSConnectionState(); err != nil || noTLS != nil || net.ParseIP(connected.Hostname()) != nil {

@@ -48,7 +48,7 @@ func recordStream(cluster string, k int) string { return fmt.Sprintf("%s-records
 
 // ensureStreams creates or checks all streams and reads the log's identity.
 func (l *Log) ensureStreams(ctx context.Context, opts Options) error {
-	if err := checkSync(opts); err != nil {
+	if err := checkServersSyncAlways(opts); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, openTimeout)
@@ -129,7 +129,7 @@ func (l *Log) ensureStream(ctx context.Context, want jetstream.StreamConfig, opt
 				want.Replicas = have.Replicas
 			}
 			// The metadata has the version of the stream's leader, which may not be directly reachable.
-			if err := checkVersion("the NATS server that leads stream "+want.Name, have.Metadata["_nats.ver"]); err != nil {
+			if err := checkServerVersion("the NATS server that leads stream "+want.Name, have.Metadata["_nats.ver"]); err != nil {
 				return have, err
 			}
 			return have, l.compareConfig(have, want, opts.Imports)

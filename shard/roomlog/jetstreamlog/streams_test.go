@@ -70,7 +70,7 @@ func TestCheckVersionRejectsOldServers(t *testing.T) {
 		"2.11.9": false, "2.12.0": false, "2.12.0-RC.3": false, "v2.12.0": false, "2.12.0+build5": false, "1.4.1": false, "2.9.0-beta.1": false,
 		"2.12.1": true, "2.12.1-RC.1": true, "2.12.10": true, "2.13.0-dev": true, "2.15.2": true, "3.0.0": true, "": true, "hidden": true,
 	} {
-		if err := checkVersion("a server", version); (err == nil) != ok {
+		if err := checkServerVersion("a server", version); (err == nil) != ok {
 			t.Errorf("%s: %v", version, err)
 		}
 	}
@@ -214,7 +214,7 @@ func TestSyncFullRequiresAllMonitorURLs(t *testing.T) {
 	}))
 	defer told.Close()
 	for named, fits := range map[int]bool{1: false, 2: false, 3: true} {
-		err := checkSync(Options{Sync: roomlog.SyncFull, Monitor: slices.Repeat([]string{told.URL}, named)})
+		err := checkServersSyncAlways(Options{Sync: roomlog.SyncFull, Monitor: slices.Repeat([]string{told.URL}, named)})
 		if (err == nil) != fits {
 			t.Errorf("%d of 3 are named: %v", named, err)
 		}

@@ -14,9 +14,9 @@ import (
 // monitorTimeout limits each request to a monitoring port.
 const monitorTimeout = 3 * time.Second
 
-// checkSync verifies, for --sync full, that each server syncs every write. Only the monitoring ports expose that
+// checkServersSyncAlways verifies, for --sync full, that each server syncs every write. Only the monitoring ports expose that
 // setting. A minority of servers may be unreachable, so that a shard can restart while they are down.
-func checkSync(opts Options) error {
+func checkServersSyncAlways(opts Options) error {
 	if opts.Sync != roomlog.SyncFull {
 		opts.Logger.Info("JetStream syncs to the disk every 2 minutes unless the servers say sync_interval: always; a power cut of most of them at once can lose the last of what was acknowledged (--sync full demands it)")
 		return nil

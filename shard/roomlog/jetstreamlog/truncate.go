@@ -61,13 +61,13 @@ func (l *Log) Cut(ctx context.Context, partition int, epoch uint64, room string,
 	if err != nil {
 		return err
 	}
-	if err = l.markCut(ctx, p, epoch, room, before); isFull(err) {
-		err = l.markCut(ctx, p, epoch, room, before) // reads the owner record again: a deposed owner must not purge
+	if err = l.storeTruncationMarker(ctx, p, epoch, room, before); isFull(err) {
+		err = l.storeTruncationMarker(ctx, p, epoch, room, before) // reads the owner record again: a deposed owner must not purge
 	}
 	switch {
 	case isFull(err):
 		if err = l.Reclaim(ctx, partition, room, before); err == nil {
-			err = l.markCut(ctx, p, epoch, room, before)
+			err = l.storeTruncationMarker(ctx, p, epoch, room, before)
 		}
 	case err == nil && l.isNearlyFull(ctx, p.stream):
 		err = l.Reclaim(ctx, partition, room, before)
@@ -79,8 +79,8 @@ func (l *Log) Cut(ctx context.Context, partition int, epoch uint64, room string,
 	return nil
 }
 
-// markCut stores the truncation marker and lists the room for Erase.
-func (l *Log) markCut(ctx context.Context, p *partitionState, epoch uint64, room string, before uint64) error {
+// storeTruncationMarker stores the truncation marker and lists the room for Erase.
+func (l *Log) storeTruncationMarker(ctx context.Context, p *partitionState, epoch uint64, room string, before uint64) error {
 	ctx, done, err := l.calls.begin(ctx, appendTimeout)
 	if err != nil {
 		return err
@@ -137,7 +137,7 @@ func (l *Log) tryCut(ctx context.Context, p *partitionState, epoch uint64, room 
 	if err != nil {
 		return err
 	}
-	p.unchanged.Store(false)
+	p.neverEditedOrCut.Store(false)
 	return l.publishAuxiliary(ctx, p, listed, marker) // list first: a full server may store only one message, and readers ignore a marker without the list
 }
 
@@ -149,11 +149,11 @@ func (l *Log) findPurgeBound(ctx context.Context, p *partitionState, room string
 		return 0, err
 	}
 	for at, err = l.seekRecord(ctx, p.stream, roomSubject(p, room), first, streamPos{head.Seq, headAt}); err == nil; {
-		m, err := l.getFromLeader(ctx, p.stream, request{Seq: at, NextFor: roomSubject(p, room)})
+		m, err := l.getFromLeader(ctx, p.stream, getMessageRequest{Seq: at, NextFor: roomSubject(p, room)})
 		if err != nil {
 			return 0, err
 		}
-		found, err := decodeSpan(m)
+		found, err := decodeRecordRange(m)
 		if err != nil || found.first > first { // the message that held the room's first record was erased
 			return at, err
 		}

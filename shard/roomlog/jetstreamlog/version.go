@@ -21,7 +21,7 @@ func (l *Log) Version(ctx context.Context) (int, error) {
 	defer done()
 	s, err := l.js.Stream(ctx, registryStream(l.cluster))
 	if err != nil {
-		return 0, unreachable(registryStream(l.cluster), err)
+		return 0, unreachableError(registryStream(l.cluster), err)
 	}
 	return strconv.Atoi(s.CachedInfo().Config.Metadata[metaSchema])
 }

@@ -26,21 +26,21 @@ type partitionData struct {
 }
 
 type room struct {
-	info     roomlog.RoomInfo
-	creation roomlog.Record
-	removed  uint64           // highest truncated sequence; 0 if none
-	records  []roomlog.Record // record i has sequence removed+i+1
+	info          roomlog.RoomInfo
+	creation      roomlog.Record
+	lastTruncated uint64           // highest truncated sequence; 0 if none
+	records       []roomlog.Record // record i has sequence removed+i+1
 }
 
 // head is the sequence of the room's newest record.
-func (r *room) head() uint64 { return r.removed + uint64(len(r.records)) }
+func (r *room) head() uint64 { return r.lastTruncated + uint64(len(r.records)) }
 
 // copyInfo returns a copy of the room's RoomInfo that the caller may modify.
 func (r *room) copyInfo() roomlog.RoomInfo {
 	info := r.info
 	info.Facts = maps.Clone(info.Facts)
-	if r.removed > 0 {
-		info.First = r.removed + 1
+	if r.lastTruncated > 0 {
+		info.First = r.lastTruncated + 1
 	}
 	return info
 }

@@ -58,8 +58,8 @@ func (l *Log) Read(ctx context.Context, partition int, name string, from uint64,
 		return nil, err
 	}
 	var records []roomlog.Record
-	for seq := max(from, r.removed+1); seq <= r.head() && len(records) < limit && maxBytes > 0; seq++ {
-		found := r.records[seq-r.removed-1]
+	for seq := max(from, r.lastTruncated+1); seq <= r.head() && len(records) < limit && maxBytes > 0; seq++ {
+		found := r.records[seq-r.lastTruncated-1]
 		records = append(records, found)
 		maxBytes -= len(found.Content)
 	}
@@ -77,8 +77,8 @@ func (l *Log) ReadBack(ctx context.Context, partition int, name string, before u
 		return nil, err
 	}
 	var records []roomlog.Record
-	for seq := min(max(before, 1)-1, r.head()); seq > r.removed && len(records) < limit && maxBytes > 0; seq-- {
-		found := r.records[seq-r.removed-1]
+	for seq := min(max(before, 1)-1, r.head()); seq > r.lastTruncated && len(records) < limit && maxBytes > 0; seq-- {
+		found := r.records[seq-r.lastTruncated-1]
 		records = append(records, found)
 		maxBytes -= len(found.Content)
 	}

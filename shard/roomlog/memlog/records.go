@@ -46,8 +46,8 @@ func (l *Log) Append(ctx context.Context, partition int, epoch uint64, records [
 		if room := p.rooms[r.Room]; room != nil && r.Kind == roomlog.KindChanged && r.Seq <= room.head() {
 			if r.Seq == 0 {
 				room.creation = r
-			} else if r.Seq > room.removed {
-				room.records[r.Seq-room.removed-1] = r
+			} else if r.Seq > room.lastTruncated {
+				room.records[r.Seq-room.lastTruncated-1] = r
 			}
 			continue
 		}
@@ -59,7 +59,7 @@ func (l *Log) Append(ctx context.Context, partition int, epoch uint64, records [
 		room := p.rooms[r.Room]
 		if r.Seq > 0 {
 			if len(room.records) == 0 {
-				room.removed = r.Seq - 1
+				room.lastTruncated = r.Seq - 1
 			}
 			room.records = append(room.records, r)
 		}
@@ -88,9 +88,9 @@ func (l *Log) Cut(ctx context.Context, partition int, epoch uint64, name string,
 	if err != nil {
 		return err
 	}
-	if first := min(before, r.head()); first > r.removed+1 {
-		r.records = slices.Clone(r.records[first-r.removed-1:])
-		r.removed, p.truncated = first-1, true
+	if first := min(before, r.head()); first > r.lastTruncated+1 {
+		r.records = slices.Clone(r.records[first-r.lastTruncated-1:])
+		r.lastTruncated, p.truncated = first-1, true
 		l.store.version = roomlog.VersionCuts
 	}
 	return nil

@@ -12,15 +12,15 @@ import (
 // ReadAccounts updates the account directory d with the records of accounts.Room that d has not seen yet. partition
 // must be that of accounts.Room. A log of VersionFirst has no accounts.
 func ReadAccounts(ctx context.Context, log roomlog.Log, partition int, d *accounts.Directory) error {
-	err := readNames(ctx, log, partition, d)
+	err := applyAccountRecords(ctx, log, partition, d)
 	if err == nil {
 		d.MarkLoaded()
 	}
 	return err
 }
 
-// readNames applies new account records to d. Unlike ReadAccounts, it does not mark the directory as read.
-func readNames(ctx context.Context, log roomlog.Log, partition int, d *accounts.Directory) error {
+// applyAccountRecords applies new account records to d. Unlike ReadAccounts, it does not mark the directory as read.
+func applyAccountRecords(ctx context.Context, log roomlog.Log, partition int, d *accounts.Directory) error {
 	if !d.Enabled() {
 		version, err := log.Version(ctx)
 		if err != nil || version < roomlog.VersionFacts {
@@ -38,7 +38,7 @@ func readNames(ctx context.Context, log roomlog.Log, partition int, d *accounts.
 		switch lost := known.Seq > 0 && (len(page) == 0 || page[0].Seq != known.Seq || page[0].Epoch != known.Epoch); {
 		case lost: // rebuild separately, so that no account looks unregistered meanwhile
 			rebuilt := accounts.New()
-			err := readNames(ctx, log, partition, rebuilt)
+			err := applyAccountRecords(ctx, log, partition, rebuilt)
 			if err == nil {
 				d.Replace(rebuilt)
 			}

@@ -13,16 +13,16 @@ import (
 
 // RedactAccountEntries finds up to limit records of accounts.Room that still contain an account entry of the deleted
 // user name, and returns copies without that entry, to be stored in their place.
-func RedactAccountEntries(ctx context.Context, log roomlog.Log, partition int, name string, most int) (former []roomlog.Record, err error) {
+func RedactAccountEntries(ctx context.Context, log roomlog.Log, partition int, name string, limit int) (redacted []roomlog.Record, err error) {
 	for r, err := range roomlog.EachRecord(ctx, log, partition, accounts.Room, 1) {
-		if err != nil || len(former) == most {
-			return former, err
+		if err != nil || len(redacted) == limit {
+			return redacted, err
 		}
 		if entry, ok := r.Name(); ok && entry.Key == name && !accounts.IsTombstone(entry) {
-			former = append(former, r.WithoutEntry())
+			redacted = append(redacted, r.WithoutEntry())
 		}
 	}
-	return former, nil
+	return redacted, nil
 }
 
 // ReadAudit returns the newest audit entries with a sequence below before, oldest first; before 0 means no bound.
@@ -42,7 +42,7 @@ func ReadAudit(ctx context.Context, log roomlog.Log, partition int, before uint6
 		if err != nil {
 			return nil, err
 		}
-		if act, ok := r.AuditEntry(); ok && notes.shows(r) {
+		if act, ok := r.AuditEntry(); ok && notes.shouldList(r) {
 			acts = append(acts, act)
 		}
 		if len(acts) == limit {
@@ -76,14 +76,14 @@ func newNoteFilter(ctx context.Context, log roomlog.Log, partition int, before u
 			break
 		}
 		until = cmp.Or(until, r.Time+noteWindow)
-		f.shows(r)
+		f.shouldList(r)
 	}
 	return f, nil
 }
 
-// shows reports whether the audit log lists a record. It omits actions that were not done, and records that a later
+// shouldList reports whether the audit log lists a record. It omits actions that were not done, and records that a later
 // one about the same action supersedes.
-func (f noteFilter) shows(r *roomlog.Record) bool {
+func (f noteFilter) shouldList(r *roomlog.Record) bool {
 	id, outcome := r.Note()
 	superseded := id != "" && f[id]
 	f[id] = true

@@ -54,7 +54,7 @@ func Deletions(seqs []uint64) (facts []comms.Fact) {
 
 // FindUserActivity calls found for each room of a partition in which the users that isSelected accepts were active or
 // have a role. It reads each room backwards until the time since.
-func FindUserActivity(ctx context.Context, log roomlog.Log, partition int, by func(user string) bool, since time.Time, found func(UserActivity)) error {
+func FindUserActivity(ctx context.Context, log roomlog.Log, partition int, isSelected func(user string) bool, since time.Time, found func(UserActivity)) error {
 	for room, err := range roomlog.EachRoom(ctx, log, partition, "") {
 		if err != nil {
 			return err
@@ -63,9 +63,9 @@ func FindUserActivity(ctx context.Context, log roomlog.Log, partition int, by fu
 			continue
 		}
 		d := UserActivity{Room: room.Name}
-		d.findFacts(room.Facts, by)
+		d.findFacts(room.Facts, isSelected)
 		if !comms.IsPersonal(room.Name) {
-			err = d.findRecords(ctx, log, partition, &room, by, since)
+			err = d.findRecords(ctx, log, partition, &room, isSelected, since)
 		}
 		if err != nil && !errors.Is(err, roomlog.ErrNoRoom) {
 			return err
@@ -78,16 +78,16 @@ func FindUserActivity(ctx context.Context, log roomlog.Log, partition int, by fu
 }
 
 // findFacts collects the users' invitations and roles from the room's settings (facts).
-func (d *UserActivity) findFacts(facts map[string]string, by func(user string) bool) {
+func (d *UserActivity) findFacts(facts map[string]string, isSelected func(user string) bool) {
 	for key, value := range facts {
 		user, isRole := strings.CutPrefix(key, comms.FactRole)
 		if name, isStatus := strings.CutPrefix(key, comms.FactStatus); isStatus && facts[comms.FactRole+name] == "" {
 			user, isRole = name, true // An older shard removed the role and left the status behind.
 		}
 		switch {
-		case strings.HasPrefix(key, comms.FactInvited) && by(value):
+		case strings.HasPrefix(key, comms.FactInvited) && isSelected(value):
 			d.Invitations = append(d.Invitations, comms.Fact{Key: key})
-		case isRole && by(user):
+		case isRole && isSelected(user):
 			d.Roles = append(d.Roles, comms.Fact{Key: comms.FactRole + user})
 		}
 	}
@@ -96,14 +96,14 @@ func (d *UserActivity) findFacts(facts map[string]string, by func(user string) b
 // reportPrefix matches the beginning of a message sent by client.Session.Report. The reported user's text follows.
 var reportPrefix = regexp.MustCompile(`^report: #\S+ \d+, (\S+): `)
 
-// quotes reports whether a record is a report with a copy of a text by one of the users, or a report of such a report.
-func quotes(r *roomlog.Record, by func(user string) bool) bool {
+// isReportQuoting reports whether a record is a report with a copy of a text by one of the users, or a report of such a report.
+func isReportQuoting(r *roomlog.Record, isSelected func(user string) bool) bool {
 	if !r.IsMessage() || len(comms.RoomPeople(r.Room)) != 2 {
 		return false
 	}
 	for text := r.Words(); ; {
 		match := reportPrefix.FindStringSubmatch(text)
-		if match == nil || by(match[1]) {
+		if match == nil || isSelected(match[1]) {
 			return match != nil
 		}
 		text = text[len(match[0]):]
@@ -111,7 +111,7 @@ func quotes(r *roomlog.Record, by func(user string) bool) bool {
 }
 
 // findRecords collects the users' messages and reactions in the room, and the reports that quote them.
-func (d *UserActivity) findRecords(ctx context.Context, log roomlog.Log, partition int, room *roomlog.RoomInfo, by func(user string) bool, since time.Time) error {
+func (d *UserActivity) findRecords(ctx context.Context, log roomlog.Log, partition int, room *roomlog.RoomInfo, isSelected func(user string) bool, since time.Time) error {
 	recent := timeline.Recent[activityItem]{Since: since.UnixMilli()}
 	others, topicHasRecord, readAll := false, false, true
 	for r, err := range roomlog.EachRecordBackward(ctx, log, partition, d.Room, comms.MaxSeq) {
@@ -119,14 +119,14 @@ func (d *UserActivity) findRecords(ctx context.Context, log roomlog.Log, partiti
 			return err
 		}
 		isSystem := r.User == comms.NoticeUser || r.User == comms.OperatorUser
-		others = others || !by(r.User) && !isSystem
+		others = others || !isSelected(r.User) && !isSystem
 		topicHasRecord = topicHasRecord || r.Kind == roomlog.KindTopic && r.User != comms.NoticeUser && r.Content == room.Description
-		if readAll = recent.Look(r.Time, activityIn(r, by)...); !readAll {
+		if readAll = recent.Look(r.Time, activityIn(r, isSelected)...); !readAll {
 			break
 		}
 	}
 	if topic, removed := room.RemovedTopic(); readAll && removed && !topicHasRecord {
-		recent.Look(topic.Time, activityIn(&topic, by)...)
+		recent.Look(topic.Time, activityIn(&topic, isSelected)...)
 	}
 	isCreator := false
 	if readAll {
@@ -134,7 +134,7 @@ func (d *UserActivity) findRecords(ctx context.Context, log roomlog.Log, partiti
 		if err != nil {
 			return err
 		}
-		if isCreator = isCreation; by(made.User) {
+		if isCreator = isCreation; isSelected(made.User) {
 			recent.Look(made.Time, activityItem{hasText: made.Kind == roomlog.KindCreated && made.Content != ""})
 		}
 	}
@@ -169,17 +169,17 @@ type activityItem struct {
 }
 
 // activityIn returns one item if the record is by or about one of the users, and nil otherwise.
-func activityIn(r *roomlog.Record, by func(user string) bool) []activityItem {
+func activityIn(r *roomlog.Record, isSelected func(user string) bool) []activityItem {
 	if to, reacts := r.Reaction(); reacts {
-		if to.Of = cmp.Or(to.Of, r.User); by(to.Of) {
+		if to.Of = cmp.Or(to.Of, r.User); isSelected(to.Of) {
 			return []activityItem{{seq: r.Seq, reaction: to}}
 		}
 		return nil
 	}
-	if _, hasText := r.Text(); hasText && !r.IsDeleted() && by(r.User) {
+	if _, hasText := r.Text(); hasText && !r.IsDeleted() && isSelected(r.User) {
 		return []activityItem{{seq: r.Seq, hasText: true}}
 	}
-	if quotes(r, by) {
+	if isReportQuoting(r, isSelected) {
 		return []activityItem{{seq: r.Seq, isReport: true}}
 	}
 	return nil

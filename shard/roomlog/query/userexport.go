@@ -29,33 +29,33 @@ type UserData struct {
 // is complete when Next.Partition equals partitions.
 func FindUserData(ctx context.Context, log roomlog.Log, partitions int, user string, from comms.Place) (found UserData, err error) {
 	found.Next = from
-	until := time.Now().Add(userDataTimeLimit)
+	deadline := time.Now().Add(userDataTimeLimit)
 	if from.Seq > 0 {
-		err = found.readRecords(ctx, log, user, until)
+		err = found.readRecords(ctx, log, user, deadline)
 	}
-	for err == nil && found.Room == "" && found.Next.Partition < partitions && time.Now().Before(until) {
-		err = found.scanPartition(ctx, log, user, until)
+	for err == nil && found.Room == "" && found.Next.Partition < partitions && time.Now().Before(deadline) {
+		err = found.scanPartition(ctx, log, user, deadline)
 	}
 	return found, err
 }
 
 // scanPartition scans the rest of the partition at Next, and stops at the first room with data.
-func (s *UserData) scanPartition(ctx context.Context, log roomlog.Log, user string, until time.Time) error {
+func (s *UserData) scanPartition(ctx context.Context, log roomlog.Log, user string, deadline time.Time) error {
 	for room, err := range roomlog.EachRoom(ctx, log, s.Next.Partition, s.Next.Room) {
 		if err != nil {
 			return err
 		}
 		s.Next.Room = room.Name
-		if s.Facts = factsOf(&room, user); len(s.Facts) > 0 || room.Name == accounts.Room {
+		if s.Facts = factsAboutUser(&room, user); len(s.Facts) > 0 || room.Name == accounts.Room {
 			s.Room = room.Name
 		}
 		if !comms.IsPersonal(room.Name) && !room.IsClosed() { // personal rooms hold only settings, and closed rooms no text
 			s.Next.Seq = 1
 			if err = s.readTopics(ctx, log, &room, user); err == nil {
-				err = s.readRecords(ctx, log, user, until)
+				err = s.readRecords(ctx, log, user, deadline)
 			}
 		}
-		if err != nil || s.Room != "" || time.Now().After(until) {
+		if err != nil || s.Room != "" || time.Now().After(deadline) {
 			return err
 		}
 	}
@@ -78,7 +78,7 @@ func (s *UserData) readTopics(ctx context.Context, log roomlog.Log, room *roomlo
 }
 
 // readRecords collects the user's records in the room at Next, and advances Next.
-func (s *UserData) readRecords(ctx context.Context, log roomlog.Log, user string, until time.Time) error {
+func (s *UserData) readRecords(ctx context.Context, log roomlog.Log, user string, deadline time.Time) error {
 	size := 0
 	for r, err := range roomlog.EachRecord(ctx, log, s.Next.Partition, s.Next.Room, s.Next.Seq) {
 		if err != nil {
@@ -88,7 +88,7 @@ func (s *UserData) readRecords(ctx context.Context, log roomlog.Log, user string
 			s.Room, s.Records = s.Next.Room, append(s.Records, *r)
 			size += len(r.Content)
 		}
-		if s.Next.Seq = r.Seq + 1; size > userDataMaxBytes || len(s.Records) == comms.MaxPage || r.Seq%userDataCheckEvery == 0 && time.Now().After(until) {
+		if s.Next.Seq = r.Seq + 1; size > userDataMaxBytes || len(s.Records) == comms.MaxPage || r.Seq%userDataCheckEvery == 0 && time.Now().After(deadline) {
 			return nil
 		}
 	}
@@ -96,10 +96,10 @@ func (s *UserData) readRecords(ctx context.Context, log roomlog.Log, user string
 	return nil
 }
 
-// factsOf returns a room's settings (facts) about a user, sorted by key: all settings of the user's personal room,
+// factsAboutUser returns a room's settings (facts) about a user, sorted by key: all settings of the user's personal room,
 // and elsewhere the user's role or ban. Settings in other users' personal rooms, such as whom they ignore, belong to
 // those users.
-func factsOf(room *roomlog.RoomInfo, user string) (facts []comms.Fact) {
+func factsAboutUser(room *roomlog.RoomInfo, user string) (facts []comms.Fact) {
 	for _, key := range slices.Sorted(maps.Keys(room.Facts)) {
 		if room.Name == comms.PersonalRoom(user) || key == comms.FactRole+user || key == comms.FactStatus+user || key == comms.FactUntil+user {
 			facts = append(facts, comms.Fact{Key: key, Value: room.Facts[key]})

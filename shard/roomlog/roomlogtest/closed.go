@@ -20,7 +20,7 @@ func testClosedPersonalRoom(t *testing.T, impl Implementation) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	facts := []roomlog.Record{set("@ada", 1, "ignore.eve", "yes"), set("@ada", 2, "room.ada+bob", `"key":"closed"`), set("@ada", 3, comms.FactClosed, "yes")}
+	facts := []roomlog.Record{factRecord("@ada", 1, "ignore.eve", "yes"), factRecord("@ada", 2, "room.ada+bob", `"key":"closed"`), factRecord("@ada", 3, comms.FactClosed, "yes")}
 	for _, batch := range [][]roomlog.Record{{creation("@ada", "")}, facts[:1], facts[1:]} {
 		if err := l.Append(ctx, partition, own.Epoch, batch); err != nil {
 			t.Fatal(err)
@@ -60,7 +60,7 @@ func testClosedRooms(t *testing.T, impl Implementation) {
 	unerased("at first", false)
 	topic := message("go", 3, "a topic")
 	topic.Kind = roomlog.KindTopic
-	posted := []roomlog.Record{message("go", 1, "one"), message("go", 2, "two"), topic, set("go", 4, "role.ada", "owner")}
+	posted := []roomlog.Record{message("go", 1, "one"), message("go", 2, "two"), topic, factRecord("go", 4, "role.ada", "owner")}
 	for seq := len(posted) + 1; seq <= 600; seq++ { // more than one page
 		posted = append(posted, message("go", uint64(seq), fmt.Sprint("text ", seq)))
 	}
@@ -70,12 +70,12 @@ func testClosedRooms(t *testing.T, impl Implementation) {
 			t.Fatal(err)
 		}
 	}
-	edit := change(601, posted[1], "zwei")
+	edit := editRecords(601, posted[1], "zwei")
 	if err := l.Append(ctx, partition, own.Epoch, edit); err != nil {
 		t.Fatal(err)
 	}
 	// After an import, the closing record may share an append with the last messages.
-	last := []roomlog.Record{message("go", 602, "last"), set("go", 603, comms.FactClosed, "yes")}
+	last := []roomlog.Record{message("go", 602, "last"), factRecord("go", 603, comms.FactClosed, "yes")}
 	if err := l.Append(ctx, partition, own.Epoch, last); err != nil {
 		t.Fatal(err)
 	}

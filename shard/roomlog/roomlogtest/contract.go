@@ -12,8 +12,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// sequences formats the sequences of records as "1 2 3", or returns the error text.
-func sequences(records []roomlog.Record, err error) string {
+// formatSequences formats the sequences of records as "1 2 3", or returns the error text.
+func formatSequences(records []roomlog.Record, err error) string {
 	if err != nil {
 		return err.Error()
 	}
@@ -64,16 +64,16 @@ func testAppendReadAndList(t *testing.T, impl Implementation) {
 		t.Errorf("the creation of no room: %v", err)
 	}
 	for _, c := range []struct{ what, got, want string }{
-		{"all", sequences(l.Read(ctx, 3, "go", 0, 10, 1<<20)), "1 2 3 4"},
-		{"a range", sequences(l.Read(ctx, 3, "go", 2, 2, 1<<20)), "2 3"},
-		{"few bytes", sequences(l.Read(ctx, 3, "go", 2, 2, 1)), "2"},
-		{"beyond the head", sequences(l.Read(ctx, 3, "go", 99, 2, 1)), ""},
-		{"far beyond it", sequences(l.Read(ctx, 3, "go", 1<<63, 2, 1)), ""},
-		{"back", sequences(l.ReadBack(ctx, 3, "go", 4, 2, 1<<20)), "2 3"},
-		{"back from far", sequences(l.ReadBack(ctx, 3, "go", 1<<63, 2, 1<<20)), "3 4"},
-		{"back, few bytes", sequences(l.ReadBack(ctx, 3, "go", 4, 9, 1)), "3"},
-		{"back from the first", sequences(l.ReadBack(ctx, 3, "go", 1, 2, 1<<20)), ""},
-		{"back from nothing", sequences(l.ReadBack(ctx, 3, "go", 0, 2, 1<<20)), ""},
+		{"all", formatSequences(l.Read(ctx, 3, "go", 0, 10, 1<<20)), "1 2 3 4"},
+		{"a range", formatSequences(l.Read(ctx, 3, "go", 2, 2, 1<<20)), "2 3"},
+		{"few bytes", formatSequences(l.Read(ctx, 3, "go", 2, 2, 1)), "2"},
+		{"beyond the head", formatSequences(l.Read(ctx, 3, "go", 99, 2, 1)), ""},
+		{"far beyond it", formatSequences(l.Read(ctx, 3, "go", 1<<63, 2, 1)), ""},
+		{"back", formatSequences(l.ReadBack(ctx, 3, "go", 4, 2, 1<<20)), "2 3"},
+		{"back from far", formatSequences(l.ReadBack(ctx, 3, "go", 1<<63, 2, 1<<20)), "3 4"},
+		{"back, few bytes", formatSequences(l.ReadBack(ctx, 3, "go", 4, 9, 1)), "3"},
+		{"back from the first", formatSequences(l.ReadBack(ctx, 3, "go", 1, 2, 1<<20)), ""},
+		{"back from nothing", formatSequences(l.ReadBack(ctx, 3, "go", 0, 2, 1<<20)), ""},
 	} {
 		if c.got != c.want {
 			t.Errorf("%s: got %q, want %q", c.what, c.got, c.want)
@@ -97,7 +97,7 @@ func testPrivateRooms(t *testing.T, impl Implementation) {
 	names := []string{"@ada", "@ada-1", "ada", "ada+1", "ada-1", "ada~1"} // sorted
 	var records []roomlog.Record
 	for _, name := range names {
-		records = append(records, creation(name, "about "+name), message(name, 1, "in "+name), set(name, 2, "role.ada", "in "+name))
+		records = append(records, creation(name, "about "+name), message(name, 1, "in "+name), factRecord(name, 2, "role.ada", "in "+name))
 	}
 	if err := l.Append(ctx, 0, 1, records); err != nil {
 		t.Fatal(err)
@@ -206,7 +206,7 @@ func testAllOrNothing(t *testing.T, impl Implementation) {
 			t.Errorf("%s: %v, want %v", name, err, c.want)
 		}
 	}
-	if got := sequences(l.Read(ctx, 0, "go", 1, 10, 1<<20)); got != "1" {
+	if got := formatSequences(l.Read(ctx, 0, "go", 1, 10, 1<<20)); got != "1" {
 		t.Errorf("then the room has %q", got)
 	}
 	if rooms, err := l.Rooms(ctx, 0, "", 10); err != nil || len(rooms) != 1 {
@@ -269,12 +269,12 @@ func testRegistry(t *testing.T, impl Implementation) {
 	if _, err := l.Beat(ctx, "1-old", nil); !errors.Is(err, roomlog.ErrNameTaken) {
 		t.Errorf("the older boot's heartbeat: %v", err)
 	}
-	before := entry(t, l, "2-new")
+	before := registryEntry(t, l, "2-new")
 	read, err := l.Beat(ctx, "2-new", []int{5, 7})
 	if err != nil {
 		t.Error(err)
 	}
-	after := entry(t, l, "2-new")
+	after := registryEntry(t, l, "2-new")
 	// A heartbeat whose response was lost may have been stored, and then read by the retry.
 	if !slices.ContainsFunc(read, func(e roomlog.Entry) bool { return e.Boot == "2-new" && e.Beat == after.Beat-1 }) || len(read) != 2 {
 		t.Errorf("the heartbeat read %+v", read)
@@ -298,8 +298,8 @@ func testRegistry(t *testing.T, impl Implementation) {
 	}
 }
 
-// entry returns the registry entry of boot, which must exist.
-func entry(t *testing.T, l roomlog.Log, boot string) roomlog.Entry {
+// registryEntry returns the registry entry of boot, which must exist.
+func registryEntry(t *testing.T, l roomlog.Log, boot string) roomlog.Entry {
 	t.Helper()
 	entries, err := l.Entries(t.Context())
 	if err != nil {
@@ -360,7 +360,7 @@ func testReopen(t *testing.T, impl Implementation) {
 		if now, err := l.Owner(ctx, 1); err != nil || now.Epoch != own.Epoch || now.Boot != own.Boot || now.Addr != own.Addr {
 			t.Fatalf("%+v, %v", now, err)
 		}
-		if got := sequences(l.Read(ctx, 1, "go", 1, 9, 1<<20)); got != "1" {
+		if got := formatSequences(l.Read(ctx, 1, "go", 1, 9, 1<<20)); got != "1" {
 			t.Fatalf("got %q", got)
 		}
 	}

@@ -9,10 +9,10 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// change returns the records that replace a message's text. An empty text deletes the message.
-func change(seq uint64, of roomlog.Record, text string) []roomlog.Record {
+// editRecords returns the records that replace a message's text. An empty text deletes the message.
+func editRecords(seq uint64, of roomlog.Record, text string) []roomlog.Record {
 	of.Epoch = max(of.Epoch, 1)
-	return []roomlog.Record{set(of.Room, seq, comms.ChangeOf(of.Seq, "").Key, ""), of.WithText(text)}
+	return []roomlog.Record{factRecord(of.Room, seq, comms.ChangeOf(of.Seq, "").Key, ""), of.WithText(text)}
 }
 
 // testChanges tests that a changed message keeps its position across later writes, reopening and erasure.
@@ -48,7 +48,7 @@ func testChanges(t *testing.T, impl Implementation) {
 		if last := want[len(want)-1]; err != nil || at != (roomlog.Position{Seq: last.Seq, Epoch: last.Epoch}) || len(info.Facts) > 0 {
 			t.Fatalf("%s: head %+v %+v, %v", when, at, info, err)
 		}
-		if got := sequences(l.Read(ctx, 5, "tea", 1, 9, 1<<20)); got != "1" {
+		if got := formatSequences(l.Read(ctx, 5, "tea", 1, 9, 1<<20)); got != "1" {
 			t.Fatalf("%s: another room has %q", when, got)
 		}
 	}
@@ -63,13 +63,13 @@ func testChanges(t *testing.T, impl Implementation) {
 	}
 	store := func(seq uint64, text string) {
 		t.Helper()
-		add(seq, change(uint64(len(want)+1), want[seq-1], text))
+		add(seq, editRecords(uint64(len(want)+1), want[seq-1], text))
 	}
 	react := func(seq uint64, emoji string) {
 		t.Helper()
 		to := comms.Reaction{Seq: seq, Emoji: emoji}
 		message, _ := want[seq-1].WithReaction(to, "bob", true, uint64(len(want)+1))
-		add(seq, []roomlog.Record{set("go", uint64(len(want)+1), to.Fact().Key, ""), message})
+		add(seq, []roomlog.Record{factRecord("go", uint64(len(want)+1), to.Fact().Key, ""), message})
 	}
 	erase := func() {
 		t.Helper()
@@ -109,7 +109,7 @@ func testChanges(t *testing.T, impl Implementation) {
 	if err != nil || len(found.Records) != 1 || found.Records[0] != want[3] {
 		t.Errorf("a search found %+v, %v", found, err)
 	}
-	late := append(change(uint64(len(want)+1), want[3], "late"), message("nowhere", 1, "x"))
+	late := append(editRecords(uint64(len(want)+1), want[3], "late"), message("nowhere", 1, "x"))
 	if err := l.Append(ctx, 5, own.Epoch, late); !errors.Is(err, roomlog.ErrNoRoom) {
 		t.Errorf("a change with a record of no room: %v", err)
 	}

@@ -16,14 +16,14 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// secret returns a unique text that FindInFiles can search for.
-func secret(n int) string {
+// uniqueText returns a unique text that FindInFiles can search for.
+func uniqueText(n int) string {
 	return fmt.Sprintf("secret-%06d-", n) + strings.Repeat("s", rand.IntN(300))
 }
 
 // WriteAndDelete posts unique texts to rooms of an unused partition, then edits and deletes some of them and closes
 // rooms. It returns the texts that must remain in the files after Erase, and those that must not.
-func WriteAndDelete(t *testing.T, l roomlog.Log, partition int) (stays, goes [][]byte) {
+func WriteAndDelete(t *testing.T, l roomlog.Log, partition int) (mustRemain, mustBeErased [][]byte) {
 	t.Helper()
 	ctx := t.Context()
 	own, err := l.Acquire(ctx, partition, roomlog.Owner{}, roomlog.Owner{Boot: "b1"})
@@ -33,8 +33,8 @@ func WriteAndDelete(t *testing.T, l roomlog.Log, partition int) (stays, goes [][
 	const closed = "shut"
 	rooms := []string{"go", "tea", closed}
 	posted := map[string][]roomlog.Record{}
-	description := secret(1_000)
-	goes = append(goes, []byte(description))
+	description := uniqueText(1_000)
+	mustBeErased = append(mustBeErased, []byte(description))
 	batch := []roomlog.Record{creation(rooms[0], "d"), creation(rooms[1], "d"), creation(closed, description)}
 	store := func() {
 		t.Helper()
@@ -48,7 +48,7 @@ func WriteAndDelete(t *testing.T, l roomlog.Log, partition int) (stays, goes [][
 	}
 	for n := range 400 {
 		name := rooms[rand.IntN(len(rooms))]
-		r := message(name, uint64(len(posted[name])+1), secret(n))
+		r := message(name, uint64(len(posted[name])+1), uniqueText(n))
 		if n%10 == 0 {
 			r.Kind = roomlog.KindTopic
 		}
@@ -60,17 +60,17 @@ func WriteAndDelete(t *testing.T, l roomlog.Log, partition int) (stays, goes [][
 	}
 	store()
 	// An import may store a whole room at once.
-	batch = []roomlog.Record{creation("hut", secret(1_001)), message("hut", 1, secret(1_002)), set("hut", 2, comms.FactClosed, "yes")}
+	batch = []roomlog.Record{creation("hut", uniqueText(1_001)), message("hut", 1, uniqueText(1_002)), factRecord("hut", 2, comms.FactClosed, "yes")}
 	batch[1].ID = "hut-1"
-	goes = append(goes, []byte(batch[0].Content), []byte(batch[1].Content))
+	mustBeErased = append(mustBeErased, []byte(batch[0].Content), []byte(batch[1].Content))
 	store()
-	goes = append(goes, storeClientState(t, l, partition, own.Epoch)...)
+	mustBeErased = append(mustBeErased, storeClientState(t, l, partition, own.Epoch)...)
 	// Simulate deleting a user: close a personal room, and remove another room's initial topic.
-	drafts, made := secret(1_003), creation("hill", secret(1_004))
-	goes = append(goes, []byte(drafts), []byte(made.Content))
-	batch = []roomlog.Record{creation("@sue", ""), set("@sue", 1, comms.FactVisit, drafts), made}
+	drafts, made := uniqueText(1_003), creation("hill", uniqueText(1_004))
+	mustBeErased = append(mustBeErased, []byte(drafts), []byte(made.Content))
+	batch = []roomlog.Record{creation("@sue", ""), factRecord("@sue", 1, comms.FactVisit, drafts), made}
 	store()
-	batch = []roomlog.Record{set("@sue", 2, comms.FactClosed, "yes")}
+	batch = []roomlog.Record{factRecord("@sue", 2, comms.FactClosed, "yes")}
 	store()
 	batch = []roomlog.Record{message("hill", 1, "one"), message("hill", 2, "two")}
 	store()
@@ -79,7 +79,7 @@ func WriteAndDelete(t *testing.T, l roomlog.Log, partition int) (stays, goes [][
 			t.Fatal(err)
 		}
 	}
-	batch = []roomlog.Record{set("hill", 3, comms.FactMade, ""), {Room: "hill", Seq: 4, Kind: roomlog.KindTopic, User: "px"}, made.WithText("")}
+	batch = []roomlog.Record{factRecord("hill", 3, comms.FactMade, ""), {Room: "hill", Seq: 4, Kind: roomlog.KindTopic, User: "px"}, made.WithText("")}
 	store()
 	if now, err := l.Creation(ctx, partition, "hill"); err != nil || now.Content == made.Content {
 		t.Errorf("#hill was made with %+v, %v", now, err)
@@ -90,24 +90,24 @@ func WriteAndDelete(t *testing.T, l roomlog.Log, partition int) (stays, goes [][
 			text := []byte(records[i].Content)
 			changes := (records[i].IsMessage() || records[i].Kind == roomlog.KindTopic && name != closed) && rand.IntN(6) == 0
 			if !changes && name != closed {
-				stays = append(stays, text)
+				mustRemain = append(mustRemain, text)
 				continue
 			}
-			goes = append(goes, text)
+			mustBeErased = append(mustBeErased, text)
 			if !changes {
 				continue
 			}
 			if rand.IntN(2) == 0 {
-				between := secret(10_000*(1+len(goes)) + i)
-				goes = append(goes, []byte(between))
-				batch = change(uint64(len(records)+1), records[i], between)
+				between := uniqueText(10_000*(1+len(mustBeErased)) + i)
+				mustBeErased = append(mustBeErased, []byte(between))
+				batch = editRecords(uint64(len(records)+1), records[i], between)
 				records = append(records, batch[0])
 				store()
 			}
 			if name == closed && rand.IntN(2) == 0 { // leave the edited text in place when the room is closed
 				continue
 			}
-			batch = change(uint64(len(records)+1), records[i], "")
+			batch = editRecords(uint64(len(records)+1), records[i], "")
 			records = append(records, batch[0])
 			store()
 		}
@@ -116,24 +116,24 @@ func WriteAndDelete(t *testing.T, l roomlog.Log, partition int) (stays, goes [][
 			store()
 		}
 		if name == closed {
-			batch = []roomlog.Record{set(closed, uint64(len(records)+1), comms.FactClosed, "yes")}
+			batch = []roomlog.Record{factRecord(closed, uint64(len(records)+1), comms.FactClosed, "yes")}
 			store()
 		}
 	}
-	return stays, append(goes, deleteAndCut(t, l, partition, own.Epoch)...)
+	return mustRemain, append(mustBeErased, deleteAndCut(t, l, partition, own.Epoch)...)
 }
 
 // deleteAndCut deletes messages of a room and then truncates it. Their text must still be erased.
-func deleteAndCut(t *testing.T, l roomlog.Log, partition int, epoch uint64) (goes [][]byte) {
+func deleteAndCut(t *testing.T, l roomlog.Log, partition int, epoch uint64) (mustBeErased [][]byte) {
 	t.Helper()
 	const room, all = "den", 40
 	batch := []roomlog.Record{creation(room, "")}
 	for seq := uint64(1); seq <= all; seq++ {
-		r := message(room, seq, secret(900_000+int(seq)))
+		r := message(room, seq, uniqueText(900_000+int(seq)))
 		r.ID = fmt.Sprint(room, seq)
 		batch = append(batch, r)
 		if seq%5 == 0 {
-			goes = append(goes, []byte(r.Content))
+			mustBeErased = append(mustBeErased, []byte(r.Content))
 		}
 	}
 	posted := batch[1:]
@@ -144,33 +144,33 @@ func deleteAndCut(t *testing.T, l roomlog.Log, partition int, epoch uint64) (goe
 		batch = nil
 		if i := int(next-all+1) * 5; i <= all {
 			next++
-			batch = change(next, posted[i-1], "")
+			batch = editRecords(next, posted[i-1], "")
 		}
 	}
 	if err := l.Cut(t.Context(), partition, epoch, room, 1000); err != nil {
 		t.Fatal(err)
 	}
-	return goes
+	return mustBeErased
 }
 
 // storeClientState repeatedly replaces the saved client state in a personal room, with read marks in between, and
 // finally removes it. It returns the texts that must be erased.
-func storeClientState(t *testing.T, l roomlog.Log, partition int, epoch uint64) (goes [][]byte) {
+func storeClientState(t *testing.T, l roomlog.Log, partition int, epoch uint64) (mustBeErased [][]byte) {
 	t.Helper()
 	const room = "@ada"
 	batch := []roomlog.Record{creation(room, "")}
 	for n, seq := 0, uint64(1); n < 5; n, seq = n+1, seq+2 {
 		left := ""
 		if n < 4 {
-			left = secret(2_000 + n)
-			goes = append(goes, []byte(left))
+			left = uniqueText(2_000 + n)
+			mustBeErased = append(mustBeErased, []byte(left))
 		}
-		visit := set(room, seq, comms.FactVisit, left)
+		visit := factRecord(room, seq, comms.FactVisit, left)
 		batch = append(batch, visit)
 		if n > 0 { // the new record must precede the one that replaces the old state
 			slices.Reverse(batch)
 		}
-		for _, records := range [][]roomlog.Record{batch, {set(room, seq+1, comms.FactRead, fmt.Sprint("go:", seq))}} {
+		for _, records := range [][]roomlog.Record{batch, {factRecord(room, seq+1, comms.FactRead, fmt.Sprint("go:", seq))}} {
 			if err := l.Append(t.Context(), partition, epoch, records); err != nil {
 				t.Fatal(err)
 			}
@@ -178,7 +178,7 @@ func storeClientState(t *testing.T, l roomlog.Log, partition int, epoch uint64) 
 		visit.Epoch = epoch
 		batch = []roomlog.Record{visit.WithText("")}
 	}
-	return goes
+	return mustBeErased
 }
 
 // Erase erases a partition, after several deliberately interrupted attempts.

@@ -10,8 +10,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// set returns a record that changes a room setting (fact).
-func set(room string, seq uint64, key, value string) roomlog.Record {
+// factRecord returns a record that changes a room setting (fact).
+func factRecord(room string, seq uint64, key, value string) roomlog.Record {
 	r := message(room, seq, key)
 	r.Kind, r.Content = roomlog.KindSet, roomlog.SetContent("sets "+key, comms.Fact{Key: key, Value: value})
 	return r
@@ -56,15 +56,15 @@ func testFacts(t *testing.T, impl Implementation) {
 		t.Fatal(err)
 	}
 	have("without facts", map[string]map[string]string{"go": {}, "rust": {}, "tea": {}})
-	batch = []roomlog.Record{set("tea", 1, "role.bob", "banned"), set("go", 2, "role.ada", "owner"), set("go", 3, "role.bob", "owner"), set("go", 4, "role.bob", "a \"b\"\n"), message("go", 5, "b")}
+	batch = []roomlog.Record{factRecord("tea", 1, "role.bob", "banned"), factRecord("go", 2, "role.ada", "owner"), factRecord("go", 3, "role.bob", "owner"), factRecord("go", 4, "role.bob", "a \"b\"\n"), message("go", 5, "b")}
 	if err := l.Append(ctx, 4, 1, batch); err != nil {
 		t.Fatal(err)
 	}
 	with := map[string]map[string]string{"go": {"role.ada": "owner", "role.bob": "a \"b\"\n"}, "rust": {}, "tea": {"role.bob": "banned"}}
 	have("after the first", with)
 	for what, records := range map[string][]roomlog.Record{
-		"a sequence again":   {set("go", 6, "role.eve", "owner"), message("go", 1, "c")},
-		"a room there isn't": {set("go", 6, "role.eve", "owner"), set("nowhere", 1, "guests", "no")},
+		"a sequence again":   {factRecord("go", 6, "role.eve", "owner"), message("go", 1, "c")},
+		"a room there isn't": {factRecord("go", 6, "role.eve", "owner"), factRecord("nowhere", 1, "guests", "no")},
 	} {
 		if err := l.Append(ctx, 4, 1, records); err == nil {
 			t.Errorf("%s was stored", what)
@@ -74,11 +74,11 @@ func testFacts(t *testing.T, impl Implementation) {
 	if own, err = l.Acquire(ctx, 4, own, roomlog.Owner{Boot: "b2"}); err != nil {
 		t.Fatal(err)
 	}
-	if err := l.Append(ctx, 4, 1, []roomlog.Record{set("go", 6, "role.eve", "owner")}); !errors.Is(err, roomlog.ErrFenced) {
+	if err := l.Append(ctx, 4, 1, []roomlog.Record{factRecord("go", 6, "role.eve", "owner")}); !errors.Is(err, roomlog.ErrFenced) {
 		t.Errorf("a former owner sets a fact: %v", err)
 	}
 	have("after a deposed owner's", with)
-	if err := l.Append(ctx, 4, own.Epoch, []roomlog.Record{set("go", 6, "role.bob", ""), set("go", 7, "role.none", "")}); err != nil {
+	if err := l.Append(ctx, 4, own.Epoch, []roomlog.Record{factRecord("go", 6, "role.bob", ""), factRecord("go", 7, "role.none", "")}); err != nil {
 		t.Fatal(err)
 	}
 	l.CloseIdle(4)
@@ -86,22 +86,22 @@ func testFacts(t *testing.T, impl Implementation) {
 	have("after one was taken away", with)
 	broken := message("go", 8, "x")
 	broken.Kind = roomlog.KindSet
-	if err := l.Append(ctx, 4, own.Epoch, []roomlog.Record{broken, set("tea", 2, "role.bob", "")}); err != nil {
+	if err := l.Append(ctx, 4, own.Epoch, []roomlog.Record{broken, factRecord("tea", 2, "role.bob", "")}); err != nil {
 		t.Fatal(err)
 	}
 	with["tea"] = nil
 	have("after one that cannot be read", with)
-	suspended := set("tea", 7, "role.bob", "muted")
+	suspended := factRecord("tea", 7, "role.bob", "muted")
 	suspended.Content = roomlog.RoleChange{User: "bob", Role: "muted", Status: "muted owner", Until: "9"}.Content("mutes bob")
 	for _, step := range []struct {
 		when    string
 		records []roomlog.Record
 		want    map[string]string
 	}{
-		{"after a ban that ends", []roomlog.Record{set("tea", 3, "role.bob", "banned"), set("tea", 4, "until.bob", "5")}, map[string]string{"role.bob": "banned", "until.bob": "5"}},
-		{"after the next ban, which does not", []roomlog.Record{set("tea", 5, "role.bob", ""), set("tea", 6, "role.bob", "banned")}, map[string]string{"role.bob": "banned"}},
+		{"after a ban that ends", []roomlog.Record{factRecord("tea", 3, "role.bob", "banned"), factRecord("tea", 4, "until.bob", "5")}, map[string]string{"role.bob": "banned", "until.bob": "5"}},
+		{"after the next ban, which does not", []roomlog.Record{factRecord("tea", 5, "role.bob", ""), factRecord("tea", 6, "role.bob", "banned")}, map[string]string{"role.bob": "banned"}},
 		{"after a role with a status and an end", []roomlog.Record{suspended}, map[string]string{"role.bob": "muted", "status.bob": "muted owner", "until.bob": "9"}},
-		{"after a role without them", []roomlog.Record{set("tea", 8, "role.bob", "owner")}, map[string]string{"role.bob": "owner"}},
+		{"after a role without them", []roomlog.Record{factRecord("tea", 8, "role.bob", "owner")}, map[string]string{"role.bob": "owner"}},
 	} {
 		if err := l.Append(ctx, 4, own.Epoch, step.records); err != nil {
 			t.Fatal(err)
@@ -119,7 +119,7 @@ func testManyFacts(t *testing.T, impl Implementation) {
 	}
 	records := []roomlog.Record{creation("go", "d")}
 	for i := range uint64(1000) {
-		records = append(records, set("go", i+1, fmt.Sprintf("role.a-person-with-a-long-name-%04d", i), "banned"))
+		records = append(records, factRecord("go", i+1, fmt.Sprintf("role.a-person-with-a-long-name-%04d", i), "banned"))
 		if len(records) == 256 || i == 999 {
 			if err := l.Append(ctx, 0, 1, records); err != nil {
 				t.Fatal(err)

@@ -29,7 +29,7 @@ type model struct {
 // testAgainstModel makes random calls, both valid and invalid, and compares the log with the model.
 func testAgainstModel(t *testing.T, impl Implementation) {
 	l := open(t, impl, impl.Fresh(t))
-	fewerChecks(t, impl.Share)
+	reduceRapidRuns(t, impl.Share)
 	partition := 0
 	rapid.Check(t, func(t *rapid.T) {
 		p := partition
@@ -53,8 +53,8 @@ func testAgainstModel(t *testing.T, impl Implementation) {
 	})
 }
 
-// fewerChecks divides rapid's number of runs by share, and by at least 4 unless long tests are enabled.
-func fewerChecks(t *testing.T, share int) {
+// reduceRapidRuns divides rapid's number of runs by share, and by at least 4 unless long tests are enabled.
+func reduceRapidRuns(t *testing.T, share int) {
 	if !wantsLong() {
 		share = max(share, 4)
 	}
@@ -173,7 +173,7 @@ func (m *model) change(t *rapid.T, p int) {
 	if len(changed) == 0 {
 		t.Skip("there is nothing to change")
 	}
-	batch := []roomlog.Record{set(name, uint64(len(records)+1), comms.FactMessage, "")}
+	batch := []roomlog.Record{factRecord(name, uint64(len(records)+1), comms.FactMessage, "")}
 	for _, i := range changed {
 		batch = append(batch, records[i].WithText(rapid.SampledFrom([]string{"", "x", "y"}).Draw(t, "text")))
 	}

@@ -17,16 +17,16 @@ import (
 
 // takeOver makes this process the partition's owner. If victim blocks that by being suspended inside a transaction,
 // it is killed, and forced is true.
-func takeOver(t *testing.T, l roomlog.Log, partition int, victim *writerProcess) (own roomlog.Owner, forced bool) {
+func takeOver(t *testing.T, l roomlog.Log, partition int, victim *writerProcess) (owner roomlog.Owner, forced bool) {
 	t.Helper()
 	ctx := t.Context()
 	for deadline := time.Now().Add(time.Minute); ; {
 		from, err := l.Owner(ctx, partition)
 		if err == nil {
-			own, err = l.Acquire(ctx, partition, from, roomlog.Owner{Name: "successor", Boot: "successor"})
+			owner, err = l.Acquire(ctx, partition, from, roomlog.Owner{Name: "successor", Boot: "successor"})
 		}
 		if err == nil {
-			return own, forced
+			return owner, forced
 		}
 		var blocked *roomlog.BlockedError
 		if errors.As(err, &blocked) && blocked.OS.PID != 0 { // 0 means that the holder is unknown on this attempt
@@ -46,10 +46,10 @@ func takeOver(t *testing.T, l roomlog.Log, partition int, victim *writerProcess)
 
 // appendAfterTakeOver appends to the partition's room as its new owner. It retries refusals, because the former owner
 // may be slow inside a transaction.
-func appendAfterTakeOver(t *testing.T, l roomlog.Log, partition int, own roomlog.Owner, seq uint64) {
+func appendAfterTakeOver(t *testing.T, l roomlog.Log, partition int, owner roomlog.Owner, seq uint64) {
 	t.Helper()
 	for deadline := time.Now().Add(time.Minute); ; {
-		err := l.Append(t.Context(), partition, own.Epoch, []roomlog.Record{message("go", seq, own.Boot)})
+		err := l.Append(t.Context(), partition, owner.Epoch, []roomlog.Record{message("go", seq, owner.Boot)})
 		if err == nil {
 			return
 		}
@@ -76,17 +76,17 @@ func testTakeovers(t *testing.T, impl Implementation) {
 	}
 	failing := "" // test binary with failpoints; building it takes longer than the tests
 	if long {
-		failing = withFailpoints(t)
+		failing = buildWithFailpoints(t)
 	}
 	spec := impl.Fresh(t)
 	l, ctx := open(t, impl, spec), t.Context()
 	const partition, other = 0, 1
 	for _, p := range []int{partition, other} {
-		own, err := l.Acquire(ctx, p, roomlog.Owner{}, roomlog.Owner{Name: "first", Boot: "first"})
+		owner, err := l.Acquire(ctx, p, roomlog.Owner{}, roomlog.Owner{Name: "first", Boot: "first"})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := l.Append(ctx, p, own.Epoch, []roomlog.Record{creation("go", "")}); err != nil {
+		if err := l.Append(ctx, p, owner.Epoch, []roomlog.Record{creation("go", "")}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -137,14 +137,14 @@ func testTakeovers(t *testing.T, impl Implementation) {
 				w.signal(m.then)
 			}
 			start := time.Now()
-			own, force := takeOver(t, l, partition, w)
+			owner, force := takeOver(t, l, partition, w)
 			took = append(took, time.Since(start))
 			head, _, err := l.Head(ctx, partition, "go")
 			if err != nil {
 				t.Fatal(err)
 			}
 			for i := uint64(1); i <= after; i++ {
-				appendAfterTakeOver(t, l, partition, own, head.Seq+i)
+				appendAfterTakeOver(t, l, partition, owner, head.Seq+i)
 			}
 			last[w.boot] = head.Seq
 			w.signal(syscall.SIGCONT)
@@ -185,14 +185,14 @@ func testTakeovers(t *testing.T, impl Implementation) {
 	if bystander.cmd.Wait() != nil || !bystander.fenced {
 		t.Errorf("the bystander ended with %v", bystander.cmd.ProcessState)
 	}
-	lost, doubled := checkHistory(t, l, partition, acked, last)
+	lost, duplicated := checkHistory(t, l, partition, acked, last)
 	t.Logf("in all: %d take-overs, %d appends of deposed owners refused, %d processes ended by force, %d outcomes of appends unknown, %d acknowledged records lost, %d doubled",
-		all.takeOvers, all.refused, all.forced, all.unknown, lost, doubled)
+		all.takeOvers, all.refused, all.forced, all.unknown, lost, duplicated)
 }
 
 // checkHistory reads all records and compares them with what was acknowledged. last gives, by boot ID, the highest
 // sequence that a former owner can have written.
-func checkHistory(t *testing.T, l roomlog.Log, partition int, acked map[uint64]string, last map[string]uint64) (lost, doubled int) {
+func checkHistory(t *testing.T, l roomlog.Log, partition int, acked map[uint64]string, last map[string]uint64) (lost, duplicated int) {
 	t.Helper()
 	seen := map[string]bool{} // message IDs, which include the sequence
 	var next, epoch uint64 = 1, 0
@@ -214,7 +214,7 @@ func checkHistory(t *testing.T, l roomlog.Log, partition int, acked map[uint64]s
 			}
 			if seen[r.ID] {
 				t.Errorf("sequence %d: %s is there twice", r.Seq, r.ID)
-				doubled++
+				duplicated++
 			}
 			seen[r.ID] = true
 			if end, ok := last[r.Content]; ok && r.Seq > end {
@@ -229,5 +229,5 @@ func checkHistory(t *testing.T, l roomlog.Log, partition int, acked map[uint64]s
 	}
 	lost += len(acked)
 	t.Logf("%d records", next-1)
-	return lost, doubled
+	return lost, duplicated
 }

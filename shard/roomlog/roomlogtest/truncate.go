@@ -24,7 +24,7 @@ func testTruncation(t *testing.T, impl Implementation) {
 	}
 	topic := message("go", 1, "a topic")
 	topic.Kind = roomlog.KindTopic
-	posted := []roomlog.Record{topic, set("go", 2, "role.ada", "owner")}
+	posted := []roomlog.Record{topic, factRecord("go", 2, "role.ada", "owner")}
 	for seq := uint64(3); seq <= 3000; seq++ { // enough records that truncation needs several transactions
 		posted = append(posted, message("go", seq, fmt.Sprint("text ", seq)))
 	}
@@ -63,7 +63,7 @@ func testTruncation(t *testing.T, impl Implementation) {
 			t.Errorf("%s: read back %d records, %v; want %d", when, len(got), err, len(want))
 		}
 		for _, before := range []uint64{1, first / 2, first} {
-			if got := sequences(l.ReadBack(ctx, partition, "go", before, 9, 1<<20)); got != "" {
+			if got := formatSequences(l.ReadBack(ctx, partition, "go", before, 9, 1<<20)); got != "" {
 				t.Errorf("%s: back from %d: %q", when, before, got)
 			}
 		}
@@ -84,18 +84,18 @@ func testTruncation(t *testing.T, impl Implementation) {
 		if err != nil || found.From != 1 || len(found.Records) > 2 {
 			t.Errorf("%s: a search found %+v, %v", when, found, err)
 		}
-		if got := sequences(l.Read(ctx, partition, "tea", 1, 9, 1<<20)); got != "1" {
+		if got := formatSequences(l.Read(ctx, partition, "tea", 1, 9, 1<<20)); got != "1" {
 			t.Errorf("%s: another room has %q", when, got)
 		}
 	}
-	edit := change(3001, posted[2499], "edited")
+	edit := editRecords(3001, posted[2499], "edited")
 	store(edit)
 	posted[2499] = edit[1]
 	cut("go", 2400)
 	has("cut", 2400)
 	cut("go", 2000)
 	has("cut at a lower number", 2400)
-	store(change(3002, posted[99], "too late"))
+	store(editRecords(3002, posted[99], "too late"))
 	has("after a change of a removed record", 2400)
 	l.CloseIdle(partition)
 	if own, err = l.Acquire(ctx, partition, own, roomlog.Owner{Boot: "b2"}); err != nil {
@@ -114,7 +114,7 @@ func testTruncation(t *testing.T, impl Implementation) {
 	has("erased", 2400)
 	cut("go", 1<<62)
 	has("cut beyond the end", 3002)
-	store(change(3003, posted[3001], "")[:1])
+	store(editRecords(3003, posted[3001], "")[:1])
 	has("with one more", 3002)
 	cut("empty", 9)
 	if at, info, err := l.Head(ctx, partition, "empty"); err != nil || at.Seq != 0 || info.First != 0 {
@@ -133,7 +133,7 @@ func testTruncation(t *testing.T, impl Implementation) {
 		t.Fatal(err)
 	}
 	_, info, err := l.Head(ctx, partition, "old")
-	if got := sequences(l.Read(ctx, partition, "old", 1, 9, 1<<20)); err != nil || info.First != 70 || got != "70 71 72" {
+	if got := formatSequences(l.Read(ctx, partition, "old", 1, 9, 1<<20)); err != nil || info.First != 70 || got != "70 71 72" {
 		t.Errorf("an imported room has %q, %+v, %v", got, info, err)
 	}
 }
@@ -147,7 +147,7 @@ func testKilledWhileTruncating(t *testing.T, impl Implementation) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := l.Append(ctx, 0, own.Epoch, []roomlog.Record{creation("go", "d"), set("go", 1, "role.ada", "owner")}); err != nil {
+	if err := l.Append(ctx, 0, own.Epoch, []roomlog.Record{creation("go", "d"), factRecord("go", 1, "role.ada", "owner")}); err != nil {
 		t.Fatal(err)
 	}
 	rounds := 3
@@ -163,8 +163,8 @@ func testKilledWhileTruncating(t *testing.T, impl Implementation) {
 		w.cmd.Wait() //nolint:errcheck // the process was killed, so Wait always fails
 		own, _ = takeOver(t, l, 0, w)
 		at, info, err := l.Head(ctx, 0, "go")
-		if err != nil || max(info.First, 1) < w.begins || info.Facts["role.ada"] != "owner" || info.Description != "d" {
-			t.Fatalf("the room is %+v, %v; it was cut before %d", info, err, w.begins)
+		if err != nil || max(info.First, 1) < w.firstSeq || info.Facts["role.ada"] != "owner" || info.Description != "d" {
+			t.Fatalf("the room is %+v, %v; it was cut before %d", info, err, w.firstSeq)
 		}
 		records, err := l.Read(ctx, 0, "go", 1, math.MaxInt32, 1<<30)
 		if err != nil || uint64(len(records)) != at.Seq+1-max(info.First, 1) {

@@ -17,7 +17,7 @@ import (
 // TruncateLargeRoom truncates 900,000 of a room's million messages during concurrent appends, and logs append latency and the
 // size of dirs, which must shrink to under a fifth within the given time. It returns the longest append delay, and
 // for comparison the delay caused by erasing one message afterwards. It runs only with PX_CUT=1.
-func TruncateLargeRoom(t *testing.T, l roomlog.Log, within time.Duration, dirs ...string) (longest, alone time.Duration) {
+func TruncateLargeRoom(t *testing.T, l roomlog.Log, within time.Duration, dirs ...string) (longest, singleEraseDelay time.Duration) {
 	if os.Getenv("PX_CUT") == "" {
 		t.Skip("takes minutes; PX_CUT=1 runs it")
 	}
@@ -90,7 +90,7 @@ func TruncateLargeRoom(t *testing.T, l roomlog.Log, within time.Duration, dirs .
 		t.Fatal(err)
 	}
 	seq++
-	if err := l.Append(ctx, 0, own.Epoch, change(seq, deleted[0], "")); err != nil {
+	if err := l.Append(ctx, 0, own.Epoch, editRecords(seq, deleted[0], "")); err != nil {
 		t.Fatal(err)
 	}
 	return longest, during("erasing one message", erase)

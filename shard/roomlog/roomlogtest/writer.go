@@ -104,7 +104,7 @@ func runWriter(impl Implementation, spec string) error {
 		}
 		if errors.Is(err, roomlog.ErrRefused) { // on a busy host, a takeover can hold the lock for a long time
 			if pace > time.Nanosecond {
-				fmt.Println("refused") // the test fails if a bystander's last append was refused
+				fmt.Println("refused") // the test fails if this bystander's next append succeeds
 			}
 			continue
 		}
@@ -133,23 +133,23 @@ func runWriter(impl Implementation, spec string) error {
 
 // writerProcess is the test's handle to a running writer.
 type writerProcess struct {
-	cmd     *exec.Cmd
-	lines   *bufio.Scanner    // the writer's standard output
-	boot    string            // the writer's boot ID, which is also the content of its records
-	batch   uint64            // records in each append
-	begins  uint64            // the room's first sequence after its last Cut
-	acked   map[uint64]string // boot ID that each sequence was acknowledged to; shared by a partition's writers
-	fenced  bool              // the writer has detected the takeover
-	refused bool              // a bystander's last append was refused
-	unknown int               // appends without a known outcome
+	cmd      *exec.Cmd
+	lines    *bufio.Scanner    // the writer's standard output
+	boot     string            // the writer's boot ID, which is also the content of its records
+	batch    uint64            // records in each append
+	firstSeq uint64            // the room's first sequence after its last Cut
+	acked    map[uint64]string // boot ID that each sequence was acknowledged to; shared by a partition's writers
+	fenced   bool              // the writer has detected the takeover
+	refused  bool              // a bystander's last append was refused
+	unknown  int               // appends without a known outcome
 }
 
-// startWriter starts binary as a writer. more holds additional environment variables.
-func startWriter(t *testing.T, binary, spec string, partition, batch int, failpoint string, acked map[uint64]string, more ...string) *writerProcess {
+// startWriter starts binary as a writer. extraEnv holds additional environment variables.
+func startWriter(t *testing.T, binary, spec string, partition, batch int, failpoint string, acked map[uint64]string, extraEnv ...string) *writerProcess {
 	t.Helper()
 	cmd := exec.Command(binary)
 	cmd.Env = append(os.Environ(), writerEnv+"="+spec, partitionEnv+"="+strconv.Itoa(partition), batchEnv+"="+strconv.Itoa(batch), failpointEnv+"="+failpoint)
-	cmd.Env = append(cmd.Env, more...)
+	cmd.Env = append(cmd.Env, extraEnv...)
 	out, err := cmd.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -190,7 +190,7 @@ func (w *writerProcess) read(t *testing.T, n int) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			w.begins = begins
+			w.firstSeq = begins
 		case "fenced":
 			w.fenced = true
 		case "unknown":
@@ -218,8 +218,8 @@ func (w *writerProcess) awaitStop(t *testing.T) {
 	}
 }
 
-// withFailpoints builds the test binary of the package under test again, with failpoints.
-func withFailpoints(t *testing.T) string {
+// buildWithFailpoints builds the test binary of the package under test again, with failpoints.
+func buildWithFailpoints(t *testing.T) string {
 	t.Helper()
 	binary := filepath.Join(t.TempDir(), "writer")
 	if out, err := exec.Command("go", "test", "-c", "-tags", "failpoint", "-o", binary, ".").CombinedOutput(); err != nil {

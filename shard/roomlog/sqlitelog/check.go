@@ -80,7 +80,7 @@ func listPartitionFiles(dir string) (found fileListing, err error) {
 			found.partitions = append(found.partitions, partition)
 		}
 		path := filepath.Join(dir, f.Name())
-		if err := mayWrite(path); err != nil && !errors.Is(err, fs.ErrNotExist) { // SQLite removes -wal and -shm files when another process closes the database
+		if err := checkFileWritable(path); err != nil && !errors.Is(err, fs.ErrNotExist) { // SQLite removes -wal and -shm files when another process closes the database
 			found.denied[partition] = true
 			if found.firstErr == nil {
 				found.firstErr = fmt.Errorf("%s: %w", path, err)

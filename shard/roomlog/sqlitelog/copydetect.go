@@ -26,35 +26,35 @@ const inUseWait = 3 * time.Second
 // bindIdentity records the directory's fingerprint in cluster.json. If the directory is a copy, it first gets a new
 // identity.
 func (l *Log) bindIdentity() error {
-	here, born, err := dirFingerprint(filepath.Join(l.dir, "roll"))
-	if err != nil || here == "" {
+	fingerprint, createdAt, err := dirFingerprint(filepath.Join(l.dir, "roll"))
+	if err != nil || fingerprint == "" {
 		return err
 	}
 	// Several nodes may start at once. Each writes cluster.json before it registers, so either the entries listed
 	// before reading the file belong to the original, or the file already has this fingerprint.
 	entries := l.nodeFiles()
-	f, err := l.reloadIdentity(here)
-	if err != nil || f.Place == here {
+	f, err := l.reloadIdentity(fingerprint)
+	if err != nil || f.Place == fingerprint {
 		return err
 	}
-	if f.Place != "" || l.contentPredates(born) {
-		if err := checkLinks(l.partitionsDir()); err != nil {
+	if f.Place != "" || l.contentOlderThan(createdAt) {
+		if err := rejectHardLinkedCopy(l.partitionsDir()); err != nil {
 			return err
 		}
-		inUse, err := l.isInUse(born)
+		inUse, err := l.isInUse(createdAt)
 		if err != nil {
 			return err
 		}
-		if f, err = l.reloadIdentity(here); err != nil || f.Place == here {
+		if f, err = l.reloadIdentity(fingerprint); err != nil || f.Place == fingerprint {
 			return err
 		}
 		if !inUse {
-			if err := l.detachFromOriginal(&f, here, entries); err != nil {
+			if err := l.detachFromOriginal(&f, fingerprint, entries); err != nil {
 				return err
 			}
 		}
 	}
-	f.Place, l.identity = here, f.Identity
+	f.Place, l.identity = fingerprint, f.Identity
 	if err := f.write(l.clusterPath(), os.Rename); err != nil {
 		return fmt.Errorf("data directory %s: %w", l.dir, err)
 	}
@@ -62,13 +62,13 @@ func (l *Log) bindIdentity() error {
 }
 
 // detachFromOriginal generates a new identity for a copy, and removes the files that describe the original's nodes.
-func (l *Log) detachFromOriginal(f *clusterFile, here string, entries []string) error {
+func (l *Log) detachFromOriginal(f *clusterFile, fingerprint string, entries []string) error {
 	for _, path := range entries {
 		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("data directory: %w", err)
 		}
 	}
-	made := sha256.Sum256([]byte(f.Identity + " " + here)) // deterministic, so that concurrent starts agree
+	made := sha256.Sum256([]byte(f.Identity + " " + fingerprint)) // deterministic, so that concurrent starts agree
 	f.Identity = hex.EncodeToString(made[:12])
 	l.logger.Info("this data directory is a copy: it has a cluster of its own, beside that of the original", "dir", l.dir)
 	return nil
@@ -76,12 +76,12 @@ func (l *Log) detachFromOriginal(f *clusterFile, here string, entries []string) 
 
 // reloadIdentity reads cluster.json, and adopts the identity in it if it was generated for a directory with the given
 // fingerprint.
-func (l *Log) reloadIdentity(here string) (clusterFile, error) {
+func (l *Log) reloadIdentity(fingerprint string) (clusterFile, error) {
 	f, err := readCluster(l.clusterPath())
 	if err != nil {
 		return f, fmt.Errorf("data directory %s: %w", l.dir, err)
 	}
-	if f.Place == here {
+	if f.Place == fingerprint {
 		l.identity = f.Identity
 	}
 	return f, nil
@@ -101,11 +101,11 @@ func (l *Log) nodeFiles() (paths []string) {
 	return paths
 }
 
-// contentPredates reports whether the directory's content is older than the directory's creation time. This detects
+// contentOlderThan reports whether the directory's content is older than the directory's creation time. This detects
 // copies made from the first release, which stored no fingerprint. It also checks an owner record, because some copy
 // tools reset modification times.
-func (l *Log) contentPredates(born time.Time) bool {
-	if info, err := os.Stat(l.clusterPath()); err == nil && info.ModTime().Before(born) {
+func (l *Log) contentOlderThan(createdAt time.Time) bool {
+	if info, err := os.Stat(l.clusterPath()); err == nil && info.ModTime().Before(createdAt) {
 		return true
 	}
 	files, err := listPartitionFiles(l.partitionsDir())
@@ -114,7 +114,7 @@ func (l *Log) contentPredates(born time.Time) bool {
 	}
 	for _, partition := range files.partitions {
 		if owner, err := l.Owner(context.Background(), partition); err == nil && owner.Epoch != 0 {
-			return startedBefore(owner.Boot, born)
+			return startedBefore(owner.Boot, createdAt)
 		}
 	}
 	return false
@@ -128,7 +128,7 @@ func startedBefore(boot string, t time.Time) bool {
 
 // isInUse reports whether any node is sending heartbeats to this directory's registry. It ignores nodes that started
 // before the directory was created, because those use the directory that this one was copied from.
-func (l *Log) isInUse(born time.Time) (bool, error) {
+func (l *Log) isInUse(createdAt time.Time) (bool, error) {
 	first := map[string]uint64{} // heartbeat by boot ID
 	for deadline := time.Now().Add(inUseWait); ; time.Sleep(50 * time.Millisecond) {
 		entries, err := l.Entries(context.Background())
@@ -136,7 +136,7 @@ func (l *Log) isInUse(born time.Time) (bool, error) {
 			return false, err
 		}
 		for _, e := range entries {
-			if known, gone := roomlog.ProcessGone(e.OS); known && gone || startedBefore(e.Boot, born) {
+			if known, gone := roomlog.ProcessGone(e.OS); known && gone || startedBefore(e.Boot, createdAt) {
 				continue
 			}
 			beat, seen := first[e.Boot]

@@ -33,9 +33,9 @@ type clusterFile struct {
 // clusterPath returns the path of cluster.json.
 func (l *Log) clusterPath() string { return filepath.Join(l.dir, "cluster.json") }
 
-// identify reads the directory's identity, generating one if necessary. It rejects a directory that this process
+// loadOrCreateIdentity reads the directory's identity, generating one if necessary. It rejects a directory that this process
 // cannot use or that belongs to another cluster.
-func identify(dir string, opts Options) (string, error) {
+func loadOrCreateIdentity(dir string, opts Options) (string, error) {
 	path := filepath.Join(dir, "cluster.json")
 	f, err := readCluster(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -65,7 +65,7 @@ func identify(dir string, opts Options) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("data directory %s is not writable: %w (name another with --data)", dir, err)
 	}
-	err = sameUser(dir, path, probe.Name())
+	err = checkSameFileOwner(dir, path, probe.Name())
 	if err := errors.Join(err, probe.Close(), os.Remove(probe.Name())); err != nil {
 		return "", err
 	}
@@ -117,8 +117,8 @@ func checkMounted(dir string) error {
 	return fmt.Errorf("data directory %s was in use, but the disk at %s, which has its rooms, is not mounted: mount it; to begin without the old rooms, remove %s", dir, rooms, mark)
 }
 
-// hideFromOthers removes other users' permissions on a directory, which mkdir grants by default.
-func hideFromOthers(dir string) error {
+// removeWorldPermissions removes other users' permissions on a directory, which mkdir grants by default.
+func removeWorldPermissions(dir string) error {
 	info, err := os.Stat(dir)
 	if err != nil || info.Mode().Perm()&0o007 == 0 || runtime.GOOS == "windows" { // on Windows, modes do not control access
 		return err
@@ -200,9 +200,9 @@ func readCluster(path string) (f clusterFile, err error) {
 	return f, err
 }
 
-// write writes the file under a temporary name, then calls place (os.Link or os.Rename) to publish it at path, so
+// write writes the file under a temporary name, then calls publish (os.Link or os.Rename) to publish it at path, so
 // that it is complete even after a power failure.
-func (f clusterFile) write(path string, place func(from, to string) error) error {
+func (f clusterFile) write(path string, publish func(from, to string) error) error {
 	b, err := json.Marshal(f)
 	if err != nil {
 		return err
@@ -212,7 +212,7 @@ func (f clusterFile) write(path string, place func(from, to string) error) error
 	if err := writeFile(tmp, b, true); err != nil {
 		return err
 	}
-	return place(tmp, path)
+	return publish(tmp, path)
 }
 
 // syncDirs syncs the directory and its parent. Every process does this, because the one that created them may not

@@ -73,17 +73,17 @@ func (l *Log) HasUnerased(ctx context.Context, partition int) (has bool, err err
 	return has, err
 }
 
-// unerased is the erasure work pending in a partition file.
-type unerased struct {
+// pendingErasure is the erasure work pending in a partition file.
+type pendingErasure struct {
 	newestChange int64 // highest row of the unerased table, or 0; later rows wait for the next Erase
 	closedRoom   int64 // ID of a closed room that still has its text, or 0
 	mostlyFree   bool  // most pages are free, so VACUUM would shrink the file
 }
 
-func (u unerased) any() bool { return u != unerased{} }
+func (u pendingErasure) any() bool { return u != pendingErasure{} }
 
 // findUnerased reads the pending erasure work. The tables that it queries may not exist yet.
-func findUnerased(ctx context.Context, q rowQuerier) (found unerased, err error) {
+func findUnerased(ctx context.Context, q rowQuerier) (found pendingErasure, err error) {
 	if err := q.QueryRowContext(ctx, "SELECT 2 * freelist_count > page_count FROM pragma_freelist_count, pragma_page_count").Scan(&found.mostlyFree); err != nil {
 		return found, err
 	}
@@ -121,7 +121,7 @@ func (p *partitionFile) erase(ctx context.Context, conn *sql.Conn, epoch uint64)
 		return fmt.Errorf("%w: epoch %d of %s", roomlog.ErrFenced, now.Epoch, now.Name)
 	}
 	for found.closedRoom != 0 {
-		if err := deleteText(ctx, conn, found.closedRoom); err != nil {
+		if err := deleteClosedRoomText(ctx, conn, found.closedRoom); err != nil {
 			return err
 		}
 		if found, err = findUnerased(ctx, conn); err != nil {
@@ -141,9 +141,9 @@ func (p *partitionFile) erase(ctx context.Context, conn *sql.Conn, epoch uint64)
 	return err
 }
 
-// deleteText deletes a closed room's topic and messages, as Record.WithoutText does. The same transaction marks the
+// deleteClosedRoomText deletes a closed room's topic and messages, as Record.WithoutText does. The same transaction marks the
 // file for erasure.
-func deleteText(ctx context.Context, conn *sql.Conn, room int64) error {
+func deleteClosedRoomText(ctx context.Context, conn *sql.Conn, room int64) error {
 	tx, err := conn.BeginTx(ctx, nil)
 	if err != nil {
 		return err
@@ -162,7 +162,7 @@ func deleteText(ctx context.Context, conn *sql.Conn, room int64) error {
 		{"UPDATE records SET content = '' WHERE key = ?", []any{first}}, // the creation record
 		{
 			"UPDATE records SET kind = kind & ? | ?, content = ? WHERE key BETWEEN ? AND ? AND (kind & ? NOT IN (?, ?) OR ? AND instr(content, ?) = 0)",
-			[]any{ownBit, deleted.Kind, deleted.Content, first + 1, last, ownBit - 1, roomlog.KindSet, roomlog.KindName, comms.IsPersonal(name), `"key":"` + comms.FactClosed + `"`},
+			[]any{authenticatedBit, deleted.Kind, deleted.Content, first + 1, last, authenticatedBit - 1, roomlog.KindSet, roomlog.KindName, comms.IsPersonal(name), `"key":"` + comms.FactClosed + `"`},
 		},
 		{"DELETE FROM facts WHERE room = ? AND key <> ? AND ?", []any{room, comms.FactClosed, comms.IsPersonal(name)}},
 		{"UPDATE rooms SET description = '' WHERE id = ?", []any{room}},

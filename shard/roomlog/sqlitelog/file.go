@@ -95,18 +95,18 @@ type partitionFile struct {
 	// syncing can be slow.
 	checkpointing sync.Mutex
 
-	writeBlocker, readBlocker blocker // the processes that block writes and reads
+	writeBlocker, readBlocker lockBlocker // the processes that block writes and reads
 }
 
-// blocker tracks which process holds a needed lock, and since when.
-type blocker struct {
+// lockBlocker tracks which process holds a needed lock, and since when.
+type lockBlocker struct {
 	mu        sync.Mutex
 	holder    roomlog.OSProcess // zero if unknown
 	heldSince time.Time         // zero if not blocked
 }
 
 // clear resets the blocker after a successful operation.
-func (b *blocker) clear() {
+func (b *lockBlocker) clear() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.holder, b.heldSince = roomlog.OSProcess{}, time.Time{}
@@ -247,9 +247,9 @@ func (p *partitionFile) close() error {
 	return p.closeLocked()
 }
 
-// closeUnwritten closes the file if it has no writer and its write-ahead log is empty. Closing it in other cases
+// closeIfNoWrites closes the file if it has no writer and its write-ahead log is empty. Closing it in other cases
 // could make a new owner wait.
-func (p *partitionFile) closeUnwritten() error {
+func (p *partitionFile) closeIfNoWrites() error {
 	if !p.hasEmptyWAL() || !p.mu.TryLock() {
 		return nil
 	}
@@ -355,7 +355,7 @@ func (p *partitionFile) checkpoint(ctx context.Context) error {
 
 // blockedError looks up the lock's holder, updates b, and returns a *roomlog.BlockedError with the time for which
 // that process has held the lock.
-func (p *partitionFile) blockedError(b *blocker) error {
+func (p *partitionFile) blockedError(b *lockBlocker) error {
 	holder := lockHolder(p.path)
 	now := time.Now()
 	b.mu.Lock()

@@ -2,15 +2,15 @@ package sqlitelog
 
 import "fmt"
 
-// networkPrograms lists FUSE programs that serve network file systems, by mount subtype, as in "fuse.sshfs".
-var networkPrograms = []string{
+// networkFUSEPrograms lists FUSE programs that serve network file systems, by mount subtype, as in "fuse.sshfs".
+var networkFUSEPrograms = []string{
 	"sshfs", "glusterfs", "ceph", "ceph-fuse", "lustre", "mfs", "moosefs", "lizardfs", "saunafs", "juicefs", "seaweedfs", "beegfs", "xtreemfs",
 	"davfs", "davfs2", "curlftpfs", "smbnetfs", "nfs", "fuse-nfs", "afuse", "rclone", "s3fs", "goofys", "mountpoint-s3", "gcsfuse", "blobfuse", "blobfuse2",
 	"ossfs", "cosfs", "obsfs", "hdfs", "fuse_dfs", "gvfsd-fuse", "kio-fuse",
 }
 
-// networkError returns the error for a directory on a network file system. SQLite's locks may not work across hosts
+// networkFileSystemError returns the error for a directory on a network file system. SQLite's locks may not work across hosts
 // there, and its shared memory never does.
-func networkError(dir, kind string) error {
+func networkFileSystemError(dir, kind string) error {
 	return fmt.Errorf("data directory %s lies on a network file system (%s), where SQLite files get damaged: copy it to a disk of this machine and name that with --data; for shards on several machines, store the rooms in NATS with --log. If it is a disk of this machine all the same, as a volume in gVisor is, add --local-disk", dir, kind)
 }

@@ -27,8 +27,8 @@ func blockSize(st *unix.Statfs_t) uint64 {
 	return uint64(st.Bsize)
 }
 
-// checkFileSystem rejects network file systems.
-func checkFileSystem(dir string) error {
+// rejectNetworkFileSystem rejects network file systems.
+func rejectNetworkFileSystem(dir string) error {
 	var st unix.Statfs_t
 	if err := unix.Statfs(dir, &st); err != nil {
 		return fmt.Errorf("data directory %s: %w", dir, err)
@@ -38,7 +38,7 @@ func checkFileSystem(dir string) error {
 		kind = networkFUSE(dir)
 	}
 	if kind != "" {
-		return networkError(dir, kind)
+		return networkFileSystemError(dir, kind)
 	}
 	return nil
 }
@@ -70,7 +70,7 @@ func networkMount(mountinfo, device string) string {
 		if program == "fuse" { // older programs prefix the source: "sshfs#ada@host:/dir"
 			program, _, _ = strings.Cut(served[1], "#")
 		}
-		if slices.Contains(networkPrograms, strings.ToLower(program)) || strings.Contains(served[1], "://") {
+		if slices.Contains(networkFUSEPrograms, strings.ToLower(program)) || strings.Contains(served[1], "://") {
 			return program
 		}
 	}

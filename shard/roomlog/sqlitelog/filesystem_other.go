@@ -2,5 +2,5 @@
 
 package sqlitelog
 
-// checkFileSystem accepts every directory: network file systems are not recognised here.
-func checkFileSystem(string) error { return nil }
+// rejectNetworkFileSystem accepts every directory: network file systems are not recognised here.
+func rejectNetworkFileSystem(string) error { return nil }

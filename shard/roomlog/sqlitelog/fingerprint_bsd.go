@@ -11,8 +11,8 @@ import (
 
 // dirFingerprint identifies a directory by inode and creation time, which differ for any file-level copy. A disk
 // snapshot has the same fingerprint: the device number would distinguish it, but changes when a host or container
-// restarts. born is the creation time.
-func dirFingerprint(dir string) (place string, born time.Time, err error) {
+// restarts. createdAt is the creation time.
+func dirFingerprint(dir string) (fingerprint string, createdAt time.Time, err error) {
 	var st unix.Stat_t
 	if err := unix.Stat(dir, &st); err != nil {
 		return "", time.Time{}, fmt.Errorf("data directory: %s: %w", dir, err)

@@ -9,14 +9,14 @@ import (
 
 // dirFingerprint identifies a directory by inode and creation time, which differ for any file-level copy. A disk
 // snapshot has the same fingerprint: the device number would distinguish it, but changes when a host or container
-// restarts. born is the creation time, or zero if the file system does not record it.
-func dirFingerprint(dir string) (place string, born time.Time, err error) {
+// restarts. createdAt is the creation time, or zero if the file system does not record it.
+func dirFingerprint(dir string) (fingerprint string, createdAt time.Time, err error) {
 	var st unix.Statx_t
 	if err := unix.Statx(unix.AT_FDCWD, dir, 0, unix.STATX_INO|unix.STATX_BTIME, &st); err != nil {
 		return "", time.Time{}, fmt.Errorf("data directory: %s: %w", dir, err)
 	}
 	if st.Mask&unix.STATX_BTIME != 0 {
-		born = time.Unix(st.Btime.Sec, int64(st.Btime.Nsec))
+		createdAt = time.Unix(st.Btime.Sec, int64(st.Btime.Nsec))
 	}
-	return fmt.Sprintf("%d-%d.%09d", st.Ino, st.Btime.Sec, st.Btime.Nsec), born, nil
+	return fmt.Sprintf("%d-%d.%09d", st.Ino, st.Btime.Sec, st.Btime.Nsec), createdAt, nil
 }

@@ -5,4 +5,6 @@ package sqlitelog
 import "time"
 
 // dirFingerprint returns "" on this system, so copies are not detected.
-func dirFingerprint(string) (place string, born time.Time, err error) { return "", time.Time{}, nil }
+func dirFingerprint(string) (fingerprint string, createdAt time.Time, err error) {
+	return "", time.Time{}, nil
+}

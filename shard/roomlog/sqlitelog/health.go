@@ -19,7 +19,7 @@ var _ roomlog.Inspector = (*Log)(nil)
 func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 	dir := l.partitionsDir()
 	for _, p := range l.allFiles() {
-		p.closeIfLost()
+		p.closeIfReplaced()
 	}
 	if missing := missingDirFault(dir); missing != nil {
 		h.Faults, h.Stuck = append(h.Faults, *missing), true
@@ -65,12 +65,12 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 
 // missingFiles lists the partitions whose files have disappeared. present lists the partitions that currently have
 // files.
-func (l *Log) missingFiles(there []int) (missing []int) {
-	for _, partition := range there {
+func (l *Log) missingFiles(present []int) (missing []int) {
+	for _, partition := range present {
 		l.fileOf(partition).existed.Store(true)
 	}
 	for _, p := range l.allFiles() {
-		if !p.existed.Load() || slices.Contains(there, p.partition) {
+		if !p.existed.Load() || slices.Contains(present, p.partition) {
 			continue
 		}
 		if _, err := os.Stat(p.path); errors.Is(err, fs.ErrNotExist) { // if the file exists, it was created after the listing
@@ -115,10 +115,10 @@ func (l *Log) anyHasMessages(ctx context.Context, partitions []int) bool {
 	return false
 }
 
-// closeIfLost closes the file if it was removed or replaced while open. Otherwise appends would be acknowledged and
+// closeIfReplaced closes the file if it was removed or replaced while open. Otherwise appends would be acknowledged and
 // lost, and readers would miss what other processes write to the new file.
-func (p *partitionFile) closeIfLost() {
-	if !p.isLost() {
+func (p *partitionFile) closeIfReplaced() {
+	if !p.isReplacedOrRemoved() {
 		return
 	}
 	p.log.logger.Error("a room file in use was removed or replaced", "file", p.path)
@@ -128,13 +128,13 @@ func (p *partitionFile) closeIfLost() {
 	p.log.logClose(p, p.close())
 }
 
-// isLost reports whether the file is open but no longer at its path.
-func (p *partitionFile) isLost() bool {
+// isReplacedOrRemoved reports whether the file is open but no longer at its path.
+func (p *partitionFile) isReplacedOrRemoved() bool {
 	p.mu.RLock()
 	defer p.mu.RUnlock()
 	if p.db == nil {
 		return false
 	}
-	there, err := os.Stat(p.path)
-	return os.IsNotExist(err) || err == nil && !os.SameFile(there, p.id)
+	present, err := os.Stat(p.path)
+	return os.IsNotExist(err) || err == nil && !os.SameFile(present, p.id)
 }

@@ -22,9 +22,9 @@ const (
 	bootTolerance = 10 * time.Second        // allows for clock changes and the delay from process start to boot ID
 )
 
-// foreignBeats holds the first heartbeat seen from each node that appears to run on another host. After a reboot,
+// otherHostHeartbeats holds the first heartbeat seen from each node that appears to run on another host. After a reboot,
 // this includes the host's own old entries.
-type foreignBeats struct {
+type otherHostHeartbeats struct {
 	mu     sync.Mutex
 	byBoot map[string]uint64
 }
@@ -32,8 +32,8 @@ type foreignBeats struct {
 // checkOtherHosts returns an error if a node on another host is sending heartbeats to the registry. It waits only if
 // it finds a recent entry, not seen before, that may belong to such a node.
 func (l *Log) checkOtherHosts(ctx context.Context) error {
-	l.foreign.mu.Lock()
-	defer l.foreign.mu.Unlock()
+	l.otherHosts.mu.Lock()
+	defer l.otherHosts.mu.Unlock()
 	me := roomlog.ThisProcess()
 	watch := false
 	for deadline := time.Now().Add(otherHostWait); ; time.Sleep(100 * time.Millisecond) {
@@ -45,13 +45,13 @@ func (l *Log) checkOtherHosts(ctx context.Context) error {
 			if sameHost(me, e, time.Now()) {
 				continue
 			}
-			beat, seen := l.foreign.byBoot[e.Boot]
+			beat, seen := l.otherHosts.byBoot[e.Boot]
 			if seen && beat != e.Beat {
 				return fmt.Errorf("data directory %s is in use on another machine, by %s %s at %s, and SQLite files that two machines write get damaged: stop it there, or name a directory of this machine with --data; for shards on several machines, store the rooms in NATS with --log",
 					l.dir, e.Role, e.Name, e.Client)
 			}
 			if !seen {
-				l.foreign.byBoot[e.Boot] = e.Beat
+				l.otherHosts.byBoot[e.Boot] = e.Beat
 				watch = watch || l.recentlyWritten(e.Boot)
 			}
 		}

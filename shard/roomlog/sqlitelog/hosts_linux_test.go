@@ -137,10 +137,10 @@ func TestDetectsNetworkFileSystems(t *testing.T) {
 			t.Errorf("%s: %q, want %q", device, got, want)
 		}
 	}
-	if err := checkFileSystem(t.TempDir()); err != nil {
+	if err := rejectNetworkFileSystem(t.TempDir()); err != nil {
 		t.Error(err)
 	}
-	if err := networkError("/mnt/ssh", "sshfs"); !strings.Contains(err.Error(), "sshfs") || !strings.Contains(err.Error(), "--data") {
+	if err := networkFileSystemError("/mnt/ssh", "sshfs"); !strings.Contains(err.Error(), "sshfs") || !strings.Contains(err.Error(), "--data") {
 		t.Error(err)
 	}
 }

@@ -2,5 +2,5 @@
 
 package sqlitelog
 
-// checkLinks accepts every directory: hard links are not recognised here.
-func checkLinks(string) error { return nil }
+// rejectHardLinkedCopy accepts every directory: hard links are not recognised here.
+func rejectHardLinkedCopy(string) error { return nil }

@@ -9,15 +9,15 @@ import (
 	"syscall"
 )
 
-// checkLinks rejects a copy whose partition files are hard links to the original's, as made by cp -l. Each directory
+// rejectHardLinkedCopy rejects a copy whose partition files are hard links to the original's, as made by cp -l. Each directory
 // would have its own write-ahead log for the same database, so each would overwrite the other's data.
-func checkLinks(rooms string) error {
-	files, err := listPartitionFiles(rooms)
+func rejectHardLinkedCopy(partitionsDir string) error {
+	files, err := listPartitionFiles(partitionsDir)
 	if err != nil {
 		return err
 	}
 	for _, partition := range files.partitions {
-		path := filepath.Join(rooms, fmt.Sprintf("%03d.db", partition))
+		path := filepath.Join(partitionsDir, fmt.Sprintf("%03d.db", partition))
 		info, err := os.Stat(path)
 		if err != nil {
 			return err

@@ -42,14 +42,14 @@ func uptime() (up time.Duration, known bool) {
 // lockHolder returns the process that prevents others from writing to or opening the database at path, or the zero
 // value if it is unknown.
 func lockHolder(path string) roomlog.OSProcess {
-	if holder := holderOf(path+"-shm", walWriteLock); holder.PID != 0 {
+	if holder := findByteLockHolder(path+"-shm", walWriteLock); holder.PID != 0 {
 		return holder
 	}
-	return holderOf(path, dbSharedLock)
+	return findByteLockHolder(path, dbSharedLock)
 }
 
-// holderOf searches /proc/locks for the process that holds a write lock on the given byte of a file.
-func holderOf(path string, lock int64) roomlog.OSProcess {
+// findByteLockHolder searches /proc/locks for the process that holds a write lock on the given byte of a file.
+func findByteLockHolder(path string, lock int64) roomlog.OSProcess {
 	file, err := os.Stat(path)
 	if err != nil {
 		return roomlog.OSProcess{}

@@ -51,8 +51,8 @@ type Log struct {
 
 	vacuumMu sync.Mutex // held during VACUUM, which needs temporary disk space
 
-	foreign   foreignBeats
-	lastProbe probeCache
+	otherHosts otherHostHeartbeats
+	lastProbe  probeCache
 
 	checkpointSignal chan struct{} // capacity 1; wakes the checkpointer
 	stop             chan struct{} // closed to stop the checkpointer
@@ -79,23 +79,23 @@ func Open(dir string, opts Options) (*Log, error) {
 			return nil, fmt.Errorf("data directory %s: %w (name another with --data)", dir, err)
 		}
 	}
-	if err := checkFileSystem(dir); err != nil && !opts.LocalDisk {
+	if err := rejectNetworkFileSystem(dir); err != nil && !opts.LocalDisk {
 		return nil, err
 	}
-	identity, err := identify(dir, opts)
+	identity, err := loadOrCreateIdentity(dir, opts)
 	if err != nil {
 		return nil, err
 	}
 	if err := checkMounted(dir); err != nil {
 		return nil, err
 	}
-	if err := hideFromOthers(filepath.Join(dir, "partitions")); err != nil {
+	if err := removeWorldPermissions(filepath.Join(dir, "partitions")); err != nil {
 		opts.Logger.Warn("other users of this machine can read the rooms: take that right away with chmod o-rwx", "dir", filepath.Join(dir, "partitions"), "err", err)
 	}
 	if err := syncDirs(dir); err != nil {
 		return nil, fmt.Errorf("data directory %s: %w", dir, err)
 	}
-	l := &Log{dir: dir, identity: identity, sync: synced, logger: opts.Logger, foreign: foreignBeats{byBoot: map[string]uint64{}},
+	l := &Log{dir: dir, identity: identity, sync: synced, logger: opts.Logger, otherHosts: otherHostHeartbeats{byBoot: map[string]uint64{}},
 		checkpointSignal: make(chan struct{}, 1), stop: make(chan struct{})}
 	if err := l.checkOtherHosts(context.Background()); err != nil {
 		return nil, err
@@ -196,7 +196,7 @@ func (l *Log) runCheckpointer() {
 		var soonest time.Time
 		for _, p := range l.allFiles() {
 			if sweeping {
-				p.closeIfLost()
+				p.closeIfReplaced()
 				l.logClose(p, p.closeIdle())
 			}
 			due, at := p.checkpointDue(now)

@@ -46,7 +46,7 @@ func (l *Log) Owner(ctx context.Context, partition int) (o roomlog.Owner, err er
 func (l *Log) Acquire(_ context.Context, partition int, from, to roomlog.Owner) (roomlog.Owner, error) {
 	p := l.fileOf(partition)
 	to.Epoch, to.Released, to.NextName, to.NextAddr, to.Handover = max(from.Epoch+1, to.Epoch), false, "", "", nil
-	known, err := p.ownerTx(true, func(ctx context.Context, c *sql.Conn) error {
+	outcomeKnown, err := p.ownerTx(true, func(ctx context.Context, c *sql.Conn) error {
 		now, err := readOwner(ctx, c)
 		if err != nil {
 			return fmt.Errorf("%w: %w", roomlog.ErrRefused, err)
@@ -64,7 +64,7 @@ func (l *Log) Acquire(_ context.Context, partition int, from, to roomlog.Owner) 
 		return nil
 	})
 	if err != nil {
-		return roomlog.Owner{}, l.writeError("acquire", partition, known, err)
+		return roomlog.Owner{}, l.writeError("acquire", partition, outcomeKnown, err)
 	}
 	p.lostTail.Store(false)
 	failpoint.Hit("roomlog.acquire.afterCommit")
@@ -74,7 +74,7 @@ func (l *Log) Acquire(_ context.Context, partition int, from, to roomlog.Owner) 
 // Release gives the partition up if it is still held under epoch.
 func (l *Log) Release(_ context.Context, partition int, epoch uint64, r roomlog.Release) error {
 	p := l.fileOf(partition)
-	known, err := p.ownerTx(false, func(ctx context.Context, c *sql.Conn) error {
+	outcomeKnown, err := p.ownerTx(false, func(ctx context.Context, c *sql.Conn) error {
 		now, err := readOwner(ctx, c)
 		if err != nil {
 			return fmt.Errorf("%w: %w", roomlog.ErrRefused, err)
@@ -91,16 +91,16 @@ func (l *Log) Release(_ context.Context, partition int, epoch uint64, r roomlog.
 	if err == nil {
 		failpoint.Hit("roomlog.release.afterCommit")
 	}
-	return l.writeError("release", partition, known, err)
+	return l.writeError("release", partition, outcomeKnown, err)
 }
 
 // writeError wraps err so that it matches one of the errors of the roomlog contract. what and partition describe the
-// operation. known is false if the transaction's outcome is unknown.
-func (l *Log) writeError(what string, partition int, known bool, err error) error {
+// operation. outcomeKnown is false if the transaction's outcome is unknown.
+func (l *Log) writeError(what string, partition int, outcomeKnown bool, err error) error {
 	switch {
 	case err == nil:
 		return nil
-	case !known:
+	case !outcomeKnown:
 		err = fmt.Errorf("%w: %w", roomlog.ErrUnknown, err)
 	case !isContractError(err):
 		err = fmt.Errorf("%w: %w", roomlog.ErrRefused, err)

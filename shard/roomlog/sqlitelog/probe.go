@@ -47,7 +47,7 @@ func (l *Log) probeIfDue(ctx context.Context, free uint64) (fault *comms.Fault, 
 	defer t.mu.Unlock()
 	dir, err := os.Stat(path)
 	outdated := t.outdated.Swap(false) || time.Since(t.succeededAt) >= probeInterval
-	if err == nil && !outdated && os.SameFile(dir, t.dir) && mayWrite(path) == nil && free >= ampleSpace {
+	if err == nil && !outdated && os.SameFile(dir, t.dir) && checkFileWritable(path) == nil && free >= ampleSpace {
 		return nil, false
 	}
 	t.succeededAt = time.Time{}

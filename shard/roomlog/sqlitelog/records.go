@@ -228,7 +228,7 @@ func (l *Log) closeAfterRead(partition int) func() {
 	if p.isOpen() || !p.hasEmptyWAL() {
 		return func() {}
 	}
-	return func() { l.logClose(p, p.closeUnwritten()) }
+	return func() { l.logClose(p, p.closeIfNoWrites()) }
 }
 
 // Rooms lists rooms by name.

@@ -38,7 +38,7 @@ func (l *Log) writeEntry(e roomlog.Entry, sameLength bool) error {
 		return err
 	}
 	path := entryPath(l.dir, e.Boot)
-	if sameLength && hasSpace(l.dir) && overwrite(path, b, e.Beat%10 == 0) == nil {
+	if sameLength && hasSpace(l.dir) && overwriteInPlace(path, b, e.Beat%10 == 0) == nil {
 		return nil
 	}
 	err = writeFile(path+".tmp", b, false)
@@ -53,15 +53,15 @@ func (l *Log) writeEntry(e roomlog.Entry, sameLength bool) error {
 	return nil
 }
 
-// overwrite replaces a file's content with b, which has the same length. If grows is true, it also checks for free
+// overwriteInPlace replaces a file's content with b, which has the same length. If testFreeSpace is true, it also checks for free
 // space by extending the file briefly; file systems reserve the space without having to write it.
-func overwrite(path string, b []byte, grows bool) error {
+func overwriteInPlace(path string, b []byte, testFreeSpace bool) error {
 	f, err := os.OpenFile(path, os.O_WRONLY, 0)
 	if err != nil {
 		return err
 	}
 	failpoint.Hit("roomlog.beat.inWrite")
-	if grows {
+	if testFreeSpace {
 		_, err = f.WriteAt(padding, int64(len(b))) // trailing spaces are valid JSON
 		err = errors.Join(err, f.Truncate(int64(len(b))))
 	}

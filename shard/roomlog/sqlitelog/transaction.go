@@ -36,9 +36,9 @@ func (c pooledTx) commit() error  { return c.exec("COMMIT") }
 func (c pooledTx) rollback() bool { return c.exec("ROLLBACK") == nil }
 
 // appendTx runs f in a transaction on the partition's writer. If synced is true, this commit and all earlier ones are
-// on disk when it returns. On error, known reports whether it is certain that nothing was committed.
-func (p *partitionFile) appendTx(synced bool, f func(w *writer) error) (known bool, err error) {
-	known = true
+// on disk when it returns. On error, outcomeKnown reports whether it is certain that nothing was committed.
+func (p *partitionFile) appendTx(synced bool, f func(w *writer) error) (outcomeKnown bool, err error) {
+	outcomeKnown = true
 	err = p.withDB(func(*sql.DB) error {
 		p.writeMu.Lock()
 		defer p.writeMu.Unlock()
@@ -46,16 +46,16 @@ func (p *partitionFile) appendTx(synced bool, f func(w *writer) error) (known bo
 		if err != nil {
 			return err
 		}
-		known, err = p.runTx(w, synced, func() error { return f(w) })
+		outcomeKnown, err = p.runTx(w, synced, func() error { return f(w) })
 		return err
 	})
 	p.closeAfterFault(err)
-	return known, err
+	return outcomeKnown, err
 }
 
 // ownerTx is like appendTx, for a transaction that changes the owner record.
-func (p *partitionFile) ownerTx(synced bool, f func(ctx context.Context, c *sql.Conn) error) (known bool, err error) {
-	known = true
+func (p *partitionFile) ownerTx(synced bool, f func(ctx context.Context, c *sql.Conn) error) (outcomeKnown bool, err error) {
+	outcomeKnown = true
 	err = p.withDB(func(db *sql.DB) error {
 		p.writeMu.Lock()
 		defer p.writeMu.Unlock()
@@ -69,24 +69,24 @@ func (p *partitionFile) ownerTx(synced bool, f func(ctx context.Context, c *sql.
 			return fmt.Errorf("%w: %w", roomlog.ErrRefused, err)
 		}
 		defer conn.Close()
-		known, err = p.runTx(pooledTx{conn}, synced, func() error { return f(ctx, conn) })
+		outcomeKnown, err = p.runTx(pooledTx{conn}, synced, func() error { return f(ctx, conn) })
 		return err
 	})
 	p.closeAfterFault(err)
-	return known, err
+	return outcomeKnown, err
 }
 
 // closeAfterFault closes the partition's files after an SQLite failure, so that the next use reopens them. A
 // connection that was opened read-only stays read-only after the permissions are fixed, as do others opened while it
 // exists.
 func (p *partitionFile) closeAfterFault(err error) {
-	if isFault(err) {
+	if isUnexpectedSQLiteError(err) {
 		p.log.CloseIdle(p.partition)
 	}
 }
 
 // runTx begins t, runs f and commits. Its results are those of appendTx. The caller holds p.writeMu.
-func (p *partitionFile) runTx(t transaction, synced bool, f func() error) (known bool, err error) {
+func (p *partitionFile) runTx(t transaction, synced bool, f func() error) (outcomeKnown bool, err error) {
 	if synced && p.log.sync != roomlog.SyncFull {
 		// The sync mode is per connection, so set it on the one that commits.
 		if err := t.setSync(roomlog.SyncFull); err != nil {
@@ -131,8 +131,8 @@ func isWriteFailure(err error) bool {
 	return isFull(err) || errors.As(err, &e) && e.Code() == sqlite3.SQLITE_IOERR_WRITE
 }
 
-// isFault reports whether err is an SQLite error other than a held lock or a full disk.
-func isFault(err error) bool {
+// isUnexpectedSQLiteError reports whether err is an SQLite error other than a held lock or a full disk.
+func isUnexpectedSQLiteError(err error) bool {
 	var e interface{ Code() int }
 	return errors.As(err, &e) && !isBusy(err) && !isFull(err)
 }

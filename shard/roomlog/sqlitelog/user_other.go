@@ -7,11 +7,11 @@ import (
 	"os"
 )
 
-// sameUser accepts every directory: files have no owner that can be compared here.
-func sameUser(dir, there, made string) error { return nil }
+// checkSameFileOwner accepts every directory: files have no owner that can be compared here.
+func checkSameFileOwner(dir, there, made string) error { return nil }
 
-// mayWrite returns an error if the file at path is marked as read-only.
-func mayWrite(path string) error {
+// checkFileWritable returns an error if the file at path is marked as read-only.
+func checkFileWritable(path string) error {
 	info, err := os.Stat(path)
 	if err == nil && info.Mode().Perm()&0o200 == 0 {
 		err = fs.ErrPermission

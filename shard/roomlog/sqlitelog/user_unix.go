@@ -10,13 +10,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// sameUser rejects a directory in which new files would belong to a different system user than the existing ones. For
+// checkSameFileOwner rejects a directory in which new files would belong to a different system user than the existing ones. For
 // example, root can write anywhere, but the other nodes could not read its files. It compares the owners of an
 // existing file and of one just created. The directory's owner and the process's user are not compared, because a
 // volume may have been reassigned, or may show all files as belonging to one user.
-func sameUser(dir, there, made string) error {
+func checkSameFileOwner(dir, existingFile, newFile string) error {
 	var theirs, ours syscall.Stat_t
-	if err := errors.Join(syscall.Stat(there, &theirs), syscall.Stat(made, &ours)); err != nil {
+	if err := errors.Join(syscall.Stat(existingFile, &theirs), syscall.Stat(newFile, &ours)); err != nil {
 		return fmt.Errorf("data directory %s: %w", dir, err)
 	}
 	if theirs.Uid != ours.Uid {
@@ -26,7 +26,7 @@ func sameUser(dir, there, made string) error {
 	return nil
 }
 
-// mayWrite returns an error if this process may not read and write the file at path.
-func mayWrite(path string) error {
+// checkFileWritable returns an error if this process may not read and write the file at path.
+func checkFileWritable(path string) error {
 	return unix.Faccessat(unix.AT_FDCWD, path, unix.R_OK|unix.W_OK, unix.AT_EACCESS)
 }

@@ -91,21 +91,21 @@ func runWithRecord(s *direct.Stmt, room int64, epoch uint64, r *roomlog.Record) 
 		s.BindText(4, r.User), s.BindText(5, r.ID), s.BindInt(6, r.Time), s.BindText(7, r.Content))
 }
 
-// ownBit is set in the kind column if the author was authenticated (Record.Own). A separate column would require
+// authenticatedBit is set in the kind column if the author was authenticated (Record.Own). A separate column would require
 // migrating the files of the first release.
-const ownBit = 1 << 8
+const authenticatedBit = 1 << 8
 
 // kindColumn encodes a record's kind, and whether its author was authenticated, for the kind column.
 func kindColumn(r *roomlog.Record) int64 {
 	if r.Own {
-		return int64(r.Kind) | ownBit
+		return int64(r.Kind) | authenticatedBit
 	}
 	return int64(r.Kind)
 }
 
 // parseKind is the inverse of kindColumn.
-func parseKind(column int64) (kind roomlog.Kind, own bool) {
-	return roomlog.Kind(column &^ ownBit), column&ownBit != 0
+func parseKind(column int64) (kind roomlog.Kind, authenticated bool) {
+	return roomlog.Kind(column &^ authenticatedBit), column&authenticatedBit != 0
 }
 
 // roomID returns a room's ID, or 0 if the room does not exist.
@@ -138,8 +138,8 @@ func (w *writer) setDescription(room int64, topic string) error {
 }
 
 // runBound runs s, unless binding its parameters produced an error.
-func runBound(s *direct.Stmt, before ...error) error {
-	for _, err := range before {
+func runBound(s *direct.Stmt, bindErrs ...error) error {
+	for _, err := range bindErrs {
 		if err != nil {
 			return err
 		}

@@ -32,7 +32,7 @@ func AbortImport(ctx context.Context, log roomlog.Log, opts Options) (s Summary,
 		if err := worker.beginPartition(ctx, partition); err != nil {
 			return err
 		}
-		if stored[partition], err = sumOf(ctx, log, partition); err != nil {
+		if stored[partition], err = hashPartition(ctx, log, partition); err != nil {
 			return err
 		}
 		return worker.releasePartition(ctx)

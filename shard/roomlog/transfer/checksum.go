@@ -28,7 +28,7 @@ type roomSum struct {
 
 func newPartitionSum() *partitionSum { return &partitionSum{rooms: map[string]*roomSum{}} }
 
-// addRoom adds a room. Rooms may be added in any order, because end sorts them by name.
+// addRoom adds a room. Rooms may be added in any order, because endLine sorts them by name.
 func (s *partitionSum) addRoom(r roomLine) {
 	s.rooms[r.Room] = &roomSum{description: r.Description, first: r.First, head: roomlog.Position{Epoch: r.Epoch}, hash: sha256.New()}
 	s.names = append(s.names, r.Room)
@@ -53,8 +53,8 @@ func (s *partitionSum) addRecord(r *roomlog.Record) {
 	s.buf = b
 }
 
-// end returns the partition's last line, with its hash.
-func (s *partitionSum) end(partition int) endLine {
+// endLine returns the partition's last line, with its hash.
+func (s *partitionSum) endLine(partition int) endLine {
 	slices.Sort(s.names)
 	e := endLine{End: partition, Rooms: uint64(len(s.names))}
 	h := sha256.New()

@@ -66,16 +66,16 @@ func TestImportMarksClosedRoomTextForErasure(t *testing.T) {
 		t.Fatal(err)
 	}
 	s := newPartitionSum()
-	all, err := pinnedReadersOf(t.Context(), from, from.partition)
+	all, err := consistentReadersOf(t.Context(), from, from.partition)
 	if err == nil {
-		err = walk(t.Context(), from, from.partition, all,
+		err = walkInExportOrder(t.Context(), from, from.partition, all,
 			func(r roomLine) error { s.addRoom(r); return e.json.Encode(r) },
 			func(r *roomlog.Record) error {
 				s.addRecord(r)
 				return e.json.Encode(recordLine{r.Seq, r.Room, r.Epoch, r.Kind, r.Own, r.User, r.ID, r.Time, r.Content})
 			})
 	}
-	end := s.end(from.partition)
+	end := s.endLine(from.partition)
 	e.total.add(end)
 	if err := errors.Join(err, e.json.Encode(end), e.json.Encode(e.total.line()), e.w.Flush()); err != nil {
 		t.Fatal(err)

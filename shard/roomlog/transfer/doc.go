@@ -3,7 +3,7 @@
 // merge logs. Start with export.go and import.go.
 //
 // ExportFile counts the rooms and records and writes the header. For each partition it
-// then reads every room up to its current head, merges the rooms (walk) and writes
+// then reads every room up to its current head, merges the rooms and writes
 // their lines. Import appends the records to the new log under their original epochs,
 // reads each partition back, and compares its hash with the file's.
 //

@@ -36,13 +36,13 @@ func (o *Options) applyDefaults() {
 
 // exporter writes an export.
 type exporter struct {
-	log      roomlog.Log
-	opts     Options
-	w        *bufio.Writer
-	json     *json.Encoder // writes lines to w
-	total    *totalSum
-	done     uint64 // records written, including those of an interrupted run
-	expected uint64 // records in the log when the export began
+	log             roomlog.Log
+	opts            Options
+	w               *bufio.Writer
+	json            *json.Encoder // writes lines to w
+	total           *totalSum
+	recordsDone     uint64 // records written, including those of an interrupted run
+	recordsExpected uint64 // records in the log when the export began
 }
 
 func newExporter(log roomlog.Log, w io.Writer, opts Options) *exporter {
@@ -65,7 +65,7 @@ func Export(ctx context.Context, log roomlog.Log, w io.Writer, opts Options) (Su
 // ExportFile writes all rooms of log to path. It resumes an interrupted export to the same path.
 func ExportFile(ctx context.Context, log roomlog.Log, path string, opts Options) (s Summary, err error) {
 	opts.applyDefaults()
-	f, err := openPart(path)
+	f, err := openPartialFile(path)
 	if err != nil {
 		return s, err
 	}
@@ -101,13 +101,13 @@ func exportTo(ctx context.Context, log roomlog.Log, f *os.File, opts Options) (s
 			return s, err
 		}
 	} else {
-		opts.Note("going on with partition %d: %d records are in %s", from, e.done, f.Name())
+		opts.Note("going on with partition %d: %d records are in %s", from, e.recordsDone, f.Name())
 	}
 	return e.writePartitions(ctx, from)
 }
 
-// openPart opens path's .part file and locks it until it is closed.
-func openPart(path string) (*os.File, error) {
+// openPartialFile opens path's .part file and locks it until it is closed.
+func openPartialFile(path string) (*os.File, error) {
 	checkMissing := func() error {
 		if _, err := os.Stat(path); err == nil {
 			return fmt.Errorf("%s is there already: move it away, or name another file", path)
@@ -137,7 +137,7 @@ func openPart(path string) (*os.File, error) {
 func (e *exporter) resume(ctx context.Context, f *os.File) (from int, err error) {
 	bad := func(err error) (int, error) { return 0, fmt.Errorf("%s: %w (remove it to begin anew)", f.Name(), err) }
 	in := newLineReader(f)
-	h, err := in.header(e.opts.Partitions)
+	h, err := in.readHeader(e.opts.Partitions)
 	if errors.Is(err, errEndsEarly) {
 		return -1, e.truncate(f, 0)
 	}
@@ -150,7 +150,7 @@ func (e *exporter) resume(ctx context.Context, f *os.File) (from int, err error)
 	if now, err := e.version(ctx); err != nil || h.Version != now {
 		return bad(errors.Join(err, fmt.Errorf("it has version %d, and the log %d by now", h.Version, now)))
 	}
-	e.expected = h.Records
+	e.recordsExpected = h.Records
 	keep := in.offset
 	s := newPartitionSum()
 	for {
@@ -170,10 +170,10 @@ func (e *exporter) resume(ctx context.Context, f *os.File) (from int, err error)
 			}
 			s.addRecord(line.record())
 		case *endLine:
-			if got := s.end(line.End); got != *line {
+			if got := s.endLine(line.End); got != *line {
 				return bad(fmt.Errorf("partition %d is damaged", line.End))
 			}
-			same, err := e.unchanged(ctx, from, line.End, s)
+			same, err := e.logMatchesExport(ctx, from, line.End, s)
 			if err != nil {
 				return 0, err
 			}
@@ -181,7 +181,7 @@ func (e *exporter) resume(ctx context.Context, f *os.File) (from int, err error)
 				return from, e.truncate(f, keep)
 			}
 			e.total.add(*line)
-			e.done += line.Records
+			e.recordsDone += line.Records
 			from, keep, s = line.End+1, in.offset, newPartitionSum()
 		case *totalLine: // the export was complete, but the log may have grown since
 			return from, e.truncate(f, keep)
@@ -189,9 +189,9 @@ func (e *exporter) resume(ctx context.Context, f *os.File) (from int, err error)
 	}
 }
 
-// unchanged reports whether an interrupted export is still current: partition `to` has exactly the rooms in the
+// logMatchesExport reports whether an interrupted export is still current: partition `to` has exactly the rooms in the
 // checksum s, and the partitions from..to-1 have no rooms.
-func (e *exporter) unchanged(ctx context.Context, from, to int, s *partitionSum) (bool, error) {
+func (e *exporter) logMatchesExport(ctx context.Context, from, to int, s *partitionSum) (bool, error) {
 	for p := from; p <= to; p++ {
 		var all []*roomReader
 		if !slices.Contains(e.opts.Skip, p) {
@@ -203,7 +203,7 @@ func (e *exporter) unchanged(ctx context.Context, from, to int, s *partitionSum)
 		if p < to && len(all) > 0 || p == to && len(all) != len(s.rooms) {
 			return false, nil
 		}
-		hideClosed(all)
+		hideClosedRoomText(all)
 		for _, c := range all {
 			if r := s.rooms[c.info.Name]; r == nil || r.head != c.head || r.first != c.info.First || r.description != c.info.Description {
 				return false, nil
@@ -248,7 +248,7 @@ func (e *exporter) writeHeader(ctx context.Context) error {
 			h.Records += c.head.Seq + 1 - c.next
 		}
 	}
-	e.expected = h.Records
+	e.recordsExpected = h.Records
 	return e.json.Encode(h)
 }
 
@@ -269,22 +269,22 @@ func (e *exporter) writePartitions(ctx context.Context, from int) (Summary, erro
 
 // writePartition writes the lines of one partition, or nothing if it has no rooms.
 func (e *exporter) writePartition(ctx context.Context, p int) error {
-	all, err := pinnedReadersOf(ctx, e.log, p)
+	all, err := consistentReadersOf(ctx, e.log, p)
 	if err != nil || len(all) == 0 {
 		return err
 	}
 	if err := readCreations(ctx, e.log, p, all); err != nil {
 		return err
 	}
-	hideClosed(all)
+	hideClosedRoomText(all)
 	s := newPartitionSum()
-	err = walk(ctx, e.log, p, all, func(r roomLine) error {
+	err = walkInExportOrder(ctx, e.log, p, all, func(r roomLine) error {
 		s.addRoom(r)
 		return e.json.Encode(r)
 	}, func(r *roomlog.Record) error {
 		s.addRecord(r)
-		e.done++
-		e.opts.Progress(e.done, max(e.expected, e.done))
+		e.recordsDone++
+		e.opts.Progress(e.recordsDone, max(e.recordsExpected, e.recordsDone))
 		if err := ctx.Err(); err != nil {
 			return err
 		}
@@ -293,7 +293,7 @@ func (e *exporter) writePartition(ctx context.Context, p int) error {
 	if err != nil {
 		return err
 	}
-	end := s.end(p)
+	end := s.endLine(p)
 	e.total.add(end)
 	if err := e.json.Encode(end); err != nil {
 		return err

@@ -44,6 +44,6 @@ func (i *importer) finishUnused(ctx context.Context, worker *importer, partition
 	if err := worker.beginPartition(ctx, partition); err != nil {
 		return err
 	}
-	nothing := worker.sum.end(partition)
+	nothing := worker.sum.endLine(partition)
 	return worker.endPartition(ctx, &nothing)
 }

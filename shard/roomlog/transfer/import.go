@@ -27,11 +27,11 @@ type importer struct {
 	opts Options
 	boot string // boot ID in owner records; unchanged when the import is restarted
 
-	total    *totalSum    // checksum of the finished partitions
-	expected uint64       // number of records according to the export's header
-	done     uint64       // records stored, including those of an earlier run
-	finished map[int]bool // set of partitions whose import is complete
-	ended    int          // number of partitions that an earlier run has finished
+	total           *totalSum    // checksum of the finished partitions
+	recordsExpected uint64       // number of records according to the export's header
+	recordsDone     uint64       // records stored, including those of an earlier run
+	finished        map[int]bool // set of partitions whose import is complete
+	finishedEarlier int          // number of partitions that an earlier run has finished
 
 	// State of the current partition.
 	partition   int               // the partition being imported; -1 if there is none
@@ -49,17 +49,17 @@ func Import(ctx context.Context, log roomlog.Log, r io.Reader, opts Options) (s 
 	opts.applyDefaults()
 	// An editor or a shell may have removed the final newline.
 	in := newLineReader(io.MultiReader(textfile.NewReader(r), strings.NewReader("\n")))
-	h, err := in.header(opts.Partitions)
+	h, err := in.readHeader(opts.Partitions)
 	if err != nil {
 		return s, err
 	}
-	i := &importer{log: log, opts: opts, boot: "import-" + h.Log, total: newTotalSum(), expected: h.Records, finished: map[int]bool{}, partition: -1}
+	i := &importer{log: log, opts: opts, boot: "import-" + h.Log, total: newTotalSum(), recordsExpected: h.Records, finished: map[int]bool{}, partition: -1}
 	leave, err := i.register(ctx)
 	if err != nil {
 		return s, err
 	}
 	defer func() { err = errors.Join(err, leave()) }()
-	if i.ended < opts.Partitions {
+	if i.finishedEarlier < opts.Partitions {
 		if err := i.setVersion(ctx, h.Version+roomlog.Importing); err != nil {
 			return s, err
 		}
@@ -83,7 +83,7 @@ func Import(ctx context.Context, log roomlog.Log, r io.Reader, opts Options) (s 
 			if got := i.total.line(); got != *line {
 				return s, fmt.Errorf("the export says %s and holds %s: it is damaged", Summary{line.Rooms, line.Records, line.Hash}, i.total.Summary)
 			}
-			if err := in.end(); err != nil {
+			if err := in.checkAtEOF(); err != nil {
 				return s, err
 			}
 			if err := i.finishRemaining(ctx, i.finishUnused); err != nil {
@@ -149,8 +149,8 @@ func (i *importer) importRecord(ctx context.Context, line *recordLine) error {
 	r := line.record()
 	i.sum.addRecord(r)
 	if head, there := i.heads[r.Room]; there && r.Seq <= head {
-		i.done++
-		i.opts.Progress(i.done, i.expected)
+		i.recordsDone++
+		i.opts.Progress(i.recordsDone, i.recordsExpected)
 		return nil
 	}
 	return i.addToBatch(ctx, r.Epoch, *r)
@@ -182,15 +182,15 @@ func (i *importer) beginPartition(ctx context.Context, partition int) error {
 	}
 	i.partition, i.sum, i.heads, i.wasComplete = partition, newPartitionSum(), map[string]uint64{}, false
 	var err error
-	if i.owner, err = i.ownerOf(ctx, partition); err != nil || i.owner.Epoch == 0 {
+	if i.owner, err = i.readImportOwner(ctx, partition); err != nil || i.owner.Epoch == 0 {
 		return err
 	}
 	i.wasComplete = i.owner.Released
 	return i.readHeads(ctx)
 }
 
-// ownerOf reads a partition's owner record. It returns an error if anything but this import has used the partition.
-func (i *importer) ownerOf(ctx context.Context, partition int) (o roomlog.Owner, err error) {
+// readImportOwner reads a partition's owner record. It returns an error if anything but this import has used the partition.
+func (i *importer) readImportOwner(ctx context.Context, partition int) (o roomlog.Owner, err error) {
 	err = retryRefused(ctx, func() (err error) { o, err = i.log.Owner(ctx, partition); return err })
 	if err == nil && o.Epoch != 0 && o.Boot != i.boot {
 		err = fmt.Errorf("partition %d was used before (epoch %d of %s), and an import needs an empty log: name a new --data, or --cluster on NATS", partition, o.Epoch, o.Name)
@@ -235,17 +235,17 @@ func (i *importer) storeBatch(ctx context.Context) error {
 			for _, r := range batch {
 				i.heads[r.Room] = max(i.heads[r.Room], r.Seq)
 				if r.Seq > 0 {
-					i.done++
+					i.recordsDone++
 				}
 			}
-			i.opts.Progress(i.done, i.expected)
+			i.opts.Progress(i.recordsDone, i.recordsExpected)
 			return nil
 		}
 		// Skip what an earlier run, or an attempt with a lost response, has already stored.
 		if lookErr := i.readHeads(ctx); lookErr != nil {
 			return errors.Join(err, lookErr)
 		}
-		batch = i.missing(batch)
+		batch = i.unstoredRecords(batch)
 		if len(batch) == 0 {
 			return nil
 		}
@@ -256,8 +256,8 @@ func (i *importer) storeBatch(ctx context.Context) error {
 	})
 }
 
-// missing returns the records of batch that the log does not have.
-func (i *importer) missing(batch []roomlog.Record) (left []roomlog.Record) {
+// unstoredRecords returns the records of batch that the log does not have.
+func (i *importer) unstoredRecords(batch []roomlog.Record) (left []roomlog.Record) {
 	for _, r := range batch {
 		head, there := i.heads[r.Room]
 		switch {
@@ -268,7 +268,7 @@ func (i *importer) missing(batch []roomlog.Record) (left []roomlog.Record) {
 		case !there || r.Seq > head:
 			left = append(left, r)
 		default:
-			i.done++
+			i.recordsDone++
 		}
 	}
 	return left
@@ -303,10 +303,10 @@ func (i *importer) endPartition(ctx context.Context, line *endLine) error {
 	if err := i.storeBatch(ctx); err != nil {
 		return err
 	}
-	if got := i.sum.end(i.partition); got != *line {
+	if got := i.sum.endLine(i.partition); got != *line {
 		return fmt.Errorf("partition %d of the export says %d rooms, %d records, sha256 %s and holds %d, %d, %s: it is damaged", line.End, line.Rooms, line.Records, line.Hash, got.Rooms, got.Records, got.Hash)
 	}
-	stored, err := sumOf(ctx, i.log, i.partition)
+	stored, err := hashPartition(ctx, i.log, i.partition)
 	if err != nil {
 		return err
 	}

@@ -141,8 +141,8 @@ func (l *lineReader) read() ([]byte, error) {
 	}
 }
 
-// end returns an error if anything follows the last line of the export.
-func (l *lineReader) end() error {
+// checkAtEOF returns an error if anything follows the last line of the export.
+func (l *lineReader) checkAtEOF() error {
 	last := l.n
 	if _, err := l.read(); !errors.Is(err, errEndsEarly) {
 		return fmt.Errorf("line %d follows the end of the export, which is line %d: import each export by itself, into a cluster of its own", l.n, last)
@@ -170,8 +170,8 @@ func parseLine(b []byte) (any, error) {
 	return into, json.Unmarshal(b, into)
 }
 
-// header reads the first line and checks that this program can use the export.
-func (l *lineReader) header(partitions int) (header, error) {
+// readHeader reads the first line and checks that this program can use the export.
+func (l *lineReader) readHeader(partitions int) (header, error) {
 	line, err := l.next()
 	if err != nil {
 		return header{}, err

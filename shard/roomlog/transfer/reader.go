@@ -87,8 +87,8 @@ func (c *roomReader) fill(ctx context.Context, log roomlog.Log, partition int) e
 	return nil
 }
 
-// hideClosed makes closed rooms read as if they were erased, since the log may not have erased them yet.
-func hideClosed(rooms []*roomReader) {
+// hideClosedRoomText makes closed rooms read as if they were erased, since the log may not have erased them yet.
+func hideClosedRoomText(rooms []*roomReader) {
 	for _, c := range rooms {
 		if c.info.IsClosed() {
 			c.hidesText, c.info.Description = true, ""
@@ -139,7 +139,7 @@ func (c *roomReader) line(partition int) roomLine {
 func (c *roomReader) done() bool { return c.lineWritten && len(c.page) == 0 && c.next > c.head.Seq }
 
 // readersOf returns a reader for each of a partition's rooms, sorted by name, that reads up to the room's current
-// head. The topic may not be consistent with that head; see pinnedReadersOf.
+// head. The topic may not be consistent with that head; see consistentReadersOf.
 func readersOf(ctx context.Context, log roomlog.Log, partition int) (all []*roomReader, err error) {
 	for after := ""; ; {
 		var rooms []roomlog.RoomInfo
@@ -170,22 +170,22 @@ func headOf(ctx context.Context, log roomlog.Log, partition int, room string) (a
 	return at, info, err
 }
 
-// pinnedReadersOf is like readersOf, but each room's topic is consistent with its records up to the head. An import
+// consistentReadersOf is like readersOf, but each room's topic is consistent with its records up to the head. An import
 // verifies both.
-func pinnedReadersOf(ctx context.Context, log roomlog.Log, partition int) ([]*roomReader, error) {
+func consistentReadersOf(ctx context.Context, log roomlog.Log, partition int) ([]*roomReader, error) {
 	all, err := readersOf(ctx, log, partition)
 	for _, c := range all {
-		if err := c.pin(ctx, log, partition); err != nil {
+		if err := c.alignTopicWithHead(ctx, log, partition); err != nil {
 			return nil, err
 		}
 	}
 	return all, err
 }
 
-// pin makes the reader's topic and closed state consistent with its head, the last record to export. It may advance
+// alignTopicWithHead makes the reader's topic and closed state consistent with its head, the last record to export. It may advance
 // the head to a later topic change or to the closing. This is needed because a live room can change, and Log.Head
 // does not read the position and topic atomically.
-func (c *roomReader) pin(ctx context.Context, log roomlog.Log, partition int) error {
+func (c *roomReader) alignTopicWithHead(ctx context.Context, log roomlog.Log, partition int) error {
 	_, info, err := headOf(ctx, log, partition, c.info.Name)
 	if err != nil {
 		return err
@@ -221,9 +221,9 @@ func (c *roomReader) pin(ctx context.Context, log roomlog.Log, partition int) er
 	}
 }
 
-// walk calls room for each room of a partition and record for each of its records,
+// walkInExportOrder calls room for each room of a partition and record for each of its records,
 // ordered by epoch, room and sequence.
-func walk(ctx context.Context, log roomlog.Log, partition int, all []*roomReader, room func(roomLine) error, record func(*roomlog.Record) error) error {
+func walkInExportOrder(ctx context.Context, log roomlog.Log, partition int, all []*roomReader, room func(roomLine) error, record func(*roomlog.Record) error) error {
 	for {
 		var epoch uint64
 		left := false
@@ -261,15 +261,15 @@ func walk(ctx context.Context, log roomlog.Log, partition int, all []*roomReader
 	}
 }
 
-// sumOf reads a partition and hashes it.
-func sumOf(ctx context.Context, log roomlog.Log, partition int) (endLine, error) {
-	all, err := pinnedReadersOf(ctx, log, partition)
+// hashPartition reads a partition and hashes it.
+func hashPartition(ctx context.Context, log roomlog.Log, partition int) (endLine, error) {
+	all, err := consistentReadersOf(ctx, log, partition)
 	if err != nil {
 		return endLine{}, err
 	}
 	s := newPartitionSum()
-	err = walk(ctx, log, partition, all,
+	err = walkInExportOrder(ctx, log, partition, all,
 		func(r roomLine) error { s.addRoom(r); return nil },
 		func(r *roomlog.Record) error { s.addRecord(r); return nil })
-	return s.end(partition), err
+	return s.endLine(partition), err
 }

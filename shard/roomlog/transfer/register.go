@@ -19,16 +19,16 @@ const heartbeatInterval = 500 * time.Millisecond
 // export. It then adds the import to the heartbeat registry, so that no shard takes its partitions. The caller must
 // call leave.
 func (i *importer) register(ctx context.Context) (leave func() error, err error) {
-	if err := i.checkUnused(ctx); err != nil {
+	if err := i.checkNoLiveNodes(ctx); err != nil {
 		return nil, err
 	}
 	for p := range i.opts.Partitions {
-		o, err := i.ownerOf(ctx, p)
+		o, err := i.readImportOwner(ctx, p)
 		if err != nil {
 			return nil, err
 		}
 		if o.Released {
-			i.ended++
+			i.finishedEarlier++
 		}
 	}
 	self := roomlog.Process{Name: importName, Boot: i.boot, Role: importName, OS: roomlog.ThisProcess(), Version: roomlog.NewestVersion}
@@ -56,8 +56,8 @@ func (i *importer) register(ctx context.Context) (leave func() error, err error)
 	}, nil
 }
 
-// checkUnused returns an error if any node in the heartbeat registry is alive.
-func (i *importer) checkUnused(ctx context.Context) error {
+// checkNoLiveNodes returns an error if any node in the heartbeat registry is alive.
+func (i *importer) checkNoLiveNodes(ctx context.Context) error {
 	var living []roomlog.Entry
 	err := retryRefused(ctx, func() (err error) { living, err = roomlog.LiveNodes(ctx, i.log); return err })
 	if err == nil && len(living) > 0 {
