@@ -61,3 +61,6 @@ type Position struct {
 	Seq   uint64
 	Epoch uint64
 }
+
+// RoomCreatedText is the text of a room's first record, which makes its creator the owner.
+const RoomCreatedText = "made the room"

@@ -1,10 +1,6 @@
 package roomlog
 
-import (
-	"context"
-
-	"positivity-exchange/comms"
-)
+import "context"
 
 // Owner is a partition's owner record. An unused partition has the zero Owner, with epoch 0.
 type Owner struct {
@@ -124,48 +120,4 @@ type Reader interface {
 	// Rooms lists rooms by name, beginning after the name `after`. No ownership is
 	// needed; a partition never used has no rooms.
 	Rooms(ctx context.Context, partition int, after string, limit int) ([]RoomInfo, error)
-}
-
-// FileUser is implemented by logs that keep files open for each partition in use.
-type FileUser interface {
-	// FilesOfPartition returns the number of file descriptors per open partition.
-	FilesOfPartition() int
-}
-
-// FilesOfPartition returns the number of file descriptors that log needs per open partition.
-func FilesOfPartition(log Log) int {
-	if l, ok := log.(FileUser); ok {
-		return l.FilesOfPartition()
-	}
-	return 0
-}
-
-// Forcer is implemented by logs that can kill a process that is suspended inside a transaction. The caller must first
-// ensure that the process runs only shards, and that all of them are considered dead.
-type Forcer interface {
-	// End kills the process identified by b, if it is still the same process and still holds the lock. It returns
-	// once the lock is free.
-	End(ctx context.Context, b *BlockedError) error
-}
-
-// Checker is implemented by logs that can check whether a shard could use them.
-type Checker interface {
-	// CheckWritable quickly tests the operations that a shard needs, without changing stored data. Its error names
-	// the cause and the fix. A full log is not an error, because shards wait for space.
-	CheckWritable(ctx context.Context) error
-}
-
-// Health describes the condition of a log's underlying store.
-type Health struct {
-	Faults          []comms.Fault // problems that prevent writes, or soon will
-	Stuck           bool          // storage rejects writes to every room that has messages or, if none has any, to all rooms
-	MissingReplicas int           // replicas that do not respond
-	DiskFree        uint64        // free bytes on the data disk
-	DiskSize        uint64        // size of the data disk in bytes; 0 if both figures are unknown
-}
-
-// Inspector is implemented by logs that can diagnose their store while in use.
-type Inspector interface {
-	// Inspect returns the store's health without changing stored data. It is called every few seconds.
-	Inspect(ctx context.Context) Health
 }

@@ -62,7 +62,7 @@ func (l *Log) Head(ctx context.Context, partition int, room string) (at roomlog.
 
 // cacheHead caches a room's newest sequence for the first append. It also caches whether the partition has never had
 // an edit or truncation, which lets reads skip looking for edited records. The values were read at stream sequence
-// readAtSeq, and are dropped if the partition has been written since.
+// "seen", and are dropped if the partition has been written since.
 func (p *partitionState) cacheHead(room string, head, seen uint64, neverEditedOrCut bool) {
 	if !p.mu.TryLock() {
 		return // a write is in progress

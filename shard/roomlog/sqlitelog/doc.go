@@ -1,6 +1,6 @@
 // Package sqlitelog implements roomlog.Log with one SQLite file per partition,
 // in a directory shared by the shards of a single host. For several hosts, use
-// jetstreamlog. Start with log.go, then records.go.
+// jetstreamlog. Start with log.go, then append.go.
 //
 //	cluster.json         the directory's identity, fingerprint, version and cluster
 //	partitions/017.db    owner record, rooms and records of partition 17
@@ -46,5 +46,5 @@
 // the newest records in shared memory. Open rejects known network file systems, and a
 // registry with a live node on another host. Containers on one host count as one host.
 //
-// A copy of the directory is a separate cluster: copydetect.go gives it a new identity.
+// A copy of the directory is a separate cluster: copy_detection.go gives it a new identity.
 package sqlitelog

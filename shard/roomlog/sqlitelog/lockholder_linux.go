@@ -26,19 +26,6 @@ const walWriteLock = 120
 // one to close it holds that lock exclusively until the write-ahead log is gone.
 const dbSharedLock = 0x40000002
 
-// hasSpace reports whether a file system has space for more than a few small files.
-func hasSpace(dir string) bool {
-	var st unix.Statfs_t
-	return unix.Statfs(dir, &st) == nil && st.Bavail > 256
-}
-
-// uptime returns the time since the kernel booted. known is false if it cannot be read.
-func uptime() (up time.Duration, known bool) {
-	var ts unix.Timespec
-	err := unix.ClockGettime(unix.CLOCK_BOOTTIME, &ts)
-	return time.Duration(ts.Nano()), err == nil
-}
-
 // lockHolder returns the process that prevents others from writing to or opening the database at path, or the zero
 // value if it is unknown.
 func lockHolder(path string) roomlog.OSProcess {

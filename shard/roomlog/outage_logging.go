@@ -71,7 +71,7 @@ func (o *Outage) Observe(err error, logAttrs ...any) {
 func (o *Outage) Active() bool { return o.failing.Load() }
 
 // Ongoing returns the start time and first error of the current outage. The error is nil if there is no outage, or if
-// nothing has failed recently or since wellSince, when the store was last found healthy.
+// nothing has failed recently or since healthySince, when the store was last found healthy.
 func (o *Outage) Ongoing(healthySince time.Time) (since time.Time, err error) {
 	if !o.failing.Load() {
 		return since, nil

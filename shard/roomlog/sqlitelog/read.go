@@ -5,107 +5,12 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 
 	sqlite3 "modernc.org/sqlite/lib"
 
-	"positivity-exchange/shard/failpoint"
 	"positivity-exchange/shard/roomlog"
 )
-
-// Append stores all records in one transaction, or none.
-func (l *Log) Append(_ context.Context, partition int, epoch uint64, records []roomlog.Record) error {
-	p := l.fileOf(partition)
-	var found map[string]int64 // room IDs looked up or created here; cached only after the commit
-	failpoint.Hit("roomlog.append.beforeBegin")
-	if failpoint.Fails("roomlog.append.refuse") {
-		return fmt.Errorf("%w: a failpoint", roomlog.ErrRefused)
-	}
-	if p.lostTail.Load() {
-		return fmt.Errorf("append to partition %d: %w: %w", partition, roomlog.ErrRefused, roomlog.ErrLostTail)
-	}
-	// A new room must survive a power failure, or its clients could not be told where its history ends. The same
-	// applies to records that affect permissions.
-	onlyReact := roomlog.IsReactionOnly(records)
-	synced := !onlyReact && slices.ContainsFunc(records, func(r roomlog.Record) bool { return r.NeedsSync() })
-	known, err := p.appendTx(synced, func(w *writer) error {
-		if err := w.checkOwner(epoch); err != nil {
-			return err
-		}
-		for i := range records {
-			r := &records[i]
-			room, ok := p.roomIDs[r.Room]
-			if !ok || r.Kind == roomlog.KindCreated {
-				if found == nil {
-					found = map[string]int64{}
-				}
-				var err error
-				if room, err = w.findOrCreateRoom(found, r); err != nil {
-					return err
-				}
-			}
-			if r.Seq > maxSeq {
-				return fmt.Errorf("%w: sequence %d", roomlog.ErrRefused, r.Seq)
-			}
-			if r.Kind == roomlog.KindChanged {
-				if err := w.replaceRecord(room, epoch, r, !onlyReact); err != nil {
-					return err
-				}
-				continue
-			}
-			if !r.IsStateOnly() {
-				if err := w.insertRecord(room, epoch, r); err != nil {
-					return err
-				}
-			}
-			if r.Kind == roomlog.KindTopic {
-				if err := w.setDescription(room, r.Content); err != nil {
-					return err
-				}
-			}
-			for _, fact := range r.RoomFacts() {
-				if err := w.setFact(room, fact); err != nil {
-					return err
-				}
-			}
-		}
-		failpoint.Hit("roomlog.append.inTx")
-		return nil
-	})
-	if err != nil {
-		return l.writeError("append to", partition, known, err)
-	}
-	failpoint.Hit("roomlog.append.afterCommit")
-	if failpoint.Fails("roomlog.append.lose") {
-		return fmt.Errorf("%w: a failpoint", roomlog.ErrUnknown)
-	}
-	if found != nil {
-		p.writeMu.Lock()
-		maps.Copy(p.roomIDs, found)
-		p.writeMu.Unlock()
-	}
-	return nil
-}
-
-// findOrCreateRoom returns the ID of r's room and adds it to found. If r is a creation record, it creates the room.
-func (w *writer) findOrCreateRoom(found map[string]int64, r *roomlog.Record) (id int64, err error) {
-	if id, ok := found[r.Room]; ok && r.Kind != roomlog.KindCreated {
-		return id, nil
-	}
-	switch id, err = w.roomID(r.Room); {
-	case err != nil:
-		return 0, err
-	case r.Kind == roomlog.KindCreated && id != 0:
-		return 0, fmt.Errorf("%w: %s", roomlog.ErrRoomExists, r.Room)
-	case r.Kind == roomlog.KindCreated:
-		id, err = w.createRoom(r.Room, r.Content)
-	case id == 0:
-		return 0, fmt.Errorf("%w: %s", roomlog.ErrNoRoom, r.Room)
-	}
-	found[r.Room] = id
-	return id, err
-}
 
 // findRoom returns a room's ID and topic, or ErrNoRoom.
 func findRoom(ctx context.Context, q rowQuerier, name string) (id int64, description string, err error) {

@@ -30,6 +30,3 @@ func (i *RoomInfo) RemovedTopic() (topic Record, ok bool) {
 	_, err := fmt.Sscanf(i.Facts[FactTopicAuthor], "%d %q %d %d", &topic.Seq, &topic.User, &topic.Time, &checksum)
 	return topic, err == nil && topic.Seq < i.First && topic.Content != "" && checksum == topicChecksum(topic.Content)
 }
-
-// RoomCreatedText is the text of a room's first record, which makes its creator the owner.
-const RoomCreatedText = "made the room"

@@ -4,18 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 	"unicode/utf8"
 
 	"positivity-exchange/comms"
-	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/roomlog"
-)
-
-// Retry timing for refused calls. retryTimeout is longer than a stream's leader election.
-const (
-	retryTimeout  = 30 * time.Second
-	retryInterval = 100 * time.Millisecond
 )
 
 // Limits for one page of a room. Every room of a partition holds one page in memory.
@@ -23,20 +15,6 @@ const (
 	pageRecords = 128
 	pageBytes   = 64 << 10
 )
-
-// retryRefused retries f for up to retryTimeout while it returns ErrRefused, unless the data is damaged.
-func retryRefused(ctx context.Context, f func() error) error {
-	deadline := time.Now().Add(retryTimeout)
-	for {
-		err := f()
-		if !errors.Is(err, roomlog.ErrRefused) || errors.Is(err, roomlog.ErrDamaged) || time.Now().After(deadline) {
-			return err
-		}
-		if ctxtime.Sleep(ctx, retryInterval) != nil {
-			return errors.Join(ctx.Err(), err)
-		}
-	}
-}
 
 // errTruncated means that a room was truncated while it was being read.
 var errTruncated = errors.New("old records were removed meanwhile: repeat the export")

@@ -1,0 +1,45 @@
+package jetstreamlog
+
+import (
+	"context"
+	"encoding/json"
+
+	"github.com/nats-io/nats.go"
+)
+
+// erasureList lists, by room, the changed records whose old text may still be in the servers' files. Truncated rooms are
+// listed too, possibly without records. The list is stored as one message that each change replaces. The message is
+// kept even when the list is empty, to show that the partition has changed records.
+type erasureList map[string][]uint64
+
+func unerasedSubject(p *partitionState) string { return p.filter[:len(p.filter)-1] + "_unerased" }
+
+// readUnerased reads the partition's list of records whose old text is yet to be erased.
+func (l *Log) readUnerased(ctx context.Context, p *partitionState) (list erasureList, err error) {
+	newest, err := l.newestMessages(ctx, p, unerasedSubject(p))
+	if err != nil {
+		return nil, err
+	}
+	return decodeUnerased(newest[unerasedSubject(p)])
+}
+
+// decodeUnerased decodes the list of records that await erasure. The zero message yields an empty list.
+func decodeUnerased(m message) (list erasureList, err error) {
+	if len(m.data) == 0 {
+		return erasureList{}, nil
+	}
+	if err := json.Unmarshal(m.data, &list); err != nil {
+		return nil, damagedError(m, err)
+	}
+	return list, nil
+}
+
+// message encodes the list of records that await erasure as a NATS message that replaces the partition's previous
+// list.
+func (list erasureList) message(p *partitionState) (*nats.Msg, error) {
+	b, err := json.Marshal(list)
+	m := nats.NewMsg(unerasedSubject(p))
+	m.Data = b
+	m.Header.Set(headerRollup, "sub")
+	return m, err
+}

@@ -1,0 +1,30 @@
+package transfer
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"positivity-exchange/resources/ctxtime"
+	"positivity-exchange/shard/roomlog"
+)
+
+// Retry timing for refused calls. retryTimeout is longer than a stream's leader election.
+const (
+	retryTimeout  = 30 * time.Second
+	retryInterval = 100 * time.Millisecond
+)
+
+// retryRefused retries f for up to retryTimeout while it returns ErrRefused, unless the data is damaged.
+func retryRefused(ctx context.Context, f func() error) error {
+	deadline := time.Now().Add(retryTimeout)
+	for {
+		err := f()
+		if !errors.Is(err, roomlog.ErrRefused) || errors.Is(err, roomlog.ErrDamaged) || time.Now().After(deadline) {
+			return err
+		}
+		if ctxtime.Sleep(ctx, retryInterval) != nil {
+			return errors.Join(ctx.Err(), err)
+		}
+	}
+}
