@@ -35,8 +35,8 @@ func (c *core) FocusedState() state.State {
 	return st
 }
 
-// Tick must be called a few times a second. It treats a front end
-// that does not report focus as unfocused after idleTimeout.
+// Tick must be called a few times a second. It treats a front end that does not report focus as unfocused after
+// idleTimeout.
 func (c *core) Tick() {
 	if !c.attention.reportsFocus && !c.st.Blurred && c.opts.Now().Sub(c.attention.keyAt) > idleTimeout {
 		*c.st = c.st.Focus(false)

@@ -266,8 +266,8 @@ func (c *Controller) probeFallback(last string) {
 	})
 }
 
-// EditLoginField edits the focused field of the connect page. A change cancels any login in progress and discards the key that was found for
-// the old name.
+// EditLoginField edits the focused field of the connect page. A change cancels any login in progress and discards the
+// key that was found for the old name.
 func (c *Controller) EditLoginField(change func(lineedit.Input) lineedit.Input) {
 	page := &c.st.Connect
 	field := page.Input()

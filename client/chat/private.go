@@ -11,8 +11,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// This file handles private rooms. All of a user's clients join the user's personal room,
-// whose facts list the user's private rooms, invitations and ignored users.
+// This file handles private rooms. All of a user's clients join the user's personal room, whose facts list the user's
+// private rooms, invitations and ignored users.
 
 // trimConversations leaves the least active direct conversation if joining a new one has exceeded the limit.
 func (c *Controller) trimConversations(joined string) {
@@ -192,7 +192,8 @@ func (c *Controller) abortConversation(room, reason string) {
 	c.Say("%s", reason)
 }
 
-// accountRequiredText is like AccountRequiredText for the current user. A name assigned by the router cannot be registered.
+// accountRequiredText is like AccountRequiredText for the current user. A name assigned by the router cannot be
+// registered.
 func (c *Controller) accountRequiredText() string {
 	if c.persist.saver == nil {
 		return AccountRequired + "/connect asks for one"

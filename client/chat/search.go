@@ -27,9 +27,9 @@ const (
 	ForUser                 // mentions of the user in all joined rooms
 )
 
-// Search runs the user's searches. Its results are listed while State.Overlay is OverlaySearch. The
-// search stays active, and its results can be reopened, while
-// State.Search holds its text. Call Open or Run before Edit, Move and Confirm.
+// Search runs the user's searches. Its results are listed while State.Overlay is OverlaySearch. The search stays
+// active, and its results can be reopened, while State.Search holds its text. Call Open or Run before Edit, Move and
+// Confirm.
 type Search struct {
 	core      *core
 	viewports viewports
