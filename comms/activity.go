@@ -10,17 +10,17 @@ import (
 // Focus, in a Status command, requests the cluster's Activity and filters its lists. Routers accept it only from
 // operators.
 type Focus struct {
-	Shard string `json:"shard,omitempty"` // list only this shard's rooms and readers
+	Shard string `json:"shard,omitempty"` // if set, list only this shard's rooms and their readers
 	Room  string `json:"r,omitempty"`     // list this room first, with all its readers; must not be private
 	User  string `json:"u,omitempty"`     // list all rooms that this user reads
-	Limit int    `json:"n"`               // maximum number of rooms, and of readers: 1 to MaxPage
+	Limit int    `json:"n"`               // maximum length of the room list and of the reader list: 1 to MaxPage
 }
 
 // Activity is a snapshot of the cluster's current load. It omits shards that do not respond or run an older version.
 type Activity struct {
 	Shards  []ShardActivity  `json:"shards"`
 	Rooms   []RoomActivity   `json:"rooms"`             // slow rooms first, then the busiest
-	Readers []ReaderActivity `json:"readers"`           // lagging readers, slowest first, and those that Focus selects
+	Readers []ReaderActivity `json:"readers"`           // lagging connections, slowest first, and those that the request's Focus selects
 	Table   []string         `json:"table,omitempty"`   // name of the assigned shard, indexed by partition; set only by routers
 	Missing []string         `json:"missing,omitempty"` // shards that stopped without a clean shutdown and have not returned; set only by routers
 }
@@ -31,7 +31,7 @@ type Flow struct {
 	Refused  uint64        `json:"refused,omitempty"`   // records that storage rejected
 	BytesIn  uint64        `json:"bytes_in,omitempty"`  // content bytes of the stored records
 	BytesOut uint64        `json:"bytes_out,omitempty"` // event bytes sent, summed over all connections
-	P99      time.Duration `json:"p99_ns,omitempty"`    // see Delays.P99
+	P99      time.Duration `json:"p99_ns,omitempty"`    // 99th percentile of the latency from accepting a record to storing it
 }
 
 // Add adds another flow, and keeps the higher P99.
@@ -41,7 +41,7 @@ func (f *Flow) Add(other Flow) {
 
 // ShardActivity is the current load of one shard.
 type ShardActivity struct {
-	Boot   string          `json:"boot"` // boot ID; see MemberStatus
+	Boot   string          `json:"boot"` // boot ID, which changes on every restart of the shard
 	Flow   Flow            `json:"flow,omitzero"`
 	Held   []HeldPartition `json:"held"`
 	Behind int             `json:"behind,omitempty"` // connections that lag behind what they are sent
@@ -51,12 +51,12 @@ type ShardActivity struct {
 // HeldPartition is a partition that a shard holds.
 type HeldPartition struct {
 	Partition int `json:"p"`
-	Rooms     int `json:"rooms,omitempty"` // loaded rooms, excluding private ones
+	Rooms     int `json:"rooms,omitempty"` // number of rooms loaded in memory, excluding private ones
 }
 
 // RoomActivity is the current load of one room.
 type RoomActivity struct {
-	Room      string        `json:"r"` // "" for a private room
+	Room      string        `json:"r"` // room name, or "" for a private room
 	Partition int           `json:"p"`
 	Shard     string        `json:"shard"`            // shard that has the room loaded, or else the assigned shard
 	Closed    bool          `json:"closed,omitempty"` // no responding shard has the room loaded
@@ -72,7 +72,7 @@ type RoomActivity struct {
 type ReaderActivity struct {
 	User    string `json:"u"`                 // username, or the name of a router that relays the room
 	Router  bool   `json:"router,omitempty"`  // the reader is a router
-	Room    string `json:"r"`                 // "" for a private room
+	Room    string `json:"r"`                 // room name, or "" for a private room
 	Member  string `json:"member"`            // name of the shard or router that accepted the connection
 	From    string `json:"from,omitempty"`    // host:port of the remote end
 	Through string `json:"through,omitempty"` // name of the router that relays for the user; if set, From is ""
@@ -108,7 +108,7 @@ func (a *Activity) Trim(focus Focus) {
 	a.Rooms, a.Readers = a.Rooms[:min(len(a.Rooms), focus.Limit)], a.Readers[:min(len(a.Readers), focus.Limit)]
 }
 
-// Lists reports whether a reader belongs in an Activity with this focus.
+// Lists reports whether a reader (a connection's subscription to a room) passes the filter f.
 func (f Focus) Lists(r *ReaderActivity) bool {
 	switch {
 	case f.Shard != "" && f.Shard != r.Member:
@@ -129,7 +129,7 @@ func ShownRoom(name string) string {
 	return name
 }
 
-// check validates the focus. A nil focus is valid.
+// check validates the filter's fields. A nil filter is valid.
 func (f *Focus) check() error {
 	switch {
 	case f == nil:

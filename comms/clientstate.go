@@ -13,8 +13,8 @@ const FactVisit = "visit"
 
 // Visit is saved client state: the stored value of FactVisit. The shard adds Since and Seq to the client's text.
 type Visit struct {
-	Since int64  // registration time, Unix milliseconds; keeps the state from a later owner of the name
-	Seq   uint64 // sequence number of the record that set the fact
+	Since int64  // when the account was registered, Unix milliseconds; hides the state from a later owner of the name
+	Seq   uint64 // sequence number of the record that saved this state
 	Text  string // the client's state; "" if none was saved
 }
 

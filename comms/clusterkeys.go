@@ -19,7 +19,7 @@ type Keys struct{ current *atomic.Pointer[keySet] }
 type keySet struct {
 	accepted []string // the first key is used for signing
 	former   []string // keys that are no longer accepted
-	version  uint64   // see Keys.Version
+	version  uint64   // incremented each time the secrets are replaced
 }
 
 // NewKeys derives the keys from the cluster secret.
@@ -78,7 +78,7 @@ func (k Keys) Secrets() string {
 type Signer struct{ key string }
 
 // SignerOf returns the secret that signed the ticket or gateway login in h, which must already have been verified.
-// The session is as for CheckLogin.
+// The session is the ID from the router's greeting, which a gateway's signature covers.
 func (k Keys) SignerOf(h Hello, session string) Signer {
 	text, mac := h.vouchText(session), h.Sig
 	if h.Ticket != "" {

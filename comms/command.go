@@ -10,7 +10,7 @@ type Command interface {
 // Connection roles, for Hello.As. The ticket must have been issued for the same role, except with AsRouter.
 const (
 	AsClient   = "client"   // a user or bot; the default
-	AsMember   = "member"   // another node of the cluster
+	AsMember   = "member"   // the caller is another node of the cluster
 	AsRouter   = "router"   // a router that relays commands for users (see Person); requires an AsMember ticket
 	AsOperator = "operator" // a holder of the cluster secret
 )
@@ -19,19 +19,19 @@ const (
 // legacy client. The response is Welcome, or Error followed by Goodbye.
 type Hello struct {
 	Version int    `json:"v"`
-	User    string `json:"u,omitempty"`       // router: requested name, or empty for a guest name; shard: must match the ticket
-	Ticket  string `json:"ticket,omitempty"`  // required by shards; a router renews it without a new login
-	As      string `json:"as,omitempty"`      // AsClient when empty
-	Name    string `json:"name,omitempty"`    // AsMember and AsRouter: the caller's stable node name
-	Boot    string `json:"boot,omitempty"`    // AsMember and AsRouter: the caller's boot ID, which changes on every restart
-	Key     string `json:"key,omitempty"`     // router: the user's public key; see Hello.Sign
-	Sig     string `json:"sig,omitempty"`     // router: signature made with Key
-	Channel string `json:"channel,omitempty"` // router: the client's TLS channel binding, covered by Sig; "" without TLS
-	Claim   bool   `json:"claim,omitempty"`   // router: register the name as an account if it is unregistered
-	Code    string `json:"code,omitempty"`    // router, with Claim: a device code that adds Key to the account; see NewDeviceCode
-	Device  string `json:"device,omitempty"`  // router, with Key: the device's name, see DeviceName; shard: an operator's origin, for the audit log
+	User    string `json:"u,omitempty"`       // username; a router generates a guest name if it is empty, and a shard requires the one in the ticket
+	Ticket  string `json:"ticket,omitempty"`  // signed access token; required by shards, and renewed by routers without a new login
+	As      string `json:"as,omitempty"`      // connection role; empty means AsClient
+	Name    string `json:"name,omitempty"`    // for node-to-node connections: the caller's stable node name
+	Boot    string `json:"boot,omitempty"`    // for node-to-node connections: the caller's boot ID, which changes on every restart
+	Key     string `json:"key,omitempty"`     // sent to routers: the user's public key; see Hello.Sign
+	Sig     string `json:"sig,omitempty"`     // sent to routers: the login signature, made with the private half of Key
+	Channel string `json:"channel,omitempty"` // sent to routers: the TLS channel binding, which Sig covers; "" without TLS
+	Claim   bool   `json:"claim,omitempty"`   // asks a router to register the name as an account if it is unregistered
+	Code    string `json:"code,omitempty"`    // sent to routers with Claim: a one-time code that adds Key to an existing account
+	Device  string `json:"device,omitempty"`  // at a router, the name of the user's device; at a shard, an operator's origin for the audit log
 	From    string `json:"from,omitempty"`    // the user's IP address, if a gateway sends the Hello; see Keys.Vouch
-	Client  string `json:"client,omitempty"`  // shard: ID shared by a client's connections; joining a room evicts the others with CodeReplaced
+	Client  string `json:"client,omitempty"`  // ID shared by a client's connections to shards; one that joins a room evicts the others from it
 }
 
 // JoinRoom subscribes to a room's new records or, if After is set, to all records after that position. The response
@@ -55,7 +55,7 @@ type SendMessage struct {
 	Content string `json:"c"`
 	ID      string `json:"id,omitempty"`    // idempotency key, unique per user; required by shards
 	Again   bool   `json:"again,omitempty"` // this is a retry, and the outcome of the earlier attempt is unknown
-	Seen    uint64 `json:"seen,omitempty"`  // with Again: the last sequence number that the sender had seen at the first attempt
+	Seen    uint64 `json:"seen,omitempty"`  // in a retry: the last sequence number that the sender had seen at the first attempt
 	// Answers is the sequence number of the message that this one replies to, or 0. The Content of a reply must be
 	// built with Answer.Content.
 	Answers uint64 `json:"answers,omitempty"`
@@ -76,9 +76,9 @@ type SetTopic struct {
 // carries the fact in its Fields.
 type SetFact struct {
 	Room  string `json:"r"`
-	Key   string `json:"key"`            // see Fact
-	Value string `json:"val,omitempty"`  // "" removes the fact
-	Live  bool   `json:"live,omitempty"` // FactRead only: broadcast a FactTold to the room instead of storing the fact
+	Key   string `json:"key"`            // name of the room setting, such as FactSlow
+	Value string `json:"val,omitempty"`  // new value; "" removes the setting
+	Live  bool   `json:"live,omitempty"` // broadcast the value to the room without storing it; allowed only for read positions (FactRead)
 	Why   string `json:"why,omitempty"`  // an operator's reason, for the audit log
 	Tag   string `json:"tag,omitempty"`  // echoed in the response; see CheckID
 }
@@ -92,30 +92,30 @@ type ListFacts struct {
 // Account operations, for ChangeName.Do.
 const (
 	ClaimName   = "claim"   // register an unregistered name to a key
-	UnclaimName = "unclaim" // unregister within an hour, if nothing was stored by or about the user
-	UseName     = "use"     // make the registration permanent before something is stored; nodes only
+	UnclaimName = "unclaim" // unregister an account within its first hour, if nothing was stored by or about the user
+	UseName     = "use"     // make a registration permanent before data about the user is stored; sent only by nodes
 	AddKey      = "add"     // add a device key to an account
-	AddCode     = "code"    // set a device code, valid for DeviceCodeLifetime, and invalidate the previous one
+	AddCode     = "code"    // set a one-time code for adding a device, and invalidate the previous code
 	RecoverCode = "recover" // like AddCode, but also remove all keys, for a user who has lost every device
-	RemoveKey   = "remove"  // remove one device's key, and invalidate the device code, which that device may know
+	RemoveKey   = "remove"  // remove one device's key, and invalidate any pending device code, which that device may know
 	KeepName    = "keep"    // reserve an unregistered name for programs that have no key
-	UnkeepName  = "unkeep"  // undo KeepName
+	UnkeepName  = "unkeep"  // end the reservation of a name
 	BlockName   = "block"   // block all use of the name
-	UnblockName = "unblock" // undo BlockName
+	UnblockName = "unblock" // unblock the name
 
 	LeaveName  = "leave"  // request account deletion, which a holder of the cluster secret performs with DeleteName
-	StayName   = "stay"   // undo LeaveName
+	StayName   = "stay"   // cancel a request for account deletion
 	DeleteName = "delete" // delete the account's keys and data, and retire the name permanently
 
 	AppointName = "appoint" // grant the operator role to an account
 	DismissName = "dismiss" // revoke the operator role
-	NoteAct     = "note"    // write a room action to the audit log; Code identifies it, and Value is its outcome; nodes only
+	NoteAct     = "note"    // sent by nodes to write a room action to the audit log; Code identifies the action, and Value is its outcome
 	SetDoor     = "door"    // set the cluster's registration policy
 	Invite      = "invite"  // create an invitation code, for use while registration is restricted
 	AddHook     = "hook"    // create a webhook that posts to one room under the name; an unregistered name is registered to it
 	AddReader   = "reader"  // like AddHook, but create a read-only token
 	SetPhone    = "phone"   // set the user's push notification target (see Phone); an empty value removes it
-	AdmitKey    = "admit"   // like AddKey, for a key offered to a gateway without proof; only the code authorizes it
+	AdmitKey    = "admit"   // add a key that was offered to a gateway without proof of possession; only a device code authorizes this
 	SetHostKey  = "hostkey" // store the gateways' shared host key; see KeyList.Host
 
 	ChangeSecret = "secret" // record a step of secret rotation, and pin the cluster's name
@@ -157,11 +157,11 @@ type ChangeName struct {
 	Do     string `json:"do"`               // the operation, such as ClaimName
 	Key    string `json:"key,omitempty"`    // a public key
 	Code   string `json:"code,omitempty"`   // the hash of a code or secret
-	Device string `json:"device,omitempty"` // ClaimName, AddKey: see Hello.Device; RemoveKey: the device or webhook, as named in DeviceList
+	Device string `json:"device,omitempty"` // name of the device to add, or of the device or webhook to remove
 	By     string `json:"by,omitempty"`     // set only by routers: the requesting operator, who logged in with Key
-	Did    string `json:"did,omitempty"`    // NoteAct: see Act.Did
+	Did    string `json:"did,omitempty"`    // for NoteAct: the description of the action, for the audit log
 	Value  string `json:"val,omitempty"`    // the operation's argument
-	Places int    `json:"n,omitempty"`      // Invite: how many accounts the code can register
+	Places int    `json:"n,omitempty"`      // for invitations: how many accounts the code can register
 	Why    string `json:"why,omitempty"`    // an operator's reason, for the audit log
 	Tag    string `json:"tag,omitempty"`
 }
@@ -180,11 +180,11 @@ type Quit struct{}
 // starting at From. The room need not be joined. The response is HistoryPage, Redirect or Error (CodeBadRange).
 type History struct {
 	Room   string `json:"r"`
-	Before uint64 `json:"before,omitempty"` // exclusive; head+1 or more means the newest
-	From   uint64 `json:"from,omitempty"`   // inclusive
-	Limit  int    `json:"n"`                // 1 to MaxPage
+	Before uint64 `json:"before,omitempty"` // return records below this sequence number; any value above the newest selects the last page
+	From   uint64 `json:"from,omitempty"`   // return records starting at this sequence number
+	Limit  int    `json:"n"`                // maximum number of records: 1 to MaxPage
 	Tag    string `json:"tag,omitempty"`    // echoed in the response; see CheckID
-	Brief  bool   `json:"brief,omitempty"`  // omit reaction records whose message, which includes them, is on this page; see Record.Skipped
+	Brief  bool   `json:"brief,omitempty"`  // omit reaction records if the message that they refer to, which includes its reactions, is on this page
 }
 
 // SearchRoom requests the newest messages and topics of a room that contain Text, as matched by Finder. The room need
@@ -192,10 +192,10 @@ type History struct {
 // busy with other searches).
 type SearchRoom struct {
 	Room   string `json:"r"`
-	Text   string `json:"c"`                // see CheckSearchText
-	Before uint64 `json:"before,omitempty"` // only records below this sequence; 0: all
+	Text   string `json:"c"`                // text to search for; must pass CheckSearchText
+	Before uint64 `json:"before,omitempty"` // search only below this sequence number; 0 starts at the newest record
 	Since  int64  `json:"since,omitempty"`  // stop at the first record that was written before this time, Unix milliseconds
-	Limit  int    `json:"n"`                // 1 to MaxPage
+	Limit  int    `json:"n"`                // maximum number of matches: 1 to MaxPage
 	Tag    string `json:"tag,omitempty"`    // echoed in the response; see CheckID
 }
 
@@ -210,7 +210,7 @@ type CreateRoom struct {
 type ListRooms struct {
 	Prefix string `json:"prefix,omitempty"`
 	After  string `json:"after,omitempty"`
-	Limit  int    `json:"n,omitempty"` // 0 means MaxPage
+	Limit  int    `json:"n,omitempty"` // maximum number of rooms; 0 means MaxPage
 	Tag    string `json:"tag,omitempty"`
 }
 
@@ -240,7 +240,7 @@ type Renew struct{}
 // Status requests the state of the cluster from a router, or a shard's own state from a shard. The response is
 // StatusReport.
 type Status struct {
-	Focus *Focus `json:"focus,omitempty"` // if nil, the response has no Activity
+	Focus *Focus `json:"focus,omitempty"` // requests and filters load statistics; if nil, the response has no Activity
 }
 
 // Drain asks a shard to hand off all its partitions and leave the cluster. Only operators may send it. The shard
@@ -268,14 +268,14 @@ type Call struct {
 	User  string `json:"u"`               // the user to notify
 	Room  string `json:"r"`               // room of the message
 	By    string `json:"by"`              // author of the message
-	Time  int64  `json:"t"`               // when it was stored, Unix milliseconds
+	Time  int64  `json:"t"`               // when the message was stored, Unix milliseconds
 	Text  string `json:"c,omitempty"`     // the start of the message, on one line
 	Joins bool   `json:"joins,omitempty"` // the user currently has a client in the room
-	Seq   uint64 `json:"seq,omitempty"`   // sequence number, used to reread the message before notifying; 0 from older shards
+	Seq   uint64 `json:"seq,omitempty"`   // the message's sequence number, used to reread it before notifying; 0 from older shards
 	Tag   string `json:"tag,omitempty"`
 
-	// Failure is used in a Call without Room, which reports the result of a push notification instead of a message: why it
-	// failed, or "" for success. Older shards reject such a Call.
+	// Failure is the reason why a push notification failed, or "" if it succeeded. It is used only if Room is empty,
+	// which makes the command a delivery report instead of a notification request. Older shards reject such reports.
 	Failure string `json:"failure,omitempty"`
 }
 

@@ -77,7 +77,7 @@ func DecodeAnyEvent(line []byte) (Event, error) {
 	if !known {
 		unknown := UnknownEvent{Name: name}
 		if decodeStruct(reflect.ValueOf(&unknown).Elem(), members) != nil {
-			return UnknownEvent{Name: name}, nil // The event uses these field names with other types.
+			return UnknownEvent{Name: name}, nil // The unknown event uses these field names with other JSON types, so keep only its name.
 		}
 		return unknown, nil
 	}

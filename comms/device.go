@@ -28,9 +28,9 @@ type DeviceList struct {
 type Device struct {
 	Name  string `json:"n"`               // unique within the account
 	Added int64  `json:"t,omitempty"`     // Unix milliseconds; 0 if added by an older version
-	Asks  bool   `json:"asks,omitempty"`  // this device made the request
-	Room  string `json:"r,omitempty"`     // webhooks only: the room, see AddHook; operators see "(private room)" for private ones
-	Reads bool   `json:"reads,omitempty"` // webhooks only: the token is read-only; see AddReader
+	Asks  bool   `json:"asks,omitempty"`  // the list was requested from this device
+	Room  string `json:"r,omitempty"`     // for a webhook: its room; operators see "(private room)" instead of a private room's name
+	Reads bool   `json:"reads,omitempty"` // for a webhook: the token can only read the room
 }
 
 // NewDeviceCode generates a random code for adding a device to an account. The code is grouped for reading aloud, as

@@ -5,9 +5,9 @@ import (
 	"strings"
 )
 
-// An edit or deletion is a record in the form of a Fact. The key identifies the message, and the value is the new
-// text, or empty for a deletion. The fact is not kept as a room setting. Instead, the message is updated in place,
-// and its Fields record that it has changed.
+// An edit or deletion is stored as a key-value record (a Fact). The key identifies the message, and the value is the
+// new text, or empty for a deletion. The pair is not kept as a room setting. Instead, the message is updated in
+// place, and its Fields record that it has changed.
 
 // FactMessage is the prefix of keys that edit or delete messages. Comma-separated sequence numbers follow it.
 const FactMessage = "m."
@@ -74,12 +74,12 @@ func (r Record) WithText(text string) Record {
 	return r
 }
 
-// ChangeOf returns the fact that replaces the text of message seq; "" deletes the message.
+// ChangeOf returns the key-value record that replaces the text of message seq. An empty text deletes the message.
 func ChangeOf(seq uint64, text string) Fact {
 	return Fact{Key: FactMessage + strconv.FormatUint(seq, 10), Value: text}
 }
 
-// DeletionOf returns the fact that deletes the given messages, of which there may be at most MaxChanged.
+// DeletionOf returns the key-value record that deletes the given messages, of which there may be at most MaxChanged.
 func DeletionOf(seqs ...uint64) Fact {
 	key := []byte(FactMessage)
 	for i, seq := range seqs {
@@ -91,8 +91,8 @@ func DeletionOf(seqs ...uint64) Fact {
 	return Fact{Key: string(key)}
 }
 
-// Messages returns the sequence numbers of the messages that the fact edits or deletes, in ascending order. For any
-// other fact, ok is false.
+// Messages returns the sequence numbers of the messages that f edits or deletes, in ascending order. If f is not an
+// edit or deletion, ok is false.
 func (f Fact) Messages() (seqs []uint64, ok bool) {
 	list, ok := strings.CutPrefix(f.Key, FactMessage)
 	if !ok {

@@ -9,7 +9,7 @@ import (
 // AppendCommand appends c as one line with CR LF.
 func AppendCommand(dst []byte, c Command) []byte {
 	if m, ok := c.(SendMessage); ok && m.ID == "" {
-		// Use the legacy encoding.
+		// A message without an ID uses the encoding of the original protocol.
 		dst = append(dst, `{"_ct":"send_message","r":`...)
 		dst = appendString(dst, m.Room)
 		dst = append(dst, `,"c":`...)
@@ -26,7 +26,7 @@ func AppendEvent(dst []byte, e Event) []byte {
 		return AppendMessage(dst, &e)
 	case UserJoinedRoom:
 		if e.Epoch == 0 {
-			// Use the legacy encoding.
+			// An event without an epoch uses the encoding of the original protocol.
 			dst = append(dst, `{"_et":"user_joined_room","r":`...)
 			dst = appendString(dst, e.Room)
 			dst = append(dst, `,"us":`...)

@@ -13,8 +13,8 @@ type Error struct {
 	ID      string `json:"id,omitempty"`      // ID of the rejected message
 	Tag     string `json:"tag,omitempty"`     // tag of the rejected request
 	Retry   int64  `json:"retry,omitempty"`   // milliseconds to wait before retrying; 0 means do not retry
-	Seat    uint64 `json:"seat,omitempty"`    // relayed commands only: the seat; with CodeReplaced and no ID, the seat has ended
-	Cluster string `json:"cluster,omitempty"` // set when a router rejects a login; see Welcome.Cluster
+	Seat    uint64 `json:"seat,omitempty"`    // if a router relayed the command: the user's room membership number; CodeReplaced without ID ends it
+	Cluster string `json:"cluster,omitempty"` // the cluster's name; set when a router rejects a login
 }
 
 // Codes used in Error and Goodbye. Codes may be added, but their meanings never change. The code "slow" is reserved.
@@ -25,9 +25,9 @@ const (
 	CodeNotUTF8      = "not_utf8"       // the line is not valid UTF-8, or has a lone surrogate
 	CodeUnknownType  = "unknown_type"   // "_ct" is missing or not supported by this server
 	CodeBadField     = "bad_field"      // a field is missing, of the wrong type, or out of its range
-	CodeBadRoom      = "bad_room_name"  // not 1 to 64 of a-z, 0-9 and '-'
-	CodeBadUser      = "bad_user_name"  // not 1 to 32 of a-z, 0-9 and '-'
-	CodeBadContent   = "bad_content"    // empty, or control characters
+	CodeBadRoom      = "bad_room_name"  // the room name is not 1 to 64 characters from a-z, 0-9 and '-'
+	CodeBadUser      = "bad_user_name"  // the username is not 1 to 32 characters from a-z, 0-9 and '-'
+	CodeBadContent   = "bad_content"    // the text is empty or contains control characters
 	CodeTooLong      = "content_too_long"
 	CodeBadID        = "bad_id"
 	CodeBadRange     = "bad_range"   // invalid range, page size or resume position
@@ -35,7 +35,7 @@ const (
 	CodeHelloFirst   = "hello_first" // a command was sent before Hello
 	CodeHelloTwice   = "hello_twice"
 	CodeBadTicket    = "bad_ticket"     // the ticket is forged, malformed, or for another user or role
-	CodeExpired      = "ticket_expired" // get a new ticket from a router
+	CodeExpired      = "ticket_expired" // the access ticket has expired; get a new one from a router
 	CodeNotAllowed   = "not_allowed"    // the role does not permit the command
 	CodeNoRoom       = "no_room"        // the room does not exist
 	CodeRoomExists   = "room_exists"

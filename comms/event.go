@@ -31,19 +31,19 @@ type RoomParticipation struct {
 type UserJoinedRoom struct {
 	Room        string   `json:"r"`
 	Users       []string `json:"us"`               // participants, sorted, at most MaxUsersListed
-	Silent      bool     `json:"silent,omitempty"` // resumed after a crash: Users is not known yet, and follows in a PresenceList
+	Silent      bool     `json:"silent,omitempty"` // the room is recovering from a crash, so Users is not known yet and follows in a PresenceList
 	Count       int      `json:"count,omitempty"`  // total number of participants
 	Description string   `json:"d,omitempty"`
 	Head        uint64   `json:"head"`           // sequence number of the newest record; 0 in a new room
 	HeadEpoch   uint64   `json:"he"`             // epoch of the newest record
 	Epoch       uint64   `json:"epoch"`          // ownership epoch of the responding shard
-	Seat        uint64   `json:"seat,omitempty"` // relayed joins only: the seat number, see Person; Users is then empty
-	Cut         *uint64  `json:"cut,omitempty"`  // relayed joins only: HistoryCut.At, if storage does not have JoinRoom.After
+	Seat        uint64   `json:"seat,omitempty"` // if a router relayed the join: the number that identifies the user's room membership; Users is then empty
+	Cut         *uint64  `json:"cut,omitempty"`  // if a router relayed the join and storage lacks the resume position: the stream continues at *Cut+1
 
 	Keeps int64  `json:"keeps,omitempty"` // retention period in milliseconds; 0 means unlimited
 	First uint64 `json:"first,omitempty"` // sequence number of the oldest retained record; 0 if none has expired
 
-	Own []string `json:"own,omitempty"` // as in PresenceList
+	Own []string `json:"own,omitempty"` // the subset of Users who have an account; omitted in private rooms
 }
 
 // UserMessage is a stored chat message. If Seq is 0, it uses the legacy encoding, which has only Room, User and
@@ -56,7 +56,7 @@ type UserMessage struct {
 	Seq     uint64 `json:"seq"`           // sequence number in the room, counting records of all kinds from 1
 	Epoch   uint64 `json:"epoch"`         // ownership epoch in which it was stored
 	Time    int64  `json:"t"`             // Unix milliseconds, by the shard's clock
-	Own     bool   `json:"own,omitempty"` // as in Record
+	Own     bool   `json:"own,omitempty"` // the author was authenticated as the account; false for guests
 	Taken   bool   `json:"taken,omitempty"`
 	Fields  Fields `json:"fields,omitempty"`
 }
@@ -70,7 +70,7 @@ type TopicChanged struct {
 	Seq   uint64 `json:"seq"`
 	Epoch uint64 `json:"epoch"`
 	Time  int64  `json:"t"`
-	Own   bool   `json:"own,omitempty"` // as in Record
+	Own   bool   `json:"own,omitempty"` // the author was authenticated as the account; false for guests
 	Taken bool   `json:"taken,omitempty"`
 }
 
@@ -92,7 +92,7 @@ type Record struct {
 	Content string `json:"c"`                 // the message text, or the new topic
 	Own     bool   `json:"own,omitempty"`     // the author was authenticated as the account; false for guests
 	Taken   bool   `json:"taken,omitempty"`   // the author was a guest, and the name has since been registered
-	Skipped uint64 `json:"skipped,omitempty"` // number of records omitted just before this one because of History.Brief
+	Skipped uint64 `json:"skipped,omitempty"` // number of reaction records omitted just before this record, if the request set History.Brief
 	Fields  Fields `json:"fields,omitempty"`
 }
 
@@ -164,7 +164,7 @@ type Welcome struct {
 	Boot    string `json:"boot"` // boot ID of the server, which changes on every restart
 	Ticket  string `json:"ticket,omitempty"`
 	Expires int64  `json:"expires,omitempty"` // Unix milliseconds
-	Cluster string `json:"cluster,omitempty"` // routers only: Keys.Cluster, which is the same on every router
+	Cluster string `json:"cluster,omitempty"` // sent by routers: the cluster's name, which is the same on every router
 	Own     bool   `json:"own,omitempty"`     // routers only: the client is authenticated as the account
 	Guest   string `json:"guest,omitempty"`   // routers only: why registration failed, leaving the client a guest
 	Names   bool   `json:"names,omitempty"`   // routers only: the cluster supports accounts
@@ -201,7 +201,8 @@ type NamesTaken struct {
 	Users []string `json:"us"` // sorted
 }
 
-// FactTold broadcasts a fact that is not stored to all clients in a room; see SetFact.Live.
+// FactTold broadcasts a transient key-value pair, such as a read position, to all clients in a room without storing
+// it; see SetFact.Live.
 type FactTold struct {
 	Room  string `json:"r"`
 	Key   string `json:"key"`
@@ -211,7 +212,7 @@ type FactTold struct {
 	// shard sends it, with a Value that carries no information, whenever a client joins or leaves. A push
 	// notification target counts as a client, because notifications depend on what has been read.
 	Clients int  `json:"clients,omitempty"`
-	Phone   bool `json:"phone,omitempty"` // Clients includes a push notification target
+	Phone   bool `json:"phone,omitempty"` // one of the counted Clients is a push notification target
 }
 
 // RoomFacts is the response to ListFacts.
@@ -240,7 +241,7 @@ type Presence struct {
 	Joined []string `json:"joined,omitempty"`
 	Left   []string `json:"left,omitempty"`
 	Count  int      `json:"count"`
-	Own    []string `json:"own,omitempty"` // those of Joined who have an account; see PresenceList
+	Own    []string `json:"own,omitempty"` // the subset of Joined who have an account
 }
 
 // PresenceList replaces the client's list of a room's participants.
@@ -248,16 +249,16 @@ type PresenceList struct {
 	Room  string   `json:"r"`
 	Users []string `json:"us"` // sorted, at most MaxUsersListed
 	Count int      `json:"count"`
-	Own   []string `json:"own,omitempty"` // those of Users who have an account; omitted in private rooms, which have no guests
+	Own   []string `json:"own,omitempty"` // the subset of Users who have an account; omitted in private rooms, which have no guests
 }
 
 // Located is the response to Locate.
 type Located struct {
 	Room      string `json:"r"`
 	Partition int    `json:"p"`
-	Shard     string `json:"shard"` // stable name
+	Shard     string `json:"shard"` // stable name of the shard
 	Addr      string `json:"addr"`  // host:port for clients
-	Epoch     uint64 `json:"epoch"` // 0 for a guess; only the partition's owner knows the epoch
+	Epoch     uint64 `json:"epoch"` // ownership epoch, which only the partition's owner knows; 0 if Shard is a guess
 }
 
 // Redirect is sent instead of a response when the shard does not own the room. The connection stays open. The client
@@ -267,10 +268,10 @@ type Redirect struct {
 	Partition int    `json:"p"`
 	Shard     string `json:"shard,omitempty"`
 	Addr      string `json:"addr,omitempty"`  // empty if no shard is known; try again after Retry
-	Epoch     uint64 `json:"epoch"`           // epoch of the owner record that names Shard; 0 for a guess
+	Epoch     uint64 `json:"epoch"`           // epoch in which Shard owns the partition; 0 if Shard is a guess
 	ID        string `json:"id,omitempty"`    // ID of the redirected message
 	Retry     int64  `json:"retry,omitempty"` // milliseconds to wait before retrying
-	Seat      uint64 `json:"seat,omitempty"`  // relayed messages only: the sender's seat
+	Seat      uint64 `json:"seat,omitempty"`  // if a router relayed the message: the number of the sender's room membership
 	Tag       string `json:"tag,omitempty"`   // tag of the redirected request
 }
 
@@ -289,7 +290,7 @@ type RoomMoved struct {
 	Partition int      `json:"p"`
 	Rooms     []string `json:"rs"`
 	Shard     string   `json:"shard,omitempty"`
-	Addr      string   `json:"addr,omitempty"`    // if empty, ask a router
+	Addr      string   `json:"addr,omitempty"`    // host:port of the new shard; if empty, the client must ask a router
 	Epoch     uint64   `json:"epoch,omitempty"`   // the new ownership epoch; 0 if unknown
 	Spread    int64    `json:"spread,omitempty"`  // jitter: first wait a random time of up to this many milliseconds
 	Ticket    string   `json:"ticket,omitempty"`  // a new ticket for the shard at Addr
@@ -347,5 +348,5 @@ type RoomReport struct {
 	Rooms     []Room `json:"rs"`
 	First     bool   `json:"first"` // this is the first page, and replaces the previous list
 	More      bool   `json:"more,omitempty"`
-	Failed    string `json:"failed,omitempty"` // why the rooms cannot be read; they stay unknown until storage is repaired
+	Failed    string `json:"failed,omitempty"` // why the shard cannot read the room list from storage; the list stays unknown until that is repaired
 }

@@ -10,9 +10,9 @@ import (
 
 // Keys of room settings; see Fact. A setting keeps its value until it is set again.
 const (
-	FactRole   = "role."   // followed by a username: one of the Role constants
-	FactUntil  = "until."  // followed by a username: when a ban or mute expires, Unix milliseconds; set as "+" and a duration in milliseconds; cleared by a new role
-	FactStatus = "status." // followed by a username: the role and mute that FactRole does not show, see PROTOCOL.md; set only by shards
+	FactRole   = "role."   // key prefix, followed by a username; the value is one of the Role constants
+	FactUntil  = "until."  // plus a username: expiry of a ban or mute, Unix milliseconds; set as "+MILLISECONDS"; a new role clears it
+	FactStatus = "status." // plus a username: the user's role and mute while a ban or mute hides them in FactRole; set only by shards
 	FactGuests = "guests"  // who may post besides room owners and members; see the Speak constants
 	FactSlow   = "slow"    // slow mode: minimum seconds between a user's messages; owners and members are exempt
 	FactTopics = "topics"  // "owners": only room owners may change the topic
@@ -24,10 +24,10 @@ const (
 // Keys that are valid only in a PersonalRoom. Each room and each user has a separate key, so that two devices can
 // make changes concurrently.
 const (
-	FactInvited = "in."     // followed by a private room: the inviting user; the only key that other users can set
-	FactIgnored = "ignore." // followed by a username: "yes" if that user is ignored
-	FactRoom    = "room."   // followed by a private room: "yes" while the user is in it
-	FactUnread  = "unread." // followed by any room: a read position, as Mark.String, that overrides FactRead
+	FactInvited = "in."     // plus a private room's name; the value is the inviting user. Other users can set only this key
+	FactIgnored = "ignore." // key prefix, followed by a username; the value is "yes" if that user is ignored
+	FactRoom    = "room."   // key prefix, followed by a private room's name; the value is "yes" while the user is in that room
+	FactUnread  = "unread." // plus a room name; the value is a read position (Mark.String) that overrides the one in FactRead
 )
 
 // Roles that a user can have in a room. Most users have none.
@@ -45,12 +45,12 @@ const (
 	LiftMute = "unmute"
 )
 
-// Values of FactGuests.
+// Values of the FactGuests setting, which controls who may post in a room.
 const (
 	SpeakAll     = ""
-	SpeakNames   = "no"      // users with accounts
-	SpeakKnown   = "known"   // accounts at least a day old; "known:" followed by milliseconds sets another age
-	SpeakMembers = "members" // only room owners and members
+	SpeakNames   = "no"      // only users with accounts may post
+	SpeakKnown   = "known"   // only accounts at least a day old may post; "known:MILLISECONDS" sets another age
+	SpeakMembers = "members" // only room owners and members may post
 )
 
 // Values of FactPage. A private room has no page.
@@ -84,10 +84,10 @@ const KindSet = "set"
 // Fact is a key-value room setting, or an entry in a user's PersonalRoom.
 type Fact struct {
 	Key   string `json:"key"`
-	Value string `json:"val"` // "" removes the fact
+	Value string `json:"val"` // "" removes the setting
 }
 
-// PrivateRoom returns the room named by a FactInvited or FactRoom key, and "" for any other fact.
+// PrivateRoom returns the room named in a FactInvited or FactRoom key, and "" for any other key.
 func (f Fact) PrivateRoom() string {
 	for _, prefix := range []string{FactInvited, FactRoom} {
 		if room, is := strings.CutPrefix(f.Key, prefix); is {
@@ -97,8 +97,8 @@ func (f Fact) PrivateRoom() string {
 	return ""
 }
 
-// CheckFact validates a fact's key and value. It returns nil or a *Error with CodeBadField, CodeBadUser or a code of
-// CheckContent. Every fact except FactClosed can be removed with an empty value.
+// CheckFact validates the key and value of a room setting. It returns nil or a *Error with CodeBadField, CodeBadUser
+// or a code of CheckContent. Every setting except FactClosed can be removed with an empty value.
 func CheckFact(f Fact) error {
 	if strings.HasPrefix(f.Key, FactMessage) {
 		return checkChange(f)
@@ -151,7 +151,7 @@ func checkNumber(f Fact, limit uint64) error {
 	return errorf(CodeBadField, "%q is a number from 1 to %d, and not %q", truncate(f.Key), limit, truncate(f.Value))
 }
 
-// checkPersonalFact validates a fact for a PersonalRoom.
+// checkPersonalFact validates an entry of a user's private state, which is stored in the user's PersonalRoom.
 func checkPersonalFact(f Fact) error {
 	if f.TellsRead() {
 		if len(f.Value) > MaxContent {
@@ -200,7 +200,7 @@ func checkValue(f Fact, values []string) error {
 	return errorf(CodeBadField, "%q cannot be %q; use one of %q", truncate(f.Key), truncate(f.Value), values)
 }
 
-// checkFactOf is like CheckFact, but also checks that the fact can be set in the given room.
+// checkFactOf validates a room setting like CheckFact, and also checks that it is allowed in the given room.
 func checkFactOf(room string, f Fact) error {
 	if err := CheckFact(f); err != nil {
 		return err
@@ -214,12 +214,12 @@ func checkFactOf(room string, f Fact) error {
 	return nil
 }
 
-// Fields returns the Fields of the KindSet record that sets the fact.
+// Fields returns the message fields of the record that stores the setting f.
 func (f Fact) Fields() Fields {
 	return Fields("").With("kind", KindSet).With("key", f.Key).With("val", f.Value)
 }
 
-// Fact returns the fact that a record with these fields sets. If the record is not of KindSet, ok is false.
+// Fact returns the room setting that a record with these fields changes. If the record changes none, ok is false.
 func (f Fields) Fact() (fact Fact, ok bool) {
 	if !f.mayHave(KindSet) {
 		return fact, false
@@ -227,7 +227,8 @@ func (f Fields) Fact() (fact Fact, ok bool) {
 	return FactIn(string("{" + f + "}"))
 }
 
-// FactIn is like Fields.Fact, but takes a record's stored content, as built by JoinContent.
+// FactIn returns the room setting that a record changes, given its stored content as built by JoinContent. If the
+// record changes none, ok is false.
 func FactIn(content string) (fact Fact, ok bool) {
 	members, err := scanObject([]byte(content), nil)
 	if err != nil || stringMember(members, "kind") != KindSet {

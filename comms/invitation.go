@@ -26,8 +26,8 @@ func (InvitationList) EventType() string { return "invitation_list" }
 type Invitation struct {
 	ID        string `json:"id"`
 	By        string `json:"by"`                  // author; OperatorUser if it was made with the cluster's secret
-	Uses      int    `json:"uses"`                // how many accounts it can register in total
-	Used      int    `json:"used"`                // how many it has registered
+	Uses      int    `json:"uses"`                // how many accounts the invitation can register in total
+	Used      int    `json:"used"`                // how many accounts the invitation has registered
 	Expires   int64  `json:"expires"`             // Unix milliseconds
-	Suspended string `json:"suspended,omitempty"` // why it does not work at present; "" if it works
+	Suspended string `json:"suspended,omitempty"` // why the invitation cannot be used at present; "" if it can
 }

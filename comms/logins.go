@@ -3,9 +3,9 @@ package comms
 // ListArrivals requests the recent logins at one router, sorted by name and starting after After. Only operators may
 // send it. The response is ArrivalList or Error.
 type ListArrivals struct {
-	Since int64  `json:"since,omitempty"` // Unix milliseconds; routers keep logins for at most a day
+	Since int64  `json:"since,omitempty"` // list only logins since this time, Unix milliseconds; routers keep them for at most a day
 	After string `json:"after,omitempty"`
-	Limit int    `json:"n"`             // 1 to MaxPage
+	Limit int    `json:"n"`             // maximum number of logins: 1 to MaxPage
 	Tag   string `json:"tag,omitempty"` // echoed in the response; see CheckID
 }
 

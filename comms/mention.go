@@ -11,10 +11,10 @@ import (
 // code, URLs, email addresses and paths do not count. The user argument may also be any other keyword.
 func Mentions(text, user string) bool {
 	text, user = strings.ToLower(text), strings.ToLower(user)
-	if user == "" || !strings.Contains(text, user) { // the common case
+	if user == "" || !strings.Contains(text, user) { // Fast path: most texts do not contain the name at all.
 		return false
 	}
-	if !nonProse().MatchString(user) { // unless the keyword itself looks like an address
+	if !nonProse().MatchString(user) { // Blank out code, URLs and paths, unless the keyword itself looks like one.
 		text = nonProse().ReplaceAllString(text, " ")
 	}
 	isShort := utf8.RuneCountInString(user) <= 2

@@ -26,7 +26,7 @@ func (p Part) ID() string { return fmt.Sprintf("%s..%dof%d", p.Of, p.Number, p.C
 // FindPart parses the message ID of a part. For the ID of an ordinary message, ok is false.
 func FindPart(id string) (p Part, ok bool) {
 	i := strings.LastIndex(id, "..")
-	if i < 1 { // the common case
+	if i < 1 { // Most IDs belong to ordinary messages and have no part suffix.
 		return p, false
 	}
 	number, count, _ := strings.Cut(id[i+len(".."):], "of")

@@ -12,8 +12,9 @@ type Phone struct {
 	Text bool   // notifications include the message text and private room names
 }
 
-// FactPushFailure is the key of a FactTold in a PersonalRoom. Its value says why the user's last push notification
-// failed, or is empty once that is over. Only shards send it, and it is never stored.
+// FactPushFailure is the key of a transient event (FactTold) in a user's PersonalRoom. Its value is the reason why
+// the user's last push notification failed, or empty once notifications work again. Only shards send it, and it is
+// never stored.
 const FactPushFailure = "push"
 
 // pushTextOption follows the URL when Phone.Text is set.
@@ -27,7 +28,7 @@ func (p Phone) String() string {
 	return p.URL
 }
 
-// Redacted returns the phone for display, with the credentials in its URL replaced by asterisks.
+// Redacted returns the push notification target for display, with the credentials in its URL replaced by asterisks.
 func (p Phone) Redacted() Phone {
 	p.URL = redactURL(p.URL)
 	return p

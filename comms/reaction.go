@@ -7,13 +7,13 @@ import (
 	"strings"
 )
 
-// A reaction is a record in the form of a Fact, whose key identifies the message and the emoji. The fact is not kept
-// as a room setting. Instead, the message accumulates its reactions in its Fields.
+// A reaction is stored as a key-value record (a Fact), whose key identifies the message and the emoji. The pair is
+// not kept as a room setting. Instead, the message accumulates its reactions in its Fields.
 
 // Limits on the reactions to one message.
 const (
-	MaxEmoji     = 20   // distinct emoji
-	MaxReactions = 1000 // total over all users
+	MaxEmoji     = 20   // maximum number of distinct emoji
+	MaxReactions = 1000 // maximum number of reactions from all users together
 )
 
 // Reaction adds an emoji to a message, or removes it.
@@ -33,13 +33,13 @@ type Reactions struct {
 // GuestSign follows a guest's name in Reactions.Users, because the name may be registered to a different user.
 const GuestSign = "?"
 
-// Fields of a message.
+// JSON keys of the message fields that hold reactions.
 const (
-	fieldReactions = "reactions" // see Fields.Reactions
-	fieldReacted   = "reacted"   // see Fields.Reacted
+	fieldReactions = "reactions" // maps each emoji to the users who reacted with it
+	fieldReacted   = "reacted"   // sequence number of the newest reaction record applied to the message
 )
 
-// Fact returns the fact that encodes the reaction.
+// Fact returns the key-value record that encodes the reaction.
 func (r Reaction) Fact() Fact {
 	sign := "+"
 	if r.Back {
@@ -48,7 +48,7 @@ func (r Reaction) Fact() Fact {
 	return Fact{Key: FactMessage + strconv.FormatUint(r.Seq, 10) + sign + r.Emoji, Value: r.Of}
 }
 
-// Reaction returns the reaction that the fact encodes. For any other fact, ok is false.
+// Reaction returns the reaction that f encodes. If f is not a reaction, ok is false.
 func (f Fact) Reaction() (r Reaction, ok bool) {
 	rest, ok := strings.CutPrefix(f.Key, FactMessage)
 	sign := strings.IndexAny(rest, "+-")
@@ -183,9 +183,9 @@ func (r Record) WithReactionsOf(other Record) Record {
 	return r
 }
 
-// WithReaction applies a user's reaction to the message, and reports whether that changed it. A user can add each
-// emoji only once. Set own if the user is authenticated as the account, which also allows removing a reaction that a
-// guest made under the same name. If the message changes, upTo becomes its Fields.Reacted.
+// WithReaction applies a user's reaction to the message, and reports whether that changed the message. A user can add
+// each emoji only once. An authenticated user can also remove a reaction that a guest made under the same name. If
+// the message changes, upTo is recorded as the sequence number of its newest reaction (Fields.Reacted).
 func (r Record) WithReaction(to Reaction, user string, own bool, upTo uint64) (_ Record, changes bool) {
 	if to.Of != "" {
 		user, own = to.Of, true

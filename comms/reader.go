@@ -24,7 +24,7 @@ var bufferPool = sync.Pool{New: func() any { return new([initialBufferSize]byte)
 // Reader reads frames (lines) from a connection.
 type Reader struct {
 	nc             net.Conn
-	raw            syscall.RawConn // for waiting without a buffer; if nil, reads go through nc
+	raw            syscall.RawConn // the socket, used to wait for data without holding a buffer; if nil, reads go through nc
 	max            int             // maximum frame size in bytes
 	idle           time.Duration   // maximum time between frames; 0 means unlimited
 	slidingTimeout bool            // restart FrameTimeout whenever more of a frame arrives
@@ -119,7 +119,7 @@ func (r *Reader) fill() error {
 	case first && isTLS(r.buf[r.start]):
 		return errorf(CodeTLS, "the other end speaks TLS and this one does not: use --tls or --tls-ca at a client, --tls-cert at a server")
 	case n > 0:
-		return nil // The next read returns any error again.
+		return nil // Deliver the data first. If the read also failed, the next read returns that error again.
 	case err == nil:
 		return io.ErrNoProgress
 	case partial && errors.Is(err, os.ErrDeadlineExceeded):

@@ -12,8 +12,8 @@ import (
 // merged with Mark.With. Marks that exceed MaxContent continue under the keys "read.2" to "read.9".
 const FactRead = "read"
 
-// maxReadFacts is the maximum number of facts that hold Marks. It is enough for 1,800 rooms with the longest names
-// and no unseen ranges.
+// maxReadFacts is the maximum number of keys under which a user's read positions are stored. It is enough for 1,800
+// rooms with the longest names and no unseen ranges.
 const maxReadFacts = 9
 
 // TellsRead reports whether the key is FactRead or one of its continuation keys.
@@ -25,7 +25,7 @@ func (f Fact) TellsRead() bool {
 // Mark is a user's read position in a room, across all devices.
 type Mark struct {
 	Read   uint64 // records after this sequence number are unread
-	Unseen Spans  // records up to Read that were never displayed, because rooms open at the end
+	Unseen Spans  // records up to Read that were never displayed, because clients open a room at its newest message
 }
 
 // With merges two marks. A record counts as displayed if either mark says so.
@@ -90,7 +90,7 @@ func (m Marks) String() string {
 	return b.String()
 }
 
-// Facts returns the facts that store the marks in a PersonalRoom.
+// Facts returns the key-value entries that store the read positions in the user's PersonalRoom.
 func (m Marks) Facts() (facts []Fact) {
 	facts = []Fact{{Key: FactRead}}
 	for word := range strings.FieldsSeq(m.String()) {

@@ -15,13 +15,13 @@ type RecordObject struct {
 	Own     bool   `json:"own,omitempty"`
 	Taken   bool   `json:"taken,omitempty"`
 	Answers uint64 `json:"answers,omitempty"` // sequence number of the message replied to
-	Changed string `json:"changed,omitempty"` // see Fields.Change
-	Key     string `json:"key,omitempty"`     // key of the fact that the record sets
+	Changed string `json:"changed,omitempty"` // "edited" or "deleted" if the message was changed
+	Key     string `json:"key,omitempty"`     // key of the room setting that the record changes
 	Value   string `json:"val,omitempty"`
 
 	Reactions map[string][]string `json:"reactions,omitempty"` // usernames by emoji
 
-	Part  int `json:"part,omitempty"` // as in Part
+	Part  int `json:"part,omitempty"` // for a long message sent in parts: this part's number, starting at 1
 	Parts int `json:"parts,omitempty"`
 }
 

@@ -13,10 +13,10 @@ import (
 // over any connection, the older seat ends and the shard stores nothing more from it, because such a message may be a
 // stale copy of one that the client has resent elsewhere.
 type Person struct {
-	User   string `json:"u,omitempty"`      // the username, in commands without a seat
-	Key    string `json:"ukey,omitempty"`   // with User: the public key that the router authenticated; "" for guests
-	Client string `json:"client,omitempty"` // join_room: as in Hello
-	Seat   uint64 `json:"seat,omitempty"`   // send_message, set_topic, leave_room: UserJoinedRoom.Seat
+	User   string `json:"u,omitempty"`      // the username; set in commands that carry no membership number (Seat)
+	Key    string `json:"ukey,omitempty"`   // the public key with which User authenticated to the router; "" for guests
+	Client string `json:"client,omitempty"` // in join_room: the ID shared by all connections of the user's client
+	Seat   uint64 `json:"seat,omitempty"`   // in send_message, set_topic and leave_room: the membership number that the shard assigned at the join
 }
 
 // AppendCommandFor is like AppendCommand, for a command that a router relays for a user. An empty tag is omitted.

@@ -47,7 +47,7 @@ func (r Record) Answer() (to Answer, text string, ok bool) {
 
 // parseReply splits the content of a reply to message seq into its reference and its text.
 func parseReply(content string, seq uint64) (to Answer, text string, ok bool) {
-	user, text, found := strings.Cut(content, Answer{Seq: seq}.Content("")) // " #1234: "
+	user, text, found := strings.Cut(content, Answer{Seq: seq}.Content("")) // cuts at a separator such as " #1234: "
 	if !found || seq == 0 || CheckUserName(user) != nil || IsBlank(text) {
 		return to, content, false
 	}

@@ -72,7 +72,7 @@ func scanMembers(b []byte, i int, members []jsonMember) (int, []jsonMember, erro
 	}
 }
 
-// scanElements splits an array.
+// scanElements splits a JSON array into its elements, which stay encoded.
 func scanElements(b []byte) ([][]byte, error) {
 	var elements [][]byte
 	i := skipSpace(b, 1)
@@ -297,7 +297,7 @@ func unquote(b []byte) (string, error) {
 				r = (r-0xD800)<<10 | (low - 0xDC00) + 0x10000
 			}
 			out = utf8.AppendRune(out, r)
-		default: // quote, backslash, slash
+		default: // An escaped quote, backslash or slash stands for itself.
 			out = append(out, b[i])
 		}
 	}

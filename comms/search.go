@@ -23,7 +23,7 @@ func NewFinder(text string) *Finder {
 		switch {
 		case len(c) > 1:
 			f.second[c[1]] = true
-		case len(f.variants) == 1: // any byte may follow
+		case len(f.variants) == 1: // The query is a single byte, so any second byte is possible.
 			for b := range f.second {
 				f.second[b] = true
 			}

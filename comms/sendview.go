@@ -12,7 +12,7 @@ type SendView struct {
 	Room, ID, Content []byte
 	Again             bool
 	Seen              uint64
-	Seat              uint64 // Person.Seat; meaningful only if a router sent the command
+	Seat              uint64 // the sender's room membership number; meaningful only if a router relayed the command
 }
 
 // ViewSend is the allocation-free fast path for decoding a SendMessage. It returns false if the line is another

@@ -12,7 +12,7 @@ type Spans []Span
 // Span is an inclusive range of sequence numbers.
 type Span [2]uint64
 
-// Add adds the sequences from first to last.
+// Add returns the set with the sequence numbers from first to last added.
 func (s Spans) Add(first, last uint64) Spans {
 	if first > last {
 		return s
@@ -29,14 +29,14 @@ func (s Spans) Add(first, last uint64) Spans {
 			out = append(out, old)
 		case old[0] > last+1:
 			return append(append(out, Span{first, last}), s[i:]...).bounded()
-		default: // overlapping or adjacent
+		default: // Merge an overlapping or adjacent range into the new one.
 			first, last = min(first, old[0]), max(last, old[1])
 		}
 	}
 	return append(out, Span{first, last}).bounded()
 }
 
-// Remove removes the sequences from first to last.
+// Remove returns the set without the sequence numbers from first to last.
 func (s Spans) Remove(first, last uint64) Spans {
 	if !s.Overlaps(first, last) {
 		return s

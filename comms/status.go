@@ -2,7 +2,7 @@ package comms
 
 // MemberStatus describes one node in a StatusReport. It combines gossip data with the node's own report.
 type MemberStatus struct {
-	Name     string `json:"name"`              // stable name
+	Name     string `json:"name"`              // node name, which stays the same across restarts
 	Role     string `json:"role"`              // "router" or "shard"
 	State    string `json:"state"`             // "joining", "active", "draining" or "leaving"
 	Client   string `json:"client"`            // host:port for clients
@@ -13,13 +13,13 @@ type MemberStatus struct {
 	Sessions int    `json:"sessions"`          // client sessions; for a router, all connections
 	Stored   uint64 `json:"stored,omitempty"`  // messages and topics stored since startup
 	Unknown  bool   `json:"unknown,omitempty"` // the node was not queried or did not respond, so only gossip data is set
-	Cut      bool   `json:"cut,omitempty"`     // the node cannot reach or write to storage; others replace it unless all are affected
+	Cut      bool   `json:"cut,omitempty"`     // the node cannot reach or write to storage; other shards take over unless they are all affected
 
-	Stuck           bool   `json:"stuck,omitempty"`            // no room with messages is writable; in a new cluster, no room accepts a first message
+	Stuck           bool   `json:"stuck,omitempty"`            // writes fail in every room that has messages or, in a new cluster, in every room
 	Refused         uint64 `json:"refused,omitempty"`          // messages and topics that storage rejected since startup
 	Slowed          uint64 `json:"slowed,omitempty"`           // messages and topics delayed by the rate limit since startup
 	TurnedAway      uint64 `json:"turned_away,omitempty"`      // connections rejected or closed by connection limits since startup
-	MissingReplicas int    `json:"missing_replicas,omitempty"` // configured NATS replicas of its rooms that do not respond
+	MissingReplicas int    `json:"missing_replicas,omitempty"` // number of configured NATS replicas of this node's rooms that do not respond
 	DiskFree        uint64 `json:"disk_free,omitempty"`        // free bytes on the data disk
 	DiskSize        uint64 `json:"disk_size,omitempty"`        // size of the data disk in bytes; 0 if unknown, as with NATS
 	CertificateEnds int64  `json:"certificate_ends,omitempty"` // TLS certificate expiry, Unix milliseconds; 0 without a certificate
@@ -39,10 +39,11 @@ type StatusReport struct {
 	Table      string         `json:"table"` // version of the sender's partition table, in hexadecimal
 	Members    []MemberStatus `json:"members"`
 	Faults     []Fault        `json:"faults,omitempty"`   // current problems
-	Door       string         `json:"door,omitempty"`     // registration policy, in the format of accounts.Door; "" means open
+	Door       string         `json:"door,omitempty"`     // registration policy, in the format of accounts.Policy; "" means open
 	Hooks      string         `json:"hooks,omitempty"`    // routers only: base URL for webhooks, see AddHook; "" if unknown
-	Activity   *Activity      `json:"activity,omitempty"` // set if Status had a Focus; nil from older nodes
+	Activity   *Activity      `json:"activity,omitempty"` // load statistics, if the request asked for them; nil from older nodes
 
-	// NoAnonymousRead reports that this router serves Hooks itself, and requires a token for reading rooms there.
+	// NoAnonymousRead reports that this router serves the webhook HTTP API itself, and requires a token for reading
+	// rooms through it.
 	NoAnonymousRead bool `json:"no_anonymous_read,omitempty"`
 }

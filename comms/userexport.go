@@ -4,7 +4,7 @@ package comms
 // authentication as that account, or the cluster secret. The response is SaidPage or Error.
 type ListSaid struct {
 	User string `json:"u"`
-	From Place  `json:"from"`          // the zero Place starts the export
+	From Place  `json:"from"`          // where to continue the export; the zero value starts it
 	Tag  string `json:"tag,omitempty"` // echoed in the response; see CheckID
 }
 
@@ -19,7 +19,7 @@ type Place struct {
 // each page, so a page may be empty.
 type SaidPage struct {
 	Room    string   `json:"r,omitempty"`
-	Facts   []Fact   `json:"facts,omitempty"` // facts about the user; only in the room's first page
+	Facts   []Fact   `json:"facts,omitempty"` // the room's settings that concern the user, such as a role; only in the room's first page
 	Records []Record `json:"records"`         // the user's records, oldest first
 	Next    *Place   `json:"next,omitempty"`  // cursor for the next page; nil on the last page
 	Tag     string   `json:"tag,omitempty"`

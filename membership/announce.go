@@ -63,7 +63,7 @@ func (a *announcer) repeatLoop(ctx context.Context) {
 		if ctxtime.Sleep(ctx, 500*time.Millisecond) != nil {
 			return
 		}
-		a.update(time.Millisecond) // short, because it blocks the next announce
+		a.update(time.Millisecond) // wait only briefly, because this call blocks the next announcement
 	}
 }
 

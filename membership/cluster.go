@@ -37,11 +37,11 @@ type Cluster struct {
 	// Snapshots that rebuild stores and readers load without a lock.
 	table    atomic.Pointer[Table]
 	members  atomic.Pointer[[]Member]
-	gossiped atomic.Pointer[[]Member] // members, plus the nodes that use different storage
+	gossiped atomic.Pointer[[]Member] // all nodes in gossip, including those that use different storage
 
 	mu           sync.Mutex
 	self         meta                       // this node's gossip metadata
-	refused      map[string]bool            // boot IDs that keepLink considers dead
+	refused      map[string]bool            // boot IDs of shards considered dead because connections to them fail
 	foreignStore map[string]bool            // by boot ID: whether the node uses different storage; includes lost nodes
 	placed       []Member                   // the shards that table was built from
 	watchers     map[chan struct{}]struct{} // the channels that Watch returned

@@ -20,7 +20,7 @@ type nodeSet struct {
 // node is a copy of a memberlist.Node, which memberlist modifies under a private lock.
 type node struct {
 	addr string // gossip address
-	meta []byte // see parseMeta
+	meta []byte // encoded gossip metadata; see parseMeta
 }
 
 // known lists the live nodes.

@@ -27,7 +27,7 @@ const resolveInterval = time.Minute
 
 // seed is a configured address through which to join the cluster.
 type seed struct {
-	host, port string    // as given
+	host, port string    // as configured; host may be a DNS name
 	addrs      []string  // IP:port, from the last lookup
 	resolvedAt time.Time // time of the last lookup
 }
@@ -74,8 +74,8 @@ func parseSeed(addr string) (*seed, error) {
 	return &seed{host: host, port: strconv.Itoa(port)}, nil
 }
 
-// resolveSeeds resolves the seeds to IP addresses, preferring the family of like. Nodes are identified by IP address,
-// so an unresolved seed would never match one and would be joined again and again.
+// resolveSeeds resolves the seeds to IP addresses, preferring the IP family of sameFamilyAs. Nodes are identified by
+// IP address, so an unresolved seed would never match one and would be joined again and again.
 func (c *Cluster) resolveSeeds(ctx context.Context, like net.IP) {
 	runParallel(c.seeds, func(s *seed) {
 		if s.addrs != nil && time.Since(s.resolvedAt) < resolveInterval {
@@ -119,7 +119,7 @@ func isLoopback(addr string) bool {
 // rejoin tries to join the seeds, the discovered nodes and the lost nodes, except current members. It returns how
 // many addresses it tried and how many responded, even if with a rejection.
 func (c *Cluster) rejoin(ctx context.Context) (tried, answered int) {
-	own, _, _ := net.SplitHostPort(c.Self().Gossip) // then resolveSeeds prefers no family
+	own, _, _ := net.SplitHostPort(c.Self().Gossip) // after an error the host is empty, and resolveSeeds uses the default IP family
 	c.resolveSeeds(ctx, net.ParseIP(own))
 	try := map[string]bool{}
 	for _, s := range c.seeds {
@@ -158,7 +158,7 @@ func (c *Cluster) join(ctx context.Context, addr string) bool {
 		return true
 	}
 	if first := errors.Unwrap(err); first != nil {
-		err = first // memberlist returns a list, here with one error
+		err = first // memberlist wraps its errors in a list, which has only one element here
 	}
 	answered, why := a.responded()
 	cause := strings.TrimPrefix(err.Error(), "failed to join "+addr+": ")

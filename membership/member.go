@@ -5,8 +5,8 @@ const (
 	Partitions        = 271
 	ReplicationFactor = 200
 	LoadFactor        = 1.25
-	MaxName           = 32 // bytes of a node name: a-z, 0-9 and '-'
-	MaxAddr           = 64 // bytes of host:port
+	MaxName           = 32 // maximum length of a node name, which consists of a-z, 0-9 and '-'
+	MaxAddr           = 64 // maximum length of a host:port address
 )
 
 // Role is the kind of a node.
@@ -40,5 +40,5 @@ type Member struct {
 	Client string // host:port for clients
 	Gossip string // host:port for gossip
 
-	checksStore bool // the node has an Options.StoreCheck
+	checksStore bool // the node verifies that other nodes use the same storage; see Options.StoreCheck
 }

@@ -13,9 +13,9 @@ const Version = 1
 // meta is a node's gossip metadata.
 type meta struct {
 	Member
-	version   int    // Version
-	constants uint64 // constantsHash
-	logID     string // Options.LogID
+	version   int    // the node's protocol version
+	constants uint64 // hash of the node's partition placement constants
+	logID     string // ID of the node's storage
 }
 
 const metaFields = 9
@@ -23,8 +23,9 @@ const metaFields = 9
 // encode returns "version|constants|role|state|cut|name|boot|client|log". No field can contain the separator, and the
 // total stays below memberlist's limit of 512 bytes.
 //
-// Two flags are encoded so that older versions ignore them. A router is never cut, so its cut field says whether it
-// is public. A leading zero in the version means that the node has an Options.StoreCheck.
+// Two flags are encoded so that older versions ignore them. The cut field (storage is unreachable) does not apply to
+// routers, so a router that relays clients sets it to "public". A leading zero in the version means that the node has
+// an Options.StoreCheck.
 func (m meta) encode() []byte {
 	cut := strconv.FormatBool(m.Cut)
 	if m.Public {

@@ -19,12 +19,12 @@ const DefaultCluster = "px"
 
 // Options configures a Cluster.
 type Options struct {
-	Cluster    string       // gossip label; empty: DefaultCluster
-	Name       string       // required: stable name
+	Cluster    string       // cluster name, used as the gossip label; empty means DefaultCluster
+	Name       string       // required: the node's name, which stays the same across restarts
 	Boot       string       // boot ID; generated if empty
-	Role       Role         // required
+	Role       Role         // required: shard or router
 	Client     string       // required: advertised client address
-	Public     bool         // see Member.Public
+	Public     bool         // the node is a router that relays for clients that cannot reach shards
 	Bind       string       // gossip host:port; port 0 means any; "" means 127.0.0.1:7946 or the next free
 	Advertise  string       // host at which other nodes reach gossip, if not that of Bind; ignored if Bind is a loopback
 	Join       []string     // gossip addresses of seeds, port 7946 where none is given
@@ -34,7 +34,7 @@ type Options struct {
 	StoreCheck StoreCheck   // detects nodes that use different storage; nil assumes that there are none
 	Linker     Linker       // connects to shards; if nil, only gossip detects failures
 	Transport  Transport    // nil means UDP and TCP at Bind; tests use an in-memory transport
-	Logger     *slog.Logger // nil: discards
+	Logger     *slog.Logger // if nil, log messages are discarded
 }
 
 // resolveTimeout limits a DNS lookup.
@@ -80,7 +80,7 @@ func resolveOne(host string, like net.IP) (string, error) {
 }
 
 // resolve returns the IP addresses of a host. If it has both IPv4 and IPv6 addresses, only those in the family of
-// like are returned. A nil like means IPv4, except on an IPv6-only host.
+// sameFamilyAs are returned. If that is nil, the family is IPv4, except on an IPv6-only host.
 func resolve(ctx context.Context, host string, like net.IP) ([]string, error) {
 	if ip := net.ParseIP(host); ip != nil {
 		return []string{ip.String()}, nil

@@ -11,7 +11,7 @@ import (
 // Table is an immutable map from partitions to the shards that should own them. All nodes compute the same Table from
 // the same list of shards.
 type Table struct {
-	owners  []int32 // index into shards; empty without shards
+	owners  []int32 // for each partition, its owner's index in shards; empty without shards
 	shards  []Member
 	version uint64
 }

@@ -10,7 +10,7 @@ type warnings struct {
 	logger *slog.Logger
 
 	mu     sync.Mutex
-	logged map[string]bool // by the keys that callers choose
+	logged map[string]bool // keys of the warnings that were already logged
 }
 
 // once logs a warning unless its key was used before.

@@ -12,7 +12,7 @@ func result(n int, err error) (int, syscall.Errno) {
 	if err == nil {
 		return n, 0
 	}
-	errno, ok := err.(syscall.Errno) // package syscall does not wrap them, and errors.As would allocate
+	errno, ok := err.(syscall.Errno) // package syscall does not wrap its errors, and errors.As would allocate
 	if !ok {
 		errno = syscall.EIO
 	}

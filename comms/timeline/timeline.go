@@ -30,11 +30,11 @@ const lookBehind = 1000
 // A record's timestamp is trusted unless its position contradicts it. A record dated in the future is old if an old
 // record follows it, and a record from an unset clock is recent if a recent record precedes it.
 type Recent[T any] struct {
-	Since int64 // Unix milliseconds
+	Since int64 // start of the period to search, Unix milliseconds
 	Found []T   // the values of the recent records, newest first
 
 	undated []T // values of records from an unset clock, held until an earlier record dates them
-	old     int // old records since the last recent one
+	old     int // number of consecutive records older than Since
 }
 
 // Look processes the next older record, given its time and the values to collect if it is recent. It reports whether
@@ -78,7 +78,8 @@ func First(since int64, last uint64, read func(from uint64, limit int) ([]comms.
 		all := len(records)
 		return 2*len(slices.DeleteFunc(records, isSince)) <= all
 	}))
-	// Most of the sample at near is recent. It begins with older records, among which the first recent one may be misdated.
+	// Most records in the sample at near are recent, but it begins with older ones. Choose the boundary by majority,
+	// because the first recent-looking record may be misdated.
 	records := dated(near)
 	seq, best, balance := last, 0, 0
 	for _, r := range slices.Backward(records) {

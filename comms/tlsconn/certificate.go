@@ -14,7 +14,7 @@ import (
 type Certificate struct {
 	reloader[servedCert]
 	trusted []*Authorities // the CAs that peers are assumed to trust; empty before Check
-	hosts   []string       // see Check
+	hosts   []string       // host names, one of which the certificate must be valid for; set by Check
 }
 
 // servedCert is a certificate and key, with the result of verifying them.

@@ -12,7 +12,7 @@ import (
 const closeGrace = 50 * time.Millisecond
 
 // Conn is a TLS connection. Unlike that of *tls.Conn, its Close does not wait for a peer that has stopped reading.
-// Write to it either with Write, or with Seal and Beneath, but never with both.
+// Write to it either with Write, or with Seal and Underlying, but never with both.
 type Conn struct {
 	*tls.Conn
 	transport *transport

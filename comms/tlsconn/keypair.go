@@ -34,7 +34,7 @@ func makePair(certFile, keyFile pemFile) (tls.Certificate, error) {
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	// A renewal that keeps the key may have been appended to the expired certificate.
+	// Try valid certificates first: a renewed one with the same key may have been appended to the expired one.
 	slices.SortStableFunc(certs, func(a, b *x509.Certificate) int { return cmp.Compare(outdated(a), outdated(b)) })
 	var mismatch error
 	for i, leaf := range certs {

@@ -199,7 +199,7 @@ func (h *Host) dial(ctx context.Context, addr string) (net.Conn, error) {
 type listener struct {
 	host   *Host
 	port   int
-	conns  chan net.Conn // not accepted yet
+	conns  chan net.Conn // incoming connections that Accept has not returned yet
 	closed chan struct{}
 	once   sync.Once
 }

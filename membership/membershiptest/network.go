@@ -16,7 +16,7 @@ type Network struct {
 	hosts   map[string]*Host // the newest host for each IP
 	ips     int              // number of IPs assigned
 	cut     map[[2]string]bool
-	delays  map[string]time.Duration // by IP, see SetDelay
+	delays  map[string]time.Duration // extra stream latency by host IP; see SetDelay
 	loss    float64                  // fraction of packets that are lost
 	streams []*stream                // in creation order; connect prunes finished ones
 	pruneAt int                      // length of streams at which connect next prunes
@@ -28,7 +28,7 @@ type Traffic struct {
 	Packets     int64
 	PacketBytes int64
 	StreamBytes int64
-	Connections int64 // total opened
+	Connections int64 // total number of connections opened
 }
 
 // New creates a network without hosts. The seed determines packet loss and latency.
@@ -122,7 +122,7 @@ func (n *Network) OpenConnections() (connections int) {
 			connections++
 		}
 	}
-	return connections / 2 // each has a stream in either direction
+	return connections / 2 // each connection has two streams, one per direction
 }
 
 // connected reports whether data passes between two hosts in both directions.

@@ -27,11 +27,11 @@ type stream struct {
 	writerGone bool // the writer closed, or its host is dead
 	readerGone bool // the reader closed, or its host is dead
 
-	readDeadline, writeDeadline time.Time     // zero: none
+	readDeadline, writeDeadline time.Time     // the zero time means no deadline
 	readable, writable          chan struct{} // capacity 1; signalled on every change
 }
 
-// held reports whether a cut or a frozen sender holds the data back.
+// held reports whether a network partition or a frozen sender keeps the data from being delivered.
 func (s *stream) held() bool {
 	return s.from.frozen || s.network.cut[[2]string{s.from.ip, s.to.ip}]
 }
@@ -155,7 +155,7 @@ type conn struct {
 
 // connect makes a connection from a to b.
 func (n *Network) connect(a, b *Host, from, to address) (ours, theirs *conn) {
-	if len(n.streams) >= n.pruneAt { // amortised, because 200 nodes have 40,000 connections
+	if len(n.streams) >= n.pruneAt { // prune closed streams only occasionally, because 200 nodes have 40,000 connections
 		n.streams = slices.DeleteFunc(n.streams, func(s *stream) bool { return s.readerGone && s.writerGone })
 		n.pruneAt = 2 * len(n.streams)
 	}

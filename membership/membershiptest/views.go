@@ -33,7 +33,7 @@ type View struct {
 	self     membership.Member
 	version  int                  // incremented at each change of self
 	left     bool                 // Leave was called
-	isolated bool                 // see SetIsolated
+	isolated bool                 // the process's gossip is blocked, while its other connections still work
 	others   map[*View]*peerState // processes that this one has heard of
 
 	members  []membership.Member
@@ -43,7 +43,7 @@ type View struct {
 
 // peerState is what one process knows about another, and any pending change to that.
 type peerState struct {
-	member  membership.Member // as of the last update received
+	member  membership.Member // the other process's description, as of the last update received
 	version int
 	alive   bool
 

@@ -7,8 +7,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Change validates an account operation and returns the fact to store for it, without modifying the directory. The
-// fact's key is "" if nothing would change. The error is a *comms.Error.
+// Change validates an account operation and returns the key-value record to store for it, without modifying the
+// directory. The record's key is "" if nothing would change. The error is a *comms.Error.
 func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, err error) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()

@@ -37,7 +37,7 @@ func (d *Device) hasName() bool { return d.Name != nameFromKey(d.Key) }
 // parseDetails parses the "ADDED:NAME" part of a device token; see Entry.encode.
 func (d *Device) parseDetails(text string) {
 	added, name, _ := strings.Cut(text, ":")
-	d.Added, _ = strconv.ParseInt(added, 10, 64) // 0: not known
+	d.Added, _ = strconv.ParseInt(added, 10, 64) // an invalid time becomes 0, which means unknown
 	if name != "" {
 		d.Name = name
 	}
@@ -55,7 +55,7 @@ func (e *Entry) changeDevices(c comms.ChangeName, now time.Time) error {
 	switch {
 	case !e.Claimed:
 		return &comms.Error{Code: comms.CodeBadField, Message: "nobody has claimed the name " + c.User}
-	case e.isBlocked() && c.Key != "" && !adds: // The request is from the blocked user. Blocking voids the code, so only an operator's later one adds a device.
+	case e.isBlocked() && c.Key != "" && !adds: // Reject the blocked user's own request. Adding a device is allowed, since it needs a code that an operator issued after the block.
 		return e.rejection(c.User)
 	case c.Do == comms.AdmitKey && known: // Anyone can offer a public key, so success here would allow a login without a code.
 		return &comms.Error{Code: comms.CodeBadCode, Message: "this key logs in as " + c.User + " by now: come again with it"}
@@ -74,7 +74,7 @@ func (e *Entry) changeDevices(c comms.ChangeName, now time.Time) error {
 	case c.Do == comms.RemoveKey:
 		return e.removeDevice(c.Device, c.Key)
 	case c.Do == comms.RecoverCode:
-		e.Devices, e.Webhooks, e.Phone, e.Operator, e.DeletionRequested = nil, nil, comms.Phone{}, false, 0 // The code's holder is not yet known to be the owner.
+		e.Devices, e.Webhooks, e.Phone, e.Operator, e.DeletionRequested = nil, nil, comms.Phone{}, false, 0 // Revoke everything: whoever holds the recovery code may not be the owner.
 		fallthrough
 	case c.Do == comms.AddCode:
 		e.codeHash, e.codeExpires = c.Code, now.Add(comms.DeviceCodeLifetime)
@@ -116,13 +116,13 @@ func (e *Entry) removeDevice(name, callerKey string) error {
 	e.Webhooks = slices.DeleteFunc(e.Webhooks, func(h Webhook) bool { return h.Device == name })
 	i := slices.IndexFunc(e.Devices, func(d Device) bool { return d.Name == name })
 	switch {
-	case i < 0: // It was a webhook, or this is a retry after a lost response.
+	case i < 0: // The name belonged to a webhook, or this is a retry after a lost response.
 		return nil
 	case callerKey != "" && len(e.Devices) == 1:
 		return &comms.Error{Code: comms.CodeNotAllowed, Message: name + " is the last device of " + e.Name + ", and without one you could not log in; an operator can remove it"}
 	}
 	e.Devices = slices.Delete(e.Devices, i, i+1)
-	e.codeHash = "" // The removed device may know the code.
+	e.codeHash = "" // Invalidate the pending device code, which the removed device may know.
 	return nil
 }
 

@@ -17,20 +17,20 @@ const Room = "@people"
 // Directory is an in-memory replica of all accounts, invitations and cluster-wide settings. It is safe for concurrent
 // use.
 type Directory struct {
-	enabled atomic.Bool            // see Given
+	enabled atomic.Bool            // whether accounts are enabled; false while storage has the first release's format
 	policy  atomic.Pointer[Policy] // registration policy, or nil if never set; written with mu held
 
 	mu           sync.RWMutex
-	loading      bool                  // see Unread
-	applied      comms.Position        // last applied record of Room
-	byFolded     map[string]Entry      // keyed by Fold(name)
-	webhooks     map[string]Webhook    // keyed by comms.HookKey
+	loading      bool                  // the directory is not loaded yet, so every name is rejected
+	applied      comms.Position        // position of the last record applied from the accounts room
+	byFolded     map[string]Entry      // entries by canonical name, which lookalike names share; see Fold
+	webhooks     map[string]Webhook    // webhooks by the hash of their secret (comms.HookKey)
 	pushUsers    map[string]bool       // set of users with a push notification target
 	operators    map[string]bool       // set of users with the operator role
 	invitations  map[string]invitation // keyed by code hash; includes expired and revoked invitations
-	host         string                // comms.KeyList.Host
-	cluster      string                // value of the fact clusterKey, or ""
-	deletedCount int                   // see Gone
+	host         string                // the SSH gateways' shared host key, encrypted
+	cluster      string                // record of the last secret rotation (see clusterKey), or ""
+	deletedCount int                   // number of deleted accounts
 }
 
 // New returns an empty directory that is ready for use, with accounts enabled.
@@ -42,7 +42,7 @@ func New() *Directory {
 }
 
 // NewUnloaded returns an empty directory that has yet to be loaded. It rejects every name until MarkLoaded is called,
-// because any name might be registered. Accounts are disabled until Give is called.
+// because any name might be registered. Accounts are disabled until Enable is called.
 func NewUnloaded() *Directory {
 	return &Directory{byFolded: map[string]Entry{}, webhooks: map[string]Webhook{}, pushUsers: map[string]bool{}, operators: map[string]bool{}, invitations: map[string]invitation{}, loading: true}
 }
@@ -66,7 +66,7 @@ var ErrNotLoaded = &comms.Error{Code: comms.CodeNotReady, Message: "it is not kn
 
 // Enabled reports whether accounts are enabled. They are disabled while storage has the format of the first release,
 // and the cluster then accepts everything that release did: the later limits and reserved names apply only after
-// Give.
+// Enable.
 func (d *Directory) Enabled() bool { return d.enabled.Load() }
 
 // Enable enables accounts.
@@ -97,8 +97,8 @@ func (d *Directory) Replace(by *Directory) {
 	d.policy.Store(by.policy.Load())
 }
 
-// Apply applies the next record of Room, and ignores any record that is not next in sequence. Pass ok as false for a
-// record that sets no fact; it still advances the position.
+// Apply applies the next record of the accounts room, and ignores any record that is not next in sequence. Pass ok as
+// false for a record that holds no key-value pair; it still advances the position.
 func (d *Directory) Apply(at comms.Position, fact comms.Fact, ok bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -228,8 +228,8 @@ func (d *Directory) canLogIn(name string) bool {
 	return e.Name == name && !e.isBlocked() && len(e.Devices) > 0
 }
 
-// Registered returns the users with an account among those present in a room, for the Own field of presence events.
-// It returns nil for a private room, which admits no guests.
+// Registered returns those of the users present in a room who have an account, so that presence events can
+// distinguish them from guests. It returns nil for a private room, which admits no guests.
 func (d *Directory) Registered(room string, present []string) (registered []string) {
 	if comms.IsPrivate(room) {
 		return nil

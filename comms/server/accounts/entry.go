@@ -11,14 +11,14 @@ import (
 
 // Entry is the state of one name: an account, a reserved name or a blocked name.
 type Entry struct {
-	Name         string    // as registered, not folded
+	Name         string    // the name as it was registered, without lookalike folding
 	Devices      []Device  // in the order in which they were added
 	Webhooks     []Webhook // webhooks and read-only tokens
 	Phone        comms.Phone
 	Claimed      bool  // the name is registered, even if it has no devices left
 	Blocked      bool  // the name is blocked permanently
 	BlockedUntil int64 // the name is blocked until this time, Unix milliseconds
-	Keyless      bool  // reserved for programs without a key; older versions also allowed this for accounts
+	Keyless      bool  // the name is reserved for programs that log in without a key; older versions also allowed this for accounts
 
 	DeletionRequested int64 // when the user requested deletion, Unix milliseconds; 0 if not requested
 	Deleted           bool  // the account was deleted, and the entry is a permanent tombstone
@@ -29,7 +29,7 @@ type Entry struct {
 	InvitedBy      string // the inviting user; "" if there was no invitation
 	invitationHash string // hash of the invitation code used to register
 
-	provisional bool // nothing has been stored by or about the user; see InUse
+	provisional bool // nothing has been stored by or about the user, so the account can still be unregistered
 
 	codeHash    string    // comms.HashDeviceCode of the pending device code, or ""
 	codeExpires time.Time // when the device code expires
@@ -58,7 +58,7 @@ const (
 	tokenSince             = "since:"      // followed by Entry.Since
 	tokenInvitation        = "via:"        // followed by Entry.invitationHash
 	tokenDevice            = "device:"     // followed by ADDED:NAME; describes the preceding key
-	tokenWebhook           = "hook:"       // describes the preceding webhook key; see Hook.tokens
+	tokenWebhook           = "hook:"       // followed by ADDED:NAME:ROOM; describes the preceding webhook key
 	tokenReader            = "reader:"     // like tokenWebhook, for a read-only token
 	tokenPush              = "phone:"      // followed by the push notification URL
 	tokenPushText          = "phone-text:" // like tokenPush, if notifications include the message text
@@ -77,7 +77,7 @@ func (e *Entry) encode() string {
 	for _, h := range e.Webhooks {
 		tokens = append(tokens, h.tokens()...)
 	}
-	if kind := tokenPush; e.Phone.URL != "" { // Older versions treat this token as a device key, and so preserve it.
+	if kind := tokenPush; e.Phone.URL != "" { // Older versions treat the push URL token as a device key, and so preserve it.
 		if e.Phone.Text {
 			kind = tokenPushText
 		}
@@ -148,11 +148,11 @@ func parseEntry(name, value string) (e Entry) {
 		case token == tokenDeleted:
 			e.Deleted = true
 		case kind == tokenBlockedUntil:
-			e.BlockedUntil, _ = strconv.ParseInt(rest, 10, 64) // 0: not blocked
+			e.BlockedUntil, _ = strconv.ParseInt(rest, 10, 64) // an invalid time becomes 0, which means not blocked
 		case kind == tokenDeletionRequested:
-			e.DeletionRequested, _ = strconv.ParseInt(rest, 10, 64) // 0: deletion not requested
+			e.DeletionRequested, _ = strconv.ParseInt(rest, 10, 64) // an invalid time becomes 0, which means no request
 		case kind == tokenSince:
-			e.Since, _ = strconv.ParseInt(rest, 10, 64) // 0: not known
+			e.Since, _ = strconv.ParseInt(rest, 10, 64) // an invalid time becomes 0, which means unknown
 		case kind == tokenInviter:
 			e.InvitedBy = rest
 		case kind == tokenInvitation:
@@ -172,7 +172,7 @@ func parseEntry(name, value string) (e Entry) {
 		case kind == tokenPush, kind == tokenPushText:
 			e.Phone = comms.Phone{URL: rest, Text: kind == tokenPushText}
 		case comms.IsHookKey(token):
-			e.Claimed = true // Older versions omit tokenClaimed here.
+			e.Claimed = true // A webhook key implies an account; older versions do not write tokenClaimed with it.
 		default:
 			e.Claimed = true
 			e.Devices = append(e.Devices, newDevice(token))
@@ -182,7 +182,8 @@ func parseEntry(name, value string) (e Entry) {
 	return e
 }
 
-// rejection returns the error that explains why a client may not use name, which folds to this entry.
+// rejection returns the error that explains why a client may not use name, which is this entry's name or a lookalike
+// of it.
 func (e *Entry) rejection(name string) error {
 	switch {
 	case e.Deleted:

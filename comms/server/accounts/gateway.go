@@ -2,7 +2,7 @@ package accounts
 
 import "positivity-exchange/comms"
 
-// hostKey is the key of the fact that holds comms.KeyList.Host. It cannot collide with a username.
+// hostKey is the key of the record that holds the SSH gateways' shared host key. It cannot collide with a username.
 const hostKey = "@ssh"
 
 // Keys returns the keys that a gateway needs to authenticate a user. The error is a *comms.Error.
@@ -22,7 +22,7 @@ func (d *Directory) Keys(name string) (list comms.KeyList, err error) {
 	return list, nil
 }
 
-// changeHostKey returns the fact that records a comms.SetHostKey. It fails if another gateway changed the key first.
+// changeHostKey returns the record that stores a new SSH host key. It fails if another gateway changed the key first.
 func (d *Directory) changeHostKey(c comms.ChangeName) (fact comms.Fact, err error) {
 	switch {
 	case c.Value == d.host: // A retry after a lost response.

@@ -31,7 +31,7 @@ type invitation struct {
 	revoked bool
 }
 
-// invitationPrefix begins the key of an invitation's fact. The hash of the code follows.
+// invitationPrefix begins the key under which an invitation is stored. The hash of the code follows.
 const invitationPrefix = "+"
 
 // Tokens in an encoded invitation, in addition to tokenUntil.
@@ -56,7 +56,7 @@ func parseInvitation(text string) (i invitation) {
 	for _, word := range strings.Fields(text) {
 		i.revoked = i.revoked || word == tokenRevoked
 		kind, rest, _ := strings.Cut(word, ":")
-		number, _ := strconv.ParseInt(rest, 10, 64) // 0: no uses, or expired
+		number, _ := strconv.ParseInt(rest, 10, 64) // an invalid number becomes 0, which makes the invitation unusable
 		switch kind + ":" {
 		case tokenInviter:
 			i.author = rest
@@ -88,8 +88,8 @@ func (d *Directory) isLive(i invitation, now time.Time) bool {
 	return !i.revoked && !now.After(i.expires) && !d.byFolded[Fold(i.author)].Deleted
 }
 
-// suspension returns why the author of an invitation has no right to it at present, or "". An invitation that only an
-// operator could make works only while its author is an operator.
+// suspension returns why an invitation is temporarily unusable because of its author's status, or "" if it is not. An
+// invitation that only an operator could create works only while its author is an operator.
 func (d *Directory) suspension(i invitation, now time.Time) string {
 	author := d.byFolded[Fold(i.author)]
 	switch {
@@ -124,11 +124,11 @@ func (d *Directory) countUses(code string) (n int) {
 	return n
 }
 
-// invite validates a new invitation and returns the fact that records it. New accounts cannot invite, or one abuser
+// invite validates a new invitation and returns the record to store for it. New accounts cannot invite, or one abuser
 // could create an exponentially growing number of accounts.
 func (d *Directory) invite(c comms.ChangeName, now time.Time) (fact comms.Fact, err error) {
 	e := d.byFolded[Fold(c.User)]
-	if c.Key == "" { // Its validity must not depend on the rights of whatever name came with the cluster's secret.
+	if c.Key == "" { // The request used the cluster secret, so the invitation must not depend on the rights of the user that it names.
 		c.User = comms.OperatorUser
 	}
 	asOperator := c.Key == "" || d.isOperator(c.User, c.Key)
@@ -191,8 +191,8 @@ func (d *Directory) Invitations(author string, now time.Time) []comms.Invitation
 	return list[max(0, len(list)-maxListed):]
 }
 
-// revokeInvitation validates a comms.RevokeInvitation and returns the fact that records it. A request without a key
-// comes from an operator.
+// revokeInvitation validates a request to revoke an invitation, and returns the record to store for it. A request
+// without a key comes from an operator.
 func (d *Directory) revokeInvitation(c comms.ChangeName) (fact comms.Fact, err error) {
 	isOperator := c.Key == "" || d.isOperator(c.User, c.Key)
 	if e := d.byFolded[Fold(c.User)]; !isOperator && (e.Name != c.User || e.deviceIndex(c.Key) < 0 || e.isBlocked()) {
@@ -205,7 +205,7 @@ func (d *Directory) revokeInvitation(c comms.ChangeName) (fact comms.Fact, err e
 		if i.revoked { // A retry after a lost response.
 			return fact, nil
 		}
-		// Older versions ignore the flag, and see an invitation without uses left.
+		// Older versions ignore the revoked flag, so also leave the invitation with no remaining uses.
 		i.revoked, i.maxUses = true, d.countUses(code)
 		return comms.Fact{Key: invitationPrefix + code, Value: i.String()}, nil
 	}

@@ -30,14 +30,14 @@ type Policy struct {
 	For    time.Duration // in a change request: if nonzero, the shard sets Until this far ahead by its own clock
 }
 
-// policyKey is the key of the fact that holds the registration policy. It cannot collide with a username.
+// policyKey is the key of the record that holds the registration policy. It cannot collide with a username.
 const policyKey = "@door"
 
 // Prefixes of the tokens that follow the state in an encoded policy.
 const (
-	tokenMinAge   = "young:" // milliseconds
-	tokenUntil    = "until:" // Unix milliseconds
-	tokenDuration = "for:"   // milliseconds
+	tokenMinAge   = "young:" // followed by the minimum account age in milliseconds
+	tokenUntil    = "until:" // followed by the expiry time in Unix milliseconds
+	tokenDuration = "for:"   // followed by the policy's duration in milliseconds
 )
 
 // String returns the stored form of the policy.
@@ -79,7 +79,7 @@ func ParsePolicy(text string) (policy Policy, ok bool) {
 	return policy, true
 }
 
-// changePolicy returns the fact that records a new registration policy.
+// changePolicy parses a new registration policy and returns the record to store for it.
 func changePolicy(value string, now time.Time) (fact comms.Fact, err error) {
 	policy, ok := ParsePolicy(value)
 	if !ok {

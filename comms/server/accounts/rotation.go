@@ -8,8 +8,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// clusterKey is the key of the fact that records the last secret rotation. Its value is the Code (cluster name) and
-// Value (step and secret fingerprints) of a comms.ChangeSecret. It cannot collide with a username.
+// clusterKey is the key of the record that describes the last secret rotation. Its value holds the cluster name, the
+// rotation step and the secrets' fingerprints, separated by spaces. The key cannot collide with a username.
 const clusterKey = "@cluster"
 
 // Cluster returns the cluster name that was pinned at the first secret rotation. The argument is the node's
@@ -37,11 +37,11 @@ func (d *Directory) clusterLocked(secrets string) string {
 func (d *Directory) HasMissedSecret(secrets string) bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	words := strings.Fields(d.cluster) // see clusterLocked
+	words := strings.Fields(d.cluster) // cluster name, rotation step, then fingerprints, with the signing secret's first
 	return len(words) > 2 && !slices.Contains(strings.Fields(secrets), words[2])
 }
 
-// rotateSecret returns the fact that records a comms.ChangeSecret, or the zero Fact if nothing changes.
+// rotateSecret returns the record to store for a step of secret rotation, or the zero value if nothing changes.
 func (d *Directory) rotateSecret(c comms.ChangeName) (fact comms.Fact) {
 	_, secrets, _ := strings.Cut(c.Value, " ")
 	value := cmp.Or(d.clusterLocked(secrets), c.Code) + " " + c.Value

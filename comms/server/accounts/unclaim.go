@@ -11,8 +11,8 @@ import (
 const unregisterWindow = time.Hour
 
 // InUse reports whether a name is permanently registered, because data by or about the user may have been stored.
-// Until then, a shard must commit a comms.UseName before it stores such data. Both UseName and unregistration are
-// records of Room, so whichever comes second is rejected.
+// Before a shard first stores such data, it must commit a comms.UseName. That change and unregistration are ordered
+// in the accounts room, so whichever comes second is rejected.
 func (d *Directory) InUse(name string) bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()

@@ -13,15 +13,16 @@ import (
 // maxWebhooks is the maximum number of webhooks per account, in addition to its devices.
 const maxWebhooks = 50
 
-// Webhook is a webhook. Anyone who has its secret can post to one room as the account or, if Reads is set, read the room
-// with the account's permissions. It is listed with the account's devices, but cannot be used to log in.
+// Webhook is a secret token for one room. Anyone who has the secret can post to that room as the account or, if Reads
+// is set, read the room with the account's permissions. It is listed with the account's devices, but cannot be used
+// to log in.
 type Webhook struct {
-	User   string // the account
+	User   string // name of the account that the webhook acts as
 	Device string // the webhook's name in the device list
 	Room   string
-	Reads  bool // read-only
+	Reads  bool // the token can read the room but cannot post
 
-	key   string // comms.HookKey of its secret
+	key   string // hash of the webhook's secret; see comms.HookKey
 	added int64  // Unix milliseconds
 }
 
@@ -72,7 +73,7 @@ func parseWebhook(user, key, text string, reads bool) (h Webhook, ok bool) {
 	if !comms.IsHookKey(key) || len(parts) != 3 {
 		return h, false
 	}
-	added, _ := strconv.ParseInt(parts[0], 10, 64) // 0: not known
+	added, _ := strconv.ParseInt(parts[0], 10, 64) // an invalid time becomes 0, which means unknown
 	return Webhook{User: user, Device: parts[1], Room: parts[2], Reads: reads, key: key, added: added}, true
 }
 
@@ -101,7 +102,7 @@ func (e *Entry) addWebhook(c comms.ChangeName, now time.Time) error {
 	if h.Reads {
 		name = "reader-"
 	}
-	if comms.IsPrivate(h.Room) { // Operators can see the webhook's name.
+	if comms.IsPrivate(h.Room) { // Operators can see the webhook's name, so it must not reveal a private room.
 		name += "private"
 	} else {
 		name += h.Room

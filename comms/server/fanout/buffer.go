@@ -26,16 +26,17 @@ type eventBuffer struct {
 // chunk is one allocation of an eventBuffer. An event never spans two chunks.
 type chunk struct {
 	base uint64 // offset of buf[0]
-	buf  []byte // used up to the next chunk's base, or the ring's end
+	buf  []byte // valid up to the next chunk's base or, in the last chunk, up to the buffer's end
 }
 
 // indexEntry locates the start of an event.
 type indexEntry struct {
-	seq    uint64 // sequence number, or 0 for a notice
+	seq    uint64 // sequence number, or 0 for an unsequenced event such as a presence change
 	offset uint64 // offset of the first byte
 }
 
-// add appends an event, and drops the oldest events if a limit is exceeded. For a notice, seq is 0.
+// add appends an event, and drops the oldest events if a limit is exceeded. For a notice (an unsequenced event, such
+// as a presence change), seq is 0.
 func (e *eventBuffer) add(seq uint64, event []byte) {
 	last := e.newestChunk()
 	if last == nil || int(e.end-last.base)+len(event) > len(last.buf) {
@@ -109,7 +110,7 @@ type segment struct {
 	data    []byte
 	offset  uint64       // offset of data[0]
 	lastSeq uint64       // sequence number of the newest record in or before the segment
-	index   []indexEntry // the buffer's index, which starts at or before offset
+	index   []indexEntry // the buffer's list of event offsets, which starts at or before this segment
 }
 
 // slice returns the events from offset up to until, or to the end of their chunk if that comes first.

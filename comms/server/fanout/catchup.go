@@ -23,7 +23,7 @@ const (
 type page struct {
 	cursor  *cursor // nil if there is no page
 	data    []byte
-	lastSeq uint64 // last sequence number in data minus the number of events; each event written adds one
+	lastSeq uint64 // sequence number just before the first event in data; adding the events written gives the last one sent
 }
 
 // writePage writes the pending page. After a short write it keeps only the rest of the current event; the later
@@ -38,7 +38,7 @@ func (o *Writer) writePage() error {
 	o.mu.Unlock()
 	n, err := o.write(b)
 	o.mu.Lock()
-	if n > 0 { // If nothing was written, this ring keeps its turn.
+	if n > 0 { // Move on to the next ring only if something was written.
 		o.nextCursor = slices.Index(o.cursors, p.cursor) + 1
 	}
 	whole := p.cursor.ring.eventEnd(b, n)
@@ -57,12 +57,12 @@ func (o *Writer) catchUp() {
 	var scratch [1]pendingSegment
 	_, c := o.gather(scratch[:])
 	if c == nil {
-		return // The ring was detached in the meantime.
+		return // No ring needs to catch up any more, because it was detached in the meantime.
 	}
 	src, last := c.ring.src, c.lastSeq
 	if _, dropped := c.ring.nextSegment(c); !dropped {
 		o.mu.Unlock()
-		snapshot := src.Snapshot() // It takes the Source's locks, which come before o.mu.
+		snapshot := src.Snapshot() // Called without o.mu, because it takes the Source's locks, which come first in the lock order.
 		o.mu.Lock()
 		if c.attached {
 			c.missedNotices = false
@@ -75,12 +75,12 @@ func (o *Writer) catchUp() {
 	events, upTo, err := readPage(o.pool.ctx, src, last, head)
 	o.mu.Lock()
 	switch {
-	case !c.attached: // The connection's other rings continue.
+	case !c.attached: // The ring was detached during the read, so discard the page.
 	case err == nil:
 		o.writer.page = page{cursor: c, data: events, lastSeq: upTo - uint64(bytes.Count(events, c.ring.terminator))}
 	default:
 		c.retrying, c.offsetUnknown = true, true
-		o.pool.start(func() { o.retryPage(c, last) }) // If the pool has stopped, only the goodbye remains to be sent.
+		o.pool.start(func() { o.retryPage(c, last) }) // If the pool has stopped, no retry is needed: the connection is about to close.
 	}
 }
 
@@ -94,14 +94,14 @@ func (o *Writer) retryPage(c *cursor, last uint64) {
 			return
 		}
 		if !o.isAttached(c) {
-			return // The user may have rejoined with a new cursor.
+			return // Stop retrying for a detached cursor. If the user rejoined, a new cursor is in use.
 		}
 		if _, _, err = readPage(ctx, src, last, c.ring.headSeq()); err == nil {
 			break
 		}
 	}
 	if err != nil && ctx.Err() == nil && o.isAttached(c) {
-		src.GiveUp(o, err) // Like Snapshot, it takes the Source's locks.
+		src.GiveUp(o, err) // Called without o.mu, because it takes the Source's locks.
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -1,17 +1,17 @@
 package fanout
 
-// cursor is one connection's position in one ring. Outlet.mu guards all fields except subscriberIndex. A walk reads
-// every subscriber's cursor, so it is kept to 64 bytes, one cache line.
+// cursor is one connection's position in one ring. Writer.mu guards all fields except subscriberIndex. Each broadcast
+// reads every subscriber's cursor, so it is kept to 64 bytes, one cache line.
 type cursor struct {
 	ring            *Ring
 	out             *Writer
 	offset          uint64 // offset of the next byte to write
-	joinedAt        uint64 // the buffer's end at subscription; earlier notices are skipped
+	joinedAt        uint64 // the buffer's end offset at subscription; earlier notices (such as presence changes) are skipped
 	lastSeq         uint64 // sequence number of the last record written
 	subscriberIndex int    // index in ring.subscribers, or -1 once removed; guarded by Ring.mu
 	attached        bool   // the join reply was written, so ring events may follow
 	offsetUnknown   bool   // offset must be recomputed from lastSeq
-	missedNotices   bool   // notices were dropped before they were written, so a snapshot is needed
+	missedNotices   bool   // presence notices were dropped before they were written, so the client needs a full snapshot
 	retrying        bool   // the Source failed, and retryPage is polling it
 }
 

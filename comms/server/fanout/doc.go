@@ -1,5 +1,5 @@
 // Package fanout delivers encoded events to many connections. It does not interpret events, and knows only their
-// terminator. Each room has a Ring of recent events, and each connection has an Outlet with a cursor in every ring
+// terminator. Each room has a Ring of recent events, and each connection has a Writer with a cursor in every ring
 // that it subscribes to. Start with ring.go and writer.go.
 //
 // The publisher appends an event to the ring once (Ring.Append) and then, holding no lock, visits every subscriber
@@ -17,7 +17,7 @@
 // continue. If they keep failing, the connection is removed from the room (Source.GiveUp) but stays open. A stalled
 // connection therefore costs one goroutine and at most the remainder of one event.
 //
-// Replies to a single connection are queued (Outlet.Queue), and the next flush writes them in order, ahead of ring
+// Replies to a single connection are queued (Writer.Queue), and the next flush writes them in order, ahead of ring
 // events. Only a page read from a Source goes first, because its messages could be deleted while it waits. One
 // goroutine at a time writes to a connection; others set a flag that the active writer checks before it stops. Events
 // from several rings are combined into one write, up to a limit, and rings take turns going first.
@@ -25,7 +25,7 @@
 // With TLS, the writer first encrypts the data into a pooled buffer (Sealer). Connections without a file descriptor,
 // such as pipes, use a goroutine whenever there is something to write.
 //
-// The lock order is Source, Outlet, Ring, walkThreads, Pool. No lock is held during a write.
+// The lock order is Source, Writer, Ring, walkThreads, Pool. No lock is held during a write.
 //
 // The package runs one goroutine per slow connection, one per page being retried, and up to GOMAXPROCS-1 walk threads
 // (at least one). Pool.Run stops them and waits for them.

@@ -4,8 +4,8 @@ import "slices"
 
 // Limits on combining the events of several rings into one write.
 const (
-	maxGathered     = 16       // rings
-	maxGatheredSize = 16 << 10 // bytes
+	maxGathered     = 16       // maximum number of rings per write
+	maxGatheredSize = 16 << 10 // maximum number of bytes per combined write
 )
 
 // pendingSegment is the unwritten data that one ring has for a connection.

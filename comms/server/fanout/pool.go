@@ -13,7 +13,7 @@ const (
 	goodbyeTimeout   = 10 * time.Millisecond
 )
 
-// Pool owns the Outlet of each of a server's connections, and the goroutines that write to slow peers and large
+// Pool owns the Writer of each of a server's connections, and the goroutines that write to slow peers and large
 // rings.
 type Pool struct {
 	writeTimeout time.Duration // limit on a write that makes no progress
@@ -23,7 +23,7 @@ type Pool struct {
 	cancel  context.CancelFunc
 	wg      sync.WaitGroup // tracks the goroutines launched by start
 	threads walkThreads
-	buffers sync.Pool // of *[]byte, for gathered or encrypted data
+	buffers sync.Pool // reusable *[]byte buffers for combined or encrypted writes
 
 	mu      sync.Mutex // no other lock is acquired while it is held
 	outlets map[*Writer]struct{}

@@ -28,10 +28,10 @@ type Ring struct {
 	src        Source
 	terminator []byte // ends every event, and occurs nowhere else in it
 
-	mu                sync.Mutex // acquired after Outlet.mu
+	mu                sync.Mutex // acquired after Writer.mu
 	events            eventBuffer
 	subscribers       []*cursor
-	subscribersShared bool // the current walk is reading subscribers, so copy it before changing it
+	subscribersShared bool // a broadcast in progress is reading the subscribers slice, so copy it before changing it
 	walk              walk
 }
 
@@ -131,7 +131,8 @@ func (r *Ring) unsubscribe(c *cursor) {
 	c.subscriberIndex = -1
 }
 
-// unshareSubscribers copies the subscriber list if a walk is reading it. Call it before changing the list.
+// unshareSubscribers copies the subscriber list if a broadcast in progress is reading it. Call it before changing the
+// list.
 func (r *Ring) unshareSubscribers() {
 	if r.subscribersShared {
 		r.subscribers = append(make([]*cursor, 0, len(r.subscribers)+1), r.subscribers...)
@@ -152,10 +153,10 @@ func (r *Ring) nextSegment(c *cursor) (p segment, needsSource bool) {
 		c.offsetUnknown, c.offset = false, e.offsetAfter(c.lastSeq)
 	}
 	if c.offset < e.start {
-		c.missedNotices = c.missedNotices || e.start > c.joinedAt // Notices from before the join do not count.
+		c.missedNotices = c.missedNotices || e.start > c.joinedAt // Notices dropped before the subscriber joined were not missed.
 		c.offset = e.start
 	}
-	for c.offset < c.joinedAt { // Before the join, write records one at a time and skip notices.
+	for c.offset < c.joinedAt { // For events published before the subscriber joined, return records one at a time and skip notices.
 		i := e.indexAt(c.offset)
 		if i == len(e.index) {
 			c.offset = e.end

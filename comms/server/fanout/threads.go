@@ -8,26 +8,27 @@ import (
 )
 
 const (
-	// largeRing is the number of subscribers from which a ring is always walked by a dedicated thread. In a smaller,
-	// quiet room, the handoff to a thread would only add latency.
+	// largeRing is the number of subscribers from which a dedicated thread always delivers a ring's events. In a
+	// smaller, quiet room, the handoff to a thread would only add latency.
 	largeRing = 256
-	// mediumRing is the number of subscribers from which a ring is walked by a dedicated thread while other medium
-	// rings are being walked, so that more events share a write.
+	// mediumRing is the number of subscribers from which a dedicated thread delivers a ring's events while other
+	// rings of this size are also delivering, so that more events share a write.
 	mediumRing = 64
 )
 
 // visitsPerTurn is how many subscribers a thread visits before it moves on to the next waiting ring.
 const visitsPerTurn = 512
 
-// walkThreads is a pool of OS threads dedicated to walks. It walks large rings, medium rings when several are active
-// at once, and rings that still have new events after several walks.
+// walkThreads is a pool of OS threads dedicated to walks, the passes that write a ring's new events to each
+// subscriber. It walks large rings, medium rings when several are active at once, and rings that still have new
+// events after several walks.
 //
 // Walking a thousand subscribers takes milliseconds, and the kernel then delays that thread's next turn (on Linux,
 // through EEVDF lag). An ordinary runtime thread also runs sessions, so the delay would hit messages in small rooms.
 // On a multiprocessor there are fewer walk threads than processors, which leaves one for sessions.
 type walkThreads struct {
 	pool        *Pool
-	mediumWalks atomic.Int32 // medium rings that are being walked or are queued
+	mediumWalks atomic.Int32 // number of medium-sized rings whose delivery is in progress or queued
 
 	mu      sync.Mutex // acquired after Ring.mu and before Pool.mu
 	wake    sync.Cond  // signaled when a ring is queued or stopped is set

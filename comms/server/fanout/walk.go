@@ -10,8 +10,9 @@ import (
 // events and claim the next batch.
 const visitBatch = 8
 
-// walksByCaller is how many consecutive walks the caller of Wake performs before it hands the ring to a thread. The
-// caller has its own session to serve, and would delay other sessions on its thread; see walkThreads.
+// walksByCaller is how many consecutive passes over the subscribers the caller of Wake performs before it hands the
+// ring to a thread. The caller has its own session to serve, and would delay other sessions on its thread; see
+// walkThreads.
 const walksByCaller = 4
 
 // walk is the state of the current pass over a ring's subscribers, which writes the pending events to each. Several
@@ -99,7 +100,7 @@ func (r *Ring) beginWalk() {
 func (r *Ring) visitSubscribers(n int) {
 	w := &r.walk
 	if w.again && !w.visited {
-		r.beginWalk() // The ring was queued, so this walk can include the newer events.
+		r.beginWalk() // No subscriber was visited yet, so restart the pass to include the newer events.
 	}
 	tail := r.tail()
 	w.walkers++

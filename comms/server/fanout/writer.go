@@ -11,8 +11,8 @@ import (
 
 // Limits on the bytes of replies queued for one connection.
 const (
-	repliesSoftLimit = 256 << 10 // above this, Wait blocks
-	repliesHardLimit = 8 << 20   // above this, the connection is closed
+	repliesSoftLimit = 256 << 10 // above this many queued bytes, Writer.Wait blocks
+	repliesHardLimit = 8 << 20   // above this many queued bytes, the connection is closed
 )
 
 // ErrSlow means that the connection was closed because the peer did not read its replies.
@@ -52,15 +52,15 @@ type Writer struct {
 // writerState is accessed only by the active writer.
 type writerState struct {
 	mode       writeMode
-	page       page   // read from a Source but not yet written
+	page       page   // catch-up events that were read from a Source but not yet written
 	ciphertext []byte // encrypted but not yet written; must be sent first
-	progress   uint64 // bytes written in modePoller
-	err        error  // the cause of writeFailed
+	progress   uint64 // bytes written from poller callbacks, used to detect progress
+	err        error  // the error behind a writeFailed result
 }
 
 // pendingAttach is a ring whose events must wait until the join reply has been written.
 type pendingAttach struct {
-	replyEnd int // end of the join reply in Outlet.replies
+	replyEnd int // end of the join reply in Writer.replies
 	cursor   *cursor
 }
 

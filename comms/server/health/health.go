@@ -20,8 +20,8 @@ type Registry struct {
 	Version           string               // px version
 	CertificateExpiry func() time.Time     // when the TLS certificate or its chain expires; zero without a certificate
 	TLS               func() []comms.Fault // problems with the TLS files
-	Secrets           func() string        // see comms.MemberStatus.Secrets
-	Memory            func() uint64        // see comms.MemberStatus.Memory
+	Secrets           func() string        // returns the fingerprints of the accepted cluster secrets
+	Memory            func() uint64        // returns the process's memory use in bytes
 
 	mu     sync.Mutex
 	faults map[string][]comms.Fault // by probe name

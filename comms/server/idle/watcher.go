@@ -20,14 +20,14 @@ type Owner interface {
 // wakeStep is the resolution of timeouts. Rounding them lets many idle connections share one wakeup.
 const wakeStep = 100 * time.Millisecond
 
-// Entry is the state of one connection in a Lot. The owner creates it once with NewEntry and embeds it, and may park
+// Entry is the state of one connection in a Watcher. The owner creates it once with NewEntry and embeds it, and may park
 // it repeatedly.
 type Entry struct {
 	owner       Owner
 	conn        syscall.RawConn
-	wakeAt      time.Duration // timeout, relative to Lot.created; accurate to wakeStep
-	fd          int32         // valid while parked
-	heapIndex   int32         // 1 + index in Lot.byWakeTime; 0 if not parked
+	wakeAt      time.Duration // timeout, relative to Watcher.created; accurate to wakeStep
+	fd          int32         // the connection's file descriptor; valid only while it is parked
+	heapIndex   int32         // 1 + index in Watcher.byWakeTime; 0 if not parked
 	armedBefore bool          // the descriptor was previously added to the poller
 }
 
@@ -48,7 +48,7 @@ type Watcher struct {
 	deadline     time.Duration // the poller's deadline, relative to created; 0 for none
 }
 
-// NewWatcher returns an empty Lot.
+// NewWatcher returns an empty Watcher.
 func NewWatcher() *Watcher { return &Watcher{created: time.Now(), firstParked: make(chan struct{})} }
 
 // Run wakes the owners of connections that are readable or have timed out. When ctx is canceled, it wakes all

@@ -25,7 +25,7 @@ var (
 	// connectRate limits new connections per address. The burst is large, because after a restart all clients
 	// reconnect at once, each to every shard that has one of its rooms.
 	connectRate = ratelimit.PerSecond(100, maxConnections)
-	// quotaRate limits each kind of Made per address.
+	// quotaRate limits how fast one address can create each kind of resource; see Quota.
 	quotaRate = ratelimit.Limit{Burst: 100, Every: time.Hour / 100}
 )
 
@@ -57,8 +57,8 @@ type addressLimiter struct {
 // addressUsage tracks one address. It is guarded by addressLimiter.mu.
 type addressUsage struct {
 	open      int                          // open connections
-	connected ratelimit.Bucket             // recent connections
-	quotas    [quotaKinds]ratelimit.Bucket // indexed by Made
+	connected ratelimit.Bucket             // rate-limit bucket for new connections
+	quotas    [quotaKinds]ratelimit.Bucket // one rate-limit bucket for each kind of Quota
 }
 
 // Quota is a kind of persistent resource whose creation is rate-limited per address.
@@ -82,7 +82,8 @@ func Address(ip string) net.Addr {
 	return net.TCPAddrFromAddrPort(netip.AddrPortFrom(addr, 0))
 }
 
-// LimitedAddr is like Counted, but returns the zero Addr while limits are disabled.
+// LimitedAddr returns the address whose limits apply to remote, or the zero Addr if remote is exempt or limits are
+// disabled.
 func (p *ConnLimiter) LimitedAddr(remote net.Addr) netip.Addr {
 	if !p.limited() {
 		return netip.Addr{}
@@ -192,7 +193,7 @@ func (a *addressLimiter) reportRejection(addr netip.Addr, refused string) {
 	a.lastReport = now
 	what := refused + " from " + addr.String() + " are refused, since there were too many"
 	const remedy = "if many people share the address, as behind a proxy, name it with --shared-address"
-	// The log is stored, so only the fault, which is in memory, contains the address.
+	// Logs are persistent and must not contain users' addresses, so only the in-memory fault names the address.
 	a.logger.Warn(refused + " from one address are refused, since there were too many; px status shows the address for a minute; " + remedy)
 	a.board.Set(probeAddresses, comms.Fault{What: what, Remedy: remedy})
 	if a.clearFault == nil {

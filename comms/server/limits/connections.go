@@ -31,9 +31,9 @@ const (
 // enforces the per-address limits. All listeners of a process share one.
 type ConnLimiter struct {
 	descriptors    int          // the process's file descriptor limit
-	limited        func() bool  // see LimitWhile
-	withReserve    bounds       // used while limited returns true
-	withoutReserve bounds       // used otherwise; reserves nothing for storage, as in the first release
+	limited        func() bool  // reports whether the per-address limits and the reserve for storage apply
+	withReserve    bounds       // limits that reserve descriptors for storage; used while limited returns true
+	withoutReserve bounds       // limits without that reserve, as in the first release; used while limited returns false
 	open           atomic.Int64 // currently open connections
 	logged         atomic.Bool  // the warning about rejected clients has been logged
 
@@ -43,9 +43,9 @@ type ConnLimiter struct {
 
 // bounds holds the limits on the process's total connections, depending on who is connecting.
 type bounds struct {
-	clients int64 // a client, at a shard
-	logins  int64 // a client, at a router
-	all     int64 // anyone, including nodes and operators
+	clients int64 // total above which a shard rejects clients
+	logins  int64 // total above which a router rejects logins
+	all     int64 // total above which even nodes and operators are rejected
 }
 
 // NewConnLimiter returns a limiter that reserves the given number of descriptors for storage.
@@ -125,8 +125,8 @@ func reject(nc net.Conn, why comms.Error, secure bool) {
 	nc.Close()
 }
 
-// TakeQuota charges the creation of a resource to an address. It returns a *comms.Error if the quota is exhausted. Call
-// Unmake if the resource is not created after all.
+// TakeQuota charges the creation of a resource to an address. It returns a *comms.Error if the quota is exhausted.
+// Call RefundQuota if the resource is not created after all.
 func (p *ConnLimiter) TakeQuota(what Quota, from net.Addr) error {
 	if addr := p.LimitedAddr(from); addr.IsValid() {
 		return p.addresses.takeQuota(addr, what, time.Now())
@@ -134,7 +134,7 @@ func (p *ConnLimiter) TakeQuota(what Quota, from net.Addr) error {
 	return nil
 }
 
-// RefundQuota refunds the quota charged by Make.
+// RefundQuota refunds the quota charged by TakeQuota.
 func (p *ConnLimiter) RefundQuota(what Quota, from net.Addr) {
 	if addr := p.LimitedAddr(from); addr.IsValid() {
 		p.addresses.refundQuota(addr, what)

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// One Lobby may use 1/preLoginShare of the process's file descriptors. A process can have several: px up has one
+	// One PreLogin may use 1/preLoginShare of the process's file descriptors. A process can have several: px up has one
 	// for its router and one for each shard.
 	preLoginShare = 8
 
@@ -25,7 +25,7 @@ type PreLogin struct {
 	rejected atomic.Uint64 // connections rejected or closed because of a limit
 
 	mu      sync.Mutex
-	pending list.List                 // of *Stranger, oldest first
+	pending list.List                 // *PendingConn elements, oldest first
 	byAddr  map[netip.Addr]*list.List // pending connections per limited address, oldest first
 }
 
@@ -35,13 +35,13 @@ type PendingConn struct {
 	evict    func(code string)
 	since    time.Time // when it was accepted
 	timeout  *time.Timer
-	element  *list.Element // in Lobby.pending, or nil once removed; guarded by Lobby.mu
+	element  *list.Element // this connection's element in PreLogin.pending, or nil once removed; guarded by PreLogin.mu
 
 	from        netip.Addr    // remote address; zero if per-address limits do not apply
-	addrElement *list.Element // in Lobby.byAddr; nil if from is zero
+	addrElement *list.Element // this connection's element in PreLogin.byAddr; nil if from is zero
 }
 
-// NewPreLogin returns a Lobby for at most limit connections. A limit of 0 selects a share of the process's file descriptors.
+// NewPreLogin returns a PreLogin for at most limit connections. A limit of 0 selects a share of the process's file descriptors.
 func NewPreLogin(limit int) *PreLogin {
 	if limit == 0 {
 		limit = max(min(descriptorLimit(), maxDescriptors)/preLoginShare, 1)
@@ -49,7 +49,7 @@ func NewPreLogin(limit int) *PreLogin {
 	return &PreLogin{limit: limit, byAddr: map[netip.Addr]*list.List{}}
 }
 
-// Enter adds a connection from the address returned by Places.LimitedAddr. The evict callback must close the connection
+// Enter adds a connection from the address returned by ConnLimiter.LimitedAddr. The evict callback must close the connection
 // without blocking. It is called with comms.CodeTooMany to make room for a newer connection, or with comms.CodeIdle
 // after comms.LobbyTimeout, but never after Leave.
 func (l *PreLogin) Enter(from netip.Addr, evict func(code string)) *PendingConn {

@@ -27,14 +27,16 @@ func (p *Pool) ChangeName(ctx context.Context, owner func() string, change comms
 	return p.callOwner(ctx, owner, change, func(error) bool { return true })
 }
 
-// SetFact sends set to the shard that owns its room. The owner function is as for ChangeName.
+// SetFact sends a change of a room setting to the shard that owns the room. The owner function returns that shard's
+// likely address.
 func (p *Pool) SetFact(ctx context.Context, owner func() string, set comms.SetFact) error {
 	set.Tag = comms.NewSessionID()
 	return p.callOwner(ctx, owner, set, func(error) bool { return true })
 }
 
-// RequestPush sends a push notification request to the shard that owns the user's personal room. The owner function is as
-// for ChangeName. To avoid duplicate notifications, it retries only if no shard can have accepted the request.
+// RequestPush sends a push notification request to the shard that owns the user's personal room. The owner function
+// returns that shard's likely address. To avoid duplicate notifications, it retries only if no shard can have
+// accepted the request.
 func (p *Pool) RequestPush(ctx context.Context, owner func() string, call comms.Call) error {
 	call.Tag = comms.NewSessionID()
 	return p.callOwner(ctx, owner, call, func(err error) bool { return errors.Is(err, syscall.ECONNREFUSED) })

@@ -124,7 +124,7 @@ func (p *Pool) dial(ctx context.Context, addr string) (*Conn, error) {
 		e, err = conn.ReadEvent()
 	}
 	if !stop() && err == nil {
-		err = ctx.Err() // The expired deadline would also fail later reads.
+		err = ctx.Err() // The context ended and set an expired deadline, which would fail later reads.
 	}
 	welcome, ok := e.(comms.Welcome)
 	if err == nil && !ok {
@@ -275,7 +275,7 @@ func responseMatcher(cmd comms.Command) func(comms.Event) bool {
 	}
 	return func(e comms.Event) bool {
 		switch refusal, refused := e.(comms.Error); {
-		case refused && refusal.Code == comms.CodeUnknownType: // An older shard supports every command except Call, and does not echo the tag.
+		case refused && refusal.Code == comms.CodeUnknownType: // The error has no tag. It must answer a push notification request (comms.Call), the only command that older shards lack.
 			_, isCall := cmd.(comms.Call)
 			return isCall
 		case refused:

@@ -5,8 +5,8 @@ import "time"
 // Limit allows Burst actions at once, and then one per Every. The full burst is available again after Burst*Every
 // without any.
 type Limit struct {
-	Burst int           // at least 1
-	Every time.Duration // 0 means unlimited
+	Burst int           // number of actions allowed at once; at least 1
+	Every time.Duration // interval at which tokens are added; 0 means unlimited
 }
 
 // PerSecond returns a limit of n actions per second with the given burst. An n of 0 means unlimited.
