@@ -129,8 +129,8 @@ func ShownRoom(name string) string {
 	return name
 }
 
-// check validates the filter's fields. A nil filter is valid.
-func (f *Focus) check() error {
+// validate validates the filter's fields. A nil filter is valid.
+func (f *Focus) validate() error {
 	switch {
 	case f == nil:
 		return nil

@@ -80,9 +80,9 @@ type Signer struct{ key string }
 // SignerOf returns the secret that signed the ticket or gateway login in h, which must already have been verified.
 // The session is the ID from the router's greeting, which a gateway's signature covers.
 func (k Keys) SignerOf(h Hello, session string) Signer {
-	text, mac := h.vouchText(session), h.Sig
+	text, mac := h.gatewaySignedText(session), h.Sig
 	if h.Ticket != "" {
-		text, mac, _ = cutLast(h.Ticket)
+		text, mac, _ = cutAtLastDot(h.Ticket)
 	}
 	if signer := findSigner(k.current.Load().accepted, text, mac); signer != (Signer{}) {
 		return signer

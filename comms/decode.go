@@ -21,14 +21,14 @@ func DecodeCommand(line []byte) (Command, error) {
 // AppendAnswer. A tag that fails CheckID is ignored.
 func DecodeRequest(line []byte) (c Command, tag string, err error) {
 	var scratch [16]jsonMember // large enough for any command, to avoid an allocation
-	members, err := splitLine(line, scratch[:0])
+	members, err := parseLineMembers(line, scratch[:0])
 	if err != nil {
 		return nil, "", err
 	}
 	if c, err = decodeCommand(members); err != nil {
 		return nil, "", err
 	}
-	return c, checkedText(members, "tag", CheckID), nil
+	return c, validStringMember(members, "tag", CheckID), nil
 }
 
 // decodeCommand builds and validates a command from the members of a JSON object.
@@ -39,7 +39,7 @@ func decodeCommand(members []jsonMember) (Command, error) {
 	}
 	kind, known := commandTypes[name]
 	if !known {
-		return nil, errorf(CodeUnknownType, "no command is named %q; see PROTOCOL.md for those that are", truncate(name))
+		return nil, errorf(CodeUnknownType, "no command is named %q; see PROTOCOL.md for those that are", truncateForError(name))
 	}
 	v := reflect.New(kind).Elem()
 	if err := decodeStruct(v, members); err != nil {
@@ -65,7 +65,7 @@ func DecodeEvent(line []byte) (Event, error) {
 // DecodeAnyEvent is like DecodeEvent, but returns an UnknownEvent for an unknown type.
 func DecodeAnyEvent(line []byte) (Event, error) {
 	var scratch [16]jsonMember
-	members, err := splitLine(line, scratch[:0])
+	members, err := parseLineMembers(line, scratch[:0])
 	if err != nil {
 		return nil, err
 	}
@@ -88,7 +88,7 @@ func DecodeAnyEvent(line []byte) (Event, error) {
 	return v.Interface().(Event), nil
 }
 
-func splitLine(line []byte, scratch []jsonMember) ([]jsonMember, error) {
+func parseLineMembers(line []byte, scratch []jsonMember) ([]jsonMember, error) {
 	if !utf8.Valid(line) {
 		return nil, errorf(CodeNotUTF8, "the line is not valid UTF-8; send UTF-8 only")
 	}
@@ -139,12 +139,12 @@ func findMember(members []jsonMember, key string) ([]byte, error) {
 // withRequestInfo adds the room, ID and tag of a rejected line to err.
 func withRequestInfo(err error, members []jsonMember) error {
 	e := AsError(err)
-	e.Room, e.ID, e.Tag = checkedText(members, "r", CheckRoomName), checkedText(members, "id", CheckID), checkedText(members, "tag", CheckID)
+	e.Room, e.ID, e.Tag = validStringMember(members, "r", CheckRoomName), validStringMember(members, "id", CheckID), validStringMember(members, "tag", CheckID)
 	return e
 }
 
-// checkedText returns the named string member if it passes check, and "" otherwise.
-func checkedText(members []jsonMember, name string, check func(string) error) string {
+// validStringMember returns the named string member if it passes check, and "" otherwise.
+func validStringMember(members []jsonMember, name string, check func(string) error) string {
 	s := stringMember(members, name)
 	if check(s) != nil {
 		return ""

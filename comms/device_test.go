@@ -35,7 +35,7 @@ func TestDeviceNameFromHostName(t *testing.T) {
 		"a-very-long-name-of-a-computer": "a-very-long-name-of-a-co",
 	} {
 		got := DeviceName(host)
-		if got != want || optionalDevice(got) != nil {
+		if got != want || checkOptionalDeviceName(got) != nil {
 			t.Errorf("%q became %q, want %q", host, got, want)
 		}
 	}

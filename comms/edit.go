@@ -108,17 +108,17 @@ func (f Fact) Messages() (seqs []uint64, ok bool) {
 	return seqs, true
 }
 
-// checkChange validates an edit, deletion or reaction.
-func checkChange(f Fact) error {
+// checkMessageChange validates an edit, deletion or reaction.
+func checkMessageChange(f Fact) error {
 	if r, reacts := f.Reaction(); reacts {
 		return checkReaction(f, r)
 	}
 	seqs, ok := f.Messages()
 	switch {
 	case f.Key == FactMade:
-		return checkValue(f, []string{""})
+		return checkValueOneOf(f, []string{""})
 	case !ok:
-		return errorf(CodeBadField, "%q names no messages: behind %q stand the numbers of up to %d, in ascending order and with commas between them", truncate(f.Key), FactMessage, MaxChanged)
+		return errorf(CodeBadField, "%q names no messages: behind %q stand the numbers of up to %d, in ascending order and with commas between them", truncateForError(f.Key), FactMessage, MaxChanged)
 	case f.Value == "":
 		return nil
 	case len(seqs) > 1:

@@ -88,7 +88,7 @@ func errorf(code, format string, args ...any) *Error {
 	return &Error{Code: code, Message: fmt.Sprintf(format, args...)}
 }
 
-func truncate(s string) string {
+func truncateForError(s string) string {
 	if len(s) > 40 {
 		return s[:40] + "..."
 	}

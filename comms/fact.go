@@ -101,7 +101,7 @@ func (f Fact) PrivateRoom() string {
 // or a code of CheckContent. Every setting except FactClosed can be removed with an empty value.
 func CheckFact(f Fact) error {
 	if strings.HasPrefix(f.Key, FactMessage) {
-		return checkChange(f)
+		return checkMessageChange(f)
 	}
 	var values []string
 	user, isRole := strings.CutPrefix(f.Key, FactRole)
@@ -113,13 +113,13 @@ func CheckFact(f Fact) error {
 		values = []string{"", RoleOwner, RoleMember, RoleMuted, RoleBanned, LiftBan, LiftMute}
 	case strings.HasPrefix(f.Key, FactUntil):
 		f.Value = strings.TrimPrefix(f.Value, "+")
-		return cmp.Or(CheckUserName(f.Key[len(FactUntil):]), checkNumber(f, MaxSeq))
+		return cmp.Or(CheckUserName(f.Key[len(FactUntil):]), checkNumericValue(f, MaxSeq))
 	case f.Key == FactSlow:
-		return checkNumber(f, maxSlowSeconds)
+		return checkNumericValue(f, maxSlowSeconds)
 	case f.Key == FactKeeps && f.Value == "0":
 		return nil
 	case f.Key == FactKeeps:
-		return checkNumber(f, maxRetentionMillis)
+		return checkNumericValue(f, maxRetentionMillis)
 	case f.Key == FactTopics:
 		values = []string{"", RoleOwner + "s"}
 	case f.Key == FactGuests:
@@ -134,7 +134,7 @@ func CheckFact(f Fact) error {
 	default:
 		return checkPersonalFact(f)
 	}
-	return checkValue(f, values)
+	return checkValueOneOf(f, values)
 }
 
 // maxSlowSeconds is the largest value of FactSlow.
@@ -143,12 +143,12 @@ const maxSlowSeconds = 3600
 // maxRetentionMillis is the largest value of FactKeeps: a hundred years.
 const maxRetentionMillis = 100 * 365 * 24 * 60 * 60 * 1000
 
-// checkNumber returns nil if the value is empty or a number from 1 to limit.
-func checkNumber(f Fact, limit uint64) error {
+// checkNumericValue returns nil if the value is empty or a number from 1 to limit.
+func checkNumericValue(f Fact, limit uint64) error {
 	if n, err := strconv.ParseUint(f.Value, 10, 64); f.Value == "" || err == nil && n > 0 && n <= limit {
 		return nil
 	}
-	return errorf(CodeBadField, "%q is a number from 1 to %d, and not %q", truncate(f.Key), limit, truncate(f.Value))
+	return errorf(CodeBadField, "%q is a number from 1 to %d, and not %q", truncateForError(f.Key), limit, truncateForError(f.Value))
 }
 
 // checkPersonalFact validates an entry of a user's private state, which is stored in the user's PersonalRoom.
@@ -162,7 +162,7 @@ func checkPersonalFact(f Fact) error {
 	}
 	if room, is := strings.CutPrefix(f.Key, FactUnread); is {
 		if _, ok := parseMark(f.Value); !ok && f.Value != "" {
-			return errorf(CodeBadField, "%q does not say how far a room was read", truncate(f.Value))
+			return errorf(CodeBadField, "%q does not say how far a room was read", truncateForError(f.Value))
 		}
 		return CheckRoomName(room)
 	}
@@ -176,37 +176,37 @@ func checkPersonalFact(f Fact) error {
 		return nil
 	}
 	if user, is := strings.CutPrefix(f.Key, FactIgnored); is {
-		return cmp.Or(CheckUserName(user), checkValue(f, []string{"", "yes"}))
+		return cmp.Or(CheckUserName(user), checkValueOneOf(f, []string{"", "yes"}))
 	}
 	invited, isInvitation := strings.CutPrefix(f.Key, FactInvited)
 	room, isRoom := strings.CutPrefix(f.Key, FactRoom)
 	switch {
 	case !isInvitation && !isRoom:
-		return errorf(CodeBadField, "%q is nothing that can be set for a room; %s, %q and %q are", truncate(f.Key), `"role.NAME"`, FactGuests, FactClosed)
+		return errorf(CodeBadField, "%q is nothing that can be set for a room; %s, %q and %q are", truncateForError(f.Key), `"role.NAME"`, FactGuests, FactClosed)
 	case !IsPrivate(invited+room) || IsPersonal(invited+room):
-		return errorf(CodeBadRoom, "%q is no private room", truncate(invited+room))
+		return errorf(CodeBadRoom, "%q is no private room", truncateForError(invited+room))
 	case isInvitation && f.Value != "":
 		return cmp.Or(CheckRoomName(invited), CheckUserName(f.Value))
 	case isInvitation:
 		return CheckRoomName(invited)
 	}
-	return cmp.Or(CheckRoomName(room), checkValue(f, []string{"", "yes"}))
+	return cmp.Or(CheckRoomName(room), checkValueOneOf(f, []string{"", "yes"}))
 }
 
-func checkValue(f Fact, values []string) error {
+func checkValueOneOf(f Fact, values []string) error {
 	if slices.Contains(values, f.Value) {
 		return nil
 	}
-	return errorf(CodeBadField, "%q cannot be %q; use one of %q", truncate(f.Key), truncate(f.Value), values)
+	return errorf(CodeBadField, "%q cannot be %q; use one of %q", truncateForError(f.Key), truncateForError(f.Value), values)
 }
 
-// checkFactOf validates a room setting like CheckFact, and also checks that it is allowed in the given room.
-func checkFactOf(room string, f Fact) error {
+// checkFactInRoom validates a room setting like CheckFact, and also checks that it is allowed in the given room.
+func checkFactInRoom(room string, f Fact) error {
 	if err := CheckFact(f); err != nil {
 		return err
 	}
 	if IsPersonal(room) != (checkPersonalFact(f) == nil) && f.Key != FactClosed {
-		return errorf(CodeBadField, "%q cannot be set for #%s", truncate(f.Key), truncate(room))
+		return errorf(CodeBadField, "%q cannot be set for #%s", truncateForError(f.Key), truncateForError(room))
 	}
 	if f.Key == FactPage && f.Value != PageNone && IsPrivate(room) {
 		return errorf(CodeBadField, "a private room has no web page, which everybody could read")

@@ -39,8 +39,8 @@ func (f Fields) With(name, value string) Fields {
 
 // JoinContent returns the stored form of a record of a newer kind: one JSON object with the readable description in
 // "c", followed by the fields.
-func JoinContent(words string, fields Fields) string {
-	object := string(appendString([]byte(`{"c":`), words))
+func JoinContent(description string, fields Fields) string {
+	object := string(appendString([]byte(`{"c":`), description))
 	if fields != "" {
 		object += "," + string(fields)
 	}
@@ -48,20 +48,20 @@ func JoinContent(words string, fields Fields) string {
 }
 
 // SplitContent reverses JoinContent. If content has another format, ok is false.
-func SplitContent(content string) (words string, fields Fields, ok bool) {
+func SplitContent(content string) (description string, fields Fields, ok bool) {
 	members, err := scanObject([]byte(content), nil)
 	if err != nil {
 		return "", "", false
 	}
-	words = stringMember(members, "c")
-	return words, fieldsWithout(members, func(name string) bool { return name == "c" }), words != ""
+	description = stringMember(members, "c")
+	return description, fieldsWithout(members, func(name string) bool { return name == "c" }), description != ""
 }
 
 // fieldsWithout encodes the members for which known returns false.
-func fieldsWithout(members []jsonMember, known func(name string) bool) Fields {
+func fieldsWithout(members []jsonMember, exclude func(name string) bool) Fields {
 	var b strings.Builder
 	for _, m := range members {
-		if known(string(m.key)) {
+		if exclude(string(m.key)) {
 			continue
 		}
 		if b.Len() > 0 {

@@ -20,12 +20,12 @@ type KeyList struct {
 	Host    string   `json:"host,omitempty"`    // the gateways' shared private host key, encrypted; empty if not yet set
 }
 
-// vouchPrefix separates gateway signatures from tickets, so that one cannot be used as the other.
-const vouchPrefix = "positivity-exchange gateway v1"
+// gatewaySignaturePrefix separates gateway signatures from tickets, so that one cannot be used as the other.
+const gatewaySignaturePrefix = "positivity-exchange gateway v1"
 
-// vouchText returns the text that a gateway signs.
-func (h Hello) vouchText(session string) string {
-	return strings.Join([]string{vouchPrefix, session, h.Ticket, h.User, h.Key, h.From, h.Channel}, "\n")
+// gatewaySignedText returns the text that a gateway signs.
+func (h Hello) gatewaySignedText(session string) string {
+	return strings.Join([]string{gatewaySignaturePrefix, session, h.Ticket, h.User, h.Key, h.From, h.Channel}, "\n")
 }
 
 // Vouch signs a Hello on behalf of a gateway, which authenticates users over another protocol and holds the cluster
@@ -33,7 +33,7 @@ func (h Hello) vouchText(session string) string {
 // empty. For a Hello with a ticket, pass an empty session and a nil channel; see CheckVisit.
 func (k Keys) Vouch(h Hello, session string, channel []byte) Hello {
 	h.Channel = base64.RawURLEncoding.EncodeToString(channel)
-	h.Sig = k.mac(h.vouchText(session))
+	h.Sig = k.mac(h.gatewaySignedText(session))
 	return h
 }
 
@@ -42,7 +42,7 @@ func (k Keys) CheckLogin(h Hello, session string, channel []byte, behindProxy bo
 	if h.From == "" {
 		return h.CheckSignature(session, channel, behindProxy)
 	}
-	if _, err := netip.ParseAddr(h.From); err != nil || !k.verifyMAC(h.vouchText(session), h.Sig) {
+	if _, err := netip.ParseAddr(h.From); err != nil || !k.verifyMAC(h.gatewaySignedText(session), h.Sig) {
 		return errorf(CodeBadKey, "the gateway has another cluster's secret, or vouches for another connection")
 	}
 	if h.Key != "" {
@@ -50,7 +50,7 @@ func (k Keys) CheckLogin(h Hello, session string, channel []byte, behindProxy bo
 			return err
 		}
 	}
-	return h.checkChannel(channel, behindProxy)
+	return h.checkChannelBinding(channel, behindProxy)
 }
 
 // CheckVisit verifies the gateway's signature over From in a Hello that has a ticket. It returns nil if From is

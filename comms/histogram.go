@@ -12,26 +12,26 @@ const delayBuckets = 15
 
 // DelayLimit returns the upper bound of a histogram bucket: 0.2 ms, 0.5 ms, 1 ms, 2 ms and so on. The last bucket is
 // reported as 10 s, and holds everything above 5 s.
-func DelayLimit(class int) time.Duration {
+func DelayLimit(bucket int) time.Duration {
 	limit := 100 * time.Microsecond
-	for range (class + 1) / 3 {
+	for range (bucket + 1) / 3 {
 		limit *= 10
 	}
-	return limit * [...]time.Duration{2, 5, 1}[class%3]
+	return limit * [...]time.Duration{2, 5, 1}[bucket%3]
 }
 
 // DelayClass returns the histogram bucket for a delay.
-func DelayClass(delay time.Duration) (class int) {
-	for class < delayBuckets-1 && delay > DelayLimit(class) {
-		class++
+func DelayClass(delay time.Duration) (bucket int) {
+	for bucket < delayBuckets-1 && delay > DelayLimit(bucket) {
+		bucket++
 	}
-	return class
+	return bucket
 }
 
 // Add merges other into d.
 func (d *Delays) Add(other *Delays) {
-	for class, n := range other.Counts {
-		d.Counts[class] += n
+	for bucket, n := range other.Counts {
+		d.Counts[bucket] += n
 	}
 	d.Micros += other.Micros
 }
@@ -47,9 +47,9 @@ func (d *Delays) Count() (messages uint64) {
 // P99 returns the DelayLimit of the bucket that holds the 99th percentile, or 0 if the histogram is empty.
 func (d *Delays) P99() time.Duration {
 	all, kept := d.Count(), uint64(0)
-	for class, n := range d.Counts {
+	for bucket, n := range d.Counts {
 		if kept += n; kept > 0 && kept*100 >= all*99 {
-			return DelayLimit(class)
+			return DelayLimit(bucket)
 		}
 	}
 	return 0

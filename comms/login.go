@@ -9,8 +9,8 @@ import (
 // loginPrefix begins the signed text, so that a login signature cannot be reused for another purpose.
 const loginPrefix = "positivity-exchange login v1"
 
-// loginText returns the text that a client signs to log in.
-func (h Hello) loginText(session string) []byte {
+// loginSignedText returns the text that a client signs to log in.
+func (h Hello) loginSignedText(session string) []byte {
 	return []byte(strings.Join([]string{loginPrefix, session, h.User, h.Channel}, "\n"))
 }
 
@@ -23,7 +23,7 @@ func PublicKey(key ed25519.PrivateKey) string {
 // TLS channel binding from tlsconn.Binding, which prevents a man in the middle from reusing the signature.
 func (h Hello) Sign(key ed25519.PrivateKey, session string, channel []byte) Hello {
 	h.Key, h.Channel = PublicKey(key), base64.RawURLEncoding.EncodeToString(channel)
-	h.Sig = base64.RawURLEncoding.EncodeToString(ed25519.Sign(key, h.loginText(session)))
+	h.Sig = base64.RawURLEncoding.EncodeToString(ed25519.Sign(key, h.loginSignedText(session)))
 	return h
 }
 
@@ -39,13 +39,13 @@ func (h Hello) CheckSignature(session string, channel []byte, behindProxy bool) 
 		return err
 	}
 	signature, err := base64.RawURLEncoding.Strict().DecodeString(h.Sig)
-	if err != nil || !ed25519.Verify(key, h.loginText(session), signature) {
+	if err != nil || !ed25519.Verify(key, h.loginSignedText(session), signature) {
 		return errorf(CodeBadKey, "the login is not signed with its key, or for another connection")
 	}
-	return h.checkChannel(channel, behindProxy)
+	return h.checkChannelBinding(channel, behindProxy)
 }
 
-func (h Hello) checkChannel(channel []byte, behindProxy bool) error {
+func (h Hello) checkChannelBinding(channel []byte, behindProxy bool) error {
 	if !behindProxy && h.Channel != base64.RawURLEncoding.EncodeToString(channel) {
 		return errorf(CodeBadKey, "the login is for another TLS connection: if a proxy ends TLS, the router needs --behind-proxy")
 	}
@@ -56,7 +56,7 @@ func (h Hello) checkChannel(channel []byte, behindProxy bool) error {
 func decodeKey(text string) (ed25519.PublicKey, error) {
 	key, err := base64.RawURLEncoding.Strict().DecodeString(text)
 	if err != nil || len(key) != ed25519.PublicKeySize {
-		return nil, errorf(CodeBadKey, "%q is no public key", truncate(text))
+		return nil, errorf(CodeBadKey, "%q is no public key", truncateForError(text))
 	}
 	return key, nil
 }

@@ -25,7 +25,7 @@ func Mentions(text, user string) bool {
 		}
 		i += from
 		from = i + len(user)
-		if !continuesBefore(text[:i], isShort) && !continuesAfter(text[from:], isShort) {
+		if !wordContinuesBefore(text[:i], isShort) && !wordContinuesAfter(text[from:], isShort) {
 			return true
 		}
 	}
@@ -60,12 +60,12 @@ var (
 	shortAfter  = lazyRegexp(`^['’ʼ](?:[\pLs]\pL|[^\PLs])`)
 )
 
-// continuesBefore reports whether a name that directly follows text is only the end of a longer word.
-func continuesBefore(text string, isShort bool) bool {
+// wordContinuesBefore reports whether a name that directly follows text is only the end of a longer word.
+func wordContinuesBefore(text string, isShort bool) bool {
 	return (wordBefore().MatchString(text) || isShort && shortBefore().MatchString(text)) && !elidedArticle().MatchString(text)
 }
 
-// continuesAfter reports whether a name that directly precedes text is only the start of a longer word.
-func continuesAfter(text string, isShort bool) bool {
+// wordContinuesAfter reports whether a name that directly precedes text is only the start of a longer word.
+func wordContinuesAfter(text string, isShort bool) bool {
 	return wordAfter().MatchString(text) || isShort && shortAfter().MatchString(text)
 }

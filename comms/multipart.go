@@ -30,12 +30,12 @@ func FindPart(id string) (p Part, ok bool) {
 		return p, false
 	}
 	number, count, _ := strings.Cut(id[i+len(".."):], "of")
-	p = Part{id[:i], partNumber(number), partNumber(count)}
+	p = Part{id[:i], parsePartNumber(number), parsePartNumber(count)}
 	return p, 1 <= p.Number && p.Number <= p.Count && p.Count > 1
 }
 
-// partNumber parses a number from 1 to MaxParts. It returns 0 for anything else.
-func partNumber(text string) int {
+// parsePartNumber parses a number from 1 to MaxParts. It returns 0 for anything else.
+func parsePartNumber(text string) int {
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 1 || n > MaxParts || text[0] < '1' || text[0] > '9' {
 		return 0

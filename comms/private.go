@@ -66,10 +66,10 @@ func RoomTitle(room, user string) string {
 	return title
 }
 
-// privateOK reports whether room is a valid name for a private room.
-func privateOK(room string) bool {
+// isValidPrivateRoomName reports whether room is a valid name for a private room.
+func isValidPrivateRoomName(room string) bool {
 	if title, end, is := strings.Cut(room, privateSeparator); is {
-		return len(room) <= MaxRoomName && nameOK(title, MaxRoomName) && len(end) == suffixLength && nameOK(end, suffixLength) && !strings.Contains(end, "-")
+		return len(room) <= MaxRoomName && isValidName(title, MaxRoomName) && len(end) == suffixLength && isValidName(end, suffixLength) && !strings.Contains(end, "-")
 	}
 	people := RoomPeople(room)
 	for _, user := range people {
@@ -84,7 +84,7 @@ func privateOK(room string) bool {
 // should not learn who talks to whom.
 func HidePrivateRooms(text string) string {
 	return regexp.MustCompile(`[a-z0-9@+~-]+`).ReplaceAllStringFunc(text, func(word string) string {
-		if privateOK(word) {
+		if isValidPrivateRoomName(word) {
 			return "(private room)"
 		}
 		return word

@@ -57,12 +57,12 @@ var topicPath = regexp.MustCompile(`^/[-_A-Za-z0-9]{1,64}$`)
 func ParsePhone(text string) (Phone, error) {
 	address, more, _ := strings.Cut(text, " ")
 	u, err := url.Parse(address)
-	foreign := func(r rune) bool { return r <= ' ' || r > '~' || r == '?' || r == '#' } // ntfy treats a query string as options
+	isForbidden := func(r rune) bool { return r <= ' ' || r > '~' || r == '?' || r == '#' } // ntfy treats a query string as options
 	switch {
 	case text == "":
 		return Phone{}, nil
-	case err != nil, u.Scheme != "http" && u.Scheme != "https", u.Host == "", !topicPath.MatchString(u.EscapedPath()), strings.ContainsFunc(address, foreign):
-		return Phone{}, errorf(CodeBadField, "%q is no address of a topic; one is like https://ntfy.sh/TOPIC", truncate(redactURL(address)))
+	case err != nil, u.Scheme != "http" && u.Scheme != "https", u.Host == "", !topicPath.MatchString(u.EscapedPath()), strings.ContainsFunc(address, isForbidden):
+		return Phone{}, errorf(CodeBadField, "%q is no address of a topic; one is like https://ntfy.sh/TOPIC", truncateForError(redactURL(address)))
 	case len(address) > MaxDescription:
 		return Phone{}, errorf(CodeTooLong, "the address of the topic has %d bytes; %d are allowed", len(address), MaxDescription)
 	case more != "" && more != pushTextOption:

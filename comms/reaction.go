@@ -66,14 +66,14 @@ func checkReaction(f Fact, r Reaction) error {
 	emoji, ok := ParseEmoji(r.Emoji)
 	switch {
 	case !ok:
-		return errorf(CodeBadContent, "%q is no emoji; answer the message to say it in words", truncate(r.Emoji))
+		return errorf(CodeBadContent, "%q is no emoji; answer the message to say it in words", truncateForError(r.Emoji))
 	case emoji != r.Emoji:
-		return errorf(CodeBadField, "%q is written %q here, without skin tones and variation selectors", truncate(r.Emoji), emoji)
+		return errorf(CodeBadField, "%q is written %q here, without skin tones and variation selectors", truncateForError(r.Emoji), emoji)
 	}
 	if r.Back && f.Value != "" {
 		return CheckUserName(f.Value)
 	}
-	return checkValue(f, []string{""})
+	return checkValueOneOf(f, []string{""})
 }
 
 // oneEmoji matches a single emoji: a symbol, a joined sequence of symbols, a flag or a keycap.
@@ -121,7 +121,7 @@ func (f Fields) Reactions() (all []Reactions) {
 		}
 		one := Reactions{Emoji: emoji}
 		for _, name := range names {
-			if user := strings.Trim(string(name), `"`); nameOK(strings.TrimSuffix(user, GuestSign), MaxUserName) {
+			if user := strings.Trim(string(name), `"`); isValidName(strings.TrimSuffix(user, GuestSign), MaxUserName) {
 				one.Users = append(one.Users, user)
 			}
 		}
@@ -186,9 +186,9 @@ func (r Record) WithReactionsOf(other Record) Record {
 // WithReaction applies a user's reaction to the message, and reports whether that changed the message. A user can add
 // each emoji only once. An authenticated user can also remove a reaction that a guest made under the same name. If
 // the message changes, upTo is recorded as the sequence number of its newest reaction (Fields.Reacted).
-func (r Record) WithReaction(to Reaction, user string, own bool, upTo uint64) (_ Record, changes bool) {
+func (r Record) WithReaction(to Reaction, user string, authenticated bool, upTo uint64) (_ Record, changes bool) {
 	if to.Of != "" {
-		user, own = to.Of, true
+		user, authenticated = to.Of, true
 	}
 	all := r.Fields.Reactions()
 	at := slices.IndexFunc(all, func(one Reactions) bool { return one.Emoji == to.Emoji })
@@ -196,10 +196,10 @@ func (r Record) WithReaction(to Reaction, user string, own bool, upTo uint64) (_
 		at, all = len(all), append(all, Reactions{Emoji: to.Emoji})
 	}
 	name, given := user, all[at].Users
-	if !own {
+	if !authenticated {
 		name += GuestSign
 	}
-	known := slices.IndexFunc(given, func(u string) bool { return u == name || own && u == user+GuestSign })
+	known := slices.IndexFunc(given, func(u string) bool { return u == name || authenticated && u == user+GuestSign })
 	switch {
 	case known < 0 && to.Back, known >= 0 && !to.Back && given[known] == name:
 		return r, false

@@ -97,7 +97,7 @@ func FuzzReactions(f *testing.F) {
 		after, _ := Record{Fields: Fields(fields)}.WithReaction(Reaction{Seq: 1, Emoji: "👍"}, "ada", true, 9)
 		for _, one := range after.Fields.Reactions() {
 			for _, user := range one.Users {
-				if !nameOK(strings.TrimSuffix(user, GuestSign), MaxUserName) {
+				if !isValidName(strings.TrimSuffix(user, GuestSign), MaxUserName) {
 					t.Errorf("%q has reacted", user)
 				}
 			}

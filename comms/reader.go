@@ -77,13 +77,13 @@ func (r *Reader) Next() ([]byte, error) {
 			r.scanned = r.start
 			r.frameStart = time.Time{}
 			if len(line)+1 > r.max {
-				return nil, r.tooLong()
+				return nil, r.frameTooLongError()
 			}
 			return bytes.TrimSuffix(line, []byte{'\r'}), nil
 		}
 		r.scanned = r.end
 		if r.end-r.start >= r.max {
-			return nil, r.tooLong()
+			return nil, r.frameTooLongError()
 		}
 		if err := r.fill(); err != nil {
 			return nil, err
@@ -91,7 +91,7 @@ func (r *Reader) Next() ([]byte, error) {
 	}
 }
 
-func (r *Reader) tooLong() error {
+func (r *Reader) frameTooLongError() error {
 	return errorf(CodeFrameTooLong, "a line has more than %d bytes; send shorter ones", r.max)
 }
 

@@ -32,7 +32,7 @@ func AppendCommandFor(dst []byte, c Command, person Person, tag string) []byte {
 // DecodeRequestFor is like DecodeRequest, but also returns the user for whom a router relayed the command.
 func DecodeRequestFor(line []byte) (c Command, person Person, tag string, err error) {
 	var scratch [16]jsonMember
-	members, err := splitLine(line, scratch[:0])
+	members, err := parseLineMembers(line, scratch[:0])
 	if err != nil {
 		return nil, person, "", err
 	}
@@ -40,20 +40,20 @@ func DecodeRequestFor(line []byte) (c Command, person Person, tag string, err er
 		return nil, person, "", err
 	}
 	if err = decodeStruct(reflect.ValueOf(&person).Elem(), members); err == nil && person.User != "" {
-		err = cmp.Or(CheckUserName(person.User), optionalID(person.Client))
+		err = cmp.Or(CheckUserName(person.User), checkOptionalID(person.Client))
 	}
 	if err != nil {
 		return nil, person, "", withRequestInfo(err, members)
 	}
-	return c, person, checkedText(members, "tag", CheckID), nil
+	return c, person, validStringMember(members, "tag", CheckID), nil
 }
 
 // TagOf returns the tag of an encoded response, or "" if it has none.
-func TagOf(answer string) string {
+func TagOf(response string) string {
 	var scratch [16]jsonMember
-	members, err := scanObject([]byte(answer), scratch[:0])
+	members, err := scanObject([]byte(response), scratch[:0])
 	if err != nil {
 		return ""
 	}
-	return checkedText(members, "tag", CheckID)
+	return validStringMember(members, "tag", CheckID)
 }

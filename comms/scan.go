@@ -112,7 +112,7 @@ func scanValue(b []byte, i, depth int) (int, error) {
 	case c == '"':
 		return scanString(b, i)
 	case c == '{' || c == '[':
-		return scanComposite(b, i, depth)
+		return scanObjectOrArray(b, i, depth)
 	case c == '-' || c >= '0' && c <= '9':
 		return scanNumber(b, i)
 	}
@@ -124,7 +124,7 @@ func scanValue(b []byte, i, depth int) (int, error) {
 	return 0, errSyntax
 }
 
-func scanComposite(b []byte, i, depth int) (int, error) {
+func scanObjectOrArray(b []byte, i, depth int) (int, error) {
 	object := b[i] == '{'
 	closing := byte(']')
 	if object {
@@ -216,7 +216,7 @@ func scanString(b []byte, i int) (int, error) {
 			switch b[i] {
 			case '"', '\\', '/', 'b', 'f', 'n', 'r', 't':
 			case 'u':
-				if _, ok := hex4(b, i+1); !ok {
+				if _, ok := parseHex4(b, i+1); !ok {
 					return 0, errSyntax
 				}
 				i += 4
@@ -228,7 +228,7 @@ func scanString(b []byte, i int) (int, error) {
 	return 0, errSyntax
 }
 
-func hex4(b []byte, i int) (rune, bool) {
+func parseHex4(b []byte, i int) (rune, bool) {
 	if i+4 > len(b) {
 		return 0, false
 	}
@@ -280,7 +280,7 @@ func unquote(b []byte) (string, error) {
 		case 't':
 			out = append(out, '\t')
 		case 'u':
-			r, _ := hex4(b, i+1)
+			r, _ := parseHex4(b, i+1)
 			i += 4
 			switch {
 			case r >= 0xDC00 && r < 0xE000:
@@ -288,7 +288,7 @@ func unquote(b []byte) (string, error) {
 			case r >= 0xD800 && r < 0xDC00:
 				low, ok := rune(0), false
 				if i+2 < len(b) && b[i+1] == '\\' && b[i+2] == 'u' {
-					low, ok = hex4(b, i+3)
+					low, ok = parseHex4(b, i+3)
 				}
 				if !ok || low < 0xDC00 || low >= 0xE000 {
 					return "", errSurrogate

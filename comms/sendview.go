@@ -67,11 +67,11 @@ func ViewSend(line []byte) (v SendView, ok bool) {
 		}
 	}
 	twice := len(members) != bits.OnesCount(seen)
-	return v, named && !twice && roomOK(v.Room) && idOK(v.ID) && plainContent(v.Content)
+	return v, named && !twice && isValidRoomName(v.Room) && isValidID(v.ID) && isUnescapedContent(v.Content)
 }
 
-// plainContent reports whether b, which must be valid UTF-8, is valid message content without escapes.
-func plainContent(b []byte) bool {
+// isUnescapedContent reports whether b, which must be valid UTF-8, is valid message content without escapes.
+func isUnescapedContent(b []byte) bool {
 	if len(b) == 0 || len(b) > MaxContent {
 		return false
 	}

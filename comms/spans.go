@@ -28,12 +28,12 @@ func (s Spans) Add(first, last uint64) Spans {
 		case old[1]+1 < first:
 			out = append(out, old)
 		case old[0] > last+1:
-			return append(append(out, Span{first, last}), s[i:]...).bounded()
+			return append(append(out, Span{first, last}), s[i:]...).mergeOldestOverLimit()
 		default: // Merge an overlapping or adjacent range into the new one.
 			first, last = min(first, old[0]), max(last, old[1])
 		}
 	}
-	return append(out, Span{first, last}).bounded()
+	return append(out, Span{first, last}).mergeOldestOverLimit()
 }
 
 // Remove returns the set without the sequence numbers from first to last.
@@ -50,7 +50,7 @@ func (s Spans) Remove(first, last uint64) Spans {
 			out = append(out, Span{max(old[0], last+1), old[1]})
 		}
 	}
-	return out.bounded()
+	return out.mergeOldestOverLimit()
 }
 
 // Common returns the intersection of two sets.
@@ -63,7 +63,7 @@ func (s Spans) Common(other Spans) Spans {
 			}
 		}
 	}
-	return out.bounded()
+	return out.mergeOldestOverLimit()
 }
 
 // Overlaps reports whether the set contains any number from first to last.
@@ -89,8 +89,8 @@ func (s Spans) First() uint64 {
 	return s[0][0]
 }
 
-// bounded joins the oldest ranges until there are at most maxSpans.
-func (s Spans) bounded() Spans {
+// mergeOldestOverLimit joins the oldest ranges until there are at most maxSpans.
+func (s Spans) mergeOldestOverLimit() Spans {
 	for len(s) > maxSpans {
 		s[1][0] = s[0][0]
 		s = s[1:]

@@ -47,7 +47,7 @@ func TicketKey(ticket string) string {
 
 // Check verifies a ticket for the given role and user. It returns nil or a *Error with CodeBadTicket or CodeExpired.
 func (k Keys) Check(ticket, role, user string, now time.Time) error {
-	body, mac, _ := cutLast(ticket)
+	body, mac, _ := cutAtLastDot(ticket)
 	parts := strings.Split(body, ".")
 	if whole := len(parts) == 4 && parts[0] == "1" || len(parts) == 5 && parts[0] == "2"; !whole {
 		return errForged
@@ -79,7 +79,7 @@ func (k Keys) Check(ticket, role, user string, now time.Time) error {
 
 var errForged = errorf(CodeBadTicket, "the ticket was not issued by this cluster; ask a router for one")
 
-func cutLast(s string) (before, after string, ok bool) {
+func cutAtLastDot(s string) (before, after string, ok bool) {
 	i := strings.LastIndexByte(s, '.')
 	if i < 0 {
 		return s, "", false

@@ -16,5 +16,5 @@ func checkTimeZone(name string) error {
 	if name == "" || len(name) <= maxTimeZone && timeZoneName.MatchString(name) {
 		return nil
 	}
-	return errorf(CodeBadField, "%q is not a time zone; use a name such as Europe/Berlin", truncate(name))
+	return errorf(CodeBadField, "%q is not a time zone; use a name such as Europe/Berlin", truncateForError(name))
 }

@@ -11,7 +11,7 @@ import (
 	"unicode/utf8"
 )
 
-func nameOK[T string | []byte](s T, limit int) bool {
+func isValidName[T string | []byte](s T, limit int) bool {
 	if len(s) == 0 || len(s) > limit {
 		return false
 	}
@@ -23,23 +23,23 @@ func nameOK[T string | []byte](s T, limit int) bool {
 	return true
 }
 
-// roomOK reports whether s is a valid name for a public or private room.
-func roomOK[T string | []byte](s T) bool {
-	return nameOK(s, MaxRoomName) || privateOK(string(s))
+// isValidRoomName reports whether s is a valid name for a public or private room.
+func isValidRoomName[T string | []byte](s T) bool {
+	return isValidName(s, MaxRoomName) || isValidPrivateRoomName(string(s))
 }
 
 // CheckRoomName validates the name of a public or private room. It returns nil or a *Error with CodeBadRoom.
 func CheckRoomName(s string) error {
-	if !roomOK(s) {
-		return errorf(CodeBadRoom, "%q is no room name; use 1 to %d of a-z, 0-9 and '-'", truncate(s), MaxRoomName)
+	if !isValidRoomName(s) {
+		return errorf(CodeBadRoom, "%q is no room name; use 1 to %d of a-z, 0-9 and '-'", truncateForError(s), MaxRoomName)
 	}
 	return nil
 }
 
 // CheckUserName validates a username. It returns nil or a *Error with CodeBadUser.
 func CheckUserName(s string) error {
-	if !nameOK(s, MaxUserName) {
-		return errorf(CodeBadUser, "%q is no user name; use 1 to %d of a-z, 0-9 and '-'", truncate(s), MaxUserName)
+	if !isValidName(s, MaxUserName) {
+		return errorf(CodeBadUser, "%q is no user name; use 1 to %d of a-z, 0-9 and '-'", truncateForError(s), MaxUserName)
 	}
 	return nil
 }
@@ -79,13 +79,13 @@ func CheckOwnName(s string) error {
 
 // CheckID validates a message ID, client ID or tag. It returns nil or a *Error with CodeBadID.
 func CheckID(s string) error {
-	if !idOK(s) {
-		return errorf(CodeBadID, "%q is no id; use 1 to %d of A-Z, a-z, 0-9, '-', '_' and '.'", truncate(s), MaxClientID)
+	if !isValidID(s) {
+		return errorf(CodeBadID, "%q is no id; use 1 to %d of A-Z, a-z, 0-9, '-', '_' and '.'", truncateForError(s), MaxClientID)
 	}
 	return nil
 }
 
-func idOK[T string | []byte](s T) bool {
+func isValidID[T string | []byte](s T) bool {
 	ok := len(s) > 0 && len(s) <= MaxClientID
 	for i := 0; ok && i < len(s); i++ {
 		c := s[i]
@@ -184,17 +184,17 @@ func CheckCommand(c Command) error {
 		default:
 			return errorf(CodeBadField, "field \"as\" must be %q, %q, %q or %q", AsClient, AsMember, AsOperator, AsRouter)
 		}
-		return cmp.Or(optionalID(c.Client), optionalDevice(c.Device))
+		return cmp.Or(checkOptionalID(c.Client), checkOptionalDeviceName(c.Device))
 	case JoinRoom:
 		return CheckRoomName(c.Room)
 	case LeaveRoom:
 		return CheckRoomName(c.Room)
 	case SendMessage:
-		return cmp.Or(CheckRoomName(c.Room), optionalID(c.ID), CheckContent(c.Content), checkReply(c))
+		return cmp.Or(CheckRoomName(c.Room), checkOptionalID(c.ID), CheckContent(c.Content), checkReply(c))
 	case SetTopic:
-		return cmp.Or(CheckRoomName(c.Room), optionalID(c.ID), CheckDescription(c.Topic))
+		return cmp.Or(CheckRoomName(c.Room), checkOptionalID(c.ID), CheckDescription(c.Topic))
 	case History:
-		if err := cmp.Or(CheckRoomName(c.Room), optionalID(c.Tag)); err != nil {
+		if err := cmp.Or(CheckRoomName(c.Room), checkOptionalID(c.Tag)); err != nil {
 			return err
 		}
 		if c.Limit < 1 || c.Limit > MaxPage {
@@ -207,10 +207,10 @@ func CheckCommand(c Command) error {
 		if c.Limit < 1 || c.Limit > MaxPage {
 			return errorf(CodeBadRange, "a page of a search has 1 to %d records, not %d", MaxPage, c.Limit)
 		}
-		return cmp.Or(CheckRoomName(c.Room), optionalID(c.Tag), CheckSearchText(c.Text))
+		return cmp.Or(CheckRoomName(c.Room), checkOptionalID(c.Tag), CheckSearchText(c.Text))
 	case CreateRoom:
 		if RoomPeople(c.Room) != nil {
-			return errorf(CodeBadRoom, "%q cannot be created: it is there as soon as one of its people enters it", truncate(c.Room))
+			return errorf(CodeBadRoom, "%q cannot be created: it is there as soon as one of its people enters it", truncateForError(c.Room))
 		}
 		return cmp.Or(CheckRoomName(c.Room), CheckDescription(c.Description))
 	case ListRooms:
@@ -224,12 +224,12 @@ func CheckCommand(c Command) error {
 				}
 			}
 		}
-		return optionalID(c.Tag)
+		return checkOptionalID(c.Tag)
 	case SetFact:
 		if c.Live && c.Key != FactRead {
-			return errorf(CodeBadField, "%q is not told without being stored", truncate(c.Key))
+			return errorf(CodeBadField, "%q is not told without being stored", truncateForError(c.Key))
 		}
-		return cmp.Or(CheckRoomName(c.Room), checkFactOf(c.Room, Fact{c.Key, c.Value}), CheckDescription(c.Why), optionalID(c.Tag))
+		return cmp.Or(CheckRoomName(c.Room), checkFactInRoom(c.Room, Fact{c.Key, c.Value}), CheckDescription(c.Why), checkOptionalID(c.Tag))
 	case ChangeName:
 		if c.Do == ClaimName || c.Do == AddKey || c.Do == AdmitKey {
 			if _, err := decodeKey(c.Key); err != nil {
@@ -240,10 +240,10 @@ func CheckCommand(c Command) error {
 			return errorf(CodeBadField, "\"code\" is no hash of a device code")
 		}
 		if !slices.Contains([]string{ClaimName, UnclaimName, UseName, AddKey, AddCode, RecoverCode, RemoveKey, KeepName, UnkeepName, BlockName, UnblockName, LeaveName, StayName, DeleteName, AppointName, DismissName, NoteAct, SetDoor, Invite, RevokeInvitation, AddHook, AddReader, SetPhone, AdmitKey, SetHostKey, ChangeSecret}, c.Do) {
-			return errorf(CodeBadField, "nothing that can be done to a name is called %q", truncate(c.Do))
+			return errorf(CodeBadField, "nothing that can be done to a name is called %q", truncateForError(c.Do))
 		}
 		if duration, _ := time.ParseDuration(c.Value); c.Do == BlockName && c.Value != "" && duration <= 0 { // a parse error yields 0
-			return errorf(CodeBadField, "%q does not say for how long the name is blocked", truncate(c.Value))
+			return errorf(CodeBadField, "%q does not say for how long the name is blocked", truncateForError(c.Value))
 		}
 		if step, fingerprints, _ := strings.Cut(c.Value, " "); c.Do == ChangeSecret && (len(c.Code) != clusterNameLength || len(fingerprints) < fingerprintLength || len(fingerprints) > 2*fingerprintLength+1 || !slices.Contains([]string{SecretNew, SecretUse, SecretDrop}, step)) {
 			return errorf(CodeBadField, "a change of the secret has the cluster's name, the step %q, %q or %q, and the secrets' marks", SecretNew, SecretUse, SecretDrop)
@@ -271,37 +271,37 @@ func CheckCommand(c Command) error {
 		if c.Do == BlockName || c.Do == UnblockName { // Guests may use names that no account can have.
 			checkName = func(name string) error { return cmp.Or(CheckNotReserved(name), CheckUserName(name)) }
 		}
-		return cmp.Or(checkName(c.User), optionalDevice(c.Device), CheckDescription(c.Did), CheckDescription(c.Why), optionalID(c.Tag))
+		return cmp.Or(checkName(c.User), checkOptionalDeviceName(c.Device), CheckDescription(c.Did), CheckDescription(c.Why), checkOptionalID(c.Tag))
 	case Status:
-		return c.Focus.check()
+		return c.Focus.validate()
 	case ListActs:
 		if c.Limit < 1 || c.Limit > MaxPage {
 			return errorf(CodeBadRange, "a list has 1 to %d acts, not %d", MaxPage, c.Limit)
 		}
-		return optionalID(c.Tag)
+		return checkOptionalID(c.Tag)
 	case ListArrivals:
 		if c.Limit < 1 || c.Limit > MaxPage {
 			return errorf(CodeBadRange, "a list has 1 to %d names, not %d", MaxPage, c.Limit)
 		}
-		return optionalID(c.Tag)
+		return checkOptionalID(c.Tag)
 	case Call:
 		if c.Room == "" {
-			return cmp.Or(CheckOwnName(c.User), CheckDescription(c.Failure), optionalID(c.Tag))
+			return cmp.Or(CheckOwnName(c.User), CheckDescription(c.Failure), checkOptionalID(c.Tag))
 		}
-		return cmp.Or(CheckOwnName(c.User), CheckUserName(c.By), CheckRoomName(c.Room), CheckDescription(c.Text), optionalID(c.Tag))
+		return cmp.Or(CheckOwnName(c.User), CheckUserName(c.By), CheckRoomName(c.Room), CheckDescription(c.Text), checkOptionalID(c.Tag))
 	case ListInvitations:
-		return optionalID(c.Tag)
+		return checkOptionalID(c.Tag)
 	case ListDevices:
-		return cmp.Or(CheckOwnName(c.User), optionalID(c.Tag))
+		return cmp.Or(CheckOwnName(c.User), checkOptionalID(c.Tag))
 	case ListSaid:
 		if c.From.Partition < 0 || len(c.From.Room) > MaxContent || c.From.Seq > MaxSeq {
 			return errorf(CodeBadRange, "\"from\" is no place: say \"next\" of the page before")
 		}
-		return cmp.Or(CheckOwnName(c.User), optionalID(c.Tag))
+		return cmp.Or(CheckOwnName(c.User), checkOptionalID(c.Tag))
 	case ListKeys:
 		return CheckUserName(c.User)
 	case ListFacts:
-		return cmp.Or(CheckRoomName(c.Room), optionalID(c.Tag))
+		return cmp.Or(CheckRoomName(c.Room), checkOptionalID(c.Tag))
 	case Locate:
 		if len(c.At) > MaxAddr {
 			return errorf(CodeBadField, "the address in \"at\" has %d bytes; %d are allowed", len(c.At), MaxAddr)
@@ -311,14 +311,14 @@ func CheckCommand(c Command) error {
 	return nil
 }
 
-func optionalDevice(name string) error {
-	if name == "" || nameOK(name, MaxDeviceName) {
+func checkOptionalDeviceName(name string) error {
+	if name == "" || isValidName(name, MaxDeviceName) {
 		return nil
 	}
-	return errorf(CodeBadField, "%q is no device's name; use 1 to %d of a-z, 0-9 and '-'", truncate(name), MaxDeviceName)
+	return errorf(CodeBadField, "%q is no device's name; use 1 to %d of a-z, 0-9 and '-'", truncateForError(name), MaxDeviceName)
 }
 
-func optionalID(id string) error {
+func checkOptionalID(id string) error {
 	if id == "" {
 		return nil
 	}

@@ -16,10 +16,10 @@ import (
 // afterwards. Of two concurrent calls, the one with the older state could get the higher number, and other nodes
 // would keep that state.
 type announcer struct {
-	list   *memberlist.Memberlist
-	again  chan struct{} // capacity 1: tells repeatLoop to announce the state again
-	calls  chan struct{} // acts as a lock; a mutex would stop the clock of a testing/synctest bubble
-	closed bool          // memberlist is shut down and would panic; guarded by calls
+	list     *memberlist.Memberlist
+	again    chan struct{} // capacity 1: tells repeatLoop to announce the state again
+	callLock chan struct{} // acts as a lock; a mutex would stop the clock of a testing/synctest bubble
+	closed   bool          // memberlist is shut down and would panic; guarded by calls
 }
 
 // propagationDelay is how long an update takes to reach other nodes: a little over two gossip rounds. memberlist
@@ -27,13 +27,13 @@ type announcer struct {
 const propagationDelay = 250 * time.Millisecond
 
 func newAnnouncer(list *memberlist.Memberlist) *announcer {
-	return &announcer{list: list, again: make(chan struct{}, 1), calls: make(chan struct{}, 1)}
+	return &announcer{list: list, again: make(chan struct{}, 1), callLock: make(chan struct{}, 1)}
 }
 
-// call runs f, which calls memberlist, unless memberlist is shut down.
-func (a *announcer) call(f func()) {
-	a.calls <- struct{}{}
-	defer func() { <-a.calls }()
+// withMemberlist runs f, which calls memberlist, unless memberlist is shut down.
+func (a *announcer) withMemberlist(f func()) {
+	a.callLock <- struct{}{}
+	defer func() { <-a.callLock }()
 	if !a.closed {
 		f()
 	}
@@ -46,7 +46,7 @@ func (a *announcer) announce() {
 }
 
 func (a *announcer) update(wait time.Duration) {
-	a.call(func() {
+	a.withMemberlist(func() {
 		a.list.UpdateNode(wait) //nolint:errcheck // the only possible error is a timeout
 	})
 }
@@ -69,13 +69,13 @@ func (a *announcer) repeatLoop(ctx context.Context) {
 
 // leave announces that this node is leaving, and waits up to propagationDelay for that to spread.
 func (a *announcer) leave() {
-	a.call(func() {
+	a.withMemberlist(func() {
 		a.list.Leave(propagationDelay) //nolint:errcheck // the only possible error is a timeout
 	})
 }
 
 func (a *announcer) shutdown(logger *slog.Logger) {
-	a.call(func() {
+	a.withMemberlist(func() {
 		a.closed = true
 		if err := a.list.Shutdown(); err != nil {
 			logger.Debug("gossip shutdown", "err", err)

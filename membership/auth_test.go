@@ -123,7 +123,7 @@ func TestJoinRequiresSecretAndClusterName(t *testing.T) {
 		}
 		defer stranger.list.Shutdown() //nolint:errcheck // Run was never called
 		rejoinUntil(t, stranger, 2, 2)
-		if n := len(stranger.nodes.known()); n != 1 {
+		if n := len(stranger.nodes.liveNodes()); n != 1 {
 			t.Errorf("%s: the unauthorized node knows %d nodes, want 1", name, n)
 		}
 	}

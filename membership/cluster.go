@@ -39,13 +39,13 @@ type Cluster struct {
 	members  atomic.Pointer[[]Member]
 	gossiped atomic.Pointer[[]Member] // all nodes in gossip, including those that use different storage
 
-	mu           sync.Mutex
-	self         meta                       // this node's gossip metadata
-	refused      map[string]bool            // boot IDs of shards considered dead because connections to them fail
-	foreignStore map[string]bool            // by boot ID: whether the node uses different storage; includes lost nodes
-	placed       []Member                   // the shards that table was built from
-	watchers     map[chan struct{}]struct{} // the channels that Watch returned
-	incompatible error                      // why this node cannot join the cluster; Run returns it
+	mu                sync.Mutex
+	self              meta                       // this node's gossip metadata
+	unreachableShards map[string]bool            // boot IDs of shards considered dead because connections to them fail
+	otherStorage      map[string]bool            // by boot ID: whether the node uses different storage; includes lost nodes
+	tableShards       []Member                   // the shards that table was built from
+	watchers          map[chan struct{}]struct{} // the channels that Watch returned
+	incompatible      error                      // why this node cannot join the cluster; Run returns it
 }
 
 // New opens the gossip sockets, so that Self returns the final addresses. It does not join other nodes yet.
@@ -66,7 +66,7 @@ func New(opts Options) (*Cluster, error) {
 		opts: opts, logger: opts.Logger, warnings: &warnings{logger: opts.Logger, logged: map[string]bool{}},
 		nodes:   &nodeSet{live: map[string]node{}, lost: map[string]time.Time{}},
 		changed: make(chan struct{}, 1), ready: make(chan struct{}), left: make(chan struct{}),
-		refused: map[string]bool{}, foreignStore: map[string]bool{}, watchers: map[chan struct{}]struct{}{},
+		unreachableShards: map[string]bool{}, otherStorage: map[string]bool{}, watchers: map[chan struct{}]struct{}{},
 		self: meta{version: Version, constants: constantsHash(), logID: opts.LogID, Member: Member{
 			Name: opts.Name, Boot: opts.Boot, Role: opts.Role, State: StateJoining, Client: opts.Client, Public: opts.Public, checksStore: opts.StoreCheck != nil,
 		}},
@@ -81,7 +81,7 @@ func New(opts Options) (*Cluster, error) {
 	if ip := net.ParseIP(host); opts.Secret == nil && opts.Transport == nil && (ip == nil || !ip.IsLoopback()) {
 		return nil, fmt.Errorf("gossip on %s without a secret would let strangers in: give --secret-file or PX_SECRET", host)
 	}
-	advertise, err := opts.advertised(host)
+	advertise, err := opts.advertiseIP(host)
 	if err != nil {
 		return nil, err
 	}
@@ -89,12 +89,12 @@ func New(opts Options) (*Cluster, error) {
 		return nil, err
 	}
 	if opts.Transport == nil {
-		if err := c.checkReach(host); err != nil {
+		if err := c.checkReachableFromSeeds(host); err != nil {
 			return nil, err
 		}
 	}
 	for _, port := range ports {
-		if err = c.bind(host, advertise, port); err == nil {
+		if err = c.startMemberlist(host, advertise, port); err == nil {
 			break
 		}
 	}
@@ -105,7 +105,7 @@ func New(opts Options) (*Cluster, error) {
 	c.mu.Lock()
 	c.self.Gossip = addr
 	c.mu.Unlock()
-	c.rebuild()
+	c.rebuildSnapshots()
 	return c, nil
 }
 
@@ -113,10 +113,10 @@ func New(opts Options) (*Cluster, error) {
 // if this node is incompatible with the cluster: their constants, storage or protocol versions differ.
 func (c *Cluster) Run(ctx context.Context) error {
 	defer c.announcer.shutdown(c.logger)
-	if err := c.publish(); err != nil {
+	if err := c.createDiscoveryFile(); err != nil {
 		return err
 	}
-	defer c.unpublish() // runs after rejoinLoop has ended, which would rewrite the file
+	defer c.removeDiscoveryFile() // runs after rejoinLoop has ended, which would rewrite the file
 	work, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	defer wg.Wait()
@@ -136,7 +136,7 @@ func (c *Cluster) Run(ctx context.Context) error {
 	if len(c.seeds) > 0 && tried > 0 && answered == 0 && work.Err() == nil {
 		c.logger.Warn("none of the members to join answers; trying on", "join", c.opts.Join)
 	}
-	c.rebuild()
+	c.rebuildSnapshots()
 	close(c.ready)
 	wg.Go(func() { c.rejoinLoop(work) })
 	wg.Go(func() { c.linkLoop(work) })
@@ -148,7 +148,7 @@ func (c *Cluster) Run(ctx context.Context) error {
 		case <-c.left:
 			return nil
 		case <-c.changed:
-			c.rebuild()
+			c.rebuildSnapshots()
 		}
 	}
 }
@@ -160,13 +160,13 @@ func (c *Cluster) incompatibility() error {
 	return c.incompatible
 }
 
-// rebuild builds new snapshots from memberlist's reports, and signals the watchers. It holds mu throughout;
+// rebuildSnapshots builds new snapshots from memberlist's reports, and signals the watchers. It holds mu throughout;
 // otherwise, of two concurrent rebuilds, the one with older data could store its snapshots last.
-func (c *Cluster) rebuild() {
+func (c *Cluster) rebuildSnapshots() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var members []Member
-	for _, n := range c.nodes.known() {
+	for _, n := range c.nodes.liveNodes() {
 		m, err := parseMeta(n.meta)
 		if err != nil {
 			continue
@@ -175,19 +175,19 @@ func (c *Cluster) rebuild() {
 		members = append(members, m.Member)
 	}
 	slices.SortFunc(members, func(a, b Member) int { return strings.Compare(a.Name+a.Boot, b.Name+b.Boot) })
-	maps.DeleteFunc(c.refused, func(boot string, _ bool) bool { // a node that gossip has lost gets a fresh start if it returns
+	maps.DeleteFunc(c.unreachableShards, func(boot string, _ bool) bool { // a node that gossip has lost gets a fresh start if it returns
 		return !slices.ContainsFunc(members, func(m Member) bool { return m.Boot == boot })
 	})
 	gossiped := slices.Clone(members)
 	c.gossiped.Store(&gossiped)
-	members = slices.DeleteFunc(members, func(m Member) bool { foreign, _ := c.usesForeignStore(m); return foreign })
+	members = slices.DeleteFunc(members, func(m Member) bool { differs, _ := c.usesOtherStorage(m); return differs })
 	c.members.Store(&members)
 	shards := Placed(slices.DeleteFunc(slices.Clone(members), func(m Member) bool {
-		_, known := c.usesForeignStore(m)
-		return c.refused[m.Boot] || !known
+		_, known := c.usesOtherStorage(m)
+		return c.unreachableShards[m.Boot] || !known
 	}))
-	if !slices.Equal(shards, c.placed) { // most changes do not concern active shards
-		c.placed = shards
+	if !slices.Equal(shards, c.tableShards) { // most changes do not concern active shards
+		c.tableShards = shards
 		c.table.Store(NewTable(shards))
 	}
 	for w := range c.watchers {
@@ -236,7 +236,7 @@ func (c *Cluster) Watch() (changed <-chan struct{}, stop func()) {
 // its client port does not refuse connections.
 func (c *Cluster) Alive(boot string) bool {
 	c.mu.Lock()
-	refused := c.refused[boot]
+	refused := c.unreachableShards[boot]
 	c.mu.Unlock()
 	if refused {
 		return false
@@ -260,15 +260,15 @@ func (c *Cluster) ProbesFailing() bool {
 
 // SetState changes this node's state and gossips it.
 func (c *Cluster) SetState(s State) {
-	c.change(func(m *Member) { m.State = s })
+	c.updateSelf(func(m *Member) { m.State = s })
 }
 
 // SetCut gossips that this node has lost or regained access to storage.
 func (c *Cluster) SetCut(cut bool) {
-	c.change(func(m *Member) { m.Cut = cut })
+	c.updateSelf(func(m *Member) { m.Cut = cut })
 }
 
-func (c *Cluster) change(edit func(*Member)) {
+func (c *Cluster) updateSelf(edit func(*Member)) {
 	c.mu.Lock()
 	was := c.self.Member
 	edit(&c.self.Member)
@@ -276,7 +276,7 @@ func (c *Cluster) change(edit func(*Member)) {
 	c.mu.Unlock()
 	if changed {
 		c.announcer.announce()
-		c.rebuild()
+		c.rebuildSnapshots()
 	}
 }
 

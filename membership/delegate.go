@@ -23,8 +23,8 @@ type node struct {
 	meta []byte // encoded gossip metadata; see parseMeta
 }
 
-// known lists the live nodes.
-func (r *nodeSet) known() []node {
+// liveNodes lists the live nodes.
+func (r *nodeSet) liveNodes() []node {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Collect(maps.Values(r.live))
@@ -110,10 +110,10 @@ func (d delegate) NotifyLeave(n *memberlist.Node) {
 // NotifyMerge is called with the nodes of another cluster before the two merge. An error prevents the merge.
 func (d delegate) NotifyMerge(nodes []*memberlist.Node) error {
 	for _, n := range nodes {
-		if err := d.checkNode(n); err != nil {
+		if err := d.checkNodeCompatible(n); err != nil {
 			select {
 			case <-d.ready: // this node is already in a cluster, so only the other node is rejected
-				d.warnings.once(err.Error(), "kept apart from a member that does not fit", "err", err)
+				d.warnings.warnOnce(err.Error(), "kept apart from a member that does not fit", "err", err)
 			default:
 				d.mu.Lock()
 				d.incompatible = err
@@ -126,15 +126,15 @@ func (d delegate) NotifyMerge(nodes []*memberlist.Node) error {
 }
 
 // NotifyAlive is called for each alive message about a node. An error makes memberlist ignore the node.
-func (d delegate) NotifyAlive(n *memberlist.Node) error { return d.checkNode(n) }
+func (d delegate) NotifyAlive(n *memberlist.Node) error { return d.checkNodeCompatible(n) }
 
-// checkNode returns an error if a node is incompatible with this cluster.
-func (c *Cluster) checkNode(n *memberlist.Node) error {
+// checkNodeCompatible returns an error if a node is incompatible with this cluster.
+func (c *Cluster) checkNodeCompatible(n *memberlist.Node) error {
 	other, err := parseMeta(n.Meta)
 	if err != nil {
 		return err
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.self.compatible(other)
+	return c.self.checkCompatible(other)
 }

@@ -40,8 +40,8 @@ var pidScope = sync.OnceValues(func() (kernel, pidns string) {
 	return strings.TrimSpace(string(b)), pidns
 })
 
-// outdated reports whether the process that wrote the file has exited, as far as this process can tell.
-func (n discoveryFile) outdated(written time.Time) bool {
+// isStale reports whether the process that wrote the file has exited, as far as this process can tell.
+func (n discoveryFile) isStale(written time.Time) bool {
 	kernel, pidns := pidScope()
 	if kernel != "" && n.Kernel == kernel && n.PIDNS == pidns {
 		return processExited(n.PID)
@@ -49,8 +49,8 @@ func (n discoveryFile) outdated(written time.Time) bool {
 	return time.Since(written) > discoveryExpiry
 }
 
-// publish writes this process's discovery file.
-func (c *Cluster) publish() error {
+// createDiscoveryFile writes this process's discovery file.
+func (c *Cluster) createDiscoveryFile() error {
 	if c.opts.Dir == "" {
 		return nil
 	}
@@ -60,16 +60,16 @@ func (c *Cluster) publish() error {
 	return c.writeDiscoveryFile()
 }
 
-// unpublish removes this process's discovery file.
-func (c *Cluster) unpublish() {
+// removeDiscoveryFile removes this process's discovery file.
+func (c *Cluster) removeDiscoveryFile() {
 	if c.opts.Dir != "" {
 		os.Remove(c.discoveryPath())
 	}
 }
 
-// renew rewrites the discovery file if it is old or missing. Older versions remove the files of processes in other
+// refreshDiscoveryFile rewrites the discovery file if it is old or missing. Older versions remove the files of processes in other
 // containers.
-func (c *Cluster) renew() {
+func (c *Cluster) refreshDiscoveryFile() {
 	if c.opts.Dir == "" {
 		return
 	}
@@ -77,7 +77,7 @@ func (c *Cluster) renew() {
 		return
 	}
 	if err := c.writeDiscoveryFile(); err != nil {
-		c.warnings.once(err.Error(), "others that start with the data directory may not find this member", "err", err)
+		c.warnings.warnOnce(err.Error(), "others that start with the data directory may not find this member", "err", err)
 	}
 }
 
@@ -97,8 +97,8 @@ func (c *Cluster) writeDiscoveryFile() error {
 	return nil
 }
 
-// discovered returns the gossip addresses in other processes' discovery files, and removes outdated files.
-func (c *Cluster) discovered() []string {
+// discoveredAddrs returns the gossip addresses in other processes' discovery files, and removes outdated files.
+func (c *Cluster) discoveredAddrs() []string {
 	if c.opts.Dir == "" {
 		return nil
 	}
@@ -121,7 +121,7 @@ func (c *Cluster) discovered() []string {
 		}
 		var n discoveryFile
 		// Files are renamed into place when complete, so only a power failure can leave a partial one.
-		if json.Unmarshal(b, &n) != nil || n.Gossip == "" || n.outdated(info.ModTime()) {
+		if json.Unmarshal(b, &n) != nil || n.Gossip == "" || n.isStale(info.ModTime()) {
 			os.Remove(path)
 			continue
 		}

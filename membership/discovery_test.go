@@ -25,7 +25,7 @@ func TestStaleDiscoveryFileCleanupRespectsPIDNamespaces(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.list.Shutdown() //nolint:errcheck // Run was never called
-	if err := c.publish(); err != nil {
+	if err := c.createDiscoveryFile(); err != nil {
 		t.Fatal(err)
 	}
 	for name, n := range map[string]struct {
@@ -59,7 +59,7 @@ func TestStaleDiscoveryFileCleanupRespectsPIDNamespaces(t *testing.T) {
 		if err := os.Chtimes(path, written, written); err != nil {
 			t.Fatal(err)
 		}
-		tried := slices.Contains(c.discovered(), "127.0.0.1:"+name)
+		tried := slices.Contains(c.discoveredAddrs(), "127.0.0.1:"+name)
 		_, err = os.Stat(path)
 		if stays := err == nil; tried != n.stays || stays != n.stays {
 			t.Errorf("%s: tried %v, stays %v; want both %v", name, tried, stays, n.stays)
@@ -74,14 +74,14 @@ func TestDiscoveryFileIsRenewedUntilShutdown(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := c.publish(); err != nil {
+	if err := c.createDiscoveryFile(); err != nil {
 		t.Fatal(err)
 	}
 	path := c.discoveryPath()
 	if err := os.Remove(path); err != nil {
 		t.Fatal(err)
 	}
-	c.renew()
+	c.refreshDiscoveryFile()
 	if _, err := os.Stat(path); err != nil {
 		t.Error(err)
 	}
@@ -89,7 +89,7 @@ func TestDiscoveryFileIsRenewedUntilShutdown(t *testing.T) {
 	if err := os.Chtimes(path, old, old); err != nil {
 		t.Fatal(err)
 	}
-	c.renew()
+	c.refreshDiscoveryFile()
 	if info, err := os.Stat(path); err != nil || time.Since(info.ModTime()) > discoveryRefresh {
 		t.Errorf("an old discovery file was not renewed: %v", err)
 	}
@@ -112,10 +112,10 @@ func TestDiscoveryInDirectoryWithGlobCharacters(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer c.list.Shutdown() //nolint:errcheck // Run was never called
-			if err := c.publish(); err != nil {
+			if err := c.createDiscoveryFile(); err != nil {
 				t.Fatal(err)
 			}
-			gossip, found = append(gossip, c.Self().Gossip), append(found, c.discovered())
+			gossip, found = append(gossip, c.Self().Gossip), append(found, c.discoveredAddrs())
 		}
 		if !slices.Equal(found[1], gossip[:1]) {
 			t.Errorf("%s: the second found %q, not the first, %q", name, found[1], gossip[0])

@@ -5,7 +5,7 @@
 // list and the Table, which readers load without a lock. memberlist holds its own lock during callbacks, so they only
 // record the change and signal the loop.
 //
-// For example, when a shard crashes, its connections are reset. keepLink redials, and the connection is refused. This
+// For example, when a shard crashes, its connections are reset. monitorShardLink redials, and the connection is refused. This
 // node then considers the shard dead, builds a table without it, and signals the watchers. About a second later,
 // gossip reports the failure to all nodes.
 //

@@ -76,15 +76,15 @@ func parseSeed(addr string) (*seed, error) {
 
 // resolveSeeds resolves the seeds to IP addresses, preferring the IP family of sameFamilyAs. Nodes are identified by
 // IP address, so an unresolved seed would never match one and would be joined again and again.
-func (c *Cluster) resolveSeeds(ctx context.Context, like net.IP) {
+func (c *Cluster) resolveSeeds(ctx context.Context, sameFamilyAs net.IP) {
 	runParallel(c.seeds, func(s *seed) {
 		if s.addrs != nil && time.Since(s.resolvedAt) < resolveInterval {
 			return
 		}
-		found, err := resolve(ctx, s.host, like)
+		found, err := resolve(ctx, s.host, sameFamilyAs)
 		if err != nil {
 			if ctx.Err() == nil {
-				c.warnings.once("look up "+s.host, "no address for a member to join", "host", s.host, "err", err)
+				c.warnings.warnOnce("look up "+s.host, "no address for a member to join", "host", s.host, "err", err)
 			}
 			return // keep the previous addresses
 		}
@@ -95,9 +95,9 @@ func (c *Cluster) resolveSeeds(ctx context.Context, like net.IP) {
 	})
 }
 
-// checkReach returns an error if gossip listens on a loopback address while seeds are on other hosts. This node could
+// checkReachableFromSeeds returns an error if gossip listens on a loopback address while seeds are on other hosts. This node could
 // contact them, but they could not respond. Each side would consider the other dead and serve all rooms.
-func (c *Cluster) checkReach(host string) error {
+func (c *Cluster) checkReachableFromSeeds(host string) error {
 	ip := net.ParseIP(host)
 	if !ip.IsLoopback() {
 		return nil
@@ -127,13 +127,13 @@ func (c *Cluster) rejoin(ctx context.Context) (tried, answered int) {
 			try[addr] = true
 		}
 	}
-	for _, addr := range c.discovered() {
+	for _, addr := range c.discoveredAddrs() {
 		try[addr] = true
 	}
 	for _, addr := range c.nodes.lostToTry() {
 		try[addr] = true
 	}
-	for _, n := range c.nodes.known() {
+	for _, n := range c.nodes.liveNodes() {
 		delete(try, n.addr)
 	}
 	var n atomic.Int64
@@ -167,12 +167,12 @@ func (c *Cluster) join(ctx context.Context, addr string) bool {
 		return answered
 	}
 	if why != nil {
-		if c.warnings.first(addr + " hung up") { // no warning the first time: the node may just have been killed
+		if c.warnings.markSeen(addr + " hung up") { // no warning the first time: the node may just have been killed
 			return true
 		}
 		cause = why.Error()
 	}
-	c.warnings.once(addr+" "+cause, "a member answers and cannot be joined: is its secret, or its --cluster, another?", "addr", addr, "err", cause)
+	c.warnings.warnOnce(addr+" "+cause, "a member answers and cannot be joined: is its secret, or its --cluster, another?", "addr", addr, "err", cause)
 	return true
 }
 
@@ -182,7 +182,7 @@ func (c *Cluster) rejoinLoop(ctx context.Context) {
 		if ctxtime.Sleep(ctx, 1500*time.Millisecond+mathrand.N(time.Second)) != nil {
 			return
 		}
-		c.renew()
+		c.refreshDiscoveryFile()
 		c.rejoin(ctx)
 	}
 }

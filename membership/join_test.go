@@ -78,8 +78,8 @@ func TestHostnameSeedIsJoinedOnce(t *testing.T) {
 	}
 	defer b.list.Shutdown() //nolint:errcheck // Run was never called
 	rejoinUntil(t, b, 1, 1) // only a, not b itself
-	if !slices.ContainsFunc(b.nodes.known(), func(n node) bool { return n.addr == a.Self().Gossip }) {
-		t.Fatalf("the seed is not among the known nodes: %+v", b.nodes.known())
+	if !slices.ContainsFunc(b.nodes.liveNodes(), func(n node) bool { return n.addr == a.Self().Gossip }) {
+		t.Fatalf("the seed is not among the known nodes: %+v", b.nodes.liveNodes())
 	}
 	rejoinUntil(t, b, 0, 0)
 }

@@ -33,22 +33,22 @@ func (c *Cluster) linkLoop(ctx context.Context) {
 	}
 	EachShard(ctx, c, func(ctx context.Context, m Member) {
 		if m.Boot != c.opts.Boot {
-			c.keepLink(ctx, m)
+			c.monitorShardLink(ctx, m)
 		}
 	})
 }
 
-// keepLink maintains a connection to one shard process. It marks the shard as dead if its address refuses connections
+// monitorShardLink maintains a connection to one shard process. It marks the shard as dead if its address refuses connections
 // or belongs to another process, or if it has never been reachable, as with a wrong address or a firewall. The next
 // successful connection clears the mark.
-func (c *Cluster) keepLink(ctx context.Context, m Member) {
+func (c *Cluster) monitorShardLink(ctx context.Context, m Member) {
 	pause := 100 * time.Millisecond
 	reached, tries := false, 0
 	for ctx.Err() == nil {
 		link, err := c.opts.Linker.Link(ctx, m.Client, m.Boot)
 		switch {
 		case err == nil:
-			c.setRefused(m.Boot, false)
+			c.setShardUnreachable(m.Boot, false)
 			reached = true
 			pause = 100 * time.Millisecond
 			select {
@@ -62,11 +62,11 @@ func (c *Cluster) keepLink(ctx context.Context, m Member) {
 		case ctx.Err() != nil:
 			return
 		case errors.Is(err, syscall.ECONNREFUSED), errors.Is(err, ErrOtherBoot):
-			c.setRefused(m.Boot, true)
+			c.setShardUnreachable(m.Boot, true)
 		case !reached:
 			if tries++; tries == maxInitialDials {
 				c.logger.Warn("a shard was never reached, others serve in its place: is its --advertise right, and its port open?", "shard", m.Name, "addr", m.Client, "err", err)
-				c.setRefused(m.Boot, true)
+				c.setShardUnreachable(m.Boot, true)
 			}
 		}
 		select {
@@ -77,14 +77,14 @@ func (c *Cluster) keepLink(ctx context.Context, m Member) {
 	}
 }
 
-// setRefused records whether this node considers a shard dead, regardless of gossip.
-func (c *Cluster) setRefused(boot string, refused bool) {
+// setShardUnreachable records whether this node considers a shard dead, regardless of gossip.
+func (c *Cluster) setShardUnreachable(boot string, refused bool) {
 	c.mu.Lock()
-	changed := c.refused[boot] != refused
+	changed := c.unreachableShards[boot] != refused
 	if refused {
-		c.refused[boot] = true
+		c.unreachableShards[boot] = true
 	} else {
-		delete(c.refused, boot)
+		delete(c.unreachableShards, boot)
 	}
 	c.mu.Unlock()
 	if changed {

@@ -64,7 +64,7 @@ func TestGossipAddressResolvesHostnames(t *testing.T) {
 
 func TestConcurrentRebuildsKeepAllChanges(t *testing.T) {
 	t.Parallel()
-	c := &Cluster{nodes: &nodeSet{live: map[string]node{}}, refused: map[string]bool{}}
+	c := &Cluster{nodes: &nodeSet{live: map[string]node{}}, unreachableShards: map[string]bool{}}
 	c.members.Store(&[]Member{})
 	entry := func(name string) node {
 		m := meta{version: Version, Member: Member{Name: name, Boot: name + "-boot", Role: RoleRouter, State: StateActive}}
@@ -81,7 +81,7 @@ func TestConcurrentRebuildsKeepAllChanges(t *testing.T) {
 				c.nodes.mu.Lock()
 				c.nodes.live[name] = entry(name)
 				c.nodes.mu.Unlock()
-				c.rebuild()
+				c.rebuildSnapshots()
 			})
 		}
 		wg.Wait()
@@ -337,7 +337,7 @@ func TestIncompatibilityErrorNamesBothSides(t *testing.T) {
 		other := mine
 		other.Name = "s2"
 		c.change(&other)
-		err := mine.compatible(other)
+		err := mine.checkCompatible(other)
 		if (err == nil) != (c.words == nil) {
 			t.Errorf("%s: %v", name, err)
 			continue

@@ -75,8 +75,8 @@ func CheckName(name string) error {
 	return nil
 }
 
-// compatible returns an error if two nodes cannot be in the same cluster.
-func (m meta) compatible(other meta) error {
+// checkCompatible returns an error if two nodes cannot be in the same cluster.
+func (m meta) checkCompatible(other meta) error {
 	switch {
 	case m.version != other.version:
 		return fmt.Errorf("member %s speaks protocol version %d, %s speaks %d: run one version", other.Name, other.version, m.Name, m.version)

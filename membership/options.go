@@ -71,8 +71,8 @@ func bindPorts(bind string) (host string, ports []int, err error) {
 
 // resolveOne returns the first IP address of a host. memberlist needs IP addresses: given a name, it would listen on
 // all interfaces.
-func resolveOne(host string, like net.IP) (string, error) {
-	found, err := resolve(context.Background(), host, like)
+func resolveOne(host string, sameFamilyAs net.IP) (string, error) {
+	found, err := resolve(context.Background(), host, sameFamilyAs)
 	if err != nil {
 		return "", err
 	}
@@ -81,7 +81,7 @@ func resolveOne(host string, like net.IP) (string, error) {
 
 // resolve returns the IP addresses of a host. If it has both IPv4 and IPv6 addresses, only those in the family of
 // sameFamilyAs are returned. If that is nil, the family is IPv4, except on an IPv6-only host.
-func resolve(ctx context.Context, host string, like net.IP) ([]string, error) {
+func resolve(ctx context.Context, host string, sameFamilyAs net.IP) ([]string, error) {
 	if ip := net.ParseIP(host); ip != nil {
 		return []string{ip.String()}, nil
 	}
@@ -95,7 +95,7 @@ func resolve(ctx context.Context, host string, like net.IP) ([]string, error) {
 	for _, ip := range found {
 		ip = ip.Unmap()
 		all = append(all, ip.String())
-		if ip.Is4() == (like == nil && !ipv6Only() || like.To4() != nil) {
+		if ip.Is4() == (sameFamilyAs == nil && !ipv6Only() || sameFamilyAs.To4() != nil) {
 			alike = append(alike, ip.String())
 		}
 	}
@@ -105,9 +105,9 @@ func resolve(ctx context.Context, host string, like net.IP) ([]string, error) {
 	return all, nil
 }
 
-// advertised returns the IP address that memberlist should advertise when it listens at host, or "" to let memberlist
+// advertiseIP returns the IP address that memberlist should advertise when it listens at host, or "" to let memberlist
 // choose.
-func (o Options) advertised(host string) (string, error) {
+func (o Options) advertiseIP(host string) (string, error) {
 	ip := net.ParseIP(host)
 	if ip.IsLoopback() {
 		return "", nil // a loopback has no other address
@@ -125,8 +125,8 @@ func (o Options) advertised(host string) (string, error) {
 	return found, nil
 }
 
-// config returns the memberlist settings. They are tuned to detect a failure within two seconds on a LAN.
-func (c *Cluster) config(host, advertise string, port int) *memberlist.Config {
+// memberlistConfig returns the memberlist settings. They are tuned to detect a failure within two seconds on a LAN.
+func (c *Cluster) memberlistConfig(host, advertise string, port int) *memberlist.Config {
 	cfg := memberlist.DefaultLANConfig()
 	var suffix [18]byte
 	rand.Read(suffix[:])

@@ -15,14 +15,14 @@ import (
 // ring for every shard that it adds, which is too slow for more.
 const libraryShards = 64
 
-// place returns the owner of each partition, as an index into shards, by consistent
+// assignPartitions returns the owner of each partition, as an index into shards, by consistent
 // hashing with bounded loads. The shards must be sorted by name and have distinct
 // names, and there must be at least one and no more than partitions.
-func place(shards []Member, partitions int) []int32 {
+func assignPartitions(shards []Member, partitions int) []int32 {
 	if len(shards) <= libraryShards {
-		return placeByLibrary(shards, partitions)
+		return assignWithLibrary(shards, partitions)
 	}
-	return placeAtOnce(shards, partitions)
+	return assignWithSingleSort(shards, partitions)
 }
 
 type hasher struct{}
@@ -33,7 +33,7 @@ type ringMember string
 
 func (m ringMember) String() string { return string(m) }
 
-func placeByLibrary(shards []Member, partitions int) []int32 {
+func assignWithLibrary(shards []Member, partitions int) []int32 {
 	index := make(map[string]int32, len(shards))
 	members := make([]consistent.Member, len(shards))
 	for i, s := range shards {
@@ -49,25 +49,25 @@ func placeByLibrary(shards []Member, partitions int) []int32 {
 	return owners
 }
 
-// point is one of a shard's points on the hash ring.
-type point struct {
+// ringPoint is one of a shard's points on the hash ring.
+type ringPoint struct {
 	hash  uint64
 	shard int32
 }
 
-// placeAtOnce gives the same result as placeByLibrary, which a test checks, but sorts the ring only once. Each
+// assignWithSingleSort gives the same result as assignWithLibrary, which a test checks, but sorts the ring only once. Each
 // partition goes to the first shard at or after its hash on the ring that still has capacity under the load factor.
-func placeAtOnce(shards []Member, partitions int) []int32 {
-	points := make([]point, 0, len(shards)*ReplicationFactor)
+func assignWithSingleSort(shards []Member, partitions int) []int32 {
+	points := make([]ringPoint, 0, len(shards)*ReplicationFactor)
 	var key []byte
 	for i, s := range shards {
 		for r := range ReplicationFactor {
 			key = strconv.AppendInt(key[:0], int64(r), 10)
 			key = append(append(key, ':'), s.Name...)
-			points = append(points, point{xxhash.Sum64(key), int32(i)})
+			points = append(points, ringPoint{xxhash.Sum64(key), int32(i)})
 		}
 	}
-	slices.SortFunc(points, func(a, b point) int {
+	slices.SortFunc(points, func(a, b ringPoint) int {
 		if c := cmp.Compare(a.hash, b.hash); c != 0 {
 			return c
 		}
@@ -81,7 +81,7 @@ func placeAtOnce(shards []Member, partitions int) []int32 {
 	var id [8]byte
 	for p := range owners {
 		binary.LittleEndian.PutUint64(id[:], uint64(p))
-		at, _ := slices.BinarySearchFunc(points, xxhash.Sum64(id[:]), func(a point, hash uint64) int { return cmp.Compare(a.hash, hash) })
+		at, _ := slices.BinarySearchFunc(points, xxhash.Sum64(id[:]), func(a ringPoint, hash uint64) int { return cmp.Compare(a.hash, hash) })
 		for capacity[points[at%len(points)].shard] == 0 {
 			at++
 		}

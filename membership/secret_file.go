@@ -93,7 +93,7 @@ func (s Secret) Save(file string) error {
 		if err != nil {
 			return err
 		}
-		return errors.Join(keepOwner(written, info), os.Chmod(written, info.Mode().Perm()), os.Rename(written, file))
+		return errors.Join(copyFileOwner(written, info), os.Chmod(written, info.Mode().Perm()), os.Rename(written, file))
 	})
 }
 

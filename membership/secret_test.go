@@ -69,7 +69,7 @@ func TestClusterStaysConnectedDuringSecretRotation(t *testing.T) {
 	}
 	defer late.list.Shutdown() //nolint:errcheck // Run was never called
 	rejoinUntil(t, late, 1, 1)
-	if n := len(late.nodes.known()); n != 1 {
+	if n := len(late.nodes.liveNodes()); n != 1 {
 		t.Errorf("a node with the old secret knows %d nodes, want 1", n)
 	}
 }

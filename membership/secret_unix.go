@@ -8,8 +8,8 @@ import (
 	"syscall"
 )
 
-// keepOwner gives file the owner of the file that it replaces.
-func keepOwner(file string, of fs.FileInfo) error {
+// copyFileOwner gives file the owner of the file that it replaces.
+func copyFileOwner(file string, of fs.FileInfo) error {
 	before, ok := of.Sys().(*syscall.Stat_t)
 	if !ok || int(before.Uid) == os.Geteuid() {
 		return nil

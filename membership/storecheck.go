@@ -34,7 +34,7 @@ func (c *Cluster) storeCheckLoop(ctx context.Context) {
 		for m.Boot != c.opts.Boot {
 			uses, known := c.opts.StoreCheck.Uses(ctx, m.Boot)
 			if known && ctx.Err() == nil {
-				c.setForeignStore(m.Boot, !uses)
+				c.setUsesOtherStorage(m.Boot, !uses)
 			}
 			if uses {
 				return
@@ -46,25 +46,25 @@ func (c *Cluster) storeCheckLoop(ctx context.Context) {
 	})
 }
 
-// setForeignStore records whether a node uses different storage.
-func (c *Cluster) setForeignStore(boot string, foreign bool) {
+// setUsesOtherStorage records whether a node uses different storage.
+func (c *Cluster) setUsesOtherStorage(boot string, differs bool) {
 	c.mu.Lock()
-	was, known := c.foreignStore[boot]
-	c.foreignStore[boot] = foreign
+	was, known := c.otherStorage[boot]
+	c.otherStorage[boot] = differs
 	c.mu.Unlock()
-	if !known || was != foreign {
+	if !known || was != differs {
 		signalChan(c.changed)
 	}
 }
 
-// usesForeignStore reports whether a node uses different storage. known is false until that can be determined. The
+// usesOtherStorage reports whether a node uses different storage. known is false until that can be determined. The
 // caller holds c.mu.
-func (c *Cluster) usesForeignStore(m Member) (foreign, known bool) {
+func (c *Cluster) usesOtherStorage(m Member) (differs, known bool) {
 	if c.opts.StoreCheck == nil || m.Boot == c.opts.Boot {
 		return false, true
 	}
-	foreign, known = c.foreignStore[m.Boot]
-	return foreign && m.State != StateJoining, known // a joining node may not have written yet
+	differs, known = c.otherStorage[m.Boot]
+	return differs && m.State != StateJoining, known // a joining node may not have written yet
 }
 
 // AwaitStoreCheck waits until the storage of every active node has been checked. It returns an error if all of them use
@@ -73,7 +73,7 @@ func (c *Cluster) AwaitStoreCheck(ctx context.Context) error {
 	changed, stop := c.Watch()
 	defer stop()
 	for {
-		if known, err := c.checkOthers(); known {
+		if known, err := c.storeCheckResult(); known {
 			return err
 		}
 		select {
@@ -84,8 +84,8 @@ func (c *Cluster) AwaitStoreCheck(ctx context.Context) error {
 	}
 }
 
-// checkOthers returns the result of AwaitStoreCheck. known is false if it is not available yet.
-func (c *Cluster) checkOthers() (known bool, err error) {
+// storeCheckResult returns the result of AwaitStoreCheck. known is false if it is not available yet.
+func (c *Cluster) storeCheckResult() (known bool, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var unaware *Member
@@ -94,11 +94,11 @@ func (c *Cluster) checkOthers() (known bool, err error) {
 		if m.Boot == c.opts.Boot || m.State != StateActive {
 			continue
 		}
-		foreign, known := c.usesForeignStore(m)
+		differs, known := c.usesOtherStorage(m)
 		switch {
 		case !known:
 			return false, nil
-		case !foreign:
+		case !differs:
 			ours = true
 		case !m.checksStore:
 			unaware = &m

@@ -103,10 +103,10 @@ func TestStoreCheckReadmitsBrieflyLostNode(t *testing.T) {
 	lost := a.nodes.live[name]
 	delete(a.nodes.live, name)
 	a.nodes.mu.Unlock()
-	a.rebuild()
+	a.rebuildSnapshots()
 	a.nodes.mu.Lock()
 	a.nodes.live[name] = lost
 	a.nodes.mu.Unlock()
-	a.rebuild()
+	a.rebuildSnapshots()
 	await(t, a, "a table of two shards again", both)
 }

@@ -62,7 +62,7 @@ func NewTable(shards []Member) *Table {
 	if len(shards) == 0 {
 		return t
 	}
-	t.owners = place(shards, Partitions)
+	t.owners = assignPartitions(shards, Partitions)
 	return t
 }
 

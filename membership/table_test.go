@@ -28,7 +28,7 @@ func TestPlacementMatchesLibrary(t *testing.T) {
 	}
 	for _, n := range sizes {
 		list := NewTable(numberedShards(fmt.Sprintf("%x-", rng.Uint32()), n)).Shards()
-		library, own := placeByLibrary(list, Partitions), placeAtOnce(list, Partitions)
+		library, own := assignWithLibrary(list, Partitions), assignWithSingleSort(list, Partitions)
 		for p := range Partitions {
 			if library[p] != own[p] {
 				t.Fatalf("%d shards: partition %d is %s's, the library's is %s's", n, p, list[own[p]].Name, list[library[p]].Name)
@@ -61,7 +61,7 @@ func TestPartitionCountsOfAThousandShards(t *testing.T) {
 	rng := rand.New(rand.NewPCG(5, 6))
 	list := numberedShards("shard-", size+1)
 	for _, partitions := range counts {
-		was, is := placeAtOnce(list[:size], partitions), placeAtOnce(list, partitions)
+		was, is := assignWithSingleSort(list[:size], partitions), assignWithSingleSort(list, partitions)
 		load := make([]int, size)
 		for _, s := range was {
 			load[s]++

@@ -22,11 +22,11 @@ type contextDialer interface {
 	DialContext(ctx context.Context, addr string) (net.Conn, error)
 }
 
-// sockets is the Transport over UDP and TCP.
-type sockets struct{ *memberlist.NetTransport }
+// socketTransport is the Transport over UDP and TCP.
+type socketTransport struct{ *memberlist.NetTransport }
 
 // DialContext implements contextDialer.
-func (sockets) DialContext(ctx context.Context, addr string) (net.Conn, error) {
+func (socketTransport) DialContext(ctx context.Context, addr string) (net.Conn, error) {
 	return (&net.Dialer{}).DialContext(ctx, "tcp", addr)
 }
 
@@ -45,9 +45,9 @@ type joinTransport struct {
 	attempts map[string]*joinAttempt // in progress, by address
 }
 
-// bind starts memberlist, on Options.Transport or on sockets at host and port.
-func (c *Cluster) bind(host, advertise string, port int) error {
-	cfg := c.config(host, advertise, port)
+// startMemberlist starts memberlist, on Options.Transport or on sockets at host and port.
+func (c *Cluster) startMemberlist(host, advertise string, port int) error {
+	cfg := c.memberlistConfig(host, advertise, port)
 	transport := c.opts.Transport
 	if transport == nil {
 		t, err := listen(host, port, cfg.Logger)
@@ -55,7 +55,7 @@ func (c *Cluster) bind(host, advertise string, port int) error {
 			return err
 		}
 		cfg.BindPort, cfg.AdvertisePort = t.GetAutoBindPort(), t.GetAutoBindPort()
-		transport = sockets{t}
+		transport = socketTransport{t}
 	}
 	c.transport = &joinTransport{Transport: transport, attempts: map[string]*joinAttempt{}}
 	cfg.Transport = c.transport

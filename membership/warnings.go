@@ -13,15 +13,15 @@ type warnings struct {
 	logged map[string]bool // keys of the warnings that were already logged
 }
 
-// once logs a warning unless its key was used before.
-func (w *warnings) once(key, msg string, args ...any) {
-	if w.first(key) {
+// warnOnce logs a warning unless its key was used before.
+func (w *warnings) warnOnce(key, msg string, args ...any) {
+	if w.markSeen(key) {
 		w.logger.Warn(msg, args...)
 	}
 }
 
-// first records a key and reports whether it is new.
-func (w *warnings) first(key string) bool {
+// markSeen records a key and reports whether it is new.
+func (w *warnings) markSeen(key string) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.logged[key] {

@@ -22,7 +22,7 @@ func Accept(ctx context.Context, nc net.Conn, config *tls.Config, role string) (
 	}
 	stop := context.AfterFunc(ctx, func() { nc.Close() })
 	defer stop()
-	w := &transport{Conn: nc}
+	w := &capturingConn{Conn: nc}
 	c := &Conn{tls.Server(w, config), w}
 	err := nc.SetDeadline(time.Now().Add(comms.FrameTimeout))
 	if err == nil {
@@ -46,7 +46,7 @@ func Accept(ctx context.Context, nc net.Conn, config *tls.Config, role string) (
 
 // isPlaintext reports whether the handshake failed because the client does not use TLS. Such a client either sends
 // other data first or, like legacy clients, waits for the server's greeting.
-func isPlaintext(w *transport, err error) bool {
+func isPlaintext(w *capturingConn, err error) bool {
 	if header, ok := errors.AsType[tls.RecordHeaderError](err); ok {
 		return header.Conn != nil
 	}

@@ -33,7 +33,7 @@ func LoadCertificate(certFile, keyFile string, logger *slog.Logger) (*Certificat
 		if err != nil {
 			return nil, err
 		}
-		next, now := c.evaluate(&pair), c.current.Load()
+		next, now := c.verifyAsPeer(&pair), c.current.Load()
 		switch isAccepted := now != nil && now.verifyErr == nil && time.Now().Before(now.expires); {
 		case time.Now().After(pair.Leaf.NotAfter):
 			return nil, fmt.Errorf("TLS certificate %s expired on %s", certFile, pair.Leaf.NotAfter.Format(time.RFC3339))
@@ -48,8 +48,8 @@ func LoadCertificate(certFile, keyFile string, logger *slog.Logger) (*Certificat
 	return c, c.load(logger)
 }
 
-// evaluate verifies a certificate as a peer would.
-func (c *Certificate) evaluate(pair *tls.Certificate) *servedCert {
+// verifyAsPeer verifies a certificate as a peer would.
+func (c *Certificate) verifyAsPeer(pair *tls.Certificate) *servedCert {
 	s := &servedCert{pair: pair, expires: pair.Leaf.NotAfter}
 	chain := []*x509.Certificate{pair.Leaf}
 	for _, der := range pair.Certificate[1:] {
@@ -58,13 +58,13 @@ func (c *Certificate) evaluate(pair *tls.Certificate) *servedCert {
 		}
 	}
 	for _, a := range c.trusted {
-		ends, err := verify(chain, a.Config().RootCAs, c.hosts)
+		ends, err := verifyChain(chain, a.Config().RootCAs, c.hosts)
 		if err == nil {
 			s.expires, s.verifyErr = ends, nil
 			break
 		}
 		if s.verifyErr == nil {
-			s.verifyErr = explain(c.files[0], err)
+			s.verifyErr = explainHandshakeError(c.files[0], err)
 		}
 	}
 	return s
@@ -81,7 +81,7 @@ func (c *Certificate) Check(trusted []*Authorities, hosts ...string) error {
 		}
 	}
 	c.trusted, c.hosts = trusted, hosts
-	s := c.evaluate(pair)
+	s := c.verifyAsPeer(pair)
 	c.current.Store(s)
 	return s.verifyErr
 }

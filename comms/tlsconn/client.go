@@ -61,10 +61,10 @@ func Client(ctx context.Context, nc net.Conn, addr string, config *tls.Config, o
 		config.ServerName = host
 	}
 	if len(others) > 0 {
-		config = withHosts(config, append([]string{config.ServerName}, others...))
+		config = acceptingAnyOfHosts(config, append([]string{config.ServerName}, others...))
 	}
 	stop := context.AfterFunc(ctx, func() { nc.Close() })
-	w := &transport{Conn: nc}
+	w := &capturingConn{Conn: nc}
 	c := &Conn{tls.Client(w, config), w}
 	err := nc.SetDeadline(time.Now().Add(comms.DialTimeout))
 	if err == nil {
@@ -78,13 +78,13 @@ func Client(ctx context.Context, nc net.Conn, addr string, config *tls.Config, o
 	}
 	if err != nil {
 		nc.Close()
-		return nil, explain(addr, err)
+		return nil, explainHandshakeError(addr, err)
 	}
 	return c, nil
 }
 
-// explain converts a handshake error to one that describes the problem and, if possible, the fix.
-func explain(addr string, err error) error {
+// explainHandshakeError converts a handshake error to one that describes the problem and, if possible, the fix.
+func explainHandshakeError(addr string, err error) error {
 	var header tls.RecordHeaderError
 	var invalid x509.CertificateInvalidError
 	var unknown x509.UnknownAuthorityError

@@ -15,7 +15,7 @@ const closeGrace = 50 * time.Millisecond
 // Write to it either with Write, or with Seal and Underlying, but never with both.
 type Conn struct {
 	*tls.Conn
-	transport *transport
+	transport *capturingConn
 }
 
 // Underlying returns the underlying TCP connection, to which the result of Seal must be written.
@@ -45,8 +45,8 @@ func (c *Conn) Close() error {
 	return c.Conn.Close()
 }
 
-// transport sits between crypto/tls and the TCP connection, and captures the ciphertext for Seal.
-type transport struct {
+// capturingConn sits between crypto/tls and the TCP connection, and captures the ciphertext for Seal.
+type capturingConn struct {
 	net.Conn
 	received bool // the peer has sent data; used only during the handshake
 
@@ -56,13 +56,13 @@ type transport struct {
 	captured []byte // ciphertext for the current or next call of Seal
 }
 
-func (w *transport) Read(b []byte) (int, error) {
+func (w *capturingConn) Read(b []byte) (int, error) {
 	n, err := w.Conn.Read(b)
 	w.received = w.received || n > 0
 	return n, err
 }
 
-func (w *transport) Write(b []byte) (int, error) {
+func (w *capturingConn) Write(b []byte) (int, error) {
 	w.mu.Lock()
 	if w.sealing && !w.closing {
 		defer w.mu.Unlock()
@@ -74,7 +74,7 @@ func (w *transport) Write(b []byte) (int, error) {
 }
 
 // SetWriteDeadline shortens the 5 s deadline that crypto/tls sets for the close_notify alert.
-func (w *transport) SetWriteDeadline(t time.Time) error {
+func (w *capturingConn) SetWriteDeadline(t time.Time) error {
 	w.mu.Lock()
 	closing := w.closing
 	w.mu.Unlock()

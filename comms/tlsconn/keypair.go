@@ -35,7 +35,7 @@ func makePair(certFile, keyFile pemFile) (tls.Certificate, error) {
 		return tls.Certificate{}, err
 	}
 	// Try valid certificates first: a renewed one with the same key may have been appended to the expired one.
-	slices.SortStableFunc(certs, func(a, b *x509.Certificate) int { return cmp.Compare(outdated(a), outdated(b)) })
+	slices.SortStableFunc(certs, func(a, b *x509.Certificate) int { return cmp.Compare(validityRank(a), validityRank(b)) })
 	var mismatch error
 	for i, leaf := range certs {
 		pair, err := tls.X509KeyPair(pem.EncodeToMemory(&pem.Block{Type: certificateType, Bytes: leaf.Raw}), key)
@@ -48,8 +48,8 @@ func makePair(certFile, keyFile pemFile) (tls.Certificate, error) {
 	return tls.Certificate{}, fmt.Errorf("%w; the file must contain the certificate that was issued for this key, not only its chain", mismatch)
 }
 
-// outdated returns 0 for a certificate that is valid now, and 1 for any other.
-func outdated(cert *x509.Certificate) int {
+// validityRank returns 0 for a certificate that is valid now, and 1 for any other.
+func validityRank(cert *x509.Certificate) int {
 	if now := time.Now(); now.Before(cert.NotBefore) || now.After(cert.NotAfter) {
 		return 1
 	}

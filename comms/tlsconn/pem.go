@@ -78,7 +78,7 @@ func (f pemFile) certificates() (certs []*x509.Certificate, err error) {
 		}
 	}
 	if err == nil && len(certs) == 0 {
-		err = f.wrongContent()
+		err = f.wrongContentError()
 	}
 	return certs, err
 }
@@ -96,11 +96,11 @@ func (f pemFile) key() ([]byte, error) {
 	case f.damaged != nil:
 		return nil, fmt.Errorf("in the key file, %w", f.damaged)
 	}
-	return nil, fmt.Errorf("the key file holds no private key in PEM: %w", f.wrongContent())
+	return nil, fmt.Errorf("the key file holds no private key in PEM: %w", f.wrongContentError())
 }
 
-// wrongContent describes a file that lacks the expected kind of block.
-func (f pemFile) wrongContent() error {
+// wrongContentError describes a file that lacks the expected kind of block.
+func (f pemFile) wrongContentError() error {
 	switch {
 	case len(f.blocks) > 0 && f.blocks[0].Type == "PKCS7":
 		return errors.New("it is PKCS #7; convert it with openssl pkcs7 -print_certs -in FILE")

@@ -61,22 +61,22 @@ func (f *reloader[T]) get() *T {
 	if f.mu.TryLock() {
 		if time.Since(f.checked) >= f.interval {
 			f.checked = time.Now()
-			f.check()
+			f.reloadIfChanged()
 		}
 		f.mu.Unlock()
 	}
 	return f.current.Load()
 }
 
-// check reloads the files if they have changed. If that fails, for example because a new certificate's key has not
+// reloadIfChanged reloads the files if they have changed. If that fails, for example because a new certificate's key has not
 // been written yet, the next check tries again.
-func (f *reloader[T]) check() {
+func (f *reloader[T]) reloadIfChanged() {
 	now, before := f.stamps(), f.loadErr
 	if slices.Equal(now, f.loaded) {
 		f.loadErr = nil // The previous files may have been restored.
 		return
 	}
-	switch err := f.replace(now); {
+	switch err := f.reloadWithStamps(now); {
 	case err == nil:
 		f.logger.Info("took over new "+f.label, append([]any{"file", f.files[0]}, f.logAttrs(f.current.Load())...)...)
 	case before == nil || before.Error() != err.Error():
@@ -89,11 +89,11 @@ func (f *reloader[T]) Reload() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.checked = time.Now()
-	return f.replace(f.stamps())
+	return f.reloadWithStamps(f.stamps())
 }
 
-// replace loads the files and records their stamps. The caller holds mu.
-func (f *reloader[T]) replace(stamps []fileStamp) error {
+// reloadWithStamps loads the files and records their stamps. The caller holds mu.
+func (f *reloader[T]) reloadWithStamps(stamps []fileStamp) error {
 	read, err := f.read()
 	if f.loadErr = err; err != nil {
 		return err

@@ -8,21 +8,21 @@ import (
 	"time"
 )
 
-// withHosts returns a client configuration that accepts a certificate for any of the hosts. By itself, crypto/tls
+// acceptingAnyOfHosts returns a client configuration that accepts a certificate for any of the hosts. By itself, crypto/tls
 // supports only one.
-func withHosts(config *tls.Config, hosts []string) *tls.Config {
+func acceptingAnyOfHosts(config *tls.Config, hosts []string) *tls.Config {
 	config = config.Clone()
 	config.InsecureSkipVerify = true // VerifyConnection does the whole check
 	config.VerifyConnection = func(state tls.ConnectionState) error {
-		_, err := verify(state.PeerCertificates, config.RootCAs, hosts)
+		_, err := verifyChain(state.PeerCertificates, config.RootCAs, hosts)
 		return err
 	}
 	return config
 }
 
-// verify checks that chain, which starts with the leaf, leads to roots (nil for the system roots) and, unless hosts
+// verifyChain checks that chain, which starts with the leaf, leads to roots (nil for the system roots) and, unless hosts
 // is empty, is valid for one of the hosts. It returns when the longest-lived valid path expires.
-func verify(chain []*x509.Certificate, roots *x509.CertPool, hosts []string) (until time.Time, err error) {
+func verifyChain(chain []*x509.Certificate, roots *x509.CertPool, hosts []string) (until time.Time, err error) {
 	fits := func(host string) bool { return chain[0].VerifyHostname(host) == nil }
 	if len(hosts) > 0 && !slices.ContainsFunc(hosts, fits) {
 		return until, x509.HostnameError{Certificate: chain[0], Host: strings.Join(hosts, " or ")}

@@ -52,7 +52,7 @@ func (h *Host) thaw() {
 	}
 	h.frozen = false
 	close(h.thawed)
-	h.network.resume()
+	h.network.wakeReaders()
 }
 
 // WaitThawed blocks while the host is frozen. It returns an error if the host is
@@ -83,12 +83,12 @@ func (h *Host) Dead() bool {
 
 // Kill ends the host like SIGKILL: its streams are reset, and dials to it are refused. The caller must stop the
 // goroutines that use the host.
-func (h *Host) Kill() { h.end(false) }
+func (h *Host) Kill() { h.terminate(false) }
 
 // PowerOff ends the host like a power failure: peers get neither a reset nor a refusal.
-func (h *Host) PowerOff() { h.end(true) }
+func (h *Host) PowerOff() { h.terminate(true) }
 
-func (h *Host) end(silently bool) {
+func (h *Host) terminate(silently bool) {
 	n := h.network
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -79,7 +79,7 @@ func (n *Network) SetCut(from, to *Host, cut bool) {
 		return
 	}
 	delete(n.cut, [2]string{from.ip, to.ip})
-	n.resume()
+	n.wakeReaders()
 }
 
 // SetDelay adds a delay to all stream data from and to a host.
@@ -103,7 +103,7 @@ func (n *Network) Heal() {
 	clear(n.cut)
 	clear(n.delays)
 	n.loss = 0
-	n.resume()
+	n.wakeReaders()
 }
 
 // Traffic returns the totals sent so far.
@@ -143,8 +143,8 @@ func (n *Network) delay(from, to *Host) time.Duration {
 	return d
 }
 
-// resume wakes all readers after a cut or a freeze has ended.
-func (n *Network) resume() {
+// wakeReaders wakes all readers after a cut or a freeze has ended.
+func (n *Network) wakeReaders() {
 	for _, s := range n.streams {
 		signalChan(s.readable)
 	}

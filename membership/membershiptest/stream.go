@@ -31,8 +31,8 @@ type stream struct {
 	readable, writable          chan struct{} // capacity 1; signalled on every change
 }
 
-// held reports whether a network partition or a frozen sender keeps the data from being delivered.
-func (s *stream) held() bool {
+// isHeldBack reports whether a network partition or a frozen sender keeps the data from being delivered.
+func (s *stream) isHeldBack() bool {
 	return s.from.frozen || s.network.cut[[2]string{s.from.ip, s.to.ip}]
 }
 
@@ -83,9 +83,9 @@ func (s *stream) tryRead(b []byte) (n int, until time.Time, err error) {
 		return 0, until, net.ErrClosed
 	case s.to.frozen:
 		return 0, until, nil
-	case past(s.readDeadline, now):
+	case deadlinePassed(s.readDeadline, now):
 		return 0, until, os.ErrDeadlineExceeded
-	case len(s.queue) == 0 || s.held():
+	case len(s.queue) == 0 || s.isHeldBack():
 		return 0, s.readDeadline, nil
 	}
 	first := &s.queue[0]
@@ -124,16 +124,16 @@ func (s *stream) tryWrite(b []byte) (n int, until time.Time, err error) {
 		return n, until, nil
 	case s.from.frozen:
 		return 0, until, nil
-	case past(s.writeDeadline, time.Now()):
+	case deadlinePassed(s.writeDeadline, time.Now()):
 		return 0, until, os.ErrDeadlineExceeded
 	}
 	return 0, s.writeDeadline, nil
 }
 
-func past(deadline, now time.Time) bool { return !deadline.IsZero() && !deadline.After(now) }
+func deadlinePassed(deadline, now time.Time) bool { return !deadline.IsZero() && !deadline.After(now) }
 
-// await blocks until the channel is signalled, or until the given time if it is not zero.
-func await(marked chan struct{}, until time.Time) {
+// waitForSignal blocks until the channel is signalled, or until the given time if it is not zero.
+func waitForSignal(marked chan struct{}, until time.Time) {
 	if until.IsZero() {
 		<-marked
 		return
@@ -176,7 +176,7 @@ func (c *conn) Read(b []byte) (int, error) {
 		if n > 0 || err != nil {
 			return n, err
 		}
-		await(c.in.readable, until)
+		waitForSignal(c.in.readable, until)
 	}
 }
 
@@ -188,7 +188,7 @@ func (c *conn) Write(b []byte) (written int, err error) {
 			return written, err
 		}
 		if n == 0 {
-			await(c.out.writable, until)
+			waitForSignal(c.out.writable, until)
 		}
 		b, written = b[n:], written+n
 	}

@@ -65,7 +65,7 @@ func (v *Views) Add(h *Host, self membership.Member) *View {
 func (v *Views) Run(ctx context.Context) {
 	for {
 		v.network.mu.Lock()
-		step := v.between(5*time.Millisecond, 15*time.Millisecond)
+		step := v.randomDuration(5*time.Millisecond, 15*time.Millisecond)
 		v.network.mu.Unlock()
 		select {
 		case <-ctx.Done():
@@ -76,7 +76,7 @@ func (v *Views) Run(ctx context.Context) {
 	}
 }
 
-func (v *Views) between(low, high time.Duration) time.Duration {
+func (v *Views) randomDuration(low, high time.Duration) time.Duration {
 	return low + time.Duration(v.rng.Int64N(int64(high-low)))
 }
 
@@ -137,13 +137,13 @@ func (m *View) detectionDelay(other *View, reachable bool) time.Duration {
 	refused := other.host.dead && !other.host.poweredOff && v.network.connected(m.host, other.host)
 	switch {
 	case reachable && v.rng.IntN(20) == 0:
-		return v.between(300*time.Millisecond, 2*time.Second)
+		return v.randomDuration(300*time.Millisecond, 2*time.Second)
 	case reachable, other.left && other.self.State == membership.StateLeaving:
-		return v.between(time.Millisecond, 300*time.Millisecond)
+		return v.randomDuration(time.Millisecond, 300*time.Millisecond)
 	case refused && v.rng.IntN(5) > 0:
-		return v.between(time.Millisecond, 20*time.Millisecond)
+		return v.randomDuration(time.Millisecond, 20*time.Millisecond)
 	}
-	return v.between(1100*time.Millisecond, 2500*time.Millisecond)
+	return v.randomDuration(1100*time.Millisecond, 2500*time.Millisecond)
 }
 
 // canGossip reports whether updates from b reach a, directly or through a third process.
@@ -248,7 +248,7 @@ func (m *View) change(edit func(*membership.Member)) {
 	}
 	m.version++
 	m.rebuild()
-	took := v.between(0, 100*time.Millisecond)
+	took := v.randomDuration(0, 100*time.Millisecond)
 	if v.rng.IntN(10) == 0 {
 		took *= 20
 	}

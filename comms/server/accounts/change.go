@@ -12,7 +12,7 @@ import (
 func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, err error) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	before := d.byFolded[Fold(c.User)]
+	before := d.byFoldedName[Fold(c.User)]
 	e, free := before, before.isAvailable()
 	e.Devices, e.Webhooks = slices.Clone(before.Devices), slices.Clone(before.Webhooks)
 	if free {
@@ -37,17 +37,17 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 	case c.Do == comms.ChangeSecret:
 		return d.rotateSecret(c), nil
 	case c.User != e.Name:
-		return fact, e.rejection(c.User)
+		return fact, e.rejectionError(c.User)
 	case e.Deleted && (c.Do == comms.DeleteName || c.Do == comms.BlockName):
 		return fact, nil
 	case e.Deleted:
-		return fact, e.rejection(c.User)
+		return fact, e.rejectionError(c.User)
 	case (c.Do == comms.ClaimName || c.Do == comms.KeepName || addsWebhook) && CheckNotReserved(c.User) != nil:
 		return fact, CheckNotReserved(c.User)
 	case (c.Do == comms.ClaimName || addsWebhook) && free && isGuestName(c.User):
 		return fact, &comms.Error{Code: comms.CodeNameTaken, Message: "names like " + c.User + " are given to guests, and cannot be anybody's own"}
 	case c.Do == comms.ClaimName && !free && (e.isBlocked() || e.deviceIndex(c.Key) < 0):
-		return fact, e.rejection(c.User)
+		return fact, e.rejectionError(c.User)
 	case addsWebhook:
 		err = e.addWebhook(c, now)
 	case c.Do == comms.SetPhone:
@@ -57,9 +57,9 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 	case c.Do == comms.DeleteName && !e.Claimed:
 		err = &comms.Error{Code: comms.CodeBadField, Message: "nobody has claimed the name " + c.User}
 	case c.Do == comms.DeleteName:
-		e.delete(d.isLive(d.invitations[e.invitationHash], now))
+		e.delete(d.isInvitationLive(d.invitations[e.invitationHash], now))
 	case c.Do == comms.UseName:
-		err = e.markUsed(c.Key)
+		err = e.makePermanent(c.Key)
 	case c.Do == comms.UnclaimName:
 		err = e.unregister(c.Key, now)
 	case c.Do == comms.ClaimName && free:

@@ -13,7 +13,7 @@ import (
 func (e *Entry) requestDeletion(c comms.ChangeName, now time.Time) error {
 	switch {
 	case e.isBlocked() || !e.Claimed || c.Key != "" && e.deviceIndex(c.Key) < 0:
-		return e.rejection(c.User)
+		return e.rejectionError(c.User)
 	case c.Do == comms.StayName:
 		e.DeletionRequested = 0
 	case e.DeletionRequested == 0:
@@ -35,7 +35,7 @@ func (e *Entry) delete(invitationIsLive bool) {
 func (d *Directory) IsDeleted(name string) bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	e := d.byFolded[Fold(name)]
+	e := d.byFoldedName[Fold(name)]
 	return e.Name == name && e.Deleted
 }
 

@@ -23,19 +23,19 @@ type Device struct {
 }
 
 // newDevice returns a device with a default name derived from its key.
-func newDevice(key string) Device { return Device{Key: key, Name: nameFromKey(key)} }
+func newDevice(key string) Device { return Device{Key: key, Name: defaultDeviceName(key)} }
 
-// nameFromKey returns the default name for a device that has not reported one.
-func nameFromKey(key string) string {
+// defaultDeviceName returns the default name for a device that has not reported one.
+func defaultDeviceName(key string) string {
 	sum := sha256.Sum256([]byte(key))
 	return "device-" + hex.EncodeToString(sum[:3])
 }
 
-// hasName reports whether the device has a name other than the default.
-func (d *Device) hasName() bool { return d.Name != nameFromKey(d.Key) }
+// hasCustomName reports whether the device has a name other than the default.
+func (d *Device) hasCustomName() bool { return d.Name != defaultDeviceName(d.Key) }
 
-// parseDetails parses the "ADDED:NAME" part of a device token; see Entry.encode.
-func (d *Device) parseDetails(text string) {
+// parseAddedAndName parses the "ADDED:NAME" part of a device token; see Entry.encode.
+func (d *Device) parseAddedAndName(text string) {
 	added, name, _ := strings.Cut(text, ":")
 	d.Added, _ = strconv.ParseInt(added, 10, 64) // an invalid time becomes 0, which means unknown
 	if name != "" {
@@ -56,7 +56,7 @@ func (e *Entry) changeDevices(c comms.ChangeName, now time.Time) error {
 	case !e.Claimed:
 		return &comms.Error{Code: comms.CodeBadField, Message: "nobody has claimed the name " + c.User}
 	case e.isBlocked() && c.Key != "" && !adds: // Reject the blocked user's own request. Adding a device is allowed, since it needs a code that an operator issued after the block.
-		return e.rejection(c.User)
+		return e.rejectionError(c.User)
 	case c.Do == comms.AdmitKey && known: // Anyone can offer a public key, so success here would allow a login without a code.
 		return &comms.Error{Code: comms.CodeBadCode, Message: "this key logs in as " + c.User + " by now: come again with it"}
 	case c.Do == comms.AddKey && known: // A retry after a lost response.
@@ -70,7 +70,7 @@ func (e *Entry) changeDevices(c comms.ChangeName, now time.Time) error {
 			e.codeHash = ""
 		}
 	case c.Key != "" && !known: // The requesting device has just been removed.
-		return e.rejection(c.User)
+		return e.rejectionError(c.User)
 	case c.Do == comms.RemoveKey:
 		return e.removeDevice(c.Device, c.Key)
 	case c.Do == comms.RecoverCode:
@@ -92,7 +92,7 @@ func (e *Entry) addDevice(key, name string, now time.Time) {
 		e.Devices[i].Added = now.UnixMilli()
 	}
 	e.WebhookOnly = false
-	if e.Claimed = true; name != "" && !e.Devices[i].hasName() {
+	if e.Claimed = true; name != "" && !e.Devices[i].hasCustomName() {
 		e.Devices[i].Name = e.uniqueDeviceName(name)
 	}
 }
@@ -131,9 +131,9 @@ func (e *Entry) removeDevice(name, callerKey string) error {
 func (d *Directory) HasDefaultDeviceName(name, key string) bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	e := d.byFolded[Fold(name)]
+	e := d.byFoldedName[Fold(name)]
 	i := e.deviceIndex(key)
-	return i >= 0 && !e.Devices[i].hasName()
+	return i >= 0 && !e.Devices[i].hasCustomName()
 }
 
 // Since returns when a name was registered, in Unix milliseconds. If that was not recorded, it returns when the
@@ -141,7 +141,7 @@ func (d *Directory) HasDefaultDeviceName(name, key string) bool {
 func (d *Directory) Since(name string) int64 {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	e := d.byFolded[Fold(name)]
+	e := d.byFoldedName[Fold(name)]
 	if e.Since == 0 && len(e.Devices) > 0 {
 		return e.Devices[0].Added
 	}
@@ -154,7 +154,7 @@ func (d *Directory) Devices(name, callerKey string) []comms.Device {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	devices := []comms.Device{}
-	if e := d.byFolded[Fold(name)]; e.Name == name {
+	if e := d.byFoldedName[Fold(name)]; e.Name == name {
 		for _, known := range e.Devices {
 			devices = append(devices, comms.Device{Name: known.Name, Added: known.Added, Asks: known.Key == callerKey})
 		}

@@ -139,7 +139,7 @@ func TestEntriesWithoutDeviceNames(t *testing.T) {
 	if err := applyChanges(t, d, comms.ChangeName{User: "ada", Do: comms.ClaimName, Key: "B", Device: "desk"}); err != nil || deviceNames(d) != "device-559aea desk" {
 		t.Errorf("%v, %s", err, deviceNames(d))
 	}
-	if got := d.byFolded["ada"]; got.encode() != "A B device:0:desk code:h:1700000000" {
+	if got := d.byFoldedName["ada"]; got.encode() != "A B device:0:desk code:h:1700000000" {
 		t.Errorf("stored as %q", got.encode())
 	}
 }

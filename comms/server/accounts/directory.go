@@ -23,13 +23,13 @@ type Directory struct {
 	mu           sync.RWMutex
 	loading      bool                  // the directory is not loaded yet, so every name is rejected
 	applied      comms.Position        // position of the last record applied from the accounts room
-	byFolded     map[string]Entry      // entries by canonical name, which lookalike names share; see Fold
+	byFoldedName map[string]Entry      // entries by canonical name, which lookalike names share; see Fold
 	webhooks     map[string]Webhook    // webhooks by the hash of their secret (comms.HookKey)
 	pushUsers    map[string]bool       // set of users with a push notification target
 	operators    map[string]bool       // set of users with the operator role
 	invitations  map[string]invitation // keyed by code hash; includes expired and revoked invitations
-	host         string                // the SSH gateways' shared host key, encrypted
-	cluster      string                // record of the last secret rotation (see clusterKey), or ""
+	sshHostKey   string                // the SSH gateways' shared host key, encrypted
+	lastRotation string                // record of the last secret rotation (see clusterKey), or ""
 	deletedCount int                   // number of deleted accounts
 }
 
@@ -44,7 +44,7 @@ func New() *Directory {
 // NewUnloaded returns an empty directory that has yet to be loaded. It rejects every name until MarkLoaded is called,
 // because any name might be registered. Accounts are disabled until Enable is called.
 func NewUnloaded() *Directory {
-	return &Directory{byFolded: map[string]Entry{}, webhooks: map[string]Webhook{}, pushUsers: map[string]bool{}, operators: map[string]bool{}, invitations: map[string]invitation{}, loading: true}
+	return &Directory{byFoldedName: map[string]Entry{}, webhooks: map[string]Webhook{}, pushUsers: map[string]bool{}, operators: map[string]bool{}, invitations: map[string]invitation{}, loading: true}
 }
 
 // MarkLoaded marks the directory as loaded. Call it after reading Room to its end, or if accounts are disabled.
@@ -93,7 +93,7 @@ func (d *Directory) State() State { return State{d.Enabled(), d.LastApplied()} }
 func (d *Directory) Replace(by *Directory) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.applied, d.byFolded, d.webhooks, d.pushUsers, d.operators, d.invitations, d.host, d.cluster, d.deletedCount = by.applied, by.byFolded, by.webhooks, by.pushUsers, by.operators, by.invitations, by.host, by.cluster, by.deletedCount
+	d.applied, d.byFoldedName, d.webhooks, d.pushUsers, d.operators, d.invitations, d.sshHostKey, d.lastRotation, d.deletedCount = by.applied, by.byFoldedName, by.webhooks, by.pushUsers, by.operators, by.invitations, by.sshHostKey, by.lastRotation, by.deletedCount
 	d.policy.Store(by.policy.Load())
 }
 
@@ -118,21 +118,21 @@ func (d *Directory) applyFact(fact comms.Fact) {
 	case isInvitation:
 		d.invitations[code] = parseInvitation(fact.Value)
 	case fact.Key == policyKey:
-		door, _ := ParsePolicy(fact.Value) // An unrecognized policy from a newer version counts as open.
-		d.policy.Store(&door)
+		policy, _ := ParsePolicy(fact.Value) // An unrecognized policy from a newer version counts as open.
+		d.policy.Store(&policy)
 	case fact.Key == hostKey:
-		d.host = fact.Value
+		d.sshHostKey = fact.Value
 	case fact.Key == clusterKey:
-		d.cluster = fact.Value
+		d.lastRotation = fact.Value
 	default:
 		e := parseEntry(fact.Key, fact.Value)
-		before := d.byFolded[Fold(e.Name)]
+		before := d.byFoldedName[Fold(e.Name)]
 		if e.Deleted && !before.Deleted {
 			d.deletedCount++
 		}
 		d.indexWebhooks(before.Webhooks, e.Webhooks)
 		d.indexPushTarget(&e)
-		d.byFolded[Fold(e.Name)] = e
+		d.byFoldedName[Fold(e.Name)] = e
 		if delete(d.operators, e.Name); e.Operator {
 			d.operators[e.Name] = true
 		}
@@ -142,20 +142,20 @@ func (d *Directory) applyFact(fact comms.Fact) {
 // Check returns nil if a client may use the name, with the given key or as a guest if key is "". The result proven
 // reports whether the key belongs to the account. The error is a *comms.Error with CodeNameTaken, CodeNameBlocked,
 // CodeBadUser (reserved name) or CodeNotReady (directory not loaded).
-func (d *Directory) Check(name, key string) (proven bool, err error) {
+func (d *Directory) Check(name, key string) (authenticated bool, err error) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	return d.checkLocked(name, key)
 }
 
 // checkLocked is Check for a caller that holds d.mu.
-func (d *Directory) checkLocked(name, key string) (proven bool, err error) {
+func (d *Directory) checkLocked(name, key string) (authenticated bool, err error) {
 	if d.Enabled() {
 		if err := CheckNotReserved(name); err != nil {
 			return false, err
 		}
 	}
-	e := d.byFolded[Fold(name)]
+	e := d.byFoldedName[Fold(name)]
 	switch {
 	case d.loading:
 		return false, ErrNotLoaded
@@ -168,7 +168,7 @@ func (d *Directory) checkLocked(name, key string) (proven bool, err error) {
 	case !e.isBlocked() && name == e.Name && e.Keyless:
 		return false, nil
 	}
-	return false, e.rejection(name)
+	return false, e.rejectionError(name)
 }
 
 // CheckLogin returns nil if an existing login, with the given key or as a guest if key is "", is still valid. It
@@ -176,8 +176,8 @@ func (d *Directory) checkLocked(name, key string) (proven bool, err error) {
 func (d *Directory) CheckLogin(name, key string) error {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	proven, err := d.checkLocked(name, key)
-	if err == nil && !proven && key != "" && d.byFolded[Fold(name)].Claimed {
+	authenticated, err := d.checkLocked(name, key)
+	if err == nil && !authenticated && key != "" && d.byFoldedName[Fold(name)].Claimed {
 		err = &comms.Error{Code: comms.CodeNameTaken, Message: "this device was taken off the name " + name}
 	}
 	return err
@@ -187,7 +187,7 @@ func (d *Directory) CheckLogin(name, key string) error {
 func (d *Directory) Claimed(name string) bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	e := d.byFolded[Fold(name)]
+	e := d.byFoldedName[Fold(name)]
 	return e.Name == name && e.Claimed
 }
 
@@ -195,7 +195,7 @@ func (d *Directory) Claimed(name string) bool {
 func (d *Directory) All() []Entry {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	all := slices.SortedFunc(maps.Values(d.byFolded), func(a, b Entry) int { return strings.Compare(a.Name, b.Name) })
+	all := slices.SortedFunc(maps.Values(d.byFoldedName), func(a, b Entry) int { return strings.Compare(a.Name, b.Name) })
 	return slices.DeleteFunc(all, func(e Entry) bool { return e.isAvailable() })
 }
 
@@ -203,7 +203,7 @@ func (d *Directory) All() []Entry {
 func (d *Directory) Entry(name string) (e Entry, claimed bool) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	e = d.byFolded[Fold(name)]
+	e = d.byFoldedName[Fold(name)]
 	return e, e.Name == name && e.Claimed
 }
 
@@ -211,7 +211,7 @@ func (d *Directory) Entry(name string) (e Entry, claimed bool) {
 func (d *Directory) IsBlocked(name string) bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	e := d.byFolded[Fold(name)]
+	e := d.byFoldedName[Fold(name)]
 	return e.isBlocked()
 }
 
@@ -224,7 +224,7 @@ func (d *Directory) CanLogIn(name string) bool {
 
 // canLogIn is CanLogIn for a caller that holds d.mu.
 func (d *Directory) canLogIn(name string) bool {
-	e := d.byFolded[Fold(name)]
+	e := d.byFoldedName[Fold(name)]
 	return e.Name == name && !e.isBlocked() && len(e.Devices) > 0
 }
 

@@ -70,12 +70,12 @@ func (e *Entry) encode() string {
 	var tokens []string
 	for _, d := range e.Devices {
 		tokens = append(tokens, d.Key)
-		if d.Added != 0 || d.hasName() {
+		if d.Added != 0 || d.hasCustomName() {
 			tokens = append(tokens, fmt.Sprint(tokenDevice, d.Added, ":", d.Name))
 		}
 	}
 	for _, h := range e.Webhooks {
-		tokens = append(tokens, h.tokens()...)
+		tokens = append(tokens, h.encodeTokens()...)
 	}
 	if kind := tokenPush; e.Phone.URL != "" { // Older versions treat the push URL token as a device key, and so preserve it.
 		if e.Phone.Text {
@@ -163,7 +163,7 @@ func parseEntry(name, value string) (e Entry) {
 			e.codeHash, e.codeExpires = hash, time.Unix(seconds, 0)
 		case kind == tokenDevice:
 			if len(e.Devices) > 0 {
-				e.Devices[len(e.Devices)-1].parseDetails(rest)
+				e.Devices[len(e.Devices)-1].parseAddedAndName(rest)
 			}
 		case kind == tokenWebhook, kind == tokenReader:
 			if h, ok := parseWebhook(name, before, rest, kind == tokenReader); ok {
@@ -182,9 +182,9 @@ func parseEntry(name, value string) (e Entry) {
 	return e
 }
 
-// rejection returns the error that explains why a client may not use name, which is this entry's name or a lookalike
+// rejectionError returns the error that explains why a client may not use name, which is this entry's name or a lookalike
 // of it.
-func (e *Entry) rejection(name string) error {
+func (e *Entry) rejectionError(name string) error {
 	switch {
 	case e.Deleted:
 		return &comms.Error{Code: comms.CodeNameBlocked, Message: "whoever had the name " + e.Name + " was deleted, and nobody gets it again; choose another"}

@@ -11,7 +11,7 @@ import (
 func (d *Directory) Export(name string) (facts []comms.Fact) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	e := d.byFolded[Fold(name)]
+	e := d.byFoldedName[Fold(name)]
 	if e.Name != name || !e.Claimed {
 		return nil
 	}

@@ -12,8 +12,8 @@ func (d *Directory) Keys(name string) (list comms.KeyList, err error) {
 	if d.loading {
 		return list, ErrNotLoaded
 	}
-	list.Host, list.Keys = d.host, []string{}
-	if e := d.byFolded[Fold(name)]; e.Name == name {
+	list.Host, list.Keys = d.sshHostKey, []string{}
+	if e := d.byFoldedName[Fold(name)]; e.Name == name {
 		list.Claimed = e.Claimed
 		for _, device := range e.Devices {
 			list.Keys = append(list.Keys, device.Key)
@@ -25,9 +25,9 @@ func (d *Directory) Keys(name string) (list comms.KeyList, err error) {
 // changeHostKey returns the record that stores a new SSH host key. It fails if another gateway changed the key first.
 func (d *Directory) changeHostKey(c comms.ChangeName) (fact comms.Fact, err error) {
 	switch {
-	case c.Value == d.host: // A retry after a lost response.
+	case c.Value == d.sshHostKey: // A retry after a lost response.
 		return fact, nil
-	case c.Code != comms.HashHostKey(d.host):
+	case c.Code != comms.HashHostKey(d.sshHostKey):
 		return fact, &comms.Error{Code: comms.CodeNameTaken, Message: "another gateway has set the host key a moment ago"}
 	}
 	return comms.Fact{Key: hostKey, Value: c.Value}, nil

@@ -73,39 +73,39 @@ func parseInvitation(text string) (i invitation) {
 func (d *Directory) checkInvitation(code string, now time.Time) error {
 	i, known := d.invitations[code]
 	switch {
-	case i.revoked, known && d.suspension(i, now) != "":
+	case i.revoked, known && d.suspensionReason(i, now) != "":
 		return &comms.Error{Code: comms.CodeBadCode, Message: "this invitation was revoked or suspended; ask for another one"}
-	case !known || !d.isLive(i, now):
+	case !known || !d.isInvitationLive(i, now):
 		return &comms.Error{Code: comms.CodeBadCode, Message: "nobody has this name, and the code is no invitation that is good: one is good for a week. Check both"}
-	case d.countUses(code) >= i.maxUses:
+	case d.countInvitationUses(code) >= i.maxUses:
 		return &comms.Error{Code: comms.CodeBadCode, Message: "this invitation was used; ask for another one"}
 	}
 	return nil
 }
 
-// isLive reports whether an invitation has not ended permanently by expiry, revocation or the deletion of its author.
-func (d *Directory) isLive(i invitation, now time.Time) bool {
-	return !i.revoked && !now.After(i.expires) && !d.byFolded[Fold(i.author)].Deleted
+// isInvitationLive reports whether an invitation has not ended permanently by expiry, revocation or the deletion of its author.
+func (d *Directory) isInvitationLive(i invitation, now time.Time) bool {
+	return !i.revoked && !now.After(i.expires) && !d.byFoldedName[Fold(i.author)].Deleted
 }
 
-// suspension returns why an invitation is temporarily unusable because of its author's status, or "" if it is not. An
+// suspensionReason returns why an invitation is temporarily unusable because of its author's status, or "" if it is not. An
 // invitation that only an operator could create works only while its author is an operator.
-func (d *Directory) suspension(i invitation, now time.Time) string {
-	author := d.byFolded[Fold(i.author)]
+func (d *Directory) suspensionReason(i invitation, now time.Time) string {
+	author := d.byFoldedName[Fold(i.author)]
 	switch {
 	case i.author == comms.OperatorUser, author.Deleted:
 		return ""
 	case author.isBlocked():
 		return "its author is blocked"
-	case !author.Operator && (author.age(i.expires.Add(-invitationLifetime)) < invitationLifetime || d.quotaUsed(i.author, now) > invitationQuota):
+	case !author.Operator && (author.age(i.expires.Add(-invitationLifetime)) < invitationLifetime || d.invitationQuotaUsed(i.author, now) > invitationQuota):
 		return "its author is no longer an operator"
 	}
 	return ""
 }
 
-// quotaUsed returns how much of the weekly quota a user has spent. A revoked invitation counts with the uses that it
+// invitationQuotaUsed returns how much of the weekly quota a user has spent. A revoked invitation counts with the uses that it
 // had, and at least as one, so that revoking cannot be used to store invitations without bound.
-func (d *Directory) quotaUsed(user string, now time.Time) (count int) {
+func (d *Directory) invitationQuotaUsed(user string, now time.Time) (count int) {
 	for _, i := range d.invitations {
 		if i.author == user && now.Before(i.expires) {
 			count += max(i.maxUses, 1)
@@ -114,9 +114,9 @@ func (d *Directory) quotaUsed(user string, now time.Time) (count int) {
 	return count
 }
 
-// countUses returns the number of accounts registered with the invitation that has this code hash.
-func (d *Directory) countUses(code string) (n int) {
-	for _, e := range d.byFolded {
+// countInvitationUses returns the number of accounts registered with the invitation that has this code hash.
+func (d *Directory) countInvitationUses(code string) (n int) {
+	for _, e := range d.byFoldedName {
 		if e.invitationHash == code {
 			n++
 		}
@@ -127,7 +127,7 @@ func (d *Directory) countUses(code string) (n int) {
 // invite validates a new invitation and returns the record to store for it. New accounts cannot invite, or one abuser
 // could create an exponentially growing number of accounts.
 func (d *Directory) invite(c comms.ChangeName, now time.Time) (fact comms.Fact, err error) {
-	e := d.byFolded[Fold(c.User)]
+	e := d.byFoldedName[Fold(c.User)]
 	if c.Key == "" { // The request used the cluster secret, so the invitation must not depend on the rights of the user that it names.
 		c.User = comms.OperatorUser
 	}
@@ -139,17 +139,17 @@ func (d *Directory) invite(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 		return fact, nil
 	case asOperator:
 	case e.deviceIndex(c.Key) < 0 || e.Name != c.User || e.isBlocked():
-		return fact, e.rejection(c.User)
+		return fact, e.rejectionError(c.User)
 	case e.age(now) < invitationLifetime:
 		return fact, notAllowed("your name is less than a week old, and cannot invite others yet; ask an operator")
-	case d.quotaUsed(c.User, now)+c.Places > invitationQuota:
+	case d.invitationQuotaUsed(c.User, now)+c.Places > invitationQuota:
 		return fact, &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("you can invite %d people a week; ask an operator for more", invitationQuota)}
 	}
 	return comms.Fact{Key: invitationPrefix + c.Code, Value: invitation{author: c.User, maxUses: c.Places, expires: now.Add(invitationLifetime)}.String()}, nil
 }
 
-// maxListed limits the length of an invitation list, so that it fits in comms.MaxEventFrame.
-const maxListed = 5000
+// maxListedInvitations limits the length of an invitation list, so that it fits in comms.MaxEventFrame.
+const maxListedInvitations = 5000
 
 // invitationID returns the identifier of the invitation whose code has this hash. It is short enough to type, and does
 // not reveal the code.
@@ -171,15 +171,15 @@ func (d *Directory) Invitations(author string, now time.Time) []comms.Invitation
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	used := map[string]int{}
-	for _, e := range d.byFolded {
+	for _, e := range d.byFoldedName {
 		used[e.invitationHash]++
 	}
 	list := []comms.Invitation{}
 	for code, i := range d.invitations {
-		if author != "" && i.author != author || !d.isLive(i, now) || used[code] >= i.maxUses {
+		if author != "" && i.author != author || !d.isInvitationLive(i, now) || used[code] >= i.maxUses {
 			continue
 		}
-		suspended := d.suspension(i, now)
+		suspended := d.suspensionReason(i, now)
 		if d.policyAt(now).State == PolicyClosed {
 			suspended = cmp.Or(suspended, "registration is closed")
 		}
@@ -188,15 +188,15 @@ func (d *Directory) Invitations(author string, now time.Time) []comms.Invitation
 	slices.SortFunc(list, func(a, b comms.Invitation) int {
 		return cmp.Or(cmp.Compare(a.Expires, b.Expires), cmp.Compare(a.ID, b.ID))
 	})
-	return list[max(0, len(list)-maxListed):]
+	return list[max(0, len(list)-maxListedInvitations):]
 }
 
 // revokeInvitation validates a request to revoke an invitation, and returns the record to store for it. A request
 // without a key comes from an operator.
 func (d *Directory) revokeInvitation(c comms.ChangeName) (fact comms.Fact, err error) {
 	isOperator := c.Key == "" || d.isOperator(c.User, c.Key)
-	if e := d.byFolded[Fold(c.User)]; !isOperator && (e.Name != c.User || e.deviceIndex(c.Key) < 0 || e.isBlocked()) {
-		return fact, e.rejection(c.User)
+	if e := d.byFoldedName[Fold(c.User)]; !isOperator && (e.Name != c.User || e.deviceIndex(c.Key) < 0 || e.isBlocked()) {
+		return fact, e.rejectionError(c.User)
 	}
 	for code, i := range d.invitations {
 		if invitationID(code) != RevokedID(c) || !isOperator && i.author != c.User {
@@ -206,7 +206,7 @@ func (d *Directory) revokeInvitation(c comms.ChangeName) (fact comms.Fact, err e
 			return fact, nil
 		}
 		// Older versions ignore the revoked flag, so also leave the invitation with no remaining uses.
-		i.revoked, i.maxUses = true, d.countUses(code)
+		i.revoked, i.maxUses = true, d.countInvitationUses(code)
 		return comms.Fact{Key: invitationPrefix + code, Value: i.String()}, nil
 	}
 	return fact, &comms.Error{Code: comms.CodeBadCode, Message: "no invitation that you may revoke has this ID or code; list the invitations to find the ID"}

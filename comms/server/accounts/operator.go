@@ -22,7 +22,7 @@ func (d *Directory) IsOperator(name, key string) bool {
 
 // isOperator is IsOperator for a caller that holds d.mu.
 func (d *Directory) isOperator(name, key string) bool {
-	e := d.byFolded[Fold(name)]
+	e := d.byFoldedName[Fold(name)]
 	return e.Operator && !e.isBlocked() && e.Name == name && e.deviceIndex(key) >= 0
 }
 

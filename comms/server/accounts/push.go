@@ -18,7 +18,7 @@ func (d *Directory) PushTarget(name string) comms.Phone {
 	if !d.pushUsers[name] {
 		return comms.Phone{}
 	}
-	e := d.byFolded[Fold(name)]
+	e := d.byFoldedName[Fold(name)]
 	if e.isBlocked() {
 		return comms.Phone{}
 	}
@@ -58,7 +58,7 @@ func (d *Directory) indexPushTarget(e *Entry) {
 // setPushTarget sets or removes the account's push notification target. The error is a *comms.Error.
 func (e *Entry) setPushTarget(c comms.ChangeName) (err error) {
 	if e.isBlocked() || c.Key == "" || e.deviceIndex(c.Key) < 0 {
-		return e.rejection(c.User)
+		return e.rejectionError(c.User)
 	}
 	e.Phone, err = comms.ParsePhone(c.Value)
 	return err

@@ -91,8 +91,8 @@ func changePolicy(value string, now time.Time) (fact comms.Fact, err error) {
 	return comms.Fact{Key: policyKey, Value: policy.String()}, nil
 }
 
-// at returns the policy in effect at the given time.
-func (policy Policy) at(now time.Time) Policy {
+// effectiveAt returns the policy in effect at the given time.
+func (policy Policy) effectiveAt(now time.Time) Policy {
 	if policy.State == "" || !policy.Until.IsZero() && now.After(policy.Until) {
 		return Policy{State: PolicyOpen, MinAge: defaultMinAge}
 	}
@@ -112,9 +112,9 @@ func (d *Directory) Policy() Policy { return d.policyAt(time.Now()) }
 
 func (d *Directory) policyAt(now time.Time) Policy {
 	if policy := d.policy.Load(); policy != nil {
-		return policy.at(now)
+		return policy.effectiveAt(now)
 	}
-	return Policy{}.at(now)
+	return Policy{}.effectiveAt(now)
 }
 
 // CheckPolicy returns nil if the registration policy lets the user post. The key is "" for a guest. It is called for
@@ -130,7 +130,7 @@ func (d *Directory) CheckPolicy(name, key string) error {
 	}
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	e := d.byFolded[Fold(name)]
+	e := d.byFoldedName[Fold(name)]
 	age := e.age(now)
 	switch {
 	case key == "" && !e.Keyless:
@@ -154,7 +154,7 @@ func (e *Entry) age(now time.Time) time.Duration { return now.Sub(time.UnixMilli
 func (d *Directory) Age(name string) time.Duration {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	e := d.byFolded[Fold(name)]
+	e := d.byFoldedName[Fold(name)]
 	if !e.Claimed || e.Name != name {
 		return 0
 	}

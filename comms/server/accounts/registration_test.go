@@ -49,7 +49,7 @@ func TestRegistrationPolicyControlsPostingAndRegistration(t *testing.T) {
 		}
 		invited := fmt.Sprint("invited-", i)
 		got := claim(fmt.Sprint("new-", i), "", 0) + " " + claim(fmt.Sprint("late-", i), "long ago", 0) + " "
-		d.invitations["good"] = invitation{author: comms.OperatorUser, maxUses: d.countUses("good") + 1, expires: now.Add(time.Hour)}
+		d.invitations["good"] = invitation{author: comms.OperatorUser, maxUses: d.countInvitationUses("good") + 1, expires: now.Add(time.Hour)}
 		if code := claim(invited, "good", 0); (code == "") == (test.door == PolicyClosed) {
 			t.Errorf("%s: a good invitation is answered %q", test.door, code)
 		}

@@ -25,7 +25,7 @@ func (d *Directory) Cluster(secrets string) string {
 
 // clusterLocked is Cluster for a caller that holds d.mu.
 func (d *Directory) clusterLocked(secrets string) string {
-	words := strings.Fields(d.cluster) // cluster name, step, then fingerprints
+	words := strings.Fields(d.lastRotation) // cluster name, step, then fingerprints
 	if len(words) < 3 || !slices.ContainsFunc(strings.Fields(secrets), func(mark string) bool { return slices.Contains(words[2:], mark) }) {
 		return ""
 	}
@@ -37,7 +37,7 @@ func (d *Directory) clusterLocked(secrets string) string {
 func (d *Directory) HasMissedSecret(secrets string) bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	words := strings.Fields(d.cluster) // cluster name, rotation step, then fingerprints, with the signing secret's first
+	words := strings.Fields(d.lastRotation) // cluster name, rotation step, then fingerprints, with the signing secret's first
 	return len(words) > 2 && !slices.Contains(strings.Fields(secrets), words[2])
 }
 
@@ -45,7 +45,7 @@ func (d *Directory) HasMissedSecret(secrets string) bool {
 func (d *Directory) rotateSecret(c comms.ChangeName) (fact comms.Fact) {
 	_, secrets, _ := strings.Cut(c.Value, " ")
 	value := cmp.Or(d.clusterLocked(secrets), c.Code) + " " + c.Value
-	if value != d.cluster {
+	if value != d.lastRotation {
 		fact = comms.Fact{Key: clusterKey, Value: value}
 	}
 	return fact

@@ -15,45 +15,45 @@ const snapshotHeader = "px-names-1 %q %d %d %x\n"
 
 // Save returns a snapshot of the directory, with one line per entry, for the storage identified by log. It can be
 // much smaller than Room, which has a record for every change.
-func (d *Directory) Save(log string) []byte {
+func (d *Directory) Save(storageID string) []byte {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	var entries bytes.Buffer
-	for _, e := range d.byFolded {
+	for _, e := range d.byFoldedName {
 		entries.WriteString(e.Name + " " + e.encode() + "\n")
 	}
 	for code, i := range d.invitations {
 		entries.WriteString(invitationPrefix + code + " " + i.String() + "\n")
 	}
-	if door := d.policy.Load(); door != nil {
-		entries.WriteString(policyKey + " " + door.String() + "\n")
+	if policy := d.policy.Load(); policy != nil {
+		entries.WriteString(policyKey + " " + policy.String() + "\n")
 	}
-	if d.host != "" {
-		entries.WriteString(hostKey + " " + d.host + "\n")
+	if d.sshHostKey != "" {
+		entries.WriteString(hostKey + " " + d.sshHostKey + "\n")
 	}
-	if d.cluster != "" {
-		entries.WriteString(clusterKey + " " + d.cluster + "\n")
+	if d.lastRotation != "" {
+		entries.WriteString(clusterKey + " " + d.lastRotation + "\n")
 	}
-	header := fmt.Sprintf(snapshotHeader, log, d.applied.Seq, d.applied.Epoch, sha256.Sum256(entries.Bytes()))
+	header := fmt.Sprintf(snapshotHeader, storageID, d.applied.Seq, d.applied.Epoch, sha256.Sum256(entries.Bytes()))
 	return append([]byte(header), entries.Bytes()...)
 }
 
 // Load restores a snapshot made by Save. It returns false and changes nothing if the snapshot is corrupt or from
 // other storage, or if the directory has already applied records.
-func (d *Directory) Load(saved []byte, log string) bool {
+func (d *Directory) Load(saved []byte, storageID string) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	header, entries, _ := strings.Cut(string(saved), "\n")
 	var of string
 	var hash []byte
 	upTo := d.applied
-	if _, err := fmt.Sscanf(header+"\n", snapshotHeader, &of, &upTo.Seq, &upTo.Epoch, &hash); err != nil || of != log || d.applied.Seq != 0 {
+	if _, err := fmt.Sscanf(header+"\n", snapshotHeader, &of, &upTo.Seq, &upTo.Epoch, &hash); err != nil || of != storageID || d.applied.Seq != 0 {
 		return false
 	}
 	if sum := sha256.Sum256([]byte(entries)); !bytes.Equal(sum[:], hash) {
 		return false
 	}
-	d.byFolded = make(map[string]Entry, strings.Count(entries, "\n"))
+	d.byFoldedName = make(map[string]Entry, strings.Count(entries, "\n"))
 	for line := range strings.Lines(entries) {
 		name, value, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " ")
 		d.applyFact(comms.Fact{Key: name, Value: value})

@@ -15,7 +15,7 @@ func TestSnapshotLoadsCompletelyOrNotAtAll(t *testing.T) {
 		{User: "ada", Do: comms.ClaimName, Key: "A", Device: "laptop"},
 		{User: "ada", Do: comms.AddCode, Code: "hash"},
 		{User: "bob", Do: comms.ClaimName, Key: "B"},
-		{User: "bob", Do: comms.RemoveKey, Device: nameFromKey("B")},
+		{User: "bob", Do: comms.RemoveKey, Device: defaultDeviceName("B")},
 		{User: "eve", Do: comms.BlockName},
 		{User: "fay", Do: comms.BlockName},
 		{User: "fay", Do: comms.UnblockName},
@@ -34,16 +34,16 @@ func TestSnapshotLoadsCompletelyOrNotAtAll(t *testing.T) {
 	if !again.Load(saved, "log 1") {
 		t.Fatalf("refused:\n%s", saved)
 	}
-	for folded, e := range d.byFolded {
-		if loaded := again.byFolded[folded]; loaded.encode() != e.encode() || loaded.Name != e.Name {
+	for folded, e := range d.byFoldedName {
+		if loaded := again.byFoldedName[folded]; loaded.encode() != e.encode() || loaded.Name != e.Name {
 			t.Errorf("%+v became %+v", e, loaded)
 		}
 	}
-	if again.LastApplied() != d.LastApplied() || len(again.byFolded) != len(d.byFolded) {
-		t.Errorf("up to %+v, %d entries", again.LastApplied(), len(again.byFolded))
+	if again.LastApplied() != d.LastApplied() || len(again.byFoldedName) != len(d.byFoldedName) {
+		t.Errorf("up to %+v, %d entries", again.LastApplied(), len(again.byFoldedName))
 	}
-	if door := again.Policy(); door != d.Policy() || door.State != PolicyKnown || !reflect.DeepEqual(again.invitations, d.invitations) || len(d.invitations) != 1 {
-		t.Errorf("%+v, %+v", door, again.invitations)
+	if policy := again.Policy(); policy != d.Policy() || policy.State != PolicyKnown || !reflect.DeepEqual(again.invitations, d.invitations) || len(d.invitations) != 1 {
+		t.Errorf("%+v, %+v", policy, again.invitations)
 	}
 	if again.Load(saved, "log 1") {
 		t.Error("loaded over what was known")
@@ -54,7 +54,7 @@ func TestSnapshotLoadsCompletelyOrNotAtAll(t *testing.T) {
 		"zeros at its end": append(bytes.Clone(saved[:len(saved)-9]), make([]byte, 9)...),
 		"a later form":     bytes.Replace(saved, []byte("px-names-1"), []byte("px-names-2"), 1),
 	} {
-		if fresh := New(); fresh.Load(spoilt, "log 1") || !reflect.DeepEqual(fresh.byFolded, New().byFolded) {
+		if fresh := New(); fresh.Load(spoilt, "log 1") || !reflect.DeepEqual(fresh.byFoldedName, New().byFoldedName) {
 			t.Errorf("%s: the snapshot was loaded", name)
 		}
 	}

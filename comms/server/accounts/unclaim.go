@@ -16,18 +16,18 @@ const unregisterWindow = time.Hour
 func (d *Directory) InUse(name string) bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	e := d.byFolded[Fold(name)]
+	e := d.byFoldedName[Fold(name)]
 	return e.Name == name && e.Claimed && !e.provisional
 }
 
-// markUsed makes the registration permanent. The key is the one with which the owner logged in, or "" if another
+// makePermanent makes the registration permanent. The key is the one with which the owner logged in, or "" if another
 // user's action involves the owner. The error is a *comms.Error.
-func (e *Entry) markUsed(key string) error {
+func (e *Entry) makePermanent(key string) error {
 	switch {
 	case !e.Claimed && key != "":
 		return &comms.Error{Code: comms.CodeNotAllowed, Message: "the name " + e.Name + " was given back, and is not yours any more"}
 	case key != "" && e.deviceIndex(key) < 0 && !e.hasWebhook(key):
-		return e.rejection(e.Name)
+		return e.rejectionError(e.Name)
 	}
 	e.provisional = false
 	return nil
@@ -41,7 +41,7 @@ func (e *Entry) unregister(key string, now time.Time) error {
 	case e.isAvailable(): // A retry after a lost response.
 		return nil
 	case e.isBlocked() || e.deviceIndex(key) < 0:
-		return e.rejection(e.Name)
+		return e.rejectionError(e.Name)
 	case !e.provisional:
 		why = "something was said or done under it, or it has a role, a private room or an invitation"
 	case len(e.Devices) > 1:

@@ -24,7 +24,7 @@ func TestUnregisterConditions(t *testing.T) {
 		"once somebody has given a role":  {[]comms.ChangeName{do(comms.UseName, "")}, 0, "A", "something was said"},
 		"once she is an operator":         {[]comms.ChangeName{do(comms.AppointName, ""), do(comms.DismissName, "")}, 0, "A", "something was said"},
 		"with another computer":           {[]comms.ChangeName{do(comms.AddKey, "B")}, 0, "A", "another computer"},
-		"once that one is removed":        {[]comms.ChangeName{do(comms.AddKey, "B"), {User: "ada", Do: comms.RemoveKey, Device: nameFromKey("B")}}, 0, "A", ""},
+		"once that one is removed":        {[]comms.ChangeName{do(comms.AddKey, "B"), {User: "ada", Do: comms.RemoveKey, Device: defaultDeviceName("B")}}, 0, "A", ""},
 		"with a code for another one":     {[]comms.ChangeName{{User: "ada", Do: comms.AddCode, Code: "c", Key: "A"}}, 0, "A", ""},
 		"a second time":                   {[]comms.ChangeName{do(comms.UnclaimName, "A")}, 0, "A", ""},
 		"by somebody else":                {nil, 0, "B", "belongs to somebody"},

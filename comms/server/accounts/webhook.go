@@ -32,7 +32,7 @@ func (d *Directory) Webhook(key string) (h Webhook, ok bool) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	h, ok = d.webhooks[key]
-	if e := d.byFolded[Fold(h.User)]; !ok || e.isBlocked() {
+	if e := d.byFoldedName[Fold(h.User)]; !ok || e.isBlocked() {
 		return Webhook{}, false
 	}
 	return h, true
@@ -42,7 +42,7 @@ func (d *Directory) Webhook(key string) (h Webhook, ok bool) {
 func (d *Directory) IsWebhookAccount(name string) bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
-	e := d.byFolded[Fold(name)]
+	e := d.byFoldedName[Fold(name)]
 	return e.Name == name && e.WebhookOnly
 }
 
@@ -56,10 +56,10 @@ func (d *Directory) indexWebhooks(before, after []Webhook) {
 	}
 }
 
-// tokens returns the webhook's part of an encoded entry: its key and a description. Versions without webhooks treat
+// encodeTokens returns the webhook's part of an encoded entry: its key and a description. Versions without webhooks treat
 // both as device keys that nobody can log in with. They preserve the order, and list and count them as two devices.
 // Removing either one there disables the webhook.
-func (h *Webhook) tokens() []string {
+func (h *Webhook) encodeTokens() []string {
 	kind := tokenWebhook
 	if h.Reads {
 		kind = tokenReader
@@ -89,7 +89,7 @@ func (e *Entry) addWebhook(c comms.ChangeName, now time.Time) error {
 	case e.hasWebhook(c.Code): // A retry after a lost response.
 		return nil
 	case e.isBlocked(), c.Key != "" && e.deviceIndex(c.Key) < 0:
-		return e.rejection(c.User)
+		return e.rejectionError(c.User)
 	case e.Keyless:
 		return &comms.Error{Code: comms.CodeNameTaken, Message: "the name " + c.User + " is kept for programs without a key, and hooks need one that is their own: px people unkeep " + c.User}
 	case len(e.Webhooks) >= maxWebhooks:

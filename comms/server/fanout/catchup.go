@@ -19,8 +19,8 @@ const (
 	maxBackoff = 16 * minBackoff
 )
 
-// page holds the events that a Source returned for one cursor.
-type page struct {
+// catchUpPage holds the events that a Source returned for one cursor.
+type catchUpPage struct {
 	cursor  *cursor // nil if there is no page
 	data    []byte
 	lastSeq uint64 // sequence number just before the first event in data; adding the events written gives the last one sent
@@ -31,7 +31,7 @@ type page struct {
 func (o *Writer) writePage() error {
 	p := &o.writer.page
 	if !p.cursor.attached {
-		*p = page{}
+		*p = catchUpPage{}
 		return nil
 	}
 	b := p.data
@@ -47,15 +47,15 @@ func (o *Writer) writePage() error {
 	}
 	p.lastSeq += uint64(bytes.Count(b[:whole], p.cursor.ring.terminator))
 	p.cursor.lastSeq, p.cursor.offsetUnknown, p.cursor.missedNotices = p.lastSeq, true, true
-	*p = page{}
+	*p = catchUpPage{}
 	return err
 }
 
-// catchUp reads from a Source what a ring has dropped: a page of records, or a snapshot that replaces missed notices.
+// catchUpFromSource reads from a Source what a ring has dropped: a page of records, or a snapshot that replaces missed notices.
 // The caller is the active writer and holds o.mu, which is released during the read.
-func (o *Writer) catchUp() {
+func (o *Writer) catchUpFromSource() {
 	var scratch [1]pendingSegment
-	_, c := o.gather(scratch[:])
+	_, c := o.collectPending(scratch[:])
 	if c == nil {
 		return // No ring needs to catch up any more, because it was detached in the meantime.
 	}
@@ -77,7 +77,7 @@ func (o *Writer) catchUp() {
 	switch {
 	case !c.attached: // The ring was detached during the read, so discard the page.
 	case err == nil:
-		o.writer.page = page{cursor: c, data: events, lastSeq: upTo - uint64(bytes.Count(events, c.ring.terminator))}
+		o.writer.page = catchUpPage{cursor: c, data: events, lastSeq: upTo - uint64(bytes.Count(events, c.ring.terminator))}
 	default:
 		c.retrying, c.offsetUnknown = true, true
 		o.pool.start(func() { o.retryPage(c, last) }) // If the pool has stopped, no retry is needed: the connection is about to close.
@@ -106,7 +106,7 @@ func (o *Writer) retryPage(c *cursor, last uint64) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	c.retrying, o.ringsDirty = false, true
-	if o.beginWriting() {
+	if o.acquireWriterRole() {
 		o.writeInGoroutine()
 	}
 }

@@ -14,9 +14,9 @@ type pendingSegment struct {
 	segment segment
 }
 
-// gather collects the pending events of the connection's rings into scratch, up to the limits of one write. If the
+// collectPending collects the pending events of the connection's rings into scratch, up to the limits of one write. If the
 // next ring must first catch up from its Source, gather returns that ring's cursor instead.
-func (o *Writer) gather(scratch []pendingSegment) (gathered []pendingSegment, behind *cursor) {
+func (o *Writer) collectPending(scratch []pendingSegment) (gathered []pendingSegment, behind *cursor) {
 	gathered = scratch[:0]
 	size := 0
 	for i := range o.cursors {

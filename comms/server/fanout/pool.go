@@ -26,14 +26,14 @@ type Pool struct {
 	buffers sync.Pool // reusable *[]byte buffers for combined or encrypted writes
 
 	mu      sync.Mutex // no other lock is acquired while it is held
-	outlets map[*Writer]struct{}
+	writers map[*Writer]struct{}
 	stopped bool // new connections and goroutines are rejected
 }
 
 // NewPool returns a Pool that closes any connection whose writes make no progress for writeTimeout. At shutdown it
 // sends goodbye, which may be nil, to every peer.
 func NewPool(writeTimeout time.Duration, goodbye []byte) *Pool {
-	p := &Pool{writeTimeout: writeTimeout, goodbye: goodbye, outlets: map[*Writer]struct{}{}}
+	p := &Pool{writeTimeout: writeTimeout, goodbye: goodbye, writers: map[*Writer]struct{}{}}
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	p.buffers.New = func() any { return new([]byte) }
 	p.threads.pool, p.threads.wake.L = p, &p.threads.mu
@@ -45,28 +45,28 @@ func (p *Pool) Run(ctx context.Context) error {
 	<-ctx.Done()
 	p.mu.Lock()
 	p.stopped = true
-	outlets := p.outlets
-	p.outlets = map[*Writer]struct{}{}
+	writers := p.writers
+	p.writers = map[*Writer]struct{}{}
 	p.mu.Unlock()
 	p.cancel()
 	p.threads.stop()
-	p.closeAll(outlets, ctx.Err())
+	p.closeAll(writers, ctx.Err())
 	p.wg.Wait()
 	return ctx.Err()
 }
 
 // closeAll closes connections concurrently, because with TLS each close can block briefly on a peer that does not
 // read.
-func (p *Pool) closeAll(outlets map[*Writer]struct{}, err error) {
+func (p *Pool) closeAll(writers map[*Writer]struct{}, err error) {
 	var ending sync.WaitGroup
 	defer ending.Wait()
 	semaphore := make(chan struct{}, closeConcurrency)
-	for o := range outlets {
+	for o := range writers {
 		semaphore <- struct{}{}
 		ending.Go(func() {
 			defer func() { <-semaphore }()
 			o.sendGoodbye()
-			o.fail(err)
+			o.closeWithError(err)
 		})
 	}
 }
@@ -83,11 +83,11 @@ func (p *Pool) NewWriter(nc net.Conn, closed func(error)) *Writer {
 	p.mu.Lock()
 	stopped := p.stopped
 	if !stopped {
-		p.outlets[o] = struct{}{}
+		p.writers[o] = struct{}{}
 	}
 	p.mu.Unlock()
 	if stopped {
-		o.fail(context.Canceled)
+		o.closeWithError(context.Canceled)
 	}
 	return o
 }
@@ -96,7 +96,7 @@ func (p *Pool) NewWriter(nc net.Conn, closed func(error)) *Writer {
 func (p *Pool) remove(o *Writer) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	delete(p.outlets, o)
+	delete(p.writers, o)
 }
 
 // start runs f in a goroutine. It returns false, without running f, if the pool has stopped.

@@ -39,7 +39,7 @@ func (r *Ring) Wake() {
 	defer r.mu.Unlock()
 	if r.walk.active {
 		r.walk.again = true
-		r.helpIfFarBehind()
+		r.joinWalkIfFarBehind()
 		return
 	}
 	r.beginWalk()
@@ -52,10 +52,10 @@ func (r *Ring) Wake() {
 	}
 }
 
-// helpIfFarBehind joins the current walk and waits for it to finish, if the ring is about to drop undelivered events,
+// joinWalkIfFarBehind joins the current walk and waits for it to finish, if the ring is about to drop undelivered events,
 // which every subscriber would then have to read from storage. This applies backpressure to a sender that floods a
 // large room. The caller holds r.mu.
-func (r *Ring) helpIfFarBehind() {
+func (r *Ring) joinWalkIfFarBehind() {
 	if r.events.end-r.walk.startEnd < ringBytes/4 && r.events.head-r.walk.startHead < ringEntries/4 {
 		return
 	}
@@ -160,13 +160,13 @@ func (t *ringTail) writeTo(c *cursor) {
 		return // The join reply is still pending, or the subscriber is up to date.
 	}
 	o.ringsDirty = true
-	if !o.beginWriting() {
+	if !o.acquireWriterRole() {
 		return
 	}
 	// Include the events of queued rings in the same write, unless the connection has so many rings that scanning
 	// them costs more than it saves.
 	gathers := t.othersWait && len(o.cursors) > 1 && len(o.cursors) <= maxGathered
-	onlyTail := !gathers && o.descriptor.raw != nil && !o.hasOtherWork() && !c.offsetUnknown && !c.missedNotices &&
+	onlyTail := !gathers && o.descriptor.raw != nil && !o.hasDataBeforeRings() && !c.offsetUnknown && !c.missedNotices &&
 		c.offset >= t.start && c.offset >= c.joinedAt
 	if !onlyTail {
 		o.writeNow()

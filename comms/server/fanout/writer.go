@@ -52,10 +52,10 @@ type Writer struct {
 // writerState is accessed only by the active writer.
 type writerState struct {
 	mode       writeMode
-	page       page   // catch-up events that were read from a Source but not yet written
-	ciphertext []byte // encrypted but not yet written; must be sent first
-	progress   uint64 // bytes written from poller callbacks, used to detect progress
-	err        error  // the error behind a writeFailed result
+	page       catchUpPage // catch-up events that were read from a Source but not yet written
+	ciphertext []byte      // encrypted but not yet written; must be sent first
+	progress   uint64      // bytes written from poller callbacks, used to detect progress
+	err        error       // the error behind a writeFailed result
 }
 
 // pendingAttach is a ring whose events must wait until the join reply has been written.
@@ -72,7 +72,7 @@ func (o *Writer) Queue(event []byte) {
 	over := len(o.replies) > repliesHardLimit
 	o.mu.Unlock()
 	if over {
-		o.fail(ErrSlow)
+		o.closeWithError(ErrSlow)
 	}
 }
 
@@ -82,7 +82,7 @@ func (o *Writer) Flush() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.ringsDirty = true
-	if o.beginWriting() {
+	if o.acquireWriterRole() {
 		o.writeNow()
 	}
 }
@@ -92,7 +92,7 @@ func (o *Writer) Flush() {
 func (o *Writer) FlushReplies() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.beginWriting() {
+	if o.acquireWriterRole() {
 		o.writeNow()
 	}
 }
@@ -102,7 +102,7 @@ func (o *Writer) FlushReplies() {
 func (o *Writer) WaitWritten(ctx context.Context) error {
 	o.mu.Lock()
 	o.ringsDirty = true
-	if o.beginWriting() {
+	if o.acquireWriterRole() {
 		o.writeNow()
 	}
 	if !o.writing {
@@ -128,7 +128,7 @@ func (o *Writer) Send(event []byte) {
 	o.Queue(event)
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.beginWriting() {
+	if o.acquireWriterRole() {
 		o.writeInGoroutine()
 	}
 }
@@ -161,7 +161,7 @@ func (o *Writer) Wait(ctx context.Context) error {
 			o.repliesLow = make(chan struct{})
 		}
 		drained := o.repliesLow
-		if o.beginWriting() {
+		if o.acquireWriterRole() {
 			o.writeInGoroutine()
 		}
 		o.mu.Unlock()
@@ -226,13 +226,13 @@ func (o *Writer) Close(goodbye []byte, grace time.Duration) {
 	o.detachAll()
 	o.queueLocked(goodbye)
 	o.closing = true
-	if o.beginWriting() {
+	if o.acquireWriterRole() {
 		o.writeInGoroutine()
 	}
 	o.mu.Unlock()
 	// Shorten the deadline of any write in progress.
 	if err := o.nc.SetWriteDeadline(time.Now().Add(grace)); err != nil {
-		o.fail(err)
+		o.closeWithError(err)
 	}
 }
 
@@ -259,8 +259,8 @@ func (o *Writer) detachAll() {
 	o.cursors, o.attaching = nil, nil
 }
 
-// fail closes the connection immediately, and passes err to onClosed.
-func (o *Writer) fail(err error) {
+// closeWithError closes the connection immediately, and passes err to onClosed.
+func (o *Writer) closeWithError(err error) {
 	o.mu.Lock()
 	if o.closed {
 		o.mu.Unlock()

@@ -31,9 +31,9 @@ const (
 	writeFailed              // writerState.err holds the cause
 )
 
-// beginWriting makes the caller the active writer. If there already is one, it returns false, and that writer checks
+// acquireWriterRole makes the caller the active writer. If there already is one, it returns false, and that writer checks
 // for more data before it stops. The caller holds o.mu.
-func (o *Writer) beginWriting() bool {
+func (o *Writer) acquireWriterRole() bool {
 	if o.closed {
 		return false
 	}
@@ -58,13 +58,13 @@ func (o *Writer) writeNow() {
 	o.writeInGoroutine()
 }
 
-// hasOtherWork reports whether something must be written before the rings' events.
-func (o *Writer) hasOtherWork() bool {
+// hasDataBeforeRings reports whether something must be written before the rings' events.
+func (o *Writer) hasDataBeforeRings() bool {
 	return len(o.partial) > 0 || len(o.writer.ciphertext) > 0 || len(o.replies) > 0 || o.writer.page.cursor != nil
 }
 
-// endWriting gives up the role of active writer.
-func (o *Writer) endWriting() {
+// releaseWriterRole gives up the role of active writer.
+func (o *Writer) releaseWriterRole() {
 	o.writing = false
 	if o.writerDone != nil {
 		close(o.writerDone)
@@ -72,12 +72,12 @@ func (o *Writer) endWriting() {
 	}
 }
 
-// finishWriting calls endWriting once everything is written, and completes a pending Close.
+// finishWriting calls releaseWriterRole once everything is written, and completes a pending Close.
 func (o *Writer) finishWriting() {
-	o.endWriting()
+	o.releaseWriterRole()
 	if o.closing && !o.closed {
 		o.mu.Unlock()
-		o.fail(nil)
+		o.closeWithError(nil)
 		o.mu.Lock()
 	}
 }
@@ -85,7 +85,7 @@ func (o *Writer) finishWriting() {
 // writeInGoroutine hands the role of active writer to a new goroutine, which may block.
 func (o *Writer) writeInGoroutine() {
 	if !o.pool.start(o.writeLoop) {
-		o.endWriting()
+		o.releaseWriterRole()
 	}
 }
 
@@ -115,7 +115,7 @@ func (o *Writer) writePending() writeResult {
 			return allWritten
 		default:
 			var scratch [maxGathered]pendingSegment
-			gathered, behind := o.gather(scratch[:])
+			gathered, behind := o.collectPending(scratch[:])
 			if behind != nil {
 				return needsSource
 			}
@@ -255,7 +255,7 @@ func (o *Writer) writeLoop() {
 			o.finishWriting()
 			return
 		case needsSource:
-			o.catchUp()
+			o.catchUpFromSource()
 		case writeFailed:
 			o.failWriting(o.writer.err)
 			return
@@ -316,11 +316,11 @@ func (o *Writer) writeBlocking(b []byte) (n int, err error) {
 
 // failWriting closes the connection after a write error. The caller is the active writer.
 func (o *Writer) failWriting(err error) {
-	o.endWriting()
+	o.releaseWriterRole()
 	if o.closing {
 		err = nil
 	}
 	o.mu.Unlock()
-	o.fail(err)
+	o.closeWithError(err)
 	o.mu.Lock()
 }

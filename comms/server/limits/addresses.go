@@ -44,7 +44,7 @@ func Loopback() []netip.Prefix {
 // addressLimiter enforces the per-address limits.
 type addressLimiter struct {
 	exempt []netip.Prefix   // shared addresses, such as proxies, which have no limits
-	board  *health.Registry // receives a fault when an address is rejected
+	faults *health.Registry // receives a fault when an address is rejected
 	logger *slog.Logger
 
 	mu         sync.Mutex
@@ -122,8 +122,8 @@ func (a *addressLimiter) usage(addr netip.Addr, now time.Time) *addressUsage {
 	return from
 }
 
-// connect counts a new connection, or returns the error that rejects it. If limited is false, it never rejects.
-func (a *addressLimiter) connect(addr netip.Addr, now time.Time, limited bool) *comms.Error {
+// admitConnection counts a new connection, or returns the error that rejects it. If limited is false, it never rejects.
+func (a *addressLimiter) admitConnection(addr netip.Addr, now time.Time, limited bool) *comms.Error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	from := a.usage(addr, now)
@@ -195,9 +195,9 @@ func (a *addressLimiter) reportRejection(addr netip.Addr, refused string) {
 	const remedy = "if many people share the address, as behind a proxy, name it with --shared-address"
 	// Logs are persistent and must not contain users' addresses, so only the in-memory fault names the address.
 	a.logger.Warn(refused + " from one address are refused, since there were too many; px status shows the address for a minute; " + remedy)
-	a.board.Set(probeAddresses, comms.Fault{What: what, Remedy: remedy})
+	a.faults.Set(probeAddresses, comms.Fault{What: what, Remedy: remedy})
 	if a.clearFault == nil {
-		a.clearFault = time.AfterFunc(faultDuration, func() { a.board.Set(probeAddresses) })
+		a.clearFault = time.AfterFunc(faultDuration, func() { a.faults.Set(probeAddresses) })
 	} else {
 		a.clearFault.Reset(faultDuration)
 	}

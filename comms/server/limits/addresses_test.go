@@ -50,11 +50,11 @@ func TestConnectionsAreLimitedPerAddress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newLimiter(100, 0)
 		var log bytes.Buffer
-		board := &health.Registry{}
-		p.ReportTo(board, slog.New(slog.NewTextHandler(&log, nil)))
+		faults := &health.Registry{}
+		p.ReportTo(faults, slog.New(slog.NewTextHandler(&log, nil)))
 		eve, ada := netip.MustParseAddr("203.0.113.7"), netip.MustParseAddr("203.0.113.8")
 		connect := func(addr netip.Addr) string {
-			if refused := p.addresses.connect(addr, time.Now(), true); refused != nil {
+			if refused := p.addresses.admitConnection(addr, time.Now(), true); refused != nil {
 				return refused.Message
 			}
 			return ""
@@ -70,7 +70,7 @@ func TestConnectionsAreLimitedPerAddress(t *testing.T) {
 		if why := connect(ada); why != "" {
 			t.Errorf("ada: %s", why)
 		}
-		if faults := board.Faults(); len(faults) != 1 || !strings.Contains(faults[0].What, eve.String()) || strings.Count(log.String(), "--shared-address") != 1 {
+		if faults := faults.Faults(); len(faults) != 1 || !strings.Contains(faults[0].What, eve.String()) || strings.Count(log.String(), "--shared-address") != 1 {
 			t.Errorf("operators see %+v and the log\n%s", faults, &log)
 		}
 		p.Free(remoteAddr(eve.String()))
@@ -85,7 +85,7 @@ func TestConnectionsAreLimitedPerAddress(t *testing.T) {
 			p.Free(remoteAddr(eve.String()))
 		}
 		time.Sleep(2 * faultDuration)
-		if faults := board.Faults(); len(faults) != 0 {
+		if faults := faults.Faults(); len(faults) != 0 {
 			t.Errorf("later, operators still see %+v", faults)
 		}
 		connect(ada)
@@ -100,7 +100,7 @@ func TestLimitsEnabledLaterCountExistingConnections(t *testing.T) {
 		p, limited := newLimiter(100, 0), false
 		p.LimitWhile(func() bool { return limited })
 		eve := remoteAddr("203.0.113.7")
-		connect := func() *comms.Error { return p.addresses.connect(p.CountedAddr(eve), time.Now(), limited) }
+		connect := func() *comms.Error { return p.addresses.admitConnection(p.CountedAddr(eve), time.Now(), limited) }
 		for i := range maxConnections + 1 {
 			if refused := connect(); refused != nil {
 				t.Fatalf("connection %d without limits: %s", i, refused)

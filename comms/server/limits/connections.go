@@ -32,8 +32,8 @@ const (
 type ConnLimiter struct {
 	descriptors    int          // the process's file descriptor limit
 	limited        func() bool  // reports whether the per-address limits and the reserve for storage apply
-	withReserve    bounds       // limits that reserve descriptors for storage; used while limited returns true
-	withoutReserve bounds       // limits without that reserve, as in the first release; used while limited returns false
+	withReserve    connLimits   // limits that reserve descriptors for storage; used while limited returns true
+	withoutReserve connLimits   // limits without that reserve, as in the first release; used while limited returns false
 	open           atomic.Int64 // currently open connections
 	logged         atomic.Bool  // the warning about rejected clients has been logged
 
@@ -41,35 +41,37 @@ type ConnLimiter struct {
 	acceptLimiter acceptLimiter
 }
 
-// bounds holds the limits on the process's total connections, depending on who is connecting.
-type bounds struct {
+// connLimits holds the limits on the process's total connections, depending on who is connecting.
+type connLimits struct {
 	clients int64 // total above which a shard rejects clients
 	logins  int64 // total above which a router rejects logins
 	all     int64 // total above which even nodes and operators are rejected
 }
 
 // NewConnLimiter returns a limiter that reserves the given number of descriptors for storage.
-func NewConnLimiter(store int) *ConnLimiter { return newLimiter(descriptorLimit(), store) }
+func NewConnLimiter(storageDescriptors int) *ConnLimiter {
+	return newLimiter(descriptorLimit(), storageDescriptors)
+}
 
-func newLimiter(limit, store int) *ConnLimiter {
+func newLimiter(limit, storageDescriptors int) *ConnLimiter {
 	return &ConnLimiter{
-		descriptors: limit, limited: func() bool { return true }, withReserve: boundsWithin(limit, store), withoutReserve: boundsWithin(limit, 0),
-		addresses: addressLimiter{exempt: Loopback(), board: &health.Registry{}, logger: slog.New(slog.DiscardHandler), byAddr: map[netip.Addr]*addressUsage{}},
+		descriptors: limit, limited: func() bool { return true }, withReserve: connLimitsFor(limit, storageDescriptors), withoutReserve: connLimitsFor(limit, 0),
+		addresses: addressLimiter{exempt: Loopback(), faults: &health.Registry{}, logger: slog.New(slog.DiscardHandler), byAddr: map[netip.Addr]*addressUsage{}},
 	}
 }
 
-// boundsWithin computes the bounds from a descriptor limit and the number reserved for storage.
-func boundsWithin(limit, store int) bounds {
-	clients := max(limit-store-reservedDescriptors, limit/minClientShare, 1)
+// connLimitsFor computes the bounds from a descriptor limit and the number reserved for storage.
+func connLimitsFor(limit, storageDescriptors int) connLimits {
+	clients := max(limit-storageDescriptors-reservedDescriptors, limit/minClientShare, 1)
 	logins := clients
-	if store > 0 {
+	if storageDescriptors > 0 {
 		logins -= clients / 4
 	}
-	return bounds{int64(clients), int64(logins), int64(clients + min(nodeConnections, clients/4+1))}
+	return connLimits{int64(clients), int64(logins), int64(clients + min(nodeConnections, clients/4+1))}
 }
 
-// bounds returns the bounds currently in effect.
-func (p *ConnLimiter) bounds() *bounds {
+// currentLimits returns the bounds currently in effect.
+func (p *ConnLimiter) currentLimits() *connLimits {
 	if p.limited() {
 		return &p.withReserve
 	}
@@ -85,8 +87,8 @@ func (p *ConnLimiter) SetExempt(networks []netip.Prefix) { p.addresses.exempt = 
 func (p *ConnLimiter) LimitWhile(limited func() bool) { p.limited = limited }
 
 // ReportTo sets where rejections of an address are reported. Call it before Accept.
-func (p *ConnLimiter) ReportTo(board *health.Registry, logger *slog.Logger) {
-	p.addresses.board, p.addresses.logger = board, logger
+func (p *ConnLimiter) ReportTo(faults *health.Registry, logger *slog.Logger) {
+	p.addresses.faults, p.addresses.logger = faults, logger
 }
 
 // Accept counts a new connection to l's listener. The caller must call Free once it is closed. If the process has no
@@ -97,13 +99,13 @@ func (p *ConnLimiter) ReportTo(board *health.Registry, logger *slog.Logger) {
 func (p *ConnLimiter) Accept(nc net.Conn, l *PreLogin, secure bool, logger *slog.Logger) bool {
 	p.acceptLimiter.wait()
 	if addr := p.CountedAddr(nc.RemoteAddr()); addr.IsValid() {
-		if refusal := p.addresses.connect(addr, time.Now(), p.limited()); refusal != nil {
+		if refusal := p.addresses.admitConnection(addr, time.Now(), p.limited()); refusal != nil {
 			l.rejected.Add(1)
 			reject(nc, *refusal, secure)
 			return false
 		}
 	}
-	taken, bounds := p.open.Add(1), p.bounds()
+	taken, bounds := p.open.Add(1), p.currentLimits()
 	if taken <= bounds.clients {
 		return true
 	}
@@ -149,17 +151,17 @@ func (p *ConnLimiter) Free(from net.Addr) {
 	if addr := p.CountedAddr(from); addr.IsValid() {
 		p.addresses.disconnect(addr)
 	}
-	if p.open.Add(-1) <= p.bounds().clients/2 && p.logged.Load() {
+	if p.open.Add(-1) <= p.currentLimits().clients/2 && p.logged.Load() {
 		p.logged.Store(false)
 	}
 }
 
 // Full reports whether a shard must currently reject a client's Hello.
-func (p *ConnLimiter) Full() bool { return p.open.Load() > p.bounds().clients }
+func (p *ConnLimiter) Full() bool { return p.open.Load() > p.currentLimits().clients }
 
 // FullForLogins is like Full, for a router. If the process also runs shards, it rejects clients earlier, because
 // logged-in users still need a connection to each shard that has one of their rooms.
-func (p *ConnLimiter) FullForLogins() bool { return p.open.Load() > p.bounds().logins }
+func (p *ConnLimiter) FullForLogins() bool { return p.open.Load() > p.currentLimits().logins }
 
 // Reject returns the error for a client that is rejected because the server is full, and counts it in l. It logs a
 // warning once, and again only after usage has fallen to half the limit.
@@ -167,7 +169,7 @@ func (p *ConnLimiter) Reject(l *PreLogin, logger *slog.Logger) comms.Error {
 	l.rejected.Add(1)
 	if p.logged.CompareAndSwap(false, true) {
 		logger.Warn("new clients are refused, as the process may open too few files: raise the limit (LimitNOFILE in systemd, ulimit -n in a shell)",
-			"limit", p.descriptors, "clients", p.bounds().clients)
+			"limit", p.descriptors, "clients", p.currentLimits().clients)
 	}
 	return comms.Error{Code: comms.CodeTooMany, Message: "the server has no place for another connection; try again later", Retry: retryDelay.Milliseconds()}
 }

@@ -24,7 +24,7 @@ func TestBoundsReserveDescriptorsForStorage(t *testing.T) {
 		"a router":                {1024, 0, 1024 - reservedDescriptors, 1024 - reservedDescriptors},
 		"a router with a low one": {64, 0, 16, 16},
 	} {
-		p := boundsWithin(c.limit, c.store)
+		p := connLimitsFor(c.limit, c.store)
 		if p.clients != int64(c.clients) || p.logins != int64(c.logins) || p.all <= p.clients || p.all > p.clients+nodeConnections {
 			t.Errorf("%s: %d clients, %d logins, %d connections; want %d, %d and some more", name, p.clients, p.logins, p.all, c.clients, c.logins)
 		}
@@ -63,7 +63,7 @@ func TestConnectionOverLimitIsRejectedWithReason(t *testing.T) {
 			}
 			return accepted, <-said
 		}
-		for range p.bounds().all {
+		for range p.currentLimits().all {
 			if ok, _ := come(false); !ok {
 				t.Fatalf("refused with %d connections", p.open.Load())
 			}
@@ -80,13 +80,13 @@ func TestConnectionOverLimitIsRejectedWithReason(t *testing.T) {
 		if n := strings.Count(log.String(), "LimitNOFILE"); n != 1 {
 			t.Errorf("logged %d times:\n%s", n, &log)
 		}
-		for range p.bounds().all {
+		for range p.currentLimits().all {
 			p.Free(nil)
 		}
-		for range p.bounds().all + 1 {
+		for range p.currentLimits().all + 1 {
 			come(false)
 		}
-		if n := strings.Count(log.String(), "LimitNOFILE"); n != 2 || p.open.Load() != p.bounds().all {
+		if n := strings.Count(log.String(), "LimitNOFILE"); n != 2 || p.open.Load() != p.currentLimits().all {
 			t.Errorf("logged %d times, with %d connections at the end:\n%s", n, p.open.Load(), &log)
 		}
 	})
@@ -98,7 +98,7 @@ func TestSilentPendingConnectionIsEvictedWhenFull(t *testing.T) {
 		p, l := newLimiter(16, 1000), NewPreLogin(4)
 		var ended []string
 		l.Enter(netip.Addr{}, func(code string) { ended = append(ended, code) })
-		p.open.Store(p.bounds().clients)
+		p.open.Store(p.currentLimits().clients)
 		ours, theirs := net.Pipe()
 		defer ours.Close()
 		defer theirs.Close()

@@ -153,7 +153,7 @@ func (p *Pool) dial(ctx context.Context, addr string) (*Conn, error) {
 	}
 	p.conns[addr] = c
 	p.wg.Go(func() {
-		c.read()
+		c.readLoop()
 		p.mu.Lock()
 		if p.conns[addr] == c {
 			delete(p.conns, addr)
@@ -164,8 +164,8 @@ func (p *Pool) dial(ctx context.Context, addr string) (*Conn, error) {
 	return c, nil
 }
 
-// read dispatches events to the pending requests until the connection breaks.
-func (c *Conn) read() {
+// readLoop dispatches events to the pending requests until the connection breaks.
+func (c *Conn) readLoop() {
 	defer c.conn.Close()
 	for {
 		e, err := c.conn.ReadEvent()

@@ -12,7 +12,7 @@ import (
 // hostPort matches an IPv4 or IPv6 address with a port, as package net formats it.
 var hostPort = regexp.MustCompile(`(\d{1,3}(\.\d{1,3}){3}|\[[0-9A-Fa-f.]*:[0-9A-Fa-f:.]*(%[^\]]+)?\]):\d+`)
 
-func addresses(text string) string { return hostPort.ReplaceAllLiteralString(text, "ADDRESS") }
+func redactAddresses(text string) string { return hostPort.ReplaceAllLiteralString(text, "ADDRESS") }
 
 // Error returns the log attribute "err" for an error on a user's connection, with all addresses removed.
 func Error(err error) slog.Attr { return slog.Any("err", redacted{err}) }
@@ -21,7 +21,7 @@ func Error(err error) slog.Attr { return slog.Any("err", redacted{err}) }
 type redacted struct{ err error }
 
 // LogValue implements slog.LogValuer.
-func (r redacted) LogValue() slog.Value { return slog.StringValue(addresses(r.err.Error())) }
+func (r redacted) LogValue() slog.Value { return slog.StringValue(redactAddresses(r.err.Error())) }
 
 // ErrorLog returns an http.Server.ErrorLog that writes to logger at debug level, with all addresses removed.
 func ErrorLog(logger *slog.Logger) *log.Logger { return log.New(debugWriter{logger}, "", 0) }
@@ -29,6 +29,6 @@ func ErrorLog(logger *slog.Logger) *log.Logger { return log.New(debugWriter{logg
 type debugWriter struct{ logger *slog.Logger }
 
 func (w debugWriter) Write(line []byte) (int, error) {
-	w.logger.Debug(addresses(strings.TrimSuffix(string(line), "\n")))
+	w.logger.Debug(redactAddresses(strings.TrimSuffix(string(line), "\n")))
 	return len(line), nil
 }
