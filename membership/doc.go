@@ -1,5 +1,5 @@
 // Package membership tracks which nodes are alive, and computes which shard should own each partition. It does not
-// know which shard actually owns a partition: that is recorded in storage. Start with cluster.go.
+// know which shard actually owns a partition: that is recorded in storage. Start with gossip_node.go.
 //
 // Gossip (hashicorp/memberlist) reports the nodes. One loop turns each change into two immutable snapshots, the node
 // list and the Table, which readers load without a lock. memberlist holds its own lock during callbacks, so they only

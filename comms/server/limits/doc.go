@@ -9,5 +9,5 @@
 // legacy client, joining a room. A server calls Enter for each new connection, and Leave after its login. If there
 // are too many, the oldest is closed.
 //
-// The per-address limits are in addresses.go. Operators can exempt addresses that many users share.
+// The per-address limits are in per_address.go. Operators can exempt addresses that many users share.
 package limits

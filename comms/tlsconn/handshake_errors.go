@@ -3,13 +3,11 @@ package tlsconn
 import (
 	"bytes"
 	"cmp"
-	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"slices"
 	"strings"
@@ -33,54 +31,6 @@ func IsConfigError(err error) bool {
 	_, isOurs := errors.AsType[*Error](err)
 	theirs, isTheirs := errors.AsType[*comms.Error](err)
 	return isOurs || isTheirs && theirs.Code == comms.CodeTLS
-}
-
-// Dial connects to host:port over TCP and then calls Client.
-func Dial(ctx context.Context, addr string, config *tls.Config, others ...string) (net.Conn, error) {
-	d := net.Dialer{Timeout: comms.DialTimeout}
-	nc, err := d.DialContext(ctx, "tcp", addr)
-	if err != nil {
-		return nil, err
-	}
-	return Client(ctx, nc, addr, config, others...)
-}
-
-// Client performs the client side of the TLS handshake on nc, a connection to addr, within comms.DialTimeout, and
-// returns the connection to use. If config is nil, it returns nc. On error it closes nc. The server's certificate
-// must be valid for config.ServerName (by default the host of addr) or for one of others.
-func Client(ctx context.Context, nc net.Conn, addr string, config *tls.Config, others ...string) (net.Conn, error) {
-	if config == nil {
-		return nc, nil
-	}
-	if config.ServerName == "" {
-		host, _, err := net.SplitHostPort(addr)
-		if err != nil {
-			return nil, errors.Join(err, nc.Close())
-		}
-		config = config.Clone()
-		config.ServerName = host
-	}
-	if len(others) > 0 {
-		config = acceptingAnyOfHosts(config, append([]string{config.ServerName}, others...))
-	}
-	stop := context.AfterFunc(ctx, func() { nc.Close() })
-	w := &capturingConn{Conn: nc}
-	c := &Conn{tls.Client(w, config), w}
-	err := nc.SetDeadline(time.Now().Add(comms.DialTimeout))
-	if err == nil {
-		err = c.Handshake()
-	}
-	if err == nil {
-		err = nc.SetDeadline(time.Time{})
-	}
-	if !stop() {
-		err = ctx.Err() // Cancellation closes nc.
-	}
-	if err != nil {
-		nc.Close()
-		return nil, explainHandshakeError(addr, err)
-	}
-	return c, nil
 }
 
 // explainHandshakeError converts a handshake error to one that describes the problem and, if possible, the fix.

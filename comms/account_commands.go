@@ -1,0 +1,78 @@
+package comms
+
+// ChangeName changes an account or a cluster-wide setting. Shards accept it from other nodes and from holders of the
+// cluster secret. Routers accept AddCode, RemoveKey, SetPhone, UnclaimName, LeaveName and StayName from the account's
+// owner, and the operations that reserve and block names from operators. The response is Done, Redirect or Error
+// (CodeNameTaken, CodeNameBlocked, CodeBadCode).
+//
+// The meaning of Key, Code and Value depends on Do.
+//
+// Key is the public key to add for ClaimName, AddKey and AdmitKey. For AddCode, RemoveKey, SetPhone, UnclaimName and
+// UseName it is the key with which the owner logged in, or "" for operators.
+//
+// Code holds:
+//   - AddCode, RecoverCode, AdmitKey, and AddKey if the user entered a code: the HashDeviceCode of the code
+//   - Invite, and ClaimName with an invitation: the HashInvitation of the code
+//   - AddHook, AddReader: the HookKey of the secret
+//   - SetHostKey: the HashHostKey of the previous value
+//   - ChangeSecret: Keys.Cluster, which takes effect only at the first rotation
+//
+// Value holds:
+//   - SetDoor: the registration policy
+//   - BlockName: the duration, such as "24h0m0s", or "" for a permanent block
+//   - AddHook, AddReader: the room
+//   - SetPhone: Phone.String
+//   - SetHostKey: KeyList.Host
+//   - ChangeSecret: the step, such as SecretNew, followed by Keys.Secrets as of that step
+type ChangeName struct {
+	User   string `json:"u"`
+	Do     string `json:"do"`               // the operation, such as ClaimName
+	Key    string `json:"key,omitempty"`    // a public key
+	Code   string `json:"code,omitempty"`   // the hash of a code or secret
+	Device string `json:"device,omitempty"` // name of the device to add, or of the device or webhook to remove
+	By     string `json:"by,omitempty"`     // set only by routers: the requesting operator, who logged in with Key
+	Did    string `json:"did,omitempty"`    // for NoteAct: the description of the action, for the audit log
+	Value  string `json:"val,omitempty"`    // the operation's argument
+	Places int    `json:"n,omitempty"`      // for invitations: how many accounts the code can register
+	Why    string `json:"why,omitempty"`    // an operator's reason, for the audit log
+	Tag    string `json:"tag,omitempty"`
+}
+
+// Account operations, for ChangeName.Do.
+const (
+	ClaimName   = "claim"   // register an unregistered name to a key
+	UnclaimName = "unclaim" // unregister an account within its first hour, if nothing was stored by or about the user
+	UseName     = "use"     // make a registration permanent before data about the user is stored; sent only by nodes
+	AddKey      = "add"     // add a device key to an account
+	AddCode     = "code"    // set a one-time code for adding a device, and invalidate the previous code
+	RecoverCode = "recover" // like AddCode, but also remove all keys, for a user who has lost every device
+	RemoveKey   = "remove"  // remove one device's key, and invalidate any pending device code, which that device may know
+	KeepName    = "keep"    // reserve an unregistered name for programs that have no key
+	UnkeepName  = "unkeep"  // end the reservation of a name
+	BlockName   = "block"   // block all use of the name
+	UnblockName = "unblock" // unblock the name
+
+	LeaveName  = "leave"  // request account deletion, which a holder of the cluster secret performs with DeleteName
+	StayName   = "stay"   // cancel a request for account deletion
+	DeleteName = "delete" // delete the account's keys and data, and retire the name permanently
+
+	AppointName = "appoint" // grant the operator role to an account
+	DismissName = "dismiss" // revoke the operator role
+	NoteAct     = "note"    // sent by nodes to write a room action to the audit log; Code identifies the action, and Value is its outcome
+	SetDoor     = "door"    // set the cluster's registration policy
+	Invite      = "invite"  // create an invitation code, for use while registration is restricted
+	AddHook     = "hook"    // create a webhook that posts to one room under the name; an unregistered name is registered to it
+	AddReader   = "reader"  // like AddHook, but create a read-only token
+	SetPhone    = "phone"   // set the user's push notification target (see Phone); an empty value removes it
+	AdmitKey    = "admit"   // add a key that was offered to a gateway without proof of possession; only a device code authorizes this
+	SetHostKey  = "hostkey" // store the gateways' shared host key; see KeyList.Host
+
+	ChangeSecret = "secret" // record a step of secret rotation, and pin the cluster's name
+)
+
+// Steps of secret rotation, for ChangeSecret.
+const (
+	SecretNew  = "new"  // nodes also accept the new secret
+	SecretUse  = "use"  // nodes sign with the new secret
+	SecretDrop = "drop" // nodes reject the old secret
+)
