@@ -39,7 +39,7 @@ func (r *Ring) Wake() {
 	defer r.mu.Unlock()
 	if r.walk.active {
 		r.walk.again = true
-		r.joinWalkIfFarBehind()
+		r.helpIfFarBehind()
 		return
 	}
 	r.beginWalk()
@@ -52,10 +52,10 @@ func (r *Ring) Wake() {
 	}
 }
 
-// joinWalkIfFarBehind joins the current walk and waits for it to finish, if the ring is about to drop undelivered events,
+// helpIfFarBehind joins the current walk and waits for it to finish, if the ring is about to drop undelivered events,
 // which every subscriber would then have to read from storage. This applies backpressure to a sender that floods a
 // large room. The caller holds r.mu.
-func (r *Ring) joinWalkIfFarBehind() {
+func (r *Ring) helpIfFarBehind() {
 	if r.events.end-r.walk.startEnd < ringBytes/4 && r.events.head-r.walk.startHead < ringEntries/4 {
 		return
 	}
