@@ -129,7 +129,7 @@ func ShownRoom(name string) string {
 	return name
 }
 
-// validate validates the filter's fields. A nil filter is valid.
+// validate checks the filter's fields. A nil filter is valid.
 func (f *Focus) validate() error {
 	switch {
 	case f == nil:

@@ -19,7 +19,7 @@ type announcer struct {
 	list     *memberlist.Memberlist
 	again    chan struct{} // capacity 1: tells repeatLoop to announce the state again
 	callLock chan struct{} // acts as a lock; a mutex would stop the clock of a testing/synctest bubble
-	closed   bool          // memberlist is shut down and would panic; guarded by calls
+	closed   bool          // memberlist is shut down and would panic; guarded by callLock
 }
 
 // propagationDelay is how long an update takes to reach other nodes: a little over two gossip rounds. memberlist

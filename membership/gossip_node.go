@@ -34,7 +34,7 @@ type Cluster struct {
 	left    chan struct{} // closed by Leave
 	leave   sync.Once     // closes left
 
-	// Snapshots that rebuild stores and readers load without a lock.
+	// Snapshots that rebuildSnapshots stores and readers load without a lock.
 	table    atomic.Pointer[Table]
 	members  atomic.Pointer[[]Member]
 	gossiped atomic.Pointer[[]Member] // all nodes in gossip, including those that use different storage

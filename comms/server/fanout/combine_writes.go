@@ -15,7 +15,7 @@ type pendingSegment struct {
 }
 
 // collectPending collects the pending events of the connection's rings into scratch, up to the limits of one write. If the
-// next ring must first catch up from its Source, gather returns that ring's cursor instead.
+// next ring must first catch up from its Source, it returns that ring's cursor instead.
 func (o *Writer) collectPending(scratch []pendingSegment) (gathered []pendingSegment, behind *cursor) {
 	gathered = scratch[:0]
 	size := 0
@@ -40,7 +40,7 @@ func (o *Writer) collectPending(scratch []pendingSegment) (gathered []pendingSeg
 	return gathered, nil
 }
 
-// writeGathered writes the result of gather. Segments from several rings are copied into one buffer, because a copy
+// writeGathered writes the result of collectPending. Segments from several rings are copied into one buffer, because a copy
 // is much cheaper than another system call. The caller holds o.mu, which is released during the write.
 func (o *Writer) writeGathered(gathered []pendingSegment) error {
 	o.mu.Unlock()

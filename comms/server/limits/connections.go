@@ -60,7 +60,7 @@ func newLimiter(limit, storageDescriptors int) *ConnLimiter {
 	}
 }
 
-// connLimitsFor computes the bounds from a descriptor limit and the number reserved for storage.
+// connLimitsFor computes the connection limits from a descriptor limit and the number reserved for storage.
 func connLimitsFor(limit, storageDescriptors int) connLimits {
 	clients := max(limit-storageDescriptors-reservedDescriptors, limit/minClientShare, 1)
 	logins := clients
@@ -70,7 +70,7 @@ func connLimitsFor(limit, storageDescriptors int) connLimits {
 	return connLimits{int64(clients), int64(logins), int64(clients + min(nodeConnections, clients/4+1))}
 }
 
-// currentLimits returns the bounds currently in effect.
+// currentLimits returns the connection limits currently in effect.
 func (p *ConnLimiter) currentLimits() *connLimits {
 	if p.limited() {
 		return &p.withReserve
