@@ -52,7 +52,8 @@ func (o *operator) connect() (*client.Session, error) {
 	return s, err
 }
 
-// query is like the function query, but authenticates with the secret.
+// query opens a session with the cluster secret, calls ask with a timeout, and closes the session. room is only used
+// in messages.
 func (o *operator) query(room string, ask func(context.Context, *client.Session) error) error {
 	s, err := o.connect()
 	if err != nil {
@@ -61,7 +62,8 @@ func (o *operator) query(room string, ask func(context.Context, *client.Session)
 	return askAndClose(o.c, s, room, ask)
 }
 
-// logIn opens a session as user, or with the cluster secret if user is empty. Only then is the operator not nil.
+// logIn opens a session as user, or with the cluster secret if user is empty. The returned operator is nil unless the
+// secret is used.
 func logIn(c *cli.Context, user string) (*client.Session, *operator, error) {
 	if user != "" {
 		s, err := dial(c.Context, c, c.String("router"), client.Options{User: user, EventBuffer: -1})

@@ -45,7 +45,7 @@ func runClient(c *cli.Context) error {
 		fmt.Print(tui.SampleConfig())
 		return nil
 	}
-	room := "" // empty: the last open room, or the configured one
+	room := "" // if it stays empty, the client opens the last open room or the configured one
 	if c.String("room") != "" {
 		var err error
 		if room, err = roomName(c.String("room")); err != nil {
@@ -70,7 +70,7 @@ func runClient(c *cli.Context) error {
 		return nil
 	}
 	opts := tui.Options{ShowConnectPage: c.Bool("connect"), Command: service.SelfCommand(), MinTimeout: clientTimeout()}
-	warn := func(err error) { // The client still starts.
+	warn := func(err error) { // A warning is displayed, but does not stop the client from starting.
 		opts.Warning = strings.TrimPrefix(opts.Warning+"; "+err.Error(), "; ")
 	}
 	if err != nil {
@@ -79,7 +79,7 @@ func runClient(c *cli.Context) error {
 	if config, err = config.With(c.String("profile")); err != nil {
 		warn(err)
 		configErr = errors.Join(configErr, err)
-		opts.ShowConnectPage = true // The profile would have supplied the user and the router.
+		opts.ShowConnectPage = true // Ask for the user and the router, which the missing profile would have supplied.
 	}
 	config.Room = strings.TrimPrefix(config.Room, "#")
 	if c.IsSet("router") {
@@ -112,7 +112,7 @@ func runClient(c *cli.Context) error {
 	}
 	if plain {
 		if configErr != nil {
-			return configErr // Otherwise messages could go to the wrong cluster, or under the wrong name.
+			return configErr // With a broken configuration, messages could go to the wrong cluster or under the wrong name.
 		}
 		if opts.Warning != "" {
 			fmt.Fprintln(os.Stderr, "px:", opts.Warning)
@@ -168,7 +168,7 @@ func whyNoScreen() string {
 
 // clientOptions returns the options for the client that px up opens.
 func clientOptions(c *cli.Context, router string) tui.Options {
-	trust, _ := trustSource(c) // the members have read the file
+	trust, _ := trustSource(c) // the nodes have already read the CA file, so its path is valid
 	config, err := profile.LoadConfig("")
 	opts := tui.Options{Config: config, Routers: []string{router}, Trust: trust, User: c.String("user"), Public: c.String("public"), Command: service.SelfCommand(), MinTimeout: clientTimeout(), NoColor: os.Getenv("NO_COLOR")}
 	if opts.User == "" {

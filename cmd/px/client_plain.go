@@ -30,7 +30,7 @@ func runPlain(c *cli.Context, config profile.Config) (err error) {
 	connect := client.Connect
 	if interactive && user == "" {
 		lines := bufio.NewReader(os.Stdin)
-		in = lines // The buffer may hold input beyond the name.
+		in = lines // Keep using the buffered reader, which may hold input typed after the user name.
 		if user, err = askName(c.Context, lines); err != nil {
 			return err
 		}

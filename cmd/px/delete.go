@@ -72,7 +72,7 @@ func runDelete(c *cli.Context) error {
 type deletion struct {
 	c        *cli.Context
 	session  *client.Session
-	operator *operator // nil: act as the session's user
+	operator *operator // nil with --user: the session's user deletes, without the cluster secret
 	room     string
 }
 
@@ -98,7 +98,7 @@ func (d *deletion) confirmRecent(user string, last time.Duration) ([]uint64, err
 	if err == nil {
 		err = cmdline.Confirm(d.c, "Do it?", fmt.Sprintf("this deletes all that %s posted in #%s in the last %s: %s", user, d.room, comms.InWords(last), count(len(seqs), "message")))
 	}
-	if err == nil && cmdline.Prompts(d.c) { // A flood continues while the prompt is open.
+	if err == nil && cmdline.Prompts(d.c) { // Search again, because the user may have posted more while the prompt was open.
 		return client.SaidBy(d.room, user, since, d.history)
 	}
 	return seqs, err

@@ -46,7 +46,7 @@ func checkDemo(opts demo.Options) error {
 	if why := valueProblem("listen", opts.SSH); why != "" {
 		return cmdline.Usagef("--ssh %q: %s", opts.SSH, why)
 	}
-	host, _, _ := net.SplitHostPort(opts.Listen) // checkFlags has refused a wrong one
+	host, _, _ := net.SplitHostPort(opts.Listen) // checkFlags has already rejected an invalid address
 	switch {
 	case opts.Public != "" && opts.Listen == "":
 		return cmdline.Usagef("--public says where friends reach --listen: add that")

@@ -75,7 +75,7 @@ func removeDevice(c *cli.Context, name string) error {
 		case err != nil:
 			return err
 		case !slices.ContainsFunc(devices, func(d comms.Device) bool { return d.Name == device }):
-			return fmt.Errorf("%s has no device %s", name, device) // The server would treat it as already removed.
+			return fmt.Errorf("%s has no device %s", name, device) // The server would report success for an unknown device.
 		}
 		return n.change(ctx, comms.ChangeName{User: name, Do: comms.RemoveKey, Device: device, Why: c.String("why")})
 	})
@@ -87,7 +87,7 @@ func removeDevice(c *cli.Context, name string) error {
 
 // accountAccess lists and changes one account's devices and webhooks, as its owner or as an operator.
 type accountAccess struct {
-	session *client.Session // a router session, under any name
+	session *client.Session // a router session, not necessarily logged in to this account
 	devices func(context.Context) ([]comms.Device, error)
 	change  func(context.Context, comms.ChangeName) error
 }

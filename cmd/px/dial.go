@@ -23,7 +23,7 @@ import (
 // requestTimeout returns how long a non-interactive command tries to reach a router, and how long it waits for each
 // response. It is PX_PATIENCE, or 10 seconds by default.
 func requestTimeout() time.Duration {
-	d, _ := parseRequestTimeout() // checkFlag has refused a wrong one
+	d, _ := parseRequestTimeout() // checkFlag has already rejected an invalid PX_PATIENCE
 	return d
 }
 
@@ -174,10 +174,11 @@ func runQuery(c *cli.Context, usage error, room string, ask func(context.Context
 	}
 }
 
-// guestAttempts is how many times query logs in before it gives up.
+// guestAttempts is how many times runQuery logs in as a guest before it gives up.
 const guestAttempts = 5
 
-// queryAs is like query, but logs in as user and does not retry. An empty user means a guest.
+// queryAs logs in as user, calls ask with a timeout, and closes the session. An empty user means a guest. Unlike
+// runQuery, it does not retry.
 func queryAs(c *cli.Context, user, room string, ask func(context.Context, *client.Session) error) error {
 	s, err := dial(c.Context, c, c.String("router"), client.Options{User: user, EventBuffer: -1})
 	if err != nil {
@@ -186,8 +187,8 @@ func queryAs(c *cli.Context, user, room string, ask func(context.Context, *clien
 	return askAndClose(c, s, room, ask)
 }
 
-// queryPublic is like query, for a request that any guest may make while registration is open. It logs in as --user
-// if that is set. Otherwise it falls back to the cluster secret if guests are rejected.
+// queryPublic is like runQuery, for a request that any guest may make while registration is open. It logs in as
+// --user if that is set. Otherwise it falls back to the cluster secret if guests are rejected.
 func queryPublic(c *cli.Context, room string, ask func(context.Context, *client.Session) error) error {
 	err := queryAs(c, c.String("user"), room, ask)
 	if c.String("user") != "" || !isLoginRejected(err) {

@@ -71,7 +71,7 @@ func drain(c *cli.Context, report comms.StatusReport) error {
 	})
 	defer notice.Stop()
 	fate := "may drain all the same"
-	// There is no overall timeout, because the shard reports its progress.
+	// what the shard does if px drain is interrupted; no timeout applies while it reports progress
 	err = app.Drain(c.Context, toShards, report.Members[i].Client, name, secret.Present, func(p comms.DrainProgress) {
 		notice.Reset(drainNoticeDelay)
 		fate = "goes on draining"

@@ -58,7 +58,7 @@ func requireRooms(ctx context.Context, log roomlog.Log) error {
 	for p := range membership.Partitions {
 		rooms, err := log.Rooms(ctx, p, "", 1)
 		if errors.Is(err, roomlog.ErrRefused) || errors.Is(err, roomlog.ErrDamaged) || len(rooms) > 0 {
-			return nil // The export itself retries, and reports damage.
+			return nil // Leave these errors to the export, which retries refusals and reports damage.
 		}
 		if err != nil {
 			return err

@@ -81,7 +81,7 @@ func newApp() *cli.App {
 		OnUsageError: cmdline.OnUsageError,
 	}
 	withChecks(app.Commands)
-	for _, name := range []string{"send", "tail", "search", "create", "where", "room"} { // These log in as a guest by default.
+	for _, name := range []string{"send", "tail", "search", "create", "where", "room"} { // These commands log in as a guest by default.
 		app.Command(name).Action = withGuestHint(app.Command(name).Action)
 	}
 	return app

@@ -165,8 +165,8 @@ func describeWhoMayPost(value string) string {
 	return "everybody"
 }
 
-// roomFacts returns the settings of a room. For a private room it uses the cluster secret, or --user if there is no
-// secret.
+// roomFacts returns a room's settings and roles (its facts). For a private room it uses the cluster secret, or --user
+// if there is no secret.
 func roomFacts(c *cli.Context, room string) (facts []comms.Fact, err error) {
 	if comms.IsPrivate(room) {
 		operator, err := newOperator(c)
@@ -193,7 +193,7 @@ func roomFacts(c *cli.Context, room string) (facts []comms.Fact, err error) {
 // roomDryRuns names the actions of px room that delete data.
 const roomDryRuns = "close and history TIME"
 
-// confirmRoomChange calls cmdline.Confirm if setting the fact deletes messages.
+// confirmRoomChange asks for confirmation if the new room setting (fact) deletes messages.
 func confirmRoomChange(c *cli.Context, room string, fact comms.Fact) error {
 	var effect string
 	switch removes := command.ExpiryWarning(fact); {
@@ -212,7 +212,7 @@ func confirmRoomChange(c *cli.Context, room string, fact comms.Fact) error {
 	return cmdline.Confirm(c, "Do it?", effect)
 }
 
-// changeRoom sets a fact of a room, as --user or with the cluster secret.
+// changeRoom changes a room setting or role (a fact), as --user or with the cluster secret.
 func changeRoom(c *cli.Context, room string, fact comms.Fact) error {
 	if user := c.String("user"); user != "" {
 		return queryAs(c, user, room, func(ctx context.Context, s *client.Session) error {
@@ -234,7 +234,7 @@ func changeRoom(c *cli.Context, room string, fact comms.Fact) error {
 	})
 }
 
-// printPageURL prints the URL of a room's web page if fact has just published the room.
+// printPageURL prints the URL of a room's web page if the changed setting (fact) has just published the room.
 func printPageURL(ctx context.Context, s *client.Session, room string, fact comms.Fact) error {
 	if fact.Key != comms.FactPage || fact.Value == comms.PageNone {
 		return nil

@@ -78,7 +78,7 @@ func commandLine(c *cli.Context, store string) string {
 			values = c.StringSlice(name)
 		case *cli.StringFlag:
 			if isPath := strings.Contains(f.Usage, "`FILE`") || strings.Contains(f.Usage, "`DIR`"); isPath && values[0] != "" {
-				values[0], _ = filepath.Abs(values[0]) // px has found the file
+				values[0], _ = filepath.Abs(values[0]) // the file was already found, so its path can be resolved
 			}
 		}
 		for _, value := range values {

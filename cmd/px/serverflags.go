@@ -82,7 +82,7 @@ func nodeConfig(c *cli.Context, logTo io.Writer) (app.Config, error) {
 		return app.Config{}, cmdline.Usagef("--hooks-url %q: give a URL such as https://chat.example.org:8082", cfg.WebhookURL)
 	}
 	switch value := c.String("anonymous-read"); value {
-	case "", "on": // Shards do not have the flag.
+	case "", "on": // The value is empty for px shard, which does not have this flag.
 	case "off":
 		cfg.NoAnonymousRead = true
 	default:

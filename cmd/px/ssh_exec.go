@@ -24,7 +24,7 @@ import (
 // streams.
 type remoteUser struct {
 	user  string                                                         // empty for a guest
-	logIn func(context.Context, client.Options) (*client.Session, error) // as in tui.Options
+	logIn func(context.Context, client.Options) (*client.Session, error) // opens a session that the gateway authenticates for the SSH user
 
 	in        io.Reader
 	out, errs io.Writer
@@ -76,7 +76,7 @@ func (v *remoteUser) app() *cli.App {
 		for _, f := range command.Flags {
 			reflect.ValueOf(f).Elem().FieldByName("EnvVars").SetZero() // Every flag type has this field.
 		}
-		command.HideHelp = true // The library shares one --help flag among all commands, and writes to it.
+		command.HideHelp = true // Avoid a data race: the library writes to one --help flag that all commands share.
 	}
 	return &cli.App{
 		Name: "px", Commands: withChecks(commands), Reader: v.in, Writer: v.out, ErrWriter: remoteWriter{v.errs},
@@ -137,7 +137,7 @@ func (v *remoteUser) connect(ctx context.Context, c *cli.Context, opts client.Op
 	if err == nil && s.WhyGuest() != nil {
 		fmt.Fprintf(v.errs, "px: %s is not your own name: %v\n", v.user, s.WhyGuest())
 	}
-	if err == nil && c.Command.Name != "send" && c.Command.Name != "rooms" { // The other commands print times.
+	if err == nil && c.Command.Name != "send" && c.Command.Name != "rooms" { // Only tail and search print times, so only they need the user's time zone.
 		v.zone = cmp.Or(chat.AccountZone(ctx, s), v.zone)
 	}
 	return s, err

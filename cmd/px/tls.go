@@ -76,7 +76,7 @@ func nodeDialer(c *cli.Context) (peer.Dial, error) {
 	if err != nil {
 		return nil, err
 	}
-	routers, _ := client.ParseRouters(cmp.Or(c.String("router"), c.String("public"))) // a px up may name none
+	routers, _ := client.ParseRouters(cmp.Or(c.String("router"), c.String("public"))) // px up may have neither --router nor --public; the list is then empty
 	var hosts []string
 	for _, addr := range routers {
 		if host, _, err := net.SplitHostPort(addr); err == nil {

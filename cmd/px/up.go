@@ -43,7 +43,7 @@ func runUp(c *cli.Context) error {
 	if !withClient {
 		service.HandleReload(c.Context, func() {})
 	} else {
-		service.NeverSuspend() // Ctrl-Z in an editor would also stop the cluster.
+		service.NeverSuspend() // Ctrl-Z in an external editor would also suspend the cluster in this process.
 		// The client draws on the terminal, so the log goes to a file.
 		if err := os.MkdirAll(c.String("data"), 0o700); err != nil {
 			return fmt.Errorf("data directory: %w", err)
@@ -61,7 +61,7 @@ func runUp(c *cli.Context) error {
 	}
 	cfg.Name, cfg.Listen, cfg.HTTP = routerName(""), c.String("listen"), c.String("http")
 	cfg.RestartCommand = "it is a part of px up: end that, and start it again"
-	notice := startWaitNotice(c, "waiting for the rooms on "+cfg.StoreLocation()) // The log may go to a file that the user does not see.
+	notice := startWaitNotice(c, "waiting for the rooms on "+cfg.StoreLocation()) // Print this on the terminal, because the log may go to a file.
 	defer notice.Stop()
 	up, err := app.NewUp(cfg, c.Int("shards"))
 	if err != nil {

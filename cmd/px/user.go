@@ -198,7 +198,7 @@ func listUsers(c *cli.Context) error {
 			if e.Operator {
 				notes = append(notes, "operator")
 			}
-			if len(notes) > 0 { // Without notes, the name is unregistered again.
+			if len(notes) > 0 { // An entry without notes is a name that is no longer registered, reserved or blocked.
 				fmt.Fprintf(w, "%s\t%s\n", e.Name, strings.Join(notes, ", "))
 			}
 		}

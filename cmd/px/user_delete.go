@@ -76,7 +76,7 @@ func deleteAccount(ctx context.Context, c *cli.Context, p *admin.Purge, name str
 	if err := p.DeleteUser(ctx, name); err != nil {
 		return err
 	}
-	if data := c.String("data"); data != "" { // Earlier versions of px ssh stored drafts there.
+	if data := c.String("data"); data != "" { // Earlier versions of px ssh stored each user's drafts in the data directory.
 		if err := os.RemoveAll(filepath.Join(data, "visitors", name)); err != nil {
 			return err
 		}

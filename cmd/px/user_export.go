@@ -53,7 +53,8 @@ func exportUser(c *cli.Context, name string) error {
 	return nil
 }
 
-// printUserData prints one JSON object with a room's facts about the user, and one per record.
+// printUserData prints one JSON object with a room's state entries about the user, such as roles, and one object per
+// record.
 func printUserData(c *cli.Context, page comms.SaidPage) error {
 	out := json.NewEncoder(c.App.Writer)
 	out.SetEscapeHTML(false)

@@ -28,7 +28,7 @@ type versionReport struct {
 	Arch      string `json:"arch"`
 	Wire      int    `json:"wire"`    // version of the client protocol
 	Members   int    `json:"members"` // version of the protocol between nodes
-	SQLite    int    `json:"sqlite"`  // storage schema version, like JetStream
+	SQLite    int    `json:"sqlite"`  // schema version of the SQLite storage
 	JetStream int    `json:"jetstream"`
 }
 

@@ -30,9 +30,9 @@ type Options struct {
 // Client sends commands that are authenticated with the cluster secret.
 type Client struct {
 	opts   Options
-	secret membership.Secret // opts.Secret, until a Rotation replaces it
+	secret membership.Secret // the current cluster secret: opts.Secret, until a Rotation replaces it
 
-	present   atomic.Pointer[[]byte] // copy of secret.Present for the session's goroutines
+	present   atomic.Pointer[[]byte] // copy of secret.Present that the session's goroutines can read safely
 	lastShard atomic.Value           // address (a string) of the shard that responded last; nil if none has
 }
 
@@ -96,9 +96,9 @@ func (c *Client) Ask(ctx context.Context, s *client.Session, command comms.Comma
 		case refused != nil:
 			lastErr = fmt.Errorf("not done within %s: %w", c.opts.Timeout, refused)
 		case err != nil && addr != "":
-			lastErr = fmt.Errorf("the shard at %s does not answer: %v", addr, err) // Not wrapped: the attempt's deadline must not pass for that of ctx.
+			lastErr = fmt.Errorf("the shard at %s does not answer: %v", addr, err) // Not wrapped, or callers would mistake this attempt's timeout for the expiry of ctx.
 		}
-		redirect, isRedirect := answer.(comms.Redirect) // names the responsible shard
+		redirect, isRedirect := answer.(comms.Redirect) // a redirect has the address of the responsible shard
 		if answer != nil && !isRedirect {
 			c.lastShard.Store(addr)
 			return answer, nil
@@ -110,11 +110,11 @@ func (c *Client) Ask(ctx context.Context, s *client.Session, command comms.Comma
 	}
 }
 
-// SetFact sets a fact of a room.
+// SetFact sets a room setting or state entry (a fact), such as a role or a message deletion.
 func (c *Client) SetFact(ctx context.Context, s *client.Session, room string, fact comms.Fact) error {
 	err := c.Change(ctx, s, comms.SetFact{Room: room, Key: fact.Key, Value: fact.Value, Why: c.opts.Why})
 	if refused, ok := errors.AsType[*comms.Error](err); ok && fact.Key == comms.FactClosed && refused.Code == comms.CodeNotAllowed {
-		return nil // Only a closed room rejects this from operators: an earlier, slow attempt has succeeded.
+		return nil // The room is already closed, so an earlier attempt that timed out has succeeded.
 	}
 	return err
 }

@@ -31,9 +31,10 @@ func NewPurge(c *Client, session *client.Session, log roomlog.Log, names *accoun
 	return &Purge{client: c, session: session, log: log, names: names, since: since}
 }
 
-// SelectUsers returns the users to remove: the typed ones, or else all recent guests and new accounts from networks.
-// names maps each to whether it is an account. Older accounts that logged in recently stay, and so do uncertain users
-// (see RecentLogins).
+// SelectUsers returns the users to remove: those in typed, which the operator has listed, or else all recent guests
+// and new accounts from networks. The result names maps each user name to whether it is a registered account. Older
+// accounts that logged in recently are not removed, and neither are users whose login no router recorded (uncertain;
+// see RecentLogins).
 func (p *Purge) SelectUsers(ctx context.Context, typed []string, networks []netip.Prefix) (names, older map[string]bool, uncertain []string, err error) {
 	names, older = map[string]bool{}, map[string]bool{}
 	if len(typed) > 0 {
@@ -95,8 +96,8 @@ func (p *Purge) block(ctx context.Context, names map[string]bool) (rejected []er
 	return rejected, err
 }
 
-// purgeFacts returns the facts that revert the activity in one room. A room that only the purged users have used is
-// closed.
+// purgeFacts returns the room state changes (facts) that revert the users' activity in one room. A room that only the
+// purged users have used is closed.
 func purgeFacts(d query.UserActivity) []comms.Fact {
 	if d.SoleAuthor {
 		return []comms.Fact{{Key: comms.FactClosed, Value: "yes"}}

@@ -42,7 +42,7 @@ func (p *Purge) deleteAccount(ctx context.Context, name string) error {
 }
 
 // closePersonalRoom closes the room that holds the state shared by the user's clients. Closing makes storage erase
-// all of its facts.
+// all of that state.
 func (p *Purge) closePersonalRoom(ctx context.Context, name string) error {
 	room := comms.PersonalRoom(name)
 	_, info, err := p.log.Head(ctx, membership.Partition(room), room)

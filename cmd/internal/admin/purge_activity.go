@@ -49,11 +49,11 @@ func (p *Purge) findActivityIn(ctx context.Context, names map[string]bool, searc
 	return all, err
 }
 
-// undo reverts the activity of users who have just been blocked, by setting the facts that factsFor returns. It makes
-// a second pass once all nodes know of the block.
+// undo reverts the activity of users who have just been blocked, by applying the room state changes (facts) that
+// factsFor returns. It makes a second pass once all nodes know of the block.
 func (p *Purge) undo(ctx context.Context, names map[string]bool, factsFor func(query.UserActivity) []comms.Fact) error {
 	known := time.Now().Add(blockPropagation)
-	hasReactions := map[int]bool{} // keyed by partition
+	hasReactions := map[int]bool{} // partitions in which the users have added reactions
 	for isLast := false; ; isLast = true {
 		all, err := p.FindActivity(ctx, names)
 		if err != nil {
@@ -78,8 +78,8 @@ func (p *Purge) undo(ctx context.Context, names map[string]bool, factsFor func(q
 	}
 }
 
-// deleteReactionRecords deletes the records in some partitions that show how the users have reacted. It runs after the
-// reactions were removed from their messages, because each removal is such a record.
+// deleteReactionRecords deletes the records of the users' reactions in the given partitions. It must run after the
+// reactions were removed from their messages, because each removal adds another such record.
 func (p *Purge) deleteReactionRecords(ctx context.Context, names map[string]bool, partitions map[int]bool) error {
 	all, err := p.findActivityIn(ctx, names, func(partition int) bool { return partitions[partition] })
 	if err != nil {
@@ -99,7 +99,7 @@ func (p *Purge) deleteReactionRecords(ctx context.Context, names map[string]bool
 	return runParallel(tasks)
 }
 
-// setFacts sets facts of a room, in order.
+// setFacts applies state changes (facts) to a room, in order.
 func (p *Purge) setFacts(ctx context.Context, room string, facts []comms.Fact) error {
 	for _, fact := range facts {
 		err := p.client.SetFact(ctx, p.session, room, fact)

@@ -73,7 +73,7 @@ func (r *Rotation) nodes(ctx context.Context) ([]comms.MemberStatus, error) {
 			continue
 		}
 		for _, addr := range append([]string{m.Client}, r.opts.Routers...) { // A router's public address may only be reachable from outside.
-			answer, _ := r.client.askAt(ctx, addr, comms.Status{}) // then it stays unknown
+			answer, _ := r.client.askAt(ctx, addr, comms.Status{}) // on error, the router's status stays unknown
 			at, _ := answer.(comms.StatusReport)
 			if j := slices.IndexFunc(at.Members, func(of comms.MemberStatus) bool { return of.Boot == m.Boot && !of.Unknown }); j >= 0 {
 				report.Members[i] = at.Members[j]

@@ -53,7 +53,7 @@ func FlagsFirst(app *cli.App, args []string) ([]string, error) {
 			rest = append(rest, args[i])
 		case IsHelp(args[i]):
 			return append(head, "--help"), nil
-		case takesValue && (i+1 == len(args) || args[i+1] == "--dry-run"): // An empty shell variable must not cancel a dry run.
+		case takesValue && (i+1 == len(args) || args[i+1] == "--dry-run"): // In "--flag $EMPTY --dry-run", the flag must not consume --dry-run as its value.
 			return nil, Usagef("%s requires a value; px %s --help lists the flags", args[i], command.Name)
 		case known || looksLikeFlag(args[i]) && !isFreeText(command, len(rest)):
 			flags = append(flags, args[i])

@@ -28,7 +28,7 @@ func explainFlagError(command *cli.Command, err error) error {
 	switch command.Flags[i].(type) {
 	case *cli.BoolFlag:
 		how = "true or false"
-	case *cli.GenericFlag: // TimeFlag
+	case *cli.GenericFlag: // only TimeFlag creates generic flags
 		how = "a time like 30s, 10m, 1h or 2d"
 	case *cli.DurationFlag:
 		how = "a time like 5s, 2m or 1h30m"

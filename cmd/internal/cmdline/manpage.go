@@ -46,9 +46,9 @@ func manualPage(name, usage, synopsis, description, heading string, items []stri
 
 // formatManTables converts the tables in a description to tagged paragraphs, which man wraps to the terminal's width.
 func formatManTables(description string) string {
-	description = regexp.MustCompile(`(?m)^( .*)\n(\S)`).ReplaceAllString(description, "$1\n\n$2") // end of a table
+	description = regexp.MustCompile(`(?m)^( .*)\n(\S)`).ReplaceAllString(description, "$1\n\n$2") // insert a blank line after each table
 	description = regexp.MustCompile(`(?m)^ +(\S.*?) {2,}(\S)`).ReplaceAllString(description, ".TP\n$1\n$2")
-	description = regexp.MustCompile(`(?m)^ {3,}`).ReplaceAllString(description, "") // continuation lines of a row
+	description = regexp.MustCompile(`(?m)^ {3,}`).ReplaceAllString(description, "") // unindent the continuation lines of table rows
 	return strings.ReplaceAll(description, "\n\n", "\n.PP\n")
 }
 

@@ -99,7 +99,7 @@ func replyTarget(ctx context.Context, s *client.Session, room string, seq uint64
 // It calls giveUp if the session cannot recover.
 func watchSession(s *client.Session, notices io.Writer, acks chan<- client.Message, refusals chan<- client.SendFailed, giveUp context.CancelCauseFunc) {
 	var outage textio.Outage
-	var refused error // why the routers now reject the user
+	var refused error // error with which the routers have rejected the user's login; nil if none
 	for {
 		select {
 		case <-outage.Due:
@@ -115,7 +115,7 @@ func watchSession(s *client.Session, notices io.Writer, acks chan<- client.Messa
 				}
 			case client.SendFailed:
 				refusals <- e
-			case client.Left: // All unstored messages have been reported as failed.
+			case client.Left: // The session has left the room, after reporting all unstored messages as failed.
 				if refused != nil {
 					giveUp(refused)
 				}

@@ -21,17 +21,17 @@ type sender struct {
 	parent  context.Context // cancelled by a signal
 	ctx     context.Context // cancelled with parent, by opts.Timeout, or on a fatalSessionError
 	session *client.Session
-	text    string       // empty: send the lines of standard input
+	text    string       // the single message to send; if empty, each line of standard input is sent
 	replyTo comms.Answer // what the first message replies to; zero if it is not a reply
 
 	input     *spool         // standard input; nil if text is given
 	readErr   <-chan error   // receives the result of reading the input; nil afterwards
-	linesRead int            // input lines read completely
+	linesRead int            // number of input lines read completely
 	messages  int            // messages posted so far
 	newest    uint64         // sequence number of the newest acknowledged message
 	posted    map[string]int // input line of each unacknowledged message, by ID
-	unsent    int            // number of lines that were not sent
-	lastLine  int            // the last line that was not sent
+	unsent    int            // number of input lines that could not be sent
+	lastLine  int            // number of the last input line that could not be sent
 	left      bool           // the session has left the room, so nothing more is sent
 	err       error          // why text was not sent, or why reading the input failed
 }
@@ -77,7 +77,7 @@ func (s *sender) run(acks <-chan client.Message, refusals <-chan client.SendFail
 			return s.abortError()
 		}
 	}
-	if s.err != nil && errors.Is(s.err, s.ctx.Err()) { // The reader noticed the cancellation first.
+	if s.err != nil && errors.Is(s.err, s.ctx.Err()) { // The goroutine that reads the input noticed the cancellation first.
 		return s.abortError()
 	}
 	if s.unsent > 0 {
@@ -208,7 +208,7 @@ func (s *sender) abortError() error {
 	over, stopped := "timed out", s.ctx.Err()
 	if cause := context.Cause(s.ctx); s.parent.Err() != nil {
 		over = "interrupted"
-	} else if cause != stopped { // See fatalSessionError.
+	} else if cause != stopped { // The session failed permanently, for example because the login was rejected.
 		over = cause.Error()
 	}
 	err := fmt.Errorf("%s: %s", over, s.describeStored())

@@ -21,8 +21,8 @@ type spool struct {
 
 	mu      sync.Mutex
 	changed sync.Cond // signalled when a field below changes; uses mu
-	memory  []byte    // precedes the data in the file
-	file    *os.File  // nil until it is needed
+	memory  []byte    // unread data, which precedes any data in the file
+	file    *os.File  // temporary overflow file; nil until memory is full
 	from    int64     // file offset at which the unread data starts
 	to      int64     // file offset at which the unread data ends
 	err     error     // set when the input has ended or close was called

@@ -68,7 +68,7 @@ type tailer struct {
 // tailEnd is the position at which px tail --no-follow stops.
 type tailEnd struct {
 	at  uint64 // sequence number of the newest message
-	cut bool   // storage has lost the --since message, so wait for client.Cut first
+	cut bool   // storage has lost the --since message; do not stop before client.Cut reports that
 }
 
 // join joins the room and, with --no-follow, determines where to stop.

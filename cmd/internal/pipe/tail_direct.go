@@ -15,7 +15,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// DirectOptions configures TailDirect. Only Count is optional.
+// DirectOptions configures TailDirect, which follows a user's private rooms and direct messages. Only Count is
+// optional.
 type DirectOptions struct {
 	User    string                     // the account that the session is logged in to
 	Count   int                        // stop after this many messages; 0: never
@@ -24,16 +25,16 @@ type DirectOptions struct {
 }
 
 // directTail holds the state of px tail --direct. It follows all private rooms of a user, including those created
-// while it runs. The facts of the user's personal room list these rooms.
+// while it runs. The state entries (facts) of the user's personal room list these rooms.
 type directTail struct {
 	opts    DirectOptions
 	session *client.Session
 	since   time.Time                 // start of the run, minus the allowed clock skew
-	st      state.State               // holds the facts of the personal room
+	st      state.State               // the personal room's state, which lists the user's private rooms
 	joined  map[string]bool           // rooms that are joined, or are being joined; all values are true
 	last    map[string]comms.Position // newest record received from each room
 
-	facts  chan []comms.Fact // receives the facts of the personal room
+	facts  chan []comms.Fact // receives the state entries of the user's personal room
 	denied chan string       // receives rooms that cannot be joined because the user has no access
 	failed chan error        // receives the error that ends the run
 }
@@ -51,7 +52,7 @@ func TailDirect(ctx context.Context, s *client.Session, opts DirectOptions) erro
 	return d.follow(ctx)
 }
 
-// loadPersonalRoom joins the personal room if necessary, and sends its facts to d.facts.
+// loadPersonalRoom joins the user's personal room if necessary, and sends its state entries to d.facts.
 func (d *directTail) loadPersonalRoom(ctx context.Context) {
 	facts, err := chat.PersonalFacts(ctx, d.session)
 	if err != nil {
@@ -72,8 +73,8 @@ func (d *directTail) fail(err error) {
 	}
 }
 
-// joinListedRoom joins the private room that a fact of the personal room refers to, if the user is a member of it or
-// invited.
+// joinListedRoom joins the private room that a state entry of the user's personal room refers to, if the user is a
+// member of that room or invited to it.
 func (d *directTail) joinListedRoom(ctx context.Context, fact comms.Fact, after *comms.Position) {
 	room := fact.PrivateRoom()
 	if room == "" || fact.Value == "" || d.joined[room] {
@@ -97,12 +98,12 @@ func (d *directTail) joinListedRoom(ctx context.Context, fact comms.Fact, after 
 	}()
 }
 
-// forgetRoom deletes the personal room's facts about a room that the user was removed from. Otherwise the next
-// invitation would change no fact, and would go unnoticed.
+// forgetRoom deletes the personal room's entries about a room that the user was removed from. Otherwise the next
+// invitation would change no entry, and would go unnoticed.
 func (d *directTail) forgetRoom(ctx context.Context, room string) {
 	delete(d.joined, room)
 	if !d.session.Own() {
-		return // While accounts cannot be verified, all private rooms are inaccessible.
+		return // The session is not authenticated, so a denial does not mean that the user was removed.
 	}
 	for _, fact := range d.st.Personal.About(room) {
 		go d.session.SetFact(ctx, comms.PersonalRoom(d.opts.User), comms.Fact{Key: fact.Key}) //nolint:errcheck // best effort, as in px client
@@ -146,7 +147,7 @@ func (d *directTail) follow(ctx context.Context) error {
 					d.forgetRoom(ctx, e.Room)
 				}
 			case client.Cut:
-				if comms.IsPersonal(e.Room) { // The records of recently set facts may be gone.
+				if comms.IsPersonal(e.Room) { // Storage has lost records, which may include recent state changes, so reload the state.
 					go d.loadPersonalRoom(ctx)
 				}
 			case client.Message:

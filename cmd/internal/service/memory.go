@@ -10,7 +10,7 @@ import (
 const (
 	memoryCheckInterval = time.Second
 	idleAllocBytes      = 1 << 20 // most bytes that an idle process allocates between two checks
-	minReturnBytes      = 4 << 20 // smaller amounts are not returned
+	minReturnBytes      = 4 << 20 // least free memory that is worth returning to the OS
 	stackSize           = 4 << 10 // typical size of a goroutine's stack, in bytes
 )
 
@@ -38,7 +38,7 @@ type memoryMonitor struct {
 	samples    []metrics.Sample
 	allocated  uint64 // bytes allocated since the process started
 	returned   uint64 // value of allocated when memory was last returned
-	goroutines uint64 // peak count since memory was last returned
+	goroutines uint64 // peak number of goroutines since memory was last returned
 }
 
 func newMemoryMonitor() *memoryMonitor {
@@ -59,7 +59,7 @@ func (m *memoryMonitor) check() bool {
 	garbage := objects - min(objects, live)
 	goroutines := m.samples[4].Value.Uint64()
 	m.goroutines = max(m.goroutines, goroutines)
-	stacks := (m.goroutines - goroutines) * stackSize // stacks of finished goroutines
+	stacks := (m.goroutines - goroutines) * stackSize // estimated bytes in the stacks of finished goroutines
 	if since > idleAllocBytes || free+garbage+stacks < minReturnBytes || allocs-m.returned+stacks < minReturnBytes {
 		return false
 	}

@@ -12,7 +12,7 @@ import (
 // systemd started the process, followed by the host name.
 func RestartCommand(command string) string {
 	if os.Getenv("SYSTEMD_EXEC_PID") == strconv.Itoa(os.Getpid()) {
-		groups, _ := os.ReadFile("/proc/self/cgroup") // then the command itself is told
+		groups, _ := os.ReadFile("/proc/self/cgroup") // on error, the hint shows command unchanged
 		if start := systemdStartCommand(string(groups)); start != "" {
 			command = start
 		}
