@@ -62,9 +62,9 @@ func (o *operator) query(room string, ask func(context.Context, *client.Session)
 	return askAndClose(o.c, s, room, ask)
 }
 
-// logIn opens a session as user, or with the cluster secret if user is empty. The returned operator is nil unless the
+// logInAsUserOrOperator opens a session as user, or with the cluster secret if user is empty. The returned operator is nil unless the
 // secret is used.
-func logIn(c *cli.Context, user string) (*client.Session, *operator, error) {
+func logInAsUserOrOperator(c *cli.Context, user string) (*client.Session, *operator, error) {
 	if user != "" {
 		s, err := dial(c.Context, c, c.String("router"), client.Options{User: user, EventBuffer: -1})
 		return s, nil, err

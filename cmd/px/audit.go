@@ -64,7 +64,7 @@ func printAuditJSON(acts []comms.Act) error {
 
 // readAuditLog returns up to last of the newest audit entries, oldest first.
 func readAuditLog(c *cli.Context, last int) (acts []comms.Act, err error) {
-	s, operator, err := logIn(c, c.String("user"))
+	s, operator, err := logInAsUserOrOperator(c, c.String("user"))
 	if err != nil {
 		return nil, err
 	}

@@ -48,7 +48,7 @@ func runClient(c *cli.Context) error {
 	room := "" // if it stays empty, the client opens the last open room or the configured one
 	if c.String("room") != "" {
 		var err error
-		if room, err = roomName(c.String("room")); err != nil {
+		if room, err = parseRoomName(c.String("room")); err != nil {
 			return err
 		}
 	}
@@ -106,7 +106,7 @@ func runClient(c *cli.Context) error {
 		}
 	}
 	plain := c.Bool("plain")
-	if why := whyNoScreen(); why != "" && !plain {
+	if why := fullScreenUnavailableReason(); why != "" && !plain {
 		plain = true
 		warn(fmt.Errorf("%s: lines alone, as with --plain", why))
 	}
@@ -123,7 +123,7 @@ func runClient(c *cli.Context) error {
 	if opts.TLS, err = clientTLS(c); err != nil {
 		return err
 	}
-	if opts.Trust, err = trustSource(c); err != nil {
+	if opts.Trust, err = caCertSource(c); err != nil {
 		return err
 	}
 	if opts.Routers, err = parseRouters(config.Router); err != nil {
@@ -153,8 +153,8 @@ func lastRouters(c *cli.Context) (string, error) {
 	return routers, c.Set("tls-ca", trust)
 }
 
-// whyNoScreen returns the reason why the full-screen client cannot run, or "" if it can.
-func whyNoScreen() string {
+// fullScreenUnavailableReason returns the reason why the full-screen client cannot run, or "" if it can.
+func fullScreenUnavailableReason() string {
 	switch name := os.Getenv("TERM"); {
 	case !xterm.IsTerminal(int(os.Stdin.Fd())) || !xterm.IsTerminal(int(os.Stdout.Fd())):
 		return "input or output is no terminal"
@@ -166,9 +166,9 @@ func whyNoScreen() string {
 	return ""
 }
 
-// clientOptions returns the options for the client that px up opens.
-func clientOptions(c *cli.Context, router string) tui.Options {
-	trust, _ := trustSource(c) // the nodes have already read the CA file, so its path is valid
+// upClientOptions returns the options for the client that px up opens.
+func upClientOptions(c *cli.Context, router string) tui.Options {
+	trust, _ := caCertSource(c) // the nodes have already read the CA file, so its path is valid
 	config, err := profile.LoadConfig("")
 	opts := tui.Options{Config: config, Routers: []string{router}, Trust: trust, User: c.String("user"), Public: c.String("public"), Command: service.SelfCommand(), MinTimeout: clientTimeout(), NoColor: os.Getenv("NO_COLOR")}
 	if opts.User == "" {

@@ -59,7 +59,7 @@ func runPlain(c *cli.Context, config profile.Config) (err error) {
 
 // registerCommandLine returns the command that registers user in the cluster at routers.
 func registerCommandLine(c *cli.Context, routers, user string) string {
-	trust, err := trustSource(c)
+	trust, err := caCertSource(c)
 	if err != nil {
 		trust = c.String("tls-ca")
 	}

@@ -37,14 +37,14 @@ func runDelete(c *cli.Context) error {
 	case c.Args().Len() == 2 && from == "" && last == 0:
 		room, seq, err = messageArgs(c)
 	case c.Args().Len() == 1 && from != "" && last > 0:
-		room, err = roomName(c.Args().First())
+		room, err = parseRoomName(c.Args().First())
 	default:
 		err = cmdline.Usagef("px delete takes a room and a message's number, or a room, --from and --last; px delete --help shows examples")
 	}
 	if err != nil {
 		return err
 	}
-	s, operator, err := logIn(c, user)
+	s, operator, err := logInAsUserOrOperator(c, user)
 	if err != nil {
 		return err
 	}
@@ -79,7 +79,7 @@ type deletion struct {
 // history fetches a page of the room's history. Without --user it authenticates with the cluster secret, because
 // private rooms are invisible to guests.
 func (d *deletion) history(q comms.History) (page comms.HistoryPage, err error) {
-	err = d.ask(func(ctx context.Context) (err error) {
+	err = d.requestWithTimeout(func(ctx context.Context) (err error) {
 		if d.operator == nil {
 			page, err = d.session.History(ctx, q)
 			return err
@@ -125,7 +125,7 @@ func (d *deletion) delete(seqs []uint64) error {
 	slices.Sort(seqs)
 	for some := range slices.Chunk(seqs, comms.MaxChanged) {
 		change := comms.DeletionOf(some...)
-		if err := d.ask(func(ctx context.Context) error {
+		if err := d.requestWithTimeout(func(ctx context.Context) error {
 			if d.operator == nil {
 				return d.session.SetFact(ctx, d.room, change)
 			}
@@ -137,8 +137,8 @@ func (d *deletion) delete(seqs []uint64) error {
 	return nil
 }
 
-// ask runs one request to the room's shard. Each request has its own timeout, because deleting a flood requires many.
-func (d *deletion) ask(ask func(context.Context) error) error {
+// requestWithTimeout runs one request to the room's shard. Each request has its own timeout, because deleting a flood requires many.
+func (d *deletion) requestWithTimeout(ask func(context.Context) error) error {
 	defer startWaitNotice(d.c, shardWaitText(d.room)).Stop()
 	return askWithTimeout(d.c, d.room, ask)
 }

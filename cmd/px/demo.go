@@ -41,8 +41,8 @@ func demoCommand() *cli.Command {
 	}
 }
 
-// checkDemo returns a usage error if other users could not connect with these options.
-func checkDemo(opts demo.Options) error {
+// checkDemoAddrs returns a usage error if other users could not connect with these options.
+func checkDemoAddrs(opts demo.Options) error {
 	if why := valueProblem("listen", opts.SSH); why != "" {
 		return cmdline.Usagef("--ssh %q: %s", opts.SSH, why)
 	}
@@ -51,7 +51,7 @@ func checkDemo(opts demo.Options) error {
 	case opts.Public != "" && opts.Listen == "":
 		return cmdline.Usagef("--public says where friends reach --listen: add that")
 	case opts.Public != "":
-		return checkPublic(opts.Public)
+		return checkPublicAddr(opts.Public)
 	case opts.Listen != "" && (host == "" || net.ParseIP(host).IsUnspecified()):
 		return cmdline.Usagef("--listen %s is no address that friends can reach: name one of this machine, or add --public HOST:PORT", opts.Listen)
 	}
@@ -60,14 +60,14 @@ func checkDemo(opts demo.Options) error {
 
 func runDemo(c *cli.Context) (err error) {
 	opts := demo.Options{Listen: c.String("listen"), Public: c.String("public"), SSH: c.String("ssh")}
-	if err := cmp.Or(cmdline.NoArgs(c), checkDemo(opts)); err != nil {
+	if err := cmp.Or(cmdline.NoArgs(c), checkDemoAddrs(opts)); err != nil {
 		return err
 	}
 	program, err := os.Executable()
 	if err != nil {
 		return err
 	}
-	withClient := !c.Bool("no-client") && whyNoScreen() == ""
+	withClient := !c.Bool("no-client") && fullScreenUnavailableReason() == ""
 	if withClient {
 		service.NeverSuspend() // Suspending would also stop the demo's host bot and the simulated users.
 	} else {
@@ -103,7 +103,7 @@ func demoHints(d *demo.Demo, px string) tui.Demo {
 		ways = append(ways, fmt.Sprintf("px client --router %s --room %s", d.Public, demo.Room))
 	}
 	if d.SSH != "" {
-		ways = append(ways, access.SSHCommand(publicSSH(d.SSH, d.Public), "NAME")+" and /join "+demo.Room)
+		ways = append(ways, access.SSHCommand(publicSSHAddr(d.SSH, d.Public), "NAME")+" and /join "+demo.Room)
 	}
 	hints := tui.Demo{
 		AccessInstructions:  "Friends come in with " + strings.Join(ways, ", or with "),
@@ -121,7 +121,7 @@ func demoHints(d *demo.Demo, px string) tui.Demo {
 func runDemoClient(ctx context.Context, d *demo.Demo, user string, hints tui.Demo) error {
 	config, err := profile.LoadConfig("")
 	opts := tui.Options{
-		Config: config, Routers: []string{d.Router}, Room: demo.Room, RunsCluster: true, Demo: &hints, Public: d.Public, SSH: publicSSH(d.SSH, d.Public),
+		Config: config, Routers: []string{d.Router}, Room: demo.Room, RunsCluster: true, Demo: &hints, Public: d.Public, SSH: publicSSHAddr(d.SSH, d.Public),
 		Command: service.SelfCommand(), NoColor: os.Getenv("NO_COLOR"),
 		User: cmp.Or(user, config.User, profile.LastUser(), loginName()),
 	}

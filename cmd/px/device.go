@@ -41,7 +41,7 @@ func recoverUser(c *cli.Context, name string) error {
 		return err
 	}
 	code := comms.NewDeviceCode()
-	err := changeName(c, comms.ChangeName{User: name, Do: comms.RecoverCode, Code: comms.HashDeviceCode(name, code)})
+	err := sendAccountChange(c, comms.ChangeName{User: name, Do: comms.RecoverCode, Code: comms.HashDeviceCode(name, code)})
 	if err == nil {
 		fmt.Fprintf(os.Stderr, "px: the devices that %s had cannot log in any more\n", name)
 		printCode(name, code)

@@ -48,7 +48,7 @@ func authorFlag() cli.Flag {
 
 // messageArgs parses the first two arguments as a room and a message's sequence number.
 func messageArgs(c *cli.Context) (room string, seq uint64, err error) {
-	if room, err = roomName(c.Args().First()); err != nil {
+	if room, err = parseRoomName(c.Args().First()); err != nil {
 		return "", 0, err
 	}
 	seq, err = strconv.ParseUint(c.Args().Get(1), 10, 64)

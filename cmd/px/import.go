@@ -24,7 +24,7 @@ func importCommand() *cli.Command {
 		}),
 		Action: func(c *cli.Context) error {
 			if c.Bool("without-rest") {
-				return endImport(c)
+				return finishPartialImport(c)
 			}
 			if err := cmdline.OneArg(c); err != nil {
 				return err
@@ -44,8 +44,8 @@ func importCommand() *cli.Command {
 	}
 }
 
-// endImport finishes an interrupted import without loading the rest of its file.
-func endImport(c *cli.Context) error {
+// finishPartialImport finishes an interrupted import without loading the rest of its file.
+func finishPartialImport(c *cli.Context) error {
 	if err := cmdline.NoArgs(c); err != nil {
 		return err
 	}
@@ -54,8 +54,8 @@ func endImport(c *cli.Context) error {
 	})
 }
 
-// openToImport wraps open so that it accepts storage with an unfinished import.
-func openToImport(open func(app.Config) (roomlog.Log, error)) func(app.Config) (roomlog.Log, error) {
+// allowUnfinishedImport wraps open so that it accepts storage with an unfinished import.
+func allowUnfinishedImport(open func(app.Config) (roomlog.Log, error)) func(app.Config) (roomlog.Log, error) {
 	return func(cfg app.Config) (roomlog.Log, error) {
 		cfg.Imports = true
 		return open(cfg)

@@ -36,7 +36,7 @@ func runImport(c *cli.Context, done string, open func(app.Config) (roomlog.Log, 
 	if err != nil {
 		return err
 	}
-	return runTransfer(c, done, openToImport(open), func(ctx context.Context, log roomlog.Log, path string, opts transfer.Options) (transfer.Summary, error) {
+	return runTransfer(c, done, allowUnfinishedImport(open), func(ctx context.Context, log roomlog.Log, path string, opts transfer.Options) (transfer.Summary, error) {
 		sum, err := load(ctx, log, path, opts)
 		if err != nil || former.Present == nil {
 			return sum, err

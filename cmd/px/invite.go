@@ -26,7 +26,7 @@ func runInvite(c *cli.Context) error {
 	case args.Len() == 2 && args.Get(1) == "list":
 		return listInvitations(c)
 	case args.Len() == 3 && args.Get(1) == "revoke" && args.Get(2) != "":
-		err := changeName(c, chat.Revocation(operatorName(c), args.Get(2)))
+		err := sendAccountChange(c, chat.Revocation(operatorName(c), args.Get(2)))
 		if err == nil {
 			fmt.Println("the invitation is revoked")
 		}
@@ -86,15 +86,15 @@ func fetchInvitations(c *cli.Context) (list []comms.Invitation, err error) {
 
 // createInvitation prints a code with which new users can register while registration is restricted.
 func createInvitation(c *cli.Context) error {
-	places := c.Int("places")
-	if places < 1 || places > accounts.MaxInvitationUses {
+	uses := c.Int("places")
+	if uses < 1 || uses > accounts.MaxInvitationUses {
 		return cmdline.Usagef("--places is 1 to %d", accounts.MaxInvitationUses)
 	}
 	code := comms.NewDeviceCode()
-	err := changeName(c, comms.ChangeName{User: operatorName(c), Do: comms.Invite, Code: comms.HashInvitation(code), Places: places})
+	err := sendAccountChange(c, comms.ChangeName{User: operatorName(c), Do: comms.Invite, Code: comms.HashInvitation(code), Places: uses})
 	if err == nil {
 		fmt.Println(code)
-		fmt.Fprintf(os.Stderr, "px: good for %s, for a week: px client asks for it, or px people claim --code %s NAME\n", count(places, "new name"), code)
+		fmt.Fprintf(os.Stderr, "px: good for %s, for a week: px client asks for it, or px people claim --code %s NAME\n", count(uses, "new name"), code)
 	}
 	return err
 }

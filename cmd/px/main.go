@@ -80,15 +80,15 @@ func newApp() *cli.App {
 		},
 		OnUsageError: cmdline.OnUsageError,
 	}
-	withChecks(app.Commands)
+	withFlagValidation(app.Commands)
 	for _, name := range []string{"send", "tail", "search", "create", "where", "room"} { // These commands log in as a guest by default.
 		app.Command(name).Action = withGuestHint(app.Command(name).Action)
 	}
 	return app
 }
 
-// withChecks makes the commands validate their flags before they run.
-func withChecks(commands []*cli.Command) []*cli.Command {
+// withFlagValidation makes the commands validate their flags before they run.
+func withFlagValidation(commands []*cli.Command) []*cli.Command {
 	for _, command := range commands {
 		command.OnUsageError = cmdline.OnUsageError
 		before := command.Before

@@ -31,8 +31,8 @@ func connectAccount(ctx context.Context, c *cli.Context, opts client.Options) (*
 	return s, err
 }
 
-// connectFor logs in to access a room. Guests cannot enter private rooms, so for those it logs in as accountName.
-func connectFor(ctx context.Context, c *cli.Context, room string, opts client.Options) (*client.Session, error) {
+// connectForRoom logs in to access a room. Guests cannot enter private rooms, so for those it logs in as accountName.
+func connectForRoom(ctx context.Context, c *cli.Context, room string, opts client.Options) (*client.Session, error) {
 	if !comms.IsPrivate(room) {
 		return dial(ctx, c, c.String("router"), opts)
 	}

@@ -27,7 +27,7 @@ func withPurge(c *cli.Context, since time.Time, do func(context.Context, *admin.
 	if err != nil {
 		return err
 	}
-	log, err := openLog(c)
+	log, err := openStorage(c)
 	if err != nil {
 		return err
 	}

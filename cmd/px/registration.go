@@ -32,25 +32,25 @@ func runRegistration(c *cli.Context) error {
 			return err
 		})
 	}
-	door := accounts.Policy{State: c.Args().Get(1), MinAge: c.Duration("young"), For: c.Duration("for")}
-	if _, ok := accounts.ParsePolicy(door.String()); !ok || c.Args().Len() != 2 || door.MinAge <= 0 {
+	policy := accounts.Policy{State: c.Args().Get(1), MinAge: c.Duration("young"), For: c.Duration("for")}
+	if _, ok := accounts.ParsePolicy(policy.String()); !ok || c.Args().Len() != 2 || policy.MinAge <= 0 {
 		return cmdline.Usagef("px people door takes open, known, invited or shut; px people --help says what they mean")
 	}
-	return changeName(c, comms.ChangeName{User: operatorName(c), Do: comms.SetDoor, Value: door.String()})
+	return sendAccountChange(c, comms.ChangeName{User: operatorName(c), Do: comms.SetDoor, Value: policy.String()})
 }
 
 // describeRegistration formats the registration policy in comms.StatusReport.Door for display.
 func describeRegistration(text string) string {
-	door, known := accounts.ParsePolicy(text)
+	policy, known := accounts.ParsePolicy(text)
 	if !known {
 		return accounts.PolicyOpen
 	}
-	words := door.State
-	if door.State != accounts.PolicyClosed {
-		words += fmt.Sprintf(" (names are new until they are %s old)", cmdline.ShortDuration(door.MinAge))
+	words := policy.State
+	if policy.State != accounts.PolicyClosed {
+		words += fmt.Sprintf(" (names are new until they are %s old)", cmdline.ShortDuration(policy.MinAge))
 	}
-	if !door.Until.IsZero() {
-		words += ", open again " + door.Until.Format("2006-01-02 15:04")
+	if !policy.Until.IsZero() {
+		words += ", open again " + policy.Until.Format("2006-01-02 15:04")
 	}
 	return words
 }

@@ -54,7 +54,7 @@ func roomCommand() *cli.Command {
 			if !c.Args().Present() {
 				return cmdline.Usagef("px room takes a room; px room --help shows an example")
 			}
-			room, err := roomName(c.Args().First())
+			room, err := parseRoomName(c.Args().First())
 			if err != nil {
 				return err
 			}
@@ -247,8 +247,8 @@ func printPageURL(ctx context.Context, s *client.Session, room string, fact comm
 	return err
 }
 
-// roomName validates a room name and strips an optional leading '#'.
-func roomName(typed string) (string, error) {
+// parseRoomName validates a room name and strips an optional leading '#'.
+func parseRoomName(typed string) (string, error) {
 	name := strings.TrimPrefix(typed, "#")
 	if err := comms.CheckRoomName(name); err != nil {
 		return "", cmdline.Usagef("%s", err)
@@ -261,5 +261,5 @@ func roomArg(c *cli.Context) (string, error) {
 	if err := cmdline.OneArg(c); err != nil {
 		return "", err
 	}
-	return roomName(c.Args().First())
+	return parseRoomName(c.Args().First())
 }

@@ -32,7 +32,7 @@ func routerCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			cfg.Name, cfg.Listen, cfg.HTTP = routerName(c.String("name")), c.String("listen"), c.String("http")
+			cfg.Name, cfg.Listen, cfg.HTTP = routerNameOrRandom(c.String("name")), c.String("listen"), c.String("http")
 			log, err := app.OpenLog(cfg)
 			if err != nil {
 				return ignoreCanceled(c.Context, err)
@@ -43,12 +43,12 @@ func routerCommand() *cli.Command {
 				return err
 			}
 			service.HandleReload(c.Context, r.Reload)
-			return serve(c.Context, r.Ready(), func() { printRouter(r) }, r.Run)
+			return serve(c.Context, r.Ready(), func() { printRouterReady(r) }, r.Run)
 		},
 	}
 }
 
-func routerName(name string) string {
+func routerNameOrRandom(name string) string {
 	if name != "" {
 		return name
 	}
@@ -57,7 +57,7 @@ func routerName(name string) string {
 	return "router-" + hex.EncodeToString(b[:])
 }
 
-func printRouter(r *app.Router) {
+func printRouterReady(r *app.Router) {
 	m := r.Self()
 	public := ""
 	if m.Public {

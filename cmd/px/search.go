@@ -40,7 +40,7 @@ func runSearch(c *cli.Context) error {
 			return cmdline.Usagef("px search takes a room and a text, or --all and a text; px search --help shows an example")
 		}
 		var err error
-		if room, err = roomName(words[0]); err != nil {
+		if room, err = parseRoomName(words[0]); err != nil {
 			return err
 		}
 		words = words[1:]
@@ -49,7 +49,7 @@ func runSearch(c *cli.Context) error {
 	if err := comms.CheckSearchText(text); err != nil {
 		return cmdline.Usagef("%s", err)
 	}
-	s, err := connectFor(c.Context, c, room, client.Options{User: c.String("user"), EventBuffer: -1})
+	s, err := connectForRoom(c.Context, c, room, client.Options{User: c.String("user"), EventBuffer: -1})
 	if err != nil {
 		return err
 	}

@@ -61,7 +61,7 @@ func runSend(c *cli.Context) error {
 		user = cmp.Or(user, guestNameForID(id))
 	}
 	connect := func(ctx context.Context) (*client.Session, error) {
-		return connectFor(ctx, c, room, client.Options{User: user})
+		return connectForRoom(ctx, c, room, client.Options{User: user})
 	}
 	return pipe.Send(c.Context, connect, pipe.SendOptions{
 		Room: room, Invite: c.String("to"), Text: text, Input: c.App.Reader, Whole: c.Bool("whole"),
@@ -111,7 +111,7 @@ func sendTarget(c *cli.Context) (room, user string, err error) {
 		if err := cmdline.RequireFlag(c, "room"); err != nil {
 			return "", "", err
 		}
-		room, err = roomName(c.String("room"))
+		room, err = parseRoomName(c.String("room"))
 		return room, c.String("user"), err
 	}
 	if user, err = accountName(c); err == nil {

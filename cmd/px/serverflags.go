@@ -73,7 +73,7 @@ func nodeConfig(c *cli.Context, logTo io.Writer) (app.Config, error) {
 	cfg.SecretFile, cfg.Secret = c.String("secret-file"), os.Getenv("PX_SECRET")
 	cfg.Advertise, cfg.Gossip, cfg.Join, cfg.RoomsFile = c.String("advertise"), c.String("gossip"), c.StringSlice("join"), c.String("rooms")
 	if cfg.Public = c.String("public"); cfg.Public != "" {
-		if err := checkPublic(cfg.Public); err != nil {
+		if err := checkPublicAddr(cfg.Public); err != nil {
 			return app.Config{}, err
 		}
 	}
@@ -102,7 +102,7 @@ func nodeConfig(c *cli.Context, logTo io.Writer) (app.Config, error) {
 		}
 		cfg.Retention = comms.Keeps(facts[0].Value)
 	}
-	if cfg.LimitExempt, err = sharedAddresses(c.StringSlice("shared-address")); err != nil {
+	if cfg.LimitExempt, err = parseLimitExempt(c.StringSlice("shared-address")); err != nil {
 		return app.Config{}, err
 	}
 	var bad string
@@ -136,8 +136,8 @@ func limitFlagValue(c *cli.Context, name string) (int, error) {
 	return 0, nil
 }
 
-// checkPublic returns an error if addr is not one that clients can dial.
-func checkPublic(addr string) error {
+// checkPublicAddr returns an error if addr is not one that clients can dial.
+func checkPublicAddr(addr string) error {
 	host, port, err := net.SplitHostPort(addr)
 	if err != nil || host == "" || port == "" || port == "0" || len(addr) > membership.MaxAddr {
 		return cmdline.Usagef("--public %q: give the host and the port at which people reach this router, such as chat.example.org:8080", addr)
@@ -145,9 +145,9 @@ func checkPublic(addr string) error {
 	return nil
 }
 
-// sharedAddresses parses --shared-address, the networks that are exempt from per-address limits. It adds the loopback
+// parseLimitExempt parses --shared-address, the networks that are exempt from per-address limits. It adds the loopback
 // networks unless one of the values is "none".
-func sharedAddresses(values []string) ([]netip.Prefix, error) {
+func parseLimitExempt(values []string) ([]netip.Prefix, error) {
 	shared := limits.Loopback()
 	if i := slices.Index(values, "none"); i >= 0 {
 		shared, values = shared[:0], slices.Delete(slices.Clone(values), i, i+1)

@@ -41,12 +41,12 @@ func shardCommand() *cli.Command {
 				return err
 			}
 			service.HandleReload(c.Context, s.Reload)
-			return serve(c.Context, s.Ready(), func() { printShard(s) }, s.Run)
+			return serve(c.Context, s.Ready(), func() { printShardReady(s) }, s.Run)
 		},
 	}
 }
 
-func printShard(s *app.Shard) {
+func printShardReady(s *app.Shard) {
 	m := s.Self()
 	fmt.Printf("ready shard %s client=%s gossip=%s\n", m.Name, m.Client, m.Gossip)
 }

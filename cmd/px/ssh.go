@@ -58,7 +58,7 @@ func runSSH(c *cli.Context) error {
 		return cmdline.Usagef("--places %d: at least one person has to have a place", opts.MaxSessions)
 	}
 	var err error
-	if opts.LimitExempt, err = sharedAddresses(c.StringSlice("shared-address")); err != nil {
+	if opts.LimitExempt, err = parseLimitExempt(c.StringSlice("shared-address")); err != nil {
 		return err
 	}
 	if opts.Logger, err = loggerTo(c, os.Stderr); err != nil {
@@ -189,12 +189,12 @@ func startEmbeddedSSH(ctx context.Context, c *cli.Context, cfg app.Config, route
 			cfg.Logger.Error("nobody comes in over ssh", "err", err)
 		}
 	}()
-	return publicSSH(server.listener.Addr().String(), cfg.Public), func() { <-ended }, nil
+	return publicSSHAddr(server.listener.Addr().String(), cfg.Public), func() { <-ended }, nil
 }
 
-// publicSSH returns the address of a gateway beside a router with a public address. A gateway that listens on all
+// publicSSHAddr returns the address of a gateway beside a router with a public address. A gateway that listens on all
 // interfaces is reached at the router's public host.
-func publicSSH(listening, public string) string {
+func publicSSHAddr(listening, public string) string {
 	host, port, err := net.SplitHostPort(listening)
 	publicHost, _, noPublic := net.SplitHostPort(public)
 	if err != nil || noPublic != nil || !net.ParseIP(host).IsUnspecified() {

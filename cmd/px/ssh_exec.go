@@ -54,12 +54,12 @@ func (v *remoteUser) run(ctx context.Context, args []string) (exit int) {
 		fmt.Fprintln(v.errs, "px: this is a chat, without a shell or files: its commands are "+commands)
 		return exitFailed
 	}
-	args, err := cmdline.FlagsFirst(app, append([]string{app.Name, name}, withRoom(command, args[1:])...))
+	args, err := cmdline.FlagsFirst(app, append([]string{app.Name, name}, insertRoomFlag(command, args[1:])...))
 	switch {
 	case err != nil:
 	case slices.Equal(args[2:], []string{"--help"}):
 		app.Setup()
-		cli.HelpPrinter(remoteWriter{v.out}, cli.CommandHelpTemplate, command)
+		cli.HelpPrinter(commandPrefixStripper{v.out}, cli.CommandHelpTemplate, command)
 	default:
 		ctx = context.WithValue(ctx, remoteUserKey{}, v)
 		err = app.RunContext(ctx, args)
@@ -79,7 +79,7 @@ func (v *remoteUser) app() *cli.App {
 		command.HideHelp = true // Avoid a data race: the library writes to one --help flag that all commands share.
 	}
 	return &cli.App{
-		Name: "px", Commands: withChecks(commands), Reader: v.in, Writer: v.out, ErrWriter: remoteWriter{v.errs},
+		Name: "px", Commands: withFlagValidation(commands), Reader: v.in, Writer: v.out, ErrWriter: commandPrefixStripper{v.errs},
 		HideHelp: true, ExitErrHandler: func(*cli.Context, error) {},
 	}
 }
@@ -93,8 +93,8 @@ func timeInUserZone(c *cli.Context, unixMilli int64) time.Time {
 	return at
 }
 
-// withRoom inserts --room before the first argument of send and tail, unless a flag has already named the target.
-func withRoom(command *cli.Command, args []string) []string {
+// insertRoomFlag inserts --room before the first argument of send and tail, unless a flag has already named the target.
+func insertRoomFlag(command *cli.Command, args []string) []string {
 	for i := 0; i < len(args) && (command.Name == "send" || command.Name == "tail"); i++ {
 		known, takesValue := cmdline.KnownFlag(command, args[i])
 		switch {
@@ -109,12 +109,12 @@ func withRoom(command *cli.Command, args []string) []string {
 	return args
 }
 
-// remoteWriter strips "px " from command names in its output, because SSH users type them without it.
-type remoteWriter struct{ io.Writer }
+// commandPrefixStripper strips "px " from command names in its output, because SSH users type them without it.
+type commandPrefixStripper struct{ io.Writer }
 
 var pxCommand = regexp.MustCompile(`\bpx (send|tail|search|rooms|COMMAND)\b`)
 
-func (w remoteWriter) Write(b []byte) (int, error) {
+func (w commandPrefixStripper) Write(b []byte) (int, error) {
 	_, err := w.Writer.Write(pxCommand.ReplaceAll(b, []byte("$1")))
 	return len(b), err
 }

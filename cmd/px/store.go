@@ -52,8 +52,8 @@ func storeConfig(c *cli.Context) app.Config {
 	}
 }
 
-// openLog opens the existing storage that the flags select.
-func openLog(c *cli.Context) (roomlog.Log, error) {
+// openStorage opens the existing storage that the flags select.
+func openStorage(c *cli.Context) (roomlog.Log, error) {
 	if err := resolveDataDir(c); err != nil {
 		return nil, err
 	}

@@ -69,11 +69,11 @@ func runTail(c *cli.Context) error {
 	if err := cmp.Or(cmdline.RequireFlag(c, "room"), cmdline.NoArgs(c)); err != nil {
 		return err
 	}
-	room, err := roomName(c.String("room"))
+	room, err := parseRoomName(c.String("room"))
 	if err != nil {
 		return err
 	}
-	s, err := connectFor(c.Context, c, room, client.Options{User: c.String("user")})
+	s, err := connectForRoom(c.Context, c, room, client.Options{User: c.String("user")})
 	if err != nil {
 		return err
 	}

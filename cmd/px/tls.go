@@ -58,8 +58,8 @@ func clientTLS(c *cli.Context) (*tls.Config, error) {
 	return tlsconn.Roots(c.String("tls-ca"))
 }
 
-// trustSource returns the CA certificates that clientTLS uses, in the form that profile.KeepRouters expects.
-func trustSource(c *cli.Context) (string, error) {
+// caCertSource returns the CA certificates that clientTLS uses, in the form that profile.KeepRouters expects.
+func caCertSource(c *cli.Context) (string, error) {
 	switch ca := c.String("tls-ca"); {
 	case ca != "":
 		return filepath.Abs(ca)

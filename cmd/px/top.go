@@ -65,7 +65,7 @@ func runTop(c *cli.Context) error {
 	switch {
 	case c.Bool("json"):
 		return printReports(c, opts)
-	case c.Bool("once") || whyNoScreen() != "":
+	case c.Bool("once") || fullScreenUnavailableReason() != "":
 		width, _, err := xterm.GetSize(int(os.Stdout.Fd()))
 		if err != nil || width == 0 {
 			width = 140 // wide enough for all columns
@@ -114,9 +114,9 @@ var errOldRouter = errors.New("the router runs an earlier px, which does not tel
 // topAdmin fetches reports and drains shards for px top with the cluster secret. It rereads the secret for every
 // request, because the secret may be rotated.
 type topAdmin struct {
-	c       *cli.Context
-	routers []string // the router that responded last comes first
-	reached bool     // a router has responded before, so the address is right
+	c           *cli.Context
+	routers     []string // the router that responded last comes first
+	everReached bool     // a router has responded before, so the address is right
 }
 
 // fetch requests a report from the first router that responds.
@@ -134,7 +134,7 @@ func (w *topAdmin) fetch(ctx context.Context, focus comms.Focus) (comms.StatusRe
 		var refused *comms.Error
 		switch report, _ := answer.(comms.StatusReport); {
 		case err == nil:
-			w.reached = true
+			w.everReached = true
 			return requireActivity(report, nil)
 		case ctx.Err() != nil:
 			return report, ctx.Err()
@@ -144,7 +144,7 @@ func (w *topAdmin) fetch(ctx context.Context, focus comms.Focus) (comms.StatusRe
 			err = admin.ExplainSecret(secretSource(w.c), "the router at "+addr, err)
 		case tlsconn.IsConfigError(err):
 			err = fmt.Errorf("router %s: %w", addr, err)
-		case w.reached:
+		case w.everReached:
 			err = fmt.Errorf("no router answers at %s", w.c.String("router"))
 		default:
 			err = fmt.Errorf("no router answers at %s (%s)", w.c.String("router"), routerHint(w.routers))

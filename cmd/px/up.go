@@ -38,7 +38,7 @@ func runUp(c *cli.Context) error {
 	if err := cmdline.NoArgs(c); err != nil {
 		return err
 	}
-	withClient := !c.Bool("no-client") && whyNoScreen() == ""
+	withClient := !c.Bool("no-client") && fullScreenUnavailableReason() == ""
 	logTo := io.Writer(os.Stderr)
 	if !withClient {
 		service.HandleReload(c.Context, func() {})
@@ -59,7 +59,7 @@ func runUp(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	cfg.Name, cfg.Listen, cfg.HTTP = routerName(""), c.String("listen"), c.String("http")
+	cfg.Name, cfg.Listen, cfg.HTTP = routerNameOrRandom(""), c.String("listen"), c.String("http")
 	cfg.RestartCommand = "it is a part of px up: end that, and start it again"
 	notice := startWaitNotice(c, "waiting for the rooms on "+cfg.StoreLocation()) // Print this on the terminal, because the log may go to a file.
 	defer notice.Stop()
@@ -87,12 +87,12 @@ func runUp(c *cli.Context) error {
 	notice.Stop()
 	if !withClient {
 		for _, s := range up.Shards {
-			printShard(s)
+			printShardReady(s)
 		}
-		printRouter(up.Router)
+		printRouterReady(up.Router)
 		service.NotifySystemd()
 	}
-	opts := clientOptions(c, up.Router.Addr())
+	opts := upClientOptions(c, up.Router.Addr())
 	sshAddress, sshEnded, err := startEmbeddedSSH(ctx, c, cfg, up.Router.Addr(), func(ready string) {
 		if withClient {
 			cfg.Logger.Info(ready)

@@ -79,13 +79,15 @@ func checkBlockable(name string) error {
 // userSubcommands holds the subcommands of px people that act on one username. The caller validates the name.
 var userSubcommands = map[string]func(c *cli.Context, name string) error{
 	"claim": registerUser, "unclaim": unregisterUser, "device": addDevice, "devices": listDevices, "remove": removeDevice, "code": recoverUser, "export": exportUser, "delete": deleteUser, "undelete": undeleteUser,
-	"appoint": accountChange(comms.AppointName), "dismiss": accountChange(comms.DismissName),
-	"keep": accountChange(comms.KeepName), "unkeep": accountChange(comms.UnkeepName), "block": accountChange(comms.BlockName), "unblock": accountChange(comms.UnblockName),
+	"appoint": operatorSubcommand(comms.AppointName), "dismiss": operatorSubcommand(comms.DismissName),
+	"keep": operatorSubcommand(comms.KeepName), "unkeep": operatorSubcommand(comms.UnkeepName), "block": operatorSubcommand(comms.BlockName), "unblock": operatorSubcommand(comms.UnblockName),
 }
 
-// accountChange returns a subcommand that applies the change do to a username, as an operator.
-func accountChange(do string) func(c *cli.Context, name string) error {
-	return func(c *cli.Context, name string) error { return changeName(c, comms.ChangeName{User: name, Do: do}) }
+// operatorSubcommand returns a subcommand that applies the change do to a username, as an operator.
+func operatorSubcommand(do string) func(c *cli.Context, name string) error {
+	return func(c *cli.Context, name string) error {
+		return sendAccountChange(c, comms.ChangeName{User: name, Do: do})
+	}
 }
 
 // registerUser registers an account or, with a device code, adds this device to one.
@@ -145,8 +147,8 @@ func useKnownKey(name string, routers []string, known string) error {
 	return profile.SaveKey(name, routers, key)
 }
 
-// changeName sends an account or registration change, as --user or with the cluster secret.
-func changeName(c *cli.Context, change comms.ChangeName) error {
+// sendAccountChange sends an account or registration change, as --user or with the cluster secret.
+func sendAccountChange(c *cli.Context, change comms.ChangeName) error {
 	change.Why = c.String("why")
 	if user := c.String("user"); user != "" && !accounts.OperatorsMay(change.Do) && change.Do != comms.Invite && change.Do != comms.RevokeInvitation {
 		return cmdline.Usagef("px people %s takes the cluster's secret, and no --user", c.Args().First())
@@ -164,7 +166,7 @@ func changeName(c *cli.Context, change comms.ChangeName) error {
 
 // listUsers prints all registered, reserved and blocked names.
 func listUsers(c *cli.Context) error {
-	log, err := openLog(c)
+	log, err := openStorage(c)
 	if err != nil {
 		return err
 	}

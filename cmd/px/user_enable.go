@@ -16,7 +16,7 @@ import (
 // enableAccounts runs px people on. It upgrades storage to the version that supports accounts and room settings
 // (facts).
 func enableAccounts(c *cli.Context) error {
-	log, err := openLog(c)
+	log, err := openStorage(c)
 	if err != nil {
 		return err
 	}

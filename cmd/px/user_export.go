@@ -26,7 +26,7 @@ func exportUser(c *cli.Context, name string) error {
 			return fmt.Errorf("this computer has no key for %s, and without one it takes the cluster's secret: %w", name, err)
 		}
 	}
-	s, operator, err := logIn(c, user)
+	s, operator, err := logInAsUserOrOperator(c, user)
 	if err != nil {
 		return err
 	}

@@ -44,7 +44,7 @@ func webhookCommand() *cli.Command {
 			if err := comms.CheckOwnName(name); err != nil {
 				return cmdline.Usagef("%s", err)
 			}
-			room, err := roomName(c.Args().Get(1))
+			room, err := parseRoomName(c.Args().Get(1))
 			if err != nil {
 				return err
 			}

@@ -124,8 +124,8 @@ func (c *Client) AskNode(ctx context.Context, addr string, command comms.Command
 	return app.AskAsOperator(ctx, c.opts.Dial, addr, c.secret.Present, command)
 }
 
-// askAt sends a command to the router at addr, for data that only that router has.
-func (c *Client) askAt(ctx context.Context, addr string, command comms.Command) (comms.Event, error) {
+// askRouterAt sends a command to the router at addr, for data that only that router has.
+func (c *Client) askRouterAt(ctx context.Context, addr string, command comms.Command) (comms.Event, error) {
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
 	return c.AskNode(ctx, addr, command)
@@ -162,7 +162,7 @@ func (c *Client) AskRouter(ctx context.Context, s *client.Session, command comms
 		if m.Role != string(membership.RoleRouter) {
 			continue
 		}
-		if answer, err = c.askAt(ctx, m.Client, command); err == nil {
+		if answer, err = c.askRouterAt(ctx, m.Client, command); err == nil {
 			break
 		}
 		err = ExplainSecret(c.opts.SecretSource, "the router at "+m.Client, err)

@@ -33,7 +33,7 @@ func (p *Purge) RecentLogins(ctx context.Context, networks []netip.Prefix) (all 
 	if err != nil {
 		return nil, nil, err
 	}
-	lost, uncertain, err := p.lostLogins(ctx, known)
+	lost, uncertain, err := p.unrecordedLogins(ctx, known)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -52,7 +52,7 @@ func (p *Purge) RecentLogins(ctx context.Context, networks []netip.Prefix) (all 
 	for name, arrivals := range known.byName {
 		e := entries[name]
 		for _, a := range arrivals {
-			if isFrom(a, networks) && a.Time >= max(byName[name].Time, p.since.UnixMilli()) && !e.Keyless && !e.Operator {
+			if isFromNetworks(a, networks) && a.Time >= max(byName[name].Time, p.since.UnixMilli()) && !e.Keyless && !e.Operator {
 				byName[name] = Login{Arrival: a, InvitedBy: e.InvitedBy, since: e.Since}
 			}
 		}
@@ -61,7 +61,7 @@ func (p *Purge) RecentLogins(ctx context.Context, networks []netip.Prefix) (all 
 	return slices.SortedFunc(maps.Values(byName), func(a, b Login) int { return cmp.Compare(a.Time, b.Time) }), uncertain, nil
 }
 
-func isFrom(a comms.Arrival, networks []netip.Prefix) bool {
+func isFromNetworks(a comms.Arrival, networks []netip.Prefix) bool {
 	addr, err := netip.ParseAddr(a.From)
 	return len(networks) == 0 || err == nil && slices.ContainsFunc(networks, func(n netip.Prefix) bool { return n.Contains(addr) })
 }
@@ -106,7 +106,7 @@ func (c *Client) loginsAt(ctx context.Context, addr string) (all []comms.Arrival
 		if len(all) > 0 {
 			ask.After = all[len(all)-1].User
 		}
-		answer, err := c.askAt(ctx, addr, ask)
+		answer, err := c.askRouterAt(ctx, addr, ask)
 		if err != nil {
 			return nil, err
 		}

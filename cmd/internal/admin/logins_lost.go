@@ -16,10 +16,10 @@ import (
 // Routers keep recent logins in memory only, so a router that restarts or fails loses them. Storage still shows which
 // accounts are new and which guests have posted, but not their addresses.
 
-// lostLogins returns the new accounts and the posting guests whose login no router has recorded. recent are those who
+// unrecordedLogins returns the new accounts and the posting guests whose login no router has recorded. recent are those who
 // count as having logged in during the period. A guest is uncertain unless a router's restart explains the missing login:
 // the guest may have been connected for longer than routers keep logins, or through a router that does not answer.
-func (p *Purge) lostLogins(ctx context.Context, known routerLogins) (recent []Login, uncertain []string, err error) {
+func (p *Purge) unrecordedLogins(ctx context.Context, known routerLogins) (recent []Login, uncertain []string, err error) {
 	guests, err := p.postingGuests(ctx)
 	if err != nil {
 		return nil, nil, err
@@ -61,13 +61,13 @@ func (p *Purge) postingGuests(ctx context.Context) (map[string]int64, error) {
 	}
 	var tasks []func() error
 	for partition := range membership.Partitions {
-		tasks = append(tasks, func() error { return p.eachRecent(ctx, partition, note) })
+		tasks = append(tasks, func() error { return p.eachRecentPublicRecord(ctx, partition, note) })
 	}
 	return guests, runParallel(tasks)
 }
 
-// eachRecent calls visit for each record from the period in a partition's public rooms. Guests cannot enter private ones.
-func (p *Purge) eachRecent(ctx context.Context, partition int, visit func(*roomlog.Record)) error {
+// eachRecentPublicRecord calls visit for each record from the period in a partition's public rooms. Guests cannot enter private ones.
+func (p *Purge) eachRecentPublicRecord(ctx context.Context, partition int, visit func(*roomlog.Record)) error {
 	for room, err := range roomlog.EachRoom(ctx, p.log, partition, "") {
 		if err != nil {
 			return err

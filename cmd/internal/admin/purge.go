@@ -31,14 +31,14 @@ func NewPurge(c *Client, session *client.Session, log roomlog.Log, names *accoun
 	return &Purge{client: c, session: session, log: log, names: names, since: since}
 }
 
-// SelectUsers returns the users to remove: those in typed, which the operator has listed, or else all recent guests
+// SelectUsers returns the users to remove: those in listed, which the operator has named, or else all recent guests
 // and new accounts from networks. The result names maps each user name to whether it is a registered account. Older
 // accounts that logged in recently are not removed, and neither are users whose login no router recorded (uncertain;
 // see RecentLogins).
-func (p *Purge) SelectUsers(ctx context.Context, typed []string, networks []netip.Prefix) (names, older map[string]bool, uncertain []string, err error) {
+func (p *Purge) SelectUsers(ctx context.Context, listed []string, networks []netip.Prefix) (names, older map[string]bool, uncertain []string, err error) {
 	names, older = map[string]bool{}, map[string]bool{}
-	if len(typed) > 0 {
-		for _, name := range typed {
+	if len(listed) > 0 {
+		for _, name := range listed {
 			names[name] = p.names.Claimed(name)
 		}
 		return names, nil, nil, nil
@@ -57,24 +57,24 @@ func (p *Purge) SelectUsers(ctx context.Context, typed []string, networks []neti
 // RemoveUsers blocks the users that SelectUsers returned, and deletes their activity. rejected has an error for each
 // name that could not be blocked.
 func (p *Purge) RemoveUsers(ctx context.Context, names map[string]bool) (rejected []error, err error) {
-	if rejected, err = p.block(ctx, names); err != nil {
+	if rejected, err = p.blockUsers(ctx, names); err != nil {
 		return nil, err
 	}
-	return rejected, p.undo(ctx, names, purgeFacts)
+	return rejected, p.revertActivity(ctx, names, purgeFacts)
 }
 
 // guestBlockTime is how long a purge blocks a guest's name. It is limited because someone else may want the name
 // later.
 const guestBlockTime = 24 * time.Hour
 
-// block blocks accounts permanently and guests for guestBlockTime. A name that the cluster refuses to block does not
+// blockUsers blocks accounts permanently and guests for guestBlockTime. A name that the cluster refuses to block does not
 // stop the others: rejected has an error for each such name.
-func (p *Purge) block(ctx context.Context, names map[string]bool) (rejected []error, err error) {
+func (p *Purge) blockUsers(ctx context.Context, names map[string]bool) (rejected []error, err error) {
 	var mu sync.Mutex
 	var tasks []func() error
-	for name, own := range names {
+	for name, isAccount := range names {
 		change := comms.ChangeName{User: name, Do: comms.BlockName, Why: p.client.opts.Why}
-		if !own {
+		if !isAccount {
 			change.Value = guestBlockTime.String()
 		}
 		tasks = append(tasks, func() error {

@@ -20,7 +20,7 @@ func (p *Purge) DeleteUser(ctx context.Context, name string) error {
 		return err
 	}
 	factsFor := func(d query.UserActivity) []comms.Fact { return append(d.UndoFacts(), d.Roles...) }
-	if err := p.undo(ctx, map[string]bool{name: true}, factsFor); err != nil {
+	if err := p.revertActivity(ctx, map[string]bool{name: true}, factsFor); err != nil {
 		return err
 	}
 	return p.closePersonalRoom(ctx, name)

@@ -49,9 +49,9 @@ func (p *Purge) findActivityIn(ctx context.Context, names map[string]bool, searc
 	return all, err
 }
 
-// undo reverts the activity of users who have just been blocked, by applying the room state changes (facts) that
+// revertActivity reverts the activity of users who have just been blocked, by applying the room state changes (facts) that
 // factsFor returns. It makes a second pass once all nodes know of the block.
-func (p *Purge) undo(ctx context.Context, names map[string]bool, factsFor func(query.UserActivity) []comms.Fact) error {
+func (p *Purge) revertActivity(ctx context.Context, names map[string]bool, factsFor func(query.UserActivity) []comms.Fact) error {
 	known := time.Now().Add(blockPropagation)
 	hasReactions := map[int]bool{} // partitions in which the users have added reactions
 	for isLast := false; ; isLast = true {

@@ -62,10 +62,10 @@ func (r *Rotation) AddNext(ctx context.Context) error {
 	case r.client.secret.Next != nil:
 		return nil
 	}
-	if err := r.await(ctx, "tell which secrets they accept", func(string) bool { return true }); err != nil {
+	if err := r.awaitNodeSecrets(ctx, "tell which secrets they accept", func(string) bool { return true }); err != nil {
 		return err
 	}
-	return r.save(ctx, comms.SecretNew, membership.Secret{Present: r.client.secret.Present, Next: membership.NewSecret()})
+	return r.commitStep(ctx, comms.SecretNew, membership.Secret{Present: r.client.secret.Present, Next: membership.NewSecret()})
 }
 
 // UseNext makes the new secret the current one. Nodes still accept the former secret.
@@ -79,7 +79,7 @@ func (r *Rotation) UseNext(ctx context.Context) error {
 	if err := r.AwaitNextAccepted(ctx); err != nil {
 		return err
 	}
-	return r.save(ctx, comms.SecretUse, membership.Secret{Present: r.client.secret.Next, Former: r.client.secret.Present})
+	return r.commitStep(ctx, comms.SecretUse, membership.Secret{Present: r.client.secret.Next, Former: r.client.secret.Present})
 }
 
 // ticketRenewalTime is how long routers may take to send their clients tickets signed with the new secret.
@@ -102,33 +102,33 @@ func (r *Rotation) DropFormer(ctx context.Context) error {
 	if ctxtime.Sleep(ctx, ticketRenewalTime) != nil {
 		return service.ErrInterrupted
 	}
-	return r.save(ctx, comms.SecretDrop, membership.Secret{Present: r.client.secret.Present})
+	return r.commitStep(ctx, comms.SecretDrop, membership.Secret{Present: r.client.secret.Present})
 }
 
 // AwaitNextAccepted waits until all nodes accept the new secret. Its error lists the lagging nodes.
 func (r *Rotation) AwaitNextAccepted(ctx context.Context) error {
 	next := secretFingerprint(r.client.secret.Next)
-	return r.await(ctx, "accept the new secret", func(fingerprints string) bool { return strings.Contains(fingerprints, next) })
+	return r.awaitNodeSecrets(ctx, "accept the new secret", func(fingerprints string) bool { return strings.Contains(fingerprints, next) })
 }
 
 // AwaitCurrentInUse waits until all nodes sign with the current secret. Its error lists the lagging nodes.
 func (r *Rotation) AwaitCurrentInUse(ctx context.Context) error {
 	present := secretFingerprint(r.client.secret.Present)
-	return r.await(ctx, "use the new secret", func(fingerprints string) bool { return strings.HasPrefix(fingerprints, present) })
+	return r.awaitNodeSecrets(ctx, "use the new secret", func(fingerprints string) bool { return strings.HasPrefix(fingerprints, present) })
 }
 
 // AwaitFormerDropped waits until all nodes reject the former secret. Its error lists the lagging nodes.
 func (r *Rotation) AwaitFormerDropped(ctx context.Context) error {
 	present := secretFingerprint(r.client.secret.Present)
-	return r.await(ctx, "have given the former secret up", func(fingerprints string) bool { return fingerprints == present })
+	return r.awaitNodeSecrets(ctx, "have given the former secret up", func(fingerprints string) bool { return fingerprints == present })
 }
 
 // secretFingerprint returns the fingerprint by which nodes report a secret (see comms.Keys.Secrets).
 func secretFingerprint(secret []byte) string { return comms.NewKeys(secret).Secrets() }
 
-// save records a step in the cluster, and then writes the secret file. Nodes only reload the file once the cluster
+// commitStep records a step in the cluster, and then writes the secret file. Nodes only reload the file once the cluster
 // has recorded that a rotation is under way.
-func (r *Rotation) save(ctx context.Context, step string, secret membership.Secret) error {
+func (r *Rotation) commitStep(ctx context.Context, step string, secret membership.Secret) error {
 	ctx, cancel := context.WithTimeout(ctx, r.client.opts.Timeout)
 	defer cancel()
 	err := r.client.Change(ctx, r.session, comms.ChangeName{
@@ -143,8 +143,8 @@ func (r *Rotation) save(ctx context.Context, step string, secret membership.Secr
 	return err
 }
 
-// checkFile returns an error if another operator has changed the secret file in the meantime.
-func (r *Rotation) checkFile() error {
+// checkFileUnchanged returns an error if another operator has changed the secret file in the meantime.
+func (r *Rotation) checkFileUnchanged() error {
 	if r.opts.File == "" {
 		return nil
 	}

@@ -17,13 +17,13 @@ import (
 // secretReloadTimeout is how long nodes may take to load a new secret. They check twice a second.
 const secretReloadTimeout = 3 * time.Second
 
-// await waits until wanted accepts every node's secret fingerprints (comms.MemberStatus.Secrets). Its error lists the
+// awaitNodeSecrets waits until wanted accepts every node's secret fingerprints (comms.MemberStatus.Secrets). Its error lists the
 // lagging nodes; do describes the expected state for that message.
-func (r *Rotation) await(ctx context.Context, do string, wanted func(fingerprints string) bool) error {
+func (r *Rotation) awaitNodeSecrets(ctx context.Context, do string, wanted func(fingerprints string) bool) error {
 	for deadline := time.Now().Add(secretReloadTimeout); ; {
-		members, err := r.nodes(ctx)
+		members, err := r.nodeStatuses(ctx)
 		if err == nil {
-			err = r.checkFile()
+			err = r.checkFileUnchanged()
 		}
 		if err != nil {
 			return err
@@ -53,9 +53,9 @@ func (r *Rotation) await(ctx context.Context, do string, wanted func(fingerprint
 	}
 }
 
-// nodes returns the status of all nodes. A router knows the status of all shards but not of other routers, so each
+// nodeStatuses returns the status of all nodes. A router knows the status of all shards but not of other routers, so each
 // router is queried separately.
-func (r *Rotation) nodes(ctx context.Context) ([]comms.MemberStatus, error) {
+func (r *Rotation) nodeStatuses(ctx context.Context) ([]comms.MemberStatus, error) {
 	ctx, cancel := context.WithTimeout(ctx, r.client.opts.Timeout)
 	defer cancel()
 	report, err := r.session.Status(ctx)
@@ -73,7 +73,7 @@ func (r *Rotation) nodes(ctx context.Context) ([]comms.MemberStatus, error) {
 			continue
 		}
 		for _, addr := range append([]string{m.Client}, r.opts.Routers...) { // A router's public address may only be reachable from outside.
-			answer, _ := r.client.askAt(ctx, addr, comms.Status{}) // on error, the router's status stays unknown
+			answer, _ := r.client.askRouterAt(ctx, addr, comms.Status{}) // on error, the router's status stays unknown
 			at, _ := answer.(comms.StatusReport)
 			if j := slices.IndexFunc(at.Members, func(of comms.MemberStatus) bool { return of.Boot == m.Boot && !of.Unknown }); j >= 0 {
 				report.Members[i] = at.Members[j]
@@ -87,7 +87,7 @@ func (r *Rotation) nodes(ctx context.Context) ([]comms.MemberStatus, error) {
 // askRouter sends a command to the first router in opts.Routers that responds.
 func (r *Rotation) askRouter(ctx context.Context, command comms.Command) (answer comms.Event, err error) {
 	for _, addr := range r.opts.Routers {
-		answer, err = r.client.askAt(ctx, addr, command)
+		answer, err = r.client.askRouterAt(ctx, addr, command)
 		if _, refused := errors.AsType[*comms.Error](err); err == nil || refused {
 			return answer, err
 		}

@@ -24,16 +24,16 @@ type sender struct {
 	text    string       // the single message to send; if empty, each line of standard input is sent
 	replyTo comms.Answer // what the first message replies to; zero if it is not a reply
 
-	input     *spool         // standard input; nil if text is given
-	readErr   <-chan error   // receives the result of reading the input; nil afterwards
-	linesRead int            // number of input lines read completely
-	messages  int            // messages posted so far
-	newest    uint64         // sequence number of the newest acknowledged message
-	posted    map[string]int // input line of each unacknowledged message, by ID
-	unsent    int            // number of input lines that could not be sent
-	lastLine  int            // number of the last input line that could not be sent
-	left      bool           // the session has left the room, so nothing more is sent
-	err       error          // why text was not sent, or why reading the input failed
+	input          *spool         // standard input; nil if text is given
+	readErr        <-chan error   // receives the result of reading the input; nil afterwards
+	linesRead      int            // number of input lines read completely
+	messages       int            // messages posted so far
+	newest         uint64         // sequence number of the newest acknowledged message
+	posted         map[string]int // input line of each unacknowledged message, by ID
+	unsent         int            // number of input lines that could not be sent
+	lastUnsentLine int            // number of the last input line that could not be sent
+	left           bool           // the session has left the room, so nothing more is sent
+	err            error          // why text was not sent, or why reading the input failed
 }
 
 // run sends all lines, and returns once each is acknowledged or rejected.
@@ -51,10 +51,10 @@ func (s *sender) run(acks <-chan client.Message, refusals <-chan client.SendFail
 		defer close(done)
 		go s.printBacklogNotice(done)
 	}
-	s.readErr = s.read(lines)
+	s.readErr = s.startReadingInput(lines)
 	for s.readErr != nil || len(s.posted) > 0 {
 		next := lines
-		if s.readErr == nil || len(s.posted) >= s.window() {
+		if s.readErr == nil || len(s.posted) >= s.maxUnacknowledged() {
 			next = nil
 		}
 		select {
@@ -81,23 +81,23 @@ func (s *sender) run(acks <-chan client.Message, refusals <-chan client.SendFail
 		return s.abortError()
 	}
 	if s.unsent > 0 {
-		return errors.Join(s.err, fmt.Errorf("not sent: %s of the input", count(s.unsent, "line")))
+		return errors.Join(s.err, fmt.Errorf("not sent: %s of the input", countNoun(s.unsent, "line")))
 	}
 	return s.err
 }
 
-// window returns how many messages may be unacknowledged. With opts.ID, the first message is sent alone: the shard
+// maxUnacknowledged returns how many messages may be unacknowledged. With opts.ID, the first message is sent alone: the shard
 // searches the room for a duplicate of it, and for later messages only from that position on.
-func (s *sender) window() int {
+func (s *sender) maxUnacknowledged() int {
 	if s.opts.ID != "" && s.newest == 0 {
 		return 1
 	}
 	return maxInFlight
 }
 
-// read sends all input lines to lines, and then its result to the returned channel. Its goroutine may run until the
+// startReadingInput sends all input lines to lines, and then its result to the returned channel. Its goroutine may run until the
 // process exits, because a terminal read cannot be cancelled.
-func (s *sender) read(lines chan<- textio.InputLine) <-chan error {
+func (s *sender) startReadingInput(lines chan<- textio.InputLine) <-chan error {
 	ended := make(chan error, 1)
 	go func() {
 		if s.text != "" {
@@ -184,8 +184,8 @@ func (s *sender) recordUnsent(line int, err error) {
 		s.left, also = true, ", nor is what follows"
 	}
 	fmt.Fprintf(s.opts.Notices, "px: line %d of the input is not sent%s: %s\n", line, also, markup.Clean(err.Error()))
-	if line != s.lastLine {
-		s.unsent, s.lastLine = s.unsent+1, line
+	if line != s.lastUnsentLine {
+		s.unsent, s.lastUnsentLine = s.unsent+1, line
 	}
 }
 
@@ -239,13 +239,13 @@ func (s *sender) describeStored() string {
 		parts = append(parts, all)
 	}
 	if len(ids) > 0 {
-		parts = append(parts, fmt.Sprintf("%s not acknowledged: %s", count(len(ids), "message"), strings.Join(ids, " ")))
+		parts = append(parts, fmt.Sprintf("%s not acknowledged: %s", countNoun(len(ids), "message"), strings.Join(ids, " ")))
 	}
 	return cmp.Or(strings.Join(parts, "; "), "nothing was sent")
 }
 
-// count formats a number with a noun: "1 session", "2 sessions".
-func count(n int, thing string) string {
+// countNoun formats a number with a noun: "1 session", "2 sessions".
+func countNoun(n int, thing string) string {
 	if n == 1 {
 		return "1 " + thing
 	}

@@ -43,12 +43,12 @@ func Tail(ctx context.Context, s *client.Session, opts TailOptions) error {
 	if after == nil && opts.NoFollow {
 		after = &comms.Position{}
 	}
-	t := &tailer{opts: opts, session: s, after: after, joined: make(chan error, 1), found: make(chan tailEnd, 1)}
+	t := &tailer{opts: opts, session: s, after: after, joined: make(chan error, 1), found: make(chan stopPosition, 1)}
 	if after != nil {
 		t.last = after.Seq
 	}
 	go t.join(ctx)
-	return t.follow(ctx)
+	return t.printMessages(ctx)
 }
 
 // tailer holds the state of one run of px tail.
@@ -58,15 +58,15 @@ type tailer struct {
 	after   *comms.Position // start position; nil: new messages only
 
 	joined chan error
-	found  chan tailEnd // receives the stop position, with --no-follow
-	last   uint64       // sequence number of the last message received, initially that of --since
-	cut    bool         // storage has lost or removed messages
+	found  chan stopPosition // receives the stop position, with --no-follow
+	last   uint64            // sequence number of the last message received, initially that of --since
+	cut    bool              // storage has lost or removed messages
 
 	joiner client.Joiner // reassembles long messages for --whole
 }
 
-// tailEnd is the position at which px tail --no-follow stops.
-type tailEnd struct {
+// stopPosition is the position at which px tail --no-follow stops.
+type stopPosition struct {
 	at  uint64 // sequence number of the newest message
 	cut bool   // storage has lost the --since message; do not stop before client.Cut reports that
 }
@@ -75,13 +75,13 @@ type tailEnd struct {
 func (t *tailer) join(parent context.Context) {
 	defer t.opts.WaitNotice().Stop()
 	if !t.opts.NoFollow {
-		t.joined <- t.sinceError(parent, t.session.Join(parent, t.opts.Room, t.after))
+		t.joined <- t.explainSinceError(parent, t.session.Join(parent, t.opts.Room, t.after))
 		return
 	}
 	ctx, cancel := context.WithTimeout(parent, t.opts.Timeout)
 	defer cancel()
-	err := t.sinceError(parent, t.session.Join(ctx, t.opts.Room, t.after))
-	var end tailEnd
+	err := t.explainSinceError(parent, t.session.Join(ctx, t.opts.Room, t.after))
+	var end stopPosition
 	if err == nil {
 		end, err = t.findEnd(ctx)
 	}
@@ -95,7 +95,7 @@ func (t *tailer) join(parent context.Context) {
 }
 
 // findEnd finds the newest message or topic. The room may have newer records of other kinds, which are not printed.
-func (t *tailer) findEnd(ctx context.Context) (end tailEnd, err error) {
+func (t *tailer) findEnd(ctx context.Context) (end stopPosition, err error) {
 	if t.after.Epoch != 0 {
 		page, err := t.session.History(ctx, comms.History{Room: t.opts.Room, From: max(t.after.Seq, 1), Limit: 1})
 		if _, refused := errors.AsType[*client.RefusedError](err); err != nil && !refused {
@@ -117,8 +117,8 @@ func (t *tailer) findEnd(ctx context.Context) (end tailEnd, err error) {
 	}
 }
 
-// sinceError explains a rejected --since by naming the room's newest record. Other errors are returned unchanged.
-func (t *tailer) sinceError(ctx context.Context, err error) error {
+// explainSinceError explains a rejected --since by naming the room's newest record. Other errors are returned unchanged.
+func (t *tailer) explainSinceError(ctx context.Context, err error) error {
 	if refused, ok := errors.AsType[*client.RefusedError](err); !ok || refused.Code != comms.CodeBadRange {
 		return err
 	}
@@ -132,14 +132,14 @@ func (t *tailer) sinceError(ctx context.Context, err error) error {
 	return fmt.Errorf("--since %s: the newest in #%s is %d", t.opts.Since, t.opts.Room, page.Records[0].Seq)
 }
 
-// follow prints a room's messages until --count of them have arrived or, with --no-follow, until the existing ones
+// printMessages prints a room's messages until --count of them have arrived or, with --no-follow, until the existing ones
 // are printed.
-func (t *tailer) follow(ctx context.Context) error {
+func (t *tailer) printMessages(ctx context.Context) error {
 	// Unreadable storage would look like a quiet room, so it is reported, but only once: every retry fails at the
 	// same record.
 	reported := false
 	var outage textio.Outage
-	var end *tailEnd
+	var end *stopPosition
 	var silent <-chan time.Time // fires if --no-follow waits too long for an existing message
 	for n := 0; ; {
 		if end != nil && (t.cut || !end.cut) && t.last >= end.at {

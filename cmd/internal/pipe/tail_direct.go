@@ -24,9 +24,9 @@ type DirectOptions struct {
 	Print   func(client.Message) error // called for each message; an error ends the run
 }
 
-// directTail holds the state of px tail --direct. It follows all private rooms of a user, including those created
+// privateRoomsTail holds the state of px tail --direct. It follows all private rooms of a user, including those created
 // while it runs. The state entries (facts) of the user's personal room list these rooms.
-type directTail struct {
+type privateRoomsTail struct {
 	opts    DirectOptions
 	session *client.Session
 	since   time.Time                 // start of the run, minus the allowed clock skew
@@ -44,16 +44,16 @@ type directTail struct {
 func TailDirect(ctx context.Context, s *client.Session, opts DirectOptions) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	d := &directTail{
+	d := &privateRoomsTail{
 		opts: opts, session: s, since: time.Now().Add(-comms.ClockSkew), joined: map[string]bool{}, last: map[string]comms.Position{},
 		facts: make(chan []comms.Fact, 1), denied: make(chan string), failed: make(chan error, 1),
 	}
 	go d.loadPersonalRoom(ctx)
-	return d.follow(ctx)
+	return d.printMessages(ctx)
 }
 
 // loadPersonalRoom joins the user's personal room if necessary, and sends its state entries to d.facts.
-func (d *directTail) loadPersonalRoom(ctx context.Context) {
+func (d *privateRoomsTail) loadPersonalRoom(ctx context.Context) {
 	facts, err := chat.PersonalFacts(ctx, d.session)
 	if err != nil {
 		d.fail(err)
@@ -66,7 +66,7 @@ func (d *directTail) loadPersonalRoom(ctx context.Context) {
 }
 
 // fail ends the run with err, unless an error is already pending.
-func (d *directTail) fail(err error) {
+func (d *privateRoomsTail) fail(err error) {
 	select {
 	case d.failed <- err:
 	default:
@@ -75,7 +75,7 @@ func (d *directTail) fail(err error) {
 
 // joinListedRoom joins the private room that a state entry of the user's personal room refers to, if the user is a
 // member of that room or invited to it.
-func (d *directTail) joinListedRoom(ctx context.Context, fact comms.Fact, after *comms.Position) {
+func (d *privateRoomsTail) joinListedRoom(ctx context.Context, fact comms.Fact, after *comms.Position) {
 	room := fact.PrivateRoom()
 	if room == "" || fact.Value == "" || d.joined[room] {
 		return
@@ -100,7 +100,7 @@ func (d *directTail) joinListedRoom(ctx context.Context, fact comms.Fact, after 
 
 // forgetRoom deletes the personal room's entries about a room that the user was removed from. Otherwise the next
 // invitation would change no entry, and would go unnoticed.
-func (d *directTail) forgetRoom(ctx context.Context, room string) {
+func (d *privateRoomsTail) forgetRoom(ctx context.Context, room string) {
 	delete(d.joined, room)
 	if !d.session.Own() {
 		return // The session is not authenticated, so a denial does not mean that the user was removed.
@@ -110,8 +110,8 @@ func (d *directTail) forgetRoom(ctx context.Context, room string) {
 	}
 }
 
-// follow prints messages until --count of them have arrived.
-func (d *directTail) follow(ctx context.Context) error {
+// printMessages prints messages until --count of them have arrived.
+func (d *privateRoomsTail) printMessages(ctx context.Context) error {
 	var outage textio.Outage
 	var after *comms.Position // nil at first: existing rooms are followed from their newest message
 	for printed := 0; ; {
@@ -167,7 +167,7 @@ func (d *directTail) follow(ctx context.Context) error {
 
 // handleRecord updates the state with a record, and reports whether to print it. Records from before the run are
 // skipped: a resumed conversation is replayed from its start.
-func (d *directTail) handleRecord(ctx context.Context, m client.Message) bool {
+func (d *privateRoomsTail) handleRecord(ctx context.Context, m client.Message) bool {
 	if comms.IsPersonal(m.Room) {
 		if fact, is := m.Fields.Fact(); is {
 			d.st = d.st.WithFact(fact)

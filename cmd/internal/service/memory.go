@@ -28,7 +28,7 @@ func ReturnMemory(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
-			m.check()
+			m.freeMemoryIfIdle()
 		}
 	}
 }
@@ -49,9 +49,9 @@ func newMemoryMonitor() *memoryMonitor {
 	return m
 }
 
-// check returns memory to the operating system if the process has been idle since the previous check and has enough
+// freeMemoryIfIdle returns memory to the operating system if the process has been idle since the previous check and has enough
 // free memory. It reports whether it did.
-func (m *memoryMonitor) check() bool {
+func (m *memoryMonitor) freeMemoryIfIdle() bool {
 	metrics.Read(m.samples)
 	allocs, free, objects, live := m.samples[0].Value.Uint64(), m.samples[1].Value.Uint64(), m.samples[2].Value.Uint64(), m.samples[3].Value.Uint64()
 	since := allocs - m.allocated

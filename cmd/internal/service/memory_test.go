@@ -13,21 +13,21 @@ func TestMemoryIsReleasedWhenIdle(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(-1))
 	runtime.GC() // finish any collection in progress
 	m := newMemoryMonitor()
-	m.check()
+	m.freeMemoryIfIdle()
 	crowd := make([][]byte, 64)
 	for i := range crowd {
 		crowd[i] = make([]byte, 1<<20)
 		crowd[i][i] = 1
 	}
-	if m.check() {
+	if m.freeMemoryIfIdle() {
 		t.Error("memory was released during a 64 MiB allocation")
 	}
 	runtime.KeepAlive(crowd)
 	crowd = nil
-	if !m.check() {
+	if !m.freeMemoryIfIdle() {
 		t.Error("memory was not released when idle")
 	}
-	if m.check() {
+	if m.freeMemoryIfIdle() {
 		t.Error("memory was released again without new allocations")
 	}
 	var after runtime.MemStats
@@ -53,22 +53,22 @@ func TestStacksAreReleasedWhenIdle(t *testing.T) {
 		})
 	}
 	running.Wait()
-	m.check()
-	if m.check() {
-		m.check() // garbage from starting the goroutines may have caused a release
+	m.freeMemoryIfIdle()
+	if m.freeMemoryIfIdle() {
+		m.freeMemoryIfIdle() // garbage from starting the goroutines may have caused a release
 	}
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	close(end)
 	wg.Wait()
-	if !m.check() {
+	if !m.freeMemoryIfIdle() {
 		t.Error("memory was not released when idle")
 	}
 	runtime.ReadMemStats(&after)
 	if freed := int64(before.StackInuse) - int64(after.StackInuse); freed < crowd*stackSize/2 {
 		t.Errorf("%d bytes of the stacks of %d goroutines were taken", freed, crowd)
 	}
-	if m.check() {
+	if m.freeMemoryIfIdle() {
 		t.Error("memory was released again without new allocations")
 	}
 }

@@ -31,7 +31,7 @@ func WithSignals(ctx context.Context, editing func() bool, exitCode int) (contex
 		for s := range signals {
 			switch stopping := ctx.Err() != nil; {
 			case !stopping && s == syscall.SIGINT && editing(): // Ctrl-C is meant for the external editor.
-			case !stopping && s == syscall.SIGHUP && reload.Load() != nil && !(hadTerminal && terminalCloses()):
+			case !stopping && s == syscall.SIGHUP && reload.Load() != nil && !(hadTerminal && isTerminalClosing()):
 				(*reload.Load())()
 			case !stopping:
 				cancel()
@@ -60,9 +60,9 @@ func hasTerminal() bool {
 	return true
 }
 
-// terminalCloses reports whether a SIGHUP was caused by the terminal closing and not sent by a user. It waits up to
+// isTerminalClosing reports whether a SIGHUP was caused by the terminal closing and not sent by a user. It waits up to
 // half a second for the terminal to disappear.
-func terminalCloses() bool {
+func isTerminalClosing() bool {
 	for range 25 {
 		if !hasTerminal() {
 			return true
