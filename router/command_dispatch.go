@@ -46,9 +46,9 @@ func (c *conn) handle(command comms.Command, tag string) {
 	}
 }
 
-// closeIfLoginDenied closes the connection of a client whose name every shard would reject, and reports whether it did. While
-// registration is closed, a guest without a name can log in to read the cluster's status, but cannot enter a room. Clients
-// treat a shard's rejection as temporary, so only the router can stop them from retrying.
+// closeIfLoginDenied closes the connection of a client whose name every shard would reject, and reports whether it did.
+// While registration is closed, a guest without a name can log in to read the cluster's status, but cannot enter a
+// room. Clients treat a shard's rejection as temporary, so only the router can stop them from retrying.
 func (c *conn) closeIfLoginDenied() bool {
 	c.mu.Lock()
 	exempt, err := !c.helloDone || c.isRelay || c.hasSecret, c.router.opts.Names.CheckLogin(c.user, c.key)

@@ -68,8 +68,8 @@ func (r *Router) watchFailover(ctx context.Context) {
 	}
 }
 
-// watchForFailover records which node serves a room. At maxLocated it evicts another room, except on the relay's connection,
-// which serves many users.
+// watchForFailover records which node serves a room. At maxLocated it evicts another room, except on the relay's
+// connection, which serves many users.
 func (c *conn) watchForFailover(room, boot string, connected bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -20,7 +20,8 @@ func (r *Router) clusterID() string {
 }
 
 // recordSigner records which cluster secret admitted the client, and returns an error if that secret is no longer
-// accepted. closeConnsWithStaleSecret takes the same lock, so it cannot miss a client that was checked against an old secret.
+// accepted. closeConnsWithStaleSecret takes the same lock, so it cannot miss a client that was checked against an old
+// secret.
 func (c *conn) recordSigner(hello comms.Hello) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -41,8 +42,8 @@ func (r *Router) renewTickets() {
 	}
 }
 
-// closeConnsWithStaleSecret closes connections that were admitted by a secret that is no longer accepted. It reports whether
-// more may remain.
+// closeConnsWithStaleSecret closes connections that were admitted by a secret that is no longer accepted. It reports
+// whether more may remain.
 func (r *Router) closeConnsWithStaleSecret() (more bool) {
 	ended := 0
 	for _, c := range r.connections() {

@@ -137,7 +137,8 @@ func (d *deletion) delete(seqs []uint64) error {
 	return nil
 }
 
-// requestWithTimeout runs one request to the room's shard. Each request has its own timeout, because deleting a flood requires many.
+// requestWithTimeout runs one request to the room's shard. Each request has its own timeout, because deleting a flood
+// requires many.
 func (d *deletion) requestWithTimeout(ask func(context.Context) error) error {
 	defer startWaitNotice(d.c, shardWaitText(d.room)).Stop()
 	return askWithTimeout(d.c, d.room, ask)

@@ -13,12 +13,12 @@
 //
 // Each command is in the file of its name, and further files of a command share that prefix. The exceptions are:
 //
-//   - px people is dispatched in user.go. Its subcommands are in user_*.go, device.go, invite.go, registration.go and
+//   - px people is dispatched in user.go. Its subcommands are in user_*.go, device.go, invite.go, registration_policy.go and
 //     purge.go.
 //   - px hook is in webhook.go.
 //
-// Commands connect through dial.go, or through admin.go if they authenticate with the cluster secret. serverflags.go
-// and server.go hold what the server commands share.
+// Commands connect through dial_router.go, or through operator_login.go if they authenticate with the cluster secret.
+// serverflags.go and server_lifecycle.go hold what the server commands share.
 //
 // One goroutine handles signals until the process exits. A command waits for the goroutines that it starts, except
 // for terminal reads, which cannot be cancelled.

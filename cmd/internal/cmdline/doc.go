@@ -3,5 +3,5 @@
 //
 // It defines no commands and does not connect to a cluster; the commands are in cmd/px.
 //
-// Start with flags.go, then args.go.
+// Start with flag_constructors.go, then reorder_args.go.
 package cmdline

@@ -126,8 +126,8 @@ func (s *Server) authenticateReader(req *http.Request, room string) (comms.Perso
 	return newGuest(), nil
 }
 
-// setStartPosition checks the reader's access and sets its start position. since is the position of the last record that the
-// reader has. Without one, a reader that follows the room starts at the end.
+// setStartPosition checks the reader's access and sets its start position. since is the position of the last record
+// that the reader has. Without one, a reader that follows the room starts at the end.
 func (l *streamReader) setStartPosition(ctx context.Context, since *comms.Position, follows bool) error {
 	newest, err := l.newest(ctx, 1)
 	if err != nil {

@@ -133,7 +133,8 @@ func (s *Server) Start() {
 // Close closes the listener and all connections except streams.
 func (s *Server) Close() error { return s.http.Close() }
 
-// logExposure tells the operator what the port serves without a token. It is often the only port that is open to the Internet.
+// logExposure tells the operator what the port serves without a token. It is often the only port that is open to the
+// Internet.
 func (s *Server) logExposure() {
 	addr := s.opts.Listener.Addr()
 	if s.opts.NoAnonymousRead {

@@ -69,9 +69,9 @@ func newDeliveryIndex(user string, limit int) *deliveryIndex {
 	return &deliveryIndex{user: user, limit: limit, seed: maphash.MakeSeed(), lock: make(chan struct{}, 1)}
 }
 
-// duplicateSearchStart returns the sequence after which the shard must search for a duplicate of the message ID; it is the value for
-// comms.SendMessage.Seen. If the ID is already stored, that is the sequence just before its record. Otherwise it is
-// the newest indexed sequence.
+// duplicateSearchStart returns the sequence after which the shard must search for a duplicate of the message ID; it is
+// the value for comms.SendMessage.Seen. If the ID is already stored, that is the sequence just before its record.
+// Otherwise it is the newest indexed sequence.
 func (x *deliveryIndex) duplicateSearchStart(ctx context.Context, history historyFunc, id string) (uint64, error) {
 	select {
 	case x.lock <- struct{}{}:

@@ -88,8 +88,8 @@ type edit struct {
 	next *edit    // the next edit that was relayed; nil if none yet
 }
 
-// seqsEditedUntil returns the sequences of the messages edited after c, up to and including last. ok is false if last does not
-// follow c, which means that the relay has left the room in between.
+// seqsEditedUntil returns the sequences of the messages edited after c, up to and including last. ok is false if last
+// does not follow c, which means that the relay has left the room in between.
 func (c *edit) seqsEditedUntil(last *edit) (seqs []uint64, ok bool) {
 	for c != nil && c != last {
 		if c = c.next; c != nil {

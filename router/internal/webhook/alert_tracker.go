@@ -278,9 +278,9 @@ func (b *alertTracker) add(r comms.Record) bool {
 	return true
 }
 
-// evictOverMemoryLimit drops the oldest messages when the tracker exceeds its memory limit. Resolved ones go first, but firing ones
-// accumulate too if the sender never reports an end. The newest quarter always stays, because requests in progress
-// wait for their messages. The caller holds mu.
+// evictOverMemoryLimit drops the oldest messages when the tracker exceeds its memory limit. Resolved ones go first, but
+// firing ones accumulate too if the sender never reports an end. The newest quarter always stays, because requests in
+// progress wait for their messages. The caller holds mu.
 func (b *alertTracker) evictOverMemoryLimit() {
 	size := 0
 	for _, m := range b.messages {

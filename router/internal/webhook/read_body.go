@@ -44,8 +44,8 @@ func isLogUpload(req *http.Request) bool {
 	return isText && len(contentEncodings(req)) == 0 && (req.Method == http.MethodPut || req.ContentLength < 0)
 }
 
-// readAuthenticatedBody reads the body of an authenticated request. A slow upload, such as a running build's output, exchanges its
-// slots for those of slow uploads and gets more time. So it never keeps quick requests waiting.
+// readAuthenticatedBody reads the body of an authenticated request. A slow upload, such as a running build's output,
+// exchanges its slots for those of slow uploads and gets more time. So it never keeps quick requests waiting.
 func (h *Handler) readAuthenticatedBody(w http.ResponseWriter, req *http.Request, from *authenticatedWebhook, held *heldSlots) (u upload, err error) {
 	done := make(chan struct{})
 	go func() {

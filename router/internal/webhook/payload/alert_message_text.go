@@ -174,7 +174,8 @@ func (g *Alerts) render(alerts []*alert, old AlertMessage) string {
 	return text
 }
 
-// assembleAlertMessage joins the parts of a message. Every entry keeps its first line; details are cut when the space is used up.
+// assembleAlertMessage joins the parts of a message. Every entry keeps its first line; details are cut when the space
+// is used up.
 func assembleAlertMessage(head, details string, entries []entry) string {
 	const cutMark = " …"
 	space := maxAlertText - len(head)
@@ -238,8 +239,8 @@ func firingPeriodText(shared *alert, old AlertMessage, partial bool) string {
 	return ""
 }
 
-// formatAnnotations returns the annotations that are not in known: a one-line summary, and the rest, such as a long description,
-// the runbook link, and Grafana's values and error.
+// formatAnnotations returns the annotations that are not in known: a one-line summary, and the rest, such as a long
+// description, the runbook link, and Grafana's values and error.
 func formatAnnotations(annotations, known map[string]string) (summary, details string) {
 	rest := maps.Clone(annotations)
 	maps.DeleteFunc(rest, func(name, text string) bool { return known[name] == text })

@@ -113,7 +113,8 @@ func parseTime(text string) time.Time {
 	return time.Time{}
 }
 
-// formatLabels returns "name=value" for the labels that are not in known, sorted by name. The alert's name is displayed elsewhere.
+// formatLabels returns "name=value" for the labels that are not in known, sorted by name. The alert's name is displayed
+// elsewhere.
 func formatLabels(labels, known map[string]string) string {
 	var words []string
 	for _, name := range slices.Sorted(maps.Keys(labels)) {

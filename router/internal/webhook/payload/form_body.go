@@ -41,8 +41,8 @@ type content struct {
 	files  []string // the files of a multipart form, ready for display
 }
 
-// unwrapForm removes the form from a body. Content types are unreliable: curl declares any text as a form, and other senders
-// declare plain text as JSON. So a body is a URL-encoded form only if it has that shape and a known field.
+// unwrapForm removes the form from a body. Content types are unreliable: curl declares any text as a form, and other
+// senders declare plain text as JSON. So a body is a URL-encoded form only if it has that shape and a known field.
 func unwrapForm(req *http.Request, body []byte) (c content, err error) {
 	mediaType, params := contentType(req.Header.Get("Content-Type"))
 	if strings.HasPrefix(mediaType, "multipart/") {

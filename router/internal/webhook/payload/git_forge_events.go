@@ -226,8 +226,8 @@ func (e *event) describeBuildResult(kind string) string {
 	return joinNonBlank(" ", fmt.Sprintf(end, oneLine(name)), branch, link)
 }
 
-// describeActionRun returns the outcome of a Forgejo Actions run. The action "failure" also covers cancelled runs, so the run's
-// status takes precedence.
+// describeActionRun returns the outcome of a Forgejo Actions run. The action "failure" also covers cancelled runs, so
+// the run's status takes precedence.
 func (e *event) describeActionRun() string {
 	workflow, status := cmp.Or(e.Run.WorkflowID, "workflow"), cmp.Or(e.Run.Status, e.Action)
 	outcome := workflow + " ended: " + status

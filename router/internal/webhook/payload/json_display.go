@@ -10,7 +10,8 @@ import (
 // credentialKey matches the names of fields that authenticate the sender to another service.
 var credentialKey = regexp.MustCompile(`(?i)^(?:(?:access|api|auth)[_-]?)?(?:token|secret|password)$|^api[_-]?key$|^authorization$`)
 
-// formatKeyValues displays a value as "key: value" lines, with nested values indented. Strings are not escaped or converted.
+// formatKeyValues displays a value as "key: value" lines, with nested values indented. Strings are not escaped or
+// converted.
 func formatKeyValues(v *value) string {
 	return strings.TrimSuffix(string(appendOutline(nil, v, "")), "\n")
 }

@@ -23,8 +23,8 @@ var (
 	emptyLines = regexp.MustCompile(`\n(?:[ \t]*\n){3,}`) // some senders' templates leave five empty lines in a row
 )
 
-// applyTerminalControls returns what a terminal would display of a program's output. It is applied to each value separately: a
-// carriage return must not erase the label in front of a value.
+// applyTerminalControls returns what a terminal would display of a program's output. It is applied to each value
+// separately: a carriage return must not erase the label in front of a value.
 func applyTerminalControls(text string) string {
 	text = escapes.ReplaceAllString(text, "")
 	if strings.Contains(text, "\r") {
@@ -47,7 +47,8 @@ func sanitizeAndRedact(text string, secrets []string) string {
 	return text
 }
 
-// collapseBlankLines reduces long runs of empty lines, unless the text has a block of code. It returns "" if nothing is visible.
+// collapseBlankLines reduces long runs of empty lines, unless the text has a block of code. It returns "" if nothing is
+// visible.
 func collapseBlankLines(text string) string {
 	if comms.IsBlank(text) {
 		return ""

@@ -86,8 +86,8 @@ func (s *sender) run(acks <-chan client.Message, refusals <-chan client.SendFail
 	return s.err
 }
 
-// maxUnacknowledged returns how many messages may be unacknowledged. With opts.ID, the first message is sent alone: the shard
-// searches the room for a duplicate of it, and for later messages only from that position on.
+// maxUnacknowledged returns how many messages may be unacknowledged. With opts.ID, the first message is sent alone: the
+// shard searches the room for a duplicate of it, and for later messages only from that position on.
 func (s *sender) maxUnacknowledged() int {
 	if s.opts.ID != "" && s.newest == 0 {
 		return 1
@@ -95,8 +95,8 @@ func (s *sender) maxUnacknowledged() int {
 	return maxInFlight
 }
 
-// startReadingInput sends all input lines to lines, and then its result to the returned channel. Its goroutine may run until the
-// process exits, because a terminal read cannot be cancelled.
+// startReadingInput sends all input lines to lines, and then its result to the returned channel. Its goroutine may run
+// until the process exits, because a terminal read cannot be cancelled.
 func (s *sender) startReadingInput(lines chan<- textio.InputLine) <-chan error {
 	ended := make(chan error, 1)
 	go func() {

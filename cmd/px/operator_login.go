@@ -41,8 +41,8 @@ func newOperator(c *cli.Context) (*operator, error) {
 }
 
 // connect opens a session that authenticates with the secret, so that the registration policy does not apply to it and
-// it is not listed among recent logins. If the router rejects that, it logs in as a guest: older routers accept no operator,
-// and a wrong secret is reported by the first shard that is asked.
+// it is not listed among recent logins. If the router rejects that, it logs in as a guest: older routers accept no
+// operator, and a wrong secret is reported by the first shard that is asked.
 func (o *operator) connect() (*client.Session, error) {
 	c := o.c
 	s, err := dial(c.Context, c, c.String("router"), o.SessionOptions())
@@ -62,8 +62,8 @@ func (o *operator) query(room string, ask func(context.Context, *client.Session)
 	return askAndClose(o.c, s, room, ask)
 }
 
-// logInAsUserOrOperator opens a session as user, or with the cluster secret if user is empty. The returned operator is nil unless the
-// secret is used.
+// logInAsUserOrOperator opens a session as user, or with the cluster secret if user is empty. The returned operator is
+// nil unless the secret is used.
 func logInAsUserOrOperator(c *cli.Context, user string) (*client.Session, *operator, error) {
 	if user != "" {
 		s, err := dial(c.Context, c, c.String("router"), client.Options{User: user, EventBuffer: -1})

@@ -17,8 +17,8 @@ import (
 // secretReloadTimeout is how long nodes may take to load a new secret. They check twice a second.
 const secretReloadTimeout = 3 * time.Second
 
-// awaitNodeSecrets waits until wanted accepts every node's secret fingerprints (comms.MemberStatus.Secrets). Its error lists the
-// lagging nodes; do describes the expected state for that message.
+// awaitNodeSecrets waits until wanted accepts every node's secret fingerprints (comms.MemberStatus.Secrets). Its error
+// lists the lagging nodes; do describes the expected state for that message.
 func (r *Rotation) awaitNodeSecrets(ctx context.Context, do string, wanted func(fingerprints string) bool) error {
 	for deadline := time.Now().Add(secretReloadTimeout); ; {
 		members, err := r.nodeStatuses(ctx)

@@ -66,7 +66,8 @@ func (p *Purge) postingGuests(ctx context.Context) (map[string]int64, error) {
 	return guests, runParallel(tasks)
 }
 
-// eachRecentPublicRecord calls visit for each record from the period in a partition's public rooms. Guests cannot enter private ones.
+// eachRecentPublicRecord calls visit for each record from the period in a partition's public rooms. Guests cannot enter
+// private ones.
 func (p *Purge) eachRecentPublicRecord(ctx context.Context, partition int, visit func(*roomlog.Record)) error {
 	for room, err := range roomlog.EachRoom(ctx, p.log, partition, "") {
 		if err != nil {

@@ -49,8 +49,8 @@ func newMemoryMonitor() *memoryMonitor {
 	return m
 }
 
-// freeMemoryIfIdle returns memory to the operating system if the process has been idle since the previous check and has enough
-// free memory. It reports whether it did.
+// freeMemoryIfIdle returns memory to the operating system if the process has been idle since the previous check and has
+// enough free memory. It reports whether it did.
 func (m *memoryMonitor) freeMemoryIfIdle() bool {
 	metrics.Read(m.samples)
 	allocs, free, objects, live := m.samples[0].Value.Uint64(), m.samples[1].Value.Uint64(), m.samples[2].Value.Uint64(), m.samples[3].Value.Uint64()

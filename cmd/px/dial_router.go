@@ -1,0 +1,121 @@
+package main
+
+import (
+	"context"
+	"crypto/ed25519"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/profile"
+	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/cmd/internal/service"
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/tlsconn"
+)
+
+// dial logs in at the first router that responds. It gives up after requestTimeout, or when ctx is cancelled.
+func dial(ctx context.Context, c *cli.Context, router string, opts client.Options) (*client.Session, error) {
+	if v := remoteUserFrom(ctx); v != nil {
+		return v.connect(ctx, c, opts)
+	}
+	return dialWith(ctx, c, router, opts, client.Connect)
+}
+
+// dialWith is like dial, but calls connect instead of client.Connect.
+func dialWith(ctx context.Context, c *cli.Context, router string, opts client.Options, connect func(context.Context, client.Options) (*client.Session, error)) (*client.Session, error) {
+	var err error
+	if opts.Routers, err = parseRouters(router); err != nil {
+		return nil, err
+	}
+	if opts.TLS, err = clientTLS(c); err != nil {
+		return nil, err
+	}
+	opts.Device = profile.Device()
+	if opts.Key == nil {
+		if opts.Key, err = loginKey(c, opts.User, opts.Routers); err != nil {
+			return nil, err
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout())
+	defer cancel()
+	notice := startWaitNotice(c, "connecting to "+strings.Join(opts.Routers, ","))
+	s, err := connect(ctx, opts)
+	notice.Stop()
+	if err != nil && c.Context.Err() != nil {
+		return nil, service.ErrInterrupted
+	}
+	if login, ok := errors.AsType[*client.LoginError](err); ok {
+		return nil, explainLogin(login, opts)
+	}
+	if refused, ok := errors.AsType[*client.RefusedError](err); ok {
+		return nil, refused
+	}
+	if tlsconn.IsConfigError(err) {
+		return nil, fmt.Errorf("router %s: %w", strings.Join(opts.Routers, ","), err)
+	}
+	if _, ok := errors.AsType[*client.UnreachableError](err); ok {
+		return nil, fmt.Errorf("%w (%s)", err, routerHint(opts.Routers))
+	}
+	return s, err
+}
+
+// routerHint tells the user what to do when none of the tried routers answers. Only px client returns to its last router by
+// itself, because a script must not depend on where a user last chatted.
+func routerHint(tried []string) string {
+	hint := "select a router with --router ADDR, or start a cluster with px up"
+	last, trust := profile.LastRouters()
+	switch {
+	case last == "" || last == strings.Join(tried, ","):
+		return hint
+	case trust == profile.TrustSystem:
+		return hint + "; px client last used --router " + last + " --tls"
+	case trust != "":
+		return hint + "; px client last used --router " + last + " --tls-ca " + service.ShellQuote(trust)
+	}
+	return hint + "; px client last used --router " + last
+}
+
+// explainLogin adds advice to a rejected login, for the case that the account belongs to the user.
+func explainLogin(e *client.LoginError, opts client.Options) error {
+	if e.Refused.Code != comms.CodeNameTaken || opts.Claim {
+		return e.Refused
+	}
+	if key, known := profile.KnownKey(opts.User, e.Cluster); key != nil && !key.Equal(opts.Key) {
+		return fmt.Errorf("%w. This looks like the cluster that px knows at %s, where the name is yours. If you are sure that it is: px people claim --router %s --same-as %s %s",
+			e.Refused, known, strings.Join(opts.Routers, ","), known, opts.User)
+	}
+	return fmt.Errorf("%w (if it is yours, px people --help says how to use it on this computer)", e.Refused)
+}
+
+// keyFlag returns the --key flag of commands that log in to an account.
+func keyFlag() cli.Flag {
+	return cmdline.StringFlag("key", "", "`FILE` with the key of that name, if it belongs to somebody (default: the one that px people claim has made)")
+}
+
+// loginKey returns the user's private key, or nil for a guest.
+func loginKey(c *cli.Context, user string, routers []string) (ed25519.PrivateKey, error) {
+	if path := c.String("key"); path != "" {
+		return profile.ReadKey(path)
+	}
+	return profile.Key(user, routers)
+}
+
+// parseRouters parses a comma-separated list of routers. Its errors are usage errors.
+func parseRouters(list string) ([]string, error) {
+	routers, err := client.ParseRouters(list)
+	if err != nil {
+		return nil, cmdline.Usagef("%s", err)
+	}
+	return routers, nil
+}
+
+// defaultRouter is the address that commands use if no router is configured.
+const defaultRouter = "localhost:8080"
+
+func routerFlag() cli.Flag {
+	return cmdline.StringFlag("router", defaultRouter, "`ADDR` of a router (HOST or HOST:PORT, the port is 8080 if left out), or several separated by commas")
+}

@@ -1,0 +1,54 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"positivity-exchange/cmd/internal/cmdline"
+)
+
+// requestTimeout returns how long a non-interactive command tries to reach a router, and how long it waits for each
+// response. It is PX_PATIENCE, or 10 seconds by default.
+func requestTimeout() time.Duration {
+	d, _ := parseRequestTimeout() // checkFlag has already rejected an invalid PX_PATIENCE
+	return d
+}
+
+// clientTimeout returns PX_PATIENCE, or 0 if that is unset, so that interactive commands use their own, shorter
+// default.
+func clientTimeout() time.Duration {
+	if os.Getenv(cmdline.EnvName("patience")) == "" {
+		return 0
+	}
+	return requestTimeout()
+}
+
+func parseRequestTimeout() (time.Duration, error) {
+	name := cmdline.EnvName("patience")
+	text := cmp.Or(os.Getenv(name), "10s")
+	d, err := time.ParseDuration(text)
+	if err != nil || d <= 0 {
+		return 0, cmdline.Usagef("%s %q: use a time such as 30s or 1m", name, text)
+	}
+	return d, nil
+}
+
+// shardTimeoutError returns the error for a request that the room's shard did not answer in time.
+func shardTimeoutError(room string) error {
+	return fmt.Errorf("#%s: no shard answered within %s; px status shows who is there", room, requestTimeout())
+}
+
+// waitNoticeDelay is how long a command waits before it prints what it is waiting for.
+const waitNoticeDelay = time.Second
+
+// startWaitNotice prints what a command is waiting for, unless the returned timer is stopped within waitNoticeDelay.
+func startWaitNotice(c *cli.Context, what string) *time.Timer {
+	return time.AfterFunc(waitNoticeDelay, func() { fmt.Fprintln(c.App.ErrWriter, "px:", what) })
+}
+
+// shardWaitText returns the notice for a command that is waiting for a room's shard.
+func shardWaitText(room string) string { return "waiting for a shard that serves #" + room }
