@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"os"
 	"os/signal"
 	"time"
 
@@ -124,4 +125,16 @@ func Run(ctx context.Context, opts Options) (err error) {
 	}()
 	a.chat.Start()
 	return a.run(ctx)
+}
+
+// prepareEnvironment adjusts the environment variables that tcell reads. The C locale, common in containers, names no
+// character set and would turn typed letters into question marks, so it is replaced with UTF-8, for the editor too.
+// An explicit colour theme overrides NO_COLOR.
+func prepareEnvironment(theme string) {
+	if l := term.Locale(); l == "C" || l == "POSIX" {
+		os.Setenv("LC_ALL", "C.UTF-8")
+	}
+	if choosesColours(theme) {
+		os.Unsetenv("NO_COLOR")
+	}
 }

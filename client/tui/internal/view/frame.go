@@ -47,3 +47,12 @@ func (f *Frame) Hint(after, action, description string) string {
 	}
 	return ""
 }
+
+// SameDay reports whether two times fall on the same day in the user's time zone.
+func (f *Frame) SameDay(one, other time.Time) bool {
+	one, other = f.Local(one), f.Local(other)
+	return one.YearDay() == other.YearDay() && one.Year() == other.Year()
+}
+
+// Local returns a time in the user's time zone.
+func (f *Frame) Local(at time.Time) time.Time { return at.In(f.Zone) }

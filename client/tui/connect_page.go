@@ -39,14 +39,6 @@ func (a *app) connectKey(e *tcell.EventKey) {
 	}
 }
 
-// editsLine reports whether an action only edits a single line or moves its cursor.
-func editsLine(action string) bool {
-	return slices.Contains([]string{
-		"left", "right", "word-left", "word-right", "line-start", "line-end", "delete-left", "delete-right",
-		"kill-left", "kill-right", "kill-word", "kill-word-left", "kill-word-right", "yank", "swap", "undo",
-	}, action)
-}
-
 // connectFields returns the number of fields on the connect page. The server field is omitted for px up, which uses
 // its own server, and for remote users, who must not make this process dial arbitrary addresses.
 func (a *app) connectFields() int {

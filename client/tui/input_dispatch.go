@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"slices"
 	"time"
 
 	"github.com/gdamore/tcell/v2"
@@ -198,4 +199,12 @@ func (a *app) recall(sent []string, by int) {
 		}
 		return in.Recall(sent, by)
 	})
+}
+
+// editsLine reports whether an action only edits a single line or moves its cursor.
+func editsLine(action string) bool {
+	return slices.Contains([]string{
+		"left", "right", "word-left", "word-right", "line-start", "line-end", "delete-left", "delete-right",
+		"kill-left", "kill-right", "kill-word", "kill-word-left", "kill-word-right", "yank", "swap", "undo",
+	}, action)
 }

@@ -4,21 +4,7 @@ import (
 	"encoding/base64"
 	"io"
 	"os"
-
-	"positivity-exchange/client/tui/term"
 )
-
-// prepareEnvironment adjusts the environment variables that tcell reads. The C locale, common in containers, names no
-// character set and would turn typed letters into question marks, so it is replaced with UTF-8, for the editor too.
-// An explicit colour theme overrides NO_COLOR.
-func prepareEnvironment(theme string) {
-	if l := term.Locale(); l == "C" || l == "POSIX" {
-		os.Setenv("LC_ALL", "C.UTF-8")
-	}
-	if choosesColours(theme) {
-		os.Unsetenv("NO_COLOR")
-	}
-}
 
 // writeTTY writes an escape sequence for which tcell has no API.
 func (a *app) writeTTY(s string) {

@@ -216,12 +216,3 @@ func (f *Frame) dayText(day time.Time) string {
 	}
 	return day.Format("Monday 2 January")
 }
-
-// SameDay reports whether two times fall on the same day in the user's time zone.
-func (f *Frame) SameDay(one, other time.Time) bool {
-	one, other = f.Local(one), f.Local(other)
-	return one.YearDay() == other.YearDay() && one.Year() == other.Year()
-}
-
-// Local returns a time in the user's time zone.
-func (f *Frame) Local(at time.Time) time.Time { return at.In(f.Zone) }

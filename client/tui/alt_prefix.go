@@ -1,0 +1,86 @@
+package tui
+
+import (
+	"strings"
+	"time"
+
+	"github.com/gdamore/tcell/v2"
+
+	"positivity-exchange/client/chat"
+	"positivity-exchange/client/tui/internal/canvas"
+	"positivity-exchange/client/tui/term"
+)
+
+// altPrefixTimeout is how long after Esc the next key is treated as pressed with Alt.
+const altPrefixTimeout = 2 * time.Second
+
+// typingWindow is how soon after an Esc-prefixed key another character shows that the user is typing text.
+const typingWindow = 300 * time.Millisecond
+
+// altPrefix is the state for entering Alt as Esc followed by a key.
+type altPrefix struct {
+	taken     rune // the last character that was treated as pressed with Alt
+	takenAt   time.Time
+	from      chat.Viewport // the viewport before that key
+	since     time.Time     // when Esc was pressed as a prefix; zero if it was not
+	hadNotice bool          // the current key has dismissed a notice
+}
+
+// waitsForAlt reports whether the next key is treated as pressed with Alt.
+func (a *app) waitsForAlt() bool {
+	return !a.alt.since.IsZero() && a.opts.Now().Sub(a.alt.since) < altPrefixTimeout
+}
+
+// escape ends the search and clears the selection. If there was no search, selection or notice, it acts as an Alt
+// prefix for the next key.
+func (a *app) escape() {
+	closes := a.alt.hadNotice || a.st.Chosen != 0 || a.st.Search != "" || a.chat.Search().Active()
+	a.chat.Selection().Clear()
+	a.chat.Search().End()
+	if !closes {
+		a.alt.since = a.opts.Now()
+	}
+}
+
+// afterEscape adds Alt to a key that follows an Esc prefix, if that combination is bound. A second Esc cancels the
+// prefix and returns false.
+func (a *app) afterEscape(e *tcell.EventKey) (meant *tcell.EventKey, ok bool) {
+	waits := a.waitsForAlt()
+	a.alt.since = time.Time{}
+	switch with := tcell.NewEventKey(e.Key(), e.Rune(), e.Modifiers()|tcell.ModAlt); {
+	case !waits, e.Rune() == '/': // the slash starts a command, whose text may be private
+		return e, true
+	case e.Key() == tcell.KeyEscape:
+		return nil, false
+	default:
+		if _, bound := a.keys.find(with); !bound {
+			return e, true
+		}
+		if term.KeyName(e) == "" {
+			a.alt.taken, a.alt.takenAt, a.alt.from = e.Rune(), a.opts.Now(), a.chat.Viewport()
+		}
+		return with, true
+	}
+}
+
+// undoAltPrefix handles a character that arrives right after an Esc-prefixed one, which means that Esc was pressed
+// out of habit. It restores the previous viewport and inserts the first character as text.
+func (a *app) undoAltPrefix() {
+	if a.opts.Now().Sub(a.alt.takenAt) < typingWindow {
+		a.chat.ReturnTo(a.alt.from)
+		a.insert(string(a.alt.taken))
+	}
+	a.alt.takenAt = time.Time{}
+}
+
+// altHint returns the status line for a pending Alt prefix: as many common Alt keys as fit into width columns.
+func (a *app) altHint(width int) (hint string) {
+	for _, key := range []struct{ action, does string }{
+		{"palette", "rooms"}, {"next-unread", "next"}, {"newline", "new line"}, {"first-unread", "first new"},
+	} {
+		if longer := hint + a.view().Hint(" · ", key.action, key.does); canvas.TextWidth(strings.TrimPrefix(longer, " · ")) <= width {
+			hint = longer
+		}
+	}
+	return strings.TrimPrefix(hint, " · ")
+}

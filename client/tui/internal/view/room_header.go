@@ -1,0 +1,38 @@
+package view
+
+import (
+	"fmt"
+
+	"positivity-exchange/client/state"
+	"positivity-exchange/client/textio"
+	"positivity-exchange/client/tui/internal/canvas"
+	"positivity-exchange/comms"
+)
+
+// DrawHeader draws the room's name, topic, retention and presence. Presence is the number of users or, in a direct
+// conversation, whether the other user is online. A narrow screen shows the unread totals of all rooms instead.
+func (f *Frame) DrawHeader(r *state.Room, w int) {
+	counts := ""
+	if w < Narrow {
+		unread, mentions, _ := f.State.Totals()
+		if mentions > 0 {
+			counts = fmt.Sprintf("@%d ", mentions)
+		}
+		if unread > 0 {
+			counts += fmt.Sprintf("+%d ", unread)
+		}
+	} else if state.IsConversation(r.Name) {
+		if f.State.SharesRoomWith(comms.RoomTitle(r.Name, f.State.User)) { // otherwise the user may be online in other rooms
+			counts = "here "
+		}
+	} else if r.Joined {
+		counts = fmt.Sprintf("%d here ", r.Count)
+	}
+	if r.Keeps > 0 && w >= Narrow {
+		counts = "keeps " + comms.InWords(r.Keeps) + "  " + counts
+	}
+	end := w - 1 - len(counts) // leaves one space
+	x := f.Canvas.Put(1, 0, end-1, f.Theme.Bold, canvas.Shorten(f.State.DisplayName(r.Name), end-1)) + 2
+	f.Canvas.Put(x, 0, end-x, f.Theme.Dim, canvas.Shorten(textio.OneLine(r.Description), end-x))
+	f.Canvas.Put(w-len(counts), 0, len(counts), f.Theme.Plain, counts)
+}
