@@ -19,34 +19,34 @@ const typingWindow = 300 * time.Millisecond
 
 // altPrefix is the state for entering Alt as Esc followed by a key.
 type altPrefix struct {
-	taken     rune // the last character that was treated as pressed with Alt
-	takenAt   time.Time
-	from      chat.Viewport // the viewport before that key
-	since     time.Time     // when Esc was pressed as a prefix; zero if it was not
-	hadNotice bool          // the current key has dismissed a notice
+	lastAltRune    rune // the last character that was treated as pressed with Alt
+	lastAltRuneAt  time.Time
+	viewportBefore chat.Viewport // the viewport before that key
+	escPressedAt   time.Time     // when Esc was pressed as a prefix; zero if it was not
+	hadNotice      bool          // the current key has dismissed a notice
 }
 
-// waitsForAlt reports whether the next key is treated as pressed with Alt.
-func (a *app) waitsForAlt() bool {
-	return !a.alt.since.IsZero() && a.opts.Now().Sub(a.alt.since) < altPrefixTimeout
+// altPrefixPending reports whether the next key is treated as pressed with Alt.
+func (a *app) altPrefixPending() bool {
+	return !a.alt.escPressedAt.IsZero() && a.opts.Now().Sub(a.alt.escPressedAt) < altPrefixTimeout
 }
 
-// escape ends the search and clears the selection. If there was no search, selection or notice, it acts as an Alt
+// handleEscKey ends the search and clears the selection. If there was no search, selection or notice, it acts as an Alt
 // prefix for the next key.
-func (a *app) escape() {
+func (a *app) handleEscKey() {
 	closes := a.alt.hadNotice || a.st.Chosen != 0 || a.st.Search != "" || a.chat.Search().Active()
 	a.chat.Selection().Clear()
 	a.chat.Search().End()
 	if !closes {
-		a.alt.since = a.opts.Now()
+		a.alt.escPressedAt = a.opts.Now()
 	}
 }
 
-// afterEscape adds Alt to a key that follows an Esc prefix, if that combination is bound. A second Esc cancels the
+// applyAltPrefix adds Alt to a key that follows an Esc prefix, if that combination is bound. A second Esc cancels the
 // prefix and returns false.
-func (a *app) afterEscape(e *tcell.EventKey) (meant *tcell.EventKey, ok bool) {
-	waits := a.waitsForAlt()
-	a.alt.since = time.Time{}
+func (a *app) applyAltPrefix(e *tcell.EventKey) (meant *tcell.EventKey, ok bool) {
+	waits := a.altPrefixPending()
+	a.alt.escPressedAt = time.Time{}
 	switch with := tcell.NewEventKey(e.Key(), e.Rune(), e.Modifiers()|tcell.ModAlt); {
 	case !waits, e.Rune() == '/': // the slash starts a command, whose text may be private
 		return e, true
@@ -57,7 +57,7 @@ func (a *app) afterEscape(e *tcell.EventKey) (meant *tcell.EventKey, ok bool) {
 			return e, true
 		}
 		if term.KeyName(e) == "" {
-			a.alt.taken, a.alt.takenAt, a.alt.from = e.Rune(), a.opts.Now(), a.chat.Viewport()
+			a.alt.lastAltRune, a.alt.lastAltRuneAt, a.alt.viewportBefore = e.Rune(), a.opts.Now(), a.chat.Viewport()
 		}
 		return with, true
 	}
@@ -66,11 +66,11 @@ func (a *app) afterEscape(e *tcell.EventKey) (meant *tcell.EventKey, ok bool) {
 // undoAltPrefix handles a character that arrives right after an Esc-prefixed one, which means that Esc was pressed
 // out of habit. It restores the previous viewport and inserts the first character as text.
 func (a *app) undoAltPrefix() {
-	if a.opts.Now().Sub(a.alt.takenAt) < typingWindow {
-		a.chat.ReturnTo(a.alt.from)
-		a.insert(string(a.alt.taken))
+	if a.opts.Now().Sub(a.alt.lastAltRuneAt) < typingWindow {
+		a.chat.ReturnTo(a.alt.viewportBefore)
+		a.insert(string(a.alt.lastAltRune))
 	}
-	a.alt.takenAt = time.Time{}
+	a.alt.lastAltRuneAt = time.Time{}
 }
 
 // altHint returns the status line for a pending Alt prefix: as many common Alt keys as fit into width columns.

@@ -36,13 +36,13 @@ func TestIdleClientWritesNothing(t *testing.T) {
 	if counts.shows != 0 || counts.cells != 0 {
 		t.Errorf("nothing changed: sent %d times, %d cells", counts.shows, counts.cells)
 	}
-	a.input(tcell.NewEventKey(tcell.KeyRune, 'x', tcell.ModNone))
+	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyRune, 'x', tcell.ModNone))
 	a.draw()
 	if counts.shows != 1 || counts.cells != 1 {
 		t.Errorf("a key: sent %d times, %d cells", counts.shows, counts.cells)
 	}
 	*counts = counting{SimulationScreen: s}
-	a.input(tcell.NewEventKey(tcell.KeyLeft, 0, tcell.ModNone))
+	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyLeft, 0, tcell.ModNone))
 	a.draw()
 	if x, y, _ := s.GetCursor(); counts.shows != 1 || counts.cells != 0 || x != 7 || y != 22 {
 		t.Errorf("the cursor alone: sent %d times, %d cells, it is at %d,%d", counts.shows, counts.cells, x, y)

@@ -22,8 +22,8 @@ type palette struct {
 	top     int            // screen row of visible[0]
 }
 
-// at returns the entry that was drawn in row y.
-func (p *palette) at(y int) (choice state.Choice, ok bool) {
+// choiceAtRow returns the entry that was drawn in row y.
+func (p *palette) choiceAtRow(y int) (choice state.Choice, ok bool) {
 	if i := y - p.top; i >= 0 && i < len(p.visible) {
 		return p.visible[i], true
 	}
@@ -36,8 +36,8 @@ func (a *app) openPalette() {
 	a.chat.RefreshRooms()
 }
 
-// paletteKey handles a key in the palette: it moves the selection, applies it, or edits the query.
-func (a *app) paletteKey(e *tcell.EventKey) {
+// handlePaletteKey handles a key in the palette: it moves the selection, applies it, or edits the query.
+func (a *app) handlePaletteKey(e *tcell.EventKey) {
 	p := &a.st.Palette
 	switch e.Key() {
 	case tcell.KeyEscape, tcell.KeyCtrlC, tcell.KeyCtrlG:
@@ -51,15 +51,15 @@ func (a *app) paletteKey(e *tcell.EventKey) {
 		if p.Chosen.Name != "" {
 			a.applyChoice(p.Chosen)
 		} else {
-			a.Say("%s", noMatch(*p))
+			a.Say("%s", noMatchText(*p))
 		}
 	default:
-		a.fieldKey(e)
+		a.handleFieldKey(e)
 	}
 }
 
-// noMatch returns the text for an empty palette. It suggests /create if the query is a valid room name.
-func noMatch(p state.Palette) string {
+// noMatchText returns the text for an empty palette. It suggests /create if the query is a valid room name.
+func noMatchText(p state.Palette) string {
 	name := syntax.RoomName(strings.ToLower(strings.TrimSpace(p.Query.String())))
 	if comms.CheckRoomName(name) != nil || comms.IsPrivate(name) {
 		return "no match"
@@ -73,12 +73,12 @@ func (a *app) applyChoice(c state.Choice) {
 	case c.Room != "":
 		a.chat.Open(c.Room)
 	case strings.HasPrefix(c.Name, "/"):
-		a.edit(func(in lineedit.Input) lineedit.Input { return in.Command(c.Name + " ") })
+		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Command(c.Name + " ") })
 		if a.st.Current().Draft.Aside() != "" {
 			a.Say("your draft comes back after the command")
 		}
 	default:
-		a.edit(func(in lineedit.Input) lineedit.Input {
+		a.editFocusedInput(func(in lineedit.Input) lineedit.Input {
 			if before := in.Before(); before != "" && !strings.HasSuffix(before, " ") && !strings.HasSuffix(before, "\n") {
 				in = in.Insert(" ")
 			}
@@ -109,7 +109,7 @@ func (p *palette) draw(f *view.Frame, w, bottom int) {
 		drawChoice(f, c, bottom-rows+i, w, nameWidth, first+i == chosen)
 	}
 	if len(choices) == 0 {
-		f.Canvas.Put(3, bottom-1, w-3, f.Theme.Dim, canvas.Shorten(noMatch(f.State.Palette), w-3))
+		f.Canvas.Put(3, bottom-1, w-3, f.Theme.Dim, canvas.Shorten(noMatchText(f.State.Palette), w-3))
 	}
 }
 

@@ -30,7 +30,7 @@ func TestEveryRoomIsInThePalette(t *testing.T) {
 			t.Errorf("%q:\n%s", query, dump(s))
 		}
 		for range 119 {
-			a.input(tcell.NewEventKey(tcell.KeyDown, 0, tcell.ModNone))
+			a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyDown, 0, tcell.ModNone))
 		}
 		a.draw()
 		if got := dump(s); !strings.Contains(got, "room-119") || !strings.Contains(got, ": 102-120 of 200") {
@@ -43,7 +43,7 @@ func TestEveryRoomIsInThePalette(t *testing.T) {
 func TestPaletteOrderIsStableWhileOpen(t *testing.T) {
 	a, s := newTestApp(t, 80, 24, chatState()) // #go has an unread message
 	defer s.Fini()
-	a.input(tcell.NewEventKey(tcell.KeyRune, 'k', tcell.ModAlt))
+	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyRune, 'k', tcell.ModAlt))
 	if first := command.Choices(a.st)[0].Name; first != "#go" {
 		t.Errorf("first is %s, not what is new", first)
 	}

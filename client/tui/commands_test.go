@@ -56,7 +56,7 @@ func TestCommandsActOnTheNamedOrActiveRoom(t *testing.T) {
 	for _, line := range []string{"/part nowhere\n", "/names #nowhere\n"} {
 		a.typed(line)
 		until(line, func() bool { return a.st.Notice == "you are not in #nowhere" })
-		a.edit(lineedit.Input.KillLeft)
+		a.editFocusedInput(lineedit.Input.KillLeft)
 	}
 	a.typed("/part #go\n")
 	until("#go is left", func() bool { return a.st.Room("go").Place == 0 })
@@ -93,7 +93,7 @@ func TestCommandsFailAtOnceWithoutAServer(t *testing.T) {
 		{"/goto 7", "no connection: it cannot be loaded now"},
 		{"/list g", "no connection: only rooms seen before are listed"}, // the list still opens
 	} {
-		a.edit(func(in lineedit.Input) lineedit.Input { return in.Set(c.line) })
+		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set(c.line) })
 		a.typed("\n")
 		stays := c.line != "/list g"
 		if got := a.st.Current().Draft.String(); a.st.Notice != c.notice || stays != (got == c.line) {
@@ -101,7 +101,7 @@ func TestCommandsFailAtOnceWithoutAServer(t *testing.T) {
 		}
 		a.st.Overlay = state.OverlayNone
 	}
-	a.edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
+	a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set("") })
 	a.typed("/whoami\n/names\n")
 	if !a.hasLocalLine("go", "in 1 room; no router answers") || !a.hasLocalLine("go", "1 here when the connection was lost: ada") {
 		t.Errorf("%+v", a.st.Current().Lines)
@@ -131,7 +131,7 @@ func TestCommandsKeepTheScrollPosition(t *testing.T) {
 		press(a, tcell.KeyPgUp)
 		press(a, tcell.KeyPgUp)
 		at := a.st.Current().Scroll
-		a.edit(func(in lineedit.Input) lineedit.Input { return in.Set(c.line) })
+		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set(c.line) })
 		a.typed("\n")
 		if r := a.st.Current(); r.Scroll != at || a.st.Notice != c.notice || r.Draft.String() != c.stays {
 			t.Errorf("%s: scrolled from %d to %d, the notice is %q, the line %q", c.line, at, r.Scroll, a.st.Notice, r.Draft.String())
@@ -142,7 +142,7 @@ func TestCommandsKeepTheScrollPosition(t *testing.T) {
 		defer s.Fini()
 		a.draw()
 		press(a, tcell.KeyPgUp)
-		a.edit(func(in lineedit.Input) lineedit.Input { return in.Set(line) })
+		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set(line) })
 		a.typed("\n")
 		if r := a.st.Current(); !r.AtEnd() || r.Draft.String() != "" {
 			t.Errorf("%s: at the end %v, the line is %q", line, r.AtEnd(), r.Draft.String())
@@ -207,7 +207,7 @@ func TestLateResponseDoesNotNavigateAfterAKey(t *testing.T) {
 			t.Errorf("in #%s, with %q", r.Name, r.Draft.String())
 		}
 		a.st = a.st.Apply(testMessage("tea", "bob", "far ahead", 50))
-		a.edit(func(in lineedit.Input) lineedit.Input { return in.Set("/goto 7") })
+		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set("/goto 7") })
 		a.typed("\nwell")
 		until("it is loaded", func() bool { return a.st.Notice == "it is loaded: /goto 7 in #tea shows it" })
 		if r := a.st.Current(); !r.AtEnd() || r.Draft.String() != "well" {
@@ -246,19 +246,19 @@ func TestLeftRoomRejectsMessagesUntilRejoined(t *testing.T) {
 		{"/msg #books hi", "you are not in #books: /join it first"},
 		{"/part", "you are not in #books"},
 	} {
-		a.edit(func(in lineedit.Input) lineedit.Input { return in.Set(c.line) })
+		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set(c.line) })
 		a.typed("\n")
 		until(c.line, func() bool { return a.st.Notice == c.notice })
 		if got := a.st.Current().Draft.String(); (c.line == "hello" || c.line == "/topic Prose") && got != c.line {
 			t.Errorf("of %q the line has %q", c.line, got)
 		}
 	}
-	a.input(tcell.NewEventKey(tcell.KeyCtrlN, 0, tcell.ModCtrl))
-	a.input(tcell.NewEventKey(tcell.KeyRune, '1', tcell.ModAlt))
+	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyCtrlN, 0, tcell.ModCtrl))
+	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyRune, '1', tcell.ModAlt))
 	if r := a.st.Current(); r.Joining || r.Joined || r.Name != "books" || len(r.Waiting) != 1 {
 		t.Errorf("then: %+v", r)
 	}
-	a.edit(func(in lineedit.Input) lineedit.Input { return in.Set("/join books") })
+	a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set("/join books") })
 	a.typed("\n")
 	until("it is joined", func() bool { return a.st.Current().Joined })
 	a.typed("/retry\n")
@@ -302,12 +302,12 @@ func TestLeaveDuringPendingJoin(t *testing.T) {
 func TestRoomLostByStorageIsReported(t *testing.T) {
 	a, s := newTestApp(t, 80, 24, chatState().Open("milk").Take("milk").Queue(client.Pending{Room: "milk", ID: "1", Content: "hi"}))
 	defer s.Fini()
-	a.apply(client.Left{Room: "milk", Err: &client.RefusedError{Code: comms.CodeNotAllowed, Message: "it is shut"}})
+	a.applySessionEvent(client.Left{Room: "milk", Err: &client.RefusedError{Code: comms.CodeNotAllowed, Message: "it is shut"}})
 	r := a.st.Room("milk")
 	if r.Joined || r.Parted || r.Place != 0 || a.st.Notice != "#milk: it is shut" || r.Waiting[0].Reason != "it is shut" {
 		t.Errorf("shut: %q, %+v", a.st.Notice, r)
 	}
-	a.apply(client.Left{Room: "go", Err: &client.RefusedError{Code: comms.CodeNoRoom, Message: "there is no room go"}})
+	a.applySessionEvent(client.Left{Room: "go", Err: &client.RefusedError{Code: comms.CodeNoRoom, Message: "there is no room go"}})
 	if a.st.Room("go") != nil || a.st.Notice != "there is no room #go; /create go makes it" {
 		t.Errorf("lost: %q", a.st.Notice)
 	}
@@ -335,7 +335,7 @@ func TestRejectedCreateStaysInTheInputLine(t *testing.T) {
 		"/create Foo all about it":                     `"Foo" is no room name; use 1 to 64 of a-z, 0-9 and '-'`,
 		"/create foo " + strings.Repeat("about ", 400): comms.CheckDescription(strings.TrimSpace(strings.Repeat("about ", 400))).Error(),
 	} {
-		a.edit(func(in lineedit.Input) lineedit.Input { return in.Set(line) })
+		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set(line) })
 		a.typed("\n")
 		if got := a.st.Current().Draft.String(); got != line || a.st.Notice != notice {
 			t.Errorf("the line is %q, the notice %q", got, a.st.Notice)
@@ -352,7 +352,7 @@ func TestRefusedRoomStopsConnecting(t *testing.T) {
 		a.effects.Ctx = ctx
 		defer a.effects.Wait()
 		defer cancel()
-		a.apply(client.RoomLink{Room: "milk", State: client.LinkReconnecting})
+		a.applySessionEvent(client.RoomLink{Room: "milk", State: client.LinkReconnecting})
 		a.st.Now = a.st.Now.Add(3 * time.Second)
 		status := func() string { return a.st.Status(a.st.Current(), 80, false) }
 		if a.st.Active != "milk" || !strings.Contains(status(), "connecting (3 s)") {
@@ -376,7 +376,7 @@ func TestJoinRightAfterPart(t *testing.T) {
 	if r := a.st.Current(); r.Draft.String() != "not in it" || a.st.Notice != "you have left #go: /join go first" {
 		t.Errorf("the line is %q, the notice %q", r.Draft.String(), a.st.Notice)
 	}
-	a.edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
+	a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set("") })
 	a.typed("/join go\nhello\n")
 	until("hello is said", func() bool { return slices.Equal(f.Texts(), []string{"hello"}) && len(a.st.Room("go").Waiting) == 0 })
 	if r := a.st.Current(); r.Name != "go" || !r.Joined || r.Joining || r.Parted || r.Place == 0 {
@@ -422,7 +422,7 @@ func TestRetryKeepsIDOfPossiblyStoredMessage(t *testing.T) {
 	a, until := inRooms(t, f, "go")
 	for id, code := range map[string]string{"lost.1": comms.CodeUnknownFate, "not.2": comms.CodeNotJoined} {
 		a.st = a.st.Queue(client.Pending{Room: "go", ID: id, Content: "hello"})
-		a.apply(client.SendFailed{Room: "go", ID: id, Err: &client.RefusedError{Code: code, Message: "the room was left"}})
+		a.applySessionEvent(client.SendFailed{Room: "go", ID: id, Err: &client.RefusedError{Code: code, Message: "the room was left"}})
 	}
 	saved := a.st.Save()
 	a.st = a.st.Update("go", func(r *state.Room) { r.Waiting = nil }).Restore(saved)
@@ -449,11 +449,11 @@ func TestCopyYieldsSourceText(t *testing.T) {
 	defer s.Fini()
 	a.draw()
 	copied := func() string {
-		a.input(tcell.NewEventKey(tcell.KeyRune, 'c', tcell.ModAlt))
+		a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyRune, 'c', tcell.ModAlt))
 		return string(s.GetClipboardData())
 	}
 	shift := func(key tcell.Key) {
-		a.input(tcell.NewEventKey(key, 0, tcell.ModShift))
+		a.handleTerminalEvent(tcell.NewEventKey(key, 0, tcell.ModShift))
 		a.draw()
 	}
 	if got := copied(); got != "the last [31mone" {
@@ -468,7 +468,7 @@ func TestCopyYieldsSourceText(t *testing.T) {
 	if got := copied(); got != code {
 		t.Errorf("back down: %q", got)
 	}
-	a.input(tcell.NewEventKey(tcell.KeyEscape, 0, tcell.ModNone))
+	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyEscape, 0, tcell.ModNone))
 	a.typed("/copy 3\n")
 	if got := string(s.GetClipboardData()); got != code+"\n"+link+"\nthe last [31mone" {
 		t.Errorf("three: %q", got)
@@ -485,7 +485,7 @@ func TestSelectedMessageIsVisible(t *testing.T) {
 		if i >= 50 {
 			key = tcell.KeyDown
 		}
-		a.input(tcell.NewEventKey(key, 0, tcell.ModShift))
+		a.handleTerminalEvent(tcell.NewEventKey(key, 0, tcell.ModShift))
 		a.draw()
 		if !slices.Contains(a.drawn.records, a.st.Chosen) && a.st.Chosen != 0 {
 			t.Fatalf("after %d keys #%d is chosen, on the screen is\n%s", i+1, a.st.Chosen, dump(s))

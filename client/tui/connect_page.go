@@ -13,10 +13,10 @@ import (
 	"positivity-exchange/client/tui/internal/view"
 )
 
-// connectKey handles a key of the connect page.
-func (a *app) connectKey(e *tcell.EventKey) {
+// handleConnectPageKey handles a key of the connect page.
+func (a *app) handleConnectPageKey(e *tcell.EventKey) {
 	c := &a.st.Connect
-	fields := a.connectFields()
+	fields := a.connectFieldCount()
 	switch key := e.Key(); {
 	case key == tcell.KeyEscape, key == tcell.KeyCtrlC:
 		a.Quit()
@@ -35,13 +35,13 @@ func (a *app) connectKey(e *tcell.EventKey) {
 			a.chat.LogIn()
 		}
 	default:
-		a.fieldKey(e)
+		a.handleFieldKey(e)
 	}
 }
 
-// connectFields returns the number of fields on the connect page. The server field is omitted for px up, which uses
+// connectFieldCount returns the number of fields on the connect page. The server field is omitted for px up, which uses
 // its own server, and for remote users, who must not make this process dial arbitrary addresses.
-func (a *app) connectFields() int {
+func (a *app) connectFieldCount() int {
 	if a.opts.RunsCluster || a.opts.Terminal != nil {
 		return state.FieldName + 1
 	}
@@ -51,7 +51,7 @@ func (a *app) connectFields() int {
 // connectPage lays out and draws the login dialog for one frame.
 type connectPage struct {
 	frame          *view.Frame
-	fields         int  // see connectFields
+	fieldCount     int  // see connectFieldCount
 	droppingKeys   bool // input is discarded until Enter
 	confirmingQuit bool // the notice is the quit prompt
 }
@@ -80,7 +80,7 @@ func (p connectPage) draw(w, h int) {
 			label, in = "server", p.frame.State.Connect.Router
 		}
 		p.frame.Canvas.Put(labels, y, w-labels, p.frame.Theme.Dim, label)
-		text, at := window(in, w-fields)
+		text, at := visibleInputText(in, w-fields)
 		p.frame.Canvas.Put(fields, y, w-fields, p.frame.Theme.Plain.Reverse(in.Marked()), text)
 		if p.frame.State.Connect.Field == row.field-1 {
 			p.frame.Canvas.ShowCursor(min(fields+at, w-1), y)
@@ -91,7 +91,7 @@ func (p connectPage) draw(w, h int) {
 // rows lays the page out, with texts of at most width columns.
 func (p connectPage) rows(width int) []connectRow {
 	rows := []connectRow{{dropOrder: 1}, {style: p.frame.Theme.Bold, text: "Positivity Exchange", dropOrder: 2}, {dropOrder: 1}}
-	for field := range p.fields {
+	for field := range p.fieldCount {
 		rows = append(rows, connectRow{field: field + 1})
 	}
 	rows = append(rows, connectRow{dropOrder: 1})
@@ -118,7 +118,7 @@ func (p connectPage) rows(width int) []connectRow {
 		if c.Taken != "" {
 			rows = append(rows, connectRow{dropOrder: 1})
 			add(p.frame.Theme.Plain, 0, "Choose another name. If "+textio.OneLine(c.Taken)+" is you, type /device where you are logged in already, and here the code that it shows.")
-		} else if p.fields > 1 {
+		} else if p.fieldCount > 1 {
 			keys += " · px up starts a server here"
 		}
 	case p.frame.State.Notice != "":
@@ -150,9 +150,9 @@ func dropOptionalRows(rows []connectRow, h int) []connectRow {
 	return rows
 }
 
-// window returns the visible part of an input line that is width columns wide, and the cursor's column in it. A long
+// visibleInputText returns the visible part of an input line that is width columns wide, and the cursor's column in it. A long
 // line is scrolled to keep the cursor visible.
-func window(in lineedit.Input, width int) (text string, cursor int) {
+func visibleInputText(in lineedit.Input, width int) (text string, cursor int) {
 	text, before := textio.OneLine(in.String()), textio.OneLine(in.Before())
 	cursor = canvas.TextWidth(before)
 	for cluster, columns := range canvas.Clusters(before) {

@@ -32,7 +32,7 @@ func TestConnectPageUsesLineEditingKeys(t *testing.T) {
 	} {
 		a, s := newTestApp(t, 80, 24, state.State{Connect: state.Connect{Router: lineedit.NewInput("router:81"), Field: state.FieldServer}})
 		for _, key := range c.keys {
-			a.input(tcell.NewEventKey(key, 0, tcell.ModNone))
+			a.handleTerminalEvent(tcell.NewEventKey(key, 0, tcell.ModNone))
 		}
 		a.typed("X")
 		if got := a.st.Connect.Router.String(); got != c.want || a.st.Page != state.PageConnect || a.st.Overlay != state.OverlayNone {
@@ -55,7 +55,7 @@ func TestEditingServerCancelsLogin(t *testing.T) {
 		}
 		a.typed("\n") // repeating it starts no new attempt
 		first := *a.probe().LoginNumber
-		a.input(tcell.NewEventKey(tcell.KeyCtrlU, 0, tcell.ModNone))
+		a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyCtrlU, 0, tcell.ModNone))
 		a.typed(f.Addr())
 		if a.st.Connect.Busy || *a.probe().LoginNumber == first {
 			t.Error("the first try goes on")
@@ -129,9 +129,9 @@ func TestTypingReplacesRejectedOrPrefilledField(t *testing.T) {
 		"it is deleted":     {func(a *app) { a.probe().LoginFailed(taken); press(a, tcell.KeyBackspace) }, "", "host:1 "},
 		"it is pasted": {func(a *app) {
 			a.probe().LoginFailed(taken)
-			a.input(tcell.NewEventPaste(true))
+			a.handleTerminalEvent(tcell.NewEventPaste(true))
 			a.typed("bob")
-			a.input(tcell.NewEventPaste(false))
+			a.handleTerminalEvent(tcell.NewEventPaste(false))
 		}, "", "host:1 bob"},
 		"no name at all": {func(a *app) { a.st.Connect.GoTo(state.FieldName); a.typed("a d\n") }, "bob", "host:1 bob"},
 		"the code is wrong": {func(a *app) {

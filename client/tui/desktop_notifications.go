@@ -16,16 +16,16 @@ func (a *app) alert(ring, show bool, title, text string) {
 		a.writeTTY("\a")
 	}
 	if show {
-		s := notification(a.chat.Config().Desktop, textio.OneLine(title), canvas.Shorten(textio.OneLine(text), maxNotification))
+		s := notificationSequence(a.chat.Config().Desktop, textio.OneLine(title), canvas.Shorten(textio.OneLine(text), maxNotification))
 		if s != "" && a.opts.Terminal.Env("TMUX") != "" {
-			s = throughTmux(s)
+			s = wrapForTmuxPassthrough(s)
 		}
 		a.writeTTY(s)
 	}
 }
 
-// notification returns the escape sequence that shows a notification, "" if kind is none.
-func notification(kind, title, text string) string {
+// notificationSequence returns the escape sequence that shows a notification, "" if kind is none.
+func notificationSequence(kind, title, text string) string {
 	// A semicolon would end a field of the sequence.
 	title, text = strings.ReplaceAll(title, ";", ","), strings.ReplaceAll(text, ";", ",")
 	switch kind {
@@ -39,7 +39,7 @@ func notification(kind, title, text string) string {
 	return ""
 }
 
-// throughTmux wraps escape sequences so that tmux passes them to the outer terminal.
-func throughTmux(s string) string {
+// wrapForTmuxPassthrough wraps escape sequences so that tmux passes them to the outer terminal.
+func wrapForTmuxPassthrough(s string) string {
 	return "\x1bPtmux;" + strings.ReplaceAll(s, "\x1b", "\x1b\x1b") + "\x1b\\"
 }

@@ -65,7 +65,7 @@ func TestAlertRules(t *testing.T) {
 		a.probe().ApplyConfig(config)
 		a.opts.Now = func() time.Time { return time.Date(2026, 1, 1, c.hour, 0, 0, 0, time.Local) }
 		if c.tellsFocus {
-			a.input(tcell.NewEventFocus(!c.blurred))
+			a.handleTerminalEvent(tcell.NewEventFocus(!c.blurred))
 		}
 		*a.probe().ActiveAt = a.opts.Now().Add(-c.idle)
 		a.chat.Tick()
@@ -81,11 +81,11 @@ func TestNotificationsAreWrappedForTmux(t *testing.T) {
 		"osc9": "\x1b]9;bob: a,b\x1b\\", "osc777": "\x1b]777;notify;bob;a,b\x1b\\", "none": "",
 		"osc99": "\x1b]99;i=px:d=0;bob\x1b\\\x1b]99;i=px:p=body;a,b\x1b\\",
 	} {
-		if got := notification(kind, "bob", "a;b"); got != want {
+		if got := notificationSequence(kind, "bob", "a;b"); got != want {
 			t.Errorf("%s: %q", kind, got)
 		}
 	}
-	if got, want := throughTmux(notification("osc9", "bob", "hi")), "\x1bPtmux;\x1b\x1b]9;bob: hi\x1b\x1b\\\x1b\\"; got != want {
+	if got, want := wrapForTmuxPassthrough(notificationSequence("osc9", "bob", "hi")), "\x1bPtmux;\x1b\x1b]9;bob: hi\x1b\x1b\\\x1b\\"; got != want {
 		t.Errorf("through tmux: %q", got)
 	}
 }
@@ -94,19 +94,19 @@ func TestMouse(t *testing.T) {
 	a, s := newTestApp(t, 60, 24, full())
 	defer s.Fini()
 	a.draw()
-	a.input(tcell.NewEventMouse(40, 10, tcell.WheelUp, tcell.ModNone))
+	a.handleTerminalEvent(tcell.NewEventMouse(40, 10, tcell.WheelUp, tcell.ModNone))
 	if r := a.st.Current(); r.Scroll != 1 || r.Under != 1 { // three rows, at two per message
 		t.Errorf("the wheel scrolled by %d lines and %d rows", r.Scroll, r.Under)
 	}
-	a.input(tcell.NewEventMouse(40, 10, tcell.WheelDown, tcell.ModNone))
+	a.handleTerminalEvent(tcell.NewEventMouse(40, 10, tcell.WheelDown, tcell.ModNone))
 	s.SetSize(80, 24)
 	a.draw() // now there is a room list
-	a.input(tcell.NewEventMouse(3, 5, tcell.Button1, tcell.ModNone))
+	a.handleTerminalEvent(tcell.NewEventMouse(3, 5, tcell.Button1, tcell.ModNone))
 	if !a.st.Room("room-000").AtEnd() || a.st.Active != "room-004" {
 		t.Errorf("then by %d; the click opened %s", a.st.Room("room-000").Scroll, a.st.Active)
 	}
 	for _, at := range [][2]int{{3, 0}, {3, 23}, {79, 23}, {0, 0}} {
-		a.input(tcell.NewEventMouse(at[0], at[1], tcell.Button1, tcell.ModNone))
+		a.handleTerminalEvent(tcell.NewEventMouse(at[0], at[1], tcell.Button1, tcell.ModNone))
 	}
 }
 
@@ -127,7 +127,7 @@ func TestNextUnreadHintIgnoresTheVisibleRoom(t *testing.T) {
 		if offered := strings.Contains(dump(s), "Alt-A next"); offered != c.offered {
 			t.Errorf("%s: offered: %v", name, offered)
 		}
-		a.input(tcell.NewEventKey(tcell.KeyRune, 'a', tcell.ModAlt))
+		a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyRune, 'a', tcell.ModAlt))
 		if a.st.Active != c.room {
 			t.Errorf("%s: it opens #%s and says %q", name, a.st.Active, a.st.Notice)
 		}

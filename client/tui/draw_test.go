@@ -39,7 +39,7 @@ func TestRoomListCountsHiddenRooms(t *testing.T) {
 			t.Errorf("in %s:\n%s", name, strings.Join(list, "\n"))
 		}
 		for i, room := range list {
-			a.input(tcell.NewEventMouse(3, 1+i, tcell.Button1, tcell.ModNone))
+			a.handleTerminalEvent(tcell.NewEventMouse(3, 1+i, tcell.Button1, tcell.ModNone))
 			if strings.Contains(room, "more") || strings.Contains(room, "Alt-K") {
 				room = a.st.Active // nothing happens
 			}
@@ -48,7 +48,7 @@ func TestRoomListCountsHiddenRooms(t *testing.T) {
 			}
 		}
 		before := a.st.Active
-		if a.input(tcell.NewEventMouse(3, 22, tcell.Button1, tcell.ModNone)); a.st.Active != before {
+		if a.handleTerminalEvent(tcell.NewEventMouse(3, 22, tcell.Button1, tcell.ModNone)); a.st.Active != before {
 			t.Errorf("a click below the list opened %q", a.st.Active)
 		}
 	}

@@ -51,7 +51,7 @@ func TestSelectionKeysAreHintedAndFillTheInputLine(t *testing.T) {
 	a.draw()
 	chosen := func(want string) {
 		t.Helper()
-		a.input(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
+		a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
 		a.draw()
 		if rows := strings.Split(strings.TrimSpace(dump(s)), "\n"); !strings.Contains(rows[len(rows)-1], want) {
 			t.Errorf("the status line is %q, want %q", rows[len(rows)-1], want)
@@ -92,7 +92,7 @@ func TestRoomOwnerIsOfferedDeletion(t *testing.T) {
 		defer a.leave(t)
 		a.until(t, "the room is loaded", func() bool { return a.st.Current().Has(3) })
 		a.draw()
-		a.input(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
+		a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
 		a.probe().FetchRole()
 		a.until(t, "the key is offered", func() bool {
 			return strings.Contains(shown(), "Enter answers · Delete deletes · + reacts · Esc lets it go")

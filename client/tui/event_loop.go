@@ -27,7 +27,7 @@ func (a *app) run(ctx context.Context) error {
 	var drawnAt time.Time
 	frame := time.NewTimer(0) // fires when the next frame is due
 	defer frame.Stop()
-	framePlanned, inTurn := false, false // inTurn: the planned frame shows only other users' activity; see Terminal.TakeTurn
+	framePlanned, throttled := false, false // inTurn: the planned frame shows only other users' activity; see Terminal.TakeTurn
 	for !a.shouldQuit() {
 		byOthers := false
 		select {
@@ -37,33 +37,33 @@ func (a *app) run(ctx context.Context) error {
 			if _, broken := e.(*tcell.EventError); !ok || broken && a.opts.Terminal != nil {
 				return cmp.Or(ctx.Err(), errors.New("the terminal has gone away")) // input also closes when ctx ends
 			}
-			a.input(e)
+			a.handleTerminalEvent(e)
 		case e, ok := <-a.chat.SessionEvents():
 			if !ok {
 				return client.ErrClosed
 			}
-			a.apply(e)
+			a.applySessionEvent(e)
 			for len(a.chat.SessionEvents()) > 0 { // drain the pending events, to draw them in one frame
-				a.apply(<-a.chat.SessionEvents())
+				a.applySessionEvent(<-a.chat.SessionEvents())
 			}
 			byOthers = a.opts.Terminal != nil && a.chat.Idle() > time.Second // right after a key, the user may be waiting for the event
-		case <-a.continued: // stopped externally; other programs may have written to the terminal
+		case <-a.resumeSignals: // stopped externally; other programs may have written to the terminal
 			if !a.editor.open {
-				a.releaseTerminal(func() {})
+				a.suspendScreenDuring(func() {})
 			}
 		case result := <-a.effects.Results:
 			result()
-			a.handleEvents()
+			a.handleControllerEvents()
 		case <-tick.C:
 			a.chat.Tick()
-			a.fadeNotice()
+			a.expireNotice()
 			a.st.Now = a.opts.Now()
-			if a.timedText() == a.drawn.timedText { // skip unchanged frames to save power
+			if a.timeDependentText() == a.drawn.timeDependentText { // skip unchanged frames to save power
 				a.afterDraw()
 				continue
 			}
 		case <-frame.C:
-			if inTurn && !a.opts.Terminal.TakeTurn() {
+			if throttled && !a.opts.Terminal.TakeTurn() {
 				frame.Reset(rand.N(a.opts.Terminal.Round(frameTime) / 4))
 				continue
 			}
@@ -73,21 +73,21 @@ func (a *app) run(ctx context.Context) error {
 				a.draw()
 				a.chat.FrameSent()
 			}
-			if inTurn {
+			if throttled {
 				a.opts.Terminal.EndTurn()
 			}
-			a.drawn.timedText = a.timedText()
+			a.drawn.timeDependentText = a.timeDependentText()
 			a.afterDraw()
 			drawnAt = time.Now()
 			continue
 		}
 		a.st.Now = a.opts.Now()
-		if !framePlanned || inTurn && !byOthers {
+		if !framePlanned || throttled && !byOthers {
 			pause := frameTime
 			if byOthers {
 				pause = a.opts.Terminal.Round(frameTime)
 			}
-			framePlanned, inTurn = true, byOthers
+			framePlanned, throttled = true, byOthers
 			frame.Reset(max(0, pause-time.Since(drawnAt)))
 		}
 	}
@@ -100,6 +100,6 @@ func (a *app) afterDraw() {
 		a.drawn.title = title
 		a.screen.SetTitle(title)
 	}
-	a.setEscapeDelay()
+	a.delayEscKeyIfIrreversible()
 	a.chat.Maintain()
 }

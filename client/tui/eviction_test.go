@@ -30,11 +30,11 @@ func inBoard(t *testing.T) *app {
 func roomClosures() map[string]func(a *app) {
 	return map[string]func(a *app){
 		"put out": func(a *app) {
-			a.apply(client.Left{Room: board, Err: &client.RefusedError{Code: comms.CodeNoRoom, Message: "no such room"}})
+			a.applySessionEvent(client.Left{Room: board, Err: &client.RefusedError{Code: comms.CodeNoRoom, Message: "no such room"}})
 		},
 		"left with another client": func(a *app) {
 			a.st = a.st.Leave(board)
-			a.apply(client.Left{Room: board})
+			a.applySessionEvent(client.Left{Room: board})
 		},
 	}
 }
@@ -46,7 +46,7 @@ func TestInputForClosedRoomReachesNoOtherRoom(t *testing.T) {
 			"line by line": func(a *app) { a.typed("the next line has the password\n") },
 			"nothing yet":  func(*app) {},
 			"a search":     func(a *app) { a.chat.Search().Open(chat.InRoom); a.typed("hun") },
-			"in a paste":   func(a *app) { a.input(tcell.NewEventPaste(true)); a.typed("the password is hun") },
+			"in a paste":   func(a *app) { a.handleTerminalEvent(tcell.NewEventPaste(true)); a.typed("the password is hun") },
 		} {
 			t.Run(way+", "+typing, func(t *testing.T) {
 				a := inBoard(t)
@@ -57,7 +57,7 @@ func TestInputForClosedRoomReachesNoOtherRoom(t *testing.T) {
 				if shown := dump(a.screen.(tcell.SimulationScreen)); a.st.Active != "go" || !strings.Contains(shown, "#board") || !strings.Contains(shown, "press Enter to go on") {
 					t.Errorf("in #%s:\n%s", a.st.Active, shown)
 				}
-				a.input(tcell.NewEventPaste(false))
+				a.handleTerminalEvent(tcell.NewEventPaste(false))
 				a.typed("\nhello\n")
 				if said := a.st.Current().Waiting; len(said) != 1 || said[0].Content != "hello" {
 					t.Errorf("#go gets %+v", said)

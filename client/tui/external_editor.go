@@ -19,19 +19,19 @@ import (
 // editorExitTimeout is how long an editor may take to exit when the client shuts down.
 const editorExitTimeout = 2 * time.Second
 
-// editorKey is the context key of the flag that WithEditor adds.
-type editorKey struct{}
+// editorOpenContextKey is the context key of the flag that WithEditor adds.
+type editorOpenContextKey struct{}
 
 // WithEditor returns a context for Run, and a function that reports whether an editor has
 // the terminal. A SIGINT is meant for the editor then, though the terminal sends it to
 // this process too.
 func WithEditor(ctx context.Context) (with context.Context, open func() bool) {
 	var flag atomic.Bool
-	return context.WithValue(ctx, editorKey{}, &flag), flag.Load
+	return context.WithValue(ctx, editorOpenContextKey{}, &flag), flag.Load
 }
 
-// editorRun is the state of an external editor.
-type editorRun struct {
+// externalEditorState is the state of an external editor.
+type externalEditorState struct {
 	open bool   // the editor owns the terminal
 	file string // the file being edited; empty once its text is applied or no longer wanted
 	room string // the room whose draft is being edited
@@ -64,7 +64,7 @@ func (a *app) openEditor() {
 	}
 	name := strings.Join(words, " ")
 	draft := r.Draft.String()
-	file, err := draftFile(draft)
+	file, err := writeDraftToTempFile(draft)
 	if err == nil {
 		err = a.screen.Suspend()
 	}
@@ -74,7 +74,7 @@ func (a *app) openEditor() {
 	}
 	a.editor.open, a.editor.file, a.editor.room = true, file, r.Name
 	a.st = a.st.Focus(false)
-	flag, _ := a.effects.Ctx.Value(editorKey{}).(*atomic.Bool)
+	flag, _ := a.effects.Ctx.Value(editorOpenContextKey{}).(*atomic.Bool)
 	if flag == nil {
 		flag = new(atomic.Bool) // Run was called without WithEditor
 	}
@@ -106,8 +106,8 @@ func runEditor(ctx context.Context, command []string, noColor string) error {
 	return cmd.Run()
 }
 
-// releaseTerminal suspends the screen while meanwhile runs, and then redraws it.
-func (a *app) releaseTerminal(meanwhile func()) {
+// suspendScreenDuring suspends the screen while meanwhile runs, and then redraws it.
+func (a *app) suspendScreenDuring(meanwhile func()) {
 	if err := a.screen.Suspend(); err != nil {
 		a.Say("%v", err)
 		return
@@ -165,8 +165,8 @@ func (a *app) applyEditedDraft(saved []byte) {
 	}
 }
 
-// draftFile writes a draft into a new temporary file.
-func draftFile(draft string) (path string, err error) {
+// writeDraftToTempFile writes a draft into a new temporary file.
+func writeDraftToTempFile(draft string) (path string, err error) {
 	f, err := os.CreateTemp("", "px-*.txt")
 	if err != nil {
 		return "", err

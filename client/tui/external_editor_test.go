@@ -22,7 +22,7 @@ func TestEditorWritesToItsOriginalRoom(t *testing.T) {
 		open, tea, say string
 	}{
 		"nothing happens": {func(*app) {}, "go", "half", ""},
-		"it is left":      {func(a *app) { a.apply(client.Left{Room: "go"}) }, "tea", "half", "what you wrote is in the line of #go"},
+		"it is left":      {func(a *app) { a.applySessionEvent(client.Left{Room: "go"}) }, "tea", "half", "what you wrote is in the line of #go"},
 		"it has gone":     {func(a *app) { a.st = a.st.Forget("go") }, "tea", "half", "what you wrote is in the line of #go"},
 	} {
 		t.Run(name, func(t *testing.T) {

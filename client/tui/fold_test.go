@@ -35,8 +35,8 @@ func TestLongMessagesAreFolded(t *testing.T) {
 	}
 	folded := []string{"eve step 1 is done", "step 6 is done", "… 194 more lines", "bob why?"}
 	shows(folded...)
-	a.input(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
-	a.input(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
+	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
+	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
 	if a.draw(); !strings.Contains(dump(s), "Enter opens · + reacts · Alt-C copies") {
 		t.Fatalf("nothing says how it is opened:\n%s", dump(s))
 	}
@@ -51,8 +51,8 @@ func TestLongMessagesAreFolded(t *testing.T) {
 	}
 	press(a, tcell.KeyEscape)
 	shows(folded...)
-	a.input(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
-	a.input(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
+	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
+	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
 	press(a, tcell.KeyEnter)
 	press(a, tcell.KeyPgDn)
 	a.typed("/copy\n") // clears the selection

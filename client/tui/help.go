@@ -18,10 +18,10 @@ import (
 )
 
 const (
-	helpWidth   = 39 // width of one help column; a wide screen shows several
-	helpColumn  = 11 // offset of the descriptions within a column
-	foundWidth  = 90 // width of search results, which show full usage
-	foundColumn = 32
+	helpWidth        = 39 // width of one help column; a wide screen shows several
+	helpColumn       = 11 // offset of the descriptions within a column
+	helpSearchWidth  = 90 // width of search results, which show full usage
+	helpSearchColumn = 32
 )
 
 // help is the state of the help overlay.
@@ -32,7 +32,7 @@ type help struct {
 
 // helpEntry describes a key or a command in the help.
 type helpEntry struct {
-	purpose     string // the group heading
+	heading     string // the group heading
 	name        string // a key, or the command without its arguments
 	usage       string // all keys, or the command with its arguments and aliases
 	description string
@@ -46,9 +46,9 @@ func (a *app) Help(about string) {
 // helpStep is how many rows Up and Down scroll the help by.
 const helpStep = 5
 
-// key handles a key in the help overlay, on a screen of the given height. It reports whether the key closes the help,
+// handleKey handles a key in the help overlay, on a screen of the given height. It reports whether the key closes the help,
 // and whether it is also input for the focused field. Typing '?' a second time does both.
-func (o *help) key(e *tcell.EventKey, height int) (closes, isInput bool) {
+func (o *help) handleKey(e *tcell.EventKey, height int) (closes, isInput bool) {
 	page := max(helpStep, height-helpStep) // pages overlap by a few rows
 	switch e.Key() {
 	case tcell.KeyUp:
@@ -73,15 +73,15 @@ func (o *help) scrollBy(rows int) { o.scroll += rows }
 // edit changes the query, and scrolls to the top.
 func (o *help) edit(change func(lineedit.Input) lineedit.Input) { *o = help{query: change(o.query)} }
 
-// helpEntries builds the help from the actions, the bindings and the commands.
-func helpEntries(st *state.State, bound bindings) (entries []helpEntry) {
+// buildHelpEntries builds the help from the actions, the bindings and the commands.
+func buildHelpEntries(st *state.State, bound bindings) (entries []helpEntry) {
 	add := func(purpose, name, more, description string) {
 		entries = append(entries, helpEntry{purpose, name, strings.TrimSpace(name + " " + more), description})
 	}
 	addKeys := func(purpose string) {
 		for _, group := range actionGroups() {
 			for _, act := range group.actions {
-				if keys := bound.keysOf(act); group.purpose == purpose && len(keys) > 0 {
+				if keys := bound.keysOf(act); group.heading == purpose && len(keys) > 0 {
 					add(purpose, keys[0], strings.Join(keys[1:], " "), act.description)
 				}
 			}
@@ -119,37 +119,37 @@ func helpBlocks(entries []helpEntry, query string, width int) (blocks [][]string
 	column, purpose, searched := helpColumn, "", strings.TrimSpace(query) != ""
 	said := map[string]bool{}
 	if searched {
-		column = foundColumn
+		column = helpSearchColumn
 	}
 	for _, e := range entries {
-		if !searched && (e.purpose == forEditing || said[e.description]) || !chat.HasWords(query, e.usage, e.description, e.purpose) {
+		if !searched && (e.heading == forEditing || said[e.description]) || !chat.HasWords(query, e.usage, e.description, e.heading) {
 			continue
 		}
 		said[e.description] = true
-		if e.purpose != purpose {
-			purpose = e.purpose
+		if e.heading != purpose {
+			purpose = e.heading
 			blocks = append(blocks, []string{purpose})
 		}
-		what := e.name
+		label := e.name
 		if searched {
-			what = e.usage
+			label = e.usage
 		}
 		last := &blocks[len(blocks)-1]
-		*last = append(*last, helpRows(what, e.description, column, width)...)
+		*last = append(*last, helpRows(label, e.description, column, width)...)
 	}
 	return blocks
 }
 
 // helpRows lays out one entry, with the description beside the name, or below it if width is too small.
-func helpRows(what, description string, column, width int) (rows []string) {
+func helpRows(label, description string, column, width int) (rows []string) {
 	if width < 2*column {
-		rows = append(rows, canvas.Shorten(what, width))
+		rows = append(rows, canvas.Shorten(label, width))
 		for _, row := range canvas.Wrap(description, max(1, width-3)) {
 			rows = append(rows, "   "+row)
 		}
 		return rows
 	}
-	left, right := canvas.Wrap(what, column-1), canvas.Wrap(description, width-column)
+	left, right := canvas.Wrap(label, column-1), canvas.Wrap(description, width-column)
 	for i := range max(len(left), len(right)) {
 		row := ""
 		if i < len(left) {
@@ -163,8 +163,8 @@ func helpRows(what, description string, column, width int) (rows []string) {
 	return rows
 }
 
-// inColumns distributes blocks over at most n columns of minimal height. An empty row separates blocks.
-func inColumns(blocks [][]string, n int) (columns [][]string) {
+// distributeIntoColumns distributes blocks over at most n columns of minimal height. An empty row separates blocks.
+func distributeIntoColumns(blocks [][]string, n int) (columns [][]string) {
 	for height := 1; ; height++ {
 		columns = [][]string{nil}
 		for _, block := range blocks {
@@ -188,11 +188,11 @@ func inColumns(blocks [][]string, n int) (columns [][]string) {
 func (o *help) draw(f *view.Frame, bound bindings, w, h int) {
 	query, width := o.query.String(), helpWidth
 	if query != "" {
-		width = foundWidth
+		width = helpSearchWidth
 	}
 	width = max(1, min(width, w-2))
-	blocks := helpBlocks(helpEntries(f.State, bound), query, width-1)
-	columns := inColumns(blocks, max(1, (w-2)/width))
+	blocks := helpBlocks(buildHelpEntries(f.State, bound), query, width-1)
+	columns := distributeIntoColumns(blocks, max(1, (w-2)/width))
 	height, rows := 0, max(1, h-2)
 	for _, column := range columns {
 		height = max(height, len(column))
@@ -208,7 +208,7 @@ func (o *help) draw(f *view.Frame, bound bindings, w, h int) {
 		}
 	}
 	x := f.Canvas.Put(1, 0, w-1, f.Theme.Bold, "Help ▸ ")
-	typed, at := window(o.query, max(1, w-x))
+	typed, at := visibleInputText(o.query, max(1, w-x))
 	f.Canvas.Put(x, 0, w-x, f.Theme.Plain, typed)
 	f.Canvas.ShowCursor(min(x+at, w-1), 0)
 	hint := "Type to find · Esc closes"

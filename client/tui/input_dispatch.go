@@ -12,17 +12,17 @@ import (
 	"positivity-exchange/client/tui/term"
 )
 
-// input handles one event of the terminal.
-func (a *app) input(e tcell.Event) {
-	defer a.handleEvents()
+// handleTerminalEvent handles one event of the terminal.
+func (a *app) handleTerminalEvent(e tcell.Event) {
+	defer a.handleControllerEvents()
 	if key, ok := e.(*tcell.EventKey); ok {
 		if key.Rune() == term.RetractionRune {
-			a.retractEscape()
+			a.undoEscKey()
 			return
 		}
 		e, a.overlayAtLastKey = term.ToLatinKey(key), a.st.Overlay
 	}
-	if a.chat.InputIsStale() && a.dropInput(e) {
+	if a.chat.InputIsStale() && a.dropStaleInput(e) {
 		return
 	}
 	switch e := e.(type) {
@@ -35,7 +35,7 @@ func (a *app) input(e tcell.Event) {
 		a.chat.SetFocus(e.Focused)
 	case *tcell.EventInterrupt:
 		if colour, ok := e.Data().(tcell.Color); ok {
-			a.setBackground(colour)
+			a.setBackgroundColour(colour)
 		}
 	case *tcell.EventPaste:
 		a.chat.RecordActivity()
@@ -48,17 +48,17 @@ func (a *app) input(e tcell.Event) {
 		if e.Buttons() != tcell.ButtonNone { // ignore plain movement
 			a.chat.RecordActivity()
 		}
-		a.mouse(e)
+		a.handleMouse(e)
 	case *tcell.EventKey:
 		a.chat.RecordActivity()
-		a.key(e)
+		a.dispatchKey(e)
 	}
 }
 
-// dropInput discards input up to the next Enter, because it was meant for a screen that is gone, and reports whether
+// dropStaleInput discards input up to the next Enter, because it was meant for a screen that is gone, and reports whether
 // it discarded e. The quit and interrupt keys pass through, except on the connect page, where they would quit without
 // confirmation.
-func (a *app) dropInput(e tcell.Event) bool {
+func (a *app) dropStaleInput(e tcell.Event) bool {
 	switch e := e.(type) {
 	case *tcell.EventPaste:
 		a.st.Paste.Arriving = e.Start()
@@ -77,36 +77,36 @@ func (a *app) dropInput(e tcell.Event) bool {
 	return false
 }
 
-// key dispatches a key to the current page or overlay.
-func (a *app) key(e *tcell.EventKey) {
+// dispatchKey dispatches a key to the current page or overlay.
+func (a *app) dispatchKey(e *tcell.EventKey) {
 	switch {
 	case a.st.Paste.Arriving:
 		a.paste.add(e)
 	case a.st.Page == state.PageConnect:
-		a.connectKey(e)
+		a.handleConnectPageKey(e)
 	case a.st.Overlay == state.OverlayNone:
-		a.chatKey(e)
+		a.handleChatKey(e)
 	case a.st.Overlay == state.OverlayPalette:
-		a.paletteKey(e)
+		a.handlePaletteKey(e)
 	case a.st.Overlay == state.OverlaySearch:
-		a.searchKey(e)
+		a.handleSearchKey(e)
 	case a.st.Overlay == state.OverlayPreview:
-		a.previewKey(e)
+		a.handlePastePreviewKey(e)
 	case a.st.Overlay == state.OverlayHelp:
-		closes, isInput := a.help.key(e, a.canvas.Height)
+		closes, isInput := a.help.handleKey(e, a.canvas.Height)
 		if closes {
 			a.st.Overlay = state.OverlayNone
 		}
 		if isInput {
-			a.fieldKey(e)
+			a.handleFieldKey(e)
 		}
 	default:
-		a.copyModeKey(e)
+		a.handleCopyModeKey(e)
 	}
 }
 
-// copyModeKey handles a key in copy mode: it scrolls or leaves the mode.
-func (a *app) copyModeKey(e *tcell.EventKey) {
+// handleCopyModeKey handles a key in copy mode: it scrolls or leaves the mode.
+func (a *app) handleCopyModeKey(e *tcell.EventKey) {
 	switch e.Key() {
 	case tcell.KeyUp, tcell.KeyPgUp:
 		a.scrollPages(1)
@@ -117,9 +117,9 @@ func (a *app) copyModeKey(e *tcell.EventKey) {
 	}
 }
 
-// chatKey handles a key on the chat page: it inserts a character or runs the key's action.
-func (a *app) chatKey(e *tcell.EventKey) {
-	e, ok := a.afterEscape(e)
+// handleChatKey handles a key on the chat page: it inserts a character or runs the key's action.
+func (a *app) handleChatKey(e *tcell.EventKey) {
+	e, ok := a.applyAltPrefix(e)
 	if !ok {
 		return
 	}
@@ -132,7 +132,7 @@ func (a *app) chatKey(e *tcell.EventKey) {
 	switch {
 	case name == "" && e.Rune() == '?' && a.st.Current().Draft.Empty():
 		a.Help("")
-	case name == "" && a.reactKey(e.Rune()):
+	case name == "" && a.handleReactionKey(e.Rune()):
 	case name == "":
 		a.insert(string(e.Rune()))
 	default:
@@ -142,9 +142,9 @@ func (a *app) chatKey(e *tcell.EventKey) {
 	}
 }
 
-// fieldKey handles a key in a single-line field: on the connect page, or in the palette, search or help. The draft's
+// handleFieldKey handles a key in a single-line field: on the connect page, or in the palette, search or help. The draft's
 // line-editing keys apply.
-func (a *app) fieldKey(e *tcell.EventKey) {
+func (a *app) handleFieldKey(e *tcell.EventKey) {
 	if term.KeyName(e) == "" {
 		a.insert(string(e.Rune()))
 	} else if act, ok := a.keys.find(e); ok && editsLine(act.name) {
@@ -154,7 +154,7 @@ func (a *app) fieldKey(e *tcell.EventKey) {
 
 // insert inserts text at the cursor.
 func (a *app) insert(text string) {
-	a.edit(func(in lineedit.Input) lineedit.Input { return in.Insert(text) })
+	a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Insert(text) })
 }
 
 // queryInput returns the query field of the palette, search or help, or nil if none of them is open.
@@ -171,8 +171,8 @@ func (a *app) queryInput() *lineedit.Input {
 	return nil
 }
 
-// edit applies change to the focused input: a connect page field, an overlay's query, or the active room's draft.
-func (a *app) edit(change func(lineedit.Input) lineedit.Input) {
+// editFocusedInput applies change to the focused input: a connect page field, an overlay's query, or the active room's draft.
+func (a *app) editFocusedInput(change func(lineedit.Input) lineedit.Input) {
 	switch p := &a.st.Palette; {
 	case a.st.Page == state.PageConnect:
 		a.chat.EditLoginField(change)
@@ -188,16 +188,16 @@ func (a *app) edit(change func(lineedit.Input) lineedit.Input) {
 	}
 }
 
-// recall moves the cursor up (by 1) or down (by -1) in a multi-line draft. Past the first or last line, it steps
+// moveCursorOrRecallHistory moves the cursor up (by 1) or down (by -1) in a multi-line draft. Past the first or last line, it steps
 // through the input history in sent.
-func (a *app) recall(sent []string, by int) {
-	a.edit(func(in lineedit.Input) lineedit.Input {
+func (a *app) moveCursorOrRecallHistory(history []string, by int) {
+	a.editFocusedInput(func(in lineedit.Input) lineedit.Input {
 		if !in.Recalling() {
 			if moved, ok := in.Vertical(-by); ok {
 				return moved
 			}
 		}
-		return in.Recall(sent, by)
+		return in.Recall(history, by)
 	})
 }
 

@@ -12,9 +12,9 @@ import (
 func TestPasteDropsTrailingNewline(t *testing.T) {
 	a, s := newTestApp(t, 80, 24, chatState())
 	defer s.Fini()
-	a.input(tcell.NewEventPaste(true))
+	a.handleTerminalEvent(tcell.NewEventPaste(true))
 	a.typed("one\ntwo\n")
-	a.input(tcell.NewEventPaste(false))
+	a.handleTerminalEvent(tcell.NewEventPaste(false))
 	if got := a.st.Current().Draft.String(); got != "one\ntwo" {
 		t.Errorf("the line is %q", got)
 	}
@@ -26,15 +26,15 @@ func TestSecondQuestionMarkIsTyped(t *testing.T) {
 	defer s.Fini()
 	for typed, want := range map[string]string{"?": "", "??": "?", "???": "??", "?x?": ""} {
 		a.st.Overlay = state.OverlayNone
-		a.edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
+		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set("") })
 		a.typed(typed)
 		if got, help := a.st.Current().Draft.String(), a.st.Overlay == state.OverlayHelp; got != want || help != (want == "") {
 			t.Errorf("%q: the line is %q, the help is shown: %v", typed, got, help)
 		}
 	}
 	a.st.Overlay = state.OverlayNone
-	a.edit(func(in lineedit.Input) lineedit.Input { return in.Set("so") })
-	a.input(tcell.NewEventKey(tcell.KeyF1, 0, tcell.ModNone))
+	a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set("so") })
+	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyF1, 0, tcell.ModNone))
 	a.typed("?")
 	if got := a.st.Current().Draft.String(); got != "so?" {
 		t.Errorf("the line is %q", got)
@@ -45,9 +45,9 @@ func TestPastedTextIsSentUnchanged(t *testing.T) {
 	paste := func(text string) (sent, notice string) {
 		a, s := newTestApp(t, 80, 24, state.State{Page: state.PageChat, User: "ada"}.Open("go"))
 		defer s.Fini()
-		a.input(tcell.NewEventPaste(true))
+		a.handleTerminalEvent(tcell.NewEventPaste(true))
 		a.typed(text)
-		a.input(tcell.NewEventPaste(false))
+		a.handleTerminalEvent(tcell.NewEventPaste(false))
 		if a.st.Overlay == state.OverlayPreview {
 			a.typed("\n")
 		}

@@ -8,8 +8,8 @@ import (
 	"positivity-exchange/client/tui/internal/view"
 )
 
-// showFirstNew shows the first new message of the active room.
-func (a *app) showFirstNew() {
+// showFirstUnread shows the first new message of the active room.
+func (a *app) showFirstUnread() {
 	var seq uint64
 	if a.st, seq = a.st.FirstNew(); seq == 0 {
 		a.Say("no new messages here")
@@ -34,8 +34,8 @@ func (a *app) Show(name string, seq uint64) {
 	if r := a.st.Current(); r.Name == name {
 		i := len(r.Lines) - 1 - r.Scroll
 		rows := a.view().LineRows(r, i, a.drawn.columns)
-		at := max(0, slices.IndexFunc(rows, func(one view.Row) bool { return slices.ContainsFunc(one.Cells, isMatch) }))
-		a.scrollRows(a.rowsOf(r, i) - 1 - at - a.drawn.height/2)
+		at := max(0, slices.IndexFunc(rows, func(one view.Row) bool { return slices.ContainsFunc(one.Cells, isSearchHighlight) }))
+		a.scrollRows(a.lineHeight(r, i) - 1 - at - a.drawn.height/2)
 	}
 	a.chat.ViewChanged()
 }

@@ -24,7 +24,7 @@ const forEditing = "Edit the line"
 
 // actionGroup holds the actions of one help group. Its purpose is forEditing or a constant of package state.
 type actionGroup struct {
-	purpose string
+	heading string
 	actions []action
 }
 
@@ -32,31 +32,31 @@ type actionGroup struct {
 // configuration.
 func actionGroups() []actionGroup {
 	edits := func(change func(lineedit.Input) lineedit.Input) func(*app) {
-		return func(a *app) { a.edit(change) }
+		return func(a *app) { a.editFocusedInput(change) }
 	}
 	moves := func(by int) func(*app) {
 		return edits(func(in lineedit.Input) lineedit.Input { return in.Move(by) })
 	}
 	return []actionGroup{
 		{syntax.ForTalk, []action{
-			{"send", []string{"Enter"}, "send; answer what is chosen", (*app).send},
+			{"send", []string{"Enter"}, "send; answer what is chosen", (*app).submitInput},
 			{"newline", []string{"Alt-Enter", "Shift-Enter", "Ctrl-J"}, "new line", func(a *app) { a.insert("\n") }},
 			{"complete", []string{"Tab"}, "complete a name or /command", completeAction(1)},
 			{"editor", []string{"Alt-E"}, "write in $EDITOR", (*app).openEditor},
-			{"history-older", []string{"Up"}, "older input in this room", func(a *app) { a.recall(a.st.InputsIn(a.st.Active), 1) }},
+			{"history-older", []string{"Up"}, "older input in this room", func(a *app) { a.moveCursorOrRecallHistory(a.st.InputsIn(a.st.Active), 1) }},
 			{"choose-older", []string{"Shift-Up"}, "choose a message", func(a *app) { a.selectNext(-1) }},
 			{"copy", []string{"Alt-C"}, "copy the chosen message", func(a *app) { a.Copy("") }},
 			{"retry", []string{"Alt-Y"}, "send failed messages again", func(a *app) { a.chat.Retry() }},
 		}},
 		{syntax.ForRooms, []action{
 			{"palette", []string{"Alt-K", "Alt-G"}, "find a room, a person", (*app).openPalette},
-			{"next-room", []string{"Ctrl-N", "Alt-Down", "Alt-Right"}, "next room", func(a *app) { a.openNext(1) }},
-			{"previous-room", []string{"Ctrl-P", "Alt-Up", "Alt-Left"}, "previous room", func(a *app) { a.openNext(-1) }},
+			{"next-room", []string{"Ctrl-N", "Alt-Down", "Alt-Right"}, "next room", func(a *app) { a.openAdjacentRoom(1) }},
+			{"previous-room", []string{"Ctrl-P", "Alt-Up", "Alt-Left"}, "previous room", func(a *app) { a.openAdjacentRoom(-1) }},
 			{"next-unread", []string{"Alt-A"}, "next room with news", (*app).openNextUnread},
-			{"last-room", []string{"Alt-/"}, "back to the room before", func(a *app) { a.openOr(a.st.Previous, "") }},
+			{"last-room", []string{"Alt-/"}, "back to the room before", func(a *app) { a.openRoomOrNotify(a.st.Previous, "") }},
 			{"read-all", []string{"Alt-H"}, "mark all rooms as read", func(a *app) { a.chat.ReadAll() }},
-			{"room-up", []string{"Alt-Shift-Up"}, "move the room in the list", moveRoom(-1)},
-			{"room-down", []string{"Alt-Shift-Down"}, "move the room in the list", moveRoom(1)},
+			{"room-up", []string{"Alt-Shift-Up"}, "move the room in the list", moveRoomAction(-1)},
+			{"room-down", []string{"Alt-Shift-Down"}, "move the room in the list", moveRoomAction(1)},
 			{"rooms", []string{"F7"}, "hide or show the room list", func(a *app) { a.togglePane(&a.st.HideRooms, func(c view.Columns) int { return c.Rooms }) }},
 			{"people", []string{"F8"}, "hide or show who is here", func(a *app) { a.togglePane(&a.st.HidePeople, func(c view.Columns) int { return c.Side }) }},
 		}},
@@ -64,7 +64,7 @@ func actionGroups() []actionGroup {
 			{"scroll-up", []string{"PgUp"}, "older messages", func(a *app) { a.scrollPages(1) }},
 			{"scroll-down", []string{"PgDn"}, "newer messages", func(a *app) { a.scrollPages(-1) }},
 			{"newest", []string{"Alt-End", "Alt->"}, "newest message", func(a *app) { a.chat.ShowNewest() }},
-			{"first-unread", []string{"Alt-U"}, "first new message", (*app).showFirstNew},
+			{"first-unread", []string{"Alt-U"}, "first new message", (*app).showFirstUnread},
 			{"unread", []string{"Alt-N"}, "leave it for later", func(a *app) { a.chat.Run("/unread", a) }},
 			{"search", []string{"Ctrl-R"}, "find a text in the room", func(a *app) { a.chat.Search().Open(chat.InRoom) }},
 			{"find", []string{"Ctrl-S", "F3"}, "find a text in all rooms", func(a *app) { a.chat.Search().Open(chat.Everywhere) }},
@@ -75,17 +75,17 @@ func actionGroups() []actionGroup {
 		}},
 		{syntax.ForYou, []action{
 			{"help", []string{"F1"}, "help; also ? (?? types ?)", func(a *app) { a.Help("") }},
-			{"clear", []string{"Esc"}, "end a search; else: Alt", (*app).escape},
-			{"interrupt", []string{"Ctrl-C"}, "empty the line; twice: quit", (*app).interrupt},
+			{"clear", []string{"Esc"}, "end a search; else: Alt", (*app).handleEscKey},
+			{"interrupt", []string{"Ctrl-C"}, "empty the line; twice: quit", (*app).clearLineOrQuit},
 			{"suspend", []string{"Ctrl-Z"}, "to the shell; fg returns", (*app).suspend},
 			{"quit", []string{"Ctrl-Q"}, "quit; drafts are kept", (*app).Quit},
 		}},
 		{forEditing, []action{
 			{"complete-back", []string{"Shift-Tab"}, "previous completion", completeAction(-1)},
 			{"choose-newer", []string{"Shift-Down"}, "choose a newer message", func(a *app) { a.selectNext(1) }},
-			{"history-newer", []string{"Down"}, "newer input in this room", func(a *app) { a.recall(a.st.InputsIn(a.st.Active), -1) }},
-			{"all-older", []string{"Ctrl-Up"}, "older input in all rooms", func(a *app) { a.recall(a.st.Inputs(), 1) }},
-			{"all-newer", []string{"Ctrl-Down"}, "newer input in all rooms", func(a *app) { a.recall(a.st.Inputs(), -1) }},
+			{"history-newer", []string{"Down"}, "newer input in this room", func(a *app) { a.moveCursorOrRecallHistory(a.st.InputsIn(a.st.Active), -1) }},
+			{"all-older", []string{"Ctrl-Up"}, "older input in all rooms", func(a *app) { a.moveCursorOrRecallHistory(a.st.Inputs(), 1) }},
+			{"all-newer", []string{"Ctrl-Down"}, "newer input in all rooms", func(a *app) { a.moveCursorOrRecallHistory(a.st.Inputs(), -1) }},
 			{"left", []string{"Left", "Ctrl-B"}, "left", moves(-1)},
 			{"right", []string{"Right", "Ctrl-F"}, "right", moves(1)},
 			{"word-left", []string{"Alt-B", "Ctrl-Left"}, "a word left", edits(lineedit.Input.WordLeft)},
@@ -114,7 +114,7 @@ func actions() (all []action) {
 	}
 	for i := 1; i <= 9; i++ {
 		none := fmt.Sprintf("you are in fewer than %d rooms; Alt-K finds more", i)
-		all = append(all, action{fmt.Sprintf("room-%d", i), []string{fmt.Sprintf("Alt-%d", i)}, "", func(a *app) { a.openOr(a.st.At(i-1), none) }})
+		all = append(all, action{fmt.Sprintf("room-%d", i), []string{fmt.Sprintf("Alt-%d", i)}, "", func(a *app) { a.openRoomOrNotify(a.st.At(i-1), none) }})
 	}
 	return all
 }
@@ -124,12 +124,12 @@ func actions() (all []action) {
 func completeAction(by int) func(*app) {
 	return func(a *app) {
 		if a.st.Current().Draft.String() == "/" {
-			a.edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
+			a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set("") })
 			a.openPalette()
 			a.insert("/")
 			return
 		}
-		a.edit(func(in lineedit.Input) lineedit.Input { return command.Complete(a.st, in, by) })
+		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return command.Complete(a.st, in, by) })
 	}
 }
 

@@ -16,9 +16,9 @@ import (
 // bindings maps keys, by the names that KeyName gives them, to actions.
 type bindings map[string]action
 
-// bind returns the default bindings with the configuration's overrides, which map a key to an action name or "none".
+// newBindings returns the default bindings with the configuration's overrides, which map a key to an action name or "none".
 // It skips invalid overrides; the error names the first one and its position in the file.
-func bind(c profile.Config) (b bindings, wrong error) {
+func newBindings(c profile.Config) (b bindings, firstErr error) {
 	b = bindings{}
 	names := map[string]action{}
 	for _, act := range actions() {
@@ -29,7 +29,7 @@ func bind(c profile.Config) (b bindings, wrong error) {
 	}
 	for _, key := range slices.Sorted(maps.Keys(c.Keys)) {
 		refuse := func(format string, args ...any) {
-			wrong = cmp.Or(wrong, fmt.Errorf("%s: %w", c.Where("keys", key), fmt.Errorf(format, args...)))
+			firstErr = cmp.Or(firstErr, fmt.Errorf("%s: %w", c.Where("keys", key), fmt.Errorf(format, args...)))
 		}
 		name := c.Keys[key]
 		act, ok := names[name]
@@ -47,7 +47,7 @@ func bind(c profile.Config) (b bindings, wrong error) {
 			b[key] = act
 		}
 	}
-	return b, wrong
+	return b, firstErr
 }
 
 // remove unbinds the named actions.
@@ -57,7 +57,7 @@ func (b bindings) remove(actions ...string) {
 
 // CheckKeys returns an error for the first invalid binding in a configuration, with its position in the file.
 func CheckKeys(c profile.Config) error {
-	_, err := bind(c)
+	_, err := newBindings(c)
 	return err
 }
 
@@ -90,14 +90,14 @@ func (b bindings) keysOf(act action) []string {
 			keys = append(keys, k)
 		}
 	}
-	var own []string
+	var custom []string
 	for k, bound := range b {
 		if bound.name == act.name && !slices.Contains(keys, k) {
-			own = append(own, k)
+			custom = append(custom, k)
 		}
 	}
-	slices.Sort(own)
-	return append(keys, own...)
+	slices.Sort(custom)
+	return append(keys, custom...)
 }
 
 // find returns the action of a key. An unbound special key with Shift falls back to the unshifted key.

@@ -13,7 +13,7 @@ import (
 )
 
 func TestKeysCanBeRebound(t *testing.T) {
-	b, err := bind(profile.Config{Keys: map[string]string{"Alt-J": "next-room", "Ctrl-N": "none", "F5": "redraw"}})
+	b, err := newBindings(profile.Config{Keys: map[string]string{"Alt-J": "next-room", "Ctrl-N": "none", "F5": "redraw"}})
 	if err != nil || b["Alt-J"].name != "next-room" || b["F5"].name != "redraw" {
 		t.Errorf("%v", err)
 	}
@@ -63,7 +63,7 @@ func TestEveryActionHasAKeyThatReachesIt(t *testing.T) {
 // TestKeysAsTerminalsSendThem covers the different encodings of one key.
 func TestKeysAsTerminalsSendThem(t *testing.T) {
 	const alt, ctrl, shift = tcell.ModAlt, tcell.ModCtrl, tcell.ModShift
-	b, err := bind(profile.Config{Keys: map[string]string{"Shift-Right": "next-unread"}})
+	b, err := newBindings(profile.Config{Keys: map[string]string{"Shift-Right": "next-unread"}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -104,15 +104,15 @@ func TestPasteIsInsertedAsOneEdit(t *testing.T) {
 	a, s := newTestApp(t, 80, 24, chatState())
 	defer s.Fini()
 	paste := func(text string) {
-		a.input(tcell.NewEventPaste(true))
+		a.handleTerminalEvent(tcell.NewEventPaste(true))
 		for _, r := range text {
 			if r == '\n' {
-				a.input(tcell.NewEventKey(tcell.KeyEnter, 0, tcell.ModNone))
+				a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyEnter, 0, tcell.ModNone))
 			} else {
-				a.input(tcell.NewEventKey(tcell.KeyRune, r, tcell.ModNone))
+				a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyRune, r, tcell.ModNone))
 			}
 		}
-		a.input(tcell.NewEventPaste(false))
+		a.handleTerminalEvent(tcell.NewEventPaste(false))
 	}
 	draft := func() string { return a.st.Current().Draft.String() }
 	paste("two\nlines")
@@ -123,18 +123,18 @@ func TestPasteIsInsertedAsOneEdit(t *testing.T) {
 	if a.st.Overlay != state.OverlayPreview || draft() != "two\nlines" {
 		t.Errorf("a long paste is not shown first: %q", draft())
 	}
-	a.input(tcell.NewEventKey(tcell.KeyEnter, 0, tcell.ModNone))
+	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyEnter, 0, tcell.ModNone))
 	if a.st.Overlay != state.OverlayNone || strings.Count(draft(), "line\n") != 29 {
 		t.Errorf("then: %q", draft())
 	}
 	// Text copied on another system may end its lines with CRLF.
-	a.edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
-	a.input(tcell.NewEventPaste(true))
+	a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set("") })
+	a.handleTerminalEvent(tcell.NewEventPaste(true))
 	for _, key := range []tcell.Key{tcell.KeyEnter, tcell.KeyCtrlJ, tcell.KeyEnter, tcell.KeyCtrlJ, tcell.KeyCtrlJ} { // CR LF CR LF LF
-		a.input(tcell.NewEventKey(key, 0, tcell.ModNone))
+		a.handleTerminalEvent(tcell.NewEventKey(key, 0, tcell.ModNone))
 	}
-	a.input(tcell.NewEventKey(tcell.KeyRune, 'x', tcell.ModNone))
-	a.input(tcell.NewEventPaste(false))
+	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyRune, 'x', tcell.ModNone))
+	a.handleTerminalEvent(tcell.NewEventPaste(false))
 	if draft() != "\n\n\nx" {
 		t.Errorf("CR and LF: %q", draft())
 	}
@@ -150,8 +150,8 @@ func TestMessagesAreQueuedWithoutASession(t *testing.T) {
 	a, s := newTestApp(t, 80, 24, chatState())
 	defer s.Fini()
 	for _, text := range []string{"one", "//two", strings.Repeat("x", 300_000), "/fly", "/where"} {
-		a.edit(func(in lineedit.Input) lineedit.Input { return in.Set(text) })
-		a.input(tcell.NewEventKey(tcell.KeyEnter, 0, tcell.ModNone))
+		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set(text) })
+		a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyEnter, 0, tcell.ModNone))
 		if bad := text != "one" && text != "//two"; bad != (a.st.Notice != "") {
 			t.Errorf("%.9q: %q", text, a.st.Notice)
 		}
@@ -188,13 +188,13 @@ func TestSendingScrollsToTheEndAndMarksRead(t *testing.T) {
 		a, s := newTestApp(t, 80, 10, chatState())
 		defer s.Fini()
 		a.draw()
-		a.input(tcell.NewEventKey(tcell.KeyPgUp, 0, tcell.ModNone))
-		a.apply(testMessage("general", "bob", "ada: five", 5))
-		a.apply(testMessage("general", "bob", "six", 6))
+		a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyPgUp, 0, tcell.ModNone))
+		a.applySessionEvent(testMessage("general", "bob", "ada: five", 5))
+		a.applySessionEvent(testMessage("general", "bob", "six", 6))
 		if r := a.st.Current(); r.Unread() != 2 {
 			t.Fatalf("scrolled up: %d unread", r.Unread())
 		}
-		a.edit(func(in lineedit.Input) lineedit.Input { return in.Set(text) })
+		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set(text) })
 		press(a, tcell.KeyEnter)
 		if r := a.st.Current(); (r.Scroll == 0) != read || (r.Unread()+r.Mentions() == 0) != read || r.Marker != 4 || r.New != 2 {
 			t.Errorf("%s: scroll %d, %d unread, %d mentions, marker %d, %d new", text, r.Scroll, r.Unread(), r.Mentions(), r.Marker, r.New)
@@ -208,13 +208,13 @@ func TestDraftReturnsAfterPaletteCommand(t *testing.T) {
 		want string
 	}{
 		"sent":           {func(a *app) { a.typed("\n") }, "half a thought"},
-		"erased":         {func(a *app) { a.edit(lineedit.Input.KillLeft) }, "half a thought"},
-		"undone":         {func(a *app) { a.edit(lineedit.Input.Undo) }, "half a thought"},
-		"undone, spoken": {func(a *app) { a.edit(lineedit.Input.Undo); a.typed("\n") }, ""},
+		"erased":         {func(a *app) { a.editFocusedInput(lineedit.Input.KillLeft) }, "half a thought"},
+		"undone":         {func(a *app) { a.editFocusedInput(lineedit.Input.Undo) }, "half a thought"},
+		"undone, spoken": {func(a *app) { a.editFocusedInput(lineedit.Input.Undo); a.typed("\n") }, ""},
 		"another chosen": {func(a *app) { a.applyChoice(state.Choice{Name: "/whoami"}); a.typed("\n") }, "half a thought"},
 		"kept": {func(a *app) {
 			a.st = state.State{Page: state.PageChat, RoomList: state.RoomList{Active: "general"}}.Restore(a.st.Save())
-			a.edit(lineedit.Input.KillLeft)
+			a.editFocusedInput(lineedit.Input.KillLeft)
 		}, "half a thought"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -238,8 +238,8 @@ func TestDraftReturnsAfterPaletteCommand(t *testing.T) {
 func TestMultilineTopicIsRejected(t *testing.T) {
 	a, s := newTestApp(t, 80, 24, chatState())
 	defer s.Fini()
-	a.edit(func(in lineedit.Input) lineedit.Input { return in.Set("/topic one\ntwo") })
-	a.input(tcell.NewEventKey(tcell.KeyEnter, 0, tcell.ModNone))
+	a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set("/topic one\ntwo") })
+	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyEnter, 0, tcell.ModNone))
 	if want := "a topic, or description, is one line: take out the line break at byte 3"; a.st.Notice != want || a.st.Current().Draft.String() != "/topic one\ntwo" {
 		t.Errorf("got %q, want %q; draft %q", a.st.Notice, want, a.st.Current().Draft.String())
 	}
@@ -247,7 +247,7 @@ func TestMultilineTopicIsRejected(t *testing.T) {
 
 // TestBindingsAcceptNonLatinKeys covers configurations that users once needed to get Alt at all.
 func TestBindingsAcceptNonLatinKeys(t *testing.T) {
-	b, err := bind(profile.Config{Keys: map[string]string{"Alt-Л": "quit", "Ctrl-Ш": "help", "Alt-Ф": "none"}})
+	b, err := newBindings(profile.Config{Keys: map[string]string{"Alt-Л": "quit", "Ctrl-Ш": "help", "Alt-Ф": "none"}})
 	if _, bound := b["Alt-A"]; err != nil || bound || b["Alt-K"].name != "quit" || b["Ctrl-I"].name != "help" {
 		t.Errorf("Alt-K is %q, Ctrl-I %q, %v", b["Alt-K"].name, b["Ctrl-I"].name, err)
 	}

@@ -17,7 +17,7 @@ import (
 
 // pressAlt presses a character with Alt, and draws.
 func pressAlt(a *app, r rune) {
-	a.input(tcell.NewEventKey(tcell.KeyRune, r, tcell.ModAlt))
+	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyRune, r, tcell.ModAlt))
 	a.draw()
 }
 
@@ -37,11 +37,11 @@ func TestMarkUnreadLastsUntilRoomIsReopened(t *testing.T) {
 	defer s.Fini()
 	a.drawAndMaintain()
 	for range 3 { // to step 7
-		a.input(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
+		a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
 	}
 	pressAlt(a, 'n')
 	a.drawAndMaintain()
-	a.apply(testMessage("general", "bob", "step 10", 10))
+	a.applySessionEvent(testMessage("general", "bob", "step 10", 10))
 	a.drawAndMaintain()
 	if got := dump(s); a.st.Current().Unread() != 4 || !strings.Contains(got, " 4 new ") || strings.Index(got, " 4 new ") < strings.Index(got, "step 6") || a.st.Chosen != 0 {
 		t.Errorf("%d unread, on\n%s", a.st.Current().Unread(), got)
@@ -87,12 +87,12 @@ func TestUnreadMarkReachesOtherDevices(t *testing.T) {
 		tell := func(fact comms.Fact) {
 			m := testMessage(comms.PersonalRoom("ada"), "ada", "", 1)
 			m.Fields = fact.Fields()
-			other.apply(m)
+			other.applySessionEvent(m)
 		}
 		for seq := uint64(1); seq <= 5; seq++ {
 			m := testMessage("go", "bob", fmt.Sprint("step ", seq), seq)
-			a.apply(m)
-			other.apply(m)
+			a.applySessionEvent(m)
+			other.applySessionEvent(m)
 		}
 		a.drawAndMaintain()
 		tell(comms.Fact{Key: comms.FactRead, Value: "go:5"})
@@ -131,21 +131,21 @@ func TestReadAllCanBeUndone(t *testing.T) {
 	if a.st.Notice != "nothing is unread" {
 		t.Errorf("first: %q", a.st.Notice)
 	}
-	a.apply(testMessage("go", "bob", "ada: look", 1))
-	a.apply(testMessage("music", "bob", "la", 1))
-	a.apply(testMessage("music", "bob", "la la", 2))
+	a.applySessionEvent(testMessage("go", "bob", "ada: look", 1))
+	a.applySessionEvent(testMessage("music", "bob", "la", 1))
+	a.applySessionEvent(testMessage("music", "bob", "la la", 2))
 	pressAlt(a, 'h')
 	if unread, mentions, _ := a.st.Totals(); unread+mentions != 0 || a.st.Notice != "marked as read: #go and #music; Alt-H undoes that" {
 		t.Errorf("%d unread, %d mentions, %q", unread, mentions, a.st.Notice)
 	}
-	a.apply(testMessage("music", "bob", "la la la", 3))
+	a.applySessionEvent(testMessage("music", "bob", "la la la", 3))
 	pressAlt(a, 'h')
 	if unread, mentions, _ := a.st.Totals(); unread != 4 || mentions != 1 || a.st.Notice != "unread again: #go and #music" {
 		t.Errorf("undone: %d unread, %d mentions, %q", unread, mentions, a.st.Notice)
 	}
 	pressAlt(a, 'h')
 	now = now.Add(time.Hour)
-	a.apply(testMessage("music", "bob", "and on", 4))
+	a.applySessionEvent(testMessage("music", "bob", "and on", 4))
 	if pressAlt(a, 'h'); a.st.Notice != "marked as read: #music; Alt-H undoes that" {
 		t.Errorf("an hour later: %q", a.st.Notice)
 	}
@@ -177,7 +177,7 @@ func TestPostingClearsUnreadMark(t *testing.T) {
 		t.Fatalf("%d left unread", a.st.Current().Unread())
 	}
 	a.typed("now\n")
-	a.apply(testMessage("go", "bob", "good, ada", 2))
+	a.applySessionEvent(testMessage("go", "bob", "good, ada", 2))
 	if a.drawAndMaintain(); a.st.Current().Unread() != 0 || a.st.Current().Mentions() != 0 {
 		t.Errorf("%d unread, %d mentions", a.st.Current().Unread(), a.st.Current().Mentions())
 	}

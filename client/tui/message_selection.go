@@ -68,9 +68,9 @@ func (a *app) activateSelected() {
 	case actionable && a.view().IsFolded(l, a.drawn.columns):
 		a.expandSelected()
 	case actionable && l.CanChange():
-		a.putCommand("/edit #%d %s", l.Seq, a.st.Current().Whole(l).Text())
+		a.prefillCommand("/edit #%d %s", l.Seq, a.st.Current().Whole(l).Text())
 	case actionable:
-		a.putCommand("/answer #%d ", l.Seq)
+		a.prefillCommand("/answer #%d ", l.Seq)
 	}
 }
 
@@ -78,16 +78,16 @@ func (a *app) activateSelected() {
 // selected message.
 func (a *app) deleteRight() {
 	if l, actionable := a.actionableSelection(); actionable {
-		a.putCommand("%s", chat.DeleteCommand(l.Seq))
+		a.prefillCommand("%s", chat.DeleteCommand(l.Seq))
 		return
 	}
-	a.edit(func(in lineedit.Input) lineedit.Input { return in.Delete(1) })
+	a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Delete(1) })
 }
 
-// putCommand puts a command into the input line. Commands name their message explicitly, so they stay correct if the
+// prefillCommand puts a command into the input line. Commands name their message explicitly, so they stay correct if the
 // selection changes before they are sent.
-func (a *app) putCommand(format string, args ...any) {
-	a.edit(func(in lineedit.Input) lineedit.Input { return in.Command(fmt.Sprintf(format, args...)) })
+func (a *app) prefillCommand(format string, args ...any) {
+	a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Command(fmt.Sprintf(format, args...)) })
 }
 
 // selectionHint lists the keys that act on the selected message. It omits the least important ones to fit width
@@ -97,7 +97,7 @@ func (a *app) selectionHint(width int) string {
 	l, actionable := a.actionableSelection()
 	switch {
 	case a.chat.Selection().DraftReacts():
-		return a.quickHint()
+		return a.quickEmojiHint()
 	case a.chat.Selection().DraftDeletes():
 		hint = a.view().Hint(" · ", "send", "deletes")
 	case actionable && a.view().IsFolded(l, a.drawn.columns):
@@ -132,7 +132,7 @@ func (a *app) selectionHint(width int) string {
 func (a *app) Copy(count string) bool {
 	n, err := strconv.Atoi(cmp.Or(count, "1"))
 	if err != nil || n < 1 {
-		return a.refuse("/copy takes a number of messages")
+		return a.rejectWithNotice("/copy takes a number of messages")
 	}
 	r := a.st.Current()
 	lines := r.Lines[:max(0, len(r.Lines)-r.Scroll)]
@@ -149,7 +149,7 @@ func (a *app) Copy(count string) bool {
 		}
 	}
 	if len(texts) == 0 {
-		return a.refuse("there is no message to copy")
+		return a.rejectWithNotice("there is no message to copy")
 	}
 	slices.Reverse(texts)
 	a.setClipboard(strings.Join(texts, "\n"))
@@ -177,5 +177,5 @@ func (a *app) expandSelected() {
 	a.chat.Selection().Expand()
 	a.st = a.st.Update(a.st.Active, func(r *state.Room) { r.ScrollTo(a.st.Chosen, 0) })
 	r := a.st.Current()
-	a.scrollRows(max(0, a.rowsOf(r, len(r.Lines)-1-r.Scroll)-a.drawn.height+1)) // the first row may be replaced by a header
+	a.scrollRows(max(0, a.lineHeight(r, len(r.Lines)-1-r.Scroll)-a.drawn.height+1)) // the first row may be replaced by a header
 }

@@ -26,7 +26,7 @@ func TestEscRemovesSelectionCommand(t *testing.T) {
 			defer s.Fini()
 			a.draw()
 			for range c.older + 1 {
-				a.input(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
+				a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
 			}
 			press(a, c.key)
 			if a.typed(c.typed); a.st.Current().Draft.Empty() {
@@ -44,8 +44,8 @@ func TestEscRemovesSelectionCommand(t *testing.T) {
 // highlighted.
 func TestDeleteCommandEndsWithItsSelection(t *testing.T) {
 	for name, move := range map[string]func(a *app){
-		"to the message above":   func(a *app) { a.input(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift)) },
-		"below the newest":       func(a *app) { a.input(tcell.NewEventKey(tcell.KeyDown, 0, tcell.ModShift)) },
+		"to the message above":   func(a *app) { a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift)) },
+		"below the newest":       func(a *app) { a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyDown, 0, tcell.ModShift)) },
 		"to the one clicked":     func(a *app) { a.chat.Selection().Select(5) },
 		"to none, with the keys": func(a *app) { press(a, tcell.KeyEscape) },
 		"to another room":        func(a *app) { a.chat.Open("go"); a.chat.Open("general") },
@@ -60,7 +60,7 @@ func TestDeleteCommandEndsWithItsSelection(t *testing.T) {
 			a, s := newTestApp(t, 80, 24, st)
 			defer s.Fini()
 			a.draw()
-			a.input(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
+			a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
 			if press(a, tcell.KeyDelete); a.st.Current().Draft.String() != "/delete #6" {
 				t.Fatalf("the line is %q", a.st.Current().Draft.String())
 			}
@@ -79,7 +79,7 @@ func TestDeleteCommandIsNotSavedAsDraft(t *testing.T) {
 	own.Mine, own.Own = true, true
 	a.st = a.st.Open("go").Take("go").Apply(own)
 	a.draw()
-	a.input(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
+	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
 	if press(a, tcell.KeyDelete); a.st.Current().Draft.String() != "/delete #1" {
 		t.Fatalf("the line is %q", a.st.Current().Draft.String())
 	}

@@ -17,8 +17,8 @@ func (a *app) isMobile() bool {
 	return a.opts.Terminal != nil && w < mobileWidth
 }
 
-// tap handles a click at column x of the status line: it runs the key named there, or jumps to the unread messages.
-func (a *app) tap(x int) {
+// handleStatusLineClick handles a click at column x of the status line: it runs the key named there, or jumps to the unread messages.
+func (a *app) handleStatusLineClick(x int) {
 	if x >= a.canvas.Width-len(statusHelp) {
 		a.Help("")
 		return

@@ -14,7 +14,7 @@ import (
 )
 
 func (a *app) clicked(x, y int, button tcell.ButtonMask) {
-	a.input(tcell.NewEventMouse(x, y, button, tcell.ModNone))
+	a.handleTerminalEvent(tcell.NewEventMouse(x, y, button, tcell.ModNone))
 	a.draw()
 }
 
@@ -73,9 +73,9 @@ func TestMouseReachesOnlyTheTopmostView(t *testing.T) {
 func TestAPasteStaysInItsRoom(t *testing.T) {
 	a, s := newTestApp(t, 80, 24, chatState())
 	defer s.Fini()
-	a.input(tcell.NewEventPaste(true))
+	a.handleTerminalEvent(tcell.NewEventPaste(true))
 	a.typed(strings.Repeat("a secret\n", 6))
-	a.input(tcell.NewEventPaste(false))
+	a.handleTerminalEvent(tcell.NewEventPaste(false))
 	a.st = a.st.Open("go").Apply(client.Joined{Room: "go", Users: []string{"ada"}, Count: 1})
 	a.typed("\n")
 	if r := a.st.Room("general"); !strings.HasPrefix(r.Draft.String(), "a secret\n") || !a.st.Room("go").Draft.Empty() || a.st.Notice != "the paste is in your draft in #general" {

@@ -62,8 +62,8 @@ func TestMultipartMessageIsShownAsOne(t *testing.T) {
 	if n := strings.Count(dump(s), "step "); n != 6 {
 		t.Fatalf("%d lines of it are on\n%s", n, dump(s))
 	}
-	a.input(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
-	a.input(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
+	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
+	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
 	shows("Enter opens")
 	press(a, tcell.KeyEnter)
 	shows("step 1 of", "step 19 of")
@@ -89,7 +89,7 @@ func TestMultipartMessageIsShownAsOne(t *testing.T) {
 func TestALongTextIsPostedInParts(t *testing.T) {
 	a, s := newTestApp(t, 80, 24, chatState())
 	defer s.Fini()
-	a.edit(func(in lineedit.Input) lineedit.Input { return in.Set(steps) })
+	a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set(steps) })
 	press(a, tcell.KeyEnter)
 	waiting := a.st.Current().Unposted()
 	if len(waiting) != len(parts.Cut(steps)) || !a.st.Current().Draft.Empty() {
@@ -123,11 +123,11 @@ func TestRejectedEditReturnsToTheInputLine(t *testing.T) {
 	if a.probe().KeepEdit("general", edit); a.st.Current().Draft.String() != "/edit #4 "+steps {
 		t.Errorf("the line has %.50q", a.st.Current().Draft.String())
 	}
-	a.edit(func(in lineedit.Input) lineedit.Input { return in.Set("something else") })
+	a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set("something else") })
 	if a.probe().KeepEdit("general", edit); a.st.Current().Draft.String() != "something else" {
 		t.Errorf("what was written since became %.50q", a.st.Current().Draft.String())
 	}
-	a.edit(func(in lineedit.Input) lineedit.Input { return in.Set(steps + steps) })
+	a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set(steps + steps) })
 	press(a, tcell.KeyEnter)
 	if a.st.Current().Draft.String() != steps+steps || !strings.Contains(a.st.Notice, "and 256 are allowed") {
 		t.Errorf("of a text that is too long, %d bytes stay; %q", len(a.st.Current().Draft.String()), a.st.Notice)
@@ -217,12 +217,12 @@ func BenchmarkLongPaste(b *testing.B) {
 		}
 	})
 	b.Run("typed", func(b *testing.B) {
-		a.edit(func(in lineedit.Input) lineedit.Input { return in.Set(steps) })
+		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set(steps) })
 		for b.Loop() {
 			a.insert("x")
 			a.draw()
 		}
-		a.edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
+		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set("") })
 	})
 	b.Run("open", func(b *testing.B) {
 		a.chat.Selection().Select(5)

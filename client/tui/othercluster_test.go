@@ -62,16 +62,16 @@ func TestDifferentClusterAtSameAddress(t *testing.T) {
 	if got := drawn(); strings.Contains(got, "in A") || strings.Contains(got, "half") || !strings.Contains(got, "a different cluster than last time answers at "+f.Addr()) || !strings.Contains(got, "press Enter to go on") || a.st.Active != "general" {
 		t.Errorf("in #%s:\n%s", a.st.Active, got)
 	}
-	a.input(tcell.NewEventPaste(true))
+	a.handleTerminalEvent(tcell.NewEventPaste(true))
 	a.typed("pasted\n")
-	a.input(tcell.NewEventPaste(false))
+	a.handleTerminalEvent(tcell.NewEventPaste(false))
 	a.typed("sentence\nfor B\n")
 	until("the message is stored", func() bool { r := a.st.Current(); return len(r.Waiting) == 0 && r.Last == 1 })
 	if said := f.Texts(); !slices.Equal(said, []string{"for B"}) {
 		t.Errorf("the other one heard %q", said)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
-	if err := a.close(cancel); err != nil || ctx.Err() == nil {
+	if err := a.saveAndStop(cancel); err != nil || ctx.Err() == nil {
 		t.Fatal(err)
 	}
 	a.probe().ForgetClosed()
@@ -142,7 +142,7 @@ func TestForeignClusterIsReportedOnce(t *testing.T) {
 	said := 0
 	for i, e := range foreign() {
 		a.st.Notice = ""
-		if a.apply(e); a.st.Notice != "" {
+		if a.applySessionEvent(e); a.st.Notice != "" {
 			said++
 		}
 		status := a.st.Status(a.st.Current(), 80, false)

@@ -59,16 +59,16 @@ func (a *app) pasteEnds() {
 	a.st.Paste.Arriving = false
 	switch {
 	case a.st.Page == state.PageConnect:
-		a.insert(strings.Join(strings.Fields(forField(text)), ""))
+		a.insert(strings.Join(strings.Fields(truncateForField(text)), ""))
 	case text == "":
 	case a.queryInput() != nil:
-		a.insert(textio.OneLine(forField(text)))
+		a.insert(textio.OneLine(truncateForField(text)))
 	case a.paste.size > maxPaste:
 		a.Say("nothing of the paste was taken: it has %d KiB, and a message %d. Paste it in pieces, or a link to it", a.paste.size>>10, parts.MaxText>>10)
 	case strings.Count(text, "\n")+1 >= previewFrom:
 		a.st.Paste, a.st.Overlay = state.Paste{Text: text, Room: a.st.Active}, state.OverlayPreview
 	default:
-		a.edit(func(in lineedit.Input) lineedit.Input { return withPaste(in, text) })
+		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return withPaste(in, text) })
 	}
 }
 
@@ -80,18 +80,18 @@ func withPaste(draft lineedit.Input, text string) lineedit.Input {
 	return draft.Insert(text)
 }
 
-// forField truncates a paste to the longest text that a single-line field can use.
-func forField(text string) string {
+// truncateForField truncates a paste to the longest text that a single-line field can use.
+func truncateForField(text string) string {
 	return strings.ToValidUTF8(text[:min(len(text), comms.MaxSearchText)], "")
 }
 
-// previewKey inserts the previewed paste into its room's draft, or discards it. A command's response may have
+// handlePastePreviewKey inserts the previewed paste into its room's draft, or discards it. A command's response may have
 // switched rooms in the meantime.
-func (a *app) previewKey(e *tcell.EventKey) {
+func (a *app) handlePastePreviewKey(e *tcell.EventKey) {
 	text, room := a.st.Paste.Text, a.st.Paste.Room
 	switch {
 	case e.Key() == tcell.KeyEnter && room == a.st.Active:
-		a.edit(func(in lineedit.Input) lineedit.Input { return withPaste(in, text) })
+		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return withPaste(in, text) })
 	case e.Key() == tcell.KeyEnter:
 		a.st = a.st.Update(room, func(r *state.Room) { r.Draft = withPaste(r.Draft, text) })
 		a.Say("the paste is in your draft in %s", a.st.Label(room))
@@ -102,8 +102,8 @@ func (a *app) previewKey(e *tcell.EventKey) {
 	a.st.Paste, a.st.Overlay = state.Paste{}, state.OverlayNone
 }
 
-// drawPreview shows the start of the paste.
-func drawPreview(f *view.Frame, w, h int) {
+// drawPastePreview shows the start of the paste.
+func drawPastePreview(f *view.Frame, w, h int) {
 	lines := strings.Split(markup.Clean(f.State.Paste.Text), "\n")
 	style, title, enter := f.Theme.Bold, fmt.Sprintf("A paste of %d lines, as one message:", len(lines)), "Enter adds it to your draft"
 	if size := len(f.State.Paste.Text); size > parts.MaxText {

@@ -42,7 +42,7 @@ func TestUnusableStateDirectoryIsReported(t *testing.T) {
 			f.Kill()
 			until("the server is missed", func() bool { return !a.st.Router.Up })
 			a.typed("\n" + c.typed) // Enter confirms the change of rooms
-			err := a.close(cancel)
+			err := a.saveAndStop(cancel)
 			a.st = state.State{}
 			a.probe().ForgetClosed()
 			switch {
@@ -101,7 +101,7 @@ func TestSecondClientOfAProfileSavesNothing(t *testing.T) {
 	a.probe().OpenProfile("r:1", "ada")
 	a.st = a.st.Open("go").Edit(func(in lineedit.Input) lineedit.Input { return in.Set("half a thought") })
 	_, cancel := context.WithCancel(t.Context())
-	if err := a.close(cancel); err == nil || !strings.Contains(err.Error(), "another client is already open under this name") {
+	if err := a.saveAndStop(cancel); err == nil || !strings.Contains(err.Error(), "another client is already open under this name") {
 		t.Errorf("at the end: %v", err)
 	}
 }
@@ -129,7 +129,7 @@ func TestSaveErrorOfPreviousProfileIsReported(t *testing.T) {
 				t.Errorf("the notice is %q", a.st.Notice)
 			}
 			_, cancel := context.WithCancel(t.Context())
-			if err := a.close(cancel); err == nil || err.Error() != lost {
+			if err := a.saveAndStop(cancel); err == nil || err.Error() != lost {
 				t.Errorf("at the end: %v", err)
 			}
 		})
@@ -154,9 +154,9 @@ func TestSecondClientLosesOnlyItsOwnChanges(t *testing.T) {
 		defer s.Fini()
 		a.probe().OpenProfile("r:1", "ada")
 		a.probe().OpenFirst()
-		a.edit(func(in lineedit.Input) lineedit.Input { return in.Insert(typed) })
+		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Insert(typed) })
 		_, cancel := context.WithCancel(t.Context())
-		err = a.close(cancel)
+		err = a.saveAndStop(cancel)
 		if lost == "" && err != nil || lost != "" && (err == nil || !strings.HasPrefix(err.Error(), lost+" could not be kept: ")) {
 			t.Errorf("%q typed: %v", typed, err)
 		}

@@ -53,7 +53,7 @@ func TestSaveWarningIsOnlyShownWhileItHolds(t *testing.T) {
 	}
 	stored := testMessage("general", "ada", "x", 5)
 	stored.ID, stored.Mine = "long", true
-	a.apply(stored)
+	a.applySessionEvent(stored)
 	if _ = a.probe().Save(false); a.st.Notice != "" {
 		t.Errorf("a stored message leaves %q", a.st.Notice)
 	}

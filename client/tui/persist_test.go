@@ -67,8 +67,8 @@ func TestEditedRoomIsCachedFirst(t *testing.T) {
 		event client.Event
 		want  string
 	}{{testMessage("go", "bob", "a password", 1), "a password"}, {edit, "a secret"}, {deletion, comms.DeletedWords}} {
-		a.apply(testMessage("busy", "eve", "and on", a.st.Room("busy").Last+1))
-		a.apply(step.event)
+		a.applySessionEvent(testMessage("busy", "eve", "and on", a.st.Room("busy").Last+1))
+		a.applySessionEvent(step.event)
 		*a.probe().SavedAt = time.Now().Add(-saveEvery)
 		a.probe().SetCachedAt("busy", time.Now().Add(-time.Hour))
 		if err := a.probe().Save(false); err != nil {

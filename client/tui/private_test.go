@@ -55,7 +55,7 @@ func TestInvitationShowsANotice(t *testing.T) {
 	a, _ := newOfflineApp(t, "go", "nowhere:1")
 	invitation := testMessage(comms.PersonalRoom("ada"), "bob", "invites ada", 1)
 	invitation.Fields = comms.Fact{Key: comms.FactInvited + board, Value: "bob"}.Fields()
-	a.apply(invitation)
+	a.applySessionEvent(invitation)
 	if a.st.Notice != "bob invites you to #board" || a.st.Active != "go" {
 		t.Errorf("in #%s, the notice is %q", a.st.Active, a.st.Notice)
 	}

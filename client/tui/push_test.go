@@ -12,7 +12,7 @@ func TestPushFailureIsReportedOnce(t *testing.T) {
 	a, s := newTestApp(t, 80, 24, chatState())
 	defer s.Fini()
 	for _, failure := range []string{"push fails", "push fails", "", "push fails"} {
-		a.apply(client.FactTold{Room: comms.PersonalRoom("ada"), Fact: comms.Fact{Key: comms.FactPushFailure, Value: failure}})
+		a.applySessionEvent(client.FactTold{Room: comms.PersonalRoom("ada"), Fact: comms.Fact{Key: comms.FactPushFailure, Value: failure}})
 	}
 	a.draw()
 	if got := strings.Count(dump(s), "Your push fails."); got != 2 {

@@ -10,8 +10,8 @@ import (
 // quitStopsCluster is the confirmation prompt for quitting while the process also serves other users.
 const quitStopsCluster = "quitting stops the cluster for everyone: quit again to confirm"
 
-// quitting tracks a request to quit and its confirmation.
-type quitting struct {
+// quitState tracks a request to quit and its confirmation.
+type quitState struct {
 	wanted      bool      // the user has asked to quit
 	interrupted bool      // the request came from the interrupt key (Ctrl-C)
 	question    string    // the last confirmation prompt
@@ -22,15 +22,15 @@ type quitting struct {
 // confirmingQuit reports whether the current notice is the quit confirmation prompt.
 func (a *app) confirmingQuit() bool { return a.st.Notice != "" && a.st.Notice == a.quitting.question }
 
-// interrupt clears the input line; undo restores it. It requests to quit instead if the line is empty, or if keys are
+// clearLineOrQuit clears the input line; undo restores it. It requests to quit instead if the line is empty, or if keys are
 // being dropped, since the line is then not the one that the user was editing.
-func (a *app) interrupt() {
+func (a *app) clearLineOrQuit() {
 	if a.chat.InputIsStale() || a.st.Current().Draft.Empty() {
 		a.quitting.wanted, a.quitting.interrupted = true, true
 		return
 	}
 	a.quitting.askedAt = time.Time{} // typing after the prompt cancels the confirmation
-	a.edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
+	a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set("") })
 }
 
 // shouldQuit reports whether the program should exit. Quitting needs confirmation after an interrupt, and while the

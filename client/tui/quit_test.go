@@ -24,7 +24,7 @@ func TestQuitNeedsConfirmationWhileServing(t *testing.T) {
 	}
 	wait := func(d time.Duration) {
 		for end := now.Add(d); now.Before(end); now = now.Add(250 * time.Millisecond) {
-			a.fadeNotice()
+			a.expireNotice()
 		}
 	}
 	if quits() || a.st.Notice != quitStopsCluster {
@@ -42,7 +42,7 @@ func TestQuitNeedsConfirmationWhileServing(t *testing.T) {
 		t.Error("it takes an answer to a question of a minute ago")
 	}
 	a.st = a.st.Update("general", func(r *state.Room) { r.Draft = r.Draft.Set("not yet") })
-	a.send()
+	a.submitInput()
 	if quits() {
 		t.Error("it ends though its user has gone on talking")
 	}
@@ -74,14 +74,14 @@ func TestInterruptClearsLineThenQuits(t *testing.T) {
 	now := noon
 	a.opts.Now = func() time.Time { return now }
 	interrupt := func() (ends bool) {
-		a.input(tcell.NewEventKey(tcell.KeyCtrlC, 0, tcell.ModCtrl))
+		a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyCtrlC, 0, tcell.ModCtrl))
 		return a.shouldQuit()
 	}
 	a.typed("half a sentence")
 	if interrupt() || !a.st.Current().Draft.Empty() || a.st.Notice != "" {
 		t.Errorf("the line is %q, the notice %q", a.st.Current().Draft.String(), a.st.Notice)
 	}
-	a.input(tcell.NewEventKey(tcell.KeyRune, 'z', tcell.ModAlt))
+	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyRune, 'z', tcell.ModAlt))
 	if got := a.st.Current().Draft.String(); got != "half a sentence" {
 		t.Errorf("undone: %q", got)
 	}

@@ -10,24 +10,24 @@ import (
 
 // This file displays reactions and handles the keys that react to the selected message.
 
-// reactKey handles the reaction shortcuts, and reports whether it consumed the character. With a selected message and
+// handleReactionKey handles the reaction shortcuts, and reports whether it consumed the character. With a selected message and
 // an empty line, '+' starts a /react command. A digit after that picks a common emoji and sends it immediately.
-func (a *app) reactKey(character rune) bool {
+func (a *app) handleReactionKey(character rune) bool {
 	l, actionable := a.actionableSelection()
 	switch {
 	case actionable && character == '+':
-		a.putCommand("%s", chat.ReactCommand(l.Seq))
+		a.prefillCommand("%s", chat.ReactCommand(l.Seq))
 	case a.chat.Selection().DraftReacts() && character > '0' && int(character-'0') <= len([]rune(state.QuickEmoji)):
 		a.insert(string(character))
-		a.send()
+		a.submitInput()
 	default:
 		return false
 	}
 	return true
 }
 
-// quickHint lists the emoji that the digits select.
-func (a *app) quickHint() string {
+// quickEmojiHint lists the emoji that the digits select.
+func (a *app) quickEmojiHint() string {
 	var b strings.Builder
 	for i, emoji := range []rune(state.QuickEmoji) {
 		fmt.Fprintf(&b, "%d %s  ", i+1, a.view().EmojiText(string(emoji)))

@@ -61,7 +61,7 @@ func TestPlusReactsToSelectedMessage(t *testing.T) {
 	}
 	press(a, tcell.KeyCtrlC)
 	a.draw()
-	a.input(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
+	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
 	a.typed("+")
 	if got, hint := a.st.Current().Draft.String(), a.selectionHint(80); got != "/react #3 " || hint != "1 👍  2 ❤  3 😂  4 🎉  5 👀  6 ✅  or :name" {
 		t.Errorf("the line is %q, below it stands %q", got, hint)
@@ -70,10 +70,10 @@ func TestPlusReactsToSelectedMessage(t *testing.T) {
 	if got := a.st.Current().Draft.String(); got != "" || a.st.Chosen != 0 {
 		t.Errorf("once it is let go, the line is %q", got)
 	}
-	a.input(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
+	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
 	a.typed("+")
-	a.input(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
-	a.input(tcell.NewEventKey(tcell.KeyDown, 0, tcell.ModShift))
+	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
+	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyDown, 0, tcell.ModShift))
 	if got := a.st.Current().Draft.String(); got != "" || a.st.Chosen != 3 {
 		t.Errorf("with another choice, the line is %q and #%d chosen", got, a.st.Chosen)
 	}

@@ -33,7 +33,7 @@ func TestReadMarksAreStoredAtExit(t *testing.T) {
 			a.probe().ShareRead()
 		}
 		_, cancel := context.WithCancel(t.Context())
-		if err := a.close(cancel); err != nil {
+		if err := a.saveAndStop(cancel); err != nil {
 			t.Fatal(err)
 		}
 		*a.probe().Session, a.st = nil, a.st.LoggedOut()
@@ -55,7 +55,7 @@ func TestReadMarksAreClampedAfterStorageLoss(t *testing.T) {
 				a.typed("/part\n/join go\n") // as after a restored backup, the room ends early
 				until("in the room again", func() bool { return a.st.Current().Joined && !a.st.Current().Joining })
 			},
-			func() { a.apply(client.Cut{Room: "go", At: 1}) },
+			func() { a.applySessionEvent(client.Cut{Room: "go", At: 1}) },
 		} {
 			a.probe().ResetMarks(comms.Marks{"go": {Read: 100}}, noon)
 			lose()
@@ -74,7 +74,7 @@ func TestOtherClientsReadMarksAreStored(t *testing.T) {
 		f, a, until := newAccountApp(t)
 		now := noon
 		a.opts.Now = func() time.Time { return now }
-		a.apply(client.FactTold{Room: comms.PersonalRoom("ada"), Fact: comms.Fact{Key: comms.FactRead, Value: "tea:7"}})
+		a.applySessionEvent(client.FactTold{Room: comms.PersonalRoom("ada"), Fact: comms.Fact{Key: comms.FactRead, Value: "tea:7"}})
 		for ; now.Before(noon.Add(storeReadMaxDelay)); now = now.Add(time.Minute) {
 			if a.probe().ShareRead(); f.KeptMarks() != nil {
 				t.Fatalf("kept after %s: the other client may do that itself", now.Sub(noon))
@@ -111,7 +111,7 @@ func TestReadMarksAreStoredDuringContinuousReading(t *testing.T) {
 		a.opts.Now = func() time.Time { return now }
 		for seq := uint64(1); seq <= 180; seq++ { // half an hour
 			now = now.Add(10 * time.Second)
-			a.apply(testMessage("go", "bob", "and on", seq))
+			a.applySessionEvent(testMessage("go", "bob", "and on", seq))
 			a.probe().ShareRead() // sends the mark
 			a.probe().ShareRead()
 			const tenMinutes = 60 // messages
@@ -126,15 +126,15 @@ func TestNewClientReceivesUnstoredReadMarks(t *testing.T) {
 		f, a, until := newAccountApp(t)
 		now, personal := noon, comms.PersonalRoom("ada")
 		a.opts.Now = func() time.Time { return now }
-		a.apply(testMessage("go", "bob", "hello", 1))
+		a.applySessionEvent(testMessage("go", "bob", "hello", 1))
 		a.probe().ShareRead()
 		until("told", func() bool { return f.Told() == 1 })
 		now = now.Add(sendReadEvery)
-		a.apply(client.FactTold{Room: personal, Fact: comms.Fact{Key: comms.FactRead}, Clients: 2})
+		a.applySessionEvent(client.FactTold{Room: personal, Fact: comms.Fact{Key: comms.FactRead}, Clients: 2})
 		a.probe().ShareRead()
 		until("told again", func() bool { return f.Told() == 2 })
 		now = now.Add(sendReadEvery)
-		a.apply(testMessage(personal, "ada", "", 1))
+		a.applySessionEvent(testMessage(personal, "ada", "", 1))
 		a.probe().ShareRead()
 		if synctest.Wait(); f.Told() != 2 {
 			t.Errorf("told %d times", f.Told())
@@ -150,11 +150,11 @@ func TestActivityCancelsPushNotifications(t *testing.T) {
 		now := noon
 		a.opts.Now = func() time.Time { return now }
 		a.chat.RecordActivity()
-		a.apply(client.FactTold{Room: comms.PersonalRoom("ada"), Fact: comms.Fact{Key: comms.FactRead}, Clients: 2, Phone: true})
+		a.applySessionEvent(client.FactTold{Room: comms.PersonalRoom("ada"), Fact: comms.Fact{Key: comms.FactRead}, Clients: 2, Phone: true})
 		hears := func(room, text string, seq uint64) func() {
-			return func() { a.apply(testMessage(room, "bob", text, seq)) }
+			return func() { a.applySessionEvent(testMessage(room, "bob", text, seq)) }
 		}
-		looksAway := func() { a.input(tcell.NewEventFocus(false)) }
+		looksAway := func() { a.handleTerminalEvent(tcell.NewEventFocus(false)) }
 		for i, step := range []struct {
 			after time.Duration
 			do    func()
@@ -167,7 +167,7 @@ func TestActivityCancelsPushNotifications(t *testing.T) {
 			{0, looksAway, 3},
 			{sendReadEvery, func() {}, 3},
 			{time.Second, hears("tea", "ada: where are you?", 4), 3},
-			{time.Minute, func() { a.input(tcell.NewEventFocus(true)) }, 4},
+			{time.Minute, func() { a.handleTerminalEvent(tcell.NewEventFocus(true)) }, 4},
 			{2 * awayAfter, hears("go", "ada: it is late", 2), 4},
 			{time.Second, hears("tea", "ada: too late", 5), 4},
 			{time.Second, a.chat.RecordActivity, 5},
@@ -189,7 +189,7 @@ func TestFailedReadMarksAreResent(t *testing.T) {
 		if err := a.chat.Session().Close(); err != nil {
 			t.Fatal(err)
 		}
-		a.apply(testMessage("go", "bob", "hello", 1))
+		a.applySessionEvent(testMessage("go", "bob", "hello", 1))
 		if a.probe().ShareRead(); a.probe().SharedMarks["go"].Read != 1 {
 			t.Fatalf("told is %v", a.probe().SharedMarks)
 		}

@@ -29,14 +29,14 @@ func newRemoteReader(t *testing.T, phone bool) *remoteReader {
 	a.opts.Terminal, a.opts.Ping = &term.Terminal{}, func() error { return <-r.answers }
 	a.probe().InitReceipt(a.st, "go")
 	a.chat.RecordActivity()
-	a.apply(client.FactTold{Room: comms.PersonalRoom("ada"), Fact: comms.Fact{Key: comms.FactRead}, Clients: 2, Phone: phone})
+	a.applySessionEvent(client.FactTold{Room: comms.PersonalRoom("ada"), Fact: comms.Fact{Key: comms.FactRead}, Clients: 2, Phone: phone})
 	r.chat.FrameSent()
 	return r
 }
 
 // show draws a new message.
 func (r *remoteReader) show(room, text string, seq uint64) {
-	r.apply(testMessage(room, "bob", text, seq))
+	r.applySessionEvent(testMessage(room, "bob", text, seq))
 	if room == r.st.Active {
 		r.st = r.st.Shown([]uint64{seq})
 	}
@@ -106,7 +106,7 @@ func TestUnconfirmedMentionKeepsItsPushNotification(t *testing.T) {
 			r.show("go", "hello", 1)
 			r.show(room, "ada: call me", 2)
 			r.respond() // the connection dies after this
-			r.apply(client.FactTold{Room: comms.PersonalRoom("ada"), Fact: comms.Fact{Key: comms.FactRead}, Clients: 3, Phone: true})
+			r.applySessionEvent(client.FactTold{Room: comms.PersonalRoom("ada"), Fact: comms.Fact{Key: comms.FactRead}, Clients: 3, Phone: true})
 			r.tick()
 			r.tick()
 			r.wantRead(t, "go:1", 0)
@@ -147,10 +147,10 @@ func TestRemoteClientStoresOnlyConfirmedPositionsAtExit(t *testing.T) {
 			r.show("go", "one", 1)
 			r.respond()
 			r.opts.Ping = c.ping
-			r.apply(testMessage("go", "bob", "two", 2))
+			r.applySessionEvent(testMessage("go", "bob", "two", 2))
 			r.chat.FrameSent()
 			_, cancel := context.WithCancel(t.Context())
-			if err := r.close(cancel); err != nil {
+			if err := r.saveAndStop(cancel); err != nil {
 				t.Fatal(err)
 			}
 			*r.probe().Session, r.st = nil, r.st.LoggedOut()

@@ -21,7 +21,7 @@ func TestReplyTargetIsShownAboveTheReply(t *testing.T) {
 	to := comms.Answer{User: "bob", Seq: 7}
 	old := testMessage("go", "eve", to.Content("that was long ago"), 901)
 	old.Fields = to.Fields()
-	a.apply(old)
+	a.applySessionEvent(old)
 	a.st = a.st.Focus(true)
 	shows := func(want string) bool {
 		a.draw()
@@ -33,7 +33,7 @@ func TestReplyTargetIsShownAboveTheReply(t *testing.T) {
 	a.afterDraw()
 	until("it is loaded", func() bool { return shows("↳ bob: message 7") })
 
-	a.input(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
+	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
 	if !shows("Enter answers · + reacts · Alt-C copies · Esc lets it go") {
 		t.Errorf("chosen is #%d:\n%s", a.st.Chosen, dump(a.screen.(tcell.SimulationScreen)))
 	}

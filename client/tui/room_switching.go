@@ -2,12 +2,12 @@ package tui
 
 import "strconv"
 
-// openOr opens a room, or shows the notice none if name is empty.
-func (a *app) openOr(name, none string) {
+// openRoomOrNotify opens a room, or shows the notice none if name is empty.
+func (a *app) openRoomOrNotify(name, noticeIfEmpty string) {
 	if name != "" {
 		a.chat.Open(name)
 	} else {
-		a.Say("%s", none)
+		a.Say("%s", noticeIfEmpty)
 	}
 }
 
@@ -25,18 +25,18 @@ func (a *app) openNextUnread() {
 			return
 		}
 	}
-	a.openOr(name, "no unread messages")
+	a.openRoomOrNotify(name, "no unread messages")
 }
 
-// openNext opens the room at offset by from the active one. It does nothing if there is no other room, because the
+// openAdjacentRoom opens the room at offset by from the active one. It does nothing if there is no other room, because the
 // active one may have been left and must not be rejoined.
-func (a *app) openNext(by int) {
+func (a *app) openAdjacentRoom(by int) {
 	if name := a.st.Next(by); name != a.st.Active {
 		a.chat.Open(name)
 	}
 }
 
-// moveRoom returns an action that moves the active room within the room list.
-func moveRoom(by int) func(*app) {
+// moveRoomAction returns an action that moves the active room within the room list.
+func moveRoomAction(by int) func(*app) {
 	return func(a *app) { a.st = a.st.Move(a.st.ActivePosition() + by) }
 }

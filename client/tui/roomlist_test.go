@@ -36,7 +36,7 @@ func TestRoomListRefreshesWhenStale(t *testing.T) {
 	until("the room that bob made", func() bool { return a.st.Room("made-by-bob") != nil })
 	list("go", "old", "made-by-bob", "made-by-mia")
 	now = now.Add(relistInterval)
-	a.apply(client.RouterLink{Up: true, Addr: f.Addr()})
+	a.applySessionEvent(client.RouterLink{Up: true, Addr: f.Addr()})
 	until("the room that mia made", func() bool { return a.st.Room("made-by-mia") != nil })
 	if a.st.Notice != "" {
 		t.Errorf("it says %q, unasked", a.st.Notice)

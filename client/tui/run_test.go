@@ -172,7 +172,7 @@ func TestCachedTopicIsShownAtStart(t *testing.T) {
 	topic := testMessage("go", "bob", "Tea at four", 2)
 	topic.Kind = comms.KindTopic
 	for _, m := range []client.Message{testMessage("go", "bob", "before", 1), topic, testMessage("go", "bob", "after", 3)} {
-		a.apply(m)
+		a.applySessionEvent(m)
 	}
 	if err := errors.Join(a.probe().Save(true), a.probe().Profile.Close()); err != nil {
 		t.Fatal(err)

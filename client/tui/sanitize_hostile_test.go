@@ -73,7 +73,7 @@ func TestHostileTextIsSanitized(t *testing.T) {
 			}
 		}
 		for _, kind := range []string{"osc9", "osc99", "osc777"} {
-			n := notification(kind, textio.OneLine(text), textio.OneLine(text))
+			n := notificationSequence(kind, textio.OneLine(text), textio.OneLine(text))
 			inner := strings.TrimSuffix(strings.TrimPrefix(n, "\x1b]"), "\x1b\\")
 			if kind != "osc99" && strings.ContainsAny(inner, "\x1b\x07\n") {
 				t.Errorf("%s of %q is %q", kind, text, n)

@@ -17,20 +17,20 @@ func (a *app) scrollRows(by int) {
 	newest := len(r.Lines) - 1
 	at := newest - r.Scroll // the lowest line shown
 	first, last := a.scrollRange(r, at)
-	under := min(r.Under, max(0, a.rowsOf(r, at)-1)) + by
+	under := min(r.Under, max(0, a.lineHeight(r, at)-1)) + by
 	for under < 0 && at < last {
 		at++
-		under += a.rowsOf(r, at)
+		under += a.lineHeight(r, at)
 	}
-	for at > first && under >= a.rowsOf(r, at) {
-		under -= a.rowsOf(r, at)
+	for at > first && under >= a.lineHeight(r, at) {
+		under -= a.lineHeight(r, at)
 		at--
 	}
-	for under <= 0 && at < last && a.rowsOf(r, at+1) == 0 { // skip hidden lines, so that the end counts as displayed
+	for under <= 0 && at < last && a.lineHeight(r, at+1) == 0 { // skip hidden lines, so that the end counts as displayed
 		at++
 	}
 	a.st = a.st.Update(r.Name, func(r *state.Room) { r.Scroll, r.Under = newest-at, max(0, under) })
-	r = a.fillScreen(a.st.Current())
+	r = a.clampScrollToFillScreen(a.st.Current())
 	if by != 0 {
 		a.chat.LoadAround(by > 0)
 	}
@@ -49,9 +49,9 @@ func (a *app) scrollRange(r *state.Room, i int) (first, last int) {
 	return r.Stretch(i)
 }
 
-// fillScreen scrolls down if rows at the top of the screen would otherwise be empty, as after a resize or a jump to
+// clampScrollToFillScreen scrolls down if rows at the top of the screen would otherwise be empty, as after a resize or a jump to
 // one of the first lines.
-func (a *app) fillScreen(r *state.Room) *state.Room {
+func (a *app) clampScrollToFillScreen(r *state.Room) *state.Room {
 	if r.AtEnd() {
 		return r
 	}
@@ -59,10 +59,10 @@ func (a *app) fillScreen(r *state.Room) *state.Room {
 	at := newest - r.Scroll
 	first, last := a.scrollRange(r, at)
 	lowest := min(first, newest) // the lowest line shown when first is at the top
-	rows := a.rowsOf(r, lowest)
+	rows := a.lineHeight(r, lowest)
 	for lowest < last && rows < a.drawn.height {
 		lowest++
-		rows += a.rowsOf(r, lowest)
+		rows += a.lineHeight(r, lowest)
 	}
 	under := max(0, rows-a.drawn.height)
 	if at > lowest || at == lowest && r.Under <= under {
@@ -75,8 +75,8 @@ func (a *app) fillScreen(r *state.Room) *state.Room {
 	return a.st.Current()
 }
 
-// rowsOf returns the height of the i-th line. The newest line includes the unacknowledged messages below it.
-func (a *app) rowsOf(r *state.Room, i int) (rows int) {
+// lineHeight returns the height of the i-th line. The newest line includes the unacknowledged messages below it.
+func (a *app) lineHeight(r *state.Room, i int) (rows int) {
 	if a.st.Overlay == state.OverlayBare {
 		if i < 0 {
 			return 0
@@ -89,7 +89,7 @@ func (a *app) rowsOf(r *state.Room, i int) (rows int) {
 	}
 	if i == len(r.Lines)-1 {
 		for i := range r.Waiting {
-			rows += len(a.view().WaitingRows(r, i, a.drawn.columns))
+			rows += len(a.view().PendingMessageRows(r, i, a.drawn.columns))
 		}
 	}
 	return rows

@@ -38,7 +38,7 @@ func room(from, n int) state.State {
 }
 
 func press(a *app, key tcell.Key) {
-	a.input(tcell.NewEventKey(key, 0, tcell.ModNone))
+	a.handleTerminalEvent(tcell.NewEventKey(key, 0, tcell.ModNone))
 	a.draw()
 }
 
@@ -102,11 +102,11 @@ func TestScrollPositionInsideAMessageIsStable(t *testing.T) {
 			t.Fatalf("%s: got\n%s\nwant\n%s", what, got, want)
 		}
 	}
-	a.apply(testMessage("general", "bob", "new", 8))
+	a.applySessionEvent(testMessage("general", "bob", "new", 8))
 	same("a message")
-	a.apply(client.Presence{Room: "general", Joined: []string{"eve"}})
+	a.applySessionEvent(client.Presence{Room: "general", Joined: []string{"eve"}})
 	same("who comes")
-	a.apply(client.Presence{Room: "general", Left: []string{"eve"}})
+	a.applySessionEvent(client.Presence{Room: "general", Left: []string{"eve"}})
 	same("who goes")
 	a.st = a.st.Open("go").Open("general")
 	a.st.Search = pasted().Search
@@ -128,7 +128,7 @@ func TestTallMessageIsUnreadUntilItsEndIsShown(t *testing.T) {
 	defer s.Fini()
 	a.draw()
 	press(a, tcell.KeyPgUp)
-	a.apply(testMessage("go", "bob", "after it", 2))
+	a.applySessionEvent(testMessage("go", "bob", "after it", 2))
 	if a.draw(); strings.Contains(dump(s), "after it") || a.st.Current().Unread() != 1 || !strings.Contains(dump(s), "2 messages below") {
 		t.Errorf("%d unread, on the screen\n%s", a.st.Current().Unread(), dump(s))
 	}

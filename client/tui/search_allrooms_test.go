@@ -41,11 +41,11 @@ func TestAllRoomsAreSearched(t *testing.T) {
 		})
 		a.draw()
 		press(a, tcell.KeyPgUp)
-		a.apply(testMessage("go", "bob", "news", 1001))
-		a.apply(testMessage("tea", "bob", "more news", 1001))
+		a.applySessionEvent(testMessage("go", "bob", "news", 1001))
+		a.applySessionEvent(testMessage("tea", "bob", "more news", 1001))
 		a.draw()
 		before, s := dump(a.screen.(tcell.SimulationScreen)), a.screen.(tcell.SimulationScreen)
-		a.input(tcell.NewEventKey(tcell.KeyCtrlS, 0, tcell.ModCtrl))
+		a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyCtrlS, 0, tcell.ModCtrl))
 		a.typed("message 123")
 		whole := func() bool { return a.results().Back == 0 && !a.results().Pending }
 		until("all is searched", whole)
@@ -98,15 +98,15 @@ func TestSearchFollowsConcurrentChanges(t *testing.T) {
 	}
 	deletion := testMessage("art", "bob", "deleted #77", 301)
 	deletion.Fields = comms.DeletionOf(77).Fields()
-	a.apply(deletion)
+	a.applySessionEvent(deletion)
 	a.st = a.st.Leave("tea")
-	a.apply(client.Left{Room: "tea"})
+	a.applySessionEvent(client.Left{Room: "tea"})
 	a.draw()
 	if _, rows := listed(a.screen.(tcell.SimulationScreen)); len(rows) != 2 || strings.Count(strings.Join(rows, " "), "message 77") != 1 || !strings.Contains(strings.Join(rows, " "), comms.DeletedWords) {
 		t.Errorf("listed are %q", rows)
 	}
-	a.apply(client.RoomLink{Room: "art", State: client.LinkReconnecting})
-	a.apply(client.RouterLink{Addr: f.Addr()})
+	a.applySessionEvent(client.RoomLink{Room: "art", State: client.LinkReconnecting})
+	a.applySessionEvent(client.RouterLink{Addr: f.Addr()})
 	press(a, tcell.KeyBackspace)
 	press(a, tcell.KeyBackspace)
 	a.typed("12")
@@ -114,12 +114,12 @@ func TestSearchFollowsConcurrentChanges(t *testing.T) {
 		rooms := a.results().Failed
 		return len(rooms) == 1 && !a.results().Pending
 	})
-	if text := a.searchList().unsearchedText(80); text != "not searched: #art (no connection)" {
+	if text := a.searchList().failedRoomsText(80); text != "not searched: #art (no connection)" {
 		t.Errorf("it says %q", text)
 	}
-	a.apply(client.RoomLink{Room: "art", State: client.LinkUp})
+	a.applySessionEvent(client.RoomLink{Room: "art", State: client.LinkUp})
 	until("all is searched", whole)
-	if text := a.searchList().unsearchedText(80); text != "" || !slices.Contains(a.foundIn(), "art#12") {
+	if text := a.searchList().failedRoomsText(80); text != "" || !slices.Contains(a.foundIn(), "art#12") {
 		t.Errorf("then it says %q, and has %v", text, a.foundIn())
 	}
 }
@@ -135,7 +135,7 @@ func TestMentionsAreListed(t *testing.T) {
 	a, s := newTestApp(t, 80, 24, st.Apply(testMessage("music", "ada", "ada is me", 6)))
 	defer s.Fini()
 	a.draw()
-	a.input(tcell.NewEventKey(tcell.KeyRune, 'm', tcell.ModAlt))
+	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyRune, 'm', tcell.ModAlt))
 	if got, want := a.foundIn(), []string{"build-frontend-west#1", "general#5", "go#1", "music#3", "music#4"}; !slices.Equal(got, want) {
 		t.Errorf("found %v, want %v", got, want)
 	}
@@ -180,7 +180,7 @@ func TestChangingQueryKeepsSearchOrigin(t *testing.T) {
 	if press(a, tcell.KeyEnter); a.st.Active != "go" || began == "go" {
 		t.Fatalf("the match is in #%s, the search began in #%s", a.st.Active, began)
 	}
-	a.input(tcell.NewEventKey(tcell.KeyCtrlS, 0, tcell.ModCtrl))
+	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyCtrlS, 0, tcell.ModCtrl))
 	press(a, tcell.KeyCtrlU)
 	a.typed("deployed")
 	if press(a, tcell.KeyEscape); a.st.Active != began {

@@ -17,7 +17,7 @@ func TestSearchByAuthor(t *testing.T) {
 	a.probe().LogIn(f.Addr(), "ada", true)
 	until("loaded", func() bool { return a.st.Current().Has(300) })
 	a.draw()
-	a.apply(client.Event(testMessage("go", "mia", "message 299 was right", 301)))
+	a.applySessionEvent(client.Event(testMessage("go", "mia", "message 299 was right", 301)))
 	for typed, want := range map[string][]uint64{
 		"message 299":           {301, 299},
 		"from:mia message 299":  {301},

@@ -7,8 +7,8 @@ import (
 	"positivity-exchange/client/state"
 )
 
-// searchKey handles a key in the search overlay: it moves the selection, opens it, or edits the query.
-func (a *app) searchKey(e *tcell.EventKey) {
+// handleSearchKey handles a key in the search overlay: it moves the selection, opens it, or edits the query.
+func (a *app) handleSearchKey(e *tcell.EventKey) {
 	search := a.chat.Search()
 	switch act, _ := a.keys.find(e); {
 	case e.Key() == tcell.KeyEscape, e.Key() == tcell.KeyCtrlC, e.Key() == tcell.KeyCtrlG:
@@ -30,7 +30,7 @@ func (a *app) searchKey(e *tcell.EventKey) {
 	case e.Key() == tcell.KeyPgUp:
 		search.Move(1 - a.drawn.height)
 	default:
-		a.fieldKey(e)
+		a.handleFieldKey(e)
 	}
 }
 

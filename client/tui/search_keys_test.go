@@ -136,7 +136,7 @@ func TestSearchHidesTextDeletedDuringRequest(t *testing.T) {
 	a.typed("/search message 50\n")
 	news := testMessage("go", "bob", "deleted #50", 201)
 	news.Fields = comms.DeletionOf(50).Fields()
-	a.apply(news)
+	a.applySessionEvent(news)
 	until("found", func() bool { return a.results().Back == 0 })
 	if found := a.results().Found; len(found) != 1 || found[0].Content != comms.DeletedWords {
 		t.Errorf("found %+v", found)
@@ -156,7 +156,7 @@ func TestSearchFetchesMoreOnlyAtTheEndOfTheList(t *testing.T) {
 		t.Errorf("%d found for the first screen", n)
 	}
 	for range 1000 {
-		a.input(tcell.NewEventKey(tcell.KeyPgDn, 0, tcell.ModNone))
+		a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyPgDn, 0, tcell.ModNone))
 		until("found", func() bool { return !a.results().Pending })
 		if a.results().Back == 0 && a.results().Selected == 1999 {
 			return
@@ -187,7 +187,7 @@ func TestDeletedMatchLosesItsText(t *testing.T) {
 	a.typed("/search message 7\n")
 	deletion := testMessage("go", "bob", "deleted a message", 61)
 	deletion.Fields = comms.DeletionOf(7).Fields()
-	a.apply(deletion)
+	a.applySessionEvent(deletion)
 	a.draw()
 	if _, rows := listed(s); len(rows) != 1 || rows[0] != "bob "+comms.DeletedWords+" 14:04" {
 		t.Errorf("%q", rows)

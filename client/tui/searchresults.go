@@ -27,32 +27,32 @@ type searchList struct {
 	frame *view.Frame
 }
 
-// matchList is the layout of the search results. It does not depend on the matches, so nothing shifts as more arrive.
-type matchList struct {
-	bottom, width int
-	rows          int               // rows per match
-	signs         map[string]string // display name by room name; nil for a search in the active room
-	room, name    int               // widths of the room and author columns
+// matchListLayout is the layout of the search results. It does not depend on the matches, so nothing shifts as more arrive.
+type matchListLayout struct {
+	bottom, width          int
+	rowsPerMatch           int               // rows per match
+	roomLabels             map[string]string // display name by room name; nil for a search in the active room
+	roomWidth, authorWidth int               // widths of the room and author columns
 }
 
 // layoutMatches lays out the list of matches above the row bottom.
-func (m searchList) layoutMatches(w, bottom int) matchList {
-	l := matchList{bottom: bottom, width: w, rows: 1, name: min(maxMatchName, max(view.MinNames, w/8))}
+func (m searchList) layoutMatches(w, bottom int) matchListLayout {
+	l := matchListLayout{bottom: bottom, width: w, rowsPerMatch: 1, authorWidth: min(maxMatchName, max(view.MinNames, w/8))}
 	if m.Scope == chat.InRoom {
 		return l
 	}
-	var signs []string
+	var labels []string
 	for _, room := range m.Rooms {
-		signs = append(signs, m.frame.State.DisplayName(room))
-		l.room = max(l.room, canvas.TextWidth(m.frame.State.DisplayName(room)))
+		labels = append(labels, m.frame.State.DisplayName(room))
+		l.roomWidth = max(l.roomWidth, canvas.TextWidth(m.frame.State.DisplayName(room)))
 	}
-	if l.room = min(l.room, maxMatchRoom); w < oneRowMatch {
-		l.rows = 2
+	if l.roomWidth = min(l.roomWidth, maxMatchRoom); w < oneRowMatch {
+		l.rowsPerMatch = 2
 	}
-	l.signs = map[string]string{}
-	short := canvas.ShortNames(signs, l.room)
+	l.roomLabels = map[string]string{}
+	short := canvas.ShortNames(labels, l.roomWidth)
 	for i, room := range m.Rooms {
-		l.signs[room] = short[signs[i]]
+		l.roomLabels[room] = short[labels[i]]
 	}
 	return l
 }
@@ -67,62 +67,62 @@ func (m searchList) draw(w, bottom int) (highlighted state.Match) {
 	m.frame.Canvas.Rule(0, bottom-height-1, w, m.frame.Theme.Dim, m.heading())
 	m.frame.Canvas.Fill(0, bottom-height, w, height, m.frame.Theme.Plain, " ")
 	top := bottom - height
-	if text := m.unsearchedText(w - 2); text != "" && height > l.rows {
+	if text := m.failedRoomsText(w - 2); text != "" && height > l.rowsPerMatch {
 		height--
 		m.frame.Canvas.Put(1, bottom-1, w-2, m.frame.Theme.Warn, text)
 	}
-	fit := max(1, height/l.rows)
+	fit := max(1, height/l.rowsPerMatch)
 	first := max(0, min(m.Selected-fit+1, len(found)-fit))
 	for i, match := range found[first:min(first+fit, len(found))] {
 		if first+i == m.Selected {
 			highlighted = match
 		}
-		m.drawMatch(match, l, top+i*l.rows, first+i == m.Selected)
+		m.drawMatch(match, l, top+i*l.rowsPerMatch, first+i == m.Selected)
 	}
 	return highlighted
 }
 
 // drawMatch draws one match at row y: its room, its author, the matching part of its text, and its time.
-func (m searchList) drawMatch(match state.Match, l matchList, y int, chosen bool) {
+func (m searchList) drawMatch(match state.Match, l matchListLayout, y int, chosen bool) {
 	line := state.Line{Record: match.Record}
-	when := m.whenText(match.Time)
+	when := m.formatTime(match.Time)
 	end := l.width - 1 - len(when) // where the time begins
 	m.frame.Canvas.Put(end, y, len(when), m.frame.Theme.Dim, when)
 	x, style := 1, m.frame.Theme.Plain
 	if r := m.frame.State.Room(match.Room); r != nil && r.Calls.Overlaps(match.Seq, match.Seq) { // an unread mention
 		style = m.frame.Theme.Mention
 	}
-	if l.signs != nil {
-		m.frame.Canvas.Put(x, y, min(l.room, end-x-1), style, l.signs[match.Room])
-		x += l.room + 1
+	if l.roomLabels != nil {
+		m.frame.Canvas.Put(x, y, min(l.roomWidth, end-x-1), style, l.roomLabels[match.Room])
+		x += l.roomWidth + 1
 	}
 	name, text, style := m.frame.LineText(line)
 	if name != "" { // show the author instead of a /me action's star, since the name in the text may be cut off
 		name = textio.OneLine(m.frame.State.Author(line))
 	}
-	name = canvas.Shorten(name, max(1, min(l.name, end-x-1)))
+	name = canvas.Shorten(name, max(1, min(l.authorWidth, end-x-1)))
 	m.frame.Canvas.Put(x, y, max(0, end-x-1), m.frame.AuthorStyle(match.User, m.frame.State.Guest(line)), name)
-	x += l.name + 1
-	if l.rows > 1 {
+	x += l.authorWidth + 1
+	if l.rowsPerMatch > 1 {
 		x, y, end = 3, y+1, l.width
 	}
 	width := max(0, end-1-x)
 	cells := m.frame.Theme.Styled(strings.ReplaceAll(text, "\n", " "), style, match.Seq, textio.OneLine(m.Text))
-	m.frame.Canvas.PutCells(x, y, width, aroundMatch(cells, width))
+	m.frame.Canvas.PutCells(x, y, width, trimToShowMatch(cells, width))
 	if chosen {
-		for row := range l.rows {
+		for row := range l.rowsPerMatch {
 			m.frame.Canvas.Reverse(0, y-row, l.width)
 		}
 	}
 }
 
-// aroundMatch drops the start of a text if the match would otherwise not fit into width columns.
-func aroundMatch(cells []canvas.Cell, width int) []canvas.Cell {
+// trimToShowMatch drops the start of a text if the match would otherwise not fit into width columns.
+func trimToShowMatch(cells []canvas.Cell, width int) []canvas.Cell {
 	before := 0 // columns of the text before the match
 	for i, c := range cells {
-		if isMatch(c) && before > width*3/4 {
+		if isSearchHighlight(c) && before > width*3/4 {
 			return append([]canvas.Cell{{Text: "…", Width: 1, Style: cells[0].Style}}, cells[i-width/8:]...)
-		} else if isMatch(c) {
+		} else if isSearchHighlight(c) {
 			break
 		}
 		before += c.Width
@@ -130,8 +130,8 @@ func aroundMatch(cells []canvas.Cell, width int) []canvas.Cell {
 	return cells
 }
 
-// isMatch reports whether a cell is highlighted as a search match.
-func isMatch(c canvas.Cell) bool {
+// isSearchHighlight reports whether a cell is highlighted as a search match.
+func isSearchHighlight(c canvas.Cell) bool {
 	_, _, attrs := c.Style.Decompose()
 	return attrs&tcell.AttrReverse != 0
 }
@@ -157,7 +157,7 @@ func (m searchList) heading() string {
 	case back == 0 && len(failed) == 0:
 		return count + " in all of " + m.ScopeText
 	case back > 0 && back < math.MaxInt64:
-		count += ", searched back to " + m.whenText(back)
+		count += ", searched back to " + m.formatTime(back)
 	}
 	switch {
 	case m.Pending:
@@ -185,9 +185,9 @@ func (m searchList) hint(width int) string {
 	return more
 }
 
-// unsearchedText lists, in at most width columns, the rooms in which a multi-room search failed. It returns "" if
+// failedRoomsText lists, in at most width columns, the rooms in which a multi-room search failed. It returns "" if
 // there are none.
-func (m searchList) unsearchedText(width int) string {
+func (m searchList) failedRoomsText(width int) string {
 	failed, reason := m.Failed, m.Reason
 	if len(failed) == 0 || m.Scope == chat.InRoom {
 		return ""
@@ -206,8 +206,8 @@ func (m searchList) unsearchedText(width int) string {
 	return text
 }
 
-// whenText formats a record's time, with as much of the date as is needed.
-func (m searchList) whenText(unixMilli int64) string {
+// formatTime formats a record's time, with as much of the date as is needed.
+func (m searchList) formatTime(unixMilli int64) string {
 	switch at := m.frame.Local(time.UnixMilli(unixMilli)); {
 	case m.frame.SameDay(at, m.frame.State.Now):
 		return m.frame.Clock(at)

@@ -25,7 +25,7 @@ func newOfflineApp(t *testing.T, room, routers string) (a *app, until func(what 
 	a.effects.Ctx, a.effects.Results, *a.probe().ProfileName = ctx, make(chan func(), 16), "ada@"+routers
 	a.effects.MinTimeout = time.Hour
 	t.Cleanup(func() {
-		if err := a.close(cancel); err != nil {
+		if err := a.saveAndStop(cancel); err != nil {
 			t.Error(err)
 		}
 		s.Fini()
@@ -43,9 +43,9 @@ func (a *app) until(t *testing.T, what string, holds func() bool) {
 		select {
 		case f := <-a.effects.Results:
 			f()
-			a.handleEvents()
+			a.handleControllerEvents()
 		case e := <-a.chat.SessionEvents():
-			a.apply(e)
+			a.applySessionEvent(e)
 		case <-deadline:
 			t.Fatalf("%s: never; the notice is %q", what, a.st.Notice)
 		}
@@ -56,9 +56,9 @@ func (a *app) until(t *testing.T, what string, holds func() bool) {
 func (a *app) typed(text string) {
 	for _, r := range text {
 		if r == '\n' {
-			a.input(tcell.NewEventKey(tcell.KeyEnter, 0, tcell.ModNone))
+			a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyEnter, 0, tcell.ModNone))
 		} else {
-			a.input(tcell.NewEventKey(tcell.KeyRune, r, tcell.ModNone))
+			a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyRune, r, tcell.ModNone))
 		}
 	}
 }

@@ -27,8 +27,8 @@ func TestSetAppliesAndSavesSettings(t *testing.T) {
 		t.Errorf("the time is\n%s", got)
 	}
 	a.typed("/set order new\n/set mouse on\n")
-	if shown(); !a.st.NewFirst || !a.drawn.mouse {
-		t.Errorf("new first: %t, the mouse: %t", a.st.NewFirst, a.drawn.mouse)
+	if shown(); !a.st.NewFirst || !a.drawn.mouseReporting {
+		t.Errorf("new first: %t, the mouse: %t", a.st.NewFirst, a.drawn.mouseReporting)
 	}
 	if b, err := os.ReadFile(profile.ConfigPath()); err != nil || string(b) != "mouse = true\n#px order = \"new\"\n#px clock = \"12h\"\n" {
 		t.Errorf("the file has %s, %v", b, err)

@@ -14,8 +14,8 @@ const (
 	quitDelay    = time.Second            // for an Esc that quits
 )
 
-// setEscapeDelay makes the keyboard delay Esc whenever retractEscape could not undo its effect.
-func (a *app) setEscapeDelay() {
+// delayEscKeyIfIrreversible makes the keyboard delay Esc whenever undoEscKey could not undo its effect.
+func (a *app) delayEscKeyIfIrreversible() {
 	tty, _ := a.screen.Tty()
 	keys, ok := tty.(*term.Keyboard)
 	if !ok {
@@ -31,10 +31,10 @@ func (a *app) setEscapeDelay() {
 	keys.SetEscapeDelay(delay)
 }
 
-// retractEscape undoes an Esc that has turned out to be the start of a sequence: the next key is not pressed with Alt,
+// undoEscKey undoes an Esc that has turned out to be the start of a sequence: the next key is not pressed with Alt,
 // and the help, the palette or the copy mode that it has closed is open again.
-func (a *app) retractEscape() {
-	a.alt.since = time.Time{}
+func (a *app) undoEscKey() {
+	a.alt.escPressedAt = time.Time{}
 	switch closed := a.overlayAtLastKey; closed {
 	case state.OverlayHelp, state.OverlayPalette, state.OverlayBare:
 		a.st.Overlay = closed

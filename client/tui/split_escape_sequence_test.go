@@ -40,7 +40,7 @@ func sendSlowly(t *testing.T, a *app, escapeDelay, gap time.Duration, chunks ...
 		parser, b := tcell.NewInputProcessor(events), make([]byte, 128)
 		for n, err := k.Read(b); err == nil; n, err = k.Read(b) {
 			for parser.ScanUTF8(b[:n]); len(events) > 0; {
-				a.input(<-events)
+				a.handleTerminalEvent(<-events)
 			}
 		}
 	})

@@ -42,7 +42,7 @@ func (a *app) statusRows(r *state.Room, w, maxRows int) []string {
 		return rows
 	}
 	width := statusWidth(w)
-	if a.waitsForAlt() {
+	if a.altPrefixPending() {
 		return []string{a.altHint(width)}
 	}
 	if a.st.Chosen != 0 && a.st.Overlay == state.OverlayNone {
@@ -81,9 +81,9 @@ func (a *app) drawStatus(lines []string, w, h int) {
 	a.canvas.Put(w-len(statusHelp), h-1, len(statusHelp), a.theme.Dim, statusHelp)
 }
 
-// timedText returns the screen's time-dependent text: the status line and the delivery marks. While it is unchanged,
+// timeDependentText returns the screen's time-dependent text: the status line and the delivery marks. While it is unchanged,
 // a tick needs no new frame.
-func (a *app) timedText() string {
+func (a *app) timeDependentText() string {
 	r := a.st.Current()
 	switch {
 	case a.st.Page != state.PageChat:
@@ -102,10 +102,10 @@ func (a *app) timedText() string {
 	return strings.Join(a.statusRows(r, w, maxNotice), "\n") + string(marks) + a.view().Local(a.st.Now).Format("-0700") // the system's zone may change
 }
 
-// fadeNotice removes the notice, which hides the status line, once there has been time to read it. Time counts only
+// expireNotice removes the notice, which hides the status line, once there has been time to read it. Time counts only
 // while the notice is visible and the terminal has focus.
-func (a *app) fadeNotice() {
-	a.handleEvents() // a new notice restarts the timer
+func (a *app) expireNotice() {
+	a.handleControllerEvents() // a new notice restarts the timer
 	if a.confirmingQuit() {
 		a.quitting.askedAt = a.opts.Now()
 	}

@@ -30,7 +30,7 @@ func TestNoticeFadesAfterReadingTime(t *testing.T) {
 		"two lines, long ago":  {long, []step{{17 * time.Second, none}}, false},
 		"said again, no key":   {short, []step{{7 * time.Second, func(a *app) { a.Say(short) }}, {7 * time.Second, none}}, true},
 		"said again, by a key": {short, []step{{7 * time.Second, func(a *app) { a.typed("x"); a.st.Notice = short }}, {7 * time.Second, none}}, true},
-		"while nobody looks":   {short, []step{{0, func(a *app) { a.input(tcell.NewEventFocus(false)) }}, {time.Hour, func(a *app) { a.input(tcell.NewEventFocus(true)) }}}, true},
+		"while nobody looks":   {short, []step{{0, func(a *app) { a.handleTerminalEvent(tcell.NewEventFocus(false)) }}, {time.Hour, func(a *app) { a.handleTerminalEvent(tcell.NewEventFocus(true)) }}}, true},
 		"behind the help":      {short, []step{{0, func(a *app) { a.st.Overlay = state.OverlayHelp }}, {time.Hour, func(a *app) { a.st.Overlay = 0 }}}, true},
 		"behind a preview":     {short, []step{{0, func(a *app) { a.st.Overlay = state.OverlayPreview }}, {time.Hour, func(a *app) { a.st.Overlay = 0 }}}, true},
 		"behind bare messages": {short, []step{{0, func(a *app) { a.st.Overlay = state.OverlayBare }}, {time.Hour, func(a *app) { a.st.Overlay = 0 }}}, true},
@@ -44,7 +44,7 @@ func TestNoticeFadesAfterReadingTime(t *testing.T) {
 			a.opts.Now = func() time.Time { return now }
 			ticks := func(d time.Duration) {
 				for end := now.Add(d); now.Before(end); now = now.Add(time.Second) {
-					a.fadeNotice()
+					a.expireNotice()
 				}
 			}
 			a.Say("%s", c.notice)
@@ -93,10 +93,10 @@ func TestTickRedrawsOnlyOnChange(t *testing.T) {
 			defer s.Fini()
 			a.help.scroll = 100 // to the end
 			a.draw()
-			before := a.timedText()
+			before := a.timeDependentText()
 			screen := dump(s)
 			a.st.Now = a.st.Now.Add(c.after)
-			if draws := a.timedText() != before; draws != c.draws {
+			if draws := a.timeDependentText() != before; draws != c.draws {
 				t.Errorf("it is drawn anew: %v", draws)
 			}
 			if a.draw(); (dump(s) != screen) != c.draws {

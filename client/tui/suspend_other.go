@@ -4,8 +4,8 @@ package tui
 
 import "os"
 
-// continued returns nil, because this platform has no job control.
-func continued() chan os.Signal { return nil }
+// notifyOnResume returns nil, because this platform has no job control.
+func notifyOnResume() chan os.Signal { return nil }
 
 // suspend shows that suspending is unsupported.
 func (a *app) suspend() { a.Say("px cannot be stopped here") }

@@ -13,9 +13,9 @@ import (
 // could resume.
 const suspendTimeout = 300 * time.Millisecond
 
-// continued returns a channel that receives SIGCONT. SIGTSTP is not caught, because the Go runtime cannot restore its
+// notifyOnResume returns a channel that receives SIGCONT. SIGTSTP is not caught, because the Go runtime cannot restore its
 // default action, and px could then no longer be stopped.
-func continued() chan os.Signal {
+func notifyOnResume() chan os.Signal {
 	signals := make(chan os.Signal, 4)
 	signal.Notify(signals, syscall.SIGCONT)
 	return signals
@@ -23,16 +23,16 @@ func continued() chan os.Signal {
 
 // suspend stops the process and returns to the shell until the user types fg.
 func (a *app) suspend() {
-	if a.continued == nil || a.opts.RunsCluster || signal.Ignored(syscall.SIGTSTP) {
+	if a.resumeSignals == nil || a.opts.RunsCluster || signal.Ignored(syscall.SIGTSTP) {
 		a.Say("px is not stopped: others talk through it")
 		return
 	}
-	a.releaseTerminal(func() {
+	a.suspendScreenDuring(func() {
 		if err := syscall.Kill(0, syscall.SIGTSTP); err != nil { // signals the whole process group
 			a.opts.Logger.Warn("stop", "err", err)
 		}
 		select {
-		case <-a.continued:
+		case <-a.resumeSignals:
 		case <-time.After(suspendTimeout):
 		}
 	})

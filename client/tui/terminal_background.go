@@ -19,16 +19,16 @@ const (
 	backgroundReplyWait = 150 * time.Millisecond
 )
 
-// background is the state of the background colour query.
-type background struct {
+// backgroundProbe is the state of the background colour query.
+type backgroundProbe struct {
 	askedAt  time.Time // zero: no query was sent
 	answered bool
 	colour   tcell.Color
 }
 
-// queryBackground queries the background colour if the theme depends on it. It skips the Linux console, which would
+// queryBackgroundColour queries the background colour if the theme depends on it. It skips the Linux console, which would
 // print the query.
-func (a *app) queryBackground() {
+func (a *app) queryBackgroundColour() {
 	theme := cmp.Or(a.chat.Config().Theme, "auto")
 	tty, ok := a.screen.Tty()
 	if ok && (theme == "auto" || theme == "rich") && len(a.theme.Names) > 0 && !a.opts.Terminal.IsConsole() {
@@ -37,15 +37,15 @@ func (a *app) queryBackground() {
 	}
 }
 
-// awaitBackground gives an outstanding reply time to arrive.
-func (a *app) awaitBackground() {
+// awaitBackgroundColourReply gives an outstanding reply time to arrive.
+func (a *app) awaitBackgroundColourReply() {
 	if !a.background.askedAt.IsZero() && !a.background.answered {
 		time.Sleep(time.Until(a.background.askedAt.Add(backgroundReplyWait)))
 	}
 }
 
-// setBackground switches to the theme for the reported background colour.
-func (a *app) setBackground(colour tcell.Color) {
+// setBackgroundColour switches to the theme for the reported background colour.
+func (a *app) setBackgroundColour(colour tcell.Color) {
 	a.background.answered, a.background.colour = true, colour
 	a.theme = a.themeFor(colour)
 }

@@ -10,11 +10,13 @@ import (
 // respects it.
 func (a *app) themeFor(background tcell.Color) canvas.Theme {
 	name := a.chat.Config().Theme
-	if !choosesColours(name) && a.opts.NoColor != "" {
+	if !isExplicitColourTheme(name) && a.opts.NoColor != "" {
 		name = "mono"
 	}
 	return canvas.NewTheme(name, a.screen.Colors(), background)
 }
 
-// choosesColours reports whether a theme explicitly requests colours.
-func choosesColours(theme string) bool { return theme != "" && theme != "auto" && theme != "mono" }
+// isExplicitColourTheme reports whether a theme explicitly requests colours.
+func isExplicitColourTheme(theme string) bool {
+	return theme != "" && theme != "auto" && theme != "mono"
+}

@@ -74,7 +74,7 @@ func Run(ctx context.Context, opts Options) (err error) {
 	if opts.Logger == nil {
 		opts.Logger = slog.New(slog.DiscardHandler)
 	}
-	keys, wrong := bind(opts.Config)
+	keys, wrong := newBindings(opts.Config)
 	if wrong != nil && opts.Warning == "" {
 		opts.Warning = wrong.Error()
 	}
@@ -106,15 +106,15 @@ func Run(ctx context.Context, opts Options) (err error) {
 	opts.Screen.EnableFocus()
 	ctx, cancel := context.WithCancel(ctx)
 	a := newApp(ctx, opts, keys)
-	a.queryBackground()
+	a.queryBackgroundColour()
 	if opts.Terminal == nil {
-		a.continued = continued()
-		defer signal.Stop(a.continued)
+		a.resumeSignals = notifyOnResume()
+		defer signal.Stop(a.resumeSignals)
 	}
-	defer a.awaitBackground()
+	defer a.awaitBackgroundColourReply()
 	defer func() {
 		waiting := a.chat.UnsentText()
-		unsaved := a.close(cancel)
+		unsaved := a.saveAndStop(cancel)
 		if unsaved == nil {
 			lastLine = waiting
 		}
@@ -134,7 +134,7 @@ func prepareEnvironment(theme string) {
 	if l := term.Locale(); l == "C" || l == "POSIX" {
 		os.Setenv("LC_ALL", "C.UTF-8")
 	}
-	if choosesColours(theme) {
+	if isExplicitColourTheme(theme) {
 		os.Unsetenv("NO_COLOR")
 	}
 }

@@ -99,7 +99,7 @@ func seen(st state.State) state.State {
 
 // newTestApp returns an app that draws st, with the active room read.
 func newTestApp(t interface{ Fatal(...any) }, w, h int, st state.State) (*app, tcell.SimulationScreen) {
-	keys, err := bind(profile.Config{})
+	keys, err := newBindings(profile.Config{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -294,22 +294,22 @@ func TestAnyStateDraws(t *testing.T) {
 		t.Repeat(map[string]func(*rapid.T){
 			"message": func(t *rapid.T) {
 				seq += rapid.Uint64Range(0, 3).Draw(t, "step")
-				a.apply(client.Message{Room: room.Draw(t, "room"), Record: comms.Record{Kind: rapid.SampledFrom([]string{comms.KindMessage, comms.KindTopic, "other"}).Draw(t, "kind"), Seq: seq, User: name.Draw(t, "user"), Content: rapid.String().Draw(t, "text")}})
+				a.applySessionEvent(client.Message{Room: room.Draw(t, "room"), Record: comms.Record{Kind: rapid.SampledFrom([]string{comms.KindMessage, comms.KindTopic, "other"}).Draw(t, "kind"), Seq: seq, User: name.Draw(t, "user"), Content: rapid.String().Draw(t, "text")}})
 			},
 			"presence": func(t *rapid.T) {
-				a.apply(client.Presence{Room: room.Draw(t, "room"), Joined: []string{name.Draw(t, "joined")}, Left: []string{name.Draw(t, "left")}})
+				a.applySessionEvent(client.Presence{Room: room.Draw(t, "room"), Joined: []string{name.Draw(t, "joined")}, Left: []string{name.Draw(t, "left")}})
 			},
 			"joined": func(t *rapid.T) {
 				a.st = a.st.Apply(client.Joined{Room: room.Draw(t, "room"), Head: comms.Position{Seq: seq}})
 			},
-			"cut":  func(t *rapid.T) { a.apply(client.Cut{Room: room.Draw(t, "room"), At: seq / 2}) },
-			"left": func(t *rapid.T) { a.apply(client.Left{Room: room.Draw(t, "room")}) },
+			"cut":  func(t *rapid.T) { a.applySessionEvent(client.Cut{Room: room.Draw(t, "room"), At: seq / 2}) },
+			"left": func(t *rapid.T) { a.applySessionEvent(client.Left{Room: room.Draw(t, "room")}) },
 			"open": func(t *rapid.T) { a.st = a.st.Open(room.Draw(t, "room")) },
 			"mouse": func(t *rapid.T) {
 				button := rapid.SampledFrom([]tcell.ButtonMask{tcell.Button1, tcell.WheelUp, tcell.WheelDown}).Draw(t, "button")
-				a.input(tcell.NewEventMouse(rapid.IntRange(0, 129).Draw(t, "x"), rapid.IntRange(0, 39).Draw(t, "y"), button, tcell.ModNone))
+				a.handleTerminalEvent(tcell.NewEventMouse(rapid.IntRange(0, 129).Draw(t, "x"), rapid.IntRange(0, 39).Draw(t, "y"), button, tcell.ModNone))
 			},
-			"focus": func(t *rapid.T) { a.input(tcell.NewEventFocus(rapid.Bool().Draw(t, "focused"))) },
+			"focus": func(t *rapid.T) { a.handleTerminalEvent(tcell.NewEventFocus(rapid.Bool().Draw(t, "focused"))) },
 			"resize": func(t *rapid.T) {
 				s.SetSize(rapid.IntRange(1, 130).Draw(t, "width"), rapid.IntRange(1, 40).Draw(t, "height"))
 			},
@@ -323,22 +323,22 @@ func TestAnyStateDraws(t *testing.T) {
 			},
 			"type": func(t *rapid.T) {
 				for _, r := range rapid.StringN(0, 12, -1).Draw(t, "text") {
-					a.input(tcell.NewEventKey(tcell.KeyRune, r, tcell.ModNone))
+					a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyRune, r, tcell.ModNone))
 				}
 			},
 			"paste": func(t *rapid.T) {
-				a.input(tcell.NewEventPaste(true))
+				a.handleTerminalEvent(tcell.NewEventPaste(true))
 				for _, r := range rapid.String().Draw(t, "text") {
-					a.input(tcell.NewEventKey(tcell.KeyRune, r, tcell.ModNone))
+					a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyRune, r, tcell.ModNone))
 				}
-				a.input(tcell.NewEventPaste(false))
+				a.handleTerminalEvent(tcell.NewEventPaste(false))
 			},
 			"key": func(t *rapid.T) {
 				e := rapid.SampledFrom(everyKey).Draw(t, "key")
 				if term.KeyName(e) == "Alt-E" {
 					return // would start an editor
 				}
-				a.input(e)
+				a.handleTerminalEvent(e)
 				a.quitting.wanted = false
 			},
 			"": func(t *rapid.T) {
@@ -363,7 +363,7 @@ func TestLastTypedCharacterIsVisible(t *testing.T) {
 		defer s.Fini()
 		for i := range 300 {
 			typed := 'a' + rune(i%26)
-			a.input(tcell.NewEventKey(tcell.KeyRune, typed, tcell.ModNone))
+			a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyRune, typed, tcell.ModNone))
 			a.draw()
 			s.Show()
 			cells, w, _ := s.GetContents()

@@ -16,7 +16,7 @@ import (
 // TestTheFirstNewMessageIsShown expects the "new" divider above it, wherever the message is.
 func TestTheFirstNewMessageIsShown(t *testing.T) {
 	alt := func(a *app, r rune) {
-		a.input(tcell.NewEventKey(tcell.KeyRune, r, tcell.ModAlt))
+		a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyRune, r, tcell.ModAlt))
 		a.draw()
 	}
 	t.Run("below, where one is scrolled up", func(t *testing.T) {
@@ -30,7 +30,7 @@ func TestTheFirstNewMessageIsShown(t *testing.T) {
 		for range 2 {
 			press(a, tcell.KeyPgUp)
 		}
-		a.apply(testMessage("general", "bob", "the new one", 61))
+		a.applySessionEvent(testMessage("general", "bob", "the new one", 61))
 		alt(a, 'u')
 		if got := dump(s); !strings.Contains(got, " 1 new ") || !strings.Contains(got, "the new one") || a.st.Notice != "" || a.st.Current().Unread() != 0 {
 			t.Errorf("%d unread, the notice is %q, on the screen\n%s", a.st.Current().Unread(), a.st.Notice, got)
@@ -45,8 +45,8 @@ func TestTheFirstNewMessageIsShown(t *testing.T) {
 		if alt(a, 'u'); a.st.Notice != "no new messages here" {
 			t.Errorf("nothing new: %q", a.st.Notice)
 		}
-		a.apply(testMessage("music", "bob", "one", 1))
-		a.apply(testMessage("music", "bob", "two", 2))
+		a.applySessionEvent(testMessage("music", "bob", "one", 1))
+		a.applySessionEvent(testMessage("music", "bob", "two", 2))
 		a.st = a.st.Open("music")
 		alt(a, 'u')
 		if got := dump(s); !strings.Contains(got, " 2 new ") || a.st.Notice != "" {
@@ -67,13 +67,13 @@ func TestReadAllIncludesScrolledActiveRoom(t *testing.T) {
 	defer s.Fini()
 	a.draw()
 	press(a, tcell.KeyPgUp)
-	a.apply(testMessage("general", "bob", "ada: five", 5))
-	a.apply(testMessage("music", "bob", "one", 1))
+	a.applySessionEvent(testMessage("general", "bob", "ada: five", 5))
+	a.applySessionEvent(testMessage("music", "bob", "one", 1))
 	if unread, mentions, rooms := a.st.Totals(); unread != 3 || mentions != 2 || rooms != 3 {
 		t.Fatalf("%d unread, %d mentions in %d rooms", unread, mentions, rooms)
 	}
 	before := a.st
-	a.input(tcell.NewEventKey(tcell.KeyRune, 'h', tcell.ModAlt))
+	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyRune, 'h', tcell.ModAlt))
 	for _, r := range a.st.Rooms {
 		if r.Unread() != 0 || r.Mentions() != 0 || r.Read != r.Last {
 			t.Errorf("#%s: %d unread, %d mentions, read %d of %d", r.Name, r.Unread(), r.Mentions(), r.Read, r.Last)
@@ -114,7 +114,7 @@ func TestSkippedUnreadMessagesAreCountedAndReachable(t *testing.T) {
 		a, s := newTestApp(t, size[0], size[1], chatState().Apply(client.Joined{Room: "music", Users: []string{"ada"}, Count: 1}))
 		defer s.Fini()
 		for seq := uint64(1); seq <= 60; seq++ {
-			a.apply(testMessage("music", "bob", fmt.Sprintf("news %d.", seq), seq))
+			a.applySessionEvent(testMessage("music", "bob", fmt.Sprintf("news %d.", seq), seq))
 		}
 		a.st = a.st.Open("music")
 		a.draw()
@@ -123,7 +123,7 @@ func TestSkippedUnreadMessagesAreCountedAndReachable(t *testing.T) {
 			t.Errorf("%v: above %d messages:\n%s", size, above, got)
 		}
 		a.st = a.st.Open("general").Open("music")
-		a.input(tcell.NewEventKey(tcell.KeyRune, 'u', tcell.ModAlt))
+		a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyRune, 'u', tcell.ModAlt))
 		if a.draw(); !strings.Contains(dump(s), "news 1.") {
 			t.Errorf("%v: Alt-U leads to\n%s", size, dump(s))
 		}
@@ -141,13 +141,13 @@ func TestAMentionAboveTheScreenIsTheNextUnread(t *testing.T) {
 	a, s := newTestApp(t, 80, 24, chatState().ReadAll().Apply(client.Joined{Room: "music", Users: []string{"ada"}, Count: 1}))
 	defer s.Fini()
 	a.draw()
-	a.apply(testMessage("music", "bob", "ada: the needle", 1))
+	a.applySessionEvent(testMessage("music", "bob", "ada: the needle", 1))
 	for seq := uint64(2); seq <= 60; seq++ {
-		a.apply(testMessage("music", "bob", "news", seq))
+		a.applySessionEvent(testMessage("music", "bob", "news", seq))
 	}
 	a.chat.Open("music")
 	a.draw()
-	a.input(tcell.NewEventKey(tcell.KeyRune, 'a', tcell.ModAlt))
+	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyRune, 'a', tcell.ModAlt))
 	a.draw()
 	if a.st.Active != "music" || !strings.Contains(dump(s), "the needle") || a.st.Current().Mentions() != 0 {
 		t.Errorf("%d mentions, in\n%s", a.st.Current().Mentions(), dump(s))
@@ -163,12 +163,12 @@ func TestTypingImpliesFocus(t *testing.T) {
 		"a paste":   tcell.NewEventPaste(true),
 	} {
 		a, s := newTestApp(t, 80, 24, chatState())
-		a.input(tcell.NewEventFocus(false))
-		a.apply(testMessage("general", "bob", "five", 5))
+		a.handleTerminalEvent(tcell.NewEventFocus(false))
+		a.applySessionEvent(testMessage("general", "bob", "five", 5))
 		if a.draw(); a.st.Current().Unread() != 1 {
 			t.Errorf("%s: read by nobody", name)
 		}
-		if a.input(e); a.st.Current().Unread() != 0 || len(a.st.Current().Unseen) != 0 {
+		if a.handleTerminalEvent(e); a.st.Current().Unread() != 0 || len(a.st.Current().Unseen) != 0 {
 			t.Errorf("%s: %d unread, unseen %v", name, a.st.Current().Unread(), a.st.Current().Unseen)
 		}
 		s.Fini()
@@ -183,9 +183,9 @@ func TestCoveredMessagesStayUnread(t *testing.T) {
 		"a search":    func(a *app) { a.chat.Search().Open(chat.InRoom) },
 		"the help":    func(a *app) { a.Help("") },
 		"a paste": func(a *app) {
-			a.input(tcell.NewEventPaste(true))
+			a.handleTerminalEvent(tcell.NewEventPaste(true))
 			a.typed(strings.Repeat("a line\n", 9))
-			a.input(tcell.NewEventPaste(false))
+			a.handleTerminalEvent(tcell.NewEventPaste(false))
 		},
 	}
 	for name, cover := range open {
@@ -198,16 +198,16 @@ func TestCoveredMessagesStayUnread(t *testing.T) {
 		if ring, _ := a.probe().Alerts(a.st, m); !ring {
 			t.Errorf("%s: a mention below it does not ring", name)
 		}
-		a.apply(m)
+		a.applySessionEvent(m)
 		a.draw()
-		a.input(tcell.NewEventFocus(false))
-		a.input(tcell.NewEventFocus(true))
+		a.handleTerminalEvent(tcell.NewEventFocus(false))
+		a.handleTerminalEvent(tcell.NewEventFocus(true))
 		a.draw()
 		if r := a.st.Current(); r.Badge() != "@1" || r.Unread() != 1 || a.st.Marks()["general"].Read > 4 {
 			t.Errorf("%s: the badge is %q, %d unread, told is %v", name, r.Badge(), r.Unread(), a.st.Marks())
 		}
 		for seq := uint64(6); seq <= 60; seq++ {
-			a.apply(testMessage("general", "bob", "news", seq))
+			a.applySessionEvent(testMessage("general", "bob", "news", seq))
 		}
 		press(a, tcell.KeyEscape)
 		if r := a.st.Current(); a.st.Overlay != state.OverlayNone || r.Unread() != 0 || r.Read != 60 || !r.Unseen.Overlaps(5, 5) || r.Unseen.Overlaps(60, 60) {
@@ -225,7 +225,7 @@ func TestNextUnreadShowsWhatIsForTheUser(t *testing.T) {
 		}
 		a, s := newTestApp(t, 80, 24, st)
 		a.draw()
-		a.input(tcell.NewEventKey(tcell.KeyRune, 'a', tcell.ModAlt))
+		a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyRune, 'a', tcell.ModAlt))
 		if a.draw(); a.st.Active != room || !strings.Contains(dump(s), text) {
 			t.Errorf("%s does not show %q:\n%s", room, text, dump(s))
 		}

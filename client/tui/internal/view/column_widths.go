@@ -25,7 +25,7 @@ func (f *Frame) LayoutColumns(w int) (c Columns) {
 	if w >= Narrow && !f.State.HideRooms {
 		c.Rooms = minRooms
 		if most := min(maxRooms, minRooms+(w-Narrow)/4); most > minRooms {
-			c.Rooms = max(minRooms, min(f.longestRoom(), most))
+			c.Rooms = max(minRooms, min(f.roomListWidthNeeded(), most))
 		}
 	}
 	// The name column and the room list grow at different screen widths, so that the text never shrinks.
@@ -45,11 +45,11 @@ func (f *Frame) LayoutColumns(w int) (c Columns) {
 	return c
 }
 
-// longestRoom returns the width that the room list needs to show every row in full.
-func (f *Frame) longestRoom() (longest int) {
+// roomListWidthNeeded returns the width that the room list needs to show every row in full.
+func (f *Frame) roomListWidthNeeded() (longest int) {
 	mine := f.State.Mine()
-	if len(mine) < len(f.State.Rooms) || len(mine) > f.Canvas.Height-minCounted {
-		longest = canvas.TextWidth(f.moreRooms(len(f.State.Rooms)))
+	if len(mine) < len(f.State.Rooms) || len(mine) > f.Canvas.Height-minHeightForRoomCount {
+		longest = canvas.TextWidth(f.moreRoomsFooter(len(f.State.Rooms)))
 	}
 	for _, r := range mine {
 		longest = max(longest, len(f.State.ListTitle(r.Name))+len(" @9"))

@@ -18,25 +18,25 @@ import (
 
 const (
 	pauseThreshold = 10 * time.Minute // gap between messages from which a separator row shows the time
-	nextSign       = "·"              // replaces the name for consecutive messages by one author
+	sameAuthorSign = "·"              // replaces the name for consecutive messages by one author
 	alarmSign      = "🔴 "             // prefix of messages that are shown in red
 )
 
 // Row is one screen row of the conversation: a labelled rule, or part of a line.
 type Row struct {
-	rule      string      // label of a horizontal rule; empty for a text row
-	style     tcell.Style // style of the rule
-	name      string      // the author or a placeholder; empty unless a message starts here
-	named     bool        // name is the author, not a placeholder
-	author    string      // set in every row of a message
-	guest     bool        // the author is a guest
-	Cells     []canvas.Cell
-	mark      string        // delivery mark in the last row of the user's own message; see state.Delivery
-	reactions []canvas.Cell // drawn after the text and the mark
-	time      string        // drawn at the right if it fits
-	when      string        // the line's time, set in its last row even if time is empty
-	Begins    uint64        // sequence number of the record whose text starts here; 0: none
-	record    uint64        // sequence number of the record to which the row belongs
+	rule         string      // label of a horizontal rule; empty for a text row
+	style        tcell.Style // style of the rule
+	name         string      // the author or a placeholder; empty unless a message starts here
+	nameIsAuthor bool        // name is the author, not a placeholder
+	author       string      // set in every row of a message
+	guest        bool        // the author is a guest
+	Cells        []canvas.Cell
+	deliveryMark string        // delivery mark in the last row of the user's own message; see state.Delivery
+	reactions    []canvas.Cell // drawn after the text and the mark
+	shownTime    string        // drawn at the right if it fits
+	lineTime     string        // the line's time, set in its last row even if time is empty
+	Begins       uint64        // sequence number of the record whose text starts here; 0: none
+	record       uint64        // sequence number of the record to which the row belongs
 }
 
 // LineRows lays out the i-th line, preceded by a rule for any gap above it. A hidden line yields only that rule.
@@ -60,8 +60,8 @@ func (f *Frame) LineRows(r *state.Room, i int, c Columns) (rows []Row) {
 	return append(rows, f.textRows(r, l, f.lineAbove(r, i), c)...)
 }
 
-// WaitingRows lays out the i-th of the user's unacknowledged messages.
-func (f *Frame) WaitingRows(r *state.Room, i int, c Columns) []Row {
+// PendingMessageRows lays out the i-th of the user's unacknowledged messages.
+func (f *Frame) PendingMessageRows(r *state.Room, i int, c Columns) []Row {
 	if !r.Begins(r.Waiting[i]) {
 		return nil
 	}
@@ -111,28 +111,28 @@ func (f *Frame) textRows(r *state.Room, l state.Line, above *state.Line, c Colum
 		rows = append(rows, one)
 	}
 	first := len(rows)
-	if quote := f.quote(r, l); quote != "" {
+	if quote := f.replyQuote(r, l); quote != "" {
 		add(canvas.PlainCells(canvas.Shorten(quote, c.Text), f.Theme.Dim))
 	}
 	begin := len(rows)
-	how := layout{width: c.Text, foldedRows: f.foldedRows(), style: style, search: search, expanded: f.isExpanded(l)}
+	opts := layoutOptions{width: c.Text, foldedRows: f.foldedRows(), style: style, search: search, expanded: f.isExpanded(l)}
 	if f.ShowNumbers {
-		how.number = l.Seq
+		opts.number = l.Seq
 	}
-	said := f.layOut(r, l, text, how)
+	said := f.layOutMessageCached(r, l, text, opts)
 	rows = slices.Grow(rows, len(said))
 	for _, cells := range said {
 		add(cells)
 	}
-	rows[first].name, rows[first].named = name, name != ""
+	rows[first].name, rows[first].nameIsAuthor = name, name != ""
 	if first == 0 && name == one.author && above.IsMessage() && !isAction(*above) && f.State.Author(*above) == f.State.Author(l) {
-		rows[first].name, rows[first].named = nextSign, false
+		rows[first].name, rows[first].nameIsAuthor = sameAuthorSign, false
 	}
 	rows[begin].Begins = l.Seq
 	last := &rows[len(rows)-1]
-	last.time, last.when = when, f.Clock(l.At())
+	last.shownTime, last.lineTime = when, f.Clock(l.At())
 	if mark := f.State.MarkShown(r, l); name != "" && mark != 0 {
-		last.mark = string(mark)
+		last.deliveryMark = string(mark)
 	}
 	return f.withReactions(rows, l, c.Text)
 }
@@ -174,8 +174,8 @@ func (f *Frame) LineText(l state.Line) (name, text string, style tcell.Style) {
 	return name, text, style
 }
 
-// quote returns the author and start of the message to which a line replies, or "" if it is not a reply.
-func (f *Frame) quote(r *state.Room, l state.Line) string {
+// replyQuote returns the author and start of the message to which a line replies, or "" if it is not a reply.
+func (f *Frame) replyQuote(r *state.Room, l state.Line) string {
 	original, loaded, ok := r.RepliedTo(l)
 	switch {
 	case !ok:

@@ -47,8 +47,8 @@ func (f *Frame) CopyRows(r *state.Room, i, w int) (rows []CopyRow) {
 	return rows
 }
 
-// DrawMessagesOnly draws a room in copy mode. It returns the screen's rows, and the records that start on the screen.
-func (f *Frame) DrawMessagesOnly(r *state.Room, w, h int) (screen []CopyRow, records []uint64) {
+// DrawCopyMode draws a room in copy mode. It returns the screen's rows, and the records that start on the screen.
+func (f *Frame) DrawCopyMode(r *state.Room, w, h int) (screen []CopyRow, records []uint64) {
 	screen = make([]CopyRow, h)
 	y, hidden := h-1, r.Under
 	for i := len(r.Lines) - 1 - r.Scroll; i >= 0 && y >= 0; i-- {
@@ -69,10 +69,10 @@ func (f *Frame) DrawMessagesOnly(r *state.Room, w, h int) (screen []CopyRow, rec
 	return screen, records
 }
 
-// RewriteSequence returns terminal output that writes each line again in one piece, so that the terminal
+// SoftWrapSequence returns terminal output that writes each line again in one piece, so that the terminal
 // wraps it and treats it as one line: a long link can then be selected whole. It skips lines
 // with multi-rune grapheme clusters, which a terminal may draw wider than measured.
-func RewriteSequence(rows []CopyRow, w int) string {
+func SoftWrapSequence(rows []CopyRow, w int) string {
 	var b strings.Builder
 	for y := 0; y < len(rows); y++ {
 		from, text, last := y, rows[y].text, rows[y].text

@@ -25,7 +25,7 @@ func (f *Frame) DrawMessages(r *state.Room, c Columns, height int) Visible {
 	rows, v := f.VisibleRows(r, c, height)
 	rows = rows[max(0, len(rows)-height):]
 	v.HasSpace = len(rows) < height && len(r.Lines) > 0
-	f.completeTop(r, rows, v.Lines)
+	f.addScrolledOffContext(r, rows, v.Lines)
 	var names []string
 	for _, one := range rows {
 		names = append(names, one.name)
@@ -33,7 +33,7 @@ func (f *Frame) DrawMessages(r *state.Room, c Columns, height int) Visible {
 			v.Records = append(v.Records, one.Begins)
 		}
 	}
-	shown := f.nameStylesOf(r.Name).fit(names, c.Names)
+	shown := f.nameStylesOf(r.Name).shortenNames(names, c.Names)
 	if above := height - len(rows); above > 0 && r.Joined && r.Last == 0 && len(r.Waiting) == 0 {
 		f.Canvas.Put(c.textBegin(), above, c.Text, f.Theme.Dim, "nobody has said anything yet")
 	}
@@ -55,31 +55,31 @@ func (f *Frame) drawRow(one Row, name string, c Columns, y int) {
 		return
 	}
 	style := f.Theme.Dim
-	if one.named {
+	if one.nameIsAuthor {
 		style = f.AuthorStyle(one.author, one.guest)
 	}
 	f.Canvas.Put(text-1-canvas.TextWidth(name), y, c.Names, style, name)
 	f.Canvas.PutCells(text, y, c.Text, one.Cells)
 	after := text + canvas.CellsWidth(one.Cells)
-	if one.mark != "" {
+	if one.deliveryMark != "" {
 		after = min(after+1, end) // in a full row, the mark goes into the right margin
-		f.drawMark(one.mark, after, y)
+		f.drawDeliveryMark(one.deliveryMark, after, y)
 		after++
 	}
 	if len(one.reactions) > 0 {
 		f.Canvas.PutCells(after+2, y, end-after-2, one.reactions)
 		after += 2 + canvas.CellsWidth(one.reactions)
 	}
-	if at := end - len(one.time); at > after {
-		f.Canvas.Put(at, y, len(one.time), f.Theme.Dim, one.time)
+	if at := end - len(one.shownTime); at > after {
+		f.Canvas.Put(at, y, len(one.shownTime), f.Theme.Dim, one.shownTime)
 	}
 	if one.record != 0 && one.record == f.State.Chosen {
 		f.Canvas.Paint(left, y, end-left, f.Theme.Selected)
 	}
 }
 
-// drawMark draws the delivery mark of the user's own message.
-func (f *Frame) drawMark(mark string, x, y int) {
+// drawDeliveryMark draws the delivery mark of the user's own message.
+func (f *Frame) drawDeliveryMark(mark string, x, y int) {
 	style := f.Theme.Dim
 	if mark == string(state.Failed) {
 		style = f.Theme.Bad
@@ -87,9 +87,9 @@ func (f *Frame) drawMark(mark string, x, y int) {
 	f.Canvas.Put(x, y, 1, style, mark)
 }
 
-// completeTop adds to the first rows the context that has scrolled off the top: the date unless it is today, the
+// addScrolledOffContext adds to the first rows the context that has scrolled off the top: the date unless it is today, the
 // number of unread messages, the author and the time.
-func (f *Frame) completeTop(r *state.Room, rows []Row, lines int) {
+func (f *Frame) addScrolledOffContext(r *state.Room, rows []Row, lines int) {
 	if len(rows) == 0 {
 		return
 	}
@@ -100,7 +100,7 @@ func (f *Frame) completeTop(r *state.Room, rows []Row, lines int) {
 			above = append(above, f.dayText(at))
 		}
 		style := f.Theme.Dim
-		if n := unseenAbove(r, rows); n > 0 {
+		if n := countUnreadAbove(r, rows); n > 0 {
 			above = append(above, fmt.Sprintf("%d new ↑", n)+f.Hint(" ", "first-unread", ""))
 			style = f.Theme.Warn
 		}
@@ -109,23 +109,23 @@ func (f *Frame) completeTop(r *state.Room, rows []Row, lines int) {
 		}
 	}
 	switch first := &rows[top]; {
-	case first.author == "" || first.named:
+	case first.author == "" || first.nameIsAuthor:
 	case first.name != "":
-		first.name, first.named = first.author, true
+		first.name, first.nameIsAuthor = first.author, true
 	default: // the message starts above the screen
 		first.name = first.author + "…"
 	}
 	for i := top; i < len(rows) && rows[i].record != 0; i++ { // show the time on the first message that ends on the screen
-		if rows[i].when != "" {
-			rows[i].time = rows[i].when
+		if rows[i].lineTime != "" {
+			rows[i].shownTime = rows[i].lineTime
 			return
 		}
 	}
 }
 
-// unseenAbove counts the unread messages above rows[1], for a header that replaces rows[0]. It returns 0 if that
+// countUnreadAbove counts the unread messages above rows[1], for a header that replaces rows[0]. It returns 0 if that
 // header would hide the only one.
-func unseenAbove(r *state.Room, rows []Row) int {
+func countUnreadAbove(r *state.Room, rows []Row) int {
 	for _, one := range rows[1:] {
 		if one.Begins == 0 {
 			continue
@@ -152,7 +152,7 @@ func (f *Frame) VisibleRows(r *state.Room, c Columns, height int) ([]Row, Visibl
 	}
 	if r.Scroll == 0 {
 		for i := len(r.Waiting) - 1; i >= 0 && total < height+hidden; i-- {
-			add(f.WaitingRows(r, i, c))
+			add(f.PendingMessageRows(r, i, c))
 		}
 	}
 	for i := lowest; i >= 0 && total < height+hidden; i-- {

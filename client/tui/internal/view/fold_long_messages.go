@@ -17,9 +17,9 @@ const (
 	longLine       = 40 // rows above which a single line is folded too
 )
 
-// fold returns the start of text that fills about rows rows, and a label for the hidden rest. The label is empty if
+// foldText returns the start of text that fills about rows rows, and a label for the hidden rest. The label is empty if
 // nothing is hidden.
-func fold(text string, width, rows int) (first, left string) {
+func foldText(text string, width, rows int) (first, hiddenLabel string) {
 	if strings.Count(text, "\n") < minFoldedLines && len(text) < longLine*width { // the common case
 		return text, ""
 	}
@@ -62,8 +62,8 @@ func (f *Frame) IsFolded(l state.Line, c Columns) bool {
 		return true
 	}
 	_, text, _ := f.LineText(l)
-	_, left := fold(text, c.Text, f.foldedRows())
-	return left != "" && !f.matchesSearch(text)
+	_, hiddenLabel := foldText(text, c.Text, f.foldedRows())
+	return hiddenLabel != "" && !f.matchesSearch(text)
 }
 
 // foldedRows returns the approximate height of a folded message.

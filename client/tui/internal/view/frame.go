@@ -41,9 +41,9 @@ func (f *Frame) Clock(at time.Time) string {
 
 // Hint returns a key hint such as " · Alt-A next": the separator after, the action's key, and a description. It
 // returns "" if the action is unbound.
-func (f *Frame) Hint(after, action, description string) string {
+func (f *Frame) Hint(separator, action, description string) string {
 	if key := f.KeyOf(action); key != "" {
-		return strings.TrimRight(after+key+" "+description, " ")
+		return strings.TrimRight(separator+key+" "+description, " ")
 	}
 	return ""
 }

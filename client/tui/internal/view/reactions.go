@@ -22,8 +22,8 @@ func (f *Frame) withReactions(rows []Row, l state.Line, width int) []Row {
 	}
 	last := &rows[len(rows)-1]
 	room := width - canvas.CellsWidth(last.Cells) - len("  ")
-	if last.mark != "" {
-		room -= len(" ") + canvas.TextWidth(last.mark)
+	if last.deliveryMark != "" {
+		room -= len(" ") + canvas.TextWidth(last.deliveryMark)
 	}
 	named := canvas.PlainCells(f.reactionText(all, maxReactors), f.Theme.Dim)
 	if last.reactions = named; canvas.CellsWidth(named) <= room {
@@ -36,9 +36,9 @@ func (f *Frame) withReactions(rows []Row, l state.Line, width int) []Row {
 	if last.reactions = nil; canvas.CellsWidth(named) > width {
 		named = canvas.PlainCells(canvas.Shorten(counted, width), f.Theme.Dim)
 	}
-	own := Row{author: last.author, guest: last.guest, record: last.record, Cells: named, time: last.time, when: last.when}
-	last.time, last.when = "", ""
-	return append(rows, own)
+	extraRow := Row{author: last.author, guest: last.guest, record: last.record, Cells: named, shownTime: last.shownTime, lineTime: last.lineTime}
+	last.shownTime, last.lineTime = "", ""
+	return append(rows, extraRow)
 }
 
 // reactionText formats reactions. Each emoji lists its users if there are at most named, and otherwise their count.

@@ -13,26 +13,26 @@ import (
 	"positivity-exchange/comms"
 )
 
-// minCounted is the minimum height at which the room list shows how many rooms are hidden.
-const minCounted = 4
+// minHeightForRoomCount is the minimum height at which the room list shows how many rooms are hidden.
+const minHeightForRoomCount = 4
 
-// moreRooms returns the room list's footer: the number of further rooms and the key that finds them. It returns "" if
+// moreRoomsFooter returns the room list's footer: the number of further rooms and the key that finds them. It returns "" if
 // n is 0.
-func (f *Frame) moreRooms(n int) string {
+func (f *Frame) moreRoomsFooter(n int) string {
 	if n == 0 {
 		return ""
 	}
 	return fmt.Sprintf("%d more", n) + f.Hint(" · ", "palette", "")
 }
 
-// DrawRooms draws the user's room list in the rows above bottom. The last row counts the other rooms. It returns
+// DrawRoomList draws the user's room list in the rows above bottom. The last row counts the other rooms. It returns
 // the name of the room in each screen row, or "" for a row without one.
-func (f *Frame) DrawRooms(width, bottom int) (roomRows []string) {
+func (f *Frame) DrawRoomList(width, bottom int) (roomRows []string) {
 	f.Canvas.Fill(width-1, 1, 1, bottom-1, f.Theme.Dim, "│")
 	rooms, height := f.State.Mine(), bottom-1
 	active := slices.IndexFunc(rooms, func(r *state.Room) bool { return r.Name == f.State.Active })
 	first, last := visibleRooms(len(rooms), height, active)
-	more := last < len(f.State.Rooms) && height >= minCounted
+	more := last < len(f.State.Rooms) && height >= minHeightForRoomCount
 	if more {
 		first, last = visibleRooms(len(rooms), height-1, active)
 	}
@@ -41,7 +41,7 @@ func (f *Frame) DrawRooms(width, bottom int) (roomRows []string) {
 		f.Canvas.Put(1, len(roomRows), width-2, f.Theme.Dim, canvas.Shorten(text, width-2))
 		roomRows = append(roomRows, room)
 	}
-	if first > 0 && height >= minCounted {
+	if first > 0 && height >= minHeightForRoomCount {
 		row("", fmt.Sprintf("↑ %d more", first))
 	}
 	var names []string
@@ -60,7 +60,7 @@ func (f *Frame) DrawRooms(width, bottom int) (roomRows []string) {
 		row(r.Name, "")
 	}
 	if more {
-		text := f.moreRooms(len(f.State.Rooms) - last)
+		text := f.moreRoomsFooter(len(f.State.Rooms) - last)
 		if canvas.TextWidth(text) > width-3 {
 			text = fmt.Sprintf("+%d", len(f.State.Rooms)-last) + f.Hint(" ", "palette", "")
 		}
@@ -112,7 +112,7 @@ func visibleRooms(n, rows, active int) (first, last int) {
 	switch {
 	case n <= rows || active < rows:
 		return 0, min(n, rows)
-	case rows < minCounted-1:
+	case rows < minHeightForRoomCount-1:
 		return active + 1 - rows, active + 1
 	}
 	rows--
@@ -123,13 +123,13 @@ func visibleRooms(n, rows, active int) (first, last int) {
 // minForYou is the minimum width at which the right pane shows the "for you" list.
 const minForYou = 24
 
-// DrawSide draws the right pane at column x, in the rows above bottom: the users present and, below them, the "for
+// DrawRightPane draws the right pane at column x, in the rows above bottom: the users present and, below them, the "for
 // you" list of mentions and direct messages in other rooms.
-func (f *Frame) DrawSide(r *state.Room, x, width, bottom int) {
+func (f *Frame) DrawRightPane(r *state.Room, x, width, bottom int) {
 	f.Canvas.Fill(x, 1, 1, bottom-1, f.Theme.Dim, "│")
-	if calls := f.mentionsElsewhere(); width >= minForYou && len(calls) > 0 {
+	if mentions := f.mentionsElsewhere(); width >= minForYou && len(mentions) > 0 {
 		top := min(1+len(r.People())+1, bottom/2)
-		f.drawForYou(calls, x, top, width, bottom)
+		f.drawMentionList(mentions, x, top, width, bottom)
 		bottom = top - 1
 	}
 	f.drawPeople(r, x, width, bottom)
@@ -160,7 +160,7 @@ type mention struct {
 
 // mentionsElsewhere returns the mentions in other rooms, newest first. Each direct conversation contributes only its
 // newest message.
-func (f *Frame) mentionsElsewhere() (calls []mention) {
+func (f *Frame) mentionsElsewhere() (mentions []mention) {
 	for _, r := range f.State.Rooms {
 		if r.Name == f.State.Active {
 			continue
@@ -170,18 +170,18 @@ func (f *Frame) mentionsElsewhere() (calls []mention) {
 			lines = lines[max(0, len(lines)-1):]
 		}
 		for _, l := range lines {
-			calls = append(calls, mention{r, l})
+			mentions = append(mentions, mention{r, l})
 		}
 	}
-	slices.SortFunc(calls, func(a, b mention) int { return cmp.Compare(b.line.Time, a.line.Time) })
-	return calls
+	slices.SortFunc(mentions, func(a, b mention) int { return cmp.Compare(b.line.Time, a.line.Time) })
+	return mentions
 }
 
-// drawForYou draws the "for you" list at column x, between the rows top and bottom.
-func (f *Frame) drawForYou(calls []mention, x, top, width, bottom int) {
+// drawMentionList draws the "for you" list at column x, between the rows top and bottom.
+func (f *Frame) drawMentionList(mentions []mention, x, top, width, bottom int) {
 	f.Canvas.Put(x+2, top, width-3, f.Theme.Dim, "for you")
 	y := top + 1
-	for _, c := range calls {
+	for _, c := range mentions {
 		rows := canvas.Wrap(excerpt(c.line.Text()), width-5)
 		if rows = rows[:min(len(rows), forYouRows)]; y+len(rows) >= bottom {
 			return
@@ -205,8 +205,8 @@ func (f *Frame) drawForYou(calls []mention, x, top, width, bottom int) {
 	}
 }
 
-// RuleBreaks draws the junctions of the pane borders with the rule below them.
-func (f *Frame) RuleBreaks(y int, style tcell.Style, at ...int) {
+// DrawBorderJunctions draws the junctions of the pane borders with the rule below them.
+func (f *Frame) DrawBorderJunctions(y int, style tcell.Style, at ...int) {
 	for _, x := range at {
 		f.Canvas.Set(x, y, 1, "┴", style) // off-screen if the pane is hidden
 	}

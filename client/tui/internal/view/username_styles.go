@@ -102,8 +102,8 @@ func (f *Frame) UpdateNameWidth(r *state.Room, justOpened bool) {
 	}
 }
 
-// fit shortens names to limit columns, keeping them distinct from each other and from long names seen earlier.
-func (l *nameStyles) fit(names []string, limit int) (shown map[string]string) {
+// shortenNames shortens names to limit columns, keeping them distinct from each other and from long names seen earlier.
+func (l *nameStyles) shortenNames(names []string, limit int) (shown map[string]string) {
 	for _, name := range names {
 		if canvas.TextWidth(name) > limit && !slices.Contains(l.long, name) {
 			l.long = append(l.long, name)
