@@ -21,9 +21,9 @@ const typingWindow = 300 * time.Millisecond
 type altPrefix struct {
 	lastAltRune    rune // the last character that was treated as pressed with Alt
 	lastAltRuneAt  time.Time
-	viewportBefore chat.Viewport // the viewport before that key
+	viewportBefore chat.Viewport // the room and scroll position before lastAltRune ran its action
 	escPressedAt   time.Time     // when Esc was pressed as a prefix; zero if it was not
-	hadNotice      bool          // the current key has dismissed a notice
+	hadNotice      bool          // the key being handled has dismissed a status line notice
 }
 
 // altPrefixPending reports whether the next key is treated as pressed with Alt.

@@ -100,7 +100,7 @@ func (p *palette) draw(f *view.Frame, w, bottom int) {
 	}
 	f.Canvas.Rule(0, bottom-rows-1, w, f.Theme.Dim, title)
 	f.Canvas.Fill(0, bottom-rows, w, rows, f.Theme.Plain, " ")
-	nameWidth := 0 // over all entries, so that the columns do not shift while scrolling
+	nameWidth := 0 // width of the longest name, visible or not, so that the columns do not shift while scrolling
 	for _, c := range choices {
 		nameWidth = min(max(nameWidth, canvas.TextWidth(textio.OneLine(c.Name))), max(1, w/2))
 	}

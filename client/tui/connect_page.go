@@ -51,21 +51,21 @@ func (a *app) connectFieldCount() int {
 // connectPage lays out and draws the login dialog for one frame.
 type connectPage struct {
 	frame          *view.Frame
-	fieldCount     int  // see connectFieldCount
+	fieldCount     int  // number of input fields: 1 (username) or 2 (username and server)
 	droppingKeys   bool // input is discarded until Enter
-	confirmingQuit bool // the notice is the quit prompt
+	confirmingQuit bool // the prompt to confirm quitting is displayed
 }
 
 // connectRow is one row of the connect page.
 type connectRow struct {
 	style     tcell.Style
-	text      string // used if field is 0
-	field     int    // field index plus 1; 0: a text row
+	text      string // the text of a row that is not an input field
+	field     int    // index of the row's input field plus 1; 0 for a text row
 	dropOrder int    // in a short window, rows with 1 are dropped first, then those with 2; 0: never
 }
 
 func (p connectPage) draw(w, h int) {
-	labels, fields := 3, 12 // starting columns
+	labels, fields := 3, 12 // screen columns at which the labels and the input fields start
 	if w < 30 {
 		labels, fields = 0, 7
 	}
@@ -150,8 +150,8 @@ func dropOptionalRows(rows []connectRow, h int) []connectRow {
 	return rows
 }
 
-// visibleInputText returns the visible part of an input line that is width columns wide, and the cursor's column in it. A long
-// line is scrolled to keep the cursor visible.
+// visibleInputText returns the visible part of an input line that is width columns wide, and the cursor's column in it.
+// A long line is scrolled to keep the cursor visible.
 func visibleInputText(in lineedit.Input, width int) (text string, cursor int) {
 	text, before := textio.OneLine(in.String()), textio.OneLine(in.Before())
 	cursor = canvas.TextWidth(before)

@@ -2,10 +2,11 @@
 // not define the state (client/state) or drive the session (the controller, client/chat).
 // Read tui.go first, then event_loop.go.
 //
-// Input: tcell delivers each key to the UI goroutine (run, in event_loop.go), which looks up its action in the configurable
-// bindings (key_actions.go). An action changes the state or calls the controller, which starts effects: goroutines that
-// wait for a server and return a function for the UI goroutine to run. Enter calls Controller.Submit (send, in app.go),
-// which posts the line or runs its command. For commands that open a view, app implements chat.Views.
+// Input: tcell delivers each key to the UI goroutine (run, in event_loop.go), which looks up its action in the
+// configurable bindings (key_actions.go). An action changes the state or calls the controller, which starts effects:
+// goroutines that wait for a server and return a function for the UI goroutine to run. Enter calls Controller.Submit
+// (submitInput, in app.go), which posts the line or runs its command. For commands that open a view, app implements
+// chat.Views.
 //
 // Output: at most 60 times a second the state is drawn into a canvas (draw.go), and the cells that differ from the
 // previous frame are sent to the terminal. Controller.Maintain then loads missing records and saves drafts and unsent

@@ -27,7 +27,7 @@ func (a *app) run(ctx context.Context) error {
 	var drawnAt time.Time
 	frame := time.NewTimer(0) // fires when the next frame is due
 	defer frame.Stop()
-	framePlanned, throttled := false, false // inTurn: the planned frame shows only other users' activity; see Terminal.TakeTurn
+	framePlanned, throttled := false, false // throttled: the planned frame shows only other users' activity, so Terminal.TakeTurn may delay it
 	for !a.shouldQuit() {
 		byOthers := false
 		select {
@@ -35,7 +35,7 @@ func (a *app) run(ctx context.Context) error {
 			return ctx.Err()
 		case e, ok := <-input:
 			if _, broken := e.(*tcell.EventError); !ok || broken && a.opts.Terminal != nil {
-				return cmp.Or(ctx.Err(), errors.New("the terminal has gone away")) // input also closes when ctx ends
+				return cmp.Or(ctx.Err(), errors.New("the terminal has gone away")) // prefer ctx.Err, because cancellation also closes the input channel
 			}
 			a.handleTerminalEvent(e)
 		case e, ok := <-a.chat.SessionEvents():
@@ -46,8 +46,8 @@ func (a *app) run(ctx context.Context) error {
 			for len(a.chat.SessionEvents()) > 0 { // drain the pending events, to draw them in one frame
 				a.applySessionEvent(<-a.chat.SessionEvents())
 			}
-			byOthers = a.opts.Terminal != nil && a.chat.Idle() > time.Second // right after a key, the user may be waiting for the event
-		case <-a.resumeSignals: // stopped externally; other programs may have written to the terminal
+			byOthers = a.opts.Terminal != nil && a.chat.Idle() > time.Second // do not throttle right after a key press: the event may be the response to it
+		case <-a.resumeSignals: // resumed after an external stop: redraw, as other programs may have written to the terminal
 			if !a.editor.open {
 				a.suspendScreenDuring(func() {})
 			}

@@ -83,7 +83,7 @@ func (a *app) openEditor() {
 	a.effects.Start(func(ctx context.Context) func() {
 		err := runEditor(ctx, append(words, file), noColor)
 		return func() {
-			defer flag.Store(false) // only after the terminal is back in raw mode, where it sends no signals
+			defer flag.Store(false) // mark the editor closed only once the terminal is back in raw mode, where Ctrl-C sends no SIGINT
 			a.editorEnded(name, file, draft, err)
 		}
 	})
@@ -91,7 +91,7 @@ func (a *app) openEditor() {
 
 // runEditor runs an editor in the terminal until it ends.
 func runEditor(ctx context.Context, command []string, noColor string) error {
-	// A SIGQUIT is meant for the editor too. It is caught here and not ignored: an ignored
+	// SIGQUIT from the terminal is meant for the editor. Catch it rather than ignore it: an ignored
 	// signal stays ignored in the editor.
 	quit := make(chan os.Signal, 1)
 	signal.Notify(quit, syscall.SIGQUIT)
@@ -138,7 +138,7 @@ func (a *app) editorEnded(name, file, draft string, err error) {
 	a.editor.file = ""
 	saved, readErr := os.ReadFile(file)
 	switch {
-	case !wanted: // another cluster's rooms are shown now
+	case !wanted: // the client switched to another cluster while the editor was open
 		a.Say("%s; what you wrote for the other is in %s", a.st.Notice, file)
 		return
 	case err == nil && readErr == nil:

@@ -46,8 +46,8 @@ func (a *app) Help(about string) {
 // helpStep is how many rows Up and Down scroll the help by.
 const helpStep = 5
 
-// handleKey handles a key in the help overlay, on a screen of the given height. It reports whether the key closes the help,
-// and whether it is also input for the focused field. Typing '?' a second time does both.
+// handleKey handles a key in the help overlay, on a screen of the given height. It reports whether the key closes the
+// help, and whether it is also input for the focused field. Typing '?' a second time does both.
 func (o *help) handleKey(e *tcell.EventKey, height int) (closes, isInput bool) {
 	page := max(helpStep, height-helpStep) // pages overlap by a few rows
 	switch e.Key() {

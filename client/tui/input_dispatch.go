@@ -45,7 +45,7 @@ func (a *app) handleTerminalEvent(e tcell.Event) {
 			a.pasteEnds()
 		}
 	case *tcell.EventMouse:
-		if e.Buttons() != tcell.ButtonNone { // ignore plain movement
+		if e.Buttons() != tcell.ButtonNone { // moving the mouse without a button does not count as user activity
 			a.chat.RecordActivity()
 		}
 		a.handleMouse(e)
@@ -55,9 +55,9 @@ func (a *app) handleTerminalEvent(e tcell.Event) {
 	}
 }
 
-// dropStaleInput discards input up to the next Enter, because it was meant for a screen that is gone, and reports whether
-// it discarded e. The quit and interrupt keys pass through, except on the connect page, where they would quit without
-// confirmation.
+// dropStaleInput discards input up to the next Enter, because it was meant for a screen that is gone, and reports
+// whether it discarded e. The quit and interrupt keys pass through, except on the connect page, where they would quit
+// without confirmation.
 func (a *app) dropStaleInput(e tcell.Event) bool {
 	switch e := e.(type) {
 	case *tcell.EventPaste:
@@ -142,8 +142,8 @@ func (a *app) handleChatKey(e *tcell.EventKey) {
 	}
 }
 
-// handleFieldKey handles a key in a single-line field: on the connect page, or in the palette, search or help. The draft's
-// line-editing keys apply.
+// handleFieldKey handles a key in a single-line field: on the connect page, or in the palette, search or help. The
+// draft's line-editing keys apply.
 func (a *app) handleFieldKey(e *tcell.EventKey) {
 	if term.KeyName(e) == "" {
 		a.insert(string(e.Rune()))
@@ -171,7 +171,8 @@ func (a *app) queryInput() *lineedit.Input {
 	return nil
 }
 
-// editFocusedInput applies change to the focused input: a connect page field, an overlay's query, or the active room's draft.
+// editFocusedInput applies change to the focused input: a connect page field, an overlay's query, or the active room's
+// draft.
 func (a *app) editFocusedInput(change func(lineedit.Input) lineedit.Input) {
 	switch p := &a.st.Palette; {
 	case a.st.Page == state.PageConnect:
@@ -188,8 +189,8 @@ func (a *app) editFocusedInput(change func(lineedit.Input) lineedit.Input) {
 	}
 }
 
-// moveCursorOrRecallHistory moves the cursor up (by 1) or down (by -1) in a multi-line draft. Past the first or last line, it steps
-// through the input history in sent.
+// moveCursorOrRecallHistory moves the cursor up (by 1) or down (by -1) in a multi-line draft. Past the first or last
+// line, it steps through the input history in sent.
 func (a *app) moveCursorOrRecallHistory(history []string, by int) {
 	a.editFocusedInput(func(in lineedit.Input) lineedit.Input {
 		if !in.Recalling() {

@@ -22,7 +22,7 @@ type action struct {
 // forEditing is the help group of the standard line-editing keys. The help lists them only in search results.
 const forEditing = "Edit the line"
 
-// actionGroup holds the actions of one help group. Its purpose is forEditing or a constant of package state.
+// actionGroup holds the actions of one help group. Its heading is forEditing or a syntax.For* constant.
 type actionGroup struct {
 	heading string
 	actions []action

@@ -16,8 +16,8 @@ import (
 // bindings maps keys, by the names that KeyName gives them, to actions.
 type bindings map[string]action
 
-// newBindings returns the default bindings with the configuration's overrides, which map a key to an action name or "none".
-// It skips invalid overrides; the error names the first one and its position in the file.
+// newBindings returns the default bindings with the configuration's overrides, which map a key to an action name or
+// "none". It skips invalid overrides; the error names the first one and its position in the file.
 func newBindings(c profile.Config) (b bindings, firstErr error) {
 	b = bindings{}
 	names := map[string]action{}

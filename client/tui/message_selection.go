@@ -30,7 +30,7 @@ func (a *app) selectNext(by int) {
 	for at += by; at >= 0 && at < len(r.Lines) && !a.view().IsSelectable(r.Lines[at]); at += by { // skip lines that cannot be selected
 	}
 	switch {
-	case at >= len(r.Lines): // below the newest
+	case at >= len(r.Lines): // moving down past the newest message clears the selection
 		a.chat.Selection().Select(0)
 	case at >= 0:
 		a.chat.Selection().Select(r.Lines[at].Seq)
@@ -44,7 +44,7 @@ func (a *app) scrollToSelected(by int) {
 		before := a.st.Current()
 		rows, _ := a.view().VisibleRows(before, a.drawn.columns, a.drawn.height)
 		rows = rows[max(0, len(rows)-a.drawn.height):]
-		if slices.ContainsFunc(rows[min(1, len(rows)):], func(one view.Row) bool { return one.Begins == a.st.Chosen }) { // the first row may be replaced by a header
+		if slices.ContainsFunc(rows[min(1, len(rows)):], func(one view.Row) bool { return one.Begins == a.st.Chosen }) { // avoid the top row, which a date or unread-count header may cover
 			return
 		}
 		a.scrollRows(by)
@@ -84,8 +84,8 @@ func (a *app) deleteRight() {
 	a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Delete(1) })
 }
 
-// prefillCommand puts a command into the input line. Commands name their message explicitly, so they stay correct if the
-// selection changes before they are sent.
+// prefillCommand puts a command into the input line. Commands name their message explicitly, so they stay correct if
+// the selection changes before they are sent.
 func (a *app) prefillCommand(format string, args ...any) {
 	a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Command(fmt.Sprintf(format, args...)) })
 }
@@ -177,5 +177,5 @@ func (a *app) expandSelected() {
 	a.chat.Selection().Expand()
 	a.st = a.st.Update(a.st.Active, func(r *state.Room) { r.ScrollTo(a.st.Chosen, 0) })
 	r := a.st.Current()
-	a.scrollRows(max(0, a.lineHeight(r, len(r.Lines)-1-r.Scroll)-a.drawn.height+1)) // the first row may be replaced by a header
+	a.scrollRows(max(0, a.lineHeight(r, len(r.Lines)-1-r.Scroll)-a.drawn.height+1)) // avoid the top row, which a date or unread-count header may cover
 }

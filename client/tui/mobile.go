@@ -17,13 +17,14 @@ func (a *app) isMobile() bool {
 	return a.opts.Terminal != nil && w < mobileWidth
 }
 
-// handleStatusLineClick handles a click at column x of the status line: it runs the key named there, or jumps to the unread messages.
+// handleStatusLineClick handles a click at column x of the status line: it runs the key named there, or jumps to the
+// unread messages.
 func (a *app) handleStatusLineClick(x int) {
 	if x >= a.canvas.Width-len(statusHelp) {
 		a.Help("")
 		return
 	}
-	end := 1 // column after the part
+	end := 1 // screen column after the current segment of the status line
 	for _, part := range strings.Split(a.drawn.status, " · ") {
 		if end += canvas.TextWidth(part + " · "); x >= end {
 			continue

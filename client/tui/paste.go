@@ -18,12 +18,12 @@ import (
 
 const (
 	previewFrom = 5                 // number of lines from which a paste needs confirmation
-	maxPaste    = 4 * parts.MaxText // bytes; above the message limit, so that an oversized paste can be shortened
+	maxPaste    = 4 * parts.MaxText // largest accepted paste in bytes; exceeds the message limit, so that the user can shorten a long paste
 )
 
 // pasteBuffer collects a bracketed paste, which the terminal sends as keys between two marks.
 type pasteBuffer struct {
-	text    strings.Builder // at most maxPaste bytes
+	text    strings.Builder // the pasted text, truncated to maxPaste bytes
 	size    int             // bytes of the whole paste
 	afterCR bool            // the last key was a carriage return
 }
@@ -85,8 +85,8 @@ func truncateForField(text string) string {
 	return strings.ToValidUTF8(text[:min(len(text), comms.MaxSearchText)], "")
 }
 
-// handlePastePreviewKey inserts the previewed paste into its room's draft, or discards it. A command's response may have
-// switched rooms in the meantime.
+// handlePastePreviewKey inserts the previewed paste into its room's draft, or discards it. A command's response may
+// have switched rooms in the meantime.
 func (a *app) handlePastePreviewKey(e *tcell.EventKey) {
 	text, room := a.st.Paste.Text, a.st.Paste.Room
 	switch {

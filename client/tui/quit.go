@@ -22,8 +22,8 @@ type quitState struct {
 // confirmingQuit reports whether the current notice is the quit confirmation prompt.
 func (a *app) confirmingQuit() bool { return a.st.Notice != "" && a.st.Notice == a.quitting.question }
 
-// clearLineOrQuit clears the input line; undo restores it. It requests to quit instead if the line is empty, or if keys are
-// being dropped, since the line is then not the one that the user was editing.
+// clearLineOrQuit clears the input line; undo restores it. It requests to quit instead if the line is empty, or if keys
+// are being dropped, since the line is then not the one that the user was editing.
 func (a *app) clearLineOrQuit() {
 	if a.chat.InputIsStale() || a.st.Current().Draft.Empty() {
 		a.quitting.wanted, a.quitting.interrupted = true, true

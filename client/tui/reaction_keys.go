@@ -10,8 +10,9 @@ import (
 
 // This file displays reactions and handles the keys that react to the selected message.
 
-// handleReactionKey handles the reaction shortcuts, and reports whether it consumed the character. With a selected message and
-// an empty line, '+' starts a /react command. A digit after that picks a common emoji and sends it immediately.
+// handleReactionKey handles the reaction shortcuts, and reports whether it consumed the character. With a selected
+// message and an empty line, '+' starts a /react command. A digit after that picks a common emoji and sends it
+// immediately.
 func (a *app) handleReactionKey(character rune) bool {
 	l, actionable := a.actionableSelection()
 	switch {

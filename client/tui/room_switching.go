@@ -2,7 +2,7 @@ package tui
 
 import "strconv"
 
-// openRoomOrNotify opens a room, or shows the notice none if name is empty.
+// openRoomOrNotify opens a room, or shows noticeIfEmpty if name is empty.
 func (a *app) openRoomOrNotify(name, noticeIfEmpty string) {
 	if name != "" {
 		a.chat.Open(name)
@@ -28,8 +28,8 @@ func (a *app) openNextUnread() {
 	a.openRoomOrNotify(name, "no unread messages")
 }
 
-// openAdjacentRoom opens the room at offset by from the active one. It does nothing if there is no other room, because the
-// active one may have been left and must not be rejoined.
+// openAdjacentRoom opens the room at offset by from the active one. It does nothing if there is no other room, because
+// the active one may have been left and must not be rejoined.
 func (a *app) openAdjacentRoom(by int) {
 	if name := a.st.Next(by); name != a.st.Active {
 		a.chat.Open(name)

@@ -5,7 +5,8 @@ import (
 	"positivity-exchange/client/state"
 )
 
-// This file implements scrolling. The state counts lines; the code here converts them to screen rows.
+// This file implements scrolling. The state stores the position in conversation lines (messages and events);
+// the code here converts those to screen rows.
 
 // scrollPages scrolls by pages; positive is towards older lines. Pages overlap by one row.
 func (a *app) scrollPages(by int) { a.scrollRows(by * max(1, a.drawn.height-1)) }
@@ -15,7 +16,7 @@ func (a *app) scrollPages(by int) { a.scrollRows(by * max(1, a.drawn.height-1)) 
 func (a *app) scrollRows(by int) {
 	r := a.st.Current()
 	newest := len(r.Lines) - 1
-	at := newest - r.Scroll // the lowest line shown
+	at := newest - r.Scroll // index of the line at the bottom of the screen
 	first, last := a.scrollRange(r, at)
 	under := min(r.Under, max(0, a.lineHeight(r, at)-1)) + by
 	for under < 0 && at < last {
@@ -26,7 +27,7 @@ func (a *app) scrollRows(by int) {
 		under -= a.lineHeight(r, at)
 		at--
 	}
-	for under <= 0 && at < last && a.lineHeight(r, at+1) == 0 { // skip hidden lines, so that the end counts as displayed
+	for under <= 0 && at < last && a.lineHeight(r, at+1) == 0 { // scroll past hidden lines, so that the view can reach the end of the room
 		at++
 	}
 	a.st = a.st.Update(r.Name, func(r *state.Room) { r.Scroll, r.Under = newest-at, max(0, under) })
@@ -39,8 +40,8 @@ func (a *app) scrollRows(by int) {
 	}
 }
 
-// scrollRange returns the first and last line reachable from the i-th: the range without gaps, or all lines if the
-// missing records cannot be loaded.
+// scrollRange returns the first and last line reachable by scrolling from line i: the lines around i without gaps, or
+// all lines if the missing records cannot be loaded.
 func (a *app) scrollRange(r *state.Room, i int) (first, last int) {
 	late := r.Loading && a.st.Now.Sub(r.LoadingSince) >= chat.RequestTimeout
 	if late || r.LoadFailed || !r.Joined || !a.chat.CanQuery(r.Name) {
@@ -49,8 +50,8 @@ func (a *app) scrollRange(r *state.Room, i int) (first, last int) {
 	return r.Stretch(i)
 }
 
-// clampScrollToFillScreen scrolls down if rows at the top of the screen would otherwise be empty, as after a resize or a jump to
-// one of the first lines.
+// clampScrollToFillScreen scrolls down if rows at the top of the screen would otherwise be empty, as after a resize or
+// a jump to one of the first lines.
 func (a *app) clampScrollToFillScreen(r *state.Room) *state.Room {
 	if r.AtEnd() {
 		return r
@@ -58,7 +59,7 @@ func (a *app) clampScrollToFillScreen(r *state.Room) *state.Room {
 	newest := len(r.Lines) - 1
 	at := newest - r.Scroll
 	first, last := a.scrollRange(r, at)
-	lowest := min(first, newest) // the lowest line shown when first is at the top
+	lowest := min(first, newest) // the loop below finds the bottom line of a screen whose top line is first
 	rows := a.lineHeight(r, lowest)
 	for lowest < last && rows < a.drawn.height {
 		lowest++

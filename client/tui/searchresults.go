@@ -27,10 +27,11 @@ type searchList struct {
 	frame *view.Frame
 }
 
-// matchListLayout is the layout of the search results. It does not depend on the matches, so nothing shifts as more arrive.
+// matchListLayout is the layout of the search results. It does not depend on the matches, so nothing shifts as more
+// arrive.
 type matchListLayout struct {
 	bottom, width          int
-	rowsPerMatch           int               // rows per match
+	rowsPerMatch           int               // 1, or 2 on a narrow screen
 	roomLabels             map[string]string // display name by room name; nil for a search in the active room
 	roomWidth, authorWidth int               // widths of the room and author columns
 }
@@ -86,7 +87,7 @@ func (m searchList) draw(w, bottom int) (highlighted state.Match) {
 func (m searchList) drawMatch(match state.Match, l matchListLayout, y int, chosen bool) {
 	line := state.Line{Record: match.Record}
 	when := m.formatTime(match.Time)
-	end := l.width - 1 - len(when) // where the time begins
+	end := l.width - 1 - len(when) // screen column at which the timestamp begins
 	m.frame.Canvas.Put(end, y, len(when), m.frame.Theme.Dim, when)
 	x, style := 1, m.frame.Theme.Plain
 	if r := m.frame.State.Room(match.Room); r != nil && r.Calls.Overlaps(match.Seq, match.Seq) { // an unread mention

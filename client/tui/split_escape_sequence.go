@@ -10,11 +10,12 @@ import (
 // This file keeps the start of a split escape sequence from acting as the Esc key; see term/framing.go.
 
 const (
-	discardDelay = 300 * time.Millisecond // for an Esc that discards a search, a selection or a paste
-	quitDelay    = time.Second            // for an Esc that quits
+	discardDelay = 300 * time.Millisecond // how long to hold back an Esc that would discard a search, a selection or a paste
+	quitDelay    = time.Second            // how long to hold back an Esc that would quit the program
 )
 
 // delayEscKeyIfIrreversible makes the keyboard delay Esc whenever undoEscKey could not undo its effect.
+// During the delay, the rest of a split escape sequence can arrive.
 func (a *app) delayEscKeyIfIrreversible() {
 	tty, _ := a.screen.Tty()
 	keys, ok := tty.(*term.Keyboard)

@@ -55,7 +55,7 @@ func (a *app) statusRows(r *state.Room, w, maxRows int) []string {
 	hint := ""
 	if w < view.Narrow {
 		hint = a.view().Hint(" · ", "palette", "rooms")
-	} else if _, mentions, rooms := a.st.Totals(); mentions+rooms > 0 && a.chat.FocusedState().NextUnread() != "" { // evaluated as if the key had been pressed
+	} else if _, mentions, rooms := a.st.Totals(); mentions+rooms > 0 && a.chat.FocusedState().NextUnread() != "" { // assume that the terminal has focus, as it will when the user presses the hinted key
 		hint = a.view().Hint(" · ", "next-unread", "next")
 	} else if a.st.Offline != "" {
 		hint = " · /connect goes to another"
@@ -81,8 +81,8 @@ func (a *app) drawStatus(lines []string, w, h int) {
 	a.canvas.Put(w-len(statusHelp), h-1, len(statusHelp), a.theme.Dim, statusHelp)
 }
 
-// timeDependentText returns the screen's time-dependent text: the status line and the delivery marks. While it is unchanged,
-// a tick needs no new frame.
+// timeDependentText returns the screen's time-dependent text: the status line and the delivery marks. While it is
+// unchanged, a tick needs no new frame.
 func (a *app) timeDependentText() string {
 	r := a.st.Current()
 	switch {
@@ -99,7 +99,7 @@ func (a *app) timeDependentText() string {
 	for _, l := range r.Waiting {
 		marks = append(marks, a.st.MarkShown(r, l))
 	}
-	return strings.Join(a.statusRows(r, w, maxNotice), "\n") + string(marks) + a.view().Local(a.st.Now).Format("-0700") // the system's zone may change
+	return strings.Join(a.statusRows(r, w, maxNotice), "\n") + string(marks) + a.view().Local(a.st.Now).Format("-0700") // include the UTC offset, so that a time zone change causes a redraw
 }
 
 // expireNotice removes the notice, which hides the status line, once there has been time to read it. Time counts only

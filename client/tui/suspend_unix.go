@@ -13,8 +13,8 @@ import (
 // could resume.
 const suspendTimeout = 300 * time.Millisecond
 
-// notifyOnResume returns a channel that receives SIGCONT. SIGTSTP is not caught, because the Go runtime cannot restore its
-// default action, and px could then no longer be stopped.
+// notifyOnResume returns a channel that receives SIGCONT. SIGTSTP is not caught, because the Go runtime cannot restore
+// its default action, and px could then no longer be stopped.
 func notifyOnResume() chan os.Signal {
 	signals := make(chan os.Signal, 4)
 	signal.Notify(signals, syscall.SIGCONT)

@@ -26,8 +26,8 @@ type backgroundProbe struct {
 	colour   tcell.Color
 }
 
-// queryBackgroundColour queries the background colour if the theme depends on it. It skips the Linux console, which would
-// print the query.
+// queryBackgroundColour queries the background colour if the theme depends on it. It skips the Linux console, which
+// would print the query.
 func (a *app) queryBackgroundColour() {
 	theme := cmp.Or(a.chat.Config().Theme, "auto")
 	tty, ok := a.screen.Tty()

@@ -21,7 +21,7 @@ func (a *app) writeTTY(s string) {
 // the sequence only to terminals known to support it, so it is also written directly; a duplicate is harmless.
 func (a *app) setClipboard(text string) {
 	a.screen.SetClipboard([]byte(text))
-	if !a.opts.Terminal.IsConsole() { // the console would print the sequence
+	if !a.opts.Terminal.IsConsole() { // the Linux console would print the escape sequence as text
 		a.writeTTY("\x1b]52;c;" + base64.StdEncoding.EncodeToString([]byte(text)) + "\x1b\\")
 	}
 }

@@ -23,18 +23,18 @@ import (
 // Options configures Run.
 type Options struct {
 	Routers         []string    // router addresses
-	TLS             *tls.Config // nil: no TLS
+	TLS             *tls.Config // TLS configuration for connections to servers; nil disables TLS
 	Trust           string      // the trust root for TLS, in the form that profile.SaveRouters accepts
-	User            string      // empty: the last username, or else the connect page asks
-	Room            string      // the initial room; empty: the last active room, or else that of Config
+	User            string      // the username; if empty, the last one is used, or else the connect page prompts for one
+	Room            string      // the initial room; if empty, the last active room, or else the room set in Config
 	ShowConnectPage bool        // show the connect page first
 	RunsCluster     bool        // the process also runs the cluster, so quitting needs confirmation
-	Public          string      // router address for other machines; empty: that of Routers
+	Public          string      // router address to advertise to users on other machines; defaults to the address in Routers
 	FallbackRouter  string      // fallback server to suggest if Routers do not respond; may be empty
 	Command         string      // the command that starts px, such as ./px; empty: px
 	SSH             string      // host, or host:port, of the cluster's SSH gateway; empty: none is known
 
-	Demo *Demo // non-nil under px demo
+	Demo *Demo // replaces the welcome text in the px demo command; otherwise nil
 
 	MinTimeout time.Duration // minimum timeout for logins and requests; 0: the defaults of a few seconds
 
@@ -49,17 +49,17 @@ type Options struct {
 	// explains why registration failed.
 	LogIn func(ctx context.Context, opts client.Options) (*client.Session, error)
 	// RunDetached runs work that may outlive the client: saving a remote user's state while the cluster is unavailable. It
-	// must return immediately; the work ends when its ctx does. If Later is nil, the work gets one second.
+	// must return immediately; the work ends when its ctx does. If RunDetached is nil, the work gets one second.
 	RunDetached func(work func(ctx context.Context))
 
 	Config  profile.Config   // keys, theme and notifications; a remote user's saved settings replace it
 	NoColor string           // the value of NO_COLOR, if ServeTerminals has unset it
 	Warning string           // the initial notice, such as a configuration error
-	Screen  tcell.Screen     // nil: a screen on Terminal
-	Now     func() time.Time // nil: time.Now
-	Logger  *slog.Logger     // nil: discard logs
+	Screen  tcell.Screen     // the screen to draw on; if nil, Run opens one on Terminal
+	Now     func() time.Time // the clock; defaults to time.Now
+	Logger  *slog.Logger     // if nil, logs are discarded
 
-	// Dial is client.Options.Dial.
+	// Dial, if not nil, opens the network connections to servers. It is passed on as client.Options.Dial.
 	Dial func(ctx context.Context, addr string) (net.Conn, error)
 }
 

@@ -4,7 +4,7 @@ import "positivity-exchange/client/tui/internal/canvas"
 
 const (
 	Narrow  = 80 // screen width below which the room list is hidden
-	Margins = 3  // padding in a message row: before the name, and around the text
+	Margins = 3  // total columns of padding in a message row: before the name, and on both sides of the text
 
 	minRooms, maxRooms = 13, 30 // width of the room list, including its border
 	minSide, maxSide   = 16, 40 // width of the right pane, including its border

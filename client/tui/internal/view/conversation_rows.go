@@ -27,14 +27,14 @@ type Row struct {
 	rule         string      // label of a horizontal rule; empty for a text row
 	style        tcell.Style // style of the rule
 	name         string      // the author or a placeholder; empty unless a message starts here
-	nameIsAuthor bool        // name is the author, not a placeholder
-	author       string      // set in every row of a message
+	nameIsAuthor bool        // the name field holds the author's name, not a placeholder
+	author       string      // the message's author; unlike name, set in every row of the message
 	guest        bool        // the author is a guest
 	Cells        []canvas.Cell
 	deliveryMark string        // delivery mark in the last row of the user's own message; see state.Delivery
-	reactions    []canvas.Cell // drawn after the text and the mark
-	shownTime    string        // drawn at the right if it fits
-	lineTime     string        // the line's time, set in its last row even if time is empty
+	reactions    []canvas.Cell // emoji reactions, drawn after the text and the delivery mark
+	shownTime    string        // timestamp to draw at the right edge if it fits; may be empty
+	lineTime     string        // the message's timestamp, set in its last row even if shownTime is empty
 	Begins       uint64        // sequence number of the record whose text starts here; 0: none
 	record       uint64        // sequence number of the record to which the row belongs
 }
@@ -78,7 +78,7 @@ func (f *Frame) PendingMessageRows(r *state.Room, i int, c Columns) []Row {
 // time to show on the line itself, or "" if none is needed.
 func (f *Frame) separatorRows(r *state.Room, l state.Line, above *state.Line, c Columns) (rows []Row, shown string) {
 	when := f.Clock(l.At())
-	cut := l.Kind == state.LineCut || above != nil && above.Kind == state.LineCut // a cut's time is when it was noticed, so it indicates no pause
+	cut := l.Kind == state.LineCut || above != nil && above.Kind == state.LineCut // a LineCut is timestamped when the client creates it, so its time does not indicate a pause
 	switch {
 	case above == nil || !f.SameDay(above.At(), l.At()):
 		rows = append(rows, Row{rule: f.dayText(l.At()) + " · " + when, style: f.Theme.Dim})
@@ -161,7 +161,7 @@ func (f *Frame) LineText(l state.Line) (name, text string, style tcell.Style) {
 	case comms.ChangeDeleted:
 		return name, text, f.Theme.Dim
 	}
-	if !l.Mine && f.State.Mentioned(l.Content[:min(len(l.Content), comms.MaxContent)]) { // limited, because this runs on every frame
+	if !l.Mine && f.State.Mentioned(l.Content[:min(len(l.Content), comms.MaxContent)]) { // search only the start of the text for mentions, because this runs on every frame
 		style = f.Theme.Mention
 	}
 	if name != "" && strings.HasPrefix(text, alarmSign) {
@@ -188,7 +188,7 @@ func (f *Frame) replyQuote(r *state.Room, l state.Line) string {
 	return "↳ " + textio.OneLine(f.State.Author(original)) + ": " + excerpt(original.Text())
 }
 
-// maxExcerpt is how many bytes of a message excerpt looks at. It runs on every draw.
+// maxExcerpt limits how many bytes of a message the excerpt function parses, because it runs on every frame.
 const maxExcerpt = 2048
 
 // excerpt returns the start of a message as one line, without its markup characters.

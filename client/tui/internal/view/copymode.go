@@ -20,7 +20,7 @@ import (
 // CopyRow is one screen row in copy mode.
 type CopyRow struct {
 	text      string
-	head      bool // the row shows the time and author of the following text
+	head      bool // the row is a heading with the time and author of the message below
 	continues bool // the line continues in the next row
 }
 

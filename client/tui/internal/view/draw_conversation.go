@@ -12,9 +12,9 @@ import (
 type Visible struct {
 	Lines    int      // lines that are at least partly visible
 	Gap      SeqRange // missing records between two visible lines; zero if none
-	HasSpace bool     // rows above the loaded lines are empty
+	HasSpace bool     // the loaded messages do not fill the screen, so its top rows are empty
 	Records  []uint64 // sequence numbers of the records that start on the screen
-	ByRow    []uint64 // by screen row, the message that a click selects
+	ByRow    []uint64 // for each screen row, the sequence number of the message that a click selects
 }
 
 // SeqRange is an inclusive range of sequence numbers. The zero value is empty.
@@ -87,8 +87,8 @@ func (f *Frame) drawDeliveryMark(mark string, x, y int) {
 	f.Canvas.Put(x, y, 1, style, mark)
 }
 
-// addScrolledOffContext adds to the first rows the context that has scrolled off the top: the date unless it is today, the
-// number of unread messages, the author and the time.
+// addScrolledOffContext adds to the first rows the context that has scrolled off the top: the date unless it is today,
+// the number of unread messages, the author and the time.
 func (f *Frame) addScrolledOffContext(r *state.Room, rows []Row, lines int) {
 	if len(rows) == 0 {
 		return

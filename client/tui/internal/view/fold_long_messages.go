@@ -13,8 +13,8 @@ import (
 // it is deselected.
 
 const (
-	minFoldedLines = 5  // hiding fewer lines gains nothing
-	longLine       = 40 // rows above which a single line is folded too
+	minFoldedLines = 5  // minimum number of lines that folding a message must hide
+	longLine       = 40 // a single line that wraps to more rows than this is folded too
 )
 
 // foldText returns the start of text that fills about rows rows, and a label for the hidden rest. The label is empty if

@@ -8,9 +8,10 @@ import (
 	"positivity-exchange/client/tui/internal/canvas"
 )
 
-// Frame holds everything that layout and drawing depend on. It is cheap to build, so callers make a new one for each use.
+// Frame holds everything that layout and drawing depend on. It is cheap to build, so callers make a new one for each
+// use.
 type Frame struct {
-	State  *state.State // never modified
+	State  *state.State // the client state to draw; this package never modifies it
 	Theme  *canvas.Theme
 	Canvas *canvas.Canvas
 	Cache  *Cache
@@ -39,7 +40,7 @@ func (f *Frame) Clock(at time.Time) string {
 	return at.Format("15:04")
 }
 
-// Hint returns a key hint such as " · Alt-A next": the separator after, the action's key, and a description. It
+// Hint returns a key hint such as " · Alt-A next": the separator, the action's key, and a description. It
 // returns "" if the action is unbound.
 func (f *Frame) Hint(separator, action, description string) string {
 	if key := f.KeyOf(action); key != "" {

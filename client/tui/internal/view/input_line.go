@@ -10,9 +10,9 @@ import (
 
 // draftLayout is the screen layout of the input line.
 type draftLayout struct {
-	prompt    string   // precedes the first row
+	prompt    string   // the prompt, drawn before the first row of the draft
 	Rows      []string // the draft, as many rows as fit
-	row       int      // the cursor's index in rows
+	row       int      // index in Rows of the row with the cursor
 	column    int      // the cursor's column in its row
 	textStart int      // column of the screen where the rows begin
 }

@@ -28,9 +28,9 @@ type layoutOptions struct {
 // cachedLayout holds the rows of a long message. Layout is slow, and each key press needs the rows several times.
 type cachedLayout struct {
 	layoutOptions
-	seq     uint64   // the message's first record
-	text    string   // displayed text of that record
-	parts   []string // texts of all parts
+	seq     uint64   // sequence number of the message's first record
+	text    string   // displayed text of the message's first record
+	parts   []string // the text of each part of a multipart message
 	rows    [][]canvas.Cell
 	isDrawn bool // used since the last PruneLayoutCache
 }
@@ -46,7 +46,7 @@ func (f *Frame) layOutMessageCached(r *state.Room, l state.Line, text string, op
 		return f.layOutText(l, text, opts)
 	}
 	if !state.IsConversation(r.Name) && slices.ContainsFunc(r.ForYou, func(m state.Line) bool { return m.Seq == l.Seq }) {
-		opts.style = f.Theme.Mention // the mention may be in any part
+		opts.style = f.Theme.Mention // highlight the whole multipart message if any part mentions the user
 	}
 	for i := range f.Cache.longRows {
 		if known := &f.Cache.longRows[i]; known.layoutOptions == opts && known.seq == l.Seq && known.text == text && slices.Equal(known.parts, parts) {

@@ -22,7 +22,7 @@ func (f *Frame) DrawHeader(r *state.Room, w int) {
 			counts += fmt.Sprintf("+%d ", unread)
 		}
 	} else if state.IsConversation(r.Name) {
-		if f.State.SharesRoomWith(comms.RoomTitle(r.Name, f.State.User)) { // otherwise the user may be online in other rooms
+		if f.State.SharesRoomWith(comms.RoomTitle(r.Name, f.State.User)) { // without a shared room, the other user's presence is unknown
 			counts = "here "
 		}
 	} else if r.Joined {
@@ -31,7 +31,7 @@ func (f *Frame) DrawHeader(r *state.Room, w int) {
 	if r.Keeps > 0 && w >= Narrow {
 		counts = "keeps " + comms.InWords(r.Keeps) + "  " + counts
 	}
-	end := w - 1 - len(counts) // leaves one space
+	end := w - 1 - len(counts) // leave one space between the topic and the counts at the right
 	x := f.Canvas.Put(1, 0, end-1, f.Theme.Bold, canvas.Shorten(f.State.DisplayName(r.Name), end-1)) + 2
 	f.Canvas.Put(x, 0, end-x, f.Theme.Dim, canvas.Shorten(textio.OneLine(r.Description), end-x))
 	f.Canvas.Put(w-len(counts), 0, len(counts), f.Theme.Plain, counts)

@@ -16,8 +16,8 @@ import (
 // minHeightForRoomCount is the minimum height at which the room list shows how many rooms are hidden.
 const minHeightForRoomCount = 4
 
-// moreRoomsFooter returns the room list's footer: the number of further rooms and the key that finds them. It returns "" if
-// n is 0.
+// moreRoomsFooter returns the room list's footer: the number of further rooms and the key that finds them. It returns
+// "" if n is 0.
 func (f *Frame) moreRoomsFooter(n int) string {
 	if n == 0 {
 		return ""
@@ -36,7 +36,7 @@ func (f *Frame) DrawRoomList(width, bottom int) (roomRows []string) {
 	if more {
 		first, last = visibleRooms(len(rooms), height-1, active)
 	}
-	roomRows = []string{""} // the header's row
+	roomRows = []string{""} // screen row 0 holds the header, not a room
 	row := func(room, text string) {
 		f.Canvas.Put(1, len(roomRows), width-2, f.Theme.Dim, canvas.Shorten(text, width-2))
 		roomRows = append(roomRows, room)
@@ -208,6 +208,6 @@ func (f *Frame) drawMentionList(mentions []mention, x, top, width, bottom int) {
 // DrawBorderJunctions draws the junctions of the pane borders with the rule below them.
 func (f *Frame) DrawBorderJunctions(y int, style tcell.Style, at ...int) {
 	for _, x := range at {
-		f.Canvas.Set(x, y, 1, "┴", style) // off-screen if the pane is hidden
+		f.Canvas.Set(x, y, 1, "┴", style) // for a hidden pane, x is off the screen and nothing is drawn
 	}
 }

@@ -14,7 +14,7 @@ import (
 // nameStyles holds the colours and column width of the usernames in one room. It lasts for the whole run, so that
 // names do not change while the user reads.
 type nameStyles struct {
-	colours map[string]int // by name: index into theme.Names
+	colours map[string]int // maps a username to the index of its colour in Theme.Names
 	width   int            // width of the longest author name since shortly before the room was opened
 	long    []string       // names seen so far that exceed the name column
 }
