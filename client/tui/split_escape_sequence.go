@@ -7,7 +7,8 @@ import (
 	"positivity-exchange/client/tui/term"
 )
 
-// This file keeps the start of a split escape sequence from acting as the Esc key; see term/framing.go.
+// This file keeps the start of a split escape sequence from acting as the Esc key; see
+// term/escape_reassembly.go.
 
 const (
 	discardDelay = 300 * time.Millisecond // how long to hold back an Esc that would discard a search, a selection or a paste

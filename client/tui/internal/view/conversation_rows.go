@@ -78,7 +78,7 @@ func (f *Frame) PendingMessageRows(r *state.Room, i int, c Columns) []Row {
 // time to show on the line itself, or "" if none is needed.
 func (f *Frame) separatorRows(r *state.Room, l state.Line, above *state.Line, c Columns) (rows []Row, shown string) {
 	when := f.Clock(l.At())
-	cut := l.Kind == state.LineCut || above != nil && above.Kind == state.LineCut // a LineCut is timestamped when the client creates it, so its time does not indicate a pause
+	cut := l.Kind == state.LineCut || above != nil && above.Kind == state.LineCut // a lost-records marker (LineCut) carries the time at which the loss was noticed, so it indicates no pause
 	switch {
 	case above == nil || !f.SameDay(above.At(), l.At()):
 		rows = append(rows, Row{rule: f.dayText(l.At()) + " · " + when, style: f.Theme.Dim})
