@@ -13,13 +13,13 @@ const AnyUser = "NAME"
 
 // SSHCommand returns the command that logs in as user at the SSH gateway with an address: a host, or host:port.
 func SSHCommand(address, user string) string {
-	return sshCommand(reachable(address, LocalAddresses()), user)
+	return sshCommand(resolveWildcardHost(address, LocalAddresses()), user)
 }
 
 // LocalAddresses returns this machine's network addresses.
 func LocalAddresses() []net.Addr {
-	own, _ := net.InterfaceAddrs() // without them the advice is shorter
-	return own
+	localAddrs, _ := net.InterfaceAddrs() // without them the advice is shorter
+	return localAddrs
 }
 
 func sshCommand(address, user string) string {
@@ -33,13 +33,13 @@ func sshCommand(address, user string) string {
 	return "ssh -p " + port + " " + user + "@" + host
 }
 
-// reachable replaces a wildcard host, which only a listener can use, with one of this machine's addresses.
-func reachable(address string, own []net.Addr) string {
+// resolveWildcardHost replaces a wildcard host, which only a listener can use, with one of this machine's addresses.
+func resolveWildcardHost(address string, localAddrs []net.Addr) string {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil || host != "" && !net.ParseIP(host).IsUnspecified() {
 		return address
 	}
-	return net.JoinHostPort(cmp.Or(externalAddress(own), "localhost"), port)
+	return net.JoinHostPort(cmp.Or(externalAddress(localAddrs), "localhost"), port)
 }
 
 // Config describes how a cluster is reached, as seen from this client.
@@ -55,19 +55,19 @@ type Config struct {
 
 // Info holds the addresses at which users reach a cluster.
 type Info struct {
-	config  Config
-	routers string     // addresses for px client
-	ssh     string     // address of the SSH gateway; empty: none is known
-	own     []net.Addr // this machine's addresses
+	config     Config
+	routers    string     // addresses for px client
+	ssh        string     // address of the SSH gateway; empty: none is known
+	localAddrs []net.Addr // this machine's addresses
 }
 
 // New resolves the addresses of config for a machine whose own addresses are own; see LocalAddresses.
-func New(config Config, own []net.Addr) Info {
-	return Info{config, reachable(cmp.Or(config.Public, config.Routers), own), reachable(config.SSH, own), own}
+func New(config Config, localAddrs []net.Addr) Info {
+	return Info{config, resolveWildcardHost(cmp.Or(config.Public, config.Routers), localAddrs), resolveWildcardHost(config.SSH, localAddrs), localAddrs}
 }
 
-// remote returns the commands that work on other computers. flags are added to px client.
-func (e Info) remote(user, flags string) (commands []string) {
+// remoteCommands returns the commands that work on other computers. flags are added to px client.
+func (e Info) remoteCommands(user, flags string) (commands []string) {
 	if e.ssh != "" && (e.config.Remote || !isLoopbackOnly(e.ssh)) {
 		commands = append(commands, sshCommand(e.ssh, user))
 	}
@@ -85,8 +85,8 @@ func (e Info) remote(user, flags string) (commands []string) {
 	return append(commands, client)
 }
 
-// local returns the commands that work only on this computer. flags are added to px client.
-func (e Info) local(user, flags string) (commands []string) {
+// localCommands returns the commands that work only on this computer. flags are added to px client.
+func (e Info) localCommands(user, flags string) (commands []string) {
 	if e.config.Remote {
 		return nil
 	}
@@ -94,7 +94,7 @@ func (e Info) local(user, flags string) (commands []string) {
 		commands = append(commands, sshCommand(e.ssh, user))
 	}
 	if isLoopbackOnly(e.routers) {
-		commands = append(commands, commandAt(e.routers, e.config.Trust, cmp.Or(e.config.Command, "px")+" client"+flags))
+		commands = append(commands, withRouterFlags(e.routers, e.config.Trust, cmp.Or(e.config.Command, "px")+" client"+flags))
 	}
 	return commands
 }
@@ -102,16 +102,16 @@ func (e Info) local(user, flags string) (commands []string) {
 // Instructions returns the text that explains how other users connect.
 func (e Info) Instructions() string {
 	var sentences []string
-	remote := e.remote(AnyUser, "")
+	remote := e.remoteCommands(AnyUser, "")
 	if len(remote) > 0 {
 		sentences = append(sentences, "Others come in with "+strings.Join(remote, " or "))
 	}
-	if local := e.local(AnyUser, " --user "+AnyUser); len(local) > 0 {
+	if local := e.localCommands(AnyUser, " --user "+AnyUser); len(local) > 0 {
 		sentences = append(sentences, "On this computer, others come in with "+strings.Join(local, " or "))
 	}
 	_, port, _ := net.SplitHostPort(e.routers) // px up listens there
 	// A certificate is only valid for certain addresses.
-	if host := externalAddress(e.own); len(remote) == 0 && e.config.RunsCluster && host != "" && e.config.Trust == "" {
+	if host := externalAddress(e.localAddrs); len(remote) == 0 && e.config.RunsCluster && host != "" && e.config.Trust == "" {
 		there := net.JoinHostPort(host, port)
 		sentences = append(sentences, "For other computers, start "+cmp.Or(e.config.Command, "px")+" up --listen "+there+" here, and there px client --router "+there)
 	}
@@ -121,10 +121,10 @@ func (e Info) Instructions() string {
 // WithCode returns the commands that ask user for a device or invitation code. Without --connect, px client would log
 // in under the last name that was used on that computer.
 func (e Info) WithCode(user string) string {
-	if remote := e.remote(user, " --connect"); len(remote) > 0 {
+	if remote := e.remoteCommands(user, " --connect"); len(remote) > 0 {
 		return strings.Join(remote, " or ")
 	}
-	return strings.Join(e.local(user, " --connect"), " or ") + " (only this computer can reach the server)"
+	return strings.Join(e.localCommands(user, " --connect"), " or ") + " (only this computer can reach the server)"
 }
 
 // isLoopbackOnly reports whether all of the comma-separated addresses are loopback addresses.
@@ -143,8 +143,8 @@ func isLoopbackOnly(routers string) bool {
 
 // externalAddress returns the local IPv4 address that other machines are most likely to reach, or "" if there is
 // none. It avoids 172.x addresses, which usually belong to containers and are reachable only from their host.
-func externalAddress(own []net.Addr) (best string) {
-	for _, addr := range own {
+func externalAddress(localAddrs []net.Addr) (best string) {
+	for _, addr := range localAddrs {
 		network, ok := addr.(*net.IPNet)
 		if !ok || network.IP.To4() == nil || !network.IP.IsGlobalUnicast() {
 			continue

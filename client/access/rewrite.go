@@ -16,21 +16,21 @@ var routerCommand = regexp.MustCompile(`\bpx (?:room|people|status|where|create|
 // machine, and routers and trust are as in Config.
 func RewriteCommands(program, routers, trust, notice string) string {
 	return routerCommand.ReplaceAllStringFunc(notice, func(command string) string {
-		return commandAt(routers, trust, cmp.Or(program, "px")+strings.TrimPrefix(command, "px"))
+		return withRouterFlags(routers, trust, cmp.Or(program, "px")+strings.TrimPrefix(command, "px"))
 	})
 }
 
-// shellWord quotes a word if a shell would split or expand it.
-func shellWord(word string) string {
+// shellQuote quotes a word if a shell would split or expand it.
+func shellQuote(word string) string {
 	if !strings.ContainsAny(word, " \t'\"\\$`&|;<>()*?#!") {
 		return word
 	}
 	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
 
-// commandAt appends to a px command the flags that it needs to reach routers. It omits --router for the default
+// withRouterFlags appends to a px command the flags that it needs to reach routers. It omits --router for the default
 // address.
-func commandAt(routers, trust, command string) string {
+func withRouterFlags(routers, trust, command string) string {
 	if host, port, _ := strings.Cut(routers, ":"); host != "" && (host != "localhost" && host != "127.0.0.1" || port != "" && port != "8080") {
 		command += " --router " + routers
 	}
@@ -40,5 +40,5 @@ func commandAt(routers, trust, command string) string {
 	case profile.TrustSystem:
 		return command + " --tls"
 	}
-	return command + " --tls-ca " + shellWord(trust)
+	return command + " --tls-ca " + shellQuote(trust)
 }

@@ -7,19 +7,19 @@ import (
 )
 
 // newAccessInfo returns the addresses of the cluster at routers, for a machine whose own addresses are own.
-func newAccessInfo(opts *Options, routers string, own []net.Addr) access.Info {
+func newAccessInfo(opts *Options, routers string, localAddrs []net.Addr) access.Info {
 	return access.New(access.Config{
 		Routers: routers, Public: opts.Public, SSH: opts.SSH, Trust: opts.Trust, Command: opts.Command,
 		Remote: opts.Remote, RunsCluster: opts.RunsCluster,
-	}, own)
+	}, localAddrs)
 }
 
 // accessInstructions returns the text that explains how other users connect.
-func accessInstructions(opts *Options, routers string, own []net.Addr) string {
+func accessInstructions(opts *Options, routers string, localAddrs []net.Addr) string {
 	if opts.Demo != nil {
 		return opts.Demo.AccessInstructions
 	}
-	return newAccessInfo(opts, routers, own).Instructions()
+	return newAccessInfo(opts, routers, localAddrs).Instructions()
 }
 
 // accessInfo returns the addresses of the current cluster.

@@ -27,29 +27,29 @@ func TestCommandsForCodesWorkOnOtherComputers(t *testing.T) {
 
 // TestAccessInstructions checks that each command works on the machine where it is to be typed.
 func TestAccessInstructions(t *testing.T) {
-	own := []net.Addr{ipNet("127.0.0.1/8"), ipNet("fe80::1/64"), ipNet("172.17.0.1/16"), ipNet("192.168.1.5/24"), ipNet("10.0.0.7/8")}
+	localAddrs := []net.Addr{ipNet("127.0.0.1/8"), ipNet("fe80::1/64"), ipNet("172.17.0.1/16"), ipNet("192.168.1.5/24"), ipNet("10.0.0.7/8")}
 	for name, c := range map[string]struct {
 		opts    Options
 		routers string
 		own     []net.Addr
 		want    string
 	}{
-		"px up": {Options{RunsCluster: true}, "127.0.0.1:8080", own,
+		"px up": {Options{RunsCluster: true}, "127.0.0.1:8080", localAddrs,
 			"On this computer, others come in with px client --user NAME · For other computers, start px up --listen 192.168.1.5:8080 here, and there px client --router 192.168.1.5:8080"},
-		"px up without a network":         {Options{RunsCluster: true}, "127.0.0.1:8080", own[:2], "On this computer, others come in with px client --user NAME"},
+		"px up without a network":         {Options{RunsCluster: true}, "127.0.0.1:8080", localAddrs[:2], "On this computer, others come in with px client --user NAME"},
 		"px up at another port":           {Options{RunsCluster: true, Command: "./px"}, "127.0.0.1:9000", nil, "On this computer, others come in with ./px client --user NAME --router 127.0.0.1:9000"},
-		"px up for other computers":       {Options{RunsCluster: true}, "192.168.1.5:8080", own, "Others come in with px client --router 192.168.1.5:8080"},
-		"px up --public":                  {Options{RunsCluster: true, Public: "chat.example.org:80"}, "127.0.0.1:8080", own, "Others come in with px client --router chat.example.org:80"},
-		"with a certificate":              {Options{RunsCluster: true, Trust: profile.TrustSystem}, "chat.example.org:80", own, "Others come in with px client --router chat.example.org:80 --tls"},
-		"with a certificate of one's own": {Options{Trust: "/etc/px/ca.pem"}, "10.0.0.7:80", own, "Others come in with px client --router 10.0.0.7:80 --tls-ca ca.pem, and a copy of /etc/px/ca.pem as ca.pem"},
-		"certificates on this computer":   {Options{RunsCluster: true, Trust: "/ca.pem"}, "localhost:8080", own, "On this computer, others come in with px client --user NAME --tls-ca /ca.pem"},
-		"px client":                       {Options{Command: "go run ./cmd/px"}, "localhost", own, "On this computer, others come in with go run ./cmd/px client --user NAME"},
-		"px up --ssh":                     {Options{RunsCluster: true, SSH: "192.168.1.5:2222"}, "192.168.1.5:8080", own, "Others come in with ssh -p 2222 NAME@192.168.1.5 or px client --router 192.168.1.5:8080"},
-		"SSH on all addresses":            {Options{RunsCluster: true, SSH: "[::]:22"}, "127.0.0.1:8080", own, "Others come in with ssh NAME@192.168.1.5 · On this computer, others come in with px client --user NAME"},
+		"px up for other computers":       {Options{RunsCluster: true}, "192.168.1.5:8080", localAddrs, "Others come in with px client --router 192.168.1.5:8080"},
+		"px up --public":                  {Options{RunsCluster: true, Public: "chat.example.org:80"}, "127.0.0.1:8080", localAddrs, "Others come in with px client --router chat.example.org:80"},
+		"with a certificate":              {Options{RunsCluster: true, Trust: profile.TrustSystem}, "chat.example.org:80", localAddrs, "Others come in with px client --router chat.example.org:80 --tls"},
+		"with a certificate of one's own": {Options{Trust: "/etc/px/ca.pem"}, "10.0.0.7:80", localAddrs, "Others come in with px client --router 10.0.0.7:80 --tls-ca ca.pem, and a copy of /etc/px/ca.pem as ca.pem"},
+		"certificates on this computer":   {Options{RunsCluster: true, Trust: "/ca.pem"}, "localhost:8080", localAddrs, "On this computer, others come in with px client --user NAME --tls-ca /ca.pem"},
+		"px client":                       {Options{Command: "go run ./cmd/px"}, "localhost", localAddrs, "On this computer, others come in with go run ./cmd/px client --user NAME"},
+		"px up --ssh":                     {Options{RunsCluster: true, SSH: "192.168.1.5:2222"}, "192.168.1.5:8080", localAddrs, "Others come in with ssh -p 2222 NAME@192.168.1.5 or px client --router 192.168.1.5:8080"},
+		"SSH on all addresses":            {Options{RunsCluster: true, SSH: "[::]:22"}, "127.0.0.1:8080", localAddrs, "Others come in with ssh NAME@192.168.1.5 · On this computer, others come in with px client --user NAME"},
 		"SSH on loopback":                 {Options{RunsCluster: true, SSH: "127.0.0.1:2222"}, "127.0.0.1:8080", nil, "On this computer, others come in with ssh -p 2222 NAME@127.0.0.1 or px client --user NAME"},
-		"over SSH":                        {Options{Remote: true, SSH: "[::1]:2222"}, "10.0.0.7:80", own, "Others come in with ssh -p 2222 NAME@::1"},
-		"a local path to px":              {Options{Command: "./px"}, "10.0.0.7:80", own, "Others come in with px client --router 10.0.0.7:80"},
-		"some of several":                 {Options{}, "localhost:1,s2:8080", own, "Others come in with px client --router localhost:1,s2:8080"},
+		"over SSH":                        {Options{Remote: true, SSH: "[::1]:2222"}, "10.0.0.7:80", localAddrs, "Others come in with ssh -p 2222 NAME@::1"},
+		"a local path to px":              {Options{Command: "./px"}, "10.0.0.7:80", localAddrs, "Others come in with px client --router 10.0.0.7:80"},
+		"some of several":                 {Options{}, "localhost:1,s2:8080", localAddrs, "Others come in with px client --router localhost:1,s2:8080"},
 	} {
 		if got := accessInstructions(&c.opts, c.routers, c.own); got != c.want {
 			t.Errorf("%s: got\n%s\nwant\n%s", name, got, c.want)

@@ -45,15 +45,15 @@ func (c *Controller) reportAccountStatus(request LoginRequest, result LoginResul
 // printAccountNotice prints the pending account notice once the active room is joined; any earlier, it would appear
 // above the room's history. For a new user it waits for the room list too, and adds the welcome text.
 func (c *Controller) printAccountNotice() {
-	if c.login.accountNotice == "" || !c.st.Current().Joined || c.login.showWelcome && !c.login.listed {
+	if c.login.accountNotice == "" || !c.st.Current().Joined || c.login.showWelcome && !c.login.roomsListed {
 		return
 	}
 	lines := []string{c.login.accountNotice}
 	switch {
 	case c.login.showWelcome && c.opts.Demo != nil:
-		lines = c.opts.Demo.welcome()
+		lines = c.opts.Demo.welcomeLines()
 	case c.login.showWelcome:
-		lines = append(lines, c.welcome()...)
+		lines = append(lines, c.welcomeLines()...)
 	}
 	for _, line := range lines {
 		c.Tell(line)
@@ -77,7 +77,7 @@ func (c *commands) Claim() {
 		c.Say("you are a guest: /connect asks for a name")
 	default:
 		c.endSession()
-		c.logInAs(c.st.Connect.Router.String(), LoginRequest{Name: c.st.User, Claim: true, Persist: true})
+		c.startLogin(c.st.Connect.Router.String(), LoginRequest{Name: c.st.User, Claim: true, Persist: true})
 	}
 }
 
@@ -96,7 +96,7 @@ func (c *commands) Unclaim() {
 		return
 	}
 	routers, _ := client.ParseRouters(c.st.Connect.Router.String()) // already parsed at login
-	keys := c.attention.keys
+	keys := c.attention.inputCount
 	c.effects.Request(func(ctx context.Context) func() {
 		var err error
 		if c.opts.Remote {
@@ -110,8 +110,8 @@ func (c *commands) Unclaim() {
 			}
 			c.persist.remote = nil // the name's saved state is being deleted
 			c.Connect("")
-			c.staleInput = c.attention.keys != keys // otherwise text being typed would become the next name
-			c.persist.refused = c.persist.name
+			c.staleInput = c.attention.inputCount != keys // otherwise text being typed would become the next name
+			c.persist.rejectedProfile = c.persist.name
 			c.persist.closeProfile()
 			c.st.Connect.Name = lineedit.Input{}
 			c.st.Notice = name + " is free again. Which name will you use?"
@@ -148,10 +148,10 @@ func (c *commands) Device(args string) bool {
 	do, device, _ := strings.Cut(args, " ")
 	device = strings.TrimSpace(device)
 	start, st := c.accessInfo().WithCode(s.User()), *c.st
-	var question func(context.Context) (text string, err error)
+	var request func(context.Context) (text string, err error)
 	switch {
 	case args == "":
-		question = func(ctx context.Context) (string, error) {
+		request = func(ctx context.Context) (string, error) {
 			code, err := s.NewDeviceCode(ctx)
 			prompt := "type this there as your name: " + s.User() + " " + code
 			if c.opts.Remote {
@@ -160,19 +160,19 @@ func (c *commands) Device(args string) bool {
 			return "On the other computer, run " + start + " and " + prompt + ". It is good once, for 10 minutes.", err
 		}
 	case args == "list":
-		question = func(ctx context.Context) (string, error) {
+		request = func(ctx context.Context) (string, error) {
 			devices, err := s.Devices(ctx)
 			return "You log in as " + s.User() + " on " + deviceNames(devices) + ". " + webhookNames(st, devices) + "/device remove NAME takes one off your name.", err
 		}
 	case do == "remove" && device != "":
-		question = func(ctx context.Context) (string, error) {
+		request = func(ctx context.Context) (string, error) {
 			return device + " cannot log in or speak as " + s.User() + " any more, and is put out within seconds.", s.RemoveDevice(ctx, device)
 		}
 	default:
 		c.Say("/device takes nothing, list, or remove and the name of a computer that is in the list")
 		return false
 	}
-	c.printResult(question)
+	c.printResult(request)
 	return true
 }
 

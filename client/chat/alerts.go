@@ -6,10 +6,10 @@ import (
 	"positivity-exchange/comms"
 )
 
-// notify emits an Alert for a message that the user might miss. before is the state
+// emitMessageAlert emits an Alert for a message that the user might miss. before is the state
 // before the message.
-func (c *Controller) notify(before state.State, m client.Message) {
-	ring, show := c.alerts(before, m)
+func (c *Controller) emitMessageAlert(before state.State, m client.Message) {
+	ring, show := c.shouldAlert(before, m)
 	if !ring && !show {
 		return
 	}
@@ -20,15 +20,15 @@ func (c *Controller) notify(before state.State, m client.Message) {
 	c.emit(Alert{Ring: ring, Show: show, Title: title, Text: state.Line{Record: m.Record}.Text()})
 }
 
-// alerts decides whether a message rings the bell and whether it shows a desktop notification. Mentions and direct
+// shouldAlert decides whether a message rings the bell and whether it shows a desktop notification. Mentions and direct
 // messages do both, unless the user is watching the room. Other messages show a notification while the front end is
 // unfocused, if the room's level is NotifyAll. Edits, deletions, muted rooms and quiet hours never alert.
-func (c *Controller) alerts(before state.State, m client.Message) (ring, show bool) {
+func (c *Controller) shouldAlert(before state.State, m client.Message) (ring, show bool) {
 	r := before.Room(m.Room)
 	if r == nil || m.Kind != comms.KindMessage || m.Fields.ChangesMessages() || m.User == before.User || before.Personal.Ignores(m.User) || r.Level == state.NotifyNone {
 		return false, false
 	}
-	if before.Watches(r) || c.isQuiet() {
+	if before.Watches(r) || c.inQuietHours() {
 		return false, false
 	}
 	mention := before.Mentioned(m.Content) || state.IsConversation(m.Room)
@@ -38,5 +38,5 @@ func (c *Controller) alerts(before state.State, m client.Message) (ring, show bo
 	return mention, mention || before.Blurred && r.Level != state.NotifyMentions
 }
 
-// isQuiet reports whether these are the user's quiet hours.
-func (c *Controller) isQuiet() bool { return c.config.IsQuiet(c.local(c.opts.Now())) }
+// inQuietHours reports whether these are the user's quiet hours.
+func (c *Controller) inQuietHours() bool { return c.config.IsQuiet(c.inUserZone(c.opts.Now())) }

@@ -19,7 +19,7 @@ import (
 type Controller struct {
 	*core
 
-	history history
+	history historyLoader
 	reads   readMarks
 	persist persistence
 	search  Search
@@ -46,9 +46,9 @@ type core struct {
 
 	view       View
 	selection  Selection
-	attention  attention
+	attention  userActivity
 	staleInput bool // see InputIsStale
-	zones      zones
+	zones      zoneCache
 }
 
 // View describes the part of a conversation that the front end displays.
@@ -74,12 +74,12 @@ func New(st *state.State, effects *Effects, opts *Options) *Controller {
 	}
 	shared := &core{
 		st: st, effects: effects, opts: opts,
-		selection: Selection{st: st}, attention: attention{keyAt: now, reportsFocus: opts.ReportsFocus},
+		selection: Selection{st: st}, attention: userActivity{lastInputAt: now, reportsFocus: opts.ReportsFocus},
 	}
 	c := &Controller{core: shared, ids: comms.NewIDSource(), invitations: Invitations{}}
-	c.history = history{core: shared, fillingHole: map[string]bool{}, missedLoaded: func() {
+	c.history = historyLoader{core: shared, fillingHole: map[string]bool{}, missedLoaded: func() {
 		if c.login.newName {
-			c.readPersonal()
+			c.loadPersonalRoom()
 		}
 	}}
 	c.reads = readMarks{core: shared}
@@ -114,7 +114,7 @@ func (c *Controller) Start() {
 	case c.opts.Remote:
 		c.LogIn()
 	case name != "":
-		c.resume(router, name)
+		c.restoreAndLogIn(router, name)
 	}
 }
 
@@ -143,11 +143,11 @@ func (c *Controller) ReadAll() { c.reads.readAll() }
 // saves the state. Call it after every frame and every Tick.
 func (c *Controller) Maintain() {
 	c.history.fillHole()
-	c.history.loadToFill()
+	c.history.loadToFillScreen()
 	c.history.loadReplyTargets()
-	c.history.fetchRole()
+	c.history.fetchOwnerRole()
 	c.history.reportCaughtUp()
-	c.reads.shareRead()
+	c.reads.syncReadMarks()
 	c.reads.requestReceipt()
 	c.persist.save(false) //nolint:errcheck // it shows its own errors
 	c.persist.storeRemoteState()
@@ -174,8 +174,8 @@ func (c *Controller) Close() (draftsSaved bool, err error) {
 	if c.session != nil {
 		stored := c.persist.closeSession()
 		c.effects.Wait()
-		c.persist.lost = errors.Join(c.persist.lost, awaitRemoteState(stored))
+		c.persist.saveErrs = errors.Join(c.persist.saveErrs, awaitRemoteState(stored))
 	}
 	draftsSaved = c.persist.leaveProfile() == nil
-	return draftsSaved, c.persist.lost
+	return draftsSaved, c.persist.saveErrs
 }

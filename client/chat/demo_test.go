@@ -10,9 +10,9 @@ func TestDemoSuppliesItsOwnInstructions(t *testing.T) {
 	if got := accessInstructions(&Options{RunsCluster: true, Demo: demo}, "127.0.0.1:1", nil); got != demo.AccessInstructions {
 		t.Errorf("/invite says %q", got)
 	}
-	closed := strings.Join(demo.welcome(), ", ")
+	closed := strings.Join(demo.welcomeLines(), ", ")
 	demo.IsOpen = true
-	if open := strings.Join(demo.welcome(), ", "); closed != "watch" || open != "come in, watch" {
+	if open := strings.Join(demo.welcomeLines(), ", "); closed != "watch" || open != "come in, watch" {
 		t.Errorf("the welcome is %q, and %q if friends can come in", closed, open)
 	}
 }

@@ -14,8 +14,8 @@ import (
 // ones may be delayed into the next minute.
 const rewriteTimeout = 2 * time.Minute
 
-// keepEdit puts a rejected edit back into an empty input line if it is too long for the input history.
-func (c *commands) keepEdit(room string, fact comms.Fact) {
+// restoreRejectedEdit puts a rejected edit back into an empty input line if it is too long for the input history.
+func (c *commands) restoreRejectedEdit(room string, fact comms.Fact) {
 	seqs, _ := fact.Messages()
 	if r := c.st.Room(room); len(fact.Value) > comms.MaxContent && r != nil && r.Draft.Empty() {
 		edit := fmt.Sprintf("/edit #%d %s", seqs[0], fact.Value)

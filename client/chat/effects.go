@@ -33,16 +33,16 @@ func (e *Effects) Start(wait func(ctx context.Context) (then func())) {
 }
 
 // Request is like Start, with RequestTimeout.
-func (e *Effects) Request(question func(ctx context.Context) (then func())) {
-	e.RequestWithTimeout(RequestTimeout, question)
+func (e *Effects) Request(request func(ctx context.Context) (then func())) {
+	e.RequestWithTimeout(RequestTimeout, request)
 }
 
 // RequestWithTimeout is like Start, with the given timeout or MinTimeout, whichever is longer.
-func (e *Effects) RequestWithTimeout(timeout time.Duration, question func(ctx context.Context) (then func())) {
+func (e *Effects) RequestWithTimeout(timeout time.Duration, request func(ctx context.Context) (then func())) {
 	e.Start(func(ctx context.Context) func() {
 		ctx, cancel := context.WithTimeout(ctx, max(e.MinTimeout, timeout))
 		defer cancel()
-		return question(ctx)
+		return request(ctx)
 	})
 }
 

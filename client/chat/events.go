@@ -50,7 +50,7 @@ func (c *Controller) SessionEvents() <-chan client.Event { return c.sessionEvent
 
 // Apply applies a session event to the state and starts any follow-up work.
 func (c *Controller) Apply(e client.Event) {
-	if c.applyPersonal(e) {
+	if c.applyPersonalRoomEvent(e) {
 		return
 	}
 	before := *c.st
@@ -63,14 +63,14 @@ func (c *Controller) Apply(e client.Event) {
 		if e.Mine && c.persist.failure != "" {
 			c.persist.savedAt = time.Time{} // this message may be what made the save fail
 		}
-		c.notify(before, e)
+		c.emitMessageAlert(before, e)
 		if c.st.Mentioned(e.Content) || state.IsConversation(e.Room) {
 			c.reads.mentionedAt = c.opts.Now()
 		}
 	case client.RouterLink:
 		if refused := (*client.RefusedError)(nil); errors.As(e.Err, &refused) {
 			c.endSession()
-			c.loginFailed(refused)
+			c.handleLoginFailure(refused)
 		} else if e.Up { // rooms may have been created while no router was reachable
 			c.RefreshRooms()
 		} else if c.st.Foreign != "" && before.Foreign == "" { // report it once; routers are polled every few seconds
@@ -82,7 +82,7 @@ func (c *Controller) Apply(e client.Event) {
 		}
 	case client.Cut:
 		if !e.Removed {
-			c.reads.cut(e.Room, e.At)
+			c.reads.clampToLogEnd(e.Room, e.At)
 		}
 	case client.Joined:
 		if e.Room == c.roomCommand.room {
@@ -90,25 +90,25 @@ func (c *Controller) Apply(e client.Event) {
 		}
 		c.reads.initReceipt(before, e.Room)
 		c.printAccountNotice()
-		c.reads.cut(e.Room, e.Head.Seq)
-		c.submit(e.Room)
+		c.reads.clampToLogEnd(e.Room, e.Head.Seq)
+		c.submitQueuedRecords(e.Room)
 		c.trimConversations(e.Room)
 		ShareJoined(c.st.Personal, e.Room, c.effects, c.session)
 		c.history.loadMissed(e.Room, comms.MaxSeq, historyPage)
 		if r := before.Room(e.Room); r != nil && r.Last < e.Head.Seq {
-			c.history.checkSent(e.Room, r.Last+1)
+			c.history.pruneDeletedFromInputHistory(e.Room, r.Last+1)
 		}
 	case client.Left:
 		if r := c.st.Room(e.Room); r.Joining {
 			return // the room is already being rejoined
 		}
-		c.search.forget(e.Room)
+		c.search.forgetRoom(e.Room)
 		if e.Err != nil {
 			c.handleJoinError(e.Room, e.Err)
 		} else {
 			ShareLeft(c.st.Personal, e.Room, c.effects, c.session)
 			c.handleLeft(e.Room)
-			c.dropTyping(before)
+			c.discardInputIfRoomChanged(before)
 		}
 	}
 }

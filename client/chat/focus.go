@@ -9,18 +9,18 @@ import (
 // idleTimeout is how long after a key press a front end counts as focused if it does not report focus.
 const idleTimeout = time.Minute
 
-// attention tracks whether the user is watching the front end.
-type attention struct {
-	keys         int       // count of keys, clicks and pastes; a late response does not navigate if it has changed
-	keyAt        time.Time // time of the last key, click, paste or focus gain
+// userActivity tracks whether the user is watching the front end.
+type userActivity struct {
+	inputCount   int       // count of keys, clicks and pastes; a late response does not navigate if it has changed
+	lastInputAt  time.Time // time of the last key, click, paste or focus gain
 	reportsFocus bool
 }
 
 // RecordActivity records a key, click or paste, which implies focus. If the front end had reported losing focus, its
 // reports are distrusted until the next one arrives.
 func (c *core) RecordActivity() {
-	c.attention.keys++
-	if c.attention.keyAt = c.opts.Now(); c.st.Blurred {
+	c.attention.inputCount++
+	if c.attention.lastInputAt = c.opts.Now(); c.st.Blurred {
 		c.attention.reportsFocus = false
 		*c.st = c.FocusedState()
 	}
@@ -38,7 +38,7 @@ func (c *core) FocusedState() state.State {
 // Tick must be called a few times a second. It treats a front end that does not report focus as unfocused after
 // idleTimeout.
 func (c *core) Tick() {
-	if !c.attention.reportsFocus && !c.st.Blurred && c.opts.Now().Sub(c.attention.keyAt) > idleTimeout {
+	if !c.attention.reportsFocus && !c.st.Blurred && c.opts.Now().Sub(c.attention.lastInputAt) > idleTimeout {
 		*c.st = c.st.Focus(false)
 	}
 }
@@ -47,7 +47,7 @@ func (c *core) Tick() {
 func (c *core) SetFocus(focused bool) {
 	c.attention.reportsFocus = true
 	if *c.st = c.st.Focus(false); focused {
-		c.attention.keyAt = c.opts.Now()
+		c.attention.lastInputAt = c.opts.Now()
 		*c.st = c.FocusedState()
 	}
 }
@@ -60,7 +60,7 @@ func (c *core) RegainFocus() {
 }
 
 // Idle returns the time since the user's last activity.
-func (c *core) Idle() time.Duration { return c.opts.Now().Sub(c.attention.keyAt) }
+func (c *core) Idle() time.Duration { return c.opts.Now().Sub(c.attention.lastInputAt) }
 
 // InputIsStale reports whether the room or page has changed without the user asking, so that input may be meant for
 // the previous one. The front end should discard input until the user confirms, and then call ResumeInput.

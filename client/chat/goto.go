@@ -46,9 +46,9 @@ func ParseGoToTarget(text string, zone *time.Location) (seq uint64, day time.Tim
 
 // GoTo jumps to a message number or to the first message of a date. If the message has to be loaded, the jump happens
 // only if the user has pressed no key in the meantime.
-func (c *Controller) GoTo(place string, show ShowFunc) bool {
+func (c *Controller) GoTo(target string, show ShowFunc) bool {
 	r := c.st.Current()
-	seq, day, err := ParseGoToTarget(place, c.Location())
+	seq, day, err := ParseGoToTarget(target, c.Location())
 	switch {
 	case err != nil:
 		return c.refuse("%v", err)
@@ -64,21 +64,21 @@ func (c *Controller) GoTo(place string, show ShowFunc) bool {
 	case !c.CanQuery(r.Name):
 		return c.refuse("no connection: it cannot be loaded now")
 	}
-	name, last, s, keys := r.Name, r.Last, c.session, c.attention.keys
+	name, last, s, inputCount := r.Name, r.Last, c.session, c.attention.inputCount
 	if day.IsZero() {
-		c.jumpTo(name, seq, keys, show)
+		c.jumpTo(name, seq, inputCount, show)
 		return true
 	}
 	c.effects.Start(func(ctx context.Context) func() {
 		seq, err := FirstSince(WithPageTimeout(ctx, s.History), name, day.UnixMilli(), last)
-		return c.orShowError(err, func() { c.jumpTo(name, min(seq, last), keys, show) })
+		return c.orShowError(err, func() { c.jumpTo(name, min(seq, last), inputCount, show) })
 	})
 	return true
 }
 
 // jumpTo calls show for a record of any room. If the record has to be loaded, the jump happens only if the
-// key count (attention.keys) still equals keys.
-func (c *Controller) jumpTo(name string, seq uint64, keys int, show ShowFunc) {
+// key count (attention.inputCount) still equals keys.
+func (c *Controller) jumpTo(name string, seq uint64, inputCount int, show ShowFunc) {
 	r, s := c.st.Room(name), c.session
 	if r == nil {
 		return // the user has been removed from the room
@@ -96,7 +96,7 @@ func (c *Controller) jumpTo(name string, seq uint64, keys int, show ShowFunc) {
 		return c.orShowError(err, func() {
 			switch {
 			case !c.history.mergePage(name, page):
-			case c.attention.keys != keys:
+			case c.attention.inputCount != inputCount:
 				c.Say("it is loaded: /goto %d in %s shows it", seq, c.st.Label(name))
 			default:
 				show(name, seq)
@@ -111,5 +111,5 @@ type ShowFunc func(room string, seq uint64)
 // JumpTo calls show for a record of any room. If the record has to be loaded, it does so only if the user has been
 // idle in the meantime.
 func (c *Controller) JumpTo(room string, seq uint64, show ShowFunc) {
-	c.jumpTo(room, seq, c.attention.keys, show)
+	c.jumpTo(room, seq, c.attention.inputCount, show)
 }

@@ -22,18 +22,18 @@ const (
 	refusedRetryDelay = 30 * time.Second
 )
 
-// history loads records into the state.
-type history struct {
+// historyLoader loads records into the state.
+type historyLoader struct {
 	*core
 	missedLoaded func() // called after each page of loadMissed
 
-	fillingHole map[string]bool // rooms whose missing records are being loaded
-	filledBy    comms.History   // the last request of loadToFill
-	gapStatus   gapStatus       // since when the active room has had missing records
+	fillingHole     map[string]bool // rooms whose missing records are being loaded
+	lastFillRequest comms.History   // the last request of loadToFillScreen
+	gapStatus       gapStatus       // since when the active room has had missing records
 }
 
 // loadPage fetches a page of history and merges it into the state. It calls then on both success and failure.
-func (h *history) loadPage(q comms.History, timeout time.Duration, then func(err error)) {
+func (h *historyLoader) loadPage(q comms.History, timeout time.Duration, then func(err error)) {
 	s := h.session
 	q.Brief = true
 	h.effects.Start(func(ctx context.Context) func() {
@@ -52,7 +52,7 @@ func (h *history) loadPage(q comms.History, timeout time.Duration, then func(err
 }
 
 // mergePage merges a page of history, unless the user is no longer in the room.
-func (h *history) mergePage(room string, p comms.HistoryPage) (taken bool) {
+func (h *historyLoader) mergePage(room string, p comms.HistoryPage) (taken bool) {
 	r := h.st.Room(room)
 	if taken = r != nil && r.Joined; taken {
 		*h.st = h.st.WithHistory(room, p)
@@ -62,7 +62,7 @@ func (h *history) mergePage(room string, p comms.HistoryPage) (taken bool) {
 
 // loadMissed loads a room's unread records, newest first, to find mentions of the user. It also loads records that
 // may have edited the mentions shown in other rooms. After a long absence it loads only the newest part.
-func (h *history) loadMissed(name string, before uint64, limit int) {
+func (h *historyLoader) loadMissed(name string, before uint64, limit int) {
 	// Do not fill holes meanwhile: a page from the middle of a hole would not reveal that the store has lost its
 	// newest records.
 	h.fillingHole[name] = true
@@ -88,9 +88,9 @@ func (h *history) loadMissed(name string, before uint64, limit int) {
 	})
 }
 
-// checkSent refetches the user's own messages before a sequence number, so that those deleted while this client was
+// pruneDeletedFromInputHistory refetches the user's own messages before a sequence number, so that those deleted while this client was
 // offline leave the input history. loadMissed does not cover them after a long absence.
-func (h *history) checkSent(room string, before uint64) {
+func (h *historyLoader) pruneDeletedFromInputHistory(room string, before uint64) {
 	s := h.session
 	sent := slices.DeleteFunc(h.st.SentTo(room), func(seq uint64) bool { return seq >= before })
 	if len(sent) == 0 {
@@ -113,7 +113,7 @@ func (h *history) checkSent(room string, before uint64) {
 
 // fillHole loads one page of the active room's missing records: from the gap on the screen if there is one, and
 // otherwise from the newest hole unless it is large.
-func (h *history) fillHole() {
+func (h *historyLoader) fillHole() {
 	r := h.st.Current()
 	if !r.Joined || r.Joining || r.Loading || h.session == nil || h.fillingHole[r.Name] || len(r.Lines) == 0 {
 		return
@@ -140,21 +140,21 @@ func (h *history) fillHole() {
 	})
 }
 
-// loadToFill loads the previous page if the loaded lines do not fill the screen (for example, because their authors
+// loadToFillScreen loads the previous page if the loaded lines do not fill the screen (for example, because their authors
 // are ignored), or if they visibly start in the middle of a multipart message. It requests each page only once, since
 // the page may be empty.
-func (h *history) loadToFill() {
+func (h *historyLoader) loadToFillScreen() {
 	r := h.st.Current()
 	q := comms.History{Room: r.Name, Before: r.Oldest(), Limit: historyPage}
 	isCut := len(r.Lines)-r.Scroll <= h.view.Lines && r.BeginsWithin()
-	if (h.view.HasSpace || isCut) && h.view.Room == r.Name && !r.HasOldest() && q != h.filledBy && !h.fillingHole[r.Name] && !r.Loading && h.CanQuery(r.Name) {
-		h.filledBy = q
+	if (h.view.HasSpace || isCut) && h.view.Room == r.Name && !r.HasOldest() && q != h.lastFillRequest && !h.fillingHole[r.Name] && !r.Loading && h.CanQuery(r.Name) {
+		h.lastFillRequest = q
 		h.loadScrolled(q)
 	}
 }
 
 // loadReplyTargets loads the messages to which visible messages reply, each only once.
-func (h *history) loadReplyTargets() {
+func (h *historyLoader) loadReplyTargets() {
 	r, s := h.st.Current(), h.session
 	if s == nil || !r.Joined || h.view.Room != r.Name {
 		return
@@ -188,7 +188,7 @@ type gapStatus struct {
 
 // reportCaughtUp shows a notice when the active room becomes complete, if the status line has reported missing
 // records for long enough.
-func (h *history) reportCaughtUp() {
+func (h *historyLoader) reportCaughtUp() {
 	r := h.st.Current()
 	_, _, hole := r.Hole()
 	switch was := h.gapStatus; {
@@ -202,7 +202,7 @@ func (h *history) reportCaughtUp() {
 }
 
 // loadScrolled loads a page that the user has scrolled to, one at a time.
-func (h *history) loadScrolled(q comms.History) {
+func (h *historyLoader) loadScrolled(q comms.History) {
 	if !h.CanQuery(q.Room) || h.st.Room(q.Room).Loading {
 		return
 	}
@@ -216,7 +216,7 @@ func (h *history) loadScrolled(q comms.History) {
 }
 
 // loadAround prefetches the next missing records above or below the screen if they will soon be visible.
-func (h *history) loadAround(r *state.Room, above bool) {
+func (h *historyLoader) loadAround(r *state.Room, above bool) {
 	newest := len(r.Lines) - 1
 	at := newest - r.Scroll
 	first, last := r.Stretch(at)
@@ -239,9 +239,9 @@ func (h *history) loadAround(r *state.Room, above bool) {
 	h.loadScrolled(q)
 }
 
-// fetchRole checks whether the user owns the active room once another user's message is selected, because owners can
+// fetchOwnerRole checks whether the user owns the active room once another user's message is selected, because owners can
 // delete it.
-func (h *history) fetchRole() {
+func (h *historyLoader) fetchOwnerRole() {
 	r, s := h.st.Current(), h.session
 	if l, ok := h.st.SelectedMessage(); !ok || l.Mine || s == nil || !s.Own() || !r.Joined || r.Role.Asked {
 		return

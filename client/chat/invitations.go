@@ -42,7 +42,7 @@ func (c *commands) listInvitations() bool {
 				return
 			}
 			for _, i := range list[max(0, len(list)-maxInvitationsShown):] {
-				line := fmt.Sprintf("%s by %s, %d of %d used, expires %s", i.ID, i.By, i.Used, i.Uses, c.local(time.UnixMilli(i.Expires)).Format("2006-01-02 15:04"))
+				line := fmt.Sprintf("%s by %s, %d of %d used, expires %s", i.ID, i.By, i.Used, i.Uses, c.inUserZone(time.UnixMilli(i.Expires)).Format("2006-01-02 15:04"))
 				if i.Suspended != "" {
 					line += ", suspended: " + i.Suspended
 				}
@@ -87,7 +87,7 @@ func (c *commands) Newcomer(args string) bool {
 		start := c.accessInfo().WithCode(access.AnyUser)
 		c.printResult(func(ctx context.Context) (string, error) {
 			code, err := s.NewInvitation(ctx, places)
-			if c.becameOperator(ctx, s, err, comms.CodeTooMany) {
+			if c.grantOperatorIfDenied(ctx, s, err, comms.CodeTooMany) {
 				code, err = s.NewInvitation(ctx, places)
 			}
 			return "New users run " + start + " (then /connect, unless asked for a name) and type a name and this code there: " + code +

@@ -23,7 +23,7 @@ type loginAttempt struct {
 	newName       bool               // the first login has just registered the name, so the personal room does not exist yet
 	accountNotice string             // pending text for printAccountNotice; empty if none
 	showWelcome   bool               // printAccountNotice also prints the welcome text
-	listed        bool               // the room list request has finished or failed
+	roomsListed   bool               // the room list request has finished or failed
 	knownKey      ed25519.PrivateKey // the user's key for the cluster at Connect.Known; nil if none
 }
 
@@ -35,20 +35,20 @@ func (l *loginAttempt) abandon() {
 	}
 }
 
-// resume shows the saved rooms immediately and logs in in the background. Without saved state, the connect page stays
+// restoreAndLogIn shows the saved rooms immediately and logs in in the background. Without saved state, the connect page stays
 // until a server responds.
-func (c *Controller) resume(router, name string) {
+func (c *Controller) restoreAndLogIn(router, name string) {
 	if !c.persist.openProfile(profile.LastPlace(c.opts.Routers), name) {
 		c.LogIn()
 		return
 	}
 	c.st.Page, c.st.User = state.PageChat, name
-	c.openFirst()
+	c.openInitialRoom()
 	c.logIn(router, name, true)
 	c.effects.After(ConnectTimeout, func() {
 		if c.session == nil {
 			c.st.Offline = "no server at " + router // the log has the reasons
-			c.probeFallback(router)
+			c.suggestFallbackRouter(router)
 		}
 	})
 }
@@ -64,18 +64,18 @@ func (c *Controller) LogIn() {
 	}
 	page.Busy = true
 	onlyServer := c.opts.Remote // a remote user cannot try another server
-	c.logInAs(strings.TrimSpace(page.Router.String()), LoginRequest{Name: name, Code: code, Persist: onlyServer})
+	c.startLogin(strings.TrimSpace(page.Router.String()), LoginRequest{Name: name, Code: code, Persist: onlyServer})
 }
 
 // logIn starts a login. With persist, it retries until it succeeds or is rejected. Otherwise it times out after a few
 // seconds, and the connect page shows the error.
 func (c *Controller) logIn(router, name string, persist bool) {
-	c.logInAs(router, LoginRequest{Name: name, Persist: persist})
+	c.startLogin(router, LoginRequest{Name: name, Persist: persist})
 }
 
-// logInAs starts a login in the background. Its result goes to loggedIn or to loginFailed, unless
+// startLogin starts a login in the background. Its result goes to handleLoginSuccess or to handleLoginFailure, unless
 // another login was started meanwhile.
-func (c *Controller) logInAs(router string, request LoginRequest) {
+func (c *Controller) startLogin(router string, request LoginRequest) {
 	routers, err := client.ParseRouters(router)
 	if err != nil {
 		c.st.Connect.Busy, c.st.Connect.Error = false, err.Error()
@@ -94,20 +94,20 @@ func (c *Controller) logInAs(router string, request LoginRequest) {
 	c.effects.Go(func() {
 		defer cancel()
 		result, err := LogIn(ctx, opts, request)
-		wasFree := result.Claimed && request.Code == ""
+		justRegistered := result.Claimed && request.Code == ""
 		var left *remoteState
 		if err == nil && c.opts.Remote && result.Session.Own() {
-			left = loadRemoteState(ctx, result.Session, wasFree)
+			left = loadRemoteState(ctx, result.Session, justRegistered)
 		}
 		delivered := c.effects.Deliver(func() {
 			switch isCurrent := c.login.number == number; {
 			case isCurrent && err == nil:
 				c.persist.fetched = left
-				c.login.newName = wasFree && !request.Claim
-				c.loggedIn(result.Session, routers, request.Name)
+				c.login.newName = justRegistered && !request.Claim
+				c.handleLoginSuccess(result.Session, routers, request.Name)
 				c.reportAccountStatus(request, result)
 			case isCurrent:
-				c.loginFailed(err)
+				c.handleLoginFailure(err)
 			case err == nil:
 				c.effects.Go(func() { result.Session.Close() })
 			}
@@ -118,12 +118,12 @@ func (c *Controller) logInAs(router string, request LoginRequest) {
 	})
 }
 
-// loggedIn adopts a new session: it opens the profile for the session's cluster and joins the profile's rooms.
-func (c *Controller) loggedIn(s *client.Session, routers []string, name string) {
+// handleLoginSuccess adopts a new session: it opens the profile for the session's cluster and joins the profile's rooms.
+func (c *Controller) handleLoginSuccess(s *client.Session, routers []string, name string) {
 	c.session, c.sessionEvents = s, s.Events()
 	c.st.Connect.Busy, c.st.Connect.Taken, c.st.Offline = false, "", ""
 	c.st.Connect.Name = lineedit.NewInput(name) // drop the single-use code
-	c.login.listed = false
+	c.login.roomsListed = false
 	c.updateAccessInstructions()
 	c.st.LoggedIn, c.st.User, c.st.Since, c.st.HasNames = true, s.User(), c.opts.Now(), s.HasNames()
 	if s.Own() {
@@ -132,13 +132,13 @@ func (c *Controller) loggedIn(s *client.Session, routers []string, name string) 
 	if c.opts.Remote {
 		c.openRemoteState(name)
 	} else {
-		c.profileFor(s.Cluster(), routers, name)
+		c.openClusterProfile(s.Cluster(), routers, name)
 	}
 	if c.st.Page != state.PageChat {
 		c.st.Page = state.PageChat
-		c.openFirst()
+		c.openInitialRoom()
 	}
-	c.joinPersonal()
+	c.joinPersonalRoom()
 	for _, r := range c.st.Rooms {
 		if c.joinsAtLogin(r) {
 			c.join(r.Name)
@@ -158,18 +158,18 @@ func (c *Controller) openRemoteState(name string) {
 		c.persist.openProfileOf("", name)
 		if c.st.Page == state.PageChat { // a guest has just registered
 			c.st.Active = cmp.Or(c.st.Active, active)
-			c.openFirst()
+			c.openInitialRoom()
 		}
 		config, err := profile.ParseConfig(c.persist.lastSaved.Settings)
 		if c.applyConfig(config); err != nil {
 			c.Say("%v", err)
 		}
 	}
-	c.persist.refused = ""
+	c.persist.rejectedProfile = ""
 }
 
-// profileFor opens the profile that a user has at a cluster, unless it is open already.
-func (c *Controller) profileFor(cluster string, routers []string, name string) {
+// openClusterProfile opens the profile that a user has at a cluster, unless it is open already.
+func (c *Controller) openClusterProfile(cluster string, routers []string, name string) {
 	if err := profile.SaveRouters(routers, c.opts.Trust); err != nil {
 		c.opts.Logger.Warn("keep the routers", "err", err)
 	}
@@ -186,11 +186,11 @@ func (c *Controller) profileFor(cluster string, routers []string, name string) {
 		c.st.Notice = textio.OneLine(c.opts.Warning) // discard notices about the previous profile
 		c.persist.openProfileOf(place, name)
 	}
-	c.persist.refused = ""
+	c.persist.rejectedProfile = ""
 	if c.persist.profile != nil && c.persist.profile.SetCluster(cluster) {
 		c.persist.savedText = "" // force a save, to record the cluster
 	}
-	if err := profile.SetPlace(place, routers, cluster); err != nil && c.persist.blocked == nil { // otherwise a more serious error is already shown
+	if err := profile.SetPlace(place, routers, cluster); err != nil && c.persist.readOnlyErr == nil { // otherwise a more serious error is already shown
 		c.Say("%v", err)
 	}
 	if replaced && c.st.Page == state.PageChat {
@@ -209,13 +209,13 @@ func (c *Controller) showOtherCluster(router string) {
 		also = "; " + c.st.Notice
 	}
 	c.Say("a different cluster than last time answers at %s: these are its rooms%s", router, also)
-	c.openFirst()
+	c.openInitialRoom()
 }
 
-// openFirst opens the initial room: Options.Room, the last active room, the configured room or the general room, in
+// openInitialRoom opens the initial room: Options.Room, the last active room, the configured room or the general room, in
 // that order of preference. A room that the user has left is shown but not joined, unless it is Options.Room. The
 // last active room becomes the previous room, to which State.Forget returns if the initial room does not exist.
-func (c *Controller) openFirst() {
+func (c *Controller) openInitialRoom() {
 	notice, last := c.st.Notice, c.st.Active
 	if comms.CheckRoomName(last) != nil { // no room was saved
 		last = cmp.Or(c.config.Room, state.General)
@@ -239,9 +239,9 @@ func (c *Controller) openFirst() {
 	}
 }
 
-// probeFallback suggests the server at Options.FallbackRouter if it responds. It is called when the last used server does
+// suggestFallbackRouter suggests the server at Options.FallbackRouter if it responds. It is called when the last used server does
 // not, since that one may be gone permanently.
-func (c *Controller) probeFallback(last string) {
+func (c *Controller) suggestFallbackRouter(last string) {
 	if c.opts.FallbackRouter == "" || c.opts.FallbackRouter == last || last != strings.Join(c.opts.Routers, ",") { // do not second-guess an address that the user typed
 		return
 	}

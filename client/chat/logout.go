@@ -20,39 +20,39 @@ func (c *Controller) endSession() {
 	*c.st = c.st.LoggedOut()
 }
 
-// loginFailed shows the login error on the connect page. If the name was rejected, its drafts stay loaded, so that
+// handleLoginFailure shows the login error on the connect page. If the name was rejected, its drafts stay loaded, so that
 // they carry over to another name. Keys meant for the chat page are dropped, since they would edit the name or quit.
-func (c *Controller) loginFailed(reason error) {
+func (c *Controller) handleLoginFailure(reason error) {
 	page := &c.st.Connect
 	c.staleInput = c.staleInput || c.st.Page == state.PageChat
 	c.st.Page, page.Busy, page.Error = state.PageConnect, false, reason.Error()
 	var refused *client.RefusedError
 	if !errors.As(reason, &refused) {
 		page.GoTo(page.Field)
-		c.probeFallback(page.Router.String())
+		c.suggestFallbackRouter(page.Router.String())
 		return
 	}
-	c.search.drop() // another user may log in next
-	page.Error, c.persist.refused = refused.Message, c.persist.name
+	c.search.reset() // another user may log in next
+	page.Error, c.persist.rejectedProfile = refused.Message, c.persist.name
 	name, _, _ := page.Who() // already validated at login
 	page.GoTo(state.FieldName)
 	switch page.Taken = ""; refused.Code {
 	case comms.CodeNameTaken:
-		c.nameTaken(name, reason)
+		c.handleNameTaken(name, reason)
 	case comms.CodeBadCode:
 		page.Taken = name
 	}
 }
 
-// nameTaken handles a login that was rejected because the name is registered. If this device has a key for the
+// handleNameTaken handles a login that was rejected because the name is registered. If this device has a key for the
 // account, the device has been revoked. If it has a key for the same cluster at another address, the connect page
 // asks whether to use it.
-func (c *Controller) nameTaken(name string, reason error) {
+func (c *Controller) handleNameTaken(name string, reason error) {
 	page := &c.st.Connect
 	page.Taken = name
 	if c.opts.Remote {
 		c.persist.leaveProfile() //nolint:errcheck // it shows its own errors; the account's owner may have revoked this user's key
-		c.persist.refused = ""
+		c.persist.rejectedProfile = ""
 		return
 	}
 	routers, _ := client.ParseRouters(page.Router.String()) // already parsed at login
@@ -61,7 +61,7 @@ func (c *Controller) nameTaken(name string, reason error) {
 	switch atLogin := errors.As(reason, &login); {
 	case key != nil && (!atLogin || c.persist.profile != nil && c.persist.profile.BelongsTo(login.Cluster)): // in another cluster, the name belongs to a different user
 		page.Error = "this computer was taken off the name " + name
-		c.forgetPrivate()
+		c.forgetAllPrivateRooms()
 	case key == nil && atLogin && c.login.knownKey == nil: // otherwise the user has already answered
 		c.login.knownKey, page.Known = profile.KnownKey(name, login.Cluster)
 		if page.Known != "" && c.opts.RunsCluster && slices.Equal(routers, c.opts.Routers) {
@@ -70,8 +70,8 @@ func (c *Controller) nameTaken(name string, reason error) {
 	}
 }
 
-// forgetPrivate forgets all private rooms and their drafts, because a revoked device may be in someone else's hands.
-func (c *Controller) forgetPrivate() {
+// forgetAllPrivateRooms forgets all private rooms and their drafts, because a revoked device may be in someone else's hands.
+func (c *Controller) forgetAllPrivateRooms() {
 	for _, r := range c.st.Rooms {
 		if comms.IsPrivate(r.Name) {
 			*c.st = c.st.Evict(r.Name)
@@ -84,7 +84,7 @@ func (c *Controller) forgetPrivate() {
 // messages move to the new profile, and are no longer sent under the old name.
 func (d *persistence) openProfileOf(place, name string) {
 	before, refusedHere := d.st.Save(), false
-	before.User, refusedHere = strings.CutSuffix(d.refused, "@"+place)
+	before.User, refusedHere = strings.CutSuffix(d.rejectedProfile, "@"+place)
 	if refusedHere {
 		*d.st = d.st.FailInherited("you took it along as " + name)
 	}

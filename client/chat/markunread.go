@@ -20,8 +20,8 @@ import (
 // undoReadWindow is how long a second readAll undoes the first even if new messages have arrived.
 const undoReadWindow = 30 * time.Second
 
-// allRead is the undo information for readAll.
-type allRead struct {
+// readAllUndo is the undo information for readAll.
+type readAllUndo struct {
 	before comms.Marks // previous marks of the rooms that had unread messages
 	at     time.Time
 }
@@ -76,15 +76,15 @@ func (t *readMarks) handleUnreadFact(fact comms.Fact) {
 	}
 }
 
-// endUnread clears the active room's unread mark on all clients once the room has been read.
-func (t *readMarks) endUnread() {
-	if endsUnread(*t.st) {
+// clearUnreadMark clears the active room's unread mark on all clients once the room has been read.
+func (t *readMarks) clearUnreadMark() {
+	if unreadMarkIsObsolete(*t.st) {
 		t.shareUnread([]comms.Fact{{Key: comms.FactUnread + t.st.Active}})
 	}
 }
 
-// endsUnread reports whether the open room is marked as unread and has now been read.
-func endsUnread(st state.State) bool {
+// unreadMarkIsObsolete reports whether the open room is marked as unread and has now been read.
+func unreadMarkIsObsolete(st state.State) bool {
 	r := st.Current()
 	return r.Joined && !r.LeftUnread && r.Unread() == 0 && st.Personal.LeavesUnread(r.Name)
 }
@@ -93,8 +93,8 @@ func endsUnread(st state.State) bool {
 // previous call.
 func (t *readMarks) readAll() {
 	news, now := t.st.News(), t.opts.Now()
-	if last := t.allRead; last.before != nil && (len(news) == 0 || now.Sub(last.at) < undoReadWindow) {
-		t.allRead = allRead{}
+	if last := t.undo; last.before != nil && (len(news) == 0 || now.Sub(last.at) < undoReadWindow) {
+		t.undo = readAllUndo{}
 		t.leaveUnread(last.before)
 		t.Say("unread again: %s", t.summarizeRooms(last.before))
 		return
@@ -103,7 +103,7 @@ func (t *readMarks) readAll() {
 		t.Say("nothing is unread")
 		return
 	}
-	t.allRead = allRead{news, now}
+	t.undo = readAllUndo{news, now}
 	*t.st = t.st.ReadAll()
 	var facts []comms.Fact
 	for room := range news {
@@ -112,7 +112,7 @@ func (t *readMarks) readAll() {
 		}
 	}
 	t.shareUnread(facts)
-	t.Say("marked as read: %s%s", t.summarizeRooms(news), t.hint("; ", "read-all", "undoes that"))
+	t.Say("marked as read: %s%s", t.summarizeRooms(news), t.keyHint("; ", "read-all", "undoes that"))
 }
 
 // summarizeRooms lists the rooms' names. For five or more, it names three and counts the rest.

@@ -58,18 +58,18 @@ func (c *core) orShowError(err error, then func()) func() {
 
 // printResult runs a request in the background, and prints its result in the room that is active at the time of the
 // call.
-func (c *core) printResult(question func(context.Context) (text string, err error)) {
+func (c *core) printResult(request func(context.Context) (text string, err error)) {
 	active := c.st.Active
 	c.effects.Request(func(ctx context.Context) func() {
-		text, err := question(ctx)
+		text, err := request(ctx)
 		return c.orShowError(err, func() { c.printIn(active, text) })
 	})
 }
 
-// hint returns the key of an action and its description, preceded by after. It returns "" if the action has no key.
-func (c *core) hint(after, action, description string) string {
+// keyHint returns the key of an action and its description, preceded by after. It returns "" if the action has no key.
+func (c *core) keyHint(separator, action, description string) string {
 	if c.opts.KeyOf == nil || c.opts.KeyOf(action) == "" {
 		return ""
 	}
-	return after + c.opts.KeyOf(action) + " " + description
+	return separator + c.opts.KeyOf(action) + " " + description
 }

@@ -25,28 +25,30 @@ func (c *Controller) Send(o Outgoing, views Views) bool {
 	if err := comms.CheckRoomName(o.Room); err != nil {
 		return c.refuse("%v", err)
 	}
-	return command.Run(&sender{commands{c, views}, o}, o.Line)
+	return command.Run(&outgoingRunner{commands{c, views}, o}, o.Line)
 }
 
-// sender runs one Outgoing line.
-type sender struct {
+// outgoingRunner runs one Outgoing line.
+type outgoingRunner struct {
 	commands
 	line Outgoing
 }
 
 // State returns the state as if the line's room were active.
-func (s *sender) State() state.State {
+func (s *outgoingRunner) State() state.State {
 	st := s.st.Update(s.line.Room, func(*state.Room) {})
 	st.Active = s.line.Room
 	return st
 }
 
 // Write opens a direct conversation and posts a record there.
-func (s *sender) Write(p client.Pending) bool { return s.mayWrite() && s.Open(p.Room) && s.Post(p) }
+func (s *outgoingRunner) Write(p client.Pending) bool {
+	return s.maySendDirectMessage() && s.Open(p.Room) && s.Post(p)
+}
 
 // Post queues a record under the line's ID. Queued records are always sent as repeats, so the shard looks for the ID
 // among the records after Seen. It skips a record that the state already has, whether waiting, failed or stored.
-func (s *sender) Post(p client.Pending) bool {
+func (s *outgoingRunner) Post(p client.Pending) bool {
 	if err := state.CheckText(p.Kind, p.Content); err != nil {
 		return s.refuse("%v", err)
 	}

@@ -34,14 +34,14 @@ type persistence struct {
 	runDetached func(work func(ctx context.Context)) // see Options.RunDetached
 	fetched     *remoteState                         // the saved state that the last login found; nil for guests and local users
 
-	saver     saver            // profile or remote; nil: neither is open, or the user is a guest
-	profile   *profile.Profile // local storage, including the room cache; nil for remote users
-	remote    *remoteState     // storage in the cluster; nil for local users
-	name      string           // profile name, user@place; see profile.Place
-	blocked   error            // why the profile is not writable; nil if it is
-	refused   string           // name of the profile whose username the routers reject; empty if none
-	lost      error            // errors from saving previously open profiles
-	lastSaved state.Saved      // the state last loaded or saved
+	saver           saver            // profile or remote; nil: neither is open, or the user is a guest
+	profile         *profile.Profile // local storage, including the room cache; nil for remote users
+	remote          *remoteState     // storage in the cluster; nil for local users
+	name            string           // profile name, user@place; see profile.Place
+	readOnlyErr     error            // why the profile is not writable; nil if it is
+	rejectedProfile string           // name of the profile whose username the routers reject; empty if none
+	saveErrs        error            // errors from saving previously open profiles
+	lastSaved       state.Saved      // the state last loaded or saved
 
 	savedAt   time.Time             // time of the last save; zero: save after the next frame
 	savedText string                // text form of the last saved state, to detect changes
@@ -63,17 +63,17 @@ func (d *persistence) openProfile(place, name string) bool {
 		problems = append(problems, lost.Error())
 	}
 	d.name, d.savedText, d.st.User = name+"@"+place, "", name
-	if d.blocked = nil; d.opts.Remote {
+	if d.readOnlyErr = nil; d.opts.Remote {
 		d.remote = d.fetched
 		d.saver = d.remote
 	} else {
-		d.profile, d.blocked = profile.Open(d.name)
+		d.profile, d.readOnlyErr = profile.Open(d.name)
 		d.saver = d.profile
 	}
-	unusable := d.blocked != nil && !errors.Is(d.blocked, profile.ErrInUse)
+	unusable := d.readOnlyErr != nil && !errors.Is(d.readOnlyErr, profile.ErrInUse)
 	saved, err := d.saver.Load()
-	if d.blocked = cmp.Or(d.blocked, err); d.blocked != nil {
-		problems = append(problems, d.blocked.Error())
+	if d.readOnlyErr = cmp.Or(d.readOnlyErr, err); d.readOnlyErr != nil {
+		problems = append(problems, d.readOnlyErr.Error())
 	}
 	if unusable {
 		problems = append(problems, "nothing you write is saved")
@@ -99,7 +99,7 @@ func (d *persistence) leaveProfile() (lost error) {
 	}
 	d.selection.Select(0) // drop a pending delete command, since the selection is not restored
 	if lost = d.save(true); lost != nil {
-		d.lost = errors.Join(d.lost, lost)
+		d.saveErrs = errors.Join(d.saveErrs, lost)
 		d.Say("%v", lost)
 	}
 	d.closeProfile()
@@ -120,13 +120,13 @@ func (d *persistence) closeProfile() {
 
 // save saves any changes if saveEvery has passed or end is set. It returns an error only if end is set and text that
 // the user wrote is lost.
-func (d *persistence) save(end bool) (err error) {
-	if d.saver == nil || !end && time.Since(d.savedAt) < saveEvery {
+func (d *persistence) save(final bool) (err error) {
+	if d.saver == nil || !final && time.Since(d.savedAt) < saveEvery {
 		return nil
 	}
 	d.savedAt = time.Now()
-	saved, failed := d.saved(), d.blocked
-	if text := fmt.Sprintf("%+v", saved); d.blocked == nil && text != d.savedText {
+	saved, failed := d.stateToSave(), d.readOnlyErr
+	if text := fmt.Sprintf("%+v", saved); d.readOnlyErr == nil && text != d.savedText {
 		if failed = d.saver.Save(saved); failed == nil {
 			d.savedText, d.lastSaved = text, saved
 		} else {
@@ -134,10 +134,10 @@ func (d *persistence) save(end bool) (err error) {
 		}
 		d.reportSave(failed)
 	}
-	if d.blocked == nil && d.profile != nil {
-		d.saveCache(end)
+	if d.readOnlyErr == nil && d.profile != nil {
+		d.saveCache(final)
 	}
-	if written := saved.DescribeUnsaved(d.lastSaved); end && failed != nil && written != "" {
+	if written := saved.DescribeUnsaved(d.lastSaved); final && failed != nil && written != "" {
 		return fmt.Errorf("%s could not be kept: %w", written, failed)
 	}
 	return nil
@@ -161,9 +161,9 @@ func (d *persistence) reportSave(failed error) {
 	}
 }
 
-// saved returns the state to restore at the next start.
-func (d *persistence) saved() state.Saved {
-	saved := d.reads.received().Save()
+// stateToSave returns the state to restore at the next start.
+func (d *persistence) stateToSave() state.Saved {
+	saved := d.reads.confirmedState().Save()
 	if d.opts.Remote {
 		saved.Settings = d.config.Text()
 	}
@@ -194,7 +194,7 @@ func (c *Controller) UnsentText() string {
 // saveCache writes changed rooms to the cache: all of them if end is set, and otherwise one per call, since a key
 // press may be waiting. It removes rooms that the user has left, because the client no longer learns of deletions in
 // them.
-func (d *persistence) saveCache(end bool) {
+func (d *persistence) saveCache(final bool) {
 	for name := range d.cached {
 		if r := d.st.Room(name); r == nil || r.Place == 0 {
 			delete(d.cached, name)
@@ -209,7 +209,7 @@ func (d *persistence) saveCache(end bool) {
 	})
 	for _, r := range rooms {
 		done := d.cached[r.Name]
-		if r.Place == 0 || r.Last == done.last || !end && d.savedAt.Sub(done.at) < cacheEvery {
+		if r.Place == 0 || r.Last == done.last || !final && d.savedAt.Sub(done.at) < cacheEvery {
 			continue
 		}
 		records := r.Records(cachedRecords)
@@ -220,7 +220,7 @@ func (d *persistence) saveCache(end bool) {
 		if err := d.profile.SaveRoom(r.Name, records, r.Last); err != nil {
 			d.opts.Logger.Warn("save a room", "room", r.Name, "err", err)
 		}
-		if !end {
+		if !final {
 			return
 		}
 	}

@@ -24,14 +24,14 @@ var errNoSpace = errors.New("there is no space")
 // remoteState saves a remote user's state in the personal room (comms.FactVisit), where a client on any gateway finds
 // it. If several clients are running, the one that the user used last wins.
 type remoteState struct {
-	found   state.Saved // the state that the previous client saved
+	loaded  state.Saved // the state that the previous client saved
 	loadErr error       // why that state is unreadable; nil if it is readable
 
 	seen       state.Saved // the state at the last Save, or when another client stored its own
 	text       string      // the encoded state to store next
 	stored     string      // the encoded state that this client last stored or is storing
-	since      time.Time   // time of the oldest unstored user change; zero if none
-	doneAt     time.Time   // time of the latest user change
+	dirtySince time.Time   // time of the oldest unstored user change; zero if none
+	changedAt  time.Time   // time of the latest user change
 	superseded bool        // another client has stored its state, and the user has been idle here since
 	storing    bool        // a store request is pending
 	failure    error       // why the last store failed; nil if it succeeded
@@ -39,9 +39,9 @@ type remoteState struct {
 
 // loadRemoteState fetches the state that the user's previous client saved. There is none if the name was unregistered
 // before this login (wasFree).
-func loadRemoteState(ctx context.Context, s *client.Session, wasFree bool) *remoteState {
+func loadRemoteState(ctx context.Context, s *client.Session, justRegistered bool) *remoteState {
 	v := &remoteState{}
-	if wasFree {
+	if justRegistered {
 		return v
 	}
 	ctx, cancel := context.WithTimeout(ctx, RequestTimeout)
@@ -49,7 +49,7 @@ func loadRemoteState(ctx context.Context, s *client.Session, wasFree bool) *remo
 	facts, err := s.Facts(ctx, comms.PersonalRoom(s.User()))
 	for _, fact := range facts {
 		if fact.Key == comms.FactVisit {
-			err = json.Unmarshal([]byte(comms.ParseVisit(fact.Value).Text), &v.found)
+			err = json.Unmarshal([]byte(comms.ParseVisit(fact.Value).Text), &v.loaded)
 		}
 	}
 	if err != nil {
@@ -60,8 +60,8 @@ func loadRemoteState(ctx context.Context, s *client.Session, wasFree bool) *remo
 
 // Load implements saver.
 func (v *remoteState) Load() (state.Saved, error) {
-	v.seen = v.found
-	return v.found, v.loadErr
+	v.seen = v.loaded
+	return v.loaded, v.loadErr
 }
 
 // Save implements saver. It only buffers the state; storeRemoteState sends it.
@@ -70,11 +70,11 @@ func (v *remoteState) Save(s state.Saved) error {
 	switch {
 	case !done && v.superseded:
 		return nil
-	case done && v.since.IsZero():
-		v.since = now
+	case done && v.dirtySince.IsZero():
+		v.dirtySince = now
 		fallthrough
 	case done:
-		v.doneAt = now
+		v.changedAt = now
 	}
 	text, kept := s.EncodeWithin(comms.MaxContent)
 	v.text, v.seen, v.superseded = text, s, false
@@ -86,21 +86,21 @@ func (v *remoteState) Save(s state.Saved) error {
 
 // handleFact handles a state that one of the user's clients has stored. s is this client's current state.
 func (v *remoteState) handleFact(fact comms.Fact, s state.Saved) {
-	if comms.ParseVisit(fact.Value).Text != v.stored && v.since.IsZero() {
+	if comms.ParseVisit(fact.Value).Text != v.stored && v.dirtySince.IsZero() {
 		v.seen, v.text, v.superseded = s, v.stored, true
 	}
 }
 
 // isDue reports whether the buffered state should be stored now.
 func (v *remoteState) isDue(now time.Time) bool {
-	return !v.storing && !v.since.IsZero() && (now.Sub(v.doneAt) >= remoteSaveIdle || now.Sub(v.since) >= remoteSaveMaxDelay)
+	return !v.storing && !v.dirtySince.IsZero() && (now.Sub(v.changedAt) >= remoteSaveIdle || now.Sub(v.dirtySince) >= remoteSaveMaxDelay)
 }
 
-// store returns a function that stores the state last passed to Save. The function may run after the state has
+// prepareStore returns a function that stores the state last passed to Save. The function may run after the state has
 // changed or the client has exited.
-func (v *remoteState) store(s *client.Session) func(ctx context.Context) error {
+func (v *remoteState) prepareStore(s *client.Session) func(ctx context.Context) error {
 	text := v.text
-	v.stored, v.since = text, time.Time{}
+	v.stored, v.dirtySince = text, time.Time{}
 	return func(ctx context.Context) error {
 		err := s.SetFact(ctx, comms.PersonalRoom(s.User()), comms.Fact{Key: comms.FactVisit, Value: text})
 		if refused := (*client.RefusedError)(nil); errors.As(err, &refused) && refused.Code == comms.CodeBadField {
@@ -116,7 +116,7 @@ func (d *persistence) storeRemoteState() {
 	if v == nil || d.session == nil || !v.isDue(time.Now()) {
 		return
 	}
-	store := v.store(d.session)
+	store := v.prepareStore(d.session)
 	v.storing = true
 	d.effects.Request(func(ctx context.Context) func() {
 		err := store(ctx)
@@ -125,7 +125,7 @@ func (d *persistence) storeRemoteState() {
 			v.storing, v.failure = false, nil
 			switch {
 			case late: // retry
-				v.since, v.doneAt = time.Now(), time.Now()
+				v.dirtySince, v.changedAt = time.Now(), time.Now()
 			case err != nil: // retry after the user's next change
 				v.stored, v.failure = "", err
 				d.savedText = "" // make save report the failure
@@ -145,10 +145,10 @@ func (d *persistence) closeSession() (stored <-chan error) {
 		d.effects.Go(func() { result <- s.Close() })
 		return result
 	}
-	if v.since.IsZero() && !v.storing { // only read positions changed, so the caller need not wait
+	if v.dirtySince.IsZero() && !v.storing { // only read positions changed, so the caller need not wait
 		result <- nil
 	}
-	store := v.store(s)
+	store := v.prepareStore(s)
 	d.runDetached(func(ctx context.Context) {
 		err := store(ctx)
 		s.Close()

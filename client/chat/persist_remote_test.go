@@ -15,7 +15,7 @@ func TestLastUsedClientsRemoteStateWins(t *testing.T) {
 	draft := func(text string, read uint64) state.Saved {
 		return state.Saved{Active: "go", Rooms: map[string]state.SavedRoom{"go": {Draft: text, Read: read}}}
 	}
-	laptop, phone := &remoteState{found: draft("at home", 1)}, &remoteState{found: draft("at home", 1)}
+	laptop, phone := &remoteState{loaded: draft("at home", 1)}, &remoteState{loaded: draft("at home", 1)}
 	here := map[*remoteState]state.Saved{}
 	for _, v := range []*remoteState{laptop, phone} {
 		here[v], _ = v.Load()
@@ -41,7 +41,7 @@ func TestLastUsedClientsRemoteStateWins(t *testing.T) {
 		}
 		isDue := step.at.isDue(time.Now().Add(remoteSaveIdle))
 		if (isDue || step.ends) && step.at.text != step.at.stored {
-			step.at.store(nil)
+			step.at.prepareStore(nil)
 			kept = step.at.text
 			for v, s := range here {
 				v.handleFact(comms.Fact{Key: comms.FactVisit, Value: comms.Visit{Seq: 1, Text: kept}.String()}, s)

@@ -48,25 +48,25 @@ func PersonalFacts(ctx context.Context, s *client.Session) ([]comms.Fact, error)
 }
 
 // ShareJoined records a joined private room in the personal room, so that the user's other clients join it too.
-func ShareJoined(known state.Personal, room string, effects *Effects, s *client.Session) {
-	if comms.IsPrivate(room) && !known.IsIn(room) {
-		setPersonal(known, []comms.Fact{{Key: comms.FactRoom + room, Value: "yes"}}, effects, s)
+func ShareJoined(personal state.Personal, room string, effects *Effects, s *client.Session) {
+	if comms.IsPrivate(room) && !personal.IsIn(room) {
+		setPersonalFacts(personal, []comms.Fact{{Key: comms.FactRoom + room, Value: "yes"}}, effects, s)
 	}
 }
 
 // ShareLeft makes the user's other clients leave a private room too. It also clears any invitation, which would
 // otherwise bring the room back.
-func ShareLeft(known state.Personal, room string, effects *Effects, s *client.Session) {
+func ShareLeft(personal state.Personal, room string, effects *Effects, s *client.Session) {
 	var changes []comms.Fact
-	for _, fact := range known.About(room) {
+	for _, fact := range personal.About(room) {
 		changes = append(changes, comms.Fact{Key: fact.Key})
 	}
-	setPersonal(known, changes, effects, s)
+	setPersonalFacts(personal, changes, effects, s)
 }
 
-// setPersonal changes facts of the user's personal room in the background.
-func setPersonal(known state.Personal, changes []comms.Fact, effects *Effects, s *client.Session) {
-	if !known.Known || len(changes) == 0 {
+// setPersonalFacts changes facts of the user's personal room in the background.
+func setPersonalFacts(personal state.Personal, changes []comms.Fact, effects *Effects, s *client.Session) {
+	if !personal.Known || len(changes) == 0 {
 		return
 	}
 	effects.Start(func(ctx context.Context) func() {

@@ -104,7 +104,7 @@ func (c *Controller) postAgain(room string, l state.Line) {
 // postQueued submits a room's queued records to the session, joining the room first if necessary.
 func (c *Controller) postQueued(room string) {
 	if r := c.st.Room(room); c.session != nil && r.In() && !r.Joining {
-		c.submit(room)
+		c.submitQueuedRecords(room)
 	} else {
 		c.join(room)
 	}

@@ -24,21 +24,21 @@ func (c *Controller) trimConversations(joined string) {
 	}
 }
 
-// joinPersonal joins the user's personal room, and then the private rooms. For a new account it waits until the
+// joinPersonalRoom joins the user's personal room, and then the private rooms. For a new account it waits until the
 // active room is shown, because creating the personal room is the slowest step of a first login.
-func (c *Controller) joinPersonal() {
+func (c *Controller) joinPersonalRoom() {
 	c.st.Personal, c.reads = c.st.Personal.Remembered(), readMarks{core: c.core} // discard the previous login's data
 	c.pushFailure = ""
 	switch {
 	case !c.session.Own():
 		c.st.Personal = state.Personal{} // guests have no ignore list
 	case !c.login.newName:
-		c.readPersonal()
+		c.loadPersonalRoom()
 	}
 }
 
-// readPersonal joins the user's personal room and applies its facts.
-func (c *Controller) readPersonal() {
+// loadPersonalRoom joins the user's personal room and applies its facts.
+func (c *Controller) loadPersonalRoom() {
 	c.login.newName = false
 	s := c.session
 	c.effects.Start(func(ctx context.Context) func() {
@@ -49,9 +49,9 @@ func (c *Controller) readPersonal() {
 				return
 			}
 			*c.st = c.st.WithPersonal(facts)
-			c.joinPrivate()
+			c.joinPrivateRooms()
 			for _, fact := range facts { // join first, because read marks apply only to known rooms
-				c.followFact(fact, true)
+				c.syncPrivateRoom(fact, true)
 			}
 			for _, fact := range facts {
 				c.reads.handleReadFact(fact, state.State.ReadBefore)
@@ -62,8 +62,8 @@ func (c *Controller) readPersonal() {
 	})
 }
 
-// joinPrivate joins the saved private rooms, except those that another of the user's clients has since left.
-func (c *Controller) joinPrivate() {
+// joinPrivateRooms joins the saved private rooms, except those that another of the user's clients has since left.
+func (c *Controller) joinPrivateRooms() {
 	for _, r := range c.st.Rooms {
 		out := r.Place > 0 && !r.Joined && !r.Joining && len(r.Unposted()) == 0
 		switch {
@@ -78,13 +78,13 @@ func (c *Controller) joinPrivate() {
 	}
 }
 
-// applyPersonal handles an event of the user's personal room. It returns false for other events.
-func (c *Controller) applyPersonal(e client.Event) bool {
+// applyPersonalRoomEvent handles an event of the user's personal room. It returns false for other events.
+func (c *Controller) applyPersonalRoomEvent(e client.Event) bool {
 	if !comms.IsPersonal(state.RoomOf(e)) {
 		return false
 	}
 	if _, is := e.(client.Cut); is { // the records of recent changes may be gone
-		c.readPersonal()
+		c.loadPersonalRoom()
 	}
 	if told, is := e.(client.FactTold); is {
 		c.handlePushFailure(told)
@@ -110,9 +110,9 @@ func (c *Controller) applyPersonal(e client.Event) bool {
 		c.reads.handleUnreadFact(fact)
 	}
 	c.reads.handleReadFact(fact, state.State.ReadElsewhere)
-	c.followFact(fact, false)
+	c.syncPrivateRoom(fact, false)
 	if c.persist.remote != nil && fact.Key == comms.FactVisit {
-		c.persist.remote.handleFact(fact, c.persist.saved())
+		c.persist.remote.handleFact(fact, c.persist.stateToSave())
 	}
 	ReportIgnored(fact, c.Say)
 	if m.User != c.st.User && fact.Value != "" {
@@ -121,17 +121,17 @@ func (c *Controller) applyPersonal(e client.Event) bool {
 			text = "invites you to " + c.st.Label(room)
 			c.Say("%s %s", m.User, text) // a direct message announces itself
 		}
-		if !c.isQuiet() && c.invitationAlerts.allow(m.User, c.opts.Now()) {
+		if !c.inQuietHours() && c.invitationAlerts.allow(m.User, c.opts.Now()) {
 			c.emit(Alert{Ring: true, Show: true, Title: m.User, Text: text})
 		}
 	}
 	return true
 }
 
-// followFact joins or leaves a private room, as a fact of the user's personal room says. In a room that is new
+// syncPrivateRoom joins or leaves a private room, as a fact of the user's personal room says. In a room that is new
 // to this client, messages count as unread unless a read mark covers them. The exception is a room that another of the
 // user's clients joins while this one runs (not atLogin): the user is looking at it there.
-func (c *Controller) followFact(fact comms.Fact, atLogin bool) {
+func (c *Controller) syncPrivateRoom(fact comms.Fact, atLogin bool) {
 	room := fact.PrivateRoom()
 	if room == "" {
 		return
@@ -148,13 +148,13 @@ func (c *Controller) followFact(fact comms.Fact, atLogin bool) {
 	}
 }
 
-// evict forgets a private room to which the user has no access, including its messages and the user's drafts.
-func (c *Controller) evict(room string) {
+// forgetPrivateRoom forgets a private room to which the user has no access, including its messages and the user's drafts.
+func (c *Controller) forgetPrivateRoom(room string) {
 	reason, active := "there is no room "+c.st.Label(room)+" for you", c.st.Active
 	if r := c.st.Room(room); r != nil && r.Visited {
 		reason = c.st.NotIn(room) + " any more"
 	}
-	if c.search.forget(room); room == active {
+	if c.search.forgetRoom(room); room == active {
 		c.search.End()
 	}
 	ShareLeft(c.st.Personal, room, c.effects, c.session)
@@ -186,7 +186,7 @@ func (c *Controller) abortConversation(room, reason string) {
 		*c.st = c.st.Edit(func(in lineedit.Input) lineedit.Input { return in.Set(line) })
 	} else {
 		*c.st = c.st.Remember(line)
-		reason += c.hint("; ", "history-older", "brings back what you wrote")
+		reason += c.keyHint("; ", "history-older", "brings back what you wrote")
 	}
 	c.join(c.st.Active)
 	c.Say("%s", reason)
@@ -211,10 +211,10 @@ func (c *commands) Invite(user, room string) {
 
 // Write opens a direct conversation and posts a record there.
 func (c *commands) Write(record client.Pending) bool {
-	return c.mayWrite() && c.Open(record.Room) && c.Post(record)
+	return c.maySendDirectMessage() && c.Open(record.Room) && c.Post(record)
 }
 
-// mayWrite reports whether the user may send direct messages. If not, it shows the reason.
-func (c *commands) mayWrite() bool {
+// maySendDirectMessage reports whether the user may send direct messages. If not, it shows the reason.
+func (c *commands) maySendDirectMessage() bool {
 	return c.session == nil || c.session.Own() || c.refuse("%s", c.accountRequiredText())
 }

@@ -24,52 +24,52 @@ func init() {
 
 func newProbe(c *Controller) chatprobe.Probe {
 	return chatprobe.Probe{
-		Resume:         c.resume,
+		Resume:         c.restoreAndLogIn,
 		LogIn:          c.logIn,
-		LoginFailed:    c.loginFailed,
+		LoginFailed:    c.handleLoginFailure,
 		LoginNumber:    &c.login.number,
-		RoomsAreListed: &c.login.listed,
+		RoomsAreListed: &c.login.roomsListed,
 		RoomsListedAt:  &c.roomsListed,
 		Session:        &c.session,
 		SessionEvents:  &c.sessionEvents,
 		EndSession:     c.endSession,
 		Welcome: func(notice string, isNew bool) {
-			c.login = loginAttempt{accountNotice: notice, showWelcome: isNew, listed: true}
+			c.login = loginAttempt{accountNotice: notice, showWelcome: isNew, roomsListed: true}
 			c.printAccountNotice()
 		},
-		OpenFirst:       c.openFirst,
+		OpenFirst:       c.openInitialRoom,
 		OpenRoom:        c.openRoom,
 		HandleJoinError: c.handleJoinError,
-		Evict:           c.evict,
-		ReadPersonal:    c.readPersonal,
+		Evict:           c.forgetPrivateRoom,
+		ReadPersonal:    c.loadPersonalRoom,
 
-		ActiveAt:    &c.attention.keyAt,
+		ActiveAt:    &c.attention.lastInputAt,
 		StaleInput:  &c.staleInput,
 		ApplyConfig: c.applyConfig,
 		ShowError:   c.showError,
 		PrintResult: c.printResult,
-		KeepEdit:    (&commands{Controller: c}).keepEdit,
-		Alerts:      c.alerts,
+		KeepEdit:    (&commands{Controller: c}).restoreRejectedEdit,
+		Alerts:      c.shouldAlert,
 
 		LoadPage:       c.history.loadPage,
 		MergePage:      c.history.mergePage,
 		LoadMissed:     c.history.loadMissed,
 		LoadScrolled:   c.history.loadScrolled,
-		LoadToFill:     c.history.loadToFill,
+		LoadToFill:     c.history.loadToFillScreen,
 		FillHole:       c.history.fillHole,
 		FillingHole:    c.history.fillingHole,
 		ReportCaughtUp: c.history.reportCaughtUp,
-		FetchRole:      c.history.fetchRole,
+		FetchRole:      c.history.fetchOwnerRole,
 
-		ShareRead:   c.reads.shareRead,
+		ShareRead:   c.reads.syncReadMarks,
 		SharedMarks: c.reads.shared,
 		ResetMarks: func(shared comms.Marks, now time.Time) {
 			c.reads = readMarks{core: c.core}
-			c.reads.record(shared, now)
+			c.reads.mergeShared(shared, now)
 		},
 		InitReceipt:    c.reads.initReceipt,
 		RequestReceipt: c.reads.requestReceipt,
-		Received:       c.reads.received,
+		Received:       c.reads.confirmedState,
 		Pinging:        c.reads.receipts.pinging,
 
 		OpenProfile:  c.persist.openProfile,
@@ -77,7 +77,7 @@ func newProbe(c *Controller) chatprobe.Probe {
 		Profile:      c.persist.profile,
 		ProfileName:  &c.persist.name,
 		Save:         c.persist.save,
-		Saved:        c.persist.saved,
+		Saved:        c.persist.stateToSave,
 		SavedAt:      &c.persist.savedAt,
 		SetCachedAt:  func(room string, at time.Time) { c.persist.cached[room] = cachedRoom{at: at} },
 		SaveRemotely: func() { c.persist.saver = &remoteState{} },

@@ -16,7 +16,7 @@ const awayAfter = 5 * time.Minute
 
 // isAway reports whether the front end is unfocused or idle.
 func (c *core) isAway() bool {
-	return c.st.Blurred || c.opts.Now().Sub(c.attention.keyAt) > awayAfter
+	return c.st.Blurred || c.opts.Now().Sub(c.attention.lastInputAt) > awayAfter
 }
 
 // Phone runs /phone, which sends push notifications to the URL of an ntfy topic. "off" disables them, and "" prints

@@ -34,7 +34,7 @@ func (c *commands) Create(name, description string) bool {
 	if comms.IsPrivate(name) && !c.session.Own() {
 		return c.refuse("%s", c.accountRequiredText())
 	}
-	s, keys := c.session, c.attention.keys
+	s, keys := c.session, c.attention.inputCount
 	c.effects.Request(func(ctx context.Context) func() {
 		err := s.Create(ctx, name, description)
 		if errors.Is(err, client.ErrRoomExists) {
@@ -42,7 +42,7 @@ func (c *commands) Create(name, description string) bool {
 		}
 		return c.orShowError(err, func() {
 			*c.st = c.st.WithRooms([]comms.Room{{Name: name, Description: description}})
-			if c.attention.keys != keys {
+			if c.attention.inputCount != keys {
 				c.Say("%s is created; %s opens it", c.st.Label(name), c.st.ReopenCommand(name))
 				return
 			}
@@ -57,7 +57,7 @@ func (c *commands) Create(name, description string) bool {
 
 // SetFact changes a room setting (a fact). If the user lacks permission but runs the cluster, it grants the user the
 // operator role and retries.
-func (c *commands) SetFact(room string, fact comms.Fact, only string, then ...comms.Fact) {
+func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string, then ...comms.Fact) {
 	s := c.session
 	_, ofMessages := fact.Messages()
 	_, reacts := fact.Reaction()
@@ -66,9 +66,9 @@ func (c *commands) SetFact(room string, fact comms.Fact, only string, then ...co
 	user, isRole := strings.CutPrefix(fact.Key, comms.FactRole)
 	seen := isRole && c.st.HasSeen(room, user) // check now, before a ban removes the user
 	c.effects.RequestWithTimeout(timeout, func(ctx context.Context) func() {
-		err := setFact(ctx, s, room, only, append([]comms.Fact{fact}, then...))
-		if takesOwner && c.becameOperator(ctx, s, err) {
-			err = setFact(ctx, s, room, only, append([]comms.Fact{fact}, then...))
+		err := setFact(ctx, s, room, requiredSanction, append([]comms.Fact{fact}, then...))
+		if takesOwner && c.grantOperatorIfDenied(ctx, s, err) {
+			err = setFact(ctx, s, room, requiredSanction, append([]comms.Fact{fact}, then...))
 		}
 		notice := ""
 		if err == nil {
@@ -78,7 +78,7 @@ func (c *commands) SetFact(room string, fact comms.Fact, only string, then ...co
 			switch {
 			case err != nil:
 				c.showError(err)
-				c.keepEdit(room, fact)
+				c.restoreRejectedEdit(room, fact)
 			case notice != "":
 				c.Say("%s", notice)
 			case isRole && fact.Value == comms.RoleBanned && room != c.st.Active: // the hints below apply only to the active room
@@ -93,9 +93,9 @@ func (c *commands) SetFact(room string, fact comms.Fact, only string, then ...co
 	})
 }
 
-// becameOperator grants the operator role to the user who runs the cluster, if err is a refusal for lack of
+// grantOperatorIfDenied grants the operator role to the user who runs the cluster, if err is a refusal for lack of
 // permission or one of the given codes. It reports whether the request should be repeated.
-func (c *core) becameOperator(ctx context.Context, s *client.Session, err error, codes ...string) bool {
+func (c *core) grantOperatorIfDenied(ctx context.Context, s *client.Session, err error, codes ...string) bool {
 	var refused *client.RefusedError
 	return c.opts.BecomeOperator != nil && s.Own() && errors.As(err, &refused) &&
 		(refused.Code == comms.CodeNotAllowed || slices.Contains(codes, refused.Code)) && c.opts.BecomeOperator(ctx, s) == nil
@@ -111,12 +111,12 @@ func (c *commands) Report(room string, seq uint64, reason string) {
 }
 
 // Clean deletes a user's recent messages in a room.
-func (c *commands) Clean(room, user string, lately time.Duration) {
+func (c *commands) Clean(room, user string, window time.Duration) {
 	s := c.session
 	c.effects.RequestWithTimeout(rewriteTimeout, func(ctx context.Context) func() {
-		text, err := DeleteRecent(ctx, s, room, user, lately)
-		if c.becameOperator(ctx, s, err) {
-			text, err = DeleteRecent(ctx, s, room, user, lately)
+		text, err := DeleteRecent(ctx, s, room, user, window)
+		if c.grantOperatorIfDenied(ctx, s, err) {
+			text, err = DeleteRecent(ctx, s, room, user, window)
 		}
 		return c.orShowError(err, func() { c.Say("%s", text) })
 	})
@@ -133,7 +133,7 @@ func (c *commands) Where(room string) {
 
 // listRooms fetches the rooms whose names begin with prefix into the room list. It shows notices only if the user
 // asked for the listing.
-func (c *Controller) listRooms(prefix string, asked bool) {
+func (c *Controller) listRooms(prefix string, userRequested bool) {
 	if prefix == "" {
 		c.roomsListed = c.opts.Now()
 	}
@@ -143,14 +143,14 @@ func (c *Controller) listRooms(prefix string, asked bool) {
 		return func() {
 			*c.st = c.st.WithRooms(rooms)
 			switch {
-			case !asked && err != nil:
+			case !userRequested && err != nil:
 				c.opts.Logger.Warn("list the rooms", "err", err)
 			case err != nil:
 				c.showError(err)
-			case asked && more:
+			case userRequested && more:
 				c.Say("only %d rooms are listed; /list PREFIX finds those whose names begin with PREFIX", len(rooms))
 			}
-			c.login.listed = true
+			c.login.roomsListed = true
 			c.printAccountNotice()
 		}
 	})

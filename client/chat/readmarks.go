@@ -21,7 +21,7 @@ const (
 // readMarks tracks the read positions that are shared with the user's other clients.
 type readMarks struct {
 	*core
-	allRead allRead // undo information for readAll
+	undo readAllUndo // undo information for readAll
 
 	shared            comms.Marks // marks sent to or received from connected clients
 	sentAt            time.Time   // when this client last sent marks
@@ -36,8 +36,8 @@ type readMarks struct {
 	receipts receipts // what a remote device has confirmed
 }
 
-// record merges read marks that this or another client has sent or stored.
-func (t *readMarks) record(marks comms.Marks, now time.Time) {
+// mergeShared merges read marks that this or another client has sent or stored.
+func (t *readMarks) mergeShared(marks comms.Marks, now time.Time) {
 	if t.shared == nil {
 		t.shared = comms.Marks{}
 	}
@@ -49,10 +49,10 @@ func (t *readMarks) record(marks comms.Marks, now time.Time) {
 	}
 }
 
-// cut clamps a room's mark after its storage has lost the records after end. Their sequence numbers will be reused.
-func (t *readMarks) cut(room string, end uint64) {
-	if told := t.shared[room]; told.Read > end {
-		t.shared[room] = comms.Mark{Read: end, Unseen: told.Unseen.Remove(end+1, comms.MaxSeq)}
+// clampToLogEnd clamps a room's mark after its storage has lost the records after end. Their sequence numbers will be reused.
+func (t *readMarks) clampToLogEnd(room string, end uint64) {
+	if shared := t.shared[room]; shared.Read > end {
+		t.shared[room] = comms.Mark{Read: end, Unseen: shared.Unseen.Remove(end+1, comms.MaxSeq)}
 	}
 }
 
@@ -62,41 +62,41 @@ func (t *readMarks) handleReadFact(fact comms.Fact, mark func(state.State, comms
 	if !fact.TellsRead() || err != nil {
 		return
 	}
-	t.record(marks, t.opts.Now())
+	t.mergeShared(marks, t.opts.Now())
 	*t.st = mark(*t.st, marks)
 }
 
-// shareRead sends new read marks to the user's other clients. It stores them once the user pauses, or after
+// syncReadMarks sends new read marks to the user's other clients. It stores them once the user pauses, or after
 // storeReadMaxDelay at the latest.
-func (t *readMarks) shareRead() {
+func (t *readMarks) syncReadMarks() {
 	if !t.needsReceipts() {
-		t.endUnread()
-	} else if endsUnread(*t.st) {
+		t.clearUnreadMark()
+	} else if unreadMarkIsObsolete(*t.st) {
 		t.receipts.stale = true
 	}
 	if !t.st.Personal.Known {
 		return
 	}
-	now, news := t.opts.Now(), comms.Marks{}
+	now, marks := t.opts.Now(), comms.Marks{}
 	tells := now.Sub(t.sentAt) >= sendReadEvery
 	if !t.isAway() {
 		t.activeAt = now
 	} else if t.pushEnabled { // send only right after the user leaves; later marks would cancel push notifications
 		tells = now.Sub(t.activeAt) < sendReadEvery
 	}
-	sawCall := t.pushEnabled && t.mentionedAt.After(t.sentAt) && !t.mentionedAt.After(t.activeAt)
+	sawMention := t.pushEnabled && t.mentionedAt.After(t.sentAt) && !t.mentionedAt.After(t.activeAt)
 	if tells {
-		for room, mark := range t.received().Marks() {
+		for room, mark := range t.confirmedState().Marks() {
 			if !t.shared[room].Covers(mark) {
-				news[room] = mark
+				marks[room] = mark
 			}
 		}
 	}
-	paused := len(news) == 0 && t.sentAt.After(t.storedAt) && now.Sub(t.sentAt) >= readPause
-	switch tell := len(news) > 0 || tells && sawCall; {
+	paused := len(marks) == 0 && t.sentAt.After(t.storedAt) && now.Sub(t.sentAt) >= readPause
+	switch tell := len(marks) > 0 || tells && sawMention; {
 	case tell && (!t.pushEnabled || t.mayCancelPush()):
-		t.sendRead(news)
-	case len(news) > 0 && t.receipts.isSilent(now): // storing does not cancel push notifications
+		t.sendRead(marks)
+	case len(marks) > 0 && t.receipts.isSilent(now): // storing does not cancel push notifications
 		t.storeRead()
 	case t.unstoredSince.IsZero():
 	case paused && now.Sub(t.storedAt) >= storeReadEvery, now.Sub(t.unstoredSince) >= storeReadMaxDelay:
@@ -119,14 +119,14 @@ func (t *readMarks) storeRead() {
 }
 
 // sendRead sends the read marks of some rooms to the user's other clients.
-func (t *readMarks) sendRead(news comms.Marks) {
+func (t *readMarks) sendRead(marks comms.Marks) {
 	s := t.session
 	t.sentAt = t.opts.Now()
-	t.record(news, t.sentAt)
+	t.mergeShared(marks, t.sentAt)
 	t.effects.Request(func(ctx context.Context) func() {
-		err := s.TellRead(ctx, news)
+		err := s.TellRead(ctx, marks)
 		return func() {
-			for room := range news {
+			for room := range marks {
 				if err != nil { // send it again
 					delete(t.shared, room)
 				}
@@ -138,7 +138,7 @@ func (t *readMarks) sendRead(news comms.Marks) {
 // prepareStoreRead snapshots the read marks and returns a function that stores them. The function may run after the
 // state has changed.
 func (t *readMarks) prepareStoreRead() func(ctx context.Context) error {
-	t.record(t.received().Marks(), t.opts.Now()) // include marks that have not been sent yet
+	t.mergeShared(t.confirmedState().Marks(), t.opts.Now()) // include marks that have not been sent yet
 	if !t.st.Personal.Known {
 		return func(context.Context) error { return nil }
 	}

@@ -20,7 +20,7 @@ type receipts struct {
 
 	mentions comms.Spans // mentions shown in the active room since the last key press
 	room     string      // the room of those mentions
-	keys     int         // attention.keys at that time
+	keys     int         // attention.inputCount at that time
 
 	frame     drawnFrame // the last frame drawn
 	stale     bool       // the next ping is due even if the frame has nothing new
@@ -66,8 +66,8 @@ func (t *readMarks) recordMentions() {
 	if last == nil || !last.Joined || !r.frame.st.Watches(last) {
 		return
 	}
-	if r.keys != t.attention.keys || r.room != last.Name {
-		r.mentions, r.room, r.keys = nil, last.Name, t.attention.keys
+	if r.keys != t.attention.inputCount || r.room != last.Name {
+		r.mentions, r.room, r.keys = nil, last.Name, t.attention.inputCount
 	}
 	for _, line := range t.st.Current().ForYou {
 		if line.Seq > last.Last && t.st.Mentioned(line.Content) {
@@ -114,11 +114,11 @@ func (t *readMarks) requestReceipt() {
 			}
 			r.pinging = false
 			t.recordReceipt(shown)
-			if shown.st.Active == t.st.Active && endsUnread(shown.st) {
-				t.endUnread()
+			if shown.st.Active == t.st.Active && unreadMarkIsObsolete(shown.st) {
+				t.clearUnreadMark()
 			}
 			r.responded = true
-			t.shareRead()
+			t.syncReadMarks()
 			r.responded = false
 		})
 	}()
@@ -171,8 +171,8 @@ func (t *readMarks) mayCancelPush() bool {
 	return false
 }
 
-// received returns the state without the reading that the device has not confirmed.
-func (t *readMarks) received() state.State {
+// confirmedState returns the state without the reading that the device has not confirmed.
+func (t *readMarks) confirmedState() state.State {
 	st := *t.st
 	for _, room := range t.st.Rooms {
 		confirmed, known := t.receipts.confirmed[room.Name]
@@ -181,7 +181,7 @@ func (t *readMarks) received() state.State {
 			st = st.Update(room.Name, func(r *state.Room) { r.Reading = confirmed })
 		}
 	}
-	if r := &t.receipts; len(r.mentions) > 0 && r.keys == t.attention.keys && st.Room(r.room) != nil {
+	if r := &t.receipts; len(r.mentions) > 0 && r.keys == t.attention.inputCount && st.Room(r.room) != nil {
 		st = st.Update(r.room, func(room *state.Room) {
 			for _, span := range r.mentions.Remove(room.Read+1, comms.MaxSeq) {
 				room.Unseen, room.Calls = room.Unseen.Add(span[0], span[1]), room.Calls.Add(span[0], span[1])

@@ -34,13 +34,13 @@ func RoomErrorText(label string, err error) string {
 }
 
 // ReportNotice returns the notice that lists who received a report.
-func ReportNotice(told []string) string {
-	return strings.Join(told, ", ") + " knows of it; only you see that"
+func ReportNotice(recipients []string) string {
+	return strings.Join(recipients, ", ") + " knows of it; only you see that"
 }
 
 // DeleteRecent deletes a user's recent messages in a room, and returns a notice about the result.
-func DeleteRecent(ctx context.Context, s *client.Session, room, user string, lately time.Duration) (text string, err error) {
-	seqs, err := s.SaidBy(ctx, room, user, time.Now().Add(-lately))
+func DeleteRecent(ctx context.Context, s *client.Session, room, user string, window time.Duration) (text string, err error) {
+	seqs, err := s.SaidBy(ctx, room, user, time.Now().Add(-window))
 	if err != nil || len(seqs) == 0 {
 		return user + " has said nothing here lately", err
 	}
@@ -49,11 +49,11 @@ func DeleteRecent(ctx context.Context, s *client.Session, room, user string, lat
 
 // SetFact applies changes to a room's settings. If only is not empty, it requires the user named in the first change
 // to be under that sanction.
-func SetFact(ctx context.Context, s *client.Session, room, only string, changes []comms.Fact) error {
-	if only != "" {
+func SetFact(ctx context.Context, s *client.Session, room, requiredSanction string, changes []comms.Fact) error {
+	if requiredSanction != "" {
 		facts, err := s.Facts(ctx, room)
-		if user := strings.TrimPrefix(changes[0].Key, comms.FactRole); err != nil || !state.HasSanction(facts, user, only) {
-			return cmp.Or(err, fmt.Errorf("%s is not %s here; px room %s lists who is", user, only, room))
+		if user := strings.TrimPrefix(changes[0].Key, comms.FactRole); err != nil || !state.HasSanction(facts, user, requiredSanction) {
+			return cmp.Or(err, fmt.Errorf("%s is not %s here; px room %s lists who is", user, requiredSanction, room))
 		}
 	}
 	set := func(fact comms.Fact) error { return s.SetFact(ctx, room, fact) }
@@ -66,8 +66,8 @@ func SetFact(ctx context.Context, s *client.Session, room, only string, changes 
 	return nil
 }
 
-// rewrite replaces SetFact for an edit or deletion of a message that may have several parts.
-func rewrite(ctx context.Context, s *client.Session, room, _ string, facts []comms.Fact) error {
+// rewriteMessage replaces SetFact for an edit or deletion of a message that may have several parts.
+func rewriteMessage(ctx context.Context, s *client.Session, room, _ string, facts []comms.Fact) error {
 	seqs, _ := facts[0].Messages()
 	return s.Rewrite(ctx, room, seqs[0], facts[0].Value)
 }
@@ -82,12 +82,12 @@ func WhereIs(ctx context.Context, s *client.Session, room, label string) (text s
 }
 
 // ChangeFunc applies changes to a room; see SetFact.
-type ChangeFunc func(ctx context.Context, s *client.Session, room, only string, changes []comms.Fact) error
+type ChangeFunc func(ctx context.Context, s *client.Session, room, requiredSanction string, changes []comms.Fact) error
 
 // ChangeFor returns the function that applies a fact, and the time that it may take.
 func ChangeFor(st state.State, room string, fact comms.Fact) (ChangeFunc, time.Duration) {
 	if st.MayHaveParts(room, fact) {
-		return rewrite, rewriteTimeout
+		return rewriteMessage, rewriteTimeout
 	}
 	return SetFact, RequestTimeout
 }

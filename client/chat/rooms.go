@@ -17,13 +17,13 @@ const joinRetryDelay = 10 * time.Second
 
 // roomCommand is the user's last command to open or leave a room.
 type roomCommand struct {
-	room string // empty: none is pending
-	keys int    // attention.keys at the time of the command
+	room       string // empty: none is pending
+	inputCount int    // attention.inputCount at the time of the command
 }
 
 // Open opens a room at the user's request.
 func (c *Controller) Open(name string) bool {
-	c.roomCommand = roomCommand{syntax.RoomName(name), c.attention.keys}
+	c.roomCommand = roomCommand{syntax.RoomName(name), c.attention.inputCount}
 	return c.openRoom(name)
 }
 
@@ -48,7 +48,7 @@ func (c *Controller) join(name string) {
 	*c.st = c.st.Update(name, func(r *state.Room) { r.Parted = false })
 	c.persist.loadCache(name)
 	if c.session == nil {
-		return // loggedIn joins it
+		return // handleLoginSuccess joins it
 	}
 	*c.st = c.st.Join(name)
 	s := c.session
@@ -72,13 +72,13 @@ func (c *Controller) join(name string) {
 // messages.
 func (c *Controller) joinsAtLogin(r *state.Room) bool {
 	if comms.IsPrivate(r.Name) && !c.st.Personal.Known && c.session != nil && c.session.Own() {
-		return false // joinPersonal joins it, unless another of the user's clients has left it
+		return false // joinPersonalRoom joins it, unless another of the user's clients has left it
 	}
 	return r.Place > 0 || r.Name == c.st.Active && !r.Parted || len(r.Unposted()) > 0
 }
 
-// submit passes a room's queued records to the session, in order.
-func (c *Controller) submit(name string) {
+// submitQueuedRecords passes a room's queued records to the session, in order.
+func (c *Controller) submitQueuedRecords(name string) {
 	for _, l := range c.st.Room(name).Unposted() {
 		if _, err := c.session.PostRecord(l.Pending(name)); err != nil {
 			c.Say("%v", err)
@@ -103,14 +103,14 @@ func (c *Controller) handleLeft(name string) {
 		c.Say("%s", c.st.LeftNotice(name))
 		return
 	}
-	c.printIn(name, fmt.Sprintf("%s; %s opens it again", c.st.LeftNotice(name), c.st.ReopenCommand(name))+c.hint(", ", "palette", "finds others"))
+	c.printIn(name, fmt.Sprintf("%s; %s opens it again", c.st.LeftNotice(name), c.st.ReopenCommand(name))+c.keyHint(", ", "palette", "finds others"))
 }
 
-// dropTyping drops keys until Enter if the active room has changed since before without the user asking, because the
+// discardInputIfRoomChanged drops keys until Enter if the active room has changed since before without the user asking, because the
 // next input may be meant for the old room. This applies even to an empty line, since the user may be between two
 // messages. Nothing is dropped if the change results from the user's command and no key was pressed since.
-func (c *Controller) dropTyping(before state.State) {
-	asked := c.roomCommand == roomCommand{before.Active, c.attention.keys} && c.opts.Now().Sub(c.attention.keyAt) < RequestTimeout
+func (c *Controller) discardInputIfRoomChanged(before state.State) {
+	asked := c.roomCommand == roomCommand{before.Active, c.attention.inputCount} && c.opts.Now().Sub(c.attention.lastInputAt) < RequestTimeout
 	if asked || c.st.Active == before.Active {
 		return
 	}
@@ -135,9 +135,9 @@ func (c *Controller) handleJoinError(name string, err error) {
 		return
 	}
 	if c.login.newName && c.session != nil { // this normally waits for the active room's first page, which will not arrive
-		c.readPersonal()
+		c.loadPersonalRoom()
 	}
-	defer c.dropTyping(*c.st)
+	defer c.discardInputIfRoomChanged(*c.st)
 	*c.st = c.st.Update(name, (*state.Room).ClearJoined)
 	var refused *client.RefusedError
 	switch {
@@ -146,7 +146,7 @@ func (c *Controller) handleJoinError(name string, err error) {
 		c.Say("%s", AccountRequiredText("/claim")) // the room may exist: the user is a guest while the cluster cannot verify accounts
 		return
 	case refused.Code == comms.CodeNoRoom && comms.IsPrivate(name):
-		c.evict(name)
+		c.forgetPrivateRoom(name)
 		return
 	case refused.Code == comms.CodeNotAllowed && state.IsConversation(name) && !c.st.Room(name).Visited:
 		c.abortConversation(name, refused.Message)
@@ -168,7 +168,7 @@ func (c *Controller) handleJoinError(name string, err error) {
 			return
 		}
 		if name == c.st.Active { // the notice fades, and would leave an empty room unexplained
-			c.printIn(name, RoomErrorText(c.st.Label(name), err)+c.hint("; ", "palette", "finds other rooms"))
+			c.printIn(name, RoomErrorText(c.st.Label(name), err)+c.keyHint("; ", "palette", "finds other rooms"))
 		}
 	}
 	c.Say("%s", RoomErrorText(c.st.Label(name), err))
@@ -176,7 +176,7 @@ func (c *Controller) handleJoinError(name string, err error) {
 
 // Leave leaves a room at the user's request.
 func (c *commands) Leave(room string) {
-	c.roomCommand = roomCommand{room, c.attention.keys}
+	c.roomCommand = roomCommand{room, c.attention.inputCount}
 	c.leaveRoom(room)
 }
 

@@ -49,7 +49,7 @@ type matches struct {
 	rooms    []string           // the rooms to search
 	text     string             // the value of State.Search for this query
 	since    int64              // oldest time to search for now, in Unix milliseconds; 0: no limit
-	stop     context.CancelFunc // cancels the pending request; nil if there is none
+	cancel   context.CancelFunc // cancels the pending request; nil if there is none
 	delay    time.Duration      // wait before the next request
 	timedOut TimedOutShards
 }
@@ -59,9 +59,9 @@ func (s *Search) Open(where Scope) {
 	switch {
 	case !s.Active() && s.core.st.Overlay != state.OverlaySearch:
 		s.query = lineedit.Input{}
-		s.searchFor(where)
+		s.startSearch(where)
 	case s.matches.scope != where:
-		s.searchFor(where)
+		s.startSearch(where)
 	}
 	s.core.st.Overlay = state.OverlaySearch
 	s.findMore()
@@ -90,7 +90,7 @@ func (s *Search) Run(text string, all bool, show func(state.Match)) bool {
 		return s.core.refuse("search for what? /search TEXT, /find TEXT")
 	case text != "" || !s.Active():
 		s.query = lineedit.NewInput(cmp.Or(text, s.core.st.Search))
-		s.searchFor(where)
+		s.startSearch(where)
 	case s.selected+1 < len(s.matches.Found):
 		s.selected++
 		show(s.matches.Found[s.selected])
@@ -104,8 +104,8 @@ func (s *Search) Run(text string, all bool, show func(state.Match)) bool {
 	return true
 }
 
-// searchFor starts a search for the current query. findMore fetches its matches.
-func (s *Search) searchFor(where Scope) {
+// startSearch starts a search for the current query. findMore fetches its matches.
+func (s *Search) startSearch(where Scope) {
 	s.cancelRequest()
 	if !s.Active() && s.core.st.Overlay != state.OverlaySearch { // otherwise only the query is changing
 		s.origin = s.viewports.Viewport()
@@ -129,8 +129,8 @@ func (s *Search) applyChange(m client.Message) {
 	}
 }
 
-// forget removes the matches of a room that the user is no longer in.
-func (s *Search) forget(room string) {
+// forgetRoom removes the matches of a room that the user is no longer in.
+func (s *Search) forgetRoom(room string) {
 	if s.matches != nil {
 		s.matches.Forget(room)
 		s.matches.rooms = slices.DeleteFunc(s.matches.rooms, func(name string) bool { return name == room })
@@ -140,8 +140,8 @@ func (s *Search) forget(room string) {
 
 // cancelRequest cancels the pending search request, if any.
 func (s *Search) cancelRequest() {
-	if s.matches != nil && s.matches.stop != nil {
-		s.matches.stop()
+	if s.matches != nil && s.matches.cancel != nil {
+		s.matches.cancel()
 	}
 }
 
@@ -158,8 +158,8 @@ func (s *Search) End() {
 	s.core.st.Search = ""
 }
 
-// drop discards the search and its results.
-func (s *Search) drop() {
+// reset discards the search and its results.
+func (s *Search) reset() {
 	s.cancelRequest()
 	*s = Search{core: s.core, viewports: s.viewports}
 	if s.core.st.Search = ""; s.core.st.Overlay == state.OverlaySearch {
@@ -183,7 +183,7 @@ func (s *Search) Edit(change func(lineedit.Input) lineedit.Input) {
 	if s.query = change(s.query); s.query.String() == before {
 		return
 	}
-	s.searchFor(s.matches.scope)
+	s.startSearch(s.matches.scope)
 	if m := s.matches; s.findLoaded(typingBudget) {
 		s.core.effects.After(searchDebounce, func() {
 			if s.isListing(m) {
@@ -234,7 +234,7 @@ func (s *Search) Results() SearchResults {
 	failed, reason := m.Failed()
 	return SearchResults{
 		Scope: m.scope, ScopeText: s.scopeText(), Rooms: m.rooms, Text: m.text, Found: m.Found, Selected: s.selected,
-		Back: m.Back(), Limited: m.since > 0, Pending: m.stop != nil, Failed: failed, Reason: reason,
+		Back: m.Back(), Limited: m.since > 0, Pending: m.cancel != nil, Failed: failed, Reason: reason,
 	}
 }
 

@@ -28,7 +28,7 @@ func (s *Search) findMore() {
 // continue.
 func (s *Search) findLoaded(timeout time.Duration) (more bool) {
 	m, began := s.matches, time.Now()
-	for m.stop == nil && m.Final() <= s.selected+2*s.core.view.Height {
+	for m.cancel == nil && m.Final() <= s.selected+2*s.core.view.Height {
 		part := m.Next()
 		switch {
 		case part == nil:
@@ -58,7 +58,7 @@ func (s *Search) requestMatches(part *state.SearchPart) {
 		timeout = PageTimeout
 	}
 	ctx, stop := context.WithTimeout(s.core.effects.Ctx, timeout)
-	m.stop = stop
+	m.cancel = stop
 	asked, question, rest := *s.core.st, part.Request(SearchPage, m.since), m.delay
 	s.core.effects.Start(func(context.Context) func() {
 		select {
@@ -70,7 +70,7 @@ func (s *Search) requestMatches(part *state.SearchPart) {
 		took := time.Since(began)
 		stop()
 		return func() {
-			m.stop, m.delay = nil, m.PauseAfter(took)
+			m.cancel, m.delay = nil, m.PauseAfter(took)
 			if err != nil {
 				m.timedOut.RecordFailure(m.Search, part.Room, shard, err)
 			} else {

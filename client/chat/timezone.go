@@ -120,8 +120,8 @@ func StoreZone(ctx context.Context, s *client.Session, fact comms.Fact) (notice 
 	return notice + " on all your devices", err
 }
 
-// zones caches the time zones of a Controller.
-type zones struct {
+// zoneCache caches the time zones of a Controller.
+type zoneCache struct {
 	name    string         // name of the account's zone
 	account *time.Location // nil: none is set, or the name is unknown
 	remote  *time.Location // zone of the remote device; nil until first used
@@ -168,5 +168,5 @@ func (c *commands) setZone(value string) bool {
 	return true
 }
 
-// local converts a time to the zone in which times are shown.
-func (c *core) local(at time.Time) time.Time { return at.In(c.Location()) }
+// inUserZone converts a time to the zone in which times are shown.
+func (c *core) inUserZone(at time.Time) time.Time { return at.In(c.Location()) }

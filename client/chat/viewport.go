@@ -4,23 +4,23 @@ import "positivity-exchange/client/state"
 
 // Viewport is a snapshot of what the chat page shows: the room, the scroll position and the selection.
 type Viewport struct {
-	room  string
-	atEnd bool   // scrolled to the end; seq and under are then zero
-	seq   uint64 // position of the lowest visible line
-	under int    // how many rows of that line are hidden
+	room       string
+	atEnd      bool   // scrolled to the end; seq and under are then zero
+	seq        uint64 // position of the lowest visible line
+	hiddenRows int    // how many rows of that line are hidden
 
-	marker   uint64 // position of the "new" divider; see state.Reading
-	new      int
-	chosen   uint64 // the selected message
-	previous string // the previously active room
+	marker      uint64 // position of the "new" divider; see state.Reading
+	newCount    int
+	selectedSeq uint64 // the selected message
+	previous    string // the previously active room
 }
 
 // Viewport returns the current viewport.
 func (c *Controller) Viewport() Viewport {
 	r := c.st.Current()
-	p := Viewport{room: r.Name, atEnd: true, marker: r.Marker, new: r.New, chosen: c.st.Chosen, previous: c.st.Previous}
+	p := Viewport{room: r.Name, atEnd: true, marker: r.Marker, newCount: r.New, selectedSeq: c.st.Chosen, previous: c.st.Previous}
 	if !r.AtEnd() && len(r.Lines) > 0 {
-		p.atEnd, p.seq, p.under = false, r.Lines[len(r.Lines)-1-r.Scroll].Position(), r.Under
+		p.atEnd, p.seq, p.hiddenRows = false, r.Lines[len(r.Lines)-1-r.Scroll].Position(), r.Under
 	}
 	return p
 }
@@ -35,14 +35,14 @@ func (c *Controller) ReturnTo(p Viewport) {
 		c.openRoom(p.room)
 		c.st.Previous = p.previous
 	}
-	c.selection.Select(p.chosen)
+	c.selection.Select(p.selectedSeq)
 	*c.st = c.st.Update(p.room, func(r *state.Room) {
 		if r.ToEnd(); !p.atEnd {
 			r.ScrollTo(p.seq, 0)
-			r.Under = p.under
+			r.Under = p.hiddenRows
 		}
 		if r.New == 0 {
-			r.Marker, r.New = p.marker, p.new
+			r.Marker, r.New = p.marker, p.newCount
 		}
 	})
 	c.ViewChanged()

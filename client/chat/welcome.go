@@ -4,12 +4,12 @@ import "fmt"
 
 // This file builds the welcome text for new users and guests.
 
-// welcome returns the text for a new user: how others connect, and what to do first. The first step comes last,
+// welcomeLines returns the text for a new user: how others connect, and what to do first. The first step comes last,
 // directly above the input line, where it is visible even on a phone.
-func (c *Controller) welcome() []string {
+func (c *Controller) welcomeLines() []string {
 	lines := []string{c.st.HowIn}
 	if others := len(c.st.Rooms) - len(c.st.Mine()); others > 0 {
-		if hint := c.hint("", "palette", fmt.Sprintf("finds %d other rooms, and people.", others)); hint != "" {
+		if hint := c.keyHint("", "palette", fmt.Sprintf("finds %d other rooms, and people.", others)); hint != "" {
 			if c.opts.CanTap != nil && c.opts.CanTap() {
 				hint += " You can tap on it below."
 			}
@@ -31,8 +31,8 @@ type Demo struct {
 	IsOpen              bool   // other machines can connect
 }
 
-// welcome returns the demo's welcome text.
-func (d *Demo) welcome() []string {
+// welcomeLines returns the demo's welcome text.
+func (d *Demo) welcomeLines() []string {
 	if d.IsOpen {
 		return []string{d.AccessInstructions, d.MonitorInstructions}
 	}

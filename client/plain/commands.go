@@ -54,7 +54,7 @@ func (p *lineClient) Post(record client.Pending) bool {
 
 // Open makes a room the target of input, joining it first if necessary.
 func (p *lineClient) Open(room string) bool {
-	if r := p.st.Room(room); r != nil && r.In() || room == p.late {
+	if r := p.st.Room(room); r != nil && r.In() || room == p.lateInitialRoom {
 		p.switchTo(room)
 	} else {
 		p.join(room)
@@ -110,14 +110,14 @@ func (p *lineClient) Quit() {
 
 // request runs question in a separate goroutine, so that events are still read, and then runs the function that it
 // returns. Input is paused meanwhile. Scripts have no timeout, because their next line may depend on the result.
-func (p *lineClient) request(question func(ctx context.Context) (then func())) {
+func (p *lineClient) request(fetch func(ctx context.Context) (then func())) {
 	p.busy = true
 	start := p.effects.Request
 	if p.Script {
 		start = p.effects.Start
 	}
 	start(func(ctx context.Context) func() {
-		then := question(ctx)
+		then := fetch(ctx)
 		return func() { p.busy = false; then() }
 	})
 }
@@ -160,10 +160,10 @@ func (p *lineClient) List(prefix string) {
 }
 
 // SetFact changes a room setting (a fact).
-func (p *lineClient) SetFact(room string, fact comms.Fact, only string, then ...comms.Fact) {
+func (p *lineClient) SetFact(room string, fact comms.Fact, requiredSanction string, then ...comms.Fact) {
 	setFact, _ := chat.ChangeFor(p.st, room, fact) // request chooses the timeout
 	p.request(func(ctx context.Context) func() {
-		err := setFact(ctx, p.Session, room, only, append([]comms.Fact{fact}, then...))
+		err := setFact(ctx, p.Session, room, requiredSanction, append([]comms.Fact{fact}, then...))
 		notice := ""
 		if err != nil {
 			notice = chat.ErrorText(err)
@@ -193,9 +193,9 @@ func (p *lineClient) Report(room string, seq uint64, reason string) {
 }
 
 // Clean deletes a user's recent messages in a room.
-func (p *lineClient) Clean(room, user string, lately time.Duration) {
+func (p *lineClient) Clean(room, user string, window time.Duration) {
 	p.request(func(ctx context.Context) func() {
-		text, err := chat.DeleteRecent(ctx, p.Session, room, user, lately)
+		text, err := chat.DeleteRecent(ctx, p.Session, room, user, window)
 		return func() {
 			if err != nil {
 				text = chat.ErrorText(err)
@@ -218,19 +218,19 @@ func (p *lineClient) Where(room string) {
 }
 
 // GoTo prints a page of messages, starting at a message number or a date.
-func (p *lineClient) GoTo(place string) bool {
-	p.withZone(func() { p.goTo(place, p.location()) })
+func (p *lineClient) GoTo(target string) bool {
+	p.withZone(func() { p.printPageAt(target, p.location()) })
 	return true
 }
 
-func (p *lineClient) goTo(place string, zone *time.Location) {
+func (p *lineClient) printPageAt(target string, zone *time.Location) {
 	asked, room, last := p.st, p.st.Active, p.st.Current().Last
 	p.request(func(ctx context.Context) func() {
 		history := func(q comms.History) (comms.HistoryPage, error) { return p.Session.History(ctx, q) }
 		if !p.Script {
 			history = chat.WithPageTimeout(p.effects.Ctx, p.Session.History)
 		}
-		seq, day, err := chat.ParseGoToTarget(place, zone)
+		seq, day, err := chat.ParseGoToTarget(target, zone)
 		if err != nil {
 			err = fmt.Errorf("%w, and shows the %d messages from there on", err, pageSize)
 		} else if !day.IsZero() {

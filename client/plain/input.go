@@ -13,17 +13,17 @@ func (p *lineClient) handleLine(line textio.InputLine) {
 	p.linesRead = line.Number
 	isCommand := strings.HasPrefix(line.Text, "/") && !strings.HasPrefix(line.Text, "//")
 	switch {
-	case p.dropsLine:
-		p.dropsLine, p.skipped = false, line.Number
+	case p.dropNextLine:
+		p.dropNextLine, p.skippedLine = false, line.Number
 		if !comms.IsBlank(line.Text) {
 			p.Say("that line was dropped, since it may be meant for another room; what you write next goes to %s", p.st.Label(p.st.Active))
 		}
 	case comms.IsBlank(line.Text):
 	case line.Part == 0 && line.More && isCommand:
 		// The rest of the command would be posted to the active room, for which it may not be meant.
-		p.skipped, p.failed = line.Number, true
+		p.skippedLine, p.failed = line.Number, true
 		p.Say("line %d of the input was not sent: a command is no longer than a message may be", line.Number)
-	case line.Number == p.skipped:
+	case line.Number == p.skippedLine:
 	case line.Part > 0 && strings.HasPrefix(line.Text, "/"):
 		command.Run(p, "/"+line.Text) // escape the slash: this part continues a message
 	default:

@@ -59,7 +59,7 @@ func Run(ctx context.Context, opts Options) error {
 		readErr = textio.ReadLines(ctx, opts.In, lines)
 	}()
 	p.join(opts.Room)
-	p.joinPersonal()
+	p.joinPersonalRoom()
 	for !p.ended || p.st.HasPending() {
 		var input <-chan textio.InputLine // nil (never ready) while input must wait for a response
 		if !p.busy && !p.ended {
@@ -97,25 +97,25 @@ const slowJoinThreshold = time.Second
 // lineClient is the running line-mode client. Only the goroutine that called Run may access its fields.
 type lineClient struct {
 	Options
-	effects     chat.Effects // runs joins and requests
-	st          state.State  // input goes to st.Active, which is empty until the first room is joined
-	outage      textio.Outage
-	first       *client.Pending  // record to post once its room is joined; may be nil
-	invitations chat.Invitations // invitations sent for direct conversations
-	search      pagedSearch      // the search that /search without arguments continues
-	systemZone  chat.SystemZone
-	zoneKnown   bool // st has the account's time zone, even if the personal room is not joined
+	effects      chat.Effects // runs joins and requests
+	st           state.State  // input goes to st.Active, which is empty until the first room is joined
+	outage       textio.Outage
+	deferredPost *client.Pending  // record to post once its room is joined; may be nil
+	invitations  chat.Invitations // invitations sent for direct conversations
+	search       pagedSearch      // the search that /search without arguments continues
+	systemZone   chat.SystemZone
+	zoneKnown    bool // st has the account's time zone, even if the personal room is not joined
 
-	linesRead int    // number of the last input line
-	dropsLine bool   // discard the next line, which may have been meant for another room
-	skipped   int    // number of the last discarded line, whose remaining parts are discarded too
-	busy      bool   // a join or request is pending; no input is read until it completes
-	opening   string // the requested room whose join is pending
-	entering  string // the joined room whose Joined event is pending; busy stays set until then
-	late      string // the initial room, if input was resumed before its join completed
-	failed    bool   // a message was not stored
-	ended     bool   // no more input is read
-	endErr    error  // why input ended early; nil if it did not
+	linesRead       int    // number of the last input line
+	dropNextLine    bool   // discard the next line, which may have been meant for another room
+	skippedLine     int    // number of the last discarded line, whose remaining parts are discarded too
+	busy            bool   // a join or request is pending; no input is read until it completes
+	opening         string // the requested room whose join is pending
+	entering        string // the joined room whose Joined event is pending; busy stays set until then
+	lateInitialRoom string // the initial room, if input was resumed before its join completed
+	failed          bool   // a message was not stored
+	ended           bool   // no more input is read
+	endErr          error  // why input ended early; nil if it did not
 
 	pushFailure string // why push notifications fail, as last printed; "" if they do not
 }
@@ -141,20 +141,20 @@ func (p *lineClient) join(room string) {
 				p.st = p.st.Update(room, func(r *state.Room) { r.Joining = false })
 			}
 			switch {
-			case room == p.late: // input was already resumed
-				if p.late = ""; err != nil {
+			case room == p.lateInitialRoom: // input was already resumed
+				if p.lateInitialRoom = ""; err != nil {
 					p.Say("%s", chat.RoomErrorText(p.st.Label(room), err))
 				}
 			case err != nil:
 				p.busy = false
 				p.joinFailed(room, err)
-				p.dropsLine = !p.Script && p.st.Current().In() && time.Since(asked) > slowJoinThreshold // the next line was probably meant for the failed room
+				p.dropNextLine = !p.Script && p.st.Current().In() && time.Since(asked) > slowJoinThreshold // the next line was probably meant for the failed room
 			default:
 				p.st = p.st.Open(room)
 				if p.busy = !p.st.Current().In(); p.busy {
 					p.entering = room // its Joined event is still to come
 				} else {
-					p.postFirst()
+					p.postDeferred()
 				}
 			}
 		}
@@ -178,7 +178,7 @@ func (p *lineClient) backlogStart(ctx context.Context, room string) *comms.Posit
 // joinFailed stays in the previous room. If the initial room fails, it becomes active anyway, and input is rejected
 // until another room is joined.
 func (p *lineClient) joinFailed(room string, err error) {
-	p.first = nil
+	p.deferredPost = nil
 	isFirst := p.st.Active == ""
 	if p.Script && (p.RoomIsExplicit || !isFirst) {
 		p.endScript(room, err)
@@ -215,7 +215,7 @@ func (p *lineClient) switchAwayFrom(left string) {
 
 // apply applies a session event to the state and prints it.
 func (p *lineClient) apply(e client.Event) {
-	if p.applyPersonal(e) {
+	if p.applyPersonalRoomEvent(e) {
 		return
 	}
 	before := p.st
@@ -227,7 +227,7 @@ func (p *lineClient) apply(e client.Event) {
 		chat.ShareJoined(p.st.Personal, e.Room, &p.effects, p.Session)
 		if e.Room == p.entering {
 			p.entering, p.busy = "", false
-			p.postFirst()
+			p.postDeferred()
 		}
 		p.printJoined(e)
 		if e.Keeps > 0 {
@@ -286,7 +286,7 @@ func (p *lineClient) printJoined(e client.Joined) {
 func (p *lineClient) printRecord(m client.Message) {
 	line := state.Line{Record: m.Record}
 	switch {
-	case p.st.Personal.Silences(m.Record), p.isOld(m):
+	case p.st.Personal.Silences(m.Record), p.isReplayedPrivateRecord(m):
 		return
 	case m.Kind != comms.KindMessage:
 		p.Say("%s: %s", p.st.Label(m.Room), line.DisplayText())
@@ -301,9 +301,9 @@ func (p *lineClient) printRecord(m client.Message) {
 	}
 }
 
-// isOld reports whether a record of a private room predates this client's start. A resumed conversation replays such
+// isReplayedPrivateRecord reports whether a record of a private room predates this client's start. A resumed conversation replays such
 // records.
-func (p *lineClient) isOld(m client.Message) bool {
+func (p *lineClient) isReplayedPrivateRecord(m client.Message) bool {
 	return comms.IsPrivate(m.Room) && m.Time < p.st.Since.Add(-comms.ClockSkew).UnixMilli()
 }
 
@@ -322,7 +322,7 @@ func (p *lineClient) handleLeft(e client.Left) {
 		p.switchAwayFrom(e.Room)
 	}
 	if p.st.Active != active {
-		p.dropsLine = true
+		p.dropNextLine = true
 		text += "; press Enter, and what you write after that goes to " + p.st.Label(p.st.Active)
 	} else if p.st.Active != e.Room && p.st.Current().In() && !p.Script {
 		text += "; what you write goes to " + p.st.Label(p.st.Active)
@@ -334,7 +334,7 @@ func (p *lineClient) handleLeft(e client.Left) {
 // other rooms may be available, and messages for this one are sent later.
 func (p *lineClient) printOutage() {
 	if p.busy && p.st.Active == "" && !p.Script {
-		p.busy, p.late, p.st = false, p.Room, p.st.Open(p.Room)
+		p.busy, p.lateInitialRoom, p.st = false, p.Room, p.st.Open(p.Room)
 	}
 	if p.st.Foreign != "" {
 		return // the cause is a different cluster at the address, which was already reported

@@ -289,8 +289,8 @@ func TestPlainHidesTextDeletedDuringRequest(t *testing.T) {
 func TestPlainInviteHasNoDataRace(t *testing.T) {
 	ctx, s := chattest.Serve(t, "go").Session(t)
 	p := &lineClient{Options: Options{Session: s, Out: io.Discard}, effects: chat.Effects{Ctx: ctx, Results: make(chan func())}, invitations: chat.Invitations{}}
-	p.st, p.first = state.State{User: "ada"}.Open("ada+bob"), &client.Pending{Room: "ada+bob", Content: "hi"}
-	p.postFirst()
+	p.st, p.deferredPost = state.State{User: "ada"}.Open("ada+bob"), &client.Pending{Room: "ada+bob", Content: "hi"}
+	p.postDeferred()
 	for range 100 {
 		p.apply(said("go", "bob", "hello", 1))
 	}

@@ -14,8 +14,8 @@ import (
 // This file handles private rooms in line mode. The client joins the user's private rooms and those to which the user
 // is invited, without changing the active room. A script joins only the rooms that it names.
 
-// joinPersonal joins the user's personal room, and then the private rooms.
-func (p *lineClient) joinPersonal() {
+// joinPersonalRoom joins the user's personal room, and then the private rooms.
+func (p *lineClient) joinPersonalRoom() {
 	if p.Script || !p.Session.Own() {
 		return
 	}
@@ -28,19 +28,19 @@ func (p *lineClient) joinPersonal() {
 			}
 			p.st = p.st.WithPersonal(facts)
 			for _, fact := range facts {
-				p.followFact(fact, nil)
+				p.joinRoomFromFact(fact, nil)
 			}
 		}
 	})
 }
 
-// applyPersonal handles an event of the user's personal room. It returns false for other events.
-func (p *lineClient) applyPersonal(e client.Event) bool {
+// applyPersonalRoomEvent handles an event of the user's personal room. It returns false for other events.
+func (p *lineClient) applyPersonalRoomEvent(e client.Event) bool {
 	if !comms.IsPersonal(state.RoomOf(e)) {
 		return false
 	}
 	if _, is := e.(client.Cut); is { // the records of recent changes may be gone
-		p.joinPersonal()
+		p.joinPersonalRoom()
 	}
 	if told, is := e.(client.FactTold); is && told.Fact.Key == comms.FactPushFailure && told.Fact.Value != p.pushFailure {
 		if p.pushFailure = told.Fact.Value; p.pushFailure != "" {
@@ -51,13 +51,13 @@ func (p *lineClient) applyPersonal(e client.Event) bool {
 	if fact, is := m.Fields.Fact(); is {
 		p.st = p.st.WithFact(fact)
 		chat.ReportIgnored(fact, p.Say)
-		p.followFact(fact, client.FromStart)
+		p.joinRoomFromFact(fact, client.FromStart)
 	}
 	return true
 }
 
-// followFact joins the private room named by a fact of the user's personal room.
-func (p *lineClient) followFact(fact comms.Fact, after *comms.Position) {
+// joinRoomFromFact joins the private room named by a fact of the user's personal room.
+func (p *lineClient) joinRoomFromFact(fact comms.Fact, after *comms.Position) {
 	room := fact.PrivateRoom()
 	if r := p.st.Room(room); room == "" || fact.Value == "" || r != nil && (r.In() || r.Joining) {
 		return
@@ -90,19 +90,19 @@ func (p *lineClient) Write(record client.Pending) bool {
 		p.switchTo(record.Room)
 		return p.Post(record)
 	}
-	p.first = &record
+	p.deferredPost = &record
 	p.join(record.Room)
 	return true
 }
 
-// postFirst posts the record that Write deferred, now that its conversation is joined. It invites the other user
+// postDeferred posts the record that Write deferred, now that its conversation is joined. It invites the other user
 // first, because the program may exit right after the message.
-func (p *lineClient) postFirst() {
-	first := p.first
+func (p *lineClient) postDeferred() {
+	first := p.deferredPost
 	if first == nil || first.Room != p.st.Active {
 		return
 	}
-	p.first, p.invitations[first.Room] = nil, true
+	p.deferredPost, p.invitations[first.Room] = nil, true
 	user := comms.RoomTitle(first.Room, p.st.User)
 	p.request(func(ctx context.Context) func() {
 		err := p.Session.Invite(ctx, user, first.Room)

@@ -17,11 +17,11 @@ import (
 // pagedSearch is the state of a search in line mode, which the user can continue.
 type pagedSearch struct {
 	*state.Search
-	where   string        // description of the scope
-	one     bool          // the scope is a single room
-	since   int64         // time limit of the first request, in Unix milliseconds; 0: none
-	began   state.State   // the state when the search began
-	printed []state.Match // unordered: a room whose search failed may yield newer matches later
+	scopeText    string        // description of the scope
+	singleRoom   bool          // the scope is a single room
+	since        int64         // time limit of the first request, in Unix milliseconds; 0: none
+	initialState state.State   // the state when the search began
+	printed      []state.Match // unordered: a room whose search failed may yield newer matches later
 }
 
 // nextPage returns the newest matches that were not printed.
@@ -42,7 +42,7 @@ func (p *lineClient) Search(text string, all bool) bool {
 	case text != "" && all:
 		p.searchAll(state.ParseQuery(text))
 	case text != "":
-		p.search = pagedSearch{Search: p.st.Find(state.ParseQuery(text), []string{p.st.Active}), where: p.st.Label(p.st.Active), one: true, began: p.st}
+		p.search = pagedSearch{Search: p.st.Find(state.ParseQuery(text), []string{p.st.Active}), scopeText: p.st.Label(p.st.Active), singleRoom: true, initialState: p.st}
 	case p.search.Search == nil:
 		p.Say("search for what? /search TEXT, /find TEXT")
 		return false
@@ -61,7 +61,7 @@ func (p *lineClient) Mentions() {
 // searchAll begins a search in all rooms that the user is in.
 func (p *lineClient) searchAll(q state.Query) {
 	rooms := p.st.InRooms()
-	p.search = pagedSearch{Search: p.st.Find(q, rooms), where: chat.YourRooms(len(rooms)), began: p.st}
+	p.search = pagedSearch{Search: p.st.Find(q, rooms), scopeText: chat.YourRooms(len(rooms)), initialState: p.st}
 }
 
 // continueSearch fetches and prints the next page of matches.
@@ -69,7 +69,7 @@ func (p *lineClient) continueSearch() {
 	s := &p.search
 	s.TryAgain("")
 	if s.Next() == nil && len(s.printed) == len(s.Found) {
-		p.Say("all of %s was searched", s.where)
+		p.Say("all of %s was searched", s.scopeText)
 		return
 	}
 	since := s.since
@@ -85,12 +85,12 @@ func (p *lineClient) continueSearch() {
 			if part == nil || part.Back < since {
 				break
 			}
-			shard := chat.ShardOf(s.began, part.Room)
+			shard := chat.ShardOf(s.initialState, part.Room)
 			if reason := silent[shard]; reason != "" {
 				s.Fail(part.Room, reason)
 				continue
 			}
-			if !s.one { // a single-room search uses the timeout of ctx
+			if !s.singleRoom { // a single-room search uses the timeout of ctx
 				var stop context.CancelFunc
 				ctx, stop = context.WithTimeout(p.effects.Ctx, timeout)
 				defer stop()
@@ -112,14 +112,14 @@ func (p *lineClient) printMatches() {
 	page, zone := s.nextPage(), p.location()
 	s.printed = append(s.printed, page...)
 	for _, m := range page {
-		if r := p.st.Room(m.Room); r == nil || !s.one && !r.In() {
+		if r := p.st.Room(m.Room); r == nil || !s.singleRoom && !r.In() {
 			continue // the user has been removed from the room
 		}
 		before := ""
-		if !s.one {
+		if !s.singleRoom {
 			before = time.UnixMilli(m.Time).In(zone).Format("2006-01-02 15:04 ")
 		}
-		rec := p.st.UpToDate(s.began, m.Room, []comms.Record{m.Record})[0]
+		rec := p.st.UpToDate(s.initialState, m.Room, []comms.Record{m.Record})[0]
 		p.print("%s", textio.FormatWithPrefix(fmt.Sprintf("%s%s %d ", before, p.st.Label(m.Room), rec.Seq), rec.User, strings.ReplaceAll(rec.Content, "\n", " / ")))
 	}
 	failed, reason := s.Failed()
@@ -132,12 +132,12 @@ func (p *lineClient) printMatches() {
 	}
 	switch {
 	case s.Next() == nil && len(s.printed) == len(s.Found) && len(failed) == 0:
-		p.Say("%d found in all of %s", len(page), s.where)
-	case len(page) > 0 && s.one:
+		p.Say("%d found in all of %s", len(page), s.scopeText)
+	case len(page) > 0 && s.singleRoom:
 		p.Say("%d found, searched back to #%d; /search goes on", len(page), page[len(page)-1].Seq)
-	case !s.one && back == 0: // complete except for the rooms that failed
+	case !s.singleRoom && back == 0: // complete except for the rooms that failed
 		p.Say("%d found; /find tries again", len(page))
-	case !s.one && back < math.MaxInt64:
+	case !s.singleRoom && back < math.MaxInt64:
 		p.Say("%d found, searched back to %s; /find goes on", len(page), time.UnixMilli(back).In(zone).Format("2006-01-02 15:04"))
 	}
 }

@@ -24,27 +24,27 @@ type Server struct {
 	conns sync.WaitGroup
 	Kill  func() // stops the server and closes its connections
 
-	Mu     sync.Mutex
-	Name   string            // cluster name in the welcome
-	Rooms  []string          // the rooms that exist
-	Heads  map[string]uint64 // newest sequence number by room
-	Listed []comms.Room      // further rooms that ListRooms returns
-	Past   uint64            // number of records in each room's history
-	Asked  []comms.History   // the history requests that were answered
-	Damage string            // if set, the error for history requests
-	Away   string            // a room that cannot be joined for now
-	taken  map[string]bool   // names that are rejected
-	Owners map[string]string // account keys by name; nil: accounts are disabled
-	Code   string            // device code that adds a key
-	Mute   bool              // registrations succeed but get no response
-	Full   bool              // messages are silently not stored
-	Pages  int               // history requests before a personal room was joined
-	Open   []*comms.Conn     // all connections, including closed ones
-	Heard  []comms.SetTopic
-	Said   []comms.SendMessage
-	stored map[string]comms.Event // stored messages and topics, by ID
-	Facts  []comms.SetFact        // the facts that clients have set
-	Known  []comms.Fact           // facts of the personal room at login
+	Mu            sync.Mutex
+	Name          string            // cluster name in the welcome
+	Rooms         []string          // the rooms that exist
+	Heads         map[string]uint64 // newest sequence number by room
+	Listed        []comms.Room      // further rooms that ListRooms returns
+	Past          uint64            // number of records in each room's history
+	Asked         []comms.History   // the history requests that were answered
+	Damage        string            // if set, the error for history requests
+	Away          string            // a room that cannot be joined for now
+	rejectedNames map[string]bool   // names that are rejected
+	Owners        map[string]string // account keys by name; nil: accounts are disabled
+	Code          string            // device code that adds a key
+	Mute          bool              // registrations succeed but get no response
+	Full          bool              // messages are silently not stored
+	Pages         int               // history requests before a personal room was joined
+	Open          []*comms.Conn     // all connections, including closed ones
+	Heard         []comms.SetTopic
+	Said          []comms.SendMessage
+	stored        map[string]comms.Event // stored messages and topics, by ID
+	Facts         []comms.SetFact        // the facts that clients have set
+	Known         []comms.Fact           // facts of the personal room at login
 }
 
 // Serve starts a server with the given rooms on a free loopback port. It stops when the test ends.
@@ -59,23 +59,23 @@ func Serve(t *testing.T, rooms ...string) *Server {
 // ServeInBubble is Serve for a testing/synctest bubble, which has a fake clock. Use it if the client's timeouts
 // matter, because a busy machine may exceed them.
 func ServeInBubble(t *testing.T, rooms ...string) *Server {
-	p := pipes{number: pipesMade.Add(1), conns: make(chan net.Conn), closed: make(chan struct{})}
+	p := pipeListener{number: pipeListenerCount.Add(1), conns: make(chan net.Conn), closed: make(chan struct{})}
 	f := serveOn(t, p, rooms...)
 	f.Dial = p.dial
 	return f
 }
 
-// pipesMade counts the listeners of type pipes.
-var pipesMade atomic.Int64
+// pipeListenerCount counts the listeners of type pipes.
+var pipeListenerCount atomic.Int64
 
-// pipes is an in-memory listener.
-type pipes struct {
+// pipeListener is an in-memory listener.
+type pipeListener struct {
 	number int64 // determines its address
 	conns  chan net.Conn
 	closed chan struct{}
 }
 
-func (p pipes) Accept() (net.Conn, error) {
+func (p pipeListener) Accept() (net.Conn, error) {
 	select {
 	case nc := <-p.conns:
 		return nc, nil
@@ -84,16 +84,18 @@ func (p pipes) Accept() (net.Conn, error) {
 	}
 }
 
-func (p pipes) Close() error {
+func (p pipeListener) Close() error {
 	close(p.closed)
 	return nil
 }
 
-func (p pipes) Addr() net.Addr { return &net.UnixAddr{Name: fmt.Sprintf("pipes-%d:1", p.number)} }
+func (p pipeListener) Addr() net.Addr {
+	return &net.UnixAddr{Name: fmt.Sprintf("pipes-%d:1", p.number)}
+}
 
 // dial connects to the listener. Any other address gets a connection that never responds, like that of a stopped
 // process.
-func (p pipes) dial(ctx context.Context, addr string) (net.Conn, error) {
+func (p pipeListener) dial(ctx context.Context, addr string) (net.Conn, error) {
 	near, far := net.Pipe()
 	if addr != p.Addr().String() {
 		go io.Copy(io.Discard, far) //nolint:errcheck // ends with the connection
@@ -136,7 +138,7 @@ func serveOn(t *testing.T, ln net.Listener, rooms ...string) *Server {
 					if err != nil {
 						return
 					}
-					conn.WriteEvent(f.answer(c)...) //nolint:errcheck // the next read reports the error
+					conn.WriteEvent(f.respond(c)...) //nolint:errcheck // the next read reports the error
 					if _, quits := c.(comms.Quit); quits {
 						return // like a shard; the client waits for the close
 					}
@@ -157,7 +159,7 @@ func serveOn(t *testing.T, ln net.Listener, rooms ...string) *Server {
 func (f *Server) Refuse(name string) {
 	f.Mu.Lock()
 	defer f.Mu.Unlock()
-	f.taken = map[string]bool{name: true}
+	f.rejectedNames = map[string]bool{name: true}
 	for _, conn := range f.Open {
 		conn.Close()
 	}
@@ -173,12 +175,12 @@ func (f *Server) GiveNames(name string, owners map[string]string) {
 // Addr returns the address to use as the router.
 func (f *Server) Addr() string { return f.ln.Addr().String() }
 
-func (f *Server) answer(c comms.Command) []comms.Event {
+func (f *Server) respond(c comms.Command) []comms.Event {
 	switch c := c.(type) {
 	case comms.Hello:
 		f.Mu.Lock()
 		defer f.Mu.Unlock()
-		if f.taken[c.User] {
+		if f.rejectedNames[c.User] {
 			return []comms.Event{comms.Error{Code: comms.CodeNameTaken, Message: "the name " + c.User + " belongs to somebody", Cluster: f.Name}}
 		}
 		owner, owned := f.Owners[c.User]
