@@ -18,7 +18,7 @@ func SSHCommand(address, user string) string {
 
 // LocalAddresses returns this machine's network addresses.
 func LocalAddresses() []net.Addr {
-	localAddrs, _ := net.InterfaceAddrs() // without them the advice is shorter
+	localAddrs, _ := net.InterfaceAddrs() // on error, the instructions just omit this machine's address
 	return localAddrs
 }
 
@@ -61,7 +61,8 @@ type Info struct {
 	localAddrs []net.Addr // this machine's addresses
 }
 
-// New resolves the addresses of config for a machine whose own addresses are own; see LocalAddresses.
+// New resolves the addresses in config. localAddrs are this machine's network addresses, as returned by
+// LocalAddresses.
 func New(config Config, localAddrs []net.Addr) Info {
 	return Info{config, resolveWildcardHost(cmp.Or(config.Public, config.Routers), localAddrs), resolveWildcardHost(config.SSH, localAddrs), localAddrs}
 }
@@ -109,8 +110,8 @@ func (e Info) Instructions() string {
 	if local := e.localCommands(AnyUser, " --user "+AnyUser); len(local) > 0 {
 		sentences = append(sentences, "On this computer, others come in with "+strings.Join(local, " or "))
 	}
-	_, port, _ := net.SplitHostPort(e.routers) // px up listens there
-	// A certificate is only valid for certain addresses.
+	_, port, _ := net.SplitHostPort(e.routers) // the port on which px up listens
+	// Suggest listening on another address only without TLS, since the certificate may not be valid for that address.
 	if host := externalAddress(e.localAddrs); len(remote) == 0 && e.config.RunsCluster && host != "" && e.config.Trust == "" {
 		there := net.JoinHostPort(host, port)
 		sentences = append(sentences, "For other computers, start "+cmp.Or(e.config.Command, "px")+" up --listen "+there+" here, and there px client --router "+there)
@@ -118,8 +119,8 @@ func (e Info) Instructions() string {
 	return strings.Join(sentences, " · ") // a period would be copied with the address before it
 }
 
-// WithCode returns the commands that ask user for a device or invitation code. Without --connect, px client would log
-// in under the last name that was used on that computer.
+// WithCode returns the shell commands that start a login as user and prompt for a device or invitation code. They
+// include --connect, because px client would otherwise log in under the last name used on that computer.
 func (e Info) WithCode(user string) string {
 	if remote := e.remoteCommands(user, " --connect"); len(remote) > 0 {
 		return strings.Join(remote, " or ")

@@ -6,7 +6,8 @@ import (
 	"positivity-exchange/client/access"
 )
 
-// newAccessInfo returns the addresses of the cluster at routers, for a machine whose own addresses are own.
+// newAccessInfo returns the addresses at which users reach the cluster behind routers. localAddrs are this machine's
+// network addresses.
 func newAccessInfo(opts *Options, routers string, localAddrs []net.Addr) access.Info {
 	return access.New(access.Config{
 		Routers: routers, Public: opts.Public, SSH: opts.SSH, Trust: opts.Trust, Command: opts.Command,

@@ -31,9 +31,9 @@ func (c *Controller) reportAccountStatus(request LoginRequest, result LoginResul
 	case isGuest && result.ClaimErr == nil && result.Session.HasNames() && !c.st.Asked:
 		news = "Shall " + name + " be your name alone? /claim makes it so. Bots and scripts on other computers that use the name are refused then."
 	case isGuest && result.ClaimErr != nil:
-		c.login.accountNotice, c.login.showWelcome = name+" is not your own name: "+result.ClaimErr.Error(), c.persist.profile == nil // without a local profile, treat it as a first login
+		c.login.accountNotice, c.login.showWelcome = name+" is not your own name: "+result.ClaimErr.Error(), c.persist.profile == nil // without a local profile, welcome the user as on a first login
 		c.printAccountNotice()
-		return // registration may succeed next time, so leave Asked unset
+		return // leave Asked unset, so that registration is offered again at the next login
 	default:
 		return
 	}
@@ -110,7 +110,7 @@ func (c *commands) Unclaim() {
 			}
 			c.persist.remote = nil // the name's saved state is being deleted
 			c.Connect("")
-			c.staleInput = c.attention.inputCount != keys // otherwise text being typed would become the next name
+			c.staleInput = c.attention.inputCount != keys // otherwise a message being typed would end up in the username field
 			c.persist.rejectedProfile = c.persist.name
 			c.persist.closeProfile()
 			c.st.Connect.Name = lineedit.Input{}
@@ -207,7 +207,7 @@ func deviceNames(devices []comms.Device) string {
 	var names []string
 	for _, d := range devices {
 		if d.Room != "" {
-			continue // a webhook; see webhookNames
+			continue // an entry with a room is a webhook, not a device
 		}
 		name := textio.OneLine(d.Name)
 		if d.Asks {

@@ -14,7 +14,7 @@ type Views interface {
 	Help(about string)            // shows the keys and commands for a topic; "" shows all
 	List(prefix string)           // shows the rooms whose names begin with prefix; see Controller.ListRooms
 	Copy(count string) bool       // copies the last count messages; "" means one
-	Show(room string, seq uint64) // a ShowFunc
+	Show(room string, seq uint64) // brings a loaded record into view, opening its room if necessary
 	ShowMatch(match state.Match)  // brings a search result into view; see Controller.JumpTo
 	Quit()
 }
@@ -56,16 +56,16 @@ var _ command.Screen = (*commands)(nil)
 // State returns the current state.
 func (c *commands) State() state.State { return *c.st }
 
-// GoTo runs /goto.
+// GoTo runs /goto, which jumps to a message number or a date.
 func (c *commands) GoTo(place string) bool { return c.Controller.GoTo(place, c.Show) }
 
 // Search runs /search and /find.
 func (c *commands) Search(text string, all bool) bool { return c.search.Run(text, all, c.ShowMatch) }
 
-// Mentions runs /mentions.
+// Mentions runs /mentions, which lists the messages that mention the user.
 func (c *commands) Mentions() { c.search.Open(ForUser) }
 
-// LeaveUnread runs /unread.
+// LeaveUnread runs /unread, which marks rooms as unread from the given positions.
 func (c *commands) LeaveUnread(marks comms.Marks) { c.reads.leaveUnread(marks) }
 
 // Change replaces the client's state with the result of change.

@@ -25,29 +25,30 @@ type Controller struct {
 	search  Search
 
 	sessionEvents    <-chan client.Event
-	login            loginAttempt     // the current or most recent attempt
+	login            loginAttempt     // the current or most recent login attempt
 	ids              *comms.IDSource  // generates IDs for records that are queued without a session
 	roomCommand      roomCommand      // the pending join or leave, whose result may change the active room
 	roomsListed      time.Time        // when the full room list was last requested
-	invitations      Invitations      // invitations sent for direct conversations
+	invitations      Invitations      // direct-message rooms to which the other user has been invited
 	invitationAlerts invitationAlerts // limits how often invitations ring the bell
 	pushFailure      string           // the push notification failure last shown to the user; "" if none
 }
 
-// core is what the parts of a Controller share: the state, the session, what is known about the user's screen, and the
-// means to report results. A part has no access to the Controller itself.
+// core holds the data that the components of a Controller (history, read marks, persistence, search) share: the
+// state, the session, the description of the user's screen, and the event queue. The components have no access to the
+// Controller itself.
 type core struct {
 	st      *state.State
 	effects *Effects
 	opts    *Options
 	config  profile.Config
 	session *client.Session // nil until a login has succeeded
-	events  []Event         // for TakeEvents
+	events  []Event         // front-end events queued until TakeEvents is called
 
 	view       View
 	selection  Selection
 	attention  userActivity
-	staleInput bool // see InputIsStale
+	staleInput bool // the room or page changed unexpectedly, so typed input must be discarded
 	zones      zoneCache
 }
 
@@ -55,7 +56,7 @@ type core struct {
 type View struct {
 	Room     string
 	Records  []uint64 // sequence numbers of the records that start on the screen
-	Lines    int      // lines that are at least partly visible, ending at Room.Scroll
+	Lines    int      // number of lines that are at least partly visible; the lowest is at Room.Scroll
 	Height   int      // rows available; a search fetches twice as many matches
 	Gap      SeqRange // missing records between two visible lines; zero if none
 	HasSpace bool     // there is empty space above the loaded lines
@@ -149,7 +150,7 @@ func (c *Controller) Maintain() {
 	c.history.reportCaughtUp()
 	c.reads.syncReadMarks()
 	c.reads.requestReceipt()
-	c.persist.save(false) //nolint:errcheck // it shows its own errors
+	c.persist.save(false) //nolint:errcheck // save displays errors itself
 	c.persist.storeRemoteState()
 }
 

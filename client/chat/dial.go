@@ -10,9 +10,9 @@ import (
 )
 
 const (
-	ConnectTimeout  = 2 * time.Second // per router, before the user is told that none responds
+	ConnectTimeout  = 2 * time.Second // how long to wait for each router before reporting that none responds
 	registerTimeout = 5 * time.Second
-	loginRetryDelay = ConnectTimeout / 4 // after an error such as a TLS mismatch
+	loginRetryDelay = ConnectTimeout / 4 // pause before retrying a login that failed, for example on a TLS mismatch
 )
 
 // LogInFunc creates a session with external credentials; see tui.Options.LogIn.
@@ -25,8 +25,8 @@ type LoginRequest struct {
 	Claim   bool   // register the name even if it was used as a guest name before
 	Persist bool   // retry until the login succeeds or is rejected, instead of timing out
 
-	MinTimeout time.Duration // minimum timeout; 0: the defaults
-	LogIn      LogInFunc     // nil: use the key in the profile
+	MinTimeout time.Duration // lower bound for the login timeouts; 0: use the defaults
+	LogIn      LogInFunc     // creates the session; nil: log in with the key in the local profile
 }
 
 // LoginResult is the outcome of a successful login.
@@ -52,7 +52,8 @@ func LogIn(ctx context.Context, opts client.Options, request LoginRequest) (resu
 		result.Claimed, result.ClaimErr = result.Session.Own(), result.Session.WhyGuest()
 		return result, nil
 	}
-	// The registration may have succeeded although its response was lost. In that case only its key can log in.
+	// The registration may have succeeded although its response was lost. In that case only a login with the newly
+	// registered key works, so log in again.
 	result.Session, err = request.NewSession(ctx, opts)
 	result.Claimed = err == nil && result.Session.Own()
 	return result, err
@@ -76,8 +77,8 @@ func (r *LoginRequest) registerName(ctx context.Context, opts client.Options) (*
 	return profile.Claim(ctx, opts)
 }
 
-// NewSession connects. With persist, it retries every error except a rejection until ctx ends. An unresponsive router
-// is not an error: the session tries the routers in turn.
+// NewSession connects to the cluster. If r.Persist is set, it retries after every error except a rejection, until ctx
+// ends. An unresponsive router is not an error: the session tries the routers in turn.
 func (r *LoginRequest) NewSession(ctx context.Context, opts client.Options) (s *client.Session, err error) {
 	connect := r.LogIn
 	if connect == nil {

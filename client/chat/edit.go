@@ -8,13 +8,12 @@ import (
 	"positivity-exchange/comms"
 )
 
-// This file edits and deletes multipart messages.
-
 // rewriteTimeout limits changing a multipart message. Every part counts against the shard's rate limit, so the last
 // ones may be delayed into the next minute.
 const rewriteTimeout = 2 * time.Minute
 
-// restoreRejectedEdit puts a rejected edit back into an empty input line if it is too long for the input history.
+// restoreRejectedEdit puts a rejected /edit command back into the empty input line if the text is too long for the
+// input history, where the user could otherwise recall it.
 func (c *commands) restoreRejectedEdit(room string, fact comms.Fact) {
 	seqs, _ := fact.Messages()
 	if r := c.st.Room(room); len(fact.Value) > comms.MaxContent && r != nil && r.Draft.Empty() {

@@ -22,9 +22,9 @@ const (
 // Each returns a function for the event loop to run. Set the fields before the first use.
 type Effects struct {
 	sync.WaitGroup
-	Ctx        context.Context // cancels the goroutines
-	Results    chan func()     // unbuffered, because a buffered result that never ran would leak its session
-	MinTimeout time.Duration   // minimum timeout; 0: the defaults
+	Ctx        context.Context // cancelling it stops all background work
+	Results    chan func()     // callbacks for the event loop; unbuffered, since a login result left in a buffer would leak its session
+	MinTimeout time.Duration   // lower bound for request timeouts; 0: use the defaults
 }
 
 // Start runs wait in a new goroutine, and its result in the event loop.
@@ -32,12 +32,14 @@ func (e *Effects) Start(wait func(ctx context.Context) (then func())) {
 	e.Go(func() { e.Deliver(wait(e.Ctx)) })
 }
 
-// Request is like Start, with RequestTimeout.
+// Request runs request in a new goroutine, limited to RequestTimeout, and runs the function that it returns in the
+// event loop.
 func (e *Effects) Request(request func(ctx context.Context) (then func())) {
 	e.RequestWithTimeout(RequestTimeout, request)
 }
 
-// RequestWithTimeout is like Start, with the given timeout or MinTimeout, whichever is longer.
+// RequestWithTimeout runs request in a new goroutine, limited to timeout or MinTimeout, whichever is longer, and runs
+// the function that it returns in the event loop.
 func (e *Effects) RequestWithTimeout(timeout time.Duration, request func(ctx context.Context) (then func())) {
 	e.Start(func(ctx context.Context) func() {
 		ctx, cancel := context.WithTimeout(ctx, max(e.MinTimeout, timeout))

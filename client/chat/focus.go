@@ -6,18 +6,19 @@ import (
 	"positivity-exchange/client/state"
 )
 
-// idleTimeout is how long after a key press a front end counts as focused if it does not report focus.
+// idleTimeout applies to terminals that do not report window focus: the window counts as focused for this long after
+// a key press.
 const idleTimeout = time.Minute
 
 // userActivity tracks whether the user is watching the front end.
 type userActivity struct {
-	inputCount   int       // count of keys, clicks and pastes; a late response does not navigate if it has changed
+	inputCount   int       // number of keys, clicks and pastes; a late response switches rooms only if this is unchanged
 	lastInputAt  time.Time // time of the last key, click, paste or focus gain
 	reportsFocus bool
 }
 
-// RecordActivity records a key, click or paste, which implies focus. If the front end had reported losing focus, its
-// reports are distrusted until the next one arrives.
+// RecordActivity records a key, click or paste, which implies that the window has focus. If the terminal had reported
+// losing focus, that report was wrong, so focus is inferred from activity until the next report.
 func (c *core) RecordActivity() {
 	c.attention.inputCount++
 	if c.attention.lastInputAt = c.opts.Now(); c.st.Blurred {
@@ -26,7 +27,7 @@ func (c *core) RecordActivity() {
 	}
 }
 
-// FocusedState returns the state as it would be with focus, with the visible records marked as read.
+// FocusedState returns the state as it would be if the window had focus, with the visible records marked as read.
 func (c *core) FocusedState() state.State {
 	st := c.st.Focus(true)
 	if c.view.Room == st.Active {
@@ -43,7 +44,7 @@ func (c *core) Tick() {
 	}
 }
 
-// SetFocus records the front end's report that it has gained or lost focus.
+// SetFocus records the front end's report that its window has gained or lost focus.
 func (c *core) SetFocus(focused bool) {
 	c.attention.reportsFocus = true
 	if *c.st = c.st.Focus(false); focused {
@@ -52,10 +53,11 @@ func (c *core) SetFocus(focused bool) {
 	}
 }
 
-// RegainFocus records that the user has returned from another program, which received the focus reports meanwhile.
+// RegainFocus records that the user has returned from another program, such as an editor, which received the
+// terminal's focus events in the meantime.
 func (c *core) RegainFocus() {
 	c.attention.reportsFocus = c.opts.ReportsFocus
-	*c.st = c.st.Focus(true) // only changes of focus are reported
+	*c.st = c.st.Focus(true) // assume focus, since the terminal reports only changes
 	c.RecordActivity()
 }
 

@@ -76,8 +76,8 @@ func (c *Controller) GoTo(target string, show ShowFunc) bool {
 	return true
 }
 
-// jumpTo calls show for a record of any room. If the record has to be loaded, the jump happens only if the
-// key count (attention.inputCount) still equals keys.
+// jumpTo calls show for a record of any room. If the record has to be loaded first, show is called only if the user
+// has pressed no key since inputCount was sampled.
 func (c *Controller) jumpTo(name string, seq uint64, inputCount int, show ShowFunc) {
 	r, s := c.st.Room(name), c.session
 	if r == nil {

@@ -15,7 +15,8 @@ import (
 const (
 	historyPage = 100 // records per page
 
-	// holeRetryDelay separates two requests for the same hole, since a server may return an empty page.
+	// holeRetryDelay is the pause between two requests for the same range of missing records, since a server may
+	// return an empty page.
 	holeRetryDelay = 200 * time.Millisecond
 
 	// refusedRetryDelay replaces holeRetryDelay after an error, since the store may hold an unreadable record.
@@ -25,10 +26,10 @@ const (
 // historyLoader loads records into the state.
 type historyLoader struct {
 	*core
-	missedLoaded func() // called after each page of loadMissed
+	missedLoaded func() // called after each page of records missed while offline has been loaded
 
 	fillingHole     map[string]bool // rooms whose missing records are being loaded
-	lastFillRequest comms.History   // the last request of loadToFillScreen
+	lastFillRequest comms.History   // the last page requested to fill the screen, which is not requested again
 	gapStatus       gapStatus       // since when the active room has had missing records
 }
 
@@ -63,8 +64,8 @@ func (h *historyLoader) mergePage(room string, p comms.HistoryPage) (taken bool)
 // loadMissed loads a room's unread records, newest first, to find mentions of the user. It also loads records that
 // may have edited the mentions shown in other rooms. After a long absence it loads only the newest part.
 func (h *historyLoader) loadMissed(name string, before uint64, limit int) {
-	// Do not fill holes meanwhile: a page from the middle of a hole would not reveal that the store has lost its
-	// newest records.
+	// Suspend the loading of other missing ranges in this room: a page from the middle of such a range would not
+	// reveal that the storage has lost its newest records.
 	h.fillingHole[name] = true
 	h.loadPage(comms.History{Room: name, Before: before, Limit: limit}, BackgroundTimeout, func(error) {
 		delete(h.fillingHole, name)
@@ -111,8 +112,8 @@ func (h *historyLoader) pruneDeletedFromInputHistory(room string, before uint64)
 	})
 }
 
-// fillHole loads one page of the active room's missing records: from the gap on the screen if there is one, and
-// otherwise from the newest hole unless it is large.
+// fillHole loads one page of a hole (a range of missing records) in the active room: the hole on the screen if there
+// is one, and otherwise the newest hole unless it is large.
 func (h *historyLoader) fillHole() {
 	r := h.st.Current()
 	if !r.Joined || r.Joining || r.Loading || h.session == nil || h.fillingHole[r.Name] || len(r.Lines) == 0 {

@@ -20,7 +20,7 @@ const maxInvitationsShown = 50
 func Revocation(user, idOrCode string) comms.ChangeName {
 	idOrCode = strings.ToLower(idOrCode)
 	change := comms.ChangeName{User: user, Do: comms.RevokeInvitation}
-	if len(strings.ReplaceAll(idOrCode, "-", "")) == len("k7m29qxehz3t") { // IDs are shorter. Never send a code in clear text.
+	if len(strings.ReplaceAll(idOrCode, "-", "")) == len("k7m29qxehz3t") { // Only codes have this length. Send the hash, never the code itself.
 		change.Code = comms.HashInvitation(idOrCode)
 	} else {
 		change.Value = idOrCode

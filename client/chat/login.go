@@ -24,7 +24,7 @@ type loginAttempt struct {
 	accountNotice string             // pending text for printAccountNotice; empty if none
 	showWelcome   bool               // printAccountNotice also prints the welcome text
 	roomsListed   bool               // the room list request has finished or failed
-	knownKey      ed25519.PrivateKey // the user's key for the cluster at Connect.Known; nil if none
+	knownKey      ed25519.PrivateKey // the user's saved key for what seems to be this cluster at another address; nil if none
 }
 
 // abandon cancels the attempt and invalidates its result.
@@ -47,7 +47,7 @@ func (c *Controller) restoreAndLogIn(router, name string) {
 	c.logIn(router, name, true)
 	c.effects.After(ConnectTimeout, func() {
 		if c.session == nil {
-			c.st.Offline = "no server at " + router // the log has the reasons
+			c.st.Offline = "no server at " + router // the connection errors are in the log file
 			c.suggestFallbackRouter(router)
 		}
 	})
@@ -152,7 +152,7 @@ func (c *Controller) handleLoginSuccess(s *client.Session, routers []string, nam
 func (c *Controller) openRemoteState(name string) {
 	switch {
 	case c.persist.fetched == nil:
-		c.persist.leaveProfile() //nolint:errcheck // it shows its own errors
+		c.persist.leaveProfile() //nolint:errcheck // leaveProfile displays errors itself
 	case c.persist.name != name+"@":
 		active := c.st.Active
 		c.persist.openProfileOf("", name)
@@ -168,13 +168,13 @@ func (c *Controller) openRemoteState(name string) {
 	c.persist.rejectedProfile = ""
 }
 
-// openClusterProfile opens the profile that a user has at a cluster, unless it is open already.
+// openClusterProfile opens the user's local profile for a cluster, unless it is already open.
 func (c *Controller) openClusterProfile(cluster string, routers []string, name string) {
 	if err := profile.SaveRouters(routers, c.opts.Trust); err != nil {
 		c.opts.Logger.Warn("keep the routers", "err", err)
 	}
 	if name == "" {
-		c.persist.leaveProfile() //nolint:errcheck // it shows its own errors; guests have no profile, since their name changes
+		c.persist.leaveProfile() //nolint:errcheck // leaveProfile displays errors itself; guests have no profile, since their name changes
 		return
 	}
 	if err := profile.SaveUser(name, name == c.opts.User); err != nil {

@@ -51,7 +51,7 @@ func (c *Controller) handleNameTaken(name string, reason error) {
 	page := &c.st.Connect
 	page.Taken = name
 	if c.opts.Remote {
-		c.persist.leaveProfile() //nolint:errcheck // it shows its own errors; the account's owner may have revoked this user's key
+		c.persist.leaveProfile() //nolint:errcheck // leaveProfile displays errors itself; the account's owner may have revoked this user's key
 		c.persist.rejectedProfile = ""
 		return
 	}
@@ -62,7 +62,7 @@ func (c *Controller) handleNameTaken(name string, reason error) {
 	case key != nil && (!atLogin || c.persist.profile != nil && c.persist.profile.BelongsTo(login.Cluster)): // in another cluster, the name belongs to a different user
 		page.Error = "this computer was taken off the name " + name
 		c.forgetAllPrivateRooms()
-	case key == nil && atLogin && c.login.knownKey == nil: // otherwise the user has already answered
+	case key == nil && atLogin && c.login.knownKey == nil: // a non-nil knownKey means that the user was already asked about using that key
 		c.login.knownKey, page.Known = profile.KnownKey(name, login.Cluster)
 		if page.Known != "" && c.opts.RunsCluster && slices.Equal(routers, c.opts.Routers) {
 			c.ConfirmKnownCluster(true) // the cluster runs in this process, as with px up on another --listen address
@@ -80,8 +80,9 @@ func (c *Controller) forgetAllPrivateRooms() {
 	c.persist.savedAt = time.Time{} // save immediately
 }
 
-// openProfileOf opens a user's profile for a place. If the previous name was rejected there, its drafts and unsent
-// messages move to the new profile, and are no longer sent under the old name.
+// openProfileOf opens a user's profile for a place (the profile's identifier for a cluster). If that cluster rejected
+// the previous username, the drafts and unsent messages move to the new profile, and are no longer sent under the old
+// name.
 func (d *persistence) openProfileOf(place, name string) {
 	before, refusedHere := d.st.Save(), false
 	before.User, refusedHere = strings.CutSuffix(d.rejectedProfile, "@"+place)

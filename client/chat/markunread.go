@@ -15,7 +15,7 @@ import (
 )
 
 // This file implements marking rooms as unread and as read. Read marks only move forward, so "unread" is stored as a
-// separate fact in the user's personal room, until one of the user's clients displays the room again.
+// separate state entry (fact) in the user's personal room, until one of the user's clients displays the room again.
 
 // undoReadWindow is how long a second readAll undoes the first even if new messages have arrived.
 const undoReadWindow = 30 * time.Second
@@ -37,7 +37,8 @@ func (t *readMarks) leaveUnread(marks comms.Marks) {
 	t.shareUnread(facts)
 }
 
-// shareUnread applies facts that set or clear unread marks, and sends them to the user's other clients.
+// shareUnread applies state entries (facts) that set or clear unread marks, and sends them to the user's other
+// clients.
 func (t *readMarks) shareUnread(facts []comms.Fact) {
 	for _, fact := range facts {
 		*t.st = t.st.WithFact(fact)
@@ -62,7 +63,7 @@ func (t *readMarks) shareUnread(facts []comms.Fact) {
 	})
 }
 
-// handleUnreadFact applies a fact that sets or clears a room's unread mark.
+// handleUnreadFact applies a state entry (fact) that sets or clears a room's unread mark.
 func (t *readMarks) handleUnreadFact(fact comms.Fact) {
 	room, is := strings.CutPrefix(fact.Key, comms.FactUnread)
 	if !is || t.st.Room(room) == nil {

@@ -66,7 +66,8 @@ func (c *core) printResult(request func(context.Context) (text string, err error
 	})
 }
 
-// keyHint returns the key of an action and its description, preceded by after. It returns "" if the action has no key.
+// keyHint returns separator, the key that is bound to action, and description, for use in a notice. It returns "" if
+// the action has no key.
 func (c *core) keyHint(separator, action, description string) string {
 	if c.opts.KeyOf == nil || c.opts.KeyOf(action) == "" {
 		return ""

@@ -18,7 +18,7 @@ type Options struct {
 	Trust          string        // the trust root for TLS, in the form that profile.SaveRouters accepts
 	FallbackRouter string        // server to suggest if Routers do not respond; may be empty
 	MinTimeout     time.Duration // minimum timeout for logins; 0: the default of a few seconds
-	// Dial is client.Options.Dial.
+	// Dial opens connections to routers and shards; nil means TCP. It is passed on as client.Options.Dial.
 	Dial func(ctx context.Context, addr string) (net.Conn, error)
 
 	User            string         // empty: a guest if Remote; otherwise the last username, or else the connect page asks
@@ -31,7 +31,7 @@ type Options struct {
 	Public      string // router address for other machines; empty: that of Routers
 	Command     string // the command that starts px, such as ./px; empty: px
 	SSH         string // host, or host:port, of the cluster's SSH gateway; empty: none is known
-	Demo        *Demo  // non-nil under px demo
+	Demo        *Demo  // the demo's welcome text; nil unless the client runs under px demo
 	// BecomeOperator grants the operator role to the session's user. It is nil unless the user runs the cluster.
 	BecomeOperator func(ctx context.Context, s *client.Session) error
 
@@ -50,7 +50,7 @@ type Options struct {
 	Ping func() error
 	TZ   string // the remote device's time zone; empty: that of this machine
 
-	ReportsFocus bool                       // the front end calls SetFocus; otherwise an idle user counts as not looking
+	ReportsFocus bool                       // the front end reports window focus through SetFocus; otherwise an idle user counts as away
 	KeyOf        func(action string) string // the key for an action that a notice suggests; nil or "": omit the hint
 	CanTap       func() bool                // reports whether the user has a touch screen; nil: no
 

@@ -46,8 +46,9 @@ func (s *outgoingRunner) Write(p client.Pending) bool {
 	return s.maySendDirectMessage() && s.Open(p.Room) && s.Post(p)
 }
 
-// Post queues a record under the line's ID. Queued records are always sent as repeats, so the shard looks for the ID
-// among the records after Seen. It skips a record that the state already has, whether waiting, failed or stored.
+// Post queues a record under the line's ID. Queued records are always sent as retries, so the shard checks for a
+// duplicate ID among the records after sequence number Seen. Post skips a record that the state already has, whether
+// waiting, failed or stored.
 func (s *outgoingRunner) Post(p client.Pending) bool {
 	if err := state.CheckText(p.Kind, p.Content); err != nil {
 		return s.refuse("%v", err)
@@ -62,7 +63,7 @@ func (s *outgoingRunner) Post(p client.Pending) bool {
 	}
 	seen := s.line.Seen
 	if p.Room != s.line.Room {
-		seen = 0 // Seen is a position in another room
+		seen = 0 // line.Seen is a sequence number of a different room, so it does not apply
 	}
 	for _, part := range parts {
 		isPart := func(l state.Line) bool { return l.ID == part.ID && l.User == s.st.User }

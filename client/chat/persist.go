@@ -31,13 +31,13 @@ type saver interface {
 type persistence struct {
 	*core
 	reads       *readMarks                           // decides which read positions are saved
-	runDetached func(work func(ctx context.Context)) // see Options.RunDetached
+	runDetached func(work func(ctx context.Context)) // runs a final save that may outlive the controller
 	fetched     *remoteState                         // the saved state that the last login found; nil for guests and local users
 
-	saver           saver            // profile or remote; nil: neither is open, or the user is a guest
+	saver           saver            // the open storage (the profile or remote field); nil if none is open, as for a guest
 	profile         *profile.Profile // local storage, including the room cache; nil for remote users
 	remote          *remoteState     // storage in the cluster; nil for local users
-	name            string           // profile name, user@place; see profile.Place
+	name            string           // name of the open profile: user@place, where place identifies the cluster
 	readOnlyErr     error            // why the profile is not writable; nil if it is
 	rejectedProfile string           // name of the profile whose username the routers reject; empty if none
 	saveErrs        error            // errors from saving previously open profiles
@@ -52,7 +52,7 @@ type persistence struct {
 // cachedRoom describes the cache entry of one room.
 type cachedRoom struct {
 	last uint64    // the room's newest sequence number when it was cached
-	at   time.Time // when it was cached; zero: write at the next save if it has changed
+	at   time.Time // when the room was cached; zero: write the room at the next save if it has changed
 }
 
 // openProfile opens a user's profile for a place (a cluster), restores its saved state, and reports whether there was
@@ -118,8 +118,8 @@ func (d *persistence) closeProfile() {
 	d.saver, d.profile, d.remote, d.name = nil, nil, nil, ""
 }
 
-// save saves any changes if saveEvery has passed or end is set. It returns an error only if end is set and text that
-// the user wrote is lost.
+// save saves any changes if saveEvery has passed or final is set. It returns an error only if final is set and text
+// that the user wrote is lost.
 func (d *persistence) save(final bool) (err error) {
 	if d.saver == nil || !final && time.Since(d.savedAt) < saveEvery {
 		return nil
@@ -191,7 +191,7 @@ func (c *Controller) UnsentText() string {
 	}
 }
 
-// saveCache writes changed rooms to the cache: all of them if end is set, and otherwise one per call, since a key
+// saveCache writes changed rooms to the cache: all of them if final is set, and otherwise one per call, since a key
 // press may be waiting. It removes rooms that the user has left, because the client no longer learns of deletions in
 // them.
 func (d *persistence) saveCache(final bool) {
@@ -248,6 +248,6 @@ func (d *persistence) loadCache(name string) {
 	}
 	if len(records) > 0 {
 		*d.st = d.st.WithHistory(name, comms.HistoryPage{Room: name, Records: records, Head: head})
-		d.cached[name] = cachedRoom{last: head} // rewrite after the first page, which may contain edits
+		d.cached[name] = cachedRoom{last: head} // write the cache again after the first fetched page, which may contain edits
 	}
 }

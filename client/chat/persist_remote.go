@@ -14,20 +14,20 @@ import (
 
 const (
 	remoteSaveIdle        = 3 * time.Second  // idle time after which a remote user's state is stored
-	remoteSaveMaxDelay    = 30 * time.Second // store after this long even if the user never pauses
-	remoteSaveExitTimeout = time.Second      // wait for the final store at exit, which then continues in Options.RunDetached
+	remoteSaveMaxDelay    = 30 * time.Second // maximum delay before the state is stored, even if the user is never idle
+	remoteSaveExitTimeout = time.Second      // how long exit waits for the final store, which then continues in the background
 )
 
-// errNoSpace reports that drafts or unsent messages do not fit into the personal room's fact.
+// errNoSpace reports that drafts or unsent messages exceed the size limit of the state that is saved in the cluster.
 var errNoSpace = errors.New("there is no space")
 
 // remoteState saves a remote user's state in the personal room (comms.FactVisit), where a client on any gateway finds
 // it. If several clients are running, the one that the user used last wins.
 type remoteState struct {
 	loaded  state.Saved // the state that the previous client saved
-	loadErr error       // why that state is unreadable; nil if it is readable
+	loadErr error       // why the previous client's state could not be loaded; nil on success
 
-	seen       state.Saved // the state at the last Save, or when another client stored its own
+	seen       state.Saved // baseline for detecting user changes: the state at the last Save or another client's store
 	text       string      // the encoded state to store next
 	stored     string      // the encoded state that this client last stored or is storing
 	dirtySince time.Time   // time of the oldest unstored user change; zero if none
@@ -37,8 +37,8 @@ type remoteState struct {
 	failure    error       // why the last store failed; nil if it succeeded
 }
 
-// loadRemoteState fetches the state that the user's previous client saved. There is none if the name was unregistered
-// before this login (wasFree).
+// loadRemoteState fetches the state that the user's previous client saved. There is none if this login has just
+// registered the name.
 func loadRemoteState(ctx context.Context, s *client.Session, justRegistered bool) *remoteState {
 	v := &remoteState{}
 	if justRegistered {
@@ -124,7 +124,7 @@ func (d *persistence) storeRemoteState() {
 		return func() {
 			v.storing, v.failure = false, nil
 			switch {
-			case late: // retry
+			case late: // the request timed out, so schedule another store
 				v.dirtySince, v.changedAt = time.Now(), time.Now()
 			case err != nil: // retry after the user's next change
 				v.stored, v.failure = "", err
@@ -139,7 +139,7 @@ func (d *persistence) storeRemoteState() {
 func (d *persistence) closeSession() (stored <-chan error) {
 	s, v, result := d.session, d.remote, make(chan error, 2)
 	if v != nil {
-		d.save(true) //nolint:errcheck // it shows its own errors
+		d.save(true) //nolint:errcheck // save displays errors itself
 	}
 	if v == nil || v.text == v.stored && !v.storing {
 		d.effects.Go(func() { result <- s.Close() })

@@ -14,8 +14,8 @@ import (
 // Invitations is the set of direct conversations to which this session has invited the other user.
 type Invitations map[string]bool
 
-// InviteIfAbsent invites the other user of a direct conversation if e is the user's own message there and the other
-// user is not present. It calls invite in the background.
+// InviteIfAbsent invites the recipient to a direct-message room if e is a message that this user sent there and the
+// recipient is not present. It calls invite in the background.
 func (i Invitations) InviteIfAbsent(st state.State, e client.Event, effects *Effects, invite func(ctx context.Context, user, room string) error) {
 	room := state.RoomOf(e)
 	if p, is := e.(client.Presence); is && len(p.Left) > 0 {
@@ -64,7 +64,7 @@ func ShareLeft(personal state.Personal, room string, effects *Effects, s *client
 	setPersonalFacts(personal, changes, effects, s)
 }
 
-// setPersonalFacts changes facts of the user's personal room in the background.
+// setPersonalFacts changes account settings (facts of the user's personal room) in the background.
 func setPersonalFacts(personal state.Personal, changes []comms.Fact, effects *Effects, s *client.Session) {
 	if !personal.Known || len(changes) == 0 {
 		return
@@ -81,7 +81,7 @@ func setPersonalFacts(personal state.Personal, changes []comms.Fact, effects *Ef
 	})
 }
 
-// ReportIgnored shows a notice if a fact of the personal room adds a user to the ignore list or removes one.
+// ReportIgnored shows a notice if an account setting (fact) adds a user to the ignore list or removes one.
 func ReportIgnored(fact comms.Fact, say func(format string, args ...any)) {
 	switch user, ignores := strings.CutPrefix(fact.Key, comms.FactIgnored); {
 	case ignores && fact.Value != "":

@@ -82,7 +82,7 @@ func (c *Controller) Retry() bool {
 		c.Say("no message has failed here")
 	}
 	for _, l := range failed {
-		if l.Unsure || l.IsPart() { // a part's ID identifies its message
+		if l.Unsure || l.IsPart() { // keep the ID: the record may already be stored, or the ID links it to a multipart message
 			c.postAgain(room, l)
 		} else {
 			p := l.Pending(room)

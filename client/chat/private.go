@@ -11,8 +11,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// This file handles private rooms. All of a user's clients join the user's personal room, whose facts list the user's
-// private rooms, invitations and ignored users.
+// This file handles private rooms. All of a user's clients join the user's personal room, whose state entries (facts)
+// list the user's private rooms, invitations and ignored users.
 
 // trimConversations leaves the least active direct conversation if joining a new one has exceeded the limit.
 func (c *Controller) trimConversations(joined string) {
@@ -37,7 +37,8 @@ func (c *Controller) joinPersonalRoom() {
 	}
 }
 
-// loadPersonalRoom joins the user's personal room and applies its facts.
+// loadPersonalRoom joins the user's personal room and applies the account state stored there: private rooms,
+// invitations and read marks.
 func (c *Controller) loadPersonalRoom() {
 	c.login.newName = false
 	s := c.session
@@ -57,7 +58,7 @@ func (c *Controller) loadPersonalRoom() {
 				c.reads.handleReadFact(fact, state.State.ReadBefore)
 				c.reads.handleUnreadFact(fact)
 			}
-			*c.st = c.st.Update(c.st.Active, func(r *state.Room) { r.LeftUnread = false }) // the user has just opened it
+			*c.st = c.st.Update(c.st.Active, func(r *state.Room) { r.LeftUnread = false }) // the user has just opened the active room, which clears its unread mark
 		}
 	})
 }
@@ -70,7 +71,7 @@ func (c *Controller) joinPrivateRooms() {
 		case !comms.IsPrivate(r.Name):
 		case out && !c.st.Personal.IsIn(r.Name):
 			*c.st = c.st.Leave(r.Name)
-		case r.Joined: // joined while the facts were loading
+		case r.Joined: // joined while the account's room list was still loading
 			ShareJoined(c.st.Personal, r.Name, c.effects, c.session)
 		case c.joinsAtLogin(r):
 			c.join(r.Name)
@@ -83,7 +84,7 @@ func (c *Controller) applyPersonalRoomEvent(e client.Event) bool {
 	if !comms.IsPersonal(state.RoomOf(e)) {
 		return false
 	}
-	if _, is := e.(client.Cut); is { // the records of recent changes may be gone
+	if _, is := e.(client.Cut); is { // the log was truncated and recent changes may be gone, so reload the account state
 		c.loadPersonalRoom()
 	}
 	if told, is := e.(client.FactTold); is {
@@ -106,7 +107,7 @@ func (c *Controller) applyPersonalRoomEvent(e client.Event) bool {
 		return true
 	}
 	known := c.st.Personal.Has(fact)
-	if *c.st = c.st.WithFact(fact); !known { // otherwise this client set it
+	if *c.st = c.st.WithFact(fact); !known { // an entry that is already known was set by this client
 		c.reads.handleUnreadFact(fact)
 	}
 	c.reads.handleReadFact(fact, state.State.ReadElsewhere)
@@ -119,7 +120,7 @@ func (c *Controller) applyPersonalRoomEvent(e client.Event) bool {
 		text := "writes to you"
 		if room := fact.PrivateRoom(); !state.IsConversation(room) {
 			text = "invites you to " + c.st.Label(room)
-			c.Say("%s %s", m.User, text) // a direct message announces itself
+			c.Say("%s %s", m.User, text) // only for invitations; a direct message is visible without a notice
 		}
 		if !c.inQuietHours() && c.invitationAlerts.allow(m.User, c.opts.Now()) {
 			c.emit(Alert{Ring: true, Show: true, Title: m.User, Text: text})
@@ -128,9 +129,10 @@ func (c *Controller) applyPersonalRoomEvent(e client.Event) bool {
 	return true
 }
 
-// syncPrivateRoom joins or leaves a private room, as a fact of the user's personal room says. In a room that is new
-// to this client, messages count as unread unless a read mark covers them. The exception is a room that another of the
-// user's clients joins while this one runs (not atLogin): the user is looking at it there.
+// syncPrivateRoom joins or leaves a private room to match a membership or invitation entry (fact) in the user's
+// personal room. In a room that is new to this client, messages count as unread unless a read mark covers them. The
+// exception is a room that another of the user's clients joins while this one runs (not atLogin): the user is reading
+// it on that client.
 func (c *Controller) syncPrivateRoom(fact comms.Fact, atLogin bool) {
 	room := fact.PrivateRoom()
 	if room == "" {
@@ -192,8 +194,8 @@ func (c *Controller) abortConversation(room, reason string) {
 	c.Say("%s", reason)
 }
 
-// accountRequiredText is like AccountRequiredText for the current user. A name assigned by the router cannot be
-// registered.
+// accountRequiredText returns the notice that private rooms require an account, with the command that gets the
+// current user one. A guest name assigned by the router cannot be registered.
 func (c *Controller) accountRequiredText() string {
 	if c.persist.saver == nil {
 		return AccountRequired + "/connect asks for one"

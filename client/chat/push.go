@@ -10,7 +10,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// awayAfter is how long after the last key a user counts as away for push notifications, even if the front end has
+// awayAfter is how long after the last key press a user counts as away for push notifications, even if the window has
 // focus: the device may be unattended, or its connection may hang.
 const awayAfter = 5 * time.Minute
 

@@ -15,7 +15,7 @@ import (
 // This file implements the commands that query the cluster.
 
 const (
-	maxListed      = 2000             // rooms per listing; a prefix finds the rest
+	maxListed      = 2000             // maximum rooms per listing; users find the others by name prefix
 	relistInterval = 10 * time.Second // age at which opening the palette refreshes the room list
 )
 
@@ -64,7 +64,7 @@ func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string
 	takesOwner := !reacts && !(ofMessages && fact.Value != "") // only the author may edit
 	setFact, timeout := ChangeFor(*c.st, room, fact)
 	user, isRole := strings.CutPrefix(fact.Key, comms.FactRole)
-	seen := isRole && c.st.HasSeen(room, user) // check now, before a ban removes the user
+	seen := isRole && c.st.HasSeen(room, user) // whether the user was seen in the room; checked now, before a ban removes the user
 	c.effects.RequestWithTimeout(timeout, func(ctx context.Context) func() {
 		err := setFact(ctx, s, room, requiredSanction, append([]comms.Fact{fact}, then...))
 		if takesOwner && c.grantOperatorIfDenied(ctx, s, err) {

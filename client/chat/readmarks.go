@@ -13,9 +13,9 @@ import (
 const (
 	sendReadEvery     = 500 * time.Millisecond // minimum interval between sending read marks
 	readPause         = 30 * time.Second       // idle time after which read marks are stored
-	storeReadEvery    = 5 * time.Minute        // minimum interval between such stores
-	storeReadMaxDelay = 10 * time.Minute       // store after this long even if the user never pauses
-	exitReadTimeout   = time.Second            // timeout for storing at exit
+	storeReadEvery    = 5 * time.Minute        // minimum interval between stores of read marks that idleness triggers
+	storeReadMaxDelay = 10 * time.Minute       // maximum delay before read marks are stored, even if the user is never idle
+	exitReadTimeout   = time.Second            // timeout for storing read marks at exit
 )
 
 // readMarks tracks the read positions that are shared with the user's other clients.
@@ -29,11 +29,11 @@ type readMarks struct {
 	unreadUnsupported bool        // the cluster is too old to share unread marks
 	unstoredSince     time.Time   // when the oldest possibly unstored mark was shared; zero: all are stored
 
-	pushEnabled bool      // the user gets push notifications for messages that no watched client showed
+	pushEnabled bool      // the user gets push notifications for messages that were not seen on any client
 	mentionedAt time.Time // when the last message arrived that may trigger a push notification
 	activeAt    time.Time // when the user was last present at this client
 
-	receipts receipts // what a remote device has confirmed
+	receipts receipts // the frames and read positions that a remote device has confirmed receiving
 }
 
 // mergeShared merges read marks that this or another client has sent or stored.
@@ -42,7 +42,7 @@ func (t *readMarks) mergeShared(marks comms.Marks, now time.Time) {
 		t.shared = comms.Marks{}
 	}
 	if t.unstoredSince.IsZero() {
-		t.unstoredSince = now // also for another client's marks, since it may exit before storing them
+		t.unstoredSince = now // marks from another client count too, since that client may exit before storing them
 	}
 	for room, mark := range marks {
 		t.shared[room] = t.shared[room].With(mark)
@@ -81,7 +81,7 @@ func (t *readMarks) syncReadMarks() {
 	tells := now.Sub(t.sentAt) >= sendReadEvery
 	if !t.isAway() {
 		t.activeAt = now
-	} else if t.pushEnabled { // send only right after the user leaves; later marks would cancel push notifications
+	} else if t.pushEnabled { // send marks only just after the user goes away; later ones would cancel push notifications
 		tells = now.Sub(t.activeAt) < sendReadEvery
 	}
 	sawMention := t.pushEnabled && t.mentionedAt.After(t.sentAt) && !t.mentionedAt.After(t.activeAt)
@@ -96,7 +96,7 @@ func (t *readMarks) syncReadMarks() {
 	switch tell := len(marks) > 0 || tells && sawMention; {
 	case tell && (!t.pushEnabled || t.mayCancelPush()):
 		t.sendRead(marks)
-	case len(marks) > 0 && t.receipts.isSilent(now): // storing does not cancel push notifications
+	case len(marks) > 0 && t.receipts.isSilent(now): // the device is unresponsive: store the marks, which unlike sending cancels no push notifications
 		t.storeRead()
 	case t.unstoredSince.IsZero():
 	case paused && now.Sub(t.storedAt) >= storeReadEvery, now.Sub(t.unstoredSince) >= storeReadMaxDelay:
@@ -127,7 +127,7 @@ func (t *readMarks) sendRead(marks comms.Marks) {
 		err := s.TellRead(ctx, marks)
 		return func() {
 			for room := range marks {
-				if err != nil { // send it again
+				if err != nil { // forget the mark, so that the next sync resends it
 					delete(t.shared, room)
 				}
 			}

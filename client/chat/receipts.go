@@ -15,18 +15,18 @@ import (
 // A phone in a pocket may still answer pings. So a mention that appears in the open room also keeps its badge on the
 // user's other clients until the user presses a key.
 type receipts struct {
-	confirmed   map[string]state.Reading // by room
-	mentionedAt time.Time                // readMarks.mentionedAt as of the last confirmed frame
+	confirmed   map[string]state.Reading // read positions that the device has confirmed, by room name
+	mentionedAt time.Time                // arrival time of the newest mention in the last confirmed frame
 
 	mentions comms.Spans // mentions shown in the active room since the last key press
-	room     string      // the room of those mentions
-	keys     int         // attention.inputCount at that time
+	room     string      // the room in which the mentions field was collected
+	keys     int         // the user's input count when collection of the mentions began
 
 	frame     drawnFrame // the last frame drawn
 	stale     bool       // the next ping is due even if the frame has nothing new
 	pinging   bool       // a ping is unanswered
 	pingedAt  time.Time  // when the last ping was sent
-	responded bool       // a ping has been answered this instant
+	responded bool       // true only while the response to a ping is being handled
 }
 
 // drawnFrame is the state of the client at the moment when it was drawn.
@@ -90,7 +90,8 @@ func (r *receipts) needsPing() bool {
 	})
 }
 
-// samePosition reports whether two readings agree on what has been read. Unread messages after that do not count.
+// samePosition reports whether two read states agree up to the read position. It ignores unread messages after that
+// position.
 func samePosition(a, b state.Reading) bool {
 	return a.Read == b.Read && a.Unseen.Count(1, a.Read) == b.Unseen.Count(1, a.Read) &&
 		a.Calls.Count(1, a.Read) == b.Calls.Count(1, a.Read) && slices.Equal(a.Before, b.Before)
@@ -104,7 +105,7 @@ func (t *readMarks) requestReceipt() {
 	}
 	r.pinging, r.pingedAt, r.stale = true, t.opts.Now(), false
 	session, shown := t.session, r.frame
-	go func() { // Not an effect, since Run waits for those and only the end of the connection interrupts a ping.
+	go func() { // Not run through Effects: shutdown waits for those, and only a closed connection interrupts a ping.
 		if t.opts.Ping() != nil {
 			return
 		}
@@ -171,7 +172,8 @@ func (t *readMarks) mayCancelPush() bool {
 	return false
 }
 
-// confirmedState returns the state without the reading that the device has not confirmed.
+// confirmedState returns the state with each room's read position rolled back to the last one that the remote device
+// has confirmed.
 func (t *readMarks) confirmedState() state.State {
 	st := *t.st
 	for _, room := range t.st.Rooms {

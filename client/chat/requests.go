@@ -47,8 +47,8 @@ func DeleteRecent(ctx context.Context, s *client.Session, room, user string, win
 	return fmt.Sprint(len(seqs), " deleted of what ", user, " has said"), s.Delete(ctx, room, seqs...)
 }
 
-// SetFact applies changes to a room's settings. If only is not empty, it requires the user named in the first change
-// to be under that sanction.
+// SetFact applies changes to a room's settings. If requiredSanction is not empty, the user named in the first change
+// must currently be under that sanction (such as a ban).
 func SetFact(ctx context.Context, s *client.Session, room, requiredSanction string, changes []comms.Fact) error {
 	if requiredSanction != "" {
 		facts, err := s.Facts(ctx, room)
@@ -66,7 +66,7 @@ func SetFact(ctx context.Context, s *client.Session, room, requiredSanction stri
 	return nil
 }
 
-// rewriteMessage replaces SetFact for an edit or deletion of a message that may have several parts.
+// rewriteMessage is the ChangeFunc that edits or deletes a message that may have several parts.
 func rewriteMessage(ctx context.Context, s *client.Session, room, _ string, facts []comms.Fact) error {
 	seqs, _ := facts[0].Messages()
 	return s.Rewrite(ctx, room, seqs[0], facts[0].Value)
@@ -81,10 +81,10 @@ func WhereIs(ctx context.Context, s *client.Session, room, label string) (text s
 	return fmt.Sprintf("%s is served by %s at %s, epoch %d", label, at.Shard, at.Addr, at.Epoch), nil
 }
 
-// ChangeFunc applies changes to a room; see SetFact.
+// ChangeFunc applies changes to a room's settings or messages. Its parameters are those of SetFact.
 type ChangeFunc func(ctx context.Context, s *client.Session, room, requiredSanction string, changes []comms.Fact) error
 
-// ChangeFor returns the function that applies a fact, and the time that it may take.
+// ChangeFor returns the function that applies a change to a room setting or message (a fact), and the timeout for it.
 func ChangeFor(st state.State, room string, fact comms.Fact) (ChangeFunc, time.Duration) {
 	if st.MayHaveParts(room, fact) {
 		return rewriteMessage, rewriteTimeout

@@ -18,7 +18,7 @@ const joinRetryDelay = 10 * time.Second
 // roomCommand is the user's last command to open or leave a room.
 type roomCommand struct {
 	room       string // empty: none is pending
-	inputCount int    // attention.inputCount at the time of the command
+	inputCount int    // the user's input count when the command was given
 }
 
 // Open opens a room at the user's request.
@@ -48,7 +48,7 @@ func (c *Controller) join(name string) {
 	*c.st = c.st.Update(name, func(r *state.Room) { r.Parted = false })
 	c.persist.loadCache(name)
 	if c.session == nil {
-		return // handleLoginSuccess joins it
+		return // the room is joined after the login succeeds
 	}
 	*c.st = c.st.Join(name)
 	s := c.session
@@ -72,7 +72,7 @@ func (c *Controller) join(name string) {
 // messages.
 func (c *Controller) joinsAtLogin(r *state.Room) bool {
 	if comms.IsPrivate(r.Name) && !c.st.Personal.Known && c.session != nil && c.session.Own() {
-		return false // joinPersonalRoom joins it, unless another of the user's clients has left it
+		return false // joined once the account's room list has loaded, unless another client has left the room
 	}
 	return r.Place > 0 || r.Name == c.st.Active && !r.Parted || len(r.Unposted()) > 0
 }
@@ -106,9 +106,10 @@ func (c *Controller) handleLeft(name string) {
 	c.printIn(name, fmt.Sprintf("%s; %s opens it again", c.st.LeftNotice(name), c.st.ReopenCommand(name))+c.keyHint(", ", "palette", "finds others"))
 }
 
-// discardInputIfRoomChanged drops keys until Enter if the active room has changed since before without the user asking, because the
-// next input may be meant for the old room. This applies even to an empty line, since the user may be between two
-// messages. Nothing is dropped if the change results from the user's command and no key was pressed since.
+// discardInputIfRoomChanged discards keys until Enter if the active room differs from that in before and the user did
+// not request the change, because the next input may be meant for the old room. This applies even to an empty line,
+// since the user may be between two messages. Nothing is discarded if the change results from the user's command and
+// no key was pressed since.
 func (c *Controller) discardInputIfRoomChanged(before state.State) {
 	asked := c.roomCommand == roomCommand{before.Active, c.attention.inputCount} && c.opts.Now().Sub(c.attention.lastInputAt) < RequestTimeout
 	if asked || c.st.Active == before.Active {
@@ -134,7 +135,7 @@ func (c *Controller) handleJoinError(name string, err error) {
 		c.Apply(client.Left{Room: name}) // the session sends no event for a room that was never joined
 		return
 	}
-	if c.login.newName && c.session != nil { // this normally waits for the active room's first page, which will not arrive
+	if c.login.newName && c.session != nil { // a new account loads its personal room after the first history page, which now will not arrive
 		c.loadPersonalRoom()
 	}
 	defer c.discardInputIfRoomChanged(*c.st)

@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	loadedPage     = 10                     // matches per step through loaded records, which needs no round trip
-	typingBudget   = 16 * time.Millisecond  // time for searching loaded records after a key
+	loadedPage     = 10                     // matches collected per step from records already in memory
+	typingBudget   = 16 * time.Millisecond  // time limit for searching in-memory records after each key press
 	searchDebounce = 150 * time.Millisecond // pause in typing before shards are queried
 
 )
@@ -47,7 +47,7 @@ type matches struct {
 	*state.Search
 	scope    Scope
 	rooms    []string           // the rooms to search
-	text     string             // the value of State.Search for this query
+	text     string             // the text to highlight; equals State.Search while this query is active
 	since    int64              // oldest time to search for now, in Unix milliseconds; 0: no limit
 	cancel   context.CancelFunc // cancels the pending request; nil if there is none
 	delay    time.Duration      // wait before the next request
@@ -73,7 +73,7 @@ func (s *Search) Active() bool {
 	return m != nil && s.core.st.Search != "" && m.text == s.core.st.Search
 }
 
-// isListing reports whether m is on the screen. If it is not, a response triggers no further request.
+// isListing reports whether the results m are on the screen. Further pages are requested only while they are.
 func (s *Search) isListing(m *matches) bool {
 	return s.matches == m && s.core.st.Overlay == state.OverlaySearch
 }
@@ -218,11 +218,11 @@ type SearchResults struct {
 	Found     []state.Match // newest first
 	Selected  int           // index into Found
 
-	Back    int64    // how far back the search has gone; see state.Search.Back
+	Back    int64    // the time, in Unix milliseconds, back to which the search has gone; see state.Search.Back
 	Limited bool     // the search stops at RecentMentions until the selection moves past the last match
 	Pending bool     // a request is in progress
 	Failed  []string // the rooms that could not be searched
-	Reason  string   // why they could not
+	Reason  string   // why the rooms in Failed could not be searched
 }
 
 // Results returns the results of the latest query, or the zero value before the first search.

@@ -16,7 +16,7 @@ import (
 
 // LoadZone returns the zone with an IANA name, or nil if there is none.
 func LoadZone(name string) *time.Location {
-	if name == "" || name == "Local" || name == "localtime" { // these would mean the zone of the process
+	if name == "" || name == "Local" || name == "localtime" { // these names would select the time zone of this process
 		return nil
 	}
 	zone, err := time.LoadLocation(name)
@@ -50,10 +50,10 @@ const SystemZoneEvery = time.Second
 
 // SystemZone follows the time zone of this machine. The time package reads it only once.
 type SystemZone struct {
-	file   string // empty: TZ names a zone, which cannot change
+	file   string // path of the zone file; empty if TZ names a zone, which cannot change
 	readAt time.Time
 	data   []byte         // content of file at the last read
-	zone   *time.Location // nil until the file has changed
+	zone   *time.Location // the reloaded zone; nil (use time.Local) until the file has changed
 }
 
 // NewSystemZone starts following the zone file that the variable TZ selects.
@@ -94,7 +94,7 @@ func DescribeZone(name string) string {
 	return "/set timezone " + cmp.Or(name, zoneOff) + " · for your account: a name such as Europe/Berlin, or off (the zone of this device or SSH gateway)"
 }
 
-// ZoneFact returns the fact that "/set timezone VALUE" stores.
+// ZoneFact returns the account setting (fact) that "/set timezone VALUE" stores.
 func ZoneFact(value string) (comms.Fact, error) {
 	fact := comms.Fact{Key: comms.FactTimeZone, Value: strings.Trim(strings.TrimSpace(value), `"`)}
 	if fact.Value == zoneOff || fact.Value == "" {
@@ -123,7 +123,7 @@ func StoreZone(ctx context.Context, s *client.Session, fact comms.Fact) (notice 
 // zoneCache caches the time zones of a Controller.
 type zoneCache struct {
 	name    string         // name of the account's zone
-	account *time.Location // nil: none is set, or the name is unknown
+	account *time.Location // the account's time zone; nil if none is set or its name is unknown
 	remote  *time.Location // zone of the remote device; nil until first used
 	system  SystemZone
 }

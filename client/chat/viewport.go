@@ -7,7 +7,7 @@ type Viewport struct {
 	room       string
 	atEnd      bool   // scrolled to the end; seq and under are then zero
 	seq        uint64 // position of the lowest visible line
-	hiddenRows int    // how many rows of that line are hidden
+	hiddenRows int    // rows of the lowest visible line that are below the screen
 
 	marker      uint64 // position of the "new" divider; see state.Reading
 	newCount    int

@@ -26,8 +26,9 @@ func (p *lineClient) State() state.State {
 	return p.st
 }
 
-// Has reports true for every need but the screen. Requests wait for a connection instead of failing, because a
-// script's next line may depend on the result.
+// Has reports whether a command's requirement is met, which in line mode is true unless the command needs the
+// full-screen client. Requests wait for a connection instead of failing, because a script's next line may depend on
+// the result.
 func (p *lineClient) Has(need syntax.Need, _ string) bool { return need != syntax.NeedsScreen }
 
 // Say prints a notice, which a leading star distinguishes from messages.
@@ -108,7 +109,7 @@ func (p *lineClient) Quit() {
 	p.ended = true
 }
 
-// request runs question in a separate goroutine, so that events are still read, and then runs the function that it
+// request runs fetch in a separate goroutine, so that events are still read, and then runs the function that fetch
 // returns. Input is paused meanwhile. Scripts have no timeout, because their next line may depend on the result.
 func (p *lineClient) request(fetch func(ctx context.Context) (then func())) {
 	p.busy = true
@@ -161,7 +162,7 @@ func (p *lineClient) List(prefix string) {
 
 // SetFact changes a room setting (a fact).
 func (p *lineClient) SetFact(room string, fact comms.Fact, requiredSanction string, then ...comms.Fact) {
-	setFact, _ := chat.ChangeFor(p.st, room, fact) // request chooses the timeout
+	setFact, _ := chat.ChangeFor(p.st, room, fact) // ignore the suggested timeout; p.request sets its own
 	p.request(func(ctx context.Context) func() {
 		err := setFact(ctx, p.Session, room, requiredSanction, append([]comms.Fact{fact}, then...))
 		notice := ""

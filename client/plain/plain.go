@@ -22,17 +22,17 @@ var ErrNotSent = errors.New("not everything was sent")
 
 // Options configures Run.
 type Options struct {
-	Session        *client.Session // logged in; Run does not close it
+	Session        *client.Session // a logged-in session, which Run does not close
 	Room           string          // the initial room
 	RoomIsExplicit bool            // the user chose Room explicitly; otherwise it is the default room
 	In             io.Reader       // lines to send, and commands
 	Out            io.Writer       // receives messages and notices
 	// Script means that In is not interactive. If a room cannot be joined or created, Run stops with an error,
 	// because the following lines were meant only for that room. A failure to join the initial room is tolerated
-	// unless Named is set.
+	// unless RoomIsExplicit is set.
 	Script bool
 
-	MinTimeout time.Duration // as in tui.Options
+	MinTimeout time.Duration // lower bound for request timeouts; 0: use the defaults
 
 	Backlog            uint64         // how many earlier records are printed when a room is opened
 	Zone               *time.Location // used unless the account has a time zone; nil: the system's zone
@@ -101,7 +101,7 @@ type lineClient struct {
 	st           state.State  // input goes to st.Active, which is empty until the first room is joined
 	outage       textio.Outage
 	deferredPost *client.Pending  // record to post once its room is joined; may be nil
-	invitations  chat.Invitations // invitations sent for direct conversations
+	invitations  chat.Invitations // direct-message rooms to which the other user has been invited
 	search       pagedSearch      // the search that /search without arguments continues
 	systemZone   chat.SystemZone
 	zoneKnown    bool // st has the account's time zone, even if the personal room is not joined
@@ -152,7 +152,7 @@ func (p *lineClient) join(room string) {
 			default:
 				p.st = p.st.Open(room)
 				if p.busy = !p.st.Current().In(); p.busy {
-					p.entering = room // its Joined event is still to come
+					p.entering = room // the room's Joined event has not arrived yet
 				} else {
 					p.postDeferred()
 				}
@@ -169,7 +169,7 @@ func (p *lineClient) backlogStart(ctx context.Context, room string) *comms.Posit
 	ctx, cancel := context.WithTimeout(ctx, chat.RequestTimeout)
 	defer cancel()
 	page, err := p.Session.History(ctx, comms.History{Room: room, From: 1, Limit: 1})
-	if err != nil || len(page.Records) == 0 { // the join reports what is wrong
+	if err != nil || len(page.Records) == 0 { // the join that follows reports any error
 		return nil
 	}
 	return &comms.Position{Seq: max(page.Head-min(page.Head, p.Backlog), page.Records[0].Seq-1)}
@@ -265,7 +265,7 @@ func (p *lineClient) apply(e client.Event) {
 		if errors.As(e.Err, &refused) { // the routers now reject the user
 			p.ended, p.endErr = true, refused
 		}
-		if p.st.Foreign != "" && before.Foreign == "" { // report it once; routers are polled every few seconds
+		if p.st.Foreign != "" && before.Foreign == "" { // report a different cluster at the address only once; routers are polled every few seconds
 			p.Say("another cluster answers at %s: nothing is sent there", e.Addr)
 		}
 	}

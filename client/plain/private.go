@@ -39,7 +39,7 @@ func (p *lineClient) applyPersonalRoomEvent(e client.Event) bool {
 	if !comms.IsPersonal(state.RoomOf(e)) {
 		return false
 	}
-	if _, is := e.(client.Cut); is { // the records of recent changes may be gone
+	if _, is := e.(client.Cut); is { // the log was truncated and recent changes may be gone, so reload the account state
 		p.joinPersonalRoom()
 	}
 	if told, is := e.(client.FactTold); is && told.Fact.Key == comms.FactPushFailure && told.Fact.Value != p.pushFailure {
@@ -56,7 +56,8 @@ func (p *lineClient) applyPersonalRoomEvent(e client.Event) bool {
 	return true
 }
 
-// joinRoomFromFact joins the private room named by a fact of the user's personal room.
+// joinRoomFromFact joins the private room named by a membership or invitation entry (fact) in the user's personal
+// room.
 func (p *lineClient) joinRoomFromFact(fact comms.Fact, after *comms.Position) {
 	room := fact.PrivateRoom()
 	if r := p.st.Room(room); room == "" || fact.Value == "" || r != nil && (r.In() || r.Joining) {

@@ -22,14 +22,14 @@ const remoteBacklog = 20
 
 // RemoteOptions configures RunRemote.
 type RemoteOptions struct {
-	In   io.Reader // complete lines
+	In   io.Reader // the user's input, delivered in complete lines
 	Out  io.Writer
-	User string // empty: a guest
-	SSH  string // as in tui.Options
+	User string // the username; empty: log in as a guest
+	SSH  string // host, or host:port, of the SSH gateway; empty if unknown
 	TZ   string // the user's TZ environment variable
 
-	Warning string                                                                  // printed first
-	LogIn   func(ctx context.Context, opts client.Options) (*client.Session, error) // as in tui.Options
+	Warning string                                                                  // a notice printed before the login; may be empty
+	LogIn   func(ctx context.Context, opts client.Options) (*client.Session, error) // connects with the remote user's credentials
 }
 
 // RunRemote logs in a remote user and runs Run for that user. Like Run, it never marks a message as read.

@@ -19,9 +19,9 @@ type pagedSearch struct {
 	*state.Search
 	scopeText    string        // description of the scope
 	singleRoom   bool          // the scope is a single room
-	since        int64         // time limit of the first request, in Unix milliseconds; 0: none
+	since        int64         // oldest message time for the first request, in Unix milliseconds; 0: no limit
 	initialState state.State   // the state when the search began
-	printed      []state.Match // unordered: a room whose search failed may yield newer matches later
+	printed      []state.Match // matches already printed; unordered, since retrying a failed room may yield newer ones
 }
 
 // nextPage returns the newest matches that were not printed.

@@ -16,10 +16,10 @@ import (
 // Of returns a probe for a *chat.Controller. Package chat sets it.
 var Of func(controller any) Probe
 
-// Probe holds unexported methods and fields of a controller, mostly under their own names. A field that is not a
-// pointer is a snapshot, so call Of again for each use.
+// Probe exposes unexported methods and fields of a controller. A field that is not a pointer is a snapshot, so call
+// Of again for each use.
 type Probe struct {
-	// Login and rooms.
+	// Hooks for logging in and for opening and joining rooms.
 	Resume          func(router, name string)
 	LogIn           func(router, name string, persist bool)
 	LoginFailed     func(reason error)
@@ -36,7 +36,7 @@ type Probe struct {
 	Evict           func(room string)
 	ReadPersonal    func()
 
-	// Input, requests and alerts.
+	// Hooks for user input, request results and alerts.
 	ActiveAt    *time.Time
 	StaleInput  *bool
 	ApplyConfig func(profile.Config)
@@ -45,7 +45,7 @@ type Probe struct {
 	KeepEdit    func(room string, fact comms.Fact)
 	Alerts      func(before state.State, m client.Message) (ring, show bool)
 
-	// History.
+	// Hooks for loading message history.
 	LoadPage       func(q comms.History, timeout time.Duration, then func(error))
 	MergePage      func(room string, page comms.HistoryPage) bool
 	LoadMissed     func(room string, before uint64, limit int)
@@ -56,7 +56,7 @@ type Probe struct {
 	ReportCaughtUp func()
 	FetchRole      func()
 
-	// Read marks.
+	// Hooks for sharing read positions with the user's other clients.
 	ShareRead      func()
 	SharedMarks    comms.Marks
 	ResetMarks     func(shared comms.Marks, now time.Time)
@@ -65,7 +65,7 @@ type Probe struct {
 	Received       func() state.State
 	Pinging        bool
 
-	// Persistence.
+	// Hooks for saving and restoring the client's state.
 	OpenProfile  func(place, name string) bool
 	LeaveProfile func() error
 	Profile      *profile.Profile
@@ -74,11 +74,11 @@ type Probe struct {
 	Saved        func() state.Saved
 	SavedAt      *time.Time
 	SetCachedAt  func(room string, at time.Time)
-	SaveRemotely func() // saves as for a remote user
+	SaveRemotely func() // switches to the in-cluster storage that remote users have
 	ForgetClosed func() // makes a second Stop and Close harmless
 }
 
-// Constants holds constants of package chat, which sets it.
+// Constants exposes unexported constants of package chat to tests. Package chat fills it in at init.
 var Constants struct {
 	CachedRecords     int
 	HistoryPage       int

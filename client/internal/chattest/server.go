@@ -16,7 +16,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Server is a router and its only shard.
+// Server is a fake cluster for tests: one listener that acts as both the router and the only shard.
 type Server struct {
 	ln    net.Listener
 	Own   bool                                            // the cluster runs in the client's process
@@ -25,7 +25,7 @@ type Server struct {
 	Kill  func() // stops the server and closes its connections
 
 	Mu            sync.Mutex
-	Name          string            // cluster name in the welcome
+	Name          string            // cluster name sent in the Welcome event
 	Rooms         []string          // the rooms that exist
 	Heads         map[string]uint64 // newest sequence number by room
 	Listed        []comms.Room      // further rooms that ListRooms returns
@@ -38,13 +38,13 @@ type Server struct {
 	Code          string            // device code that adds a key
 	Mute          bool              // registrations succeed but get no response
 	Full          bool              // messages are silently not stored
-	Pages         int               // history requests before a personal room was joined
+	Pages         int               // number of history requests received before a personal room was joined
 	Open          []*comms.Conn     // all connections, including closed ones
 	Heard         []comms.SetTopic
 	Said          []comms.SendMessage
 	stored        map[string]comms.Event // stored messages and topics, by ID
-	Facts         []comms.SetFact        // the facts that clients have set
-	Known         []comms.Fact           // facts of the personal room at login
+	Facts         []comms.SetFact        // the settings (facts) that clients have set
+	Known         []comms.Fact           // account settings (facts) that the personal room returns at login
 }
 
 // Serve starts a server with the given rooms on a free loopback port. It stops when the test ends.
@@ -70,7 +70,7 @@ var pipeListenerCount atomic.Int64
 
 // pipeListener is an in-memory listener.
 type pipeListener struct {
-	number int64 // determines its address
+	number int64 // makes the listener's address unique
 	conns  chan net.Conn
 	closed chan struct{}
 }
@@ -98,7 +98,7 @@ func (p pipeListener) Addr() net.Addr {
 func (p pipeListener) dial(ctx context.Context, addr string) (net.Conn, error) {
 	near, far := net.Pipe()
 	if addr != p.Addr().String() {
-		go io.Copy(io.Discard, far) //nolint:errcheck // ends with the connection
+		go io.Copy(io.Discard, far) //nolint:errcheck // the copy ends when the connection closes
 		return near, nil
 	}
 	select {
@@ -140,7 +140,7 @@ func serveOn(t *testing.T, ln net.Listener, rooms ...string) *Server {
 					}
 					conn.WriteEvent(f.respond(c)...) //nolint:errcheck // the next read reports the error
 					if _, quits := c.(comms.Quit); quits {
-						return // like a shard; the client waits for the close
+						return // close the connection after Quit, as a shard does; the client waits for that
 					}
 				}
 			})
