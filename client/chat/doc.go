@@ -1,6 +1,6 @@
 // Package chat drives a user's session for an interactive front end: login and accounts, posting and the outbox, slash
 // commands, history, read marks, private rooms, search, and saving the state on disk or in the cluster. It does not
-// draw, read keys or run an event loop. Read controller.go first, then events.go and post.go.
+// draw, read keys or run an event loop. Read controller.go first, then frontend_events.go and post_messages.go.
 //
 // # Driving a Controller
 //
@@ -55,9 +55,9 @@
 //
 // # Inside
 //
-// History loading (history.go), read marks (readmarks.go), persistence (persist.go) and search (search.go) each have a
-// type that owns its fields. A slash command is declared in client/command, and takes effect in a method of the type
-// commands (commands.go, queries.go, account.go).
+// History loading (history_loading.go), read marks (read_marks_sync.go), persistence (save_state.go) and search
+// (search.go) each have a type that owns its fields. A slash command is declared in client/command, and takes effect in
+// a method of the type commands (slash_commands.go, room_commands.go, account_commands.go).
 //
 // # Operations without a Controller
 //

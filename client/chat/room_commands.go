@@ -4,20 +4,17 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
 
 // This file implements the commands that query the cluster.
-
-const (
-	maxListed      = 2000             // maximum rooms per listing; users find the others by name prefix
-	relistInterval = 10 * time.Second // age at which opening the palette refreshes the room list
-)
 
 // CanQuery reports whether the room's shard or a router is reachable. An empty room requires a router.
 func (c *core) CanQuery(room string) bool {
@@ -131,58 +128,16 @@ func (c *commands) Where(room string) {
 	})
 }
 
-// listRooms fetches the rooms whose names begin with prefix into the room list. It shows notices only if the user
-// asked for the listing.
-func (c *Controller) listRooms(prefix string, userRequested bool) {
-	if prefix == "" {
-		c.roomsListed = c.opts.Now()
-	}
-	s := c.session
-	c.effects.Request(func(ctx context.Context) func() {
-		rooms, more, err := roomsWithPrefix(ctx, s, prefix)
-		return func() {
-			*c.st = c.st.WithRooms(rooms)
-			switch {
-			case !userRequested && err != nil:
-				c.opts.Logger.Warn("list the rooms", "err", err)
-			case err != nil:
-				c.showError(err)
-			case userRequested && more:
-				c.Say("only %d rooms are listed; /list PREFIX finds those whose names begin with PREFIX", len(rooms))
-			}
-			c.login.roomsListed = true
-			c.printAccountNotice()
-		}
-	})
-}
+// rewriteTimeout limits changing a multipart message. Every part counts against the shard's rate limit, so the last
+// ones may be delayed into the next minute.
+const rewriteTimeout = 2 * time.Minute
 
-// RefreshRooms refreshes the room list if it is stale. Servers do not announce new rooms.
-func (c *Controller) RefreshRooms() {
-	if c.session != nil && c.opts.Now().Sub(c.roomsListed) >= relistInterval {
-		c.listRooms("", false)
+// restoreRejectedEdit puts a rejected /edit command back into the empty input line if the text is too long for the
+// input history, where the user could otherwise recall it.
+func (c *commands) restoreRejectedEdit(room string, fact comms.Fact) {
+	seqs, _ := fact.Messages()
+	if r := c.st.Room(room); len(fact.Value) > comms.MaxContent && r != nil && r.Draft.Empty() {
+		edit := fmt.Sprintf("/edit #%d %s", seqs[0], fact.Value)
+		*c.st = c.st.Update(room, func(r *state.Room) { r.Draft = r.Draft.Command(edit) })
 	}
-}
-
-// roomsWithPrefix fetches pages of the rooms whose names begin with prefix until it has maxListed, and reports
-// whether more exist.
-func roomsWithPrefix(ctx context.Context, s *client.Session, prefix string) (rooms []comms.Room, more bool, err error) {
-	q := comms.ListRooms{Prefix: prefix}
-	for more = true; more && len(rooms) < maxListed; {
-		list, err := s.Rooms(ctx, q)
-		if err != nil {
-			return rooms, false, err
-		}
-		rooms = append(rooms, list.Rooms...)
-		q.After, more = list.Next, list.Next != ""
-	}
-	return rooms, more, nil
-}
-
-// ListRooms fetches the rooms whose names begin with prefix into the room list, at the user's request.
-func (c *Controller) ListRooms(prefix string) {
-	if !c.CanQuery("") {
-		c.Say("no connection: only rooms seen before are listed")
-		return
-	}
-	c.listRooms(prefix, true)
 }

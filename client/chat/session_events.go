@@ -9,41 +9,6 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Event is something for the front end to act on that the state does not express; see Controller.TakeEvents. A front
-// end may ignore any event.
-type Event interface{ event() }
-
-// Alert asks for the user's attention. Its texts come from other users and are not sanitized.
-type Alert struct {
-	Ring        bool // ring the bell
-	Show        bool // show a desktop notification
-	Title, Text string
-}
-
-// NoticeChanged reports that State.Notice has been set, possibly to the same text, so its display time starts again.
-type NoticeChanged struct{}
-
-// ConfigChanged reports that Controller.Config has changed.
-type ConfigChanged struct{}
-
-// ClusterChanged reports that the rooms now belong to a different cluster. Text that the front end holds outside the
-// state must not become a draft in them.
-type ClusterChanged struct{}
-
-func (Alert) event()          {}
-func (NoticeChanged) event()  {}
-func (ConfigChanged) event()  {}
-func (ClusterChanged) event() {}
-
-// emit queues an event for TakeEvents.
-func (c *core) emit(e Event) { c.events = append(c.events, e) }
-
-// TakeEvents returns the events that have occurred since the last call, oldest first.
-func (c *Controller) TakeEvents() (events []Event) {
-	events, c.events = c.events, nil
-	return events
-}
-
 // SessionEvents returns the channel whose events the front end passes to Apply. It changes with every login, and is nil
 // without a session.
 func (c *Controller) SessionEvents() <-chan client.Event { return c.sessionEvents }

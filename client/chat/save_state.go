@@ -251,3 +251,21 @@ func (d *persistence) loadCache(name string) {
 		d.cached[name] = cachedRoom{last: head} // write the cache again after the first fetched page, which may contain edits
 	}
 }
+
+// openProfileOf opens a user's profile for a place (the profile's identifier for a cluster). If that cluster rejected
+// the previous username, the drafts and unsent messages move to the new profile, and are no longer sent under the old
+// name.
+func (d *persistence) openProfileOf(place, name string) {
+	before, refusedHere := d.st.Save(), false
+	before.User, refusedHere = strings.CutSuffix(d.rejectedProfile, "@"+place)
+	if refusedHere {
+		*d.st = d.st.FailInherited("you took it along as " + name)
+	}
+	d.openProfile(place, name)
+	if refusedHere {
+		saved := d.lastSaved.Inherit(before)
+		d.st.RoomList = d.st.Empty()
+		*d.st = d.st.Restore(saved)
+		d.st.Active = saved.Active
+	}
+}

@@ -1,0 +1,91 @@
+package chat
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/profile"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// handleLoginFailure shows the login error on the connect page. If the name was rejected, its drafts stay loaded, so that
+// they carry over to another name. Keys meant for the chat page are dropped, since they would edit the name or quit.
+func (c *Controller) handleLoginFailure(reason error) {
+	page := &c.st.Connect
+	c.staleInput = c.staleInput || c.st.Page == state.PageChat
+	c.st.Page, page.Busy, page.Error = state.PageConnect, false, reason.Error()
+	var refused *client.RefusedError
+	if !errors.As(reason, &refused) {
+		page.GoTo(page.Field)
+		c.suggestFallbackRouter(page.Router.String())
+		return
+	}
+	c.search.reset() // another user may log in next
+	page.Error, c.persist.rejectedProfile = refused.Message, c.persist.name
+	name, _, _ := page.Who() // already validated at login
+	page.GoTo(state.FieldName)
+	switch page.Taken = ""; refused.Code {
+	case comms.CodeNameTaken:
+		c.handleNameTaken(name, reason)
+	case comms.CodeBadCode:
+		page.Taken = name
+	}
+}
+
+// handleNameTaken handles a login that was rejected because the name is registered. If this device has a key for the
+// account, the device has been revoked. If it has a key for the same cluster at another address, the connect page
+// asks whether to use it.
+func (c *Controller) handleNameTaken(name string, reason error) {
+	page := &c.st.Connect
+	page.Taken = name
+	if c.opts.Remote {
+		c.persist.leaveProfile() //nolint:errcheck // leaveProfile displays errors itself; the account's owner may have revoked this user's key
+		c.persist.rejectedProfile = ""
+		return
+	}
+	routers, _ := client.ParseRouters(page.Router.String()) // already parsed at login
+	key, _ := profile.Key(name, routers)
+	login := &client.LoginError{}
+	switch atLogin := errors.As(reason, &login); {
+	case key != nil && (!atLogin || c.persist.profile != nil && c.persist.profile.BelongsTo(login.Cluster)): // in another cluster, the name belongs to a different user
+		page.Error = "this computer was taken off the name " + name
+		c.forgetAllPrivateRooms()
+	case key == nil && atLogin && c.login.knownKey == nil: // a non-nil knownKey means that the user was already asked about using that key
+		c.login.knownKey, page.Known = profile.KnownKey(name, login.Cluster)
+		if page.Known != "" && c.opts.RunsCluster && slices.Equal(routers, c.opts.Routers) {
+			c.ConfirmKnownCluster(true) // the cluster runs in this process, as with px up on another --listen address
+		}
+	}
+}
+
+// forgetAllPrivateRooms forgets all private rooms and their drafts, because a revoked device may be in someone else's hands.
+func (c *Controller) forgetAllPrivateRooms() {
+	for _, r := range c.st.Rooms {
+		if comms.IsPrivate(r.Name) {
+			*c.st = c.st.Evict(r.Name)
+		}
+	}
+	c.persist.savedAt = time.Time{} // save immediately
+}
+
+// ConfirmKnownCluster handles the user's answer to the connect page's question whether the cluster is one that they
+// know under another address.
+func (c *Controller) ConfirmKnownCluster(yes bool) {
+	page := &c.st.Connect
+	page.Known = ""
+	if !yes {
+		return
+	}
+	routers, err := client.ParseRouters(page.Router.String())
+	if err == nil {
+		err = profile.SaveKey(page.Taken, routers, c.login.knownKey)
+	}
+	if err != nil {
+		page.Error = err.Error()
+		return
+	}
+	c.LogIn()
+}
