@@ -42,7 +42,9 @@ type ChangeName struct {
 const (
 	ClaimName   = "claim"   // register an unregistered name to a key
 	UnclaimName = "unclaim" // unregister an account within its first hour, if nothing was stored by or about the user
-	UseName     = "use"     // make a registration permanent before data about the user is stored; sent only by nodes
+	// UseName makes a registration permanent, so that UnclaimName fails. Only nodes send it, before they first store
+	// data about the user.
+	UseName     = "use"
 	AddKey      = "add"     // add a device key to an account
 	AddCode     = "code"    // set a one-time code for adding a device, and invalidate the previous code
 	RecoverCode = "recover" // like AddCode, but also remove all keys, for a user who has lost every device
@@ -58,21 +60,27 @@ const (
 
 	AppointName = "appoint" // grant the operator role to an account
 	DismissName = "dismiss" // revoke the operator role
-	NoteAct     = "note"    // sent by nodes to write a room action to the audit log; Code identifies the action, and Value is its outcome
-	SetDoor     = "door"    // set the cluster's registration policy
-	Invite      = "invite"  // create an invitation code, for use while registration is restricted
-	AddHook     = "hook"    // create a webhook that posts to one room under the name; an unregistered name is registered to it
-	AddReader   = "reader"  // like AddHook, but create a read-only token
-	SetPhone    = "phone"   // set the user's push notification target (see Phone); an empty value removes it
-	AdmitKey    = "admit"   // add a key that was offered to a gateway without proof of possession; only a device code authorizes this
-	SetHostKey  = "hostkey" // store the gateways' shared host key; see KeyList.Host
+	// NoteAct adds an operator's action in a room to the audit log. Only nodes send it. Code identifies the action, and
+	// Value is its outcome.
+	NoteAct   = "note"
+	SetDoor   = "door"   // set the cluster's registration policy
+	Invite    = "invite" // create an invitation code, for use while registration is restricted
+	AddHook   = "hook"   // create a webhook that posts to one room under the name; an unregistered name is registered to it
+	AddReader = "reader" // like AddHook, but create a token that can read the room and cannot post
+	SetPhone  = "phone"  // set the user's push notification target (see Phone); an empty value removes it
+	// AdmitKey adds a public key that a user offered to a gateway without proving possession of the private key. It
+	// requires a device code.
+	AdmitKey   = "admit"
+	SetHostKey = "hostkey" // store the gateways' shared host key; see KeyList.Host
 
-	ChangeSecret = "secret" // record a step of secret rotation, and pin the cluster's name
+	// ChangeSecret records a step in rotating the cluster secret. The first rotation also stores the cluster's name,
+	// which is otherwise derived from the secret.
+	ChangeSecret = "secret"
 )
 
 // Steps of secret rotation, for ChangeSecret.
 const (
-	SecretNew  = "new"  // nodes also accept the new secret
+	SecretNew  = "new"  // nodes accept both secrets, and still sign with the old one
 	SecretUse  = "use"  // nodes sign with the new secret
 	SecretDrop = "drop" // nodes reject the old secret
 )

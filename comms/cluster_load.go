@@ -11,9 +11,9 @@ import (
 // operators.
 type Focus struct {
 	Shard string `json:"shard,omitempty"` // if set, list only this shard's rooms and their readers
-	Room  string `json:"r,omitempty"`     // list this room first, with all its readers; must not be private
+	Room  string `json:"r,omitempty"`     // list this public room first, with all connections subscribed to it
 	User  string `json:"u,omitempty"`     // list all rooms that this user reads
-	Limit int    `json:"n"`               // maximum length of the room list and of the reader list: 1 to MaxPage
+	Limit int    `json:"n"`               // maximum length of Activity.Rooms and of Activity.Readers: 1 to MaxPage
 }
 
 // Activity is a snapshot of the cluster's current load. It omits shards that do not respond or run an older version.
@@ -71,7 +71,7 @@ type RoomActivity struct {
 // ReaderActivity describes one connection's subscription to a room.
 type ReaderActivity struct {
 	User    string `json:"u"`                 // username, or the name of a router that relays the room
-	Router  bool   `json:"router,omitempty"`  // the reader is a router
+	Router  bool   `json:"router,omitempty"`  // the subscribed connection is a router's
 	Room    string `json:"r"`                 // room name, or "" for a private room
 	Member  string `json:"member"`            // name of the shard or router that accepted the connection
 	From    string `json:"from,omitempty"`    // host:port of the remote end

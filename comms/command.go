@@ -29,9 +29,13 @@ type Hello struct {
 	Channel string `json:"channel,omitempty"` // sent to routers: the TLS channel binding, which Sig covers; "" without TLS
 	Claim   bool   `json:"claim,omitempty"`   // asks a router to register the name as an account if it is unregistered
 	Code    string `json:"code,omitempty"`    // sent to routers with Claim: a one-time code that adds Key to an existing account
-	Device  string `json:"device,omitempty"`  // at a router, the name of the user's device; at a shard, an operator's origin for the audit log
-	From    string `json:"from,omitempty"`    // the user's IP address, if a gateway sends the Hello; see Keys.Vouch
-	Client  string `json:"client,omitempty"`  // ID shared by a client's connections to shards; one that joins a room evicts the others from it
+	// Device is the name of the user's device in a Hello to a router. In an operator's Hello to a shard, it says where
+	// the operator connects from, for the audit log.
+	Device string `json:"device,omitempty"`
+	From   string `json:"from,omitempty"` // the user's IP address, if a gateway sends the Hello; see Keys.Vouch
+	// Client is an ID that all of one client's connections to shards have in common. When one of them joins a room, the
+	// shard removes the others from that room.
+	Client string `json:"client,omitempty"`
 }
 
 // JoinRoom subscribes to a room's new records or, if After is set, to all records after that position. The response
@@ -45,7 +49,9 @@ type JoinRoom struct {
 // LeaveRoom unsubscribes from a room. The response is RoomLeft.
 type LeaveRoom struct {
 	Room string `json:"r"`
-	Back bool   `json:"back,omitempty"` // the user is about to rejoin; announce the leave only if that takes seconds
+	// Back means that the user is about to rejoin. Other users are told that the user left only if rejoining takes more
+	// than a few seconds.
+	Back bool `json:"back,omitempty"`
 }
 
 // SendMessage posts a message to a joined room. The sender's own copy of the UserMessage, with ID and Seq, is the
@@ -55,7 +61,9 @@ type SendMessage struct {
 	Content string `json:"c"`
 	ID      string `json:"id,omitempty"`    // idempotency key, unique per user; required by shards
 	Again   bool   `json:"again,omitempty"` // this is a retry, and the outcome of the earlier attempt is unknown
-	Seen    uint64 `json:"seen,omitempty"`  // in a retry: the last sequence number that the sender had seen at the first attempt
+	// Seen is set in a retry. It is the last sequence number that the sender had received at the first attempt, so a
+	// stored copy of the message can only come after it.
+	Seen uint64 `json:"seen,omitempty"`
 	// Answers is the sequence number of the message that this one replies to, or 0. The Content of a reply must be
 	// built with Answer.Content.
 	Answers uint64 `json:"answers,omitempty"`
@@ -107,7 +115,9 @@ type History struct {
 	From   uint64 `json:"from,omitempty"`   // return records starting at this sequence number
 	Limit  int    `json:"n"`                // maximum number of records: 1 to MaxPage
 	Tag    string `json:"tag,omitempty"`    // echoed in the response; see CheckID
-	Brief  bool   `json:"brief,omitempty"`  // omit reaction records if the message that they refer to, which includes its reactions, is on this page
+	// Brief omits the records of reactions to messages on the same page. They are redundant, because each message
+	// includes its reactions.
+	Brief bool `json:"brief,omitempty"`
 }
 
 // SearchRoom requests the newest messages and topics of a room that contain Text, as matched by Finder. The room need

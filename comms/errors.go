@@ -7,13 +7,15 @@ import (
 
 // Error rejects a command. The connection stays open unless Goodbye follows.
 type Error struct {
-	Code    string `json:"code"`              // one of the Code constants
-	Message string `json:"m"`                 // one sentence for users: what went wrong and how to fix it
-	Room    string `json:"r,omitempty"`       // room of the rejected command
-	ID      string `json:"id,omitempty"`      // ID of the rejected message
-	Tag     string `json:"tag,omitempty"`     // tag of the rejected request
-	Retry   int64  `json:"retry,omitempty"`   // milliseconds to wait before retrying; 0 means do not retry
-	Seat    uint64 `json:"seat,omitempty"`    // if a router relayed the command: the user's room membership number; CodeReplaced without ID ends it
+	Code    string `json:"code"`            // one of the Code constants
+	Message string `json:"m"`               // one sentence for users: what went wrong and how to fix it
+	Room    string `json:"r,omitempty"`     // room of the rejected command
+	ID      string `json:"id,omitempty"`    // ID of the rejected message
+	Tag     string `json:"tag,omitempty"`   // tag of the rejected request
+	Retry   int64  `json:"retry,omitempty"` // milliseconds to wait before retrying; 0 means do not retry
+	// Seat is set if a router relayed the command, and identifies the user's membership of the room; see Person. An
+	// Error with CodeReplaced and no ID ends that membership.
+	Seat    uint64 `json:"seat,omitempty"`
 	Cluster string `json:"cluster,omitempty"` // the cluster's name; set when a router rejects a login
 }
 
@@ -54,7 +56,7 @@ const (
 	CodeTooMany      = "too_many" // a limit on rooms, sessions or requests was reached
 	CodeNoSuchMember = "no_such_member"
 	CodeUnreadable   = "unreadable"   // the next records cannot be read from storage; the client has left the room and may rejoin later
-	CodeReplaced     = "replaced"     // the same client joined the room on another connection, which replaces this one
+	CodeReplaced     = "replaced"     // the client has joined the room on another connection, so this connection is no longer in the room
 	CodeTLS          = "tls"          // only one end uses TLS; the connection is closed
 	CodeNameTaken    = "name_taken"   // the name, or a lookalike, is registered to another user
 	CodeNameBlocked  = "name_blocked" // an operator has blocked the name

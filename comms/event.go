@@ -34,11 +34,15 @@ type UserJoinedRoom struct {
 	Silent      bool     `json:"silent,omitempty"` // the room is recovering from a crash, so Users is not known yet and follows in a PresenceList
 	Count       int      `json:"count,omitempty"`  // total number of participants
 	Description string   `json:"d,omitempty"`
-	Head        uint64   `json:"head"`           // sequence number of the newest record; 0 in a new room
-	HeadEpoch   uint64   `json:"he"`             // epoch of the newest record
-	Epoch       uint64   `json:"epoch"`          // ownership epoch of the responding shard
-	Seat        uint64   `json:"seat,omitempty"` // if a router relayed the join: the number that identifies the user's room membership; Users is then empty
-	Cut         *uint64  `json:"cut,omitempty"`  // if a router relayed the join and storage lacks the resume position: the stream continues at *Cut+1
+	Head        uint64   `json:"head"`  // sequence number of the newest record; 0 in a new room
+	HeadEpoch   uint64   `json:"he"`    // epoch of the newest record
+	Epoch       uint64   `json:"epoch"` // ownership epoch of the responding shard
+	// Seat is set if a router relayed the join, and identifies the user's membership of the room; see Person. Users is
+	// then empty.
+	Seat uint64 `json:"seat,omitempty"`
+	// Cut replaces a HistoryCut event if a router relayed the join. It is set if storage lacks the position that the
+	// client asked to resume from. The room's records then continue at *Cut+1.
+	Cut *uint64 `json:"cut,omitempty"`
 
 	Keeps int64  `json:"keeps,omitempty"` // retention period in milliseconds; 0 means unlimited
 	First uint64 `json:"first,omitempty"` // sequence number of the oldest retained record; 0 if none has expired
@@ -115,7 +119,7 @@ func (r Record) Event(room string) Event {
 }
 
 // UnknownEvent represents an event of a type that this version does not recognize. If Room and Seq are set, it is a
-// record of that room: it is not displayed, but it advances the position.
+// record of that room. A client does not display such a record, but counts it as received when it resumes the room.
 type UnknownEvent struct {
 	Name  string `json:"_et"`
 	Room  string `json:"r"`
@@ -208,11 +212,12 @@ type FactTold struct {
 	Key   string `json:"key"`
 	Value string `json:"val"`
 
-	// Clients is the number of the user's clients in their PersonalRoom, or 0 if the event does not report it. The
-	// shard sends it, with a Value that carries no information, whenever a client joins or leaves. A push
-	// notification target counts as a client, because notifications depend on what has been read.
+	// Clients is the number of clients that have joined the user's PersonalRoom, or 0 if the event does not report
+	// it. The shard sends such an event whenever a client joins or leaves, and its Value is then meaningless. A push
+	// notification target counts as a client, because whether to notify depends on the read positions that clients
+	// broadcast.
 	Clients int  `json:"clients,omitempty"`
-	Phone   bool `json:"phone,omitempty"` // one of the counted Clients is a push notification target
+	Phone   bool `json:"phone,omitempty"` // Clients includes the user's push notification target
 }
 
 // RoomFacts is the response to ListFacts.
@@ -271,7 +276,7 @@ type Redirect struct {
 	Epoch     uint64 `json:"epoch"`           // epoch in which Shard owns the partition; 0 if Shard is a guess
 	ID        string `json:"id,omitempty"`    // ID of the redirected message
 	Retry     int64  `json:"retry,omitempty"` // milliseconds to wait before retrying
-	Seat      uint64 `json:"seat,omitempty"`  // if a router relayed the message: the number of the sender's room membership
+	Seat      uint64 `json:"seat,omitempty"`  // if a router relayed the message: identifies the sender's membership of the room; see Person
 	Tag       string `json:"tag,omitempty"`   // tag of the redirected request
 }
 
@@ -290,11 +295,13 @@ type RoomMoved struct {
 	Partition int      `json:"p"`
 	Rooms     []string `json:"rs"`
 	Shard     string   `json:"shard,omitempty"`
-	Addr      string   `json:"addr,omitempty"`    // host:port of the new shard; if empty, the client must ask a router
-	Epoch     uint64   `json:"epoch,omitempty"`   // the new ownership epoch; 0 if unknown
-	Spread    int64    `json:"spread,omitempty"`  // jitter: first wait a random time of up to this many milliseconds
-	Ticket    string   `json:"ticket,omitempty"`  // a new ticket for the shard at Addr
-	Expires   int64    `json:"expires,omitempty"` // when Ticket expires by the sender's clock, Unix milliseconds
+	Addr      string   `json:"addr,omitempty"`  // host:port of the new shard; if empty, the client must ask a router
+	Epoch     uint64   `json:"epoch,omitempty"` // the new ownership epoch; 0 if unknown
+	// Spread is the upper bound, in milliseconds, of a random delay before the client rejoins, so that clients do not
+	// all reconnect at once.
+	Spread  int64  `json:"spread,omitempty"`
+	Ticket  string `json:"ticket,omitempty"`  // a new ticket for the shard at Addr
+	Expires int64  `json:"expires,omitempty"` // when Ticket expires by the sender's clock, Unix milliseconds
 }
 
 // PingEvent ("_et":"ping") requests a Pong command.

@@ -57,7 +57,7 @@ func SplitContent(content string) (description string, fields Fields, ok bool) {
 	return description, fieldsWithout(members, func(name string) bool { return name == "c" }), description != ""
 }
 
-// fieldsWithout encodes the members for which known returns false.
+// fieldsWithout encodes the JSON members for which exclude returns false.
 func fieldsWithout(members []jsonMember, exclude func(name string) bool) Fields {
 	var b strings.Builder
 	for _, m := range members {

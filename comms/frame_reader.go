@@ -30,7 +30,7 @@ type Reader struct {
 	slidingTimeout bool            // restart FrameTimeout whenever more of a frame arrives
 
 	buf     []byte                   // buffered input; nil when empty
-	pooled  *[initialBufferSize]byte // the array behind buf, until buf outgrows it
+	pooled  *[initialBufferSize]byte // the array from bufferPool that backs buf, until buf outgrows it
 	start   int                      // index of the first byte that Next has not returned
 	end     int                      // index of the end of the buffered input
 	scanned int                      // buf[start:scanned] contains no newline
@@ -198,7 +198,7 @@ func (r *Reader) acquireBuffer() {
 	}
 }
 
-// releaseBuffer drops the buffer, all of which Next must have returned.
+// releaseBuffer gives up the read buffer. Call it only after Next has returned all buffered input.
 func (r *Reader) releaseBuffer() {
 	r.returnToPool()
 	r.buf, r.start, r.end, r.scanned = nil, 0, 0, 0

@@ -130,8 +130,9 @@ func (f Fields) Reactions() (all []Reactions) {
 	return all
 }
 
-// Reacted returns the sequence number of the newest reaction record included in Reactions, or 0 if there is none.
-// Only later reaction records still need to be applied.
+// Reacted returns the sequence number of the newest reaction record that has been applied to the message, or 0 if
+// there is none. The result of Reactions includes that record and all earlier ones, so only later ones still need to
+// be applied.
 func (f Fields) Reacted() uint64 {
 	if !f.mayHave(fieldReacted) {
 		return 0

@@ -10,24 +10,32 @@ import (
 
 // Keys of room settings; see Fact. A setting keeps its value until it is set again.
 const (
-	FactRole   = "role."   // key prefix, followed by a username; the value is one of the Role constants
-	FactUntil  = "until."  // plus a username: expiry of a ban or mute, Unix milliseconds; set as "+MILLISECONDS"; a new role clears it
-	FactStatus = "status." // plus a username: the user's role and mute while a ban or mute hides them in FactRole; set only by shards
-	FactGuests = "guests"  // who may post besides room owners and members; see the Speak constants
-	FactSlow   = "slow"    // slow mode: minimum seconds between a user's messages; owners and members are exempt
-	FactTopics = "topics"  // "owners": only room owners may change the topic
-	FactKeeps  = "keeps"   // retention in milliseconds, "0" for unlimited; if unset, unlimited in private rooms and the cluster's default in others
-	FactPage   = "page"    // whether routers publish the room as a web page; see the Page constants
-	FactClosed = "closed"  // "yes": the room cannot be joined, is unlisted, and its messages are deleted
+	FactRole = "role." // key prefix, followed by a username; the value is one of the Role constants
+	// FactUntil is a key prefix, followed by a username. The stored value is when the user's ban or mute expires, in
+	// Unix milliseconds. A command gives the duration as "+MILLISECONDS". Setting a new role clears the expiry.
+	FactUntil = "until."
+	// FactStatus is a key prefix, followed by a username. FactRole holds only what is in effect: a ban, or else a mute,
+	// or else the role. This value holds the rest, such as the role of a banned user. Only shards set it.
+	FactStatus = "status."
+	FactGuests = "guests" // who may post besides room owners and members; see the Speak constants
+	FactSlow   = "slow"   // slow mode: minimum seconds between a user's messages; owners and members are exempt
+	FactTopics = "topics" // "owners": only room owners may change the topic
+	FactKeeps  = "keeps"  // retention in milliseconds, "0" for unlimited; if unset, unlimited in private rooms and the cluster's default in others
+	FactPage   = "page"   // whether routers publish the room as a web page; see the Page constants
+	FactClosed = "closed" // "yes": the room cannot be joined, is unlisted, and its messages are deleted
 )
 
 // Keys that are valid only in a PersonalRoom. Each room and each user has a separate key, so that two devices can
 // make changes concurrently.
 const (
-	FactInvited = "in."     // plus a private room's name; the value is the inviting user. Other users can set only this key
+	// FactInvited is a key prefix, followed by the name of a private room to which the user was invited. The value is
+	// the inviting user. It is the only key that a user can set in another user's PersonalRoom.
+	FactInvited = "in."
 	FactIgnored = "ignore." // key prefix, followed by a username; the value is "yes" if that user is ignored
 	FactRoom    = "room."   // key prefix, followed by a private room's name; the value is "yes" while the user is in that room
-	FactUnread  = "unread." // plus a room name; the value is a read position (Mark.String) that overrides the one in FactRead
+	// FactUnread is a key prefix, followed by a room name. The value is a read position (Mark.String) that overrides
+	// the room's position in FactRead.
+	FactUnread = "unread."
 )
 
 // Roles that a user can have in a room. Most users have none.
@@ -60,8 +68,8 @@ const (
 	PageFound = "search" // published; search engines may index it
 )
 
-// SpeaksFrom returns the minimum account age for posting that a SpeakKnown value of FactGuests sets. For other
-// values, ok is false.
+// SpeaksFrom returns how old an account must be to post in a room whose FactGuests setting has the given value. If
+// the value is not SpeakKnown, with or without an age, ok is false.
 func SpeaksFrom(value string) (age time.Duration, ok bool) {
 	text, isAge := strings.CutPrefix(value, SpeakKnown+":")
 	if !isAge {

@@ -13,7 +13,9 @@ const FactVisit = "visit"
 
 // Visit is saved client state: the stored value of FactVisit. The shard adds Since and Seq to the client's text.
 type Visit struct {
-	Since int64  // when the account was registered, Unix milliseconds; hides the state from a later owner of the name
+	// Since is when the account was registered, in Unix milliseconds. It ties the state to that account, so that a user
+	// who later registers the same name does not receive it.
+	Since int64
 	Seq   uint64 // sequence number of the record that saved this state
 	Text  string // the client's state; "" if none was saved
 }

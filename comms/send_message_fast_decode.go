@@ -12,7 +12,7 @@ type SendView struct {
 	Room, ID, Content []byte
 	Again             bool
 	Seen              uint64
-	Seat              uint64 // the sender's room membership number; meaningful only if a router relayed the command
+	Seat              uint64 // if a router relayed the command: identifies the sender's membership of the room; see Person
 }
 
 // ViewSend is the allocation-free fast path for decoding a SendMessage. It returns false if the line is another

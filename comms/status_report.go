@@ -13,9 +13,13 @@ type MemberStatus struct {
 	Sessions int    `json:"sessions"`          // client sessions; for a router, all connections
 	Stored   uint64 `json:"stored,omitempty"`  // messages and topics stored since startup
 	Unknown  bool   `json:"unknown,omitempty"` // the node was not queried or did not respond, so only gossip data is set
-	Cut      bool   `json:"cut,omitempty"`     // the node cannot reach or write to storage; other shards take over unless they are all affected
+	// Cut means that the node cannot reach or write to storage. Other shards take over its partitions, unless they all
+	// have the same problem.
+	Cut bool `json:"cut,omitempty"`
 
-	Stuck           bool   `json:"stuck,omitempty"`            // writes fail in every room that has messages or, in a new cluster, in every room
+	// Stuck means that storage rejects writes in every room that has messages. If no room has messages yet, it means
+	// that storage rejects writes in every room.
+	Stuck           bool   `json:"stuck,omitempty"`
 	Refused         uint64 `json:"refused,omitempty"`          // messages and topics that storage rejected since startup
 	Slowed          uint64 `json:"slowed,omitempty"`           // messages and topics delayed by the rate limit since startup
 	TurnedAway      uint64 `json:"turned_away,omitempty"`      // connections rejected or closed by connection limits since startup

@@ -8,11 +8,12 @@ type ListSaid struct {
 	Tag  string `json:"tag,omitempty"` // echoed in the response; see CheckID
 }
 
-// Place is a cursor over all stored rooms.
+// Place is the position at which a user's data export continues. The export visits all stored rooms, partition by
+// partition.
 type Place struct {
 	Partition int    `json:"p"`
-	Room      string `json:"r,omitempty"`   // continue with the partition's rooms after this one; "" for all of them
-	Seq       uint64 `json:"seq,omitempty"` // if set, first finish Room from this sequence number
+	Room      string `json:"r,omitempty"`   // continue with the partition's rooms that follow this one; "" starts at its first room
+	Seq       uint64 `json:"seq,omitempty"` // if set, export the rest of Room, from this sequence number, before the next room
 }
 
 // SaidPage is the response to ListSaid, and holds the user's data from one room. A router searches only briefly for

@@ -268,7 +268,8 @@ func CheckCommand(c Command) error {
 			}
 		}
 		checkName := CheckOwnName
-		if c.Do == BlockName || c.Do == UnblockName { // Guests may use names that no account can have.
+		if c.Do == BlockName || c.Do == UnblockName {
+			// Blocking also applies to guests, so accept any username, even one that cannot be registered.
 			checkName = func(name string) error { return cmp.Or(CheckNotReserved(name), CheckUserName(name)) }
 		}
 		return cmp.Or(checkName(c.User), checkOptionalDeviceName(c.Device), CheckDescription(c.Did), CheckDescription(c.Why), checkOptionalID(c.Tag))

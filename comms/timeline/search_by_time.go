@@ -15,8 +15,8 @@ import (
 // minPlausibleTime is 1 January 2001 in Unix milliseconds. Clocks that were never set start in 1970, 1980 or 2000.
 const minPlausibleTime = 978307200000
 
-// IsUnset reports whether a record's time comes from a clock that was not set, in a search for the time since.
-// Both are Unix milliseconds.
+// IsUnset reports whether at, the time of a record, is so early that it must come from a clock that was never set. It
+// returns false if since, the start of the period being searched, is itself that early. Both are Unix milliseconds.
 func IsUnset(at, since int64) bool { return at < minPlausibleTime && since >= minPlausibleTime }
 
 // IsFuture reports whether a time in Unix milliseconds is later than a correct clock can have shown.
@@ -33,7 +33,9 @@ type Recent[T any] struct {
 	Since int64 // start of the period to search, Unix milliseconds
 	Found []T   // the values of the recent records, newest first
 
-	undated []T // values of records from an unset clock, held until an earlier record dates them
+	// undated holds the values of records whose time comes from a clock that was never set. They move to Found if a
+	// record stored before them turns out to be recent.
+	undated []T
 	old     int // number of consecutive records older than Since
 }
 
@@ -78,8 +80,9 @@ func First(since int64, last uint64, read func(from uint64, limit int) ([]comms.
 		all := len(records)
 		return 2*len(slices.DeleteFunc(records, isSince)) <= all
 	}))
-	// Most records in the sample at near are recent, but it begins with older ones. Choose the boundary by majority,
-	// because the first recent-looking record may be misdated.
+	// The sample that starts at near is the first in which most records are at or after since, so the boundary lies
+	// within it. The first such record may be misdated, so choose the record from which they most outnumber the older
+	// ones.
 	records := dated(near)
 	seq, best, balance := last, 0, 0
 	for _, r := range slices.Backward(records) {

@@ -22,7 +22,9 @@ const (
 func Serve(ctx context.Context, ln net.Listener, logger *slog.Logger, handle func(net.Conn)) error {
 	stop := context.AfterFunc(ctx, func() { ln.Close() })
 	defer stop()
-	var since, latest time.Time // first and latest failure of the current outage; since is zero if there is none
+	// These are the times of the first and latest Accept errors in the current series of failures. The first is zero while
+	// Accept works.
+	var since, latest time.Time
 	for {
 		nc, err := ln.Accept()
 		switch {

@@ -49,7 +49,7 @@ func Client(ctx context.Context, nc net.Conn, addr string, config *tls.Config, o
 		err = nc.SetDeadline(time.Time{})
 	}
 	if !stop() {
-		err = ctx.Err() // Cancellation closes nc.
+		err = ctx.Err() // Canceling ctx closes nc, so report the cancellation as the cause.
 	}
 	if err != nil {
 		nc.Close()

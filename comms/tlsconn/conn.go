@@ -11,8 +11,8 @@ import (
 // other work.
 const closeGrace = 50 * time.Millisecond
 
-// Conn is a TLS connection. Unlike that of *tls.Conn, its Close does not wait for a peer that has stopped reading.
-// Write to it either with Write, or with Seal and Underlying, but never with both.
+// Conn is a TLS connection whose Close, unlike tls.Conn.Close, does not wait for a peer that has stopped reading.
+// Send data either with Write, or by writing the result of Seal to Underlying, but never in both ways.
 type Conn struct {
 	*tls.Conn
 	transport *capturingConn

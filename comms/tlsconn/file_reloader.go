@@ -24,7 +24,7 @@ type reloader[T any] struct {
 
 	mu      sync.Mutex
 	checked time.Time   // when the files were last checked
-	loaded  []fileStamp // stamps of the files that current was loaded from
+	loaded  []fileStamp // the state of the files when the value in use was loaded
 	loadErr error       // why the latest files could not be loaded; nil if they are in use
 }
 
@@ -45,7 +45,7 @@ func (f *reloader[T]) load(logger *slog.Logger) error {
 	return err
 }
 
-// stamps returns the stamp of each file. A missing file has the zero stamp.
+// stamps returns the current fileStamp of each file, for detecting changes. A missing file has the zero fileStamp.
 func (f *reloader[T]) stamps() []fileStamp {
 	s := make([]fileStamp, len(f.files))
 	for i, name := range f.files {
@@ -73,7 +73,8 @@ func (f *reloader[T]) get() *T {
 func (f *reloader[T]) reloadIfChanged() {
 	now, before := f.stamps(), f.loadErr
 	if slices.Equal(now, f.loaded) {
-		f.loadErr = nil // The previous files may have been restored.
+		// The files match the value in use. They may have been restored after a failed reload, so clear its error.
+		f.loadErr = nil
 		return
 	}
 	switch err := f.reloadWithStamps(now); {

@@ -35,8 +35,9 @@ func readPEM(path string) (pemFile, error) {
 	return parsePEM(text), err
 }
 
-// parsePEM finds blocks regardless of line breaks, indentation and the text between them. pem.Decode silently skips
-// such blocks, for example after cat has joined a file without a final newline to one with a byte-order mark.
+// parsePEM finds PEM blocks regardless of line breaks, indentation and the text between them. It exists because
+// pem.Decode silently skips irregularly formatted blocks, such as those that result when cat joins a file without a
+// final newline to one with a byte-order mark.
 func parsePEM(text []byte) pemFile {
 	f := pemFile{binary: len(text) > 1 && text[0] == 0x30 && text[1] >= 0x41}
 	begins := pemBegin.FindAllSubmatchIndex(text, -1)

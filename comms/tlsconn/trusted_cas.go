@@ -41,7 +41,7 @@ func Roots(caFile string) (*tls.Config, error) {
 		return nil, fmt.Errorf("TLS authorities: %w", err)
 	}
 	certs, err := file.certificates()
-	if len(certs) == 0 { // one unusable entry does not invalidate a bundle
+	if len(certs) == 0 { // Ignore unparsable certificates as long as the file has a usable one.
 		return nil, fmt.Errorf("TLS authorities: %s holds no certificate in PEM: %w", caFile, err)
 	}
 	config.RootCAs = x509.NewCertPool()

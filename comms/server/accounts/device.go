@@ -55,9 +55,13 @@ func (e *Entry) changeDevices(c comms.ChangeName, now time.Time) error {
 	switch {
 	case !e.Claimed:
 		return &comms.Error{Code: comms.CodeBadField, Message: "nobody has claimed the name " + c.User}
-	case e.isBlocked() && c.Key != "" && !adds: // Reject the blocked user's own request. Adding a device is allowed, since it needs a code that an operator issued after the block.
+	case e.isBlocked() && c.Key != "" && !adds:
+		// A blocked user may not change the account. Adding a device is the exception, because it needs a code that an
+		// operator issued after the block.
 		return e.rejectionError(c.User)
-	case c.Do == comms.AdmitKey && known: // Anyone can offer a public key, so success here would allow a login without a code.
+	case c.Do == comms.AdmitKey && known:
+		// The account already has the key, but this must not succeed as a retry. AdmitKey does not prove possession of
+		// the private key, so anyone who knows the public key could log in without a code.
 		return &comms.Error{Code: comms.CodeBadCode, Message: "this key logs in as " + c.User + " by now: come again with it"}
 	case c.Do == comms.AddKey && known: // A retry after a lost response.
 	case adds && c.Code != "" && (c.Code != e.codeHash || now.After(e.codeExpires)):
@@ -74,7 +78,9 @@ func (e *Entry) changeDevices(c comms.ChangeName, now time.Time) error {
 	case c.Do == comms.RemoveKey:
 		return e.removeDevice(c.Device, c.Key)
 	case c.Do == comms.RecoverCode:
-		e.Devices, e.Webhooks, e.Phone, e.Operator, e.DeletionRequested = nil, nil, comms.Phone{}, false, 0 // Revoke everything: whoever holds the recovery code may not be the owner.
+		// Recovery revokes all of the account's access and rights, because the holder of the recovery code may not be
+		// the original owner.
+		e.Devices, e.Webhooks, e.Phone, e.Operator, e.DeletionRequested = nil, nil, comms.Phone{}, false, 0
 		fallthrough
 	case c.Do == comms.AddCode:
 		e.codeHash, e.codeExpires = c.Code, now.Add(comms.DeviceCodeLifetime)
@@ -160,7 +166,9 @@ func (d *Directory) Devices(name, callerKey string) []comms.Device {
 		}
 		for _, h := range e.Webhooks {
 			room := h.Room
-			if callerKey == "" { // Operators must not learn who talks to whom.
+			if callerKey == "" {
+				// The caller is an operator, who must not see the names of private rooms: they reveal who talks to
+				// whom.
 				room = comms.HidePrivateRooms(room)
 			}
 			devices = append(devices, comms.Device{Name: h.Device, Added: h.added, Room: room, Reads: h.Reads})

@@ -139,9 +139,9 @@ func (d *Directory) applyFact(fact comms.Fact) {
 	}
 }
 
-// Check returns nil if a client may use the name, with the given key or as a guest if key is "". The result proven
-// reports whether the key belongs to the account. The error is a *comms.Error with CodeNameTaken, CodeNameBlocked,
-// CodeBadUser (reserved name) or CodeNotReady (directory not loaded).
+// Check returns a nil error if a client may use the name, with the given key or as a guest if key is "". The result
+// authenticated reports whether the key belongs to the account. The error is a *comms.Error with CodeNameTaken,
+// CodeNameBlocked, CodeBadUser (reserved name) or CodeNotReady (directory not loaded).
 func (d *Directory) Check(name, key string) (authenticated bool, err error) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()

@@ -128,7 +128,9 @@ func (d *Directory) countInvitationUses(code string) (n int) {
 // could create an exponentially growing number of accounts.
 func (d *Directory) invite(c comms.ChangeName, now time.Time) (fact comms.Fact, err error) {
 	e := d.byFoldedName[Fold(c.User)]
-	if c.Key == "" { // The request used the cluster secret, so the invitation must not depend on the rights of the user that it names.
+	if c.Key == "" {
+		// A request without a key was made with the cluster secret. Record OperatorUser as the author, so that the
+		// invitation does not depend on the rights of c.User.
 		c.User = comms.OperatorUser
 	}
 	asOperator := c.Key == "" || d.isOperator(c.User, c.Key)

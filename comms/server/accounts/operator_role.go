@@ -46,7 +46,8 @@ func (d *Directory) checkOperator(c comms.ChangeName, e *Entry) error {
 	switch {
 	case !d.isOperator(c.By, c.Key):
 		return ErrNotOperator
-	case OperatorsMay(c.Do) && (!e.Operator || c.User == c.By): // A rogue operator must not be able to block the others.
+	case OperatorsMay(c.Do) && (!e.Operator || c.User == c.By):
+		// An operator may not act on another operator's account, so that a rogue operator cannot block the others.
 		return nil
 	case managesWebhooks && (e.WebhookOnly || e.isAvailable()): // An operator must not be able to post as another user.
 		return nil

@@ -32,8 +32,8 @@ func (d *Directory) clusterLocked(secrets string) string {
 	return words[0]
 }
 
-// HasMissedSecret reports whether a node with these secrets has missed a rotation, and so rejects the current signing
-// secret.
+// HasMissedSecret reports whether a node has missed a secret rotation, and so rejects the secret that the cluster now
+// signs with. The argument is the node's comms.Keys.Secrets.
 func (d *Directory) HasMissedSecret(secrets string) bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()

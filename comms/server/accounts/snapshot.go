@@ -13,8 +13,9 @@ import (
 // record, and a hash of the remaining lines. Change the first word whenever the snapshot format changes.
 const snapshotHeader = "px-names-1 %q %d %d %x\n"
 
-// Save returns a snapshot of the directory, with one line per entry, for the storage identified by log. It can be
-// much smaller than Room, which has a record for every change.
+// Save returns a snapshot of the directory, with one line per entry. The snapshot includes storageID, so that Load
+// can reject one made from other storage. It can be much smaller than the accounts room, which has a record for every
+// change.
 func (d *Directory) Save(storageID string) []byte {
 	d.mu.RLock()
 	defer d.mu.RUnlock()

@@ -22,7 +22,8 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 		if err := d.checkOperator(c, &e); err != nil {
 			return fact, err
 		}
-		c.Key = "" // The key is the operator's, not c.User's.
+		// c.Key authenticated the operator. Clear it, so that the code below does not treat it as a key of c.User.
+		c.Key = ""
 	}
 	addsWebhook := c.Do == comms.AddHook || c.Do == comms.AddReader
 	switch {

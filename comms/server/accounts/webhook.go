@@ -56,9 +56,10 @@ func (d *Directory) indexWebhooks(before, after []Webhook) {
 	}
 }
 
-// encodeTokens returns the webhook's part of an encoded entry: its key and a description. Versions without webhooks treat
-// both as device keys that nobody can log in with. They preserve the order, and list and count them as two devices.
-// Removing either one there disables the webhook.
+// encodeTokens returns the two tokens that represent the webhook in an encoded Entry: its key and a description.
+// Older px versions without webhooks treat both as device keys that nobody can log in with. Those versions preserve
+// the tokens' order, and list and count them as two devices. If a user removes either device on such a version, the
+// webhook is disabled.
 func (h *Webhook) encodeTokens() []string {
 	kind := tokenWebhook
 	if h.Reads {
@@ -94,7 +95,9 @@ func (e *Entry) addWebhook(c comms.ChangeName, now time.Time) error {
 		return &comms.Error{Code: comms.CodeNameTaken, Message: "the name " + c.User + " is kept for programs without a key, and hooks need one that is their own: px people unkeep " + c.User}
 	case len(e.Webhooks) >= maxWebhooks:
 		return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("the name %s has %d hooks, and no more fit; remove one first", c.User, maxWebhooks)}
-	case !e.Claimed: // Since stays 0, so that the posting restrictions for new accounts do not apply.
+	case !e.Claimed:
+		// Register the name, but leave the registration time e.Since at 0, so that the posting restrictions for new
+		// accounts do not apply.
 		e.Claimed, e.WebhookOnly = true, true
 	}
 	h := Webhook{User: e.Name, Room: c.Value, Reads: c.Do == comms.AddReader, key: c.Code, added: now.UnixMilli()}

@@ -8,15 +8,15 @@ import (
 )
 
 const (
-	// largeRing is the number of subscribers from which a dedicated thread always delivers a ring's events. In a
+	// A ring with at least largeRing subscribers always has its events delivered by one of the walkThreads. In a
 	// smaller, quiet room, the handoff to a thread would only add latency.
 	largeRing = 256
-	// mediumRing is the number of subscribers from which a dedicated thread delivers a ring's events while other
-	// rings of this size are also delivering, so that more events share a write.
+	// A ring with at least mediumRing subscribers, but fewer than largeRing, has its events delivered by one of the
+	// walkThreads only while another ring of that size is also delivering. More events then share each write.
 	mediumRing = 64
 )
 
-// visitsPerTurn is how many subscribers a thread visits before it moves on to the next waiting ring.
+// visitsPerTurn is how many of a ring's subscribers a thread writes to before it moves on to the next queued ring.
 const visitsPerTurn = 512
 
 // walkThreads is a pool of OS threads dedicated to walks, the passes that write a ring's new events to each
@@ -95,7 +95,8 @@ func (c *walkThreads) run() {
 		r.mu.Lock()
 		r.walk.queued = false
 		if len(r.walk.remaining) >= visitsPerTurn+largeRing {
-			c.enqueue(r) // Let another thread help.
+			// Many subscribers will remain after this turn, so queue the ring for a second thread to share the work.
+			c.enqueue(r)
 		}
 		r.visitSubscribers(visitsPerTurn)
 		if len(r.walk.remaining) > 0 && !r.walk.queued {

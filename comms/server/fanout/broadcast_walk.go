@@ -6,34 +6,35 @@ import (
 	"positivity-exchange/comms/rawconn"
 )
 
-// visitBatch is how many subscribers a goroutine visits before it takes the ring's lock again, to pick up newer
-// events and claim the next batch.
+// visitBatch is how many subscribers a goroutine writes to before it takes the ring's lock again, to pick up newer
+// events and claim the next batch of subscribers.
 const visitBatch = 8
 
-// walksByCaller is how many consecutive passes over the subscribers the caller of Wake performs before it hands the
-// ring to a thread. The caller has its own session to serve, and would delay other sessions on its thread; see
-// walkThreads.
+// walksByCaller is how many consecutive passes over the subscribers the caller of Ring.Wake performs itself before it
+// hands the ring to walkThreads. It is limited because the caller has its own session to serve, and because long
+// passes delay the other sessions that run on the caller's OS thread.
 const walksByCaller = 4
 
 // walk is the state of the current pass over a ring's subscribers, which writes the pending events to each. Several
 // goroutines may share the work. Ring.mu guards it.
 type walk struct {
-	active    bool      // the walk has started or is queued
+	active    bool      // a pass is in progress, or is waiting for a thread
 	counted   bool      // the walk is counted in walkThreads.mediumWalks
-	remaining []*cursor // subscribers not yet visited
-	visited   bool      // at least one subscriber was visited
-	again     bool      // events arrived after the start, so another walk must follow
-	queued    bool      // the ring is queued for a thread
-	walkers   int       // goroutines currently visiting subscribers
+	remaining []*cursor // subscribers that this pass has yet to write to
+	visited   bool      // this pass has begun writing to subscribers
+	again     bool      // events were appended during this pass, so another must follow
+	queued    bool      // the ring is in walkThreads.waiting
+	walkers   int       // number of goroutines currently writing to subscribers
 	done      sync.Cond // signaled when a walk ends
 
 	startEnd  uint64 // the buffer's end offset when the walk started
 	startHead uint64 // the newest sequence number when the walk started
 }
 
-// Wake writes the appended events to all subscribers, or has a thread do so; see walkThreads. Call it once per
-// commit, without holding locks. If a walk is in progress, Wake schedules another. It never waits for a peer, but
-// does wait for a walk that is far behind.
+// Wake starts a walk: a pass over the subscribers that writes the appended events to each. It performs the walk
+// itself or hands it to walkThreads. Call it once per commit to storage, without holding locks. If a walk is in
+// progress, Wake schedules another. It never waits for a slow connection, but does wait for a walk that has fallen
+// far behind the appended events.
 func (r *Ring) Wake() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -52,16 +53,16 @@ func (r *Ring) Wake() {
 	}
 }
 
-// helpIfFarBehind joins the current walk and waits for it to finish, if the ring is about to drop undelivered events,
-// which every subscriber would then have to read from storage. This applies backpressure to a sender that floods a
-// large room. The caller holds r.mu.
+// helpIfFarBehind takes part in the current pass over the subscribers, and waits for it to finish, if the ring is at
+// risk of dropping undelivered events. Every subscriber would have to read those from storage. Waiting applies
+// backpressure to a sender that floods a large room. The caller holds r.mu.
 func (r *Ring) helpIfFarBehind() {
 	if r.events.end-r.walk.startEnd < ringBytes/4 && r.events.head-r.walk.startHead < ringEntries/4 {
 		return
 	}
 	r.visitSubscribers(len(r.walk.remaining))
 	for startEnd := r.walk.startEnd; r.walk.walkers > 0 && r.walk.startEnd == startEnd; {
-		if len(r.walk.remaining) > 0 { // More subscribers have joined in the meantime.
+		if len(r.walk.remaining) > 0 { // The pass was restarted without new events, and has subscribers to write to again.
 			r.visitSubscribers(len(r.walk.remaining))
 		} else {
 			r.walk.done.Wait()
@@ -94,9 +95,10 @@ func (r *Ring) beginWalk() {
 	r.countMediumWalk()
 }
 
-// visitSubscribers writes to up to n of the remaining subscribers, including any events appended in the meantime. The
-// last goroutine to finish ends the walk. If events arrived during the walk, it starts a new one, and the caller must
-// ensure that it is carried out. The caller holds r.mu, which is released during the writes.
+// visitSubscribers takes up to n subscribers from the current walk, and writes the pending events to each, including
+// any appended in the meantime. The last goroutine to finish ends the walk. If events arrived during the walk, that
+// goroutine begins a new walk, which its caller must carry out or queue for a thread. The caller holds r.mu, which is
+// released during the writes.
 func (r *Ring) visitSubscribers(n int) {
 	w := &r.walk
 	if w.again && !w.visited {
@@ -134,9 +136,9 @@ func (r *Ring) visitSubscribers(n int) {
 // ringTail is a snapshot of a ring's newest chunk, which allows writing to most subscribers without the ring's lock.
 type ringTail struct {
 	events     segment
-	start      uint64 // offset of events.data[0]
+	start      uint64 // offset of events.data[0] in the ring's eventBuffer
 	end        uint64 // offset after the last byte
-	othersWait bool   // other rings are queued for a thread
+	othersWait bool   // other rings are queued for walkThreads, so they also have unwritten events
 }
 
 // tail returns a snapshot of the newest chunk. The caller holds r.mu.
@@ -163,8 +165,8 @@ func (t *ringTail) writeTo(c *cursor) {
 	if !o.acquireWriterRole() {
 		return
 	}
-	// Include the events of queued rings in the same write, unless the connection has so many rings that scanning
-	// them costs more than it saves.
+	// If other rings are waiting for a thread, combine their events for this connection into the same write, unless
+	// the connection has so many rings that scanning them costs more than it saves.
 	gathers := t.othersWait && len(o.cursors) > 1 && len(o.cursors) <= maxGathered
 	onlyTail := !gathers && o.descriptor.raw != nil && !o.hasDataBeforeRings() && !c.offsetUnknown && !c.missedNotices &&
 		c.offset >= t.start && c.offset >= c.joinedAt

@@ -21,9 +21,11 @@ const (
 
 // catchUpPage holds the events that a Source returned for one cursor.
 type catchUpPage struct {
-	cursor  *cursor // nil if there is no page
-	data    []byte
-	lastSeq uint64 // sequence number just before the first event in data; adding the events written gives the last one sent
+	cursor *cursor // nil if there is no page
+	data   []byte
+	// lastSeq is the sequence number just before the first event in data. Adding the number of events written gives the
+	// cursor's new position.
+	lastSeq uint64
 }
 
 // writePage writes the pending page. After a short write it keeps only the rest of the current event; the later
@@ -38,7 +40,7 @@ func (o *Writer) writePage() error {
 	o.mu.Unlock()
 	n, err := o.write(b)
 	o.mu.Lock()
-	if n > 0 { // Move on to the next ring only if something was written.
+	if n > 0 { // The ring keeps its turn until some of the page has been written.
 		o.nextCursor = slices.Index(o.cursors, p.cursor) + 1
 	}
 	whole := p.cursor.ring.eventEnd(b, n)
@@ -70,7 +72,9 @@ func (o *Writer) catchUpFromSource() {
 		}
 		return
 	}
-	head := c.ring.headSeq() // Read under o.mu: the page is sent before queued replies, so it must not include records newer than them.
+	// Read the newest sequence number before releasing o.mu. The page is sent ahead of queued replies, so it must not
+	// include records that were published after a reply that is queued during the read.
+	head := c.ring.headSeq()
 	o.mu.Unlock()
 	events, upTo, err := readPage(o.pool.ctx, src, last, head)
 	o.mu.Lock()

@@ -153,7 +153,8 @@ func (r *Ring) nextSegment(c *cursor) (p segment, needsSource bool) {
 		c.offsetUnknown, c.offset = false, e.offsetAfter(c.lastSeq)
 	}
 	if c.offset < e.start {
-		c.missedNotices = c.missedNotices || e.start > c.joinedAt // Notices dropped before the subscriber joined were not missed.
+		// The subscriber has missed notices only if the ring dropped events that were published after it joined.
+		c.missedNotices = c.missedNotices || e.start > c.joinedAt
 		c.offset = e.start
 	}
 	for c.offset < c.joinedAt { // For events published before the subscriber joined, return records one at a time and skip notices.

@@ -21,7 +21,7 @@ func Descriptor(nc net.Conn) syscall.RawConn {
 // reused for another connection.
 type descriptor struct {
 	raw   syscall.RawConn // nil if the connection has no descriptor
-	fd    uintptr         // the descriptor behind raw
+	fd    uintptr         // the file descriptor of raw
 	state atomic.Int32    // fdIdle, fdWriting or fdClosed
 }
 
@@ -38,7 +38,7 @@ func (d *descriptor) open(nc net.Conn) bool {
 		return false
 	}
 	if err := d.raw.Control(func(fd uintptr) { d.fd = fd }); err != nil {
-		d.raw = nil // A write to nc will return the error.
+		d.raw = nil // Fall back to writing through nc, which will report the error.
 		return false
 	}
 	return true

@@ -55,7 +55,7 @@ type writerState struct {
 	page       catchUpPage // catch-up events that were read from a Source but not yet written
 	ciphertext []byte      // encrypted but not yet written; must be sent first
 	progress   uint64      // bytes written from poller callbacks, used to detect progress
-	err        error       // the error behind a writeFailed result
+	err        error       // the cause, when writePending returns writeFailed
 }
 
 // pendingAttach is a ring whose events must wait until the join reply has been written.
@@ -109,7 +109,8 @@ func (o *Writer) WaitWritten(ctx context.Context) error {
 		o.mu.Unlock()
 		return nil
 	}
-	// The writer checks for more data before it stops, so waiting for it to stop once is enough.
+	// The active writer checks for more data before it stops, so everything queued so far has been written once it
+	// stops.
 	if o.writerDone == nil {
 		o.writerDone = make(chan struct{})
 	}

@@ -27,7 +27,7 @@ type writeResult int
 const (
 	allWritten   writeResult = iota
 	writeBlocked             // the socket's buffer is full
-	needsSource              // a ring must catch up from its Source
+	needsSource              // a subscriber needs events that its ring has dropped, which must be read from the Source
 	writeFailed              // writerState.err holds the cause
 )
 
@@ -107,7 +107,9 @@ func (o *Writer) writePending() writeResult {
 			n, err = o.write(b)
 			o.mu.Lock()
 			o.partial = b[n:]
-		case o.writer.page.cursor != nil: // A page goes before replies, because its messages could be deleted while it waits.
+		case o.writer.page.cursor != nil:
+			// Write a catch-up page before any replies. If the page waited behind them, its messages could be deleted
+			// in the meantime and still be sent.
 			err = o.writePage()
 		case len(o.replies)+len(o.attaching) > 0:
 			err = o.writeReplies()
@@ -282,7 +284,9 @@ func (o *Writer) waitAndWrite() (result writeResult) {
 	if err == nil {
 		return result
 	}
-	if o.closing { // If the machine stalled, the grace period may have expired before the first attempt.
+	if o.closing {
+		// If the machine stalled, the deadline set by Close may have expired before any write was attempted, so try
+		// once more without blocking.
 		o.writer.mode = modeNonBlocking
 		if o.writePending() == allWritten {
 			return allWritten
@@ -298,7 +302,8 @@ func (o *Writer) writeBlocking(b []byte) (n int, err error) {
 		var err error
 		o.mu.Lock()
 		closing := o.closing
-		if !closing { // Hold mu, so as not to overwrite the shorter deadline set by Close.
+		if !closing {
+			// Set the deadline while holding o.mu, so that it cannot overwrite the shorter deadline set by Close.
 			err = o.nc.SetWriteDeadline(time.Now().Add(o.pool.writeTimeout))
 		}
 		o.mu.Unlock()

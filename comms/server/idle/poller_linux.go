@@ -8,13 +8,14 @@ import (
 	"time"
 )
 
-// wantedEvents requests a single event, after which the descriptor must be rearmed. Hangups and errors are always
-// reported.
+// wantedEvents is the epoll event mask for a parked connection. EPOLLONESHOT requests a single event, after which the
+// descriptor must be rearmed. Hangups and errors are always reported.
 const wantedEvents = syscall.EPOLLIN | syscall.EPOLLRDHUP | syscall.EPOLLONESHOT
 
 const maxReady = 128 // maximum events per epoll_wait
 
-// poller is an epoll descriptor that waits in the runtime's poller.
+// poller is an epoll instance for the parked connections. The Go runtime's network poller watches the epoll
+// descriptor itself, so waiting for events blocks a goroutine rather than an OS thread.
 type poller struct {
 	epoll     *os.File
 	epollConn syscall.RawConn // for system calls on epoll
@@ -27,7 +28,7 @@ type poller struct {
 	takeReadyFunc func(epoll uintptr) bool // p.takeReady, bound once to avoid an allocation per wait
 }
 
-// newPoller makes an epoll descriptor that the runtime's poller waits for.
+// newPoller creates an epoll instance and registers it with the Go runtime's network poller.
 func newPoller() (*poller, error) {
 	fd, err := syscall.EpollCreate1(syscall.EPOLL_CLOEXEC)
 	if err != nil {
@@ -40,7 +41,7 @@ func newPoller() (*poller, error) {
 	p := &poller{epoll: os.NewFile(uintptr(fd), "epoll")}
 	p.takeReadyFunc = p.takeReady
 	if p.epollConn, err = p.epoll.SyscallConn(); err == nil {
-		err = p.epoll.SetReadDeadline(time.Time{}) // fails if the file is not pollable
+		err = p.epoll.SetReadDeadline(time.Time{}) // This fails if the Go runtime cannot poll the descriptor.
 	}
 	if err != nil {
 		p.close()

@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// Owner is called when its parked connection needs a reader again.
+// Owner is the user of a parked connection: an idle connection that the Watcher monitors so that no goroutine has to
+// block reading it. The Watcher notifies the owner when it must resume reading.
 type Owner interface {
 	// Wake is called exactly once for each successful Park, possibly before Park returns. The argument is true if the
 	// timeout expired and nothing else happened. Wake must not block.
@@ -114,7 +115,9 @@ func (l *Watcher) Park(p *Entry, until time.Time) bool {
 		}
 	})
 	if added && !armed {
-		return !l.remove(p) // Parking failed, unless the owner has already been woken.
+		// The descriptor could not be watched, so undo the parking. If the entry was already removed, its owner is
+		// being woken, and Park must report success.
+		return !l.remove(p)
 	}
 	return added
 }
@@ -137,7 +140,8 @@ func (l *Watcher) add(p *Entry, fd int32, until time.Time) (_ *poller, armedBefo
 	for int(fd) >= len(l.byDescriptor) {
 		l.byDescriptor = append(l.byDescriptor, nil)
 	}
-	// Any previous entry belongs to a closed connection, for which Wake will be called.
+	// If this slot holds another entry, its connection was closed and the descriptor number reused. Overwriting it is
+	// safe, because whoever closed that connection calls Wake.
 	l.byDescriptor[fd] = p
 	armedBefore, p.armedBefore = p.armedBefore, true
 	p.fd, p.wakeAt = fd, until.Sub(l.created)

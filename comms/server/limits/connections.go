@@ -30,10 +30,12 @@ const (
 // ConnLimiter limits the connections that a process accepts, so that enough file descriptors remain for storage. It also
 // enforces the per-address limits. All listeners of a process share one.
 type ConnLimiter struct {
-	descriptors    int          // the process's file descriptor limit
-	limited        func() bool  // reports whether the per-address limits and the reserve for storage apply
-	withReserve    connLimits   // limits that reserve descriptors for storage; used while limited returns true
-	withoutReserve connLimits   // limits without that reserve, as in the first release; used while limited returns false
+	descriptors int         // the process's file descriptor limit
+	limited     func() bool // reports whether the per-address limits and the reserve for storage apply
+	withReserve connLimits  // limits that reserve descriptors for storage; used while limited returns true
+	// withoutReserve holds limits that reserve no descriptors for storage, as in px's first release. They apply while
+	// limited returns false.
+	withoutReserve connLimits
 	open           atomic.Int64 // currently open connections
 	logged         atomic.Bool  // the warning about rejected clients has been logged
 
@@ -41,11 +43,12 @@ type ConnLimiter struct {
 	acceptLimiter acceptLimiter
 }
 
-// connLimits holds the limits on the process's total connections, depending on who is connecting.
+// connLimits holds thresholds for the total number of connections open in the process. Which one applies depends on
+// who is connecting.
 type connLimits struct {
-	clients int64 // total above which a shard rejects clients
-	logins  int64 // total above which a router rejects logins
-	all     int64 // total above which even nodes and operators are rejected
+	clients int64 // with more connections open than this, a shard rejects clients
+	logins  int64 // with more connections open than this, a router rejects logins
+	all     int64 // with more connections open than this, even nodes and operators are rejected
 }
 
 // NewConnLimiter returns a limiter that reserves the given number of descriptors for storage.
@@ -91,9 +94,10 @@ func (p *ConnLimiter) ReportTo(faults *health.Registry, logger *slog.Logger) {
 	p.addresses.faults, p.addresses.logger = faults, logger
 }
 
-// Accept counts a new connection to l's listener. The caller must call Free once it is closed. If the process has no
-// room even for a node, or the address has exceeded its limits, Accept closes the connection and returns false. It
-// first sends the reason, unless secure is true: a TLS client could not read it.
+// Accept counts nc, a new connection to the listener that l tracks. The caller must call Free once nc is closed. If
+// the process is too full to accept even another node, or the remote address has exceeded its limits, Accept closes
+// the connection and returns false. It first sends the reason in plaintext, unless secure is true, because a TLS
+// client could not read it.
 //
 // Accept blocks briefly during a burst of connections.
 func (p *ConnLimiter) Accept(nc net.Conn, l *PreLogin, secure bool, logger *slog.Logger) bool {
@@ -163,8 +167,8 @@ func (p *ConnLimiter) Full() bool { return p.open.Load() > p.currentLimits().cli
 // logged-in users still need a connection to each shard that has one of their rooms.
 func (p *ConnLimiter) FullForLogins() bool { return p.open.Load() > p.currentLimits().logins }
 
-// Reject returns the error for a client that is rejected because the server is full, and counts it in l. It logs a
-// warning once, and again only after usage has fallen to half the limit.
+// Reject returns the error for a client that is rejected because the server is full, and adds one to l.Rejected. It
+// logs a warning once, and again only after the number of connections has fallen to half the limit.
 func (p *ConnLimiter) Reject(l *PreLogin, logger *slog.Logger) comms.Error {
 	l.rejected.Add(1)
 	if p.logged.CompareAndSwap(false, true) {

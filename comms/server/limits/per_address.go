@@ -43,7 +43,7 @@ func Loopback() []netip.Prefix {
 
 // addressLimiter enforces the per-address limits.
 type addressLimiter struct {
-	exempt []netip.Prefix   // shared addresses, such as proxies, which have no limits
+	exempt []netip.Prefix   // networks without limits, because many users connect from them, as through a proxy
 	faults *health.Registry // receives a fault when an address is rejected
 	logger *slog.Logger
 
@@ -183,8 +183,8 @@ func (a *addressLimiter) prune(now time.Time) {
 	}
 }
 
-// reportRejection logs a rejection and raises a fault, because the address may be a shared one that an operator
-// should exempt. The caller holds mu.
+// reportRejection logs that an address exceeded a limit, and reports a fault in the node's status. Many legitimate
+// users may be behind that address, in which case an operator should exempt it. The caller holds mu.
 func (a *addressLimiter) reportRejection(addr netip.Addr, refused string) {
 	now := time.Now()
 	if now.Sub(a.lastReport) < faultDuration/2 {

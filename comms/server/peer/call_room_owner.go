@@ -55,7 +55,9 @@ func (p *Pool) callOwner(ctx context.Context, owner func() string, command comms
 		response, err := p.Call(ctx, addr, command)
 		refused, ok := errors.AsType[*comms.Error](err)
 		if ok && !comms.Retryable(refused.Code) {
-			return &comms.Error{Code: refused.Code, Message: refused.Message, Retry: refused.Retry} // Omit this request's tag and room.
+			// Copy the error without its tag and room, which belong to this node's request to the shard and not to the
+			// caller's request.
+			return &comms.Error{Code: refused.Code, Message: refused.Message, Retry: refused.Retry}
 		}
 		if _, done := response.(comms.Done); done {
 			return nil

@@ -37,7 +37,7 @@ type Pool struct {
 	mu     sync.Mutex
 	conns  map[string]*Conn // by address
 	closed bool
-	wg     sync.WaitGroup // tracks the reader goroutines
+	wg     sync.WaitGroup // tracks the readLoop goroutines
 }
 
 // NewPool returns a pool for the node with the given name and boot ID. A nil dial uses plain TCP.
@@ -124,7 +124,7 @@ func (p *Pool) dial(ctx context.Context, addr string) (*Conn, error) {
 		e, err = conn.ReadEvent()
 	}
 	if !stop() && err == nil {
-		err = ctx.Err() // The context ended and set an expired deadline, which would fail later reads.
+		err = ctx.Err() // When ctx ended, an expired deadline was set on the connection, so later reads would fail.
 	}
 	welcome, ok := e.(comms.Welcome)
 	if err == nil && !ok {
@@ -275,7 +275,9 @@ func responseMatcher(cmd comms.Command) func(comms.Event) bool {
 	}
 	return func(e comms.Event) bool {
 		switch refusal, refused := e.(comms.Error); {
-		case refused && refusal.Code == comms.CodeUnknownType: // The error has no tag. It must answer a push notification request (comms.Call), the only command that older shards lack.
+		case refused && refusal.Code == comms.CodeUnknownType:
+			// A CodeUnknownType error has no tag to match on. It can only be the response to a push notification
+			// request (comms.Call), the only command sent here that older shards do not support.
 			_, isCall := cmd.(comms.Call)
 			return isCall
 		case refused:
