@@ -22,8 +22,8 @@ func IsUnset(at, since int64) bool { return at < minPlausibleTime && since >= mi
 // IsFuture reports whether a time in Unix milliseconds is later than a correct clock can have shown.
 func IsFuture(at int64) bool { return at > time.Now().Add(comms.ClockSkew).UnixMilli() }
 
-// lookBehind is the number of consecutive old records after which a Recent search stops.
-const lookBehind = 1000
+// maxConsecutiveOld is the number of consecutive old records after which a Recent search stops.
+const maxConsecutiveOld = 1000
 
 // Recent finds the records stored since a given time. The caller passes it a room's records from newest to oldest.
 //
@@ -52,7 +52,7 @@ func (r *Recent[T]) Look(at int64, values ...T) (more bool) {
 	case r.old == 0:
 		r.Found = append(r.Found, values...)
 	}
-	return r.old < lookBehind
+	return r.old < maxConsecutiveOld
 }
 
 // sampleSize is the number of records that First reads at each step.

@@ -35,8 +35,8 @@ func TestRecentJudgesMisdatedRecordsByTheirPosition(t *testing.T) {
 
 func TestRecentEndsOnlyAfterManyOldRecords(t *testing.T) {
 	recent := Recent[int]{Since: time.Now().UnixMilli()}
-	for i := 1; i <= lookBehind; i++ {
-		if !recent.Look(0) || recent.Look(recent.Since-1) != (i < lookBehind) {
+	for i := 1; i <= maxConsecutiveOld; i++ {
+		if !recent.Look(0) || recent.Look(recent.Since-1) != (i < maxConsecutiveOld) {
 			t.Fatalf("wrong answer after %d old records", i)
 		}
 	}

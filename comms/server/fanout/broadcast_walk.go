@@ -18,14 +18,14 @@ const walksByCaller = 4
 // walk is the state of the current pass over a ring's subscribers, which writes the pending events to each. Several
 // goroutines may share the work. Ring.mu guards it.
 type walk struct {
-	active    bool      // a pass is in progress, or is waiting for a thread
-	counted   bool      // the walk is counted in walkThreads.mediumWalks
-	remaining []*cursor // subscribers that this pass has yet to write to
-	visited   bool      // this pass has begun writing to subscribers
-	again     bool      // events were appended during this pass, so another must follow
-	queued    bool      // the ring is in walkThreads.waiting
-	walkers   int       // number of goroutines currently writing to subscribers
-	done      sync.Cond // signaled when a walk ends
+	active          bool      // a pass is in progress, or is waiting for a thread
+	countedAsMedium bool      // the walk is counted in walkThreads.mediumWalks
+	remaining       []*cursor // subscribers that this pass has yet to write to
+	visited         bool      // this pass has begun writing to subscribers
+	again           bool      // events were appended during this pass, so another must follow
+	queued          bool      // the ring is in walkThreads.waiting
+	walkers         int       // number of goroutines currently writing to subscribers
+	done            sync.Cond // signaled when a walk ends
 
 	startEnd  uint64 // the buffer's end offset when the walk started
 	startHead uint64 // the newest sequence number when the walk started
@@ -45,7 +45,7 @@ func (r *Ring) Wake() {
 	}
 	r.beginWalk()
 	for walks := 0; len(r.walk.remaining) > 0; walks++ {
-		othersWalk := r.walk.counted && r.pool.threads.mediumWalks.Load() > 1
+		othersWalk := r.walk.countedAsMedium && r.pool.threads.mediumWalks.Load() > 1
 		if (len(r.walk.remaining) >= largeRing || othersWalk || walks >= walksByCaller) && r.pool.threads.enqueue(r) {
 			return
 		}
@@ -77,11 +77,11 @@ func (r *Ring) helpIfFarBehind() {
 func (r *Ring) countMediumWalk() {
 	n := len(r.walk.remaining)
 	switch medium := n >= mediumRing && n < largeRing; {
-	case medium && !r.walk.counted:
-		r.walk.counted = true
+	case medium && !r.walk.countedAsMedium:
+		r.walk.countedAsMedium = true
 		r.pool.threads.mediumWalks.Add(1)
-	case !medium && r.walk.counted:
-		r.walk.counted = false
+	case !medium && r.walk.countedAsMedium:
+		r.walk.countedAsMedium = false
 		r.pool.threads.mediumWalks.Add(-1)
 	}
 }
@@ -135,10 +135,10 @@ func (r *Ring) visitSubscribers(n int) {
 
 // ringTail is a snapshot of a ring's newest chunk, which allows writing to most subscribers without the ring's lock.
 type ringTail struct {
-	events     segment
-	start      uint64 // offset of events.data[0] in the ring's eventBuffer
-	end        uint64 // offset after the last byte
-	othersWait bool   // other rings are queued for walkThreads, so they also have unwritten events
+	events           segment
+	start            uint64 // offset of events.data[0] in the ring's eventBuffer
+	end              uint64 // offset after the last byte
+	otherRingsQueued bool   // other rings are queued for walkThreads, so they also have unwritten events
 }
 
 // tail returns a snapshot of the newest chunk. The caller holds r.mu.
@@ -149,7 +149,7 @@ func (r *Ring) tail() ringTail {
 		return ringTail{start: e.end, end: e.end}
 	}
 	start := max(last.base, e.start)
-	return ringTail{events: e.slice(start, e.end), start: start, end: e.end, othersWait: r.pool.threads.hasWaiting()}
+	return ringTail{events: e.slice(start, e.end), start: start, end: e.end, otherRingsQueued: r.pool.threads.hasWaiting()}
 }
 
 // writeTo is the fast path that writes the unsent part of the tail to one subscriber. If the connection has anything
@@ -167,7 +167,7 @@ func (t *ringTail) writeTo(c *cursor) {
 	}
 	// If other rings are waiting for a thread, combine their events for this connection into the same write, unless
 	// the connection has so many rings that scanning them costs more than it saves.
-	gathers := t.othersWait && len(o.cursors) > 1 && len(o.cursors) <= maxGathered
+	gathers := t.otherRingsQueued && len(o.cursors) > 1 && len(o.cursors) <= maxGathered
 	onlyTail := !gathers && o.descriptor.raw != nil && !o.hasDataBeforeRings() && !c.offsetUnknown && !c.missedNotices &&
 		c.offset >= t.start && c.offset >= c.joinedAt
 	if !onlyTail {
