@@ -38,12 +38,13 @@ func (q *eventQueue) push(e queuedEvent) {
 	}
 }
 
-// full reports whether the session must stop reading from its connections. There is no limit while a call is waiting
-// for a server: the caller may be the goroutine that reads events, and the response arrives after everything the
-// server sent earlier.
+// full reports whether the session must stop reading from its connections because too many events are unread. There is
+// no limit while an API call is waiting for a server (callWaits): the caller may be the goroutine that reads events,
+// and the response arrives after everything that the server sent earlier.
 //
-// An application that has not read any event may never do so, and its calls would exhaust memory. The limit therefore
-// still applies to it, excluding history requested by Join.
+// The exception is an application that has not read any event. It may never do so, and lifting the limit for its calls
+// would exhaust memory. The limit therefore still applies to it, but the history requested by Join does not count
+// towards the limit.
 func (q *eventQueue) full(callWaits bool) bool {
 	counted := len(q.waiting)
 	if callWaits {

@@ -111,7 +111,7 @@ type Held struct {
 const (
 	LinkUp           = "up"           // a shard serves the room
 	LinkMoving       = "moving"       // the room will move soon; its shard still serves it
-	LinkReconnecting = "reconnecting" // no shard serves the room now; see Err. Repeated if a better reason becomes known
+	LinkReconnecting = "reconnecting" // no shard serves the room; sent again if a more specific RoomLink.Err becomes known
 )
 
 // RoomLink reports a change in the connection state of a joined room.
@@ -149,7 +149,9 @@ type Said struct {
 	Record Pending // the record as posted
 	Err    error   // nil if stored; otherwise a *RefusedError, or an error reporting that the user is no longer in the room
 	Retry  int64   // comms.Error.Retry in milliseconds, if Err is a *RefusedError
-	Line   string  // the record's protocol line, if its Message was delivered earlier; empty if the Message directly precedes this event
+	// Line is the record's raw protocol line, if the record's Message event was delivered earlier. It is empty if that
+	// Message directly precedes this event.
+	Line string
 }
 
 func (Said) event()       {}

@@ -38,8 +38,8 @@ func (r *room) locate(router *link, joinedAt string) {
 	router.ask(&request{command: locate, room: r.name, response: comms.Located{}, done: func(comms.Event) {}})
 }
 
-// stepFailoverWatch repeats a rejected report of the room's shard when due. If no records are being stored, it asks whether
-// the room has moved.
+// stepFailoverWatch tells the router the room's shard again, if the router rejected that before and the pause is over.
+// If a posted record is stuck, it also asks the router whether the room has moved.
 func (r *room) stepFailoverWatch(now time.Time) {
 	if r.watch.addr == "" && !now.Before(r.watch.reportAt) {
 		r.reportShard()
@@ -50,8 +50,9 @@ func (r *room) stepFailoverWatch(now time.Time) {
 	}
 }
 
-// isStuck reports whether a record has waited long enough to locate the room again. The interval grows with the wait.
-// Rejections do not count as progress, because a shard that is cut off from storage rejects records indefinitely.
+// isStuck reports whether a posted record has waited so long that the router should be asked whether the room has
+// moved. The interval between such queries grows with the wait. Rejections do not count as progress, because a shard
+// that has lost access to storage rejects records indefinitely.
 func (r *room) isStuck(now time.Time) bool {
 	waited := r.outbox.oldestWait(now)
 	return waited > stuckAfter && now.Sub(r.watch.locatedAt) > min(waited/6, maxLocateInterval)

@@ -119,7 +119,8 @@ func (r *room) sendJoin(now time.Time) {
 func (r *room) handleJoinResponse(l *link, answer comms.Event) {
 	if r.shard != l || r.state != stateJoining {
 		refused, _ := answer.(comms.Error)
-		if _, in := answer.(comms.UserJoinedRoom); in || refused.Code == comms.CodeJoined { // The shard has joined the user, by this attempt or an earlier one.
+		// This join was abandoned, but it or an earlier attempt has put the user in the room at that shard.
+		if _, in := answer.(comms.UserJoinedRoom); in || refused.Code == comms.CodeJoined {
 			l.leaveRoom(comms.LeaveRoom{Room: r.name, Back: l.session.joinedRoom(r.name) != nil}, func(comms.Event) {})
 		}
 		return
@@ -139,11 +140,14 @@ func (r *room) handleJoinError(e comms.Error) {
 	refusal := refusedBy(e)
 	switch {
 	case e.Code == comms.CodeJoined:
-		r.session.shardLost(r.shard, refusal) // An earlier join on this connection is still active; closing ends it.
+		// The shard still has the user in the room from an earlier join on this connection. Closing the connection ends
+		// that membership, so that the next join can succeed.
+		r.session.shardLost(r.shard, refusal)
 	case comms.Retryable(e.Code):
 		r.retryLater(refusal, milliseconds(e.Retry))
 	case e.Code == comms.CodeTooMany && r.join.caller == nil:
-		r.retryLater(refusal, fullShardDelay) // The room moved to a full shard; space may free up later.
+		// This is a rejoin at a shard where the session has reached its room limit. Retry, as other rooms may leave.
+		r.retryLater(refusal, fullShardDelay)
 	default:
 		r.drop(refusal)
 	}
@@ -179,7 +183,8 @@ func (r *room) handleJoined(e comms.UserJoinedRoom) {
 		s.events.add(People{e.Room, e.Users, e.Count, e.Head, e.Own})
 	}
 	if r.watch.routerDisagrees {
-		r.watch.addr, r.watch.routerDisagrees = "", false // The router may know the shard by now, so report the shard's address again.
+		// The router disagreed about the room's shard, but may have caught up by now. Report the shard again.
+		r.watch.addr, r.watch.routerDisagrees = "", false
 	}
 	r.reportShard()
 	s.events.add(RoomLink{Room: r.name, State: LinkUp, Shard: r.shard.name, Addr: r.shard.addr, Epoch: e.Epoch})

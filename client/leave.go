@@ -52,7 +52,7 @@ func (l *link) leaveRoom(leave comms.LeaveRoom, done func(comms.Event)) {
 // error counts as success, including "not joined" and a redirect.
 func (r *room) handleLeaveResponse(answer comms.Event) {
 	if answer == nil || r.shard == nil {
-		return // connectionLost will drop the room, or moveTo already has.
+		return // The connection closed. connectionLost will drop the room, or moveTo already has.
 	}
 	if refused, ok := answer.(comms.Error); ok && comms.Retryable(refused.Code) {
 		r.leave.retryAt = time.Now().Add(max(milliseconds(refused.Retry), minBackoff))

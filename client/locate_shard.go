@@ -43,7 +43,9 @@ func (r *room) handleLocateResponse(at string, e comms.Event) {
 			r.watch.routerDisagrees = e.Addr != at
 		}
 	case comms.Error:
-		if at != "" { // The router may not be watching the reported shard.
+		// The router rejected the report of the room's shard, so it may not be watching that shard. Report it again
+		// after a pause.
+		if at != "" {
 			r.watch.addr, r.watch.reportAt = "", time.Now().Add(max(milliseconds(e.Retry), reportPause))
 		} else if r.state == stateLocating {
 			r.retryLater(refusedBy(e), milliseconds(e.Retry))
@@ -65,7 +67,9 @@ func (r *room) handleLocated(addr string) {
 		r.session.markSuspect(from, suspectJoinTimeout)
 		return
 	}
-	r.reportShard() // The router now watches the shard it named, even if the room has not moved.
+	// After a Locate query, the router watches the shard that it named. If the room is joined at another shard, tell
+	// the router to watch that one again.
+	r.reportShard()
 }
 
 // handleFailover handles a router's notice that the watched shard is gone, by joining the room at the new owner.
@@ -89,7 +93,8 @@ func (r *room) handleFailover(router *link, e comms.RoomMoved) {
 	}
 }
 
-// awaitsReport reports whether the router has yet to acknowledge a report of the room's shard.
+// awaitsReport reports whether this router connection has an unanswered Locate command that told the router at which
+// shard the room is joined; see room.reportShard.
 func (l *link) awaitsReport(room string) bool {
 	return slices.ContainsFunc(l.requests, func(r *request) bool {
 		locate, ok := r.command.(comms.Locate)

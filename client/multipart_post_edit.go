@@ -148,7 +148,8 @@ func PartsOf(room string, seq uint64, history func(comms.History) (comms.History
 		return page.Records, nil
 	}
 	found := map[int]comms.Record{part.Number: one}
-	// look collects the parts in one page, and reports whether the next page may have more.
+	// look fetches the history page q and adds the message's parts in it to found. It reports whether the next page may
+	// have more parts. It does nothing once the part numbered last has been found.
 	look := func(q comms.History, last int) (goesOn bool) {
 		if _, known := found[last]; known || err != nil {
 			return false

@@ -32,9 +32,9 @@ type Options struct {
 	// Device names this device or program in the list returned by Session.Devices; see comms.DeviceName. It is
 	// ignored for guests. If it is empty, the servers generate a random name.
 	Device string
-	// Vouch replaces Key in a gateway, which authenticates users over another protocol and has the cluster secret. It
-	// returns the hello as processed by comms.Keys.Vouch. session comes from the router's greeting, and channel from
-	// tlsconn.Binding.
+	// Vouch replaces Key in a gateway, which authenticates users over another protocol, such as SSH, and has the
+	// cluster secret. It must return the result of comms.Keys.Vouch for the hello. The session argument comes from the
+	// router's greeting, and channel is the TLS channel binding from tlsconn.Binding.
 	Vouch  func(hello comms.Hello, session string, channel []byte) comms.Hello
 	Logger *slog.Logger // nil disables logging
 	// TLS configures TLS for the default dialer; nil disables TLS. If ServerName is empty, the host in the server's

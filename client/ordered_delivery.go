@@ -21,9 +21,12 @@ const (
 	maxRefillPause = 30 * time.Second // maximum delay between rejoins that fetch missing records; the delay doubles each time
 )
 
-// begin sets the position at the first join: to after, as passed to Session.Join, or to the room's head if after is
-// nil. If after has the head's sequence number but no epoch, the head is used too. With an epoch, the shard reports a
-// Cut if storage loses that record; without one, it rejects the rejoin.
+// begin sets the delivery position at the room's first join. The position becomes after, the argument of Session.Join,
+// or the room's head (its newest record) if after is nil.
+//
+// If after has the head's sequence number but no epoch, the head is used too, because it includes the epoch. That
+// matters if storage later loses the record: a shard responds to a rejoin with a Cut if the position has an epoch, and
+// rejects the rejoin otherwise.
 func (p *position) begin(after *comms.Position) {
 	p.last = p.head
 	if after != nil && *after != (comms.Position{Seq: p.head.Seq}) {
@@ -31,11 +34,13 @@ func (p *position) begin(after *comms.Position) {
 	}
 }
 
-// rewind resets the position to sequence number end after a Cut.
+// rewind resets the position to sequence number end, after the shard has reported lost or expired records (see Cut).
 func (p *position) rewind(end uint64) {
 	p.last = comms.Position{Seq: end}
 	if end == p.head.Seq {
-		p.last = p.head // The epoch is known only for the head; for other records it is unknown until the next one arrives.
+		// Use the head's position, which has an epoch. For any other record, the epoch stays unknown until the next
+		// record arrives.
+		p.last = p.head
 	}
 }
 
@@ -54,10 +59,14 @@ func (r *room) deliver(rec comms.Record) {
 	case rec.Seq == next:
 		r.position.last = comms.Position{Seq: rec.Seq, Epoch: rec.Epoch}
 		r.position.refills, r.position.aheadSince = 0, time.Time{}
-	case rec.Seq < next && outboxIndex >= 0: // Acknowledges a resend; the record was delivered earlier as another session's.
+	case rec.Seq < next && outboxIndex >= 0:
+		// The record acknowledges a resend of a record that an earlier session stored. It is delivered with Mine set,
+		// although its sequence number has already been passed.
 	case rec.Seq < next:
 		return // The record has already been delivered.
-	case outboxIndex >= 0: // Acknowledges a resend early; the shard will send the record again in order.
+	case outboxIndex >= 0:
+		// The record acknowledges a resend, but earlier records have not arrived yet. The shard will send it again in
+		// sequence, so it is not delivered now.
 		if r.position.aheadSince.IsZero() {
 			r.position.aheadSince = time.Now()
 		}
@@ -77,8 +86,9 @@ func (r *room) deliver(rec comms.Record) {
 	}
 }
 
-// emitRelayed emits a record for a Relay, unless it is out of sequence and only acknowledges a resend. outboxIndex is
-// negative if the Relay did not post the record.
+// emitRelayed emits a Relay's events for the record m. next reports whether m is next in sequence; otherwise m only
+// acknowledges a resend and gets no Message event. outboxIndex is m's index in the outbox, or negative if the Relay did
+// not post it.
 func (r *room) emitRelayed(m Message, outboxIndex int, next bool) {
 	result := outcome{}
 	if m.line = r.shard.line; next {

@@ -75,7 +75,8 @@ func (b *outbox) resendAfter(pause time.Duration) {
 	}
 }
 
-// rewindSeen handles the loss of the room's records after sequence number end. The later numbers are reused, so the
+// rewindSeen lowers each record's Seen, the point after which a shard searches for duplicates, to at most end. It is
+// called when storage has lost the room's records after sequence number end. The later numbers are reused, so the
 // duplicate of a resent record may be anywhere after end.
 func (b *outbox) rewindSeen(end uint64) {
 	for _, o := range b.records {
@@ -107,7 +108,9 @@ func (r *room) sendRecords(now time.Time) {
 	for b.inFlight < min(len(b.records), limit) && !now.Before(b.pausedUntil) && !r.shard.writer.full() {
 		o := b.records[b.inFlight]
 		b.inFlight++
-		if o.forwarded { // A resend could overtake an earlier record that the client already knows was rejected.
+		// The Relay sends such a record only once, and leaves retries to the author's client. A resend by the Relay
+		// could be stored ahead of an earlier record that was rejected and that the client has yet to retry.
+		if o.forwarded {
 			continue
 		}
 		var who comms.Person

@@ -15,7 +15,7 @@ import (
 // query is a request made by an API call. It is retried, on other servers if necessary, until it gets a final
 // response.
 type query struct {
-	request       // template, copied for each connection
+	request       // the request to send; each connection gets its own copy
 	mutating bool // the command has side effects, so wait longer before resending on the same connection
 
 	// The loop changes the fields below while the caller is blocked in Session.runOnLoop.
@@ -79,7 +79,9 @@ func (s *Session) awaitResponse(ctx context.Context, q *query) (comms.Event, err
 				addr = e.Addr
 				continue
 			}
-			addr, redirects = "", 0 // Ask a router: the redirect may have come from the shard where the room is joined.
+			// Ask a router for the room's shard. The shard at which the room is joined cannot be relied on, because it
+			// may be the one that sent the redirect.
+			addr, redirects = "", 0
 		default:
 			if asked == q {
 				return e, nil
@@ -156,8 +158,8 @@ func (q *query) sendOver(l *link) {
 			since = since.Add(responseTimeout)
 		}
 		if l.welcomed && l.overdue(since, now) {
-			// The first response completes the caller's request, whichever copy of the command it belongs to. The
-			// second response is dropped.
+			// The command is sent a second time on the same connection. Whichever response arrives first completes the
+			// caller's request, and the other one is dropped.
 			q.sentAt, q.maybeApplied = now, true
 			repeat := q.request
 			repeat.done = func(comms.Event) {}

@@ -26,8 +26,9 @@ func (s *Session) TellRead(ctx context.Context, marks comms.Marks) error {
 	return nil
 }
 
-// echoIfAlone emits a read-position update locally if this session is the only client in the room, and reports
-// whether it did. Otherwise, every message in a busy room would cost one command per reader.
+// echoIfAlone emits a read-position update as a local FactTold event if this session is the user's only client in the
+// personal room, and reports whether it did. The caller then need not contact the shard. Without this shortcut, every
+// message in a busy room would cause one command from each user who reads it.
 func (s *Session) echoIfAlone(told comms.SetFact) (alone bool) {
 	s.inspect(func() {
 		r := s.rooms[told.Room]

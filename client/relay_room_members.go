@@ -12,10 +12,10 @@ type Seat struct {
 	Room string // name of the room
 	User string // user name; empty for an invisible, read-only subscription
 	Key  string // the account key with which the user authenticated; empty for a guest
-	// Client is the ID of the user's client, if that client retries unacknowledged messages itself. The user's room
-	// membership then ends when the room moves to another shard. The client must rejoin before retrying, or a copy
-	// sent under the old membership could be stored as well. If Client is empty, the Relay keeps the user's messages
-	// until they are stored, and rejoins the user at the new shard.
+	// Client is the ID of the user's client, if that client retries unacknowledged messages itself. The seat then ends,
+	// with an Unseated event, when the room moves to another shard. The client must rejoin before retrying, or a copy
+	// sent under the old seat could be stored as well. If Client is empty, the Relay keeps the user's messages until
+	// they are stored, and rejoins the user at the new shard.
 	Client string
 	After  *comms.Position // position of the last record that the user has received; fetch older records with History
 	Back   bool            // the user will rejoin soon, so Leave marks the departure as temporary
@@ -41,9 +41,9 @@ type seatSet struct {
 // after a move.
 const emptyRoomTimeout = 10 * time.Second
 
-// renewSeats rejoins each relayed user after the Relay itself has joined the room. A previously admitted user whose
-// client does its own retries is removed instead, and that client must rejoin. It does nothing in an ordinary
-// session.
+// renewSeats asks the shard to admit each relayed user again, after the Relay itself has joined the room. A previously
+// admitted user whose client does its own retries (see Seat.Client) is removed instead, and that client must rejoin. It
+// does nothing in a session that is not a Relay.
 func (r *room) renewSeats() {
 	if r.session.relay == nil {
 		return
@@ -65,7 +65,8 @@ func (r *room) renewSeats() {
 
 // requestSeat asks the room's shard to admit a relayed user.
 func (r *room) requestSeat(seat *Seat) {
-	if seat.User == "" { // Read-only: the Relay's own join is sufficient.
+	// A seat without a user only reads. The Relay already receives the room's records, so the shard is not asked.
+	if seat.User == "" {
 		if !seat.announced {
 			seat.announced = true
 			r.session.events.add(Seated{Seat: seat})
@@ -77,7 +78,8 @@ func (r *room) requestSeat(seat *Seat) {
 	join.done = func(e comms.Event) {
 		if seat.join == join && r.relayed.seats[seat] && r.shard == l && r.state == stateUp {
 			r.handleSeatResponse(seat, e)
-		} else if e, given := e.(comms.UserJoinedRoom); given { // The user has left, or the room has moved.
+		} else if e, given := e.(comms.UserJoinedRoom); given {
+			// The shard admitted the user, but meanwhile the user has left or the room has moved. Undo the join.
 			l.leaveSeat(comms.LeaveRoom{Room: r.name, Back: r.relayed.seats[seat]}, e.Seat)
 		}
 	}

@@ -4,11 +4,13 @@ import "positivity-exchange/comms"
 
 // request is a command awaiting its response on one connection.
 type request struct {
-	command  comms.Command
-	person   comms.Person      // the user for whom a Relay sends the command; zero for the session itself
-	room     string            // room that the command refers to, if any
-	tag      string            // tag that the response echoes, if any
-	addedTag string            // tag for a command without a tag field; only a Relay needs it, as its users may send identical commands
+	command comms.Command
+	person  comms.Person // the user for whom a Relay sends the command; zero for the session itself
+	room    string       // room that the command refers to, if any
+	tag     string       // tag that the response echoes, if any
+	// addedTag is the tag sent alongside a command that has no tag field of its own. Only a Relay sets it, to tell
+	// apart the responses to identical commands from different users.
+	addedTag string
 	response comms.Event       // a value of the expected response type
 	done     func(comms.Event) // called with the response or error, or with nil if the connection closes first
 }
@@ -18,7 +20,8 @@ type request struct {
 func (r *request) matches(e comms.Event, room, tag string) bool {
 	switch refused := e.(type) {
 	case comms.Error:
-		if refused.Code == comms.CodeUnknownType { // Sent by an older server, without room or tag.
+		// An older server that does not know the command sends this error without a room or tag.
+		if refused.Code == comms.CodeUnknownType {
 			return !isInFirstRelease(r.command)
 		}
 	case comms.Redirect:

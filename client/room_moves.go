@@ -27,10 +27,12 @@ func (r *room) moveTo(addr string, notBefore time.Time) {
 // handleRedirect handles a shard's response that another shard owns the room.
 func (r *room) handleRedirect(e comms.Redirect) {
 	if e.Epoch != 0 && e.Epoch < r.epoch {
-		e.Addr = "" // The redirect is stale.
+		e.Addr = "" // Ignore the address: the redirect's epoch is older than one already seen.
 	}
 	if e.Epoch > r.epoch {
-		delete(r.session.shards.suspects, e.Addr) // The redirect's target has since acquired the room, so it is alive.
+		// The epoch is newer than any seen before, so the redirect's target has recently acquired the room and is
+		// alive.
+		delete(r.session.shards.suspects, e.Addr)
 	}
 	pause := milliseconds(e.Retry)
 	r.locating.redirects++
@@ -57,7 +59,9 @@ func (r *room) retryLater(err error, minPause time.Duration) {
 // later rejection gives a better reason.
 func (r *room) reportOutage(err error) {
 	var refused, told *RefusedError
-	better := errors.As(err, &refused) && refused.Code != comms.CodeNotReady // CodeNotReady is uninformative and brief.
+	// A server's rejection is a better reason than the one reported, except for CodeNotReady, which explains nothing
+	// and soon passes.
+	better := errors.As(err, &refused) && refused.Code != comms.CodeNotReady
 	if errors.As(r.outage, &told) && better {
 		better = refused.Code != told.Code
 	}
@@ -77,9 +81,9 @@ func (r *room) connectionLost(err error) {
 	}
 }
 
-// tlsMismatchTimeout is how long calls keep retrying when a room's shard does not match the client's TLS settings.
-// Such a shard cannot serve rooms in a cluster that is configured differently, but routers may briefly direct clients
-// to it.
+// tlsMismatchTimeout is how long calls keep retrying when a room's shard does not match the client's TLS settings. A
+// shard whose TLS settings differ from the rest of its cluster cannot keep serving rooms, but routers may briefly
+// direct clients to it.
 const tlsMismatchTimeout = 4 * time.Second
 
 // shardLost closes a shard connection that failed with err. Its rooms start locating their shard again.
@@ -110,9 +114,9 @@ func (s *Session) closeShard(l *link) {
 	delete(s.shards.links, l.addr)
 }
 
-// markSuspect records that a room has just left an unresponsive shard, and sets the timeout for the next join there.
-// It closes the connection if no other room uses it, so that a returning room gets a new connection and does not wait
-// behind data queued on the old one.
+// markSuspect records that a room has just abandoned the unresponsive shard on l, and sets joinLimit as the timeout for
+// the next join there. It closes the connection if no other room uses it, so that a room that is directed back to the
+// shard gets a new connection and does not wait behind data queued on the old one.
 func (s *Session) markSuspect(l *link, joinLimit time.Duration) {
 	s.shards.suspects[l.addr] = joinLimit
 	for _, r := range s.rooms {

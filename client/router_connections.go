@@ -52,7 +52,7 @@ func (s *Session) stepRouters(now time.Time) {
 }
 
 // dropSilentRouter closes a router connection if a response is overdue. The router may have failed together with a
-// shard on the same machine, and then another router must report that failure.
+// shard on the same machine, and the session then needs another router to learn where that shard's rooms have moved.
 func (s *Session) dropSilentRouter(l *link, now time.Time) {
 	l.traffic.update(l.conn, now)
 	if since := l.traffic.unansweredSince; !since.IsZero() && l.overdue(since, now) {
@@ -132,7 +132,8 @@ func (s *Session) handleRouterWelcome(l *link, e comms.Welcome) {
 	s.routers.cluster, s.routers.loggedIn, s.routers.failures = e.Cluster, true, 0
 	s.user, s.authenticated, s.guestReason, s.hasAccounts = e.User, e.Own, e.Guest, e.Names
 	if s.authenticated {
-		s.opts.Code = "" // The code is single-use. If the key is rejected later, report that instead.
+		// A device code works only once. Without it, a later failed login reports the rejected key, not a used code.
+		s.opts.Code = ""
 	}
 	s.ticket.setFromRouter(e.Ticket)
 	s.ticket.askedAt = time.Now()
@@ -142,7 +143,7 @@ func (s *Session) handleRouterWelcome(l *link, e comms.Welcome) {
 	for _, r := range s.rooms {
 		r.watch.addr, r.locating.retryAt = "", time.Time{}
 		if r.state == stateLocating {
-			r.state = stateIdle // The query went to a previous router.
+			r.state = stateIdle // The Locate command went to a previous router, so ask the new one.
 		}
 		r.reportShard()
 	}
@@ -154,14 +155,17 @@ func (s *Session) handleRouterWelcome(l *link, e comms.Welcome) {
 func (s *Session) handleLoginError(l *link, e comms.Error) {
 	refusal := loginRefusal(l.addr, e)
 	switch {
-	case !s.routers.loggedIn && e.Code == comms.CodeBadTicket: // The message already includes the address.
+	case !s.routers.loggedIn && e.Code == comms.CodeBadTicket:
+		// The server is a shard, not a router. loginRefusal's message already names its address, so no LoginError is
+		// needed.
 		s.routerLost(l, refusal)
 	case !s.routers.loggedIn:
 		s.routerLost(l, &LoginError{l.addr, e.Cluster, refusal})
 	case e.Cluster == s.routers.cluster:
 		s.loginRevoked(l.addr, refusal)
 	case e.Cluster == "":
-		s.routerLost(l, errors.New(refusal.Error())) // Applications would treat a RefusedError as final.
+		// Keep only the error's text. Applications treat a RefusedError in a RouterLink as a revoked login.
+		s.routerLost(l, errors.New(refusal.Error()))
 	default:
 		s.routers.otherCluster = true
 		s.routerLost(l, ErrAnotherCluster)

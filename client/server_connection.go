@@ -85,7 +85,8 @@ func (l *link) read(ctx context.Context, hello comms.Hello, handle func(comms.Ev
 	conn.SetIdle(idleTimeout)
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	switch {
-	case hello.Ticket == "" && hello.Client == "" && (s.opts.Key != nil || s.opts.Vouch != nil): // Only routers send a greeting to sign.
+	case hello.Ticket == "" && hello.Client == "" && (s.opts.Key != nil || s.opts.Vouch != nil):
+		// A hello without a ticket or client ID is for a router. Only routers send the greeting that signHello needs.
 		if hello, err = signHello(conn, nc, hello, &s.opts); err != nil {
 			return err
 		}

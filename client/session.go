@@ -31,7 +31,7 @@ type Session struct {
 	hasAccounts   bool             // the cluster supports accounts
 	authenticated bool             // the last login authenticated with Options.Key
 	guestReason   string           // why Options.Claim failed; empty if it succeeded or no reason was given
-	clientID      string           // identifies all of this session's connections to shards
+	clientID      string           // sent to shards, so that they recognize this session across connections
 	ids           *comms.IDSource  // generates record IDs
 	events        eventQueue       // events that the application has not read yet
 	ticket        ticket           // credential for connecting to shards

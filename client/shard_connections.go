@@ -44,7 +44,8 @@ func (s *Session) shardAt(addr string) *link {
 // handleShardEvent handles an event from a shard.
 func (s *Session) handleShardEvent(l *link, e comms.Event) {
 	switch e.(type) {
-	case comms.Welcome, comms.Ticket, comms.PongEvent, comms.UnknownEvent: // Even a shard that is cut off from storage can send these.
+	case comms.Welcome, comms.Ticket, comms.PongEvent, comms.UnknownEvent:
+		// These events do not show that a suspect shard has recovered: it can send them even without access to storage.
 	default:
 		delete(s.shards.suspects, l.addr)
 	}
@@ -57,7 +58,7 @@ func (s *Session) handleShardEvent(l *link, e comms.Event) {
 	switch e := e.(type) {
 	case comms.Welcome:
 		l.handleWelcome(e.Name)
-		s.dirty.markAll() // Some rooms may be waiting for this shard.
+		s.dirty.markAll() // Rooms may be waiting for this handshake before they send their joins.
 		s.ticket.setFromShard(e.Ticket)
 	case comms.Ticket:
 		s.ticket.setFromShard(e.Ticket)
@@ -135,7 +136,9 @@ func (s *Session) handleShardError(l *link, e comms.Error) {
 	case e.Code == comms.CodeTooMany, comms.Retryable(e.Code): // The shard may accept the connection later.
 		s.shardLost(l, refusal)
 		return
-	case e.Code == comms.CodeNameTaken, e.Code == comms.CodeNameBlocked: // The shard's account data may be stale; routers decide.
+	case e.Code == comms.CodeNameTaken, e.Code == comms.CodeNameBlocked:
+		// The shard's account data may be stale, and only a router's rejection of the name is final. Treat this as a
+		// lost connection and retry.
 		s.shardLost(l, errors.New(e.Message))
 		return
 	}
@@ -156,7 +159,9 @@ func (s *Session) handleShardError(l *link, e comms.Error) {
 		r.handleSeatEnded(e.Seat, refusal)
 	case e.Code == comms.CodeUnreadable: // The shard cannot read the room's next records.
 		r.retryLater(refusal, milliseconds(e.Retry))
-	default: // An abandoned join reached the shard late, over another connection.
+	default:
+		// CodeReplaced: a join that this session had abandoned reached the shard late over another connection, and
+		// replaced the membership on this one.
 		r.connectionLost(refusal)
 	}
 }
@@ -175,7 +180,8 @@ func (r *room) handleRecordError(e comms.Error) {
 	case e.Seat != 0 && r.outbox.records[i].seat.Client != "": // The relayed client does its own retries.
 		r.completeRecord(i, outcome{err: refusal, retry: e.Retry})
 	case e.Code == comms.CodeNotJoined && r.session.relay != nil:
-		r.rejoinAfterGap() // Keep the connection: other rooms and users share it.
+		// Rejoin only this room. Closing the connection would disrupt the Relay's other rooms and users.
+		r.rejoinAfterGap()
 	case e.Code == comms.CodeNotJoined:
 		r.session.shardLost(r.shard, refusal)
 	case comms.Retryable(e.Code):

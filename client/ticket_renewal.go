@@ -41,8 +41,9 @@ func (s *Session) renewTicket(now time.Time) {
 	}
 }
 
-// ticketExpired requests a new ticket after a shard rejected the current one as expired. If a router issued it only
-// recently, the servers' clocks disagree and a new ticket would not help, so the calls waiting for this shard fail.
+// ticketExpired requests a new ticket after the shard on l rejected the current one as expired. If a router issued that
+// ticket only recently, the servers' clocks disagree and a new ticket would not help, so the calls waiting for this
+// shard fail.
 func (s *Session) ticketExpired(l *link, e comms.Error) {
 	refusal := refusedBy(e)
 	if l.ticket != s.ticket.text { // The ticket has already been renewed.

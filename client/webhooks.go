@@ -10,7 +10,9 @@ import (
 // Hook is a webhook, which gives an integration HTTP access to one room without a login. Anyone who knows the Secret
 // has the webhook's permissions, and no others.
 type Hook struct {
-	Address string // URL; it contains the Secret for posting, while readers send "Authorization: Bearer SECRET"
+	// Address is the webhook's URL. For a webhook that posts, the URL contains the Secret. For one that reads, requests
+	// must send the header "Authorization: Bearer SECRET".
+	Address string
 	Secret  string
 }
 

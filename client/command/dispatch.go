@@ -72,7 +72,8 @@ func Run(p Program, typed string) bool {
 	}
 	command, _ := syntax.Lookup(line.Command)
 	h := handlers()[command.Name]
-	if h.complete != nil { // The command takes an existing room, so resolve short titles.
+	// A command with its own completion takes an existing room, so resolve a short title to the full name.
+	if h.complete != nil {
 		line.Room = p.State().ResolveRoom(line.Room)
 	}
 	if !p.Has(command.Needs, cmp.Or(line.Room, open)) {

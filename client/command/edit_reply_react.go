@@ -36,7 +36,8 @@ func runEdit(p Program, line syntax.Parsed) bool {
 	}
 	change := comms.ChangeOf(seq, syntax.Content(text))
 	err := comms.CheckFact(change)
-	if len(change.Value) > comms.MaxContent { // Text that exceeds one record may be replacing a multipart message.
+	// Text that exceeds one record is allowed if it replaces a multipart message.
+	if len(change.Value) > comms.MaxContent {
 		err = parts.Check(change.Value)
 	}
 	if err != nil {

@@ -173,8 +173,8 @@ func runMember(p Program, line syntax.Parsed) bool {
 	return runModeration("member", "")(p, line)
 }
 
-// runMute implements /mute. It is rejected in private rooms, where only members can read and muting would remove the
-// user.
+// runMute implements /mute. It is rejected in private rooms: only members can read there, and the muted role would
+// replace the user's member role.
 func runMute(p Program, line syntax.Parsed) bool {
 	if comms.IsPrivate(p.State().Active) {
 		p.Say("in a private room nobody can only read; /ban NAME puts somebody out")

@@ -9,10 +9,11 @@ import (
 	"positivity-exchange/comms"
 )
 
-// continuation ends a part that was split in the middle of a line.
+// continuation is appended to a part that ends in the middle of a line.
 //
 // Text is normally split at newlines, which the parts omit. A part that starts inside a code block also repeats the
-// block's opening line. Both additions make a part readable by itself, and join removes them.
+// block's opening line. The continuation mark and the repeated line make a part readable by itself, and join removes
+// both.
 
 const continuation = "…"
 

@@ -14,10 +14,10 @@ import (
 	"positivity-exchange/resources/atomicfile"
 )
 
-// Keys are stored per user and router address, and are only used at that address. They are not selected by cluster
-// ID: without TLS any server could claim that ID, and use the resulting signature to log in to the real cluster. At a
-// new address the user must therefore confirm which cluster it leads to. KnownKey then finds the key, and SaveKey
-// stores it for the new address too.
+// Account keys are stored per user and router address, and are only used at that address. They are not selected by
+// cluster ID: without TLS, any server could claim a cluster's ID, obtain a login signed with the user's key, and use it
+// to log in to the real cluster. At a new address the user must therefore confirm which cluster it leads to. KnownKey
+// then finds the key, and SaveKey stores it for the new address too.
 
 // keyPath returns the path of a user's key for a router address.
 func keyPath(user, router string) string {
@@ -34,7 +34,8 @@ func Key(user string, routers []string) (ed25519.PrivateKey, error) {
 		switch {
 		case err == nil:
 			return key, nil
-		case !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.ENOTDIR): // ENOTDIR: nothing can be stored, so there is no key.
+		case !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.ENOTDIR):
+			// ENOTDIR means that the state directory cannot exist, so no key has been stored.
 			return nil, err
 		}
 	}
@@ -117,8 +118,8 @@ func createExclusive(path, text string) error {
 	return err
 }
 
-// removeKey deletes a useless key. A different key is left in place, because a client that started concurrently may
-// have registered the name with it.
+// removeKey deletes the files that hold key, which can no longer be used to log in. A file with a different key is left
+// in place, because a client that started concurrently may have registered the name with that key.
 func removeKey(user string, routers []string, key ed25519.PrivateKey) {
 	for _, r := range routers {
 		if there, _ := ReadKey(keyPath(user, r)); there.Equal(key) {
@@ -130,7 +131,7 @@ func removeKey(user string, routers []string, key ed25519.PrivateKey) {
 // KnownKey returns the user's key for a cluster, and an address at which this device has reached that cluster. The
 // key is nil if there is none.
 func KnownKey(user, cluster string) (key ed25519.PrivateKey, router string) {
-	s, _ := readServers() // Without the file, no cluster is known.
+	s, _ := readServers() // If servers.json is unreadable, no cluster is known.
 	place, met := s.Places[clusterKey+cluster]
 	if !met || user == "" {
 		return nil, ""

@@ -36,8 +36,8 @@ type Config struct {
 	file  configFile // source of the settings
 }
 
-// Profiled holds the settings of a [profiles.NAME] table. When selected with --profile, they override the top-level
-// settings.
+// Profiled holds the settings that a [profiles.NAME] table of the configuration file can contain. Selecting that table
+// with --profile makes them override the top-level settings of the same names.
 type Profiled struct {
 	User   string `toml:"user"`   // user name; empty means the last one used
 	Router string `toml:"router"` // comma-separated addresses
@@ -60,7 +60,8 @@ func LoadConfig(path string) (Config, error) {
 		path = ConfigPath()
 	}
 	b, err := textfile.Read(path)
-	if optional && (errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)) { // A service's home may be /dev/null.
+	// A system service's home directory may be /dev/null, which causes ENOTDIR.
+	if optional && (errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR)) {
 		return Defaults(), nil
 	}
 	if err != nil {
@@ -78,7 +79,8 @@ func Defaults() Config {
 // ParseConfig parses a configuration that does not come from a file. On failure it returns the defaults.
 func ParseConfig(text string) (Config, error) {
 	c, err := parseConfig("your settings", text)
-	c.file.path, c.file.text = "your settings", text // Keep invalid text too, or SetInMemory would discard it.
+	// Keep the text even if it is invalid. Otherwise, the next SetInMemory would discard the user's other settings.
+	c.file.path, c.file.text = "your settings", text
 	return c, err
 }
 

@@ -35,7 +35,7 @@ func readServers() (serversFile, error) {
 // unknown.
 func (s serversFile) clusterOf(place string) string {
 	if _, cluster, ok := strings.Cut(place, " "); ok {
-		return cluster // Place built this name from an address, which has no spaces, and a cluster ID.
+		return cluster // The name has the form "ADDRESS CLUSTER", as built by Place. Addresses contain no spaces.
 	}
 	for key, p := range s.Places {
 		if cluster, ok := strings.CutPrefix(key, clusterKey); ok && p == place {
@@ -45,8 +45,8 @@ func (s serversFile) clusterOf(place string) string {
 	return ""
 }
 
-// LastPlace returns the server part of the profile name that was last used with these routers. That profile is
-// displayed until a router responds.
+// LastPlace returns the place (the server part of a profile's name, user@place) that was last used with these routers.
+// The client displays that profile until a router responds and identifies its cluster.
 func LastPlace(routers []string) string {
 	s, _ := readServers() // An unreadable file is treated as having no known routers.
 	for _, r := range routers {
@@ -57,12 +57,13 @@ func LastPlace(routers []string) string {
 	return newPlace(routers)
 }
 
-// Place returns the server part of a user's profile name, user@place, given the cluster ID that a router reported.
+// Place returns the place for a user's profile, given the cluster ID that a router reported. A place is the server part
+// of a profile's name, user@place.
 //
-// All routers of a cluster share one place, so that drafts are available through any of them. Two clusters never
-// share a place, even if one has taken over the other's addresses, because a message written for one must not be sent
-// to the other. A place without a cluster, as in files from early versions, goes to the first cluster that responds
-// there.
+// All routers of a cluster share one place, so that drafts are available through any of them. Two clusters never share
+// a place, even if one has taken over the other's addresses, because a message written for one must not be sent to the
+// other. A place with no recorded cluster, as in files from early versions of px, is assigned to the first cluster that
+// responds at its addresses.
 func Place(user string, routers []string, cluster string) string {
 	s, _ := readServers()
 	free := func(place string) bool { // reports whether no other cluster uses the profile

@@ -42,8 +42,8 @@ func LastUser() string {
 	return name
 }
 
-// SaveUser saves a user name for the next start. If given is true, the name came from a flag or the configuration and
-// does not replace a saved one, because a second person may be using the machine.
+// SaveUser saves a user name for the next start. If given is true, the name came from a flag or the configuration. It
+// then does not replace a name that is already saved, because it may belong to a second user of the machine.
 func SaveUser(name string, given bool) error {
 	if given && LastUser() != "" {
 		return nil

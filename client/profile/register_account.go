@@ -51,7 +51,8 @@ func Unclaim(ctx context.Context, s *client.Session, routers []string) error {
 	if err := s.Unclaim(ctx); err != nil {
 		return err
 	}
-	if key, _ := Key(s.User(), routers); key != nil { // an unreadable key is useless anyway
+	// Ignore a read error: an unreadable key file cannot be used to log in, so it may stay.
+	if key, _ := Key(s.User(), routers); key != nil {
 		removeKey(s.User(), routers, key)
 	}
 	if LastUser() == s.User() {
@@ -60,9 +61,9 @@ func Unclaim(ctx context.Context, s *client.Session, routers []string) error {
 	return nil
 }
 
-// loginWithExistingKey logs in with this device's existing key for opts.User, without the device code. It returns a nil session if
-// that does not authenticate. A rejected key has been revoked and may be compromised, so loginWithExistingKey deletes it, and the
-// code then adds a new one.
+// loginWithExistingKey logs in with this device's existing key for opts.User, without the device code. It returns a nil
+// session if that does not authenticate. A rejected key has been revoked and may be compromised, so it is deleted. The
+// caller then uses the device code to add a new key to the account.
 func loginWithExistingKey(ctx context.Context, opts client.Options) (*client.Session, error) {
 	key, err := Key(opts.User, opts.Routers)
 	if key == nil || err != nil {

@@ -46,7 +46,8 @@ func (p Personal) Ignored() (users []string) {
 // TimeZone returns the name of the account's time zone, or "" if none is set.
 func (p Personal) TimeZone() string { return p.facts[comms.FactTimeZone].Value }
 
-// Remembered returns the settings to keep until all are loaded again: the ignore list and the time zone.
+// Remembered returns only the account settings that stay in effect until the settings are next loaded from the cluster:
+// the ignore list and the time zone.
 func (p Personal) Remembered() Personal { return cachedPersonal(p.Ignored(), p.TimeZone()) }
 
 // Marks returns the user's stored read positions.

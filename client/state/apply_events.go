@@ -84,7 +84,8 @@ func (s State) applyJoined(e client.Joined) State {
 		r.Membership = Membership{Joined: true, Visited: true}
 		r.replaceParticipants(e.Users, e.Count, s.Now)
 		r.Topic, r.Keeps = Topic{e.Description, e.Head.Seq}, e.Keeps
-		if r.isFarBehind(e.Head.Seq) { // The missed records may have edited or deleted the loaded ones.
+		// Too many records were missed to fetch them all. They may edit or delete the loaded messages, so drop those.
+		if r.isFarBehind(e.Head.Seq) {
 			r.Lines, r.Answered, r.ForYou = nil, nil, nil
 			r.ToEnd()
 		}
@@ -97,8 +98,8 @@ func (s State) applyJoined(e client.Joined) State {
 	})
 }
 
-// applyLeft marks a room as left. Messages not yet passed to a session fail, or the next login would rejoin the room
-// to send them.
+// applyLeft marks a room as left. It also marks the messages not yet passed to a session as failed, because the next
+// login would otherwise rejoin the room to send them.
 func (s State) applyLeft(e client.Left) State {
 	if r := s.Room(e.Room); r != nil && r.Joining { // The user is already rejoining; a Joined event will follow.
 		return s.Update(e.Room, (*Room).ClearJoined)
@@ -125,7 +126,8 @@ func (s State) applyMessage(e client.Message) State {
 		if e.Mine {
 			r.dropWaiting(e.ID)
 		}
-		if e.Kind == comms.KindTopic && e.Seq > r.Described { // An older topic record only acknowledges a resend.
+		// A topic record older than the current topic is the late acknowledgement of a resend, and must not replace it.
+		if e.Kind == comms.KindTopic && e.Seq > r.Described {
 			r.Topic = Topic{e.Content, e.Seq}
 		}
 		if r.Has(e.Seq) {

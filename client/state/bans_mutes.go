@@ -10,8 +10,9 @@ import (
 	"positivity-exchange/comms"
 )
 
-// StatusOf returns a user's secondary status from a room's settings: the roles (owner, member or muted) that are
-// suspended while another role such as a ban applies, and whether the user's ownership was delegated by an operator.
+// StatusOf reads a user's comms.FactStatus entry, which supplements the user's role, from a room's settings. suspended
+// lists the roles (owner, member or muted) that are inactive while another role, such as a ban, applies. delegated
+// reports whether an operator delegated ownership of the room to the user.
 func StatusOf(facts []comms.Fact, user string) (suspended []string, delegated bool) {
 	i := slices.IndexFunc(facts, func(f comms.Fact) bool { return f.Key == comms.FactStatus+user })
 	if i < 0 {
@@ -19,7 +20,9 @@ func StatusOf(facts []comms.Fact, user string) (suspended []string, delegated bo
 	}
 	storedWith, words, _ := strings.Cut(facts[i].Value, " ")
 	if !slices.Contains(facts, comms.Fact{Key: comms.FactRole + user, Value: storedWith}) {
-		return nil, false // An older shard has changed the role since.
+		// The status entry is stale: it was stored with a different role. An older shard has since changed the role
+		// without updating the entry.
+		return nil, false
 	}
 	for word := range strings.FieldsSeq(words) {
 		switch word, _, _ = strings.Cut(word, ":"); word {
@@ -38,9 +41,9 @@ func HasSanction(facts []comms.Fact, user, sanction string) bool {
 	return slices.Contains(facts, comms.Fact{Key: comms.FactRole + user, Value: sanction}) || slices.Contains(suspended, sanction)
 }
 
-// SetWithFallback changes a room setting by calling set. Older servers reject comms.LiftBan and comms.LiftMute. For
-// those servers it removes the user's role instead, provided that the settings returned by list show that this lifts
-// only the ban or mute.
+// SetWithFallback changes a room setting by calling set. Older servers reject comms.LiftBan and comms.LiftMute. With
+// such a server, SetWithFallback removes the user's role instead, but only if the room's current settings, which list
+// returns, show that this would lift the ban or mute and change nothing else.
 func SetWithFallback(fact comms.Fact, set func(comms.Fact) error, list func() ([]comms.Fact, error)) error {
 	err := set(fact)
 	user, isRole := strings.CutPrefix(fact.Key, comms.FactRole)

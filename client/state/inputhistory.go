@@ -70,8 +70,8 @@ func (t Typed) SentTo(room string) (seqs []uint64) {
 	return slices.Compact(seqs)
 }
 
-// PruneInputs removes history entries whose messages have since been edited or deleted, given those messages' current
-// versions.
+// PruneInputs removes the input history entries whose messages have been edited or deleted. messages holds the current
+// versions of the room's messages that the entries refer to.
 func (s State) PruneInputs(room string, messages []comms.Record) State {
 	return s.forgetInputs(room, messages...)
 }
@@ -96,8 +96,9 @@ func (s State) forgetExpiredInputs(room string, first uint64) State {
 	return s.filterInputs(func(line SentLine) bool { return line.Message.Room != room || line.Message.Seq >= first })
 }
 
-// linkInput links one of the user's records to the newest history entry with the same text. The link is needed later,
-// when the message itself may no longer be loaded.
+// linkInput stores the identity of rec, one of the user's records, in the newest input history entry with the same
+// text. This allows the entry to be removed when the message is edited or deleted, even if the message is no longer
+// loaded by then.
 func (s State) linkInput(room string, rec comms.Record) State {
 	seqs, text := changedBy(rec)
 	if len(seqs) == 0 {

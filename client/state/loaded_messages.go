@@ -16,8 +16,8 @@ const (
 	scrolledFactor = 10
 )
 
-// LargeHole is the size from which a gap in the loaded records is not filled completely, as after a jump far back.
-// Only its visible part is loaded.
+// LargeHole is the number of missing records from which a gap between the loaded records is too large to fill
+// completely. Such a gap arises, for example, after a jump far back in the history. Only its visible part is loaded.
 const LargeHole = 1000
 
 // isFarBehind reports whether catching up to head would leave a gap of LargeHole or more.
@@ -31,7 +31,9 @@ type Conversation struct {
 	Own   uint64     // sequence number of the user's newest loaded message
 	hole  comms.Span // cached range of the newest missing records; zero if there is no gap
 
-	Answered []Line // messages outside Lines, fetched because replies quote them; the ID is empty until one arrives
+	// Answered holds the messages outside Lines that were requested because replies quote them. An entry's ID is empty
+	// while its message is still being fetched.
+	Answered []Line
 
 	Loading      bool      // a page is being loaded because the user scrolled to it
 	LoadingSince time.Time // when the current page load began
@@ -85,7 +87,8 @@ func (c *Conversation) Hole() (from, to uint64, ok bool) {
 // record was appended.
 func (c *Conversation) updateHole(before *Conversation) {
 	n := len(before.Lines)
-	if n > 0 && len(c.Lines) >= n && &c.Lines[0] == &before.Lines[0] { // Replacing any line copies the slice.
+	// Replacing a line always copies the slice, so the same backing array means that the first n lines are unchanged.
+	if n > 0 && len(c.Lines) >= n && &c.Lines[0] == &before.Lines[0] {
 		isSame := len(c.Lines) == n && c.Last == before.Last
 		hasNext := len(c.Lines) == n+1 && c.Last == before.Last+1 && c.Lines[n].Seq == c.Last
 		if isSame || hasNext {
@@ -147,8 +150,8 @@ func (c *Conversation) Records(n int) []comms.Record {
 	return records
 }
 
-// add inserts a line, and drops the oldest lines once there are well over keep. The line is the newest unless a
-// server sends out of order.
+// add inserts a line in sequence order, normally at the end. Once the room has well over keep lines, it drops the
+// oldest ones.
 func (r *Room) add(l Line, keep int) {
 	at := len(r.Lines)
 	for at > 0 && compareLines(r.Lines[at-1], l) > 0 {

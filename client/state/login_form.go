@@ -22,8 +22,10 @@ type Connect struct {
 	Field int    // the focused input: FieldName or FieldServer
 	Error string // why the last login failed, if it did
 	Taken string // the last name rejected as already registered, if any
-	Known string // address at which the user already has an account in the cluster that this server claims to be; if set, the form asks for confirmation
-	Busy  bool   // a login is in progress
+	// Known is set if the server claims to belong to a cluster in which the user already has an account. It is the
+	// address at which this device has reached that cluster before. The form then asks for confirmation.
+	Known string
+	Busy  bool // a login is in progress
 }
 
 // Input returns the focused field.
@@ -36,9 +38,9 @@ func (c *Connect) GoTo(field int) {
 	*c.Input() = c.Input().Mark()
 }
 
-// Who parses the name field into a user name ("" for a guest) and an optional device code. It accepts "ada
-// k7m2-9qxe-hz3t", or the code alone after "ada" was rejected. A code is never accepted as a name, because names are
-// public.
+// Who parses the name field into a user name ("" for a guest) and an optional device code. The field may hold both, as
+// in "ada k7m2-9qxe-hz3t", or only the code if a name was just rejected as already registered (see Taken). A device
+// code is never accepted as a name, because names are public and the code is secret.
 func (c *Connect) Who() (name, code string, err error) {
 	text := strings.ToLower(strings.TrimSpace(c.Name.String())) // Names are lowercase.
 	if after := parseDeviceCode(strings.TrimPrefix(text, c.Taken)); c.Taken != "" && after != "" {

@@ -20,7 +20,8 @@ func (s State) WithHistory(room string, page comms.HistoryPage) State {
 			bottom = r.Lines[len(r.Lines)-1-r.Scroll].Position()
 		}
 		for _, rec := range page.Records {
-			for seq := rec.Seq - rec.Skipped; seq < rec.Seq; seq++ { // Skipped records are reactions.
+			// The page omits the rec.Skipped records before rec. They are reactions, which do not count as unread.
+			for seq := rec.Seq - rec.Skipped; seq < rec.Seq; seq++ {
 				r.uncount(seq)
 			}
 			if r.Has(rec.Seq) {
@@ -49,7 +50,8 @@ func (s State) WithHistory(room string, page comms.HistoryPage) State {
 				r.applyEdit(l.Record)
 			}
 		}
-		later := r.Lines[r.find(page.Head+1):] // These changes are newer than the page, so apply them again.
+		// Edits and deletions after the page's head are not reflected in the page, so apply them again.
+		later := r.Lines[r.find(page.Head+1):]
 		for _, l := range later {
 			r.applyEdit(l.Record)
 		}
@@ -66,8 +68,8 @@ func (s State) WithHistory(room string, page comms.HistoryPage) State {
 	})
 }
 
-// UpToDate returns fetched records with the edits and deletions applied that arrived during the fetch. atRequest is
-// the state at the time of the request.
+// UpToDate returns the fetched records, updated with the edits and deletions that arrived while they were being
+// fetched. atRequest is the state at the time of the request.
 func (s State) UpToDate(atRequest State, room string, records []comms.Record) []comms.Record {
 	before, r := atRequest.Room(room), s.Room(room)
 	if before == nil || r == nil {
@@ -124,8 +126,9 @@ func (r *Room) expireBefore(first uint64) {
 	r.markSeen(1, first-1)
 }
 
-// lowerSeen moves the start of the duplicate search (Seen) of each unacknowledged record back to at, after storage
-// has lost all later records. Their sequence numbers are reused, possibly for one of the unacknowledged records.
+// lowerSeen lowers the Seen of each unacknowledged record to at most at, after storage has lost the records that follow
+// at. A shard searches for duplicates only after Seen, and the lost sequence numbers are reused, possibly for one of
+// the unacknowledged records.
 func (r *Room) lowerSeen(at uint64) {
 	r.updateWaiting(func(l *Line) { l.Seen = min(l.Seen, at) })
 }
@@ -161,7 +164,9 @@ func (r *Room) dropDiverged(page comms.HistoryPage, s State) {
 	r.Lines = slices.Insert(r.Lines, r.find(first), lost)
 	r.lowerSeen(from - min(from, 1))
 	r.ToEnd()
-	if r.New > 0 && r.Marker >= first { // The user read the lost records, not the ones that now have their numbers.
+	// Move the "new" divider back. The records that the user read are lost, and the records that now have their
+	// sequence numbers are new to the user.
+	if r.New > 0 && r.Marker >= first {
 		r.Marker, r.New = first-1, int(max(r.Last, page.Head)-first+1)
 	}
 }

@@ -27,8 +27,8 @@ func (l Line) IsPart() bool {
 	return ok
 }
 
-// MayHaveParts reports whether a change edits or deletes a single message that may be multipart: it is known to be,
-// it is not loaded, or its new text is too long for one record.
+// MayHaveParts reports whether fact edits or deletes a single message that may be multipart. That is the case if the
+// message is known to be multipart, if it is not loaded, or if its new text is too long for one record.
 func (s State) MayHaveParts(room string, fact comms.Fact) bool {
 	seqs, _ := fact.Messages()
 	if len(seqs) != 1 {
@@ -79,7 +79,8 @@ func (r *Room) partsOf(l Line) (all []*Line) {
 		second, _ := comms.FindPart(b.ID)
 		return cmp.Compare(first.Number, second.Number)
 	})
-	return slices.CompactFunc(all, func(a, b *Line) bool { return a.ID == b.ID }) // A history page may arrive before the acknowledgement.
+	// A part can be in both Lines and Waiting, if a history page included it before its acknowledgement arrived.
+	return slices.CompactFunc(all, func(a, b *Line) bool { return a.ID == b.ID })
 }
 
 // Begins reports whether l starts a message, meaning that no earlier part is loaded.
@@ -120,8 +121,8 @@ func (r *Room) Whole(l Line) Line {
 	return l
 }
 
-// withFirstPartText returns l with the text of its first part. The result is marked as edited, queued or failed if any part
-// is.
+// withFirstPartText returns l with the text of kept[0], where kept holds the undeleted parts of l's message. The result
+// is marked as edited, queued or failed if any of those parts is.
 func withFirstPartText(l Line, kept []*Line) Line {
 	if len(kept) == 0 {
 		return l
@@ -155,7 +156,8 @@ func (r *Room) MessageOf(seq uint64) (l Line, ok bool) {
 	if i < 0 {
 		return l, false
 	}
-	if first := r.index(r.firstPart(r.Lines[i].Record)); first >= 0 { // Otherwise the first part is still unacknowledged.
+	// If the first part is not in Lines, it is still unacknowledged, and the line of record seq is returned.
+	if first := r.index(r.firstPart(r.Lines[i].Record)); first >= 0 {
 		i = first
 	}
 	return r.Lines[i], true
@@ -178,7 +180,7 @@ func (r *Room) IsIncomplete(l Line) bool {
 	return last.Number < last.Count
 }
 
-// BeginsWithin reports whether the oldest loaded record is a later part of a message.
+// BeginsWithin reports whether the loaded records start in the middle of a multipart message.
 func (r *Room) BeginsWithin() bool {
 	i := r.index(r.Oldest())
 	return i >= 0 && isLaterPart(r.Lines[i].ID)

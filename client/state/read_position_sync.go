@@ -34,8 +34,8 @@ func (s State) ReadBefore(marks comms.Marks) State {
 	return s.ReadElsewhere(marks)
 }
 
-// ReadElsewhere merges the read positions of the user's other clients. Messages that they skipped stay unseen,
-// including mentions. Rooms marked as unread are not changed.
+// ReadElsewhere merges the read positions of the user's other clients into this client's. Messages that those clients
+// jumped over without displaying them stay unseen, including mentions. Rooms marked as unread are not changed.
 func (s State) ReadElsewhere(marks comms.Marks) State {
 	for name, mark := range marks {
 		if s.Room(name) == nil || s.Personal.LeavesUnread(name) {

@@ -78,7 +78,7 @@ type Topic struct {
 // View is a room's scroll position.
 type View struct {
 	Scroll int // lines hidden below the screen
-	Under  int // hidden rows of the lowest visible line, as wrapped by client/tui
+	Under  int // screen rows of the lowest visible line that are cut off at the bottom, once client/tui has wrapped it
 }
 
 // AtEnd reports whether the view is at the end of the conversation, where new lines appear.

@@ -1,7 +1,7 @@
 package state
 
-// softRoomLimit is the number of joined rooms from which a new direct conversation replaces an old one. A session's
-// hard limit is 1,000.
+// softRoomLimit is the number of joined rooms at which the client starts to leave an old direct conversation before it
+// joins a new one. This keeps the session below its hard limit of 1,000 rooms.
 const softRoomLimit = 950
 
 // RoomToEvict returns the direct conversation to leave before joining a new one, or "" if there is no need or no

@@ -173,7 +173,7 @@ func (s State) Leave(name string) State {
 	return s.forgetRoomInputs(name).Update(name, func(r *Room) { r.Parted, r.Place = true, 0 })
 }
 
-// WithRooms adds the rooms listed by a server and updates their topics.
+// WithRooms adds the rooms listed by a server to the known rooms, and updates their topics.
 func (s State) WithRooms(rooms []comms.Room) State {
 	listed := make(map[string]string, len(rooms)) // topics by room name
 	for _, room := range rooms {

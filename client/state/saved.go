@@ -24,7 +24,7 @@ type Saved struct {
 	// InputRooms has the room of each entry in Inputs. Older versions drop it, and the entries then appear in all
 	// rooms.
 	InputRooms []string `json:"input_rooms,omitempty"`
-	// InputMessages has the message of each entry in Inputs. Older versions drop it.
+	// InputMessages identifies the message that each entry in Inputs created or edited. Older versions of px drop it.
 	InputMessages []SentMessage `json:"input_messages,omitempty"`
 	Asked         bool          `json:"asked,omitempty"` // the user has been asked whether to register the name
 	HideRooms     bool          `json:"hide_rooms,omitempty"`
@@ -45,9 +45,9 @@ type SavedRoom struct {
 	Draft  string      `json:"draft,omitempty"`
 	Aside  string      `json:"aside,omitempty"` // draft text that a command has temporarily replaced
 	Read   uint64      `json:"read,omitempty"`
-	Unseen comms.Spans `json:"unseen,omitempty"` // never displayed messages, up to the read position
-	Calls  comms.Spans `json:"calls,omitempty"`  // never displayed mentions, up to the read position
-	Before comms.Spans `json:"before,omitempty"` // never displayed messages from before the user joined, up to the read position
+	Unseen comms.Spans `json:"unseen,omitempty"` // messages at or before the read position that were never displayed
+	Calls  comms.Spans `json:"calls,omitempty"`  // mentions at or before the read position that were never displayed
+	Before comms.Spans `json:"before,omitempty"` // like Unseen, for messages from before the user joined
 	Level  string      `json:"level,omitempty"`
 	Place  int         `json:"place,omitempty"`
 	About  string      `json:"about,omitempty"` // the topic
@@ -63,9 +63,10 @@ type SavedMessage struct {
 	Text string `json:"text"`
 	Seen uint64 `json:"seen"`
 	Kind string `json:"kind,omitempty"`
-	// Topic is Kind == comms.KindTopic. Older versions use it instead of Kind.
+	// Topic is true if Kind is comms.KindTopic. Older versions of px read this field instead of Kind.
 	Topic bool `json:"topic,omitempty"`
-	// Answers is the message replied to; see client.Pending. Older versions drop it, but send the same text.
+	// Answers is the sequence number of the message replied to; see client.Pending. Older versions of px drop this
+	// field, but still send the same text.
 	Answers uint64 `json:"answers,omitempty"`
 	Failed  string `json:"failed,omitempty"` // the error, if it failed
 	Unsure  bool   `json:"unsure,omitempty"` // the message failed, but may have been stored anyway
@@ -200,8 +201,8 @@ func (s State) Restore(saved Saved) State {
 	return s
 }
 
-// inputHistory returns the input history. An older version may have changed Inputs alone, in which case the rooms and
-// messages are unknown.
+// inputHistory returns the input history. An older version of px may have saved Inputs without InputRooms and
+// InputMessages, in which case each entry's room and message are unknown.
 func (s Saved) inputHistory() (lines []SentLine) {
 	for i, text := range s.Inputs {
 		line := SentLine{Text: text}

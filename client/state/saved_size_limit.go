@@ -60,8 +60,8 @@ func (s Saved) shrink(bytes int) Saved {
 	return s
 }
 
-// Fingerprint returns a comparable fingerprint of the parts of s that only the user's actions on this client change. The
-// rest also changes when messages arrive or another client is used.
+// Fingerprint returns a string that changes whenever the user's actions on this client change s. It omits the fields
+// that also change when messages arrive or when the user uses another client.
 func (s Saved) Fingerprint() string {
 	done := Saved{Active: s.Active, Outbox: s.Outbox, HideRooms: s.HideRooms, HidePeople: s.HidePeople, Settings: s.Settings, Rooms: map[string]SavedRoom{}}
 	for name, r := range s.Rooms {

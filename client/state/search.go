@@ -25,14 +25,16 @@ type Match struct {
 	Room string
 	comms.Record
 
-	at int64 // sort key: Time, capped at the times of newer records in the room because clocks differ
+	// at is the sort key. It is the record's Time, capped at the times of the room's newer records, because the clocks
+	// of the shards that stored them may differ.
+	at int64
 }
 
 // SearchPart is the search for one text in one room.
 type SearchPart struct {
 	Room, Text string
 	From       uint64 // records from this sequence number on have been searched; 0 means none and 1 means all
-	Back       int64  // all matches newer than this time have been found; in Unix milliseconds
+	Back       int64  // Unix milliseconds; all matches newer than this have been found
 	Failed     string // why the room could not be searched, if it failed
 }
 
@@ -60,7 +62,7 @@ func (s State) newSearch(rooms, texts []string, wanted func(comms.Record) bool) 
 	return search
 }
 
-// Next returns the part to search next, or nil if none is left.
+// Next returns the SearchPart (one text in one room) to continue with, or nil if all are finished.
 func (s *Search) Next() (next *SearchPart) {
 	for _, part := range s.parts {
 		if part.From != 1 && part.Failed == "" && (next == nil || part.Back > next.Back) {
@@ -104,8 +106,8 @@ func (s *Search) Take(part *SearchPart, page comms.SearchPage) {
 	part.From, part.Back = page.From, part.backTo(page.Time)
 }
 
-// backTo returns the new value of Back after searching a record with the given time. Timestamps from an unset clock
-// are ignored.
+// backTo returns the new value of p.Back once the search has reached a record with timestamp at. Timestamps from a
+// server whose clock was not set are ignored.
 func (p *SearchPart) backTo(at int64) int64 {
 	if p.Back != math.MaxInt64 && timeline.IsUnset(at, p.Back) {
 		return p.Back
@@ -130,7 +132,8 @@ func (s *Search) TakeLoaded(part *SearchPart, r *Room, limit int) bool {
 			break
 		}
 		page.From, page.Time, seq = l.Seq, l.Time, seq-1
-		generated := l.Fields.ChangesMessages() || l.isDeleted() // Generated text, which shards do not search either.
+		// The text of an edit, deletion, reaction or deleted message is generated. Skip it, as a shard's search does.
+		generated := l.Fields.ChangesMessages() || l.isDeleted()
 		if !generated && finder.In(l.Content) {
 			page.Records = append(page.Records, l.Record)
 		}

@@ -39,7 +39,8 @@ func (s State) Find(q Query, rooms []string) *Search {
 	if !q.ForUser {
 		return s.newSearch(rooms, texts, wanted)
 	}
-	names := slices.Concat([]string{s.User}, s.Highlight) // Shards only match text; mentions are verified here.
+	// Shards can only search for text. Search for the user's name and highlight words, and keep the real mentions.
+	names := slices.Concat([]string{s.User}, s.Highlight)
 	return s.newSearch(rooms, names, func(rec comms.Record) bool {
 		hasText := q.Text == "" || comms.NewFinder(q.Text).In(rec.Content)
 		return hasText && rec.Kind == comms.KindMessage && rec.User != s.User && s.Mentioned(rec.Content) && wanted(rec)

@@ -38,7 +38,7 @@ type State struct {
 	Search    string          // text that is highlighted in the conversation
 	Chosen    uint64          // sequence number of the selected message in the active room; 0 if none
 	Blurred   bool            // the user is not looking at the terminal, as far as is known
-	Shares    bool            // the process hosts many users, so the active room keeps no more lines than others
+	Shares    bool            // the process hosts many users; to save memory, the active room keeps no more lines than others
 
 	Asked      bool // the user has been asked whether to register the name
 	HideRooms  bool // the room list is hidden

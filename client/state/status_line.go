@@ -61,7 +61,8 @@ func (s State) Status(r *Room, width int, narrow bool) string {
 	case r.Link.State == client.LinkReconnecting && seconds >= 1: // An ordinary room move takes less than a second.
 		room := *r
 		if !s.Router.Up {
-			room.Link.Err = nil // A "no shard" error is stale once the router is gone too.
+			// Without a router connection, the room's last error (such as "no shard") may be out of date, so omit it.
+			room.Link.Err = nil
 		}
 		text, short := room.linkText(seconds)
 		add(rankLink, text, short)
@@ -129,8 +130,9 @@ func (s State) countUnsent(r *Room) (waiting, failed int) {
 // CanFetch reports whether the client can currently fetch a room's missing records.
 func (s State) CanFetch(r *Room) bool { return s.Offline == "" && r.Joined }
 
-// dropCost returns the cost of shortening the segment, or of dropping it if it is already short. All segments that
-// report problems are shortened before any of them is dropped.
+// dropCost returns the cost of shortening the segment, or of dropping it if it is already short. fitParts takes the
+// cheapest step first. The costs ensure that all segments that report problems are shortened before any of them is
+// dropped.
 func (p statusPart) dropCost() int {
 	if p.rank > rankBelow && (p.short == "" || p.text == p.short) {
 		return p.rank + rankFailed

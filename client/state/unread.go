@@ -9,17 +9,21 @@ import (
 
 // Reading tracks which of a room's messages have been displayed.
 type Reading struct {
-	Read    uint64      // newest sequence number displayed; everything after it is unread
-	Unseen  comms.Spans // other users' messages that were never displayed; those up to Read were skipped
-	Calls   comms.Spans // the loaded messages in Unseen that mention the user
-	Before  comms.Spans // undisplayed messages from before the user joined; not unread here, but possibly on other clients
-	Counted uint64      // newest sequence number that has been checked for unread messages
-	ForYou  []Line      // the newest mentions and direct messages, read or not, oldest first
+	Read uint64 // newest sequence number displayed; everything after it is unread
+	// Unseen holds other users' messages that were never displayed. Any at or before Read are messages that the user
+	// jumped over.
+	Unseen comms.Spans
+	Calls  comms.Spans // the loaded messages in Unseen that mention the user
+	// Before holds the messages from before the user joined that were never displayed. This client does not count them
+	// as unread, but the user's other clients may.
+	Before  comms.Spans
+	Counted uint64 // newest sequence number that has been checked for unread messages
+	ForYou  []Line // the newest mentions and direct messages, read or not, oldest first
 
 	LeftUnread bool // marked as unread by the user; nothing counts as read until the room is reopened
 
 	New    int    // number of messages below the "new" divider; 0 if there is no divider
-	Marker uint64 // sequence number after which the divider is drawn
+	Marker uint64 // sequence number after which the "new" divider is drawn
 }
 
 // Unread counts the messages that have arrived since the user last viewed the room.
@@ -39,8 +43,9 @@ func (r *Room) onShown(s State) {
 	}
 }
 
-// markEndRead marks the room as read if its end is visible. It waits for the join if nothing is unread, because
-// missed messages are only counted then.
+// markEndRead marks the room as read if the view is at its end. It does nothing in a room that is not joined yet and
+// has no unread messages: messages missed while away are only counted at the join, and must not be marked as read
+// before that.
 func (r *Room) markEndRead() {
 	if r.AtEnd() && !r.LeftUnread && (r.Joined || r.Unread() > 0) {
 		r.Read = max(r.Read, r.Last)
@@ -61,7 +66,8 @@ func (s State) Watches(r *Room) bool {
 // countNew counts a newly arrived record as unread, unless the user is watching the room. The user's own record is
 // marked as read if nothing before it is unread.
 func (r *Room) countNew(rec comms.Record, s State) {
-	counted := rec.Seq <= r.Counted // The record was already counted through another client's read position.
+	// counted is true if a read position from another of the user's clients has already covered this record.
+	counted := rec.Seq <= r.Counted
 	r.Counted = max(r.Counted, rec.Seq)
 	watched, unread := s.Watches(r), r.Unread()
 	noNews := counted || rec.User == s.User || s.Personal.Ignores(rec.User) || rec.Fields.ChangesMessages() || isLaterPart(rec.ID)
@@ -95,8 +101,8 @@ func (r *Room) countMissed(last uint64, s State) {
 // maxForYou limits the length of Reading.ForYou.
 const maxForYou = 10
 
-// trackMention records rec if it is a mention or a direct message. Missed records arrive as history, after they have
-// been counted.
+// trackMention records rec if it is a mention or a direct message. This is separate from counting unread messages,
+// because missed records are counted at the join and their text only arrives later, in a history page.
 func (r *Room) trackMention(rec comms.Record, s State) {
 	if rec.Kind != comms.KindMessage || rec.User == s.User || rec.Fields.ChangesMessages() || (Line{Record: rec}).isDeleted() || s.Personal.Ignores(rec.User) {
 		return
@@ -113,9 +119,9 @@ func (r *Room) trackMention(rec comms.Record, s State) {
 	}
 }
 
-// uncountIfNotNews removes a missed line from the unread counts if it turns out not to count: an edit, deletion or reaction,
-// a deleted message, a later part, an ignored user's message, or the user's own message from an earlier run or
-// another device.
+// uncountIfNotNews corrects the unread counts once a missed record has been loaded as l. Missed records are counted
+// before their content is known, but these do not count: an edit, deletion or reaction, a deleted message, a later part
+// of a multipart message, an ignored user's message, and the user's own message from an earlier run or another device.
 func (r *Room) uncountIfNotNews(l Line, p Personal) {
 	if l.Mine || l.Fields.ChangesMessages() || l.isDeleted() || isLaterPart(l.ID) || p.Hides(l) {
 		r.uncount(l.Seq)
@@ -136,7 +142,8 @@ func (r *Room) uncount(seq uint64) {
 // markSeen marks the records from first to last as seen.
 func (r *Room) markSeen(first, last uint64) {
 	r.Unseen, r.Calls, r.Before = r.Unseen.Remove(first, last), r.Calls.Remove(first, last), r.Before.Remove(first, last)
-	if r.Joined && r.Unread() == 0 { // Missed messages are only counted once the room is joined.
+	// Unread is only reliable in a joined room, because messages missed while away are counted at the join.
+	if r.Joined && r.Unread() == 0 {
 		r.Read = max(r.Read, r.Last)
 	}
 }

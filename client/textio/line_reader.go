@@ -32,7 +32,7 @@ func ReadLines(ctx context.Context, from io.Reader, lines chan<- InputLine) erro
 	// Wait for a second byte only if the first may start a UTF-16 byte-order mark.
 	start, err := in.Peek(1)
 	if err == nil && start[0] >= 0xfe {
-		start, _ = in.Peek(2) // the next read returns the error
+		start, _ = in.Peek(2) // If Peek fails, the next read returns the same error.
 	}
 	if bytes.Equal(start, []byte("\xff\xfe")) || bytes.Equal(start, []byte("\xfe\xff")) {
 		in = bufio.NewReader(textfile.NewReader(in)) // Decode the input as UTF-16.
@@ -66,8 +66,8 @@ type lineReader struct {
 	in          *bufio.Reader
 	text        []byte // the visible text of the current line
 	atLineStart bool   // the next character replaces the whole line
-	back        int    // cursor distance from the end of the line; the next character replaces that many
-	redrawn     bool   // the line was overwritten, so trailing spaces only hide old text
+	back        int    // how many characters the cursor is before the end of the line; the next character written replaces them
+	redrawn     bool   // the line was overwritten, so any trailing spaces were only printed to blank out old text
 }
 
 // next returns the next line without its terminator. A line that exceeds the message size limit is returned in parts;

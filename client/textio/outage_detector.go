@@ -49,8 +49,8 @@ func (o *Outage) Observe(e client.Event) {
 	}
 }
 
-// unservedReason returns why no shard serves a room, or "" if one does. It also returns "" while the session keeps
-// rejoining because of an unreadable record, which would otherwise be reported at every join.
+// unservedReason returns why no shard serves a room, or "" if one does. It also returns "" if the reason is a record
+// that the shard cannot read: the session then rejoins repeatedly, and every rejoin would report a new outage.
 func unservedReason(link client.RoomLink) string {
 	var refused *client.RefusedError
 	switch errors.As(link.Err, &refused); {

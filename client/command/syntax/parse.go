@@ -56,8 +56,9 @@ func isPath(word string) bool {
 	return isPath && !isCommand && !strings.Contains(dir, "\n")
 }
 
-// EscapePaste returns the line that sends a pasted text unchanged: it doubles a leading slash if Parse would drop it or
-// reject the text. A pasted command stays a command, and so does a single line that looks like a mistyped one.
+// EscapePaste returns the input line that sends a pasted text unchanged. It doubles a leading slash if Parse would
+// otherwise remove the slash or reject the text. It does not escape a valid command, or a single line that looks like a
+// mistyped command.
 func EscapePaste(text string) string {
 	word, _, _ := strings.Cut(strings.TrimPrefix(text, "/"), " ")
 	_, isCommand := Lookup(word)
