@@ -75,7 +75,7 @@ func (r *room) handleLocated(addr string) {
 // handleFailover handles a router's notice that the watched shard is gone, by joining the room at the new owner.
 func (r *room) handleFailover(router *link, e comms.RoomMoved) {
 	s, from, watched := r.session, r.shard, r.watch.addr
-	upToDate := !router.awaitsReport(r.name)
+	upToDate := !router.hasPendingShardReport(r.name)
 	if upToDate {
 		r.watch.addr = e.Addr // The router now watches the new shard.
 	}
@@ -93,9 +93,9 @@ func (r *room) handleFailover(router *link, e comms.RoomMoved) {
 	}
 }
 
-// awaitsReport reports whether this router connection has an unanswered Locate command that told the router at which
+// hasPendingShardReport reports whether this router connection has an unanswered Locate command that told the router at which
 // shard the room is joined; see room.reportShard.
-func (l *link) awaitsReport(room string) bool {
+func (l *link) hasPendingShardReport(room string) bool {
 	return slices.ContainsFunc(l.requests, func(r *request) bool {
 		locate, ok := r.command.(comms.Locate)
 		return ok && locate.Room == room && locate.At != ""

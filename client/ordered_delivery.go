@@ -12,13 +12,13 @@ import (
 type position struct {
 	last       comms.Position // newest record delivered
 	head       comms.Position // the room's newest record at the last join
-	refills    int            // number of rejoins made to fetch the currently missing records
+	gapRejoins int            // number of rejoins made to fetch the currently missing records
 	aheadSince time.Time      // when a record of this session was acknowledged before earlier records had arrived; zero if none
 }
 
 const (
-	minRefillPause = time.Second      // delay before the second rejoin for the same gap; the first is immediate
-	maxRefillPause = 30 * time.Second // maximum delay between rejoins that fetch missing records; the delay doubles each time
+	minGapRejoinPause = time.Second      // delay before the second rejoin for the same gap; the first is immediate
+	maxGapRejoinPause = 30 * time.Second // maximum delay between rejoins that fetch missing records; the delay doubles each time
 )
 
 // begin sets the delivery position at the room's first join. The position becomes after, the argument of Session.Join,
@@ -58,7 +58,7 @@ func (r *room) deliver(rec comms.Record) {
 	switch {
 	case rec.Seq == next:
 		r.position.last = comms.Position{Seq: rec.Seq, Epoch: rec.Epoch}
-		r.position.refills, r.position.aheadSince = 0, time.Time{}
+		r.position.gapRejoins, r.position.aheadSince = 0, time.Time{}
 	case rec.Seq < next && outboxIndex >= 0:
 		// The record acknowledges a resend of a record that an earlier session stored. It is delivered with Mine set,
 		// although its sequence number has already been passed.
@@ -110,9 +110,9 @@ func (r *room) rejoinAfterGap() {
 	}
 	r.shard.leaveRoom(comms.LeaveRoom{Room: r.name, Back: true}, func(comms.Event) {})
 	r.connectionLost(fmt.Errorf("record %d of #%s is missing", r.position.last.Seq+1, r.name))
-	if r.position.refills > 0 {
-		pause := min(minRefillPause<<min(r.position.refills-1, 10), maxRefillPause)
-		r.locating.retryAt = time.Now().Add(min(pause+rand.N(pause/4), maxRefillPause))
+	if r.position.gapRejoins > 0 {
+		pause := min(minGapRejoinPause<<min(r.position.gapRejoins-1, 10), maxGapRejoinPause)
+		r.locating.retryAt = time.Now().Add(min(pause+rand.N(pause/4), maxGapRejoinPause))
 	}
-	r.position.refills++
+	r.position.gapRejoins++
 }

@@ -107,7 +107,7 @@ func (s State) discountIgnored() State {
 	for _, r := range s.Rooms {
 		s = s.Update(r.Name, func(r *Room) {
 			for _, l := range r.Lines {
-				r.uncountIfNotNews(l, s.Personal)
+				r.correctMissedCount(l, s.Personal)
 			}
 		})
 	}

@@ -138,7 +138,7 @@ func (s State) applyMessage(e client.Message) State {
 			keep = maxLines
 		}
 		l := recordLine(e.Record, e.User == s.User, s.Now)
-		r.uncountIfNotNews(l, s.Personal)
+		r.correctMissedCount(l, s.Personal)
 		r.trackUserNewest(l)
 		r.add(l, keep)
 		r.countNew(e.Record, s)

@@ -93,7 +93,7 @@ func (r *Room) countMissed(last uint64, s State) {
 		r.Unseen = r.Unseen.Remove(1, r.First-1)
 	}
 	for i := len(r.Lines) - 1; i >= 0 && r.Lines[i].Position() >= first; i-- {
-		r.uncountIfNotNews(r.Lines[i], s.Personal)
+		r.correctMissedCount(r.Lines[i], s.Personal)
 		r.trackMention(r.Lines[i].Record, s)
 	}
 }
@@ -119,10 +119,10 @@ func (r *Room) trackMention(rec comms.Record, s State) {
 	}
 }
 
-// uncountIfNotNews corrects the unread counts once a missed record has been loaded as l. Missed records are counted
+// correctMissedCount corrects the unread counts once a missed record has been loaded as l. Missed records are counted
 // before their content is known, but these do not count: an edit, deletion or reaction, a deleted message, a later part
 // of a multipart message, an ignored user's message, and the user's own message from an earlier run or another device.
-func (r *Room) uncountIfNotNews(l Line, p Personal) {
+func (r *Room) correctMissedCount(l Line, p Personal) {
 	if l.Mine || l.Fields.ChangesMessages() || l.isDeleted() || isLaterPart(l.ID) || p.Hides(l) {
 		r.uncount(l.Seq)
 	}
