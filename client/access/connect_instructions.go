@@ -8,7 +8,7 @@ import (
 	"positivity-exchange/client/profile"
 )
 
-// AnyUser stands for the username that the reader of a command chooses.
+// AnyUser is the placeholder for a username in a suggested command.
 const AnyUser = "NAME"
 
 // SSHCommand returns the command that logs in as user at the SSH gateway with an address: a host, or host:port.
@@ -116,7 +116,7 @@ func (e Info) Instructions() string {
 		there := net.JoinHostPort(host, port)
 		sentences = append(sentences, "For other computers, start "+cmp.Or(e.config.Command, "px")+" up --listen "+there+" here, and there px client --router "+there)
 	}
-	return strings.Join(sentences, " · ") // a period would be copied with the address before it
+	return strings.Join(sentences, " · ") // not a period, which users would copy along with a preceding address
 }
 
 // WithCode returns the shell commands that start a login as user and prompt for a device or invitation code. They

@@ -30,7 +30,7 @@ func (c *Controller) reportAccountStatus(request LoginRequest, result LoginResul
 	case isGuest && result.ClaimErr != nil:
 		c.login.accountNotice, c.login.showWelcome = name+" is not your own name: "+result.ClaimErr.Error(), c.persist.profile == nil // without a local profile, welcome the user as on a first login
 		c.printAccountNotice()
-		return // leave Asked unset, so that registration is offered again at the next login
+		return // do not record the offer to register, so that it is repeated at the next login
 	default:
 		return
 	}
@@ -107,7 +107,9 @@ func (c *commands) Unclaim() {
 			}
 			c.persist.remote = nil // the name's saved state is being deleted
 			c.Connect("")
-			c.staleInput = c.attention.inputCount != keys // otherwise a message being typed would end up in the username field
+			// If the user has typed since the command, discard further keys. The rest of the message would end up in
+			// the username field.
+			c.staleInput = c.attention.inputCount != keys
 			c.persist.rejectedProfile = c.persist.name
 			c.persist.closeProfile()
 			c.st.Connect.Name = lineedit.Input{}

@@ -18,8 +18,8 @@ const (
 	BackgroundTimeout = time.Hour
 )
 
-// Effects runs blocking work (requests, timers, the editor) in goroutines, so that the event loop never blocks.
-// Each returns a function for the event loop to run. Set the fields before the first use.
+// Effects runs blocking work (requests, timers, the editor) in goroutines, so that the event loop never blocks. Each
+// piece of work returns a callback, which the event loop runs to apply the result. Set the fields before the first use.
 type Effects struct {
 	sync.WaitGroup
 	Ctx        context.Context // cancelling it stops all background work
@@ -27,7 +27,7 @@ type Effects struct {
 	MinTimeout time.Duration   // lower bound for request timeouts; 0: use the defaults
 }
 
-// Start runs wait in a new goroutine, and its result in the event loop.
+// Start runs wait in a new goroutine, and then runs the function that wait returns in the event loop.
 func (e *Effects) Start(wait func(ctx context.Context) (then func())) {
 	e.Go(func() { e.Deliver(wait(e.Ctx)) })
 }
@@ -48,12 +48,12 @@ func (e *Effects) RequestWithTimeout(timeout time.Duration, request func(ctx con
 	})
 }
 
-// After runs then in the event loop after d.
+// After runs the callback then in the event loop once d has passed.
 func (e *Effects) After(d time.Duration, then func()) {
 	time.AfterFunc(d, func() { e.Deliver(then) })
 }
 
-// Deliver passes then to the event loop. It reports false if the client has shut down.
+// Deliver passes the callback then to the event loop. It reports false if the client has shut down.
 func (e *Effects) Deliver(then func()) bool {
 	select {
 	case e.Results <- then:

@@ -140,8 +140,8 @@ func (c *Controller) LoadAround(above bool) { c.history.loadAround(c.st.Current(
 // ReadAll marks all rooms as read. Called again soon afterwards, or while nothing is unread, it undoes that.
 func (c *Controller) ReadAll() { c.reads.readAll() }
 
-// Maintain does the work that can wait until a frame is displayed: it loads what the view lacks, shares read marks and
-// saves the state. Call it after every frame and every Tick.
+// Maintain does the work that can wait until a frame is displayed: it loads the records that the view lacks, sends read
+// marks to the user's other clients, and saves the state. Call it after every frame and every Tick.
 func (c *Controller) Maintain() {
 	c.history.fillHole()
 	c.history.loadToFillScreen()
@@ -169,8 +169,8 @@ func (c *Controller) Stop(cancel context.CancelFunc) {
 	}
 }
 
-// Close saves the state, and closes the session and the profile. draftsSaved reports whether the open profile lost no
-// text. The error describes everything that could not be saved since New.
+// Close saves the state, and closes the session and the profile. draftsSaved reports whether all text that the user
+// wrote under the open profile was saved. The error describes everything that could not be saved since New.
 func (c *Controller) Close() (draftsSaved bool, err error) {
 	if c.session != nil {
 		stored := c.persist.closeSession()

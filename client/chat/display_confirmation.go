@@ -20,10 +20,10 @@ type receipts struct {
 
 	mentions comms.Spans // mentions shown in the active room since the last key press
 	room     string      // the room in which the mentions field was collected
-	keys     int         // the user's input count when collection of the mentions began
+	keys     int         // userActivity.inputCount when collection of the mentions began
 
 	frame     drawnFrame // the last frame drawn
-	stale     bool       // the next ping is due even if the frame has nothing new
+	stale     bool       // a ping must be sent even if the last frame changed no read position
 	pinging   bool       // a ping is unanswered
 	pingedAt  time.Time  // when the last ping was sent
 	responded bool       // true only while the response to a ping is being handled
@@ -46,8 +46,8 @@ func (t *readMarks) recordFrame() {
 	}
 }
 
-// initReceipt sets the read position that applies to a room until its first frame is confirmed: the saved position,
-// or for a new room the position at which it was joined.
+// initReceipt sets the confirmed read position that a room has until the device confirms a frame with it. That is the
+// saved position or, for a new room, the position at which the room was joined.
 func (t *readMarks) initReceipt(before state.State, room string) {
 	if _, known := t.receipts.confirmed[room]; known || !t.needsReceipts() {
 		return
@@ -83,15 +83,16 @@ func (r *receipts) confirm(room *state.Room) {
 	r.confirmed[room.Name] = room.Reading
 }
 
-// needsPing reports whether confirming the last frame would change anything.
+// needsPing reports whether to ping the device: the last frame has read positions or mentions that the device has not
+// confirmed, or r.stale is set.
 func (r *receipts) needsPing() bool {
 	return r.stale || !r.frame.mentionedAt.Equal(r.mentionedAt) || slices.ContainsFunc(r.frame.st.Rooms, func(room *state.Room) bool {
 		return room.Joined && !samePosition(room.Reading, r.confirmed[room.Name])
 	})
 }
 
-// samePosition reports whether two read states agree up to the read position. It ignores unread messages after that
-// position.
+// samePosition reports whether a and b have the same read position and agree on what is still unread up to it. It
+// ignores unread messages after that position.
 func samePosition(a, b state.Reading) bool {
 	return a.Read == b.Read && a.Unseen.Count(1, a.Read) == b.Unseen.Count(1, a.Read) &&
 		a.Calls.Count(1, a.Read) == b.Calls.Count(1, a.Read) && slices.Equal(a.Before, b.Before)
@@ -105,7 +106,9 @@ func (t *readMarks) requestReceipt() {
 	}
 	r.pinging, r.pingedAt, r.stale = true, t.opts.Now(), false
 	session, shown := t.session, r.frame
-	go func() { // Not run through Effects: shutdown waits for those, and only a closed connection interrupts a ping.
+	// This goroutine bypasses Effects, because shutdown waits for the goroutines of Effects, and only closing the
+	// connection interrupts a ping.
+	go func() {
 		if t.opts.Ping() != nil {
 			return
 		}
@@ -144,7 +147,8 @@ func (t *readMarks) recordReceipt(shown drawnFrame) {
 	}
 }
 
-// awaitReceipt waits briefly for confirmation of the last frame, so that quitting does not leave it unread.
+// awaitReceipt waits briefly for the device to confirm the last frame, so that the messages in that frame count as read
+// when the user quits.
 func (t *readMarks) awaitReceipt() {
 	r := &t.receipts
 	if !t.needsReceipts() || !r.needsPing() {
@@ -178,7 +182,8 @@ func (t *readMarks) confirmedState() state.State {
 	st := *t.st
 	for _, room := range t.st.Rooms {
 		confirmed, known := t.receipts.confirmed[room.Name]
-		// The position moves back when the user marks messages as unread, or the store loses messages.
+		// Never move a position forward. The confirmed position is ahead of the current one after the user has marked
+		// messages as unread, or after the storage has lost messages.
 		if known && confirmed.Read <= room.Read && !samePosition(confirmed, room.Reading) {
 			st = st.Update(room.Name, func(r *state.Room) { r.Reading = confirmed })
 		}

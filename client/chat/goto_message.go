@@ -23,8 +23,8 @@ func WithPageTimeout(ctx context.Context, history func(context.Context, comms.Hi
 	}
 }
 
-// FirstSince returns the sequence of the first record since a time, in Unix milliseconds,
-// or last if there is none.
+// FirstSince returns the sequence number of a room's first record at or after since, which is in Unix milliseconds. It
+// returns last if there is no such record.
 func FirstSince(history historyFunc, room string, since int64, last uint64) (uint64, error) {
 	return timeline.First(since, last, func(from uint64, limit int) ([]comms.Record, error) {
 		page, err := history(comms.History{Room: room, From: from, Limit: limit})
@@ -32,8 +32,8 @@ func FirstSince(history historyFunc, room string, since int64, last uint64) (uin
 	})
 }
 
-// ParseGoToTarget parses a message number, with an optional '#', or a date such as 2026-11-24 in the given zone. The
-// other result is zero.
+// ParseGoToTarget parses a message number, with an optional '#', or a date such as 2026-11-24 in the given zone. It
+// sets either seq or day, and leaves the other zero.
 func ParseGoToTarget(text string, zone *time.Location) (seq uint64, day time.Time, err error) {
 	if seq, err = strconv.ParseUint(strings.TrimPrefix(text, "#"), 10, 64); err == nil {
 		return max(seq, 1), day, nil
@@ -108,8 +108,8 @@ func (c *Controller) jumpTo(name string, seq uint64, inputCount int, show ShowFu
 // ShowFunc brings a loaded record into view, opening its room if necessary.
 type ShowFunc func(room string, seq uint64)
 
-// JumpTo calls show for a record of any room. If the record has to be loaded, it does so only if the user has been
-// idle in the meantime.
+// JumpTo calls show for a record of any room. If the record has to be loaded first, show is called only if the user has
+// pressed no key in the meantime.
 func (c *Controller) JumpTo(room string, seq uint64, show ShowFunc) {
 	c.jumpTo(room, seq, c.attention.inputCount, show)
 }

@@ -19,7 +19,8 @@ const (
 	// return an empty page.
 	holeRetryDelay = 200 * time.Millisecond
 
-	// refusedRetryDelay replaces holeRetryDelay after an error, since the store may hold an unreadable record.
+	// refusedRetryDelay is used instead of holeRetryDelay after a request has failed. It is long, because the cause may
+	// be an unreadable record in the storage, which a quick retry would not fix.
 	refusedRetryDelay = 30 * time.Second
 )
 
@@ -30,7 +31,7 @@ type historyLoader struct {
 
 	fillingHole     map[string]bool // rooms whose missing records are being loaded
 	lastFillRequest comms.History   // the last page requested to fill the screen, which is not requested again
-	gapStatus       gapStatus       // since when the active room has had missing records
+	gapStatus       gapStatus       // when the client began to lack some of the active room's records
 }
 
 // loadPage fetches a page of history and merges it into the state. It calls then on both success and failure.
@@ -89,8 +90,9 @@ func (h *historyLoader) loadMissed(name string, before uint64, limit int) {
 	})
 }
 
-// pruneDeletedFromInputHistory refetches the user's own messages before a sequence number, so that those deleted while this client was
-// offline leave the input history. loadMissed does not cover them after a long absence.
+// pruneDeletedFromInputHistory refetches the user's own messages before a sequence number, so that messages that were
+// deleted while this client was offline are removed from the input history. After a long absence, loadMissed does not
+// load far enough back to find those deletions.
 func (h *historyLoader) pruneDeletedFromInputHistory(room string, before uint64) {
 	s := h.session
 	sent := slices.DeleteFunc(h.st.SentTo(room), func(seq uint64) bool { return seq >= before })
@@ -104,7 +106,7 @@ func (h *historyLoader) pruneDeletedFromInputHistory(room string, before uint64)
 		for _, seq := range sent {
 			page, err := s.History(ctx, comms.History{Room: room, From: seq, Limit: 1})
 			if err != nil {
-				break // the next login retries
+				break // the remaining messages are checked again at the next login
 			}
 			messages = append(messages, page.Records...)
 		}
@@ -120,7 +122,8 @@ func (h *historyLoader) fillHole() {
 		return
 	}
 	gap := h.view.Gap
-	if gap == (SeqRange{}) || h.view.Room != r.Name { // the active room has changed since the last frame
+	// The last frame showed no gap, or showed another room.
+	if gap == (SeqRange{}) || h.view.Room != r.Name {
 		from, to, ok := r.Hole()
 		if !ok || to-from >= state.LargeHole {
 			return
@@ -129,8 +132,8 @@ func (h *historyLoader) fillHole() {
 	}
 	name := r.Name
 	h.fillingHole[name] = true
-	// Load the newest part first. Include the record before the gap, which shows whether the store still has the
-	// loaded records.
+	// Load the newest part of the gap first. If the page reaches the start of the gap, also request the loaded record
+	// before it, to check that the storage still has the records that this client holds.
 	from := max(gap.From-min(gap.From-1, 1), gap.To-min(gap.To-1, historyPage-1))
 	h.loadPage(comms.History{Room: name, From: from, Limit: historyPage}, BackgroundTimeout, func(err error) {
 		pause := holeRetryDelay
@@ -181,14 +184,14 @@ func (h *historyLoader) loadReplyTargets() {
 // notice shorter gaps.
 const reportCaughtUpAfter = 2 * time.Second
 
-// gapStatus records since when a room has had missing records.
+// gapStatus records when the client began to lack some of a room's records.
 type gapStatus struct {
 	room  string
 	since time.Time
 }
 
-// reportCaughtUp shows a notice when the active room becomes complete, if the status line has reported missing
-// records for long enough.
+// reportCaughtUp shows a notice once all missing records of the active room have been loaded, if they were missing for
+// at least reportCaughtUpAfter.
 func (h *historyLoader) reportCaughtUp() {
 	r := h.st.Current()
 	_, _, hole := r.Hole()
@@ -202,7 +205,7 @@ func (h *historyLoader) reportCaughtUp() {
 	}
 }
 
-// loadScrolled loads a page that the user has scrolled to, one at a time.
+// loadScrolled loads a page of history that the user has scrolled to. Only one such request runs at a time.
 func (h *historyLoader) loadScrolled(q comms.History) {
 	if !h.CanQuery(q.Room) || h.st.Room(q.Room).Loading {
 		return
@@ -221,7 +224,7 @@ func (h *historyLoader) loadAround(r *state.Room, above bool) {
 	newest := len(r.Lines) - 1
 	at := newest - r.Scroll
 	first, last := r.Stretch(at)
-	soon := 2*h.view.Lines + historyPage/4 // in lines
+	soon := 2*h.view.Lines + historyPage/4 // distance, in lines, within which missing records are prefetched
 	q := comms.History{Room: r.Name, Limit: historyPage}
 	switch {
 	case above && (at-first >= soon || first == 0 && r.HasOldest()), !above && (last-at >= soon || last >= newest):
@@ -240,8 +243,8 @@ func (h *historyLoader) loadAround(r *state.Room, above bool) {
 	h.loadScrolled(q)
 }
 
-// fetchOwnerRole checks whether the user owns the active room once another user's message is selected, because owners can
-// delete it.
+// fetchOwnerRole fetches the user's role in the active room when another user's message is selected. Only a room owner
+// may delete such a message.
 func (h *historyLoader) fetchOwnerRole() {
 	r, s := h.st.Current(), h.session
 	if l, ok := h.st.SelectedMessage(); !ok || l.Mine || s == nil || !s.Own() || !r.Joined || r.Role.Asked {

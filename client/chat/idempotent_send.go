@@ -13,14 +13,14 @@ import (
 // Outgoing is an input line that the user's device keeps, and repeats until its message is stored. A front end whose
 // controller can be replaced in the meantime, as on a web server, sends every message this way.
 type Outgoing struct {
-	Room string // the room in which the line was written, which need not be active
+	Room string // the room in which the input line was typed, which need not be active
 	Line string
 	ID   string // the message's ID, which the device has generated
 	Seen uint64 // the room's newest sequence number on the device at the first attempt
 }
 
-// Send is like Run, but posts idempotently, in o.Room and under o.ID. Repeating a line that is a command runs the
-// command again, unless all it does is post.
+// Send is like Run, but posts idempotently, in o.Room and with the message ID o.ID. Sending the same o again posts no
+// duplicate, but does repeat any other effect of a slash command.
 func (c *Controller) Send(o Outgoing, views Views) bool {
 	if err := comms.CheckRoomName(o.Room); err != nil {
 		return c.refuse("%v", err)
@@ -28,13 +28,14 @@ func (c *Controller) Send(o Outgoing, views Views) bool {
 	return command.Run(&outgoingRunner{commands{c, views}, o}, o.Line)
 }
 
-// outgoingRunner runs one Outgoing line.
+// outgoingRunner executes one Outgoing input line. It posts in Outgoing.Room and under Outgoing.ID, instead of in the
+// active room and under a new ID.
 type outgoingRunner struct {
 	commands
 	line Outgoing
 }
 
-// State returns the state as if the line's room were active.
+// State returns the state as if Outgoing.Room were the active room.
 func (s *outgoingRunner) State() state.State {
 	st := s.st.Update(s.line.Room, func(*state.Room) {})
 	st.Active = s.line.Room
@@ -46,9 +47,9 @@ func (s *outgoingRunner) Write(p client.Pending) bool {
 	return s.maySendDirectMessage() && s.Open(p.Room) && s.Post(p)
 }
 
-// Post queues a record under the line's ID. Queued records are always sent as retries, so the shard checks for a
-// duplicate ID among the records after sequence number Seen. Post skips a record that the state already has, whether
-// waiting, failed or stored.
+// Post queues a record with Outgoing.ID as its message ID. Queued records are always sent as retries, so the shard
+// checks for a duplicate ID among the records after sequence number Outgoing.Seen. Post skips a record that the state
+// already has, whether waiting, failed or stored.
 func (s *outgoingRunner) Post(p client.Pending) bool {
 	if err := state.CheckText(p.Kind, p.Content); err != nil {
 		return s.refuse("%v", err)

@@ -17,8 +17,8 @@ const joinRetryDelay = 10 * time.Second
 
 // roomCommand is the user's last command to open or leave a room.
 type roomCommand struct {
-	room       string // empty: none is pending
-	inputCount int    // the user's input count when the command was given
+	room       string // the room that the command names; empty if no command is pending
+	inputCount int    // userActivity.inputCount when the command was given
 }
 
 // Open opens a room at the user's request.
@@ -59,7 +59,7 @@ func (c *Controller) join(name string) {
 				return // the session has ended in the meantime
 			}
 			r := c.st.Room(name)
-			joinedAgain := errors.Is(err, client.ErrLeft) && r != nil && !r.Parted // left and rejoined while this join was pending
+			joinedAgain := errors.Is(err, client.ErrLeft) && r != nil && !r.Parted // true if the user left the room and opened it again while this join was pending
 			if err != nil && !joinedAgain {
 				*c.st = c.st.Update(name, func(r *state.Room) { r.Joining = false })
 				c.handleJoinError(name, err)
@@ -106,10 +106,10 @@ func (c *Controller) handleLeft(name string) {
 	c.printIn(name, fmt.Sprintf("%s; %s opens it again", c.st.LeftNotice(name), c.st.ReopenCommand(name))+c.keyHint(", ", "palette", "finds others"))
 }
 
-// discardInputIfRoomChanged discards keys until Enter if the active room differs from that in before and the user did
-// not request the change, because the next input may be meant for the old room. This applies even to an empty line,
-// since the user may be between two messages. Nothing is discarded if the change results from the user's command and
-// no key was pressed since.
+// discardInputIfRoomChanged makes the front end discard keys until Enter if the active room has changed since the state
+// before and the user did not request that, because the next input may be meant for the old room. This applies even if
+// the input line is empty, since the user may be about to type another message. Nothing is discarded if the change
+// results from the user's command and no key was pressed since.
 func (c *Controller) discardInputIfRoomChanged(before state.State) {
 	asked := c.roomCommand == roomCommand{before.Active, c.attention.inputCount} && c.opts.Now().Sub(c.attention.lastInputAt) < RequestTimeout
 	if asked || c.st.Active == before.Active {
@@ -135,7 +135,9 @@ func (c *Controller) handleJoinError(name string, err error) {
 		c.Apply(client.Left{Room: name}) // the session sends no event for a room that was never joined
 		return
 	}
-	if c.login.newName && c.session != nil { // a new account loads its personal room after the first history page, which now will not arrive
+	// A new account postpones loading its personal room until the first page of history has arrived. After a failed
+	// join that page never arrives, so do not wait for it.
+	if c.login.newName && c.session != nil {
 		c.loadPersonalRoom()
 	}
 	defer c.discardInputIfRoomChanged(*c.st)
@@ -144,7 +146,9 @@ func (c *Controller) handleJoinError(name string, err error) {
 	switch {
 	case !errors.As(err, &refused):
 	case refused.Code == comms.CodeNoRoom && comms.IsPrivate(name) && c.st.Room(name).Visited && c.session != nil && !c.session.Own():
-		c.Say("%s", AccountRequiredText("/claim")) // the room may exist: the user is a guest while the cluster cannot verify accounts
+		// The room may still exist, so do not forget it. The user was logged in as a guest, as happens while the
+		// cluster cannot verify accounts, and guests have no access to private rooms.
+		c.Say("%s", AccountRequiredText("/claim"))
 		return
 	case refused.Code == comms.CodeNoRoom && comms.IsPrivate(name):
 		c.forgetPrivateRoom(name)
@@ -168,7 +172,9 @@ func (c *Controller) handleJoinError(name string, err error) {
 			c.Say("there is no room #%s; /create %s makes it", name, name)
 			return
 		}
-		if name == c.st.Active { // the notice fades, and would leave an empty room unexplained
+		// Print the error in the room too. The status line notice expires, and nothing else would explain why the room
+		// is empty.
+		if name == c.st.Active {
 			c.printIn(name, RoomErrorText(c.st.Label(name), err)+c.keyHint("; ", "palette", "finds other rooms"))
 		}
 	}

@@ -11,8 +11,9 @@ import (
 	"positivity-exchange/comms"
 )
 
-// handleLoginFailure shows the login error on the connect page. If the name was rejected, its drafts stay loaded, so that
-// they carry over to another name. Keys meant for the chat page are dropped, since they would edit the name or quit.
+// handleLoginFailure shows the login error on the connect page. If the username was rejected, the drafts written under
+// it stay loaded, so that they carry over to the next username. Keys that the user typed for the chat page are dropped,
+// since on the connect page they would edit the username or quit.
 func (c *Controller) handleLoginFailure(reason error) {
 	page := &c.st.Connect
 	c.staleInput = c.staleInput || c.st.Page == state.PageChat
@@ -50,13 +51,17 @@ func (c *Controller) handleNameTaken(name string, reason error) {
 	key, _ := profile.Key(name, routers)
 	login := &client.LoginError{}
 	switch atLogin := errors.As(reason, &login); {
-	case key != nil && (!atLogin || c.persist.profile != nil && c.persist.profile.BelongsTo(login.Cluster)): // in another cluster, the name belongs to a different user
+	case key != nil && (!atLogin || c.persist.profile != nil && c.persist.profile.BelongsTo(login.Cluster)):
+		// The cluster rejected this device's key, so the device was revoked. That does not follow if a different
+		// cluster has responded, where the name may belong to another user.
 		page.Error = "this computer was taken off the name " + name
 		c.forgetAllPrivateRooms()
 	case key == nil && atLogin && c.login.knownKey == nil: // a non-nil knownKey means that the user was already asked about using that key
 		c.login.knownKey, page.Known = profile.KnownKey(name, login.Cluster)
 		if page.Known != "" && c.opts.RunsCluster && slices.Equal(routers, c.opts.Routers) {
-			c.ConfirmKnownCluster(true) // the cluster runs in this process, as with px up on another --listen address
+			// There is no need to ask: this process runs the cluster, so only its address has changed, as when px up is
+			// restarted with another --listen address.
+			c.ConfirmKnownCluster(true)
 		}
 	}
 }

@@ -122,7 +122,7 @@ func (c *Controller) startLogin(router string, request LoginRequest) {
 func (c *Controller) handleLoginSuccess(s *client.Session, routers []string, name string) {
 	c.session, c.sessionEvents = s, s.Events()
 	c.st.Connect.Busy, c.st.Connect.Taken, c.st.Offline = false, "", ""
-	c.st.Connect.Name = lineedit.NewInput(name) // drop the single-use code
+	c.st.Connect.Name = lineedit.NewInput(name) // remove any device or invitation code from the field; a code works only once
 	c.login.roomsListed = false
 	c.updateAccessInstructions()
 	c.st.LoggedIn, c.st.User, c.st.Since, c.st.HasNames = true, s.User(), c.opts.Now(), s.HasNames()
@@ -190,7 +190,8 @@ func (c *Controller) openClusterProfile(cluster string, routers []string, name s
 	if c.persist.profile != nil && c.persist.profile.SetCluster(cluster) {
 		c.persist.savedText = "" // force a save, to record the cluster
 	}
-	if err := profile.SetPlace(place, routers, cluster); err != nil && c.persist.readOnlyErr == nil { // otherwise a more serious error is already shown
+	// A read-only profile has already been reported, and this error must not replace that notice.
+	if err := profile.SetPlace(place, routers, cluster); err != nil && c.persist.readOnlyErr == nil {
 		c.Say("%v", err)
 	}
 	if replaced && c.st.Page == state.PageChat {
@@ -242,7 +243,8 @@ func (c *Controller) openInitialRoom() {
 // suggestFallbackRouter suggests the server at Options.FallbackRouter if it responds. It is called when the last used server does
 // not, since that one may be gone permanently.
 func (c *Controller) suggestFallbackRouter(last string) {
-	if c.opts.FallbackRouter == "" || c.opts.FallbackRouter == last || last != strings.Join(c.opts.Routers, ",") { // do not second-guess an address that the user typed
+	// There is no other server to suggest, or the user typed the failing address and so chose it deliberately.
+	if c.opts.FallbackRouter == "" || c.opts.FallbackRouter == last || last != strings.Join(c.opts.Routers, ",") {
 		return
 	}
 	opts, request := client.Options{Routers: []string{c.opts.FallbackRouter}, Dial: c.opts.Dial, Logger: c.opts.Logger}, LoginRequest{MinTimeout: c.opts.MinTimeout}

@@ -25,7 +25,8 @@ func (c *Controller) Connect(server string) bool {
 	if c.session != nil {
 		c.endSession()
 	}
-	if c.persist.saver == nil { // a guest's rooms belong to no profile
+	// No profile is open, as for a guest, so closing one will not clear these rooms. Clear them here.
+	if c.persist.saver == nil {
 		c.st.RoomList = c.st.Empty()
 	}
 	page := &c.st.Connect

@@ -91,7 +91,7 @@ func ReportIgnored(fact comms.Fact, say func(format string, args ...any)) {
 	}
 }
 
-// AccountRequired starts the notice that denies a guest a private room. The remedy follows it.
+// AccountRequired is the prefix of the notice that denies a guest a private room. Callers append how to get an account.
 const AccountRequired = "private rooms are for people whose names are their own: "
 
 // AccountRequiredText returns the notice that private rooms require an account. claim is the command that registers one.

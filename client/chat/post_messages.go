@@ -82,7 +82,9 @@ func (c *Controller) Retry() bool {
 		c.Say("no message has failed here")
 	}
 	for _, l := range failed {
-		if l.Unsure || l.IsPart() { // keep the ID: the record may already be stored, or the ID links it to a multipart message
+		// Reuse the message ID. Either the record may already be stored and must not be duplicated, or it is a part of
+		// a multipart message, to which its ID links it.
+		if l.Unsure || l.IsPart() {
 			c.postAgain(room, l)
 		} else {
 			p := l.Pending(room)

@@ -14,7 +14,7 @@ import (
 // This file handles private rooms. All of a user's clients join the user's personal room, whose state entries (facts)
 // list the user's private rooms, invitations and ignored users.
 
-// trimConversations leaves the least active direct conversation if joining a new one has exceeded the limit.
+// trimConversations leaves the least active direct conversation if the user has too many after joining the room joined.
 func (c *Controller) trimConversations(joined string) {
 	if !state.IsConversation(joined) || c.st.Personal.IsIn(joined) {
 		return
@@ -84,7 +84,8 @@ func (c *Controller) applyPersonalRoomEvent(e client.Event) bool {
 	if !comms.IsPersonal(state.RoomOf(e)) {
 		return false
 	}
-	if _, is := e.(client.Cut); is { // the log was truncated and recent changes may be gone, so reload the account state
+	// The personal room's storage has lost its newest records, so reload the account state.
+	if _, is := e.(client.Cut); is {
 		c.loadPersonalRoom()
 	}
 	if told, is := e.(client.FactTold); is {
@@ -98,7 +99,9 @@ func (c *Controller) applyPersonalRoomEvent(e client.Event) bool {
 			others--
 		}
 		if others > 0 {
-			c.reads.shared = c.st.Personal.Marks() // a newly connected client knows only the stored marks
+			// Another client of the user has connected. It knows only the stored read marks, so treat all newer marks
+			// as not yet sent.
+			c.reads.shared = c.st.Personal.Marks()
 		}
 	}
 	m, _ := e.(client.Message)
@@ -107,7 +110,8 @@ func (c *Controller) applyPersonalRoomEvent(e client.Event) bool {
 		return true
 	}
 	known := c.st.Personal.Has(fact)
-	if *c.st = c.st.WithFact(fact); !known { // an entry that is already known was set by this client
+	// Skip an entry that the state already had: this client set it, and has already applied it.
+	if *c.st = c.st.WithFact(fact); !known {
 		c.reads.handleUnreadFact(fact)
 	}
 	c.reads.handleReadFact(fact, state.State.ReadElsewhere)
@@ -120,7 +124,7 @@ func (c *Controller) applyPersonalRoomEvent(e client.Event) bool {
 		text := "writes to you"
 		if room := fact.PrivateRoom(); !state.IsConversation(room) {
 			text = "invites you to " + c.st.Label(room)
-			c.Say("%s %s", m.User, text) // only for invitations; a direct message is visible without a notice
+			c.Say("%s %s", m.User, text) // announce invitations only; a direct message is visible without a notice
 		}
 		if !c.inQuietHours() && c.invitationAlerts.allow(m.User, c.opts.Now()) {
 			c.emit(Alert{Ring: true, Show: true, Title: m.User, Text: text})

@@ -65,7 +65,8 @@ func (c *Controller) handlePushFailure(told client.FactTold) {
 	case c.pushFailure == "":
 	case c.st.Current().Joined:
 		c.Tell(PushFailureText(c.pushFailure))
-	default: // a printed line would end up above the room's history
+	default:
+		// Until the room is joined, a printed line would end up above its history, so use the status line.
 		c.Say("%s", PushFailureText(c.pushFailure))
 	}
 }

@@ -13,21 +13,23 @@ import (
 const (
 	sendReadEvery     = 500 * time.Millisecond // minimum interval between sending read marks
 	readPause         = 30 * time.Second       // idle time after which read marks are stored
-	storeReadEvery    = 5 * time.Minute        // minimum interval between stores of read marks that idleness triggers
+	storeReadEvery    = 5 * time.Minute        // minimum interval between two stores that readPause triggers
 	storeReadMaxDelay = 10 * time.Minute       // maximum delay before read marks are stored, even if the user is never idle
 	exitReadTimeout   = time.Second            // timeout for storing read marks at exit
 )
 
-// readMarks tracks the read positions that are shared with the user's other clients.
+// readMarks synchronizes read marks, which record how far the user has read each room, among the user's clients. Marks
+// are sent to the connected clients promptly, and are stored in the user's personal room less often, for clients that
+// connect later.
 type readMarks struct {
 	*core
 	undo readAllUndo // undo information for readAll
 
-	shared            comms.Marks // marks sent to or received from connected clients
+	shared            comms.Marks // the marks that the user's other connected clients already know
 	sentAt            time.Time   // when this client last sent marks
 	storedAt          time.Time   // when this client last stored marks for future clients
 	unreadUnsupported bool        // the cluster is too old to share unread marks
-	unstoredSince     time.Time   // when the oldest possibly unstored mark was shared; zero: all are stored
+	unstoredSince     time.Time   // when the oldest mark that may not be stored yet was added to shared; zero: all are stored
 
 	pushEnabled bool      // the user gets push notifications for messages that were not seen on any client
 	mentionedAt time.Time // when the last message arrived that may trigger a push notification
@@ -36,7 +38,8 @@ type readMarks struct {
 	receipts receipts // the frames and read positions that a remote device has confirmed receiving
 }
 
-// mergeShared merges read marks that this or another client has sent or stored.
+// mergeShared adds marks to t.shared, the read marks that the user's other clients know, and notes that they may still
+// have to be stored.
 func (t *readMarks) mergeShared(marks comms.Marks, now time.Time) {
 	if t.shared == nil {
 		t.shared = comms.Marks{}
@@ -49,14 +52,16 @@ func (t *readMarks) mergeShared(marks comms.Marks, now time.Time) {
 	}
 }
 
-// clampToLogEnd clamps a room's mark after its storage has lost the records after end. Their sequence numbers will be reused.
+// clampToLogEnd lowers a room's read mark to end after the storage has lost the records after end. New messages will
+// reuse the lost sequence numbers, and must not count as read.
 func (t *readMarks) clampToLogEnd(room string, end uint64) {
 	if shared := t.shared[room]; shared.Read > end {
 		t.shared[room] = comms.Mark{Read: end, Unseen: shared.Unseen.Remove(end+1, comms.MaxSeq)}
 	}
 }
 
-// handleReadFact applies read marks from the user's other clients.
+// handleReadFact applies the read marks in a state entry (fact) from another of the user's clients, by calling mark. It
+// ignores other entries.
 func (t *readMarks) handleReadFact(fact comms.Fact, mark func(state.State, comms.Marks) state.State) {
 	marks, err := comms.ParseMarks(fact.Value)
 	if !fact.TellsRead() || err != nil {
@@ -81,7 +86,9 @@ func (t *readMarks) syncReadMarks() {
 	tells := now.Sub(t.sentAt) >= sendReadEvery
 	if !t.isAway() {
 		t.activeAt = now
-	} else if t.pushEnabled { // send marks only just after the user goes away; later ones would cancel push notifications
+	} else if t.pushEnabled {
+		// Sending marks cancels pending push notifications, which a user who is away needs. So marks are sent only in
+		// the first moment after the user goes away.
 		tells = now.Sub(t.activeAt) < sendReadEvery
 	}
 	sawMention := t.pushEnabled && t.mentionedAt.After(t.sentAt) && !t.mentionedAt.After(t.activeAt)
@@ -96,7 +103,9 @@ func (t *readMarks) syncReadMarks() {
 	switch tell := len(marks) > 0 || tells && sawMention; {
 	case tell && (!t.pushEnabled || t.mayCancelPush()):
 		t.sendRead(marks)
-	case len(marks) > 0 && t.receipts.isSilent(now): // the device is unresponsive: store the marks, which unlike sending cancels no push notifications
+	case len(marks) > 0 && t.receipts.isSilent(now):
+		// The device does not answer pings. Store the marks instead of sending them, because storing does not cancel
+		// push notifications.
 		t.storeRead()
 	case t.unstoredSince.IsZero():
 	case paused && now.Sub(t.storedAt) >= storeReadEvery, now.Sub(t.unstoredSince) >= storeReadMaxDelay:

@@ -81,7 +81,8 @@ func WhereIs(ctx context.Context, s *client.Session, room, label string) (text s
 	return fmt.Sprintf("%s is served by %s at %s, epoch %d", label, at.Shard, at.Addr, at.Epoch), nil
 }
 
-// ChangeFunc applies changes to a room's settings or messages. Its parameters are those of SetFact.
+// ChangeFunc applies changes to a room's settings or messages. Its parameters are those of the function SetFact in this
+// package.
 type ChangeFunc func(ctx context.Context, s *client.Session, room, requiredSanction string, changes []comms.Fact) error
 
 // ChangeFor returns the function that applies a change to a room setting or message (a fact), and the timeout for it.

@@ -14,9 +14,10 @@ import (
 	"positivity-exchange/comms"
 )
 
-// This file implements the commands that query the cluster.
+// This file implements the slash commands that send a request about a room to the cluster, such as creating the room,
+// changing its settings and reporting a message.
 
-// CanQuery reports whether the room's shard or a router is reachable. An empty room requires a router.
+// CanQuery reports whether the room's shard or a router is reachable. If room is "", only a router counts.
 func (c *core) CanQuery(room string) bool {
 	r := c.st.Room(room)
 	return c.session != nil && (c.st.Router.Up || r != nil && r.Joined && r.Link.State != client.LinkReconnecting)
@@ -58,7 +59,9 @@ func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string
 	s := c.session
 	_, ofMessages := fact.Messages()
 	_, reacts := fact.Reaction()
-	takesOwner := !reacts && !(ofMessages && fact.Value != "") // only the author may edit
+	// takesOwner reports whether the change requires the room owner's rights. Reacting does not, and neither does
+	// editing a message, which only its author may do.
+	takesOwner := !reacts && !(ofMessages && fact.Value != "")
 	setFact, timeout := ChangeFor(*c.st, room, fact)
 	user, isRole := strings.CutPrefix(fact.Key, comms.FactRole)
 	seen := isRole && c.st.HasSeen(room, user) // whether the user was seen in the room; checked now, before a ban removes the user
@@ -78,7 +81,8 @@ func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string
 				c.restoreRejectedEdit(room, fact)
 			case notice != "":
 				c.Say("%s", notice)
-			case isRole && fact.Value == comms.RoleBanned && room != c.st.Active: // the hints below apply only to the active room
+			case isRole && fact.Value == comms.RoleBanned && room != c.st.Active:
+				// Show no hint, because the commands suggested below would act on the active room.
 			case isRole && fact.Value == comms.RoleBanned && !seen:
 				c.Say("%s was not seen here; /unban %s lifts the ban", user, user)
 			case isRole && fact.Value == comms.RoleBanned:

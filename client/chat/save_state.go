@@ -97,7 +97,9 @@ func (d *persistence) leaveProfile() (lost error) {
 	if d.saver == nil {
 		return nil
 	}
-	d.selection.Select(0) // drop a pending delete command, since the selection is not restored
+	// Deselect, which removes any /delete command for the selected message from the draft. The draft is saved, but the
+	// selection is not.
+	d.selection.Select(0)
 	if lost = d.save(true); lost != nil {
 		d.saveErrs = errors.Join(d.saveErrs, lost)
 		d.Say("%v", lost)
@@ -130,7 +132,7 @@ func (d *persistence) save(final bool) (err error) {
 		if failed = d.saver.Save(saved); failed == nil {
 			d.savedText, d.lastSaved = text, saved
 		} else {
-			d.savedText = "" // the save may have been partial
+			d.savedText = "" // force another save, since the failed one may have been partial
 		}
 		d.reportSave(failed)
 	}
@@ -143,11 +145,12 @@ func (d *persistence) save(final bool) (err error) {
 	return nil
 }
 
-// notSaved starts the notice about a failed save.
+// notSaved is the prefix of the notice about a failed save.
 const notSaved = "what you write is not saved: "
 
-// reportSave shows why a save has failed, once, because a notice hides the status line. It removes that notice after a
-// successful save. A message that is too large to save is no failure while its acknowledgement is still expected.
+// reportSave shows why a save has failed. It shows each error only once, because a notice hides the status line, and
+// removes the notice after a successful save. A sent message that is too large to save is not reported while its
+// acknowledgement is still expected, since it needs no saving once the shard has stored it.
 func (d *persistence) reportSave(failed error) {
 	switch {
 	case failed == nil:
@@ -191,9 +194,9 @@ func (c *Controller) UnsentText() string {
 	}
 }
 
-// saveCache writes changed rooms to the cache: all of them if final is set, and otherwise one per call, since a key
-// press may be waiting. It removes rooms that the user has left, because the client no longer learns of deletions in
-// them.
+// saveCache writes changed rooms to the cache. If final is set it writes all of them, and otherwise one per call, so
+// that it does not delay the next key press. It removes rooms that the user has left from the cache, because the client
+// no longer learns when messages are deleted in them.
 func (d *persistence) saveCache(final bool) {
 	for name := range d.cached {
 		if r := d.st.Room(name); r == nil || r.Place == 0 {
@@ -204,7 +207,8 @@ func (d *persistence) saveCache(final bool) {
 		}
 	}
 	rooms := slices.Clone(d.st.Rooms)
-	slices.SortStableFunc(rooms, func(r, other *state.Room) int { // never-written and edited rooms first
+	// Put first the rooms that were never cached or have an edited message.
+	slices.SortStableFunc(rooms, func(r, other *state.Room) int {
 		return d.cached[r.Name].at.Compare(d.cached[other.Name].at)
 	})
 	for _, r := range rooms {
@@ -248,7 +252,9 @@ func (d *persistence) loadCache(name string) {
 	}
 	if len(records) > 0 {
 		*d.st = d.st.WithHistory(name, comms.HistoryPage{Room: name, Records: records, Head: head})
-		d.cached[name] = cachedRoom{last: head} // write the cache again after the first fetched page, which may contain edits
+		// The zero time makes the room be cached again after the first page has been fetched, since that page may edit
+		// cached messages.
+		d.cached[name] = cachedRoom{last: head}
 	}
 }
 

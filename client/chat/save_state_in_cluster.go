@@ -27,7 +27,7 @@ type remoteState struct {
 	loaded  state.Saved // the state that the previous client saved
 	loadErr error       // why the previous client's state could not be loaded; nil on success
 
-	seen       state.Saved // baseline for detecting user changes: the state at the last Save or another client's store
+	seen       state.Saved // the state at the last Save, or when another client last stored its own; user changes are detected against it
 	text       string      // the encoded state to store next
 	stored     string      // the encoded state that this client last stored or is storing
 	dirtySince time.Time   // time of the oldest unstored user change; zero if none
@@ -84,7 +84,9 @@ func (v *remoteState) Save(s state.Saved) error {
 	return v.failure
 }
 
-// handleFact handles a state that one of the user's clients has stored. s is this client's current state.
+// handleFact is called when any of the user's clients has stored its state (fact) in the personal room. If it was
+// another client and the user has made no unstored change here, this client's state s is marked as superseded, so that
+// it does not overwrite the newer one.
 func (v *remoteState) handleFact(fact comms.Fact, s state.Saved) {
 	if comms.ParseVisit(fact.Value).Text != v.stored && v.dirtySince.IsZero() {
 		v.seen, v.text, v.superseded = s, v.stored, true
@@ -128,7 +130,7 @@ func (d *persistence) storeRemoteState() {
 				v.dirtySince, v.changedAt = time.Now(), time.Now()
 			case err != nil: // retry after the user's next change
 				v.stored, v.failure = "", err
-				d.savedText = "" // make save report the failure
+				d.savedText = "" // force the next persistence.save to run, so that it reports v.failure
 			}
 		}
 	})

@@ -48,7 +48,7 @@ type matches struct {
 	scope    Scope
 	rooms    []string           // the rooms to search
 	text     string             // the text to highlight; equals State.Search while this query is active
-	since    int64              // oldest time to search for now, in Unix milliseconds; 0: no limit
+	since    int64              // current limit on how far back to search, in Unix milliseconds; 0: no limit
 	cancel   context.CancelFunc // cancels the pending request; nil if there is none
 	delay    time.Duration      // wait before the next request
 	timedOut TimedOutShards
@@ -107,7 +107,8 @@ func (s *Search) Run(text string, all bool, show func(state.Match)) bool {
 // startSearch starts a search for the current query. findMore fetches its matches.
 func (s *Search) startSearch(where Scope) {
 	s.cancelRequest()
-	if !s.Active() && s.core.st.Overlay != state.OverlaySearch { // otherwise only the query is changing
+	// A new search is beginning, not just a new query, so remember the viewport to return to.
+	if !s.Active() && s.core.st.Overlay != state.OverlaySearch {
 		s.origin = s.viewports.Viewport()
 	}
 	m := &matches{scope: where, rooms: []string{s.core.st.Active}, timedOut: TimedOutShards{}}
@@ -203,7 +204,7 @@ func (s *Search) scopeText() string {
 	return "the room" // the user has been removed from the room
 }
 
-// viewports saves and restores what the user was looking at.
+// viewports saves and restores the room, scroll position and selection, so that ending a search returns to them.
 type viewports interface {
 	Viewport() Viewport
 	ReturnTo(Viewport)

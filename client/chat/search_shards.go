@@ -24,8 +24,8 @@ func (s *Search) findMore() {
 	}
 }
 
-// findLoaded searches loaded records for older matches, for roughly the given time. It reports whether findMore must
-// continue.
+// findLoaded searches the records in memory for older matches, for roughly the given time. It reports whether more
+// matches are needed, which findMore then fetches.
 func (s *Search) findLoaded(timeout time.Duration) (more bool) {
 	m, began := s.matches, time.Now()
 	for m.cancel == nil && m.Final() <= s.selected+2*s.core.view.Height {
@@ -54,7 +54,8 @@ func (s *Search) requestMatches(part *state.SearchPart) {
 		m.Fail(part.Room, failed)
 		return
 	}
-	if len(m.rooms) == 1 { // no other room is waiting for this request
+	// Allow more time, since a slow response delays the search of no other room.
+	if len(m.rooms) == 1 {
 		timeout = PageTimeout
 	}
 	ctx, stop := context.WithTimeout(s.core.effects.Ctx, timeout)
@@ -114,8 +115,8 @@ const (
 	RecentMentions = 30 * 24 * time.Hour
 )
 
-// TimedOutShards maps the shards whose requests timed out to the error text. Their other rooms are skipped, to avoid
-// one timeout per room.
+// TimedOutShards maps the name of each shard whose search request timed out to the error text. The search skips the
+// remaining rooms of those shards, so that it does not wait for one timeout per room.
 type TimedOutShards map[string]string
 
 // ShardOf returns the name of the shard that serves a room, "" if it is not known.
@@ -134,7 +135,7 @@ func (s TimedOutShards) RecordFailure(search *state.Search, room, shard string, 
 	}
 }
 
-// YourRooms describes the user's n joined rooms.
+// YourRooms returns the phrase for the scope of a search in all n rooms that the user has joined.
 func YourRooms(n int) string {
 	if n == 1 {
 		return "your one room"

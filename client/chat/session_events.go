@@ -26,7 +26,9 @@ func (c *Controller) Apply(e client.Event) {
 		c.search.applyChange(e)
 		c.persist.invalidateCache(e)
 		if e.Mine && c.persist.failure != "" {
-			c.persist.savedAt = time.Time{} // retry the failed save now: this message, now stored, may have been too large to save
+			// Retry the failed save now. It may have failed because this message was too large, and the message no
+			// longer needs saving now that the shard has stored it.
+			c.persist.savedAt = time.Time{}
 		}
 		c.emitMessageAlert(before, e)
 		if c.st.Mentioned(e.Content) || state.IsConversation(e.Room) {
@@ -38,7 +40,9 @@ func (c *Controller) Apply(e client.Event) {
 			c.handleLoginFailure(refused)
 		} else if e.Up { // rooms may have been created while no router was reachable
 			c.RefreshRooms()
-		} else if c.st.Foreign != "" && before.Foreign == "" { // report a different cluster at the address only once; routers are polled every few seconds
+		} else if c.st.Foreign != "" && before.Foreign == "" {
+			// A different cluster now responds at the router's address. Report that only once, although the routers are
+			// polled every few seconds.
 			c.Say("another cluster answers at %s: nothing is sent there; px client, started anew, shows it", e.Addr)
 		}
 	case client.RoomLink:

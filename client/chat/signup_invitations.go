@@ -20,7 +20,8 @@ const maxInvitationsShown = 50
 func Revocation(user, idOrCode string) comms.ChangeName {
 	idOrCode = strings.ToLower(idOrCode)
 	change := comms.ChangeName{User: user, Do: comms.RevokeInvitation}
-	if len(strings.ReplaceAll(idOrCode, "-", "")) == len("k7m29qxehz3t") { // Only codes have this length. Send the hash, never the code itself.
+	// The length tells a code from an ID. A code is a secret, so only its hash is sent.
+	if len(strings.ReplaceAll(idOrCode, "-", "")) == len("k7m29qxehz3t") {
 		change.Code = comms.HashInvitation(idOrCode)
 	} else {
 		change.Value = idOrCode

@@ -71,8 +71,8 @@ func (c *commands) LeaveUnread(marks comms.Marks) { c.reads.leaveUnread(marks) }
 // Change replaces the client's state with the result of change.
 func (c *commands) Change(change func(state.State) state.State) { *c.st = change(*c.st) }
 
-// Has reports whether the connection that a command needs is up. Without this check, a response would arrive after a
-// reconnect, when the user no longer expects it.
+// Has reports whether the connection that a command needs is up. Without this check, the request would wait for a
+// reconnect, and its response would arrive when the user no longer expects it.
 func (c *commands) Has(need syntax.Need, room string) bool {
 	switch need {
 	case syntax.NeedsSession:

@@ -48,7 +48,7 @@ func (c *core) showError(err error) {
 	}
 }
 
-// orShowError returns then if err is nil, and otherwise a function that shows err.
+// orShowError returns the callback then if err is nil, and otherwise a callback that shows err.
 func (c *core) orShowError(err error, then func()) func() {
 	if err != nil {
 		return func() { c.showError(err) }

@@ -48,7 +48,8 @@ func AccountZone(ctx context.Context, s *client.Session) *time.Location {
 // SystemZoneEvery is the minimum interval between reads of the system's zone file.
 const SystemZoneEvery = time.Second
 
-// SystemZone follows the time zone of this machine. The time package reads it only once.
+// SystemZone tracks changes to this machine's time zone. time.Local cannot, because the time package reads the zone
+// only once.
 type SystemZone struct {
 	file   string // path of the zone file; empty if TZ names a zone, which cannot change
 	readAt time.Time

@@ -5,8 +5,8 @@ import "positivity-exchange/client/state"
 // Viewport is a snapshot of what the chat page shows: the room, the scroll position and the selection.
 type Viewport struct {
 	room       string
-	atEnd      bool   // scrolled to the end; seq and under are then zero
-	seq        uint64 // position of the lowest visible line
+	atEnd      bool   // scrolled to the end; seq and hiddenRows are then zero
+	seq        uint64 // sequence number that locates the lowest visible line
 	hiddenRows int    // rows of the lowest visible line that are below the screen
 
 	marker      uint64 // position of the "new" divider; see state.Reading

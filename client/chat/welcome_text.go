@@ -4,8 +4,8 @@ import "fmt"
 
 // This file builds the welcome text for new users and guests.
 
-// welcomeLines returns the text for a new user: how others connect, and what to do first. The first step comes last,
-// directly above the input line, where it is visible even on a phone.
+// welcomeLines returns the text for a new user: how others connect, and what to do first. The advice on what to do
+// first is at the bottom, directly above the input line, where it is visible even on a phone.
 func (c *Controller) welcomeLines() []string {
 	lines := []string{c.st.HowIn}
 	if others := len(c.st.Rooms) - len(c.st.Mine()); others > 0 {

@@ -25,7 +25,7 @@ func (p *lineClient) handleLine(line textio.InputLine) {
 		p.Say("line %d of the input was not sent: a command is no longer than a message may be", line.Number)
 	case line.Number == p.skippedLine:
 	case line.Part > 0 && strings.HasPrefix(line.Text, "/"):
-		command.Run(p, "/"+line.Text) // escape the slash: this part continues a message
+		command.Run(p, "/"+line.Text) // this part continues a long message; doubling its leading slash keeps it from being a command
 	default:
 		command.Run(p, line.Text)
 	}

@@ -141,7 +141,8 @@ func (p *lineClient) join(room string) {
 				p.st = p.st.Update(room, func(r *state.Room) { r.Joining = false })
 			}
 			switch {
-			case room == p.lateInitialRoom: // input was already resumed
+			case room == p.lateInitialRoom:
+				// This join was so slow that printOutage has already resumed reading input.
 				if p.lateInitialRoom = ""; err != nil {
 					p.Say("%s", chat.RoomErrorText(p.st.Label(room), err))
 				}
@@ -175,8 +176,8 @@ func (p *lineClient) backlogStart(ctx context.Context, room string) *comms.Posit
 	return &comms.Position{Seq: max(page.Head-min(page.Head, p.Backlog), page.Records[0].Seq-1)}
 }
 
-// joinFailed stays in the previous room. If the initial room fails, it becomes active anyway, and input is rejected
-// until another room is joined.
+// joinFailed handles a failed join. The previous room stays active. If the failed room is the initial one, it becomes
+// active anyway, and input is rejected until another room is joined.
 func (p *lineClient) joinFailed(room string, err error) {
 	p.deferredPost = nil
 	isFirst := p.st.Active == ""
@@ -265,14 +266,16 @@ func (p *lineClient) apply(e client.Event) {
 		if errors.As(e.Err, &refused) { // the routers now reject the user
 			p.ended, p.endErr = true, refused
 		}
-		if p.st.Foreign != "" && before.Foreign == "" { // report a different cluster at the address only once; routers are polled every few seconds
+		// A different cluster now responds at the router's address. Report that only once, although the routers are
+		// polled every few seconds.
+		if p.st.Foreign != "" && before.Foreign == "" {
 			p.Say("another cluster answers at %s: nothing is sent there", e.Addr)
 		}
 	}
 }
 
-// printJoined announces a joined room. "you are in" is reserved for the room that the next line goes to; private rooms
-// are also joined in the background.
+// printJoined announces a joined room. It prints "you are in" only for the room to which the next input line goes, not
+// for private rooms that are joined in the background.
 func (p *lineClient) printJoined(e client.Joined) {
 	target := cmp.Or(p.opening, p.st.Active)
 	if e.Room == target || target == "" {
@@ -312,13 +315,15 @@ func (p *lineClient) isReplayedPrivateRecord(m client.Message) bool {
 func (p *lineClient) handleLeft(e client.Left) {
 	text := p.st.LeftNotice(e.Room)
 	switch {
-	case comms.IsPrivate(e.Room) && errors.Is(e.Err, client.ErrNoRoom): // the room may still exist for other users
+	case comms.IsPrivate(e.Room) && errors.Is(e.Err, client.ErrNoRoom):
+		// Do not print the error, which says that the room does not exist. A user who was removed gets the same error.
 		text = p.st.NotIn(e.Room) + " any more"
 	case e.Err != nil:
 		text = fmt.Sprintf("%s any more: %v", p.st.NotIn(e.Room), e.Err)
 	}
 	active := p.st.Active
-	if r := p.st.Room(e.Room); !r.Joining { // otherwise the room is already being rejoined
+	// Switch to another room, unless the room that was left is already being joined again.
+	if r := p.st.Room(e.Room); !r.Joining {
 		p.switchAwayFrom(e.Room)
 	}
 	if p.st.Active != active {

@@ -39,7 +39,8 @@ func (p *lineClient) applyPersonalRoomEvent(e client.Event) bool {
 	if !comms.IsPersonal(state.RoomOf(e)) {
 		return false
 	}
-	if _, is := e.(client.Cut); is { // the log was truncated and recent changes may be gone, so reload the account state
+	// The personal room's storage has lost its newest records, so reload the account state.
+	if _, is := e.(client.Cut); is {
 		p.joinPersonalRoom()
 	}
 	if told, is := e.(client.FactTold); is && told.Fact.Key == comms.FactPushFailure && told.Fact.Value != p.pushFailure {

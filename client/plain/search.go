@@ -90,7 +90,8 @@ func (p *lineClient) continueSearch() {
 				s.Fail(part.Room, reason)
 				continue
 			}
-			if !s.singleRoom { // a single-room search uses the timeout of ctx
+			// Give each room its own timeout. A search of a single room keeps the timeout of ctx.
+			if !s.singleRoom {
 				var stop context.CancelFunc
 				ctx, stop = context.WithTimeout(p.effects.Ctx, timeout)
 				defer stop()

@@ -44,7 +44,8 @@ func (p *lineClient) Post(record client.Pending) bool {
 		p.st = p.st.Posted(record)
 		return true
 	}
-	if p.Script { // no user is present to notice and retry
+	// No user is present to see the error and retry, so make Run return an error.
+	if p.Script {
 		p.failed = true
 		p.Say("line %d of the input was not sent: %v", p.linesRead, err)
 	} else {

@@ -14,7 +14,8 @@ import (
 // altPrefixTimeout is how long after Esc the next key is treated as pressed with Alt.
 const altPrefixTimeout = 2 * time.Second
 
-// typingWindow is how soon after an Esc-prefixed key another character shows that the user is typing text.
+// typingWindow is the longest pause between an Esc-prefixed character and the next character for which both count as
+// typed text, not as an Alt shortcut.
 const typingWindow = 300 * time.Millisecond
 
 // altPrefix is the state for entering Alt as Esc followed by a key.
@@ -48,7 +49,9 @@ func (a *app) applyAltPrefix(e *tcell.EventKey) (meant *tcell.EventKey, ok bool)
 	waits := a.altPrefixPending()
 	a.alt.escPressedAt = time.Time{}
 	switch with := tcell.NewEventKey(e.Key(), e.Rune(), e.Modifiers()|tcell.ModAlt); {
-	case !waits, e.Rune() == '/': // the slash starts a command, whose text may be private
+	case !waits, e.Rune() == '/':
+		// A slash never gets Alt. It starts a command such as a direct message, and without the slash the rest of the
+		// line would be posted to the room.
 		return e, true
 	case e.Key() == tcell.KeyEscape:
 		return nil, false
@@ -63,8 +66,9 @@ func (a *app) applyAltPrefix(e *tcell.EventKey) (meant *tcell.EventKey, ok bool)
 	}
 }
 
-// undoAltPrefix handles a character that arrives right after an Esc-prefixed one, which means that Esc was pressed
-// out of habit. It restores the previous viewport and inserts the first character as text.
+// undoAltPrefix is called for each typed character. If the previous character was treated as an Alt shortcut less than
+// typingWindow ago, the user is typing text and pressed Esc only out of habit. In that case it restores the viewport
+// from before the shortcut, and inserts the previous character as text.
 func (a *app) undoAltPrefix() {
 	if a.opts.Now().Sub(a.alt.lastAltRuneAt) < typingWindow {
 		a.chat.ReturnTo(a.alt.viewportBefore)

@@ -46,7 +46,9 @@ func (a *app) run(ctx context.Context) error {
 			for len(a.chat.SessionEvents()) > 0 { // drain the pending events, to draw them in one frame
 				a.applySessionEvent(<-a.chat.SessionEvents())
 			}
-			byOthers = a.opts.Terminal != nil && a.chat.Idle() > time.Second // do not throttle right after a key press: the event may be the response to it
+			// Only frames caused by other users' activity are throttled. An event within a second of a key press may be
+			// the response to that key, so it does not count as such activity.
+			byOthers = a.opts.Terminal != nil && a.chat.Idle() > time.Second
 		case <-a.resumeSignals: // resumed after an external stop: redraw, as other programs may have written to the terminal
 			if !a.editor.open {
 				a.suspendScreenDuring(func() {})

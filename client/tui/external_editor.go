@@ -43,7 +43,9 @@ func editorCommand() (words []string, err error) {
 	var missing []string
 	for _, named := range []string{os.Getenv("VISUAL"), os.Getenv("EDITOR"), "vi"} {
 		words = strings.Fields(named)
-		if len(words) == 0 || named == "vi" && len(missing) > 0 { // a user who has configured an editor may not know vi
+		// Skip unset variables. Do not fall back to vi if a configured editor is missing, since that user may not know
+		// vi.
+		if len(words) == 0 || named == "vi" && len(missing) > 0 {
 			continue
 		}
 		if _, err := exec.LookPath(words[0]); err == nil {

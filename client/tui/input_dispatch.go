@@ -189,8 +189,8 @@ func (a *app) editFocusedInput(change func(lineedit.Input) lineedit.Input) {
 	}
 }
 
-// moveCursorOrRecallHistory moves the cursor up (by 1) or down (by -1) in a multi-line draft. Past the first or last
-// line, it steps through the input history in sent.
+// moveCursorOrRecallHistory moves the cursor up (by is 1) or down (by is -1) in a multi-line draft. Past the first or
+// last line, it steps through history, the lines that the user has sent.
 func (a *app) moveCursorOrRecallHistory(history []string, by int) {
 	a.editFocusedInput(func(in lineedit.Input) lineedit.Input {
 		if !in.Recalling() {

@@ -21,7 +21,8 @@ const (
 	maxPaste    = 4 * parts.MaxText // largest accepted paste in bytes; exceeds the message limit, so that the user can shorten a long paste
 )
 
-// pasteBuffer collects a bracketed paste, which the terminal sends as keys between two marks.
+// pasteBuffer collects a bracketed paste, which the terminal sends as key presses between a start sequence and an end
+// sequence.
 type pasteBuffer struct {
 	text    strings.Builder // the pasted text, truncated to maxPaste bytes
 	size    int             // bytes of the whole paste
@@ -72,7 +73,8 @@ func (a *app) pasteEnds() {
 	}
 }
 
-// withPaste inserts a pasted text into a draft. At the start of the draft it must not turn into a command.
+// withPaste inserts pasted text into a draft. It keeps a paste at the start of the draft from being taken for a slash
+// command.
 func withPaste(draft lineedit.Input, text string) lineedit.Input {
 	if draft.Before() == "" {
 		text = syntax.EscapePaste(text)

@@ -22,8 +22,9 @@ type quitState struct {
 // confirmingQuit reports whether the current notice is the quit confirmation prompt.
 func (a *app) confirmingQuit() bool { return a.st.Notice != "" && a.st.Notice == a.quitting.question }
 
-// clearLineOrQuit clears the input line; undo restores it. It requests to quit instead if the line is empty, or if keys
-// are being dropped, since the line is then not the one that the user was editing.
+// clearLineOrQuit clears the input line, which Undo can restore. It requests to quit instead if the line is empty. It
+// also does so while keys are being discarded after an unexpected room change, since the line on the screen is then not
+// the one that the user was editing.
 func (a *app) clearLineOrQuit() {
 	if a.chat.InputIsStale() || a.st.Current().Draft.Empty() {
 		a.quitting.wanted, a.quitting.interrupted = true, true

@@ -8,7 +8,7 @@ import (
 	"positivity-exchange/client/state"
 )
 
-// This file displays reactions and handles the keys that react to the selected message.
+// This file handles the keys that react to the selected message with an emoji.
 
 // handleReactionKey handles the reaction shortcuts, and reports whether it consumed the character. With a selected
 // message and an empty line, '+' starts a /react command. A digit after that picks a common emoji and sends it

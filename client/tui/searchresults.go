@@ -98,7 +98,8 @@ func (m searchList) drawMatch(match state.Match, l matchListLayout, y int, chose
 		x += l.roomWidth + 1
 	}
 	name, text, style := m.frame.LineText(line)
-	if name != "" { // show the author instead of a /me action's star, since the name in the text may be cut off
+	// For a /me action, show the author instead of the star, since the author's name in the text may be truncated.
+	if name != "" {
 		name = textio.OneLine(m.frame.State.Author(line))
 	}
 	name = canvas.Shorten(name, max(1, min(l.authorWidth, end-x-1)))

@@ -17,7 +17,8 @@ const (
 	noticeDuration = 8 * time.Second // display time per row of a notice
 )
 
-// droppingKeysHint is shown while the controller reports stale input.
+// droppingKeysHint is shown while keys are discarded because the room or page changed unexpectedly; see
+// chat.Controller.InputIsStale.
 const droppingKeysHint = "press Enter to go on; what you type before that is dropped"
 
 // statusWidth returns how many columns the status line has on a screen of w columns.

@@ -65,7 +65,7 @@ func ServeInBubble(t *testing.T, rooms ...string) *Server {
 	return f
 }
 
-// pipeListenerCount counts the listeners of type pipes.
+// pipeListenerCount counts the pipeListeners created so far, to give each a unique number.
 var pipeListenerCount atomic.Int64
 
 // pipeListener is an in-memory listener.
@@ -129,7 +129,9 @@ func serveOn(t *testing.T, ln net.Listener, rooms ...string) *Server {
 				defer stop()
 				defer conn.Close()
 				if greets {
-					f.conns.Go(func() { // a pipe is unbuffered, and the client writes first
+					// Write in another goroutine. A pipe is unbuffered and the client writes before it reads, so
+					// writing here would deadlock.
+					f.conns.Go(func() {
 						conn.WriteEvent(comms.LoginSuccessful{Session: "s"}) //nolint:errcheck // the next read reports the error
 					})
 				}
@@ -308,7 +310,7 @@ func (f *Server) History(c comms.History) comms.HistoryPage {
 	return p
 }
 
-// search scans 100 records per page.
+// search answers a search request, scanning 100 records per page.
 func (f *Server) search(c comms.SearchRoom) comms.SearchPage {
 	p := comms.SearchPage{Room: c.Room, Tag: c.Tag, From: 1}
 	if c.Before == 0 {

@@ -29,7 +29,7 @@ type Input struct {
 	completion completion // completion in progress; reset by the next change or move
 
 	wordEnd int  // offset after the last typed character; typing there extends the same undo step
-	cutting bool // the last change was a cut, so the next cut extends killed
+	cutting bool // the last change was a cut, so the next cut is added to the killed field
 	marked  bool // the whole text is selected; see Mark
 }
 
@@ -69,7 +69,8 @@ func (in Input) Mark() Input {
 // Marked reports whether the text is selected.
 func (in Input) Marked() bool { return in.marked }
 
-// change sets the text and saves the old one for Undo. Setting an empty text restores any text that Command replaced.
+// change sets the text and saves the old text for Undo. If the new text is empty and Command has set a draft aside,
+// that draft is restored.
 func (in Input) change(text string, cursor int) Input {
 	if text == "" {
 		text, cursor, in.aside = in.aside, len(in.aside), ""
@@ -228,7 +229,7 @@ func (in Input) cut(from, to int) Input {
 	return in
 }
 
-// KillWord cuts back to the previous whitespace.
+// KillWord deletes back to the previous whitespace, and saves the text for Yank.
 func (in Input) KillWord() Input {
 	before := strings.TrimRight(in.Before(), " \n")
 	return in.cut(strings.LastIndexAny(before, " \n")+1, in.cursor)

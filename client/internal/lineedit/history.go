@@ -23,9 +23,9 @@ func (in Input) Recall(history []string, by int) Input {
 	return in.moveTo(len(in.text))
 }
 
-// Without removes sent text that is now obsolete from the editor. If the current text is obsolete, it is removed only
-// if it is a recalled history entry or isCopy reports true for it, so new text that the user is writing is kept. The
-// undo steps are dropped if any of them is obsolete.
+// Without removes from the editor the text of sent messages that are now obsolete, such as deleted ones. If isObsolete
+// reports true for the current text, that text is removed only if it is a recalled history entry or isCopy reports true
+// for it, so new text that the user is writing is kept. All undo steps are dropped if any of them is obsolete.
 func (in Input) Without(isObsolete, isCopy func(text string) bool) Input {
 	if slices.ContainsFunc(in.undo, func(e undoStep) bool { return isObsolete(e.text) }) {
 		in.undo = nil

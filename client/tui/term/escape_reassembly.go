@@ -13,7 +13,7 @@ import (
 // short wait. If the rest of a known sequence follows later, the key is retracted and the whole sequence is delivered.
 
 const (
-	// The terminal sends a paste between these marks.
+	// The terminal sends pasted text between these two sequences (bracketed paste), here called paste marks.
 	pasteBegins = "\x1b[200~"
 	pasteEnds   = "\x1b[201~"
 
@@ -48,7 +48,7 @@ var (
 
 // framer holds the state for reassembling escape sequences that are split across reads.
 type framer struct {
-	inPaste   bool      // the mark that begins a paste has arrived, and the one that ends it has not
+	inPaste   bool      // pasteBegins has arrived, but the sequence that ends the paste has not
 	held      []byte    // incomplete sequence at the end of the last read
 	ambiguous string    // the last input, if it was delivered as a key but may be the start of a sequence
 	sentAt    time.Time // when the ambiguous key was delivered
@@ -94,8 +94,8 @@ func (k *Keyboard) readFramed() ([]byte, error) {
 	return k.extractBackground(framed), nil
 }
 
-// frameKeys handles the end of input outside a paste. It returns the keys that are complete, and any further input
-// that it has read to decide on an ambiguous end.
+// frameKeys handles input outside a paste, which may end in an incomplete escape sequence. It returns the keys that are
+// complete, and any further input that it has read to tell a key from the start of a sequence.
 func (k *Keyboard) frameKeys(read []byte) (keys, rest []byte) {
 	if at := incompleteEnd.FindIndex(read); at != nil && at[1]-at[0] <= maxSequence {
 		k.held = read[at[0]:]
@@ -125,7 +125,8 @@ func (k *Keyboard) frameKeys(read []byte) (keys, rest []byte) {
 	return append(keys, key...), rest
 }
 
-// joinSplitSequence puts start in front of the input if that makes a known sequence. It may read further input to find out.
+// joinSplitSequence prepends start, the possible beginning of an escape sequence, to the input in read if together they
+// form a known sequence. It may read further input to find out.
 func (k *Keyboard) joinSplitSequence(start string, read []byte) (all []byte, joined bool) {
 	all = append([]byte(start), read...)
 	for arrived := true; arrived && len(all) <= maxSequence && incompleteStart.Match(all); {
@@ -144,7 +145,7 @@ func (k *Keyboard) readRaw(before []byte) ([]byte, error) {
 	return read[:len(before)+n], err
 }
 
-// readRawWithin is readRaw with a timeout. It reports false on an error too, which the next read meets again.
+// readRawWithin is readRaw with a timeout. It also reports false on a read error, which the next read returns again.
 func (k *Keyboard) readRawWithin(before []byte, timeout time.Duration) (all []byte, arrived bool) {
 	if timeout <= 0 || k.waitForInput == nil || !k.waitForInput(timeout) {
 		return before, false

@@ -80,9 +80,9 @@ var modifiers = []struct {
 	mod  tcell.ModMask
 }{{"Alt-", tcell.ModAlt}, {"Ctrl-", tcell.ModCtrl}, {"Shift-", tcell.ModShift}}
 
-// SentAs returns the KeyName that the key named in a configuration produces. The result differs from name if px
-// cannot distinguish the key from another, and is "" if no such key exists. Ctrl-I keeps its name, because some
-// terminals distinguish it from Tab.
+// SentAs returns what KeyName reports when the user presses the key that a configuration calls name. The result differs
+// from name if px cannot distinguish the key from another, and is "" if no such key exists. Ctrl-I keeps its name,
+// because some terminals distinguish it from Tab.
 func SentAs(name string) string {
 	rest, mods := name, tcell.ModNone
 	for _, m := range modifiers {

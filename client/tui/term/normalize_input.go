@@ -59,8 +59,9 @@ const (
 // textAfterLine matches the end of a non-empty line that is directly followed by text.
 var textAfterLine = regexp.MustCompile(`[^\r\n][\r\n]+[\t\x20-\x7e\x80-\x{10ffff}]`)
 
-// bracketUnmarkedPaste puts paste marks around input that the terminal has pasted without them; its lines would otherwise be sent
-// one by one. It recognizes such a paste by its speed, and reads on until the paste ends.
+// bracketUnmarkedPaste adds the bracketed paste sequences around text that the terminal has pasted without them. Each
+// line of that text would otherwise be sent as a message. It recognizes such a paste by its speed, and keeps reading
+// until the paste ends.
 func (k *Keyboard) bracketUnmarkedPaste(read []byte) []byte {
 	if len(read) < 2 || !bytes.ContainsAny(read, "\r\n") {
 		return read
@@ -93,8 +94,9 @@ func (k *Keyboard) readMore(read []byte, timeout time.Duration) (all []byte, con
 // controlString matches the start of a control string, with the rest of the string if it is complete.
 var controlString = regexp.MustCompile(`\x1b[\]X^_](?:[^\a\x1b]*(?:\a|\x1b\\))?`)
 
-// escapeControlStringKeys rewrites Alt with one of ]X^_. To tcell those bytes start a control string, which swallows every key
-// until it ends, even Ctrl-C. A complete string is a terminal's late reply to a query, and is left for tcell to discard.
+// escapeControlStringKeys re-encodes the keys Alt-], Alt-X, Alt-^ and Alt-_. tcell would take their usual bytes for the
+// start of a control string, and swallow every key until the string ends, even Ctrl-C. A complete control string is a
+// terminal's late reply to a query, and is left for tcell to discard.
 func escapeControlStringKeys(read []byte) []byte {
 	return controlString.ReplaceAllFunc(read, func(match []byte) []byte {
 		if len(match) > 2 {
@@ -104,7 +106,8 @@ func escapeControlStringKeys(read []byte) []byte {
 	})
 }
 
-// Write forwards tcell's output to the terminal, extending its keyboard protocol request to base layout keys.
+// Write forwards tcell's output to the terminal. It extends tcell's kitty keyboard protocol request so that the
+// terminal also reports base layout keys: the key at the same position on a US keyboard.
 func (k *Keyboard) Write(b []byte) (int, error) {
 	return k.Tty.Write(bytes.ReplaceAll(b, []byte(askForKeys), []byte(askForBaseKeys)))
 }

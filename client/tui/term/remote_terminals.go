@@ -97,7 +97,7 @@ func (t *Terminal) Resize(columns, rows int) {
 const (
 	turnTime = time.Millisecond       // drawing time allotted to each client; a frame takes less than half of this
 	maxRound = 500 * time.Millisecond // upper limit for one round of all clients' turns
-	maxTurn  = 10 * time.Millisecond  // a turn expires after this, since a connection may block
+	maxTurn  = 10 * time.Millisecond  // a client's turn to draw expires after this, since its connection may block
 )
 
 // Attach counts a client as running on the terminal until detach is called.
@@ -123,7 +123,7 @@ func (t *Terminal) TakeTurn() bool {
 	return true
 }
 
-// EndTurn lets the next client draw.
+// EndTurn ends the turn to draw that TakeTurn granted, so that the next client may draw.
 func (t *Terminal) EndTurn() { t.all.turn.CompareAndSwap(t.turn, 0) }
 
 // Env returns an environment variable of the terminal. A nil Terminal means the process's own terminal.

@@ -61,5 +61,6 @@ func IsLineTerminal(term string) bool {
 	return term == "" || term == "unknown" || strings.HasPrefix(term, "dumb")
 }
 
-// standaloneEscapeDelay is how long a screen from NewScreen holds Esc back.
+// standaloneEscapeDelay is how long a screen from NewScreen waits for the rest of an escape sequence before it delivers
+// ESC as the Esc key.
 const standaloneEscapeDelay = 300 * time.Millisecond

@@ -9,7 +9,7 @@ import (
 // On the alternate screen without mouse reporting, most terminals send several arrow keys for each wheel notch. This
 // file detects them, since they would otherwise step through the input history.
 
-// arrowsPerNotch is how many arrow keys a terminal sends for one notch.
+// arrowsPerNotch is how many arrow keys a terminal sends for one notch of the mouse wheel.
 const arrowsPerNotch = 3
 
 // sameArrows matches a run of only Up or only Down keys.

@@ -42,7 +42,7 @@ type shard struct {
 	colour  int       // palette index, assigned in order of appearance
 	start   string    // restart command from comms.ShardActivity; empty if unknown
 	leaving bool      // the shard was seen draining or leaving
-	gone    string    // one of the state constants; empty while it is in the cluster
+	gone    string    // stateDrained, stateMissing or stateGone; empty while the shard is in the cluster
 	goneAt  time.Time // when the shard was found to have left
 }
 
@@ -128,8 +128,8 @@ func (p *model) recordGone(name string) {
 	}
 }
 
-// shardNamed returns the named shard, and whether it had to be added. A new shard's mark is the last character of its
-// name, if that is free.
+// shardNamed returns the named shard, and whether it had to be added. In the partition map, a new shard is represented
+// by the last character of its name, unless another shard uses that character.
 func (p *model) shardNamed(name string) (s *shard, isNew bool) {
 	if s = p.shards[name]; s != nil {
 		return s, false
@@ -174,7 +174,8 @@ func (p *model) recordMoves() {
 		if h.name != "" && h.name != claim.name {
 			h.from, h.movedAt = h.name, p.at
 			from, to = append(from, h.name), append(to, claim.name)
-			rooms += max(h.rooms, claim.rooms) // Users may not have reconnected to the new owner yet.
+			// The new owner may report too few rooms, because users have not reconnected to it yet.
+			rooms += max(h.rooms, claim.rooms)
 		}
 		h.name, h.rooms = claim.name, claim.rooms
 	}
@@ -201,7 +202,7 @@ func (p *model) describeMoves(from, to []string, rooms int) string {
 	return words
 }
 
-// ownerOf returns a partition's owner. The number comes from a server, so it may be too large.
+// ownerOf returns a partition's owner. The partition number comes from a server, so it may be out of range.
 func (p *model) ownerOf(partition int) partitionOwner {
 	if partition >= len(p.owners) {
 		return partitionOwner{}

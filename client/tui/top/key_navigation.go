@@ -212,7 +212,7 @@ func (v *view) askToDrain() {
 	}
 }
 
-// listLimit is the number of rooms and readers to request.
+// listLimit is the number of rooms and of client connections to request in a report.
 const listLimit = 100
 
 // withLimit returns the report filter with its row limit set, as routers require.
@@ -221,8 +221,8 @@ func withLimit(focus comms.Focus) *comms.Focus {
 	return &focus
 }
 
-// showDrainResult shows the result of a drain. A shard with few rooms leaves within a second, so possibly no report has shown
-// it draining.
+// showDrainResult shows the result of a drain as a notice. The operator may otherwise see nothing of it: a shard with
+// few rooms leaves within a second, before any report shows it draining.
 func (v *view) showDrainResult(name string, err error) {
 	s := v.shards[name]
 	if err != nil || s == nil {

@@ -39,7 +39,7 @@ func (p *model) notFound(focus comms.Focus, words string) span {
 	return plain(words)
 }
 
-// roomPage explains why a room is slow, and lists its shard, that shard's rooms, and the room's readers.
+// roomPage explains why a room is slow, and lists its shard, that shard's rooms, and the room's client connections.
 func (p *model) roomPage(focus comms.Focus, width int) []section {
 	name, rooms := roomName(focus.Room), p.report.Activity.Rooms
 	i := slices.IndexFunc(rooms, func(r comms.RoomActivity) bool { return r.Room == focus.Room })
@@ -77,7 +77,7 @@ func (p *model) userPage(focus comms.Focus, width int) []section {
 	return []section{textSection(focus.User, width, about), p.readerTable(focus, width)}
 }
 
-// shardPage shows a shard's partitions on the ring, its rooms, and its lagging readers.
+// shardPage shows a shard's partitions in the partition map, its rooms, and its lagging client connections.
 func (p *model) shardPage(focus comms.Focus, width int) []section {
 	name := focus.Shard
 	s := p.shards[name]

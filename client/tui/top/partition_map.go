@@ -9,11 +9,12 @@ import (
 // moveHighlightTime is how long a partition is highlighted after it has moved.
 const moveHighlightTime = 3 * time.Second
 
-// maxRingRows is the ring's maximum height. On a screen too narrow for that, the ring is omitted to leave space for
-// the lists.
+// maxRingRows is the maximum height of the partition map. If the screen is so narrow that the map would need more rows,
+// it is omitted to leave space for the tables.
 const maxRingRows = 4
 
-// style returns the style of a shard's mark. The colours are readable on black and on white.
+// style returns the style of the character that represents the shard in the partition map. The colours are readable on
+// black and on white.
 func (s *shard) style() tcell.Style {
 	colours := [...]int{32, 166, 28, 133, 30, 136, 63, 162, 64, 95}
 	return tcell.StyleDefault.Foreground(tcell.PaletteColor(colours[s.colour%len(colours)]))

@@ -18,7 +18,8 @@ import (
 type Options struct {
 	// Fetch fetches a report, which must have an Activity. It is never called concurrently.
 	Fetch func(context.Context, comms.Focus) (comms.StatusReport, error)
-	// Drain drains a shard from report, and returns once it has left. It is nil if the operator may not drain.
+	// Drain drains shard, which is one of the nodes in report, and returns once the shard has left the cluster. It is
+	// nil if the operator may not drain.
 	Drain func(ctx context.Context, report comms.StatusReport, shard comms.MemberStatus) error
 
 	// NewScreen opens the terminal. Only Run calls it.

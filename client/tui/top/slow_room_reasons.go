@@ -7,7 +7,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// recentMoveTime is how long after a move it counts as a possible cause of a slow room.
+// recentMoveTime is how long a room's move to another shard counts as a possible cause of the room being slow.
 const recentMoveTime = 30 * time.Second
 
 // slowReason is one cause of delays in a room.

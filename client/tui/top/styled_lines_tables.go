@@ -13,7 +13,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// span is text in one style. A style never carries information that the text lacks.
+// span is text in one style. The text must be understandable without the style, since plain-text output has none.
 type span struct {
 	text  string
 	style tcell.Style

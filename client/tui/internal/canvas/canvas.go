@@ -29,11 +29,12 @@ const maxStyles = 1 << 12
 
 // frameCell is one cell of a frame.
 type frameCell struct {
-	text  string // one grapheme cluster, "" for a blank, or the constant covered under a wide cluster
-	style uint16 // index into canvas.styles; a 72-byte tcell.Style is too costly to store and compare per cell
+	text  string // one grapheme cluster; "" for a blank; the constant covered if a wide cluster to the left occupies the cell
+	style uint16 // index into Canvas.styles; a 72-byte tcell.Style is too costly to store and compare per cell
 }
 
-// covered marks a cell that is occupied by a wide cluster to its left. Sanitized text never contains this character.
+// covered is the text of a cell that is occupied by a wide grapheme cluster to its left. Sanitized text never contains
+// this character.
 const covered = "\x00"
 
 // isSingleRune reports whether the cell holds at most one rune.
@@ -129,8 +130,9 @@ func (c *Canvas) End(s tcell.Screen) {
 	s.Show()
 }
 
-// sendRow sends the changed cells of a row, and reports whether there were any. Where a multi-rune cluster appears or
-// disappears, it resends the rest of the row, because a terminal may draw the cluster wider than measured.
+// sendRow sends the changed cells of a row, and reports whether there were any. Where a grapheme cluster of several
+// runes appears or disappears, it resends the rest of the row, because a terminal may draw such a cluster wider than
+// measured.
 func (c *Canvas) sendRow(s tcell.Screen, y int) (changed bool) {
 	resendFrom := c.Width
 	for x := range c.Width {

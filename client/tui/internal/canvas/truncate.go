@@ -40,8 +40,8 @@ func ShortNames(names []string, width int) map[string]string {
 	return shown
 }
 
-// disambiguate stores distinct short forms of names in shown. If cutting the middle does not separate them, it drops
-// their common prefix.
+// disambiguate stores distinct short forms of names in the map shown. If replacing the middle of each name with an
+// ellipsis does not make them distinct, it drops their common prefix.
 func disambiguate(names []string, width int, shown map[string]string) {
 	differ := func(cut func(name string) string) bool {
 		looks := map[string]bool{}

@@ -32,7 +32,7 @@ func WrapCells(cells []Cell, width int) (rows [][]Cell) {
 		}
 		part := cells[:end]
 		if cells = cells[end:]; len(cells) > 0 && part[end-1].Text == "\n" {
-			part = part[:end-1] // the next part starts a new row anyway
+			part = part[:end-1] // drop the trailing newline; the following cells start a new row anyway
 		}
 		if len(part) > 0 && part[0].code {
 			rows = append(rows, codeRows(part, width)...)

@@ -19,8 +19,9 @@ type Columns struct{ Rooms, Names, Text, Side int }
 // textBegin returns the screen column at which message text begins.
 func (c Columns) textBegin() int { return c.Rooms + 1 + c.Names + 1 }
 
-// LayoutColumns divides a screen of w columns. The text gets at least 70% of the space beside the room list, and
-// never shrinks as the screen grows: where a pane would appear on a wider screen, some columns stay empty.
+// LayoutColumns divides a screen of w columns. The message text gets at least 70% of the space beside the room list,
+// and never shrinks as the screen grows. To ensure that, some columns stay empty on a screen that is slightly too
+// narrow for another pane.
 func (f *Frame) LayoutColumns(w int) (c Columns) {
 	if w >= Narrow && !f.State.HideRooms {
 		c.Rooms = minRooms

@@ -78,7 +78,9 @@ func (f *Frame) PendingMessageRows(r *state.Room, i int, c Columns) []Row {
 // time to show on the line itself, or "" if none is needed.
 func (f *Frame) separatorRows(r *state.Room, l state.Line, above *state.Line, c Columns) (rows []Row, shown string) {
 	when := f.Clock(l.At())
-	cut := l.Kind == state.LineCut || above != nil && above.Kind == state.LineCut // a lost-records marker (LineCut) carries the time at which the loss was noticed, so it indicates no pause
+	// A LineCut line marks records that the storage has lost. Its time is when the loss was noticed, so a time
+	// difference next to it is no pause in the conversation.
+	cut := l.Kind == state.LineCut || above != nil && above.Kind == state.LineCut
 	switch {
 	case above == nil || !f.SameDay(above.At(), l.At()):
 		rows = append(rows, Row{rule: f.dayText(l.At()) + " · " + when, style: f.Theme.Dim})
@@ -103,7 +105,8 @@ func (f *Frame) textRows(r *state.Room, l state.Line, above *state.Line, c Colum
 	one, search := Row{record: l.Seq}, f.State.Search
 	if name != "" {
 		one.author, one.guest = textio.OneLine(f.State.Author(l)), f.State.Guest(l)
-	} else if l.Seq == 0 { // search covers only stored records
+	} else if l.Seq == 0 {
+		// This line is local, not a stored record. Searches do not cover it, so highlight nothing.
 		search = ""
 	}
 	add := func(cells []canvas.Cell) {

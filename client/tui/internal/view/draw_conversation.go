@@ -62,7 +62,7 @@ func (f *Frame) drawRow(one Row, name string, c Columns, y int) {
 	f.Canvas.PutCells(text, y, c.Text, one.Cells)
 	after := text + canvas.CellsWidth(one.Cells)
 	if one.deliveryMark != "" {
-		after = min(after+1, end) // in a full row, the mark goes into the right margin
+		after = min(after+1, end) // if the text fills the row, the delivery mark goes into the right margin
 		f.drawDeliveryMark(one.deliveryMark, after, y)
 		after++
 	}
@@ -123,8 +123,8 @@ func (f *Frame) addScrolledOffContext(r *state.Room, rows []Row, lines int) {
 	}
 }
 
-// countUnreadAbove counts the unread messages above rows[1], for a header that replaces rows[0]. It returns 0 if that
-// header would hide the only one.
+// countUnreadAbove counts the unread messages above rows[1]. The count is shown in a header that is drawn over rows[0].
+// It returns 0 if that header would hide the only such message.
 func countUnreadAbove(r *state.Room, rows []Row) int {
 	for _, one := range rows[1:] {
 		if one.Begins == 0 {

@@ -41,7 +41,8 @@ func (f *Frame) withReactions(rows []Row, l state.Line, width int) []Row {
 	return append(rows, extraRow)
 }
 
-// reactionText formats reactions. Each emoji lists its users if there are at most named, and otherwise their count.
+// reactionText formats reactions. Each emoji is followed by the names of the users who chose it, or by their count if
+// that exceeds the parameter named.
 func (f *Frame) reactionText(all []comms.Reactions, named int) string {
 	var said []string
 	for _, one := range all {

@@ -15,7 +15,7 @@ import (
 // names do not change while the user reads.
 type nameStyles struct {
 	colours map[string]int // maps a username to the index of its colour in Theme.Names
-	width   int            // width of the longest author name since shortly before the room was opened
+	width   int            // width of the longest author name seen since the room was opened, including its newest lines at that time
 	long    []string       // names seen so far that exceed the name column
 }
 
