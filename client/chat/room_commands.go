@@ -59,15 +59,15 @@ func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string
 	s := c.session
 	_, ofMessages := fact.Messages()
 	_, reacts := fact.Reaction()
-	// takesOwner reports whether the change requires the room owner's rights. Reacting does not, and neither does
+	// requiresOwner is true if the change requires the room owner's rights. Reacting does not, and neither does
 	// editing a message, which only its author may do.
-	takesOwner := !reacts && !(ofMessages && fact.Value != "")
+	requiresOwner := !reacts && !(ofMessages && fact.Value != "")
 	setFact, timeout := ChangeFor(*c.st, room, fact)
 	user, isRole := strings.CutPrefix(fact.Key, comms.FactRole)
 	seen := isRole && c.st.HasSeen(room, user) // whether the user was seen in the room; checked now, before a ban removes the user
 	c.effects.RequestWithTimeout(timeout, func(ctx context.Context) func() {
 		err := setFact(ctx, s, room, requiredSanction, append([]comms.Fact{fact}, then...))
-		if takesOwner && c.grantOperatorIfDenied(ctx, s, err) {
+		if requiresOwner && c.grantOperatorIfDenied(ctx, s, err) {
 			err = setFact(ctx, s, room, requiredSanction, append([]comms.Fact{fact}, then...))
 		}
 		notice := ""

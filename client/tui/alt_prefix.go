@@ -66,10 +66,10 @@ func (a *app) applyAltPrefix(e *tcell.EventKey) (meant *tcell.EventKey, ok bool)
 	}
 }
 
-// undoAltPrefix is called for each typed character. If the previous character was treated as an Alt shortcut less than
+// revertAltShortcutIfTyping is called for each typed character. If the previous character was treated as an Alt shortcut less than
 // typingWindow ago, the user is typing text and pressed Esc only out of habit. In that case it restores the viewport
 // from before the shortcut, and inserts the previous character as text.
-func (a *app) undoAltPrefix() {
+func (a *app) revertAltShortcutIfTyping() {
 	if a.opts.Now().Sub(a.alt.lastAltRuneAt) < typingWindow {
 		a.chat.ReturnTo(a.alt.viewportBefore)
 		a.insert(string(a.alt.lastAltRune))

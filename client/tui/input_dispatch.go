@@ -127,7 +127,7 @@ func (a *app) handleChatKey(e *tcell.EventKey) {
 	a.st.Notice, a.drawn.noticeSince = "", time.Time{}
 	name := term.KeyName(e)
 	if name == "" {
-		a.undoAltPrefix()
+		a.revertAltShortcutIfTyping()
 	}
 	switch {
 	case name == "" && e.Rune() == '?' && a.st.Current().Draft.Empty():

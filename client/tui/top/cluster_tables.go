@@ -116,9 +116,9 @@ func (p *model) roomTable(onlyShard string, width int) section {
 	}, all, width)
 }
 
-// readerTable lists the client connections of the selected room, user or shard. Enter opens the user's page or, on
+// connectionTable lists the client connections of the selected room, user or shard. Enter opens the user's page or, on
 // that page, the room's.
-func (p *model) readerTable(focus comms.Focus, width int) section {
+func (p *model) connectionTable(focus comms.Focus, width int) section {
 	var all []tableRow
 	for _, r := range p.report.Activity.Readers {
 		if !focus.Lists(&r) {

@@ -18,7 +18,7 @@ func (p *model) page(focus comms.Focus, width int) []section {
 	case focus.Shard != "":
 		return p.shardPage(focus, width)
 	}
-	return []section{p.partitionMap("", width), p.faultSection(width), p.nodeTable("", width), p.roomTable("", width), p.readerTable(focus, width), p.recentEvents()}
+	return []section{p.partitionMap("", width), p.faultSection(width), p.nodeTable("", width), p.roomTable("", width), p.connectionTable(focus, width), p.recentEvents()}
 }
 
 // textSection returns a section of wrapped paragraphs.
@@ -55,7 +55,7 @@ func (p *model) roomPage(focus comms.Focus, width int) []section {
 		why = []span{plain(p.describeHealthy(r))}
 	}
 	heading := fmt.Sprintf("%s, partition %d", name, r.Partition)
-	return []section{textSection(heading, width, why...), p.faultSection(width), p.nodeTable(r.Shard, width), p.roomTable(r.Shard, width), p.readerTable(focus, width)}
+	return []section{textSection(heading, width, why...), p.faultSection(width), p.nodeTable(r.Shard, width), p.roomTable(r.Shard, width), p.connectionTable(focus, width)}
 }
 
 // userPage lists a user's connections, with a row for each room.
@@ -74,7 +74,7 @@ func (p *model) userPage(focus comms.Focus, width int) []section {
 	case behind > 0:
 		about = errorSpan(countNoun(len(connections), "connection") + ", " + countNoun(behind, "record") + " behind: the network or the program does not take what is sent.")
 	}
-	return []section{textSection(focus.User, width, about), p.readerTable(focus, width)}
+	return []section{textSection(focus.User, width, about), p.connectionTable(focus, width)}
 }
 
 // shardPage shows a shard's partitions in the partition map, its rooms, and its lagging client connections.
@@ -95,7 +95,7 @@ func (p *model) shardPage(focus comms.Focus, width int) []section {
 	if m.Version != "" {
 		about += " It runs px " + m.Version + "."
 	}
-	return []section{textSection(name+" at "+m.Client, width, plain(about)), p.partitionMap(name, width), p.faultSection(width), p.nodeTable(name, width), p.roomTable(name, width), p.readerTable(focus, width)}
+	return []section{textSection(name+" at "+m.Client, width, plain(about)), p.partitionMap(name, width), p.faultSection(width), p.nodeTable(name, width), p.roomTable(name, width), p.connectionTable(focus, width)}
 }
 
 // title returns the first line of every page, with the cluster's totals.
