@@ -6,9 +6,9 @@ import (
 	"positivity-exchange/comms"
 )
 
-// NameContent returns the Content of a KindName record: the changed account entry, if any, and the audit entry act,
-// if an operator made the change. If act.Device is empty, act.By is a user who authenticated with a key of that
-// account.
+// NameContent returns the Content of a KindName record. It encodes the changed account entry, if there is one, and
+// the audit entry act, if an operator made the change. If act.Device is empty, act.By names a user who authenticated
+// with one of that account's keys.
 func NameContent(entry comms.Fact, act comms.Act) string {
 	var fields comms.Fields
 	if entry.Key != "" {

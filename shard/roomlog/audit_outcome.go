@@ -13,8 +13,8 @@ const (
 	OutcomeNone    Outcome = "none" // rejected, failed or without effect
 )
 
-// Label returns the text of an action's audit record. It includes the outcome, because older shards list every audit
-// record by its text only.
+// Label returns the text of an action's audit record. The text includes the outcome, because shards that run an older
+// version of px list every audit record, and show only its text.
 func (o Outcome) Label(action string) string {
 	switch o {
 	case OutcomePending:
@@ -25,8 +25,8 @@ func (o Outcome) Label(action string) string {
 	return action
 }
 
-// NoteContent returns the Content of the KindName record that audits an action in a room. id identifies the action,
-// and is "" if an older shard has reported it.
+// NoteContent returns the Content of the KindName record that audits an action in a room. id identifies the action.
+// It is "" if the action was reported by a shard that runs an older version of px.
 func NoteContent(act comms.Act, id string, outcome Outcome) string {
 	var fields comms.Fields
 	if id != "" {

@@ -14,10 +14,10 @@ const (
 // NewEpoch returns the epoch for an ownership that begins now. last is the previous epoch, or 0 if there is none.
 //
 // The epoch is the time in Unix milliseconds. After a log is restored to an earlier state, new epochs are therefore
-// higher than the lost ones, and readers can distinguish lost records from new records with the same sequences.
+// higher than the lost ones, and clients can distinguish lost records from new records with the same sequences.
 //
-// If a clock once ran ahead, last is in the future, and whole eras are added to the time. Simply incrementing last
-// would repeat epochs that a restored log has lost.
+// If a clock once ran ahead, last is in the future, and multiples of the constant era are added to the time until it
+// exceeds last. Simply incrementing last would repeat epochs that a restored log has lost.
 func NewEpoch(last uint64, now time.Time) uint64 {
 	epoch := uint64(max(now.UnixMilli(), 0))
 	if last > epoch+clockSlack {

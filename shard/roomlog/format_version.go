@@ -27,10 +27,10 @@ func CheckNodeVersions(ctx context.Context, log Log, version int) error {
 	return err
 }
 
-// AllowCuts upgrades the log to VersionCuts, so that programs unaware of truncation can no longer open it. They would
-// mistake the next record for a removed one, and so could delete the wrong message. The log must have at least
-// VersionFacts, and all live nodes must support VersionCuts. accounts.Room can never be truncated, because accounts
-// are rebuilt from its records.
+// AllowCuts checks that room may be truncated with Cut, and upgrades the log to VersionCuts, so that programs unaware
+// of truncation can no longer open it. Asked for a removed record, such programs would use the next remaining one
+// instead, and so could delete the wrong message. The log must have at least VersionFacts, and all live nodes must
+// support VersionCuts. accounts.Room can never be truncated, because accounts are rebuilt from its records.
 func AllowCuts(ctx context.Context, log Log, room string) error {
 	if room == accountsRoom {
 		return fmt.Errorf("%w: %s keeps all records", ErrRefused, room)

@@ -2,8 +2,9 @@ package roomlog
 
 import "errors"
 
-// Importing is added to a log's version while an import is in progress. The log may be missing rooms until the import
-// ends, so no server opens it. Programs that predate this marker reject the log as too new.
+// Importing is a marker that is added to a log's storage format version number while an import is in progress. The
+// log may be missing rooms until the import ends, so no server opens it. Programs that predate this marker reject the
+// log as too new.
 const Importing = 1000
 
 // ErrImporting is returned when opening a log whose import has not finished.

@@ -38,7 +38,7 @@ type Checker interface {
 // Health describes the condition of a log's underlying store.
 type Health struct {
 	Faults          []comms.Fault // problems that prevent writes, or soon will
-	Stuck           bool          // storage rejects writes to every room that has messages or, if none has any, to all rooms
+	Stuck           bool          // storage rejects writes to all non-empty rooms (to all rooms, if all are empty)
 	MissingReplicas int           // replicas that do not respond
 	DiskFree        uint64        // free bytes on the data disk
 	DiskSize        uint64        // size of the data disk in bytes; 0 if both figures are unknown

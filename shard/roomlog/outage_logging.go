@@ -12,7 +12,7 @@ import (
 const (
 	outageEndDelay         = 3 * time.Second  // time without failures before a success ends an outage
 	outageResetDelay       = time.Minute      // time without failures after which a failure begins a new outage
-	outageReportWindow     = 10 * time.Second // how long Ongoing reports a failure; an idle log may have recovered
+	outageReportWindow     = 10 * time.Second // how long Ongoing reports a failure; storage may recover unnoticed while idle
 	outageReminderInterval = time.Minute      // an outage this long is unlikely to end by itself
 )
 
@@ -70,8 +70,9 @@ func (o *Outage) Observe(err error, logAttrs ...any) {
 // Active reports whether an outage has begun and Observe has not yet seen it end.
 func (o *Outage) Active() bool { return o.failing.Load() }
 
-// Ongoing returns the start time and first error of the current outage. The error is nil if there is no outage, or if
-// nothing has failed recently or since healthySince, when the store was last found healthy.
+// Ongoing returns the start time and first error of the current outage. healthySince is when the caller last found
+// the store healthy. The error is nil if there is no outage, or if the latest failure happened before healthySince or
+// more than outageReportWindow ago.
 func (o *Outage) Ongoing(healthySince time.Time) (since time.Time, err error) {
 	if !o.failing.Load() {
 		return since, nil

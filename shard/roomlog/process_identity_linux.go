@@ -46,7 +46,7 @@ func ProcessStat(pid int) (state byte, start uint64, err error) {
 // because p runs on another host or in another PID namespace.
 func ProcessGone(p OSProcess) (known, gone bool) {
 	if p.PID == 0 {
-		return false, false // fast path: this is called for every redirect
+		return false, false // fast path, since every client redirect calls ProcessGone
 	}
 	me := ThisProcess()
 	if me.PID == 0 || p.Kernel != me.Kernel || p.PIDNS != me.PIDNS {

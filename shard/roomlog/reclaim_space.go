@@ -2,8 +2,8 @@ package roomlog
 
 import "context"
 
-// Reclaimer is implemented by logs that need free space even to acquire a partition. Without it, retention could not free
-// such a log after a restart.
+// Reclaimer is implemented by logs that need free space even to acquire a partition. If such a log is full after a
+// restart, no shard can become an owner and call Cut. Reclaim lets retention free space without an owner.
 type Reclaimer interface {
 	// IsFull reports whether the last attempt to acquire the partition failed for lack of space.
 	IsFull(partition int) bool

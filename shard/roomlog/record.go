@@ -2,7 +2,8 @@ package roomlog
 
 import "positivity-exchange/comms"
 
-// Kind is the type of a record. Readers keep and skip unknown kinds.
+// Kind is the type of a record. Code that reads records must preserve those of unknown kinds, and otherwise ignore
+// them.
 type Kind uint8
 
 // Record kinds. The numbers are stored, so never change or reuse one.
@@ -32,8 +33,8 @@ type Record struct {
 // IsStateOnly reports whether Append applies the record's room setting or topic without storing the record.
 func (r *Record) IsStateOnly() bool { return r.Seq == 0 && (r.Kind == KindSet || r.Kind == KindTopic) }
 
-// Words returns the human-readable text of a record. For kinds after KindTopic, Content also contains fields: see
-// comms.JoinContent.
+// Words returns the human-readable text of a record. For kinds with a higher number than KindTopic, Content holds
+// encoded fields as well as this text: see comms.JoinContent.
 func (r *Record) Words() string {
 	if r.Kind > KindTopic {
 		description, _, _ := comms.SplitContent(r.Content)
@@ -62,5 +63,5 @@ type Position struct {
 	Epoch uint64
 }
 
-// RoomCreatedText is the text of a room's first record, which makes its creator the owner.
+// RoomCreatedText is the text of the record with sequence 1 that grants a room's creator the role of room owner.
 const RoomCreatedText = "made the room"

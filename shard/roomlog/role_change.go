@@ -6,8 +6,9 @@ import (
 	"positivity-exchange/comms"
 )
 
-// RoleChange is the new value of all room settings (facts) about one user: role, sanction and its end. One record
-// stores all three, so a crash cannot separate a sanction from the role that it suspends.
+// RoleChange holds the new values of the three room settings (facts) about one user: the role, the sanction (such as
+// a ban), and the time at which the sanction ends. One record stores all three, so that a crash cannot store a
+// sanction without the role that it suspends, or the reverse.
 type RoleChange struct {
 	User   string
 	Role   string // the user's role in the room (comms.FactRole)
@@ -15,7 +16,8 @@ type RoleChange struct {
 	Until  string // when the sanction ends (comms.FactUntil)
 }
 
-// Content returns the Content of the change's KindSet record. To older versions it sets comms.FactRole only.
+// Content returns the Content of the KindSet record that stores the change. Older versions of px that read the record
+// apply only the role (comms.FactRole).
 func (c RoleChange) Content(description string) string {
 	fields := comms.Fact{Key: comms.FactRole + c.User, Value: c.Role}.Fields()
 	if c.Status != "" {
@@ -47,9 +49,10 @@ func (r *Record) RoomFacts() []comms.Fact {
 	return facts
 }
 
-// ResetBy returns the keys of the room settings that are removed when the setting fact is stored. A new role resets
-// the user's status and end time; otherwise a later ban would expire at the end time of an earlier one. These keys
-// sort after the role's, so settings can be restored in key order.
+// ResetBy returns the keys of the room settings that must be removed when fact is stored. Setting a user's role
+// removes the user's sanction (comms.FactStatus) and its end time (comms.FactUntil); otherwise a later ban would
+// expire at the end time of an earlier one. Those two keys sort after the role's key, so restoring settings in key
+// order loses neither.
 func ResetBy(fact comms.Fact) (keys []string) {
 	if user, isRole := strings.CutPrefix(fact.Key, comms.FactRole); isRole {
 		return []string{comms.FactStatus + user, comms.FactUntil + user}

@@ -7,13 +7,15 @@ import (
 	"positivity-exchange/comms"
 )
 
-// A room's topic can outlive the record that names its author. Deleting or exporting a user must still find it.
+// Retention can remove the record that set a room's current topic, and with it the name of the topic's author.
+// Deleting or exporting a user must still find that user's topics, so the author is kept in a hidden room setting.
 
 // FactTopicAuthor is the key of a hidden room setting that describes the topic record which retention has removed:
 // its sequence, author and time, and a checksum of its text. Clients neither see nor set it.
 const FactTopicAuthor = "topic-author"
 
-// topicChecksum distinguishes topics. It is too short to reveal a deleted text.
+// topicChecksum returns a checksum by which to recognize a topic's text. It has only 16 bits, so that it cannot
+// reveal the text after that is deleted.
 func topicChecksum(text string) uint16 { return uint16(crc32.ChecksumIEEE([]byte(text))) }
 
 // TopicAuthorNote returns a record that preserves who set a room's current topic. Append it before truncation removes

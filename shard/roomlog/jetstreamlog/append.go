@@ -44,7 +44,7 @@ func (l *Log) Append(ctx context.Context, partition int, epoch uint64, records [
 	for {
 		err := l.tryAppend(ctx, p, epoch, records)
 		if errors.Is(err, errStale) {
-			p.dropWriteCache() // ownership was lost, or an earlier write arrived late
+			p.dropWriteCache() // another shard took over, or an earlier write that timed out was stored late
 			continue
 		}
 		if errors.Is(err, roomlog.ErrUnknown) {
@@ -133,7 +133,7 @@ func (l *Log) tryAppend(ctx context.Context, p *partitionState, epoch uint64, re
 	if err != nil {
 		return err
 	}
-	if at == 0 { // the append was stored, but newer messages follow it
+	if at == 0 { // the append was stored, but is not the partition's newest message
 		p.dropWriteCache()
 		return nil
 	}
@@ -164,8 +164,9 @@ func (l *Log) publishNext(ctx context.Context, p *partitionState, msgs []*nats.M
 }
 
 // findStored checks whether r was stored under epoch, after a publish that got no reply. at is the stream sequence of
-// r's message, or 0 if that is not the partition's newest. It reads from a replica that has the message at
-// conflictSeq, which may be the one that contains r, or from the leader if conflictSeq is 0.
+// r's message, or 0 if that is not the partition's newest message. conflictSeq is the stream sequence of the message
+// with which the retry conflicted, which may be r's own. findStored reads from a replica that has that message, or
+// from the leader if conflictSeq is 0.
 func (l *Log) findStored(ctx context.Context, p *partitionState, epoch uint64, r *roomlog.Record, conflictSeq uint64) (at uint64, stored bool, err error) {
 	p.minReadSeq.Store(conflictSeq)
 	head, headAt, err := l.roomHead(ctx, p, r.Room)
@@ -200,7 +201,8 @@ func (l *Log) findStored(ctx context.Context, p *partitionState, epoch uint64, r
 	return 0, false, err
 }
 
-// firstSeqsOfNewRooms returns, for each room that records creates, the sequence of its first record after the creation.
+// firstSeqsOfNewRooms finds the rooms that have a creation record in records. For each, it returns the sequence of
+// the first record that follows the creation record.
 func firstSeqsOfNewRooms(records []roomlog.Record) map[string]uint64 {
 	first := map[string]uint64{}
 	for _, r := range records {

@@ -91,8 +91,9 @@ func (o *Options) applyDefaults() ([]string, error) {
 	return urls, nil
 }
 
-// acceptsReplicas reports whether existing streams may have a number of replicas other than o.Replicas. If the
-// operator chose no number, a larger one is accepted.
+// acceptsReplicas reports whether existing streams are acceptable with the given number of replicas, even if it
+// differs from o.Replicas. With o.Existing, any number is accepted. If the operator chose no number, one above the
+// default is accepted.
 func (o Options) acceptsReplicas(replicas int) bool {
 	return o.Existing || o.replicasNotGiven && replicas > o.Replicas
 }
@@ -167,8 +168,8 @@ func connect(urls []string, o Options, onDisconnect func(), onPermissionError fu
 		nats.ReconnectBufSize(-1),
 		// Switch servers if the current one stops responding.
 		nats.PingInterval(time.Second), nats.MaxPingsOutstanding(2),
-		// Try the servers in the given order. The first may run on this host, whose failure would stop this process
-		// anyway.
+		// Try the servers in the given order. The operator may list a server on this host first. Depending on it adds
+		// no risk, because a failure of the host would stop this process too.
 		nats.DontRandomize(),
 		nats.DisconnectErrHandler(func(c *nats.Conn, err error) {
 			onDisconnect()

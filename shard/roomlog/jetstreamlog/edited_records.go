@@ -11,11 +11,12 @@ import (
 )
 
 // A changed record cannot be replaced in place, because it shares a NATS message (a pack) with other records. It is
-// therefore stored as a single record, under its own subject, which readers prefer to the copy in the pack. Before a
-// pack is erased, its other records are stored as single records too.
+// therefore stored individually, as a "single" record under its own subject, and reads prefer that to the copy in the
+// pack. Before a pack is erased, its other records are stored individually too.
 
-// blockRecords is the number of consecutive sequences that share a subject prefix when records are stored
-// individually. A reader requests two such blocks at once, and servers allow at most 1,024 subjects per request.
+// blockRecords is the size of a block: a range of consecutive sequences whose records share a subject prefix when
+// they are stored individually. singleRecords requests two blocks at once, and servers allow at most 1,024 subjects
+// per request.
 const blockRecords = 500
 
 // singleSubject returns the subject under which the record with sequence seq is stored individually, outside its
@@ -28,7 +29,8 @@ func singlesSubject(p *partitionState, room string, block uint64) string {
 	return fmt.Sprintf("%s.m.%d.*", roomSubject(p, room), block)
 }
 
-// encodeSingle encodes r as a separate NATS message, which readers prefer to the copy in r's original batch.
+// encodeSingle encodes r as a separate NATS message. Reads prefer that message to the copy of r in the batch message
+// (pack) that first stored it.
 func encodeSingle(p *partitionState, r *roomlog.Record) (*nats.Msg, error) {
 	m, err := encodeRecords(p, r.Epoch, []*roomlog.Record{r})
 	if err == nil {
@@ -59,7 +61,8 @@ func (s *singleRecords) find(ctx context.Context, seq uint64) (r roomlog.Record,
 	return r, exists, nil
 }
 
-// skipRemoved returns from, or the room's first sequence if that is higher.
+// skipRemoved skips records that truncation has removed: it returns the sequence from, or the sequence of the room's
+// oldest remaining record if that is higher.
 func (s *singleRecords) skipRemoved(ctx context.Context, from uint64) (uint64, error) {
 	err := s.load(ctx, from)
 	return max(from, s.firstSeq), err
@@ -127,7 +130,7 @@ func (l *Log) changeMessages(ctx context.Context, p *partitionState, changed []r
 			return nil, err
 		}
 		if 0 < r.Seq && r.Seq < begins {
-			if erase && !p.denyDelete { // list the room anyway: Erase must find old topics, which outlive their records
+			if erase && !p.denyDelete { // the record was truncated, but Erase must still find old topics of the room
 				list[r.Room] = append([]uint64{}, list[r.Room]...)
 			}
 			continue

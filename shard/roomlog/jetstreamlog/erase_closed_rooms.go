@@ -11,8 +11,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// deleteBatchSize is the number of a closed room's records that are deleted before each round of erasure. Together
-// with the unerased list, they must fit in maxBatch.
+// deleteBatchSize is the number of a closed room's records that are deleted before each round of erasure. Their NATS
+// messages and the updated erasure list are published as one atomic batch, so they must fit in maxBatch.
 const deleteBatchSize = 900
 
 // closedRooms returns the partition's closed rooms that still have their text.
@@ -55,8 +55,8 @@ func (l *Log) eraseRoom(ctx context.Context, p *partitionState, epoch uint64, in
 	return l.clearTopic(ctx, p, epoch, room, info.First)
 }
 
-// clearNewestPack replaces the room's newest batch message (pack) if it contains text. That message cannot simply be
-// erased, because it marks the end of the room.
+// clearNewestPack replaces the room's newest pack (a NATS message that holds a batch of records) if it contains text.
+// That pack cannot simply be erased, because it is the only record of the room's newest sequence.
 func (l *Log) clearNewestPack(ctx context.Context, p *partitionState, epoch uint64, room string) error {
 	ctx, done, err := l.beginErasing(ctx, p, epoch)
 	if err != nil {
@@ -99,8 +99,9 @@ func (l *Log) clearNewestPack(ctx context.Context, p *partitionState, epoch uint
 	return l.eraseOldPackCopies(ctx, p, room, records[0].Seq, at)
 }
 
-// eraseOldPackCopies erases older copies of a batch message (pack), given its first record's sequence and its stream
-// sequence. An interrupted clearNewestPack may have left such copies behind.
+// eraseOldPackCopies erases older copies of a pack (a NATS message that holds a batch of records). first is the
+// sequence of the pack's first record, and at is the pack's stream sequence. An interrupted clearNewestPack may have
+// left such copies behind.
 func (l *Log) eraseOldPackCopies(ctx context.Context, p *partitionState, room string, first, at uint64) error {
 	for from := uint64(1); ; {
 		m, err := l.getFromLeader(ctx, p.stream, getMessageRequest{Seq: from, NextFor: roomSubject(p, room)})
@@ -195,7 +196,7 @@ func (l *Log) clearTopic(ctx context.Context, p *partitionState, epoch uint64, r
 		return err
 	}
 	if !p.denyDelete {
-		end := time.Now().Add(eraseStepTimeout) // use all the time that ctx allows; there are few topics
+		end := time.Now().Add(eraseStepTimeout) // allow as much time as ctx does; a room has few old topics
 		for _, m := range cleared {
 			if _, err := l.eraseOldVersions(ctx, p, m.Subject, end); err != nil {
 				return err

@@ -22,12 +22,12 @@ const (
 	eraseStepTimeout    = 5 * time.Second        // longest that appends are blocked if servers do not respond
 	eraseRetryDelay     = 100 * time.Millisecond // delay between attempts to erase a message
 	replicaPollInterval = 10 * time.Millisecond  // interval for polling the replicas
-	eraseMaxLag         = 100                    // tolerated replica lag in operations; other partitions keep writing
+	eraseMaxLag         = 100                    // operations that a replica may lag, since other partitions keep writing
 )
 
 // Erase makes the servers overwrite the old text of replaced records and the text of closed rooms. Streams created by
-// the first release forbid that. In those, old text is only hidden, until it is exported and imported into new
-// streams.
+// px's first release forbid erasing messages. In those streams, old text is only hidden from reads, and stays on disk
+// until the log is exported and imported into new streams.
 func (l *Log) Erase(ctx context.Context, partition int, epoch uint64) error {
 	p, err := l.stateOf(partition)
 	if err != nil {
@@ -39,7 +39,7 @@ func (l *Log) Erase(ctx context.Context, partition int, epoch uint64) error {
 	}
 	defer done()
 	err = errStale
-	for errors.Is(err, errStale) { // an earlier write arrived late, so start over
+	for errors.Is(err, errStale) { // an earlier write that timed out was stored late, so start over
 		err = l.eraseAll(ctx, p, epoch)
 	}
 	if isFull(err) {
@@ -69,7 +69,8 @@ func (l *Log) eraseAll(ctx context.Context, p *partitionState, epoch uint64) err
 	if err := l.eraseListed(ctx, p, epoch, purges); err != nil || len(purges.due) == 0 {
 		return err
 	}
-	// Purges come last: a purged text cannot be overwritten any more, and a missing permission must not stop the rest.
+	// Purge last, for two reasons: the text of a purged message can no longer be overwritten, and a missing NATS
+	// permission to purge must not prevent the erasures above.
 	if err := l.purgeDue(ctx, p, purges); err != nil {
 		return err
 	}
@@ -100,14 +101,14 @@ func (l *Log) beginErasing(ctx context.Context, p *partitionState, epoch uint64)
 }
 
 // awaitReplicas waits until all replicas have applied the erasures. A replica that has gone offline may miss them, so
-// that is an error: the caller keeps its list, and the shard logs the failure.
+// that is an error: the records then stay on the erasure list, and the shard logs the failure.
 func (l *Log) awaitReplicas(ctx context.Context, stream string) error {
 	for {
 		info, err := l.fetchInfo(ctx, stream, "", 0)
 		if err != nil {
 			return unreachableError(stream, err)
 		}
-		isAway := info.checkReplicas(math.MaxUint64) != nil // do not block appends for an offline replica
+		isAway := info.checkReplicas(math.MaxUint64) != nil // stop waiting if a replica is offline: appends are blocked meanwhile
 		if err = info.checkReplicas(0); err == nil || isAway || ctxtime.Sleep(ctx, replicaPollInterval) != nil {
 			return err
 		}
@@ -142,7 +143,8 @@ func (l *Log) eraseListed(ctx context.Context, p *partitionState, epoch uint64, 
 	}
 }
 
-// eraseBatch erases entries of the unerased list for about eraseBurst, and reports whether more remain.
+// eraseBatch erases the old text of records on the partition's erasure list for about the duration eraseBurst, and
+// reports whether more remain.
 func (l *Log) eraseBatch(ctx context.Context, p *partitionState, epoch uint64, purges *purgeTracker) (more bool, err error) {
 	ctx, done, err := l.beginErasing(ctx, p, epoch)
 	if err != nil {
@@ -220,7 +222,7 @@ func (l *Log) eraseRecord(ctx context.Context, p *partitionState, room string, s
 		return false, err
 	}
 	if pack.streamSeq > 0 {
-		if target, is := reactionIn(room, pack, seq); is { // old versions of the message reacted to also contain the user and the emoji
+		if target, is := reactionIn(room, pack, seq); is { // old versions of the reaction's target also contain the user and emoji
 			if finished, err := l.eraseRecord(ctx, p, room, target, deadline); err != nil || !finished {
 				return false, err
 			}
@@ -235,8 +237,9 @@ func (l *Log) eraseRecord(ctx context.Context, p *partitionState, room string, s
 	return l.eraseOldVersions(ctx, p, singleSubject(p, room, seq), deadline)
 }
 
-// reactionIn returns the sequence that a record reacts to, if the record is a reaction and the only record in its
-// NATS message (pack). Only imported reactions share a message.
+// reactionIn returns the sequence of the message that the record with sequence seq reacts to. ok is false unless that
+// record is a reaction and the only record in pack, its NATS message. Only imported reactions share a pack with other
+// records.
 func reactionIn(room string, pack message, seq uint64) (target uint64, ok bool) {
 	records, err := decodeRecords(room, pack)
 	if err != nil || len(records) != 1 {
@@ -336,8 +339,9 @@ func (l *Log) splitPack(ctx context.Context, p *partitionState, room string, pac
 	return l.publishAuxiliary(ctx, p, msgs...)
 }
 
-// publishAuxiliary publishes messages that are not new records. After an error they may or may not be stored, and the
-// caller must retry. The caller holds p.mu and has called prepareWrite, usually through beginErasing.
+// publishAuxiliary publishes NATS messages that add no new records, such as truncation markers and the erasure list.
+// After an error they may or may not be stored, and the caller must retry. The caller holds p.mu and has called
+// prepareWrite, usually through beginErasing.
 func (l *Log) publishAuxiliary(ctx context.Context, p *partitionState, msgs ...*nats.Msg) error {
 	_, err := l.publishNext(ctx, p, msgs, "roomlog.erase.inTx", func(context.Context, uint64) (uint64, bool, error) { return 0, false, roomlog.ErrNoAnswer })
 	if err != nil && !errors.Is(err, roomlog.ErrLostTail) {

@@ -194,10 +194,10 @@ func (l *Log) readEntries(ctx context.Context, stream string, subjects []string,
 	return found, err
 }
 
-// readRegistryPaged reads a registry that is too large for one reply. That can happen because routers have random
-// names, and the entries of dead ones remain for registryMaxAge. The pages are read at different times, which is
-// harmless, but no entry that existed at upTo and still exists may be missed: a node that cannot find its own entry
-// exits.
+// readRegistryPaged reads a heartbeat registry that is too large for one reply. That can happen because routers have
+// random names, and the entries of dead routers remain for registryMaxAge. The pages are read at different times,
+// which is harmless. However, the result must include every entry that existed at stream sequence upTo and still
+// exists, because a node that cannot find its own entry exits.
 func (l *Log) readRegistryPaged(ctx context.Context, stream string, upTo uint64) (found []message, err error) {
 	var subjects []string
 	for total := 1; len(subjects) < total; {

@@ -13,10 +13,11 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// An isolated leader keeps serving reads for about 10 s, while the majority can elect a new one after 4 s. Owner
-// records are therefore trusted only from a leader that has heard from a majority within followerTimeout; Raft
-// heartbeats are sent every second. The check is repeated every leaderCheckInterval. A former owner that reads from
-// an isolated leader thus stops before its successor can start.
+// A stream leader that is cut off from its replicas keeps serving reads for about 10 s, although the majority can
+// elect a new leader after 4 s. Owner records are therefore trusted only from a leader that has heard from a majority
+// within followerTimeout (Raft heartbeats are sent every second). The check is repeated every leaderCheckInterval. A
+// shard that reads its owner record from an isolated leader thus stops serving the partition before another shard can
+// take it over.
 const (
 	followerTimeout     = 2500 * time.Millisecond
 	leaderCheckInterval = 500 * time.Millisecond

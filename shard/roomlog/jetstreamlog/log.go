@@ -53,12 +53,13 @@ type partitionState struct {
 	takeoverSubject string // subject of the extra message that makes a takeover conditional on the owner record
 	denyDelete      bool   // the stream was created by the first release and forbids erasure
 
-	// minReadSeq is the stream sequence of this process's newest write. Replies from servers that have not reached it
-	// are ignored, even from the leader, because a newly elected one replies before it has caught up.
+	// minReadSeq is the stream sequence of this process's newest write to the partition. Reads ignore replies from
+	// servers that have not reached it. That includes the leader, because a newly elected leader replies before it
+	// has caught up.
 	minReadSeq atomic.Uint64
 
 	knownOwner       atomic.Pointer[ownerAt] // the owner record as last read or written
-	neverEditedOrCut atomic.Bool             // this process owns the partition, and it has no changed or truncated records
+	neverEditedOrCut atomic.Bool             // this process owns the partition, and no record was ever changed or truncated
 
 	tooFullToAcquire atomic.Bool // the last Acquire failed for lack of space
 	purgedCreations  sync.Map    // by room name: creation records that Reclaim purged, until Cut stores them again
@@ -66,7 +67,7 @@ type partitionState struct {
 	mu        sync.Mutex        // held for each write; guards the fields below
 	epoch     uint64            // epoch for which newestSeq and heads are valid; 0 if unknown
 	newestSeq uint64            // stream sequence of the partition's newest message
-	heads     map[string]uint64 // newest sequence of each room written to
+	heads     map[string]uint64 // by room: the sequence of its newest record, cached for appends
 }
 
 // maxHeads limits the size of partitionState.heads. Dropped heads are read again on demand.

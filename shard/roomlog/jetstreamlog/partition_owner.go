@@ -96,11 +96,11 @@ func ownerMessage(p *partitionState, o roomlog.Owner) (*nats.Msg, error) {
 
 // Acquire replaces the partition's owner record "from" with "to", under a new epoch.
 //
-// It must win against an owner that keeps writing, but never against another Acquire, so it sets two expectations.
-// First, the partition's newest message must be unchanged, which makes the old owner's later writes stale. Second,
-// the owner record must be the one that was read. The first alone would miss a changed owner record, because it is
-// retried with the conflicting sequence. A message can carry only one expectation, so the second is on a separate
-// message (takeoverSubject).
+// Acquire must win against an owner that keeps writing, but never against another Acquire, so its write has two
+// conditions. First, the partition's newest message must be unchanged, which makes the old owner's later writes
+// stale. Second, the owner record must be the one that was read. The first condition alone would miss a changed owner
+// record, because after a conflict the write is retried expecting the conflicting message. A NATS message can carry
+// only one condition, so the second is on a separate message (takeoverSubject).
 func (l *Log) Acquire(ctx context.Context, partition int, from, to roomlog.Owner) (roomlog.Owner, error) {
 	p, err := l.stateOf(partition)
 	if err != nil {
@@ -114,8 +114,8 @@ func (l *Log) Acquire(ctx context.Context, partition int, from, to roomlog.Owner
 	to.Epoch, to.Released, to.NextName, to.NextAddr, to.Handover = max(from.Epoch+1, to.Epoch), false, "", "", nil
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	// The caller has usually just read the owner record, so try the cached one first. If it has changed, the write is
-	// stale.
+	// The caller has usually just read the owner record, so try the cached one first. If the stored record has
+	// changed since, the server rejects the write as stale.
 	now := p.knownOwner.Load()
 	p.neverEditedOrCut.Store(false) // another owner may have changed records
 	for first := true; ; first = false {
@@ -165,8 +165,8 @@ func (l *Log) overwriteOwner(ctx context.Context, p *partitionState, expected *o
 		}
 		return at, err == nil && now.Epoch == to.Epoch && now.Boot == to.Boot, err
 	}
-	// First assume that the owner record is the partition's newest message, as it is after a release. One expectation
-	// then covers both conditions.
+	// First assume that the owner record is the partition's newest message, as it is after a release. A single
+	// condition on the newest message then also ensures that the owner record is unchanged.
 	msgs := []*nats.Msg{record}
 	for newest := expected.streamSeq; ; {
 		expectNewest(record, p.filter, newest)
@@ -180,7 +180,7 @@ func (l *Log) overwriteOwner(ctx context.Context, p *partitionState, expected *o
 			expectNewest(taken, p.ownerSubject, expected.streamSeq)
 			msgs = []*nats.Msg{taken, record}
 		}
-		newest = at // the owner wrote in between; retry immediately with its sequence
+		newest = at // the old owner wrote meanwhile; retry at once, expecting that write
 		if ctx.Err() != nil {
 			return 0, unreachableError(p.stream, ctx.Err())
 		}
@@ -230,7 +230,8 @@ func (l *Log) Release(ctx context.Context, partition int, epoch uint64, r roomlo
 			if err != nil {
 				return fmt.Errorf("release partition %d: %w", partition, err)
 			}
-			// The next owner may change messages, so later reads must not rely on what this one has seen.
+			// The next owner may edit messages, so later reads by this process must not rely on the state that it
+			// cached as the owner.
 			p.minReadSeq.Store(0)
 			p.neverEditedOrCut.Store(false)
 			failpoint.Hit("roomlog.release.afterCommit")

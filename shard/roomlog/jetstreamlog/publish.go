@@ -56,16 +56,19 @@ type publishAck struct {
 	Error  *jetstream.APIError `json:"error"`
 }
 
-// outcomeFinder determines whether a publish that got no reply was stored. at is the stream sequence of its last
-// message, or 0 if others have written since. It must read from a server that has the message at conflictSeq.
+// outcomeFinder determines whether a publish that got no reply was stored. conflictSeq is the stream sequence of the
+// message with which the retry conflicted, and the function must read from a server that has that message. at is the
+// stream sequence of the publish's last message, or 0 if newer messages follow it.
 type outcomeFinder func(ctx context.Context, conflictSeq uint64) (at uint64, stored bool, err error)
 
-// publish publishes messages atomically. The caller has set the expected sequence on the last one, and failpointName
-// is hit just before that one is sent. publish returns the stream sequence of the last message; or errStale with the
-// conflicting sequence (0 if the server does not report it); or roomlog.ErrRefused or roomlog.ErrUnknown.
+// publish publishes msgs atomically. The caller has made the last message conditional with expectNewest. The
+// failpoint failpointName is hit just before that message is sent. On success, publish returns the stream sequence of
+// the last message. If the condition fails, it returns errStale and the stream sequence of the conflicting message (0
+// if the server does not report it). Other errors wrap roomlog.ErrRefused or roomlog.ErrUnknown.
 //
-// An attempt that gets no reply is retried with the same expectation, so it is stored at most once. If the retry
-// conflicts with a newer message, no attempt can be stored any more, and findOutcome determines the outcome.
+// An attempt that gets no reply is retried with the same condition, so the messages are stored at most once. If the
+// retry conflicts with a newer message, no attempt can be stored any more, and findOutcome determines whether an
+// earlier one was.
 func (l *Log) publish(ctx context.Context, msgs []*nats.Msg, failpointName string, findOutcome outcomeFinder) (uint64, error) {
 	if len(msgs) > maxBatch {
 		return 0, fmt.Errorf("%w: %d messages at once, at most %d", roomlog.ErrRefused, len(msgs), maxBatch)
@@ -133,9 +136,9 @@ func adviceIfFull(e *jetstream.APIError) (remedy string) {
 	return ""
 }
 
-// nothingStored reports whether none of msgs was stored after a rejection for lack of space. A standalone server may
-// run out of space in the middle of a batch, in which case the partition's newest message is no longer the expected
-// one.
+// nothingStored is called after a publish was rejected for lack of space, and reports whether none of msgs was
+// stored. A standalone server may run out of space in the middle of a batch. Part of the batch is then stored, so the
+// partition's newest message is no longer the one that the publish expected.
 func (l *Log) nothingStored(ctx context.Context, a publishAck, msgs []*nats.Msg) bool {
 	if len(msgs) == 1 {
 		return true
@@ -169,7 +172,7 @@ func (l *Log) publishOnce(ctx context.Context, msgs []*nats.Msg, failpointName s
 			if m == last {
 				break
 			}
-			// An uncommitted batch is never stored, so sent stays false.
+			// The server stores a batch only when its last message commits it, so sent stays false until then.
 			if err := l.nc.PublishMsg(m); err != nil {
 				return a, false, err
 			}

@@ -15,10 +15,10 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// Purging removes the messages of records that retention has cut. It normally follows Cut, as a part of Erase. A full
-// stream cannot store the message that marks a cut, so there the purge comes first. Purges need no ownership, and
-// appends do not wait for them: they remove only expired records, and never the partition's newest message, which
-// the next write expects.
+// Purging removes from a stream the NATS messages of records that retention has truncated. Normally Cut stores a
+// truncation marker first, and Erase purges later. A full stream cannot store the marker, so in that case the purge
+// comes first. Purges need no ownership, and appends do not wait for them: they remove only expired records, and
+// never the partition's newest message, on which the next write is conditional.
 
 var _ roomlog.Reclaimer = (*Log)(nil)
 
@@ -40,8 +40,8 @@ func (l *Log) IsFull(partition int) bool {
 	return err == nil && p.tooFullToAcquire.Load()
 }
 
-// Reclaim implements roomlog.Reclaimer. The room's creation is purged with its oldest records, and is kept in memory
-// until Cut stores it again.
+// Reclaim implements roomlog.Reclaimer. Purging a room's oldest records also removes its creation record, so Reclaim
+// keeps that record in memory until Cut stores it again in the truncation marker.
 func (l *Log) Reclaim(ctx context.Context, partition int, room string, before uint64) error {
 	p, err := l.stateOf(partition)
 	if err == nil {
@@ -68,8 +68,9 @@ func (l *Log) Reclaim(ctx context.Context, partition int, room string, before ui
 	return l.purgeBefore(ctx, p, room, first)
 }
 
-// purgeTruncated purges the records that Cut has removed from a room, and returns the room's first sequence. Their text
-// stays in a server's file until half of the file is unused.
+// purgeTruncated purges the records that Cut has removed from a room, and returns the sequence of the room's oldest
+// remaining record. Purging does not overwrite anything: the text stays in a server's file until half of that file is
+// unused.
 func (l *Log) purgeTruncated(ctx context.Context, p *partitionState, room string) (first uint64, err error) {
 	if first, err = l.readFirstSeq(ctx, p, room); err != nil || first == 0 {
 		return first, err
@@ -77,10 +78,10 @@ func (l *Log) purgeTruncated(ctx context.Context, p *partitionState, room string
 	return first, l.purgeBefore(ctx, p, room, first)
 }
 
-// purgeBefore purges the records of a room below first, the oldest first.
+// purgeBefore purges a room's records with sequences below first, starting with the oldest.
 //
-// Each purge names one subject. For a wildcard, nats-server (fileStore.PurgeEx) reads every block up to the newest match,
-// whatever the sequence limit, and accepts no writes to the stream meanwhile.
+// Each purge request names a single subject. Given a wildcard, nats-server (in fileStore.PurgeEx) would read every
+// block file up to the newest match, whatever the sequence limit, and accept no writes to the stream meanwhile.
 func (l *Log) purgeBefore(ctx context.Context, p *partitionState, room string, first uint64) error {
 	at, err := l.findPurgeBound(ctx, p, room, first)
 	if err == nil {
@@ -181,7 +182,8 @@ func (l *Log) purgeDue(ctx context.Context, p *partitionState, purges *purgeTrac
 	return nil
 }
 
-// purgeListed purges all truncated rooms on the unerased list, to make space for Erase's own writes.
+// purgeListed purges the removed records of every truncated room on the partition's erasure list. This frees space
+// for the messages that Erase itself must write.
 func (l *Log) purgeListed(ctx context.Context, p *partitionState) error {
 	list, err := l.readUnerased(ctx, p)
 	for room := range list {

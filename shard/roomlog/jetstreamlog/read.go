@@ -60,12 +60,12 @@ func (l *Log) Head(ctx context.Context, partition int, room string) (at roomlog.
 	return at, info, nil
 }
 
-// cacheHead caches a room's newest sequence for the first append. It also caches whether the partition has never had
-// an edit or truncation, which lets reads skip looking for edited records. The values were read at stream sequence
-// "seen", and are dropped if the partition has been written since.
+// cacheHead caches a room's newest sequence, so that the first append to the room need not read it. It also caches
+// whether the partition has never had an edit or truncation, which lets reads skip looking for edited records. seen
+// is the stream sequence at which the values were read. Nothing is cached if the partition has been written since.
 func (p *partitionState) cacheHead(room string, head, seen uint64, neverEditedOrCut bool) {
 	if !p.mu.TryLock() {
-		return // a write is in progress
+		return // a write is in progress, so the values may already be outdated
 	}
 	defer p.mu.Unlock()
 	if p.epoch == 0 || p.newestSeq != seen {
@@ -117,12 +117,13 @@ func (l *Log) newestMessages(ctx context.Context, p *partitionState, subjects ..
 	return l.newestFromReplica(ctx, p, seen, subjects...)
 }
 
-// newestFromReplica returns the newest message of each subject, from a replica that has reached the stream sequence "seen".
-// Subjects may contain wildcards.
+// newestFromReplica returns the newest message of each subject. It reads from a replica that has all messages up to
+// the stream sequence in the parameter seen. Subjects may contain wildcards.
 func (l *Log) newestFromReplica(ctx context.Context, p *partitionState, seen uint64, subjects ...string) (map[string]message, error) {
 	newest := map[string]message{}
 	for began := time.Now(); ; {
-		// Include the owner record, which always exists, so that the reply reports how far the replica has got.
+		// Also request the owner record, which always exists. The reply is then never empty, and so reports the
+		// replica's newest stream sequence.
 		found, upTo, err := l.getFromReplica(ctx, p.stream, getMessageRequest{MultiLast: append(slices.Clone(subjects), p.ownerSubject)})
 		if err == nil && upTo < seen && time.Since(began) > catchUpTimeout {
 			seen = l.lowerMinReadSeq(ctx, p, seen)
@@ -142,9 +143,10 @@ func (l *Log) newestFromReplica(ctx context.Context, p *partitionState, seen uin
 	}
 }
 
-// lowerMinReadSeq is called when no replica has reached the stream sequence "seen" for a while. If the leader has not
-// either, the stream has lost its newest messages, and minReadSeq is lowered to the leader's last sequence; otherwise
-// reads would fail until the next write. It returns the sequence that replicas must now reach.
+// lowerMinReadSeq is called when, for a while, no replica has reached the stream sequence in the parameter seen. If
+// the leader has not reached it either, the stream has lost its newest messages, and p.minReadSeq is lowered to the
+// leader's last sequence; otherwise reads would fail until the next write. It returns the sequence that replicas must
+// now reach.
 func (l *Log) lowerMinReadSeq(ctx context.Context, p *partitionState, seen uint64) uint64 {
 	info, err := l.fetchInfo(ctx, p.stream, "", 0)
 	if err != nil || !info.leaderHasMajority() || info.State.LastSeq >= seen {
@@ -228,8 +230,8 @@ func (l *Log) ReadBack(ctx context.Context, partition int, room string, before u
 		return nil, err
 	}
 	defer done()
-	// Only the owner can skip reading the head. Other processes need it to know how far a replica must be to have the
-	// latest edits.
+	// Only the partition's owner, whose p.minReadSeq is set, can skip reading the room's head. Other processes must
+	// read it to learn which stream sequence a replica must have reached to have the latest edits.
 	if high, known := l.positions.lookup(roomSubject(p, room), max(before, 1)-1); known && p.minReadSeq.Load() > 0 {
 		records, err := l.readBack(ctx, p, room, before, limit, maxBytes, high)
 		if err == nil {
@@ -245,7 +247,8 @@ func (l *Log) ReadBack(ctx context.Context, partition int, room string, before u
 	return l.readBack(ctx, p, room, before, limit, maxBytes, streamPos{head.Seq, at})
 }
 
-// readBack implements ReadBack. high is the position of the record just below before, or of the room's head.
+// readBack implements ReadBack. high is the stream position of the record with sequence before-1, or of the room's
+// newest record.
 func (l *Log) readBack(ctx context.Context, p *partitionState, room string, before uint64, limit, maxBytes int, high streamPos) ([]roomlog.Record, error) {
 	var records []roomlog.Record // newest first
 	for to := min(max(before, 1)-1, high.seq); to > 0 && len(records) < limit && maxBytes > 0; {

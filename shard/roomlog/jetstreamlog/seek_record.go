@@ -14,13 +14,13 @@ type streamPos struct {
 }
 
 const (
-	seekTolerance   = 16   // reading this many extra records is cheaper than another probe
+	seekTolerance   = 16   // reading this many extra records is cheaper than another search step
 	posCachePerRoom = 4    // cached positions per room
 	posCacheRooms   = 4096 // rooms in the cache
 )
 
-// posCache caches the stream positions of records, so that a room's next page is found with few probes. Entries
-// become wrong if a stream loses its tail.
+// posCache caches the stream positions of records, so that seekRecord finds a room's next page with few requests.
+// Entries become wrong if a stream loses its newest messages.
 type posCache struct {
 	mu        sync.Mutex
 	bySubject map[string][]streamPos // by room subject; most recently added last
@@ -97,7 +97,7 @@ func (l *Log) seekRecord(ctx context.Context, stream, subject string, want uint6
 			return 0, err
 		}
 		if found.first > want {
-			high = streamPos{found.first, guess} // the subject has nothing between guess and found
+			high = streamPos{found.first, guess} // the room has no message from stream sequence guess up to m
 		} else {
 			low = streamPos{found.first, m.streamSeq}
 		}

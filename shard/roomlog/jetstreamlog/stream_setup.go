@@ -23,9 +23,9 @@ import (
 const Schema = roomlog.NewestVersion
 
 const (
-	// recordStreams is the number of streams over which partitions are distributed. Each has its own leader and
-	// accepts 50 concurrent batches, more than it has partitions. The number must not change for an existing log,
-	// because it determines each stream's subjects.
+	// recordStreams is the number of streams over which partitions are distributed. Each stream has its own leader
+	// and accepts 50 concurrent atomic batches, which is more than the number of partitions in it. recordStreams must
+	// not change for an existing log, because it determines each stream's subjects.
 	recordStreams = 8
 	// registryMaxAge is how long an entry stays in the heartbeat registry without being renewed. It is longer than
 	// any storage outage that nodes should survive.
@@ -204,7 +204,8 @@ func (l *Log) compareConfig(have, want jetstream.StreamConfig, imports bool) err
 	return fmt.Errorf("stream %s is not as px needs it: %s (%s)", want.Name, strings.Join(diff, "; "), remedy)
 }
 
-// expectedIdentity returns the identity that a stream must have. The registry stream defines it.
+// expectedIdentity returns the log identity that the existing stream have must carry in its metadata. The heartbeat
+// registry's stream defines the identity, so its own is always accepted. Other streams must have the one in want.
 func (l *Log) expectedIdentity(have, want jetstream.StreamConfig) string {
 	if want.Name == registryStream(l.cluster) {
 		return have.Metadata[metaIdentity]

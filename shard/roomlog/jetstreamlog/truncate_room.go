@@ -11,17 +11,18 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// A truncated room has a marker message that gives its first sequence. The marker also holds the room's creation
-// record, which would otherwise be purged with the oldest records. Readers respect the marker immediately, and Erase
-// later purges the older records.
+// A truncated room has a truncation marker: a NATS message that gives the sequence of the room's oldest remaining
+// record. The marker also holds the room's creation record, which would otherwise be purged with the oldest records.
+// Reads skip older records as soon as the marker is stored, and Erase purges them later.
 
 // headerBegins is the truncation marker's header for the sequence of the room's oldest record.
 const headerBegins = "Px-Begins"
 
 func markerSubject(p *partitionState, room string) string { return roomSubject(p, room) + ".begins" }
 
-// markerMessage returns a room's truncation marker. It does not roll up the previous marker, so that eraseOldVersions
-// can find it.
+// markerMessage returns a room's truncation marker, the NATS message that holds the room's first remaining sequence
+// and its creation record. The message has no rollup header, so the previous marker stays in the stream, where
+// eraseOldVersions can find and erase it.
 func markerMessage(p *partitionState, creation *roomlog.Record, first uint64) (*nats.Msg, error) {
 	m, err := encodeRecords(p, creation.Epoch, []*roomlog.Record{creation})
 	if err == nil {
@@ -62,7 +63,7 @@ func (l *Log) Cut(ctx context.Context, partition int, epoch uint64, room string,
 		return err
 	}
 	if err = l.storeTruncationMarker(ctx, p, epoch, room, before); isFull(err) {
-		err = l.storeTruncationMarker(ctx, p, epoch, room, before) // reads the owner record again: a deposed owner must not purge
+		err = l.storeTruncationMarker(ctx, p, epoch, room, before) // the retry rereads the owner record, since a former owner must not purge
 	}
 	switch {
 	case isFull(err):
@@ -79,7 +80,8 @@ func (l *Log) Cut(ctx context.Context, partition int, epoch uint64, room string,
 	return nil
 }
 
-// storeTruncationMarker stores the truncation marker and lists the room for Erase.
+// storeTruncationMarker stores the room's truncation marker, and adds the room to the erasure list so that Erase
+// purges its removed records.
 func (l *Log) storeTruncationMarker(ctx context.Context, p *partitionState, epoch uint64, room string, before uint64) error {
 	ctx, done, err := l.calls.begin(ctx, appendTimeout)
 	if err != nil {
@@ -89,7 +91,7 @@ func (l *Log) storeTruncationMarker(ctx context.Context, p *partitionState, epoc
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	err = errStale
-	for errors.Is(err, errStale) { // ownership was lost, or an earlier write arrived late
+	for errors.Is(err, errStale) { // another shard took over, or an earlier write that timed out was stored late
 		err = l.tryCut(ctx, p, epoch, room, before)
 	}
 	return err
@@ -138,7 +140,7 @@ func (l *Log) tryCut(ctx context.Context, p *partitionState, epoch uint64, room 
 		return err
 	}
 	p.neverEditedOrCut.Store(false)
-	return l.publishAuxiliary(ctx, p, listed, marker) // list first: a full server may store only one message, and readers ignore a marker without the list
+	return l.publishAuxiliary(ctx, p, listed, marker) // the list goes first: reads ignore a marker without it, and a full server may store only one
 }
 
 // findPurgeBound returns the stream sequence below which the room's messages may be purged, because they hold only
@@ -154,7 +156,7 @@ func (l *Log) findPurgeBound(ctx context.Context, p *partitionState, room string
 			return 0, err
 		}
 		found, err := decodeRecordRange(m)
-		if err != nil || found.first > first { // the message that held the room's first record was erased
+		if err != nil || found.first > first { // the message with the record at sequence first was erased
 			return at, err
 		}
 		if at = m.streamSeq; found.last >= first {

@@ -29,7 +29,7 @@ type room struct {
 	info          roomlog.RoomInfo
 	creation      roomlog.Record
 	lastTruncated uint64           // highest truncated sequence; 0 if none
-	records       []roomlog.Record // record i has sequence removed+i+1
+	records       []roomlog.Record // record i has sequence lastTruncated+i+1
 }
 
 // head is the sequence of the room's newest record.

@@ -73,8 +73,8 @@ func (l *Log) Append(ctx context.Context, partition int, epoch uint64, records [
 	return l.writeResult()
 }
 
-// Cut removes the oldest records of a room. It skips roomlog.AllowCuts, because all users of the store support
-// truncation.
+// Cut removes the oldest records of a room. Unlike the other logs, it does not call roomlog.AllowCuts, because all
+// nodes that share a Store run the same program, which supports truncation.
 func (l *Log) Cut(ctx context.Context, partition int, epoch uint64, name string, before uint64) error {
 	if err := l.lock(ctx); err != nil {
 		return err

@@ -60,8 +60,8 @@ const noteWindow = 10 * 60 * 1000
 // noteFilter selects the newest audit record (note) of each action while accounts.Room is read backwards.
 type noteFilter map[string]bool // IDs of the actions that have a newer audit record
 
-// newNoteFilter returns the filter for a page of the audit log that ends before a sequence. The record with an
-// action's outcome may be on the next page, so it reads ahead.
+// newNoteFilter returns the filter for the page of the audit log whose sequences are below before. The outcome of an
+// action on that page may be in a later record, so newNoteFilter first reads the records that follow the page.
 func newNoteFilter(ctx context.Context, log roomlog.Log, partition int, before uint64) (noteFilter, error) {
 	f := noteFilter{}
 	if before >= comms.MaxSeq {
@@ -81,8 +81,8 @@ func newNoteFilter(ctx context.Context, log roomlog.Log, partition int, before u
 	return f, nil
 }
 
-// shouldList reports whether the audit log lists a record. It omits actions that were not done, and records that a later
-// one about the same action supersedes.
+// shouldList reports whether the audit log lists a record. It omits actions that failed or had no effect, and records
+// for which a newer record about the same action exists.
 func (f noteFilter) shouldList(r *roomlog.Record) bool {
 	id, outcome := r.Note()
 	superseded := id != "" && f[id]

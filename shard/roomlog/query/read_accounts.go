@@ -36,7 +36,7 @@ func applyAccountRecords(ctx context.Context, log roomlog.Log, partition int, d 
 			return err
 		}
 		switch lost := known.Seq > 0 && (len(page) == 0 || page[0].Seq != known.Seq || page[0].Epoch != known.Epoch); {
-		case lost: // rebuild separately, so that no account looks unregistered meanwhile
+		case lost: // rebuild in a new directory, so that no account looks unregistered meanwhile
 			rebuilt := accounts.New()
 			err := applyAccountRecords(ctx, log, partition, rebuilt)
 			if err == nil {

@@ -7,9 +7,12 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// creationOf returns a room's creation record. Older versions exported no creator, and imported the newest topic as
-// the initial one. For such a room, User and Time come from the topic record with that text, and isCreation is false.
-// Failing that, they come from the first record if it made the creator the room owner.
+// creationOf returns a room's creation record.
+//
+// The record has no User or Time if an older version of px exported and imported the room, and its Content is then
+// the topic at the time of the export. For such a room, User and Time are taken from the topic record with that text,
+// and isCreation is false. If there is no such record, they are taken from the room's first record, provided that it
+// made the creator the room owner.
 func creationOf(ctx context.Context, log roomlog.Log, partition int, room string) (creation roomlog.Record, isCreation bool, err error) {
 	creation, err = log.Creation(ctx, partition, room)
 	if err != nil || creation.User != "" || creation.Time != 0 || comms.RoomPeople(room) != nil {

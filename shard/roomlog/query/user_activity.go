@@ -19,7 +19,7 @@ type UserActivity struct {
 	Room            string
 	Messages        []uint64         // sequences of the users' undeleted messages and topics
 	HasInitialTopic bool             // one of the users created the room, and its initial topic is still stored
-	Reactions       []comms.Reaction // requests that remove the users' reactions on their behalf
+	Reactions       []comms.Reaction // requests that remove the selected users' reactions on their behalf
 	Invitations     []comms.Fact     // setting changes that remove the users' invitations from a personal room
 	Roles           []comms.Fact     // setting changes that remove the users' roles and bans
 	SoleAuthor      bool             // the users created the room, and nobody else has posted in it
@@ -30,8 +30,8 @@ type UserActivity struct {
 	ReactionRecords []uint64
 }
 
-// UndoFacts returns the state changes (facts) that undo the activity, except for Roles, SoleAuthor and
-// ReactionRecords.
+// UndoFacts returns the state changes (facts) that undo the users' activity. They do not cover the fields Roles,
+// SoleAuthor and ReactionRecords, which the caller must handle separately.
 func (d *UserActivity) UndoFacts() []comms.Fact {
 	facts := slices.Clone(d.Invitations)
 	for _, reaction := range d.Reactions {
@@ -82,7 +82,7 @@ func (d *UserActivity) findFacts(facts map[string]string, isSelected func(user s
 	for key, value := range facts {
 		user, isRole := strings.CutPrefix(key, comms.FactRole)
 		if name, isStatus := strings.CutPrefix(key, comms.FactStatus); isStatus && facts[comms.FactRole+name] == "" {
-			user, isRole = name, true // An older shard removed the role and left the status behind.
+			user, isRole = name, true // an older version of px removed the role but left the status
 		}
 		switch {
 		case strings.HasPrefix(key, comms.FactInvited) && isSelected(value):
@@ -96,7 +96,8 @@ func (d *UserActivity) findFacts(facts map[string]string, isSelected func(user s
 // reportPrefix matches the beginning of a message sent by client.Session.Report. The reported user's text follows.
 var reportPrefix = regexp.MustCompile(`^report: #\S+ \d+, (\S+): `)
 
-// isReportQuoting reports whether a record is a report with a copy of a text by one of the users, or a report of such a report.
+// isReportQuoting reports whether r is an abuse report that quotes a message by a user whom isSelected accepts, or an
+// abuse report that quotes such a report.
 func isReportQuoting(r *roomlog.Record, isSelected func(user string) bool) bool {
 	if !r.IsMessage() || len(comms.RoomPeople(r.Room)) != 2 {
 		return false
@@ -150,7 +151,7 @@ func (d *UserActivity) findRecords(ctx context.Context, log roomlog.Log, partiti
 		case found.hasText:
 			d.Messages = append(d.Messages, found.seq)
 		default:
-			if !reacted[back] && !found.reaction.Back { // otherwise the reaction was already removed
+			if !reacted[back] && !found.reaction.Back { // skip reactions that the user has already removed
 				d.Reactions = append(d.Reactions, back)
 			}
 			reacted[back], d.ReactionRecords = true, append(d.ReactionRecords, found.seq)
@@ -159,8 +160,8 @@ func (d *UserActivity) findRecords(ctx context.Context, log roomlog.Log, partiti
 	return nil
 }
 
-// activityItem is a message, topic, report or reaction that involves one of the selected users. It is undone if it is
-// recent.
+// activityItem is a message, topic, abuse report or reaction that involves one of the selected users. It is added to
+// the UserActivity if it is recent enough.
 type activityItem struct {
 	seq      uint64
 	hasText  bool           // a message or topic by one of the users

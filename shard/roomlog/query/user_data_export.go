@@ -39,7 +39,8 @@ func FindUserData(ctx context.Context, log roomlog.Log, partitions int, user str
 	return found, err
 }
 
-// scanPartition scans the rest of the partition at Next, and stops at the first room with data.
+// scanPartition scans the remaining rooms of the partition that s.Next points to, and stops at the first room that
+// has data about the user.
 func (s *UserData) scanPartition(ctx context.Context, log roomlog.Log, user string, deadline time.Time) error {
 	for room, err := range roomlog.EachRoom(ctx, log, s.Next.Partition, s.Next.Room) {
 		if err != nil {
@@ -77,7 +78,7 @@ func (s *UserData) readTopics(ctx context.Context, log roomlog.Log, room *roomlo
 	return err
 }
 
-// readRecords collects the user's records in the room at Next, and advances Next.
+// readRecords collects the user's records in the room that s.Next points to, and advances s.Next.
 func (s *UserData) readRecords(ctx context.Context, log roomlog.Log, user string, deadline time.Time) error {
 	size := 0
 	for r, err := range roomlog.EachRecord(ctx, log, s.Next.Partition, s.Next.Room, s.Next.Seq) {

@@ -111,7 +111,7 @@ func WriteAndDelete(t *testing.T, l roomlog.Log, partition int) (mustRemain, mus
 			records = append(records, batch[0])
 			store()
 		}
-		if name != closed { // the current topic may have been deleted
+		if name != closed { // set a new topic, since the current one may have been deleted above
 			batch = []roomlog.Record{{Room: name, Seq: uint64(len(records) + 1), Kind: roomlog.KindTopic, User: "bob", ID: "topic", Content: "d"}}
 			store()
 		}
@@ -167,7 +167,7 @@ func storeClientState(t *testing.T, l roomlog.Log, partition int, epoch uint64) 
 		}
 		visit := factRecord(room, seq, comms.FactVisit, left)
 		batch = append(batch, visit)
-		if n > 0 { // the new record must precede the one that replaces the old state
+		if n > 0 { // in the batch, the new record must precede the replacement of the old one
 			slices.Reverse(batch)
 		}
 		for _, records := range [][]roomlog.Record{batch, {factRecord(room, seq+1, comms.FactRead, fmt.Sprint("go:", seq))}} {

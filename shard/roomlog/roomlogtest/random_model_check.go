@@ -53,7 +53,8 @@ func testAgainstModel(t *testing.T, impl Implementation) {
 	})
 }
 
-// reduceRapidRuns divides rapid's number of runs by share, and by at least 4 unless long tests are enabled.
+// reduceRapidRuns divides the number of random runs of the property-testing library rapid by share. Unless long tests
+// are enabled, it divides by at least 4.
 func reduceRapidRuns(t *testing.T, share int) {
 	if !wantsLong() {
 		share = max(share, 4)
@@ -128,7 +129,7 @@ func (m *model) append(t *rapid.T, p int) {
 		r := message(name, uint64(next[name]), fmt.Sprint("m", m.n))
 		r.Kind = rapid.SampledFrom([]roomlog.Kind{roomlog.KindMessage, roomlog.KindTopic, 77}).Draw(t, "kind")
 		r.Own = rapid.Bool().Draw(t, "own")
-		if rapid.IntRange(0, 9).Draw(t, "sets") == 9 { // rarely, since each one is synced
+		if rapid.IntRange(0, 9).Draw(t, "sets") == 9 { // rarely, because a setting makes the append sync to disk
 			r.Kind = roomlog.KindSet
 		}
 		if r.Kind == roomlog.KindSet {
@@ -187,7 +188,7 @@ func (m *model) change(t *rapid.T, p int) {
 	m.rooms[name] = append(records, batch[0])
 }
 
-// cut removes the oldest records of a room.
+// cut truncates a room: it removes the room's oldest records with Log.Cut.
 func (m *model) cut(t *rapid.T, p int) {
 	name := rapid.SampledFrom([]string{"go", "rust", "tea"}).Draw(t, "room")
 	have := len(m.rooms[name])

@@ -21,7 +21,8 @@ type Implementation struct {
 	// Locks is true if a process suspended inside a transaction blocks its successor, which must then kill it
 	// (roomlog.Forcer).
 	Locks bool
-	// Share divides the number of takeovers and random runs, for logs on which they are expensive; 0 means 1.
+	// Share is a divisor for the number of takeovers and random runs, for logs on which those are expensive. 0 means
+	// 1.
 	Share int
 }
 

@@ -43,7 +43,7 @@ func TruncateLargeRoom(t *testing.T, l roomlog.Log, within time.Duration, dirs .
 	before := sizeOf(t, dirs)
 	t.Logf("%d messages take %d MiB", all, before>>20)
 
-	// during appends continuously while f runs, and returns the longest delay.
+	// The function during runs f while appending continuously, and returns the longest time that an append took.
 	during := func(what string, f func() error) time.Duration {
 		t.Helper()
 		began := time.Now()

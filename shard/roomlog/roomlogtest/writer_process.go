@@ -37,7 +37,8 @@ func runWriter(impl Implementation, spec string) error {
 	if err != nil {
 		return err
 	}
-	// A bystander appends slowly, to leave CPU time for the other processes.
+	// A bystander, which is a writer on a partition that is not taken over, appends slowly to leave CPU time for the
+	// other processes.
 	pace := time.Nanosecond
 	if text := os.Getenv(paceEnv); text != "" {
 		if pace, err = time.ParseDuration(text); err != nil {
@@ -104,7 +105,7 @@ func runWriter(impl Implementation, spec string) error {
 		}
 		if errors.Is(err, roomlog.ErrRefused) { // on a busy host, a takeover can hold the lock for a long time
 			if pace > time.Nanosecond {
-				fmt.Println("refused") // the test fails if this bystander's next append succeeds
+				fmt.Println("refused") // a bystander reports refusals, because takeovers must not disturb it
 			}
 			continue
 		}

@@ -21,8 +21,8 @@ func (l *Log) Append(_ context.Context, partition int, epoch uint64, records []r
 	if p.lostTail.Load() {
 		return fmt.Errorf("append to partition %d: %w: %w", partition, roomlog.ErrRefused, roomlog.ErrLostTail)
 	}
-	// A new room must survive a power failure, or its clients could not be told where its history ends. The same
-	// applies to records that affect permissions.
+	// A new room's creation must survive a power failure. Otherwise the room would vanish, and its clients could not
+	// be told which of its messages were lost. Records that affect permissions must survive one too.
 	onlyReact := roomlog.IsReactionOnly(records)
 	synced := !onlyReact && slices.ContainsFunc(records, func(r roomlog.Record) bool { return r.NeedsSync() })
 	known, err := p.appendTx(synced, func(w *writer) error {

@@ -30,8 +30,9 @@ func (l *Log) bindIdentity() error {
 	if err != nil || fingerprint == "" {
 		return err
 	}
-	// Several nodes may start at once. Each writes cluster.json before it registers, so either the entries listed
-	// before reading the file belong to the original, or the file already has this fingerprint.
+	// Several nodes may start at once in a copied directory. List the node files before reading cluster.json: each
+	// node writes cluster.json before it registers, so either all listed files came from the original directory, or
+	// cluster.json already has this directory's fingerprint.
 	entries := l.nodeFiles()
 	f, err := l.reloadIdentity(fingerprint)
 	if err != nil || f.Place == fingerprint {
@@ -101,9 +102,9 @@ func (l *Log) nodeFiles() (paths []string) {
 	return paths
 }
 
-// contentOlderThan reports whether the directory's content is older than the directory's creation time. This detects
-// copies made from the first release, which stored no fingerprint. It also checks an owner record, because some copy
-// tools reset modification times.
+// contentOlderThan reports whether the directory's content is older than createdAt, the directory's creation time.
+// This detects copies of directories written by px's first release, which stored no fingerprint. Besides modification
+// times, which some copy tools reset, it also checks a partition's owner record.
 func (l *Log) contentOlderThan(createdAt time.Time) bool {
 	if info, err := os.Stat(l.clusterPath()); err == nil && info.ModTime().Before(createdAt) {
 		return true
@@ -129,7 +130,7 @@ func startedBefore(boot string, t time.Time) bool {
 // isInUse reports whether any node is sending heartbeats to this directory's registry. It ignores nodes that started
 // before the directory was created, because those use the directory that this one was copied from.
 func (l *Log) isInUse(createdAt time.Time) (bool, error) {
-	first := map[string]uint64{} // heartbeat by boot ID
+	first := map[string]uint64{} // first heartbeat value seen from each node, by boot ID
 	for deadline := time.Now().Add(inUseWait); ; time.Sleep(50 * time.Millisecond) {
 		entries, err := l.Entries(context.Background())
 		if err != nil {

@@ -75,8 +75,8 @@ func loadOrCreateIdentity(dir string, opts Options) (string, error) {
 // checkPartitionsDir rejects a previously used directory whose partitions directory is missing, for example after a
 // partial restore or with an unmounted disk. The cluster would otherwise start empty.
 func checkPartitionsDir(dir string) error {
-	// Check cluster.json first, because a concurrently starting process creates it last. A directory without a
-	// heartbeat registry was never used.
+	// Look for cluster.json before the partitions directory, because a process that is starting concurrently creates
+	// cluster.json last. A data directory without a heartbeat registry ("roll") was never used.
 	for _, made := range []string{"cluster.json", "roll"} {
 		if _, err := os.Stat(filepath.Join(dir, made)); err != nil {
 			return nil
@@ -108,7 +108,7 @@ func checkMounted(dir string) error {
 	if err != nil {
 		return err
 	}
-	if len(files.partitions) > 0 { // the files were moved off the separate disk
+	if len(files.partitions) > 0 { // partition files exist, so they were moved off the separate disk
 		if err := os.Remove(mark); err != nil && !errors.Is(err, fs.ErrNotExist) { // another process may have removed the marker
 			return err
 		}

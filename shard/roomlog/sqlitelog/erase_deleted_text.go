@@ -30,7 +30,7 @@ func (w *writer) replaceRecord(room int64, epoch uint64, r *roomlog.Record, eras
 			}
 		}
 	}
-	// Do not bring back a truncated record: one that is missing although later ones exist.
+	// Do not restore a record that truncation has removed. Such a record is missing although later ones exist.
 	replace, err := w.conn.Prepare(`REPLACE INTO records SELECT ?1, ?2, ?3, ?4, ?5, ?6, ?7
 		WHERE EXISTS (SELECT 1 FROM records WHERE key = ?1) OR NOT EXISTS (SELECT 1 FROM records WHERE key BETWEEN ?1 AND ?1 | 0xFFFFFFFFFF)`)
 	if err != nil {

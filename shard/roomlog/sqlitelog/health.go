@@ -38,7 +38,7 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 	if denied := files.fault(dir); denied != nil {
 		h.Faults = append(h.Faults, *denied)
 	}
-	others := l.missingFiles(files.partitions) // collects the partitions that cannot be written
+	others := l.missingFiles(files.partitions) // missing files first; other unwritable partitions are added below
 	if len(others) > 0 {
 		h.Faults = append(h.Faults, comms.Fault{
 			What:   fmt.Sprintf("%d of the room files are missing, the first is %s", len(others), l.fileOf(others[0]).path),

@@ -30,8 +30,9 @@ import (
 // entryPath returns the path of a node's registry entry.
 func entryPath(dir, boot string) string { return filepath.Join(dir, "roll", boot+".json") }
 
-// writeEntry writes e. sameLength means that only the heartbeat's digits have changed, so the file may be overwritten
-// in place. Readers may then see a mix of old and new digits, which still counts as a change.
+// writeEntry writes the registry entry e. sameLength means that only the digits of the heartbeat counter have
+// changed, so the file may be overwritten in place. Other processes may then read a mix of old and new digits, which
+// is harmless, because they only check whether the counter has changed.
 func (l *Log) writeEntry(e roomlog.Entry, sameLength bool) error {
 	b, err := json.Marshal(e)
 	if err != nil {
@@ -71,7 +72,8 @@ func overwriteInPlace(path string, b []byte, testFreeSpace bool) error {
 	return errors.Join(err, f.Close())
 }
 
-// padding is long enough to require another disk block, whatever precedes it.
+// padding is appended briefly to a registry file to test for free space. It is long enough to require another disk
+// block, whatever the file's size.
 var padding = bytes.Repeat([]byte{' '}, 4096)
 
 // Register adds p to the heartbeat registry, unless a node on another host is using the directory. It repeats the

@@ -24,9 +24,9 @@ const (
 // record of each partition with loaded rooms every 4 seconds, which keeps those files open.
 const idleTimeout = 5 * time.Second
 
-// filesOfPartition estimates the descriptors per open partition: two for each SQLite connection (database and
-// write-ahead log) and one shared. There is usually one writer and one or two readers. The maximum of four readers is
-// never reached by all partitions at once.
+// filesOfPartition estimates the file descriptors per open partition: two for each SQLite connection (database and
+// write-ahead log), and one for the shared-memory file. A partition usually has one connection for writing and one or
+// two for reading. The maximum of four for reading is never reached by all partitions at once.
 const filesOfPartition = 8
 
 // Options configures a Log.
@@ -212,7 +212,7 @@ func (l *Log) runCheckpointer() {
 		}
 		switch {
 		case l.openFiles.Load() == 0:
-			sweep = time.Time{} // opening a file wakes the checkpointer
+			sweep = time.Time{} // no sweep is needed until opening a file wakes this goroutine
 		case soonest.IsZero() || sweep.Before(soonest):
 			soonest = sweep
 		}

@@ -81,7 +81,7 @@ type partitionFile struct {
 	existed         atomic.Bool  // the file was seen once, so it must not be recreated if it disappears
 	hasMessages     atomic.Bool  // the partition is known to contain a message
 	factsSeen       atomic.Bool  // the table of room settings exists; false means unknown
-	lostTail        atomic.Bool  // the file was replaced since Acquire, so it may lack acknowledged records
+	lostTail        atomic.Bool  // the file was replaced since Acquire, so acknowledged records may be missing
 
 	mu sync.RWMutex // write-locked to open or close the file, read-locked while it is in use
 	db *sql.DB      // for reads, checkpoints and the owner record; nil while closed
@@ -91,8 +91,8 @@ type partitionFile struct {
 	writer  *writer          // nil until the first append after opening
 	roomIDs map[string]int64 // cache of room IDs, filled by appends
 
-	// checkpointing is held during this process's checkpoints. SQLite treats a running checkpoint as a lock, and
-	// syncing can be slow.
+	// checkpointing is held while this process checkpoints the file. To other operations, SQLite reports a running
+	// checkpoint as a held lock, which can last long because syncing can be slow.
 	checkpointing sync.Mutex
 
 	writeBlocker, readBlocker lockBlocker // the processes that block writes and reads
@@ -247,8 +247,9 @@ func (p *partitionFile) close() error {
 	return p.closeLocked()
 }
 
-// closeIfNoWrites closes the file if it has no writer and its write-ahead log is empty. Closing it in other cases
-// could make a new owner wait.
+// closeIfNoWrites closes the file if this process has no writer connection to it and its write-ahead log is empty.
+// Otherwise it leaves the file open, because closing would checkpoint the write-ahead log under a lock, which could
+// make the partition's new owner wait.
 func (p *partitionFile) closeIfNoWrites() error {
 	if !p.hasEmptyWAL() || !p.mu.TryLock() {
 		return nil
@@ -361,7 +362,9 @@ func (p *partitionFile) blockedError(b *lockBlocker) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if holder.PID == 0 && b.holder.PID != 0 {
-		// The kernel's lock list is not read atomically, so an entry can be missed. Keep the previous holder in b.
+		// The holder was not found this time. /proc/locks is not read atomically, so its entry may just have been
+		// missed. Leave b unchanged, so that it still records the previous holder and since when it has held the
+		// lock.
 		return &roomlog.BlockedError{Partition: p.partition, OS: holder, For: 0}
 	}
 	if holder != b.holder || b.heldSince.IsZero() {

@@ -51,7 +51,8 @@ func (l *Log) Acquire(_ context.Context, partition int, from, to roomlog.Owner) 
 		if err != nil {
 			return fmt.Errorf("%w: %w", roomlog.ErrRefused, err)
 		}
-		// An unused partition is stored as released, unlike the zero Owner.
+		// Released is not compared at epoch 0: the file stores an unused partition as released, but callers pass the
+		// zero Owner for it, in which Released is false.
 		if now.Epoch != from.Epoch || now.Boot != from.Boot || now.Epoch != 0 && now.Released != from.Released {
 			return fmt.Errorf("%w: epoch %d of %s", roomlog.ErrConflict, now.Epoch, now.Name)
 		}

@@ -125,9 +125,10 @@ func (l *Log) readPage(ctx context.Context, partition int, room, query string, f
 	return records, err
 }
 
-// closeAfterRead returns a function that closes the partition's file again if it is closed now, so that callers that
-// scan all partitions do not keep every file open. A file that was not closed cleanly is left to the checkpointer:
-// closing it writes a checkpoint, so after a crash the caller would wait for every file to sync.
+// closeAfterRead returns a function to call after a read. If the partition's file was closed before the read, that
+// function closes it again, so that callers that scan all partitions do not keep every file open. A file that still
+// has a write-ahead log, as after a crash, is left for the checkpointer to close: closing it writes a checkpoint, and
+// the caller would have to wait for every file to sync.
 func (l *Log) closeAfterRead(partition int) func() {
 	p := l.fileOf(partition)
 	if p.isOpen() || !p.hasEmptyWAL() {

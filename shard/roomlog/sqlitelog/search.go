@@ -11,14 +11,14 @@ import (
 	"positivity-exchange/shard/roomlog/sqlitelog/direct"
 )
 
-// A search works for about half a millisecond, then sleeps for twice as long, because live traffic needs both CPUs of
-// a small host.
+// A search is throttled: it works for about half a millisecond, then sleeps for twice as long. On a small host with
+// two CPUs, chat traffic needs both, so a search must not occupy one fully.
 const (
 	searchBurst = 400_000 // bytes of text scanned between pauses
 	searchPause = time.Millisecond
 	recordCost  = 200 // cost of reading one record, in equivalent bytes of text
 
-	maxOpenCost = 5 * time.Millisecond // cap on the time counted as work for opening a file; the rest is waiting
+	maxOpenCost = 5 * time.Millisecond // limits the opening time that Search throttles for; more is I/O wait
 )
 
 // Search finds the newest records that contain a text. It scans every record, because an index would make every
@@ -35,7 +35,7 @@ func (l *Log) Search(ctx context.Context, partition int, room string, q roomlog.
 		if err != nil {
 			return err
 		}
-		time.Sleep(2 * min(time.Since(began), maxOpenCost)) // throttle searches across many small rooms too
+		time.Sleep(2 * min(time.Since(began), maxOpenCost)) // pause after opening, to throttle searches of many small rooms too
 		found, err = s.search(ctx, id, q)
 		return errors.Join(err, s.close())
 	})
@@ -95,7 +95,7 @@ func (s *searcher) search(ctx context.Context, room int64, q roomlog.Search) (ro
 			return searching.Found, err
 		}
 		if !row {
-			searching.Found.From = 1 // the room may have been truncated
+			searching.Found.From = 1 // no older records exist, even if the room was truncated
 			return searching.Found, nil
 		}
 		r := roomlog.Record{Seq: uint64(s.scanStmt.Int(0) & maxSeq), Time: s.scanStmt.Int(2), Content: s.scanStmt.Text(3)}

@@ -79,15 +79,16 @@ func (l *Log) recentlyWritten(boot string) bool {
 	return now.Sub(info.ModTime()) < staleEntryAge
 }
 
-// sameHost reports whether the node of e runs on the same host as me, assuming so if either kernel is unknown.
-// Processes on one kernel share its boot ID, even in Docker containers. systemd-nspawn and LXC give each container
-// its own boot ID, so the kernels' start times are compared instead.
+// sameHost reports whether the node with the registry entry e runs on the same host as the process me. It assumes so
+// if either kernel is unknown. Processes on one kernel share the kernel's boot ID, even in Docker containers.
+// systemd-nspawn and LXC give each container its own kernel boot ID, so if the IDs differ, the kernels' start times
+// are compared.
 func sameHost(me roomlog.OSProcess, e roomlog.Entry, now time.Time) bool {
 	if me.Kernel == "" || e.OS.Kernel == "" || me.Kernel == e.OS.Kernel {
 		return true
 	}
 	if me.PIDNS == "" || e.OS.PIDNS == "" || me.PIDNS == e.OS.PIDNS {
-		return false // two containers would have different PID namespaces
+		return false // not two containers of one host, whose PID namespaces would differ
 	}
 	started, known := bootStartTime(e.Boot)
 	up, upKnown := uptime()

@@ -106,9 +106,9 @@ func (p *partitionFile) runTx(t transaction, synced bool, f func() error) (outco
 		return true, err
 	}
 	if err := t.commit(); err != nil {
-		// Nothing was stored if the transaction was still open and is rolled back now, or if its frames could not be
-		// written: SQLite has then rolled it back, and ignores a transaction whose last frame is incomplete. After
-		// other errors, such as a failed sync, the outcome is unknown.
+		// Nothing was stored if the transaction was still open and is rolled back now. The same holds if its pages
+		// could not be written to the write-ahead log: SQLite has then rolled it back, and ignores a transaction that
+		// is incomplete in that log. After other errors, such as a failed sync, the outcome is unknown.
 		return t.rollback() || isWriteFailure(err), fmt.Errorf("commit: %w", err)
 	}
 	p.countCommit()

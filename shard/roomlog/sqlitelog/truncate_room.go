@@ -18,7 +18,7 @@ const firstSeqSQL = `coalesce((SELECT nullif(key & 0xFFFFFFFFFF, 1) FROM records
 const (
 	truncateMaxRows     = 2000                  // maximum number of rows
 	truncateInitialRows = 50                    // rows in the first transaction; few, since they may be large
-	truncateTxTarget    = 10 * time.Millisecond // appends are blocked meanwhile; if exceeded, the next batch is smaller
+	truncateTxTarget    = 10 * time.Millisecond // target transaction time, since appends wait; if exceeded, the next has fewer rows
 )
 
 // Cut removes the oldest records of a room.

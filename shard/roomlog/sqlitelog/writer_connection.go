@@ -103,7 +103,7 @@ func kindColumn(r *roomlog.Record) int64 {
 	return int64(r.Kind)
 }
 
-// parseKind is the inverse of kindColumn.
+// decodeKindAndAuth is the inverse of encodeKindAndAuth.
 func parseKind(column int64) (kind roomlog.Kind, authenticated bool) {
 	return roomlog.Kind(column &^ authenticatedBit), column&authenticatedBit != 0
 }

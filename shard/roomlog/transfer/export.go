@@ -189,8 +189,9 @@ func (e *exporter) resume(ctx context.Context, f *os.File) (from int, err error)
 	}
 }
 
-// logMatchesExport reports whether an interrupted export is still current: partition `to` has exactly the rooms in the
-// checksum s, and the partitions from..to-1 have no rooms.
+// logMatchesExport reports whether part of an interrupted export still matches the log: the partition numbered to has
+// exactly the rooms in the checksum s, and the partitions numbered from up to to-1, which the export omitted, still
+// have no rooms.
 func (e *exporter) logMatchesExport(ctx context.Context, from, to int, s *partitionSum) (bool, error) {
 	for p := from; p <= to; p++ {
 		var all []*roomReader

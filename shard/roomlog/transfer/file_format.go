@@ -12,8 +12,9 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// version is the newest file format version. An export has the version of its source log, and an import applies it to
-// the destination, because room settings require VersionFacts and truncated rooms require VersionCuts.
+// version is the newest version of the export file format. An export file has the storage format version of its
+// source log, and an import sets the destination log to that version, because room settings require VersionFacts and
+// truncated rooms require VersionCuts.
 const version = roomlog.NewestVersion
 
 // maxLine limits the length of a line. Content is at most 16 KiB, or six times that when escaped.

@@ -189,7 +189,8 @@ func (i *importer) beginPartition(ctx context.Context, partition int) error {
 	return i.readHeads(ctx)
 }
 
-// readImportOwner reads a partition's owner record. It returns an error if anything but this import has used the partition.
+// readImportOwner reads a partition's owner record. It returns an error if anything other than this import has used
+// the partition.
 func (i *importer) readImportOwner(ctx context.Context, partition int) (o roomlog.Owner, err error) {
 	err = retryRefused(ctx, func() (err error) { o, err = i.log.Owner(ctx, partition); return err })
 	if err == nil && o.Epoch != 0 && o.Boot != i.boot {
@@ -274,8 +275,8 @@ func (i *importer) unstoredRecords(batch []roomlog.Record) (left []roomlog.Recor
 	return left
 }
 
-// acquire takes the partition under epoch, or under the next epoch if that is higher. The export's epochs are
-// preserved, so that clients can resume from their last position.
+// acquire acquires the current partition under epoch, or under the epoch after the stored one if that is higher.
+// Records thus keep the epochs that they have in the export, so that clients can resume from their last position.
 func (i *importer) acquire(ctx context.Context, epoch uint64) error {
 	own, err := i.log.Acquire(ctx, i.partition, i.owner, roomlog.Owner{Epoch: epoch, Name: importName, Boot: i.boot})
 	if err == nil {
@@ -324,8 +325,9 @@ func (i *importer) endPartition(ctx context.Context, line *endLine) error {
 // releasePartition releases the partition under a new epoch, unless an earlier run has done so.
 func (i *importer) releasePartition(ctx context.Context) error {
 	if !i.wasComplete {
-		// The source cluster may have continued after the export, as may a cluster restored from it earlier. The new
-		// epoch is higher than theirs.
+		// The source cluster may have kept running after the export, and so may another cluster that was restored
+		// from the same export. An epoch taken from the current time is higher than any that those clusters have
+		// used.
 		epoch := roomlog.NewEpoch(i.owner.Epoch, time.Now())
 		if err := retryRefused(ctx, func() error { return i.acquire(ctx, epoch) }); err != nil {
 			return err

@@ -160,9 +160,9 @@ func consistentReadersOf(ctx context.Context, log roomlog.Log, partition int) ([
 	return all, err
 }
 
-// alignTopicWithHead makes the reader's topic and closed state consistent with its head, the last record to export. It may advance
-// the head to a later topic change or to the closing. This is needed because a live room can change, and Log.Head
-// does not read the position and topic atomically.
+// alignTopicWithHead makes the topic and closed state in c.info consistent with c.head, the last record to export. It
+// may advance c.head to a later record that changes the topic or closes the room. This is needed because a room can
+// change during the export, and Log.Head does not read the position and topic atomically.
 func (c *roomReader) alignTopicWithHead(ctx context.Context, log roomlog.Log, partition int) error {
 	_, info, err := headOf(ctx, log, partition, c.info.Name)
 	if err != nil {
@@ -172,8 +172,8 @@ func (c *roomReader) alignTopicWithHead(ctx context.Context, log roomlog.Log, pa
 	if err != nil {
 		return err
 	}
-	// info is correct unless the topic changed or the room was closed between c.head and last. In that case the loop
-	// below finds the record and overrides it.
+	// info is correct for c.head unless a record after c.head, up to last, changed the topic or closed the room. The
+	// loop below looks for such a record, and corrects c.info if it finds one.
 	between := &roomReader{info: info, head: last, next: c.head.Seq + 1}
 	c.info, c.next = info, max(info.First, 1)
 	if c.next > c.head.Seq+1 {
