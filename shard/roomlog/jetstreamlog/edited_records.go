@@ -119,7 +119,7 @@ func (l *Log) changeMessages(ctx context.Context, p *partitionState, changed []r
 	if err != nil {
 		return nil, err
 	}
-	list, err := decodeUnerased(newest[unerasedSubject(p)])
+	list, err := decodeErasureList(newest[unerasedSubject(p)])
 	if err != nil {
 		return nil, err
 	}

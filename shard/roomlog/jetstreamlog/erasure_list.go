@@ -20,11 +20,11 @@ func (l *Log) readUnerased(ctx context.Context, p *partitionState) (list erasure
 	if err != nil {
 		return nil, err
 	}
-	return decodeUnerased(newest[unerasedSubject(p)])
+	return decodeErasureList(newest[unerasedSubject(p)])
 }
 
-// decodeUnerased decodes the list of records that await erasure. The zero message yields an empty list.
-func decodeUnerased(m message) (list erasureList, err error) {
+// decodeErasureList decodes the list of records that await erasure. The zero message yields an empty list.
+func decodeErasureList(m message) (list erasureList, err error) {
 	if len(m.data) == 0 {
 		return erasureList{}, nil
 	}

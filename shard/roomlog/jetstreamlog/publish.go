@@ -109,7 +109,7 @@ func (l *Log) publish(ctx context.Context, msgs []*nats.Msg, failpointName strin
 					return 0, fmt.Errorf("%w: %s: %w", roomlog.ErrRefused, remedy, a.Error)
 				}
 				if a.Error.ErrorCode == codeRollup {
-					return 0, fmt.Errorf("%w: %s: %w", roomlog.ErrUnknown, updateServers, a.Error)
+					return 0, fmt.Errorf("%w: %s: %w", roomlog.ErrUnknown, updateServersAdvice, a.Error)
 				}
 				// After a storage failure, it is unknown which replicas have the messages.
 				return 0, fmt.Errorf("%w: %w", roomlog.ErrUnknown, a.Error)

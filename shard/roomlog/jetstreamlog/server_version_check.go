@@ -19,8 +19,8 @@ import (
 // versionCheckTimeout limits each connection made to check another server's version.
 const versionCheckTimeout = time.Second
 
-// updateServers is the remedy for an unsupported server version.
-const updateServers = "px needs nats-server 2.12.1 or newer on every machine of the NATS cluster: update this one, then start px again"
+// updateServersAdvice is the remedy for an unsupported server version.
+const updateServersAdvice = "px needs nats-server 2.12.1 or newer on every machine of the NATS cluster: update this one, then start px again"
 
 // checkServerVersion rejects servers without atomic batches, and version 2.12.0, which rejects the batch that takes over a
 // killed shard's partition. server describes the server in the error. A server that hides its version passes; if it
@@ -29,7 +29,7 @@ func checkServerVersion(server, version string) error {
 	if !isOlder(version, 2, 12, 1) {
 		return nil
 	}
-	return fmt.Errorf("%s is version %s: %s", server, version, updateServers)
+	return fmt.Errorf("%s is version %s: %s", server, version, updateServersAdvice)
 }
 
 // isOlder reports whether version can be parsed and is older than the given one.

@@ -15,8 +15,8 @@ import (
 // record. The marker also holds the room's creation record, which would otherwise be purged with the oldest records.
 // Reads skip older records as soon as the marker is stored, and Erase purges them later.
 
-// headerBegins is the truncation marker's header for the sequence of the room's oldest record.
-const headerBegins = "Px-Begins"
+// headerRoomFirstSeq is the truncation marker's header for the sequence of the room's oldest record.
+const headerRoomFirstSeq = "Px-Begins"
 
 func markerSubject(p *partitionState, room string) string { return roomSubject(p, room) + ".begins" }
 
@@ -27,7 +27,7 @@ func markerMessage(p *partitionState, creation *roomlog.Record, first uint64) (*
 	m, err := encodeRecords(p, creation.Epoch, []*roomlog.Record{creation})
 	if err == nil {
 		m.Subject = markerSubject(p, creation.Room)
-		m.Header.Set(headerBegins, strconv.FormatUint(first, 10))
+		m.Header.Set(headerRoomFirstSeq, strconv.FormatUint(first, 10))
 	}
 	return m, err
 }
@@ -37,7 +37,7 @@ func decodeMarker(m message) (first uint64, err error) {
 	if m.streamSeq == 0 {
 		return 0, nil
 	}
-	if first, err = strconv.ParseUint(m.header.Get(headerBegins), 10, 64); err != nil {
+	if first, err = strconv.ParseUint(m.header.Get(headerRoomFirstSeq), 10, 64); err != nil {
 		return 0, damagedError(m, err)
 	}
 	return first, nil
@@ -130,7 +130,7 @@ func (l *Log) tryCut(ctx context.Context, p *partitionState, epoch uint64, room 
 	if err != nil {
 		return err
 	}
-	list, err := decodeUnerased(newest[unerasedSubject(p)])
+	list, err := decodeErasureList(newest[unerasedSubject(p)])
 	if err != nil {
 		return err
 	}

@@ -31,7 +31,7 @@ func ReadAudit(ctx context.Context, log roomlog.Log, partition int, before uint6
 	if before == 0 {
 		before = comms.MaxSeq
 	}
-	notes, err := newNoteFilter(ctx, log, partition, before)
+	notes, err := newAuditFilter(ctx, log, partition, before)
 	if err != nil {
 		return nil, err
 	}
@@ -53,17 +53,17 @@ func ReadAudit(ctx context.Context, log roomlog.Log, partition int, before uint6
 	return acts, nil
 }
 
-// noteWindow is the longest time, in milliseconds, between the audit record that announces an action and the one with
+// auditOutcomeWindow is the longest time, in milliseconds, between the audit record that announces an action and the one with
 // its outcome. It is generous, because the two may be dated by different shards.
-const noteWindow = 10 * 60 * 1000
+const auditOutcomeWindow = 10 * 60 * 1000
 
-// noteFilter selects the newest audit record (note) of each action while accounts.Room is read backwards.
-type noteFilter map[string]bool // IDs of the actions that have a newer audit record
+// auditFilter selects the newest audit record (note) of each action while accounts.Room is read backwards.
+type auditFilter map[string]bool // IDs of the actions that have a newer audit record
 
-// newNoteFilter returns the filter for the page of the audit log whose sequences are below before. The outcome of an
-// action on that page may be in a later record, so newNoteFilter first reads the records that follow the page.
-func newNoteFilter(ctx context.Context, log roomlog.Log, partition int, before uint64) (noteFilter, error) {
-	f := noteFilter{}
+// newAuditFilter returns the filter for the page of the audit log whose sequences are below before. The outcome of an
+// action on that page may be in a later record, so newAuditFilter first reads the records that follow the page.
+func newAuditFilter(ctx context.Context, log roomlog.Log, partition int, before uint64) (auditFilter, error) {
+	f := auditFilter{}
 	if before >= comms.MaxSeq {
 		return f, nil
 	}
@@ -75,7 +75,7 @@ func newNoteFilter(ctx context.Context, log roomlog.Log, partition int, before u
 		if err != nil || until != 0 && r.Time > until {
 			break
 		}
-		until = cmp.Or(until, r.Time+noteWindow)
+		until = cmp.Or(until, r.Time+auditOutcomeWindow)
 		f.shouldList(r)
 	}
 	return f, nil
@@ -83,7 +83,7 @@ func newNoteFilter(ctx context.Context, log roomlog.Log, partition int, before u
 
 // shouldList reports whether the audit log lists a record. It omits actions that failed or had no effect, and records
 // for which a newer record about the same action exists.
-func (f noteFilter) shouldList(r *roomlog.Record) bool {
+func (f auditFilter) shouldList(r *roomlog.Record) bool {
 	id, outcome := r.Note()
 	superseded := id != "" && f[id]
 	f[id] = true

@@ -116,7 +116,7 @@ func (l *Log) readPage(ctx context.Context, partition int, room, query string, f
 				return err
 			}
 			r.Seq = uint64(key & maxSeq)
-			r.Kind, r.Own = parseKind(kind)
+			r.Kind, r.Own = decodeKindAndAuth(kind)
 			size += len(r.Content)
 			records = append(records, r)
 		}

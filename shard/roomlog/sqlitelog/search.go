@@ -99,7 +99,7 @@ func (s *searcher) search(ctx context.Context, room int64, q roomlog.Search) (ro
 			return searching.Found, nil
 		}
 		r := roomlog.Record{Seq: uint64(s.scanStmt.Int(0) & maxSeq), Time: s.scanStmt.Int(2), Content: s.scanStmt.Text(3)}
-		r.Kind, r.Own = parseKind(s.scanStmt.Int(1))
+		r.Kind, r.Own = decodeKindAndAuth(s.scanStmt.Int(1))
 		if searching.Match(&r) {
 			if err := s.fetch(&r, s.scanStmt.Int(0)); err != nil {
 				return searching.Found, err

@@ -87,7 +87,7 @@ func (w *writer) insertRecord(room int64, epoch uint64, r *roomlog.Record) error
 func runWithRecord(s *direct.Stmt, room int64, epoch uint64, r *roomlog.Record) error {
 	err := s.Reserve(len(r.User) + len(r.ID) + len(r.Content))
 	return runBound(s, err,
-		s.BindInt(1, room<<roomShift|int64(r.Seq)), s.BindInt(2, int64(epoch)), s.BindInt(3, kindColumn(r)),
+		s.BindInt(1, room<<roomShift|int64(r.Seq)), s.BindInt(2, int64(epoch)), s.BindInt(3, encodeKindAndAuth(r)),
 		s.BindText(4, r.User), s.BindText(5, r.ID), s.BindInt(6, r.Time), s.BindText(7, r.Content))
 }
 
@@ -95,8 +95,8 @@ func runWithRecord(s *direct.Stmt, room int64, epoch uint64, r *roomlog.Record) 
 // migrating the files of the first release.
 const authenticatedBit = 1 << 8
 
-// kindColumn encodes a record's kind, and whether its author was authenticated, for the kind column.
-func kindColumn(r *roomlog.Record) int64 {
+// encodeKindAndAuth encodes a record's kind, and whether its author was authenticated, for the kind column.
+func encodeKindAndAuth(r *roomlog.Record) int64 {
 	if r.Own {
 		return int64(r.Kind) | authenticatedBit
 	}
@@ -104,7 +104,7 @@ func kindColumn(r *roomlog.Record) int64 {
 }
 
 // decodeKindAndAuth is the inverse of encodeKindAndAuth.
-func parseKind(column int64) (kind roomlog.Kind, authenticated bool) {
+func decodeKindAndAuth(column int64) (kind roomlog.Kind, authenticated bool) {
 	return roomlog.Kind(column &^ authenticatedBit), column&authenticatedBit != 0
 }
 
