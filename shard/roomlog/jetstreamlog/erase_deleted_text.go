@@ -126,7 +126,7 @@ func (l *Log) HasUnerased(ctx context.Context, partition int) (bool, error) {
 		return false, err
 	}
 	defer done()
-	if list, err := l.readUnerased(ctx, p); err != nil || len(list) > 0 {
+	if list, err := l.readErasureList(ctx, p); err != nil || len(list) > 0 {
 		return err == nil, err
 	}
 	closed, err := l.closedRooms(ctx, p)
@@ -151,7 +151,7 @@ func (l *Log) eraseBatch(ctx context.Context, p *partitionState, epoch uint64, p
 		return false, err
 	}
 	defer done()
-	list, err := l.readUnerased(ctx, p)
+	list, err := l.readErasureList(ctx, p)
 	if err != nil || len(list) == 0 {
 		return false, err
 	}

@@ -14,8 +14,8 @@ type erasureList map[string][]uint64
 
 func unerasedSubject(p *partitionState) string { return p.filter[:len(p.filter)-1] + "_unerased" }
 
-// readUnerased reads the partition's list of records whose old text is yet to be erased.
-func (l *Log) readUnerased(ctx context.Context, p *partitionState) (list erasureList, err error) {
+// readErasureList reads the partition's list of records whose old text is yet to be erased.
+func (l *Log) readErasureList(ctx context.Context, p *partitionState) (list erasureList, err error) {
 	newest, err := l.newestMessages(ctx, p, unerasedSubject(p))
 	if err != nil {
 		return nil, err

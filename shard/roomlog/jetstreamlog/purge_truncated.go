@@ -185,7 +185,7 @@ func (l *Log) purgeDue(ctx context.Context, p *partitionState, purges *purgeTrac
 // purgeListed purges the removed records of every truncated room on the partition's erasure list. This frees space
 // for the messages that Erase itself must write.
 func (l *Log) purgeListed(ctx context.Context, p *partitionState) error {
-	list, err := l.readUnerased(ctx, p)
+	list, err := l.readErasureList(ctx, p)
 	for room := range list {
 		if err == nil {
 			_, err = l.purgeTruncated(ctx, p, room)

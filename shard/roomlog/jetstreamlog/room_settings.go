@@ -65,7 +65,7 @@ func (l *Log) factsMessages(ctx context.Context, p *partitionState, records []ro
 		}
 		keepsFormer := hadVisit[room]
 		if comms.IsPersonal(room) && !keepsFormer {
-			list, err := l.readUnerased(ctx, p)
+			list, err := l.readErasureList(ctx, p)
 			if err != nil {
 				return nil, err
 			}
