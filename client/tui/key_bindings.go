@@ -14,6 +14,7 @@ import (
 )
 
 // bindings maps keys, by the names that KeyName gives them, to actions.
+// The default keys are listed with the actions, in key_actions.go.
 type bindings map[string]action
 
 // newBindings returns the default bindings with the configuration's overrides, which map a key to an action name or
