@@ -33,7 +33,9 @@ func (req request) changeAccount(c comms.ChangeName) {
 		return
 	}
 	var former []roomlog.Record
-	if c.Do == comms.DeleteName { // If the account has more entries to redact, the sender repeats the command.
+	// One command redacts at most comms.MaxChanged of the account's records. If there are more, the sender repeats the
+	// command.
+	if c.Do == comms.DeleteName {
 		former, err = query.RedactAccountEntries(s.ctx, s.server.opts.Log, membership.Partition(accounts.Room), c.User, comms.MaxChanged)
 		if err != nil {
 			req.reject(storageError(err, accounts.Room), accounts.Room)
@@ -62,7 +64,9 @@ func (req request) changeAccount(c comms.ChangeName) {
 				return false, err
 			}
 			if act.By == "" && isAboutInvitation(c) && known.IsOperator(c.User, c.Key) {
-				act.By = c.User // Routers name no operator for invitations, since every account may invite.
+				// Every account may create invitations, so a router leaves c.By empty for them. Fill it in to audit an
+				// operator's invitations.
+				act.By = c.User
 			}
 			record.Content = roomlog.NameContent(entry, act)
 			return true, nil

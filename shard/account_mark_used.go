@@ -39,15 +39,17 @@ func (s *Server) markAccountUsed(ctx context.Context, user, key string) error {
 	ctx, cancel := context.WithTimeout(ctx, s.timing.commandTimeout)
 	defer cancel()
 	err := s.opts.ChangeAccount(ctx, comms.ChangeName{User: user, Do: comms.UseName, Key: key})
-	if err != nil && comms.AsError(err).Code == comms.CodeBadField { // An older shard owns the accounts, and never unregisters any.
+	// The shard that owns accounts.Room runs an older version, which does not know comms.UseName. That version never
+	// unregisters an account, so the mark is not needed.
+	if err != nil && comms.AsError(err).Code == comms.CodeBadField {
 		return nil
 	}
 	return err
 }
 
 // markAccountsUsed marks the accounts involved in a change of a room setting as used: the actor's, and that of a user
-// who is granted a role. Read marks and saved client state are exempt, because a later holder of the username would not
-// inherit them.
+// who is granted a role. Storing a read position or saved client state does not mark the account, because a later
+// holder of the username would not inherit them.
 func (a *actor) markAccountsUsed(in string, fact comms.Fact) error {
 	if comms.IsPersonal(in) && (fact.TellsRead() || fact.Key == comms.FactVisit) {
 		return nil

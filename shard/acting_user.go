@@ -11,22 +11,27 @@ import (
 // actor is a user on one client program, on whose behalf a session sends commands. Rooms track presence and message
 // order per actor.
 //
-// A client's session has one actor, which may join many rooms. A router's session has one actor per seat, that is, per
-// relayed client and joined room (see comms.Person).
+// A client's session has one actor, which may join many rooms. A router's session carries the commands of many
+// clients (relayed clients). It has a separate actor for each room that each of those clients has joined. Such a room
+// membership is called a seat; see comms.Person.
 type actor struct {
 	session *session
 
-	room.Person // for the user who logged in on the session, set once at login under Server.open.mu
+	// Person is the user's identity in rooms. In session.actor it is set once, at login, with Server.open.mu held.
+	room.Person
 
 	seat uint64 // ID of a relayed client's room membership; 0 if not relayed or not joined
 
 	accountUsed atomic.Bool // caches that the account is marked as used
 
-	dedup *dedupCache // finds resent messages; reset by a new message; only the session's reader goroutine uses it
+	// dedup speeds up the search of the log for messages that the client resends. It is discarded when the client sends
+	// a new message. Only the session's reader goroutine uses it.
+	dedup *dedupCache
 }
 
-// actorFor returns the actor on whose behalf the session sends a command. Only routers may act for others. For the seat
-// number of a relayed client that has left its room, it returns an actor that is in no room.
+// actorFor returns the actor on whose behalf the session sends a command. Only routers may act for others. If
+// person.Seat identifies a relayed client that has already left its room, actorFor returns a new actor that is in no
+// room.
 func (s *session) actorFor(person comms.Person) *actor {
 	switch {
 	case s.role != comms.AsRouter:

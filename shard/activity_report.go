@@ -47,7 +47,7 @@ func (s *Server) activityReport(filter comms.Focus) *comms.Activity {
 	return &v.report
 }
 
-// addLags records the rooms in which a session lags.
+// addLags records, for each room in which a session has fallen behind, how many records have not been sent to it yet.
 func (v *activityCollector) addLags(s *session) {
 	lags := s.out.Lags()
 	if len(lags) > 0 {

@@ -18,9 +18,10 @@ import (
 )
 
 // The audit log is part of accounts.Room, and request.changeAccount writes all its entries. An account change and its
-// audit entry are one record. An action in any other room is stored in another partition, so it needs two notes: one
-// before the action, without which the action is rejected, and one with the outcome. If the second is lost, the log
-// shows the action with an unknown outcome; see query.ReadAudit.
+// audit entry are one record. An action in any other room is stored in another partition, so it cannot share a record
+// with its audit entry. It gets two audit records instead. The first is written before the action, and the action is
+// rejected if that write fails. The second holds the outcome. If the second is lost, the audit log shows the action
+// with an unknown outcome; see query.ReadAudit.
 
 // commandAudit tracks one SetFact command until its outcome is known.
 type commandAudit struct {
@@ -31,8 +32,8 @@ type commandAudit struct {
 	changed  bool   // the command has produced a record
 }
 
-// beginAudit returns the audit of a command, or nil if the command can never need one. If the command is audited, it
-// first writes a pending entry to the audit log.
+// beginAudit returns the commandAudit that tracks a command, or nil if the command needs no audit entry of its own.
+// If the command is already known to need one, beginAudit first writes a pending entry to the audit log.
 func (a *actor) beginAudit(c comms.SetFact) (*commandAudit, error) {
 	s := a.session.server
 	mayModerate := !comms.IsPrivate(c.Room) && !a.Webhook && !isEditOrReaction(c)
@@ -57,12 +58,13 @@ func (a *actor) beginAudit(c comms.SetFact) (*commandAudit, error) {
 	return tracker, nil
 }
 
-// proposeFact queues the record of a SetFact command, and tells the command's audit whether the record changes
-// anything. The caller holds p.mu.
+// proposeFact queues the record of a SetFact command. If the command may be audited, proposeFact also notes in
+// req.audit whether the command changed anything. The caller holds p.mu.
 func (req request) proposeFact(p *partition, r *openRoom, c *room.Change) {
 	if a, decide := req.audit, c.Decide; a != nil {
 		c.Decide = func(record *roomlog.Record) (changes bool, err error) {
-			// The user may have become an owner while the command was queued.
+			// Whether a command is audited depends on the user's role, and the user may have become a room owner
+			// while the command was queued.
 			a.required = a.required || r.Facts().IsAudited(&a.actor.Person, a.command.Key)
 			a.changed, err = decide(record)
 			return a.changed, err
@@ -103,13 +105,13 @@ func (a *commandAudit) writeEntry(ctx context.Context, outcome roomlog.Outcome) 
 	return err
 }
 
-// seriesKey identifies the commands that may share one audit entry.
+// seriesKey returns a key that is the same for all commands of one bulk deletion, which share one audit entry.
 func (a *commandAudit) seriesKey() string {
 	return strings.Join([]string{a.actor.User, a.actor.session.device, a.command.Room, describeAction(a.command), a.command.Why}, "\n")
 }
 
-// mayBeBulkDeletion reports whether the command may be one of many in a bulk deletion: it names as many messages as one
-// command can, or it concerns a reaction.
+// mayBeBulkDeletion reports whether the command may be one of many in a bulk deletion. That is so if it lists the
+// maximum number of messages that one command can change, or if it concerns a reaction.
 func (a *commandAudit) mayBeBulkDeletion() bool {
 	fact := comms.Fact{Key: a.command.Key}
 	seqs, _ := fact.Messages()
@@ -120,10 +122,11 @@ func (a *commandAudit) mayBeBulkDeletion() bool {
 // bulkDeletions tracks the bulk deletions that began within the last minute. Each has one audit entry.
 type bulkDeletions struct {
 	mu        sync.Mutex
-	startedAt map[string]time.Time // when each deletion began, by the key that audit.seriesKey returns
+	startedAt map[string]time.Time // when each deletion began, by commandAudit.seriesKey
 }
 
-// continues reports whether a command belongs to a deletion that has begun. Unless more is true, the deletion ends.
+// continues reports whether a command with the given series key is part of a bulk deletion that already has an audit
+// entry. If more is false, the command is the last of that deletion, and the deletion is forgotten.
 func (d *bulkDeletions) continues(series string, more bool, now time.Time) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -15,7 +15,9 @@ import (
 // Shards of that release may share the storage, and do not understand such records.
 func (s *Server) checkStorageVersion(ctx context.Context) error {
 	if s.opts.Accounts.Enabled() {
-		return nil // Accounts need the newer storage format, and the format is never downgraded.
+		// Accounts can be enabled only in the newer storage format, and the format is never downgraded, so the version
+		// need not be read.
+		return nil
 	}
 	version, err := s.opts.Log.Version(ctx)
 	if err != nil {
@@ -64,8 +66,9 @@ func (a *actor) checkWebhook(name string, action room.Action) error {
 	return nil
 }
 
-// rejectPrivateRoomOutsider rejects a command for a private room if the names of the room and the user suffice to
-// decide. This stops non-members from making the shard read or open such rooms.
+// rejectPrivateRoomOutsider rejects a command for a private room if the room's name and the user's identity alone
+// show that the user has no access. It does no I/O, which stops such users from making the shard read or load private
+// rooms.
 func (a *actor) rejectPrivateRoomOutsider(name string, action room.Action) error {
 	switch {
 	case !comms.IsPrivate(name) || !a.IsStranger(name, nil, action):

@@ -15,13 +15,15 @@ type uncommitted struct {
 	reached chan struct{} // signals that bytes may be below limit; nil before the first wait
 }
 
-// waitBelow blocks until fewer than limit bytes are uncommitted, or ctx ends. Another
-// goroutine must be committing.
+// waitBelow blocks until fewer than limit bytes are uncommitted, or ctx ends. The caller must first hand its pending
+// commits to other goroutines (see session.delegateCommits), or the count would never fall.
 func (u *uncommitted) waitBelow(ctx context.Context, limit int64) error {
 	if u.reached == nil {
 		u.reached = make(chan struct{}, 1)
 	}
-	u.limit.Store(limit) // Store limit before loading bytes; add does the reverse.
+	// The limit is stored before bytes is loaded, and add updates bytes before it loads the limit. This order prevents
+	// a missed wake-up.
+	u.limit.Store(limit)
 	defer u.limit.Store(0)
 	for u.bytes.Load() >= limit {
 		select {
@@ -33,7 +35,8 @@ func (u *uncommitted) waitBelow(ctx context.Context, limit int64) error {
 	return ctx.Err()
 }
 
-// add adjusts the count by n, which may be negative, and wakes a waiting reader.
+// add adjusts the byte count by n, which may be negative. It wakes waitBelow if the count is now below the awaited
+// limit.
 func (u *uncommitted) add(n int64) {
 	if u.bytes.Add(n) < u.limit.Load() {
 		select {
@@ -48,7 +51,8 @@ const (
 	// reading from the session, so that unresponsive storage cannot make it buffer unlimited input.
 	maxUncommitted = comms.MaxUnstored
 	// maxRouterUncommitted replaces maxUncommitted for a router, which may relay thousands of clients and limits each
-	// of them itself. A hundred of them can be rate limited at once without blocking the others.
+	// of them itself. The value leaves room for the delayed messages of a hundred rate-limited clients before the
+	// shard stops reading from the router, which would block its other clients too.
 	maxRouterUncommitted = 100 * comms.MaxUnstored
 )
 
@@ -63,9 +67,9 @@ func (s *session) awaitCommits() {
 // room. A client that misses the broadcast assumes that the message was not stored.
 func (s *session) awaitAcks() { s.awaitCommitsThen(s.out.WaitWritten) }
 
-// awaitCommitsThen waits, with a timeout, until all of the session's messages are stored or rejected, and then for next.
-// After a timeout, later waits return immediately, so that a session that leaves many rooms does not spend a second
-// on each.
+// awaitCommitsThen waits until all of the session's messages are stored or rejected, and then calls next. Both steps
+// share one timeout. Once that has expired, later calls do not wait while messages remain uncommitted, so that a
+// session that leaves many rooms does not spend the full timeout on each.
 func (s *session) awaitCommitsThen(next func(context.Context) error) {
 	s.delegateCommits()
 	wait := s.server.timing.commandTimeout

@@ -9,7 +9,7 @@ import (
 )
 
 // request is a command being handled. Its methods are the command handlers. Every response goes through reply, send
-// or reject, which echo the tag.
+// or reject, which echo the request ID (tag) that the client chose.
 type request struct {
 	session *session
 	actor   *actor // the user on whose behalf the command was sent
@@ -21,8 +21,10 @@ type request struct {
 
 // commandHandler describes how the shard handles one type of command after the hello.
 type commandHandler struct {
-	role   string                       // required role: comms.AsMember or AsOperator, or "" for any
-	before func(*session)               // hands off pending commits in case the command blocks; nil if run does that itself
+	role string // required role: comms.AsMember or AsOperator, or "" for any
+	// before is called ahead of run. It hands the session's pending commits to other goroutines, in case the command
+	// blocks. It is nil if run does that itself.
+	before func(*session)
 	run    func(request, comms.Command) // handles the command and responds
 }
 
@@ -59,7 +61,7 @@ func commandTable() map[string]commandHandler {
 	}
 }
 
-// typedHandler adapts a handler for one command type to the signature of command.run.
+// typedHandler adapts a handler for one command type to the signature of commandHandler.run.
 func typedHandler[C comms.Command](handle func(request, C)) func(request, comms.Command) {
 	return func(req request, c comms.Command) { handle(req, c.(C)) }
 }
@@ -90,7 +92,9 @@ func (req request) handle(c comms.Command) {
 	}
 	switch {
 	case s.role == comms.AsRouter:
-		s.delegateCommits() // A router's other clients must not wait.
+		// A router's connection carries many clients, so skip row.before, which may wait, and only hand off the pending
+		// commits.
+		s.delegateCommits()
 	case row.before != nil:
 		row.before(s)
 	}
@@ -140,7 +144,7 @@ func (req request) status(c comms.Status) {
 	req.reply(report)
 }
 
-// quit records the command, after which handleLine ends the session.
+// quit stores the request in session.quit, which makes handleLine end the session.
 func (req request) quit(comms.Quit) { req.session.quit = &req }
 
 // yieldPartition releases a partition if another shard should own it. A move is slow, so it runs in its own goroutine

@@ -22,7 +22,8 @@ func (p *partition) append(ctx context.Context, epoch uint64, records []roomlog.
 	err := s.opts.Log.Append(ctx, p.id, epoch, records)
 	s.manager.HandleWriteError(err)
 	refuses := errors.Is(err, roomlog.ErrRefused) && !errors.Is(err, roomlog.ErrLostTail)
-	gaveUp := ctx.Err() != nil || s.ctx.Err() != nil // Cancelled: err says nothing about storage.
+	// If the append was cancelled, its error is no evidence that storage is failing.
+	gaveUp := ctx.Err() != nil || s.ctx.Err() != nil
 	if (err == nil || refuses) && !gaveUp {
 		p.appends.rejections.Observe(err)
 	}
@@ -48,7 +49,7 @@ func (p *partition) reacquire(epoch uint64, lost error) {
 	s.wg.Go(func() {
 		_, err := s.manager.Reacquire(s.ctx, p.id, epoch)
 		if err != nil {
-			p.appends.reacquiring.Store(false) // The next append retries.
+			p.appends.reacquiring.Store(false) // The next append that detects the loss calls reacquire again.
 		}
 		if err != nil && !errors.Is(err, roomlog.ErrFenced) {
 			s.logger.Warn("acquire a partition anew", "partition", p.id, "err", err)

@@ -84,7 +84,9 @@ func (s *session) createImplicitRoom(p *partition, name string) error {
 		if !s.server.isRegistered(s.ctx, user) {
 			return room.NotRegistered(user)
 		}
-		if comms.IsPersonal(name) { // Clients create it at first login, and it holds no other user's data.
+		// A personal room does not mark the account as used: clients create it at first login, and it holds no other
+		// user's data.
+		if comms.IsPersonal(name) {
 			continue
 		}
 		if err := s.server.markAccountUsed(s.ctx, user, ""); err != nil {
@@ -92,7 +94,7 @@ func (s *session) createImplicitRoom(p *partition, name string) error {
 		}
 	}
 	_, err := s.createWithQuota(p, name, "", &actor{})
-	if err != nil && comms.AsError(err).Code == comms.CodeRoomExists { // The other user created it concurrently.
+	if err != nil && comms.AsError(err).Code == comms.CodeRoomExists { // The conversation's other user has just created the room.
 		return nil
 	}
 	return err

@@ -46,8 +46,8 @@ func (req request) changeMessages(c comms.SetFact) {
 	}
 }
 
-// queueMessageChange queues the record that changes messages. The since parameter tracks changes to the messages after
-// they were read from the log. The caller holds p.mu.
+// queueMessageChange queues the record of an edit, a deletion or a reaction. The since parameter collects the changes
+// that other commands have made to the messages after they were read from the log. The caller holds p.mu.
 func (req request) queueMessageChange(p *partition, r *openRoom, fact comms.Fact, messages []roomlog.Record, former *room.FormerTopic, since *pendingRead) {
 	change := &room.Change{Former: former, Answer: func(err error) { req.replyToChange(err, r.Name()) }}
 	change.Decide = func(record *roomlog.Record) (changes bool, err error) {
@@ -109,7 +109,8 @@ func (p *partition) readMessages(ctx context.Context, name string, fact comms.Fa
 	return messages, nil
 }
 
-// readRemovedTopic returns the room's current topic if it had that sequence and retention has removed its record, or nil.
+// readRemovedTopic reconstructs the record that set the room's current topic, if that record had the sequence seq and
+// retention has removed it. Otherwise it returns nil.
 func (p *partition) readRemovedTopic(ctx context.Context, name string, seq uint64) (*roomlog.Record, error) {
 	_, info, err := p.server.opts.Log.Head(ctx, p.id, name)
 	if topic, removed := info.RemovedTopic(); err == nil && removed && topic.Seq == seq {
@@ -118,8 +119,9 @@ func (p *partition) readRemovedTopic(ctx context.Context, name string, seq uint6
 	return nil, err
 }
 
-// findFormerTopic finds the topic to restore if the messages being deleted include topics. It returns the messages
-// together with all copies of the deleted topics. Its errors can be sent to the client.
+// findFormerTopic searches the log for the earlier topic to restore if the messages being deleted include topic
+// records. It returns the messages together with other records that repeat the text of a deleted topic, so that those
+// are deleted too. Its errors can be sent to the client.
 func (p *partition) findFormerTopic(ctx context.Context, r *openRoom, by string, messages []roomlog.Record) ([]roomlog.Record, *room.FormerTopic, error) {
 	p.mu.Lock()
 	name, former := r.Name(), r.FormerTopic(by, messages)

@@ -10,16 +10,17 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// Edited and deleted text, and the content of a closed room, disappear for readers immediately. The log erases the
-// text from its files later, preferably when the partition is quiet, because erasing blocks appends.
+// Clients stop seeing edited and deleted text, and the content of a closed room, immediately. The log erases the text
+// from its files later, preferably when the partition has no traffic, because erasing blocks appends.
 const (
 	eraseQuiet        = time.Minute    // a partition is quiet after this long without an append
 	eraseRetryFactor  = 10             // retry delay after a failure, in multiples of eraseQuiet
 	eraseAfter        = 12 * time.Hour // after this long, erase even if the partition is busy
 	eraseScanInterval = time.Hour      // time between scans of partitions that are not open
 
-	// eraseClientStateFactor delays erasure in personal rooms, in multiples of eraseQuiet (6 hours). Every login
-	// replaces the saved client state, and erasing may rewrite the whole partition.
+	// eraseClientStateFactor times eraseQuiet (6 hours in total) is how much longer erasure is delayed for text
+	// deleted from a personal room. Every login replaces the client state that is saved there, and erasing may
+	// rewrite the whole partition.
 	eraseClientStateFactor = 360
 )
 
@@ -31,8 +32,9 @@ type eraseState struct {
 	running  bool
 }
 
-// newEraseState returns the erase state of a newly acquired partition. Only a handover tells how long deleted text
-// has been waiting. Without one, the state assumes the worst: erasure becomes overdue after eraseQuiet.
+// newEraseState returns the erase state of a newly acquired partition. Only the previous owner's handover tells how
+// long deleted text has been waiting. Until readHandover applies it, the state assumes that such text exists and has
+// waited almost eraseAfter, so that it is erased after eraseQuiet even if the partition is busy.
 func newEraseState(now time.Time) eraseState {
 	return eraseState{since: now.Add(eraseQuiet - eraseAfter), storedAt: now}
 }

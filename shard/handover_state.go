@@ -10,22 +10,25 @@ import (
 
 const (
 	maxHandover = 256 << 10 // size limit in bytes of the handover in an owner record
-	maxTails    = 64 << 10  // limit in bytes on rooms' newest records, before encoding
+	maxTails    = 64 << 10  // limit in bytes on the records in handover.Ends, before encoding
 )
 
-// handover is the state that a partition's owner passes to its successor in the owner record: the present users, the
-// age of unerased text, and the newest records of occupied rooms. The successor need not read those records if the
-// log still ends with them. Their text is omitted, because it may be deleted later.
+// handover is the state that a partition's owner passes to the next owner, inside the partition's owner record in
+// storage. It holds the users who are present, the age of deleted text that is not erased yet, and the newest records
+// of the rooms that have connected users. The next owner need not read those records if the log still ends with them.
+// Their text is omitted, because a message may be deleted later and must not survive in the owner record.
 //
 // The two owners' clocks may differ, so all times are interpreted relative to the time of writing, which is Deadline
 // minus moveGrace.
 type handover struct {
-	Deadline int64                            `json:"deadline"`           // Unix milliseconds until which the users in Rooms count as present
-	Rooms    map[string][]string              `json:"rooms"`              // connected users, by room
-	Away     map[string]map[string]int64      `json:"away,omitempty"`     // deadlines of disconnected users who still count as present, by room
-	Silent   int64                            `json:"silent,omitempty"`   // until this time, users missing from Rooms and Away may also be present
-	Unerased int64                            `json:"unerased,omitempty"` // when the oldest unerased text was deleted; 0 if there is none, or the writer is an older version
-	Ends     map[string][]room.HandoverRecord `json:"tails,omitempty"`    // newest records by room; the first release reads "ends" instead, which includes text
+	Deadline int64                       `json:"deadline"`           // Unix milliseconds until which the users in Rooms count as present
+	Rooms    map[string][]string         `json:"rooms"`              // connected users, by room
+	Away     map[string]map[string]int64 `json:"away,omitempty"`     // deadlines of disconnected users who still count as present, by room
+	Silent   int64                       `json:"silent,omitempty"`   // until this time, users missing from Rooms and Away may also be present
+	Unerased int64                       `json:"unerased,omitempty"` // when the oldest unerased text was deleted; 0 if there is none, or the writer is an older version
+	// Ends holds each room's newest records. Its JSON key is not "ends", because shards of the first release read that
+	// key and expect records with text.
+	Ends map[string][]room.HandoverRecord `json:"tails,omitempty"`
 }
 
 // writeHandover encodes the handover of a paused partition, omitting what does not fit. The caller holds mu.
@@ -34,7 +37,9 @@ func (p *partition) writeHandover(now time.Time) []byte {
 		Deadline: now.Add(moveGrace).UnixMilli(),
 		Rooms:    map[string][]string{}, Away: map[string]map[string]int64{}, Ends: map[string][]room.HandoverRecord{},
 	}
-	at := func(t time.Time) int64 { return now.Add(t.Sub(now)).UnixMilli() } // correct even if the wall clock has jumped since t
+	// at converts t to Unix milliseconds by way of the monotonic clock, so the result is correct even if the wall clock
+	// has jumped since t was taken.
+	at := func(t time.Time) int64 { return now.Add(t.Sub(now)).UnixMilli() }
 	if !p.absences.unknownUntil.IsZero() {
 		h.Silent = at(p.absences.unknownUntil)
 	}
@@ -70,10 +75,11 @@ func (p *partition) writeHandover(now time.Time) []byte {
 	}
 	b, _ := json.Marshal(h)
 	if len(b) > maxHandover {
-		h.Ends = nil // Drop the newest records first: the log has them too, but only this shard knows who is present.
+		// Omit the rooms' newest records first: the log has them too, but only this shard knows who is present.
+		h.Ends = nil
 		b, _ = json.Marshal(h)
 	}
-	if len(b) > maxHandover { // The next owner learns the presence as users rejoin.
+	if len(b) > maxHandover { // Omit the users too. The next owner learns who is present as they rejoin.
 		b, _ = json.Marshal(handover{Deadline: h.Deadline, Silent: h.Deadline, Unerased: h.Unerased})
 	}
 	return b
@@ -92,7 +98,9 @@ func (p *partition) readHandover(b []byte, now time.Time) {
 		p.erase.since = now.Add(time.Duration(h.Unerased-written) * time.Millisecond)
 	}
 	if now.UnixMilli()-written > grace+comms.ClockSkew.Milliseconds() {
-		written = now.UnixMilli() // Too old to be clock skew, so the deadlines have passed.
+		// Clock skew cannot explain the handover's age, so it really is old. Measuring from now makes all its deadlines
+		// lie in the past.
+		written = now.UnixMilli()
 	}
 	until := func(deadline int64) time.Time {
 		return now.Add(time.Duration(min(deadline-written, grace)) * time.Millisecond)

@@ -49,15 +49,17 @@ func (p *partition) readHistory(ctx context.Context, c comms.History, room roomH
 	if err != nil {
 		return nil, storageError(err, c.Room)
 	}
-	newer := func(r roomlog.Record) bool { return r.Seq > head } // The user may have been banned since head was read.
+	// Access was checked when head was read. The user may have been banned since then, so later records are left out.
+	newer := func(r roomlog.Record) bool { return r.Seq > head }
 	records = slices.DeleteFunc(records, newer)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return &historyPage{c, head, room.info.First, p.epoch, p.server.opts.Accounts, records}, nil
 }
 
-// isRedundantReaction reports whether record i is a reaction that a message on the same page already includes. The
-// last record is never redundant, because it carries the count of the records skipped before it.
+// isRedundantReaction reports whether record i is a reaction to a message on the same page, whose record already
+// includes the reaction. Brief pages omit such records, and the next record counts them in its Skipped field. The
+// page's last record is therefore never redundant.
 func (h *historyPage) isRedundantReaction(i int) bool {
 	to, reacts := h.records[i].Reaction()
 	return reacts && to.Seq >= h.records[0].Seq && i < len(h.records)-1

@@ -74,7 +74,7 @@ func (req request) replyWithLogPage(p *partition, name string, read func() (logP
 	case err != nil:
 	case r != nil:
 		err = r.Facts().Allowed(&req.actor.Person, room.ActHistory)
-	case p.ended: // The next owner may have changed messages.
+	case p.ended: // The partition has moved, and this shard cannot see edits made by the new owner.
 		err = storageError(roomlog.ErrFenced, name)
 	}
 	if err != nil {
@@ -89,8 +89,9 @@ func (req request) replyWithLogPage(p *partition, name string, read func() (logP
 	return nil
 }
 
-// awaitPageTurn waits until a router has read most of its pending output, so that pages for many relayed clients
-// cannot overflow the connection. The caller must call the returned function once the page is queued.
+// awaitPageTurn lets one history or search response at a time be queued for a router, and only once the router has
+// read most of its pending output. Otherwise the pages of many relayed clients could overflow the connection's output
+// buffer. The caller must call the returned function once the page is queued. For other sessions it does nothing.
 func (s *session) awaitPageTurn() (queued func()) {
 	if s.role != comms.AsRouter {
 		return func() {}

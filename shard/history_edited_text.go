@@ -10,8 +10,8 @@ import (
 // maxEditTextBytes is the approximate limit on the text that is added to one page's edit records.
 const maxEditTextBytes = 64 << 10
 
-// readRecord reads one record of a room. It returns nil if the record is missing, where Log.Read would return the
-// next one.
+// readRecord reads the record of a room with the given sequence. It returns nil if that record is missing, unlike
+// Log.Read, which would return the next record.
 func (p *partition) readRecord(ctx context.Context, name string, seq uint64) (*roomlog.Record, error) {
 	found, err := p.server.opts.Log.Read(ctx, p.id, name, seq, 1, 1)
 	if err != nil || len(found) == 0 || found[0].Seq != seq {

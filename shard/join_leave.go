@@ -72,8 +72,9 @@ func (p *partition) findResumePoint(s *session, c comms.JoinRoom, first uint64) 
 	if err != nil || epoch == c.After.Epoch {
 		return c.After.Seq, false, err
 	}
-	// Epochs never decrease with the sequence. Search for the first record whose epoch is newer than the client's; a
-	// missing record counts as newer.
+	// The log has lost records that the client saw, and their sequences may have been reused under a newer epoch.
+	// Epochs never decrease as the sequence grows, so a binary search finds the first record whose epoch is newer
+	// than the client's. A missing record counts as newer.
 	first = max(first, 1)
 	shared := sort.Search(int(c.After.Seq-first), func(i int) bool {
 		if err == nil { // After an error, finish the search without further reads.
@@ -97,13 +98,16 @@ func (req request) joinLocked(p *partition, r *openRoom, c comms.JoinRoom, from 
 		return
 	}
 	s.mu.Lock()
-	if s.joined == nil { // The router has disconnected.
+	// The session has ended. This happens only for routers, whose joins run outside the reader goroutine.
+	if s.joined == nil {
 		s.mu.Unlock()
 		return
 	}
 	full := len(s.joined) >= maxJoined && !req.actor.Router
 	if !full {
-		s.joined[r.Name()] = p // Unlike c.Room, r.Name() retains no extra memory.
+		// The key is r.Name() rather than the equal c.Room, so that the map shares the room's string and does not keep
+		// the command's memory alive.
+		s.joined[r.Name()] = p
 	}
 	s.mu.Unlock()
 	if full {
@@ -133,7 +137,10 @@ func (req request) joinLocked(p *partition, r *openRoom, c comms.JoinRoom, from 
 		after = min(from.after, head.Seq)
 	}
 	if from.historyLost {
-		if after < c.After.Seq && !req.actor.Router { // A router needs no such mark: it reads the HistoryCut before its clients join.
+		// Tell the room that this client has seen records that were lost, so that it does not trust the sequences in
+		// the client's resent messages. A router does not need this, because it reads the HistoryCut event before its
+		// clients join.
+		if after < c.After.Seq && !req.actor.Router {
 			r.MarkLostAfter(&s.actor.Person, after)
 		}
 		*events = comms.AppendEvent(*events, comms.HistoryCut{Room: c.Room, At: after})
@@ -184,7 +191,9 @@ func (req request) leave(c comms.LeaveRoom) {
 		s.forgetRoom(c.Room, p)
 		s.out.Detach(r.ring, appendReply(nil, comms.RoomLeft{Room: c.Room}, req.tag))
 	case !r.DisconnectedUsers()[user].IsZero():
-		if !c.Back { // The user still counts as present after a move or a lost connection.
+		// The user is not connected to the room, but still counts as present after a move or a lost connection. End
+		// that now, unless the client intends to come back.
+		if !c.Back {
 			r.Gone(user)
 		}
 		req.reply(comms.RoomLeft{Room: c.Room})

@@ -7,7 +7,8 @@ import (
 	"positivity-exchange/shard/room"
 )
 
-// listInvitations responds with the invitations of all users. It requires the cluster secret.
+// listInvitations responds with the invitations to register an account that any user has created. It requires the
+// cluster secret.
 func (req request) listInvitations(comms.ListInvitations) {
 	s := req.session
 	if s.role != comms.AsOperator {

@@ -65,9 +65,9 @@ func (req request) hello(c comms.Command) (reason string) {
 	return ""
 }
 
-// authenticate sets the session's user, role and key. It rejects a client that uses another user's name.
-// Server.closeUnauthorizedSessions and closeStaleSecretSessions take the same lock, so they cannot miss a session that
-// was admitted with outdated accounts or secrets.
+// authenticate sets the session's user, role and key. It rejects a client that uses another user's name. It holds
+// Server.open.mu, which closeUnauthorizedSessions and closeStaleSecretSessions also take, so those cannot miss a
+// session that is being admitted with outdated accounts or secrets.
 func (s *session) authenticate(role string, h comms.Hello) error {
 	s.server.open.mu.Lock()
 	defer s.server.open.mu.Unlock()

@@ -22,8 +22,8 @@ type openRoom struct {
 	subscribers map[*session]bool // sessions that receive the room's events; all values are true
 }
 
-// newRoom creates an open room from its stored head, its newest records, and the record that room.ClientStateSeq refers to,
-// if any.
+// newRoom creates an open room from its stored metadata (head) and its newest records (tail). clientState is the
+// record that holds the saved client state of a personal room, or nil; see room.ClientStateSeq.
 func newRoom(p *partition, name string, head roomHead, tail []*room.Message, clientState *roomlog.Record) *openRoom {
 	past := room.InitialState{Head: head.at, Info: head.info, Tail: tail, ClientState: clientState, Away: p.absences.until[name]}
 	delete(p.absences.until, name)
@@ -88,8 +88,8 @@ func (r *openRoom) removeWithError(a *actor, reason comms.Error) {
 	a.send(reason)
 }
 
-// evict removes an actor that has lost access to the room. The client tries to rejoin, and learns the specific reason
-// from that error.
+// evict removes an actor that has lost access to the room. The error that it sends is generic. The client then tries
+// to rejoin, and the rejection of that join gives the specific reason.
 func (r *openRoom) evict(a *actor) {
 	r.removeWithError(a, comms.Error{Code: comms.CodeReplaced, Message: "you may not be in this room any more"})
 	r.Gone(a.User) // Skip the reconnect grace period.
@@ -126,8 +126,9 @@ func (r *openRoom) discardDeletedText(now time.Time) {
 	}
 }
 
-// roomLimits returns the limits for all rooms. A cluster still in the format of the first release has only the limits
-// that an operator set explicitly, because that release's clients expect the name of every user who joins.
+// roomLimits returns the limits for all rooms. While storage is still in the format of the first release, only the
+// limits that an operator set explicitly apply. The defaults would stop listing users by name in large rooms, and
+// that release's clients expect the name of every user who joins.
 func (s *Server) roomLimits() room.Limits {
 	if s.opts.Accounts.Enabled() {
 		return s.opts.Limits

@@ -32,7 +32,9 @@ func (r *ownershipHooks) Announce(partition int, to membership.Member) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.releaseThrottled(time.Now(), true) // The senders may have disconnected, and would not resend.
+	// Queue all messages that the rate limit has delayed, so that they are stored before the move. Their senders may
+	// have disconnected, and would then not resend them to the next owner.
+	p.releaseThrottled(time.Now(), true)
 	moving := map[*session][]string{}
 	for name, room := range p.rooms {
 		for sess := range room.subscribers {
@@ -53,7 +55,8 @@ func (r *ownershipHooks) Stop(ctx context.Context, partition int) ([]byte, error
 	if p == nil {
 		return nil, nil // The partition was not used since the shard acquired it.
 	}
-	// Opening the partition may create rooms, which must not happen after its release.
+	// The load lock keeps createFileRooms from running, because it must not append to the log once the partition is
+	// released.
 	if err := p.loadLock.acquire(ctx); err != nil {
 		return nil, err
 	}

@@ -54,8 +54,8 @@ func (r *loadLock) release() { <-r.slot }
 // errLoadTimeout means that other commands have held the load lock for too long.
 var errLoadTimeout = fmt.Errorf("%w: others wait for it", roomlog.ErrRefused)
 
-// acquireWithin is acquire with a timeout. During a storage outage each load takes seconds to fail, and a waiting
-// session handles no other commands.
+// acquireWithin is acquire with a timeout. The timeout matters during a storage outage, when each load takes seconds
+// to fail and a session that waits for the lock handles no other commands.
 func (r *loadLock) acquireWithin(ctx context.Context, wait time.Duration) error {
 	waiting, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
@@ -65,8 +65,8 @@ func (r *loadLock) acquireWithin(ctx context.Context, wait time.Duration) error 
 	return cmp.Or(ctx.Err(), errLoadTimeout)
 }
 
-// createFileRooms creates the rooms from the configured rooms file that the log lacks. It does so once each time the
-// partition is opened.
+// createFileRooms stores those of the partition's preconfigured rooms (Options.Rooms, from the rooms file) that the
+// log lacks. It does so once each time the partition is opened.
 func (p *partition) createFileRooms(ctx context.Context) error {
 	if p.loadLock.fileRoomsMade.Load() {
 		return nil
@@ -121,15 +121,18 @@ func (p *partition) openRoom(ctx context.Context, name string) (*openRoom, error
 
 // readRoom loads a room from the log, unless another goroutine has already done so.
 //
-// Prefetched state is still valid here. Only open rooms receive records, and if the partition has a new owner, the
-// log rejects this shard's appends.
+// It can trust p.prefetched, although that was filled earlier: this shard stores records only in open rooms, so it
+// has not changed the room since. If another shard has taken the partition and changed the room, the log rejects this
+// shard's appends.
 func (p *partition) readRoom(ctx context.Context, name string) error {
 	if err := p.loadLock.acquireWithin(ctx, p.server.timing.commandTimeout); err != nil {
 		return err
 	}
 	defer p.loadLock.release()
 	p.mu.Lock()
-	decided := p.ended || p.rooms[name] != nil // Either may have happened during the wait for the load lock.
+	// While this goroutine waited for the load lock, the shard may have lost the partition, or another goroutine may
+	// have loaded the room.
+	decided := p.ended || p.rooms[name] != nil
 	head, known := p.prefetched.heads[name]
 	tail := room.MessagesFromHandover(name, p.prefetched.tails[name])
 	p.mu.Unlock()

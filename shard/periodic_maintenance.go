@@ -23,8 +23,9 @@ const (
 	maintainInterval = 250 * time.Millisecond
 	// idleInterval is the time between maintenance rounds while no room is open.
 	idleInterval = time.Second
-	// quietInterval is the time between maintenance rounds for a partition that has been inactive for quietAfter.
-	// Without it, thousands of idle users would cost more than the active ones.
+	// quietInterval is the time between maintenance rounds for a partition that has been inactive for quietAfter. At
+	// the normal interval, maintaining the rooms of thousands of idle users would cost more than serving the active
+	// users.
 	quietInterval = 2 * time.Second
 	quietAfter    = moveGrace + time.Second // must exceed the time for which disconnected users still count as present
 	// trimInterval is how often rooms release memory. An inactive room keeps its event buffer, up to a megabyte, and
@@ -83,7 +84,9 @@ func (p *partition) maintain(now time.Time) (rings []*fanout.Ring) {
 	p.maintainedAt = now
 	p.releaseThrottled(now, false)
 	if !p.server.manager.Fresh(p.id, p.epoch) {
-		return nil // Another shard may own the partition, and departed users may be present there.
+		// The shard's ownership is not confirmed, so another shard may own the partition. Users who seem to have left
+		// may be connected there, and must not be announced as gone.
+		return nil
 	}
 	p.eraseIfDue(now)
 	p.expireIfDue(now)
@@ -144,7 +147,7 @@ func (p *partition) expirePrefetched(now time.Time) {
 		clear(p.prefetched.heads)
 	}
 	for name := range p.prefetched.tails {
-		if p.absences.until[name] == nil { // No user is expected to return.
+		if p.absences.until[name] == nil { // None of the room's users is expected to reconnect.
 			delete(p.prefetched.tails, name)
 		}
 	}

@@ -8,8 +8,9 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// invite stores an invitation in a user's personal room. An invitation is the only entry that other users can store
-// there. The response is always the same, so that senders cannot tell whether they are ignored.
+// invite stores an invitation to a private room in the invited user's personal room. An invitation is the only entry
+// that other users can store there. The response is the same whether or not the invitation is stored, so that senders
+// cannot tell whether the invited user ignores them.
 func (req request) invite(c comms.SetFact) {
 	a, invited := req.actor, comms.RoomPeople(c.Room)[0]
 	name, isInvitation := strings.CutPrefix(c.Key, comms.FactInvited)

@@ -31,13 +31,16 @@ func (p *partition) finishBatch(rings []*fanout.Ring, stored []bool, err error) 
 			r.touch(now)
 			rings = append(rings, r.ring)
 		}
-		if n > 0 && !errors.Is(err, roomlog.ErrFenced) { // Fenced records are resent to the new owner.
+		// ErrFenced means that the partition has a new owner. Clients resend the records there, so they do not count as
+		// rejected.
+		if n > 0 && !errors.Is(err, roomlog.ErrFenced) {
 			r.countRejected(p.commits.endedAt, n)
 		}
 		at = end
 	}
-	// A replaced owner's append may fail with other errors too, for example if the process was suspended and lost its
-	// storage connection. The exception is a partition that this shard ended itself after data loss.
+	// If another shard has taken the partition, the append may fail with errors other than ErrFenced, for example if
+	// this process was suspended and lost its storage connection. Any failure in an ended partition is therefore
+	// reported as fenced, unless this shard ended the partition itself in order to reacquire it after data loss.
 	if errors.Is(err, roomlog.ErrFenced) || err != nil && stored == nil && p.ended && !p.appends.reacquiring.Load() {
 		p.reportFenced(p.epoch, at)
 	}
@@ -53,7 +56,9 @@ func (p *partition) applyEffects(r *openRoom) {
 		switch effect.Type {
 		case room.Rejected:
 			p.reject(effect, r.Name())
-		case room.Duplicate: // Only the sender's reader goroutine gets here. Holding mu orders the reply before any later edit.
+		case room.Duplicate:
+			// This effect occurs only on the sender's reader goroutine, which flushes the queued response later.
+			// Queuing it with mu held ensures that it precedes the event of any later edit of the message.
 			actorOf(effect.To).session.out.Queue(room.AppendRecord(nil, effect.Record, p.server.opts.Accounts))
 		case room.Answered:
 			effect.Change.Answer(clientError(effect.Err, r.Name()))
@@ -62,7 +67,9 @@ func (p *partition) applyEffects(r *openRoom) {
 		case room.Changed:
 			p.updatePendingReads(r.Name(), effect.Messages)
 			r.discardDeletedText(time.Now())
-		case room.Reacted: // Subscribers get the reaction after the message, so the buffered events stay valid.
+		case room.Reacted:
+			// Unlike an edit, a reaction leaves the event buffer valid: subscribers get the buffered message first and
+			// the reaction afterwards.
 			p.updatePendingReads(r.Name(), effect.Messages)
 		case room.Listed:
 			p.server.roomsChanged(p.id)
@@ -74,7 +81,9 @@ func (p *partition) applyEffects(r *openRoom) {
 			r.evict(actorOf(effect.To))
 		}
 		if effect.Bytes != 0 {
-			actorOf(effect.To).session.uncommitted.add(effect.Bytes) // Do this last, so that a waiting session finds its response.
+			// Reduce the count of uncommitted bytes last. That may wake the session, which expects the response to be
+			// queued already.
+			actorOf(effect.To).session.uncommitted.add(effect.Bytes)
 		}
 	}
 	clear(p.effects)

@@ -16,11 +16,12 @@ import (
 // user is active, and posts the notification. See package push.
 
 const (
-	// recheckTimeout bounds the storage reads before a push notification is posted.
+	// recheckTimeout bounds the storage reads with which revalidatePushes checks a push notification before it is
+	// posted.
 	recheckTimeout = 10 * time.Second
-	// recheckRetryDelay is how long a push notification waits after those reads have failed.
+	// recheckRetryDelay is how long a push notification waits for another attempt after revalidatePushes has failed.
 	recheckRetryDelay = 10 * time.Second
-	// probePush names delivery failures of push notifications on the shard's health.Registry.
+	// probePush is the name under which the shard reports undelivered push notifications to its health.Registry.
 	probePush = "push"
 )
 
@@ -66,7 +67,8 @@ func (s *Server) sendPushRequest(call comms.Call) {
 // serves.
 func (req request) handlePushRequest(c comms.Call) {
 	s, personalRoom := req.session.server, comms.PersonalRoom(c.User)
-	s.wg.Go(func() { // The node's other commands must not wait for storage.
+	// Opening the room may wait for storage, which must not delay the other commands on the sending shard's connection.
+	s.wg.Go(func() {
 		p, err := s.acquirePartition(s.ctx, membership.Partition(personalRoom))
 		var r *openRoom
 		if err == nil {
@@ -99,7 +101,8 @@ func (p *partition) pushQueue(user string) *push.Queue {
 	return p.pushQueues[user]
 }
 
-// recordUserActive records that a client has reported what its user is reading. The caller holds mu.
+// recordUserActive records that the user is active in a client, which cancels the user's pending push notifications.
+// The caller holds mu.
 func (p *partition) recordUserActive(user string) {
 	if p.server.opts.Accounts.PushTarget(user).URL != "" {
 		p.pushQueue(user).MarkActive(time.Now())
@@ -144,7 +147,8 @@ func (p *partition) deliverPush(user string, pending []comms.Call) {
 	})
 }
 
-// postNotification posts a notification. It returns why that failed, or "", and when to retry, or zero.
+// postNotification posts a notification to a user's push server. failure describes why that failed, and is empty on
+// success. retryAt is when to try again, or zero if there should be no retry.
 func (s *Server) postNotification(to comms.Phone, notice string) (failure string, retryAt time.Time) {
 	err := s.opts.Push.Post(s.ctx, to.URL, notice)
 	s.outages.push.Observe(err)
@@ -154,7 +158,8 @@ func (s *Server) postNotification(to comms.Phone, notice string) (failure string
 	return "", time.Time{}
 }
 
-// updatePushQueue calls update with mu held. If the partition has moved, it forwards the result to the new owner.
+// updatePushQueue calls update on the user's push queue with mu held. If the partition has moved, it then forwards
+// the queue's contents to the new owner.
 func (p *partition) updatePushQueue(user string, update func(*push.Queue)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -173,15 +178,17 @@ func (p *partition) recordPushResult(user, failure string) {
 	}
 }
 
-// repeatPushFailure queues the user's last push failure, if any, in a personal room whose clients have changed: the
-// user was probably offline when it happened. The caller holds mu, and wakes the event buffer.
+// repeatPushFailure adds the user's last push failure, if any, to the event buffer of the user's personal room again.
+// It is called when the set of the user's connected clients has changed, because the user was probably offline when
+// the failure happened. The caller holds mu, and must call r.ring.Wake afterwards.
 func (p *partition) repeatPushFailure(r *openRoom) {
 	if pending := p.pushQueues[comms.RoomPeople(r.Name())[0]]; pending != nil && pending.Failure() != "" {
 		r.ring.Notice(pushResultEvent(r.Name(), pending.Failure()))
 	}
 }
 
-// pushResultEvent encodes the event that reports a push failure, or its end, in a personal room.
+// pushResultEvent encodes the event that tells the clients in a personal room why push notifications fail. An empty
+// failure tells them that notifications work again.
 func pushResultEvent(room, failure string) []byte {
 	return comms.AppendEvent(nil, comms.FactTold{Room: room, Key: comms.FactPushFailure, Value: failure})
 }

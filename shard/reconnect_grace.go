@@ -16,7 +16,7 @@ const (
 // room tracks such users itself. The partition's mu guards all fields.
 type disconnectedUsers struct {
 	until        map[string]map[string]time.Time // until when a user counts as present, by room and user
-	unknownUntil time.Time                       // after a crash, presence is incomplete until this time; otherwise zero
+	unknownUntil time.Time                       // after the previous owner crashed, unlisted users may be present until this time; otherwise zero
 }
 
 // add makes a user count as present in a room until the given time.

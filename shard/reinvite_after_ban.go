@@ -12,7 +12,8 @@ import (
 // A client forgets a private room from which its user is banned, and the name of such a room cannot be guessed. When
 // the ban ends, the room's shard therefore invites the user again.
 
-// reinvite invites the user whose ban a record has lifted, in the name of the record's author. The caller holds p.mu.
+// reinvite invites a user back to a private room. lifted is the record that ended the user's ban, and its author
+// appears as the sender of the invitation. The caller holds p.mu.
 func (p *partition) reinvite(lifted *roomlog.Record) {
 	s := p.server
 	if s.opts.Reinvite == nil {
@@ -28,7 +29,8 @@ func (p *partition) reinvite(lifted *roomlog.Record) {
 	})
 }
 
-// dispatchSetFact handles the command SetFact, which other shards send only to reinvite a user.
+// dispatchSetFact handles the command SetFact. Another shard sends that command only to invite a user again after a
+// ban, which storeReinvitation handles. All other uses go to setFact.
 func (req request) dispatchSetFact(c comms.SetFact) {
 	if req.session.role == comms.AsMember && comms.IsPersonal(c.Room) && strings.HasPrefix(c.Key, comms.FactInvited) {
 		req.session.server.wg.Go(func() { req.storeReinvitation(c) }) // The sending shard's other commands must not wait for storage.
@@ -48,7 +50,8 @@ func (req request) storeReinvitation(c comms.SetFact) {
 	r, err := p.openRoom(s.ctx, c.Room)
 	if err != nil {
 		if err = storageError(err, c.Room); comms.AsError(err).Code == comms.CodeNoRoom {
-			err = nil // The user has never used a client that follows invitations.
+			// The personal room does not exist, so the user has never used a client that would act on the invitation.
+			err = nil
 		}
 		req.replyToChange(err, c.Room)
 		return

@@ -67,8 +67,9 @@ func (a *actor) send(e comms.Event) {
 // reject tells the actor that the message with the given ID was not stored.
 func (a *actor) reject(err error, room, id string) { a.send(errorEvent(err, room, id)) }
 
-// appendReply appends an event with a command's tag, which may be empty. It differs from comms.AppendAnswer only in
-// that an Error carries the tag in its own Tag field, which keeps its encoding stable.
+// appendReply encodes an event together with the request ID (tag) of the command that it answers, and appends it to
+// dst. The tag may be empty. It differs from comms.AppendAnswer only for a comms.Error, which has a Tag field of its
+// own. Setting that field keeps the wire encoding of errors unchanged.
 func appendReply(dst []byte, e comms.Event, tag string) []byte {
 	if refused, is := e.(comms.Error); is && tag != "" {
 		refused.Tag = tag
@@ -88,4 +89,4 @@ func borrowBuffer() *[]byte {
 	return b
 }
 
-const goodbyeGrace = 2 * time.Second // how long a closing peer has to read its last events
+const goodbyeGrace = 2 * time.Second // how long a peer has to read its last events when the shard closes the connection

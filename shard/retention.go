@@ -18,7 +18,7 @@ import (
 
 const (
 	retentionScans      = 10              // how many times a room is scanned per retention period
-	retentionFirstDelay = 3 * time.Second // delay after opening a partition, whose first commands are urgent
+	retentionFirstDelay = 3 * time.Second // delay of the first scan, so that the commands waiting for a newly opened partition go first
 	retentionInterval   = time.Hour       // longest time between scans
 )
 
@@ -50,7 +50,9 @@ func (p *partition) expireIfDue(now time.Time) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		p.retention.running = false
-		if next := time.Now().Add(pause); next.Before(p.retention.next) { // A changed retention period may have requested an earlier scan.
+		// Do not postpone p.retention.next: a change of a retention period during this scan resets it to request
+		// another scan.
+		if next := time.Now().Add(pause); next.Before(p.retention.next) {
 			p.retention.next = next
 		}
 	})
@@ -77,7 +79,7 @@ func (p *partition) expireRooms(ctx context.Context, epoch uint64) (pause time.D
 // retentionPeriod returns a room's retention period, or 0 if it keeps messages forever.
 func (s *Server) retentionPeriod(info roomlog.RoomInfo) time.Duration {
 	facts := room.StoredFacts(info.Name, info)
-	if facts.Closed() { // Its text is already deleted.
+	if facts.Closed() { // A closed room's text is already deleted.
 		return 0
 	}
 	return facts.Retention(s.roomLimits())
@@ -98,7 +100,7 @@ type expiryScan struct {
 	oldestSeq    uint64 // sequence of the oldest stored record
 	cutoffMillis int64  // records dated before this time have expired, in Unix milliseconds
 	description  string
-	topic        roomlog.Record // newest record seen that set the current topic
+	topic        roomlog.Record // the newest record scanned so far that set the room's current topic
 }
 
 // isOld reports whether a record has expired by its own date. It also remembers the record if it set the room's
@@ -110,8 +112,8 @@ func (e *expiryScan) isOld(r *roomlog.Record) bool {
 	return r.Time < e.cutoffMillis
 }
 
-// topicAuthorNote returns the record that preserves the author of the room's topic, if removing the records before first
-// would lose it.
+// topicAuthorNote returns a record to append that preserves who set the room's topic, if the original topic record
+// comes before the sequence first and is therefore about to be removed. Otherwise it returns nil.
 func (e *expiryScan) topicAuthorNote(first uint64) []roomlog.Record {
 	if e.topic.Content == "" || e.topic.Seq >= first {
 		return nil
@@ -123,7 +125,8 @@ func (e *expiryScan) topicAuthorNote(first uint64) []roomlog.Record {
 // cannot be trusted. The caller holds eraseSlot.
 func (s *Server) beginExpiry(ctx context.Context, partition int, info roomlog.RoomInfo, period time.Duration) (*expiryScan, error) {
 	now := time.Now()
-	if s.clock.began.IsZero() { // Detect jumps that happened before the first scan.
+	// Use the Server's start time as the first reading, so that clock jumps before the first scan are detected too.
+	if s.clock.began.IsZero() {
 		s.clock.observe(s.began.Round(0), 0)
 	}
 	if s.clock.observe(now.Round(0), now.Sub(s.began)); !s.clock.isSettled(period) {
@@ -134,8 +137,11 @@ func (s *Server) beginExpiry(ctx context.Context, partition int, info roomlog.Ro
 		return nil, err
 	}
 	e := &expiryScan{oldestSeq: oldest[0].Seq, cutoffMillis: now.Add(-period).UnixMilli(), description: info.Description}
-	isReclaimed := e.oldestSeq > max(info.First, 1)                                           // Old records were freed, but the room's new first sequence is not stored yet.
-	mayExpire := len(oldest) > 1 && (e.isOld(&oldest[0]) || oldest[0].Time > now.UnixMilli()) // The newest record always stays.
+	// reclaimExpiredSpace frees old records without storing the room's new first sequence, which is left to this scan.
+	isReclaimed := e.oldestSeq > max(info.First, 1)
+	// A room's newest record is never removed, so at least two are needed. If the oldest is dated in the future, the
+	// records after it decide.
+	mayExpire := len(oldest) > 1 && (e.isOld(&oldest[0]) || oldest[0].Time > now.UnixMilli())
 	if !isReclaimed && !mayExpire {
 		return nil, nil
 	}
@@ -155,7 +161,8 @@ func (p *partition) expireRoom(ctx context.Context, epoch uint64, info roomlog.R
 	if err != nil {
 		return err
 	}
-	read := p.beginRead(info.Name) // Keep the room open, so that it is not reloaded with its old first sequence.
+	// A pending read keeps the room open, so that it is not closed and then reloaded with its old first sequence.
+	read := p.beginRead(info.Name)
 	head := r.Head().Seq
 	p.mu.Unlock()
 	first, err := p.findFirstRetained(ctx, info.Name, e.oldestSeq, head, e.isOld)
@@ -165,7 +172,9 @@ func (p *partition) expireRoom(ctx context.Context, epoch uint64, info roomlog.R
 	if err != nil || first <= max(info.First, 1) || r.retentionPeriod() != period { // If the period has changed, the next scan applies it.
 		return err
 	}
-	r.RemoveBefore(first) // Do this before deleting from the log: readers check the first sequence when a record is missing.
+	// Update the room before deleting from the log. Code that finds a record missing from the log compares its sequence
+	// with the room's first sequence to tell whether it has expired.
+	r.RemoveBefore(first)
 	p.mu.Unlock()
 	err = p.removeRecordsBefore(ctx, epoch, info.Name, first, e.topicAuthorNote(first))
 	p.mu.Lock()
@@ -173,8 +182,9 @@ func (p *partition) expireRoom(ctx context.Context, epoch uint64, info roomlog.R
 	return err
 }
 
-// removeRecordsBefore removes a room's records before first, and stores note unless that is empty. If the log is full,
-// the note can be stored only after the removal.
+// removeRecordsBefore removes a room's records before the sequence first. It also appends note, the result of
+// topicAuthorNote, unless that is empty. The note is stored before the removal if possible, and afterwards if the log
+// is too full.
 func (p *partition) removeRecordsBefore(ctx context.Context, epoch uint64, room string, first uint64, note []roomlog.Record) error {
 	log := p.server.opts.Log
 	isNoted := len(note) == 0 || roomlog.AllowCuts(ctx, log, room) == nil && log.Append(ctx, p.id, epoch, note) == nil
@@ -189,9 +199,10 @@ func (p *partition) findFirstRetained(ctx context.Context, room string, from, ne
 	return firstRetained(roomlog.EachRecord(ctx, p.server.opts.Log, p.id, room, from), from, newest, isOld)
 }
 
-// firstRetained returns the first sequence between from and newest that retention keeps. It reads all records before that
-// one, because a clock that was behind makes records look older than their predecessors. A record dated in the future
-// has no known age: it expires with the next record that does.
+// firstRetained returns the first sequence between from and newest that retention keeps. It checks the records one by
+// one rather than by binary search, because their dates need not be in order: a clock that was behind makes records
+// look older than their predecessors. A record dated in the future has no known age, so it is removed only if the
+// next record with a plausible date has expired.
 func firstRetained(records iter.Seq2[*roomlog.Record, error], from, newest uint64, isOld func(*roomlog.Record) bool) (uint64, error) {
 	for record, err := range records {
 		switch {
@@ -251,8 +262,9 @@ func (s *Server) reclaimExpiredSpace(ctx context.Context, id int, acquireErr err
 }
 
 // hasRecentActivity reports whether the newest record of any room was written by a user within clockTolerance of the
-// wall clock. If not, the clock may be wrong by years. Records by the server do not count, because a wrong clock also
-// expires timed bans, which writes such records. The caller holds eraseSlot.
+// wall clock. If not, the clock may be wrong by years. Records written by the server do not count: a wrong clock
+// makes timed bans expire, and the server would date the resulting records with that same wrong clock. The caller
+// holds eraseSlot.
 func (s *Server) hasRecentActivity(ctx context.Context) (bool, error) {
 	if s.clock.hasRecentRecord() { // Common case: no need to scan.
 		return true, nil

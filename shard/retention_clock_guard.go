@@ -42,7 +42,8 @@ func (c *clockGuard) observeRecord(at time.Time) bool {
 	return true
 }
 
-// hasRecentRecord reports whether the remembered record is still close to the wall clock.
+// hasRecentRecord reports whether the record time that observeRecord last accepted is still within clockTolerance of
+// the wall clock.
 func (c *clockGuard) hasRecentRecord() bool { return c.observeRecord(c.recordAt) }
 
 // lastReading returns the last wall clock time passed to observe.

@@ -52,7 +52,8 @@ func (req request) watchRooms(comms.WatchRooms) {
 	})
 }
 
-// updateAndWake calls fields with mu held, and wakes the reporter's goroutine.
+// updateAndWake calls the given function, which updates the reporter's fields, with mu held. It then wakes the
+// reporter's goroutine.
 func (w *roomReporter) updateAndWake(fields func()) {
 	w.mu.Lock()
 	fields()
@@ -63,13 +64,13 @@ func (w *roomReporter) updateAndWake(fields func()) {
 	}
 }
 
-// dueReport is a partition that has to be reported.
+// dueReport is the state of a partition whose room list still has to be sent to the router.
 type dueReport struct {
 	failures int  // failed attempts to list its rooms
 	reported bool // the router has been told of the failure
 }
 
-// run sends the due reports until the session ends.
+// run sends room lists to the router, whenever they change, until the session ends.
 func (w *roomReporter) run(s *Server) {
 	tableChanged, stop := s.opts.Gossip.Watch()
 	defer stop()
@@ -112,9 +113,12 @@ func (w *roomReporter) collectDue(gossip ownership.Gossip, due map[int]dueReport
 	return w.command
 }
 
-// sendDueRoomLists reports the due partitions. Those that cannot be read stay due, and last is the last such error. A router
-// waits until it has a report for every partition. A partition is therefore reported as failed, once, if it is
-// damaged or keeps failing while heartbeats succeed.
+// sendDueRoomLists sends the room list of each partition in due, and removes the partition from due. Partitions that
+// cannot be read stay in due, and the last such error is returned.
+//
+// A router waits until it has a report for every partition. So that it does not wait forever, it is told once that a
+// partition has failed if the partition is damaged, or if reading it keeps failing although this shard's heartbeats
+// reach storage.
 func (s *Server) sendDueRoomLists(req request, due map[int]dueReport) (last error) {
 	for p, d := range due {
 		err := s.sendRoomList(req, p)

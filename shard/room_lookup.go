@@ -35,7 +35,9 @@ func (a *actor) enterRoom(name string, action room.Action) (p *partition, r *ope
 	if err := a.rejectPrivateRoomOutsider(name, action); err != nil {
 		return nil, nil, head, err
 	}
-	if !s.server.isOpen(name) { // Flush only if loading the room may block, so that responses to many joins share a write.
+	// Flush the queued responses only if loading the room may block. Otherwise keep them queued, so that the responses
+	// to many joins share one write.
+	if !s.server.isOpen(name) {
 		s.out.Flush()
 	}
 	for {
@@ -108,7 +110,8 @@ func (s *Server) acquirePartition(ctx context.Context, id int) (*partition, erro
 	}
 }
 
-// isOpen reports whether a command can enter the room without waiting.
+// isOpen reports whether enterRoom would return without waiting: the room is loaded, its partition is not paused, and
+// the shard's ownership is confirmed.
 func (s *Server) isOpen(room string) bool {
 	p := s.findPartition(membership.Partition(room))
 	if p == nil {

@@ -37,7 +37,9 @@ func (req request) setFact(c comms.SetFact) {
 		return
 	}
 	if room.RequiresAccount(c.Room, fact) {
-		s.server.isRegistered(s.ctx, strings.TrimPrefix(c.Key, comms.FactRole)) // Refresh the accounts now: the permission check cannot do I/O.
+		// isRegistered is called for its side effect: it reloads the accounts if the user is unknown. The later
+		// permission check cannot do I/O.
+		s.server.isRegistered(s.ctx, strings.TrimPrefix(c.Key, comms.FactRole))
 	}
 	var err error
 	if req.audit, err = a.beginAudit(c); err != nil {
@@ -91,7 +93,8 @@ func (req request) listFacts(c comms.ListFacts) {
 	req.reply(comms.RoomFacts{Room: c.Room, Facts: facts, Operators: s.opts.Accounts.Operators(3), Unreachable: s.unreachableOwners(facts)})
 }
 
-// unreachableOwners returns the owners in a room's settings who cannot log in, and so would never read a report.
+// unreachableOwners returns the room owners listed in facts who cannot log in, and so would never read an abuse
+// report sent to them.
 func (s *Server) unreachableOwners(facts []comms.Fact) (users []string) {
 	for _, fact := range facts {
 		if user, isRole := strings.CutPrefix(fact.Key, comms.FactRole); isRole && fact.Value == comms.RoleOwner && !s.opts.Accounts.CanLogIn(user) {

@@ -24,10 +24,11 @@ func (s *session) submitFromReadBuffer(v comms.SendView) {
 	a.submit(rec, v.Again, v.Seen)
 }
 
-// submit queues a message or topic from an actor. Only the session's reader goroutine calls it, which keeps an actor's
-// records in order. In the common case of a joined, open room, it does no I/O and waits only for locks.
+// submit queues a message or topic from an actor. Only the session's reader goroutine calls it, which keeps an
+// actor's records in order. In the common case of a joined, open room, it does no I/O and waits only for locks.
 //
-// again marks a resend. seen is the newest sequence that the client has read without finding the message.
+// again is true if the client has sent the message before. seen is then the newest sequence up to which the client
+// has read the room without finding the message, so only later records can be duplicates.
 func (a *actor) submit(rec roomlog.Record, again bool, seen uint64) {
 	s := a.session
 	if !again {
@@ -60,7 +61,7 @@ func (a *actor) submit(rec roomlog.Record, again bool, seen uint64) {
 		p.mu.Lock()
 		p.endRead(search)
 		switch {
-		case p.ended: // The next owner may have changed the message, so start over.
+		case p.ended: // The partition has moved, and its new owner may have edited the message that was found. Start over.
 		case err != nil:
 			p.mu.Unlock()
 			a.rejectUnqueued(storageError(err, rec.Room), rec, again)
@@ -71,7 +72,7 @@ func (a *actor) submit(rec roomlog.Record, again bool, seen uint64) {
 			p.applyEffects(r)
 			p.mu.Unlock()
 			return
-		case seen+1 < r.First(): // The original may be among the expired records.
+		case seen+1 < r.First(): // The first copy of the resent message may be among the expired records.
 			p.mu.Unlock()
 			a.reject(errTooOld, rec.Room, rec.ID)
 			return
@@ -116,8 +117,8 @@ func (a *actor) lockJoinedRoom(name string) (*partition, *openRoom) {
 }
 
 // enqueue passes a record to the room, which queues it, rejects it, or acknowledges it as a duplicate. If the log
-// must first be searched for a duplicate, enqueue begins a read and returns it. The caller holds p.mu, and enqueue
-// releases it.
+// must first be searched for a duplicate, enqueue returns the result of beginRead, and the caller must search and
+// then call endRead. Otherwise it returns nil. The caller holds p.mu, and enqueue releases it.
 func (p *partition) enqueue(a *actor, r *openRoom, rec roomlog.Record, repeat room.Resend) (search *pendingRead) {
 	defer p.mu.Unlock()
 	verdict := r.Submit(&p.effects, &a.Person, rec, repeat, a.session.idle.lastCommand.Load())
@@ -139,8 +140,9 @@ func (p *partition) enqueue(a *actor, r *openRoom, rec roomlog.Record, repeat ro
 	return nil
 }
 
-// isInOrder reports whether a message passes the room's ordering check. If not, it rejects the message immediately,
-// so that a series of such messages does not wait for the partition one by one.
+// isInOrder reports whether the room would accept a message now, rather than require the client to resend an earlier
+// rejected message first. If not, it rejects the message immediately, so that a series of such messages does not wait
+// for the partition one by one.
 func (a *actor) isInOrder(rec roomlog.Record) bool {
 	p, r := a.lockJoinedRoom(rec.Room)
 	if r == nil {

@@ -7,9 +7,9 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// dedupCache indexes one actor's records in a range of a room's log. A reconnecting client resends many messages.
-// Scanning the log from the start for each of them could take longer than other users take to add as many records,
-// and the client would never catch up.
+// dedupCache indexes one actor's records in a range of a room's log by message ID, in order to detect duplicates. A
+// reconnecting client resends many messages. Without the index, each of them would need its own scan of that range.
+// In a busy room the range could grow faster than the scans finish, and the client would never catch up.
 type dedupCache struct {
 	partition *partition // the room's partition when the log was read
 	room      string
@@ -24,8 +24,8 @@ const maxDedupCache = 10_000
 // errTooOld rejects a resent message whose original may have been stored and has since expired.
 var errTooOld = &comms.Error{Code: comms.CodeBadRange, Message: "it may have been in the room before, and removed by now; say it anew if you still want to"}
 
-// findDuplicateInLog looks for rec's ID among the room's records after seen and up to upTo. It returns nil if there is
-// no such record. Only the reader of the actor's session calls it.
+// findDuplicateInLog looks for rec's ID among the room's records with a sequence after seen and up to upTo. It
+// returns nil if there is no such record. Only the reader goroutine of the actor's session calls it.
 func (a *actor) findDuplicateInLog(ctx context.Context, p *partition, rec roomlog.Record, seen, upTo uint64) (*roomlog.Record, error) {
 	log, known := p.server.opts.Log, a.dedup
 	if known == nil || known.partition != p || known.room != rec.Room || known.after > seen || len(known.seqs) > maxDedupCache {

@@ -34,7 +34,9 @@ const (
 func (s *Server) watchStore(ctx context.Context) {
 	tick := time.NewTicker(inspectInterval)
 	defer tick.Stop()
-	var healthySince time.Time // zero while the health check finds faults, which then explain any failed operations
+	// healthySince is when the health check last began to pass. It is zero while the check finds faults. Failing
+	// operations are not reported separately during that time, because those faults explain them.
+	var healthySince time.Time
 	for {
 		found := s.inspectStore(ctx)
 		s.storeHealth.Store(&found)

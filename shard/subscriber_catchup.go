@@ -35,8 +35,8 @@ func (s catchUpSource) Records(ctx context.Context, after, upTo uint64, maxBytes
 	return out, after, nil
 }
 
-// Snapshot implements fanout.Source. After a crash it returns nil while presence is incomplete; all subscribers get
-// the list later.
+// Snapshot implements fanout.Source. It returns the event that lists the users present in the room. It returns nil
+// while that list is incomplete after the previous owner's crash; all subscribers get the list once it is complete.
 func (s catchUpSource) Snapshot() []byte {
 	s.partition.mu.Lock()
 	defer s.partition.mu.Unlock()
@@ -51,7 +51,8 @@ func (s catchUpSource) Snapshot() []byte {
 	return comms.AppendEvent(nil, s.partition.server.markRegisteredUsers(comms.PresenceList{Room: s.room, Users: users, Count: count}))
 }
 
-// GiveUp implements fanout.Source. It removes the session from this room only. The client decides whether to rejoin.
+// GiveUp implements fanout.Source. It is called when the records that a session has missed cannot be read. It removes
+// the session from this room only, and the client decides whether to rejoin.
 func (s catchUpSource) GiveUp(o *fanout.Writer, err error) {
 	p := s.partition
 	p.mu.Lock()

@@ -28,7 +28,9 @@ type traffic struct {
 // countersAt returns the counters for the given time, and starts a new period if necessary.
 func (m *trafficMeter) countersAt(now int64) *traffic {
 	switch period := now / int64(meterPeriod); period - m.period {
-	case 0, -1: // The caller may have read the clock before it got the lock.
+	case 0, -1:
+		// A difference of -1 occurs if the caller read the clock before it got the lock, and another caller has started
+		// a new period since.
 	case 1:
 		m.period, m.previous, m.current = period, m.current, traffic{}
 	default:
@@ -56,7 +58,7 @@ func (m *trafficMeter) ratesPerMinute(now int64, delays *comms.Delays) comms.Flo
 	}
 }
 
-// isStale reports whether the meter has no counts recent enough for flow to include.
+// isStale reports whether the meter has no counts recent enough for ratesPerMinute to include.
 func (m *trafficMeter) isStale(now int64) bool {
 	return m == nil || now/int64(meterPeriod) > m.period+1
 }

@@ -57,7 +57,7 @@ func Fails(name string) bool {
 // hit counts a hit and runs the action, if it is a delay or a signal that is due.
 func (p *point) hit(name string) {
 	if p.fail {
-		return // Only Fails uses this action.
+		return // The fail action takes effect only in Fails.
 	}
 	if p.signal == 0 {
 		if p.isArmed() {
@@ -78,7 +78,8 @@ func (p *point) hit(name string) {
 	}
 }
 
-// due counts a hit and reports whether to send the signal now. The caller holds hitsMu.
+// due counts a hit, and reports whether it is the one at which a stop or kill action sends its signal. The caller
+// holds hitsMu.
 func (p *point) due() bool {
 	if p.hitsLeft == 0 {
 		return false
@@ -95,7 +96,7 @@ func (p *point) due() bool {
 	return true
 }
 
-// isArmed reports whether hits currently count.
+// isArmed reports whether the action is active: either it has no armedBy file, or that file exists.
 func (p *point) isArmed() bool {
 	if p.armedBy == "" {
 		return true

@@ -16,12 +16,14 @@ const (
 	maxBackoff = time.Hour
 	// maxRetryAfter bounds the pause that a server can request. Daily quotas reset within that time.
 	maxRetryAfter = 24 * time.Hour
-	// probeWait is how long other posts wait before they check again whether a probe has finished.
+	// probeWait is how long a sender's other posts are deferred while one request tests whether its rate limit has
+	// ended.
 	probeWait = time.Second
 )
 
-// backoff tracks the senders that a server has rate limited. When a pause ends, a single request probes whether the limit
-// still applies.
+// backoff tracks the senders that a push server has rate limited. A sender is a push server's host together with the
+// credentials used there. When a sender's pause ends, a single request (the probe) tests whether the limit still
+// applies.
 type backoff struct {
 	mu     sync.Mutex
 	paused map[string]pause // by sender, which is a push server's host plus the credentials used
@@ -53,7 +55,8 @@ func (b *backoff) admit(sender string, now time.Time) (wait time.Time, probe boo
 	return time.Time{}, true
 }
 
-// endProbe lifts the sender's pause, unless the probe has renewed it.
+// endProbe is called after the request that tested whether a sender is still rate limited. It lifts the sender's
+// pause, unless that request was rejected too and has started a new pause.
 func (b *backoff) endProbe(sender string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -62,8 +65,9 @@ func (b *backoff) endProbe(sender string) {
 	}
 }
 
-// pause records a 429 and returns when the sender may post again. Without a valid Retry-After header, the pause is as long
-// as the series of rejections so far, so the total doubles with each one.
+// pause records an HTTP 429 (Too Many Requests) response, and returns when the sender may post again. Without a valid
+// Retry-After header, the pause equals the time since the first of the consecutive rejections, so the total waiting
+// time doubles with each rejection.
 func (b *backoff) pause(sender, retryAfter string, now time.Time) (until time.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -13,7 +13,8 @@ const (
 	maxRequestDelay = time.Minute
 	// maxQueued is the most messages that a Queue holds. Later ones are dropped.
 	maxQueued = 100
-	// maxAge is how old a message may be when its notification is retried. It outlasts the longest pause of a sender.
+	// maxAge is how old a message may be when its notification is retried. It exceeds the longest time for which a
+	// push server's rate limit can delay the retry.
 	maxAge = 2 * maxRetryAfter
 )
 
@@ -26,8 +27,9 @@ type Queue struct {
 	failure  string       // why the last notification failed; "" if it did not
 }
 
-// Add queues a message, unless the user has been active in a client since it was stored. The report of that activity
-// may overtake the push request, so the comparison uses the clocks of two shards.
+// Add queues a message, unless the user has been active in a client since the message was stored. The client's report
+// of that activity may arrive before the push request does, so Add compares timestamps rather than relying on the
+// order of arrival. The two timestamps may come from the clocks of different shards.
 func (c *Queue) Add(call comms.Call, now time.Time) {
 	if seen := time.UnixMilli(call.Time).Before(c.activeAt); seen || len(c.waiting) == maxQueued {
 		return
@@ -86,8 +88,8 @@ func (c *Queue) IsIdle(now time.Time) bool {
 }
 
 // Wants reports whether a user wants a push notification for a message, given the settings of the user's
-// comms.PersonalRoom. A mention in a public room counts only if the user takes part in the room, because a username may
-// be a common word.
+// comms.PersonalRoom. A mention in a public room counts only if the user is present in the room or has a saved read
+// position for it, because a username may be a common word.
 func Wants(facts map[string]string, call comms.Call) bool {
 	if facts[comms.FactIgnored+call.By] != "" {
 		return false

@@ -30,10 +30,10 @@ unbanned-muted  yes   no    yes     no      member muted banned unban
 // Guest is the user in waysTable who has no account.
 const Guest = "guest"
 
-// Drop is the step in which a user gives up her own role.
+// Drop is the value in User.Steps at which the user gives up their own role.
 const Drop = "drop"
 
-// User is a row of waysTable.
+// User is a test user: a row of waysTable, with the role changes to apply and the expected access.
 type User struct {
 	Name  string
 	Steps []string // values of comms.FactRole, or Drop
@@ -50,7 +50,8 @@ func Users() (users []User) {
 	return users
 }
 
-// Way is a method of accessing a room, such as the shell or a webhook. Its functions return the rejection, or nil.
+// Way is a method of accessing a room, such as the command line or a webhook. Read and Post try the action as the
+// given user, and return an error if it is rejected.
 type Way struct {
 	Name         string
 	Read, Post   func(user string) error // nil if the method does not support the action

@@ -72,7 +72,7 @@ const (
 // roomToClose returns the name of the room that a role tries to close.
 func roomToClose(role string) string { return "closed-by-" + role }
 
-// roles returns the table's columns.
+// roles returns the names of the roles under test, which are the columns of the permission table.
 func roles() []string {
 	heading, _, _ := strings.Cut(strings.TrimSpace(table), "\n")
 	return strings.Fields(heading)
@@ -87,7 +87,7 @@ func Rooms() []string {
 	return rooms
 }
 
-// row is a line of the table.
+// row is one action of the permission table, with its expected result for each role.
 type row struct {
 	act  string
 	want map[string]string // error code by role; "" where the action is allowed
@@ -95,7 +95,7 @@ type row struct {
 	afterDrop bool // the action depends on the user having dropped the role
 }
 
-// rows parses the table.
+// rows parses the permission table.
 func rows() (all []row) {
 	for i, line := range strings.Split(strings.TrimSpace(table), "\n") {
 		if i == 0 {

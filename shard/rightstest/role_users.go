@@ -68,7 +68,8 @@ func Prepare(t *testing.T, keys comms.Keys, addr string) *People {
 			t.Fatalf("the appointed operator makes an owner of #%s: %s", room, code)
 		}
 	}
-	p.do(comms.SetFact{Room: quiet, Key: comms.FactRole + invited, Value: comms.RoleOwner}) // Lets all other owners give up their roles.
+	// Add an owner who keeps the role, so that none of the owners under test is the last one, who could not give it up.
+	p.do(comms.SetFact{Room: quiet, Key: comms.FactRole + invited, Value: comms.RoleOwner})
 	p.do(comms.SetFact{Room: quiet, Key: comms.FactGuests, Value: "no"})
 	p.do(comms.SetFact{Room: closed, Key: comms.FactClosed, Value: "yes"})
 	return p
@@ -100,8 +101,9 @@ func (p *People) Check() {
 	}
 }
 
-// CheckWithinBatch is like Check, but assigns each role at the last moment, while the action is already queued behind
-// it. hold must block an append to the room in the shard's log, and return a function that unblocks it.
+// CheckWithinBatch is like Check, but queues the role change and the action back to back while the room's log is
+// blocked. This verifies that permissions are checked when the action is stored rather than when it arrives. hold
+// must block an append to the room in the shard's log, and return a function that unblocks it.
 func (p *People) CheckWithinBatch(hold func(room string) (release func())) {
 	p.t.Helper()
 	for _, row := range rows() {
@@ -121,7 +123,7 @@ func (p *People) CheckWithinBatch(hold func(room string) (release func())) {
 			if opposite == grantedRoles[role] {
 				opposite = ""
 			}
-			p.setRole(by, room, "") // A role does not lift a sanction.
+			p.setRole(by, room, "") // Clear any ban or mute first, because granting a role does not lift one.
 			p.setRole(by, room, opposite)
 			by.tryJoin(room)
 			release := hold(room)
@@ -132,7 +134,9 @@ func (p *People) CheckWithinBatch(hold func(room string) (release func())) {
 			if code := p.operator.awaitResponse(change); code != "" {
 				p.t.Fatalf("the role of %s: %s", role, code)
 			}
-			if row.want[role] == comms.CodeNotJoined { // The ban came after the join.
+			// Here the user joined before being banned, so the action is denied rather than rejected for not having
+			// joined.
+			if row.want[role] == comms.CodeNotJoined {
 				row.want[role] = comms.CodeNotAllowed
 			}
 			p.compare(row, role, by.awaitResponse(command))
