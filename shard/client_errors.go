@@ -12,8 +12,8 @@ import (
 // errStopping rejects a command because the shard is shutting down.
 var errStopping = &comms.Error{Code: comms.CodeShutdown, Message: "the shard is stopping; ask a router", Retry: 200}
 
-// errEnded means that the shard no longer owns the partition.
-var errEnded = errors.New("the holding is over")
+// errPartitionEnded means that the shard no longer owns the partition.
+var errPartitionEnded = errors.New("the holding is over")
 
 // errorEvent returns the response to a failed command: a redirect or an error.
 func errorEvent(err error, room, id string) comms.Event {

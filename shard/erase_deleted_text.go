@@ -56,7 +56,7 @@ func (p *partition) eraseIfDue(now time.Time) {
 		return // Another partition is being erased or scanned for expired records.
 	}
 	p.erase.running = true
-	changed, epoch := p.changed, p.epoch
+	changed, epoch := p.textChanges, p.epoch
 	s.wg.Go(func() {
 		err := s.opts.Log.Erase(s.ctx, p.id, epoch)
 		<-s.eraseSlot
@@ -69,7 +69,7 @@ func (p *partition) eraseIfDue(now time.Time) {
 		switch {
 		case err != nil:
 			p.erase.retryAt = time.Now().Add(eraseRetryFactor * s.timing.eraseQuiet)
-		case p.changed == changed:
+		case p.textChanges == changed:
 			p.erase.since = time.Time{}
 		default:
 			p.erase.since = now

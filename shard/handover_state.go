@@ -40,8 +40,8 @@ func (p *partition) writeHandover(now time.Time) []byte {
 	// at converts t to Unix milliseconds by way of the monotonic clock, so the result is correct even if the wall clock
 	// has jumped since t was taken.
 	at := func(t time.Time) int64 { return now.Add(t.Sub(now)).UnixMilli() }
-	if !p.absences.unknownUntil.IsZero() {
-		h.Silent = at(p.absences.unknownUntil)
+	if !p.disconnected.unknownUntil.IsZero() {
+		h.Silent = at(p.disconnected.unknownUntil)
 	}
 	if !p.erase.since.IsZero() {
 		h.Unerased = at(p.erase.since)
@@ -57,7 +57,7 @@ func (p *partition) writeHandover(now time.Time) []byte {
 			h.Away[name][u] = at(until)
 		}
 	}
-	for name, users := range p.absences.until {
+	for name, users := range p.disconnected.until {
 		away(name, users)
 	}
 	space := maxTails
@@ -107,16 +107,16 @@ func (p *partition) readHandover(b []byte, now time.Time) {
 	}
 	for name, users := range h.Rooms {
 		for _, u := range users {
-			p.absences.add(name, u, until(h.Deadline))
+			p.disconnected.add(name, u, until(h.Deadline))
 		}
 	}
 	for name, users := range h.Away {
 		for u, deadline := range users {
-			p.absences.add(name, u, until(deadline))
+			p.disconnected.add(name, u, until(deadline))
 		}
 	}
 	if h.Silent > written {
-		p.absences.unknownUntil = until(h.Silent)
+		p.disconnected.unknownUntil = until(h.Silent)
 	}
 	p.prefetched.tails = h.Ends
 }

@@ -40,7 +40,7 @@ func TestHandoverGraceIgnoresClockSkew(t *testing.T) {
 			p := newPartition(server, ownership.Holding{Partition: 7, Epoch: 2, Handover: ownership.NewHandover(b)})
 			after := time.Now()
 			for user, want := range map[string]time.Duration{"ada": c.ada, "bob": c.away} {
-				until := p.absences.until["go"][user]
+				until := p.disconnected.until["go"][user]
 				switch {
 				case want == 0 && until.After(before):
 					t.Errorf("%s is given %s", user, until.Sub(before))
@@ -61,7 +61,7 @@ func TestIncompletePresenceStaysIncompleteAfterMove(t *testing.T) {
 	late := time.Since(began) // tolerance for stalls between clock readings
 	crowded := newPartition(server, ownership.Holding{Partition: 7, Epoch: 1})
 	for i := range 10_000 {
-		crowded.absences.add("go", fmt.Sprintf("somebody-with-a-long-name-%06d", i), time.Now().Add(moveGrace))
+		crowded.disconnected.add("go", fmt.Sprintf("somebody-with-a-long-name-%06d", i), time.Now().Add(moveGrace))
 	}
 	for name, part := range map[string]*partition{"after a crash": crashed, "a crowd": crowded} {
 		given, want := time.Now(), moveGrace // how long presence must be withheld
@@ -75,8 +75,8 @@ func TestIncompletePresenceStaysIncompleteAfterMove(t *testing.T) {
 		before := time.Now()
 		next := newPartition(server, ownership.Holding{Partition: 7, Epoch: 2, Handover: ownership.NewHandover(b)})
 		late += time.Since(before)
-		if left := next.absences.unknownUntil.Sub(before); next.absences.unknownUntil.IsZero() || left < want-time.Second || left > want+late+time.Second {
-			t.Errorf("%s: silent is %t, for %s, want %s", name, !next.absences.unknownUntil.IsZero(), left, want)
+		if left := next.disconnected.unknownUntil.Sub(before); next.disconnected.unknownUntil.IsZero() || left < want-time.Second || left > want+late+time.Second {
+			t.Errorf("%s: silent is %t, for %s, want %s", name, !next.disconnected.unknownUntil.IsZero(), left, want)
 		}
 	}
 }

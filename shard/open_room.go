@@ -25,10 +25,10 @@ type openRoom struct {
 // newRoom creates an open room from its stored metadata (head) and its newest records (tail). clientState is the
 // record that holds the saved client state of a personal room, or nil; see room.ClientStateSeq.
 func newRoom(p *partition, name string, head roomHead, tail []*room.Message, clientState *roomlog.Record) *openRoom {
-	past := room.InitialState{Head: head.at, Info: head.info, Tail: tail, ClientState: clientState, Away: p.absences.until[name]}
-	delete(p.absences.until, name)
-	if time.Now().Before(p.absences.unknownUntil) {
-		past.UnknownUntil = p.absences.unknownUntil
+	past := room.InitialState{Head: head.at, Info: head.info, Tail: tail, ClientState: clientState, Away: p.disconnected.until[name]}
+	delete(p.disconnected.until, name)
+	if time.Now().Before(p.disconnected.unknownUntil) {
+		past.UnknownUntil = p.disconnected.unknownUntil
 	}
 	r := room.Open(name, past, p.server.roomLimits())
 	if comms.IsPersonal(name) {
@@ -117,7 +117,7 @@ func (r *openRoom) retentionPeriod() time.Duration {
 // sent again, and schedules erasure from storage.
 func (r *openRoom) discardDeletedText(now time.Time) {
 	r.ring.Invalidate()
-	r.partition.changed++
+	r.partition.textChanges++
 	if comms.IsPersonal(r.Name()) {
 		now = now.Add(eraseClientStateFactor * r.partition.server.timing.eraseQuiet)
 	}

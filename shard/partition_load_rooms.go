@@ -102,7 +102,7 @@ func (p *partition) createFileRooms(ctx context.Context) error {
 }
 
 // openRoom returns a room, loading it from the log if it is not open. On success it returns with p.mu held. It
-// returns errEnded if the shard no longer owns the partition or ctx has ended.
+// returns errPartitionEnded if the shard no longer owns the partition or ctx has ended.
 func (p *partition) openRoom(ctx context.Context, name string) (*openRoom, error) {
 	for {
 		if err := p.lockAccepting(ctx); err != nil {

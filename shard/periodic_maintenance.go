@@ -75,7 +75,7 @@ func (s *Server) maintainLoop(ctx context.Context) {
 func (p *partition) maintain(now time.Time) (rings []*fanout.Ring) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if c := &p.commits; c.reader != nil && now.Sub(c.reader.idle.lastCommandAt()) > stuckAfter {
+	if c := &p.commits; c.reader != nil && now.Sub(c.reader.idle.lastCommandAt()) > replaceReaderAfter {
 		c.reader.replaceReader()
 	}
 	if !p.isMaintenanceDue(now) {
@@ -91,7 +91,7 @@ func (p *partition) maintain(now time.Time) (rings []*fanout.Ring) {
 	p.eraseIfDue(now)
 	p.expireIfDue(now)
 	p.sendDuePushes(now)
-	p.absences.expire(now)
+	p.disconnected.expire(now)
 	p.expirePrefetched(now)
 	trim := now.After(p.trimAt)
 	if trim {
@@ -147,7 +147,7 @@ func (p *partition) expirePrefetched(now time.Time) {
 		clear(p.prefetched.heads)
 	}
 	for name := range p.prefetched.tails {
-		if p.absences.until[name] == nil { // None of the room's users is expected to reconnect.
+		if p.disconnected.until[name] == nil { // None of the room's users is expected to reconnect.
 			delete(p.prefetched.tails, name)
 		}
 	}

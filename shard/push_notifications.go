@@ -16,11 +16,11 @@ import (
 // user is active, and posts the notification. See package push.
 
 const (
-	// recheckTimeout bounds the storage reads with which revalidatePushes checks a push notification before it is
+	// revalidateTimeout bounds the storage reads with which revalidatePushes checks a push notification before it is
 	// posted.
-	recheckTimeout = 10 * time.Second
-	// recheckRetryDelay is how long a push notification waits for another attempt after revalidatePushes has failed.
-	recheckRetryDelay = 10 * time.Second
+	revalidateTimeout = 10 * time.Second
+	// revalidateRetryDelay is how long a push notification waits for another attempt after revalidatePushes has failed.
+	revalidateRetryDelay = 10 * time.Second
 	// probePush is the name under which the shard reports undelivered push notifications to its health.Registry.
 	probePush = "push"
 )
@@ -124,12 +124,12 @@ func (p *partition) sendDuePushes(now time.Time) {
 // deliverPush posts one notification for the queued messages that the user should still be notified of.
 func (p *partition) deliverPush(user string, pending []comms.Call) {
 	s := p.server
-	ctx, cancel := context.WithTimeout(s.ctx, recheckTimeout)
+	ctx, cancel := context.WithTimeout(s.ctx, revalidateTimeout)
 	defer cancel()
 	current, err := s.revalidatePushes(ctx, user, pending)
 	if err != nil {
 		s.outages.push.Observe(err)
-		p.updatePushQueue(user, func(c *push.Queue) { c.Retry(pending, time.Now().Add(recheckRetryDelay)) })
+		p.updatePushQueue(user, func(c *push.Queue) { c.Retry(pending, time.Now().Add(revalidateRetryDelay)) })
 		return
 	}
 	to := s.opts.Accounts.PushTarget(user)

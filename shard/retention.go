@@ -44,7 +44,7 @@ func (p *partition) expireIfDue(now time.Time) {
 	s.wg.Go(func() {
 		pause, err := p.expireRooms(s.ctx, epoch)
 		<-s.eraseSlot
-		if err != nil && !errors.Is(err, roomlog.ErrFenced) && !errors.Is(err, errEnded) && s.ctx.Err() == nil {
+		if err != nil && !errors.Is(err, roomlog.ErrFenced) && !errors.Is(err, errPartitionEnded) && s.ctx.Err() == nil {
 			s.logger.Warn("old messages cannot be removed; trying again later", "partition", p.id, "err", err)
 		}
 		p.mu.Lock()
@@ -68,7 +68,7 @@ func (p *partition) expireRooms(ctx context.Context, epoch uint64) (pause time.D
 			pause = min(pause, period/retentionScans)
 			err = p.expireRoom(ctx, epoch, info, period)
 		}
-		if errors.Is(err, roomlog.ErrFenced) || errors.Is(err, roomlog.ErrNoAnswer) || errors.Is(err, errEnded) || ctx.Err() != nil {
+		if errors.Is(err, roomlog.ErrFenced) || errors.Is(err, roomlog.ErrNoAnswer) || errors.Is(err, errPartitionEnded) || ctx.Err() != nil {
 			return pause, err
 		}
 		firstErr = cmp.Or(firstErr, err)
@@ -99,14 +99,14 @@ func (s *Server) hasRetention(ctx context.Context, partition int) (bool, error) 
 type expiryScan struct {
 	oldestSeq    uint64 // sequence of the oldest stored record
 	cutoffMillis int64  // records dated before this time have expired, in Unix milliseconds
-	description  string
+	currentTopic string
 	topic        roomlog.Record // the newest record scanned so far that set the room's current topic
 }
 
 // isOld reports whether a record has expired by its own date. It also remembers the record if it set the room's
 // current topic.
 func (e *expiryScan) isOld(r *roomlog.Record) bool {
-	if r.Kind == roomlog.KindTopic && r.User != comms.NoticeUser && r.Content == e.description {
+	if r.Kind == roomlog.KindTopic && r.User != comms.NoticeUser && r.Content == e.currentTopic {
 		e.topic = *r
 	}
 	return r.Time < e.cutoffMillis
@@ -136,7 +136,7 @@ func (s *Server) beginExpiry(ctx context.Context, partition int, info roomlog.Ro
 	if err != nil || len(oldest) == 0 {
 		return nil, err
 	}
-	e := &expiryScan{oldestSeq: oldest[0].Seq, cutoffMillis: now.Add(-period).UnixMilli(), description: info.Description}
+	e := &expiryScan{oldestSeq: oldest[0].Seq, cutoffMillis: now.Add(-period).UnixMilli(), currentTopic: info.Description}
 	// reclaimExpiredSpace frees old records without storing the room's new first sequence, which is left to this scan.
 	isReclaimed := e.oldestSeq > max(info.First, 1)
 	// A room's newest record is never removed, so at least two are needed. If the oldest is dated in the future, the

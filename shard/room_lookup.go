@@ -67,7 +67,7 @@ func (a *actor) enterRoom(name string, action room.Action) (p *partition, r *ope
 			if err := s.createImplicitRoom(p, name); err != nil {
 				return nil, nil, head, err
 			}
-		case !errors.Is(err, errEnded):
+		case !errors.Is(err, errPartitionEnded):
 			return nil, nil, head, storageError(err, name)
 		}
 	}
@@ -86,7 +86,7 @@ func (s *Server) acquirePartition(ctx context.Context, id int) (*partition, erro
 				s.outages.opening.Observe(nil)
 				return p, nil
 			}
-			if !errors.Is(err, errEnded) {
+			if !errors.Is(err, errPartitionEnded) {
 				s.outages.opening.Observe(err, "partition", id)
 				return nil, &comms.Error{Code: comms.CodeStorage, Message: "the room's store cannot be read just now; try again", Retry: 500}
 			}
@@ -98,7 +98,7 @@ func (s *Server) acquirePartition(ctx context.Context, id int) (*partition, erro
 		case ctx.Err() != nil:
 			return nil, errStopping
 		case time.Now().After(deadline):
-			if errors.Is(err, ownership.ErrNotReady) || errors.Is(err, errEnded) {
+			if errors.Is(err, ownership.ErrNotReady) || errors.Is(err, errPartitionEnded) {
 				return nil, &comms.Error{Code: comms.CodeNotReady, Message: "the room is being taken over; try again", Retry: 200}
 			}
 			return nil, &comms.Error{Code: comms.CodeStorage, Message: "the room's store does not answer just now; try again", Retry: 500}
