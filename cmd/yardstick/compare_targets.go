@@ -37,8 +37,8 @@ func compare(c *cli.Context) error {
 		var ratios metrics
 		for turn := range c.Int("runs") {
 			results := map[string]*stress.Result{} // this repetition's results, by target name
-			// Each turn begins with a different target, because the previous one may leave the machine busy for a
-			// moment.
+			// Each repetition begins with a different target, because the target measured before may leave the machine
+			// busy for a moment.
 			for i := range targets {
 				t := targets[(turn+i)%len(targets)]
 				result, err := b.run(t, p)

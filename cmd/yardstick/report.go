@@ -28,7 +28,7 @@ func columns() []column {
 	}
 }
 
-// addRatios adds px's results divided by those of each other target in the same turn.
+// addRatios adds px's results divided by those of each other target in the same repetition.
 func (f *metrics) addRatios(results map[string]*stress.Result) {
 	for _, other := range slices.Sorted(maps.Keys(results)) {
 		for _, col := range columns() {
@@ -64,7 +64,7 @@ func printRow(w io.Writer, turn int, target string, result *stress.Result) {
 // metrics holds a scenario's metrics in the order in which they were first added.
 type metrics []metric
 
-// metric is one metric, with a value for each turn.
+// metric is one metric, with a value for each repetition of the measurement.
 type metric struct {
 	name   string
 	values []float64

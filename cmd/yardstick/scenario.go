@@ -6,7 +6,8 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// scenario is a subcommand that measures more than one profile on one server. run performs one turn.
+// scenario is a subcommand for a measurement that needs more than applying one workload profile to one server. Its run
+// function performs one repetition.
 type scenario struct {
 	name, usage string
 	flags       []cli.Flag
@@ -32,7 +33,7 @@ func scenarios() []scenario {
 	}
 }
 
-// storedMessages is the number of messages in the stores of the history, opening and search scenarios.
+// storedMessages is the number of messages in the stores of the long-history, cold-start and search scenarios.
 const storedMessages = 1_000_000
 
 func (s scenario) command() *cli.Command {
@@ -53,7 +54,7 @@ func (s scenario) command() *cli.Command {
 	}}
 }
 
-// alternate returns its arguments, swapped in every other turn, so that neither is always measured first.
+// alternate returns its arguments, swapped in every other repetition, so that neither is always measured first.
 func alternate[T any](b *bench, first, second T) []T {
 	if b.turn%2 == 1 {
 		return []T{second, first}

@@ -14,7 +14,8 @@ import (
 // Account returns the account with a name, and whether the name is registered.
 func (p *Purge) Account(name string) (accounts.Entry, bool) { return p.names.Entry(name) }
 
-// DeleteUser deletes an account and everything that storage has about its user. The purge must cover all time.
+// DeleteUser deletes an account and everything that storage has about its user. The start time that was passed to
+// NewPurge must be early enough to cover the user's whole history.
 func (p *Purge) DeleteUser(ctx context.Context, name string) error {
 	if err := p.deleteAccount(ctx, name); err != nil {
 		return err

@@ -69,7 +69,7 @@ func isFromNetworks(a comms.Arrival, networks []netip.Prefix) bool {
 // routerLogins holds the logins that the routers have recorded.
 type routerLogins struct {
 	byName     map[string][]comms.Arrival // by user name: the user's newest login at each router
-	lastStart  time.Time                  // start time of the newest router, which knows no earlier logins
+	lastStart  time.Time                  // when the most recently started router started; it has no record of earlier logins
 	incomplete bool                       // a router did not answer
 }
 

@@ -16,9 +16,10 @@ import (
 // Routers keep recent logins in memory only, so a router that restarts or fails loses them. Storage still shows which
 // accounts are new and which guests have posted, but not their addresses.
 
-// unrecordedLogins returns the new accounts and the posting guests whose login no router has recorded. recent are those who
-// count as having logged in during the period. A guest is uncertain unless a router's restart explains the missing login:
-// the guest may have been connected for longer than routers keep logins, or through a router that does not answer.
+// unrecordedLogins returns the new accounts and the posting guests whose login no router has recorded. recent lists
+// those who count as having logged in during the purge's period. A guest is listed in uncertain unless a router's
+// restart explains the missing login, because the guest may have been connected for longer than routers keep logins, or
+// through a router that does not answer.
 func (p *Purge) unrecordedLogins(ctx context.Context, known routerLogins) (recent []Login, uncertain []string, err error) {
 	guests, err := p.postingGuests(ctx)
 	if err != nil {
@@ -44,8 +45,8 @@ func (p *Purge) unrecordedLogins(ctx context.Context, known routerLogins) (recen
 	return recent, uncertain, nil
 }
 
-// postingGuests returns the guests who have messages or topics from the period that are not deleted, each with the time of
-// the oldest one in Unix milliseconds.
+// postingGuests returns the guests who have messages or topics from the purge's period that are not deleted, each with
+// the time of the oldest one in Unix milliseconds.
 func (p *Purge) postingGuests(ctx context.Context) (map[string]int64, error) {
 	var mu sync.Mutex
 	guests := map[string]int64{}
@@ -66,8 +67,8 @@ func (p *Purge) postingGuests(ctx context.Context) (map[string]int64, error) {
 	return guests, runParallel(tasks)
 }
 
-// eachRecentPublicRecord calls visit for each record from the period in a partition's public rooms. Guests cannot enter
-// private ones.
+// eachRecentPublicRecord calls visit for each record from the purge's period in a partition's public rooms. Guests
+// cannot enter private ones.
 func (p *Purge) eachRecentPublicRecord(ctx context.Context, partition int, visit func(*roomlog.Record)) error {
 	for room, err := range roomlog.EachRoom(ctx, p.log, partition, "") {
 		if err != nil {

@@ -18,7 +18,7 @@ import (
 const secretReloadTimeout = 3 * time.Second
 
 // awaitNodeSecrets waits until wanted accepts every node's secret fingerprints (comms.MemberStatus.Secrets). Its error
-// lists the lagging nodes; do describes the expected state for that message.
+// lists the lagging nodes; the parameter do is the text with which the error describes the expected state.
 func (r *Rotation) awaitNodeSecrets(ctx context.Context, do string, wanted func(fingerprints string) bool) error {
 	for deadline := time.Now().Add(secretReloadTimeout); ; {
 		members, err := r.nodeStatuses(ctx)
@@ -66,7 +66,7 @@ func (r *Rotation) nodeStatuses(ctx context.Context) ([]comms.MemberStatus, erro
 		return m.Role == string(membership.RoleRouter) && !m.Unknown && m.Secrets == ""
 	}
 	if i := slices.IndexFunc(report.Members, isEarlier); i >= 0 {
-		return report.Members[i : i+1], nil // An older router has responded, and it omits the other nodes' fingerprints.
+		return report.Members[i : i+1], nil // A router of an older version has responded, and it omits the other nodes' fingerprints.
 	}
 	for i, m := range report.Members {
 		if m.Role != string(membership.RoleRouter) || !m.Unknown {

@@ -35,7 +35,9 @@ type accountCache struct {
 	readAt   time.Time // when the last read finished
 	readErr  error     // result of the last read
 	savedSeq uint64    // newest record included in the snapshot
-	deleted  int       // deleted accounts at the last snapshot; a change forces a new one, to erase their data
+	// deleted is the number of deleted accounts at the last snapshot. When the number changes, a new snapshot is
+	// written, so that the file no longer contains those accounts' data.
+	deleted int
 }
 
 // newAccountCache returns a cache loaded from the snapshot file. The snapshot is not trusted until refresh has
@@ -71,7 +73,7 @@ func (n *accountCache) refresh(ctx context.Context) error {
 		return n.readErr
 	}
 	err := n.read(ctx)
-	if ctx.Err() != nil { // Do not cache this node's cancellation for the other nodes.
+	if ctx.Err() != nil { // The error only means that this node is stopping. Do not cache it for the process's other nodes.
 		return err
 	}
 	n.readAt, n.readErr = time.Now(), err
@@ -88,7 +90,7 @@ func (m *node) changeAccount(ctx context.Context, change comms.ChangeName) error
 	return m.peers.ChangeName(ctx, m.ownerAddrFunc(accounts.Room), change)
 }
 
-// reinvite sends an invitation to the shard that serves a user's personal room.
+// reinvite sends a room invitation to the shard that serves a user's personal room.
 func (m *node) reinvite(ctx context.Context, invitation comms.SetFact) error {
 	return m.peers.SetFact(ctx, m.ownerAddrFunc(invitation.Room), invitation)
 }
@@ -126,7 +128,8 @@ func (m *node) watchAccounts(ctx context.Context) error {
 	}
 }
 
-// accountsFault returns the fault for an error in reading the accounts, or nil if err is nil.
+// accountsFault returns the health problem (a comms.Fault, shown in the node's status) for an error in reading the
+// accounts, or nil if err is nil.
 func (m *node) accountsFault(err error) []comms.Fault {
 	what := "changes of names are not known"
 	switch {

@@ -50,11 +50,12 @@ type Config struct {
 	Imports    bool // set by px import: mark new storage as an unfinished import, and allow opening storage with that mark
 	TLS        TLS  // certificate files for client and node connections; zero: plaintext
 
-	// RateLimit is the rate limit, in messages per second per user and room, with a burst of BurstSeconds seconds. A
-	// negative value disables it. 0 selects the default, or no limit in a cluster created by the first release.
+	// RateLimit is how many messages per second a user may send in a room. A burst may contain BurstSeconds seconds'
+	// worth of messages. A negative value disables it. 0 selects the default, or no limit in a cluster created by the
+	// first release.
 	RateLimit int
-	// PresenceLimit is the presence limit: the number of users in a room from which clients no longer receive the full
-	// list of names. A negative value disables it. 0 selects the default, or no limit in a cluster created by the first
+	// PresenceLimit is a number of users. Once a room has that many, its clients no longer receive the full list of
+	// names. A negative value disables it. 0 selects the default, or no limit in a cluster created by the first
 	// release.
 	PresenceLimit int
 	// Retention is the retention period of rooms whose owners have not set one; 0 keeps messages forever. It does not
@@ -107,7 +108,7 @@ type NATS struct {
 	CA, Cert, Key string   // TLS files
 	Replicas      int      // copies of each JetStream stream; 0: 3 with three or more hosts, else 1
 	Monitor       []string // the servers' monitoring URLs, required when Config.Sync is roomlog.SyncFull
-	Existing      bool     // fail instead of creating storage
+	Existing      bool     // fail if the storage does not exist yet, instead of creating it
 
 	TLSFirst    bool   // perform the TLS handshake before the server's greeting
 	InboxPrefix string // prefix of reply subjects; empty: _INBOX
@@ -131,7 +132,8 @@ func DefaultData() string {
 	return ""
 }
 
-// DataWithoutHome returns the relative path at which data may have been created when there was no home directory.
+// DataWithoutHome returns the default data directory as it would be computed from an empty or relative $HOME. The path
+// is relative, and data may have been created there when the user had no home directory.
 func DataWithoutHome() string {
 	return filepath.Join(os.Getenv("HOME"), ".local/share/positivity-exchange") // HOME is empty or relative.
 }

@@ -53,7 +53,8 @@ func Drain(ctx context.Context, dial peer.Dial, addr, name string, secret []byte
 	}
 }
 
-// awaitLeft waits until the shard closes the connection, which is the last thing that it does, and then reports last.
+// awaitLeft waits until the shard closes the connection, which is the last step of its shutdown. It then passes last,
+// the shard's final progress report, to progress.
 func awaitLeft(ctx context.Context, conn *comms.Conn, last comms.DrainProgress, progress func(comms.DrainProgress)) error {
 	late := time.AfterFunc(leaveTimeout, func() { conn.Close() })
 	var err error

@@ -20,7 +20,7 @@ func (c Config) listenOn(flag, addr string) (net.Listener, error) {
 		listen = c.Network.Listen
 	}
 	ln, err := listen(addr)
-	if call, ok := errors.AsType[*os.SyscallError](err); ok { // The message below already has the address.
+	if call, ok := errors.AsType[*os.SyscallError](err); ok { // Unwrap the error, so that the message does not repeat the address.
 		err = call.Err
 	}
 	if err != nil {
@@ -37,7 +37,7 @@ func (c Config) listen(addr string) (net.Listener, string, error) {
 	}
 	advertise := c.Advertise
 	if host, _, err := net.SplitHostPort(ln.Addr().String()); err == nil && isUnspecified(host) && c.Public != "" && advertise == "" {
-		advertise = cmp.Or(advertiseHost(c.Gossip), membership.Loopback()) // Users connect to Public, and other nodes to the gossip host.
+		advertise = cmp.Or(advertiseHost(c.Gossip), membership.Loopback()) // Users connect to Config.Public, so advertise the gossip host, which other nodes can reach.
 	}
 	public, err := publicAddr(addr, ln.Addr().String(), advertise)
 	if err != nil {

@@ -20,8 +20,8 @@ const (
 	reachabilityInterval = time.Second     // time between updates of the health faults about unreachable nodes
 	probeInterval        = 5 * time.Second // time between test connections to the routers
 	probeTimeout         = time.Second     // timeout for a test connection to a router
-	// unreachableAfter is how long connections to an address must fail before that is a fault. By then, gossip has
-	// removed a node that was killed.
+	// unreachableAfter is how long connections to an address must fail before the node reports a health problem. By
+	// then, gossip has removed a node that was killed.
 	unreachableAfter = 3 * time.Second
 )
 
@@ -72,7 +72,8 @@ func causeOf(err error) string {
 	return err.Error()
 }
 
-// faults returns a fault for each of members that is unreachable. It forgets all other addresses.
+// faults returns a health problem for each unreachable node in members. It discards the recorded failures of all other
+// addresses.
 func (r *reachability) faults(members []membership.Member) (faults []comms.Fault) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -95,8 +96,9 @@ func (r *reachability) faults(members []membership.Member) (faults []comms.Fault
 	return faults
 }
 
-// watchReachability reports the nodes that this one cannot reach. Shards are covered by the linker's connections, but
-// routers must be probed.
+// watchReachability reports the nodes that this one cannot reach. The node's long-lived connections to shards (see
+// linker) show whether those are reachable. It has no such connections to routers, so it opens test connections to
+// them.
 func (m *node) watchReachability(ctx context.Context) error {
 	tick := time.NewTicker(reachabilityInterval)
 	defer tick.Stop()

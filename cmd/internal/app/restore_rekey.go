@@ -13,7 +13,8 @@ import (
 	"positivity-exchange/shard/roomlog/query"
 )
 
-// ErrNoAccounts is returned by Rekey for the first release's data, which has no place for the cluster's identity.
+// ErrNoAccounts is returned by Rekey for a backup from px's first release. The cluster's identity is stored with the
+// accounts, which such a backup does not have.
 var ErrNoAccounts = errors.New("the backup was made before accounts were enabled")
 
 // Rekeyed describes what Rekey has done.
@@ -25,9 +26,9 @@ type Rekeyed struct {
 // Reseal returns the stored SSH host key encrypted with secret instead of one of the former secrets.
 type Reseal func(stored string, former membership.Secret, secret []byte) (string, error)
 
-// Rekey rotates the secret of a log that was just imported and that no node uses yet, so that the restored cluster
-// never accepts the secret of the backup. The cluster keeps its identity and its SSH host key. All operator roles are
-// revoked, because the backup does not show who has left since.
+// Rekey rotates the cluster secret of storage that was just imported and that no node uses yet, so that the restored
+// cluster never accepts the secret of the backup. The cluster keeps its identity and its SSH host key. All operator
+// roles are revoked, because the backup does not show which operators have been removed since it was made.
 func Rekey(ctx context.Context, log roomlog.Log, former, secret membership.Secret, reseal Reseal) (done Rekeyed, err error) {
 	names := accounts.New()
 	if err := query.ReadAccounts(ctx, log, membership.Partition(accounts.Room), names); err != nil {

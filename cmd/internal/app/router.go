@@ -80,7 +80,7 @@ func (r *Router) HTTPAddr() string {
 
 // WebhookURL returns the URL of this router's webhook listener, or "" if it has none.
 func (r *Router) WebhookURL() string {
-	if r.hooks == nil { // Config.WebhookURL then refers to another router, and is only passed on to clients.
+	if r.hooks == nil { // This router has no webhook listener. Config.WebhookURL refers to another router's, and is only passed on to clients.
 		return ""
 	}
 	return r.cfg.WebhookURL

@@ -53,11 +53,11 @@ func (m *node) reloadSecret(ctx context.Context) error {
 	secret, err := membership.ReadSecret(m.cfg.Data, m.cfg.SecretFile, m.cfg.Secret)
 	var faults []comms.Fault
 	switch {
-	case errors.Is(err, fs.ErrNotExist): // The next start reports the missing file.
+	case errors.Is(err, fs.ErrNotExist): // Keep the current secret. The node reports the missing file when it next starts.
 	case err != nil:
 		faults = append(faults, comms.Fault{What: "changes of the secret are not known: " + err.Error(), Remedy: "copy the file from a machine whose px reads it, and make it px's own"})
 	case secret.Equal(m.secret):
-	case !m.isRotationRecorded(ctx, KeysOf(secret).Secrets()): // The file was edited by hand; with its secret, clients would mistake this for another cluster.
+	case !m.isRotationRecorded(ctx, KeysOf(secret).Secrets()): // The file was edited by hand; clients would mistake a node with that secret for another cluster's.
 		faults = append(faults, comms.Fault{What: "the secret was changed by hand, and the former one is used until px is started again", Remedy: "put the file of another member in its place; px secret changes it"})
 	default:
 		if err := m.cluster.SetSecret(secret); err != nil {
@@ -76,7 +76,8 @@ func (m *node) reloadSecret(ctx context.Context) error {
 }
 
 // isRotationRecorded reports whether px secret has recorded these secrets in the cluster, which it does before it
-// writes the file. It returns false for an older file that was copied back, because that lacks the signing secret.
+// writes the file. It returns false for an older file that was copied back, because such a file lacks the secret with
+// which the cluster now signs.
 func (m *node) isRotationRecorded(ctx context.Context, secrets string) bool {
 	knows := func() bool { return m.accounts.Cluster(secrets) != "" && !m.accounts.HasMissedSecret(secrets) }
 	if !knows() {
@@ -85,8 +86,8 @@ func (m *node) isRotationRecorded(ctx context.Context, secrets string) bool {
 	return knows()
 }
 
-// checkSecretInterval is the time between two checks of a secret that the cluster has not recorded. That state is
-// permanent if a backup was restored with a different secret.
+// checkSecretInterval is the time between two calls of checkSecret while this node's secret differs from the one
+// recorded in the cluster. The two differ permanently if a backup was restored with another secret.
 const checkSecretInterval = 5 * time.Second
 
 // checkSecret returns an error if a shard on the same storage rejects this node's secret, or signs with one that this
@@ -105,7 +106,7 @@ func (m *node) checkSecret(ctx context.Context) error {
 	refusals := make([]error, len(entries))
 	var asking sync.WaitGroup
 	for i, e := range entries {
-		if e.Boot == m.boot || e.Role != string(membership.RoleShard) || m.cluster.Alive(e.Boot) { // Working gossip proves a shared secret.
+		if e.Boot == m.boot || e.Role != string(membership.RoleShard) || m.cluster.Alive(e.Boot) { // A shard that gossips with this node must have the same secret.
 			continue
 		}
 		asking.Go(func() {

@@ -75,7 +75,8 @@ func (s *Shard) Run(ctx context.Context) error {
 	close(s.ready)
 	select {
 	case <-g.failed():
-		// The node has lost its name or its cluster, or a task has failed, so an orderly handover is impossible.
+		// The node has been replaced by another with the same name or is no longer part of the cluster, or a task has
+		// failed, so an orderly handover is impossible.
 		return g.cause()
 	case <-s.drained:
 	case <-ctx.Done():

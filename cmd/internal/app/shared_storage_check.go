@@ -11,8 +11,8 @@ func (w storeCheck) Uses(ctx context.Context, boot string) (uses, known bool) {
 	return w.m.liveness.Uses(ctx, boot)
 }
 
-// awaitStoreCheck waits until it is known which nodes share this node's storage. A shard that did not yet count the
-// other shards would try to acquire all rooms.
+// awaitStoreCheck waits until it is known which nodes share this node's storage. Until then a shard leaves the other
+// shards out of its partition table, and would try to acquire all rooms.
 func (m *node) awaitStoreCheck(ctx context.Context, g *group) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -68,14 +68,16 @@ func upShardName(i int) string { return fmt.Sprintf("s%d", i+1) }
 
 // awaitShardNames returns an error if a running process on this machine, most likely another px up, uses one of the
 // shard names. Otherwise this process would wait for the name indefinitely. A process that is shutting down gets some
-// time to finish. A suspended process does not count, because its successor may fence it.
+// time to finish. A suspended process does not count, because a new shard with the same name may take over from it.
 func (c Config) awaitShardNames(log roomlog.Log, n int) error {
 	ctx, cancel := context.WithTimeout(context.Background(), shardNamesTimeout)
 	defer cancel()
 	for taken := error(nil); ; {
 		entries, err := log.Entries(ctx)
 		if err != nil {
-			return taken // Storage is unreadable: return the last result. Node registration later waits for storage or reports the error.
+			// Storage is unreadable, so return the result of the previous check. The node waits for storage, or reports
+			// the error, later when it registers its name.
+			return taken
 		}
 		if taken = c.checkShardNames(entries, n); taken == nil {
 			return nil

@@ -28,8 +28,8 @@ func (t TLS) Check() error {
 	return nil
 }
 
-// publicHosts returns the host of Public, if it is set. Shards behind such a router may have a certificate for that
-// host instead of their own addresses, which only other nodes use.
+// publicHosts returns the host of Public, if it is set. Shards behind a router that relays all clients (--public) may
+// have a certificate for that host instead of their own addresses, which only other nodes use.
 func (c Config) publicHosts() []string {
 	host, _, err := net.SplitHostPort(c.Public)
 	if err != nil {
@@ -89,8 +89,8 @@ func (c Config) loadTLS(role membership.Role, public string) (nodeTLS, error) {
 }
 
 // checkCertificate checks whether others will reject the node's certificate. For a shard that is a startup error,
-// instead of a failure at every node and client. For a router it is only a fault, because its clients may trust CAs
-// that no node knows.
+// instead of a failure at every node and client. For a router it is only reported as a health problem, because its
+// clients may trust CAs that no node knows.
 func (c Config) checkCertificate(s nodeTLS, role membership.Role, public string) error {
 	trusted := []*tlsconn.Authorities{s.authorities}
 	if role == membership.RoleRouter {
@@ -132,7 +132,7 @@ func (s nodeTLS) certificateExpiry() time.Time {
 	return s.certificate.Expires()
 }
 
-// faults lists the problems with the TLS files, and their consequences.
+// faults lists the health problems with the TLS files, and their consequences.
 func (s nodeTLS) faults() (found []comms.Fault) {
 	if s.authorities == nil {
 		return nil

@@ -124,7 +124,7 @@ func (c *Checker) Add(e Event) {
 		c.report.Disconnects++
 	case Cut:
 		c.breach(I1, r.name, []int{c.line}, "%s was told that the log lost what came after %d", e.Who, e.Seq)
-		if at := r.reader(e.Who); at.Last() > e.Seq { // the lost sequences are reused for other messages
+		if at := r.reader(e.Who); at.Last() > e.Seq { // The shard reuses the lost sequence numbers, so rewind the reader.
 			at.Stream = From(e.Seq + 1)
 		}
 	case Keeps:

@@ -6,12 +6,12 @@ import (
 	"time"
 )
 
-// Window is the time before and after an event in which messages count towards its pause. A room's pause is the
-// highest latency (acknowledgement time minus due time) of those messages, minus the baseline: the median of the same
-// figure over the room's windows without events.
+// Window is the time before and after an event (a fault or a room move) in which messages count towards the event's
+// pause. A room's pause is the highest latency (acknowledgement time minus due time) of those messages, minus the
+// baseline: the median of the same figure over the room's windows without events.
 const Window = time.Second
 
-// settleTime is the time after a fault or move during which no window counts as free of events.
+// settleTime is the time after a fault or move during which no window is used for the baseline latency.
 const settleTime = 2 * time.Second
 
 type latencySample struct {
@@ -19,7 +19,7 @@ type latencySample struct {
 	line      int // history line of the acknowledgement
 }
 
-// Pause is the delay that an event caused in a room.
+// Pause is the extra message latency that a fault or a room move caused in a room.
 type Pause struct {
 	Event Occurrence
 	Room  string
@@ -92,9 +92,9 @@ func (r *Report) ownerAt(room string, at int64) (owner string) {
 	return owner
 }
 
-// Noise estimates the delay that the machine adds regardless of faults: the highest latency in any window without
-// events, minus that room's baseline. It is at least the longest delay in sending a message, because pauses count
-// from due times.
+// Noise estimates the delay that the machine adds regardless of faults: the highest latency in any time window without
+// a fault or room move, minus that room's baseline. It is at least the longest delay in sending a message, because
+// pauses count from due times.
 func (r *Report) Noise() (noise time.Duration) {
 	noise = r.maxSendDelay
 	for room, samples := range r.samples {
@@ -115,8 +115,8 @@ func worstLatencyAround(samples []latencySample, at int64) (took time.Duration, 
 	return took, line
 }
 
-// baselineLatency returns the median of the worst latencies of the windows without events, or of all windows if none is
-// free of events.
+// baselineLatency returns a room's normal latency: the median of the worst latencies of its time windows (see Window)
+// without a fault or room move, or of all windows if each has one.
 func baselineLatency(samples []latencySample, events []Occurrence, room string) time.Duration {
 	free, all := worstLatencyPerWindow(samples, events, room)
 	if len(free) == 0 {
@@ -125,7 +125,8 @@ func baselineLatency(samples []latencySample, events []Occurrence, room string) 
 	return Percentile(free, 0.5)
 }
 
-// worstLatencyPerWindow returns the worst latency of each of a room's windows without events, and of all its windows.
+// worstLatencyPerWindow returns the worst latency of each of a room's time windows (see Window) without a fault or room
+// move, and of all its windows.
 func worstLatencyPerWindow(samples []latencySample, events []Occurrence, room string) (free, all []time.Duration) {
 	if len(samples) == 0 {
 		return nil, nil

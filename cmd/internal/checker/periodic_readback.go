@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// An endless run reads its rooms back repeatedly under load, and makes the Checker forget old records to bound its
-// memory.
+// A run without a fixed end, such as px demo, reads its rooms back from storage repeatedly under load, and makes the
+// Checker forget old records to bound its memory.
 
 // beginReread begins a read-back of a room, which replaces the previous one.
 func (c *Checker) beginReread(r *room) {
@@ -19,7 +19,7 @@ func (c *Checker) beginReread(r *room) {
 // findMissing checks that a completed read-back contains every message that was acknowledged before it began.
 func (c *Checker) findMissing(r *room) {
 	if r.rereadLine == 0 {
-		return // This is the final read-back, in which Finish looks for missing messages.
+		return // This is the read-back at the end of the run, for which Finish looks for missing messages.
 	}
 	stored := make(map[message]bool, len(r.final))
 	for _, rec := range r.final {
@@ -56,7 +56,7 @@ func (c *Checker) forget(r *room, seq uint64) {
 	maps.DeleteFunc(c.owners, func(o ownership, _ owner) bool { return o == c.ownership(r, o.epoch) && o.epoch < r.epoch })
 }
 
-// shortenOrders drops the forgotten messages from the start of each author's Order.
+// shortenOrders drops the messages that Checker.forget has discarded from the start of each author's Order.
 func (r *room) shortenOrders() {
 	gone := map[string]int{} // number of messages to drop, by author
 	for author, order := range r.orders {

@@ -14,7 +14,7 @@ func (r *room) seqMayHaveExpired(seq uint64, at int64) bool {
 	return r.retention > 0 && (rec == nil || r.mayHaveExpired(r.sends[rec.message], at))
 }
 
-// newest is the sequence of the last record of the final history.
+// newest is the sequence of the last record of the final history, which is the room as it was read back from storage.
 func (r *room) newest() uint64 {
 	if len(r.final) == 0 {
 		return r.forgotten
@@ -22,7 +22,8 @@ func (r *room) newest() uint64 {
 	return r.final[len(r.final)-1].seq
 }
 
-// checkExpirySkip records that a reader skips expired records, and checks that they were old enough.
+// checkExpirySkip records that a reader has skipped records because retention had removed them, and checks that they
+// were old enough.
 func (c *Checker) checkExpirySkip(r *room, e Event) {
 	at := r.reader(e.Who)
 	for seq := at.Last() + 1; seq <= e.Seq; seq++ {

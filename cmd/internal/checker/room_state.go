@@ -43,14 +43,14 @@ type sentMessage struct {
 	resent           bool // the test resent the message before its acknowledgement, so its latency is ignored
 	ackLine          int
 	ackSeq           uint64
-	failLine         int // line of the rejection; 0 if none
+	failLine         int // history line of the message's rejection; 0 if none
 	unknownLine      int // history line on which the sender stopped waiting for a response; 0 if none
 	placedLine       int // history line that first reported this message's sequence
 	finalSeq         uint64
 	missing          bool // the message was acknowledged but is absent from a read-back of the room
 }
 
-// record is the first observation of a sequence. Later observations must match it.
+// record is the room record that a client first saw under a sequence number. Later observations must match it.
 type record struct {
 	seq, epoch uint64
 	message
@@ -60,10 +60,11 @@ type record struct {
 	finalLine int
 }
 
+// reader is what one user has received from a room.
 type reader struct {
 	Stream
-	line    int // line of the last record received
-	endLine int // line of the End event; 0 if none
+	line    int // history line on which the reader last received a record
+	endLine int // history line of the reader's End event; 0 if none
 }
 
 func (r *room) reader(who string) *reader {

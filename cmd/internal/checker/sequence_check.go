@@ -36,7 +36,8 @@ type Stream struct {
 // From returns a stream whose first message has the number n.
 func From(n uint64) Stream { return Stream{next: n} }
 
-// Begun reports whether the next message's number is known.
+// Begun reports whether the stream expects a particular message number next. A zero Stream does not until its first
+// message arrives.
 func (s *Stream) Begun() bool { return s.next > 0 }
 
 // Last returns the highest number received.
@@ -85,7 +86,7 @@ func (o *Order) Put(n int, seq uint64, t *Tally) Verdict {
 		return Again
 	}
 	seqs[n-1] = seq
-	before, after := n-2, n // the nearest messages with known sequences
+	before, after := n-2, n // indexes that move outwards to the nearest messages with known sequences
 	for before >= 0 && seqs[before] == 0 {
 		before--
 	}

@@ -9,12 +9,13 @@ import (
 )
 
 // FlagsFirst moves a command's flags in front of its arguments, because the library stops parsing flags at the first
-// argument. Unknown flags move too, so that the library rejects them, unless they are part of free text (see isFreeText).
-// A known flag in the text of a message is an error, since it may be meant as either.
+// argument. Unknown flags move too, so that the library rejects them, unless they are part of free text (see
+// isFreeText). A known flag in the text of a message is an error, since the user may have meant it as a flag or as
+// text.
 //
 // A request for help prints the command's help, whatever else is on the line; the library would take the first argument
-// for the name of a command. A comment is dropped unless the command takes text: zsh, the shell of macOS, passes on
-// comments that are typed or pasted.
+// for the name of a command. A shell comment (# ...) is dropped unless the command takes text: zsh, the shell of macOS,
+// passes on comments that are typed or pasted.
 func FlagsFirst(app *cli.App, args []string) ([]string, error) {
 	if len(args) < 3 {
 		return args, nil
@@ -40,11 +41,11 @@ func FlagsFirst(app *cli.App, args []string) ([]string, error) {
 			i = len(args)
 		case args[i] == "--":
 			if len(rest) > 0 && (!takesText || !isFreeText(command, len(rest))) {
-				i++ // After an argument, the library would treat the separator as another argument.
+				i++ // Drop the "--": after an argument, the cli library would treat it as another argument.
 			}
 			rest = append(rest, args[i:]...)
 			i = len(args)
-		case text && known && FlagName(args[i]) == "id": // Existing scripts send text that contains --id.
+		case text && known && FlagName(args[i]) == "id": // For compatibility with existing scripts, --id inside a message is sent as text.
 			fmt.Fprintf(app.ErrWriter, "px: %s is sent as text: to give the message an id, put it before the text\n", args[i])
 			rest = append(rest, args[i])
 		case text && known:
@@ -66,7 +67,7 @@ func FlagsFirst(app *cli.App, args []string) ([]string, error) {
 		}
 	}
 	if command.Name == "send" && slices.Equal(rest, []string{"-"}) {
-		rest = nil // Read standard input, as without a text; "-- -" sends a dash.
+		rest = nil // "px send -" reads standard input, like "px send". "px send -- -" sends a dash.
 	}
 	return slices.Concat(head, flags, rest), nil
 }
@@ -74,8 +75,8 @@ func FlagsFirst(app *cli.App, args []string) ([]string, error) {
 // looksLikeFlag reports whether arg begins with a dash. A single dash is an argument: it names a standard stream.
 func looksLikeFlag(arg string) bool { return strings.HasPrefix(arg, "-") && arg != "-" }
 
-// isFreeText reports whether the command's argument at index is text, which may begin with a dash: a message, search text,
-// or an emoji name such as -1. No command's first argument may.
+// isFreeText reports whether the command's argument at index is text, which may begin with a dash: a message, search
+// text, or an emoji name such as -1. The first argument of a command is never such text.
 func isFreeText(command *cli.Command, index int) bool {
 	switch command.Name {
 	case "send", "search":

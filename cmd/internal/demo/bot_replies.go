@@ -54,7 +54,7 @@ type outcome struct {
 	Trouble   string        `json:"trouble,omitempty"` // why the command or the check did not complete
 }
 
-// text returns the host's reply.
+// text returns the host bot's reply.
 func (o outcome) text() string {
 	if o.Trouble != "" {
 		return o.failureText()
@@ -66,8 +66,8 @@ func (o outcome) text() string {
 	return text
 }
 
-// failureText describes an incomplete command. It includes the counts only if they show a violation: without a
-// read-back, "0 lost" would be a guess.
+// failureText describes a command that did not complete. It includes the message counts only if they show a violation,
+// because the rooms have not been read back, so "0 lost" would be a guess.
 func (o outcome) failureText() string {
 	what := string(o.Verb)
 	if o.Shard != "" {

@@ -57,8 +57,8 @@ func (c *cluster) writeRooms(rooms []resources.Room) error {
 	return errors.Join(err, os.WriteFile(c.roomsFile(), text, 0o600))
 }
 
-// withoutClusterVars returns the variables, except those that could point px to another cluster or to a service
-// manager.
+// withoutClusterVars returns the environment variables, except those that could point px to another cluster or to a
+// service manager.
 func withoutClusterVars(all []string) []string {
 	return slices.DeleteFunc(slices.Clone(all), func(v string) bool {
 		return slices.ContainsFunc([]string{"PX_", "NATS_", "NOTIFY_SOCKET=", "LISTEN_"}, func(prefix string) bool { return strings.HasPrefix(v, prefix) })

@@ -16,7 +16,9 @@ func (h *host) execute(ctx context.Context, c command) outcome {
 		defer cancel()
 		return part(ctx)
 	}
-	if c.Shard != "" && c.Verb != ended { // the rooms of an exited shard may have moved already
+	// Record the rooms' owners before the command takes effect. For a shard that has exited by itself, keep the earlier
+	// record, because its rooms may have moved already.
+	if c.Shard != "" && c.Verb != ended {
 		h.lastPlacement = h.users.placement()
 	}
 	h.users.recordFault(c)
@@ -78,9 +80,9 @@ func (h *host) applyAndAwaitMoves(ctx context.Context, c command) error {
 	})
 }
 
-// thawBlockingShards thaws the shards whose freeze has expired if rooms are waiting for them: either no other shard is
-// running, or they froze during a write on a system where other shards cannot kill them. All other shards thaw
-// between commands, so that each event is measured separately.
+// thawBlockingShards resumes frozen shards that are due to resume, but only if rooms cannot move without them. That is
+// the case if no other shard is running, or if a shard froze during a write on a system where other shards cannot kill
+// it. All other frozen shards are resumed between commands, so that each event is measured separately.
 func (h *host) thawBlockingShards(now placement) {
 	noneRuns := len(h.cluster.shardNamesWhere((*shard).isRunning)) == 0
 	for _, s := range h.cluster.shards {

@@ -18,8 +18,8 @@ type commandListener struct {
 	known     map[string]bool // users seen before, who get no greeting when they rejoin after a shard is killed
 }
 
-// commandFor returns the command that an event implies. A new user's join requests the help, unless it was posted
-// recently.
+// commandFor returns the command that an event implies. A new user's join counts as a help command, unless the help
+// text was posted recently.
 func (l *commandListener) commandFor(e client.Event) (c command, ok bool) {
 	switch e := e.(type) {
 	case client.Message:

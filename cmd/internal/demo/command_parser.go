@@ -22,7 +22,7 @@ const (
 	check  verb = "check" // the periodic verification of all rooms is due
 )
 
-// command is an action requested by a user or by the host itself.
+// command is an action requested by a user or by the host bot itself.
 type command struct {
 	Who   string `json:"who,omitempty"` // the user who posted the command; empty if the host bot issued it
 	Verb  verb   `json:"verb"`

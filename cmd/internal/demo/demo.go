@@ -18,11 +18,11 @@ type Options struct {
 	Listen   string            // host:port of an extra router that relays all traffic; empty for none
 	Public   string            // public host:port of that router; empty means Listen
 	SSH      string            // host:port of the SSH gateway; empty for none
-	OnReport func(text string) // optional; receives the host's reports about the cluster
+	OnReport func(text string) // optional; receives the host bot's reports about the cluster
 
 	// Only tests set the following fields.
 	history       io.Writer     // receives the lines of the simulated users' history
-	onOutcome     func(outcome) // receives each outcome before the host posts it
+	onOutcome     func(outcome) // receives each outcome before the host bot posts it
 	checkInterval time.Duration // 0 means defaultCheckInterval
 }
 
@@ -37,8 +37,8 @@ type Demo struct {
 	host host
 }
 
-// Start starts a cluster from the px binary at program. It returns once the simulated users have joined their rooms
-// and the host has posted its greeting. The caller must close the Demo.
+// Start starts a cluster from the px binary at program. It returns once the simulated users have joined their rooms and
+// the host bot has posted its greeting. The caller must close the Demo.
 func Start(ctx context.Context, program string, opts Options) (*Demo, error) {
 	if opts.OnReport == nil {
 		opts.OnReport = func(string) {}

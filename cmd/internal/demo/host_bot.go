@@ -79,7 +79,7 @@ func (h *host) serve(ctx context.Context) error {
 	return nil
 }
 
-// dueCommand returns the next command that the host must issue itself, if any.
+// dueCommand returns the next command that the host bot must issue itself, if any.
 func (h *host) dueCommand() (c command, isDue bool) {
 	if names := h.cluster.shardNamesWhere(func(s *shard) bool { return !s.Alive() }); len(names) > 0 {
 		return command{Verb: ended, Shard: names[0]}, true
@@ -99,8 +99,8 @@ func (h *host) clusterState() clusterState {
 	}
 }
 
-// handle executes a command, unless the rules reject it, and posts the outcome. A periodic check is reported only if
-// it finds a problem.
+// handle executes a command, unless validateCommand rejects it, and posts the outcome. A periodic check is reported
+// only if it finds a problem.
 func (h *host) handle(ctx context.Context, c command) {
 	now := h.clusterState()
 	c, refusal := validateCommand(now, c)

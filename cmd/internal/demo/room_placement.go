@@ -22,8 +22,8 @@ func (p placement) has(owner string) bool {
 	return slices.Contains(slices.Collect(maps.Values(p)), owner)
 }
 
-// isSettled reports whether each room is where a partition table of the current owners puts it. Otherwise some rooms
-// have yet to move.
+// isSettled reports whether each room is served by the shard to which a partition table of the currently observed
+// shards assigns it. Otherwise some rooms have yet to move.
 func (p placement) isSettled() bool {
 	var owners []membership.Member
 	for room := range p {

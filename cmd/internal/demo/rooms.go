@@ -27,8 +27,8 @@ func senderNames() []string {
 	return strings.Fields("sim-bob sim-eve sim-ivo sim-mia sim-raj sim-zoe")
 }
 
-// phrases returns the simulated messages. None comments on the cluster's state, which the simulated users cannot
-// know.
+// phrases returns the simulated messages. None of the messages mentions the cluster's state, which the simulated users
+// cannot know.
 func phrases() []string {
 	return []string{
 		"good morning, all", "coffee is ready", "lunch at twelve?", "count me in", "main is green again",
@@ -38,8 +38,8 @@ func phrases() []string {
 	}
 }
 
-// pulseRoom returns the name of the room that receives latency probes. It shares a partition with #demo, so both move
-// together.
+// pulseRoom returns the name of the room to which the demo posts messages in order to measure latency. It shares a
+// partition with #demo, so both move together.
 func pulseRoom() string {
 	for n := 1; ; n++ {
 		if name := fmt.Sprint("pulse-", n); membership.Partition(name) == membership.Partition(Room) {

@@ -115,8 +115,8 @@ func (c *simUsers) postLoop(ctx context.Context) {
 	})
 }
 
-// startLatencyProbes posts in quick succession to the pulse room until the returned function is called. The senders
-// take turns, because a single user would hit the rate limit.
+// startLatencyProbes posts in quick succession to the room for latency probes (see pulseRoom) until the returned
+// function is called. The senders take turns, because a single user would hit the rate limit.
 func (c *simUsers) startLatencyProbes(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup

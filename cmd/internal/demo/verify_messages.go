@@ -15,7 +15,8 @@ import (
 // pollInterval is the time between two checks of a condition.
 const pollInterval = 20 * time.Millisecond
 
-// await polls a condition until it holds or ctx is done. In the latter case the error begins with unmet.
+// await polls done until it returns true. If ctx is done first, await returns an error whose message begins with the
+// text in unmet.
 func await(ctx context.Context, unmet string, done func() bool) error {
 	for !done() {
 		if !simuser.Pause(ctx, pollInterval) {
@@ -69,8 +70,8 @@ func (c *simUsers) verifyAllRooms(ctx context.Context) error {
 	return err
 }
 
-// forgetOld makes the checker discard the messages that had already been verified at the previous call. This bounds
-// its memory, while the verification after a fault still covers several minutes.
+// forgetOld makes the checker discard the messages that had already been verified when forgetOld was last called. This
+// bounds its memory, while the verification after a fault still covers several minutes.
 func (c *simUsers) forgetOld() {
 	for _, room := range c.rooms {
 		c.history.Add(checker.Event{Kind: checker.Forget, Room: room, Seq: c.old[room]})
@@ -78,7 +79,7 @@ func (c *simUsers) forgetOld() {
 	c.forgotten, c.old = c.old, c.readBack
 }
 
-// checkResult returns the checker's findings, with messages as the total.
+// checkResult returns the checker's findings. messages is the number of acknowledged messages to report with them.
 func (c *simUsers) checkResult(messages int64) (f checkResult) {
 	c.history.Query(func(ch *checker.Checker) {
 		tally := ch.Tally()

@@ -34,8 +34,8 @@ type workDir struct {
 	guardStdin io.Closer // closing this pipe makes the cleanup shell remove dir and kill the process group
 }
 
-// newWorkDir creates a workDir. It also removes the leftovers of demos that died together with their guards, as in a
-// power failure.
+// newWorkDir creates a workDir. It also removes the leftovers of demos that died together with their cleanup shells
+// (see guardScript), as in a power failure.
 func newWorkDir() (p *workDir, err error) {
 	removeStale(os.TempDir())
 	p = &workDir{}

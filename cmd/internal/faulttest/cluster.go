@@ -203,7 +203,7 @@ func (c *Cluster) spawn(kind, name, failpoint string, more ...string) (*Process,
 	if c.opts.NATS != nil {
 		args = append(args, "--log", natstest.URLs(c.opts.NATS))
 	}
-	if c.opts.Site != nil { // all clients connect from the driver's address
+	if c.opts.Site != nil { // All clients connect from the test process's address, so exempt it from per-address limits.
 		args = append(args, "--shared-address", c.opts.Site.Net.Host())
 	}
 	env, err := failpoints(p.failpointDir)
@@ -358,6 +358,6 @@ func (c *Cluster) Close() error {
 	return errors.Join(errs...)
 }
 
-// drainTimeout is how long a graceful shutdown of a shard may take: the drain's own deadline, saying goodbye to
-// clients, and a margin for a loaded machine.
+// drainTimeout is how long a graceful shutdown of a shard may take: the drain's own deadline, notifying the clients,
+// and a margin for a loaded machine.
 const drainTimeout = 15 * time.Second

@@ -11,9 +11,9 @@ import (
 	"positivity-exchange/comms"
 )
 
-// convergeLimit is how long a cluster may take after a phase until all rooms are writable, all partition tables are
-// equal and presence is correct. The driver waits for up to convergeTimeout, because only the final report knows how
-// much delay the machine itself added.
+// convergeLimit is how long a cluster may take, after a phase of faults, until all rooms are writable, all partition
+// tables are equal and all rooms list the right users as present. The test keeps waiting for up to convergeTimeout,
+// because the delay that a busy machine has added is only known at the end of the run.
 const (
 	convergeLimit   = 10 * time.Second
 	convergeTimeout = 40 * time.Second
@@ -62,7 +62,7 @@ func (c *Cluster) AgreedTable(ctx context.Context) (table string, err error) {
 		}
 		slices.Sort(names)
 		slices.Sort(want)
-		// The nodes of px up are not separate processes.
+		// Skip the comparison for px up, whose nodes share one process and so do not match the list of processes.
 		if p.Kind == "router" && !c.opts.Up && !slices.Equal(names, want) {
 			return "", fmt.Errorf("%s has the members %v, alive are %v", p.Name, names, want)
 		}
@@ -97,7 +97,8 @@ func (c *Cluster) partitionTableVersion(ctx context.Context, addr string) (strin
 	return report.Table, nil
 }
 
-// converge waits until invariants I8 and I12 hold and returns the time since the last fault was healed.
+// converge waits until all nodes agree on the partition table and all rooms are writable (invariants I8 and I12 of
+// package checker). It returns the time since the last fault was healed.
 func converge(ctx context.Context, c *Cluster, l *Load, healed time.Time) (time.Duration, error) {
 	var why error
 	for {

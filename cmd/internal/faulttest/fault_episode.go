@@ -126,8 +126,8 @@ func (e *Episode) end() {
 	}
 }
 
-// slack is the time that a loaded machine, or an overlapping episode, may add to a
-// limit that a nemesis checks itself.
+// slack returns the margin that a nemesis adds to the time limits that it checks itself, to allow for a busy machine or
+// an overlapping episode.
 func (e *Episode) slack() time.Duration {
 	if e.alone {
 		return 500 * time.Millisecond

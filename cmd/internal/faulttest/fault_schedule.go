@@ -24,9 +24,9 @@ func (e Entry) String() string {
 	return fmt.Sprintf("%s at %s for %s", e.Nemesis, e.At.Round(time.Millisecond), e.Length.Round(time.Millisecond))
 }
 
-// RandomSchedule generates a schedule of about the given length from a seed. Phases in the first half have one episode, and
-// those in the second half two or three that overlap. Nemeses are dealt like cards, so each is used before any
-// repeats.
+// RandomSchedule generates a schedule of about the given length from a seed. Phases in the first half have one episode,
+// and those in the second half two or three that overlap. Nemeses are picked in shuffled order, so each is used once
+// before any repeats.
 func RandomSchedule(seed uint64, nemeses []Nemesis, length time.Duration) (phases []Phase) {
 	r := rand.New(rand.NewPCG(seed, 0))
 	var deck []Nemesis

@@ -56,12 +56,13 @@ type Load struct {
 	stopWriters       context.CancelFunc
 	stopReaders       context.CancelFunc
 	writeCtx, readCtx context.Context
-	senders           []*simuser.Person // senders, listeners and rawReaders are the users of the rooms that Rooms returns
-	listeners         []*simuser.Person
-	rawReaders        []*rawReader
-	restart           map[string]bool // names of the senders that restart periodically
-	editor            *editor
-	accessTests       []*accessTest
+	// senders, listeners and rawReaders are the simulated users in the rooms that Load.Rooms lists.
+	senders     []*simuser.Person
+	listeners   []*simuser.Person
+	rawReaders  []*rawReader
+	restart     map[string]bool // names of the senders that restart periodically
+	editor      *editor
+	accessTests []*accessTest
 
 	mu     sync.Mutex
 	quiet  []string // rooms that were written to only once
@@ -144,7 +145,7 @@ func (l *Load) start(ctx context.Context) (err error) {
 			r := l.addSDKReader(name, room, n == 3, rng)
 			enter(func(ctx context.Context) error { return r.Enter(ctx, room) })
 			stay := simuser.Stay{Least: time.Second, More: 8 * time.Second}
-			if room == retentionRoom { // the reader misses messages that expire while it is away
+			if room == retentionRoom { // Keep this reader disconnected for long enough that messages expire meanwhile.
 				stay.Away = 5 * retentionPeriod
 			}
 			if n == 6 || stay.Away > 0 {
@@ -219,8 +220,8 @@ func (l *Load) startReconnecting(p *simuser.Person, stay simuser.Stay, rng *rand
 	})
 }
 
-// joinWithQuietRoom joins w to room and to a new room, to which w posts once and which then stays idle. Real users
-// are in several rooms, too.
+// joinWithQuietRoom joins w to room and to a new room, to which w posts once and which then stays idle. This imitates
+// real users, who are in several rooms at once.
 func (l *Load) joinWithQuietRoom(ctx context.Context, w *simuser.Person, room string) error {
 	quiet := l.addQuietRoom("q-" + w.Name)
 	if err := l.create(ctx, quiet); err != nil {

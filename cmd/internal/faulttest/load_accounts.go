@@ -23,7 +23,8 @@ func (l *Load) startAccountUsers(ctx context.Context) error {
 	return nil
 }
 
-// checkAccountUsers verifies the rooms of those users by reading them through newly started processes.
+// checkAccountUsers verifies the rooms of the users that startAccountUsers has started, by reading the rooms through
+// newly started processes.
 func (l *Load) checkAccountUsers(ctx context.Context, router string) error {
 	before := len(l.errs)
 	s, err := client.Connect(ctx, client.Options{Routers: []string{router}})

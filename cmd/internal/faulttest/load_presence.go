@@ -39,7 +39,7 @@ type presenceCheck struct {
 	load           *Load
 	room, user     string
 	slow           bool
-	left           map[string]int64 // when users who stay in the room were reported as having left, in Unix ms
+	left           map[string]int64 // by user, when a user who should still be present was reported as having left, in Unix ms
 	lastPosted     map[string]int64 // when users last posted, by the shards' clocks
 	resumedPosting map[string]int64 // when users resumed posting after a gap in which they may have been away
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Nemesis is one kind of fault.
+// Nemesis is one kind of fault that a test can inject, such as killing a shard or filling the disk.
 type Nemesis struct {
 	Name string
 	// SkipReason returns the reason why the nemesis cannot run with this cluster, machine or system user, or "" if it

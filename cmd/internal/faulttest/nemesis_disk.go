@@ -10,12 +10,12 @@ import (
 // diskRecoveryLimit is how long messages may still be rejected after a full disk is freed.
 const diskRecoveryLimit = time.Second
 
-// rejectLimit is how long an "immediate" error response may take. A command waits one second for an unavailable
-// partition.
+// rejectLimit is how long an "immediate" error response may take. It allows for the second that a shard waits for an
+// unavailable partition before it rejects a command.
 const rejectLimit = 1500 * time.Millisecond
 
 func diskNemeses() []Nemesis {
-	// A message sent just before the fault waits for its whole length, plus two seconds.
+	// A message sent just before the fault may be delayed for as long as the fault lasts, plus two seconds.
 	lasts := func(most time.Duration) Limits { return Limits{Max: most + 2*time.Second} }
 	return []Nemesis{
 		{Name: "disk-full", SkipReason: needsDisk, MinLength: 3 * time.Second, MaxLength: 8 * time.Second, Limits: lasts(8 * time.Second), OtherRoomLimits: lasts(8 * time.Second), NoMoves: true, Run: diskFull},
@@ -48,7 +48,8 @@ func diskFull(ctx context.Context, e *Episode) error {
 	var worst time.Duration
 	var err error
 	full := time.Now()
-	// On a busy machine so few messages arrive that the spare space may last for a while.
+	// Keep the disk full until a message has been rejected, for up to MaxLength. On a busy machine, so few messages
+	// arrive that they may fit into the storage files' preallocated space for a while.
 	lasts := func() bool {
 		since := time.Since(full)
 		return since < e.Length || len(refused) == 0 && since < e.Nemesis.MaxLength
@@ -97,8 +98,8 @@ func diskFull(ctx context.Context, e *Episode) error {
 	return errors.Join(err, wait)
 }
 
-// freezeDiskAndCutTwoShards freezes the file system that all shards share while two of them are cut off from each
-// other. Gossip tells each of the two that the other is dead, and neither sees a new heartbeat from any shard.
+// freezeDiskAndCutTwoShards freezes the file system that all shards share while two of them are cut off from each other
+// by the network. Gossip tells each of the two that the other is dead, and neither sees a new heartbeat from any shard.
 func freezeDiskAndCutTwoShards(ctx context.Context, e *Episode) error {
 	site := e.Cluster.opts.Site
 	c, _, err := e.cutBetweenTwo()
@@ -114,7 +115,7 @@ func freezeDiskAndCutTwoShards(ctx context.Context, e *Episode) error {
 	froze := site.Disk.Freeze()
 	sleep(ctx, e.Length)
 	thawed := site.Disk.Thaw()
-	// Allow a second in which a shard could wrongly take partitions from live shards.
+	// Wait a second, so that a shard that wrongly takes partitions from live shards has time to do so.
 	sleep(ctx, time.Second)
 	most := 0
 	for p, n := range e.Cluster.movesPerPartition() {

@@ -13,8 +13,8 @@ import (
 	"positivity-exchange/client"
 )
 
-// freezeQuietRoomOwner freezes the owner of a room to which only its successor's clients write. The resumed owner
-// therefore cannot learn from a rejected append that it has been replaced.
+// freezeQuietRoomOwner freezes the shard that owns a room, and writes to the room only through the shard that takes it
+// over. The resumed owner therefore cannot learn from a rejected append that it has been replaced.
 func freezeQuietRoomOwner(ctx context.Context, e *Episode) error {
 	room := e.Load.addQuietRoom("quiet-" + e.ID)
 	if err := e.Load.create(ctx, room); err != nil {

@@ -55,7 +55,7 @@ func interruptHandOver(step string, kill bool) func(context.Context, *Episode) e
 		if takes {
 			victim = h.taker
 		}
-		victim.MayEnd() // a successor kills it if it holds a file lock
+		victim.MayEnd() // The shard that takes over kills the victim if the victim holds a file lock.
 		forced := e.Cluster.countLogged(killedLockHolder)
 		hit := waitFor(ctx, startTimeout, fmt.Sprintf("%s at %s", victim.Name, step), func() bool { return victim.State() == 'T' || !victim.Alive() })
 		e.RecordStart(victim.Name)
@@ -67,7 +67,9 @@ func interruptHandOver(step string, kill bool) func(context.Context, *Episode) e
 		free := waitFor(ctx, e.takeoverTimeout(), "room that is writable again", func() bool { return len(e.Load.notWritable(injected)) == 0 })
 		var wrong error
 		if !kill && strings.HasSuffix(step, ".inTx") {
-			if wrong = e.Load.joinAllRooms(ctx, e.takeoverTimeout()); wrong == nil { // the locked partition may have no regular traffic
+			// A successor kills the frozen shard only when it needs the partition whose file that shard has locked.
+			// That partition may have no regular traffic, so join every room.
+			if wrong = e.Load.joinAllRooms(ctx, e.takeoverTimeout()); wrong == nil {
 				wrong = waitFor(ctx, e.takeoverTimeout(), "end of "+victim.Name+", which holds a file's lock", func() bool { return !victim.Alive() })
 			}
 		}
@@ -83,7 +85,8 @@ func interruptHandOver(step string, kill bool) func(context.Context, *Episode) e
 	}
 }
 
-// start starts the taker. The shard that performs the step stops at its failpoint.
+// start starts the joining shard (the taker). The failpoint is armed on the taker if takes is set, and otherwise on the
+// shard that gives up the rooms.
 func (h *handOver) start(failpoint string, takes bool) (err error) {
 	hot := h.Load.HotRoom()
 	if h.giver, err = h.ClaimOwnerOf(hot); err != nil {
@@ -114,7 +117,7 @@ func (h *handOver) killAndRestart(victim *Process) error {
 	return err
 }
 
-// end restarts the giver if it has exited, and shuts the taker down.
+// end restarts the shard that gave up the rooms if it has exited, and shuts the joining shard down.
 func (h *handOver) end() error {
 	if !h.giver.Alive() {
 		if _, err := h.Cluster.StartShard(h.giver.Name); err != nil {
@@ -139,7 +142,7 @@ func (c *Cluster) shardNameThatWouldOwn(room string) string {
 	})
 }
 
-// joinAllRooms joins every room, so that every partition is in demand.
+// joinAllRooms joins every room, so that the shards must acquire every partition that has a room.
 func (l *Load) joinAllRooms(ctx context.Context, timeout time.Duration) error {
 	s, err := l.connect(ctx, "visitor")
 	if err != nil {

@@ -93,8 +93,8 @@ func rollingRestart(ctx context.Context, e *Episode) error {
 	return nil
 }
 
-// freeName returns the first name that fits and that no shard has used. A shard that has exited may be about to
-// restart under its name.
+// freeName returns the first shard name for which fits returns true and that no shard has ever used. The names of
+// exited shards are excluded too, because those shards may be about to restart.
 func (c *Cluster) freeName(fits func(name string) bool) string {
 	had := map[string]bool{}
 	for _, p := range c.All() {

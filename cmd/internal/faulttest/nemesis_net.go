@@ -15,18 +15,18 @@ import (
 // healLimit is how long a cluster may take to agree on one partition table after a network cut is healed.
 const healLimit = 5 * time.Second
 
-// unaffectedLimits limits the pauses during a cut in which clients still reach every shard and every shard still
-// reaches storage.
+// unaffectedLimits limits the pauses during a network fault in which clients still reach every shard and every shard
+// still reaches storage.
 var unaffectedLimits = Limits{Max: 500 * time.Millisecond}
 
-// oneMoveLimits limits the pauses while the nodes' tables disagree. A partition may then change its owner once, and its
-// rooms pause as they do for an unresponsive shard.
+// oneMoveLimits limits the rooms' pauses while the nodes' partition tables disagree. A partition may then change its
+// owner once, and its rooms pause as they do for an unresponsive shard.
 var oneMoveLimits = Limits{Max: 5 * time.Second}
 
 func netNemeses() []Nemesis {
 	on := func(n Nemesis) Nemesis {
 		n.SkipReason, n.MinLength, n.MaxLength = needsNetwork, 4*time.Second, 8*time.Second
-		if n.Limits == silenceLimits { // the fault must outlast the allowed pause
+		if n.Limits == silenceLimits { // The fault must last longer than the allowed pause, or the limit would test nothing.
 			n.MinLength, n.MaxLength = 7*time.Second, 10*time.Second
 		}
 		return n
@@ -60,7 +60,7 @@ func dropUDPPackets(percent int) func(context.Context, *Episode) error {
 	return func(ctx context.Context, e *Episode) error {
 		before, err := e.Cluster.AgreedTable(ctx)
 		if err != nil && e.alone {
-			return err // with overlapping episodes, tables may differ
+			return err // Differing partition tables are an error only if no other fault is active.
 		}
 		e.RecordStart("all")
 		heal, err := e.Cluster.opts.Site.Net.LoseUDP(percent)
@@ -117,7 +117,7 @@ func cutRoutersFromShards(ctx context.Context, e *Episode) error {
 }
 
 // gossipCut blocks gossip between all nodes. Storage, clients and other connections between nodes still work. No
-// partition may change its owner more than once, however long the cut lasts.
+// partition may change its owner more than once, however long gossip is blocked.
 func gossipCut(ctx context.Context, e *Episode) error {
 	all := e.Cluster.opts.Site.addrs(append(e.Cluster.Live("shard"), e.Cluster.Live("router")...)...)
 	return e.cut(ctx, nil, "gossip of all", netns.Cut{From: all, To: all, Ports: allGossipPorts()})
@@ -143,8 +143,8 @@ func cutTwoShards(ctx context.Context, e *Episode) error {
 	return e.cut(ctx, nil, what, c)
 }
 
-// cutBetweenTwo returns a cut between two random shards, or errNoFreeTarget if overlapping episodes have left fewer
-// than two.
+// cutBetweenTwo returns a rule that drops the packets between two random shards, or errNoFreeTarget if overlapping
+// episodes have left fewer than two shards available.
 func (e *Episode) cutBetweenTwo() (c netns.Cut, what string, err error) {
 	all := e.Cluster.Live("shard")
 	if len(all) < 2 {
@@ -182,8 +182,7 @@ func cutNodesOneByOne(ctx context.Context, e *Episode) error {
 	return errors.Join(append(errs, e.awaitAgreedTable(ctx))...)
 }
 
-// cut applies a cut for the episode's length. Partitions may change their owner
-// once meanwhile.
+// cut drops the packets that c describes for the episode's length. Partitions may change their owner once meanwhile.
 func (e *Episode) cut(ctx context.Context, hit []*Process, what string, c netns.Cut) error {
 	if len(c.From) == 0 || len(c.To) == 0 { // all processes on one side are dead
 		return errNoFreeTarget

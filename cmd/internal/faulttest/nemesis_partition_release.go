@@ -46,7 +46,7 @@ func killReleasing(ctx context.Context, e *Episode) error {
 }
 
 // freezeAndResumeReleasing freezes a shard while it releases a partition, and resumes it after other shards have taken
-// over its rooms. It must then shut down cleanly.
+// over its rooms. The resumed shard must then shut down cleanly.
 func freezeAndResumeReleasing(ctx context.Context, e *Episode) error {
 	p, hit, err := freezeReleasing(ctx, e)
 	if err != nil {

@@ -17,8 +17,8 @@ func restartNemeses() []Nemesis {
 	}
 }
 
-// maxRestartDelay is the longest time between a shard's exit and its restart. Within that time, only processes that
-// were connected to the shard can notice the exit.
+// maxRestartDelay is the longest time between a shard's exit and its restart. It is too short for gossip or heartbeats
+// to detect the exit, so only processes that were connected to the shard can notice it.
 const maxRestartDelay = 300 * time.Millisecond
 
 // restart kills a shard and restarts it immediately at a different address.

@@ -59,7 +59,7 @@ func rotateSecret(ctx context.Context, e *Episode) error {
 	return nil
 }
 
-// readSecret reloads the cluster secret that the driver uses.
+// readSecret reloads the cluster secret that the test process uses.
 func (c *Cluster) readSecret() error {
 	secret, err := membership.ReadSecret(c.data, "", "")
 	if err == nil {

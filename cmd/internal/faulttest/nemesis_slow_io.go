@@ -19,11 +19,11 @@ func slowLogFailpoints(folder string) string {
 
 func slowNemeses() []Nemesis {
 	return []Nemesis{
-		// A message may wait for the append before it and for its own. A client that
-		// joins waits for the appends that joining needs.
+		// The limits allow for several delayed storage writes: a message may wait for the previous append as well as
+		// its own, and a joining client waits for the appends that its join requires.
 		{Name: "slow-log", MinLength: 4 * time.Second, MaxLength: 8 * time.Second, Limits: Limits{Max: 2 * time.Second}, OtherRoomLimits: Limits{Max: 2 * time.Second}, NoMoves: true, Run: delayStorageWrites},
-		// The pause over such a link depends on the rooms' traffic; other rooms must
-		// not notice.
+		// How long the slowed shard's rooms pause depends on their traffic, so their limit is generous. Rooms on other
+		// shards must not be affected.
 		{Name: "slow-link", SkipReason: needsNetwork, MinLength: 4 * time.Second, MaxLength: 8 * time.Second, Limits: Limits{Max: 20 * time.Second}, OtherRoomLimits: bystanderLimits, Run: slowLink},
 	}
 }

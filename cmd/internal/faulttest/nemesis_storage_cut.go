@@ -12,7 +12,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// storageCutLimit is how long a shard that is cut off from storage may leave a message unanswered.
+// storageCutLimit is how long a shard that is disconnected from storage may leave a message unanswered.
 const (
 	storageCutLimit = 3 * time.Second
 	cutNoise        = 500 * time.Millisecond // margin for a loaded machine

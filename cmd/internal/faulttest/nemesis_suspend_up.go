@@ -58,7 +58,9 @@ func suspendInTransaction(ctx context.Context, e *Episode) error {
 			for _, room := range e.Load.notWritable(injected) {
 				partitions[membership.Partition(room)] = true
 			}
-			return len(partitions) == 1 || len(partitions) == 0 && e.blockedBy(up) // the locked partition has only an idle room
+			// Only the partition that px up has locked may remain unwritable. If it has no room with traffic, only the
+			// separate shard's log shows that the partition is blocked.
+			return len(partitions) == 1 || len(partitions) == 0 && e.blockedBy(up)
 		})
 	})
 }

@@ -103,8 +103,9 @@ func (r *run) neverOverlapped(nemesis string) bool {
 	return !slices.ContainsFunc(r.episodes, func(e *Episode) bool { return e.Nemesis.Name == nemesis && !e.alone })
 }
 
-// pausesByNemesis groups the pauses by nemesis. A planned operation is charged with the pauses of the room moves
-// during its episodes, and any other nemesis with the pauses at the moment of its fault.
+// pausesByNemesis groups the pauses by nemesis. For a planned operation, such as draining a shard, the pauses are those
+// of the room moves during its episodes. For any other nemesis, they are the pauses at the moment when its fault was
+// injected.
 func (r *run) pausesByNemesis(c *checker.Report) (list []*pauseStats) {
 	of := func(id string) *pauseStats {
 		i := slices.IndexFunc(r.episodes, func(e *Episode) bool { return e.ID == id })
@@ -169,8 +170,8 @@ func rounded(list []time.Duration) (out []time.Duration) {
 }
 
 // failThreshold returns the pause at which a run fails. That is three times the limit, because other work on the
-// machine lengthens pauses by more than the driver can measure. With PX_FAULT_STRICT=1, for an idle machine, it is
-// the limit itself. The report always prints both the pause and the limit.
+// machine lengthens pauses by more than the test can measure. With PX_FAULT_STRICT=1, for an idle machine, it is the
+// limit itself. The report always prints both the pause and the limit.
 func failThreshold(limit time.Duration) time.Duration {
 	if os.Getenv("PX_FAULT_STRICT") != "" {
 		return limit

@@ -16,7 +16,7 @@ import (
 // startTimeout is how long a process may take to become ready.
 const startTimeout = child.StartTimeout
 
-// Process is one px process that the driver owns.
+// Process is one px process that the test has started.
 type Process struct {
 	*child.Process
 	Name   string // stable name of the shard or router
@@ -106,7 +106,7 @@ func (p *Process) arm(failpoint string) error {
 	return os.WriteFile(filepath.Join(p.failpointDir, failpoint), nil, 0o600)
 }
 
-// disarm disables a failpoint. One that has stopped the process has already removed its file.
+// disarm disables a failpoint. A failpoint is enabled by a file, which is already gone if the failpoint has fired.
 func (p *Process) disarm(failpoint string) {
 	os.Remove(filepath.Join(p.failpointDir, failpoint))
 }

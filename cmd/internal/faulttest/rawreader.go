@@ -54,7 +54,7 @@ func (r *rawReader) start(ctx context.Context) error {
 	}
 }
 
-// run reads and reconnects until ctx is done. It calls in after each join.
+// run reads and reconnects until ctx is done. It calls onJoin after each join.
 func (r *rawReader) run(ctx context.Context, in func()) {
 	addr := ""
 	for ctx.Err() == nil {

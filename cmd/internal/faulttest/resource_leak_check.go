@@ -56,9 +56,10 @@ func (p *Process) goroutines() (int, error) {
 	return len(goroutineLine.FindAllString(p.Logged(), -1)) - before, nil
 }
 
-// Bounds of invariant I10 for a process without sessions. Each process gets a base allowance, which covers its
-// connections to other nodes; an allowance per partition file whose rooms it has listed (database, write-ahead log,
-// index, and a database/sql goroutine); and an allowance per partition that it owns.
+// These constants bound the resources that a process without sessions may use (invariant I10 of package checker). Each
+// process gets a base allowance, which covers its connections to other nodes; an allowance per partition file whose
+// rooms it has listed (database, write-ahead log, index, and a database/sql goroutine); and an allowance per partition
+// that it owns.
 const (
 	maxRSSKiB              = 256 << 10
 	baseFDs                = 60
@@ -69,7 +70,8 @@ const (
 	goroutinesPerPartition = 6
 )
 
-// checkResources checks invariant I10 for all running processes and terminates them. All sessions must have ended.
+// checkResources checks that no running process has leaked memory, file descriptors or goroutines (invariant I10 of
+// package checker), and terminates the processes. All sessions must have ended.
 func checkResources(ctx context.Context, c *Cluster) (lines []string, errs []error) {
 	parts := map[string]int{} // owned partitions, by process name
 	for _, p := range append(c.Live("router"), c.Live("up")...) {
@@ -112,7 +114,8 @@ func checkResources(ctx context.Context, c *Cluster) (lines []string, errs []err
 			return m.usage.fds <= baseFDs+fdsPerFile*len(files)+fdsPerPartition*parts[p.Name]
 		})
 	}
-	// Counting goroutines ends a process. All end at once, or the last would be counted in the middle of a failover.
+	// Counting a process's goroutines terminates it. All processes are therefore measured concurrently; otherwise the
+	// last one would be measured while it takes over the rooms of the others.
 	var wg sync.WaitGroup
 	for i, p := range running {
 		wg.Go(func() { measured[i].goroutines, measured[i].errs[1] = p.goroutines() })

@@ -131,7 +131,8 @@ func Execute(t testing.TB, plan Plan) {
 	}
 }
 
-// measureTimerLateness measures how late the driver's own timers fire. A busy machine may add as much to any pause.
+// measureTimerLateness measures how late the test process's own timers fire. A busy machine may add the same delay to
+// any measured pause.
 func (r *run) measureTimerLateness(ctx context.Context) {
 	const wait = 5 * time.Millisecond
 	for ctx.Err() == nil {

@@ -40,7 +40,7 @@ func (p *probe) close() { p.conn.Close() }
 func (p *probe) send(ctx context.Context) (code string, err error) {
 	stop := context.AfterFunc(ctx, func() { p.conn.Close() })
 	defer stop()
-	// A long message quickly uses up the files' spare space on a full disk.
+	// The message is long, so that on a full disk it quickly uses up the unused space inside the storage files.
 	content := "probe at " + time.Now().Format(time.RFC3339Nano) + strings.Repeat(".", comms.MaxContent-100)
 	id := p.ids.Next()
 	event := func(kind checker.Kind, e checker.Event) {

@@ -10,8 +10,9 @@ import (
 	"positivity-exchange/cmd/internal/faulttest/netns"
 )
 
-// Site is a virtual network and disk for one cluster. Each process has its own machine on the network. Links can be
-// cut, and the disk can be filled or frozen. A Site requires root. The cluster that uses it closes it.
+// Site is a virtual network and disk for one cluster. Each process has its own machine (a network namespace) on the
+// network. Links can be cut, and the disk can be filled or frozen. A Site requires root. The cluster that uses it
+// closes it.
 type Site struct {
 	Net  *netns.Network
 	Disk *disk.Disk // nil if the data is in an ordinary directory
@@ -21,8 +22,8 @@ type Site struct {
 	starts   map[string]int // number of processes started on each machine
 }
 
-// Each process started on a machine gossips on the next port of this range, because its predecessor may still be
-// frozen or running.
+// Each process that starts on a virtual machine uses the next gossip port in this range, because the previous process
+// on that machine may be frozen or running and still hold its port.
 const (
 	gossipPort  = 7946
 	gossipPorts = 16

@@ -138,8 +138,8 @@ func (r *spool) Read(p []byte) (n int, err error) {
 	return n, err
 }
 
-// close discards the buffered data and removes the temporary file. Further input is read and dropped, because px ssh
-// outlives the command and would otherwise buffer it forever.
+// close discards the buffered data and removes the temporary file. Further input is read and dropped, because in the
+// SSH gateway the process keeps running after the command, and would otherwise buffer the input forever.
 func (r *spool) close() {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -25,8 +25,8 @@ func fatalSessionError(e client.Event) error {
 	return nil
 }
 
-// recordOutage updates outage with an event, and immediately prints why a shard is not accepting messages. Otherwise
-// a command without a timeout would wait silently.
+// recordOutage updates outage, which tracks why the cluster is unavailable, with a session event, and immediately
+// prints why a shard is not accepting messages. Otherwise a command without a timeout would wait silently.
 func recordOutage(w io.Writer, outage *textio.Outage, e client.Event) {
 	outage.Observe(e)
 	if held, is := e.(client.Held); is {

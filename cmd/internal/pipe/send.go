@@ -28,7 +28,7 @@ type SendOptions struct {
 	Timeout    time.Duration // limits the whole run; 0: no limit
 	NoTempFile bool          // buffer Input in memory only
 
-	Notices    io.Writer                  // receives outages and the lines that were not sent
+	Notices    io.Writer                  // receives notices about connection outages and unsent lines
 	WaitNotice func() *time.Timer         // called before joining; Send stops the timer afterwards
 	BeforeRead func()                     // called after joining, if Input is going to be read
 	Stored     func(client.Message) error // called for each acknowledged message; an error ends the run

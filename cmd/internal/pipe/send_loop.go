@@ -86,8 +86,9 @@ func (s *sender) run(acks <-chan client.Message, refusals <-chan client.SendFail
 	return s.err
 }
 
-// maxUnacknowledged returns how many messages may be unacknowledged. With opts.ID, the first message is sent alone: the
-// shard searches the room for a duplicate of it, and for later messages only from that position on.
+// maxUnacknowledged returns how many messages may be unacknowledged. With opts.ID, the first message must be
+// acknowledged before others are sent. The shard searches the whole room for a duplicate of the first message, whose
+// sequence number then limits the search for duplicates of the later ones.
 func (s *sender) maxUnacknowledged() int {
 	if s.opts.ID != "" && s.newest == 0 {
 		return 1
@@ -136,8 +137,8 @@ func (s *sender) printBacklogNotice(done <-chan struct{}) {
 // backlogNoticeDelay is how long px send may run after its input has ended before it prints why.
 const backlogNoticeDelay = 3 * time.Second
 
-// postLine posts a line. Like the client, it skips blank lines. A failure does not stop the reading, because closing
-// the pipe would kill the program that writes the input.
+// postLine posts a line. Like px client, it skips blank lines. A failure does not stop the reading, because closing the
+// pipe would kill the program that writes the input.
 func (s *sender) postLine(line textio.InputLine) {
 	if !line.More {
 		s.linesRead = line.Number
@@ -147,7 +148,7 @@ func (s *sender) postLine(line textio.InputLine) {
 	}
 	s.messages++
 	if s.opts.Whole {
-		s.text = line.Text // From here on, treat the input like text from the arguments.
+		s.text = line.Text // With --whole, the input is a single message, handled like one given as an argument.
 	}
 	p := client.Pending{Room: s.opts.Room, Content: line.Text, ID: s.currentID(), Seen: s.newest}
 	if s.replyTo.Seq != 0 && s.messages == 1 {

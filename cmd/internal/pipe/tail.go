@@ -25,7 +25,7 @@ type TailOptions struct {
 	Timeout    time.Duration // with NoFollow, how long to wait for the room's shard
 	TimeoutErr error         // returned when Timeout expires
 
-	Notices    io.Writer          // receives outages and lost messages
+	Notices    io.Writer          // receives notices about connection outages and about messages that storage has lost
 	WaitNotice func() *time.Timer // called before joining; Tail stops the timer afterwards
 
 	// Print is called for each message or topic, and an error ends the run. For a reassembled message, pos is the
@@ -68,7 +68,7 @@ type tailer struct {
 // stopPosition is the position at which px tail --no-follow stops.
 type stopPosition struct {
 	at  uint64 // sequence number of the newest message
-	cut bool   // storage has lost the --since message; do not stop before client.Cut reports that
+	cut bool   // storage has lost the --since message; keep running until a client.Cut event has reported the loss
 }
 
 // join joins the room and, with --no-follow, determines where to stop.
@@ -164,7 +164,7 @@ func (t *tailer) printMessages(ctx context.Context) error {
 				return client.ErrClosed
 			}
 			switch e := e.(type) {
-			case client.Left: // px tail never leaves a room on its own.
+			case client.Left: // px tail never asks to leave, so the server has removed it from the room.
 				return fmt.Errorf("#%s is followed no more: %w", e.Room, e.Err)
 			case client.Cut:
 				t.printCut(e)
@@ -197,8 +197,8 @@ func (t *tailer) printMessages(ctx context.Context) error {
 	}
 }
 
-// printCut reports messages that were removed, or that storage has lost. The sequence numbers of lost messages are
-// reused.
+// printCut prints a notice for a client.Cut event, which means that messages were removed or that storage has lost
+// them. The sequence numbers of lost messages are reused.
 func (t *tailer) printCut(e client.Cut) {
 	if e.Removed {
 		fmt.Fprintf(t.opts.Notices, "px: the messages up to #%d are removed\n", e.At)

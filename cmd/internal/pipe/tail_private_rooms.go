@@ -20,7 +20,7 @@ import (
 type DirectOptions struct {
 	User    string                     // the account that the session is logged in to
 	Count   int                        // stop after this many messages; 0: never
-	Notices io.Writer                  // receives outages
+	Notices io.Writer                  // receives notices about connection outages
 	Print   func(client.Message) error // called for each message; an error ends the run
 }
 
@@ -103,7 +103,7 @@ func (d *privateRoomsTail) joinListedRoom(ctx context.Context, fact comms.Fact, 
 func (d *privateRoomsTail) forgetRoom(ctx context.Context, room string) {
 	delete(d.joined, room)
 	if !d.session.Own() {
-		return // The session is not authenticated, so a denial does not mean that the user was removed.
+		return // Without authentication, denied access does not mean that the user was removed from the room.
 	}
 	for _, fact := range d.st.Personal.About(room) {
 		go d.session.SetFact(ctx, comms.PersonalRoom(d.opts.User), comms.Fact{Key: fact.Key}) //nolint:errcheck // best effort, as in px client
@@ -165,8 +165,8 @@ func (d *privateRoomsTail) printMessages(ctx context.Context) error {
 	}
 }
 
-// handleRecord updates the state with a record, and reports whether to print it. Records from before the run are
-// skipped: a resumed conversation is replayed from its start.
+// handleRecord updates the state with a record, and reports whether to print it. Records from before the command
+// started are skipped, because a room that is joined again later may be replayed from its first record.
 func (d *privateRoomsTail) handleRecord(ctx context.Context, m client.Message) bool {
 	if comms.IsPersonal(m.Room) {
 		if fact, is := m.Fields.Fact(); is {

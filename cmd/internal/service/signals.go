@@ -35,7 +35,7 @@ func WithSignals(ctx context.Context, editing func() bool, exitCode int) (contex
 				(*reload.Load())()
 			case !stopping:
 				cancel()
-			case s != syscall.SIGHUP: // A closed terminal sends SIGHUP twice.
+			case s != syscall.SIGHUP: // A second signal exits at once, except SIGHUP, which a closing terminal sends twice.
 				os.Exit(exitCode)
 			}
 		}

@@ -42,8 +42,8 @@ func ReadBack(ctx context.Context, s *client.Session, room string, h *checker.Hi
 	return recordReadBack(all, s.User(), room, h), nil
 }
 
-// Reread is like ReadBack, but runs under load and reads only the records after a sequence. The history must have
-// forgotten the earlier ones.
+// Reread is like ReadBack, but runs under load and reads only the records after a sequence. The checker must already
+// have discarded its state for the earlier records.
 func Reread(ctx context.Context, s *client.Session, room string, after uint64, h *checker.History) (head uint64, err error) {
 	h.Add(checker.Event{Kind: checker.Reread, Room: room, Who: s.User()})
 	all, err := readAfter(ctx, s, room, after)

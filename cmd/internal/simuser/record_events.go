@@ -40,7 +40,7 @@ func (p *Person) record(e client.Event) {
 		}
 	case client.SendFailed:
 		add(checker.Error, e.Room, checker.Event{ID: e.ID, Code: fmt.Sprint(e.Err)})
-		tooOld := false // a resent message that may have expired
+		tooOld := false // whether the rejection is expected, because a resent message may have expired
 		if refused, ok := errors.AsType[*client.RefusedError](e.Err); ok && refused.Code == comms.CodeBadRange {
 			p.History.Query(func(c *checker.Checker) { tooOld = c.HasRetention(e.Room) })
 		}

@@ -53,8 +53,8 @@ func randomText(rng *rand.Rand) string {
 	return string(b)
 }
 
-// Stay configures ReconnectLoop. A user stays connected for between Least and Least+More, and disconnected for up to
-// Away.
+// Stay sets the timing of ReconnectLoop. A user stays connected for between Least and Least+More, and disconnected for
+// up to Away.
 type Stay struct{ Least, More, Away time.Duration }
 
 // ReconnectLoop repeatedly disconnects the user and calls enter, until ctx is done or enter fails. Unless enter fails,

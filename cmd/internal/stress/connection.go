@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// link is one connection of a session.
+// link is a network connection from one simulated user (a session) to one server.
 type link struct {
 	engine        *engine
 	pipe          pipe
@@ -16,12 +16,12 @@ type link struct {
 	subscriptions []*subscription // the rooms joined on this connection
 	partialFrame  []byte          // an incomplete received frame
 	out           []byte          // bytes waiting to be written
-	blocked       bool            // the pipe is full; the poller calls flush when it is writable
+	blocked       bool            // the send buffer is full; the poller calls flush when it is writable
 	closed        bool
 }
 
-// pipe is what a link writes to. If Write writes less than all and returns no error, the
-// pipe is full.
+// pipe is the write side of a link's connection. If Write writes only part of the data and returns no error, the
+// connection's send buffer is full.
 type pipe interface {
 	io.WriteCloser
 }

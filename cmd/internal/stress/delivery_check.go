@@ -99,7 +99,7 @@ func (s *subscription) accept(e *engine, f *Frame, now time.Duration) {
 	}
 }
 
-// recordAltered records a message that no sender sent.
+// recordAltered reports a received message whose content matches nothing that was sent.
 func (e *engine) recordAltered(s *subscription, f *Frame) {
 	e.tally.Altered++
 	e.recordViolation(fmt.Errorf("#%s: content that nobody sent: number %d, id %q, %q", s.room.Name, f.Seq, f.ID, f.Content))
@@ -154,7 +154,7 @@ func (s *subscription) acceptUnnumbered(e *engine, sp *sender, n uint32) bool {
 func (s *subscription) advance(e *engine, of *checker.Stream, sp *sender, n uint64) bool {
 	last := of.Last()
 	place := of.Take(n, &e.tally)
-	if place == checker.Next || place == checker.Late { // a late message was already reported as missing
+	if place == checker.Next || place == checker.Late { // A late message needs no report: it was reported as missing when it was skipped.
 		return true
 	}
 	what := fmt.Sprintf("number %d after %d", n, last)

@@ -13,8 +13,8 @@ import (
 	"positivity-exchange/resources/ctxtime"
 )
 
-// A probe is an SDK client outside the generated load, which results call a guest. One runs each second, and should
-// see the same latency as on an idle server.
+// A probe is an SDK client outside the generated load, and its latencies are reported under the name "guests" (see
+// Result.Guests). One probe runs each second, and should see the same latency as on an idle server.
 const (
 	probeRoom     = "stress-guest"
 	probeInterval = time.Second

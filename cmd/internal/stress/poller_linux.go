@@ -22,10 +22,10 @@ const (
 	batch      = 256       // connections handled per lock acquisition
 )
 
-// poller reads all non-TLS connections on one thread, and sends the messages that are due in open loop. A goroutine
-// per connection would take CPU time from the server under test. For the same reason it waits in the runtime's
-// network poller and makes only raw system calls, which the scheduler does not see; otherwise the runtime's monitor
-// thread would stay awake.
+// poller reads all non-TLS connections on one thread, and sends the messages that are due under fixed-rate (open-loop)
+// sending. A goroutine per connection would take CPU time from the server under test. For the same reason it waits in
+// the runtime's network poller and makes only raw system calls, which the scheduler does not see; otherwise the
+// runtime's monitor thread would stay awake.
 type poller struct {
 	engine *engine
 	file   *os.File
@@ -106,8 +106,8 @@ func (p *poller) run() {
 	}
 }
 
-// poll handles all ready descriptors. It returns false to be called again when more are ready, and true after an
-// error.
+// poll handles all ready descriptors. It is a callback for syscall.RawConn.Read: it returns false to be called again
+// once more descriptors are ready, and true to stop after an error.
 func (p *poller) poll(epoll uintptr, events []unix.EpollEvent) (over bool) {
 	for {
 		n, _, errno := unix.RawSyscall6(unix.SYS_EPOLL_PWAIT, epoll, uintptr(unsafe.Pointer(&events[0])), uintptr(len(events)), 0, 0, 0)
@@ -182,7 +182,7 @@ func (p *poller) watch(fd int, events uint32) {
 	}
 }
 
-// stop ends run, once no connection has more to read.
+// stop makes poller.run return as soon as no connection has more data to read.
 func (p *poller) stop() {
 	p.file.SetReadDeadline(time.Unix(1, 0))
 }
@@ -208,9 +208,8 @@ func (p *poller) delayAcks() error {
 	return nil
 }
 
-// receivedSegments counts the TCP segments with data that arrived at the open connections. The
-// server made one write for each, if its writes were below 64 KiB. The caller holds the
-// engine's lock.
+// receivedSegments counts the TCP segments with data that arrived at the open connections. Each segment corresponds to
+// one write by the server, provided that its writes were smaller than 64 KiB. The caller holds the engine's lock.
 func (p *poller) receivedSegments() (n int64) {
 	for fd, l := range p.links {
 		if l == nil {

@@ -8,8 +8,8 @@ import (
 	"positivity-exchange/resources/ctxtime"
 )
 
-// poller sends the messages that are due in open loop. On this system it reads no
-// connections: each has a goroutine.
+// poller sends the messages that are due under fixed-rate (open-loop) sending. On this system it reads no connections:
+// each has a goroutine.
 type poller struct{ engine *engine }
 
 func newPoller(e *engine) (*poller, error) { return &poller{e}, nil }
@@ -25,7 +25,7 @@ func (p *poller) run() {
 	}
 }
 
-func (p *poller) stop() {} // run ends with the engine's context
+func (p *poller) stop() {} // poller.run returns when the engine's context is done
 
 func (p *poller) close() {}
 

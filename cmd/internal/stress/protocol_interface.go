@@ -48,8 +48,8 @@ type Kind uint8
 const (
 	Other      Kind = iota // a frame that the load generator ignores
 	Message                // a chat message; sets Room, Content, ID and, if the protocol has sequence numbers, Seq
-	Joined                 // a join response; sets Room (nil: the oldest pending join) and Seq, the room's newest sequence
-	Left                   // a leave response; sets Room (nil: the oldest pending leave)
+	Joined                 // the response to a join command; sets Room (nil: the room of the oldest pending join) and Seq, the room's newest sequence
+	Left                   // the response to a leave command; sets Room (nil: the room of the oldest pending leave)
 	Ping                   // a keep-alive request; sets N, the number to echo in the pong
 	Record                 // a room record other than a message, such as a topic change; sets Room and Seq
 	Redirected             // a redirect; sets Room and Addr, the server to join (empty: try again after Retry)

@@ -67,7 +67,8 @@ func (p *Px) Next(b []byte, f *Frame) (int, error) {
 	return end + 1, nil
 }
 
-// cutAtQuote splits b at the next quote, at which sep must begin. ok is false if it does not.
+// cutAtQuote returns the bytes before the first double quote in b, and those after sep. ok is false unless sep begins
+// at that quote.
 func cutAtQuote(b []byte, sep string) (value, rest []byte, ok bool) {
 	i := bytes.IndexByte(b, '"')
 	if i < 0 || len(b) < i+len(sep) || string(b[i:i+len(sep)]) != sep {
@@ -108,8 +109,8 @@ func leadingNumber(b []byte) (n uint64, rest []byte, ok bool) {
 	return n, b[i:], i > 0
 }
 
-// parseJoinedFast reads room and head from the answer to a join, which may list thousands of
-// users. The key cannot be part of a string, since its quotes would be escaped there.
+// parseJoinedFast reads the room's name and newest sequence number from the answer to a join, which may list thousands
+// of users. Searching the raw JSON for a key is safe: inside a string value, the key's quotes would be escaped.
 func parseJoinedFast(b []byte, f *Frame) bool {
 	room, rest, ok := cutAtQuote(b, `"`)
 	i := bytes.LastIndex(rest, headKey)

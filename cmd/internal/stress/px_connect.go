@@ -74,7 +74,7 @@ func (p *Px) open(ctx context.Context, addr string, greet func(*comms.Conn) erro
 	conn := comms.NewClientConn(nc)
 	err = greet(conn)
 	if !stop() && err == nil {
-		err = ctx.Err() // the deadline that ctx set would end later reads, too
+		err = ctx.Err() // ctx has ended and put a deadline on the connection, so later reads would fail.
 	}
 	if err == nil {
 		err = nc.SetDeadline(time.Time{})

@@ -169,7 +169,7 @@ func (r *run) runFor(ctx context.Context, d time.Duration) error {
 	return context.Cause(ctx)
 }
 
-// runPhases runs the profile from the first room to the last delivery.
+// runPhases runs all phases of the profile, from creating the rooms to waiting for the last delivery.
 func (r *run) runPhases(ctx context.Context) error {
 	names := make([]string, len(r.rooms))
 	for i, room := range r.rooms {

@@ -120,7 +120,7 @@ func (e *engine) recordViolation(err error) {
 	}
 }
 
-// checkWaits ends the waits whose condition is true now. The caller holds e.mu.
+// checkWaits wakes the pending calls of await whose condition is now true. The caller holds e.mu.
 func (e *engine) checkWaits() {
 	kept := e.waits[:0]
 	for _, w := range e.waits {
@@ -169,7 +169,8 @@ func (e *engine) sendNext(sp *sender, due time.Duration) {
 	l.out = e.dialect.AppendSend(l.out, &sp.subscription.room.Room, e.scratch[:from+headSize], e.scratch[from:])
 }
 
-// startSending starts the senders of all sessions. In open loop they are spread evenly over the period.
+// startSending starts the senders of all sessions. With fixed-rate sending, their first messages are spread evenly over
+// one send interval.
 func (e *engine) startSending() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -192,8 +193,8 @@ func (e *engine) startSending() {
 	}
 }
 
-// startSession starts the senders of a session. In open loop its first message is due
-// after the given time, and not before any that is scheduled already.
+// startSession starts the senders of a session. With fixed-rate sending, the session's first message is due after the
+// given delay, and not before any message that is already scheduled.
 func (e *engine) startSession(s *session, after time.Duration) {
 	now := e.now()
 	if e.profile.openLoop() {
@@ -214,8 +215,8 @@ func (e *engine) startSession(s *session, after time.Duration) {
 // time that sendDue would otherwise return.
 const schedulePollInterval = 50 * time.Millisecond
 
-// sendDue sends the messages that are due in open loop, and returns when to call it
-// again. The caller holds e.mu. A session sends to its rooms in turn.
+// sendDue sends the messages that are due under fixed-rate (open-loop) sending, and returns when to call it again. The
+// caller holds e.mu. A session sends to its rooms in turn.
 func (e *engine) sendDue() (again time.Duration) {
 	for e.sending && len(e.schedule) > 0 {
 		e.turn %= len(e.schedule)

@@ -26,10 +26,12 @@ type Profile struct {
 	Messages int           `json:"messages"` // total number of messages after which senders stop; 0 means no limit
 	Warmup   time.Duration `json:"warmup"`   // traffic before measuring begins
 	Duration time.Duration `json:"duration"` // length of the measurement
-	Ramp     time.Duration `json:"ramp"`     // sessions join evenly over this time and send immediately; 0: all join first. If Duration is longer, latencies count from the last join
+	// Ramp is the time over which sessions join, evenly spaced; each starts sending immediately. If Ramp is 0, all
+	// sessions join before any sends. If Duration is longer than Ramp, latencies are only recorded after the last join.
+	Ramp     time.Duration `json:"ramp"`
 	Original bool          `json:"original"` // sessions use the protocol of legacy clients
 	Flood    bool          `json:"flood"`    // measure twice, the second time during a flood (see Flood)
-	Talk     int           `json:"talk"`     // messages that a session sends per room before a new session replaces it; 0: sessions stay
+	Talk     int           `json:"talk"`     // messages that a session sends per room before a new session replaces it; 0: sessions are never replaced
 }
 
 // Profiles returns the named workloads, in the order of the documentation.
@@ -104,7 +106,7 @@ func (p Profile) Describe() string {
 	return fmt.Sprintf("%d %s in %d of %d rooms each; %s%s", p.Sessions, sessions, p.Joins, p.Rooms, who, how)
 }
 
-// openLoop reports whether senders work in open loop.
+// openLoop reports whether senders send on a fixed schedule, without waiting for acknowledgements.
 func (p Profile) openLoop() bool { return p.Rate > 0 || p.Every > 0 }
 
 // silent reports whether no session sends.

@@ -84,7 +84,7 @@ func (d *Disk) startGuard() error {
 	return d.guard.Start()
 }
 
-// cleanUp makes the guard unmount the disk and waits for it.
+// cleanUp makes the cleanup shell (see startGuard) unmount the disk, and waits for the shell to exit.
 func (d *Disk) cleanUp() error {
 	err := errors.Join(d.guardStdin.Close(), d.guard.Wait())
 	if d.image != "" {
@@ -123,7 +123,7 @@ func (d *Disk) Fill() error {
 		}
 	}
 	err = f.Close()
-	if errors.Is(err, syscall.ENOSPC) { // delayed writes did not fit
+	if errors.Is(err, syscall.ENOSPC) { // Buffered writes did not fit, so the disk is full, as intended.
 		err = nil
 	}
 	return err

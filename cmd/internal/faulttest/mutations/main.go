@@ -37,8 +37,8 @@ func moduleRoot() (string, error) {
 	return filepath.Dir(strings.TrimSpace(string(out))), err
 }
 
-// unmutated returns the control: the unchanged source with the nemeses of all selected mutations, under which no test
-// may fail.
+// unmutated returns the control case: a mutation that changes no source but injects the faults of all selected
+// mutations. No test may fail with it.
 func unmutated(only string) mutation {
 	var nemeses []string
 	for _, m := range mutations {

@@ -35,7 +35,7 @@ type Machine struct {
 	space    namespace
 	addr     netip.Addr
 	port     string // the link's interface at the bridge
-	isolated bool   // port is detached from the bridge
+	isolated bool   // the machine's interface is detached from the bridge
 	slow     bool
 }
 

@@ -135,7 +135,7 @@ func (c *cluster) inject(f fault) (end func()) {
 	case "drain":
 		p.cancel()
 		return func() {
-			if !p.alive() { // otherwise restartMissing restarts it after all faults
+			if !p.alive() { // If the shard is still draining, restartMissing restarts it after all faults.
 				again(p.name, at)()
 			}
 		}

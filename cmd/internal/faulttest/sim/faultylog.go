@@ -14,7 +14,7 @@ import (
 
 // logFaults describes the current faults between a process and storage.
 type logFaults struct {
-	cut     bool          // no connection: reads fail, and writes fail or have an unknown outcome
+	cut     bool          // storage is unreachable: reads fail, and writes fail or have an unknown outcome
 	slow    time.Duration // delays each call by about this time
 	refused float64       // fraction of writes that fail and are not stored
 	unknown float64       // fraction of writes with an unknown outcome: stored, stored late or lost
@@ -67,7 +67,7 @@ func (l *faultyLog) setFaults(t logFaults) {
 	l.faults = t
 }
 
-// Kinds of calls.
+// These are the kinds of storage calls.
 const (
 	opAppend  = "append"
 	opAcquire = "acquire"
@@ -140,7 +140,7 @@ func (l *faultyLog) call(ctx context.Context, op string, effect func(context.Con
 	}
 	time.Sleep(before)
 	l.fireHook(op, false)
-	if !write || !sent { // a write that was sent takes effect even if its sender is frozen or dead
+	if !write || !sent { // A write that is already on its way to storage takes effect even if the process freezes or dies.
 		if err := l.host.WaitThawed(); err != nil {
 			return refusal(err.Error())
 		}
@@ -246,7 +246,7 @@ func (l *faultyLog) ReadBack(ctx context.Context, partition int, room string, be
 	})
 }
 
-// Rooms has no delay: each shard calls it for every partition when it starts.
+// Rooms lists rooms without a simulated delay, because each shard calls it for every partition when it starts.
 func (l *faultyLog) Rooms(ctx context.Context, partition int, after string, limit int) ([]roomlog.RoomInfo, error) {
 	if l.host.WaitThawed() != nil || l.isCut() {
 		return nil, roomlog.ErrRefused

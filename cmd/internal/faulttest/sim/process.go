@@ -27,12 +27,12 @@ type process struct {
 	role    membership.Role
 	cluster *cluster
 	host    *membershiptest.Host
-	view    *membershiptest.View // its view of the membership
+	view    *membershiptest.View // this process's view of the cluster's nodes
 	addr    string               // host:port for clients
 	log     *faultyLog
 	monitor *liveness.Monitor
 	cancel  context.CancelFunc // starts a graceful shutdown, like SIGTERM
-	ending  context.Context    // done once cancel has been called
+	ending  context.Context    // done once a graceful shutdown has been requested with cancel
 	end     context.CancelFunc // stops the process immediately
 	ended   chan struct{}      // closed when all its goroutines have ended
 	err     error              // why it exited; valid once ended is closed

@@ -137,11 +137,11 @@ func (l *login) keyboardInteractive(conn ssh.ConnMetadata, ask ssh.KeyboardInter
 			return nil, err
 		}
 	}
-	// /device in px client prints the name before the code.
+	// The /device command of px client prints the username before the code, and users may paste both.
 	code[0] = strings.TrimPrefix(strings.TrimSpace(code[0]), a.name+" ")
-	// Only the reply to this request may admit the key. A login with the key would succeed without a code if the key
-	// was added to the account after it was offered, so an attacker could offer the owner's future public key and
-	// wait at this prompt.
+	// Accept the user only if this AdmitKey request succeeds, not merely because a login with the key works. The client
+	// has not proven that it has the private key. An attacker could offer a public key that the account's owner is
+	// about to add, wait at this prompt until it is added, and then get in without a valid code.
 	_, err = l.server.cluster.Ask(l.ctx, comms.ChangeName{User: a.name, Do: comms.AdmitKey, Key: p.key.id, Device: p.key.device, Code: comms.HashDeviceCode(a.name, code[0])})
 	if err != nil {
 		a.codeError = comms.AsError(err).Message

@@ -26,8 +26,8 @@ type identity struct {
 	wanted      string // the account that a guest asked for; empty if the name is not registered
 }
 
-// commandRefusal returns why the user may not run a command, or "". A script cannot notice that it has become a guest,
-// so it fails instead of acting under another identity.
+// commandRefusal returns why the user may not run a command, or "". A script would not notice that its login had fallen
+// back to a guest, so the command is refused instead of running under another identity.
 func (p *identity) commandRefusal(command string) string {
 	words := strings.Fields(command)
 	switch {
@@ -103,7 +103,8 @@ func (a *authAttempt) checkOfferedKey(key sshKey) error {
 // mayHaveCode reports whether the user may be the account's owner on a new device, whose key a device code can admit.
 func (a *authAttempt) mayHaveCode() bool { return a.known.Claimed && len(a.refused) > 0 }
 
-// codePrompt returns the prompt for a device code. ssh -q hides text, so errors go into the question.
+// codePrompt returns the prompt for a device code. ssh -q does not show the introductory text, so errors are included
+// in the question.
 func (a *authAttempt) codePrompt() (text, question string) {
 	text = fmt.Sprintf("%s belongs to somebody, and not to your ssh key. If you are %s, type /device where you are logged in already.", a.name, a.name)
 	question = "Code of /device, or Enter to come as a guest: "

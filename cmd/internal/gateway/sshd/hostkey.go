@@ -129,7 +129,8 @@ func unseal(secret []byte, sealed string) (seed []byte, err error) {
 	return seed, err
 }
 
-// ResealHostKey returns the stored host key encrypted with secret. It must be encrypted with that or one of the former secrets.
+// ResealHostKey returns the stored host key encrypted with secret. stored must be encrypted with secret or with one of
+// the secrets in former.
 func ResealHostKey(stored string, former membership.Secret, secret []byte) (string, error) {
 	for _, candidate := range append(former.Others(), former.Present, secret) {
 		if seed, err := unseal(candidate, stored); err == nil {

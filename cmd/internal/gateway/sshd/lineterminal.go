@@ -13,7 +13,8 @@ import (
 	"golang.org/x/crypto/ssh"
 )
 
-// maxEditableLine is how many characters of a line can be edited. The start of a longer line is passed on.
+// maxEditableLine is how many characters of a line can be edited. If a line grows longer, its start is passed to Read
+// and can no longer be edited.
 const maxEditableLine = 4096
 
 // Control keys of a lineTerminal.

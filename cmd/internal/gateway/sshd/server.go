@@ -63,7 +63,8 @@ func New(opts Options) *Server {
 	if opts.Logger == nil {
 		opts.Logger = slog.New(slog.DiscardHandler)
 	}
-	// Each SSH connection opens further connections to the cluster, so reserve file descriptors as if for storage.
+	// Each SSH connection opens further connections to the cluster, so reserve as many file descriptors as the limiter
+	// allows. Shards use the same reserve for their storage files.
 	connLimits := limits.NewConnLimiter(math.MaxInt32)
 	if opts.LimitExempt != nil {
 		connLimits.SetExempt(opts.LimitExempt)

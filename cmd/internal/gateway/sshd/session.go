@@ -208,8 +208,8 @@ func (s *session) exitStatus(err error) int {
 	return 0
 }
 
-// ping returns once the SSH client has responded. The request follows the channel's data, so any reply, including
-// the usual refusal, proves that the client has received the data.
+// ping returns once the SSH client has responded. The request is sent after the channel's earlier output, so any reply,
+// even the usual rejection of an unknown request, proves that the client has received the data.
 func (s *session) ping() error {
 	_, err := s.channel.SendRequest("keepalive@openssh.com", true, nil)
 	return err
