@@ -85,30 +85,6 @@ func (n *accountCache) refresh(ctx context.Context) error {
 	return err
 }
 
-// changeAccount sends an account change to the shard that owns accounts.Room, which decides on it.
-func (m *node) changeAccount(ctx context.Context, change comms.ChangeName) error {
-	return m.peers.ChangeName(ctx, m.ownerAddrFunc(accounts.Room), change)
-}
-
-// reinvite sends a room invitation to the shard that serves a user's personal room.
-func (m *node) reinvite(ctx context.Context, invitation comms.SetFact) error {
-	return m.peers.SetFact(ctx, m.ownerAddrFunc(invitation.Room), invitation)
-}
-
-// requestPush notifies the shard that owns a user's personal room of a message for that user, for push notifications.
-func (m *node) requestPush(ctx context.Context, call comms.Call) error {
-	return m.peers.RequestPush(ctx, m.ownerAddrFunc(comms.PersonalRoom(call.User)), call)
-}
-
-// ownerAddrFunc returns a function that returns the address of the room's probable owner, according to the current
-// partition table.
-func (m *node) ownerAddrFunc(room string) func() string {
-	return func() string {
-		owner, _ := m.cluster.Table().Owner(membership.Partition(room))
-		return owner.Client
-	}
-}
-
 // watchAccounts keeps the accounts up to date until ctx is cancelled. It also follows secret rotations, which are
 // recorded with the accounts.
 func (m *node) watchAccounts(ctx context.Context) error {

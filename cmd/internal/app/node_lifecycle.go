@@ -77,13 +77,13 @@ func newNode(cfg Config, role membership.Role, client string, log roomlog.Log) (
 	cfg.connLimits.LimitWhile(m.accounts.Enabled)
 	m.peers = peer.NewPool(m.keys, cfg.Name, m.boot, m.tlsState.dial)
 	m.linker = newLinker(m.peers, logger)
-	others := client // the client address to advertise
+	advertised := client // the client address to advertise
 	public := role == membership.RoleRouter && cfg.Public != ""
 	if public {
-		others = cfg.Public
+		advertised = cfg.Public
 	}
 	m.cluster, err = membership.New(membership.Options{
-		Cluster: cfg.Cluster, Name: cfg.Name, Role: role, Client: others, Public: public, Boot: m.boot,
+		Cluster: cfg.Cluster, Name: cfg.Name, Role: role, Client: advertised, Public: public, Boot: m.boot,
 		Bind: cfg.Gossip, Advertise: advertiseHost(cfg.Advertise), Join: cfg.Join, Dir: cfg.Data,
 		Secret: m.secret.Present, LogID: log.Identity(), StoreCheck: storeCheck{m}, Linker: m.linker, Transport: gossip, Logger: logger,
 	})

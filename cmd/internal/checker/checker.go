@@ -141,7 +141,7 @@ func (c *Checker) Add(e Event) {
 		// Record the stored message as this event reports it, even if earlier events disagree.
 		r.final = append(r.final, &record{seq: e.Seq, epoch: e.Epoch, message: message{e.Author, e.ID}, hash: e.Hash, line: c.line, finalLine: c.line})
 	case Read:
-		r.readLine, r.readAt, r.length = c.line, e.Time, e.Seq
+		r.readLine, r.readAt, r.readBackLength = c.line, e.Time, e.Seq
 		c.findMissing(r)
 	case Reread:
 		c.beginReread(r)

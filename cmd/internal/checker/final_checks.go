@@ -17,8 +17,8 @@ func (c *Checker) Finish() *Report {
 			c.breach(Run, name, nil, "nobody read its history in the end")
 			continue
 		}
-		if r.length != uint64(len(r.final)) {
-			c.breach(Run, name, []int{r.readLine}, "its history is said to have %d records, %d were read", r.length, len(r.final))
+		if r.readBackLength != uint64(len(r.final)) {
+			c.breach(Run, name, []int{r.readLine}, "its history is said to have %d records, %d were read", r.readBackLength, len(r.final))
 		}
 		c.checkFinalOrder(r)
 		c.checkAckedAreStored(r)

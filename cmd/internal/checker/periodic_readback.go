@@ -46,7 +46,7 @@ func (c *Checker) reportMissing(r *room, key message, s *sentMessage) {
 func (c *Checker) forget(r *room, seq uint64) {
 	r.forgotten = max(r.forgotten, seq)
 	r.final = slices.DeleteFunc(r.final, func(rec *record) bool { return rec.seq <= seq })
-	r.length = uint64(len(r.final))
+	r.readBackLength = uint64(len(r.final))
 	maps.DeleteFunc(r.records, func(n uint64, _ *record) bool { return n <= seq })
 	maps.DeleteFunc(r.sends, func(_ message, s *sentMessage) bool { return s.ackLine != 0 && s.ackSeq <= seq })
 	r.shortenOrders()

@@ -12,7 +12,7 @@ type room struct {
 	final          []*record
 	readLine       int    // history line at which the room's read-back completed; 0 if none
 	readAt         int64  // when the room's read-back completed, in ns since the history began
-	length         uint64 // number of records that the completed read-back reported
+	readBackLength uint64 // number of records that the completed read-back reported
 	readers        map[string]*reader
 	highestSeq     uint64 // highest sequence that any client has seen
 	highestSeqLine int    // history line on which the highest sequence was seen

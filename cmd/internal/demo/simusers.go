@@ -32,9 +32,9 @@ type simUsers struct {
 
 	trafficMu sync.Mutex // held to pause the traffic
 
-	readBack  map[string]uint64 // by room, the newest sequence that the last verification read
-	old       map[string]uint64 // by room, the sequence up to which the next forgetOld discards checker state
-	forgotten map[string]uint64 // by room, the sequence up to which the checker has discarded its state
+	readBack   map[string]uint64 // by room, the newest sequence that the last verification read
+	forgetUpTo map[string]uint64 // by room, the sequence up to which the next forgetOld discards checker state
+	forgotten  map[string]uint64 // by room, the sequence up to which the checker has discarded its state
 }
 
 // newSimUsers creates the simulated users. Their history is also written to lines.

@@ -74,9 +74,9 @@ func (c *simUsers) verifyAllRooms(ctx context.Context) error {
 // bounds its memory, while the verification after a fault still covers several minutes.
 func (c *simUsers) forgetOld() {
 	for _, room := range c.rooms {
-		c.history.Add(checker.Event{Kind: checker.Forget, Room: room, Seq: c.old[room]})
+		c.history.Add(checker.Event{Kind: checker.Forget, Room: room, Seq: c.forgetUpTo[room]})
 	}
-	c.forgotten, c.old = c.old, c.readBack
+	c.forgotten, c.forgetUpTo = c.forgetUpTo, c.readBack
 }
 
 // checkResult returns the checker's findings. messages is the number of acknowledged messages to report with them.

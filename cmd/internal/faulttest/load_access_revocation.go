@@ -18,12 +18,12 @@ import (
 // possible. Its records are not part of the checker's history, because role changes have IDs that only the shards
 // know.
 type accessTest struct {
-	load  *Load
-	room  string
-	owner string
-	eve   string             // the user whose access is revoked
-	roles [2]string          // eve's role without access, and with access
-	key   ed25519.PrivateKey // the room owner's account key
+	load       *Load
+	room       string
+	owner      string
+	targetUser string             // the user whose access is revoked (eve in the methods below)
+	roles      [2]string          // targetUser's role without access, and with access
+	key        ed25519.PrivateKey // the room owner's account key
 
 	mu      sync.Mutex
 	revoked int               // number of acknowledged revocations
@@ -34,8 +34,8 @@ type accessTest struct {
 // members she is removed.
 func newAccessTests(l *Load) []*accessTest {
 	return []*accessTest{
-		{load: l, room: "bans", owner: "ban-owner", eve: "ban-eve", roles: [2]string{comms.RoleBanned, ""}},
-		{load: l, room: comms.NewPrivateRoom("board"), owner: "board-owner", eve: "board-eve", roles: [2]string{"", comms.RoleMember}},
+		{load: l, room: "bans", owner: "ban-owner", targetUser: "ban-eve", roles: [2]string{comms.RoleBanned, ""}},
+		{load: l, room: comms.NewPrivateRoom("board"), owner: "board-owner", targetUser: "board-eve", roles: [2]string{"", comms.RoleMember}},
 	}
 }
 
@@ -53,7 +53,7 @@ func (d *accessTest) start(ctx context.Context) error {
 		return err
 	}
 	discardEvents(owner)
-	options := client.Options{Routers: d.load.routers, User: d.eve}
+	options := client.Options{Routers: d.load.routers, User: d.targetUser}
 	if comms.IsPrivate(d.room) { // guests cannot be members
 		_, options.Key, err = ed25519.GenerateKey(nil)
 		options.Claim = true
@@ -77,7 +77,7 @@ func (d *accessTest) start(ctx context.Context) error {
 func (d *accessTest) toggleAccess(ctx context.Context, owner, eve *client.Session) {
 	defer owner.Close()
 	for n := 1; ctx.Err() == nil; n++ {
-		fact := comms.Fact{Key: comms.FactRole + d.eve, Value: d.roles[n%2]}
+		fact := comms.Fact{Key: comms.FactRole + d.targetUser, Value: d.roles[n%2]}
 		err := owner.SetFact(ctx, d.room, fact)
 		for err != nil && ctx.Err() == nil {
 			sleep(ctx, 50*time.Millisecond)
@@ -98,7 +98,7 @@ func (d *accessTest) checkCannotRead(ctx context.Context, eve *client.Session) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	if page, err := eve.History(ctx, comms.History{Room: d.room, Before: comms.MaxSeq, Limit: 1}); err == nil {
-		d.load.fail("%s is out of #%s and reads it up to %d, from the owner with epoch %d, at %s", d.eve, d.room, page.Head, page.Epoch, time.Now().UTC().Format(time.StampMilli))
+		d.load.fail("%s is out of #%s and reads it up to %d, from the owner with epoch %d, at %s", d.targetUser, d.room, page.Head, page.Epoch, time.Now().UTC().Format(time.StampMilli))
 	}
 }
 
@@ -150,7 +150,7 @@ func (d *accessTest) checkAt(ctx context.Context, router string) error {
 	if err != nil {
 		return fmt.Errorf("#%s: %w", d.room, err)
 	}
-	d.load.logf("#%s: %s was shut out %d times, %d messages were acknowledged", d.room, d.eve, d.revoked, len(d.acked))
+	d.load.logf("#%s: %s was shut out %d times, %d messages were acknowledged", d.room, d.targetUser, d.revoked, len(d.acked))
 	return nil
 }
 
@@ -164,7 +164,7 @@ func (d *accessTest) check(all []comms.Record) error {
 			errs = append(errs, fmt.Errorf("%d stands where %d must be", r.Seq, i+1))
 		}
 		if fact, sets := r.Fields.Fact(); sets {
-			if fact.Key == comms.FactRole+d.eve {
+			if fact.Key == comms.FactRole+d.targetUser {
 				if out = fact.Value == d.roles[0]; out {
 					shut++
 				}

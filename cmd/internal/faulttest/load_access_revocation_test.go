@@ -23,7 +23,7 @@ func TestAccessCheckDetectsViolations(t *testing.T) {
 		for i := range records {
 			records[i].Seq = uint64(i) + 1
 		}
-		d := &accessTest{eve: "eve", roles: [2]string{"banned", ""}, revoked: 1, acked: map[string]uint64{"1": 2}}
+		d := &accessTest{targetUser: "eve", roles: [2]string{"banned", ""}, revoked: 1, acked: map[string]uint64{"1": 2}}
 		if strings.HasPrefix(want, "is there") {
 			d.acked["1"] = 1
 		}

@@ -69,7 +69,7 @@ func freezeOwnerUntilReplaced(failpoint string) func(context.Context, *Episode) 
 }
 
 // checkResumed checks that a former owner, once resumed, redirects its sessions and stores nothing.
-func (e *Episode) checkResumed(ctx context.Context, p *Process, w *pinnedSession, failpoint string, refused int) error {
+func (e *Episode) checkResumed(ctx context.Context, p *Process, w *shardPinnedSession, failpoint string, refused int) error {
 	start := time.Now()
 	if !w.endedWithin(redirectLimit+e.slack()) && p.Alive() {
 		return fmt.Errorf("I7 honest owner: %s woke and its session in #%s was not sent elsewhere within %s", p.Name, w.room, redirectLimit)

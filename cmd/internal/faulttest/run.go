@@ -109,8 +109,8 @@ func Execute(t testing.TB, plan Plan) {
 	watching.Go(func() { r.measureTimerLateness(ctx) })
 	defer watching.Wait()
 	defer cancel()
-	began := r.load.start(ctx)
-	if began == nil {
+	loadErr := r.load.start(ctx)
+	if loadErr == nil {
 		sleep(ctx, 2*quietTime) // measure the baseline for pauses
 		for _, phase := range plan.Phases {
 			r.phase(ctx, phase)
@@ -119,7 +119,7 @@ func Execute(t testing.TB, plan Plan) {
 			plan.CustomSteps(ctx, r)
 		}
 	}
-	if report, usage := r.finish(ctx, began); report != nil {
+	if report, usage := r.finish(ctx, loadErr); report != nil {
 		err := lines.Flush()
 		if err == nil {
 			err = checker.Quote(io.NewSectionReader(f, 0, math.MaxInt64), report.Breaches)
@@ -200,9 +200,9 @@ func (r *run) phase(ctx context.Context, phase Phase) {
 
 // finish stops the load, checks the processes, and reads the rooms back through new processes. It returns the
 // checker's report and the processes' resource usage.
-func (r *run) finish(ctx context.Context, began error) (report *checker.Report, usage []string) {
-	if began != nil {
-		r.t.Errorf("the load did not come in: %v", began)
+func (r *run) finish(ctx context.Context, loadErr error) (report *checker.Report, usage []string) {
+	if loadErr != nil {
+		r.t.Errorf("the load did not come in: %v", loadErr)
 		r.load.finishWriting()
 		r.load.stop()
 		return nil, nil

@@ -11,9 +11,9 @@ import (
 	"positivity-exchange/comms"
 )
 
-// probe is a raw connection to a room that reveals the response to a single message. It neither follows redirects nor
+// sendProbe is a raw connection to a room that reveals the response to a single message. It neither follows redirects nor
 // retries.
-type probe struct {
+type sendProbe struct {
 	load       *Load
 	room, user string
 	ids        *comms.IDSource
@@ -21,10 +21,10 @@ type probe struct {
 }
 
 // openProbe opens a probe at the shard that serves a room.
-func (l *Load) openProbe(ctx context.Context, room string) (*probe, error) {
+func (l *Load) openProbe(ctx context.Context, room string) (*sendProbe, error) {
 	l.mu.Lock()
 	l.probes++
-	p := &probe{load: l, room: room, user: fmt.Sprint("probe-", l.probes), ids: comms.NewIDSource()}
+	p := &sendProbe{load: l, room: room, user: fmt.Sprint("probe-", l.probes), ids: comms.NewIDSource()}
 	l.mu.Unlock()
 	r := &rawReader{load: l, room: room, user: p.user}
 	var err error
@@ -32,12 +32,12 @@ func (l *Load) openProbe(ctx context.Context, room string) (*probe, error) {
 	return p, err
 }
 
-func (p *probe) close() { p.conn.Close() }
+func (p *sendProbe) close() { p.conn.Close() }
 
 // send sends one message and returns the response: "" for an acknowledgement, otherwise an error code or the kind of
 // the event that redirected or closed the probe. A message that storage rejected must not be in the room; any other
 // unacknowledged message may be.
-func (p *probe) send(ctx context.Context) (code string, err error) {
+func (p *sendProbe) send(ctx context.Context) (code string, err error) {
 	stop := context.AfterFunc(ctx, func() { p.conn.Close() })
 	defer stop()
 	// The message is long, so that on a full disk it quickly uses up the unused space inside the storage files.

@@ -10,9 +10,9 @@ import (
 	"positivity-exchange/comms"
 )
 
-// pinnedSession is a session that stays on one shard until that shard redirects or disconnects it. It uses no router
+// shardPinnedSession is a session that stays on one shard until that shard redirects or disconnects it. It uses no router
 // and has no timeout. Its records go into the history.
-type pinnedSession struct {
+type shardPinnedSession struct {
 	load *Load
 	room string
 	user string
@@ -21,8 +21,8 @@ type pinnedSession struct {
 	err  error         // why the session ended; set before done is closed
 }
 
-// openPinned opens a pinnedSession on the shard that serves a room.
-func openPinned(ctx context.Context, l *Load, room, user string) (*pinnedSession, error) {
+// openPinned opens a shardPinnedSession on the shard that serves a room.
+func openPinned(ctx context.Context, l *Load, room, user string) (*shardPinnedSession, error) {
 	r := &rawReader{load: l, room: room, user: user}
 	addr := ""
 	for range 5 {
@@ -47,7 +47,7 @@ func openPinned(ctx context.Context, l *Load, room, user string) (*pinnedSession
 			switch e := e.(type) {
 			case comms.UserJoinedRoom:
 				r.record(checker.Joined, checker.Event{Seq: e.Head, Epoch: e.Epoch, Owner: welcome.Name + "@" + addr})
-				w := &pinnedSession{load: l, room: room, user: user, conn: conn, done: make(chan struct{})}
+				w := &shardPinnedSession{load: l, room: room, user: user, conn: conn, done: make(chan struct{})}
 				go w.watch()
 				return w, nil
 			case comms.Redirect:
@@ -64,7 +64,7 @@ func openPinned(ctx context.Context, l *Load, room, user string) (*pinnedSession
 	return nil, fmt.Errorf("#%s is not found", room)
 }
 
-func (w *pinnedSession) watch() {
+func (w *shardPinnedSession) watch() {
 	defer close(w.done)
 	for {
 		e, err := w.conn.ReadEvent()
@@ -86,13 +86,13 @@ func (w *pinnedSession) watch() {
 }
 
 // leave closes the session.
-func (w *pinnedSession) leave() {
+func (w *shardPinnedSession) leave() {
 	w.conn.Close()
 	<-w.done
 }
 
 // endedWithin waits for up to d and reports whether the shard has ended the session.
-func (w *pinnedSession) endedWithin(d time.Duration) bool {
+func (w *shardPinnedSession) endedWithin(d time.Duration) bool {
 	select {
 	case <-w.done:
 		return true

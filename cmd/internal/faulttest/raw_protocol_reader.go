@@ -44,10 +44,10 @@ func (e movedError) Error() string { return "the room is served at " + e.addr }
 
 // start starts the reader and returns once it has joined its room. The reader stops when the run ends.
 func (r *rawReader) start(ctx context.Context) error {
-	in := make(chan struct{})
-	r.load.readers.Go(func() { r.run(r.load.readCtx, sync.OnceFunc(func() { close(in) })) })
+	joined := make(chan struct{})
+	r.load.readers.Go(func() { r.run(r.load.readCtx, sync.OnceFunc(func() { close(joined) })) })
 	select {
-	case <-in:
+	case <-joined:
 		return nil
 	case <-ctx.Done():
 		return fmt.Errorf("%s cannot come into #%s: %w", r.user, r.room, ctx.Err())
@@ -55,10 +55,10 @@ func (r *rawReader) start(ctx context.Context) error {
 }
 
 // run reads and reconnects until ctx is done. It calls onJoin after each join.
-func (r *rawReader) run(ctx context.Context, in func()) {
+func (r *rawReader) run(ctx context.Context, onJoin func()) {
 	addr := ""
 	for ctx.Err() == nil {
-		err := r.readConn(ctx, addr, in)
+		err := r.readConn(ctx, addr, onJoin)
 		if ctx.Err() != nil {
 			return
 		}
@@ -203,7 +203,7 @@ func joinOnce(conn *comms.Conn, room string) (users []string, next string, err e
 
 // readConn joins the room at addr, or at the address that a router returns if addr is empty. It adds all records to
 // the history until the connection closes or the room moves.
-func (r *rawReader) readConn(ctx context.Context, addr string, in func()) error {
+func (r *rawReader) readConn(ctx context.Context, addr string, onJoin func()) error {
 	located, ticket, err := r.locate(ctx)
 	if err != nil {
 		return fmt.Errorf("locate: %w", err)
@@ -252,7 +252,7 @@ func (r *rawReader) readConn(ctx context.Context, addr string, in func()) error 
 		switch e := e.(type) {
 		case comms.UserJoinedRoom:
 			r.record(checker.Joined, checker.Event{Seq: r.last.Seq, Epoch: e.Epoch, Owner: welcome.Name + "@" + addr})
-			in()
+			onJoin()
 		case comms.UserMessage:
 			r.record(checker.Deliver, checker.Event{Seq: e.Seq, Epoch: e.Epoch, Author: e.User, ID: e.ID, Hash: checker.Hash(e.Content)})
 			r.last = comms.Position{Seq: e.Seq, Epoch: e.Epoch}
