@@ -19,7 +19,7 @@ type announcer struct {
 	list     *memberlist.Memberlist
 	again    chan struct{} // capacity 1: tells repeatLoop to announce the state again
 	callLock chan struct{} // acts as a lock; a mutex would stop the clock of a testing/synctest bubble
-	closed   bool          // memberlist is shut down and would panic; guarded by callLock
+	closed   bool          // memberlist is shut down, and calling it would panic; guarded by callLock
 }
 
 // propagationDelay is how long an update takes to reach other nodes: a little over two gossip rounds. memberlist
@@ -51,8 +51,9 @@ func (a *announcer) update(wait time.Duration) {
 	})
 }
 
-// repeatLoop announces each change again after half a second. Packets may have been lost, or memberlist's refutation
-// of a rumour about this node may have taken a higher incarnation number than the new state.
+// repeatLoop announces each state change again after half a second, because the first announcement may have had no
+// effect. Its packets may have been lost. Or memberlist may have refuted a suspicion about this node at the same time,
+// with a higher incarnation number (memberlist's version of a node's state) than the announcement had.
 func (a *announcer) repeatLoop(ctx context.Context) {
 	for {
 		select {

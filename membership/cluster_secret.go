@@ -31,13 +31,14 @@ func (s Secret) Equal(other Secret) bool {
 	return bytes.Equal(s.Present, other.Present) && bytes.Equal(s.Next, other.Next) && bytes.Equal(s.Former, other.Former)
 }
 
-// Keywords that precede the second secret in the text form.
+// Keywords that precede Secret.Next or Secret.Former in the output of Secret.String.
 const (
 	nextWord   = "next"
 	formerWord = "former"
 )
 
-// String returns the secret in the format that ReadSecret parses. Older versions can read only a single secret.
+// String returns the secret in the format that ReadSecret parses. Older px versions can parse the result only if it has
+// neither Next nor Former.
 func (s Secret) String() string {
 	text := hex.EncodeToString(s.Present) + "\n"
 	if s.Next != nil {

@@ -11,8 +11,8 @@ import (
 	"github.com/cespare/xxhash/v2"
 )
 
-// libraryShards is the largest number of shards for which package consistent builds the table. It sorts the whole
-// ring for every shard that it adds, which is too slow for more.
+// libraryShards is the largest number of shards for which the table is built by the third-party package consistent.
+// That package sorts the whole hash ring for every shard that it adds, which is too slow for more shards.
 const libraryShards = 64
 
 // assignPartitions returns the owner of each partition, as an index into shards, by consistent

@@ -67,8 +67,8 @@ func (c *Cluster) removeDiscoveryFile() {
 	}
 }
 
-// refreshDiscoveryFile rewrites the discovery file if it is old or missing. Older versions remove the files of processes in other
-// containers.
+// refreshDiscoveryFile rewrites this process's discovery file if it is old or missing. It can be missing because older
+// px versions remove the files of processes that run in other containers.
 func (c *Cluster) refreshDiscoveryFile() {
 	if c.opts.Dir == "" {
 		return

@@ -34,18 +34,20 @@ type Cluster struct {
 	left    chan struct{} // closed by Leave
 	leave   sync.Once     // closes left
 
-	// Snapshots that rebuildSnapshots stores and readers load without a lock.
+	// rebuildSnapshots stores these immutable snapshots, so that other goroutines can load them without a lock.
 	table    atomic.Pointer[Table]
 	members  atomic.Pointer[[]Member]
 	gossiped atomic.Pointer[[]Member] // all nodes in gossip, including those that use different storage
 
 	mu                sync.Mutex
-	self              meta                       // this node's gossip metadata
-	unreachableShards map[string]bool            // boot IDs of shards considered dead because connections to them fail
-	otherStorage      map[string]bool            // by boot ID: whether the node uses different storage; includes lost nodes
-	tableShards       []Member                   // the shards that table was built from
-	watchers          map[chan struct{}]struct{} // the channels that Watch returned
-	incompatible      error                      // why this node cannot join the cluster; Run returns it
+	self              meta            // this node's gossip metadata
+	unreachableShards map[string]bool // boot IDs of shards considered dead because connections to them fail
+	// otherStorage records by boot ID whether a node uses different storage. It includes nodes that gossip no longer
+	// lists.
+	otherStorage map[string]bool
+	tableShards  []Member                   // the shards that table was built from
+	watchers     map[chan struct{}]struct{} // the channels that Watch returned
+	incompatible error                      // why this node cannot join the cluster; Run returns it
 }
 
 // New opens the gossip sockets, so that Self returns the final addresses. It does not join other nodes yet.
@@ -116,13 +118,15 @@ func (c *Cluster) Run(ctx context.Context) error {
 	if err := c.createDiscoveryFile(); err != nil {
 		return err
 	}
-	defer c.removeDiscoveryFile() // runs after rejoinLoop has ended, which would rewrite the file
+	// The file is removed only after rejoinLoop has ended, because that loop would write it again.
+	defer c.removeDiscoveryFile()
 	work, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	defer cancel()
 	wg.Go(func() { c.storeCheckLoop(work) })
-	wg.Go(func() { // Leave also cancels attempts to join unresponsive addresses
+	// Leave ends Run, and so also cancels attempts to join unresponsive addresses.
+	wg.Go(func() {
 		select {
 		case <-c.left:
 			cancel()
@@ -175,7 +179,8 @@ func (c *Cluster) rebuildSnapshots() {
 		members = append(members, m.Member)
 	}
 	slices.SortFunc(members, func(a, b Member) int { return strings.Compare(a.Name+a.Boot, b.Name+b.Boot) })
-	maps.DeleteFunc(c.unreachableShards, func(boot string, _ bool) bool { // a node that gossip has lost gets a fresh start if it returns
+	// Clear the unreachable mark of a shard that gossip no longer lists, so that it counts as alive if it returns.
+	maps.DeleteFunc(c.unreachableShards, func(boot string, _ bool) bool {
 		return !slices.ContainsFunc(members, func(m Member) bool { return m.Boot == boot })
 	})
 	gossiped := slices.Clone(members)
@@ -186,7 +191,8 @@ func (c *Cluster) rebuildSnapshots() {
 		_, known := c.usesOtherStorage(m)
 		return c.unreachableShards[m.Boot] || !known
 	}))
-	if !slices.Equal(shards, c.tableShards) { // most changes do not concern active shards
+	// Rebuild the table only if its shards have changed. Most gossip updates leave them as they are.
+	if !slices.Equal(shards, c.tableShards) {
 		c.tableShards = shards
 		c.table.Store(NewTable(shards))
 	}
@@ -289,8 +295,8 @@ func (c *Cluster) SetSecret(s Secret) error {
 	if err := errors.Join(c.keyring.AddKey(s.Present), c.keyring.UseKey(s.Present)); err != nil {
 		return err
 	}
-	// Remove from the end: memberlist shifts the later keys while other goroutines may read them. A packet that is
-	// lost in the meantime is retransmitted.
+	// Remove keys from the end of the list, because memberlist shifts the keys after a removed one while other
+	// goroutines may be reading them. A packet that is lost in the meantime is retransmitted.
 	for _, key := range slices.Backward(c.keyring.GetKeys()[1:]) {
 		if err := c.keyring.RemoveKey(key); err != nil {
 			return err

@@ -33,7 +33,8 @@ func (socketTransport) DialContext(ctx context.Context, addr string) (net.Conn, 
 // streamTimeout limits a dial, and each direction of a full state exchange.
 const streamTimeout = 2 * time.Second
 
-// errHungUp is the only symptom of joining a node that has a different secret or cluster name.
+// errHungUp means that the other side closed the connection without sending anything. That is the only symptom of
+// joining a node that has a different secret or cluster name.
 var errHungUp = errors.New("it hangs up without a word")
 
 // joinTransport wraps memberlist's transport to observe and cancel join attempts. It is needed because memberlist's

@@ -37,7 +37,8 @@ func parseSeeds(join []string) ([]*seed, error) {
 	var seeds []*seed
 	for _, addr := range join {
 		if addr == "" {
-			continue // typically an unset variable in a script
+			// Ignore an empty address, which typically comes from an unset variable in a script.
+			continue
 		}
 		s, err := parseSeed(addr)
 		if err != nil {
@@ -86,7 +87,7 @@ func (c *Cluster) resolveSeeds(ctx context.Context, sameFamilyAs net.IP) {
 			if ctx.Err() == nil {
 				c.warnings.warnOnce("look up "+s.host, "no address for a member to join", "host", s.host, "err", err)
 			}
-			return // keep the previous addresses
+			return // the lookup failed, so keep the seed's previous addresses
 		}
 		s.addrs, s.resolvedAt = nil, time.Now()
 		for _, ip := range found {
@@ -116,8 +117,8 @@ func isLoopback(addr string) bool {
 	return err == nil && net.ParseIP(host).IsLoopback()
 }
 
-// rejoin tries to join the seeds, the discovered nodes and the lost nodes, except current members. It returns how
-// many addresses it tried and how many responded, even if with a rejection.
+// rejoin tries to join the seeds, the nodes in discovery files, and the nodes that have died or left. It skips current
+// members. It returns how many addresses it tried and how many responded, even if with a rejection.
 func (c *Cluster) rejoin(ctx context.Context) (tried, answered int) {
 	own, _, _ := net.SplitHostPort(c.Self().Gossip) // after an error the host is empty, and resolveSeeds uses the default IP family
 	c.resolveSeeds(ctx, net.ParseIP(own))

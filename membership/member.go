@@ -1,6 +1,7 @@
 package membership
 
-// Cluster-wide constants. Nodes whose placement constants differ reject each other.
+// Cluster-wide constants. Some of them determine how partitions are assigned to shards (see constantsHash), and nodes
+// that differ in those reject each other.
 const (
 	Partitions        = 271
 	ReplicationFactor = 200
@@ -23,9 +24,9 @@ type State string
 
 // Node states. The partition table contains only active shards; see Placed.
 const (
-	StateJoining  State = "joining"  // starting; not in the table yet
+	StateJoining  State = "joining"  // starting; not in the partition table yet
 	StateActive   State = "active"   // serves clients
-	StateDraining State = "draining" // handing off its partitions; no longer in the table
+	StateDraining State = "draining" // handing off its partitions; no longer in the partition table
 	StateLeaving  State = "leaving"  // about to exit
 )
 

@@ -17,7 +17,8 @@ type nodeSet struct {
 	lost map[string]time.Time // gossip addresses of nodes that died or left, with the time of the report
 }
 
-// node is a copy of a memberlist.Node, which memberlist modifies under a private lock.
+// node is a copy of a memberlist.Node. The original is not safe to keep, because memberlist modifies it under a private
+// lock.
 type node struct {
 	addr string // gossip address
 	meta []byte // encoded gossip metadata; see parseMeta
@@ -30,8 +31,9 @@ func (r *nodeSet) liveNodes() []node {
 	return slices.Collect(maps.Values(r.live))
 }
 
-// Nodes lost in the last minute are retried in every rejoin round, and older ones about every 40 seconds. After a
-// long network partition, this list may be all that each side knows of the other.
+// A node is lost once memberlist reports that it died or left. Nodes lost in the last minute are retried in every
+// rejoin round, and older ones about every 40 seconds. After a long network partition, the addresses of lost nodes may
+// be all that each side knows of the other.
 const (
 	recentLossWindow = time.Minute
 	lostRetention    = 24 * time.Hour

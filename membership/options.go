@@ -15,18 +15,24 @@ const DefaultCluster = "px"
 
 // Options configures a Cluster.
 type Options struct {
-	Cluster    string       // cluster name, used as the gossip label; empty means DefaultCluster
-	Name       string       // required: the node's name, which stays the same across restarts
-	Boot       string       // boot ID; generated if empty
-	Role       Role         // required: shard or router
-	Client     string       // required: advertised client address
-	Public     bool         // the node is a router that relays for clients that cannot reach shards
-	Bind       string       // gossip host:port; port 0 means any; "" means 127.0.0.1:7946 or the next free
-	Advertise  string       // host at which other nodes reach gossip, if not that of Bind; ignored if Bind is a loopback
-	Join       []string     // gossip addresses of seeds, port 7946 where none is given
-	Dir        string       // data directory; nodes that share one discover each other; may be empty
-	Secret     []byte       // 32 bytes; nil: no encryption, loopback only. SetSecret changes it
-	LogID      string       // storage ID, which must be equal on all nodes; "" is not compared
+	Cluster string // cluster name, used as the gossip label; empty means DefaultCluster
+	Name    string // required: the node's name, which stays the same across restarts
+	Boot    string // boot ID; generated if empty
+	Role    Role   // required: shard or router
+	Client  string // required: advertised client address
+	Public  bool   // the node is a router that relays for clients that cannot reach shards
+	// Bind is the host:port on which gossip listens. Port 0 means any port. "" means 127.0.0.1 with the first free port
+	// from 7946.
+	Bind string
+	// Advertise is the host at which other nodes reach this node's gossip port, if that differs from the host in Bind.
+	// It is ignored if Bind is a loopback address.
+	Advertise string
+	Join      []string // gossip addresses of the nodes to join; the default port is 7946
+	Dir       string   // data directory; nodes that share one discover each other; may be empty
+	// Secret is the 32-byte key that encrypts gossip. If it is nil, gossip is not encrypted and may only use a loopback
+	// address. Cluster.SetSecret changes the key later.
+	Secret     []byte
+	LogID      string       // storage ID, which must be equal on all nodes; "" skips that check
 	StoreCheck StoreCheck   // detects nodes that use different storage; nil assumes that there are none
 	Linker     Linker       // connects to shards; if nil, only gossip detects failures
 	Transport  Transport    // nil means UDP and TCP at Bind; tests use an in-memory transport
@@ -41,9 +47,9 @@ func (c *Cluster) memberlistConfig(host, advertise string, port int) *memberlist
 	cfg := memberlist.DefaultLANConfig()
 	var suffix [18]byte
 	rand.Read(suffix[:])
-	// Each run of a process has a new name, so that a fast restart is a leave and a join. Names differ in length
-	// because memberlist's queue can confuse two broadcasts of the same length and drop one (hashicorp/memberlist,
-	// pull request 263).
+	// Each run of a process has a new memberlist name, so that other nodes see a fast restart as a leave and a join.
+	// The names have random lengths, because memberlist's queue can confuse two broadcasts of the same length and drop
+	// one (hashicorp/memberlist, pull request 263).
 	cfg.Name = c.opts.Name + "#" + hex.EncodeToString(suffix[:])[:4+mathrand.IntN(32)]
 	cfg.BindAddr, cfg.BindPort = host, port
 	cfg.AdvertiseAddr, cfg.AdvertisePort = advertise, port

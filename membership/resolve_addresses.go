@@ -78,7 +78,7 @@ func resolve(ctx context.Context, host string, sameFamilyAs net.IP) ([]string, e
 func (o Options) advertiseIP(host string) (string, error) {
 	ip := net.ParseIP(host)
 	if ip.IsLoopback() {
-		return "", nil // a loopback has no other address
+		return "", nil // a loopback listener cannot be reached at any other address
 	}
 	if o.Advertise == "" {
 		if ip.IsUnspecified() && ip.To4() == nil {

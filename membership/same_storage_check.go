@@ -8,8 +8,9 @@ import (
 	"positivity-exchange/resources/ctxtime"
 )
 
-// StoreCheck checks whether other nodes use the same storage as this one. A copy of the storage has the same ID as its
-// source. Without this check, nodes of both could form one cluster, and store some of its messages in the copy.
+// StoreCheck checks whether other nodes use the same storage as this one. Comparing storage IDs is not enough, because
+// a copy of the storage has the same ID as the original. Without this check, nodes that use the original and nodes that
+// use the copy could form one cluster, which would store some of its messages in the copy.
 type StoreCheck interface {
 	// Uses reports whether the process with the given boot ID writes to this node's storage. known is false until
 	// that can be determined.
@@ -25,7 +26,8 @@ type allNodes struct{ *Cluster }
 // Members implements Roster.
 func (e allNodes) Members() []Member { return *e.gossiped.Load() }
 
-// storeCheckLoop checks every other node until it is known to use this node's storage. That result is permanent.
+// storeCheckLoop checks every other node repeatedly until it is known to use this node's storage. Such a node is never
+// checked again.
 func (c *Cluster) storeCheckLoop(ctx context.Context) {
 	if c.opts.StoreCheck == nil {
 		return
@@ -64,11 +66,13 @@ func (c *Cluster) usesOtherStorage(m Member) (differs, known bool) {
 		return false, true
 	}
 	differs, known = c.otherStorage[m.Boot]
-	return differs && m.State != StateJoining, known // a joining node may not have written yet
+	// A joining node may not have written to storage yet, so it never counts as using different storage.
+	return differs && m.State != StateJoining, known
 }
 
-// AwaitStoreCheck waits until the storage of every active node has been checked. It returns an error if all of them use
-// different storage, and one is too old to detect this and would treat this node as a peer.
+// AwaitStoreCheck waits until the storage of every other active node has been checked. It returns an error if all of
+// those nodes use different storage from this one, and one of them runs a version without this check and would
+// therefore treat this node as a peer.
 func (c *Cluster) AwaitStoreCheck(ctx context.Context) error {
 	changed, stop := c.Watch()
 	defer stop()

@@ -14,8 +14,9 @@ import (
 	"positivity-exchange/resources/textfile"
 )
 
-// ReadSecret returns the cluster's secret: from file if given, else from env (64 hexadecimal digits or base64), else from
-// dir/secret. The error wraps fs.ErrNotExist if there is no such file.
+// ReadSecret returns the cluster's secret. It reads file if that is given. Otherwise it parses env, the value of an
+// environment variable (64 hexadecimal digits or base64). If both are empty, it reads dir/secret. The error wraps
+// fs.ErrNotExist if the file to read does not exist.
 func ReadSecret(dir, file, env string) (secret Secret, err error) {
 	file = SecretFile(dir, file, env)
 	if file == "" {
@@ -34,7 +35,7 @@ func ReadSecret(dir, file, env string) (secret Secret, err error) {
 	return secret, nil
 }
 
-// SecretFile returns the file that ReadSecret reads, or "" if it uses env.
+// SecretFile returns the file that ReadSecret reads, or "" if ReadSecret takes the secret from env.
 func SecretFile(dir, file, env string) string {
 	if file == "" && env == "" {
 		return filepath.Join(dir, "secret")
@@ -70,7 +71,7 @@ func LoadSecret(dir, file, env string) (secret Secret, created bool, err error) 
 		return Secret{}, false, fmt.Errorf("data directory: %w", err)
 	}
 	err = writeSecret(filepath.Join(dir, "secret"), Secret{Present: NewSecret()}, os.Link)
-	// Link fails if another process created the file first. That process's secret is then used.
+	// os.Link fails if another process created the file first. That process's secret is then used.
 	var noLink *os.LinkError
 	switch made := err == nil; {
 	case made, errors.Is(err, fs.ErrExist):

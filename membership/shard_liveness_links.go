@@ -58,7 +58,7 @@ func (c *Cluster) monitorShardLink(ctx context.Context, m Member) {
 			if err := link.Close(); err != nil {
 				c.logger.Debug("close member connection", "err", err)
 			}
-			continue // redial at once: this may have been only a network failure
+			continue // redial at once: the link may have broken only because of the network
 		case ctx.Err() != nil:
 			return
 		case errors.Is(err, syscall.ECONNREFUSED), errors.Is(err, ErrOtherBoot):

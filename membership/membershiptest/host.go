@@ -97,7 +97,7 @@ func (h *Host) terminate(silently bool) {
 	}
 	for _, s := range n.streams {
 		if s.from == h && h.frozen {
-			s.queue, s.ended = nil, false // writes that were held back are lost
+			s.queue, s.ended = nil, false // writes that have not been delivered yet are lost
 		}
 	}
 	h.thaw()

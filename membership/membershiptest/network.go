@@ -69,8 +69,8 @@ func (n *Network) Cut(a, b *Host) {
 	n.SetCut(b, a, true)
 }
 
-// SetCut blocks or unblocks traffic from one host to another. Stream data written during a cut arrives when it ends.
-// A cut also applies to a host that replaces either of the two.
+// SetCut blocks or unblocks traffic from one host to another. Stream data that is written while traffic is blocked
+// arrives once it is unblocked. The block also applies to a host that replaces either of the two.
 func (n *Network) SetCut(from, to *Host, cut bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -96,7 +96,8 @@ func (n *Network) Lose(share float64) {
 	n.loss = share
 }
 
-// Heal ends all cuts, delays and losses. Frozen hosts stay frozen.
+// Heal unblocks all traffic that Cut or SetCut has blocked, and removes all delays and packet loss. Frozen hosts stay
+// frozen.
 func (n *Network) Heal() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -143,7 +144,7 @@ func (n *Network) delay(from, to *Host) time.Duration {
 	return d
 }
 
-// wakeReaders wakes all readers after a cut or a freeze has ended.
+// wakeReaders wakes the blocked reads of all streams, after traffic between hosts was unblocked or a host was thawed.
 func (n *Network) wakeReaders() {
 	for _, s := range n.streams {
 		signalChan(s.readable)

@@ -237,7 +237,8 @@ func (m *View) SetState(s membership.State) {
 // SetCut announces that the process has lost or regained access to storage.
 func (m *View) SetCut(cut bool) { m.change(func(own *membership.Member) { own.Cut = cut }) }
 
-// change applies edit and then sleeps, as membership.Cluster blocks while it gossips a change.
+// change applies edit to this process's description. It then sleeps, because membership.Cluster also blocks while it
+// gossips a change.
 func (m *View) change(edit func(*membership.Member)) {
 	v := m.views
 	v.network.mu.Lock()

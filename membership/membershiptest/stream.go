@@ -22,7 +22,7 @@ type stream struct {
 
 	queue []chunk // written, not read yet
 	size  int     // bytes in queue
-	ended bool    // the last chunk was pushed
+	ended bool    // the chunk that ends the stream has been queued
 
 	writerGone bool // the writer closed, or its host is dead
 	readerGone bool // the reader closed, or its host is dead
@@ -107,8 +107,8 @@ func (s *stream) tryRead(b []byte) (n int, until time.Time, err error) {
 	return n, until, nil
 }
 
-// tryWrite writes as much as fits in the buffer. If nothing fits, until is as for tryRead. A powered-off reader
-// causes no error: the buffer just fills.
+// tryWrite writes as much as fits in the buffer. If nothing fits, the caller retries when writable is signalled, or at
+// until if that is not zero. Writing to a powered-off host causes no error: the buffer just fills.
 func (s *stream) tryWrite(b []byte) (n int, until time.Time, err error) {
 	s.network.mu.Lock()
 	defer s.network.mu.Unlock()

@@ -28,7 +28,7 @@ func NewCRReader(in io.Reader) io.Reader { return &crReader{in: bufio.NewReader(
 
 type crReader struct {
 	in      *bufio.Reader
-	decided bool   // the meaning of CR is known
+	decided bool   // it is known whether CR ends a line in this input
 	convert bool   // CR ends a line
 	held    []byte // input that was read ahead
 	err     error  // the error that ended the lookahead
@@ -55,7 +55,7 @@ func (r *crReader) Read(p []byte) (n int, err error) {
 	return n, err
 }
 
-// decide determines the meaning of CR if chunk contains the first CR or LF of the input.
+// decide determines whether CR ends a line in this input, if chunk contains the input's first CR or LF.
 func (r *crReader) decide(chunk []byte) {
 	if r.decided = bytes.ContainsAny(chunk, "\r\n"); !r.decided || bytes.Contains(chunk, []byte("\n")) {
 		return

@@ -22,11 +22,15 @@ const HeartbeatInterval = 500 * time.Millisecond
 const FreshnessWindow = time.Second
 
 const (
-	fastReadInterval    = 100 * time.Millisecond // time between registry reads while gossip is missing responses
-	silenceTimeout      = time.Second            // an entry is silent if its heartbeat is unchanged for this long
-	nameTimeout         = 5 * time.Second        // how long Register waits for a name that a live process is using
-	storageStartTimeout = time.Minute            // how long Register waits for unresponsive storage, which may also be denying writes
-	minNameChecks       = 40                     // minimum number of checks of the name (2 s), in case this process is suspended
+	fastReadInterval = 100 * time.Millisecond // time between registry reads while gossip probes go unanswered
+	silenceTimeout   = time.Second            // an entry is silent if its heartbeat is unchanged for this long
+	nameTimeout      = 5 * time.Second        // how long Register waits for a name that a live process is using
+	// storageStartTimeout is how long Register waits for unresponsive storage. Storage that denies writes may look
+	// unresponsive too.
+	storageStartTimeout = time.Minute
+	// minNameChecks is the minimum number of times (2 s) that Register checks whether the name is free. nameTimeout alone
+	// could pass while this process is suspended.
+	minNameChecks = 40
 )
 
 // roleShard is the role of shards in the heartbeat registry.
@@ -36,7 +40,7 @@ const roleShard = string(membership.RoleShard)
 type Options struct {
 	Logger        *slog.Logger
 	Alive         func(boot string) bool // reports whether gossip considers a process alive; required
-	ProbesFailing func() bool            // reports whether gossip is currently missing responses; nil means never
+	ProbesFailing func() bool            // reports whether gossip probes currently go unanswered; nil means never
 
 	// WallClock returns the wall clock reading of a time in Unix nanoseconds; nil means time.Time.UnixNano. Tests use it
 	// to simulate a clock change or a suspend.
@@ -49,7 +53,7 @@ type Monitor struct {
 	log           roomlog.Registry
 	self          roomlog.Process
 	alive         func(boot string) bool // reports whether gossip considers a process alive
-	probesFailing func() bool            // reports whether gossip is currently missing responses
+	probesFailing func() bool            // reports whether gossip probes currently go unanswered
 	logger        *slog.Logger
 	outage        *roomlog.Outage // logs when heartbeats begin to fail, and when they succeed again
 	suspendAwareClock
@@ -114,7 +118,8 @@ func (c *Monitor) Register(ctx context.Context) error {
 	}
 }
 
-// register makes one attempt at Register, and fails if storage does not respond.
+// register makes one attempt to add this process to the heartbeat registry. Unlike Register, it fails if storage does
+// not respond.
 func (c *Monitor) register(ctx context.Context) error {
 	deadline := time.Now().Add(nameTimeout)
 	for checks := 1; ; checks++ {
@@ -152,7 +157,8 @@ func (c *Monitor) removeDeadEntries(ctx context.Context) (holder *roomlog.Entry,
 		}
 		if e.Name != c.self.Name {
 			if e.Role == roleShard {
-				continue // A shard is reported as missing until it returns; see SilentShards.
+				// Keep the entry of a dead shard, so that SilentShards reports it until it returns.
+				continue
 			}
 			// Check gossip too, because the system may hide other users' processes.
 			if known, gone := roomlog.ProcessGone(e.OS); known && gone && !c.alive(e.Boot) {
@@ -171,8 +177,8 @@ func (c *Monitor) removeDeadEntries(ctx context.Context) (holder *roomlog.Entry,
 	return holder, nil
 }
 
-// Run writes a heartbeat every 500 ms, which also reads the registry, until ctx ends. It reads the registry more
-// often while gossip is missing responses. If a newer process has taken the name, it returns an error that wraps
+// Run writes a heartbeat every 500 ms, which also reads the registry, until ctx ends. It reads the registry more often
+// while gossip probes go unanswered. If a newer process has taken this process's name, Run returns an error that wraps
 // roomlog.ErrNameTaken, and the caller must exit.
 func (c *Monitor) Run(ctx context.Context) error {
 	for {
@@ -319,7 +325,8 @@ func (c *Monitor) heartbeatStalled(e roomlog.Entry, needOwnBeat bool) bool {
 // it, or known to have exited. Only a shard that is gone can be replaced without its consent.
 func (c *Monitor) Gone(boot string) bool {
 	if c.alive(boot) {
-		return false // A shortcut that saves Status's read of the registry.
+		// A process that is alive in gossip is never gone, so skip the registry read in Status.
+		return false
 	}
 	gone, _ := c.Status(boot)
 	return gone
@@ -361,7 +368,9 @@ func (c *Monitor) Outage() *roomlog.Outage { return c.outage }
 // frozen. A shard that restarts under the same name removes its old entry.
 func (c *Monitor) SilentShards() (names []string) {
 	for _, e := range c.heartbeats.newest() {
-		if e.Role == roleShard && c.heartbeatStalled(e, false) { // Ignore whether the process exists: it may have deregistered since the read.
+		// Check only the heartbeat, not whether the process exists. A shard that has exited may have deregistered
+		// cleanly since the registry was read.
+		if e.Role == roleShard && c.heartbeatStalled(e, false) {
 			names = append(names, e.Name)
 		}
 	}
@@ -372,7 +381,8 @@ func (c *Monitor) SilentShards() (names []string) {
 // afterwards, because it would either report the name as taken or restore the entry permanently.
 func (c *Monitor) Deregister(ctx context.Context) error {
 	c.own.deregistered.Store(true)
-	if c.own.writing.Lock(ctx) == nil { // Otherwise storage is hanging in a heartbeat, and will hang in this call too.
+	// If the lock is not available in time, a heartbeat is stuck in storage, and this call would get stuck too.
+	if c.own.writing.Lock(ctx) == nil {
 		defer c.own.writing.Unlock()
 	}
 	return c.log.Deregister(ctx, c.self.Boot)

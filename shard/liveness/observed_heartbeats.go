@@ -67,7 +67,7 @@ func (s *observedHeartbeats) newest() []roomlog.Entry {
 	return s.entries
 }
 
-// readSince reports whether a read that began after t has finished.
+// readSince reports whether a registry read that began after t has finished.
 func (s *observedHeartbeats) readSince(t time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -28,7 +28,8 @@ func (c *Monitor) Uses(ctx context.Context, boot string) (uses, known bool) {
 			continue
 		}
 		if known, gone := roomlog.ProcessGone(e.OS); known && gone {
-			return true, true // The process was killed, and gossip will soon notice.
+			// The process was killed, which explains its stale entry. Gossip will soon report it as dead.
+			return true, true
 		}
 	}
 	s, ok := c.heartbeats.stateOf(boot)

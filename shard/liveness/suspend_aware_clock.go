@@ -10,7 +10,7 @@ type suspendAwareClock struct {
 	wall   func(time.Time) int64 // returns a time's wall clock reading in Unix nanoseconds
 }
 
-// Moment is an instant according to both clocks.
+// Moment is an instant as read from both the monotonic clock and the wall clock.
 type Moment struct {
 	At   time.Time // the time, including its monotonic clock reading
 	Wall int64     // the wall clock time, in Unix nanoseconds

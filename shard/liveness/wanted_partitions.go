@@ -60,7 +60,8 @@ func (w *WantList) Remove(partition int) bool {
 	return time.Now().Before(wanted.until)
 }
 
-// advertised returns the partitions for a heartbeat at now in ascending order, and deletes the expired requests.
+// advertised returns, in ascending order, the partitions that a heartbeat sent at now should request. It deletes the
+// expired requests.
 func (w *WantList) advertised(now time.Time) []int {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -82,8 +82,8 @@ func (k *Manager) redirectIfStorageUnreachable(partition int) (where Where, ok b
 	return Where{Name: to.Name, Addr: to.Client}, ok && to.Boot != self.Boot
 }
 
-// acquireByRules follows decide for a partition that this shard does not own, until the partition is acquired or an
-// error occurs. The caller holds the slot's lock.
+// acquireByRules repeatedly calls decide for a partition that this shard does not own and carries out the verdict,
+// until the partition is acquired or an error occurs. The caller holds partitionSlot.changing.
 func (k *Manager) acquireByRules(ctx context.Context, partition int) (Holding, error) {
 	for range 4 {
 		v, err := k.gatherDecisionInputs(ctx, partition)
@@ -145,7 +145,8 @@ func (k *Manager) askOwnerToYield(ctx context.Context, partition int, holder roo
 	if wanted && age < wantDelay {
 		return ErrNotReady
 	}
-	timeout := peerTimeout // The owner may be frozen, and other commands are waiting for the slot's lock.
+	// Wait only briefly: the owner may be frozen, and other commands are waiting for this partition's lock.
+	timeout := peerTimeout
 	if !k.gossip.Alive(holder.Boot) {
 		timeout = deadPeerTimeout
 	}
@@ -171,7 +172,7 @@ func (k *Manager) askOwnerToYield(ctx context.Context, partition int, holder roo
 	return &RedirectError{where}
 }
 
-// acquire takes a partition by compare-and-swap on the owner record in v. The caller holds the slot's lock.
+// acquire takes a partition by compare-and-swap on the owner record in v. The caller holds partitionSlot.changing.
 func (k *Manager) acquire(ctx context.Context, partition int, v decisionInputs) (Holding, error) {
 	start := k.monitor.Now()
 	to := roomlog.Owner{Epoch: roomlog.NewEpoch(v.record.Epoch, time.Unix(0, start.Wall)), Name: v.self.Name, Boot: v.self.Boot, Addr: v.self.Client}
@@ -194,7 +195,9 @@ func (k *Manager) acquire(ctx context.Context, partition int, v decisionInputs) 
 	s.held.Store(h)
 	k.logger.Info("acquired", "partition", partition, "epoch", h.Epoch, "crashed", h.Crashed)
 	if k.monitor.Since(start) >= liveness.FreshnessWindow {
-		return Holding{}, ErrNotReady // This process may have been frozen and replaced. The next use rereads the record.
+		// The write took so long that this process may have been frozen and replaced by another shard. The next use of
+		// the partition rereads its owner record.
+		return Holding{}, ErrNotReady
 	}
 	return *h, nil
 }
@@ -217,8 +220,8 @@ func (k *Manager) Reacquire(ctx context.Context, partition int, epoch uint64) (H
 	h, err := k.acquire(ctx, partition, v)
 	k.HandleWriteError(err)
 	if now := s.held.Load(); errors.Is(err, ErrNotReady) && now != nil && now.Epoch > epoch {
-		// The partition was acquired, but so slowly that this shard may have been replaced since. The caller still
-		// needs the new epoch, and responds only with what it then reads from the log.
+		// The partition was acquired, but so slowly that another shard may have replaced this one since. Return the new
+		// epoch anyway. That is safe because the caller responds to clients only with what it then reads from the log.
 		h, err = *now, nil
 	}
 	h.Crashed = false

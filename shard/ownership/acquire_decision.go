@@ -58,7 +58,8 @@ func decide(v decisionInputs) (verdict, Where) {
 	case r.Boot == v.self.Boot && v.self.State == membership.StateDraining:
 		return releaseUnserved, tableSays
 	case r.Boot == v.self.Boot:
-		return acquire, Where{} // The response to this shard's own acquire was lost.
+		// The record already names this shard, so the response to an earlier acquire was lost.
+		return acquire, Where{}
 	case v.gone:
 		return byTable()
 	case v.stalled:

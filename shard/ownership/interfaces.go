@@ -36,8 +36,8 @@ type Peers interface {
 type Rooms interface {
 	// Announce tells a partition's sessions that it will soon move to another shard.
 	Announce(partition int, to membership.Member)
-	// Stop pauses a partition, waits for the commit in progress, and returns the handover. Later commands wait until
-	// Released, Resume or Lost is called.
+	// Stop pauses a partition, waits for the commit in progress, and returns the state to hand over to the next owner.
+	// Later commands wait until Released, Resume or Lost is called.
 	Stop(ctx context.Context, partition int) (handover []byte, err error)
 	// Resume undoes Stop after a release has failed and the partition is still owned.
 	Resume(partition int)
@@ -92,7 +92,8 @@ func NewHandover(b []byte) *Handover {
 	return h
 }
 
-// Take returns the bytes and releases them. It returns nil if there are none, or if Take was called before.
+// Take returns the handover's bytes and drops its reference to them. It returns nil if there are none, or if Take was
+// called before.
 func (h *Handover) Take() []byte {
 	if h == nil {
 		return nil

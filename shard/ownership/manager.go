@@ -25,10 +25,12 @@ type Store interface {
 }
 
 const (
-	recheckInterval      = time.Second             // time between rounds of rereading owner records
-	recheckSkipTime      = 3500 * time.Millisecond // minimum time between rereads for a partition with open rooms: every fourth round
-	unreachableAfter     = 2 * time.Second         // storage counts as unreachable after heartbeats have failed for this long
-	storageCheckInterval = 250 * time.Millisecond  // time between checks of storage reachability; short, because failover waits for the result
+	recheckInterval = time.Second // time between rounds of rereading owner records
+	// recheckSkipTime is the minimum time between rereads of the owner record of a partition with open rooms. The
+	// record is thus read in every fourth round of recheckInterval.
+	recheckSkipTime      = 3500 * time.Millisecond
+	unreachableAfter     = 2 * time.Second        // storage counts as unreachable after heartbeats have failed for this long
+	storageCheckInterval = 250 * time.Millisecond // time between checks of storage reachability; short, because failover waits for the result
 
 	// settleTime is how long a partition stays on the shard that requested it through the heartbeat registry. It keeps
 	// the partition from bouncing between two shards that cannot reach each other.
@@ -58,8 +60,8 @@ type Manager struct {
 	stops      movePacer                            // paces the moves of partitions that have sessions
 	background goroutineGroup
 
-	recordOutage *roomlog.Outage // logs while owner records cannot be read or written
-	lockOutage   *roomlog.Outage // logs while another process holds a partition's lock
+	recordOutage *roomlog.Outage // logs when access to owner records begins to fail, and when it recovers
+	lockOutage   *roomlog.Outage // logs when another process blocks a partition's storage lock, and when that ends
 }
 
 // partitionSlot is the ownership state of one partition.
@@ -69,7 +71,7 @@ type partitionSlot struct {
 	changing ctxsync.Mutex
 
 	held     atomic.Pointer[Holding] // nil if this shard does not own the partition
-	writing  atomic.Bool             // this shard is writing the owner record, which may change before held does
+	writing  atomic.Bool             // this shard is writing the owner record, which may change before the held field does
 	askedFor atomic.Bool             // another shard asked for the partition, so it moves first
 
 	// These times are in the monotonic time of the monitor's clock.
@@ -157,7 +159,7 @@ func (k *Manager) Held() []Holding {
 func (k *Manager) Outage() *roomlog.Outage { return k.recordOutage }
 
 // storageStateLoop tells gossip when storage becomes unreachable and when it recovers. It is separate from Run's loop
-// because SetCut blocks until gossip has the change.
+// because Gossip.SetCut blocks while the change is gossiped.
 func (k *Manager) storageStateLoop(ctx context.Context) {
 	wait := storageCheckInterval
 	for {

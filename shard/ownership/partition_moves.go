@@ -16,7 +16,9 @@ import (
 const (
 	maxParallelMoves = 8
 	announceDelay    = 100 * time.Millisecond // minimum time between announcing a move and pausing the partition
-	moveInterval     = 25 * time.Millisecond  // time between moves; a shard with all partitions drains in 7 s, within DrainTimeout
+	// moveInterval is the time between moves. At this pace, a shard that owns all partitions drains in 7 s, which is
+	// within Options.DrainTimeout.
+	moveInterval = 25 * time.Millisecond
 )
 
 // moveLoop moves the partitions that the table assigns to other shards.
@@ -143,8 +145,8 @@ func (k *Manager) move(ctx context.Context, partition int, to membership.Member,
 	}
 	s.held.Store(nil)
 	s.askedFor.Store(false)
-	// Do not close the partition's file here. Its last user takes an exclusive lock to close it, which would block
-	// the next owner from opening it. The log closes idle files later.
+	// Do not close the partition's database file here. The last connection to the file takes an exclusive lock when it
+	// closes, which would block the next owner from opening the file. The log closes idle files later.
 	k.rooms.Released(partition, h.Epoch, Where{Name: to.Name, Addr: to.Client})
 	k.logger.Info("released", "partition", partition, "epoch", h.Epoch, "to", to.Name, "took", time.Since(start))
 	return nil
@@ -157,7 +159,7 @@ type movePacer struct {
 	next time.Time // earliest time at which the next partition may be paused
 }
 
-// wait blocks until the caller may stop its partition.
+// wait blocks until it is the caller's turn to pause its partition for a move.
 func (p *movePacer) wait(ctx context.Context) error {
 	p.mu.Lock()
 	now := time.Now()

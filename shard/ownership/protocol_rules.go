@@ -7,8 +7,8 @@ import (
 	"positivity-exchange/shard/liveness"
 )
 
-// These rules, decide and liveness.Classify are the whole protocol, apart from I/O and waiting. They are pure
-// functions, and the model in the tests calls them directly.
+// The functions in this file, together with decide and liveness.Classify, are the whole ownership protocol, apart from
+// I/O and waiting. They are pure functions, so the tests' model of the protocol calls them directly.
 
 // mayServe reports whether an owner may respond without rereading its owner record. An owner that was silent may have
 // been replaced, which a new heartbeat alone does not reveal.
@@ -49,24 +49,25 @@ func acceptsOffer(self membership.Member, draining, assignedHere bool) bool {
 }
 
 // shouldRebalance reports whether a shard moves away the partitions that its table assigns to others. A draining shard
-// does not, because Drain does that itself. Nor does a shard that is cut off from storage and missing from the table
-// only for that reason: on a full disk, all shards are cut off in turn, and every partition would bounce between
-// them. If it stays cut off, other shards consider it gone.
+// does not, because Drain does that itself. Nor does a shard that is missing from the table only because it cannot
+// reach storage: on a full disk, all shards lose storage in turn, and every partition would bounce between them. If the
+// shard's storage stays unreachable, other shards consider it gone and take its partitions.
 func shouldRebalance(self membership.Member) bool {
 	return self.State == membership.StateActive && !self.Cut
 }
 
-// shouldReleaseWanted reports whether a shard releases a partition that another shard wants but cannot ask for directly. The
-// other shard must be sending heartbeats, because a dead shard's entry stays in the registry with its wants. The
-// partition must be past its settleTime, and activeSessions, the number of its recently active sessions, must be zero.
+// shouldReleaseWanted reports whether a shard releases a partition that another shard has requested in the heartbeat
+// registry because it cannot ask directly. The requester must be sending heartbeats, because a dead shard's entry stays
+// in the registry with its requests. The partition must be past its settleTime, and activeSessions, the number of its
+// recently active sessions, must be zero.
 func shouldReleaseWanted(requesterAlive, settled bool, activeSessions int) bool {
 	return requesterAlive && !settled && activeSessions == 0
 }
 
-// shouldPinAfterAcquire reports whether a newly acquired partition is kept for a while even if other shards request it in the
-// heartbeat registry. There are two cases. It came from a shard that this one cannot reach, which would want it back
-// for its next client. Or this shard is taking back a partition that it released to another, which shows that clients
-// reach this shard first.
+// shouldPinAfterAcquire reports whether this shard keeps a newly acquired partition for settleTime, even if other
+// shards request it in the heartbeat registry. It does so in two cases. In the first, the partition came from a shard
+// that this one cannot reach, which would request it again for its next client. In the second, this shard is taking
+// back a partition that it had released to another, which shows that clients reach this shard first.
 func shouldPinAfterAcquire(v decisionInputs, wanted bool) bool {
 	return v.record.Released && (wanted || v.releaserDead || v.record.Boot == v.self.Boot && v.record.NextName != v.self.Name)
 }

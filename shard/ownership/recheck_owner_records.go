@@ -23,10 +23,11 @@ func (k *Manager) recheckAll(ctx context.Context, parallel bool) {
 	forEachParallel(ctx, due, concurrency, func(h Holding) { k.recheck(ctx, h.Partition) })
 }
 
-// canSkipRecheck reports whether rereading a partition's owner record can wait. While the ownership is fresh, no
-// other shard takes the partition. If a room is open, an unreadable record or one restored from a backup should still
-// be noticed soon. Otherwise, skipping lets the log close the partition's resources. Nothing is skipped during an
-// outage, because a successful read is what ends it.
+// canSkipRecheck reports whether rereading a partition's owner record can wait. While Manager.Fresh is true, no other
+// shard takes the partition. If the partition has an open room, its record is still read now and then, to notice soon
+// if the record is unreadable or was restored from a backup. If it has none, skipping the read lets the log close the
+// partition's files and connections. No read is skipped while access to owner records is failing, because only a
+// successful read ends that outage.
 func (k *Manager) canSkipRecheck(h Holding) bool {
 	if !k.Fresh(h.Partition, h.Epoch) || k.recordOutage.Active() {
 		return false
@@ -56,10 +57,12 @@ func (k *Manager) recheck(ctx context.Context, partition int) bool {
 	k.recordOutage.Observe(nil)
 	if record.Epoch == h.Epoch && !record.Released {
 		s.confirmedAt.Store(k.monitor.Monotonic(start))
-		return k.monitor.Since(start) < liveness.FreshnessWindow // Otherwise this process may have been frozen and replaced after the read.
+		// A slow read confirms nothing: this process may have been frozen after it, and replaced by another shard.
+		return k.monitor.Since(start) < liveness.FreshnessWindow
 	}
 	if record.Boot == k.monitor.Boot() && s.writing.Load() {
-		return false // The record shows this shard's own change in progress.
+		// The record differs only because this shard is writing it, so the partition is not lost.
+		return false
 	}
 	if s.held.CompareAndSwap(h, nil) {
 		k.logger.Warn("deposed", "partition", partition, "epoch", h.Epoch, "owner", record.Name)
@@ -69,8 +72,9 @@ func (k *Manager) recheck(ctx context.Context, partition int) bool {
 	return false
 }
 
-// recheckBriefly is recheck with a timeout of peerTimeout if this shard is marked as cut off from storage. The record
-// may still be readable then: where the registry is a separate stream, heartbeats can fail on their own.
+// recheckBriefly is like recheck, but limits the read to peerTimeout if storageUnreachable is true. The read is still
+// worth trying then: if storage keeps the heartbeat registry in a separate stream, heartbeats can fail while owner
+// records are readable.
 func (k *Manager) recheckBriefly(ctx context.Context, partition int, storageUnreachable bool) bool {
 	if storageUnreachable {
 		var cancel context.CancelFunc
@@ -88,9 +92,9 @@ func ownerLocation(o roomlog.Owner) Where {
 	return Where{Name: o.Name, Addr: o.Addr, Epoch: o.Epoch}
 }
 
-// Fenced handles an append under epoch that storage has fenced off. It calls Rooms.Lost even if this shard owns the
-// partition under another epoch. Otherwise the server would keep using the old epoch, and all its appends would be
-// fenced.
+// Fenced is called when storage has rejected an append because its epoch is outdated. It calls Rooms.Lost even if this
+// shard owns the partition under another epoch. Otherwise the server would keep using the old epoch, and storage would
+// reject all its appends.
 func (k *Manager) Fenced(partition int, epoch uint64) {
 	k.background.start(func(ctx context.Context) {
 		k.recheck(ctx, partition)

@@ -67,8 +67,8 @@ func (k *Manager) Offered(partition int, draining bool) bool {
 	if !acceptsOffer(self, draining, ok && owner.Boot == self.Boot) {
 		return false
 	}
-	// The result is not used. Reading the record opens the file, or checks the stream's leader, before users arrive
-	// and have to wait for that.
+	// Read the owner record only to warm up storage. The read opens the partition's SQLite file, or checks the leader
+	// of its NATS stream, before users arrive and have to wait for that.
 	k.background.start(func(ctx context.Context) { k.log.Owner(ctx, partition) }) //nolint:errcheck // the record is read again later
 	return true
 }

@@ -9,8 +9,9 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// canExpire reports whether a user has a ban or a mute, the only roles that can expire. An older shard, which does
-// not support expiry, may have made a user with a timed ban an owner.
+// canExpire reports whether a user has a ban or a mute, the only roles that can expire. An expiry time alone does not
+// prove that: a shard of an older version, which does not support expiry, may have replaced a timed ban with the owner
+// role and left the time in place.
 func (f *Facts) canExpire(user string) bool {
 	role := f.role(user)
 	return role == comms.RoleBanned || role == comms.RoleMuted

@@ -52,7 +52,8 @@ func (r *Room) addToBatch(records []roomlog.Record, q *queued, epoch uint64, now
 // BatchIsChange reports whether the current batch is a Change. If so, no other room may add to the batch.
 func (r *Room) BatchIsChange() bool { return len(r.batch) > 0 && r.batch[0].change != nil }
 
-// validateChange runs a change's Decide function. If the change is not to be stored, decide adds the response to effects.
+// validateChange runs a change's Decide function, and reports whether the change is to be stored. If not, it adds the
+// response for the change's author to effects.
 func (r *Room) validateChange(effects *Effects, q *queued) (store bool) {
 	changes, err := q.change.Decide(&q.message.Record)
 	if err != nil || !changes {
@@ -66,8 +67,8 @@ func (r *Room) validateChange(effects *Effects, q *queued) (store bool) {
 }
 
 // EndBatch finishes the batch. records are this room's records from BeginBatch, as the log now has them. If err is not
-// nil, stored marks those that were stored nevertheless; nil means none. EndBatch returns how many records were stored
-// and how many were rejected.
+// nil, stored marks the records that were stored despite the error, and a nil slice means that none was. EndBatch
+// returns how many records were stored and how many were rejected.
 func (r *Room) EndBatch(effects *Effects, records []roomlog.Record, stored []bool, err error) (kept, refused int) {
 	r.sequencer.next = 0
 	var unstored []queued
@@ -133,7 +134,8 @@ func (r *Room) publish(effects *Effects, q *queued, rec *roomlog.Record) {
 	}
 }
 
-// RejectAllPending rejects all queued and held records, because the room has moved to another shard.
+// RejectAllPending rejects all records that are queued or delayed by the rate limit. It is called when the room has
+// moved to another shard.
 func (r *Room) RejectAllPending(effects *Effects, why error) {
 	r.deleteQueued(func(q *queued) bool {
 		r.reject(effects, q, why)

@@ -73,20 +73,24 @@ func isDuplicate(stored, rec *roomlog.Record) bool {
 // dropText replaces a long text by its hash, and reports whether it did.
 func (m *Message) dropText() bool {
 	text := m.Record.Content
-	if len(text) <= maxKeptText || m.Record.Kind == roomlog.KindChanged { // A duplicate is acknowledged with the edited text.
+	// An edited message keeps its text, because the acknowledgement of a duplicate must contain the edited text.
+	if len(text) <= maxKeptText || m.Record.Kind == roomlog.KindChanged {
 		return false
 	}
 	m.textDropped, m.textHash, m.Record.Content = true, hashText(text), ""
-	m.Record.ID = strings.Clone(m.Record.ID) // The ID may share memory with the text.
+	// Clone the ID, which could otherwise keep the dropped text in memory.
+	m.Record.ID = strings.Clone(m.Record.ID)
 	return true
 }
 
-// add marks a message in byID as stored, and drops the oldest message if the window is full.
+// add records that a message, which is already in byID, has been stored. It drops the oldest message if the window is
+// full.
 func (r *dedupWindow) add(m *Message) {
 	r.stored = append(r.stored, m)
 	if oldest := len(r.stored) - 1 - DedupWindowSize; oldest >= 0 {
 		r.forget(oldest)
-		if oldest == DedupWindowSize { // Compact only occasionally, because it moves every entry.
+		// Remove the dropped entries from r.stored only occasionally, because that moves every entry.
+		if oldest == DedupWindowSize {
 			r.stored = slices.Delete(r.stored, 0, oldest+1)
 		}
 	}
@@ -162,7 +166,8 @@ func (r *Room) DedupCompleteAfter() uint64 { return r.dedup.completeAfter }
 
 // trackPending adds a message that is not stored yet to the deduplication window.
 func (r *Room) trackPending(rec roomlog.Record) *Message {
-	rec.Room = r.facts.Room // Share the name, so that no extra memory is retained.
+	// Use the room's own copy of its name, so that the record does not keep another copy in memory.
+	rec.Room = r.facts.Room
 	m := &Message{Record: rec}
 	r.dedup.byID[m.id()] = m
 	return m

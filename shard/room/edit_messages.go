@@ -69,7 +69,8 @@ func ChangedMessage(r *roomlog.Record) (seq uint64, ok bool) {
 	return seqs[0], true
 }
 
-// WithText returns a copy of a change record that includes the message's current text.
+// WithText returns a copy of the record of an edit, with the edited message's current text filled in. The stored record
+// of an edit has no text.
 func WithText(change, message *roomlog.Record) roomlog.Record {
 	filled := *change
 	fact, _ := change.Fact()

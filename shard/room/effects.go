@@ -26,7 +26,7 @@ type Effect struct {
 type EffectType int
 
 const (
-	Counted    EffectType = iota // only add Bytes to the user's count of uncommitted bytes
+	Counted    EffectType = iota // do nothing except add Effect.Bytes to the user's count of uncommitted bytes
 	Rejected                     // tell the user in Effect.To that the message Effect.ID was rejected with Effect.Err
 	Duplicate                    // acknowledge a duplicate by sending the stored Effect.Record to the user in Effect.To
 	Answered                     // call Change.Answer with Err

@@ -9,7 +9,8 @@ import (
 // longer after a move.
 const TailRecords = 32
 
-// HandoverRecord is a record in a handover, without its room and its text.
+// HandoverRecord is one of a room's newest records, as a partition's owner hands it over to the next owner. It omits
+// the room's name and the text.
 type HandoverRecord struct {
 	roomlog.Record
 	Hash uint16 // hash of the text

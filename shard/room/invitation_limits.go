@@ -24,8 +24,9 @@ func (f *Facts) openInvitations() (open []comms.Fact) {
 	return open
 }
 
-// AcceptsInvitation reports whether the personal room with these settings accepts an invitation. It holds at most one
-// per room. If it already has MaxOpen, displaced is the room of an invitation that must be removed first.
+// AcceptsInvitation reports whether the personal room with these settings accepts an invitation to room. A user has at
+// most one invitation to each room. If the user already has MaxOpen open invitations, displaced is the room of an
+// invitation that must be removed first.
 //
 // The displaced invitation is from the sender who has the most. Ties go against the newest account, according to
 // since, so that new accounts displace each other rather than established users.

@@ -11,7 +11,7 @@ import (
 type queued struct {
 	from     *Person  // the sender, who receives the response
 	message  *Message // the record's entry in the deduplication window
-	size     int64    // bytes counted against the sender's uncommitted limit
+	size     int64    // bytes counted against the sender's limit on data that is not stored yet
 	accepted int64    // when the record was queued, in Unix nanoseconds; 0 unless it is a message or topic
 	again    bool     // the client marked the record as a resend
 	change   *Change  // validates and answers a change of settings or messages; nil for a new message or topic
@@ -29,7 +29,8 @@ type Change struct {
 	Former   *FormerTopic     // finds the topic to restore; nil unless the change deletes a topic
 }
 
-// overhead is the size in bytes that a queued record counts for, in addition to its text.
+// overhead is how many bytes a queued record counts against its sender's limit on uncommitted bytes, in addition to its
+// text.
 const overhead = 256
 
 // Propose queues a change behind the records that are already queued. id must be a new record ID.
@@ -64,7 +65,8 @@ func (r *Room) reject(effects *Effects, q *queued, err error) {
 	effects.add(Effect{Type: Rejected, To: q.from, Bytes: -q.size, ID: q.message.Record.ID, Err: err})
 }
 
-// deleteQueued removes the queued and held records for which del returns true.
+// deleteQueued removes the records for which del returns true, both from the queue and from those that the rate limit
+// is delaying.
 func (r *Room) deleteQueued(del func(*queued) bool) {
 	each := func(q queued) bool { return del(&q) }
 	r.queue = slices.DeleteFunc(r.queue, each)

@@ -14,8 +14,8 @@ type Action int
 
 const (
 	ActJoin    Action = iota // join the room
-	ActHistory               // read its history
-	ActCreate                // create it
+	ActHistory               // read the room's history
+	ActCreate                // create the room
 	actMessage               // send a message
 	actTopic                 // set the topic
 	ActSet                   // change a setting; allowedToSet makes further checks
@@ -44,7 +44,9 @@ func (f *Facts) Allowed(person *Person, action Action) error {
 	if person.Standing != nil && action != ActInvite && action != ActLeave && f.hasStaleClientState(person.Standing) {
 		return errStaleClientState
 	}
-	if len(f.Set) == 0 || action == ActLeave || action == ActSend || action == ActCreate && comms.IsPrivate(room) { // Do not reveal a private room's owners to non-members.
+	// Creating a private room skips the checks below, whose errors would reveal an existing room's owners to
+	// non-members.
+	if len(f.Set) == 0 || action == ActLeave || action == ActSend || action == ActCreate && comms.IsPrivate(room) {
 		return nil
 	}
 	role := f.roleOf(person)
@@ -108,7 +110,7 @@ func (f *Facts) allowedToSet(person *Person, fact comms.Fact, targetRegistered b
 	user, isRole := strings.CutPrefix(fact.Key, comms.FactRole)
 	_, known := f.Set[fact.Key]
 	isOwner := f.roleOf(person) == comms.RoleOwner
-	// An owner who is banned or muted cannot moderate, and so does not count as another one.
+	// An owner who is banned or muted cannot moderate, and so does not count as a remaining owner.
 	lastOwner := isRole && user == person.User && fact.Value != comms.RoleOwner && f.statusOf(user).role == comms.RoleOwner &&
 		!slices.ContainsFunc(f.owners(), func(owner string) bool { return owner != user })
 	ends, isEnd := strings.CutPrefix(fact.Key, comms.FactUntil)
@@ -120,7 +122,8 @@ func (f *Facts) allowedToSet(person *Person, fact comms.Fact, targetRegistered b
 		return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("a room keeps %d roles and bans; take some away first", maxFacts)}
 	case isEnd && !f.canExpire(ends):
 		return &comms.Error{Code: comms.CodeBadField, Message: "only bans end by themselves, and " + ends + " has none"}
-	case isRole && fact.Value == comms.RoleMuted && comms.IsPrivate(room): // Older shards would treat the user as a stranger.
+	case isRole && fact.Value == comms.RoleMuted && comms.IsPrivate(room):
+		// Shards of older versions would treat a muted user as a non-member, and hide the private room from that user.
 		return &comms.Error{Code: comms.CodeBadField, Message: "nobody can be muted in a private room; a ban puts people out"}
 	case RequiresAccount(room, fact) && !targetRegistered && comms.IsPrivate(room):
 		return NotRegistered(user)
@@ -140,7 +143,8 @@ func (f *Facts) allowedToSet(person *Person, fact comms.Fact, targetRegistered b
 	return nil
 }
 
-// rejectSelfUnmute rejects a muted user's attempt to lift her own mute. She may still give up a role, which leaves the mute.
+// rejectSelfUnmute rejects a muted user's attempt to lift their own mute. The user may still give up a role, because
+// the mute then stays in place.
 func (f *Facts) rejectSelfUnmute(person *Person, fact comms.Fact) error {
 	if person.Operator || fact.Key != comms.FactRole+person.User || f.role(person.User) != comms.RoleMuted {
 		return nil
@@ -165,7 +169,9 @@ func (f *Facts) allowedToChange(person *Person, m *roomlog.Record, anyAuthor boo
 	switch {
 	case anyAuthor, m.User == person.User && m.Own && person.Key != "":
 		return nil
-	case m.User == comms.NoticeUser && m.Kind == roomlog.KindTopic && person.Key != "" && f.Allowed(person, actTopic) == nil: // The user could replace the topic anyway.
+	case m.User == comms.NoticeUser && m.Kind == roomlog.KindTopic && person.Key != "" && f.Allowed(person, actTopic) == nil:
+		// A user who may set the topic may also change a topic that the room itself has posted, since the user could
+		// replace it anyway.
 		return nil
 	case m.User == person.User:
 		return NotAllowed("what a guest has said stays, since others may use the name" + f.suggestOwners("delete it"))

@@ -27,7 +27,7 @@ type senderLimit struct {
 	user     string
 	messages ratelimit.Bucket // limits messages and topics
 	facts    ratelimit.Bucket // limits changes of the room's settings
-	held     []queued         // records delayed by the rate limit, oldest first; they count as uncommitted
+	held     []queued         // records delayed by the rate limit, oldest first; they count towards the user's uncommitted bytes
 }
 
 // botLoop detects two users who reply only to each other, as two bots may do forever. Both are then throttled until a
@@ -63,7 +63,8 @@ func (d *botLoop) throttles(sender *senderLimit) bool {
 	return d.throttled && (sender == d.last || sender == d.other)
 }
 
-// observe records a message from a sender, and reports whether it starts the throttling of last and other.
+// observe records a message from a sender. It reports whether this message completes a bot loop, so that the two
+// senders are throttled from now on.
 func (d *botLoop) observe(sender *senderLimit, now int64) (begins bool) {
 	silence := time.Duration(now - d.at)
 	d.at = now
@@ -115,8 +116,8 @@ func (r *Room) Throttled(limit int) (users []string) {
 	return users
 }
 
-// maxHeldInSlowMode is how many of a user's records may be held in slow mode. Twenty lines could take ten minutes
-// there, and would arrive when nobody expects them.
+// maxHeldInSlowMode is how many of a user's records slow mode may delay at once. Without this limit, twenty pasted
+// lines could take ten minutes to be posted, and would appear when nobody expects them.
 const maxHeldInSlowMode = 3
 
 // slowModeRate returns a user's rate limit under the room's slow mode. It is zero if slow mode is off, and for owners
@@ -130,7 +131,8 @@ func (r *Room) slowModeRate(user string) ratelimit.Limit {
 	return ratelimit.Limit{Burst: 1, Every: time.Duration(seconds) * time.Second}
 }
 
-// checkSlowMode rejects a record if the room is in slow mode and already holds too many from its author.
+// checkSlowMode rejects a record if the room is in slow mode and is already delaying maxHeldInSlowMode records from its
+// author.
 func (r *Room) checkSlowMode(rec *roomlog.Record) error {
 	if len(r.limiter.heldOf(rec.User)) < maxHeldInSlowMode || r.slowModeRate(rec.User).Every == 0 || r.isContinuation(rec) {
 		return nil
@@ -188,8 +190,8 @@ func (r *Room) allowSettingChange(person *Person, now time.Time) bool {
 	return r.limiter.senderOf(person.User).facts.Take(&factRate, now.UnixNano())
 }
 
-// ReleaseThrottled queues the held records that the rate limit now allows, or all of them if all is true. It rejects a
-// record if forbidden returns an error for its sender.
+// ReleaseThrottled queues the delayed records that the rate limit now allows, or all of them if all is true. It rejects
+// a record if forbidden returns an error for its sender.
 func (r *Room) ReleaseThrottled(effects *Effects, now time.Time, all bool, forbidden func(*Person) error) {
 	if len(r.limiter.holding) == 0 {
 		return
@@ -234,7 +236,7 @@ func (r *Room) reportBotLoop(now int64) {
 	r.queue = append(r.queue, queued{from: &Person{User: comms.NoticeUser, Operator: true}, message: notice}) // No session waits for a response.
 }
 
-// heldOf returns the records that the rate limit is holding for a user.
+// heldOf returns the user's records that the rate limit is delaying.
 func (t *rateLimiter) heldOf(user string) []queued {
 	if sender := t.senders[user]; sender != nil {
 		return sender.held
@@ -242,7 +244,7 @@ func (t *rateLimiter) heldOf(user string) []queued {
 	return nil
 }
 
-// pruneHolding removes the senders that have no held records from the holding list.
+// pruneHolding removes the senders that no longer have delayed records from t.holding.
 func (t *rateLimiter) pruneHolding() {
 	t.holding = slices.DeleteFunc(t.holding, func(sender *senderLimit) bool {
 		if len(sender.held) > 0 {

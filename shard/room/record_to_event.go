@@ -10,7 +10,7 @@ import (
 // Except for Facts.add, everything that depends on a record's kind is in this file. A new kind that needs its own
 // permission or event gets a case here. Otherwise it is sent as a readable message.
 
-// actOf returns the action that sending a record of this kind requires permission for.
+// actOf returns the Action that a user must be allowed in order to send a record of this kind.
 func actOf(kind roomlog.Kind) Action {
 	switch kind {
 	case roomlog.KindTopic:
@@ -74,5 +74,6 @@ func messageEvent(r *roomlog.Record, names RegisteredNames) comms.UserMessage {
 	return m
 }
 
-// unreadableText replaces the content of a newer kind that SplitContent cannot parse.
+// unreadableText is shown in place of a record whose kind comes from a newer version and whose content
+// comms.SplitContent cannot parse.
 const unreadableText = "(a message of a newer version)"

@@ -7,27 +7,31 @@ import (
 	"positivity-exchange/comms"
 )
 
-// One rule keeps each client's messages in order. Clients send without waiting for responses, so later messages may
-// be in flight when one is rejected. Those are rejected too until the client restarts, as it does after every
-// rejection, with the oldest message that it does not know to be stored.
+// This file keeps each client's messages in order. Clients send without waiting for responses, so later messages may be
+// in flight when one is rejected. After every rejection, a client resends its messages, starting with the oldest one
+// that it does not know to be stored. Until that message arrives, the room rejects the later ones too.
 //
 // The client stays in the room meanwhile. Forcing a rejoin would also preserve the order, but a client forgets at each
 // join why its messages are waiting, and could then not report a long storage outage.
 
-// seat is one person's presence in the room over one connection.
+// seat is the state of one connection that has joined the room.
 type seat struct {
-	number     uint64       // serial number of the join; a later join has a higher number
-	rejections *rejections  // messages that the client must resend; nil if there are none
-	deferred   *rejections  // rejections set aside until the client's first resent message is queued; may be nil
-	cutAfter   uint64       // after data loss, the sequence of the first lost record that the client saw; otherwise 0
-	sender     *senderLimit // the user's rate limit state; nil before the first message
+	number     uint64      // serial number of the join; a later join has a higher number
+	rejections *rejections // messages that the client must resend; nil if there are none
+	// deferred holds the rejections that were left when the client seemed to start resending. They apply again if the
+	// resent message turns out to be stored already; see markAlreadyStored. It may be nil.
+	deferred *rejections
+	cutAfter uint64       // after data loss, the sequence of the first lost record that the client saw; otherwise 0
+	sender   *senderLimit // the user's rate limit state; nil before the first message
 }
 
 // rejections lists the messages that a client must resend.
 type rejections struct {
-	ids     []string // IDs of the rejected messages, in sending order as far as that is known
-	arrived int      // 1 + the index in ids of the last message that arrived since the rejection, if its position is known; otherwise 0
-	stored  bool     // ids[0] was a resend and may already be stored, so the client may resume with a later message
+	ids []string // IDs of the rejected messages, in sending order as far as that is known
+	// arrived is 1 plus the index in ids of the last message that has arrived since the rejection. It is 0 if no such
+	// message has a known position.
+	arrived int
+	stored  bool // ids[0] was a resend and may already be stored, so the client may resume with a later message
 }
 
 // maxRejections limits the size of one connection's list of rejected messages. Clients have far fewer messages in
@@ -38,8 +42,9 @@ const maxRejections = 1024
 var errOutOfOrder = &comms.Error{Code: comms.CodeOutOfOrder, Message: "an earlier message was refused and must come again first", Retry: 1}
 
 // accepts reports whether an incoming message is in order, and records it as rejected if not. After a rejection, it
-// accepts only the first rejected message, or a later one that has arrived before and that the client is evidently
-// restarting with.
+// accepts only the message with which the client starts resending. That is normally the first rejected message. If that
+// one may already be stored, it can also be a later one that arrives again, which shows that the client has gone back
+// to it.
 func (s *seat) accepts(id string) bool {
 	if s.rejections == nil {
 		return true
@@ -53,8 +58,9 @@ func (s *seat) accepts(id string) bool {
 	return false
 }
 
-// markAlreadyStored is called after accepts if the message turns out to be stored already. The client may then not be
-// restarting, but resending an old message after the rejected ones, which must still come first.
+// markAlreadyStored is called after accepts if the message turns out to be stored already. Such a message does not
+// prove that the client has started resending in order: it may be an old message that was sent after the rejected ones.
+// The rejections that accepts has set aside therefore apply again.
 func (s *seat) markAlreadyStored() {
 	if s.rejections == nil {
 		s.rejections = s.deferred
@@ -80,8 +86,9 @@ func (s *seat) reject(id string, again bool) {
 	i := slices.Index(r.ids, id)
 	if i < 0 && len(r.ids) < maxRejections {
 		i = len(r.ids)
-		r.ids = append(r.ids, strings.Clone(id)) // The ID shares memory with the message's text.
-		if r.arrived < i {                       // The message's place in the order is unknown until the earlier ones are resent.
+		// Clone the ID, which would otherwise keep the message's text in memory.
+		r.ids = append(r.ids, strings.Clone(id))
+		if r.arrived < i { // The message's place in the order is unknown until the earlier ones are resent.
 			return
 		}
 	}
@@ -89,7 +96,7 @@ func (s *seat) reject(id string, again bool) {
 }
 
 // rejectFollowingMessages is called after some or all of a batch was rejected. It also rejects the messages that the
-// same clients have sent since. Changes are exempt from this ordering.
+// same clients have sent since. Records of type Change are exempt from this ordering.
 func (r *Room) rejectFollowingMessages(effects *Effects, unstored []queued) {
 	refused := map[*Person]*rejections{}
 	for _, q := range unstored {
@@ -104,7 +111,9 @@ func (r *Room) rejectFollowingMessages(effects *Effects, unstored []queued) {
 	r.deleteQueued(func(q *queued) bool {
 		for person, all := range refused {
 			said := q.from == person
-			former := r.seats[q.from] == nil && q.from.isSameClient(person) // The client will resend the message over its current connection.
+			// A message from the client's previous connection is rejected too. The client will resend it over its
+			// current connection.
+			former := r.seats[q.from] == nil && q.from.isSameClient(person)
 			if q.change != nil || !said && !former {
 				continue
 			}
@@ -118,7 +127,8 @@ func (r *Room) rejectFollowingMessages(effects *Effects, unstored []queued) {
 	})
 	for person, all := range refused {
 		if seat := r.seats[person]; seat != nil {
-			if seat.rejections != nil { // These messages arrived after the failed batch, and were never queued.
+			// The messages in seat.rejections arrived after the failed batch and were never queued, so they go last.
+			if seat.rejections != nil {
 				all.ids = append(all.ids, seat.rejections.ids...)
 			}
 			seat.rejections = all
@@ -146,8 +156,9 @@ func (r *Room) Reject(effects *Effects, person *Person, id string, again bool, w
 	effects.add(Effect{Type: Rejected, To: person, ID: id, Err: why})
 }
 
-// ClampSeenSeq corrects the sequence that a client claims to have seen. The claim is too high if the log has lost records
-// and the client has not read the HistoryCut yet, because other records now have those sequence numbers.
+// ClampSeenSeq corrects the sequence up to which a client claims to have read the room. The claim is too high if the
+// log has lost records and the client has not yet read the comms.HistoryCut event that reports this, because other
+// records now have those sequence numbers.
 func (r *Room) ClampSeenSeq(person *Person, seen uint64) uint64 {
 	if seat := r.seats[person]; seat != nil && seat.cutAfter > 0 {
 		return min(seen, seat.cutAfter-1)

@@ -13,7 +13,7 @@ import (
 // The newest topic by another author is restored, as a copy authored by comms.NoticeUser. If that topic is deleted
 // later, its copies are deleted too.
 type FormerTopic struct {
-	Copies []roomlog.Record // restored copies of the deleted topics
+	Copies []roomlog.Record // earlier restorations of the deleted topics, which must be deleted too
 
 	by      string // the user who is deleting
 	deleted []roomlog.Record

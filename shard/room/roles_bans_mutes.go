@@ -16,7 +16,7 @@ import (
 // these two, so they enforce the sanction. comms.FactStatus has the rest.
 type userStatus struct {
 	role      string // comms.RoleOwner, comms.RoleMember or ""
-	delegated bool   // the ownership comes from an appointed operator, directly or through other owners
+	delegated bool   // the owner role was granted by a user with the operator role, directly or through other owners
 	ban, mute sanction
 	muteLast  bool // the user was muted while banned, so a new time limit applies to the mute
 }
@@ -46,7 +46,9 @@ func (f *Facts) statusOf(user string) (s userStatus) {
 		s.role = effective
 	}
 	storedWith, words, _ := strings.Cut(f.Set[comms.FactStatus+user], " ")
-	if storedWith != effective { // An older shard has changed the role and left the status behind.
+	// The stored status is stale: a shard of an older version has changed comms.FactRole without updating
+	// comms.FactStatus.
+	if storedWith != effective {
 		return s
 	}
 	for word := range strings.FieldsSeq(words) {
@@ -82,7 +84,8 @@ func (s sanction) untilText() string {
 // isOver reports whether a timed sanction has expired.
 func (s sanction) isOver(now time.Time) bool { return s.until != 0 && s.until <= now.UnixMilli() }
 
-// effective returns the values of comms.FactRole and comms.FactUntil.
+// effective returns the ban, mute or role that is in effect and when it ends, as the values of comms.FactRole and
+// comms.FactUntil.
 func (s userStatus) effective() (role, until string) {
 	switch {
 	case s.ban.on:
@@ -160,14 +163,15 @@ func (person *Person) dropsOwnRole(user, value string) bool {
 	return user == person.User && value == "" && person.Key != "" && !person.Operator
 }
 
-// hasFullOwnership reports whether person may close the room: with the cluster secret, or as an owner whose role does not
-// come from an appointed operator.
+// hasFullOwnership reports whether person may close the room. That requires the cluster secret, or an owner role that
+// does not derive from a user with the operator role.
 func (f *Facts) hasFullOwnership(person *Person) bool {
 	return person.Operator && person.Key == "" || f.roleOf(person) == comms.RoleOwner && !f.statusOf(person.User).delegated
 }
 
-// IsAudited reports whether the audit log must record it when the person changes a setting with this key. It records the
-// actions of operators, those of owners whose role comes from an appointed operator, and every closing of a room.
+// IsAudited reports whether the audit log must record a change that the person makes to the setting with this key. The
+// audit log records the actions of operators, those of owners whose role derives from a user with the operator role,
+// and every closing of a room.
 func (f *Facts) IsAudited(person *Person, key string) bool {
 	return person.Operator || f.roleOf(person) == comms.RoleOwner && (key == comms.FactClosed || f.statusOf(person.User).delegated)
 }
@@ -251,7 +255,7 @@ func describeStatus(author, user string, before, after userStatus, value string)
 	return words + describeRemaining(user, after)
 }
 
-// describeRemaining names the sanction that remains after a change.
+// describeRemaining returns the text that tells which ban or mute a user still has after a change.
 func describeRemaining(user string, s userStatus) string {
 	if effective, _ := s.effective(); effective != s.role {
 		return "; " + user + " is still " + effective

@@ -35,7 +35,8 @@ func (r *Room) newClientState(person *Person, text string) comms.Fact {
 	return fact
 }
 
-// replacedClientState returns the deleted version of the previous client state record if next replaces it, or nil.
+// replacedClientState checks whether next replaces the saved client state. If so, it returns the record of the previous
+// state, converted to a deleted message. Otherwise it returns nil.
 func (r *Room) replacedClientState(next *roomlog.Record) []roomlog.Record {
 	if !comms.IsPersonal(r.Name()) || r.facts.clientState.Seq == 0 {
 		return nil
@@ -46,7 +47,8 @@ func (r *Room) replacedClientState(next *roomlog.Record) []roomlog.Record {
 	return []roomlog.Record{r.facts.clientState}
 }
 
-// errStaleClientState rejects a name's new account until the previous account's client state is deleted.
+// errStaleClientState keeps a new account out of its personal room until the client state of an earlier account with
+// the same name is deleted.
 var errStaleClientState = &comms.Error{Code: comms.CodeNotReady, Message: "what the former owner of the name has left behind is being deleted; try again", Retry: 200}
 
 // hasStaleClientState reports whether the room holds client state from an earlier account with the same name.

@@ -90,8 +90,8 @@ func (f *Facts) someOwners() []string {
 	return owners[:min(3, len(owners))]
 }
 
-// atSettingLimit reports whether the room has reached maxFacts for a key's kind. comms.FactGuests and comms.FactClosed can
-// always be set, so that moderators can act when no more bans fit.
+// atSettingLimit reports whether the room already has maxFacts settings of the same kind as key, such as roles.
+// comms.FactGuests and comms.FactClosed can always be set, so that moderators can act when no more bans fit.
 func (f *Facts) atSettingLimit(key string) bool {
 	kind, _, many := strings.Cut(key, ".")
 	if !many || len(f.Set) < maxFacts {
@@ -123,7 +123,8 @@ func (f *Facts) SortedList(limits Limits) []comms.Fact {
 	return all
 }
 
-// suggestOwners returns a suffix for an error message that names who could perform an action.
+// suggestOwners returns a suffix for an error message, such as "; ada, bob could delete it". It names some of the
+// room's owners, or suggests an operator if there are none. do is the action.
 func (f *Facts) suggestOwners(do string) string {
 	owners := f.someOwners()
 	if len(owners) == 0 {
@@ -140,7 +141,9 @@ func describeFact(author string, fact comms.Fact) string {
 		return "ignores " + ignored
 	case ignores:
 		return "hears " + ignored + " again"
-	case fact.Key == comms.FactInvited+fact.PrivateRoom(): // The invited user removes it. Package shard describes its creation.
+	case fact.Key == comms.FactInvited+fact.PrivateRoom():
+		// This text is for the invited user removing the invitation. Package shard writes the text for a new
+		// invitation.
 		return "has seen the invitation to #" + comms.RoomTitle(fact.PrivateRoom(), author)
 	case fact.Key == comms.FactRoom+fact.PrivateRoom() && fact.Value != "":
 		return "is in #" + comms.RoomTitle(fact.PrivateRoom(), author)

@@ -15,10 +15,13 @@ type Resend struct {
 type Verdict int
 
 const (
-	Settled Verdict = iota // acknowledged, rejected, or already queued
+	Settled Verdict = iota // needs nothing more: it was acknowledged, rejected, or already queued
 	Queued                 // queued for the next batch
-	Held                   // delayed by the rate limit; Release queues it later
-	Search                 // may be an old duplicate: search the log from Seen to DedupCompleteAfter, then call HandleFound, or Submit with the new Seen
+	Held                   // delayed by the rate limit; ReleaseThrottled queues it later
+	// Search means that the message may be a duplicate of one that is too old for the deduplication window. The caller
+	// searches the log from Resend.Seen to DedupCompleteAfter. It calls HandleFound if it finds the message's ID, and
+	// otherwise calls Submit again with Resend.Seen advanced.
+	Search
 )
 
 var (
