@@ -18,9 +18,9 @@ import (
 	"positivity-exchange/resources/ctxtime"
 )
 
-// maxAttempts is how many addresses are tried concurrently. An unresponsive address takes two seconds, and should not
+// maxParallelJoins is how many addresses are tried concurrently. An unresponsive address takes two seconds, and should not
 // delay the others.
-const maxAttempts = 8
+const maxParallelJoins = 8
 
 // resolveInterval is how long a seed's resolved addresses are cached.
 const resolveInterval = time.Minute
@@ -188,11 +188,11 @@ func (c *Cluster) rejoinLoop(ctx context.Context) {
 	}
 }
 
-// runParallel calls f for each element, up to maxAttempts at a time, and waits for all calls.
+// runParallel calls f for each element, up to maxParallelJoins at a time, and waits for all calls.
 func runParallel[T any](all []T, f func(T)) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
-	slots := make(chan struct{}, maxAttempts)
+	slots := make(chan struct{}, maxParallelJoins)
 	for _, one := range all {
 		slots <- struct{}{}
 		wg.Go(func() {

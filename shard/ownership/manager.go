@@ -57,7 +57,7 @@ type Manager struct {
 
 	slots      [membership.Partitions]partitionSlot // by partition
 	movesDue   chan struct{}                        // tells moveLoop to look for partitions to move
-	stops      movePacer                            // paces the moves of partitions that have sessions
+	pacer      movePacer                            // paces the moves of partitions that have sessions
 	background goroutineGroup
 
 	recordOutage *roomlog.Outage // logs when access to owner records begins to fail, and when it recovers

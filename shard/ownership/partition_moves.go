@@ -110,7 +110,7 @@ func (k *Manager) move(ctx context.Context, partition int, to membership.Member,
 			if err := ctxtime.Sleep(ctx, announceDelay); err != nil {
 				return err
 			}
-			if err := k.stops.wait(ctx); err != nil {
+			if err := k.pacer.wait(ctx); err != nil {
 				return err
 			}
 		}

@@ -70,7 +70,7 @@ func (r *Room) validateChange(effects *Effects, q *queued) (store bool) {
 // nil, stored marks the records that were stored despite the error, and a nil slice means that none was. EndBatch
 // returns how many records were stored and how many were rejected.
 func (r *Room) EndBatch(effects *Effects, records []roomlog.Record, stored []bool, err error) (kept, refused int) {
-	r.sequencer.next = 0
+	r.sequencer.lastAssigned = 0
 	var unstored []queued
 	for i := range r.batch {
 		q := &r.batch[i]

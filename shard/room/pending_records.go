@@ -29,13 +29,13 @@ type Change struct {
 	Former   *FormerTopic     // finds the topic to restore; nil unless the change deletes a topic
 }
 
-// overhead is how many bytes a queued record counts against its sender's limit on uncommitted bytes, in addition to its
+// queuedRecordOverhead is how many bytes a queued record counts against its sender's limit on uncommitted bytes, in addition to its
 // text.
-const overhead = 256
+const queuedRecordOverhead = 256
 
 // Propose queues a change behind the records that are already queued. id must be a new record ID.
 func (r *Room) Propose(effects *Effects, person *Person, kind roomlog.Kind, id string, c *Change) {
-	q := queued{from: person, message: r.trackPending(roomlog.Record{Kind: kind, User: person.User, ID: id}), size: overhead, change: c}
+	q := queued{from: person, message: r.trackPending(roomlog.Record{Kind: kind, User: person.User, ID: id}), size: queuedRecordOverhead, change: c}
 	effects.add(Effect{To: person, Bytes: q.size})
 	r.queue = append(r.queue, q)
 }

@@ -20,9 +20,9 @@ type seat struct {
 	rejections *rejections // messages that the client must resend; nil if there are none
 	// deferred holds the rejections that were left when the client seemed to start resending. They apply again if the
 	// resent message turns out to be stored already; see markAlreadyStored. It may be nil.
-	deferred *rejections
-	cutAfter uint64       // after data loss, the sequence of the first lost record that the client saw; otherwise 0
-	sender   *senderLimit // the user's rate limit state; nil before the first message
+	deferred     *rejections
+	firstLostSeq uint64       // after data loss, the sequence of the first lost record that the client saw; otherwise 0
+	sender       *senderLimit // the user's rate limit state; nil before the first message
 }
 
 // rejections lists the messages that a client must resend.
@@ -160,8 +160,8 @@ func (r *Room) Reject(effects *Effects, person *Person, id string, again bool, w
 // log has lost records and the client has not yet read the comms.HistoryCut event that reports this, because other
 // records now have those sequence numbers.
 func (r *Room) ClampSeenSeq(person *Person, seen uint64) uint64 {
-	if seat := r.seats[person]; seat != nil && seat.cutAfter > 0 {
-		return min(seen, seat.cutAfter-1)
+	if seat := r.seats[person]; seat != nil && seat.firstLostSeq > 0 {
+		return min(seen, seat.firstLostSeq-1)
 	}
 	return seen
 }

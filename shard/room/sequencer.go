@@ -9,20 +9,20 @@ import (
 
 // sequencer tracks the range of a room's stored records and assigns sequence numbers.
 type sequencer struct {
-	first  uint64             // sequence of the oldest remaining record; 0 if none was removed
-	head   roomlog.Position   // sequence and epoch of the newest stored record
-	epochs []roomlog.Position // first record of each epoch, among the records read or stored since the room was opened
-	next   uint64             // last sequence assigned in the current batch; 0 if there is none
+	first        uint64             // sequence of the oldest remaining record; 0 if none was removed
+	head         roomlog.Position   // sequence and epoch of the newest stored record
+	epochs       []roomlog.Position // first record of each epoch, among the records read or stored since the room was opened
+	lastAssigned uint64             // last sequence assigned in the current batch; 0 if there is none
 }
 
 // assign returns the sequence number for the next record of the batch.
 func (o *sequencer) assign() uint64 {
-	o.next = o.upcoming()
-	return o.next
+	o.lastAssigned = o.upcoming()
+	return o.lastAssigned
 }
 
 // upcoming returns the sequence number that assign returns next.
-func (o *sequencer) upcoming() uint64 { return max(o.next, o.head.Seq) + 1 }
+func (o *sequencer) upcoming() uint64 { return max(o.lastAssigned, o.head.Seq) + 1 }
 
 // advance makes a stored record the head.
 func (o *sequencer) advance(rec *roomlog.Record) {

@@ -60,7 +60,7 @@ func (r *Room) Submit(effects *Effects, person *Person, rec roomlog.Record, repe
 		return Settled
 	}
 	seat.deferred = nil
-	q := queued{from: person, message: r.trackPending(rec), size: int64(overhead + len(rec.ID) + len(rec.Content)), accepted: now, again: repeat.Again}
+	q := queued{from: person, message: r.trackPending(rec), size: int64(queuedRecordOverhead + len(rec.ID) + len(rec.Content)), accepted: now, again: repeat.Again}
 	effects.add(Effect{To: person, Bytes: q.size})
 	if r.delayIfThrottled(&q, seat, now) {
 		return Held
