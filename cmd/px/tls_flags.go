@@ -58,7 +58,7 @@ func clientTLS(c *cli.Context) (*tls.Config, error) {
 	return tlsconn.Roots(c.String("tls-ca"))
 }
 
-// caCertSource returns the CA certificates that clientTLS uses, in the form that profile.KeepRouters expects.
+// caCertSource returns the CA certificates that clientTLS uses, in the form that profile.SaveRouters expects.
 func caCertSource(c *cli.Context) (string, error) {
 	switch ca := c.String("tls-ca"); {
 	case ca != "":
