@@ -82,8 +82,8 @@ func (c *conn) watchForFailover(room, boot string, connected bool) {
 	c.router.newlyLocated.Store(true)
 }
 
-// roomToEvict returns the least recently located room, preferring rooms to whose shard the client is not known to be
-// connected. The caller holds mu.
+// roomToEvict chooses the room to remove from c.located: the one that the client located least recently. It prefers
+// rooms for which the client has not reported a connection to the shard. The caller holds mu.
 func (c *conn) roomToEvict() (room string) {
 	var least locatedRoom
 	for name, l := range c.located {

@@ -28,7 +28,9 @@ func (c *conn) hello(command comms.Hello, tag string) {
 		return
 	case command.As != "" && command.As != comms.AsClient:
 		err = &comms.Error{Code: comms.CodeNotAllowed, Message: "routers take clients only; members speak to shards"}
-	case !c.router.opts.Names.Loaded() && command.User != "": // a client without a name may still run px status, which reports the cause
+	case !c.router.opts.Names.Loaded() && command.User != "":
+		// The accounts are not loaded, so no user name can be checked. A client without a name may still log in to run
+		// px status, which reports why they are not loaded.
 		err = accounts.ErrNotLoaded
 	case proxied:
 		key, err = comms.TicketKey(command.Ticket), c.router.opts.Keys.Check(command.Ticket, comms.AsClient, command.User, time.Now())
@@ -79,7 +81,9 @@ func (c *conn) hello(command comms.Hello, tag string) {
 	c.reply(comms.Welcome{
 		Version: comms.Version, Session: comms.NewSessionID(), User: c.user, Role: string(membership.RoleRouter), Name: router.Name, Boot: router.Boot,
 		Ticket: ticket.Ticket, Expires: ticket.Expires, Cluster: cmp.Or(c.router.clusterID(), router.Keys.Cluster()), Own: own, Guest: guest,
-		Names: own || router.Names.Enabled(), // accounts are enabled; the router may learn that a second after the user has registered
+		// Names means that accounts are enabled. A user's own account proves that, even if the router learns it only a
+		// second after the registration.
+		Names: own || router.Names.Enabled(),
 	}, tag)
 }
 

@@ -75,7 +75,8 @@ func writeMetrics(w io.Writer, report comms.StatusReport, missing []string, read
 	}
 	begin("px_fault", "gauge", "1 for each thing that does not work, by the member that has seen it.")
 	for _, f := range report.Faults {
-		for _, name := range append(f.Members, "")[:max(1, len(f.Members))] { // one series with an empty name if no node reported the fault
+		for _, name := range append(f.Members, "")[:max(1, len(f.Members))] {
+			// A fault that no node reported gets one series with an empty node name.
 			fmt.Fprintf(w, "px_fault{name=\"%s\",fault=\"%s\",remedy=\"%s\"} 1\n", labelEscaper.Replace(name), labelEscaper.Replace(f.What), labelEscaper.Replace(f.Remedy))
 		}
 	}

@@ -19,22 +19,22 @@ const (
 	maxLogins = 100_000
 )
 
-// recentLogins records who has logged in recently, so that operators can find the users of a raid. It is kept in
-// memory only, because users' addresses are never written to disk.
+// recentLogins records who has logged in recently, so that operators can find the users who took part in a raid (a
+// flood of abusive users). It is kept in memory only, because users' addresses are never written to disk.
 type recentLogins struct {
 	mu            sync.Mutex
-	newest, older map[string]loginEntry // last login by user name, in the current and the previous generation
-	began         time.Time             // when the newest generation was started
+	newest, older map[string]loginEntry // last login by user name; newest replaces older periodically, which drops the old entries
+	began         time.Time             // when the map newest was created
 }
 
 type loginEntry struct {
 	at         time.Time
-	from       netip.Addr // zero if many users share the address, as behind a proxy
+	from       netip.Addr // the user's IP address; zero if many users share it, as behind a proxy
 	registered bool       // the user authenticated with a key
 }
 
-// record adds a login. It drops a whole generation at once, which is cheaper than evicting the oldest entry on each
-// login during a raid.
+// record adds a login. Old logins are dropped a whole map at a time, which is cheaper than evicting the oldest entry on
+// each login during a raid (a flood of abusive users).
 func (a *recentLogins) record(user string, entry loginEntry) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

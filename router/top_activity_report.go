@@ -21,14 +21,17 @@ func (c *conn) status(command comms.Status) comms.Event {
 	}
 	r, focus := c.router, *command.Focus
 	perShard := focus
-	if focus.Shard == "" && focus.Room == "" && focus.User == "" { // rooms are spread evenly, so each shard has few of the busiest
+	if focus.Shard == "" && focus.Room == "" && focus.User == "" {
+		// Rooms are spread evenly over the shards, so each shard has only a few of the cluster's busiest rooms. Ask
+		// each shard for about twice its share.
 		perShard.Limit = min(focus.Limit, 2+2*focus.Limit/max(1, len(r.opts.Gossip.Table().Shards())))
 	}
 	report := r.queryShards(c.ctx, time.Second, &perShard)
 	r.addRouterActivity(report.Activity, focus)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if !c.hasSecret { // the start command contains file paths and server addresses
+	if !c.hasSecret {
+		// Hide the command lines that started the shards, because they contain file paths and server addresses.
 		for i := range report.Activity.Shards {
 			report.Activity.Shards[i].Start = ""
 		}
@@ -64,7 +67,7 @@ func (r *Router) addRouterActivity(a *comms.Activity, focus comms.Focus) {
 	a.Trim(focus)
 }
 
-// slowReaders lists the relayed clients that have fallen behind the records sent to them.
+// slowReaders lists the relayed clients that read too slowly and have fallen behind the records of their rooms.
 func (r *Router) slowReaders() (readers []comms.ReaderActivity) {
 	r.mu.Lock()
 	conns := slices.Collect(maps.Keys(r.conns))

@@ -24,7 +24,7 @@ type Directory struct {
 
 	mu       sync.Mutex
 	reported map[int][]comms.Room // rooms of each partition, as the shards reported them
-	outdated map[int][]comms.Room // partitions reported since the snapshot was built, with their rooms in that snapshot
+	outdated map[int][]comms.Room // for each partition reported since the snapshot was built, the rooms that the snapshot has for it
 	failed   map[int]string       // by partition: why its rooms cannot be listed
 }
 

@@ -14,7 +14,8 @@ type snapshot struct {
 	greeting []comms.Room // shown to new clients: the rooms from the rooms file, then others
 }
 
-// newSnapshot creates a snapshot from sorted rooms. Its greeting starts with the rooms in first.
+// newSnapshot creates a snapshot from sorted rooms. The list that new clients are shown starts with the rooms in
+// greetFirst.
 func newSnapshot(rooms, greetFirst []comms.Room) *snapshot {
 	s := &snapshot{rooms: rooms}
 	shown := map[string]bool{}

@@ -74,9 +74,9 @@ func (w *shardWatches) forget(boot string) {
 	delete(w.reported, boot)
 }
 
-// WaitsForUnreachable reports whether the room list is incomplete because the router has never reached a shard, while all
-// other shards have reported. The list stays incomplete in that case: shards whose connections to that shard are older
-// than the fault, such as an expired certificate, still assign partitions to it.
+// WaitsForUnreachable reports whether the room list is incomplete only because this router has never reached some
+// shard, while all other shards have reported their rooms. The list then stays incomplete: other shards that connected
+// to the unreachable shard before the fault began (an expired certificate, for example) still assign partitions to it.
 func (d *Directory) WaitsForUnreachable(table *membership.Table, members []membership.Member) bool {
 	usable, all := table.Shards(), membership.Placed(members)
 	w := &d.watches

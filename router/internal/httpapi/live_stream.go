@@ -41,7 +41,7 @@ type streamReader struct {
 }
 
 // streamTo streams the room to nc until the client disconnects or loses access. The response header must already be
-// written. follow returns once the connection is closed or handed to the idle watcher.
+// written. streamTo returns once the connection is closed or handed to the idle watcher.
 func (l *streamReader) streamTo(nc net.Conn) {
 	s := l.server
 	l.nc, l.seat = nc, client.Seat{Room: l.room, Data: l}
@@ -145,15 +145,15 @@ func (l *streamReader) IsRevoked() bool {
 // Posted implements relay.Subscriber.
 func (l *streamReader) Posted(client.Said) {}
 
-// CloseStreams disconnects all stream readers.
+// CloseStreams disconnects all HTTP clients that follow a room.
 func (s *Server) CloseStreams() { s.closeStreams(func(*streamReader) bool { return true }) }
 
-// CloseRoomStreams disconnects a user's readers of a room, or all its readers if user is empty.
+// CloseRoomStreams closes a user's HTTP streams of a room, or all HTTP streams of the room if user is empty.
 func (s *Server) CloseRoomStreams(room, user string) {
 	s.closeStreams(func(l *streamReader) bool { return l.room == room && (user == "" || l.user.User == user) })
 }
 
-// CloseRevokedStreams disconnects the readers to whom the current accounts deny access.
+// CloseRevokedStreams disconnects the streaming HTTP clients to which the current accounts deny access.
 func (s *Server) CloseRevokedStreams() { s.closeStreams((*streamReader).IsRevoked) }
 
 // closeStreams disconnects the HTTP readers for which match returns true. Their access is checked again when they

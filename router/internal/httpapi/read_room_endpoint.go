@@ -64,8 +64,9 @@ func (s *Server) readRoom(w http.ResponseWriter, req *http.Request) {
 	}
 }
 
-// hijackStream starts an endless response and hijacks its connection, for which http.Server would otherwise keep
-// buffers. first is sent with the headers, so that a client that sees the stream open also has its position.
+// hijackStream starts a streaming response and hijacks its connection, for which http.Server would otherwise keep
+// buffers. first is the start of the body. It is sent with the headers, so that a client that sees the stream open also
+// has its position in the room.
 func hijackStream(w http.ResponseWriter, first []byte) net.Conn {
 	h := w.Header()
 	h.Set("Connection", "close")
@@ -126,8 +127,8 @@ func (s *Server) authenticateReader(req *http.Request, room string) (comms.Perso
 	return newGuest(), nil
 }
 
-// setStartPosition checks the reader's access and sets its start position. since is the position of the last record
-// that the reader has. Without one, a reader that follows the room starts at the end.
+// setStartPosition checks the HTTP reader's access and sets its start position. since is the position of the last
+// record that the reader has. If since is nil and the reader follows the room, it starts after the newest record.
 func (l *streamReader) setStartPosition(ctx context.Context, since *comms.Position, follows bool) error {
 	newest, err := l.newest(ctx, 1)
 	if err != nil {
@@ -153,17 +154,18 @@ func (l *streamReader) setStartPosition(ctx context.Context, since *comms.Positi
 	return err
 }
 
-// rewindIfLost checks whether storage has lost the reader's last record. If so, it moves the reader back to the last
-// record that both share, and prepares a cut object. first is the sequence of the room's oldest record, or 0.
+// rewindIfLost checks whether storage has lost the last record that the HTTP reader received. If so, it moves the
+// reader back to the newest record that both still have, and sets the stream's preamble to a gapObject that reports the
+// loss. first is the sequence of the room's oldest record, or 0.
 func (l *streamReader) rewindIfLost(ctx context.Context, since comms.Position, first uint64) error {
 	last, err := l.record(ctx, since.Seq)
 	if err != nil || last.Epoch == since.Epoch {
 		return err
 	}
-	// Find the last record that the client and storage share. Epochs ascend with sequences, so records with a later
-	// epoch than the client's last record are replacements for lost ones.
+	// Find the newest record that both the client and storage have. Epochs never decrease as sequences rise, so records
+	// with a later epoch than the client's last record are replacements for lost ones.
 	first = max(first, 1)
-	shared := first - 1 + uint64(sort.Search(int(since.Seq+1-first), func(i int) bool { // the count is below comms.MaxSeq, so it fits in an int
+	shared := first - 1 + uint64(sort.Search(int(since.Seq+1-first), func(i int) bool { // the number of records to search is below comms.MaxSeq, so it fits in an int
 		if err == nil { // after an error, finish the search without more requests
 			last, err = l.record(ctx, first+uint64(i))
 		}

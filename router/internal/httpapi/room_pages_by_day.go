@@ -14,7 +14,7 @@ import (
 
 const (
 	newestShown = 150 // messages on a room's first page
-	maxSkipped  = 100 // most history pages without a message (only reactions, say) that a request skips
+	maxSkipped  = 100 // maximum history pages without any message (only reactions, say) that one request skips
 )
 
 // roomPages builds the web pages of one room.
@@ -23,7 +23,8 @@ type roomPages struct {
 	index *dayIndex
 }
 
-// linkTo returns the link to a part of a day. Parts are numbered from 0.
+// linkTo returns the link to one of a day's pages. A busy day is split into several pages, called parts, which are
+// numbered from 0.
 func linkTo(folder string, day time.Time, part int) page.Link {
 	link := page.Link{To: folder + day.Format(time.DateOnly), Text: page.DayText(day)}
 	if part > 0 {
@@ -33,11 +34,11 @@ func linkTo(folder string, day time.Time, part int) page.Link {
 	return link
 }
 
-// link returns the link to the part, as seen from the room's other day pages.
+// link returns the link to this day page, relative to the room's other day pages.
 func (p dayPart) link() page.Link { return linkTo("", p.day, p.number) }
 
-// fillPage fills in the page that which selects: the newest messages if it is empty, or else a date or a message's
-// sequence. If the content is on another page, fill returns that page's relative URL instead.
+// fillPage fills p with the page that the argument which selects: the newest messages if which is empty, or else a date
+// or a message's sequence. If the content is on another page, fillPage returns that page's relative URL instead.
 func (r roomPages) fillPage(ctx context.Context, p *page.Page, which, part string) (redirect string, err error) {
 	if which == "" {
 		return "", r.fillNewest(ctx, p)
@@ -62,7 +63,8 @@ func (r roomPages) fillPage(ctx context.Context, p *page.Page, which, part strin
 	return r.fillDay(ctx, p, parts, at)
 }
 
-// fillNewest fills p with the newest messages, however many reactions, edits and deletions follow them.
+// fillNewest fills p with the room's newest messages. It reads back past any reactions, edits and deletions that were
+// stored after them.
 func (r roomPages) fillNewest(ctx context.Context, p *page.Page) error {
 	var shown []comms.Record // messages for the page, newest first
 	q, more := comms.History{Before: comms.MaxSeq, Limit: newestShown + 1}, true

@@ -22,7 +22,7 @@ type dayIndex struct {
 	last comms.Position
 }
 
-// dayRun is a range of records that are dated on the same day.
+// dayRun is a range of consecutive records whose timestamps fall on the same day.
 type dayRun struct {
 	day time.Time
 	seqRange
@@ -80,7 +80,7 @@ func (x *dayIndex) update(ctx context.Context, read history) ([]dayPart, error) 
 		for _, r := range page.Records {
 			x.add(r)
 		}
-		if x.last.Seq == known && known < page.Head { // the page had space only for the record that is already indexed
+		if x.last.Seq == known && known < page.Head { // the response had space only for the record that is already indexed
 			if page, err = read(ctx, comms.History{From: known + 1, Limit: 1}); err != nil || len(page.Records) == 0 {
 				return nil, cmp.Or(err, errNoPage)
 			}
@@ -96,7 +96,7 @@ func (x *dayIndex) update(ctx context.Context, read history) ([]dayPart, error) 
 	}
 }
 
-// add adds the next record, unless the index has it.
+// add appends the room's next record to the index, unless it is already indexed.
 func (x *dayIndex) add(r comms.Record) {
 	if r.Seq <= x.last.Seq {
 		return
@@ -109,11 +109,11 @@ func (x *dayIndex) add(r comms.Record) {
 	}
 }
 
-// partSize is how many records a dayPart has at most. Counting records keeps each message in its part, whatever is
-// posted or deleted later.
+// partSize is the maximum number of records in a dayPart. The limit counts all records, not only the displayed
+// messages, so that a message stays on the same page whatever is posted or deleted later.
 const partSize = comms.MaxPage
 
-// dayPart is the records of one web page: a day, or a part of a long one.
+// dayPart identifies the records of one web page: a whole day, or a part of a day with many records.
 type dayPart struct {
 	day    time.Time
 	number int // index of this part within its day, from 0

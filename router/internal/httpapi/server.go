@@ -62,7 +62,7 @@ type Server struct {
 	dayIndexes dayIndexes // maps dates to records, for each published room
 
 	mu        cond.Mutex
-	open      int                // connections awaiting a response, plus one while the listener is open
+	open      int                // number of connections awaiting a response, plus one while the listener is open
 	responses map[netip.Addr]int // number of responses in progress, by client address
 
 	readersMu sync.Mutex
@@ -91,15 +91,17 @@ func New(ctx context.Context, opts Options) *Server {
 	s.http.Handler, s.http.Protocols, s.http.ConnState = s.rejectCrossOrigin(withCleanPaths(mux)), protocols, s.trackConn
 	s.http.ReadTimeout, s.http.MaxHeaderBytes = readTimeout, 16<<10
 	s.http.ErrorLog = redact.ErrorLog(s.opts.Logger)
-	s.http.SetKeepAlivesEnabled(false) // a post could otherwise arrive just as shutdown closes its idle connection
+	// With keep-alive, a webhook request could arrive on an idle connection just as shutdown closes it.
+	s.http.SetKeepAlivesEnabled(false)
 	if s.opts.TLS != nil {
 		s.http.TLSConfig = s.opts.TLS.Clone()
 	}
 	return s
 }
 
-// withCleanPaths serves a path such as //hook/SECRET, which results from a base URL that ends with a slash. ServeMux would
-// redirect it, and most senders take a redirect for success. Pages keep the redirect, since their links are relative.
+// withCleanPaths serves a path such as //hook/SECRET, which results from a base URL that ends with a slash. ServeMux
+// would redirect it, and most webhook senders treat a redirect as success. Requests for web pages are still redirected,
+// because their links are relative.
 func withCleanPaths(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		clean := path.Clean("/" + req.URL.Path)
@@ -170,8 +172,8 @@ func (s *Server) trackConn(nc net.Conn, state http.ConnState) {
 	}
 }
 
-// releaseHTTPConn frees the slot of a closed connection, for which the router waits. Code that hijacks a connection must
-// call it after closing that connection.
+// releaseHTTPConn frees the connection-limit slot of a closed connection, and stops the router's shutdown from waiting
+// for that connection. Code that hijacks a connection must call it after closing the connection.
 func (s *Server) releaseHTTPConn(nc net.Conn) {
 	s.opts.Limiter.Free(nc.RemoteAddr())
 	s.opts.Running.Done()

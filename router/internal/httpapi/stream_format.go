@@ -50,20 +50,21 @@ func appendObject(to []byte, o comms.RecordObject, sse bool) []byte {
 	return append(append(to, text...), '\n')
 }
 
-// startEvent returns the first server-sent event of a stream that begins after a position. It has data because some
-// clients ignore the id of an event without any, and would reconnect with no position. It has its own type so that
-// handlers of messages do not get it.
+// startEvent returns the first server-sent event of a stream, whose ID is the position after which the stream begins.
+// The event has a data field because some clients ignore the ID of an event without data, and would reconnect with no
+// position. It has its own event type so that clients' message handlers do not receive it.
 func startEvent(room string, after comms.Position) []byte {
 	start := comms.RecordObject{Kind: "start", Room: room, Seq: after.Seq, Epoch: after.Epoch, Pos: after.String(), Time: time.Now().UnixMilli()}
 	return appendObject([]byte("event: start\n"), start, true)
 }
 
-// gapObject returns the object that tells a reader of a gap: the stream continues after at, for the reason why.
+// gapObject returns the JSON object that tells an HTTP reader about a gap in the room's records. The stream continues
+// after the position at, and why explains the gap.
 func gapObject(room string, at comms.Position, why string) comms.RecordObject {
 	return comms.RecordObject{Kind: "cut", Room: room, Seq: at.Seq, Epoch: at.Epoch, Pos: at.String(), Time: time.Now().UnixMilli(), Content: why}
 }
 
-// removedObject returns the object that tells a reader that retention has removed the records up to upTo.
+// removedObject returns the JSON object that tells an HTTP reader that retention has removed the records up to upTo.
 func removedObject(room string, upTo uint64) comms.RecordObject {
 	return gapObject(room, comms.Position{Seq: upTo}, fmt.Sprintf("the messages up to #%d are removed", upTo))
 }

@@ -12,20 +12,21 @@ import (
 	"positivity-exchange/router/internal/webhook"
 )
 
-// A shard recognises a repeated message by its id, and searches the log for it from the last sequence that the sender
-// has seen. A webhook's sender has seen nothing, and searching a day of records for each new delivery would stall the
-// router's connection to the shard. So the router reads each record once, and tells the shard where to search. The
-// index holds nothing that is not in the room, so it works across routers, restarts and failover.
+// A shard recognises a repeated message by its ID. It searches the room's records for that ID, starting after the last
+// sequence that the sender has seen. A webhook's sender has seen no records, and searching a day of records for each
+// new delivery would stall the router's connection to the shard. So the router reads each record once into a
+// deliveryIndex, and tells the shard where to start searching. The index is derived only from the room's records, so it
+// works across routers, restarts and failover.
 
 const (
 	deliveryRetention = 24 * time.Hour // minimum time for which a delivery's id is recognised
-	maxDeliveries     = 100_000        // a delivery is forgotten earlier after this many more by the same user in the room
-	// oldRun is how many consecutive records must be older than deliveryRetention to end the search. One is not
-	// enough, because a clock may have been wrong.
-	oldRun = 2000
+	maxDeliveries     = 100_000        // a delivery may be forgotten sooner once the user has this many newer ones in the room
+	// oldRecordsToStop is how many consecutive records must be older than deliveryRetention before
+	// deliveryIndex.rebuild stops reading backwards. One is not enough, because a clock may have been wrong.
+	oldRecordsToStop = 2000
 )
 
-// deliveryIndexes has a deliveryIndex for each name and room with recent deliveries.
+// deliveryIndexes holds a deliveryIndex for each user and room with recent webhook deliveries.
 type deliveryIndexes struct {
 	mu      sync.Mutex
 	indexes map[[2]string]*deliveryIndex // by room and user
@@ -56,12 +57,12 @@ type historyFunc func(context.Context, comms.History) (comms.HistoryPage, error)
 // deliveryIndex maps the ids of one user's webhook deliveries in a room to their sequences.
 type deliveryIndex struct {
 	user   string
-	limit  int // most entries in each of the maps newer and older
+	limit  int // maximum number of entries in each of the maps newer and older
 	seed   maphash.Seed
 	usedAt time.Time // guarded by deliveryIndexes.mu
 
 	lock         chan struct{}     // holds a value while the fields below are in use
-	newer, older map[uint64]uint64 // sequence by hash of the ID, in two generations; newer is nil before the first read
+	newer, older map[uint64]uint64 // sequence by hash of the delivery ID; newer replaces older when full, and is nil before the first read
 	upTo         comms.Position    // position of the newest record that was indexed
 }
 
@@ -121,7 +122,7 @@ func (x *deliveryIndex) update(ctx context.Context, history historyFunc) error {
 func (x *deliveryIndex) rebuild(ctx context.Context, history historyFunc) error {
 	found, cutoff := map[uint64]uint64{}, time.Now().Add(-deliveryRetention).UnixMilli()
 	var newest comms.Position
-	for before, old := uint64(comms.MaxSeq), 0; old < oldRun && len(found) < x.limit; {
+	for before, old := uint64(comms.MaxSeq), 0; old < oldRecordsToStop && len(found) < x.limit; {
 		page, err := history(ctx, comms.History{Before: before, Limit: comms.MaxPage})
 		if err != nil {
 			return err

@@ -56,7 +56,7 @@ func TestDeliveryIndex(t *testing.T) {
 	room.add(1000, "ada", "misdated", 50*365*24*time.Hour)
 	head := room.add(20_000, "eve", "in.", time.Hour)
 	expect("first use", "in.a", a-1)
-	if room.read > 21_001+oldRun+comms.MaxPage {
+	if room.read > 21_001+oldRecordsToStop+comms.MaxPage {
 		t.Errorf("%d records were read, far more than a day's", room.read)
 	}
 	expect("another user's id", "in.7", head)

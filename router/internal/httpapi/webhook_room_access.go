@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	dedupWindow = 2000                   // records that the shard searches for a duplicate that is not in a deliveryIndex
+	dedupWindow = 2000                   // number of recent records that the shard searches for a duplicate if no deliveryIndex is used
 	retryDelay  = 100 * time.Millisecond // pause before the room is rejoined to retry a message
 )
 
@@ -53,7 +53,7 @@ var errSubscriptionLost = errors.New("the webhook has lost its seat in the room"
 
 func (s *webhookSubscription) Posted(e client.Said) { s.finish(e.Err) }
 
-// finish reports an outcome, unless an earlier one is still unread.
+// finish sends err to s.result. It drops err if the channel still holds an earlier result.
 func (s *webhookSubscription) finish(err error) {
 	select {
 	case s.result <- err:
@@ -114,7 +114,8 @@ func (t webhookRooms) postOnce(ctx context.Context, who comms.Person, parts []cl
 		if strings.HasPrefix(p.ID, webhook.DeliveryPrefix) {
 			room := historyReader{relay: session, room: p.Room}
 			if p.Seen, err = t.deliveries.indexFor(p.Room, who.User).duplicateSearchStart(ctx, room.page, p.ID); err != nil {
-				return i, fmt.Errorf("search for an earlier delivery: %s", err.Error()) // Not wrapped, or the caller would take it for a rejection of the message.
+				// The error is not wrapped, because the caller would mistake it for a rejection of the message.
+				return i, fmt.Errorf("search for an earlier delivery: %s", err.Error())
 			}
 		}
 		p.Seen = max(p.Seen, max(joined.First, 1)-1) // Start the duplicate search after the records that retention has removed.

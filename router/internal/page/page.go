@@ -113,7 +113,7 @@ func Lines(room string, records []comms.Record) (lines []Line) {
 	return lines
 }
 
-// Shows reports whether pages show a record as a line.
+// Shows reports whether a record is displayed as its own Line on a room's web page.
 func Shows(r comms.Record) bool {
 	_, sets := r.Fields.Fact()
 	return !sets && r.Fields.Change() != comms.ChangeDeleted && (r.Kind == comms.KindMessage || r.Kind == comms.KindTopic)

@@ -13,9 +13,10 @@ import (
 // uses the accounts that it already has, as all nodes do.
 const refreshTimeout = 2 * time.Second
 
-// tokenGate holds a feed's records back until the router has read the accounts again. Accounts are otherwise polled, and a
-// reader whose token was just revoked would get what is posted before the next poll. All records that arrive during one
-// read share the next one. Only Relay.Run uses a tokenGate. A nil one does nothing in add and remove.
+// tokenGate delays a feed's records until the router has reloaded the accounts. Without it, accounts are only polled,
+// and an HTTP reader whose token was just revoked would receive the messages posted before the next poll. Records that
+// arrive during one reload all wait for a single further reload. Only Relay.Run uses a tokenGate. The methods add and
+// remove do nothing on a nil tokenGate.
 type tokenGate struct {
 	feed    *Feed
 	readers map[Reader]struct{}
@@ -41,14 +42,15 @@ func (g *tokenGate) remove(l Reader) {
 	}
 }
 
-// hold queues a record for the feed.
+// hold queues a record, which is published to the feed after the accounts have been reloaded.
 func (g *tokenGate) hold(r comms.Record) {
 	if g.held = append(g.held, r); len(g.held) == 1 {
 		g.refresh()
 	}
 }
 
-// refresh reads the accounts in the background, then releases the records that are held now.
+// refresh reloads the accounts in the background, and then releases the records that the gate held when refresh was
+// called.
 func (g *tokenGate) refresh() {
 	r, n := g.feed.relay, len(g.held)
 	r.opts.Go(func() {
@@ -57,7 +59,8 @@ func (g *tokenGate) refresh() {
 	})
 }
 
-// release disconnects revoked readers, and publishes the oldest n records to the others.
+// release disconnects the HTTP readers whose access is revoked, and publishes the oldest n held records to the
+// remaining readers.
 func (g *tokenGate) release(n int) {
 	f := g.feed
 	if now := f.relay.opts.Names.State(); now != g.checked {

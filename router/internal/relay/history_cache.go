@@ -71,8 +71,8 @@ func (p pageCache) recordsFrom(ctx context.Context, seq uint64) ([]comms.Record,
 	}
 }
 
-// encodeRange implements fanout.Source.Records with the given encoder. If retention has removed the next records, it
-// returns the result of removed for the last removed sequence instead.
+// encodeRange implements fanout.Source.Records, encoding each record with encode. If retention has removed the records
+// that follow after, it instead returns the event that the function removed creates for the last removed sequence.
 func (p pageCache) encodeRange(ctx context.Context, after, upTo uint64, maxBytes int, encode func(to []byte, r comms.Record) []byte, removed func(upTo uint64) []byte) (events []byte, last uint64, err error) {
 	for last = after; last < upTo && len(events) < maxBytes; {
 		records, err := p.recordsFrom(ctx, last+1)
@@ -105,7 +105,7 @@ func startingAt(page []comms.Record, seq uint64) []comms.Record {
 	return page[seq-page[0].Seq:]
 }
 
-// clear drops the cached pages, unless one is being fetched.
+// clear drops the cached pages. It does nothing while a page is being fetched.
 func (p pageCache) clear() {
 	select {
 	case <-p.pages:

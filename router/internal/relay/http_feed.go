@@ -20,7 +20,8 @@ type Format interface {
 	Terminator() string
 }
 
-// Reader is a client of a Feed. Its methods run on the relay goroutine and must not block.
+// Reader is an HTTP client that follows a room through a Feed. Its methods run on the relay goroutine and must not
+// block.
 type Reader interface {
 	// Output returns the reader's writer, and the sequence of the last record that the reader has.
 	Output() (out *fanout.Writer, after uint64)
@@ -38,7 +39,7 @@ type Feed struct {
 	ring     *fanout.Ring   // ring buffer of encoded records, indexed by sequence
 	newest   comms.Position // position of the ring's newest record
 	gate     *tokenGate     // delays records until read tokens are rechecked; nil for anonymous readers
-	ahead    []Reader       // readers that are ahead of this router and wait for it to catch up
+	ahead    []Reader       // HTTP readers that already have newer records than this feed, and wait for it to catch up
 	idleHead comms.Position // Room.head at the last call of releaseIdle
 }
 
@@ -59,10 +60,11 @@ func (a *Room) FeedOf(format Format, tokens bool) *Feed {
 	return f
 }
 
-// Add registers a reader, so that it is disconnected if its token is revoked. It receives nothing until Attach.
+// Add registers an HTTP reader, so that it is disconnected if its token is revoked. The reader receives no records
+// until Attach is called.
 func (f *Feed) Add(l Reader) { f.gate.add(l) }
 
-// Remove undoes Add.
+// Remove unregisters an HTTP reader that was passed to Add.
 func (f *Feed) Remove(l Reader) { f.gate.remove(l) }
 
 // handleRecord publishes a record. On a feed for readers with tokens, the record first waits until the tokens are
@@ -75,7 +77,7 @@ func (f *Feed) handleRecord(r comms.Record) {
 	}
 }
 
-// publish appends a record to the ring.
+// publish appends a record to the feed's ring buffer, from which it is written to the HTTP readers.
 func (f *Feed) publish(r comms.Record) {
 	var event []byte
 	if f.ring.Subscribers() > 0 {
@@ -126,7 +128,8 @@ func (f *Feed) Records(ctx context.Context, after, upTo uint64, maxBytes int) (e
 	return f.cache.encodeRange(ctx, after, upTo, maxBytes, f.encode, removed)
 }
 
-// Snapshot implements fanout.Source. The only notices are keep-alives, which need no replay.
+// Snapshot implements fanout.Source. It returns nothing, because a feed's only events other than records are
+// keep-alives, which a slow reader can skip.
 func (f *Feed) Snapshot() []byte { return nil }
 
 // GiveUp implements fanout.Source. It disconnects the reader, which can resume from its last position.

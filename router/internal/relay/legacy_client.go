@@ -44,7 +44,8 @@ func NewLegacy(r *Relay, c Conn, user string) *Legacy {
 // full, so that further commands are not read. Only the connection's reader calls Handle and Close.
 func (o *Legacy) Handle(command comms.Command) {
 	if !o.mu.Await(o.conn.Context(), comms.LobbyTimeout, func() bool { return o.backlog <= maxBacklog }) {
-		// The client may have disconnected: its EOF is queued behind the unread commands.
+		// The backlog is stuck, so close the connection. The client may already have disconnected, which would go
+		// unnoticed because its EOF is queued behind the unread commands.
 		o.conn.Cancel()
 		return
 	}
@@ -158,7 +159,8 @@ func (o *Legacy) Close() {
 	}
 }
 
-// completeJoin records that the join was answered, and reports whether the client is still in the room.
+// completeJoin records that the shard has accepted or rejected the join, and reports whether the client is still in the
+// room.
 func (s *legacyRoom) completeJoin() (in bool) {
 	o := s.client
 	o.mu.Lock()
@@ -203,7 +205,7 @@ func (s *legacyRoom) Posted(e client.Said) {
 	o.shrinkBacklog(commandSize + len(e.Record.Content))
 }
 
-// remove takes the room off the client's list, and reports whether it was listed.
+// remove deletes the room from the client's map of rooms, and reports whether it was in the map.
 func (s *legacyRoom) remove() (wasIn bool) {
 	o := s.client
 	o.mu.Lock()

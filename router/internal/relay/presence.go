@@ -12,7 +12,7 @@ import (
 // localPresence tracks one legacy client's user in a Room.
 type localPresence struct {
 	conns  int       // number of the user's connections that are in the room
-	leftAt time.Time // when the last of those connections left
+	leftAt time.Time // when the user's last connection left the room
 }
 
 // leaveNoticeDelay is how long a shard may take to announce that one of this router's users has left.
@@ -30,14 +30,15 @@ func (a *Room) publishLegacy(number uint64, e comms.Event) {
 	a.markDirty()
 }
 
-// notifyProxies sends px clients an event that is not a record.
+// notifyProxies sends the room's proxied px clients an event that is not a stored record, such as a join or a new user
+// list.
 func (a *Room) notifyProxies(e comms.Event) {
 	a.line = comms.AppendEvent(a.line[:0], e)
 	a.records.Notice(a.line)
 	a.markDirty()
 }
 
-// markDirty schedules the room's rings to be flushed by Relay.Run.
+// markDirty makes Relay.Run flush the room's ring buffers, which sends the buffered events to the clients.
 func (a *Room) markDirty() {
 	if !a.dirty {
 		a.dirty = true
@@ -69,7 +70,7 @@ func (a *Room) isLocal(user string) bool {
 	return known && !p.isExpired()
 }
 
-// isExpired reports whether the user left so long ago that the shard sends no more notices about it.
+// isExpired reports whether the user left so long ago that the shard will send no more notices about that departure.
 func (p localPresence) isExpired() bool {
 	return p.conns == 0 && time.Since(p.leftAt) > leaveNoticeDelay
 }

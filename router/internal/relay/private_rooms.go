@@ -8,8 +8,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// CheckPrivateName returns a rejection if a private room's name shows that it belongs to other users. The router must
-// check this before joining, because the shard would create the room on the router's own authority.
+// CheckPrivateName returns a rejection if a private room is named after its members and the user is not one of them.
+// The router must check this before joining, because the shard trusts the router and would create the room.
 func CheckPrivateName(room string, who comms.Person) error {
 	people := comms.RoomPeople(room)
 	if people == nil || who.Key != "" && slices.Contains(people, who.User) {

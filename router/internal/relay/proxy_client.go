@@ -22,7 +22,7 @@ type Proxy struct {
 	conn       clientConn
 	relay      *Relay
 	user, key  string        // user name and public key; key is "" for a guest
-	client     string        // id of the client program
+	client     string        // ID that the client program sent in its hello
 	querySlots chan struct{} // semaphore for commands that wait for a shard
 
 	mu      cond.Mutex
@@ -143,8 +143,8 @@ func (v *Proxy) join(c comms.JoinRoom, tag string) {
 	}
 }
 
-// resumeJoin resumes an earlier join that timed out, and reports whether there was one. Without it, no retry could
-// ever join a room on a slow shard.
+// resumeJoin resumes an earlier join that timed out, and reports whether there was one. If each retry started a new
+// join, a client could never join a room on a slow shard.
 func (v *Proxy) resumeJoin(c comms.JoinRoom, tag string) bool {
 	v.mu.Lock()
 	s := v.rooms[c.Room]
@@ -173,7 +173,7 @@ func (v *Proxy) resumeJoin(c comms.JoinRoom, tag string) bool {
 	return true
 }
 
-// awaitAcks waits briefly until all of the client's messages are answered.
+// awaitAcks waits briefly until all of the client's pending messages are stored or rejected.
 func (v *Proxy) awaitAcks() {
 	ctx, cancel := context.WithTimeout(v.conn.Context(), progressTimeout)
 	defer cancel()
@@ -182,7 +182,7 @@ func (v *Proxy) awaitAcks() {
 	}
 }
 
-// leave leaves a room after the client's pending messages are answered.
+// leave leaves a room. It first waits briefly for the client's pending messages to be stored or rejected.
 func (v *Proxy) leave(c comms.LeaveRoom, tag string) {
 	v.awaitAcks()
 	v.mu.Lock()
@@ -204,7 +204,7 @@ func (v *Proxy) leave(c comms.LeaveRoom, tag string) {
 	}
 }
 
-// post sends a record to the room's shard.
+// post sends a record to the room's shard. again means that the record may already be stored by an earlier attempt.
 func (v *Proxy) post(p client.Pending, again bool) {
 	v.mu.Lock()
 	s := v.rooms[p.Room]
@@ -221,7 +221,8 @@ func (v *Proxy) post(p client.Pending, again bool) {
 		refusal.Code, refusal.Message = comms.CodeBadID, "a message needs an id"
 	case s == nil:
 		refusal.Code, refusal.Message = comms.CodeNotJoined, "join the room before you speak in it"
-	case v.relay.session.Post(s.seat, p, again) != nil: // the room has moved, and the client is being notified
+	case v.relay.session.Post(s.seat, p, again) != nil:
+		// The room has moved to another shard, and the client is being notified of that.
 		refusal.Code, refusal.Message, refusal.Retry = comms.CodeNotReady, "the room is moving; join it again", 200
 	default:
 		return

@@ -23,9 +23,9 @@ func (v *Proxy) forward(room, tag, timeoutCode string, query func(context.Contex
 	v.startQuery(func(ctx context.Context) { v.conn.reply(runQuery(ctx, room, timeoutCode, query), tag) })
 }
 
-// forwardPage is like forward for queries that return records. It orders the reply with the room's edits, so that the
-// client never receives a message's old text after the edit. If an edit was relayed while the query was in flight,
-// the query is repeated. Searches can be slow, so the edited messages are removed from their result instead.
+// forwardPage is like forward, for queries that return records. It ensures that the client never receives a message's
+// old text after the edit that replaced it: if an edit was relayed while the query was in flight, the query is
+// repeated. A search can be slow, so it is not repeated; the edited messages are removed from its result instead.
 func (v *Proxy) forwardPage(room, tag string, query func(context.Context) (comms.Event, error)) {
 	v.startQuery(func(ctx context.Context) {
 		r := v.relay
@@ -74,7 +74,9 @@ func (v *Proxy) startQuery(f func(context.Context)) {
 func runQuery(ctx context.Context, room, timeoutCode string, query func(context.Context) (comms.Event, error)) comms.Event {
 	answer, err := query(ctx)
 	switch {
-	case ctx.Err() != nil: // ignore err, which may wrap an earlier rejection
+	case ctx.Err() != nil:
+		// The query has timed out or was cancelled. Its error is ignored, because it may wrap a rejection from an
+		// earlier attempt.
 		return errorEvent(nil, timeoutCode, room)
 	case err != nil:
 		return errorEvent(err, timeoutCode, room)
@@ -88,8 +90,9 @@ type edit struct {
 	next *edit    // the next edit that was relayed; nil if none yet
 }
 
-// seqsEditedUntil returns the sequences of the messages edited after c, up to and including last. ok is false if last
-// does not follow c, which means that the relay has left the room in between.
+// seqsEditedUntil returns the sequences of the messages that were edited after the edit c, up to and including the edit
+// last. ok is false if last is not reachable from c in the linked list, which means that the relay has left the room in
+// between.
 func (c *edit) seqsEditedUntil(last *edit) (seqs []uint64, ok bool) {
 	for c != nil && c != last {
 		if c = c.next; c != nil {

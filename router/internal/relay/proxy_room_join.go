@@ -90,7 +90,8 @@ func (s *proxyRoom) joinPrivate() {
 	}
 }
 
-// completeJoin records that the join was answered, or never will be. The caller holds the proxy's mu.
+// completeJoin records that the client's join_room has been accepted or rejected, or will never get a reply. The caller
+// holds the proxy's mu.
 func (s *proxyRoom) completeJoin() {
 	s.answered = true
 	if s.joinTimer != nil {
@@ -153,8 +154,8 @@ func (s *proxyRoom) Left(a *Room, err error) {
 	}
 }
 
-// Posted implements Subscriber. A stored record normally reaches the client through the ring. A duplicate of an older
-// record is sent from here.
+// Posted implements Subscriber. A newly stored record reaches the client through the room's ring buffer, like any other
+// record. If the shard reports a duplicate of an older record, Posted sends that record itself.
 func (s *proxyRoom) Posted(e client.Said) {
 	var refused *client.RefusedError
 	switch {
@@ -166,7 +167,7 @@ func (s *proxyRoom) Posted(e client.Said) {
 	s.proxy.shrinkBacklog(e.Record)
 }
 
-// shrinkBacklog removes an answered record from the backlog.
+// shrinkBacklog removes a record from the client's backlog once it has been stored or rejected.
 func (v *Proxy) shrinkBacklog(p client.Pending) {
 	v.mu.Lock()
 	defer v.mu.Unlock()

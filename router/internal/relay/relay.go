@@ -16,12 +16,12 @@ import (
 // Options configures a Relay. All fields except Public are required.
 type Options struct {
 	Name, Boot string // the router's name, and the ID of this run of its process
-	Public     string // the router's address for proxied clients
+	Public     string // public address of this router, at which proxied px clients reach it
 	Router     string // address at which Dial reaches the router, to locate rooms
 	Dial       func(ctx context.Context, addr string) (net.Conn, error)
 	Keys       comms.Keys
 	Names      *accounts.Directory
-	Limiter    *limits.ConnLimiter // has the quotas for new rooms
+	Limiter    *limits.ConnLimiter // limits how many rooms each client address may create
 	Pool       *fanout.Pool        // writes to the connections
 	Go         func(func())        // starts a goroutine for which the router waits
 	Logger     *slog.Logger
@@ -29,8 +29,8 @@ type Options struct {
 	// RefreshAccounts brings Names up to date.
 	RefreshAccounts func(context.Context)
 
-	// CloseStreams disconnects a user's HTTP readers of a room, or all its readers if user is empty. It runs on the
-	// relay goroutine and must not block.
+	// CloseStreams closes a user's HTTP streams of a room, or all HTTP streams of the room if user is empty. It runs on
+	// the relay goroutine and must not block.
 	CloseStreams func(room, user string)
 }
 

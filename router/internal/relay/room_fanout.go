@@ -39,7 +39,7 @@ type Room struct {
 	count       int                      // the shard's last count of present users
 	partialList bool                     // the shard lists only some of the users, but counts all
 	listed      []string                 // the shard's last user list
-	listedAt    uint64                   // newest sequence at the last user list; authors of older messages may have left
+	listedAt    uint64                   // the room's newest sequence when the last user list arrived; authors of older messages may have left
 	seqs        seqMap                   // maps the numbers of legacyRing to sequences
 }
 
@@ -81,7 +81,8 @@ func (a *Room) addLegacy(s *legacyRoom) {
 	users := slices.Sorted(maps.Keys(a.present))
 	welcome := comms.AppendEvent(nil, comms.UserJoinedRoom{Room: a.room, Users: users[:min(len(users), comms.MaxUsersListed)]})
 	joined := comms.RoomParticipation{Room: a.room, User: user, Status: "joined"}
-	if known { // the other clients were already notified
+	if known {
+		// The user is already present, so the join is sent only to this client and not to the others.
 		welcome = comms.AppendEvent(welcome, joined)
 	}
 	c.AllowIdle() // the client may now stay idle; TCP keep-alive detects when it is gone
@@ -161,18 +162,20 @@ func (a *Room) handleRecord(m client.Message) {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	known := sets || a.present[m.User] || a.isLocal(m.User) // a user can change a room setting without having joined
+	// The author of a room setting counts as known, because a user can change a setting without having joined.
+	known := sets || a.present[m.User] || a.isLocal(m.User)
 	if !known {
 		a.setPresent(m.User, true)
 	}
 	a.publishLegacy(a.seqs.add(m.Seq), a.legacyMessage(m.User, m.Content))
 	if !known && m.Seq <= a.listedAt {
-		a.setPresent(m.User, false) // the message predates the last user list, which lacks its author
+		// The message is older than the shard's last user list, which lacks its author, so the author has left since.
+		a.setPresent(m.User, false)
 	}
 }
 
-// truncate handles storage having lost the records after at, whose sequences will be reused. No px client is in the
-// room at this point, because the room has just moved to another shard.
+// truncate resets the room after storage has lost the records after sequence at. Their sequence numbers will be reused.
+// No px client is in the room at this point, because the room has just moved to another shard.
 func (a *Room) truncate(at uint64) {
 	a.records = a.relay.opts.Pool.NewRing(at, recordSource{a})
 	a.cache.clear()

@@ -2,8 +2,9 @@ package relay
 
 import "slices"
 
-// seqMap maps a ring's consecutive numbers (1, 2, 3 ...) to a room's sequences. The sequences skip records that the
-// ring does not carry, and go backwards where storage has lost the newest records.
+// seqMap maps the entry numbers of a ring buffer, which are consecutive (1, 2, 3 ...), to the sequence numbers of a
+// room's records. The sequence numbers skip records that the ring buffer omits, and go backwards where storage has lost
+// the newest records.
 type seqMap struct {
 	newest uint64   // last ring number assigned; 0 if none
 	runs   []seqRun // ranges of consecutive sequences, sorted by their first ring number

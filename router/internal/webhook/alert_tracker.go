@@ -18,13 +18,13 @@ import (
 )
 
 const (
-	lookBack           = 2000                  // messages that are searched for alerts when a tracker starts
-	lookBackRecords    = 50_000                // bounds that search if edits and reactions outnumber the messages
+	lookBack           = 2000                  // number of recent messages that a new tracker searches for alerts
+	lookBackRecords    = 50_000                // maximum records that a new tracker reads, in case edits and reactions outnumber the messages
 	maxTrackerBytes    = 4 << 20               // memory limit for the messages of one tracker
 	messageOverhead    = 256                   // bytes that a remembered message costs in addition to its text
 	trackerIdleCheck   = time.Minute           // interval between checks whether a tracker is still needed
 	recordPollInterval = 20 * time.Millisecond // interval between polls for the record of a newly posted message
-	maxRecordPolls     = 100                   // polls after which the ID is assumed to belong to an untracked message
+	maxRecordPolls     = 100                   // polls for a posted message, after which its ID is assumed to belong to an older, untracked one
 )
 
 // alertTracker tracks the alert messages of one webhook in its room. Its state comes only from the room's records,
@@ -81,8 +81,9 @@ func (h *Handler) postAlerts(ctx context.Context, from *authenticatedWebhook, n 
 	return ctx.Err()
 }
 
-// post stores a new message and waits until the tracker has seen it. Routers that post the same outage use the same
-// ID, so the room stores only one of their messages; the caller's next plan shows whether that one is complete.
+// post stores a new alert message and waits until the tracker has received its record. Routers that announce the same
+// alert use the same message ID, so the room stores only one of their messages. The caller then calls Alerts.Plan
+// again, which shows whether the stored message covers all of this router's alerts.
 func (b *alertTracker) post(ctx context.Context, group string, plan payload.AlertPlan) error {
 	key := plan.Key
 	for {
@@ -101,7 +102,8 @@ func (b *alertTracker) post(ctx context.Context, group string, plan payload.Aler
 				return err
 			}
 		}
-		// The room remembers the ID from a message that has expired, or that the tracker has dropped.
+		// No record has arrived, so the shard took the message for a duplicate of one that has expired or that the
+		// tracker has dropped. Post it again under a new ID.
 		key = fmt.Sprint(plan.Key, ".", time.Now().Unix()/60)
 	}
 }
@@ -278,9 +280,10 @@ func (b *alertTracker) add(r comms.Record) bool {
 	return true
 }
 
-// evictOverMemoryLimit drops the oldest messages when the tracker exceeds its memory limit. Resolved ones go first, but
-// firing ones accumulate too if the sender never reports an end. The newest quarter always stays, because requests in
-// progress wait for their messages. The caller holds mu.
+// evictOverMemoryLimit forgets the oldest messages when the tracker exceeds its memory limit. Messages about resolved
+// alerts go first, but those about firing alerts also accumulate if the sender never reports a resolution. The newest
+// quarter of the messages always stays, because requests in progress wait for their messages to appear in the tracker.
+// The caller holds mu.
 func (b *alertTracker) evictOverMemoryLimit() {
 	size := 0
 	for _, m := range b.messages {
@@ -303,7 +306,8 @@ func (b *alertTracker) evictOverMemoryLimit() {
 	}
 }
 
-// assignResponder records that a user handles the alerts of a message, unless another user was first. The caller holds mu.
+// assignResponder records that user is handling the alerts in the message with sequence seq, unless another user has
+// already claimed them. The caller holds mu.
 func (b *alertTracker) assignResponder(seq uint64, user string) {
 	m, _ := b.find(seq)
 	if m == nil || m.claimedBy != "" || !m.isFiring() {
@@ -319,7 +323,8 @@ func (b *alertTracker) assignResponder(seq uint64, user string) {
 	})
 }
 
-// errExpired reports that alerts have fired for longer than the room's retention, and need a new message.
+// errExpired reports that retention has removed the message about alerts that are still firing, so they need a new
+// message.
 var errExpired = errors.New("the message has expired")
 
 // editAll applies edits, oldest message first.
@@ -332,7 +337,8 @@ func (b *alertTracker) editAll(ctx context.Context, edits map[uint64]string) err
 	return nil
 }
 
-// edit replaces the text of a message, and adds who has claimed the alerts. With "", it only adds the claim.
+// edit replaces the text of an alert message, and adds the name of the user who has claimed its alerts, if any. If text
+// is empty, it keeps the old text and only adds that name.
 func (b *alertTracker) edit(ctx context.Context, seq uint64, text string) error {
 	b.mu.Lock()
 	m, _ := b.find(seq)
@@ -355,7 +361,8 @@ func (b *alertTracker) edit(ctx context.Context, seq uint64, text string) error 
 		m.Expired = true
 		return errExpired
 	}
-	if err == nil { // the next notification may arrive before the edit's record
+	if err == nil {
+		// Apply the edit to the tracker now, because the next notification may arrive before the edit's record.
 		b.onRecord(comms.Record{Fields: comms.ChangeOf(seq, text).Fields()})
 	}
 	return err

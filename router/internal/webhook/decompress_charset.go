@@ -122,7 +122,8 @@ func charsetOf(data []byte, declared string) (charset encoding.Encoding, name st
 	return charset, declared, nil
 }
 
-// startsWithASCII16 reports whether data starts with an ASCII character in UTF-16, whose byte is at index i.
+// startsWithASCII16 reports whether data starts with an ASCII character encoded in UTF-16. i is the index of the
+// character's non-zero byte: 0 for little-endian, 1 for big-endian.
 func startsWithASCII16(data []byte, i int) bool {
 	return len(data) > 1 && len(data)%2 == 0 && data[i] != 0 && data[i] < utf8.RuneSelf && data[1-i] == 0
 }

@@ -25,7 +25,7 @@ const (
 	maxRequestsPerUser = 25              // concurrent authenticated requests per user, except slow uploads
 	maxUnauthenticated = 500             // concurrent requests that are not authenticated yet; ntfy's format has the token in the body
 	maxParsing         = 4               // bodies that are decoded and parsed at once, which takes many times their size in memory
-	maxUnstored        = 500             // unstored messages per user; a long one counts once for each comms.MaxContent bytes
+	maxUnstored        = 500             // messages per user that wait to be stored; a long one counts once for each comms.MaxContent bytes
 	storeTimeout       = 4 * time.Second // how long a sender waits for the result; Gitea gives up after 5 s
 )
 
@@ -82,7 +82,7 @@ func New(ctx context.Context, opts Options) *Handler {
 type userQuota struct {
 	requests semaphore
 	slow     semaphore
-	unstored semaphore // limits the messages that are not stored yet
+	unstored semaphore // limits the user's messages that are accepted but not stored yet
 }
 
 // quotaOf returns a user's quota, and creates it if necessary.
@@ -115,7 +115,7 @@ var (
 	errEmpty          = &httpError{http.StatusBadRequest, "there is nothing in it that could be shown"}
 )
 
-// httpError is the response to a request of which nothing is stored.
+// httpError is the error response to a webhook request whose message is not stored.
 type httpError struct {
 	status  int
 	message string
@@ -150,7 +150,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	}
 }
 
-// post is a parsed request. It does not hold the body.
+// post is a parsed webhook request. It does not keep the raw request body.
 type post struct {
 	payload.Notice
 	bodyHash [sha256.Size]byte
@@ -199,7 +199,9 @@ func (h *Handler) process(w http.ResponseWriter, req *http.Request) (p post, err
 	switch {
 	case err != nil:
 		return p, err
-	case inBody && comms.HookKey(p.Topic) != from.key: // The token that matched is not the body's topic field, so posting the body might reveal it.
+	case inBody && comms.HookKey(p.Topic) != from.key:
+		// The request was authenticated with a token found in the body, but the parsed topic field holds something
+		// else. The token is then part of the message, and posting the message might reveal it.
 		return p, errNoHook
 	case p.Quiet:
 		return p, nil
@@ -214,8 +216,9 @@ func (h *Handler) process(w http.ResponseWriter, req *http.Request) (p post, err
 // topicField matches a token in the field topic of JSON, a form or a multipart form.
 var topicField = regexp.MustCompile(`(?:"(?i:topic)"\s*:\s*"|(?:^|&)topic=|name="topic"\s+)([a-z0-9]{26})\b`)
 
-// readNtfyRequest reads and authenticates a request in ntfy's format, whose topic is the token. The body is small, and is
-// only searched, not parsed.
+// readNtfyRequest reads and authenticates a request in the format of the ntfy push service, where the body's topic
+// field holds the webhook's token. The sender is not authenticated yet, so the body must be small, and is only searched
+// for the token, not parsed.
 func (h *Handler) readNtfyRequest(req *http.Request) (upload, *authenticatedWebhook, error) {
 	u, err := readWhole(req, maxTopicBody)
 	if err != nil {

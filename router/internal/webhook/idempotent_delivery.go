@@ -30,11 +30,14 @@ type delivery struct {
 // deliver stores a message and waits for the result. It returns early if ctx ends or the sender disconnects, which
 // cancels sender, but the message is still stored. A retry waits for the delivery that is already in progress.
 func (h *Handler) deliver(ctx, sender context.Context, from *authenticatedWebhook, n post) error {
-	textHash := sha256.Sum256([]byte(n.Text)) // Headers and the URL contribute to the text, too.
+	// The body's hash is not enough, because headers and the URL also affect the text.
+	textHash := sha256.Sum256([]byte(n.Text))
 	key := from.key + n.Delivery + string(n.bodyHash[:]) + string(textHash[:])
 	h.mu.Lock()
 	d := h.deliveries[key]
-	if d == nil || d.awaited { // if d is awaited, this is no retry but another sender with the same text
+	if d == nil || d.awaited {
+		// If another request is still waiting for d, this request is not a retry of it, but a separate message with the
+		// same text.
 		kept, ok := acquire(nil, slices.Repeat([]semaphore{from.unstored}, 1+len(n.Text)/comms.MaxContent)...)
 		if !ok {
 			h.mu.Unlock()
@@ -60,7 +63,8 @@ func (h *Handler) deliver(ctx, sender context.Context, from *authenticatedWebhoo
 	if err := cmp.Or(sender.Err(), ctx.Err()); err != nil {
 		return err
 	}
-	if d.err != nil || !n.Repeats { // the next request is a new message, even if it is identical
+	if d.err != nil || !n.Repeats {
+		// Forget the delivery, so that an identical request is posted again instead of getting this result.
 		h.forgetDelivery(key, d)
 	}
 	return d.err

@@ -13,7 +13,7 @@ const (
 	maxBody      = 1 << 20  // bytes of a request, before and after decompression: Alertmanager sends hundreds of alerts at once
 	maxTopicBody = 64 << 10 // size limit in bytes for a request whose token is in the body
 	maxLog       = 1 << 30  // bytes of an uploaded log; only its beginning and its end are kept
-	keptStart    = 32 << 10 // bytes kept of a long log's beginning; enough for logStart in any charset
+	keptStart    = 32 << 10 // bytes kept of a long log's beginning; at least logStart bytes after decoding any charset
 
 	slowAfter      = time.Second   // an upload that takes longer counts as slow
 	slowTimeout    = 6 * time.Hour // time limit for a slow upload; other requests have the server's read timeout
@@ -36,16 +36,18 @@ type upload struct {
 	omitted int64 // bytes of a log that are missing after the first keptStart
 }
 
-// isLogUpload reports whether a request uploads plain text as curl -T does: with PUT, or from a pipe. Running the build
-// again to get a log that px accepts is expensive, so a log is shortened where other bodies are rejected.
+// isLogUpload reports whether a request uploads plain text as curl -T does: with PUT, or from a pipe. Such a body is
+// treated as a build log. A log that is too long is shortened instead of rejected, because producing it again would
+// mean rerunning the build.
 func isLogUpload(req *http.Request) bool {
 	kind, _, _ := strings.Cut(strings.ToLower(req.Header.Get("Content-Type")), ";")
 	isText := kind == "" || kind == "application/octet-stream" || strings.HasPrefix(kind, "text/")
 	return isText && len(contentEncodings(req)) == 0 && (req.Method == http.MethodPut || req.ContentLength < 0)
 }
 
-// readAuthenticatedBody reads the body of an authenticated request. A slow upload, such as a running build's output,
-// exchanges its slots for those of slow uploads and gets more time. So it never keeps quick requests waiting.
+// readAuthenticatedBody reads the body of an authenticated request. If the upload is slow, as a running build's output
+// is, the request releases the semaphore slots in held, takes slots reserved for slow uploads instead, and gets more
+// time. A slow upload therefore never keeps quick requests waiting.
 func (h *Handler) readAuthenticatedBody(w http.ResponseWriter, req *http.Request, from *authenticatedWebhook, held *heldSlots) (u upload, err error) {
 	done := make(chan struct{})
 	go func() {
@@ -87,7 +89,9 @@ func responseForReadError(err error, timedOut *httpError) error {
 
 // readWhole reads a body of up to limit bytes.
 func readWhole(req *http.Request, limit int64) (upload, error) {
-	if req.ContentLength > limit && req.Header.Get("Expect") != "" { // Reject early only with Expect: other senders do not read the response while they write.
+	if req.ContentLength > limit && req.Header.Get("Expect") != "" {
+		// Reject before reading only if the request has an Expect header. Other senders do not read the response while
+		// they are still writing the body.
 		return upload{}, errTooLong
 	}
 	data, err := readAtMost(req.Body, limit)

@@ -37,7 +37,8 @@ func omitMiddle(text string, dropped int64) (short string, omitted int64) {
 	return fmt.Sprintf("%s\n… (%s)\n%s", text[:from], omissionNotice(omitted), text[to:]), omitted
 }
 
-// omissionNotice tells readers and the sender that a text was shortened.
+// omissionNotice returns the notice that tells the room's users and the webhook's sender how much of a text was
+// omitted.
 func omissionNotice(bytes int64) string {
 	return fmt.Sprintf("%d KiB omitted: a message holds at most %d KiB", (bytes+1023)>>10, parts.MaxText>>10)
 }

@@ -8,9 +8,10 @@ import (
 	"time"
 )
 
-// An outage is one period in which one alert fires. Each outage belongs to the message that announced it, and only
-// that message is edited when the outage changes. The room is the only state that routers share, so a message records
-// its outage IDs itself: the first in its key and, if it covers several alerts, all of them in its list.
+// In this package, an outage is one period in which one alert fires. Each outage belongs to the chat message that
+// announced it, and only that message is edited when the alert's status changes. The room is the only state that
+// routers share, so each message carries the IDs of its outages: the first in AlertMessage.Key and, if the message
+// covers several alerts, all of them in the list of alerts in its text.
 
 // AlertMessage is a message about alerts that a room has stored.
 type AlertMessage struct {
@@ -23,7 +24,8 @@ type AlertMessage struct {
 
 // AlertPlan lists the message to post and the edits to make so that a room reflects an alert notification.
 type AlertPlan struct {
-	// Text is a new message, or "". If not all new alerts fit, the next plan has the rest.
+	// Text is the text of the message to post, or "" if none is needed. If the new alerts do not all fit in one
+	// message, the next call of Plan covers the rest.
 	Text string
 	// Key identifies the new message within its group. Routers that plan the same message compute the same key.
 	Key string
@@ -31,7 +33,8 @@ type AlertPlan struct {
 	Edits map[uint64]string
 }
 
-// Plan compares the notification with the stored messages of its group, which are ordered by sequence.
+// Plan returns the message to post and the edits to make so that the room reflects the notification g. stored holds the
+// room's messages about the same alert group, ordered by sequence.
 func (g *Alerts) Plan(stored []AlertMessage) AlertPlan {
 	index := indexOutages(stored)
 	owned := map[*AlertMessage][]*alert{}
@@ -45,7 +48,8 @@ func (g *Alerts) Plan(stored []AlertMessage) AlertPlan {
 	}
 	plan := AlertPlan{Edits: map[uint64]string{}}
 	for m, alerts := range owned {
-		// A resolved message is final, except for an alert that was silenced when the others resolved.
+		// A message whose alerts are all resolved is not edited again, except to update an alert that it marks as no
+		// longer reported, for example because the alert was silenced when the others resolved.
 		if Fires(m.Text) || slices.ContainsFunc(alerts, func(a *alert) bool { return index.byOutage[a.outage].mark == markUnknown }) {
 			if text := g.render(alerts, *m); text != m.Text {
 				plan.Edits[m.Seq] = text
@@ -53,7 +57,9 @@ func (g *Alerts) Plan(stored []AlertMessage) AlertPlan {
 		}
 	}
 	if len(fresh) > 0 {
-		previous := uint64(0) // an outage is announced again if its message was resolved, deleted or removed
+		// previous is the sequence of the last message that announced the same alert. It is part of the key, so that
+		// the alert can be announced again if that message was resolved, deleted or removed by retention.
+		previous := uint64(0)
 		for _, m := range stored {
 			if m.firstOutage() == fresh[0].outage {
 				previous = m.Seq
@@ -65,23 +71,26 @@ func (g *Alerts) Plan(stored []AlertMessage) AlertPlan {
 	return plan
 }
 
-// firstOutage returns the outage ID in the key. In messages from releases without outage IDs it is shorter: the Unix time
-// at which the group began to fire, in base 36.
+// firstOutage returns the outage ID (see outageID) at the start of m.Key, which belongs to the first alert that the
+// message announced. Messages from releases without outage IDs have a shorter value there: the Unix time at which the
+// alert group began to fire, in base 36.
 func (m *AlertMessage) firstOutage() string {
 	id, _, _ := strings.Cut(m.Key, ".")
 	return id
 }
 
-// outageReference is an outage in a stored message.
+// outageReference locates one firing period of an alert (an outage): it holds the stored message that mentions the
+// alert, and the status emoji that the message shows for it.
 type outageReference struct {
 	message *AlertMessage
 	mark    string
 }
 
-// outageIndex has the newest mention of each outage and each label set.
+// outageIndex finds the newest stored message that mentions an alert, either by the ID of the alert's firing period
+// (its outage ID) or only by the hash of its labels.
 type outageIndex struct {
 	byOutage, byLabels map[string]outageReference
-	legacy             *AlertMessage // the newest message without outage IDs, which covers its whole group
+	legacy             *AlertMessage // newest message from a release without outage IDs; it covers its whole alert group
 }
 
 func indexOutages(stored []AlertMessage) outageIndex {
@@ -101,11 +110,13 @@ func indexOutages(stored []AlertMessage) outageIndex {
 	return index
 }
 
-// announcingMessage returns the message that has announced an alert's outage, or nil if it needs a new message.
+// announcingMessage returns the stored message that announced the alert's current firing period (its outage), or nil if
+// the alert needs a new message.
 func (index outageIndex) announcingMessage(a *alert) *AlertMessage {
 	m := index.byOutage[a.outage].message
 	if similar, ok := index.byLabels[a.outage[:halfID]]; m == nil && ok && !a.firing {
-		// A sender that has restarted, or has merged two sources, reports the end with another start time.
+		// The alert is resolved, and a message lists an alert with the same labels but another start time. That is the
+		// same alert if the sender has restarted or has merged two sources.
 		if similar.mark != markResolved || a.end.Sub(a.start) < time.Second {
 			m = similar.message
 		}

@@ -19,7 +19,8 @@ const (
 	markUnknown  = "❔" // no longer reported: silenced, inhibited, or resolved without notice
 )
 
-// A message about alerts is edited as a whole, so it must fit in one record. These are its budgets in bytes.
+// A message about alerts is edited as a whole, so it must fit in one record. These are the size limits of its parts, in
+// bytes.
 const (
 	maxLabelText = 1000                   // limit for a line of labels, a summary or a link
 	maxListText  = 10 << 10               // limit for the first lines of all listed alerts together
@@ -29,9 +30,10 @@ const (
 var (
 	// headLine matches the first line: the subject, the time, the user who has claimed the alerts, and the link.
 	headLine = regexp.MustCompile(`^((?:🔥|✅) .*?)( · (?:since|after) [^·\n]*?)?( · [a-z0-9-]+ has it)?( · https?://\S+)?(\n|$)`)
-	// entryLine matches the first line of an entry.
+	// entryLine matches the first line of a listed alert: its status emoji, its labels and its ID from outageID.
 	entryLine = regexp.MustCompile(`^(🔥|✅|❔) (.*) \[([a-z2-7]{10})\]$`)
-	// markedLine matches a line that could be mistaken for an entry.
+	// markedLine matches a line that starts with a status emoji, which parseEntries could mistake for the start of a
+	// listed alert.
 	markedLine = regexp.MustCompile(`(?m)^(🔥|✅|❔)`)
 )
 
@@ -42,10 +44,11 @@ func statusEmoji(firing bool) string {
 	return markResolved
 }
 
-// Fires reports whether a message about alerts has any that are firing.
+// Fires reports whether the text of an alert message shows at least one alert as firing.
 func Fires(text string) bool { return strings.HasPrefix(text, markFiring) }
 
-// ClaimedBy adds the user who handles the alerts to a message. Resolved alerts need no claim.
+// ClaimedBy adds "USER has it" to the first line of an alert message, to show who is handling the alerts. It returns
+// text unchanged if no alert in it is firing.
 func ClaimedBy(text, user string) string {
 	if !Fires(text) {
 		return text
@@ -53,10 +56,10 @@ func ClaimedBy(text, user string) string {
 	return shorten(headLine.ReplaceAllString(text, "${1}${2} · "+user+" has it${4}${5}"), comms.MaxContent)
 }
 
-// entry is an alert in the list of a message.
+// entry is one item in the list of alerts that an alert message contains.
 type entry struct {
 	mark, labels, outage string
-	details              string // indented lines, each with a line end before it
+	details              string // indented lines below the entry's first line, each preceded by a newline
 }
 
 func (e entry) line() string { return fmt.Sprintf("\n%s %s [%s]", e.mark, e.labels, e.outage) }
@@ -108,7 +111,8 @@ func (g *Alerts) limitToOneMessage(alerts []*alert) []*alert {
 	return alerts
 }
 
-// entry returns what distinguishes an alert from the others in its message, without the details.
+// entry returns the alert's item for a message's list of alerts, without details. It omits the labels in shared, which
+// all alerts of the message have in common.
 func (a *alert) entry(shared *alert) entry {
 	name := ""
 	if shared.labels["alertname"] == "" {
@@ -118,7 +122,8 @@ func (a *alert) entry(shared *alert) entry {
 	return entry{mark: statusEmoji(a.firing), labels: shorten(labels, maxLabelText), outage: a.outage}
 }
 
-// render returns the text of a message about alerts. old is the stored message; a new one has only a key.
+// render returns the text of a chat message about alerts. old is the stored message that the text will replace. For a
+// new message, only old.Key is set.
 func (g *Alerts) render(alerts []*alert, old AlertMessage) string {
 	shared := g.commonFields(alerts)
 	oldHead, absent := parseEntries(old.Text)
@@ -126,10 +131,12 @@ func (g *Alerts) render(alerts []*alert, old AlertMessage) string {
 	for _, a := range alerts {
 		reported[a.outage[:halfID]] = true
 	}
-	// A sender reports a resolved alert only once. Keep the entries of alerts that are no longer reported, so that
-	// the message still shows what failed.
+	// Alertmanager and Grafana report a resolved alert only once. Keep listing the alerts that are no longer reported,
+	// so that the message still shows what failed.
 	absent = slices.DeleteFunc(absent, func(e entry) bool { return reported[e.outage[:halfID]] })
-	if len(absent) > 0 { // earlier entries remain: keep in the heading only what the old heading had
+	if len(absent) > 0 {
+		// The message also lists alerts that are no longer reported. The heading must apply to those too, so keep only
+		// the common labels and annotations that the old heading had.
 		words := oneLine(oldHead) + " "
 		maps.DeleteFunc(shared.labels, func(name, text string) bool {
 			return !strings.Contains(words, " "+oneLine(name+"="+text)+" ") && (name != "alertname" || !strings.Contains(words, bold(oneLine(text))))
@@ -158,7 +165,9 @@ func (g *Alerts) render(alerts []*alert, old AlertMessage) string {
 	}
 
 	summary, details := formatAnnotations(shared.annotations, nil)
-	if old.Text == "" || len(alerts) == len(g.alerts) { // the custom text and the truncation notice describe the whole alert group
+	if old.Text == "" || len(alerts) == len(g.alerts) {
+		// Grafana's custom text and the count of omitted alerts describe the whole alert group, so they are added only
+		// to a new message or to one that covers the whole group.
 		details = joinNonBlank("\n", details, g.custom)
 		if g.truncated != "" {
 			details = joinNonBlank("\n", "The sender left out "+g.truncated+" more.", details)
@@ -174,8 +183,8 @@ func (g *Alerts) render(alerts []*alert, old AlertMessage) string {
 	return text
 }
 
-// assembleAlertMessage joins the parts of a message. Every entry keeps its first line; details are cut when the space
-// is used up.
+// assembleAlertMessage joins the parts of an alert message. Every listed alert keeps its first line, and details are
+// truncated when the message would get too long.
 func assembleAlertMessage(head, details string, entries []entry) string {
 	const cutMark = " …"
 	space := maxAlertText - len(head)

@@ -28,7 +28,8 @@ type alert struct {
 	link                string
 }
 
-// An outage ID has two halves of this length: a hash of the alert's labels, and a hash of its labels and start time.
+// halfID is the length of each half of an ID from outageID. The first half is a hash of the alert's labels, and the
+// second a hash of its labels and start time.
 const halfID = 5
 
 // outageID identifies one period in which one alert fires.
@@ -96,7 +97,8 @@ func readAlerts(root *value, secrets []string) *Alerts {
 			g.alerts = append(g.alerts, a)
 		}
 	}
-	// Every router must choose the same first alert, in whatever order they arrive: the message ID depends on it.
+	// Sort the alerts, so that every router chooses the same first alert whatever their order in the request. The
+	// message ID is derived from that alert.
 	order := map[*alert]string{}
 	for _, a := range g.alerts {
 		order[a] = fmt.Sprint(!a.firing, a.labels, a.outage)

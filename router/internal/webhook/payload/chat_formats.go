@@ -20,7 +20,8 @@ const (
 	ntfySettings    = "topic icon markdown email call delay cache firebase sequence_id"
 )
 
-// readChat displays JSON or form fields that were written for a chat or push service. It returns "" if no field is known.
+// readChat returns the message text for JSON or form fields that were written for another chat or push service. It
+// returns "" if it recognises none of the fields.
 func readChat(req *http.Request, root *value) string {
 	isNtfy := mayBeSecret(root.get("topic").str()) || root.get("topic") != nil && req.URL.Path == "/"
 	discardSettings(req, root)

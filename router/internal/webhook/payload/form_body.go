@@ -34,7 +34,7 @@ var (
 	logfmt    = regexp.MustCompile(`\s\w+=`)
 )
 
-// content is a request body without the form around it.
+// content is what a request body contains once any form encoding (URL-encoded or multipart) is removed.
 type content struct {
 	text   string   // plain text or JSON
 	fields []*value // form fields other than the one that supplied text
@@ -110,7 +110,8 @@ func splitForm(text, charset string) (fields []*value) {
 	return fields
 }
 
-// jsonEnd returns the length of the unencoded JSON object that is the first value in the rest of a form, or 0.
+// jsonEnd returns the length of the JSON object at the start of rest, or 0 if there is none. rest is the unparsed
+// remainder of a form whose sender may not have URL-encoded its values.
 func jsonEnd(rest string) int {
 	if !strings.HasPrefix(strings.TrimSpace(rest), "{") {
 		return 0
@@ -125,7 +126,7 @@ func jsonEnd(rest string) int {
 	return int(decoder.InputOffset())
 }
 
-// valueEnd returns the length of the first value in the rest of a form.
+// valueEnd returns the length of the value at the start of rest, which is the unparsed remainder of a URL-encoded form.
 func valueEnd(rest string) int {
 	inURL, inQuery := false, false
 	for i := range len(rest) {

@@ -27,8 +27,9 @@ const (
 	kindArray
 )
 
-// value is a JSON value that keeps the order of its members. Readers take the members that they understand, and what
-// remains is displayed generically, so that an unknown field is never lost. All methods accept a nil value.
+// value is a JSON value that keeps the order of its members. The code for each payload format consumes the members that
+// it understands (see take). The remaining members are displayed generically, so that an unknown field is never lost.
+// All methods accept a nil value.
 type value struct {
 	key   string // the name of this value in its object
 	text  string // the value as text, if it is a string, number or boolean

@@ -58,8 +58,8 @@ func convertMarkdown(text string) string {
 	return expandEmojiNames(text)
 }
 
-// replace replaces the matches of an expression. With separate, it skips those that touch a word or a path: x**2+y**2 and
-// src/**/a/** are not bold, although the sender has not marked them as code.
+// replace replaces each match of pattern with the result of calling with. If separate is true, it skips matches that
+// touch a word or a path: x**2+y**2 and src/**/a/** are not bold, although the sender has not marked them as code.
 func replace(text string, pattern *regexp.Regexp, separate bool, with func(match []string) string) string {
 	touches := func(r rune, _ int) bool {
 		return r < utf8.RuneSelf && (unicode.IsLetter(r) || unicode.IsDigit(r) || strings.ContainsRune("/*_", r))
@@ -96,7 +96,8 @@ func expandEmojiNames(text string) string {
 	return b.String()
 }
 
-// findCode reports for each byte whether px or the sender's chat displays it as code.
+// findCode reports, for each byte of text, whether it is displayed as code by px or by the chat service that the text
+// was written for.
 func findCode(text string) []bool {
 	isCode := make([]bool, len(text))
 	if strings.Contains(text, fence) {

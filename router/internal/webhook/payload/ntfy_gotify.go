@@ -97,7 +97,8 @@ func (p *pushNotification) addActionHeader(header string) error {
 	return nil
 }
 
-// addNtfyHeaderFields adds what ntfy's headers, or the query parameters of the same names, contribute to a text.
+// addNtfyHeaderFields returns text with the fields, such as the title, that the request sets in headers of the ntfy
+// push service or in query parameters of the same names.
 func addNtfyHeaderFields(req *http.Request, text string) (string, error) {
 	query := req.URL.Query()
 	field := func(names ...string) string {

@@ -23,7 +23,7 @@ type Notice struct {
 	Quiet    bool    // a valid event that needs no message, such as a started build or a new label
 	Delivery string  // delivery ID that is stable across retries, as 24 hex digits; "" if the sender provides none
 	Group    string  // ID of the alert group, as 16 hex digits; "" unless the request contains alerts
-	Alerts   *Alerts // the parsed alerts, if Group is set; Text then announces them as new
+	Alerts   *Alerts // the parsed alerts, if Group is set; Text is then a message that treats them all as new
 	Repeats  bool    // the sender retries failed requests, but provides no delivery ID
 	AsJSON   bool    // the sender expects ntfy's JSON response instead of "ok"
 	Topic    string  // the ntfy topic, from JSON or a form
@@ -80,8 +80,8 @@ func (n *Notice) readBody(req *http.Request, body []byte) error {
 	return nil
 }
 
-// display returns the text for a body that is neither an alert nor a repository event. root is its JSON, or an empty
-// object.
+// display returns the message text for a body that is neither an alert nor a repository event. root is the body's
+// parsed JSON, or an empty object if it has none.
 func (c *content) display(req *http.Request, root *value, raw []byte) string {
 	form := &value{kind: kindObject, items: c.fields}
 	var text string
@@ -90,7 +90,8 @@ func (c *content) display(req *http.Request, root *value, raw []byte) string {
 	} else if text = readChat(req, root); text == "" {
 		text = formatUnknownJSON(raw)
 	}
-	if c.text != "" { // the form has a payload field, so its other fields are mostly settings
+	if c.text != "" {
+		// The message came from one of the form's payloadFields, so the form's other fields are mostly settings.
 		form.discard(slackSettings + " token")
 	}
 	return joinNonBlank("\n", text, cmp.Or(readChat(req, form), formatKeyValues(form)), joinNonBlank("\n", c.files...))

@@ -30,7 +30,7 @@ type layout struct {
 // part is a piece of a layout that starts on a new line.
 type part struct {
 	label, text string
-	inRow       bool // the part belongs to one of several titled items, so it is kept even if it is a duplicate
+	inRow       bool // the part is in a list of several items with titles, so it is kept even if its text is a duplicate
 }
 
 func (l *layout) addPart(label, text string) {
@@ -190,7 +190,8 @@ func (l *layout) renderWithout(topLevel ...string) string {
 	}
 	var lines []string
 	for _, p := range l.parts {
-		// A text that recurs between other parts is a value in a list, not a copy.
+		// A part that repeats a top-level text is kept if it occurs several times and follows other output: it is then
+		// a value in a list, not a copy of the notification text.
 		if s := statement(p); p.inRow || !known[s] || count[s] > 1 && len(lines) > 0 {
 			lines = append(lines, labelled(p.label, p.text))
 		}
