@@ -63,21 +63,21 @@ func (k Keys) Check(ticket, role, user string, now time.Time) error {
 		return errForged
 	}
 	if parts[1] != role || parts[2] != user {
-		return errorf(CodeBadTicket, "the ticket was issued to %s %q, not to %s %q; ask a router for one", parts[1], parts[2], role, user)
+		return errorf(CodeBadTicket, "the ticket was issued to %s %q, not to %s %q; request a new ticket from a router", parts[1], parts[2], role, user)
 	}
 	switch {
 	case err != nil:
-		return errorf(CodeBadTicket, "the ticket has no expiry; ask a router for one")
+		return errorf(CodeBadTicket, "the ticket has no expiry; request a new ticket from a router")
 	case late <= ClockSkew:
 		return nil
 	case role == AsClient:
-		return errorf(CodeExpired, "the ticket expired %s ago by the clock here; ask a router for a new one, and if that has expired too set both machines' clocks", late.Round(time.Second))
+		return errorf(CodeExpired, "the ticket expired %s ago by this node's clock; request a new ticket from a router, and if that has also expired, synchronize both hosts' clocks", late.Round(time.Second))
 	}
 	// Nodes and operators issue a new ticket for each connection, so an expired one means clock skew.
-	return errorf(CodeExpired, "the clock of %s %q is %s behind the one here: set both machines' clocks", role, user, (late + TicketLifetime).Round(time.Second))
+	return errorf(CodeExpired, "the clock of %s %q is %s behind this node's: synchronize both hosts' clocks", role, user, (late + TicketLifetime).Round(time.Second))
 }
 
-var errForged = errorf(CodeBadTicket, "the ticket was not issued by this cluster; ask a router for one")
+var errForged = errorf(CodeBadTicket, "the ticket was not issued by this cluster; request a new ticket from a router")
 
 func cutAtLastDot(s string) (before, after string, ok bool) {
 	i := strings.LastIndexByte(s, '.')

@@ -135,11 +135,11 @@ func (f *Focus) validate() error {
 	case f == nil:
 		return nil
 	case f.Limit < 1 || f.Limit > MaxPage:
-		return errorf(CodeBadRange, "a list has 1 to %d rooms, not %d", MaxPage, f.Limit)
+		return errorf(CodeBadRange, "the limit must be 1 to %d rooms, not %d", MaxPage, f.Limit)
 	case IsPrivate(f.Room):
-		return errorf(CodeNotAllowed, "private rooms are not shown by their names")
+		return errorf(CodeNotAllowed, "private rooms cannot be looked up by name")
 	case len(f.Shard) > MaxDescription:
-		return errorf(CodeBadField, "no shard has a name of %d bytes", len(f.Shard))
+		return errorf(CodeBadField, "the shard name is too long (%d bytes)", len(f.Shard))
 	case f.Room != "" && CheckRoomName(f.Room) != nil:
 		return CheckRoomName(f.Room)
 	case f.User != "":

@@ -282,13 +282,13 @@ func TestExpiredTicketErrorMentionsClocks(t *testing.T) {
 	now := time.Unix(1_700_000_000, 0)
 	keys := NewKeys(bytes.Repeat([]byte{1}, 32))
 	for role, want := range map[string]string{
-		AsClient:   "expired 5m0s ago by the clock here; ask a router for a new one",
+		AsClient:   "expired 5m0s ago by this node's clock; request a new ticket from a router",
 		AsMember:   `the clock of member "x" is 15m0s behind`,
 		AsOperator: `the clock of operator "x" is 15m0s behind`,
 	} {
 		ticket, _ := keys.Issue(role, "x", now)
 		err := keys.Check(ticket, role, "x", now.Add(15*time.Minute))
-		if err == nil || AsError(err).Code != CodeExpired || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "set both machines' clocks") {
+		if err == nil || AsError(err).Code != CodeExpired || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "synchronize both hosts' clocks") {
 			t.Errorf("%s: %v; want %q", role, err, want)
 		}
 	}

@@ -39,7 +39,7 @@ func decodeCommand(members []jsonMember) (Command, error) {
 	}
 	kind, known := commandTypes[name]
 	if !known {
-		return nil, errorf(CodeUnknownType, "no command is named %q; see PROTOCOL.md for those that are", truncateForError(name))
+		return nil, errorf(CodeUnknownType, "unknown command %q; see PROTOCOL.md for the list", truncateForError(name))
 	}
 	v := reflect.New(kind).Elem()
 	if err := decodeStruct(v, members); err != nil {
@@ -95,11 +95,11 @@ func parseLineMembers(line []byte, scratch []jsonMember) ([]jsonMember, error) {
 	members, err := scanObject(line, scratch)
 	switch {
 	case err == errDepth:
-		return nil, errorf(CodeNotJSON, "the line has arrays and objects more than %d levels deep; nest them less", maxDepth)
+		return nil, errorf(CodeNotJSON, "the line has arrays and objects more than %d levels deep; reduce the nesting", maxDepth)
 	case err != nil && bytes.HasPrefix(line, []byte("\xef\xbb\xbf")):
-		return nil, errorf(CodeNotJSON, "the line begins with a byte-order mark; send none")
+		return nil, errorf(CodeNotJSON, "the line begins with a byte-order mark; remove it")
 	case err != nil:
-		return nil, errorf(CodeNotJSON, "the line is not one JSON object; send one object a line")
+		return nil, errorf(CodeNotJSON, "the line is not one JSON object; send one object per line")
 	}
 	return members, nil
 }
@@ -111,7 +111,7 @@ func typeName(members []jsonMember, tag string) (string, error) {
 		return "", err
 	}
 	if len(raw) < 2 || raw[0] != '"' {
-		return "", errorf(CodeUnknownType, "the object has no string %q; it names the type", tag)
+		return "", errorf(CodeUnknownType, "the object lacks the string field %q, which specifies its type", tag)
 	}
 	name, err := unquote(raw[1 : len(raw)-1])
 	if err != nil {
@@ -129,7 +129,7 @@ func findMember(members []jsonMember, key string) ([]byte, error) {
 			continue
 		}
 		if value != nil {
-			return nil, errorf(CodeBadField, "field %q stands there twice", key)
+			return nil, errorf(CodeBadField, "field %q appears twice", key)
 		}
 		value = m.value
 	}

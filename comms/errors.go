@@ -83,7 +83,7 @@ func AsError(err error) *Error {
 	if e, ok := errors.AsType[*Error](err); ok {
 		return e
 	}
-	return &Error{Code: CodeInternal, Message: "something went wrong in the server; try again", Retry: 1000}
+	return &Error{Code: CodeInternal, Message: "internal server error; try again", Retry: 1000}
 }
 
 func errorf(code, format string, args ...any) *Error {

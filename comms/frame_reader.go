@@ -117,13 +117,13 @@ func (r *Reader) fill() error {
 	first := n > 0 && r.reads.Add(1) == 1
 	switch {
 	case first && isTLS(r.buf[r.start]):
-		return errorf(CodeTLS, "the other end speaks TLS and this one does not: use --tls or --tls-ca at a client, --tls-cert at a server")
+		return errorf(CodeTLS, "the peer uses TLS, but this side does not: use --tls or --tls-ca on a client, or --tls-cert on a server")
 	case n > 0:
 		return nil // Deliver the data first. If the read also failed, the next read returns that error again.
 	case err == nil:
 		return io.ErrNoProgress
 	case partial && errors.Is(err, os.ErrDeadlineExceeded):
-		return errorf(CodeFrameTimeout, "a line was begun and not finished within %s; send whole lines", FrameTimeout)
+		return errorf(CodeFrameTimeout, "a line was not completed within %s; end each line with a newline", FrameTimeout)
 	case partial && errors.Is(err, io.EOF):
 		return io.ErrUnexpectedEOF
 	}

@@ -40,14 +40,14 @@ func (h Hello) CheckSignature(session string, channel []byte, behindProxy bool) 
 	}
 	signature, err := base64.RawURLEncoding.Strict().DecodeString(h.Sig)
 	if err != nil || !ed25519.Verify(key, h.loginSignedText(session), signature) {
-		return errorf(CodeBadKey, "the login is not signed with its key, or for another connection")
+		return errorf(CodeBadKey, "the login signature does not match the key or this connection")
 	}
 	return h.checkChannelBinding(channel, behindProxy)
 }
 
 func (h Hello) checkChannelBinding(channel []byte, behindProxy bool) error {
 	if !behindProxy && h.Channel != base64.RawURLEncoding.EncodeToString(channel) {
-		return errorf(CodeBadKey, "the login is for another TLS connection: if a proxy ends TLS, the router needs --behind-proxy")
+		return errorf(CodeBadKey, "the login was signed for another TLS connection: if a proxy terminates TLS, the router needs --behind-proxy")
 	}
 	return nil
 }
@@ -56,7 +56,7 @@ func (h Hello) checkChannelBinding(channel []byte, behindProxy bool) error {
 func decodeKey(text string) (ed25519.PublicKey, error) {
 	key, err := base64.RawURLEncoding.Strict().DecodeString(text)
 	if err != nil || len(key) != ed25519.PublicKeySize {
-		return nil, errorf(CodeBadKey, "%q is no public key", truncateForError(text))
+		return nil, errorf(CodeBadKey, "%q is not a valid public key", truncateForError(text))
 	}
 	return key, nil
 }

@@ -118,13 +118,13 @@ func checkMessageChange(f Fact) error {
 	case f.Key == FactMade:
 		return checkValueOneOf(f, []string{""})
 	case !ok:
-		return errorf(CodeBadField, "%q names no messages: behind %q stand the numbers of up to %d, in ascending order and with commas between them", truncateForError(f.Key), FactMessage, MaxChanged)
+		return errorf(CodeBadField, "%q is not a valid message list: %q must be followed by up to %d comma-separated message numbers in ascending order", truncateForError(f.Key), FactMessage, MaxChanged)
 	case f.Value == "":
 		return nil
 	case len(seqs) > 1:
-		return errorf(CodeBadField, "several messages at once can only be deleted, not edited")
+		return errorf(CodeBadField, "only one message can be edited at a time")
 	case IsBlank(f.Value):
-		return errorf(CodeBadContent, "nothing of the new text can be seen: delete the message instead")
+		return errorf(CodeBadContent, "the new text has no visible characters: delete the message instead")
 	}
 	return CheckContent(f.Value)
 }

@@ -62,11 +62,11 @@ func ParsePhone(text string) (Phone, error) {
 	case text == "":
 		return Phone{}, nil
 	case err != nil, u.Scheme != "http" && u.Scheme != "https", u.Host == "", !topicPath.MatchString(u.EscapedPath()), strings.ContainsFunc(address, isForbidden):
-		return Phone{}, errorf(CodeBadField, "%q is no address of a topic; one is like https://ntfy.sh/TOPIC", truncateForError(redactURL(address)))
+		return Phone{}, errorf(CodeBadField, "%q is not a valid push topic URL; use the form https://ntfy.sh/TOPIC", truncateForError(redactURL(address)))
 	case len(address) > MaxDescription:
-		return Phone{}, errorf(CodeTooLong, "the address of the topic has %d bytes; %d are allowed", len(address), MaxDescription)
+		return Phone{}, errorf(CodeTooLong, "the push topic URL has %d bytes; %d are allowed", len(address), MaxDescription)
 	case more != "" && more != pushTextOption:
-		return Phone{}, errorf(CodeBadField, "behind the address of a topic stands %q or nothing; an access token goes into the address: https://:TOKEN@ntfy.sh/TOPIC", pushTextOption)
+		return Phone{}, errorf(CodeBadField, "only %q may follow the push topic URL; put an access token in the URL: https://:TOKEN@ntfy.sh/TOPIC", pushTextOption)
 	}
 	return Phone{URL: address, Text: more != ""}, nil
 }

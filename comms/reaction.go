@@ -66,9 +66,9 @@ func checkReaction(f Fact, r Reaction) error {
 	emoji, ok := ParseEmoji(r.Emoji)
 	switch {
 	case !ok:
-		return errorf(CodeBadContent, "%q is no emoji; answer the message to say it in words", truncateForError(r.Emoji))
+		return errorf(CodeBadContent, "%q is not an emoji; to respond with text, reply to the message", truncateForError(r.Emoji))
 	case emoji != r.Emoji:
-		return errorf(CodeBadField, "%q is written %q here, without skin tones and variation selectors", truncateForError(r.Emoji), emoji)
+		return errorf(CodeBadField, "%q must be written as %q, without skin tones and variation selectors", truncateForError(r.Emoji), emoji)
 	}
 	if r.Back && f.Value != "" {
 		return CheckUserName(f.Value)

@@ -116,7 +116,7 @@ func ParseMarks(text string) (Marks, error) {
 		room, text, _ := strings.Cut(word, ":")
 		mark, ok := parseMark(text)
 		if CheckRoomName(room) != nil || !ok {
-			return nil, errorf(CodeBadField, "%q does not say how far a room was read", truncateForError(word))
+			return nil, errorf(CodeBadField, "%q is not a valid read position", truncateForError(word))
 		}
 		m[room] = m[room].With(mark)
 	}

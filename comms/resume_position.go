@@ -26,7 +26,7 @@ func ParsePosition(text string) (*Position, error) {
 	seq, err := strconv.ParseInt(number, 0, 64)
 	switch {
 	case err == nil && seq < 0:
-		return nil, errors.New("leave it out for what is new alone")
+		return nil, errors.New("omit it to receive only new messages")
 	case err != nil && both:
 		return nil, errPosition
 	case err != nil:

@@ -156,21 +156,21 @@ func checkNumericValue(f Fact, limit uint64) error {
 	if n, err := strconv.ParseUint(f.Value, 10, 64); f.Value == "" || err == nil && n > 0 && n <= limit {
 		return nil
 	}
-	return errorf(CodeBadField, "%q is a number from 1 to %d, and not %q", truncateForError(f.Key), limit, truncateForError(f.Value))
+	return errorf(CodeBadField, "%q must be a number from 1 to %d, not %q", truncateForError(f.Key), limit, truncateForError(f.Value))
 }
 
 // checkPersonalFact validates an entry of a user's private state, which is stored in the user's PersonalRoom.
 func checkPersonalFact(f Fact) error {
 	if f.TellsRead() {
 		if len(f.Value) > MaxContent {
-			return errorf(CodeTooLong, "%d bytes say how far rooms were read; %d are allowed", len(f.Value), MaxContent)
+			return errorf(CodeTooLong, "the read positions have %d bytes; %d are allowed", len(f.Value), MaxContent)
 		}
 		_, err := ParseMarks(f.Value)
 		return err
 	}
 	if room, is := strings.CutPrefix(f.Key, FactUnread); is {
 		if _, ok := parseMark(f.Value); !ok && f.Value != "" {
-			return errorf(CodeBadField, "%q does not say how far a room was read", truncateForError(f.Value))
+			return errorf(CodeBadField, "%q is not a valid read position", truncateForError(f.Value))
 		}
 		return CheckRoomName(room)
 	}
@@ -179,7 +179,7 @@ func checkPersonalFact(f Fact) error {
 	}
 	if f.Key == FactVisit {
 		if len(f.Value) > MaxContent {
-			return errorf(CodeTooLong, "%d bytes are left behind; %d are allowed", len(f.Value), MaxContent)
+			return errorf(CodeTooLong, "the saved client state has %d bytes; %d are allowed", len(f.Value), MaxContent)
 		}
 		return nil
 	}
@@ -190,9 +190,9 @@ func checkPersonalFact(f Fact) error {
 	room, isRoom := strings.CutPrefix(f.Key, FactRoom)
 	switch {
 	case !isInvitation && !isRoom:
-		return errorf(CodeBadField, "%q is nothing that can be set for a room; %s, %q and %q are", truncateForError(f.Key), `"role.NAME"`, FactGuests, FactClosed)
+		return errorf(CodeBadField, "%q is not a room setting; valid settings include %s, %q and %q", truncateForError(f.Key), `"role.NAME"`, FactGuests, FactClosed)
 	case !IsPrivate(invited+room) || IsPersonal(invited+room):
-		return errorf(CodeBadRoom, "%q is no private room", truncateForError(invited+room))
+		return errorf(CodeBadRoom, "%q is not a private room", truncateForError(invited+room))
 	case isInvitation && f.Value != "":
 		return cmp.Or(CheckRoomName(invited), CheckUserName(f.Value))
 	case isInvitation:
@@ -217,7 +217,7 @@ func checkFactInRoom(room string, f Fact) error {
 		return errorf(CodeBadField, "%q cannot be set for #%s", truncateForError(f.Key), truncateForError(room))
 	}
 	if f.Key == FactPage && f.Value != PageNone && IsPrivate(room) {
-		return errorf(CodeBadField, "a private room has no web page, which everybody could read")
+		return errorf(CodeBadField, "a private room cannot be published on the web")
 	}
 	return nil
 }

@@ -98,7 +98,7 @@ func (k Keys) CheckSigner(s Signer) error {
 	return errStaleSecret
 }
 
-var errStaleSecret = errorf(CodeExpired, "the cluster has a new secret since; ask a router for a new ticket")
+var errStaleSecret = errorf(CodeExpired, "the cluster secret was rotated; request a new ticket from a router")
 
 // verifyMAC reports whether mac is a signature of text by any accepted secret.
 func (k Keys) verifyMAC(text, mac string) bool {

@@ -31,7 +31,7 @@ func isValidRoomName[T string | []byte](s T) bool {
 // CheckRoomName validates the name of a public or private room. It returns nil or a *Error with CodeBadRoom.
 func CheckRoomName(s string) error {
 	if !isValidRoomName(s) {
-		return errorf(CodeBadRoom, "%q is no room name; use 1 to %d of a-z, 0-9 and '-'", truncateForError(s), MaxRoomName)
+		return errorf(CodeBadRoom, "%q is not a valid room name; use 1 to %d of a-z, 0-9 and '-'", truncateForError(s), MaxRoomName)
 	}
 	return nil
 }
@@ -39,7 +39,7 @@ func CheckRoomName(s string) error {
 // CheckUserName validates a username. It returns nil or a *Error with CodeBadUser.
 func CheckUserName(s string) error {
 	if !isValidName(s, MaxUserName) {
-		return errorf(CodeBadUser, "%q is no user name; use 1 to %d of a-z, 0-9 and '-'", truncateForError(s), MaxUserName)
+		return errorf(CodeBadUser, "%q is not a valid username; use 1 to %d of a-z, 0-9 and '-'", truncateForError(s), MaxUserName)
 	}
 	return nil
 }
@@ -58,7 +58,7 @@ const OperatorUser = "operator"
 // accounts may use.
 func CheckNotReserved(s string) error {
 	if strings.ReplaceAll(s, "-", "") == NoticeUser {
-		return errorf(CodeBadUser, "under the name px this system speaks itself; choose another than %s", s)
+		return errorf(CodeBadUser, "the name px is reserved for system messages; choose a name other than %s", s)
 	}
 	return nil
 }
@@ -69,10 +69,10 @@ func CheckOwnName(s string) error {
 		return err
 	}
 	if s == accountsUser {
-		return errorf(CodeBadUser, "nobody can own the name %s; choose another", s)
+		return errorf(CodeBadUser, "the name %s cannot be registered; choose another", s)
 	}
 	if len(s) > MaxOwnName {
-		return errorf(CodeBadUser, "a name of one's own has at most %d letters; choose a shorter one", MaxOwnName)
+		return errorf(CodeBadUser, "an account name can have at most %d characters; choose a shorter one", MaxOwnName)
 	}
 	return CheckUserName(s)
 }
@@ -80,7 +80,7 @@ func CheckOwnName(s string) error {
 // CheckID validates a message ID, client ID or tag. It returns nil or a *Error with CodeBadID.
 func CheckID(s string) error {
 	if !isValidID(s) {
-		return errorf(CodeBadID, "%q is no id; use 1 to %d of A-Z, a-z, 0-9, '-', '_' and '.'", truncateForError(s), MaxClientID)
+		return errorf(CodeBadID, "%q is not a valid ID; use 1 to %d of A-Z, a-z, 0-9, '-', '_' and '.'", truncateForError(s), MaxClientID)
 	}
 	return nil
 }
@@ -133,10 +133,10 @@ func IsBlank[T string | []byte](s T) bool {
 // characters. It returns nil or a *Error with CodeBadContent, CodeTooLong or CodeNotUTF8.
 func CheckDescription(s string) error {
 	if len(s) > MaxDescription {
-		return errorf(CodeTooLong, "the description has %d bytes; %d are allowed", len(s), MaxDescription)
+		return errorf(CodeTooLong, "the topic has %d bytes; %d are allowed", len(s), MaxDescription)
 	}
 	if i := strings.IndexByte(s, '\n'); i >= 0 {
-		return errorf(CodeBadContent, "a topic, or description, is one line: take out the line break at byte %d", i)
+		return errorf(CodeBadContent, "a topic must be one line: remove the line break at byte %d", i)
 	}
 	return checkText(s, "")
 }
@@ -145,10 +145,10 @@ func CheckDescription(s string) error {
 // or a *Error with CodeBadContent, CodeTooLong or CodeNotUTF8.
 func CheckSearchText(s string) error {
 	if len(s) > MaxSearchText {
-		return errorf(CodeTooLong, "the text to search for has %d bytes; %d are allowed", len(s), MaxSearchText)
+		return errorf(CodeTooLong, "the search text has %d bytes; %d are allowed", len(s), MaxSearchText)
 	}
 	if IsBlank(s) {
-		return errorf(CodeBadContent, "there is nothing to search for: the text has no character that can be seen")
+		return errorf(CodeBadContent, "the search text has no visible characters")
 	}
 	return checkText(s, "\n\t")
 }
@@ -198,24 +198,24 @@ func CheckCommand(c Command) error {
 			return err
 		}
 		if c.Limit < 1 || c.Limit > MaxPage {
-			return errorf(CodeBadRange, "a history page has 1 to %d records, not %d", MaxPage, c.Limit)
+			return errorf(CodeBadRange, "a history page must have 1 to %d records, not %d", MaxPage, c.Limit)
 		}
 		if c.Before != 0 && c.From != 0 {
 			return errorf(CodeBadRange, "give \"before\" or \"from\", not both")
 		}
 	case SearchRoom:
 		if c.Limit < 1 || c.Limit > MaxPage {
-			return errorf(CodeBadRange, "a page of a search has 1 to %d records, not %d", MaxPage, c.Limit)
+			return errorf(CodeBadRange, "a page of search results must have 1 to %d records, not %d", MaxPage, c.Limit)
 		}
 		return cmp.Or(CheckRoomName(c.Room), checkOptionalID(c.Tag), CheckSearchText(c.Text))
 	case CreateRoom:
 		if RoomPeople(c.Room) != nil {
-			return errorf(CodeBadRoom, "%q cannot be created: it is there as soon as one of its people enters it", truncateForError(c.Room))
+			return errorf(CodeBadRoom, "%q cannot be created: it exists as soon as one of its participants joins", truncateForError(c.Room))
 		}
 		return cmp.Or(CheckRoomName(c.Room), CheckDescription(c.Description))
 	case ListRooms:
 		if c.Limit < 0 || c.Limit > MaxPage {
-			return errorf(CodeBadRange, "a list page has 1 to %d rooms, not %d", MaxPage, c.Limit)
+			return errorf(CodeBadRange, "a list page must have 1 to %d rooms, not %d", MaxPage, c.Limit)
 		}
 		for _, name := range [...]string{c.Prefix, c.After} {
 			if name != "" {
@@ -227,7 +227,7 @@ func CheckCommand(c Command) error {
 		return checkOptionalID(c.Tag)
 	case SetFact:
 		if c.Live && c.Key != FactRead {
-			return errorf(CodeBadField, "%q is not told without being stored", truncateForError(c.Key))
+			return errorf(CodeBadField, "%q cannot be sent as an ephemeral event", truncateForError(c.Key))
 		}
 		return cmp.Or(CheckRoomName(c.Room), checkFactInRoom(c.Room, Fact{c.Key, c.Value}), CheckDescription(c.Why), checkOptionalID(c.Tag))
 	case ChangeName:
@@ -237,23 +237,23 @@ func CheckCommand(c Command) error {
 			}
 		}
 		if hash, err := base64.RawURLEncoding.DecodeString(c.Code); err != nil || (c.Do == AddCode || c.Do == RecoverCode || c.Do == AdmitKey || c.Do == Invite) && len(hash) != sha256.Size {
-			return errorf(CodeBadField, "\"code\" is no hash of a device code")
+			return errorf(CodeBadField, "\"code\" is not the hash of a device code")
 		}
 		if !slices.Contains([]string{ClaimName, UnclaimName, UseName, AddKey, AddCode, RecoverCode, RemoveKey, KeepName, UnkeepName, BlockName, UnblockName, LeaveName, StayName, DeleteName, AppointName, DismissName, NoteAct, SetDoor, Invite, RevokeInvitation, AddHook, AddReader, SetPhone, AdmitKey, SetHostKey, ChangeSecret}, c.Do) {
-			return errorf(CodeBadField, "nothing that can be done to a name is called %q", truncateForError(c.Do))
+			return errorf(CodeBadField, "unknown account action %q", truncateForError(c.Do))
 		}
 		if duration, _ := time.ParseDuration(c.Value); c.Do == BlockName && c.Value != "" && duration <= 0 { // a parse error yields 0
-			return errorf(CodeBadField, "%q does not say for how long the name is blocked", truncateForError(c.Value))
+			return errorf(CodeBadField, "%q is not a valid block duration", truncateForError(c.Value))
 		}
 		if step, fingerprints, _ := strings.Cut(c.Value, " "); c.Do == ChangeSecret && (len(c.Code) != clusterNameLength || len(fingerprints) < fingerprintLength || len(fingerprints) > 2*fingerprintLength+1 || !slices.Contains([]string{SecretNew, SecretUse, SecretDrop}, step)) {
-			return errorf(CodeBadField, "a change of the secret has the cluster's name, the step %q, %q or %q, and the secrets' marks", SecretNew, SecretUse, SecretDrop)
+			return errorf(CodeBadField, "a secret rotation requires the cluster name, the step %q, %q or %q, and the secrets' fingerprints", SecretNew, SecretUse, SecretDrop)
 		}
 		if c.Do == RemoveKey && c.Device == "" {
-			return errorf(CodeBadField, "\"device\" does not say which one is removed")
+			return errorf(CodeBadField, "\"device\" must specify the device to remove")
 		}
 		if c.Do == AddHook || c.Do == AddReader {
 			if !IsHookKey(c.Code) {
-				return errorf(CodeBadField, "\"code\" is no HookKey of a secret")
+				return errorf(CodeBadField, "\"code\" is not the HookKey of a webhook secret")
 			}
 			if err := CheckRoomName(c.Value); err != nil {
 				return err
@@ -277,12 +277,12 @@ func CheckCommand(c Command) error {
 		return c.Focus.validate()
 	case ListActs:
 		if c.Limit < 1 || c.Limit > MaxPage {
-			return errorf(CodeBadRange, "a list has 1 to %d acts, not %d", MaxPage, c.Limit)
+			return errorf(CodeBadRange, "the limit must be 1 to %d audit entries, not %d", MaxPage, c.Limit)
 		}
 		return checkOptionalID(c.Tag)
 	case ListArrivals:
 		if c.Limit < 1 || c.Limit > MaxPage {
-			return errorf(CodeBadRange, "a list has 1 to %d names, not %d", MaxPage, c.Limit)
+			return errorf(CodeBadRange, "the limit must be 1 to %d accounts, not %d", MaxPage, c.Limit)
 		}
 		return checkOptionalID(c.Tag)
 	case Call:
@@ -296,7 +296,7 @@ func CheckCommand(c Command) error {
 		return cmp.Or(CheckOwnName(c.User), checkOptionalID(c.Tag))
 	case ListSaid:
 		if c.From.Partition < 0 || len(c.From.Room) > MaxContent || c.From.Seq > MaxSeq {
-			return errorf(CodeBadRange, "\"from\" is no place: say \"next\" of the page before")
+			return errorf(CodeBadRange, "\"from\" is not a valid cursor: pass \"next\" from the previous page")
 		}
 		return cmp.Or(CheckOwnName(c.User), checkOptionalID(c.Tag))
 	case ListKeys:
@@ -316,7 +316,7 @@ func checkOptionalDeviceName(name string) error {
 	if name == "" || isValidName(name, MaxDeviceName) {
 		return nil
 	}
-	return errorf(CodeBadField, "%q is no device's name; use 1 to %d of a-z, 0-9 and '-'", truncateForError(name), MaxDeviceName)
+	return errorf(CodeBadField, "%q is not a valid device name; use 1 to %d of a-z, 0-9 and '-'", truncateForError(name), MaxDeviceName)
 }
 
 func checkOptionalID(id string) error {

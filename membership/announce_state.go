@@ -79,7 +79,7 @@ func (a *announcer) shutdown(logger *slog.Logger) {
 	a.withMemberlist(func() {
 		a.closed = true
 		if err := a.list.Shutdown(); err != nil {
-			logger.Debug("gossip shutdown", "err", err)
+			logger.Debug("cannot shut down gossip", "err", err)
 		}
 	})
 }

@@ -77,7 +77,7 @@ func (c *Cluster) refreshDiscoveryFile() {
 		return
 	}
 	if err := c.writeDiscoveryFile(); err != nil {
-		c.warnings.warnOnce(err.Error(), "others that start with the data directory may not find this member", "err", err)
+		c.warnings.warnOnce(err.Error(), "cannot write the discovery file: nodes that share the data directory may not find this one", "err", err)
 	}
 }
 

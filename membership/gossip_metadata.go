@@ -44,7 +44,7 @@ func (m meta) encode() []byte {
 func parseMeta(b []byte) (meta, error) {
 	parts := strings.Split(string(b), "|")
 	if len(parts) != metaFields {
-		return meta{}, errors.New("metadata of another program or version")
+		return meta{}, errors.New("metadata from another program or version")
 	}
 	version, err := strconv.Atoi(parts[0])
 	if err != nil {
@@ -59,7 +59,7 @@ func parseMeta(b []byte) (meta, error) {
 		Name: parts[5], Boot: parts[6], Client: parts[7], checksStore: strings.HasPrefix(parts[0], "0"),
 	}}
 	if err := CheckName(m.Name); err != nil {
-		return meta{}, fmt.Errorf("member name %q: %w", m.Name, err)
+		return meta{}, fmt.Errorf("node name %q: %w", m.Name, err)
 	}
 	if len(m.Client) > MaxAddr {
 		return meta{}, fmt.Errorf("client address of %d bytes", len(m.Client))
@@ -79,11 +79,11 @@ func CheckName(name string) error {
 func (m meta) checkCompatible(other meta) error {
 	switch {
 	case m.version != other.version:
-		return fmt.Errorf("member %s speaks protocol version %d, %s speaks %d: run one version", other.Name, other.version, m.Name, m.version)
+		return fmt.Errorf("node %s uses protocol version %d, but %s uses %d: run the same version on both", other.Name, other.version, m.Name, m.version)
 	case m.constants != other.constants:
-		return fmt.Errorf("member %s has placement constants %x, %s has %x: they must be equal in a cluster", other.Name, other.constants, m.Name, m.constants)
+		return fmt.Errorf("node %s has placement constants %x, %s has %x: they must be equal in a cluster", other.Name, other.constants, m.Name, m.constants)
 	case m.logID != "" && other.logID != "" && m.logID != other.logID:
-		return fmt.Errorf("member %s uses room log %s, %s uses %s: members of a cluster share one log (--data, or --log nats://HOST on several machines). A copy of one is a cluster of its own: start it without --join", other.Name, other.logID, m.Name, m.logID)
+		return fmt.Errorf("node %s uses storage %s, but %s uses %s: all nodes must share the same storage (--data, or --store nats://HOST on several hosts). A copy is a separate cluster: start it without --join", other.Name, other.logID, m.Name, m.logID)
 	}
 	return nil
 }

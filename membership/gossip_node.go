@@ -53,7 +53,7 @@ type Cluster struct {
 // New opens the gossip sockets, so that Self returns the final addresses. It does not join other nodes yet.
 func New(opts Options) (*Cluster, error) {
 	if err := CheckName(opts.Name); err != nil {
-		return nil, fmt.Errorf("member name %q: %w", opts.Name, err)
+		return nil, fmt.Errorf("node name %q: %w", opts.Name, err)
 	}
 	if opts.Boot == "" {
 		opts.Boot = NewBoot()
@@ -81,7 +81,7 @@ func New(opts Options) (*Cluster, error) {
 		return nil, err
 	}
 	if ip := net.ParseIP(host); opts.Secret == nil && opts.Transport == nil && (ip == nil || !ip.IsLoopback()) {
-		return nil, fmt.Errorf("gossip on %s without a secret would let strangers in: give --secret-file or PX_SECRET", host)
+		return nil, fmt.Errorf("gossip on %s without a secret would let anyone join the cluster: set --secret-file or PX_SECRET", host)
 	}
 	advertise, err := opts.advertiseIP(host)
 	if err != nil {
@@ -138,7 +138,7 @@ func (c *Cluster) Run(ctx context.Context) error {
 		return err
 	}
 	if len(c.seeds) > 0 && tried > 0 && answered == 0 && work.Err() == nil {
-		c.logger.Warn("none of the members to join answers; trying on", "join", c.opts.Join)
+		c.logger.Warn("cannot join the cluster: no --join address responds; retrying", "join", c.opts.Join)
 	}
 	c.rebuildSnapshots()
 	close(c.ready)

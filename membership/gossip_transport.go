@@ -35,7 +35,7 @@ const streamTimeout = 2 * time.Second
 
 // errHungUp means that the other side closed the connection without sending anything. That is the only symptom of
 // joining a node that has a different secret or cluster name.
-var errHungUp = errors.New("it hangs up without a word")
+var errHungUp = errors.New("the peer closed the connection without responding")
 
 // joinTransport wraps memberlist's transport to observe and cancel join attempts. It is needed because memberlist's
 // Join takes no context, and returns errors only as text.

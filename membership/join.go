@@ -66,7 +66,7 @@ func parseSeed(addr string) (*seed, error) {
 	}
 	_, err = netip.ParseAddr(host)
 	if err != nil && (host == "" || strings.ContainsAny(host, ":/[] ")) { // a host with ':' must be an IP address
-		return nil, fmt.Errorf("use host:port, or a host alone ([::1]:%d, or ::1 alone)", defaultPort)
+		return nil, fmt.Errorf("use host:port or host (for IPv6, [::1]:%d or ::1)", defaultPort)
 	}
 	port, err := strconv.Atoi(text)
 	if err != nil || port < 1 || port > 65535 {
@@ -85,7 +85,7 @@ func (c *Cluster) resolveSeeds(ctx context.Context, sameFamilyAs net.IP) {
 		found, err := resolve(ctx, s.host, sameFamilyAs)
 		if err != nil {
 			if ctx.Err() == nil {
-				c.warnings.warnOnce("look up "+s.host, "no address for a member to join", "host", s.host, "err", err)
+				c.warnings.warnOnce("look up "+s.host, "cannot resolve a --join host", "host", s.host, "err", err)
 			}
 			return // the lookup failed, so keep the seed's previous addresses
 		}
@@ -106,7 +106,7 @@ func (c *Cluster) checkReachableFromSeeds(host string) error {
 	c.resolveSeeds(context.Background(), ip)
 	for _, s := range c.seeds {
 		if len(s.addrs) > 0 && !slices.ContainsFunc(s.addrs, isLoopback) {
-			return fmt.Errorf("gossip at %s cannot be reached from %s: give --gossip HOST:PORT", host, s.host)
+			return fmt.Errorf("gossip at %s cannot be reached from %s: set --gossip HOST:PORT", host, s.host)
 		}
 	}
 	return nil
@@ -173,7 +173,7 @@ func (c *Cluster) join(ctx context.Context, addr string) bool {
 		}
 		cause = why.Error()
 	}
-	c.warnings.warnOnce(addr+" "+cause, "a member answers and cannot be joined: is its secret, or its --cluster, another?", "addr", addr, "err", cause)
+	c.warnings.warnOnce(addr+" "+cause, "cannot join a node that responds: check that it has the same secret and --cluster name", "addr", addr, "err", cause)
 	return true
 }
 

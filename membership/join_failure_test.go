@@ -61,7 +61,7 @@ func TestRejectedJoinWarnsOnce(t *testing.T) {
 					t.Errorf("unexpected warnings at startup: %q", all)
 				}
 				time.Sleep(time.Minute)
-				if n, all := len(logged.warnings("cannot be joined")), logged.warnings(""); n != 1 || len(all) != 1 {
+				if n, all := len(logged.warnings("cannot join a node")), logged.warnings(""); n != 1 || len(all) != 1 {
 					t.Errorf("got warnings %q after a minute, want one", all)
 				}
 			})
@@ -146,7 +146,7 @@ func TestUnresponsiveSeedsDoNotBlockStartOrStop(t *testing.T) {
 			if took := time.Since(began); took > 100*time.Millisecond {
 				t.Errorf("stopped after %s", took)
 			}
-			if all := logged.warnings(""); len(all) != 1 || !strings.Contains(all[0], "none of the members") {
+			if all := logged.warnings(""); len(all) != 1 || !strings.Contains(all[0], "no --join address responds") {
 				t.Errorf("unexpected warnings: %q", all)
 			}
 		}

@@ -115,7 +115,7 @@ func (d delegate) NotifyMerge(nodes []*memberlist.Node) error {
 		if err := d.checkNodeCompatible(n); err != nil {
 			select {
 			case <-d.ready: // this node is already in a cluster, so only the other node is rejected
-				d.warnings.warnOnce(err.Error(), "kept apart from a member that does not fit", "err", err)
+				d.warnings.warnOnce(err.Error(), "rejected an incompatible node", "err", err)
 			default:
 				d.mu.Lock()
 				d.incompatible = err

@@ -330,7 +330,7 @@ func TestIncompatibilityErrorNamesBothSides(t *testing.T) {
 	}{
 		"fits":            {func(*meta) {}, nil},
 		"no log to name":  {func(m *meta) { m.logID = "" }, nil},
-		"other version":   {func(m *meta) { m.version = 2 }, []string{"s1", "s2", "version 2", "speaks 1"}},
+		"other version":   {func(m *meta) { m.version = 2 }, []string{"s1", "s2", "version 2", "uses 1"}},
 		"other constants": {func(m *meta) { m.constants = 0xbb }, []string{"s1", "s2", "aa", "bb", "constants"}},
 		"other log":       {func(m *meta) { m.logID = "log-b" }, []string{"s1", "s2", "log-a", "log-b"}},
 	} {

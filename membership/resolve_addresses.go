@@ -57,7 +57,7 @@ func resolve(ctx context.Context, host string, sameFamilyAs net.IP) ([]string, e
 	defer cancel()
 	found, err := net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 	if err != nil {
-		return nil, fmt.Errorf("%w (an IP address needs no looking up)", err)
+		return nil, fmt.Errorf("%w (use an IP address to avoid the DNS lookup)", err)
 	}
 	var alike, all []string
 	for _, ip := range found {
@@ -82,13 +82,13 @@ func (o Options) advertiseIP(host string) (string, error) {
 	}
 	if o.Advertise == "" {
 		if ip.IsUnspecified() && ip.To4() == nil {
-			return "", fmt.Errorf("gossip on %s: all addresses, of which others are told none: add --advertise HOST", o.Bind)
+			return "", fmt.Errorf("gossip on %s: cannot choose an address to advertise to other nodes: add --advertise HOST", o.Bind)
 		}
 		return "", nil // memberlist finds an IPv4 address
 	}
 	found, err := resolveOne(o.Advertise, ip)
 	if err != nil {
-		return "", fmt.Errorf("gossip for others at %s: %w", o.Advertise, err)
+		return "", fmt.Errorf("advertised gossip address %s: %w", o.Advertise, err)
 	}
 	return found, nil
 }

@@ -78,7 +78,7 @@ func LoadSecret(dir, file, env string) (secret Secret, created bool, err error) 
 		secret, err = ReadSecret(dir, "", "")
 		return secret, made, err
 	case errors.As(err, &noLink):
-		err = fmt.Errorf("%w (making one takes a file system with hard links: name another --data, or a secret of yours with --secret-file)", err)
+		err = fmt.Errorf("%w (creating a secret requires a file system with hard links: choose another --data, or provide a secret with --secret-file)", err)
 	}
 	return Secret{}, false, err
 }

@@ -56,7 +56,7 @@ func (c *Cluster) monitorShardLink(ctx context.Context, m Member) {
 			case <-ctx.Done():
 			}
 			if err := link.Close(); err != nil {
-				c.logger.Debug("close member connection", "err", err)
+				c.logger.Debug("cannot close a peer connection", "err", err)
 			}
 			continue // redial at once: the link may have broken only because of the network
 		case ctx.Err() != nil:
@@ -65,7 +65,7 @@ func (c *Cluster) monitorShardLink(ctx context.Context, m Member) {
 			c.setShardUnreachable(m.Boot, true)
 		case !reached:
 			if tries++; tries == maxInitialDials {
-				c.logger.Warn("a shard was never reached, others serve in its place: is its --advertise right, and its port open?", "shard", m.Name, "addr", m.Client, "err", err)
+				c.logger.Warn("cannot connect to a shard, so other shards serve its partitions: check its --advertise address and firewall", "shard", m.Name, "addr", m.Client, "err", err)
 				c.setShardUnreachable(m.Boot, true)
 			}
 		}
@@ -89,7 +89,7 @@ func (c *Cluster) setShardUnreachable(boot string, refused bool) {
 	c.mu.Unlock()
 	if changed {
 		if refused {
-			c.logger.Info("a shard's port refuses connections: taken for dead", "boot", boot)
+			c.logger.Info("a shard's port refuses connections: marking the shard as dead", "boot", boot)
 		}
 		signalChan(c.changed)
 	}

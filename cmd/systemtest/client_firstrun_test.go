@@ -114,7 +114,7 @@ func TestLineModeAsksForAndRemembersName(t *testing.T) {
 	w := term.client("first", 80, 24, "--plain", "--router", router)
 	w.seeText("Which name will you use?")
 	w.line("Not A Name")
-	w.seeText("is no user name")
+	w.seeText("is not a valid username")
 	w.line("una")
 	w.seeText("* you are in #general")
 	w.line("/whoami")

@@ -17,7 +17,7 @@ func TestLineModeRegistersTypedName(t *testing.T) {
 	w.line("lou")
 	w.seeText("lou is your name from now on")
 	w.seeText("* you are in #lines")
-	if out, code := pxInHome(t.TempDir(), send...); code != exitFailed || !strings.Contains(out, "the name lou belongs to somebody") {
+	if out, code := pxInHome(t.TempDir(), send...); code != exitFailed || !strings.Contains(out, "the name lou is registered to another user") {
 		t.Errorf("another user says it: %d, %s", code, out)
 	}
 	if out, code := pxInHome(strings.TrimPrefix(term.env[0], "XDG_STATE_HOME="), send...); code != 0 {

@@ -82,7 +82,7 @@ func TestRemovedDeviceLosesAccess(t *testing.T) {
 	if took := time.Since(began); took > 10*time.Second+10*lateness() {
 		t.Errorf("the laptop was disconnected after %s", took)
 	}
-	if out, code := people(laptop, "devices", "nora"); code != exitFailed || !strings.Contains(out, "belongs to somebody") {
+	if out, code := people(laptop, "devices", "nora"); code != exitFailed || !strings.Contains(out, "is registered to another user") {
 		t.Errorf("the laptop is still nora's: %s", out)
 	}
 

@@ -248,7 +248,7 @@ func TestPublishedRoomPages(t *testing.T) {
 	if status, _ := get(web); status != http.StatusNotFound {
 		t.Errorf("after that: %d", status)
 	}
-	if _, errs, code := px("room", "--router", c.router, "--data", c.dir, "desk~k3f9q2x7", "publish"); code == 0 || !strings.Contains(errs, "a private room has no web page") {
+	if _, errs, code := px("room", "--router", c.router, "--data", c.dir, "desk~k3f9q2x7", "publish"); code == 0 || !strings.Contains(errs, "a private room cannot be published") {
 		t.Errorf("a private room: %d, %s", code, errs)
 	}
 }

@@ -69,12 +69,12 @@ func TestPartialImportIsNotServed(t *testing.T) {
 			}
 			refuses := func(command string, more ...string) bool {
 				_, errs, code := px(on(command, more...)...)
-				return code == exitFailed && strings.Contains(errs, "px import --without-rest")
+				return code == exitFailed && strings.Contains(errs, "px import --keep-partial")
 			}
 			await(t, "refusal of an export beside the import", func() bool { return refuses("export", "-") })
 			killed.Process.Signal(syscall.SIGKILL)
 			killed.Wait()
-			if _, errs, code := px(on("import", cut)...); code != exitFailed || !strings.Contains(errs, "the file ends early") {
+			if _, errs, code := px(on("import", cut)...); code != exitFailed || !strings.Contains(errs, "the file is truncated") {
 				t.Errorf("the import of a part exited with %d: %s", code, errs)
 			}
 			for _, command := range [][]string{

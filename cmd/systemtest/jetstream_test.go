@@ -146,7 +146,7 @@ func TestUnusableNATSServerIsReported(t *testing.T) {
 	server := natstest.Start(t, natstest.Config{User: "ada", Password: "x"})
 	var starting sync.WaitGroup
 	for name, c := range map[string]struct{ log, want string }{
-		"no server":  {"nats://127.0.0.1:1", "room log at nats://127.0.0.1:1: no NATS server answers: is one running there, with JetStream?"},
+		"no server":  {"nats://127.0.0.1:1", "storage at nats://127.0.0.1:1: no NATS server responds: check that one is running with JetStream enabled"},
 		"no right":   {server.URL(), "uthorization"},
 		"no account": {"nats://ada:wrong@" + strings.TrimPrefix(server.URL(), "nats://"), "uthorization"},
 	} {

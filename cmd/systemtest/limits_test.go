@@ -146,7 +146,7 @@ func TestPerAddressLimits(t *testing.T) {
 	}
 	await(t, "px status with --shared-address", func() bool { // A shard that responds late is omitted.
 		out, _, code := px("status", "--router", addr)
-		return code == 0 && strings.Contains(out, "--shared-address")
+		return code == 0 && strings.Contains(out, "--limit-exempt")
 	})
 	var first net.Conn
 	for range 600 {

@@ -65,7 +65,7 @@ func TestDamagedPartitionDoesNotAffectOthers(t *testing.T) {
 		t.Errorf("it failed only after %s", took)
 	}
 	_, errs, code = px("export", "--data", dir, "--leave-out", fmt.Sprint(damaged), file)
-	if code != 0 || !strings.Contains(errs, fmt.Sprintf("px: partition %d is left out", damaged)) || !strings.Contains(errs, " 2 records") {
+	if code != 0 || !strings.Contains(errs, fmt.Sprintf("px: partition %d was skipped", damaged)) || !strings.Contains(errs, " 2 records") {
 		t.Errorf("an export without it exited with %d: %s", code, errs)
 	}
 }

@@ -59,7 +59,7 @@ func TestDirectMessagesAndPrivateRoomInScripts(t *testing.T) {
 	step("fay", exitFailed, "nobody has claimed the name zoe", "send", "--user", "fay", "--to", "zoe", "hello")
 	step("fay", exitUsage, "--to takes the name", "send", "--user", "fay", "--to", "fay", "hello")
 	step("fay", exitFailed, "px people claim guest", "send", "--user", "guest", "--to", "gil", "hello")
-	step("fay", exitUsage, `--invite: "Bob" is no user name`, "create", "--user", "fay", "--private", "--invite", "hob,Bob", "board")
+	step("fay", exitUsage, `--invite: "Bob" is not a valid username`, "create", "--user", "fay", "--private", "--invite", "hob,Bob", "board")
 	board := strings.TrimSpace(step("fay", 0, "board~", "create", "--user", "fay", "--private", "--invite", "gil,hob", "board"))
 	step("hob", 0, "", "send", "--user", "hob", "--room", board, "I am in")
 	step("hob", 0, "", "room", "--data", c.dir, board, "none", "hob") // as an operator

@@ -38,8 +38,8 @@ func TestRegistrationPolicyRestrictsNewUsers(t *testing.T) {
 	}
 	step(founder, 0, "", "people", "--router", router, "--user", "ada", "--for", "1h", "door", "invited")
 	step(founder, 0, "invited (names are new until they are 24h old), open again 20", people("door")...)
-	step(friend, exitFailed, "guests only read here for the next 60 minutes", send("eve")...)
-	step(friend, exitFailed, "new people need an invitation here", "people", "--router", router, "claim", "mia")
+	step(friend, exitFailed, "guests have read-only access for the next 60 minutes", send("eve")...)
+	step(friend, exitFailed, "registration requires an invitation", "people", "--router", router, "claim", "mia")
 	if _, err := eve.History(t.Context(), comms.History{Room: "general", From: 1, Limit: 1}); err != nil {
 		t.Errorf("a guest cannot read: %v", err)
 	}
@@ -48,8 +48,8 @@ func TestRegistrationPolicyRestrictsNewUsers(t *testing.T) {
 	step(friend, 0, "", send("mia")...)
 	step(founder, 0, "", send("ada")...)
 	step(founder, 0, "", people("door", "shut")...)
-	step(friend, exitFailed, "nobody new comes in here; an operator could change that", send("gus")...)
-	step(friend, exitFailed, "nobody new comes in here", "people", "--router", router, "claim", "tom")
+	step(friend, exitFailed, "registration is closed; ask an operator for access", send("gus")...)
+	step(friend, exitFailed, "registration is closed", "people", "--router", router, "claim", "tom")
 	step(founder, 0, "", people("door", "open")...)
 	step(friend, 0, "", send("gus")...)
 	step(founder, 0, "set the door to shut", "audit", "--router", router, "--data", dir)

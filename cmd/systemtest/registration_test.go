@@ -29,7 +29,7 @@ func TestEveryCommandWithRegistrationClosed(t *testing.T) {
 
 	// These commands start servers, generate load as guests, or connect to no router.
 	tested := map[string]bool{"up": true, "demo": true, "shard": true, "router": true, "ssh": true, "stress": true, "export": true, "import": true, "version": true, "manual": true}
-	const rejected = "nobody new comes in here"
+	const rejected = "registration is closed"
 	for _, c := range []struct {
 		on   *scripted
 		line string

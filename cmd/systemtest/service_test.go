@@ -52,7 +52,7 @@ func TestServersReloadCertificatesOnSIGHUP(t *testing.T) {
 	}
 	for i, member := range []string{"s1", "router-", "s1"} { // the node that each first ready line names
 		p := all[i]
-		awaitLog(t, p, `"read the TLS files again" member=`+member)
+		awaitLog(t, p, `"reloaded the TLS files" member=`+member)
 		if got := serial(p.addr("client")); got != 4 {
 			t.Errorf("%s: certificate %d", p.cmd.Args[1], got)
 		}
@@ -62,7 +62,7 @@ func TestServersReloadCertificatesOnSIGHUP(t *testing.T) {
 	}
 	for range 2 {
 		shard.signal(syscall.SIGHUP)
-		awaitLog(t, shard, "the TLS files cannot be used")
+		awaitLog(t, shard, "cannot reload the TLS files")
 	}
 	c.px("send", "--room", "go", "still", "here")
 	for _, p := range all {
@@ -135,7 +135,7 @@ func TestClosingTerminalStopsServer(t *testing.T) {
 		}
 		await(t, "px that goes on "+name, func() bool {
 			b, _ := os.ReadFile(out)
-			return strings.Contains(string(b), "no TLS files to read again")
+			return strings.Contains(string(b), "no TLS files to reload")
 		})
 		w.tmux("kill-session", "-t", "service")
 		await(t, "end "+name, func() bool { return hasExited(n) })

@@ -120,7 +120,7 @@ func TestOpenSSHScripts(t *testing.T) {
 		{"a reader", "", h.ssh("saskia", saskia), "tail sshd --no-follow", "saskia: again", "", 0},
 		{"a search", "", h.ssh("saskia", saskia), "search sshd guest", "from a guest", "px: 1 found", 0},
 		{"another's name", "", append([]string{"ssh", "-o", "BatchMode=yes"}, h.ssh("saskia", many[0])[1:]...), "send sshd", "", "Permission denied", 255},
-		{"what is no name", "", h.ssh("Sam.Smith", saskia), "send sshd", "", `px: "Sam.Smith" is no user name`, 1},
+		{"what is no name", "", h.ssh("Sam.Smith", saskia), "send sshd", "", `px: "Sam.Smith" is not a valid username`, 1},
 		{"a shell", "", h.ssh("saskia", saskia), "sh -c id", "", "px: this is a chat, without a shell or files", 1},
 		{"scp", "", h.ssh("saskia", saskia), "scp -t /tmp", "", "px: this is a chat, without a shell or files", 1},
 		{"sftp", "", append([]string{"ssh", "-s"}, h.ssh("saskia", saskia)[1:]...), "sftp", "", "px: this is a chat: it takes and gives no files", 1},

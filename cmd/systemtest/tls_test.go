@@ -206,8 +206,8 @@ func TestTLSMismatchesAreExplained(t *testing.T) {
 		code int
 		want string
 	}{
-		"plain send":          {[]string{"send", "--room", "go", "--router", c.router, "x"}, exitFailed, "the router speaks TLS: use --tls or --tls-ca"},
-		"plain stress":        {[]string{"stress", "small", "--router", c.router}, exitFailed, "the router speaks TLS: use --tls or --tls-ca"},
+		"plain send":          {[]string{"send", "--room", "go", "--router", c.router, "x"}, exitFailed, "the router requires TLS: use --tls or --tls-ca"},
+		"plain stress":        {[]string{"stress", "small", "--router", c.router}, exitFailed, "the router requires TLS: use --tls or --tls-ca"},
 		"plain, and a shard":  {[]string{"status", "--router", shard.addr("client")}, exitFailed, "the shard speaks TLS"},
 		"system's roots":      {[]string{"status", "--tls", "--router", c.router}, exitFailed, "signed by nobody trusted here"},
 		"wrong authority":     {[]string{"tail", "--room", "go", "--tls-ca", stranger.files.CA, "--router", c.router}, exitFailed, "signed by nobody trusted here"},
@@ -242,8 +242,8 @@ func TestPlaintextShardInTLSCluster(t *testing.T) {
 	secure := c.shard("s2")
 	awaitLog(t, secure, "does not speak TLS")
 	awaitLog(t, plain, "the shard speaks TLS")
-	awaitLog(t, secure, "others serve in its place")
-	awaitLog(t, router, "others serve in its place")
+	awaitLog(t, secure, "other shards serve its partitions")
+	awaitLog(t, router, "other shards serve its partitions")
 	ada := c.connect("ada")
 	for _, room := range []string{"general", "go", "web", "rust", "music", "tea", "books", "games"} { // That shard would own half of these.
 		if err := ada.Join(testContext(t), room, nil); err != nil {

@@ -33,7 +33,7 @@ func TestExportOfARunningClusterAndImport(t *testing.T) {
 	if b, err := os.ReadFile(file); code != 0 || err != nil || string(b) != out {
 		t.Errorf("to standard output: %d, %v, %d bytes, and %d in the file", code, err, len(out), len(b))
 	}
-	if _, errs, code := px("export", "--data", dir, file); code != exitFailed || !strings.Contains(errs, "there already") {
+	if _, errs, code := px("export", "--data", dir, file); code != exitFailed || !strings.Contains(errs, "already exists") {
 		t.Errorf("over a file: %d, %s", code, errs)
 	}
 	if _, errs, code := px("import", "--data", dir, file); code != exitFailed || !strings.Contains(errs, "in use by") {
@@ -74,7 +74,7 @@ func TestExportWithoutRoomsFails(t *testing.T) {
 		"no directory":           {[]string{"--data", typo}, typo + " holds no rooms"},
 		"a directory":            {[]string{"--data", dir}, dir + " holds no rooms"},
 		"a store without rooms":  {[]string{"--data", empty}, "no room was ever used here"},
-		"no cluster of the name": {[]string{"--log", server.URL(), "--cluster", "typo"}, `no room log of a cluster "typo"`},
+		"no cluster of the name": {[]string{"--log", server.URL(), "--cluster", "typo"}, `no storage found for cluster "typo"`},
 	} {
 		for _, to := range []string{file, "-"} {
 			out, errs, code := px(append(append([]string{"export"}, c.args...), to)...)

@@ -21,7 +21,7 @@ func TestSecondUpPointsToFirst(t *testing.T) {
 	args := []string{"up", "--no-client", "--shards", "1", "--data", dir, "--http", "127.0.0.1:0", "--listen"}
 	router := freeAddr(t)
 	first := start(t, append(args, router)...)
-	want := fmt.Sprintf("px: a px up runs on %s already (pid %d): px client --router %s joins it\n", dir, first.cmd.Process.Pid, router)
+	want := fmt.Sprintf("px: a px up is already running on %s (pid %d): connect with px client --router %s\n", dir, first.cmd.Process.Pid, router)
 	for name, listen := range map[string]string{"at the same address": router, "at another": "127.0.0.1:0"} {
 		if out, errs, code := px(append(args, listen)...); code != exitFailed || out != "" || errs != want {
 			t.Errorf("%s: %d, %s%s; want %s", name, code, out, errs, want)
@@ -58,9 +58,9 @@ func TestUpListensAndAdvertisesGivenAddress(t *testing.T) {
 	_, port, _ := net.SplitHostPort(freeAddr(t))
 	here, everywhere := host+":"+port, net.JoinHostPort("", port) // The second is the wildcard address.
 	for name, args := range map[string][]string{
-		"one address, health for all":        {"--listen", here, "--http", ":0"},
-		"all addresses":                      {"--listen", everywhere, "--advertise", host},
-		"an address and port, a gossip port": {"--listen", everywhere, "--advertise", here, "--gossip", freeAddr(t)},
+		"one address, health for all":           {"--listen", here, "--http", ":0"},
+		"cannot choose an address to advertise": {"--listen", everywhere, "--advertise", host},
+		"an address and port, a gossip port":    {"--listen", everywhere, "--advertise", here, "--gossip", freeAddr(t)},
 	} {
 		up := start(t, append([]string{"up", "--no-client", "--shards", "2", "--data", t.TempDir(), "--http", "127.0.0.1:0"}, args...)...)
 		if out, errs, code := px("send", "--router", here, "--room", "go", "hello"); code != 0 {

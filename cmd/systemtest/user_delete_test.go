@@ -93,7 +93,7 @@ func deleteAda(t *testing.T, router string, secret ...string) (key string) {
 	people("ada is deleted", append(secret, "delete", "ada")...)
 	people("ada is deleted", append(secret, "delete", "ada")...) // a retry, as after an interruption
 	await(t, "the end of ada's session", func() bool { return ada.Join(ctx, "tea", nil) != nil })
-	if _, err := client.Connect(ctx, client.Options{Routers: []string{router}, User: "ada", Key: own}); err == nil || !strings.Contains(err.Error(), "nobody gets it again") {
+	if _, err := client.Connect(ctx, client.Options{Routers: []string{router}, User: "ada", Key: own}); err == nil || !strings.Contains(err.Error(), "its name cannot be reused") {
 		t.Errorf("ada comes again: %v", err)
 	}
 	page, err := bob.History(ctx, comms.History{Room: "garden", From: answer.Seq, Limit: 1})

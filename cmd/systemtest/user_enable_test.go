@@ -80,7 +80,7 @@ func TestEnableAccountsWarnsOfSystemNames(t *testing.T) {
 	}
 	await(t, "refusal of px", func() bool {
 		_, errs, code := px("send", "--router", router, "--room", "go", "--user", "px", "again")
-		return code == exitFailed && strings.Contains(errs, "choose another than px")
+		return code == exitFailed && strings.Contains(errs, "choose a name other than px")
 	})
 	if out, errs, code := px("people", "--data", dir, "on"); code != 0 || strings.Contains(out, "has spoken") {
 		t.Errorf("a second time: %d, %q, %q", code, out, errs)

@@ -72,8 +72,8 @@ func TestImportKeepsAccountsAndRoles(t *testing.T) {
 		shard, router := startShard(t, data, "s1", log...), startRouterAt(flags...)
 
 		step("ada", 0, "", "people", "device", "ada")
-		step("ada", exitFailed, "something was said", "people", "unclaim", "ada")
-		step("eve", exitFailed, "belongs to somebody", "people", "claim", "ada")
+		step("ada", exitFailed, "it has messages or other activity", "people", "unclaim", "ada")
+		step("eve", exitFailed, "is registered to another user", "people", "claim", "ada")
 		step("eve", exitFailed, "deploy-bot", "people", "claim", "deploy-bot")
 		step("eve", 0, "", "send", "--user", "deploy-bot", "--room", "go", "deployed")
 		if out := step("eve", 0, "", "room", "plans"); !strings.Contains(out, "owners     ada") || !strings.Contains(out, "banned     eve") {

@@ -43,9 +43,9 @@ func TestRegisteredNameIsExclusive(t *testing.T) {
 		return []string{"send", "--router", router, "--user", user, "--room", "owned", "hi"}
 	}
 	step(willa, 0, "", send("willa")...)
-	step(eve, exitFailed, "belongs to somebody", send("willa")...)
+	step(eve, exitFailed, "is registered to another user", send("willa")...)
 	step(eve, exitFailed, "looks like willa", send("w-illa")...)
-	step(eve, exitFailed, "belongs to somebody", "people", "--router", router, "claim", "willa")
+	step(eve, exitFailed, "is registered to another user", "people", "--router", router, "claim", "willa")
 	operator := func(words ...string) []string {
 		return append([]string{"people", "--router", router, "--data", c.dir}, words...)
 	}
@@ -57,15 +57,15 @@ func TestRegisteredNameIsExclusive(t *testing.T) {
 	step(willa, exitFailed, "blocked", send("willa")...)
 	step(eve, 0, "", operator("unblock", "willa")...)
 	step(willa, 0, "", send("willa")...)
-	const reserved = "under the name px this system speaks itself"
+	const reserved = "the name px is reserved for system messages"
 	step(eve, exitFailed, reserved, send("px")...)
 	step(eve, exitFailed, reserved, send("p-x")...)
 	step(eve, exitUsage, reserved, operator("keep", "p-x")...)
 	step(eve, exitUsage, reserved, "people", "--router", router, "claim", "px-")
 	step(eve, 0, "", operator("keep", "deploy-bot")...)
 	step(eve, 0, "", send("deploy-bot")...)
-	step(eve, exitFailed, "kept for programs", "people", "--router", router, "claim", "deploy-bot")
-	step(eve, exitFailed, "choose another than 0perator", "people", "--router", router, "claim", "0perator")
+	step(eve, exitFailed, "reserved for bots", "people", "--router", router, "claim", "deploy-bot")
+	step(eve, exitFailed, "choose a name other than 0perator", "people", "--router", router, "claim", "0perator")
 	step(eve, 0, "willa 1 key", operator("list")...)
 	step(eve, 0, "deploy-bot kept for programs without a key", operator("list")...)
 }
@@ -112,7 +112,7 @@ func TestDeviceCodeWorksOnce(t *testing.T) {
 		}
 		wg.Wait()
 		for i := range outs {
-			if codes[i] == 0 && codes[1-i] == 0 || codes[i] != 0 && (codes[1-i] != 0 || !strings.Contains(outs[i], "this code is wrong, was used")) {
+			if codes[i] == 0 && codes[1-i] == 0 || codes[i] != 0 && (codes[1-i] != 0 || !strings.Contains(outs[i], "this code is wrong, already used")) {
 				t.Errorf("%d: %s, %d: %s", codes[0], outs[0], codes[1], outs[1])
 			}
 		}
@@ -125,7 +125,7 @@ func TestDeviceCodeWorksOnce(t *testing.T) {
 	if out, status := pxInHome(lost, "send", "--router", routers[1], "--user", "xena", "--room", "computers", "hi"); status != 0 {
 		t.Errorf("right after that: %s", out)
 	}
-	if out, status := people(t.TempDir(), 0, "device", "xena"); status != exitFailed || !strings.Contains(out, "belongs to somebody") {
+	if out, status := people(t.TempDir(), 0, "device", "xena"); status != exitFailed || !strings.Contains(out, "is registered to another user") {
 		t.Errorf("a stranger's code: %d, %s", status, out)
 	}
 }
@@ -194,7 +194,7 @@ func TestBlockingEndsRunningCommands(t *testing.T) {
 	if out, code := pxInHome(t.TempDir(), "people", "--router", router, "--data", c.dir, "block", "mallory"); code != 0 {
 		t.Fatal(out)
 	}
-	const why = "the name mallory is blocked; an operator could lift that"
+	const why = "the name mallory is blocked; ask an operator to unblock it"
 	for _, tc := range []struct {
 		p    *process
 		want string

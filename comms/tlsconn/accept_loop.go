@@ -37,7 +37,7 @@ func Serve(ctx context.Context, ln net.Listener, logger *slog.Logger, handle fun
 			return fmt.Errorf("accept: %w", err)
 		case err == nil:
 			if !since.IsZero() && time.Since(latest) >= recoveryPeriod {
-				logger.Info("connections are taken again", "away", latest.Sub(since).Round(time.Millisecond))
+				logger.Info("accepting connections again", "away", latest.Sub(since).Round(time.Millisecond))
 				since = time.Time{}
 			}
 			handle(nc)
@@ -47,7 +47,7 @@ func Serve(ctx context.Context, ln net.Listener, logger *slog.Logger, handle fun
 		if latest = time.Now(); since.IsZero() {
 			since, level = latest, slog.LevelWarn
 		}
-		logger.Log(ctx, level, "no connection can be taken; it is tried on", "err", err)
+		logger.Log(ctx, level, "cannot accept connections; retrying", "err", err)
 		select {
 		case <-ctx.Done():
 		case <-time.After(acceptRetryDelay):

@@ -79,9 +79,9 @@ func (f *reloader[T]) reloadIfChanged() {
 	}
 	switch err := f.reloadWithStamps(now); {
 	case err == nil:
-		f.logger.Info("took over new "+f.label, append([]any{"file", f.files[0]}, f.logAttrs(f.current.Load())...)...)
+		f.logger.Info("loaded new "+f.label, append([]any{"file", f.files[0]}, f.logAttrs(f.current.Load())...)...)
 	case before == nil || before.Error() != err.Error():
-		f.logger.Warn(f.label+": the new file cannot be used, what was read before stays", "err", err)
+		f.logger.Warn(f.label+": cannot load the new file; keeping the previous one", "err", err)
 	}
 }
 

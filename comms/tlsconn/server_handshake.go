@@ -57,7 +57,7 @@ func isPlaintext(w *capturingConn, err error) bool {
 // because closing a socket with unread data resets the connection, and the error could be lost.
 func rejectPlaintext(nc net.Conn, role string) {
 	nc.SetDeadline(time.Now().Add(time.Second))
-	e := comms.Error{Code: comms.CodeTLS, Message: "the " + role + " speaks TLS: use --tls or --tls-ca"}
+	e := comms.Error{Code: comms.CodeTLS, Message: "the " + role + " requires TLS: use --tls or --tls-ca"}
 	if _, err := nc.Write(comms.AppendEvent(nil, e)); err != nil {
 		return
 	}

@@ -171,7 +171,7 @@ func TestPlaintextClientReceivesError(t *testing.T) {
 			t.Fatal(err)
 		}
 		e, err := comms.NewClientConn(nc).ReadEvent()
-		if told, ok := e.(comms.Error); !ok || told.Code != comms.CodeTLS || !strings.Contains(told.Message, "the router speaks TLS: use --tls or --tls-ca") || !IsConfigError(&told) {
+		if told, ok := e.(comms.Error); !ok || told.Code != comms.CodeTLS || !strings.Contains(told.Message, "the router requires TLS: use --tls or --tls-ca") || !IsConfigError(&told) {
 			t.Errorf("got %+v, %v", e, err)
 		}
 		nc.Close()
@@ -187,7 +187,7 @@ func TestPlaintextReaderDetectsTLS(t *testing.T) {
 		ours, theirs := net.Pipe()
 		go io.WriteString(theirs, first)
 		_, err := comms.NewClientConn(ours).ReadEvent()
-		if !IsConfigError(err) || !strings.Contains(err.Error(), "speaks TLS") {
+		if !IsConfigError(err) || !strings.Contains(err.Error(), "use --tls or --tls-ca") {
 			t.Errorf("%s: %v", name, err)
 		}
 		ours.Close()

@@ -60,7 +60,7 @@ func TestAuthoritiesReloadFromFile(t *testing.T) {
 		t.Errorf("without the file: %v", err)
 	}
 	save(t, other.CA, mine)
-	if err := dial(); err != nil || !strings.Contains(log.String(), "took over new TLS authorities") {
+	if err := dial(); err != nil || !strings.Contains(log.String(), "loaded new TLS authorities") {
 		t.Errorf("with the file again: %v, %s", err, &log)
 	}
 }

@@ -92,7 +92,7 @@ func NewMonitor(log roomlog.Registry, p roomlog.Process, opts Options) *Monitor 
 	}
 	return &Monitor{
 		log: log, self: p, alive: opts.Alive, probesFailing: opts.ProbesFailing, logger: opts.Logger,
-		outage:            roomlog.NewOutage(opts.Logger, "cut off from the log: heartbeats fail; it is asked again", "back at the log: heartbeats go through again"),
+		outage:            roomlog.NewOutage(opts.Logger, "cannot write heartbeats to storage; retrying", "storage is reachable again: heartbeats resumed"),
 		suspendAwareClock: suspendAwareClock{origin: time.Now(), wall: opts.WallClock},
 		own:               selfEntry{writing: ctxsync.NewMutex()},
 		heartbeats:        observedHeartbeats{byBoot: map[string]heartbeatState{}},
@@ -105,7 +105,7 @@ func NewMonitor(log roomlog.Registry, p roomlog.Process, opts Options) *Monitor 
 // that, and then returns an error that identifies the other process. It waits up to storageStartTimeout for
 // unresponsive storage, whose servers may be starting at the same time.
 func (c *Monitor) Register(ctx context.Context) error {
-	waiting := roomlog.NewOutage(c.logger, "waiting for the room log", "")
+	waiting := roomlog.NewOutage(c.logger, "waiting for storage", "")
 	for deadline := time.Now().Add(storageStartTimeout); ; {
 		err := c.register(ctx)
 		if !errors.Is(err, roomlog.ErrNoAnswer) || time.Now().After(deadline) {
@@ -131,7 +131,7 @@ func (c *Monitor) register(ctx context.Context) error {
 			break
 		}
 		if checks > minNameChecks && time.Now().After(deadline) {
-			return fmt.Errorf("the name %q belongs to a living process (pid %d, %s): choose another --name, or stop it first", c.self.Name, holder.OS.PID, holder.Client)
+			return fmt.Errorf("the name %q is in use by a running node (pid %d, %s): choose another --name, or stop it first", c.self.Name, holder.OS.PID, holder.Client)
 		}
 		if err := ctxtime.Sleep(ctx, 50*time.Millisecond); err != nil {
 			return err
@@ -217,7 +217,7 @@ func (c *Monitor) waitForBeat(ctx context.Context, due time.Time) error {
 			return nil
 		}
 		if _, err := c.readRegistry(ctx); err != nil {
-			c.logger.Debug("read the roll", "err", err)
+			c.logger.Debug("cannot read the heartbeat registry", "err", err)
 		}
 		ctxsync.Signal(c.registryRead)
 	}

@@ -86,7 +86,7 @@ func TestRegisterWaitsForStorage(t *testing.T) {
 		registered := make(chan error, 1)
 		go func() { registered <- a.monitor.Register(t.Context()) }()
 		time.Sleep(30 * time.Second)
-		if lines := a.logged(slog.LevelWarn); len(lines) != 1 || !strings.Contains(lines[0], "waiting for the room log") {
+		if lines := a.logged(slog.LevelWarn); len(lines) != 1 || !strings.Contains(lines[0], "waiting for storage") {
 			t.Errorf("logged %q, want one warning about waiting for storage", lines)
 		}
 		a.log.CutOff(false)

@@ -21,7 +21,7 @@ func CheckNodeVersions(ctx context.Context, log Log, version int) error {
 	living, err := LiveNodes(ctx, log)
 	for _, e := range living {
 		if e.Version < version {
-			return fmt.Errorf("%s %s is of an earlier version: update it first, then repeat this", e.Role, e.Name)
+			return fmt.Errorf("%s %s runs an older version of px: upgrade it, then try again", e.Role, e.Name)
 		}
 	}
 	return err
@@ -40,7 +40,7 @@ func AllowCuts(ctx context.Context, log Log, room string) error {
 		return err
 	}
 	if version < VersionFacts {
-		return fmt.Errorf("%w: run px people on first: rooms lose no records in a store of the first release", ErrRefused)
+		return fmt.Errorf("%w: retention requires a newer storage format: run px user enable-accounts first", ErrRefused)
 	}
 	if err := CheckNodeVersions(ctx, log, VersionCuts); err != nil {
 		return fmt.Errorf("%w: %w", ErrRefused, err)

@@ -8,7 +8,7 @@ import "errors"
 const Importing = 1000
 
 // ErrImporting is returned when opening a log whose import has not finished.
-var ErrImporting = errors.New("an import into it has not ended, so that rooms may be missing: repeat the import, or go on without the rest by px import --without-rest")
+var ErrImporting = errors.New("an import is incomplete, so rooms may be missing: repeat the import, or keep the partial data with px import --keep-partial")
 
 // OpenVersion returns a stored version without the Importing marker. If the marker is present and the caller is not
 // importing, it returns ErrImporting.

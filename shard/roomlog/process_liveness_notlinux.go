@@ -9,5 +9,5 @@ func ProcessGone(OSProcess) (known, gone bool) { return false, false }
 
 // ProcessStat always fails on this system.
 func ProcessStat(int) (state byte, start uint64, err error) {
-	return 0, 0, errors.New("no process table to read on this system")
+	return 0, 0, errors.New("cannot read the process table on this system")
 }

@@ -88,7 +88,7 @@ func (n *accountCache) refresh(ctx context.Context) error {
 // watchAccounts keeps the accounts up to date until ctx is cancelled. It also follows secret rotations, which are
 // recorded with the accounts.
 func (m *node) watchAccounts(ctx context.Context) error {
-	outage := roomlog.NewOutage(m.logger, "the names cannot be read; the log is asked again", "the names are read again")
+	outage := roomlog.NewOutage(m.logger, "cannot read accounts from storage; retrying", "accounts are readable again")
 	for {
 		err := m.accounts.refresh(ctx)
 		if ctx.Err() == nil {
@@ -114,5 +114,5 @@ func (m *node) accountsFault(err error) []comms.Fault {
 	case !m.accounts.Loaded():
 		what = "nobody can use a name"
 	}
-	return []comms.Fault{{What: what + ", since the names cannot be read: " + err.Error(), Remedy: "mend the store; px goes on by itself then"}}
+	return []comms.Fault{{What: what + ", since the names cannot be read: " + err.Error(), Remedy: "fix the storage; px then recovers automatically"}}
 }

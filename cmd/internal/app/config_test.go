@@ -11,8 +11,8 @@ import (
 // command.
 func TestRoomsFileIsValidated(t *testing.T) {
 	for name, c := range map[string]struct{ file, want string }{
-		"a name":      {`[{"name":"A b"}]`, `"A b" is no room name`},
-		"two lines":   {`[{"name":"a","description":"one\ntwo"}]`, `room "a": a topic, or description, is one line`},
+		"a name":      {`[{"name":"A b"}]`, `"A b" is not a valid room name`},
+		"two lines":   {`[{"name":"a","description":"one\ntwo"}]`, `room "a": a topic must be one line`},
 		"an escape":   {`[{"name":"a","description":"\u001b[2J"}]`, "U+001B"},
 		"a long text": {`[{"name":"a","description":"` + strings.Repeat("x", 513) + `"}]`, "513 bytes"},
 	} {

@@ -28,7 +28,7 @@ func Drain(ctx context.Context, dial peer.Dial, addr, name string, secret []byte
 		return fmt.Errorf("shard %s: %w", name, err)
 	}
 	if err != nil {
-		return fmt.Errorf("shard %s does not answer at %s and may have died: others take over its rooms then, px status shows it", name, addr)
+		return fmt.Errorf("shard %s does not respond at %s and may have crashed, in which case its rooms fail over; check px status", name, addr)
 	}
 	defer conn.Close()
 	defer stop()
@@ -36,10 +36,10 @@ func Drain(ctx context.Context, dial peer.Dial, addr, name string, secret []byte
 	for {
 		e, err := conn.ReadEvent()
 		if errors.Is(err, os.ErrDeadlineExceeded) {
-			return fmt.Errorf("shard %s has said nothing for %s: the drain may go on, px status shows it", name, DrainIdleTimeout)
+			return fmt.Errorf("shard %s has reported no progress for %s; the drain may still be running: check px status", name, DrainIdleTimeout)
 		}
 		if err != nil {
-			return errors.Join(ctx.Err(), fmt.Errorf("shard %s ended before the drain did: %w", name, err))
+			return errors.Join(ctx.Err(), fmt.Errorf("shard %s disconnected before the drain finished: %w", name, err))
 		}
 		switch e := e.(type) {
 		case comms.Error:
@@ -65,7 +65,7 @@ func awaitLeft(ctx context.Context, conn *comms.Conn, last comms.DrainProgress, 
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case !late.Stop():
-		return fmt.Errorf("shard %s holds nothing, but has not ended within %s", last.Name, leaveTimeout)
+		return fmt.Errorf("shard %s is drained, but did not exit within %s", last.Name, leaveTimeout)
 	}
 	progress(last)
 	return nil

@@ -135,23 +135,23 @@ func (m *node) leave() {
 	defer cancel()
 	m.cluster.Leave()
 	if err := m.liveness.Deregister(ctx); err != nil {
-		m.logger.Warn("strike the entry off the roll", "err", err)
+		m.logger.Warn("cannot remove this node from the heartbeat registry", "err", err)
 	}
 }
 
 // Reload rereads the TLS certificate and the CA certificates.
 func (m *node) Reload() {
 	if m.tlsState.authorities == nil {
-		m.logger.Info("there are no TLS files to read again")
+		m.logger.Info("no TLS files to reload")
 	} else if err := m.tlsState.reload(); err != nil {
-		m.logger.Warn("the TLS files cannot be used, what was read before stays", "err", err)
+		m.logger.Warn("cannot reload the TLS files; keeping the previous ones", "err", err)
 	} else {
-		m.logger.Info("read the TLS files again")
+		m.logger.Info("reloaded the TLS files")
 	}
 }
 
 func (m *node) close() {
 	if err := m.peers.Close(); err != nil {
-		m.logger.Debug("close member connections", "err", err)
+		m.logger.Debug("cannot close peer connections", "err", err)
 	}
 }

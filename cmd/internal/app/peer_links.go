@@ -47,9 +47,9 @@ func configProblem(err error) (problem, advice string) {
 	var refused *comms.Error
 	switch {
 	case tlsconn.IsConfigError(err):
-		return err.Error(), "give all of them --tls-cert, --tls-key and --tls-ca"
+		return err.Error(), "start every node with --tls-cert, --tls-key and --tls-ca"
 	case errors.As(err, &refused) && refused.Code == comms.CodeExpired:
-		return refused.Code, "set the clocks of their machines" // Omit the clock difference, which varies between attempts.
+		return refused.Code, "synchronize the clocks of all hosts" // Omit the clock difference, which varies between attempts.
 	}
 	return "", ""
 }
@@ -64,6 +64,6 @@ func (l *linker) logConfigProblem(addr string, err error) {
 	}
 	l.mu.Unlock()
 	if problem != "" && problem != before {
-		l.logger.Error("members do not reach each other: "+advice, "err", err)
+		l.logger.Error("nodes cannot connect to each other: "+advice, "err", err)
 	}
 }

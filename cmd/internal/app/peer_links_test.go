@@ -42,7 +42,7 @@ func TestClockSkewIsLoggedOnce(t *testing.T) {
 				t.Fatal("linked with a ticket that has expired there")
 			}
 		}
-		if n := strings.Count(log.String(), "level=ERROR"); n != 1 || !strings.Contains(log.String(), "set the clocks") || !strings.Contains(log.String(), "13m0s behind") {
+		if n := strings.Count(log.String(), "level=ERROR"); n != 1 || !strings.Contains(log.String(), "synchronize the clocks") || !strings.Contains(log.String(), "13m0s behind") {
 			t.Errorf("got %d errors, want 1 about the clocks: %s", n, &log)
 		}
 	})

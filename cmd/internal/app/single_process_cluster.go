@@ -110,7 +110,7 @@ func (c Config) checkShardNames(entries []roomlog.Entry, n int) error {
 				join += " --router " + router.Client
 			}
 		}
-		return fmt.Errorf("a %s runs on %s already (pid %d): %s joins it", what, c.StoreLocation(), shard.OS.PID, join)
+		return fmt.Errorf("a %s is already running on %s (pid %d): connect with %s", what, c.StoreLocation(), shard.OS.PID, join)
 	}
 	return nil
 }

@@ -38,7 +38,7 @@ func TestRunningUpIsDetectedDespiteSlowLog(t *testing.T) {
 		{Process: roomlog.Process{Name: "s1", Role: string(membership.RoleShard), OS: other}},
 		{Process: roomlog.Process{Name: "router-1", Role: string(membership.RoleRouter), OS: other, Client: "10.0.0.7:8080"}},
 	}}
-	if err := (Config{Data: "/data"}).awaitShardNames(log, 1); err == nil || !strings.Contains(err.Error(), "a px up runs on /data already") {
+	if err := (Config{Data: "/data"}).awaitShardNames(log, 1); err == nil || !strings.Contains(err.Error(), "a px up is already running on /data") {
 		t.Errorf("got %v", err)
 	}
 }

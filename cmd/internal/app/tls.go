@@ -23,7 +23,7 @@ type TLS struct {
 // Check returns an error if only one of Cert and Key is set.
 func (t TLS) Check() error {
 	if (t.Cert == "") != (t.Key == "") {
-		return errors.New("a certificate and its key belong together: give --tls-cert and --tls-key")
+		return errors.New("TLS requires both a certificate and a key: set --tls-cert and --tls-key")
 	}
 	return nil
 }
@@ -64,7 +64,7 @@ func (c Config) loadTLS(role membership.Role, public string) (nodeTLS, error) {
 	case t == TLS{}:
 		return nodeTLS{dial: c.dial}, nil
 	case t.Cert == "" && role == membership.RoleShard:
-		return nodeTLS{}, errors.New("a shard that dials others with TLS must itself speak it: give --tls-cert and --tls-key too")
+		return nodeTLS{}, errors.New("a shard that connects to other nodes with TLS must also serve TLS: set --tls-cert and --tls-key")
 	}
 	var s nodeTLS
 	var err error
@@ -110,7 +110,7 @@ func (c Config) checkCertificate(s nodeTLS, role membership.Role, public string)
 		return err
 	}
 	if err := s.certificate.Check(trusted, append([]string{host}, c.publicHosts()...)...); err != nil {
-		return fmt.Errorf("others will not talk to this shard, which they reach at %s: %w", public, err)
+		return fmt.Errorf("other nodes would reject this shard's certificate at %s: %w", public, err)
 	}
 	return nil
 }
@@ -138,7 +138,7 @@ func (s nodeTLS) faults() (found []comms.Fault) {
 		return nil
 	}
 	if err := s.authorities.ReloadError(); err != nil {
-		found = append(found, comms.Fault{What: "the new authorities of TLS are not used: " + err.Error(), Remedy: "mend the file of --tls-ca"})
+		found = append(found, comms.Fault{What: "the new authorities of TLS are not used: " + err.Error(), Remedy: "fix the --tls-ca file"})
 	}
 	if s.certificate == nil {
 		return found
@@ -148,7 +148,7 @@ func (s nodeTLS) faults() (found []comms.Fault) {
 	case time.Now().After(ends):
 		expired := comms.Fault{
 			What:   fmt.Sprintf("the TLS certificate has expired, so clients and other members refuse it: it, or one of its chain, ended on %s", ends.UTC().Format(time.DateTime)),
-			Remedy: "put a new one in the place of --tls-cert and --tls-key", Since: ends.UnixMilli(),
+			Remedy: "replace the --tls-cert and --tls-key files with a renewed certificate", Since: ends.UnixMilli(),
 		}
 		if err != nil {
 			expired.What += ", and the new one cannot be used: " + err.Error()
@@ -157,7 +157,7 @@ func (s nodeTLS) faults() (found []comms.Fault) {
 	case err != nil:
 		found = append(found, comms.Fault{
 			What:   "the new TLS certificate is not used: " + err.Error(),
-			Remedy: fmt.Sprintf("mend the files of --tls-cert and --tls-key before %s, when the one in use ends; if they are as they should be, restart px", ends.UTC().Format(time.DateTime)),
+			Remedy: fmt.Sprintf("fix the --tls-cert and --tls-key files before the current certificate expires on %s; if they are correct, restart px", ends.UTC().Format(time.DateTime)),
 		})
 	case s.certificate.VerifyError() != nil:
 		found = append(found, comms.Fault{What: "clients may refuse the TLS certificate: " + s.certificate.VerifyError().Error()})

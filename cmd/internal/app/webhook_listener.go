@@ -24,7 +24,7 @@ func (c Config) listenWebhooks(addr string) (ln net.Listener, url string, err er
 	host, port, err := net.SplitHostPort(ln.Addr().String())
 	if err != nil {
 		ln.Close()
-		return nil, "", fmt.Errorf("--hooks %s: tools reach no router at %s: add --hooks-url URL", c.WebhookListen, ln.Addr())
+		return nil, "", fmt.Errorf("--webhook-listen %s: integrations cannot connect to %s: add --webhook-url URL", c.WebhookListen, ln.Addr())
 	}
 	if isUnspecified(host) {
 		if c.Public != "" {
@@ -42,18 +42,18 @@ func (c Config) listenWebhooks(addr string) (ln net.Listener, url string, err er
 // systemdListener returns the socket that systemd has opened for this process, as described in sd_listen_fds(3).
 // Connections queue there while px restarts.
 func systemdListener() (net.Listener, error) {
-	const remedy = "start px by a socket unit of systemd, or name an address"
+	const remedy = "start px from a systemd socket unit, or specify an address"
 	if pid, err := strconv.Atoi(os.Getenv("LISTEN_PID")); err != nil || pid != os.Getpid() {
-		return nil, fmt.Errorf("--hooks systemd: systemd has given this process no socket: %s", remedy)
+		return nil, fmt.Errorf("--webhook-listen systemd: systemd passed no socket to this process: %s", remedy)
 	}
 	if n := os.Getenv("LISTEN_FDS"); n != "1" {
-		return nil, fmt.Errorf("--hooks systemd: systemd has given this process %s sockets, and px takes one: leave one ListenStream in the socket unit", n)
+		return nil, fmt.Errorf("--webhook-listen systemd: systemd passed %s sockets, but px accepts only one: keep a single ListenStream in the socket unit", n)
 	}
-	f := os.NewFile(3, "socket of systemd")
+	f := os.NewFile(3, "systemd socket")
 	defer f.Close() // The listener has its own descriptor.
 	ln, err := net.FileListener(f)
 	if err != nil {
-		return nil, fmt.Errorf("--hooks systemd: %w: %s", err, remedy)
+		return nil, fmt.Errorf("--webhook-listen systemd: %w: %s", err, remedy)
 	}
 	return ln, nil
 }

@@ -168,4 +168,4 @@ func (l *Load) joinAllRooms(ctx context.Context, timeout time.Duration) error {
 }
 
 // killedLockHolder is what a shard logs when it kills a frozen process that holds a file lock.
-const killedLockHolder = "ending a process"
+const killedLockHolder = "killing a stopped process"

@@ -187,13 +187,13 @@ func parseEntry(name, value string) (e Entry) {
 func (e *Entry) rejectionError(name string) error {
 	switch {
 	case e.Deleted:
-		return &comms.Error{Code: comms.CodeNameBlocked, Message: "whoever had the name " + e.Name + " was deleted, and nobody gets it again; choose another"}
+		return &comms.Error{Code: comms.CodeNameBlocked, Message: "the account " + e.Name + " was deleted, and its name cannot be reused; choose another"}
 	case e.isBlocked():
-		return &comms.Error{Code: comms.CodeNameBlocked, Message: "the name " + name + " is blocked; an operator could lift that"}
+		return &comms.Error{Code: comms.CodeNameBlocked, Message: "the name " + name + " is blocked; ask an operator to unblock it"}
 	case e.Keyless && name == e.Name:
-		return &comms.Error{Code: comms.CodeNameTaken, Message: "the name " + name + " is kept for programs, and cannot be anybody's own"}
+		return &comms.Error{Code: comms.CodeNameTaken, Message: "the name " + name + " is reserved for bots and cannot be registered"}
 	case name != e.Name:
-		return &comms.Error{Code: comms.CodeNameTaken, Message: "the name " + name + " looks like " + e.Name + ", which belongs to somebody; choose another"}
+		return &comms.Error{Code: comms.CodeNameTaken, Message: "the name " + name + " looks like " + e.Name + ", which is already registered; choose another"}
 	}
-	return &comms.Error{Code: comms.CodeNameTaken, Message: "the name " + name + " belongs to somebody"}
+	return &comms.Error{Code: comms.CodeNameTaken, Message: "the name " + name + " is registered to another user"}
 }

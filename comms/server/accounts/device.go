@@ -54,7 +54,7 @@ func (e *Entry) changeDevices(c comms.ChangeName, now time.Time) error {
 	adds := c.Do == comms.AddKey || c.Do == comms.AdmitKey
 	switch {
 	case !e.Claimed:
-		return &comms.Error{Code: comms.CodeBadField, Message: "nobody has claimed the name " + c.User}
+		return &comms.Error{Code: comms.CodeBadField, Message: "no account is registered as " + c.User}
 	case e.isBlocked() && c.Key != "" && !adds:
 		// A blocked user may not change the account. Adding a device is the exception, because it needs a code that an
 		// operator issued after the block.
@@ -62,12 +62,12 @@ func (e *Entry) changeDevices(c comms.ChangeName, now time.Time) error {
 	case c.Do == comms.AdmitKey && known:
 		// The account already has the key, but this must not succeed as a retry. AdmitKey does not prove possession of
 		// the private key, so anyone who knows the public key could log in without a code.
-		return &comms.Error{Code: comms.CodeBadCode, Message: "this key logs in as " + c.User + " by now: come again with it"}
+		return &comms.Error{Code: comms.CodeBadCode, Message: "this key already belongs to " + c.User + ": log in again with it"}
 	case c.Do == comms.AddKey && known: // A retry after a lost response.
 	case adds && c.Code != "" && (c.Code != e.codeHash || now.After(e.codeExpires)):
-		return &comms.Error{Code: comms.CodeBadCode, Message: "this code is wrong, was used, or is older than 10 minutes; have another one shown"}
+		return &comms.Error{Code: comms.CodeBadCode, Message: "this code is wrong, already used, or older than 10 minutes; generate a new one"}
 	case adds && len(e.Devices) >= maxDevices:
-		return &comms.Error{Code: comms.CodeTooMany, Message: "the name " + c.User + " has 16 devices, and no more fit; remove one first"}
+		return &comms.Error{Code: comms.CodeTooMany, Message: "the name " + c.User + " has reached the limit of 16 devices; remove one first"}
 	case adds:
 		e.addDevice(c.Key, c.Device, now)
 		if c.Code != "" {

@@ -62,7 +62,7 @@ func (d *Directory) Loaded() bool {
 }
 
 // ErrNotLoaded is the retryable error for requests made before the directory is loaded.
-var ErrNotLoaded = &comms.Error{Code: comms.CodeNotReady, Message: "it is not known yet to whom names belong; px status may say why", Retry: 1000}
+var ErrNotLoaded = &comms.Error{Code: comms.CodeNotReady, Message: "accounts are not loaded yet; check px status", Retry: 1000}
 
 // Enabled reports whether accounts are enabled. They are disabled while storage has the format of the first release,
 // and the cluster then accepts everything that release did: the later limits and reserved names apply only after
@@ -178,7 +178,7 @@ func (d *Directory) CheckLogin(name, key string) error {
 	defer d.mu.RUnlock()
 	authenticated, err := d.checkLocked(name, key)
 	if err == nil && !authenticated && key != "" && d.byFoldedName[Fold(name)].Claimed {
-		err = &comms.Error{Code: comms.CodeNameTaken, Message: "this device was taken off the name " + name}
+		err = &comms.Error{Code: comms.CodeNameTaken, Message: "this device was removed from the account " + name}
 	}
 	return err
 }

@@ -76,9 +76,9 @@ func (d *Directory) checkInvitation(code string, now time.Time) error {
 	case i.revoked, known && d.suspensionReason(i, now) != "":
 		return &comms.Error{Code: comms.CodeBadCode, Message: "this invitation was revoked or suspended; ask for another one"}
 	case !known || !d.isInvitationLive(i, now):
-		return &comms.Error{Code: comms.CodeBadCode, Message: "nobody has this name, and the code is no invitation that is good: one is good for a week. Check both"}
+		return &comms.Error{Code: comms.CodeBadCode, Message: "no account has this name, and the code is not a valid invitation (invitations expire after a week); check the name and the code"}
 	case d.countInvitationUses(code) >= i.maxUses:
-		return &comms.Error{Code: comms.CodeBadCode, Message: "this invitation was used; ask for another one"}
+		return &comms.Error{Code: comms.CodeBadCode, Message: "this invitation has already been used; ask for another one"}
 	}
 	return nil
 }
@@ -136,16 +136,16 @@ func (d *Directory) invite(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 	asOperator := c.Key == "" || d.isOperator(c.User, c.Key)
 	switch _, known := d.invitations[c.Code]; {
 	case c.Places < 1 || c.Places > MaxInvitationUses:
-		return fact, &comms.Error{Code: comms.CodeBadRange, Message: fmt.Sprintf("an invitation is for 1 to %d people", MaxInvitationUses)}
+		return fact, &comms.Error{Code: comms.CodeBadRange, Message: fmt.Sprintf("an invitation must allow 1 to %d uses", MaxInvitationUses)}
 	case known: // A retry after a lost response.
 		return fact, nil
 	case asOperator:
 	case e.deviceIndex(c.Key) < 0 || e.Name != c.User || e.isBlocked():
 		return fact, e.rejectionError(c.User)
 	case e.age(now) < invitationLifetime:
-		return fact, notAllowed("your name is less than a week old, and cannot invite others yet; ask an operator")
+		return fact, notAllowed("your account is less than a week old and cannot invite others yet; ask an operator")
 	case d.invitationQuotaUsed(c.User, now)+c.Places > invitationQuota:
-		return fact, &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("you can invite %d people a week; ask an operator for more", invitationQuota)}
+		return fact, &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("you can invite %d users per week; ask an operator for more", invitationQuota)}
 	}
 	return comms.Fact{Key: invitationPrefix + c.Code, Value: invitation{author: c.User, maxUses: c.Places, expires: now.Add(invitationLifetime)}.String()}, nil
 }

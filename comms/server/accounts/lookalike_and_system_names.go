@@ -16,7 +16,7 @@ var lookalikeReplacer = strings.NewReplacer("0", "o", "1", "l", "i", "l", "-", "
 // lookalikes. Neither guests nor accounts may use them, so that messages under those names can be trusted.
 func CheckNotReserved(name string) error {
 	if Fold(name) == Fold(comms.OperatorUser) {
-		return &comms.Error{Code: comms.CodeBadUser, Message: "under the name " + comms.OperatorUser + " rooms tell what the cluster's operators have done; choose another than " + name}
+		return &comms.Error{Code: comms.CodeBadUser, Message: "the name " + comms.OperatorUser + " is reserved for operator actions; choose a name other than " + name}
 	}
 	return comms.CheckNotReserved(name)
 }

@@ -8,10 +8,10 @@ import (
 )
 
 // ErrNotOperator rejects a request that requires the operator role.
-var ErrNotOperator = &comms.Error{Code: comms.CodeNotAllowed, Message: "only operators may do that; px people appoint makes somebody one"}
+var ErrNotOperator = &comms.Error{Code: comms.CodeNotAllowed, Message: "only operators may do that; px operator add grants the role"}
 
 // ErrNeedsSecret rejects a request that requires the cluster secret, not just the operator role.
-var ErrNeedsSecret = &comms.Error{Code: comms.CodeNotAllowed, Message: "that takes the cluster's secret"}
+var ErrNeedsSecret = &comms.Error{Code: comms.CodeNotAllowed, Message: "this action requires the cluster secret"}
 
 // IsOperator reports whether the user who logged in with this name and key has the operator role.
 func (d *Directory) IsOperator(name, key string) bool {

@@ -83,7 +83,7 @@ func ParsePolicy(text string) (policy Policy, ok bool) {
 func changePolicy(value string, now time.Time) (fact comms.Fact, err error) {
 	policy, ok := ParsePolicy(value)
 	if !ok {
-		return fact, &comms.Error{Code: comms.CodeBadField, Message: "no door is like that; px people --help says how one can be"}
+		return fact, &comms.Error{Code: comms.CodeBadField, Message: "invalid registration policy; see px registration --help"}
 	}
 	if policy.For != 0 {
 		policy.Until, policy.For = now.Add(policy.For), 0
@@ -102,7 +102,7 @@ func (policy Policy) effectiveAt(now time.Time) Policy {
 // reopenHint returns the end of a rejection message, which says when the policy expires or who can change it.
 func (policy Policy) reopenHint(now time.Time) string {
 	if policy.Until.IsZero() {
-		return "; an operator could change that"
+		return "; ask an operator for access"
 	}
 	return " for the next " + comms.InWords(policy.Until.Sub(now))
 }
@@ -134,17 +134,17 @@ func (d *Directory) CheckPolicy(name, key string) error {
 	age := e.age(now)
 	switch {
 	case key == "" && !e.Keyless:
-		hint := "; /claim gives you a name, if you have an invitation"
+		hint := "; if you have an invitation, register with /claim"
 		if policy.State == PolicyKnown {
-			hint = "; /claim gives you a name, which speaks once it is " + comms.InWords(policy.MinAge) + " old"
+			hint = "; register with /claim, then post once your account is " + comms.InWords(policy.MinAge) + " old"
 		}
-		return notAllowed("guests only read here" + policy.reopenHint(now) + hint)
+		return notAllowed("guests have read-only access" + policy.reopenHint(now) + hint)
 	case key == "" || e.Operator || age >= policy.MinAge || e.InvitedBy != "" && policy.State == PolicyInvited:
 		return nil
 	case policy.State == PolicyKnown:
-		return notAllowed("your name is new: you can speak here in " + comms.InWords(policy.MinAge-age))
+		return notAllowed("your account is new: you can post in " + comms.InWords(policy.MinAge-age))
 	}
-	return notAllowed("your name is new, and only reads here" + policy.reopenHint(now))
+	return notAllowed("new accounts have read-only access" + policy.reopenHint(now))
 }
 
 // age returns the time since registration. An account without a registration time counts as very old.
@@ -165,7 +165,7 @@ func notAllowed(why string) error { return &comms.Error{Code: comms.CodeNotAllow
 
 // errRegistrationClosed returns the error for a user without an account under PolicyClosed.
 func errRegistrationClosed(now time.Time, policy Policy) error {
-	return &comms.Error{Code: comms.CodeNameTaken, Message: "nobody new comes in here" + policy.reopenHint(now)}
+	return &comms.Error{Code: comms.CodeNameTaken, Message: "registration is closed" + policy.reopenHint(now)}
 }
 
 // checkRegistration returns nil if the policy allows registering a new account. The code is the hash of an invitation
@@ -178,7 +178,7 @@ func (d *Directory) checkRegistration(name, code string, now time.Time) error {
 	case code != "":
 		return d.checkInvitation(code, now)
 	case policy.State == PolicyInvited:
-		return &comms.Error{Code: comms.CodeNameTaken, Message: "the name " + name + " is free, but new people need an invitation here: ask somebody who is in for a code"}
+		return &comms.Error{Code: comms.CodeNameTaken, Message: "the name " + name + " is available, but registration requires an invitation: ask an existing user for a code"}
 	}
 	return nil
 }

@@ -25,7 +25,7 @@ func (d *Directory) InUse(name string) bool {
 func (e *Entry) makePermanent(key string) error {
 	switch {
 	case !e.Claimed && key != "":
-		return &comms.Error{Code: comms.CodeNotAllowed, Message: "the name " + e.Name + " was given back, and is not yours any more"}
+		return &comms.Error{Code: comms.CodeNotAllowed, Message: "the name " + e.Name + " was unregistered and no longer belongs to you"}
 	case key != "" && e.deviceIndex(key) < 0 && !e.hasWebhook(key):
 		return e.rejectionError(e.Name)
 	}
@@ -43,14 +43,14 @@ func (e *Entry) unregister(key string, now time.Time) error {
 	case e.isBlocked() || e.deviceIndex(key) < 0:
 		return e.rejectionError(e.Name)
 	case !e.provisional:
-		why = "something was said or done under it, or it has a role, a private room or an invitation"
+		why = "it has messages or other activity, a role, a private room or an invitation"
 	case len(e.Devices) > 1:
-		why = "another computer has it, too"
+		why = "it has more than one device"
 	case now.Sub(time.UnixMilli(cmp.Or(e.Since, e.Devices[0].Added))) > unregisterWindow:
-		why = "it was claimed more than an hour ago"
+		why = "it was registered more than an hour ago"
 	default:
 		*e = Entry{Name: e.Name, Keyless: e.Keyless}
 		return nil
 	}
-	return &comms.Error{Code: comms.CodeNotAllowed, Message: "the name " + e.Name + " stays yours: " + why}
+	return &comms.Error{Code: comms.CodeNotAllowed, Message: "the name " + e.Name + " cannot be unregistered: " + why}
 }

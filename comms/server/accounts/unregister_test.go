@@ -20,17 +20,17 @@ func TestUnregisterConditions(t *testing.T) {
 		"a mistyped name":                 {nil, time.Minute, "A", ""},
 		"after an hour":                   {nil, time.Hour, "A", ""},
 		"later":                           {nil, time.Hour + time.Millisecond, "A", "more than an hour ago"},
-		"once she has said something":     {[]comms.ChangeName{do(comms.UseName, "A")}, 0, "A", "something was said"},
-		"once somebody has given a role":  {[]comms.ChangeName{do(comms.UseName, "")}, 0, "A", "something was said"},
-		"once she is an operator":         {[]comms.ChangeName{do(comms.AppointName, ""), do(comms.DismissName, "")}, 0, "A", "something was said"},
-		"with another computer":           {[]comms.ChangeName{do(comms.AddKey, "B")}, 0, "A", "another computer"},
+		"once she has said something":     {[]comms.ChangeName{do(comms.UseName, "A")}, 0, "A", "it has messages"},
+		"once somebody has given a role":  {[]comms.ChangeName{do(comms.UseName, "")}, 0, "A", "it has messages"},
+		"once she is an operator":         {[]comms.ChangeName{do(comms.AppointName, ""), do(comms.DismissName, "")}, 0, "A", "it has messages"},
+		"with another computer":           {[]comms.ChangeName{do(comms.AddKey, "B")}, 0, "A", "more than one device"},
 		"once that one is removed":        {[]comms.ChangeName{do(comms.AddKey, "B"), {User: "ada", Do: comms.RemoveKey, Device: defaultDeviceName("B")}}, 0, "A", ""},
 		"with a code for another one":     {[]comms.ChangeName{{User: "ada", Do: comms.AddCode, Code: "c", Key: "A"}}, 0, "A", ""},
 		"a second time":                   {[]comms.ChangeName{do(comms.UnclaimName, "A")}, 0, "A", ""},
-		"by somebody else":                {nil, 0, "B", "belongs to somebody"},
-		"by nobody":                       {nil, 0, "", "belongs to somebody"},
+		"by somebody else":                {nil, 0, "B", "is registered to another user"},
+		"by nobody":                       {nil, 0, "", "is registered to another user"},
 		"while it is blocked":             {[]comms.ChangeName{do(comms.BlockName, "")}, 0, "A", "is blocked"},
-		"when another one has it by then": {[]comms.ChangeName{do(comms.UnclaimName, "A"), do(comms.ClaimName, "C")}, 0, "A", "belongs to somebody"},
+		"when another one has it by then": {[]comms.ChangeName{do(comms.UnclaimName, "A"), do(comms.ClaimName, "C")}, 0, "A", "is registered to another user"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := New()
@@ -50,7 +50,7 @@ func TestUnregisterConditions(t *testing.T) {
 			if err != nil || d.Claimed("ada") || len(d.All()) != 0 {
 				t.Fatalf("the name was not released: %v, %+v", err, d.All())
 			}
-			if err := applyChanges(t, d, do(comms.UseName, "A")); err == nil || !strings.Contains(err.Error(), "was given back") {
+			if err := applyChanges(t, d, do(comms.UseName, "A")); err == nil || !strings.Contains(err.Error(), "was unregistered") {
 				t.Errorf("the former owner posts under the name: %v", err)
 			}
 			if err := applyChanges(t, d, comms.ChangeName{User: "a-da", Do: comms.ClaimName, Key: "B"}); err != nil || !d.Claimed("a-da") || d.InUse("a-da") {

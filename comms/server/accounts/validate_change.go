@@ -46,7 +46,7 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 	case (c.Do == comms.ClaimName || c.Do == comms.KeepName || addsWebhook) && CheckNotReserved(c.User) != nil:
 		return fact, CheckNotReserved(c.User)
 	case (c.Do == comms.ClaimName || addsWebhook) && free && isGuestName(c.User):
-		return fact, &comms.Error{Code: comms.CodeNameTaken, Message: "names like " + c.User + " are given to guests, and cannot be anybody's own"}
+		return fact, &comms.Error{Code: comms.CodeNameTaken, Message: "names like " + c.User + " are reserved for guests and cannot be registered"}
 	case c.Do == comms.ClaimName && !free && (e.isBlocked() || e.deviceIndex(c.Key) < 0):
 		return fact, e.rejectionError(c.User)
 	case addsWebhook:
@@ -56,7 +56,7 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 	case c.Do == comms.LeaveName, c.Do == comms.StayName:
 		err = e.requestDeletion(c, now)
 	case c.Do == comms.DeleteName && !e.Claimed:
-		err = &comms.Error{Code: comms.CodeBadField, Message: "nobody has claimed the name " + c.User}
+		err = &comms.Error{Code: comms.CodeBadField, Message: "no account is registered as " + c.User}
 	case c.Do == comms.DeleteName:
 		e.delete(d.isInvitationLive(d.invitations[e.invitationHash], now))
 	case c.Do == comms.UseName:
@@ -80,13 +80,13 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 	case c.Do == comms.UnblockName:
 		e.Blocked, e.BlockedUntil = false, 0
 	case c.Do == comms.KeepName && e.Claimed && !e.Keyless:
-		return fact, &comms.Error{Code: comms.CodeNameTaken, Message: "the name " + c.User + " belongs to somebody, whose programs need a key of it"}
+		return fact, &comms.Error{Code: comms.CodeNameTaken, Message: "the name " + c.User + " is registered, so bots that use it need one of its device keys"}
 	case c.Do == comms.KeepName:
 		e.Keyless = true
 	case c.Do == comms.UnkeepName:
 		e.Keyless = false
 	case c.Do == comms.AppointName && len(e.Devices) == 0:
-		return fact, &comms.Error{Code: comms.CodeBadField, Message: "the name " + c.User + " is nobody's own: an operator needs a name with a key"}
+		return fact, &comms.Error{Code: comms.CodeBadField, Message: "the name " + c.User + " is not registered: an operator needs an account"}
 	case c.Do == comms.AppointName:
 		e.Operator, e.provisional = true, false
 	case c.Do == comms.DismissName:

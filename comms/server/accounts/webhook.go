@@ -92,9 +92,9 @@ func (e *Entry) addWebhook(c comms.ChangeName, now time.Time) error {
 	case e.isBlocked(), c.Key != "" && e.deviceIndex(c.Key) < 0:
 		return e.rejectionError(c.User)
 	case e.Keyless:
-		return &comms.Error{Code: comms.CodeNameTaken, Message: "the name " + c.User + " is kept for programs without a key, and hooks need one that is their own: px people unkeep " + c.User}
+		return &comms.Error{Code: comms.CodeNameTaken, Message: "the name " + c.User + " is reserved for bots without a key, so it cannot have webhooks; release it with px user unreserve " + c.User}
 	case len(e.Webhooks) >= maxWebhooks:
-		return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("the name %s has %d hooks, and no more fit; remove one first", c.User, maxWebhooks)}
+		return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("the name %s has reached the limit of %d webhooks; revoke one first", c.User, maxWebhooks)}
 	case !e.Claimed:
 		// Register the name, but leave the registration time e.Since at 0, so that the posting restrictions for new
 		// accounts do not apply.

@@ -129,10 +129,10 @@ func readPage(ctx context.Context, src Source, after, upTo uint64) (events []byt
 		err = errNoRecord
 	}
 	if err != nil {
-		return nil, 0, fmt.Errorf("catch up from the log behind %d: %w", after, err)
+		return nil, 0, fmt.Errorf("catch up from storage after record %d: %w", after, err)
 	}
 	return events, last, nil
 }
 
 // errNoRecord means that a Source returned no record although the ring has published some.
-var errNoRecord = errors.New("no record there")
+var errNoRecord = errors.New("record not found")

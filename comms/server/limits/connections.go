@@ -172,8 +172,8 @@ func (p *ConnLimiter) FullForLogins() bool { return p.open.Load() > p.currentLim
 func (p *ConnLimiter) Reject(l *PreLogin, logger *slog.Logger) comms.Error {
 	l.rejected.Add(1)
 	if p.logged.CompareAndSwap(false, true) {
-		logger.Warn("new clients are refused, as the process may open too few files: raise the limit (LimitNOFILE in systemd, ulimit -n in a shell)",
+		logger.Warn("rejecting new clients because the open file limit is too low: raise the limit (LimitNOFILE in systemd, ulimit -n in a shell)",
 			"limit", p.descriptors, "clients", p.currentLimits().clients)
 	}
-	return comms.Error{Code: comms.CodeTooMany, Message: "the server has no place for another connection; try again later", Retry: retryDelay.Milliseconds()}
+	return comms.Error{Code: comms.CodeTooMany, Message: "the server has reached its connection limit; try again later", Retry: retryDelay.Milliseconds()}
 }

@@ -131,10 +131,10 @@ func (a *addressLimiter) admitConnection(addr netip.Addr, now time.Time, limited
 	case !limited:
 	case from.open >= maxConnections:
 		a.reportRejection(addr, "connections")
-		return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("there are %d connections from your address, and no more are taken", maxConnections), Retry: retryDelay.Milliseconds()}
+		return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("your address has reached the limit of %d connections", maxConnections), Retry: retryDelay.Milliseconds()}
 	case !from.connected.Take(&connectRate, now.UnixNano()):
 		a.reportRejection(addr, "new connections")
-		return &comms.Error{Code: comms.CodeTooMany, Message: "there are too many new connections from your address; try again later", Retry: retryDelay.Milliseconds()}
+		return &comms.Error{Code: comms.CodeTooMany, Message: "too many new connections from your address; try again later", Retry: retryDelay.Milliseconds()}
 	}
 	from.open++
 	return nil
@@ -150,7 +150,7 @@ func (a *addressLimiter) takeQuota(addr netip.Addr, what Quota, now time.Time) e
 	}
 	a.reportRejection(addr, what.String())
 	return &comms.Error{
-		Code: comms.CodeTooMany, Message: fmt.Sprintf("there were %d %s from your address within an hour; try again in a minute", quotaRate.Burst, what),
+		Code: comms.CodeTooMany, Message: fmt.Sprintf("your address has reached the limit of %d %s per hour; try again in a minute", quotaRate.Burst, what),
 		Retry: made.Wait(&quotaRate, now.UnixNano()).Milliseconds() + 1,
 	}
 }
@@ -192,9 +192,9 @@ func (a *addressLimiter) reportRejection(addr netip.Addr, refused string) {
 	}
 	a.lastReport = now
 	what := refused + " from " + addr.String() + " are refused, since there were too many"
-	const remedy = "if many people share the address, as behind a proxy, name it with --shared-address"
+	const remedy = "if many users share the address, such as a proxy's, exempt it with --limit-exempt"
 	// Logs are persistent and must not contain users' addresses, so only the in-memory fault names the address.
-	a.logger.Warn(refused + " from one address are refused, since there were too many; px status shows the address for a minute; " + remedy)
+	a.logger.Warn(refused + " from one address are rejected by the rate limit; px status shows the address for a minute; " + remedy)
 	a.faults.Set(probeAddresses, comms.Fault{What: what, Remedy: remedy})
 	if a.clearFault == nil {
 		a.clearFault = time.AfterFunc(faultDuration, func() { a.faults.Set(probeAddresses) })

@@ -64,13 +64,13 @@ func TestConnectionsAreLimitedPerAddress(t *testing.T) {
 				t.Fatalf("connection %d: %s", i, why)
 			}
 		}
-		if why := connect(eve); !strings.Contains(why, "connections from your address") {
+		if why := connect(eve); !strings.Contains(why, "your address has reached the limit") {
 			t.Errorf("one more: %q", why)
 		}
 		if why := connect(ada); why != "" {
 			t.Errorf("ada: %s", why)
 		}
-		if faults := faults.Faults(); len(faults) != 1 || !strings.Contains(faults[0].What, eve.String()) || strings.Count(log.String(), "--shared-address") != 1 {
+		if faults := faults.Faults(); len(faults) != 1 || !strings.Contains(faults[0].What, eve.String()) || strings.Count(log.String(), "--limit-exempt") != 1 {
 			t.Errorf("operators see %+v and the log\n%s", faults, &log)
 		}
 		p.Free(remoteAddr(eve.String()))

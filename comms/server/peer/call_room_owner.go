@@ -18,7 +18,7 @@ const (
 )
 
 // errOwnerUnavailable is the retryable error returned after ownerTimeout.
-var errOwnerUnavailable = &comms.Error{Code: comms.CodeNotReady, Message: "nobody decides about names just now; try again", Retry: 1000}
+var errOwnerUnavailable = &comms.Error{Code: comms.CodeNotReady, Message: "the account service is temporarily unavailable; try again", Retry: 1000}
 
 // ChangeName sends an account change to the shard that owns the accounts room. The owner function returns that
 // shard's likely address. The error is a *comms.Error.

@@ -44,15 +44,15 @@ func (l *Log) CheckWritable(ctx context.Context) error {
 	}
 	switch denied := explainDenial(ctx, nil); {
 	case denied != nil:
-		return fmt.Errorf("room log: %w", denied)
+		return fmt.Errorf("storage: %w", denied)
 	case err != nil:
-		l.logger.Warn("whether the room log can be written to is not known yet", "err", err)
+		l.logger.Warn("cannot verify yet that storage is writable", "err", err)
 		return nil
 	}
 	purge := fmt.Appendf(nil, `{"filter":%q,"seq":1,"keep":1}`, topicSubject(p, "probe")) // an empty request would purge all messages
 	l.nc.RequestWithContext(ctx, l.purgeSubject(p.stream), purge)                         //nolint:errcheck // a permission error cancels ctx
 	if denied := explainDenial(ctx, nil); denied != nil {
-		l.logger.Warn("messages that rooms remove will stay in the servers' files", "err", denied)
+		l.logger.Warn("cannot purge streams: expired messages will remain on the NATS servers", "err", denied)
 	}
 	return nil
 }

@@ -51,7 +51,7 @@ type Options struct {
 func (o *Options) applyDefaults() ([]string, error) {
 	urls, err := serverURLs(o.URL)
 	if err != nil {
-		return nil, fmt.Errorf("--log %q: %w", o.URL, err)
+		return nil, fmt.Errorf("--store %q: %w", o.URL, err)
 	}
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
@@ -60,10 +60,10 @@ func (o *Options) applyDefaults() ([]string, error) {
 		o.Opening = context.Background()
 	}
 	if !validToken(o.Cluster) {
-		return nil, fmt.Errorf("cluster name %q cannot name a NATS stream: use letters, digits, '-' and '_'", o.Cluster)
+		return nil, fmt.Errorf("cluster name %q is not valid in a NATS stream name: use letters, digits, '-' and '_'", o.Cluster)
 	}
 	if o.Partitions < 1 {
-		return nil, errors.New("a room log needs partitions")
+		return nil, errors.New("storage requires at least one partition")
 	}
 	if o.Sync, err = roomlog.ParseSync(o.Sync); err != nil {
 		return nil, fmt.Errorf("--sync %q: %w", o.Sync, err)
@@ -179,9 +179,9 @@ func connect(urls []string, o Options, onDisconnect func(), onPermissionError fu
 		}),
 		nats.ReconnectHandler(func(c *nats.Conn) {
 			lastError = ""
-			o.Logger.Info("connected to a NATS server again", "addr", Redacted(c.ConnectedUrl()))
+			o.Logger.Info("reconnected to NATS", "addr", Redacted(c.ConnectedUrl()))
 			if err := checkConnectedVersion(c); err != nil { // the server may have been replaced
-				o.Logger.Error("rooms of killed shards may not come back", "err", err)
+				o.Logger.Error("NATS server check failed: failover may not work", "err", err)
 			}
 		}),
 		nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) {
@@ -196,7 +196,7 @@ func connect(urls []string, o Options, onDisconnect func(), onPermissionError fu
 		// Do not log a deliberate Close.
 		nats.NoCallbacksAfterClientClose(),
 		nats.ClosedHandler(func(c *nats.Conn) {
-			o.Logger.Error("the connection to NATS was ended for good; start this process again", "err", c.LastError())
+			o.Logger.Error("the NATS connection was closed permanently; restart this process", "err", c.LastError())
 		}),
 	)
 	// When hosts boot together, the servers may be busy or start later than px.
@@ -214,9 +214,9 @@ func connect(urls []string, o Options, onDisconnect func(), onPermissionError fu
 				return nil, err
 			}
 		case absent:
-			return nil, fmt.Errorf("room log at %s: no NATS server answers: is one running there, with JetStream?", Redacted(o.URL))
+			return nil, fmt.Errorf("storage at %s: no NATS server responds: check that one is running with JetStream enabled", Redacted(o.URL))
 		default:
-			return nil, fmt.Errorf("room log at %s: %w%s", Redacted(o.URL), err, o.adviceOnConnect(err))
+			return nil, fmt.Errorf("storage at %s: %w%s", Redacted(o.URL), err, o.adviceOnConnect(err))
 		}
 	}
 }
@@ -235,7 +235,7 @@ func (o Options) adviceOnConnect(err error) string {
 	case !o.TLSFirst && (errors.Is(err, io.EOF) || isTimeout(err)):
 		return " (if the servers have handshake_first, add --nats-tls-first)"
 	case o.TLSFirst && errors.As(err, &noTLS):
-		return " (the server greets before TLS: leave out --nats-tls-first)"
+		return " (the server does not use handshake_first: omit --nats-tls-first)"
 	}
 	return ""
 }

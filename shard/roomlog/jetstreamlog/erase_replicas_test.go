@@ -27,9 +27,9 @@ func TestCheckReplicas(t *testing.T) {
 		"one server alone":              {1, nil, ""},
 		"all three":                     {3, []replica{here, here}, ""},
 		"one stores something":          {3, []replica{here, {Name: "n3", Lag: 3}}, ""},
-		"one is away":                   {3, []replica{here, {Name: "n3", Offline: true}}, "server n3 is away"},
-		"one is silent":                 {3, []replica{here, {Name: "n3", Active: time.Minute, Lag: 500}}, "server n3 is away"},
-		"one has come back":             {3, []replica{here, {Name: "n3", Lag: 500}}, "server n3 is away, or has just come back"},
+		"one is away":                   {3, []replica{here, {Name: "n3", Offline: true}}, "server n3 is offline"},
+		"one is silent":                 {3, []replica{here, {Name: "n3", Active: time.Minute, Lag: 500}}, "server n3 is offline"},
+		"one has come back":             {3, []replica{here, {Name: "n3", Lag: 500}}, "server n3 is offline or has just restarted"},
 		"one was removed for good":      {3, []replica{here}, "there are 2 of 3"},
 		"one more than before, for now": {3, []replica{here, here, here}, ""},
 	} {

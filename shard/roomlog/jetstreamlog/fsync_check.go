@@ -18,11 +18,11 @@ const monitorTimeout = 3 * time.Second
 // setting. A minority of servers may be unreachable, so that a shard can restart while they are down.
 func checkServersSyncAlways(opts Options) error {
 	if opts.Sync != roomlog.SyncFull {
-		opts.Logger.Info("JetStream syncs to the disk every 2 minutes unless the servers say sync_interval: always; a power cut of most of them at once can lose the last of what was acknowledged (--sync full demands it)")
+		opts.Logger.Info("JetStream syncs to disk every 2 minutes unless the servers set sync_interval: always (--sync full requires this); if a majority loses power at once, recently acknowledged messages can be lost")
 		return nil
 	}
 	if len(opts.Monitor) == 0 {
-		return errors.New("--sync full: set sync_interval: always in each NATS server's jetstream block, and name their monitoring addresses with --nats-monitor http://HOST:8222 so that px can see it")
+		return errors.New("--sync full: set sync_interval: always in each NATS server's jetstream block, and pass their monitoring addresses with --nats-monitor http://HOST:8222 so that px can verify it")
 	}
 	client := http.Client{Timeout: monitorTimeout}
 	defer client.CloseIdleConnections()
@@ -53,14 +53,14 @@ func checkServersSyncAlways(opts Options) error {
 			return fmt.Errorf("--sync full: NATS server %s at %s does not sync every write: set sync_interval: always in its jetstream block", varz.Name, base)
 		}
 		if size := varz.JetStream.Meta.Size; len(opts.Monitor) < size {
-			return fmt.Errorf("--sync full: there are %d NATS servers, and --nats-monitor names %d: give it once for each", size, len(opts.Monitor))
+			return fmt.Errorf("--sync full: there are %d NATS servers, but --nats-monitor lists %d: repeat the flag for each server", size, len(opts.Monitor))
 		}
 	}
 	if 2*len(lost) >= len(opts.Monitor) {
 		return fmt.Errorf("--nats-monitor: %w", errors.Join(lost...))
 	}
 	for _, err := range lost {
-		opts.Logger.Warn("--sync full: a NATS server does not tell whether it syncs every write; most do", "err", err)
+		opts.Logger.Warn("--sync full: cannot verify that one NATS server syncs every write; the majority does", "err", err)
 	}
 	return nil
 }

@@ -25,7 +25,7 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 	defer done()
 	if !l.nc.IsConnected() {
 		return roomlog.Health{Stuck: true, Faults: []comms.Fault{{
-			What: "there is no connection to any of the NATS servers, which have the rooms", Remedy: "start them, or mend the network; px connects again by itself",
+			What: "there is no connection to any of the NATS servers, which have the rooms", Remedy: "start the NATS servers or fix the network; px reconnects automatically",
 		}}}
 	}
 	streams := []string{registryStream(l.cluster)}
@@ -66,19 +66,19 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 	for _, server := range slices.Compact(away) {
 		h.Faults = append(h.Faults, comms.Fault{
 			What:   fmt.Sprintf("NATS server %s does not answer, so rooms lack a copy, deleted text stays in the files, and the loss of one more server may stop all writing", server),
-			Remedy: fmt.Sprintf("start it again; if it is gone for good, add another, then have NATS forget it (nats server cluster peer-remove %s)", server),
+			Remedy: fmt.Sprintf("restart the server; if it is permanently lost, add a replacement, then remove the old one (nats server cluster peer-remove %s)", server),
 		})
 	}
 	if len(silent) > 0 {
 		h.Faults = append(h.Faults, comms.Fault{
 			What:   fmt.Sprintf("streams without a leader, or whose leader has no majority: %s", strings.Join(silent, ", ")),
-			Remedy: "start the NATS servers that are away, and look at the network between them: more than half must run",
+			Remedy: "start the stopped NATS servers and check the network between them: a majority must be running",
 		})
 	}
 	if len(full) > 0 {
 		h.Faults = append(h.Faults, comms.Fault{
 			What:   fmt.Sprintf("streams at their limit, which take no messages: %s", strings.Join(full, ", ")),
-			Remedy: "give each more (nats stream edit STREAM --max-bytes SIZE)",
+			Remedy: "raise each stream's limit (nats stream edit STREAM --max-bytes SIZE)",
 		})
 	}
 	return h

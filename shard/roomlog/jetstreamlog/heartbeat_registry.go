@@ -23,7 +23,7 @@ import (
 // entrySubject returns the subject of a node's registry entry.
 func (l *Log) entrySubject(boot string) (string, error) {
 	if !validToken(boot) {
-		return "", fmt.Errorf("%w: %q cannot be a boot id", roomlog.ErrRefused, boot)
+		return "", fmt.Errorf("%w: %q is not a valid boot ID", roomlog.ErrRefused, boot)
 	}
 	return registryStream(l.cluster) + "." + boot, nil
 }
@@ -96,7 +96,7 @@ func (l *Log) tryBeat(ctx context.Context, boot string, wants []int) ([]roomlog.
 	}
 	i := slices.IndexFunc(entries, func(e registryEntry) bool { return e.Boot == boot })
 	if i < 0 {
-		return nil, fmt.Errorf("%w: no entry of %s on the roll", roomlog.ErrNameTaken, boot)
+		return nil, fmt.Errorf("%w: %s is not in the heartbeat registry", roomlog.ErrNameTaken, boot)
 	}
 	own := entries[i]
 	for _, e := range entries {
@@ -132,7 +132,7 @@ func (l *Log) Deregister(ctx context.Context, boot string) error {
 			return nil
 		}
 		if ctx.Err() != nil || ctxtime.Sleep(ctx, 20*time.Millisecond) != nil {
-			return fmt.Errorf("strike %s off the roll: %w", boot, unreachableError(registryStream(l.cluster), err))
+			return fmt.Errorf("remove %s from the heartbeat registry: %w", boot, unreachableError(registryStream(l.cluster), err))
 		}
 	}
 }

@@ -83,10 +83,10 @@ func (i *streamInfo) checkReplicas(maxLag uint64) error {
 		}
 	}
 	if len(missing) > 0 {
-		return fmt.Errorf("%w: text is erased only while all copies can be reached, and NATS server %s is away, or has just come back", roomlog.ErrRefused, strings.Join(missing, ", "))
+		return fmt.Errorf("%w: erasing text requires all replicas, but NATS server %s is offline or has just restarted", roomlog.ErrRefused, strings.Join(missing, ", "))
 	}
 	if has := 1 + len(i.Cluster.Replicas); has < i.Config.Replicas {
-		return fmt.Errorf("%w: text is erased only while all copies can be reached, and there are %d of %d", roomlog.ErrRefused, has, i.Config.Replicas)
+		return fmt.Errorf("%w: erasing text requires all replicas, but only %d of %d exist", roomlog.ErrRefused, has, i.Config.Replicas)
 	}
 	return nil
 }

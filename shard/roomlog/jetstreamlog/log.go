@@ -109,7 +109,7 @@ func Open(opts Options) (*Log, error) {
 		err = cmp.Or(opts.Opening.Err(), explainDenial(opening, err))
 		l.calls.cancel()
 		nc.Close()
-		return nil, fmt.Errorf("room log at %s: %w", Redacted(opts.URL), err)
+		return nil, fmt.Errorf("storage at %s: %w", Redacted(opts.URL), err)
 	}
 	return l, nil
 }

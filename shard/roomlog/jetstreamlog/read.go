@@ -153,7 +153,7 @@ func (l *Log) lowerMinReadSeq(ctx context.Context, p *partitionState, seen uint6
 		return seen
 	}
 	if p.minReadSeq.CompareAndSwap(seen, info.State.LastSeq) {
-		l.logger.Warn("a stream has lost its end, which was acknowledged", "stream", p.stream, "ends", info.State.LastSeq, "ended", seen)
+		l.logger.Warn("data loss: acknowledged records are missing from the end of a stream", "stream", p.stream, "ends", info.State.LastSeq, "ended", seen)
 	}
 	return info.State.LastSeq
 }

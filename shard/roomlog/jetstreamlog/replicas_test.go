@@ -27,7 +27,7 @@ func TestOpenThroughOneServerKeepsReplicaCount(t *testing.T) {
 	retryIfStalled(openTimeout, func() {
 		_, err = Open(Options{URL: servers[0].URL(), Cluster: "px", Partitions: 3, Replicas: 1})
 	})
-	if err == nil || !strings.Contains(err.Error(), "replicas is 3, not 1 (--nats-replicas 3 takes them as they are") {
+	if err == nil || !strings.Contains(err.Error(), "replicas is 3, not 1 (--nats-replicas 3 accepts the current replica count") {
 		t.Errorf("with Replicas 1: %v", err)
 	}
 }

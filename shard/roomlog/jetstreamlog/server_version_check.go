@@ -20,7 +20,7 @@ import (
 const versionCheckTimeout = time.Second
 
 // updateServersAdvice is the remedy for an unsupported server version.
-const updateServersAdvice = "px needs nats-server 2.12.1 or newer on every machine of the NATS cluster: update this one, then start px again"
+const updateServersAdvice = "px needs nats-server 2.12.1 or newer on every host of the NATS cluster: upgrade this server, then restart px"
 
 // checkServerVersion rejects servers without atomic batches, and version 2.12.0, which rejects the batch that takes over a
 // killed shard's partition. server describes the server in the error. A server that hides its version passes; if it
@@ -55,7 +55,7 @@ func isOlder(version string, than ...int) bool {
 // execute the erasure, so one damaged disk can crash them all.
 func warnIfEraseUnsafe(nc *nats.Conn, logger *slog.Logger) {
 	if version := nc.ConnectedServerVersion(); isOlder(version, 2, 14, 7) {
-		logger.Warn("when somebody deletes a message, NATS servers before 2.14.7 can crash, all at once, if a stream is damaged on one: update them", "addr", Redacted(nc.ConnectedUrl()), "version", version)
+		logger.Warn("NATS servers before 2.14.7 can all crash when a message is deleted from a stream with a damaged replica: upgrade them", "addr", Redacted(nc.ConnectedUrl()), "version", version)
 	}
 }
 
@@ -77,7 +77,7 @@ func checkAllServerVersions(nc *nats.Conn, urls []string, o Options) error {
 	if err != nil {
 		return err
 	}
-	opts = append(opts, nats.Name("px asks for the version"), nats.Timeout(versionCheckTimeout), nats.NoReconnect(),
+	opts = append(opts, nats.Name("px version check"), nats.Timeout(versionCheckTimeout), nats.NoReconnect(),
 		nats.ErrorHandler(func(*nats.Conn, *nats.Subscription, error) {}), nats.NoCallbacksAfterClientClose())
 	others := otherServers(nc, urls)
 	errs := make([]error, len(others))
@@ -86,7 +86,7 @@ func checkAllServerVersions(nc *nats.Conn, urls []string, o Options) error {
 		wg.Go(func() {
 			other, err := nats.Connect(server, append(slices.Clip(opts), acceptConnectedHostCert(nc, server))...)
 			if err != nil {
-				o.Logger.Debug("the version of a NATS server is not known", "addr", Redacted(server), "err", err)
+				o.Logger.Debug("cannot determine the version of a NATS server", "addr", Redacted(server), "err", err)
 				return
 			}
 			defer other.Close()

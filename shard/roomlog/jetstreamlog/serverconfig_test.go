@@ -105,7 +105,7 @@ func TestCheckWritableDetectsMissingPublishPermission(t *testing.T) {
 		l := mustOpen(t, Options{URL: strings.Replace(s.URL(), "//", "//px:p@", 1), Cluster: "px", Partitions: 9})
 		var err error
 		retryIfStalled(checkTimeout, func() { err = l.CheckWritable(t.Context()) })
-		if (err != nil) != (says != "") || err != nil && (!strings.Contains(err.Error(), says) || !strings.Contains(err.Error(), "THREE-MACHINES")) {
+		if (err != nil) != (says != "") || err != nil && (!strings.Contains(err.Error(), says) || !strings.Contains(err.Error(), "px help clustering")) {
 			t.Errorf("may publish %s: %v; want %q", publish, err, says)
 		}
 		if says == "" {
@@ -161,7 +161,7 @@ func TestMissingDeletePermissionIsDetectedAndBlocksNoAppends(t *testing.T) {
 		l = openWithout(t, `"$JS.API.`+c.right+`.*"`)
 		var err error
 		retryIfStalled(checkTimeout, func() { err = l.CheckWritable(t.Context()) })
-		if (err != nil) != c.needs || c.needs && (!strings.Contains(err.Error(), c.right) || !strings.Contains(err.Error(), "THREE-MACHINES")) {
+		if (err != nil) != c.needs || c.needs && (!strings.Contains(err.Error(), c.right) || !strings.Contains(err.Error(), "px help clustering")) {
 			t.Errorf("without %s: %v", c.right, err)
 		}
 	}
@@ -204,7 +204,7 @@ func TestSetVersionReportsMissingUpdatePermission(t *testing.T) {
 	l := openWithout(t, `"$JS.API.STREAM.UPDATE.*"`)
 	var err error
 	retryIfStalled(openTimeout, func() { err = l.SetVersion(t.Context(), roomlog.NewestVersion) })
-	if err == nil || !strings.Contains(err.Error(), "STREAM.UPDATE") || !strings.Contains(err.Error(), "THREE-MACHINES") {
+	if err == nil || !strings.Contains(err.Error(), "STREAM.UPDATE") || !strings.Contains(err.Error(), "px help clustering") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -214,7 +214,7 @@ func TestAccountThatRequiresStreamSize(t *testing.T) {
 	o := Options{URL: strings.Replace(s.URL(), "//", "//px:p@", 1), Cluster: "px", Partitions: 9}
 	for _, c := range []struct{ size, says string }{
 		{"", "--nats-stream-size"}, {"much", "such as 500MB"}, {"200MB", "more than the account allows"},
-		{"90MB", "no room for stream px-records-"}, // must be last, because it creates some streams
+		{"90MB", "not enough space for stream px-records-"}, // must be last, because it creates some streams
 	} {
 		o.StreamSize = c.size
 		if _, err := Open(o); err == nil || !strings.Contains(err.Error(), c.says) {
@@ -244,7 +244,7 @@ func TestTLSHandshakeFirst(t *testing.T) {
 		t.Errorf("without the flag: %v", err)
 	}
 	greets := natstest.Start(t, natstest.Config{TLSCert: cert, TLSKey: key})
-	if _, err := Open(Options{URL: greets.URL(), CA: cert, Cluster: "px", Partitions: 9, TLSFirst: true}); err == nil || !strings.Contains(err.Error(), "leave out --nats-tls-first") {
+	if _, err := Open(Options{URL: greets.URL(), CA: cert, Cluster: "px", Partitions: 9, TLSFirst: true}); err == nil || !strings.Contains(err.Error(), "omit --nats-tls-first") {
 		t.Errorf("a server that greets first: %v", err)
 	}
 }

@@ -69,7 +69,7 @@ func (l *Log) ensureStreams(ctx context.Context, opts Options) error {
 	}
 	l.identity = info.Metadata[metaIdentity]
 	if l.identity == "" {
-		return fmt.Errorf("stream %s is not px's: it has no %s in its metadata; use another --cluster name or another NATS account", registry.Name, metaIdentity)
+		return fmt.Errorf("stream %s was not created by px: it has no %s in its metadata; use another --cluster name or another NATS account", registry.Name, metaIdentity)
 	}
 	meta[metaIdentity] = l.identity
 	if opts.acceptsReplicas(info.Replicas) { // create missing streams with as many replicas as the existing ones
@@ -109,12 +109,12 @@ func (l *Log) ensureStream(ctx context.Context, want jetstream.StreamConfig, opt
 		s, err := l.js.Stream(attempt, want.Name)
 		if errors.Is(err, jetstream.ErrStreamNotFound) && opts.Existing {
 			cancel()
-			return want, fmt.Errorf("there is no room log of a cluster %q: it would have a stream %s", l.cluster, want.Name)
+			return want, fmt.Errorf("no storage found for cluster %q: stream %s does not exist; check --cluster", l.cluster, want.Name)
 		}
 		if errors.Is(err, jetstream.ErrStreamNotFound) {
 			s, err = l.js.CreateStream(attempt, want)
 			if err == nil {
-				l.logger.Info("made a stream", "stream", want.Name, "replicas", want.Replicas)
+				l.logger.Info("created a stream", "stream", want.Name, "replicas", want.Replicas)
 			}
 		}
 		cancel()
@@ -139,11 +139,11 @@ func (l *Log) ensureStream(ctx context.Context, want jetstream.StreamConfig, opt
 			errors.As(err, &api) && api.ErrorCode == jetstream.JSErrCodeJetStreamNotEnabled:
 			return want, fmt.Errorf("JetStream is not enabled there: start nats-server with -js or a jetstream block, and allow it for the account: %w", err)
 		case errors.As(err, &api) && api.ErrorCode == codeNeedsSize:
-			return want, fmt.Errorf("the account requires a size for each stream: give one with --nats-stream-size, such as 1GB; px makes %d streams for the rooms, each of that size: %w", recordStreams, err)
+			return want, fmt.Errorf("the account requires a size for each stream: set --nats-stream-size, such as 1GB; px creates %d streams for the rooms, each of that size: %w", recordStreams, err)
 		case errors.As(err, &api) && api.ErrorCode == codeSizeTooLarge:
 			return want, fmt.Errorf("--nats-stream-size %s is more than the account allows for one stream: %w", opts.StreamSize, err)
 		case errors.As(err, &api) && opts.streamBytes > 0 && (api.ErrorCode == codeNoStorage || api.ErrorCode == codeAccountFull || api.ErrorCode == codeServerFull):
-			return want, fmt.Errorf("there is no room for stream %s with %d replicas of %s: give a smaller --nats-stream-size, or the account or the servers more storage; px makes %d such streams: %w", want.Name, want.Replicas, opts.StreamSize, recordStreams, err)
+			return want, fmt.Errorf("not enough space for stream %s with %d replicas of %s: lower --nats-stream-size, or raise the storage limit of the account or servers; px creates %d such streams: %w", want.Name, want.Replicas, opts.StreamSize, recordStreams, err)
 		case errors.As(err, &api) && (api.Code < 500 || api.ErrorCode == codeNotClustered) && api.ErrorCode != codeNoPeers || ctx.Err() != nil:
 			return want, fmt.Errorf("stream %s with %d replicas: %w", want.Name, want.Replicas, cmp.Or(answer, err))
 		}
@@ -194,14 +194,14 @@ func (l *Log) compareConfig(have, want jetstream.StreamConfig, imports bool) err
 	if len(diff) == 0 {
 		return nil
 	}
-	remedy := fmt.Sprintf("nats stream edit %s mends what may be changed", want.Name)
+	remedy := fmt.Sprintf("fix editable settings with nats stream edit %s", want.Name)
 	if have.Replicas != want.Replicas {
-		remedy = fmt.Sprintf("--nats-replicas %d takes them as they are; %s", have.Replicas, remedy)
+		remedy = fmt.Sprintf("--nats-replicas %d accepts the current replica count; %s", have.Replicas, remedy)
 	}
 	if schema > Schema {
 		remedy = "run a newer px"
 	}
-	return fmt.Errorf("stream %s is not as px needs it: %s (%s)", want.Name, strings.Join(diff, "; "), remedy)
+	return fmt.Errorf("stream %s has an incompatible configuration: %s (%s)", want.Name, strings.Join(diff, "; "), remedy)
 }
 
 // expectedIdentity returns the log identity that the existing stream have must carry in its metadata. The heartbeat

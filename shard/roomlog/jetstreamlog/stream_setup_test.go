@@ -165,7 +165,7 @@ func TestConcurrentOpensShareIdentity(t *testing.T) {
 func TestExistingOptionCreatesNoStreams(t *testing.T) {
 	url := natstest.Start(t, natstest.Config{}).URL()
 	l := mustOpen(t, Options{URL: url, Cluster: "px", Partitions: 3})
-	if l, err := Open(Options{URL: url, Cluster: "pz", Partitions: 3, Existing: true}); err == nil || !strings.Contains(err.Error(), `no room log of a cluster "pz"`) {
+	if l, err := Open(Options{URL: url, Cluster: "pz", Partitions: 3, Existing: true}); err == nil || !strings.Contains(err.Error(), `no storage found for cluster "pz"`) {
 		t.Errorf("a cluster that is not there: %v, %v", l, err)
 	}
 	for name := range l.js.StreamNames(t.Context()).Name() {

@@ -111,7 +111,7 @@ func testChanges(t *testing.T, impl Implementation) {
 	}
 	late := append(editRecords(uint64(len(want)+1), want[3], "late"), message("nowhere", 1, "x"))
 	if err := l.Append(ctx, 5, own.Epoch, late); !errors.Is(err, roomlog.ErrNoRoom) {
-		t.Errorf("a change with a record of no room: %v", err)
+		t.Errorf("a change with record without a room: %v", err)
 	}
 	if err := l.Append(ctx, 5, 1, late[:2]); !errors.Is(err, roomlog.ErrFenced) {
 		t.Errorf("a former owner's edit: %v", err)

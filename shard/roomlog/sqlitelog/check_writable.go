@@ -26,7 +26,7 @@ var partitionFilePattern = regexp.MustCompile(`^(\d+)\.db(-wal|-shm)?$`)
 func (l *Log) CheckWritable(ctx context.Context) error {
 	fault, full := l.probe(ctx, l.sync)
 	if full {
-		l.logger.Warn("messages are refused until the disk has space again", "err", fault.What)
+		l.logger.Warn("the disk is full: messages are rejected until space is freed", "err", fault.What)
 	}
 	if fault == nil || full {
 		files, err := listPartitionFiles(l.partitionsDir())
@@ -97,6 +97,6 @@ func (r fileListing) fault(dir string) *comms.Fault {
 	}
 	return &comms.Fault{
 		What:   fmt.Sprintf("%d of the room files cannot be written, the first is %s", len(r.denied), r.firstErr),
-		Remedy: fmt.Sprintf("give them to px's user and make them writable (chown -R USER %s; chmod -R u+rwX %s)", dir, dir),
+		Remedy: fmt.Sprintf("make the files writable by the user that runs px (chown -R USER %s; chmod -R u+rwX %s)", dir, dir),
 	}
 }

@@ -71,7 +71,7 @@ func (l *Log) detachFromOriginal(f *clusterFile, fingerprint string, entries []s
 	}
 	made := sha256.Sum256([]byte(f.Identity + " " + fingerprint)) // deterministic, so that concurrent starts agree
 	f.Identity = hex.EncodeToString(made[:12])
-	l.logger.Info("this data directory is a copy: it has a cluster of its own, beside that of the original", "dir", l.dir)
+	l.logger.Info("this data directory is a copy: it forms a separate cluster from the original", "dir", l.dir)
 	return nil
 }
 

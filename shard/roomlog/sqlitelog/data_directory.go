@@ -59,11 +59,11 @@ func loadOrCreateIdentity(dir string, opts Options) (string, error) {
 		return "", fmt.Errorf("data directory %s: %w", dir, err)
 	}
 	if schema > Schema {
-		return "", fmt.Errorf("data directory %s has schema %d, this program knows %d: run a newer px", dir, schema, Schema)
+		return "", fmt.Errorf("data directory %s has schema %d, but this version supports up to %d: run a newer px", dir, schema, Schema)
 	}
 	probe, err := os.CreateTemp(filepath.Join(dir, "roll"), "probe-*")
 	if err != nil {
-		return "", fmt.Errorf("data directory %s is not writable: %w (name another with --data)", dir, err)
+		return "", fmt.Errorf("data directory %s is not writable: %w (choose another with --data)", dir, err)
 	}
 	err = checkSameFileOwner(dir, path, probe.Name())
 	if err := errors.Join(err, probe.Close(), os.Remove(probe.Name())); err != nil {
@@ -114,7 +114,7 @@ func checkMounted(dir string) error {
 		}
 		return nil
 	}
-	return fmt.Errorf("data directory %s was in use, but the disk at %s, which has its rooms, is not mounted: mount it; to begin without the old rooms, remove %s", dir, rooms, mark)
+	return fmt.Errorf("data directory %s was in use, but the disk at %s, which holds its rooms, is not mounted: mount it; to start without the old rooms, remove %s", dir, rooms, mark)
 }
 
 // removeWorldPermissions removes other users' permissions on a directory, which mkdir grants by default.
@@ -133,7 +133,7 @@ func missingDirFault(dir string) *comms.Fault {
 	}
 	return &comms.Fault{
 		What:   dir + ", which has its rooms, is missing",
-		Remedy: "restore it from a backup or mount its disk; to begin without the old rooms, make it: mkdir -m 700 " + dir,
+		Remedy: "restore it from a backup or mount its disk; to start without the old rooms, create it: mkdir -m 700 " + dir,
 	}
 }
 
@@ -141,9 +141,9 @@ func missingDirFault(dir string) *comms.Fault {
 // publish a complete file without replacing another process's.
 func explainCreateError(dir string, err error) error {
 	if link, ok := errors.AsType[*os.LinkError](err); ok && (errors.Is(err, fs.ErrPermission) || errors.Is(err, errors.ErrUnsupported)) { // the write succeeded, only the link failed
-		return fmt.Errorf("data directory %s lies on a file system without hard links, as FAT and exFAT are, or the system denies them, as Android does: name one on another file system with --data (%w)", dir, link.Err)
+		return fmt.Errorf("data directory %s requires hard links, which the file system (FAT, exFAT) or operating system (Android) does not allow: choose another file system with --data (%w)", dir, link.Err)
 	}
-	return fmt.Errorf("data directory %s is not writable: %w (name another with --data)", dir, err)
+	return fmt.Errorf("data directory %s is not writable: %w (choose another with --data)", dir, err)
 }
 
 // checkCluster rejects a directory that belongs to another cluster: both clusters would serve all rooms without
@@ -151,10 +151,10 @@ func explainCreateError(dir string, err error) error {
 func (f clusterFile) checkCluster(dir, path string, opts Options) error {
 	switch {
 	case opts.Cluster != "" && f.Cluster != "" && f.Cluster != opts.Cluster:
-		return fmt.Errorf("data directory %s holds the rooms of cluster %q, not of %q: use --cluster %s, or name another directory with --data",
+		return fmt.Errorf("data directory %s holds the rooms of cluster %q, not of %q: use --cluster %s, or choose another directory with --data",
 			dir, f.Cluster, opts.Cluster, f.Cluster)
 	case opts.Partitions != 0 && f.Partitions != 0 && f.Partitions != opts.Partitions:
-		return fmt.Errorf("data directory %s has its rooms in %d partitions, this program in %d: run the px that made it, or name another directory with --data",
+		return fmt.Errorf("data directory %s has %d partitions, but this version uses %d: run the version that created it, or choose another directory with --data",
 			dir, f.Partitions, opts.Partitions)
 	case opts.Cluster == "" || f.Cluster != "":
 		return nil
@@ -195,7 +195,7 @@ func (l *Log) SetVersion(_ context.Context, version int) error {
 func readCluster(path string) (f clusterFile, err error) {
 	b, err := os.ReadFile(path)
 	if err == nil && (json.Unmarshal(b, &f) != nil || f.Identity == "") {
-		err = errors.New("cluster.json is damaged: restore it from a backup, or name another directory with --data")
+		err = errors.New("cluster.json is damaged: restore it from a backup, or choose another directory with --data")
 	}
 	return f, err
 }

@@ -59,9 +59,9 @@ func TestExplainCreateError(t *testing.T) {
 		err  error
 		says string
 	}{
-		{&os.LinkError{Op: "link", Old: "a", New: "b", Err: syscall.EPERM}, "without hard links"},
-		{&os.LinkError{Op: "link", Old: "a", New: "b", Err: syscall.ENOTSUP}, "without hard links"},
-		{&os.LinkError{Op: "link", Old: "a", New: "b", Err: syscall.ENOSYS}, "without hard links"},
+		{&os.LinkError{Op: "link", Old: "a", New: "b", Err: syscall.EPERM}, "requires hard links"},
+		{&os.LinkError{Op: "link", Old: "a", New: "b", Err: syscall.ENOTSUP}, "requires hard links"},
+		{&os.LinkError{Op: "link", Old: "a", New: "b", Err: syscall.ENOSYS}, "requires hard links"},
 		{&os.LinkError{Op: "link", Old: "a", New: "b", Err: syscall.ENOSPC}, "not writable"},
 		{&os.PathError{Op: "open", Path: "a", Err: syscall.EPERM}, "not writable"},
 		{&os.PathError{Op: "open", Path: "a", Err: syscall.EROFS}, "not writable"},

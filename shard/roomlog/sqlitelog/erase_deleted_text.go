@@ -191,7 +191,7 @@ func (l *Log) vacuum(ctx context.Context, conn *sql.Conn) error {
 		return err
 	}
 	if free, disk := diskSpace(l.partitionsDir()); disk > 0 && free < 2*uint64(size) {
-		return fmt.Errorf("%w: erasing takes %d MiB for a moment, and the disk has %d", roomlog.ErrRefused, 2*size>>20+1, free>>20)
+		return fmt.Errorf("%w: erasing requires %d MiB of temporary space, but only %d MiB are free", roomlog.ErrRefused, 2*size>>20+1, free>>20)
 	}
 	if size > maxInMemoryVacuum {
 		// temp_store_directory applies to the whole process, but only VACUUM's temporary copies use it.

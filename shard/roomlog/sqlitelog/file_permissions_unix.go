@@ -20,7 +20,7 @@ func checkSameFileOwner(dir, existingFile, newFile string) error {
 		return fmt.Errorf("data directory %s: %w", dir, err)
 	}
 	if theirs.Uid != ours.Uid {
-		return fmt.Errorf("data directory %s belongs to another user (number %d, this is %d): run px as that one, or name another directory with --data",
+		return fmt.Errorf("data directory %s belongs to another user (UID %d, but px runs as UID %d): run px as that user, or choose another directory with --data",
 			dir, theirs.Uid, ours.Uid)
 	}
 	return nil

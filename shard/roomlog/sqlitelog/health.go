@@ -42,7 +42,7 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 	if len(others) > 0 {
 		h.Faults = append(h.Faults, comms.Fault{
 			What:   fmt.Sprintf("%d of the room files are missing, the first is %s", len(others), l.fileOf(others[0]).path),
-			Remedy: "put them back, or mount their disk; to begin without their rooms, start px again",
+			Remedy: "restore the files or mount their disk; to continue without their rooms, restart px",
 		})
 	}
 	var writable []int

@@ -105,7 +105,7 @@ func (l *Log) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Ent
 		if _, err := os.ReadFile(entryPath(l.dir, boot)); errors.Is(err, fs.ErrPermission) {
 			return nil, fmt.Errorf("roll: %w", err) // this node's entry exists but cannot be read
 		}
-		return nil, fmt.Errorf("%w: no entry of %s on the roll", roomlog.ErrNameTaken, boot)
+		return nil, fmt.Errorf("%w: %s is not in the heartbeat registry", roomlog.ErrNameTaken, boot)
 	}
 	for _, e := range entries {
 		if e.Name == own.Name && e.Boot > boot {

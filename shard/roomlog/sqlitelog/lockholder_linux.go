@@ -91,7 +91,7 @@ var _ roomlog.Forcer = (*Log)(nil)
 // the lock is free.
 func (l *Log) End(ctx context.Context, b *roomlog.BlockedError) error {
 	if b.OS.PID == 0 || b.OS.PID == os.Getpid() {
-		return errors.New("the process in the way is not known")
+		return errors.New("cannot identify the process that holds the lock")
 	}
 	path := l.fileOf(b.Partition).path
 	fd, err := unix.PidfdOpen(b.OS.PID, 0)
@@ -103,9 +103,9 @@ func (l *Log) End(ctx context.Context, b *roomlog.BlockedError) error {
 	if lockHolder(path) != b.OS {
 		return errors.New("the process has released the lock")
 	}
-	l.logger.Warn("ending a process that is stopped inside its transaction", "pid", b.OS.PID, "partition", b.Partition, "held", b.For)
+	l.logger.Warn("killing a stopped process that holds a partition's write lock", "pid", b.OS.PID, "partition", b.Partition, "held", b.For)
 	if err := unix.PidfdSendSignal(fd, unix.SIGKILL, nil, 0); err != nil {
-		return fmt.Errorf("end process %d: %w", b.OS.PID, err)
+		return fmt.Errorf("kill process %d: %w", b.OS.PID, err)
 	}
 	for lockHolder(path) == b.OS {
 		if err := ctxtime.Sleep(ctx, time.Millisecond); err != nil {

@@ -76,7 +76,7 @@ func Open(dir string, opts Options) (*Log, error) {
 	}
 	for _, sub := range []string{"partitions", "roll"} {
 		if err := os.MkdirAll(filepath.Join(dir, sub), 0o700); err != nil {
-			return nil, fmt.Errorf("data directory %s: %w (name another with --data)", dir, err)
+			return nil, fmt.Errorf("data directory %s: %w (choose another with --data)", dir, err)
 		}
 	}
 	if err := rejectNetworkFileSystem(dir); err != nil && !opts.LocalDisk {
@@ -90,7 +90,7 @@ func Open(dir string, opts Options) (*Log, error) {
 		return nil, err
 	}
 	if err := removeWorldPermissions(filepath.Join(dir, "partitions")); err != nil {
-		opts.Logger.Warn("other users of this machine can read the rooms: take that right away with chmod o-rwx", "dir", filepath.Join(dir, "partitions"), "err", err)
+		opts.Logger.Warn("other users of this host can read the room files: restrict access with chmod o-rwx", "dir", filepath.Join(dir, "partitions"), "err", err)
 	}
 	if err := syncDirs(dir); err != nil {
 		return nil, fmt.Errorf("data directory %s: %w", dir, err)
@@ -152,7 +152,7 @@ func (l *Log) CloseIdle(partition int) {
 // logClose logs the error, if any, of closing p.
 func (l *Log) logClose(p *partitionFile, err error) {
 	if err != nil {
-		l.logger.Warn("close partition", "partition", p.partition, "err", err)
+		l.logger.Warn("cannot close a partition", "partition", p.partition, "err", err)
 	}
 }
 

@@ -12,5 +12,5 @@ var networkFUSEPrograms = []string{
 // networkFileSystemError returns the error for a directory on a network file system. SQLite's locks may not work across hosts
 // there, and its shared memory never does.
 func networkFileSystemError(dir, kind string) error {
-	return fmt.Errorf("data directory %s lies on a network file system (%s), where SQLite files get damaged: copy it to a disk of this machine and name that with --data; for shards on several machines, store the rooms in NATS with --log. If it is a disk of this machine all the same, as a volume in gVisor is, add --local-disk", dir, kind)
+	return fmt.Errorf("data directory %s is on a network file system (%s), which can corrupt SQLite files: copy it to a local disk and set --data; for shards on several hosts, use NATS with --store. If the disk is actually local, such as a gVisor volume, add --local-disk", dir, kind)
 }

@@ -47,7 +47,7 @@ func (l *Log) checkOtherHosts(ctx context.Context) error {
 			}
 			beat, seen := l.otherHosts.byBoot[e.Boot]
 			if seen && beat != e.Beat {
-				return fmt.Errorf("data directory %s is in use on another machine, by %s %s at %s, and SQLite files that two machines write get damaged: stop it there, or name a directory of this machine with --data; for shards on several machines, store the rooms in NATS with --log",
+				return fmt.Errorf("data directory %s is in use on another machine, by %s %s at %s, and sharing it would corrupt the SQLite files: stop that node, or choose a local directory with --data; for shards on several hosts, use NATS with --store",
 					l.dir, e.Role, e.Name, e.Client)
 			}
 			if !seen {

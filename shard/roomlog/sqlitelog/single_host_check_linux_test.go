@@ -49,7 +49,7 @@ func TestDirectoryUsedByAnotherHostIsRejected(t *testing.T) {
 		beatUntil(t, first, "1", processOnOtherHost())
 		refused := func(what string, err error) {
 			t.Helper()
-			if err == nil || !strings.Contains(err.Error(), "another machine") || !strings.Contains(err.Error(), "10.0.0.2:7000") || !strings.Contains(err.Error(), "--log") {
+			if err == nil || !strings.Contains(err.Error(), "another machine") || !strings.Contains(err.Error(), "10.0.0.2:7000") || !strings.Contains(err.Error(), "--store") {
 				t.Errorf("%s: %v", what, err)
 			}
 		}

@@ -68,7 +68,7 @@ func (l *Log) probe(ctx context.Context, sync string) (fault *comms.Fault, full 
 	err := probeSQLite(ctx, path, sync)
 	for _, end := range []string{"", "-wal", "-shm", "-journal"} {
 		if err := os.Remove(path + end); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			l.logger.Warn("remove what was tried out", "err", err)
+			l.logger.Warn("cannot remove the write test file", "err", err)
 		}
 	}
 	var made *fs.PathError
@@ -76,14 +76,14 @@ func (l *Log) probe(ctx context.Context, sync string) (fault *comms.Fault, full 
 	case err == nil:
 		return nil, false
 	case lacksSpace(err):
-		return &comms.Fault{What: "the disk of " + dir + " is full, or px's user has no space left on it", Remedy: "make room there; px goes on by itself then"}, true
+		return &comms.Fault{What: "the disk of " + dir + " is full, or px's user has no space left on it", Remedy: "free disk space; px then recovers automatically"}, true
 	case errors.As(err, &made):
 		return &comms.Fault{
 			What:   fmt.Sprintf("room files cannot be made in %s: %s", dir, made.Err),
-			Remedy: "give the directory to px's user (chown -R) and make it writable, or name another with --data",
+			Remedy: "make the directory writable by the user that runs px (chown -R), or choose another with --data",
 		}, false
 	}
-	return &comms.Fault{What: fmt.Sprintf("SQLite does not work in %s: %s", dir, err), Remedy: "copy the data directory to a local disk and name that with --data"}, false
+	return &comms.Fault{What: fmt.Sprintf("SQLite does not work in %s: %s", dir, err), Remedy: "copy the data directory to a local disk and set --data to the copy"}, false
 }
 
 // lacksSpace reports whether err was caused by a full disk or an exhausted quota. SQLite uses a separate code for its

@@ -16,7 +16,7 @@ func AbortImport(ctx context.Context, log roomlog.Log, opts Options) (s Summary,
 		return s, err
 	}
 	if version < roomlog.Importing {
-		return s, errors.New("no import has begun there that has not ended")
+		return s, errors.New("this storage has no incomplete import")
 	}
 	i := &importer{log: log, opts: opts, total: newTotalSum()}
 	if i.boot, err = i.previousBoot(ctx); err != nil {

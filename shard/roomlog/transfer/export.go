@@ -101,7 +101,7 @@ func exportTo(ctx context.Context, log roomlog.Log, f *os.File, opts Options) (s
 			return s, err
 		}
 	} else {
-		opts.Note("going on with partition %d: %d records are in %s", from, e.recordsDone, f.Name())
+		opts.Note("resuming at partition %d: %d records are in %s", from, e.recordsDone, f.Name())
 	}
 	return e.writePartitions(ctx, from)
 }
@@ -110,7 +110,7 @@ func exportTo(ctx context.Context, log roomlog.Log, f *os.File, opts Options) (s
 func openPartialFile(path string) (*os.File, error) {
 	checkMissing := func() error {
 		if _, err := os.Stat(path); err == nil {
-			return fmt.Errorf("%s is there already: move it away, or name another file", path)
+			return fmt.Errorf("%s already exists: move it, or choose another file name", path)
 		}
 		return nil
 	}
@@ -124,7 +124,7 @@ func openPartialFile(path string) (*os.File, error) {
 	if tryLock(f) {
 		err = checkMissing() // another export may have renamed the file before it was locked
 	} else {
-		err = fmt.Errorf("another export writes %s.part: wait for its end, or name another file", path)
+		err = fmt.Errorf("another export is writing %s.part: wait for it to finish, or choose another file name", path)
 	}
 	if err != nil {
 		return nil, errors.Join(err, f.Close())
@@ -135,7 +135,7 @@ func openPartialFile(path string) (*os.File, error) {
 // resume keeps the complete partitions of an interrupted export, up to the first that has since changed in the log,
 // and truncates the rest. It returns the partition to continue with, or -1 if the file has no header.
 func (e *exporter) resume(ctx context.Context, f *os.File) (from int, err error) {
-	bad := func(err error) (int, error) { return 0, fmt.Errorf("%s: %w (remove it to begin anew)", f.Name(), err) }
+	bad := func(err error) (int, error) { return 0, fmt.Errorf("%s: %w (remove it to start over)", f.Name(), err) }
 	in := newLineReader(f)
 	h, err := in.readHeader(e.opts.Partitions)
 	if errors.Is(err, errEndsEarly) {
@@ -145,10 +145,10 @@ func (e *exporter) resume(ctx context.Context, f *os.File) (from int, err error)
 		return bad(err)
 	}
 	if h.Log != e.log.Identity() {
-		return bad(fmt.Errorf("it is of the log %s, not %s", h.Log, e.log.Identity()))
+		return bad(fmt.Errorf("it was exported from storage %s, not %s", h.Log, e.log.Identity()))
 	}
 	if now, err := e.version(ctx); err != nil || h.Version != now {
-		return bad(errors.Join(err, fmt.Errorf("it has version %d, and the log %d by now", h.Version, now)))
+		return bad(errors.Join(err, fmt.Errorf("it has format version %d, but storage now has version %d", h.Version, now)))
 	}
 	e.recordsExpected = h.Records
 	keep := in.offset
@@ -166,7 +166,7 @@ func (e *exporter) resume(ctx context.Context, f *os.File) (from int, err error)
 			s.addRoom(*line)
 		case *recordLine:
 			if s.rooms[line.In] == nil {
-				return bad(fmt.Errorf("line %d: a record of no room", in.n))
+				return bad(fmt.Errorf("line %d: record without a room", in.n))
 			}
 			s.addRecord(line.record())
 		case *endLine:
@@ -257,7 +257,7 @@ func (e *exporter) writeHeader(ctx context.Context) error {
 func (e *exporter) writePartitions(ctx context.Context, from int) (Summary, error) {
 	for p := from; p < e.opts.Partitions; p++ {
 		if slices.Contains(e.opts.Skip, p) {
-			e.opts.Note("partition %d is left out: its rooms are not in the export", p)
+			e.opts.Note("partition %d was skipped: its rooms are not in the export", p)
 			continue
 		}
 		if err := e.writePartition(ctx, p); err != nil {

@@ -87,7 +87,7 @@ func (s Summary) String() string {
 }
 
 // errEndsEarly means that the file ends before its last line.
-var errEndsEarly = errors.New("the file ends early: its export was interrupted")
+var errEndsEarly = errors.New("the file is truncated: its export was interrupted")
 
 // lineReader reads the lines of an export.
 type lineReader struct {
@@ -128,7 +128,7 @@ func (l *lineReader) read() ([]byte, error) {
 		case errors.As(err, &noText) && noText.Cut:
 			return nil, errEndsEarly
 		case noText != nil && l.n == 1:
-			return nil, errors.New("this is no export: it does not begin with text")
+			return nil, errors.New("not a px export: the file does not begin with text")
 		case noText != nil: // the error already has the line number
 			return nil, err
 		}
@@ -146,7 +146,7 @@ func (l *lineReader) read() ([]byte, error) {
 func (l *lineReader) checkAtEOF() error {
 	last := l.n
 	if _, err := l.read(); !errors.Is(err, errEndsEarly) {
-		return fmt.Errorf("line %d follows the end of the export, which is line %d: import each export by itself, into a cluster of its own", l.n, last)
+		return fmt.Errorf("line %d follows the end of the export, which is line %d: import each export into a separate cluster", l.n, last)
 	}
 	return nil
 }
@@ -166,7 +166,7 @@ func parseLine(b []byte) (any, error) {
 	case bytes.HasPrefix(b, []byte(`{"px_export":`)):
 		into = &header{}
 	default:
-		return nil, errors.New("this is none of an export's lines")
+		return nil, errors.New("not a valid export line")
 	}
 	return into, json.Unmarshal(b, into)
 }
@@ -180,13 +180,13 @@ func (l *lineReader) readHeader(partitions int) (header, error) {
 	h, ok := line.(*header)
 	switch {
 	case !ok:
-		return header{}, errors.New("this is no export: its first line is not a header")
+		return header{}, errors.New("not a px export: the first line is not a header")
 	case h.Version < 1 || h.Version > version:
-		return header{}, fmt.Errorf("the export has version %d, this program knows %d: run a newer px", h.Version, version)
+		return header{}, fmt.Errorf("the export has version %d, but this px supports up to %d: run a newer px", h.Version, version)
 	case h.Partitions != partitions:
-		return header{}, fmt.Errorf("the export is of a cluster with %d partitions, not %d", h.Partitions, partitions)
+		return header{}, fmt.Errorf("the export is from a cluster with %d partitions, not %d", h.Partitions, partitions)
 	case !validIdentity(h.Log):
-		return header{}, fmt.Errorf("the export names a log %q, which no log is called", h.Log)
+		return header{}, fmt.Errorf("the export has an invalid storage ID %q", h.Log)
 	}
 	return *h, nil
 }

@@ -67,7 +67,7 @@ func Import(ctx context.Context, log roomlog.Log, r io.Reader, opts Options) (s 
 	for {
 		line, err := in.next()
 		if err != nil {
-			return s, errors.Join(fmt.Errorf("%w (what comes before is loaded: import a whole copy to go on, or go on without the rest by px import --without-rest)", err), i.storeBatch(ctx))
+			return s, errors.Join(fmt.Errorf("%w (earlier records were imported: import a complete copy to resume, or keep the partial data with px import --keep-partial)", err), i.storeBatch(ctx))
 		}
 		if err := ctx.Err(); err != nil {
 			return s, err
@@ -81,7 +81,7 @@ func Import(ctx context.Context, log roomlog.Log, r io.Reader, opts Options) (s 
 			err = i.endPartition(ctx, line)
 		case *totalLine:
 			if got := i.total.line(); got != *line {
-				return s, fmt.Errorf("the export says %s and holds %s: it is damaged", Summary{line.Rooms, line.Records, line.Hash}, i.total.Summary)
+				return s, fmt.Errorf("the export is damaged: it declares %s but contains %s", Summary{line.Rooms, line.Records, line.Hash}, i.total.Summary)
 			}
 			if err := in.checkAtEOF(); err != nil {
 				return s, err
@@ -91,7 +91,7 @@ func Import(ctx context.Context, log roomlog.Log, r io.Reader, opts Options) (s 
 			}
 			return i.total.Summary, i.setVersion(ctx, h.Version)
 		default:
-			err = errors.New("a second header")
+			err = errors.New("duplicate header")
 		}
 		if err != nil {
 			return s, fmt.Errorf("line %d: %w", in.n, err)
@@ -118,7 +118,7 @@ func (i *importer) importRoom(ctx context.Context, line *roomLine) error {
 		}
 	}
 	if line.Partition != i.partition || i.sum.rooms[line.Room] != nil {
-		return fmt.Errorf("room %s of partition %d is out of place", line.Room, line.Partition)
+		return fmt.Errorf("room %s of partition %d is out of order", line.Room, line.Partition)
 	}
 	i.sum.addRoom(*line)
 	if _, there := i.heads[line.Room]; there {
@@ -144,7 +144,7 @@ func (i *importer) importRoom(ctx context.Context, line *roomLine) error {
 // importRecord stores a record, unless the log already has it.
 func (i *importer) importRecord(ctx context.Context, line *recordLine) error {
 	if i.partition < 0 || i.sum.rooms[line.In] == nil {
-		return fmt.Errorf("a record of %s, which has no line before", line.In)
+		return fmt.Errorf("a record of room %s precedes that room's line", line.In)
 	}
 	r := line.record()
 	i.sum.addRecord(r)
@@ -194,7 +194,7 @@ func (i *importer) beginPartition(ctx context.Context, partition int) error {
 func (i *importer) readImportOwner(ctx context.Context, partition int) (o roomlog.Owner, err error) {
 	err = retryRefused(ctx, func() (err error) { o, err = i.log.Owner(ctx, partition); return err })
 	if err == nil && o.Epoch != 0 && o.Boot != i.boot {
-		err = fmt.Errorf("partition %d was used before (epoch %d of %s), and an import needs an empty log: name a new --data, or --cluster on NATS", partition, o.Epoch, o.Name)
+		err = fmt.Errorf("partition %d was used before (epoch %d of %s), but an import requires empty storage: use a new --data directory, or a new --cluster name on NATS", partition, o.Epoch, o.Name)
 	}
 	return o, err
 }
@@ -223,7 +223,7 @@ func (i *importer) storeBatch(ctx context.Context) error {
 	}
 	epoch := batch[0].Epoch
 	if epoch < i.owner.Epoch {
-		return fmt.Errorf("epoch %d after %d: the export is damaged, or the log was changed by others", epoch, i.owner.Epoch)
+		return fmt.Errorf("epoch %d after %d: the export is damaged, or another process changed the storage", epoch, i.owner.Epoch)
 	}
 	if i.owner.Epoch < epoch {
 		if err := retryRefused(ctx, func() error { return i.acquire(ctx, epoch) }); err != nil {
@@ -299,20 +299,20 @@ func (i *importer) acquire(ctx context.Context, epoch uint64) error {
 // export, and releases it.
 func (i *importer) endPartition(ctx context.Context, line *endLine) error {
 	if i.partition != line.End {
-		return fmt.Errorf("the end of partition %d is out of place", line.End)
+		return fmt.Errorf("the end of partition %d is out of order", line.End)
 	}
 	if err := i.storeBatch(ctx); err != nil {
 		return err
 	}
 	if got := i.sum.endLine(i.partition); got != *line {
-		return fmt.Errorf("partition %d of the export says %d rooms, %d records, sha256 %s and holds %d, %d, %s: it is damaged", line.End, line.Rooms, line.Records, line.Hash, got.Rooms, got.Records, got.Hash)
+		return fmt.Errorf("partition %d of the export is damaged: it declares %d rooms, %d records, sha256 %s but contains %d, %d, %s", line.End, line.Rooms, line.Records, line.Hash, got.Rooms, got.Records, got.Hash)
 	}
 	stored, err := hashPartition(ctx, i.log, i.partition)
 	if err != nil {
 		return err
 	}
 	if stored != *line {
-		return fmt.Errorf("partition %d holds %d rooms, %d records, sha256 %s and not what the export says: %d, %d, %s", line.End, stored.Rooms, stored.Records, stored.Hash, line.Rooms, line.Records, line.Hash)
+		return fmt.Errorf("partition %d holds %d rooms, %d records, sha256 %s, but the export declares %d, %d, %s", line.End, stored.Rooms, stored.Records, stored.Hash, line.Rooms, line.Records, line.Hash)
 	}
 	if err := i.releasePartition(ctx); err != nil {
 		return err

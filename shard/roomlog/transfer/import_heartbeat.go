@@ -62,7 +62,7 @@ func (i *importer) checkNoLiveNodes(ctx context.Context) error {
 	err := retryRefused(ctx, func() (err error) { living, err = roomlog.LiveNodes(ctx, i.log); return err })
 	if err == nil && len(living) > 0 {
 		e := living[0]
-		err = fmt.Errorf("the log is in use by %s %s (process %d, %s): stop it first", e.Role, e.Name, e.OS.PID, e.Client)
+		err = fmt.Errorf("storage is in use by %s %s (process %d, %s): stop it first", e.Role, e.Name, e.OS.PID, e.Client)
 	}
 	return err
 }

@@ -17,7 +17,7 @@ const (
 )
 
 // errTruncated means that a room was truncated while it was being read.
-var errTruncated = errors.New("old records were removed meanwhile: repeat the export")
+var errTruncated = errors.New("retention removed records during the export: repeat the export")
 
 // roomReader reads one room page by page, from its first record to head.
 type roomReader struct {
@@ -46,11 +46,11 @@ func (c *roomReader) fill(ctx context.Context, log roomlog.Log, partition int) e
 		return fmt.Errorf("room %s: %w", c.info.Name, errTruncated)
 	}
 	if len(c.page) == 0 {
-		return fmt.Errorf("room %s ends at %d, not at %d: the log has lost its end", c.info.Name, c.next-1, c.head.Seq)
+		return fmt.Errorf("room %s ends at %d, not at %d: storage has lost the newest records", c.info.Name, c.next-1, c.head.Seq)
 	}
 	for i, r := range c.page {
 		if r.Seq != c.next+uint64(i) {
-			return fmt.Errorf("room %s has a hole at %d", c.info.Name, c.next+uint64(i))
+			return fmt.Errorf("room %s is missing record %d", c.info.Name, c.next+uint64(i))
 		}
 		if !utf8.ValidString(r.User) || !utf8.ValidString(r.ID) || !utf8.ValidString(r.Content) {
 			return fmt.Errorf("room %s: record %d is not UTF-8", c.info.Name, r.Seq)

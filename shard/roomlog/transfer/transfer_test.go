@@ -462,30 +462,30 @@ func TestImportRejectsInvalidInputOrTarget(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, c := range map[string]struct{ text, want string }{
-		"empty":               {"", "ends early"},
-		"something else":      {"[]\n", "none of an export's"},
-		"one word":            {"hello", "none of an export's"},
-		"a database":          {"SQLite format 3\x00\x10\x00\xff\xff\n", "does not begin with text"},
-		"compressed":          {"\x1f\x8b\x08", "is compressed with gzip"},
-		"no header":           {text[strings.Index(text, "\n")+1:], "no export"},
-		"a newer version":     {replace(`{"px_export":2`, `{"px_export":4`), "newer px"},
-		"other constants":     {replace(fmt.Sprintf(`"partitions":%d,`, partitions), `"partitions":17,`), "17 partitions"},
-		"a path for a log":    {replace(h.Log, "../../x"), "no log is called"},
-		"one word changed":    {replace(`"user":"ada"`, `"user":"eve"`), "damaged"},
-		"a record left out":   {text[:strings.Index(text, `{"seq":2,`)] + text[strings.Index(text, `{"seq":3,`):], ""},
-		"two exports":         {text + text, fmt.Sprintf("line %d follows the end", strings.Count(text, "\n")+1)},
-		"cut in the middle":   {text[:len(text)/2], "ends early"},
-		"cut in a character":  {text[:strings.IndexFunc(text, func(r rune) bool { return r > 0x7f })+1], "ends early"},
-		"without its end":     {text[:strings.Index(text, `{"total"`)], "ends early"},
-		"in Latin-1":          {replace(`"user":"ada"`, "\"user\":\"\xe4da\""), "line 3 is not UTF-8"},
-		"a record of no room": {text[:strings.Index(text, "\n")+1] + text[strings.Index(text, `{"seq":1,`):], "no line before"},
+		"empty":                 {"", "is truncated"},
+		"something else":        {"[]\n", "not a valid export line"},
+		"one word":              {"hello", "not a valid export line"},
+		"a database":            {"SQLite format 3\x00\x10\x00\xff\xff\n", "does not begin with text"},
+		"compressed":            {"\x1f\x8b\x08", "is compressed with gzip"},
+		"no header":             {text[strings.Index(text, "\n")+1:], "not a px export"},
+		"a newer version":       {replace(`{"px_export":2`, `{"px_export":4`), "newer px"},
+		"other constants":       {replace(fmt.Sprintf(`"partitions":%d,`, partitions), `"partitions":17,`), "17 partitions"},
+		"a path for a log":      {replace(h.Log, "../../x"), "invalid storage ID"},
+		"one word changed":      {replace(`"user":"ada"`, `"user":"eve"`), "damaged"},
+		"a record left out":     {text[:strings.Index(text, `{"seq":2,`)] + text[strings.Index(text, `{"seq":3,`):], ""},
+		"two exports":           {text + text, fmt.Sprintf("line %d follows the end", strings.Count(text, "\n")+1)},
+		"cut in the middle":     {text[:len(text)/2], "is truncated"},
+		"cut in a character":    {text[:strings.IndexFunc(text, func(r rune) bool { return r > 0x7f })+1], "is truncated"},
+		"without its end":       {text[:strings.Index(text, `{"total"`)], "is truncated"},
+		"in Latin-1":            {replace(`"user":"ada"`, "\"user\":\"\xe4da\""), "line 3 is not UTF-8"},
+		"record without a room": {text[:strings.Index(text, "\n")+1] + text[strings.Index(text, `{"seq":1,`):], "precedes that room's line"},
 	} {
 		if _, err := Import(t.Context(), openSQLite(t, t.TempDir()), strings.NewReader(c.text), options); err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), ": line ") {
 			t.Errorf("%s: %v, want %q", name, err, c.want)
 		}
 	}
 	// Import into the source log, and into one that a running process uses.
-	if _, err := Import(t.Context(), from, strings.NewReader(text), options); err == nil || !strings.Contains(err.Error(), "empty log") {
+	if _, err := Import(t.Context(), from, strings.NewReader(text), options); err == nil || !strings.Contains(err.Error(), "empty storage") {
 		t.Errorf("into a full log: %v", err)
 	}
 	used := openSQLite(t, t.TempDir())
@@ -535,7 +535,7 @@ func TestImportRejectsNonEmptyLog(t *testing.T) {
 		to := memlog.NewStore().Open()
 		appendAsNewOwner(t, to, used, roomlog.Record{Room: "tea", Kind: roomlog.KindCreated})
 		_, err := Import(t.Context(), to, bytes.NewReader(file.Bytes()), options)
-		if err == nil || !strings.Contains(err.Error(), fmt.Sprintf("partition %d ", used)) || !strings.Contains(err.Error(), "empty log") {
+		if err == nil || !strings.Contains(err.Error(), fmt.Sprintf("partition %d ", used)) || !strings.Contains(err.Error(), "empty storage") {
 			t.Errorf("partition %d was used: %v", used, err)
 		}
 		if o, err := to.Owner(t.Context(), 3); err != nil || o.Epoch != 0 {
@@ -581,7 +581,7 @@ func TestConcurrentExportToSameFileIsRejected(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if second == nil || !strings.Contains(second.Error(), "another export writes "+path+".part") {
+	if second == nil || !strings.Contains(second.Error(), "another export is writing "+path+".part") {
 		t.Errorf("the second ended with %v", second)
 	}
 	if in := importFile(t, path, openSQLite(t, t.TempDir())); in != out {
