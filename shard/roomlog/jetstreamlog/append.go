@@ -1,6 +1,7 @@
 package jetstreamlog
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -151,7 +152,7 @@ func (l *Log) tryAppend(ctx context.Context, p *partitionState, epoch uint64, re
 func (l *Log) publishNext(ctx context.Context, p *partitionState, msgs []*nats.Msg, failpointName string, findOutcome outcomeFinder) (uint64, error) {
 	expectNewest(msgs[0], p.filter, p.newestSeq)
 	expectNewest(msgs[len(msgs)-1], p.filter, p.newestSeq)
-	at, err := l.publish(ctx, msgs, failpointName, findOutcome)
+	at, err := l.publish(ctx, write{stream: p.stream, msgs: msgs, failpoint: failpointName, findOutcome: findOutcome, owned: p})
 	if errors.Is(err, errStale) && 0 < at && at < p.newestSeq {
 		// Do not call p.dropWriteCache: every further write must fail until the owner acquires the partition again.
 		return 0, fmt.Errorf("%w: %w: the partition ends at %d of stream %s, not at %d", roomlog.ErrRefused, roomlog.ErrLostTail, at, p.stream, p.newestSeq)
@@ -242,6 +243,10 @@ func (l *Log) checkSequences(ctx context.Context, p *partitionState, records []r
 			heads[r.Room] = r.Seq
 		case r.Seq > head+1:
 			l.positions.forget(roomSubject(p, r.Room))
+			// The head is as old as p.newestSeq, which prepareWrite may have read from an outdated leader.
+			if current, err := l.endsBefore(ctx, p, p.newestSeq+1, tailCheckInterval); !current {
+				return nil, nil, cmp.Or(err, errStale)
+			}
 			return nil, nil, fmt.Errorf("%w: %w: %s ends at %d, and %d is to follow", roomlog.ErrRefused, roomlog.ErrLostTail, r.Room, head, r.Seq)
 		case r.Seq != head+1:
 			return nil, nil, fmt.Errorf("%w: sequence %d of %s, not %d", roomlog.ErrRefused, r.Seq, r.Room, head+1)

@@ -87,10 +87,11 @@ func (l *Log) beginErasing(ctx context.Context, p *partitionState, epoch uint64)
 		cancel()
 		p.mu.Unlock()
 	}
-	info, err := l.fetchInfo(ctx, p.stream, "", 0)
-	if err != nil {
-		err = unreachableError(p.stream, err)
-	} else if err = info.checkReplicas(eraseMaxLag); err == nil {
+	info, err := l.awaitInfo(ctx, p.stream, "", 0)
+	if err == nil {
+		err = info.checkReplicas(eraseMaxLag)
+	}
+	if err == nil {
 		err = l.prepareWrite(ctx, p, epoch)
 	}
 	if err != nil {
@@ -104,9 +105,9 @@ func (l *Log) beginErasing(ctx context.Context, p *partitionState, epoch uint64)
 // that is an error: the records then stay on the erasure list, and the shard logs the failure.
 func (l *Log) awaitReplicas(ctx context.Context, stream string) error {
 	for {
-		info, err := l.fetchInfo(ctx, stream, "", 0)
+		info, err := l.awaitInfo(ctx, stream, "", 0)
 		if err != nil {
-			return unreachableError(stream, err)
+			return err
 		}
 		isAway := info.checkReplicas(math.MaxUint64) != nil // stop waiting if a replica is offline: appends are blocked meanwhile
 		if err = info.checkReplicas(0); err == nil || isAway || ctxtime.Sleep(ctx, replicaPollInterval) != nil {
@@ -353,7 +354,7 @@ func (l *Log) publishAuxiliary(ctx context.Context, p *partitionState, msgs ...*
 // eraseMessage makes all replicas overwrite a message.
 func (l *Log) eraseMessage(ctx context.Context, stream string, streamSeq uint64) error {
 	for {
-		err := l.requestRemoval(ctx, l.eraseSubject(stream), fmt.Sprintf(`{"seq":%d}`, streamSeq))
+		err := l.requestRemoval(ctx, stream, l.eraseSubject(stream), fmt.Sprintf(`{"seq":%d}`, streamSeq))
 		if err == nil || errors.Is(err, nats.ErrPermissionViolation) {
 			return err
 		}
@@ -375,10 +376,10 @@ func (l *Log) purgeSubject(stream string) string { return l.apiPrefix + "STREAM.
 
 // requestRemoval sends one erase or purge request to a stream's leader. It fails immediately on a permission
 // violation.
-func (l *Log) requestRemoval(ctx context.Context, subject, request string) error {
+func (l *Log) requestRemoval(ctx context.Context, stream, subject, request string) error {
 	ctx, stop := l.denials.watch(ctx, subject)
 	defer stop()
-	ctx, cancel := l.canceler.begin(ctx)
+	ctx, cancel := l.canceler.begin(ctx, stream)
 	defer cancel()
 	reply, err := l.nc.RequestWithContext(ctx, subject, []byte(request))
 	if denied := explainDenial(ctx, nil); err != nil && denied != nil {

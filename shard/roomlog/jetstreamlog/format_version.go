@@ -19,11 +19,11 @@ func (l *Log) Version(ctx context.Context) (int, error) {
 		return 0, err
 	}
 	defer done()
-	s, err := l.js.Stream(ctx, registryStream(l.cluster))
+	info, err := l.awaitInfo(ctx, registryStream(l.cluster), "", 0)
 	if err != nil {
-		return 0, unreachableError(registryStream(l.cluster), err)
+		return 0, err
 	}
-	return strconv.Atoi(s.CachedInfo().Config.Metadata[metaSchema])
+	return strconv.Atoi(info.Config.Metadata[metaSchema])
 }
 
 // SetVersion changes the version of all streams. The registry stream comes last, so that Version still returns the
@@ -46,15 +46,22 @@ func (l *Log) SetVersion(ctx context.Context, version int) error {
 
 // setStreamVersion changes the version of a stream, if it exists.
 func (l *Log) setStreamVersion(ctx context.Context, name string, version int) error {
-	s, err := l.js.Stream(ctx, name)
-	if errors.Is(err, jetstream.ErrStreamNotFound) {
-		return nil // a cluster with few partitions has fewer streams
-	}
-	if err == nil {
+	err := l.retry(ctx, name, func(ctx context.Context) error {
+		s, err := l.js.Stream(ctx, name)
+		if err != nil {
+			return err
+		}
 		config := s.CachedInfo().Config
+		if config.Metadata[metaSchema] == strconv.Itoa(version) {
+			return nil // for example after an attempt whose reply was late
+		}
 		config.Metadata = maps.Clone(config.Metadata)
 		config.Metadata[metaSchema] = strconv.Itoa(version)
 		_, err = l.js.UpdateStream(ctx, config)
+		return err
+	})
+	if errors.Is(err, jetstream.ErrStreamNotFound) {
+		return nil // a cluster with few partitions has fewer streams
 	}
 	if err != nil {
 		return fmt.Errorf("%w: change the version of stream %s: %w", roomlog.ErrRefused, name, explainDenial(ctx, err))

@@ -58,13 +58,14 @@ func (l *Log) writeEntry(ctx context.Context, e roomlog.Entry, expected *registr
 	if expected != nil {
 		expectNewest(m, subject, expected.streamSeq)
 	}
-	_, err = l.publish(ctx, []*nats.Msg{m}, "roomlog.beat.inWrite", func(ctx context.Context, _ uint64) (uint64, bool, error) {
+	findOutcome := func(ctx context.Context, _ uint64) (uint64, bool, error) {
 		now, err := l.getFromLeader(ctx, registryStream(l.cluster), getMessageRequest{LastFor: subject})
 		if errors.Is(err, errNoMessage) { // the entry was removed meanwhile
 			return 0, false, nil
 		}
 		return now.streamSeq, string(now.data) == string(m.Data), err
-	})
+	}
+	_, err = l.publish(ctx, write{stream: registryStream(l.cluster), msgs: []*nats.Msg{m}, failpoint: "roomlog.beat.inWrite", findOutcome: findOutcome})
 	if err != nil {
 		return fmt.Errorf("roll: %w", err)
 	}
@@ -122,7 +123,7 @@ func (l *Log) Deregister(ctx context.Context, boot string) error {
 	}
 	defer done()
 	for {
-		attempt, cancel := l.canceler.begin(ctx)
+		attempt, cancel := l.canceler.begin(ctx, registryStream(l.cluster))
 		s, err := l.js.Stream(attempt, registryStream(l.cluster))
 		if err == nil {
 			err = s.Purge(attempt, jetstream.WithPurgeSubject(subject))

@@ -84,7 +84,7 @@ func (l *Log) getFromLeader(ctx context.Context, stream string, r getMessageRequ
 
 // getFromLeaderOnce sends one request to the stream's leader.
 func (l *Log) getFromLeaderOnce(ctx context.Context, stream string, body []byte) (message, error) {
-	ctx, cancel := l.canceler.begin(ctx)
+	ctx, cancel := l.canceler.begin(ctx, stream)
 	defer cancel()
 	reply, err := l.nc.RequestWithContext(ctx, l.apiPrefix+"STREAM.MSG.GET."+stream, body)
 	if err != nil {
@@ -126,7 +126,7 @@ func (l *Log) getFromLeaderOnce(ctx context.Context, stream string, body []byte)
 // getFromReplica fetches messages from any replica, without retrying. An empty result is not an error. For MultiLast,
 // upTo is the newest stream sequence that the replica had.
 func (l *Log) getFromReplica(ctx context.Context, stream string, r getMessageRequest) (found []message, upTo uint64, err error) {
-	ctx, cancel := l.canceler.begin(ctx)
+	ctx, cancel := l.canceler.begin(ctx, stream)
 	defer cancel()
 	body, err := json.Marshal(r)
 	if err != nil {
@@ -175,6 +175,8 @@ type streamInfo struct {
 	Config struct {
 		Replicas int   `json:"num_replicas"`
 		MaxBytes int64 `json:"max_bytes"` // -1 or 0 means no limit
+
+		Metadata map[string]string `json:"metadata"`
 	} `json:"config"`
 	State struct {
 		LastSeq  uint64            `json:"last_seq"`
@@ -198,7 +200,7 @@ type replica struct {
 // fetchInfo requests the stream's information from its leader, including one page of the subjects that match filter,
 // starting at offset.
 func (l *Log) fetchInfo(ctx context.Context, stream, filter string, offset int) (info streamInfo, err error) {
-	ctx, cancel := l.canceler.begin(ctx)
+	ctx, cancel := l.canceler.begin(ctx, stream)
 	defer cancel()
 	reply, err := l.nc.RequestWithContext(ctx, l.apiPrefix+"STREAM.INFO."+stream, fmt.Appendf(nil, `{"subjects_filter":%q,"offset":%d}`, filter, offset))
 	if err != nil {

@@ -170,7 +170,7 @@ func (l *Log) overwriteOwner(ctx context.Context, p *partitionState, expected *o
 	msgs := []*nats.Msg{record}
 	for newest := expected.streamSeq; ; {
 		expectNewest(record, p.filter, newest)
-		at, err := l.publish(ctx, msgs, "roomlog.acquire.inTx", findOutcome)
+		at, err := l.publish(ctx, write{stream: p.stream, msgs: msgs, failpoint: "roomlog.acquire.inTx", findOutcome: findOutcome})
 		if !errors.Is(err, errStale) || at <= newest {
 			return at, err
 		}
@@ -265,13 +265,14 @@ func (l *Log) tryRelease(ctx context.Context, p *partitionState, epoch uint64, r
 		return err
 	}
 	expectNewest(m, p.filter, p.newestSeq)
-	_, err = l.publish(ctx, []*nats.Msg{m}, "roomlog.release.inTx", func(ctx context.Context, _ uint64) (uint64, bool, error) {
+	findOutcome := func(ctx context.Context, _ uint64) (uint64, bool, error) {
 		now, at, err := l.readOwner(ctx, p)
 		if err == nil && now.Epoch > epoch {
 			err = errSuperseded
 		}
 		return at, err == nil && now.Epoch == epoch && now.Released, err
-	})
+	}
+	_, err = l.publish(ctx, write{stream: p.stream, msgs: []*nats.Msg{m}, failpoint: "roomlog.release.inTx", findOutcome: findOutcome, owned: p})
 	p.knownOwner.Store(nil) // the outcome may be unknown, so drop the cached owner record
 	return err
 }

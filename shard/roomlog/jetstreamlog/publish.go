@@ -61,22 +61,34 @@ type publishAck struct {
 // stream sequence of the publish's last message, or 0 if newer messages follow it.
 type outcomeFinder func(ctx context.Context, conflictSeq uint64) (at uint64, stored bool, err error)
 
-// publish publishes msgs atomically. The caller has made the last message conditional with expectNewest. The
-// failpoint failpointName is hit just before that message is sent. On success, publish returns the stream sequence of
+// write is a conditional write of one or more messages.
+type write struct {
+	stream      string
+	msgs        []*nats.Msg // the last message is conditional; see expectNewest
+	failpoint   string      // is hit just before the last message is sent
+	findOutcome outcomeFinder
+
+	// owned is set for writes by a partition's owner, which expect owned.newestSeq. The writer holds owned.mu.
+	owned *partitionState
+}
+
+// publish publishes the messages atomically. On success, it returns the stream sequence of
 // the last message. If the condition fails, it returns errStale and the stream sequence of the conflicting message (0
 // if the server does not report it). Other errors wrap roomlog.ErrRefused or roomlog.ErrUnknown.
 //
 // An attempt that gets no reply is retried with the same condition, so the messages are stored at most once. If the
 // retry conflicts with a newer message, no attempt can be stored any more, and findOutcome determines whether an
-// earlier one was.
-func (l *Log) publish(ctx context.Context, msgs []*nats.Msg, failpointName string, findOutcome outcomeFinder) (uint64, error) {
+// earlier one was. An owner's write is checked in the same way after any retry: a deposed leader may have rejected
+// an attempt that the current leader stored.
+func (l *Log) publish(ctx context.Context, w write) (uint64, error) {
+	msgs := w.msgs
 	if len(msgs) > maxBatch {
 		return 0, fmt.Errorf("%w: %d messages at once, at most %d", roomlog.ErrRefused, len(msgs), maxBatch)
 	}
-	var unanswered bool
+	var unanswered, retried bool
 	began := time.Now()
 	for wait := time.Millisecond; ; wait = min(2*wait, 50*time.Millisecond) {
-		a, sent, err := l.publishOnce(ctx, msgs, failpointName)
+		a, sent, err := l.publishOnce(ctx, w)
 		switch {
 		case err != nil:
 			unanswered = unanswered || sent
@@ -89,8 +101,18 @@ func (l *Log) publish(ctx context.Context, msgs []*nats.Msg, failpointName strin
 			err = a.Error
 			switch a.Error.ErrorCode {
 			case codeStale:
-				if unanswered {
-					at, stored, err := findOutcome(ctx, conflictingSeq(a.Error))
+				conflict, lost := conflictingSeq(a.Error), false
+				if w.owned != nil && conflict < w.owned.newestSeq {
+					var checkErr error
+					if lost, checkErr = l.endsBefore(ctx, w.owned, w.owned.newestSeq, catchUpTimeout); checkErr != nil {
+						return 0, fmt.Errorf("%w: %w: %w", roomlog.ErrUnknown, roomlog.ErrNoAnswer, a.Error)
+					}
+					if !lost {
+						break // the reply came from an outdated leader, so retry
+					}
+				}
+				if unanswered || retried && w.owned != nil && !lost {
+					at, stored, err := w.findOutcome(ctx, conflict)
 					if err != nil {
 						return 0, fmt.Errorf("%w: %w", roomlog.ErrUnknown, err)
 					}
@@ -98,7 +120,7 @@ func (l *Log) publish(ctx context.Context, msgs []*nats.Msg, failpointName strin
 						return at, nil
 					}
 				}
-				return conflictingSeq(a.Error), errStale
+				return conflict, errStale
 			case codeInFlight:
 				if time.Since(began) < normalWriteTime {
 					wait = min(wait, 2*time.Millisecond)
@@ -115,6 +137,7 @@ func (l *Log) publish(ctx context.Context, msgs []*nats.Msg, failpointName strin
 				return 0, fmt.Errorf("%w: %w", roomlog.ErrUnknown, a.Error)
 			}
 		}
+		retried = true
 		if ctx.Err() != nil || ctxtime.Sleep(ctx, wait) != nil {
 			if unanswered {
 				return 0, fmt.Errorf("%w: %w: %w", roomlog.ErrUnknown, roomlog.ErrNoAnswer, err)
@@ -157,13 +180,13 @@ func conflictingSeq(e *jetstream.APIError) uint64 {
 
 // publishOnce sends the messages once. If it returns an error, sent reports whether they
 // may have arrived.
-func (l *Log) publishOnce(ctx context.Context, msgs []*nats.Msg, failpointName string) (a publishAck, sent bool, err error) {
+func (l *Log) publishOnce(ctx context.Context, w write) (a publishAck, sent bool, err error) {
 	if err := ctx.Err(); err != nil {
 		return a, false, err
 	}
-	ctx, cancel := l.canceler.begin(ctx)
+	ctx, cancel := l.canceler.begin(ctx, w.stream)
 	defer cancel()
-	last := msgs[len(msgs)-1]
+	msgs, last := w.msgs, w.msgs[len(w.msgs)-1]
 	if len(msgs) > 1 {
 		id := rand.Text()
 		for i, m := range msgs {
@@ -179,7 +202,7 @@ func (l *Log) publishOnce(ctx context.Context, msgs []*nats.Msg, failpointName s
 		}
 		last.Header.Set(headerCommit, "1")
 	}
-	failpoint.Hit(failpointName)
+	failpoint.Hit(w.failpoint)
 	reply, err := l.nc.RequestMsgWithContext(ctx, last)
 	if err != nil {
 		return a, !certainlyUnsent(err), err

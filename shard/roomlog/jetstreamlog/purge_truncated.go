@@ -107,9 +107,9 @@ func (l *Log) purgeBefore(ctx context.Context, p *partitionState, room string, f
 // server answers from its subject index, without reading messages.
 func (l *Log) singlesBefore(ctx context.Context, p *partitionState, room string, first uint64) (seqs []uint64, err error) {
 	for listed := 0; ; {
-		info, err := l.fetchInfo(ctx, p.stream, roomSubject(p, room)+".m.>", listed)
+		info, err := l.awaitInfo(ctx, p.stream, roomSubject(p, room)+".m.>", listed)
 		if err != nil {
-			return nil, unreachableError(p.stream, err)
+			return nil, err
 		}
 		for subject := range info.State.Subjects {
 			if seq, err := strconv.ParseUint(subject[strings.LastIndexByte(subject, '.')+1:], 10, 64); err == nil && seq < first {
@@ -129,7 +129,7 @@ func (l *Log) purge(ctx context.Context, stream, subject string, below uint64) e
 		return nil
 	}
 	for {
-		err := l.requestRemoval(ctx, l.purgeSubject(stream), fmt.Sprintf(`{"filter":%q,"seq":%d}`, subject, below))
+		err := l.requestRemoval(ctx, stream, l.purgeSubject(stream), fmt.Sprintf(`{"filter":%q,"seq":%d}`, subject, below))
 		if err == nil || errors.Is(err, nats.ErrPermissionViolation) {
 			return err
 		}

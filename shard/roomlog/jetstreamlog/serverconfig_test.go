@@ -35,7 +35,7 @@ func exerciseLog(t *testing.T, o Options) {
 	}
 	var err error
 	retryIfStalled(attemptTimeout, func() {
-		attempt, done := l.canceler.begin(ctx) // avoids waiting for a response that was lost with the connection
+		attempt, done := l.canceler.begin(ctx, l.partitions[3].stream) // avoids waiting for a response that was lost with the connection
 		defer done()
 		err = l.probeWritePermission(attempt, l.partitions[3].ownerSubject)
 	})
