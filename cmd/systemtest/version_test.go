@@ -11,7 +11,7 @@ import (
 func TestVersion(t *testing.T) {
 	t.Parallel()
 	out, errs, code := px("version")
-	if code != 0 || errs != "" || !strings.HasPrefix(out, "px ") || !strings.Contains(out, runtime.Version()+" "+runtime.GOOS+"/"+runtime.GOARCH+"\n") || !strings.Contains(out, "\nspeaks: clients 1, members 1\nstores: SQLite schema 3, JetStream schema 3\n") {
+	if code != 0 || errs != "" || !strings.HasPrefix(out, "px ") || !strings.Contains(out, runtime.Version()+" "+runtime.GOOS+"/"+runtime.GOARCH+"\n") || !strings.Contains(out, "\nspeaks: clients 1, members 1\nstores: SQLite schema 4, JetStream schema 4\n") {
 		t.Errorf("%d, %s%s", code, out, errs)
 	}
 	for _, flag := range []string{"--version", "-v"} {

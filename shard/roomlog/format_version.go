@@ -10,7 +10,8 @@ const (
 	VersionFirst  = 1 // only messages and topics; authors are never marked as authenticated
 	VersionFacts  = 2 // adds all other record kinds and authenticated authors; the version of new logs
 	VersionCuts   = 3 // rooms may be truncated; see AllowCuts
-	NewestVersion = VersionCuts
+	Version4      = 4 // JetStream partitions may have the narrow fence, among other features; see RequireVersion4
+	NewestVersion = Version4
 )
 
 // accountsRoom must equal accounts.Room. It is repeated here so that storage does not depend on package accounts.

@@ -91,7 +91,7 @@ func (l *Log) Cut(ctx context.Context, partition int, epoch uint64, name string,
 	if first := min(before, r.head()); first > r.lastTruncated+1 {
 		r.records = slices.Clone(r.records[first-r.lastTruncated-1:])
 		r.lastTruncated, p.truncated = first-1, true
-		l.store.version = roomlog.VersionCuts
+		l.store.version = max(l.store.version, roomlog.VersionCuts)
 	}
 	return nil
 }

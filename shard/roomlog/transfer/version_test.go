@@ -14,7 +14,7 @@ import (
 func TestImportSetsLogVersionFromExport(t *testing.T) {
 	t.Parallel()
 	url := natstest.Start(t, natstest.Config{}).URL()
-	for _, exported := range []int{roomlog.VersionFirst, roomlog.VersionFacts, roomlog.VersionCuts} {
+	for _, exported := range []int{roomlog.VersionFirst, roomlog.VersionFacts, roomlog.VersionCuts, roomlog.Version4} {
 		from := memlog.NewStore().Open()
 		appendAsNewOwner(t, from, 5, roomlog.Record{Room: "go", Kind: roomlog.KindCreated})
 		if err := from.SetVersion(t.Context(), exported); err != nil {

@@ -1,0 +1,50 @@
+package roomlog
+
+import (
+	"context"
+	"fmt"
+	"slices"
+)
+
+// RequireVersion4 upgrades the log to Version4 unless it has that version already. Call it before storing anything that
+// earlier releases would misread. They cannot open the log afterwards, so do not call it before a user needs the
+// feature. It fails with ErrRefused while a live node does not support the version, and may take heartbeatWait to find
+// that out.
+//
+// Nodes of earlier releases that are frozen or cut off lose their entries in the heartbeat registry, which makes them
+// exit when they resume.
+func RequireVersion4(ctx context.Context, log Log) error {
+	version, err := log.Version(ctx)
+	if err != nil || version >= Version4 {
+		return err
+	}
+	if version < VersionFacts {
+		return fmt.Errorf("%w: the storage has the format of the first release: run px user enable-accounts first", ErrRefused)
+	}
+	entries, err := log.Entries(ctx)
+	if err != nil {
+		return err
+	}
+	if slices.ContainsFunc(entries, Entry.PredatesVersion4) {
+		if err := CheckNodeVersions(ctx, log, Version4); err != nil {
+			return fmt.Errorf("%w: %w", ErrRefused, err)
+		}
+	}
+	if err := log.SetVersion(ctx, Version4); err != nil {
+		return err
+	}
+	if entries, err = log.Entries(ctx); err != nil { // read again, because a node may have started meanwhile
+		return err
+	}
+	for _, e := range entries {
+		if e.PredatesVersion4() {
+			if err := log.Deregister(ctx, e.Boot); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// PredatesVersion4 reports whether the node runs a release that does not support Version4.
+func (e Entry) PredatesVersion4() bool { return e.Version < Version4 }

@@ -1,0 +1,49 @@
+package roomlog_test
+
+import (
+	"errors"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/memlog"
+)
+
+func TestVersion4RequiresSupportOnAllLiveNodes(t *testing.T) {
+	for name, c := range map[string]struct {
+		stored, node int // versions of the log and of the node
+		beating      bool
+		want         int  // version of the log afterwards
+		evicted      bool // the node's next heartbeat makes it exit
+	}{
+		"a new cluster":              {stored: 2, node: 4, beating: true, want: 4},
+		"truncated rooms":            {stored: 3, node: 4, want: 4},
+		"already upgraded":           {stored: 4, node: 4, want: 4},
+		"a live older node":          {stored: 3, node: 3, beating: true, want: 3},
+		"a frozen older node":        {stored: 3, node: 3, want: 4, evicted: true},
+		"a log of the first release": {stored: 1, node: 4, want: 1},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			log, ctx := memlog.NewStore().Open(), t.Context()
+			if err := errors.Join(log.SetVersion(ctx, c.stored), log.Register(ctx, roomlog.Process{Name: "s1", Boot: "1", Version: c.node})); err != nil {
+				t.Fatal(err)
+			}
+			if c.beating {
+				defer time.AfterFunc(time.Second, func() {
+					if _, err := log.Beat(ctx, "1", nil); err != nil {
+						t.Error(err)
+					}
+				}).Stop()
+			}
+			err := roomlog.RequireVersion4(ctx, log)
+			got, versionErr := log.Version(ctx)
+			if errors.Is(err, roomlog.ErrRefused) != (c.want < 4) || versionErr != nil || got != c.want {
+				t.Errorf("%s: %v; the log has version %d, %v; want %d", name, err, got, versionErr, c.want)
+			}
+			if _, err := log.Beat(ctx, "1", nil); errors.Is(err, roomlog.ErrNameTaken) != c.evicted {
+				t.Errorf("%s: the node's next heartbeat returns %v", name, err)
+			}
+		})
+	}
+}
