@@ -48,7 +48,7 @@ func seedAccounts(t *testing.T, store *memlog.Store) {
 
 // TestDocumentedPermissionsMatchBehaviour tries every cell of the permission table in the manual.
 func TestDocumentedPermissionsMatchBehaviour(t *testing.T) {
-	page, err := os.ReadFile("../cmd/PEOPLE.md")
+	page, err := os.ReadFile("../resources/docs/moderation.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -75,24 +75,24 @@ func TestDocumentedPermissionsMatchBehaviour(t *testing.T) {
 		by    func(user string) comms.Command
 	}{
 		"read": {by: func(string) comms.Command { return comms.History{Room: "go", Limit: 1, Tag: "t"} }},
-		"speak, and change the description": {by: func(string) comms.Command {
+		"post and change the topic": {by: func(string) comms.Command {
 			return comms.SetTopic{Room: "go", ID: comms.NewSessionID(), Topic: "tea"}
 		}},
-		"speak after `/speak names`":   {comms.SpeakNames, say},
-		"speak after `/speak known`":   {comms.SpeakKnown, say},
-		"speak after `/speak members`": {comms.SpeakMembers, say},
-		"give roles, ban people, decide who speaks, publish the room": {by: func(user string) comms.Command {
+		"post after `/speak accounts`": {comms.SpeakNames, say},
+		"post after `/speak known`":    {comms.SpeakKnown, say},
+		"post after `/speak members`":  {comms.SpeakMembers, say},
+		"grant roles, ban users, restrict posting, publish the room": {by: func(user string) comms.Command {
 			return comms.SetFact{Room: "go", Key: comms.FactRole + "banned-by-" + user, Value: comms.RoleBanned, Tag: "t"}
 		}},
-		"delete what others have said": {by: func(string) comms.Command {
+		"delete other users' messages": {by: func(string) comms.Command {
 			return comms.SetFact{Room: "go", Key: comms.DeletionOf(victim.post(comms.NewSessionID(), "spam")).Key, Tag: "t"}
 		}},
-		"see a private room from outside": {by: func(string) comms.Command { return comms.History{Room: privateRoom, Limit: 1, Tag: "t"} }},
+		"see a private room without being in it": {by: func(string) comms.Command { return comms.History{Room: privateRoom, Limit: 1, Tag: "t"} }},
 	}
 	if code := operator.errorCode(comms.CreateRoom{Room: privateRoom}); code != "" {
 		t.Fatal(code)
 	}
-	_, table, _ := strings.Cut(string(page), "| May | ")
+	_, table, _ := strings.Cut(string(page), "| Permission | ")
 	table, _, _ = strings.Cut(table, "\n\n")
 	lines := strings.Split(table, "\n")[2:]
 	if len(lines) != len(acts) {
@@ -102,7 +102,7 @@ func TestDocumentedPermissionsMatchBehaviour(t *testing.T) {
 		cells := strings.Split(strings.Trim(line, "| "), " | ")
 		act, known := acts[cells[0]]
 		if !known || len(cells) != len(clients)+1 {
-			t.Errorf("the test does not know how to %s, or its columns are others", cells[0])
+			t.Errorf("the row %q is unknown or has the wrong number of columns", cells[0])
 			continue
 		}
 		operator.setFact(comms.FactGuests, act.speak)

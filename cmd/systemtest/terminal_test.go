@@ -74,7 +74,7 @@ func (term *terminal) tmux(args ...string) string {
 	return string(out)
 }
 
-// passThrough lets programs write to the outer terminal, as TERMINAL.md recommends. That includes hidden windows if
+// passThrough lets programs write to the outer terminal, as the manual recommends. That includes hidden windows if
 // this tmux supports it.
 func (term *terminal) passThrough() {
 	term.t.Helper()

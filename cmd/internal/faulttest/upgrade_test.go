@@ -13,7 +13,7 @@ import (
 )
 
 // TestUpgrade replaces each process of an older px with the current one under load, rolls back, upgrades again and
-// then enables accounts, following cmd/OPERATIONS.md and cmd/PEOPLE.md. Some users have released or legacy clients.
+// then enables accounts, following resources/docs/upgrading.md. Some users have released or legacy clients.
 func TestUpgrade(t *testing.T) {
 	if brief() {
 		t.Skip("runs with PX_FAULTS=1")
