@@ -16,7 +16,7 @@ func (r *Router) refreshAccounts(ctx context.Context) {
 		return
 	}
 	if err := r.opts.ReadNames(ctx); err != nil {
-		r.logger.Debug("the names cannot be read", "err", err)
+		r.logger.Debug("cannot read accounts", "err", err)
 	}
 }
 
@@ -29,7 +29,7 @@ func (r *Router) changeAccount(ctx context.Context, change comms.ChangeName) err
 }
 
 // errNotAccountOwner rejects a command that only the account's owner may send.
-var errNotAccountOwner = comms.Error{Code: comms.CodeNotAllowed, Message: "only somebody with a name of their own can add and remove its devices, hooks and phone"}
+var errNotAccountOwner = comms.Error{Code: comms.CodeNotAllowed, Message: "only registered users can manage devices, webhooks and push notifications; register a name first"}
 
 // changeAccount handles comms.ChangeName. Users can create device codes, remove devices, and manage their own
 // webhooks, invitations, push notifications and account. Operators can also reserve and block names, and change other

@@ -12,7 +12,7 @@ func (c *conn) listAudit(command comms.ListActs) comms.Event {
 	}
 	acts, err := c.router.opts.ReadAudit(c.ctx, command.Before, command.Limit)
 	if err != nil {
-		return comms.Error{Code: comms.CodeStorage, Message: "what operators have done cannot be read just now; try again", Retry: 500}
+		return comms.Error{Code: comms.CodeStorage, Message: "the audit log is temporarily unavailable; try again", Retry: 500}
 	}
 	return comms.ActList{Acts: acts}
 }

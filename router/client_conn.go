@@ -63,12 +63,12 @@ func (r *Router) serve(nc net.Conn, isRelay bool) {
 	c.ctx, c.cancel = context.WithCancel(r.ctx)
 	if !isRelay {
 		c.leavePreLogin = r.preLogin.Enter(r.limiter.LimitedAddr(nc.RemoteAddr()), func(code string) {
-			r.logger.Debug("a connection is ended that never said hello", "code", code)
+			r.logger.Debug("closed a connection that did not log in", "code", code)
 			c.cancel()
 		}).Leave
 		var err error
 		if nc, err = tlsconn.Accept(c.ctx, nc, r.opts.TLS, "router"); err != nil {
-			r.logger.Debug("a connection was not taken", redact.Error(err))
+			r.logger.Debug("rejected a connection", redact.Error(err))
 			c.leavePreLogin()
 			c.cancel()
 			r.limiter.Free(c.remoteAddr)
@@ -85,7 +85,7 @@ func (r *Router) serve(nc net.Conn, isRelay bool) {
 	c.reader = comms.NewReader(nc, comms.MaxCommandFrame, 0) // no idle timeout yet: the login deadline applies until the hello
 	c.out = r.pool.NewWriter(nc, func(why error) {
 		if errors.Is(why, fanout.ErrSlow) {
-			r.logger.Debug("a connection does not read")
+			r.logger.Debug("closing a connection that is not reading")
 		}
 		c.cancel()
 		close(c.closed)
@@ -182,7 +182,7 @@ func (c *conn) handleLine(line []byte) (reason, tag string) {
 		return comms.CodeQuit, tag
 	case comms.JoinRoom, comms.LeaveRoom, comms.SendMessage:
 		if c.helloDone || c.isRelay {
-			c.reply(comms.Error{Code: comms.CodeNotAllowed, Message: "a router serves no rooms; locate the room and say this to its shard"}, tag)
+			c.reply(comms.Error{Code: comms.CodeNotAllowed, Message: "a router does not serve rooms; locate the room and send this command to its shard"}, tag)
 			return "", ""
 		}
 		if c.legacy == nil {

@@ -18,7 +18,7 @@ func (c *conn) handle(command comms.Command, tag string) {
 		c.reply(c.router.directory.List(command), tag)
 	case comms.Renew:
 		if !c.helloDone {
-			c.reject(tag, comms.CodeHelloFirst, "say hello first; a ticket belongs to a user")
+			c.reject(tag, comms.CodeHelloFirst, "send hello first; tickets are issued only after login")
 			return
 		}
 		c.reply(c.issueTicket(), tag)
@@ -42,7 +42,7 @@ func (c *conn) handle(command comms.Command, tag string) {
 		c.reply(comms.PongEvent(command), tag)
 	case comms.Pong:
 	default:
-		c.reject(tag, comms.CodeNotAllowed, "a router does not answer "+command.CommandType()+"; locate the room and ask its shard")
+		c.reject(tag, comms.CodeNotAllowed, "a router does not handle "+command.CommandType()+"; locate the room and ask its shard")
 	}
 }
 
@@ -67,7 +67,7 @@ func (c *conn) locate(command comms.Locate) comms.Event {
 	m, found := c.router.placement().nodeFor(c, command.Room)
 	c.mu.Unlock()
 	if !found {
-		return comms.Error{Code: comms.CodeNoShard, Message: "no shard serves just now; try again", Room: command.Room, Retry: 500}
+		return comms.Error{Code: comms.CodeNoShard, Message: "no shard is available; try again", Room: command.Room, Retry: 500}
 	}
 	answer := comms.Located{Room: command.Room, Partition: membership.Partition(command.Room), Shard: m.Name, Addr: m.Client}
 	boot := m.Boot

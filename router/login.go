@@ -20,14 +20,14 @@ func (c *conn) hello(command comms.Hello, tag string) {
 	var err error
 	switch {
 	case command.Version != comms.Version:
-		err = &comms.Error{Code: comms.CodeVersion, Message: fmt.Sprintf("this router speaks protocol version %d", comms.Version)}
+		err = &comms.Error{Code: comms.CodeVersion, Message: fmt.Sprintf("this router uses protocol version %d", comms.Version)}
 	case c.helloDone, c.legacy != nil:
-		err = &comms.Error{Code: comms.CodeHelloTwice, Message: "you are logged in already"}
+		err = &comms.Error{Code: comms.CodeHelloTwice, Message: "you are already logged in"}
 	case command.As == comms.AsOperator:
 		c.operatorHello(command, tag)
 		return
 	case command.As != "" && command.As != comms.AsClient:
-		err = &comms.Error{Code: comms.CodeNotAllowed, Message: "routers take clients only; members speak to shards"}
+		err = &comms.Error{Code: comms.CodeNotAllowed, Message: "routers accept only clients; nodes must connect to shards"}
 	case !c.router.opts.Names.Loaded() && command.User != "":
 		// The accounts are not loaded, so no user name can be checked. A client without a name may still log in to run
 		// px status, which reports why they are not loaded.
@@ -177,7 +177,7 @@ func (c *conn) authenticate(h comms.Hello) (key string, err error) {
 		return "", err
 	}
 	// Accounts are not enabled yet, or the shard did not respond in time. The client is a guest for now.
-	c.router.logger.Debug("a name cannot be claimed", "user", h.User, "err", err)
+	c.router.logger.Debug("cannot register an account", "user", h.User, "err", err)
 	return "", nil
 }
 
@@ -198,7 +198,7 @@ func (c *conn) recordAddress(h comms.Hello) {
 }
 
 // errUnbound rejects a key login over a TLS connection that has no channel binding.
-var errUnbound = &comms.Error{Code: comms.CodeBadKey, Message: "this TLS connection is not safe enough for a login with a key: it needs TLS 1.3, or 1.2 with Extended Master Secret"}
+var errUnbound = &comms.Error{Code: comms.CodeBadKey, Message: "this TLS connection is not secure enough for key authentication: it requires TLS 1.3, or 1.2 with Extended Master Secret"}
 
 // registerKey submits a change that adds a key, possibly with a code that the user has entered, and returns the key.
 func (c *conn) registerKey(change comms.ChangeName) (key string, err error) {

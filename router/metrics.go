@@ -20,18 +20,18 @@ var metrics = []struct {
 	shards           bool                            // only shards report this metric
 	value            func(m *comms.MemberStatus) any // returns a number, or nil if the node has no value
 }{
-	{"px_sessions", "gauge", "Sessions of clients; of a router all connections.", false, func(m *comms.MemberStatus) any { return m.Sessions }},
-	{"px_partitions_owned", "gauge", "Partitions that the shard holds.", true, func(m *comms.MemberStatus) any { return m.Owned }},
-	{"px_rooms_open", "gauge", "Rooms that the shard has in memory.", true, func(m *comms.MemberStatus) any { return m.Rooms }},
+	{"px_sessions", "gauge", "Client sessions on a shard, or all connections to a router.", false, func(m *comms.MemberStatus) any { return m.Sessions }},
+	{"px_partitions_owned", "gauge", "Partitions that the shard owns.", true, func(m *comms.MemberStatus) any { return m.Owned }},
+	{"px_rooms_open", "gauge", "Rooms that the shard has loaded in memory.", true, func(m *comms.MemberStatus) any { return m.Rooms }},
 	{"px_stored_total", "counter", "Messages and topics that the shard has stored since it was started.", true, func(m *comms.MemberStatus) any { return m.Stored }},
-	{"px_stored_bytes_total", "counter", "Bytes of these messages and topics.", true, func(m *comms.MemberStatus) any { return m.BytesIn }},
-	{"px_sent_bytes_total", "counter", "Bytes of these messages and topics as they are sent, for all readers together.", true, func(m *comms.MemberStatus) any { return m.BytesOut }},
-	{"px_refused_total", "counter", "Messages and topics that were refused because the store did not take them.", true, func(m *comms.MemberStatus) any { return m.Refused }},
-	{"px_slowed_total", "counter", "Messages and topics that came too fast, and were stored later.", true, func(m *comms.MemberStatus) any { return m.Slowed }},
-	{"px_turned_away_total", "counter", "Connections refused or ended because there were too many.", false, func(m *comms.MemberStatus) any { return m.TurnedAway }},
-	{"px_missing_replicas", "gauge", "Copies of the rooms that do not answer, of those that NATS should keep.", true, func(m *comms.MemberStatus) any { return m.MissingReplicas }},
-	{"px_disk_free_bytes", "gauge", "Bytes free on the disk that has the rooms.", true, func(m *comms.MemberStatus) any { return diskValue(m, m.DiskFree) }},
-	{"px_disk_size_bytes", "gauge", "Size of that disk.", true, func(m *comms.MemberStatus) any { return diskValue(m, m.DiskSize) }},
+	{"px_stored_bytes_total", "counter", "Bytes of messages and topics that the shard has stored.", true, func(m *comms.MemberStatus) any { return m.BytesIn }},
+	{"px_sent_bytes_total", "counter", "Bytes of messages and topics sent, summed over all recipients.", true, func(m *comms.MemberStatus) any { return m.BytesOut }},
+	{"px_refused_total", "counter", "Messages and topics rejected because of storage errors.", true, func(m *comms.MemberStatus) any { return m.Refused }},
+	{"px_slowed_total", "counter", "Messages and topics delayed by a rate limit.", true, func(m *comms.MemberStatus) any { return m.Slowed }},
+	{"px_turned_away_total", "counter", "Connections rejected or closed because of connection limits.", false, func(m *comms.MemberStatus) any { return m.TurnedAway }},
+	{"px_missing_replicas", "gauge", "NATS stream replicas that are offline.", true, func(m *comms.MemberStatus) any { return m.MissingReplicas }},
+	{"px_disk_free_bytes", "gauge", "Free bytes on the disk that holds the room files.", true, func(m *comms.MemberStatus) any { return diskValue(m, m.DiskFree) }},
+	{"px_disk_size_bytes", "gauge", "Size in bytes of the disk that holds the room files.", true, func(m *comms.MemberStatus) any { return diskValue(m, m.DiskSize) }},
 	{"px_memory_bytes", "gauge", "Memory that the process uses.", false, func(m *comms.MemberStatus) any {
 		if m.Memory == 0 { // an older version, which does not report it
 			return nil
@@ -64,29 +64,29 @@ func writeMetrics(w io.Writer, report comms.StatusReport, missing []string, read
 	}
 	begin("px_ready", "gauge", "1 if /readyz answers 200.")
 	fmt.Fprintln(w, "px_ready", boolValue(ready))
-	begin("px_member", "gauge", "1 for each member that gossip knows, by its state.")
+	begin("px_member", "gauge", "1 for each node known through gossip, labelled with its state.")
 	for i := range report.Members {
 		m := &report.Members[i]
 		sample("px_member", m, `,state="`+m.State+`"`, 1)
 	}
-	begin("px_missing", "gauge", "1 for each shard that ended without a goodbye, until it is back.")
+	begin("px_missing", "gauge", "1 for each shard that stopped without a clean shutdown, until it returns.")
 	for _, name := range missing {
 		fmt.Fprintf(w, "px_missing{name=\"%s\",role=\"%s\"} 1\n", labelEscaper.Replace(name), membership.RoleShard)
 	}
-	begin("px_fault", "gauge", "1 for each thing that does not work, by the member that has seen it.")
+	begin("px_fault", "gauge", "1 for each current fault, by reporting node. Match on the kind label.")
 	for _, f := range report.Faults {
 		for _, name := range append(f.Members, "")[:max(1, len(f.Members))] {
 			// A fault that no node reported gets one series with an empty node name.
-			fmt.Fprintf(w, "px_fault{name=\"%s\",fault=\"%s\",remedy=\"%s\"} 1\n", labelEscaper.Replace(name), labelEscaper.Replace(f.What), labelEscaper.Replace(f.Remedy))
+			fmt.Fprintf(w, "px_fault{name=\"%s\",fault=\"%s\",remedy=\"%s\",kind=\"%s\"} 1\n", labelEscaper.Replace(name), labelEscaper.Replace(f.What), labelEscaper.Replace(f.Remedy), faultKind(f.What))
 		}
 	}
-	begin("px_build_info", "gauge", "1 for each member, with the version of px that it runs.")
+	begin("px_build_info", "gauge", "1 for each node, labelled with its px version.")
 	for i := range report.Members {
 		if m := &report.Members[i]; m.Version != "" {
 			sample("px_build_info", m, `,version="`+labelEscaper.Replace(m.Version)+`"`, 1)
 		}
 	}
-	begin("px_cut", "gauge", "1 for a shard that cannot write to the room log.")
+	begin("px_cut", "gauge", "1 for a shard that cannot write to storage.")
 	for i := range report.Members {
 		if m := &report.Members[i]; isShard(m) {
 			sample("px_cut", m, "", boolValue(m.Cut))

@@ -24,62 +24,62 @@ func TestMetrics(t *testing.T) {
 	want := `# HELP px_ready 1 if /readyz answers 200.
 # TYPE px_ready gauge
 px_ready 1
-# HELP px_member 1 for each member that gossip knows, by its state.
+# HELP px_member 1 for each node known through gossip, labelled with its state.
 # TYPE px_member gauge
 px_member{name="r1",role="router",boot="a",state="active"} 1
 px_member{name="s\"1\\",role="shard",boot="b",state="draining"} 1
 px_member{name="s2",role="shard",boot="c",state="active"} 1
-# HELP px_missing 1 for each shard that ended without a goodbye, until it is back.
+# HELP px_missing 1 for each shard that stopped without a clean shutdown, until it returns.
 # TYPE px_missing gauge
 px_missing{name="s3",role="shard"} 1
-# HELP px_fault 1 for each thing that does not work, by the member that has seen it.
+# HELP px_fault 1 for each current fault, by reporting node. Match on the kind label.
 # TYPE px_fault gauge
-px_fault{name="",fault="partition 3",remedy=""} 1
-px_fault{name="s1",fault="the disk is full",remedy="make\nroom"} 1
-px_fault{name="s2",fault="the disk is full",remedy="make\nroom"} 1
-# HELP px_build_info 1 for each member, with the version of px that it runs.
+px_fault{name="",fault="partition 3",remedy="",kind="other"} 1
+px_fault{name="s1",fault="the disk is full",remedy="make\nroom",kind="other"} 1
+px_fault{name="s2",fault="the disk is full",remedy="make\nroom",kind="other"} 1
+# HELP px_build_info 1 for each node, labelled with its px version.
 # TYPE px_build_info gauge
 px_build_info{name="r1",role="router",boot="a",version="v1.2.3"} 1
-# HELP px_cut 1 for a shard that cannot write to the room log.
+# HELP px_cut 1 for a shard that cannot write to storage.
 # TYPE px_cut gauge
 px_cut{name="s\"1\\",role="shard",boot="b"} 1
 px_cut{name="s2",role="shard",boot="c"} 0
-# HELP px_sessions Sessions of clients; of a router all connections.
+# HELP px_sessions Client sessions on a shard, or all connections to a router.
 # TYPE px_sessions gauge
 px_sessions{name="r1",role="router",boot="a"} 7
 px_sessions{name="s\"1\\",role="shard",boot="b"} 3
-# HELP px_partitions_owned Partitions that the shard holds.
+# HELP px_partitions_owned Partitions that the shard owns.
 # TYPE px_partitions_owned gauge
 px_partitions_owned{name="s\"1\\",role="shard",boot="b"} 1
-# HELP px_rooms_open Rooms that the shard has in memory.
+# HELP px_rooms_open Rooms that the shard has loaded in memory.
 # TYPE px_rooms_open gauge
 px_rooms_open{name="s\"1\\",role="shard",boot="b"} 2
 # HELP px_stored_total Messages and topics that the shard has stored since it was started.
 # TYPE px_stored_total counter
 px_stored_total{name="s\"1\\",role="shard",boot="b"} 1152921504606846976
-# HELP px_stored_bytes_total Bytes of these messages and topics.
+# HELP px_stored_bytes_total Bytes of messages and topics that the shard has stored.
 # TYPE px_stored_bytes_total counter
 px_stored_bytes_total{name="s\"1\\",role="shard",boot="b"} 9
-# HELP px_sent_bytes_total Bytes of these messages and topics as they are sent, for all readers together.
+# HELP px_sent_bytes_total Bytes of messages and topics sent, summed over all recipients.
 # TYPE px_sent_bytes_total counter
 px_sent_bytes_total{name="s\"1\\",role="shard",boot="b"} 90
-# HELP px_refused_total Messages and topics that were refused because the store did not take them.
+# HELP px_refused_total Messages and topics rejected because of storage errors.
 # TYPE px_refused_total counter
 px_refused_total{name="s\"1\\",role="shard",boot="b"} 4
-# HELP px_slowed_total Messages and topics that came too fast, and were stored later.
+# HELP px_slowed_total Messages and topics delayed by a rate limit.
 # TYPE px_slowed_total counter
 px_slowed_total{name="s\"1\\",role="shard",boot="b"} 6
-# HELP px_turned_away_total Connections refused or ended because there were too many.
+# HELP px_turned_away_total Connections rejected or closed because of connection limits.
 # TYPE px_turned_away_total counter
 px_turned_away_total{name="r1",role="router",boot="a"} 0
 px_turned_away_total{name="s\"1\\",role="shard",boot="b"} 8
-# HELP px_missing_replicas Copies of the rooms that do not answer, of those that NATS should keep.
+# HELP px_missing_replicas NATS stream replicas that are offline.
 # TYPE px_missing_replicas gauge
 px_missing_replicas{name="s\"1\\",role="shard",boot="b"} 1
-# HELP px_disk_free_bytes Bytes free on the disk that has the rooms.
+# HELP px_disk_free_bytes Free bytes on the disk that holds the room files.
 # TYPE px_disk_free_bytes gauge
 px_disk_free_bytes{name="s\"1\\",role="shard",boot="b"} 0
-# HELP px_disk_size_bytes Size of that disk.
+# HELP px_disk_size_bytes Size in bytes of the disk that holds the room files.
 # TYPE px_disk_size_bytes gauge
 px_disk_size_bytes{name="s\"1\\",role="shard",boot="b"} 5
 # HELP px_memory_bytes Memory that the process uses.

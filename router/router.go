@@ -148,7 +148,7 @@ func (r *Router) Run(ctx context.Context) error {
 	}
 	r.wg.Go(func() {
 		if err := r.idleWatcher.Run(r.ctx); err != nil && r.ctx.Err() == nil {
-			r.logger.Error("silent connections take more memory", "err", err)
+			r.logger.Error("cannot start the idle poller: idle connections use more memory", "err", err)
 		}
 	})
 	r.wg.Go(func() {

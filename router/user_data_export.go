@@ -18,12 +18,12 @@ func (c *conn) exportUser(command comms.ListSaid) comms.Event {
 	case c.router.exportSlot <- struct{}{}:
 		defer func() { <-c.router.exportSlot }()
 	case <-c.ctx.Done():
-		return comms.Error{Code: comms.CodeShutdown, Message: "the router ends"}
+		return comms.Error{Code: comms.CodeShutdown, Message: "the router is shutting down"}
 	}
 	page, err := c.router.opts.ReadUserData(c.ctx, command.User, command.From)
 	if err != nil {
-		c.router.logger.Warn("what is stored of a person cannot be read", "err", err)
-		return comms.Error{Code: comms.CodeStorage, Message: "the store cannot be read just now; try again", Retry: 500}
+		c.router.logger.Warn("cannot read a user's data for export", "err", err)
+		return comms.Error{Code: comms.CodeStorage, Message: "storage is temporarily unavailable; try again", Retry: 500}
 	}
 	return page
 }

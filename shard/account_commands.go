@@ -91,7 +91,7 @@ func (s *session) auditEntry(c comms.ChangeName) (act comms.Act, err error) {
 	act = comms.Act{By: c.By, Did: c.Do + " " + c.User, Why: c.Why}
 	switch {
 	case s.role == comms.AsClient, s.role == comms.AsOperator && (c.By != "" || c.Do == comms.NoteAct):
-		return act, room.NotAllowed("only members of the cluster and operators change names")
+		return act, room.NotAllowed("only cluster nodes and operators can change accounts")
 	case s.role == comms.AsOperator:
 		act.By, act.Device = comms.OperatorUser, s.device
 	case c.Do == comms.NoteAct:
@@ -126,7 +126,7 @@ func (s *session) auditEntry(c comms.ChangeName) (act comms.Act, err error) {
 func (req request) listDevices(c comms.ListDevices) {
 	s := req.session
 	if s.role == comms.AsClient {
-		req.reject(room.NotAllowed("a shard tells operators alone who logs in from where; ask a router about your own name"), "")
+		req.reject(room.NotAllowed("only operators can list accounts on a shard; ask a router about your own account"), "")
 		return
 	}
 	s.server.refreshAccounts(s.ctx)
@@ -134,7 +134,7 @@ func (req request) listDevices(c comms.ListDevices) {
 }
 
 // errAccountsStale rejects an account change while the account directory is out of date. The caller should retry.
-var errAccountsStale = &comms.Error{Code: comms.CodeNotReady, Message: "the names are being read; try again", Retry: 200}
+var errAccountsStale = &comms.Error{Code: comms.CodeNotReady, Message: "accounts are being loaded; try again", Retry: 200}
 
 // enterAccountsRoom opens accounts.Room, creating it if necessary, and brings the account directory up to date with
 // it. On success it returns with p.mu held.

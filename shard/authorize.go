@@ -24,7 +24,7 @@ func (s *Server) checkStorageVersion(ctx context.Context) error {
 		return storageError(err, "")
 	}
 	if version < roomlog.VersionFacts {
-		return room.NotAllowed("rooms have no owners and bans here yet, and messages stay as they are; an operator changes that with px people on")
+		return room.NotAllowed("room roles, bans and message editing require accounts; an operator can enable them with px user enable-accounts")
 	}
 	return nil
 }
@@ -59,9 +59,9 @@ func (a *actor) checkWebhook(name string, action room.Action) error {
 	h, _ := a.session.server.opts.Accounts.Webhook(a.Key)
 	switch {
 	case h.Room != name:
-		return room.NotAllowed("this hook is not for #" + comms.RoomTitle(name, a.User) + "; px hook makes one that is")
+		return room.NotAllowed("this webhook is not for #" + comms.RoomTitle(name, a.User) + "; create one with px webhook create")
 	case action == room.ActCreate, h.Reads && action != room.ActJoin && action != room.ActHistory:
-		return room.NotAllowed("this hook may not do that")
+		return room.NotAllowed("this webhook may not do that")
 	}
 	return nil
 }
@@ -74,7 +74,7 @@ func (a *actor) rejectPrivateRoomOutsider(name string, action room.Action) error
 	case !comms.IsPrivate(name) || !a.IsStranger(name, nil, action):
 		return nil
 	case action == room.ActCreate:
-		return room.NotAllowed("private rooms are for people whose names are their own: claim yours first")
+		return room.NotAllowed("private rooms require an account: register your name first")
 	}
 	return comms.NoRoom(name)
 }
@@ -100,6 +100,6 @@ func (s *Server) isDeleted(ctx context.Context, user string) bool {
 // refreshAccounts brings the account directory up to date. It leaves the directory as it is if storage fails.
 func (s *Server) refreshAccounts(ctx context.Context) {
 	if err := query.ReadAccounts(ctx, s.opts.Log, membership.Partition(accounts.Room), s.opts.Accounts); err != nil {
-		s.logger.Debug("read the names", "err", err) // Debug level suffices: the periodic refresh logs a warning.
+		s.logger.Debug("cannot read accounts", "err", err) // Debug level suffices: the periodic refresh logs a warning.
 	}
 }

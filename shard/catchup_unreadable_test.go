@@ -80,7 +80,7 @@ func TestUnreadableRecordRemovesSessionFromOneRoom(t *testing.T) {
 	if last < 500 || last >= 1500 {
 		t.Errorf("removed from the room after #%d, want 500 to 1499", last)
 	}
-	if logs.countLines("WARN", "fell behind", "room=go", "user=ada", "malformed") != 1 {
+	if logs.countLines("WARN", "removed slow sessions", "room=go", "user=ada", "malformed") != 1 {
 		t.Errorf("logged:\n%s", logs)
 	}
 	bob.join("tea", nil)

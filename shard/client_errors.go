@@ -46,13 +46,13 @@ func storageError(err error, room string) error {
 	case errors.Is(err, roomlog.ErrNoRoom):
 		return comms.NoRoom(room)
 	case errors.Is(err, roomlog.ErrRoomExists):
-		return &comms.Error{Code: comms.CodeRoomExists, Message: "the room #" + room + " exists already; join it"}
+		return &comms.Error{Code: comms.CodeRoomExists, Message: "the room #" + room + " already exists; join it"}
 	case errors.Is(err, roomlog.ErrUnknown):
-		return &comms.Error{Code: comms.CodeUnknownFate, Message: "the store did not answer; send it again under the same id", Retry: 200}
+		return &comms.Error{Code: comms.CodeUnknownFate, Message: "storage did not respond; resend the message with the same ID", Retry: 200}
 	case errors.Is(err, roomlog.ErrFenced):
 		return &comms.Error{Code: comms.CodeNotReady, Message: "the room has moved; ask a router", Retry: 50}
 	}
-	return &comms.Error{Code: comms.CodeStorage, Message: "the room's store refuses this for now, and px status may say why; try again", Retry: 500}
+	return &comms.Error{Code: comms.CodeStorage, Message: "storage rejected the request (px status may show why); try again", Retry: 500}
 }
 
 // clientError translates storage errors for the client. It returns nil, protocol errors and redirects unchanged.

@@ -87,7 +87,7 @@ func (req request) handle(c comms.Command) {
 	s := req.session
 	row, known := s.server.commands[c.CommandType()]
 	if !known {
-		req.reply(comms.Error{Code: comms.CodeNotAllowed, Message: "a shard does not know this command; ask a router"})
+		req.reply(comms.Error{Code: comms.CodeNotAllowed, Message: "a shard does not handle this command; send it to a router"})
 		return
 	}
 	switch {
@@ -99,7 +99,7 @@ func (req request) handle(c comms.Command) {
 		row.before(s)
 	}
 	if row.role != "" && row.role != s.role {
-		refused := comms.Error{Code: comms.CodeNotAllowed, Message: "only members of the cluster may ask this"}
+		refused := comms.Error{Code: comms.CodeNotAllowed, Message: "only cluster nodes may send this command"}
 		if row.role == comms.AsOperator {
 			refused.Message = "only operators may drain; use px drain with the cluster's secret"
 		}
@@ -111,12 +111,12 @@ func (req request) handle(c comms.Command) {
 
 // listRooms rejects the command, because only routers have the list of all rooms.
 func (req request) listRooms(comms.ListRooms) {
-	req.reply(comms.Error{Code: comms.CodeNotAllowed, Message: "a shard knows only its own rooms; ask a router for the list"})
+	req.reply(comms.Error{Code: comms.CodeNotAllowed, Message: "a shard lists only its own rooms; ask a router for the list"})
 }
 
 // rejectSecondHello rejects a second hello. See login_handshake.go for the first.
 func (req request) rejectSecondHello(comms.Hello) {
-	req.reply(comms.Error{Code: comms.CodeHelloTwice, Message: "you said hello already"})
+	req.reply(comms.Error{Code: comms.CodeHelloTwice, Message: "hello was already sent on this connection"})
 }
 
 // ping responds with a pong that has the same number.
@@ -134,7 +134,7 @@ func (req request) renewTicket(comms.Renew) {
 func (req request) status(c comms.Status) {
 	s := req.session
 	if c.Focus != nil && s.role != comms.AsMember && s.role != comms.AsOperator {
-		req.reply(comms.Error{Code: comms.CodeNotAllowed, Message: "a shard tells only members what goes on; ask a router"})
+		req.reply(comms.Error{Code: comms.CodeNotAllowed, Message: "a shard reports its status only to cluster nodes; ask a router"})
 		return
 	}
 	report := s.server.Status()

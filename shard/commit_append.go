@@ -45,14 +45,14 @@ func (p *partition) reacquire(epoch uint64, lost error) {
 		return
 	}
 	s := p.server
-	s.logger.Warn("the store has lost its end; the partition's rooms are read again", "partition", p.id, "epoch", epoch, "err", lost)
+	s.logger.Warn("storage has lost its newest records; reloading the partition's rooms", "partition", p.id, "epoch", epoch, "err", lost)
 	s.wg.Go(func() {
 		_, err := s.manager.Reacquire(s.ctx, p.id, epoch)
 		if err != nil {
 			p.appends.reacquiring.Store(false) // The next append that detects the loss calls reacquire again.
 		}
 		if err != nil && !errors.Is(err, roomlog.ErrFenced) {
-			s.logger.Warn("acquire a partition anew", "partition", p.id, "err", err)
+			s.logger.Warn("cannot reacquire a partition", "partition", p.id, "err", err)
 			return
 		}
 		s.manager.Fenced(p.id, epoch)

@@ -135,7 +135,7 @@ func TestPersistentAppendFailuresAreLoggedPeriodically(t *testing.T) {
 		}
 		log.failWith(nil, math.MaxInt)
 		appendFor(nil, time.Second)
-		if logs.countLines("INFO", "takes", "again", "partition=7") != 1 {
+		if logs.countLines("INFO", "accepts", "again", "partition=7") != 1 {
 			t.Errorf("logged:\n%s", logs)
 		}
 	})
@@ -173,7 +173,7 @@ func TestLostLogTailReloadsPartition(t *testing.T) {
 			if m := ada.message(); m.Seq != 1 {
 				t.Errorf("stored as %+v", m)
 			}
-			if logs.countLines("WARN", "lost its end") != 1 || logs.countLines("another owner") != 0 {
+			if logs.countLines("WARN", "lost its newest records") != 1 || logs.countLines("another owner") != 0 {
 				t.Errorf("logged:\n%s", logs)
 			}
 		})

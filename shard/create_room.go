@@ -107,7 +107,7 @@ func (a *actor) hideRoomExists(name string, refused error) error {
 		return refused
 	}
 	if _, _, _, err := a.enterRoom(name, room.ActHistory); err != nil {
-		return room.NotAllowed("#" + name + " cannot be made; take another name")
+		return room.NotAllowed("#" + name + " cannot be created; choose another name")
 	}
 	return refused
 }

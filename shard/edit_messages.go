@@ -95,11 +95,11 @@ func (p *partition) readMessages(ctx context.Context, name string, fact comms.Fa
 		switch _, isSaid := found.Text(); {
 		case isReaction && cleansUp:
 		case reacts && !found.IsMessage():
-			return nil, room.NotAllowed(fmt.Sprintf("record %d of #%s is no message that somebody has said: there is nothing to react to", seq, name))
+			return nil, room.NotAllowed(fmt.Sprintf("record %d of #%s is not a user's message, so it cannot have reactions", seq, name))
 		case !isSaid:
-			return nil, room.NotAllowed(fmt.Sprintf("record %d of #%s is no message: it cannot be changed", seq, name))
+			return nil, room.NotAllowed(fmt.Sprintf("record %d of #%s is not a message: it cannot be changed", seq, name))
 		case found.Kind == roomlog.KindTopic && fact.Value != "":
-			return nil, room.NotAllowed("a description can be deleted, but not edited; set another one")
+			return nil, room.NotAllowed("a topic can be deleted, but not edited; set a new one")
 		}
 		messages = append(messages, *found)
 	}

@@ -88,7 +88,7 @@ func (s *Server) acquirePartition(ctx context.Context, id int) (*partition, erro
 			}
 			if !errors.Is(err, errPartitionEnded) {
 				s.outages.opening.Observe(err, "partition", id)
-				return nil, &comms.Error{Code: comms.CodeStorage, Message: "the room's store cannot be read just now; try again", Retry: 500}
+				return nil, &comms.Error{Code: comms.CodeStorage, Message: "cannot read the room from storage; try again", Retry: 500}
 			}
 		}
 		var to *ownership.RedirectError
@@ -99,9 +99,9 @@ func (s *Server) acquirePartition(ctx context.Context, id int) (*partition, erro
 			return nil, errStopping
 		case time.Now().After(deadline):
 			if errors.Is(err, ownership.ErrNotReady) || errors.Is(err, errPartitionEnded) {
-				return nil, &comms.Error{Code: comms.CodeNotReady, Message: "the room is being taken over; try again", Retry: 200}
+				return nil, &comms.Error{Code: comms.CodeNotReady, Message: "the room is moving to another shard; try again", Retry: 200}
 			}
-			return nil, &comms.Error{Code: comms.CodeStorage, Message: "the room's store does not answer just now; try again", Retry: 500}
+			return nil, &comms.Error{Code: comms.CodeStorage, Message: "storage is not responding; try again", Retry: 500}
 		}
 		select {
 		case <-ctx.Done():

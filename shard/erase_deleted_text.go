@@ -61,7 +61,7 @@ func (p *partition) eraseIfDue(now time.Time) {
 		err := s.opts.Log.Erase(s.ctx, p.id, epoch)
 		<-s.eraseSlot
 		if err != nil && !errors.Is(err, roomlog.ErrFenced) && s.ctx.Err() == nil {
-			s.logger.Warn("deleted text is still in the store's files; trying again later", "partition", p.id, "err", err)
+			s.logger.Warn("cannot erase deleted text from storage; retrying later", "partition", p.id, "err", err)
 		}
 		p.mu.Lock()
 		defer p.mu.Unlock()
@@ -101,7 +101,7 @@ func (s *Server) openPartitionsNeedingCleanup(ctx context.Context) {
 				}
 			}
 			if err != nil {
-				s.logger.Debug("look for deleted text", "partition", id, "err", err)
+				s.logger.Debug("cannot scan for deleted text", "partition", id, "err", err)
 				wait = eraseRetryFactor * s.timing.eraseQuiet
 			}
 		}

@@ -22,7 +22,7 @@ func (req request) join(c comms.JoinRoom) {
 		if c.After != nil && c.After.Seq > r.Head().Seq && (c.After.Epoch == 0 || !rechecked) {
 			p.mu.Unlock()
 			if c.After.Epoch == 0 {
-				req.reject(&comms.Error{Code: comms.CodeBadRange, Message: "\"after\" lies beyond the room's newest record; join without it"}, c.Room)
+				req.reject(&comms.Error{Code: comms.CodeBadRange, Message: "\"after\" is greater than the room's newest sequence number; join without it"}, c.Room)
 				return
 			}
 			// The client has seen records that this shard has not, so another shard may own the room.
@@ -94,7 +94,7 @@ func (req request) joinLocked(p *partition, r *openRoom, c comms.JoinRoom, from 
 		return
 	}
 	if r.subscribers[s] {
-		req.reject(&comms.Error{Code: comms.CodeJoined, Message: "you are in the room already"}, c.Room)
+		req.reject(&comms.Error{Code: comms.CodeJoined, Message: "you have already joined the room"}, c.Room)
 		return
 	}
 	s.mu.Lock()
@@ -111,7 +111,7 @@ func (req request) joinLocked(p *partition, r *openRoom, c comms.JoinRoom, from 
 	}
 	s.mu.Unlock()
 	if full {
-		req.reject(&comms.Error{Code: comms.CodeTooMany, Message: "a session can be in 1000 rooms; leave one first"}, c.Room)
+		req.reject(&comms.Error{Code: comms.CodeTooMany, Message: "a session can join at most 1000 rooms; leave one first"}, c.Room)
 		return
 	}
 	r.subscribers[s] = true
@@ -153,11 +153,11 @@ func (req request) joinLocked(p *partition, r *openRoom, c comms.JoinRoom, from 
 func (req request) joinRelayed(p *partition, r *openRoom, from resumePoint) {
 	a := req.actor
 	if !r.subscribers[req.session] {
-		req.reject(&comms.Error{Code: comms.CodeNotJoined, Message: "a router joins a room itself before its people do"}, r.Name())
+		req.reject(&comms.Error{Code: comms.CodeNotJoined, Message: "a router must join a room before its relayed clients do"}, r.Name())
 		return
 	}
 	if h, _ := req.session.server.opts.Accounts.Webhook(a.Key); h.Reads {
-		req.reject(room.NotAllowed("this hook reads the room, and says nothing there; px hook makes one that does"), r.Name())
+		req.reject(room.NotAllowed("this webhook is read-only; create one for posting with px webhook create"), r.Name())
 		return
 	}
 	a.assignSeatNumber()

@@ -30,9 +30,9 @@ func (req request) hello(c comms.Command) (reason string) {
 	var err error
 	switch {
 	case !ok:
-		err = &comms.Error{Code: comms.CodeHelloFirst, Message: "say hello with a ticket first; a router gives one"}
+		err = &comms.Error{Code: comms.CodeHelloFirst, Message: "send hello with a ticket first; routers issue tickets"}
 	case h.Version != comms.Version:
-		err = &comms.Error{Code: comms.CodeVersion, Message: fmt.Sprintf("this shard speaks protocol version %d", comms.Version)}
+		err = &comms.Error{Code: comms.CodeVersion, Message: fmt.Sprintf("this shard uses protocol version %d", comms.Version)}
 	default:
 		err = s.server.opts.Keys.Check(h.Ticket, issuedTo, h.User, time.Now())
 		if err == nil && h.From != "" { // A gateway supplies the user's address.
@@ -109,7 +109,7 @@ func (s *Server) logDisconnect(sess *session, why error) {
 	s.open.mu.Lock()
 	user := sess.actor.User
 	s.open.mu.Unlock()
-	s.logger.Debug("a connection was ended", "user", user, redact.Error(why))
+	s.logger.Debug("closed a connection", "user", user, redact.Error(why))
 }
 
 // clientTicket issues a fresh login token (ticket) for a client. The shard issues client tokens nowhere else.

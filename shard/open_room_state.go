@@ -91,7 +91,7 @@ func (r *openRoom) removeWithError(a *actor, reason comms.Error) {
 // evict removes an actor that has lost access to the room. The error that it sends is generic. The client then tries
 // to rejoin, and the rejection of that join gives the specific reason.
 func (r *openRoom) evict(a *actor) {
-	r.removeWithError(a, comms.Error{Code: comms.CodeReplaced, Message: "you may not be in this room any more"})
+	r.removeWithError(a, comms.Error{Code: comms.CodeReplaced, Message: "you no longer have access to this room"})
 	r.Gone(a.User) // Skip the reconnect grace period.
 }
 

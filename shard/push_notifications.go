@@ -59,7 +59,7 @@ func (s *Server) sendPushRequest(call comms.Call) {
 		return
 	}
 	if err := s.opts.SendPush(s.ctx, call); err != nil {
-		s.logger.Debug("a phone does not hear of a message", "user", call.User, "err", err)
+		s.logger.Debug("cannot send a push notification", "user", call.User, "err", err)
 	}
 }
 
@@ -222,7 +222,7 @@ func (s *Server) sendTestPush(user string) {
 	s.wg.Go(func() {
 		result := comms.Call{User: user}
 		if to := s.opts.Accounts.PushTarget(user); to.URL != "" {
-			result.Failure, _ = s.postNotification(to, "px tells you here when somebody mentions "+user+", or writes to "+user+" alone.")
+			result.Failure, _ = s.postNotification(to, "px will notify you here about mentions of "+user+" and direct messages to "+user+".")
 		}
 		s.sendPushRequest(result)
 	})

@@ -118,7 +118,7 @@ func TestPushIsCheckedWhenSent(t *testing.T) {
 		"author blocked":       {room: direct, account: comms.ChangeName{User: "ada", Do: comms.BlockName}},
 		"author blocked, 1 h":  {room: "go", account: comms.ChangeName{User: "ada", Do: comms.BlockName, Value: "1h"}},
 		"author deleted":       {room: direct, account: comms.ChangeName{User: "ada", Do: comms.DeleteName}},
-		"unverifiable message": {room: direct, want: "ada wrote to you"},
+		"unverifiable message": {room: direct, want: "ada sent you a direct message"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

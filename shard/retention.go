@@ -45,7 +45,7 @@ func (p *partition) expireIfDue(now time.Time) {
 		pause, err := p.expireRooms(s.ctx, epoch)
 		<-s.eraseSlot
 		if err != nil && !errors.Is(err, roomlog.ErrFenced) && !errors.Is(err, errPartitionEnded) && s.ctx.Err() == nil {
-			s.logger.Warn("old messages cannot be removed; trying again later", "partition", p.id, "err", err)
+			s.logger.Warn("cannot remove expired messages; retrying later", "partition", p.id, "err", err)
 		}
 		p.mu.Lock()
 		defer p.mu.Unlock()

@@ -20,11 +20,11 @@ func (req request) setFact(c comms.SetFact) {
 		return
 	}
 	if a.Webhook && !strings.HasPrefix(c.Key, comms.FactMessage) {
-		req.reject(room.NotAllowed("hooks change nothing about rooms"), c.Room)
+		req.reject(room.NotAllowed("webhooks cannot change room settings"), c.Room)
 		return
 	}
 	if c.Key == comms.FactClosed && comms.IsPersonal(c.Room) && !s.server.isDeleted(s.ctx, comms.RoomPeople(c.Room)[0]) {
-		req.reject(room.NotAllowed("a personal room ends with the deletion of its owner: px people delete"), c.Room)
+		req.reject(room.NotAllowed("a personal room cannot be closed; delete its owner with px user delete"), c.Room)
 		return
 	}
 	if comms.IsPersonal(c.Room) && a.IsStranger(c.Room, nil, room.ActSet) {

@@ -69,7 +69,7 @@ func (s *Server) inspectStore(ctx context.Context) roomlog.Health {
 	slow := time.AfterFunc(storeSlow, func() {
 		defer close(reported)
 		s.opts.Health.Set(probeSlow, comms.Fault{
-			What: fmt.Sprintf("the store has not answered for %s", storeSlow), Remedy: "look at its disk, or at the network to the NATS servers", Since: time.Now().Add(-storeSlow).UnixMilli(),
+			What: fmt.Sprintf("the store has not answered for %s", storeSlow), Remedy: "check the disk, or the network to the NATS servers", Since: time.Now().Add(-storeSlow).UnixMilli(),
 		})
 	})
 	found := log.Inspect(ctx)
@@ -88,7 +88,7 @@ func (s *Server) operationFaults(healthySince time.Time) (faults []comms.Fault) 
 			faults = append(faults, comms.Fault{What: what + ": " + comms.HidePrivateRooms(err.Error()), Remedy: remedy, Since: since.UnixMilli()})
 		}
 	}
-	const waits = "mend the store; px goes on by itself then"
+	const waits = "fix the storage; px then recovers automatically"
 	add("the shard is cut off from the room log", s.opts.Monitor.Outage(), waits)
 	add("rooms cannot be opened", s.manager.Outage(), waits)
 	add("rooms cannot be read", s.outages.opening, waits)

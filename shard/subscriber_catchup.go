@@ -66,7 +66,7 @@ func (s catchUpSource) GiveUp(o *fanout.Writer, err error) {
 			continue
 		}
 		p.server.outages.catchUp.Observe(err, "user", sess.actor.User, "room", s.room, "partition", p.id)
-		r.removeWithError(&sess.actor, comms.Error{Code: comms.CodeUnreadable, Message: "what follows cannot be read from the store", Retry: unreadableRetry})
+		r.removeWithError(&sess.actor, comms.Error{Code: comms.CodeUnreadable, Message: "cannot read further messages from storage", Retry: unreadableRetry})
 		return
 	}
 }

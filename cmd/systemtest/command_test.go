@@ -14,7 +14,7 @@ import (
 // These patterns match the notices that a command prints while it waits, which can happen anywhere on a busy machine.
 var (
 	connectingNotice = regexp.MustCompile(`(?m)^px: connecting to .*\n`)
-	waitingNotice    = regexp.MustCompile(`(?m)^px: (connecting to .*|waiting for .*|no router answers; trying again|#\S+: (no shard serves( it)? just now|the room is being taken over); trying again)\n`)
+	waitingNotice    = regexp.MustCompile(`(?m)^px: (connecting to .*|waiting for .*|no router answers; trying again|#\S+: (no shard serves( it)? just now|the room is moving to another shard); trying again)\n`)
 )
 
 // pendingNotice matches the notice that px send prints if messages are still pending a while after its input has ended, as

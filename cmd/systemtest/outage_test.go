@@ -148,10 +148,10 @@ func TestWaitingCommandsReportOutageOnce(t *testing.T) {
 	send, _ := run("send", "hi")
 	tail, said := run("tail", "--since", "0")
 	_, plain := run("client", "--plain")
-	const wait, noShard, noRouter = "px: waiting for a shard that serves #go\n", "px: #go: no shard serves just now; trying again\n", "px: no router answers; trying again\n"
+	const wait, noShard, noRouter = "px: waiting for a shard that serves #go\n", "px: #go: no shard is available; trying again\n", "px: no router answers; trying again\n"
 	awaitLog(t, send, noShard)
 	awaitLog(t, tail, noShard)
-	if line, want := <-plain, "* #go: no shard serves just now, trying again"; line != want {
+	if line, want := <-plain, "* #go: no shard is available, trying again"; line != want {
 		t.Errorf("the plain client printed %q, want %q", line, want)
 	}
 	shard := startShard(t, dir, "s1")

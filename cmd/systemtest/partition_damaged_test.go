@@ -107,8 +107,8 @@ func TestTailReportsUnreadableRecords(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	awaitLog(t, tail, room+": what follows cannot be read from the store; trying again")
-	awaitLog(t, shard, "fell behind")
+	awaitLog(t, tail, room+": cannot read further messages from storage; trying again")
+	awaitLog(t, shard, "removed slow sessions")
 	if strings.Contains(shard.log(), room) {
 		t.Error("the log names the room") // The failure prints the log.
 	}

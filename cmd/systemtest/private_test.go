@@ -56,7 +56,7 @@ func TestDirectMessagesAndPrivateRoomInScripts(t *testing.T) {
 	if out, code := pxInHome(t.TempDir(), cleanup...); code != 0 || strings.HasPrefix(out, "0 ") || !strings.Contains(out, "deleted") {
 		t.Errorf("an operator deletes what fay has said in private: %d, %s", code, out)
 	}
-	step("fay", exitFailed, "nobody has claimed the name zoe", "send", "--user", "fay", "--to", "zoe", "hello")
+	step("fay", exitFailed, "no account is registered as zoe", "send", "--user", "fay", "--to", "zoe", "hello")
 	step("fay", exitUsage, "--to takes the name", "send", "--user", "fay", "--to", "fay", "hello")
 	step("fay", exitFailed, "px people claim guest", "send", "--user", "guest", "--to", "gil", "hello")
 	step("fay", exitUsage, `--invite: "Bob" is not a valid username`, "create", "--user", "fay", "--private", "--invite", "hob,Bob", "board")

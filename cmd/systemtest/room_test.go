@@ -26,7 +26,7 @@ func TestRoomModerationSurvivesFailover(t *testing.T) {
 		}
 	}
 	room("owners nobody members nobody muted nobody banned nobody may speak everybody")
-	if _, errs, code := px("room", "--router", router, "--data", dir, "go", "owner", "ada"); code != exitFailed || !strings.Contains(errs, "has to claim it first") {
+	if _, errs, code := px("room", "--router", router, "--data", dir, "go", "owner", "ada"); code != exitFailed || !strings.Contains(errs, "must register first") {
 		t.Errorf("a name that any guest can use becomes an owner: %d, %q", code, errs)
 	}
 	ada, eve := connectWithKey(t, "ada", newKey(t), router), connectTo(t, "eve", router)
@@ -102,7 +102,7 @@ func TestEnableAccountsOnReleasedCluster(t *testing.T) {
 			_, errs, code = px("room", "--router", router, "--data", data, "release-room", "member", "ada")
 			return errs, code
 		}
-		if errs, code := member(); code != exitFailed || !strings.Contains(errs, "px people on") {
+		if errs, code := member(); code != exitFailed || !strings.Contains(errs, "px user enable-accounts") {
 			t.Errorf("%s: before: %d, %q", store, code, errs)
 		}
 		for _, want := range []string{"from now on", "already"} {

@@ -14,7 +14,7 @@ import (
 // finalReleaseTimeout bounds the releases at the end of a drain, which are neither announced nor paced.
 const finalReleaseTimeout = 5 * time.Second
 
-var errStorageUnreachable = errors.New("the room log does not answer")
+var errStorageUnreachable = errors.New("storage is not responding")
 
 // Drain releases all partitions: with announcements and pacing until Options.DrainTimeout, and then immediately.
 // After each change, it calls progress with the number still owned.
@@ -62,7 +62,7 @@ func (k *Manager) releaseAll(ctx context.Context, released func()) error {
 		}
 		to, _ := k.gossip.Table().Owner(h.Partition)
 		if err := k.move(ctx, h.Partition, to, false); err != nil {
-			k.logger.Warn("release at the end of the drain", "partition", h.Partition, "err", err)
+			k.logger.Warn("cannot release a partition at the end of the drain", "partition", h.Partition, "err", err)
 			failure = err
 		}
 		released()

@@ -49,10 +49,10 @@ func (k *Manager) killLockHolder(ctx context.Context, b *roomlog.BlockedError) {
 		}
 	}
 	if !listed {
-		k.lockOutage.Observe(b, "pid", b.OS.PID, "member", "on no roll")
+		k.lockOutage.Observe(b, "pid", b.OS.PID, "member", "unregistered")
 		return
 	}
 	if err := forcer.End(ctx, b); err != nil {
-		k.lockOutage.Observe(fmt.Errorf("end it: %w", err), "partition", b.Partition, "pid", b.OS.PID)
+		k.lockOutage.Observe(fmt.Errorf("kill the lock holder: %w", err), "partition", b.Partition, "pid", b.OS.PID)
 	}
 }

@@ -90,7 +90,7 @@ func NewManager(log Store, monitor *liveness.Monitor, gossip Gossip, peers Peers
 	k := &Manager{
 		log: log, monitor: monitor, gossip: gossip, peers: peers, rooms: rooms, opts: opts, logger: opts.Logger,
 		movesDue:     make(chan struct{}, 1),
-		recordOutage: roomlog.NewOutage(opts.Logger, "the owner records cannot be read or written; the log is asked again", "the owner records are read again"),
+		recordOutage: roomlog.NewOutage(opts.Logger, "cannot read or write partition owner records; retrying", "partition owner records are readable again"),
 		lockOutage:   roomlog.NewOutage(opts.Logger, "waiting for a process that holds a partition's lock", ""),
 	}
 	k.background.ctx, k.background.cancel = context.WithCancel(context.Background())

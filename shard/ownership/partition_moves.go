@@ -194,7 +194,7 @@ func (k *Manager) releaseWantedPartitions(ctx context.Context) {
 				_, err = k.releaseUnserved(ctx, p, to)
 			}
 			if err != nil {
-				k.logger.Debug("give up what is wanted", "partition", p, "err", err)
+				k.logger.Debug("cannot hand over a partition", "partition", p, "err", err)
 			}
 		}
 	}

@@ -43,13 +43,13 @@ func ParseHosts(values []string) (h Hosts, bad string) {
 func (h Hosts) Check(topic string) error {
 	u, err := url.Parse(topic)
 	if err != nil {
-		return &comms.Error{Code: comms.CodeBadField, Message: "the address of the topic cannot be read"}
+		return &comms.Error{Code: comms.CodeBadField, Message: "the push topic URL is invalid"}
 	}
 	host := hostOf(u)
 	if slices.Contains(h.names, host) || slices.Contains(h.names, host+defaultPort(u)) {
 		return nil
 	}
-	return &comms.Error{Code: comms.CodeNotAllowed, Message: "this cluster posts nothing to " + host + "; an operator could allow it: --phones " + host + " at every shard"}
+	return &comms.Error{Code: comms.CodeNotAllowed, Message: "this cluster does not send push notifications to " + host + "; an operator can allow it with --push-host " + host + " on every shard"}
 }
 
 // defaultPort returns the default port of a URL's scheme, with a leading colon.
@@ -87,7 +87,7 @@ func (h Hosts) allowsAddress(address netip.Addr) bool {
 func (h Hosts) checkDialAddress(_, address string, _ syscall.RawConn) error {
 	at, err := netip.ParseAddrPort(address)
 	if err == nil && !h.allowsAddress(at.Addr()) {
-		err = &net.AddrError{Err: "no public address, and none that --phones names", Addr: at.Addr().String()}
+		err = &net.AddrError{Err: "private address that --push-host does not allow", Addr: at.Addr().String()}
 	}
 	return err
 }

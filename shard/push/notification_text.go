@@ -52,7 +52,7 @@ func notificationLine(call comms.Call, withText bool) string {
 	case isConversation && withText:
 		return call.By + ": " + call.Text
 	case isConversation:
-		return call.By + " wrote to you"
+		return call.By + " sent you a direct message"
 	case withText:
 		return call.By + " in " + room + ": " + call.Text
 	case comms.IsPrivate(call.Room):

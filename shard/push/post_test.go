@@ -77,8 +77,8 @@ func TestPostSendsOneRequestToAllowedHost(t *testing.T) {
 		{allowed, "/topic", ""},
 		{allowed, "/secret", "403"},
 		{allowed, "/elsewhere", "307"},
-		{Hosts{names: []string{host}}, "/topic", "no public address"}, // like a host name that resolves to loopback
-		{Hosts{}, "/topic", "an operator could allow it"},
+		{Hosts{names: []string{host}}, "/topic", "private address"}, // like a host name that resolves to loopback
+		{Hosts{}, "/topic", "an operator can allow it"},
 	} {
 		got = nil
 		err := NewPoster(c.hosts).Post(t.Context(), server.URL+c.topic, "ada: é\r\nX: 1")

@@ -98,7 +98,7 @@ func TestNotificationText(t *testing.T) {
 		},
 		{
 			[]comms.Call{call("ada+bob", "bob", "lunch?"), call("board~k3f9q2x7", "mia", "ada, the plan")},
-			"bob wrote to you\nmia mentioned you in a private room",
+			"bob sent you a direct message\nmia mentioned you in a private room",
 			"bob: lunch?\nmia in #board: ada, the plan",
 		},
 		{many, "bob mentioned you in #go (30 times)", ""},

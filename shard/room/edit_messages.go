@@ -52,7 +52,7 @@ func (c *changesPerMinute) allow(person *Person, now time.Time) bool {
 // errTooManyChanges returns the error for exceeding MaxChangesAMinute.
 func errTooManyChanges(what string, now time.Time) error {
 	next := now.Truncate(time.Minute).Add(time.Minute)
-	return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("%d %s a minute are enough; try again in a minute", MaxChangesAMinute, what), Retry: next.Sub(now).Milliseconds() + 1}
+	return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("you have reached the limit of %d %s per minute; try again in a minute", MaxChangesAMinute, what), Retry: next.Sub(now).Milliseconds() + 1}
 }
 
 // ChangedMessage returns the sequence of the message that a record edits or deletes. ok is false unless the record

@@ -52,7 +52,7 @@ func (f *Facts) Allowed(person *Person, action Action) error {
 	role := f.roleOf(person)
 	switch {
 	case f.Closed():
-		return NotAllowed("#" + room + " is closed for ever")
+		return NotAllowed("#" + room + " is permanently closed")
 	case person.Operator, person.Router: // A router's relayed clients are checked individually.
 		return nil
 	case role == comms.RoleBanned:
@@ -70,17 +70,17 @@ func (f *Facts) allowedToPost(person *Person, role string, action Action) error 
 	room := "#" + comms.RoomTitle(f.Room, person.User)
 	switch {
 	case role == comms.RoleMuted:
-		return NotAllowed("you may only read in " + room + f.suggestOwners("let you speak"))
+		return NotAllowed("you are muted in " + room + f.suggestOwners("unmute you"))
 	case action == actTopic && f.Set[comms.FactTopics] != "":
-		return NotAllowed("only owners change the description of " + room + f.suggestOwners("do it"))
+		return NotAllowed("only owners can change the topic of " + room + f.suggestOwners("do it"))
 	case speaks == comms.SpeakAll, role == comms.RoleMember:
 		return nil
 	case speaks == comms.SpeakMembers:
-		return NotAllowed("only members speak in " + room + f.suggestOwners("make you one"))
+		return NotAllowed("only members can post in " + room + f.suggestOwners("make you one"))
 	case person.Key == "":
-		return NotAllowed("guests may not speak in " + room + ": claim a name of your own" + f.suggestOwners("make you a member"))
+		return NotAllowed("guests cannot post in " + room + ": register an account with /claim" + f.suggestOwners("make you a member"))
 	case known && person.Standing != nil && person.Standing.Age(person.User) < age:
-		return NotAllowed("your name is too new to speak in " + room + ", and only reads" + f.suggestOwners("make you a member"))
+		return NotAllowed("your account is too new to post in " + room + "" + f.suggestOwners("make you a member"))
 	}
 	return nil
 }
@@ -117,18 +117,18 @@ func (f *Facts) allowedToSet(person *Person, fact comms.Fact, targetRegistered b
 	givesUp := isRole && person.dropsOwnRole(user, fact.Value)
 	switch {
 	case isRole && user == person.User && person.Key != "" && (fact.Value == comms.RoleBanned || fact.Value == comms.RoleMuted):
-		return &comms.Error{Code: comms.CodeBadField, Message: user + " is your own name, and you would shut yourself out"}
+		return &comms.Error{Code: comms.CodeBadField, Message: user + " is your own account: you cannot lock yourself out"}
 	case !known && fact.Value != "" && f.atSettingLimit(fact.Key):
-		return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("a room keeps %d roles and bans; take some away first", maxFacts)}
+		return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("a room can have at most %d roles and bans; remove some first", maxFacts)}
 	case isEnd && !f.canExpire(ends):
-		return &comms.Error{Code: comms.CodeBadField, Message: "only bans end by themselves, and " + ends + " has none"}
+		return &comms.Error{Code: comms.CodeBadField, Message: "only bans and mutes can expire, and " + ends + " has none"}
 	case isRole && fact.Value == comms.RoleMuted && comms.IsPrivate(room):
 		// Shards of older versions would treat a muted user as a non-member, and hide the private room from that user.
-		return &comms.Error{Code: comms.CodeBadField, Message: "nobody can be muted in a private room; a ban puts people out"}
+		return &comms.Error{Code: comms.CodeBadField, Message: "users cannot be muted in a private room; ban them to remove them"}
 	case RequiresAccount(room, fact) && !targetRegistered && comms.IsPrivate(room):
 		return NotRegistered(user)
 	case RequiresAccount(room, fact) && !targetRegistered:
-		return NotAllowed("any guest can use the name " + user + ", which nobody has claimed: whoever is to own the room has to claim it first, with /claim or px people claim " + user)
+		return NotAllowed("any guest can use the name " + user + ", which is not registered: a room owner must register first, with /claim or px user register " + user)
 	case person.Operator, comms.IsPersonal(room): // Allowed has already rejected everyone but the personal room's owner.
 		return nil
 	case !isOwner && !givesUp && len(f.owners()) == 0:
@@ -136,7 +136,7 @@ func (f *Facts) allowedToSet(person *Person, fact comms.Fact, targetRegistered b
 	case !isOwner && !givesUp:
 		return NotAllowed("only owners of #" + comms.RoomTitle(room, person.User) + " may do that" + f.suggestOwners("do it"))
 	case lastOwner:
-		return NotAllowed("a room's last owner stays one; make somebody else an owner first")
+		return NotAllowed("a room's last owner cannot be removed; make another user an owner first")
 	case fact.Key == comms.FactClosed && !f.hasFullOwnership(person):
 		return NotAllowed("you cannot close #" + room + ": your ownership comes from an appointed operator; closing requires the cluster secret or another owner")
 	}
@@ -174,9 +174,9 @@ func (f *Facts) allowedToChange(person *Person, m *roomlog.Record, anyAuthor boo
 		// replace it anyway.
 		return nil
 	case m.User == person.User:
-		return NotAllowed("what a guest has said stays, since others may use the name" + f.suggestOwners("delete it"))
+		return NotAllowed("a guest's messages cannot be changed, because other users may use the same name" + f.suggestOwners("delete it"))
 	}
-	return NotAllowed("only " + m.User + " may change what " + m.User + " has said" + f.suggestOwners("delete it"))
+	return NotAllowed("only " + m.User + " may change messages from " + m.User + "" + f.suggestOwners("delete it"))
 }
 
 // IsStranger reports whether a private room is hidden from the person. If so, every command must get the same response
@@ -203,5 +203,5 @@ func (person *Person) IsStranger(room string, f *Facts, action Action) bool {
 // NotRegistered returns the error for adding an unregistered name to a private room. Anyone could register that name
 // later and read the room.
 func NotRegistered(user string) error {
-	return NotAllowed("nobody has claimed the name " + user + ", and private rooms are for people whose names are their own")
+	return NotAllowed("no account is registered as " + user + ", and private rooms require an account")
 }

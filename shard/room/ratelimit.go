@@ -56,7 +56,7 @@ var botLoopRate = ratelimit.Limit{Burst: 1, Every: botLoopGap}
 var factRate = ratelimit.Limit{Burst: 1000, Every: time.Second}
 
 // errTooManyFacts rejects a change of settings that exceeds factRate.
-var errTooManyFacts = &comms.Error{Code: comms.CodeTooMany, Message: "you have changed a thousand things about this room; go on with one a second", Retry: factRate.Every.Milliseconds()}
+var errTooManyFacts = &comms.Error{Code: comms.CodeTooMany, Message: "too many changes to this room; continue at one per second", Retry: factRate.Every.Milliseconds()}
 
 // throttles reports whether a sender is part of a detected bot loop.
 func (d *botLoop) throttles(sender *senderLimit) bool {
@@ -137,7 +137,7 @@ func (r *Room) checkSlowMode(rec *roomlog.Record) error {
 	if len(r.limiter.heldOf(rec.User)) < maxHeldInSlowMode || r.slowModeRate(rec.User).Every == 0 || r.isContinuation(rec) {
 		return nil
 	}
-	return NotAllowed("one message every " + r.facts.Set[comms.FactSlow] + " s is enough in #" + r.Name() + "; " + strconv.Itoa(maxHeldInSlowMode) + " of yours wait already")
+	return NotAllowed("slow mode allows one message every " + r.facts.Set[comms.FactSlow] + " s in #" + r.Name() + "; " + strconv.Itoa(maxHeldInSlowMode) + " of your messages are already waiting")
 }
 
 // isContinuation reports whether a record is a later part of a multipart message whose previous part the room has
@@ -228,7 +228,7 @@ func (r *Room) pruneSenders(now time.Time) {
 func (r *Room) reportBotLoop(now int64) {
 	names := []string{r.limiter.botLoop.last.user, r.limiter.botLoop.other.user}
 	slices.Sort(names)
-	words := strings.Join(names, " and ") + " only answer each other, so each may say one message a second until somebody else speaks here."
+	words := strings.Join(names, " and ") + " are replying only to each other, so each is limited to one message per second until another user posts here."
 	if owners := r.facts.someOwners(); len(owners) > 0 {
 		words += " @" + strings.Join(owners, ", @") + ": /ban " + names[0] + " would end it."
 	}

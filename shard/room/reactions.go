@@ -15,7 +15,7 @@ func (r *Room) decideReaction(person *Person, to comms.Reaction, message *roomlo
 		return nil, err
 	}
 	if to.Of != "" && !person.Operator {
-		return nil, NotAllowed("people take back their own reactions alone")
+		return nil, NotAllowed("you can remove only your own reactions")
 	}
 	if message.IsDeleted() && to.Back {
 		return nil, nil
@@ -49,9 +49,9 @@ func checkReactions(all []comms.Reactions) error {
 	}
 	switch {
 	case len(all) > comms.MaxEmoji:
-		return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("the message has %d different emoji, which are enough; give it one of those", comms.MaxEmoji)}
+		return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("the message has reached the limit of %d different emoji; react with one of those", comms.MaxEmoji)}
 	case people > comms.MaxReactions:
-		return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("the message has %d reactions, which are enough", comms.MaxReactions)}
+		return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("the message has reached the limit of %d reactions", comms.MaxReactions)}
 	}
 	return nil
 }

@@ -39,7 +39,7 @@ type rejections struct {
 const maxRejections = 1024
 
 // errOutOfOrder rejects a message that was sent after a rejected one.
-var errOutOfOrder = &comms.Error{Code: comms.CodeOutOfOrder, Message: "an earlier message was refused and must come again first", Retry: 1}
+var errOutOfOrder = &comms.Error{Code: comms.CodeOutOfOrder, Message: "an earlier message was rejected and must be resent first", Retry: 1}
 
 // accepts reports whether an incoming message is in order, and records it as rejected if not. After a rejection, it
 // accepts only the message with which the client starts resending. That is normally the first rejected message. If that

@@ -25,7 +25,7 @@ const (
 )
 
 var (
-	errNotJoined  = &comms.Error{Code: comms.CodeNotJoined, Message: "join the room before you speak in it"}
+	errNotJoined  = &comms.Error{Code: comms.CodeNotJoined, Message: "join the room before you post in it"}
 	errIDConflict = &comms.Error{Code: comms.CodeConflict, Message: "another message has this id; use a new id for other content"}
 )
 

@@ -21,7 +21,7 @@ func (d *Directory) Watch(ctx context.Context, peers *peer.Pool, m membership.Me
 	for ctx.Err() == nil {
 		if err := peers.Watch(ctx, m.Client, assemblePages(report)); err != nil {
 			d.watches.record(m.Boot, false)
-			d.logger.Debug("watch rooms", "shard", m.Name, "err", err)
+			d.logger.Debug("cannot watch a shard's rooms", "shard", m.Name, "err", err)
 		}
 		select {
 		case <-ctx.Done():

@@ -20,7 +20,7 @@ import (
 const writeTimeout = time.Minute
 
 // errTokenRequired is the same for every room, so it does not reveal which ones exist.
-var errTokenRequired = errors.New("anonymous reading is off: create a token for this room with px hook --read, and send it in the header Authorization: Bearer TOKEN")
+var errTokenRequired = errors.New("anonymous reading is off: create a token for this room with px webhook create --read, and send it in the header Authorization: Bearer TOKEN")
 
 // readRoom serves a room's records in the format of px tail --json. The response ends after the newest record, unless
 // the client follows the room.
@@ -95,12 +95,12 @@ func writeReadError(w http.ResponseWriter, err error, sse bool) {
 	case errors.As(err, &refused) && refused.Code == comms.CodeBadRange:
 		http.Error(w, refused.Message, http.StatusBadRequest)
 	case errors.As(err, &refused) && !comms.Retryable(refused.Code):
-		http.Error(w, "there is no such room for everybody to read; with a secret that px hook --read has made, say it in the header Authorization: Bearer SECRET", http.StatusNotFound)
+		http.Error(w, "no public room has this name; to read a private room, create a token with px webhook create --read, and send it in the header Authorization: Bearer TOKEN", http.StatusNotFound)
 	case sse:
 		panic(http.ErrAbortHandler) // browsers reconnect after an abort, but never after a status other than 200
 	default:
 		w.Header().Set("Retry-After", "1")
-		http.Error(w, "the room's shard does not answer; try again", http.StatusServiceUnavailable)
+		http.Error(w, "the room's shard is not responding; try again", http.StatusServiceUnavailable)
 	}
 }
 
@@ -118,7 +118,7 @@ func (s *Server) authenticateReader(req *http.Request, room string) (comms.Perso
 		case known && hook.Reads && hook.Room == room:
 			return comms.Person{User: hook.User, Key: key}, nil
 		case !known && !s.opts.Names.Loaded():
-			return comms.Person{}, errors.New("it is not known yet which hooks there are")
+			return comms.Person{}, errors.New("webhooks are not loaded yet")
 		}
 	}
 	if s.opts.NoAnonymousRead {
@@ -142,7 +142,7 @@ func (l *streamReader) setStartPosition(ctx context.Context, since *comms.Positi
 		}
 	case since == nil:
 	case since.Seq > newest.Head && since.Epoch == 0:
-		err = &client.RefusedError{Code: comms.CodeBadRange, Message: fmt.Sprintf("since: the newest in #%s is %d", l.room, newest.Head)}
+		err = &client.RefusedError{Code: comms.CodeBadRange, Message: fmt.Sprintf("since: the newest message in #%s is %d", l.room, newest.Head)}
 	case since.Seq+1 < newest.First:
 		l.after = &comms.Position{Seq: newest.First - 1}
 		if since.Seq > 0 {

@@ -24,7 +24,7 @@ type pageHandler struct {
 
 // errNoPage means that the room does not exist, is not published, or has no messages at the requested date or
 // sequence.
-var errNoPage error = &client.RefusedError{Code: comms.CodeNoRoom, Message: "there is no such page"}
+var errNoPage error = &client.RefusedError{Code: comms.CodeNoRoom, Message: "page not found"}
 
 // serveStyle serves the style sheet that all pages share.
 func serveStyle(w http.ResponseWriter, _ *http.Request) {
@@ -44,7 +44,7 @@ func (p *pageHandler) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		http.Error(w, errNoPage.Error(), http.StatusNotFound)
 	case err != nil:
 		h.Set("Retry-After", "1")
-		http.Error(w, "the room's shard does not answer; try again", http.StatusServiceUnavailable)
+		http.Error(w, "the room's shard is not responding; try again", http.StatusServiceUnavailable)
 	case redirect != "":
 		h.Set("Location", redirect)
 		w.WriteHeader(http.StatusFound)

@@ -84,7 +84,7 @@ func New(ctx context.Context, opts Options) *Server {
 	mux.HandleFunc("GET /pages/style.css", serveStyle)
 	mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Allow", "POST, PUT")
-		http.Error(w, "nothing to read here: rooms are at /rooms/ROOM, and published ones at /pages/ROOM. Tools post to the address that px hook prints: curl -d TEXT ADDRESS", http.StatusMethodNotAllowed)
+		http.Error(w, "nothing to read here: rooms are at /rooms/ROOM, and published ones at /pages/ROOM. To post, use the URL that px webhook create prints: curl -d TEXT URL", http.StatusMethodNotAllowed)
 	})
 	protocols := &http.Protocols{}
 	protocols.SetHTTP1(true) // HTTP/1 only, because streams hijack their connections
@@ -127,7 +127,7 @@ func (s *Server) Start() {
 			serve = func(ln net.Listener) error { return s.http.ServeTLS(ln, "", "") }
 		}
 		if err := serve(limitListener{s.opts.Listener, s}); !errors.Is(err, net.ErrClosed) && !errors.Is(err, http.ErrServerClosed) {
-			s.opts.Logger.Error("tools are not served any more", "err", err)
+			s.opts.Logger.Error("the webhook listener failed", "err", err)
 		}
 	})
 }
@@ -187,7 +187,7 @@ func (s *Server) Drain() {
 	ctx, cancel := context.WithTimeout(context.Background(), drainTimeout)
 	defer cancel()
 	if !s.mu.Await(ctx, drainTimeout, func() bool { return s.open == 0 }) {
-		s.opts.Logger.Warn("some requests of tools get no answer, since they take too long")
+		s.opts.Logger.Warn("aborted webhook requests that did not finish in time")
 	}
 }
 
@@ -214,7 +214,7 @@ func (s *Server) limitPerAddress(answer http.HandlerFunc) http.HandlerFunc {
 		from := s.opts.Limiter.LimitedAddr(net.TCPAddrFromAddrPort(at))
 		if !s.acquireResponseSlot(from) {
 			w.Header().Set("Retry-After", "1")
-			http.Error(w, "too many answers are on their way to your address; read them first", http.StatusServiceUnavailable)
+			http.Error(w, "your address has too many unread responses; read them first", http.StatusServiceUnavailable)
 			return
 		}
 		defer s.releaseResponseSlot(from)
@@ -252,7 +252,7 @@ func (s *Server) rejectCrossOrigin(next http.Handler) http.Handler {
 	guarded := posts.Handler(next)
 	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		if reads := req.Method == http.MethodGet || req.Method == http.MethodHead; reads && req.TLS == nil && !s.isOurHost(req.Host) {
-			http.Error(w, "this router does not know that it is "+req.Host+": start it with --hooks-url http://"+req.Host, http.StatusForbidden)
+			http.Error(w, "this router is not configured for the host "+req.Host+": start it with --webhook-url http://"+req.Host, http.StatusForbidden)
 			return
 		}
 		guarded.ServeHTTP(w, req)

@@ -49,7 +49,7 @@ func (s *webhookSubscription) Left(a *relay.Room, err error) {
 
 // errSubscriptionLost is reported when the relay ends a room subscription without a reason. A nil error would mean that the
 // message is stored.
-var errSubscriptionLost = errors.New("the webhook has lost its seat in the room")
+var errSubscriptionLost = errors.New("the webhook lost its subscription to the room")
 
 func (s *webhookSubscription) Posted(e client.Said) { s.finish(e.Err) }
 

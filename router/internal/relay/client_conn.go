@@ -48,5 +48,5 @@ func errorEvent(err error, timeoutCode, room string) comms.Error {
 	if refused, ok := errors.AsType[*client.RefusedError](err); ok {
 		return comms.Error{Code: refused.Code, Message: refused.Message, Room: room, Retry: refused.Retry.Milliseconds()}
 	}
-	return comms.Error{Code: timeoutCode, Message: "the room's shard does not answer just now; try again", Room: room, Retry: 200}
+	return comms.Error{Code: timeoutCode, Message: "the room's shard is not responding; try again", Room: room, Retry: 200}
 }

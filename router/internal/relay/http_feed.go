@@ -135,7 +135,7 @@ func (f *Feed) Snapshot() []byte { return nil }
 // GiveUp implements fanout.Source. It disconnects the reader, which can resume from its last position.
 func (f *Feed) GiveUp(o *fanout.Writer, err error) {
 	room, why := redactRoom(f.room, err)
-	f.relay.opts.Logger.Warn("a reader by HTTP who is behind is disconnected, as the room's owner does not give what is missing", "room", room, "err", why)
+	f.relay.opts.Logger.Warn("disconnected a slow HTTP reader: cannot fetch its missed messages from the shard", "room", room, "err", why)
 	o.Close(nil, 0)
 }
 

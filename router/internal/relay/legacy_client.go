@@ -71,9 +71,9 @@ func (o *Legacy) join(room string) {
 	switch {
 	case err != nil:
 	case o.rooms[room] != nil:
-		err = &client.RefusedError{Code: comms.CodeJoined, Message: "you are in the room already"}
+		err = &client.RefusedError{Code: comms.CodeJoined, Message: "you have already joined the room"}
 	case len(o.rooms) >= maxRoomsPerClient:
-		err = &client.RefusedError{Code: comms.CodeTooMany, Message: "you can be in 1000 rooms; leave one first"}
+		err = &client.RefusedError{Code: comms.CodeTooMany, Message: "you can join at most 1000 rooms; leave one first"}
 	default:
 		o.rooms[room] = s
 		o.backlog += commandSize

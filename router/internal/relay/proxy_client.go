@@ -125,9 +125,9 @@ func (v *Proxy) join(c comms.JoinRoom, tag string) {
 	refusal := comms.Error{Room: c.Room}
 	switch {
 	case v.rooms[c.Room] != nil:
-		refusal.Code, refusal.Message = comms.CodeJoined, "you are in the room already"
+		refusal.Code, refusal.Message = comms.CodeJoined, "you have already joined the room"
 	case len(v.rooms) >= maxRoomsPerClient:
-		refusal.Code, refusal.Message = comms.CodeTooMany, "a session can be in 1000 rooms; leave one first"
+		refusal.Code, refusal.Message = comms.CodeTooMany, "a session can join at most 1000 rooms; leave one first"
 	default:
 		v.rooms[c.Room] = s
 		s.joinTimer = time.AfterFunc(queryTimeout, s.onJoinTimeout)
@@ -220,7 +220,7 @@ func (v *Proxy) post(p client.Pending, again bool) {
 	case p.ID == "":
 		refusal.Code, refusal.Message = comms.CodeBadID, "a message needs an id"
 	case s == nil:
-		refusal.Code, refusal.Message = comms.CodeNotJoined, "join the room before you speak in it"
+		refusal.Code, refusal.Message = comms.CodeNotJoined, "join the room before you post in it"
 	case v.relay.session.Post(s.seat, p, again) != nil:
 		// The room has moved to another shard, and the client is being notified of that.
 		refusal.Code, refusal.Message, refusal.Retry = comms.CodeNotReady, "the room is moving; join it again", 200

@@ -33,7 +33,7 @@ func (a *Room) Records(ctx context.Context, after, upTo uint64, maxBytes int) (e
 			for last < upTo && sequence(last+1) < first {
 				last++
 			}
-			return comms.AppendEvent(nil, a.legacyMessage(comms.NoticeUser, "what you have missed here is removed by now")), last, nil
+			return comms.AppendEvent(nil, a.legacyMessage(comms.NoticeUser, "the messages that you missed have expired")), last, nil
 		}
 		for _, r := range records {
 			if last == upTo || len(events) >= maxBytes || sequence(last+1) != r.Seq {
@@ -61,7 +61,7 @@ func (a *Room) Snapshot() (events []byte) {
 // records.
 func (a *Room) GiveUp(o *fanout.Writer, err error) {
 	room, why := redactRoom(a.room, err)
-	a.relay.opts.Logger.Warn("a client that is behind is disconnected, as the room's owner does not give what it missed", "room", room, "err", why)
+	a.relay.opts.Logger.Warn("disconnected a slow client: cannot fetch its missed messages from the shard", "room", room, "err", why)
 	o.Close(nil, 0)
 }
 

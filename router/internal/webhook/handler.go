@@ -108,11 +108,11 @@ type authenticatedWebhook struct {
 func (c *authenticatedWebhook) person() comms.Person { return comms.Person{User: c.User, Key: c.key} }
 
 var (
-	errBusy           = errors.New("there is too much to do")
-	errAccountsUnread = errors.New("it is not known yet which hooks there are")
-	errNoHook         = &httpError{http.StatusNotFound, "no such hook: its address is wrong, or was taken back"}
-	errReadOnly       = &httpError{http.StatusForbidden, "this hook reads, and does not post: px hook makes one that does"}
-	errEmpty          = &httpError{http.StatusBadRequest, "there is nothing in it that could be shown"}
+	errBusy           = errors.New("the router is overloaded")
+	errAccountsUnread = errors.New("webhooks are not loaded yet")
+	errNoHook         = &httpError{http.StatusNotFound, "no such webhook: the URL is wrong or was revoked"}
+	errReadOnly       = &httpError{http.StatusForbidden, "this webhook is read-only; create one for posting with px webhook create"}
+	errEmpty          = &httpError{http.StatusBadRequest, "the request contains no text to post"}
 )
 
 // httpError is the error response to a webhook request whose message is not stored.
@@ -138,7 +138,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	case errors.As(err, &byRoom) && byRoom.Code != comms.CodeTooMany && !comms.Retryable(byRoom.Code):
 		http.Error(w, byRoom.Message, http.StatusForbidden)
 	case err != nil: // not 429, which many senders treat as permanent
-		h.Logger.Debug("a tool has to wait", "err", err)
+		h.Logger.Debug("cannot store a webhook message yet", "err", err)
 		w.Header().Set("Retry-After", "1")
 		http.Error(w, "not stored yet; send it again", http.StatusServiceUnavailable)
 	case n.AsJSON:

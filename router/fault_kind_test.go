@@ -1,0 +1,35 @@
+package router
+
+import "testing"
+
+func TestFaultKind(t *testing.T) {
+	for _, c := range []struct{ kind, description string }{
+		{"store-read-only", "3 of the room files cannot be written, the first is /d/1.db: permission denied"},
+		{"store-read-only", "room files cannot be made in /d: read-only file system"},
+		{"store-missing", "/d/partitions, which has its rooms, is missing"},
+		{"store-missing", "2 of the room files are missing, the first is /d/1.db"},
+		{"store-full", "the disk of /d is full, or px's user has no space left on it"},
+		{"store-full", "messages to the rooms of partition 3 are refused: JetStream is full, give it more (max_file_store, or the account's limit)"},
+		{"store-sqlite", "SQLite does not work in /d: disk I/O error\nlocked"},
+		{"store-away", "there is no connection to any of the NATS servers, which have the rooms"},
+		{"store-no-majority", "streams without a leader, or whose leader has no majority: px-records-1"},
+		{"store-limit", "streams at their limit, which take no messages: px-records-1"},
+		{"names", "nobody can use a name, since the names cannot be read: timeout"},
+		{"names", "the rooms of partition 233 cannot be listed: what is stored is damaged"},
+		{"damaged", "the rooms of partition 23 cannot be listed: what is stored is damaged"},
+		{"failing", "the store has not answered for 5s"},
+		{"failing", "rooms cannot be opened: refused by the room log"},
+		{"replica", "NATS server n3 does not answer, so rooms lack a copy"},
+		{"unreachable", "shard s2 cannot be reached at h:1: no answer"},
+		{"tls-expired", "shard s2 cannot be reached at h:1: the certificate of h:1 expired on 2026-01-01"},
+		{"tls-expired", "the TLS certificate has expired, so clients and other members refuse it"},
+		{"tls-unused", "the new TLS certificate is not used: it has no -----BEGIN line"},
+		{"tls-untrusted", "clients may refuse the TLS certificate: unknown authority"},
+		{"other", "changes of the secret are not known: rooms cannot be read"},
+		{"other", ""},
+	} {
+		if got := faultKind(c.description); got != c.kind {
+			t.Errorf("faultKind(%q) = %q, want %q", c.description, got, c.kind)
+		}
+	}
+}
