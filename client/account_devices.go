@@ -43,7 +43,7 @@ func (s *Session) RemoveDevice(ctx context.Context, name string) error {
 		return err
 	}
 	if !slices.ContainsFunc(devices, func(d comms.Device) bool { return d.Name == name }) {
-		return fmt.Errorf("%s has no device %s", s.User(), name) // The server would treat it as already removed.
+		return fmt.Errorf("%s has no device named %s", s.User(), name) // The server would treat it as already removed.
 	}
 	command := comms.ChangeName{User: s.User(), Do: comms.RemoveKey, Device: name, Tag: newTag()}
 	_, err = ask[comms.Done](ctx, s, &query{request: request{command: command, tag: command.Tag}, mutating: true})

@@ -119,7 +119,7 @@
 //
 // # Accounts
 //
-// The command "px people claim NAME" registers a name and creates its key, so
+// The command "px user register NAME" registers a name and creates its key, so
 // that nobody else can use the name. Pass the key as Options.Key. In package
 // client/profile, Key finds it on the same device, and ReadKey reads a copy of
 // the key file. With an account, a bot can edit and delete its messages, join

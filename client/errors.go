@@ -25,20 +25,20 @@ var ErrLeft = errors.New("the room was left before it was joined")
 
 // ErrAnotherCluster is reported in a RouterLink if the router belongs to a different cluster than the session. The
 // session does not reveal its rooms to that router or post through it.
-var ErrAnotherCluster = errors.New("another cluster answers")
+var ErrAnotherCluster = errors.New("the address belongs to a different cluster")
 
 // ErrUnread is wrapped in a call's error if its context ended while the session had stopped reading from its servers
 // because too many events were unread. This happens only if the application has never read an event. To discard
 // events, set Options.EventBuffer to -1.
-var ErrUnread = errors.New("Events is not being read, so no answers can arrive")
+var ErrUnread = errors.New("Events is not being read, so no responses can arrive")
 
 // These errors match the most common kinds of RefusedError when used with errors.Is. For other kinds, check
 // RefusedError.Code.
 var (
-	ErrNoRoom     = errors.New("the room does not exist")            // matches the error code comms.CodeNoRoom
-	ErrRoomExists = errors.New("the room exists already")            // matches the error code comms.CodeRoomExists
-	ErrBadName    = errors.New("no user or room may have that name") // matches the error codes comms.CodeBadUser and comms.CodeBadRoom
-	ErrNotAllowed = errors.New("the user may not do that")           // matches the error code comms.CodeNotAllowed
+	ErrNoRoom     = errors.New("the room does not exist")   // matches the error code comms.CodeNoRoom
+	ErrRoomExists = errors.New("the room already exists")   // matches the error code comms.CodeRoomExists
+	ErrBadName    = errors.New("invalid user or room name") // matches the error codes comms.CodeBadUser and comms.CodeBadRoom
+	ErrNotAllowed = errors.New("permission denied")         // matches the error code comms.CodeNotAllowed
 )
 
 // RefusedError is a rejection by a server. It is final when returned by a call or reported in
@@ -151,13 +151,13 @@ func dialFailureReason(err error) string {
 	var line *comms.Error
 	switch {
 	case errors.As(err, &line) && (line.Code == comms.CodeNotJSON || line.Code == comms.CodeNotUTF8):
-		return "what listens there is no router"
+		return "the server is not a px router"
 	case errors.As(err, &name) && !name.IsTimeout:
 		return name.Err
 	case err == nil, err == errSilentRouter, errors.Is(err, context.DeadlineExceeded), errors.As(err, &slow) && slow.Timeout():
-		return "no answer"
+		return "no response"
 	case errors.Is(err, io.EOF):
-		return "it closed the connection"
+		return "the server closed the connection"
 	case errors.As(err, &call):
 		return call.Err.Error()
 	case errors.As(err, &op):
@@ -167,11 +167,11 @@ func dialFailureReason(err error) string {
 }
 
 // errSilentRouter is the reason for abandoning an unresponsive connection or slow dial to a router.
-var errSilentRouter = errors.New("the router does not answer")
+var errSilentRouter = errors.New("the router is not responding")
 
 // errNoAnswer is the reason for abandoning an unresponsive connection to a shard.
-var errNoAnswer = errors.New("the shard does not answer")
+var errNoAnswer = errors.New("the shard is not responding")
 
 // errSeatEnded fails the unacknowledged records of a relayed client that does its own retries, once its room
 // membership (seat) has ended because the room moved or the client joined over another connection.
-var errSeatEnded = errors.New("the seat has ended")
+var errSeatEnded = errors.New("the room subscription has ended")

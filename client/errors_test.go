@@ -23,12 +23,12 @@ import (
 func TestUnreachableErrorStatesCauseOnce(t *testing.T) {
 	dial := func(err error) error { return &net.OpError{Op: "dial", Net: "tcp", Addr: &net.TCPAddr{}, Err: err} }
 	for want, dialled := range map[string]error{
-		"connection refused":       dial(os.NewSyscallError("connect", syscall.ECONNREFUSED)),
-		"no such host":             dial(&net.DNSError{Err: "no such host", Name: "a", IsNotFound: true}),
-		"no answer":                dial(os.ErrDeadlineExceeded),
-		"it closed the connection": io.EOF,
-		"invalid port":             dial(errors.New("invalid port")),
-		"something else":           errors.New("something else"),
+		"connection refused":               dial(os.NewSyscallError("connect", syscall.ECONNREFUSED)),
+		"no such host":                     dial(&net.DNSError{Err: "no such host", Name: "a", IsNotFound: true}),
+		"no response":                      dial(os.ErrDeadlineExceeded),
+		"the server closed the connection": io.EOF,
+		"invalid port":                     dial(errors.New("invalid port")),
+		"something else":                   errors.New("something else"),
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
@@ -61,7 +61,7 @@ func TestConnectToNonRouterExplainsError(t *testing.T) {
 	page := pages.Listener.Addr().String()
 	for addr, want := range map[string]string{
 		shard: shard + " is a shard, not a router",
-		page:  "could not reach " + page + ": what listens there is no router",
+		page:  "could not reach " + page + ": the server is not a px router",
 	} {
 		synctest.Test(t, func(t *testing.T) { // virtual time stops during network I/O
 			ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)

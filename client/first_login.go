@@ -43,7 +43,7 @@ func (l *login) end(err error) {
 
 // loginFailed records why the login at addr failed, and ends the login if no router can ever accept it.
 func (s *Session) loginFailed(addr string, err error) {
-	s.opts.Logger.Debug("no login", "addr", addr, "err", err)
+	s.opts.Logger.Debug("login failed", "addr", addr, "err", err)
 	s.login.lastError, s.login.tried[addr] = err, err
 	hopeless := !slices.ContainsFunc(s.opts.Routers, func(addr string) bool { return !tlsconn.IsConfigError(s.login.tried[addr]) })
 	if _, refused := errors.AsType[*RefusedError](err); refused || hopeless {

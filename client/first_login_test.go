@@ -27,9 +27,9 @@ func TestConnectErrorListsEachRouter(t *testing.T) {
 		limit   time.Duration
 		want    string
 	}{
-		"each has its reason":       {"off:1,dark:1,gone:1,off:2", 10 * time.Second, "could not reach off:1,off:2: connection refused; dark:1: no answer; gone:1: no such host"},
-		"one is silent":             {"mute:1,off:1", 10 * time.Second, "could not reach mute:1: no answer; off:1: connection refused"},
-		"there is no time for both": {"dark:1,off:1", 500 * time.Millisecond, "could not reach dark:1: no answer; off:1: not tried yet"},
+		"each has its reason":       {"off:1,dark:1,gone:1,off:2", 10 * time.Second, "could not reach off:1,off:2: connection refused; dark:1: no response; gone:1: no such host"},
+		"one is silent":             {"mute:1,off:1", 10 * time.Second, "could not reach mute:1: no response; off:1: connection refused"},
+		"there is no time for both": {"dark:1,off:1", 500 * time.Millisecond, "could not reach dark:1: no response; off:1: not tried yet"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -47,7 +47,7 @@ func (s *Session) Join(ctx context.Context, name string, after *comms.Position) 
 		case s.revoked != nil:
 			return s.revoked
 		case s.joinedRoom(name) != nil:
-			return &RefusedError{Code: comms.CodeJoined, Message: "you are in #" + name + " already"}
+			return &RefusedError{Code: comms.CodeJoined, Message: "you are already in #" + name}
 		case s.rooms[name] != nil:
 			s.rooms[name].leave.next = r
 		default:

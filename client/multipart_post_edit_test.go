@@ -105,8 +105,8 @@ func TestMultipartEditUsesFewestChanges(t *testing.T) {
 		parts.Cut(longText)[0]:                   "m.3,5",
 		"short":                                  "m.1 m.3,5",
 		"":                                       "m.1,3,5",
-		strings.Repeat("x", 3*(16<<10)):          "the new text is too long for this message, which has room for 48 KiB: send the rest as another message",
-		strings.Repeat("\n", 20_000) + "x":       "nothing of the new text can be seen: delete the message instead",
+		strings.Repeat("x", 3*(16<<10)):          "the new text is too long for this message (limit: 48 KiB); send the rest as another message",
+		strings.Repeat("\n", 20_000) + "x":       "the new text has no visible characters: delete the message instead",
 	} {
 		changes, err := rewriteFacts(records, text)
 		var keys []string

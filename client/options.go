@@ -20,7 +20,7 @@ type Options struct {
 	Routers []string
 	User    string // requested user name; if empty, the router assigns a guest name
 	// Key authenticates the user's account. If it is nil, the user is a guest. profile.Key finds the key created by
-	// "px people claim". Use a separate key for each cluster; otherwise one cluster could use the user's signature to
+	// "px user register". Use a separate key for each cluster; otherwise one cluster could use the user's signature to
 	// log in to another.
 	Key ed25519.PrivateKey
 	// Claim registers User as an account with Key at login, if the name is unregistered. Session.Own reports the
@@ -58,7 +58,7 @@ func (o *Options) check() error {
 	}
 	for _, addr := range o.Routers {
 		if _, _, err := net.SplitHostPort(addr); o.Dial == nil && err != nil {
-			return fmt.Errorf("%q is no router's address; use host:port", addr)
+			return fmt.Errorf("invalid router address %q; use host:port", addr)
 		}
 	}
 	if o.User == "" {

@@ -77,7 +77,7 @@ func (s *Session) enqueue(p Pending, caller chan outcome) (*outgoing, error) {
 	command := p.command(repeat)
 	switch {
 	case command == nil:
-		return nil, &RefusedError{Code: comms.CodeBadField, Message: fmt.Sprintf("no record of the kind %q can be posted", p.Kind)}
+		return nil, &RefusedError{Code: comms.CodeBadField, Message: fmt.Sprintf("cannot post a record of kind %q", p.Kind)}
 	case comms.CheckRoomName(p.Room) != nil:
 		return nil, ErrNotJoined
 	}
@@ -93,7 +93,7 @@ func (s *Session) enqueue(p Pending, caller chan outcome) (*outgoing, error) {
 		case !repeat:
 			o.ID = s.ids.Next()
 		case r.outbox.find(o.ID) >= 0:
-			return &RefusedError{Code: comms.CodePending, Message: "the message is under way already; wait for its answer"}
+			return &RefusedError{Code: comms.CodePending, Message: "the message is already being sent; wait for its acknowledgement"}
 		}
 		r.outbox.records = append(r.outbox.records, o)
 		return nil

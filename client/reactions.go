@@ -37,6 +37,6 @@ func explainUnsupportedReaction(err error, c comms.SetFact) {
 	fact := comms.Fact{Key: c.Key, Value: c.Value}
 	var refused *RefusedError
 	if _, reacts := fact.Reaction(); reacts && errors.As(err, &refused) && refused.Code == comms.CodeBadField && comms.CheckFact(fact) == nil {
-		refused.Message = "the server of #" + c.Room + " runs a version of px that knows no reactions"
+		refused.Message = "the shard that serves #" + c.Room + " runs a version of px that does not support reactions"
 	}
 }

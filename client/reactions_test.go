@@ -24,7 +24,7 @@ func TestReactionIsSentAsOneEmoji(t *testing.T) {
 		})
 		// The response of a shard that does not support reactions.
 		var refused *client.RefusedError
-		if err := s.React(t.Context(), "go", 7, "👍🏽"); !errors.As(err, &refused) || !strings.Contains(refused.Message, "knows no reactions") {
+		if err := s.React(t.Context(), "go", 7, "👍🏽"); !errors.As(err, &refused) || !strings.Contains(refused.Message, "does not support reactions") {
 			t.Errorf("an older shard refuses: %v", err)
 		}
 		if got := <-sent; got.Key != "m.7+👍" || got.Value != "" {

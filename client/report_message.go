@@ -33,9 +33,9 @@ func (s *Session) Report(ctx context.Context, room string, seq uint64, why strin
 	}
 	switch {
 	case len(recipients) == 0:
-		return nil, errors.New("nobody is there to tell: the room has no owner who can log in, and the cluster no operator with a name")
+		return nil, errors.New("cannot send the report: the room has no owner with an account, and the cluster has no operator account")
 	case !slices.ContainsFunc(recipients, isOther):
-		return nil, errors.New("reports from here go to you alone")
+		return nil, errors.New("cannot send the report: you are its only recipient")
 	}
 	recipients = slices.DeleteFunc(recipients, func(user string) bool { return !isOther(user) })
 	page, err := s.History(ctx, comms.History{Room: room, From: seq, Limit: 1})

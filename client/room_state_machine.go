@@ -46,7 +46,7 @@ func (r *room) step(now time.Time) {
 		}
 	case stateLocating:
 		if router := r.session.routers.current; router == nil || router.overdue(r.locating.askedAt, now) {
-			r.retryLater(errors.New("no router answers"), 0)
+			r.retryLater(errors.New("no router is reachable"), 0)
 		}
 	case stateJoining:
 		r.stepJoining(now)

@@ -25,7 +25,7 @@ func ParseRouters(list string) ([]string, error) {
 		addrs = append(addrs, addr)
 	}
 	if len(addrs) == 0 {
-		return nil, errors.New("no router is named; use host:port")
+		return nil, errors.New("no router address given; use host:port")
 	}
 	return addrs, nil
 }
@@ -43,7 +43,7 @@ func parseRouter(typed string) (string, error) {
 		_, err = net.LookupPort("tcp", port) // also accepts service names
 	}
 	if err != nil || strings.ContainsAny(host, "/ ") {
-		return "", fmt.Errorf("%q is no router's address; use host:port", typed)
+		return "", fmt.Errorf("invalid router address %q; use host:port", typed)
 	}
 	return net.JoinHostPort(host, port), nil
 }

@@ -17,11 +17,11 @@ func TestParseRouters(t *testing.T) {
 		"[::1]":                    "[::1]:8080",
 		"[::1]:9":                  "[::1]:9",
 		":8080":                    ":8080",
-		"a:b:c":                    `"a:b:c" is no router's address; use host:port`,
-		"a:1,http://b.example:1/x": `"http://b.example:1/x" is no router's address; use host:port`,
-		"a:99999":                  `"a:99999" is no router's address; use host:port`,
-		"two words":                `"two words" is no router's address; use host:port`,
-		" , ":                      "no router is named; use host:port",
+		"a:b:c":                    `invalid router address "a:b:c"; use host:port`,
+		"a:1,http://b.example:1/x": `invalid router address "http://b.example:1/x"; use host:port`,
+		"a:99999":                  `invalid router address "a:99999"; use host:port`,
+		"two words":                `invalid router address "two words"; use host:port`,
+		" , ":                      "no router address given; use host:port",
 	} {
 		got, err := client.ParseRouters(typed)
 		if err != nil && err.Error() != want || err == nil && strings.Join(got, " ") != want {

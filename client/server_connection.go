@@ -147,7 +147,7 @@ func signHello(conn *comms.Conn, nc net.Conn, hello comms.Hello, opts *Options) 
 		return hello, &refused
 	}
 	if !ok {
-		return hello, errors.New("what listens there is no router")
+		return hello, errors.New("the server is not a px router")
 	}
 	if opts.Vouch != nil {
 		return opts.Vouch(hello, greeting.Session, binding), nil

@@ -81,7 +81,7 @@ func (e Info) remoteCommands(user, flags string) (commands []string) {
 	case profile.TrustSystem:
 		client += " --tls"
 	default:
-		client += " --tls-ca ca.pem, and a copy of " + e.config.Trust + " as ca.pem"
+		client += " --tls-ca ca.pem, with a copy of " + e.config.Trust + " as ca.pem"
 	}
 	return append(commands, client)
 }
@@ -105,16 +105,16 @@ func (e Info) Instructions() string {
 	var sentences []string
 	remote := e.remoteCommands(AnyUser, "")
 	if len(remote) > 0 {
-		sentences = append(sentences, "Others come in with "+strings.Join(remote, " or "))
+		sentences = append(sentences, "Others can connect with "+strings.Join(remote, " or "))
 	}
 	if local := e.localCommands(AnyUser, " --user "+AnyUser); len(local) > 0 {
-		sentences = append(sentences, "On this computer, others come in with "+strings.Join(local, " or "))
+		sentences = append(sentences, "On this machine, others can connect with "+strings.Join(local, " or "))
 	}
 	_, port, _ := net.SplitHostPort(e.routers) // the port on which px up listens
 	// Suggest listening on another address only without TLS, since the certificate may not be valid for that address.
 	if host := externalAddress(e.localAddrs); len(remote) == 0 && e.config.RunsCluster && host != "" && e.config.Trust == "" {
 		there := net.JoinHostPort(host, port)
-		sentences = append(sentences, "For other computers, start "+cmp.Or(e.config.Command, "px")+" up --listen "+there+" here, and there px client --router "+there)
+		sentences = append(sentences, "To accept other machines, run "+cmp.Or(e.config.Command, "px")+" up --listen "+there+" here, and on those machines px client --router "+there)
 	}
 	return strings.Join(sentences, " · ") // not a period, which users would copy along with a preceding address
 }
@@ -125,7 +125,7 @@ func (e Info) WithCode(user string) string {
 	if remote := e.remoteCommands(user, " --connect"); len(remote) > 0 {
 		return strings.Join(remote, " or ")
 	}
-	return strings.Join(e.localCommands(user, " --connect"), " or ") + " (only this computer can reach the server)"
+	return strings.Join(e.localCommands(user, " --connect"), " or ") + " (only this machine can reach the server)"
 }
 
 // isLoopbackOnly reports whether all of the comma-separated addresses are loopback addresses.

@@ -10,7 +10,7 @@ import (
 
 // routerCommand matches the px commands in a notice that contact a router. Servers suggest such commands too, without
 // knowing the address at which users reach them.
-var routerCommand = regexp.MustCompile(`\bpx (?:room|people|status|where|create|delete)\b`)
+var routerCommand = regexp.MustCompile(`\bpx (?:(?:user|device|operator|webhook) [a-z-]+|invite(?: list| revoke)?|registration|purge|room|people|status|where|create|delete)\b`)
 
 // RewriteCommands rewrites the px commands in a notice so that they work as printed: program is how px is started on this
 // machine, and routers and trust are as in Config.

@@ -16,19 +16,19 @@ func (c *Controller) reportAccountStatus(request LoginRequest, result LoginResul
 	news := ""
 	switch {
 	case request.Code != "" && result.Claimed:
-		news = "you are " + name + " on this computer, too"
+		news = "logged in as " + name + " on this device"
 	case result.Claimed:
-		news, c.login.showWelcome = name+" is your name from now on: nobody else can use it. If you have mistyped it, /unclaim gives it back.", !request.Claim
+		news, c.login.showWelcome = name+" is now registered to you. If you mistyped the name, use /unregister.", !request.Claim
 	case name == "":
 		news, c.login.showWelcome = guestNotice(c.st.User), true
 	case request.Claim && result.ClaimErr != nil:
 		c.Say("%v", result.ClaimErr)
 	case request.Claim && isGuest:
-		c.Say("%s is not yours yet: the cluster gives no name just now. Try /claim again later", name)
+		c.Say("cannot register %s: registration is unavailable. Try /register again later", name)
 	case isGuest && result.ClaimErr == nil && result.Session.HasNames() && !c.st.Asked:
-		news = "Shall " + name + " be your name alone? /claim makes it so. Bots and scripts on other computers that use the name are refused then."
+		news = "To make " + name + " your account, use /register. Bots and scripts on other devices can then no longer use this name."
 	case isGuest && result.ClaimErr != nil:
-		c.login.accountNotice, c.login.showWelcome = name+" is not your own name: "+result.ClaimErr.Error(), c.persist.profile == nil // without a local profile, welcome the user as on a first login
+		c.login.accountNotice, c.login.showWelcome = name+" is not registered to you: "+result.ClaimErr.Error(), c.persist.profile == nil // without a local profile, welcome the user as on a first login
 		c.printAccountNotice()
 		return // do not record the offer to register, so that it is repeated at the next login
 	default:
@@ -59,7 +59,7 @@ func (c *Controller) printAccountNotice() {
 }
 
 // noConnection is the notice for a command that needs a session when there is none.
-const noConnection = "there is no connection now; try again once there is one"
+const noConnection = "not connected; try again after reconnecting"
 
 // Claim registers the user's name as an account, which requires logging in again.
 func (c *commands) Claim() {
@@ -67,11 +67,11 @@ func (c *commands) Claim() {
 	case c.session == nil:
 		c.Say(noConnection)
 	case c.session.Own():
-		c.Say("%s is your own name already", c.st.User)
+		c.Say("%s is already registered to you", c.st.User)
 	case !c.session.HasNames():
-		c.Say("this cluster gives no names yet: an operator can turn that on with px people on")
+		c.Say("accounts are not enabled on this cluster; an operator can run px user enable-accounts")
 	case c.st.Connect.Name.Empty():
-		c.Say("you are a guest: /connect asks for a name")
+		c.Say("you are a guest; use /connect to choose a username")
 	default:
 		c.endSession()
 		c.startLogin(c.st.Connect.Router.String(), LoginRequest{Name: c.st.User, Claim: true, Persist: true})
@@ -86,10 +86,10 @@ func (c *commands) Unclaim() {
 		c.Say(noConnection)
 		return
 	case !s.Own():
-		c.Say("%s is not your own name; /connect asks for another", name)
+		c.Say("%s is not registered to you; use /connect to change your username", name)
 		return
 	case c.st.HasPending():
-		c.Say("%s stays yours: a message is on its way under it", name)
+		c.Say("cannot unregister %s while a message is being sent; try again shortly", name)
 		return
 	}
 	routers, _ := client.ParseRouters(c.st.Connect.Router.String()) // already parsed at login
@@ -113,23 +113,23 @@ func (c *commands) Unclaim() {
 			c.persist.rejectedProfile = c.persist.name
 			c.persist.closeProfile()
 			c.st.Connect.Name = lineedit.Input{}
-			c.st.Notice = name + " is free again. Which name will you use?"
+			c.st.Notice = name + " is unregistered. Choose a username."
 		})
 	})
 }
 
-// ForgetMe asks the operators to delete the user's account and messages. "no" withdraws the request.
+// ForgetMe asks the operators to delete the user's account and messages. "cancel" withdraws the request.
 func (c *commands) ForgetMe(args string) bool {
 	if !c.requireAccount() {
 		return false
 	}
-	s, do, done := c.session, comms.LeaveName, "The operators see that you ask to be deleted, with all that you have said, for ever. Until somebody has done it, /forget-me no takes that back."
+	s, do, done := c.session, comms.LeaveName, "Deletion requested. An operator can now permanently delete your account and all your messages. Until then, /delete-account cancel withdraws the request."
 	switch args {
 	case "":
-	case "no":
-		do, done = comms.StayName, "You stay."
+	case "cancel", "off", "no":
+		do, done = comms.StayName, "Deletion request withdrawn."
 	default:
-		return c.refuse("/forget-me asks the operators to delete you; /forget-me no takes that back")
+		return c.refuse("usage: /delete-account to request deletion, or /delete-account cancel")
 	}
 	c.printResult(func(ctx context.Context) (string, error) {
 		return done, s.ChangeName(ctx, comms.ChangeName{User: s.User(), Do: do})
@@ -144,7 +144,7 @@ func (c *core) requireAccount() bool {
 		c.Say(noConnection)
 		return false
 	case !s.Own():
-		c.Say("%s is not your own name yet; /claim makes it so", c.st.User)
+		c.Say("this requires an account; use /register to register %s", c.st.User)
 		return false
 	}
 	return true

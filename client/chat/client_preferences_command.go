@@ -24,19 +24,19 @@ func (c *commands) Set(args string) bool {
 			found = true
 		}
 		if !found {
-			return c.refuse("there is no setting %q; /set lists them", name)
+			return c.refuse("unknown setting %q; /set lists all settings", name)
 		}
 		return true
 	}
 	if name == comms.FactTimeZone {
 		return c.setZone(value)
 	}
-	set, until := c.config.Set, ", also for later"
+	set, until := c.config.Set, " and saved"
 	if c.opts.Remote {
 		set = c.config.SetInMemory
 	}
 	if c.persist.saver == nil {
-		until = " until you leave"
+		until = " for this session"
 	}
 	next, err := set(name, strings.Trim(strings.TrimSpace(value), `"`))
 	if err != nil {
@@ -44,7 +44,7 @@ func (c *commands) Set(args string) bool {
 	}
 	c.applyConfig(next)
 	if !c.opts.Remote {
-		until += ", in " + next.Where()
+		until += " in " + next.Where()
 	}
 	c.Say("%s is set%s", name, until)
 	return true

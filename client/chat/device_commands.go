@@ -21,26 +21,26 @@ func (c *commands) Device(args string) bool {
 	start, st := c.accessInfo().WithCode(s.User()), *c.st
 	var request func(context.Context) (text string, err error)
 	switch {
-	case args == "":
+	case args == "" || args == "add":
 		request = func(ctx context.Context) (string, error) {
 			code, err := s.NewDeviceCode(ctx)
-			prompt := "type this there as your name: " + s.User() + " " + code
+			prompt := "enter this as the username: " + s.User() + " " + code
 			if c.opts.Remote {
-				prompt = "type this code there: " + code
+				prompt = "enter this code: " + code
 			}
-			return "On the other computer, run " + start + " and " + prompt + ". It is good once, for 10 minutes.", err
+			return "On the other device, run " + start + " and " + prompt + ". The code works once and expires in 10 minutes.", err
 		}
 	case args == "list":
 		request = func(ctx context.Context) (string, error) {
 			devices, err := s.Devices(ctx)
-			return "You log in as " + s.User() + " on " + deviceNames(devices) + ". " + webhookNames(st, devices) + "/device remove NAME takes one off your name.", err
+			return "Devices of " + s.User() + ": " + deviceNames(devices) + ". " + webhookNames(st, devices) + "/device remove NAME revokes access.", err
 		}
-	case do == "remove" && device != "":
+	case (do == "remove" || do == "revoke") && device != "":
 		request = func(ctx context.Context) (string, error) {
-			return device + " cannot log in or speak as " + s.User() + " any more, and is put out within seconds.", s.RemoveDevice(ctx, device)
+			return device + " is revoked. It can no longer log in or post as " + s.User() + ", and is disconnected within seconds.", s.RemoveDevice(ctx, device)
 		}
 	default:
-		c.Say("/device takes nothing, list, or remove and the name of a computer that is in the list")
+		c.Say("usage: /device, /device list or /device remove NAME")
 		return false
 	}
 	c.printResult(request)
@@ -55,7 +55,7 @@ func (c *commands) Hook(room string) bool {
 	s, label := c.session, c.st.Label(room)
 	c.printResult(func(ctx context.Context) (string, error) {
 		hook, err := s.NewHook(ctx, s.User(), room, false)
-		return "What a tool posts to " + hook.Address + " appears in " + label + " as said by you. Show the address to nobody else; /device list has its hook, and /device remove takes it back.", err
+		return "Webhook created. Anything posted to " + hook.Address + " appears in " + label + " under your name. Keep the URL secret. /device list shows your webhooks, and /device remove NAME revokes one.", err
 	})
 	return true
 }
@@ -69,7 +69,7 @@ func deviceNames(devices []comms.Device) string {
 		}
 		name := textio.OneLine(d.Name)
 		if d.Asks {
-			name += " (this one)"
+			name += " (this device)"
 		}
 		names = append(names, name)
 	}
@@ -80,7 +80,7 @@ func deviceNames(devices []comms.Device) string {
 func webhookNames(st state.State, devices []comms.Device) string {
 	var names []string
 	for _, d := range devices {
-		description := "speaks in"
+		description := "posts to"
 		if d.Reads {
 			description = "reads"
 		}
@@ -91,5 +91,5 @@ func webhookNames(st state.State, devices []comms.Device) string {
 	if len(names) == 0 {
 		return ""
 	}
-	return "Your hooks are " + strings.Join(names, ", ") + ". "
+	return "Webhooks: " + strings.Join(names, ", ") + ". "
 }

@@ -39,7 +39,7 @@ func ParseGoToTarget(text string, zone *time.Location) (seq uint64, day time.Tim
 		return max(seq, 1), day, nil
 	}
 	if day, err = time.ParseInLocation(time.DateOnly, text, zone); err != nil {
-		err = errors.New("/goto takes a message number or a date like 2026-11-24")
+		err = errors.New("/goto requires a message number or a date such as 2026-11-24")
 	}
 	return 0, day, err
 }
@@ -56,13 +56,13 @@ func (c *Controller) GoTo(target string, show ShowFunc) bool {
 		show(r.Name, seq)
 		return true
 	case r.Last == 0:
-		return c.refuse("nothing has been said in %s yet", c.st.Label(r.Name))
+		return c.refuse("%s has no messages yet", c.st.Label(r.Name))
 	case seq > r.Last:
 		c.ShowNewest()
-		c.Say("the newest message of %s is #%d", c.st.Label(r.Name), r.Last)
+		c.Say("the newest message in %s is #%d", c.st.Label(r.Name), r.Last)
 		return true
 	case !c.CanQuery(r.Name):
-		return c.refuse("no connection: it cannot be loaded now")
+		return c.refuse("cannot load the message: not connected")
 	}
 	name, last, s, inputCount := r.Name, r.Last, c.session, c.attention.inputCount
 	if day.IsZero() {
@@ -88,7 +88,7 @@ func (c *Controller) jumpTo(name string, seq uint64, inputCount int, show ShowFu
 		return
 	}
 	if !c.CanQuery(name) {
-		c.Say("no connection: it cannot be loaded now")
+		c.Say("cannot load the message: not connected")
 		return
 	}
 	c.effects.Request(func(ctx context.Context) func() {
@@ -97,7 +97,7 @@ func (c *Controller) jumpTo(name string, seq uint64, inputCount int, show ShowFu
 			switch {
 			case !c.history.mergePage(name, page):
 			case c.attention.inputCount != inputCount:
-				c.Say("it is loaded: /goto %d in %s shows it", seq, c.st.Label(name))
+				c.Say("message loaded; use /goto %d in %s to show it", seq, c.st.Label(name))
 			default:
 				show(name, seq)
 			}

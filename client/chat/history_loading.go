@@ -200,7 +200,7 @@ func (h *historyLoader) reportCaughtUp() {
 		h.gapStatus = gapStatus{r.Name, h.st.Now}
 	case !hole && was.room != "" && was.room == r.Name:
 		if h.gapStatus = (gapStatus{}); h.st.Now.Sub(was.since) >= reportCaughtUpAfter {
-			h.Say("nothing is missing any more")
+			h.Say("all missing messages are loaded")
 		}
 	}
 }
@@ -237,7 +237,7 @@ func (h *historyLoader) loadAround(r *state.Room, above bool) {
 	default:
 		q.Before = r.Oldest()
 		if !h.CanQuery(r.Name) && len(r.Lines)-r.Scroll <= h.view.Lines { // the oldest line is on the screen
-			h.Say("no connection: what was said before #%d cannot be loaded now", q.Before)
+			h.Say("cannot load messages before #%d: not connected", q.Before)
 		}
 	}
 	h.loadScrolled(q)

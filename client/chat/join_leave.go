@@ -103,7 +103,7 @@ func (c *Controller) handleLeft(name string) {
 		c.Say("%s", c.st.LeftNotice(name))
 		return
 	}
-	c.printIn(name, fmt.Sprintf("%s; %s opens it again", c.st.LeftNotice(name), c.st.ReopenCommand(name))+c.keyHint(", ", "palette", "finds others"))
+	c.printIn(name, fmt.Sprintf("%s; %s reopens it", c.st.LeftNotice(name), c.st.ReopenCommand(name))+c.keyHint(", ", "palette", "finds other rooms"))
 }
 
 // discardInputIfRoomChanged makes the front end discard keys until Enter if the active room has changed since the state
@@ -124,7 +124,7 @@ func (c *Controller) rejectIfLeft(name string) bool {
 	if !c.st.Room(name).Parted {
 		return false
 	}
-	c.Say("%s: %s first", c.st.LeftNotice(name), c.st.ReopenCommand(name))
+	c.Say("%s: use %s first", c.st.LeftNotice(name), c.st.ReopenCommand(name))
 	return true
 }
 
@@ -148,7 +148,7 @@ func (c *Controller) handleJoinError(name string, err error) {
 	case refused.Code == comms.CodeNoRoom && comms.IsPrivate(name) && c.st.Room(name).Visited && c.session != nil && !c.session.Own():
 		// The room may still exist, so do not forget it. The user was logged in as a guest, as happens while the
 		// cluster cannot verify accounts, and guests have no access to private rooms.
-		c.Say("%s", AccountRequiredText("/claim"))
+		c.Say("%s", AccountRequiredText("/register"))
 		return
 	case refused.Code == comms.CodeNoRoom && comms.IsPrivate(name):
 		c.forgetPrivateRoom(name)
@@ -169,7 +169,7 @@ func (c *Controller) handleJoinError(name string, err error) {
 			if *c.st = c.st.Forget(name); c.st.Active != active {
 				c.join(c.st.Active)
 			}
-			c.Say("there is no room #%s; /create %s makes it", name, name)
+			c.Say("room #%s does not exist; /create %s creates it", name, name)
 			return
 		}
 		// Print the error in the room too. The status line notice expires, and nothing else would explain why the room

@@ -54,7 +54,7 @@ func (c *Controller) handleNameTaken(name string, reason error) {
 	case key != nil && (!atLogin || c.persist.profile != nil && c.persist.profile.BelongsTo(login.Cluster)):
 		// The cluster rejected this device's key, so the device was revoked. That does not follow if a different
 		// cluster has responded, where the name may belong to another user.
-		page.Error = "this computer was taken off the name " + name
+		page.Error = "this device was removed from the account " + name
 		c.forgetAllPrivateRooms()
 	case key == nil && atLogin && c.login.knownKey == nil: // a non-nil knownKey means that the user was already asked about using that key
 		c.login.knownKey, page.Known = profile.KnownKey(name, login.Cluster)

@@ -171,14 +171,14 @@ func (c *Controller) openRemoteState(name string) {
 // openClusterProfile opens the user's local profile for a cluster, unless it is already open.
 func (c *Controller) openClusterProfile(cluster string, routers []string, name string) {
 	if err := profile.SaveRouters(routers, c.opts.Trust); err != nil {
-		c.opts.Logger.Warn("keep the routers", "err", err)
+		c.opts.Logger.Warn("cannot save the router addresses", "err", err)
 	}
 	if name == "" {
 		c.persist.leaveProfile() //nolint:errcheck // leaveProfile displays errors itself; guests have no profile, since their name changes
 		return
 	}
 	if err := profile.SaveUser(name, name == c.opts.User); err != nil {
-		c.opts.Logger.Warn("keep the name", "err", err)
+		c.opts.Logger.Warn("cannot save the username", "err", err)
 	}
 	place := profile.Place(name, routers, cluster)
 	replaced := c.persist.name != name+"@"+place
@@ -209,7 +209,7 @@ func (c *Controller) showOtherCluster(router string) {
 	if c.st.Notice != "" {
 		also = "; " + c.st.Notice
 	}
-	c.Say("a different cluster than last time answers at %s: these are its rooms%s", router, also)
+	c.Say("the cluster at %s has changed since your last login; showing the new cluster's rooms%s", router, also)
 	c.openInitialRoom()
 }
 
@@ -260,9 +260,9 @@ func (c *Controller) suggestFallbackRouter(last string) {
 			case c.session != nil:
 			case c.st.Page == state.PageConnect && !page.Busy && page.Router.String() == last:
 				page.Router = lineedit.NewInput(c.opts.FallbackRouter)
-				page.Error = "No server answers at " + last + ", where you were last. One does at " + c.opts.FallbackRouter + ": Enter goes there."
+				page.Error = "Cannot reach your last server, " + last + ". Press Enter to connect to " + c.opts.FallbackRouter + " instead."
 			case c.st.Page == state.PageChat:
-				c.Tell("No server answers at " + last + ", where you were last. One does at " + c.opts.FallbackRouter + ": /connect " + c.opts.FallbackRouter + " goes there.")
+				c.Tell("Cannot reach your last server, " + last + ". A server is running at " + c.opts.FallbackRouter + "; to switch, use /connect " + c.opts.FallbackRouter)
 			}
 		}
 	})

@@ -57,7 +57,7 @@ func (t *readMarks) shareUnread(facts []comms.Fact) {
 		return func() {
 			if refused := (*client.RefusedError)(nil); errors.As(err, &refused) && refused.Code == comms.CodeBadField {
 				t.unreadUnsupported = true
-				t.Say("your other computers do not show it as unread: the cluster runs an earlier version of px")
+				t.Say("marked as unread on this device only: the cluster runs an older version of px")
 			}
 		}
 	})
@@ -97,11 +97,11 @@ func (t *readMarks) readAll() {
 	if last := t.undo; last.before != nil && (len(news) == 0 || now.Sub(last.at) < undoReadWindow) {
 		t.undo = readAllUndo{}
 		t.leaveUnread(last.before)
-		t.Say("unread again: %s", t.summarizeRooms(last.before))
+		t.Say("marked as unread again: %s", t.summarizeRooms(last.before))
 		return
 	}
 	if len(news) == 0 {
-		t.Say("nothing is unread")
+		t.Say("no unread messages")
 		return
 	}
 	t.undo = readAllUndo{news, now}
@@ -113,7 +113,7 @@ func (t *readMarks) readAll() {
 		}
 	}
 	t.shareUnread(facts)
-	t.Say("marked as read: %s%s", t.summarizeRooms(news), t.keyHint("; ", "read-all", "undoes that"))
+	t.Say("marked as read: %s%s", t.summarizeRooms(news), t.keyHint("; ", "read-all", "to undo"))
 }
 
 // summarizeRooms lists the rooms' names. For five or more, it names three and counts the rest.

@@ -55,7 +55,7 @@ func (s *Selection) Clear() {
 	number, text, _ := strings.Cut(line.Args, " ")
 	switch {
 	case s.st.Chosen == 0 || number != fmt.Sprintf("#%d", s.st.Chosen):
-	case line.Command == "answer":
+	case line.Command == "reply":
 		*s.st = s.st.Edit(func(in lineedit.Input) lineedit.Input { return in.Set(text) })
 	case line.Command == "edit", line.Command == "react":
 		*s.st = s.st.Edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })

@@ -85,18 +85,18 @@ func setPersonalFacts(personal state.Personal, changes []comms.Fact, effects *Ef
 func ReportIgnored(fact comms.Fact, say func(format string, args ...any)) {
 	switch user, ignores := strings.CutPrefix(fact.Key, comms.FactIgnored); {
 	case ignores && fact.Value != "":
-		say("you hear nothing of %s any more; /unignore %s undoes that", user, user)
+		say("ignoring %s; /unignore %s undoes this", user, user)
 	case ignores:
-		say("you hear %s again", user)
+		say("no longer ignoring %s", user)
 	}
 }
 
 // AccountRequired is the prefix of the notice that denies a guest a private room. Callers append how to get an account.
-const AccountRequired = "private rooms are for people whose names are their own: "
+const AccountRequired = "private rooms and direct messages require an account; "
 
 // AccountRequiredText returns the notice that private rooms require an account. claim is the command that registers one.
 func AccountRequiredText(claim string) string {
-	return AccountRequired + claim + " makes this one yours"
+	return AccountRequired + "register with " + claim
 }
 
 // PushFailureText turns a failure that a shard has reported into a sentence for the user.

@@ -79,7 +79,7 @@ func (c *Controller) Retry() bool {
 	}
 	var failed []state.Line
 	if *c.st, failed = c.st.Discard(room); len(failed) == 0 {
-		c.Say("no message has failed here")
+		c.Say("no failed messages in this room")
 	}
 	for _, l := range failed {
 		// Reuse the message ID. Either the record may already be stored and must not be duplicated, or it is a part of

@@ -46,7 +46,7 @@ func (c *Controller) loadPersonalRoom() {
 		facts, err := PersonalFacts(ctx, s)
 		return func() {
 			if err != nil || c.session != s {
-				c.opts.Logger.Warn("read the user's own room", "err", err)
+				c.opts.Logger.Warn("cannot load the account's settings and private rooms", "err", err)
 				return
 			}
 			*c.st = c.st.WithPersonal(facts)
@@ -121,9 +121,9 @@ func (c *Controller) applyPersonalRoomEvent(e client.Event) bool {
 	}
 	ReportIgnored(fact, c.Say)
 	if m.User != c.st.User && fact.Value != "" {
-		text := "writes to you"
+		text := "sent you a direct message"
 		if room := fact.PrivateRoom(); !state.IsConversation(room) {
-			text = "invites you to " + c.st.Label(room)
+			text = "invited you to " + c.st.Label(room)
 			c.Say("%s %s", m.User, text) // announce invitations only; a direct message is visible without a notice
 		}
 		if !c.inQuietHours() && c.invitationAlerts.allow(m.User, c.opts.Now()) {
@@ -156,7 +156,7 @@ func (c *Controller) syncPrivateRoom(fact comms.Fact, atLogin bool) {
 
 // forgetPrivateRoom forgets a private room to which the user has no access, including its messages and the user's drafts.
 func (c *Controller) forgetPrivateRoom(room string) {
-	reason, active := "there is no room "+c.st.Label(room)+" for you", c.st.Active
+	reason, active := "room "+c.st.Label(room)+" does not exist, or you are not a member", c.st.Active
 	if r := c.st.Room(room); r != nil && r.Visited {
 		reason = c.st.NotIn(room) + " any more"
 	}
@@ -192,7 +192,7 @@ func (c *Controller) abortConversation(room, reason string) {
 		*c.st = c.st.Edit(func(in lineedit.Input) lineedit.Input { return in.Set(line) })
 	} else {
 		*c.st = c.st.Remember(line)
-		reason += c.keyHint("; ", "history-older", "brings back what you wrote")
+		reason += c.keyHint("; ", "history-older", "restores your text")
 	}
 	c.join(c.st.Active)
 	c.Say("%s", reason)
@@ -202,9 +202,9 @@ func (c *Controller) abortConversation(room, reason string) {
 // current user one. A guest name assigned by the router cannot be registered.
 func (c *Controller) accountRequiredText() string {
 	if c.persist.saver == nil {
-		return AccountRequired + "/connect asks for one"
+		return AccountRequired + "use /connect to choose a username"
 	}
-	return AccountRequiredText("/claim")
+	return AccountRequiredText("/register")
 }
 
 // Invite invites a user to a private room. It shows no notice, since the room gets a record of the invitation.

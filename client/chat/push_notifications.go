@@ -19,7 +19,7 @@ func (c *core) isAway() bool {
 	return c.st.Blurred || c.opts.Now().Sub(c.attention.lastInputAt) > awayAfter
 }
 
-// Phone runs /phone, which sends push notifications to the URL of an ntfy topic. "off" disables them, and "" prints
+// Phone runs /push, which sends push notifications to the URL of an ntfy topic. "off" disables them, and "" prints
 // the current setting.
 func (c *commands) Phone(args string) bool {
 	if !c.requireAccount() {
@@ -49,9 +49,9 @@ func (c *commands) Phone(args string) bool {
 	c.pushFailure = ""
 	c.printResult(func(ctx context.Context) (string, error) {
 		if phone.URL == "" {
-			return "Your phone hears nothing any more.", s.SetPhone(ctx, phone)
+			return "Push notifications are off.", s.SetPhone(ctx, phone)
 		}
-		return describePush(phone) + " A first notice is on its way there: if it does not come, the address is wrong.", s.SetPhone(ctx, phone)
+		return describePush(phone) + " A test notification is being sent; if it does not arrive, check the URL.", s.SetPhone(ctx, phone)
 	})
 	return true
 }
@@ -76,16 +76,16 @@ func describePush(phone comms.Phone) string {
 	switch phone = phone.Redacted(); {
 	case phone.URL == "":
 		topic := "ntfy.sh/" + comms.NewHookSecret()
-		return "Your phone hears nothing from here. Install the app ntfy on it, subscribe to a topic that nobody guesses, such as " + topic + ", and type /phone " + topic + " here."
+		return "Push notifications are off. To enable them, install the ntfy app, subscribe to a hard-to-guess topic such as " + topic + ", and type /push " + topic
 	case phone.Text:
-		return "While you look at no client, your phone hears at " + phone.URL + " what is said when you are mentioned or written to alone. /phone off ends that."
+		return "While you are away, mentions and direct messages are pushed to " + phone.URL + ", including the message text. /push off disables this."
 	}
-	return "While you look at no client, your phone hears at " + phone.URL + " who mentions you and who writes to you alone, but not what is said. /phone off ends that."
+	return "While you are away, mentions and direct messages are pushed to " + phone.URL + ", without the message text. /push off disables this."
 }
 
-// hasPushCredentials reports whether a typed line is a /phone command with an access token or a password. Such a line is
+// hasPushCredentials reports whether a typed line is a /push command with an access token or a password. Such a line is
 // not saved in the input history.
 func hasPushCredentials(typed string) bool {
 	line, err := syntax.Parse(typed)
-	return err == nil && line.Command == "phone" && strings.Contains(line.Args, "@")
+	return err == nil && line.Command == "push" && strings.Contains(line.Args, "@")
 }

@@ -41,12 +41,12 @@ func (c *commands) Create(name, description string) bool {
 		return c.orShowError(err, func() {
 			*c.st = c.st.WithRooms([]comms.Room{{Name: name, Description: description}})
 			if c.attention.inputCount != keys {
-				c.Say("%s is created; %s opens it", c.st.Label(name), c.st.ReopenCommand(name))
+				c.Say("created %s; %s opens it", c.st.Label(name), c.st.ReopenCommand(name))
 				return
 			}
 			c.Open(name)
 			if comms.IsPrivate(name) {
-				c.Say("only you are in %s yet: /invite NAME lets somebody in", c.st.Label(name))
+				c.Say("you are the only member of %s; /invite NAME adds others", c.st.Label(name))
 			}
 		})
 	})
@@ -84,11 +84,11 @@ func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string
 			case isRole && fact.Value == comms.RoleBanned && room != c.st.Active:
 				// Show no hint, because the commands suggested below would act on the active room.
 			case isRole && fact.Value == comms.RoleBanned && !seen:
-				c.Say("%s was not seen here; /unban %s lifts the ban", user, user)
+				c.Say("%s has not been seen in this room; /unban %s lifts the ban", user, user)
 			case isRole && fact.Value == comms.RoleBanned:
-				c.Say("/clean %s deletes what %s has said here in the last hour", user, user)
+				c.Say("/purge %s deletes the messages that %s sent here in the last hour", user, user)
 			case fact.Key == comms.FactGuests && fact.Value != comms.SpeakAll:
-				c.Say("/member NAME lets a friend speak who may only read now")
+				c.Say("/member NAME exempts a user from this restriction")
 			}
 		}
 	})

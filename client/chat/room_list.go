@@ -26,11 +26,11 @@ func (c *Controller) listRooms(prefix string, userRequested bool) {
 			*c.st = c.st.WithRooms(rooms)
 			switch {
 			case !userRequested && err != nil:
-				c.opts.Logger.Warn("list the rooms", "err", err)
+				c.opts.Logger.Warn("cannot list rooms", "err", err)
 			case err != nil:
 				c.showError(err)
 			case userRequested && more:
-				c.Say("only %d rooms are listed; /list PREFIX finds those whose names begin with PREFIX", len(rooms))
+				c.Say("showing the first %d rooms; /rooms PREFIX finds others", len(rooms))
 			}
 			c.login.roomsListed = true
 			c.printAccountNotice()
@@ -63,7 +63,7 @@ func roomsWithPrefix(ctx context.Context, s *client.Session, prefix string) (roo
 // ListRooms fetches the rooms whose names begin with prefix into the room list, at the user's request.
 func (c *Controller) ListRooms(prefix string) {
 	if !c.CanQuery("") {
-		c.Say("no connection: only rooms seen before are listed")
+		c.Say("not connected: showing only previously seen rooms")
 		return
 	}
 	c.listRooms(prefix, true)

@@ -18,9 +18,9 @@ func ErrorText(err error) string {
 	var refused *client.RefusedError
 	switch late := errors.Is(err, context.DeadlineExceeded); {
 	case late && errors.As(err, &refused): // every attempt before the deadline was rejected
-		return "not done yet: " + refused.Message
+		return "timed out: " + refused.Message
 	case late:
-		return "no answer from the cluster"
+		return "timed out: the cluster did not respond"
 	}
 	return err.Error()
 }
@@ -35,16 +35,16 @@ func RoomErrorText(label string, err error) string {
 
 // ReportNotice returns the notice that lists who received a report.
 func ReportNotice(recipients []string) string {
-	return strings.Join(recipients, ", ") + " knows of it; only you see that"
+	return "reported privately to " + strings.Join(recipients, ", ")
 }
 
 // DeleteRecent deletes a user's recent messages in a room, and returns a notice about the result.
 func DeleteRecent(ctx context.Context, s *client.Session, room, user string, window time.Duration) (text string, err error) {
 	seqs, err := s.SaidBy(ctx, room, user, time.Now().Add(-window))
 	if err != nil || len(seqs) == 0 {
-		return user + " has said nothing here lately", err
+		return user + " has no recent messages in this room", err
 	}
-	return fmt.Sprint(len(seqs), " deleted of what ", user, " has said"), s.Delete(ctx, room, seqs...)
+	return fmt.Sprintf("messages from %s deleted: %d", user, len(seqs)), s.Delete(ctx, room, seqs...)
 }
 
 // SetFact applies changes to a room's settings. If requiredSanction is not empty, the user named in the first change
@@ -53,7 +53,7 @@ func SetFact(ctx context.Context, s *client.Session, room, requiredSanction stri
 	if requiredSanction != "" {
 		facts, err := s.Facts(ctx, room)
 		if user := strings.TrimPrefix(changes[0].Key, comms.FactRole); err != nil || !state.HasSanction(facts, user, requiredSanction) {
-			return cmp.Or(err, fmt.Errorf("%s is not %s here; px room %s lists who is", user, requiredSanction, room))
+			return cmp.Or(err, fmt.Errorf("%s is not %s in this room; px room %s lists bans and mutes", user, requiredSanction, room))
 		}
 	}
 	set := func(fact comms.Fact) error { return s.SetFact(ctx, room, fact) }
@@ -101,9 +101,9 @@ func ChangeNotice(ctx context.Context, s *client.Session, room string, fact comm
 	}
 	address, err := s.PageAddress(ctx, room)
 	if err != nil {
-		return "nobody reads it on the web yet: " + ErrorText(err)
+		return "the room's web page is not available yet: " + ErrorText(err)
 	}
-	return "everybody reads it at " + address
+	return "the room is published at " + address
 }
 
 // LeaveRoom leaves a room, and returns the new state or else a notice about the failure. The state changes immediately,

@@ -76,7 +76,7 @@ func (d *persistence) openProfile(place, name string) bool {
 		problems = append(problems, d.readOnlyErr.Error())
 	}
 	if unusable {
-		problems = append(problems, "nothing you write is saved")
+		problems = append(problems, "drafts and unsent messages will not be saved")
 	}
 	if d.lastSaved = saved; len(problems) > 0 {
 		d.Say("%s", strings.Join(problems, "; "))
@@ -114,7 +114,7 @@ func (d *persistence) leaveProfile() (lost error) {
 func (d *persistence) closeProfile() {
 	if d.profile != nil {
 		if err := d.profile.Close(); err != nil {
-			d.opts.Logger.Warn("close the profile", "err", err)
+			d.opts.Logger.Warn("cannot close the profile", "err", err)
 		}
 	}
 	d.saver, d.profile, d.remote, d.name = nil, nil, nil, ""
@@ -140,13 +140,13 @@ func (d *persistence) save(final bool) (err error) {
 		d.saveCache(final)
 	}
 	if written := saved.DescribeUnsaved(d.lastSaved); final && failed != nil && written != "" {
-		return fmt.Errorf("%s could not be kept: %w", written, failed)
+		return fmt.Errorf("cannot save %s: %w", written, failed)
 	}
 	return nil
 }
 
 // notSaved is the prefix of the notice about a failed save.
-const notSaved = "what you write is not saved: "
+const notSaved = "your input is not saved: "
 
 // reportSave shows why a save has failed. It shows each error only once, because a notice hides the status line, and
 // removes the notice after a successful save. A sent message that is too large to save is not reported while its
@@ -180,17 +180,17 @@ func (c *Controller) UnsentText() string {
 	case c.opts.RunsCluster:
 		next = "px up"
 	case c.opts.Remote:
-		next = "visit"
+		next = "login"
 	}
 	switch n := c.st.Unsent(); {
 	case n == 0:
 		return ""
 	case c.persist.saver == nil || c.opts.Demo != nil: // nothing is saved for guests or demos
-		return fmt.Sprintf("not sent, and lost: %d of your messages\n", n)
+		return fmt.Sprintf("unsent messages lost: %d\n", n)
 	case n == 1:
-		return "1 message is not sent yet: the next " + next + " sends it\n"
+		return "1 message is not sent yet: the next " + next + " will send it\n"
 	default:
-		return fmt.Sprintf("%d messages are not sent yet: the next %s sends them\n", n, next)
+		return fmt.Sprintf("%d messages are not sent yet: the next %s will send them\n", n, next)
 	}
 }
 
@@ -222,7 +222,7 @@ func (d *persistence) saveCache(final bool) {
 		}
 		d.cached[r.Name] = cachedRoom{r.Last, d.savedAt}
 		if err := d.profile.SaveRoom(r.Name, records, r.Last); err != nil {
-			d.opts.Logger.Warn("save a room", "room", r.Name, "err", err)
+			d.opts.Logger.Warn("cannot save a room's cache", "room", r.Name, "err", err)
 		}
 		if !final {
 			return
@@ -265,7 +265,7 @@ func (d *persistence) openProfileOf(place, name string) {
 	before, refusedHere := d.st.Save(), false
 	before.User, refusedHere = strings.CutSuffix(d.rejectedProfile, "@"+place)
 	if refusedHere {
-		*d.st = d.st.FailInherited("you took it along as " + name)
+		*d.st = d.st.FailInherited("moved to the profile of " + name)
 	}
 	d.openProfile(place, name)
 	if refusedHere {

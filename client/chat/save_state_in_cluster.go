@@ -19,7 +19,7 @@ const (
 )
 
 // errNoSpace reports that drafts or unsent messages exceed the size limit of the state that is saved in the cluster.
-var errNoSpace = errors.New("there is no space")
+var errNoSpace = errors.New("not enough space")
 
 // remoteState saves a remote user's state in the personal room (comms.FactVisit), where a client on any gateway finds
 // it. If several clients are running, the one that the user used last wins.
@@ -53,7 +53,7 @@ func loadRemoteState(ctx context.Context, s *client.Session, justRegistered bool
 		}
 	}
 	if err != nil {
-		v.loadErr = fmt.Errorf("what you have left behind cannot be read, come again in a moment: %w", err)
+		v.loadErr = fmt.Errorf("cannot load your saved state; reconnect in a moment: %w", err)
 	}
 	return v
 }
@@ -106,7 +106,7 @@ func (v *remoteState) prepareStore(s *client.Session) func(ctx context.Context) 
 	return func(ctx context.Context) error {
 		err := s.SetFact(ctx, comms.PersonalRoom(s.User()), comms.Fact{Key: comms.FactVisit, Value: text})
 		if refused := (*client.RefusedError)(nil); errors.As(err, &refused) && refused.Code == comms.CodeBadField {
-			return errors.New("a shard is of an earlier version")
+			return errors.New("a shard runs an older version of px")
 		}
 		return err
 	}
@@ -165,6 +165,6 @@ func awaitRemoteState(stored <-chan error) error {
 	case err := <-stored:
 		return err
 	case <-time.After(remoteSaveExitTimeout):
-		return errors.New("the chat does not answer: what you have written last is there the next time if it does so within minutes")
+		return errors.New("the cluster is not responding; your latest input is saved only if it recovers within a few minutes")
 	}
 }

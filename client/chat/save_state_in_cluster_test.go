@@ -56,7 +56,7 @@ func TestLastUsedClientsRemoteStateWins(t *testing.T) {
 func TestOversizedDraftIsReportedAndTheRestSaved(t *testing.T) {
 	v := &remoteState{}
 	err := v.Save(state.Saved{Active: "go", Rooms: map[string]state.SavedRoom{"go": {Draft: "short"}, "tea": {Draft: strings.Repeat("x", comms.MaxContent)}}})
-	if err == nil || !strings.Contains(err.Error(), "no space for 1 draft") || !strings.Contains(v.text, "short") {
+	if err == nil || !strings.Contains(err.Error(), "not enough space for 1 draft") || !strings.Contains(v.text, "short") {
 		t.Errorf("got %v, and %s", err, v.text)
 	}
 }

@@ -87,7 +87,7 @@ func (s *Search) Run(text string, all bool, show func(state.Match)) bool {
 	}
 	switch {
 	case text == "" && s.core.st.Search == "":
-		return s.core.refuse("search for what? /search TEXT, /find TEXT")
+		return s.core.refuse("usage: /search TEXT for this room, /find TEXT for all rooms")
 	case text != "" || !s.Active():
 		s.query = lineedit.NewInput(cmp.Or(text, s.core.st.Search))
 		s.startSearch(where)
@@ -96,7 +96,7 @@ func (s *Search) Run(text string, all bool, show func(state.Match)) bool {
 		show(s.matches.Found[s.selected])
 		return true
 	case s.matches.Back() == 0:
-		s.core.Say("no older message in %s is found for %q", s.scopeText(), s.query.String())
+		s.core.Say("no older match in %s for %q", s.scopeText(), s.query.String())
 		return true
 	}
 	s.core.st.Overlay = state.OverlaySearch

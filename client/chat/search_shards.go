@@ -138,7 +138,7 @@ func (s TimedOutShards) RecordFailure(search *state.Search, room, shard string, 
 // YourRooms returns the phrase for the scope of a search in all n rooms that the user has joined.
 func YourRooms(n int) string {
 	if n == 1 {
-		return "your one room"
+		return "your only room"
 	}
 	return fmt.Sprintf("your %d rooms", n)
 }

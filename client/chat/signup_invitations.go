@@ -13,7 +13,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// maxInvitationsShown is how many invitations /newcomer list prints.
+// maxInvitationsShown is how many invitations /invite-code list prints.
 const maxInvitationsShown = 50
 
 // Revocation returns the change with which a user revokes the invitation that has this ID or code.
@@ -29,7 +29,7 @@ func Revocation(user, idOrCode string) comms.ChangeName {
 	return change
 }
 
-// listInvitations runs /newcomer list.
+// listInvitations runs /invite-code list.
 func (c *commands) listInvitations() bool {
 	if !c.requireAccount() {
 		return false
@@ -39,7 +39,7 @@ func (c *commands) listInvitations() bool {
 		list, err := s.Invitations(ctx)
 		return c.orShowError(err, func() {
 			if len(list) == 0 {
-				c.printIn(active, "No invitations are open.")
+				c.printIn(active, "No active invitations.")
 				return
 			}
 			for _, i := range list[max(0, len(list)-maxInvitationsShown):] {
@@ -50,15 +50,15 @@ func (c *commands) listInvitations() bool {
 				c.printIn(active, textio.OneLine(line))
 			}
 			if len(list) > maxInvitationsShown {
-				c.printIn(active, fmt.Sprintf("These are the newest of %d; px people invite list prints all.", len(list)))
+				c.printIn(active, fmt.Sprintf("Showing the newest of %d; px invite list prints all.", len(list)))
 			}
-			c.printIn(active, "/newcomer revoke ID revokes an invitation.")
+			c.printIn(active, "/invite-code revoke ID revokes an invitation.")
 		})
 	})
 	return true
 }
 
-// revokeInvitation runs /newcomer revoke.
+// revokeInvitation runs /invite-code revoke.
 func (c *commands) revokeInvitation(idOrCode string) bool {
 	if !c.requireAccount() {
 		return false
@@ -81,7 +81,7 @@ func (c *commands) Newcomer(args string) bool {
 	case len(words) == 2 && words[0] == "revoke":
 		return c.revokeInvitation(words[1])
 	case err != nil || places < 1:
-		c.Say("use /newcomer, /newcomer COUNT, /newcomer list or /newcomer revoke ID")
+		c.Say("usage: /invite-code [COUNT], /invite-code list or /invite-code revoke ID")
 	case s == nil:
 		c.Say(noConnection)
 	default:
@@ -91,8 +91,8 @@ func (c *commands) Newcomer(args string) bool {
 			if c.grantOperatorIfDenied(ctx, s, err, comms.CodeTooMany) {
 				code, err = s.NewInvitation(ctx, places)
 			}
-			return "New users run " + start + " (then /connect, unless asked for a name) and type a name and this code there: " + code +
-				". It is good for a week, and for so many new names: " + strconv.Itoa(places) + ".", err
+			return "New users run " + start + " (then /connect, if not prompted) and enter a username followed by this code: " + code +
+				". The code expires in a week. Maximum uses: " + strconv.Itoa(places) + ".", err
 		})
 		return true
 	}

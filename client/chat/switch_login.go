@@ -17,9 +17,9 @@ func (c *Controller) endSession() {
 func (c *Controller) Connect(server string) bool {
 	switch {
 	case server != "" && c.opts.RunsCluster:
-		return c.refuse("this client is at its own server; px client, in another terminal, goes to others")
+		return c.refuse("this client is tied to its own server; to use another, run px client in a second terminal")
 	case server != "" && c.opts.Remote:
-		return c.refuse("there is one server here; px client, on your own computer, goes to others")
+		return c.refuse("cannot switch servers in this session; run px client on your own device")
 	}
 	c.login.abandon()
 	if c.session != nil {

@@ -112,11 +112,11 @@ func ZoneFact(value string) (comms.Fact, error) {
 func StoreZone(ctx context.Context, s *client.Session, fact comms.Fact) (notice string, err error) {
 	notice = "timezone is " + cmp.Or(fact.Value, zoneOff)
 	if !s.Own() {
-		return notice + " until you leave", nil
+		return notice + " for this session", nil
 	}
 	err = s.SetFact(ctx, comms.PersonalRoom(s.User()), fact)
 	if refused := (*client.RefusedError)(nil); errors.As(err, &refused) && refused.Code == comms.CodeBadField {
-		return notice + " until you leave: the cluster runs an older version of px, which cannot store it", nil
+		return notice + " for this session: the cluster runs an older version of px, which cannot store it", nil
 	}
 	return notice + " on all your devices", err
 }

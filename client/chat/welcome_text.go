@@ -9,19 +9,19 @@ import "fmt"
 func (c *Controller) welcomeLines() []string {
 	lines := []string{c.st.HowIn}
 	if others := len(c.st.Rooms) - len(c.st.Mine()); others > 0 {
-		if hint := c.keyHint("", "palette", fmt.Sprintf("finds %d other rooms, and people.", others)); hint != "" {
+		if hint := c.keyHint("", "palette", fmt.Sprintf("finds users and %d other rooms.", others)); hint != "" {
 			if c.opts.CanTap != nil && c.opts.CanTap() {
-				hint += " You can tap on it below."
+				hint += " You can also tap it below."
 			}
 			lines = append(lines, hint)
 		}
 	}
-	return append(lines, "Type here, and press Enter: all in "+c.st.Label(c.st.Active)+" read it.")
+	return append(lines, "Type here and press Enter to post to "+c.st.Label(c.st.Active)+".")
 }
 
 // guestNotice explains the limits of logging in as a guest.
 func guestNotice(name string) string {
-	return "You are a guest this time, as " + name + ": your name has no colour, and private rooms are closed to you. /connect asks for a name of your own."
+	return "You are logged in as the guest " + name + ". Guests have no name colour and cannot use private rooms. Use /connect to choose a username."
 }
 
 // Demo replaces the welcome text under px demo, where accounts and rooms do not outlive the client.

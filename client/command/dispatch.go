@@ -50,7 +50,7 @@ type Screen interface {
 	Claim()                     // registers the user's name
 	Newcomer(args string) bool  // creates, lists or revokes invitation codes
 	Unclaim()                   // unregisters the user's name
-	ForgetMe(args string) bool  // requests deletion of the account; "no" withdraws the request
+	ForgetMe(args string) bool  // requests deletion of the account; "cancel" withdraws the request
 	Device(args string) bool    // adds, lists or removes the account's devices
 	Hook(room string) bool      // creates a webhook that posts to the room as the user
 	Phone(args string) bool     // configures or shows push notifications
@@ -77,11 +77,11 @@ func Run(p Program, typed string) bool {
 		line.Room = p.State().ResolveRoom(line.Room)
 	}
 	if !p.Has(command.Needs, cmp.Or(line.Room, open)) {
-		what := "a connection, and there is none now"
+		what := "a connection; try again after reconnecting"
 		if command.Needs == syntax.NeedsScreen {
 			what = "the full-screen client"
 		}
-		p.Say("/%s needs %s", command.Name, what)
+		p.Say("/%s requires %s", command.Name, what)
 		return false
 	}
 	return h.run(p, line)

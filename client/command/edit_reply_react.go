@@ -19,19 +19,19 @@ func runEdit(p Program, line syntax.Parsed) bool {
 	}
 	switch {
 	case isLast && r.MissesAfter(seq):
-		p.Say("newer messages are not loaded yet, and one may be yours; a message takes its number, as in /%s #1234", line.Command)
+		p.Say("newer messages are not loaded yet, and one may be yours; give the message number, as in /%s #1234", line.Command)
 		return false
 	case isLast && len(r.Waiting) > 0:
-		p.Say("what you said last is not stored yet; an older message takes its number, as in /%s #1234", line.Command)
+		p.Say("your last message is still being sent; for an older one, give its number, as in /%s #1234", line.Command)
 		return false
 	case seq == 0:
-		p.Say("you have said nothing here that can be changed")
+		p.Say("you have no message to edit or delete in this room")
 		return false
 	case line.Command == "edit" && text == "":
-		p.Say("/edit takes the new text; /delete deletes the message")
+		p.Say("/edit requires the new text; to delete the message, use /delete")
 		return false
 	case line.Command == "delete" && text != "":
-		p.Say("/delete takes the number of a message, as in /delete #1234, or nothing; px delete, in a shell, deletes all that somebody has just said")
+		p.Say("usage: /delete or /delete #1234; to delete a user's recent messages, use /purge NAME")
 		return false
 	}
 	change := comms.ChangeOf(seq, syntax.Content(text))
@@ -48,12 +48,12 @@ func runEdit(p Program, line syntax.Parsed) bool {
 	return true
 }
 
-// runAnswer implements /answer. It replies to the given message, or else to the newest one addressed to the user.
+// runAnswer implements /reply. It replies to the given message, or else to the newest one addressed to the user.
 func runAnswer(p Program, line syntax.Parsed) bool {
 	seq, text := syntax.CutNumber(line.Args)
 	original, refused := p.State().ReplyTarget(seq)
 	if comms.IsBlank(text) {
-		refused = "/answer takes a text"
+		refused = "usage: /reply [#NUMBER] TEXT"
 	}
 	if refused != "" {
 		p.Say("%s", refused)
@@ -82,7 +82,7 @@ func runReact(p Program, line syntax.Parsed) bool {
 		symbol, ok = string(quick[place]), true
 	}
 	if !ok {
-		p.Say("%q is no emoji: type :th and Tab, or say it with /answer", text)
+		p.Say("%q is not an emoji; type :th and Tab to complete one, or use /reply to send text", text)
 		return false
 	}
 	p.SetFact(s.Active, comms.Reaction{Seq: l.Seq, Emoji: symbol, Back: s.HasReacted(l, symbol)}.Fact(), "")
@@ -108,7 +108,7 @@ func printReactions(p Program, l state.Line) bool {
 		said = append(said, one.Emoji+" "+strings.Join(one.Users, ", "))
 	}
 	if said == nil {
-		p.Say("nobody has reacted to that yet; /react takes an emoji, such as :thumbsup:")
+		p.Say("that message has no reactions yet; give an emoji, as in /react :thumbsup:")
 		return false
 	}
 	p.Tell(strings.Join(said, " · "))

@@ -114,14 +114,14 @@ func TestReactAcceptsEmojiNamesAndShortcuts(t *testing.T) {
 		"/react 2":                "m.1+❤",
 		"/react 👀":                "m.1-👀",
 		"/+ 1":                    "m.1+👍",
-		"/react lgtm":             `"lgtm" is no emoji`,
-		"/react 7":                `"7" is no emoji`,
-		"/react :":                `":" is no emoji`,
-		"/react 👍👍":               `"👍👍" is no emoji`,
+		"/react lgtm":             `"lgtm" is not an emoji`,
+		"/react 7":                `"7" is not an emoji`,
+		"/react :":                `":" is not an emoji`,
+		"/react 👍👍":               `"👍👍" is not an emoji`,
 		"/react #9 👍":             "message 9 is not loaded",
 		"/react":                  "👀 ada",
-		"/react #2":               "nobody has reacted",
-		"/react #2 :nosuchthing:": `":nosuchthing:" is no emoji`,
+		"/react #2":               "that message has no reactions",
+		"/react #2 :nosuchthing:": `":nosuchthing:" is not an emoji`,
 	} {
 		p := &factRecorder{st: s}
 		Run(p, typed)

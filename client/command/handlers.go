@@ -25,58 +25,58 @@ type handler struct {
 // handlers returns the handlers by command name. /me has none, because it is parsed as a message.
 func handlers() map[string]handler {
 	return map[string]handler{
-		"answer":    {run: runAnswer},
-		"edit":      {complete: completeEdit, run: runEdit},
-		"delete":    {run: runEdit},
-		"react":     {run: runReact},
-		"copy":      {run: fullScreenOnly(Screen.Copy)},
-		"retry":     {run: fullScreenOnly(func(s Screen, _ string) bool { return s.Retry() })},
-		"discard":   {run: fullScreenOnly(runDiscard)},
-		"msg":       {complete: completeRecipient, run: runMsg},
-		"private":   {run: runPrivate},
-		"invite":    {run: runInvite},
-		"newcomer":  {run: fullScreenOnly(Screen.Newcomer)},
-		"report":    {run: runReport},
-		"ignore":    {run: runIgnore("yes")},
-		"unignore":  {run: runIgnore("")},
-		"join":      {complete: completeAnyRoom, run: func(p Program, line syntax.Parsed) bool { return p.Open(line.Room) }},
-		"part":      {complete: completeJoinedRoom, run: infallible(func(p Program, line syntax.Parsed) { p.Leave(cmp.Or(line.Room, p.State().Active)) })},
-		"create":    {run: func(p Program, line syntax.Parsed) bool { return p.Create(line.Room, line.Text) }},
-		"list":      {run: infallible(func(p Program, line syntax.Parsed) { p.List(line.Room) })},
-		"topic":     {complete: completeTopic, run: runTopic},
-		"names":     {complete: completeJoinedRoom, run: runNames},
-		"notify":    {complete: completeNotifyLevel, run: fullScreenOnly(runNotify)},
-		"move":      {run: fullScreenOnly(runMove)},
-		"ban":       {run: rejectInDirectMessages(runModeration("ban", ""))},
-		"unban":     {run: rejectInDirectMessages(runModeration("unban", comms.RoleBanned))},
-		"clean":     {run: runClean},
-		"mute":      {run: rejectInDirectMessages(runMute)},
-		"unmute":    {run: rejectInDirectMessages(runModeration("unmute", comms.RoleMuted))},
-		"member":    {run: runMember},
-		"owner":     {run: rejectInDirectMessages(runModeration("owner", ""))},
-		"speak":     {run: rejectInDirectMessages(runModeration("speak", ""))},
-		"slow":      {run: rejectInDirectMessages(runModeration("slow", ""))},
-		"history":   {run: runRetention},
-		"describe":  {run: rejectInDirectMessages(runModeration("describe", ""))},
-		"publish":   {run: rejectInDirectMessages(runModeration("publish", ""))},
-		"search":    {run: func(p Program, line syntax.Parsed) bool { return p.Search(line.Args, false) }},
-		"find":      {run: func(p Program, line syntax.Parsed) bool { return p.Search(line.Args, true) }},
-		"unread":    {run: fullScreenOnly(runUnread)},
-		"mentions":  {run: infallible(func(p Program, _ syntax.Parsed) { p.Mentions() })},
-		"goto":      {run: func(p Program, line syntax.Parsed) bool { return p.GoTo(line.Args) }},
-		"bare":      {run: fullScreenOnly(runBare)},
-		"connect":   {run: fullScreenOnly(Screen.Connect)},
-		"claim":     {run: fullScreenOnly(runClaim)},
-		"unclaim":   {run: fullScreenOnly(func(s Screen, _ string) bool { s.Unclaim(); return true })},
-		"forget-me": {run: fullScreenOnly(Screen.ForgetMe)},
-		"device":    {run: fullScreenOnly(Screen.Device)},
-		"hook":      {complete: completeAnyRoom, run: func(p Program, line syntax.Parsed) bool { return p.(Screen).Hook(cmp.Or(line.Room, p.State().Active)) }},
-		"phone":     {run: fullScreenOnly(Screen.Phone)},
-		"set":       {run: func(p Program, line syntax.Parsed) bool { return p.Set(line.Args) }},
-		"where":     {complete: completeAnyRoom, run: infallible(func(p Program, line syntax.Parsed) { p.Where(cmp.Or(line.Room, p.State().Active)) })},
-		"whoami":    {run: infallible(runWhoAmI)},
-		"help":      {run: infallible(runHelp)},
-		"quit":      {run: infallible(func(p Program, _ syntax.Parsed) { p.Quit() })},
+		"reply":          {run: runAnswer},
+		"edit":           {complete: completeEdit, run: runEdit},
+		"delete":         {run: runEdit},
+		"react":          {run: runReact},
+		"copy":           {run: fullScreenOnly(Screen.Copy)},
+		"retry":          {run: fullScreenOnly(func(s Screen, _ string) bool { return s.Retry() })},
+		"discard":        {run: fullScreenOnly(runDiscard)},
+		"dm":             {complete: completeRecipient, run: runMsg},
+		"private":        {run: runPrivate},
+		"invite":         {run: runInvite},
+		"invite-code":    {run: fullScreenOnly(Screen.Newcomer)},
+		"report":         {run: runReport},
+		"ignore":         {run: runIgnore("yes")},
+		"unignore":       {run: runIgnore("")},
+		"join":           {complete: completeAnyRoom, run: func(p Program, line syntax.Parsed) bool { return p.Open(line.Room) }},
+		"leave":          {complete: completeJoinedRoom, run: infallible(func(p Program, line syntax.Parsed) { p.Leave(cmp.Or(line.Room, p.State().Active)) })},
+		"create":         {run: func(p Program, line syntax.Parsed) bool { return p.Create(line.Room, line.Text) }},
+		"rooms":          {run: infallible(func(p Program, line syntax.Parsed) { p.List(line.Room) })},
+		"topic":          {complete: completeTopic, run: runTopic},
+		"users":          {complete: completeJoinedRoom, run: runNames},
+		"notify":         {complete: completeNotifyLevel, run: fullScreenOnly(runNotify)},
+		"move":           {run: fullScreenOnly(runMove)},
+		"ban":            {run: rejectInDirectMessages(runModeration("ban", ""))},
+		"unban":          {run: rejectInDirectMessages(runModeration("unban", comms.RoleBanned))},
+		"purge":          {run: runClean},
+		"mute":           {run: rejectInDirectMessages(runMute)},
+		"unmute":         {run: rejectInDirectMessages(runModeration("unmute", comms.RoleMuted))},
+		"member":         {run: runMember},
+		"owner":          {run: rejectInDirectMessages(runModeration("owner", ""))},
+		"speak":          {run: rejectInDirectMessages(runModeration("speak", ""))},
+		"slow":           {run: rejectInDirectMessages(runModeration("slow", ""))},
+		"retention":      {run: runRetention},
+		"describe":       {run: rejectInDirectMessages(runModeration("describe", ""))},
+		"publish":        {run: rejectInDirectMessages(runModeration("publish", ""))},
+		"search":         {run: func(p Program, line syntax.Parsed) bool { return p.Search(line.Args, false) }},
+		"find":           {run: func(p Program, line syntax.Parsed) bool { return p.Search(line.Args, true) }},
+		"unread":         {run: fullScreenOnly(runUnread)},
+		"mentions":       {run: infallible(func(p Program, _ syntax.Parsed) { p.Mentions() })},
+		"goto":           {run: func(p Program, line syntax.Parsed) bool { return p.GoTo(line.Args) }},
+		"bare":           {run: fullScreenOnly(runBare)},
+		"connect":        {run: fullScreenOnly(Screen.Connect)},
+		"register":       {run: fullScreenOnly(runClaim)},
+		"unregister":     {run: fullScreenOnly(func(s Screen, _ string) bool { s.Unclaim(); return true })},
+		"delete-account": {run: fullScreenOnly(Screen.ForgetMe)},
+		"device":         {run: fullScreenOnly(Screen.Device)},
+		"webhook":        {complete: completeAnyRoom, run: func(p Program, line syntax.Parsed) bool { return p.(Screen).Hook(cmp.Or(line.Room, p.State().Active)) }},
+		"push":           {run: fullScreenOnly(Screen.Phone)},
+		"set":            {run: func(p Program, line syntax.Parsed) bool { return p.Set(line.Args) }},
+		"where":          {complete: completeAnyRoom, run: infallible(func(p Program, line syntax.Parsed) { p.Where(cmp.Or(line.Room, p.State().Active)) })},
+		"whoami":         {run: infallible(runWhoAmI)},
+		"help":           {run: infallible(runHelp)},
+		"quit":           {run: infallible(func(p Program, _ syntax.Parsed) { p.Quit() })},
 	}
 }
 
@@ -107,7 +107,7 @@ func runTopic(p Program, line syntax.Parsed) bool {
 	return true
 }
 
-// runNames implements /names, which lists the participants of a joined room.
+// runNames implements /users, which lists the participants of a joined room.
 func runNames(p Program, line syntax.Parsed) bool {
 	open := p.State().Active
 	room := cmp.Or(line.Room, open)
@@ -115,7 +115,7 @@ func runNames(p Program, line syntax.Parsed) bool {
 	if r == nil || !r.Joined {
 		why := p.State().NotIn(room)
 		if r != nil && r.Place > 0 {
-			why = p.State().Label(room) + " is not joined yet, so who is there is not known"
+			why = p.State().Label(room) + " is not joined yet, so its users are unknown"
 		}
 		p.Say("%s", why)
 		return false
@@ -135,17 +135,17 @@ func runNames(p Program, line syntax.Parsed) bool {
 func rejectInDirectMessages(run func(Program, syntax.Parsed) bool) func(Program, syntax.Parsed) bool {
 	return func(p Program, line syntax.Parsed) bool {
 		if s := p.State(); state.IsConversation(s.Active) {
-			p.Say("this is between the two of you; /ignore %s and you hear nothing more", comms.RoomTitle(s.Active, s.User))
+			p.Say("direct messages have no moderation; to block this user, use /ignore %s", comms.RoomTitle(s.Active, s.User))
 			return false
 		}
 		return run(p, line)
 	}
 }
 
-// runClaim implements /claim, which registers the user's current name.
+// runClaim implements /register, which registers the user's current name.
 func runClaim(s Screen, name string) bool {
 	if name != "" && normalizeUser(name) != s.State().User {
-		s.Say("/claim makes the name yours that you have here, %s; /connect logs you in as %s", s.State().User, normalizeUser(name))
+		s.Say("/register applies to your current name, %s; use /connect to log in as %s", s.State().User, normalizeUser(name))
 		return false
 	}
 	s.Claim()
@@ -157,7 +157,7 @@ func runNotify(s Screen, level string) bool {
 	switch level {
 	case state.NotifyAll, state.NotifyMentions, state.NotifyNone:
 	default:
-		s.Say("/notify takes all, mentions or none")
+		s.Say("usage: /notify all, mentions or none")
 		return false
 	}
 	open := s.State().Active
@@ -183,7 +183,7 @@ func runDiscard(s Screen, _ string) bool {
 		return st
 	})
 	if len(failed) == 0 {
-		s.Say("no message has failed here")
+		s.Say("no failed messages in this room")
 	}
 	return true
 }
@@ -211,7 +211,7 @@ func runWhoAmI(p Program, _ syntax.Parsed) {
 	if rooms == 1 {
 		count = "1 room"
 	}
-	router := "no router answers just now"
+	router := "no router is reachable"
 	if s.Router.Up {
 		router = "router " + s.Router.Addr
 	}
@@ -223,10 +223,10 @@ func runMove(s Screen, place string) bool {
 	to, err := strconv.Atoi(place)
 	switch {
 	case err != nil || to < 1:
-		s.Say("/move takes the place that the room is to have in the list, as in /move 1")
+		s.Say("/move requires a position in the room list, as in /move 1")
 		return false
 	case s.State().NewFirst:
-		s.Say("rooms with something new come first; /set order own changes that")
+		s.Say("unread rooms are sorted first; /set order own uses your order")
 	}
 	s.Change(func(st state.State) state.State { return st.Move(to) })
 	return true
@@ -241,12 +241,12 @@ func runUnread(p Screen, args string) bool {
 	mark, ok := s.UnreadFrom(seq)
 	switch {
 	case rest != "":
-		p.Say("/unread takes the number of a message, as in /unread #1234, or nothing")
+		p.Say("usage: /unread or /unread #1234")
 	case seq == 0 || !ok:
-		p.Say("nobody else has said anything from there on")
+		p.Say("no messages from other users to mark as unread")
 	default:
 		p.LeaveUnread(comms.Marks{s.Active: mark})
-		p.Say("unread from there on, until you come back to %s", s.Label(s.Active))
+		p.Say("marked as unread until you return to %s", s.Label(s.Active))
 		return true
 	}
 	return false

@@ -29,7 +29,7 @@ func ModerationFacts(typed, action string, args []string) (facts []comms.Fact, e
 		facts, err = postingPolicyFacts(typed, args)
 	case action == "slow":
 		facts, err = slowModeFacts(typed, args)
-	case action == "history":
+	case action == "retention" || action == "history":
 		facts, err = retentionFacts(typed, args)
 	case action == "describe":
 		facts, err = topicPolicyFacts(typed, args)
@@ -38,7 +38,7 @@ func ModerationFacts(typed, action string, args []string) (facts []comms.Fact, e
 	case action == "close" && len(args) == 0:
 		facts = []comms.Fact{{Key: comms.FactClosed, Value: "yes"}}
 	default:
-		err = fmt.Errorf("%q is nothing that can be done to a room", strings.Join(append([]string{typed}, args...), " "))
+		err = fmt.Errorf("unknown room action %q", strings.Join(append([]string{typed}, args...), " "))
 	}
 	for _, fact := range facts {
 		if err := comms.CheckFact(fact); err != nil {
@@ -51,7 +51,7 @@ func ModerationFacts(typed, action string, args []string) (facts []comms.Fact, e
 // roleFacts returns the settings that give a user a role, optionally for a limited time.
 func roleFacts(typed, role string, args []string) ([]comms.Fact, error) {
 	if len(args) == 0 || len(args) > 2 {
-		return nil, errors.New(typed + " takes somebody's name")
+		return nil, errors.New(typed + " requires a username")
 	}
 	user := normalizeUser(args[0])
 	facts := []comms.Fact{{Key: comms.FactRole + user, Value: role}}
@@ -60,7 +60,7 @@ func roleFacts(typed, role string, args []string) ([]comms.Fact, error) {
 	}
 	lasts, ok := comms.ParseTime(args[1])
 	if !ok || role != comms.RoleBanned && role != comms.RoleMuted {
-		return nil, errors.New(typed + " takes a name, and only a ban or a silence a time, such as 10m, 1h or 2d")
+		return nil, errors.New(typed + " requires a username; only bans and mutes accept a duration, such as 10m, 1h or 2d")
 	}
 	return append(facts, comms.Fact{Key: comms.FactUntil + user, Value: "+" + strconv.FormatInt(lasts.Milliseconds(), 10)}), nil
 }
@@ -68,7 +68,9 @@ func roleFacts(typed, role string, args []string) ([]comms.Fact, error) {
 // postingPolicyFacts returns the setting for who may post in a room.
 func postingPolicyFacts(typed string, args []string) ([]comms.Fact, error) {
 	values := map[string]string{
-		"everybody": comms.SpeakAll, "yes": comms.SpeakAll, "names": comms.SpeakNames, "no": comms.SpeakNames, "known": comms.SpeakKnown, "members": comms.SpeakMembers,
+		"everyone": comms.SpeakAll, "everybody": comms.SpeakAll, "yes": comms.SpeakAll,
+		"accounts": comms.SpeakNames, "names": comms.SpeakNames, "no": comms.SpeakNames,
+		"known": comms.SpeakKnown, "members": comms.SpeakMembers,
 	}
 	fact := comms.Fact{Key: comms.FactGuests}
 	if len(args) == 2 && args[0] == "known" {
@@ -79,7 +81,7 @@ func postingPolicyFacts(typed string, args []string) ([]comms.Fact, error) {
 	}
 	value, known := values[strings.Join(args, " ")]
 	if fact.Value = value; !known {
-		return nil, errors.New(typed + " takes everybody, names, known, known 10m, or members")
+		return nil, errors.New(typed + " requires everyone, accounts, known, known 10m, or members")
 	}
 	return []comms.Fact{fact}, nil
 }
@@ -88,8 +90,8 @@ func postingPolicyFacts(typed string, args []string) ([]comms.Fact, error) {
 func slowModeFacts(typed string, args []string) ([]comms.Fact, error) {
 	value := strings.Join(args, " ")
 	pause, ok := comms.ParseTime(value)
-	if !ok && value != "no" {
-		return nil, errors.New(typed + " takes a time between two messages, such as 30s, or no")
+	if !ok && value != "off" && value != "no" {
+		return nil, errors.New(typed + " requires an interval between messages, such as 30s, or off")
 	}
 	if value = ""; ok {
 		value = strconv.Itoa(int(pause.Seconds()))
@@ -102,7 +104,7 @@ func retentionFacts(typed string, args []string) ([]comms.Fact, error) {
 	value := strings.Join(args, " ")
 	keeps, ok := comms.ParseTime(value)
 	if value != "off" && value != "no" && (!ok || keeps < time.Hour) {
-		return nil, errors.New(typed + " takes a time from one hour on, such as 12h or 30d, after which messages are removed, or off")
+		return nil, errors.New(typed + " requires a retention period of at least one hour, such as 12h or 30d, or off")
 	}
 	return []comms.Fact{{Key: comms.FactKeeps, Value: strconv.FormatInt(keeps.Milliseconds(), 10)}}, nil // "off" sets 0, which overrides the cluster's default.
 }
@@ -112,15 +114,15 @@ func ExpiryWarning(fact comms.Fact) string {
 	if fact.Key != comms.FactKeeps || comms.Keeps(fact.Value) == 0 {
 		return ""
 	}
-	return "all that is older than " + comms.InWords(comms.Keeps(fact.Value)) + " is removed for ever, now and from now on"
+	return "messages older than " + comms.InWords(comms.Keeps(fact.Value)) + " will be permanently deleted, now and in future"
 }
 
-// runRetention implements /history, which sets retention. Expiry is irreversible, so it requires a trailing "yes".
+// runRetention implements /retention, which sets retention. Expiry is irreversible, so it requires a trailing "yes".
 func runRetention(p Program, line syntax.Parsed) bool {
 	args, confirmed := strings.CutSuffix(line.Args, " yes")
-	facts, err := ModerationFacts("/history", "history", strings.Fields(args))
+	facts, err := ModerationFacts("/retention", "retention", strings.Fields(args))
 	if err == nil && !confirmed && ExpiryWarning(facts[0]) != "" {
-		err = fmt.Errorf("%s; /history %s yes does it", ExpiryWarning(facts[0]), args)
+		err = fmt.Errorf("%s; to confirm, use /retention %s yes", ExpiryWarning(facts[0]), args)
 	}
 	if err != nil {
 		p.Say("%v", err)
@@ -135,18 +137,18 @@ func topicPolicyFacts(typed string, args []string) ([]comms.Fact, error) {
 	switch strings.Join(args, " ") {
 	case "owners":
 		return []comms.Fact{{Key: comms.FactTopics, Value: "owners"}}, nil
-	case "everybody":
+	case "everyone", "everybody":
 		return []comms.Fact{{Key: comms.FactTopics}}, nil
 	}
-	return nil, errors.New(typed + " takes owners or everybody")
+	return nil, errors.New(typed + " requires owners or everyone")
 }
 
 // webPageFacts returns the setting for whether a room is published on the web.
 func webPageFacts(typed string, args []string) ([]comms.Fact, error) {
-	values := map[string]string{"": comms.PageQuiet, "search": comms.PageFound, "no": comms.PageNone}
+	values := map[string]string{"": comms.PageQuiet, "search": comms.PageFound, "off": comms.PageNone, "no": comms.PageNone}
 	value, known := values[strings.Join(args, " ")]
 	if !known {
-		return nil, errors.New(typed + " takes nothing, search to let search engines find the page, or no to end it")
+		return nil, errors.New(typed + " accepts no argument, search (allow search engines) or off (unpublish)")
 	}
 	return []comms.Fact{{Key: comms.FactPage, Value: value}}, nil
 }
@@ -177,18 +179,18 @@ func runMember(p Program, line syntax.Parsed) bool {
 // replace the user's member role.
 func runMute(p Program, line syntax.Parsed) bool {
 	if comms.IsPrivate(p.State().Active) {
-		p.Say("in a private room nobody can only read; /ban NAME puts somebody out")
+		p.Say("users cannot be muted in a private room; /ban NAME removes a member")
 		return false
 	}
 	return runModeration("mute", "")(p, line)
 }
 
-// runClean implements /clean, which deletes a user's recent messages in the active room.
+// runClean implements /purge, which deletes a user's recent messages in the active room.
 func runClean(p Program, line syntax.Parsed) bool {
 	user, typed, _ := strings.Cut(line.Args, " ")
 	lately, ok := comms.ParseTime(cmp.Or(strings.TrimSpace(typed), "1h"))
 	if user == "" || !ok {
-		p.Say("/clean takes somebody's name, and perhaps a time: /clean eve 2h deletes what eve has said here in 2 hours, else in one")
+		p.Say("usage: /purge NAME [TIME]; /purge eve 2h deletes eve's messages of the last 2 hours (default: 1h)")
 		return false
 	}
 	p.Clean(p.State().Active, normalizeUser(user), lately)

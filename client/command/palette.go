@@ -31,6 +31,9 @@ func Choices(s state.State) []state.Choice {
 	case strings.HasPrefix(query, "#"):
 		return matchingChoices(query, roomChoices(s), "")
 	case strings.HasPrefix(query, "/"):
+		if c, ok := syntax.Lookup(query[1:]); ok && len(query) > len("/xx") { // a shorter alias is more likely the start of a name
+			query = "/" + c.Name
+		}
 		return matchingChoices(query, append(commandChoices(), userChoices(s)...), "")
 	default:
 		all := append(roomChoices(s), commandChoices()...)

@@ -26,7 +26,7 @@ func TestPaletteFindsRoomsUsersAndCommands(t *testing.T) {
 	}
 	// A prefix alone lists everything of that kind, in its natural order.
 	s = s.Apply(client.Joined{Room: "zoo-and-more"})
-	for query, want := range map[string][]string{"#": {"#general", "#zoo-and-more", "#go", "#rust"}, "/": {"/me", "/answer", "/edit", "/delete"}} {
+	for query, want := range map[string][]string{"#": {"#general", "#zoo-and-more", "#go", "#rust"}, "/": {"/me", "/reply", "/edit", "/delete"}} {
 		s.Palette.Query = lineedit.NewInput(query)
 		var names []string
 		for _, c := range Choices(s) {

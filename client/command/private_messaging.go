@@ -8,7 +8,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// runMsg implements /msg. It opens a direct conversation and sends the text there, or posts it to a #ROOM.
+// runMsg implements /dm. It opens a direct conversation and sends the text there, or posts it to a #ROOM.
 func runMsg(p Program, line syntax.Parsed) bool {
 	if line.Room != "" || strings.HasPrefix(line.Args, "#") {
 		return runMsgRoom(p, line)
@@ -16,7 +16,7 @@ func runMsg(p Program, line syntax.Parsed) bool {
 	name, text, _ := strings.Cut(line.Args, " ")
 	room := comms.Conversation(p.State().User, normalizeUser(name))
 	if comms.CheckRoomName(room) != nil {
-		p.Say("/msg takes the name of somebody else, or a #ROOM, and then a text")
+		p.Say("usage: /dm NAME [TEXT] for another user, or /dm #ROOM TEXT")
 		return false
 	}
 	if comms.IsBlank(text) {
@@ -28,7 +28,7 @@ func runMsg(p Program, line syntax.Parsed) bool {
 // runMsgRoom posts a message to a room that need not be the active one.
 func runMsgRoom(p Program, line syntax.Parsed) bool {
 	if line.Room == "" || line.Text == "" {
-		p.Say("/msg #ROOM takes a text, too")
+		p.Say("usage: /dm #ROOM TEXT")
 		return false
 	}
 	if r := p.State().Room(line.Room); r == nil || r.Place == 0 {
@@ -71,11 +71,11 @@ func runInvite(p Program, line syntax.Parsed) bool {
 		p.Tell(s.HowIn)
 		return true
 	case len(names) == 0:
-		p.Say("/invite takes the names of those who are to come in")
+		p.Say("usage: /invite NAME ...")
 	case !comms.IsPrivate(s.Active):
-		p.Say("everybody can enter %s: tell %s its name", s.Label(s.Active), strings.Join(names, " and "))
+		p.Say("%s is public, so %s can join without an invitation", s.Label(s.Active), strings.Join(names, " and "))
 	case state.IsConversation(s.Active):
-		p.Say("this is between the two of you; /private NAME makes a room for more")
+		p.Say("cannot invite users to a direct conversation; /private ROOM creates a private room")
 	default:
 		for _, name := range names {
 			p.Invite(name, s.Active)
@@ -90,13 +90,13 @@ func runIgnore(value string) func(Program, syntax.Parsed) bool {
 	return func(p Program, line syntax.Parsed) bool {
 		s, user := p.State(), normalizeUser(line.Args)
 		if user == "" && len(s.Personal.Ignored()) > 0 {
-			p.Tell("you ignore " + strings.Join(s.Personal.Ignored(), " "))
+			p.Tell("ignored users: " + strings.Join(s.Personal.Ignored(), " "))
 			return true
 		}
 		fact := comms.Fact{Key: comms.FactIgnored + user, Value: value}
 		switch err := comms.CheckFact(fact); {
 		case user == "":
-			p.Tell("you ignore nobody")
+			p.Tell("no ignored users")
 		case err != nil:
 			p.Say("%v", err)
 			return false
@@ -107,7 +107,7 @@ func runIgnore(value string) func(Program, syntax.Parsed) bool {
 	}
 }
 
-// completeRecipient completes the first argument of /msg: users who share a room, then rooms.
+// completeRecipient completes the first argument of /dm: users who share a room, then rooms.
 func completeRecipient(s state.State, word string) (list []string) {
 	if !strings.HasPrefix(word, "#") {
 		for _, c := range userChoices(s) {

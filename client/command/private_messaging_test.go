@@ -44,10 +44,10 @@ func TestCommandsAcceptPrivateRoomDisplayName(t *testing.T) {
 		{"/join boar", " opens boar", s},
 		{"/join board", " opens board", s.Apply(client.Joined{Room: "board"})},
 		{"/invite bob @mia,eve", " invites bob invites mia invites eve", s},
-		{"/invite bob Mia!", ` says "Mia!" is no user name; use 1 to 32 of a-z, 0-9 and '-'`, s},
-		{"/ban", " says /ban takes somebody's name", s},
-		{"/ban bob", " says this is between the two of you; /ignore bob and you hear nothing more", s.Apply(client.Joined{Room: "ada+bob"}).Open("ada+bob")},
-		{"/invite", " says /invite takes the names of those who are to come in", s},
+		{"/invite bob Mia!", ` says "Mia!" is not a valid username; use 1 to 32 of a-z, 0-9 and '-'`, s},
+		{"/ban", " says /ban requires a username", s},
+		{"/ban bob", " says direct messages have no moderation; to block this user, use /ignore bob", s.Apply(client.Joined{Room: "ada+bob"}).Open("ada+bob")},
+		{"/invite", " says usage: /invite NAME ...", s},
 	} {
 		p := &recordingProgram{st: c.st}
 		if Run(p, c.typed); p.did != c.want {
@@ -109,8 +109,8 @@ func TestNamesInCommandsIgnoreCase(t *testing.T) {
 		"/msg @Bob":             " opens ada+bob",
 		"/msg #Rust hello":      " says you are not in #rust",
 		"/invite Bob, Mia":      " invites bob invites mia",
-		"/msg Mr.Bob are you?":  " says /msg takes the name of somebody else, or a #ROOM, and then a text",
-		"/msg ADA to myself ;)": " says /msg takes the name of somebody else, or a #ROOM, and then a text",
+		"/msg Mr.Bob are you?":  " says usage: /dm NAME [TEXT] for another user, or /dm #ROOM TEXT",
+		"/msg ADA to myself ;)": " says usage: /dm NAME [TEXT] for another user, or /dm #ROOM TEXT",
 	} {
 		p := &recordingProgram{st: s}
 		if Run(p, typed); p.did != want {

@@ -59,12 +59,22 @@ func candidates(s state.State, word, before string) []string {
 	}
 }
 
-// completeCommand returns the commands that start with word, which includes the slash.
+// completeCommand returns the commands that start with word, which includes the slash. It returns aliases only if
+// no standard name matches.
 func completeCommand(word string) (list []string) {
+	var aliases []string
 	for _, c := range syntax.Commands() {
 		if strings.HasPrefix("/"+c.Name, word) {
 			list = append(list, "/"+c.Name+" ")
 		}
+		for _, alias := range c.Also {
+			if strings.HasPrefix("/"+alias, word) {
+				aliases = append(aliases, "/"+alias+" ")
+			}
+		}
+	}
+	if len(list) == 0 {
+		return aliases
 	}
 	return list
 }

@@ -45,7 +45,7 @@ func Edit(former []string, text string) (texts []string, err error) {
 		case first > 0:
 			first--
 		default:
-			return nil, &comms.Error{Code: comms.CodeTooLong, Message: fmt.Sprintf("the new text is too long for this message, which has room for %d KiB: send the rest as another message", len(former)*comms.MaxContent>>10)}
+			return nil, &comms.Error{Code: comms.CodeTooLong, Message: fmt.Sprintf("the new text is too long for this message (limit: %d KiB); send the rest as another message", len(former)*comms.MaxContent>>10)}
 		}
 	}
 }

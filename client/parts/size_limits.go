@@ -24,7 +24,7 @@ const (
 
 // TooLong returns the error for a text of the given size, which exceeds MaxText.
 func TooLong(bytes int) *comms.Error {
-	return &comms.Error{Code: comms.CodeTooLong, Message: fmt.Sprintf("the message has %d KiB, and %d are allowed: send it in pieces, or a link to it", (bytes+1023)>>10, MaxText>>10)}
+	return &comms.Error{Code: comms.CodeTooLong, Message: fmt.Sprintf("the message is too long (%d KiB, limit %d KiB); split it or send a link", (bytes+1023)>>10, MaxText>>10)}
 }
 
 // Check returns a *comms.Error if text cannot be sent, either whole or in parts.

@@ -156,7 +156,7 @@ func TestSmallEditChangesOnePart(t *testing.T) {
 func TestCheckRejectsInvalidText(t *testing.T) {
 	for text, want := range map[string]string{
 		strings.Repeat("a", MaxText):         "",
-		strings.Repeat("a", MaxText+1):       "the message has 257 KiB, and 256 are allowed: send it in pieces, or a link to it",
+		strings.Repeat("a", MaxText+1):       "the message is too long (257 KiB, limit 256 KiB); split it or send a link",
 		strings.Repeat("a", 20_000) + "\x1b": "the text has the control character U+001B",
 		"":                                   "a message cannot be empty",
 	} {

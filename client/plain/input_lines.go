@@ -16,13 +16,13 @@ func (p *lineClient) handleLine(line textio.InputLine) {
 	case p.dropNextLine:
 		p.dropNextLine, p.skippedLine = false, line.Number
 		if !comms.IsBlank(line.Text) {
-			p.Say("that line was dropped, since it may be meant for another room; what you write next goes to %s", p.st.Label(p.st.Active))
+			p.Say("that line was dropped because it may be meant for another room; what you write next goes to %s", p.st.Label(p.st.Active))
 		}
 	case comms.IsBlank(line.Text):
 	case line.Part == 0 && line.More && isCommand:
 		// The rest of the command would be posted to the active room, for which it may not be meant.
 		p.skippedLine, p.failed = line.Number, true
-		p.Say("line %d of the input was not sent: a command is no longer than a message may be", line.Number)
+		p.Say("line %d of the input was not sent: the command exceeds the message size limit", line.Number)
 	case line.Number == p.skippedLine:
 	case line.Part > 0 && strings.HasPrefix(line.Text, "/"):
 		command.Run(p, "/"+line.Text) // this part continues a long message; doubling its leading slash keeps it from being a command

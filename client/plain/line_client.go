@@ -37,7 +37,7 @@ type Options struct {
 	Backlog            uint64         // how many earlier records are printed when a room is opened
 	Zone               *time.Location // used unless the account has a time zone; nil: the system's zone
 	AccessInstructions string         // the output of /invite in a public room; may be empty
-	RegisterHint       string         // how to register the user's name; empty: px people claim
+	RegisterHint       string         // how to register the user's name; empty: px user register
 }
 
 // Run runs the line-mode client, for screen readers and pipes. It prints messages as they arrive, and sends input
@@ -190,14 +190,14 @@ func (p *lineClient) joinFailed(room string, err error) {
 	}
 	next := "you are still in " + p.st.Label(p.st.Active)
 	if !p.st.Current().In() {
-		next = "/list finds other rooms, /join ROOM opens one"
+		next = "/rooms finds other rooms, /join ROOM opens one"
 	}
 	p.Say("%s; %s", chat.RoomErrorText(p.st.Label(room), err), next)
 }
 
 // endScript ends a script whose remaining lines were meant for an unavailable room.
 func (p *lineClient) endScript(room string, err error) {
-	p.ended, p.endErr = true, fmt.Errorf("#%s: %w: nothing from there on was sent", room, err)
+	p.ended, p.endErr = true, fmt.Errorf("#%s: %w: the remaining input was not sent", room, err)
 }
 
 // switchAwayFrom activates another joined room if the active room was left. A script never switches: its further
@@ -269,7 +269,7 @@ func (p *lineClient) apply(e client.Event) {
 		// A different cluster now responds at the router's address. Report that only once, although the routers are
 		// polled every few seconds.
 		if p.st.Foreign != "" && before.Foreign == "" {
-			p.Say("another cluster answers at %s: nothing is sent there", e.Addr)
+			p.Say("a different cluster is now at %s, so nothing is sent", e.Addr)
 		}
 	}
 }

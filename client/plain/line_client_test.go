@@ -33,7 +33,7 @@ func TestRefusedJoinKeepsTheRoom(t *testing.T) {
 		}
 		ctx, s = f.Session(t)
 		script := strings.NewReader("/join typo\nfor typo alone\n")
-		if err := Run(ctx, Options{Session: s, Room: "go", In: script, Out: &out, Script: true}); err == nil || !strings.Contains(err.Error(), "#typo: no such room: nothing from there on was sent") {
+		if err := Run(ctx, Options{Session: s, Room: "go", In: script, Out: &out, Script: true}); err == nil || !strings.Contains(err.Error(), "#typo: no such room: the remaining input was not sent") {
 			t.Errorf("a script ended with %v", err)
 		}
 		f.Mu.Lock()
@@ -50,7 +50,7 @@ func TestRefusedJoinKeepsTheRoom(t *testing.T) {
 // TestPlainContinuesAfterInitialJoinFails excludes a script that named the room. Input is rejected until another room
 // is joined.
 func TestPlainContinuesAfterInitialJoinFails(t *testing.T) {
-	const refused = "* #typo: no such room; /list finds other rooms, /join ROOM opens one\n"
+	const refused = "* #typo: no such room; /rooms finds other rooms, /join ROOM opens one\n"
 	for name, c := range map[string]struct {
 		in            string
 		script, named bool
@@ -60,7 +60,7 @@ func TestPlainContinuesAfterInitialJoinFails(t *testing.T) {
 		"a person who has named it":    {"/join tea\nhi\n", false, true, refused, ""},
 		"a script":                     {"/join tea\nhi\n", true, false, refused, ""},
 		"a script that speaks at once": {"hello\n/join tea\nhi\n", true, false, refused + "* line 1 of the input was not sent", "not everything was sent"},
-		"a script that has named it":   {"/join tea\nhi\n", true, true, "", "#typo: no such room: nothing from there on was sent"},
+		"a script that has named it":   {"/join tea\nhi\n", true, true, "", "#typo: no such room: the remaining input was not sent"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -122,7 +122,7 @@ func TestPlainReturnsErrorForUnsentMessages(t *testing.T) {
 		err  error
 		want string
 	}{
-		"/fly\nhello\n":                    {nil, "* there is no command /fly; /help lists them, // sends a slash\n"},
+		"/fly\nhello\n":                    {nil, "* unknown command /fly; /help lists commands, // sends a slash\n"},
 		"/part\n/where go\nhello\n":        {ErrNotSent, "* line 3 of the input was not sent: not in the room"},
 		"/part\n/where go\nhello\n/quit\n": {ErrNotSent, "* line 3 of the input was not sent: not in the room"},
 		"hello\n/quit\n":                   {nil, "#go ada: hello\n"},
@@ -338,7 +338,7 @@ func TestPlainSendsLongLinesButNoLongCommands(t *testing.T) {
 	for _, m := range f.Said {
 		said = append(said, m.Content)
 	}
-	if !slices.Equal(said, []string{long, "/quit", "end"}) || !strings.Contains(out.String(), "* line 1 of the input was not sent: a command is") {
+	if !slices.Equal(said, []string{long, "/quit", "end"}) || !strings.Contains(out.String(), "* line 1 of the input was not sent: the command exceeds") {
 		t.Errorf("said %.20q\n%.300s", said, out.String())
 	}
 }
@@ -366,7 +366,7 @@ func TestPlainReportsForeignClusterOnce(t *testing.T) {
 	for _, e := range foreign() {
 		p.apply(e)
 	}
-	const said = "* another cluster answers at r:1: nothing is sent there\n"
+	const said = "* a different cluster is now at r:1, so nothing is sent\n"
 	if want := said + said; out.String() != want {
 		t.Errorf("got\n%swant\n%s", out.String(), want)
 	}
@@ -417,7 +417,7 @@ func TestPlainSearch(t *testing.T) {
 		t.Error(err)
 	}
 	for _, want := range []string{
-		"* search for what? /search TEXT, /find TEXT\n", "#go 999 bob: message 999\n", "\n#go 980 bob: message 980\n* 20 found, searched back to #980; /search goes on\n#go 979 bob: message 979\n",
+		"* usage: /search TEXT for this room, /find TEXT for all rooms\n", "#go 999 bob: message 999\n", "\n#go 980 bob: message 980\n* 20 found, searched back to #980; /search goes on\n#go 979 bob: message 979\n",
 		"#go 123 bob: message 123\n* 1 found in all of #go\n* all of #go was searched\n",
 	} {
 		if !strings.Contains(out.String(), want) {

@@ -23,7 +23,7 @@ func (p *lineClient) joinPersonalRoom() {
 		facts, err := chat.PersonalFacts(ctx, p.Session)
 		return func() {
 			if err != nil {
-				p.Say("what is written to you alone is not shown: %s", chat.ErrorText(err))
+				p.Say("cannot show direct messages: %s", chat.ErrorText(err))
 				return
 			}
 			p.st = p.st.WithPersonal(facts)
@@ -85,7 +85,7 @@ func (p *lineClient) joinRoomFromFact(fact comms.Fact, after *comms.Position) {
 // Write switches to a direct conversation, and posts a record there once it is joined.
 func (p *lineClient) Write(record client.Pending) bool {
 	if !p.Session.Own() {
-		p.Say("%s", chat.AccountRequiredText(cmp.Or(p.RegisterHint, "px people claim "+p.st.User)))
+		p.Say("%s", chat.AccountRequiredText(cmp.Or(p.RegisterHint, "px user register "+p.st.User)))
 		return false
 	}
 	if r := p.st.Room(record.Room); r != nil && r.In() {

@@ -44,7 +44,7 @@ func (p *lineClient) Search(text string, all bool) bool {
 	case text != "":
 		p.search = pagedSearch{Search: p.st.Find(state.ParseQuery(text), []string{p.st.Active}), scopeText: p.st.Label(p.st.Active), singleRoom: true, initialState: p.st}
 	case p.search.Search == nil:
-		p.Say("search for what? /search TEXT, /find TEXT")
+		p.Say("usage: /search TEXT for this room, /find TEXT for all rooms")
 		return false
 	}
 	p.continueSearch()

@@ -98,14 +98,14 @@ func (p *lineClient) Help(about string) {
 	case about == "":
 		p.Say("//text sends /text")
 	case found == 0:
-		p.Say("no command has to do with %q; /help lists all", about)
+		p.Say("no command matches %q; /help lists all commands", about)
 	}
 }
 
 // Quit stops reading input. Run returns once every message is acknowledged.
 func (p *lineClient) Quit() {
 	if !p.Script && p.st.HasPending() {
-		p.Say("waiting until all your messages are stored; Ctrl-C quits at once")
+		p.Say("waiting until all your messages are stored; Ctrl-C quits immediately")
 	}
 	p.ended = true
 }
@@ -155,7 +155,7 @@ func (p *lineClient) List(prefix string) {
 				p.Say("#%s: %s", r.Name, r.Description)
 			}
 			if list.Next != "" {
-				p.Say("there are more: /list PREFIX")
+				p.Say("there are more: /rooms PREFIX")
 			}
 		}
 	})
@@ -234,7 +234,7 @@ func (p *lineClient) printPageAt(target string, zone *time.Location) {
 		}
 		seq, day, err := chat.ParseGoToTarget(target, zone)
 		if err != nil {
-			err = fmt.Errorf("%w, and shows the %d messages from there on", err, pageSize)
+			err = fmt.Errorf("%w, and prints %d messages from that point", err, pageSize)
 		} else if !day.IsZero() {
 			seq, err = chat.FirstSince(history, room, day.UnixMilli(), last)
 		}

@@ -16,7 +16,7 @@ func (p *lineClient) Set(args string) bool {
 	fact, err := chat.ZoneFact(value)
 	switch {
 	case name != "" && name != comms.FactTimeZone:
-		p.Say("/set %s needs the full-screen client; line mode has only /set timezone", name)
+		p.Say("/set %s requires the full-screen client; line mode has only /set timezone", name)
 		return false
 	case !hasValue:
 		p.withZone(func() { p.Tell(chat.DescribeZone(p.st.Personal.TimeZone())) })

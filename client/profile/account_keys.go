@@ -50,7 +50,7 @@ func ReadKey(path string) (ed25519.PrivateKey, error) {
 	}
 	seed, err := base64.RawURLEncoding.DecodeString(strings.TrimSpace(string(b)))
 	if err != nil || len(seed) != ed25519.SeedSize {
-		return nil, fmt.Errorf("key: %s holds no key", path)
+		return nil, fmt.Errorf("key: %s does not contain a valid key", path)
 	}
 	return ed25519.NewKeyFromSeed(seed), nil
 }

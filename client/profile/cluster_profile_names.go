@@ -92,7 +92,7 @@ func Place(user string, routers []string, cluster string) string {
 func SetPlace(place string, routers []string, cluster string) error {
 	s, err := readServers()
 	if err != nil {
-		return fmt.Errorf("%w (the file is left as it is; what you write at one router may not be shown at another)", err)
+		return fmt.Errorf("%w (the file was not changed; drafts saved for one router may not appear at another)", err)
 	}
 	if owner := s.clusterOf(place); owner != "" && owner != cmp.Or(cluster, unnamedCluster) {
 		return nil

@@ -106,7 +106,7 @@ func parseConfig(path, text string) (Config, error) {
 		return defaults, fmt.Errorf("%s: %w", path, err)
 	}
 	if unknown := meta.Undecoded(); len(unknown) > 0 {
-		return defaults, fmt.Errorf("%s: there is no setting %q; px client --print-config shows all", c.Where(unknown[0]...), unknown[0].String())
+		return defaults, fmt.Errorf("%s: unknown setting %q; px client --print-config lists all settings", c.Where(unknown[0]...), unknown[0].String())
 	}
 	if err := c.checkValues(); err != nil {
 		return defaults, err

@@ -113,7 +113,7 @@ func (c Config) withChangedSetting(path, text, name, typed string) (next Config,
 	settings := c.Settings()
 	i := slices.IndexFunc(settings, func(s Setting) bool { return s.Name == name })
 	if i < 0 {
-		return c, "", fmt.Errorf("there is no setting %q here", name)
+		return c, "", fmt.Errorf("unknown setting %q", name)
 	}
 	var value any = typed
 	switch old := settings[i].Value; {
@@ -126,7 +126,7 @@ func (c Config) withChangedSetting(path, text, name, typed string) (next Config,
 	case old == "true" || old == "false":
 		is, known := map[string]bool{"true": true, "yes": true, "on": true, "false": false, "no": false, "off": false}[typed]
 		if !known {
-			return c, "", fmt.Errorf("%s takes yes or no", name)
+			return c, "", fmt.Errorf("%s must be yes or no", name)
 		}
 		value = is
 	}

@@ -19,8 +19,8 @@ func TestSetChangesOnlyOneSettingInFile(t *testing.T) {
 		"a list":             {"highlight = [\"s4\"]", "highlight", "release s5", "highlight = [\"release\", \"s5\"]", ""},
 		"without a line end": {"user = \"ada\"", "bell", "no", "user = \"ada\"\nbell = false\n", ""},
 		"a wrong value":      {"user = \"ada\"\n", "clock", "13h", "user = \"ada\"\n", "clock = \"13h\": use 24h, 12h"},
-		"not yes or no":      {"", "mouse", "maybe", "", "mouse takes yes or no"},
-		"at the start alone": {"", "user", "bob", "", `there is no setting "user" here`},
+		"not yes or no":      {"", "mouse", "maybe", "", "mouse must be yes or no"},
+		"at the start alone": {"", "user", "bob", "", `unknown setting "user"`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			useTempHome(t)

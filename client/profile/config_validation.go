@@ -39,18 +39,18 @@ func (f configFile) checkType(value, sample any, setting ...string) error {
 	switch sample := sample.(type) {
 	case bool:
 		_, ok = value.(bool)
-		takes = "takes true or false"
+		takes = "must be true or false"
 	case string:
 		_, ok = value.(string)
-		takes = "takes a text in quotes"
+		takes = "must be a quoted string"
 	case []any:
 		list, isList := value.([]any)
 		ok = isList && !slices.ContainsFunc(list, func(v any) bool { _, text := v.(string); return !text })
-		takes = `takes texts in brackets: ["one", "two"]`
+		takes = `must be a list of strings: ["one", "two"]`
 	case map[string]any:
 		var table map[string]any
 		table, ok = value.(map[string]any)
-		takes = fmt.Sprintf("is a table: write [%s] above what is in it", strings.Join(setting, "."))
+		takes = fmt.Sprintf("is a table: put [%s] above its settings", strings.Join(setting, "."))
 		for _, name := range slices.Sorted(maps.Keys(table)) {
 			inside, known := sample[name]
 			if !known {
@@ -87,7 +87,7 @@ func (c *Config) checkValues() error {
 		return err
 	}
 	if slices.ContainsFunc(c.Highlight, func(word string) bool { return strings.TrimSpace(word) == "" }) {
-		return fmt.Errorf("%s: highlight has a word that is blank", c.Where("highlight"))
+		return fmt.Errorf("%s: highlight contains an empty word", c.Where("highlight"))
 	}
 	if c.Quiet == "" {
 		return nil
@@ -96,7 +96,7 @@ func (c *Config) checkValues() error {
 	for i, text := range []string{from, to} {
 		at, err := time.Parse("15:04", strings.TrimSpace(text))
 		if err != nil || !ok {
-			return fmt.Errorf("%s: quiet = %q: write it as 22:00-07:00", c.Where("quiet"), c.Quiet)
+			return fmt.Errorf("%s: quiet = %q: use the format 22:00-07:00", c.Where("quiet"), c.Quiet)
 		}
 		c.quiet[i] = at.Hour()*60 + at.Minute()
 	}

@@ -34,7 +34,7 @@ func stateHome() string { return Home("XDG_STATE_HOME", ".local/state") }
 
 // errNoHome is returned when there is no home directory. Saving under the current directory instead would hide the
 // data from px when it is run elsewhere.
-var errNoHome = errors.New("there is no home directory to keep it in: set HOME, or XDG_STATE_HOME to a directory of your own")
+var errNoHome = errors.New("no home directory: set HOME, or set XDG_STATE_HOME to a writable directory")
 
 // makeDir creates a profile directory. Without a home directory, it does so only if an earlier version has already
 // stored data under the current directory.
@@ -62,7 +62,7 @@ func readJSON(path string, v any, versionOf func() int) error {
 		return fmt.Errorf("%s, line %d: %w", path, errorLine(b, err), err)
 	}
 	if n := versionOf(); n > version {
-		return fmt.Errorf("%s is of version %d, this program knows %d: run a newer px", path, n, version)
+		return fmt.Errorf("%s has format version %d, but this px supports version %d: upgrade px", path, n, version)
 	}
 	return nil
 }

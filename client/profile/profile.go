@@ -74,7 +74,7 @@ func (p *Profile) Load() (state.Saved, error) {
 	var f stateFile
 	if err := readJSON(p.statePath(), &f, func() int { return f.Version }); err != nil {
 		p.readOnly = true
-		return state.Saved{}, fmt.Errorf("%w (the file is left as it is, and nothing is saved; move it away to start anew)", err)
+		return state.Saved{}, fmt.Errorf("%w (the file was not changed, and nothing will be saved; move it away to start again)", err)
 	}
 	p.cluster = f.Cluster
 	return f.Saved, nil
@@ -134,7 +134,7 @@ func (p *Profile) LoadRoom(name string) (records []comms.Record, head uint64, er
 			p.broken = map[string]bool{}
 		}
 		p.broken[name] = true
-		return nil, 0, fmt.Errorf("%w (the file is left as it is; its messages are still on the servers)", err)
+		return nil, 0, fmt.Errorf("%w (the file was not changed; its messages are still on the servers)", err)
 	}
 	if f.Cluster != "" && f.Cluster != p.cluster {
 		return nil, 0, nil

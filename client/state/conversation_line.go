@@ -115,5 +115,5 @@ func (l Line) DisplayText() string {
 		}
 		return l.User + " set the topic: " + l.Content
 	}
-	return "(something this version does not know)"
+	return "(unsupported message type; upgrade px to see it)"
 }

@@ -50,7 +50,7 @@ func (c *Conversation) deletionNotice(i int) (l Line, ok bool) {
 	if by != "" {
 		l.Content = by + " deleted " + what
 		if author != "" && author != by {
-			l.Content += " of " + author
+			l.Content += " from " + author
 		}
 	}
 	return l, true

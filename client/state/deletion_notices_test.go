@@ -15,13 +15,13 @@ func TestDeletionSummaryNamesDeleterAndAuthor(t *testing.T) {
 		deleted map[string]string // deleting user -> fact key that lists the messages
 		want    string
 	}{
-		"a moderator":              {"eve eve eve bob", map[string]string{"zoe": "m.1,2,3"}, "zoe deleted 3 messages of eve|text"},
-		"a moderator, one message": {"eve bob", map[string]string{"zoe": "m.1"}, "zoe deleted a message of eve|text"},
+		"a moderator":              {"eve eve eve bob", map[string]string{"zoe": "m.1,2,3"}, "zoe deleted 3 messages from eve|text"},
+		"a moderator, one message": {"eve bob", map[string]string{"zoe": "m.1"}, "zoe deleted a message from eve|text"},
 		"several authors":          {"eve sue bob", map[string]string{"zoe": "m.1,2"}, "zoe deleted 2 messages|text"},
 		"the author":               {"eve eve bob", map[string]string{"eve": "m.1,2"}, "eve deleted 2 messages|text"},
 		"the author, one message":  {"eve bob", map[string]string{"eve": "m.1"}, "(deleted)|text"},
 		"several people":           {"eve eve bob", map[string]string{"eve": "m.1", "zoe": "m.2"}, "2 messages deleted|text"},
-		"not in a row":             {"eve bob eve", map[string]string{"zoe": "m.1,3"}, "zoe deleted a message of eve|text|zoe deleted a message of eve"},
+		"not in a row":             {"eve bob eve", map[string]string{"zoe": "m.1,3"}, "zoe deleted a message from eve|text|zoe deleted a message from eve"},
 	} {
 		live, records := stateInRoom("go"), []comms.Record{}
 		for _, user := range strings.Fields(test.authors) {

@@ -39,10 +39,10 @@ func TestHistoryPageDetectsReplacedRecords(t *testing.T) {
 		pages []comms.HistoryPage
 		want  string
 	}{
-		"the page holds the break":      {[]comms.HistoryPage{page(5, 20)}, "1 2 3 4 5 6 [3 messages missing: lost by the store] 7 8 9 10 11 12 13 14 15 16 17 18 19 20"},
-		"it begins behind the break":    {[]comms.HistoryPage{page(8, 20)}, "[messages missing: lost by the store] 8 9 10 11 12 13 14 15 16 17 18 19 20"},
-		"it begins right at the break":  {[]comms.HistoryPage{page(7, 20), page(1, 6)}, "1 2 3 4 5 6 [messages missing: lost by the store] 7 8 9 10 11 12 13 14 15 16 17 18 19 20"},
-		"a page far up, then the hole":  {[]comms.HistoryPage{page(15, 20), page(9, 14)}, "[messages missing: lost by the store] 9 10 11 12 13 14 15 16 17 18 19 20"},
+		"the page holds the break":      {[]comms.HistoryPage{page(5, 20)}, "1 2 3 4 5 6 [3 messages missing: lost in storage] 7 8 9 10 11 12 13 14 15 16 17 18 19 20"},
+		"it begins behind the break":    {[]comms.HistoryPage{page(8, 20)}, "[messages missing: lost in storage] 8 9 10 11 12 13 14 15 16 17 18 19 20"},
+		"it begins right at the break":  {[]comms.HistoryPage{page(7, 20), page(1, 6)}, "1 2 3 4 5 6 [messages missing: lost in storage] 7 8 9 10 11 12 13 14 15 16 17 18 19 20"},
+		"a page far up, then the hole":  {[]comms.HistoryPage{page(15, 20), page(9, 14)}, "[messages missing: lost in storage] 9 10 11 12 13 14 15 16 17 18 19 20"},
 		"a page that the disk had half": {[]comms.HistoryPage{page(1, 6)}, "1 2 3 4 5 6 7 8 9"},
 	} {
 		s := stateInRoom("go").WithHistory("go", pageOf("go", 9, 1, 2, 3, 4, 5, 6, 7, 8, 9))

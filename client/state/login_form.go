@@ -49,9 +49,9 @@ func (c *Connect) Who() (name, code string, err error) {
 	name, rest, hasMore := strings.Cut(text, " ")
 	switch code = parseDeviceCode(rest); {
 	case parseDeviceCode(text) != "":
-		return "", "", errors.New("this is a code for another computer: type your name before it, as in: ada " + text)
+		return "", "", errors.New("this is a device code; enter your username before it, as in: ada " + text)
 	case hasMore && code == "":
-		return "", "", errors.New("a name has no blanks, and a code for another computer looks like k7m2-9qxe-hz3t")
+		return "", "", errors.New("a username cannot contain spaces; a device code looks like k7m2-9qxe-hz3t")
 	case name == "":
 		return "", "", nil
 	}

@@ -14,14 +14,14 @@ func TestConnectParsesNameAndDeviceCode(t *testing.T) {
 		" Ada ":               {name: "ada"},
 		"ada k7m2-9qxe-hz3t":  {name: "ada", code: "k7m2-9qxe-hz3t"},
 		"ADA  K7M2 9QXE HZ3T": {name: "ada", code: "k7m2-9qxe-hz3t"},
-		"k7m2-9qxe-hz3t":      {refused: "this is a code for another computer: type your name before it, as in: ada k7m2-9qxe-hz3t"},
+		"k7m2-9qxe-hz3t":      {refused: "this is a device code; enter your username before it, as in: ada k7m2-9qxe-hz3t"},
 		"k7m2-9qxe-hz3u":      {taken: "ada", name: "ada", code: "k7m2-9qxe-hz3u"},
 		"bob k7m2-9qxe-hz3t":  {taken: "ada", name: "bob", code: "k7m2-9qxe-hz3t"},
 		"adak7m2-9qxe-hz3t":   {taken: "ada", name: "ada", code: "k7m2-9qxe-hz3t"},
 		"happydancers":        {taken: "ada", name: "happydancers"}, // uses only the letters of a code
-		"ada lovelace":        {refused: "a name has no blanks, and a code for another computer looks like k7m2-9qxe-hz3t"},
-		"ada k7m2-9qxe-hz3":   {refused: "a name has no blanks, and a code for another computer looks like k7m2-9qxe-hz3t"},
-		"a.d":                 {refused: `"a.d" is no user name; use 1 to 32 of a-z, 0-9 and '-'`},
+		"ada lovelace":        {refused: "a username cannot contain spaces; a device code looks like k7m2-9qxe-hz3t"},
+		"ada k7m2-9qxe-hz3":   {refused: "a username cannot contain spaces; a device code looks like k7m2-9qxe-hz3t"},
+		"a.d":                 {refused: `"a.d" is not a valid username; use 1 to 32 of a-z, 0-9 and '-'`},
 	} {
 		page := Connect{Name: lineedit.NewInput(typed), Taken: c.taken}
 		name, code, err := page.Who()

@@ -95,7 +95,7 @@ func compareLines(a, b Line) int {
 
 // lostLine returns a local line reporting how many messages storage has lost after seq.
 func lostLine(seq uint64, messages int, now time.Time) Line {
-	return localLine(LineCut, plural(messages, "message")+" missing: lost by the store", seq, now)
+	return localLine(LineCut, plural(messages, "message")+" missing: lost in storage", seq, now)
 }
 
 // dropLost removes the lines after sequence number at, which storage has lost, and adds a line reporting that.
@@ -152,7 +152,7 @@ func (r *Room) dropDiverged(page comms.HistoryPage, s State) {
 	from, lost := first, lostLine(first-1, gone, s.Now)
 	if first == page.Records[0].Seq && first > 1 {
 		// The loss may start before this page, so reload all older lines.
-		from, lost.Content = 0, "messages missing: lost by the store"
+		from, lost.Content = 0, "messages missing: lost in storage"
 	}
 	inPage := map[uint64]bool{}
 	for _, rec := range page.Records {

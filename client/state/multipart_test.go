@@ -152,7 +152,7 @@ func TestPendingMultipartMessageCountsAsOne(t *testing.T) {
 	first.ID, first.Mine = records[0].ID, true
 	half := s.Apply(first)
 	for how, s := range map[string]State{"nothing is stored": s, "a part is stored": half} {
-		if s.Unsent() != 1 || s.Save().DescribeUnsaved(Saved{}) != "1 message that was not sent" {
+		if s.Unsent() != 1 || s.Save().DescribeUnsaved(Saved{}) != "1 unsent message" {
 			t.Errorf("%s: %d messages wait; %s", how, s.Unsent(), s.Save().DescribeUnsaved(Saved{}))
 		}
 	}

@@ -14,7 +14,7 @@ func IsConversation(room string) bool { return len(comms.RoomPeople(room)) == 2 
 // Evict removes a private room to which the user has lost access, with its messages, draft and input history.
 func (s State) Evict(room string) State {
 	s = s.forgetRoomInputs(room).filterInputs(func(sent SentLine) bool {
-		line, _ := syntax.Parse(sent.Text) // "/msg #board" posts to the private room from another room.
+		line, _ := syntax.Parse(sent.Text) // "/dm #board" posts to the private room from another room.
 		return s.ResolveRoom(line.Room) != room && !strings.Contains(sent.Text, room)
 	})
 	s = s.Update(room, func(r *Room) { *r = Room{Name: r.Name} })

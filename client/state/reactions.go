@@ -133,5 +133,5 @@ func (s State) ReactTarget(seq uint64) (l Line, refused string) {
 			return l, ""
 		}
 	}
-	return l, "nobody else has said anything here; the command takes a message's number, too, such as #1234"
+	return l, "no message from another user to select; give a message number, such as #1234"
 }

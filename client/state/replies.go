@@ -63,7 +63,7 @@ func (s State) WithOriginal(room string, rec comms.Record) State {
 	})
 }
 
-// ReplyTarget returns the message that /answer refers to; seq is 0 if no number was given. On failure, refused is the
+// ReplyTarget returns the message that /reply refers to; seq is 0 if no number was given. On failure, refused is the
 // explanation for the user.
 func (s State) ReplyTarget(seq uint64) (original Line, refused string) {
 	r := s.Current()
@@ -75,11 +75,11 @@ func (s State) ReplyTarget(seq uint64) (original Line, refused string) {
 	original = s.lastAddressedToUser()
 	switch {
 	case r.MissesAfter(original.Seq):
-		refused = "newer messages are not loaded yet, and one may be for you; /answer #1234 TEXT answers any message"
+		refused = "newer messages are not loaded yet, and one may be for you; use /reply #1234 TEXT"
 	case original.Seq == 0:
-		refused = "nobody has said anything to you here; /answer #1234 TEXT answers any message"
+		refused = "no message here is addressed to you; use /reply #1234 TEXT to reply to any message"
 	case r.CommandAt > 0 && original.Seq > r.CommandAt:
-		refused = fmt.Sprintf("%s has said something to you meanwhile; name the message, as in /answer #%d", original.User, original.Seq)
+		refused = fmt.Sprintf("%s has just sent you a newer message; give the message number, as in /reply #%d", original.User, original.Seq)
 	}
 	return original, refused
 }

@@ -201,7 +201,7 @@ func (s State) WithRooms(rooms []comms.Room) State {
 // active room again scrolls to its end if it has unread messages.
 func (s State) Open(name string) State {
 	if comms.CheckRoomName(name) != nil {
-		s.Notice = "a room name has 1 to 64 of a-z, 0-9 and '-'"
+		s.Notice = "a room name must be 1 to 64 characters from a-z, 0-9 and '-'"
 		return s
 	}
 	again := name == s.Active

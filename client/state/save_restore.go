@@ -86,9 +86,9 @@ func (s Saved) DescribeUnsaved(before Saved) string {
 	switch unsent {
 	case 0:
 	case 1:
-		parts = append(parts, "1 message that was not sent")
+		parts = append(parts, "1 unsent message")
 	default:
-		parts = append(parts, fmt.Sprintf("%d messages that were not sent", unsent))
+		parts = append(parts, fmt.Sprintf("%d unsent messages", unsent))
 	}
 	drafts := 0
 	for name, r := range s.Rooms {

@@ -46,16 +46,16 @@ func (s State) Status(r *Room, width int, narrow bool) string {
 	if from, to, hole := r.Hole(); hole && len(r.Lines) > 0 {
 		switch missing := to - from + 1; {
 		case missing >= LargeHole:
-			add(rankHole, fmt.Sprintf("%d messages between are not loaded", missing), fmt.Sprintf("%d not loaded", missing))
+			add(rankHole, fmt.Sprintf("%d messages in between not loaded", missing), fmt.Sprintf("%d not loaded", missing))
 		case s.CanFetch(r):
-			add(rankHole, fmt.Sprintf("%s missing, asking for them", plural(int(missing), "message")), fmt.Sprintf("%d missing, asking", missing))
+			add(rankHole, fmt.Sprintf("%s missing, loading", plural(int(missing), "message")), fmt.Sprintf("%d missing, loading", missing))
 		default:
 			add(rankHole, fmt.Sprintf("%s not loaded", plural(int(missing), "message")), fmt.Sprintf("%d not loaded", missing))
 		}
 	}
 	switch seconds := int(s.Now.Sub(r.LinkSince).Seconds()); {
 	case s.Foreign != "": // Reaching the wrong cluster is the root cause of the cases below.
-		add(rankLink, "another cluster answers at "+s.Foreign, "another cluster")
+		add(rankLink, "different cluster at "+s.Foreign, "different cluster")
 	case s.Offline != "":
 		add(rankLink, "offline: "+s.Offline, "offline")
 	case r.Link.State == client.LinkReconnecting && seconds >= 1: // An ordinary room move takes less than a second.
@@ -85,7 +85,7 @@ func (s State) Status(r *Room, width int, narrow bool) string {
 		if routers, err := client.ParseRouters(s.Connect.Router.String()); err == nil && len(routers) > 1 {
 			next = ", trying the next"
 		}
-		add(rankRouter, "no router answers at "+s.Router.Addr+next, "no router")
+		add(rankRouter, "cannot reach router "+s.Router.Addr+next, "no router")
 	}
 	if n := r.Below(s.Personal); n > 0 {
 		add(rankBelow, plural(n, "message")+" below", fmt.Sprintf("%d below", n))
@@ -189,7 +189,7 @@ func (s State) Title() string {
 // seconds.
 func (r *Room) linkText(seconds int) (text, short string) {
 	if refused, ok := errors.AsType[*client.RefusedError](r.Link.Err); ok && refused.Code == comms.CodeNoShard {
-		return fmt.Sprintf("no shard serves just now (%d s)", seconds), fmt.Sprintf("no shard (%d s)", seconds)
+		return fmt.Sprintf("no shard available (%d s)", seconds), fmt.Sprintf("no shard (%d s)", seconds)
 	}
 	what := "reconnecting"
 	if !r.Joined {

@@ -43,9 +43,9 @@ func TestStatusReportsMissingMessages(t *testing.T) {
 		seqs  []uint64
 		want  string
 	}{
-		"between":                 {s, []uint64{8, 9, 10, 12, 13}, "1 message missing, asking for them"},
-		"before the newest":       {s, []uint64{8, 9, 10, 13}, "2 messages missing, asking for them"},
-		"the newest":              {s, []uint64{8, 9, 10}, "3 messages missing, asking for them"},
+		"between":                 {s, []uint64{8, 9, 10, 12, 13}, "1 message missing, loading"},
+		"before the newest":       {s, []uint64{8, 9, 10, 13}, "2 messages missing, loading"},
+		"the newest":              {s, []uint64{8, 9, 10}, "3 messages missing, loading"},
 		"nobody can be asked":     {offline, []uint64{8, 9, 10, 12, 13}, "1 message not loaded · offline: no server at r:1"},
 		"not asked, nothing lost": {offline, []uint64{12, 13}, "offline: no server at r:1"},
 	} {
@@ -78,8 +78,8 @@ func TestStatusListsPendingMessagesBeforeRouter(t *testing.T) {
 	s := stateInRoom("go").Queue(client.Pending{Room: "go", ID: "1", Content: "hi"}).Queue(client.Pending{Room: "go", ID: "2", Content: "hi"}).Apply(client.RouterLink{Addr: "localhost:8080"})
 	s.Now = s.Now.Add(time.Second)
 	for routers, want := range map[string]string{
-		"localhost:8080":                 "2 waiting to be sent · no router answers at localhost:8080",
-		"localhost:8080, localhost:8081": "2 waiting to be sent · no router answers at localhost:8080, trying the next",
+		"localhost:8080":                 "2 waiting to be sent · cannot reach router localhost:8080",
+		"localhost:8080, localhost:8081": "2 waiting to be sent · cannot reach router localhost:8080, trying the next",
 	} {
 		s.Connect.Router = lineedit.NewInput(routers)
 		if got := s.Status(s.Room("go"), 200, false); got != want {
@@ -91,7 +91,7 @@ func TestStatusListsPendingMessagesBeforeRouter(t *testing.T) {
 // A closed connection is usually reopened immediately, or the router reports that the user's name is registered.
 func TestStatusHidesBriefRouterOutage(t *testing.T) {
 	s := stateInRoom("go").Apply(client.RouterLink{Addr: "r:1", Up: true})
-	const gone = "no router answers at r:1"
+	const gone = "cannot reach router r:1"
 	for i, step := range []struct {
 		event client.RouterLink
 		after time.Duration
@@ -122,7 +122,7 @@ func TestStatusDropsLeastImportantWhenNarrow(t *testing.T) {
 		width int
 		want  string
 	}{
-		"wide":             {lost, 200, "1998 messages between are not loaded · reconnecting (5 s) · 2 waiting to be sent · no router answers at 127.0.0.1:8080 · @1 · 1 unread in 1 room"},
+		"wide":             {lost, 200, "1998 messages in between not loaded · reconnecting (5 s) · 2 waiting to be sent · cannot reach router 127.0.0.1:8080 · @1 · 1 unread in 1 room"},
 		"80 columns":       {lost, 71, "reconnecting (5 s) · 2 waiting to be sent · no router · @1"},
 		"40 columns":       {lost, 31, "reconnecting (5 s) · 2 waiting"},
 		"a failed one":     {failed, 46, "reconnecting (5 s) · 1 waiting · 1 failed · @1"},
@@ -152,7 +152,7 @@ func TestStatusReportsAnotherCluster(t *testing.T) {
 	s := stateInRoom("go").Apply(client.RoomLink{Room: "go", State: client.LinkReconnecting}).Queue(client.Pending{Room: "go", ID: "1", Content: "hello"})
 	s = s.Apply(client.RouterLink{Addr: "r:1", Err: client.ErrAnotherCluster})
 	s.Now = s.Now.Add(3 * time.Second)
-	for narrow, want := range map[bool]string{false: "another cluster answers at r:1 · 1 waiting to be sent", true: "another cluster · 1 waiting"} {
+	for narrow, want := range map[bool]string{false: "different cluster at r:1 · 1 waiting to be sent", true: "different cluster · 1 waiting"} {
 		if got := s.Status(s.Room("go"), 80, narrow); got != want {
 			t.Errorf("narrow %v: %q, want %q", narrow, got, want)
 		}

@@ -19,9 +19,9 @@ func TestLinkStatusShowsCauseAndDuration(t *testing.T) {
 		want  string
 	}{
 		"a first visit":                   {first, []error{errors.New("EOF")}, "connecting (6 s)"},
-		"a first visit, no shard":         {first, []error{noShard}, "no shard serves just now (6 s)"},
+		"a first visit, no shard":         {first, []error{noShard}, "no shard available (6 s)"},
 		"the shard is gone":               {stateInRoom("go"), []error{errors.New("EOF")}, "reconnecting (6 s)"},
-		"the shard is gone, it was alone": {stateInRoom("go"), []error{errors.New("EOF"), noShard}, "no shard serves just now (6 s)"},
+		"the shard is gone, it was alone": {stateInRoom("go"), []error{errors.New("EOF"), noShard}, "no shard available (6 s)"},
 		"that may be over: it is silent":  {stateInRoom("go"), []error{noShard, errors.New("EOF")}, "reconnecting (6 s)"},
 		"it moves, which takes no time":   {stateInRoom("go"), []error{&client.RefusedError{Code: comms.CodeNotReady, Message: "moving"}}, "reconnecting (6 s)"},
 	} {

@@ -14,12 +14,12 @@ func TestStatusReportsLostRouterAfterNoShardError(t *testing.T) {
 	s := stateInRoom("go").Apply(client.RouterLink{Addr: "r:1", Up: true})
 	s = s.Apply(client.RoomLink{Room: "go", State: client.LinkReconnecting, Err: &client.RefusedError{Code: comms.CodeNoShard}})
 	s.Now = s.Now.Add(5 * time.Second)
-	if got := s.Status(s.Room("go"), 71, false); got != "no shard serves just now (5 s)" {
+	if got := s.Status(s.Room("go"), 71, false); got != "no shard available (5 s)" {
 		t.Errorf("with a router: %q", got)
 	}
 	s = s.Apply(client.RouterLink{Addr: "r:1"})
 	s.Now = s.Now.Add(5 * time.Second)
-	if got := s.Status(s.Room("go"), 71, false); got != "reconnecting (10 s) · no router answers at r:1" {
+	if got := s.Status(s.Room("go"), 71, false); got != "reconnecting (10 s) · cannot reach router r:1" {
 		t.Errorf("without: %q", got)
 	}
 }

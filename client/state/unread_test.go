@@ -153,7 +153,7 @@ func TestOwnMessageDoesNotMarkOthersRead(t *testing.T) {
 	}
 	back := State{User: "ada", Now: noon}.Restore(s.Save()).Apply(client.Joined{Room: "tea", Head: comms.Position{Seq: 8}})
 	if r := back.Room("tea"); r.Unread() == 0 {
-		t.Error("nothing is unread after a restart")
+		t.Error("no unread messages after a restart")
 	}
 }
 

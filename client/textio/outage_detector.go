@@ -59,13 +59,13 @@ func unservedReason(link client.RoomLink) string {
 	case refused != nil:
 		return strings.TrimSuffix(refused.Message, "; try again") // the session retries by itself
 	}
-	return "no shard serves it just now"
+	return "no shard is available"
 }
 
 // Lines describes the outage, with one line per reason. If no router is reachable, it reports only that.
 func (o *Outage) Lines() (lines []string) {
 	if o.noRouter {
-		return []string{"no router answers"}
+		return []string{"no router is reachable"}
 	}
 	rooms := map[string][]string{}
 	for _, room := range slices.Sorted(maps.Keys(o.unserved)) {

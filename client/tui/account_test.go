@@ -60,7 +60,7 @@ func TestFirstLoginRegistersTheName(t *testing.T) {
 		f := chattest.ServeInBubble(t, "general")
 		f.GiveNames("A", map[string]string{})
 		home := t.TempDir()
-		const news = "ada is your name from now on"
+		const news = "ada is now registered to you"
 		a, shown := startOnDevice(t, f, home)
 		if got := shown(); !strings.Contains(got, news) || !a.chat.Session().Own() {
 			t.Errorf("at first:\n%s", got)
@@ -74,7 +74,7 @@ func TestFirstLoginRegistersTheName(t *testing.T) {
 
 		f.Code = "k7m2-9qxe-hz3t"
 		a, shown = startOnDevice(t, f, t.TempDir())
-		if got := shown(); !strings.Contains(got, "type /device where you are logged in already") || a.chat.Session() != nil {
+		if got := shown(); !strings.Contains(got, "run /device where you are logged in") || a.chat.Session() != nil {
 			t.Errorf("on another computer:\n%s", got)
 		}
 		a.leave(t)
@@ -86,7 +86,7 @@ func TestFirstLoginRegistersTheName(t *testing.T) {
 		for _, keys := range []string{"k7m2-9qxe-hz3t\n", "ada k7m2-9qxe-hz3t\n", "Ada K7M2 9QXE HZ3T\n"} {
 			f.Code = "k7m2-9qxe-hz3t"
 			a, shown = startOnDevice(t, f, t.TempDir(), keys)
-			if got := shown(); !strings.Contains(got, "you are ada on this computer, too") || a.chat.Session() == nil || !a.chat.Session().Own() {
+			if got := shown(); !strings.Contains(got, "logged in as ada on this device") || a.chat.Session() == nil || !a.chat.Session().Own() {
 				t.Errorf("with the code, typed as %q:\n%s", keys, got)
 			}
 			a.leave(t)
@@ -102,7 +102,7 @@ func TestAccountNoticeFollowsTheHistory(t *testing.T) {
 		f.Past = 60
 		a, shown := startOnDevice(t, f, t.TempDir())
 		a.until(t, "the messages are there", func() bool { return a.st.Current().Has(60) })
-		if got := shown(); !strings.Contains(got, "ada is your name from now on") || !strings.Contains(got, "message 60") {
+		if got := shown(); !strings.Contains(got, "ada is now registered to you") || !strings.Contains(got, "message 60") {
 			t.Errorf("got\n%s", got)
 		}
 		a.leave(t)
@@ -134,7 +134,7 @@ func TestRegistrationWithLostResponse(t *testing.T) {
 		f.GiveNames("A", map[string]string{})
 		f.Mute = true
 		a, shown := startOnDevice(t, f, t.TempDir())
-		if got := shown(); a.chat.Session() == nil || !a.chat.Session().Own() || !strings.Contains(got, "ada is your name from now on") {
+		if got := shown(); a.chat.Session() == nil || !a.chat.Session().Own() || !strings.Contains(got, "ada is now registered to you") {
 			t.Errorf("got\n%s", got)
 		}
 		a.leave(t)
@@ -147,7 +147,7 @@ func TestFormerGuestIsAskedOnceToRegister(t *testing.T) {
 		f := chattest.ServeInBubble(t, "general")
 		f.Name = "A"
 		home := t.TempDir()
-		const question = "Shall ada be your name alone?"
+		const question = "To make ada your account"
 		see := func(when string, asked bool, keys ...string) *app {
 			t.Helper()
 			a, shown := startOnDevice(t, f, home, keys...)
@@ -178,12 +178,12 @@ func TestKeyIsUsedAtNewAddressOnlyAfterConfirmation(t *testing.T) {
 		a.leave(t)
 		moved.GiveNames("A", map[string]string{"ada": known.Owners["ada"]})
 		a, shown := startOnDevice(t, moved, home, "n")
-		if got := shown(); a.chat.Session() != nil || strings.Contains(got, "looks like") || !strings.Contains(got, "Choose another name") {
+		if got := shown(); a.chat.Session() != nil || strings.Contains(got, "looks like") || !strings.Contains(got, "Choose another username") {
 			t.Errorf("after n:\n%s", got)
 		}
 		a.leave(t)
 		a, shown = startOnDevice(t, moved, home)
-		if got := shown(); a.chat.Session() != nil || !strings.Contains(got, "This looks like the cluster that you know as "+known.Addr()) {
+		if got := shown(); a.chat.Session() != nil || !strings.Contains(got, "This looks like the cluster that you use at "+known.Addr()) {
 			t.Errorf("at the new address:\n%s", got)
 		}
 		a.leave(t)

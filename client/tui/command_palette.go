@@ -64,7 +64,7 @@ func noMatchText(p state.Palette) string {
 	if comms.CheckRoomName(name) != nil || comms.IsPrivate(name) {
 		return "no match"
 	}
-	return "no match; /create " + name + " makes a room"
+	return "no match; /create " + name + " creates it"
 }
 
 // applyChoice opens the room selected in the palette, or inserts the selected user or command into the draft.
@@ -75,7 +75,7 @@ func (a *app) applyChoice(c state.Choice) {
 	case strings.HasPrefix(c.Name, "/"):
 		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Command(c.Name + " ") })
 		if a.st.Current().Draft.Aside() != "" {
-			a.Say("your draft comes back after the command")
+			a.Say("your draft will be restored after the command")
 		}
 	default:
 		a.editFocusedInput(func(in lineedit.Input) lineedit.Input {
@@ -94,7 +94,7 @@ func (p *palette) draw(f *view.Frame, w, bottom int) {
 	chosen := f.State.Palette.IndexOfChosen(choices)
 	rows := min(max(1, len(choices)), max(1, bottom-2))
 	first := max(0, min(chosen-rows+1, len(choices)-rows))
-	title := "rooms, people, commands"
+	title := "rooms, users, commands"
 	if rows < len(choices) {
 		title += fmt.Sprintf(": %d-%d of %d", first+1, first+rows, len(choices))
 	}

@@ -20,13 +20,13 @@ func TestEveryRoomIsInThePalette(t *testing.T) {
 	for i := range 200 {
 		rooms = append(rooms, comms.Room{Name: fmt.Sprintf("room-%03d", i)})
 	}
-	for _, query := range []string{"", "#", "room"} {
+	for _, query := range []string{"", "#", "room-"} {
 		st := state.State{Page: state.PageChat, User: "ada", Now: noon}.WithRooms(rooms).Open("room-000")
 		st.Overlay, st.Palette.Query = state.OverlayPalette, lineedit.NewInput(query)
 		a, s := newTestApp(t, 80, 24, st)
 		defer s.Fini()
 		a.draw()
-		if !strings.Contains(dump(s), "rooms, people, commands: 1-19 of 200") {
+		if !strings.Contains(dump(s), "rooms, users, commands: 1-19 of 200") {
 			t.Errorf("%q:\n%s", query, dump(s))
 		}
 		for range 119 {

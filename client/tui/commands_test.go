@@ -86,12 +86,12 @@ func TestCommandsFailAtOnceWithoutAServer(t *testing.T) {
 	})
 	a.st = a.st.Apply(testMessage("go", "bob", "far ahead", 50))
 	for _, c := range []struct{ line, notice string }{
-		{"/create tea", "/create needs a connection, and there is none now"},
-		{"/where", "/where needs a connection, and there is none now"},
-		{"/where tea", "/where needs a connection, and there is none now"},
-		{"/goto 2026-11-20", "no connection: it cannot be loaded now"},
-		{"/goto 7", "no connection: it cannot be loaded now"},
-		{"/list g", "no connection: only rooms seen before are listed"}, // the list still opens
+		{"/create tea", "/create requires a connection; try again after reconnecting"},
+		{"/where", "/where requires a connection; try again after reconnecting"},
+		{"/where tea", "/where requires a connection; try again after reconnecting"},
+		{"/goto 2026-11-20", "cannot load the message: not connected"},
+		{"/goto 7", "cannot load the message: not connected"},
+		{"/list g", "not connected: showing only previously seen rooms"}, // the list still opens
 	} {
 		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set(c.line) })
 		a.typed("\n")
@@ -103,7 +103,7 @@ func TestCommandsFailAtOnceWithoutAServer(t *testing.T) {
 	}
 	a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set("") })
 	a.typed("/whoami\n/names\n")
-	if !a.hasLocalLine("go", "in 1 room; no router answers") || !a.hasLocalLine("go", "1 here when the connection was lost: ada") {
+	if !a.hasLocalLine("go", "in 1 room; no router is reachable") || !a.hasLocalLine("go", "1 here when the connection was lost: ada") {
 		t.Errorf("%+v", a.st.Current().Lines)
 	}
 }
@@ -113,16 +113,16 @@ func TestCommandsFailAtOnceWithoutAServer(t *testing.T) {
 func TestCommandsKeepTheScrollPosition(t *testing.T) {
 	for _, c := range []struct{ line, stays, notice string }{
 		{"/copy", "", "1 copied"},
-		{"/copy x", "/copy x", "/copy takes a number of messages"},
-		{"/msg", "/msg", "/msg takes the name of somebody else, or a #ROOM, and then a text"},
-		{"/msg ada a secret", "/msg ada a secret", "/msg takes the name of somebody else, or a #ROOM, and then a text"},
+		{"/copy x", "/copy x", "/copy requires a message count, as in /copy 3"},
+		{"/msg", "/msg", "usage: /dm NAME [TEXT] for another user, or /dm #ROOM TEXT"},
+		{"/msg ada a secret", "/msg ada a secret", "usage: /dm NAME [TEXT] for another user, or /dm #ROOM TEXT"},
 		{"/msg #tea a long text", "/msg #tea a long text", "you are not in #tea: /join it first"},
-		{"/notify xx", "/notify xx", "/notify takes all, mentions or none"},
+		{"/notify xx", "/notify xx", "usage: /notify all, mentions or none"},
 		{"/names tea", "/names tea", "you are not in #tea"},
-		{"/goto tomorrow", "/goto tomorrow", "/goto takes a message number or a date like 2026-11-24"},
-		{"/join Bad Room", "/join Bad Room", "a room name has 1 to 64 of a-z, 0-9 and '-'"},
+		{"/goto tomorrow", "/goto tomorrow", "/goto requires a message number or a date such as 2026-11-24"},
+		{"/join Bad Room", "/join Bad Room", "a room name must be 1 to 64 characters from a-z, 0-9 and '-'"},
 		{"/search nobody said it", "", ""}, // the result list reports it
-		{"/discard", "", "no message has failed here"},
+		{"/discard", "", "no failed messages in this room"},
 		{"/notify all", "", "notifications in #go: all"},
 	} {
 		a, s := newTestApp(t, 80, 24, room(1, 60))
@@ -173,7 +173,7 @@ func TestCopyIncludesUnsentMessages(t *testing.T) {
 	}
 	a.st = a.st.Open("music")
 	a.typed("/copy\n")
-	if got := string(s.GetClipboardData()); got != "restarting the seed now" || a.st.Notice != "there is no message to copy" {
+	if got := string(s.GetClipboardData()); got != "restarting the seed now" || a.st.Notice != "no message to copy" {
 		t.Errorf("the clipboard has %q, the notice is %q", got, a.st.Notice)
 	}
 }
@@ -189,7 +189,7 @@ func TestRequestsTimeOut(t *testing.T) {
 			return func() { a.probe().ShowError(fmt.Errorf("ask the owner: %w", ctx.Err())) }
 		})
 		(<-a.effects.Results)()
-		if took := time.Since(began); a.st.Notice != "no answer from the cluster" || took > 6*time.Second {
+		if took := time.Since(began); a.st.Notice != "timed out: the cluster did not respond" || took > 6*time.Second {
 			t.Errorf("after %s: %q", took, a.st.Notice)
 		}
 	})
@@ -202,14 +202,14 @@ func TestLateResponseDoesNotNavigateAfterAKey(t *testing.T) {
 		a.typed("/create tea\n")
 		until("#tea is open", func() bool { return a.st.Active == "tea" && a.st.Current().Joined })
 		a.typed("/create milk\nso")
-		until("#milk is there", func() bool { return a.st.Notice == "#milk is created; /join milk opens it" })
+		until("#milk is there", func() bool { return a.st.Notice == "created #milk; /join milk opens it" })
 		if r := a.st.Current(); r.Name != "tea" || r.Draft.String() != "so" {
 			t.Errorf("in #%s, with %q", r.Name, r.Draft.String())
 		}
 		a.st = a.st.Apply(testMessage("tea", "bob", "far ahead", 50))
 		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set("/goto 7") })
 		a.typed("\nwell")
-		until("it is loaded", func() bool { return a.st.Notice == "it is loaded: /goto 7 in #tea shows it" })
+		until("it is loaded", func() bool { return a.st.Notice == "message loaded; use /goto 7 in #tea to show it" })
 		if r := a.st.Current(); !r.AtEnd() || r.Draft.String() != "well" {
 			t.Errorf("scrolled to %d, with %q", r.Scroll, r.Draft.String())
 		}
@@ -236,13 +236,13 @@ func TestLeftRoomRejectsMessagesUntilRejoined(t *testing.T) {
 	a, until := inRooms(t, f, "books")
 	a.typed("/part\n")
 	until("it is left", func() bool {
-		return a.hasLocalLine("books", "you have left #books; /join books opens it again, Alt-K finds others")
+		return a.hasLocalLine("books", "you have left #books; /join books reopens it, Alt-K finds other rooms")
 	})
 	a.st = a.st.Queue(client.Pending{Room: "books", ID: "1", Content: "unlucky"}).FailUnposted("books", "refused")
 	for _, c := range []struct{ line, notice string }{
-		{"hello", "you have left #books: /join books first"},
-		{"/topic Prose", "you have left #books: /join books first"},
-		{"/retry", "you have left #books: /join books first"},
+		{"hello", "you have left #books: use /join books first"},
+		{"/topic Prose", "you have left #books: use /join books first"},
+		{"/retry", "you have left #books: use /join books first"},
 		{"/msg #books hi", "you are not in #books: /join it first"},
 		{"/part", "you are not in #books"},
 	} {
@@ -283,7 +283,7 @@ func TestLeftRoomIsNotRejoinedAtStart(t *testing.T) {
 			until("it is joined", func() bool { return a.st.Current().Joined })
 			continue
 		}
-		if r := a.st.Current(); r.Name != "books" || r.Joining || r.Joined || !a.hasLocalLine("books", "you have left #books; /join books opens it again, Alt-K finds others") {
+		if r := a.st.Current(); r.Name != "books" || r.Joining || r.Joined || !a.hasLocalLine("books", "you have left #books; /join books reopens it, Alt-K finds other rooms") {
 			t.Errorf("the next visit: %+v", r)
 		}
 	}
@@ -308,7 +308,7 @@ func TestRoomLostByStorageIsReported(t *testing.T) {
 		t.Errorf("shut: %q, %+v", a.st.Notice, r)
 	}
 	a.applySessionEvent(client.Left{Room: "go", Err: &client.RefusedError{Code: comms.CodeNoRoom, Message: "there is no room go"}})
-	if a.st.Room("go") != nil || a.st.Notice != "there is no room #go; /create go makes it" {
+	if a.st.Room("go") != nil || a.st.Notice != "room #go does not exist; /create go creates it" {
 		t.Errorf("lost: %q", a.st.Notice)
 	}
 }
@@ -332,7 +332,7 @@ func TestRejectedCreateStaysInTheInputLine(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	a, _ := inRooms(t, f, "go")
 	for line, notice := range map[string]string{
-		"/create Foo all about it":                     `"Foo" is no room name; use 1 to 64 of a-z, 0-9 and '-'`,
+		"/create Foo all about it":                     `"Foo" is not a valid room name; use 1 to 64 of a-z, 0-9 and '-'`,
 		"/create foo " + strings.Repeat("about ", 400): comms.CheckDescription(strings.TrimSpace(strings.Repeat("about ", 400))).Error(),
 	} {
 		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set(line) })
@@ -373,7 +373,7 @@ func TestJoinRightAfterPart(t *testing.T) {
 	a.chat.Open("go")
 	until("in both", func() bool { return a.st.Room("go").Joined && a.st.Room("tea").Joined })
 	a.typed("/part\nnot in it\n")
-	if r := a.st.Current(); r.Draft.String() != "not in it" || a.st.Notice != "you have left #go: /join go first" {
+	if r := a.st.Current(); r.Draft.String() != "not in it" || a.st.Notice != "you have left #go: use /join go first" {
 		t.Errorf("the line is %q, the notice %q", r.Draft.String(), a.st.Notice)
 	}
 	a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set("") })

@@ -42,7 +42,7 @@ func TestConnectPagesMatchGoldenFiles(t *testing.T) {
 		var screens strings.Builder
 		for _, size := range [][2]int{{40, 10}, {44, 22}, {80, 24}} {
 			a, s := newTestApp(t, size[0], size[1], st)
-			a.probe().Welcome("ada is your name from now on", st.Page == state.PageChat)
+			a.probe().Welcome("ada is now registered to you", st.Page == state.PageChat)
 			a.draw()
 			fmt.Fprintf(&screens, "%d x %d\n%s\n", size[0], size[1], strings.TrimRight(dump(s), "\n")+"\n")
 			s.Fini()

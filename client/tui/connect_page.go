@@ -111,22 +111,22 @@ func (p connectPage) rows(width int) []connectRow {
 	case c.Busy:
 		add(p.frame.Theme.Plain, 0, "connecting")
 	case c.Known != "":
-		add(p.frame.Theme.Plain, 0, "This looks like the cluster that you know as "+c.Known+". Is it? y logs you in there with your name, n does not.")
-		add(p.frame.Theme.Dim, 0, "Say y only if you are sure: a stranger's server can pretend to be yours, and speak in your name then.")
+		add(p.frame.Theme.Plain, 0, "This looks like the cluster that you use at "+c.Known+". Log in with your account from there? (y/n)")
+		add(p.frame.Theme.Dim, 0, "Press y only if you are sure: a malicious server could imitate your cluster and then post as you.")
 	case c.Error != "":
 		add(p.frame.Theme.Bad, 0, textio.OneLine(c.Error))
 		if c.Taken != "" {
 			rows = append(rows, connectRow{dropOrder: 1})
-			add(p.frame.Theme.Plain, 0, "Choose another name. If "+textio.OneLine(c.Taken)+" is you, type /device where you are logged in already, and here the code that it shows.")
+			add(p.frame.Theme.Plain, 0, "Choose another username. If "+textio.OneLine(c.Taken)+" is your account, run /device where you are logged in and enter the code here.")
 		} else if p.fieldCount > 1 {
-			keys += " · px up starts a server here"
+			keys += " · px up starts a local server"
 		}
 	case p.frame.State.Notice != "":
 		add(p.frame.Theme.Warn, 0, p.frame.State.Notice)
 	case c.Name.Empty() && c.Field == state.FieldName:
-		add(p.frame.Theme.Plain, 0, "Which name will you use? A free one becomes yours. Leave it empty to be a guest this time.")
+		add(p.frame.Theme.Plain, 0, "Which name do you want? A new name is registered to you. Leave it empty to log in as a guest.")
 		rows = append(rows, connectRow{dropOrder: 1})
-		add(p.frame.Theme.Dim, 1, "Is it yours on another computer? Type /device there, and here what it shows.")
+		add(p.frame.Theme.Dim, 1, "Already have an account? Run /device on your other device and enter the code here.")
 	}
 	rows = append(rows, connectRow{dropOrder: 1})
 	add(p.frame.Theme.Dim, 0, keys)

@@ -65,12 +65,12 @@ func TestSelectionKeysAreHintedAndFillTheInputLine(t *testing.T) {
 		}
 		press(a, tcell.KeyCtrlC)
 	}
-	chosen("Enter answers · + reacts · Alt-C copies · /ignore eve · Esc lets it go")
-	draft(tcell.KeyEnter, "/answer #6 ")
-	chosen("Enter edits · Delete deletes · + reacts · Alt-C copies · Esc lets it go")
+	chosen("Enter replies · + reacts · Alt-C copies · /ignore eve · Esc cancels")
+	draft(tcell.KeyEnter, "/reply #6 ")
+	chosen("Enter edits · Delete deletes · + reacts · Alt-C copies · Esc cancels")
 	draft(tcell.KeyEnter, "/edit #5 a *typo*")
 	press(a, tcell.KeyDelete)
-	if got := dump(s); !strings.Contains(got, "Enter deletes · Alt-C copies · Esc lets it go") {
+	if got := dump(s); !strings.Contains(got, "Enter deletes · Alt-C copies · Esc cancels") {
 		t.Errorf("nothing says how the message is deleted:\n%s", got)
 	}
 	press(a, tcell.KeyCtrlC)
@@ -95,7 +95,7 @@ func TestRoomOwnerIsOfferedDeletion(t *testing.T) {
 		a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
 		a.probe().FetchRole()
 		a.until(t, "the key is offered", func() bool {
-			return strings.Contains(shown(), "Enter answers · Delete deletes · + reacts · Esc lets it go")
+			return strings.Contains(shown(), "Enter replies · Delete deletes · + reacts")
 		})
 	})
 }

@@ -35,7 +35,7 @@ func (a *app) run(ctx context.Context) error {
 			return ctx.Err()
 		case e, ok := <-input:
 			if _, broken := e.(*tcell.EventError); !ok || broken && a.opts.Terminal != nil {
-				return cmp.Or(ctx.Err(), errors.New("the terminal has gone away")) // prefer ctx.Err, because cancellation also closes the input channel
+				return cmp.Or(ctx.Err(), errors.New("the terminal was disconnected")) // prefer ctx.Err, because cancellation also closes the input channel
 			}
 			a.handleTerminalEvent(e)
 		case e, ok := <-a.chat.SessionEvents():

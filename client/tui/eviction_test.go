@@ -54,7 +54,7 @@ func TestInputForClosedRoomReachesNoOtherRoom(t *testing.T) {
 				leave(a)
 				a.typed("ter2")
 				a.draw()
-				if shown := dump(a.screen.(tcell.SimulationScreen)); a.st.Active != "go" || !strings.Contains(shown, "#board") || !strings.Contains(shown, "press Enter to go on") {
+				if shown := dump(a.screen.(tcell.SimulationScreen)); a.st.Active != "go" || !strings.Contains(shown, "#board") || !strings.Contains(shown, "press Enter to continue") {
 					t.Errorf("in #%s:\n%s", a.st.Active, shown)
 				}
 				a.handleTerminalEvent(tcell.NewEventPaste(false))

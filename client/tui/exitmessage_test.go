@@ -25,8 +25,8 @@ func TestExitMessageCountsUnsentMessages(t *testing.T) {
 	router := silent.Addr().String()
 	for want, outbox := range map[string][]state.SavedMessage{
 		"": {{Room: "go", ID: "1", Text: "hello", Failed: "too long"}},
-		"1 message is not sent yet: the next px client sends it\n":     {{Room: "go", ID: "1", Text: "hello"}, {Room: "go", ID: "2", Text: "hello", Failed: "too long"}},
-		"2 messages are not sent yet: the next px client sends them\n": {{Room: "go", ID: "1", Text: "hello"}, {Room: "tea", ID: "2", Text: "hello"}},
+		"1 message is not sent yet: the next px client will send it\n":     {{Room: "go", ID: "1", Text: "hello"}, {Room: "go", ID: "2", Text: "hello", Failed: "too long"}},
+		"2 messages are not sent yet: the next px client will send them\n": {{Room: "go", ID: "1", Text: "hello"}, {Room: "tea", ID: "2", Text: "hello"}},
 	} {
 		tempHome(t)
 		p, err := profile.Open("ada@" + router)

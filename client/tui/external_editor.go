@@ -53,7 +53,7 @@ func editorCommand() (words []string, err error) {
 		}
 		missing = append(missing, words[0])
 	}
-	return nil, fmt.Errorf("there is no %s on this computer: set EDITOR to the editor to write with", strings.Join(missing, " and no "))
+	return nil, fmt.Errorf("cannot find %s: set EDITOR to your editor", strings.Join(missing, " or "))
 }
 
 // openEditor edits the draft in $EDITOR. Events are still applied, but not drawn until the editor exits.
@@ -123,7 +123,7 @@ func (a *app) resumeTerminal() bool {
 	a.chat.RegainFocus()
 	a.canvas.Invalidate()
 	if err := a.screen.Resume(); err != nil {
-		a.opts.Logger.Error("the screen, taken back", "err", err)
+		a.opts.Logger.Error("cannot restore the screen after the editor", "err", err)
 		a.quitting.wanted, a.opts.RunsCluster = true, false // quitting cannot be confirmed without a screen
 		return false
 	}
@@ -141,15 +141,15 @@ func (a *app) editorEnded(name, file, draft string, err error) {
 	saved, readErr := os.ReadFile(file)
 	switch {
 	case !wanted: // the client switched to another cluster while the editor was open
-		a.Say("%s; what you wrote for the other is in %s", a.st.Notice, file)
+		a.Say("%s; your edited text is saved in %s", a.st.Notice, file)
 		return
 	case err == nil && readErr == nil:
 		a.applyEditedDraft(saved)
 	case readErr == nil && string(saved) != draft:
-		a.Say("%s: %v; the line is as it was, what was saved is in %s", name, err, file)
+		a.Say("%s: %v; the draft is unchanged, and the edited text is in %s", name, err, file)
 		return
 	default:
-		a.Say("%s: %v; the line is as it was", name, errors.Join(err, readErr))
+		a.Say("%s: %v; the draft is unchanged", name, errors.Join(err, readErr))
 	}
 	os.Remove(file)
 }
@@ -163,7 +163,7 @@ func (a *app) applyEditedDraft(saved []byte) {
 	}
 	a.st = a.st.Update(room, func(r *state.Room) { r.Draft = r.Draft.Set(strings.TrimRight(text, "\n")) })
 	if room != a.st.Active {
-		a.Say("what you wrote is in the line of %s", a.st.Label(room))
+		a.Say("the edited text is in your draft in %s", a.st.Label(room))
 	}
 }
 

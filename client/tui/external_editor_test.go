@@ -22,8 +22,8 @@ func TestEditorWritesToItsOriginalRoom(t *testing.T) {
 		open, tea, say string
 	}{
 		"nothing happens": {func(*app) {}, "go", "half", ""},
-		"it is left":      {func(a *app) { a.applySessionEvent(client.Left{Room: "go"}) }, "tea", "half", "what you wrote is in the line of #go"},
-		"it has gone":     {func(a *app) { a.st = a.st.Forget("go") }, "tea", "half", "what you wrote is in the line of #go"},
+		"it is left":      {func(a *app) { a.applySessionEvent(client.Left{Room: "go"}) }, "tea", "half", "the edited text is in your draft in #go"},
+		"it has gone":     {func(a *app) { a.st = a.st.Forget("go") }, "tea", "half", "the edited text is in your draft in #go"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a, until := newOfflineApp(t, "tea", "")
@@ -83,8 +83,8 @@ func TestEditorCommandChoice(t *testing.T) {
 		"one with an argument": {"", "nano -w", there, "nano -w"},
 		"both":                 {"vi", "nano", there, "vi"},
 		"one of them is there": {"code --wait", "nano", there, "nano"},
-		"none of them is":      {"code --wait", "emacs", there, "there is no code and no emacs on this computer: set EDITOR to the editor to write with"},
-		"not even vi":          {"", "", t.TempDir(), "there is no vi on this computer: set EDITOR to the editor to write with"},
+		"none of them is":      {"code --wait", "emacs", there, "cannot find code or emacs: set EDITOR to your editor"},
+		"not even vi":          {"", "", t.TempDir(), "cannot find vi: set EDITOR to your editor"},
 	} {
 		t.Setenv("PATH", c.path)
 		t.Setenv("VISUAL", c.visual)

@@ -53,7 +53,7 @@ func TestExitMessageTellsGuestOfLostMessages(t *testing.T) {
 	defer s.Fini()
 	a.st = state.State{Now: noon}.Restore(state.Saved{Outbox: []state.SavedMessage{{Room: "go", ID: "1", Text: "hello"}}})
 	a.st.Now = noon.Add(time.Minute)
-	if got := a.chat.UnsentText(); got != "not sent, and lost: 1 of your messages\n" {
+	if got := a.chat.UnsentText(); got != "unsent messages lost: 1\n" {
 		t.Errorf("the last line is %q", got)
 	}
 }

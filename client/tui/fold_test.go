@@ -46,7 +46,7 @@ func TestLongMessagesAreFolded(t *testing.T) {
 		press(a, tcell.KeyPgDn)
 	}
 	shows("step 200 is done", "bob why?")
-	if press(a, tcell.KeyEnter); a.st.Current().Draft.String() != "/answer #50 " {
+	if press(a, tcell.KeyEnter); a.st.Current().Draft.String() != "/reply #50 " {
 		t.Errorf("Enter on the open message writes %q", a.st.Current().Draft.String())
 	}
 	press(a, tcell.KeyEscape)

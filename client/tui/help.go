@@ -90,7 +90,7 @@ func buildHelpEntries(st *state.State, bound bindings) (entries []helpEntry) {
 	for _, group := range syntax.CommandGroups() {
 		addKeys(group.Purpose)
 		if group.Purpose == syntax.ForTalk {
-			add(group.Purpose, "+", "once a message is chosen", syntax.ReactsTo)
+			add(group.Purpose, "+", "on a selected message", syntax.ReactsTo)
 		}
 		for _, c := range group.Commands {
 			also := ""
@@ -102,7 +102,7 @@ func buildHelpEntries(st *state.State, bound bindings) (entries []helpEntry) {
 		switch group.Purpose {
 		case syntax.ForTalk:
 			add(group.Purpose, "//text", "", "sends /text")
-			add(group.Purpose, "○ ✓ !", "", "on its way, stored, failed")
+			add(group.Purpose, "○ ✓ !", "", "sending, stored, failed")
 		case syntax.ForRooms:
 			add(group.Purpose, "Alt-1", "to Alt-9", "first to ninth room")
 		case syntax.ForYou:
@@ -148,6 +148,9 @@ func helpRows(label, description string, column, width int) (rows []string) {
 			rows = append(rows, "   "+row)
 		}
 		return rows
+	}
+	if !strings.Contains(label, " ") { // a long command name displaces its description instead of being split
+		column = max(column, canvas.TextWidth(label)+1)
 	}
 	left, right := canvas.Wrap(label, column-1), canvas.Wrap(description, width-column)
 	for i := range max(len(left), len(right)) {
@@ -211,7 +214,7 @@ func (o *help) draw(f *view.Frame, bound bindings, w, h int) {
 	typed, at := visibleInputText(o.query, max(1, w-x))
 	f.Canvas.Put(x, 0, w-x, f.Theme.Plain, typed)
 	f.Canvas.ShowCursor(min(x+at, w-1), 0)
-	hint := "Type to find · Esc closes"
+	hint := "Type to search · Esc closes"
 	if height > rows {
 		hint += " · Up, Down scroll"
 	}

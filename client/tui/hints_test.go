@@ -32,7 +32,7 @@ func TestCommandsInNoticesNameTheCurrentCluster(t *testing.T) {
 
 func TestClaimRejectsAnotherName(t *testing.T) {
 	a, _ := newOfflineApp(t, "go", "nowhere:1")
-	for typed, want := range map[string]string{"/claim bob": "/connect logs you in as bob", "/claim": noConnection, "/claim @Ada": noConnection} {
+	for typed, want := range map[string]string{"/claim bob": "/connect to log in as bob", "/claim": noConnection, "/claim @Ada": noConnection} {
 		a.typed("\x15" + typed + "\n")
 		if !strings.Contains(a.st.Notice, want) {
 			t.Errorf("%s: %q", typed, a.st.Notice)

@@ -162,7 +162,7 @@ func TestUnreadablePageIsRetriedSlowly(t *testing.T) {
 }
 
 func TestCaughtUpNoticeFollowsOnlyLongGaps(t *testing.T) {
-	for missing, want := range map[time.Duration]string{time.Second: "", 3 * time.Second: "nothing is missing any more"} {
+	for missing, want := range map[time.Duration]string{time.Second: "", 3 * time.Second: "all missing messages are loaded"} {
 		a, s := newTestApp(t, 80, 24, room(1, 5).Apply(testMessage("go", "bob", "far ahead", 8)))
 		defer s.Fini()
 		a.probe().ReportCaughtUp()

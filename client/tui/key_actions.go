@@ -20,7 +20,7 @@ type action struct {
 }
 
 // forEditing is the help group of the standard line-editing keys. The help lists them only in search results.
-const forEditing = "Edit the line"
+const forEditing = "Line editing"
 
 // actionGroup holds the actions of one help group. Its heading is forEditing or a syntax.For* constant.
 type actionGroup struct {
@@ -39,67 +39,67 @@ func actionGroups() []actionGroup {
 	}
 	return []actionGroup{
 		{syntax.ForTalk, []action{
-			{"send", []string{"Enter"}, "send; answer what is chosen", (*app).submitInput},
+			{"send", []string{"Enter"}, "send, or reply to selection", (*app).submitInput},
 			{"newline", []string{"Alt-Enter", "Shift-Enter", "Ctrl-J"}, "new line", func(a *app) { a.insert("\n") }},
 			{"complete", []string{"Tab"}, "complete a name or /command", completeAction(1)},
-			{"editor", []string{"Alt-E"}, "write in $EDITOR", (*app).openEditor},
+			{"editor", []string{"Alt-E"}, "compose in $EDITOR", (*app).openEditor},
 			{"history-older", []string{"Up"}, "older input in this room", func(a *app) { a.moveCursorOrRecallHistory(a.st.InputsIn(a.st.Active), 1) }},
-			{"choose-older", []string{"Shift-Up"}, "choose a message", func(a *app) { a.selectNext(-1) }},
-			{"copy", []string{"Alt-C"}, "copy the chosen message", func(a *app) { a.Copy("") }},
-			{"retry", []string{"Alt-Y"}, "send failed messages again", func(a *app) { a.chat.Retry() }},
+			{"choose-older", []string{"Shift-Up"}, "select a message", func(a *app) { a.selectNext(-1) }},
+			{"copy", []string{"Alt-C"}, "copy the selected message", func(a *app) { a.Copy("") }},
+			{"retry", []string{"Alt-Y"}, "resend failed messages", func(a *app) { a.chat.Retry() }},
 		}},
 		{syntax.ForRooms, []action{
-			{"palette", []string{"Alt-K", "Alt-G"}, "find a room, a person", (*app).openPalette},
+			{"palette", []string{"Alt-K", "Alt-G"}, "find a room or user", (*app).openPalette},
 			{"next-room", []string{"Ctrl-N", "Alt-Down", "Alt-Right"}, "next room", func(a *app) { a.openAdjacentRoom(1) }},
 			{"previous-room", []string{"Ctrl-P", "Alt-Up", "Alt-Left"}, "previous room", func(a *app) { a.openAdjacentRoom(-1) }},
-			{"next-unread", []string{"Alt-A"}, "next room with news", (*app).openNextUnread},
-			{"last-room", []string{"Alt-/"}, "back to the room before", func(a *app) { a.openRoomOrNotify(a.st.Previous, "") }},
+			{"next-unread", []string{"Alt-A"}, "next unread room", (*app).openNextUnread},
+			{"last-room", []string{"Alt-/"}, "last visited room", func(a *app) { a.openRoomOrNotify(a.st.Previous, "") }},
 			{"read-all", []string{"Alt-H"}, "mark all rooms as read", func(a *app) { a.chat.ReadAll() }},
 			{"room-up", []string{"Alt-Shift-Up"}, "move the room in the list", moveRoomAction(-1)},
 			{"room-down", []string{"Alt-Shift-Down"}, "move the room in the list", moveRoomAction(1)},
-			{"rooms", []string{"F7"}, "hide or show the room list", func(a *app) { a.togglePane(&a.st.HideRooms, func(c view.Columns) int { return c.Rooms }) }},
-			{"people", []string{"F8"}, "hide or show who is here", func(a *app) { a.togglePane(&a.st.HidePeople, func(c view.Columns) int { return c.Side }) }},
+			{"rooms", []string{"F7"}, "toggle the room list", func(a *app) { a.togglePane(&a.st.HideRooms, func(c view.Columns) int { return c.Rooms }) }},
+			{"people", []string{"F8"}, "toggle the user list", func(a *app) { a.togglePane(&a.st.HidePeople, func(c view.Columns) int { return c.Side }) }},
 		}},
 		{syntax.ForReading, []action{
 			{"scroll-up", []string{"PgUp"}, "older messages", func(a *app) { a.scrollPages(1) }},
 			{"scroll-down", []string{"PgDn"}, "newer messages", func(a *app) { a.scrollPages(-1) }},
 			{"newest", []string{"Alt-End", "Alt->"}, "newest message", func(a *app) { a.chat.ShowNewest() }},
 			{"first-unread", []string{"Alt-U"}, "first new message", (*app).showFirstUnread},
-			{"unread", []string{"Alt-N"}, "leave it for later", func(a *app) { a.chat.Run("/unread", a) }},
-			{"search", []string{"Ctrl-R"}, "find a text in the room", func(a *app) { a.chat.Search().Open(chat.InRoom) }},
-			{"find", []string{"Ctrl-S", "F3"}, "find a text in all rooms", func(a *app) { a.chat.Search().Open(chat.Everywhere) }},
-			{"mentions", []string{"Alt-M"}, "who has mentioned you", func(a *app) { a.chat.Search().Open(chat.ForUser) }},
-			{"search-again", []string{"Alt-R"}, "the match before", func(a *app) { a.chat.Search().Run("", false, a.ShowMatch) }},
-			{"numbers", []string{"Alt-S"}, "show messages' numbers", func(a *app) { a.showNumbers = !a.showNumbers }},
-			{"bare", []string{"Alt-L"}, "messages alone, to select", func(a *app) { a.st.Overlay = state.OverlayBare }},
+			{"unread", []string{"Alt-N"}, "mark as unread", func(a *app) { a.chat.Run("/unread", a) }},
+			{"search", []string{"Ctrl-R"}, "search this room", func(a *app) { a.chat.Search().Open(chat.InRoom) }},
+			{"find", []string{"Ctrl-S", "F3"}, "search all rooms", func(a *app) { a.chat.Search().Open(chat.Everywhere) }},
+			{"mentions", []string{"Alt-M"}, "list your mentions", func(a *app) { a.chat.Search().Open(chat.ForUser) }},
+			{"search-again", []string{"Alt-R"}, "previous match", func(a *app) { a.chat.Search().Run("", false, a.ShowMatch) }},
+			{"numbers", []string{"Alt-S"}, "show message numbers", func(a *app) { a.showNumbers = !a.showNumbers }},
+			{"bare", []string{"Alt-L"}, "plain view for copying", func(a *app) { a.st.Overlay = state.OverlayBare }},
 		}},
 		{syntax.ForYou, []action{
 			{"help", []string{"F1"}, "help; also ? (?? types ?)", func(a *app) { a.Help("") }},
-			{"clear", []string{"Esc"}, "end a search; else: Alt", (*app).handleEscKey},
-			{"interrupt", []string{"Ctrl-C"}, "empty the line; twice: quit", (*app).clearLineOrQuit},
-			{"suspend", []string{"Ctrl-Z"}, "to the shell; fg returns", (*app).suspend},
-			{"quit", []string{"Ctrl-Q"}, "quit; drafts are kept", (*app).Quit},
+			{"clear", []string{"Esc"}, "cancel; also acts as Alt", (*app).handleEscKey},
+			{"interrupt", []string{"Ctrl-C"}, "clear the line; twice: quit", (*app).clearLineOrQuit},
+			{"suspend", []string{"Ctrl-Z"}, "suspend; fg resumes", (*app).suspend},
+			{"quit", []string{"Ctrl-Q"}, "quit; drafts are saved", (*app).Quit},
 		}},
 		{forEditing, []action{
 			{"complete-back", []string{"Shift-Tab"}, "previous completion", completeAction(-1)},
-			{"choose-newer", []string{"Shift-Down"}, "choose a newer message", func(a *app) { a.selectNext(1) }},
+			{"choose-newer", []string{"Shift-Down"}, "select a newer message", func(a *app) { a.selectNext(1) }},
 			{"history-newer", []string{"Down"}, "newer input in this room", func(a *app) { a.moveCursorOrRecallHistory(a.st.InputsIn(a.st.Active), -1) }},
 			{"all-older", []string{"Ctrl-Up"}, "older input in all rooms", func(a *app) { a.moveCursorOrRecallHistory(a.st.Inputs(), 1) }},
 			{"all-newer", []string{"Ctrl-Down"}, "newer input in all rooms", func(a *app) { a.moveCursorOrRecallHistory(a.st.Inputs(), -1) }},
 			{"left", []string{"Left", "Ctrl-B"}, "left", moves(-1)},
 			{"right", []string{"Right", "Ctrl-F"}, "right", moves(1)},
-			{"word-left", []string{"Alt-B", "Ctrl-Left"}, "a word left", edits(lineedit.Input.WordLeft)},
-			{"word-right", []string{"Alt-F", "Ctrl-Right"}, "a word right", edits(lineedit.Input.WordRight)},
+			{"word-left", []string{"Alt-B", "Ctrl-Left"}, "one word left", edits(lineedit.Input.WordLeft)},
+			{"word-right", []string{"Alt-F", "Ctrl-Right"}, "one word right", edits(lineedit.Input.WordRight)},
 			{"line-start", []string{"Home", "Ctrl-A"}, "start of the line", edits(lineedit.Input.Home)},
 			{"line-end", []string{"End", "Ctrl-E"}, "end of the line", edits(lineedit.Input.End)},
 			{"delete-left", []string{"Backspace"}, "delete to the left", edits(func(in lineedit.Input) lineedit.Input { return in.Delete(-1) })},
-			{"delete-right", []string{"Delete", "Ctrl-D"}, "delete to the right, or the chosen message", (*app).deleteRight},
+			{"delete-right", []string{"Delete", "Ctrl-D"}, "delete to the right, or the selected message", (*app).deleteRight},
 			{"kill-left", []string{"Ctrl-U"}, "cut to the start of the line", edits(lineedit.Input.KillLeft)},
 			{"kill-right", []string{"Ctrl-K"}, "cut to the end of the line", edits(lineedit.Input.KillRight)},
-			{"kill-word", []string{"Ctrl-W"}, "cut the word before", edits(lineedit.Input.KillWord)},
+			{"kill-word", []string{"Ctrl-W"}, "cut the previous word", edits(lineedit.Input.KillWord)},
 			{"kill-word-left", []string{"Alt-Backspace"}, "cut to the start of the word", edits(lineedit.Input.KillWordLeft)},
 			{"kill-word-right", []string{"Alt-D"}, "cut to the end of the word", edits(lineedit.Input.KillWordRight)},
-			{"yank", []string{"Ctrl-Y"}, "paste what was cut", edits(lineedit.Input.Yank)},
+			{"yank", []string{"Ctrl-Y"}, "paste the cut text", edits(lineedit.Input.Yank)},
 			{"swap", []string{"Ctrl-T"}, "swap two characters", edits(lineedit.Input.Swap)},
 			{"undo", []string{"Ctrl-_", "Alt-Z"}, "undo the last change", edits(lineedit.Input.Undo)},
 			{"redraw", []string{"Ctrl-L"}, "redraw the screen", func(a *app) { a.screen.Sync() }},
@@ -140,6 +140,6 @@ func (a *app) togglePane(hidden *bool, pane func(view.Columns) int) {
 	}
 	if *hidden = !was; needed > a.canvas.Width {
 		*hidden = was
-		a.Say("that takes a window of %d columns", needed)
+		a.Say("this pane requires a window of %d columns", needed)
 	}
 }

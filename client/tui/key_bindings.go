@@ -37,13 +37,13 @@ func newBindings(c profile.Config) (b bindings, firstErr error) {
 		key := term.LatinName(key)
 		switch sent := term.SentAs(key); {
 		case sent == "":
-			refuse("%q is no key: write it as Alt-K, Ctrl-N, F5, PgUp, Alt-Enter", key)
+			refuse("unknown key %q: use a name such as Alt-K, Ctrl-N, F5, PgUp or Alt-Enter", key)
 		case sent != key:
-			refuse("%q is the same key as %s here: bind that", key, sent)
+			refuse("terminals send %q as %s: bind that key instead", key, sent)
 		case name == "none":
 			delete(b, key)
 		case !ok:
-			refuse("%q: there is no action %q; px client --print-config lists them", key, name)
+			refuse("%q: unknown action %q; px client --print-config lists all actions", key, name)
 		default:
 			b[key] = act
 		}
@@ -76,7 +76,7 @@ func (a *app) keyOf(name string) string {
 // SampleConfig returns the commented sample configuration, including all action names.
 func SampleConfig() string {
 	var names strings.Builder
-	names.WriteString("\n# Actions and the keys they have:\n")
+	names.WriteString("\n# Actions and their default keys:\n")
 	for _, act := range actions() {
 		fmt.Fprintf(&names, "# %-16s %s\n", act.name, strings.Join(act.keys, " "))
 	}

@@ -39,7 +39,7 @@ func TestIndistinguishableKeysAreBoundByOneName(t *testing.T) {
 		}
 	}
 	err := CheckKeys(profile.Config{Keys: map[string]string{"Ctrl-/": "quit"}})
-	if want := `"Ctrl-/" is the same key as Ctrl-_ here: bind that`; err == nil || !strings.HasSuffix(err.Error(), want) {
+	if want := `terminals send "Ctrl-/" as Ctrl-_: bind that key instead`; err == nil || !strings.HasSuffix(err.Error(), want) {
 		t.Errorf("got %v, want %s", err, want)
 	}
 }
@@ -140,7 +140,7 @@ func TestPasteIsInsertedAsOneEdit(t *testing.T) {
 	}
 	before := draft()
 	paste(strings.Repeat("x", maxPaste+1))
-	if draft() != before || !strings.Contains(a.st.Notice, "it has 1024 KiB, and a message 256") {
+	if draft() != before || !strings.Contains(a.st.Notice, "1024 KiB, limit 256 KiB") {
 		t.Errorf("more than is taken: %d bytes, %q", len(draft()), a.st.Notice)
 	}
 }
@@ -169,14 +169,14 @@ func TestGoToNumberOrDate(t *testing.T) {
 	a, s := newTestApp(t, 80, 24, chatState().Apply(testMessage("general", "bob", "far ahead", 8)))
 	defer s.Fini()
 	a.draw()
-	for where, want := range map[string]string{"6": "no connection", "1": "", "#2": "", "9": "the newest message of #general is #8", "2026-11-23": "no connection", "yesterday": "a message number", "": "a message number"} {
+	for where, want := range map[string]string{"6": "not connected", "1": "", "#2": "", "9": "the newest message in #general is #8", "2026-11-23": "not connected", "yesterday": "a message number", "": "a message number"} {
 		a.st.Notice = ""
 		if a.goTo(where); want == "" && a.st.Notice != "" || !strings.Contains(a.st.Notice, want) {
 			t.Errorf("%q: %q", where, a.st.Notice)
 		}
 	}
 	a.st = a.st.Open("music")
-	if a.goTo("2026-11-23"); !strings.Contains(a.st.Notice, "nothing has been said") {
+	if a.goTo("2026-11-23"); !strings.Contains(a.st.Notice, "no messages yet") {
 		t.Errorf("an empty room: %q", a.st.Notice)
 	}
 }
@@ -223,7 +223,7 @@ func TestDraftReturnsAfterPaletteCommand(t *testing.T) {
 			a.typed("half a thought")
 			a.openPalette()
 			a.typed("/names\n")
-			if got := a.st.Current().Draft.String(); got != "/names " || a.st.Notice != "your draft comes back after the command" {
+			if got := a.st.Current().Draft.String(); got != "/users " || a.st.Notice != "your draft will be restored after the command" {
 				t.Errorf("chosen: %q, with the notice %q", got, a.st.Notice)
 			}
 			c.then(a)
@@ -240,7 +240,7 @@ func TestMultilineTopicIsRejected(t *testing.T) {
 	defer s.Fini()
 	a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set("/topic one\ntwo") })
 	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyEnter, 0, tcell.ModNone))
-	if want := "a topic, or description, is one line: take out the line break at byte 3"; a.st.Notice != want || a.st.Current().Draft.String() != "/topic one\ntwo" {
+	if want := "a topic must be one line: remove the line break at byte 3"; a.st.Notice != want || a.st.Current().Draft.String() != "/topic one\ntwo" {
 		t.Errorf("got %q, want %q; draft %q", a.st.Notice, want, a.st.Current().Draft.String())
 	}
 }

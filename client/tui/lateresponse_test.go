@@ -60,7 +60,7 @@ func TestBanHintAppearsOnlyInItsRoom(t *testing.T) {
 			a.st = a.st.Update("go", func(r *state.Room) { r.Users = map[string]bool{"eve": true} })
 			a.typed("/ban eve\n")
 			a.probe().OpenRoom(open)
-			if a.settle(); strings.HasPrefix(a.st.Notice, "/clean eve") != actionable {
+			if a.settle(); strings.HasPrefix(a.st.Notice, "/purge eve") != actionable {
 				t.Errorf("in #%s it says %q", open, a.st.Notice)
 			}
 		})
@@ -83,7 +83,7 @@ func TestBanOfUnseenNameWarns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := inTwoRooms(t)
 		a.typed("/ban evve\n")
-		if a.settle(); a.st.Notice != "evve was not seen here; /unban evve lifts the ban" {
+		if a.settle(); a.st.Notice != "evve has not been seen in this room; /unban evve lifts the ban" {
 			t.Errorf("it says %q", a.st.Notice)
 		}
 	})

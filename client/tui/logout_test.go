@@ -93,7 +93,7 @@ func TestChatKeysAreDroppedOnUnexpectedConnectPage(t *testing.T) {
 	shown := func() string { a.draw(); return dump(a.screen.(tcell.SimulationScreen)) }
 	a.screen.(tcell.SimulationScreen).SetSize(40, 10)
 	for _, key := range []tcell.Key{tcell.KeyEscape, tcell.KeyCtrlC, tcell.KeyCtrlC} {
-		if press(a, key); a.shouldQuit() || !strings.Contains(shown(), "press Enter to go on") {
+		if press(a, key); a.shouldQuit() || !strings.Contains(shown(), "press Enter to continue") {
 			t.Fatalf("after %s:\n%s", tcell.KeyNames[key], shown())
 		}
 	}

@@ -61,7 +61,7 @@ func TestMarkUnreadLastsUntilRoomIsReopened(t *testing.T) {
 		t.Errorf("back there, %d are unread:\n%s", a.st.Current().Unread(), got)
 	}
 	a.typed("/unread #99999\n")
-	if a.st.Notice != "nobody else has said anything from there on" || a.st.Current().Draft.Empty() {
+	if a.st.Notice != "no messages from other users to mark as unread" || a.st.Current().Draft.Empty() {
 		t.Errorf("what is not there yet: %q", a.st.Notice)
 	}
 }
@@ -128,25 +128,25 @@ func TestReadAllCanBeUndone(t *testing.T) {
 	a.opts.Now = func() time.Time { return now }
 	a.drawAndMaintain()
 	pressAlt(a, 'h')
-	if a.st.Notice != "nothing is unread" {
+	if a.st.Notice != "no unread messages" {
 		t.Errorf("first: %q", a.st.Notice)
 	}
 	a.applySessionEvent(testMessage("go", "bob", "ada: look", 1))
 	a.applySessionEvent(testMessage("music", "bob", "la", 1))
 	a.applySessionEvent(testMessage("music", "bob", "la la", 2))
 	pressAlt(a, 'h')
-	if unread, mentions, _ := a.st.Totals(); unread+mentions != 0 || a.st.Notice != "marked as read: #go and #music; Alt-H undoes that" {
+	if unread, mentions, _ := a.st.Totals(); unread+mentions != 0 || a.st.Notice != "marked as read: #go and #music; Alt-H to undo" {
 		t.Errorf("%d unread, %d mentions, %q", unread, mentions, a.st.Notice)
 	}
 	a.applySessionEvent(testMessage("music", "bob", "la la la", 3))
 	pressAlt(a, 'h')
-	if unread, mentions, _ := a.st.Totals(); unread != 4 || mentions != 1 || a.st.Notice != "unread again: #go and #music" {
+	if unread, mentions, _ := a.st.Totals(); unread != 4 || mentions != 1 || a.st.Notice != "marked as unread again: #go and #music" {
 		t.Errorf("undone: %d unread, %d mentions, %q", unread, mentions, a.st.Notice)
 	}
 	pressAlt(a, 'h')
 	now = now.Add(time.Hour)
 	a.applySessionEvent(testMessage("music", "bob", "and on", 4))
-	if pressAlt(a, 'h'); a.st.Notice != "marked as read: #music; Alt-H undoes that" {
+	if pressAlt(a, 'h'); a.st.Notice != "marked as read: #music; Alt-H to undo" {
 		t.Errorf("an hour later: %q", a.st.Notice)
 	}
 }
@@ -163,7 +163,7 @@ func TestReadAllUndoEndsWithTheLogin(t *testing.T) {
 	a.chat.Connect(other.Addr())
 	a.probe().LogIn(other.Addr(), "ada", true)
 	until("in the other one", func() bool { r := a.st.Room("general"); return r != nil && r.Has(100) })
-	if pressAlt(a, 'h'); a.st.Notice != "nothing is unread" {
+	if pressAlt(a, 'h'); a.st.Notice != "no unread messages" {
 		t.Errorf("it says %q", a.st.Notice)
 	}
 }

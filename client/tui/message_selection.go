@@ -70,7 +70,7 @@ func (a *app) activateSelected() {
 	case actionable && l.CanChange():
 		a.prefillCommand("/edit #%d %s", l.Seq, a.st.Current().Whole(l).Text())
 	case actionable:
-		a.prefillCommand("/answer #%d ", l.Seq)
+		a.prefillCommand("/reply #%d ", l.Seq)
 	}
 }
 
@@ -105,7 +105,7 @@ func (a *app) selectionHint(width int) string {
 	case actionable && l.CanChange():
 		hint = a.view().Hint(" · ", "send", "edits") + a.view().Hint(" · ", "delete-right", "deletes")
 	case actionable:
-		hint = a.view().Hint(" · ", "send", "answers")
+		hint = a.view().Hint(" · ", "send", "replies")
 		if !l.Mine && a.st.Current().Role.Name == comms.RoleOwner {
 			hint += a.view().Hint(" · ", "delete-right", "deletes")
 		}
@@ -116,9 +116,9 @@ func (a *app) selectionHint(width int) string {
 	reacts, later := "", ""
 	if actionable {
 		reacts = " · + reacts"
-		later = a.view().Hint(" · ", "unread", "leaves it for later")
+		later = a.view().Hint(" · ", "unread", "marks unread")
 	}
-	copies, end := a.view().Hint(" · ", "copy", "copies"), a.view().Hint(" · ", "clear", "lets it go")
+	copies, end := a.view().Hint(" · ", "copy", "copies"), a.view().Hint(" · ", "clear", "cancels")
 	for _, rest := range []string{copies + later + ignores + end, copies + ignores + end, copies + end, end, ""} {
 		if text := strings.TrimPrefix(hint+reacts+rest, " · "); canvas.TextWidth(text) <= width {
 			return text
@@ -132,7 +132,7 @@ func (a *app) selectionHint(width int) string {
 func (a *app) Copy(count string) bool {
 	n, err := strconv.Atoi(cmp.Or(count, "1"))
 	if err != nil || n < 1 {
-		return a.rejectWithNotice("/copy takes a number of messages")
+		return a.rejectWithNotice("/copy requires a message count, as in /copy 3")
 	}
 	r := a.st.Current()
 	lines := r.Lines[:max(0, len(r.Lines)-r.Scroll)]
@@ -149,7 +149,7 @@ func (a *app) Copy(count string) bool {
 		}
 	}
 	if len(texts) == 0 {
-		return a.rejectWithNotice("there is no message to copy")
+		return a.rejectWithNotice("no message to copy")
 	}
 	slices.Reverse(texts)
 	a.setClipboard(strings.Join(texts, "\n"))

@@ -36,7 +36,7 @@ func TestTimeIsShownOncePerMinute(t *testing.T) {
 		"────────────────── Monday 23 November · 14:02 ───────────────────",
 		"bob joined",
 		"ada hello bob ✓",
-		"───────────── 1 message missing: lost by the store ──────────────",
+		"────────────── 1 message missing: lost in storage ───────────────",
 		"bob hello                                              14:02",
 		"1 here: ada",
 	}

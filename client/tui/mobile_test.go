@@ -87,7 +87,7 @@ func TestStatusLineCanBeTapped(t *testing.T) {
 		"1 unread":    {80, nil, func(a *app) bool { return a.st.Active == "go" }},
 		"Alt-A next":  {80, nil, func(a *app) bool { return a.st.Active == "go" }},
 		"new line":    {80, func(a *app) { press(a, tcell.KeyEscape) }, func(a *app) bool { return a.st.Current().Draft.String() == "\n" }},
-		"lets it go":  {80, func(a *app) { a.chat.Selection().Select(1) }, func(a *app) bool { return a.st.Chosen == 0 && !a.altPrefixPending() }},
+		"cancels":     {80, func(a *app) { a.chat.Selection().Select(1) }, func(a *app) bool { return a.st.Chosen == 0 && !a.altPrefixPending() }},
 	} {
 		a, s := newTestApp(t, c.width, 22, chatState())
 		if c.prepare != nil {

@@ -102,7 +102,7 @@ func TestALongTextIsPostedInParts(t *testing.T) {
 		a.st = a.st.Apply(client.SendFailed{Room: "general", ID: l.ID, Err: &client.RefusedError{Message: "not here"}})
 	}
 	a.draw()
-	for _, want := range []string{"· step 1 of", "more lines", "(not here; Alt-Y sends it again", "1 failed"} {
+	for _, want := range []string{"· step 1 of", "more lines", "(not here; Alt-Y resends", "1 failed"} {
 		if strings.Count(dump(s), want) != 1 {
 			t.Errorf("%q is not there once:\n%s", want, dump(s))
 		}
@@ -129,7 +129,7 @@ func TestRejectedEditReturnsToTheInputLine(t *testing.T) {
 	}
 	a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set(steps + steps) })
 	press(a, tcell.KeyEnter)
-	if a.st.Current().Draft.String() != steps+steps || !strings.Contains(a.st.Notice, "and 256 are allowed") {
+	if a.st.Current().Draft.String() != steps+steps || !strings.Contains(a.st.Notice, "limit 256 KiB") {
 		t.Errorf("of a text that is too long, %d bytes stay; %q", len(a.st.Current().Draft.String()), a.st.Notice)
 	}
 }
@@ -198,7 +198,7 @@ func TestIncompleteMultipartMessageIsMarked(t *testing.T) {
 	for after, want := range map[time.Duration]bool{time.Second: false, time.Minute: true} {
 		st.Now = noon.Add(5*time.Minute + after)
 		a, s := newTestApp(t, 80, 24, st)
-		if a.draw(); strings.Contains(dump(s), "… the rest has not come") != want {
+		if a.draw(); strings.Contains(dump(s), "… the rest has not arrived") != want {
 			t.Errorf("after %s:\n%s", after, dump(s))
 		}
 		s.Fini()

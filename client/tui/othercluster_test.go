@@ -59,7 +59,7 @@ func TestDifferentClusterAtSameAddress(t *testing.T) {
 	}
 	a.typed("half a ")
 	until("in the other's room", func() bool { r := a.st.Current(); return r != nil && r.Joined })
-	if got := drawn(); strings.Contains(got, "in A") || strings.Contains(got, "half") || !strings.Contains(got, "a different cluster than last time answers at "+f.Addr()) || !strings.Contains(got, "press Enter to go on") || a.st.Active != "general" {
+	if got := drawn(); strings.Contains(got, "in A") || strings.Contains(got, "half") || !strings.Contains(got, "the cluster at "+f.Addr()+" has changed") || !strings.Contains(got, "press Enter to continue") || a.st.Active != "general" {
 		t.Errorf("in #%s:\n%s", a.st.Active, got)
 	}
 	a.handleTerminalEvent(tcell.NewEventPaste(true))
@@ -113,17 +113,17 @@ func TestGuestDoesNotSendPreviousUsersMessages(t *testing.T) {
 
 // TestDroppedKeysHintStaysVisible includes times when there is another notice.
 func TestDroppedKeysHintStaysVisible(t *testing.T) {
-	for _, notice := range []string{"there is no room #general; /create general makes it", strings.Repeat("many words ", 50)} {
+	for _, notice := range []string{"room #general does not exist; /create general creates it", strings.Repeat("many words ", 50)} {
 		a, s := newTestApp(t, 80, 24, chatState())
 		defer s.Fini()
 		*a.probe().StaleInput = true
 		a.Say("%s", notice)
 		a.typed("/create general")
-		if a.draw(); !strings.Contains(dump(s), "press Enter to go on") || !strings.Contains(dump(s), notice[:30]) {
+		if a.draw(); !strings.Contains(dump(s), "press Enter to continue") || !strings.Contains(dump(s), notice[:30]) {
 			t.Errorf("on the screen:\n%s", dump(s))
 		}
 		a.typed("\nx")
-		if a.draw(); strings.Contains(dump(s), "press Enter to go on") || a.st.Current().Draft.String() != "x" {
+		if a.draw(); strings.Contains(dump(s), "press Enter to continue") || a.st.Current().Draft.String() != "x" {
 			t.Errorf("behind it:\n%s", dump(s))
 		}
 	}
@@ -146,7 +146,7 @@ func TestForeignClusterIsReportedOnce(t *testing.T) {
 			said++
 		}
 		status := a.st.Status(a.st.Current(), 80, false)
-		if away := i >= 3 && i != 8; strings.Contains(status, "another cluster answers at r:1") != away || away && strings.Contains(status, "no router") {
+		if away := i >= 3 && i != 8; strings.Contains(status, "different cluster at r:1") != away || away && strings.Contains(status, "no router") {
 			t.Errorf("behind the %d. event: %q", i, status)
 		}
 	}

@@ -65,7 +65,7 @@ func (a *app) pasteEnds() {
 	case a.queryInput() != nil:
 		a.insert(textio.OneLine(truncateForField(text)))
 	case a.paste.size > maxPaste:
-		a.Say("nothing of the paste was taken: it has %d KiB, and a message %d. Paste it in pieces, or a link to it", a.paste.size>>10, parts.MaxText>>10)
+		a.Say("paste rejected: too long (%d KiB, limit %d KiB). Split it or send a link", a.paste.size>>10, parts.MaxText>>10)
 	case strings.Count(text, "\n")+1 >= previewFrom:
 		a.st.Paste, a.st.Overlay = state.Paste{Text: text, Room: a.st.Active}, state.OverlayPreview
 	default:
@@ -107,10 +107,10 @@ func (a *app) handlePastePreviewKey(e *tcell.EventKey) {
 // drawPastePreview shows the start of the paste.
 func drawPastePreview(f *view.Frame, w, h int) {
 	lines := strings.Split(markup.Clean(f.State.Paste.Text), "\n")
-	style, title, enter := f.Theme.Bold, fmt.Sprintf("A paste of %d lines, as one message:", len(lines)), "Enter adds it to your draft"
+	style, title, enter := f.Theme.Bold, fmt.Sprintf("Paste %d lines as one message:", len(lines)), "Enter adds it to your draft"
 	if size := len(f.State.Paste.Text); size > parts.MaxText {
-		style, title = f.Theme.Warn, fmt.Sprintf("A paste of %d KiB, and a message holds %d:", (size+1023)>>10, parts.MaxText>>10)
-		enter = "Enter adds it to your draft, to be shortened"
+		style, title = f.Theme.Warn, fmt.Sprintf("Paste too long (%d KiB, limit %d KiB):", (size+1023)>>10, parts.MaxText>>10)
+		enter = "Enter adds it to your draft for shortening"
 	}
 	f.Canvas.Put(1, 0, w-1, style, title)
 	for i, line := range lines {
@@ -120,5 +120,5 @@ func drawPastePreview(f *view.Frame, w, h int) {
 		}
 		f.Canvas.Put(1, 1+i, w-1, f.Theme.Plain, line)
 	}
-	f.Canvas.Put(1, h-1, w-1, f.Theme.Dim, enter+" · Esc drops it")
+	f.Canvas.Put(1, h-1, w-1, f.Theme.Dim, enter+" · Esc cancels")
 }

@@ -23,8 +23,8 @@ func TestUnusableStateDirectoryIsReported(t *testing.T) {
 	}{
 		"a draft":   {"half a thought", "1 draft"},
 		"nothing":   {"", ""},
-		"a message": {"hello\nhello\n", "2 messages that were not sent"},
-		"both":      {"hello\nhalf", "1 message that was not sent and 1 draft"},
+		"a message": {"hello\nhello\n", "2 unsent messages"},
+		"both":      {"hello\nhalf", "1 unsent message and 1 draft"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := chattest.Serve(t, "general")
@@ -36,7 +36,7 @@ func TestUnusableStateDirectoryIsReported(t *testing.T) {
 			}
 			a.probe().LogIn(f.Addr(), "ada", true)
 			until("in the room", func() bool { r := a.st.Current(); return r != nil && r.Joined })
-			if !strings.Contains(a.st.Notice, "not a directory") || !strings.HasSuffix(a.st.Notice, "; nothing you write is saved") {
+			if !strings.Contains(a.st.Notice, "not a directory") || !strings.HasSuffix(a.st.Notice, "; drafts and unsent messages will not be saved") {
 				t.Errorf("the notice is %q", a.st.Notice)
 			}
 			f.Kill()
@@ -48,7 +48,7 @@ func TestUnusableStateDirectoryIsReported(t *testing.T) {
 			switch {
 			case c.lost == "" && err != nil:
 				t.Errorf("nothing is lost: %v", err)
-			case c.lost != "" && (err == nil || !strings.HasPrefix(err.Error(), c.lost+" could not be kept: ")):
+			case c.lost != "" && (err == nil || !strings.HasPrefix(err.Error(), "cannot save "+c.lost+": ")):
 				t.Errorf("at the end: %v", err)
 			}
 		})
@@ -124,7 +124,7 @@ func TestSaveErrorOfPreviousProfileIsReported(t *testing.T) {
 			a.probe().OpenProfile("r:1", "ada")
 			a.st = a.st.Open("go").Queue(client.Pending{Room: "go", ID: "1", Content: "hello"})
 			a.probe().OpenProfile(next, "ada")
-			lost := "1 message that was not sent could not be kept: " + profile.ErrInUse.Error()
+			lost := "cannot save 1 unsent message: " + profile.ErrInUse.Error()
 			if a.st.Notice != lost+also {
 				t.Errorf("the notice is %q", a.st.Notice)
 			}
@@ -157,7 +157,7 @@ func TestSecondClientLosesOnlyItsOwnChanges(t *testing.T) {
 		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Insert(typed) })
 		_, cancel := context.WithCancel(t.Context())
 		err = a.saveAndStop(cancel)
-		if lost == "" && err != nil || lost != "" && (err == nil || !strings.HasPrefix(err.Error(), lost+" could not be kept: ")) {
+		if lost == "" && err != nil || lost != "" && (err == nil || !strings.HasPrefix(err.Error(), "cannot save "+lost+": ")) {
 			t.Errorf("%q typed: %v", typed, err)
 		}
 	}

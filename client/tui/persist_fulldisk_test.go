@@ -14,7 +14,7 @@ import (
 // TestFullDiskErrorNamesTheLostText expects a notice while the user types, and an error at exit about text that was
 // not saved earlier.
 func TestFullDiskErrorNamesTheLostText(t *testing.T) {
-	for typed, lost := range map[string]string{"": "", " and more": "1 draft could not be kept: "} {
+	for typed, lost := range map[string]string{"": "", " and more": "cannot save 1 draft: "} {
 		tempHome(t)
 		a, s := newTestApp(t, 80, 24, state.State{})
 		defer s.Fini()
@@ -29,7 +29,7 @@ func TestFullDiskErrorNamesTheLostText(t *testing.T) {
 		a.st = a.st.Open("tea").Open("go").Edit(func(in lineedit.Input) lineedit.Input { return in.Insert(typed) })
 		*a.probe().SavedAt = time.Time{}
 		a.probe().Save(false) //nolint:errcheck // the test checks the notice
-		if typed != "" && !strings.HasPrefix(a.st.Notice, "what you write is not saved: ") {
+		if typed != "" && !strings.HasPrefix(a.st.Notice, "your input is not saved: ") {
 			t.Errorf("while one writes, the notice is %q", a.st.Notice)
 		}
 		err := a.probe().LeaveProfile()

@@ -35,7 +35,7 @@ func TestRemoteGuestStaysInRoomAfterRegistering(t *testing.T) {
 	ada.awaitText("no names today")
 	given.Store(true)
 	ada.types("/claim\r")
-	ada.awaitText("ada is your name from now on")
+	ada.awaitText("ada is now registered to you")
 	ada.post(f, "here I am")
 }
 
@@ -48,7 +48,7 @@ func TestSaveWarningIsOnlyShownWhileItHolds(t *testing.T) {
 		t.Errorf("a message in flight causes %q", a.st.Notice)
 	}
 	a.st.Now, *a.probe().SavedAt = a.st.Now.Add(time.Minute), time.Time{}
-	if _ = a.probe().Save(false); !strings.Contains(a.st.Notice, "not sent") {
+	if _ = a.probe().Save(false); !strings.Contains(a.st.Notice, "unsent") {
 		t.Errorf("an overdue message causes %q", a.st.Notice)
 	}
 	stored := testMessage("general", "ada", "x", 5)

@@ -28,7 +28,7 @@ func TestLatePageDoesNotRestoreRoomAfterRemoval(t *testing.T) {
 	a.probe().LoadPage(comms.History{Room: board, From: 1, Limit: 10}, chat.BackgroundTimeout, func(error) { answered = true })
 	a.probe().Evict(board)
 	until("the page has come", func() bool { return answered })
-	if a.st.Room(board) != nil || a.st.Active != "go" || !strings.Contains(a.st.Notice, "private rooms are for people whose names are their own") {
+	if a.st.Room(board) != nil || a.st.Active != "go" || !strings.Contains(a.st.Notice, "private rooms and direct messages require an account") {
 		t.Errorf("in #%s, with %+v; the notice is %q", a.st.Active, a.st.Room(board), a.st.Notice)
 	}
 }
@@ -44,7 +44,7 @@ func TestPrivateRoomsAreShownByShortName(t *testing.T) {
 		a.draw()
 		shown := dump(s) + a.st.Notice
 		a.chat.Search().End()
-		if label := a.st.Label(room); strings.Contains(shown, room) || !strings.Contains(shown, "search "+label) || !strings.Contains(shown, "in "+label+" yet") {
+		if label := a.st.Label(room); strings.Contains(shown, room) || !strings.Contains(shown, "search "+label) || !strings.Contains(shown, label+" has no messages yet") {
 			t.Errorf("%s is not called %s:\n%s", room, label, shown)
 		}
 	}
@@ -56,7 +56,7 @@ func TestInvitationShowsANotice(t *testing.T) {
 	invitation := testMessage(comms.PersonalRoom("ada"), "bob", "invites ada", 1)
 	invitation.Fields = comms.Fact{Key: comms.FactInvited + board, Value: "bob"}.Fields()
 	a.applySessionEvent(invitation)
-	if a.st.Notice != "bob invites you to #board" || a.st.Active != "go" {
+	if a.st.Notice != "bob invited you to #board" || a.st.Active != "go" {
 		t.Errorf("in #%s, the notice is %q", a.st.Active, a.st.Notice)
 	}
 }
@@ -80,7 +80,7 @@ func TestRejectedDirectMessageGoesToInputHistory(t *testing.T) {
 	a.applyChoice(state.Choice{Name: "/msg"})
 	a.typed("bbo are you there?\nit is ur")
 	a.probe().HandleJoinError("ada+bbo", &client.RefusedError{Code: comms.CodeNotAllowed, Message: "nobody has claimed the name bbo"})
-	if a.st.Notice != "nobody has claimed the name bbo; Up brings back what you wrote" {
+	if a.st.Notice != "nobody has claimed the name bbo; Up restores your text" {
 		t.Errorf("the notice is %q", a.st.Notice)
 	}
 	a.typed("gent\n")
@@ -102,7 +102,7 @@ func TestTemporaryGuestKeepsPrivateDrafts(t *testing.T) {
 	a.st = a.st.Update(board, func(r *state.Room) { r.Visited, r.Place, r.Draft = true, 2, lineedit.NewInput("half a thought") })
 	a.st = a.st.Queue(client.Pending{Room: board, ID: "x.1", Content: "to be sent"})
 	a.probe().LogIn(f.Addr(), "ada", true)
-	until("refused", func() bool { return strings.Contains(a.st.Notice, "private rooms are for people") })
+	until("refused", func() bool { return strings.Contains(a.st.Notice, "require an account") })
 	r := a.st.Room(board)
 	if r == nil || r.Draft.String() != "half a thought" || len(r.Unposted()) != 1 || r.Place == 0 {
 		t.Errorf("what is left is %+v", r)
@@ -115,7 +115,7 @@ func TestGuestIsToldThatPrivateRoomsNeedAnAccount(t *testing.T) {
 	a, until := newOfflineApp(t, "general", f.Addr())
 	a.probe().LogIn(f.Addr(), "", true)
 	until("in the room", func() bool { return a.chat.Session() != nil && a.st.Room("general").Joined })
-	if a.typed("/private board\n"); !strings.Contains(a.st.Notice, "/connect asks for one") {
+	if a.typed("/private board\n"); !strings.Contains(a.st.Notice, "use /connect to choose a username") {
 		t.Errorf("the notice is %q", a.st.Notice)
 	}
 }
@@ -126,7 +126,7 @@ func TestMuteKeepsUserInPrivateRoom(t *testing.T) {
 		a := inTwoRooms(t)
 		a.st = a.st.Apply(client.Joined{Room: board, Users: []string{"ada", "bob"}, Count: 2}).Open(board)
 		a.typed("/mute bob\n")
-		if !strings.Contains(a.st.Notice, "/ban NAME puts somebody out") || a.st.Current().Draft.String() != "/mute bob" {
+		if !strings.Contains(a.st.Notice, "/ban NAME removes a member") || a.st.Current().Draft.String() != "/mute bob" {
 			t.Errorf("it says %q", a.st.Notice)
 		}
 	})

@@ -57,11 +57,11 @@ func TestClientsShareAProcess(t *testing.T) {
 		p.mu.Unlock()
 	}
 	bob.conn.Close()
-	if err := <-bob.ended; err == nil || err.Error() != "the terminal has gone away" {
+	if err := <-bob.ended; err == nil || err.Error() != "the terminal was disconnected" {
 		t.Errorf("bob's client ended with %v", err)
 	}
 	ada.types("/set clock 12h\r")
-	ada.awaitText("clock is set, also for later")
+	ada.awaitText("clock is set and saved")
 	ada.terminal.Resize(44, 22)
 	ada.post(f, "again")
 	ada.types("a draft\x11") // Ctrl-Q
@@ -120,9 +120,9 @@ func TestRemoteUsersCannotDialOtherServers(t *testing.T) {
 	guest.post(f, "as a guest")
 	const elsewhere = "127.0.0.1:9"
 	guest.types("/connect " + elsewhere + "\r")
-	guest.awaitText("there is one server here")
+	guest.awaitText("cannot switch servers")
 	guest.types("\x15/set theme mono\r") // Ctrl-U
-	guest.awaitText("is set until you leave")
+	guest.awaitText("is set for this session")
 	guest.types("/connect\r")
 	guest.awaitText("Which name")
 	for _, field := range []string{elsewhere + "\r", "\t" + elsewhere + "\r", "\x1b[A" + elsewhere + "\r"} {
@@ -130,9 +130,9 @@ func TestRemoteUsersCannotDialOtherServers(t *testing.T) {
 		guest.awaitText("use 1 to")
 	}
 	guest.types("\x15ada\r")
-	guest.awaitText("Choose another name")
+	guest.awaitText("Choose another username")
 	guest.types("\x15ada k7m2-9qxe-hz3t\r")
-	guest.awaitText("on this computer, too")
+	guest.awaitText("on this device")
 	guest.post(f, "as ada")
 	dialled.Range(func(addr, _ any) bool {
 		if addr != f.Addr() {

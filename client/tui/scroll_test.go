@@ -295,7 +295,7 @@ func TestJumpTargetIsVisible(t *testing.T) {
 }
 
 func TestScrollingToTheTopOfflineShowsANotice(t *testing.T) {
-	for from, want := range map[int]string{1: "", 501: "no connection: what was said before #501 cannot be loaded now"} {
+	for from, want := range map[int]string{1: "", 501: "cannot load messages before #501: not connected"} {
 		a, s := newTestApp(t, 80, 24, room(from, 100))
 		a.draw()
 		if press(a, tcell.KeyPgUp); a.st.Notice != "" {

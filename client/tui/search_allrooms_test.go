@@ -166,7 +166,7 @@ func TestOldMentionsLoadOnlyOnRequest(t *testing.T) {
 	}
 	press(a, tcell.KeyDown)
 	until("all is searched", func() bool { return a.results().Back == 0 && !a.results().Pending })
-	if got := a.foundIn(); !slices.Equal(got, []string{"go#12"}) || a.searchList().heading() != "1 mention in all of your one room" {
+	if got := a.foundIn(); !slices.Equal(got, []string{"go#12"}) || a.searchList().heading() != "1 mention in all of your only room" {
 		t.Errorf("then found %v: %s", got, a.searchList().heading())
 	}
 }

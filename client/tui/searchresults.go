@@ -175,11 +175,11 @@ func (m searchList) hint(width int) string {
 	more := "Tab searches all rooms"
 	switch {
 	case m.Limited && m.Back > 0:
-		more = "Down at the end goes further back"
+		more = "Down at the end loads older matches"
 	case m.Scope != chat.InRoom:
 		more = "Tab searches this room"
 	}
-	for _, hint := range []string{"Enter goes there · " + more + " · Esc closes", more + " · Esc closes"} {
+	for _, hint := range []string{"Enter opens · " + more + " · Esc closes", more + " · Esc closes"} {
 		if canvas.TextWidth(hint) <= width {
 			return hint
 		}

@@ -34,7 +34,7 @@ func TestSelectedMatchIsHighlighted(t *testing.T) {
 		t.Errorf("in the list %q is reversed", got)
 	}
 	press(a, tcell.KeyEnter)
-	if got := dump(s); a.st.Chosen != 58 || !strings.Contains(got, "Enter answers") {
+	if got := dump(s); a.st.Chosen != 58 || !strings.Contains(got, "Enter replies") {
 		t.Errorf("chosen is #%d on\n%s", a.st.Chosen, got)
 	}
 	if press(a, tcell.KeyEscape); a.st.Chosen != 0 || a.st.Search != "" {

@@ -94,7 +94,7 @@ func TestMissingRoomIsJoinedOnlyOnce(t *testing.T) {
 			a, until := newOfflineApp(t, "go", f.Addr())
 			a.typed("/join tpyo\n" + c.keys)
 			a.probe().LogIn(f.Addr(), "ada", true)
-			refused := func() bool { return strings.HasPrefix(a.st.Notice, "there is no room #tpyo") }
+			refused := func() bool { return strings.HasPrefix(a.st.Notice, "room #tpyo does not exist") }
 			until("refused", refused)
 			r := a.st.Current()
 			if r.Name != "tpyo" || r.Joining || len(r.Waiting) != c.failed || c.failed == 0 && r.Draft.String() != "hello" {
@@ -169,7 +169,7 @@ func TestRefusedTopicIsShown(t *testing.T) {
 func TestCommandStaysInTheInputLineWithoutAConnection(t *testing.T) {
 	a, _ := newOfflineApp(t, "go", "nowhere:1")
 	a.typed("/create tea all about it\n")
-	if got := a.st.Current().Draft.String(); got != "/create tea all about it" || a.st.Notice != "/create needs a connection, and there is none now" {
+	if got := a.st.Current().Draft.String(); got != "/create tea all about it" || a.st.Notice != "/create requires a connection; try again after reconnecting" {
 		t.Errorf("the line is %q, the notice %q", got, a.st.Notice)
 	}
 }

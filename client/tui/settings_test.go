@@ -38,7 +38,7 @@ func TestSetAppliesAndSavesSettings(t *testing.T) {
 		t.Errorf("the line is %q, the notice %q", got, a.st.Notice)
 	}
 	a.typed("\x7f\x7f\x7f\x7f\x7f\n")
-	if got := shown(); !strings.Contains(got, "/set clock 12h · how times are written: 24h, 12h") {
+	if got := shown(); !strings.Contains(got, "/set clock 12h · time format: 24h, 12h") {
 		t.Errorf("it says\n%s", got)
 	}
 }

@@ -19,7 +19,7 @@ const (
 
 // droppingKeysHint is shown while keys are discarded because the room or page changed unexpectedly; see
 // chat.Controller.InputIsStale.
-const droppingKeysHint = "press Enter to go on; what you type before that is dropped"
+const droppingKeysHint = "press Enter to continue; input is ignored until then"
 
 // statusWidth returns how many columns the status line has on a screen of w columns.
 func statusWidth(w int) int { return max(1, w-len(statusHelp)-2) }
@@ -59,7 +59,7 @@ func (a *app) statusRows(r *state.Room, w, maxRows int) []string {
 	} else if _, mentions, rooms := a.st.Totals(); mentions+rooms > 0 && a.chat.FocusedState().NextUnread() != "" { // assume that the terminal has focus, as it will when the user presses the hinted key
 		hint = a.view().Hint(" · ", "next-unread", "next")
 	} else if a.st.Offline != "" {
-		hint = " · /connect goes to another"
+		hint = " · /connect switches server"
 	}
 	if hinted := strings.TrimPrefix(text+hint, " · "); canvas.TextWidth(hinted) <= width {
 		text = hinted

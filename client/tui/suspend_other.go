@@ -8,4 +8,4 @@ import "os"
 func notifyOnResume() chan os.Signal { return nil }
 
 // suspend shows that suspending is unsupported.
-func (a *app) suspend() { a.Say("px cannot be stopped here") }
+func (a *app) suspend() { a.Say("suspend is not supported on this system") }

@@ -24,7 +24,7 @@ func notifyOnResume() chan os.Signal {
 // suspend stops the process and returns to the shell until the user types fg.
 func (a *app) suspend() {
 	if a.resumeSignals == nil || a.opts.RunsCluster || signal.Ignored(syscall.SIGTSTP) {
-		a.Say("px is not stopped: others talk through it")
+		a.Say("cannot suspend: this process also serves other users")
 		return
 	}
 	a.suspendScreenDuring(func() {

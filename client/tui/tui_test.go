@@ -145,7 +145,7 @@ func states() map[string]state.State {
 	search.Search = "joins"
 	names := chatState().Tell("general", "3 here: ada bob mia")
 	longNotice := chatState()
-	longNotice.Notice = "/home/ada/.config/positivity-exchange/client.toml, line 3: there is no setting \"colour\"; px client --print-config shows all"
+	longNotice.Notice = "/home/ada/.config/positivity-exchange/client.toml, line 3: unknown setting \"colour\"; px client --print-config lists all settings"
 	offline := chatState()
 	offline.Offline, offline.Now = "no server at localhost:8080", offline.Now.Add(time.Second)
 	noRouter := chatState().Apply(client.RouterLink{Up: false, Addr: "localhost:8080"})

@@ -88,7 +88,7 @@ func TestGoToBeyondTheEndShowsTheNewestMessage(t *testing.T) {
 	a, s := newTestApp(t, 80, 24, chatState().Update("general", func(r *state.Room) { r.Scroll = 2 }))
 	defer s.Fini()
 	a.typed("/goto 999999\n")
-	if r := a.st.Current(); !r.AtEnd() || a.st.Notice != "the newest message of #general is #4" {
+	if r := a.st.Current(); !r.AtEnd() || a.st.Notice != "the newest message in #general is #4" {
 		t.Errorf("scroll %d, %q", r.Scroll, a.st.Notice)
 	}
 }

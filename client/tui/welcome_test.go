@@ -19,12 +19,12 @@ func TestGuestIsWelcomedAndCanRegister(t *testing.T) {
 		f := chattest.ServeInBubble(t, "general")
 		f.GiveNames("A", map[string]string{})
 		a, shown := startOnDevice(t, f, t.TempDir(), "/connect\n", "\x7f\n")
-		if got := shown(); !strings.Contains(got, "You are a guest this time, as") || !strings.Contains(got, "Type here, and press Enter") || a.chat.Session().Own() {
+		if got := shown(); !strings.Contains(got, "You are logged in as the guest") || !strings.Contains(got, "Type here and press Enter") || a.chat.Session().Own() {
 			t.Errorf("as a guest:\n%s", got)
 		}
 		a.typed("/connect\nbob\n")
-		a.until(t, "bob is told", func() bool { return strings.Contains(shown(), "bob is your name from now on") })
-		if got := shown(); !a.chat.Session().Own() || strings.Contains(got, "You are a guest") {
+		a.until(t, "bob is told", func() bool { return strings.Contains(shown(), "bob is now registered to you") })
+		if got := shown(); !a.chat.Session().Own() || strings.Contains(got, "You are logged in as the guest") {
 			t.Errorf("as bob:\n%s", got)
 		}
 		a.leave(t)
@@ -46,7 +46,7 @@ func TestFallbackServerIsSuggested(t *testing.T) {
 		a.st = state.State{Now: noon, Connect: state.Connect{Router: lineedit.NewInput(last.Addr()), Name: lineedit.NewInput("ada")}}
 		a.probe().Resume(last.Addr(), "ada")
 		isNamed := func() bool {
-			return slices.ContainsFunc(a.st.Current().Lines, func(l state.Line) bool { return strings.Contains(l.DisplayText(), "/connect "+f.Addr()+" goes there") })
+			return slices.ContainsFunc(a.st.Current().Lines, func(l state.Line) bool { return strings.Contains(l.DisplayText(), "use /connect "+f.Addr()) })
 		}
 		a.until(t, "it is named", isNamed)
 		a.st.Page = state.PageConnect // as for a new user
@@ -67,11 +67,11 @@ func TestUnclaimPromptsForAnotherName(t *testing.T) {
 		a, shown := startOnDevice(t, f, t.TempDir())
 		a.typed("/unclaim\n")
 		a.until(t, "it is free", func() bool { return a.st.Page == state.PageConnect })
-		if got := shown(); !strings.Contains(got, "ada is free again. Which name will you use?") || profile.LastUser() != "" || len(f.Owners) != 0 {
+		if got := shown(); !strings.Contains(got, "ada is unregistered. Choose a username.") || profile.LastUser() != "" || len(f.Owners) != 0 {
 			t.Errorf("%q is kept, and the page says\n%s", profile.LastUser(), got)
 		}
 		a.typed("eda\n")
-		a.until(t, "eda is told", func() bool { return strings.Contains(shown(), "eda is your name from now on") })
+		a.until(t, "eda is told", func() bool { return strings.Contains(shown(), "eda is now registered to you") })
 		a.leave(t)
 	})
 }
@@ -84,11 +84,11 @@ func TestTextTypedDuringUnclaimDoesNotBecomeTheName(t *testing.T) {
 		a.typed("/unclaim\nthan")
 		a.until(t, "it is free", func() bool { return a.st.Page == state.PageConnect })
 		a.typed("ks\n")
-		if got := shown(); a.st.Connect.Busy || !a.st.Connect.Name.Empty() || !strings.Contains(got, "Which name will you use?") {
+		if got := shown(); a.st.Connect.Busy || !a.st.Connect.Name.Empty() || !strings.Contains(got, "Which name do you want?") {
 			t.Errorf("the page says\n%s", got)
 		}
 		a.typed("eda\n")
-		a.until(t, "eda is told", func() bool { return strings.Contains(shown(), "eda is your name from now on") })
+		a.until(t, "eda is told", func() bool { return strings.Contains(shown(), "eda is now registered to you") })
 		a.leave(t)
 	})
 }

@@ -59,7 +59,7 @@ func TestSuspendedEditorDoesNotStopUp(t *testing.T) {
 func (term *terminal) up(user, dir string) *pane {
 	term.t.Helper()
 	w := term.open(user, 80, 24, "set -m; "+pxBinary()+" up --shards 1 --listen 127.0.0.1:0 --http 127.0.0.1:0 --gossip 127.0.0.1:0 --data "+dir+" --user "+user+"; exit")
-	w.seeText("nobody has said anything yet")
+	w.seeText("no messages yet")
 	return w
 }
 

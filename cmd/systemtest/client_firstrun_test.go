@@ -19,9 +19,9 @@ func TestFromFirstRunToFirstMessage(t *testing.T) {
 	startShard(t, dir, "s1")
 	router := startRouter(t, dir).addr("client")
 	w := term.client("ada", 80, 24, "--router", router)
-	w.seeText("Which name will you use?")
+	w.seeText("Which name do you want?")
 	w.line("ada")
-	w.seeText("nobody has said anything yet")
+	w.seeText("no messages yet")
 	w.seeRegistered("ada")
 	w.line("hello from a real terminal")
 	w.see("the first message, stored", func(screen string) bool {
@@ -33,7 +33,7 @@ func TestFromFirstRunToFirstMessage(t *testing.T) {
 	}
 	term.tmux("set-buffer", strings.Join(lines, "\n"))
 	term.tmux("paste-buffer", "-p", "-t", "ada")
-	w.seeText("A paste of 30 lines, as one message")
+	w.seeText("Paste 30 lines as one message")
 	w.keys("Enter")
 	w.seeText("ada ▸ line 25 of what was pasted") // the end of the paste, with the cursor
 	w.keys("Enter")
@@ -96,7 +96,7 @@ func TestClientAppliesConfiguration(t *testing.T) {
 	// The client joins each room separately. A mention that arrives earlier only appears in its room.
 	w.line("/join first")
 	w.see("#first, joined", func(screen string) bool {
-		return strings.Contains(screen, " #first  ") && strings.Contains(screen, "nobody has said anything yet")
+		return strings.Contains(screen, " #first  ") && strings.Contains(screen, "no messages yet")
 	})
 	w.line("/join last")
 	w.seeText(" #last  ")
@@ -112,7 +112,7 @@ func TestLineModeAsksForAndRemembersName(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
 	w := term.client("first", 80, 24, "--plain", "--router", router)
-	w.seeText("Which name will you use?")
+	w.seeText("Which name do you want?")
 	w.line("Not A Name")
 	w.seeText("is not a valid username")
 	w.line("una")

@@ -9,7 +9,7 @@ func TestTypingInTheCLocale(t *testing.T) {
 	t.Parallel()
 	for _, locale := range []string{"LC_ALL=C", "LC_ALL=POSIX"} {
 		p := startOnPty(t, append(xdgEnv(t), locale))
-		p.awaitText(t, "Which name will you use?")
+		p.awaitText(t, "Which name do you want?")
 		if _, err := p.master.WriteString("é日"); err != nil {
 			t.Fatal(err)
 		}

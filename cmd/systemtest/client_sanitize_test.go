@@ -130,7 +130,7 @@ func TestHostileTextInARealTerminal(t *testing.T) {
 	w.keys("Escape")
 	w.see("back", whole)
 	w.keys("M-k")
-	w.seeText("rooms, people, commands")
+	w.seeText("rooms, users, commands")
 	w.keys("Escape")
 	w.see("back again", whole)
 	check("overlays")
@@ -206,7 +206,7 @@ func TestRegistrationErrorIsSanitized(t *testing.T) {
 		}
 	}()
 	w := term.client("ada", 80, 24, "--plain", "--router", ln.Addr().String())
-	w.seeText("Which name will you use?")
+	w.seeText("Which name do you want?")
 	w.line("ada")
 	w.seeText("the name is not your own")
 	if title := term.tmux("display-message", "-p", "-t", "ada", "#{pane_title}"); strings.Contains(title, "owned") {

@@ -69,7 +69,7 @@ func TestCopyThroughTmux(t *testing.T) {
 	term.tmux("set-option", "-g", "set-clipboard", "on")
 	term.tmux("set-option", "-g", "default-terminal", "screen")
 	w := term.client("dov", 80, 24, "--router", router, "--user", "dov", "--room", "dee")
-	w.seeText("nobody has said anything yet")
+	w.seeText("no messages yet")
 	w.line("for the clipboard")
 	w.line("/copy")
 	w.seeText("1 copied (tmux needs")

@@ -20,7 +20,7 @@ func TestAnotherClusterAtTheSameAddress(t *testing.T) {
 	args := []string{"--router", router, "--user", "zoe"}
 	cluster := up("A")
 	w := term.client("first", 80, 24, args...)
-	w.seeText("nobody has said anything yet")
+	w.seeText("no messages yet")
 	w.line("said in A")
 	w.see("a message, stored", func(screen string) bool { return marks(screen, "✓") == 1 })
 	w.keys("C-q")
@@ -35,14 +35,14 @@ func TestAnotherClusterAtTheSameAddress(t *testing.T) {
 
 	cluster = up("B")
 	w = term.client("elsewhere", 80, 24, args...)
-	w.seeText("a different cluster than last time answers at " + router)
-	screen := w.seeText("nobody has said anything yet")
+	w.seeText("the cluster at " + router + " has changed")
+	screen := w.seeText("no messages yet")
 	if strings.Contains(screen, "in A") || strings.Contains(screen, "missing") {
 		t.Errorf("of the first cluster is shown:\n%s", screen)
 	}
 	goOn := func(w *pane) {
 		w.keys("Enter") // Earlier keys may have been meant for the previous cluster.
-		w.see("keys that count", func(screen string) bool { return !strings.Contains(screen, "press Enter to go on") })
+		w.see("keys that count", func(screen string) bool { return !strings.Contains(screen, "press Enter to continue") })
 	}
 	goOn(w)
 	w.line("said in B")
@@ -55,7 +55,7 @@ func TestAnotherClusterAtTheSameAddress(t *testing.T) {
 	w.see("a message that waits", func(screen string) bool { return strings.Contains(screen, "waiting to be sent") })
 
 	cluster = up("A")
-	w.seeText("another cluster answers at " + router)
+	w.seeText("different cluster at " + router)
 	again := term.client("again", 80, 24, args...)
 	again.see("what waited, stored", func(screen string) bool {
 		return strings.Contains(screen, "for A only") && marks(screen, "✓") == 1

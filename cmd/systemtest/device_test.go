@@ -65,7 +65,7 @@ func TestRemovedDeviceLosesAccess(t *testing.T) {
 		t.Fatal(err)
 	}
 	ticket := ticketWith(t, router, "nora", key)
-	if out, code := people(desk, "remove", "nora", "phone"); code != exitFailed || !strings.Contains(out, "nora has no device phone") {
+	if out, code := people(desk, "remove", "nora", "phone"); code != exitFailed || !strings.Contains(out, "nora has no device named phone") {
 		t.Errorf("a device that there is not: %d, %s", code, out)
 	}
 	done(desk, "remove", "nora", names[0])
@@ -151,23 +151,23 @@ func TestClientManagesDevices(t *testing.T) {
 	router, desk := newTerminal(t).openInOwnRoom("otto")
 	desk.seeRegistered("otto")
 	desk.line("/device")
-	screen := desk.seeText("good once")
+	screen := desk.seeText("works once")
 	laptop := t.TempDir()
 	code := regexp.MustCompile(`\w{4}-\w{4}-\w{4}`).FindString(screen)
 	if out, status := pxInHome(laptop, "people", "--router", router, "claim", "--code", code, "otto"); status != 0 {
 		t.Fatalf("with the code %q: %s", code, out)
 	}
 	desk.line("/device list")
-	list := words(desk.seeText("takes one off"))
-	names := regexp.MustCompile(`You log in as otto on (\S+) \(this one\), (\S+)\.`).FindStringSubmatch(list)
+	list := words(desk.seeText("revokes access"))
+	names := regexp.MustCompile(`Devices of otto: (\S+) \(this device\), (\S+)\.`).FindStringSubmatch(list)
 	if names == nil {
 		t.Fatalf("the list is in %q", list)
 	}
 	desk.line("/device remove phone")
-	desk.seeText("otto has no device phone")
+	desk.seeText("otto has no device named phone")
 	desk.keys("C-c") // The next key dismisses the notice.
 	desk.line("/device remove " + names[2])
-	desk.seeText("cannot log in or speak as otto any more")
+	desk.seeText("is revoked")
 	await(t, "the laptop is put out", func() bool {
 		_, status := pxInHome(laptop, "send", "--router", router, "--user", "otto", "--room", "otto", "hi")
 		return status == exitFailed
@@ -177,19 +177,19 @@ func TestClientManagesDevices(t *testing.T) {
 
 	desk.keys("C-c")
 	desk.line("/hook")
-	address := regexp.MustCompile(`http://\S+`).FindString(desk.seeText("as said by you"))
+	address := regexp.MustCompile(`http://\S+`).FindString(desk.seeText("under your name"))
 	if status, answer := request(t, "POST", address, "", "the kettle boils"); status != 200 {
 		t.Errorf("a post to %s: got %d, %s", address, status, answer)
 	}
 	desk.seeText("the kettle boils")
 	desk.line("/device list")
-	desk.seeText("hook-otto (speaks in #otto)")
+	desk.seeText("hook-otto (posts to #otto)")
 	desk.line("/device remove hook-otto")
-	desk.seeText("hook-otto cannot log in or speak as otto any more")
+	desk.seeText("hook-otto is revoked")
 
 	desk.keys("C-c")
 	desk.line("/forget-me")
-	desk.seeText("The operators see that you ask to be deleted")
+	desk.seeText("Deletion requested")
 	desk.line("/forget-me no")
-	desk.seeText("You stay.")
+	desk.seeText("Deletion request withdrawn.")
 }

@@ -23,7 +23,7 @@ func TestDirectMessagesAndPrivateRoomInTerminals(t *testing.T) {
 			return code == 0
 		})
 		panes[user] = term.client(user, 80, 24, "--router", router, "--user", user, "--room", "together")
-		panes[user].seeText("nobody has said anything yet")
+		panes[user].seeText("no messages yet")
 	}
 	ann, ben, cat := panes["ann"], panes["ben"], panes["cat"]
 	listed := func(w *pane, room string) {
@@ -63,7 +63,7 @@ func TestDirectMessagesAndPrivateRoomInTerminals(t *testing.T) {
 	cat.typeText("of yours") // the rest of the draft
 	cat.keys("Enter")
 	// Text that is typed before the client has read Enter counts as one paste with it, and is dropped.
-	cat.see("keys that count again", func(screen string) bool { return !strings.Contains(screen, "press Enter to go on") })
+	cat.see("keys that count again", func(screen string) bool { return !strings.Contains(screen, "press Enter to continue") })
 	cat.line("a new sentence")
 	if screen := cat.seeText("a new sentence"); strings.Contains(screen, "of yours") {
 		t.Errorf("the next room gets\n%s", screen)

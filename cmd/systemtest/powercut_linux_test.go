@@ -324,7 +324,7 @@ func TestPowerCutSeenInATerminal(t *testing.T) {
 		return term.client("px", 80, 30, "--router", c.router, "--user", "bob", "--room", "general")
 	}
 	stays, goes := open(newTerminal(t)), newTerminal(t)
-	stays.seeText("nobody has said anything yet") // before eve's arrival is announced
+	stays.seeText("no messages yet") // before eve's arrival is announced
 	away := goes.client("px", 80, 30, "--router", c.router, "--user", "eve", "--room", "general")
 	for _, w := range []*pane{stays, away} {
 		w.seeText("2 here")
@@ -355,7 +355,7 @@ func TestPowerCutSeenInATerminal(t *testing.T) {
 	away = goes.client("px", 80, 30, "--router", c.router, "--user", "eve", "--room", "general")
 	for _, w := range []*pane{stays, away} {
 		screen := w.see("break", func(screen string) bool {
-			return strings.Contains(screen, "lost by the store") && strings.Contains(screen, "later as well")
+			return strings.Contains(screen, "lost in storage") && strings.Contains(screen, "later as well")
 		})
 		if strings.Contains(screen, "lost too") || !strings.Contains(screen, "kept") {
 			t.Errorf("the screen shows what the store has not, or not what it has:\n%s", screen)

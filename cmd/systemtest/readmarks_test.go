@@ -110,7 +110,7 @@ func TestReadMarksSyncAcrossDevices(t *testing.T) {
 		t.Helper()
 		for i, term := range []*terminal{desk, laptop} {
 			w := term.client([]string{"desk", "laptop"}[i], 80, 24, "--router", router, "--user", "mona", "--room", "here")
-			w.seeText("nobody has said anything yet")
+			w.seeText("no messages yet")
 			screens = append(screens, w)
 		}
 		return screens
@@ -131,7 +131,7 @@ func TestReadMarksSyncAcrossDevices(t *testing.T) {
 	for _, w := range screens {
 		w.line("/join there")
 		w.see("#there, joined", func(screen string) bool { // Earlier messages would count as read.
-			return strings.Contains(screen, "#there") && strings.Contains(screen, "nobody has said anything yet")
+			return strings.Contains(screen, "#there") && strings.Contains(screen, "no messages yet")
 		})
 		w.line("/join here")
 		w.seeText("#here")

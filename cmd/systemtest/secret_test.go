@@ -47,7 +47,7 @@ func TestSecretRotationWithConnectedUsers(t *testing.T) {
 		t.Fatal(err)
 	}
 	eva := newTerminal(t).client("eva", 80, 24, "--router", addr, "--user", "eva", "--room", "general")
-	eva.seeText("Type here, and press Enter")
+	eva.seeText("Type here and press Enter")
 	eva.typeText("a draft")
 	eva.seeText("a draft")
 	intruder := dialAsOperator(t, shard.addr("client"), former)

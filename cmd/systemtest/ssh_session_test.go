@@ -318,7 +318,7 @@ func TestPrintedSSHCommandsWork(t *testing.T) {
 	ada := newTerminal(t).open("ada", 500, 30, "exec env HOME="+t.TempDir()+" "+pxBinary()+" up --shards 1 --user ada --listen 127.0.0.1:0 --gossip 127.0.0.1:0 --http '' --data "+dir+" --ssh "+addr)
 	ada.seeText("ssh -p " + port + " NAME@127.0.0.1")
 	ada.line("/newcomer 50")
-	text := words(ada.seeText("good for a week"))
+	text := words(ada.seeText("expires in a week"))
 	code := regexp.MustCompile(`code there: ([-\w]+)`).FindStringSubmatch(text)
 	router := regexp.MustCompile(`--router (\S+)`).FindStringSubmatch(text)
 	if code == nil || router == nil {

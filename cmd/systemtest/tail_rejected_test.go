@@ -32,7 +32,7 @@ func TestTailExitsWhenRoomIsGone(t *testing.T) {
 		t.Fatal(err)
 	}
 	<-p.exited
-	if got, code := p.logWithoutNotices(), p.cmd.ProcessState.ExitCode(); code != exitFailed || got != "px: #go is followed no more: there is no room #go\n" {
+	if got, code := p.logWithoutNotices(), p.cmd.ProcessState.ExitCode(); code != exitFailed || got != "px: stopped following #go: there is no room #go\n" {
 		t.Errorf("exited with %d, %s", code, got)
 	}
 }

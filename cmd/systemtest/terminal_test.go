@@ -111,7 +111,7 @@ func (term *terminal) openInOwnRoom(user string) (router string, w *pane) {
 	term.t.Helper()
 	router = useSharedCluster(term.t, user).router
 	w = term.client(user, 80, 24, "--router", router, "--user", user, "--room", user)
-	w.seeText("nobody has said anything yet")
+	w.seeText("no messages yet")
 	return router, w
 }
 
@@ -180,12 +180,12 @@ func words(screen string) string {
 // machine, it retries with /claim.
 func (w *pane) seeRegistered(user string) {
 	w.t.Helper()
-	own, asked := user+" is your name from now on", time.Time{}
+	own, asked := user+" is now registered to you", time.Time{}
 	w.see(own, func(screen string) bool {
-		if strings.Contains(screen, own) || strings.Contains(screen, user+" is your own name already") {
+		if strings.Contains(screen, own) || strings.Contains(screen, user+" is already registered to you") {
 			return true
 		}
-		guest := strings.Contains(screen, "Shall "+user+" be your name alone?") || strings.Contains(screen, user+" is not your own name:")
+		guest := strings.Contains(screen, "To make "+user+" your account") || strings.Contains(screen, user+" is not registered to you:")
 		if guest && time.Since(asked) > 10*time.Second {
 			w.line("/claim")
 			asked = time.Now()

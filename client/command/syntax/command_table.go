@@ -5,7 +5,7 @@ import "slices"
 // Command is a slash command. CommandGroups defines them all.
 type Command struct {
 	Name  string   // command name without the slash
-	Also  []string // aliases
+	Also  []string // aliases, including every name that an earlier release used
 	Args  string   // argument synopsis for the help
 	Does  string   // description for the help
 	Needs Need     // precondition for running the command
@@ -31,12 +31,12 @@ const ReactsTo = "react to a message"
 
 // Purposes are the headings under which the help groups keys and commands, in this order.
 const (
-	ForTalk    = "Say something"
-	ForPeople  = "Talk to some alone"
-	ForRooms   = "Go to a room"
-	ForOwners  = "Look after a room"
-	ForReading = "Read and find"
-	ForYou     = "You and this program"
+	ForTalk    = "Messages"
+	ForPeople  = "Direct messages and privacy"
+	ForRooms   = "Rooms"
+	ForOwners  = "Moderation"
+	ForReading = "History and search"
+	ForYou     = "Account and settings"
 )
 
 // CommandGroup holds the commands for one purpose.
@@ -50,69 +50,69 @@ type CommandGroup struct {
 func CommandGroups() []CommandGroup {
 	return []CommandGroup{
 		{ForTalk, []Command{
-			{Name: "me", Args: "TEXT", Does: "say what you are doing"}, // Sent as a message, which clients format specially.
-			{Name: "answer", Also: []string{"reply", "r"}, Args: "[#NUMBER] TEXT", Does: "answer who wrote to you"},
-			{Name: "edit", Args: "[#NUMBER] TEXT", Does: "change your last message", Needs: NeedsRoom},
+			{Name: "me", Args: "TEXT", Does: "send an action message"}, // Sent as a message, which clients format specially.
+			{Name: "reply", Also: []string{"answer", "r"}, Args: "[#NUMBER] TEXT", Does: "reply to a message"},
+			{Name: "edit", Args: "[#NUMBER] TEXT", Does: "edit your last message", Needs: NeedsRoom},
 			{Name: "delete", Args: "[#NUMBER]", Does: "delete your last message", Needs: NeedsRoom},
 			{Name: "react", Also: []string{"+"}, Args: "[#NUMBER] :EMOJI", Does: ReactsTo, Needs: NeedsRoom},
 			{Name: "copy", Args: "[COUNT]", Does: "copy the last messages", Needs: NeedsScreen},
-			{Name: "retry", Does: "send failed messages again", Needs: NeedsScreen},
-			{Name: "discard", Does: "forget failed messages", Needs: NeedsScreen},
+			{Name: "retry", Does: "resend failed messages", Needs: NeedsScreen},
+			{Name: "discard", Does: "discard failed messages", Needs: NeedsScreen},
 		}},
 		{ForPeople, []Command{
-			{Name: "msg", Also: []string{"query"}, Args: "NAME or #ROOM TEXT", Does: "write to one person alone", split: hashRoomAndText},
-			{Name: "private", Args: "ROOM [DESCRIPTION]", Does: "make a private room", Needs: NeedsRouter, split: roomAndText},
-			{Name: "invite", Args: "NAME ...", Does: "let people in", Needs: NeedsRoom},
-			{Name: "newcomer", Args: "[COUNT, list, revoke ID]", Does: "invite somebody new", Needs: NeedsScreen},
-			{Name: "report", Args: "[#NUMBER] [WHY]", Does: "tell owners of a message", Needs: NeedsRoom},
-			{Name: "ignore", Args: "[NAME]", Does: "hear nothing of somebody", Needs: NeedsRouter},
-			{Name: "unignore", Args: "NAME", Does: "hear somebody again", Needs: NeedsRouter},
+			{Name: "dm", Also: []string{"msg", "query", "pm"}, Args: "NAME or #ROOM TEXT", Does: "send a direct message", split: hashRoomAndText},
+			{Name: "private", Args: "ROOM [TOPIC]", Does: "create a private room", Needs: NeedsRouter, split: roomAndText},
+			{Name: "invite", Args: "NAME ...", Does: "add private room members", Needs: NeedsRoom},
+			{Name: "invite-code", Also: []string{"newcomer"}, Args: "[COUNT, list, revoke ID]", Does: "invite a new user", Needs: NeedsScreen},
+			{Name: "report", Args: "[#NUMBER] [REASON]", Does: "report a message to owners", Needs: NeedsRoom},
+			{Name: "ignore", Also: []string{"block"}, Args: "[NAME]", Does: "hide a user's messages", Needs: NeedsRouter},
+			{Name: "unignore", Also: []string{"unblock"}, Args: "NAME", Does: "stop ignoring a user", Needs: NeedsRouter},
 		}},
 		{ForRooms, []Command{
-			{Name: "join", Also: []string{"j", "go", "buffer"}, Args: "ROOM", Does: "open a room", split: roomOnly},
-			{Name: "part", Also: []string{"leave", "close"}, Args: "[ROOM]", Does: "leave a room", Needs: NeedsSession, split: roomOnly},
-			{Name: "create", Args: "ROOM [DESCRIPTION]", Does: "make and open a room", Needs: NeedsRouter, split: roomAndText},
-			{Name: "list", Args: "[PREFIX]", Does: "find rooms", split: roomOnly},
-			{Name: "topic", Also: []string{"t"}, Args: "[TEXT]", Does: "show or set the description"},
-			{Name: "names", Also: []string{"n", "who"}, Args: "[ROOM]", Does: "who is in a room", split: roomOnly},
-			{Name: "notify", Args: "all, mentions or none", Does: "what notifies you here", Needs: NeedsScreen},
-			{Name: "move", Args: "PLACE", Does: "move the room in the list", Needs: NeedsScreen},
+			{Name: "join", Also: []string{"j", "go", "buffer"}, Args: "ROOM", Does: "join or open a room", split: roomOnly},
+			{Name: "leave", Also: []string{"part", "close"}, Args: "[ROOM]", Does: "leave a room", Needs: NeedsSession, split: roomOnly},
+			{Name: "create", Args: "ROOM [TOPIC]", Does: "create a public room", Needs: NeedsRouter, split: roomAndText},
+			{Name: "rooms", Also: []string{"list", "channels"}, Args: "[PREFIX]", Does: "list public rooms", split: roomOnly},
+			{Name: "topic", Also: []string{"t"}, Args: "[TEXT]", Does: "show or set the topic"},
+			{Name: "users", Also: []string{"names", "n", "who"}, Args: "[ROOM]", Does: "list the users in a room", split: roomOnly},
+			{Name: "notify", Args: "all, mentions or none", Does: "set room notifications", Needs: NeedsScreen},
+			{Name: "move", Args: "POSITION", Does: "move the room in the list", Needs: NeedsScreen},
 		}},
 		{ForOwners, []Command{
-			{Name: "ban", Args: "NAME [TIME]", Does: "keep somebody out", Needs: NeedsRoom},
+			{Name: "ban", Args: "NAME [TIME]", Does: "ban a user", Needs: NeedsRoom},
 			{Name: "unban", Args: "NAME", Does: "lift a ban", Needs: NeedsRoom},
-			{Name: "clean", Args: "NAME [TIME]", Does: "delete what somebody said", Needs: NeedsRoom},
-			{Name: "mute", Args: "NAME [TIME]", Does: "let somebody only read", Needs: NeedsRoom},
-			{Name: "unmute", Args: "NAME", Does: "let somebody speak again", Needs: NeedsRoom},
-			{Name: "member", Args: "NAME", Does: "always let somebody speak", Needs: NeedsRoom},
-			{Name: "owner", Also: []string{"op"}, Args: "NAME", Does: "make somebody an owner", Needs: NeedsRoom},
-			{Name: "speak", Also: []string{"guests"}, Args: "WHO", Does: "who may speak here", Needs: NeedsRoom},
-			{Name: "slow", Args: "TIME or no", Does: "a pause between messages", Needs: NeedsRoom},
-			{Name: "history", Args: "TIME or off", Does: "remove old messages", Needs: NeedsRoom},
-			{Name: "describe", Args: "owners or everybody", Does: "who may change the topic", Needs: NeedsRoom},
-			{Name: "publish", Args: "[search or no]", Does: "let all read it on the web", Needs: NeedsRoom},
+			{Name: "purge", Also: []string{"clean"}, Args: "NAME [TIME]", Does: "delete a user's messages", Needs: NeedsRoom},
+			{Name: "mute", Args: "NAME [TIME]", Does: "make a user read-only", Needs: NeedsRoom},
+			{Name: "unmute", Args: "NAME", Does: "lift a mute", Needs: NeedsRoom},
+			{Name: "member", Args: "NAME", Does: "always let a user post", Needs: NeedsRoom},
+			{Name: "owner", Also: []string{"op"}, Args: "NAME", Does: "add a room owner", Needs: NeedsRoom},
+			{Name: "speak", Also: []string{"guests"}, Args: "everyone, accounts, known or members", Does: "set who can post", Needs: NeedsRoom},
+			{Name: "slow", Also: []string{"slowmode"}, Args: "TIME or off", Does: "set slow mode", Needs: NeedsRoom},
+			{Name: "retention", Also: []string{"history"}, Args: "TIME or off", Does: "set message retention", Needs: NeedsRoom},
+			{Name: "describe", Args: "owners or everyone", Does: "set who can edit the topic", Needs: NeedsRoom},
+			{Name: "publish", Args: "[search or off]", Does: "publish the room on the web", Needs: NeedsRoom},
 		}},
 		{ForReading, []Command{
-			{Name: "search", Args: "[TEXT]", Does: "find a text in the room"},
-			{Name: "find", Args: "[TEXT]", Does: "find a text in all rooms"},
-			{Name: "unread", Args: "[#NUMBER]", Does: "leave it for later", Needs: NeedsScreen},
-			{Name: "mentions", Does: "who has mentioned you"},
-			{Name: "goto", Args: "NUMBER or YYYY-MM-DD", Does: "go to a message or a day"},
-			{Name: "bare", Does: "messages alone, to select", Needs: NeedsScreen},
+			{Name: "search", Args: "[TEXT]", Does: "search this room"},
+			{Name: "find", Args: "[TEXT]", Does: "search all rooms"},
+			{Name: "unread", Args: "[#NUMBER]", Does: "mark as unread", Needs: NeedsScreen},
+			{Name: "mentions", Does: "list your mentions"},
+			{Name: "goto", Args: "NUMBER or YYYY-MM-DD", Does: "go to a message or date"},
+			{Name: "bare", Does: "plain view for copying", Needs: NeedsScreen},
 		}},
 		{ForYou, []Command{
-			{Name: "connect", Also: []string{"server", "login"}, Args: "[SERVER]", Does: "another name or server", Needs: NeedsScreen},
-			{Name: "claim", Does: "make your name yours alone", Needs: NeedsScreen},
-			{Name: "unclaim", Does: "give a mistyped name back", Needs: NeedsScreen},
-			{Name: "forget-me", Args: "[no]", Does: "ask to be deleted", Needs: NeedsScreen},
-			{Name: "device", Args: "[list, remove NAME]", Does: "add another computer", Needs: NeedsScreen},
-			{Name: "hook", Args: "[ROOM]", Does: "let a tool speak as you", Needs: NeedsScreen, split: roomOnly},
-			{Name: "phone", Args: "[ADDRESS [text], off]", Does: "mentions on your phone", Needs: NeedsScreen},
-			{Name: "set", Args: "[SETTING VALUE]", Does: "have it as you like it"},
-			{Name: "where", Args: "[ROOM]", Does: "which shard serves a room", Needs: NeedsRoom, split: roomOnly},
-			{Name: "whoami", Does: "your name, rooms and router"},
+			{Name: "connect", Also: []string{"server", "login"}, Args: "[SERVER]", Does: "switch username or server", Needs: NeedsScreen},
+			{Name: "register", Also: []string{"claim"}, Does: "register your username", Needs: NeedsScreen},
+			{Name: "unregister", Also: []string{"unclaim"}, Does: "release your username", Needs: NeedsScreen},
+			{Name: "delete-account", Also: []string{"forget-me"}, Args: "[cancel]", Does: "request deletion", Needs: NeedsScreen},
+			{Name: "device", Also: []string{"devices"}, Args: "[list, remove NAME]", Does: "add or remove a device", Needs: NeedsScreen},
+			{Name: "webhook", Also: []string{"hook"}, Args: "[ROOM]", Does: "create a webhook", Needs: NeedsScreen, split: roomOnly},
+			{Name: "push", Also: []string{"phone"}, Args: "[URL [text], off]", Does: "set up push notifications", Needs: NeedsScreen},
+			{Name: "set", Also: []string{"settings"}, Args: "[SETTING VALUE]", Does: "show or change settings"},
+			{Name: "where", Args: "[ROOM]", Does: "show a room's shard", Needs: NeedsRoom, split: roomOnly},
+			{Name: "whoami", Does: "show your name and router"},
 			{Name: "help", Args: "[COMMAND or WORD]", Does: "keys and commands"},
-			{Name: "quit", Also: []string{"q", "exit"}, Does: "quit; drafts are kept"},
+			{Name: "quit", Also: []string{"q", "exit"}, Does: "quit; drafts are saved"},
 		}},
 	}
 }

@@ -20,7 +20,7 @@ type Parsed struct {
 }
 
 // Parse reads a line of input. "//x" sends "/x", and a line that starts with a path such as /usr/bin is text. Any other
-// unknown command is an error, so that a mistyped /msg is never posted to the room.
+// unknown command is an error, so that a mistyped /dm is never posted to the room.
 func Parse(line string) (Parsed, error) {
 	if rest, ok := strings.CutPrefix(line, "//"); ok {
 		return Parsed{Text: "/" + rest}, nil
@@ -36,9 +36,9 @@ func Parse(line string) (Parsed, error) {
 	case isPath(word):
 		return Parsed{Text: line}, nil
 	case !ok:
-		return Parsed{}, fmt.Errorf("there is no command /%s; %s", word, cmp.Or(ircHint(word), "/help lists them, // sends a slash"))
+		return Parsed{}, fmt.Errorf("unknown command /%s; %s", word, unknownCommandHint(word))
 	case command.Name == "me" && args == "":
-		return Parsed{}, fmt.Errorf("/%s takes a text, as in /me waves", command.Name)
+		return Parsed{}, fmt.Errorf("/%s requires text, as in /me waves", command.Name)
 	case command.Name == "me":
 		return Parsed{Text: "/" + command.Name + " " + args}, nil
 	}
@@ -76,25 +76,25 @@ func EscapePaste(text string) string {
 func ircHint(word string) string {
 	switch word {
 	case "nick":
-		return "/connect asks for another name"
+		return "use /connect to change your username"
 	case "kick", "kickban", "remove":
-		return "/ban NAME puts somebody out of this room, /unban NAME lets them in again"
+		return "/ban NAME removes a user from this room, and /unban NAME lifts the ban"
 	case "whois", "wii":
-		return "/names lists who is here, /msg NAME TEXT writes to somebody"
+		return "/users lists the users in this room, and /dm NAME TEXT sends a direct message"
 	case "away", "back":
-		return "nobody sees here whether you are away"
+		return "px has no away status to set"
 	case "voice":
-		return "/member NAME lets somebody speak where others may only read"
+		return "/member NAME lets a user post in a restricted room"
 	case "mode", "deop", "devoice":
-		return "/owner NAME makes somebody an owner of this room, /guests no lets guests only read"
+		return "/owner NAME adds a room owner, and /speak sets who can post"
 	case "notice":
-		return "/msg NAME TEXT writes to somebody"
+		return "/dm NAME TEXT sends a direct message"
 	case "disconnect", "reconnect":
-		return "a lost connection comes back by itself; /connect asks for another name or server"
+		return "px reconnects automatically; /connect changes the username or server"
 	case "timezone", "tz":
 		return "/set timezone Europe/Berlin sets your time zone"
 	case "clear":
-		return "a room keeps what was said; /part closes it"
+		return "history cannot be cleared from the screen; /leave closes the room"
 	}
 	return ""
 }
@@ -147,7 +147,7 @@ func TypedText(typed string) string {
 		return ""
 	}
 	_, text := CutNumber(line.Args)
-	if line.Command == "msg" && line.Room == "" { // A direct message: skip the recipient.
+	if line.Command == "dm" && line.Room == "" { // A direct message: skip the recipient.
 		_, text, _ = strings.Cut(line.Args, " ")
 	}
 	return Content(cmp.Or(line.Text, text))

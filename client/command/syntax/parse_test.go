@@ -24,9 +24,9 @@ func TestCommandsAreUniqueAndDocumented(t *testing.T) {
 
 // Every command that a suggestion names must exist.
 func TestIRCCommandsSuggestAlternatives(t *testing.T) {
-	for word, want := range map[string]string{"nick": "/connect", "kick": "/ban", "whois": "/names", "mode": "/owner", "voice": "/member", "notice": "/msg", "away": "away", "fly": "/help"} {
+	for word, want := range map[string]string{"nick": "/connect", "kick": "/ban", "whois": "/users", "mode": "/owner", "voice": "/member", "notice": "/dm", "away": "away", "fly": "/help"} {
 		_, err := Parse("/" + word + " bob")
-		if err == nil || !strings.Contains(err.Error(), "there is no command /"+word) || !strings.Contains(err.Error(), want) {
+		if err == nil || !strings.Contains(err.Error(), "unknown command /"+word) || !strings.Contains(err.Error(), want) {
 			t.Errorf("/%s: %v, want %s", word, err, want)
 			continue
 		}
@@ -48,11 +48,11 @@ func TestParseInputLine(t *testing.T) {
 		"/quit":                        {Command: "quit"},
 		"/q":                           {Command: "quit"},
 		"/join  #tea ":                 {Command: "join", Args: "#tea", Room: "tea"},
-		"/n tea":                       {Command: "names", Args: "tea", Room: "tea"},
-		"/part":                        {Command: "part"},
+		"/n tea":                       {Command: "users", Args: "tea", Room: "tea"},
+		"/part":                        {Command: "leave"},
 		"/create #tea  of all leaves ": {Command: "create", Args: "#tea  of all leaves", Room: "tea", Text: "of all leaves"},
-		"/msg #tea  of all leaves ":    {Command: "msg", Args: "#tea  of all leaves", Room: "tea", Text: " of all leaves"},
-		"/msg bob a secret":            {Command: "msg", Args: "bob a secret"},
+		"/msg #tea  of all leaves ":    {Command: "dm", Args: "#tea  of all leaves", Room: "tea", Text: " of all leaves"},
+		"/msg bob a secret":            {Command: "dm", Args: "bob a secret"},
 		"/me waves":                    {Text: "/me waves"},
 		"/topic a b  c":                {Command: "topic", Args: "a b  c"},
 	} {

@@ -64,7 +64,7 @@ const fallbackTerm = "xterm-256color"
 func (ts *Terminals) Open(conn io.ReadWriter, vars map[string]string) (*Terminal, error) {
 	name := vars["TERM"]
 	if IsLineTerminal(name) {
-		return nil, fmt.Errorf("the terminal cannot be drawn on (TERM=%q)", name)
+		return nil, fmt.Errorf("unsupported terminal (TERM=%q)", name)
 	}
 	info, ok := ts.known[name]
 	if !ok {

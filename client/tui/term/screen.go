@@ -51,7 +51,7 @@ func Locale() string { return cmp.Or(os.Getenv("LC_ALL"), os.Getenv("LC_CTYPE"),
 func InitScreen(s tcell.Screen) error {
 	err := s.Init()
 	if errors.Is(err, tcell.ErrNoCharset) {
-		err = fmt.Errorf("%w: set a locale of UTF-8, for example LC_ALL=C.UTF-8", err)
+		err = fmt.Errorf("%w: set a UTF-8 locale, for example LC_ALL=C.UTF-8", err)
 	}
 	return err
 }

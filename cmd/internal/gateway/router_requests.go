@@ -35,9 +35,9 @@ func (c Cluster) Ask(ctx context.Context, command comms.Command) (answer comms.E
 		var refused *comms.Error
 		switch errors.As(err, &refused); {
 		case refused != nil && refused.Code == comms.CodeUnknownType:
-			return nil, &comms.Error{Code: refused.Code, Message: "the router at " + router + " is of an earlier version, and knows nobody who comes over " + c.Protocol + ": update it first"}
+			return nil, &comms.Error{Code: refused.Code, Message: "the router at " + router + " runs an older version that does not support logins over " + c.Protocol + ": upgrade it first"}
 		case refused != nil && refused.Code == comms.CodeBadTicket:
-			return nil, &comms.Error{Code: refused.Code, Message: "the cluster has another secret than px " + c.Protocol + ": copy its file from a machine where px runs"}
+			return nil, &comms.Error{Code: refused.Code, Message: "the cluster secret differs from that of px " + c.Protocol + ": copy the secret file from a cluster node"}
 		case err == nil || refused != nil:
 			return answer, err
 		}
@@ -50,7 +50,7 @@ func ListKeys(ctx context.Context, ask AskFunc, name string) (comms.KeyList, err
 	answer, err := ask(ctx, comms.ListKeys{User: name})
 	list, ok := answer.(comms.KeyList)
 	if err == nil && !ok {
-		err = fmt.Errorf("a router has answered with %T", answer)
+		err = fmt.Errorf("unexpected response from the router: %T", answer)
 	}
 	return list, err
 }

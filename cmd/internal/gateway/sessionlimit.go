@@ -27,9 +27,9 @@ func (l *SessionLimiter) Acquire(from netip.Addr) error {
 	defer l.mu.Unlock()
 	switch {
 	case l.total >= l.limit:
-		return fmt.Errorf("there is no place left for more than %d people; try again later", l.total)
+		return fmt.Errorf("the server is full (limit: %d sessions); try again later", l.total)
 	case from.IsValid() && l.byAddr[from] >= max(l.limit/2, 1):
-		return fmt.Errorf("there is no place left for more than %d people from your address", l.byAddr[from])
+		return fmt.Errorf("too many sessions from your address (limit: %d); close one and try again", l.byAddr[from])
 	}
 	l.total++
 	l.byAddr[from]++

@@ -69,7 +69,7 @@ func Send(parent context.Context, connect func(context.Context) (*client.Session
 		case errors.Is(context.Cause(ctx), client.ErrAnotherCluster):
 			return fmt.Errorf("%w: nothing was sent", context.Cause(ctx))
 		case ctx.Err() != nil:
-			nothing := fmt.Errorf("#%s could not be joined within %s: nothing was sent", opts.Room, opts.Timeout)
+			nothing := fmt.Errorf("cannot join #%s within %s: nothing was sent", opts.Room, opts.Timeout)
 			if refused, ok := errors.AsType[*client.RefusedError](err); ok {
 				return fmt.Errorf("%w: %w", nothing, refused)
 			}
@@ -90,7 +90,7 @@ func replyTarget(ctx context.Context, s *client.Session, room string, seq uint64
 		return to, err
 	}
 	if len(page.Records) == 0 || page.Records[0].Seq != seq {
-		return to, fmt.Errorf("#%s has no message %d to be answered", room, seq)
+		return to, fmt.Errorf("#%s has no message %d to reply to", room, seq)
 	}
 	return comms.Answer{User: page.Records[0].User, Seq: seq}, nil
 }

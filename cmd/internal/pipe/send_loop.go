@@ -129,7 +129,7 @@ func (s *sender) printBacklogNotice(done <-chan struct{}) {
 	}
 	select {
 	case <-time.After(backlogNoticeDelay):
-		fmt.Fprintf(s.opts.Notices, "px: the input has ended, and #%s does not take it so fast: px send ends once all is stored\n", s.opts.Room)
+		fmt.Fprintf(s.opts.Notices, "px: end of input; #%s is throttled, so px send exits once all messages are stored\n", s.opts.Room)
 	case <-done:
 	}
 }
@@ -174,7 +174,7 @@ func (s *sender) currentID() string {
 // recordUnsent records that a line was not sent. For lines of standard input, it also prints the reason.
 func (s *sender) recordUnsent(line int, err error) {
 	if refused, ok := errors.AsType[*client.RefusedError](err); ok && refused.Code == comms.CodeConflict && s.opts.ID != "" {
-		err = errors.New("another text was sent with this --id, and stays; a new text takes a new id")
+		err = errors.New("a different message was already sent with this --id; use a new ID for a new message")
 	}
 	if s.text != "" {
 		s.err = err
@@ -182,7 +182,7 @@ func (s *sender) recordUnsent(line int, err error) {
 	}
 	also := ""
 	if errors.Is(err, client.ErrNotJoined) {
-		s.left, also = true, ", nor is what follows"
+		s.left, also = true, ", nor is the rest"
 	}
 	fmt.Fprintf(s.opts.Notices, "px: line %d of the input is not sent%s: %s\n", line, also, markup.Clean(err.Error()))
 	if line != s.lastUnsentLine {
@@ -214,7 +214,7 @@ func (s *sender) abortError() error {
 	}
 	err := fmt.Errorf("%s: %s", over, s.describeStored())
 	if s.err != nil && !errors.Is(s.err, stopped) {
-		err = fmt.Errorf("%w; what stands before it: %w", s.err, err)
+		err = fmt.Errorf("%w; earlier input: %w", s.err, err)
 	}
 	if s.parent.Err() != nil {
 		fmt.Fprintln(s.opts.Notices, "px:", markup.Clean(err.Error()))
@@ -235,7 +235,7 @@ func (s *sender) describeStored() string {
 	if upTo > 0 && s.text == "" {
 		all := fmt.Sprintf("everything up to line %d of the input is stored", upTo)
 		if s.unsent > 0 {
-			all += ", but for what was named"
+			all += ", except for the lines reported above"
 		}
 		parts = append(parts, all)
 	}

@@ -127,9 +127,9 @@ func (t *tailer) explainSinceError(ctx context.Context, err error) error {
 	case pageErr != nil:
 		return err
 	case len(page.Records) == 0:
-		return fmt.Errorf("--since %s: nothing has been said in #%s yet", t.opts.Since, t.opts.Room)
+		return fmt.Errorf("--since %s: #%s has no messages yet", t.opts.Since, t.opts.Room)
 	}
-	return fmt.Errorf("--since %s: the newest in #%s is %d", t.opts.Since, t.opts.Room, page.Records[0].Seq)
+	return fmt.Errorf("--since %s: the newest message in #%s is %d", t.opts.Since, t.opts.Room, page.Records[0].Seq)
 }
 
 // printMessages prints a room's messages until --count of them have arrived or, with --no-follow, until the existing ones
@@ -165,7 +165,7 @@ func (t *tailer) printMessages(ctx context.Context) error {
 			}
 			switch e := e.(type) {
 			case client.Left: // px tail never asks to leave, so the server has removed it from the room.
-				return fmt.Errorf("#%s is followed no more: %w", e.Room, e.Err)
+				return fmt.Errorf("stopped following #%s: %w", e.Room, e.Err)
 			case client.Cut:
 				t.printCut(e)
 			}
@@ -201,11 +201,11 @@ func (t *tailer) printMessages(ctx context.Context) error {
 // them. The sequence numbers of lost messages are reused.
 func (t *tailer) printCut(e client.Cut) {
 	if e.Removed {
-		fmt.Fprintf(t.opts.Notices, "px: the messages up to #%d are removed\n", e.At)
+		fmt.Fprintf(t.opts.Notices, "px: the messages up to #%d have expired\n", e.At)
 		t.last, t.cut = e.At, true
 		return
 	}
-	lost := fmt.Sprintf("the store has lost the messages after #%d", e.At)
+	lost := fmt.Sprintf("storage has lost the messages after #%d", e.At)
 	if t.last > e.At {
 		lost += fmt.Sprintf(", up to #%d", t.last)
 	}

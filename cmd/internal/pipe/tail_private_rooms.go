@@ -141,7 +141,7 @@ func (d *privateRoomsTail) printMessages(ctx context.Context) error {
 			switch e := e.(type) {
 			case client.Left:
 				if comms.IsPersonal(e.Room) {
-					return fmt.Errorf("what is written to %s is followed no more: %w", d.opts.User, e.Err)
+					return fmt.Errorf("stopped following the direct messages of %s: %w", d.opts.User, e.Err)
 				}
 				if delete(d.joined, e.Room); errors.Is(e.Err, client.ErrNoRoom) {
 					d.forgetRoom(ctx, e.Room)

@@ -42,11 +42,11 @@ type Row struct {
 // LineRows lays out the i-th line, preceded by a rule for any gap above it. A hidden line yields only that rule.
 func (f *Frame) LineRows(r *state.Room, i int, c Columns) (rows []Row) {
 	if from, to, gap := r.Gap(i); gap {
-		what := "missing, asking for them"
+		what := "missing, loading"
 		if !f.State.CanFetch(r) {
 			what = "not loaded"
 		} else if to-from+1 >= state.LargeHole {
-			what = "more between, loading as you scroll"
+			what = "more in between, loading as you scroll"
 		}
 		rows = append(rows, Row{rule: fmt.Sprintf("%d %s", to-from+1, what), style: f.Theme.Warn})
 	}
@@ -172,7 +172,7 @@ func (f *Frame) LineText(l state.Line) (name, text string, style tcell.Style) {
 	}
 	if l.Reason != "" {
 		again := cmp.Or(f.KeyOf("retry"), "/retry")
-		text += "\n(" + textio.OneLine(l.Reason) + "; " + again + " sends it again, /discard forgets it)"
+		text += "\n(" + textio.OneLine(l.Reason) + "; " + again + " resends, /discard removes it)"
 	}
 	return name, text, style
 }

@@ -35,7 +35,7 @@ func (f *Frame) DrawMessages(r *state.Room, c Columns, height int) Visible {
 	}
 	shown := f.nameStylesOf(r.Name).shortenNames(names, c.Names)
 	if above := height - len(rows); above > 0 && r.Joined && r.Last == 0 && len(r.Waiting) == 0 {
-		f.Canvas.Put(c.textBegin(), above, c.Text, f.Theme.Dim, "nobody has said anything yet")
+		f.Canvas.Put(c.textBegin(), above, c.Text, f.Theme.Dim, "no messages yet")
 	}
 	v.ByRow = make([]uint64, 1+height)
 	for i, one := range rows {

@@ -93,7 +93,7 @@ func (f *Frame) layOutText(l state.Line, text string, opts layoutOptions) (rows 
 		rows = append(rows, canvas.PlainCells(hiddenLabel, f.Theme.Dim))
 	}
 	if opts.incomplete {
-		rows = append(rows, canvas.PlainCells("… the rest has not come", f.Theme.Dim))
+		rows = append(rows, canvas.PlainCells("… the rest has not arrived", f.Theme.Dim))
 	}
 	if hiddenLabel != "" && reason != "" {
 		rows = append(rows, canvas.WrapCells(canvas.PlainCells(reason, opts.style), opts.width)...)

@@ -29,7 +29,7 @@ func (f *Frame) DrawHeader(r *state.Room, w int) {
 		counts = fmt.Sprintf("%d here ", r.Count)
 	}
 	if r.Keeps > 0 && w >= Narrow {
-		counts = "keeps " + comms.InWords(r.Keeps) + "  " + counts
+		counts = "retention " + comms.InWords(r.Keeps) + "  " + counts
 	}
 	end := w - 1 - len(counts) // leave one space between the topic and the counts at the right
 	x := f.Canvas.Put(1, 0, end-1, f.Theme.Bold, canvas.Shorten(f.State.DisplayName(r.Name), end-1)) + 2

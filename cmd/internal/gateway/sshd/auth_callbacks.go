@@ -54,7 +54,7 @@ func permissions(p identity) *ssh.Permissions {
 
 // errOtherName rejects a second username on one connection, which would otherwise be a cheap way to enumerate
 // accounts.
-var errOtherName = errors.New("another name takes another connection")
+var errOtherName = errors.New("the username cannot change during authentication; reconnect")
 
 // lookup returns the authentication state for name. It queries a router on the first call.
 func (l *login) lookup(name string) (*authAttempt, error) {
@@ -68,8 +68,8 @@ func (l *login) lookup(name string) (*authAttempt, error) {
 	if comms.CheckUserName(name) == nil {
 		var err error
 		if a.known, err = gateway.ListKeys(l.ctx, l.server.cluster.Ask, name); err != nil {
-			l.server.logger.Warn("nobody can log in", "err", err)
-			return nil, &ssh.BannerError{Err: err, Message: "px: the chat does not answer; try again in a moment\n"}
+			l.server.logger.Warn("cannot authenticate users", "err", err)
+			return nil, &ssh.BannerError{Err: err, Message: "px: the cluster is not responding; try again in a moment\n"}
 		}
 	}
 	l.attempt = a
@@ -116,7 +116,7 @@ func (l *login) keyboardInteractive(conn ssh.ConnMetadata, ask ssh.KeyboardInter
 	guest.keyRejected = l.offered
 	if a.known.Claimed {
 		guest.wanted = a.name
-		guest.name, guest.notice = "", a.name+" belongs to somebody, who has an ssh key for it: you are a guest"
+		guest.name, guest.notice = "", a.name+" is registered with an SSH key, so you are logged in as a guest"
 	}
 	if !a.mayHaveCode() {
 		_, err := ask("", "", nil, nil)
@@ -147,12 +147,12 @@ func (l *login) keyboardInteractive(conn ssh.ConnMetadata, ask ssh.KeyboardInter
 		a.codeError = comms.AsError(err).Message
 		return nil, err
 	}
-	p.notice = "Your key " + p.key.device + " is " + a.name + "'s from now on: it needs no code again."
+	p.notice = "Your key " + p.key.device + " was added to the account " + a.name + ". You will not need a code again."
 	return permissions(p), nil
 }
 
 // errNoKey is returned when a user without an SSH key tries to register or add a device.
-var errNoKey = errors.New("that takes an ssh key; make one with ssh-keygen, and come again")
+var errNoKey = errors.New("this requires an SSH key; create one with ssh-keygen and reconnect")
 
 // logInFunc returns a replacement for client.Connect that vouches for the user's key and address.
 func (srv *Server) logInFunc(p *identity) func(context.Context, client.Options) (*client.Session, error) {

@@ -70,7 +70,7 @@ func newKey(key ssh.PublicKey) (sshKey, error) {
 	case ssh.KeyAlgoSKED25519, ssh.KeyAlgoSKECDSA256:
 		kind = "sk"
 	default:
-		return sshKey{}, fmt.Errorf("keys of the type %q are not taken", key.Type())
+		return sshKey{}, fmt.Errorf("unsupported key type %q", key.Type())
 	}
 	id := sha256.Sum256(append([]byte(keyPrefix), key.Marshal()...))
 	fingerprint := ssh.FingerprintSHA256(key)
@@ -86,7 +86,7 @@ type authAttempt struct {
 	codeError string        // why the last code was rejected
 }
 
-var errOtherKey = errors.New("the name belongs to somebody who has other keys")
+var errOtherKey = errors.New("the name is registered with different keys")
 
 // checkOfferedKey returns nil if key may log in once it is proven: it is one of the account's keys, or the name is
 // unregistered. It records rejected keys.
@@ -106,10 +106,10 @@ func (a *authAttempt) mayHaveCode() bool { return a.known.Claimed && len(a.refus
 // codePrompt returns the prompt for a device code. ssh -q does not show the introductory text, so errors are included
 // in the question.
 func (a *authAttempt) codePrompt() (text, question string) {
-	text = fmt.Sprintf("%s belongs to somebody, and not to your ssh key. If you are %s, type /device where you are logged in already.", a.name, a.name)
-	question = "Code of /device, or Enter to come as a guest: "
+	text = fmt.Sprintf("%s is registered, but not with your SSH key. If you are %s, run /device where you are already logged in.", a.name, a.name)
+	question = "Device code, or Enter to log in as a guest: "
 	if a.codeError != "" {
-		question = "Not taken: " + a.codeError + ". " + question
+		question = "Code rejected: " + a.codeError + ". " + question
 	}
 	return text, question
 }
@@ -120,14 +120,14 @@ func (a *authAttempt) keyPrompt() string {
 	for i, key := range a.refused {
 		fmt.Fprintf(&list, "%d %s, ", i+1, key.fingerprint)
 	}
-	return fmt.Sprintf("Your keys: %swhich one is to be %s's? Its number: ", list.String(), a.name)
+	return fmt.Sprintf("Your keys: %swhich one should be added to %s? Key number: ", list.String(), a.name)
 }
 
 // chosenKey returns the key that an answer to keyPrompt selects.
 func (a *authAttempt) chosenKey(answer string) (sshKey, error) {
 	n, err := strconv.Atoi(strings.TrimSpace(answer))
 	if err != nil || n < 1 || n > len(a.refused) {
-		return sshKey{}, fmt.Errorf("there is no key %q", strings.TrimSpace(answer))
+		return sshKey{}, fmt.Errorf("invalid key number %q", strings.TrimSpace(answer))
 	}
 	return a.refused[n-1], nil
 }

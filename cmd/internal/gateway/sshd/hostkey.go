@@ -22,7 +22,7 @@ import (
 // hostKeyRetryDelay is the time between two attempts to fetch the host key while no router responds.
 const hostKeyRetryDelay = time.Second
 
-var errWrongSecret = errors.New("the host key of this cluster was kept with another secret: name that one with --former-secret, or another host key with --host-key")
+var errWrongSecret = errors.New("the cluster's SSH host key is encrypted with a different secret: pass that secret with --former-secret, or use another key with --host-key")
 
 // HostKey returns the host key that all gateways of the cluster share; the first gateway generates it. The key is
 // stored with the accounts, and is encrypted with the cluster secret because exports and backups include it.
@@ -124,7 +124,7 @@ func unseal(secret []byte, sealed string) (seed []byte, err error) {
 	}
 	seed, err = hostKeyCipher(secret).Open(nil, nil, b, nil)
 	if err == nil && len(seed) != ed25519.SeedSize {
-		err = errors.New("it is no host key")
+		err = errors.New("invalid host key")
 	}
 	return seed, err
 }

@@ -93,7 +93,7 @@ func (srv *Server) Run(ctx context.Context, ln net.Listener, host ssh.Signer) er
 		case errors.Is(err, net.ErrClosed):
 			return err
 		default:
-			srv.logger.Warn("a connection cannot be accepted", "err", err)
+			srv.logger.Warn("cannot accept a connection", "err", err)
 			select {
 			case <-time.After(acceptPause):
 			case <-ctx.Done():
@@ -136,11 +136,11 @@ func (srv *Server) serve(stopping context.Context, nc net.Conn, host ssh.Signer)
 				return
 			}
 			if offered.ChannelType() != "session" {
-				offered.Reject(ssh.Prohibited, "this is a chat: it forwards nothing") //nolint:errcheck // the client may have disconnected
+				offered.Reject(ssh.Prohibited, "this chat server does not support forwarding") //nolint:errcheck // the client may have disconnected
 				continue
 			}
 			if open.Load() == maxSessions {
-				offered.Reject(ssh.ResourceShortage, "there are too many sessions over this connection") //nolint:errcheck // the client may have disconnected
+				offered.Reject(ssh.ResourceShortage, "too many sessions on this connection") //nolint:errcheck // the client may have disconnected
 				continue
 			}
 			if err := srv.sessions.Acquire(from); err != nil {
@@ -163,7 +163,7 @@ func (srv *Server) serve(stopping context.Context, nc net.Conn, host ssh.Signer)
 			sessions.Wait()
 			parts.Go(func() {
 				for offered := range channels {
-					offered.Reject(ssh.ConnectionFailed, "the chat is being stopped") //nolint:errcheck // the client may have disconnected
+					offered.Reject(ssh.ConnectionFailed, "the server is shutting down") //nolint:errcheck // the client may have disconnected
 				}
 			})
 			awaitClose(conn) // Closing first could make the ssh client lose the exit status.

@@ -126,7 +126,7 @@ func (s *session) handleRequest(r *ssh.Request, begun bool) (program func(contex
 		}
 	case "subsystem": // Accept sftp only to print an error: after a rejection, its client would exit without showing the reason.
 		if !begun {
-			return func(context.Context) int { return s.fail("this is a chat: it takes and gives no files") }, true
+			return func(context.Context) int { return s.fail("this chat server does not support scp or sftp") }, true
 		}
 	}
 	return nil, false
@@ -144,7 +144,7 @@ func (s *session) fail(format string, args ...any) int {
 // command runs a non-interactive command.
 func (s *session) command(ctx context.Context, line string) int {
 	if s.vars["TERM"] != "" {
-		return s.fail("commands need no terminal here: leave out -t")
+		return s.fail("commands run without a terminal: omit -t")
 	}
 	if why := s.user.commandRefusal(line); why != "" {
 		return s.fail("%s", why)
@@ -201,7 +201,7 @@ func (s *session) lineMode(ctx context.Context) int {
 func (s *session) exitStatus(err error) int {
 	switch {
 	case s.stopping.Err() != nil:
-		return s.fail("the chat is being stopped; come again in a moment")
+		return s.fail("the server is shutting down; reconnect in a moment")
 	case err != nil && !errors.Is(err, context.Canceled):
 		return s.fail("%v", err)
 	}
