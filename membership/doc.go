@@ -23,5 +23,5 @@
 // package omits them from everything that it reports; see StoreCheck.
 //
 // A cluster's partition count can never change, because a room's partition is its hash modulo that count.
-// cmd/LARGE-CLUSTERS.md explains how to choose it, and the cost of many nodes.
+// resources/docs/clustering.md explains how to choose it, and benchmarks.md the cost of many nodes.
 package membership

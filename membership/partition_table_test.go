@@ -50,8 +50,8 @@ func TestLookupsAllocateNothing(t *testing.T) {
 }
 
 // TestPartitionCountsOfAThousandShards logs the figures behind the recommendation of 16 partitions per shard in
-// cmd/LARGE-CLUSTERS.md. For several partition counts, it shows the load of the fullest of 1,000 shards and how many
-// partitions a join moves.
+// resources/docs/benchmarks.md. For several partition counts, it shows the load of the fullest of 1,000 shards
+// and how many partitions a join moves.
 func TestPartitionCountsOfAThousandShards(t *testing.T) {
 	const size = 1000
 	counts := []int{1009, 2053, 4093, 8191, 16381, 32749}

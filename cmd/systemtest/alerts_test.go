@@ -62,38 +62,38 @@ func alertRows(t *testing.T) map[string]string {
 
 var alertName = regexp.MustCompile(`\bPx[A-Z]\w+`)
 
-// TestAlertsMatchOperationsManual checks that every fault in OPERATIONS.md has an alert, and that every
-// alert has a table row.
-func TestAlertsMatchOperationsManual(t *testing.T) {
-	t.Parallel()
-	rows := alertRows(t)
-	text, err := os.ReadFile(filepath.Join(root, "cmd", "OPERATIONS.md"))
+// readManual returns a page of the manual.
+func readManual(t *testing.T, name string) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(root, "resources", "docs", name))
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, page, _ := strings.Cut(string(text), "\n## When something breaks\n")
-	page, _, _ = strings.Cut(page, "\n## ")
-	for _, name := range alertName.FindAllString(page, -1) {
-		if _, exists := rows[name]; !exists {
-			t.Errorf("the page names %s, which is no alert", name)
+	return string(text)
+}
+
+// TestAlertsMatchTroubleshootingPage checks that every alert has a section with a fix, that every such section has an
+// alert, and that the manual names no alert that does not exist.
+func TestAlertsMatchTroubleshootingPage(t *testing.T) {
+	t.Parallel()
+	alerts, page := alertRows(t), readManual(t, "troubleshooting.md")
+	for _, name := range alertName.FindAllString(page+readManual(t, "clustering.md")+readManual(t, "networking.md"), -1) {
+		if _, exists := alerts[name]; !exists {
+			t.Errorf("the manual names %s, which is not an alert", name)
 		}
 	}
-	running, refusing, _ := strings.Cut(page, "### When px refuses to start")
-	list, _, _ := strings.Cut(running, "\n### ")
-	for _, fault := range append(strings.Split(list, "\n- ")[1:], refusing) {
-		if !alertName.MatchString(fault) {
-			t.Errorf("there is no alert for %q", fault)
+	for _, section := range strings.Split(page, "\n### ")[1:] {
+		name, text, _ := strings.Cut(section, "\n")
+		if _, exists := alerts[name]; !exists {
+			t.Errorf("the section %q has no alert", name)
 		}
-	}
-	for _, row := range regexp.MustCompile(`(?m)^\| (.*?) \|.*\| (.*) \|$`).FindAllStringSubmatch(strings.ReplaceAll(running, "`", ""), -1) {
-		words, _, _ := strings.Cut(row[1], ": ")
-		if alert := row[2]; alert != "Alert" && rows[alert] != words {
-			t.Errorf("the row %q has the alert %q, which names the row %q", words, alert, rows[alert])
+		if !strings.Contains(text, "**Fix:**") {
+			t.Errorf("the section %q has no fix", name)
 		}
-		delete(rows, row[2])
+		delete(alerts, name)
 	}
-	for alert := range rows {
-		t.Errorf("%s has no row", alert)
+	for name := range alerts {
+		t.Errorf("%s has no section in troubleshooting.md", name)
 	}
 }
 
@@ -118,10 +118,10 @@ func TestEveryAlertIsFiredByATest(t *testing.T) {
 	}
 }
 
-// monitoringExamples returns the examples in the monitoring README: prometheus.yml, and the rule that requires three shards.
+// monitoringExamples returns the examples in monitoring.md: prometheus.yml, and the rule that requires three shards.
 func monitoringExamples(t *testing.T) (config, wanted string) {
 	t.Helper()
-	blocks := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllStringSubmatch(readMonitoring(t, "README.md"), -1)
+	blocks := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllStringSubmatch(readManual(t, "monitoring.md"), -1)
 	if len(blocks) != 2 {
 		t.Fatalf("the page has %d files, want 2", len(blocks))
 	}

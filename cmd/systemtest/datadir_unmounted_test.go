@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestMissingSecretFileGuardsUnmountedDisk checks the safeguard that OPERATIONS.md recommends.
+// TestMissingSecretFileGuardsUnmountedDisk checks the safeguard that resources/docs/install.md recommends.
 func TestMissingSecretFileGuardsUnmountedDisk(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -32,10 +32,10 @@ func TestPackages(t *testing.T) {
 	if sums[0] != sums[1] || strings.Count(sums[0], "\n") != 4 {
 		t.Errorf("the same commit gave\n%s\nand\n%s", sums[0], sums[1])
 	}
-	for name, c := range map[string]struct{ tool, unpack, px, monitoring, licenses string }{
-		"archive": {"tar", `tar -xzf "$0"/px-*-` + runtime.GOARCH + `.tar.gz --strip-components 1`, "px", "monitoring", "THIRD-PARTY-LICENSES"},
-		"deb":     {"dpkg-deb", `dpkg-deb -x "$0"/px-*.deb .`, "usr/bin/px", "usr/share/px/monitoring", "usr/share/doc/positivity-exchange/copyright"},
-		"rpm":     {"rpm2archive", `cat "$0"/px-*.rpm | rpm2archive - | tar -xz`, "usr/bin/px", "usr/share/px/monitoring", "usr/share/licenses/positivity-exchange/THIRD-PARTY-LICENSES"},
+	for name, c := range map[string]struct{ tool, unpack, px, monitoring, docs, licenses string }{
+		"archive": {"tar", `tar -xzf "$0"/px-*-` + runtime.GOARCH + `.tar.gz --strip-components 1`, "px", "monitoring", "docs", "THIRD-PARTY-LICENSES"},
+		"deb":     {"dpkg-deb", `dpkg-deb -x "$0"/px-*.deb .`, "usr/bin/px", "usr/share/px/monitoring", "usr/share/doc/positivity-exchange", "usr/share/doc/positivity-exchange/copyright"},
+		"rpm":     {"rpm2archive", `cat "$0"/px-*.rpm | rpm2archive - | tar -xz`, "usr/bin/px", "usr/share/px/monitoring", "usr/share/doc/positivity-exchange", "usr/share/licenses/positivity-exchange/THIRD-PARTY-LICENSES"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if _, err := exec.LookPath(c.tool); err != nil {
@@ -44,6 +44,7 @@ func TestPackages(t *testing.T) {
 			to := t.TempDir()
 			shell(t, to, c.unpack, dir)
 			shell(t, to, `ls "$0"/alerts.yml "$0"/dashboard.json`, c.monitoring)
+			shell(t, to, `ls "$0"/troubleshooting.md "$0"/PROTOCOL.md && ! grep -F "](../../comms/PROTOCOL.md" "$0"/*.md`, c.docs)
 			shell(t, to, `go version -m `+c.px+` | awk '$1 == "dep" { print $2 "@" $3 }' | while read -r module; do grep -F "$module/" "$0"; done`, c.licenses)
 			checkInstalledBinary(t, filepath.Join(to, c.px))
 		})

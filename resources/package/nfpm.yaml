@@ -1,4 +1,4 @@
-# The .deb and the .rpm, made by nfpm in a folder with px, the licences, man, completion, monitoring and package.
+# The .deb and the .rpm, made by nfpm in a folder with px, the licences, man, completion, monitoring, docs and package.
 #
 # Distributions have an unrelated package px (version 3), which also installs /usr/bin/px. Our earlier package had that
 # name too (version 0), and its removal script stops and disables all units.
@@ -51,6 +51,7 @@ contents:
   - {src: package/px.target, dst: /usr/lib/systemd/system/}
   - {src: ../px.target, dst: /usr/lib/systemd/system/var-lib-px.mount.wants/px.target, type: symlink}
   - {src: "monitoring/*", dst: /usr/share/px/monitoring/}
+  - {src: "docs/*", dst: /usr/share/doc/positivity-exchange/}
   - {src: "man/*", dst: /usr/share/man/man1/}
   - {src: completion/px.bash, dst: /usr/share/bash-completion/completions/px}
   - {src: completion/px.fish, dst: /usr/share/fish/vendor_completions.d/px.fish}

@@ -111,7 +111,7 @@ func TestThePageShowsTheScreen(t *testing.T) {
 	for _, l := range v.lines() {
 		screen += l.String() + "\n"
 	}
-	if page, err := os.ReadFile("../../../cmd/TOP.md"); err != nil || !strings.Contains(string(page), screen) {
-		t.Errorf("%v; cmd/TOP.md should have\n%s", err, screen)
+	if page, err := os.ReadFile("../../../resources/docs/monitoring.md"); err != nil || !strings.Contains(string(page), screen) {
+		t.Errorf("%v; resources/docs/monitoring.md should have\n%s", err, screen)
 	}
 }

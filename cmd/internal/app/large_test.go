@@ -108,7 +108,7 @@ func simulateLarge(t *testing.T, f func(*largeCluster)) {
 	})
 }
 
-// TestLargeCluster prints the simulated figures in cmd/LARGE-CLUSTERS.md, for PX_SIM_PEOPLE users.
+// TestLargeCluster prints the simulated figures in resources/docs/benchmarks.md, for PX_SIM_PEOPLE users.
 func TestLargeCluster(t *testing.T) {
 	users, err := strconv.Atoi(cmp.Or(os.Getenv("PX_SIM_PEOPLE"), "2000"))
 	if err != nil || users < 1 {

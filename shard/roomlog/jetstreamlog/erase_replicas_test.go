@@ -41,7 +41,7 @@ func TestCheckReplicas(t *testing.T) {
 	}
 }
 
-// systemAccountConf is the system account configuration from cmd/THREE-MACHINES.md.
+// systemAccountConf is the system account configuration from resources/docs/clustering.md.
 const systemAccountConf = `accounts { $SYS { users: [{ user: admin, password: "PASSWORD" }] } }`
 
 // requestAsAdmin sends a request as the system user. It retries until there is a response, because servers drop such
@@ -147,7 +147,7 @@ func TestEraseWaitsForOfflineReplica(t *testing.T) {
 	e.finish(servers)
 }
 
-// TestEraseSucceedsAfterReplicaIsReplaced follows the procedure in cmd/THREE-MACHINES.md.
+// TestEraseSucceedsAfterReplicaIsReplaced follows the procedure in resources/docs/clustering.md.
 func TestEraseSucceedsAfterReplicaIsReplaced(t *testing.T) {
 	if os.Getenv("PX_LONG") == "" {
 		t.Skip("takes half a minute; PX_LONG=1 runs it")
