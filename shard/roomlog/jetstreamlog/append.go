@@ -69,6 +69,9 @@ func (l *Log) tryAppend(ctx context.Context, p *partitionState, epoch uint64, re
 	if err := l.prepareWrite(ctx, p, epoch); err != nil {
 		return err
 	}
+	if err := l.narrowFenceIfDue(ctx, p, len(records)); err != nil {
+		return err
+	}
 	firstSeqs := firstSeqsOfNewRooms(records)
 	heads, replaced, err := l.checkSequences(ctx, p, records, firstSeqs)
 	if err != nil {
@@ -150,8 +153,10 @@ func (l *Log) tryAppend(ctx context.Context, p *partitionState, epoch uint64, re
 // publishNext calls publish, expecting that the partition has no message newer than p.newestSeq. The caller holds
 // p.mu and has called prepareWrite.
 func (l *Log) publishNext(ctx context.Context, p *partitionState, msgs []*nats.Msg, failpointName string, findOutcome outcomeFinder) (uint64, error) {
-	expectNewest(msgs[0], p.filter, p.newestSeq)
-	expectNewest(msgs[len(msgs)-1], p.filter, p.newestSeq)
+	msgs = p.endInsideFence(msgs)
+	fence := p.fenceFilter(p.narrow)
+	expectNewest(msgs[0], fence, p.newestSeq)
+	expectNewest(msgs[len(msgs)-1], fence, p.newestSeq)
 	at, err := l.publish(ctx, write{stream: p.stream, msgs: msgs, failpoint: failpointName, findOutcome: findOutcome, owned: p})
 	if errors.Is(err, errStale) && 0 < at && at < p.newestSeq {
 		// Do not call p.dropWriteCache: every further write must fail until the owner acquires the partition again.
@@ -193,7 +198,7 @@ func (l *Log) findStored(ctx context.Context, p *partitionState, epoch uint64, r
 		if !slices.Contains(found, want) {
 			return 0, false, nil
 		}
-		newest, err := l.newestSeq(ctx, p)
+		newest, err := l.newestSeq(ctx, p, p.narrow)
 		if newest != m.streamSeq {
 			return 0, true, err
 		}

@@ -30,7 +30,7 @@ func (l *Log) CheckWritable(ctx context.Context) error {
 	ctx, stop := l.denials.watch(ctx, "")
 	defer stop()
 	p := l.partitions[0]
-	_, _, err = l.readOwner(ctx, p) // tests reading from the leader
+	_, err = l.readOwner(ctx, p) // tests reading from the leader
 	if err == nil {
 		_, _, err = l.getFromReplica(ctx, p.stream, getMessageRequest{MultiLast: []string{p.ownerSubject}})
 	}

@@ -16,6 +16,7 @@
 //	px.17.<room>.m.2.1234  record 1234 as a single record, because it or another
 //	                       record of its pack was changed; 2 is 1234/500
 //	px.17.<room>.begins    truncation marker: the first sequence, in a header, and the creation record
+//	px.17._wrote           ends a write that would end outside the narrow fence; only the newest is kept
 //	px.17._unerased        changed records whose old text is still on disk, and truncated rooms
 //
 // Other programs may read the streams: nats stream view px-records-1. A pack is a
@@ -35,8 +36,9 @@
 // # Fencing
 //
 // Every write to a partition, including the owner record, carries such an expectation
-// (Nats-Expected-Last-Subject-Sequence for the filter px.17.>). The filter is always
-// the same string, because the leader rejects a write while another with the same
+// (Nats-Expected-Last-Subject-Sequence for the filter px.17.> or, from storage version 4,
+// px.17.*: see fence.go). All writers use the filter that the owner record
+// selects, because the leader rejects a write only while another with the same
 // filter is in flight. A takeover is such a write too, so it makes everything that the
 // former owner sends afterwards stale, including delayed copies. A write of several
 // messages is an atomic batch (ADR-50), and a single message is a plain publish. NATS

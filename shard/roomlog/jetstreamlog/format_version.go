@@ -23,7 +23,11 @@ func (l *Log) Version(ctx context.Context) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	return strconv.Atoi(info.Config.Metadata[metaSchema])
+	version, err := strconv.Atoi(info.Config.Metadata[metaSchema])
+	if isVersion4(version) {
+		l.hasVersion4.Store(true)
+	}
+	return version, err
 }
 
 // SetVersion changes the version of all streams. The registry stream comes last, so that Version still returns the
@@ -41,7 +45,11 @@ func (l *Log) SetVersion(ctx context.Context, version int) error {
 			return err
 		}
 	}
-	return l.setStreamVersion(ctx, registryStream(l.cluster), version)
+	if err := l.setStreamVersion(ctx, registryStream(l.cluster), version); err != nil {
+		return err
+	}
+	l.hasVersion4.Store(isVersion4(version))
+	return nil
 }
 
 // setStreamVersion changes the version of a stream, if it exists.

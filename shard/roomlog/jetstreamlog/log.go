@@ -39,6 +39,9 @@ type Log struct {
 	positions  posCache          // speeds up finding history pages
 	leaders    leaderChecks      // when each stream's leader last had a quorum
 	calls      *activeCalls      // calls in progress
+
+	hasVersion4     atomic.Bool     // the log is known to have roomlog.Version4, so partitions get the narrow fence
+	upgradeFailures *roomlog.Outage // logs the failures of upgradeIfAged
 }
 
 var _ roomlog.Log = (*Log)(nil)
@@ -48,7 +51,7 @@ type partitionState struct {
 	number int
 	stream string // the stream that holds the partition's records
 
-	filter          string // wildcard for all the partition's subjects; writes are conditional on its newest message
+	filter          string // wildcard for all the partition's subjects
 	ownerSubject    string // holds the owner record
 	takeoverSubject string // subject of the extra message that makes a takeover conditional on the owner record
 	denyDelete      bool   // the stream was created by the first release and forbids erasure
@@ -68,6 +71,10 @@ type partitionState struct {
 	epoch     uint64            // epoch for which newestSeq and heads are valid; 0 if unknown
 	newestSeq uint64            // stream sequence of the partition's newest message
 	heads     map[string]uint64 // by room: the sequence of its newest record, cached for appends
+
+	narrow        bool // the owner record of epoch has the narrow fence; see fence.go
+	aged          bool // the partition has at least agedPartitionSingles individually stored records
+	sinceAgeCheck int  // records appended since upgradeIfAged was last called
 }
 
 // maxHeads limits the size of partitionState.heads. Dropped heads are read again on demand.
@@ -91,6 +98,8 @@ func Open(opts Options) (*Log, error) {
 		nc: nc, canceler: attempts, denials: denials, logger: opts.Logger, cluster: opts.Cluster, apiPrefix: opts.apiPrefix(), calls: newActiveCalls(),
 		positions: posCache{bySubject: map[string][]streamPos{}},
 		leaders:   leaderChecks{at: map[string]time.Time{}},
+
+		upgradeFailures: roomlog.NewOutage(opts.Logger, "cannot upgrade the storage to version 4, which keeps appends fast", ""),
 	}
 	for p := range opts.Partitions {
 		base := fmt.Sprintf("%s.%d.", opts.Cluster, p)

@@ -19,7 +19,7 @@ const tailCheckInterval = 50 * time.Millisecond
 // a majority replies. The caller holds p.mu.
 func (l *Log) endsBefore(ctx context.Context, p *partitionState, seq uint64, settle time.Duration) (bool, error) {
 	for since := time.Now(); ; {
-		newest, err := l.newestSeq(ctx, p)
+		newest, err := l.newestSeq(ctx, p, p.narrow)
 		if err != nil || newest >= seq {
 			return false, err
 		}

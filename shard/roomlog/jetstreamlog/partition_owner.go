@@ -2,7 +2,6 @@ package jetstreamlog
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 
@@ -41,41 +40,41 @@ func (l *Log) Owner(ctx context.Context, partition int) (roomlog.Owner, error) {
 	if err := l.checkLeader(ctx, p.stream); err != nil {
 		return roomlog.Owner{}, err
 	}
-	o, _, err := l.readOwner(ctx, p)
-	return o, err
+	now, err := l.readOwner(ctx, p)
+	return now.Owner, err
 }
 
 // ownerAt is an owner record and the stream sequence of its message.
 type ownerAt struct {
 	roomlog.Owner
-	streamSeq uint64
+	streamSeq uint64 // 0 if the partition has no owner record
+	narrow    bool   // the partition has the narrow fence
 }
 
-// readOwner reads the owner record from the leader. It also returns the stream sequence of its message, or 0 if there
-// is none.
-func (l *Log) readOwner(ctx context.Context, p *partitionState) (roomlog.Owner, uint64, error) {
+// readOwner reads the owner record from the leader.
+func (l *Log) readOwner(ctx context.Context, p *partitionState) (ownerAt, error) {
 	m, err := l.getFromLeader(ctx, p.stream, getMessageRequest{LastFor: p.ownerSubject})
 	if errors.Is(err, errNoMessage) {
 		p.knownOwner.Store(&ownerAt{})
-		return roomlog.Owner{}, 0, nil
+		return ownerAt{}, nil
 	}
 	if err != nil {
-		return roomlog.Owner{}, 0, fmt.Errorf("owner of partition %d: %w", p.number, err)
+		return ownerAt{}, fmt.Errorf("owner of partition %d: %w", p.number, err)
 	}
-	var r ownerRecord
-	if err := json.Unmarshal(m.data, &r); err != nil {
-		return roomlog.Owner{}, 0, fmt.Errorf("%w: the owner record of partition %d is damaged: %w", roomlog.ErrRefused, p.number, err)
+	now := ownerAt{streamSeq: m.streamSeq}
+	if now.Owner, now.narrow, err = decodeOwner(m.data); err != nil {
+		return ownerAt{}, fmt.Errorf("%w: the owner record of partition %d is damaged: %w", roomlog.ErrRefused, p.number, err)
 	}
-	o := roomlog.Owner(r)
-	kept := o
+	kept := now
 	kept.Handover = nil // do not cache the handover state, which may be large
-	p.knownOwner.Store(&ownerAt{kept, m.streamSeq})
-	return o, m.streamSeq, nil
+	p.knownOwner.Store(&kept)
+	return now, nil
 }
 
-// newestSeq returns the stream sequence of the partition's newest message, or 0 if there is none.
-func (l *Log) newestSeq(ctx context.Context, p *partitionState) (uint64, error) {
-	m, err := l.getFromLeader(ctx, p.stream, getMessageRequest{LastFor: p.filter})
+// newestSeq returns the stream sequence of the newest message inside the partition's narrow or wide fence, or 0 if
+// there is none.
+func (l *Log) newestSeq(ctx context.Context, p *partitionState, narrow bool) (uint64, error) {
+	m, err := l.getFromLeader(ctx, p.stream, getMessageRequest{LastFor: p.fenceFilter(narrow)})
 	if errors.Is(err, errNoMessage) {
 		return 0, nil
 	}
@@ -83,8 +82,8 @@ func (l *Log) newestSeq(ctx context.Context, p *partitionState) (uint64, error) 
 }
 
 // ownerMessage returns the message that replaces the partition's owner record with o.
-func ownerMessage(p *partitionState, o roomlog.Owner) (*nats.Msg, error) {
-	b, err := json.Marshal(ownerRecord(o))
+func ownerMessage(p *partitionState, o roomlog.Owner, narrow bool) (*nats.Msg, error) {
+	b, err := encodeOwner(o, narrow)
 	if err != nil {
 		return nil, err
 	}
@@ -120,16 +119,17 @@ func (l *Log) Acquire(ctx context.Context, partition int, from, to roomlog.Owner
 	p.neverEditedOrCut.Store(false) // another owner may have changed records
 	for first := true; ; first = false {
 		if !first || now == nil || !sameOwner(now.Owner, from) {
-			o, at, err := l.readOwner(ctx, p)
+			o, err := l.readOwner(ctx, p)
 			if err != nil {
 				return roomlog.Owner{}, err
 			}
-			now = &ownerAt{o, at}
+			now = &o
 		}
 		if !sameOwner(now.Owner, from) {
 			return roomlog.Owner{}, fmt.Errorf("acquire partition %d: %w: epoch %d of %s", partition, roomlog.ErrConflict, now.Epoch, now.Name)
 		}
-		at, err := l.overwriteOwner(ctx, p, now, to)
+		narrow := now.narrow || l.hasVersion4.Load()
+		at, err := l.overwriteOwner(ctx, p, now, to, narrow)
 		p.tooFullToAcquire.Store(isFull(err))
 		switch {
 		case errors.Is(err, errStale):
@@ -139,9 +139,9 @@ func (l *Log) Acquire(ctx context.Context, partition int, from, to roomlog.Owner
 			return roomlog.Owner{}, fmt.Errorf("acquire partition %d: %w", partition, err)
 		}
 		failpoint.Hit("roomlog.acquire.afterCommit")
-		p.epoch, p.newestSeq, p.heads = to.Epoch, at, map[string]uint64{}
+		p.epoch, p.newestSeq, p.heads, p.narrow = to.Epoch, at, map[string]uint64{}, narrow
 		p.minReadSeq.Store(at)
-		p.knownOwner.Store(&ownerAt{to, at})
+		p.knownOwner.Store(&ownerAt{to, at, narrow})
 		return to, nil
 	}
 }
@@ -153,23 +153,24 @@ func sameOwner(a, b roomlog.Owner) bool {
 
 // overwriteOwner replaces the owner record "expected" with "to", regardless of the owner's concurrent appends, and
 // returns the new record's stream sequence. It returns errStale if the stored record is no longer the expected one.
-func (l *Log) overwriteOwner(ctx context.Context, p *partitionState, expected *ownerAt, to roomlog.Owner) (uint64, error) {
-	record, err := ownerMessage(p, to)
+// narrow selects the fence of the new record; the write itself uses that of the expected one.
+func (l *Log) overwriteOwner(ctx context.Context, p *partitionState, expected *ownerAt, to roomlog.Owner, narrow bool) (uint64, error) {
+	record, err := ownerMessage(p, to, narrow)
 	if err != nil {
 		return 0, err
 	}
 	findOutcome := func(ctx context.Context, _ uint64) (uint64, bool, error) {
-		now, at, err := l.readOwner(ctx, p)
+		now, err := l.readOwner(ctx, p)
 		if err == nil && now.Epoch > to.Epoch {
 			err = errSuperseded
 		}
-		return at, err == nil && now.Epoch == to.Epoch && now.Boot == to.Boot, err
+		return now.streamSeq, err == nil && now.Epoch == to.Epoch && now.Boot == to.Boot, err
 	}
 	// First assume that the owner record is the partition's newest message, as it is after a release. A single
 	// condition on the newest message then also ensures that the owner record is unchanged.
 	msgs := []*nats.Msg{record}
 	for newest := expected.streamSeq; ; {
-		expectNewest(record, p.filter, newest)
+		expectNewest(record, p.fenceFilter(expected.narrow), newest)
 		at, err := l.publish(ctx, write{stream: p.stream, msgs: msgs, failpoint: "roomlog.acquire.inTx", findOutcome: findOutcome})
 		if !errors.Is(err, errStale) || at <= newest {
 			return at, err
@@ -195,16 +196,21 @@ func (l *Log) prepareWrite(ctx context.Context, p *partitionState, epoch uint64)
 	}
 	// Read the newest sequence before the owner record, so that a takeover between the two reads makes the write
 	// stale.
-	newest, err := l.newestSeq(ctx, p)
+	newest, err := l.newestSeq(ctx, p, p.narrow)
 	if err != nil {
 		return err
 	}
-	now, _, err := l.readOwner(ctx, p)
+	now, err := l.readOwner(ctx, p)
 	if err != nil {
 		return err
 	}
 	if now.Epoch != epoch || now.Released || epoch == 0 {
 		return fmt.Errorf("%w: epoch %d, not %d", roomlog.ErrFenced, now.Epoch, epoch)
+	}
+	if now.narrow != p.narrow { // newest was read for the wrong fence
+		p.narrow = now.narrow
+		p.dropWriteCache()
+		return l.prepareWrite(ctx, p, epoch)
 	}
 	p.epoch, p.newestSeq, p.heads = epoch, newest, map[string]uint64{}
 	p.minReadSeq.Store(newest)
@@ -251,26 +257,27 @@ func (l *Log) tryRelease(ctx context.Context, p *partitionState, epoch uint64, r
 	if known := p.knownOwner.Load(); known != nil && known.Epoch == epoch && !known.Released {
 		o = known.Owner // use the cached owner record; if it is outdated, the server rejects the release
 	} else {
-		var err error
-		if o, _, err = l.readOwner(ctx, p); err != nil {
+		now, err := l.readOwner(ctx, p)
+		if err != nil {
 			return err
 		}
+		o = now.Owner
 	}
 	if o.Epoch != epoch || o.Released {
 		return fmt.Errorf("%w: epoch %d of %s", roomlog.ErrFenced, o.Epoch, o.Name)
 	}
 	o.Released, o.NextName, o.NextAddr, o.Handover = true, r.NextName, r.NextAddr, r.Handover
-	m, err := ownerMessage(p, o)
+	m, err := ownerMessage(p, o, p.narrow)
 	if err != nil {
 		return err
 	}
-	expectNewest(m, p.filter, p.newestSeq)
+	expectNewest(m, p.fenceFilter(p.narrow), p.newestSeq)
 	findOutcome := func(ctx context.Context, _ uint64) (uint64, bool, error) {
-		now, at, err := l.readOwner(ctx, p)
+		now, err := l.readOwner(ctx, p)
 		if err == nil && now.Epoch > epoch {
 			err = errSuperseded
 		}
-		return at, err == nil && now.Epoch == epoch && now.Released, err
+		return now.streamSeq, err == nil && now.Epoch == epoch && now.Released, err
 	}
 	_, err = l.publish(ctx, write{stream: p.stream, msgs: []*nats.Msg{m}, failpoint: "roomlog.release.inTx", findOutcome: findOutcome, owned: p})
 	p.knownOwner.Store(nil) // the outcome may be unknown, so drop the cached owner record

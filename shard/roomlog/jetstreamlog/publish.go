@@ -167,7 +167,11 @@ func (l *Log) nothingStored(ctx context.Context, a publishAck, msgs []*nats.Msg)
 		return true
 	}
 	expected := msgs[len(msgs)-1].Header
-	m, err := l.getFromLeader(ctx, a.Stream, getMessageRequest{LastFor: expected.Get(headerExpectedOf)})
+	filter := expected.Get(headerExpectedOf)
+	if prefix, narrow := strings.CutSuffix(filter, "*"); narrow { // the stored part may be outside the narrow fence
+		filter = prefix + ">"
+	}
+	m, err := l.getFromLeader(ctx, a.Stream, getMessageRequest{LastFor: filter})
 	return (err == nil || errors.Is(err, errNoMessage)) && strconv.FormatUint(m.streamSeq, 10) == expected.Get(headerExpected)
 }
 

@@ -94,7 +94,7 @@ func (l *Log) purgeBefore(ctx context.Context, p *partitionState, room string, f
 	if err != nil || len(singles) == 0 {
 		return err
 	}
-	newest, err := l.newestSeq(ctx, p)
+	newest, err := l.newestSeq(ctx, p, false)
 	for _, seq := range singles {
 		if err == nil {
 			err = l.purge(ctx, p.stream, singleSubject(p, room, seq), newest)

@@ -72,6 +72,8 @@ func (l *Log) ensureStreams(ctx context.Context, opts Options) error {
 		return fmt.Errorf("stream %s was not created by px: it has no %s in its metadata; use another --cluster name or another NATS account", registry.Name, metaIdentity)
 	}
 	meta[metaIdentity] = l.identity
+	version, err := strconv.Atoi(info.Metadata[metaSchema])
+	l.hasVersion4.Store(err == nil && isVersion4(version))
 	if opts.acceptsReplicas(info.Replicas) { // create missing streams with as many replicas as the existing ones
 		opts.Replicas = info.Replicas
 	}

@@ -1,0 +1,136 @@
+package jetstreamlog
+
+import (
+	"context"
+	"encoding/json"
+	"math"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/nats-io/nats.go"
+
+	"positivity-exchange/shard/roomlog"
+)
+
+// A partition's fence is the filter whose newest message every write expects. To check the expectation, the server
+// visits all matching subjects, and each changed record has a subject of its own. The wide fence, px.17.>, therefore
+// gets slower with every edit, deletion and reaction. The narrow fence, px.17.*, matches only the rooms and a few other
+// subjects. A write that would end outside it ends with an empty message to px.17._wrote.
+//
+// Servers exclude concurrent writes only if their filters are the same string, so all writers must agree on the fence.
+// The owner record decides: appends, releases and takeovers use the fence of the record that they read, and are stale if
+// that record has been replaced. The change to the narrow fence is itself a write of the owner record under the wide
+// one, and is permanent. Releases before roomlog.Version4 know only the wide fence. They cannot decode an owner record
+// that has the narrow one, so they never write to such a partition, even if they still have the log open.
+
+const (
+	// agedPartitionSingles is the number of individually stored records at which a partition upgrades the log to
+	// roomlog.Version4. Up to here, the wide fence adds at most a fifth to the cost of an append.
+	agedPartitionSingles = 2000
+	ageCheckRecords      = 200             // records appended between two checks of a partition's age
+	ageCheckTimeout      = 3 * time.Second // longest that an append waits for that check and the upgrade
+)
+
+// fenceFilter returns the partition's narrow or wide fence.
+func (p *partitionState) fenceFilter(narrow bool) string {
+	if narrow {
+		return roomSubject(p, "*")
+	}
+	return p.filter
+}
+
+// endInsideFence returns msgs, followed by a marker if the last message would not advance the partition's fence. The
+// caller holds p.mu.
+func (p *partitionState) endInsideFence(msgs []*nats.Msg) []*nats.Msg {
+	if !p.narrow || !strings.Contains(strings.TrimPrefix(msgs[len(msgs)-1].Subject, roomSubject(p, "")), ".") {
+		return msgs
+	}
+	marker := nats.NewMsg(roomSubject(p, "_wrote"))
+	marker.Header.Set(headerRollup, "sub")
+	return append(slices.Clip(msgs), marker)
+}
+
+// encodeOwner encodes an owner record. With the narrow fence it is wrapped in an array, which earlier releases reject.
+func encodeOwner(o roomlog.Owner, narrow bool) ([]byte, error) {
+	if narrow {
+		return json.Marshal([1]ownerRecord{ownerRecord(o)})
+	}
+	return json.Marshal(ownerRecord(o))
+}
+
+// decodeOwner is the inverse of encodeOwner.
+func decodeOwner(data []byte) (o roomlog.Owner, narrow bool, err error) {
+	var wrapped [1]ownerRecord
+	if narrow = len(data) > 0 && data[0] == '['; narrow {
+		err = json.Unmarshal(data, &wrapped)
+	} else {
+		err = json.Unmarshal(data, &wrapped[0])
+	}
+	return roomlog.Owner(wrapped[0]), narrow, err
+}
+
+// narrowFenceIfDue changes an owned partition to the narrow fence once the log has roomlog.Version4. records is the
+// size of the append that follows. The caller holds p.mu and has called prepareWrite.
+func (l *Log) narrowFenceIfDue(ctx context.Context, p *partitionState, records int) error {
+	if p.narrow {
+		return nil
+	}
+	if p.sinceAgeCheck += records; p.sinceAgeCheck >= ageCheckRecords && !l.hasVersion4.Load() {
+		p.sinceAgeCheck = 0
+		l.upgradeFailures.Observe(l.upgradeIfAged(ctx, p), "partition", p.number)
+	}
+	if !l.hasVersion4.Load() {
+		return nil
+	}
+	now, err := l.readOwner(ctx, p)
+	if err != nil {
+		return err
+	}
+	if now.Epoch != p.epoch || now.Released {
+		return errStale
+	}
+	m, err := ownerMessage(p, now.Owner, true)
+	if err != nil {
+		return err
+	}
+	_, err = l.publishNext(ctx, p, []*nats.Msg{m}, "roomlog.narrow.inTx", func(context.Context, uint64) (uint64, bool, error) {
+		return 0, false, nil // results in errStale, after which prepareWrite reads the owner record again
+	})
+	p.knownOwner.Store(nil)
+	p.narrow = err == nil
+	return err
+}
+
+// upgradeIfAged upgrades the log to roomlog.Version4 if the wide fence has begun to slow the partition down. No user
+// asked for the upgrade, so it waits while the heartbeat registry has any older node that is not known to have exited.
+// The caller holds p.mu.
+func (l *Log) upgradeIfAged(ctx context.Context, p *partitionState) error {
+	ctx, cancel := context.WithTimeout(ctx, ageCheckTimeout)
+	defer cancel()
+	if version, err := l.Version(ctx); err != nil || version >= roomlog.Version4 { // includes imports in progress
+		return err
+	}
+	if !p.aged {
+		info, err := l.awaitInfo(ctx, p.stream, roomSubject(p, "*.m.>"), math.MaxInt32) // the offset omits the subjects
+		if p.aged = info.Total >= agedPartitionSingles; !p.aged {
+			return err
+		}
+	}
+	entries, err := l.Entries(ctx)
+	mayRun := func(e roomlog.Entry) bool {
+		known, gone := roomlog.ProcessGone(e.OS)
+		return e.PredatesVersion4() && (!known || !gone)
+	}
+	if err != nil || slices.ContainsFunc(entries, mayRun) {
+		return err
+	}
+	if err := roomlog.RequireVersion4(ctx, l); err != nil {
+		return err
+	}
+	l.logger.Info("upgraded the storage to version 4 to keep appends fast; earlier releases can no longer open it", "partition", p.number)
+	return nil
+}
+
+// isVersion4 reports whether a stored version, which may include roomlog.Importing, allows the narrow fence.
+func isVersion4(version int) bool { return version%roomlog.Importing >= roomlog.Version4 }
