@@ -21,7 +21,7 @@ func TestPlainClient(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	for _, want := range []string{"* you are in #pipes, 1 here", "#pipes ada: hello\n", "there is no command /fly", "#pipes ada: /slash\n", "#pipes * ada waves\n", "* #general: Everything", "* /goto takes a message number or a date", "px people --router " + router + " claim ada makes this one yours\n", "\n* you are not in #tea\n", "* you are in #new-room, 1 here: All of us\n", "#pipes ada: from afar\n"} {
+	for _, want := range []string{"* you are in #pipes, 1 here", "#pipes ada: hello\n", "unknown command /fly", "#pipes ada: /slash\n", "#pipes * ada waves\n", "* #general: Everything", "* /goto requires a message number or a date", "register with px people --router " + router + " claim ada\n", "\n* you are not in #tea\n", "* you are in #new-room, 1 here: All of us\n", "#pipes ada: from afar\n"} {
 		if !strings.Contains(string(out), want) {
 			t.Errorf("%q is missing in\n%s", want, out)
 		}
@@ -93,10 +93,10 @@ func TestLineModeContinuesIfDefaultRoomIsClosed(t *testing.T) {
 	}
 	args := []string{"client", "--plain", "--config", config, "--router", c.router}
 	out, code := pxWithInput("/join ajar\nhello\n", args...)
-	if code != 0 || !strings.Contains(out, "* #shut is permanently closed; /list finds other rooms") || !strings.Contains(out, "* you are in #ajar") {
+	if code != 0 || !strings.Contains(out, "* #shut is permanently closed; /rooms finds other rooms") || !strings.Contains(out, "* you are in #ajar") {
 		t.Errorf("a script: %d, %s", code, out)
 	}
-	if out, code = pxWithInput("/join ajar\nhello\n", append(args, "--room", "shut")...); code != exitFailed || !strings.Contains(out, "permanently closed: nothing from there on was sent") {
+	if out, code = pxWithInput("/join ajar\nhello\n", append(args, "--room", "shut")...); code != exitFailed || !strings.Contains(out, "permanently closed: the remaining input was not sent") {
 		t.Errorf("a script that names the room: %d, %s", code, out)
 	}
 	w := newTerminal(t).client("lines", 80, 24, append(args[1:], "--user", "ajay")...)
@@ -130,7 +130,7 @@ func TestConfigurationCommands(t *testing.T) {
 	}
 	for text, want := range map[string]string{
 		"router = 7":                    "router",
-		"# there\nrouter = \"a:b:c\"":   "client.toml, line 2: \"a:b:c\" is no router's address; use host:port",
+		"# there\nrouter = \"a:b:c\"":   "client.toml, line 2: invalid router address \"a:b:c\"; use host:port",
 		"colour = true":                 `"colour"`,
 		"[keys]\n\"Alt-J\" = \"dance\"": "dance",
 	} {

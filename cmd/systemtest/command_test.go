@@ -14,12 +14,12 @@ import (
 // These patterns match the notices that a command prints while it waits, which can happen anywhere on a busy machine.
 var (
 	connectingNotice = regexp.MustCompile(`(?m)^px: connecting to .*\n`)
-	waitingNotice    = regexp.MustCompile(`(?m)^px: (connecting to .*|waiting for .*|no router answers; trying again|#\S+: (no shard serves( it)? just now|the room is moving to another shard); trying again)\n`)
+	waitingNotice    = regexp.MustCompile(`(?m)^px: (connecting to .*|waiting for .*|no router is reachable; trying again|#\S+: (no shard serves( it)? just now|no shard is available|the room is moving to another shard); trying again)\n`)
 )
 
 // pendingNotice matches the notice that px send prints if messages are still pending a while after its input has ended, as
 // on a busy machine.
-var pendingNotice = regexp.MustCompile(`(?m)^px: the input has ended, and #\S+ does not take it so fast: .*\n`)
+var pendingNotice = regexp.MustCompile(`(?m)^px: end of input; #\S+ is throttled, .*\n`)
 
 // px runs a command to completion. Notices about waiting are removed from stderr.
 func px(args ...string) (stdout, stderr string, code int) {

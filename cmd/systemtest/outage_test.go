@@ -18,7 +18,7 @@ func TestTypingDuringFailover(t *testing.T) {
 	shards := map[string]*process{"s1": startShard(t, dir, "s1"), "s2": startShard(t, dir, "s2")}
 	router := startRouter(t, dir).addr("client")
 	w := term.client("ada", 80, 40, "--router", router, "--user", "ada")
-	w.seeText("nobody has said anything yet")
+	w.seeText("no messages yet")
 	w.line("/join go")
 	w.seeText(" #go")
 	w.typeText("a draft that waits")
@@ -68,7 +68,7 @@ func TestOutboxSurvivesClientCrash(t *testing.T) {
 	router := routing.addr("client")
 	args := []string{"--router", router, "--user", "ada"}
 	w := term.client("ada", 80, 24, args...)
-	w.seeText("nobody has said anything yet")
+	w.seeText("no messages yet")
 	w.line("stored before")
 	w.see("stored before", func(screen string) bool { return marks(screen, "✓") == 1 })
 	w.keys("C-q") // saves the cache
@@ -107,7 +107,7 @@ func TestOutboxSurvivesClientCrash(t *testing.T) {
 	startShard(t, dir, "s1")
 	router = startRouter(t, dir).addr("client")
 	w = term.client("third", 80, 24, "--router", router, "--user", "ada")
-	w.seeText("This looks like the cluster that you know") // The new router has another address.
+	w.seeText("This looks like the cluster that you use") // The new router has another address.
 	w.typeText("y")
 	w.see("all stored", func(screen string) bool {
 		return marks(screen, "✓") == 1 && !strings.Contains(screen, "waiting") && strings.Contains(screen, "half a sentence")
@@ -148,7 +148,7 @@ func TestWaitingCommandsReportOutageOnce(t *testing.T) {
 	send, _ := run("send", "hi")
 	tail, said := run("tail", "--since", "0")
 	_, plain := run("client", "--plain")
-	const wait, noShard, noRouter = "px: waiting for a shard that serves #go\n", "px: #go: no shard is available; trying again\n", "px: no router answers; trying again\n"
+	const wait, noShard, noRouter = "px: waiting for a shard that serves #go\n", "px: #go: no shard is available; trying again\n", "px: no router is reachable; trying again\n"
 	awaitLog(t, send, noShard)
 	awaitLog(t, tail, noShard)
 	if line, want := <-plain, "* #go: no shard is available, trying again"; line != want {

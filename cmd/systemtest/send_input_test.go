@@ -43,7 +43,7 @@ func TestSendContinuesAfterRejectedLine(t *testing.T) {
 		t.Fatalf("%d, %s", code, out)
 	}
 	out, code := pxWithInput("one\n\n2\nthree\nfour\n", send...)
-	if want := "px: line 3 of the input is not sent: another text was sent with this --id, and stays; a new text takes a new id\npx: not sent: 1 line of the input\n"; code != exitFailed || out != want {
+	if want := "px: line 3 of the input is not sent: a different message was already sent with this --id; use a new ID for a new message\npx: not sent: 1 line of the input\n"; code != exitFailed || out != want {
 		t.Errorf("%d, %swant %s", code, out, want)
 	}
 	if texts := storedTexts(t, router, "one-id", 4); !slices.Equal(texts, []string{"one", "two", "three", "four"}) {
@@ -75,7 +75,7 @@ func TestSendWithIDIsIdempotent(t *testing.T) {
 	if _, errs, code := px("send", "--router", router, "--room", "once", "job", "--id", "7"); code != 0 || errs != "px: --id is sent as text: to give the message an id, put it before the text\n" {
 		t.Errorf("an id in the text: %d, %s", code, errs)
 	}
-	if _, errs, code := px("send", "--router", router, "--room", "once", "--id", "backup-1", "failed"); code != exitFailed || !strings.Contains(errs, "another text was sent with this --id") {
+	if _, errs, code := px("send", "--router", router, "--room", "once", "--id", "backup-1", "failed"); code != exitFailed || !strings.Contains(errs, "a different message was already sent with this --id") {
 		t.Errorf("another text: %d, %s", code, errs)
 	}
 }
@@ -105,7 +105,7 @@ func TestSendExplainsConnectionFailures(t *testing.T) {
 		args []string
 		want string
 	}{
-		"no shard":  {[]string{"--router", router, "--timeout", "4s"}, "px: #go could not be joined within 4s: nothing was sent: no shard is available; try again\n"},
+		"no shard":  {[]string{"--router", router, "--timeout", "4s"}, "px: cannot join #go within 4s: nothing was sent: no shard is available; try again\n"},
 		"no router": {[]string{"--router", "127.0.0.1:1", "--timeout", "1s"}, "px: could not reach 127.0.0.1:1: connection refused (select a router with --router ADDR, or start a cluster with px up)\n"},
 	} {
 		start := time.Now() // per command: a shared limit would be tight on a busy machine

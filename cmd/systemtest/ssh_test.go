@@ -123,9 +123,9 @@ func TestOpenSSHScripts(t *testing.T) {
 		{"what is no name", "", h.ssh("Sam.Smith", saskia), "send sshd", "", `px: "Sam.Smith" is not a valid username`, 1},
 		{"a shell", "", h.ssh("saskia", saskia), "sh -c id", "", "px: this is a chat, without a shell or files", 1},
 		{"scp", "", h.ssh("saskia", saskia), "scp -t /tmp", "", "px: this is a chat, without a shell or files", 1},
-		{"sftp", "", append([]string{"ssh", "-s"}, h.ssh("saskia", saskia)[1:]...), "sftp", "", "px: this is a chat: it takes and gives no files", 1},
+		{"sftp", "", append([]string{"ssh", "-s"}, h.ssh("saskia", saskia)[1:]...), "sftp", "", "px: this chat server does not support scp or sftp", 1},
 		{"no terminal", "", h.ssh("saskia", saskia), "", "", "px: the chat needs a terminal", 1},
-		{"a way to another host", "", append([]string{"ssh", "-W", listener.Addr().String()}, h.ssh("saskia", saskia)[1:]...), "", "", "it forwards nothing", 255},
+		{"a way to another host", "", append([]string{"ssh", "-W", listener.Addr().String()}, h.ssh("saskia", saskia)[1:]...), "", "", "does not support forwarding", 255},
 		{"a way back", "", append([]string{"ssh", "-o", "ExitOnForwardFailure=yes", "-R", "0:" + listener.Addr().String()}, h.ssh("saskia", saskia)[1:]...), "rooms", "", "remote port forwarding failed", 255},
 	} {
 		out, errs, exit := h.run(c.input, c.command, strings.Fields(c.words)...)
@@ -159,7 +159,7 @@ func TestIdleSSHSessionCountsTowardsLimit(t *testing.T) {
 	if _, err := conn.NewSession(); err != nil {
 		t.Fatal(err)
 	}
-	if out, errs, exit := h.run("", h.ssh("ike"), "rooms"); exit != 255 || !strings.Contains(errs, "there is no place left") {
+	if out, errs, exit := h.run("", h.ssh("ike"), "rooms"); exit != 255 || !strings.Contains(errs, "the server is full") {
 		t.Errorf("the next one: %d, %s%s", exit, out, errs)
 	}
 	conn.Close()
