@@ -87,7 +87,7 @@ func TestAlertSurvivesChangingFaultText(t *testing.T) {
 	lasting.texts = []alertText{{Name: "PxRoomFilesMissing", Want: []map[string]map[string]string{{
 		"exp_labels": {"job": "px", "kind": "store-missing", "severity": "critical"},
 		"exp_annotations": {
-			"summary": "Room files are missing", "row": alertRows(t)["PxRoomFilesMissing"],
+			"summary": "Room files are missing", "runbook": "troubleshooting.md#pxroomfilesmissing",
 			"description": fmt.Sprintf("s1: %[1]s, which has its rooms, is missing: restore it from a backup or mount its disk; to start without the old rooms, create it: mkdir -m 700 %[1]s\n", rooms),
 		},
 	}}}}

@@ -48,16 +48,16 @@ func awaitAlerts(t *testing.T, next func() replay, alerts ...string) {
 	})
 }
 
-// alertRows returns the "row" annotation of each alert, by alert name.
-func alertRows(t *testing.T) map[string]string {
+// alertRunbooks returns the "runbook" annotation of each alert, by alert name.
+func alertRunbooks(t *testing.T) map[string]string {
 	t.Helper()
-	rows := map[string]string{}
+	runbooks := map[string]string{}
 	for _, rule := range strings.Split(readMonitoring(t, "alerts.yml"), "- alert: ")[1:] {
 		name, _, _ := strings.Cut(rule, "\n")
-		_, row, _ := strings.Cut(rule, " row: ")
-		rows[name], _, _ = strings.Cut(row, "\n")
+		_, runbook, _ := strings.Cut(rule, " runbook: ")
+		runbooks[name], _, _ = strings.Cut(runbook, "\n")
 	}
-	return rows
+	return runbooks
 }
 
 var alertName = regexp.MustCompile(`\bPx[A-Z]\w+`)
@@ -76,7 +76,7 @@ func readManual(t *testing.T, name string) string {
 // alert, and that the manual names no alert that does not exist.
 func TestAlertsMatchTroubleshootingPage(t *testing.T) {
 	t.Parallel()
-	alerts, page := alertRows(t), readManual(t, "troubleshooting.md")
+	alerts, page := alertRunbooks(t), readManual(t, "troubleshooting.md")
 	for _, name := range alertName.FindAllString(page+readManual(t, "clustering.md")+readManual(t, "networking.md"), -1) {
 		if _, exists := alerts[name]; !exists {
 			t.Errorf("the manual names %s, which is not an alert", name)
@@ -86,6 +86,9 @@ func TestAlertsMatchTroubleshootingPage(t *testing.T) {
 		name, text, _ := strings.Cut(section, "\n")
 		if _, exists := alerts[name]; !exists {
 			t.Errorf("the section %q has no alert", name)
+		}
+		if got, want := alerts[name], "troubleshooting.md#"+strings.ToLower(name); got != want {
+			t.Errorf("the runbook of %s is %q, want %q", name, got, want)
 		}
 		if !strings.Contains(text, "**Fix:**") {
 			t.Errorf("the section %q has no fix", name)
@@ -103,17 +106,17 @@ func TestEveryAlertIsFiredByATest(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rows := alertRows(t)
+	runbooks := alertRunbooks(t)
 	for _, file := range slices.DeleteFunc(files, func(file string) bool { return file == "dashboard_test.go" }) {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, name := range regexp.MustCompile(`"(Px\w+)"`).FindAllSubmatch(text, -1) {
-			delete(rows, string(name[1]))
+			delete(runbooks, string(name[1]))
 		}
 	}
-	for alert := range rows {
+	for alert := range runbooks {
 		t.Errorf("no test fires %s", alert)
 	}
 }

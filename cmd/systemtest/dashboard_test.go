@@ -12,10 +12,10 @@ import (
 // faultPanels lists the panels that are empty or zero in a healthy cluster without TLS and NATS. The tests that
 // fire these alerts check them.
 var faultPanels = map[string][]string{
-	"PxRoomFilesMissing":   {"What does not work", "Alerts"},
+	"PxRoomFilesMissing":   {"Faults", "Alerts"},
 	"PxShardMissing":       {"Missing shards"},
-	"PxNATSAway":           {"Shards cut off"},
-	"PxNATSServerGone":     {"Missing copies in NATS"},
+	"PxNATSAway":           {"Shards without storage"},
+	"PxNATSServerGone":     {"Missing NATS replicas"},
 	"PxCertificateExpires": {"Days until certificates expire"},
 }
 
@@ -103,7 +103,7 @@ func needsFault(title string) bool {
 // TestDashboardFaultPanelsExist also checks that their alerts exist. Otherwise no test would cover those panels.
 func TestDashboardFaultPanelsExist(t *testing.T) {
 	t.Parallel()
-	panels, alerts := dashboard(t, "px"), alertRows(t)
+	panels, alerts := dashboard(t, "px"), alertRunbooks(t)
 	for alert, titles := range faultPanels {
 		for _, title := range titles {
 			if alerts[alert] == "" || len(panels[title]) == 0 {
