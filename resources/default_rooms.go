@@ -59,10 +59,10 @@ func parseRooms(b []byte) ([]Room, error) {
 		return nil, fmt.Errorf("line %d: not a JSON array of {\"name\", \"description\"}: %w", errorLine(b, d, err), err)
 	}
 	if d.More() {
-		return nil, errors.New("something follows the array")
+		return nil, errors.New("unexpected data after the array")
 	}
 	if len(rooms) == 0 {
-		return nil, errors.New("no room in it; name at least one")
+		return nil, errors.New("the file lists no rooms; add at least one")
 	}
 	seen := map[string]bool{}
 	for i, r := range rooms {
@@ -71,7 +71,7 @@ func parseRooms(b []byte) ([]Room, error) {
 			return nil, fmt.Errorf("entry %d: the room has no name", i+1)
 		}
 		if seen[r.Name] {
-			return nil, fmt.Errorf("entry %d: room %q is named twice", i+1, r.Name)
+			return nil, fmt.Errorf("entry %d: room %q is listed twice", i+1, r.Name)
 		}
 		seen[r.Name] = true
 		rooms[i] = r

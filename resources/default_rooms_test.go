@@ -26,7 +26,7 @@ func TestInvalidRoomsFileErrors(t *testing.T) {
 		"no name":     {`[{"description":"b"}]`, "no name"},
 		"line 3":      {"[\n{\"name\":\"a\"},\n{\"name\":}]", "line 3"},
 		"entry 2":     {`[{"name":"a"},{"name":"#a"}]`, "entry 2"},
-		"trailing":    {`[{"name":"a"}] x`, "follows"},
+		"trailing":    {`[{"name":"a"}] x`, "after the array"},
 		"too large":   {strings.Repeat(" ", maxFileSize+1), "larger"},
 	} {
 		if _, err := parseRooms([]byte(c.file)); err == nil || !strings.Contains(err.Error(), c.want) {
