@@ -147,9 +147,9 @@ func TestDemoSurvivesExternalKills(t *testing.T) {
 		for _, pid := range processesOf(t, d.dir, fmt.Sprintf("--name\x00s%d\x00", n)) {
 			syscall.Kill(pid, syscall.SIGKILL) //nolint:errcheck // the host's message confirms it
 		}
-		d.sendAndAwait("", fmt.Sprintf(`^s%d has ended without a command .* 0 of [\d,]+ messages lost`, n))
+		d.sendAndAwait("", fmt.Sprintf(`^s%d exited unexpectedly.* 0 of [\d,]+ messages lost`, n))
 	}
-	d.sendAndAwait("kill", `^s5 is the last shard`)
+	d.sendAndAwait("kill", `^s5 is the last running shard`)
 	d.sendAndAwait("add", `^bob added s1`)
 	d.sendAndAwait("freeze s1", `^bob froze s1`)
 	d.end(syscall.SIGKILL) //nolint:errcheck // it exits with a signal

@@ -121,7 +121,7 @@ func TestSecretRotationWithConnectedUsers(t *testing.T) {
 		_, err := intruder.ReadEvent()
 		return err != nil
 	})
-	if _, errs, code := px("audit", "--router", addr, "--data", dir, "--secret-file", former); code != exitFailed || !strings.Contains(errs, "copy its file anew") {
+	if _, errs, code := px("audit", "--router", addr, "--data", dir, "--secret-file", former); code != exitFailed || !strings.Contains(errs, "copy the file again") {
 		t.Errorf("an operator with the former secret: %d, %s", code, errs)
 	}
 	startLate()

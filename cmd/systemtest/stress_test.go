@@ -57,7 +57,7 @@ func TestStressMeasuresACluster(t *testing.T) {
 func TestStressReportsMissingTarget(t *testing.T) {
 	t.Parallel()
 	if runtime.GOOS == "linux" {
-		if out, errs, code := px("stress", "small", "--pid", "999999999"); code != exitFailed || out != "" || errs != "px: no process has the number 999999999\n" {
+		if out, errs, code := px("stress", "small", "--pid", "999999999"); code != exitFailed || out != "" || errs != "px: no process has PID 999999999\n" {
 			t.Errorf("exit code %d: %s%s", code, out, errs)
 		}
 	}

@@ -159,6 +159,6 @@ func TestTopWithReleasedPrograms(t *testing.T) {
 	router := startRouter(t, dir).addr("client")
 	await(t, "word that the shard tells nothing", func() bool {
 		out, _, _ := px("top", "--router", router, "--data", dir, "#general")
-		return strings.Contains(out, "old runs an earlier px")
+		return strings.Contains(out, "old runs an older px")
 	})
 }

@@ -20,11 +20,11 @@ var serverCPUs unix.CPUSet
 func splitCPUs() error {
 	var all unix.CPUSet
 	if err := unix.SchedGetaffinity(0, &all); err != nil {
-		return fmt.Errorf("which processors there are: %w", err)
+		return fmt.Errorf("read the CPU affinity: %w", err)
 	}
 	n := all.Count()
 	if n < 2 {
-		return errors.New("--apart takes two processors or more")
+		return errors.New("--apart requires at least two processors")
 	}
 	var own, rest unix.CPUSet
 	for cpu, seen := 0, 0; seen < n; cpu++ {
@@ -38,7 +38,7 @@ func splitCPUs() error {
 		}
 	}
 	if err := bind(&own); err != nil {
-		return fmt.Errorf("keep to half of the processors: %w", err)
+		return fmt.Errorf("restrict to half of the processors: %w", err)
 	}
 	serverCPUs = rest
 	return nil

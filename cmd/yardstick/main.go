@@ -30,12 +30,12 @@ func newApp() *cli.App {
 		commands = append(commands, s.command())
 	}
 	return &cli.App{
-		Name: "yardstick", Usage: "measure px beside NATS core", UsageText: "yardstick --px ./px --profile fanout --runs 5 --duration 5s",
+		Name: "yardstick", Usage: "compare px with NATS core", UsageText: "yardstick --px ./px --profile fanout --runs 5 --duration 5s",
 		Flags: append(commonFlags(5),
-			&cli.StringFlag{Name: "against", Usage: "`FILE` of another build of px, measured in the same turns"},
+			&cli.StringFlag{Name: "against", Usage: "`FILE` of another build of px, measured in the same rounds"},
 			&cli.BoolFlag{Name: "no-nats", Usage: "leave NATS out"},
 			profileFlag(),
-			&cli.DurationFlag{Name: "warmup", Value: time.Second, Usage: "traffic before"},
+			&cli.DurationFlag{Name: "warmup", Value: time.Second, Usage: "duration of traffic before the measurement"},
 		),
 		HideVersion:    true,
 		ExitErrHandler: func(*cli.Context, error) {}, // main handles errors
@@ -48,10 +48,10 @@ func newApp() *cli.App {
 func commonFlags(runs int) []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "px", Usage: "`FILE` of px (default: built from this module)"},
-		&cli.IntFlag{Name: "runs", Value: runs, Usage: "`N` turns, in each of which everything is measured once"},
-		&cli.DurationFlag{Name: "duration", Value: 5 * time.Second, Usage: "measured time of a run; three times that for the profile latency alone, where one message in 100 decides the p99"},
-		&cli.BoolFlag{Name: "apart", Usage: "servers on half of the processors, the load on the others: how the kernel mixes them does not count"},
-		&cli.StringFlag{Name: "log", Usage: "`FILE` for what px logs", Value: os.DevNull},
+		&cli.IntFlag{Name: "runs", Value: runs, Usage: "`N` rounds; each measures everything once"},
+		&cli.DurationFlag{Name: "duration", Value: 5 * time.Second, Usage: "measured time of a run; tripled for the latency profile, whose p99 needs more samples"},
+		&cli.BoolFlag{Name: "apart", Usage: "run the servers and the load generator on separate processors"},
+		&cli.StringFlag{Name: "log", Usage: "`FILE` for px's logs", Value: os.DevNull},
 	}
 }
 

@@ -17,19 +17,19 @@ type scenario struct {
 func scenarios() []scenario {
 	return []scenario{
 		{"neighbour", "p99 in a room while a room of 1,000 sessions is busy, on the same server and on another", nil, measureNoisyNeighbour},
-		{"spread", "CPU of 4 shards together beside that of 1, under the same load over 24 rooms", []cli.Flag{
+		{"spread", "CPU of 4 shards compared with 1, under the same load over 24 rooms", []cli.Flag{
 			&cli.Float64Flag{Name: "rate", Value: 500, Usage: "`N` messages a second to the one shard, and as many to the 4 together"},
 		}, spreadLoad},
-		{"history", "CPU of a message in a room of 1,000,000 messages beside that in a new one", nil, measureLongHistory},
-		{"opening", "how long a shard takes to start on a store of 1,000,000 messages, and to answer in a room not open", nil, measureColdStart},
-		{"search", "how long it takes to find a word among 1,000,000 messages of one room, and of 50, and what searches cost those who talk", nil, searchRooms},
-		{"relay", "a room of 3,000 people at a router beside one of as many at its owner: CPU of a message, and memory", nil, measureRelayCost},
-		{"silence", "CPU of a message beside people who say nothing at the same router, and where all read along", []cli.Flag{
-			&cli.BoolFlag{Name: "public", Value: true, Usage: "people reach the router alone"},
-			&cli.IntFlag{Name: "silent", Value: 4000, Usage: "`N` silent people, each in another room"},
-			&cli.IntFlag{Name: "readers", Value: 1000, Usage: "`N` people who read along in the room of the message"},
+		{"history", "CPU of a message in a room of 1,000,000 messages compared with a new room", nil, measureLongHistory},
+		{"opening", "how long a shard takes to start on a store of 1,000,000 messages, and to respond in a room that is not loaded", nil, measureColdStart},
+		{"search", "how long it takes to find a word among 1,000,000 messages of one room, and of 50, and how searches affect chat latency", nil, searchRooms},
+		{"relay", "3,000 relayed clients compared with 3,000 direct clients: CPU of a message, and memory", nil, measureRelayCost},
+		{"silence", "CPU of a message with idle users on the same router, and with readers who report read positions", []cli.Flag{
+			&cli.BoolFlag{Name: "public", Value: true, Usage: "relay all clients through the router"},
+			&cli.IntFlag{Name: "silent", Value: 4000, Usage: "`N` idle users, each in another room"},
+			&cli.IntFlag{Name: "readers", Value: 1000, Usage: "`N` readers in the room of the message"},
 		}, measureIdleUserCost},
-		{"tls", "CPU of the profiles under TLS, with a certificate made for it, beside that without", []cli.Flag{profileFlag()}, compareTLS},
+		{"tls", "CPU of the profiles with TLS compared with plaintext", []cli.Flag{profileFlag()}, compareTLS},
 	}
 }
 

@@ -162,7 +162,7 @@ func awaitAgreedTable(ctx context.Context, d stress.Dialect, addrs []string, sha
 			return nil
 		}
 		if ctxtime.Sleep(ctx, 50*time.Millisecond) != nil {
-			return fmt.Errorf("the members do not agree on one table: %v", tables)
+			return fmt.Errorf("the nodes do not agree on the partition table: %v", tables)
 		}
 	}
 }

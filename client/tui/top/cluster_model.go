@@ -115,7 +115,7 @@ func (p *model) recordGone(name string) {
 	switch missing := slices.Contains(p.report.Activity.Missing, name); {
 	case missing && s.gone != stateMissing:
 		s.gone, s.goneAt = stateMissing, p.at
-		p.addEvent(errorSpan(name + " was killed, or is frozen"))
+		p.addEvent(errorSpan(name + " crashed or is frozen"))
 	case missing:
 	case s.gone == "" && s.leaving:
 		s.gone, s.goneAt = stateDrained, p.at

@@ -22,7 +22,7 @@ func TestEvents(t *testing.T) {
 		want  []string // parts of the events, the oldest first
 	}{
 		"nothing happens":                {[]step{changed(nil)}, nil},
-		"a shard is killed":              {[]step{remove, func(s *scene) { s.missing = []string{"s2"} }}, []string{"s2 is gone", moved, "s2 was killed"}},
+		"a shard is killed":              {[]step{remove, func(s *scene) { s.missing = []string{"s2"} }}, []string{"s2 is gone", moved, "s2 crashed"}},
 		"a shard is drained":             {[]step{changed(func(r *comms.StatusReport) { memberIn(r, "s2").State = "draining" }), remove}, []string{"s2 was drained", moved}},
 		"a silent shard keeps its rooms": {[]step{silent, changed(nil)}, nil},
 		"a silent shard loses them":      {[]step{silent, remove}, []string{"s2 is gone", moved}},
@@ -51,21 +51,21 @@ func TestWhyARoomIsSlow(t *testing.T) {
 	slowly := func(r report) { general(r).Flow.P99 = time.Second }
 	for want, change := range map[string]func(report){
 		"Nothing is slow: messages are stored in <1ms": func(report) {},
-		"No shard serves it":                           func(r report) { general(r).Shard = "" },
-		"Its shard s2 does not answer":                 func(r report) { memberIn(r, "s2").Unknown = true },
-		"s2 runs an earlier px":                        func(r report) { r.Activity.Shards = nil },
-		"Nobody is in it":                              func(r report) { general(r).Closed = true },
-		"does not take what s2 writes":                 func(r report) { general(r).Flow.Refused = 6 },
-		"not answered for 2.5s, with 3 messages":       func(r report) { general(r).Waiting, general(r).Waited = 3, 2500*time.Millisecond },
-		"look at the machine of s2":                    slowly,
-		"Look at the disk":                             func(r report) { slowly(r); r.Activity.Shards[0].Flow.P99 = time.Second },
+		"No shard serves this room":                    func(r report) { general(r).Shard = "" },
+		"Shard s2 is not responding":                   func(r report) { memberIn(r, "s2").Unknown = true },
+		"s2 runs an older px":                          func(r report) { r.Activity.Shards = nil },
+		"The room is empty":                            func(r report) { general(r).Closed = true },
+		"rejects writes from s2":                       func(r report) { general(r).Flow.Refused = 6 },
+		"not responded for 2.5s, with 3 messages":      func(r report) { general(r).Waiting, general(r).Waited = 3, 2500*time.Millisecond },
+		"check the host of s2":                         slowly,
+		"Check the data directory's disk":              func(r report) { slowly(r); r.Activity.Shards[0].Flow.P99 = time.Second },
 		"#cats keeps s2 busy, with 9000 messages": func(r report) {
 			slowly(r)
 			roomIn(r, "cats").Shard, roomIn(r, "cats").Flow.Messages = "s2", 9000*60
 		},
-		"Messages of ci, eve come faster": func(r report) { general(r).Slowed = []string{"ci", "eve"} },
-		"It is slow for 2 readers":        func(r report) { general(r).Behind = 2 },
-		"There is no such room":           func(r report) { r.Activity.Rooms = nil },
+		"Messages from ci, eve exceed":   func(r report) { general(r).Slowed = []string{"ci", "eve"} },
+		"The room is slow for 2 readers": func(r report) { general(r).Behind = 2 },
+		"There is no such room":          func(r report) { r.Activity.Rooms = nil },
 	} {
 		v, s := &view{location: location{open: comms.Focus{Room: "general"}}}, newScene(3)
 		s.change = change

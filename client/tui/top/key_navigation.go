@@ -43,7 +43,7 @@ type action struct {
 func (v *view) lines() []line {
 	title := v.title(v.width)
 	if v.outage != nil {
-		title = line{errorSpan("As at " + v.at.Format("15:04:05: ") + v.outage.Error())}
+		title = line{errorSpan("Last updated " + v.at.Format("15:04:05: ") + v.outage.Error())}
 	}
 	lines := append([]line{title.cut(v.width)}, layout(v.page(v.open, v.width), v.selected, v.width, v.height-2)...)
 	return append(append(lines, make([]line, max(0, v.height-1-len(lines)))...), v.lastLine().cut(v.width))
@@ -53,12 +53,12 @@ func (v *view) lines() []line {
 func (v *view) lastLine() line {
 	switch {
 	case v.confirmDrain != "" && v.isLastActiveShard(v.confirmDrain):
-		return line{errorSpan("Drain " + v.confirmDrain + " (y/N)? No other shard is active: nobody can talk until one comes.")}
+		return line{errorSpan("Drain " + v.confirmDrain + " (y/N)? No other shard is active: chat stops until one starts.")}
 	case v.confirmDrain != "":
 		m, _ := v.member(v.confirmDrain)
-		return line{bold("Drain " + v.confirmDrain + " (y/N)?"), plain(" It hands " + countNoun(m.Rooms, "open room") + " to the other shards, and ends.")}
+		return line{bold("Drain " + v.confirmDrain + " (y/N)?"), plain(" It moves " + countNoun(m.Rooms, "open room") + " to the other shards, then exits.")}
 	case v.searching:
-		return line{bold("room, shard or @person: "), plain(v.typed), reversed(nil, 1)[0]}
+		return line{bold("room, shard or @user: "), plain(v.typed), reversed(nil, 1)[0]}
 	case v.notice.text != "":
 		return line{v.notice}
 	}
@@ -90,7 +90,7 @@ func (v *view) handleKey(e *tcell.EventKey) action {
 	case asked != "" && unicode.ToLower(letter) == 'y':
 		return action{drain: asked}
 	case asked != "":
-		v.notice = plain("Nothing was done.")
+		v.notice = plain("Cancelled.")
 	case v.searching:
 		v.handleSearchKey(key, letter)
 	case letter == 'q':
@@ -204,9 +204,9 @@ func (v *view) selectedShard() string {
 func (v *view) askToDrain() {
 	switch name := v.selectedShard(); {
 	case name == "":
-		v.notice = plain("Choose a shard that runs first, with the arrow keys.")
+		v.notice = plain("Select a running shard with the arrow keys first.")
 	case !v.mayDrain:
-		v.notice = errorSpan("A drain takes the cluster's secret: start px top without --user.")
+		v.notice = errorSpan("Draining requires the cluster secret: start px top without --user.")
 	default:
 		v.confirmDrain = name
 	}

@@ -23,13 +23,13 @@ func TestKeys(t *testing.T) {
 		"a room that is not listed is found":  {keys: "/Quiet Enter", open: comms.Focus{Room: "quiet"}},
 		"@ finds a person with a room's name": {keys: "/@go Enter", open: comms.Focus{User: "go"}},
 		"a typed q does not quit":             {keys: "/q Backspace s1 Enter", open: comms.Focus{Shard: "s1"}},
-		"a private room is refused":           {keys: "#a+b Enter", last: "private rooms are not shown"},
+		"a private room is refused":           {keys: "#a+b Enter", last: "private rooms cannot be looked up"},
 		"d asks":                              {keys: "Tab Tab Down Down d", last: "Drain s1 (y/N)?"},
 		"y drains":                            {keys: "Tab Tab Down Down d y", wish: action{drain: "s1"}},
-		"Enter does not":                      {keys: "Tab Tab Down Down d Enter", last: "Nothing was done."},
+		"Enter does not":                      {keys: "Tab Tab Down Down d Enter", last: "Cancelled."},
 		"y alone does not":                    {keys: "Tab Tab Down Down y"},
-		"d needs a shard":                     {keys: "d", last: "Choose a shard"},
-		"d needs one that runs":               {keys: "Tab Tab d", last: "Choose a shard"},
+		"d needs a shard":                     {keys: "d", last: "Select a running shard"},
+		"d needs one that runs":               {keys: "Tab Tab d", last: "Select a running shard"},
 		"q quits":                             {keys: "q", wish: action{quit: true}},
 		"Ctrl-C quits while a name is typed":  {keys: "/a Ctrl-C", wish: action{quit: true}},
 	} {
@@ -43,7 +43,7 @@ func TestKeys(t *testing.T) {
 func TestQuestionWarnsOfTheLastShard(t *testing.T) {
 	v := &view{width: 80, height: 24, mayDrain: true}
 	newScene(1).show(v)
-	if press(v, "Down d"); !strings.Contains(v.lastLine().String(), "nobody can talk") {
+	if press(v, "Down d"); !strings.Contains(v.lastLine().String(), "chat stops") {
 		t.Errorf("got %q", v.lastLine())
 	}
 }

@@ -44,7 +44,7 @@ func (p *model) roomPage(focus comms.Focus, width int) []section {
 	name, rooms := roomName(focus.Room), p.report.Activity.Rooms
 	i := slices.IndexFunc(rooms, func(r comms.RoomActivity) bool { return r.Room == focus.Room })
 	if i < 0 {
-		return []section{textSection(name, width, p.notFound(focus, "There is no such room. A person is found as @"+focus.Room+".")), p.faultSection(width)}
+		return []section{textSection(name, width, p.notFound(focus, "There is no such room. To find a user, type @"+focus.Room+".")), p.faultSection(width)}
 	}
 	r := rooms[i]
 	var why []span
@@ -67,12 +67,12 @@ func (p *model) userPage(focus comms.Focus, width int) []section {
 			behind += r.Behind
 		}
 	}
-	about := plain(countNoun(len(connections), "connection") + ", with all that was said.")
+	about := plain(countNoun(len(connections), "connection") + ", up to date.")
 	switch {
 	case len(connections) == 0 || p.focus != focus:
-		about = p.notFound(focus, "Nobody of this name is in a room.")
+		about = p.notFound(focus, "No user with this name is in a room.")
 	case behind > 0:
-		about = errorSpan(countNoun(len(connections), "connection") + ", " + countNoun(behind, "record") + " behind: the network or the program does not take what is sent.")
+		about = errorSpan(countNoun(len(connections), "connection") + ", " + countNoun(behind, "record") + " behind: the network or the client is not keeping up.")
 	}
 	return []section{textSection(focus.User, width, about), p.connectionTable(focus, width)}
 }
@@ -88,9 +88,9 @@ func (p *model) shardPage(focus comms.Focus, width int) []section {
 	if !isMember {
 		return []section{textSection(name+" is "+s.gone, width, plain("To start it:"), bold(p.restartCommand(name))), p.recentEvents()}
 	}
-	about := "It does not answer."
+	about := "The shard is not responding."
 	if !m.Unknown {
-		about = fmt.Sprintf("Since its start it has stored %s, and refused %d.", countNoun(m.Stored, "message"), m.Refused)
+		about = fmt.Sprintf("Since it started, it has stored %s and rejected %d.", countNoun(m.Stored, "message"), m.Refused)
 	}
 	if m.Version != "" {
 		about += " It runs px " + m.Version + "."

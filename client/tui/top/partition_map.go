@@ -23,7 +23,7 @@ func (s *shard) style() tcell.Style {
 // partitionMap draws all partitions, in rows of equal length. If onlyShard is set, other shards' partitions are
 // dimmed.
 func (p *model) partitionMap(onlyShard string, width int) section {
-	s := section{heading: line{bold("RING"), dim("  each partition with the mark of its shard, · if it is not in use")}, priority: true}
+	s := section{heading: line{bold("RING"), dim("  each partition is marked with its shard, or · if unused")}, priority: true}
 	rows := max(1, (len(p.owners)+width-1)/width)
 	if rows > maxRingRows {
 		return s

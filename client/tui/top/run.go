@@ -150,7 +150,7 @@ func (s *eventLoop) run(ctx context.Context) error {
 					return nil
 				}
 			case *tcell.EventError:
-				return errors.New("the terminal is gone")
+				return errors.New("the terminal was closed")
 			}
 		}
 	}
@@ -205,7 +205,7 @@ func (s *eventLoop) drain(ctx context.Context, name string) {
 	v := &s.view
 	m, isMember := v.member(name)
 	if !isMember {
-		v.notice = plain(name + " has left already.")
+		v.notice = plain(name + " has already left.")
 		return
 	}
 	report := v.report

@@ -66,7 +66,7 @@ func TestScreens(t *testing.T) {
 func TestOutageKeepsTheLastPicture(t *testing.T) {
 	v, _ := badDay(80, 24)
 	v.outage = errors.New("no router answers at h:1")
-	if got := screenOf(t, v); !strings.HasPrefix(got, "As at 12:00:03: no router answers at h:1\n") || !strings.Contains(got, "#general") {
+	if got := screenOf(t, v); !strings.HasPrefix(got, "Last updated 12:00:03: no router answers at h:1\n") || !strings.Contains(got, "#general") {
 		t.Errorf("got\n%s", got)
 	}
 }

@@ -71,9 +71,9 @@ func (c *Client) Change(ctx context.Context, s *client.Session, command comms.Co
 // Ask sends a command to the shard that is responsible for it, and returns the reply. It follows redirects and
 // retries until ctx is done. s is a router session, used to find a shard.
 func (c *Client) Ask(ctx context.Context, s *client.Session, command comms.Command) (comms.Event, error) {
-	addr, _ := c.lastShard.Load().(string)     // the shard to try next
-	lastErr := errors.New("no shard runs yet") // the error to return if no shard responds
-	var refused *comms.Error                   // the latest retryable error, which is more informative than a later timeout
+	addr, _ := c.lastShard.Load().(string)       // the shard to try next
+	lastErr := errors.New("no shard is running") // the error to return if no shard responds
+	var refused *comms.Error                     // the latest retryable error, which is more informative than a later timeout
 	for timeout := attemptTimeout; ; {
 		if addr == "" {
 			var err error
@@ -94,9 +94,9 @@ func (c *Client) Ask(ctx context.Context, s *client.Session, command comms.Comma
 		}
 		switch {
 		case refused != nil:
-			lastErr = fmt.Errorf("not done within %s: %w", c.opts.Timeout, refused)
+			lastErr = fmt.Errorf("timed out after %s: %w", c.opts.Timeout, refused)
 		case err != nil && addr != "":
-			lastErr = fmt.Errorf("the shard at %s does not answer: %v", addr, err) // Not wrapped, or callers would mistake this attempt's timeout for the expiry of ctx.
+			lastErr = fmt.Errorf("the shard at %s is not responding: %v", addr, err) // Not wrapped, or callers would mistake this attempt's timeout for the expiry of ctx.
 		}
 		redirect, isRedirect := answer.(comms.Redirect) // a redirect has the address of the responsible shard
 		if answer != nil && !isRedirect {

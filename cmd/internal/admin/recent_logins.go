@@ -86,7 +86,7 @@ func (p *Purge) readLogins(ctx context.Context) (known routerLogins, err error) 
 		}
 		arrivals, err := p.client.loginsAt(ctx, m.Client)
 		if err != nil {
-			fmt.Fprintf(p.client.opts.Warnings, "px: %s does not tell who came there: %v\n", m.Name, err)
+			fmt.Fprintf(p.client.opts.Warnings, "px: cannot get recent logins from %s: %v\n", m.Name, err)
 			known.incomplete = true
 		}
 		for _, a := range arrivals {

@@ -58,11 +58,11 @@ func (r *Rotation) RunAll(ctx context.Context) error {
 func (r *Rotation) AddNext(ctx context.Context) error {
 	switch {
 	case r.client.secret.Former != nil:
-		return errors.New("the secret before the present one is still accepted: px secret drop ends that")
+		return errors.New("the previous secret is still accepted: run px secret drop first")
 	case r.client.secret.Next != nil:
 		return nil
 	}
-	if err := r.awaitNodeSecrets(ctx, "tell which secrets they accept", func(string) bool { return true }); err != nil {
+	if err := r.awaitNodeSecrets(ctx, "report which secrets they accept", func(string) bool { return true }); err != nil {
 		return err
 	}
 	return r.commitStep(ctx, comms.SecretNew, membership.Secret{Present: r.client.secret.Present, Next: membership.NewSecret()})
@@ -74,7 +74,7 @@ func (r *Rotation) UseNext(ctx context.Context) error {
 	case r.client.secret.Former != nil:
 		return nil
 	case r.client.secret.Next == nil:
-		return errors.New("there is no new secret yet: px secret new makes one")
+		return errors.New("there is no new secret yet: run px secret new first")
 	}
 	if err := r.AwaitNextAccepted(ctx); err != nil {
 		return err
@@ -89,7 +89,7 @@ const ticketRenewalTime = time.Second
 func (r *Rotation) DropFormer(ctx context.Context) error {
 	switch {
 	case r.client.secret.Next != nil:
-		return errors.New("the new secret is not used yet: px secret use comes first")
+		return errors.New("the new secret is not in use yet: run px secret use first")
 	case r.client.secret.Former == nil:
 		return nil
 	}
@@ -120,7 +120,7 @@ func (r *Rotation) AwaitCurrentInUse(ctx context.Context) error {
 // AwaitFormerDropped waits until all nodes reject the former secret. Its error lists the lagging nodes.
 func (r *Rotation) AwaitFormerDropped(ctx context.Context) error {
 	present := secretFingerprint(r.client.secret.Present)
-	return r.awaitNodeSecrets(ctx, "have given the former secret up", func(fingerprints string) bool { return fingerprints == present })
+	return r.awaitNodeSecrets(ctx, "have dropped the old secret", func(fingerprints string) bool { return fingerprints == present })
 }
 
 // secretFingerprint returns the fingerprint by which nodes report a secret (see comms.Keys.Secrets).
@@ -150,7 +150,7 @@ func (r *Rotation) checkFileUnchanged() error {
 	}
 	now, err := membership.ReadSecret("", r.opts.File, "")
 	if err == nil && !now.Equal(r.client.secret) {
-		err = errors.New("somebody else changes the secret at the same time: px audit shows who, and how far that is")
+		err = errors.New("another operator is rotating the secret: px audit shows who, and the current step")
 	}
 	return err
 }

@@ -32,11 +32,11 @@ func (r *Rotation) awaitNodeSecrets(ctx context.Context, do string, wanted func(
 		for _, m := range members {
 			switch {
 			case m.Unknown:
-				lagging = append(lagging, m.Name+" does not answer")
+				lagging = append(lagging, m.Name+" is not responding")
 			case m.Secrets == "":
-				lagging = append(lagging, m.Name+" is of an earlier version: update it first")
+				lagging = append(lagging, m.Name+" runs an older version: upgrade it first")
 			case !wanted(m.Secrets) && r.opts.File == "":
-				lagging = append(lagging, m.Name+" has another PX_SECRET: start it again with this one")
+				lagging = append(lagging, m.Name+" has a different PX_SECRET: restart it with this value")
 			case !wanted(m.Secrets):
 				lagging = append(lagging, m.Name+" has not read "+r.opts.File+": if it is on another machine, copy the file there")
 			}
@@ -45,7 +45,7 @@ func (r *Rotation) awaitNodeSecrets(ctx context.Context, do string, wanted func(
 			return nil
 		}
 		if time.Now().After(deadline) || r.opts.File == "" { // With PX_SECRET, nodes must be restarted, so waiting is pointless.
-			return fmt.Errorf("not all members %s yet: %s", do, strings.Join(lagging, "; "))
+			return fmt.Errorf("not all nodes %s yet: %s", do, strings.Join(lagging, "; "))
 		}
 		if ctxtime.Sleep(ctx, 100*time.Millisecond) != nil {
 			return service.ErrInterrupted

@@ -30,7 +30,7 @@ func CheckDataDir(dir string, report comms.StatusReport) error {
 	}
 	for _, e := range entries {
 		if known, gone := roomlog.ProcessGone(e.OS); known && !gone {
-			return fmt.Errorf("%s is used by another cluster, that of %s: name its router with --router", dir, e.Name)
+			return fmt.Errorf("%s is used by another cluster, which includes %s: specify its router with --router", dir, e.Name)
 		}
 	}
 	return nil
@@ -39,7 +39,7 @@ func CheckDataDir(dir string, report comms.StatusReport) error {
 // ExplainSecret adds the source of the secret to err if a node rejected the secret.
 func ExplainSecret(source, node string, err error) error {
 	if refused, ok := errors.AsType[*comms.Error](err); ok && refused.Code == comms.CodeBadTicket {
-		return fmt.Errorf("%s has another cluster's secret than %s: name the right --data or --secret-file; if the secret was changed, copy its file anew", source, node)
+		return fmt.Errorf("%s has another cluster's secret, which %s rejects: check --data or --secret-file; if the secret was rotated, copy the file again", source, node)
 	}
 	return err
 }

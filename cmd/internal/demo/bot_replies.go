@@ -10,12 +10,12 @@ import (
 const redMark = "🔴 "
 
 // busyText is the reply to a command while the queue is full.
-const busyText = "One at a time: enough commands are waiting."
+const busyText = "Too many commands are waiting. Try again in a moment."
 
 // helpText lists the commands. here is the shard that serves Room.
 func helpText(here string) string {
-	return fmt.Sprintf("This room is on the shard %s, a real process. Say\n`kill %[1]s`, `freeze %[1]s`, `drain %[1]s`, `add` or `status`.\n"+
-		"Simulated people (%s…) talk in %d rooms, and each of their messages is checked.", here, simulatedPrefix, roomCount)
+	return fmt.Sprintf("This room is on the shard %s, a real process. Type\n`kill %[1]s`, `freeze %[1]s`, `drain %[1]s`, `add` or `status`.\n"+
+		"Simulated users (%s…) chat in %d rooms, and each of their messages is checked.", here, simulatedPrefix, roomCount)
 }
 
 // checkResult is what the checker has found since the demo began.
@@ -31,13 +31,13 @@ type checkResult struct {
 func (f checkResult) text() string {
 	text := fmt.Sprintf("%s of %s messages lost", formatThousands(f.Lost), formatThousands(f.Messages))
 	if f.Doubled > 0 {
-		text += ", " + formatThousands(f.Doubled) + " doubled"
+		text += ", " + formatThousands(f.Doubled) + " duplicated"
 	}
 	if f.OutOfOrder > 0 {
 		text += ", " + formatThousands(f.OutOfOrder) + " out of order"
 	}
 	if f.Breaches > 0 {
-		return fmt.Sprintf("*%s.* px has broken a promise, first in %s.", text, f.First)
+		return fmt.Sprintf("*%s.* px violated a delivery guarantee, first in %s.", text, f.First)
 	}
 	return text + "."
 }
@@ -98,9 +98,9 @@ func (o outcome) actionText() string {
 		return fmt.Sprintf("%s thawed %s. ", o.Who, o.Shard)
 	case ended:
 		if o.WasFrozen {
-			return o.Shard + " has ended while frozen: shards kill one that froze in the middle of a write. "
+			return o.Shard + " was killed while frozen: other shards kill a shard that freezes during a write. "
 		}
-		return o.Shard + " has ended without a command from here. "
+		return o.Shard + " exited unexpectedly. "
 	case status:
 		text := "Running: " + joinNames(o.Shards.Running, "and") + ". "
 		if len(o.Shards.Frozen) > 0 {

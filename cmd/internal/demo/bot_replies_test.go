@@ -21,17 +21,17 @@ func TestOutcomeText(t *testing.T) {
 			command: command{"ada", drain, "s2"}, Moved: 20, Pause: time.Millisecond, Figures: well,
 		},
 		"s3 has thawed. 20 rooms moved; this one stays on s4. 0 of 12,408 messages lost.": {command: command{"", thaw, "s3"}, Moved: 20, Figures: well},
-		"s2 has ended without a command from here. 20 rooms moved; this one is on s4 now. 0 of 12,408 messages lost.": {
+		"s2 exited unexpectedly. 20 rooms moved; this one is on s4 now. 0 of 12,408 messages lost.": {
 			command: command{"", ended, "s2"}, Moved: 20, HereMoved: true, Figures: well,
 		},
 		"Running: s1, s3 and s4. Frozen: s5. This room is on s4. 0 of 12,408 messages lost.": {command: command{"ada", status, ""}, Figures: well},
-		"🔴 ada added s3. No room moved. *3 of 1,234,567 messages lost, 1 doubled, 1,200 out of order.* px has broken a promise, first in #go: 7 is gone.": {
+		"🔴 ada added s3. No room moved. *3 of 1,234,567 messages lost, 1 duplicated, 1,200 out of order.* px violated a delivery guarantee, first in #go: 7 is gone.": {
 			command: command{"ada", add, "s3"}, Figures: bad,
 		},
-		"🔴 *0 of 5 messages lost.* px has broken a promise, first in #go: epoch 3 is s1's and s2's.": {
+		"🔴 *0 of 5 messages lost.* px violated a delivery guarantee, first in #go: epoch 3 is s1's and s2's.": {
 			command: command{Verb: check}, Figures: checkResult{Messages: 5, Breaches: 1, First: "#go: epoch 3 is s1's and s2's"},
 		},
-		"🔴 *kill s2: rooms are still on their way.*": {command: command{"ada", kill, "s2"}, Figures: well, Trouble: "rooms are still on their way"},
+		"🔴 *kill s2: rooms are still moving.*": {command: command{"ada", kill, "s2"}, Figures: well, Trouble: "rooms are still moving"},
 	} {
 		if o.Shards = now; o.text() != want {
 			t.Errorf("got  %s\nwant %s", o.text(), want)

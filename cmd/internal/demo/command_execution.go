@@ -73,7 +73,7 @@ func (h *host) applyAndAwaitMoves(ctx context.Context, c command) error {
 	if err != nil {
 		return err
 	}
-	return await(ctx, "rooms are still on their way", func() bool {
+	return await(ctx, "rooms are still moving", func() bool {
 		now := h.users.placement()
 		h.thawBlockingShards(now)
 		return now.has(s.owner) == s.isRunning() && now.isSettled()

@@ -50,10 +50,10 @@ func validateCommand(s clusterState, c command) (_ command, refusal string) {
 	case add:
 		free := s.unusedShardNames()
 		if len(free) == 0 {
-			return c, fmt.Sprintf("%d shards are enough for one machine. Try `kill`.", maxShards)
+			return c, fmt.Sprintf("The demo is limited to %d shards. Try `kill`.", maxShards)
 		}
 		if c.Shard = cmp.Or(c.Shard, free[0]); !slices.Contains(free, c.Shard) {
-			return c, fmt.Sprintf("A new shard can be %s.", joinNames(free, "or"))
+			return c, fmt.Sprintf("A new shard can be named %s.", joinNames(free, "or"))
 		}
 	}
 	return c, ""
@@ -70,7 +70,7 @@ func (s clusterState) stopRefusalText(c command) string {
 	case !slices.Contains(s.Running, c.Shard):
 		return fmt.Sprintf("You can %s %s.", c.Verb, joinNames(s.Running, "or"))
 	case len(s.Running) == 1:
-		return fmt.Sprintf("%s is the last shard that runs: without it nobody could say `add`.", c.Shard)
+		return fmt.Sprintf("%s is the last running shard: without it you could not send `add`.", c.Shard)
 	}
 	return ""
 }

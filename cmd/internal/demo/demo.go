@@ -93,7 +93,7 @@ func (d *Demo) start(ctx context.Context) error {
 
 // greet waits until all shards own their rooms, and posts the help text.
 func (h *host) greet(ctx context.Context) error {
-	err := await(ctx, "the shards have not shared out the rooms", func() bool {
+	err := await(ctx, "the rooms are not yet distributed across the shards", func() bool {
 		h.lastPlacement = h.users.placement()
 		return len(h.cluster.shardNamesWhere(func(s *shard) bool { return h.lastPlacement.has(s.owner) })) == initialShards && h.lastPlacement.isSettled()
 	})
@@ -132,7 +132,7 @@ func (d *Demo) openPublic(ctx context.Context) (err error) {
 func resolveFreePort(addr string) (string, error) {
 	ln, err := membership.Listen(addr)
 	if err != nil {
-		return "", fmt.Errorf("%w: name another address, or port 0 for any free one", err)
+		return "", fmt.Errorf("%w: choose another address, or port 0 for any free port", err)
 	}
 	host, _, _ := net.SplitHostPort(addr) // Listen has already validated addr.
 	_, port, _ := net.SplitHostPort(ln.Addr().String())

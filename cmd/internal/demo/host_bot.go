@@ -62,7 +62,7 @@ func (h *host) serve(ctx context.Context) error {
 	for ctx.Err() == nil {
 		for _, p := range h.cluster.others {
 			if !p.Alive() {
-				return fmt.Errorf("a router or the gateway of the demo has ended with %v: %s", p.Exit(), p.LastLine())
+				return fmt.Errorf("a router or the gateway of the demo exited with %v: %s", p.Exit(), p.LastLine())
 			}
 		}
 		if c, isDue := h.dueCommand(); isDue {

@@ -15,7 +15,7 @@ const (
 	// HostName is the username of the host bot. The account's key exists only in the demo's memory.
 	HostName = "host"
 
-	topic           = "say kill, freeze, drain, add or help"
+	topic           = "type kill, freeze, drain, add or help"
 	retention       = time.Hour
 	roomCount       = 120
 	simulatedPrefix = "sim-"
@@ -53,10 +53,10 @@ func allRooms() ([]resources.Room, error) {
 	usual, err := resources.Rooms()
 	rooms := []resources.Room{{Name: Room, Description: topic}, {Name: pulseRoom(), Description: "Moves with #demo, whose pauses are measured here"}}
 	for _, r := range usual {
-		rooms = append(rooms, resources.Room{Name: r.Name, Description: "Simulated talk. /join demo to kill a server"})
+		rooms = append(rooms, resources.Room{Name: r.Name, Description: "Simulated chat. /join demo to kill a server"})
 	}
 	for n := 1; len(rooms) < roomCount; n++ {
-		rooms = append(rooms, resources.Room{Name: fmt.Sprint("table-", n), Description: "Simulated talk"})
+		rooms = append(rooms, resources.Room{Name: fmt.Sprint("table-", n), Description: "Simulated chat"})
 	}
 	return rooms, err
 }

@@ -61,7 +61,7 @@ func register(ctx context.Context, router, user string) (*client.Session, error)
 	}
 	s, err := client.Connect(ctx, client.Options{Routers: []string{router}, User: user, Key: key, Claim: true})
 	if err == nil && !s.Own() {
-		return nil, errors.Join(fmt.Errorf("claim the name %s: %w", user, s.WhyGuest()), s.Close())
+		return nil, errors.Join(fmt.Errorf("register the account %s: %w", user, s.WhyGuest()), s.Close())
 	}
 	return s, err
 }

@@ -20,7 +20,7 @@ const pollInterval = 20 * time.Millisecond
 func await(ctx context.Context, unmet string, done func() bool) error {
 	for !done() {
 		if !simuser.Pause(ctx, pollInterval) {
-			return errors.New(unmet + " after a long wait, as on an overloaded machine")
+			return errors.New(unmet + " after a long wait; the machine may be overloaded")
 		}
 	}
 	return nil
@@ -36,7 +36,7 @@ func (c *simUsers) recordFault(cmd command) {
 func (c *simUsers) recordHeal(ctx context.Context, cmd command) (messages int64, pause time.Duration, err error) {
 	c.trafficMu.Lock()
 	defer c.trafficMu.Unlock()
-	err = await(ctx, "messages still wait to be acknowledged", func() (done bool) {
+	err = await(ctx, "some messages are still unacknowledged", func() (done bool) {
 		c.history.Query(func(ch *checker.Checker) { done = ch.Unanswered() <= 0 })
 		return done
 	})
@@ -92,7 +92,7 @@ func (c *simUsers) checkResult(messages int64) (f checkResult) {
 	for _, p := range c.all() {
 		if err := p.Err(); err != nil {
 			if f.Breaches++; f.First == "" {
-				f.First = "the talk of " + err.Error()
+				f.First = "the messages of " + err.Error()
 			}
 		}
 	}

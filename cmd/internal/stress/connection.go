@@ -126,7 +126,7 @@ func (l *link) subscriptionTo(name []byte) *subscription {
 			return s
 		}
 	}
-	l.engine.fail(fmt.Errorf("%s speaks of #%s, which %s has not joined there", l.addr, name, l.owner.user))
+	l.engine.fail(fmt.Errorf("%s sent an event for #%s, which %s has not joined there", l.addr, name, l.owner.user))
 	return nil
 }
 

@@ -54,7 +54,7 @@ type subscription struct {
 // accept checks a received message and counts it. The caller holds the engine's lock.
 func (s *subscription) accept(e *engine, f *Frame, now time.Duration) {
 	if !s.joined && e.numbered {
-		e.recordViolation(fmt.Errorf("#%s: a message before the answer to the join", s.room.Name))
+		e.recordViolation(fmt.Errorf("#%s: received a message before the join response", s.room.Name))
 		return
 	}
 	if e.numbered && !e.isIDFromThisRun(f.ID) {
@@ -137,9 +137,9 @@ func (s *subscription) acceptNumbered(e *engine, seq uint64, from origin) bool {
 func (e *engine) recordSequence(sp *sender, n uint32, seq uint64) {
 	switch sp.order.Put(int(n), seq, &e.tally) {
 	case checker.Again:
-		e.recordViolation(fmt.Errorf("#%s: message %d of speaker %d stands under two numbers, %d and %d", sp.subscription.room.Name, n, sp.id, sp.order[n-1], seq))
+		e.recordViolation(fmt.Errorf("#%s: message %d of sender %d has two sequence numbers, %d and %d", sp.subscription.room.Name, n, sp.id, sp.order[n-1], seq))
 	case checker.Late:
-		e.recordViolation(fmt.Errorf("#%s: message %d of speaker %d stands in a wrong place, at %d", sp.subscription.room.Name, n, sp.id, seq))
+		e.recordViolation(fmt.Errorf("#%s: message %d of sender %d is out of order, at %d", sp.subscription.room.Name, n, sp.id, seq))
 	}
 }
 
@@ -159,7 +159,7 @@ func (s *subscription) advance(e *engine, of *checker.Stream, sp *sender, n uint
 	}
 	what := fmt.Sprintf("number %d after %d", n, last)
 	if sp != nil {
-		what = fmt.Sprintf("message %d of speaker %d after %d", n, sp.id, last)
+		what = fmt.Sprintf("message %d of sender %d after %d", n, sp.id, last)
 	}
 	if place == checker.Again {
 		e.recordViolation(fmt.Errorf("#%s: doubled: %s", s.room.Name, what))

@@ -76,7 +76,7 @@ func (r *run) startFlood(ctx context.Context) error {
 	r.flood = f
 	nc, err := f.join(ctx)
 	if err != nil {
-		return fmt.Errorf("the flood does not begin: %w", err)
+		return fmt.Errorf("cannot start the flood: %w", err)
 	}
 	context.AfterFunc(r.ctx, func() { nc.Close() })
 	r.wg.Go(func() { io.Copy(io.Discard, nc) }) //nolint:errcheck // returns when the connection closes

@@ -54,7 +54,7 @@ func (r *run) probeOnce() {
 	switch {
 	case r.ctx.Err() != nil:
 	case err != nil:
-		r.recordViolation(fmt.Errorf("px's client beside the load: %w", err))
+		r.recordViolation(fmt.Errorf("latency probe: %w", err))
 	default:
 		record(r.probeTimes, said)
 		record(r.statusTimes, status)
@@ -76,7 +76,7 @@ func (p *Px) probe(ctx context.Context) (said, status time.Duration, err error) 
 		return 0, 0, fmt.Errorf("join: %w", err)
 	}
 	if _, err := session.Send(ctx, probeRoom, "hello"); err != nil {
-		return 0, 0, fmt.Errorf("say a word: %w", err)
+		return 0, 0, fmt.Errorf("send a message: %w", err)
 	}
 	said = time.Since(began)
 	for {

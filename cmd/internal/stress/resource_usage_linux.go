@@ -21,7 +21,7 @@ import (
 func usageOf(pid int) (u Usage, err error) {
 	var ts unix.Timespec
 	if err := unix.ClockGettime(int32(^pid<<3|2), &ts); errors.Is(err, unix.EINVAL) {
-		return u, fmt.Errorf("no process has the number %d", pid)
+		return u, fmt.Errorf("no process has PID %d", pid)
 	} else if err != nil {
 		return u, fmt.Errorf("CPU time of process %d: %w", pid, err)
 	}
@@ -92,7 +92,7 @@ func Listener(addr string) (pid int, err error) {
 			return strconv.Atoi(strings.Split(path, "/")[2])
 		}
 	}
-	return 0, fmt.Errorf("the process that listens at %s is not ours to look at", addr)
+	return 0, fmt.Errorf("cannot inspect the process that listens at %s", addr)
 }
 
 // listenInode returns the inode of a listening IPv4 socket.
@@ -124,7 +124,7 @@ func listenInode(at netip.AddrPort) (string, error) {
 func raiseDescriptorLimit(need uint64) error {
 	var limit unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {
-		return fmt.Errorf("limit of descriptors: %w", err)
+		return fmt.Errorf("file descriptor limit: %w", err)
 	}
 	if limit.Cur >= need {
 		return nil

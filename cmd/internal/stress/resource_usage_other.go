@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-var errNotHere = errors.New("what another process uses is told on Linux only")
+var errNotHere = errors.New("resource usage of other processes is available only on Linux")
 
 func usageOf(int) (Usage, error) { return Usage{}, errNotHere }
 

@@ -34,10 +34,10 @@ type Progress struct {
 }
 
 // ErrMoved ends a run during which a room has moved to another shard.
-var ErrMoved = errors.New("a cluster that changes cannot be measured: keep the members as they are while px stress runs")
+var ErrMoved = errors.New("the cluster changed during the measurement: do not add or remove nodes while px stress runs")
 
 // ErrWrong is returned by a run in which verification failed. Result.Faults has the details.
-var ErrWrong = errors.New("wrong answers")
+var ErrWrong = errors.New("verification failed")
 
 const (
 	defaultDrainTimeout = 15 * time.Second
@@ -286,7 +286,7 @@ func (r *run) awaitDeliveries(ctx context.Context) error {
 		defer r.mu.Unlock()
 		n := r.undelivered()
 		r.tally.Lost += n
-		r.recordViolation(fmt.Errorf("%d deliveries and acknowledgements did not come within %s", n, timeout))
+		r.recordViolation(fmt.Errorf("%d deliveries and acknowledgements did not arrive within %s", n, timeout))
 		return nil
 	}
 	return err

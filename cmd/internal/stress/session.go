@@ -34,7 +34,7 @@ const (
 func (e *engine) addSession(ctx context.Context, s *session, first int) error {
 	var err error
 	if s.ticket, err = e.dialect.Login(ctx, s.user); err != nil {
-		return fmt.Errorf("%s logs in: %w", s.user, err)
+		return fmt.Errorf("log in as %s: %w", s.user, err)
 	}
 	for j := range e.profile.Joins {
 		if err := e.join(ctx, s, &subscription{room: e.rooms[(first+j)%len(e.rooms)], session: s}, ""); err != nil {
@@ -83,7 +83,7 @@ func (e *engine) join(ctx context.Context, s *session, st *subscription, addr st
 		p := e.profile
 		if !p.silent() && (p.Senders == All || len(st.room.senders) < p.Senders) {
 			if len(e.senders) > maxSenders {
-				return errors.New("too many speakers for one run")
+				return errors.New("too many senders for one run")
 			}
 			st.sender = &sender{id: uint32(len(e.senders)), index: st.room.senderCount, subscription: st}
 			st.room.senderCount++

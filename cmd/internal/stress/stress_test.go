@@ -94,7 +94,7 @@ func TestDeliveryErrorsAreDetected(t *testing.T) {
 			again := doubled
 			again.Seq++
 			return [][]byte{comms.AppendEvent(nil, again), d.bytes()}
-		}, func(t checker.Tally) int64 { return t.Doubled }, "stands under two numbers"},
+		}, func(t checker.Tally) int64 { return t.Doubled }, "has two sequence numbers"},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -129,7 +129,7 @@ func TestLostLastMessageIsDetected(t *testing.T) {
 	p := quickProfile(messages)
 	p.Rooms = 1
 	result, err := Run(t.Context(), NewPx([]string{s.addr()}, nil), p, Options{DrainTimeout: 200 * time.Millisecond})
-	if said := strings.Join(result.Faults, "\n"); !errors.Is(err, ErrWrong) || result.Lost < 1 || !strings.Contains(said, "did not come within") {
+	if said := strings.Join(result.Faults, "\n"); !errors.Is(err, ErrWrong) || result.Lost < 1 || !strings.Contains(said, "did not arrive within") {
 		t.Errorf("got %v, %+v, %s", err, result.Tally, said)
 	}
 }

@@ -124,23 +124,23 @@ func (p Profile) Check() error {
 	case p.Size < headSize || p.Size > maxSize:
 		return fmt.Errorf("a message of %d bytes: use %d to %d (it carries its sender and number)", p.Size, headSize, maxSize)
 	case p.Window < 0 || p.Rate < 0 || p.Every < 0 || p.Messages < 0 || p.Warmup < 0 || p.Ramp < 0 || p.Talk < 0:
-		return errors.New("a figure is below zero")
+		return errors.New("values cannot be negative")
 	case p.Duration <= 0:
-		return errors.New("the duration must be over zero")
+		return errors.New("the duration must be positive")
 	case p.Window > 0 && (p.Rate > 0 || p.Every > 0) || p.Rate > 0 && p.Every > 0:
-		return errors.New("window (closed loop), rate and every (open loop) exclude each other")
+		return errors.New("window (closed loop), rate and every (open loop) are mutually exclusive")
 	case p.Rate > 0 && p.Ramp > 0:
-		return errors.New("a rate in all needs all sessions from the start: no ramp")
+		return errors.New("a total rate cannot be combined with a ramp")
 	case p.Ramp > p.Duration:
-		return errors.New("the sessions must have come (ramp) within the duration")
+		return errors.New("the ramp must end within the duration")
 	case p.Flood && (p.Original || p.Ramp > 0 || p.Talk > 0):
-		return errors.New("a flood comes beside sessions of px that stay")
+		return errors.New("a flood requires native sessions without churn")
 	case p.Talk > 0 && p.Ramp > 0:
-		return errors.New("sessions that come and go do so from the start: no ramp")
+		return errors.New("session churn cannot be combined with a ramp")
 	case p.Talk > 0 && p.Window != 1:
-		return errors.New("sessions that come and go speak with a window of 1")
+		return errors.New("session churn requires a window of 1")
 	case p.Talk > 0 && p.Original:
-		return errors.New("the original's clients are not told that they have left a room, so they do not come and go")
+		return errors.New("legacy clients receive no confirmation of leaving a room, so they do not support churn")
 	}
 	return nil
 }

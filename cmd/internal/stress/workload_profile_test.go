@@ -44,7 +44,7 @@ func TestInvalidProfileIsRejected(t *testing.T) {
 		"too large a message":   func(p *Profile) { p.Size = maxSize + 1 },
 		"both loops":            func(p *Profile) { p.Rate = 1 },
 		"two open loops":        func(p *Profile) { p.Window, p.Rate, p.Every = 0, 1, time.Second },
-		"below zero":            func(p *Profile) { p.Window = -1 },
+		"cannot be negative":    func(p *Profile) { p.Window = -1 },
 		"no time":               func(p *Profile) { p.Duration = 0 },
 		"a ramp too long":       func(p *Profile) { p.Ramp = time.Hour },
 		"a ramp with a rate":    func(p *Profile) { p.Window, p.Rate, p.Ramp = 0, 1, time.Second },
