@@ -66,11 +66,11 @@ func hasExpiredCertificate(m comms.MemberStatus) bool {
 func (r *Router) notReadyReason() string {
 	shards := r.opts.Gossip.Table().Shards()
 	if len(shards) == 0 {
-		return "no shard serves"
+		return "no shard is active"
 	}
 	shards = slices.DeleteFunc(shards, func(m membership.Member) bool { return m.Cut })
 	if len(shards) == 0 {
-		return "all shards are cut off from the room log"
+		return "no shard can reach storage"
 	}
 	if !slices.ContainsFunc(shards, func(m membership.Member) bool { return !r.shardStatus.last(m.Boot).Stuck }) {
 		return "no room can be written to"
@@ -79,7 +79,7 @@ func (r *Router) notReadyReason() string {
 		return expired
 	}
 	if !r.opts.Names.Loaded() {
-		return "nobody can use a name, since it is not known to whom names belong"
+		return "users cannot log in, because accounts are not loaded"
 	}
 	if r.directory.IsComplete() {
 		return ""

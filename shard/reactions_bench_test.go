@@ -28,7 +28,7 @@ func storedRoom(b *testing.B, messages int, reacted bool) roomlog.Log {
 		if reacted {
 			to := comms.Reaction{Seq: m.Seq, Emoji: "👍"}
 			m, _ = m.WithReaction(to, "bob", true, seq)
-			records = append(records, m, roomlog.Record{Room: "go", Seq: seq, Kind: roomlog.KindSet, User: "bob", ID: comms.NewSessionID(), Time: 1, Content: roomlog.SetContent("reacted 👍 to what ada said", to.Fact())})
+			records = append(records, m, roomlog.Record{Room: "go", Seq: seq, Kind: roomlog.KindSet, User: "bob", ID: comms.NewSessionID(), Time: 1, Content: roomlog.SetContent("reacted 👍 to ada's message", to.Fact())})
 			seq++
 		} else {
 			records = append(records, m)

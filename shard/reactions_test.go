@@ -32,11 +32,11 @@ func TestReactionsReachAllReaders(t *testing.T) {
 		to   comms.Reaction
 		text string // what other members receive; "" for no event
 	}{
-		{ada, thumbs, "reacted 👍 to what ada said"},
+		{ada, thumbs, "reacted 👍 to ada's message"},
 		{ada, thumbs, ""}, // a duplicate, as from a second device
 		{ada, back, ""},
-		{ada, eyes, "reacted 👀 to what ada said"},
-		{ada, back, "took back 👀 from what ada said"},
+		{ada, eyes, "reacted 👀 to ada's message"},
+		{ada, back, "removed 👀 from ada's message"},
 	} {
 		if code := step.by.change(step.to.Fact()); code != "" {
 			t.Fatal(code)

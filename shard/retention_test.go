@@ -67,7 +67,7 @@ func TestRetentionRemovesExpiredMessages(t *testing.T) {
 	bob := login(t, addr, "bob")
 	bob.join("go", nil)
 	keepTenDays(t, addr)
-	if m := bob.message(); m.Content != "has messages removed here after 10 days" || m.Seq != 41 {
+	if m := bob.message(); m.Content != "set retention to 10 days" || m.Seq != 41 {
 		t.Errorf("members read %+v", m)
 	}
 

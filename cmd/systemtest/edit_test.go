@@ -73,7 +73,7 @@ func TestEditDeleteAndReact(t *testing.T) {
 	for _, r := range page.Records {
 		lines = append(lines, r.User+": "+r.Content)
 	}
-	want := "amy: (deleted)\namy: see you at ten\neve: (deleted)\neve: (deleted)\neve: (deleted)\namy: edited #2\namy: deleted #1\neve: reacted 👍 to what amy said\namy: reacted 👍 to what amy said\namy: took back 👍 from what amy said\noperator: deleted 3 messages"
+	want := "amy: (deleted)\namy: see you at ten\neve: (deleted)\neve: (deleted)\neve: (deleted)\namy: edited #2\namy: deleted #1\neve: reacted 👍 to amy's message\namy: reacted 👍 to amy's message\namy: removed 👍 from amy's message\noperator: deleted 3 messages"
 	if got := strings.Join(lines, "\n"); got != want {
 		t.Errorf("the room has\n%s\nwant\n%s", got, want)
 	}
@@ -116,7 +116,7 @@ func TestReleasedProgramsSeeChangesAsText(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := []string{"message 1 (deleted)", "message 2 deleted #1", "message 3 tea", "message 4 edited #3", "message 5 ada #3: milk", "message 6 reacted 👍 to what ada said", "message 7 took back 👍 from what ada said", "message 8 the end"}
+	want := []string{"message 1 (deleted)", "message 2 deleted #1", "message 3 tea", "message 4 edited #3", "message 5 ada #3: milk", "message 6 reacted 👍 to ada's message", "message 7 removed 👍 from ada's message", "message 8 the end"}
 	lines := bufio.NewScanner(out)
 	for i := 0; lines.Scan(); i++ {
 		if i >= len(want) || lines.Text() != want[i] {

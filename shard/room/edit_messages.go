@@ -28,7 +28,7 @@ func describeChange(fact comms.Fact, messages []roomlog.Record) string {
 	first := &messages[0]
 	switch {
 	case first.Seq == 0:
-		return "deleted the room's first description"
+		return "deleted the room's original topic"
 	case fact.Value != "":
 		return fmt.Sprintf("edited #%d", first.Seq)
 	case len(messages) == 1:

@@ -146,38 +146,38 @@ func TestPermissionsAreCheckedAtCommit(t *testing.T) {
 		"a ban among messages":                  {"x1 a1 o=bob:banned x2 a2 x3 store", "1 1 [banned bob] x out x!2 x!3 2"},
 		"the log refuses the ban":               {"x1 o=bob:banned x2 batch ok batch refused store", "1 o- 2"},
 		"a change outlives a refused message":   {"o=ada:owner store a1 batch a=bob:banned a2 refused store", "[made ada an owner of the room] a-1 a-2 [banned bob]"},
-		"guests are kept out, but for a member": {"o=guests:no o=gus:member store g1 h1 a1 store", "[does not let guests speak here] [made gus a member of the room] h!1 1 1"},
-		"a closed room":                         {"a1 x=closed:yes o=closed:yes a2 store", "1 x! [closed the room for ever] a out a!2"},
+		"guests are kept out, but for a member": {"o=guests:no o=gus:member store g1 h1 a1 store", "[restricted posting to registered users] [made gus a member of the room] h!1 1 1"},
+		"a closed room":                         {"a1 x=closed:yes o=closed:yes a2 store", "1 x! [closed the room permanently] a out a!2"},
 		"nobody is an owner yet":                {"a=ada:owner a=bob:banned store", "a! a!"},
-		"an owner gives up, but not the last":   {"o=ada:owner store a=ada: a=ada:banned a=bob:owner a=ada: a=ada: a=bob: x=ada:member a=ada: store", "[made ada an owner of the room] a! a! [made bob an owner of the room] [is no owner of the room any more] a! [made ada a member of the room] [is no member of the room any more]"},
-		"two owners give up at once":            {"o=ada:owner o=bob:owner store a=ada: x=bob: store", "[made ada an owner of the room] [made bob an owner of the room] [is no owner of the room any more] x!"},
+		"an owner gives up, but not the last":   {"o=ada:owner store a=ada: a=ada:banned a=bob:owner a=ada: a=ada: a=bob: x=ada:member a=ada: store", "[made ada an owner of the room] a! a! [made bob an owner of the room] [gave up the owner role] a! [made ada a member of the room] [gave up the member role]"},
+		"two owners give up at once":            {"o=ada:owner o=bob:owner store a=ada: x=bob: store", "[made ada an owner of the room] [made bob an owner of the room] [gave up the owner role] x!"},
 	})
 }
 
 // TestPostingRestrictions covers room settings, mutes, slow mode and closed registration.
 func TestPostingRestrictions(t *testing.T) {
 	runScenarios(t, Limits{}, map[string][2]string{
-		"names that are not new": {"o=guests:known store a1 y1 g1 store", "[lets nobody speak here whose name is new] y!1 g!1 1"},
-		"names of 30 s":          {"o=guests:known:30000 store a1 y1 g1 store", "[lets nobody speak here whose name is new] g!1 1 1"},
-		"members":                {"o=guests:members o=cem:member o=bob:owner store a1 y1 x1 g1 store", "[lets members alone speak here] [made cem a member of the room] [made bob an owner of the room] a!1 g!1 1 1"},
-		"everybody again":        {"o=guests:members o=guests: store a1 g1 store", "[lets members alone speak here] [lets everybody speak here] 1 1"},
+		"names that are not new": {"o=guests:known store a1 y1 g1 store", "[restricted posting to established accounts] y!1 g!1 1"},
+		"names of 30 s":          {"o=guests:known:30000 store a1 y1 g1 store", "[restricted posting to established accounts] g!1 1 1"},
+		"members":                {"o=guests:members o=cem:member o=bob:owner store a1 y1 x1 g1 store", "[restricted posting to members] [made cem a member of the room] [made bob an owner of the room] a!1 g!1 1 1"},
+		"everybody again":        {"o=guests:members o=guests: store a1 g1 store", "[restricted posting to members] [allowed everyone to post] 1 1"},
 		"the door is closed":     {"door y1 a1 store o=cem:member store y2 store", "y!1 1 [made cem a member of the room] 2"},
-		"somebody muted":         {"o=bob:muted store x1 a1 store o=bob: store x2 store", "[lets bob only read here] x!1 1 [lets bob speak again] 2"},
-		"somebody muted edits":   {"x1 x2 store o=bob:muted store x#1:y x#2: store", "1 2 [lets bob only read here] x! [deleted #2]"},
-		"it was slow":            {"o=slow:60 store a1 a2 store o=slow: store a3 store minute store", "[lets people say something here every 60 s] 1 [lets people speak here as fast as they like] 2 3"},
-		"a slow room, come back": {"o=slow:60 store a1 a2 a3 a4 store a~ b> b5 minute minute minute store", "[lets people say something here every 60 s] 1 b!5 2 3 4"},
-		"a slow room":            {"o=slow:60 o=bob:member store a1 a2 a3 a4 a5 x1 x2 store minute store minute store", "[lets people say something here every 60 s] [made bob a member of the room] a!5 1 1 2 2 3"},
+		"somebody muted":         {"o=bob:muted store x1 a1 store o=bob: store x2 store", "[muted bob] x!1 1 [unmuted bob] 2"},
+		"somebody muted edits":   {"x1 x2 store o=bob:muted store x#1:y x#2: store", "1 2 [muted bob] x! [deleted #2]"},
+		"it was slow":            {"o=slow:60 store a1 a2 store o=slow: store a3 store minute store", "[set slow mode to one message every 60 s] 1 [turned slow mode off] 2 3"},
+		"a slow room, come back": {"o=slow:60 store a1 a2 a3 a4 store a~ b> b5 minute minute minute store", "[set slow mode to one message every 60 s] 1 b!5 2 3 4"},
+		"a slow room":            {"o=slow:60 o=bob:member store a1 a2 a3 a4 a5 x1 x2 store minute store minute store", "[set slow mode to one message every 60 s] [made bob a member of the room] a!5 1 1 2 2 3"},
 	})
 }
 
 // TestTimedSanctionsExpire also checks that the expiry of an earlier ban does not lift a later one.
 func TestTimedSanctionsExpire(t *testing.T) {
 	runScenarios(t, Limits{}, map[string][2]string{
-		"a ban":                    {"o=bob:banned o=until.bob:90s store minute x1 store minute store x2 store", "[banned bob] [lifts the ban on bob in 2 minutes] x!1 [lifted the ban on bob] 2"},
-		"the log is not to be had": {"o=bob:muted o=until.bob:30s store minute batch refused second store x1 store", "[lets bob only read here] [lets bob speak again in 1 minute] ?- [lets bob speak again] 1"},
-		"a second ban that waits":  {"o=bob:banned o=until.bob:30s store o=bob: o=bob:banned minute store x1 store", "[banned bob] [lifts the ban on bob in 1 minute] [lifted the ban on bob] [banned bob] x!1"},
-		"a second ban":             {"o=bob:banned o=until.bob:30s o=bob: o=bob:banned store minute store x1 store", "[banned bob] [lifts the ban on bob in 1 minute] [lifted the ban on bob] [banned bob] x!1"},
-		"a ban for good after it":  {"o=bob:banned o=until.bob:30s store o=bob:banned store minute store x1 store", "[banned bob] [lifts the ban on bob in 1 minute] [banned bob] x!1"},
+		"a ban":                    {"o=bob:banned o=until.bob:90s store minute x1 store minute store x2 store", "[banned bob] [will unban bob in 2 minutes] x!1 [lifted the ban on bob] 2"},
+		"the log is not to be had": {"o=bob:muted o=until.bob:30s store minute batch refused second store x1 store", "[muted bob] [will unmute bob in 1 minute] ?- [unmuted bob] 1"},
+		"a second ban that waits":  {"o=bob:banned o=until.bob:30s store o=bob: o=bob:banned minute store x1 store", "[banned bob] [will unban bob in 1 minute] [lifted the ban on bob] [banned bob] x!1"},
+		"a second ban":             {"o=bob:banned o=until.bob:30s o=bob: o=bob:banned store minute store x1 store", "[banned bob] [will unban bob in 1 minute] [lifted the ban on bob] [banned bob] x!1"},
+		"a ban for good after it":  {"o=bob:banned o=until.bob:30s store o=bob:banned store minute store x1 store", "[banned bob] [will unban bob in 1 minute] [banned bob] x!1"},
 		"no owner's role":          {"o=bob:owner o=until.bob:30s store", "[made bob an owner of the room] o!"},
 	})
 }

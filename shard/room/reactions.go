@@ -33,9 +33,9 @@ func (r *Room) decideReaction(person *Person, to comms.Reaction, message *roomlo
 	if !r.canModerate(person) && !r.reactions.allow(person, now) {
 		return nil, errTooManyChanges("reactions", now)
 	}
-	words := "reacted " + to.Emoji + " to what " + message.User + " said"
+	words := "reacted " + to.Emoji + " to " + message.User + "'s message"
 	if to.Back {
-		words = "took back " + to.Emoji + " from what " + message.User + " said"
+		words = "removed " + to.Emoji + " from " + message.User + "'s message"
 	}
 	record.Content = roomlog.SetContent(words, to.Fact())
 	return []roomlog.Record{changed}, nil

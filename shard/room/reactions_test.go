@@ -35,7 +35,7 @@ func TestWhoMayReact(t *testing.T) {
 			if test.code != "" {
 				return
 			}
-			if to, reacts := record.Reaction(); !reacts || to != (comms.Reaction{Seq: 1, Emoji: "👍"}) || record.Words() != "reacted 👍 to what bob said" {
+			if to, reacts := record.Reaction(); !reacts || to != (comms.Reaction{Seq: 1, Emoji: "👍"}) || record.Words() != "reacted 👍 to bob's message" {
 				t.Errorf("the record is %+v", record)
 			}
 			if len(replaced) != 1 || len(replaced[0].Reactions()) != 1 || replaced[0].Words() != "lunch?" || !roomlog.IsReactionOnly(append([]roomlog.Record{record}, replaced...)) {

@@ -200,9 +200,9 @@ func (f *Facts) roleRecordContent(person *Person, user, value string, now time.T
 // nothing would change. value is a time in Unix milliseconds, "+" and a duration in milliseconds, or "" for no limit.
 func (f *Facts) timeLimitRecordContent(user, value string, now time.Time) (content string) {
 	s := f.statusOf(user)
-	timed, words := &s.ban, "lifts the ban on "+user
+	timed, words := &s.ban, "will unban "+user
 	if s.muteLast || !s.ban.on {
-		timed, words = &s.mute, "lets "+user+" speak again"
+		timed, words = &s.mute, "will unmute "+user
 	}
 	at, isTimed := parseMillis(value)
 	if strings.HasPrefix(value, "+") {
@@ -229,7 +229,7 @@ func describeStatus(author, user string, before, after userStatus, value string)
 	case value == comms.RoleBanned:
 		return "banned " + user
 	case value == comms.RoleMuted && !after.ban.on:
-		return "lets " + user + " only read here"
+		return "muted " + user
 	case value == comms.RoleMuted:
 		words = "muted " + user
 	case value == comms.RoleOwner:
@@ -237,18 +237,16 @@ func describeStatus(author, user string, before, after userStatus, value string)
 	case value == comms.RoleMember:
 		words = "made " + user + " a member of the room"
 	case before.role != after.role && user == author:
-		words = "is no " + before.role + " of the room any more"
+		words = "gave up the " + before.role + " role"
 	case before.role != after.role:
-		words = "took from " + user + " the role of " + before.role
+		words = "removed the " + before.role + " role from " + user
 		if before.ban.on || before.mute.on {
 			words += ", and lifted the ban or mute"
 		}
 	case before.ban.on && !after.ban.on:
 		words = "lifted the ban on " + user
-	case before.mute.on && after.ban.on:
-		words = "unmuted " + user
 	case before.mute.on:
-		words = "lets " + user + " speak again"
+		words = "unmuted " + user
 	default:
 		words = "removed the former role of " + user
 	}

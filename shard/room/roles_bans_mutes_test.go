@@ -71,9 +71,9 @@ func TestRoleAndSanctionAreIndependent(t *testing.T) {
 
 func TestHistoryNamesTheRemainingSanction(t *testing.T) {
 	runScenarios(t, Limits{}, map[string][2]string{
-		"unban": {"o=bob:muted o=bob:banned o=bob:unban store", "[lets bob only read here] [banned bob] [lifted the ban on bob; bob is still muted]"},
+		"unban": {"o=bob:muted o=bob:banned o=bob:unban store", "[muted bob] [banned bob] [lifted the ban on bob; bob is still muted]"},
 		"mute":  {"o=bob:banned o=bob:muted o=bob:unmute store", "[banned bob] [muted bob; bob is still banned] [unmuted bob; bob is still banned]"},
-		"drop":  {"o=bob:member o=bob:muted x=bob: x=bob: store", "[made bob a member of the room] [lets bob only read here] [is no member of the room any more; bob is still muted] x!"},
+		"drop":  {"o=bob:member o=bob:muted x=bob: x=bob: store", "[made bob a member of the room] [muted bob] [gave up the member role; bob is still muted] x!"},
 	})
 }
 

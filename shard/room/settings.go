@@ -160,35 +160,35 @@ func describeFact(author string, fact comms.Fact) string {
 	case fact.TellsRead():
 		return "has read on"
 	case fact.Key == comms.FactClosed:
-		return "closed the room for ever"
+		return "closed the room permanently"
 	case fact.Key == comms.FactGuests && fact.Value == "no":
-		return "does not let guests speak here"
+		return "restricted posting to registered users"
 	case fact.Key == comms.FactGuests && fact.Value == comms.SpeakMembers:
-		return "lets members alone speak here"
+		return "restricted posting to members"
 	case fact.Key == comms.FactGuests && fact.Value != "":
-		return "lets nobody speak here whose name is new"
+		return "restricted posting to established accounts"
 	case fact.Key == comms.FactGuests:
-		return "lets everybody speak here"
+		return "allowed everyone to post"
 	case fact.Key == comms.FactSlow && fact.Value != "":
-		return "lets people say something here every " + fact.Value + " s"
+		return "set slow mode to one message every " + fact.Value + " s"
 	case fact.Key == comms.FactSlow:
-		return "lets people speak here as fast as they like"
+		return "turned slow mode off"
 	case fact.Key == comms.FactTopics && fact.Value != "":
-		return "keeps the description for owners"
+		return "restricted topic changes to owners"
 	case fact.Key == comms.FactTopics:
-		return "lets everybody change the description"
+		return "allowed everyone to change the topic"
 	case fact.Key == comms.FactKeeps && fact.Value == "0":
-		return "has all messages kept here"
+		return "set retention to keep all messages"
 	case fact.Key == comms.FactKeeps && fact.Value != "":
-		return "has messages removed here after " + comms.InWords(comms.Keeps(fact.Value))
+		return "set retention to " + comms.InWords(comms.Keeps(fact.Value))
 	case fact.Key == comms.FactKeeps:
-		return "sets no time after which messages are removed here"
+		return "reset retention to the default"
 	case fact.Key == comms.FactPage && fact.Value == comms.PageFound:
-		return "lets everybody read the room on the web, and search engines find it"
+		return "published the room on the web, with search engine indexing"
 	case fact.Key == comms.FactPage && fact.Value != comms.PageNone:
-		return "lets everybody read the room on the web"
+		return "published the room on the web"
 	case fact.Key == comms.FactPage:
-		return "took the room off the web"
+		return "unpublished the room"
 	}
 	return "changed " + fact.Key
 }
