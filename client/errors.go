@@ -25,7 +25,7 @@ var ErrLeft = errors.New("the room was left before it was joined")
 
 // ErrAnotherCluster is reported in a RouterLink if the router belongs to a different cluster than the session. The
 // session does not reveal its rooms to that router or post through it.
-var ErrAnotherCluster = errors.New("the address belongs to a different cluster")
+var ErrAnotherCluster = errors.New("found a different cluster")
 
 // ErrUnread is wrapped in a call's error if its context ended while the session had stopped reading from its servers
 // because too many events were unread. This happens only if the application has never read an event. To discard

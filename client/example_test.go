@@ -204,7 +204,7 @@ func ExampleSession_Search() {
 }
 
 // This example is a moderation bot that bans spammers and deletes their recent messages, but never bans a room owner.
-// The bot must own the room, so it needs an account; see "px people claim".
+// The bot must own the room, so it needs an account; see "px user register".
 func ExampleSession_SaidBy() {
 	moderate := func(ctx context.Context, session *client.Session) error {
 		for e := range session.Events() {

@@ -232,7 +232,7 @@ func (p *lineClient) apply(e client.Event) {
 		}
 		p.printJoined(e)
 		if e.Keeps > 0 {
-			p.Say("%s keeps what is said for %s", p.st.Label(e.Room), comms.InWords(e.Keeps))
+			p.Say("%s: retention is %s", p.st.Label(e.Room), comms.InWords(e.Keeps))
 		}
 	case client.Left:
 		chat.ShareLeft(p.st.Personal, e.Room, &p.effects, p.Session)

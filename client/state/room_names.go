@@ -72,7 +72,7 @@ func (s State) ResolveRoom(title string) string {
 // ReopenCommand returns the command that reopens a room.
 func (s State) ReopenCommand(room string) string {
 	if IsConversation(room) {
-		return "/msg " + comms.RoomTitle(room, s.User)
+		return "/dm " + comms.RoomTitle(room, s.User)
 	}
 	return "/join " + room
 }

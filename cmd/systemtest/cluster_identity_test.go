@@ -98,8 +98,8 @@ func TestTailAndSendExitWhenClusterIsReplaced(t *testing.T) {
 	fmt.Fprintln(lines, "second")
 	up()
 	for p, want := range map[*process]string{
-		tail: "px: another cluster answers at " + router + "\n",
-		send: "px: another cluster answers at " + router + ": everything up to line 1 of the input is stored; 1 message not acknowledged: ",
+		tail: "px: found a different cluster at " + router + "\n",
+		send: "px: found a different cluster at " + router + ": everything up to line 1 of the input is stored; 1 message not acknowledged: ",
 	} {
 		await(t, "end", func() bool {
 			select {
