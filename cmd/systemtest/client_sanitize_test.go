@@ -206,7 +206,7 @@ func TestRegistrationErrorIsSanitized(t *testing.T) {
 		}
 	}()
 	w := term.client("ada", 80, 24, "--plain", "--router", ln.Addr().String())
-	w.seeText("Which name do you want?")
+	w.seeText("Which name will you use?")
 	w.line("ada")
 	w.seeText("the name is not your own")
 	if title := term.tmux("display-message", "-p", "-t", "ada", "#{pane_title}"); strings.Contains(title, "owned") {

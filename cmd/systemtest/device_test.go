@@ -65,7 +65,7 @@ func TestRemovedDeviceLosesAccess(t *testing.T) {
 		t.Fatal(err)
 	}
 	ticket := ticketWith(t, router, "nora", key)
-	if out, code := people(desk, "remove", "nora", "phone"); code != exitFailed || !strings.Contains(out, "nora has no device named phone") {
+	if out, code := people(desk, "remove", "nora", "phone"); code != exitFailed || !strings.Contains(out, "nora has no device phone") {
 		t.Errorf("a device that there is not: %d, %s", code, out)
 	}
 	done(desk, "remove", "nora", names[0])
@@ -183,7 +183,7 @@ func TestClientManagesDevices(t *testing.T) {
 	}
 	desk.seeText("the kettle boils")
 	desk.line("/device list")
-	desk.seeText("hook-otto (posts to #otto)")
+	desk.seeText("Webhooks: hook-otto")
 	desk.line("/device remove hook-otto")
 	desk.seeText("hook-otto is revoked")
 

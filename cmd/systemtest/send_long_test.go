@@ -59,7 +59,7 @@ func TestLongMessages(t *testing.T) {
 	if out, _, _ := px("tail", "--router", c.router, "--room", "long", "--json", "--since", "1", "--count", "1"); !strings.Contains(out, `"part":2,"parts":11}`) {
 		t.Errorf("the second record is %.200q", out)
 	}
-	if out, code := send(c.router, strings.Repeat(log, 2), "--whole"); code != exitFailed || !strings.Contains(out, "the message has 329 KiB, and 256 are allowed") {
+	if out, code := send(c.router, strings.Repeat(log, 2), "--whole"); code != exitFailed || !strings.Contains(out, "329 KiB, limit 256 KiB") {
 		t.Errorf("more than is allowed: %d, %s", code, out)
 	}
 	if out, code := send(c.relay, "", strings.Repeat("words ", 5000)); code != 0 {

@@ -319,7 +319,7 @@ func TestPrintedSSHCommandsWork(t *testing.T) {
 	ada.seeText("ssh -p " + port + " NAME@127.0.0.1")
 	ada.line("/newcomer 50")
 	text := words(ada.seeText("expires in a week"))
-	code := regexp.MustCompile(`code there: ([-\w]+)`).FindStringSubmatch(text)
+	code := regexp.MustCompile(`this code: ([-\w]+)`).FindStringSubmatch(text)
 	router := regexp.MustCompile(`--router (\S+)`).FindStringSubmatch(text)
 	if code == nil || router == nil {
 		t.Fatalf("no code or router in %s", text)
