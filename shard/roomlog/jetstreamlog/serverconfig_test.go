@@ -117,7 +117,7 @@ func TestCheckWritableDetectsMissingPublishPermission(t *testing.T) {
 	}
 }
 
-// minimalPermissions holds the permissions that cmd/THREE-MACHINES.md lists, for a cluster named px.
+// minimalPermissions holds the permissions that resources/docs/clustering.md lists, for a cluster named px.
 const minimalPermissions = `permissions {
 	publish: ["px.>", "px-roll.>", "$JS.API.STREAM.INFO.*", "$JS.API.STREAM.CREATE.*", "$JS.API.STREAM.UPDATE.*",
 	          "$JS.API.STREAM.PURGE.*", "$JS.API.STREAM.MSG.GET.*", "$JS.API.STREAM.MSG.DELETE.*", "$JS.API.DIRECT.GET.*"]
