@@ -334,7 +334,7 @@ func TestPrintedSSHCommandsWork(t *testing.T) {
 
 	ada.line("/device")
 	ada.seeText("ssh -p " + port + " ada@127.0.0.1")
-	answer := regexp.MustCompile(`your name: (ada [-\w]+)`).FindStringSubmatch(words(ada.seeText("10 minutes")))
+	answer := regexp.MustCompile(`username: (ada [-\w]+)`).FindStringSubmatch(words(ada.seeText("10 minutes")))
 	conn, err := ssh.Dial("tcp", addr, &ssh.ClientConfig{
 		User: "ada", HostKeyCallback: func(string, net.Addr, ssh.PublicKey) error { return nil },
 		Auth: []ssh.AuthMethod{ssh.PublicKeys(newSSHSigner(t)), ssh.KeyboardInteractive(func(string, string, []string, []bool) ([]string, error) { return answer[1:], nil })},
