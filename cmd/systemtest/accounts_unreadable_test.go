@@ -58,7 +58,7 @@ func TestUnreadableAccountsRejectAllLogins(t *testing.T) {
 				if err == nil {
 					t.Errorf("a guest enters as %q", user)
 				}
-				if err == nil || strings.Contains(err.Error(), "names") {
+				if err == nil || strings.Contains(err.Error(), "accounts are not loaded") {
 					return
 				}
 			}

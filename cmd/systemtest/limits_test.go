@@ -128,7 +128,7 @@ func TestPerAddressLimits(t *testing.T) {
 		}
 		made++
 	}
-	if want := "100 new rooms from your address"; err == nil || !strings.Contains(err.Error(), want) || made < 100 || made > 110 {
+	if want := "limit of 100 new rooms"; err == nil || !strings.Contains(err.Error(), want) || made < 100 || made > 110 {
 		t.Errorf("after %d rooms: %v, want %s", made, err, want)
 	}
 	var why error
@@ -141,7 +141,7 @@ func TestPerAddressLimits(t *testing.T) {
 		why = s.WhyGuest()
 		s.Close()
 	}
-	if want := "100 new names from your address"; why == nil || !strings.Contains(why.Error(), want) || names < 100 {
+	if want := "limit of 100 new names"; why == nil || !strings.Contains(why.Error(), want) || names < 100 {
 		t.Errorf("after %d names: %v, want %s", names, why, want)
 	}
 	await(t, "px status with --shared-address", func() bool { // A shard that responds late is omitted.

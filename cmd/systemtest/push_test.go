@@ -37,7 +37,7 @@ func TestPushNotifiesOfUnseenMessages(t *testing.T) {
 			t.Fatalf("missing push notification %q", want)
 		}
 	}
-	const greeting = "px will notify you here about mentions of ada and direct messages to ada alone."
+	const greeting = "px will notify you here about mentions of ada and direct messages to ada."
 	dir, flags := t.TempDir(), []string{"--phones", strings.TrimPrefix(topic.URL, "http://"), "--phone-pause", "2s"}
 	shards := map[string]*process{"s1": startShard(t, dir, "s1", flags...), "s2": startShard(t, dir, "s2", flags...)}
 	router := startRouter(t, dir).addr("client")

@@ -208,7 +208,7 @@ func TestTLSMismatchesAreExplained(t *testing.T) {
 	}{
 		"plain send":          {[]string{"send", "--room", "go", "--router", c.router, "x"}, exitFailed, "the router requires TLS: use --tls or --tls-ca"},
 		"plain stress":        {[]string{"stress", "small", "--router", c.router}, exitFailed, "the router requires TLS: use --tls or --tls-ca"},
-		"plain, and a shard":  {[]string{"status", "--router", shard.addr("client")}, exitFailed, "the shard speaks TLS"},
+		"plain, and a shard":  {[]string{"status", "--router", shard.addr("client")}, exitFailed, "the shard requires TLS"},
 		"system's roots":      {[]string{"status", "--tls", "--router", c.router}, exitFailed, "signed by nobody trusted here"},
 		"wrong authority":     {[]string{"tail", "--room", "go", "--tls-ca", stranger.files.CA, "--router", c.router}, exitFailed, "signed by nobody trusted here"},
 		"stress, wrong":       {[]string{"stress", "small", "--tls-ca", stranger.files.CA, "--router", c.router}, exitFailed, "signed by nobody trusted here"},
@@ -241,7 +241,7 @@ func TestPlaintextShardInTLSCluster(t *testing.T) {
 	router := c.startRouter()
 	secure := c.shard("s2")
 	awaitLog(t, secure, "does not speak TLS")
-	awaitLog(t, plain, "the shard speaks TLS")
+	awaitLog(t, plain, "the shard requires TLS")
 	awaitLog(t, secure, "other shards serve its partitions")
 	awaitLog(t, router, "other shards serve its partitions")
 	ada := c.connect("ada")
