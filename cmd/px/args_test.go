@@ -2,7 +2,6 @@ package main
 
 import (
 	"errors"
-	"slices"
 	"strings"
 	"testing"
 
@@ -14,22 +13,31 @@ func TestFlagsMayFollowArguments(t *testing.T) {
 		"px":                                         "px",
 		"px where tea --json":                        "px where --json tea",
 		"px where tea --router a:1 --json":           "px where --router a:1 --json tea",
-		"px create tea --description=quiet":          "px create --description=quiet tea",
+		"px create tea --description=quiet":          "px create --topic=quiet tea",
 		"px drain s1 --data /d":                      "px drain --data /d s1",
 		"px export - --data /d":                      "px export --data /d -",
 		"px send --room go use the -v flag":          "px send --room go use the -v flag",
 		"px send --room go job --id 7 is done":       "px send --room go job --id 7 is done",
 		"px send --room go where is -h":              "px send --room go where is -h",
 		"px send --room go -- --json is a flag":      "px send --room go -- --json is a flag",
-		"px where tea --help":                        "px where --help",
-		"px stress -h fanout --json":                 "px stress --help",
-		"px help stress fanout":                      "px stress --help",
+		"px where tea --help":                        "px help where",
+		"px stress -h fanout --json":                 "px help stress",
+		"px help stress fanout":                      "px help stress fanout",
 		"px where --router -h tea":                   "px where --router -h tea",
+		"px where --room tea --json":                 "px where --json tea",
+		"px edit 5 hi --room=tea":                    "px edit tea 5 hi",
+		"px edit tea 5 use --room x":                 "px edit tea 5 use --room x",
+		"px send --room go use --env-file x":         "px send --room go use --env-file x",
+		"px --env-file f where tea":                  "px where --env-file f tea",
+		"px room tea ban eve --why=x":                "px room ban --reason=x tea eve",
+		"px room --room tea ban eve":                 "px room ban tea eve",
+		"px room --user ban ban ban eve":             "px room ban --user ban ban eve",
+		"px room ban --help":                         "px help room ban",
+		"px people --why list block list":            "px user block --reason list list",
 		"px where --fly tea":                         "px where --fly tea",
-		"px fly high --router x":                     "px fly high --router x",
 		"px send --room go a -- --room rust --fly b": "px send --room go a -- --room rust --fly b",
 	} {
-		if got, err := cmdline.FlagsFirst(newApp(), strings.Fields(in)); err != nil || !slices.Equal(got, strings.Fields(want)) {
+		if got, err := cmdline.FlagsFirst(newApp(), strings.Fields(in)); err != nil || strings.Join(got, " ") != want {
 			t.Errorf("%s became %s, %v", in, strings.Join(got, " "), err)
 		}
 	}

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"os"
@@ -17,26 +16,28 @@ import (
 
 func auditCommand() *cli.Command {
 	return &cli.Command{
-		Name: "audit", Usage: "show what operators have done", UsageText: "px audit [OPTIONS]\nexample: px audit --user ada",
-		Description: "Each line says when, who, what and why. operator is somebody with the cluster's secret, with the account and the\n" +
-			"computer behind it. Rejected commands and commands without effect are not listed. \"outcome unknown\" marks an action\n" +
-			"whose result could not be recorded: check the room. Room owners are listed when they close a room, or if their role\n" +
-			"comes from an appointed operator.\n\n" +
-			"With --user it takes the name of an operator, else the cluster's secret. --json prints an object a line: seq, t\n" +
-			"(milliseconds since 1970), u, device, c (what was done), why.",
-		Flags: append(secretFlags(), routerFlag(), cmdline.JSONFlag("print an object a line"),
-			&cli.IntFlag{Name: "last", Value: 100, Usage: "print the `N` newest"},
-			&cli.StringFlag{Name: "user", Usage: "`NAME` of your own with which you are an operator"}),
+		Name: "audit", Usage: "print the audit log of operator actions", UsageText: "px audit [OPTIONS]\nexample: px audit --user ada",
+		Description: "Each line shows the time, the operator, the action and the reason. The name operator stands for the cluster " +
+			"secret, and is followed by the system account and host. Rejected commands and commands without effect are not " +
+			"listed. \"outcome unknown\" marks an action whose result could not be recorded: check the room. Room owners are " +
+			"listed when they close a room, or if their role comes from an operator's account.\n\n" + requiresOperator + "\n\n" +
+			"--json prints one object per line: seq, t (Unix milliseconds), u (the operator), device, c (the action), why (the reason).",
+		Flags: append(secretFlags(), routerFlag(), linesJSONFlag(),
+			&cli.IntFlag{Name: "last", Value: 100, Usage: "print the newest `N` entries"},
+			&cli.StringFlag{Name: "user", Usage: "authenticate as operator `NAME` instead of with the cluster secret"}),
 		Action: func(c *cli.Context) error {
-			if c.Args().Present() || c.Int("last") < 1 {
-				return cmdline.Usagef("px audit takes no argument, and --last a number from 1 on")
+			if err := cmdline.NoArgs(c); err != nil {
+				return err
+			}
+			if c.Int("last") < 1 {
+				return cmdline.Usagef("--last %d: use 1 or more", c.Int("last"))
 			}
 			acts, err := readAuditLog(c, c.Int("last"))
 			if err != nil {
 				return err
 			}
 			if c.Bool("json") {
-				return printAuditJSON(acts)
+				return printJSON(c, acts...)
 			}
 			return printTable(os.Stdout, func(w io.Writer) {
 				for _, act := range acts {
@@ -49,17 +50,6 @@ func auditCommand() *cli.Command {
 			})
 		},
 	}
-}
-
-// printAuditJSON prints one JSON object per audit entry.
-func printAuditJSON(acts []comms.Act) error {
-	out := json.NewEncoder(os.Stdout)
-	for _, act := range acts {
-		if err := out.Encode(act); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // readAuditLog returns up to last of the newest audit entries, oldest first.

@@ -21,12 +21,13 @@ import (
 
 func clientCommand() *cli.Command {
 	return &cli.Command{
-		Name: "client", Usage: "open the chat client", UsageText: "px client [OPTIONS]\nexample: px client --user ada --room general",
+		Name: "client", Usage: "open the chat client", UsageText: "px client [OPTIONS] [ROOM]\nexample: px client --user ada --room general",
+		Description: "Press ? in the client for keyboard shortcuts. See px help terminal and px help slash-commands.",
 		Flags: []cli.Flag{
-			cmdline.StringFlag("router", "", "`ADDR` of a router (HOST or HOST:PORT, the port is 8080 if left out), or several separated by commas (default: the configuration's, else the last one, at first localhost:8080)"),
-			cmdline.StringFlag("user", "", "`NAME` to use this time (default: the configuration's, else the one given at the first start; a guest's if input is not a terminal)"),
-			cmdline.StringFlag("room", "", "`ROOM` to open (default: the one open last; at the first start the configuration's)"),
-			cmdline.BoolFlag("connect", "ask for your name and the server first"),
+			cmdline.Group(connectionHeading, cmdline.StringFlag("router", "", routerUsage+" (default: the configured router, else the last one used, else localhost:8080)"))[0],
+			cmdline.StringFlag("user", "", "log in as `NAME` this time (default: the configured user, else the name chosen at the first start; a guest if input is not a terminal)"),
+			cmdline.StringFlag("room", "", "open `ROOM` (default: the last open room, else the configured room)"),
+			cmdline.BoolFlag("connect", "prompt for the username and the server first"),
 			cmdline.BoolFlag("plain", "print plain lines instead of drawing a screen, for screen readers and pipes"),
 			cmdline.StringFlag("config", "", "configuration `FILE` (default: "+profile.ConfigPath()+")"),
 			cmdline.StringFlag("profile", "", "use the settings of [profiles.`NAME`] in the configuration"),
@@ -38,7 +39,11 @@ func clientCommand() *cli.Command {
 }
 
 func runClient(c *cli.Context) error {
-	if err := cmdline.NoArgs(c); err != nil {
+	typed, err := optionalRoomArg(c)
+	if err == nil && c.NArg() == 1 {
+		err = c.Set("room", typed)
+	}
+	if err != nil {
 		return err
 	}
 	if c.Bool("print-config") {
@@ -47,7 +52,6 @@ func runClient(c *cli.Context) error {
 	}
 	room := "" // if it stays empty, the client opens the last open room or the configured one
 	if c.String("room") != "" {
-		var err error
 		if room, err = parseRoomName(c.String("room")); err != nil {
 			return err
 		}
@@ -108,7 +112,7 @@ func runClient(c *cli.Context) error {
 	plain := c.Bool("plain")
 	if why := fullScreenUnavailableReason(); why != "" && !plain {
 		plain = true
-		warn(fmt.Errorf("%s: lines alone, as with --plain", why))
+		warn(fmt.Errorf("%s: using line mode, as with --plain", why))
 	}
 	if plain {
 		if configErr != nil {
@@ -148,7 +152,7 @@ func lastRouters(c *cli.Context) (string, error) {
 		return routers, c.Set("tls", "true")
 	}
 	if _, err := os.Stat(trust); err != nil {
-		return "", fmt.Errorf("px client was at %s last, and the file that checks certificates there is missing: name it with --tls-ca, or another router with --router (%w)", routers, err)
+		return "", fmt.Errorf("the CA file for the last used router, %s, is missing; set --tls-ca, or select another router with --router (%w)", routers, err)
 	}
 	return routers, c.Set("tls-ca", trust)
 }
@@ -157,11 +161,11 @@ func lastRouters(c *cli.Context) (string, error) {
 func fullScreenUnavailableReason() string {
 	switch name := os.Getenv("TERM"); {
 	case !xterm.IsTerminal(int(os.Stdin.Fd())) || !xterm.IsTerminal(int(os.Stdout.Fd())):
-		return "input or output is no terminal"
+		return "input or output is not a terminal"
 	case runtime.GOOS != "windows" && term.IsLineTerminal(name):
-		return fmt.Sprintf("the terminal cannot be drawn on (TERM=%q)", name)
+		return fmt.Sprintf("the terminal does not support full-screen programs (TERM=%q)", name)
 	case runtime.GOOS != "windows" && !term.SupportsTerminal(name):
-		return fmt.Sprintf("the terminal is not known here (TERM=%q; xterm-256color may do)", name)
+		return fmt.Sprintf("the terminal type is unknown (TERM=%q; try xterm-256color)", name)
 	}
 	return ""
 }

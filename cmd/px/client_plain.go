@@ -36,7 +36,7 @@ func runPlain(c *cli.Context, config profile.Config) (err error) {
 		}
 		if user != "" {
 			connect = func(ctx context.Context, opts client.Options) (*client.Session, error) {
-				return registerAndConnect(ctx, opts, registerCommandLine(c, config.Router, user))
+				return registerOrConnectAsGuest(ctx, opts, registerCommandLine(c, config.Router, user))
 			}
 		}
 	}
@@ -47,7 +47,7 @@ func runPlain(c *cli.Context, config profile.Config) (err error) {
 	defer func() { err = errors.Join(err, s.Close()) }()
 	if interactive && user != "" {
 		if err := profile.SaveUser(user, user == config.User); err != nil {
-			fmt.Fprintln(os.Stderr, "px: the name is not kept:", err)
+			fmt.Fprintln(os.Stderr, "px: cannot save the username:", err)
 		}
 	}
 	err = plain.Run(c.Context, plain.Options{Session: s, Room: config.Room, RoomIsExplicit: c.String("room") != "", In: in, Out: os.Stdout, Script: !interactive, MinTimeout: clientTimeout(), RegisterHint: registerCommandLine(c, config.Router, s.User())})
@@ -63,32 +63,33 @@ func registerCommandLine(c *cli.Context, routers, user string) string {
 	if err != nil {
 		trust = c.String("tls-ca")
 	}
-	return access.RewriteCommands(service.SelfCommand(), routers, trust, "px people claim "+user)
+	return access.RewriteCommands(service.SelfCommand(), routers, trust, "px user register "+user)
 }
 
-// registerAndConnect registers the name that the user typed on the first run, and logs in. If the key cannot be saved
-// or the name cannot be registered, it logs in as a guest. claim is the command for trying again later.
-func registerAndConnect(ctx context.Context, opts client.Options, claim string) (*client.Session, error) {
+// registerOrConnectAsGuest registers the name that the user typed on the first run, and logs in. If the key cannot be saved
+// or the name cannot be registered, it logs in as a guest. retryCommand is the command for trying again later.
+func registerOrConnectAsGuest(ctx context.Context, opts client.Options, retryCommand string) (*client.Session, error) {
 	s, why := profile.Claim(ctx, opts)
 	var unreachable *client.UnreachableError
 	switch {
 	case why == nil && s.Own():
-		fmt.Fprintf(os.Stderr, "px: %s is your name from now on: nobody else can use it\n", opts.User)
+		fmt.Fprintf(os.Stderr, "px: registered %s; only you can use this name\n", opts.User)
 		return s, nil
 	case why == nil:
 		if s.HasNames() {
-			fmt.Fprintf(os.Stderr, "px: %s is not yours yet: %s makes it so\n", opts.User, claim)
+			fmt.Fprintf(os.Stderr, "px: %s is not registered yet; to register it, run %s\n", opts.User, retryCommand)
 		}
 		return s, nil
 	case errors.As(why, &unreachable):
 		return nil, why
 	}
 	var err error
-	if opts.Key, err = profile.Key(opts.User, opts.Routers); err != nil { // The registration may have succeeded despite the error.
+	if opts.Key, err = profile.Key(opts.User, opts.Routers); err != nil {
+		// Load the saved key, because the registration may have succeeded although it returned an error.
 		return nil, err
 	}
 	if s, err = client.Connect(ctx, opts); err == nil {
-		fmt.Fprintln(os.Stderr, "px: the name is not your own:", markup.Clean(why.Error()))
+		fmt.Fprintln(os.Stderr, "px: cannot register the name:", markup.Clean(why.Error()))
 	}
 	return s, err
 }
@@ -97,10 +98,10 @@ func registerAndConnect(ctx context.Context, opts client.Options, claim string) 
 // redirected to a file.
 func askName(ctx context.Context, in *bufio.Reader) (string, error) {
 	for {
-		fmt.Fprint(os.Stderr, "Which name will you use? (leave it empty to be a guest this time) ")
+		fmt.Fprint(os.Stderr, "Username (leave empty to join as a guest): ")
 		line, err := cmdline.ReadAnswer(ctx, in)
 		if err != nil && !errors.Is(err, service.ErrInterrupted) {
-			err = fmt.Errorf("no name was given: %w", err)
+			err = fmt.Errorf("cannot read the username: %w", err)
 		}
 		if err != nil {
 			return "", err

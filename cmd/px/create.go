@@ -15,13 +15,14 @@ import (
 
 func createCommand() *cli.Command {
 	return &cli.Command{
-		Name: "create", Usage: "create a room", UsageText: "px create [OPTIONS] ROOM\nexample: px create --description 'Bread and butter' baking",
-		Description: "--private makes a room that exists only for you and those whom you invite, and prints its whole name. It\n" +
-			"takes a name of your own: see px people.",
+		Name: "create", Usage: "create a room", UsageText: "px create [OPTIONS] ROOM\nexample: px create --topic 'Bread and butter' baking",
+		Description: "--private creates a room that only you and invited users can see, and prints its full name. It requires an " +
+			"account: see px user register.\n\n--json prints an object: room (the full name).",
 		Flags: []cli.Flag{
-			routerFlag(), cmdline.StringFlag("description", "", "`TEXT` that describes the room"), cmdline.BoolFlag("private", "make a private room"),
-			cmdline.StringFlag("invite", "", "`NAMES` of people to invite to the private room, separated by commas"),
-			cmdline.StringFlag("user", "", "`NAME` of who makes the room, and owns it if it is a name of their own (default for a private room: the one in px client)"), keyFlag(),
+			cmdline.RoomFlag(), cmdline.IgnoreEnvironment(objectJSONFlag()), routerFlag(),
+			cmdline.StringFlag("topic", "", "set the room's topic to `TEXT`"), cmdline.BoolFlag("private", "create a private room"),
+			cmdline.StringFlag("invite", "", "invite the users `NAMES`, separated by commas, to the private room"),
+			cmdline.StringFlag("user", "", "create the room as `NAME`, who becomes its owner if NAME is an account (default for a private room: the last user of px client)"), keyFlag(),
 		},
 		Action: func(c *cli.Context) error {
 			room, err := roomArg(c)
@@ -30,13 +31,16 @@ func createCommand() *cli.Command {
 			case c.Bool("private"):
 				return createPrivate(c, room)
 			case c.String("invite") != "":
-				err = cmdline.Usagef("--invite is for private rooms: add --private, or tell people the room's name")
+				err = cmdline.Usagef("--invite requires --private; anyone can join a public room")
 			}
 			if err != nil {
 				return err
 			}
 			return queryAs(c, c.String("user"), room, func(ctx context.Context, s *client.Session) error {
-				return s.Create(ctx, room, c.String("description"))
+				if err := s.Create(ctx, room, c.String("topic")); err != nil || !c.Bool("json") {
+					return err
+				}
+				return printJSON(c, map[string]string{"room": room})
 			})
 		},
 	}
@@ -50,7 +54,7 @@ func createPrivate(c *cli.Context, title string) error {
 	}
 	room := comms.NewPrivateRoom(title)
 	if err := comms.CheckRoomName(room); err != nil {
-		return cmdline.Usagef("%s is too long a name for a private room", title)
+		return cmdline.Usagef("the name %s is too long for a private room", title)
 	}
 	invited := strings.FieldsFunc(c.String("invite"), func(r rune) bool { return r == ',' || r == ' ' })
 	if err := checkAccountNames("--invite", invited...); err != nil {
@@ -63,14 +67,18 @@ func createPrivate(c *cli.Context, title string) error {
 	defer s.Close()
 	defer startWaitNotice(c, shardWaitText(room)).Stop()
 	return askWithTimeout(c, room, func(ctx context.Context) error {
-		if err := s.Create(ctx, room, c.String("description")); err != nil {
+		if err := s.Create(ctx, room, c.String("topic")); err != nil {
 			return err
 		}
-		fmt.Fprintln(c.App.Writer, room)
 		var failed []error // One failure does not stop the other invitations.
+		if c.Bool("json") {
+			failed = append(failed, printJSON(c, map[string]string{"room": room}))
+		} else {
+			fmt.Fprintln(c.App.Writer, room)
+		}
 		for _, name := range invited {
 			if err := s.Invite(ctx, name, room); err != nil {
-				failed = append(failed, fmt.Errorf("%s is not invited: %w", name, err))
+				failed = append(failed, fmt.Errorf("cannot invite %s: %w", name, err))
 			}
 		}
 		return errors.Join(failed...)

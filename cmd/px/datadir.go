@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -27,17 +28,17 @@ func resolveDataDir(c *cli.Context) error {
 		_, err = os.Stat(here)
 	}
 	if err != nil {
-		return cmdline.Usagef("px %s needs --data DIR, or PX_DATA: there is no home directory for the data (HOME is not set)", c.Command.Name)
+		return cmdline.Usagef("px %s requires --data DIR or PX_DATA, because HOME is not set", c.Command.Name)
 	}
-	fmt.Fprintf(os.Stderr, "px: there is no home directory (HOME is not set): using the data in the current one; name them from now on, --data %s\n", here)
+	fmt.Fprintf(os.Stderr, "px: HOME is not set, so px uses the data below the current directory; in future, pass --data %s\n", here)
 	return errors.Join(c.Set("data", here), os.Setenv(cmdline.EnvName("data"), here)) // The variable is needed if px re-executes itself.
 }
 
 // resolveDataDirEarly calls resolveDataDir for commands that always need the data directory. The other commands call
 // resolveDataDir or readSecret when they need it.
 func resolveDataDirEarly(c *cli.Context) error {
-	switch c.Command.Name {
-	case "room", "people", "delete", "top", "where":
+	switch first, _, _ := strings.Cut(c.Command.Name, " "); first {
+	case "room", "user", "device", "invite", "webhook", "registration", "purge", "operator", "people", "delete", "top", "where":
 		return nil
 	case "drain", "secret":
 		if hasExplicitSecret(c) {

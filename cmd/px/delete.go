@@ -15,15 +15,15 @@ import (
 
 func deleteCommand() *cli.Command {
 	return &cli.Command{
-		Name: "delete", Usage: "delete a message, or all that somebody has just said",
-		UsageText: "px delete [OPTIONS] ROOM NUMBER\npx delete [OPTIONS] ROOM --from NAME --last TIME\nexample: px delete general --from eve --last 10m",
-		Description: "A room's description has a number, too, and can be deleted; the room then gets the one before it back.\n" +
-			"The text is gone for all readers at once, and from the cluster's files within a day, but not from backups.\n" +
-			"With --user it is deleted in that name: by its author, or an owner of the room. Otherwise it takes the cluster's\n" +
-			"secret. In a terminal, px delete prompts for confirmation.",
-		Flags: append(slices.Concat(secretFlags(), cmdline.ConfirmFlags()), routerFlag(), authorFlag(), keyFlag(),
-			cmdline.StringFlag("from", "", "`NAME` of the person whose messages are deleted"),
-			cmdline.TimeFlag("last", 0, "delete what --from has said in this `TIME`, such as 10m or 2d")),
+		Name: "delete", Usage: "delete a message, or a user's recent messages",
+		UsageText: "px delete [OPTIONS] ROOM NUMBER\npx delete [OPTIONS] ROOM --from NAME --last TIME\nexample: px delete general 1234\nexample: px delete general --from eve --last 10m",
+		Description: "The text disappears for all readers immediately, and is erased from storage within a day, but not from backups. " +
+			"A topic also has a number; deleting it restores the previous topic.\n\n" +
+			"Requires the cluster secret, or --user with the message's author or a room owner. In a terminal, px delete " +
+			"prompts for confirmation.",
+		Flags: append(slices.Concat(secretFlags(), cmdline.ConfirmFlags()), cmdline.RoomFlag(), routerFlag(), authorFlag(), keyFlag(),
+			cmdline.StringFlag("from", "", "delete the messages of user `NAME`"),
+			cmdline.TimeFlag("last", 0, "with --from: delete the messages of the last `TIME`, such as 10m or 2d")),
 		Action: runDelete,
 	}
 }
@@ -39,7 +39,7 @@ func runDelete(c *cli.Context) error {
 	case c.Args().Len() == 1 && from != "" && last > 0:
 		room, err = parseRoomName(c.Args().First())
 	default:
-		err = cmdline.Usagef("px delete takes a room and a message's number, or a room, --from and --last; px delete --help shows examples")
+		err = cmdline.Usagef("px delete requires a room and a message number, or a room with --from and --last; px delete --help shows examples")
 	}
 	if err != nil {
 		return err
@@ -96,7 +96,7 @@ func (d *deletion) confirmRecent(user string, last time.Duration) ([]uint64, err
 	since := time.Now().Add(-last)
 	seqs, err := client.SaidBy(d.room, user, since, d.history)
 	if err == nil {
-		err = cmdline.Confirm(d.c, "Do it?", fmt.Sprintf("this deletes all that %s posted in #%s in the last %s: %s", user, d.room, comms.InWords(last), count(len(seqs), "message")))
+		err = cmdline.Confirm(d.c, "Continue?", fmt.Sprintf("this deletes everything that %s posted in #%s in the last %s: %s", user, d.room, comms.InWords(last), count(len(seqs), "message")))
 	}
 	if err == nil && cmdline.Prompts(d.c) { // Search again, because the user may have posted more while the prompt was open.
 		return client.SaidBy(d.room, user, since, d.history)
@@ -117,7 +117,7 @@ func (d *deletion) confirmMessage(seq uint64) (seqs []uint64, err error) {
 	for _, rec := range records {
 		seqs = append(seqs, rec.Seq)
 	}
-	return seqs, cmdline.Confirm(d.c, "Do it?", effect)
+	return seqs, cmdline.Confirm(d.c, "Continue?", effect)
 }
 
 // delete deletes messages from the room, in batches.

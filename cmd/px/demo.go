@@ -25,42 +25,42 @@ import (
 // demoCommand returns px demo. Its flags ignore environment variables, which are meant for real clusters.
 func demoCommand() *cli.Command {
 	return &cli.Command{
-		Name: "demo", Usage: "run a cluster in which anybody may kill a shard, and see what that does", UsageText: "px demo [OPTIONS]\nexample: px demo --user ada",
-		Description: "Five shards run as processes of their own, simulated people talk, and the client opens in #demo. Say there:\n" +
-			"kill s2, freeze s3, drain s1, add, status or help. The room answers how many rooms moved, for how long it paused,\n" +
-			"and how many messages were lost. The demo has a temporary directory and free ports, ignores all PX_ variables,\n" +
-			"and leaves nothing behind.",
+		Name: "demo", Usage: "run a temporary cluster that demonstrates failover", UsageText: "px demo [OPTIONS]\nexample: px demo --user ada",
+		Description: "Starts five shard processes and simulated users, and opens the client in #demo. Send one of these messages " +
+			"there: kill s2, freeze s3, drain s1, add, status or help. A bot reports how many rooms moved, how long the room " +
+			"paused and how many messages were lost. The demo uses a temporary directory and free ports, ignores all PX_ " +
+			"variables, and removes its files when it exits.",
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "user", Usage: "`NAME` to use in the client (default: yours in px client, else your login's)"},
-			&cli.StringFlag{Name: "listen", Usage: "`ADDR` at which friends come in with px client; they need this one port (default: this machine alone)"},
-			&cli.StringFlag{Name: "public", Usage: "`ADDR` at which they reach that, if it is another, as from outside a container"},
-			&cli.StringFlag{Name: "ssh", Usage: "`ADDR` at which friends come in over ssh (default: nowhere)"},
-			&cli.BoolFlag{Name: "no-client", Usage: "serve only, even on a terminal, and print the room's answers", DisableDefaultText: true},
+			&cli.StringFlag{Name: "user", Usage: "log in to the client as `NAME` (default: the last user of px client, else your login name)"},
+			&cli.StringFlag{Name: "listen", Usage: "accept other users on `ADDR`; clients need only this port (default: localhost only)"},
+			&cli.StringFlag{Name: "public", Usage: "public `ADDR` of --listen, if it differs, as outside a container"},
+			&cli.StringFlag{Name: "ssh", Usage: "run the SSH gateway on `ADDR` (default: off)"},
+			&cli.BoolFlag{Name: "no-client", Usage: "do not open the client, and print the bot's reports", DisableDefaultText: true},
 		},
 		Action: runDemo,
 	}
 }
 
-// checkDemoAddrs returns a usage error if other users could not connect with these options.
-func checkDemoAddrs(opts demo.Options) error {
+// checkDemoReachable returns a usage error if other users could not connect with these options.
+func checkDemoReachable(opts demo.Options) error {
 	if why := valueProblem("listen", opts.SSH); why != "" {
 		return cmdline.Usagef("--ssh %q: %s", opts.SSH, why)
 	}
 	host, _, _ := net.SplitHostPort(opts.Listen) // checkFlags has already rejected an invalid address
 	switch {
 	case opts.Public != "" && opts.Listen == "":
-		return cmdline.Usagef("--public says where friends reach --listen: add that")
+		return cmdline.Usagef("--public requires --listen")
 	case opts.Public != "":
 		return checkPublicAddr(opts.Public)
 	case opts.Listen != "" && (host == "" || net.ParseIP(host).IsUnspecified()):
-		return cmdline.Usagef("--listen %s is no address that friends can reach: name one of this machine, or add --public HOST:PORT", opts.Listen)
+		return cmdline.Usagef("--listen %s is not an address that other users can connect to; use an address of this machine, or add --public HOST:PORT", opts.Listen)
 	}
 	return nil
 }
 
 func runDemo(c *cli.Context) (err error) {
 	opts := demo.Options{Listen: c.String("listen"), Public: c.String("public"), SSH: c.String("ssh")}
-	if err := cmp.Or(cmdline.NoArgs(c), checkDemoAddrs(opts)); err != nil {
+	if err := cmp.Or(cmdline.NoArgs(c), checkDemoReachable(opts)); err != nil {
 		return err
 	}
 	program, err := os.Executable()
@@ -74,7 +74,7 @@ func runDemo(c *cli.Context) (err error) {
 		service.HandleReload(c.Context, func() {})
 		opts.OnReport = func(text string) { fmt.Println(markup.Clean(text)) }
 	}
-	fmt.Fprintln(os.Stderr, "px: starting five shards, a router and simulated people")
+	fmt.Fprintln(os.Stderr, "px: starting five shards, a router and simulated users")
 	d, err := demo.Start(c.Context, program, opts)
 	if err != nil {
 		return ignoreCanceled(c.Context, err)
@@ -106,12 +106,12 @@ func demoHints(d *demo.Demo, px string) tui.Demo {
 		ways = append(ways, access.SSHCommand(publicSSHAddr(d.SSH, d.Public), "NAME")+" and /join "+demo.Room)
 	}
 	hints := tui.Demo{
-		AccessInstructions:  "Friends come in with " + strings.Join(ways, ", or with "),
+		AccessInstructions:  "Other users can join with " + strings.Join(ways, ", or with "),
 		MonitorInstructions: fmt.Sprintf("Watch in a second terminal: %s top --router %s --data %s", px, d.Router, d.Data),
 		IsOpen:              len(ways) > 0,
 	}
 	if !hints.IsOpen {
-		hints.AccessInstructions = fmt.Sprintf("On this computer, people come in with %s client --router %s --room %s. For friends, start %[1]s demo with --listen or --ssh", px, d.Router, demo.Room)
+		hints.AccessInstructions = fmt.Sprintf("On this machine, join with %s client --router %s --room %s. For other machines, start %[1]s demo with --listen or --ssh", px, d.Router, demo.Room)
 	}
 	return hints
 }

@@ -18,6 +18,39 @@ import (
 	"positivity-exchange/comms"
 )
 
+// deviceJSON describes the output of px device list --json and px webhook list --json.
+const deviceJSON = "--json prints one object per line: name, kind (device or webhook) and, if set, added (Unix milliseconds), " +
+	"current (this device), room and read_only."
+
+func deviceCommand() *cli.Command {
+	return &cli.Command{
+		Name: "device", Usage: "add, list and remove the devices of an account",
+		UsageText: "px device COMMAND [OPTIONS] NAME\nexample: px device add ada", Description: "See px help accounts.",
+		Subcommands: []*cli.Command{
+			{
+				Name: "add", Usage: "print a code that adds another device",
+				UsageText: "px device add [OPTIONS] NAME\nexample: px device add ada",
+				Description: "Run this on a device that has the account's key. On the new device, enter the code in px client, or pass " +
+					"it to px user register --code. The code works once, for 10 minutes.\n\n--json prints an object: user, code.",
+				Flags: []cli.Flag{objectJSONFlag(), routerFlag()}, Action: withAccountName(addDevice),
+			}, {
+				Name: "list", Usage: "list the devices and webhooks of an account",
+				UsageText: "px device list [OPTIONS] NAME\nexample: px device list ada", Description: requiresOwnKey + "\n\n" + deviceJSON,
+				Flags: append(moderatorFlags(), linesJSONFlag()), Action: withAccountName(listDevices(anyDevice)),
+			}, {
+				Name: "remove", Usage: "revoke a device's key and end its sessions",
+				UsageText:   "px device remove [OPTIONS] NAME DEVICE\nexample: px device remove ada laptop",
+				Description: "px device list shows the device names. " + requiresOwnKey,
+				Flags:       moderatorFlags(), Action: removeDevice("device", anyDevice),
+			},
+		},
+	}
+}
+
+func anyDevice(comms.Device) bool { return true }
+
+func isWebhook(d comms.Device) bool { return d.Room != "" }
+
 // addDevice prints a one-time code with which another device can log in to the account.
 func addDevice(c *cli.Context, name string) error {
 	s, err := dial(c.Context, c, c.String("router"), client.Options{User: name, EventBuffer: -1})
@@ -27,10 +60,10 @@ func addDevice(c *cli.Context, name string) error {
 	defer s.Close()
 	return askWithTimeout(c, "", func(ctx context.Context) error {
 		code, err := s.NewDeviceCode(ctx)
-		if err == nil {
-			printCode(name, code)
+		if err != nil {
+			return err
 		}
-		return err
+		return printCode(c, name, code)
 	})
 }
 
@@ -42,47 +75,59 @@ func recoverUser(c *cli.Context, name string) error {
 	}
 	code := comms.NewDeviceCode()
 	err := sendAccountChange(c, comms.ChangeName{User: name, Do: comms.RecoverCode, Code: comms.HashDeviceCode(name, code)})
-	if err == nil {
-		fmt.Fprintf(os.Stderr, "px: the devices that %s had cannot log in any more\n", name)
-		printCode(name, code)
+	if err != nil {
+		return err
 	}
-	return err
+	fmt.Fprintf(os.Stderr, "px: revoked all devices of %s\n", name)
+	return printCode(c, name, code)
 }
 
 // printCode prints a device code on standard output, and instructions on standard error.
-func printCode(name, code string) {
+func printCode(c *cli.Context, name, code string) error {
+	if c.Bool("json") {
+		return printJSON(c, map[string]string{"user": name, "code": code})
+	}
 	fmt.Println(code)
-	fmt.Fprintf(os.Stderr, "px: good once, for 10 minutes: px client asks for it on the other computer, or px people claim --code %s %s\n", code, name)
+	fmt.Fprintf(os.Stderr, "px: the code works once, for 10 minutes; on the new device, enter it in px client, or run px user register --code %s %s\n", code, name)
+	return nil
 }
 
-// listDevices prints an account's devices and webhooks.
-func listDevices(c *cli.Context, name string) error {
-	return withAccount(c, name, func(ctx context.Context, n accountAccess) error {
-		devices, err := n.devices(ctx)
+// listDevices returns an action that prints the selected devices and webhooks of an account.
+func listDevices(selected func(comms.Device) bool) func(c *cli.Context, name string) error {
+	return func(c *cli.Context, name string) error {
+		return withAccount(c, name, func(ctx context.Context, n accountAccess) error {
+			devices, err := n.devices(ctx)
+			if err != nil {
+				return err
+			}
+			return printDevices(c, slices.DeleteFunc(devices, func(d comms.Device) bool { return !selected(d) }))
+		})
+	}
+}
+
+// removeDevice returns an action that revokes one of the selected devices or webhooks. kind is "device" or "webhook".
+func removeDevice(kind string, selected func(comms.Device) bool) cli.ActionFunc {
+	return func(c *cli.Context) error {
+		name, err := usernameArg(c, comms.CheckOwnName, 2, "a username and a "+kind)
 		if err != nil {
 			return err
 		}
-		return printDevices(devices)
-	})
-}
-
-// removeDevice revokes the device or webhook named on the command line.
-func removeDevice(c *cli.Context, name string) error {
-	device := c.Args().Get(2)
-	err := withAccount(c, name, func(ctx context.Context, n accountAccess) error {
-		devices, err := n.devices(ctx)
-		switch {
-		case err != nil:
-			return err
-		case !slices.ContainsFunc(devices, func(d comms.Device) bool { return d.Name == device }):
-			return fmt.Errorf("%s has no device %s", name, device) // The server would report success for an unknown device.
+		device := c.Args().Get(1)
+		err = withAccount(c, name, func(ctx context.Context, n accountAccess) error {
+			devices, err := n.devices(ctx)
+			switch {
+			case err != nil:
+				return err
+			case !slices.ContainsFunc(devices, func(d comms.Device) bool { return d.Name == device && selected(d) }): // The server would report success.
+				return fmt.Errorf("%s has no %s %s; px %[2]s list %[1]s shows them", name, kind, device)
+			}
+			return n.change(ctx, comms.ChangeName{User: name, Do: comms.RemoveKey, Device: device, Why: c.String("reason")})
+		})
+		if err == nil {
+			fmt.Printf(outputText(c, "revoked %s of %s; its sessions end within seconds\n"), device, name)
 		}
-		return n.change(ctx, comms.ChangeName{User: name, Do: comms.RemoveKey, Device: device, Why: c.String("why")})
-	})
-	if err == nil {
-		fmt.Printf("%s cannot log in or speak as %s any more, and is put out within seconds\n", device, name)
+		return err
 	}
-	return err
 }
 
 // accountAccess lists and changes one account's devices and webhooks, as its owner or as an operator.
@@ -92,8 +137,9 @@ type accountAccess struct {
 	change  func(context.Context, comms.ChangeName) error
 }
 
-// actingUser returns the user who acts on the account name. That is the account's owner if this device has its key
-// and --secret-file is not set. Otherwise it is an operator: --user, or "" for the cluster secret.
+// actingUser returns the user to log in as in order to manage the account called name. That is the account's owner if
+// this device has the account's key and --secret-file is not set. Otherwise it is an operator: --user, or "" for the
+// cluster secret.
 func actingUser(c *cli.Context, name string) (user string, err error) {
 	routers, err := parseRouters(c.String("router"))
 	if err != nil {
@@ -121,7 +167,7 @@ func withAccount(c *cli.Context, name string, do func(context.Context, accountAc
 	}
 	operator, err := newOperator(c)
 	if err != nil {
-		return fmt.Errorf("this computer has no key for %s, and without one only operators can do that: %w", name, err)
+		return fmt.Errorf("this device has no key for %s, so operator access is required: %w", name, err)
 	}
 	return operator.query("", func(ctx context.Context, s *client.Session) error {
 		devices := func(ctx context.Context) ([]comms.Device, error) {
@@ -135,7 +181,10 @@ func withAccount(c *cli.Context, name string, do func(context.Context, accountAc
 }
 
 // printDevices prints a table of devices and webhooks.
-func printDevices(devices []comms.Device) error {
+func printDevices(c *cli.Context, devices []comms.Device) error {
+	if c.Bool("json") {
+		return printDevicesJSON(c, devices)
+	}
 	return printTable(os.Stdout, func(w io.Writer) {
 		for _, d := range devices {
 			var notes []string
@@ -146,15 +195,36 @@ func printDevices(devices []comms.Device) error {
 			if d.Reads {
 				notes = append(notes, "reads "+place)
 			} else if d.Room != "" {
-				notes = append(notes, "speaks in "+place)
+				notes = append(notes, outputText(c, "posts to ")+place)
 			}
 			if d.Added != 0 {
 				notes = append(notes, "added "+time.UnixMilli(d.Added).Format("2006-01-02 15:04"))
 			}
 			if d.Asks {
-				notes = append(notes, "this one")
+				notes = append(notes, outputText(c, "this device"))
 			}
 			fmt.Fprintf(w, "%s\t%s\n", markup.Clean(d.Name), strings.Join(notes, ", "))
 		}
 	})
+}
+
+// printDevicesJSON is printDevices for --json.
+func printDevicesJSON(c *cli.Context, devices []comms.Device) error {
+	type line struct {
+		Name     string `json:"name"`
+		Kind     string `json:"kind"`
+		Added    int64  `json:"added,omitempty"`
+		Current  bool   `json:"current,omitempty"`
+		Room     string `json:"room,omitempty"`
+		ReadOnly bool   `json:"read_only,omitempty"`
+	}
+	var lines []line
+	for _, d := range devices {
+		kind := "device"
+		if isWebhook(d) {
+			kind = "webhook"
+		}
+		lines = append(lines, line{d.Name, kind, d.Added, d.Asks, d.Room, d.Reads})
+	}
+	return printJSON(c, lines...)
 }

@@ -79,21 +79,22 @@ func routerHint(tried []string) string {
 	return hint + "; px client last used --router " + last
 }
 
-// explainLogin adds advice to a rejected login, for the case that the account belongs to the user.
+// explainLogin returns the error for a rejected login. If the name is already registered, it adds advice on using the
+// account from this device, in case the account is the user's own.
 func explainLogin(e *client.LoginError, opts client.Options) error {
 	if e.Refused.Code != comms.CodeNameTaken || opts.Claim {
 		return e.Refused
 	}
 	if key, known := profile.KnownKey(opts.User, e.Cluster); key != nil && !key.Equal(opts.Key) {
-		return fmt.Errorf("%w. This looks like the cluster that px knows at %s, where the name is yours. If you are sure that it is: px people claim --router %s --same-as %s %s",
+		return fmt.Errorf("%w. This appears to be the cluster at %s, where you have that account. If you are sure, run: px user register --router %s --same-as %s %s",
 			e.Refused, known, strings.Join(opts.Routers, ","), known, opts.User)
 	}
-	return fmt.Errorf("%w (if it is yours, px people --help says how to use it on this computer)", e.Refused)
+	return fmt.Errorf("%w (if the account is yours, px device add --help explains how to add this device)", e.Refused)
 }
 
 // keyFlag returns the --key flag of commands that log in to an account.
 func keyFlag() cli.Flag {
-	return cmdline.StringFlag("key", "", "`FILE` with the key of that name, if it belongs to somebody (default: the one that px people claim has made)")
+	return cmdline.StringFlag("key", "", "`FILE` with the account's private key (default: the key that px user register created)")
 }
 
 // loginKey returns the user's private key, or nil for a guest.
@@ -116,6 +117,12 @@ func parseRouters(list string) ([]string, error) {
 // defaultRouter is the address that commands use if no router is configured.
 const defaultRouter = "localhost:8080"
 
+// connectionHeading groups the flags that select a router in the help.
+const connectionHeading = "Connection"
+
+// routerUsage describes --router.
+const routerUsage = "router `ADDR` (HOST or HOST:PORT; the default port is 8080), or several separated by commas"
+
 func routerFlag() cli.Flag {
-	return cmdline.StringFlag("router", defaultRouter, "`ADDR` of a router (HOST or HOST:PORT, the port is 8080 if left out), or several separated by commas")
+	return cmdline.Group(connectionHeading, cmdline.StringFlag("router", defaultRouter, routerUsage))[0]
 }

@@ -6,16 +6,15 @@
 // connections. The logic of larger commands is below cmd/internal: admin has the operator actions, and pipe has px send
 // and px tail. cmdline has the shared flag helpers and prompts, and service has signals and log files.
 //
-// Start with main.go. main turns signals into context cancellation and calls cmdline.FlagsFirst, so that flags may follow
-// arguments. The command-line library parses the flags, and checkFlags rejects invalid values before anything is
+// Start with commands.go, which lists the commands. main turns signals into context cancellation and calls cmdline.Run,
+// which selects the command and parses its flags. checkFlags rejects invalid values before anything is
 // opened. The command's Action then runs, and main prints its error and chooses the exit code: 0 for success, 1 for
 // failure, 2 for a usage error and 130 for an interrupt.
 //
 // Each command is in the file of its name, and further files of a command share that prefix. The exceptions are:
 //
-//   - px people is dispatched in user.go. Its subcommands are in user_*.go, device.go, invite.go, registration_policy.go and
-//     purge.go.
-//   - px hook is in webhook.go.
+//   - px user and px operator are defined in user_commands.go, and px registration in registration_policy.go.
+//   - px people and px hook, which are old spellings, are in old_spellings.go.
 //
 // Commands connect through dial_router.go, or through operator_login.go if they authenticate with the cluster secret.
 // serverflags.go and server_lifecycle.go hold what the server commands share.

@@ -5,11 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
-
-	"github.com/urfave/cli/v2"
 )
 
 // root is the repository root, relative to this package.
@@ -60,40 +57,5 @@ func TestDocLinksResolve(t *testing.T) {
 				t.Errorf("%s: there is no %s", path, link[1])
 			}
 		}
-	}
-}
-
-func TestConfigurationDocListsEveryCommand(t *testing.T) {
-	t.Parallel()
-	page := pages(t)[filepath.Join(root, "cmd", "CONFIGURATION.md")]
-	for _, command := range newApp().Commands {
-		if !command.Hidden && !regexp.MustCompile("`px "+command.Name+`\b`).MatchString(page) {
-			t.Errorf("px %s is not on it", command.Name)
-		}
-	}
-}
-
-func TestDocumentedCommandsAndFlagsExist(t *testing.T) {
-	t.Parallel()
-	app, found := newApp(), 0
-	for path, text := range pages(t) {
-		for _, block := range regexp.MustCompile("(?s)```sh\n.*?```").FindAllString(text, -1) {
-			for _, call := range regexp.MustCompile(`\bpx ([a-z]+)([^|#&;\n]*)`).FindAllStringSubmatch(block, -1) {
-				found++
-				command := app.Command(call[1])
-				if command == nil {
-					t.Errorf("%s: there is no px %s", path, call[1])
-					continue
-				}
-				for _, flag := range regexp.MustCompile(` --([a-z-]+)`).FindAllStringSubmatch(call[2], -1) {
-					if !slices.ContainsFunc(command.Flags, func(f cli.Flag) bool { return slices.Contains(f.Names(), flag[1]) }) {
-						t.Errorf("%s: px %s has no --%s", path, call[1], flag[1])
-					}
-				}
-			}
-		}
-	}
-	if found < 30 {
-		t.Errorf("the pages have only %d commands", found)
 	}
 }

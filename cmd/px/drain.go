@@ -22,10 +22,12 @@ import (
 func drainCommand() *cli.Command {
 	return &cli.Command{
 		Name: "drain", Usage: "move a shard's rooms to the other shards, then stop it", UsageText: "px drain [OPTIONS] SHARD\nexample: px drain s2",
-		Flags: append(secretFlags(), routerFlag()),
+		Description: requiresSecret + " See px help clustering.\n\n--json prints one object per progress report: shard, partitions and " +
+			"sessions (what remains on the shard), left (true once it has left the cluster).",
+		Flags: append(secretFlags(), routerFlag(), cmdline.IgnoreEnvironment(linesJSONFlag())),
 		Action: func(c *cli.Context) error {
 			var report comms.StatusReport
-			err := runQuery(c, cmdline.OneArg(c), "", func(ctx context.Context, s *client.Session) (err error) {
+			err := runQuery(c, cmdline.RequireArgs(c, 1, "one shard"), "", func(ctx context.Context, s *client.Session) (err error) {
 				report, err = s.Status(ctx)
 				return err
 			})
@@ -57,8 +59,8 @@ func drain(c *cli.Context, report comms.StatusReport) error {
 	if !slices.ContainsFunc(report.Members, func(m comms.MemberStatus) bool {
 		return m.Role == string(membership.RoleShard) && m.Name != name && m.State == string(membership.StateActive)
 	}) {
-		fmt.Fprintln(os.Stderr, "px: no other shard is active: the rooms wait until one comes")
-		if err := cmdline.ConfirmInteractive(c.Context, "Drain "+name+" all the same, and end the service?"); err != nil {
+		fmt.Fprintln(os.Stderr, "px: no other shard is active, so the rooms will be unavailable until one starts")
+		if err := cmdline.ConfirmInteractive(c.Context, "Drain "+name+" anyway, and stop serving all rooms?"); err != nil {
 			return err
 		}
 	}
@@ -67,27 +69,36 @@ func drain(c *cli.Context, report comms.StatusReport) error {
 		return err
 	}
 	notice := time.AfterFunc(drainNoticeDelay, func() {
-		fmt.Fprintf(os.Stderr, "px: %s has said nothing for %s; waiting up to %s\n", name, drainNoticeDelay, app.DrainIdleTimeout)
+		fmt.Fprintf(os.Stderr, "px: %s has not responded for %s; waiting up to %s\n", name, drainNoticeDelay, app.DrainIdleTimeout)
 	})
 	defer notice.Stop()
-	fate := "may drain all the same"
-	// what the shard does if px drain is interrupted; no timeout applies while it reports progress
+	fate := "may still drain" // what the shard does if px drain is interrupted
+	// The call has no timeout for as long as the shard reports progress.
 	err = app.Drain(c.Context, toShards, report.Members[i].Client, name, secret.Present, func(p comms.DrainProgress) {
 		notice.Reset(drainNoticeDelay)
-		fate = "goes on draining"
-		switch {
-		case p.Left:
+		fate = "continues draining"
+		if p.Left {
 			awaitUnlisted(c, report.Members[i].Boot)
-			fmt.Printf("%s holds nothing and has left\n", name)
-		default:
-			fmt.Printf("%s holds %s, %s\n", name, count(p.Held, "partition"), count(p.Sessions, "session"))
 		}
+		printDrainProgress(c, name, p)
 	})
 	if err != nil && c.Context.Err() != nil {
-		fmt.Fprintf(os.Stderr, "px: %s %s; px status shows it\n", name, fate)
+		fmt.Fprintf(os.Stderr, "px: %s %s; check it with px status\n", name, fate)
 		return service.ErrInterrupted
 	}
 	return admin.ExplainSecret(secretSource(c), name, err)
+}
+
+// printDrainProgress prints one progress report of a draining shard.
+func printDrainProgress(c *cli.Context, shard string, p comms.DrainProgress) {
+	switch {
+	case c.Bool("json"): // Shard names need no escaping.
+		fmt.Printf(`{"shard":%q,"partitions":%d,"sessions":%d,"left":%t}`+"\n", shard, p.Held, p.Sessions, p.Left)
+	case p.Left:
+		fmt.Printf(terminalText("%s is drained and has left the cluster\n"), shard)
+	default:
+		fmt.Printf("%s holds %s, %s\n", shard, count(p.Held, "partition"), count(p.Sessions, "session"))
+	}
 }
 
 // awaitUnlisted waits until the router no longer lists a node that has left, so that the next command does not show

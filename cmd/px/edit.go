@@ -16,13 +16,13 @@ import (
 
 func editCommand() *cli.Command {
 	return &cli.Command{
-		Name: "edit", Usage: "give a message another text", UsageText: "px edit [OPTIONS] ROOM NUMBER TEXT\nexample: px edit --user ada general 1234 Hello there",
-		Description: "Only its author can edit a message, if the name was claimed (px people claim) when it was written. px tail --json\n" +
-			"prints the numbers of messages (seq), and Alt-S shows them in the client. Flags go before the text.",
-		Flags: []cli.Flag{routerFlag(), authorFlag(), keyFlag()},
+		Name: "edit", Usage: "replace the text of a message", UsageText: "px edit [OPTIONS] ROOM NUMBER TEXT\nexample: px edit --user ada general 1234 Hello there",
+		Description: "Only the author can edit a message, and only if it was sent from an account. px tail --json prints message " +
+			"numbers (seq), and Alt-S shows them in the client. Put flags before the text.",
+		Flags: []cli.Flag{cmdline.RoomFlag(), routerFlag(), authorFlag(), keyFlag()},
 		Action: func(c *cli.Context) error {
 			if c.Args().Len() < 3 || c.String("user") == "" {
-				return cmdline.Usagef("px edit takes --user, a room, the message's number and its new text; px edit --help shows an example")
+				return cmdline.Usagef("px edit requires --user, a room, a message number and the new text; px edit --help shows an example")
 			}
 			room, seq, err := messageArgs(c)
 			if err != nil {
@@ -43,7 +43,7 @@ func editCommand() *cli.Command {
 
 // authorFlag returns the --user flag of px edit and px delete.
 func authorFlag() cli.Flag {
-	return cmdline.StringFlag("user", "", "`NAME` in which the message is changed")
+	return cmdline.StringFlag("user", "", "authenticate as account `NAME`")
 }
 
 // messageArgs parses the first two arguments as a room and a message's sequence number.
@@ -53,7 +53,7 @@ func messageArgs(c *cli.Context) (room string, seq uint64, err error) {
 	}
 	seq, err = strconv.ParseUint(c.Args().Get(1), 10, 64)
 	if err != nil || seq == 0 || seq > comms.MaxSeq {
-		return "", 0, cmdline.Usagef("%q is no message's number: 1, 2, 3 ... count a room's messages", c.Args().Get(1))
+		return "", 0, cmdline.Usagef("%q is not a message number; px tail --json prints them as seq", c.Args().Get(1))
 	}
 	return room, seq, nil
 }

@@ -16,26 +16,26 @@ import (
 
 func exportCommand() *cli.Command {
 	return &cli.Command{
-		Name: "export", Usage: "write all rooms to a file of JSON lines", UsageText: "px export [OPTIONS] FILE\nexample: px export rooms.jsonl",
-		Description: "FILE may be - for standard output. The cluster may run meanwhile, or be stopped.\n" +
-			"If it is interrupted, the same command continues the FILE; to standard output it starts over.",
+		Name: "export", Usage: "back up all rooms to a JSON Lines file", UsageText: "px export [OPTIONS] FILE\nexample: px export rooms.jsonl",
+		Description: "FILE may be - for standard output. The cluster may be running or stopped.\n" +
+			"If it is interrupted, the same command resumes it, unless it writes to standard output. See px help backup.",
 		Flags: append(transferFlags(), &cli.IntSliceFlag{
-			Name: "leave-out", Usage: "skip partition `N`, whose file is damaged; may be repeated",
+			Name: "skip-partition", Usage: "skip partition `N`, whose file is damaged; may be repeated",
 		}),
 		Action: func(c *cli.Context) error {
-			if err := cmdline.OneArg(c); err != nil {
+			if err := cmdline.RequireArgs(c, 1, "one file"); err != nil {
 				return err
 			}
-			for _, p := range c.IntSlice("leave-out") {
+			for _, p := range c.IntSlice("skip-partition") {
 				if p < 0 || p >= membership.Partitions {
-					return cmdline.Usagef("--leave-out %d: there are partitions 0 to %d", p, membership.Partitions-1)
+					return cmdline.Usagef("--skip-partition %d: use a partition from 0 to %d", p, membership.Partitions-1)
 				}
 			}
 			return runTransfer(c, "exported", openExistingLog, func(ctx context.Context, log roomlog.Log, path string, opts transfer.Options) (transfer.Summary, error) {
 				if err := requireRooms(ctx, log); err != nil {
 					return transfer.Summary{}, err
 				}
-				opts.Skip = c.IntSlice("leave-out")
+				opts.Skip = c.IntSlice("skip-partition")
 				var sum transfer.Summary
 				var err error
 				if path == "-" {
@@ -44,7 +44,7 @@ func exportCommand() *cli.Command {
 					sum, err = transfer.ExportFile(ctx, log, path, opts)
 				}
 				if errors.Is(err, roomlog.ErrDamaged) {
-					err = fmt.Errorf("%w (all other partitions are exported with --leave-out N)", err)
+					err = fmt.Errorf("%w (to export the other partitions, add --skip-partition N)", err)
 				}
 				return sum, err
 			})
@@ -58,11 +58,13 @@ func requireRooms(ctx context.Context, log roomlog.Log) error {
 	for p := range membership.Partitions {
 		rooms, err := log.Rooms(ctx, p, "", 1)
 		if errors.Is(err, roomlog.ErrRefused) || errors.Is(err, roomlog.ErrDamaged) || len(rooms) > 0 {
-			return nil // Leave these errors to the export, which retries refusals and reports damage.
+			// Storage has rooms, or returned an error that the export handles itself: it retries rejected reads and
+			// reports damage.
+			return nil
 		}
 		if err != nil {
 			return err
 		}
 	}
-	return errors.New("no room was ever used here, nothing is exported: look at --data, or at --log and --cluster")
+	return errors.New("nothing to export: this storage has no rooms; check --data, or --store and --cluster")
 }

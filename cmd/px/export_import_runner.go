@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -17,10 +18,7 @@ import (
 )
 
 func transferFlags() []cli.Flag {
-	return append([]cli.Flag{
-		dataFlag("data `DIR` of the cluster, which has the SQLite files"),
-		cmdline.StringFlag("log-level", "warn", "debug, info, warn or error; logs go to standard error"),
-	}, storeFlags()...)
+	return slices.Concat([]cli.Flag{logLevelFlag("warn")}, cmdline.Group(clusterAccessHeading, dataFlag("the cluster's data `DIR`")), storeFlags())
 }
 
 // runTransfer opens storage, runs an export or import, and shows its progress. done is the verb for the summary line.
@@ -30,7 +28,8 @@ func runTransfer(c *cli.Context, done string, open func(app.Config) (roomlog.Log
 		return err
 	}
 	cfg := storeConfig(c)
-	cfg.AnyCluster = true // --data identifies the cluster.
+	// Accept SQLite files of any cluster: --data already selects which cluster is meant.
+	cfg.AnyCluster = true
 	cfg.Logger = logger
 	log, err := open(cfg)
 	if err != nil {
@@ -44,9 +43,9 @@ func runTransfer(c *cli.Context, done string, open func(app.Config) (roomlog.Log
 	})
 	p.Clear()
 	if err != nil && c.Context.Err() != nil {
-		next := "the same command goes on from here"
+		next := "run the same command to resume"
 		if done == "exported" && c.Args().First() == "-" {
-			next = "what was written is no whole export"
+			next = "the output is incomplete"
 		}
 		fmt.Fprintln(os.Stderr, "px: interrupted:", next)
 		return service.ErrInterrupted

@@ -1,65 +1,104 @@
 package main
 
 import (
-	"maps"
-	"regexp"
-	"slices"
+	"errors"
 	"strings"
-	"sync"
 	"testing"
+	"unicode/utf8"
 
 	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/resources/docs"
 )
 
-// helpMu serializes parsing in this process, because the library writes to one global help flag.
-var helpMu sync.Mutex
-
-// helpOf runs a command line that asks for help in this process, and returns the output.
-func helpOf(t *testing.T, line string) string {
-	t.Helper()
-	helpMu.Lock()
-	defer helpMu.Unlock()
+// outputOf runs a command line in this process, and returns what it wrote to the app's writer.
+func outputOf(t *testing.T, line string) (string, error) {
 	var out strings.Builder
 	app := newApp()
 	app.Writer = &out
-	args, err := cmdline.FlagsFirst(app, strings.Fields("px "+line))
-	if err == nil {
-		err = app.RunContext(t.Context(), args)
-	}
-	if name, _, _ := strings.Cut(line, " "); err != nil || !strings.Contains(out.String(), "\n   px "+name+" - ") || !strings.Contains(out.String(), "OPTIONS") {
-		t.Errorf("px %s: %v, %s", line, err, out.String())
-	}
-	return out.String()
+	err := cmdline.Run(t.Context(), app, strings.Fields("px "+line))
+	return out.String(), err
 }
 
-// TestHelpShowsOneDefaultPerFlag guards against repeating a default that the library adds itself.
-func TestHelpShowsOneDefaultPerFlag(t *testing.T) {
-	t.Parallel()
-	for _, command := range newApp().Commands {
-		for line := range strings.Lines(helpOf(t, command.Name+" --help")) {
-			if strings.Count(line, "(default") > 1 {
-				t.Errorf("px %s: %s", command.Name, line)
+func TestHelpFitsAndStartsWithAnExample(t *testing.T) {
+	t.Setenv("HOME", "/"+strings.Repeat("long/", 30)) // Some defaults contain this path.
+	names := []string{"", "people"}
+	for _, command := range newApp().VisibleCommands() {
+		names = append(names, command.Name)
+	}
+	for _, name := range names {
+		help, err := outputOf(t, name+" --help")
+		title, rest, _ := strings.Cut(help, "\n\n")
+		if err != nil || !strings.HasPrefix(title, strings.TrimSpace("px "+name)+" - ") || !strings.HasPrefix(rest, "Examples:\n  ") {
+			t.Errorf("px %s --help: %v\n%s", name, err, help)
+		}
+		for line := range strings.SplitSeq(help, "\n") {
+			if utf8.RuneCountInString(line) > 80 {
+				t.Errorf("px %s --help: line is too long: %s", name, line)
 			}
 		}
 	}
 }
 
-// TestHelpFlagWorksInAnyPosition includes invalid command lines.
-func TestHelpFlagWorksInAnyPosition(t *testing.T) {
+// TestHelpShowsOneDefaultPerFlag guards against repeating a default that is added automatically.
+func TestHelpShowsOneDefaultPerFlag(t *testing.T) {
 	t.Parallel()
-	for _, line := range []string{"where --help", "where general --help", "stress fanout -h", "send -h hi", "drain --fly s1 --help", "shard --help"} {
-		helpOf(t, line)
+	app := newApp()
+	for _, command := range app.Commands {
+		for _, section := range cmdline.CommandHelp(app, command).Sections {
+			for _, row := range section.Rows {
+				if strings.Count(row.Text, "(default") > 1 || strings.HasPrefix(row.Term, "--") && strings.HasSuffix(row.Term, " VALUE") {
+					t.Errorf("px %s: two defaults, or no name for the value: %v", command.Name, row)
+				}
+			}
+		}
 	}
 }
 
-// TestPeopleHelpListsEverySubcommand expects each at the start of a line or after a comma.
-func TestPeopleHelpListsEverySubcommand(t *testing.T) {
+// TestHelpFlagWorksInAnyPosition includes invalid command lines and old spellings.
+func TestHelpFlagWorksInAnyPosition(t *testing.T) {
 	t.Parallel()
-	help := helpOf(t, "people --help")
-	words := slices.Collect(maps.Keys(userSubcommands))
-	for _, word := range append(words, "on", "door", "arrivals", "out", "invite", "list") {
-		if !regexp.MustCompile(`(?m)^ {5}(.*, )?` + word + `\b`).MatchString(help) {
-			t.Errorf("%s is not in it", word)
+	for line, want := range map[string]string{
+		"where general --help": "where", "stress fanout -h": "stress", "send -h hi": "send", "drain --fly s1 --help": "drain",
+		"user --help register": "user register", "help user register ada": "user register", "people claim -h": "user register",
+		"hook --help": "webhook create", "room go ban eve --help": "room ban", "room go --help": "room", "--help send": "send",
+	} {
+		if help, err := outputOf(t, line); err != nil || !strings.HasPrefix(help, "px "+want+" - ") {
+			t.Errorf("px %s: got %v, %.40q; want the help of px %s", line, err, help, want)
+		}
+	}
+}
+
+func TestHelpPrintsEveryTopic(t *testing.T) {
+	t.Parallel()
+	list, _ := outputOf(t, "help help")
+	for _, topic := range docs.Topics() {
+		page, _ := docs.Page(topic)
+		if newApp().Command(topic) != nil {
+			topic += ".md"
+		}
+		if got, err := outputOf(t, "help "+topic); err != nil || got != page || page == "" {
+			t.Errorf("px help %s: got %v, %.40q", topic, err, got)
+		}
+		if !strings.Contains(list, "\n  "+strings.TrimSuffix(topic, ".md")+" ") {
+			t.Errorf("px help help does not list %s", topic)
+		}
+	}
+}
+
+func TestMistypedCommandsGetSuggestions(t *testing.T) {
+	t.Parallel()
+	for line, want := range map[string]string{
+		"stauts": "px status?", "sned": "px send?", "users": "px user?", "webhooks": "px webhook?", "regist": "px registration?",
+		"ban eve": "px room ROOM ban?", "register": "px user register?", "user regster ada": "px user register?",
+		"user claim ada": "px user register?", "people clam ada": "px user register?", "room go bna eve": "px room ROOM ban?",
+		"secret --data d rotat": "px secret rotate?", "invite lsit": "px invite list?", "help comands": "px help commands?",
+		"status --jsno": "--json?", "xyzzy": "", "user xyzzy": "", "status --xyzzy": "",
+	} {
+		_, err := outputOf(t, line)
+		if !errors.Is(err, cmdline.ErrUsage) {
+			t.Errorf("px %s: got %v, want a usage error", line, err)
+		} else if _, got, _ := strings.Cut(err.Error(), "did you mean "); !strings.HasPrefix(got, want) || want == "" && got != "" {
+			t.Errorf("px %s: got %v, want the suggestion %q", line, err, want)
 		}
 	}
 }

@@ -14,19 +14,20 @@ import (
 
 func importCommand() *cli.Command {
 	return &cli.Command{
-		Name: "import", Usage: "load an export into a new, empty cluster", UsageText: "px import [OPTIONS] FILE\npx import [OPTIONS] --without-rest\nexample: px import rooms.jsonl",
-		Description: "FILE may be - for standard input. No shard of the cluster may run meanwhile. Everything that was loaded is\n" +
-			"read back and compared. If it is interrupted, the same command continues. px serves the rooms only once it has ended.\n\n" +
+		Name: "import", Usage: "restore an export into a new, empty cluster", UsageText: "px import [OPTIONS] FILE\npx import [OPTIONS] --keep-partial\nexample: px import rooms.jsonl",
+		Description: "FILE may be - for standard input. No shard of the cluster may be running. px import reads all data back " +
+			"to verify it. If it is interrupted, the same command resumes it. The cluster cannot start until the import is complete. " +
+			"See px help backup.\n\n" +
 			"If the backup's secret is given and the restored cluster gets another one, the cluster keeps its identity and its SSH\n" +
 			"host key, and all operator roles are revoked.",
 		Flags: append(append(transferFlags(), restoreFlags()...), &cli.BoolFlag{
-			Name: "without-rest", Usage: "end an interrupted import with the rooms that it has loaded",
+			Name: "keep-partial", Usage: "end an interrupted import, and keep the rooms that it has loaded",
 		}),
 		Action: func(c *cli.Context) error {
-			if c.Bool("without-rest") {
-				return finishPartialImport(c)
+			if c.Bool("keep-partial") {
+				return keepPartialImport(c)
 			}
-			if err := cmdline.OneArg(c); err != nil {
+			if err := cmdline.RequireArgs(c, 1, "one file"); err != nil {
 				return err
 			}
 			in := os.Stdin
@@ -44,12 +45,12 @@ func importCommand() *cli.Command {
 	}
 }
 
-// finishPartialImport finishes an interrupted import without loading the rest of its file.
-func finishPartialImport(c *cli.Context) error {
+// keepPartialImport finishes an interrupted import without loading the rest of its file.
+func keepPartialImport(c *cli.Context) error {
 	if err := cmdline.NoArgs(c); err != nil {
 		return err
 	}
-	return runImport(c, "imported, without the rest:", openExistingLog, func(ctx context.Context, log roomlog.Log, _ string, opts transfer.Options) (transfer.Summary, error) {
+	return runImport(c, "partially imported:", openExistingLog, func(ctx context.Context, log roomlog.Log, _ string, opts transfer.Options) (transfer.Summary, error) {
 		return transfer.AbortImport(ctx, log, opts)
 	})
 }

@@ -27,10 +27,11 @@ func restoreFlags() []cli.Flag {
 	}
 }
 
-// importer is the part of px import that loads the rooms.
+// importer is the function with which px import loads the rooms into storage.
 type importer = func(context.Context, roomlog.Log, string, transfer.Options) (transfer.Summary, error)
 
-// runImport runs load. If the backup's secret is known, it then moves the cluster to the secret that it will use.
+// runImport imports the rooms with load. If the secret of the exported cluster is known, it then moves the imported
+// cluster from that secret to the one that the flags select.
 func runImport(c *cli.Context, done string, open func(app.Config) (roomlog.Log, error), load importer) error {
 	former, err := readBackupSecret(c)
 	if err != nil {
@@ -42,7 +43,7 @@ func runImport(c *cli.Context, done string, open func(app.Config) (roomlog.Log, 
 			return sum, err
 		}
 		if err := rekey(c, log, former, opts.Note); err != nil {
-			return sum, fmt.Errorf("the rooms were imported, but the secret cannot be replaced: %w; do not start px there, and repeat the import into an empty store", err)
+			return sum, fmt.Errorf("the rooms were imported, but the secret cannot be replaced: %w; do not start the cluster, and repeat the import into an empty store", err)
 		}
 		return sum, nil
 	})
@@ -64,7 +65,8 @@ func readBackupSecret(c *cli.Context) (membership.Secret, error) {
 	}
 	_, err = membership.ReadSecret(c.String("data"), c.String("secret-file"), os.Getenv("PX_SECRET"))
 	if errors.Is(err, fs.ErrNotExist) && !hasExplicitSecret(c) {
-		if err = nil; c.String("log") != "" { // A generated secret would not reach the other hosts.
+		if err = nil; c.String("store") != "" {
+			// With --store, nodes may run on several hosts, and a secret generated here would not reach the others.
 			err = cmdline.Usagef("the restored cluster needs a secret: name the file that its nodes will use with --secret-file")
 		}
 	}
@@ -97,7 +99,7 @@ func rekey(c *cli.Context, log roomlog.Log, former membership.Secret, note func(
 		note("the backup's secret does not decrypt its SSH host key; start px ssh with the right one as --former-secret, or with a new --host-key")
 	}
 	if len(done.Revoked) > 0 {
-		note("revoked the operator role of %s; grant it again to current operators with px people appoint NAME", strings.Join(done.Revoked, ", "))
+		note("revoked the operator role of %s; grant it again to current operators with px operator add NAME", strings.Join(done.Revoked, ", "))
 	}
 	return nil
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"os"
@@ -18,21 +17,49 @@ import (
 	"positivity-exchange/comms/server/accounts"
 )
 
-// runInvite runs px people invite, px people invite list and px people invite revoke.
-func runInvite(c *cli.Context) error {
-	switch args := c.Args(); {
-	case args.Len() == 1:
-		return createInvitation(c)
-	case args.Len() == 2 && args.Get(1) == "list":
-		return listInvitations(c)
-	case args.Len() == 3 && args.Get(1) == "revoke" && args.Get(2) != "":
-		err := sendAccountChange(c, chat.Revocation(operatorName(c), args.Get(2)))
-		if err == nil {
-			fmt.Println("the invitation is revoked")
-		}
-		return err
+func inviteCommand() *cli.Command {
+	const scope = "With --user, this covers that user's invitations. For an operator, or with the cluster secret, it covers all."
+	return &cli.Command{
+		Name: "invite", Usage: "create, list and revoke invitation codes",
+		UsageText: "px invite [OPTIONS] [COMMAND]\nexample: px invite --user ada\nexample: px invite --uses 10",
+		Description: "Without a subcommand, px invite prints a code with which new users can register while registration is by " +
+			"invitation. The code is valid for a week. Requires the cluster secret, or an account with --user. The account must " +
+			"be a week old unless it is an operator's.\n\n--json prints an object: code, uses.",
+		Flags: append(moderatorFlags(), usesFlag(), objectJSONFlag()),
+		Action: func(c *cli.Context) error {
+			if c.Args().Present() {
+				return cmdline.UnknownCommand(c.App, "invite", c.Args().First())
+			}
+			return createInvitation(c)
+		},
+		Subcommands: []*cli.Command{
+			{
+				Name: "list", Usage: "list the invitations that can still be used",
+				UsageText:   "px invite list [OPTIONS]\nexample: px invite list --user ada",
+				Description: scope + "\n\n--json prints one object per line: id, by, uses, used, expires (Unix milliseconds) and, if set, suspended.",
+				Flags:       append(moderatorFlags(), linesJSONFlag()), Action: withoutArgs(listInvitations),
+			}, {
+				Name: "revoke", Usage: "revoke an invitation by its ID or code",
+				UsageText: "px invite revoke [OPTIONS] ID\nexample: px invite revoke k7m2-9qxe-hz3t", Description: scope,
+				Flags: moderatorFlags(), Action: revokeInvitation,
+			},
+		},
 	}
-	return cmdline.Usagef("px people invite takes no name; use px people invite, px people invite list or px people invite revoke ID")
+}
+
+func usesFlag() cli.Flag {
+	return &cli.IntFlag{Name: "uses", Value: 1, Usage: "let `N` users register with the code"}
+}
+
+func revokeInvitation(c *cli.Context) error {
+	if c.NArg() != 1 || c.Args().First() == "" {
+		return cmdline.Usagef("px invite revoke requires an ID or a code; px invite list shows the IDs")
+	}
+	err := sendAccountChange(c, chat.Revocation(operatorName(c), c.Args().First()))
+	if err == nil {
+		fmt.Println("the invitation is revoked")
+	}
+	return err
 }
 
 // listInvitations prints the open invitations of --user, or all of them for an operator.
@@ -42,13 +69,7 @@ func listInvitations(c *cli.Context) error {
 		return err
 	}
 	if c.Bool("json") {
-		out := json.NewEncoder(os.Stdout)
-		for _, i := range list {
-			if err := out.Encode(i); err != nil {
-				return err
-			}
-		}
-		return nil
+		return printJSON(c, list...)
 	}
 	return printTable(os.Stdout, func(w io.Writer) {
 		fmt.Fprintln(w, "ID\tBY\tUSED\tEXPIRES\tSTATE")
@@ -86,15 +107,22 @@ func fetchInvitations(c *cli.Context) (list []comms.Invitation, err error) {
 
 // createInvitation prints a code with which new users can register while registration is restricted.
 func createInvitation(c *cli.Context) error {
-	uses := c.Int("places")
+	uses := c.Int("uses")
 	if uses < 1 || uses > accounts.MaxInvitationUses {
-		return cmdline.Usagef("--places is 1 to %d", accounts.MaxInvitationUses)
+		return cmdline.Usagef("--uses %d: use 1 to %d", uses, accounts.MaxInvitationUses)
 	}
 	code := comms.NewDeviceCode()
 	err := sendAccountChange(c, comms.ChangeName{User: operatorName(c), Do: comms.Invite, Code: comms.HashInvitation(code), Places: uses})
-	if err == nil {
-		fmt.Println(code)
-		fmt.Fprintf(os.Stderr, "px: good for %s, for a week: px client asks for it, or px people claim --code %s NAME\n", count(uses, "new name"), code)
+	if err != nil {
+		return err
 	}
-	return err
+	if c.Bool("json") {
+		return printJSON(c, struct {
+			Code string `json:"code"`
+			Uses int    `json:"uses"`
+		}{code, uses})
+	}
+	fmt.Println(code)
+	fmt.Fprintf(os.Stderr, "px: the code is valid for %s, for a week; enter it in px client, or run px user register --code %s NAME\n", count(uses, "new account"), code)
+	return nil
 }

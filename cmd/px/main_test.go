@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/cmdline"
 )
 
 // TestMain isolates the commands, which run in this process, from the developer's own PX_ variables. The tests that
@@ -19,7 +20,7 @@ func TestMain(m *testing.M) {
 			os.Unsetenv(name)
 		}
 	}
-	os.Setenv("PX_PATIENCE", "1m") // The default timeout is too short for a busy machine.
+	os.Setenv("PX_REQUEST_TIMEOUT", "1m") // The default timeout is too short for a busy machine.
 	os.Exit(m.Run())
 }
 
@@ -51,11 +52,11 @@ func startCluster(t *testing.T) (router, dir string) {
 }
 
 // mustRun runs a px command in this process. It retries for a minute, because on a busy machine a new cluster may
-// briefly reject account changes. Flags must precede the arguments.
+// briefly reject account changes.
 func mustRun(t *testing.T, args ...string) {
 	t.Helper()
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(100 * time.Millisecond) {
-		err := newApp().RunContext(t.Context(), append([]string{"px"}, args...))
+		err := cmdline.Run(t.Context(), newApp(), append([]string{"px"}, args...))
 		if err == nil {
 			return
 		}

@@ -13,14 +13,14 @@ import (
 // hidden because only packagers need it.
 func manualCommand() *cli.Command {
 	return &cli.Command{
-		Name: "manual", Hidden: true, Usage: "write manual pages and completions for shells into a directory", UsageText: "px manual DIR",
+		Name: "manual", Hidden: true, Usage: "write man pages and completion scripts to a directory", UsageText: "px manual DIR\nexample: px manual build",
 		Action: func(c *cli.Context) error {
 			if err := cmdline.OneArg(c); err != nil {
 				return err
 			}
 			app := newApp()
 			files := cmdline.ManualPages(app)
-			if err := cmdline.AddCompletions(files, app); err != nil {
+			if err := addCompletions(files, app); err != nil {
 				return err
 			}
 			for name, text := range files {

@@ -15,10 +15,11 @@ func TestManualPagesMatchHelp(t *testing.T) {
 	t.Parallel()
 	pages := cmdline.ManualPages(newApp())
 	for page, want := range map[string]string{
-		"px.1":        "\n.TP\n\\fBpx\\-send(1)\\fP\nsend a message, or each line of standard input\n",
-		"px-send.1":   "\n.TP\n\\fB\\-\\-room ROOM\\fP\nROOM to send to [$PX_ROOM]\n",
-		"px-people.1": "\n.TP\ndevice NAME\nprint a code",
-		"px-stress.1": "\n.PP\nEach number of a profile",
+		"px.1":            "\n.TP\n\\fBpx\\-send(1)\\fP\nsend a message, or each line of standard input\n",
+		"px-send.1":       "\n.TP\n\\fB\\-\\-room ROOM\\fP\nsend to ROOM [$PX_ROOM]\n",
+		"px-device.1":     "\n.TP\n\\fBpx\\-device\\-add(1)\\fP\nprint a code",
+		"px-room-speak.1": "\n.TP\n\\fBnames\\fP\nusers with an account",
+		"px-stress.1":     "\n.PP\nFlags override",
 	} {
 		if !strings.Contains(pages[page], want) {
 			t.Errorf("%s lacks %q:\n%s", page, want, pages[page])
@@ -36,7 +37,7 @@ func TestBashCompletes(t *testing.T) {
 		t.Skip("there is no bash here")
 	}
 	files := map[string]string{}
-	if err := cmdline.AddCompletions(files, newApp()); err != nil {
+	if err := addCompletions(files, newApp()); err != nil {
 		t.Fatal(err)
 	}
 	script := filepath.Join(t.TempDir(), "px.bash")
@@ -44,9 +45,16 @@ func TestBashCompletes(t *testing.T) {
 		t.Fatal(err)
 	}
 	for line, want := range map[string]string{
-		"px se":          "send search secret",
-		"px send --ro":   "--router --room",
-		"px export room": "",
+		"px se":                "send search secret",
+		"px send --ro":         "--router --room",
+		"px user un":           "unregister unblock unreserve undelete",
+		"px user register --c": "--code",
+		"px room un":           "",
+		"px room go un":        "unban unmute",
+		"px room go close --d": "--dry-run --data",
+		"px help comm":         "commands",
+		"px peo":               "",
+		"px export room":       "",
 	} {
 		words := strings.Fields(line)
 		complete := `source "$0"; COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _px px "${!#}"; echo "${COMPREPLY[*]}"`

@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"os"
+	"slices"
 
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
 	"positivity-exchange/cmd/internal/admin"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 )
 
@@ -22,9 +24,22 @@ type operator struct {
 // PX_USER for px send still use the cluster secret here.
 func operatorFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "user", Usage: "`NAME` of your own with which you may do this, in place of the cluster's secret"},
-		&cli.StringFlag{Name: "why", Usage: "`REASON` that px audit shows"},
+		&cli.StringFlag{Name: "user", Usage: "authenticate as account `NAME` instead of with the cluster secret"},
+		&cli.StringFlag{Name: "reason", Usage: "record `TEXT` as the reason in the audit log"},
 	}
+}
+
+// moderatorFlags returns the flags of a command that runs as --user or with the cluster secret.
+func moderatorFlags() []cli.Flag {
+	return slices.Concat(operatorFlags(), []cli.Flag{routerFlag()}, secretFlags())
+}
+
+// secretOnlyFlags is like moderatorFlags, for a command that an operator's account cannot run. It accepts --user
+// without listing it, so that the command can explain this.
+func secretOnlyFlags() []cli.Flag {
+	flags := moderatorFlags()
+	cmdline.Hide(flags[0])
+	return flags
 }
 
 // newOperator returns an operator with the secret that the flags select.
@@ -36,13 +51,13 @@ func newOperator(c *cli.Context) (*operator, error) {
 	toShards, err := nodeDialer(c)
 	return &operator{c: c, Client: admin.NewClient(admin.Options{
 		Secret: secret, SecretSource: secretSource(c), DataDir: secretDataDir(c), Dial: toShards,
-		Why: c.String("why"), Timeout: requestTimeout(), Warnings: os.Stderr,
+		Why: c.String("reason"), Timeout: requestTimeout(), Warnings: os.Stderr,
 	})}, err
 }
 
-// connect opens a session that authenticates with the secret, so that the registration policy does not apply to it and
-// it is not listed among recent logins. If the router rejects that, it logs in as a guest: older routers accept no
-// operator, and a wrong secret is reported by the first shard that is asked.
+// connect opens a session that authenticates with the cluster secret, so that the registration policy does not apply to
+// it and it is not listed among recent logins. If the router rejects that login, connect logs in as a guest instead.
+// Older routers support no operator login, and if the secret is wrong, the first request to a shard reports that.
 func (o *operator) connect() (*client.Session, error) {
 	c := o.c
 	s, err := dial(c.Context, c, c.String("router"), o.SessionOptions())

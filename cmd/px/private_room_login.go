@@ -26,7 +26,7 @@ func connectAccount(ctx context.Context, c *cli.Context, opts client.Options) (*
 		if remoteUserFrom(ctx) != nil {
 			return nil, errGuest
 		}
-		return nil, errors.New(chat.AccountRequiredText("px people claim " + opts.User))
+		return nil, errors.New(chat.AccountRequiredText("px user register " + opts.User))
 	}
 	return s, err
 }
@@ -54,7 +54,7 @@ func accountName(c *cli.Context) (string, error) {
 	}
 	user := cmp.Or(c.String("user"), profile.LastUser())
 	if user == "" {
-		return "", cmdline.Usagef("px %s needs --user to know who you are", c.Command.Name)
+		return "", cmdline.Usagef("px %s requires --user for private rooms and direct messages", c.Command.Name)
 	}
 	return user, nil
 }

@@ -20,6 +20,19 @@ import (
 	"positivity-exchange/shard/roomlog/query"
 )
 
+func purgeCommand() *cli.Command {
+	return &cli.Command{
+		Name: "purge", Usage: "block recent guests and new accounts, and delete their activity",
+		UsageText: "px purge [OPTIONS] [NAME ...]\nexample: px purge --last 30m --dry-run\nexample: px purge eve mallory",
+		Description: "Cleans up after a raid. It blocks the guests and new accounts that logged in within --last, or the users that " +
+			"you name. It deletes their messages, topics, reactions and invitations from that period, and rooms in which only " +
+			"they posted. It first prints what it would do. If it is interrupted, run it again.\n\n" +
+			requiresSecret + " " + requiresStorage + " See px help moderation.",
+		Flags:  slices.Concat(loginFilterFlags(), cmdline.ConfirmFlags(), secretOnlyFlags(), storeFlags(), []cli.Flag{logLevelFlag("warn")}),
+		Action: runPurge,
+	}
+}
+
 // withPurge reads the cluster secret, opens storage and an operator session, and calls do. It sets no timeout,
 // because there may be a lot to delete.
 func withPurge(c *cli.Context, since time.Time, do func(context.Context, *admin.Purge) error) error {
@@ -44,10 +57,10 @@ func withPurge(c *cli.Context, since time.Time, do func(context.Context, *admin.
 	return do(c.Context, admin.NewPurge(operator.Client, s, log, names, since))
 }
 
-// runPurge runs px people out. It blocks recent guests and new accounts, or the users named on the command line, and
+// runPurge runs px purge. It blocks recent guests and new accounts, or the users named on the command line, and
 // deletes their activity within --last. If it is interrupted, running it again resumes the work.
 func runPurge(c *cli.Context) error {
-	typed := c.Args().Tail()
+	typed := c.Args().Slice()
 	for i, name := range typed {
 		typed[i] = strings.ToLower(name) // Usernames are lower case.
 		if err := checkBlockable(typed[i]); err != nil {
@@ -65,33 +78,33 @@ func runPurge(c *cli.Context) error {
 		}
 		var skipped error
 		if len(uncertain) > 0 {
-			skipped = fmt.Errorf("skipped: %s; to remove any of them, name them after px people out", describeUncertain(uncertain))
+			skipped = fmt.Errorf("skipped: %s; to remove any of them, name them after px purge", describeUncertain(uncertain))
 		}
 		if len(names) == 0 {
-			return cmp.Or(skipped, errors.New("no recent guests or new accounts match; px people arrivals lists recent logins"))
+			return cmp.Or(skipped, errors.New("no recent guests or new accounts match; px user logins lists recent logins"))
 		}
 		activity, err := p.FindActivity(ctx, names)
 		if err != nil {
 			return err
 		}
-		effects := []string{fmt.Sprintf("this puts out %s (%s), and deletes what they did in the last %s: %s", count(len(names), "name"), abbreviateNames(c, names), comms.InWords(c.Duration("last")), describeActivity(activity)+describeClosedRooms(activity))}
+		effects := []string{fmt.Sprintf("this blocks %s (%s), and deletes their activity of the last %s: %s", count(len(names), "user"), abbreviateNames(c, names), comms.InWords(c.Duration("last")), describeActivity(activity)+describeClosedRooms(activity))}
 		if len(older) > 0 {
-			effects = append(effects, fmt.Sprintf("%s came, too, with older names, and stay (%s); name them to put them out", count(len(older), "other"), abbreviateNames(c, older)))
+			effects = append(effects, fmt.Sprintf("not included: %s (%s); name them to purge them", count(len(older), "older account"), abbreviateNames(c, older)))
 		}
 		if skipped != nil {
-			effects = append(effects, describeUncertain(uncertain)+"; they stay")
+			effects = append(effects, describeUncertain(uncertain)+"; they are not included")
 		}
 		if len(typed) == 0 {
-			effects = append(effects, "in a young cluster, friends' names are new, too; px people out eve puts out eve alone")
+			effects = append(effects, "in a new cluster, legitimate accounts are new too; px purge NAME purges only that user")
 		}
-		if err := cmdline.LogAndConfirm(c, "Do it?", effects...); err != nil {
+		if err := cmdline.LogAndConfirm(c, "Continue?", effects...); err != nil {
 			return err
 		}
 		rejected, err := p.RemoveUsers(ctx, names)
 		if err != nil {
 			return err
 		}
-		fmt.Printf("%s put out\n", count(len(names)-len(rejected), "name"))
+		fmt.Printf(outputText(c, "purged %s\n"), count(len(names)-len(rejected), outputText(c, "user")))
 		return errors.Join(append(rejected, skipped)...)
 	})
 }
@@ -114,7 +127,7 @@ func describeClosedRooms(activity []query.UserActivity) string {
 			n++
 		}
 	}
-	return ", " + count(n, "room") + " in which nobody else spoke"
+	return ", " + count(n, "room") + " in which only they posted"
 }
 
 // describeActivity summarizes how much a purge or deletion removes.

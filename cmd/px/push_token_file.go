@@ -14,7 +14,7 @@ import (
 func readPushTokens(path string, hosts *push.Hosts) error {
 	text, err := os.ReadFile(path)
 	if failed, is := errors.AsType[*fs.PathError](err); is {
-		return cmdline.Usagef("cannot read --push-token-file: %v; give the path of a file with lines such as: https://ntfy.sh tk_abc", failed.Err)
+		return cmdline.Usagef("cannot read --push-token-file: %v; use the path of a file with lines such as: https://ntfy.sh tk_abc", failed.Err)
 	}
 	if err := hosts.SetTokens(string(text)); err != nil {
 		return cmdline.Usagef("--push-token-file: %v", err)

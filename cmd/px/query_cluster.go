@@ -76,7 +76,7 @@ func withGuestHint(action cli.ActionFunc) cli.ActionFunc {
 // askAndClose calls ask with a timeout and a wait notice, then closes the session.
 func askAndClose(c *cli.Context, s *client.Session, room string, ask func(context.Context, *client.Session) error) error {
 	defer s.Close()
-	wait := "waiting for the router's answer"
+	wait := "waiting for the router's response"
 	if room != "" {
 		wait = shardWaitText(room)
 	}
@@ -94,7 +94,7 @@ func askWithTimeout(c *cli.Context, room string, ask func(context.Context) error
 		return service.ErrInterrupted
 	case errors.Is(err, context.DeadlineExceeded):
 		if refused, ok := errors.AsType[*client.RefusedError](err); ok && refused.Code != comms.CodeNoShard { // For CodeNoShard, the message below is clearer.
-			return fmt.Errorf("not done within %s: %w", requestTimeout(), refused)
+			return fmt.Errorf("timed out after %s: %w", requestTimeout(), refused)
 		}
 		if room == "" {
 			return fmt.Errorf("the router did not answer within %s", requestTimeout())

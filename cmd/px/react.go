@@ -12,16 +12,16 @@ import (
 
 func reactCommand() *cli.Command {
 	return &cli.Command{
-		Name: "react", Usage: "give a message an emoji", UsageText: "px react [OPTIONS] ROOM NUMBER EMOJI\nexample: px react --user ada general 1234 :thumbsup:",
-		Description: "The emoji may be given by its name. Each person has it once at a message, so a second time changes nothing.\n" +
-			"px tail --json prints the numbers of messages (seq) and what each was given (reactions). Flags go first.",
+		Name: "react", Usage: "add or remove an emoji reaction", UsageText: "px react [OPTIONS] ROOM NUMBER EMOJI\nexample: px react --user ada general 1234 :thumbsup:",
+		Description: "EMOJI is an emoji or its name. Adding the same reaction twice has no effect. px tail --json prints message " +
+			"numbers (seq) and their reactions. Put flags before the emoji.",
 		Flags: []cli.Flag{
-			routerFlag(), cmdline.StringFlag("user", "", "`NAME` in which you react"), keyFlag(),
-			cmdline.BoolFlag("back", "take the emoji back"),
+			cmdline.RoomFlag(), routerFlag(), cmdline.StringFlag("user", "", "react as `NAME`"), keyFlag(),
+			cmdline.BoolFlag("remove", "remove the reaction"),
 		},
 		Action: func(c *cli.Context) error {
 			if c.Args().Len() != 3 || c.String("user") == "" {
-				return cmdline.Usagef("px react takes --user, a room, the message's number and an emoji; px react --help shows an example")
+				return cmdline.Usagef("px react requires --user, a room, a message number and an emoji; px react --help shows an example")
 			}
 			room, seq, err := messageArgs(c)
 			if err != nil {
@@ -29,10 +29,10 @@ func reactCommand() *cli.Command {
 			}
 			emoji, ok := state.EmojiOf(c.Args().Get(2))
 			if !ok {
-				return cmdline.Usagef("%q is no emoji; use one, or its name, such as :thumbsup:", c.Args().Get(2))
+				return cmdline.Usagef("%q is not an emoji; use an emoji or its name, such as :thumbsup:", c.Args().Get(2))
 			}
 			return queryAs(c, c.String("user"), room, func(ctx context.Context, s *client.Session) error {
-				if c.Bool("back") {
+				if c.Bool("remove") {
 					return s.TakeBack(ctx, room, seq, emoji)
 				}
 				return s.React(ctx, room, seq, emoji)

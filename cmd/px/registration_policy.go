@@ -13,30 +13,91 @@ import (
 	"positivity-exchange/comms/server/accounts"
 )
 
-// registrationFlags returns the flags of px people door.
-func registrationFlags() []cli.Flag {
-	return []cli.Flag{
-		cmdline.TimeFlag("for", 0, "`TIME` after which the door opens again, such as 1h or 2d (default: never)"),
-		cmdline.TimeFlag("young", 24*time.Hour, "`AGE` at which names are not new any more"),
+// registrationPolicies lists the arguments of px registration. closed is stored as accounts.PolicyClosed.
+var registrationPolicies = []string{accounts.PolicyOpen, accounts.PolicyKnown, accounts.PolicyInvited, "closed"}
+
+const registrationHelp = `Without an argument, px registration prints the policy. The policies are:
+  open  anyone can register and post
+  known  guests and accounts younger than --min-age can only read
+  invited  like known, and registering requires an invitation; invited users can post immediately
+  closed  guests are rejected, nobody can register, and accounts younger than --min-age can only read
+
+Changing the policy requires the cluster secret, or an operator's account with --user. See px help moderation.
+
+--json prints an object: policy and, if they apply, min_age (milliseconds) and until (Unix milliseconds).`
+
+func registrationCommand() *cli.Command {
+	return &cli.Command{
+		Name: "registration", Usage: "show or set who may register and post",
+		UsageText:   "px registration [OPTIONS] [open|known|invited|closed]\nexample: px registration\nexample: px registration invited --for 2h",
+		Description: registrationHelp,
+		Flags:       append(append(registrationFlags(), objectJSONFlag()), moderatorFlags()...),
+		Action:      runRegistration,
 	}
 }
 
-// runRegistration runs px people door, which sets or prints the registration policy.
+// registrationFlags returns the flags of px registration.
+func registrationFlags() []cli.Flag {
+	return []cli.Flag{
+		cmdline.TimeFlag("for", 0, "reopen registration after `TIME`, such as 1h or 2d (default: never)"),
+		cmdline.TimeFlag("min-age", 24*time.Hour, "treat accounts younger than `TIME` as new"),
+	}
+}
+
+// runRegistration runs px registration, which sets or prints the registration policy.
 func runRegistration(c *cli.Context) error {
-	if c.Args().Len() == 1 {
+	if !c.Args().Present() {
 		return runQuery(c, nil, "", func(ctx context.Context, s *client.Session) error {
 			report, err := s.Status(ctx)
-			if err == nil {
-				fmt.Println(describeRegistration(report.Door))
+			if err != nil {
+				return err
 			}
-			return err
+			return printRegistration(c, report.Door)
 		})
 	}
-	policy := accounts.Policy{State: c.Args().Get(1), MinAge: c.Duration("young"), For: c.Duration("for")}
-	if _, ok := accounts.ParsePolicy(policy.String()); !ok || c.Args().Len() != 2 || policy.MinAge <= 0 {
-		return cmdline.Usagef("px people door takes open, known, invited or shut; px people --help says what they mean")
+	policy := accounts.Policy{State: c.Args().First(), MinAge: c.Duration("min-age"), For: c.Duration("for")}
+	if policy.State == "closed" {
+		policy.State = accounts.PolicyClosed
+	}
+	if policy.MinAge <= 0 {
+		return cmdline.Usagef("--min-age must be greater than 0")
+	}
+	if _, ok := accounts.ParsePolicy(policy.String()); !ok || c.NArg() != 1 {
+		return cmdline.Usagef("px registration accepts open, known, invited or closed; px registration --help explains them")
 	}
 	return sendAccountChange(c, comms.ChangeName{User: operatorName(c), Do: comms.SetDoor, Value: policy.String()})
+}
+
+// printRegistration prints the registration policy in comms.StatusReport.Door.
+func printRegistration(c *cli.Context, text string) error {
+	policy, known := accounts.ParsePolicy(text)
+	if !known {
+		policy = accounts.Policy{State: accounts.PolicyOpen}
+	}
+	object := struct {
+		Policy string `json:"policy"`
+		MinAge int64  `json:"min_age,omitempty"`
+		Until  int64  `json:"until,omitempty"`
+	}{Policy: policy.State, MinAge: policy.MinAge.Milliseconds()}
+	if policy.State == accounts.PolicyClosed {
+		object.Policy = "closed"
+	}
+	line := object.Policy
+	if policy.MinAge > 0 {
+		line += " (minimum account age " + cmdline.ShortDuration(policy.MinAge) + ")"
+	}
+	if !policy.Until.IsZero() {
+		object.Until = policy.Until.UnixMilli()
+		line += ", until " + policy.Until.Format("2006-01-02 15:04")
+	}
+	switch {
+	case c.Bool("json"):
+		return printJSON(c, object)
+	case cmdline.UsedOldSpelling(c):
+		line = describeRegistration(text)
+	}
+	_, err := fmt.Println(line)
+	return err
 }
 
 // describeRegistration formats the registration policy in comms.StatusReport.Door for display.

@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"fmt"
-	"os"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -12,34 +11,33 @@ import (
 )
 
 // requestTimeout returns how long a non-interactive command tries to reach a router, and how long it waits for each
-// response. It is PX_PATIENCE, or 10 seconds by default.
+// response. It is PX_REQUEST_TIMEOUT, or 10 seconds by default.
 func requestTimeout() time.Duration {
-	d, _ := parseRequestTimeout() // checkFlag has already rejected an invalid PX_PATIENCE
+	d, _ := parseRequestTimeout() // checkFlags has already rejected an invalid PX_REQUEST_TIMEOUT
 	return d
 }
 
-// clientTimeout returns PX_PATIENCE, or 0 if that is unset, so that interactive commands use their own, shorter
-// default.
+// clientTimeout returns the timeout in the environment variable PX_REQUEST_TIMEOUT. It returns 0 if that is unset, so that
+// interactive commands use their own, shorter default.
 func clientTimeout() time.Duration {
-	if os.Getenv(cmdline.EnvName("patience")) == "" {
+	if text, _ := cmdline.Getenv("PX_REQUEST_TIMEOUT"); text == "" {
 		return 0
 	}
 	return requestTimeout()
 }
 
 func parseRequestTimeout() (time.Duration, error) {
-	name := cmdline.EnvName("patience")
-	text := cmp.Or(os.Getenv(name), "10s")
-	d, err := time.ParseDuration(text)
+	text, name := cmdline.Getenv("PX_REQUEST_TIMEOUT")
+	d, err := time.ParseDuration(cmp.Or(text, "10s"))
 	if err != nil || d <= 0 {
-		return 0, cmdline.Usagef("%s %q: use a time such as 30s or 1m", name, text)
+		return 0, cmdline.Usagef("%s %q: use a duration such as 30s or 1m", name, text)
 	}
 	return d, nil
 }
 
 // shardTimeoutError returns the error for a request that the room's shard did not answer in time.
 func shardTimeoutError(room string) error {
-	return fmt.Errorf("#%s: no shard answered within %s; px status shows who is there", room, requestTimeout())
+	return fmt.Errorf("#%s: no shard answered within %s; check the cluster with px status", room, requestTimeout())
 }
 
 // waitNoticeDelay is how long a command waits before it prints what it is waiting for.

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -18,69 +17,6 @@ import (
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 )
-
-const roomHelp = `Without a word it shows the room. A TIME is one like 10m, 1h or 2d.
-  owner NAME, member NAME     give somebody that role
-  ban NAME [TIME]             put somebody out, for good or for that time
-  mute NAME [TIME]            let somebody only read
-  unban NAME, unmute NAME     lift that sanction only; the user keeps the role
-  none NAME                   remove the user's role, ban and mute
-  speak everybody             let all speak
-  speak names                 all but guests: people with names of their own (px people)
-  speak known [TIME]          those of them whose names are that old, or a day
-  speak members               only owners and members
-  slow TIME, slow no          let others say something once in that time; end that
-  history TIME                remove for ever what is older, such as 30d, now and from now on. history off ends that
-  describe owners             let only owners change the description; describe everybody ends that
-  publish [search]            let everybody read it on the web, at the address that is printed; search engines leave it
-                              out, or may find it. publish no ends that
-  close                       for ever: nobody enters the room, no list has it, and what was said there is deleted
-
-Changes take --user, with an owner's or an operator's name that is yours on this computer, or the cluster's secret.
-In a private room, operators need the secret. close requires the secret or an owner, but not an owner whose role comes
-from an appointed operator, directly or through other owners. A ban or mute suspends the user's role until it ends.
-
---json prints an object: room, owners, members, muted, banned, guests (true: all may speak), speak, page
-(yes, or search if search engines may find it), keeps (milliseconds after which messages are removed),
-suspended (by user: the role and mute that apply again after the sanction), delegated (owners who cannot close).`
-
-func roomCommand() *cli.Command {
-	return &cli.Command{
-		Name: "room", Usage: "show or change who owns a room, who is banned and who speaks",
-		UsageText:   "px room [OPTIONS] ROOM [WORD ...]\nexample: px room general ban eve 2d",
-		Description: roomHelp,
-		Flags:       slices.Concat(secretFlags(), []cli.Flag{routerFlag(), cmdline.JSONFlag("print an object")}, operatorFlags(), cmdline.ConfirmFlags()),
-		Action: func(c *cli.Context) error {
-			if !c.Args().Present() {
-				return cmdline.Usagef("px room takes a room; px room --help shows an example")
-			}
-			room, err := parseRoomName(c.Args().First())
-			if err != nil {
-				return err
-			}
-			if c.Args().Len() == 1 {
-				if err := cmdline.RejectDryRun(c, roomDryRuns); err != nil {
-					return err
-				}
-				return showRoom(c, room)
-			}
-			facts, err := command.ModerationFacts(c.Args().Get(1), c.Args().Get(1), c.Args().Slice()[2:])
-			if err != nil {
-				return cmdline.Usagef("%s; px room --help lists what can be done", err)
-			}
-			if err := confirmRoomChange(c, room, facts[0]); err != nil {
-				return err
-			}
-			for _, fact := range facts {
-				set := func(fact comms.Fact) error { return changeRoom(c, room, fact) }
-				if err := state.SetWithFallback(fact, set, func() ([]comms.Fact, error) { return roomFacts(c, room) }); err != nil {
-					return err
-				}
-			}
-			return nil
-		},
-	}
-}
 
 // showRoom prints a room's roles and settings.
 func showRoom(c *cli.Context, room string) error {
@@ -190,8 +126,9 @@ func roomFacts(c *cli.Context, room string) (facts []comms.Fact, err error) {
 	return facts, err
 }
 
-// roomDryRuns names the actions of px room that delete data.
-const roomDryRuns = "close and history TIME"
+// roomDryRuns names the actions of px room that delete data, and so accept --dry-run. It is part of the error for other
+// actions.
+const roomDryRuns = "px room ROOM close and px room ROOM retention TIME"
 
 // confirmRoomChange asks for confirmation if the new room setting (fact) deletes messages.
 func confirmRoomChange(c *cli.Context, room string, fact comms.Fact) error {
@@ -209,14 +146,14 @@ func confirmRoomChange(c *cli.Context, room string, fact comms.Fact) error {
 			return err
 		}
 	}
-	return cmdline.Confirm(c, "Do it?", effect)
+	return cmdline.Confirm(c, "Continue?", effect)
 }
 
 // changeRoom changes a room setting or role (a fact), as --user or with the cluster secret.
 func changeRoom(c *cli.Context, room string, fact comms.Fact) error {
 	if user := c.String("user"); user != "" {
 		return queryAs(c, user, room, func(ctx context.Context, s *client.Session) error {
-			if err := s.SetFactBecause(ctx, room, fact, c.String("why")); err != nil {
+			if err := s.SetFactBecause(ctx, room, fact, c.String("reason")); err != nil {
 				return err
 			}
 			return printPageURL(ctx, s, room, fact)
@@ -241,7 +178,7 @@ func printPageURL(ctx context.Context, s *client.Session, room string, fact comm
 	}
 	address, err := s.PageAddress(ctx, room)
 	if err != nil {
-		return fmt.Errorf("nobody reads #%s on the web yet: %w", room, err)
+		return fmt.Errorf("the web page of #%s is not available yet: %w", room, err)
 	}
 	_, err = fmt.Println(address)
 	return err
@@ -256,9 +193,28 @@ func parseRoomName(typed string) (string, error) {
 	return name, nil
 }
 
+// firstRoomArg returns the room named by the command's first argument.
+func firstRoomArg(c *cli.Context) (string, error) {
+	if !c.Args().Present() {
+		return "", cmdline.Usagef("px %[1]s requires a room; px %[1]s --help shows an example", c.Command.Name)
+	}
+	return parseRoomName(c.Args().First())
+}
+
+// optionalRoomArg returns the command's only argument, or else --room, which may be empty.
+func optionalRoomArg(c *cli.Context) (string, error) {
+	if c.NArg() == 0 {
+		return c.String("room"), nil
+	}
+	if c.NArg() > 1 || isOnCommandLine(c, cmdline.FindFlag(c.Command, "room")) {
+		return "", cmdline.Usagef("px %[1]s accepts one room, as an argument or with --room; px %[1]s --help shows an example", c.Command.Name)
+	}
+	return c.Args().First(), nil
+}
+
 // roomArg returns the room named by the command's only argument.
 func roomArg(c *cli.Context) (string, error) {
-	if err := cmdline.OneArg(c); err != nil {
+	if err := cmdline.RequireArgs(c, 1, "one room"); err != nil {
 		return "", err
 	}
 	return parseRoomName(c.Args().First())

@@ -17,9 +17,9 @@ import (
 
 func roomsCommand() *cli.Command {
 	return &cli.Command{
-		Name: "rooms", Usage: "list rooms", UsageText: "px rooms [OPTIONS]\nexample: px rooms --prefix go",
-		Description: "--json prints an array of objects: name, description.",
-		Flags:       []cli.Flag{routerFlag(), cmdline.StringFlag("prefix", "", "only rooms whose names begin with `TEXT`"), cmdline.JSONFlag("print an array of objects")},
+		Name: "rooms", Usage: "list the public rooms", UsageText: "px rooms [OPTIONS]\nexample: px rooms --prefix go",
+		Description: "--json prints an array of objects: name, description (the topic).",
+		Flags:       []cli.Flag{routerFlag(), cmdline.StringFlag("prefix", "", "list only rooms whose names begin with `TEXT`"), cmdline.JSONFlag("print a JSON array")},
 		Action: func(c *cli.Context) error {
 			prefix := strings.TrimPrefix(c.String("prefix"), "#")
 			return runQuery(c, cmp.Or(cmdline.NoArgs(c), checkPrefix(prefix)), "", func(ctx context.Context, s *client.Session) error {
@@ -68,7 +68,7 @@ func checkPrefix(prefix string) error {
 		return nil
 	}
 	if err := comms.CheckRoomName(prefix); err != nil {
-		return cmdline.Usagef("no room's name begins so: %s", err)
+		return cmdline.Usagef("invalid --prefix: %s", err)
 	}
 	return nil
 }

@@ -16,14 +16,15 @@ import (
 
 func routerCommand() *cli.Command {
 	return &cli.Command{
-		Name: "router", Usage: "run a router: it tells clients where a room is", UsageText: "px router [OPTIONS]\nexample: px router --listen 127.0.0.1:8080",
-		Before: relaxTimers,
+		Name: "router", Usage: "run a router, which directs clients to the shards", UsageText: "px router [OPTIONS]\nexample: px router --listen 127.0.0.1:8080",
+		Description: "See px help networking and px help configuration.",
+		Before:      relaxTimers,
 		Flags: append([]cli.Flag{
-			cmdline.StringFlag("name", "", "`NAME` of the router (default: a random one)"),
-			cmdline.StringFlag("listen", "127.0.0.1:8080", "`ADDR` for clients"),
-			cmdline.StringFlag("http", "127.0.0.1:8081", "`ADDR` for /healthz, /readyz, /status and /metrics, without authentication; '' turns it off"),
+			cmdline.StringFlag("name", "", "`NAME` of the router (default: a random name)"),
+			cmdline.StringFlag("listen", "127.0.0.1:8080", "listen for clients on `ADDR`"),
+			httpFlag(),
 		}, append(routerAccessFlags(), nodeFlags()...)...),
-		Action: func(c *cli.Context) error {
+		Action: withConfigCheck(func(c *cli.Context) error {
 			if err := cmdline.NoArgs(c); err != nil {
 				return err
 			}
@@ -44,7 +45,7 @@ func routerCommand() *cli.Command {
 			}
 			service.HandleReload(c.Context, r.Reload)
 			return serve(c.Context, r.Ready(), func() { printRouterReady(r) }, r.Run)
-		},
+		}),
 	}
 }
 

@@ -17,17 +17,17 @@ import (
 
 func searchCommand() *cli.Command {
 	return &cli.Command{
-		Name: "search", Usage: "find messages in a room, or in all", UsageText: "px search ROOM TEXT [OPTIONS]\n   px search --all TEXT [OPTIONS]\nexample: px search general lunch",
-		Description: "It prints the messages and topics that have the text, the newest first, as they are found. Letter case does not\n" +
-			"matter. At the end it says on standard error how far back it has looked. It ends with 1 if nothing was found.\n\n" +
-			"--all searches one room after another, but no private ones.\n\n" +
-			"--json prints the same objects as px tail. A text that has a flag of px search goes behind a --, as\n" +
+		Name: "search", Usage: "search the messages of one room or all rooms", UsageText: "px search ROOM TEXT [OPTIONS]\n   px search --all TEXT [OPTIONS]\nexample: px search general lunch",
+		Description: "Prints the messages and topics that contain the text, newest first. The search ignores case. At the end, it " +
+			"reports on standard error how far back it searched. It exits with status 1 if nothing matches.\n\n" +
+			"--all searches all public rooms, one after another.\n\n" +
+			"--json prints the same objects as px tail. To search for a text that contains a flag, put -- first, as " +
 			"in px search -- general --json.",
 		Flags: []cli.Flag{
-			routerFlag(), cmdline.StringFlag("user", "", "`NAME` to use (default: a guest name; in a private room, the one in px client)"), keyFlag(),
-			&cli.BoolFlag{Name: "all", Usage: "search all rooms", EnvVars: []string{cmdline.EnvName("all")}},
+			cmdline.RoomFlag(), routerFlag(), cmdline.StringFlag("user", "", "search as `NAME` (default: a guest; in a private room, the last user of px client)"), keyFlag(),
+			&cli.BoolFlag{Name: "all", Usage: "search all public rooms", EnvVars: []string{cmdline.EnvName("all")}},
 			&cli.IntFlag{Name: "limit", Usage: "stop after `N` messages", DefaultText: "all", EnvVars: []string{cmdline.EnvName("limit")}},
-			cmdline.JSONFlag("print an object for each message"),
+			linesJSONFlag(),
 		},
 		Action: runSearch,
 	}
@@ -37,7 +37,7 @@ func runSearch(c *cli.Context) error {
 	words, room := c.Args().Slice(), ""
 	if !c.Bool("all") {
 		if len(words) < 2 {
-			return cmdline.Usagef("px search takes a room and a text, or --all and a text; px search --help shows an example")
+			return cmdline.Usagef("px search requires a room and a text, or --all and a text; px search --help shows an example")
 		}
 		var err error
 		if room, err = parseRoomName(words[0]); err != nil {
@@ -60,7 +60,7 @@ func runSearch(c *cli.Context) error {
 	found, before, back, err := searchRoom(c, s, room, text, c.Int("limit"))
 	switch {
 	case err == nil && found == 0:
-		return fmt.Errorf("nothing in #%s has %q", room, text)
+		return fmt.Errorf("no message in #%s matches %q", room, text)
 	case before == 1:
 		fmt.Fprintf(c.App.ErrWriter, "px: %d found in all of #%s\n", found, room)
 	case before > 1:
@@ -90,7 +90,7 @@ func searchAll(c *cli.Context, s *client.Session, text string) error {
 	case err != nil:
 		return err
 	case found == 0:
-		return fmt.Errorf("nothing in %d rooms has %q", searched, text)
+		return fmt.Errorf("no message in %d rooms matches %q", searched, text)
 	}
 	fmt.Fprintf(c.App.ErrWriter, "px: %d found in %d of %d rooms\n", found, searched, len(rooms))
 	return nil

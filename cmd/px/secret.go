@@ -14,50 +14,55 @@ import (
 	"positivity-exchange/membership"
 )
 
-const secretHelp = `Whoever has the cluster's secret is an operator: change it when one of them leaves. People notice nothing. Where one file
-has the secret for all members, as on a single machine:
-  change   takes all three steps
+const secretHelp = `Anyone who has the cluster secret has full operator access. Rotate it when an operator leaves or the secret leaks.
+Rotation causes no downtime. See px help security.
 
-On several machines, copy the file to the others after each step. px reads it while it runs:
-  new      adds a new secret to the file, which members accept beside the present one
-  use      has the new secret take the place of the former one
-  drop     gives the former one up: it opens nothing any more, and connections end that were opened with it
+If all nodes read the same file, run px secret rotate. Otherwise run new, use and drop in this order, and copy the file to
+every host after each step. Nodes reload the file while they run.`
 
-Each step says who does not follow yet, and can be repeated. With PX_SECRET in place of a file, px prints what the variable
-is to be: set it for all members, and start them again, one after another.`
+const secretStepHelp = `The command lists the nodes that have not applied the step yet, and can be repeated. If you use
+PX_SECRET instead of a file, it prints the new value: set it on every node, and restart the nodes one at a time.`
 
 func secretCommand() *cli.Command {
+	subcommand := func(name, usage, description string) *cli.Command {
+		return &cli.Command{
+			Name: name, Usage: usage, UsageText: "px secret " + name + " [OPTIONS]\nexample: px secret " + name, Description: description,
+			Flags: append(secretFlags(), routerFlag()), Action: withoutArgs(func(c *cli.Context) error { return runSecret(c, name) }),
+		}
+	}
 	return &cli.Command{
-		Name: "secret", Usage: "give the cluster a new secret while it runs", UsageText: "px secret [OPTIONS] WORD\nexample: px secret change",
-		Description: secretHelp,
-		Flags:       append(secretFlags(), routerFlag()),
-		Action: func(c *cli.Context) error {
-			word := c.Args().First()
-			step, known := rotationSteps[word]
-			if !known && word != "change" || c.Args().Len() != 1 {
-				return cmdline.Usagef("px secret takes change, new, use or drop; px secret --help says what they do")
-			}
-			o, err := newOperator(c)
-			if err != nil {
-				return err
-			}
-			s, err := o.connect()
-			if err != nil {
-				return err
-			}
-			defer s.Close()
-			routers, err := parseRouters(c.String("router"))
-			if err != nil {
-				return err
-			}
-			file := membership.SecretFile(c.String("data"), c.String("secret-file"), os.Getenv("PX_SECRET"))
-			rotation := admin.NewRotation(o.Client, s, admin.RotationOptions{File: file, Routers: routers, SealHostKey: sshd.SealHostKey})
-			if !known {
-				return rotateSecret(c.Context, rotation, file)
-			}
-			return step.run(c.Context, rotation, o.Client, file)
+		Name: "secret", Usage: "rotate the cluster secret without downtime",
+		UsageText: "px secret COMMAND [OPTIONS]\nexample: px secret rotate", Description: secretHelp,
+		Subcommands: []*cli.Command{
+			subcommand("rotate", "run all three steps", "Requires all nodes to read the same secret file, as on a single machine. If it is interrupted, run it again."),
+			subcommand("new", "step 1: add a new secret, so that nodes accept both", secretStepHelp),
+			subcommand("use", "step 2: sign with the new secret", secretStepHelp),
+			subcommand("drop", "step 3: reject the old secret and close its connections", secretStepHelp),
 		},
 	}
+}
+
+// runSecret runs the named subcommand of px secret.
+func runSecret(c *cli.Context, name string) error {
+	o, err := newOperator(c)
+	if err != nil {
+		return err
+	}
+	s, err := o.connect()
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	routers, err := parseRouters(c.String("router"))
+	if err != nil {
+		return err
+	}
+	file := membership.SecretFile(c.String("data"), c.String("secret-file"), os.Getenv("PX_SECRET"))
+	rotation := admin.NewRotation(o.Client, s, admin.RotationOptions{File: file, Routers: routers, SealHostKey: sshd.SealHostKey})
+	if step, isStep := rotationSteps[name]; isStep {
+		return step.run(c.Context, rotation, o.Client, file)
+	}
+	return rotateSecret(c, rotation, file)
 }
 
 // rotationStep is one idempotent step of a rotation.
@@ -68,9 +73,9 @@ type rotationStep struct {
 }
 
 var rotationSteps = map[string]rotationStep{
-	"new":  {(*admin.Rotation).AddNext, (*admin.Rotation).AwaitNextAccepted, "all members accept a new secret beside the present one; px secret use has it take that one's place"},
-	"use":  {(*admin.Rotation).UseNext, (*admin.Rotation).AwaitCurrentInUse, "all members use the new secret; px secret drop gives the former one up"},
-	"drop": {(*admin.Rotation).DropFormer, (*admin.Rotation).AwaitFormerDropped, "the former secret opens nothing any more; px audit shows what was done with it"},
+	"new":  {(*admin.Rotation).AddNext, (*admin.Rotation).AwaitNextAccepted, "all nodes accept both secrets; next, run px secret use"},
+	"use":  {(*admin.Rotation).UseNext, (*admin.Rotation).AwaitCurrentInUse, "all nodes use the new secret; next, run px secret drop"},
+	"drop": {(*admin.Rotation).DropFormer, (*admin.Rotation).AwaitFormerDropped, "all nodes reject the old secret; px audit shows what was done with it"},
 }
 
 // run runs the step, and prints which nodes have not applied it yet. file is empty if the secret comes from PX_SECRET.
@@ -80,26 +85,26 @@ func (step rotationStep) run(ctx context.Context, rotation *admin.Rotation, oper
 	}
 	lagging := step.await(rotation, ctx)
 	if lagging == nil {
-		fmt.Println(step.success)
+		fmt.Println(terminalText(step.success))
 		return nil
 	}
 	if file == "" {
 		current := operator.Secret()
 		fmt.Println(strings.Join(strings.Fields(current.String()), " "))
-		fmt.Fprintln(os.Stderr, "px: set PX_SECRET to this here and for all members, and start them again, one after another")
+		fmt.Fprintln(os.Stderr, "px: set PX_SECRET to this value here and on every node, and restart the nodes one at a time")
 	}
 	fmt.Fprintln(os.Stderr, "px:", lagging)
 	return nil
 }
 
-// rotateSecret runs px secret change, which takes all remaining steps.
-func rotateSecret(ctx context.Context, rotation *admin.Rotation, file string) error {
+// rotateSecret runs px secret rotate, which performs all remaining steps of a secret rotation.
+func rotateSecret(c *cli.Context, rotation *admin.Rotation, file string) error {
 	if file == "" {
-		return cmdline.Usagef("px secret change is for a file that all members read; with PX_SECRET, px secret new comes first")
+		return cmdline.Usagef("px secret rotate requires a secret file that all nodes read; with PX_SECRET, start with px secret new")
 	}
-	err := rotation.RunAll(ctx)
+	err := rotation.RunAll(c.Context)
 	if err == nil {
-		fmt.Println(rotationSteps["drop"].success)
+		fmt.Println(outputText(c, "rotated the secret; px audit shows what was done with the old one"))
 	}
 	return err
 }

@@ -15,14 +15,14 @@ import (
 
 // secretFlags returns the flags that locate the cluster secret.
 func secretFlags() []cli.Flag {
-	return []cli.Flag{
-		dataFlag("data `DIR` of the cluster, which has its secret"),
-		secretFileFlag(),
-	}
+	return cmdline.Group(clusterAccessHeading, dataFlag("the cluster's data `DIR`, which contains its secret"), secretFileFlag())
 }
 
+// clusterAccessHeading groups the flags that locate the cluster's secret and data in the help.
+const clusterAccessHeading = "Cluster access"
+
 func secretFileFlag() cli.Flag {
-	return cmdline.StringFlag("secret-file", "", "`FILE` with the cluster's secret (default: PX_SECRET, else DIR/secret)")
+	return cmdline.StringFlag("secret-file", "", "`FILE` with the cluster secret (default: PX_SECRET, else DIR/secret)")
 }
 
 // readSecret reads the cluster secret from --secret-file, PX_SECRET or the data directory.
@@ -34,7 +34,7 @@ func readSecret(c *cli.Context) (membership.Secret, error) {
 	}
 	secret, err := membership.ReadSecret(c.String("data"), c.String("secret-file"), os.Getenv("PX_SECRET"))
 	if errors.Is(err, fs.ErrNotExist) && c.String("secret-file") == "" {
-		return membership.Secret{}, fmt.Errorf("%s holds no secret of a running cluster: name its --data or --secret-file", c.String("data"))
+		return membership.Secret{}, fmt.Errorf("there is no cluster secret in %s; set --data or --secret-file", c.String("data"))
 	}
 	return secret, err
 }

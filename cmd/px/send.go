@@ -20,28 +20,27 @@ import (
 
 func sendCommand() *cli.Command {
 	return &cli.Command{
-		Name: "send", Usage: "send a message, or each line of standard input", UsageText: "px send --room ROOM [OPTIONS] [TEXT | -]\npx send --to NAME [OPTIONS] [TEXT | -]\nexample: px send --room general Hello there",
-		Description: "Without a text, or with - in its place, each line of standard input is sent as a message, as a terminal\n" +
-			"shows it: without colours, and with the last state of a progress line. Blank lines are skipped, and a line that\n" +
-			"is too long for a message becomes several. A line that cannot be sent is named, and px send reads on and ends\n" +
-			"with 1. If it is interrupted or times out, the user's name is refused, or another cluster answers at the\n" +
-			"router's address, it says up to which line everything is stored.\n\n" +
-			"With --whole, all of standard input is one message, of up to 256 KiB: px send --room go --whole < build.log.\n" +
-			"What is longer than 16 KiB is stored in parts, which px client shows as one.\n\n" +
-			"With --id, repeating the same command stores nothing twice, as when a job is started again. Lines of standard\n" +
-			"input get the ids ID, ID.2, ID.3 and so on. An id belongs to a user: without --user, the name is made from it.\n\n" +
-			"Flags go before the text. Put -- in front of a text that begins with - or contains a flag.\n\n" +
-			"--json prints one object per line for each stored message, or part of one: room, id (of the message), seq (its\n" +
-			"number in the room), epoch (goes up each time a shard takes over the room).",
+		Name: "send", Usage: "send a message, or each line of standard input", UsageText: "px send --room ROOM [OPTIONS] [TEXT | -]\npx send --to NAME [OPTIONS] [TEXT | -]\nexample: px send --room general Hello there\nexample: make 2>&1 | px send --room ci --whole",
+		Description: "Without TEXT, or with -, each line of standard input is sent as a message. Colour codes are removed, and only " +
+			"the final state of a progress line is sent. Blank lines are skipped, and long lines are split into several messages. " +
+			"If a line cannot be sent, px send reports it, continues, and exits with status 1. If px send is interrupted or times " +
+			"out, the login is rejected, or a different cluster responds, it reports the last line that was stored.\n\n" +
+			"With --whole, all of standard input is one message of up to 256 KiB. Messages over 16 KiB are stored in parts, which " +
+			"px client shows as one.\n\n" +
+			"With --id, the command is idempotent: repeating it stores no duplicates. Lines of standard input get the IDs ID, " +
+			"ID.2, ID.3 and so on. IDs are unique per user; without --user, the guest name is derived from the ID.\n\n" +
+			"Put flags before the text. Put -- before a text that begins with - or contains a flag.\n\n" +
+			"--json prints one object for each stored message or part: room, id, seq (the message number in the room), epoch " +
+			"(increases each time a shard takes over the room).",
 		Flags: []cli.Flag{
-			routerFlag(), cmdline.StringFlag("room", "", "`ROOM` to send to"), cmdline.StringFlag("to", "", "`NAME` of a person who alone is to read it. That takes a name of your own: see px people"),
-			cmdline.StringFlag("user", "", "`NAME` to use (default: a guest name; with --to and in a private room, the one in px client)"), keyFlag(),
+			routerFlag(), cmdline.StringFlag("room", "", "send to `ROOM`"), cmdline.StringFlag("to", "", "send a direct message to user `NAME`; requires an account"),
+			cmdline.StringFlag("user", "", "send as `NAME` (default: a guest; with --to or in a private room, the last user of px client)"), keyFlag(),
 			// --id has no environment variable, which would give all messages of a script the same ID.
-			&cli.StringFlag{Name: "id", Usage: "`ID` of the message, 1 to 64 of A-Z, a-z, 0-9, '-', '_' and '.': it is stored once, however often it is sent"},
-			&cli.Uint64Flag{Name: "answer", Usage: "answer the message with this `NUMBER`; of several lines, the first does", DefaultText: "none"},
-			cmdline.BoolFlag("whole", "send standard input as one message, and not line by line"),
-			&cli.DurationFlag{Name: "timeout", Usage: "give up after this long", DefaultText: "never", EnvVars: []string{cmdline.EnvName("timeout")}},
-			cmdline.JSONFlag("print an object for each message stored"),
+			&cli.StringFlag{Name: "id", Usage: "idempotency `ID` of the message: 1 to 64 of A-Z, a-z, 0-9, '-', '_' and '.'"},
+			&cli.Uint64Flag{Name: "reply-to", Usage: "reply to message `NUMBER`; with several lines, only the first is a reply", DefaultText: "none"},
+			cmdline.BoolFlag("whole", "send standard input as one message instead of line by line"),
+			&cli.DurationFlag{Name: "timeout", Usage: "give up after `TIME`", DefaultText: "never", EnvVars: []string{cmdline.EnvName("timeout")}},
+			linesJSONFlag(),
 		},
 		Action: runSend,
 	}
@@ -54,7 +53,7 @@ func runSend(c *cli.Context) error {
 	}
 	text := strings.Join(c.Args().Slice(), " ")
 	if c.Args().Present() && comms.IsBlank(text) {
-		return cmdline.Usagef("there is nothing in the text to send")
+		return cmdline.Usagef("the message is empty")
 	}
 	id := c.String("id")
 	if id != "" && !comms.IsPrivate(room) {
@@ -65,7 +64,7 @@ func runSend(c *cli.Context) error {
 	}
 	return pipe.Send(c.Context, connect, pipe.SendOptions{
 		Room: room, Invite: c.String("to"), Text: text, Input: c.App.Reader, Whole: c.Bool("whole"),
-		ID: id, ReplyTo: c.Uint64("answer"), Timeout: c.Duration("timeout"),
+		ID: id, ReplyTo: c.Uint64("reply-to"), Timeout: c.Duration("timeout"),
 		NoTempFile: remoteUserFrom(c.Context) != nil, // Many SSH users could fill the gateway's disk.
 		Notices:    c.App.ErrWriter,
 		WaitNotice: func() *time.Timer { return startWaitNotice(c, shardWaitText(room)) },
@@ -78,9 +77,9 @@ func runSend(c *cli.Context) error {
 func printTypingHint(c *cli.Context) {
 	switch isTyped := cmdline.IsTerminal(c.App.Reader); {
 	case isTyped && c.Bool("whole"):
-		fmt.Fprintln(c.App.ErrWriter, "px: all that you type is one message; Ctrl-D sends it")
+		fmt.Fprintln(c.App.ErrWriter, "px: everything that you type is one message; Ctrl-D sends it")
 	case isTyped:
-		fmt.Fprintln(c.App.ErrWriter, "px: each line that you type is a message; Ctrl-D ends")
+		fmt.Fprintln(c.App.ErrWriter, "px: each line that you type is a message; Ctrl-D exits")
 	}
 }
 
@@ -121,7 +120,7 @@ func sendTarget(c *cli.Context) (room, user string, err error) {
 		err = checkAccountNames("--to", to)
 	}
 	if room = comms.Conversation(user, to); err == nil && comms.CheckRoomName(room) != nil {
-		err = cmdline.Usagef("--to takes the name of one other person")
+		err = cmdline.Usagef("--to requires the name of one other user")
 	}
 	if err != nil {
 		return "", "", err

@@ -31,7 +31,7 @@ func serve(ctx context.Context, ready <-chan struct{}, printReady func(), run fu
 
 // relaxTimers must run before a server opens anything, because service.RelaxTimers may re-execute the process.
 func relaxTimers(c *cli.Context) error {
-	if c.Context.Err() == nil { // Re-executing would lose a signal that has already arrived.
+	if c.Context.Err() == nil && !c.Bool("check-config") { // Re-executing would lose a signal that has already arrived.
 		service.RelaxTimers()
 	}
 	return nil
@@ -57,7 +57,7 @@ func ignoreCanceled(ctx context.Context, err error) error {
 }
 
 // commandLine reconstructs the running command with every flag that was set on the command line or in the
-// environment. Passwords are redacted, and store replaces the value of --log.
+// environment. Passwords are redacted, and store replaces the value of --store.
 func commandLine(c *cli.Context, store string) string {
 	line := "px " + c.Command.Name
 	if os.Getenv("PX_SECRET") != "" {
@@ -65,7 +65,7 @@ func commandLine(c *cli.Context, store string) string {
 	}
 	for _, f := range c.Command.Flags {
 		name := f.Names()[0]
-		if !c.IsSet(name) {
+		if !c.IsSet(name) || name == "env-file" { // The file's variables appear as flags.
 			continue
 		}
 		values := []string{c.String(name)}
@@ -82,7 +82,7 @@ func commandLine(c *cli.Context, store string) string {
 			}
 		}
 		for _, value := range values {
-			if name == "log" && value != "" {
+			if name == "store" && value != "" {
 				value = store
 			} else if u, err := url.Parse(value); err == nil && u.User != nil {
 				value = u.Redacted()

@@ -18,7 +18,7 @@ func TestRestartCommandHasNoPasswords(t *testing.T) {
 	if err := app.Run(strings.Fields(args)); err != nil {
 		t.Fatal(err)
 	}
-	for _, part := range []string{"PX_SECRET=... px shard --name s1 ", " --data /d ", " --join a:1 --join b:1 ", " --talk-rate 7 ", " --no-fence-kill ", "@n2", "@n1:8222"} {
+	for _, part := range []string{"PX_SECRET=... px shard --name s1 ", " --data /d ", " --join a:1 --join b:1 ", " --rate-limit 7 ", " --no-fence-kill ", "@n2", "@n1:8222"} {
 		if !strings.Contains(got, part) || strings.Contains(got, "hunter2") {
 			t.Errorf("got %s, want %q in it", got, part)
 		}

@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -24,40 +25,64 @@ import (
 
 // nodeFlags returns the flags of every command that runs a cluster node.
 func nodeFlags() []cli.Flag {
-	return append([]cli.Flag{
-		dataFlag("`DIR` for data; processes that share it find each other"),
-		cmdline.StringFlag("secret-file", "", "`FILE` with the cluster's secret (default: PX_SECRET, else DIR/secret, which the first start makes)"),
-		cmdline.StringFlag("advertise", "", "`ADDR` at which others reach this process, if it is not the one it listens on"),
-		cmdline.StringFlag("gossip", "", "`ADDR` for gossip (default: 127.0.0.1:7946 or the next free port)"),
-		&cli.StringSliceFlag{Name: "join", Usage: "gossip `ADDR` of a member of the cluster to join; may be repeated", EnvVars: []string{cmdline.EnvName("join")}},
-		cmdline.StringFlag("rooms", "", "JSON `FILE` with the rooms that a new cluster has (default: 24 rooms that come with px)"),
-		&cli.IntFlag{Name: "talk-rate", Value: app.DefaultRateLimit, Usage: fmt.Sprintf("`N` messages a second that one person may say in a room, after %d times as many at once; 0: no limit", app.BurstSeconds), EnvVars: []string{cmdline.EnvName("talk-rate")}},
-		&cli.IntFlag{Name: "crowd", Value: app.DefaultPresenceLimit, Usage: "with `N` people in a room, name only its last speakers to them, and count the others; 0: always name all", EnvVars: []string{cmdline.EnvName("crowd")}},
-		cmdline.StringFlag("history", "", "`TIME` after which all rooms remove messages for ever, such as 30d, but private ones and those whose owners have set another (default: never)"),
-		&cli.StringSliceFlag{Name: "shared-address", Usage: "`ADDR` or network behind which many people are, as behind a proxy, so that it has no limits as one address; may be repeated; none: not even this machine", EnvVars: []string{cmdline.EnvName("shared-address")}},
-		cmdline.StringFlag("log-level", "info", "debug, info, warn or error; logs go to standard error"),
-		cmdline.BoolFlag("no-fence-kill", "never kill a frozen shard process that keeps another shard from taking over its rooms"),
-	}, storeFlags()...)
+	return slices.Concat([]cli.Flag{
+		dataFlag("data `DIR`; nodes that share it discover each other"),
+		cmdline.StringFlag("rooms", "", "JSON `FILE` with the initial rooms of a new cluster (default: 24 built-in rooms)"),
+		cmdline.StringFlag("retention", "", "permanently delete messages older than `TIME`, such as 30d, except in private rooms and rooms with their own retention (default: off)"),
+		logLevelFlag("info"),
+		checkConfigFlag(),
+	}, cmdline.Group("Cluster",
+		cmdline.StringFlag("secret-file", "", "`FILE` with the cluster secret (default: PX_SECRET, else DIR/secret, which the first start generates)"),
+		cmdline.StringFlag("advertise", "", "`ADDR` at which other nodes and clients reach this node, if it differs from the listen address"),
+		cmdline.StringFlag("gossip", "", "listen for gossip on `ADDR` (default: 127.0.0.1:7946 or the next free port)"),
+		&cli.StringSliceFlag{Name: "join", Usage: "join the cluster through the node with gossip address `ADDR`; may be repeated", EnvVars: []string{cmdline.EnvName("join")}},
+		cmdline.BoolFlag("no-fence-kill", "never kill a frozen shard process that blocks the failover of its rooms"),
+	), cmdline.Group("Limits",
+		limitFlag("rate-limit", app.DefaultRateLimit, fmt.Sprintf("allow each user `N` messages per second in a room, after a burst of %d times as many; off or 0: no limit", app.BurstSeconds)),
+		limitFlag("presence-limit", app.DefaultPresenceLimit, "in rooms with `N` or more users, list only those who posted recently, and count the others; off or 0: list all"),
+		limitExemptFlag(),
+	), storeFlags())
+}
+
+// limitFlag returns a flag whose value is a number or off. Read it with limitFlagValue.
+func limitFlag(name string, preset int, usage string) cli.Flag {
+	return cmdline.StringFlag(name, "", fmt.Sprintf("%s (default: %d)", usage, preset))
+}
+
+func limitExemptFlag() cli.Flag {
+	return &cli.StringSliceFlag{
+		Name: "limit-exempt", EnvVars: []string{cmdline.EnvName("limit-exempt")},
+		Usage: "exempt `ADDR`, an IP address or network that many users share, from per-address limits; may be repeated; off: do not exempt localhost",
+	}
+}
+
+func logLevelFlag(preset string) cli.Flag {
+	return cmdline.StringFlag("log-level", preset, "log `LEVEL`: debug, info, warn or error; logs go to standard error")
+}
+
+// httpFlag returns the flag for a router's monitoring port.
+func httpFlag() cli.Flag {
+	return cmdline.StringFlag("http", "127.0.0.1:8081", "serve /healthz, /readyz, /status and /metrics on `ADDR`, without authentication; off disables it")
 }
 
 // routerAccessFlags returns the flags that configure how users and integrations reach a router.
 func routerAccessFlags() []cli.Flag {
-	return []cli.Flag{
-		cmdline.StringFlag("hooks", "", "`ADDR` at which tools post into rooms and read them by HTTP, or systemd for the port of its socket unit (default: nowhere)"),
-		cmdline.StringFlag("hooks-url", "", "`URL` at which tools reach that, if it is not this router's host and that port, or if another router has it"),
-		cmdline.StringFlag("anonymous-read", "on", "`on|off`: whether anyone who reaches the --hooks port can read public rooms by HTTP without a token"),
-		cmdline.StringFlag("public", "", "`ADDR` of this router for people who reach no shard (firewall, proxy, container): it serves them all rooms"),
-		cmdline.BoolFlag("behind-proxy", "a proxy ends TLS before this router: take logins with a key all the same"),
-	}
+	return cmdline.Group("Client access and webhooks",
+		cmdline.StringFlag("public", "", "public `ADDR` of this router; relay all traffic, so that clients need only one port"),
+		cmdline.BoolFlag("behind-proxy", "accept logins with a key although a proxy terminates TLS in front of this router"),
+		cmdline.StringFlag("webhook-listen", "", "serve webhooks and the HTTP API on `ADDR`; systemd: use the socket unit's port (default: off)"),
+		cmdline.StringFlag("webhook-url", "", "public base `URL` of the webhooks, if it is not this router's host and webhook port, or if another router serves them"),
+		cmdline.StringFlag("anonymous-read", "on", "`on|off`: whether anyone who reaches the webhook port can read public rooms without a token"),
+	)
 }
 
 // pushFlags returns the flags that configure push notifications, which shards send.
 func pushFlags() []cli.Flag {
-	return []cli.Flag{
-		&cli.StringSliceFlag{Name: "phones", Usage: "`HOST` to which people may have px post mentions of them, for their phones, such as ntfy.sh; a network lets such hosts be there, though it is not public; may be repeated (default: nowhere)", EnvVars: []string{cmdline.EnvName("phones")}},
+	return cmdline.Group("Push notifications",
+		&cli.StringSliceFlag{Name: "push-host", Usage: "allow push notifications through `HOST`, such as ntfy.sh; a network allows those hosts to have private addresses in it; may be repeated (default: off)", EnvVars: []string{cmdline.EnvName("push-host")}},
 		cmdline.StringFlag("push-token-file", "", "`FILE` with ntfy access tokens; each line has a server and its token: https://ntfy.sh tk_abc"),
-		&cli.DurationFlag{Name: "phone-pause", Value: app.DefaultPushDelay, Usage: "`TIME` for which a message waits to be seen before a phone hears of it", EnvVars: []string{cmdline.EnvName("phone-pause")}},
-	}
+		&cli.DurationFlag{Name: "push-delay", Value: app.DefaultPushDelay, Usage: "send a push notification if a message is still unread after `TIME`", EnvVars: []string{cmdline.EnvName("push-delay")}},
+	)
 }
 
 func nodeConfig(c *cli.Context, logTo io.Writer) (app.Config, error) {
@@ -77,9 +102,9 @@ func nodeConfig(c *cli.Context, logTo io.Writer) (app.Config, error) {
 			return app.Config{}, err
 		}
 	}
-	cfg.WebhookListen, cfg.WebhookURL = c.String("hooks"), strings.TrimRight(c.String("hooks-url"), "/")
+	cfg.WebhookListen, cfg.WebhookURL = c.String("webhook-listen"), strings.TrimRight(c.String("webhook-url"), "/")
 	if u, err := url.Parse(cfg.WebhookURL); cfg.WebhookURL != "" && (err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https") {
-		return app.Config{}, cmdline.Usagef("--hooks-url %q: give a URL such as https://chat.example.org:8082", cfg.WebhookURL)
+		return app.Config{}, cmdline.Usagef("--webhook-url %q: use a URL such as https://chat.example.org:8082", cfg.WebhookURL)
 	}
 	switch value := c.String("anonymous-read"); value {
 	case "", "on": // The value is empty for px shard, which does not have this flag.
@@ -88,34 +113,34 @@ func nodeConfig(c *cli.Context, logTo io.Writer) (app.Config, error) {
 	default:
 		return app.Config{}, cmdline.Usagef("--anonymous-read %q: use on or off", value)
 	}
-	cfg.RateLimit, err = limitFlagValue(c, "talk-rate")
+	cfg.RateLimit, err = limitFlagValue(c, "rate-limit")
 	if err == nil {
-		cfg.PresenceLimit, err = limitFlagValue(c, "crowd")
+		cfg.PresenceLimit, err = limitFlagValue(c, "presence-limit")
 	}
 	if err != nil {
 		return app.Config{}, err
 	}
-	if keeps := c.String("history"); keeps != "" {
-		facts, err := command.ModerationFacts("--history", "history", []string{keeps})
+	if keeps := c.String("retention"); keeps != "" {
+		facts, err := command.ModerationFacts("--retention", "history", []string{keeps})
 		if err != nil {
 			return app.Config{}, cmdline.Usagef("%s", err)
 		}
 		cfg.Retention = comms.Keeps(facts[0].Value)
 	}
-	if cfg.LimitExempt, err = parseLimitExempt(c.StringSlice("shared-address")); err != nil {
+	if cfg.LimitExempt, err = parseLimitExempt(c.StringSlice("limit-exempt")); err != nil {
 		return app.Config{}, err
 	}
 	var bad string
-	if cfg.PushHosts, bad = push.ParseHosts(c.StringSlice("phones")); bad != "" {
-		return app.Config{}, cmdline.Usagef("--phones %q: give a host, such as ntfy.sh or ntfy.lan:2586, or a network, such as 10.0.0.0/8", bad)
+	if cfg.PushHosts, bad = push.ParseHosts(slices.DeleteFunc(c.StringSlice("push-host"), func(host string) bool { return host == "off" })); bad != "" {
+		return app.Config{}, cmdline.Usagef("--push-host %q: use a host, such as ntfy.sh or ntfy.lan:2586, or a network, such as 10.0.0.0/8", bad)
 	}
 	if path := c.String("push-token-file"); path != "" {
 		if err := readPushTokens(path, &cfg.PushHosts); err != nil {
 			return app.Config{}, err
 		}
 	}
-	if cfg.PushDelay = c.Duration("phone-pause"); cfg.PushDelay < 0 {
-		return app.Config{}, cmdline.Usagef("--phone-pause %s: it cannot be below 0", cfg.PushDelay)
+	if cfg.PushDelay = c.Duration("push-delay"); cfg.PushDelay < 0 {
+		return app.Config{}, cmdline.Usagef("--push-delay %s: the delay cannot be negative", cfg.PushDelay)
 	}
 	cfg.TLS, cfg.NoFenceKill, cfg.BehindProxy = secure, c.Bool("no-fence-kill"), c.Bool("behind-proxy")
 	cfg.Logger = logger
@@ -125,31 +150,33 @@ func nodeConfig(c *cli.Context, logTo io.Writer) (app.Config, error) {
 // limitFlagValue converts a limit flag to the convention of app.Config: 0 if the flag is unset, and negative for no
 // limit.
 func limitFlagValue(c *cli.Context, name string) (int, error) {
-	switch n := c.Int(name); {
-	case n < 0:
-		return 0, cmdline.Usagef("--%s %d: it cannot be below 0", name, n)
-	case n == 0:
+	value := c.String(name)
+	switch n, err := strconv.ParseInt(value, 0, 0); {
+	case value == "":
+		return 0, nil
+	case value == "off" || err == nil && n == 0:
 		return -1, nil
-	case c.IsSet(name):
-		return n, nil
+	case err != nil || n < 0:
+		return 0, cmdline.Usagef("--%s %q: use a positive whole number, or off", name, value)
+	default:
+		return int(n), nil
 	}
-	return 0, nil
 }
 
 // checkPublicAddr returns an error if addr is not one that clients can dial.
 func checkPublicAddr(addr string) error {
 	host, port, err := net.SplitHostPort(addr)
 	if err != nil || host == "" || port == "" || port == "0" || len(addr) > membership.MaxAddr {
-		return cmdline.Usagef("--public %q: give the host and the port at which people reach this router, such as chat.example.org:8080", addr)
+		return cmdline.Usagef("--public %q: use the host and port at which clients reach this router, such as chat.example.org:8080", addr)
 	}
 	return nil
 }
 
-// parseLimitExempt parses --shared-address, the networks that are exempt from per-address limits. It adds the loopback
-// networks unless one of the values is "none".
+// parseLimitExempt parses --limit-exempt, the networks that are exempt from per-address limits. It adds the loopback
+// networks unless one of the values is "off" or, in the old spelling, "none".
 func parseLimitExempt(values []string) ([]netip.Prefix, error) {
 	shared := limits.Loopback()
-	if i := slices.Index(values, "none"); i >= 0 {
+	if i := slices.IndexFunc(values, func(v string) bool { return v == "off" || v == "none" }); i >= 0 {
 		shared, values = shared[:0], slices.Delete(slices.Clone(values), i, i+1)
 	}
 	for _, value := range values {
@@ -158,7 +185,7 @@ func parseLimitExempt(values []string) ([]netip.Prefix, error) {
 			network, err = netip.PrefixFrom(addr, addr.BitLen()), nil
 		}
 		if err != nil {
-			return nil, cmdline.Usagef("--shared-address %q: give an address or a network, such as 10.0.0.7 or 10.0.0.0/8", value)
+			return nil, cmdline.Usagef("--limit-exempt %q: use an IP address or a network, such as 10.0.0.7 or 10.0.0.0/8", value)
 		}
 		shared = append(shared, network.Masked())
 	}

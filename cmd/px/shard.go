@@ -14,13 +14,14 @@ import (
 
 func shardCommand() *cli.Command {
 	return &cli.Command{
-		Name: "shard", Usage: "run a shard: it serves rooms", UsageText: "px shard --name NAME [OPTIONS]\nexample: px shard --name s1",
-		Before: relaxTimers,
+		Name: "shard", Usage: "run a shard, which serves rooms", UsageText: "px shard --name NAME [OPTIONS]\nexample: px shard --name s1",
+		Description: "See px help clustering and px help configuration.",
+		Before:      relaxTimers,
 		Flags: append([]cli.Flag{
-			cmdline.StringFlag("name", "", "`NAME` of the shard; use the same one after a restart"),
-			cmdline.StringFlag("listen", "127.0.0.1:0", "`ADDR` for clients; port 0 means any free one"),
+			cmdline.StringFlag("name", "", "`NAME` of the shard; use the same name after a restart"),
+			cmdline.StringFlag("listen", "127.0.0.1:0", "listen for clients on `ADDR`; port 0 selects a free port"),
 		}, append(pushFlags(), nodeFlags()...)...),
-		Action: func(c *cli.Context) error {
+		Action: withConfigCheck(func(c *cli.Context) error {
 			if err := cmp.Or(cmdline.NoArgs(c), cmdline.RequireFlag(c, "name")); err != nil {
 				return err
 			}
@@ -42,7 +43,7 @@ func shardCommand() *cli.Command {
 			}
 			service.HandleReload(c.Context, s.Reload)
 			return serve(c.Context, s.Ready(), func() { printShardReady(s) }, s.Run)
-		},
+		}),
 	}
 }
 

@@ -22,19 +22,21 @@ import (
 
 func sshCommand() *cli.Command {
 	return &cli.Command{
-		Name: "ssh", Usage: "let people in over ssh, who need nothing of px", UsageText: "px ssh [OPTIONS]\nexample: px ssh --listen 192.168.1.5:2222",
-		Description: "ssh NAME@HOST then opens the client, and a free name belongs to the ssh key that came with it first. Scripts\n" +
-			"give commands: make 2>&1 | ssh HOST send ci. There is no shell.",
+		Name: "ssh", Usage: "run the SSH gateway", UsageText: "px ssh [OPTIONS]\nexample: px ssh --listen 192.168.1.5:2222",
+		Description: "Users open the client with ssh NAME@HOST, and do not need px installed. An unregistered name is registered to " +
+			"the first SSH key that uses it. There is no shell, but scripts can run send, tail, search and rooms:\n" +
+			"  make 2>&1 | ssh HOST send ci\n\nSee px help networking.",
 		Before: relaxTimers,
 		Flags: append([]cli.Flag{
-			cmdline.StringFlag("listen", "127.0.0.1:2222", "`ADDR` for ssh"),
-			cmdline.StringFlag("advertise", "", "`ADDR` (HOST or HOST:PORT) at which people reach that, for the command that invites others (default: where they came in)"),
+			cmdline.StringFlag("listen", "127.0.0.1:2222", "listen for SSH connections on `ADDR`"),
+			cmdline.StringFlag("advertise", "", "public `ADDR` (HOST or HOST:PORT) of the gateway, shown in invitations (default: the address that the user connected to)"),
 			routerFlag(),
-			&cli.IntFlag{Name: "places", Value: defaultSSHSessions, Usage: "let at most `N` people in at a time; each takes 1 to 3 MB", EnvVars: []string{cmdline.EnvName("places")}},
-			cmdline.StringFlag("host-key", "", "`FILE` with the private host key (default: one that the cluster keeps, the same at every px ssh)"),
-			cmdline.StringFlag("former-secret", "", "`FILE` with the cluster's secret before the present one, once after a change by hand: the host key stays the same. After px secret it does so by itself"),
-			&cli.StringSliceFlag{Name: "shared-address", Usage: "`ADDR` or network behind which many people are, so that it has no limits as one address; may be repeated; none: not even this machine", EnvVars: []string{cmdline.EnvName("shared-address")}},
-			cmdline.StringFlag("log-level", "info", "debug, info, warn or error; logs go to standard error"),
+			&cli.IntFlag{Name: "max-sessions", Value: defaultSSHSessions, Usage: "allow at most `N` concurrent sessions; each uses 1 to 3 MB", EnvVars: []string{cmdline.EnvName("max-sessions")}},
+			cmdline.StringFlag("host-key", "", "`FILE` with the private host key (default: a key stored in the cluster, which all gateways share)"),
+			cmdline.StringFlag("former-secret", "", "`FILE` with the previous cluster secret; pass it once after replacing the secret by hand, to keep the host key. px secret does not require this"),
+			limitExemptFlag(),
+			checkConfigFlag(),
+			logLevelFlag("info"),
 		}, secretFlags()...),
 		Action: runSSH,
 	}
@@ -53,12 +55,12 @@ func runSSH(c *cli.Context) error {
 	}
 	service.HandleReload(c.Context, func() {})
 	debug.SetGCPercent(sshGCPercent)
-	opts := sshd.Options{MaxSessions: c.Int("places"), Public: c.String("advertise")}
+	opts := sshd.Options{MaxSessions: c.Int("max-sessions"), Public: c.String("advertise")}
 	if opts.MaxSessions < 1 {
-		return cmdline.Usagef("--places %d: at least one person has to have a place", opts.MaxSessions)
+		return cmdline.Usagef("--max-sessions %d: use 1 or more", opts.MaxSessions)
 	}
 	var err error
-	if opts.LimitExempt, err = parseLimitExempt(c.StringSlice("shared-address")); err != nil {
+	if opts.LimitExempt, err = parseLimitExempt(c.StringSlice("limit-exempt")); err != nil {
 		return err
 	}
 	if opts.Logger, err = loggerTo(c, os.Stderr); err != nil {
@@ -66,6 +68,12 @@ func runSSH(c *cli.Context) error {
 	}
 	if opts.Routers, err = parseRouters(c.String("router")); err != nil {
 		return err
+	}
+	if c.Bool("check-config") {
+		if _, err := configureSSHServer(c, &opts); err != nil {
+			return err
+		}
+		return printConfigValid(c)
 	}
 	server, err := newSSHServer(c, c.String("listen"), opts)
 	if err != nil {
@@ -85,8 +93,8 @@ type sshServer struct {
 	former   []byte     // the previous cluster secret; nil if there is none
 }
 
-// newSSHServer creates a gateway and listens on addr.
-func newSSHServer(c *cli.Context, addr string, opts sshd.Options) (*sshServer, error) {
+// configureSSHServer reads the secret and the key files that the flags name. It completes opts.
+func configureSSHServer(c *cli.Context, opts *sshd.Options) (*sshServer, error) {
 	var err error
 	if err = resolveDataDir(c); err != nil {
 		return nil, err
@@ -112,8 +120,17 @@ func newSSHServer(c *cli.Context, addr string, opts sshd.Options) (*sshServer, e
 		}
 		s.former = former.Present
 	}
+	return s, nil
+}
+
+// newSSHServer creates a gateway and listens on addr.
+func newSSHServer(c *cli.Context, addr string, opts sshd.Options) (*sshServer, error) {
+	s, err := configureSSHServer(c, &opts)
+	if err != nil {
+		return nil, err
+	}
 	if s.listener, err = membership.Listen(addr); err != nil {
-		return nil, fmt.Errorf("%w: name another address, or port 0 for any free one", err)
+		return nil, fmt.Errorf("%w; use another address, or port 0 for a free port", err)
 	}
 	opts.Command = runRemoteCommand
 	s.Server = sshd.New(opts)
@@ -143,12 +160,13 @@ func readHostKey(file string) (ssh.Signer, error) {
 	}
 	host, err := ssh.ParsePrivateKey(b)
 	if err != nil {
-		return nil, fmt.Errorf("host key %s: %w; ssh-keygen -t ed25519 -N '' -f FILE makes one", file, err)
+		return nil, fmt.Errorf("host key %s: %w; create one with ssh-keygen -t ed25519 -N '' -f FILE", file, err)
 	}
 	return host, nil
 }
 
-// run serves SSH connections until ctx is cancelled. It first passes the ready line to printReady.
+// run serves SSH connections until ctx is cancelled. It first calls printReady with the line that announces that the
+// gateway is ready.
 func (s *sshServer) run(ctx context.Context, printReady func(ready string)) (err error) {
 	defer s.listener.Close()
 	if s.host == nil {
@@ -186,14 +204,14 @@ func startEmbeddedSSH(ctx context.Context, c *cli.Context, cfg app.Config, route
 	go func() {
 		defer close(ended)
 		if err := server.run(ctx, printReady); err != nil && ctx.Err() == nil {
-			cfg.Logger.Error("nobody comes in over ssh", "err", err)
+			cfg.Logger.Error("the SSH gateway failed", "err", err)
 		}
 	}()
 	return publicSSHAddr(server.listener.Addr().String(), cfg.Public), func() { <-ended }, nil
 }
 
-// publicSSHAddr returns the address of a gateway beside a router with a public address. A gateway that listens on all
-// interfaces is reached at the router's public host.
+// publicSSHAddr returns the address at which users reach an SSH gateway that runs in the same process as a router with
+// a public address. A gateway that listens on all interfaces is reached at the router's public host.
 func publicSSHAddr(listening, public string) string {
 	host, port, err := net.SplitHostPort(listening)
 	publicHost, _, noPublic := net.SplitHostPort(public)

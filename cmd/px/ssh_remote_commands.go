@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -42,7 +41,7 @@ func remoteUserFrom(ctx context.Context) *remoteUser {
 
 // run runs a command and returns its exit code. The first argument of send and tail is the room.
 func (v *remoteUser) run(ctx context.Context, args []string) (exit int) {
-	const commands = "send ROOM [TEXT], tail ROOM, search ROOM TEXT, search --all TEXT and rooms; --help after one of them says more"
+	const commands = "send ROOM [TEXT], tail ROOM, search ROOM TEXT, search --all TEXT and rooms; add --help to a command for details"
 	app := v.app()
 	name := strings.Join(args[:min(1, len(args))], "")
 	command := app.Command(name)
@@ -51,15 +50,17 @@ func (v *remoteUser) run(ctx context.Context, args []string) (exit int) {
 		fmt.Fprintln(v.out, "The commands are "+commands+".")
 		return 0
 	case command == nil:
-		fmt.Fprintln(v.errs, "px: this is a chat, without a shell or files: its commands are "+commands)
+		if near := cmdline.Nearest(name, commandNames(app)); near != "" {
+			fmt.Fprintf(v.errs, "px: unknown command %q; did you mean %s?\n", name, near)
+		}
+		fmt.Fprintln(v.errs, "px: this chat server has no shell or file access; its commands are "+commands)
 		return exitFailed
 	}
 	args, err := cmdline.FlagsFirst(app, append([]string{app.Name, name}, insertRoomFlag(command, args[1:])...))
 	switch {
 	case err != nil:
-	case slices.Equal(args[2:], []string{"--help"}):
-		app.Setup()
-		cli.HelpPrinter(commandPrefixStripper{v.out}, cli.CommandHelpTemplate, command)
+	case args[1] == "help":
+		_, err = io.WriteString(commandPrefixStripper{v.out}, cmdline.CommandHelp(app, command).Text())
 	default:
 		ctx = context.WithValue(ctx, remoteUserKey{}, v)
 		err = app.RunContext(ctx, args)
@@ -74,12 +75,11 @@ func (v *remoteUser) app() *cli.App {
 	for _, command := range commands {
 		command.Flags = slices.DeleteFunc(command.Flags, func(f cli.Flag) bool { return slices.Contains([]string{"router", "user", "key"}, f.Names()[0]) })
 		for _, f := range command.Flags {
-			reflect.ValueOf(f).Elem().FieldByName("EnvVars").SetZero() // Every flag type has this field.
+			cmdline.IgnoreEnvironment(f)
 		}
-		command.HideHelp = true // Avoid a data race: the library writes to one --help flag that all commands share.
 	}
 	return &cli.App{
-		Name: "px", Commands: withFlagValidation(commands), Reader: v.in, Writer: v.out, ErrWriter: commandPrefixStripper{v.errs},
+		Name: "px", Commands: withFlagValidation(cmdline.Flatten(commands)), Reader: v.in, Writer: v.out, ErrWriter: commandPrefixStripper{v.errs},
 		HideHelp: true, ExitErrHandler: func(*cli.Context, error) {},
 	}
 }
@@ -135,7 +135,7 @@ func (v *remoteUser) connect(ctx context.Context, c *cli.Context, opts client.Op
 		err = login.Refused
 	}
 	if err == nil && s.WhyGuest() != nil {
-		fmt.Fprintf(v.errs, "px: %s is not your own name: %v\n", v.user, s.WhyGuest())
+		fmt.Fprintf(v.errs, "px: %s is logged in as a guest: %v\n", v.user, s.WhyGuest())
 	}
 	if err == nil && c.Command.Name != "send" && c.Command.Name != "rooms" { // Only tail and search print times, so only they need the user's time zone.
 		v.zone = cmp.Or(chat.AccountZone(ctx, s), v.zone)
@@ -144,4 +144,4 @@ func (v *remoteUser) connect(ctx context.Context, c *cli.Context, opts client.Op
 }
 
 // errGuest is returned when an SSH user without an account tries to use a private room.
-var errGuest = errors.New(chat.AccountRequiredText("a login with a key"))
+var errGuest = errors.New(chat.AccountRequiredText("an SSH key"))

@@ -6,6 +6,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/urfave/cli/v2"
+
 	"positivity-exchange/cmd/internal/cmdline"
 )
 
@@ -19,7 +21,7 @@ func splitRemoteCommand(line string) []string {
 	if name != "send" {
 		return strings.Fields(line)
 	}
-	command, args, hasTarget := sendCommand(), []string{name}, false
+	command, args, hasTarget := cmdline.Flatten([]*cli.Command{sendCommand()})[0], []string{name}, false
 	for {
 		word, after := cutWord(rest)
 		known, takesValue := cmdline.KnownFlag(command, word)

@@ -17,17 +17,30 @@ import (
 	"positivity-exchange/comms"
 )
 
+const statusHelp = `See px help monitoring and px help troubleshooting.
+
+--json prints an object with the keys cluster (its name), partitions (their number), table (the version of the router's
+placement table) and members (the nodes). Each node has:
+  name, role  the role is router or shard
+  state  joining, active, draining or leaving
+  client, gossip  its addresses
+  boot  an ID that changes at each start
+  owned  the number of partitions that it owns
+  rooms, sessions  the number of loaded rooms and of sessions
+  stored  messages and topics stored since it started; omitted if 0
+  unknown  true if only its gossip data is available
+  cut  true if it cannot write to storage
+  secrets  the cluster secrets that it accepts
+  memory  memory use in bytes
+  delays  a histogram of the time to store a message; us is the sum
+
+comms/PROTOCOL.md describes faults, hooks and the remaining keys.`
+
 func statusCommand() *cli.Command {
 	return &cli.Command{
-		Name: "status", Usage: "show the members of the cluster, and what does not work", UsageText: "px status [OPTIONS]",
-		Description: "--json prints an object: cluster (its name), partitions (how many there are), table (which version\n" +
-			"of the placement of rooms the router has), members. A member has name, role (router or shard), state (joining,\n" +
-			"active, draining or leaving), client and gossip (its addresses), boot (changes at each start), owned (number of\n" +
-			"partitions), rooms (number of open ones), sessions, stored (messages and topics since it started; left out if\n" +
-			"none), unknown (true: only what gossip tells is known), cut (true: it cannot write to the room log), secrets (which\n" +
-			"it accepts), memory (in bytes), delays (counts of messages by their time until stored, and us, its sum). The fields\n" +
-			"faults and hooks, of the object, and others of members are described in comms/PROTOCOL.md.",
-		Flags: []cli.Flag{routerFlag(), cmdline.JSONFlag("print an object")},
+		Name: "status", Usage: "show the cluster's nodes and faults", UsageText: "px status [OPTIONS]\nexample: px status --router chat.example.org",
+		Description: statusHelp,
+		Flags:       []cli.Flag{routerFlag(), objectJSONFlag()},
 		Action: func(c *cli.Context) error {
 			return runQuery(c, cmdline.NoArgs(c), "", func(ctx context.Context, s *client.Session) error {
 				report, err := s.Status(ctx)

@@ -21,29 +21,35 @@ func storeFlags() []cli.Flag {
 	file := func(name, theirs, usage string) cli.Flag {
 		return &cli.StringFlag{Name: name, Usage: usage, EnvVars: []string{cmdline.EnvName(name), theirs}}
 	}
-	return []cli.Flag{
-		cmdline.StringFlag("log", "", "store rooms on the NATS servers at `URL`, nats://host[,host...] (default: in SQLite files below DIR)"),
+	return append(cmdline.Group("Storage",
+		cmdline.StringFlag("store", "", "store rooms on the NATS servers at `URL`, nats://host[,host...] (default: in SQLite files below DIR)"),
 		cmdline.StringFlag("cluster", membership.DefaultCluster, "`NAME` of the cluster"),
-		cmdline.StringFlag("sync", "normal", "normal: acknowledged messages survive a crash of px; full: a power cut too"),
-		cmdline.BoolFlag("local-disk", "DIR is on a disk of this machine, though its file system is one for networks, as in gVisor"),
+		cmdline.StringFlag("sync", "normal", "durability `MODE`: with normal, acknowledged messages survive a crash of px; with full, also a power failure"),
+		cmdline.BoolFlag("local-disk", "treat DIR as a local disk although it appears to be a network file system, as in gVisor"),
+	), cmdline.Group("NATS",
 		file("nats-creds", "NATS_CREDS", "`FILE` with credentials for the NATS servers"),
 		file("nats-nkey", "NATS_NKEY", "`FILE` with the nkey seed for the NATS servers"),
-		file("nats-ca", "NATS_CA", "`FILE` with the CA certificates that the NATS servers' are checked against"),
+		file("nats-ca", "NATS_CA", "`FILE` with the CA certificates that verify the NATS servers"),
 		file("nats-cert", "NATS_CERT", "`FILE` with the client certificate for the NATS servers"),
-		file("nats-key", "NATS_KEY", "`FILE` with the private key of that certificate"),
-		&cli.IntFlag{Name: "nats-replicas", Usage: "`N` replicas of each stream", DefaultText: "3 if --log names three hosts, else 1; streams that have more keep them", EnvVars: []string{cmdline.EnvName("nats-replicas")}},
+		file("nats-key", "NATS_KEY", "`FILE` with the private key of --nats-cert"),
+		&cli.IntFlag{Name: "nats-replicas", Usage: "keep `N` replicas of each stream", DefaultText: "3 if --store names three hosts, else 1; streams that have more keep them", EnvVars: []string{cmdline.EnvName("nats-replicas")}},
 		&cli.StringSliceFlag{Name: "nats-monitor", Usage: "monitoring `URL` of each NATS server (http://host:8222), for --sync full; may be repeated", EnvVars: []string{cmdline.EnvName("nats-monitor")}},
 		cmdline.BoolFlag("nats-tls-first", "begin connections to the NATS servers with TLS, for servers with handshake_first"),
 		cmdline.StringFlag("nats-inbox-prefix", "", "`PREFIX` of the subjects on which the NATS servers reply, for a user with a private inbox"),
-		cmdline.StringFlag("nats-domain", "", "`NAME` of the JetStream domain that has the rooms, if it is not that of the servers"),
-		cmdline.StringFlag("nats-stream-size", "", "limit each new stream to `SIZE`, such as 10GB, for accounts that require that"),
-	}
+		cmdline.StringFlag("nats-domain", "", "`NAME` of the JetStream domain that stores the rooms, if it differs from the servers' own"),
+		cmdline.StringFlag("nats-stream-size", "", "limit each new stream to `SIZE`, such as 10GB, for NATS accounts that require a limit"),
+	)...)
+}
+
+// storageAccessFlags returns the flags of a command that requires both the cluster's storage and its secret.
+func storageAccessFlags() []cli.Flag {
+	return append(transferFlags(), cmdline.Group(clusterAccessHeading, secretFileFlag())...)
 }
 
 // storeConfig returns the configuration that storeFlags select.
 func storeConfig(c *cli.Context) app.Config {
 	return app.Config{
-		Log: c.String("log"), Cluster: c.String("cluster"), Data: c.String("data"), Sync: c.String("sync"), LocalDisk: c.Bool("local-disk"), StartContext: c.Context,
+		Log: c.String("store"), Cluster: c.String("cluster"), Data: c.String("data"), Sync: c.String("sync"), LocalDisk: c.Bool("local-disk"), StartContext: c.Context,
 		NATS: app.NATS{
 			Creds: c.String("nats-creds"), NKey: c.String("nats-nkey"), CA: c.String("nats-ca"), Cert: c.String("nats-cert"), Key: c.String("nats-key"),
 			Replicas: c.Int("nats-replicas"), Monitor: c.StringSlice("nats-monitor"),
@@ -72,7 +78,7 @@ func openExistingLog(cfg app.Config) (roomlog.Log, error) {
 	if cfg.Log == "" {
 		_, err := os.Stat(filepath.Join(cfg.Data, "cluster.json"))
 		if errors.Is(err, fs.ErrNotExist) {
-			return nil, fmt.Errorf("%s holds no rooms of a cluster: name its --data, or its --log if they are on NATS", cfg.Data)
+			return nil, fmt.Errorf("there is no cluster data in %s; set --data, or --store if the rooms are on NATS", cfg.Data)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("data directory: %w", err)

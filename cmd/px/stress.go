@@ -18,15 +18,15 @@ import (
 
 func stressCommand() *cli.Command {
 	return &cli.Command{
-		Name: "stress", Usage: "put load on a cluster, check every answer, and measure", UsageText: "px stress [OPTIONS] PROFILE\nexample: px stress fanout --duration 10s",
+		Name: "stress", Usage: "load-test a cluster and verify every response", UsageText: "px stress [OPTIONS] PROFILE\nexample: px stress fanout --duration 10s",
 		Description: "PROFILE is one of:\n" + profileLines() +
-			"\nEach number of a profile can be changed with a flag. The rooms are called #stress-0, #stress-1 and so on. They are\n" +
-			"created if they do not exist, and are not removed. Exit code 1: an answer was wrong, or the run could not continue.\n\n" +
-			"--json prints an object. Keys with us in them are in microseconds, those with seconds in seconds; memory is in bytes.",
+			"\n\nFlags override the profile's parameters. The rooms are called #stress-0, #stress-1 and so on. They are\n" +
+			"created if they do not exist, and are not removed. The exit status is 1 if a response was wrong or the run failed.\n\n" +
+			"--json prints an object. Keys that contain us are in microseconds, keys that contain seconds are in seconds, and memory is in bytes.",
 		Flags: append(profileFlags(),
 			routerFlag(),
-			&cli.IntSliceFlag{Name: "pid", Usage: "`PID` of a server process to measure; may be repeated (default: the shards' on this machine; for original the routers', too)", EnvVars: []string{cmdline.EnvName("pid")}},
-			cmdline.JSONFlag("print an object"),
+			&cli.IntSliceFlag{Name: "pid", Usage: "`PID` of a server process to measure; may be repeated (default: the shards on this machine; for the profile original, also the routers)", EnvVars: []string{cmdline.EnvName("pid")}},
+			objectJSONFlag(),
 		),
 		Action: runStress,
 	}
@@ -35,7 +35,7 @@ func stressCommand() *cli.Command {
 func profileLines() string {
 	var lines []string
 	for _, p := range stress.Profiles() {
-		lines = append(lines, "  "+p.Name+strings.Repeat(" ", 10-len(p.Name))+p.Describe())
+		lines = append(lines, "  "+p.Name+"  "+p.Describe())
 	}
 	return strings.Join(lines, "\n")
 }
@@ -49,26 +49,26 @@ func profileFlags() []cli.Flag {
 		return &cli.DurationFlag{Name: name, Usage: usage, EnvVars: []string{cmdline.EnvName(name)}, DefaultText: "the profile's"}
 	}
 	return []cli.Flag{
-		number("room-count", "`N` rooms"),
-		number("sessions", "`N` sessions in all"),
-		number("joins", "`N` rooms that a session is in"),
-		number("senders", "`N` sessions that speak in a room; -1: all"),
-		number("window", "closed loop: `N` messages that a sender has unacknowledged in a room"),
-		&cli.Float64Flag{Name: "rate", Usage: "open loop: `N` messages a second in all", EnvVars: []string{cmdline.EnvName("rate")}, DefaultText: "the profile's"},
-		span("every", "open loop: each session speaks once in this time"),
-		number("size", "`BYTES` of a message"),
+		number("room-count", "use `N` rooms"),
+		number("sessions", "open `N` sessions in total"),
+		number("joins", "join `N` rooms per session"),
+		number("senders", "let `N` sessions post in each room; -1: all"),
+		number("window", "closed loop: keep `N` messages unacknowledged per sender and room"),
+		&cli.Float64Flag{Name: "rate", Usage: "open loop: send `N` messages per second in total", EnvVars: []string{cmdline.EnvName("rate")}, DefaultText: "the profile's"},
+		span("every", "open loop: each session sends one message per `TIME`"),
+		number("size", "message size in `BYTES`"),
 		number("messages", "stop sending after `N` messages"),
-		number("talk", "sessions leave after `N` messages in each room, and others come"),
-		span("warmup", "traffic before measuring begins"),
-		span("duration", "measure this long"),
-		span("ramp", "let the sessions come evenly over this time"),
+		number("talk", "replace each session after `N` messages per room"),
+		span("warmup", "send traffic for `TIME` before measuring"),
+		span("duration", "measure for `TIME`"),
+		span("ramp", "open the sessions evenly over `TIME`"),
 	}
 }
 
 // stressProfile returns the profile named by the argument, with the flags' overrides applied.
 func stressProfile(c *cli.Context) (stress.Profile, error) {
 	if c.Args().Len() != 1 {
-		return stress.Profile{}, cmdline.Usagef("name one profile; px stress --help lists them")
+		return stress.Profile{}, cmdline.Usagef("px stress requires one profile; px stress --help lists them")
 	}
 	p, err := stress.Named(c.Args().First())
 	if err != nil {

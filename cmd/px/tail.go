@@ -18,42 +18,42 @@ import (
 )
 
 // tailHelp documents the output of px tail for script authors.
-const tailHelp = `It goes on when the room moves to another shard, or its shard crashes.
+const tailHelp = `px tail reconnects when the room moves to another shard or its shard crashes.
 
---json prints one object per line. Those keys are left out that have nothing to tell:
-  kind              message or topic; there may be others in later versions
-  room, seq, epoch  the room, the number there, and what goes up each time a shard takes over the room
+--json prints one object per line, and omits empty keys:
+  kind              message or topic; later versions may add others
+  room, seq, epoch  the room, the message number, and a number that increases each time a shard takes over the room
   pos               seq and epoch, for --since
-  user, content     who says what
-  id                of the message
-  time              by the shard's clock, in milliseconds since 1970
-  own               true: the name is the author's own. Any guest may have used another
-  taken             true: a guest says this, under a name that belongs to somebody
-  answers           number of the message that this one answers; content begins with its author and number then
+  user, content     the author and the text
+  id                the message's ID
+  time              Unix milliseconds, by the shard's clock
+  own               true if the author was logged in to an account; otherwise any guest may have used the name
+  taken             true if a guest sent this under a registered name
+  answers           the number of the message that this one replies to; content then begins with its author and number
   changed           edited or deleted
-  reactions         who has reacted, by emoji; a name with ? was a guest's
-  part, parts       of a message of more than 16 KiB: which part of it this is, and of how many
-  key, val          nobody says this: something was set, as role.bob to owner, or m.1234 to the new text of message
-                    1234; m.1234+👍 gives that message a reaction, and m.1234-👍 takes it back
+  reactions         the users who reacted, by emoji; ? marks a guest
+  part, parts       for a message over 16 KiB: the number of this part, and the total
+  key, val          a state change instead of a message. For example, role.bob is set to owner, or m.1234 to the new text
+                    of message 1234. m.1234+👍 adds a reaction to that message, and m.1234-👍 removes it
 
-With --whole, a message of several parts is printed at once when its last part has come.
+With --whole, a message in several parts is printed once its last part has arrived.
 
-A script that goes on later gives --since the pos of the last message it has dealt with. If the store has lost
-that message meanwhile, as after a restored backup, px tail says so and goes on where the store does. With a
-number alone it cannot know, and leaves out what has that number now.`
+To resume, pass --since the pos of the last message that the script processed. If storage has lost that message, as
+after restoring a backup, px tail warns and continues where storage does. With only a message number, it cannot detect
+the loss and may skip messages.`
 
 func tailCommand() *cli.Command {
 	return &cli.Command{
-		Name: "tail", Usage: "print the messages of a room as they come", UsageText: "px tail --room ROOM [OPTIONS]\npx tail --direct [OPTIONS]\nexample: px tail --room general --since 0",
+		Name: "tail", Usage: "print a room's messages as they arrive", UsageText: "px tail [OPTIONS] ROOM\npx tail --direct [OPTIONS]\nexample: px tail general\nexample: px tail --room general --since 0 --no-follow --json",
 		Description: tailHelp,
 		Flags: []cli.Flag{
-			routerFlag(), cmdline.StringFlag("room", "", "`ROOM` to follow"), cmdline.BoolFlag("direct", "follow all that is written to you alone, and your private rooms, from now on"),
-			cmdline.StringFlag("user", "", "`NAME` to use (default: a guest name; with --direct and in a private room, the one in px client)"), keyFlag(),
-			&cli.StringFlag{Name: "since", Usage: "begin after message `N`, a number or a pos of --json; 0: from the beginning", DefaultText: "new messages only; 0 with --no-follow", EnvVars: []string{cmdline.EnvName("since")}},
+			routerFlag(), cmdline.StringFlag("room", "", "`ROOM`, as an alternative to the argument"), cmdline.BoolFlag("direct", "print new messages in your direct messages and private rooms"),
+			cmdline.StringFlag("user", "", "read as `NAME` (default: a guest; with --direct or in a private room, the last user of px client)"), keyFlag(),
+			&cli.StringFlag{Name: "since", Usage: "start after message `N`, a number or a pos from --json; 0: from the beginning", DefaultText: "new messages only; 0 with --no-follow", EnvVars: []string{cmdline.EnvName("since")}},
 			&cli.IntFlag{Name: "count", Usage: "exit after `N` messages or topics", DefaultText: "never", EnvVars: []string{cmdline.EnvName("count")}},
-			cmdline.BoolFlag("no-follow", "print what is there, and exit"),
-			cmdline.BoolFlag("whole", "print each long message as one, and not its parts"),
-			cmdline.JSONFlag("print an object for each message"),
+			cmdline.BoolFlag("no-follow", "print the stored messages and exit"),
+			cmdline.BoolFlag("whole", "print each long message as one instead of in parts"),
+			linesJSONFlag(),
 		},
 		Action: runTail,
 	}
@@ -66,10 +66,14 @@ func runTail(c *cli.Context) error {
 		}
 		return tailDirect(c)
 	}
-	if err := cmp.Or(cmdline.RequireFlag(c, "room"), cmdline.NoArgs(c)); err != nil {
+	typed, err := optionalRoomArg(c)
+	if err != nil {
 		return err
 	}
-	room, err := parseRoomName(c.String("room"))
+	if typed == "" {
+		return cmdline.Usagef("px tail requires a room; px tail --help shows an example")
+	}
+	room, err := parseRoomName(typed)
 	if err != nil {
 		return err
 	}

@@ -6,7 +6,6 @@ import (
 	"crypto/tls"
 	"net"
 	"path/filepath"
-	"slices"
 
 	"github.com/urfave/cli/v2"
 
@@ -21,20 +20,21 @@ import (
 // withTLS adds TLS flags to the commands that run nodes (those with --gossip) or connect to them (those with
 // --router).
 func withTLS(commands []*cli.Command) []*cli.Command {
-	has := func(c *cli.Command, name string) bool {
-		return slices.ContainsFunc(c.Flags, func(f cli.Flag) bool { return slices.Contains(f.Names(), name) })
-	}
 	for _, c := range commands {
 		switch {
-		case has(c, "gossip"):
-			c.Flags = append(c.Flags,
-				cmdline.StringFlag("tls-cert", "", "certificate `FILE` (PEM, with its chain); clients and members must use TLS then"),
+		case cmdline.FindFlag(c, "gossip") != nil:
+			c.Flags = append(c.Flags, cmdline.Group("TLS",
+				cmdline.StringFlag("tls-cert", "", "certificate `FILE` (PEM, with its chain); clients and nodes must then use TLS"),
 				cmdline.StringFlag("tls-key", "", "`FILE` with the private key of the certificate"),
-				cmdline.StringFlag("tls-ca", "", "`FILE` with the CA certificates that the cluster's are checked against (default: the system's)"))
-		case has(c, "router"):
-			c.Flags = append(c.Flags,
-				cmdline.BoolFlag("tls", "use TLS with the CA certificates of this system"),
+				cmdline.StringFlag("tls-ca", "", "`FILE` with the CA certificates that verify other nodes (default: the system's)"))...)
+		case cmdline.FindFlag(c, "router") != nil:
+			flags := cmdline.Group(connectionHeading,
+				cmdline.BoolFlag("tls", "use TLS with the system's CA certificates"),
 				cmdline.StringFlag("tls-ca", "", "use TLS with the CA certificates in `FILE` (PEM)"))
+			if router, ok := cmdline.FindFlag(c, "router").(*cli.StringFlag); ok && router.Hidden {
+				cmdline.Hide(flags...)
+			}
+			c.Flags = append(c.Flags, flags...)
 		}
 	}
 	return commands

@@ -25,22 +25,22 @@ import (
 
 func topCommand() *cli.Command {
 	return &cli.Command{
-		Name: "top", Usage: "watch the cluster: its shards, what moves, and why a room is slow",
-		UsageText: "px top [OPTIONS] [ROOM | SHARD | @PERSON]\nexample: px top general",
-		Description: "Arrow keys choose a shard, a room or a reader, Enter opens it, Esc goes back, / finds one by its name, d drains\n" +
-			"a shard after a question, and q quits. Without a terminal it prints the page once.\n\n" +
-			"With --user it takes the name of an operator, else the cluster's secret. --json prints a line a second: what\n" +
-			"px status --json prints, with the field activity, which comms/PROTOCOL.md describes.",
-		Flags: append(secretFlags(), routerFlag(), cmdline.JSONFlag("print an object a line"),
-			&cli.BoolFlag{Name: "once", Usage: "print it once, and end", DisableDefaultText: true},
-			&cli.StringFlag{Name: "user", Usage: "`NAME` of your own with which you are an operator"}),
+		Name: "top", Usage: "monitor shards, rooms and latency live",
+		UsageText: "px top [OPTIONS] [ROOM | SHARD | @USER]\nexample: px top general",
+		Description: "The arrow keys select a shard, a room or a user. Enter opens it, Esc goes back, / searches by name, d drains a " +
+			"shard after confirmation, and q quits. Without a terminal, px top prints one snapshot. " + requiresOperator + "\n\n" +
+			"--json prints one line per second: the object of px status --json with the key activity, which " +
+			"comms/PROTOCOL.md describes.",
+		Flags: append(secretFlags(), routerFlag(), linesJSONFlag(),
+			&cli.BoolFlag{Name: "once", Usage: "print one snapshot and exit", DisableDefaultText: true},
+			&cli.StringFlag{Name: "user", Usage: "authenticate as operator `NAME` instead of with the cluster secret"}),
 		Action: runTop,
 	}
 }
 
 func runTop(c *cli.Context) error {
 	if c.NArg() > 1 {
-		return cmdline.Usagef("px top takes one room, shard or person at most")
+		return cmdline.Usagef("px top accepts at most one room, shard or user")
 	}
 	opts := top.Options{Open: c.Args().First(), NewScreen: term.NewScreen}
 	if user := c.String("user"); user != "" {
@@ -97,8 +97,8 @@ func printReports(c *cli.Context, opts top.Options) error {
 // topTimeout returns how long px top waits for a router's response.
 func topTimeout() time.Duration { return cmp.Or(clientTimeout(), 5*time.Second) }
 
-// requireActivity passes on a router's response, or returns a readable error if the request timed out or the report
-// has no Activity.
+// requireActivity returns report and err unchanged, except that it returns a readable error if the request timed out,
+// or if the router is too old to report Activity.
 func requireActivity(report comms.StatusReport, err error) (comms.StatusReport, error) {
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):
@@ -109,7 +109,7 @@ func requireActivity(report comms.StatusReport, err error) (comms.StatusReport, 
 	return report, err
 }
 
-var errOldRouter = errors.New("the router runs an earlier px, which does not tell what goes on: update it, or use px status")
+var errOldRouter = errors.New("the router runs an older px that does not report activity; upgrade it, or use px status")
 
 // topAdmin fetches reports and drains shards for px top with the cluster secret. It rereads the secret for every
 // request, because the secret may be rotated.

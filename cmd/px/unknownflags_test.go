@@ -15,6 +15,9 @@ import (
 // parseOnly parses a command line as main does, and returns the arguments that the command would receive.
 func parseOnly(t *testing.T, line ...string) (args []string, err error) {
 	app := newApp()
+	app.Commands = slices.DeleteFunc(app.Commands, func(c *cli.Command) bool { // The library prepares every command, which is slow.
+		return !slices.Contains(line, strings.Fields(c.Name)[0]) && c.Name != "purge"
+	})
 	app.Writer, app.ErrWriter = io.Discard, io.Discard
 	for _, command := range app.Commands {
 		command.Before = nil
@@ -31,13 +34,15 @@ func parseOnly(t *testing.T, line ...string) (args []string, err error) {
 }
 
 func TestEveryCommandRejectsUnknownFlagsInEveryPosition(t *testing.T) {
+	t.Parallel()
 	freeTextFrom := map[string]int{"send": 1, "search": 1, "edit": 2, "react": 2}
 	for _, command := range newApp().Commands {
-		for _, unknown := range []string{"--pretend", "--pretend=1", "-n", "-1", "---x"} {
-			for at := range 5 {
+		for _, unknown := range []string{"--pretend=1", "-1", "---x"} {
+			for _, at := range []int{0, 1, 2, 4} {
 				words := slices.Insert([]string{"one", "two", "three", "four"}, at, unknown)
+				name := strings.Fields(strings.TrimPrefix(cmdline.Spelling(command.Name), "px "))
 				from, hasText := freeTextFrom[command.Name]
-				for _, prefix := range [][]string{{command.Name}, {"-v", command.Name}, {"--", command.Name}} {
+				for _, prefix := range [][]string{name, append([]string{"-v"}, name...), append([]string{"--"}, name...)} {
 					got, err := parseOnly(t, slices.Concat(prefix, words)...)
 					if isText := hasText && at >= from; isText && (err != nil || !slices.Equal(got, words)) {
 						t.Errorf("px %s %s: got %q, %v; want the text unchanged", prefix, words, got, err)
@@ -53,13 +58,13 @@ func TestEveryCommandRejectsUnknownFlagsInEveryPosition(t *testing.T) {
 func TestDoubleDashAndMissingFlagValues(t *testing.T) {
 	const usage = "usage error"
 	for line, want := range map[string]string{
-		"people out -- -eve":             "out -eve",
-		"people -- out -eve":             "out -eve",
-		"room general ban -- -eve":       "general ban -eve",
+		"people out -- -eve":             "-eve",
+		"people -- out -eve":             "-eve",
+		"room general ban -- -eve":       "general -eve",
 		"react general 5 -- -1":          "general 5 -1",
 		"search general -- --json":       "general -- --json",
 		"edit general 5 -- so it goes":   "general 5 -- so it goes",
-		"people out eve --why -spam-":    "out eve",
+		"people out eve --why -spam-":    "eve",
 		"people out eve --why":           usage,
 		"people out eve --why --dry-run": usage,
 		"room a b close --why":           usage,

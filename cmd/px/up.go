@@ -20,17 +20,18 @@ import (
 
 func upCommand() *cli.Command {
 	return &cli.Command{
-		Name: "up", Usage: "run a router and shards in one process, and open the client", UsageText: "px up [OPTIONS]\nexample: px up --shards 3",
-		Before: relaxTimers,
+		Name: "up", Usage: "run a router and shards in one process, and open the client", UsageText: "px up [OPTIONS]\nexample: px up\nexample: px up --no-client --env-file /etc/px.conf",
+		Description: "See px help tutorial and px help configuration.",
+		Before:      relaxTimers,
 		Flags: append([]cli.Flag{
-			&cli.IntFlag{Name: "shards", Value: 3, Usage: "how many shards", EnvVars: []string{cmdline.EnvName("shards")}},
-			cmdline.StringFlag("listen", "127.0.0.1:8080", "`ADDR` for clients"),
-			cmdline.StringFlag("http", "127.0.0.1:8081", "`ADDR` for /healthz, /readyz, /status and /metrics, without authentication; '' turns it off"),
-			cmdline.StringFlag("ssh", "", "`ADDR` at which people come in over ssh, as with px ssh (default: nowhere)"),
-			cmdline.StringFlag("user", "", "`NAME` to use in the client this once (default: the configuration's, else what the first start asked for)"),
-			cmdline.BoolFlag("no-client", "serve only, even on a terminal"),
+			&cli.IntFlag{Name: "shards", Value: 3, Usage: "run `N` shards", EnvVars: []string{cmdline.EnvName("shards")}},
+			cmdline.StringFlag("listen", "127.0.0.1:8080", "listen for clients on `ADDR`"),
+			httpFlag(),
+			cmdline.StringFlag("ssh", "", "run the SSH gateway on `ADDR` (default: off)"),
+			cmdline.StringFlag("user", "", "log in to the client as `NAME` this time (default: the configured user, else the name chosen at the first start)"),
+			cmdline.BoolFlag("no-client", "do not open the client, even in a terminal"),
 		}, slices.Concat(routerAccessFlags(), pushFlags(), nodeFlags())...),
-		Action: runUp,
+		Action: withConfigCheck(runUp),
 	}
 }
 
@@ -60,8 +61,8 @@ func runUp(c *cli.Context) error {
 		return err
 	}
 	cfg.Name, cfg.Listen, cfg.HTTP = routerNameOrRandom(""), c.String("listen"), c.String("http")
-	cfg.RestartCommand = "it is a part of px up: end that, and start it again"
-	notice := startWaitNotice(c, "waiting for the rooms on "+cfg.StoreLocation()) // Print this on the terminal, because the log may go to a file.
+	cfg.RestartCommand = "it is part of px up: restart that process"
+	notice := startWaitNotice(c, "waiting for storage at "+cfg.StoreLocation()) // Print this on the terminal, because the log may go to a file.
 	defer notice.Stop()
 	up, err := app.NewUp(cfg, c.Int("shards"))
 	if err != nil {
@@ -107,7 +108,9 @@ func runUp(c *cli.Context) error {
 	defer sshEnded()
 	if stopAtOnce() {
 		context.AfterFunc(ctx, func() {
-			sshEnded() // SSH sessions need the shards to save their state.
+			// Wait for the SSH sessions to end before the shards stop, because the sessions save their state through
+			// the shards.
+			sshEnded()
 			stop()
 		})
 	}

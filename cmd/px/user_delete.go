@@ -15,10 +15,10 @@ import (
 	"positivity-exchange/comms"
 )
 
-// deleteLeftovers describes what px people delete does not remove. It is part of the confirmation prompt.
-const deleteLeftovers = "what others have said stays, also where it names %[1]s or answers, and so does what is in backups. Nobody gets the name again"
+// deleteLeftovers describes what px user delete does not remove. It is part of the confirmation prompt.
+const deleteLeftovers = "other users' messages remain, even if they mention or reply to %[1]s, and so do backups. The name can never be registered again"
 
-// deleteUser runs px people delete. The account's owner can only request the deletion; an operator with the cluster
+// deleteUser runs px user delete. The account's owner can only request the deletion; an operator with the cluster
 // secret performs it.
 func deleteUser(c *cli.Context, name string) error {
 	user, err := actingUser(c, name)
@@ -28,17 +28,17 @@ func deleteUser(c *cli.Context, name string) error {
 	case user == "":
 		return withPurge(c, time.Time{}, func(ctx context.Context, p *admin.Purge) error { return deleteAccount(ctx, c, p, name) })
 	case user != name:
-		return cmdline.Usagef("px people delete takes the cluster's secret for other people's names, and no --user")
+		return cmdline.Usagef("deleting another user requires the cluster secret; remove --user")
 	}
-	effect := fmt.Sprintf("this asks the operators to delete all that %[1]s has said, and all that px knows about %[1]s; "+deleteLeftovers, name)
-	if err := cmdline.LogAndConfirm(c, "Ask for it?", effect); err != nil {
+	effect := fmt.Sprintf("this asks the operators to delete the account %[1]s with all its messages and data; "+deleteLeftovers, name)
+	if err := cmdline.LogAndConfirm(c, "Request deletion?", effect); err != nil {
 		return err
 	}
 	err = queryAs(c, name, "", func(ctx context.Context, s *client.Session) error {
 		return s.ChangeName(ctx, comms.ChangeName{User: name, Do: comms.LeaveName})
 	})
 	if err == nil {
-		fmt.Printf("somebody with the cluster's secret finishes it, with px people delete %[1]s; until then, px people undelete %[1]s takes it back\n", name)
+		fmt.Printf(outputText(c, "requested deletion; an operator completes it with px user delete %[1]s, and until then px user undelete %[1]s cancels it\n"), name)
 	}
 	return err
 }
@@ -49,7 +49,7 @@ func undeleteUser(c *cli.Context, name string) error {
 		return n.change(ctx, comms.ChangeName{User: name, Do: comms.StayName})
 	})
 	if err == nil {
-		fmt.Printf("%s stays\n", name)
+		fmt.Printf(outputText(c, "cancelled the deletion of %s\n"), name)
 	}
 	return err
 }
@@ -59,18 +59,18 @@ func undeleteUser(c *cli.Context, name string) error {
 func deleteAccount(ctx context.Context, c *cli.Context, p *admin.Purge, name string) error {
 	entry, claimed := p.Account(name)
 	if !claimed {
-		return fmt.Errorf("nobody has claimed the name %[1]s; px people out %[1]s deletes what a guest has said", name)
+		return fmt.Errorf("%[1]s is not a registered account; px purge %[1]s deletes a guest's messages", name)
 	}
 	names := map[string]bool{name: true}
 	activity, err := p.FindActivity(ctx, names)
 	if err != nil {
 		return err
 	}
-	effects := []string{fmt.Sprintf("this deletes %s for ever, with all computers, hooks and roles, and %s, those of guests under that name, too; "+deleteLeftovers, name, describeActivity(activity))}
+	effects := []string{fmt.Sprintf("this permanently deletes %s with all devices, webhooks and roles, and %s, including those of guests who used the name; "+deleteLeftovers, name, describeActivity(activity))}
 	if entry.DeletionRequested == 0 && !entry.Deleted {
-		effects = append(effects, name+" has not asked for it")
+		effects = append(effects, name+" has not requested deletion")
 	}
-	if err := cmdline.LogAndConfirm(c, "Do it?", effects...); err != nil {
+	if err := cmdline.LogAndConfirm(c, "Continue?", effects...); err != nil {
 		return err
 	}
 	if err := p.DeleteUser(ctx, name); err != nil {
@@ -81,6 +81,6 @@ func deleteAccount(ctx context.Context, c *cli.Context, p *admin.Purge, name str
 			return err
 		}
 	}
-	fmt.Printf("%s is deleted; the texts leave the cluster's files once their rooms are quiet for a minute, or after 12 hours\n", name)
+	fmt.Printf(outputText(c, "deleted %s; the messages are erased from storage once their rooms have been idle for a minute, or after 12 hours\n"), name)
 	return nil
 }

@@ -13,7 +13,7 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// enableAccounts runs px people on. It upgrades storage to the version that supports accounts and room settings
+// enableAccounts runs px user enable-accounts. It upgrades storage to the version that supports accounts and room settings
 // (facts).
 func enableAccounts(c *cli.Context) error {
 	log, err := openStorage(c)
@@ -25,7 +25,7 @@ func enableAccounts(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
-	done := "names can be claimed here already"
+	done := "accounts are already enabled"
 	if version < roomlog.VersionFacts {
 		if err := roomlog.CheckNodeVersions(c.Context, log, roomlog.VersionFacts); err != nil {
 			return err
@@ -33,27 +33,28 @@ func enableAccounts(c *cli.Context) error {
 		if err := printReservedAuthors(c, log); err != nil {
 			return err
 		}
-		if err := cmdline.Confirm(c, "Have you made a backup? Go on?", "this enables accounts; the first release cannot open these data afterwards"); err != nil {
+		if err := cmdline.Confirm(c, "Have you made a backup? Continue?", "this enables accounts; the first release cannot open the data afterwards"); err != nil {
 			return err
 		}
 		if err := log.SetVersion(c.Context, roomlog.VersionFacts); err != nil {
 			return err
 		}
-		done = "names can be claimed from now on, and rooms can have owners and bans. The limits of new clusters apply: see --talk-rate and --shared-address of px shard"
+		done = "enabled accounts, room owners and bans. The default rate limits now apply: see --rate-limit and --limit-exempt in px shard --help"
 	}
-	// A node of the first release may have started just before the upgrade; none can start afterwards. The upgrade is
-	// not rolled back in that case, because other nodes may already have stored an account.
+	// Check the nodes again: one that runs the first px release, which does not support accounts, may have started just
+	// before the upgrade. None can start afterwards. The upgrade is not rolled back in that case, because other nodes
+	// may already have stored an account.
 	if err := roomlog.CheckNodeVersions(c.Context, log, roomlog.VersionFacts); err != nil {
 		return err
 	}
-	fmt.Println(done)
+	fmt.Println(outputText(c, done))
 	return nil
 }
 
-// printReservedAuthors lists the names that have posted messages and that the upgrade reserves. Bots with such a name
-// must be renamed.
+// printReservedAuthors lists the user names that have posted messages and that become reserved when accounts are
+// enabled. Bots with such a name must be renamed.
 func printReservedAuthors(c *cli.Context, log roomlog.Log) error {
-	defer startWaitNotice(c, "reading who has spoken here, as some names are reserved from now on").Stop()
+	defer startWaitNotice(c, "searching messages for usernames that will become reserved").Stop()
 	where, err := admin.ReservedAuthors(c.Context, log)
 	if err != nil {
 		return err
@@ -64,7 +65,7 @@ func printReservedAuthors(c *cli.Context, log roomlog.Log) error {
 		if len(rooms) > 3 {
 			more = fmt.Sprintf(" and %s more", count(len(rooms)-3, "room"))
 		}
-		fmt.Printf("%s has spoken in %s%s: nobody can use that name once names can be claimed, so give that program another one\n", name, strings.Join(rooms[:min(3, len(rooms))], ", "), more)
+		fmt.Printf(outputText(c, "%s has posted in %s%s: that name is reserved once accounts are enabled, so rename the bot that uses it\n"), name, strings.Join(rooms[:min(3, len(rooms))], ", "), more)
 	}
 	return nil
 }

@@ -12,18 +12,18 @@ import (
 	"positivity-exchange/comms"
 )
 
-// exportUser runs px people export, which prints everything stored about a user.
+// exportUser runs px user export, which prints everything stored about a user.
 func exportUser(c *cli.Context, name string) error {
 	user, err := actingUser(c, name)
 	if err != nil {
 		return err
 	}
 	if user != "" && user != name {
-		return cmdline.Usagef("px people export takes the cluster's secret for other people's names, and no --user")
+		return cmdline.Usagef("exporting another user's data requires the cluster secret; remove --user")
 	}
 	if user == "" {
 		if _, err := readSecret(c); err != nil {
-			return fmt.Errorf("this computer has no key for %s, and without one it takes the cluster's secret: %w", name, err)
+			return fmt.Errorf("this device has no key for %s, so the cluster secret is required: %w", name, err)
 		}
 	}
 	s, operator, err := logInAsUserOrOperator(c, user)

@@ -15,16 +15,16 @@ import (
 	"positivity-exchange/cmd/internal/cmdline"
 )
 
-// loginFilterFlags returns the flags that select recent logins for px people arrivals and px people out.
+// loginFilterFlags returns the flags that select recent logins for px user logins and px purge.
 func loginFilterFlags() []cli.Flag {
 	return []cli.Flag{
-		cmdline.TimeFlag("last", time.Hour, "who has come in this `TIME`, a day at most"),
-		&cli.StringSliceFlag{Name: "address", Usage: "from this `ADDRESS` or network alone; may be repeated"},
+		cmdline.TimeFlag("last", time.Hour, "select logins within the last `TIME`, at most 1d"),
+		&cli.StringSliceFlag{Name: "address", Usage: "select only logins from `ADDR`, an IP address or network; may be repeated"},
 	}
 }
 
-// describeUncertain explains why users are missing from the recent logins. It lists every name, so that the operator
-// can pass them to px people out.
+// describeUncertain explains why the named users are missing from the recent logins. It lists every name, so that the
+// operator can pass them to the purge command, px purge.
 func describeUncertain(names []string) string {
 	return fmt.Sprintf("no router has recorded when or from where %s logged in, as after a router restart: %s", count(len(names), "user"), strings.Join(names, " "))
 }
@@ -37,14 +37,14 @@ func parseNetworks(typed []string) (networks []netip.Prefix, err error) {
 		}
 		network, err := netip.ParsePrefix(text)
 		if err != nil {
-			return nil, cmdline.Usagef("--address %q: give an address or a network, such as 192.0.2.7 or 192.0.2.0/24", text)
+			return nil, cmdline.Usagef("--address %q: use an IP address or a network, such as 192.0.2.7 or 192.0.2.0/24", text)
 		}
 		networks = append(networks, network)
 	}
 	return networks, nil
 }
 
-// listLogins runs px people arrivals, which prints recent logins.
+// listLogins runs px user logins, which prints recent logins.
 func listLogins(c *cli.Context) error {
 	since := time.Now().Add(-c.Duration("last"))
 	return withPurge(c, since, func(ctx context.Context, p *admin.Purge) error {
@@ -59,6 +59,22 @@ func listLogins(c *cli.Context) error {
 		if len(uncertain) > 0 {
 			fmt.Fprintf(os.Stderr, "px: not listed: %s\n", describeUncertain(uncertain))
 		}
+		if c.Bool("json") {
+			type line struct {
+				Time      int64  `json:"time"`
+				User      string `json:"user"`
+				Address   string `json:"address"`
+				Guest     bool   `json:"guest"`
+				New       bool   `json:"new"`
+				Recorded  bool   `json:"login_recorded"`
+				InvitedBy string `json:"invited_by,omitempty"`
+			}
+			var lines []line
+			for _, n := range all {
+				lines = append(lines, line{n.Time, n.User, n.From, !n.Own, n.Own && n.IsNew(since), !n.Lost, n.InvitedBy})
+			}
+			return printJSON(c, lines...)
+		}
 		return printTable(os.Stdout, func(w io.Writer) {
 			for _, n := range all {
 				var notes []string
@@ -66,7 +82,7 @@ func listLogins(c *cli.Context) error {
 				case !n.Own:
 					notes = append(notes, "guest")
 				case n.IsNew(since):
-					notes = append(notes, "new name")
+					notes = append(notes, outputText(c, "new account"))
 				}
 				if n.InvitedBy != "" {
 					notes = append(notes, "invited by "+n.InvitedBy)

@@ -30,8 +30,11 @@ func checkFlags(c *cli.Context) error {
 
 func checkFlag(c *cli.Context, f cli.Flag) error {
 	name := f.Names()[0]
-	if strings.HasPrefix(name, "nats-") && c.String("log") == "" && isOnCommandLine(c, f) {
-		return cmdline.Usagef("--%s is about NATS servers: name them with --log nats://host[,host...]", name)
+	if strings.HasPrefix(name, "nats-") && c.String("store") == "" && isOnCommandLine(c, f) {
+		return cmdline.Usagef("--%s requires NATS storage; add --store nats://host[,host...]", name)
+	}
+	if slices.Contains([]string{"http", "ssh", "webhook-listen", "webhook-url", "public"}, name) && c.String(name) == "off" {
+		return c.Set(name, "")
 	}
 	if name == "data" && c.String(name) == "" && !c.IsSet(name) {
 		return resolveDataDirEarly(c)
@@ -54,13 +57,13 @@ func checkFlag(c *cli.Context, f cli.Flag) error {
 		}
 	case *cli.DurationFlag:
 		if d := c.Duration(name); d < 0 {
-			return cmdline.Usagef("--%s %s: a time is not negative", name, d)
+			return cmdline.Usagef("--%s %s: the duration cannot be negative", name, d)
 		}
 	case *cli.IntFlag:
 		if n := c.Int(name); name == "shards" && (n < 1 || n > membership.Partitions) {
 			return cmdline.Usagef("--shards %d: use 1 to %d", n, membership.Partitions)
 		} else if (name == "count" || name == "limit") && n < 0 {
-			return cmdline.Usagef("--%s %d: leave it out for no end", name, n)
+			return cmdline.Usagef("--%s %d: use a positive number, or omit the flag for no limit", name, n)
 		}
 	}
 	return nil
@@ -78,7 +81,7 @@ func isOnCommandLine(c *cli.Context, f cli.Flag) bool {
 func rejectCombination(c *cli.Context, flag string, others ...string) error {
 	for _, f := range c.Command.Flags {
 		if name := f.Names()[0]; slices.Contains(others, name) && isOnCommandLine(c, f) {
-			return cmdline.Usagef("--%s and --%s do not go together; px %s --help says what each is for", flag, name, c.Command.Name)
+			return cmdline.Usagef("--%s and --%s cannot be combined; px %s --help describes them", flag, name, c.Command.Name)
 		}
 	}
 	return nil
@@ -88,7 +91,7 @@ func rejectCombination(c *cli.Context, flag string, others ...string) error {
 // value means unset.
 func valueProblem(name, value string) string {
 	if name == "data" && value == "" {
-		return "name a directory"
+		return "a directory is required"
 	}
 	if value == "" {
 		return ""
@@ -107,17 +110,17 @@ func valueProblem(name, value string) string {
 		_, err = roomlog.ParseSync(value)
 	case "nats-stream-size":
 		_, err = jetstreamlog.ParseSize(value)
-	case "log":
+	case "store":
 		if err = jetstreamlog.CheckURL(value); err != nil {
-			err = fmt.Errorf("%w, or leave it out for SQLite files below --data", err)
+			err = fmt.Errorf("%w, or omit the flag to use SQLite files in --data", err)
 		}
 	case "listen", "http", "gossip":
 		if _, port, err := net.SplitHostPort(value); err != nil || !isPort(port) {
-			return "use host:port; port 0 means any free one"
+			return "use host:port; port 0 selects a free port"
 		}
 	case "advertise":
 		if !isHostOrHostPort(value) {
-			return "use host:port, or a host alone ([::1]:7000, or ::1 alone)"
+			return "use host:port, or only a host (for IPv6, [::1]:7000 or ::1)"
 		}
 	case "join":
 		err = membership.CheckJoin(value)

@@ -67,11 +67,11 @@ func (v versionReport) print(to io.Writer) {
 
 func versionCommand() *cli.Command {
 	return &cli.Command{
-		Name: "version", Usage: "print version, and the protocol and store versions it supports", UsageText: "px version [--json]",
-		Description: "--json prints an object: version (of the module), revision (of the source, if known), modified (true: the source\n" +
-			"had changes beyond that revision), go, os, arch; the versions of the protocols, wire (with clients) and members\n" +
-			"(between members), and of the stores, sqlite and jetstream.",
-		Flags: []cli.Flag{cmdline.JSONFlag("print an object")},
+		Name: "version", Usage: "print the px, protocol and storage versions", UsageText: "px version [--json]\nexample: px version",
+		Description: "--json prints an object: version (of the module), revision (of the source, if known), modified (true if the source " +
+			"had uncommitted changes), go, os, arch, wire (the client protocol version), members (the version of the protocol " +
+			"between nodes), sqlite and jetstream (the storage schema versions).",
+		Flags: []cli.Flag{objectJSONFlag()},
 		Action: func(c *cli.Context) error {
 			if err := cmdline.NoArgs(c); err != nil {
 				return err

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -15,59 +14,90 @@ import (
 	"positivity-exchange/comms"
 )
 
-const webhookHelp = `Whatever is posted to the address appears in ROOM, said by NAME:
-  px hook alerts ops             once: each call makes another hook
-  curl -d "backup done" ADDRESS
+const webhookCreateHelp = `Prints a URL. Text that is posted to the URL appears in ROOM as a message from NAME:
+  curl -d "backup done" URL
 
-NAME is your own or, for operators, any free name: it belongs to its hooks from then on. Operators say --user with a name
-of their own, or have the cluster's secret. The address permits posting to ROOM only.
-  px people devices NAME      list the hooks of a name
-  px people remove NAME HOOK  take one back
+Each call creates another webhook, which can only post to ROOM. NAME is your account. Operators can use any unregistered
+name, which then belongs to its webhooks; they pass --user or have the cluster secret.
 
 The same port also serves published pages and, unless the router runs with --anonymous-read off, the history of every
-public room. Neither requires a token.`
+public room. Neither requires a token.
+
+--json prints an object: user, room, url and, with --read, token.`
 
 func webhookCommand() *cli.Command {
+	const access = "Requires the account's key on this device, or operator access."
 	return &cli.Command{
-		Name: "hook", Usage: "print an address at which tools such as curl and Alertmanager post into a room",
-		UsageText:   "px hook [OPTIONS] NAME ROOM\nexample: px hook alerts ops",
-		Description: webhookHelp,
-		Flags: slices.Concat([]cli.Flag{
-			routerFlag(),
-			&cli.BoolFlag{Name: "read", Usage: "print a secret with which tools read the room as NAME may, and say nothing"},
-		}, operatorFlags(), transferFlags(), []cli.Flag{secretFileFlag()}),
-		Action: func(c *cli.Context) error {
-			if c.Args().Len() != 2 {
-				return cmdline.Usagef("px hook takes a name and a room; px hook --help shows an example")
-			}
-			name := strings.ToLower(c.Args().First()) // Usernames are lower case.
-			if err := comms.CheckOwnName(name); err != nil {
-				return cmdline.Usagef("%s", err)
-			}
-			room, err := parseRoomName(c.Args().Get(1))
-			if err != nil {
-				return err
-			}
-			return withAccount(c, name, func(ctx context.Context, n accountAccess) error {
-				return createWebhook(ctx, n, name, room, c.Bool("read"))
-			})
+		Name: "webhook", Usage: "create, list and revoke webhooks and read tokens",
+		UsageText:   "px webhook COMMAND [OPTIONS] NAME\nexample: px webhook create alerts ops",
+		Description: "Webhooks let integrations such as curl and Alertmanager post over HTTP. They require a router with --webhook-listen. See px help webhooks.",
+		Subcommands: []*cli.Command{
+			{
+				Name: "create", Usage: "create a webhook and print its URL",
+				UsageText: "px webhook create [OPTIONS] NAME ROOM\nexample: px webhook create alerts ops", Description: webhookCreateHelp,
+				Flags: webhookCreateFlags(), Action: runWebhookCreate,
+			}, {
+				Name: "list", Usage: "list the webhooks and read tokens of an account",
+				UsageText: "px webhook list [OPTIONS] NAME\nexample: px webhook list alerts", Description: access + "\n\n" + deviceJSON,
+				Flags: append(moderatorFlags(), linesJSONFlag()), Action: withAccountName(listDevices(isWebhook)),
+			}, {
+				Name: "revoke", Usage: "revoke a webhook or a read token",
+				UsageText:   "px webhook revoke [OPTIONS] NAME WEBHOOK\nexample: px webhook revoke alerts hook-1",
+				Description: "px webhook list shows the webhook names. " + access,
+				Flags:       moderatorFlags(), Action: removeDevice("webhook", isWebhook),
+			},
 		},
 	}
 }
 
+func webhookCreateFlags() []cli.Flag {
+	return append([]cli.Flag{
+		&cli.StringFlag{Name: "room", Usage: "`ROOM`, as an alternative to the second argument"},
+		&cli.BoolFlag{Name: "read", Usage: "print a token that can read the room with the access of NAME, but cannot post"},
+		objectJSONFlag(),
+	}, moderatorFlags()...)
+}
+
+func runWebhookCreate(c *cli.Context) error {
+	args := c.Args().Slice()
+	if c.IsSet("room") {
+		args = append(args, c.String("room"))
+	}
+	if len(args) != 2 {
+		return cmdline.Usagef("px webhook create requires a username and a room; px webhook create --help shows an example")
+	}
+	name := strings.ToLower(args[0]) // Usernames are lower case.
+	if err := comms.CheckOwnName(name); err != nil {
+		return cmdline.Usagef("%s", err)
+	}
+	room, err := parseRoomName(args[1])
+	if err != nil {
+		return err
+	}
+	return withAccount(c, name, func(ctx context.Context, n accountAccess) error { return createWebhook(ctx, c, n, name, room) })
+}
+
 // createWebhook creates a webhook and prints its URL, or its token if it is for reading. Instructions go to standard
 // error.
-func createWebhook(ctx context.Context, n accountAccess, name, room string, reads bool) error {
+func createWebhook(ctx context.Context, c *cli.Context, n accountAccess, name, room string) error {
+	reads := c.Bool("read")
 	hook, err := n.session.NewHookBy(ctx, n.change, name, room, reads)
 	if refused, ok := errors.AsType[*client.RefusedError](err); ok && refused.Code == comms.CodeNoRoom && !comms.IsPrivate(room) {
-		return fmt.Errorf("there is no room #%s; px create %s makes it", room, room)
+		return fmt.Errorf("there is no room #%s; create it with px create %s", room, room)
 	}
 	if err != nil {
 		return err
 	}
-	prints, hint := hook.Address, fmt.Sprintf("what is posted there appears in #%s, said by %s", room, name)
+	if c.Bool("json") {
+		object := map[string]string{"user": name, "room": room, "url": hook.Address}
+		if reads {
+			object["token"] = hook.Secret
+		}
+		return printJSON(c, object)
+	}
+	prints, hint := hook.Address, fmt.Sprintf("text posted to this URL appears in #%s as a message from %s", room, name)
 	if reads {
-		prints, hint = hook.Secret, fmt.Sprintf("%s may read #%s with it: curl -H 'Authorization: Bearer SECRET' %s", name, room, hook.Address)
+		prints, hint = hook.Secret, fmt.Sprintf("%s can read #%s with this token: curl -H 'Authorization: Bearer TOKEN' %s", name, room, hook.Address)
 	}
 	fmt.Println(prints)
 	fmt.Fprintf(os.Stderr, "px: %s\n", hint)

@@ -16,9 +16,9 @@ import (
 func whereCommand() *cli.Command {
 	return &cli.Command{
 		Name: "where", Usage: "show which shard serves a room", UsageText: "px where [OPTIONS] ROOM\nexample: px where general",
-		Description: "--json prints an object: room, partition (0 to 270), shard (its name), addr (for clients), epoch (goes up\n" +
+		Description: "--json prints an object: room, partition (0 to 270), shard (its name), addr (for clients), epoch (increases " +
 			"each time a shard takes over the room).",
-		Flags: append(secretFlags(), routerFlag(), cmdline.JSONFlag("print an object"),
+		Flags: append(secretFlags(), cmdline.RoomFlag(), routerFlag(), objectJSONFlag(),
 			&cli.StringFlag{Name: "user", Usage: "log in as account `NAME` (default: a guest, or the cluster secret while registration is closed)"}),
 		Action: func(c *cli.Context) error {
 			room, err := roomArg(c)

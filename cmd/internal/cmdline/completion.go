@@ -7,19 +7,29 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// These are the templates of the shell completion scripts. They complete commands and, after a dash, flags;
-// everywhere else they complete file names. Unlike the library's completion they never run px, which would send a
-// message if the line contained "--".
+// These are the templates of the shell completion scripts. Each script finds the longest command among the words
+// before the cursor. It completes that command's subcommands and, after a dash, its flags; everywhere else it completes
+// file names. Unlike the library's completion the scripts never run px, which would send a message if the line
+// contained "--".
 const (
 	bashCompletion = `_px() {
-	local words=
-	if [ "$COMP_CWORD" = 1 ]; then
-		words='{{range .}}{{.Name}} {{end}}'
-	elif [[ $2 == -* ]]; then
-		case ${COMP_WORDS[1]} in
-{{- range .}}
-		{{.Name}}) words='{{range .Flags}}--{{.Name}} {{end}}' ;;
-{{- end}}
+	local command=px word words=
+	for word in "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
+		case "$command $word" in
+		{{range $i, $c := slice . 1}}{{if $i}} | {{end}}'{{.Name}}'{{end}}) command="$command $word" ;;
+		esac
+	done
+	if [[ $2 == -* ]]; then
+		case $command in
+{{- range .}}{{if .Flags}}
+		'{{.Name}}') words='{{range .Flags}}--{{.Name}} {{end}}' ;;
+{{- end}}{{end}}
+		esac
+	elif [[ "$command ${COMP_WORDS[COMP_CWORD-1]}" != 'px room room' ]]; then
+		case $command in
+{{- range .}}{{if .Words}}
+		'{{.Name}}') words='{{range .Words}}{{.Name}} {{end}}' ;;
+{{- end}}{{end}}
 		esac
 	fi
 	COMPREPLY=($(compgen -W "$words" -- "$2"))
@@ -27,56 +37,84 @@ const (
 complete -o default -F _px px
 `
 	zshCompletion = `#compdef px
-local -a found
-if ((CURRENT == 2)); then
-	found=({{range .}}
-		'{{.Name}}:{{quote .Usage}}'{{end}}
-	)
-elif [[ $PREFIX == -* ]]; then
-	case $words[2] in
-{{- range .}}
-	{{.Name}}) found=({{range .Flags}}
-		'--{{.Name}}:{{quote .Usage}}'{{end}}
-	) ;;
-{{- end}}
-	esac
-else
-	_files
-	return
-fi
-_describe px found
+_px() {
+	local command=px word
+	local -a found
+	for word in "${(@)words[2,CURRENT-1]}"; do
+		case "$command $word" in
+		{{range $i, $c := slice . 1}}{{if $i}} | {{end}}'{{.Name}}'{{end}}) command="$command $word" ;;
+		esac
+	done
+	if [[ $PREFIX == -* ]]; then
+		case $command in
+{{- range .}}{{if .Flags}}
+		'{{.Name}}') found=({{range .Flags}}
+			'--{{.Name}}:{{quote .Usage}}'{{end}}
+		) ;;
+{{- end}}{{end}}
+		esac
+	elif [[ "$command $words[CURRENT-1]" != 'px room room' ]]; then
+		case $command in
+{{- range .}}{{if .Words}}
+		'{{.Name}}') found=({{range .Words}}
+			'{{.Name}}:{{quote .Usage}}'{{end}}
+		) ;;
+{{- end}}{{end}}
+		esac
+	fi
+	if (($#found)); then _describe px found; else _files; fi
+}
+if [[ $funcstack[1] == _px ]]; then _px "$@"; else compdef _px px; fi
 `
-	fishCompletion = `{{range $command := .}}complete -c px -n __fish_use_subcommand -f -a {{.Name}} -d '{{quote .Usage}}'
-{{range .Flags}}complete -c px -n '__fish_seen_subcommand_from {{$command.Name}}' -l {{.Name}}{{if .TakesValue}} -r{{end}} -d '{{quote .Usage}}'
+	fishCompletion = `function __px_is
+	set -l found px
+	for word in (commandline -opc)[2..-1]
+		if contains -- "$found $word"{{range slice . 1}} '{{.Name}}'{{end}}
+			set found "$found $word"
+		end
+	end
+	test "$found" = "$argv"
+end
+{{range $command := .}}{{range .Words}}complete -c px -n '__px_is {{$command.Name}}' -f -a {{.Name}} -d '{{quote .Usage}}'
+{{end}}{{range .Flags}}complete -c px -n '__px_is {{$command.Name}}' -l {{.Name}}{{if .TakesValue}} -r{{end}} -d '{{quote .Usage}}'
 {{end}}{{end}}`
 )
 
-// completionItem is a command or a flag in a completion template.
+// CompletionFiles maps each supported shell to the file name under which it looks for its completion script.
+var CompletionFiles = map[string]string{"bash": "px.bash", "zsh": "_px", "fish": "px.fish"}
+
+// completionItem is a command, a word or a flag in a completion template.
 type completionItem struct {
-	Name, Usage string
-	TakesValue  bool
-	Flags       []completionItem
+	Name, Usage  string
+	TakesValue   bool
+	Words, Flags []completionItem
 }
 
-// AddCompletions adds the completion scripts to files, under the file names that the shells expect.
-func AddCompletions(files map[string]string, app *cli.App) error {
+// AddCompletions adds the completion scripts to files, under the names in CompletionFiles. arguments lists the fixed
+// words that commands accept besides subcommands, by command name.
+func AddCompletions(files map[string]string, app *cli.App, arguments map[string][]string) error {
 	var commands []completionItem
-	for _, c := range app.Commands {
-		if c.Hidden {
-			continue
+	for _, c := range append([]*cli.Command{{}}, app.VisibleCommands()...) {
+		command := completionItem{Name: strings.TrimSpace("px " + c.Name)}
+		for _, sub := range Subcommands(app, c.Name) {
+			_, word := splitName(sub.Name)
+			command.Words = append(command.Words, completionItem{Name: word, Usage: sub.Usage})
 		}
-		command := completionItem{Name: c.Name, Usage: c.Usage}
+		for _, word := range arguments[c.Name] {
+			command.Words = append(command.Words, completionItem{Name: word})
+		}
 		for _, f := range c.VisibleFlags() {
 			flag := f.(cli.DocGenerationFlag) // All of the library's flag types implement this.
 			command.Flags = append(command.Flags, completionItem{
 				Name: f.Names()[0], Usage: strings.ReplaceAll(flag.GetUsage(), "`", ""), TakesValue: flag.TakesValue(),
 			})
 		}
+		command.Flags = append(command.Flags, completionItem{Name: "help", Usage: "print help"})
 		commands = append(commands, command)
 	}
 	quote := template.FuncMap{"quote": func(text string) string { return strings.ReplaceAll(text, "'", `'\''`) }}
-	for name, text := range map[string]string{"px.bash": bashCompletion, "_px": zshCompletion, "px.fish": fishCompletion} {
-		parsed, err := template.New(name).Funcs(quote).Parse(text)
+	for shell, text := range map[string]string{"bash": bashCompletion, "zsh": zshCompletion, "fish": fishCompletion} {
+		parsed, err := template.New(shell).Funcs(quote).Parse(text)
 		if err != nil {
 			return err
 		}
@@ -84,7 +122,7 @@ func AddCompletions(files map[string]string, app *cli.App) error {
 		if err := parsed.Execute(&script, commands); err != nil {
 			return err
 		}
-		files[name] = script.String()
+		files[CompletionFiles[shell]] = script.String()
 	}
 	return nil
 }

@@ -24,15 +24,15 @@ var ErrDryRun = errors.New("dry run")
 func ConfirmFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.BoolFlag{Name: "yes", Usage: "do not prompt for confirmation", DisableDefaultText: true},
-		&cli.BoolFlag{Name: "dry-run", Usage: "print what a command that deletes data would do, and change nothing", DisableDefaultText: true},
+		&cli.BoolFlag{Name: "dry-run", Usage: "print what the command would do, and change nothing", DisableDefaultText: true},
 	}
 }
 
 // RejectDryRun returns a usage error if --dry-run is set for an action that would ignore it. supported names the
-// command's actions that have a dry run.
+// actions that have a dry run.
 func RejectDryRun(c *cli.Context, supported string) error {
 	if c.Bool("dry-run") {
-		return Usagef("px %s supports --dry-run only with %s; nothing was changed", c.Command.Name, supported)
+		return Usagef("--dry-run is only supported with %s; nothing was changed", supported)
 	}
 	return nil
 }

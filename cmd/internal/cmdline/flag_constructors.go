@@ -2,6 +2,7 @@ package cmdline
 
 import (
 	"errors"
+	"reflect"
 	"strings"
 	"time"
 
@@ -23,6 +24,44 @@ func BoolFlag(name, usage string) *cli.BoolFlag {
 // JSONFlag returns the --json flag.
 func JSONFlag(usage string) *cli.BoolFlag { return BoolFlag("json", usage) }
 
+// roomFlagUsage identifies the flag that RoomFlag returns.
+const roomFlagUsage = "`ROOM`, as an alternative to the first argument"
+
+// RoomFlag returns the --room flag of a command whose first argument is a room. FlagsFirst turns its value into that
+// argument. The flag has no environment variable, which would shift the arguments of existing scripts.
+func RoomFlag() cli.Flag { return &cli.StringFlag{Name: "room", Usage: roomFlagUsage} }
+
+func isRoomFlag(f cli.Flag) bool { return flagField(f, "Usage").String() == roomFlagUsage }
+
+// Group lists flags under a heading in the help, unless they already have one.
+func Group(heading string, flags ...cli.Flag) []cli.Flag {
+	for _, f := range flags {
+		if flagTopic(f) == "" {
+			flagField(f, "Category").SetString(heading)
+		}
+	}
+	return flags
+}
+
+// Hide omits flags from the help and from completion.
+func Hide(flags ...cli.Flag) []cli.Flag {
+	for _, f := range flags {
+		flagField(f, "Hidden").SetBool(true)
+	}
+	return flags
+}
+
+// IgnoreEnvironment removes a flag's environment variables.
+func IgnoreEnvironment(f cli.Flag) cli.Flag {
+	flagField(f, "EnvVars").SetZero()
+	return f
+}
+
+// flagField returns a field that all of the library's flag types have, but for which they have no setter.
+func flagField(f cli.Flag, name string) reflect.Value {
+	return reflect.ValueOf(f).Elem().FieldByName(name)
+}
+
 // TimeFlag returns a duration flag that also accepts days and weeks, as in 2d. Read it with c.Duration.
 func TimeFlag(name string, value time.Duration, usage string) cli.Flag {
 	return &cli.GenericFlag{Name: name, Value: (*durationValue)(&value), Usage: usage}
@@ -36,7 +75,7 @@ func (t *durationValue) Set(typed string) error {
 	if !ok {
 		var err error
 		if d, err = time.ParseDuration(typed); err != nil || d < 0 {
-			return errors.New("no time")
+			return errors.New("invalid duration")
 		}
 	}
 	*t = durationValue(d)

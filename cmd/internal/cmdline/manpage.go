@@ -2,7 +2,6 @@ package cmdline
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -11,48 +10,49 @@ import (
 // ManualPages returns the man pages of px and of each command, keyed by file name. They have the same content as the
 // help. The library's own man pages would omit the descriptions.
 func ManualPages(app *cli.App) map[string]string {
-	pages := map[string]string{}
-	var commands []string
-	for _, c := range app.Commands {
-		if c.Hidden {
-			continue
-		}
-		commands = append(commands, fmt.Sprintf("px-%s(1)\t%s", c.Name, c.Usage))
-		var flags []string
-		for _, f := range c.VisibleFlags() {
-			flags = append(flags, f.String())
-		}
-		pages["px-"+c.Name+".1"] = manualPage("px-"+c.Name, c.Usage, c.UsageText, c.Description, "OPTIONS", flags)
+	pages := map[string]string{"px.1": AppHelp(app).man(app, "")}
+	for _, c := range app.VisibleCommands() {
+		pages[manName("px "+c.Name)+".1"] = CommandHelp(app, c).man(app, c.Name)
 	}
-	pages["px.1"] = manualPage("px", app.Usage, "px COMMAND [OPTIONS]", app.Description, "COMMANDS", commands)
 	return pages
 }
 
-// manualPage formats one man page. Each item is a term and its description, separated by a tab.
-func manualPage(name, usage, synopsis, description, heading string, items []string) string {
-	var page strings.Builder
-	fmt.Fprintf(&page, ".TH %s 1 \"\" \"Positivity Exchange\"\n.ad l\n.nh\n.SH NAME\n%s \\- %s\n.SH SYNOPSIS\n.nf\n%s\n.fi\n",
-		strings.ToUpper(name), name, escapeMan(usage), escapeMan(synopsis))
-	if description != "" {
-		fmt.Fprintf(&page, ".SH DESCRIPTION\n%s\n", formatManTables(escapeMan(description)))
-	}
-	fmt.Fprintf(&page, ".SH %s\n", heading)
-	for _, item := range items {
-		term, text, _ := strings.Cut(item, "\t")
-		fmt.Fprintf(&page, ".TP\n\\fB%s\\fP\n%s\n", escapeMan(term), escapeMan(text))
-	}
-	return page.String()
-}
+func manName(command string) string { return strings.ReplaceAll(command, " ", "-") }
 
-// formatManTables converts the tables in a description to tagged paragraphs, which man wraps to the terminal's width.
-func formatManTables(description string) string {
-	description = regexp.MustCompile(`(?m)^( .*)\n(\S)`).ReplaceAllString(description, "$1\n\n$2") // insert a blank line after each table
-	description = regexp.MustCompile(`(?m)^ +(\S.*?) {2,}(\S)`).ReplaceAllString(description, ".TP\n$1\n$2")
-	description = regexp.MustCompile(`(?m)^ {3,}`).ReplaceAllString(description, "") // unindent the continuation lines of table rows
-	return strings.ReplaceAll(description, "\n\n", "\n.PP\n")
+// man formats the page of the named command for man.
+func (p HelpPage) man(app *cli.App, command string) string {
+	var out strings.Builder
+	lines := func(lines []string) string { return ".nf\n" + escapeMan(strings.Join(lines, "\n")) + "\n.fi\n" }
+	name := manName(p.Name)
+	fmt.Fprintf(&out, ".TH %s 1 \"\" \"Positivity Exchange\"\n.ad l\n.nh\n.SH NAME\n%s \\- %s\n.SH SYNOPSIS\n%s.SH EXAMPLES\n%s",
+		strings.ToUpper(name), name, escapeMan(p.Summary), lines(p.Usages), lines(p.Examples))
+	for i, s := range p.Sections {
+		switch {
+		case s.Heading != "":
+			fmt.Fprintf(&out, ".SH %s\n", strings.ToUpper(s.Heading))
+		case i == 0 || p.Sections[i-1].Heading != "":
+			out.WriteString(".SH DESCRIPTION\n")
+		case s.Rows == nil:
+			out.WriteString(".PP\n")
+		}
+		if s.Text != "" {
+			out.WriteString(escapeMan(s.Text) + "\n")
+		}
+		if s.Literal != nil {
+			out.WriteString(".RS\n" + lines(s.Literal) + ".RE\n")
+		}
+		for _, row := range s.Rows {
+			if sub := strings.TrimSpace(command + " " + row.Term); s.Heading != "" && app.Command(sub) != nil {
+				row.Term = manName("px "+sub) + "(1)"
+			}
+			fmt.Fprintf(&out, ".TP\n\\fB%s\\fP\n%s\n", escapeMan(row.Term), escapeMan(row.Text))
+		}
+	}
+	return out.String()
 }
 
 // escapeMan escapes the characters that man would interpret or replace with typographic ones.
 func escapeMan(text string) string {
-	return strings.NewReplacer(`\`, `\e`, "-", `\-`, "'", `\(aq`, "`", `\(ga`, "^", `\(ha`, "~", `\(ti`, "\n.", "\n\\&.").Replace(text)
+	escape := strings.NewReplacer(`\`, `\e`, "-", `\-`, "'", `\(aq`, "`", `\(ga`, "^", `\(ha`, "~", `\(ti`, "\n.", "\n\\&.")
+	return escape.Replace("\n" + text)[1:]
 }

@@ -8,34 +8,57 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// FlagsFirst moves a command's flags in front of its arguments, because the library stops parsing flags at the first
+// FlagsFirst selects the command, and returns the program's name, the command's full name, its flags and its arguments.
+// It replaces old spellings (see Aliases). Flags move in front, because the library stops parsing flags at the first
 // argument. Unknown flags move too, so that the library rejects them, unless they are part of free text (see
 // isFreeText). A known flag in the text of a message is an error, since the user may have meant it as a flag or as
 // text.
 //
-// A request for help prints the command's help, whatever else is on the line; the library would take the first argument
-// for the name of a command. A shell comment (# ...) is dropped unless the command takes text: zsh, the shell of macOS,
+// A request for help becomes px help COMMAND, whatever else is on the line. A shell comment (# ...) is dropped unless the command takes text: zsh, the shell of macOS,
 // passes on comments that are typed or pasted.
 func FlagsFirst(app *cli.App, args []string) ([]string, error) {
-	if len(args) < 3 {
+	if len(args) < 2 {
 		return args, nil
 	}
-	if args[1] == "help" || args[1] == "h" { // The library's help command has its own error and exit code for unknown commands.
-		return []string{args[0], args[2], "--help"}, nil
-	}
-	if looksLikeFlag(args[1]) { // A flag of px itself, none of which takes a value, may precede the command.
+	switch first := args[1]; {
+	case IsHelp(first) || first == "h":
+		return FlagsFirst(app, slices.Concat(args[:1], []string{"help"}, args[2:]))
+	case looksLikeFlag(first) && FlagName(first) == "env-file":
+		return flagsFirstAfterEnvFile(app, args)
+	case looksLikeFlag(first): // A flag of px itself, none of which takes a value, may precede the command.
 		rest, err := FlagsFirst(app, args[1:])
 		return append(args[:1:1], rest...), err
 	}
-	command := app.Command(args[1])
+	command, rest := selectCommand(app, args[1:])
 	if command == nil {
-		return args, nil
+		return nil, UnknownCommand(app, "", args[1])
 	}
+	return reorder(app, command, append([]string{args[0], command.Name}, rest...))
+}
+
+// flagsFirstAfterEnvFile is FlagsFirst for a line on which --env-file precedes the command.
+func flagsFirstAfterEnvFile(app *cli.App, args []string) ([]string, error) {
+	at := 3
+	if strings.Contains(args[1], "=") {
+		at = 2
+	}
+	if at >= len(args) || looksLikeFlag(args[at]) {
+		return nil, Usagef("--env-file requires a file and a command, as in px status --env-file /etc/px.conf")
+	}
+	return FlagsFirst(app, slices.Concat(args[:1], args[at:at+1], args[1:at], args[at+1:]))
+}
+
+// reorder is FlagsFirst once the command is known. args[1] is the command's full name.
+func reorder(app *cli.App, command *cli.Command, args []string) ([]string, error) {
 	head, flags, rest := args[:2:2], []string{}, []string{}
 	takesText := slices.Contains([]string{"send", "edit", "search"}, command.Name)
 	for i := 2; i < len(args); i++ {
 		known, takesValue := KnownFlag(command, args[i])
 		text := command.Name == "send" && len(rest) > 0 || command.Name == "edit" && len(rest) > 2
+		isRoom := known && isRoomFlag(FindFlag(command, FlagName(args[i])))
+		if (isRoom || FlagName(args[i]) == "env-file") && (text || command.Name == "search" && len(rest) > 1) {
+			known, takesValue, isRoom = false, false, false // Existing scripts may have these words in their text.
+		}
 		switch {
 		case args[i] == "#" && i+1 < len(args) && !takesText:
 			i = len(args)
@@ -46,18 +69,28 @@ func FlagsFirst(app *cli.App, args []string) ([]string, error) {
 			rest = append(rest, args[i:]...)
 			i = len(args)
 		case text && known && FlagName(args[i]) == "id": // For compatibility with existing scripts, --id inside a message is sent as text.
-			fmt.Fprintf(app.ErrWriter, "px: %s is sent as text: to give the message an id, put it before the text\n", args[i])
+			fmt.Fprintf(app.ErrWriter, "px: %s is sent as text: to set the message ID, put the flag before the text\n", args[i])
 			rest = append(rest, args[i])
 		case text && known:
-			return nil, Usagef("%s stands in the text of the message: flags go before it; a text that has one goes behind a --", args[i])
+			return nil, Usagef("%s is inside the message text; put flags before the text, or put -- before a text that contains a flag", args[i])
 		case text:
 			rest = append(rest, args[i])
 		case IsHelp(args[i]):
-			return append(head, "--help"), nil
+			return []string{args[0], "help", command.Name}, nil
 		case takesValue && (i+1 == len(args) || args[i+1] == "--dry-run"): // In "--flag $EMPTY --dry-run", the flag must not consume --dry-run as its value.
 			return nil, Usagef("%s requires a value; px %s --help lists the flags", args[i], command.Name)
+		case isRoom:
+			_, room, _ := strings.Cut(args[i], "=")
+			if takesValue {
+				i++
+				room = args[i]
+			}
+			if looksLikeFlag(room) {
+				return nil, Usagef("--room %q: a room name cannot begin with a dash", room)
+			}
+			rest = slices.Insert(rest, 0, room)
 		case known || looksLikeFlag(args[i]) && !isFreeText(command, len(rest)):
-			flags = append(flags, args[i])
+			flags = append(flags, withCurrentName(command, args[i]))
 			if takesValue {
 				i++
 				flags = append(flags, args[i])
@@ -70,6 +103,15 @@ func FlagsFirst(app *cli.App, args []string) ([]string, error) {
 		rest = nil // "px send -" reads standard input, like "px send". "px send -- -" sends a dash.
 	}
 	return slices.Concat(head, flags, rest), nil
+}
+
+// withCurrentName replaces an old flag name in arg. The library would reject a line that has both names.
+func withCurrentName(command *cli.Command, arg string) string {
+	name := FlagName(arg)
+	if f := FindFlag(command, name); f != nil {
+		return strings.Replace(arg, name, f.Names()[0], 1)
+	}
+	return arg
 }
 
 // looksLikeFlag reports whether arg begins with a dash. A single dash is an argument: it names a standard stream.
@@ -89,16 +131,12 @@ func isFreeText(command *cli.Command, index int) bool {
 
 // KnownFlag reports whether arg is a flag of the command, and whether the next argument is its value.
 func KnownFlag(command *cli.Command, arg string) (known, takesValue bool) {
-	if !strings.HasPrefix(arg, "-") {
+	f := FindFlag(command, FlagName(arg))
+	if f == nil || !strings.HasPrefix(arg, "-") {
 		return false, false
 	}
-	for _, f := range command.Flags {
-		if slices.Contains(f.Names(), FlagName(arg)) {
-			_, isBool := f.(*cli.BoolFlag)
-			return true, !isBool && !strings.Contains(arg, "=")
-		}
-	}
-	return false, false
+	_, isBool := f.(*cli.BoolFlag)
+	return true, !isBool && !strings.Contains(arg, "=")
 }
 
 // FlagName returns the name in an argument such as --name or -name=value.

@@ -12,7 +12,11 @@ var ErrUsage = errors.New("usage")
 
 // OnUsageError turns the library's flag errors into usage errors. It is a cli.OnUsageErrorFunc.
 func OnUsageError(c *cli.Context, err error, _ bool) error {
-	return fmt.Errorf("%w: %w; px COMMAND --help lists the flags", ErrUsage, explainFlagError(c.Command, err))
+	name := c.Command.Name
+	if name == c.App.Name {
+		name = "COMMAND"
+	}
+	return fmt.Errorf("%w: %w; px %s --help lists the flags", ErrUsage, explainFlagError(c.Command, err), name)
 }
 
 // Usagef formats an error that wraps ErrUsage.
@@ -23,7 +27,7 @@ func Usagef(format string, args ...any) error {
 // NoArgs returns a usage error if there are any arguments.
 func NoArgs(c *cli.Context) error {
 	if c.Args().Present() {
-		return Usagef("%q is not expected; px %s --help shows what is", c.Args().First(), c.Command.Name)
+		return Usagef("unexpected argument %q; px %s --help shows an example", c.Args().First(), c.Command.Name)
 	}
 	return nil
 }
@@ -32,15 +36,18 @@ func NoArgs(c *cli.Context) error {
 // on standard output, and main cannot distinguish its error from others.
 func RequireFlag(c *cli.Context, name string) error {
 	if c.String(name) == "" {
-		return Usagef("px %s needs --%s; px %s --help shows an example", c.Command.Name, name, c.Command.Name)
+		return Usagef("px %s requires --%s; px %s --help shows an example", c.Command.Name, name, c.Command.Name)
 	}
 	return nil
 }
 
 // OneArg returns a usage error unless there is exactly one argument.
-func OneArg(c *cli.Context) error {
-	if c.Args().Len() != 1 {
-		return Usagef("px %s takes one argument; px %s --help shows an example", c.Command.Name, c.Command.Name)
+func OneArg(c *cli.Context) error { return RequireArgs(c, 1, "one argument") }
+
+// RequireArgs returns a usage error unless there are exactly n arguments. what describes them.
+func RequireArgs(c *cli.Context, n int, what string) error {
+	if c.Args().Len() != n {
+		return Usagef("px %s requires %s; px %[1]s --help shows an example", c.Command.Name, what)
 	}
 	return nil
 }

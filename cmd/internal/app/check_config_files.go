@@ -1,0 +1,36 @@
+package app
+
+import (
+	"crypto/tls"
+	"fmt"
+	"os"
+
+	"positivity-exchange/comms/tlsconn"
+)
+
+// CheckFiles reads the rooms file, the TLS files and the NATS credentials that the configuration names, and returns the
+// first problem. It does not write files or use the network.
+func (c Config) CheckFiles() error {
+	if _, err := c.rooms(); err != nil {
+		return err
+	}
+	if c.TLS.Cert != "" {
+		if _, err := tls.LoadX509KeyPair(c.TLS.Cert, c.TLS.Key); err != nil {
+			return fmt.Errorf("cannot load --tls-cert %s with --tls-key %s: %w", c.TLS.Cert, c.TLS.Key, err)
+		}
+	}
+	if c.TLS.CA != "" {
+		if _, err := tlsconn.Roots(c.TLS.CA); err != nil {
+			return err
+		}
+	}
+	for _, path := range []string{c.NATS.Creds, c.NATS.NKey, c.NATS.CA, c.NATS.Cert, c.NATS.Key} {
+		if path == "" || c.Log == "" {
+			continue
+		}
+		if _, err := os.ReadFile(path); err != nil {
+			return fmt.Errorf("cannot read the NATS credentials: %w", err)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,85 @@
+package cmdline
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+)
+
+// UnknownCommand returns the usage error for a word that is not a subcommand of parent, with a suggestion if there is
+// a similar command. parent is "" at the top level.
+func UnknownCommand(app *cli.App, parent, word string) error {
+	names := map[string]string{} // by last word; a command closer to parent wins
+	add := func(word, name string) {
+		if names[word] == "" {
+			names[word] = name
+		}
+	}
+	for _, c := range Subcommands(app, parent) {
+		_, last := splitName(c.Name)
+		add(last, c.Name)
+	}
+	for _, c := range app.VisibleCommands() {
+		if above, last := splitName(c.Name); parent == "" || parent == "people" && above == "user" {
+			add(last, c.Name)
+		}
+	}
+	for _, a := range Aliases {
+		if above, last := splitName(a.Old); app.Command(a.New) != nil && (parent == "" || above == parent || strings.HasPrefix(a.New, parent+" ")) {
+			add(last, a.New)
+		}
+	}
+	var words []string
+	for word := range names {
+		words = append(words, word)
+	}
+	slices.SortFunc(words, func(a, b string) int { return strings.Compare(sortKey(names[a])+a, sortKey(names[b])+b) })
+	hint := strings.TrimSpace("px "+parent) + " --help lists the commands"
+	if near := Nearest(word, words); near != "" {
+		hint = "did you mean " + Spelling(names[near]) + "? " + hint
+	}
+	return Usagef("unknown command %q; %s", strings.TrimSpace(parent+" "+word), hint)
+}
+
+// sortKey orders commands before subcommands.
+func sortKey(name string) string { return strings.Repeat("~", strings.Count(name, " ")) }
+
+// Nearest returns the candidate that typed most likely misspells or abbreviates, or "" if none is similar. Of equally
+// similar candidates it returns the first.
+func Nearest(typed string, candidates []string) string {
+	typed = strings.ToLower(typed)
+	best, limit := "", min(2, (len(typed)+1)/3)
+	for _, candidate := range candidates {
+		d := editDistance(typed, candidate)
+		if len(typed) >= 3 && strings.HasPrefix(candidate, typed) {
+			d = min(d, 1)
+		}
+		if d <= limit {
+			best, limit = candidate, d-1
+		}
+	}
+	return best
+}
+
+// editDistance counts the insertions, deletions, substitutions and swaps of adjacent bytes that turn a into b.
+func editDistance(a, b string) int {
+	var twoAbove, above []int
+	for i := 0; i <= len(a); i++ {
+		row := make([]int, len(b)+1)
+		for j := range row {
+			if i == 0 || j == 0 {
+				row[j] = i + j
+				continue
+			}
+			row[j] = min(above[j], row[j-1], above[j-1]) + 1
+			if a[i-1] == b[j-1] {
+				row[j] = above[j-1]
+			} else if i > 1 && j > 1 && a[i-1] == b[j-2] && a[i-2] == b[j-1] {
+				row[j] = min(row[j], twoAbove[j-2]+1)
+			}
+		}
+		twoAbove, above = above, row
+	}
+	return above[len(b)]
+}

@@ -1,0 +1,53 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+
+	"github.com/urfave/cli/v2"
+
+	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/membership"
+)
+
+// checkConfigFlag returns the --check-config flag of the servers. It has no environment variable, which would stop
+// them from starting.
+func checkConfigFlag() cli.Flag {
+	return &cli.BoolFlag{Name: "check-config", Usage: "check the options and the files that they name, then exit; nothing is started or changed", DisableDefaultText: true}
+}
+
+// withConfigCheck returns the action of a command that runs nodes: it calls run unless --check-config is set.
+func withConfigCheck(run cli.ActionFunc) cli.ActionFunc {
+	return func(c *cli.Context) error {
+		if !c.Bool("check-config") {
+			return run(c)
+		}
+		if err := cmdline.NoArgs(c); err != nil {
+			return err
+		}
+		if c.Command.Name == "shard" {
+			if err := cmdline.RequireFlag(c, "name"); err != nil {
+				return err
+			}
+		}
+		cfg, err := nodeConfig(c, io.Discard)
+		if err != nil {
+			return err
+		}
+		if err := cfg.CheckFiles(); err != nil {
+			return err
+		}
+		_, err = membership.ReadSecret(cfg.Data, cfg.SecretFile, cfg.Secret)
+		if err != nil && (hasExplicitSecret(c) || !errors.Is(err, fs.ErrNotExist)) { // The first start generates DIR/secret.
+			return err
+		}
+		return printConfigValid(c)
+	}
+}
+
+func printConfigValid(c *cli.Context) error {
+	_, err := fmt.Fprintln(c.App.Writer, "the configuration is valid")
+	return err
+}

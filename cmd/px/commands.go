@@ -1,0 +1,129 @@
+package main
+
+import (
+	"os"
+	"slices"
+
+	"github.com/urfave/cli/v2"
+
+	"positivity-exchange/cmd/internal/cmdline"
+)
+
+// commandGroups returns all top-level commands, in the order of px --help.
+func commandGroups() []*cli.Command {
+	return slices.Concat(
+		category("Chat",
+			clientCommand(),
+			sendCommand(),
+			tailCommand(),
+			searchCommand(),
+			editCommand(),
+			deleteCommand(),
+			reactCommand(),
+		),
+		category("Rooms",
+			roomsCommand(),
+			createCommand(),
+			roomCommand(),
+		),
+		category("Accounts",
+			userCommand(),
+			deviceCommand(),
+			inviteCommand(),
+			webhookCommand(),
+		),
+		category("Moderation",
+			registrationCommand(),
+			purgeCommand(),
+			operatorCommand(),
+			auditCommand(),
+		),
+		category("Servers",
+			upCommand(),
+			shardCommand(),
+			routerCommand(),
+			sshCommand(),
+			demoCommand(),
+		),
+		category("Operations",
+			statusCommand(),
+			topCommand(),
+			whereCommand(),
+			drainCommand(),
+			secretCommand(),
+			exportCommand(),
+			importCommand(),
+			stressCommand(),
+		),
+		category("Other",
+			helpCommand(),
+			completionCommand(),
+			versionCommand(),
+		),
+		[]*cli.Command{manualCommand(), oldPeopleCommand(), oldHookCommand()}, // hidden
+	)
+}
+
+// category lists commands under a heading in px --help.
+func category(heading string, commands ...*cli.Command) []*cli.Command {
+	for _, command := range commands {
+		command.Category = heading
+	}
+	return commands
+}
+
+func newApp() *cli.App {
+	app := &cli.App{
+		Name: "px", Usage: "a self-hosted chat server and terminal client",
+		UsageText: "px COMMAND [OPTIONS]\nexample: px up\nexample: px client --router chat.example.org\nexample: px send --room general Hello",
+		Description: "px up starts a local cluster and opens the client. px COMMAND --help describes a command, and px help TOPIC " +
+			"prints a page of the manual.",
+		Commands:       withFlagValidation(withEnvFile(withTLS(cmdline.Flatten(commandGroups())))),
+		Writer:         os.Stdout,
+		ErrWriter:      os.Stderr,
+		HideHelp:       true, // cmdline.FlagsFirst turns --help into px help.
+		HideVersion:    true, // The library's version output is one line and has no --json.
+		Flags:          []cli.Flag{&cli.BoolFlag{Name: "version", Aliases: []string{"v"}, Usage: "print the version", DisableDefaultText: true}},
+		ExitErrHandler: func(*cli.Context, error) {}, // main chooses the exit code.
+		OnUsageError:   cmdline.OnUsageError,
+		Action: func(c *cli.Context) error {
+			if c.Bool("version") && !c.Args().Present() {
+				version().print(os.Stdout)
+				return nil
+			}
+			return runHelp(c)
+		},
+	}
+	for _, name := range []string{"send", "tail", "search", "create", "where", "room"} { // These commands log in as a guest by default.
+		app.Command(name).Action = withGuestHint(app.Command(name).Action)
+	}
+	return app
+}
+
+// withEnvFile adds --env-file to the commands that connect to a cluster or open its data.
+func withEnvFile(commands []*cli.Command) []*cli.Command {
+	for _, command := range commands {
+		switch {
+		case cmdline.FindFlag(command, "router") != nil || cmdline.FindFlag(command, "data") != nil:
+			command.Flags = append(command.Flags, cmdline.EnvFileFlag())
+		case command.Name == "version": // It has no use for the file, but a wrapper script may pass it to every command.
+			command.Flags = append(command.Flags, cmdline.Hide(cmdline.EnvFileFlag())...)
+		}
+	}
+	return commands
+}
+
+// withFlagValidation makes the commands validate their flags before they run.
+func withFlagValidation(commands []*cli.Command) []*cli.Command {
+	for _, command := range commands {
+		before := command.Before
+		command.Before = func(c *cli.Context) error {
+			err := checkFlags(c)
+			if err == nil && before != nil {
+				err = before(c)
+			}
+			return err
+		}
+	}
+	return commands
+}

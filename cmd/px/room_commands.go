@@ -1,0 +1,134 @@
+package main
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"positivity-exchange/client/command"
+	"positivity-exchange/client/state"
+	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/comms"
+)
+
+const roomHelp = `Without a subcommand, px room prints the room's roles and settings. See px help moderation.
+
+--json prints an object:
+  room  the room's name
+  owners, members, muted, banned  the users with each role
+  guests  true if guests may post
+  speak  who may post
+  page  yes if the room is published, or search if search engines may index it
+  keeps  retention in milliseconds
+  suspended  by user: the role and mute that apply again when a sanction ends
+  delegated  owners who cannot close the room`
+
+// roomChangeAccess describes the access that changing a room requires.
+const roomChangeAccess = "Requires the cluster secret, or the account of a room owner or an operator with --user. " +
+	"In a private room, operators need the secret."
+
+func roomCommand() *cli.Command {
+	return &cli.Command{
+		Name: "room", Usage: "show or change a room's roles, bans and settings",
+		UsageText:   "px room [OPTIONS] ROOM [COMMAND]\nexample: px room general\nexample: px room general ban eve 2d",
+		Description: roomHelp,
+		Flags:       slices.Concat([]cli.Flag{cmdline.RoomFlag(), objectJSONFlag()}, moderatorFlags(), cmdline.Hide(cmdline.ConfirmFlags()...)),
+		Subcommands: roomSubcommands(),
+		Action: func(c *cli.Context) error {
+			if c.NArg() > 1 {
+				return cmdline.UnknownCommand(c.App, "room", c.Args().Get(1))
+			}
+			room, err := firstRoomArg(c)
+			if err != nil {
+				return err
+			}
+			if err := cmdline.RejectDryRun(c, roomDryRuns); err != nil {
+				return err
+			}
+			return showRoom(c, room)
+		},
+	}
+}
+
+// roomSubcommands returns the subcommands of px room. Their first argument is the room.
+func roomSubcommands() []*cli.Command {
+	const sanction = "TIME is a duration such as 10m, 1h or 2d. Without it, the sanction is permanent. It suspends the user's role until it ends."
+	return []*cli.Command{
+		roomChange{name: "owner", args: "NAME", example: "ada", usage: "make a user an owner of the room"}.command(),
+		roomChange{name: "member", args: "NAME", example: "bob", usage: "make a user a member of the room"}.command(),
+		roomChange{name: "ban", args: "NAME [TIME]", example: "eve 2d", usage: "ban a user from the room", details: sanction}.command(),
+		roomChange{name: "unban", args: "NAME", example: "eve", usage: "lift a ban; the user keeps any role"}.command(),
+		roomChange{name: "mute", args: "NAME [TIME]", example: "eve 10m", usage: "let a user read but not post", details: sanction}.command(),
+		roomChange{name: "unmute", args: "NAME", example: "eve", usage: "lift a mute; the user keeps any role"}.command(),
+		roomChange{name: "reset", action: "none", args: "NAME", example: "bob", usage: "remove a user's role, ban and mute"}.command(),
+		roomChange{name: "speak", args: "everybody|names|known [TIME]|members", example: "members", usage: "set who may post", details: `  everybody  all users, including guests
+  names  users with an account
+  known [TIME]  accounts that are at least TIME old (default: 1d)
+  members  only owners and members`}.command(),
+		roomChange{name: "slow", args: "TIME|off", example: "30s", usage: "set slow mode: the minimum time between a user's messages"}.command(),
+		roomChange{
+			name: "retention", action: "history", args: "TIME|off", example: "30d", usage: "delete messages once they reach an age", deletes: true,
+			details: "Permanently deletes messages older than TIME, now and in the future. TIME is at least 1h. See px help retention.",
+		}.command(),
+		roomChange{name: "describe", args: "owners|everybody", example: "owners", usage: "set who may change the topic"}.command(),
+		roomChange{
+			name: "publish", args: "[search|off]", example: "search", usage: "publish the room as a public web page",
+			details: "Prints the page's URL. Search engines may index the page only with search. off removes the page.",
+		}.command(),
+		roomChange{
+			name: "close", example: "--dry-run", usage: "close the room permanently and delete its messages", deletes: true,
+			details: "A closed room cannot be joined and is not listed. Operators cannot close a room without the cluster secret, " +
+				"and neither can owners whose role comes from an operator's account, directly or through other owners.",
+		}.command(),
+	}
+}
+
+// roomChange describes a subcommand of px room that changes a role or a setting.
+type roomChange struct {
+	name, usage, details string
+	args, example        string // the arguments after the subcommand's name
+	action               string // the action of command.ModerationFacts, if it differs from name
+	deletes              bool   // the subcommand may delete messages
+}
+
+func (r roomChange) command() *cli.Command {
+	confirm := cmdline.ConfirmFlags()
+	if !r.deletes {
+		cmdline.Hide(confirm...)
+	}
+	if r.action == "" {
+		r.action = r.name
+	}
+	return &cli.Command{
+		Name: r.name, Usage: r.usage, Description: r.details + "\n\n" + roomChangeAccess,
+		UsageText: "px room ROOM " + strings.TrimSpace(r.name+" "+r.args) + " [OPTIONS]\nexample: px room general " + r.name + " " + r.example,
+		Flags:     slices.Concat([]cli.Flag{cmdline.RoomFlag()}, confirm, moderatorFlags(), cmdline.Hide(objectJSONFlag())),
+		Action:    withGuestHint(r.run),
+	}
+}
+
+func (r roomChange) run(c *cli.Context) error {
+	room, err := firstRoomArg(c)
+	if err != nil {
+		return err
+	}
+	args := c.Args().Tail()
+	if (r.name == "slow" || r.name == "publish") && slices.Equal(args, []string{"off"}) {
+		args = []string{"no"}
+	}
+	facts, err := command.ModerationFacts(r.name, r.action, args)
+	if err != nil {
+		return cmdline.Usagef("%s; px room %s --help shows an example", err, r.name)
+	}
+	if err := confirmRoomChange(c, room, facts[0]); err != nil {
+		return err
+	}
+	for _, fact := range facts {
+		set := func(fact comms.Fact) error { return changeRoom(c, room, fact) }
+		if err := state.SetWithFallback(fact, set, func() ([]comms.Fact, error) { return roomFacts(c, room) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,177 @@
+package main
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/comms"
+)
+
+// These sentences describe the access that a command requires.
+const (
+	requiresOperator = "Requires the cluster secret, or an operator's account with --user."
+	requiresSecret   = "Requires the cluster secret."
+	requiresStorage  = "Requires access to the cluster's storage: --data, or --store for NATS."
+	requiresOwnKey   = "Requires the account's key on this device, or the cluster secret."
+)
+
+func userCommand() *cli.Command {
+	return &cli.Command{
+		Name: "user", Usage: "register, list, block and delete accounts",
+		UsageText:   "px user COMMAND [OPTIONS]\nexample: px user register ada\nexample: px user block eve --reason spam",
+		Description: "See px help accounts and px help moderation.",
+		Subcommands: []*cli.Command{
+			{
+				Name: "register", Usage: "register an account, or add this device to one",
+				UsageText: "px user register [OPTIONS] NAME\nexample: px user register ada\nexample: px user register --code k7m2-9qxe-hz3t ada",
+				Description: "Creates a key on this device, which authenticates the account from then on. To add this device to an " +
+					"existing account, run px device add on a device that has its key, and pass the code with --code.",
+				Flags: append(registerFlags(), routerFlag()), Action: withAccountName(registerUser),
+			}, {
+				Name: "unregister", Usage: "undo a mistyped registration",
+				UsageText:   "px user unregister [OPTIONS] NAME\nexample: px user unregister adda",
+				Description: "Releases the name. This is only possible within an hour of registering, and before the account has been used.",
+				Flags:       []cli.Flag{routerFlag()}, Action: withAccountName(unregisterUser),
+			}, {
+				Name: "recover", Usage: "revoke all devices of a user and print a recovery code",
+				UsageText: "px user recover [OPTIONS] NAME\nexample: px user recover ada",
+				Description: "For a user who has lost all devices. The code works once, for 10 minutes, with px user register --code. " +
+					requiresSecret + "\n\n--json prints an object: user, code.",
+				Flags:  slices.Concat(cmdline.ConfirmFlags(), []cli.Flag{objectJSONFlag()}, secretOnlyFlags()),
+				Action: withAccountName(recoverUser),
+			}, {
+				Name: "list", Usage: "list registered, reserved and blocked names",
+				UsageText: "px user list [OPTIONS]\nexample: px user list",
+				Description: requiresStorage + "\n\n--json prints one object per line: user, registered, devices, webhooks, operator, " +
+					"reserved, blocked, deleted and, if set, blocked_until and deletion_requested (Unix milliseconds).",
+				Flags:  slices.Concat([]cli.Flag{linesJSONFlag()}, transferFlags(), cmdline.Hide(routerFlag(), secretFileFlag())),
+				Action: withoutArgs(listUsers),
+			}, {
+				Name: "logins", Usage: "list recent logins and their addresses",
+				UsageText: "px user logins [OPTIONS]\nexample: px user logins --last 30m",
+				Description: requiresSecret + " " + requiresStorage + "\n\n--json prints one object per line: time (Unix " +
+					"milliseconds), user, address, guest, new, login_recorded and, if set, invited_by.",
+				Flags:  slices.Concat(loginFilterFlags(), []cli.Flag{linesJSONFlag(), routerFlag()}, storageAccessFlags()),
+				Action: withoutArgs(listLogins),
+			},
+			accountChangeCommand("block", "disconnect a user and reject the name", "px user block eve --reason spam", comms.BlockName),
+			accountChangeCommand("unblock", "allow a blocked name again", "px user unblock eve", comms.UnblockName),
+			accountChangeCommand("reserve", "reserve an unregistered name for bots without a key", "px user reserve ci", comms.KeepName),
+			accountChangeCommand("unreserve", "allow a reserved name to be registered again", "px user unreserve ci", comms.UnkeepName),
+			{
+				Name: "export", Usage: "print all data that the cluster stores about a user",
+				UsageText:   "px user export [OPTIONS] NAME\nexample: px user export ada > ada.jsonl",
+				Description: "Prints one JSON object per line. " + requiresOwnKey,
+				Flags:       append(secretOnlyFlags(), cmdline.JSONFlag("no effect: the output is always JSON")), Action: withAccountName(exportUser),
+			}, {
+				Name: "delete", Usage: "delete an account and all of its messages",
+				UsageText: "px user delete [OPTIONS] NAME\nexample: px user delete ada --dry-run",
+				Description: "With the account's key on this device, this asks the operators to delete the account.\n\n" +
+					"With the cluster secret and access to the cluster's storage, it deletes the account and its data permanently. " +
+					"It first prints what is deleted and what remains. If it is interrupted, run it again.",
+				Flags:  slices.Concat(cmdline.ConfirmFlags(), secretOnlyFlags(), storeFlags(), []cli.Flag{logLevelFlag("warn")}),
+				Action: withAccountName(deleteUser),
+			}, {
+				Name: "undelete", Usage: "cancel a request to delete an account",
+				UsageText:   "px user undelete [OPTIONS] NAME\nexample: px user undelete ada",
+				Description: "A completed deletion cannot be undone. " + requiresOwnKey,
+				Flags:       secretOnlyFlags(), Action: withAccountName(undeleteUser),
+			}, {
+				Name: "enable-accounts", Usage: "enable accounts on data from the first release",
+				UsageText: "px user enable-accounts [OPTIONS]\nexample: px user enable-accounts --dry-run",
+				Description: "Enables accounts, room owners, bans and the default rate limits, which new clusters have from the start. " +
+					"Upgrade all nodes and make a backup first: only restoring a backup undoes this. " + requiresStorage,
+				Flags:  slices.Concat(cmdline.ConfirmFlags(), transferFlags(), cmdline.Hide(routerFlag(), secretFileFlag())),
+				Action: withoutArgs(enableAccounts),
+			},
+		},
+	}
+}
+
+func operatorCommand() *cli.Command {
+	return &cli.Command{
+		Name: "operator", Usage: "grant or revoke the operator role",
+		UsageText:   "px operator COMMAND [OPTIONS] NAME\nexample: px operator add ada",
+		Description: "Operators moderate all public rooms without the cluster secret. px user list shows who has the role. See px help moderation.",
+		Subcommands: []*cli.Command{
+			{
+				Name: "add", Usage: "grant the operator role to an account",
+				UsageText: "px operator add [OPTIONS] NAME\nexample: px operator add ada", Description: requiresSecret,
+				Flags: secretOnlyFlags(), Action: withAccountName(changeAccount(comms.AppointName)),
+			}, {
+				Name: "remove", Usage: "revoke the operator role",
+				UsageText: "px operator remove [OPTIONS] NAME\nexample: px operator remove ada", Description: requiresSecret,
+				Flags: secretOnlyFlags(), Action: withAccountName(changeAccount(comms.DismissName)),
+			},
+		},
+	}
+}
+
+// accountChangeCommand returns a subcommand of px user with which an operator applies the change do to a name.
+func accountChangeCommand(name, usage, example, do string) *cli.Command {
+	check := comms.CheckOwnName
+	if do == comms.BlockName || do == comms.UnblockName { // Guests may use names that no account can have.
+		check = checkBlockable
+	}
+	return &cli.Command{
+		Name: name, Usage: usage, UsageText: "px user " + name + " [OPTIONS] NAME\nexample: " + example, Description: requiresOperator,
+		Flags: moderatorFlags(),
+		Action: func(c *cli.Context) error {
+			user, err := usernameArg(c, check, 1, "a username")
+			if err != nil {
+				return err
+			}
+			return changeAccount(do)(c, user)
+		},
+	}
+}
+
+// registerFlags returns the flags of px user register.
+func registerFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.StringFlag{Name: "code", Usage: "device, recovery or invitation `CODE`"},
+		&cli.StringFlag{Name: "same-as", Usage: "reuse the account's key for `ADDR`, another address of the same cluster; use this only with a router that you trust, because it could impersonate you"},
+	}
+}
+
+// withoutArgs returns an action that rejects arguments and then calls run.
+func withoutArgs(run cli.ActionFunc) cli.ActionFunc {
+	return func(c *cli.Context) error {
+		if err := cmdline.NoArgs(c); err != nil {
+			return err
+		}
+		return run(c)
+	}
+}
+
+// withAccountName returns an action that calls run with the command's only argument, an account's name.
+func withAccountName(run func(c *cli.Context, name string) error) cli.ActionFunc {
+	return func(c *cli.Context) error {
+		name, err := usernameArg(c, comms.CheckOwnName, 1, "a username")
+		if err != nil {
+			return err
+		}
+		return run(c, name)
+	}
+}
+
+// usernameArg requires n arguments, which what describes, and returns the first as a username that passes check.
+func usernameArg(c *cli.Context, check func(string) error, n int, what string) (string, error) {
+	if err := cmdline.RequireArgs(c, n, what); err != nil {
+		return "", err
+	}
+	name := strings.ToLower(c.Args().First()) // Usernames are lower case.
+	if err := check(name); err != nil {
+		return "", cmdline.Usagef("%s", err)
+	}
+	return name, nil
+}
+
+// checkBlockable returns an error unless name is one that an account or a guest may use.
+func checkBlockable(name string) error {
+	return cmp.Or(comms.CheckNotReserved(name), comms.CheckUserName(name))
+}

@@ -1,0 +1,8 @@
+// Package docs embeds the manual, which px help prints. Each Markdown file in this directory is one topic.
+//
+// commands.md, slash-commands.md and metrics.md are generated from the code. Regenerate them with:
+//
+//	go generate ./resources/docs
+package docs
+
+//go:generate go test ../../cmd/px -run ^TestReferencesAreCurrent$ -update

@@ -1,0 +1,42 @@
+package docs
+
+import (
+	"embed"
+	"io/fs"
+	"strings"
+)
+
+//go:embed *.md
+var pages embed.FS
+
+// Topics returns the names of all pages, without ".md", in alphabetical order.
+func Topics() []string {
+	names, _ := fs.Glob(pages, "*.md") // The pattern is valid.
+	for i, name := range names {
+		names[i] = strings.TrimSuffix(name, ".md")
+	}
+	return names
+}
+
+// Page returns the Markdown text of a topic.
+func Page(topic string) (text string, ok bool) {
+	b, err := pages.ReadFile(topic + ".md")
+	return string(b), err == nil
+}
+
+// Title returns the first heading of a topic, or "" if its page does not begin with one. It reads only the start of
+// the page, because px lists all titles whenever it starts.
+func Title(topic string) string {
+	f, err := pages.Open(topic + ".md")
+	if err != nil {
+		return ""
+	}
+	defer f.Close()
+	start := make([]byte, 200)
+	n, _ := f.Read(start) // An empty page has no title.
+	line, _, _ := strings.Cut(string(start[:n]), "\n")
+	if title, ok := strings.CutPrefix(line, "# "); ok {
+		return strings.TrimSpace(title)
+	}
+	return ""
+}
