@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"positivity-exchange/client/profile"
+	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/limits"
 	"positivity-exchange/comms/server/ratelimit"
@@ -19,6 +20,7 @@ import (
 	"positivity-exchange/resources"
 	"positivity-exchange/shard/push"
 	"positivity-exchange/shard/room"
+	"positivity-exchange/shard/roomlog/jetstreamlog"
 )
 
 // Config configures a cluster node. The zero value of a field selects its default.
@@ -74,6 +76,11 @@ type Config struct {
 	Logger       *slog.Logger
 	Network      Network         // nil: the real network
 	StartContext context.Context // cancels the wait for the storage servers; may be nil
+
+	// Machine is set for the nodes of px up in a cluster of several machines, and LocalStore if the process also runs
+	// the machine's NATS server.
+	Machine    *machine.Member
+	LocalStore jetstreamlog.LocalServer
 
 	connLimits *limits.ConnLimiter // connection limits shared by the nodes of a process; nil: the node creates its own
 	accounts   *accountCache       // account cache shared by the nodes of a process; nil: the node creates its own

@@ -44,8 +44,8 @@ func TestImportsFollowArchitecture(t *testing.T) {
 	// The client's state package is pure: events reach it as actions.
 	pure := "client/state"
 	effects := []string{"os", "os/", "net", "net/", "github.com/gdamore/tcell/", module + "client/profile", module + "client/tui"}
-	// The NATS server is embedded only by the yardstick and by tests, never by px.
-	server := []string{"cmd/yardstick", "shard/roomlog/jetstreamlog/natstest"}
+	// Only these packages embed the NATS server. They may also use its client.
+	server := []string{"cmd/internal/machine/store", "cmd/yardstick", "shard/roomlog/jetstreamlog/natstest"}
 	out, err := exec.Command("go", "list", "-f", `{{.ImportPath}}{{range .Imports}} {{.}}{{end}}`, module+"...").Output()
 	if err != nil {
 		t.Fatal(err)
@@ -76,7 +76,7 @@ func TestImportsFollowArchitecture(t *testing.T) {
 				t.Errorf("%s imports %s, but must have no side effects", pkg, imported)
 			}
 			for library, folder := range owner {
-				if strings.HasPrefix(imported, library) && pkg != folder && !strings.HasPrefix(pkg, folder+"/") {
+				if strings.HasPrefix(imported, library) && pkg != folder && !(strings.Contains(library, "nats-io") && slices.Contains(server, pkg)) && !strings.HasPrefix(pkg, folder+"/") {
 					t.Errorf("%s imports %s, which %s owns", pkg, library, folder)
 				}
 			}

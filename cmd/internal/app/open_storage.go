@@ -3,6 +3,7 @@ package app
 import (
 	"cmp"
 
+	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/jetstreamlog"
@@ -17,10 +18,18 @@ func (c Config) StoreLocation() string {
 	return jetstreamlog.Redacted(c.Log)
 }
 
-// OpenLog opens the storage that cfg.Log names, or the SQLite files below cfg.Data if that is empty.
+// OpenLog opens the storage that cfg.Log names. If that is empty, it opens the SQLite files below cfg.Data, or the
+// embedded stores of the cluster to which that directory belongs.
 func OpenLog(cfg Config) (roomlog.Log, error) {
 	cluster := cmp.Or(cfg.Cluster, membership.DefaultCluster)
 	if cfg.Log == "" {
+		state, err := machine.Load(cfg.Data)
+		if err != nil {
+			return nil, err
+		}
+		if state != nil && !state.SQLite {
+			return openMachineLog(cfg, *state)
+		}
 		if cfg.AnyCluster {
 			cluster = ""
 		}

@@ -29,6 +29,9 @@ func NewRouter(cfg Config, log roomlog.Log) (*Router, error) {
 	if err != nil {
 		return nil, err
 	}
+	if cfg.Machine != nil {
+		ln = withLoopback(ln)
+	}
 	var web net.Listener
 	if cfg.HTTP != "" { // An empty address would bind a random port on every interface.
 		if web, err = cfg.listenHTTP(cfg.HTTP); err != nil {

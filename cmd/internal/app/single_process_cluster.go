@@ -24,17 +24,27 @@ const (
 type Up struct {
 	Router *Router
 	Shards []*Shard
-	log    roomlog.Log
+
+	closeLog func() error
 }
 
 // NewUp opens storage, which Run closes, and binds the addresses of a router and n shards named s1, s2 and so on.
 // cfg.Listen and cfg.HTTP apply to the router.
-func NewUp(cfg Config, n int) (up *Up, err error) {
+func NewUp(cfg Config, n int) (*Up, error) {
 	log, err := OpenLog(cfg)
 	if err != nil {
 		return nil, err
 	}
-	up = &Up{log: log}
+	return newUp(cfg, n, log, log.Close)
+}
+
+// NewUpOn is like NewUp, but uses storage that the caller has opened and must close.
+func NewUpOn(cfg Config, n int, log roomlog.Log) (*Up, error) {
+	return newUp(cfg, n, log, func() error { return nil })
+}
+
+func newUp(cfg Config, n int, log roomlog.Log, closeLog func() error) (up *Up, err error) {
+	up = &Up{closeLog: closeLog}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, up.closeAfterFailure())
@@ -54,7 +64,9 @@ func NewUp(cfg Config, n int) (up *Up, err error) {
 		return up, err
 	}
 	for i := range n {
-		shardConfig.Name = upShardName(i)
+		if shardConfig.Name = upShardName(i); cfg.Machine != nil {
+			shardConfig = cfg.MachineShard(i)
+		}
 		s, err := NewShard(shardConfig, log)
 		if err != nil {
 			return up, err
@@ -157,7 +169,7 @@ func (u *Up) closeAfterFailure() error {
 	for _, s := range u.Shards {
 		s.Run(ctx) //nolint:errcheck // with a cancelled context, Run only closes the listeners
 	}
-	return u.log.Close()
+	return u.closeLog()
 }
 
 // Run serves until ctx is cancelled. It then finishes in-flight webhook requests, drains the shards, and stops the
@@ -195,7 +207,7 @@ func (u *Up) Run(ctx context.Context) error {
 			errs[i] = nil
 		}
 	}
-	return errors.Join(append(errs, u.log.Close())...)
+	return errors.Join(append(errs, u.closeLog())...)
 }
 
 // Reload rereads the TLS certificates and CA certificates of all nodes.

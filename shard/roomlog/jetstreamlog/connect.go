@@ -40,6 +40,8 @@ type Options struct {
 	Domain      string // JetStream domain of the streams; empty means the servers' own
 	StreamSize  string // size limit for each new stream (see ParseSize); empty means none
 
+	Embedded *Embedded // nil unless px runs the servers itself
+
 	Logger  *slog.Logger
 	Opening context.Context // cancels Open, which may wait for the servers; may be nil
 
@@ -123,6 +125,9 @@ func (o Options) apiPrefix() string {
 
 // credentials returns the options that every server connection needs.
 func (o Options) credentials(urls []string) ([]nats.Option, error) {
+	if o.Embedded != nil {
+		return o.Embedded.connectOptions(), nil
+	}
 	var opts []nats.Option
 	if o.Creds != "" {
 		opts = append(opts, userCredentials(o.Creds))
@@ -232,6 +237,8 @@ func isTimeout(err error) bool {
 func (o Options) adviceOnConnect(err error) string {
 	var noTLS tls.RecordHeaderError
 	switch {
+	case o.Embedded != nil:
+		return ""
 	case !o.TLSFirst && (errors.Is(err, io.EOF) || isTimeout(err)):
 		return " (if the servers have handshake_first, add --nats-tls-first)"
 	case o.TLSFirst && errors.As(err, &noTLS):

@@ -17,6 +17,9 @@ const monitorTimeout = 3 * time.Second
 // checkServersSyncAlways verifies, for --sync full, that each server syncs every write. Only the monitoring ports expose that
 // setting. A minority of servers may be unreachable, so that a shard can restart while they are down.
 func checkServersSyncAlways(opts Options) error {
+	if opts.Embedded != nil {
+		return nil
+	}
 	if opts.Sync != roomlog.SyncFull {
 		opts.Logger.Info("JetStream syncs to disk every 2 minutes unless the servers set sync_interval: always (--sync full requires this); if a majority loses power at once, recently acknowledged messages can be lost")
 		return nil

@@ -39,6 +39,9 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 	}
 	wg.Wait()
 
+	if l.embedded != nil && l.embedded.DiskSpace != nil {
+		h.DiskFree, h.DiskSize = l.embedded.DiskSpace()
+	}
 	var away, silent, full []string // offline servers, leaderless streams, full streams
 	used, writable := 0, 0          // number of non-empty record streams, and of those that accept writes
 	for i, stream := range streams {
@@ -66,7 +69,7 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 	for _, server := range slices.Compact(away) {
 		h.Faults = append(h.Faults, comms.Fault{
 			What:   fmt.Sprintf("NATS server %s does not answer, so rooms lack a copy, deleted text stays in the files, and the loss of one more server may stop all writing", server),
-			Remedy: fmt.Sprintf("restart the server; if it is permanently lost, add a replacement, then remove the old one (nats server cluster peer-remove %s)", server),
+			Remedy: l.lostServerRemedy(server),
 		})
 	}
 	if len(silent) > 0 {
@@ -82,4 +85,12 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 		})
 	}
 	return h
+}
+
+// lostServerRemedy returns the fix for a server that does not respond.
+func (l *Log) lostServerRemedy(server string) string {
+	if l.embedded != nil {
+		return fmt.Sprintf("start px on machine %s; if that machine is permanently lost, replace it (px up --join TOKEN --replaces %[1]s)", server)
+	}
+	return fmt.Sprintf("restart the server; if it is permanently lost, add a replacement, then remove the old one (nats server cluster peer-remove %s)", server)
 }

@@ -31,6 +31,7 @@ type Log struct {
 	denials  *permissionWatchers
 	replies  *replyMux
 	logger   *slog.Logger
+	embedded *Embedded // nil for external servers
 
 	cluster    string // prefix of stream names and subjects
 	apiPrefix  string // subject prefix of the JetStream API
@@ -95,7 +96,7 @@ func Open(opts Options) (*Log, error) {
 		return nil, err
 	}
 	l := &Log{
-		nc: nc, canceler: attempts, denials: denials, logger: opts.Logger, cluster: opts.Cluster, apiPrefix: opts.apiPrefix(), calls: newActiveCalls(),
+		nc: nc, canceler: attempts, denials: denials, logger: opts.Logger, embedded: opts.Embedded, cluster: opts.Cluster, apiPrefix: opts.apiPrefix(), calls: newActiveCalls(),
 		positions: posCache{bySubject: map[string][]streamPos{}},
 		leaders:   leaderChecks{at: map[string]time.Time{}},
 
@@ -108,7 +109,9 @@ func Open(opts Options) (*Log, error) {
 	if l.replies, err = newReplyMux(nc); err == nil {
 		l.js, err = jetstream.NewWithAPIPrefix(nc, l.apiPrefix)
 	}
-	if err == nil {
+	if err == nil && opts.Embedded != nil {
+		err = l.WatchElections()
+	} else if err == nil {
 		err = checkAllServerVersions(nc, urls, opts)
 	}
 	if err == nil {

@@ -8,9 +8,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// diskSpace returns the bytes available to px's system user on the disk of dir, and the disk's size. Both are zero if
+// DiskSpace returns the bytes available to px's system user on the disk of dir, and the disk's size. Both are zero if
 // unknown.
-func diskSpace(dir string) (free, size uint64) {
+func DiskSpace(dir string) (free, size uint64) {
 	var st unix.Statfs_t
 	if err := unix.Statfs(dir, &st); err != nil {
 		return 0, 0

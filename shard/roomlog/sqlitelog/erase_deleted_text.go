@@ -190,7 +190,7 @@ func (l *Log) vacuum(ctx context.Context, conn *sql.Conn) error {
 	if err := conn.QueryRowContext(ctx, "SELECT (page_count - freelist_count) * page_size FROM pragma_page_count, pragma_freelist_count, pragma_page_size").Scan(&size); err != nil {
 		return err
 	}
-	if free, disk := diskSpace(l.partitionsDir()); disk > 0 && free < 2*uint64(size) {
+	if free, disk := DiskSpace(l.partitionsDir()); disk > 0 && free < 2*uint64(size) {
 		return fmt.Errorf("%w: erasing requires %d MiB of temporary space, but only %d MiB are free", roomlog.ErrRefused, 2*size>>20+1, free>>20)
 	}
 	if size > maxInMemoryVacuum {

@@ -34,7 +34,7 @@ func TestEraseIsRefusedOnAlmostFullDisk(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	free, _ := diskSpace(dir)
+	free, _ := DiskSpace(dir)
 	filler := filepath.Join(dir, "filler")
 	if err := os.WriteFile(filler, make([]byte, int64(free)-info.Size()), 0o600); err != nil {
 		t.Fatal(err)

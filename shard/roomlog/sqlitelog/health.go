@@ -25,7 +25,7 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 		h.Faults, h.Stuck = append(h.Faults, *missing), true
 		return h
 	}
-	h.DiskFree, h.DiskSize = diskSpace(dir)
+	h.DiskFree, h.DiskSize = DiskSpace(dir)
 	probeFault, full := l.probeIfDue(ctx, h.DiskFree)
 	if probeFault != nil {
 		h.Faults = append(h.Faults, *probeFault)

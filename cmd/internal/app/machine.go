@@ -1,0 +1,94 @@
+package app
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+
+	"positivity-exchange/cmd/internal/machine"
+	"positivity-exchange/comms"
+	"positivity-exchange/membership"
+	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/jetstreamlog"
+	"positivity-exchange/shard/roomlog/sqlitelog"
+)
+
+// MachineKeys returns the keys with which the machine with the given name authenticates to other machines.
+func (c Config) MachineKeys(name string) (*machine.Keys, error) {
+	return machine.NewKeys(name, func() (membership.Secret, error) { return membership.ReadSecret(c.Data, c.SecretFile, c.Secret) })
+}
+
+// OpenStreams opens the rooms in the embedded stores of a cluster of several machines. Only an import creates streams.
+func OpenStreams(cfg Config, state machine.State) (roomlog.Log, error) {
+	keys, err := cfg.MachineKeys(state.Name)
+	if err != nil {
+		return nil, err
+	}
+	embedded := &jetstreamlog.Embedded{TLS: keys.TLS(), Local: cfg.LocalStore}
+	if !state.Self().NoStore {
+		embedded.DiskSpace = func() (free, size uint64) { return sqlitelog.DiskSpace(cfg.Data) }
+	}
+	var hosts []string
+	for _, addr := range machine.Addrs(state.Roster.Stores(), state.Name) {
+		hosts = append(hosts, addr.At(machine.PortStore))
+	}
+	if cfg.LocalStore != nil {
+		hosts = hosts[:1]
+	}
+	return jetstreamlog.Open(jetstreamlog.Options{
+		URL: "nats://" + strings.Join(hosts, ","), Embedded: embedded, Cluster: state.Cluster, Partitions: membership.Partitions,
+		Replicas: machine.Replicas, Existing: !cfg.Imports, Imports: cfg.Imports, Logger: cfg.Logger, Opening: cfg.StartContext,
+	})
+}
+
+// openMachineLog opens the streams for a process on a machine that does not have the rooms in SQLite.
+func openMachineLog(cfg Config, state machine.State) (roomlog.Log, error) {
+	switch {
+	case state.Self().Stage == machine.Removed:
+		return nil, fmt.Errorf("%s belongs to machine %s, which was removed from the cluster: run this command on another machine", cfg.Data, state.Name)
+	case !state.Roster.Replicated:
+		return nil, errors.New("the rooms are not replicated yet: run px machine list to see what the cluster is waiting for")
+	}
+	return OpenStreams(cfg, state)
+}
+
+// OnMachine returns the configuration of a node that runs on a machine of a cluster of several, with defaults that the
+// other machines can reach. gossipPort is the node's gossip port, or 0 for any.
+func (c Config) OnMachine(state machine.State, gossipPort int) Config {
+	host := state.Self().Addr.Host()
+	c.Cluster, c.Gossip = state.Cluster, cmp.Or(c.Gossip, net.JoinHostPort(host, fmt.Sprint(gossipPort)))
+	if listenHost, _, _ := net.SplitHostPort(c.Listen); listenHost == "" || isUnspecified(listenHost) {
+		c.Advertise = cmp.Or(c.Advertise, host)
+	}
+	if !state.SQLite { // Until the switch, all nodes are on the first machine and find each other through its directory.
+		for _, m := range state.Roster.Stores() {
+			c.Join = append(c.Join[:len(c.Join):len(c.Join)], m.Addr.At(machine.PortRouterGossip))
+		}
+	}
+	return c
+}
+
+// MachineShardName returns the name of a machine's i-th shard, counting from 0.
+func MachineShardName(machineName string, i int) string { return machineName + "-" + upShardName(i) }
+
+// MachineShard returns the configuration of a machine's i-th shard, given that of its router. The first shard has
+// fixed ports. Shards listen on the machine's address, or on all addresses if the router does.
+func (c Config) MachineShard(i int) Config {
+	addr := c.Machine.Addr
+	host, port, gossipPort := addr.Host(), 0, 0
+	if listenHost, _, _ := net.SplitHostPort(c.Listen); listenHost == "" || isUnspecified(listenHost) {
+		host = listenHost
+	}
+	if i == 0 {
+		port, gossipPort = addr.Port(machine.PortShard), addr.Port(machine.PortShardGossip)
+	}
+	gossipHost, _, _ := net.SplitHostPort(c.Gossip)
+	c.Name, c.Listen, c.Gossip = MachineShardName(c.Machine.Name, i), net.JoinHostPort(host, fmt.Sprint(port)), net.JoinHostPort(gossipHost, fmt.Sprint(gossipPort))
+	c.Advertise, c.HTTP, c.WebhookListen, c.WebhookURL = advertiseHost(c.Advertise), "", "", ""
+	return c
+}
+
+// SetMachineFaults replaces the faults that the node reports on behalf of its machine.
+func (m *node) SetMachineFaults(faults ...comms.Fault) { m.health.Set("machine", faults...) }

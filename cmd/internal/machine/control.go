@@ -1,0 +1,99 @@
+package machine
+
+import "positivity-exchange/membership"
+
+// Endpoint is a request that the control port serves. It is sent as an HTTP POST to this path, with JSON in both
+// directions. Machines of different versions talk to each other, so fields may only be added.
+type Endpoint[Request, Reply any] string
+
+// The endpoints of the control port. Only Enroll accepts a join token; the others require the cluster secret.
+const (
+	// Enroll checks that a machine could join, and returns what it needs for that. It changes nothing.
+	Enroll Endpoint[JoinRequest, Enrollment] = "/v1/enroll"
+	// Admit adds a machine to the roster. It is idempotent.
+	Admit Endpoint[JoinRequest, Roster] = "/v1/admit"
+	// Sync exchanges reports between two machines.
+	Sync Endpoint[SyncRequest, Report] = "/v1/sync"
+	// Identify returns the name of the machine.
+	Identify Endpoint[struct{}, string] = "/v1/identify"
+	// List describes all machines.
+	List Endpoint[struct{}, Overview] = "/v1/list"
+	// Remove removes a machine, or begins to move its replicas away. It is idempotent.
+	Remove Endpoint[RemoveRequest, struct{}] = "/v1/remove"
+	// SetSecret replaces the machine's secret file with the next step of a rotation.
+	SetSecret Endpoint[membership.Secret, struct{}] = "/v1/secret"
+)
+
+// JoinRequest describes a new machine.
+type JoinRequest struct {
+	Member   Member `json:"machine"` // for Enroll, an empty address means the one from which the request came
+	Replaces string `json:"replaces,omitempty"`
+}
+
+// Enrollment is the reply to Enroll.
+type Enrollment struct {
+	Addr    Addr              `json:"address"` // of the new machine
+	Cluster string            `json:"cluster"`
+	Secret  membership.Secret `json:"secret"`
+	Roster  Roster            `json:"roster"`
+}
+
+// Report is what machines regularly tell each other.
+type Report struct {
+	Name     string   `json:"name"`
+	Roster   Roster   `json:"roster"`
+	Routes   []string `json:"routes,omitempty"`   // the other stores to which this machine's store is connected
+	Progress string   `json:"progress,omitempty"` // state of the migration from SQLite; only from the first machine
+}
+
+// SyncRequest is the request for Sync.
+type SyncRequest struct {
+	To string `json:"to"` // the intended receiver, whose address may now belong to its replacement
+	Report
+}
+
+// RemoveRequest is the request for Remove.
+type RemoveRequest struct {
+	Name   string `json:"name"`
+	DryRun bool   `json:"dry_run,omitempty"` // only check that the machine may be removed
+}
+
+// Overview is the reply to List, and the output of px machine list --json.
+type Overview struct {
+	Replicated     bool     `json:"replicated"`
+	Streams        int      `json:"streams"`         // 0 if the stores have no leader
+	HealthyStreams int      `json:"healthy_streams"` // streams whose three replicas are all current
+	Waiting        string   `json:"waiting,omitempty"`
+	Machines       []Status `json:"machines"`
+}
+
+// Status describes one machine in an Overview.
+type Status struct {
+	Name     string `json:"name"`
+	Addr     Addr   `json:"address"`
+	Store    bool   `json:"store"`
+	State    string `json:"state"`    // StateUp, StateDown or StateLeaving
+	Replicas int    `json:"replicas"` // number of streams of which it has a replica
+	Leaders  int    `json:"leaders"`  // number of streams that it leads
+}
+
+// The values of Status.State.
+const (
+	StateUp      = "up"
+	StateDown    = "down"
+	StateLeaving = "leaving"
+)
+
+// RejectedError is a machine's final answer that it will not execute a request. Repeating the request, or sending it to
+// another machine, does not help.
+type RejectedError struct{ Reason string }
+
+func (e *RejectedError) Error() string { return e.Reason }
+
+// Reject returns err as a *RejectedError, or nil if err is nil.
+func Reject(err error) error {
+	if err == nil {
+		return nil
+	}
+	return &RejectedError{Reason: err.Error()}
+}

@@ -1,0 +1,143 @@
+package machine
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"reflect"
+	"sync"
+
+	"positivity-exchange/resources/atomicfile"
+)
+
+// FileName is the name of the file in a data directory that holds the State.
+const FileName = "machine.json"
+
+// stateFormat is the newest format of the file that this program can read.
+const stateFormat = 1
+
+// State is what a machine stores about itself and its cluster.
+type State struct {
+	Format   int    `json:"format"`
+	Name     string `json:"name"`
+	Cluster  string `json:"cluster"`            // the value of --cluster on the first machine
+	SQLite   bool   `json:"sqlite,omitempty"`   // this directory's SQLite files hold the rooms
+	Joining  bool   `json:"joining,omitempty"`  // the cluster has not confirmed this machine yet
+	Replaces string `json:"replaces,omitempty"` // while Joining: the machine that this one replaces
+	Roster   Roster `json:"roster"`
+}
+
+// Self returns this machine's entry in the roster.
+func (s State) Self() Member {
+	m, _ := s.Roster.Find(s.Name) // Load has checked that the entry exists.
+	return m
+}
+
+// Load reads the state from a data directory. It returns nil if the directory does not belong to a machine.
+func Load(dir string) (*State, error) {
+	if dir == "" {
+		return nil, nil
+	}
+	path := filepath.Join(dir, FileName)
+	if info, err := os.Stat(dir); err != nil || !info.IsDir() { // The caller reports an unusable directory in its own terms.
+		return nil, nil
+	}
+	data, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	var s State
+	err = json.Unmarshal(data, &s)
+	if s.Format > stateFormat {
+		return nil, fmt.Errorf("%s was written by a newer version of px: upgrade px", path)
+	}
+	if _, listed := s.Roster.Find(s.Name); err == nil && !listed {
+		err = errors.New("it does not list this machine")
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s is damaged: %w; replace this machine with px up --join TOKEN --replaces NAME and an empty data directory", path, err)
+	}
+	return &s, nil
+}
+
+// Save writes the state to a data directory, so that it survives a power failure.
+func (s State) Save(dir string) error {
+	s.Format = stateFormat
+	data, err := json.MarshalIndent(s, "", "  ")
+	if err != nil {
+		return err
+	}
+	return WriteFile(dir, FileName, string(data)+"\n")
+}
+
+// WriteFile atomically and durably replaces a file in dir. Only the owner can read the file.
+func WriteFile(dir, name, text string) error {
+	tmp, err := atomicfile.WriteTemp(dir, name+"-*", text)
+	if err == nil {
+		defer os.Remove(tmp)
+		err = os.Rename(tmp, filepath.Join(dir, name))
+	}
+	if err == nil {
+		err = atomicfile.SyncDir(dir)
+	}
+	if err != nil {
+		return fmt.Errorf("write %s: %w", filepath.Join(dir, name), err)
+	}
+	return nil
+}
+
+// File is the state of a running machine. It is safe for concurrent use.
+type File struct {
+	dir string
+
+	writing sync.Mutex // serializes Update, so that readers never wait for the disk
+
+	mu      sync.Mutex
+	state   State
+	changed chan struct{}
+}
+
+// NewFile returns a File with a state that is already saved in dir.
+func NewFile(dir string, s State) *File {
+	return &File{dir: dir, state: s, changed: make(chan struct{})}
+}
+
+// State returns the current state. The caller must not modify the roster's members.
+func (f *File) State() State {
+	s, _ := f.Watch()
+	return s
+}
+
+// Watch returns the current state, and a channel that is closed when the state changes.
+func (f *File) Watch() (State, <-chan struct{}) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.state, f.changed
+}
+
+// Update changes the state. The change becomes visible only after it is on disk.
+func (f *File) Update(edit func(*State)) error {
+	f.writing.Lock()
+	defer f.writing.Unlock()
+	before := f.State()
+	next := before
+	next.Roster = before.Roster.With() // copies the members
+	edit(&next)
+	if reflect.DeepEqual(next, before) {
+		return nil
+	}
+	if err := next.Save(f.dir); err != nil {
+		return err
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	close(f.changed)
+	f.state, f.changed = next, make(chan struct{})
+	return nil
+}

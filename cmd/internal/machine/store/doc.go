@@ -1,0 +1,9 @@
+// Package store runs a machine's embedded NATS server, using only the supported API of nats-server. Start with
+// store.go. server_options.go configures the server, cluster_requests.go has the administrative requests, and
+// placement.go has the rules that decide where replicas and leaders belong.
+//
+// Elections are left to NATS, which waits 4 to 9 s after losing a leader. px only asks leaders to step down: before an
+// orderly stop, to balance the stores, and when another replica reaches more stores than the leader does.
+//
+// The goroutines are those of the NATS server and client. All end with Close.
+package store

@@ -1,0 +1,96 @@
+package store
+
+import (
+	"cmp"
+	"slices"
+)
+
+// Stream describes where a stream's replicas are. Stores are identified by machine name.
+type Stream struct {
+	Name      string
+	Leader    string // empty during an election
+	Followers []string
+	Healthy   bool // it has a leader and exactly three current replicas
+}
+
+// Holders returns the stores that have a replica, the leader last.
+func (s Stream) Holders() []string {
+	if s.Leader == "" {
+		return s.Followers
+	}
+	return append(slices.Clone(s.Followers), s.Leader)
+}
+
+// Move transfers a stream's replica, or only its leadership, from one store to another.
+type Move struct {
+	Stream, From, To string
+	Leadership       bool
+}
+
+// Count returns the number of replicas and of leaders on each store.
+func Count(streams []Stream) (replicas, leaders map[string]int) {
+	replicas, leaders = map[string]int{}, map[string]int{}
+	for _, s := range streams {
+		leaders[s.Leader]++
+		for _, name := range s.Holders() {
+			replicas[name]++
+		}
+	}
+	return replicas, leaders
+}
+
+// NextMove returns the next step towards an even distribution over stores, because NATS places a stream only once. It
+// first empties the leaving stores, then evens out replicas, and then leaders. Nothing moves unless all streams are
+// healthy, so at most one replica is being copied at a time.
+func NextMove(streams []Stream, stores, leaving []string) (Move, bool) {
+	if slices.ContainsFunc(streams, func(s Stream) bool { return !s.Healthy }) {
+		return Move{}, false
+	}
+	replicas, leaders := Count(streams)
+	emptiest := slices.SortedStableFunc(slices.Values(stores), func(a, b string) int { return cmp.Compare(replicas[a], replicas[b]) })
+	fullest := slices.Clone(emptiest)
+	slices.Reverse(fullest)
+	for _, from := range slices.Concat(leaving, fullest) {
+		for _, to := range emptiest {
+			if !slices.Contains(leaving, from) && replicas[from] <= replicas[to]+1 {
+				break
+			}
+			if move, ok := replicaMove(streams, from, to); ok {
+				return move, true
+			}
+		}
+	}
+	for _, s := range streams {
+		for _, to := range emptiest {
+			if slices.Contains(s.Followers, to) && leaders[s.Leader] > leaders[to]+1 {
+				return Move{Stream: s.Name, From: s.Leader, To: to, Leadership: true}, true
+			}
+		}
+	}
+	return Move{}, false
+}
+
+// replicaMove finds a stream that can move from one store to another. It prefers one that from does not lead, so that
+// no room waits for an election.
+func replicaMove(streams []Stream, from, to string) (move Move, ok bool) {
+	for _, s := range streams {
+		if holders := s.Holders(); slices.Contains(holders, from) && !slices.Contains(holders, to) {
+			if move, ok = (Move{Stream: s.Name, From: from, To: to}), true; s.Leader != from {
+				break
+			}
+		}
+	}
+	return move, ok
+}
+
+// BetterConnected returns the stores that should lead instead of self, because they are connected to self and to more
+// stores than self is. routes lists each store's connections. NATS does not forward between routes, so a shard can
+// write only to streams whose leader its own store reaches directly.
+func BetterConnected(self string, routes map[string][]string) (better []string) {
+	for _, name := range routes[self] {
+		if len(routes[name]) > len(routes[self]) {
+			better = append(better, name)
+		}
+	}
+	return better
+}

@@ -1,0 +1,76 @@
+package store
+
+import (
+	"crypto/tls"
+	"fmt"
+	"net/url"
+	"path/filepath"
+	"time"
+
+	"github.com/nats-io/nats-server/v2/server"
+
+	"positivity-exchange/cmd/internal/machine"
+)
+
+// TLS admits only peers that have the cluster secret, so a user name merely selects the account.
+const (
+	roomsUser    = "px"
+	systemUser   = "system"
+	roomsAccount = server.DEFAULT_GLOBAL_ACCOUNT
+)
+
+const (
+	tlsTimeoutSeconds = 5
+	// A route is closed after 2 to 3 s of silence. It is then dialled again every second or two, whereas TCP would back
+	// off for much longer.
+	routePingInterval, routeMaxPingsOut = time.Second, 2
+)
+
+// peers is the part of the server's configuration that changes while it runs.
+type peers struct {
+	routes []string // route addresses of all stores, including this one
+	pins   []string // accepted public keys
+	// redials counts how often all routes had to be replaced. NATS waits a second before it redials a route that has
+	// closed, but dials a new URL at once. So each replacement switches between two equivalent URL schemes.
+	redials int
+}
+
+// serverOptions returns a new value each time, because the server modifies and keeps it.
+func (s *Store) serverOptions(p peers) *server.Options {
+	self := s.opts.Self
+	system := server.NewAccount(server.DEFAULT_SYSTEM_ACCOUNT)
+	o := &server.Options{
+		ServerName: self.Name, Tags: []string{self.Name}, // The tag lets a move request name its target.
+		Host: self.Addr.Host(), Port: self.Addr.Port(machine.PortStore), NoSigs: true,
+		TLSConfig: s.clientTLS, TLSVerify: true, TLSHandshakeFirst: true, TLSTimeout: tlsTimeoutSeconds,
+		Accounts: []*server.Account{system}, SystemAccount: system.Name, NoAuthUser: roomsUser,
+		Users:     []*server.User{{Username: roomsUser}, {Username: systemUser, Password: systemUser, Account: system}},
+		JetStream: true, StoreDir: filepath.Join(s.opts.Dir, "store"), DisableJetStreamBanner: true,
+		SyncAlways: true, // By default NATS syncs every two minutes.
+		Cluster: server.ClusterOpts{
+			Name: "px-" + s.opts.ClusterID, Host: self.Addr.Host(), Port: self.Addr.Port(machine.PortRoutes), PoolSize: 1,
+			TLSConfig: s.routeTLS, TLSTimeout: tlsTimeoutSeconds, TLSPinnedCerts: server.PinnedCertSet{},
+			PingInterval: routePingInterval, MaxPingsOut: routeMaxPingsOut,
+		},
+	}
+	for _, pin := range p.pins { // Reloading without a pin closes the routes that were opened with its key.
+		o.Cluster.TLSPinnedCerts[pin] = struct{}{}
+	}
+	for _, addr := range p.routes { // A server without data derives its majority from the number of routes.
+		o.Routes = append(o.Routes, &url.URL{Scheme: [...]string{"nats", "nats-route"}[p.redials%2], Host: addr})
+	}
+	return o
+}
+
+// newRouteTLS returns the TLS configuration for routes. It also rejects removed machines, which NATS would admit as
+// voters again after five minutes.
+func newRouteTLS(keys *machine.Keys, roster func() machine.Roster) *tls.Config {
+	config := keys.TLS()
+	config.VerifyConnection = func(state tls.ConnectionState) error {
+		if m, _ := roster().Find(machine.PeerName(state)); m.Stage == machine.Removed {
+			return fmt.Errorf("machine %s was removed from the cluster", m.Name)
+		}
+		return keys.Verify(state)
+	}
+	return config
+}

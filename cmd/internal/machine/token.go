@@ -1,0 +1,133 @@
+package machine
+
+import (
+	"crypto/ed25519"
+	"crypto/sha256"
+	"crypto/tls"
+	"encoding/base64"
+	"encoding/binary"
+	"errors"
+	"hash/crc32"
+	"strconv"
+	"strings"
+	"time"
+)
+
+const (
+	// tokenPrefix distinguishes a token from a gossip address, since --join accepts both.
+	tokenPrefix = "pxjoin_"
+	// tokenNamePrefix begins the name in a token's certificate. The expiry time follows.
+	tokenNamePrefix = "token "
+	// maxTokenAddrs limits the addresses in a token, to keep it short.
+	maxTokenAddrs = 3
+)
+
+var (
+	// ErrDamagedToken is returned for a token that was truncated or mistyped.
+	ErrDamagedToken = errors.New("the join token is truncated or mistyped: copy the whole line that px machine token prints")
+	// ErrWrongToken is returned if the machine at a token's address has not issued the token.
+	ErrWrongToken = errors.New("the join token belongs to another cluster, or the cluster secret was rotated since it was created: create a new one with px machine token")
+)
+
+// Token allows machines to join a cluster until it expires. It does not contain the cluster secret: a new machine
+// fetches that over a TLS connection on which the token authenticates both ends. No machine has to store the token,
+// because its key is derived from the secret and the expiry time.
+type Token struct {
+	Expires time.Time
+	Addrs   []Addr // machines to ask, in this order
+
+	pin  [16]byte // hash of the machines' public key
+	seed [16]byte // source of the key with which the new machine authenticates
+}
+
+// NewToken returns a token for the cluster with the given secret.
+func NewToken(secret []byte, expires time.Time, addrs []Addr) Token {
+	return Token{
+		Expires: time.Unix(expires.Unix(), 0), Addrs: addrs[:min(len(addrs), maxTokenAddrs)],
+		pin: shortPin(machineKey(secret).Public().(ed25519.PublicKey)), seed: [16]byte(derive(secret, "px join token 1 "+strconv.FormatInt(expires.Unix(), 10))),
+	}
+}
+
+func shortPin(key ed25519.PublicKey) [16]byte {
+	sum := sha256.Sum256(key)
+	return [16]byte(sum[:])
+}
+
+// IsToken reports whether text is meant as a token, even a damaged one.
+func IsToken(text string) bool { return strings.HasPrefix(strings.TrimSpace(text), tokenPrefix) }
+
+// Encode returns the token as one word.
+func (t Token) Encode() string {
+	b := binary.BigEndian.AppendUint64(nil, uint64(t.Expires.Unix()))
+	b = append(append(b, t.pin[:]...), t.seed[:]...)
+	for _, addr := range t.Addrs {
+		b = append(append(b, addr...), ' ')
+	}
+	return tokenPrefix + base64.RawURLEncoding.EncodeToString(binary.BigEndian.AppendUint32(b, crc32.ChecksumIEEE(b)))
+}
+
+// ParseToken parses the result of Encode. Its error never quotes the token.
+func ParseToken(text string) (Token, error) {
+	const fixed, checksum = 8 + 16 + 16, 4
+	encoded, ok := strings.CutPrefix(strings.TrimSpace(text), tokenPrefix)
+	b, err := base64.RawURLEncoding.Strict().DecodeString(encoded)
+	end := len(b) - checksum
+	if !ok || err != nil || end < fixed || binary.BigEndian.Uint32(b[end:]) != crc32.ChecksumIEEE(b[:end]) {
+		return Token{}, ErrDamagedToken
+	}
+	t := Token{Expires: time.Unix(int64(binary.BigEndian.Uint64(b)), 0), pin: [16]byte(b[8:]), seed: [16]byte(b[24:])}
+	for _, word := range strings.Fields(string(b[fixed:end])) {
+		addr, err := ParseAddr(word)
+		if err != nil {
+			return Token{}, ErrDamagedToken
+		}
+		t.Addrs = append(t.Addrs, addr)
+	}
+	if len(t.Addrs) == 0 {
+		return Token{}, ErrDamagedToken
+	}
+	return t, nil
+}
+
+// CheckExpiry returns an error if the token has expired at the given time.
+func (t Token) CheckExpiry(now time.Time) error {
+	if now.Before(t.Expires) {
+		return nil
+	}
+	return errors.New("the join token expired at " + t.Expires.UTC().Format(time.DateTime) + " UTC: create a new one with px machine token")
+}
+
+func (t Token) key() ed25519.PrivateKey {
+	return ed25519.NewKeyFromSeed(derive(t.seed[:], "px join key 1"))
+}
+
+// verifyMachine checks that the peer is a machine of the cluster that has issued the token.
+func (t Token) verifyMachine(state tls.ConnectionState) error {
+	if key, ok := peerKey(state); !ok || shortPin(key) != t.pin {
+		return ErrWrongToken
+	}
+	return nil
+}
+
+// PeerToken returns the token with which the peer has authenticated, without its addresses. The token may have expired.
+func (k *Keys) PeerToken(state tls.ConnectionState) (Token, error) {
+	text, isToken := strings.CutPrefix(PeerName(state), tokenNamePrefix)
+	expires, err := strconv.ParseInt(text, 10, 64)
+	key, hasKey := peerKey(state)
+	if !isToken || err != nil || !hasKey {
+		return Token{}, ErrWrongToken
+	}
+	t := NewToken(k.Secret().Present, time.Unix(expires, 0), nil)
+	if !key.Equal(t.key().Public()) {
+		return Token{}, ErrWrongToken
+	}
+	return t, nil
+}
+
+func peerKey(state tls.ConnectionState) (ed25519.PublicKey, bool) {
+	if len(state.PeerCertificates) == 0 {
+		return nil, false
+	}
+	key, ok := state.PeerCertificates[0].PublicKey.(ed25519.PublicKey)
+	return key, ok
+}

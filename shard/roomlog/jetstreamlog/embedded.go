@@ -1,0 +1,27 @@
+package jetstreamlog
+
+import (
+	"crypto/tls"
+	"net"
+
+	"github.com/nats-io/nats.go"
+)
+
+// Embedded describes NATS servers that px runs itself. Their version, authentication and sync mode need no checks.
+type Embedded struct {
+	TLS       *tls.Config                // authenticates both ends of a connection
+	Local     LocalServer                // the server in this process, used instead of Options.URL; may be nil
+	DiskSpace func() (free, size uint64) // measures the disk of this machine's server; may be nil
+}
+
+// LocalServer is a NATS server in this process.
+type LocalServer interface {
+	InProcessConn() (net.Conn, error)
+}
+
+func (e *Embedded) connectOptions() []nats.Option {
+	if e.Local != nil {
+		return []nats.Option{nats.InProcessServer(e.Local), nats.IgnoreDiscoveredServers()}
+	}
+	return []nats.Option{nats.Secure(e.TLS), nats.TLSHandshakeFirst()}
+}
