@@ -124,3 +124,9 @@ func Addrs(members []Member, first string) (addrs []Addr) {
 	}
 	return addrs
 }
+
+// IsTLSRefusal reports whether err means that the peer has rejected this end's key.
+func IsTLSRefusal(err error) bool {
+	op, ok := errors.AsType[*net.OpError](err)
+	return ok && op.Op == "remote error" // crypto/tls has no exported type for a received alert.
+}

@@ -1,0 +1,149 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"sync"
+	"sync/atomic"
+
+	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/machine"
+	"positivity-exchange/cmd/internal/machine/store"
+)
+
+// ErrRemoved is returned by a machine that was removed from its cluster, or replaced.
+var ErrRemoved = errors.New("was removed from the cluster or replaced: to join again, run px up --join TOKEN with an empty data directory")
+
+// Options configures an Agent. Token, NoStore and Replaces apply only if the data directory has not joined a cluster.
+type Options struct {
+	Addr     machine.Addr   // empty: the stored address or, when joining, the one from which the cluster is reached
+	Token    *machine.Token // nil: found a new cluster
+	NoStore  bool
+	Replaces string
+	Shards   int // 0 means 1
+
+	// OnWaiting is called when the machine is part of the cluster, but cannot serve until further machines join.
+	OnWaiting func()
+}
+
+// Agent runs a machine.
+type Agent struct {
+	cfg     app.Config
+	opts    Options
+	logger  *slog.Logger
+	file    *machine.File
+	keys    *machine.Keys
+	client  *machine.Client
+	control net.Listener
+	peers   peerReports
+
+	store    atomic.Pointer[store.Store] // nil until the store has started
+	nodes    atomic.Pointer[nodes]       // nil until the nodes have started for the first time
+	progress atomic.Pointer[string]      // state of the migration; may be nil
+
+	changing  sync.Mutex // held while this machine adds or removes another
+	ready     chan struct{}
+	markReady func()
+}
+
+// New loads or creates the machine's state in cfg.Data, and binds the control port. With a token it contacts the
+// cluster, and writes no file unless the cluster accepts the token. cfg is the router's configuration; an empty
+// cfg.Listen means the machine's address.
+func New(ctx context.Context, cfg app.Config, opts Options) (*Agent, error) {
+	a := &Agent{cfg: cfg, opts: opts, logger: cfg.Logger, ready: make(chan struct{})}
+	a.markReady = sync.OnceFunc(func() { close(a.ready) })
+	state, err := a.setUp(ctx)
+	if err == nil {
+		a.keys, err = cfg.MachineKeys(state.Name)
+	}
+	if err != nil {
+		if a.control != nil {
+			a.control.Close()
+		}
+		return nil, err
+	}
+	a.file, a.client = machine.NewFile(cfg.Data, state), machine.NewClient(a.keys)
+	a.cfg.Cluster = state.Cluster
+	return a, nil
+}
+
+// Self returns this machine's entry in the roster.
+func (a *Agent) Self() machine.Member { return a.file.State().Self() }
+
+func (a *Agent) roster() machine.Roster { return a.file.State().Roster }
+
+// Ready returns a channel that is closed once the machine serves clients, and its replicas have caught up.
+func (a *Agent) Ready() <-chan struct{} { return a.ready }
+
+// Run runs the machine until ctx ends or the machine fails. It then stops the nodes, the store and the control port, in
+// that order.
+func (a *Agent) Run(ctx context.Context) error {
+	defer a.client.Close()
+	serving, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	start := func(task func(context.Context) error) (stop func()) {
+		taskCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+		var running sync.WaitGroup
+		running.Go(func() {
+			if err := task(taskCtx); err != nil && taskCtx.Err() == nil {
+				fail(err)
+			}
+		})
+		return func() {
+			cancel()
+			running.Wait()
+		}
+	}
+	defer start(a.serveControl)()
+	err := a.finishJoining(serving)
+	if err == nil {
+		a.syncOnce(serving) // A replaced machine must find out before it starts anything.
+		err = a.checkNotRemoved()
+	}
+	if err == nil {
+		defer start(a.syncPeers)()
+		defer start(a.runStore)()
+		defer start(a.watchRoster)()
+		err = a.runNodes(serving)
+	}
+	if ctx.Err() == nil {
+		return cmp.Or(context.Cause(serving), err)
+	}
+	return err
+}
+
+func (a *Agent) checkNotRemoved() error {
+	if self := a.Self(); self.Stage == machine.Removed {
+		return fmt.Errorf("machine %s %w", self.Name, ErrRemoved)
+	}
+	return nil
+}
+
+// watchRoster returns an error when this machine is removed.
+func (a *Agent) watchRoster(ctx context.Context) error {
+	return cmp.Or(a.awaitState(ctx, func(s machine.State) bool { return s.Self().Stage == machine.Removed }), a.checkNotRemoved())
+}
+
+// awaitState waits until the machine's state satisfies a condition.
+func (a *Agent) awaitState(ctx context.Context, holds func(machine.State) bool) error {
+	for {
+		state, changed := a.file.Watch()
+		if holds(state) {
+			return nil
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+// updateMembers merges changed members into the roster.
+func (a *Agent) updateMembers(members ...machine.Member) error {
+	return a.file.Update(func(s *machine.State) { s.Roster = s.Roster.With(members...) })
+}

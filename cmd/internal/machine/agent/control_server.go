@@ -1,0 +1,88 @@
+package agent
+
+import (
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"time"
+
+	"positivity-exchange/cmd/internal/machine"
+	"positivity-exchange/membership"
+)
+
+// serveControl serves the control port until ctx ends. A peer with neither the secret nor a token that this cluster
+// has issued does not get past the TLS handshake.
+func (a *Agent) serveControl(ctx context.Context) error {
+	mux := http.NewServeMux()
+	handle(mux, machine.Enroll, a.authorizeToken, a.handleEnroll)
+	handle(mux, machine.Admit, a.keys.Verify, a.handleAdmit)
+	handle(mux, machine.Remove, a.keys.Verify, a.handleRemove)
+	handle(mux, machine.Sync, a.keys.Verify, a.handleSync)
+	handle(mux, machine.List, a.keys.Verify, a.handleList)
+	handle(mux, machine.SetSecret, a.keys.Verify, a.handleSetSecret)
+	handle(mux, machine.Identify, a.keys.Verify, func(*http.Request, struct{}) (string, error) { return a.Self().Name, nil })
+	config := a.keys.TLS()
+	config.VerifyConnection = func(state tls.ConnectionState) error {
+		if _, err := a.keys.PeerToken(state); err == nil { // An expired token is rejected later, so that its user learns why.
+			return nil
+		}
+		return a.keys.Verify(state)
+	}
+	server := &http.Server{
+		Handler: mux, ReadTimeout: 10 * time.Second, IdleTimeout: time.Minute,
+		BaseContext: func(net.Listener) context.Context { return ctx }, ErrorLog: slog.NewLogLogger(a.logger.Handler(), slog.LevelDebug),
+	}
+	defer context.AfterFunc(ctx, func() { server.Close() })()
+	return fmt.Errorf("control port: %w", server.Serve(tls.NewListener(a.control, config)))
+}
+
+// handle registers the handler of an endpoint. authorize runs for each request, because a connection may outlive the
+// secret with which it was opened.
+func handle[Request, Reply any](mux *http.ServeMux, endpoint machine.Endpoint[Request, Reply], authorize func(tls.ConnectionState) error, handler func(*http.Request, Request) (Reply, error)) {
+	mux.HandleFunc("POST "+string(endpoint), func(w http.ResponseWriter, r *http.Request) {
+		var request Request
+		var reply Reply
+		err := authorize(*r.TLS)
+		if err != nil {
+			w.Header().Set("Connection", "close")
+		} else if err = json.NewDecoder(http.MaxBytesReader(w, r.Body, machine.MaxMessage)).Decode(&request); err == nil {
+			reply, err = handler(r, request)
+		}
+		if err == nil {
+			err = json.NewEncoder(w).Encode(reply)
+		}
+		if _, rejected := errors.AsType[*machine.RejectedError](err); rejected {
+			http.Error(w, err.Error(), machine.StatusRejected)
+		} else if err != nil {
+			http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		}
+	})
+}
+
+func (a *Agent) authorizeToken(state tls.ConnectionState) error {
+	token, err := a.keys.PeerToken(state)
+	if err == nil {
+		err = token.CheckExpiry(time.Now())
+	}
+	return machine.Reject(err)
+}
+
+// handleSetSecret writes a step of a rotation to the secret file. The nodes and the store reload it from there.
+func (a *Agent) handleSetSecret(_ *http.Request, secret membership.Secret) (struct{}, error) {
+	file := membership.SecretFile(a.cfg.Data, a.cfg.SecretFile, a.cfg.Secret)
+	own := a.keys.Secret()
+	switch {
+	case secret.Equal(own):
+		return struct{}{}, nil
+	case file == "":
+		return struct{}{}, machine.Reject(errors.New("its secret comes from PX_SECRET, which px cannot change"))
+	case !machine.Overlap(secret, own):
+		return struct{}{}, machine.Reject(errors.New("the new secret is not the next step of a rotation"))
+	}
+	return struct{}{}, machine.Reject(secret.Save(file))
+}

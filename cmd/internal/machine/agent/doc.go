@@ -1,0 +1,12 @@
+// Package agent runs one machine of a cluster that px sets up itself: its control port, its embedded store, and its
+// router and shard. Start with agent.go.
+//
+// The first machine serves its rooms from SQLite. Further machines join with a token (join.go) and wait. Once the roster
+// has three stores, those start their NATS servers, and the first machine migrates the rooms (migration.go). From then
+// on all machines are equal.
+//
+// Run owns these tasks, and returns after all have ended:
+//   - the control port (control_server.go), and the exchange of reports with other machines (peers.go);
+//   - the store (store_lifecycle.go), with the loop that moves replicas and leaders (steering.go);
+//   - the nodes (nodes.go). They stop first, because shards hand over their rooms through the store.
+package agent

@@ -1,0 +1,182 @@
+package agent
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"positivity-exchange/cmd/internal/machine"
+	"positivity-exchange/membership"
+	"positivity-exchange/resources/ctxtime"
+	"positivity-exchange/shard/roomlog"
+)
+
+const (
+	enrollTimeout = 5 * time.Second  // for each of a token's addresses
+	admitTimeout  = 30 * time.Second // long enough for an election, which a replacement may have to wait for
+	probeTimeout  = 2 * time.Second  // for finding out whether a machine is running
+)
+
+// setUp returns the machine's saved state, and binds the control port. It saves a new state only after that has
+// succeeded.
+func (a *Agent) setUp(ctx context.Context) (machine.State, error) {
+	saved, err := machine.Load(a.cfg.Data)
+	switch {
+	case err != nil:
+		return machine.State{}, err
+	case saved != nil:
+		return a.resume(ctx, *saved)
+	case a.opts.Token != nil:
+		return a.enroll(ctx)
+	}
+	name := machine.NewName()
+	state := machine.State{Name: name, Cluster: cmp.Or(a.cfg.Cluster, membership.DefaultCluster), SQLite: true, Roster: machine.NewRoster(name, a.opts.Addr)}
+	if err := a.listen(a.opts.Addr); err != nil {
+		return state, err
+	}
+	if err := os.MkdirAll(a.cfg.Data, 0o700); err != nil {
+		return state, fmt.Errorf("data directory: %w", err)
+	}
+	if _, _, err := membership.LoadSecret(a.cfg.Data, a.cfg.SecretFile, a.cfg.Secret); err != nil {
+		return state, err
+	}
+	return state, state.Save(a.cfg.Data)
+}
+
+func (a *Agent) listen(addr machine.Addr) (err error) {
+	a.control, err = membership.Listen(addr.At(machine.PortControl))
+	if call, ok := errors.AsType[*os.SyscallError](err); ok {
+		err = call.Err
+	}
+	if err != nil {
+		return fmt.Errorf("cannot listen on %s: %w; pass --machine HOST:PORT with an address of this machine, where PORT and PORT+%d to PORT+%d are free",
+			addr.At(machine.PortControl), err, machine.PortShard, machine.PortControl)
+	}
+	return nil
+}
+
+// resume continues with a saved state, at a new address if the operator has given one.
+func (a *Agent) resume(ctx context.Context, state machine.State) (machine.State, error) {
+	self := state.Self()
+	keys, err := a.cfg.MachineKeys(state.Name)
+	if err != nil {
+		return state, err
+	}
+	moved := a.opts.Addr != "" && a.opts.Addr != self.Addr
+	if err = a.listen(cmp.Or(a.opts.Addr, self.Addr)); err == nil && !moved {
+		return state, nil
+	}
+	client := machine.NewClient(keys)
+	defer client.Close()
+	if isRunning(ctx, client, self) {
+		return state, fmt.Errorf("machine %s is already running on %s, at %s", self.Name, a.cfg.Data, self.Addr)
+	}
+	if err != nil {
+		return state, err
+	}
+	self.Addr, self.Version = a.opts.Addr, self.Version+1
+	state.Roster = state.Roster.With(self)
+	return state, state.Save(a.cfg.Data)
+}
+
+// isRunning reports whether a machine responds at its address.
+func isRunning(ctx context.Context, client *machine.Client, m machine.Member) bool {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	name, err := machine.Identify.Call(ctx, client, m.Addr, struct{}{})
+	return err == nil && name == m.Name
+}
+
+// enroll fetches the secret and the roster with the token, and saves them. The machine is added to the roster only
+// afterwards, by finishJoining, so that a crash cannot leave a machine in the roster that has no data directory.
+func (a *Agent) enroll(ctx context.Context) (state machine.State, err error) {
+	if _, err := os.Stat(filepath.Join(a.cfg.Data, "cluster.json")); err == nil {
+		return state, fmt.Errorf("%s already has the rooms of a cluster, and joining would hide them: pass an empty directory with --data", a.cfg.Data)
+	}
+	client, err := machine.NewTokenClient(*a.opts.Token)
+	if err != nil {
+		return state, err
+	}
+	defer client.Close()
+	self := machine.Member{Name: machine.NewName(), Addr: a.opts.Addr, NoStore: a.opts.NoStore}
+	reply, err := machine.Enroll.CallAny(ctx, client, a.opts.Token.Addrs, enrollTimeout, machine.JoinRequest{Member: self, Replaces: a.opts.Replaces})
+	if err != nil {
+		return state, explainEnrollError(*a.opts.Token, err)
+	}
+	self.Addr = reply.Addr
+	if err := a.listen(self.Addr); err != nil {
+		return state, err
+	}
+	if err := a.saveSecret(reply.Secret); err != nil {
+		return state, err
+	}
+	state = machine.State{Name: self.Name, Cluster: reply.Cluster, Joining: true, Replaces: a.opts.Replaces, Roster: reply.Roster.With(self)}
+	return state, state.Save(a.cfg.Data)
+}
+
+func explainEnrollError(token machine.Token, err error) error {
+	if _, rejected := errors.AsType[*machine.RejectedError](err); rejected || errors.Is(err, context.Canceled) {
+		return err
+	}
+	if errors.Is(err, machine.ErrWrongToken) || machine.IsTLSRefusal(err) {
+		return machine.ErrWrongToken
+	}
+	return cmp.Or(token.CheckExpiry(time.Now()), fmt.Errorf("cannot reach the cluster: %w; check that px is running there, and that the firewall allows that port", err))
+}
+
+// saveSecret writes the cluster secret to the data directory, unless this machine is configured with it already.
+func (a *Agent) saveSecret(secret membership.Secret) error {
+	own, err := membership.ReadSecret(a.cfg.Data, a.cfg.SecretFile, a.cfg.Secret)
+	file := membership.SecretFile(a.cfg.Data, a.cfg.SecretFile, a.cfg.Secret)
+	switch {
+	case err == nil && !bytes.Equal(own.Present, secret.Present):
+		return fmt.Errorf("%s has the secret of another cluster: remove it, and px fetches the right one", cmp.Or(file, "PX_SECRET"))
+	case err != nil && !errors.Is(err, fs.ErrNotExist):
+		return err
+	}
+	if err := os.MkdirAll(a.cfg.Data, 0o700); err != nil {
+		return fmt.Errorf("data directory: %w", err)
+	}
+	if err == nil {
+		return nil
+	}
+	return machine.WriteFile(filepath.Dir(file), filepath.Base(file), secret.String())
+}
+
+// finishJoining asks the cluster to add this machine, unless it has done so before.
+func (a *Agent) finishJoining(ctx context.Context) error {
+	state := a.file.State()
+	if !state.Joining {
+		return nil
+	}
+	var addrs []machine.Addr
+	for _, m := range state.Roster.Admitters() {
+		if m.Name != state.Name && m.Name != state.Replaces {
+			addrs = append(addrs, m.Addr)
+		}
+	}
+	failures := roomlog.NewOutage(a.logger, "cannot join the cluster yet; retrying", "")
+	for {
+		roster, err := machine.Admit.CallAny(ctx, a.client, addrs, admitTimeout, machine.JoinRequest{Member: state.Self(), Replaces: state.Replaces})
+		if _, rejected := errors.AsType[*machine.RejectedError](err); rejected { // Undo the enrolment, so that the next attempt starts afresh.
+			if a.cfg.SecretFile == "" && a.cfg.Secret == "" {
+				err = errors.Join(err, os.Remove(filepath.Join(a.cfg.Data, "secret")))
+			}
+			return errors.Join(err, os.Remove(filepath.Join(a.cfg.Data, machine.FileName)))
+		}
+		if err == nil {
+			a.logger.Info("joined the cluster", "machine", state.Name, "addr", state.Self().Addr)
+			return a.file.Update(func(s *machine.State) { s.Joining, s.Replaces, s.Roster = false, "", s.Roster.Merge(roster) })
+		}
+		failures.Observe(err)
+		if err := ctxtime.Sleep(ctx, time.Second); err != nil {
+			return err
+		}
+	}
+}

@@ -1,0 +1,139 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"slices"
+	"strconv"
+	"time"
+
+	"positivity-exchange/cmd/internal/machine"
+	"positivity-exchange/resources/ctxtime"
+)
+
+// evictTimeout limits the removal of a voter. It allows for an election.
+const evictTimeout = 20 * time.Second
+
+// checkAdmitter returns an error unless this machine may change the roster. Another machine may then be able to.
+func (a *Agent) checkAdmitter() error {
+	state := a.file.State()
+	if state.Joining || !slices.Contains(state.Roster.Admitters(), state.Self()) {
+		return fmt.Errorf("machine %s cannot add or remove machines at present", state.Name)
+	}
+	return nil
+}
+
+// checkJoin returns a *machine.RejectedError if a machine may not join.
+func (a *Agent) checkJoin(ctx context.Context, req machine.JoinRequest) error {
+	roster := a.roster()
+	if err := roster.CheckJoin(req.Member, req.Replaces); err != nil {
+		return machine.Reject(err)
+	}
+	if old, ok := roster.Find(req.Replaces); ok && isRunning(ctx, a.client, old) {
+		return machine.Reject(fmt.Errorf("machine %s is still running: stop it first, or join without --replaces and then run px machine remove %[1]s", old.Name))
+	}
+	return nil
+}
+
+func (a *Agent) handleEnroll(r *http.Request, req machine.JoinRequest) (machine.Enrollment, error) {
+	if err := a.checkAdmitter(); err != nil {
+		return machine.Enrollment{}, err
+	}
+	state := a.file.State()
+	host, _, err := net.SplitHostPort(r.RemoteAddr)
+	if err == nil {
+		seen := net.JoinHostPort(host, strconv.Itoa(state.Self().Addr.Port(machine.PortRouter)))
+		req.Member.Addr, err = machine.ParseAddr(cmp.Or(string(req.Member.Addr), seen))
+	}
+	if err == nil {
+		err = a.checkJoin(r.Context(), req)
+	}
+	if err != nil {
+		return machine.Enrollment{}, machine.Reject(err)
+	}
+	a.logger.Info("sent the cluster secret to a machine with a join token", "machine", req.Member.Name, "from", host)
+	return machine.Enrollment{Addr: req.Member.Addr, Cluster: state.Cluster, Secret: a.keys.Secret(), Roster: state.Roster}, nil
+}
+
+func (a *Agent) handleAdmit(r *http.Request, req machine.JoinRequest) (machine.Roster, error) {
+	a.changing.Lock()
+	defer a.changing.Unlock()
+	ctx, m := r.Context(), req.Member
+	if known, ok := a.roster().Find(m.Name); ok && known.Addr == m.Addr { // a retry after a lost reply
+		return a.roster(), nil
+	}
+	if err := cmp.Or(a.checkAdmitter(), a.checkJoin(ctx, req)); err != nil {
+		return machine.Roster{}, err
+	}
+	if !isRunning(ctx, a.client, m) && !isRunning(ctx, a.client, m) { // An unreachable voter would raise the majority for nothing.
+		return machine.Roster{}, machine.Reject(fmt.Errorf("machine %s cannot reach this machine at %s: allow ports %d to %d between the machines, or pass another address with --machine",
+			a.Self().Name, m.Addr.At(machine.PortControl), m.Addr.Port(machine.PortShard), m.Addr.Port(machine.PortControl)))
+	}
+	changed := []machine.Member{}
+	if old, ok := a.roster().Find(req.Replaces); ok { // Remove before adding: a fourth voter would raise the majority to three.
+		if err := a.evict(ctx, old); err != nil {
+			return machine.Roster{}, err
+		}
+		old.Stage = machine.Removed
+		changed = append(changed, old)
+	}
+	members := a.roster().Members
+	m.Order, m.Version = members[len(members)-1].Order+1, m.Version+1
+	if err := a.updateMembers(append(changed, m)...); err != nil {
+		return machine.Roster{}, err
+	}
+	a.logger.Info("added a machine", "machine", m.Name, "addr", m.Addr, "store", !m.NoStore, "replaces", req.Replaces)
+	return a.roster(), nil
+}
+
+// handleRemove removes a machine at once, unless it is running and may have replicas. Such a machine is marked as
+// leaving, and steering removes it when its replicas have moved.
+func (a *Agent) handleRemove(r *http.Request, req machine.RemoveRequest) (struct{}, error) {
+	a.changing.Lock()
+	defer a.changing.Unlock()
+	if err := a.checkAdmitter(); err != nil {
+		return struct{}{}, err
+	}
+	roster := a.roster()
+	m, err := roster.CheckRemove(req.Name)
+	if err != nil || req.DryRun || m.Stage == machine.Removed {
+		return struct{}{}, machine.Reject(err)
+	}
+	switch running := isRunning(r.Context(), a.client, m); {
+	case running && roster.Replicated && !m.NoStore:
+		m.Stage = machine.Leaving
+	case running:
+		m.Stage = machine.Removed
+	default:
+		m.Stage, err = machine.Removed, a.evict(r.Context(), m)
+	}
+	if err != nil {
+		return struct{}{}, err
+	}
+	a.logger.Info("removing a machine", "machine", m.Name, "addr", m.Addr)
+	return struct{}{}, a.updateMembers(m)
+}
+
+// evict removes a stopped machine from the NATS cluster. This must succeed before the roster marks the machine as
+// removed: without a majority the cluster needs that machine back, and the mark would keep it out.
+func (a *Agent) evict(ctx context.Context, m machine.Member) error {
+	if !slices.ContainsFunc(a.roster().RunningStores(), func(other machine.Member) bool { return other.Name == m.Name }) {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, evictTimeout)
+	defer cancel()
+	for err := errors.New("this machine's store has not started"); ; {
+		if s := a.store.Load(); s != nil {
+			if err = s.RemoveVoter(ctx, m); err == nil {
+				return nil
+			}
+		}
+		if ctxtime.Sleep(ctx, 250*time.Millisecond) != nil {
+			return fmt.Errorf("cannot remove machine %s from the stores: %w; a majority of the machines with a store must be running", m.Name, err)
+		}
+	}
+}

@@ -1,0 +1,243 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/machine"
+	"positivity-exchange/cmd/internal/machine/store"
+	"positivity-exchange/comms"
+	"positivity-exchange/resources/ctxtime"
+	"positivity-exchange/shard/roomlog"
+)
+
+// catchUpTimeout limits how long readiness waits for this machine's replicas. A replacement may have to copy for much
+// longer, and serves clients meanwhile.
+const catchUpTimeout = 30 * time.Second
+
+// nodes is the machine's router and shards, running on one storage.
+type nodes struct {
+	router *app.Router // nil on a machine without a store
+	shards []*app.Shard
+
+	cancel context.CancelFunc
+	done   chan struct{} // closed when the nodes have ended
+	err    error         // set before done is closed
+}
+
+// stop drains the shards and waits until all nodes have ended. It may be called repeatedly.
+func (n *nodes) stop() error {
+	n.cancel()
+	<-n.done
+	return n.err
+}
+
+// Nodes returns the machine's router, which is nil without a store, and its shards. Call it after Ready.
+func (a *Agent) Nodes() (*app.Router, []*app.Shard) {
+	n := a.nodes.Load()
+	return n.router, n.shards
+}
+
+// Reload rereads the TLS certificates of the nodes.
+func (a *Agent) Reload() {
+	n := a.nodes.Load()
+	if n == nil {
+		return
+	}
+	if n.router != nil {
+		n.router.Reload()
+	}
+	for _, s := range n.shards {
+		s.Reload()
+	}
+}
+
+// runNodes serves the rooms until ctx ends: on the first machine from SQLite until it has migrated them, and then from
+// the streams.
+func (a *Agent) runNodes(ctx context.Context) error {
+	if a.roster().First().Name == a.Self().Name {
+		if err := a.migrate(ctx); err != nil {
+			return err
+		}
+	}
+	log, err := a.awaitStreams(ctx)
+	if err != nil {
+		return err
+	}
+	defer log.Close()
+	n, err := a.startNodes(log)
+	if err != nil {
+		return err
+	}
+	untilDone, cancel := context.WithCancel(ctx)
+	var cleanup sync.WaitGroup
+	cleanup.Go(func() { a.forgetRemovedNodes(untilDone, log) })
+	select {
+	case <-ctx.Done():
+	case <-n.done:
+	}
+	cancel()
+	cleanup.Wait()
+	return n.stop()
+}
+
+// awaitStreams waits until the rooms are replicated, and opens them.
+func (a *Agent) awaitStreams(ctx context.Context) (roomlog.Log, error) {
+	for logged := ""; !a.roster().Replicated; {
+		if text := a.waitingFor(); text != logged {
+			a.logger.Info("the rooms are not replicated yet, so this machine does not serve them", "status", text)
+			logged = text
+		}
+		if len(a.roster().Stores()) < machine.Replicas && a.opts.OnWaiting != nil {
+			a.opts.OnWaiting()
+		}
+		second, cancel := context.WithTimeout(ctx, time.Second)
+		err := a.awaitState(second, func(s machine.State) bool { return s.Roster.Replicated })
+		cancel()
+		if err != nil && ctx.Err() != nil {
+			return nil, ctx.Err()
+		}
+	}
+	failures := roomlog.NewOutage(a.logger, "cannot open the rooms; waiting for a majority of the machines with a store", "")
+	for {
+		log, err := a.openStreams(ctx, false)
+		if err == nil {
+			return log, nil
+		}
+		failures.Observe(err)
+		if err := ctxtime.Sleep(ctx, 250*time.Millisecond); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// startNodes starts the router and the shards. The caller must stop them, and then close log.
+func (a *Agent) startNodes(log roomlog.Log) (*nodes, error) {
+	state := a.file.State()
+	self, cfg := state.Self(), a.cfg
+	cfg.Name, cfg.Machine, cfg.Listen = self.Name, &self, cmp.Or(cfg.Listen, string(self.Addr))
+	cfg = cfg.OnMachine(state, self.Addr.Port(machine.PortRouterGossip))
+	n := &nodes{done: make(chan struct{})}
+	var run func(context.Context) error
+	if self.NoStore { // A router on each of many machines would only add heartbeats and gossip.
+		shard, err := app.NewShard(cfg.MachineShard(0), log)
+		if err != nil {
+			return nil, err
+		}
+		n.shards, run = []*app.Shard{shard}, shard.Run
+	} else {
+		up, err := app.NewUpOn(cfg, cmp.Or(a.opts.Shards, 1), log)
+		if err != nil {
+			return nil, err
+		}
+		n.router, n.shards, run = up.Router, up.Shards, up.Run
+	}
+	a.nodes.Store(n)
+	ctx, cancel := context.WithCancel(context.Background())
+	n.cancel = cancel
+	go func() {
+		defer close(n.done)
+		var watching sync.WaitGroup
+		watching.Go(func() { a.awaitReady(ctx, n) })
+		if state.SQLite {
+			watching.Go(func() { a.reportWaiting(ctx, n.router) })
+		}
+		if n.err = run(ctx); errors.Is(n.err, context.Canceled) {
+			n.err = nil
+		}
+		cancel()
+		watching.Wait()
+	}()
+	return n, nil
+}
+
+// awaitReady marks the machine as ready once its nodes serve and its replicas have caught up. The next machine can
+// then be restarted without costing any stream its majority.
+func (a *Agent) awaitReady(ctx context.Context, n *nodes) {
+	var waits []<-chan struct{}
+	if n.router != nil {
+		waits = append(waits, n.router.Ready())
+	}
+	for _, s := range n.shards {
+		waits = append(waits, s.Ready())
+	}
+	for _, ready := range waits {
+		select {
+		case <-ready:
+		case <-ctx.Done():
+			return
+		}
+	}
+	if state := a.file.State(); !state.SQLite && !state.Self().NoStore {
+		limited, cancel := context.WithTimeout(ctx, catchUpTimeout)
+		defer cancel()
+		if a.awaitStore(limited, (*store.Store).IsCurrent) != nil && ctx.Err() == nil {
+			a.logger.Info("this machine's replicas are still catching up; px machine list shows when all are current")
+		}
+	}
+	if ctx.Err() == nil {
+		a.markReady()
+	}
+}
+
+// reportWaiting shows in the router's status why the rooms are not replicated, once a second machine has joined.
+func (a *Agent) reportWaiting(ctx context.Context, router *app.Router) {
+	for ctxtime.Sleep(ctx, refreshInterval) == nil {
+		roster := a.roster()
+		if len(roster.Current()) == 1 {
+			router.SetMachineFaults()
+			continue
+		}
+		remedy := a.waitingFor()
+		if len(roster.Stores()) < machine.Replicas {
+			remedy += "; add another with px machine token and px up --join TOKEN"
+		}
+		router.SetMachineFaults(comms.Fault{What: "the rooms are not replicated yet", Remedy: remedy})
+	}
+}
+
+// forgetRemovedNodes deletes the nodes of removed machines from the heartbeat registry, until ctx ends. They would
+// otherwise be reported as missing for a day.
+func (a *Agent) forgetRemovedNodes(ctx context.Context, log roomlog.Log) {
+	for forgotten := 0; ; {
+		var roster machine.Roster
+		removed := func(r machine.Roster) int { return len(r.Members) - len(r.Current()) }
+		if a.awaitState(ctx, func(s machine.State) bool { roster = s.Roster; return removed(roster) > forgotten }) != nil {
+			return
+		}
+		if ctxtime.Sleep(ctx, time.Second) != nil {
+			return
+		}
+		if done, err := deregisterRemoved(ctx, log, roster); done {
+			forgotten = removed(roster)
+		} else if err != nil {
+			a.logger.Debug("cannot deregister the nodes of a removed machine; retrying", "err", err)
+		}
+	}
+}
+
+// deregisterRemoved deregisters the dead nodes of removed machines. It reports whether none of their nodes is left.
+func deregisterRemoved(ctx context.Context, log roomlog.Log, roster machine.Roster) (done bool, err error) {
+	entries, err := log.Entries(ctx)
+	entries = slices.DeleteFunc(entries, func(e roomlog.Entry) bool {
+		name, _, _ := strings.Cut(e.Name, "-")
+		m, _ := roster.Find(name)
+		return m.Stage != machine.Removed
+	})
+	if err != nil || len(entries) == 0 {
+		return err == nil, err
+	}
+	live, err := roomlog.LiveNodes(ctx, log) // A live node deregisters itself, after it has handed over its rooms.
+	for _, e := range entries {
+		if err == nil && !slices.ContainsFunc(live, func(other roomlog.Entry) bool { return other.Boot == e.Boot }) {
+			err = log.Deregister(ctx, e.Boot)
+		}
+	}
+	return false, err
+}

@@ -1,0 +1,167 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"sync"
+	"time"
+
+	"positivity-exchange/cmd/internal/machine"
+)
+
+const (
+	// Stores exchange reports every syncInterval, and at once when the roster changes. There may be hundreds of machines
+	// without a store, so those report less often.
+	syncInterval, noStoreSyncInterval = time.Second, 5 * time.Second
+	syncTimeout                       = 2 * time.Second
+	// missedSyncs is the number of intervals without a report after which a machine counts as down.
+	missedSyncs = 3
+)
+
+// peerReports remembers the newest report of each machine.
+type peerReports struct {
+	mu     sync.Mutex
+	byName map[string]peerReport
+}
+
+type peerReport struct {
+	at       time.Time
+	routes   []string
+	progress string
+}
+
+func (p *peerReports) set(r machine.Report) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.byName == nil {
+		p.byName = map[string]peerReport{}
+	}
+	p.byName[r.Name] = peerReport{at: time.Now(), routes: r.Routes, progress: r.Progress}
+}
+
+// get returns a machine's report, or false if it has not sent one recently.
+func (p *peerReports) get(m machine.Member) (peerReport, bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if r, ok := p.byName[m.Name]; ok && time.Since(r.at) < missedSyncs*intervalOf(m) {
+		return r, true
+	}
+	return peerReport{}, false
+}
+
+func intervalOf(m machine.Member) time.Duration {
+	if m.NoStore {
+		return noStoreSyncInterval
+	}
+	return syncInterval
+}
+
+// reportOf returns the newest report of any machine, including this one, or false if that machine is down.
+func (a *Agent) reportOf(m machine.Member) (peerReport, bool) {
+	if m.Name != a.Self().Name {
+		return a.peers.get(m)
+	}
+	own := a.report()
+	return peerReport{routes: own.Routes, progress: own.Progress}, true
+}
+
+func (a *Agent) report() machine.Report {
+	state := a.file.State()
+	r := machine.Report{Name: state.Name, Roster: state.Roster}
+	if s := a.store.Load(); s != nil {
+		r.Routes = s.Routes()
+	}
+	if progress := a.progress.Load(); progress != nil {
+		r.Progress = *progress
+	}
+	return r
+}
+
+// receive processes another machine's report.
+func (a *Agent) receive(r machine.Report) error {
+	if r.Roster.ID != a.roster().ID {
+		return errors.New("the two machines have the same secret, but belong to different clusters")
+	}
+	a.peers.set(r)
+	return a.file.Update(func(s *machine.State) { s.Roster = s.Roster.Merge(r.Roster) })
+}
+
+func (a *Agent) handleSync(_ *http.Request, req machine.SyncRequest) (machine.Report, error) {
+	if name := a.Self().Name; req.To != name {
+		return machine.Report{}, fmt.Errorf("this is machine %s, not %s", name, req.To)
+	}
+	err := a.receive(req.Report)
+	return a.report(), err
+}
+
+func (a *Agent) syncWith(ctx context.Context, m machine.Member) error {
+	ctx, cancel := context.WithTimeout(ctx, syncTimeout)
+	defer cancel()
+	reply, err := machine.Sync.Call(ctx, a.client, m.Addr, machine.SyncRequest{To: m.Name, Report: a.report()})
+	if err == nil {
+		err = a.receive(reply)
+	}
+	if err != nil {
+		a.logger.Debug("cannot exchange reports", "machine", m.Name, "err", err)
+	}
+	return err
+}
+
+// syncOnce exchanges reports with the other stores, until one has responded or all have failed.
+func (a *Agent) syncOnce(ctx context.Context) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var calls sync.WaitGroup
+	for _, m := range a.roster().Stores() {
+		if m.Name != a.Self().Name {
+			calls.Go(func() {
+				if a.syncWith(ctx, m) == nil {
+					cancel()
+				}
+			})
+		}
+	}
+	calls.Wait()
+}
+
+// syncPeers exchanges reports with the other stores until ctx ends. Each store has its own loop, so that a silent one
+// delays no other.
+func (a *Agent) syncPeers(ctx context.Context) error {
+	var loops sync.WaitGroup
+	defer loops.Wait()
+	started := map[string]bool{a.Self().Name: true}
+	return a.awaitState(ctx, func(s machine.State) bool {
+		for _, m := range s.Roster.Stores() {
+			if !started[m.Name] {
+				started[m.Name] = true
+				loops.Go(func() { a.syncLoop(ctx, m.Name) })
+			}
+		}
+		return false
+	})
+}
+
+// syncLoop exchanges reports with one store until it is removed or ctx ends.
+func (a *Agent) syncLoop(ctx context.Context, name string) {
+	for warned := false; ; {
+		state, changed := a.file.Watch()
+		m, _ := state.Roster.Find(name)
+		err := a.syncWith(ctx, m)
+		if m.Stage == machine.Removed { // That exchange has told the machine, if it is running.
+			return
+		}
+		refused := errors.Is(err, machine.ErrWrongSecret) || machine.IsTLSRefusal(err)
+		if refused && !warned {
+			a.logger.Warn("cannot connect to a machine, because it has another secret: copy the current secret file to the machine that missed the rotation, and restart px there", "machine", name)
+		}
+		warned = refused
+		select {
+		case <-ctx.Done():
+			return
+		case <-changed:
+		case <-time.After(intervalOf(state.Self())):
+		}
+	}
+}

@@ -1,0 +1,123 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"positivity-exchange/cmd/internal/machine"
+	"positivity-exchange/cmd/internal/machine/store"
+	"positivity-exchange/resources/ctxtime"
+)
+
+const (
+	steerInterval = 500 * time.Millisecond
+	// balancedInterval is the time between placement checks while nothing needs to move.
+	balancedInterval = 3 * time.Second
+	// splitDelay is how long another store must be better connected before this one hands over to it. Stores notice a
+	// dead machine at slightly different times, and their reports are up to a second old.
+	splitDelay = 2 * time.Second
+)
+
+// steer moves replicas and leaders until ctx ends. Each step is derived from the current state, so a failed one is
+// simply repeated.
+func (a *Agent) steer(ctx context.Context, s *store.Store) {
+	var outdoneSince, nextBalance time.Time
+	for ctxtime.Sleep(ctx, steerInterval) == nil {
+		self, routes := a.Self(), a.storeRoutes()
+		better := store.BetterConnected(self.Name, routes)
+		var err error
+		if len(better) == 0 {
+			outdoneSince = time.Now()
+		}
+		switch {
+		case len(better) > 0:
+			if time.Since(outdoneSince) > splitDelay {
+				err = a.yieldLeadership(ctx, s, better)
+			}
+		case !s.IsMetaLeader():
+		case self.Stage != machine.Active: // A machine cannot complete its own removal.
+			err = s.MoveMetaLeader(ctx, "")
+		case time.Now().After(nextBalance):
+			var busy bool
+			if busy, err = a.balance(ctx, s, routes); !busy {
+				nextBalance = time.Now().Add(balancedInterval)
+			}
+		}
+		if err != nil && ctx.Err() == nil {
+			a.logger.Debug("cannot move a replica or leader; retrying", "err", err)
+		}
+	}
+}
+
+// storeRoutes returns the connections of each store that is up.
+func (a *Agent) storeRoutes() map[string][]string {
+	routes := map[string][]string{}
+	for _, m := range a.roster().Stores() {
+		if report, up := a.reportOf(m); up {
+			routes[m.Name] = report.routes
+		}
+	}
+	return routes
+}
+
+// yieldLeadership hands everything that this store leads to one of the better connected stores.
+func (a *Agent) yieldLeadership(ctx context.Context, s *store.Store, better []string) (err error) {
+	if s.IsMetaLeader() {
+		err = s.MoveMetaLeader(ctx, better[0])
+	}
+	self := a.Self().Name
+	for _, stream := range s.LocalStreams() {
+		i := slices.IndexFunc(better, func(name string) bool { return slices.Contains(stream.Followers, name) })
+		if stream.Leader == self && i >= 0 {
+			a.logger.Warn("cannot reach all stores; handing a stream to a store that reaches more", "stream", stream.Name, "to", better[i])
+			err = errors.Join(err, s.Apply(ctx, store.Move{Stream: stream.Name, From: self, To: better[i], Leadership: true}))
+		}
+	}
+	return err
+}
+
+// balance takes one step towards the placement that the roster calls for. Only the metadata leader runs it. It reports
+// whether more steps are likely to follow.
+func (a *Agent) balance(ctx context.Context, s *store.Store, routes map[string][]string) (busy bool, err error) {
+	roster := a.roster()
+	for _, m := range s.Voters(roster.Members) {
+		if m.Stage == machine.Removed {
+			return true, s.RemoveVoter(ctx, m)
+		}
+	}
+	if !roster.Replicated {
+		return false, nil
+	}
+	streams, err := s.Streams(ctx)
+	if err != nil {
+		return false, err
+	}
+	replicas, _ := store.Count(streams)
+	healthy := len(streams) > 0 && !slices.ContainsFunc(streams, func(s store.Stream) bool { return !s.Healthy })
+	var staying, leaving []string
+	for _, m := range roster.Stores() {
+		connections, up := routes[m.Name]
+		switch {
+		case m.Stage == machine.Leaving && healthy && replicas[m.Name] == 0:
+			a.logger.Info("removed a machine", "machine", m.Name)
+			m.Stage = machine.Removed
+			return true, a.updateMembers(m)
+		case m.Stage == machine.Leaving:
+			leaving = append(leaving, m.Name)
+		case up && len(connections) >= len(routes)-1: // A store that misses another must not become a leader again.
+			staying = append(staying, m.Name)
+		}
+	}
+	move, ok := store.NextMove(streams, staying, leaving)
+	if !ok {
+		return !healthy && len(routes) == len(roster.Stores()), nil
+	}
+	if move.Leadership {
+		a.logger.Info("moving a leader", "stream", move.Stream, "from", move.From, "to", move.To)
+	} else {
+		a.logger.Info("moving a replica", "stream", move.Stream, "from", move.From, "to", move.To)
+	}
+	return true, s.Apply(ctx, move)
+}

@@ -1,0 +1,98 @@
+package agent
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/machine"
+	"positivity-exchange/cmd/internal/machine/store"
+	"positivity-exchange/resources/ctxtime"
+	"positivity-exchange/shard/roomlog"
+)
+
+const (
+	// refreshInterval is how often the store checks for a new secret. Nodes do so equally often.
+	refreshInterval = 500 * time.Millisecond
+	// pollInterval is the time between checks while waiting for the store.
+	pollInterval = 50 * time.Millisecond
+)
+
+// runStore starts the store once the roster calls for it, and runs it until ctx ends.
+func (a *Agent) runStore(ctx context.Context) error {
+	if err := a.awaitState(ctx, func(s machine.State) bool { return slices.Contains(s.Roster.RunningStores(), s.Self()) }); err != nil {
+		return err
+	}
+	s, err := store.Start(store.Options{Dir: a.cfg.Data, Self: a.Self(), ClusterID: a.roster().ID, Roster: a.roster, Keys: a.keys, Logger: a.logger})
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	if self := a.Self(); self.RaftID != s.RaftID() {
+		self.RaftID, self.Version = s.RaftID(), self.Version+1
+		if err := a.updateMembers(self); err != nil {
+			return err
+		}
+	}
+	a.store.Store(s)
+
+	ctx, cancel := context.WithCancel(ctx)
+	var steering sync.WaitGroup
+	defer steering.Wait()
+	defer cancel()
+	steering.Go(func() { a.steer(ctx, s) })
+	failures := roomlog.NewOutage(a.logger, "cannot apply the roster and the secret to the store; retrying", "")
+	for {
+		_, changed := a.file.Watch()
+		if err := s.Err(); err != nil {
+			a.syncOnce(ctx) // NATS also stops storing when this machine is removed.
+			if removed := a.checkNotRemoved(); removed != nil {
+				return removed
+			}
+			return err
+		}
+		failures.Observe(s.Refresh())
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-changed:
+		case <-time.After(refreshInterval):
+		}
+	}
+}
+
+// awaitStore waits until this machine's store has started and satisfies a condition.
+func (a *Agent) awaitStore(ctx context.Context, holds func(*store.Store) bool) error {
+	if err := a.awaitState(ctx, func(s machine.State) bool { return slices.Contains(s.Roster.RunningStores(), s.Self()) }); err != nil {
+		return err
+	}
+	for {
+		if s := a.store.Load(); s != nil && holds(s) {
+			return nil
+		}
+		if err := ctxtime.Sleep(ctx, pollInterval); err != nil {
+			return err
+		}
+	}
+}
+
+// awaitStores waits until three stores are connected and have a metadata leader.
+func (a *Agent) awaitStores(ctx context.Context) error {
+	return a.awaitStore(ctx, func(s *store.Store) bool { return len(s.Routes()) >= machine.Replicas-1 && s.IsCurrent() })
+}
+
+// openStreams makes one attempt to open the replicated rooms. With imports it creates missing streams, marked as an
+// unfinished import.
+func (a *Agent) openStreams(ctx context.Context, imports bool) (roomlog.Log, error) {
+	cfg := a.cfg
+	cfg.Imports, cfg.StartContext = imports, ctx
+	if !a.Self().NoStore {
+		if err := a.awaitStore(ctx, func(*store.Store) bool { return true }); err != nil {
+			return nil, err
+		}
+		cfg.LocalStore = a.store.Load()
+	}
+	return app.OpenStreams(cfg, a.file.State())
+}
