@@ -112,7 +112,7 @@ func TestLineModeAsksForAndRemembersName(t *testing.T) {
 	t.Parallel()
 	term := newTerminal(t)
 	w := term.client("first", 80, 24, "--plain", "--router", router)
-	w.seeText("Which name do you want?")
+	w.seeText("Username (leave empty")
 	w.line("Not A Name")
 	w.seeText("is not a valid username")
 	w.line("una")

@@ -13,9 +13,9 @@ func TestLineModeRegistersTypedName(t *testing.T) {
 	term := newTerminal(t)
 	send := []string{"send", "--router", router, "--user", "lou", "--room", "lines", "I am lou"}
 	w := term.client("lines", 80, 24, "--plain", "--router", router, "--room", "lines")
-	w.seeText("Which name will you use?")
+	w.seeText("Username (leave empty")
 	w.line("lou")
-	w.seeText("lou is your name from now on")
+	w.seeText("registered lou")
 	w.seeText("* you are in #lines")
 	if out, code := pxInHome(t.TempDir(), send...); code != exitFailed || !strings.Contains(out, "the name lou is registered to another user") {
 		t.Errorf("another user says it: %d, %s", code, out)
@@ -35,9 +35,9 @@ func TestLineModeUsesReservedNameAsGuest(t *testing.T) {
 		t.Fatalf("%d, %s", code, out)
 	}
 	w := term.client("lines", 80, 24, "--plain", "--router", c.router)
-	w.seeText("Which name will you use?")
+	w.seeText("Username (leave empty")
 	w.line("typed-bot")
-	w.seeText("the name is not your own")
+	w.seeText("cannot register the name")
 	w.seeText("* you are in #general")
 }
 

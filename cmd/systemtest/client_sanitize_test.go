@@ -206,9 +206,9 @@ func TestRegistrationErrorIsSanitized(t *testing.T) {
 		}
 	}()
 	w := term.client("ada", 80, 24, "--plain", "--router", ln.Addr().String())
-	w.seeText("Which name will you use?")
+	w.seeText("Username (leave empty")
 	w.line("ada")
-	w.seeText("the name is not your own")
+	w.seeText("cannot register the name")
 	if title := term.tmux("display-message", "-p", "-t", "ada", "#{pane_title}"); strings.Contains(title, "owned") {
 		t.Errorf("the title is %q", title)
 	}

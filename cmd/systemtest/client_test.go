@@ -21,7 +21,7 @@ func TestPlainClient(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	for _, want := range []string{"* you are in #pipes, 1 here", "#pipes ada: hello\n", "unknown command /fly", "#pipes ada: /slash\n", "#pipes * ada waves\n", "* #general: Everything", "* /goto requires a message number or a date", "px people --router " + router + " claim ada\n", "\n* you are not in #tea\n", "* you are in #new-room, 1 here: All of us\n", "#pipes ada: from afar\n"} {
+	for _, want := range []string{"* you are in #pipes, 1 here", "#pipes ada: hello\n", "unknown command /fly", "#pipes ada: /slash\n", "#pipes * ada waves\n", "* #general: Everything", "* /goto requires a message number or a date", "px user register --router " + router + " ada\n", "\n* you are not in #tea\n", "* you are in #new-room, 1 here: All of us\n", "#pipes ada: from afar\n"} {
 		if !strings.Contains(string(out), want) {
 			t.Errorf("%q is missing in\n%s", want, out)
 		}
