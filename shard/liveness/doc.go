@@ -8,7 +8,7 @@
 //
 // The registry has three other uses. It keeps node names unique (Monitor.Register), shows whether a node uses the same
 // storage (same_storage_check.go), and carries requests for partitions between shards that cannot reach each other
-// (wanted_partitions.go).
+// (wanted_partitions.go). In a large cluster, most heartbeats do not read it (registry_reads.go).
 //
 // The package starts no goroutines. The caller runs Monitor.Run.
 package liveness

@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"log/slog"
 	"math"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -42,6 +44,10 @@ type Options struct {
 	Alive         func(boot string) bool // reports whether gossip considers a process alive; required
 	ProbesFailing func() bool            // reports whether gossip probes currently go unanswered; nil means never
 
+	// BeatsPerRead is the number of heartbeats between periodic reads of the registry; 0 derives it from the registry's
+	// size. Tests use it to make a small cluster behave like a large one.
+	BeatsPerRead int
+
 	// WallClock returns the wall clock reading of a time in Unix nanoseconds; nil means time.Time.UnixNano. Tests use it
 	// to simulate a clock change or a suspend.
 	WallClock func(time.Time) int64
@@ -60,8 +66,9 @@ type Monitor struct {
 
 	own          selfEntry
 	heartbeats   observedHeartbeats // what has been read from the registry
-	wants        WantList           // partitions that this shard's heartbeats ask for
-	registryRead chan struct{}      // signalled when Run has read the registry
+	reads        readSchedule
+	wants        WantList      // partitions that this shard's heartbeats ask for
+	registryRead chan struct{} // signalled after each heartbeat, and when Run has read the registry
 
 	storeCheckLock ctxsync.Mutex // held while Uses reads the registry
 }
@@ -96,6 +103,7 @@ func NewMonitor(log roomlog.Registry, p roomlog.Process, opts Options) *Monitor 
 		suspendAwareClock: suspendAwareClock{origin: time.Now(), wall: opts.WallClock},
 		own:               selfEntry{writing: ctxsync.NewMutex()},
 		heartbeats:        observedHeartbeats{byBoot: map[string]heartbeatState{}},
+		reads:             readSchedule{fixed: opts.BeatsPerRead, beats: uint64(crc32.ChecksumIEEE([]byte(p.Boot)))},
 		wants:             WantList{byPartition: map[int]partitionRequest{}, added: make(chan struct{}, 1)},
 		registryRead:      make(chan struct{}, 1), storeCheckLock: ctxsync.NewMutex(),
 	}
@@ -137,10 +145,22 @@ func (c *Monitor) register(ctx context.Context) error {
 			return err
 		}
 	}
+	return c.claimName(ctx)
+}
+
+// claimName writes this process's entry. If several processes do so at once with one name, all but the newest fail at
+// their next read of the registry.
+func (c *Monitor) claimName(ctx context.Context) error {
 	if err := c.log.Register(ctx, c.self); err != nil {
 		return err
 	}
-	return c.beat(ctx) // If several processes start at once with one name, all but the newest fail here.
+	if err := c.beat(ctx); err != nil {
+		return err
+	}
+	if slices.ContainsFunc(c.Entries(), func(e roomlog.Entry) bool { return e.Name == c.self.Name && e.Boot != c.self.Boot }) {
+		c.notify(ctx)
+	}
+	return nil
 }
 
 // removeDeadEntries removes two kinds of dead processes from the registry: those with this process's name, and
@@ -177,9 +197,9 @@ func (c *Monitor) removeDeadEntries(ctx context.Context) (holder *roomlog.Entry,
 	return holder, nil
 }
 
-// Run writes a heartbeat every 500 ms, which also reads the registry, until ctx ends. It reads the registry more often
-// while gossip probes go unanswered. If a newer process has taken this process's name, Run returns an error that wraps
-// roomlog.ErrNameTaken, and the caller must exit.
+// Run writes a heartbeat every 500 ms until ctx ends. It reads the registry as registry_reads.go describes, and more
+// often while gossip probes go unanswered. If a newer process has taken this process's name, Run returns an error that
+// wraps roomlog.ErrNameTaken, and the caller must exit.
 func (c *Monitor) Run(ctx context.Context) error {
 	for {
 		due := time.Now().Add(HeartbeatInterval)
@@ -223,8 +243,7 @@ func (c *Monitor) waitForBeat(ctx context.Context, due time.Time) error {
 	}
 }
 
-// beat writes one heartbeat with the partitions that this shard wants, and records the registry entries that storage
-// returns.
+// beat writes one heartbeat with the partitions that this shard wants, and records when it succeeded.
 func (c *Monitor) beat(ctx context.Context) error {
 	if err := c.own.writing.Lock(ctx); err != nil {
 		return err
@@ -235,11 +254,9 @@ func (c *Monitor) beat(ctx context.Context) error {
 	}
 	start := c.Now()
 	c.own.triedSince.CompareAndSwap(nil, &start)
-	entries, err := c.log.Beat(ctx, c.self.Boot, c.wants.advertised(start.At))
-	if err != nil {
+	if err := c.writeBeat(ctx, c.wants.advertised(start.At), start.At); err != nil {
 		return err
 	}
-	c.heartbeats.record(entries, start.At)
 	ctxsync.Signal(c.registryRead)
 	if c.SinceBeat() > FreshnessWindow {
 		c.own.unbrokenSince.Store(c.Monotonic(start))
@@ -288,7 +305,7 @@ func (c *Monitor) readRegistry(ctx context.Context) ([]roomlog.Entry, error) {
 	return entries, nil
 }
 
-// RegistryRead returns a channel that is signalled whenever Run has read the heartbeat registry.
+// RegistryRead returns a channel that is signalled after each heartbeat, and whenever Run has read the registry.
 func (c *Monitor) RegistryRead() <-chan struct{} { return c.registryRead }
 
 // silent reports whether e's process is known not to exist, or its heartbeat did not change between two registry
@@ -332,33 +349,31 @@ func (c *Monitor) Gone(boot string) bool {
 	return gone
 }
 
-// Status reads the registry and reports whether a process is gone, and whether its heartbeat has at least stalled.
+// Status reads a process's entry and reports whether the process is gone, and whether its heartbeat has at least stalled.
 // A stalled shard is unresponsive and may soon be gone.
 func (c *Monitor) Status(boot string) (gone, stalled bool) {
-	entries, err := c.readRegistry(context.Background())
+	e, found, err := c.readEntry(boot)
 	if err != nil {
 		return false, false
 	}
-	for _, e := range entries {
-		if e.Boot == boot {
-			silent := c.silent(e, true)
-			return Classify(c.alive(boot), true, silent, silent || c.silent(e, false))
-		}
+	if !found {
+		return Classify(c.alive(boot), false, false, false)
 	}
-	return Classify(c.alive(boot), false, false, false)
+	silent := c.silent(e, true)
+	return Classify(c.alive(boot), true, silent, silent || c.silent(e, false))
 }
 
-// IsBeatingNow rereads the registry, and reports whether a process's heartbeat changed recently.
+// IsBeatingNow rereads a process's entry, and reports whether its heartbeat changed recently.
 func (c *Monitor) IsBeatingNow(boot string) bool {
-	_, err := c.readRegistry(context.Background())
+	_, _, err := c.readEntry(boot)
 	return err == nil && c.IsBeating(boot)
 }
 
 // IsBeating reports whether a process's heartbeat changed recently, as of the last registry read. Seeing an entry for
-// the first time does not count, because its process may be dead.
+// the first time does not count, and nor does a change since a much earlier read, because the process may be dead.
 func (c *Monitor) IsBeating(boot string) bool {
 	s, ok := c.heartbeats.stateOf(boot)
-	return ok && s.hasChanged && time.Since(s.changedAt) < HeartbeatInterval+HeartbeatInterval/2
+	return ok && s.changeIsRecent && time.Since(s.changedAt) < HeartbeatInterval+HeartbeatInterval/2
 }
 
 // Outage returns the tracker of heartbeat failures.

@@ -12,15 +12,15 @@ import (
 	"positivity-exchange/shard/roomlog/memlog"
 )
 
-// countingLog counts reads of the heartbeat registry.
+// countingLog counts reads of single entries of the heartbeat registry.
 type countingLog struct {
 	roomlog.Log
 	reads int
 }
 
-func (l *countingLog) Entries(ctx context.Context) ([]roomlog.Entry, error) {
+func (l *countingLog) Entry(ctx context.Context, boot string) (roomlog.Entry, bool, error) {
 	l.reads++
-	return l.Log.Entries(ctx)
+	return l.Log.Entry(ctx, boot)
 }
 
 // TestGoneSkipsRegistryForLiveNode guards a hot path: a router calls Gone several times a second for a shard that it

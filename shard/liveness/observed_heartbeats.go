@@ -7,6 +7,9 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
+// maxReadGap is the longest time between two reads for which a changed counter shows that the process is still beating.
+const maxReadGap = 2 * FreshnessWindow
+
 // observedHeartbeats is this process's view of the heartbeat registry: the latest entries, and when each entry's heartbeat
 // changed.
 type observedHeartbeats struct {
@@ -26,6 +29,8 @@ type heartbeatState struct {
 	latestRead time.Time // start of the last registry read that showed the current counter value
 	hasChanged bool      // an earlier read showed another counter value, so the process was alive in between
 	isNew      bool      // an earlier read lacked the entry, so the process started in between
+
+	changeIsRecent bool // hasChanged, and the two reads were at most maxReadGap apart
 }
 
 // isLive reports whether the process has written to the registry since this one began reading it.
@@ -37,19 +42,35 @@ func (s *observedHeartbeats) record(entries []roomlog.Entry, start time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, e := range entries {
-		seen, ok := s.byBoot[e.Boot]
-		if start.Before(seen.latestRead) {
-			continue // A newer read has already finished.
-		}
-		if !ok || seen.beat != e.Beat {
-			seen = heartbeatState{beat: e.Beat, changedAt: now, hasChanged: ok, isNew: !ok && !s.entriesAt.IsZero()}
-		}
-		seen.latestRead = start
-		s.byBoot[e.Boot] = seen
+		s.observe(e, start, now)
 	}
 	if !start.Before(s.entriesAt) {
 		s.entries, s.entriesAt = entries, start
 	}
+}
+
+// recordOne stores the result of reading a single entry.
+func (s *observedHeartbeats) recordOne(e roomlog.Entry, start time.Time) {
+	now := time.Now()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.observe(e, start, now)
+}
+
+// observe updates an entry's state after a read that lasted from start to end. The caller holds s.mu.
+func (s *observedHeartbeats) observe(e roomlog.Entry, start, end time.Time) {
+	seen, ok := s.byBoot[e.Boot]
+	if start.Before(seen.latestRead) {
+		return // A newer read has already finished.
+	}
+	if !ok || seen.beat != e.Beat {
+		seen = heartbeatState{
+			beat: e.Beat, changedAt: end, hasChanged: ok, isNew: !ok && !s.entriesAt.IsZero(),
+			changeIsRecent: ok && start.Sub(seen.latestRead) <= maxReadGap,
+		}
+	}
+	seen.latestRead = start
+	s.byBoot[e.Boot] = seen
 }
 
 // stateOf returns the observed state of a process's entry.

@@ -27,6 +27,9 @@ func (c *Monitor) Uses(ctx context.Context, boot string) (uses, known bool) {
 		if e.Boot != boot {
 			continue
 		}
+		if e.OS == c.self.OS && e.OS.Kernel != "" && e.OS.PID != 0 {
+			return true, true // The node runs in this process, as in px up, so there is no need to wait for its heartbeat.
+		}
 		if known, gone := roomlog.ProcessGone(e.OS); known && gone {
 			// The process was killed, which explains its stale entry. Gossip will soon report it as dead.
 			return true, true

@@ -52,6 +52,24 @@ func TestUsesDetectsSharedStorage(t *testing.T) {
 	})
 }
 
+// TestUsesTrustsNodesOfSameProcess covers px up, which would otherwise wait for the next heartbeat of its own nodes.
+func TestUsesTrustsNodesOfSameProcess(t *testing.T) {
+	log, here := memlog.NewStore().Open(), roomlog.OSProcess{Kernel: "here", PIDNS: "1", PID: 7, Start: 1}
+	elsewhere := here
+	elsewhere.Kernel = "elsewhere"
+	for boot, os := range map[string]roomlog.OSProcess{"sibling": here, "stranger": elsewhere} {
+		if err := log.Register(t.Context(), roomlog.Process{Name: boot, Boot: boot, OS: os}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	c := NewMonitor(log, roomlog.Process{Name: "s1", Boot: "self", OS: here}, Options{})
+	for boot, want := range map[string]bool{"sibling": true, "stranger": false} {
+		if uses, known := c.Uses(t.Context(), boot); uses != want || known != want {
+			t.Errorf("%s: uses %v, known %v; want both %v", boot, uses, known, want)
+		}
+	}
+}
+
 // slowRegistry delays and counts reads of the heartbeat registry.
 type slowRegistry struct {
 	roomlog.Log

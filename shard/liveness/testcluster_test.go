@@ -23,6 +23,9 @@ type testCluster struct {
 	t     *testing.T
 	store *memlog.Store
 	nodes map[string]*node
+
+	beatsPerRead int          // see Options
+	entriesRead  atomic.Int64 // by all nodes; a notice counts as an entry
 }
 
 // node is one monitor with its storage connection and its view of gossip.
@@ -59,9 +62,9 @@ func withCluster(t *testing.T, f func(*testing.T, *testCluster)) {
 // newNode creates a node that is neither registered nor running.
 func (w *testCluster) newNode(name string) *node {
 	n := &node{log: w.store.Open(), dead: map[string]bool{}}
-	n.self = roomlog.Process{Name: name, Boot: membership.NewBoot() + name, Role: roleShard, Client: name + ":1", Alone: true}
-	n.registry = &faultyRegistry{Log: n.log, process: n.self}
-	n.monitor = NewMonitor(n.registry, n.self, Options{Logger: slog.New(slog.NewTextHandler(n, nil)), Alive: n.alive})
+	n.self = roomlog.Process{Name: name, Boot: membership.NewBoot() + name, Role: roleShard, Client: name + ":1", Alone: true, Version: roomlog.NewestVersion}
+	n.registry = &faultyRegistry{Log: n.log, process: n.self, entriesRead: &w.entriesRead}
+	n.monitor = NewMonitor(n.registry, n.self, Options{Logger: slog.New(slog.NewTextHandler(n, nil)), Alive: n.alive, BeatsPerRead: w.beatsPerRead})
 	w.nodes[name] = n
 	return n
 }
@@ -70,8 +73,15 @@ func (w *testCluster) newNode(name string) *node {
 func (w *testCluster) start(name string) *node {
 	w.t.Helper()
 	n := w.newNode(name)
-	if err := n.monitor.Register(w.t.Context()); err != nil {
-		w.t.Fatal(err)
+	n.run(w.t)
+	return n
+}
+
+// run registers and runs the node.
+func (n *node) run(t *testing.T) {
+	t.Helper()
+	if err := n.monitor.Register(t.Context()); err != nil {
+		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	n.cancel, n.monitorEnded = cancel, make(chan struct{})
@@ -79,7 +89,6 @@ func (w *testCluster) start(name string) *node {
 		defer close(n.monitorEnded)
 		n.err = n.monitor.Run(ctx)
 	}()
-	return n
 }
 
 // stop ends the node as a kill does, without deregistering it.
@@ -129,6 +138,9 @@ type faultyRegistry struct {
 	failBeats atomic.Bool
 	slow      atomic.Pointer[chan struct{}] // if set, a heartbeat blocks between its read and its write until this is closed
 	frozen    atomic.Pointer[chan struct{}]
+
+	dropNotify  bool // Notify does nothing, as in earlier releases
+	entriesRead *atomic.Int64
 }
 
 func (s *faultyRegistry) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Entry, error) {
@@ -144,14 +156,38 @@ func (s *faultyRegistry) Beat(ctx context.Context, boot string, wants []int) ([]
 		return entries, s.Log.Register(ctx, s.process)
 	}
 	entries, err := s.Log.Beat(ctx, boot, wants)
+	s.entriesRead.Add(int64(len(entries)))
 	s.freeze()
 	return entries, err
 }
 
 func (s *faultyRegistry) Entries(ctx context.Context) ([]roomlog.Entry, error) {
 	entries, err := s.Log.Entries(ctx)
+	s.entriesRead.Add(int64(len(entries)))
 	s.freeze()
 	return entries, err
+}
+
+func (s *faultyRegistry) Entry(ctx context.Context, boot string) (roomlog.Entry, bool, error) {
+	e, found, err := s.Log.Entry(ctx, boot)
+	s.entriesRead.Add(1)
+	s.freeze()
+	return e, found, err
+}
+
+func (s *faultyRegistry) Renew(ctx context.Context, boot string) (uint64, error) {
+	if s.failBeats.Load() {
+		return 0, roomlog.ErrRefused
+	}
+	s.entriesRead.Add(2) // the node's own entry, and the notice
+	return s.Log.Renew(ctx, boot)
+}
+
+func (s *faultyRegistry) Notify(ctx context.Context) error {
+	if s.dropNotify {
+		return nil
+	}
+	return s.Log.Notify(ctx)
 }
 
 // freeze blocks until the channel in frozen, if any, is closed.

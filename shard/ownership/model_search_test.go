@@ -132,7 +132,7 @@ func (s *modelState) allowMoves(m *model) {
 		for p := range m.parts {
 			s.partFlags[i][p] &^= settled
 			if s.run[i] == running {
-				s.partFlags[i][p] &^= wants
+				s.partFlags[i][p] &^= wants | noticed
 			}
 		}
 		s.underway[i].flags &^= settling

@@ -49,6 +49,7 @@ const (
 	settled                     // acquired through a request in the registry
 	wants                       // the process's registry entry requests the partition
 	recent                      // the owner record was read within a second; see design.beatIsFresh
+	noticed                     // the process has changed the registry's notice for its request, so the others read its entry
 )
 
 // Gossip states of one node as seen by another (modelState.sees).
@@ -138,7 +139,7 @@ func (s *modelState) endProcess(i int) {
 	s.underway[i] = operation{}
 	for p := range maxParts {
 		s.heldEpoch[i][p] = 0
-		s.partFlags[i][p] &= wants
+		s.partFlags[i][p] &= wants | noticed
 		if int(s.lockedBy[p]) == i+1 {
 			s.lockedBy[p] = 0
 		}
@@ -148,7 +149,7 @@ func (s *modelState) endProcess(i int) {
 // forgetHolding makes a process forget that it holds a partition.
 func (s *modelState) forgetHolding(i, p int) {
 	s.heldEpoch[i][p] = 0
-	s.partFlags[i][p] &= wants
+	s.partFlags[i][p] &= wants | noticed
 }
 
 // design enables rejected designs and past defects. The zero value is the real protocol.
@@ -175,6 +176,7 @@ type design struct {
 	wantsOfDead       bool // honour the requests of dead shards
 	acquireForces     bool // only an acquire, not an append, kills a process frozen in a transaction
 	wantsOfHeld       bool // only a shard that serves the partition honours requests for it
+	noNotice          bool // heartbeats only write, and a request does not change the registry's notice
 }
 
 // model is the configuration of one search.

@@ -138,7 +138,8 @@ func (m *model) gap(s *modelState, i int) (changed bool) {
 	return true
 }
 
-// beat models Monitor.beat. A successful heartbeat clears i's Cut flag in gossip.
+// beat models Monitor.beat. A successful heartbeat clears i's Cut flag in gossip, and changes the registry's notice if
+// i requests a partition. Periodic reads of the registry are left out, so the protocol must not depend on them.
 func (m *model) beat(s *modelState, i int) (changed bool, broken string) {
 	if !m.canBeat(s, i) {
 		return false, ""
@@ -160,8 +161,14 @@ func (m *model) beat(s *modelState, i int) (changed bool, broken string) {
 		s.endProcess(i)
 		return true, ""
 	}
+	for p := range m.parts {
+		if s.hasPartFlag(i, p, wants) && !s.hasPartFlag(i, p, noticed) && !m.design.noNotice {
+			s.partFlags[i][p] |= noticed
+			changed = true
+		}
+	}
 	if s.hasFlag(i, beating) && !s.hasFlag(i, saidCut) {
-		return false, ""
+		return changed, ""
 	}
 	if !s.hasFlag(i, beating) {
 		for p := range m.parts {
@@ -255,7 +262,7 @@ func (m *model) leave(s *modelState, i int) (changed bool) {
 // serveWant releases p to o, which has requested it in the registry. The sessions of p have been idle for two
 // seconds, which is long enough for gossip to tell both processes whether they can reach each other.
 func (m *model) serveWant(s *modelState, i, o, p int) (changed bool, broken string) {
-	if i == o || s.run[i] != running || s.underway[i].kind != noOp || s.hasFlag(i, logCut) || !s.hasFlag(o, listed) || !s.hasPartFlag(o, p, wants) {
+	if i == o || s.run[i] != running || s.underway[i].kind != noOp || s.hasFlag(i, logCut) || !s.hasFlag(o, listed) || !s.hasPartFlag(o, p, noticed) {
 		return false, ""
 	}
 	if !shouldReleaseWanted(s.hasFlag(o, beating) || m.design.wantsOfDead, s.hasPartFlag(i, p, settled) && !m.design.unsettled, 0) {
@@ -279,6 +286,6 @@ func (m *model) unwant(s *modelState, i, p int) (changed bool) {
 	if s.run[i] != running || s.hasFlag(i, logCut) || !s.hasPartFlag(i, p, wants) {
 		return false
 	}
-	s.partFlags[i][p] &^= wants
+	s.partFlags[i][p] &^= wants | noticed
 	return true
 }

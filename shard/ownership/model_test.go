@@ -92,6 +92,7 @@ func TestModelCatchesRejectedDesigns(t *testing.T) {
 		{"wants of the dead count", design{wantsOfDead: true}, model{faults: gossipCut | kill, budget: 2}, givesToDead},
 		{"an acquire alone ends who stands still in a transaction", design{acquireForces: true}, model{faults: freeze | freezeInside | appends, budget: 2}, unreachable},
 		{"wants reach holders alone", design{wantsOfHeld: true}, model{faults: blackHole | loseAnswer, budget: 2}, unreachable},
+		{"requests without a notice", design{noNotice: true}, model{faults: blackHole | loseAnswer, budget: 2}, unreachable},
 		{"wants count at once after a want", design{unsettled: true}, model{faults: gossipCut, budget: 1}, neverConverges},
 
 		{"no check of the epoch", design{skipFence: true}, model{faults: freeze | appends, budget: 1}, twoWriters},

@@ -30,6 +30,8 @@ type testCluster struct {
 	t     *testing.T
 	store *memlog.Store
 	nodes map[string]*node
+
+	beatsPerRead int // see liveness.Options
 }
 
 // node is one manager and its dependencies. It fakes gossip, peers and rooms.
@@ -98,12 +100,12 @@ func (w *testCluster) start(name string) *node {
 func (w *testCluster) newNode(name string) *node {
 	n := &node{cluster: w, log: w.store.Open(), dead: map[string]bool{}, unreachable: map[string]bool{}, table: membership.NewTable(nil)}
 	n.self = membership.Member{Name: name, Boot: membership.NewBoot() + name, Role: membership.RoleShard, State: membership.StateActive, Client: name + ":1"}
-	process := roomlog.Process{Name: name, Boot: n.self.Boot, Role: "shard", Client: n.self.Client, Alone: true}
+	process := roomlog.Process{Name: name, Boot: n.self.Boot, Role: "shard", Client: n.self.Client, Alone: true, Version: roomlog.NewestVersion}
 	n.registry = &faultyRegistry{Log: n.log}
 	logger := slog.New(slog.NewTextHandler(n, nil))
 	// Wall clocks are set before 1970, so that epochs count 1, 2, 3 and so on.
 	wall := func(t time.Time) int64 { return t.AddDate(-40, 0, 0).UnixNano() + n.clockOffset.Load() }
-	n.monitor = liveness.NewMonitor(n.registry, process, liveness.Options{Logger: logger, Alive: n.Alive, ProbesFailing: n.probesFailing.Load, WallClock: wall})
+	n.monitor = liveness.NewMonitor(n.registry, process, liveness.Options{Logger: logger, Alive: n.Alive, ProbesFailing: n.probesFailing.Load, WallClock: wall, BeatsPerRead: w.beatsPerRead})
 	n.manager = NewManager(n.log, n.monitor, n, n, n, Options{Logger: logger})
 	w.nodes[name] = n
 	return n
@@ -187,6 +189,12 @@ func (n *node) hold(p int, within time.Duration) (Holding, error) {
 func (n *node) mustHold(p int, within time.Duration) Holding {
 	n.cluster.t.Helper()
 	h, err := n.hold(p, within)
+	if _, redirected := errors.AsType[*RedirectError](err); redirected && within > time.Second && n.cluster.beatsPerRead > 1 {
+		// In a large cluster, a shard may only now have begun to watch the owner's heartbeat, and needs a second to find it
+		// silent. Until then it redirects clients, which return.
+		time.Sleep(time.Second)
+		h, err = n.hold(p, within-time.Second)
+	}
 	if err != nil {
 		n.cluster.t.Fatalf("%s does not hold %d after %s: %v", n.self.Name, p, within, err)
 	}
@@ -320,19 +328,24 @@ func (n *node) AnyOpen(int) bool {
 	return n.sessions > 0
 }
 
-// withCluster runs f on virtual time, and then stops the nodes.
+// withCluster runs f on virtual time, and then stops the nodes. It does so twice: with heartbeats that always read the
+// registry, as in a small cluster, and with heartbeats that read it as rarely as in a cluster of 200 nodes.
 func withCluster(t *testing.T, f func(*testing.T, *testCluster)) {
-	synctest.Test(t, func(t *testing.T) {
-		w := newTestCluster(t)
-		defer func() {
-			for _, n := range w.nodes {
-				if n.cancel != nil {
-					n.stop()
+	for _, beatsPerRead := range []int{1, 25} {
+		synctest.Test(t, func(t *testing.T) {
+			t.Logf("%d heartbeats per read of the registry", beatsPerRead)
+			w := newTestCluster(t)
+			w.beatsPerRead = beatsPerRead
+			defer func() {
+				for _, n := range w.nodes {
+					if n.cancel != nil {
+						n.stop()
+					}
 				}
-			}
-		}()
-		f(t, w)
-	})
+			}()
+			f(t, w)
+		})
+	}
 }
 
 // lastBeatTime returns when the last successful heartbeat began, or the zero time.

@@ -167,6 +167,13 @@ func (s *faultyRegistry) Beat(ctx context.Context, boot string, wants []int) ([]
 	return s.Log.Beat(ctx, boot, wants)
 }
 
+func (s *faultyRegistry) Renew(ctx context.Context, boot string) (uint64, error) {
+	if s.failBeats.Load() {
+		return 0, roomlog.ErrRefused
+	}
+	return s.Log.Renew(ctx, boot)
+}
+
 // frozenInAcquire calls during once, between storing an acquire and returning from it.
 type frozenInAcquire struct {
 	roomlog.Log

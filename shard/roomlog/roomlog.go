@@ -52,11 +52,18 @@ type Registry interface {
 	// the whole registry as read during the call, or ErrNameTaken if the registry has a newer boot ID under the same
 	// node name.
 	Beat(ctx context.Context, boot string, wants []int) ([]Entry, error)
+	// Renew records a heartbeat without wants, and reads no other entry. It returns the registry's notice, a value
+	// that changes with each Notify, or ErrNameTaken if the node's entry was removed.
+	Renew(ctx context.Context, boot string) (notice uint64, err error)
+	// Notify changes the registry's notice, which asks all nodes to read the registry.
+	Notify(ctx context.Context) error
 	// Deregister removes the node with the given boot ID from the heartbeat registry.
 	Deregister(ctx context.Context, boot string) error
 	// Entries reads the whole heartbeat registry. It skips entries that are damaged or that this process may not
 	// read.
 	Entries(ctx context.Context) ([]Entry, error)
+	// Entry reads the entry of the node with the given boot ID. found is false if Entries would not return it.
+	Entry(ctx context.Context, boot string) (e Entry, found bool, err error)
 }
 
 // Owners is the part of a Log that records which shard owns each partition.

@@ -51,6 +51,22 @@ func (l tallyingLog) Entries(ctx context.Context) ([]roomlog.Entry, error) {
 	return l.countRegistryRead(l.Log.Entries(ctx))
 }
 
+func (l tallyingLog) Renew(ctx context.Context, boot string) (uint64, error) {
+	notice, err := l.Log.Renew(ctx, boot)
+	if err == nil {
+		l.calls.entries.Add(2) // the node's own entry, and the notice
+	}
+	return notice, err
+}
+
+func (l tallyingLog) Entry(ctx context.Context, boot string) (roomlog.Entry, bool, error) {
+	e, found, err := l.Log.Entry(ctx, boot)
+	if found {
+		l.calls.entries.Add(1)
+	}
+	return e, found, err
+}
+
 func (l tallyingLog) Owner(ctx context.Context, partition int) (roomlog.Owner, error) {
 	l.calls.owners.Add(1)
 	return l.Log.Owner(ctx, partition)

@@ -5,7 +5,7 @@
 // A cluster named px has one stream for the heartbeat registry, and a few record
 // streams over which the partitions are distributed:
 //
-//	stream px-roll         subjects px-roll.<boot>: one entry per node
+//	stream px-roll         subjects px-roll.<boot>: one entry per node; px-roll._notice: see Log.Notify
 //	stream px-records-K    subjects px.<partition>.> of partitions K, K+8, K+16 ...
 //
 //	px.17._owner           the owner record, as JSON; only the newest is kept

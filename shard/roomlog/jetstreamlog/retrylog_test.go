@@ -66,6 +66,21 @@ func (p retryLog) Beat(ctx context.Context, boot string, wants []int) (entries [
 	return entries, err
 }
 
+func (p retryLog) Renew(ctx context.Context, boot string) (notice uint64, err error) {
+	retryNoAnswer(func() error { notice, err = p.Log.Renew(ctx, boot); return err })
+	return notice, err
+}
+
+func (p retryLog) Notify(ctx context.Context) (err error) {
+	retryNoAnswer(func() error { err = p.Log.Notify(ctx); return err })
+	return err
+}
+
+func (p retryLog) Entry(ctx context.Context, boot string) (e roomlog.Entry, found bool, err error) {
+	retryNoAnswer(func() error { e, found, err = p.Log.Entry(ctx, boot); return err })
+	return e, found, err
+}
+
 func (p retryLog) Deregister(ctx context.Context, boot string) (err error) {
 	retryNoAnswer(func() error { err = p.Log.Deregister(ctx, boot); return err })
 	return err

@@ -41,6 +41,40 @@ func (l *Log) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Ent
 	return entries, nil
 }
 
+// Renew records a heartbeat without reading the other entries.
+func (l *Log) Renew(ctx context.Context, boot string) (notice uint64, err error) {
+	if err := l.lock(ctx); err != nil {
+		return 0, err
+	}
+	defer l.store.mu.Unlock()
+	own, ok := l.store.registry[boot]
+	if !ok {
+		return 0, fmt.Errorf("%w: %s is not in the heartbeat registry", roomlog.ErrNameTaken, boot)
+	}
+	l.store.registry[boot] = roomlog.Entry{Process: own.Process, Beat: own.Beat + 1}
+	return l.store.notice, nil
+}
+
+// Notify changes the heartbeat registry's notice.
+func (l *Log) Notify(ctx context.Context) error {
+	if err := l.lock(ctx); err != nil {
+		return err
+	}
+	defer l.store.mu.Unlock()
+	l.store.notice++
+	return nil
+}
+
+// Entry reads one entry of the heartbeat registry.
+func (l *Log) Entry(ctx context.Context, boot string) (e roomlog.Entry, found bool, err error) {
+	if err := l.lock(ctx); err != nil {
+		return e, false, err
+	}
+	defer l.store.mu.Unlock()
+	e, found = l.store.registry[boot]
+	return e, found, nil
+}
+
 // Deregister removes the node with the given boot ID from the heartbeat registry.
 func (l *Log) Deregister(ctx context.Context, boot string) error {
 	if err := l.lock(ctx); err != nil {

@@ -15,6 +15,7 @@ type Store struct {
 	version    int // storage format version
 	partitions map[int]*partitionData
 	registry   map[string]roomlog.Entry // heartbeat registry, by boot ID
+	notice     uint64                   // counts the calls of Notify
 }
 
 // partitionData is one partition's owner record and rooms.

@@ -57,6 +57,7 @@ func Test(t *testing.T, impl Implementation) {
 	t.Run("Versions", func(t *testing.T) { testVersions(t, impl) })
 	t.Run("RacingAcquires", func(t *testing.T) { testRacingAcquires(t, impl) })
 	t.Run("Registry", func(t *testing.T) { testRegistry(t, impl) })
+	t.Run("Renew", func(t *testing.T) { testRenew(t, impl) })
 	t.Run("RoomPaging", func(t *testing.T) { testRoomPaging(t, impl) })
 	t.Run("Search", func(t *testing.T) { testSearch(t, impl) })
 	t.Run("AgainstModel", func(t *testing.T) { testAgainstModel(t, impl) })

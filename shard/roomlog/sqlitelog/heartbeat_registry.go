@@ -3,10 +3,12 @@ package sqlitelog
 import (
 	"bytes"
 	"context"
+	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
@@ -102,21 +104,59 @@ func (l *Log) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Ent
 		}
 	}
 	if own == nil {
-		if _, err := os.ReadFile(entryPath(l.dir, boot)); errors.Is(err, fs.ErrPermission) {
-			return nil, fmt.Errorf("roll: %w", err) // this node's entry exists but cannot be read
-		}
-		return nil, fmt.Errorf("%w: %s is not in the heartbeat registry", roomlog.ErrNameTaken, boot)
+		return nil, l.missingEntryError(boot)
 	}
 	for _, e := range entries {
 		if e.Name == own.Name && e.Boot > boot {
 			return nil, fmt.Errorf("%w: %s is %s", roomlog.ErrNameTaken, e.Name, e.Boot)
 		}
 	}
-	next := *own
+	return entries, l.writeNextBeat(*own, wants)
+}
+
+// missingEntryError explains why this node's own entry was not found.
+func (l *Log) missingEntryError(boot string) error {
+	if _, err := os.ReadFile(entryPath(l.dir, boot)); errors.Is(err, fs.ErrPermission) {
+		return fmt.Errorf("heartbeat registry: %w", err) // the entry exists but cannot be read
+	}
+	return fmt.Errorf("%w: %s is not in the heartbeat registry", roomlog.ErrNameTaken, boot)
+}
+
+// writeNextBeat replaces the entry own with its next heartbeat.
+func (l *Log) writeNextBeat(own roomlog.Entry, wants []int) error {
+	next := own
 	next.Beat++
 	next.Wants = wants
 	sameLength := len(strconv.FormatUint(next.Beat, 10)) == len(strconv.FormatUint(own.Beat, 10)) && slices.Equal(wants, own.Wants)
-	return entries, l.writeEntry(next, sameLength)
+	return l.writeEntry(next, sameLength)
+}
+
+// noticePath returns the path of the file that holds the registry's notice, a random 64-bit number.
+func (l *Log) noticePath() string { return filepath.Join(l.dir, "roll", "notice") }
+
+// Renew records a heartbeat without reading the other entries.
+func (l *Log) Renew(_ context.Context, boot string) (notice uint64, err error) {
+	own, found, err := readEntry(l.dir, boot)
+	if err != nil {
+		return 0, err
+	}
+	if !found {
+		return 0, l.missingEntryError(boot)
+	}
+	if b, err := os.ReadFile(l.noticePath()); err == nil && len(b) == 8 { // the file is missing until the first Notify
+		notice = binary.BigEndian.Uint64(b)
+	}
+	return notice, l.writeNextBeat(own, nil)
+}
+
+// Notify changes the heartbeat registry's notice. A node that reads the file meanwhile sees a change too.
+func (l *Log) Notify(context.Context) error {
+	return writeFile(l.noticePath(), binary.BigEndian.AppendUint64(nil, rand.Uint64()), false)
+}
+
+// Entry reads one entry of the heartbeat registry.
+func (l *Log) Entry(_ context.Context, boot string) (roomlog.Entry, bool, error) {
+	return readEntry(l.dir, boot)
 }
 
 // Deregister removes the node with the given boot ID from the heartbeat registry.
@@ -143,17 +183,26 @@ func ReadRegistry(dir string) ([]roomlog.Entry, error) {
 		if !ok {
 			continue
 		}
-		b, err := os.ReadFile(entryPath(dir, boot))
-		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
-			continue
-		}
+		e, found, err := readEntry(dir, boot)
 		if err != nil {
-			return nil, fmt.Errorf("roll: %w", err)
+			return nil, err
 		}
-		var e roomlog.Entry
-		if json.Unmarshal(b, &e) == nil && e.Boot == boot {
+		if found {
 			entries = append(entries, e)
 		}
 	}
 	return entries, nil
+}
+
+// readEntry reads a node's entry. found is false if it is missing, unreadable or damaged.
+func readEntry(dir, boot string) (e roomlog.Entry, found bool, err error) {
+	b, err := os.ReadFile(entryPath(dir, boot))
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
+		return e, false, nil
+	}
+	if err != nil {
+		return e, false, fmt.Errorf("heartbeat registry: %w", err)
+	}
+	found = json.Unmarshal(b, &e) == nil && e.Boot == boot
+	return e, found, nil
 }

@@ -200,6 +200,26 @@ func (l *faultyLog) Beat(ctx context.Context, boot string, wants []int) ([]rooml
 	return callValue(ctx, l, opBeat, func(ctx context.Context) ([]roomlog.Entry, error) { return l.Log.Beat(ctx, boot, wants) })
 }
 
+func (l *faultyLog) Renew(ctx context.Context, boot string) (uint64, error) {
+	return callValue(ctx, l, opBeat, func(ctx context.Context) (uint64, error) { return l.Log.Renew(ctx, boot) })
+}
+
+func (l *faultyLog) Notify(ctx context.Context) error { return l.call(ctx, opOther, l.Log.Notify) }
+
+func (l *faultyLog) Entry(ctx context.Context, boot string) (roomlog.Entry, bool, error) {
+	e, err := callValue(ctx, l, opOther, func(ctx context.Context) (*roomlog.Entry, error) {
+		e, found, err := l.Log.Entry(ctx, boot)
+		if !found {
+			return nil, err
+		}
+		return &e, nil
+	})
+	if e == nil {
+		return roomlog.Entry{}, false, err
+	}
+	return *e, true, nil
+}
+
 func (l *faultyLog) Deregister(ctx context.Context, boot string) error {
 	return l.call(ctx, opOther, func(ctx context.Context) error { return l.Log.Deregister(ctx, boot) })
 }

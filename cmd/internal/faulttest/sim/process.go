@@ -65,8 +65,9 @@ func (c *cluster) start(name string, role membership.Role, at string) *process {
 	p.view = c.views.Add(h, self)
 	p.log = &faultyLog{Log: c.defect.open(c), host: h, delayedWrites: &c.delayedWrites, rng: rand.New(rand.NewPCG(c.seed, uint64(len(c.processes))))}
 	peers := peer.NewPool(c.keys, name, self.Boot, h.Dial)
-	p.monitor = liveness.NewMonitor(p.log, roomlog.Process{Name: name, Boot: self.Boot, Role: string(role), Client: self.Client, Alone: true},
-		liveness.Options{Logger: logger, Alive: p.view.Alive})
+	beatsPerRead := 25 * int(c.seed%2) // with odd seeds, the registry is read as rarely as in a cluster of 200 nodes
+	p.monitor = liveness.NewMonitor(p.log, roomlog.Process{Name: name, Boot: self.Boot, Role: string(role), Client: self.Client, Alone: true, Version: roomlog.NewestVersion},
+		liveness.Options{Logger: logger, Alive: p.view.Alive, BeatsPerRead: beatsPerRead})
 	drain := func(context.Context) error { return nil }
 	var serve func(context.Context) error
 	if role == membership.RoleShard {

@@ -1,0 +1,87 @@
+package jetstreamlog
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/nats-io/nats.go"
+
+	"positivity-exchange/shard/roomlog"
+)
+
+// noticeSubject returns the subject whose newest stream sequence is the heartbeat registry's notice. Its messages are
+// empty, so readers of the registry skip them.
+func (l *Log) noticeSubject() string { return registryStream(l.cluster) + "._notice" }
+
+// Renew records a heartbeat without reading the other entries.
+func (l *Log) Renew(ctx context.Context, boot string) (notice uint64, err error) {
+	ctx, done, err := l.calls.begin(ctx, readTimeout)
+	if err != nil {
+		return 0, err
+	}
+	defer done()
+	err = errStale
+	for errors.Is(err, errStale) { // an earlier heartbeat was stored late; see Beat
+		err = l.tryRenew(ctx, boot)
+	}
+	if err != nil {
+		return 0, err
+	}
+	m, err := l.getFromLeader(ctx, registryStream(l.cluster), getMessageRequest{LastFor: l.noticeSubject()})
+	if errors.Is(err, errNoMessage) {
+		return 0, nil
+	}
+	return m.streamSeq, err
+}
+
+// tryRenew makes one attempt to renew the entry. It returns errStale if the entry changed after it was read.
+func (l *Log) tryRenew(ctx context.Context, boot string) error {
+	own, found, err := l.readEntry(ctx, boot)
+	if err != nil {
+		return err
+	}
+	if !found {
+		return fmt.Errorf("%w: %s is not in the heartbeat registry", roomlog.ErrNameTaken, boot)
+	}
+	return l.writeEntry(ctx, roomlog.Entry{Process: own.Process, Beat: own.Beat + 1}, &own)
+}
+
+// Notify changes the heartbeat registry's notice.
+func (l *Log) Notify(ctx context.Context) error {
+	ctx, done, err := l.calls.begin(ctx, readTimeout)
+	if err != nil {
+		return err
+	}
+	defer done()
+	// The write is unconditional, so it cannot be stale and needs no outcomeFinder.
+	_, err = l.publish(ctx, write{stream: registryStream(l.cluster), msgs: []*nats.Msg{nats.NewMsg(l.noticeSubject())}, failpoint: "roomlog.notify.inWrite"})
+	return err
+}
+
+// Entry reads one entry of the heartbeat registry.
+func (l *Log) Entry(ctx context.Context, boot string) (roomlog.Entry, bool, error) {
+	ctx, done, err := l.calls.begin(ctx, readTimeout)
+	if err != nil {
+		return roomlog.Entry{}, false, err
+	}
+	defer done()
+	e, found, err := l.readEntry(ctx, boot)
+	return e.Entry, found, err
+}
+
+// readEntry reads one entry from the leader.
+func (l *Log) readEntry(ctx context.Context, boot string) (e registryEntry, found bool, err error) {
+	if !validToken(boot) {
+		return e, false, nil
+	}
+	stream := registryStream(l.cluster)
+	m, err := l.getFromLeader(ctx, stream, getMessageRequest{LastFor: stream + "." + boot})
+	if errors.Is(err, errNoMessage) {
+		return e, false, nil
+	}
+	if entries := decodeEntries(stream, []message{m}); len(entries) > 0 {
+		return entries[0], true, nil
+	}
+	return e, false, err
+}
