@@ -60,8 +60,8 @@ func (r *room) deliver(rec comms.Record) {
 		r.position.last = comms.Position{Seq: rec.Seq, Epoch: rec.Epoch}
 		r.position.gapRejoins, r.position.aheadSince = 0, time.Time{}
 	case rec.Seq < next && outboxIndex >= 0:
-		// The record acknowledges a resend of a record that an earlier session stored. It is delivered with Mine set,
-		// although its sequence number has already been passed.
+		// This session resent a message that an earlier session had already stored, and the shard acknowledged it with
+		// the stored original. The original is delivered with Mine set, although later records were already delivered.
 	case rec.Seq < next:
 		return // The record has already been delivered.
 	case outboxIndex >= 0:

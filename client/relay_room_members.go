@@ -12,10 +12,11 @@ type Seat struct {
 	Room string // name of the room
 	User string // user name; empty for an invisible, read-only subscription
 	Key  string // the account key with which the user authenticated; empty for a guest
-	// Client is the ID of the user's client, if that client retries unacknowledged messages itself. The seat then ends,
-	// with an Unseated event, when the room moves to another shard. The client must rejoin before retrying, or a copy
-	// sent under the old seat could be stored as well. If Client is empty, the Relay keeps the user's messages until
-	// they are stored, and rejoins the user at the new shard.
+	// Client is the ID of the user's client, if that client retries unacknowledged messages itself. The user's
+	// membership of the room then ends, with an Unseated event, when the room moves to another shard. The client must
+	// rejoin before it retries: rejoining makes the shard reject any first attempt that is still in transit, which
+	// could otherwise be stored next to the retry. If Client is empty, the Relay keeps the user's messages until they
+	// are stored, and rejoins the user at the new shard.
 	Client string
 	After  *comms.Position // position of the last record that the user has received; fetch older records with History
 	Back   bool            // the user will rejoin soon, so Leave marks the departure as temporary

@@ -194,7 +194,7 @@ func (req request) leave(c comms.LeaveRoom) {
 		// The user is not connected to the room, but still counts as present after a move or a lost connection. End
 		// that now, unless the client intends to come back.
 		if !c.Back {
-			r.Gone(user)
+			r.EndReconnectGrace(user)
 		}
 		req.reply(comms.RoomLeft{Room: c.Room})
 	default:

@@ -92,7 +92,7 @@ func (r *openRoom) removeWithError(a *actor, reason comms.Error) {
 // to rejoin, and the rejection of that join gives the specific reason.
 func (r *openRoom) evict(a *actor) {
 	r.removeWithError(a, comms.Error{Code: comms.CodeReplaced, Message: "you no longer have access to this room"})
-	r.Gone(a.User) // Skip the reconnect grace period.
+	r.EndReconnectGrace(a.User) // Skip the reconnect grace period.
 }
 
 // markRegisteredUsers marks the users with an account in a presence event, so that clients can tell them from guests.

@@ -112,7 +112,7 @@ type lineClient struct {
 	busy            bool   // a join or request is pending; no input is read until it completes
 	opening         string // the requested room whose join is pending
 	entering        string // the joined room whose Joined event is pending; busy stays set until then
-	lateInitialRoom string // the initial room, if input was resumed before its join completed
+	lateInitialRoom string // the initial room, if its join is so slow that the client stopped waiting and accepts input
 	failed          bool   // a message was not stored
 	ended           bool   // no more input is read
 	endErr          error  // why input ended early; nil if it did not

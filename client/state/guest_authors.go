@@ -7,7 +7,7 @@ import (
 	"positivity-exchange/comms"
 )
 
-// recordAccounts records the authors that the records show to be registered.
+// recordAccounts remembers in the state that an author has an account if one of these messages was authenticated.
 func (s State) recordAccounts(records ...comms.Record) State {
 	for _, rec := range records {
 		if (rec.Own || rec.Taken) && !s.Owned[rec.User] {

@@ -32,7 +32,7 @@ var mutations = map[string]struct{ file, text, broken string }{
 	"rights: a mute does not lift a ban":                 {"roles_bans_mutes.go", "s.mute, s.muteLast = sanction{on: true}, s.ban.on", "s.mute, s.ban = sanction{on: true}, sanction{}"},
 	"rights: delegated owners cannot close":              {"permissions.go", "!f.hasFullOwnership(person)", "false"},
 	"descriptions: a room gets the former one back":      {"restore_previous_topic.go", "case !f.found && ", "case false && "},
-	"presence: who may be back has not left":             {"presence.go", "p.away[person.User] = backUntil", "r.Gone(person.User)"},
+	"presence: who may be back has not left":             {"presence.go", "p.away[person.User] = backUntil", "r.EndReconnectGrace(person.User)"},
 	"presence: a newcomer hears of what others know not": {"presence.go", "present && (!shown || c.omittedEarly)", "present && !shown"},
 	"presence: a crowd is counted":                       {"presence.go", "from > 0 && count >= from", "false"},
 	"limits: people speak at a pace":                     {"ratelimit.go", "if !sender.messages.Take(limit, now) {", "if sender.messages.Take(limit, now); false {"},

@@ -33,12 +33,12 @@ func (r *Room) FormerTopic(by string, deleted []roomlog.Record) *FormerTopic {
 	if f.deleted == nil {
 		return nil
 	}
-	f.needed = f.deletes(r.facts.Topic)
+	f.needed = f.isAmongDeleted(r.facts.Topic)
 	return f
 }
 
-// deletes reports whether a topic with this text is being deleted.
-func (f *FormerTopic) deletes(text string) bool {
+// isAmongDeleted reports whether one of the topic records that the user asked to delete has this text.
+func (f *FormerTopic) isAmongDeleted(text string) bool {
 	return slices.ContainsFunc(f.deleted, func(m roomlog.Record) bool { return m.Content == text })
 }
 
@@ -48,7 +48,7 @@ func (f *FormerTopic) Examine(r *roomlog.Record) (enough bool) {
 	isTheirs := func(m roomlog.Record) bool { return m.User == r.User && r.User != f.by }
 	switch {
 	case !isTopic:
-	case f.deletes(r.Content):
+	case f.isAmongDeleted(r.Content):
 		isListed := slices.ContainsFunc(f.deleted, func(m roomlog.Record) bool { return m.Seq == r.Seq })
 		if r.User == comms.NoticeUser && !isListed {
 			f.Copies = append(f.Copies, *r)
@@ -61,7 +61,7 @@ func (f *FormerTopic) Examine(r *roomlog.Record) (enough bool) {
 
 // restoreRecord returns the record that restores the former topic, or nil if the current topic stays.
 func (f *FormerTopic) restoreRecord(r *Room) *queued {
-	if f == nil || !f.deletes(r.facts.Topic) {
+	if f == nil || !f.isAmongDeleted(r.facts.Topic) {
 		return nil
 	}
 	rec := roomlog.Record{Kind: roomlog.KindTopic, User: comms.NoticeUser, ID: comms.NewSessionID(), Content: f.text}

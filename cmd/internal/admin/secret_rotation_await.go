@@ -18,8 +18,8 @@ import (
 const secretReloadTimeout = 3 * time.Second
 
 // awaitNodeSecrets waits until wanted accepts every node's secret fingerprints (comms.MemberStatus.Secrets). Its error
-// lists the lagging nodes; the parameter do is the text with which the error describes the expected state.
-func (r *Rotation) awaitNodeSecrets(ctx context.Context, do string, wanted func(fingerprints string) bool) error {
+// lists the lagging nodes; expectedText describes the expected state in that error.
+func (r *Rotation) awaitNodeSecrets(ctx context.Context, expectedText string, wanted func(fingerprints string) bool) error {
 	for deadline := time.Now().Add(secretReloadTimeout); ; {
 		members, err := r.nodeStatuses(ctx)
 		if err == nil {
@@ -45,7 +45,7 @@ func (r *Rotation) awaitNodeSecrets(ctx context.Context, do string, wanted func(
 			return nil
 		}
 		if time.Now().After(deadline) || r.opts.File == "" { // With PX_SECRET, nodes must be restarted, so waiting is pointless.
-			return fmt.Errorf("not all nodes %s yet: %s", do, strings.Join(lagging, "; "))
+			return fmt.Errorf("not all nodes %s yet: %s", expectedText, strings.Join(lagging, "; "))
 		}
 		if ctxtime.Sleep(ctx, 100*time.Millisecond) != nil {
 			return service.ErrInterrupted

@@ -7,8 +7,8 @@ import (
 )
 
 // Window is the time before and after an event (a fault or a room move) in which messages count towards the event's
-// pause. A room's pause is the highest latency (acknowledgement time minus due time) of those messages, minus the
-// baseline: the median of the same figure over the room's windows without events.
+// pause. A message's latency runs from its scheduled send time to its acknowledgement. A room's pause is the highest
+// latency in the window, minus the room's usual highest latency: the median over its windows without events.
 const Window = time.Second
 
 // settleTime is the time after a fault or move during which no window is used for the baseline latency.

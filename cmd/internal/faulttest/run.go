@@ -262,7 +262,7 @@ func (r *run) awaitReaders(ctx context.Context) error {
 		}
 		return page.Head, nil
 	}
-	if len(r.load.accessTests) > 0 { // the users with accounts, including the editor, were started
+	if len(r.load.accessTests) > 0 { // this run includes the simulated users with accounts, one of whom edits messages
 		last, err := head(editRoom)
 		errs = append(errs, err, waitFor(ctx, convergeTimeout, fmt.Sprintf("reader of edits at the head %d", last), func() bool { return r.load.editor.hasReceived(last) }))
 	}
