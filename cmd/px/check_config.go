@@ -32,6 +32,11 @@ func withConfigCheck(run cli.ActionFunc) cli.ActionFunc {
 				return err
 			}
 		}
+		if c.Command.Name == "up" {
+			if _, err := machineOptions(c); err != nil {
+				return err
+			}
+		}
 		cfg, err := nodeConfig(c, io.Discard)
 		if err != nil {
 			return err

@@ -60,7 +60,7 @@ func commandGroups() []*cli.Command {
 			completionCommand(),
 			versionCommand(),
 		),
-		[]*cli.Command{manualCommand(), oldPeopleCommand(), oldHookCommand()}, // hidden
+		[]*cli.Command{machineCommand(), manualCommand(), oldPeopleCommand(), oldHookCommand()}, // hidden
 	)
 }
 

@@ -34,6 +34,9 @@ func routerCommand() *cli.Command {
 				return err
 			}
 			cfg.Name, cfg.Listen, cfg.HTTP = routerNameOrRandom(c.String("name")), c.String("listen"), c.String("http")
+			if cfg, err = joinLocalMachine(c, cfg); err != nil {
+				return err
+			}
 			log, err := app.OpenLog(cfg)
 			if err != nil {
 				return ignoreCanceled(c.Context, err)

@@ -58,11 +58,19 @@ func runSecret(c *cli.Context, name string) error {
 		return err
 	}
 	file := membership.SecretFile(c.String("data"), c.String("secret-file"), os.Getenv("PX_SECRET"))
-	rotation := admin.NewRotation(o.Client, s, admin.RotationOptions{File: file, Routers: routers, SealHostKey: sshd.SealHostKey})
+	opts := admin.RotationOptions{File: file, Routers: routers, SealHostKey: sshd.SealHostKey}
 	if step, isStep := rotationSteps[name]; isStep {
-		return step.run(c.Context, rotation, o.Client, file)
+		return step.run(c.Context, admin.NewRotation(o.Client, s, opts), o.Client, file)
 	}
-	return rotateSecret(c, rotation, file)
+	machines, err := openMachines(c)
+	if err != nil {
+		return err
+	}
+	if machines != nil {
+		defer machines.Close()
+		opts.Distribute = machines.SendSecret
+	}
+	return rotateSecret(c, admin.NewRotation(o.Client, s, opts), file)
 }
 
 // rotationStep is one idempotent step of a rotation.

@@ -32,6 +32,9 @@ func shardCommand() *cli.Command {
 			}
 			cfg.Name, cfg.Listen, cfg.ShardsOnly = c.String("name"), c.String("listen"), true
 			cfg.RestartCommand = service.RestartCommand(commandLine(c, cfg.StoreLocation()))
+			if cfg, err = joinLocalMachine(c, cfg); err != nil {
+				return err
+			}
 			log, err := app.OpenLog(cfg)
 			if err != nil {
 				return ignoreCanceled(c.Context, err)

@@ -11,6 +11,7 @@ import (
 
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog"
 )
@@ -77,6 +78,9 @@ func openStorage(c *cli.Context) (roomlog.Log, error) {
 func openExistingLog(cfg app.Config) (roomlog.Log, error) {
 	if cfg.Log == "" {
 		_, err := os.Stat(filepath.Join(cfg.Data, "cluster.json"))
+		if errors.Is(err, fs.ErrNotExist) {
+			_, err = os.Stat(filepath.Join(cfg.Data, machine.FileName))
+		}
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil, fmt.Errorf("there is no cluster data in %s; set --data, or --store if the rooms are on NATS", cfg.Data)
 		}

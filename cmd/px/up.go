@@ -18,6 +18,9 @@ import (
 	"positivity-exchange/cmd/internal/service"
 )
 
+// upRestartAdvice tells operators how to restart a shard of px up.
+const upRestartAdvice = "it is part of px up: restart that process"
+
 func upCommand() *cli.Command {
 	return &cli.Command{
 		Name: "up", Usage: "run a router and shards in one process, and open the client", UsageText: "px up [OPTIONS]\nexample: px up\nexample: px up --no-client --env-file /etc/px.conf",
@@ -30,7 +33,7 @@ func upCommand() *cli.Command {
 			cmdline.StringFlag("ssh", "", "run the SSH gateway on `ADDR` (default: off)"),
 			cmdline.StringFlag("user", "", "log in to the client as `NAME` this time (default: the configured user, else the name chosen at the first start)"),
 			cmdline.BoolFlag("no-client", "do not open the client, even in a terminal"),
-		}, slices.Concat(routerAccessFlags(), pushFlags(), nodeFlags())...),
+		}, slices.Concat(machineFlags(), routerAccessFlags(), pushFlags(), nodeFlags())...),
 		Action: withConfigCheck(runUp),
 	}
 }
@@ -38,6 +41,11 @@ func upCommand() *cli.Command {
 func runUp(c *cli.Context) error {
 	if err := cmdline.NoArgs(c); err != nil {
 		return err
+	}
+	if opts, err := machineOptions(c); err != nil {
+		return err
+	} else if opts != nil {
+		return runMachine(c, *opts)
 	}
 	withClient := !c.Bool("no-client") && fullScreenUnavailableReason() == ""
 	logTo := io.Writer(os.Stderr)
@@ -61,7 +69,7 @@ func runUp(c *cli.Context) error {
 		return err
 	}
 	cfg.Name, cfg.Listen, cfg.HTTP = routerNameOrRandom(""), c.String("listen"), c.String("http")
-	cfg.RestartCommand = "it is part of px up: restart that process"
+	cfg.RestartCommand = upRestartAdvice
 	notice := startWaitNotice(c, "waiting for storage at "+cfg.StoreLocation()) // Print this on the terminal, because the log may go to a file.
 	defer notice.Stop()
 	up, err := app.NewUp(cfg, c.Int("shards"))

@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog"
@@ -51,6 +52,12 @@ func checkFlag(c *cli.Context, f cli.Flag) error {
 		}
 	case *cli.StringSliceFlag:
 		for _, v := range c.StringSlice(name) {
+			if name == "join" && machine.IsToken(v) { // Never quote a token in an error.
+				if c.Command.Name != "up" && isOnCommandLine(c, f) {
+					return cmdline.Usagef("--join: only px up accepts a join token")
+				}
+				continue
+			}
 			if why := valueProblem(name, v); why != "" {
 				return cmdline.Usagef("--%s %q: %s", name, v, why)
 			}

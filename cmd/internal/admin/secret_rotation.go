@@ -15,10 +15,13 @@ import (
 	"positivity-exchange/resources/ctxtime"
 )
 
-// RotationOptions configures a Rotation. All fields except File are required.
+// RotationOptions configures a Rotation. All fields except File and Distribute are required.
 type RotationOptions struct {
 	File    string   // the secret file; empty if the secret comes from PX_SECRET
 	Routers []string // addresses at which the operator reaches routers
+
+	// Distribute writes the secret to the files of the other machines, after each step.
+	Distribute func(context.Context, membership.Secret) error
 
 	// SealHostKey encrypts the SSH gateway's host key with the current secret, before the former one is dropped. ask
 	// sends a command to a router.
@@ -38,8 +41,11 @@ func NewRotation(c *Client, session *client.Session, opts RotationOptions) *Rota
 	return &Rotation{client: c, session: session, opts: opts}
 }
 
-// RunAll runs all remaining steps. It requires a secret file that all nodes read.
+// RunAll runs all remaining steps. It requires a secret file that all nodes read, or RotationOptions.Distribute.
 func (r *Rotation) RunAll(ctx context.Context) error {
+	if err := r.distribute(ctx); err != nil { // This completes an interrupted step, and finds unreachable machines before anything changes.
+		return err
+	}
 	if r.client.secret.Former == nil {
 		if err := r.AddNext(ctx); err != nil {
 			return err
@@ -129,18 +135,26 @@ func secretFingerprint(secret []byte) string { return comms.NewKeys(secret).Secr
 // commitStep records a step in the cluster, and then writes the secret file. Nodes only reload the file once the cluster
 // has recorded that a rotation is under way.
 func (r *Rotation) commitStep(ctx context.Context, step string, secret membership.Secret) error {
-	ctx, cancel := context.WithTimeout(ctx, r.client.opts.Timeout)
+	limited, cancel := context.WithTimeout(ctx, r.client.opts.Timeout)
 	defer cancel()
-	err := r.client.Change(ctx, r.session, comms.ChangeName{
+	err := r.client.Change(limited, r.session, comms.ChangeName{
 		User: comms.OperatorUser, Do: comms.ChangeSecret, Code: comms.NewKeys(r.client.secret.Present).Cluster(), Value: step + " " + app.KeysOf(secret).Secrets(),
 	})
 	if err == nil && r.opts.File != "" {
 		err = secret.Save(r.opts.File)
 	}
-	if err == nil {
-		r.client.setSecret(secret)
+	if err != nil {
+		return err
 	}
-	return err
+	r.client.setSecret(secret)
+	return r.distribute(ctx)
+}
+
+func (r *Rotation) distribute(ctx context.Context) error {
+	if r.opts.Distribute == nil {
+		return nil
+	}
+	return r.opts.Distribute(ctx, r.client.secret)
 }
 
 // checkFileUnchanged returns an error if another operator has changed the secret file in the meantime.

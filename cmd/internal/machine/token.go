@@ -8,6 +8,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"hash/crc32"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -53,8 +54,18 @@ func shortPin(key ed25519.PublicKey) [16]byte {
 	return [16]byte(sum[:])
 }
 
-// IsToken reports whether text is meant as a token, even a damaged one.
-func IsToken(text string) bool { return strings.HasPrefix(strings.TrimSpace(text), tokenPrefix) }
+// IsToken reports whether text is meant as a token, even a damaged one. A token that has lost its beginning is still too
+// long for a part of a host name.
+func IsToken(text string) bool {
+	const maxLabel = 63
+	return strings.HasPrefix(strings.TrimSpace(text), tokenPrefix) || len(text) > maxLabel && !strings.ContainsAny(text, ".:")
+}
+
+// IsFor reports whether the token was issued by the cluster with the given roster and secret. The secret may have been
+// rotated since, or the addresses changed, but hardly both.
+func (t Token) IsFor(roster Roster, secret []byte) bool {
+	return t.pin == NewToken(secret, t.Expires, nil).pin || slices.ContainsFunc(roster.Members, func(m Member) bool { return slices.Contains(t.Addrs, m.Addr) })
+}
 
 // Encode returns the token as one word.
 func (t Token) Encode() string {

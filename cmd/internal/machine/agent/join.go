@@ -68,6 +68,9 @@ func (a *Agent) resume(ctx context.Context, state machine.State) (machine.State,
 	if err != nil {
 		return state, err
 	}
+	if t := a.opts.Token; t != nil && !t.IsFor(state.Roster, keys.Secret().Present) {
+		return state, fmt.Errorf("%s belongs to another cluster than the join token: omit --join, or pass an empty directory with --data", a.cfg.Data)
+	}
 	moved := a.opts.Addr != "" && a.opts.Addr != self.Addr
 	if err = a.listen(cmp.Or(a.opts.Addr, self.Addr)); err == nil && !moved {
 		return state, nil

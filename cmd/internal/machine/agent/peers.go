@@ -145,18 +145,19 @@ func (a *Agent) syncPeers(ctx context.Context) error {
 
 // syncLoop exchanges reports with one store until it is removed or ctx ends.
 func (a *Agent) syncLoop(ctx context.Context, name string) {
-	for warned := false; ; {
+	for refusals := 0; ; {
 		state, changed := a.file.Watch()
 		m, _ := state.Roster.Find(name)
 		err := a.syncWith(ctx, m)
 		if m.Stage == machine.Removed { // That exchange has told the machine, if it is running.
 			return
 		}
-		refused := errors.Is(err, machine.ErrWrongSecret) || machine.IsTLSRefusal(err)
-		if refused && !warned {
+		if refusals++; !errors.Is(err, machine.ErrWrongSecret) && !machine.IsTLSRefusal(err) {
+			refusals = 0
+		}
+		if refusals == missedSyncs { // Each rotation causes one refusal, on the connection that used the old secret.
 			a.logger.Warn("cannot connect to a machine, because it has another secret: copy the current secret file to the machine that missed the rotation, and restart px there", "machine", name)
 		}
-		warned = refused
 		select {
 		case <-ctx.Done():
 			return

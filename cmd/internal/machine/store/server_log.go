@@ -14,22 +14,22 @@ import (
 var routineMessages = []string{
 	"Plaintext passwords", "certificate chain and hostname", "Waiting for routing", "Error trying to connect to route",
 	"handshake error", "Healthcheck failed", "JetStream has not established contact", "JetStream is not current",
-	"JetStream is still recovering",
+	"JetStream is still recovering", "TLS Handshake First", "Metalayer blocking snapshot",
 }
 
 // serverLog passes the NATS server's log to px's.
 type serverLog struct {
-	logger *slog.Logger
-	fatal  atomic.Pointer[error] // The embedded server keeps running after Fatalf, so px has to stop it.
+	logger   *slog.Logger
+	fatal    atomic.Pointer[error] // The embedded server keeps running after Fatalf, so px has to stop it.
+	stopping atomic.Bool           // The server warns about its own shutdown.
 }
 
 func (l *serverLog) log(level slog.Level, format string, args []any) {
-	if slices.ContainsFunc(routineMessages, func(part string) bool { return strings.Contains(format, part) }) {
+	text := fmt.Sprintf(format, args...)
+	if l.stopping.Load() || slices.ContainsFunc(routineMessages, func(part string) bool { return strings.Contains(text, part) }) {
 		level = slog.LevelDebug
 	}
-	if l.logger.Enabled(context.Background(), level) {
-		l.logger.Log(context.Background(), level, "embedded NATS server: "+fmt.Sprintf(format, args...))
-	}
+	l.logger.Log(context.Background(), level, "embedded NATS server: "+text)
 }
 
 func (l *serverLog) Noticef(format string, args ...any) { l.log(slog.LevelDebug, format, args) }

@@ -171,6 +171,7 @@ func (s *Store) handOver(ctx context.Context) (pending bool) {
 }
 
 func (s *Store) shutdown() {
+	s.log.stopping.Store(true)
 	s.rooms.Close()
 	s.system.Close()
 	s.server.Shutdown()

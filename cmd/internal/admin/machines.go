@@ -1,0 +1,86 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/machine"
+	"positivity-exchange/membership"
+)
+
+const (
+	machineTimeout       = 5 * time.Second
+	removeMachineTimeout = 30 * time.Second // allows for an election
+)
+
+// Machines sends an operator's requests to the machines of a cluster.
+type Machines struct {
+	state  machine.State
+	keys   *machine.Keys
+	client *machine.Client
+}
+
+// OpenMachines returns a client for the cluster to which a data directory belongs, or nil if the directory is not a
+// machine's. secretFile and secretEnv are as for membership.ReadSecret.
+func OpenMachines(dir, secretFile, secretEnv string) (*Machines, error) {
+	state, err := machine.Load(dir)
+	if state == nil {
+		return nil, err
+	}
+	if state.Self().Stage == machine.Removed {
+		return nil, fmt.Errorf("machine %s was removed from the cluster: run this command on another machine", state.Name)
+	}
+	keys, err := app.Config{Data: dir, SecretFile: secretFile, Secret: secretEnv}.MachineKeys(state.Name)
+	if err != nil {
+		return nil, err
+	}
+	return &Machines{state: *state, keys: keys, client: machine.NewClient(keys)}, nil
+}
+
+// Close closes the connections.
+func (m *Machines) Close() { m.client.Close() }
+
+func (m *Machines) admitters() []machine.Addr {
+	return machine.Addrs(m.state.Roster.Admitters(), m.state.Name)
+}
+
+// NewToken returns a join token. It contacts no machine.
+func (m *Machines) NewToken(expires time.Time) machine.Token {
+	return machine.NewToken(m.keys.Secret().Present, expires, m.admitters())
+}
+
+// List describes the machines, as the first store that responds sees them.
+func (m *Machines) List(ctx context.Context) (machine.Overview, error) {
+	overview, err := machine.List.CallAny(ctx, m.client, machine.Addrs(m.state.Roster.Stores(), m.state.Name), machineTimeout, struct{}{})
+	if err != nil && ctx.Err() == nil {
+		err = fmt.Errorf("no machine with a store responds; start px up on them: %w", err)
+	}
+	return overview, err
+}
+
+// Remove removes a machine. A running store stays listed until its replicas have moved.
+func (m *Machines) Remove(ctx context.Context, req machine.RemoveRequest) error {
+	_, err := machine.Remove.CallAny(ctx, m.client, m.admitters(), removeMachineTimeout, req)
+	return err
+}
+
+// SendSecret writes a step of a secret rotation to the secret files of all other machines.
+func (m *Machines) SendSecret(ctx context.Context, secret membership.Secret) error {
+	overview, err := m.List(ctx) // This machine's own roster is outdated if px does not run here.
+	if err != nil {
+		return err
+	}
+	var errs []error
+	for _, to := range overview.Machines {
+		if to.Name == m.state.Name {
+			continue
+		}
+		if _, err := machine.SetSecret.CallAny(ctx, m.client, []machine.Addr{to.Addr}, machineTimeout, secret); err != nil {
+			errs = append(errs, fmt.Errorf("cannot send the secret to machine %s: %w; start or remove that machine, then run px secret rotate again", to.Name, err))
+		}
+	}
+	return errors.Join(errs...)
+}

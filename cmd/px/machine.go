@@ -1,0 +1,164 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"positivity-exchange/client/markup"
+	"positivity-exchange/cmd/internal/admin"
+	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/cmd/internal/machine"
+	"positivity-exchange/resources/ctxtime"
+)
+
+const defaultTokenLifetime = time.Hour
+
+func machineCommand() *cli.Command {
+	return &cli.Command{
+		Name: "machine", Hidden: true, Usage: "add, list and remove the machines of a cluster", UsageText: "px machine COMMAND [OPTIONS]\nexample: px machine token\nexample: px machine list",
+		Description: "Run these commands on a machine that was started with px up --machine ADDR or px up --join TOKEN. See px help clustering.",
+		Subcommands: []*cli.Command{{
+			Name: "token", Usage: "print a token with which machines can join", UsageText: "px machine token [OPTIONS]\nexample: px machine token\nexample: px machine token --expires 10m",
+			Description: "Run px up --join TOKEN on each new machine. Any number of machines can use the token until it expires or the " +
+				"cluster secret is rotated. A machine that joins receives the secret, so keep the token private.\n\n--json prints an object: token, expires (RFC 3339).",
+			Flags:  append(secretFlags(), cmdline.TimeFlag("expires", defaultTokenLifetime, "make the token expire after `TIME`"), objectJSONFlag()),
+			Action: withoutArgs(withMachines(printJoinToken)),
+		}, {
+			Name: "list", Usage: "list the machines and their replicas", UsageText: "px machine list [OPTIONS]\nexample: px machine list",
+			Description: "--json prints an object: replicated (false while the rooms are in SQLite), waiting (why), streams, healthy_streams " +
+				"(those with three current replicas), and machines, each with name, address, store, state (up, down or leaving), replicas and leaders.",
+			Flags: append(secretFlags(), objectJSONFlag()), Action: withoutArgs(withMachines(listMachines)),
+		}, {
+			Name: "remove", Usage: "move a machine's replicas to the others, and remove it", UsageText: "px machine remove [OPTIONS] NAME\nexample: px machine remove m3f9a01",
+			Description: "px exits on the removed machine, and its data directory cannot be used again. Three machines with a store must " +
+				"remain; to exchange one of three, use px up --join TOKEN --replaces NAME. The removal continues if this command is interrupted.",
+			Flags: append(secretFlags(), cmdline.ConfirmFlags()...),
+			Action: func(c *cli.Context) error {
+				if err := cmdline.RequireArgs(c, 1, "the name of one machine"); err != nil {
+					return err
+				}
+				return withMachines(removeMachine)(c)
+			},
+		}},
+	}
+}
+
+// openMachines returns a client for the machines of the cluster, or nil if the data directory does not belong to one.
+func openMachines(c *cli.Context) (*admin.Machines, error) {
+	return admin.OpenMachines(c.String("data"), c.String("secret-file"), os.Getenv("PX_SECRET"))
+}
+
+func withMachines(action func(*cli.Context, *admin.Machines) error) cli.ActionFunc {
+	return func(c *cli.Context) error {
+		machines, err := openMachines(c)
+		if err != nil {
+			return err
+		}
+		if machines == nil {
+			return fmt.Errorf("%s does not belong to a cluster of several machines: start the first machine with px up --machine ADDR, or pass its --data", c.String("data"))
+		}
+		defer machines.Close()
+		return action(c, machines)
+	}
+}
+
+func printJoinToken(c *cli.Context, machines *admin.Machines) error {
+	if c.Duration("expires") < time.Second {
+		return cmdline.Usagef("--expires: use at least 1s, such as 10m or 1d")
+	}
+	token := machines.NewToken(time.Now().Add(c.Duration("expires")))
+	if c.Bool("json") {
+		return printJSON(c, struct {
+			Token   string    `json:"token"`
+			Expires time.Time `json:"expires"`
+		}{token.Encode(), token.Expires.UTC()})
+	}
+	_, err := fmt.Fprintln(c.App.Writer, token.Encode())
+	if cmdline.IsTerminal(c.App.Writer) {
+		fmt.Fprintf(os.Stderr, "px: run px up --join TOKEN on each new machine within %s\n", cmdline.ShortDuration(c.Duration("expires")))
+	}
+	return err
+}
+
+func listMachines(c *cli.Context, machines *admin.Machines) error {
+	overview, err := machines.List(c.Context)
+	if err != nil {
+		return err
+	}
+	if c.Bool("json") {
+		return printJSON(c, overview)
+	}
+	return printTable(c.App.Writer, func(w io.Writer) {
+		fmt.Fprintln(w, "NAME\tADDRESS\tSTATE\tSTORE\tREPLICAS\tLEADERS")
+		for _, m := range overview.Machines {
+			store, counts := "yes", fmt.Sprintf("%d\t%d", m.Replicas, m.Leaders)
+			if !m.Store {
+				store = "no"
+			}
+			if !m.Store || overview.Streams == 0 {
+				counts = "-\t-"
+			}
+			fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\n", m.Name, m.Addr, m.State, store, counts)
+		}
+		fmt.Fprintf(w, "\n%s\n", describeReplication(overview))
+	})
+}
+
+func describeReplication(o machine.Overview) string {
+	switch {
+	case !o.Replicated:
+		return "the rooms are not replicated yet: " + o.Waiting
+	case o.Streams == 0:
+		return "the stores have no leader: a majority of the machines with a store must be running"
+	}
+	return fmt.Sprintf("%d of %d streams have %d current replicas", o.HealthyStreams, o.Streams, machine.Replicas)
+}
+
+func removeMachine(c *cli.Context, machines *admin.Machines) error {
+	name := c.Args().First()
+	if err := machines.Remove(c.Context, machine.RemoveRequest{Name: name, DryRun: true}); err != nil {
+		return err
+	}
+	if err := cmdline.Confirm(c, "Remove the machine?", "machine "+name+" leaves the cluster permanently, and its replicas move to the other machines"); err != nil {
+		return err
+	}
+	if err := machines.Remove(c.Context, machine.RemoveRequest{Name: name}); err != nil {
+		return err
+	}
+	if err := awaitRemoval(c.Context, machines, name); err != nil {
+		return err
+	}
+	_, err := fmt.Fprintf(c.App.Writer, "removed machine %s; its data directory still has the cluster secret, and may have messages: delete it\n", name)
+	return err
+}
+
+// awaitRemoval prints the progress of a removal until the machine is no longer listed.
+func awaitRemoval(ctx context.Context, machines *admin.Machines, name string) error {
+	for printed := ""; ; {
+		overview, err := machines.List(ctx)
+		if err != nil {
+			return err
+		}
+		i := slices.IndexFunc(overview.Machines, func(m machine.Status) bool { return m.Name == name })
+		if i < 0 {
+			return nil
+		}
+		progress := "moving replicas: " + count(overview.Machines[i].Replicas, "replica") + " left on " + name
+		if down := slices.IndexFunc(overview.Machines, func(m machine.Status) bool { return m.Store && m.State == machine.StateDown }); down >= 0 {
+			progress += "; waiting for machine " + overview.Machines[down].Name + ", which is down (px machine remove removes it at once)"
+		}
+		if progress != printed && overview.Streams > 0 {
+			fmt.Fprintln(os.Stderr, "px:", markup.Clean(progress))
+			printed = progress
+		}
+		if err := ctxtime.Sleep(ctx, 500*time.Millisecond); err != nil {
+			return err
+		}
+	}
+}

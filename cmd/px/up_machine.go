@@ -1,0 +1,173 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"slices"
+	"sync"
+
+	"github.com/urfave/cli/v2"
+
+	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/cmd/internal/machine"
+	"positivity-exchange/cmd/internal/machine/agent"
+	"positivity-exchange/cmd/internal/service"
+	"positivity-exchange/resources/textfile"
+)
+
+// machineFlags returns the flags with which px up becomes one of several machines.
+func machineFlags() []cli.Flag {
+	return cmdline.Hide(cmdline.Group("Several machines",
+		cmdline.StringFlag("machine", "", "run as one of several machines, which reach this one at `ADDR` (HOST or HOST:PORT); with a join token, the default is the address from which this machine reaches them"),
+		cmdline.StringFlag("join-file", "", "like --join TOKEN, but read the token from `FILE`"),
+		cmdline.BoolFlag("no-store", "with a join token: run only a shard, and store no replicas"),
+		cmdline.StringFlag("replaces", "", "with a join token: replace the machine `NAME`, which is permanently gone"),
+	)...)
+}
+
+// machineOptions returns the options of px up on one of several machines, or nil for a plain px up.
+func machineOptions(c *cli.Context) (*agent.Options, error) {
+	state, err := machine.Load(c.String("data"))
+	if err != nil {
+		return nil, err
+	}
+	opts := &agent.Options{NoStore: c.Bool("no-store"), Replaces: c.String("replaces")}
+	if text := c.String("machine"); text != "" {
+		if opts.Addr, err = machine.ParseAddr(text); err != nil {
+			return nil, cmdline.Usagef("--machine %q: %s", text, err)
+		}
+	}
+	if opts.Token, err = joinToken(c, state != nil); err != nil {
+		return nil, err
+	}
+	if c.IsSet("shards") {
+		opts.Shards = c.Int("shards")
+	}
+	switch {
+	case state == nil && opts.Token == nil && (opts.NoStore || opts.Replaces != ""):
+		return nil, cmdline.Usagef("--no-store and --replaces require --join TOKEN; px machine token prints a token")
+	case state == nil && opts.Token == nil && opts.Addr == "":
+		return nil, nil
+	case c.String("store") != "":
+		return nil, cmdline.Usagef("--store cannot be used with --machine or a join token, or in a data directory that was: the machines store the rooms themselves")
+	case state != nil && opts.NoStore && !state.Self().NoStore:
+		return nil, cmdline.Usagef("--no-store: machine %s has joined with a store; run px machine remove %[1]s, and join again with an empty data directory", state.Name)
+	case opts.NoStore || state != nil && state.Self().NoStore:
+		if opts.Shards > 1 {
+			return nil, cmdline.Usagef("--shards %d: a machine without a store runs one shard; start more with px shard", opts.Shards)
+		}
+		return opts, rejectCombination(c, "no-store", "listen", "ssh", "public", "webhook-listen", "web")
+	}
+	return opts, nil
+}
+
+// joinToken returns the token from --join or --join-file, or nil if there is none. Once the machine has joined, the
+// file may be deleted.
+func joinToken(c *cli.Context, joined bool) (*machine.Token, error) {
+	var text string
+	if i := slices.IndexFunc(c.StringSlice("join"), machine.IsToken); i >= 0 {
+		text = c.StringSlice("join")[i]
+	} else if path := c.String("join-file"); path == "" || joined {
+		return nil, nil
+	} else if data, err := textfile.Read(path); err != nil {
+		return nil, fmt.Errorf("--join-file: %w", err)
+	} else {
+		text = string(data)
+	}
+	token, err := machine.ParseToken(text)
+	return &token, err
+}
+
+func withoutTokens(join []string) []string {
+	return slices.DeleteFunc(slices.Clone(join), machine.IsToken)
+}
+
+// runMachine is px up on one of several machines. It opens no client, because other machines depend on this process.
+func runMachine(c *cli.Context, opts agent.Options) error {
+	service.HandleReload(c.Context, func() {})
+	cfg, err := nodeConfig(c, os.Stderr)
+	if err != nil {
+		return err
+	}
+	cfg.Join = withoutTokens(cfg.Join)
+	cfg.HTTP, cfg.RestartCommand = c.String("http"), upRestartAdvice
+	if c.IsSet("listen") {
+		cfg.Listen = c.String("listen")
+	}
+	opts.OnWaiting = sync.OnceFunc(service.NotifySystemd) // The wait for a third machine may exceed any start timeout.
+	a, err := agent.New(c.Context, cfg, opts)
+	if err != nil {
+		return ignoreCanceled(c.Context, err)
+	}
+	service.HandleReload(c.Context, a.Reload)
+	fmt.Printf("machine %s address=%s\n", a.Self().Name, a.Self().Addr)
+
+	ctx, cancel := context.WithCancel(c.Context)
+	defer cancel()
+	defer returnMemory(ctx)()
+	serving, stop := context.WithCancel(context.WithoutCancel(ctx))
+	defer stop()
+	done := make(chan error, 1)
+	go func() {
+		done <- a.Run(serving)
+		cancel()
+	}()
+	select {
+	case <-a.Ready():
+		err = serveMachineGateways(ctx, c, cfg, a)
+	case <-ctx.Done():
+	}
+	stop() // The gateways have ended. Their sessions needed the shards to save their state.
+	err = errors.Join(err, ignoreCanceled(serving, <-done))
+	if errors.Is(err, agent.ErrRemoved) {
+		return permanentError{err}
+	}
+	return err
+}
+
+// serveMachineGateways announces that the machine is ready, and runs its gateways until ctx ends.
+func serveMachineGateways(ctx context.Context, c *cli.Context, cfg app.Config, a *agent.Agent) error {
+	router, shards := a.Nodes()
+	for _, s := range shards {
+		printShardReady(s)
+	}
+	if router != nil {
+		printRouterReady(router)
+	}
+	service.NotifySystemd()
+	if router != nil {
+		_, sshEnded, err := startEmbeddedSSH(ctx, c, cfg, router.Addr(), func(ready string) { fmt.Println(ready) })
+		if err != nil {
+			return err
+		}
+		defer sshEnded()
+	}
+	<-ctx.Done()
+	return nil
+}
+
+// permanentError makes px exit with the status of a usage error, after which the systemd units do not restart it.
+type permanentError struct{ error }
+
+func (permanentError) Is(target error) bool { return target == cmdline.ErrUsage }
+
+// joinLocalMachine adapts the configuration of px shard or px router if its data directory belongs to a machine, so
+// that the other machines can reach the node.
+func joinLocalMachine(c *cli.Context, cfg app.Config) (app.Config, error) {
+	cfg.Join = withoutTokens(cfg.Join) // PX_JOIN may be meant for px up.
+	if cfg.Log != "" {
+		return cfg, nil
+	}
+	state, err := machine.Load(cfg.Data)
+	if state == nil {
+		return cfg, err
+	}
+	if _, port, err := net.SplitHostPort(cfg.Listen); err == nil && !c.IsSet("listen") {
+		cfg.Listen = net.JoinHostPort(state.Self().Addr.Host(), port)
+	}
+	return cfg.OnMachine(*state, 0), nil
+}
