@@ -36,6 +36,10 @@ const (
 	// FactUnread is a key prefix, followed by a room name. The value is a read position (Mark.String) that overrides
 	// the room's position in FactRead.
 	FactUnread = "unread."
+	// FactJoined is a key prefix, followed by a public room's name. While the user is in the room, the value is
+	// "PLACE:SEQ": its position in the room list, and the sequence number after which its messages count as unread.
+	// After the user has left, it is "left". Older servers reject it with CodeBadField.
+	FactJoined = "joined."
 )
 
 // Roles that a user can have in a room. Most users have none.
@@ -174,6 +178,9 @@ func checkPersonalFact(f Fact) error {
 		}
 		return CheckRoomName(room)
 	}
+	if room, is := strings.CutPrefix(f.Key, FactJoined); is {
+		return checkJoined(room, f.Value)
+	}
 	if f.Key == FactTimeZone {
 		return checkTimeZone(f.Value)
 	}
@@ -199,6 +206,20 @@ func checkPersonalFact(f Fact) error {
 		return CheckRoomName(invited)
 	}
 	return cmp.Or(CheckRoomName(room), checkValueOneOf(f, []string{"", "yes"}))
+}
+
+// checkJoined validates the room and the value of a FactJoined entry.
+func checkJoined(room, value string) error {
+	place, seq, _ := strings.Cut(value, ":")
+	_, badPlace := strconv.ParseUint(place, 10, 16)
+	_, badSeq := strconv.ParseUint(seq, 10, 63)
+	switch {
+	case IsPrivate(room):
+		return errorf(CodeBadRoom, "%q is not a public room", truncateForError(room))
+	case value != "" && value != "left" && (badPlace != nil || badSeq != nil || len(value) > 32):
+		return errorf(CodeBadField, `%q is neither "PLACE:SEQ" nor "left"`, truncateForError(value))
+	}
+	return CheckRoomName(room)
 }
 
 func checkValueOneOf(f Fact, values []string) error {

@@ -45,6 +45,7 @@ type StatusReport struct {
 	Faults     []Fault        `json:"faults,omitempty"`   // current problems
 	Door       string         `json:"door,omitempty"`     // registration policy, in the format of accounts.Policy; "" means open
 	Hooks      string         `json:"hooks,omitempty"`    // routers only: base URL for webhooks, see AddHook; "" if unknown
+	Web        string         `json:"web,omitempty"`      // routers only: URL of the web client; "" if unknown
 	Activity   *Activity      `json:"activity,omitempty"` // load statistics, if the request asked for them; nil from older nodes
 
 	// NoAnonymousRead reports that this router serves the webhook HTTP API itself, and requires a token for reading

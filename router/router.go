@@ -38,6 +38,7 @@ type Options struct {
 	Listener, HTTP      net.Listener // client port, and port for health, status and metrics; the Router closes both
 	WebhookListener     net.Listener // webhook port, for posting and reading over HTTP; may be nil; the Router closes it
 	WebhookURL          string       // public base URL of this or another router's webhook port, without a trailing slash
+	WebURL              string       // URL of the web client, which clients use in links; empty: none
 	TLS                 *tls.Config  // for Listener and WebhookListener; nil disables TLS
 	Gossip              Gossip
 	Gone                func(boot string) bool // reports whether a shard has really stopped, and is not just suspected

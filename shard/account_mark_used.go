@@ -48,10 +48,10 @@ func (s *Server) markAccountUsed(ctx context.Context, user, key string) error {
 }
 
 // markAccountsUsed marks the accounts involved in a change of a room setting as used: the actor's, and that of a user
-// who is granted a role. Storing a read position or saved client state does not mark the account, because a later
-// holder of the username would not inherit them.
+// who is granted a role. Storing a read position, the room list or saved client state does not mark the account, because
+// a later holder of the username would not inherit them.
 func (a *actor) markAccountsUsed(in string, fact comms.Fact) error {
-	if comms.IsPersonal(in) && (fact.TellsRead() || fact.Key == comms.FactVisit) {
+	if comms.IsPersonal(in) && (fact.TellsRead() || fact.Key == comms.FactVisit || strings.HasPrefix(fact.Key, comms.FactJoined)) {
 		return nil
 	}
 	if err := a.markAccountUsed(); err != nil {

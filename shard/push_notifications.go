@@ -136,7 +136,7 @@ func (p *partition) deliverPush(user string, pending []comms.Call) {
 	if len(current) == 0 || to.URL == "" {
 		return
 	}
-	failure, retryAt := s.postNotification(to, push.Notification(current, to.Text))
+	failure, retryAt := s.postNotification(to, push.Notification(current, to.Text), push.LinkedRoom(current, to.Text))
 	p.updatePushQueue(user, func(c *push.Queue) {
 		if s.opts.Accounts.PushTarget(user).URL == to.URL { // Otherwise the result is for a push URL that the user has replaced.
 			p.recordPushResult(user, failure)
@@ -149,8 +149,8 @@ func (p *partition) deliverPush(user string, pending []comms.Call) {
 
 // postNotification posts a notification to a user's push server. failure describes why that failed, and is empty on
 // success. retryAt is when to try again, or zero if there should be no retry.
-func (s *Server) postNotification(to comms.Phone, notice string) (failure string, retryAt time.Time) {
-	err := s.opts.Push.Post(s.ctx, to.URL, notice)
+func (s *Server) postNotification(to comms.Phone, notice, room string) (failure string, retryAt time.Time) {
+	err := s.opts.Push.PostAbout(s.ctx, to.URL, notice, room)
 	s.outages.push.Observe(err)
 	if failed, is := errors.AsType[*push.Failure](err); is {
 		return failed.Summary(), failed.RetryAt
@@ -222,7 +222,7 @@ func (s *Server) sendTestPush(user string) {
 	s.wg.Go(func() {
 		result := comms.Call{User: user}
 		if to := s.opts.Accounts.PushTarget(user); to.URL != "" {
-			result.Failure, _ = s.postNotification(to, "px will notify you here about mentions of "+user+" and direct messages to "+user+".")
+			result.Failure, _ = s.postNotification(to, "px will notify you here about mentions of "+user+" and direct messages to "+user+".", "")
 		}
 		s.sendPushRequest(result)
 	})

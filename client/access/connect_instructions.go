@@ -47,6 +47,7 @@ type Config struct {
 	Routers     string // comma-separated router addresses that this client uses
 	Public      string // router address for other machines; empty: Routers
 	SSH         string // host, or host:port, of the SSH gateway; empty: none is known
+	Web         string // URL of the web client; empty: none is known
 	Trust       string // the trust root for TLS, in the form that profile.SaveRouters accepts
 	Command     string // the command that starts px, such as ./px; empty: px
 	Remote      bool   // the user is connected through a gateway, and cannot run commands on this machine
@@ -103,6 +104,9 @@ func (e Info) localCommands(user, flags string) (commands []string) {
 // Instructions returns the text that explains how other users connect.
 func (e Info) Instructions() string {
 	var sentences []string
+	if e.config.Web != "" {
+		sentences = append(sentences, "Others can open "+e.config.Web+" in a browser")
+	}
 	remote := e.remoteCommands(AnyUser, "")
 	if len(remote) > 0 {
 		sentences = append(sentences, "Others can connect with "+strings.Join(remote, " or "))
@@ -124,6 +128,9 @@ func (e Info) Instructions() string {
 func (e Info) WithCode(user string) string {
 	if remote := e.remoteCommands(user, " --connect"); len(remote) > 0 {
 		return strings.Join(remote, " or ")
+	}
+	if e.config.Remote {
+		return "px client --connect" // the web gateway does not know the routers' public address
 	}
 	return strings.Join(e.localCommands(user, " --connect"), " or ") + " (only this machine can reach the server)"
 }

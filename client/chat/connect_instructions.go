@@ -10,7 +10,7 @@ import (
 // network addresses.
 func newAccessInfo(opts *Options, routers string, localAddrs []net.Addr) access.Info {
 	return access.New(access.Config{
-		Routers: routers, Public: opts.Public, SSH: opts.SSH, Trust: opts.Trust, Command: opts.Command,
+		Routers: routers, Public: opts.Public, SSH: opts.SSH, Web: opts.Web, Trust: opts.Trust, Command: opts.Command,
 		Remote: opts.Remote, RunsCluster: opts.RunsCluster,
 	}, localAddrs)
 }

@@ -29,6 +29,7 @@ type Controller struct {
 	ids              *comms.IDSource  // generates IDs for records that are queued without a session
 	roomCommand      roomCommand      // the pending join or leave, whose result may change the active room
 	roomsListed      time.Time        // when the full room list was last requested
+	joinedRooms      joinedRooms      // changes to the stored list of public rooms
 	invitations      Invitations      // direct-message rooms to which the other user has been invited
 	invitationAlerts invitationAlerts // limits how often invitations ring the bell
 	pushFailure      string           // the push notification failure last shown to the user; "" if none
@@ -50,6 +51,8 @@ type core struct {
 	attention  userActivity
 	staleInput bool // the room or page changed unexpectedly, so typed input must be discarded
 	zones      zoneCache
+
+	deviceOutbox deviceOutbox
 }
 
 // View describes the part of a conversation that the front end displays.
@@ -77,6 +80,7 @@ func New(st *state.State, effects *Effects, opts *Options) *Controller {
 		st: st, effects: effects, opts: opts,
 		selection: Selection{st: st}, attention: userActivity{lastInputAt: now, reportsFocus: opts.ReportsFocus},
 	}
+	shared.deviceOutbox.pending = map[string]pendingLine{}
 	c := &Controller{core: shared, ids: comms.NewIDSource(), invitations: Invitations{}}
 	c.history = historyLoader{core: shared, fillingHole: map[string]bool{}, missedLoaded: func() {
 		if c.login.newName {

@@ -3,7 +3,10 @@ package chat
 import (
 	"context"
 	"strings"
+	"time"
 
+	"positivity-exchange/client"
+	"positivity-exchange/client/access"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
@@ -18,18 +21,12 @@ func (c *commands) Device(args string) bool {
 	}
 	do, device, _ := strings.Cut(args, " ")
 	device = strings.TrimSpace(device)
-	start, st := c.accessInfo().WithCode(s.User()), *c.st
+	st := *c.st
 	var request func(context.Context) (text string, err error)
 	switch {
 	case args == "" || args == "add":
-		request = func(ctx context.Context) (string, error) {
-			code, err := s.NewDeviceCode(ctx)
-			prompt := "enter this as the username: " + s.User() + " " + code
-			if c.opts.Remote {
-				prompt = "enter this code: " + code
-			}
-			return "On the other device, run " + start + " and " + prompt + ". The code works once and expires in 10 minutes.", err
-		}
+		c.addDevice()
+		return true
 	case args == "list":
 		request = func(ctx context.Context) (string, error) {
 			devices, err := s.Devices(ctx)
@@ -45,6 +42,49 @@ func (c *commands) Device(args string) bool {
 	}
 	c.printResult(request)
 	return true
+}
+
+// addDevice prints a device code and, if the cluster has a web client, a link that contains it.
+func (c *commands) addDevice() {
+	s, active := c.session, c.st.Active
+	start := c.accessInfo().WithCode(s.User())
+	c.effects.Request(func(ctx context.Context) func() {
+		code, err := s.NewDeviceCode(ctx)
+		if err != nil {
+			return func() { c.showError(err) }
+		}
+		web := WebURL(ctx, s, c.opts.Web)
+		return func() {
+			prompt := "enter this as the username: " + s.User() + " " + code
+			if c.opts.Remote {
+				prompt = "enter this code: " + code
+			}
+			c.printIn(active, "On the other device, run "+start+" and "+prompt+". The code works once and expires in 10 minutes.")
+			if web != "" {
+				link := access.DeviceLink(web, s.User(), code)
+				c.printIn(active, "Or open this link in its browser: "+link)
+				c.emit(DeviceLinkCreated{link})
+			}
+		}
+	})
+}
+
+// webURLTimeout is short, because a code is useful without a link.
+const webURLTimeout = 2 * time.Second
+
+// WebURL returns the URL of the cluster's web client: known if that is not empty, or else what a router reports. It
+// returns "" if there is none, or if the request fails.
+func WebURL(ctx context.Context, s *client.Session, known string) string {
+	if known != "" {
+		return known
+	}
+	ctx, cancel := context.WithTimeout(ctx, webURLTimeout)
+	defer cancel()
+	report, err := s.Status(ctx)
+	if err != nil {
+		return ""
+	}
+	return textio.OneLine(report.Web)
 }
 
 // Hook creates a webhook that posts to a room as the user, and prints its URL.

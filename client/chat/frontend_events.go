@@ -21,10 +21,14 @@ type ConfigChanged struct{}
 // state must not become a draft in them.
 type ClusterChanged struct{}
 
-func (Alert) event()          {}
-func (NoticeChanged) event()  {}
-func (ConfigChanged) event()  {}
-func (ClusterChanged) event() {}
+// DeviceLinkCreated carries a link that adds a browser to the user's account, for display as a QR code.
+type DeviceLinkCreated struct{ Link string }
+
+func (DeviceLinkCreated) event() {}
+func (Alert) event()             {}
+func (NoticeChanged) event()     {}
+func (ConfigChanged) event()     {}
+func (ClusterChanged) event()    {}
 
 // emit queues an event for TakeEvents.
 func (c *core) emit(e Event) { c.events = append(c.events, e) }

@@ -1,8 +1,8 @@
 package chat
 
 import (
+	"cmp"
 	"slices"
-	"time"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/command"
@@ -17,15 +17,30 @@ type Outgoing struct {
 	Line string
 	ID   string // the message's ID, which the device has generated
 	Seen uint64 // the room's newest sequence number on the device at the first attempt
+
+	ReplyTo comms.Answer // the message that the line replies to, if any; it need not be loaded
 }
 
 // Send is like Run, but posts idempotently, in o.Room and with the message ID o.ID. Sending the same o again posts no
-// duplicate, but does repeat any other effect of a slash command.
+// duplicate, but does repeat any other effect of a slash command. TakeOutcomes reports the result.
 func (c *Controller) Send(o Outgoing, views Views) bool {
-	if err := comms.CheckRoomName(o.Room); err != nil {
-		return c.refuse("%v", err)
+	err := cmp.Or(comms.CheckID(o.ID), comms.CheckRoomName(o.Room))
+	if err == nil && o.ReplyTo.Seq != 0 {
+		err = comms.CheckUserName(o.ReplyTo.User)
 	}
-	return command.Run(&outgoingRunner{commands{c, views}, o}, o.Line)
+	outbox := &c.deviceOutbox
+	if err != nil {
+		outbox.outcomes = append(outbox.outcomes, Outcome{o.ID, err.Error()})
+		return false
+	}
+	ok := command.Run(&outgoingRunner{commands{c, views}, o}, o.Line)
+	if !ok {
+		outbox.outcomes = append(outbox.outcomes, Outcome{o.ID, cmp.Or(c.st.Notice, "the command failed")})
+		c.st.Notice = ""
+	} else if !outbox.has(o.ID) {
+		outbox.outcomes = append(outbox.outcomes, Outcome{ID: o.ID})
+	}
+	return ok
 }
 
 // outgoingRunner executes one Outgoing input line. It posts in Outgoing.Room and under Outgoing.ID, instead of in the
@@ -51,6 +66,9 @@ func (s *outgoingRunner) Write(p client.Pending) bool {
 // checks for a duplicate ID among the records after sequence number Outgoing.Seen. Post skips a record that the state
 // already has, whether waiting, failed or stored.
 func (s *outgoingRunner) Post(p client.Pending) bool {
+	if to := s.line.ReplyTo; to.Seq != 0 && p.Kind == comms.KindMessage && p.Room == s.line.Room && p.Answers == 0 {
+		p.Content, p.Answers = to.Content(p.Content), to.Seq
+	}
 	if err := state.CheckText(p.Kind, p.Content); err != nil {
 		return s.refuse("%v", err)
 	}
@@ -72,7 +90,7 @@ func (s *outgoingRunner) Post(p client.Pending) bool {
 			*s.st = s.st.Queue(part).Update(p.Room, func(r *state.Room) { r.Waiting[len(r.Waiting)-1].Seen = seen })
 		}
 	}
-	s.persist.savedAt = time.Time{} // save immediately
+	s.deviceOutbox.track(p.ID, s.st.Room(p.Room))
 	s.postQueued(p.Room)
 	return true
 }

@@ -164,6 +164,9 @@ func (c *Controller) handleJoinError(name string, err error) {
 		})
 	default:
 		*c.st = c.st.Apply(client.Left{Room: name, Err: err}) // drops the cached messages, which may have been deleted
+		if refused.Code == comms.CodeNoRoom || refused.Code == comms.CodeNotAllowed {
+			c.forgetMembership(name)
+		}
 		if refused.Code == comms.CodeNoRoom {
 			active := c.st.Active
 			if *c.st = c.st.Forget(name); c.st.Active != active {

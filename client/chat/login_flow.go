@@ -156,6 +156,7 @@ func (c *Controller) openRemoteState(name string) {
 	case c.persist.name != name+"@":
 		active := c.st.Active
 		c.persist.openProfileOf("", name)
+		c.restoreRoomList(c.persist.fetched.facts)
 		if c.st.Page == state.PageChat { // a guest has just registered
 			c.st.Active = cmp.Or(c.st.Active, active)
 			c.openInitialRoom()

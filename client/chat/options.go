@@ -27,11 +27,13 @@ type Options struct {
 	Config          profile.Config // the initial configuration; a remote user's saved settings replace it
 	Warning         string         // the initial notice, such as a configuration error
 
-	RunsCluster bool   // the process also runs the cluster
-	Public      string // router address for other machines; empty: that of Routers
-	Command     string // the command that starts px, such as ./px; empty: px
-	SSH         string // host, or host:port, of the cluster's SSH gateway; empty: none is known
-	Demo        *Demo  // the demo's welcome text; nil unless the client runs under px demo
+	RunsCluster bool     // the process also runs the cluster
+	Public      string   // router address for other machines; empty: that of Routers
+	Command     string   // the command that starts px, such as ./px; empty: px
+	SSH         string   // host, or host:port, of the cluster's SSH gateway; empty: none is known
+	Web         string   // URL of the web client; empty: the routers are asked when a link is needed
+	Demo        *Demo    // the demo's welcome text; nil unless the client runs under px demo
+	Welcome     []string // replaces the advice for a new user; nil: the advice for a terminal
 	// BecomeOperator grants the operator role to the session's user. It is nil unless the user runs the cluster.
 	BecomeOperator func(ctx context.Context, s *client.Session) error
 

@@ -28,7 +28,7 @@ func (c *Controller) trimConversations(joined string) {
 // active room is shown, because creating the personal room is the slowest step of a first login.
 func (c *Controller) joinPersonalRoom() {
 	c.st.Personal, c.reads = c.st.Personal.Remembered(), readMarks{core: c.core} // discard the previous login's data
-	c.pushFailure = ""
+	c.pushFailure, c.joinedRooms = "", joinedRooms{}
 	switch {
 	case !c.session.Own():
 		c.st.Personal = state.Personal{} // guests have no ignore list
@@ -51,6 +51,7 @@ func (c *Controller) loadPersonalRoom() {
 			}
 			*c.st = c.st.WithPersonal(facts)
 			c.joinPrivateRooms()
+			c.syncRoomList(facts)
 			for _, fact := range facts { // join first, because read marks apply only to known rooms
 				c.syncPrivateRoom(fact, true)
 			}
@@ -58,6 +59,7 @@ func (c *Controller) loadPersonalRoom() {
 				c.reads.handleReadFact(fact, state.State.ReadBefore)
 				c.reads.handleUnreadFact(fact)
 			}
+			*c.st = c.st.ReadElsewhere(c.reads.shared)                                     // other clients may have sent marks before their rooms were known
 			*c.st = c.st.Update(c.st.Active, func(r *state.Room) { r.LeftUnread = false }) // the user has just opened the active room, which clears its unread mark
 		}
 	})
@@ -116,6 +118,7 @@ func (c *Controller) applyPersonalRoomEvent(e client.Event) bool {
 	}
 	c.reads.handleReadFact(fact, state.State.ReadElsewhere)
 	c.syncPrivateRoom(fact, false)
+	c.followMembership(fact)
 	if c.persist.remote != nil && fact.Key == comms.FactVisit {
 		c.persist.remote.handleFact(fact, c.persist.stateToSave())
 	}

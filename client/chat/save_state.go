@@ -167,6 +167,7 @@ func (d *persistence) reportSave(failed error) {
 // stateToSave returns the state to restore at the next start.
 func (d *persistence) stateToSave() state.Saved {
 	saved := d.reads.confirmedState().Save()
+	saved.Outbox = slices.DeleteFunc(saved.Outbox, func(m state.SavedMessage) bool { return d.deviceOutbox.has(m.ID) })
 	if d.opts.Remote {
 		saved.Settings = d.config.Text()
 	}

@@ -24,8 +24,9 @@ var errNoSpace = errors.New("not enough space")
 // remoteState saves a remote user's state in the personal room (comms.FactVisit), where a client on any gateway finds
 // it. If several clients are running, the one that the user used last wins.
 type remoteState struct {
-	loaded  state.Saved // the state that the previous client saved
-	loadErr error       // why the previous client's state could not be loaded; nil on success
+	loaded  state.Saved  // the state that the previous client saved
+	loadErr error        // why the previous client's state could not be loaded; nil on success
+	facts   []comms.Fact // the personal room as of the login
 
 	seen       state.Saved // the state at the last Save, or when another client last stored its own; user changes are detected against it
 	text       string      // the encoded state to store next
@@ -47,6 +48,7 @@ func loadRemoteState(ctx context.Context, s *client.Session, justRegistered bool
 	ctx, cancel := context.WithTimeout(ctx, RequestTimeout)
 	defer cancel()
 	facts, err := s.Facts(ctx, comms.PersonalRoom(s.User()))
+	v.facts = facts
 	for _, fact := range facts {
 		if fact.Key == comms.FactVisit {
 			err = json.Unmarshal([]byte(comms.ParseVisit(fact.Value).Text), &v.loaded)

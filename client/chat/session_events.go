@@ -23,6 +23,7 @@ func (c *Controller) Apply(e client.Event) {
 	c.invitations.InviteIfAbsent(*c.st, e, c.effects, c.session.Invite)
 	switch e := e.(type) {
 	case client.Message:
+		c.deviceOutbox.acknowledge(e)
 		c.search.applyChange(e)
 		c.persist.invalidateCache(e)
 		if e.Mine && c.persist.failure != "" {
@@ -63,6 +64,7 @@ func (c *Controller) Apply(e client.Event) {
 		c.submitQueuedRecords(e.Room)
 		c.trimConversations(e.Room)
 		ShareJoined(c.st.Personal, e.Room, c.effects, c.session)
+		c.shareMembership(e.Room)
 		c.history.loadMissed(e.Room, comms.MaxSeq, historyPage)
 		if r := before.Room(e.Room); r != nil && r.Last < e.Head.Seq {
 			c.history.pruneDeletedFromInputHistory(e.Room, r.Last+1)
@@ -76,6 +78,7 @@ func (c *Controller) Apply(e client.Event) {
 			c.handleJoinError(e.Room, e.Err)
 		} else {
 			ShareLeft(c.st.Personal, e.Room, c.effects, c.session)
+			c.shareMembership(e.Room)
 			c.handleLeft(e.Room)
 			c.discardInputIfRoomChanged(before)
 		}

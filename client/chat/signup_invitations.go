@@ -91,8 +91,15 @@ func (c *commands) Newcomer(args string) bool {
 			if c.grantOperatorIfDenied(ctx, s, err, comms.CodeTooMany) {
 				code, err = s.NewInvitation(ctx, places)
 			}
-			return "New users run " + start + " (then /connect, if not prompted) and enter a username followed by this code: " + code +
-				". The code expires in a week. Maximum uses: " + strconv.Itoa(places) + ".", err
+			text := "New users run " + start + " (then /connect, if not prompted) and enter a username followed by this code: " + code +
+				". The code expires in a week. Maximum uses: " + strconv.Itoa(places) + "."
+			if err != nil {
+				return "", err
+			}
+			if web := WebURL(ctx, s, c.opts.Web); web != "" {
+				text += " In a browser, they open " + access.InvitationLink(web, code)
+			}
+			return text, nil
 		})
 		return true
 	}

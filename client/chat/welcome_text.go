@@ -7,6 +7,9 @@ import "fmt"
 // welcomeLines returns the text for a new user: how others connect, and what to do first. The advice on what to do
 // first is at the bottom, directly above the input line, where it is visible even on a phone.
 func (c *Controller) welcomeLines() []string {
+	if c.opts.Welcome != nil {
+		return c.opts.Welcome
+	}
 	lines := []string{c.st.HowIn}
 	if others := len(c.st.Rooms) - len(c.st.Mine()); others > 0 {
 		if hint := c.keyHint("", "palette", fmt.Sprintf("finds users and %d other rooms.", others)); hint != "" {

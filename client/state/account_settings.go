@@ -67,6 +67,9 @@ func (p Personal) LeavesUnread(room string) bool { return p.facts[comms.FactUnre
 // IsIn reports whether the user has joined a private room on any client.
 func (p Personal) IsIn(room string) bool { return p.facts[comms.FactRoom+room].Value != "" }
 
+// Joined returns the value of a public room's comms.FactJoined entry, or "" if there is none.
+func (p Personal) Joined(room string) string { return p.facts[comms.FactJoined+room].Value }
+
 // About returns the user's account settings that concern a room: joined, invited, or marked as unread.
 func (p Personal) About(room string) (facts []comms.Fact) {
 	for _, key := range []string{comms.FactRoom + room, comms.FactInvited + room, comms.FactUnread + room} {

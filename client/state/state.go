@@ -22,6 +22,7 @@ const (
 	OverlayBare    // messages only, for selecting text in the terminal
 	OverlayPreview // a multiline paste awaiting confirmation
 	OverlaySearch  // search results
+	OverlayQRCode  // a link that adds a device
 )
 
 // State is the client's entire model. It is a value: methods return modified copies that share unchanged data with

@@ -86,6 +86,8 @@ func (a *app) dispatchKey(e *tcell.EventKey) {
 		a.handleConnectPageKey(e)
 	case a.st.Overlay == state.OverlayNone:
 		a.handleChatKey(e)
+	case a.st.Overlay == state.OverlayQRCode:
+		a.closeQRCode(e)
 	case a.st.Overlay == state.OverlayPalette:
 		a.handlePaletteKey(e)
 	case a.st.Overlay == state.OverlaySearch:

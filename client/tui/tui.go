@@ -33,6 +33,7 @@ type Options struct {
 	FallbackRouter  string      // fallback server to suggest if Routers do not respond; may be empty
 	Command         string      // the command that starts px, such as ./px; empty: px
 	SSH             string      // host, or host:port, of the cluster's SSH gateway; empty: none is known
+	Web             string      // URL of the web client; empty: the routers are asked when a link is needed
 
 	Demo *Demo // replaces the welcome text in the px demo command; otherwise nil
 

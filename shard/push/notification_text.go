@@ -44,6 +44,16 @@ func Notification(calls []comms.Call, withText bool) string {
 	return strings.Join(lines, "\n")
 }
 
+// LinkedRoom returns the room that the notification for some messages links to: that of the newest one. It returns ""
+// if the notification hides that room's name.
+func LinkedRoom(calls []comms.Call, withText bool) string {
+	room := calls[len(calls)-1].Room
+	if !withText && comms.IsPrivate(room) && comms.RoomPeople(room) == nil {
+		return ""
+	}
+	return room
+}
+
 // notificationLine returns the line for one message. Without withText, it also hides the name of a private room.
 func notificationLine(call comms.Call, withText bool) string {
 	isConversation := comms.RoomPeople(call.Room) != nil

@@ -17,7 +17,8 @@ const postTimeout = 10 * time.Second
 
 // Poster posts push notifications. The zero value posts nothing.
 type Poster struct {
-	Hosts    // the allowed push servers
+	Hosts           // the allowed push servers
+	WebURL   string // URL of the web client, which notifications link to; empty: no links
 	client   *http.Client
 	backoff  *backoff
 	failures *failures
@@ -38,9 +39,17 @@ func NewPoster(hosts Hosts) Poster {
 // from users goes only into the body, which ntfy does not interpret. The error is a *Failure, and contains neither the
 // topic nor credentials.
 func (p Poster) Post(ctx context.Context, topic, notice string) error {
+	return p.PostAbout(ctx, topic, notice, "")
+}
+
+// PostAbout is like Post. Tapping the notification opens room in the web client, or else its last room.
+func (p Poster) PostAbout(ctx context.Context, topic, notice, room string) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, topic, strings.NewReader(notice))
 	if err != nil {
 		return &Failure{Host: "the push server", Reason: "the topic URL is invalid"}
+	}
+	if p.WebURL != "" {
+		request.Header.Set("Click", strings.TrimSuffix(p.WebURL+"/#"+url.PathEscape(room), "#"))
 	}
 	failure := p.send(request)
 	if p.failures != nil {

@@ -149,6 +149,8 @@ func describeFact(author string, fact comms.Fact) string {
 		return "is in #" + comms.RoomTitle(fact.PrivateRoom(), author)
 	case fact.Key == comms.FactRoom+fact.PrivateRoom():
 		return "has left #" + comms.RoomTitle(fact.PrivateRoom(), author)
+	case strings.HasPrefix(fact.Key, comms.FactJoined):
+		return "changed the room list"
 	case fact.Key == comms.FactTimeZone:
 		return "changed the time zone"
 	case strings.HasPrefix(fact.Key, comms.FactUnread):

@@ -34,6 +34,7 @@ type Config struct {
 	HTTP            string   // router only: host:port for health and status; empty: disabled
 	WebhookListen   string   // router only: host:port for webhooks and the HTTP API, or "systemd"; empty: disabled
 	WebhookURL      string   // public URL of this or another router's webhook listener; empty: derived from this router's host
+	WebURL          string   // URL of the web client, for links; empty: none
 	NoAnonymousRead bool     // reading a room through the HTTP API requires a token
 	Advertise       string   // host or host:port at which others reach this node, if not Listen
 	Public          string   // router only: public host:port for relayed clients; empty: clients connect to shards directly

@@ -50,7 +50,7 @@ func (f *Frame) LineRows(r *state.Room, i int, c Columns) (rows []Row) {
 		}
 		rows = append(rows, Row{rule: fmt.Sprintf("%d %s", to-from+1, what), style: f.Theme.Warn})
 	}
-	l, shown := f.shownLine(r, i)
+	l, shown := f.State.Displayed(r, i)
 	switch {
 	case !shown:
 		return rows

@@ -26,7 +26,7 @@ type CopyRow struct {
 
 // CopyRows lays out the i-th line in w columns. It returns no rows for lines other than messages.
 func (f *Frame) CopyRows(r *state.Room, i, w int) (rows []CopyRow) {
-	l, shown := f.shownLine(r, i)
+	l, shown := f.State.Displayed(r, i)
 	if l.Kind != comms.KindMessage || !shown {
 		return nil
 	}

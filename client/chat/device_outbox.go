@@ -1,0 +1,111 @@
+package chat
+
+import (
+	"cmp"
+	"slices"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// Outcome is the final result of an Outgoing line.
+type Outcome struct {
+	ID      string
+	Failure string // why the line failed; empty if its message is stored or its command has run
+}
+
+// deviceOutbox tracks the lines passed to Send until their outcome is known.
+type deviceOutbox struct {
+	pending  map[string]pendingLine // by Outgoing.ID
+	outcomes []Outcome
+}
+
+// pendingLine is an Outgoing line whose message is not completely stored.
+type pendingLine struct {
+	room  string
+	parts []string // IDs of the records that have not been acknowledged
+}
+
+// track records that a message awaits the acknowledgements of its waiting parts, if it has any.
+func (o *deviceOutbox) track(id string, r *state.Room) {
+	p := pendingLine{room: r.Name}
+	for _, l := range r.Waiting {
+		if messageID(l.ID) == id {
+			p.parts = append(p.parts, l.ID)
+		}
+	}
+	if len(p.parts) > 0 {
+		o.pending[id] = p
+	}
+}
+
+// has reports whether a record belongs to a line that the device keeps.
+func (o *deviceOutbox) has(recordID string) bool {
+	_, pending := o.pending[messageID(recordID)]
+	return pending
+}
+
+// acknowledge handles a room's record. Only a shard's acknowledgement proves that a message is stored.
+func (o *deviceOutbox) acknowledge(m client.Message) {
+	id := messageID(m.ID)
+	p, waits := o.pending[id]
+	if !waits || !m.Mine || p.room != m.Room {
+		return
+	}
+	p.parts = slices.DeleteFunc(p.parts, func(part string) bool { return part == m.ID })
+	if o.pending[id] = p; len(p.parts) == 0 {
+		delete(o.pending, id)
+		o.outcomes = append(o.outcomes, Outcome{ID: id})
+	}
+}
+
+// TakeOutcomes returns the outcomes of Send since the last call. It removes failed messages from the state, because
+// the device keeps them.
+func (c *Controller) TakeOutcomes() (outcomes []Outcome) {
+	o := &c.deviceOutbox
+	for id, p := range o.pending {
+		failure := c.failureOf(id, p.room)
+		if failure == "" {
+			continue
+		}
+		delete(o.pending, id)
+		o.outcomes = append(o.outcomes, Outcome{id, failure})
+		if st := c.st; st.Room(p.room) != nil {
+			*st = st.Update(p.room, func(r *state.Room) {
+				r.Waiting = slices.DeleteFunc(slices.Clone(r.Waiting), func(l state.Line) bool { return messageID(l.ID) == id })
+			})
+		}
+	}
+	outcomes, o.outcomes = o.outcomes, nil
+	return outcomes
+}
+
+// failureOf returns why a pending message has failed, or "" if any of its parts is still on its way.
+func (c *core) failureOf(id, room string) string {
+	failure := "Not confirmed: " + cmp.Or(c.st.Notice, c.st.NotIn(room)) // applies if the room was dropped with its outbox
+	r := c.st.Room(room)
+	if r == nil {
+		return failure
+	}
+	for _, l := range slices.Backward(r.Waiting) {
+		switch {
+		case messageID(l.ID) != id:
+		case l.Mark != state.Failed:
+			return ""
+		case l.Unsure:
+			failure = "Not confirmed: " + l.Reason
+		default:
+			failure = "Not sent: " + l.Reason
+		}
+	}
+	return failure
+}
+
+// messageID returns the ID of the message that a record is, or is a part of.
+func messageID(recordID string) string {
+	if part, ok := comms.FindPart(recordID); ok {
+		return part.Of
+	}
+	return recordID
+}

@@ -1,0 +1,171 @@
+package chat
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// This file keeps the list of public rooms the same on all of a user's devices. Each room has an entry in the personal
+// room (comms.FactJoined). Leaving a room is stored too, or a device that was offline would add the room again.
+
+// leftRoom is the value of the entry for a room that the user has left.
+const leftRoom = "left"
+
+// joinedRooms tracks this client's changes to the entries.
+type joinedRooms struct {
+	storing     map[string]bool    // rooms with a request in progress; one at a time keeps a room's changes in order
+	echoes      map[comms.Fact]int // changes that this client has made, and has yet to receive as records
+	unsupported bool               // the cluster is too old to store the entries
+}
+
+// membership is a parsed entry.
+type membership struct {
+	room  string
+	left  bool
+	place int
+	seq   uint64 // later messages count as unread, unless a read mark covers them
+}
+
+// parseMembership parses an entry. ok is false for other facts, and for a removed entry.
+func parseMembership(fact comms.Fact) (m membership, ok bool) {
+	if m.room, ok = strings.CutPrefix(fact.Key, comms.FactJoined); !ok || comms.CheckFact(fact) != nil {
+		return m, false
+	}
+	m.left = fact.Value == leftRoom
+	_, err := fmt.Sscanf(fact.Value, "%d:%d", &m.place, &m.seq)
+	return m, m.left || err == nil
+}
+
+// membershipsIn returns the entries among facts, in the order of the room list.
+func membershipsIn(facts []comms.Fact) (all []membership) {
+	for _, fact := range facts {
+		if m, ok := parseMembership(fact); ok {
+			all = append(all, m)
+		}
+	}
+	slices.SortStableFunc(all, func(a, b membership) int { return cmp.Compare(a.place, b.place) })
+	return all
+}
+
+// restoreRoomList applies the stored list before any room is joined, so that even the first room to open has its
+// unread messages counted. Only a remote user's login fetches the personal room that early.
+func (c *Controller) restoreRoomList(facts []comms.Fact) {
+	for _, m := range membershipsIn(facts) {
+		if !m.left {
+			c.addToRoomList(m)
+		} else if m.room == state.General || c.st.Room(m.room) != nil { // the general room would be joined by default
+			*c.st = c.st.Leave(m.room)
+		}
+	}
+	for _, fact := range facts {
+		if room := fact.PrivateRoom(); room != "" {
+			*c.st = c.st.Update(room, func(r *state.Room) { r.Visited = true })
+		}
+	}
+}
+
+// syncRoomList merges the stored list with this client's, once the personal room has been loaded.
+func (c *Controller) syncRoomList(facts []comms.Fact) {
+	for _, m := range membershipsIn(facts) {
+		requested := m.room == syntax.RoomName(c.opts.Room) || m.room == c.st.Active && c.attention.inputCount > 0
+		if !m.left || !requested {
+			c.applyMembership(m)
+		}
+	}
+	for _, r := range c.st.UserRooms() {
+		c.shareMembership(r.Name)
+	}
+}
+
+// followMembership joins or leaves a room if fact shows that another of the user's clients has.
+func (c *Controller) followMembership(fact comms.Fact) {
+	if c.joinedRooms.echoes[fact] > 0 {
+		if c.joinedRooms.echoes[fact]--; c.joinedRooms.echoes[fact] == 0 {
+			delete(c.joinedRooms.echoes, fact)
+		}
+	} else if m, ok := parseMembership(fact); ok {
+		c.applyMembership(m)
+	}
+}
+
+// applyMembership joins or leaves a room to match its entry. It stays in a room that has unsent messages.
+func (c *Controller) applyMembership(m membership) {
+	switch r := c.st.Room(m.room); {
+	case !m.left:
+		c.addToRoomList(m)
+		c.join(m.room)
+	case r == nil || r.Parted || len(r.Waiting) > 0:
+	case r.Joined || r.Joining:
+		c.leaveRoom(m.room)
+	default:
+		*c.st = c.st.Leave(m.room)
+	}
+}
+
+// addToRoomList adds a room that another client has joined, unless this client has it too.
+func (c *Controller) addToRoomList(m membership) {
+	if r := c.st.Room(m.room); r != nil && (r.Place > 0 || r.In() || r.Joining) {
+		return
+	}
+	st := c.st.Update(m.room, func(r *state.Room) { r.Visited, r.Parted = true, r.Parted && r.Joined })
+	*c.st = st.ReadElsewhere(comms.Marks{m.room: {Read: m.seq}}).Take(m.room)
+}
+
+// shareMembership stores that the user has joined or left a public room, unless its entry already shows that.
+func (c *Controller) shareMembership(room string) {
+	r, stored := c.st.Room(room), c.st.Personal.Joined(room)
+	switch {
+	case r == nil:
+	case r.In() && (stored == "" || stored == leftRoom):
+		c.storeMembership(room, fmt.Sprintf("%d:%d", r.Place, r.Read))
+	case r.Parted && stored != leftRoom:
+		c.storeMembership(room, leftRoom)
+	}
+}
+
+// forgetMembership removes the entry of a room that the user cannot join, so that new devices do not try.
+func (c *Controller) forgetMembership(room string) {
+	if c.st.Personal.Joined(room) != "" {
+		c.storeMembership(room, "")
+	}
+}
+
+func (c *Controller) storeMembership(room, value string) {
+	s, j := c.session, &c.joinedRooms
+	if s == nil || !c.st.Personal.Known || comms.IsPrivate(room) || j.unsupported || j.storing[room] {
+		return
+	}
+	if j.storing == nil {
+		j.storing, j.echoes = map[string]bool{}, map[comms.Fact]int{}
+	}
+	fact := comms.Fact{Key: comms.FactJoined + room, Value: value}
+	j.storing[room] = true
+	j.echoes[fact]++
+	*c.st = c.st.WithFact(fact)
+	c.effects.RequestWithTimeout(BackgroundTimeout, func(ctx context.Context) func() {
+		err := s.SetFact(ctx, comms.PersonalRoom(s.User()), fact)
+		return func() {
+			if c.session != s {
+				return
+			}
+			delete(j.storing, room)
+			if err == nil {
+				c.shareMembership(room) // the user may have joined or left again in the meantime
+				return
+			}
+			delete(j.echoes, fact)
+			if refused, is := errors.AsType[*client.RefusedError](err); is && refused.Code == comms.CodeBadField {
+				j.unsupported = true
+			}
+		}
+	})
+}
