@@ -26,7 +26,7 @@ linters:
       # Code that needs the result of Close, as after writing a file, checks it. Setting a deadline fails only on a
       # closed connection, which the next read or write reports.
       - linters: [errcheck]
-        text: '(Close|Set(Read|Write)?Deadline)` is not checked'
+        text: '(Close|CloseNow|Set(Read|Write)?Deadline)` is not checked'
       # Receiving from a channel of errors only to wait for a goroutine.
       - linters: [errcheck]
         source: '(^|[\s;])<-[\w.]+[:\s]*}?\)?$'

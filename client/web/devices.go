@@ -1,0 +1,108 @@
+package web
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"positivity-exchange/client/access"
+	"positivity-exchange/comms"
+)
+
+// accountPanel lists the user's devices.
+type accountPanel struct {
+	User    string
+	Guest   bool
+	Devices []device
+}
+
+type device struct {
+	Name, Added string
+	Current     bool
+}
+
+func (s *session) accountPanel() accountPanel {
+	p := accountPanel{User: s.st.User, Guest: !s.chat.Session().Own()}
+	for _, d := range s.panel.devices {
+		one := device{Name: oneLine(d.Name), Current: d.Asks}
+		if d.Added != 0 {
+			one.Added = s.date(time.UnixMilli(d.Added), "2 January")
+		}
+		p.Devices = append(p.Devices, one)
+	}
+	return p
+}
+
+// loadDevices loads the account's devices into the dialog, after running the optional request first.
+func (s *session) loadDevices(first func(context.Context) error) {
+	session := s.chat.Session()
+	if !session.Own() {
+		return
+	}
+	s.loadPanel(func(ctx context.Context) (func(), error) {
+		if first != nil {
+			if err := first(ctx); err != nil {
+				return nil, err
+			}
+		}
+		devices, err := session.Devices(ctx)
+		devices = slices.DeleteFunc(devices, func(d comms.Device) bool { return d.Room != "" }) // webhooks
+		return func() { s.panel.devices = devices }, err
+	})
+}
+
+// revokeDevice removes another device from the account.
+func (s *session) revokeDevice(name string) {
+	session := s.chat.Session()
+	s.loadDevices(func(ctx context.Context) error { return session.RemoveDevice(ctx, name) })
+}
+
+// signOut removes this browser from the account, and tells the page to discard its cookie. The second step alone
+// makes the key unusable, so a failure of the first, as for an account's last device, is only logged.
+func (s *session) signOut() {
+	session := s.chat.Session()
+	s.effects.Request(func(ctx context.Context) func() {
+		devices, err := session.Devices(ctx)
+		if i := slices.IndexFunc(devices, func(d comms.Device) bool { return d.Asks }); i >= 0 {
+			err = session.RemoveDevice(ctx, devices[i].Name)
+		}
+		if err != nil {
+			s.opts.Logger.Debug("cannot remove a browser that signs out", "user", session.User(), "err", err)
+		}
+		return func() { s.next.SignedOut = true }
+	})
+}
+
+// createCode creates the code for the dialog "link" or "invitation".
+func (s *session) createCode() {
+	session, invites := s.chat.Session(), s.panel.Name == "invitation"
+	s.loadPanel(func(ctx context.Context) (apply func(), err error) {
+		var code string
+		if invites {
+			code, err = session.NewInvitation(ctx, 1)
+		} else {
+			code, err = session.NewDeviceCode(ctx)
+		}
+		return func() { s.panel.code = code }, err
+	})
+}
+
+// codePanel shows a device or invitation code as text, link and QR code.
+type codePanel struct {
+	User, Code, URL, Link string
+	QR                    access.QRCode
+	Size                  int // of the QR code with its margin of four modules
+}
+
+func (s *session) codePanel() *codePanel {
+	if s.panel.code == "" {
+		return nil
+	}
+	p := &codePanel{User: s.st.User, Code: s.panel.code, URL: s.opts.Web, Link: access.DeviceLink(s.opts.Web, s.st.User, s.panel.code)}
+	if s.panel.Name == "invitation" {
+		p.Link = access.InvitationLink(s.opts.Web, p.Code)
+	}
+	p.QR = access.NewQRCode(p.Link)
+	p.Size = len(p.QR) + 8
+	return p
+}

@@ -1,0 +1,22 @@
+// Package web is the front end for browsers. Each open page has a session on the server, which runs a chat.Controller
+// and sends HTML over a WebSocket. The page places that HTML and reports what the user does and sees. It implements
+// one rule itself: it keeps each message in localStorage, and resends it under the same ID until the outcome arrives.
+//
+// Read protocol.go first, then session.go and actions.go.
+//
+//	handler.go, assets.go    HTTP: the cookie, the embedded files, the WebSocket
+//	session.go, actions.go   a page's event loop, and what the page can ask for
+//	render.go, rows.go       what has changed since the last frame
+//	scroll.go                the window of rows around the visible ones
+//	panels.go, devices.go    dialogs, which are rendered only while they are open
+//	templates.html, static/  markup, styles and script
+//
+// The messages between page and server are private, and may change with every build: a page reloads when the server's
+// build differs from its own. The cookie, the links of package access, and the outbox in localStorage outlive a build,
+// and must stay readable.
+//
+// The package does not listen, limit or authenticate to the cluster; cmd/internal/gateway/webd does.
+//
+// To add a button, prefer data-run="/command" in a template, which needs no other code. To add a dialog, add a case to
+// session.renderPanel, a template "panel-NAME", and its title in px.js.
+package web

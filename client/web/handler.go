@@ -1,0 +1,254 @@
+package web
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/base64"
+	"html/template"
+	"log/slog"
+	"net/http"
+	"net/netip"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/coder/websocket"
+	"github.com/coder/websocket/wsjson"
+
+	"positivity-exchange/client"
+	"positivity-exchange/comms"
+)
+
+const (
+	contentSecurityPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; " +
+		"connect-src 'self'; manifest-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
+
+	// keyPrefix separates the hash of a cookie from other hashes. Changing it would sign every browser out.
+	keyPrefix = "positivity-exchange web key v1\n"
+	// cookieLifetime is the most that browsers allow. Every page load renews it.
+	cookieLifetime = 400 * 24 * time.Hour
+	// minCookieLength is the length of rand.Text.
+	minCookieLength = 26
+
+	maxActionBytes = 1 << 20
+	helloTimeout   = 10 * time.Second
+	// readTimeout ends a silent connection. Browsers run the timers of a hidden page only once a minute.
+	readTimeout  = 2 * time.Minute
+	writeTimeout = 30 * time.Second
+)
+
+// Browser is what is known about a user before a login.
+type Browser struct {
+	Key    string     // hash of the cookie, which identifies the browser among an account's keys
+	Device string     // name in the account's device list
+	From   netip.Addr // taken from http.Request.RemoteAddr
+}
+
+// Options configures a Handler. All fields except URL and Secure are required.
+type Options struct {
+	Routers []string
+	URL     string // public URL for links, without a trailing slash; empty: the address at which each page was opened
+	Secure  bool   // browsers connect with TLS
+
+	// LogIn is like client.Connect, but adds the browser's credentials; see chat.Options.LogIn.
+	LogIn func(ctx context.Context, browser Browser, opts client.Options) (*client.Session, error)
+	// Admit reserves a session for a page, and returns the function that frees it. The page shows the error.
+	Admit  func(browser Browser) (release func(), err error)
+	Logger *slog.Logger
+}
+
+// Handler serves the web client. It checks the Origin of requests, but not their Host.
+type Handler struct {
+	opts      Options
+	assets    assets
+	templates *template.Template
+	routes    http.Handler
+
+	ctx  context.Context // cancelled by Close
+	stop context.CancelFunc
+	wg   sync.WaitGroup // sessions, and the saves that outlive them
+
+	mu       sync.Mutex
+	sessions map[sessionKey]*session
+}
+
+// sessionKey identifies a page. It includes the browser's key, so that no other browser can attach to the session.
+type sessionKey struct{ browser, page string }
+
+// NewHandler returns a handler, which the caller must close.
+func NewHandler(opts Options) (h *Handler, err error) {
+	h = &Handler{opts: opts, sessions: map[sessionKey]*session{}}
+	if h.assets, err = loadAssets(); err != nil {
+		return nil, err
+	}
+	if h.templates, err = parseTemplates(); err != nil {
+		return nil, err
+	}
+	mux := http.NewServeMux()
+	mux.Handle("GET /", h.assets)
+	mux.HandleFunc("GET /{$}", h.servePage)
+	mux.HandleFunc("GET /live", h.serveSocket)
+	mux.HandleFunc("POST /signout", h.serveSignOut)
+	h.routes = http.NewCrossOriginProtection().Handler(mux)
+	h.ctx, h.stop = context.WithCancel(context.Background())
+	return h, nil
+}
+
+// Close ends all sessions, and waits until they have saved their users' state.
+func (h *Handler) Close() {
+	h.mu.Lock()
+	h.stop()
+	h.mu.Unlock()
+	h.wg.Wait()
+}
+
+func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	header := w.Header()
+	header.Set("Content-Security-Policy", contentSecurityPolicy)
+	header.Set("X-Content-Type-Options", "nosniff")
+	header.Set("Referrer-Policy", "same-origin") // with no-referrer, browsers would send "Origin: null" to /signout
+	header.Set("Cache-Control", "private, no-cache")
+	h.routes.ServeHTTP(w, r)
+}
+
+// servePage serves the page, and sets or renews the cookie.
+func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
+	secret := h.cookieOf(r)
+	if secret == "" {
+		secret = rand.Text()
+	}
+	h.setCookie(w, secret)
+	h.assets.ServeHTTP(w, r)
+}
+
+// serveSignOut replaces the cookie, and ends the sessions of all of the browser's pages.
+func (h *Handler) serveSignOut(w http.ResponseWriter, r *http.Request) {
+	h.setCookie(w, rand.Text())
+	w.WriteHeader(http.StatusNoContent)
+	browser := keyOf(h.cookieOf(r))
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for key, s := range h.sessions {
+		if key.browser == browser {
+			s.stop()
+		}
+	}
+}
+
+func (h *Handler) cookieName() string {
+	if h.opts.Secure {
+		return "__Host-px" // the prefix keeps subdomains and plain HTTP from setting the cookie
+	}
+	return "px"
+}
+
+// cookieOf returns the browser's secret, or "" if it has none.
+func (h *Handler) cookieOf(r *http.Request) string {
+	if c, err := r.Cookie(h.cookieName()); err == nil && len(c.Value) >= minCookieLength {
+		return c.Value
+	}
+	return ""
+}
+
+func (h *Handler) setCookie(w http.ResponseWriter, secret string) {
+	http.SetCookie(w, &http.Cookie{
+		Name: h.cookieName(), Value: secret, Path: "/", MaxAge: int(cookieLifetime.Seconds()),
+		HttpOnly: true, Secure: h.opts.Secure, SameSite: http.SameSiteLaxMode,
+	})
+}
+
+// keyOf returns the device key for a cookie.
+func keyOf(secret string) string {
+	sum := sha256.Sum256([]byte(keyPrefix + secret))
+	return base64.RawURLEncoding.EncodeToString(sum[:])
+}
+
+// deviceName returns the name of a browser in its user's device list.
+func deviceName(userAgent string) string {
+	for _, system := range []string{"iPhone", "iPad", "Android", "Windows", "Mac", "Linux"} {
+		if strings.Contains(userAgent, system) {
+			return "web-" + strings.ToLower(system)
+		}
+	}
+	return "web"
+}
+
+// serveSocket attaches a WebSocket to its page's session, and passes on the page's actions until the connection ends.
+func (h *Handler) serveSocket(w http.ResponseWriter, r *http.Request) {
+	// Accept rejects requests whose Origin differs from their Host. Only large frames are worth compressing.
+	conn, err := websocket.Accept(w, r, &websocket.AcceptOptions{CompressionMode: websocket.CompressionNoContextTakeover, CompressionThreshold: 4096})
+	if err != nil {
+		return
+	}
+	defer conn.CloseNow()
+	conn.SetReadLimit(maxActionBytes)
+	a, err := h.readAction(conn, helloTimeout)
+	if err != nil || a.Do != "hello" || comms.CheckID(a.Page) != nil {
+		return
+	}
+	s, refusal := h.sessionFor(r, a)
+	if s == nil {
+		if h.writeFrame(conn, &refusal) == nil {
+			conn.Close(websocket.StatusNormalClosure, "")
+		}
+		return
+	}
+	if old := s.conn.Swap(conn); old != nil {
+		old.CloseNow() // the session may be blocked writing to it
+	}
+	for s.deliver(received{conn, a, err}) && err == nil {
+		a, err = h.readAction(conn, readTimeout)
+	}
+}
+
+func (h *Handler) readAction(conn *websocket.Conn, timeout time.Duration) (a action, err error) {
+	ctx, cancel := context.WithTimeout(h.ctx, timeout)
+	defer cancel()
+	err = wsjson.Read(ctx, conn, &a)
+	return a, err
+}
+
+func (h *Handler) writeFrame(conn *websocket.Conn, f *frame) error {
+	ctx, cancel := context.WithTimeout(h.ctx, writeTimeout)
+	defer cancel()
+	return conn.Write(ctx, websocket.MessageText, f.encode())
+}
+
+// sessionFor returns the running session of the page that sent hello, or starts one. If it can do neither, it returns
+// the frame that tells the page why.
+func (h *Handler) sessionFor(r *http.Request, hello action) (*session, frame) {
+	secret := h.cookieOf(r)
+	switch {
+	case hello.Build != h.assets.build:
+		return nil, frame{Reload: true}
+	case secret == "":
+		return nil, frame{Refused: "px requires cookies. Allow them for this site and reload the page."}
+	}
+	from, _ := netip.ParseAddrPort(r.RemoteAddr) // the zero Addr for a Unix socket
+	browser := Browser{Key: keyOf(secret), Device: deviceName(r.UserAgent()), From: from.Addr().Unmap().WithZone("")}
+	key := sessionKey{browser.Key, hello.Page}
+
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.ctx.Err() != nil {
+		return nil, frame{Refused: "The server is shutting down."}
+	}
+	if s := h.sessions[key]; s != nil {
+		return s, frame{}
+	}
+	release, err := h.opts.Admit(browser)
+	if err != nil {
+		return nil, frame{Refused: err.Error()}
+	}
+	s := newSession(h, browser, r.Header.Get("Origin"), hello)
+	h.sessions[key] = s
+	h.wg.Go(func() {
+		defer release()
+		s.run()
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		delete(h.sessions, key)
+	})
+	return s, frame{}
+}

@@ -1,0 +1,284 @@
+package web
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"positivity-exchange/client/chat"
+	"positivity-exchange/client/command"
+	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/internal/lineedit"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// maxListed is how many rooms or users a dialog lists. Its search field finds the others.
+const maxListed = 100
+
+// searchPanels names the dialog for each chat.Scope.
+var searchPanels = []string{chat.InRoom: "search", chat.Everywhere: "find", chat.ForUser: "mentions"}
+
+// panel is the open dialog, with the data that was fetched for it.
+type panel struct {
+	panelState
+	facts   []comms.Fact   // settings of the active room
+	devices []comms.Device // nil until loaded
+	code    string         // device or invitation code; empty until created
+	err     string         // why a request failed
+}
+
+// showPanel opens a dialog as the result of a command.
+func (s *session) showPanel(p panelState) {
+	s.setPanel(p)
+	s.next.Panel = &p
+}
+
+func (s *session) closePanel() { s.setPanel(panelState{}) }
+
+// setPanel opens or closes a dialog, or changes its query.
+func (s *session) setPanel(p panelState) {
+	if scope := slices.Index(searchPanels, p.Name); scope >= 0 {
+		s.chat.Search().Open(chat.Scope(scope))
+		s.chat.Search().Edit(func(lineedit.Input) lineedit.Input { return lineedit.NewInput(p.Text) })
+	} else if s.st.Overlay == state.OverlaySearch {
+		s.st.Overlay, s.st.Search = state.OverlayNone, "" // Search.End would scroll back to where the search began
+	}
+	if p.Name == s.panel.Name {
+		s.panel.panelState = p
+		return
+	}
+	s.panel, s.sent.panel = panel{panelState: p}, "" // the page empties the dialog
+	switch p.Name {
+	case "rooms":
+		s.chat.RefreshRooms()
+	case "room", "people", "user", "message":
+		room, session := s.st.Active, s.chat.Session()
+		s.loadPanel(func(ctx context.Context) (func(), error) {
+			facts, err := session.Facts(ctx, room)
+			return func() { s.panel.facts = facts }, err
+		})
+	case "account":
+		s.loadDevices(nil)
+	case "link", "invitation":
+		s.createCode()
+	}
+}
+
+// loadPanel runs a request in the background, and applies its result unless another dialog is open by then.
+func (s *session) loadPanel(request func(context.Context) (apply func(), err error)) {
+	name := s.panel.Name
+	s.effects.Request(func(ctx context.Context) func() {
+		apply, err := request(ctx)
+		return func() {
+			switch {
+			case s.panel.Name != name:
+			case err != nil:
+				s.panel.err = oneLine(chat.ErrorText(err))
+			default:
+				apply()
+			}
+		}
+	})
+}
+
+// renderPanel returns the content of the open dialog, or "" if there is none.
+func (s *session) renderPanel() (html string) {
+	switch name := s.panel.Name; name {
+	case "rooms", "direct":
+		html = s.html("panel-rooms", s.switcherPanel())
+	case "search", "find", "mentions":
+		html = s.html("panel-search", s.searchPanel())
+	case "room":
+		html = s.html("panel-room", s.roomPanel())
+	case "people":
+		html = s.html("panel-people", s.peoplePanel())
+	case "user":
+		html = s.html("panel-user", s.person(oneLine(s.panel.Text)))
+	case "message":
+		html = s.html("panel-message", s.messagePanel())
+	case "account":
+		html = s.html("panel-account", s.accountPanel())
+	case "link", "invitation":
+		html = s.html("panel-"+name, s.codePanel())
+	case "help":
+		html = s.html("panel-help", helpPanel(s.panel.Text))
+	}
+	if s.panel.err != "" {
+		html = s.html("panel-error", s.panel.err) + html
+	}
+	return html
+}
+
+// switcherPanel lists the rooms and users that match a query.
+type switcherPanel struct {
+	Rooms   []roomItem
+	Users   []string
+	NewRoom string // the query, if a room of that name could be created
+	NewUser string // the query, if it could be the name of a user who is not listed
+}
+
+func (s *session) switcherPanel() (p switcherPanel) {
+	st, query := s.st, strings.ToLower(strings.Trim(s.panel.Text, " #@"))
+	onlyUsers := s.panel.Name == "direct"
+	if st.Palette.Query = lineedit.NewInput(query); onlyUsers && query == "" {
+		p.Users = slices.DeleteFunc(st.Current().People(), func(user string) bool { return user == st.User })
+	}
+	for _, choice := range command.Choices(st) {
+		switch r := st.Room(choice.Room); {
+		case len(p.Rooms)+len(p.Users) >= maxListed, strings.HasPrefix(choice.Name, "/"), choice.Name == st.User:
+		case r == nil:
+			p.Users = append(p.Users, oneLine(choice.Name))
+		case !onlyUsers:
+			item := s.roomItem(r)
+			item.Topic, item.Active = oneLine(r.Description), false
+			p.Rooms = append(p.Rooms, item)
+		}
+	}
+	p.Users = p.Users[:min(len(p.Users), maxListed)]
+	if !onlyUsers && comms.CheckRoomName(query) == nil && !comms.IsPrivate(query) && st.Room(query) == nil {
+		p.NewRoom = query
+	}
+	if comms.CheckUserName(query) == nil && query != st.User && !slices.Contains(p.Users, query) {
+		p.NewUser = query
+	}
+	return p
+}
+
+// searchPanel lists the results of a search.
+type searchPanel struct {
+	chat.SearchResults
+	Name    string // of the dialog
+	Room    string
+	Matches []match
+}
+
+// match is a search result. Hit is the matching part of its text.
+type match struct {
+	Room, Label, Author, When string
+	Seq                       uint64
+	Before, Hit, After        string
+}
+
+func (s *session) searchPanel() searchPanel {
+	p := searchPanel{SearchResults: s.chat.Search().Results(), Name: s.panel.Name, Room: s.st.Label(s.st.Active)}
+	for _, found := range p.Found[:min(len(p.Found), p.Selected+2*searchPageRows)] {
+		l := state.Line{Record: found.Record}
+		m := match{Room: found.Room, Label: s.st.Label(found.Room), Author: oneLine(s.st.Author(l)), Seq: l.Seq, When: s.date(l.At(), "2 Jan") + ", " + s.clock(l.At())}
+		m.Before, m.Hit, m.After = highlight(l.Text(), p.Text)
+		p.Matches = append(p.Matches, m)
+	}
+	return p
+}
+
+// highlight returns an excerpt of text, split around the first occurrence of query.
+func highlight(text, query string) (before, hit, after string) {
+	const lead = 60 // bytes before the hit
+	text, query = oneLine(text), strings.ToLower(query)
+	lower := strings.ToLower(text)
+	at := strings.Index(lower, query)
+	if at < 0 || len(lower) != len(text) { // offsets in lower do not apply to text
+		return "", "", excerpt(text)
+	}
+	if before = text[:at]; at > lead {
+		before = "…" + strings.ToValidUTF8(before[at-lead:], "")
+	}
+	end := at + len(query)
+	return before, text[at:end], strings.ToValidUTF8(text[end:min(len(text), end+excerptBytes)], "")
+}
+
+// setting returns a setting of the active room, or "" if it is not set or not loaded yet.
+func (s *session) setting(key string) string {
+	if i := slices.IndexFunc(s.panel.facts, func(f comms.Fact) bool { return f.Key == key }); i >= 0 {
+		return s.panel.facts[i].Value
+	}
+	return ""
+}
+
+// isOwner reports whether the user owns the active room. It only decides which buttons are offered.
+func (s *session) isOwner() bool { return s.setting(comms.FactRole+s.st.User) == comms.RoleOwner }
+
+// roomPanel has the settings of the active room.
+type roomPanel struct {
+	roomItem
+	Notify, Speak, Slow string
+	Owner               bool
+}
+
+func (s *session) roomPanel() roomPanel {
+	r := s.st.Current()
+	p := roomPanel{roomItem: s.roomItem(r), Notify: r.Level, Speak: s.setting(comms.FactGuests), Slow: s.setting(comms.FactSlow), Owner: s.isOwner()}
+	p.Topic = oneLine(r.Description)
+	return p
+}
+
+// person is a user in relation to the active room.
+type person struct {
+	Name, Role           string
+	Me, Ignored, Private bool
+	Moderate             bool // the user who is looking may moderate this one
+}
+
+func (s *session) person(name string) person {
+	if comms.CheckUserName(name) != nil {
+		return person{Name: name, Me: true} // offers no commands
+	}
+	return person{
+		Name: name, Role: s.setting(comms.FactRole + name), Me: name == s.st.User, Ignored: s.st.Personal.Ignores(name),
+		Private: comms.IsPrivate(s.st.Active), Moderate: s.isOwner() && name != s.st.User,
+	}
+}
+
+// peoplePanel lists the users who are present, followed by the absent ones who have a role.
+func (s *session) peoplePanel() (lists [2][]person) {
+	r := s.st.Current()
+	add := func(list int, name string) {
+		if chat.HasWords(s.panel.Text, name) && len(lists[list]) < maxListed {
+			lists[list] = append(lists[list], s.person(oneLine(name)))
+		}
+	}
+	for _, name := range r.People() {
+		add(0, name)
+	}
+	for _, fact := range s.panel.facts {
+		if name, isRole := strings.CutPrefix(fact.Key, comms.FactRole); isRole && !r.Users[name] {
+			add(1, name)
+		}
+	}
+	return lists
+}
+
+// messagePanel has the actions for a message.
+type messagePanel struct {
+	Seq      uint64
+	Author   person
+	Text     string
+	Sent     string
+	Editable bool
+	Emoji    []string
+}
+
+func (s *session) messagePanel() *messagePanel {
+	l, loaded := s.st.Current().MessageOf(s.panel.Seq)
+	if !loaded || !l.IsMessage() {
+		return nil
+	}
+	return &messagePanel{
+		Seq: l.Seq, Author: s.person(oneLine(l.User)), Text: excerpt(l.Text()), Editable: l.CanChange(),
+		Sent: s.date(time.UnixMilli(l.Time), "2 Jan") + ", " + s.clock(l.At()), Emoji: strings.Split(state.QuickEmoji+"🙏🔥🚀🤔😮😢👎👏", ""),
+	}
+}
+
+// helpPanel returns the commands that match a query, without those that only make sense in a terminal.
+func helpPanel(query string) (groups []syntax.CommandGroup) {
+	for _, group := range syntax.CommandGroups() {
+		group.Commands = slices.DeleteFunc(group.Commands, func(c syntax.Command) bool {
+			return slices.Contains([]string{"bare", "copy", "retry", "discard", "quit"}, c.Name) || !chat.HasWords(query, "/"+c.Name, c.Does)
+		})
+		if len(group.Commands) > 0 {
+			groups = append(groups, group)
+		}
+	}
+	return groups
+}

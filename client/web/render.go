@@ -1,0 +1,230 @@
+package web
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"hash/crc32"
+	"html/template"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"positivity-exchange/client/access"
+	"positivity-exchange/client/chat"
+	"positivity-exchange/client/markup"
+	"positivity-exchange/client/state"
+	"positivity-exchange/client/textio"
+	"positivity-exchange/comms"
+)
+
+const (
+	hues         = 12  // number of avatar colours in px.css
+	excerptBytes = 300 // length of a quote or search result
+	statusWidth  = 200
+)
+
+// sentState is what the page has been sent on its current connection.
+type sentState struct {
+	page   pageState
+	last   uint64
+	marks  string
+	header roomItem
+	rooms  []roomItem
+	panel  string // HTML
+
+	rows       map[rowKey]*sentRow // nil until the active room's first rows are sent
+	generation int                 // counts the calls of renderRows
+	linesAbove int                 // lines from the top of the window to the lowest visible one
+	hasSpace   bool                // the window could hold more rows at its top
+	gapAbove   chat.SeqRange       // the missing records above the window
+}
+
+// encode returns the frame as JSON.
+func (f *frame) encode() []byte {
+	var b bytes.Buffer
+	encoder := json.NewEncoder(&b)
+	encoder.SetEscapeHTML(false)
+	if err := encoder.Encode(f); err != nil {
+		panic(err) // only possible for types that JSON cannot encode
+	}
+	return b.Bytes()
+}
+
+func (f *frame) isEmpty() bool { return reflect.ValueOf(f).Elem().IsZero() }
+
+// setPart replaces the content of the element with an ID.
+func (f *frame) setPart(id, html string) {
+	if f.Parts == nil {
+		f.Parts = map[string]string{}
+	}
+	f.Parts[id] = html
+}
+
+func parseTemplates() (*template.Template, error) {
+	return template.New("").Funcs(template.FuncMap{
+		"hue": hue, "blocks": blocks, "emoji": emojiPresentation, "qrPath": qrPath, "join": strings.Join,
+	}).ParseFS(embedded, "templates.html")
+}
+
+// html renders a template. All user text reaches the page this way, or as the textContent of an element.
+func (s *session) html(name string, data any) string {
+	var b strings.Builder
+	if err := s.handler.templates.ExecuteTemplate(&b, name, data); err != nil {
+		panic(err) // a defect in templates.html
+	}
+	return b.String()
+}
+
+// render adds to the next frame whatever differs from what the page has.
+func (s *session) render() {
+	page := pageState{Title: "px", Error: oneLine(s.st.Connect.Error), Busy: s.st.Connect.Busy, Taken: s.st.Connect.Taken != ""}
+	switch {
+	case s.st.Page != state.PageChat:
+		s.sent, s.viewport.room = sentState{page: s.sent.page}, ""
+		s.closePanel()
+	case !s.st.LoggedIn:
+		page = pageState{Title: "px", Busy: true} // as during /register
+	default:
+		page = s.renderChat()
+	}
+	if page != s.sent.page {
+		s.sent.page, s.next.Page = page, &page
+	}
+}
+
+// renderChat renders the parts of the chat page.
+func (s *session) renderChat() pageState {
+	if s.sent.page.Room != s.st.Active {
+		s.sent.rows = nil
+	}
+	page := pageState{User: s.st.User, Hue: hue(s.st.User), Older: true}
+	if s.sent.rows != nil || s.rowsAreReady() {
+		s.followState()
+		page.Older, page.Newer = s.renderRows()
+	}
+	s.reportView()
+	r := s.st.Current()
+	page.Room, page.Label, page.Title, page.Status = r.Name, s.st.Label(r.Name), s.st.Title(), s.status()
+	if first, visible := r.Unseen.First(), s.viewport.visible; first > 0 && len(visible) > 0 {
+		page.Missed = first < visible[0]
+	}
+	if last := r.Last; last != s.sent.last || s.sent.page.Room != r.Name {
+		s.sent.last, s.next.Last = last, &last
+	}
+
+	header := s.roomItem(r)
+	if header.Topic, header.Count, header.Badge, header.ForUser = oneLine(r.Description), r.Count, "", false; header != s.sent.header {
+		s.sent.header = header
+		s.next.setPart("header", s.html("header", header))
+	}
+	var rooms []roomItem
+	for _, r := range s.st.Mine() {
+		rooms = append(rooms, s.roomItem(r))
+	}
+	if !slices.Equal(rooms, s.sent.rooms) {
+		direct := s.st.FirstDirect()
+		s.sent.rooms = rooms
+		s.next.setPart("rooms", s.html("rooms", [2][]roomItem{rooms[:direct], rooms[direct:]}))
+	}
+	if html := s.renderPanel(); html != s.sent.panel {
+		s.sent.panel = html
+		s.next.setPart("panel-body", html)
+	}
+	return page
+}
+
+// status returns the terminal's status line without the parts that the page shows in other ways.
+func (s *session) status() string {
+	if !s.st.LoggedIn {
+		return ""
+	}
+	r := *s.st.Current()
+	r.View, r.Lines, r.Joining = state.View{}, nil, false
+	text := s.st.Status(&r, statusWidth, true)
+	if r.Held != "" {
+		text += ": " + r.Held
+	}
+	return oneLine(text)
+}
+
+// roomItem is a room in a list or in the header.
+type roomItem struct {
+	Name, Title, Topic string
+	Icon               string // "hash", "lock", or "" for a direct conversation
+	Badge              string
+	ForUser, Active    bool // ForUser: the badge counts mentions or direct messages
+	Count              int  // users who are present
+}
+
+func (s *session) roomItem(r *state.Room) roomItem {
+	item := roomItem{
+		Name: r.Name, Title: s.st.RoomTitle(r.Name), Icon: "hash", Active: r.Name == s.st.Active,
+		Badge: strings.TrimPrefix(r.Badge(), "↑"), ForUser: r.ForUser() > 0, // pageState.Missed replaces the arrow
+	}
+	if state.IsConversation(r.Name) {
+		item.Icon = ""
+	} else if comms.IsPrivate(r.Name) {
+		item.Icon = "lock"
+	}
+	return item
+}
+
+// clock formats the time of day as the user prefers it.
+func (s *session) clock(at time.Time) string {
+	if s.chat.Config().Clock == "12h" {
+		return at.In(s.chat.Location()).Format("3:04pm")
+	}
+	return at.In(s.chat.Location()).Format("15:04")
+}
+
+// date formats a day, with the year unless it is the current one.
+func (s *session) date(at time.Time, layout string) string {
+	if at = at.In(s.chat.Location()); at.Year() != s.st.Now.Year() {
+		layout += " 2006"
+	}
+	return at.Format(layout)
+}
+
+// oneLine sanitizes untrusted text, and joins its lines.
+func oneLine(text string) string { return textio.OneLine(text) }
+
+// excerpt returns the start of a message on one line, without formatting.
+func excerpt(text string) string {
+	var b strings.Builder
+	for _, span := range markup.Spans(markup.Clean(strings.ToValidUTF8(text[:min(len(text), excerptBytes)], ""))) {
+		b.WriteString(span.Text)
+	}
+	return oneLine(b.String())
+}
+
+// hue returns the number of a user's avatar colour.
+func hue(user string) uint32 { return crc32.ChecksumIEEE([]byte(user)) % hues }
+
+// blocks sanitizes and parses a message. Each element of the result is either a code block or the text between two.
+func blocks(text string) (all [][]markup.Span) {
+	for _, span := range markup.Spans(markup.Clean(text)) {
+		if len(all) == 0 || all[len(all)-1][0].Block != span.Block {
+			all = append(all, nil)
+		}
+		all[len(all)-1] = append(all[len(all)-1], span)
+	}
+	return all
+}
+
+// emojiPresentation asks for the coloured form of a symbol. Reactions are stored without the variation selector.
+func emojiPresentation(symbol string) string { return markup.Clean(symbol) + "\ufe0f" }
+
+// qrPath returns the SVG path of a QR code, with one unit per module.
+func qrPath(code access.QRCode) string {
+	var path strings.Builder
+	for y, row := range code {
+		for x, dark := range row {
+			if dark {
+				fmt.Fprintf(&path, "M%d %dh1v1h-1z", x, y)
+			}
+		}
+	}
+	return path.String()
+}

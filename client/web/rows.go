@@ -1,0 +1,204 @@
+package web
+
+import (
+	"fmt"
+	"hash/crc32"
+	"slices"
+	"strings"
+	"time"
+
+	"positivity-exchange/client/chat"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+const (
+	// groupWindow is how long after a message the same author's next one is shown without name and avatar.
+	groupWindow = 10 * time.Minute
+	// A message of more than foldLines lines or foldBytes bytes is folded to half of that.
+	foldLines = 20
+	foldBytes = 3000
+)
+
+// rowKey identifies a line of a room. Local lines have no sequence number, and may be identical.
+type rowKey struct {
+	position uint64
+	local    int // 1 for the first local line after a record, and so on; 0 for a record
+}
+
+// rowInputs is everything that a row is rendered from. Comparing it is much cheaper than rendering, and nearly all
+// rows of a frame are unchanged.
+type rowInputs struct {
+	line, above, quoted     comms.Record
+	isNew, newest, expanded bool
+	accounts, ignored       int // sizes of State.Owned and of the ignore list
+	zone                    *time.Location
+	clock                   string
+}
+
+// sentRow is a row that the page has.
+type sentRow struct {
+	id         string
+	inputs     rowInputs
+	parts      []string // the texts of a multipart message
+	checksum   uint32   // of the HTML
+	generation int      // the last sentState.generation that included the row
+}
+
+// row is the data of the template "row".
+type row struct {
+	ID        string
+	Seq       uint64
+	Kind      string // "message", "event" for a change to the room, or "output" for a command's output
+	User      string
+	Author    string // User, marked if a guest wrote under a name that is now registered
+	Text      string
+	Day, Time string // Day is set for the first row of a day
+	SentAs    string // ID of the user's own message, which the page may still have in its outbox
+	Folded    string // size of the complete message, if Text is only its start
+
+	Quote     *quote
+	Reactions []reaction
+
+	New, Continued, Action, Mention, Guest, Edited, Editable, Stored bool
+}
+
+// quote is the message that a row replies to.
+type quote struct {
+	Seq          uint64
+	Author, Text string
+}
+
+type reaction struct {
+	comms.Reactions
+	Mine bool
+}
+
+// displayed returns line i as the page shows it. Joins and leaves are omitted, because phones cause them all day.
+func displayed(st *state.State, r *state.Room, i int) (l state.Line, ok bool) {
+	if r.Lines[i].Kind == state.LinePresence {
+		return l, false
+	}
+	return st.Displayed(r, i)
+}
+
+// renderRows adds the rows that are new, changed or gone to the next frame, and reports whether the room continues
+// above and below them.
+func (s *session) renderRows() (older, newer bool) {
+	r, sent := s.st.Current(), &s.sent
+	if sent.rows == nil {
+		sent.rows, s.next.Reset = map[rowKey]*sentRow{}, true
+	}
+	sent.generation++
+	first, last, hasSpace := s.window()
+	in := rowInputs{accounts: len(s.st.Owned), ignored: len(s.st.Personal.Ignored()), zone: s.chat.Location(), clock: s.chat.Config().Clock}
+	var above state.Line
+	var key rowKey
+	aboveID := ""
+	for i := first; i <= last; i++ {
+		l, shown := displayed(&s.st, r, i)
+		if !shown {
+			continue
+		}
+		if l.Seq != 0 || key.position != l.After {
+			key = rowKey{position: l.Position()}
+		}
+		if l.Seq == 0 {
+			key.local++
+		}
+		quoted, _, _ := r.RepliedTo(l)
+		in.line, in.above, in.quoted, in.newest, in.expanded = l.Record, above.Record, quoted.Record, l.Seq == r.Own, l.Seq == s.viewport.expanded
+		in.isNew = r.New > 0 && l.Seq > r.Marker && above.Position() <= r.Marker && (aboveID != "" || l.Seq == r.Marker+1)
+		var parts []string
+		for _, part := range r.Parts(l) {
+			parts = append(parts, part.Content)
+		}
+
+		old := sent.rows[key]
+		if old == nil {
+			old = &sentRow{id: fmt.Sprintf("m%d-%d", key.position, key.local)}
+			sent.rows[key] = old
+		}
+		if old.inputs != in || !slices.Equal(old.parts, parts) {
+			html := s.html("row", s.newRow(old.id, r.Whole(l), above, &in))
+			if sum := crc32.ChecksumIEEE([]byte(html)); sum != old.checksum {
+				old.checksum, s.next.Rows = sum, append(s.next.Rows, [3]string{old.id, aboveID, html})
+			}
+			old.inputs, old.parts = in, parts
+		}
+		old.generation, above, aboveID = sent.generation, l, old.id
+	}
+	for key, old := range sent.rows {
+		if old.generation != sent.generation {
+			s.next.Gone = append(s.next.Gone, old.id)
+			delete(sent.rows, key)
+		}
+	}
+
+	sent.linesAbove, sent.hasSpace, sent.gapAbove = len(r.Lines)-r.Scroll-first, hasSpace, chat.SeqRange{}
+	if from, to, missing := r.Gap(first); missing {
+		sent.gapAbove = chat.SeqRange{From: from, To: to}
+	}
+	return first > 0 || !r.HasOldest(), last < len(r.Lines)-1
+}
+
+// newRow describes how a line is shown. above is the displayed line above it, if any.
+func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
+	st := &s.st
+	out := row{ID: id, Seq: l.Seq, Kind: "message", User: oneLine(l.User), Author: oneLine(st.Author(l)), Text: l.Text(), Time: s.clock(l.At()), New: in.isNew}
+	if day := s.date(l.At(), "Monday, 2 January"); above.Time == 0 || day != s.date(above.At(), "Monday, 2 January") {
+		out.Day = day
+	}
+	switch {
+	case l.Seq == 0:
+		out.Kind, out.Text = "output", l.DisplayText()
+		return out
+	case l.Kind != comms.KindMessage:
+		out.Kind, out.Text = "event", oneLine(l.DisplayText())
+		return out
+	case !l.IsMessage() && len(st.Current().Parts(l)) == 0: // such as a ban, which a message must not be able to imitate
+		out.Kind, out.Text = "event", out.Author+" "+oneLine(out.Text)
+		return out
+	}
+	if what, isAction := strings.CutPrefix(out.Text, "/me "); isAction {
+		out.Action, out.Text = true, out.Author+" "+what
+	}
+	if start := fold(out.Text); !in.expanded && start != out.Text {
+		out.Text, out.Folded = start, describeSize(out.Text)
+	}
+	if original, loaded, isReply := st.Current().RepliedTo(l); isReply {
+		out.Quote = &quote{Seq: original.Seq, Author: oneLine(original.User)}
+		if loaded && !st.Personal.Ignores(original.User) {
+			out.Quote.Author, out.Quote.Text = oneLine(st.Author(original)), excerpt(original.Text())
+		}
+	}
+	out.Continued = out.Quote == nil && out.Day == "" && !out.New && above.IsMessage() && st.Author(above) == st.Author(l) &&
+		l.At().Sub(above.At()) < groupWindow
+	for _, one := range st.Reactions(l) {
+		out.Reactions = append(out.Reactions, reaction{one, st.HasReacted(l, one.Emoji)})
+	}
+	if l.Mine {
+		out.SentAs = l.ID
+	}
+	out.Mention, out.Guest = !l.Mine && st.Mentioned(l.Content), st.Guest(l)
+	out.Edited, out.Editable = l.Fields.Change() == comms.ChangeEdited, l.CanChange()
+	out.Stored = l.Mine && in.newest && l.Mark == state.Stored && !st.Current().IsIncomplete(l)
+	return out
+}
+
+// fold returns the start of a long text, and a short text unchanged.
+func fold(text string) string {
+	if len(text) <= foldBytes && strings.Count(text, "\n") < foldLines {
+		return text
+	}
+	lines := strings.SplitN(strings.ToValidUTF8(text[:min(len(text), foldBytes/2)], ""), "\n", foldLines/2+1)
+	return strings.Join(lines[:min(len(lines), foldLines/2)], "\n")
+}
+
+// describeSize returns the size of a folded text.
+func describeSize(text string) string {
+	if lines := strings.Count(text, "\n") + 1; lines > foldLines {
+		return fmt.Sprintf("%d lines", lines)
+	}
+	return fmt.Sprintf("%d KB", (len(text)+999)/1000)
+}

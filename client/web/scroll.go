@@ -1,0 +1,184 @@
+package web
+
+import (
+	"slices"
+	"time"
+
+	"positivity-exchange/client/chat"
+	"positivity-exchange/client/state"
+)
+
+// The page holds only a window of rows around the visible ones, and reports which of them are visible. The state's
+// scroll position is the lowest visible row, as in the terminal.
+const (
+	marginRows     = 45  // rows that the window has above and below the screen
+	maxVisibleRows = 80  // limits the window to 192 rows on the tallest screen
+	windowStep     = 10  // the window's edges move by this many sequence numbers, so that most frames leave them alone
+	keptLines      = 500 // lines that dropScrolledPast keeps below the screen, and at the end of the room
+	searchPageRows = 15
+)
+
+// viewport is what the page displays.
+type viewport struct {
+	room    string   // the room whose rows were sent last
+	visible []uint64 // as last reported
+	atEnd   bool     // as last reported or requested
+
+	pending  *scrollRequest // for the next frame with rows
+	requests int            // number of scroll requests; reports that precede the last one are obsolete
+	expanded uint64         // the long message that is shown in full, if any
+
+	// After a login, a page that was scrolled back keeps its old rows until that place is loaded, or until resumeUntil.
+	resumeRoom  string
+	resumeSeq   uint64
+	resumeUntil time.Time
+}
+
+// request asks the page to scroll.
+func (v *viewport) request(to string, seq uint64) {
+	v.requests++
+	v.pending, v.atEnd = &scrollRequest{v.requests, to, seq}, seq == 0
+}
+
+// resumeAt makes the session continue where a page was scrolled to before it lost its previous session.
+func (v *viewport) resumeAt(room string, seq uint64) {
+	if seq > 0 {
+		v.resumeRoom, v.resumeSeq, v.resumeUntil = room, seq, time.Now().Add(chat.PageTimeout)
+	}
+}
+
+// applyView records what the page displays, and reports whether that may change the page.
+func (s *session) applyView(a action) (changed bool) {
+	v, before := &s.viewport, s.st.Current()
+	if !s.st.LoggedIn || a.Room != s.st.Active || a.Scroll != v.requests {
+		s.chat.SetFocus(a.Focused && !s.st.Blurred)
+		return false
+	}
+	v.visible, v.atEnd = a.Visible[max(0, len(a.Visible)-maxVisibleRows):], a.AtEnd
+	s.st = s.st.Update(a.Room, func(r *state.Room) {
+		if a.AtEnd || len(r.Lines) == 0 {
+			r.ToEnd()
+		} else if len(v.visible) > 0 {
+			r.ScrollTo(slices.Max(v.visible), 0)
+			r.Under = 1 // the newest row may be visible although the page does not follow it
+			dropScrolledPast(r)
+		}
+	})
+	s.reportView()
+	if a.Focused == s.st.Blurred {
+		s.chat.SetFocus(a.Focused)
+	}
+	s.st = s.st.Shown(v.visible)
+	s.chat.ViewChanged()
+	if !a.AtEnd && s.chat.CanQuery(a.Room) {
+		s.chat.LoadAround(true)
+		s.chat.LoadAround(false)
+	}
+	after := s.st.Current()
+	if after.View == before.View && after.Badge() == before.Badge() {
+		s.chat.FrameSent() // the usual report after a new message; the page already shows this state
+		return false
+	}
+	s.respond = true // scrolling must not wait for slowFrame
+	return true
+}
+
+// dropScrolledPast unloads the lines between the screen and the end of a room once there are many, which bounds the
+// memory of a page that scrolls far back. The gap is large enough that it is only loaded again where it is viewed.
+func dropScrolledPast(r *state.Room) {
+	if drop := r.Scroll - 2*keptLines; drop >= 2*state.LargeHole {
+		end := len(r.Lines) - keptLines
+		r.Lines, r.Scroll = slices.Concat(r.Lines[:end-drop], r.Lines[end:]), r.Scroll-drop
+	}
+}
+
+// show brings a loaded message into view, opening its room if necessary.
+func (s *session) show(room string, seq uint64) { s.scrollTo(room, seq, scrollShow) }
+
+func (s *session) scrollTo(room string, seq uint64, how string) {
+	s.st = s.st.Update(room, func(r *state.Room) {
+		if l, ok := r.MessageOf(seq); ok {
+			seq = l.Seq
+		}
+		r.ScrollTo(seq, 0)
+		r.Under = 1 // showing the end would mark the room as read
+	})
+	if room != s.st.Active {
+		s.chat.Open(room)
+	}
+	s.viewport.request(how, seq)
+}
+
+// rowsAreReady reports whether the active room is loaded where the page will display it.
+func (s *session) rowsAreReady() bool {
+	v, r := &s.viewport, s.st.Current()
+	if r.Joining || r.Joined && r.Oldest() == 0 && r.Last >= max(r.First, 1) {
+		return false
+	}
+	if seq := v.resumeSeq; seq > 0 && v.resumeRoom == r.Name && seq <= r.Last {
+		v.resumeSeq = 0
+		s.chat.JumpTo(r.Name, seq, func(room string, seq uint64) {
+			v.resumeUntil = time.Time{}
+			s.scrollTo(room, seq, scrollResume)
+		})
+	}
+	if v.resumeSeq > 0 || v.resumeRoom != r.Name || s.st.Now.After(v.resumeUntil) {
+		v.resumeSeq, v.resumeUntil = 0, time.Time{}
+	}
+	return v.resumeUntil.IsZero()
+}
+
+// followState asks the page to scroll if the controller has changed the room or the scroll position.
+func (s *session) followState() {
+	v, r := &s.viewport, s.st.Current()
+	opened := v.room != r.Name
+	if opened {
+		v.room, v.visible, v.expanded = r.Name, nil, 0
+	}
+	switch {
+	case v.pending != nil:
+	case opened && !r.AtEnd() && len(r.Lines) > 0:
+		v.request(scrollResume, max(1, r.Lines[len(r.Lines)-1-r.Scroll].Position()))
+	case opened:
+		v.request(scrollOpened, 0)
+	case r.AtEnd() && !v.atEnd:
+		v.request(scrollEnd, 0)
+	}
+	s.next.Scroll, v.pending = v.pending, nil
+}
+
+// window returns the indexes of the first and last line that the page should hold, and whether more rows would fit
+// above them. It stops at missing records. In an empty room, last is less than first.
+func (s *session) window() (first, last int, hasSpace bool) {
+	r := s.st.Current()
+	lowest := len(r.Lines) - 1 - r.Scroll
+	if lowest < 0 {
+		return 0, -1, true
+	}
+	// extend returns the index at which rows rows are reached in a direction, and how many rows are lacking.
+	extend := func(by, rows int) (i, lacking int) {
+		for i = lowest; i+by >= 0 && i+by < len(r.Lines); i += by {
+			next := &r.Lines[i+by]
+			if _, _, gap := r.Gap(max(i, i+by)); gap || rows <= -windowStep || rows <= 0 && next.Position()/windowStep != r.Lines[i].Position()/windowStep {
+				break
+			}
+			if _, shown := displayed(&s.st, r, i+by); shown {
+				rows--
+			}
+		}
+		return i, rows
+	}
+	first, lacking := extend(-1, max(len(s.viewport.visible), maxVisibleRows/4)+marginRows)
+	last, _ = extend(1, marginRows)
+	return first, last, lacking > 0
+}
+
+// reportView tells the controller what the page displays, so that it loads what is missing there.
+func (s *session) reportView() {
+	r, sent := s.st.Current(), &s.sent
+	view := chat.View{Room: r.Name, Records: s.viewport.visible, Lines: sent.linesAbove, Height: searchPageRows}
+	if sent.hasSpace {
+		view.Gap, view.HasSpace = sent.gapAbove, sent.gapAbove == chat.SeqRange{}
+	}
+	s.chat.SetView(view)
+}

@@ -1,0 +1,261 @@
+package web
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"runtime/debug"
+	"sync/atomic"
+	"time"
+
+	"github.com/coder/websocket"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/chat"
+	"positivity-exchange/client/profile"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+const (
+	// reattachWindow is how long a session outlives its connection. Phones disconnect whenever they lock.
+	reattachWindow = time.Minute
+	// quickFrame is the delay of a frame while the user is active, and slowFrame that of a frame that shows only other
+	// users' activity. Changes within the delay share one frame.
+	quickFrame = 5 * time.Millisecond
+	slowFrame  = 100 * time.Millisecond
+	// A session does its periodic work every tick, or every idleTick once nothing has happened for that long.
+	tick     = 500 * time.Millisecond
+	idleTick = 5 * time.Second
+	// saveTimeout limits saving the user's state after the session has ended.
+	saveTimeout = 5 * time.Second
+)
+
+// welcome is shown to a user who has just registered.
+const welcome = "This browser holds the only key to your account. To keep access if its site data is cleared, " +
+	"link a second device under “Account and devices”."
+
+// received is an action, or the error that ended the connection.
+type received struct {
+	conn *websocket.Conn
+	action
+	err error
+}
+
+// session runs the client for one page. Only the goroutine of run may access it, except for conn, stop and deliver.
+type session struct {
+	handler *Handler
+
+	ctx      context.Context
+	stop     context.CancelFunc
+	received chan received
+	conn     atomic.Pointer[websocket.Conn] // the page's newest connection
+	attached *websocket.Conn                // the connection that frames go to; nil while the page is disconnected
+
+	st      state.State
+	opts    chat.Options
+	effects chat.Effects
+	chat    *chat.Controller
+
+	next     frame // one-time content of the next frame
+	respond  bool  // the page is waiting for a frame, even an empty one
+	sent     sentState
+	viewport viewport
+	panel    panel
+	marks    comms.Marks // read positions from the page that have not been applied yet
+}
+
+func newSession(h *Handler, browser Browser, origin string, hello action) *session {
+	s := &session{handler: h, received: make(chan received)}
+	s.ctx, s.stop = context.WithCancel(h.ctx)
+	s.opts = chat.Options{
+		Routers: h.opts.Routers, Remote: true, ShowConnectPage: true, Config: profile.Defaults(), TZ: hello.Zone,
+		Web: cmp.Or(h.opts.URL, origin), Welcome: []string{welcome},
+		ReportsFocus: true, Ping: s.ping, Now: time.Now, Logger: h.opts.Logger,
+		LogIn: func(ctx context.Context, opts client.Options) (*client.Session, error) {
+			return h.opts.LogIn(ctx, browser, opts)
+		},
+		RunDetached: func(work func(context.Context)) {
+			h.wg.Go(func() {
+				ctx, cancel := context.WithTimeout(context.Background(), saveTimeout)
+				defer cancel()
+				work(ctx)
+			})
+		},
+	}
+	return s
+}
+
+// deliver passes a received action to the event loop. It reports false if the session has ended.
+func (s *session) deliver(r received) bool {
+	select {
+	case s.received <- r:
+		return true
+	case <-s.ctx.Done():
+		return false
+	}
+}
+
+// ping returns once the browser has received all frames; see chat.Options.Ping.
+func (s *session) ping() error {
+	if conn := s.conn.Load(); conn != nil {
+		return conn.Ping(s.handler.ctx)
+	}
+	return errors.New("the page is not connected")
+}
+
+// run runs the session until the page is gone, and then saves the user's state.
+func (s *session) run() {
+	defer s.logPanic()
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	s.effects.Ctx, s.effects.Results = ctx, make(chan func())
+	s.chat = chat.New(&s.st, &s.effects, &s.opts)
+	s.chat.Start()
+
+	s.loop()
+	s.stop()
+	if conn := s.conn.Swap(nil); conn != nil {
+		conn.CloseNow()
+	}
+	s.chat.Stop(cancel)
+	if _, err := s.chat.Close(); err != nil {
+		s.opts.Logger.Debug("cannot save a web user's state", "user", s.st.User, "err", err)
+	}
+}
+
+// logPanic keeps a panic in one session from ending the process.
+func (s *session) logPanic() {
+	if v := recover(); v != nil {
+		s.opts.Logger.Error("a web session failed", "user", s.st.User, "panic", v, "stack", string(debug.Stack()))
+	}
+}
+
+// loop is the event loop. It applies each event to the state and schedules a frame.
+func (s *session) loop() {
+	defer s.logPanic()
+	ticker, frame, expiry := time.NewTimer(tick), time.NewTimer(time.Hour), time.NewTimer(reattachWindow)
+	var frameDue, changedAt time.Time // frameDue is zero if no frame is scheduled
+	idle := false
+	for {
+		delay := slowFrame
+		select {
+		case <-s.ctx.Done():
+			return
+		case <-expiry.C:
+			return
+		case r := <-s.received:
+			s.st.Now = time.Now()
+			switch current := r.conn == s.conn.Load(); {
+			case !current:
+				continue
+			case r.err != nil && (websocket.CloseStatus(r.err) == websocket.StatusGoingAway || !s.st.LoggedIn):
+				return // the page was closed or reloaded, or has nothing to come back to
+			case r.err != nil:
+				s.attached = nil
+				s.chat.ResetDevice()
+				expiry.Reset(reattachWindow)
+			case r.conn != s.attached:
+				expiry.Stop()
+				s.attach(r.conn, r.action)
+			case !s.act(r.action):
+				continue
+			}
+		case e, ok := <-s.chat.SessionEvents():
+			if !ok {
+				return
+			}
+			s.st.Now = time.Now()
+			s.chat.Apply(e)
+		case result := <-s.effects.Results:
+			s.st.Now = time.Now()
+			result()
+		case s.st.Now = <-ticker.C:
+			s.chat.Maintain()
+			s.keepMarks()
+			if idle = s.st.Now.Sub(changedAt) > idleTick; idle {
+				ticker.Reset(idleTick)
+			} else {
+				ticker.Reset(tick)
+			}
+			if s.next.Marks == "" && s.status() == s.sent.page.Status && s.viewport.resumeUntil.IsZero() {
+				continue
+			}
+		case s.st.Now = <-frame.C:
+			frameDue = time.Time{}
+			s.sendFrame()
+			s.chat.Maintain()
+			continue
+		}
+		if changedAt = s.st.Now; idle {
+			idle = false
+			ticker.Reset(tick)
+		}
+		if s.respond || s.chat.Idle() < time.Second {
+			delay = quickFrame
+		}
+		if due := s.st.Now.Add(delay); frameDue.IsZero() || due.Before(frameDue) {
+			frameDue = due
+			frame.Reset(delay)
+		}
+	}
+}
+
+// attach starts sending frames to a new connection, whose first action was hello.
+func (s *session) attach(conn *websocket.Conn, hello action) {
+	s.attached, s.respond, s.sent = conn, true, sentState{}
+	s.chat.ResetDevice()
+	s.closePanel()
+	if s.st.Page == state.PageChat || hello.Text == "" {
+		return
+	}
+	s.marks, _ = comms.ParseMarks(hello.Marks) // without them, the positions stored in the cluster apply
+	s.viewport.resumeAt(hello.Room, hello.Seq)
+	s.logIn(hello)
+}
+
+// keepMarks exchanges read positions with the page, which keeps them in case this process is killed.
+func (s *session) keepMarks() {
+	if !s.st.Personal.Known || s.attached == nil {
+		return
+	}
+	if marks := s.chat.ConfirmedMarks().String(); marks != s.sent.marks {
+		s.sent.marks, s.next.Marks = marks, marks
+	}
+}
+
+// sendFrame sends the changes since the last frame, if there are any.
+func (s *session) sendFrame() {
+	if s.marks != nil && s.st.Personal.Known {
+		s.chat.RestoreMarks(s.marks)
+		s.marks = nil
+	}
+	s.takeEvents()
+	if s.attached == nil {
+		s.next = frame{} // the page resends what it has no outcome for
+		return
+	}
+	s.render()
+	if (s.respond || !s.next.isEmpty()) && s.handler.writeFrame(s.attached, &s.next) != nil {
+		s.attached.CloseNow() // its reader then reports the end of the connection
+	}
+	s.next, s.respond = frame{}, false
+	s.chat.FrameSent()
+}
+
+// takeEvents moves the controller's one-time output into the next frame.
+func (s *session) takeEvents() {
+	for _, outcome := range s.chat.TakeOutcomes() {
+		if s.next.Outcomes == nil {
+			s.next.Outcomes = map[string]string{}
+		}
+		s.next.Outcomes[outcome.ID] = oneLine(outcome.Failure)
+	}
+	for _, e := range s.chat.TakeEvents() {
+		if alert, is := e.(chat.Alert); is && alert.Show {
+			s.next.Alert = []string{oneLine(alert.Title), excerpt(alert.Text)}
+		}
+	}
+	s.next.Notice, s.next.Blur = s.st.Notice, s.chat.InputIsStale()
+	s.chat.ResumeInput() // also clears the notice
+}
