@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -33,17 +34,28 @@ func pages(t *testing.T) map[string]string {
 // anchors returns the link anchors of a page's headings.
 func anchors(page string) map[string]bool {
 	names := map[string]bool{"": true}
-	for _, heading := range regexp.MustCompile(`(?m)^#+ (.*)$`).FindAllStringSubmatch(page, -1) {
-		name := regexp.MustCompile(`[^\p{L}\p{N} _-]`).ReplaceAllString(strings.ToLower(heading[1]), "")
+	punctuation := regexp.MustCompile(`[^\p{L}\p{N} _-]`)
+	for _, heading := range regexp.MustCompile(`(?m)^#+ (.*)$`).FindAllStringSubmatch(codeBlock.ReplaceAllString(page, ""), -1) {
+		name := punctuation.ReplaceAllString(strings.ToLower(heading[1]), "")
 		names[strings.ReplaceAll(name, " ", "-")] = true
 	}
 	return names
 }
 
+// pageAnchors returns the anchors of every Markdown file, by path.
+func pageAnchors(t *testing.T) map[string]map[string]bool {
+	t.Helper()
+	all := map[string]map[string]bool{}
+	for path, text := range pages(t) {
+		all[path] = anchors(text)
+	}
+	return all
+}
+
 // TestDocLinksResolve covers links to files and to headings.
 func TestDocLinksResolve(t *testing.T) {
 	t.Parallel()
-	texts := pages(t)
+	texts, headings := pages(t), pageAnchors(t)
 	for path, text := range texts {
 		for _, link := range regexp.MustCompile(`\]\(([^)\s]+)\)`).FindAllStringSubmatch(text, -1) {
 			file, heading, _ := strings.Cut(link[1], "#")
@@ -53,9 +65,56 @@ func TestDocLinksResolve(t *testing.T) {
 			} else if file != "" {
 				to = filepath.Join(filepath.Dir(path), file)
 			}
-			if _, err := os.Stat(to); err != nil || !anchors(texts[to])[heading] {
+			if _, err := os.Stat(to); err != nil || heading != "" && !headings[to][heading] {
 				t.Errorf("%s: there is no %s", path, link[1])
 			}
 		}
+	}
+}
+
+// TestReferencesToTheManualResolve covers help texts, messages, comments, alert rules, the dashboard, the packages'
+// files and scripts. They refer to a page as "px help TOPIC", as "TOPIC.md#anchor", or by its path.
+func TestReferencesToTheManualResolve(t *testing.T) {
+	t.Parallel()
+	app, headings, found := newApp(), pageAnchors(t), 0
+	byTopic := regexp.MustCompile(`(?:[Ss]ee|and|\(|: ) ?px help ([a-z][a-z-]+)`)
+	byFile := regexp.MustCompile(`([\w/-]+/[\w-]+\.md)(?:#([\w-]+))?|([\w-]+\.md)#([\w-]+)`)
+	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			if err == nil && (entry.Name() == ".git" || entry.Name() == "testdata") {
+				return fs.SkipDir
+			}
+			return err
+		}
+		if !slices.Contains([]string{".go", ".yml", ".yaml", ".json", ".conf", ".service", ""}, filepath.Ext(path)) || strings.HasSuffix(path, "_test.go") {
+			return nil
+		}
+		text, err := os.ReadFile(path)
+		for line := range strings.Lines(string(text)) {
+			if !strings.Contains(line, "px help ") && !strings.Contains(line, ".md") {
+				continue
+			}
+			for _, m := range byTopic.FindAllStringSubmatch(line, -1) {
+				found++
+				if _, err := helpText(app, m[1:]); err != nil {
+					t.Errorf("%s: %v", path, err)
+				}
+			}
+			for _, m := range byFile.FindAllStringSubmatch(line, -1) {
+				page, anchor := filepath.Join(root, m[1]), m[2]
+				if m[3] != "" {
+					page, anchor = filepath.Join(root, "resources", "docs", m[3]), m[4]
+				} else if top, _, _ := strings.Cut(m[1], "/"); !slices.Contains([]string{"cmd", "comms", "resources", "client", "shard"}, top) {
+					continue // The path is not relative to the repository.
+				}
+				if found++; !headings[page][anchor] {
+					t.Errorf("%s: there is no %s", path, m[0])
+				}
+			}
+		}
+		return err
+	})
+	if err != nil || found < 40 {
+		t.Errorf("found %d references, %v", found, err)
 	}
 }

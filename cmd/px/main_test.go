@@ -28,8 +28,15 @@ func TestMain(m *testing.M) {
 // the data directory.
 func startCluster(t *testing.T) (router, dir string) {
 	t.Helper()
+	return startClusterWith(t, app.Config{})
+}
+
+// startClusterWith is like startCluster, with additional settings.
+func startClusterWith(t *testing.T, cfg app.Config) (router, dir string) {
+	t.Helper()
 	dir = t.TempDir()
-	up, err := app.NewUp(app.Config{Name: "r1", Data: dir, Listen: "127.0.0.1:0", Gossip: "127.0.0.1:0"}, 2)
+	cfg.Name, cfg.Data, cfg.Listen, cfg.Gossip = "r1", dir, "127.0.0.1:0", "127.0.0.1:0"
+	up, err := app.NewUp(cfg, 2)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,9 +15,6 @@ import (
 // parseOnly parses a command line as main does, and returns the arguments that the command would receive.
 func parseOnly(t *testing.T, line ...string) (args []string, err error) {
 	app := newApp()
-	app.Commands = slices.DeleteFunc(app.Commands, func(c *cli.Command) bool { // The library prepares every command, which is slow.
-		return !slices.Contains(line, strings.Fields(c.Name)[0]) && c.Name != "purge"
-	})
 	app.Writer, app.ErrWriter = io.Discard, io.Discard
 	for _, command := range app.Commands {
 		command.Before = nil
@@ -26,10 +23,7 @@ func parseOnly(t *testing.T, line ...string) (args []string, err error) {
 			return nil
 		}
 	}
-	line, err = cmdline.FlagsFirst(app, append([]string{"px"}, line...))
-	if err == nil {
-		err = app.RunContext(t.Context(), line)
-	}
+	err = cmdline.Run(t.Context(), app, append([]string{"px"}, line...))
 	return args, err
 }
 

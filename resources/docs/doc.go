@@ -5,4 +5,4 @@
 //	go generate ./resources/docs
 package docs
 
-//go:generate go test ../../cmd/px -run ^TestReferencesAreCurrent$ -update
+//go:generate go test -vet=off ../../cmd/px ../../router -run ^TestReferencesAreCurrent$ -update

@@ -47,6 +47,10 @@ func Run(ctx context.Context, app *cli.App, args []string) error {
 	if err := loadEnvFile(app, args); err != nil {
 		return err
 	}
+	commands := app.Commands
+	app.Commands = nil // Setup would format the library's help for every flag of every command, which px never prints.
+	app.Setup()
+	app.Commands = commands
 	return app.RunContext(ctx, args)
 }
 

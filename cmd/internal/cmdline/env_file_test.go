@@ -1,0 +1,44 @@
+package cmdline
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestParseEnvFile(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]string{
+		"# it's a comment\n; too\n\nPX_A=1\r\n":       "map[PX_A:1]",
+		"ROUTER_OPTIONS=\"--a b\"\nPATH=/x\nPX_A=":    "map[PX_A:]",
+		" export PX_A = a b \nPX_B=1\nPX_B=$HOME # x": "map[PX_A:a b PX_B:$HOME # x]",
+		`PX_A=" a \"b\" \n "`:                         `map[PX_A: a "b" \n ]`,
+		"PX_A='a\\\nb'\nPX_B=a\\\nb":                  "map[PX_A:a\\\nb PX_B:ab]",
+		"PX_A=1\nhunter2":                             "line 2: expected NAME=VALUE",
+		"\n\nPX_A=\"hunter2":                          "line 3: the closing quote is missing",
+	} {
+		variables, err := parseEnvFile(text)
+		got := fmt.Sprint(variables)
+		if err != nil {
+			got = err.Error()
+		}
+		if got != want {
+			t.Errorf("%q: got %q, want %q", text, got, want)
+		}
+	}
+}
+
+// FuzzEnvFileValue checks that any text can be parsed, and that a quoted value is read back unchanged.
+func FuzzEnvFileValue(f *testing.F) {
+	f.Add("PX_A=\"a\\\"\n'b' \\")
+	f.Fuzz(func(t *testing.T, value string) {
+		if variables, err := parseEnvFile(value); err != nil && variables != nil {
+			t.Errorf("got both %v and %v", variables, err)
+		}
+		value = strings.ReplaceAll(value, "\r", "")
+		variables, err := parseEnvFile(`PX_A="` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(value) + `"`)
+		if err != nil || variables["PX_A"] != value {
+			t.Errorf("%q was read as %q, %v", value, variables["PX_A"], err)
+		}
+	})
+}

@@ -1,0 +1,70 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// writeEnvFile writes a file for --env-file, and removes the variables that loading it may set when the test ends.
+func writeEnvFile(t *testing.T, text string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "px.conf")
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range []string{"PX_RATE_LIMIT", "PX_TALK_RATE", "PX_CLUSTER"} {
+		t.Setenv(name, "")
+		os.Unsetenv(name)
+	}
+	return path
+}
+
+func TestFlagsOverrideEnvironmentOverridesFile(t *testing.T) {
+	for _, c := range []struct{ file, variable, flag, want string }{
+		{"PX_RATE_LIMIT=1", "", "", "1"},
+		{"PX_TALK_RATE=1", "", "", "1"},
+		{"PX_RATE_LIMIT=1", "PX_RATE_LIMIT", "", "2"},
+		{"PX_RATE_LIMIT=1", "PX_TALK_RATE", "", "2"},
+		{"PX_TALK_RATE=1", "PX_RATE_LIMIT", "--talk-rate 3", "3"},
+	} {
+		path := writeEnvFile(t, c.file)
+		if c.variable != "" {
+			t.Setenv(c.variable, "2")
+		}
+		if got := flagValue(t, "shard", "rate-limit", c.flag+" --env-file "+path); got != c.want+"[]" {
+			t.Errorf("%+v: got %s", c, got)
+		}
+	}
+}
+
+func TestCheckConfig(t *testing.T) {
+	data := filepath.Join(t.TempDir(), "data")
+	t.Setenv("PX_DATA", data)
+	t.Setenv("PX_LISTEN", "127.0.0.1:0")
+	missing, secret := filepath.Join(t.TempDir(), "missing"), writeEnvFile(t, strings.Repeat("0123456789abcdef", 4))
+	for line, problem := range map[string]string{
+		"up --http off --ssh off --webhook-listen off --push-host off --retention off --rate-limit off --limit-exempt off": "",
+		"shard --name s1 --secret-file " + secret: "",
+		"router":                       "",
+		"ssh --secret-file " + secret:  "",
+		"shard":                        "requires --name",
+		"router --rate-limit fast":     "--rate-limit",
+		"up --retention 1m":            "--retention",
+		"router --rooms " + missing:    missing,
+		"up --secret-file " + missing:  missing,
+		"router --env-file " + missing: missing,
+		"ssh":                          "no cluster secret",
+		"ssh --secret-file " + secret + " --host-key " + missing: missing,
+		"up --tls-cert " + secret + " --tls-key " + secret:       "--tls-cert",
+	} {
+		out, err := outputOf(t, line+" --check-config")
+		if problem == "" && (err != nil || out != "the configuration is valid\n") || problem != "" && (err == nil || !strings.Contains(err.Error(), problem)) {
+			t.Errorf("px %s: got %q, %v; want the problem %q", line, out, err, problem)
+		}
+	}
+	if _, err := os.Stat(data); err == nil {
+		t.Error("the check created the data directory")
+	}
+}

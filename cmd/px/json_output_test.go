@@ -1,0 +1,68 @@
+package main
+
+import (
+	"encoding/json"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"positivity-exchange/cmd/internal/app"
+)
+
+// startWebhookCluster is like startCluster, but the router also serves webhooks.
+func startWebhookCluster(t *testing.T) (router, dir string) {
+	t.Helper()
+	return startClusterWith(t, app.Config{WebhookListen: "127.0.0.1:0"})
+}
+
+// eventualOutputOf runs a command line until its standard output matches want, and returns that output. Routers learn
+// of account changes with a delay.
+func eventualOutputOf(t *testing.T, line string, want *regexp.Regexp) string {
+	t.Helper()
+	for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(50 * time.Millisecond) {
+		got, err := standardOutputOf(t, line)
+		if err == nil && want.MatchString(got) {
+			return got
+		}
+		if time.Now().After(deadline) {
+			t.Fatalf("px %s: got %q, %v; want %q", line, got, err, want)
+		}
+	}
+}
+
+func TestJSONOutput(t *testing.T) {
+	if testing.Short() {
+		t.Skip("runs a cluster")
+	}
+	t.Setenv("HOME", t.TempDir())
+	t.Setenv("XDG_STATE_HOME", "")
+	router, data := startWebhookCluster(t)
+	t.Setenv("PX_ROUTER", router)
+	t.Setenv("PX_DATA", data)
+	mustRun(t, "user", "register", "ada")
+	mustRun(t, "registration", "known", "--min-age", "1s", "--for", "1h")
+	for _, c := range [][2]string{
+		{"registration", `{"policy":"known","min_age":1000,"until":\d+}`},
+		{"create --user ada ops", `{"room":"ops"}`},
+		{"device add ada", `{"code":"[\w-]+","user":"ada"}`},
+		{"webhook create ada ops", `{"room":"ops","url":"http://\S+","user":"ada"}`},
+		{"webhook create ada ops --read", `"token":"\S+"`},
+		{"webhook list ada", `^{"name":"hook-\S+","kind":"webhook".*"room":"ops"}\n.*"read_only":true}\n$`},
+		{"device list ada", `^{"name":.*"kind":"device".*"current":true}\n`},
+		{"user list", `{"user":"ada","registered":true,"devices":1,"webhooks":2,"operator":false,`},
+		{"user logins", `"user":"ada","address":"127.0.0.1","guest":false,"new":true`},
+		{"user export ada", `"room":`},
+		{"invite --uses 2", `{"code":"[\w-]+","uses":2}`},
+		{"user recover ada", `"code":"[\w-]+"`},
+		{"drain s2", `{"shard":"s2","partitions":0,"sessions":0,"left":true}\n$`},
+	} {
+		for line := range strings.Lines(eventualOutputOf(t, c[0]+" --json", regexp.MustCompile(c[1]))) {
+			if !json.Valid([]byte(line)) {
+				t.Errorf("px %s --json printed %q", c[0], line)
+			}
+		}
+	}
+	t.Setenv("PX_JSON", "true") // It did not affect px people list.
+	eventualOutputOf(t, "people list", regexp.MustCompile(`^ada +0 keys`))
+}
