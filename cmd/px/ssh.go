@@ -53,8 +53,6 @@ func runSSH(c *cli.Context) error {
 	if err := cmdline.NoArgs(c); err != nil {
 		return err
 	}
-	service.HandleReload(c.Context, func() {})
-	debug.SetGCPercent(sshGCPercent)
 	opts := sshd.Options{MaxSessions: c.Int("max-sessions"), Public: c.String("advertise")}
 	if opts.MaxSessions < 1 {
 		return cmdline.Usagef("--max-sessions %d: use 1 or more", opts.MaxSessions)
@@ -75,6 +73,8 @@ func runSSH(c *cli.Context) error {
 		}
 		return printConfigValid(c)
 	}
+	service.HandleReload(c.Context, func() {})
+	debug.SetGCPercent(sshGCPercent)
 	server, err := newSSHServer(c, c.String("listen"), opts)
 	if err != nil {
 		return err

@@ -70,7 +70,7 @@ func TestMissingCAFileOfLastRouterIsExplained(t *testing.T) {
 	}
 	w := term.open("ada", 120, 24, pxBinary()+" client; exec cat")
 	w.see("what to do", func(screen string) bool {
-		return strings.Contains(words(screen), "px client was at 127.0.0.1:1 last") && strings.Contains(words(screen), "another router with --router")
+		return strings.Contains(words(screen), "the last used router, 127.0.0.1:1, is missing") && strings.Contains(words(screen), "another router with --router")
 	})
 }
 

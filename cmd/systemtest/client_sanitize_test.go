@@ -146,7 +146,7 @@ func TestHostileTextInARealTerminal(t *testing.T) {
 	}
 	plain.keys("C-c")
 	plain.awaitExit()
-	check("lines alone")
+	check("using line mode")
 	// The user's own copy does reach the clipboard.
 	w.line("/copy")
 	await(t, "the copy", func() bool {

@@ -144,6 +144,6 @@ func TestUnknownTerminalFallsBackToLineMode(t *testing.T) {
 	term := newTerminal(t)
 	term.tmux("new-session", "-d", "-s", "new", "-x", "120", "-y", "24", "TERM=nobody-knows exec "+pxBinary()+" client --router "+router+" --user eve")
 	w := &pane{term, "new"}
-	w.seeText(`px: the terminal is not known here (TERM="nobody-knows"; xterm-256color may do): lines alone, as with --plain`)
+	w.seeText(`px: the terminal type is unknown (TERM="nobody-knows"; try xterm-256color): using line mode, as with --plain`)
 	w.seeText("* you are in #general")
 }

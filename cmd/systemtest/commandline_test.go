@@ -34,7 +34,7 @@ func TestBadCommandLines(t *testing.T) {
 	}{
 		"unknown command":  {[]string{"fly"}, exitUsage, `"fly"`},
 		"unknown flag":     {[]string{"status", "--fly"}, exitUsage, "-fly"},
-		"no shard's name":  {[]string{"shard", "--data", dir}, exitUsage, "px shard needs --name"},
+		"no shard's name":  {[]string{"shard", "--data", dir}, exitUsage, "px shard requires --name"},
 		"bad log level":    {[]string{"shard", "--name", "s1", "--log-level", "loud"}, exitUsage, "loud"},
 		"port in use":      {[]string{"shard", "--name", "s1", "--data", dir, "--listen", taken.Addr().String()}, exitFailed, "px: --listen " + taken.Addr().String() + ": address already in use: choose another address, or port 0 for any free port\n"},
 		"HTTP port in use": {[]string{"router", "--data", dir, "--listen", "127.0.0.1:0", "--http", taken.Addr().String()}, exitFailed, "px: --http " + taken.Addr().String() + ": address already in use"},
@@ -62,7 +62,7 @@ func TestInvalidEnvironmentVariableIsNamed(t *testing.T) {
 	}{
 		"PX_NO_CLIENT=yes": {up, "PX_NO_CLIENT \"yes\": use true or false; "},
 		"PX_SHARDS=three":  {up, "PX_SHARDS \"three\": use a whole number; "},
-		"PX_PATIENCE=60":   {[]string{"rooms"}, "PX_PATIENCE \"60\": use a time such as 30s or 1m\n"},
+		"PX_PATIENCE=60":   {[]string{"rooms"}, "PX_PATIENCE \"60\": use a duration such as 30s or 1m\n"},
 	} {
 		cmd := exec.Command(pxBinary(), c.args...)
 		cmd.Env = append(os.Environ(), set)
@@ -88,7 +88,7 @@ func TestHelpListsJSONKeys(t *testing.T) {
 		help := helpOf(t, name)
 		printed, _, _ := strings.Cut(string(out), `"faults":`) // A busy machine may add this last field; see comms/PROTOCOL.md.
 		for _, key := range regexp.MustCompile(`"([a-z]+)":`).FindAllStringSubmatch(printed, -1) {
-			if !regexp.MustCompile(`(?s)--json prints.*\b` + key[1] + `\b.*OPTIONS`).MatchString(help) {
+			if !regexp.MustCompile(`(?s)--json prints.*\b` + key[1] + `\b.*\nOptions:`).MatchString(help) {
 				t.Errorf("px %s: %s is missing from the help", name, key[1])
 			}
 		}
@@ -162,7 +162,7 @@ func TestMissingShardErrorIsReadable(t *testing.T) {
 	var waiting sync.WaitGroup
 	for _, command := range []string{"where", "create"} {
 		waiting.Go(func() {
-			if _, errs, code := pxWithDefaultTimeout(command, "go", "--router", router); code != exitFailed || errs != "px: waiting for a shard that serves #go\npx: #go: no shard answered within 10s; px status shows who is there\n" {
+			if _, errs, code := pxWithDefaultTimeout(command, "go", "--router", router); code != exitFailed || errs != "px: waiting for a shard that serves #go\npx: #go: no shard answered within 10s; check the cluster with px status\n" {
 				t.Errorf("px %s: %d, %s", command, code, errs)
 			}
 		})
@@ -201,7 +201,7 @@ func TestSilentRouterErrorIsReadable(t *testing.T) {
 	for _, command := range []string{"status", "rooms", "drain s1 --data " + data} {
 		waiting.Go(func() {
 			args := append(strings.Fields(command), "--router", addr)
-			if _, errs, code := pxWithDefaultTimeout(args...); code != exitFailed || errs != "px: waiting for the router's answer\npx: the router did not answer within 10s\n" {
+			if _, errs, code := pxWithDefaultTimeout(args...); code != exitFailed || errs != "px: waiting for the router's response\npx: the router did not answer within 10s\n" {
 				t.Errorf("px %s: %d, %s", command, code, errs)
 			}
 		})
@@ -213,7 +213,7 @@ func TestSilentRouterErrorIsReadable(t *testing.T) {
 // TestNATSVariablesAreIgnoredWithoutNATS matters because the nats command uses the same variables.
 func TestNATSVariablesAreIgnoredWithoutNATS(t *testing.T) {
 	t.Setenv("NATS_CREDS", "creds")
-	if _, errs, code := px("export", "--data", t.TempDir(), "x"); code != exitFailed || !strings.Contains(errs, "holds no rooms") {
+	if _, errs, code := px("export", "--data", t.TempDir(), "x"); code != exitFailed || !strings.Contains(errs, "no cluster data") {
 		t.Errorf("%d, %s", code, errs)
 	}
 }
@@ -222,7 +222,7 @@ func TestNATSVariablesAreIgnoredWithoutNATS(t *testing.T) {
 func helpOf(t *testing.T, command string) string {
 	t.Helper()
 	out, errs, code := px(command, "--help")
-	if code != 0 || !strings.Contains(out, "\n   px "+command+" - ") || !strings.Contains(out, "OPTIONS") {
+	if code != 0 || !strings.HasPrefix(out, "px "+command+" - ") {
 		t.Errorf("px %s --help: %d, %s%s", command, code, out, errs)
 	}
 	return out

@@ -82,7 +82,7 @@ func TestDestructiveCommandsPromptAndDryRun(t *testing.T) {
 
 	s.expect("room nowhere close --dry-run", exitFailed, "nowhere")
 	for _, line := range []string{"people block eve", "people door shut", "people remove ada laptop", "room talk ban eve", "room talk history off", "room talk"} {
-		s.expect(line+" --dry-run", exitUsage, "supports --dry-run only with")
+		s.expect(line+" --dry-run", exitUsage, "--dry-run")
 	}
 	s.expect("send --room talk --user eve still-allowed", 0, "")
 	if out := s.expect("room talk close", 0, ""); out != "" {

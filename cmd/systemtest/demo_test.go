@@ -68,7 +68,7 @@ func startDemo(t *testing.T, env ...string) *demoRoom {
 	}
 	t.Cleanup(func() { d.end(syscall.SIGTERM) }) //nolint:errcheck // it has already exited, unless the test failed
 	for lines := bufio.NewScanner(out); d.router == "" && lines.Scan(); {
-		if m := regexp.MustCompile(`^Friends come in with px client --router (\S+)`).FindStringSubmatch(lines.Text()); m != nil {
+		if m := regexp.MustCompile(`^Other users can join with px client --router (\S+)`).FindStringSubmatch(lines.Text()); m != nil {
 			d.router = m[1]
 		}
 	}
@@ -174,7 +174,7 @@ func TestDemoRejectsUnreachableAddresses(t *testing.T) {
 		"--listen 0.0.0.0:0":               "add --public",
 		"--listen :0":                      "add --public",
 		"--public 127.0.0.1:1":             "--listen",
-		"--listen 127.0.0.1:0 --public me": "give the host and the port",
+		"--listen 127.0.0.1:0 --public me": "use the host and port",
 		"--ssh nowhere":                    "use host:port",
 	} {
 		if _, stderr, code := px(strings.Fields("demo " + args)...); code != exitUsage || !strings.Contains(stderr, want) {

@@ -29,7 +29,7 @@ func TestRemovedDeviceLosesAccess(t *testing.T) {
 		var out string
 		await(t, "success of px people "+strings.Join(words, " "), func() bool { // On a busy machine, the accounts may briefly have no owner.
 			var code int
-			if out, code = people(home, words...); code != 0 && !strings.Contains(out, "just now") {
+			if out, code = people(home, words...); code != 0 && !strings.Contains(out, "try again in a minute") {
 				t.Fatalf("px people %s: %s", words, out)
 			}
 			return code == 0

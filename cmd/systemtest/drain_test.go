@@ -76,7 +76,7 @@ func TestDrainReportsSilentShard(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	awaitLog(t, drain, "px: s1 has said nothing for 2s; waiting up to 1m15s")
+	awaitLog(t, drain, "px: s1 has not responded for 2s; waiting up to 1m15s")
 	close(speaks)
 	select {
 	case got := <-line:
@@ -113,7 +113,7 @@ func TestInterruptedDrainReportsThatShardContinues(t *testing.T) {
 	}
 	spoken := make(chan struct{})
 	close(spoken)
-	for want, speaks := range map[string]chan struct{}{"px: s1 goes on draining; px status shows it\n": spoken, "px: s1 may drain all the same; px status shows it\n": nil} {
+	for want, speaks := range map[string]chan struct{}{"px: s1 continues draining; check it with px status\n": spoken, "px: s1 may still drain; check it with px status\n": nil} {
 		addr, asked := slowDrain(t, speaks)
 		drain, line, err := spawn(t, exec.Command(pxBinary(), "drain", "--router", addr, "--data", data, "s1"))
 		if err != nil {
@@ -161,7 +161,7 @@ func TestDrainOfLastShardPrompts(t *testing.T) {
 	router := startRouter(t, dir).addr("client")
 	drain := pxBinary() + " drain --router " + router + " --data " + dir + " s1"
 	w := term.open("asked", 100, 24, drain+"; echo ended with $?; read line; "+drain+"; read line")
-	const question = "Drain s1 all the same, and end the service? (y/N)"
+	const question = "Drain s1 anyway, and stop serving all rooms? (y/N)"
 	w.seeText(question)
 	w.keys("Enter")
 	w.seeText("ended with 1")
@@ -185,7 +185,7 @@ func TestDrainDoesNotCreateSecret(t *testing.T) {
 	router, other := useSharedCluster(t).router, filepath.Join(t.TempDir(), "other")
 	t.Parallel()
 	for range 2 {
-		if _, errs, code := px("drain", "--router", router, "--data", other, "s1"); code != exitFailed || !strings.Contains(errs, "holds no secret") {
+		if _, errs, code := px("drain", "--router", router, "--data", other, "s1"); code != exitFailed || !strings.Contains(errs, "no cluster secret") {
 			t.Errorf("%d, %s", code, errs)
 		}
 	}

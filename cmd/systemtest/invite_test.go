@@ -22,7 +22,7 @@ func TestInvitationsAreListedAndRevoked(t *testing.T) {
 	for _, args := range []string{"claim eve", "claim bob", "appoint ada", "appoint eve", "door invited"} {
 		people(0, "", args)
 	}
-	invite := func(args string) string { return strings.Fields(people(0, "good for", args))[0] }
+	invite := func(args string) string { return strings.Fields(people(0, "is valid for", args))[0] }
 	eves := invite("--user eve --places 50 invite")
 	var listed comms.Invitation
 	if err := json.Unmarshal([]byte(people(0, `"uses":50`, "--json invite list")), &listed); err != nil {

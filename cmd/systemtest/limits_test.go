@@ -166,7 +166,7 @@ func TestPerAddressLimits(t *testing.T) {
 	connectTo(t, "bob", addr)
 	awaitMetric(t, router, `px_turned_away_total\{.*\} [1-9].*`)
 	h := startSSH(t, &cluster{dir: dir, router: addr}) // skips the rest without OpenSSH
-	for from, want := range map[string]string{"127.0.0.1": "not your own name: your address has reached the limit of 100 new names", "127.0.0.2": ""} {
+	for from, want := range map[string]string{"127.0.0.1": "logged in as a guest: your address has reached the limit of 100 new names", "127.0.0.2": ""} {
 		name := "from" + from[len(from)-1:]
 		command := append([]string{"ssh", "-q", "-b", from}, h.ssh(name, h.newKey(name, "ed25519"))[1:]...)
 		if _, errs, exit := h.run("hi", command, "send", "general"); exit != 0 || !strings.Contains(errs, want) || want == "" && errs != "" {

@@ -57,8 +57,8 @@ func TestDirectMessagesAndPrivateRoomInScripts(t *testing.T) {
 		t.Errorf("an operator deletes what fay has said in private: %d, %s", code, out)
 	}
 	step("fay", exitFailed, "no account is registered as zoe", "send", "--user", "fay", "--to", "zoe", "hello")
-	step("fay", exitUsage, "--to takes the name", "send", "--user", "fay", "--to", "fay", "hello")
-	step("fay", exitFailed, "px people claim guest", "send", "--user", "guest", "--to", "gil", "hello")
+	step("fay", exitUsage, "--to requires the name", "send", "--user", "fay", "--to", "fay", "hello")
+	step("fay", exitFailed, "px user register guest", "send", "--user", "guest", "--to", "gil", "hello")
 	step("fay", exitUsage, `--invite: "Bob" is not a valid username`, "create", "--user", "fay", "--private", "--invite", "hob,Bob", "board")
 	board := strings.TrimSpace(step("fay", 0, "board~", "create", "--user", "fay", "--private", "--invite", "gil,hob", "board"))
 	step("hob", 0, "", "send", "--user", "hob", "--room", board, "I am in")

@@ -34,7 +34,7 @@ func TestPrivateRoomCommandsDefaultToClientUser(t *testing.T) {
 		{"search", "--router", router, board, "plan"},
 	}
 	for _, args := range commands {
-		if out, code := pxInHome(pia, args...); code != exitUsage || !strings.Contains(out, "needs --user") {
+		if out, code := pxInHome(pia, args...); code != exitUsage || !strings.Contains(out, "requires --user") {
 			t.Errorf("px %s, of somebody without a name: %d, %s", args, code, out)
 		}
 	}
@@ -46,7 +46,7 @@ func TestPrivateRoomCommandsDefaultToClientUser(t *testing.T) {
 	}
 	keepUser("gus")
 	for _, args := range commands {
-		if out, code := pxInHome(pia, args...); code != exitFailed || !strings.Contains(out, "px people claim gus") {
+		if out, code := pxInHome(pia, args...); code != exitFailed || !strings.Contains(out, "px user register gus") {
 			t.Errorf("px %s, of a guest: %d, %s", args, code, out)
 		}
 	}

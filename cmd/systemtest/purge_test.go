@@ -222,7 +222,7 @@ func TestPurgeUndoesRaid(t *testing.T) {
 	}
 	t.Logf("it took %s, and others' words %s at p99, before %s: %s", time.Since(began).Round(time.Millisecond), others.next(), before, errs)
 	stopTalk()
-	if _, errs, _ := px(append(args, "out", "Eve-0")...); !strings.Contains(errs, "puts out 1 name (eve-0)") {
+	if _, errs, _ := px(append(args, "out", "Eve-0")...); !strings.Contains(errs, "blocks 1 user (eve-0)") {
 		t.Errorf("px people out does not take capitals: %q", errs)
 	}
 	if left := strings.Count(export(), spamMarker); left > 0 {

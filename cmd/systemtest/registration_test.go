@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"positivity-exchange/client"
+	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 )
 
@@ -29,6 +30,7 @@ func TestEveryCommandWithRegistrationClosed(t *testing.T) {
 
 	// These commands start servers, generate load as guests, or connect to no router.
 	tested := map[string]bool{"up": true, "demo": true, "shard": true, "router": true, "ssh": true, "stress": true, "export": true, "import": true, "version": true, "manual": true}
+	tested["help"], tested["completion"], tested["user enable-accounts"] = true, true, true
 	const rejected = "registration is closed"
 	for _, c := range []struct {
 		on   *scripted
@@ -64,7 +66,7 @@ func TestEveryCommandWithRegistrationClosed(t *testing.T) {
 		{ada, "hook --user ada builds talk", 0, "/hook/"},
 		{ada, "top --once --user ada", 0, "s1"},
 		{ada, "delete --user ada talk --from eve --last 1h", 0, "1 message"},
-		{ada, "people device ada", 0, "good once"},
+		{ada, "people device ada", 0, "works once"},
 		{ada, "people devices ada", 0, "this one"},
 		{ada, "people export ada", 0, "hello again"},
 		{ada, "people block eve --user ada", 0, ""},
@@ -98,7 +100,7 @@ func TestEveryCommandWithRegistrationClosed(t *testing.T) {
 		{secret, "people arrivals", 0, "eve"},
 		{secret, "people export bob", 0, "bob"},
 		{secret, "people out eve", 0, "1 name put out"},
-		{secret, "people code bob", 0, "good once"},
+		{secret, "people code bob", 0, "works once"},
 		{secret, "people delete bob", 0, "bob is deleted"},
 		{secret, "room other close", 0, ""},
 		{secret, "secret change", 0, "the former secret opens nothing"},
@@ -112,22 +114,26 @@ func TestEveryCommandWithRegistrationClosed(t *testing.T) {
 		words := strings.Fields(c.line + " -")
 		tested[words[0]], tested[words[0]+" "+words[1]] = true, true
 	}
+	for _, alias := range cmdline.Aliases { // The table uses old spellings, so that it covers both.
+		if tested[alias.Old] {
+			tested[strings.Fields(alias.New)[0]], tested[alias.New] = true, true
+		}
+	}
+	listed := regexp.MustCompile(`(?m)^  ([a-z-]+)  `)
 	help, _, _ := px("--help")
-	_, help, _ = strings.Cut(help, "COMMANDS:")
-	commands := regexp.MustCompile(`(?m)^   ([a-z]+)  `).FindAllStringSubmatch(help, -1)
+	commands, subcommands := listed.FindAllStringSubmatch(help, -1), listed.FindAllStringSubmatch(helpOf(t, "user"), -1)
 	for _, command := range commands {
 		if !tested[command[1]] {
 			t.Errorf("px %s is not tested with registration closed", command[1])
 		}
 	}
-	subcommands := regexp.MustCompile(`(?m)(?:^ {5}|, )([a-z]+) NAME`).FindAllStringSubmatch(helpOf(t, "people"), -1)
 	for _, word := range subcommands {
-		if !tested["people "+word[1]] {
-			t.Errorf("px people %s is not tested with registration closed", word[1])
+		if !tested["user "+word[1]] {
+			t.Errorf("px user %s is not tested with registration closed", word[1])
 		}
 	}
-	if len(commands) < 27 || len(subcommands) < 15 {
-		t.Errorf("found only %d commands and %d subcommands of px people in the help", len(commands), len(subcommands))
+	if len(commands) < 27 || len(subcommands) < 13 {
+		t.Errorf("found only %d commands and %d subcommands of px user in the help", len(commands), len(subcommands))
 	}
 }
 

@@ -19,11 +19,11 @@ func TestSearch(t *testing.T) {
 		{"searched MESSAGE-000007", " writer: message-000007\n", "px: 1 found in all of #searched\n", 1, 0},
 		{"#searched message --limit 600", " writer: message-000601\n", "px: 600 found, searched back to #601 of ", 600, 0},
 		{"searched message-00 --json", `"content":"message-000001"}` + "\n", "px: 1200 found in all of #searched\n", 1200, 0},
-		{"searched 100%", "", "px: nothing in #searched has \"100%\"\n", 0, 1},
+		{"searched 100%", "", "px: no message in #searched matches \"100%\"\n", 0, 1},
 		{"--all no-such-message", "", "rooms has \"no-such-message\"\n", 0, 1},
 		{"nowhere x", "", "px: there is no room #nowhere; create it first\n", 0, 1},
-		{"-- searched --json", "", "px: nothing in #searched has \"--json\"\n", 0, 1},
-		{"searched", "", "px: usage: px search takes a room and a text, or --all and a text; px search --help shows an example\n", 0, 2},
+		{"-- searched --json", "", "px: no message in #searched matches \"--json\"\n", 0, 1},
+		{"searched", "", "px: usage: px search requires a room and a text, or --all and a text; px search --help shows an example\n", 0, 2},
 	} {
 		out, errs, code := px(append([]string{"search", "--router", router}, strings.Fields(c.args)...)...)
 		if !strings.HasSuffix(out, c.out) || strings.Count(out, "\n") != c.lines || !strings.Contains(errs, c.error) || code != c.code {

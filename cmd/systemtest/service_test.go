@@ -156,7 +156,7 @@ func TestDataFlagIsRequiredWithoutHome(t *testing.T) {
 		{"shard"}, {"router"}, {"up", "--no-client"}, {"export", "x"}, {"import", "x"}, {"drain", "s1"},
 		{"people", "on"}, {"people", "list"}, {"people", "block", "eve"}, {"room", "go", "close"}, {"delete", "go", "1"},
 	} {
-		if out := run(args...); !strings.HasPrefix(out, "px: usage: px "+args[0]+" needs --data DIR, or PX_DATA: there is no home") {
+		if out := run(args...); !strings.HasPrefix(out, "px: usage: px "+args[0]+" requires --data DIR or PX_DATA, because HOME") {
 			t.Errorf("px %s: %s", args, out)
 		}
 	}
@@ -177,7 +177,7 @@ func TestDataFlagIsRequiredWithoutHome(t *testing.T) {
 	if err := os.MkdirAll(filepath.Join(dir, ".local/share/positivity-exchange"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if out := run("export", "x"); !strings.HasPrefix(out, "px: there is no home directory") || !strings.Contains(out, filepath.Join(dir, ".local/share/positivity-exchange")+" holds no rooms") {
+	if out := run("export", "x"); !strings.HasPrefix(out, "px: HOME is not set") || !strings.Contains(out, "no cluster data in "+filepath.Join(dir, ".local/share/positivity-exchange")) {
 		t.Errorf("data in the current directory: %s", out)
 	}
 }

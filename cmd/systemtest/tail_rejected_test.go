@@ -60,7 +60,7 @@ func TestCommandsReportTemporaryShardErrors(t *testing.T) {
 	})
 	var waiting sync.WaitGroup
 	const wait = "px: waiting for a shard that serves #go\n"
-	const notDone = wait + "px: not done within 10s: the disk is full\n"
+	const notDone = wait + "px: timed out after 10s: the disk is full\n"
 	for command, want := range map[string]string{
 		"create go": notDone,
 		"room go ban eve --secret-file " + secretFile(t): notDone,

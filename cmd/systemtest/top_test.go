@@ -152,7 +152,7 @@ func TestTopWithReleasedPrograms(t *testing.T) {
 		}
 	}
 	for _, as := range []string{"--data=" + dir, "--user=ada"} {
-		if _, errs, code := px("top", "--router", former.addr("client"), as); code != 1 || !strings.Contains(errs, "earlier px") {
+		if _, errs, code := px("top", "--router", former.addr("client"), as); code != 1 || !strings.Contains(errs, "older px") {
 			t.Errorf("px top %s at a released router: %d, %q", as, code, errs)
 		}
 	}

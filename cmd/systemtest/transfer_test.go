@@ -71,9 +71,9 @@ func TestExportWithoutRoomsFails(t *testing.T) {
 		args []string
 		want string
 	}{
-		"no directory":           {[]string{"--data", typo}, typo + " holds no rooms"},
-		"a directory":            {[]string{"--data", dir}, dir + " holds no rooms"},
-		"a store without rooms":  {[]string{"--data", empty}, "no room was ever used here"},
+		"no directory":           {[]string{"--data", typo}, "no cluster data in " + typo},
+		"a directory":            {[]string{"--data", dir}, "no cluster data in " + dir},
+		"a store without rooms":  {[]string{"--data", empty}, "nothing to export"},
 		"no cluster of the name": {[]string{"--log", server.URL(), "--cluster", "typo"}, `no storage found for cluster "typo"`},
 	} {
 		for _, to := range []string{file, "-"} {
@@ -131,7 +131,7 @@ func TestInterruptedExportToStdoutIsReportedIncomplete(t *testing.T) {
 		}
 	}()
 	cmd.Wait()
-	if got, code := errs.String(), cmd.ProcessState.ExitCode(); code != exitInterrupted || got != "px: interrupted: what was written is no whole export\n" {
+	if got, code := errs.String(), cmd.ProcessState.ExitCode(); code != exitInterrupted || got != "px: interrupted: the output is incomplete\n" {
 		t.Errorf("exited with %d, %s", code, got)
 	}
 }

@@ -16,7 +16,7 @@ func TestUpWaitsForNATS(t *testing.T) {
 	server := natstest.Start(t, natstest.Config{})
 	server.Stop()
 	w := term.open("ada", 80, 24, pxBinary()+" up --shards 1 --user ada --log "+server.URL()+" --data "+t.TempDir()+" --listen 127.0.0.1:0 --http '' --gossip 127.0.0.1:0; read line")
-	w.seeText("px: waiting for the rooms on " + server.URL())
+	w.seeText("px: waiting for storage at " + server.URL())
 	sleep(t.Context(), 4*time.Second)
 	server.Start(t)
 	w.seeRegistered("ada")

@@ -45,7 +45,7 @@ func TestRegistrationWorksRightAfterEnablingAccounts(t *testing.T) {
 	dir, home := firstReleaseDataDir(t), t.TempDir()
 	startShard(t, dir, "s1")
 	router := startRouter(t, dir).addr("client")
-	if out, code := pxInHome(home, "people", "--router", router, "claim", "ada"); code != exitFailed || !strings.Contains(out, "gives no names yet") {
+	if out, code := pxInHome(home, "people", "--router", router, "claim", "ada"); code != exitFailed || !strings.Contains(out, "accounts are not enabled") {
 		t.Errorf("before there are names: %d, %q", code, out)
 	}
 	if _, errs, code := px("people", "--data", dir, "on"); code != 0 {
@@ -56,7 +56,7 @@ func TestRegistrationWorksRightAfterEnablingAccounts(t *testing.T) {
 		var code int
 		await(t, "decision about ada", func() bool { // A router only waits three seconds for the decision.
 			out, code = pxInHome(home, "people", "--router", router, command, "ada")
-			return !strings.Contains(out, "gives no name just now")
+			return !strings.Contains(out, "try again in a minute")
 		})
 		if code != 0 {
 			t.Errorf("px people %s ada: %d, %q", command, code, out)

@@ -141,7 +141,7 @@ func TestKeyIsNotUsedAtNewAddressUnasked(t *testing.T) {
 	}
 	await(t, "px says what to do", func() bool {
 		out, code := send()
-		return code == exitFailed && strings.Contains(out, "px people claim --router "+moved+" --same-as "+old+" yves")
+		return code == exitFailed && strings.Contains(out, "px user register --router "+moved+" --same-as "+old+" yves")
 	})
 	if out, code := pxInHome(home, "people", "claim", "--router", moved, "--same-as", old, "yves"); code != 0 {
 		t.Error(out)
