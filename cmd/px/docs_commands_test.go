@@ -16,9 +16,10 @@ import (
 )
 
 var (
-	codeBlock  = regexp.MustCompile("(?ms)^ *```(\\w*)\n(.*?)^ *```")
-	inlineCode = regexp.MustCompile("`([^`]+)`")
-	shellToken = regexp.MustCompile(`(?m)#(?: .*)?$|\d?[<>]+&?[ \t]*[^\s|;()]*|[|&;()\n]|(?:'[^'\n]*'|"(?:\\.|[^"\n])*"|[^\s|&;()<>])+`)
+	codeBlock        = regexp.MustCompile("(?ms)^ *```(\\w*)\n(.*?)^ *```")
+	shellPlaceholder = regexp.MustCompile(`\$|[a-z.]N\b`) // a variable, or N for a host's number
+	inlineCode       = regexp.MustCompile("`([^`]+)`")
+	shellToken       = regexp.MustCompile(`(?m)#(?: .*)?$|\d?[<>]+&?[ \t]*[^\s|;()]*|[|&;()\n]|(?:'[^'\n]*'|"(?:\\.|[^"\n])*"|[^\s|&;()<>])+`)
 )
 
 // pxCommandLines returns the arguments of every px command in a shell script.
@@ -89,7 +90,7 @@ func checkCommandLine(t *testing.T, args []string, isFragment, allowOld bool) er
 	if isFragment || command.Name == "help" {
 		return checkWords(app, command, slices.DeleteFunc(line[2:], func(word string) bool { return word != strings.ToLower(word) }), isFragment)
 	}
-	if command.Before = checkFlags; strings.Contains(strings.Join(args, " "), "$") {
+	if command.Before = checkFlags; shellPlaceholder.MatchString(strings.Join(args, " ")) {
 		command.Before = nil
 	}
 	command.Action = func(c *cli.Context) error { return checkWords(app, command, c.Args().Slice(), false) }

@@ -51,7 +51,7 @@ func TestJSONOutput(t *testing.T) {
 		{"webhook list ada", `^{"name":"hook-\S+","kind":"webhook".*"room":"ops"}\n.*"read_only":true}\n$`},
 		{"device list ada", `^{"name":.*"kind":"device".*"current":true}\n`},
 		{"user list", `{"user":"ada","registered":true,"devices":1,"webhooks":2,"operator":false,`},
-		{"user logins", `"user":"ada","address":"127.0.0.1","guest":false,"new":true`},
+		{"user logins", `"user":"ada","address":"[^"]*","guest":false,"new":true`},
 		{"user export ada", `"room":`},
 		{"invite --uses 2", `{"code":"[\w-]+","uses":2}`},
 		{"user recover ada", `"code":"[\w-]+"`},

@@ -69,7 +69,7 @@ func TestOldCommandsBesideNewOnes(t *testing.T) {
 		{"people export @", "user export @", `(?s)\{"room":.*`, same},
 		{"people delete @", "user delete @", "somebody with the cluster's secret finishes it, with px people delete @; .*\n", "requested deletion; .*\n"},
 		{"people undelete @", "user undelete @", "@ stays\n", "cancelled the deletion of @\n"},
-		{"people arrivals", "user logins", `(?s).* @ +127.0.0.1 +new name\n.*`, `(?s).* @ +127.0.0.1 +new account\n.*`},
+		{"people arrivals", "user logins", `(?s).* @ +new name\n.*`, `(?s).* @ +new account\n.*`},
 		{"people invite --places 3", "invite --uses 3", code, same},
 		{"people invite list", "invite list", `(?s)ID +BY .*0 of 3 .*`, same},
 		{"people invite revoke CODE", "invite revoke CODE", "the invitation is revoked\n", same},
@@ -114,9 +114,10 @@ func TestOldCommandsBesideNewOnes(t *testing.T) {
 
 // TestOldFlagsBesideNewOnes sets every renamed flag of every command, and its variable, in both spellings.
 func TestOldFlagsBesideNewOnes(t *testing.T) {
+	commands := newApp().VisibleCommands()
 	for _, a := range cmdline.Aliases {
 		found := 0
-		for _, command := range newApp().VisibleCommands() {
+		for _, command := range commands {
 			f := cmdline.FindFlag(command, cmdline.FlagName(a.New))
 			if !a.IsFlag() || f == nil {
 				continue

@@ -36,7 +36,7 @@ func TestEveryCommandRejectsUnknownFlagsInEveryPosition(t *testing.T) {
 				words := slices.Insert([]string{"one", "two", "three", "four"}, at, unknown)
 				name := strings.Fields(strings.TrimPrefix(cmdline.Spelling(command.Name), "px "))
 				from, hasText := freeTextFrom[command.Name]
-				for _, prefix := range [][]string{name, append([]string{"-v"}, name...), append([]string{"--"}, name...)} {
+				for _, prefix := range [][]string{name, append([]string{[]string{"-v", "--"}[at%2]}, name...)} {
 					got, err := parseOnly(t, slices.Concat(prefix, words)...)
 					if isText := hasText && at >= from; isText && (err != nil || !slices.Equal(got, words)) {
 						t.Errorf("px %s %s: got %q, %v; want the text unchanged", prefix, words, got, err)

@@ -85,8 +85,12 @@ func currentName(name string) string {
 
 // addOldNames makes a flag accept its old name and, if it has an environment variable, the old variable.
 func addOldNames(f cli.Flag) {
+	current := "--" + flagField(f, "Name").String()
 	for _, a := range Aliases {
-		if old := FlagName(a.Old); a.New == "--"+f.Names()[0] && !slices.Contains(f.Names(), old) {
+		if a.New != current {
+			continue
+		}
+		if old := FlagName(a.Old); !hasName(f, old) {
 			names, variables := flagField(f, "Aliases"), flagField(f, "EnvVars")
 			names.Set(reflect.Append(names, reflect.ValueOf(old)))
 			if variables.Len() > 0 {

@@ -132,7 +132,7 @@ func argumentPositions(command *cli.Command, args []string) (positions []int, ha
 // addMissingFlags adds those flags to command whose names it does not have yet.
 func addMissingFlags(command *cli.Command, flags []cli.Flag) {
 	for _, f := range flags {
-		if FindFlag(command, f.Names()[0]) == nil {
+		if FindFlag(command, flagField(f, "Name").String()) == nil {
 			command.Flags = append(command.Flags, f)
 		}
 	}
@@ -140,7 +140,7 @@ func addMissingFlags(command *cli.Command, flags []cli.Flag) {
 
 // FindFlag returns the command's flag with a current or old name, or nil.
 func FindFlag(command *cli.Command, name string) cli.Flag {
-	if i := slices.IndexFunc(command.Flags, func(f cli.Flag) bool { return slices.Contains(f.Names(), name) }); i >= 0 {
+	if i := slices.IndexFunc(command.Flags, func(f cli.Flag) bool { return hasName(f, name) }); i >= 0 {
 		return command.Flags[i]
 	}
 	return nil
@@ -158,4 +158,13 @@ func HelpSubject(app *cli.App, words []string) *cli.Command {
 		}
 	}
 	return app.Command(currentName(name))
+}
+
+// hasName reports whether name is a flag's current or old name. It avoids f.Names, which runs a regular expression and
+// would slow down every start of px.
+func hasName(f cli.Flag, name string) bool {
+	if s, ok := f.(*cli.StringFlag); ok {
+		return s.Name == name || slices.Contains(s.Aliases, name)
+	}
+	return flagField(f, "Name").String() == name || slices.Contains(*flagField(f, "Aliases").Addr().Interface().(*[]string), name)
 }
