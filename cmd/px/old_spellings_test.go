@@ -74,7 +74,7 @@ func TestOldCommandsBesideNewOnes(t *testing.T) {
 		{"people invite list", "invite list", `(?s)ID +BY .*0 of 3 .*`, same},
 		{"people invite revoke CODE", "invite revoke CODE", "the invitation is revoked\n", same},
 		{"people door shut --young 2h", "registration closed --min-age 2h", "", same},
-		{"people door", "registration", "shut\n", "closed\n"},
+		{"people door", "registration", "shut\n", `closed \(minimum account age 2h\)\n`},
 		{"people door open", "registration open", "", same},
 		{"room ops owner @", "room --room ops owner @", "", same},
 		{"room ops none @", "room ops reset @", "", same},
