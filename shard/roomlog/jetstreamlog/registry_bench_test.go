@@ -10,9 +10,25 @@ import (
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// BenchmarkBeat measures one heartbeat on three servers, for several registry sizes. It reports the bytes received,
-// and the CPU time of the node and of the servers.
+// BenchmarkBeat measures one heartbeat that reads the registry.
 func BenchmarkBeat(b *testing.B) {
+	benchmarkHeartbeat(b, func(l *Log, boot string) error {
+		_, err := l.Beat(b.Context(), boot, nil)
+		return err
+	})
+}
+
+// BenchmarkRenew measures one heartbeat that does not read the registry.
+func BenchmarkRenew(b *testing.B) {
+	benchmarkHeartbeat(b, func(l *Log, boot string) error {
+		_, err := l.Renew(b.Context(), boot)
+		return err
+	})
+}
+
+// benchmarkHeartbeat measures beat on three servers, for several registry sizes. It reports the bytes received, and
+// the CPU time of the node and of the servers.
+func benchmarkHeartbeat(b *testing.B, beat func(l *Log, boot string) error) {
 	servers := natstest.StartCluster(b, 3)
 	used := func(b *testing.B) (own, ofServers time.Duration) {
 		var u syscall.Rusage
@@ -41,7 +57,7 @@ func BenchmarkBeat(b *testing.B) {
 			received := l.nc.Stats().InBytes
 			ownBefore, serversBefore := used(b)
 			for i := 0; b.Loop(); i++ {
-				if _, err := l.Beat(b.Context(), boot(i%members), nil); err != nil {
+				if err := beat(l, boot(i%members)); err != nil {
 					b.Fatal(err)
 				}
 			}
