@@ -80,7 +80,7 @@ func TestOldCommandsBesideNewOnes(t *testing.T) {
 		{"room ops none @", "room ops reset @", "", same},
 		{"room ops history 2d", "room ops retention 2d", "", same},
 		{"room ops guests no", "room ops speak names", "", same},
-		{"room ops", "room --room ops", `(?s)owners +nobody\n.*all but guests\nhistory +2 days\n`, same},
+		{"room ops", "room --room ops", `(?s)owners +nobody\n.*all but guests\nhistory +48 hours\n`, same},
 		{"people code @", "user recover @", code, same},
 		{"people out @", "purge @", "1 name put out\n", "purged 1 user\n"},
 		{"secret change", "secret rotate", "the former secret opens nothing any more; px audit shows what was done with it\n", "rotated the secret; .*\n"},

@@ -35,9 +35,42 @@ func stressCommand() *cli.Command {
 func profileLines() string {
 	var lines []string
 	for _, p := range stress.Profiles() {
-		lines = append(lines, "  "+p.Name+"  "+p.Describe())
+		lines = append(lines, "  "+p.Name+"  "+describeProfile(p))
 	}
 	return strings.Join(lines, "\n")
+}
+
+// describeProfile describes a profile for the help. The report uses p.Describe, whose wording scripts may depend on.
+func describeProfile(p stress.Profile) string {
+	clients := count(p.Sessions, "session")
+	if p.Original {
+		clients = count(p.Sessions, "legacy client")
+	}
+	parts := []string{fmt.Sprintf("%s, %s, %s per session", clients, count(p.Rooms, "room"), count(p.Joins, "room"))}
+	senders := count(p.Senders, "sender") + " per room"
+	if p.Senders == stress.All {
+		senders = "all sessions send"
+	}
+	switch {
+	case p.Window > 0:
+		parts = append(parts, fmt.Sprintf("%s, with %s in flight each", senders, count(p.Window, "message")))
+	case p.Rate > 0:
+		parts = append(parts, fmt.Sprintf("%s, %g messages per second in total", senders, p.Rate))
+	case p.Every > 0:
+		parts = append(parts, fmt.Sprintf("%s one message every %s", senders, cmdline.ShortDuration(p.Every)))
+	default:
+		parts = append(parts, "no messages")
+	}
+	if p.Ramp > 0 {
+		parts = append(parts, "sessions open over "+cmdline.ShortDuration(p.Ramp))
+	}
+	if p.Talk > 0 {
+		parts = append(parts, "a session is replaced after "+count(p.Talk, "message")+" per room")
+	}
+	if p.Flood {
+		parts = append(parts, "other clients then flood the server")
+	}
+	return strings.Join(parts, "; ")
 }
 
 // profileFlags returns the flags that override the parameters of a load profile.

@@ -42,7 +42,7 @@ func webhookCommand() *cli.Command {
 				Flags: append(moderatorFlags(), linesJSONFlag()), Action: withAccountName(listDevices(isWebhook)),
 			}, {
 				Name: "revoke", Usage: "revoke a webhook or a read token",
-				UsageText:   "px webhook revoke [OPTIONS] NAME WEBHOOK\nexample: px webhook revoke alerts hook-1",
+				UsageText:   "px webhook revoke [OPTIONS] NAME WEBHOOK\nexample: px webhook revoke alerts hook-ops",
 				Description: "px webhook list shows the webhook names. " + access,
 				Flags:       moderatorFlags(), Action: removeDevice("webhook", isWebhook),
 			},

@@ -1,9 +1,6 @@
 package cmdline
 
-import (
-	"strings"
-	"unicode/utf8"
-)
+import "strings"
 
 // HelpWidth is the maximum width of a line of help.
 const HelpWidth = 80
@@ -86,4 +83,5 @@ func wrap(out *strings.Builder, prefix string, indent int, text string) {
 	out.WriteString(line + "\n")
 }
 
-func width(text string) int { return utf8.RuneCountInString(text) }
+// width returns an upper bound of the columns that text needs: no character is wider than its UTF-8 encoding is long.
+func width(text string) int { return len(text) }
