@@ -43,6 +43,7 @@ func commandGroups() []*cli.Command {
 			shardCommand(),
 			routerCommand(),
 			sshCommand(),
+			webCommand(),
 			demoCommand(),
 		),
 		category("Operations",

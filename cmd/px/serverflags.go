@@ -29,6 +29,7 @@ func nodeFlags() []cli.Flag {
 		dataFlag("data `DIR`; nodes that share it discover each other"),
 		cmdline.StringFlag("rooms", "", "JSON `FILE` with the initial rooms of a new cluster (default: 24 built-in rooms)"),
 		cmdline.StringFlag("retention", "", "permanently delete messages older than `TIME`, such as 30d, except in private rooms and rooms with their own retention (default: off)"),
+		webURLFlag(),
 		logLevelFlag("info"),
 		checkConfigFlag(),
 	}, cmdline.Group("Cluster",
@@ -105,6 +106,11 @@ func nodeConfig(c *cli.Context, logTo io.Writer) (app.Config, error) {
 	cfg.WebhookListen, cfg.WebhookURL = c.String("webhook-listen"), strings.TrimRight(c.String("webhook-url"), "/")
 	if u, err := url.Parse(cfg.WebhookURL); cfg.WebhookURL != "" && (err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https") {
 		return app.Config{}, cmdline.Usagef("--webhook-url %q: use a URL such as https://chat.example.org:8082", cfg.WebhookURL)
+	}
+	if web, err := parseWebURL(c, "web-url"); err != nil {
+		return app.Config{}, err
+	} else if web != nil {
+		cfg.WebURL = web.String()
 	}
 	switch value := c.String("anonymous-read"); value {
 	case "", "on": // The value is empty for px shard, which does not have this flag.

@@ -31,6 +31,7 @@ func upCommand() *cli.Command {
 			cmdline.StringFlag("listen", "127.0.0.1:8080", "listen for clients on `ADDR`"),
 			httpFlag(),
 			cmdline.StringFlag("ssh", "", "run the SSH gateway on `ADDR` (default: off)"),
+			cmdline.StringFlag("web", "", "run the web gateway on `ADDR` (default: off)"),
 			cmdline.StringFlag("user", "", "log in to the client as `NAME` this time (default: the configured user, else the name chosen at the first start)"),
 			cmdline.BoolFlag("no-client", "do not open the client, even in a terminal"),
 		}, slices.Concat(machineFlags(), routerAccessFlags(), pushFlags(), nodeFlags())...),
@@ -72,6 +73,10 @@ func runUp(c *cli.Context) error {
 	cfg.RestartCommand = upRestartAdvice
 	notice := startWaitNotice(c, "waiting for storage at "+cfg.StoreLocation()) // Print this on the terminal, because the log may go to a file.
 	defer notice.Stop()
+	web, err := listenEmbeddedWeb(c, &cfg)
+	if err != nil {
+		return err
+	}
 	up, err := app.NewUp(cfg, c.Int("shards"))
 	if err != nil {
 		return ignoreCanceled(c.Context, err)
@@ -102,30 +107,37 @@ func runUp(c *cli.Context) error {
 		service.NotifySystemd()
 	}
 	opts := upClientOptions(c, up.Router.Addr())
-	sshAddress, sshEnded, err := startEmbeddedSSH(ctx, c, cfg, up.Router.Addr(), func(ready string) {
+	printReady := func(ready string) {
 		if withClient {
 			cfg.Logger.Info(ready)
 			return
 		}
 		fmt.Println(ready)
-	})
+	}
+	webEnded := func() {}
+	sshAddress, sshEnded, err := startEmbeddedSSH(ctx, c, cfg, up.Router.Addr(), printReady)
+	if err == nil {
+		webEnded, err = web.start(ctx, c, cfg, up.Router.Addr(), printReady)
+	}
 	if err != nil {
 		cancel()
 		return errors.Join(err, ignoreCanceled(ctx, <-done))
 	}
 	defer sshEnded()
+	defer webEnded()
 	if stopAtOnce() {
 		context.AfterFunc(ctx, func() {
-			// Wait for the SSH sessions to end before the shards stop, because the sessions save their state through
+			// Wait for the gateways to end before the shards stop, because the sessions save their state through
 			// the shards.
 			sshEnded()
+			webEnded()
 			stop()
 		})
 	}
 	if !withClient {
 		return ignoreCanceled(c.Context, <-done)
 	}
-	opts.RunsCluster, opts.SSH = true, sshAddress
+	opts.RunsCluster, opts.SSH, opts.Web = true, sshAddress, cfg.WebURL
 	opts.BecomeOperator = func(ctx context.Context, s *client.Session) error {
 		self, err := newOperator(c) // Reread the secret, which may have been rotated.
 		if err != nil {

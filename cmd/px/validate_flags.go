@@ -34,7 +34,7 @@ func checkFlag(c *cli.Context, f cli.Flag) error {
 	if strings.HasPrefix(name, "nats-") && c.String("store") == "" && isOnCommandLine(c, f) {
 		return cmdline.Usagef("--%s requires NATS storage; add --store nats://host[,host...]", name)
 	}
-	if slices.Contains([]string{"http", "ssh", "webhook-listen", "webhook-url", "public"}, name) && c.String(name) == "off" {
+	if slices.Contains([]string{"http", "ssh", "web", "web-url", "webhook-listen", "webhook-url", "public"}, name) && c.String(name) == "off" {
 		return c.Set(name, "")
 	}
 	if name == "data" && c.String(name) == "" && !c.IsSet(name) {
@@ -121,7 +121,7 @@ func valueProblem(name, value string) string {
 		if err = jetstreamlog.CheckURL(value); err != nil {
 			err = fmt.Errorf("%w, or omit the flag to use SQLite files in --data", err)
 		}
-	case "listen", "http", "gossip":
+	case "listen", "http", "gossip", "web":
 		if _, port, err := net.SplitHostPort(value); err != nil || !isPort(port) {
 			return "use host:port; port 0 selects a free port"
 		}

@@ -216,7 +216,7 @@ function applyOutcome(id, failure) {
 	const m = outboxEntry(id), isCommand = commands.delete(id)
 	// A rejected command returns to the input for correction, unless the user is already typing something else.
 	const returns = failure && m && isCommand && online && m.room === page.room && !input.value
-	if (returns) setInput(m.text)
+	if (returns) input.value = m.text, input.oninput()
 	if (failure && isCommand && (returns || !m)) showNotice(failure)
 	if (m) save('out.' + id, failure && !returns && JSON.stringify({...m, failure}))
 }

@@ -36,6 +36,8 @@ func TestImportsFollowArchitecture(t *testing.T) {
 		"github.com/HdrHistogram":          "cmd/internal/stress",
 		"github.com/BurntSushi/toml":       "client/profile",
 		"github.com/kyokomi/emoji":         "client",
+		"github.com/coder/websocket":       "client/web",
+		"rsc.io/qr":                        "client/access",
 		"github.com/sahilm/fuzzy":          "client/command",
 		"golang.org/x/term":                "cmd",
 		"golang.org/x/crypto/ssh":          "cmd",

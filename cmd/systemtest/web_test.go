@@ -1,0 +1,142 @@
+package systemtest
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"positivity-exchange/client"
+)
+
+// startWeb starts a web gateway for the cluster in dir. The ready line has its "url".
+func startWeb(t testing.TB, dir, router string, more ...string) *process {
+	t.Helper()
+	return start(t, append([]string{"web", "--data", dir, "--router", router, "--listen", "127.0.0.1:0"}, more...)...)
+}
+
+// submitLogin fills in the login form, which has the focus, and submits it.
+func (p *tab) submitLogin(name string) {
+	p.t.Helper()
+	p.click("#name", "")
+	p.typeText(name)
+	p.press("Enter", 0)
+}
+
+// signUp opens a page in a new browser, registers a name, and waits for the room's messages.
+func (c *chromium) signUp(url, name string) *tab {
+	c.t.Helper()
+	p := c.newBrowser().open(url)
+	p.submitLogin(name)
+	p.see("#rows", "link a second device")
+	return p
+}
+
+// say types a line into the composer, and presses Enter.
+func (p *tab) say(text string) {
+	p.t.Helper()
+	p.typeText(text)
+	p.press("Enter", 0)
+}
+
+// seeStored waits until the user's newest message contains text and is marked as stored.
+func (p *tab) seeStored(text string) {
+	p.t.Helper()
+	p.await(findElement("#rows article", text) + ".querySelector('.mark').checkVisibility()")
+}
+
+// seeRooms waits until the room list is as given: titles, each with its badge after a colon if it has one.
+func (p *tab) seeRooms(want string) {
+	p.t.Helper()
+	p.await(fmt.Sprintf(`$$('#rooms a').map(a => a.children[1].textContent + (a.children[2] ? ':' + a.children[2].firstChild.data : '')).join(' ') === %q`, want))
+}
+
+// postAll sends messages to a room, which it joins if necessary, and returns the sequence number of the last one.
+func postAll(t testing.TB, s *client.Session, room string, texts ...string) (seq uint64) {
+	t.Helper()
+	if err := s.Join(t.Context(), room, nil); err != nil && !strings.Contains(err.Error(), "already") {
+		t.Fatal(err)
+	}
+	for _, text := range texts {
+		m, err := s.Send(t.Context(), room, text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		seq = m.Seq
+	}
+	return seq
+}
+
+// TestWebEverydayUseByKeyboard uses no mouse after the login.
+func TestWebEverydayUseByKeyboard(t *testing.T) {
+	c := useSharedCluster(t, "web-daily")
+	t.Parallel()
+	wanda := startChromium(t).signUp(startWeb(t, c.dir, c.router).addr("url")+"/#web-daily", "wanda")
+	walt := registerUsers(t, c.router, "walt")["walt"]
+	drainEvents(walt)
+	postAll(t, walt, "web-daily", "is *this* on?")
+	wanda.see("#rows .text b", "this")
+
+	// Reply, with name completion.
+	wanda.press("ArrowUp", 0)
+	wanda.press("r", 0)
+	wanda.see("#context", "Replying to walt")
+	wanda.typeText("yes @wa")
+	wanda.see("#completions", "@walt")
+	wanda.press("Tab", 0)
+	wanda.say("it iz")
+	wanda.seeStored("yes @walt it iz")
+	wanda.see(".quote", "is this on?")
+
+	// Edit, react and delete.
+	wanda.press("ArrowUp", 0)
+	wanda.press("e", 0)
+	wanda.await("$('#input').value === 'yes @walt it iz'")
+	wanda.say(" (is)")
+	wanda.see("#rows article", "it iz (is) (edited)")
+	wanda.press("ArrowUp", 0)
+	wanda.press("Enter", 0)
+	wanda.see("dialog .emoji", "👍")
+	wanda.press("Tab", 0)
+	wanda.press("Enter", 0)
+	wanda.see(".reactions [aria-pressed=true]", "1")
+	wanda.press("Delete", 0)
+	wanda.see("#rows .event", "deleted")
+
+	// A paste of several records is one message, which is folded.
+	wanda.press("Escape", 0)
+	wanda.say(strings.Repeat("a line of a long log file\n", 999) + "the end")
+	wanda.see(".expand", "1000 lines")
+	wanda.press("ArrowUp", 0)
+	wanda.press("Tab", 0)
+	wanda.press("Enter", 0)
+	wanda.seeStored("the end")
+
+	// A rejected command returns to the input.
+	wanda.press("Escape", 0)
+	wanda.say("/nonsense 1")
+	wanda.see("#notice", "/nonsense")
+	wanda.await("$('#input').value === '/nonsense 1'")
+
+	// Create a private room. The draft stays in the other room, which counts a mention.
+	wanda.press("k", withCtrl)
+	wanda.typeText("web-plans")
+	wanda.see("dialog", "Create the private room web-plans")
+	wanda.press("ArrowDown", 0)
+	wanda.press("ArrowDown", 0)
+	wanda.press("Enter", 0)
+	wanda.see("#header", "web-plans")
+	postAll(t, walt, "web-daily", "wanda: lunch?")
+	wanda.seeRooms("web-daily:@1 web-plans")
+
+	// Search all rooms, and go to the result.
+	wanda.say("/find lunch")
+	wanda.see(".results mark", "lunch")
+	wanda.press("Enter", 0)
+	wanda.await("document.activeElement.matches('.mention') && $('#input').value === '/nonsense 1'")
+	wanda.seeRooms("web-daily web-plans")
+	wanda.press("ArrowDown", withAlt)
+	wanda.see("#header", "web-plans")
+	wanda.say("/dm walt hello")
+	wanda.seeStored("hello")
+	wanda.seeRooms("web-daily web-plans walt")
+}
