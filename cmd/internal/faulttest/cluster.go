@@ -36,6 +36,7 @@ type Options struct {
 	Up            bool               // run all shards in one px up process
 	SeparateShard bool               // also run a separate shard and router next to px up
 	NATS          []*natstest.Server // storage servers; nil means SQLite
+	Machines      int                // instead of shards and routers, run px up on this many machines with embedded stores; requires Site
 	HostFor       func(name string) HostConfig
 	Site          *Site // optional virtual network and disk on which the processes run; Cluster.Close closes it
 	// DiskSize is the size of the disk that Site mounts at the data directory. Zero means no disk.
@@ -57,6 +58,7 @@ type Cluster struct {
 	claimed     map[string]bool // names of the processes that running faults have reserved; all values are true
 	natsClaimed bool            // a running fault has taken a NATS server down
 	starts      int
+	machineTurn int // number of machine faults so far; selects the next target
 }
 
 // StartCluster starts the processes that opts describes.
@@ -87,6 +89,12 @@ func (c *Cluster) start(ctx context.Context) error {
 		}
 	}
 	shards, routers := c.opts.Shards, c.opts.Routers
+	if c.opts.Machines > 0 {
+		if err := c.startMachines(ctx); err != nil {
+			return err
+		}
+		shards, routers = 0, 0
+	}
 	if c.opts.Up {
 		if _, err := c.StartUp("up"); err != nil {
 			return err

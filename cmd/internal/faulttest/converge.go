@@ -62,6 +62,9 @@ func (c *Cluster) AgreedTable(ctx context.Context) (table string, err error) {
 		}
 		slices.Sort(names)
 		slices.Sort(want)
+		if nodes := 2*len(c.Live("up")) + len(c.Live("shard")); c.opts.Machines > 0 && len(names) != nodes {
+			return "", fmt.Errorf("%s has the members %v, alive are %d", p.Name, names, nodes)
+		}
 		// Skip the comparison for px up, whose nodes share one process and so do not match the list of processes.
 		if p.Kind == "router" && !c.opts.Up && !slices.Equal(names, want) {
 			return "", fmt.Errorf("%s has the members %v, alive are %v", p.Name, names, want)

@@ -29,5 +29,8 @@
 // Options.HostFor puts processes on separate networks or disks. It returns where a process listens and how to start it,
 // for example in a network namespace.
 //
+// With Options.Machines, each process is a px up with an embedded store, in its own network and PID namespace. Such a
+// cluster has its own nemeses (MachineNemeses); machines.go starts it.
+//
 // The driver signals only processes that it started, by process ID.
 package faulttest

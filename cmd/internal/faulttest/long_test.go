@@ -12,7 +12,7 @@ import (
 const longDiskSize = 1 << 30
 
 // TestLong runs a seed's random schedule under the acceptance test's load. scripts/faults invokes it with
-// PX_FAULT_SEED, PX_FAULT_LOG (sqlite or nats) and PX_FAULT_MINUTES.
+// PX_FAULT_SEED, PX_FAULT_LOG (sqlite, nats or machines) and PX_FAULT_MINUTES.
 func TestLong(t *testing.T) {
 	text := os.Getenv("PX_FAULT_SEED")
 	if text == "" {
@@ -27,20 +27,29 @@ func TestLong(t *testing.T) {
 		t.Fatalf("PX_FAULT_MINUTES: %q is no number of minutes", os.Getenv("PX_FAULT_MINUTES"))
 	}
 	// A run in which no room moves proves nothing, so every schedule begins with a drain.
-	drawn := RandomSchedule(seed, Nemeses(), time.Duration(minutes*float64(time.Minute)))
+	length := time.Duration(minutes * float64(time.Minute))
+	drawn := RandomSchedule(seed, Nemeses(), length)
 	plan := Plan{Seed: seed, Build: pxWithFailpoints, Phases: append(SequentialSchedule(seed, "drain"), drawn...)}
 	log := os.Getenv("PX_FAULT_LOG")
 	switch log {
 	case "sqlite":
 	case "nats":
 		plan.NATS = 3
+	case "machines":
+		plan.Cluster.Machines, plan.Load, plan.Build = 3, machineLoad, px
+		plan.Phases = append(SequentialSchedule(seed, "machine-restart"), RandomSchedule(seed, MachineNemeses(), length)...)
 	default:
-		t.Fatalf("PX_FAULT_LOG: %q is neither sqlite nor nats", log)
+		t.Fatalf("PX_FAULT_LOG is %q: use sqlite, nats or machines", log)
 	}
 	// Add network and disk faults if this user may create networks and disks.
-	if site, err := NewSite(); err == nil {
+	switch site, err := NewSite(); {
+	case err == nil && plan.Cluster.Machines > 0:
+		plan.Cluster.Site = site
+	case err == nil:
 		plan.Cluster.Site, plan.Cluster.DiskSize = site, longDiskSize
-	} else {
+	case plan.Cluster.Machines > 0:
+		t.Fatal(err)
+	default:
 		t.Logf("running without network and disk faults: %v", err)
 	}
 	plan.Replay = fmt.Sprintf("scripts/faults --seed %d --log %s --minutes %v", seed, log, minutes)

@@ -61,7 +61,11 @@ func (r *run) report(c *checker.Report, usage []string) {
 			fmt.Fprintf(&b, "    %s: %s\n", e.ID, note)
 		}
 	}
-	r.reportSteps(&b, c, noise)
+	if r.plan.Cluster.Machines > 0 {
+		r.reportMachineWaits(&b, c, noise)
+	} else {
+		r.reportSteps(&b, c, noise)
+	}
 	r.t.Log(b.String())
 	if err := r.exportPauses(c); err != nil {
 		r.t.Error(err)
@@ -83,6 +87,8 @@ func (r *run) exportPauses(c *checker.Report) error {
 	log := "sqlite"
 	if r.plan.NATS > 0 {
 		log = "nats"
+	} else if r.plan.Cluster.Machines > 0 {
+		log = "machines"
 	}
 	for _, fig := range r.pausesByNemesis(c) {
 		kind := fig.nemesis.Name

@@ -61,13 +61,14 @@ func (p *Process) goroutines() (int, error) {
 // rooms it has listed (database, write-ahead log, index, and a database/sql goroutine); and an allowance per partition
 // that it owns.
 const (
-	maxRSSKiB              = 256 << 10
-	baseFDs                = 60
-	fdsPerFile             = 3
-	fdsPerPartition        = 8
-	baseGoroutines         = 120
-	goroutinesPerFile      = 1
-	goroutinesPerPartition = 6
+	maxRSSKiB                 = 256 << 10
+	baseFDs                   = 60
+	fdsPerFile                = 3
+	fdsPerPartition           = 8
+	baseGoroutines            = 120
+	goroutinesPerFile         = 1
+	goroutinesPerPartition    = 6
+	storeFDs, storeGoroutines = 80, 200 // for an embedded NATS server
 )
 
 // checkResources checks that no running process has leaked memory, file descriptors or goroutines (invariant I10 of
@@ -86,6 +87,12 @@ func checkResources(ctx context.Context, c *Cluster) (lines []string, errs []err
 			continue
 		}
 		for _, m := range report.Members {
+			if c.opts.Machines > 0 {
+				if m.Role == "shard" && hostOf(m.Client) == hostOf(p.Client) {
+					parts[p.Name] = m.Owned
+				}
+				continue
+			}
 			if p.Kind == "up" {
 				m.Name = "up"
 			}
@@ -99,6 +106,10 @@ func checkResources(ctx context.Context, c *Cluster) (lines []string, errs []err
 	if err != nil {
 		errs = append(errs, err)
 	}
+	fds, goroutines := baseFDs, baseGoroutines
+	if c.opts.Machines > 0 {
+		fds, goroutines = fds+storeFDs, goroutines+storeGoroutines
+	}
 	type measurement struct {
 		usage      usage
 		goroutines int
@@ -111,7 +122,7 @@ func checkResources(ctx context.Context, c *Cluster) (lines []string, errs []err
 		// database/sql closes an idle connection 5 to 10 s after its last use.
 		m.errs[0] = waitFor(ctx, convergeTimeout, "base line of descriptors of "+p.Name, func() bool {
 			m.usage, _ = p.usage()
-			return m.usage.fds <= baseFDs+fdsPerFile*len(files)+fdsPerPartition*parts[p.Name]
+			return m.usage.fds <= fds+fdsPerFile*len(files)+fdsPerPartition*parts[p.Name]
 		})
 	}
 	// Counting a process's goroutines terminates it. All processes are therefore measured concurrently; otherwise the
@@ -132,9 +143,14 @@ func checkResources(ctx context.Context, c *Cluster) (lines []string, errs []err
 		if u.rss > maxRSSKiB {
 			errs = append(errs, fmt.Errorf("I10 bounded: %s has %d MiB without a session", p.Name, u.rss>>10))
 		}
-		if n > baseGoroutines+goroutinesPerFile*len(files)+goroutinesPerPartition*held {
+		if n > goroutines+goroutinesPerFile*len(files)+goroutinesPerPartition*held {
 			errs = append(errs, fmt.Errorf("I10 bounded: %s has %d goroutines without a session and with %d partitions", p.Name, n, held))
 		}
 	}
 	return lines, errs
+}
+
+func hostOf(addr string) string {
+	host, _, _ := strings.Cut(addr, ":")
+	return host
 }

@@ -50,8 +50,9 @@ type run struct {
 	history *checker.History
 
 	episodes         []*Episode
-	converged        []time.Duration // convergence time of each phase
-	maxTimerLateness atomic.Int64    // longest lateness of the test process's timers in ns, a measure of machine load
+	waitLimits       map[string]time.Duration // by step name; see stepWithin
+	converged        []time.Duration          // convergence time of each phase
+	maxTimerLateness atomic.Int64             // longest lateness of the test process's timers in ns, a measure of machine load
 }
 
 // Execute runs a plan and reports each violated guarantee as an error of t.
@@ -295,11 +296,7 @@ func (r *run) readBack(ctx context.Context) error {
 	for _, p := range r.cluster.All() {
 		p.Kill()
 	}
-	fresh, err := r.cluster.StartShard("fresh")
-	if err != nil {
-		return err
-	}
-	router, err := r.cluster.StartRouter("fresh-router")
+	router, err := r.cluster.startAfresh()
 	if err != nil {
 		return err
 	}
@@ -331,12 +328,23 @@ func (r *run) readBack(ctx context.Context) error {
 	}
 	wg.Wait()
 	errs = append(errs, r.load.checkAccountUsers(ctx, router.Client))
-	for _, p := range []*Process{fresh, router} {
+	for _, p := range slices.Concat(r.cluster.Live("shard"), r.cluster.Live("router"), r.cluster.Live("up")) {
 		if err := p.Terminate(drainTimeout); err != nil {
 			errs = append(errs, err)
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// startAfresh starts the processes that serve the rooms after all were killed, and returns one with a router.
+func (c *Cluster) startAfresh() (*Process, error) {
+	if c.opts.Machines > 0 {
+		return c.restartMachines()
+	}
+	if _, err := c.StartShard("fresh"); err != nil {
+		return nil, err
+	}
+	return c.StartRouter("fresh-router")
 }
 
 // isTarget reports whether an episode's targets include owner, which has the form name@addr.

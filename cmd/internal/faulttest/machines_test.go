@@ -1,0 +1,231 @@
+package faulttest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"positivity-exchange/cmd/internal/machine"
+)
+
+// machineLoad has 24 rooms with five messages a second each, and the hot room.
+var machineLoad = LoadOptions{Rooms: 23, Writers: 1, HotWriters: 4, Every: 200 * time.Millisecond}
+
+// machinePlan returns a plan for three machines. It skips the test unless the variable is set and namespaces are
+// available.
+func machinePlan(t *testing.T, variable string) Plan {
+	t.Helper()
+	if testing.Short() || os.Getenv(variable) == "" {
+		t.Skipf("takes long: set %s=1", variable)
+	}
+	site, err := NewSite()
+	if err != nil {
+		t.Skip(err)
+	}
+	return Plan{
+		Seed: 1, Build: px, Load: machineLoad, Cluster: Options{Machines: machine.Replicas, Site: site}, Between: time.Second,
+		Replay: fmt.Sprintf("%s=1 go test ./cmd/internal/faulttest -run '^%s$' -v", variable, t.Name()),
+	}
+}
+
+// startEmptyMachines starts three machines without any load.
+func startEmptyMachines(t *testing.T) (c *Cluster, took time.Duration) {
+	t.Helper()
+	opts := machinePlan(t, "PX_LONG").Cluster
+	var err error
+	if opts.Binary, err = px(); err != nil {
+		t.Fatal(err)
+	}
+	opts.Dir = t.TempDir()
+	start := time.Now()
+	if c, err = StartCluster(t.Context(), opts); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := errors.Join(append(c.UnexpectedExits(), c.Close())...); err != nil {
+			t.Error(err)
+		}
+	})
+	for i := range opts.Machines {
+		if _, err := c.OnMachine(t.Context(), hostName(i), "send", "--room", "general", "hello"); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return c, time.Since(start)
+}
+
+func TestMachinesStartFromNothing(t *testing.T) {
+	const limit = 20 * time.Second
+	for range 20 {
+		t.Run("", func(t *testing.T) {
+			_, took := startEmptyMachines(t)
+			t.Logf("all three machines served after %s [%s]", took.Round(time.Millisecond), limit)
+			if took > failThreshold(limit) {
+				t.Error("that is too long")
+			}
+		})
+	}
+}
+
+func TestMachinesIdleCheaply(t *testing.T) {
+	const period, maxPercent, maxMB = 30 * time.Second, 6, 80
+	c, _ := startEmptyMachines(t)
+	sleep(t.Context(), 10*time.Second) // The leaders are being balanced.
+	machines := c.Live("up")
+	var before []time.Duration
+	for _, p := range machines {
+		before = append(before, cpuTime(t, p))
+	}
+	sleep(t.Context(), period)
+	for i, p := range machines {
+		allowed, used := period*maxPercent/100, cpuTime(t, p)-before[i]
+		u, err := p.usage()
+		megabytes := u.rss * 1024 / 1e6
+		t.Logf("%s: %.1f %% of a core [%d], %d MB [%d]", p.Name, 100*used.Seconds()/period.Seconds(), maxPercent, megabytes, maxMB)
+		if err != nil || used > failThreshold(allowed) || megabytes > maxMB {
+			t.Errorf("%s uses too much (error: %v)", p.Name, err)
+		}
+	}
+}
+
+// cpuTime returns the user and system time of a process.
+func cpuTime(t *testing.T, p *Process) (total time.Duration) {
+	t.Helper()
+	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", p.PID()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, field := range strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))[11:13] {
+		ticks, err := strconv.Atoi(field)
+		if err != nil {
+			t.Fatal(err)
+		}
+		total += time.Duration(ticks) * 10 * time.Millisecond
+	}
+	return total
+}
+
+// TestMachinesBriefly is the short schedule that CI runs.
+func TestMachinesBriefly(t *testing.T) {
+	plan := machinePlan(t, "PX_FAULTS")
+	t.Parallel()
+	plan.Load = minimalLoad
+	plan.Phases = SequentialSchedule(plan.Seed, "machine-restart", "machine-secret", "machine-kill")
+	Execute(t, plan)
+}
+
+// TestMachinesSurviveTheLossOfEach harms the machines in turn, so that each suffers each fault at least once.
+func TestMachinesSurviveTheLossOfEach(t *testing.T) {
+	plan := machinePlan(t, "PX_LONG")
+	for _, fault := range []string{"machine-kill", "machine-cut", "machine-freeze"} {
+		plan.Phases = append(plan.Phases, SequentialSchedule(plan.Seed, slices.Repeat([]string{fault}, 5)...)...)
+	}
+	Execute(t, plan)
+}
+
+func TestMachinesThatLoseOnlyEachOther(t *testing.T) {
+	plan := machinePlan(t, "PX_LONG")
+	plan.Phases, plan.MinMoves = SequentialSchedule(plan.Seed, "machine-split", "machine-split", "machine-split"), -1
+	Execute(t, plan)
+}
+
+func TestMachinesRestartAndRotateUnnoticed(t *testing.T) {
+	plan := machinePlan(t, "PX_LONG")
+	plan.Phases = SequentialSchedule(plan.Seed, "machine-restart", "machine-restart", "machine-restart", "machine-secret", "machine-secret")
+	Execute(t, plan)
+}
+
+func TestMachinesAreReplacedAddedAndRemoved(t *testing.T) {
+	plan := machinePlan(t, "PX_LONG")
+	plan.CustomSteps = func(ctx context.Context, r *run) {
+		c := r.cluster
+		r.stepWithin(ctx, "remove one of three", machinePlannedLimits.Max, func() error {
+			return wantFailure(removeMachine(ctx, c, "host2"), "3 replicas require 3 machines")
+		})
+		r.stepWithin(ctx, "replace", machineLossLimits.Max, func() error {
+			name, err := c.MachineName("host1")
+			if err != nil {
+				return err
+			}
+			if err := wantFailure(c.JoinMachines(ctx, []string{"host4"}, "--replaces", name), "is still running"); err != nil {
+				return err
+			}
+			c.Named("host1").Kill()
+			c.forgetMachine("host1")
+			return errors.Join(c.JoinMachines(ctx, []string{"host4"}, "--replaces", name), c.AwaitHealthyStreams(ctx))
+		})
+		r.stepWithin(ctx, "start the replaced one", machinePlannedLimits.Max, func() error {
+			_, err := c.StartMachine("host1")
+			return wantFailure(err, "was removed from the cluster or replaced")
+		})
+		r.stepWithin(ctx, "grow to five", 0, func() error {
+			start := time.Now()
+			err := errors.Join(c.JoinMachines(ctx, []string{"host5", "host6"}), c.AwaitMachines(ctx, "balance", isBalanced(5)))
+			t.Logf("five machines were balanced after %s [%s]", time.Since(start).Round(time.Second), machineTimeout)
+			return err
+		})
+		r.stepWithin(ctx, "add one without a store", machinePlannedLimits.Max, func() error {
+			return c.JoinMachines(ctx, []string{"host7"}, "--no-store")
+		})
+		for _, host := range []string{"host7", "host2"} {
+			r.stepWithin(ctx, "remove running "+host, 0, func() error {
+				p := c.Named(host)
+				p.MayEnd()
+				c.forgetMachine(host)
+				err := removeMachine(ctx, c, host)
+				return errors.Join(err, waitFor(ctx, machineTimeout, "exit of "+host, func() bool { return !p.Alive() }))
+			})
+		}
+		r.stepWithin(ctx, "remove stopped host3", 0, func() error {
+			if err := errors.Join(c.AwaitMachines(ctx, "balance", isBalanced(4)), c.Named("host3").Terminate(machineTimeout)); err != nil {
+				return err
+			}
+			c.forgetMachine("host3")
+			return errors.Join(removeMachine(ctx, c, "host3"), c.AwaitMachines(ctx, "balance", isBalanced(3)))
+		})
+		var status string
+		err := waitFor(ctx, convergeTimeout, "status without faults", func() bool {
+			report, err := c.Live("up")[0].status(ctx)
+			status = fmt.Sprint(report.Faults, err)
+			return err == nil && len(report.Faults) == 0
+		})
+		if err != nil {
+			t.Errorf("%v: %s", err, status)
+		}
+	}
+	Execute(t, plan)
+}
+
+func removeMachine(ctx context.Context, c *Cluster, host string) error {
+	name, err := c.MachineName(host)
+	if err == nil {
+		_, err = c.OnAnyMachine(ctx, "machine", "remove", "--yes", name)
+	}
+	return err
+}
+
+func wantFailure(err error, text string) error {
+	if err == nil || !strings.Contains(err.Error(), text) {
+		return fmt.Errorf("got error %v, want one with %q", err, text)
+	}
+	return nil
+}
+
+// isBalanced returns a condition that holds if the given number of stores have equal shares of the replicas.
+func isBalanced(stores int) func(machine.Overview) bool {
+	return func(o machine.Overview) bool {
+		var counts []int
+		for _, m := range o.Machines {
+			if m.Store {
+				counts = append(counts, m.Replicas)
+			}
+		}
+		return isHealthy(o) && len(counts) == stores && slices.Max(counts)-slices.Min(counts) <= 1
+	}
+}
