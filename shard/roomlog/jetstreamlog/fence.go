@@ -26,7 +26,7 @@ import (
 
 const (
 	// agedPartitionSingles is the number of individually stored records at which a partition upgrades the log to
-	// roomlog.Version4. Up to here, the wide fence adds at most a fifth to the cost of an append.
+	// roomlog.Version4. At this size, the wide fence adds about a fifth to the time of an append on three servers.
 	agedPartitionSingles = 2000
 	ageCheckRecords      = 200             // records appended between two checks of a partition's age
 	ageCheckTimeout      = 3 * time.Second // longest that an append waits for that check and the upgrade
