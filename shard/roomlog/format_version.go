@@ -46,5 +46,9 @@ func AllowCuts(ctx context.Context, log Log, room string) error {
 	if err := CheckNodeVersions(ctx, log, VersionCuts); err != nil {
 		return fmt.Errorf("%w: %w", ErrRefused, err)
 	}
+	// The check may have taken a while. Do not undo an upgrade to a later version that happened meanwhile.
+	if version, err = log.Version(ctx); err != nil || version >= VersionCuts {
+		return err
+	}
 	return log.SetVersion(ctx, VersionCuts)
 }

@@ -47,3 +47,19 @@ func TestVersion4RequiresSupportOnAllLiveNodes(t *testing.T) {
 		})
 	}
 }
+
+func TestAllowCutsDoesNotUndoVersion4(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		log, ctx := memlog.NewStore().Open(), t.Context()
+		if err := log.Register(ctx, roomlog.Process{Name: "s1", Boot: "1", Version: roomlog.Version4}); err != nil {
+			t.Fatal(err)
+		}
+		allowed := make(chan error)
+		go func() { allowed <- roomlog.AllowCuts(ctx, log, "go") }()
+		synctest.Wait() // AllowCuts now waits for the node's heartbeat
+		err := errors.Join(roomlog.RequireVersion4(ctx, log), <-allowed)
+		if got, versionErr := log.Version(ctx); err != nil || versionErr != nil || got != roomlog.Version4 {
+			t.Errorf("%v; the log has version %d, %v; want 4", err, got, versionErr)
+		}
+	})
+}

@@ -117,7 +117,7 @@ func (l *Log) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Ent
 // missingEntryError explains why this node's own entry was not found.
 func (l *Log) missingEntryError(boot string) error {
 	if _, err := os.ReadFile(entryPath(l.dir, boot)); errors.Is(err, fs.ErrPermission) {
-		return fmt.Errorf("heartbeat registry: %w", err) // the entry exists but cannot be read
+		return fmt.Errorf("roll: %w", err) // the entry exists but cannot be read
 	}
 	return fmt.Errorf("%w: %s is not in the heartbeat registry", roomlog.ErrNameTaken, boot)
 }
@@ -201,7 +201,7 @@ func readEntry(dir, boot string) (e roomlog.Entry, found bool, err error) {
 		return e, false, nil
 	}
 	if err != nil {
-		return e, false, fmt.Errorf("heartbeat registry: %w", err)
+		return e, false, fmt.Errorf("roll: %w", err)
 	}
 	found = json.Unmarshal(b, &e) == nil && e.Boot == boot
 	return e, found, nil
