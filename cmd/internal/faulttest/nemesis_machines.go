@@ -128,7 +128,7 @@ func rotateMachineSecret(ctx context.Context, e *Episode, p *Process) error {
 	if err := c.readSecret(); err != nil {
 		return err
 	}
-	sleep(ctx, e.Length)
+	sleep(ctx, 4*time.Second+e.Length) // The stores check their routes a few seconds later.
 	for _, host := range c.opts.Site.addrs(c.Live("up")...) {
 		addr, err := machine.ParseAddr(host)
 		if err != nil {

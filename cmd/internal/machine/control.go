@@ -42,6 +42,7 @@ type Enrollment struct {
 type Report struct {
 	Name     string   `json:"name"`
 	Roster   Roster   `json:"roster"`
+	Pin      string   `json:"pin"`                // see Keys.Pin
 	Routes   []string `json:"routes,omitempty"`   // the other stores to which this machine's store is connected
 	Progress string   `json:"progress,omitempty"` // state of the migration from SQLite; only from the first machine
 }

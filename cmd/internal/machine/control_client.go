@@ -37,7 +37,7 @@ func NewClient(keys *Keys) *Client { return newClient(keys.TLS()) }
 
 // NewTokenClient returns a client that authenticates with a join token.
 func NewTokenClient(t Token) (*Client, error) {
-	cert, err := certificate(tokenNamePrefix+strconv.FormatInt(t.Expires.Unix(), 10), t.key())
+	cert, err := certificate(tokenNamePrefix+strconv.FormatInt(t.Expires.Unix(), 10), t.key(), t.key())
 	if err != nil {
 		return nil, err
 	}

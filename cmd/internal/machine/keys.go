@@ -22,86 +22,94 @@ import (
 // ErrWrongSecret is returned by a TLS handshake with a peer that lacks the cluster secret.
 var ErrWrongSecret = errors.New("the peer does not have this cluster's secret")
 
-// Keys authenticates connections between machines. Both ends prove that they have an Ed25519 key derived from the
-// cluster secret. Host names and clocks play no part, so nothing expires and addresses may change. Keys is safe for
-// concurrent use.
+// Keys authenticates connections between machines. Each process generates a key, and signs its certificate with the
+// cluster key, an Ed25519 key derived from the cluster secret. Host names and clocks play no part, so nothing expires
+// and addresses may change. Keys is safe for concurrent use.
 type Keys struct {
 	name string
 	read func() (membership.Secret, error)
+	key  ed25519.PrivateKey
+	pin  string
 
-	mu     sync.Mutex
-	secret membership.Secret
-	cert   *tls.Certificate
-	pins   []string
+	mu          sync.Mutex
+	credentials credentials
 }
 
-// NewKeys returns the keys of the machine with the given name. read returns the cluster secret. It is called for each
-// handshake, so that a rotation needs no restart.
+// credentials is what Keys derives from one state of the secret.
+type credentials struct {
+	secret  membership.Secret
+	cert    *tls.Certificate
+	signers []ed25519.PublicKey // the cluster keys of all accepted secrets
+}
+
+// NewKeys returns the keys for a process on the machine with the given name. read returns the cluster secret. It is
+// called for each handshake, so that a rotation needs no restart.
 func NewKeys(name string, read func() (membership.Secret, error)) (*Keys, error) {
 	secret, err := read()
 	if err != nil {
 		return nil, err
 	}
-	k := &Keys{name: name, read: read}
-	return k, k.use(secret)
+	public, key, err := ed25519.GenerateKey(nil)
+	if err != nil {
+		return nil, err
+	}
+	info, err := x509.MarshalPKIXPublicKey(public)
+	if err != nil {
+		return nil, err
+	}
+	sum := sha256.Sum256(info)
+	k := &Keys{name: name, read: read, key: key, pin: hex.EncodeToString(sum[:])}
+	k.credentials, err = k.derive(secret)
+	return k, err
 }
 
-// use derives the certificate and the pins from a secret. The caller holds k.mu, unless k is new.
-func (k *Keys) use(secret membership.Secret) error {
-	cert, err := certificate(k.name, machineKey(secret.Present))
-	if err != nil {
-		return err
-	}
-	var pins []string
+func (k *Keys) derive(secret membership.Secret) (c credentials, err error) {
+	c.secret = secret
 	for _, accepted := range acceptedSecrets(secret) {
-		info, err := x509.MarshalPKIXPublicKey(machineKey(accepted).Public())
-		if err != nil {
-			return err
-		}
-		pins = append(pins, pinOf(info))
+		c.signers = append(c.signers, publicKey(clusterKey(accepted)))
 	}
-	k.secret, k.cert, k.pins = secret, cert, pins
-	return nil
+	c.cert, err = certificate(k.name, k.key, clusterKey(secret.Present))
+	return c, err
 }
 
 // current rereads the secret. It keeps the previous one if the file is unreadable, or was replaced by an unrelated
 // secret, which would cut this machine off. The nodes report both as faults.
-func (k *Keys) current() (membership.Secret, *tls.Certificate, []string) {
+func (k *Keys) current() credentials {
 	secret, err := k.read()
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if err == nil && !secret.Equal(k.secret) && Overlap(secret, k.secret) {
-		_ = k.use(secret) // It fails only for a name that NewKeys would have rejected.
+	if err == nil && !secret.Equal(k.credentials.secret) && Overlap(secret, k.credentials.secret) {
+		if next, err := k.derive(secret); err == nil {
+			k.credentials = next
+		}
 	}
-	return k.secret, k.cert, k.pins
+	return k.credentials
 }
 
 // Secret returns the cluster secret in use.
-func (k *Keys) Secret() membership.Secret {
-	secret, _, _ := k.current()
-	return secret
-}
+func (k *Keys) Secret() membership.Secret { return k.current().secret }
 
-// Pins returns the hashes of the accepted public keys, in the format of NATS's pinned certificates.
-func (k *Keys) Pins() []string {
-	_, _, pins := k.current()
-	return pins
-}
+// Pin returns the hash of this process's public key, in the format of NATS's pinned certificates. It does not change
+// in a rotation.
+func (k *Keys) Pin() string { return k.pin }
 
-// Verify returns ErrWrongSecret unless the peer has proved a key that is currently accepted.
+// Verify returns ErrWrongSecret unless the peer's certificate was signed with a secret that is currently accepted.
 func (k *Keys) Verify(state tls.ConnectionState) error {
-	if len(state.PeerCertificates) == 0 || !slices.Contains(k.Pins(), pinOf(state.PeerCertificates[0].RawSubjectPublicKeyInfo)) {
+	if !slices.ContainsFunc(k.current().signers, func(signer ed25519.PublicKey) bool { return isSignedBy(state, signer) }) {
 		return ErrWrongSecret
 	}
 	return nil
 }
 
+// isSignedBy reports whether signer has signed the peer's certificate. The handshake proves that the peer has the
+// certificate's private key.
+func isSignedBy(state tls.ConnectionState, signer ed25519.PublicKey) bool {
+	return len(state.PeerCertificates) > 0 && ed25519.Verify(signer, state.PeerCertificates[0].RawTBSCertificate, state.PeerCertificates[0].Signature)
+}
+
 // TLS returns a configuration for either end of a connection.
 func (k *Keys) TLS() *tls.Config {
-	return tlsConfig(func() *tls.Certificate {
-		_, cert, _ := k.current()
-		return cert
-	}, k.Verify)
+	return tlsConfig(func() *tls.Certificate { return k.current().cert }, k.Verify)
 }
 
 // PeerName returns the machine name in the peer's certificate.
@@ -114,9 +122,16 @@ func PeerName(state tls.ConnectionState) string {
 
 // Overlap reports whether a and b accept a common secret, as consecutive steps of a rotation do.
 func Overlap(a, b membership.Secret) bool {
-	return slices.ContainsFunc(acceptedSecrets(a), func(secret []byte) bool {
-		return slices.ContainsFunc(acceptedSecrets(b), func(other []byte) bool { return bytes.Equal(secret, other) })
-	})
+	return slices.ContainsFunc(acceptedSecrets(a), func(secret []byte) bool { return accepts(b, secret) })
+}
+
+// Drops reports whether after rejects a secret that before accepts.
+func Drops(before, after membership.Secret) bool {
+	return slices.ContainsFunc(acceptedSecrets(before), func(secret []byte) bool { return !accepts(after, secret) })
+}
+
+func accepts(s membership.Secret, secret []byte) bool {
+	return slices.ContainsFunc(acceptedSecrets(s), func(other []byte) bool { return bytes.Equal(secret, other) })
 }
 
 func acceptedSecrets(s membership.Secret) [][]byte { return append([][]byte{s.Present}, s.Others()...) }
@@ -126,33 +141,30 @@ func tlsConfig(cert func() *tls.Certificate, verify func(tls.ConnectionState) er
 		MinVersion:             tls.VersionTLS13,
 		SessionTicketsDisabled: true,
 		ClientAuth:             tls.RequireAnyClientCert,
-		InsecureSkipVerify:     true, // VerifyConnection checks the key itself, instead of a chain and a host name.
+		InsecureSkipVerify:     true, // VerifyConnection checks the signature itself, without a host name or dates.
 		VerifyConnection:       verify,
 		GetCertificate:         func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return cert(), nil },
 		GetClientCertificate:   func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return cert(), nil },
 	}
 }
 
-// derive returns 32 bytes that depend on a secret and a purpose, and reveal nothing about the secret.
-func derive(secret []byte, purpose string) []byte {
+// deriveBytes returns 32 bytes that depend on a secret and a purpose, and reveal nothing about the secret.
+func deriveBytes(secret []byte, purpose string) []byte {
 	mac := hmac.New(sha256.New, secret)
 	mac.Write([]byte(purpose))
 	return mac.Sum(nil)
 }
 
-func machineKey(secret []byte) ed25519.PrivateKey {
-	return ed25519.NewKeyFromSeed(derive(secret, "px machine key 1"))
+func clusterKey(secret []byte) ed25519.PrivateKey {
+	return ed25519.NewKeyFromSeed(deriveBytes(secret, "px machine key 1"))
 }
 
-func pinOf(publicKeyInfo []byte) string {
-	sum := sha256.Sum256(publicKeyInfo)
-	return hex.EncodeToString(sum[:])
-}
+func publicKey(key ed25519.PrivateKey) ed25519.PublicKey { return key.Public().(ed25519.PublicKey) }
 
-// certificate returns a self-signed certificate. It only carries the key and the name.
-func certificate(name string, key ed25519.PrivateKey) (*tls.Certificate, error) {
+// certificate returns a certificate that carries only a name and a key.
+func certificate(name string, key, signer ed25519.PrivateKey) (*tls.Certificate, error) {
 	template := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: name}, NotAfter: time.Date(9999, 12, 31, 0, 0, 0, 0, time.UTC)}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
+	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), signer)
 	if err != nil {
 		return nil, err
 	}

@@ -176,7 +176,7 @@ func (r Roster) CheckJoin(m Member, replaces string) error {
 // CheckRemove returns the machine with the given name, or an error if the cluster cannot do without it.
 func (r Roster) CheckRemove(name string) (Member, error) {
 	m, err := r.removable(name)
-	if err == nil && !m.NoStore && m.Stage == Active && r.activeStores() == Replicas {
+	if err == nil && !m.NoStore && m.Stage == Active && (r.activeStores() == Replicas || r.Replicated && r.activeStores() < Replicas) {
 		err = fmt.Errorf("cannot remove %s: %d replicas require %[2]d machines with a store; join another machine first, or replace this one with px up --join TOKEN --replaces %[1]s", name, Replicas)
 	}
 	return m, err

@@ -2,7 +2,6 @@ package machine
 
 import (
 	"crypto/ed25519"
-	"crypto/sha256"
 	"crypto/tls"
 	"encoding/base64"
 	"encoding/binary"
@@ -37,21 +36,16 @@ type Token struct {
 	Expires time.Time
 	Addrs   []Addr // machines to ask, in this order
 
-	pin  [16]byte // hash of the machines' public key
-	seed [16]byte // source of the key with which the new machine authenticates
+	signer [ed25519.PublicKeySize]byte // the cluster key, which has signed the machines' certificates
+	seed   [16]byte                    // source of the key with which the new machine authenticates
 }
 
 // NewToken returns a token for the cluster with the given secret.
 func NewToken(secret []byte, expires time.Time, addrs []Addr) Token {
 	return Token{
 		Expires: time.Unix(expires.Unix(), 0), Addrs: addrs[:min(len(addrs), maxTokenAddrs)],
-		pin: shortPin(machineKey(secret).Public().(ed25519.PublicKey)), seed: [16]byte(derive(secret, "px join token 1 "+strconv.FormatInt(expires.Unix(), 10))),
+		signer: [ed25519.PublicKeySize]byte(publicKey(clusterKey(secret))), seed: [16]byte(deriveBytes(secret, "px join token 1 "+strconv.FormatInt(expires.Unix(), 10))),
 	}
-}
-
-func shortPin(key ed25519.PublicKey) [16]byte {
-	sum := sha256.Sum256(key)
-	return [16]byte(sum[:])
 }
 
 // IsToken reports whether text is meant as a token, even a damaged one. A token that has lost its beginning is still too
@@ -64,13 +58,13 @@ func IsToken(text string) bool {
 // IsFor reports whether the token was issued by the cluster with the given roster and secret. The secret may have been
 // rotated since, or the addresses changed, but hardly both.
 func (t Token) IsFor(roster Roster, secret []byte) bool {
-	return t.pin == NewToken(secret, t.Expires, nil).pin || slices.ContainsFunc(roster.Members, func(m Member) bool { return slices.Contains(t.Addrs, m.Addr) })
+	return t.signer == NewToken(secret, t.Expires, nil).signer || slices.ContainsFunc(roster.Members, func(m Member) bool { return slices.Contains(t.Addrs, m.Addr) })
 }
 
 // Encode returns the token as one word.
 func (t Token) Encode() string {
 	b := binary.BigEndian.AppendUint64(nil, uint64(t.Expires.Unix()))
-	b = append(append(b, t.pin[:]...), t.seed[:]...)
+	b = append(append(b, t.signer[:]...), t.seed[:]...)
 	for _, addr := range t.Addrs {
 		b = append(append(b, addr...), ' ')
 	}
@@ -79,14 +73,14 @@ func (t Token) Encode() string {
 
 // ParseToken parses the result of Encode. Its error never quotes the token.
 func ParseToken(text string) (Token, error) {
-	const fixed, checksum = 8 + 16 + 16, 4
+	const fixed, checksum = 8 + 32 + 16, 4
 	encoded, ok := strings.CutPrefix(strings.TrimSpace(text), tokenPrefix)
 	b, err := base64.RawURLEncoding.Strict().DecodeString(encoded)
 	end := len(b) - checksum
 	if !ok || err != nil || end < fixed || binary.BigEndian.Uint32(b[end:]) != crc32.ChecksumIEEE(b[:end]) {
 		return Token{}, ErrDamagedToken
 	}
-	t := Token{Expires: time.Unix(int64(binary.BigEndian.Uint64(b)), 0), pin: [16]byte(b[8:]), seed: [16]byte(b[24:])}
+	t := Token{Expires: time.Unix(int64(binary.BigEndian.Uint64(b)), 0), signer: [32]byte(b[8:]), seed: [16]byte(b[40:])}
 	for _, word := range strings.Fields(string(b[fixed:end])) {
 		addr, err := ParseAddr(word)
 		if err != nil {
@@ -109,12 +103,12 @@ func (t Token) CheckExpiry(now time.Time) error {
 }
 
 func (t Token) key() ed25519.PrivateKey {
-	return ed25519.NewKeyFromSeed(derive(t.seed[:], "px join key 1"))
+	return ed25519.NewKeyFromSeed(deriveBytes(t.seed[:], "px join key 1"))
 }
 
 // verifyMachine checks that the peer is a machine of the cluster that has issued the token.
 func (t Token) verifyMachine(state tls.ConnectionState) error {
-	if key, ok := peerKey(state); !ok || shortPin(key) != t.pin {
+	if !isSignedBy(state, t.signer[:]) {
 		return ErrWrongToken
 	}
 	return nil
@@ -124,21 +118,12 @@ func (t Token) verifyMachine(state tls.ConnectionState) error {
 func (k *Keys) PeerToken(state tls.ConnectionState) (Token, error) {
 	text, isToken := strings.CutPrefix(PeerName(state), tokenNamePrefix)
 	expires, err := strconv.ParseInt(text, 10, 64)
-	key, hasKey := peerKey(state)
-	if !isToken || err != nil || !hasKey {
+	if !isToken || err != nil {
 		return Token{}, ErrWrongToken
 	}
 	t := NewToken(k.Secret().Present, time.Unix(expires, 0), nil)
-	if !key.Equal(t.key().Public()) {
+	if !isSignedBy(state, publicKey(t.key())) {
 		return Token{}, ErrWrongToken
 	}
 	return t, nil
-}
-
-func peerKey(state tls.ConnectionState) (ed25519.PublicKey, bool) {
-	if len(state.PeerCertificates) == 0 {
-		return nil, false
-	}
-	key, ok := state.PeerCertificates[0].PublicKey.(ed25519.PublicKey)
-	return key, ok
 }

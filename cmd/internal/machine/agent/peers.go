@@ -28,6 +28,7 @@ type peerReports struct {
 
 type peerReport struct {
 	at       time.Time
+	pin      string
 	routes   []string
 	progress string
 }
@@ -38,7 +39,7 @@ func (p *peerReports) set(r machine.Report) {
 	if p.byName == nil {
 		p.byName = map[string]peerReport{}
 	}
-	p.byName[r.Name] = peerReport{at: time.Now(), routes: r.Routes, progress: r.Progress}
+	p.byName[r.Name] = peerReport{at: time.Now(), pin: r.Pin, routes: r.Routes, progress: r.Progress}
 }
 
 // get returns a machine's report, or false if it has not sent one recently.
@@ -69,7 +70,7 @@ func (a *Agent) reportOf(m machine.Member) (peerReport, bool) {
 
 func (a *Agent) report() machine.Report {
 	state := a.file.State()
-	r := machine.Report{Name: state.Name, Roster: state.Roster}
+	r := machine.Report{Name: state.Name, Roster: state.Roster, Pin: a.keys.Pin()}
 	if s := a.store.Load(); s != nil {
 		r.Routes = s.Routes()
 	}
@@ -155,7 +156,10 @@ func (a *Agent) syncLoop(ctx context.Context, name string) {
 		if refusals++; !errors.Is(err, machine.ErrWrongSecret) && !machine.IsTLSRefusal(err) {
 			refusals = 0
 		}
-		if refusals == missedSyncs { // Each rotation causes one refusal, on the connection that used the old secret.
+		switch refusals {
+		case 1: // Each rotation causes one refusal, on the connection that used the old secret.
+			continue
+		case missedSyncs:
 			a.logger.Warn("cannot connect to a machine, because it has another secret: copy the current secret file to the machine that missed the rotation, and restart px there", "machine", name)
 		}
 		select {

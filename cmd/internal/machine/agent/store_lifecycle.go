@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -25,6 +26,7 @@ func (a *Agent) runStore(ctx context.Context) error {
 	if err := a.awaitState(ctx, func(s machine.State) bool { return slices.Contains(s.Roster.RunningStores(), s.Self()) }); err != nil {
 		return err
 	}
+	revoked := revocation{secret: a.keys.Secret()}
 	s, err := store.Start(store.Options{Dir: a.cfg.Data, Self: a.Self(), ClusterID: a.roster().ID, Roster: a.roster, Keys: a.keys, Logger: a.logger})
 	if err != nil {
 		return err
@@ -53,7 +55,7 @@ func (a *Agent) runStore(ctx context.Context) error {
 			}
 			return err
 		}
-		failures.Observe(s.Refresh())
+		failures.Observe(errors.Join(s.RefreshRoutes(), revoked.check(a, s)))
 		select {
 		case <-ctx.Done():
 			return nil

@@ -26,17 +26,8 @@ const (
 	routePingInterval, routeMaxPingsOut = time.Second, 2
 )
 
-// peers is the part of the server's configuration that changes while it runs.
-type peers struct {
-	routes []string // route addresses of all stores, including this one
-	pins   []string // accepted public keys
-	// redials counts how often all routes had to be replaced. NATS waits a second before it redials a route that has
-	// closed, but dials a new URL at once. So each replacement switches between two equivalent URL schemes.
-	redials int
-}
-
 // serverOptions returns a new value each time, because the server modifies and keeps it.
-func (s *Store) serverOptions(p peers) *server.Options {
+func (s *Store) serverOptions() *server.Options {
 	self := s.opts.Self
 	system := server.NewAccount(server.DEFAULT_SYSTEM_ACCOUNT)
 	o := &server.Options{
@@ -49,15 +40,12 @@ func (s *Store) serverOptions(p peers) *server.Options {
 		SyncAlways: true, // By default NATS syncs every two minutes.
 		Cluster: server.ClusterOpts{
 			Name: "px-" + s.opts.ClusterID, Host: self.Addr.Host(), Port: self.Addr.Port(machine.PortRoutes), PoolSize: 1,
-			TLSConfig: s.routeTLS, TLSTimeout: tlsTimeoutSeconds, TLSPinnedCerts: server.PinnedCertSet{},
+			TLSConfig: s.routeTLS, TLSTimeout: tlsTimeoutSeconds,
 			PingInterval: routePingInterval, MaxPingsOut: routeMaxPingsOut,
 		},
 	}
-	for _, pin := range p.pins { // Reloading without a pin closes the routes that were opened with its key.
-		o.Cluster.TLSPinnedCerts[pin] = struct{}{}
-	}
-	for _, addr := range p.routes { // A server without data derives its majority from the number of routes.
-		o.Routes = append(o.Routes, &url.URL{Scheme: [...]string{"nats", "nats-route"}[p.redials%2], Host: addr})
+	for _, addr := range s.routes { // A server without data derives its majority from the number of routes.
+		o.Routes = append(o.Routes, &url.URL{Scheme: "nats", Host: addr})
 	}
 	return o
 }

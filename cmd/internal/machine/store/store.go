@@ -3,7 +3,6 @@ package store
 import (
 	"context"
 	"crypto/tls"
-	"errors"
 	"fmt"
 	"log/slog"
 	"net"
@@ -30,22 +29,23 @@ type Options struct {
 	Logger    *slog.Logger
 }
 
-// Store is a running NATS server. It is safe for concurrent use, except that Refresh and Close require one caller.
+// Store is a running NATS server. It is safe for concurrent use, except that RefreshRoutes, CloseRoutesExcept
+// and Close require one caller.
 type Store struct {
 	opts                Options
 	clientTLS, routeTLS *tls.Config
 	log                 *serverLog
 	server              *server.Server
 	rooms, system       *nats.Conn // in-process connections to the two accounts
-	peers               peers
+	routes              []string   // route addresses of all stores, including this one
 }
 
 // Start starts the server and recovers its data. It does not wait for other stores.
 func Start(opts Options) (*Store, error) {
 	s := &Store{opts: opts, clientTLS: opts.Keys.TLS(), routeTLS: newRouteTLS(opts.Keys, opts.Roster), log: &serverLog{logger: opts.Logger}}
-	s.peers = s.wantedPeers()
+	s.routes = s.wantedRoutes()
 	var err error
-	if s.server, err = server.NewServer(s.serverOptions(s.peers)); err != nil {
+	if s.server, err = server.NewServer(s.serverOptions()); err != nil {
 		return nil, fmt.Errorf("embedded NATS server: %w", err)
 	}
 	s.server.SetLogger(s.log, false, false)
@@ -105,38 +105,24 @@ func (s *Store) Err() error {
 	return nil
 }
 
-func (s *Store) wantedPeers() peers {
-	p := peers{pins: slices.Sorted(slices.Values(s.opts.Keys.Pins())), redials: s.peers.redials}
+func (s *Store) wantedRoutes() (routes []string) {
 	for _, m := range s.opts.Roster().RunningStores() {
-		p.routes = append(p.routes, m.Addr.At(machine.PortRoutes))
+		routes = append(routes, m.Addr.At(machine.PortRoutes))
 	}
-	if len(p.routes) == 0 { // A clustered server needs routes, even while too few machines are left to start one.
-		p.routes = s.peers.routes
-	}
-	return p
+	return routes
 }
 
-// Refresh applies the current roster and secret. It closes all connections that were opened with a dropped secret.
-func (s *Store) Refresh() error {
-	want := s.wantedPeers()
-	if slices.ContainsFunc(s.peers.pins, func(pin string) bool { return !slices.Contains(want.pins, pin) }) {
-		want.redials++
+// RefreshRoutes makes the server dial the stores of the current roster, and no others. NATS would learn new routes by
+// itself, but not redial them.
+func (s *Store) RefreshRoutes() error {
+	before, wanted := s.routes, s.wantedRoutes()
+	if len(wanted) == 0 || slices.Equal(wanted, before) { // A clustered server needs routes, even if too few machines are left.
+		return nil
 	}
-	if !slices.Equal(want.routes, s.peers.routes) || !slices.Equal(want.pins, s.peers.pins) {
-		if err := s.server.ReloadOptions(s.serverOptions(want)); err != nil {
-			return fmt.Errorf("reconfigure the embedded NATS server: %w", err)
-		}
-		s.peers = want
-	}
-	// Pins cannot be used for clients, because they would also exclude in-process connections.
-	clients, err := s.server.Connz(&server.ConnzOptions{Username: true, Limit: s.server.NumClients() + 1})
+	s.routes = wanted
+	err := s.reload(s.serverOptions())
 	if err != nil {
-		return err
-	}
-	for _, c := range clients.Conns {
-		if len(c.TLSPeerCerts) > 0 && !slices.Contains(want.pins, c.TLSPeerCerts[0].SubjectPKISha256) {
-			err = errors.Join(err, s.server.DisconnectClientByID(c.Cid))
-		}
+		s.routes = before
 	}
 	return err
 }

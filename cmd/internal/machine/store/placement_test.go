@@ -1,0 +1,75 @@
+package store
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"pgregory.net/rapid"
+)
+
+func TestMovesEndInBalance(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		all := []string{"a", "b", "c", "d", "e", "f", "g", "h", "i"}[:rapid.IntRange(3, 9).Draw(t, "stores")]
+		split := rapid.IntRange(3, len(all)).Draw(t, "staying")
+		stores, leaving := all[:split], all[split:]
+		streams := make([]Stream, 9)
+		for i := range streams {
+			at := rapid.Permutation(all).Draw(t, "holders")
+			streams[i] = Stream{Name: fmt.Sprint(i), Leader: at[0], Followers: at[1:3], Healthy: true}
+		}
+		for moves := 0; ; moves++ {
+			move, ok := NextMove(streams, stores, leaving)
+			if !ok {
+				break
+			}
+			s := &streams[move.Stream[0]-'0']
+			if moves > 60 || !slices.Contains(s.Holders(), move.From) || slices.Contains(s.Holders(), move.To) != move.Leadership || !slices.Contains(stores, move.To) {
+				t.Fatalf("move %d is %+v for %+v", moves, move, *s)
+			}
+			if move.Leadership {
+				s.Followers[slices.Index(s.Followers, move.To)] = move.From
+			}
+			if s.Leader == move.From {
+				s.Leader = move.To
+			} else {
+				s.Followers[slices.Index(s.Followers, move.From)] = move.To
+			}
+		}
+		replicas, leaders := Count(streams)
+		for _, name := range all {
+			share := 27 / len(stores)
+			if slices.Contains(leaving, name) && replicas[name] > 0 || slices.Contains(stores, name) && (replicas[name] < share || replicas[name] > share+1) {
+				t.Fatalf("the replicas are %v, with %v leaving", replicas, leaving)
+			}
+			if len(all) == 3 && leaders[name] != 3 {
+				t.Fatalf("the leaders are %v", leaders)
+			}
+		}
+	})
+}
+
+func TestNothingMovesWhileAStreamIsUnhealthy(t *testing.T) {
+	streams := slices.Repeat([]Stream{{Leader: "a", Followers: []string{"b", "c"}, Healthy: true}}, 9)
+	streams[8].Healthy = false
+	if move, ok := NextMove(streams, []string{"a", "b", "d"}, []string{"c"}); ok {
+		t.Errorf("got %+v", move)
+	}
+}
+
+func TestBetterConnected(t *testing.T) {
+	for name, test := range map[string]struct {
+		routes map[string][]string
+		want   []string
+	}{
+		"all connected":          {map[string][]string{"a": {"b", "c"}, "b": {"a", "c"}, "c": {"a", "b"}}, nil},
+		"b is down":              {map[string][]string{"a": {"c"}, "c": {"a"}}, nil},
+		"a is cut off":           {map[string][]string{"a": nil, "b": {"c"}, "c": {"b"}}, nil},
+		"a and b lose the other": {map[string][]string{"a": {"c"}, "b": {"c"}, "c": {"a", "b"}}, []string{"c"}},
+		"b and c lose the other": {map[string][]string{"a": {"b", "c"}, "b": {"a"}, "c": {"a"}}, nil},
+	} {
+		if got := BetterConnected("a", test.routes); !slices.Equal(got, test.want) {
+			t.Errorf("%s: got %v, want %v", name, got, test.want)
+		}
+	}
+}
