@@ -171,7 +171,7 @@ func TestDrainOfLastShardPrompts(t *testing.T) {
 	w.keys("Enter")
 	w.see("the question again", func(screen string) bool { return strings.Count(screen, question) == 2 })
 	w.line("yes")
-	w.seeText("s1 holds nothing and has left")
+	w.seeText("s1 is drained and has left the cluster")
 	<-shard.exited
 
 	startShard(t, dir, "s1")

@@ -29,7 +29,7 @@ func TestEveryCommandWithRegistrationClosed(t *testing.T) {
 	guest.eventually("status", "s2")
 
 	// These commands start servers, generate load as guests, or connect to no router.
-	tested := map[string]bool{"up": true, "demo": true, "shard": true, "router": true, "ssh": true, "stress": true, "export": true, "import": true, "version": true, "manual": true}
+	tested := map[string]bool{"up": true, "demo": true, "shard": true, "router": true, "ssh": true, "web": true, "stress": true, "export": true, "import": true, "version": true, "manual": true}
 	tested["help"], tested["completion"], tested["user enable-accounts"] = true, true, true
 	const rejected = "registration is closed"
 	for _, c := range []struct {

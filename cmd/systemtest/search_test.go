@@ -20,7 +20,7 @@ func TestSearch(t *testing.T) {
 		{"#searched message --limit 600", " writer: message-000601\n", "px: 600 found, searched back to #601 of ", 600, 0},
 		{"searched message-00 --json", `"content":"message-000001"}` + "\n", "px: 1200 found in all of #searched\n", 1200, 0},
 		{"searched 100%", "", "px: no message in #searched matches \"100%\"\n", 0, 1},
-		{"--all no-such-message", "", "rooms has \"no-such-message\"\n", 0, 1},
+		{"--all no-such-message", "", "rooms matches \"no-such-message\"\n", 0, 1},
 		{"nowhere x", "", "px: there is no room #nowhere; create it first\n", 0, 1},
 		{"-- searched --json", "", "px: no message in #searched matches \"--json\"\n", 0, 1},
 		{"searched", "", "px: usage: px search requires a room and a text, or --all and a text; px search --help shows an example\n", 0, 2},

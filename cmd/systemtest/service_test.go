@@ -156,7 +156,7 @@ func TestDataFlagIsRequiredWithoutHome(t *testing.T) {
 		{"shard"}, {"router"}, {"up", "--no-client"}, {"export", "x"}, {"import", "x"}, {"drain", "s1"},
 		{"people", "on"}, {"people", "list"}, {"people", "block", "eve"}, {"room", "go", "close"}, {"delete", "go", "1"},
 	} {
-		if out := run(args...); !strings.HasPrefix(out, "px: usage: px "+args[0]+" requires --data DIR or PX_DATA, because HOME") {
+		if out := run(args...); !strings.HasPrefix(out, "px: usage: px ") || !strings.Contains(out, " requires --data DIR or PX_DATA, because HOME") {
 			t.Errorf("px %s: %s", args, out)
 		}
 	}

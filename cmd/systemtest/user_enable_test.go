@@ -34,7 +34,7 @@ func TestEnableAccountsNamesOutdatedNode(t *testing.T) {
 	if err := log.Register(t.Context(), old); err != nil {
 		t.Fatal(err)
 	}
-	if out, errs, code := px("people", "--data", dir, "on"); code != exitFailed || !strings.Contains(errs, "shard s1 is of an earlier version") {
+	if out, errs, code := px("people", "--data", dir, "on"); code != exitFailed || !strings.Contains(errs, "shard s1 runs an older version") {
 		t.Errorf("%d, %q, %q", code, out, errs)
 	}
 }
