@@ -182,12 +182,13 @@ func TestMachinesAreReplacedAddedAndRemoved(t *testing.T) {
 				return errors.Join(err, waitFor(ctx, machineTimeout, "exit of "+host, func() bool { return !p.Alive() }))
 			})
 		}
-		r.stepWithin(ctx, "remove stopped host3", 0, func() error {
-			if err := errors.Join(c.AwaitMachines(ctx, "balance", isBalanced(4)), c.Named("host3").Terminate(machineTimeout)); err != nil {
+		// host3 stays, because the simulated users were given only the first three routers.
+		r.stepWithin(ctx, "remove stopped host5", 0, func() error {
+			if err := errors.Join(c.AwaitMachines(ctx, "balance", isBalanced(4)), c.Named("host5").Terminate(machineTimeout)); err != nil {
 				return err
 			}
-			c.forgetMachine("host3")
-			return errors.Join(removeMachine(ctx, c, "host3"), c.AwaitMachines(ctx, "balance", isBalanced(3)))
+			c.forgetMachine("host5")
+			return errors.Join(removeMachine(ctx, c, "host5"), c.AwaitMachines(ctx, "balance", isBalanced(3)))
 		})
 		var status string
 		err := waitFor(ctx, convergeTimeout, "status without faults", func() bool {
