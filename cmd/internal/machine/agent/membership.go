@@ -119,21 +119,38 @@ func (a *Agent) handleRemove(r *http.Request, req machine.RemoveRequest) (struct
 }
 
 // evict removes a stopped machine from the NATS cluster. This must succeed before the roster marks the machine as
-// removed: without a majority the cluster needs that machine back, and the mark would keep it out.
+// removed: without a majority the cluster needs that machine back, and the mark would keep it out. Until the rooms are
+// replicated nothing is at stake, and steering removes the voter later.
 func (a *Agent) evict(ctx context.Context, m machine.Member) error {
-	if !slices.ContainsFunc(a.roster().RunningStores(), func(other machine.Member) bool { return other.Name == m.Name }) {
+	if m.NoStore || m.Stage == machine.Removed || !a.roster().Replicated {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, evictTimeout)
 	defer cancel()
-	for err := errors.New("this machine's store has not started"); ; {
-		if s := a.store.Load(); s != nil {
-			if err = s.RemoveVoter(ctx, m); err == nil {
-				return nil
-			}
+	for {
+		err := a.tryEvict(ctx, m)
+		if err == nil {
+			return nil
 		}
 		if ctxtime.Sleep(ctx, 250*time.Millisecond) != nil {
-			return fmt.Errorf("cannot remove machine %s from the stores: %w; a majority of the machines with a store must be running", m.Name, err)
+			return fmt.Errorf("cannot remove machine %s, because the stores have no majority without it (%w): start the machines that are down", m.Name, err)
 		}
 	}
+}
+
+func (a *Agent) tryEvict(ctx context.Context, m machine.Member) error {
+	s := a.store.Load()
+	if s == nil {
+		return errors.New("this machine's store has not started")
+	}
+	streams, err := s.Streams(ctx)
+	if err != nil {
+		return err
+	}
+	for _, stream := range streams { // With five stores, a stream can lack a majority although the metadata group has one.
+		if stream.Leader == "" || stream.Leader == m.Name {
+			return fmt.Errorf("stream %s has no leader", stream.Name)
+		}
+	}
+	return s.RemoveVoter(ctx, m)
 }

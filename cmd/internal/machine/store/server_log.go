@@ -15,6 +15,7 @@ var routineMessages = []string{
 	"Plaintext passwords", "certificate chain and hostname", "Waiting for routing", "Error trying to connect to route",
 	"handshake error", "Healthcheck failed", "JetStream has not established contact", "JetStream is not current",
 	"JetStream is still recovering", "TLS Handshake First", "Metalayer blocking snapshot",
+	"resetting first sequence", "could not replace peer",
 }
 
 // serverLog passes the NATS server's log to px's.
