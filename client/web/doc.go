@@ -5,6 +5,7 @@
 // Read protocol.go first, then session.go and actions.go.
 //
 //	handler.go, assets.go    HTTP: the cookie, the embedded files, the WebSocket
+//	guards.go                the Origin check, limits on actions, and recovery from panics
 //	session.go, actions.go   a page's event loop, and what the page can ask for
 //	render.go, rows.go       what has changed since the last frame
 //	scroll.go                the window of rows around the visible ones
@@ -15,7 +16,7 @@
 // build differs from its own. The cookie, the links of package access, and the outbox in localStorage outlive a build,
 // and must stay readable.
 //
-// The package does not listen, limit or authenticate to the cluster; cmd/internal/gateway/webd does.
+// The package does not listen, limit sessions or authenticate to the cluster; cmd/internal/gateway/webd does.
 //
 // To add a button, prefer data-run="/command" in a template, which needs no other code. To add a dialog, add a case to
 // session.renderPanel, a template "panel-NAME", and its title in px.js.

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/coder/websocket"
-	"github.com/coder/websocket/wsjson"
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
@@ -31,8 +30,7 @@ const (
 	// minCookieLength is the length of rand.Text.
 	minCookieLength = 26
 
-	maxActionBytes = 1 << 20
-	helloTimeout   = 10 * time.Second
+	helloTimeout = 10 * time.Second
 	// readTimeout ends a silent connection. Browsers run the timers of a hidden page only once a minute.
 	readTimeout  = 2 * time.Minute
 	writeTimeout = 30 * time.Second
@@ -54,8 +52,9 @@ type Options struct {
 	// LogIn is like client.Connect, but adds the browser's credentials; see chat.Options.LogIn.
 	LogIn func(ctx context.Context, browser Browser, opts client.Options) (*client.Session, error)
 	// Admit reserves a session for a page, and returns the function that frees it. The page shows the error.
-	Admit  func(browser Browser) (release func(), err error)
-	Logger *slog.Logger
+	Admit    func(browser Browser) (release func(), err error)
+	Counters *Counters
+	Logger   *slog.Logger
 }
 
 // Handler serves the web client. It checks the Origin of requests, but not their Host.
@@ -90,7 +89,7 @@ func NewHandler(opts Options) (h *Handler, err error) {
 	mux.HandleFunc("GET /{$}", h.servePage)
 	mux.HandleFunc("GET /live", h.serveSocket)
 	mux.HandleFunc("POST /signout", h.serveSignOut)
-	h.routes = http.NewCrossOriginProtection().Handler(mux)
+	h.routes = mux
 	h.ctx, h.stop = context.WithCancel(context.Background())
 	return h, nil
 }
@@ -109,6 +108,10 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	header.Set("X-Content-Type-Options", "nosniff")
 	header.Set("Referrer-Policy", "same-origin") // with no-referrer, browsers would send "Origin: null" to /signout
 	header.Set("Cache-Control", "private, no-cache")
+	if !h.allowsOrigin(r) {
+		h.rejectOrigin(w)
+		return
+	}
 	h.routes.ServeHTTP(w, r)
 }
 
@@ -176,14 +179,17 @@ func deviceName(userAgent string) string {
 
 // serveSocket attaches a WebSocket to its page's session, and passes on the page's actions until the connection ends.
 func (h *Handler) serveSocket(w http.ResponseWriter, r *http.Request) {
-	// Accept rejects requests whose Origin differs from their Host. Only large frames are worth compressing.
-	conn, err := websocket.Accept(w, r, &websocket.AcceptOptions{CompressionMode: websocket.CompressionNoContextTakeover, CompressionThreshold: 4096})
+	conn, err := websocket.Accept(w, r, &websocket.AcceptOptions{
+		InsecureSkipVerify: true, // ServeHTTP has checked the Origin
+		// Only large frames are worth compressing.
+		CompressionMode: websocket.CompressionNoContextTakeover, CompressionThreshold: 4096,
+	})
 	if err != nil {
 		return
 	}
 	defer conn.CloseNow()
-	conn.SetReadLimit(maxActionBytes)
-	a, err := h.readAction(conn, helloTimeout)
+	actions := actionReader{handler: h, conn: conn}
+	a, err := actions.read(maxHelloBytes, helloTimeout)
 	if err != nil || a.Do != "hello" || comms.CheckID(a.Page) != nil {
 		return
 	}
@@ -198,21 +204,16 @@ func (h *Handler) serveSocket(w http.ResponseWriter, r *http.Request) {
 		old.CloseNow() // the session may be blocked writing to it
 	}
 	for s.deliver(received{conn, a, err}) && err == nil {
-		a, err = h.readAction(conn, readTimeout)
+		a, err = actions.read(maxActionBytes, readTimeout)
 	}
-}
-
-func (h *Handler) readAction(conn *websocket.Conn, timeout time.Duration) (a action, err error) {
-	ctx, cancel := context.WithTimeout(h.ctx, timeout)
-	defer cancel()
-	err = wsjson.Read(ctx, conn, &a)
-	return a, err
 }
 
 func (h *Handler) writeFrame(conn *websocket.Conn, f *frame) error {
 	ctx, cancel := context.WithTimeout(h.ctx, writeTimeout)
 	defer cancel()
-	return conn.Write(ctx, websocket.MessageText, f.encode())
+	data := f.encode()
+	h.opts.Counters.SentBytes.Add(uint64(len(data)))
+	return conn.Write(ctx, websocket.MessageText, data)
 }
 
 // sessionFor returns the running session of the page that sent hello, or starts one. If it can do neither, it returns

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"runtime/debug"
 	"sync/atomic"
 	"time"
 
@@ -42,7 +41,7 @@ type received struct {
 	err error
 }
 
-// session runs the client for one page. Only the goroutine of run may access it, except for conn, stop and deliver.
+// session runs the client for one page. Other goroutines than that of run may use only conn, stop, deliver and endOnPanic.
 type session struct {
 	handler *Handler
 
@@ -77,6 +76,7 @@ func newSession(h *Handler, browser Browser, origin string, hello action) *sessi
 		},
 		RunDetached: func(work func(context.Context)) {
 			h.wg.Go(func() {
+				defer s.endOnPanic()
 				ctx, cancel := context.WithTimeout(context.Background(), saveTimeout)
 				defer cancel()
 				work(ctx)
@@ -106,34 +106,32 @@ func (s *session) ping() error {
 
 // run runs the session until the page is gone, and then saves the user's state.
 func (s *session) run() {
-	defer s.logPanic()
+	defer s.endOnPanic()
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	s.effects.Ctx, s.effects.Results = ctx, make(chan func())
+	s.effects.Ctx, s.effects.Results, s.effects.Recover = ctx, make(chan func()), s.endOnPanic
 	s.chat = chat.New(&s.st, &s.effects, &s.opts)
 	s.chat.Start()
 
 	s.loop()
 	s.stop()
-	if conn := s.conn.Swap(nil); conn != nil {
-		conn.CloseNow()
-	}
+	s.disconnect()
 	s.chat.Stop(cancel)
 	if _, err := s.chat.Close(); err != nil {
 		s.opts.Logger.Debug("cannot save a web user's state", "user", s.st.User, "err", err)
 	}
 }
 
-// logPanic keeps a panic in one session from ending the process.
-func (s *session) logPanic() {
-	if v := recover(); v != nil {
-		s.opts.Logger.Error("a web session failed", "user", s.st.User, "panic", v, "stack", string(debug.Stack()))
+// disconnect closes the page's connection, if it has one.
+func (s *session) disconnect() {
+	if conn := s.conn.Swap(nil); conn != nil {
+		conn.CloseNow()
 	}
 }
 
 // loop is the event loop. It applies each event to the state and schedules a frame.
 func (s *session) loop() {
-	defer s.logPanic()
+	defer s.endOnPanic()
 	ticker, frame, expiry := time.NewTimer(tick), time.NewTimer(time.Hour), time.NewTimer(reattachWindow)
 	var frameDue, changedAt time.Time // frameDue is zero if no frame is scheduled
 	idle := false

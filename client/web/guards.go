@@ -1,0 +1,98 @@
+package web
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"runtime/debug"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/coder/websocket"
+
+	"positivity-exchange/resources/ctxtime"
+)
+
+const (
+	// maxHelloBytes is lower than maxActionBytes, because a connection counts toward the session limits only afterwards.
+	maxHelloBytes  = 128 << 10
+	maxActionBytes = 1 << 20
+
+	// A connection may send actionBurst actions at once, and then one every actionInterval. Faster ones are read late.
+	actionBurst    = 500
+	actionInterval = 10 * time.Millisecond
+)
+
+// Counters are the totals of a Handler, for metrics.
+type Counters struct {
+	ForeignOrigins atomic.Uint64 // requests rejected for their Origin
+	InvalidFrames  atomic.Uint64 // malformed or oversized actions
+	Panics         atomic.Uint64
+	SentBytes      atomic.Uint64
+}
+
+// allowsOrigin reports whether a request may be served. Browsers add the cookie to requests from other sites too, so a
+// WebSocket or POST must come from the page itself. Other requests only fetch public files.
+func (h *Handler) allowsOrigin(r *http.Request) bool {
+	if (r.Method == http.MethodGet || r.Method == http.MethodHead) && r.Header.Get("Upgrade") == "" {
+		return true
+	}
+	origin, scheme := r.Header.Get("Origin"), "http://"
+	if h.opts.Secure {
+		scheme = "https://"
+	}
+	// A proxy may have rewritten the Host header, so the public URL counts too.
+	return strings.EqualFold(origin, scheme+r.Host) || origin != "" && strings.EqualFold(origin, h.opts.URL)
+}
+
+func (h *Handler) rejectOrigin(w http.ResponseWriter) {
+	if h.opts.Counters.ForeignOrigins.Add(1) == 1 {
+		h.opts.Logger.Warn("rejected a request with a foreign Origin: if users cannot connect, set the gateway's URL to the one that they open")
+	}
+	http.Error(w, "The request does not come from this site.", http.StatusForbidden)
+}
+
+// actionReader reads the actions of one connection, and limits their size and rate.
+type actionReader struct {
+	handler *Handler
+	conn    *websocket.Conn
+	due     time.Time // when the rate limit allows the next action
+}
+
+// read returns the next action. After an error, the caller must close the connection.
+func (r *actionReader) read(maxBytes int64, timeout time.Duration) (a action, err error) {
+	ctx, cancel := context.WithTimeout(r.handler.ctx, timeout)
+	defer cancel()
+	if earliest := time.Now().Add(-actionBurst * actionInterval); r.due.Before(earliest) {
+		r.due = earliest
+	}
+	if r.due = r.due.Add(actionInterval); time.Until(r.due) > 0 {
+		if err := ctxtime.Sleep(ctx, time.Until(r.due)); err != nil {
+			return a, err
+		}
+	}
+	r.conn.SetReadLimit(maxBytes)
+	_, data, err := r.conn.Read(ctx)
+	if err != nil && !errors.Is(err, websocket.ErrMessageTooBig) {
+		return a, err
+	}
+	if err == nil {
+		err = json.Unmarshal(data, &a)
+	}
+	if err != nil {
+		r.handler.opts.Counters.InvalidFrames.Add(1)
+	}
+	return a, err
+}
+
+// endOnPanic keeps a panic from ending more than its session. Defer it in each of the session's goroutines.
+func (s *session) endOnPanic() {
+	if v := recover(); v != nil {
+		s.handler.opts.Counters.Panics.Add(1)
+		s.handler.opts.Logger.Error("a web session failed because of a bug in px", "panic", v, "stack", string(debug.Stack()))
+		s.stop()
+		s.disconnect()
+	}
+}
