@@ -31,13 +31,14 @@ func guestNotice(name string) string {
 type Demo struct {
 	AccessInstructions  string // how other users connect
 	MonitorInstructions string // how to monitor the cluster
+	WebInstructions     string // how to open the demo in a browser
 	IsOpen              bool   // other machines can connect
 }
 
 // welcomeLines returns the demo's welcome text.
 func (d *Demo) welcomeLines() []string {
 	if d.IsOpen {
-		return []string{d.AccessInstructions, d.MonitorInstructions}
+		return []string{d.AccessInstructions, d.WebInstructions, d.MonitorInstructions}
 	}
-	return []string{d.MonitorInstructions}
+	return []string{d.WebInstructions, d.MonitorInstructions}
 }

@@ -35,6 +35,7 @@ func demoCommand() *cli.Command {
 			&cli.StringFlag{Name: "listen", Usage: "accept other users on `ADDR`; clients need only this port (default: localhost only)"},
 			&cli.StringFlag{Name: "public", Usage: "public `ADDR` of --listen, if it differs, as outside a container"},
 			&cli.StringFlag{Name: "ssh", Usage: "run the SSH gateway on `ADDR` (default: off)"},
+			&cli.StringFlag{Name: "web", Usage: "run the web gateway on `ADDR`, with plain HTTP (default: a free port on localhost)"},
 			&cli.BoolFlag{Name: "no-client", Usage: "do not open the client, and print the bot's reports", DisableDefaultText: true},
 		},
 		Action: runDemo,
@@ -59,7 +60,7 @@ func checkDemoReachable(opts demo.Options) error {
 }
 
 func runDemo(c *cli.Context) (err error) {
-	opts := demo.Options{Listen: c.String("listen"), Public: c.String("public"), SSH: c.String("ssh")}
+	opts := demo.Options{Listen: c.String("listen"), Public: c.String("public"), SSH: c.String("ssh"), Web: c.String("web")}
 	if err := cmp.Or(cmdline.NoArgs(c), checkDemoReachable(opts)); err != nil {
 		return err
 	}
@@ -82,7 +83,7 @@ func runDemo(c *cli.Context) (err error) {
 	defer func() { err = errors.Join(err, d.Close()) }()
 	hints := demoHints(d, service.SelfCommand())
 	if !withClient {
-		fmt.Printf("ready demo client=%s data=%s\n%s\n%s\n", d.Router, d.Data, hints.AccessInstructions, hints.MonitorInstructions)
+		fmt.Printf("ready demo client=%s data=%s\n%s\n%s\n%s\n", d.Router, d.Data, hints.AccessInstructions, hints.MonitorInstructions, hints.WebInstructions)
 		return d.Run(c.Context)
 	}
 	ctx, cancel := context.WithCancel(c.Context)
@@ -108,10 +109,11 @@ func demoHints(d *demo.Demo, px string) tui.Demo {
 	hints := tui.Demo{
 		AccessInstructions:  "Other users can join with " + strings.Join(ways, ", or with "),
 		MonitorInstructions: fmt.Sprintf("Watch in a second terminal: %s top --router %s --data %s", px, d.Router, d.Data),
+		WebInstructions:     "Open in a browser: " + d.Web + "/#" + demo.Room,
 		IsOpen:              len(ways) > 0,
 	}
 	if !hints.IsOpen {
-		hints.AccessInstructions = fmt.Sprintf("On this machine, join with %s client --router %s --room %s. For other machines, start %[1]s demo with --listen or --ssh", px, d.Router, demo.Room)
+		hints.AccessInstructions = fmt.Sprintf("On this machine, join with %s client --router %s --room %s. For other machines, start %[1]s demo with --listen, --ssh or --web", px, d.Router, demo.Room)
 	}
 	return hints
 }
@@ -122,7 +124,7 @@ func runDemoClient(ctx context.Context, d *demo.Demo, user string, hints tui.Dem
 	config, err := profile.LoadConfig("")
 	opts := tui.Options{
 		Config: config, Routers: []string{d.Router}, Room: demo.Room, RunsCluster: true, Demo: &hints, Public: d.Public, SSH: publicSSHAddr(d.SSH, d.Public),
-		Command: service.SelfCommand(), NoColor: os.Getenv("NO_COLOR"),
+		Web: d.Web, Command: service.SelfCommand(), NoColor: os.Getenv("NO_COLOR"),
 		User: cmp.Or(user, config.User, profile.LastUser(), loginName()),
 	}
 	if err != nil {

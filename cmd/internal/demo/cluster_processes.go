@@ -25,7 +25,7 @@ type cluster struct {
 	program string
 	workDir *workDir
 	shards  map[string]*shard // by name; an exited shard is listed until the host bot notices its exit
-	others  []*child.Process  // routers and the SSH gateway
+	others  []*child.Process  // routers and gateways
 }
 
 // shard is the process of a shard.

@@ -18,6 +18,7 @@ type Options struct {
 	Listen   string            // host:port of an extra router that relays all traffic; empty for none
 	Public   string            // public host:port of that router; empty means Listen
 	SSH      string            // host:port of the SSH gateway; empty for none
+	Web      string            // host:port of the web gateway; empty for a free port on localhost
 	OnReport func(text string) // optional; receives the host bot's reports about the cluster
 
 	// Only tests set the following fields.
@@ -33,6 +34,7 @@ type Demo struct {
 	Router string // address of the router for local clients
 	Public string // address for remote clients; empty if there is none
 	SSH    string // address of the SSH gateway; empty if there is none
+	Web    string // URL of the web client
 
 	host host
 }
@@ -107,8 +109,9 @@ func (h *host) greet(ctx context.Context) error {
 	return err
 }
 
-// openPublic starts the listeners for remote users that the options request. The shards stay on localhost. A separate
-// router relays remote traffic, so that the simulated users still see which shard serves them.
+// openPublic starts the gateways, and the router for remote users if the options request one. The shards stay on
+// localhost. A separate router relays remote traffic, so that the simulated users still see which shard
+// serves them.
 func (d *Demo) openPublic(ctx context.Context) (err error) {
 	c, opts := d.host.cluster, d.host.opts
 	if opts.Listen != "" {
@@ -122,8 +125,11 @@ func (d *Demo) openPublic(ctx context.Context) (err error) {
 		}
 	}
 	if opts.SSH != "" {
-		d.SSH, err = c.startNonShard(ctx, "ssh", "ssh", "ssh", "--listen", opts.SSH, "--router", d.Router)
+		if d.SSH, err = c.startNonShard(ctx, "ssh", "ssh", "ssh", "--listen", opts.SSH, "--router", d.Router); err != nil {
+			return err
+		}
 	}
+	d.Web, err = c.startNonShard(ctx, "web", "url", "web", "--listen", cmp.Or(opts.Web, anyPort), "--router", d.Router)
 	return err
 }
 
