@@ -55,13 +55,16 @@ func metricsReference(t *testing.T) string {
 func TestReferencesAreCurrent(t *testing.T) {
 	t.Parallel()
 	const path = "../resources/docs/metrics.md"
+	got, err := os.ReadFile(path)
 	want := metricsReference(t)
+	if i := strings.Index(string(got), "\n## Web gateway\n"); i >= 0 {
+		want += string(got[i:]) // Package webd generates that section.
+	}
 	if *updateReference {
 		if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
 			t.Fatal(err)
 		}
-	}
-	if got, err := os.ReadFile(path); err != nil || string(got) != want {
+	} else if err != nil || string(got) != want {
 		t.Errorf("%s is out of date (%v); run go generate ./resources/docs", path, err)
 	}
 }

@@ -44,6 +44,11 @@ func withConfigCheck(run cli.ActionFunc) cli.ActionFunc {
 		if err := cfg.CheckFiles(); err != nil {
 			return err
 		}
+		if c.String("web") != "" {
+			if _, err := webOptions(c, "web-url", cfg.Logger); err != nil {
+				return err
+			}
+		}
 		_, err = membership.ReadSecret(cfg.Data, cfg.SecretFile, cfg.Secret)
 		if err != nil && (hasExplicitSecret(c) || !errors.Is(err, fs.ErrNotExist)) { // The first start generates DIR/secret.
 			return err

@@ -185,17 +185,23 @@ func parseLimitExempt(values []string) ([]netip.Prefix, error) {
 	if i := slices.IndexFunc(values, func(v string) bool { return v == "off" || v == "none" }); i >= 0 {
 		shared, values = shared[:0], slices.Delete(slices.Clone(values), i, i+1)
 	}
+	named, err := parseNetworkFlag("limit-exempt", values)
+	return append(shared, named...), err
+}
+
+// parseNetworkFlag parses the values of a flag, each of which is an IP address or a network.
+func parseNetworkFlag(flag string, values []string) (networks []netip.Prefix, err error) {
 	for _, value := range values {
 		network, err := netip.ParsePrefix(value)
 		if addr, addrErr := netip.ParseAddr(value); addrErr == nil {
 			network, err = netip.PrefixFrom(addr, addr.BitLen()), nil
 		}
 		if err != nil {
-			return nil, cmdline.Usagef("--limit-exempt %q: use an IP address or a network, such as 10.0.0.7 or 10.0.0.0/8", value)
+			return nil, cmdline.Usagef("--%s %q: use an IP address or a network, such as 10.0.0.7 or 10.0.0.0/8", flag, value)
 		}
-		shared = append(shared, network.Masked())
+		networks = append(networks, network.Masked())
 	}
-	return shared, nil
+	return networks, nil
 }
 
 // loggerTo returns a logger that writes to w at the level of --log-level. It redacts the names of private rooms.

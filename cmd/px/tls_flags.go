@@ -52,7 +52,8 @@ func nodeTLS(c *cli.Context) (app.TLS, error) {
 // clientTLS returns the TLS configuration for connections to the cluster, or nil for plaintext. px up has no --tls:
 // its client uses TLS if its nodes do.
 func clientTLS(c *cli.Context) (*tls.Config, error) {
-	if !c.Bool("tls") && c.String("tls-ca") == "" && c.String("tls-cert") == "" {
+	servesNodes := cmdline.FindFlag(c.Command, "gossip") != nil // The certificate of px web is only for browsers.
+	if !c.Bool("tls") && c.String("tls-ca") == "" && !(servesNodes && c.String("tls-cert") != "") {
 		return nil, nil
 	}
 	return tlsconn.Roots(c.String("tls-ca"))

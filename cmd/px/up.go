@@ -31,10 +31,9 @@ func upCommand() *cli.Command {
 			cmdline.StringFlag("listen", "127.0.0.1:8080", "listen for clients on `ADDR`"),
 			httpFlag(),
 			cmdline.StringFlag("ssh", "", "run the SSH gateway on `ADDR` (default: off)"),
-			cmdline.StringFlag("web", "", "run the web gateway on `ADDR` (default: off)"),
 			cmdline.StringFlag("user", "", "log in to the client as `NAME` this time (default: the configured user, else the name chosen at the first start)"),
 			cmdline.BoolFlag("no-client", "do not open the client, even in a terminal"),
-		}, slices.Concat(machineFlags(), routerAccessFlags(), pushFlags(), nodeFlags())...),
+		}, slices.Concat(machineFlags(), embeddedWebFlags(), routerAccessFlags(), pushFlags(), nodeFlags())...),
 		Action: withConfigCheck(runUp),
 	}
 }
@@ -114,16 +113,13 @@ func runUp(c *cli.Context) error {
 		}
 		fmt.Println(ready)
 	}
-	webEnded := func() {}
 	sshAddress, sshEnded, err := startEmbeddedSSH(ctx, c, cfg, up.Router.Addr(), printReady)
-	if err == nil {
-		webEnded, err = web.start(ctx, c, cfg, up.Router.Addr(), printReady)
-	}
 	if err != nil {
 		cancel()
 		return errors.Join(err, ignoreCanceled(ctx, <-done))
 	}
 	defer sshEnded()
+	webEnded := web.start(ctx, c, cfg, up.Router.Addr(), printReady)
 	defer webEnded()
 	if stopAtOnce() {
 		context.AfterFunc(ctx, func() {
@@ -138,6 +134,9 @@ func runUp(c *cli.Context) error {
 		return ignoreCanceled(c.Context, <-done)
 	}
 	opts.RunsCluster, opts.SSH, opts.Web = true, sshAddress, cfg.WebURL
+	if web != nil && web.exposed && opts.Warning == "" {
+		opts.Warning = plainHTTPWarning // The log is not on the screen.
+	}
 	opts.BecomeOperator = func(ctx context.Context, s *client.Session) error {
 		self, err := newOperator(c) // Reread the secret, which may have been rotated.
 		if err != nil {

@@ -98,6 +98,10 @@ func runMachine(c *cli.Context, opts agent.Options) error {
 	if c.IsSet("listen") {
 		cfg.Listen = c.String("listen")
 	}
+	web, err := listenEmbeddedWeb(c, &cfg)
+	if err != nil {
+		return err
+	}
 	opts.OnWaiting = sync.OnceFunc(service.NotifySystemd) // The wait for a third machine may exceed any start timeout.
 	a, err := agent.New(c.Context, cfg, opts)
 	if err != nil {
@@ -118,7 +122,7 @@ func runMachine(c *cli.Context, opts agent.Options) error {
 	}()
 	select {
 	case <-a.Ready():
-		err = serveMachineGateways(ctx, c, cfg, a)
+		err = serveMachineGateways(ctx, c, cfg, a, web)
 	case <-ctx.Done():
 	}
 	stop() // The gateways have ended. Their sessions needed the shards to save their state.
@@ -130,7 +134,7 @@ func runMachine(c *cli.Context, opts agent.Options) error {
 }
 
 // serveMachineGateways announces that the machine is ready, and runs its gateways until ctx ends.
-func serveMachineGateways(ctx context.Context, c *cli.Context, cfg app.Config, a *agent.Agent) error {
+func serveMachineGateways(ctx context.Context, c *cli.Context, cfg app.Config, a *agent.Agent, web *webServer) error {
 	router, shards := a.Nodes()
 	for _, s := range shards {
 		printShardReady(s)
@@ -140,11 +144,13 @@ func serveMachineGateways(ctx context.Context, c *cli.Context, cfg app.Config, a
 	}
 	service.NotifySystemd()
 	if router != nil {
-		_, sshEnded, err := startEmbeddedSSH(ctx, c, cfg, router.Addr(), func(ready string) { fmt.Println(ready) })
+		printReady := func(ready string) { fmt.Println(ready) }
+		_, sshEnded, err := startEmbeddedSSH(ctx, c, cfg, router.Addr(), printReady)
 		if err != nil {
 			return err
 		}
 		defer sshEnded()
+		defer web.start(ctx, c, cfg, router.Addr(), printReady)()
 	}
 	<-ctx.Done()
 	return nil

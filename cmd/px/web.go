@@ -2,10 +2,13 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"net/url"
 	"os"
+	"runtime/debug"
+	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -13,6 +16,7 @@ import (
 	"positivity-exchange/client/access"
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/cmd/internal/gateway"
 	"positivity-exchange/cmd/internal/gateway/webd"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/membership"
@@ -21,133 +25,183 @@ import (
 // defaultWebSessions is the default limit on open pages, for px web and px up.
 const defaultWebSessions = 1000
 
+// webGCPercent is the garbage collection target of px web. The default of 100 would double the memory of each page.
+const webGCPercent = 60
+
+// plainHTTPWarning is logged by a gateway that other hosts reach without TLS.
+const plainHTTPWarning = "the web client uses plain HTTP, so anyone on the network can read messages and take over accounts: see px help web"
+
 func webCommand() *cli.Command {
 	return &cli.Command{
 		Name: "web", Usage: "run the web gateway, for browsers and phones",
-		UsageText:   "px web [OPTIONS]\nexample: px web --listen 192.168.1.5:8000\nexample: px web --url https://chat.example.org",
-		Description: "Users open the printed link and choose a name. They do not need px installed.\n\nSee px help web.",
-		Before:      relaxTimers,
-		Flags: append([]cli.Flag{
+		UsageText: "px web [OPTIONS]\nexample: px web --listen 192.168.1.5:8000\nexample: px web --listen :443 --url https://chat.example.org --acme",
+		Description: "Users open the printed link and choose a name. They do not need px installed. The gateway requires a router " +
+			"and the cluster secret.\n\nSee px help web.",
+		Before: relaxTimers,
+		Flags: slices.Concat([]cli.Flag{
 			cmdline.StringFlag("listen", "127.0.0.1:8000", "listen for browsers on `ADDR`"),
-			&cli.StringFlag{Name: "url", Usage: "public `URL` of the gateway; required if users reach it by a host name", EnvVars: []string{cmdline.EnvName("web-url")}},
+			&cli.StringFlag{Name: "url", Usage: "public `URL` of the gateway; required if users reach it by a host name or through a proxy", EnvVars: []string{cmdline.EnvName("web-url")}},
+			// PX_HTTP is the router's port.
+			&cli.StringFlag{Name: "http", Usage: "serve /healthz and /metrics on `ADDR`, without authentication (default: off)", EnvVars: []string{cmdline.EnvName("web-http")}},
 			routerFlag(),
-			&cli.IntFlag{Name: "max-sessions", Value: defaultWebSessions, Usage: "allow at most `N` open pages", EnvVars: []string{cmdline.EnvName("max-sessions")}},
+			checkConfigFlag(),
 			logLevelFlag("info"),
-		}, secretFlags()...),
+		}, cmdline.Group("TLS for browsers", append([]cli.Flag{
+			cmdline.StringFlag("tls-cert", "", "serve HTTPS with the certificate in `FILE` (PEM, with its chain)"),
+			cmdline.StringFlag("tls-key", "", "`FILE` with the private key of the certificate"),
+		}, acmeFlags("url")...)...), cmdline.Group("Limits",
+			&cli.IntFlag{Name: "max-sessions", Value: defaultWebSessions, Usage: "allow at most `N` open pages, and half as many from one address", EnvVars: []string{cmdline.EnvName("max-sessions")}},
+			limitExemptFlag(),
+			trustedProxyFlag(),
+		), secretFlags()),
 		Action: runWeb,
 	}
 }
 
-// webURLFlag returns the flag that tells a node where the web client is.
-func webURLFlag() cli.Flag {
-	return cmdline.StringFlag("web-url", "", "public `URL` of the web client, for QR codes, invitations and push notifications (default: none, or that of --web)")
-}
-
-// parseWebURL returns the URL in a flag, or nil if the flag is not set.
-func parseWebURL(c *cli.Context, flag string) (*url.URL, error) {
-	text := strings.TrimRight(c.String(flag), "/")
-	if text == "" {
-		return nil, nil
-	}
-	u, err := url.Parse(text)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || text != u.Scheme+"://"+u.Host {
-		return nil, cmdline.Usagef("--%s %q: use a URL without a path, such as https://chat.example.org", flag, text)
-	}
-	return u, nil
-}
-
-func runWeb(c *cli.Context) (err error) {
+func runWeb(c *cli.Context) error {
 	if err := cmdline.NoArgs(c); err != nil {
 		return err
 	}
 	service.HandleReload(c.Context, func() {})
-	opts := webd.Options{MaxSessions: c.Int("max-sessions")}
-	if opts.MaxSessions < 1 {
+	debug.SetGCPercent(webGCPercent)
+	logger, err := loggerTo(c, os.Stderr)
+	if err != nil {
+		return err
+	}
+	routers, err := parseRouters(c.String("router"))
+	if err != nil {
+		return err
+	}
+	if err := resolveDataDir(c); err != nil {
+		return err
+	}
+	opts, err := webOptions(c, "url", logger)
+	if err != nil {
+		return err
+	}
+	if opts.MaxSessions = c.Int("max-sessions"); opts.MaxSessions < 1 {
 		return cmdline.Usagef("--max-sessions %d: use 1 or more", opts.MaxSessions)
 	}
-	if opts.URL, err = parseWebURL(c, "url"); err != nil {
-		return err
-	}
-	if opts.Logger, err = loggerTo(c, os.Stderr); err != nil {
-		return err
-	}
-	if opts.Cluster.Routers, err = parseRouters(c.String("router")); err != nil {
-		return err
-	}
-	if err = resolveDataDir(c); err != nil {
-		return err
-	}
-	if opts.Cluster.Secret, err = secretReloader(c); err != nil {
-		return err
-	}
-	if opts.Cluster.Dial, err = nodeDialer(c); err != nil {
-		return err
-	}
-	listener, err := listenForBrowsers(c.String("listen"))
+	cluster, err := gatewayCluster(c, routers)
 	if err != nil {
 		return err
 	}
-	fmt.Println(webReadyLine(listener, opts.URL))
+	if c.Bool("check-config") {
+		return printConfigValid(c)
+	}
+	server, err := newWebServer(c.String("listen"), opts)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithCancel(c.Context)
+	defer cancel()
+	defer returnMemory(ctx)()
+	ready, monitoringEnded := server.readyLine(), make(chan error, 1)
+	if c.String("http") == "" {
+		monitoringEnded <- nil
+	} else {
+		listener, err := listenHTTP("--http", c.String("http"))
+		if err != nil {
+			return err
+		}
+		ready += fmt.Sprint(" http=", listener.Addr())
+		go func() { monitoringEnded <- server.RunMonitoring(ctx, listener) }()
+	}
+	fmt.Println(ready)
 	service.NotifySystemd()
-	return webd.New(opts).Run(c.Context, listener)
+	err = server.Run(ctx, server.listener, cluster)
+	cancel()
+	return errors.Join(err, <-monitoringEnded)
 }
 
-func listenForBrowsers(addr string) (net.Listener, error) {
+// gatewayCluster returns a gateway's access to the cluster.
+func gatewayCluster(c *cli.Context, routers []string) (cluster gateway.Cluster, err error) {
+	cluster.Routers = routers
+	if cluster.Secret, err = secretReloader(c); err == nil {
+		cluster.Dial, err = nodeDialer(c)
+	}
+	return cluster, err
+}
+
+func listenHTTP(what, addr string) (net.Listener, error) {
 	listener, err := membership.Listen(addr)
 	if err != nil {
-		return nil, fmt.Errorf("%w; use another address, or port 0 for any free port", err)
+		return nil, fmt.Errorf("%s: %w; use another address, or port 0 for a free port", what, err)
 	}
 	return listener, nil
 }
 
-// webReadyLine returns the line that a gateway prints once it listens.
-func webReadyLine(listener net.Listener, public *url.URL) string {
-	link := access.WebURL(listener.Addr().String())
-	if public != nil {
-		link = public.String()
-	}
-	return fmt.Sprintf("ready web=%s url=%s", listener.Addr(), link)
+// webServer is a gateway with its listener.
+type webServer struct {
+	*webd.Server
+	listener net.Listener
+	link     string // the URL that users open
+	exposed  bool   // other hosts connect without TLS
 }
 
-// embeddedWeb is the gateway of px up. The zero value stands for a px up without --web.
-type embeddedWeb struct{ listener net.Listener }
-
-// listenEmbeddedWeb listens on the --web address, and gives cfg the gateway's URL unless --web-url has. This must
-// precede the start of the cluster, whose nodes put the URL into links.
-func listenEmbeddedWeb(c *cli.Context, cfg *app.Config) (w embeddedWeb, err error) {
-	if c.String("web") == "" {
-		return w, nil
-	}
-	if w.listener, err = listenForBrowsers(c.String("web")); err == nil && cfg.WebURL == "" {
-		cfg.WebURL = access.WebURL(w.listener.Addr().String())
-	}
-	return w, err
-}
-
-// start serves browsers until ctx is cancelled. wait blocks until the gateway has stopped.
-func (w embeddedWeb) start(ctx context.Context, c *cli.Context, cfg app.Config, router string, printReady func(ready string)) (wait func(), err error) {
-	if w.listener == nil {
-		return func() {}, nil
-	}
-	opts := webd.Options{MaxSessions: defaultWebSessions, Logger: cfg.Logger}
-	if opts.URL, err = parseWebURL(c, "web-url"); err != nil {
-		return nil, err
-	}
-	if opts.Cluster.Secret, err = secretReloader(c); err != nil {
-		return nil, err
-	}
-	dial, err := nodeDialer(c)
+// newWebServer creates a gateway and listens on addr.
+func newWebServer(addr string, opts webd.Options) (*webServer, error) {
+	listener, err := listenHTTP("web gateway", addr)
 	if err != nil {
 		return nil, err
 	}
-	opts.Cluster.Routers, opts.Cluster.Dial = []string{router}, dialLocalRouter(dial, cfg.Public, router)
-	printReady(webReadyLine(w.listener, opts.URL))
+	s := &webServer{Server: webd.New(opts), listener: listener, link: access.WebURL(listener.Addr().String())}
+	switch {
+	case opts.URL != nil:
+		s.link = opts.URL.String()
+	case opts.Certificate != nil:
+		s.link = "https" + strings.TrimPrefix(s.link, "http")
+	}
+	isLocal := isLocalhost(&url.URL{Host: listener.Addr().String()}) && (opts.URL == nil || isLocalhost(opts.URL))
+	if s.exposed = !isLocal && !opts.IsSecure(); s.exposed {
+		opts.Logger.Warn(plainHTTPWarning)
+	}
+	return s, nil
+}
+
+func isLocalhost(u *url.URL) bool {
+	return slices.Contains([]string{"localhost", "127.0.0.1", "::1"}, u.Hostname())
+}
+
+func (s *webServer) readyLine() string {
+	return fmt.Sprintf("ready web=%s url=%s", s.listener.Addr(), s.link)
+}
+
+// listenEmbeddedWeb creates the gateway of px up, or returns nil without --web. It gives cfg the gateway's URL, so
+// it must precede the start of the cluster.
+func listenEmbeddedWeb(c *cli.Context, cfg *app.Config) (*webServer, error) {
+	if c.String("web") == "" {
+		return nil, nil
+	}
+	opts, err := webOptions(c, "web-url", cfg.Logger)
+	if err != nil {
+		return nil, err
+	}
+	s, err := newWebServer(c.String("web"), opts)
+	if err != nil {
+		return nil, err
+	}
+	cfg.WebURL = s.link
+	return s, nil
+}
+
+// start runs the gateway of px up, if there is one, until ctx is cancelled. wait blocks until it has stopped.
+func (s *webServer) start(ctx context.Context, c *cli.Context, cfg app.Config, router string, printReady func(ready string)) (wait func()) {
+	if s == nil {
+		return func() {}
+	}
+	printReady(s.readyLine())
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		if err := webd.New(opts).Run(ctx, w.listener); err != nil {
-			cfg.Logger.Error("the web gateway has stopped", "err", err)
+		cluster, err := gatewayCluster(c, []string{router}) // The nodes have already read the same files.
+		if err == nil {
+			cluster.Dial = dialLocalRouter(cluster.Dial, cfg.Public, router)
+			err = s.Run(ctx, s.listener, cluster)
+		}
+		if err != nil {
+			cfg.Logger.Error("the web gateway failed", "err", err)
 		}
 	}()
-	return func() { <-ended }, nil
+	return func() { <-ended }
 }

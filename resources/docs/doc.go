@@ -6,3 +6,4 @@
 package docs
 
 //go:generate go test -vet=off ../../cmd/px ../../router -run ^TestReferencesAreCurrent$ -update
+//go:generate go test -vet=off ../../cmd/internal/gateway/webd -run ^TestReferencesAreCurrent$ -update

@@ -45,3 +45,10 @@ func (l *SessionLimiter) Release(from netip.Addr) {
 		delete(l.byAddr, from)
 	}
 }
+
+// Open returns the number of sessions.
+func (l *SessionLimiter) Open() int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.total
+}

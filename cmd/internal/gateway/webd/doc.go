@@ -1,3 +1,9 @@
-// Package webd is the web gateway. It listens for browsers, limits their sessions, and logs them in to the cluster
-// through package gateway. The page and its sessions are in package client/web. Read server.go first.
+// Package webd is the web gateway. It listens for browsers, limits their connections and sessions, and logs them in to
+// the cluster through package gateway. The page and its sessions are in package client/web.
+//
+//	server.go    options, the HTTP server and the session limit; read it first
+//	request.go   the Host check, and the address of a user behind a proxy
+//	listener.go  connection limits
+//	acme.go      certificates from an ACME certificate authority
+//	metrics.go   the monitoring port
 package webd

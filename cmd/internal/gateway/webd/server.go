@@ -2,55 +2,116 @@ package webd
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"log/slog"
+	"math"
 	"net"
 	"net/http"
 	"net/netip"
 	"net/url"
-	"strings"
+	"slices"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/web"
 	"positivity-exchange/cmd/internal/gateway"
+	"positivity-exchange/comms/server/limits"
+	"positivity-exchange/comms/server/redact"
 )
 
-// Options configures a Server.
+const (
+	headerTimeout  = 10 * time.Second // for the TLS handshake, and for a request's headers
+	requestTimeout = time.Minute      // does not apply to WebSockets
+	maxHeaderBytes = 64 << 10
+)
+
+// Certificate is a source of TLS certificates: a *tlsconn.Certificate or an *ACME.
+type Certificate interface {
+	Config() *tls.Config
+	Expires() time.Time // zero while there is no certificate
+}
+
+// Options configures a Server. MaxSessions and Logger are required.
 type Options struct {
-	Cluster     gateway.Cluster
-	URL         *url.URL // where users reach the gateway; nil: at any of its IP addresses, without TLS
-	MaxSessions int      // maximum number of open pages
-	Logger      *slog.Logger
+	URL            *url.URL       // where users reach the gateway; nil: at any of its IP addresses
+	Certificate    Certificate    // nil: plain HTTP
+	MaxSessions    int            // maximum number of open pages
+	LimitExempt    []netip.Prefix // networks exempt from per-address limits
+	TrustedProxies []netip.Prefix // networks whose X-Forwarded-For header is used
+	Logger         *slog.Logger
+}
+
+// IsSecure reports whether browsers connect with TLS, either to the gateway or to a proxy.
+func (o Options) IsSecure() bool {
+	return o.Certificate != nil || o.URL != nil && o.URL.Scheme == "https"
 }
 
 // Server is a web gateway.
 type Server struct {
-	opts     Options
-	sessions *gateway.SessionLimiter
+	opts       Options
+	sessions   *gateway.SessionLimiter
+	connLimits *limits.ConnLimiter
+	preLogin   *limits.PreLogin // connections that are not WebSockets
+
+	counters         web.Counters
+	unknownHosts     atomic.Uint64 // requests rejected for their Host
+	rejectedSessions atomic.Uint64
+	proxyWarning     sync.Once
 }
 
 // New returns a gateway.
 func New(opts Options) *Server {
-	opts.Cluster.Protocol = "web"
-	return &Server{opts: opts, sessions: gateway.NewSessionLimiter(opts.MaxSessions)}
+	// Each page opens further connections to the cluster, so reserve as many file descriptors as the limiter allows.
+	connLimits := limits.NewConnLimiter(math.MaxInt32)
+	connLimits.SetExempt(slices.Concat(opts.LimitExempt, opts.TrustedProxies))
+	return &Server{opts: opts, sessions: gateway.NewSessionLimiter(opts.MaxSessions), connLimits: connLimits, preLogin: limits.NewPreLogin(0)}
 }
 
-// Run serves browsers until ctx is cancelled, and returns once all sessions have saved their state.
-func (s *Server) Run(ctx context.Context, listener net.Listener) error {
-	opts := web.Options{Routers: s.opts.Cluster.Routers, LogIn: s.logIn, Admit: s.admit, Logger: s.opts.Logger}
-	if u := s.opts.URL; u != nil {
-		opts.URL, opts.Secure = u.String(), u.Scheme == "https"
+// Run serves browsers until ctx is cancelled, and returns once all sessions have saved their state. It closes the
+// listener.
+func (s *Server) Run(ctx context.Context, listener net.Listener, cluster gateway.Cluster) error {
+	defer listener.Close()
+	cluster.Protocol = "web"
+	opts := web.Options{
+		Routers: cluster.Routers, Secure: s.opts.IsSecure(), Admit: s.admit, Counters: &s.counters, Logger: s.opts.Logger,
+		LogIn: func(ctx context.Context, browser web.Browser, opts client.Options) (*client.Session, error) {
+			// The browser has proven its key by presenting the cookie.
+			return cluster.LogIn(ctx, gateway.User{Key: browser.Key, Device: browser.Device, Proven: true, From: browser.From.String()}, opts)
+		},
+	}
+	if s.opts.URL != nil {
+		opts.URL = s.opts.URL.String()
 	}
 	pages, err := web.NewHandler(opts)
 	if err != nil {
 		return err
 	}
 	defer pages.Close()
-	server := &http.Server{
-		Handler: s.checkHost(pages), ReadHeaderTimeout: 10 * time.Second, IdleTimeout: time.Minute,
-		ErrorLog: slog.NewLogLogger(s.opts.Logger.Handler(), slog.LevelDebug),
+
+	listener = limitedListener{listener, s}
+	if s.opts.Certificate != nil {
+		listener = tls.NewListener(listener, s.opts.Certificate.Config())
 	}
+	if acme, is := s.opts.Certificate.(*ACME); is {
+		go acme.watch(ctx) // Not awaited, because autocert cannot cancel an order.
+	}
+	server := s.httpServer(s.screenRequests(pages))
+	server.ConnState = trackConnState
+	return serve(ctx, server, listener)
+}
+
+func (s *Server) httpServer(handler http.Handler) *http.Server {
+	return &http.Server{
+		Handler: handler, ErrorLog: redact.ErrorLog(s.opts.Logger), MaxHeaderBytes: maxHeaderBytes,
+		ReadHeaderTimeout: headerTimeout, ReadTimeout: requestTimeout, WriteTimeout: requestTimeout,
+	}
+}
+
+// serve runs an HTTP server until ctx is cancelled.
+func serve(ctx context.Context, server *http.Server, listener net.Listener) error {
 	defer context.AfterFunc(ctx, func() { server.Close() })()
 	if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
 		return err
@@ -58,24 +119,12 @@ func (s *Server) Run(ctx context.Context, listener net.Listener) error {
 	return nil
 }
 
-// checkHost rejects requests for an unknown host name. Otherwise any site could point its own name at the gateway, and
-// use its visitors' browsers to reach it (DNS rebinding).
-func (s *Server) checkHost(next http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		host := strings.ToLower((&url.URL{Host: r.Host}).Hostname())
-		if _, err := netip.ParseAddr(host); err != nil && host != "localhost" && (s.opts.URL == nil || !strings.EqualFold(host, s.opts.URL.Hostname())) {
-			http.Error(w, "Unknown host name. Start px web with --url and the address that users open.", http.StatusMisdirectedRequest)
-			return
-		}
-		next.ServeHTTP(w, r)
-	})
-}
-
+// admit reserves a session for a page; see web.Options.Admit.
 func (s *Server) admit(browser web.Browser) (release func(), err error) {
-	return func() { s.sessions.Release(browser.From) }, s.sessions.Acquire(browser.From)
-}
-
-// logIn vouches for the browser's key. The browser has proven it by presenting the cookie.
-func (s *Server) logIn(ctx context.Context, browser web.Browser, opts client.Options) (*client.Session, error) {
-	return s.opts.Cluster.LogIn(ctx, gateway.User{Key: browser.Key, Device: browser.Device, Proven: true, From: browser.From.String()}, opts)
+	from := s.connLimits.LimitedAddr(limits.Address(browser.From.String()))
+	if err := s.sessions.Acquire(from); err != nil {
+		s.rejectedSessions.Add(1)
+		return nil, err
+	}
+	return func() { s.sessions.Release(from) }, nil
 }

@@ -1,0 +1,57 @@
+package webd
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"strconv"
+	"time"
+)
+
+// metric is a Prometheus metric without labels. Its name is promised permanently.
+type metric struct {
+	name, kind, help string
+	value            float64
+}
+
+func (s *Server) metrics() []metric {
+	all := []metric{
+		{"px_web_sessions", "gauge", "Open pages, including those that disconnected less than a minute ago.", float64(s.sessions.Open())},
+		{"px_web_max_sessions", "gauge", "The limit on open pages.", float64(s.opts.MaxSessions)},
+		{"px_web_rejected_sessions_total", "counter", "Pages rejected because the gateway or their address had reached its session limit.", float64(s.rejectedSessions.Load())},
+		{"px_web_rejected_connections_total", "counter", "Connections rejected or closed because of connection limits.", float64(s.preLogin.Rejected())},
+		{"px_web_rejected_hosts_total", "counter", "Requests rejected because of their Host header.", float64(s.unknownHosts.Load())},
+		{"px_web_rejected_origins_total", "counter", "Requests rejected because of their Origin header.", float64(s.counters.ForeignOrigins.Load())},
+		{"px_web_invalid_frames_total", "counter", "Malformed or oversized messages from pages. Each closes its connection.", float64(s.counters.InvalidFrames.Load())},
+		{"px_web_panics_total", "counter", "Sessions ended by a bug in px. The log has the stack trace.", float64(s.counters.Panics.Load())},
+		{"px_web_sent_bytes_total", "counter", "Bytes of updates sent to pages, before compression.", float64(s.counters.SentBytes.Load())},
+	}
+	if s.opts.Certificate != nil {
+		days := 0.0
+		if expires := s.opts.Certificate.Expires(); !expires.IsZero() {
+			days = time.Until(expires).Hours() / 24
+		}
+		all = append(all, metric{"px_web_certificate_days", "gauge", "Days until the gateway's TLS certificate expires; 0 until --acme has obtained one.", days})
+	}
+	return all
+}
+
+// WriteMetrics writes the gateway's metrics in the Prometheus text format.
+func (s *Server) WriteMetrics(w io.Writer) {
+	for _, m := range s.metrics() {
+		fmt.Fprintf(w, "# HELP %[1]s %[2]s\n# TYPE %[1]s %[3]s\n%[1]s %[4]s\n", m.name, m.help, m.kind, strconv.FormatFloat(m.value, 'f', -1, 64))
+	}
+}
+
+// RunMonitoring serves /healthz and /metrics until ctx is cancelled. It closes the listener.
+func (s *Server) RunMonitoring(ctx context.Context, listener net.Listener) error {
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })
+	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
+		s.WriteMetrics(w)
+	})
+	return serve(ctx, s.httpServer(mux), listener)
+}

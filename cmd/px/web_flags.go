@@ -1,0 +1,106 @@
+package main
+
+import (
+	"log/slog"
+	"net"
+	"net/url"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/cmd/internal/gateway/webd"
+	"positivity-exchange/comms/tlsconn"
+)
+
+// webURLFlag returns the flag that tells a node where the web client is.
+func webURLFlag() cli.Flag {
+	return cmdline.StringFlag("web-url", "", "public `URL` of the web client, for QR codes, invitations and push notifications (default: none, or that of --web)")
+}
+
+// embeddedWebFlags returns the flags of px up for its gateway.
+func embeddedWebFlags() []cli.Flag {
+	return cmdline.Group("Web client", append([]cli.Flag{
+		cmdline.StringFlag("web", "", "run the web gateway on `ADDR` (default: off)"),
+		trustedProxyFlag(),
+	}, acmeFlags("web-url")...)...)
+}
+
+// acmeFlags returns the flags for obtaining a certificate for the URL in the flag urlFlag.
+func acmeFlags(urlFlag string) []cli.Flag {
+	return []cli.Flag{
+		cmdline.BoolFlag("acme", "obtain and renew a certificate for the host of --"+urlFlag+", and accept the certificate authority's terms of service; port 443 of that host must reach the gateway"),
+		cmdline.StringFlag("acme-directory", "", "directory `URL` of the certificate authority for --acme (default: Let's Encrypt)"),
+	}
+}
+
+func trustedProxyFlag() cli.Flag {
+	return &cli.StringSliceFlag{
+		Name: "trusted-proxy", EnvVars: []string{cmdline.EnvName("trusted-proxy")},
+		Usage: "read browsers' addresses from X-Forwarded-For in requests from `ADDR`, an IP address or network; may be repeated (default: off)",
+	}
+}
+
+// parseWebURL returns the URL in a flag, written as browsers write an origin, or nil if the flag is not set.
+func parseWebURL(c *cli.Context, flag string) (*url.URL, error) {
+	text := strings.ToLower(strings.TrimRight(c.String(flag), "/"))
+	if text == "" || text == "off" {
+		return nil, nil
+	}
+	u, err := url.Parse(text)
+	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" || text != u.Scheme+"://"+u.Host {
+		return nil, cmdline.Usagef("--%s %q: use a URL without a path, such as https://chat.example.org", flag, c.String(flag))
+	}
+	u.Host = strings.TrimSuffix(u.Host, map[string]string{"http": ":80", "https": ":443"}[u.Scheme])
+	return u, nil
+}
+
+// webOptions returns the options that px web and px up share, and loads the certificate. urlFlag names the flag with
+// the public URL.
+func webOptions(c *cli.Context, urlFlag string, logger *slog.Logger) (opts webd.Options, err error) {
+	opts = webd.Options{MaxSessions: defaultWebSessions, Logger: logger}
+	if opts.URL, err = parseWebURL(c, urlFlag); err != nil {
+		return opts, err
+	}
+	if opts.LimitExempt, err = parseLimitExempt(c.StringSlice("limit-exempt")); err != nil {
+		return opts, err
+	}
+	proxies := slices.DeleteFunc(c.StringSlice("trusted-proxy"), func(value string) bool { return value == "off" })
+	if opts.TrustedProxies, err = parseNetworkFlag("trusted-proxy", proxies); err != nil {
+		return opts, err
+	}
+	files, err := nodeTLS(c)
+	switch {
+	case err != nil:
+	case c.Bool("acme"):
+		opts.Certificate, err = acmeCertificate(c, urlFlag, opts.URL, logger)
+	case files.Cert != "" && opts.URL != nil && opts.URL.Scheme != "https":
+		err = cmdline.Usagef("--%s %s: with --tls-cert, the URL must start with https://", urlFlag, opts.URL)
+	case files.Cert != "":
+		opts.Certificate, err = tlsconn.LoadCertificate(files.Cert, files.Key, logger)
+	}
+	return opts, err
+}
+
+func acmeCertificate(c *cli.Context, urlFlag string, public *url.URL, logger *slog.Logger) (*webd.ACME, error) {
+	if c.Command.Name == "web" { // In px up, the files remain in use for the nodes.
+		if err := rejectCombination(c, "acme", "tls-cert"); err != nil {
+			return nil, err
+		}
+	}
+	if public == nil || public.Scheme != "https" || !strings.Contains(public.Hostname(), ".") || net.ParseIP(public.Hostname()) != nil {
+		return nil, cmdline.Usagef("--acme requires --%s with https and a domain name, such as https://chat.example.org", urlFlag)
+	}
+	directory := c.String("acme-directory")
+	if directory == "" {
+		directory = webd.DefaultACMEDirectory
+	}
+	u, err := url.Parse(directory)
+	if err != nil || u.Scheme != "https" || u.Hostname() == "" {
+		return nil, cmdline.Usagef("--acme-directory %q: use a URL such as %s", directory, webd.DefaultACMEDirectory)
+	}
+	// Each authority has its own directory, so that a certificate from a staging server is not reused in production.
+	return webd.NewACME(public.Hostname(), directory, filepath.Join(c.String("data"), "acme", u.Hostname()), logger), nil
+}
