@@ -20,6 +20,7 @@ type RecordObject struct {
 	Value   string `json:"val,omitempty"`
 
 	Reactions map[string][]string `json:"reactions,omitempty"` // usernames by emoji
+	File      File                `json:"file,omitzero"`       // the attached file
 
 	Part  int `json:"part,omitempty"` // for a long message sent in parts: this part's number, starting at 1
 	Parts int `json:"parts,omitempty"`
@@ -35,6 +36,7 @@ func (r Record) Object(room string) RecordObject {
 		User: r.User, ID: r.ID, Time: r.Time, Content: r.Content, Own: r.Own, Taken: r.Taken,
 		Answers: to.Seq, Changed: r.Fields.Change(), Key: fact.Key, Value: fact.Value, Part: part.Number, Parts: part.Count,
 	}
+	o.File, _ = r.Fields.File()
 	for _, one := range r.Fields.Reactions() {
 		if o.Reactions == nil {
 			o.Reactions = map[string][]string{}

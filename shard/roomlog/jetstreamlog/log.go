@@ -41,6 +41,8 @@ type Log struct {
 	leaders    leaderChecks      // when each stream's leader last had a quorum
 	calls      *activeCalls      // calls in progress
 
+	predatesFiles bool // see roomlog.FileStorer
+
 	hasVersion4     atomic.Bool     // the log is known to have roomlog.Version4, so partitions get the narrow fence
 	upgradeFailures *roomlog.Outage // logs the failures of upgradeIfAged
 }

@@ -55,7 +55,7 @@ func (l *Log) ensureStreams(ctx context.Context, opts Options) error {
 	defer cancel()
 	var random [12]byte
 	rand.Read(random[:])
-	meta := map[string]string{metaIdentity: hex.EncodeToString(random[:]), metaSchema: strconv.Itoa(roomlog.NewVersion(opts.Imports)), metaPartitions: strconv.Itoa(opts.Partitions)}
+	meta := map[string]string{metaIdentity: hex.EncodeToString(random[:]), metaSchema: strconv.Itoa(roomlog.NewVersion(opts.Imports)), metaPartitions: strconv.Itoa(opts.Partitions), metaUploads: "on"}
 	registry := jetstream.StreamConfig{
 		Name: registryStream(opts.Cluster), Subjects: []string{registryStream(opts.Cluster) + ".>"}, Description: "px: the living processes of " + opts.Cluster,
 		Storage: jetstream.FileStorage, Retention: jetstream.LimitsPolicy, Discard: jetstream.DiscardOld,
@@ -71,7 +71,7 @@ func (l *Log) ensureStreams(ctx context.Context, opts Options) error {
 	if l.identity == "" {
 		return fmt.Errorf("stream %s was not created by px: it has no %s in its metadata; use another --cluster name or another NATS account", registry.Name, metaIdentity)
 	}
-	meta[metaIdentity] = l.identity
+	meta[metaIdentity], l.predatesFiles = l.identity, info.Metadata[metaUploads] == ""
 	version, err := strconv.Atoi(info.Metadata[metaSchema])
 	l.hasVersion4.Store(err == nil && isVersion4(version))
 	if opts.acceptsReplicas(info.Replicas) { // create missing streams with as many replicas as the existing ones

@@ -28,6 +28,7 @@ type clusterFile struct {
 	Cluster    string `json:"cluster,omitempty"`    // name of the cluster
 	Partitions int    `json:"partitions,omitempty"` // number of partitions
 	Place      string `json:"place,omitempty"`      // dirFingerprint of the directory that Identity belongs to
+	Uploads    bool   `json:"uploads,omitempty"`    // the directory was created by a release with files
 }
 
 // clusterPath returns the path of cluster.json.
@@ -41,7 +42,7 @@ func loadOrCreateIdentity(dir string, opts Options) (string, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		var random [12]byte
 		rand.Read(random[:])
-		f = clusterFile{Identity: hex.EncodeToString(random[:]), Schema: roomlog.NewVersion(opts.Imports), Cluster: opts.Cluster, Partitions: opts.Partitions}
+		f = clusterFile{Identity: hex.EncodeToString(random[:]), Schema: roomlog.NewVersion(opts.Imports), Cluster: opts.Cluster, Partitions: opts.Partitions, Uploads: true}
 		if f.Place, _, err = dirFingerprint(filepath.Join(dir, "roll")); err != nil {
 			return "", err
 		}

@@ -1,0 +1,7 @@
+// Package filestore stores the bytes of the files that users attach to messages, apart from the room log so that
+// transfers never delay messages.
+//
+// Routers write and read files, and shards delete them. A file's Key follows from its message, and its content never
+// changes, so no write needs fencing and no file needs a reference count. Dir keeps files in a directory, for SQLite
+// clusters and for backups. Package jetstreamlog has the Store for JetStream.
+package filestore

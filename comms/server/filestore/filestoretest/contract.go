@@ -1,0 +1,94 @@
+package filestoretest
+
+import (
+	"bytes"
+	"errors"
+	"io"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"testing"
+	"testing/iotest"
+
+	"positivity-exchange/comms/server/filestore"
+)
+
+// Run tests an empty store.
+func Run(t *testing.T, s filestore.Store) {
+	ctx, content := t.Context(), make([]byte, 700<<10)
+	for i, random := 0, rand.New(rand.NewPCG(1, 2)); i < len(content); i++ {
+		content[i] = byte(random.Uint32())
+	}
+	size := int64(len(content))
+	key, other := filestore.KeyOf("ada+bob", "ada", "1", "x"), filestore.KeyOf("go", "ada", "1", "x")
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	wantList := func(room string, want ...filestore.Key) {
+		t.Helper()
+		got, err := s.List(ctx, room)
+		if must(err); !slices.Equal(got, want) {
+			t.Fatalf("List(%q) = %v, want %v", room, got, want)
+		}
+	}
+	wantMissing := func(when string) {
+		t.Helper()
+		if _, err := s.Open(ctx, key); !errors.Is(err, filestore.ErrNotFound) {
+			t.Fatalf("Open %s: %v, want ErrNotFound", when, err)
+		}
+	}
+
+	wantList("")
+	wantMissing("in an empty store")
+	must(s.Delete(ctx, key))
+	if u, err := s.Usage(ctx); err != nil || u.Bytes != 0 {
+		t.Fatalf("Usage of an empty store = %v, %v", u, err)
+	}
+
+	if err := s.Put(ctx, key, size, bytes.NewReader(content[:size/2])); err == nil {
+		t.Fatal("Put accepted half of the content")
+	}
+	wantList("", key)
+	wantMissing("after an interrupted Put")
+	if info, err := s.Stat(ctx, key); err != nil || info.Complete {
+		t.Fatalf("Stat after an interrupted Put = %+v, %v", info, err)
+	}
+
+	var retries sync.WaitGroup
+	for range 4 {
+		retries.Go(func() {
+			if err := s.Put(ctx, key, size, bytes.NewReader(content)); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	retries.Wait()
+	first, err := s.Stat(ctx, key)
+	must(err)
+	must(s.Put(ctx, other, 1, bytes.NewReader(content)))
+	must(s.Put(ctx, key, size, iotest.ErrReader(errors.New("a complete file must not be read again"))))
+	if info, err := s.Stat(ctx, key); err != nil || !info.Complete || info.Size != size || !info.Uploaded.After(first.Uploaded) {
+		t.Fatalf("Stat after a repeated Put = %+v, %v; before it: %+v", info, err, first)
+	}
+	r, err := s.Open(ctx, key)
+	must(err)
+	got, err := io.ReadAll(r)
+	if must(errors.Join(err, r.Close())); !bytes.Equal(got, content) {
+		t.Fatalf("read %d bytes that differ from the %d stored", len(got), size)
+	}
+	wantList("", key, other)
+	wantList("go", other)
+	if u, err := s.Usage(ctx); err != nil || u.Bytes < size || u.Bytes > size+size/10 {
+		t.Fatalf("Usage = %v, %v, want about %d", u, err, size)
+	}
+
+	must(s.Delete(ctx, key))
+	wantMissing("after Delete")
+	wantList("", other)
+	if u, err := s.Usage(ctx); err != nil || u.Bytes > 1024 {
+		t.Fatalf("Usage after Delete = %v, %v", u, err)
+	}
+}
