@@ -1,0 +1,120 @@
+package systemtest
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"positivity-exchange/cmd/internal/stress"
+)
+
+const benchMessage = "a message of some words, with *bold* text and a link: https://example.org/page"
+
+// follow reads frames until the connection ends, and reports the last 20 rows as visible, as a browser would. It opens
+// rooms one after another, and stays in the last. It adds 1 to ready once that is displayed, and then 1 to displayed
+// for each new message.
+func (p *simulatedPage) follow(rooms []string, ready, displayed *atomic.Int64) {
+	var room string
+	var scroll int
+	var visible []int
+	for {
+		f, err := p.next()
+		if err != nil {
+			return
+		}
+		if f.Page != nil && f.Page.Room != room {
+			room, visible = f.Page.Room, nil
+		}
+		if f.Scroll != nil {
+			scroll = f.Scroll.Number
+		}
+		for _, row := range f.Rows {
+			position, local, _ := strings.Cut(row[0][1:], "-")
+			if seq, _ := strconv.Atoi(position); local == "0" && (visible == nil || seq > slices.Max(visible)) {
+				if visible = append(visible[max(0, len(visible)-19):], seq); len(rooms) == 0 {
+					displayed.Add(1)
+				}
+			}
+		}
+		if len(f.Rows) == 0 || visible == nil {
+			continue
+		}
+		err = p.send(params{"do": "view", "room": room, "visible": visible, "focused": true, "atEnd": true, "scroll": scroll})
+		if err == nil && len(rooms) > 0 && room == rooms[0] {
+			if rooms = rooms[1:]; len(rooms) == 0 {
+				ready.Add(1)
+			} else {
+				err = p.send(params{"do": "open", "room": rooms[0]})
+			}
+		}
+		if err != nil {
+			return
+		}
+	}
+}
+
+// BenchmarkWebPages opens 500 pages, each with its own account and the same three rooms of 100 messages. A third of
+// the pages display each room. It reports the memory of px web per page, and its CPU time per delivery, which is one
+// message to one page, at three messages per second. It fails above 1 MB or 1 ms.
+func BenchmarkWebPages(b *testing.B) {
+	const pages, messages = 500, 45
+	rooms := []string{"bench-a", "bench-b", "bench-c"}
+	dir := b.TempDir()
+	startShard(b, dir, "s1", "--rate-limit", "off")
+	router := startRouter(b, dir).addr("client")
+	speaker := connectTo(b, "speaker", router)
+	drainEvents(speaker)
+	for _, room := range rooms {
+		if err := speaker.Create(b.Context(), room, ""); err != nil {
+			b.Fatal(err)
+		}
+		postAll(b, speaker, room, slices.Repeat([]string{benchMessage}, 100)...)
+	}
+	server := startWeb(b, dir, router)
+	usage := func() stress.Usage {
+		u, err := stress.UsageOf([]int{server.cmd.Process.Pid})
+		if err != nil {
+			b.Fatal(err)
+		}
+		return u
+	}
+
+	empty := usage()
+	var ready, displayed atomic.Int64
+	var all []*simulatedPage
+	for i := range pages {
+		order := slices.Concat(rooms[i%3:], rooms[:i%3])
+		p, _ := openSimulatedPage(b, server.addr("url"), fmt.Sprint("user", i), order[0], "")
+		go p.follow(order, &ready, &displayed)
+		all = append(all, p)
+		await(b, "logins", func() bool { return i-int(ready.Load()) < 16 })
+	}
+	await(b, "all pages", func() bool { return ready.Load() == pages })
+	for _, p := range all { // A silent page would be disconnected.
+		if err := p.send(params{"do": "ping"}); err != nil {
+			b.Fatal(err)
+		}
+	}
+	sleep(b.Context(), 3*time.Second) // The sessions save their state.
+
+	before, want := usage(), displayed.Load()+pages*messages/3
+	memory := before.Memory
+	for i := range messages {
+		postAll(b, speaker, rooms[i%3], benchMessage)
+		sleep(b.Context(), time.Second/3)
+		memory = max(memory, usage().Memory)
+	}
+	await(b, "all deliveries", func() bool { return displayed.Load() >= want })
+	perPage, perDelivery := float64(memory-empty.Memory)/pages/1e6, (usage().CPU-before.CPU).Seconds()*1000/(pages*messages)
+	b.ReportMetric(perPage, "MB/page")
+	b.ReportMetric(perDelivery, "cpu-ms/delivery")
+	b.ReportMetric((before.CPU-empty.CPU).Seconds()*1000/pages, "cpu-ms/login")
+	b.ReportMetric(0, "ns/op")
+	if perPage >= 1 || perDelivery >= 1 {
+		b.Errorf("%.2f MB per page and %.2f ms per delivery, want less than 1 of each", perPage, perDelivery)
+	}
+}

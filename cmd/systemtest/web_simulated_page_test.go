@@ -1,0 +1,70 @@
+package systemtest
+
+import (
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"regexp"
+	"testing"
+
+	"github.com/coder/websocket"
+	"github.com/coder/websocket/wsjson"
+)
+
+// simulatedPage speaks the web client's private protocol, for tests that need many pages or their own headers.
+type simulatedPage struct {
+	t    testing.TB
+	conn *websocket.Conn
+}
+
+// webFrame has the fields of a frame that these tests read.
+type webFrame struct {
+	Refused string
+	Page    *struct{ User, Room string }
+	Rows    [][3]string // element ID, ID of the row above, and HTML
+	Scroll  *struct{ Number int }
+}
+
+var buildAttribute = regexp.MustCompile(`data-build="(\w+)"`)
+
+// openSimulatedPage loads the page as a new browser, and returns its first frame. It logs in unless user is empty.
+// forwardedFor is the value of X-Forwarded-For, if any.
+func openSimulatedPage(t testing.TB, url, user, room, forwardedFor string) (*simulatedPage, webFrame) {
+	t.Helper()
+	response, err := http.Get(url)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer response.Body.Close()
+	html, err := io.ReadAll(response.Body)
+	build := buildAttribute.FindSubmatch(html)
+	if err != nil || build == nil || len(response.Cookies()) == 0 {
+		t.Fatalf("GET %s: %s, %v", url, response.Status, err)
+	}
+	header := http.Header{"Origin": {url}, "Cookie": {fmt.Sprint("px=", response.Cookies()[0].Value)}}
+	if forwardedFor != "" {
+		header.Set("X-Forwarded-For", forwardedFor)
+	}
+	conn, _, err := websocket.Dial(t.Context(), url+"/live", &websocket.DialOptions{HTTPHeader: header, CompressionMode: websocket.CompressionNoContextTakeover})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { conn.CloseNow() })
+	conn.SetReadLimit(-1)
+	p := &simulatedPage{t, conn}
+	err = p.send(params{"do": "hello", "page": rand.Text(), "build": string(build[1]), "text": user, "room": room})
+	first, readErr := p.next()
+	if err := errors.Join(err, readErr); err != nil {
+		t.Fatal(err)
+	}
+	return p, first
+}
+
+func (p *simulatedPage) send(action params) error { return wsjson.Write(p.t.Context(), p.conn, action) }
+
+func (p *simulatedPage) next() (f webFrame, err error) {
+	err = wsjson.Read(p.t.Context(), p.conn, &f)
+	return f, err
+}
