@@ -12,6 +12,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/access"
+	"positivity-exchange/client/chat"
 	"positivity-exchange/client/markup"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/cmd/internal/cmdline"
@@ -63,7 +65,13 @@ func addDevice(c *cli.Context, name string) error {
 		if err != nil {
 			return err
 		}
-		return printCode(c, name, code)
+		if err := printCode(c, name, code); err != nil || c.Bool("json") {
+			return err
+		}
+		if web := chat.WebURL(ctx, s, ""); web != "" {
+			printWebLink(access.DeviceLink(web, name, code))
+		}
+		return nil
 	})
 }
 

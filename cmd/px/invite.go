@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/access"
 	"positivity-exchange/client/chat"
 	"positivity-exchange/client/markup"
 	"positivity-exchange/cmd/internal/cmdline"
@@ -124,5 +125,8 @@ func createInvitation(c *cli.Context) error {
 	}
 	fmt.Println(code)
 	fmt.Fprintf(os.Stderr, "px: the code is valid for %s, for a week; enter it in px client, or run px user register --code %s NAME\n", count(uses, "new account"), code)
+	if web := clusterWebURL(c); web != "" {
+		printWebLink(access.InvitationLink(web, code))
+	}
 	return nil
 }

@@ -1,0 +1,44 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+
+	"github.com/urfave/cli/v2"
+	"golang.org/x/term"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/access"
+	"positivity-exchange/client/chat"
+)
+
+// clusterWebURL returns the URL of the cluster's web client, or "" if it has none or cannot be asked. It logs in as
+// --user, or with the cluster secret.
+func clusterWebURL(c *cli.Context) (web string) {
+	ask := func(ctx context.Context, s *client.Session) error {
+		web = chat.WebURL(ctx, s, "")
+		return nil
+	}
+	var err error
+	if user := c.String("user"); user != "" {
+		err = queryAs(c, user, "", ask)
+	} else if operator, missing := newOperator(c); missing == nil {
+		err = operator.query("", ask)
+	}
+	if err != nil {
+		return ""
+	}
+	return web
+}
+
+// printWebLink prints a link on standard error, with its QR code if that is a terminal.
+func printWebLink(link string) {
+	fmt.Fprintf(os.Stderr, "px: in a browser, open %s\n", link)
+	if !term.IsTerminal(int(os.Stderr.Fd())) {
+		return
+	}
+	for _, line := range access.NewQRCode(link).Lines() {
+		fmt.Fprintf(os.Stderr, "\x1b[30;107m%s\x1b[m\n", line) // black on white, whatever the terminal's colours are
+	}
+}

@@ -1,0 +1,159 @@
+package systemtest
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"positivity-exchange/client"
+	"positivity-exchange/comms"
+)
+
+// axeCore is the accessibility checker, which npm downloads for the test.
+const axeCore = "axe-core@4.14.1"
+
+// loadAxe returns the checker's script. It skips the test if npm is missing.
+func loadAxe(t *testing.T) string {
+	if _, err := exec.LookPath("npm"); err != nil {
+		t.Skip("npm is not installed: the web client's accessibility is not checked")
+	}
+	dir := t.TempDir()
+	if out, err := exec.Command("npm", "install", "--prefix", dir, "--ignore-scripts", "--no-audit", "--prefer-offline", axeCore).CombinedOutput(); err != nil {
+		t.Fatalf("npm install: %v\n%s", err, out)
+	}
+	script, err := os.ReadFile(filepath.Join(dir, "node_modules", "axe-core", "axe.min.js"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(script)
+}
+
+// TestWebAccessibility checks every view at both sizes, light and dark. If WEB_SCREENSHOTS names a directory, it saves
+// a screenshot of each there.
+func TestWebAccessibility(t *testing.T) {
+	requireLong(t)
+	t.Parallel()
+	axe, c := loadAxe(t), startCluster(t)
+	t.Cleanup(c.kill)
+	p := startChromium(t).newBrowser().open(startWeb(t, c.dir, c.router).addr("url"))
+	p.see("#login", "Choose a name")
+	p.eval(axe + ";0")
+
+	// check runs the checker on the current view. prepare restores what a change of size undoes.
+	check := func(view string, prepare ...func()) {
+		for _, size := range [][2]int{{390, 844}, {1280, 800}} {
+			p.resize(size[0], size[1])
+			for _, step := range prepare {
+				step()
+			}
+			for _, scheme := range []string{"light", "dark"} {
+				name := fmt.Sprint(view, "-", size[0], "-", scheme)
+				p.do("Emulation.setEmulatedMedia", params{"features": []params{{"name": "prefers-color-scheme", "value": scheme}}})
+				if dir := os.Getenv("WEB_SCREENSHOTS"); dir != "" {
+					if err := os.WriteFile(filepath.Join(dir, name+".png"), p.screenshot(), 0o644); err != nil {
+						t.Fatal(err)
+					}
+				}
+				if found := p.eval(`axe.run({preload: false, resultTypes: ['violations']}).then(r => r.violations.flatMap(v => v.nodes.map(n => v.id + ' ' + n.target + ': ' + n.failureSummary)).join('\n'))`); found != "" {
+					t.Errorf("%s:\n%s", name, found)
+				}
+				if p.eval("$$('body, #conversation, #panel-body').some(e => e.scrollWidth > e.clientWidth)") == "true" {
+					t.Errorf("%s: the content is wider than the page", name)
+				}
+			}
+		}
+	}
+	check("login")
+	p.submitLogin("ada")
+	p.see("#rows", "link a second device")
+	check("welcome")
+	stageConversation(t, p, registerUsers(t, c.router, "noor", "kofi", "bob"))
+	check("chat")
+	check("toolbar", func() { p.click("#rows article .text", "200 runs") })
+	check("list", func() { p.eval("$('#back').checkVisibility() && $('#back').click()") })
+	p.eval("history.back()")
+
+	p.click("#input", "")
+	p.typeText("@")
+	p.see("#completions", "@noor")
+	check("completions")
+	p.eval("$('#input').value = ''; $('#input').oninput()")
+
+	for _, dialog := range []struct {
+		name   string
+		clicks []string // selector and text, in turn
+		shows  string
+	}{
+		{"rooms", []string{"[data-panel=rooms]", ""}, "random"},
+		{"mentions", []string{"[data-panel=mentions]", ""}, "lunch"},
+		{"room", []string{"[data-panel=room]", ""}, "Slow mode"},
+		{"people", []string{"[data-panel=people]", ""}, "owner"},
+		{"user", []string{"[data-panel=user]", "kofi"}, "Ban"},
+		{"message", []string{"#rows .text", "200 runs", "[data-panel=message]", ""}, "Delete"},
+		{"account", []string{"#me", ""}, "this browser"},
+		{"link", []string{"#me", "", "[data-panel=link]", ""}, "Scan"},
+		{"invitation", []string{"#me", "", "[data-panel=invitation]", ""}, "#invite="},
+		{"help", []string{"#me", "", "[data-panel=help]", ""}, "/ban"},
+	} {
+		for i := 0; i < len(dialog.clicks); i += 2 {
+			p.click(dialog.clicks[i], dialog.clicks[i+1])
+		}
+		p.see("dialog", dialog.shows)
+		check(dialog.name)
+		p.click("[data-do=close]", "")
+	}
+
+	p.click("#input", "")
+	p.say("/dm nobody-at-all hello?")
+	p.see(".failed", "hello?")
+	check("failed")
+}
+
+// stageConversation fills the page with a typical day in a room that its user owns.
+func stageConversation(t *testing.T, ada *tab, users map[string]*client.Session) {
+	for _, s := range users {
+		drainEvents(s)
+	}
+	noor, kofi, bob := users["noor"], users["kofi"], users["bob"]
+	for _, command := range []string{"/join help", "/join random", "/private launch", "/create backend Services, storage and on-call"} {
+		ada.say(command)
+		ada.see("#header", strings.Fields(command)[1])
+		ada.see("#start", "beginning")
+	}
+	react := func(seq uint64, emoji string, by ...*client.Session) {
+		for _, s := range by {
+			postAll(t, s, "backend")
+			if err := s.SetFact(t.Context(), "backend", comms.Reaction{Seq: seq, Emoji: emoji}.Fact()); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	notes := postAll(t, noor, "backend", "Morning! The upgrade went through at seven, and nobody noticed.", "Notes are at https://example.org/upgrade")
+	react(notes, "🎉", kofi, bob)
+	react(notes, "👀", bob)
+	ada.click(".reactions button", "🎉")
+	ada.see("[aria-pressed=true]", "3")
+	postAll(t, kofi, "backend", "Why does this one fail now and then?\n```go\nfor range jobs {\n\tgo func() { wg.Add(1); work() }()\n}\n```")
+	ada.click("#rows .text", "now and then")
+	ada.press("r", 0)
+	ada.say("`Add` races with `Wait`. Use `wg.Go(work)`, which does both.")
+	ada.seeStored("races")
+	react(postAll(t, kofi, "backend", "That was it. *200 runs*, all green."), "❤", noor)
+	postAll(t, bob, "backend", "ada: lunch at one? We could go through the plan for Monday.")
+	ada.see(".mention", "lunch")
+	ada.say("Yes! I will bring the list.")
+	ada.seeStored("the list")
+
+	postAll(t, bob, "general", "Cake in the kitchen", "Lemon", "Going fast")
+	postAll(t, kofi, "help", "ada, could you look at my pull request?")
+	direct := comms.Conversation("ada", "noor")
+	postAll(t, noor, direct, "Do you have a minute?")
+	if err := noor.Invite(t.Context(), "ada", direct); err != nil {
+		t.Fatal(err)
+	}
+	ada.seeRooms("general:3 help:@1 random launch backend noor:1")
+	ada.do("Input.dispatchMouseEvent", params{"type": "mouseMoved", "x": 0, "y": 0})
+}
