@@ -62,7 +62,7 @@ func (c *Controller) restoreRoomList(facts []comms.Fact) {
 	for _, m := range membershipsIn(facts) {
 		if !m.left {
 			c.addToRoomList(m)
-		} else if m.room == state.General || c.st.Room(m.room) != nil { // the general room would be joined by default
+		} else if m.room == state.General || m.room == c.opts.Room || c.st.Room(m.room) != nil { // the rooms that could open first
 			*c.st = c.st.Leave(m.room)
 		}
 	}
@@ -76,7 +76,7 @@ func (c *Controller) restoreRoomList(facts []comms.Fact) {
 // syncRoomList merges the stored list with this client's, once the personal room has been loaded.
 func (c *Controller) syncRoomList(facts []comms.Fact) {
 	for _, m := range membershipsIn(facts) {
-		requested := m.room == syntax.RoomName(c.opts.Room) || m.room == c.st.Active && c.attention.inputCount > 0
+		requested := m.room == syntax.RoomName(c.opts.Room) && !c.opts.RoomIsResumed || m.room == c.st.Active && c.attention.inputCount > 0
 		if !m.left || !requested {
 			c.applyMembership(m)
 		}

@@ -227,7 +227,7 @@ func (c *Controller) openInitialRoom() {
 		notice, room = cmp.Or(notice, textio.OneLine(err.Error())), last
 	}
 	c.st.Active = ""
-	if r := c.st.Room(room); c.opts.Room == "" && r != nil && r.Parted {
+	if r := c.st.Room(room); (c.opts.Room == "" || c.opts.RoomIsResumed) && r != nil && r.Parted {
 		*c.st = c.st.Open(room)
 		c.handleLeft(room)
 	} else {

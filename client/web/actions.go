@@ -75,6 +75,7 @@ func (s *session) logIn(a action) {
 	if s.opts.Room = a.Room; comms.CheckRoomName(a.Room) != nil {
 		s.opts.Room = ""
 	}
+	s.opts.RoomIsResumed = a.Resume
 	s.chat.RecordInput()
 	s.st.Connect.GoTo(state.FieldName)
 	s.st.Connect.Taken = "" // the form has a separate field for the code

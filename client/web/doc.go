@@ -19,5 +19,5 @@
 // The package does not listen, limit sessions or authenticate to the cluster; cmd/internal/gateway/webd does.
 //
 // To add a button, prefer data-run="/command" in a template, which needs no other code. To add a dialog, add a case to
-// session.renderPanel, a template "panel-NAME", and its title in px.js.
+// session.renderPanel, a template "panel-NAME", and its title in index.html.
 package web

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
+	"unicode/utf8"
 
 	"positivity-exchange/client/chat"
 	"positivity-exchange/client/command"
@@ -176,9 +178,15 @@ func (s *session) searchPanel() searchPanel {
 func highlight(text, query string) (before, hit, after string) {
 	const lead = 60 // bytes before the hit
 	text, query = oneLine(text), strings.ToLower(query)
-	lower := strings.ToLower(text)
+	// Keep the few letters whose lowercase form has another length, so that offsets in lower apply to text.
+	lower := strings.Map(func(r rune) rune {
+		if small := unicode.ToLower(r); utf8.RuneLen(small) == utf8.RuneLen(r) {
+			return small
+		}
+		return r
+	}, text)
 	at := strings.Index(lower, query)
-	if at < 0 || len(lower) != len(text) { // offsets in lower do not apply to text
+	if at < 0 {
 		return "", "", excerpt(text)
 	}
 	if before = text[:at]; at > lead {

@@ -132,6 +132,9 @@ func (s *session) renderChat() pageState {
 		s.sent.panel = html
 		s.next.setPart("panel-body", html)
 	}
+	if query := s.panel.Text; s.respond && s.panel.Name != "" {
+		s.next.Query = &query
+	}
 	return page
 }
 

@@ -57,7 +57,7 @@ func startChromium(t testing.TB, flags ...string) *chromium {
 	}
 	flags = append(flags, "--headless", "--remote-debugging-pipe", "--user-data-dir="+dir, "--no-startup-window", "--no-first-run",
 		"--disable-gpu", "--disable-quic", "--disable-background-networking", "--disable-component-update", "--disable-sync",
-		"--disable-extensions", "--disable-smooth-scrolling", "--disable-dev-shm-usage", "--no-proxy-server")
+		"--disable-extensions", "--hide-scrollbars", "--disable-smooth-scrolling", "--disable-dev-shm-usage", "--no-proxy-server")
 	if os.Geteuid() == 0 {
 		flags = append(flags, "--no-sandbox") // Chromium does not start as root without it
 	}

@@ -234,17 +234,19 @@ func TestWebInvitationAndPushLinks(t *testing.T) {
 		"--push-host", strings.TrimPrefix(topic.URL, "http://"), "--push-delay", "100ms")
 	bob := registerUsers(t, router, "bob")["bob"]
 	drainEvents(bob)
-	awaitOutput(t, dir, 0, "invited", "registration", "--router", router, "--data", dir, "invited")
+	if out, errs, code := px("registration", "--router", router, "--data", dir, "invited"); code != 0 {
+		t.Fatal(out, errs)
+	}
 	link := regexp.MustCompile(`http://\S+`).FindString(awaitOutput(t, dir, 0, "#invite=", "invite", "--router", router, "--data", dir))
 	url, _, _ := strings.Cut(link, "#")
 
-	stranger := chromium.newBrowser().open(url)
-	stranger.submitLogin("eve")
-	stranger.see("#login-error", "invit")
-
-	p := chromium.newBrowser().open(link)
-	p.see("#login-intro", "invited")
+	// Without the link, ada is only a guest.
+	p := chromium.newBrowser().open(url)
 	p.submitLogin("ada")
+	p.see("#rows", "invit")
+	p.do("Page.navigate", params{"url": link})
+	p.see("#login-intro", "invited")
+	p.click("#login-button", "")
 	p.see("#start", "beginning")
 	p.say(fmt.Sprintf("/push %s/k3f9q2x7", topic.URL))
 	nextLink := func() string {
@@ -260,6 +262,7 @@ func TestWebInvitationAndPushLinks(t *testing.T) {
 		t.Errorf("the test notification links to %q, want %q", got, url)
 	}
 	p.close()
+	awaitOutput(t, dir, 0, "", "registration", "--router", router, "--data", dir, "open") // so that bob may post
 	postAll(t, bob, comms.Conversation("ada", "bob"), "are you there?")
 	p = p.open(nextLink())
 	p.see("#header", "bob")

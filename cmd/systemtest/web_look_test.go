@@ -46,6 +46,7 @@ func TestWebAccessibility(t *testing.T) {
 	check := func(view string, prepare ...func()) {
 		for _, size := range [][2]int{{390, 844}, {1280, 800}} {
 			p.resize(size[0], size[1])
+			p.eval("new Promise(done => requestAnimationFrame(() => setTimeout(done)))") // lets the page adapt
 			for _, step := range prepare {
 				step()
 			}
@@ -70,6 +71,9 @@ func TestWebAccessibility(t *testing.T) {
 	p.submitLogin("ada")
 	p.see("#rows", "link a second device")
 	check("welcome")
+	if out, errs, code := px("operator", "add", "--router", c.router, "--data", c.dir, "ada"); code != 0 { // so that she may invite
+		t.Fatal(out, errs)
+	}
 	stageConversation(t, p, registerUsers(t, c.router, "noor", "kofi", "bob"))
 	check("chat")
 	check("toolbar", func() { p.click("#rows article .text", "200 runs") })

@@ -7,6 +7,7 @@ const touch = matchMedia('(pointer: coarse)')
 const load = key => localStorage.getItem('px.' + key) ?? ''
 const save = (key, value) => value ? localStorage.setItem('px.' + key, value) : localStorage.removeItem('px.' + key)
 const newID = () => 'w' + [...crypto.getRandomValues(new Uint32Array(3))].map(n => n.toString(36)).join('')
+const canNotify = permission => isSecureContext && !touch.matches && window.Notification?.permission === permission
 const pageID = newID()
 
 let page = {} // the last pageState; while a login is in progress, the previous one
@@ -14,7 +15,6 @@ let login = load('name') // the name to log in with, and perhaps a code
 let lastSeq = 0 // the newest sequence number of the room
 
 // Connection
-
 let socket, online = false // online: connected and logged in
 let deadline, retry, failures = 0, refusal = ''
 
@@ -23,13 +23,9 @@ function connect() {
 	socket = new WebSocket(new URL('live', location).href.replace(/^http/, 'ws'))
 	socket.onopen = () => send({
 		do: 'hello', page: pageID, build: document.documentElement.dataset.build, zone: Intl.DateTimeFormat().resolvedOptions().timeZone,
-		text: login, room: roomInURL(), seq: atEnd ? 0 : visibleSeqs().at(-1), marks: load('marks.' + login),
+		text: login, room: roomInURL(), resume: roomInURL() === (page.room ?? reloadedRoom), seq: atEnd ? 0 : visibleSeqs().at(-1), marks: load('marks.' + login),
 	})
-	socket.onmessage = e => {
-		clearTimeout(deadline)
-		deadline = null
-		applyFrame(JSON.parse(e.data))
-	}
+	socket.onmessage = e => applyFrame(JSON.parse(e.data))
 	socket.onclose = disconnect
 	deadline = setTimeout(disconnect, 10000)
 }
@@ -53,12 +49,10 @@ function send(action) {
 	if (action.do !== 'view' && action.do !== 'input') deadline ??= setTimeout(disconnect, 8000)
 }
 
-function checkConnection() {
-	if (socket.onclose) send({do: 'ping'})
-	else connect()
-}
+const checkConnection = () => socket.onclose ? send({do: 'ping'}) : connect()
 
 function applyFrame(frame) {
+	deadline = clearTimeout(deadline)
 	if (frame.reload) return location.reload()
 	if (frame.signedOut) return signOut()
 	if (refusal = frame.refused ?? '') return page.user || showLogin(refusal)
@@ -75,31 +69,30 @@ function applyFrame(frame) {
 	for (const id of frame.gone ?? []) $(id)?.remove()
 	for (const row of frame.rows ?? []) placeRow(...row, !frame.reset)
 	for (const [id, failure] of Object.entries(frame.outcomes ?? {})) applyOutcome(id, failure)
-	if (frame.blur) input.blur()
+	if (frame.blur) closePanel(), input.blur()
 	if (frame.edit) setContext({edit: frame.edit.seq}, 'Editing your message', frame.edit.text)
 	if (frame.completions?.text === beforeCursor()) showCompletions(frame.completions)
-	if (frame.alert && window.Notification?.permission === 'granted' && !touch.matches) {
-		new Notification(frame.alert[0], {body: frame.alert[1], tag: frame.alert.join()}).onclick = () => focus()
-	}
+	if (frame.alert && canNotify('granted')) new Notification(frame.alert[0], {body: frame.alert[1], tag: frame.alert.join()}).onclick = () => focus()
 	showOutbox()
 	restoreScroll(anchors, frame.scroll)
+	if ('query' in frame) listedQuery = frame.query, chooseFirst()
 }
 
 function applyPage(next) {
 	$('login-button').disabled = next.busy
-	if (next.busy) return void (online = false)
+	if (next.busy) return online = false, showStatus()
 	const previous = page, wasOnline = online
 	page = next
 	online = !!page.user
 	document.title = page.title
 	if (!online) {
 		// Logging in again automatically would register a name that the user has just given up.
-		if (previous.user || page.error) save('name', login = '')
+		if (previous.user || page.error && login === load('name')) save('name')
+		if (previous.user || page.error) login = ''
 		if (page.taken) actions.code()
 		$('login-help').hidden = !page.taken
-		rows.replaceChildren()
-		$('rooms').replaceChildren()
-		dialog.close()
+		for (const id of ['rows', 'rooms', 'header', 'outbox', 'panel-body']) $(id).replaceChildren()
+		closePanel()
 		return showLogin(page.error)
 	}
 	$('login').hidden = true
@@ -114,7 +107,7 @@ function applyPage(next) {
 	save('name', login = page.user)
 	$('code').value = lastReport = ''
 	rowsAreCurrent = false
-	if (dialog.open) dialog.close()
+	closePanel()
 	for (const m of outbox()) if (!m.failure) m.command ? applyOutcome(m.id, 'The command may not have run.') : send(m)
 }
 
@@ -161,9 +154,8 @@ function showUser(element) {
 
 function showStatus() {
 	const waiting = outbox().filter(m => !m.failure).length
-	const offline = `${refusal || 'Offline. Reconnecting…'} ${waiting ? waiting + ' waiting to be sent.' : ''}`
-	const text = !online && failures > 1 ? offline : page.status ?? ''
-	if ($('status').textContent !== text) $('status').textContent = text
+	const text = online ? page.status : `${refusal || 'Offline. Reconnecting…'} ${waiting ? waiting + ' waiting to be sent.' : ''}`
+	if ($('status').textContent !== text) Object.assign($('status'), {textContent: text, className: online ? '' : 'offline'})
 }
 
 let noticeTimer
@@ -174,7 +166,6 @@ function showNotice(text) {
 }
 
 // Outbox. Each entry is a "send" action, stored under px.out.ID. Later versions must be able to read these entries.
-
 const commands = new Set() // IDs of this page's commands that have no outcome yet
 const outboxEntry = id => JSON.parse(load('out.' + id) || 'null')
 const outbox = () => Object.keys(localStorage).filter(key => key.startsWith('px.out.')).map(key => outboxEntry(key.slice(7)))
@@ -201,13 +192,12 @@ function submit() {
 	const typed = input.value.trimEnd(), text = context.edit ? `/edit #${context.edit} ${typed}` : typed
 	if (!typed) return
 	const at = Math.max(Date.now(), ...outbox().map(m => m.at + 1)), command = /^\/(?!\/|me )/.test(text)
-	if (!context.edit) save(draftKey())
-	const m = {do: 'send', id: newID(), at, user: page.user, room: page.room, text, seen: lastSeq, reply: context.reply, command}
 	try {
-		post(m)
+		post({do: 'send', id: newID(), at, user: page.user, room: page.room, text, seen: lastSeq, reply: context.reply, command})
 	} catch {
 		return showNotice('Not sent: the browser has no space to keep the message.')
 	}
+	if (!context.edit) save(draftKey())
 	if (!command) actions.end()
 	actions.cancel()
 }
@@ -239,29 +229,20 @@ function showOutbox() {
 }
 
 // Composer
-
 let context = {} // {reply: {user, seq}}, {edit: seq} or neither
 let completions = {list: []}, chosen = 0
 const draftKey = () => `draft.${page.user}.${page.room}`
 const beforeCursor = () => input.value.slice(0, input.selectionStart).slice(-200)
-
-function setInput(text) {
-	input.value = text
-	resizeInput()
-}
-
-function resizeInput() {
-	input.style.height = 'auto'
-	input.style.height = input.scrollHeight + 'px'
-	$('composer').classList.toggle('filled', !!input.value.trim())
-}
+const hideCompletions = () => showCompletions({})
+const resizeInput = () => input.rows = input.value.split('\n').length // for browsers without field-sizing
 
 function setContext(next, description, text) {
 	context = next
 	$('context').hidden = !description
 	$('context').firstChild.textContent = description
-	showCompletions({list: []})
-	setInput(text ?? load(draftKey()))
+	hideCompletions()
+	input.value = text ?? load(draftKey())
+	resizeInput()
 	if (description) dialog.close(), toolbar.remove(), input.focus()
 }
 
@@ -284,10 +265,10 @@ function complete(index) {
 input.oninput = () => {
 	resizeInput()
 	if (/(^\/[\w-]*|(^|\s)([@#][\w-]*|:[\w+-]{2,}))$/.test(beforeCursor())) send({do: 'complete', text: beforeCursor()})
-	else showCompletions({list: []})
+	else hideCompletions()
 	if (!context.edit) save(draftKey(), input.value)
 }
-input.onblur = () => showCompletions({list: []})
+input.onblur = hideCompletions
 input.onkeydown = e => {
 	if (e.isComposing || e.keyCode === 229 || e.altKey) return // 229: an input method is composing a word
 	const listed = completions.list.length, step = {ArrowUp: -1, ArrowDown: 1}[e.key]
@@ -295,7 +276,7 @@ input.onkeydown = e => {
 	const unfinished = current && !completions.list.some(word => word.trim() === completions.word)
 	if (listed && step) showCompletions(completions, chosen + step)
 	else if (current && e.key === 'Tab' && !e.shiftKey || unfinished && e.key === 'Enter') complete(chosen)
-	else if (e.key === 'Escape') listed ? showCompletions({list: []}) : $('context').hidden ? actions.end() : actions.cancel()
+	else if (e.key === 'Escape') listed ? hideCompletions() : $('context').hidden ? actions.end() : actions.cancel()
 	else if (e.key === 'Enter' && !e.shiftKey && (!touch.matches || e.ctrlKey || e.metaKey)) submit()
 	else if (e.key === 'ArrowUp' && !input.value) visibleRows().map(row => row.querySelector('article')).findLast(Boolean)?.focus()
 	else if (/^Page/.test(e.key)) conversation.scrollBy(0, conversation.clientHeight * (e.key === 'PageUp' ? -0.9 : 0.9))
@@ -305,19 +286,16 @@ input.onkeydown = e => {
 $('send').onpointerdown = $('completions').onpointerdown = e => e.preventDefault() // keeps a phone's keyboard open
 
 // Rows and scrolling
-
 let atEnd = true // the page follows new messages
 let rowsAreCurrent = false // the rows come from the current connection
 let scrollNumber = 0, scrollTop = 0, lastReport = '', reportTimer, announced = 0
 const messageOf = seq => rows.querySelector(`:scope > [data-seq="${seq}"] article`)
+const textOf = message => message.querySelector('.text').textContent
 const visibleSeqs = () => visibleRows().map(row => +row.dataset.seq).filter(Boolean)
 
 function visibleRows() {
-	const box = conversation.getBoundingClientRect()
-	return [...rows.children].filter(row => {
-		const {top, bottom} = row.getBoundingClientRect()
-		return bottom > box.top && top < box.bottom
-	})
+	const {top, bottom} = conversation.getBoundingClientRect()
+	return [...rows.children].filter(row => row.getBoundingClientRect().bottom > top && row.getBoundingClientRect().top < bottom)
 }
 
 function placeRow(id, aboveID, html, announce) {
@@ -329,7 +307,7 @@ function placeRow(id, aboveID, html, announce) {
 	if (hadToolbar) message?.append(toolbar)
 	if (hadFocus) (message ?? input).focus({preventScroll: true})
 	if (sent) save('out.' + sent) // the room has the message
-	if (announce && atEnd && message && !sent && seq > announced) $('announcer').textContent = `${message.dataset.user}: ${message.querySelector('.text').textContent}`
+	if (announce && atEnd && message && !sent && seq > announced) $('announcer').textContent = `${message.dataset.user}: ${textOf(message)}`
 	announced = Math.max(announced, seq)
 }
 
@@ -351,9 +329,7 @@ function restoreScroll(anchors = [], request) {
 	reportView()
 }
 
-function updateAtEnd() {
-	if (conversation.offsetHeight) atEnd = !page.newer && conversation.scrollHeight - conversation.scrollTop - conversation.clientHeight < 8
-}
+const updateAtEnd = () => conversation.offsetHeight && (atEnd = !page.newer && conversation.scrollHeight - conversation.scrollTop - conversation.clientHeight < 8)
 
 // reportView tells the server what is on the screen. Nothing else counts as read.
 function reportView() {
@@ -389,21 +365,16 @@ rows.onkeydown = e => {
 }
 
 // Dialogs and navigation
-
-// panels has the title of each dialog, and the placeholder of its search field if it has one.
-const panels = {
-	rooms: ['Go to', 'Find a room or user, or name a new room'], direct: ['New message', 'Name of a user'],
-	search: ['Search', 'Search this room'], find: ['Search', 'Search all your rooms'], mentions: ['Search', 'Filter your mentions'],
-	people: ['People', 'Find a user'], help: ['Help', 'Find a command'], room: ['Room settings'], user: ['User'], message: ['Message'],
-	account: ['Account'], link: ['Link another device'], invitation: ['Invite a new user'],
-}
+const panelInfo = name => $('panels').content.querySelector(`[data-name="${name}"]`)
 const roomInURL = () => location.hash.includes('=') ? '' : location.hash.slice(1)
+const reloadedRoom = performance.getEntriesByType('navigation')[0]?.type === 'reload' ? roomInURL() : null
+let listedQuery, enterPressed = false // Enter in the search field waits until the list matches the query
 
 function showPanel(name, text = '') {
-	const [title, placeholder] = panels[name]
-	if (dialog.dataset.name !== name) $('panel-body').replaceChildren()
+	const {textContent: title, dataset: {placeholder}} = panelInfo(name)
+	if (dialog.dataset.name !== name) $('panel-body').replaceChildren(), listedQuery = null
 	dialog.dataset.name = name
-	dialog.classList.toggle('can-notify', window.Notification?.permission === 'default' && isSecureContext && !touch.matches)
+	dialog.classList.toggle('can-notify', canNotify('default'))
 	$('panel-title').textContent = title
 	Object.assign($('query'), {hidden: !placeholder, placeholder, value: text})
 	if (!dialog.open) dialog.showModal()
@@ -412,7 +383,7 @@ function showPanel(name, text = '') {
 
 function openPanel(name, {text, seq} = {}) {
 	if (!online) return showNotice('This requires a connection.')
-	if (dialog.open && panels[name][0] === $('panel-title').textContent) text ??= $('query').value
+	if (dialog.open && panelInfo(name).textContent === $('panel-title').textContent) text ??= $('query').value
 	showPanel(name, text)
 	send({do: 'panel', panel: name, text, seq})
 	reportView()
@@ -431,13 +402,19 @@ function showRoomList(shown) {
 	restoreScroll()
 }
 
+function chooseFirst() {
+	if (!enterPressed || listedQuery !== $('query').value) return
+	enterPressed = false
+	if (dialog.open) dialog.querySelector('.list > :is(a, button)')?.click()
+}
+
 dialog.onclose = () => dialog.open || closePanel()
 dialog.onkeydown = e => {
 	const items = [...dialog.querySelectorAll('#query:not([hidden]), .list > :is(a, button)')].filter(item => item.offsetHeight)
 	const step = {ArrowUp: -1, ArrowDown: 1}[e.key]
 	if (e.isComposing || e.target.matches('select, .help')) return
 	if (step) items.at((Math.max(items.indexOf(e.target), step > 0 ? -1 : 0) + step) % items.length)?.focus()
-	else if (e.key === 'Enter' && e.target === $('query')) items[1]?.click()
+	else if (e.key === 'Enter' && e.target === $('query')) enterPressed = true, chooseFirst()
 	else return
 	e.preventDefault()
 }
@@ -453,10 +430,7 @@ const actions = {
 	jump({room = page.room, seq}) { closePanel(); showRoomList(false); send({do: 'jump', room, seq}) },
 	react({seq, text}) { run(`/react #${seq} ${text}`); if (touch.matches) document.activeElement.blur() },
 	delete({seq}) { if (confirm('Delete this message for everyone?')) { closePanel(); run('/delete #' + seq) } },
-	reply({seq}) {
-		const message = messageOf(seq), user = message.dataset.user
-		setContext({reply: {user, seq}}, `Replying to ${user}: ${message.querySelector('.text').textContent}`)
-	},
+	reply({seq}, {dataset: {user}} = messageOf(seq)) { setContext({reply: {user, seq}}, `Replying to ${user}: ${textOf(messageOf(seq))}`) },
 	retry({id}) { post({...outboxEntry(id), failure: ''}) },
 	discard({id}) { save('out.' + id); showOutbox() },
 	notify() { Notification.requestPermission(); closePanel() },
@@ -498,12 +472,9 @@ document.onkeydown = e => {
 	e.preventDefault()
 }
 
-let inputReportedAt = 0
-for (const type of ['keydown', 'pointerdown', 'wheel']) addEventListener(type, () => {
-	if (Date.now() - inputReportedAt < 500) return
-	inputReportedAt = Date.now()
-	send({do: 'input'})
-}, {capture: true, passive: true})
+let inputAt = 0
+const reportInput = () => { if (Date.now() - inputAt > 500) inputAt = Date.now(), send({do: 'input'}) }
+for (const type of ['keydown', 'pointerdown', 'wheel']) addEventListener(type, reportInput, {capture: true, passive: true})
 onhashchange = () => location.hash.includes('=') ? location.reload() : roomInURL() !== page.room && roomInURL() && send({do: 'open', room: roomInURL()})
 onpopstate = e => (e.state === 'list' || roomInURL() === page.room) && showRoomList(e.state === 'list')
 onfocus = onblur = reportView
@@ -515,8 +486,8 @@ setInterval(() => send({do: 'ping'}), 25000)
 // A link only fills in the form, so following one cannot sign a user in to someone else's account.
 const [, linkedName, linkedCode] = location.hash.match(/^#(?:link=([\w-]+)\.|invite=)([\w-]+)$/) ?? []
 $('name').value = linkedName ?? login
-if (linkedCode) history.replaceState(null, '', location.pathname)
-if (linkedName || linkedCode && !login) {
+if (linkedCode) {
+	history.replaceState(null, '', location.pathname)
 	login = ''
 	$('code').value = linkedCode
 	$('login-intro').textContent = linkedName ? `Continue to sign in as ${linkedName} on this device.` : 'You are invited. Choose a name to start chatting.'

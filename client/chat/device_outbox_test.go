@@ -1,0 +1,47 @@
+package chat
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	"positivity-exchange/client"
+	"positivity-exchange/comms"
+)
+
+func TestOutcomeOfAMultipartMessage(t *testing.T) {
+	stored := func(id string) client.Event {
+		return client.Message{Room: "go", Record: comms.Record{ID: id}, Mine: true}
+	}
+	rejected := func(id string) client.Event { return client.SendFailed{Room: "go", ID: id, Err: errors.New("muted")} }
+	removed := func(string) client.Event { return client.Left{Room: "go", Err: errors.New("banned")} }
+	imitated := func(id string) client.Event { return client.Message{Room: "go", Record: comms.Record{ID: id}} }
+	for name, test := range map[string]struct {
+		second func(id string) client.Event // follows the acknowledgement of the first part
+		want   []Outcome
+	}{
+		"stored":                       {stored, []Outcome{{ID: "a1"}}},
+		"rejected":                     {rejected, []Outcome{{"a1", "Not sent: muted"}}},
+		"removed from the room":        {removed, []Outcome{{"a1", "Not sent: banned"}}},
+		"another user has used the ID": {imitated, nil},
+	} {
+		c, st := newController(t)
+		c.Send(Outgoing{Room: "go", ID: "a1", Line: strings.Repeat("word ", comms.MaxContent/4)}, nil)
+		parts := st.Current().Waiting
+		if saved := c.persist.stateToSave().Outbox; len(parts) != 2 || len(saved) != 0 {
+			t.Fatalf("%d parts wait and %d are saved, want 2 and 0", len(parts), len(saved))
+		}
+		var got []Outcome
+		for _, e := range []client.Event{stored(parts[0].ID), test.second(parts[1].ID)} {
+			if m, is := e.(client.Message); is {
+				c.deviceOutbox.acknowledge(m)
+			}
+			*st = st.Apply(e)
+			got = append(got, c.TakeOutcomes()...)
+		}
+		if waiting := len(st.Current().Waiting); !slices.Equal(got, test.want) || (waiting == 0) != (got != nil) {
+			t.Errorf("%s: got %v with %d parts waiting, want %v", name, got, waiting, test.want)
+		}
+	}
+}

@@ -1,0 +1,58 @@
+package web
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+	"testing"
+	"unicode/utf8"
+
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// TestScriptStaysSmall keeps rules on the server, where the terminal client shares them.
+func TestScriptStaysSmall(t *testing.T) {
+	a, err := loadAssets()
+	if lines := bytes.Count(a.files["/px.js"].plain, []byte("\n")); err != nil || lines == 0 || lines > 500 {
+		t.Errorf("px.js has %d lines (%v), want at most 500", lines, err)
+	}
+}
+
+// FuzzExcerpts checks that cutting a message never splits a character, and that a highlight is the query.
+func FuzzExcerpts(f *testing.F) {
+	f.Add("Lunch at one?", "LUNCH")
+	f.Add(strings.Repeat("é", 2000)+"needle", "needle")
+	f.Add(strings.Repeat("line\n", 50), "\n")
+	f.Add("İstanbul ⱥȺ", "stan")
+	f.Fuzz(func(t *testing.T, text, query string) {
+		if !utf8.ValidString(text) || !utf8.ValidString(query) {
+			t.Skip()
+		}
+		start := fold(text)
+		if !strings.HasPrefix(text, start) || len(start) > foldBytes || strings.Count(start, "\n") >= foldLines {
+			t.Errorf("fold(%q) = %q", text, start)
+		}
+		before, hit, after := highlight(text, query)
+		if hit != "" && !slices.Equal([]rune(strings.ToLower(hit)), []rune(strings.ToLower(query))) {
+			t.Errorf("highlight(%q, %q) marks %q", text, query, hit)
+		}
+		for _, part := range []string{start, before, hit, after, excerpt(text)} {
+			if !utf8.ValidString(part) {
+				t.Errorf("%q is cut to %q", text, part)
+			}
+		}
+	})
+}
+
+func TestDropScrolledPastKeepsTheScreenAndTheEnd(t *testing.T) {
+	var r state.Room
+	for seq := range uint64(5000) {
+		r.Lines = append(r.Lines, state.Line{Record: comms.Record{Seq: seq + 1}})
+	}
+	r.ScrollTo(1000, 0)
+	dropScrolledPast(&r)
+	if lowest := r.Lines[len(r.Lines)-1-r.Scroll].Seq; lowest != 1000 || len(r.Lines) != 2000 || !r.Has(1500) || !r.Has(4501) {
+		t.Errorf("%d lines are left, scrolled to #%d; want 2000 and #1000", len(r.Lines), lowest)
+	}
+}
