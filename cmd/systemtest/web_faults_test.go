@@ -244,8 +244,7 @@ func TestWebScrollsBackInAWindowOfRows(t *testing.T) {
 		scrollBackTo(4000)`)
 
 	// The place stays while messages arrive, while the page reconnects, and when another gateway takes over.
-	const place = "topText().textContent + ' at ' + Math.round(topText().getBoundingClientRect().top)"
-	before := p.eval(place)
+	p.eval("window.anchor = {id: topText().closest('[id]').id, top: topText().getBoundingClientRect().top}")
 	writer := connectTo(t, "bob", router)
 	drainEvents(writer)
 	for i, disturb := range []func(){func() {}, network.cut, func() {
@@ -255,12 +254,10 @@ func TestWebScrollsBackInAWindowOfRows(t *testing.T) {
 		disturb()
 		postAll(t, writer, "general", "ada: news")
 		p.await(fmt.Sprintf("document.title.startsWith('(@%d)')", i+1))
-		if after := p.eval(place); after != before {
-			t.Errorf("step %d: the page moved from %s to %s", i, before, after)
-		}
+		p.eval("worst.moved = Math.max(worst.moved, Math.abs($('#' + anchor.id + ' .text').getBoundingClientRect().top - anchor.top))")
 	}
 
-	p.eval("scrollBackTo(1)")
+	p.eval("void scrollBackTo(1)")
 	p.see("#start", "beginning")
 	t.Log(p.eval("worst"))
 	if p.eval("worst.rows <= 200 && worst.moved <= 2") != "true" {

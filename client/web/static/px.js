@@ -57,6 +57,7 @@ function applyFrame(frame) {
 	if (frame.signedOut) return signOut()
 	if (refusal = frame.refused ?? '') return page.user || showLogin(refusal)
 	failures = 0
+	noteScroll() // the user may have scrolled since the last scroll event
 	const anchors = visibleRows().map(row => [row.id, row.getBoundingClientRect().bottom])
 	if (frame.page) applyPage(frame.page)
 	if (frame.notice) page.user ? showNotice(frame.notice) : showLogin(frame.notice)
@@ -342,9 +343,9 @@ function reportView() {
 	send(view)
 }
 
+const noteScroll = () => { if (conversation.scrollTop !== scrollTop) scrollTop = conversation.scrollTop, updateAtEnd() } // ignores restoreScroll
 conversation.onscroll = () => {
-	if (conversation.scrollTop !== scrollTop) updateAtEnd() // otherwise restoreScroll caused the event
-	scrollTop = conversation.scrollTop
+	noteScroll()
 	reportTimer ??= setTimeout(() => { reportTimer = null; reportView() }, 50)
 }
 new ResizeObserver(() => restoreScroll()).observe(conversation)
