@@ -204,6 +204,9 @@ func (s *session) attach(conn *websocket.Conn, hello action) {
 	s.attached, s.respond, s.sent = conn, true, sentState{}
 	s.chat.ResetDevice()
 	s.closePanel()
+	if s.st.LoggedIn && !hello.Resume && hello.Room != "" { // the user chose another room while offline
+		s.chat.Open(hello.Room)
+	}
 	if s.st.Page == state.PageChat || hello.Text == "" {
 		return
 	}
