@@ -24,6 +24,7 @@ func Connect(ctx context.Context, opts Options) (*Session, error) {
 		return nil, err
 	}
 	s := newSession(opts.withDefaults())
+	s.loadRouterCache()
 	s.wg.Go(s.loop)
 	select {
 	case err := <-s.login.outcome:

@@ -41,6 +41,8 @@ func (r *room) handleLocateResponse(at string, e comms.Event) {
 			r.handleLocated(e.Addr)
 		} else if r.state == stateJoining && r.watch.addr == at {
 			r.watch.routerDisagrees = e.Addr != at
+		} else if r.state == stateUp && r.shard.addr == at && e.Addr != at {
+			r.session.probeShard(r.shard)
 		}
 	case comms.Error:
 		// The router rejected the report of the room's shard, so it may not be watching that shard. Report it again

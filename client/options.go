@@ -17,8 +17,17 @@ import (
 type Options struct {
 	// Routers lists router addresses as host:port (see ParseRouters), or in any form that Dial accepts. The session
 	// tries them in turn, and also dials the next one if a router is slow to respond.
+	//
+	// One address is enough. The session learns the cluster's other routers from it, moves to a random one after a few
+	// seconds, and uses the rest for failover.
 	Routers []string
-	User    string // requested user name; if empty, the router assigns a guest name
+	// RouterCache is the path of a file in which the session saves the routers that it learns. Connect falls back to
+	// them if none of Routers responds. Use one file per value of Routers. If it is empty, nothing is saved.
+	RouterCache string
+	// FixedRouters restricts the session to Routers.
+	FixedRouters bool
+
+	User string // requested user name; if empty, the router assigns a guest name
 	// Key authenticates the user's account. If it is nil, the user is a guest. profile.Key finds the key created by
 	// "px user register". Use a separate key for each cluster; otherwise one cluster could use the user's signature to
 	// log in to another.
@@ -38,7 +47,7 @@ type Options struct {
 	Vouch  func(hello comms.Hello, session string, channel []byte) comms.Hello
 	Logger *slog.Logger // nil disables logging
 	// TLS configures TLS for the default dialer; nil disables TLS. If ServerName is empty, the host in the server's
-	// address is used.
+	// address is used. A router that the session has learned of may also have a certificate for a host in Routers.
 	TLS *tls.Config
 	// Dial opens connections to routers and shards. If it is nil, the session uses TCP with comms.DialTimeout and the
 	// TLS field.
@@ -75,15 +84,25 @@ func (o Options) withDefaults() Options {
 	if o.Key == nil && o.Vouch == nil {
 		o.Device = "" // Guests have no device list.
 	}
-	if o.Dial == nil {
-		o.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
-			return tlsconn.Dial(ctx, addr, o.TLS)
-		}
-	}
 	if o.EventBuffer == 0 {
 		o.EventBuffer = 256
 	}
 	return o
+}
+
+// dial connects to a server. A learned router may present a certificate for any host in Routers, because routers often
+// share one for the name that users type, while they advertise IP addresses.
+func (o *Options) dial(ctx context.Context, addr string, learned bool) (net.Conn, error) {
+	if o.Dial != nil {
+		return o.Dial(ctx, addr)
+	}
+	var hosts []string
+	for _, given := range o.Routers {
+		if host, _, err := net.SplitHostPort(given); learned && err == nil && host != "" {
+			hosts = append(hosts, host)
+		}
+	}
+	return tlsconn.Dial(ctx, addr, o.TLS, hosts...)
 }
 
 // RelayOptions configures a Relay. All fields except Logger are required.

@@ -11,13 +11,18 @@ import (
 // routers holds the session's router connections. Only one is in use at a time.
 type routers struct {
 	current      *link     // the connection in use, or nil
-	links        []*link   // open connections: only current if it is set, otherwise those still in their handshake
-	nextIndex    int       // index of the next router to dial, modulo len(Options.Routers)
+	links        []*link   // open connections: current, and those still in their handshake
+	round        []string  // the routers to dial next; see routerRound
+	lastUsed     string    // address of the router that last accepted the hello
 	failures     int       // connections lost since the last login
-	retryAt      time.Time // when to dial the next router, while current is nil
+	retryAt      time.Time // when to dial the next router, while current is nil or silent
 	loggedIn     bool      // a router has accepted the hello at least once
 	cluster      string    // cluster ID from the first login; the session never switches clusters
 	otherCluster bool      // the last router to respond belongs to a different cluster
+
+	known    knownRouters // the routers that the session has learned of
+	cache    routerCache  // Options.RouterCache
+	spreadAt time.Time    // earliest time to move to the preferred router
 }
 
 // nextRouterAfter is how long to wait for a router's handshake before also dialing the next router.
@@ -28,7 +33,7 @@ func (r *routers) nextDelay(now time.Time) time.Duration {
 	switch {
 	case r.current == nil && r.retryAt.After(now):
 		return min(r.retryAt.Sub(now), busyInterval)
-	case r.current != nil && r.current.traffic.unansweredSince.IsZero():
+	case r.current != nil && len(r.links) == 1 && r.current.traffic.unansweredSince.IsZero():
 		return idleInterval
 	}
 	return busyInterval
@@ -43,7 +48,12 @@ func (s *Session) stepRouters(now time.Time) {
 	for _, l := range slices.Clone(s.routers.links) {
 		s.dropSilentRouter(l, now)
 	}
-	if s.routers.current == nil && !now.Before(s.routers.retryAt) {
+	for _, l := range s.shards.links {
+		s.stepShardProbe(l, now)
+	}
+	if s.routers.current != nil {
+		s.stepCurrentRouter(now)
+	} else if !now.Before(s.routers.retryAt) {
 		s.dialNextRouter(now)
 	}
 	if !s.routers.loggedIn {
@@ -64,22 +74,30 @@ func (s *Session) dropSilentRouter(l *link, now time.Time) {
 // dialNextRouter dials one more router. Earlier attempts continue, since they may just be slow; the session uses the
 // first router that accepts the hello.
 func (s *Session) dialNextRouter(now time.Time) {
-	for range s.opts.Routers {
-		addr := s.opts.Routers[s.routers.nextIndex%len(s.opts.Routers)]
-		s.routers.nextIndex++
-		if !slices.ContainsFunc(s.routers.links, func(l *link) bool { return l.addr == addr }) {
-			s.dialRouter(addr, now)
-			return
-		}
+	r := &s.routers
+	isOpen := func(addr string) bool {
+		return slices.ContainsFunc(r.links, func(l *link) bool { return l.addr == addr || l.advertisedAddr() == addr })
+	}
+	if r.round = slices.DeleteFunc(r.round, isOpen); len(r.round) == 0 {
+		r.round = slices.DeleteFunc(s.routerRound(), isOpen)
+	}
+	if len(r.round) > 0 {
+		s.dialRouter(r.round[0], now)
+		r.round = r.round[1:]
 	}
 }
 
 // dialRouter dials the router at addr and sends the hello.
 func (s *Session) dialRouter(addr string, now time.Time) {
 	s.login.recordDial(addr)
-	l := &link{session: s, addr: addr, traffic: traffic{unansweredSince: now}}
+	l := &link{session: s, addr: addr, learned: s.isLearned(addr), traffic: traffic{unansweredSince: now}}
 	s.routers.links, s.routers.retryAt = append(s.routers.links, l), now.Add(nextRouterAfter)
-	l.open(comms.Hello{Version: comms.Version, User: s.user, Claim: s.opts.Claim, Code: s.opts.Code, Device: s.opts.Device}, func(e comms.Event) {
+	hello := comms.Hello{Version: comms.Version, User: s.user, Claim: s.opts.Claim, Code: s.opts.Code, Device: s.opts.Device, Discover: !s.opts.FixedRouters}
+	if l.learned {
+		// Routers of earlier releases ignore Cluster. Do not let one in another cluster register the account again.
+		hello.Cluster, hello.Claim = s.routers.expectedCluster(), hello.Claim && !s.authenticated
+	}
+	l.open(hello, func(e comms.Event) {
 		refused, ok := e.(comms.Error)
 		switch {
 		case ok && !l.welcomed && (refused.Code == comms.CodeTooMany || comms.Retryable(refused.Code)): // Temporary: try another router, or this one later.
@@ -98,6 +116,8 @@ func (s *Session) handleRouterEvent(l *link, e comms.Event) {
 	switch e := e.(type) {
 	case comms.Welcome:
 		s.handleRouterWelcome(l, e)
+	case comms.RouterList:
+		s.handleRouterList(l, e)
 	case comms.Ticket:
 		s.ticket.setFromRouter(e.Ticket)
 	case comms.RoomMoved:
@@ -117,10 +137,26 @@ func (s *Session) handleRouterEvent(l *link, e comms.Event) {
 // handleRouterWelcome makes the router that accepted the hello the current one. It rejects a router from a different
 // cluster than the first login's, because an address can be reassigned.
 func (s *Session) handleRouterWelcome(l *link, e comms.Welcome) {
-	s.routers.otherCluster = s.routers.loggedIn && e.Cluster != s.routers.cluster
-	if s.routers.otherCluster {
+	r := &s.routers
+	// A router reports no cluster to an operator, but has just accepted the cluster's secret.
+	if l.learned && !l.operator && (e.Cluster == "" || e.Cluster != r.expectedCluster()) {
+		r.known.forget(l.addr)
 		s.routerLost(l, ErrAnotherCluster)
 		return
+	}
+	if r.otherCluster = r.loggedIn && e.Cluster != r.cluster; r.otherCluster {
+		s.routerLost(l, ErrAnotherCluster)
+		return
+	}
+	if r.current != nil && r.current.isSilent(time.Now()) {
+		r.known.setFailed(r.current.advertisedAddr(), true)
+	} else if r.current != nil && len(r.current.requests) > 0 { // Do not interrupt a router that is working.
+		l.close()
+		r.links = slices.DeleteFunc(r.links, func(other *link) bool { return other == l })
+		return
+	}
+	if !r.loggedIn && r.cache.Cluster != "" && e.Cluster != r.cache.Cluster && !l.operator {
+		r.known.all = nil // The cached routers belong to a cluster that used to have this address.
 	}
 	l.handleWelcome(e.Name)
 	for _, other := range s.routers.links {
@@ -130,6 +166,8 @@ func (s *Session) handleRouterWelcome(l *link, e comms.Welcome) {
 	}
 	s.routers.current, s.routers.links = l, []*link{l}
 	s.routers.cluster, s.routers.loggedIn, s.routers.failures = e.Cluster, true, 0
+	r.round, r.lastUsed, r.retryAt = nil, l.addr, time.Time{}
+	s.learnRouters(l)
 	s.user, s.authenticated, s.guestReason, s.hasAccounts = e.User, e.Own, e.Guest, e.Names
 	if s.authenticated {
 		// A device code works only once. Without it, a later failed login reports the rejected key, not a used code.
@@ -155,6 +193,9 @@ func (s *Session) handleRouterWelcome(l *link, e comms.Welcome) {
 func (s *Session) handleLoginError(l *link, e comms.Error) {
 	refusal := loginRefusal(l.addr, e)
 	switch {
+	case s.routers.current != nil: // The current router disconnects the session if its login is revoked.
+		s.routerLost(l, refusal)
+	case l.learned && s.learnedRouterRefused(l, e):
 	case !s.routers.loggedIn && e.Code == comms.CodeBadTicket:
 		// The server is a shard, not a router. loginRefusal's message already names its address, so no LoginError is
 		// needed.
@@ -203,12 +244,22 @@ func (s *Session) routerLost(l *link, err error) {
 	}
 	l.close()
 	s.routers.links = slices.DeleteFunc(s.routers.links, func(other *link) bool { return other == l })
-	s.routers.retryAt = time.Now().Add(backoff(s.routers.failures))
-	if s.routers.current == l {
-		s.routers.current, s.routers.retryAt = nil, time.Time{}
+	r := &s.routers
+	r.known.setFailed(l.advertisedAddr(), true)
+	rounds := r.failures / (1 + len(r.known.all)) // Try each known router before backing off.
+	r.retryAt = time.Now().Add(backoff(rounds))
+	r.failures++
+	_, rejected := errors.AsType[*LoginError](err)
+	switch {
+	case r.current == l:
+		r.current, r.retryAt, r.failures = nil, time.Time{}, 1
+	case r.current != nil, l.learned && !rejected: // The application did not ask for this connection.
+		s.opts.Logger.Debug("cannot use another router", "addr", l.addr, "err", err)
+		return
+	case errors.Is(err, ErrAnotherCluster) && rounds < 2 && len(r.known.all) > 0:
+		return // Applications give up on this error, but a learned router may still respond.
 	}
-	s.routers.failures++
-	if s.routers.loggedIn {
+	if r.loggedIn {
 		s.events.add(RouterLink{Up: false, Addr: l.addr, Err: err})
 		return
 	}

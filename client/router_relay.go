@@ -17,7 +17,7 @@ type Relay struct{ session *Session }
 
 // NewRelay starts a Relay.
 func NewRelay(opts RelayOptions) *Relay {
-	s := newSession(Options{Routers: []string{opts.Router}, Dial: opts.Dial, Logger: opts.Logger}.withDefaults())
+	s := newSession(Options{Routers: []string{opts.Router}, FixedRouters: true, Dial: opts.Dial, Logger: opts.Logger}.withDefaults())
 	s.relay = &relayState{RelayOptions: opts}
 	s.wg.Go(s.loop)
 	return &Relay{s}

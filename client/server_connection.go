@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -27,6 +28,13 @@ type link struct {
 	requests   []*request    // commands awaiting responses, oldest first
 	traffic    traffic       // detects an unresponsive server
 	line       string        // raw protocol line of the event being handled; set only in a Relay
+	remote     netip.Addr    // IP address of the server; zero until the dial completes, and if the connection is not TCP
+	probedAt   time.Time     // when probeShard sent a ping that has no response yet; zero if none
+
+	// These fields apply only to routers.
+	learned    bool     // addr is not in Options.Routers
+	operator   bool     // the hello authenticated with the cluster secret
+	routerList []string // the latest comms.RouterList
 }
 
 // traffic tracks activity on a connection, to distinguish a slow server from an unresponsive one.
@@ -76,7 +84,7 @@ func (l *link) open(hello comms.Hello, handle func(comms.Event), lost func(error
 // read dials the server, sends the hello and passes events to handle. It returns the error that ended the connection.
 func (l *link) read(ctx context.Context, hello comms.Hello, handle func(comms.Event)) error {
 	s := l.session
-	nc, err := s.opts.Dial(ctx, l.addr)
+	nc, err := s.opts.dial(ctx, l.addr, l.learned)
 	if err != nil {
 		return err
 	}
@@ -99,7 +107,10 @@ func (l *link) read(ctx context.Context, hello comms.Hello, handle func(comms.Ev
 	writer := newWriter(conn)
 	s.wg.Go(writer.run)
 	defer writer.finish()
-	s.runFromReader(func() { l.conn, l.writer = conn, writer })
+	remote, _ := nc.RemoteAddr().(*net.TCPAddr) // nil yields the zero AddrPort
+	s.runFromReader(func() {
+		l.conn, l.writer, l.remote, l.operator = conn, writer, remote.AddrPort().Addr().Unmap(), hello.As == comms.AsOperator
+	})
 	for {
 		e, line, err := conn.ReadEventLine()
 		if err != nil {
@@ -120,7 +131,7 @@ func (l *link) read(ctx context.Context, hello comms.Hello, handle func(comms.Ev
 		}
 		s.runFromReader(func() {
 			if !l.closed {
-				l.traffic.unansweredSince, l.line = time.Time{}, kept
+				l.traffic.unansweredSince, l.probedAt, l.line = time.Time{}, time.Time{}, kept
 				handle(e)
 			}
 		})
@@ -150,7 +161,9 @@ func signHello(conn *comms.Conn, nc net.Conn, hello comms.Hello, opts *Options) 
 		return hello, errors.New("the server is not a px router")
 	}
 	if opts.Vouch != nil {
-		return opts.Vouch(hello, greeting.Session, binding), nil
+		vouched := opts.Vouch(hello, greeting.Session, binding)
+		vouched.Discover = hello.Discover // Vouch may return a new hello.
+		return vouched, nil
 	}
 	return hello.Sign(opts.Key, greeting.Session, binding), nil
 }

@@ -71,6 +71,7 @@ func newSession(opts Options) *Session {
 		ids:      comms.NewIDSource(),
 		events:   newEventQueue(opts.EventBuffer),
 		login:    newLogin(),
+		routers:  routers{known: newKnownRouters()},
 		shards:   shards{links: map[string]*link{}, suspects: map[string]time.Duration{}},
 		rooms:    map[string]*room{},
 		dirty:    dirtyRooms{rooms: map[string]bool{}},

@@ -24,6 +24,7 @@ package comms
 //   - SetPhone: Phone.String
 //   - SetHostKey: KeyList.Host
 //   - ChangeSecret: the step, such as SecretNew, followed by Keys.Secrets as of that step
+//   - PinPartition: a room, a space and a shard's name, or only the room to remove the pin
 type ChangeName struct {
 	User   string `json:"u"`
 	Do     string `json:"do"`               // the operation, such as ClaimName
@@ -76,6 +77,8 @@ const (
 	// ChangeSecret records a step in rotating the cluster secret. The first rotation also stores the cluster's name,
 	// which is otherwise derived from the secret.
 	ChangeSecret = "secret"
+	// PinPartition pins a room's partition to a shard; see PartitionPin. It requires the cluster secret.
+	PinPartition = "pin"
 )
 
 // Steps of secret rotation, for ChangeSecret.

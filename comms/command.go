@@ -36,6 +36,11 @@ type Hello struct {
 	// Client is an ID that all of one client's connections to shards have in common. When one of them joins a room, the
 	// shard removes the others from that room.
 	Client string `json:"client,omitempty"`
+	// Discover asks a router for RouterList events.
+	Discover bool `json:"discover,omitempty"`
+	// Cluster makes a router reject the Hello unless this is its Welcome.Cluster. Clients set it at addresses that they
+	// have learned, which may since have been reassigned.
+	Cluster string `json:"cluster,omitempty"`
 }
 
 // JoinRoom subscribes to a room's new records or, if After is set, to all records after that position. The response

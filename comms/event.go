@@ -174,6 +174,13 @@ type Welcome struct {
 	Names   bool   `json:"names,omitempty"`   // routers only: the cluster supports accounts
 }
 
+// RouterList lists the addresses of the routers that a client can use, beginning with the sender's. It is empty if
+// there are no others. After a Hello with Discover, a router sends it before the Welcome unless it is empty, and again
+// after every change.
+type RouterList struct {
+	Routers []string `json:"routers,omitempty"`
+}
+
 // Ticket delivers a new ticket: a short-lived signed token that authenticates a user to shards.
 type Ticket struct {
 	Ticket  string `json:"ticket"`
@@ -264,6 +271,9 @@ type Located struct {
 	Shard     string `json:"shard"` // stable name of the shard
 	Addr      string `json:"addr"`  // host:port for clients
 	Epoch     uint64 `json:"epoch"` // ownership epoch, which only the partition's owner knows; 0 if Shard is a guess
+
+	Pinned string `json:"pinned,omitempty"` // sent by shards: the shard that the partition is pinned to, if any
+	Moving bool   `json:"moving,omitempty"` // sent by shards: the partition is due to move to another shard
 }
 
 // Redirect is sent instead of a response when the shard does not own the room. The connection stays open. The client

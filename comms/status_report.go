@@ -51,4 +51,13 @@ type StatusReport struct {
 	// NoAnonymousRead reports that this router serves the webhook HTTP API itself, and requires a token for reading
 	// rooms through it.
 	NoAnonymousRead bool `json:"no_anonymous_read,omitempty"`
+
+	Pins []PartitionPin `json:"pins,omitempty"` // routers only: the pinned partitions
+}
+
+// PartitionPin assigns a partition to a shard whenever that shard is active.
+type PartitionPin struct {
+	Partition int    `json:"partition"`
+	Shard     string `json:"shard"`
+	Room      string `json:"room,omitempty"` // the room for which the partition was pinned; "" if it is private
 }

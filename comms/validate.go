@@ -239,7 +239,7 @@ func CheckCommand(c Command) error {
 		if hash, err := base64.RawURLEncoding.DecodeString(c.Code); err != nil || (c.Do == AddCode || c.Do == RecoverCode || c.Do == AdmitKey || c.Do == Invite) && len(hash) != sha256.Size {
 			return errorf(CodeBadField, "\"code\" is not the hash of a device code")
 		}
-		if !slices.Contains([]string{ClaimName, UnclaimName, UseName, AddKey, AddCode, RecoverCode, RemoveKey, KeepName, UnkeepName, BlockName, UnblockName, LeaveName, StayName, DeleteName, AppointName, DismissName, NoteAct, SetDoor, Invite, RevokeInvitation, AddHook, AddReader, SetPhone, AdmitKey, SetHostKey, ChangeSecret}, c.Do) {
+		if !slices.Contains([]string{ClaimName, UnclaimName, UseName, AddKey, AddCode, RecoverCode, RemoveKey, KeepName, UnkeepName, BlockName, UnblockName, LeaveName, StayName, DeleteName, AppointName, DismissName, NoteAct, SetDoor, Invite, RevokeInvitation, AddHook, AddReader, SetPhone, AdmitKey, SetHostKey, ChangeSecret, PinPartition}, c.Do) {
 			return errorf(CodeBadField, "unknown account action %q", truncateForError(c.Do))
 		}
 		if duration, _ := time.ParseDuration(c.Value); c.Do == BlockName && c.Value != "" && duration <= 0 { // a parse error yields 0
@@ -247,6 +247,9 @@ func CheckCommand(c Command) error {
 		}
 		if step, fingerprints, _ := strings.Cut(c.Value, " "); c.Do == ChangeSecret && (len(c.Code) != clusterNameLength || len(fingerprints) < fingerprintLength || len(fingerprints) > 2*fingerprintLength+1 || !slices.Contains([]string{SecretNew, SecretUse, SecretDrop}, step)) {
 			return errorf(CodeBadField, "a secret rotation requires the cluster name, the step %q, %q or %q, and the secrets' fingerprints", SecretNew, SecretUse, SecretDrop)
+		}
+		if room, _, _ := strings.Cut(c.Value, " "); c.Do == PinPartition && CheckRoomName(room) != nil {
+			return CheckRoomName(room)
 		}
 		if c.Do == RemoveKey && c.Device == "" {
 			return errorf(CodeBadField, "\"device\" must specify the device to remove")

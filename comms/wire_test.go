@@ -41,6 +41,7 @@ func samples() (commands []Command, events []Event) {
 		ListSaid{User: "ada", Tag: "t"}, ListSaid{User: "ada", From: Place{Partition: 3, Room: "go", Seq: 9}},
 		ListInvitations{Tag: "t"}, ChangeName{User: "ada", Do: RevokeInvitation, Value: "3f9c02b7e1", Tag: "t"},
 		ListKeys{User: "ada"}, ChangeName{User: OperatorUser, Do: SetHostKey, Value: "sealed", Tag: "t"},
+		Hello{Version: 1, User: "ada", Discover: true, Cluster: "c"}, ChangeName{User: OperatorUser, Do: PinPartition, Value: "go s2", Tag: "t"},
 		ChangeName{User: OperatorUser, Do: ChangeSecret, Code: "u7RkUD8js21g5VjU", Value: SecretUse + " k3f9q2x7 p8ndZ4wc", Tag: "t"},
 	}
 	events = []Event{
@@ -67,7 +68,10 @@ func samples() (commands []Command, events []Event) {
 		Welcome{Version: 1, Session: "s", User: "ada", Role: "router", Name: "r1", Boot: "b", Ticket: "t", Expires: 5, Cluster: "c", Guest: "too many", Names: true},
 		Ticket{"t", 5}, RoomLeft{"go"}, RoomCreated{"go", "d", 2}, RoomList{Rooms: []Room{{"go", "d"}}, Next: "go", Tag: "t"},
 		Presence{Room: "go", Joined: []string{"a"}, Left: []string{"b"}, Count: 2}, PresenceList{Room: "go", Users: []string{"a"}, Count: 1},
-		Located{"go", 3, "s1", "h:1", 4}, Redirect{Room: "go", Partition: 3, Shard: "s1", Addr: "h:1", Epoch: 4, ID: "x.1", Retry: 200},
+		Located{Room: "go", Partition: 3, Shard: "s1", Addr: "h:1", Epoch: 4},
+		Located{Room: "go", Partition: 3, Shard: "s1", Addr: "h:1", Epoch: 4, Pinned: "s2", Moving: true}, RouterList{Routers: []string{"a:8080", "b:8080"}},
+		StatusReport{Cluster: "px", Partitions: 271, Table: "ab", Members: []MemberStatus{}, Pins: []PartitionPin{{Partition: 3, Shard: "s2", Room: "go"}}},
+		Redirect{Room: "go", Partition: 3, Shard: "s1", Addr: "h:1", Epoch: 4, ID: "x.1", Retry: 200},
 		RoomMoving{3, []string{"go"}, "s2", "h:2"},
 		RoomMoved{Partition: 3, Rooms: []string{"go"}, Shard: "s2", Addr: "h:2", Epoch: 5, Spread: 100, Ticket: "t", Expires: 6},
 		Error{Code: CodeNotJoined, Message: "m", Room: "go", ID: "x.1", Tag: "t", Retry: 9},

@@ -11,7 +11,7 @@ var (
 	)
 	eventTypes = typesByName[Event](Event.EventType,
 		LoginSuccessful{}, RoomParticipation{}, UserJoinedRoom{}, UserMessage{}, TopicChanged{}, HistoryPage{},
-		HistoryCut{}, Welcome{}, Ticket{}, RoomLeft{}, RoomCreated{}, RoomList{}, Presence{}, PresenceList{},
+		HistoryCut{}, Welcome{}, RouterList{}, Ticket{}, RoomLeft{}, RoomCreated{}, RoomList{}, Presence{}, PresenceList{},
 		Located{}, Redirect{}, RoomMoving{}, RoomMoved{}, Error{}, PingEvent{}, PongEvent{}, Goodbye{},
 		StatusReport{}, DrainProgress{}, Yielded{}, Offered{}, RoomReport{}, SearchPage{}, Done{}, RoomFacts{}, FactTold{}, NamesTaken{}, DeviceList{}, ActList{}, ArrivalList{}, KeyList{}, SaidPage{}, InvitationList{},
 	)
@@ -64,6 +64,7 @@ func (TopicChanged) EventType() string      { return "topic_changed" }
 func (HistoryPage) EventType() string       { return "history_page" }
 func (HistoryCut) EventType() string        { return "history_cut" }
 func (Welcome) EventType() string           { return "welcome" }
+func (RouterList) EventType() string        { return "router_list" }
 func (Ticket) EventType() string            { return "ticket" }
 func (RoomLeft) EventType() string          { return "room_left" }
 func (RoomCreated) EventType() string       { return "room_created" }

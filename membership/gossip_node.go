@@ -46,6 +46,7 @@ type Cluster struct {
 	// lists.
 	otherStorage map[string]bool
 	tableShards  []Member                   // the shards that table was built from
+	pins         Pins                       // applied to table
 	watchers     map[chan struct{}]struct{} // the channels that Watch returned
 	incompatible error                      // why this node cannot join the cluster; Run returns it
 }
@@ -194,7 +195,7 @@ func (c *Cluster) rebuildSnapshots() {
 	// Rebuild the table only if its shards have changed. Most gossip updates leave them as they are.
 	if !slices.Equal(shards, c.tableShards) {
 		c.tableShards = shards
-		c.table.Store(NewTable(shards))
+		c.table.Store(NewTable(shards).WithPins(c.pins))
 	}
 	for w := range c.watchers {
 		signalChan(w)

@@ -14,6 +14,7 @@ type Table struct {
 	owners  []int32 // for each partition, its owner's index in shards; empty without shards
 	shards  []Member
 	version uint64
+	pins    Pins
 }
 
 // Partition returns the partition that a room belongs to.
@@ -84,7 +85,7 @@ func (t *Table) Owner(partition int) (Member, bool) {
 	return t.shards[t.owners[partition]], true
 }
 
-// Version returns a hash of the shards' names and the placement constants.
+// Version returns a hash of the shards' names, the pins in effect and the placement constants.
 func (t *Table) Version() uint64 { return t.version }
 
 // Shards returns the table's shards, sorted by name.

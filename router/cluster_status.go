@@ -81,7 +81,7 @@ func (r *Router) queryShards(ctx context.Context, timeout time.Duration, focus *
 			r.opts.Health.Describe(&report.Members[i])
 		}
 	}
-	report.Faults = r.faults()
+	report.Faults, report.Pins = r.faults(), r.opts.Names.Pins()
 	report.NoAnonymousRead = r.opts.NoAnonymousRead && r.opts.WebhookListener != nil
 	if policy := r.opts.Names.Policy(); policy.State != accounts.PolicyOpen {
 		report.Door = policy.String()

@@ -23,6 +23,10 @@ func (c *conn) hello(command comms.Hello, tag string) {
 		err = &comms.Error{Code: comms.CodeVersion, Message: fmt.Sprintf("this router uses protocol version %d", comms.Version)}
 	case c.helloDone, c.legacy != nil:
 		err = &comms.Error{Code: comms.CodeHelloTwice, Message: "you are already logged in"}
+	case command.Cluster != "" && c.router.clusterID() == "":
+		err = accounts.ErrNotLoaded
+	case command.Cluster != "" && command.Cluster != c.router.clusterID():
+		err = &comms.Error{Code: comms.CodeNotAllowed, Message: "this router belongs to another cluster"}
 	case command.As == comms.AsOperator:
 		c.operatorHello(command, tag)
 		return
@@ -78,6 +82,7 @@ func (c *conn) hello(command comms.Hello, tag string) {
 	c.setIdleTimeout()
 	router, ticket := c.router.opts, c.issueTicket()
 	own := key != ""
+	c.subscribeToRouters(command)
 	c.reply(comms.Welcome{
 		Version: comms.Version, Session: comms.NewSessionID(), User: c.user, Role: string(membership.RoleRouter), Name: router.Name, Boot: router.Boot,
 		Ticket: ticket.Ticket, Expires: ticket.Expires, Cluster: cmp.Or(c.router.clusterID(), router.Keys.Cluster()), Own: own, Guest: guest,
@@ -117,6 +122,7 @@ func (c *conn) operatorHello(hello comms.Hello, tag string) {
 	c.mu.Unlock()
 	c.leavePreLogin()
 	c.leavePreLogin = func() {} // lets the pre-login entry be garbage collected
+	c.subscribeToRouters(hello)
 	c.reply(comms.Welcome{Version: comms.Version, Session: comms.NewSessionID(), User: hello.User, Name: c.router.opts.Name, Boot: c.router.opts.Boot}, tag)
 }
 

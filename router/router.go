@@ -90,6 +90,8 @@ type Router struct {
 
 	exportSlot chan struct{} // semaphore that allows one exportUser at a time
 
+	routerList atomic.Pointer[[]string] // see listRouters; nil if this router lists none
+
 	newlyLocated atomic.Bool // a connection has located a room since watchFailover last scanned
 	namingDevice atomic.Bool // an update of a device's name is in progress
 	warnUnbound  sync.Once   // logs the first TLS connection without a channel binding
@@ -155,6 +157,8 @@ func (r *Router) Run(ctx context.Context) error {
 	r.wg.Go(func() {
 		membership.EachShard(r.ctx, r.opts.Gossip, func(ctx context.Context, m membership.Member) { r.directory.Watch(ctx, r.opts.Peers, m) })
 	})
+	r.updateRouterList() // before the first client logs in
+	r.wg.Go(func() { r.watchRouters(r.ctx) })
 	r.wg.Go(func() { r.watchFailover(r.ctx) })
 	r.wg.Go(func() { r.watchAccounts(r.ctx) })
 	return tlsconn.Serve(ctx, r.opts.Listener, r.logger, func(nc net.Conn) {

@@ -27,6 +27,8 @@ func (req request) changeAccount(c comms.ChangeName) {
 	}
 	if err = s.server.checkStorageVersion(s.ctx); err == nil && c.Do == comms.SetPhone {
 		err = s.server.checkPushURL(c.Value)
+	} else if err == nil && c.Do == comms.PinPartition {
+		err = s.server.preparePin(s.ctx, requestedPin(c))
 	}
 	if err != nil {
 		req.reject(err, "")
@@ -58,6 +60,11 @@ func (req request) changeAccount(c comms.ChangeName) {
 			if c.Do == comms.NoteAct {
 				record.Content = roomlog.NoteContent(act, c.Code, roomlog.Outcome(c.Value))
 				return true, nil
+			}
+			if c.Do == comms.PinPartition {
+				pin := known.ChangePin(requestedPin(c))
+				record.Content = roomlog.NameContent(pin, act)
+				return pin.Key != "", nil
 			}
 			entry, err := known.Change(c, time.Now())
 			if err != nil || entry.Key == "" && len(former) == 0 {
@@ -108,6 +115,8 @@ func (s *session) auditEntry(c comms.ChangeName) (act comms.Act, err error) {
 		act.Did = map[string]string{
 			comms.SecretNew: "made a new secret", comms.SecretUse: "had the new secret take the place of the former one", comms.SecretDrop: "gave the former secret up",
 		}[step]
+	case comms.PinPartition:
+		act.Did = describePin(requestedPin(c))
 	case comms.Invite:
 		act.Did = fmt.Sprintf("invited %d new people", c.Places)
 	case comms.RevokeInvitation:

@@ -180,5 +180,11 @@ func (req request) locate(c comms.Locate) {
 			return
 		}
 	}
-	req.reply(comms.Located{Room: c.Room, Partition: p.id, Shard: s.server.opts.Name, Addr: s.server.opts.Gossip.Self().Client, Epoch: epoch})
+	self := s.server.opts.Gossip.Self()
+	table := s.server.opts.Gossip.Table()
+	owner, assigned := table.Owner(p.id)
+	req.reply(comms.Located{
+		Room: c.Room, Partition: p.id, Shard: s.server.opts.Name, Addr: self.Client, Epoch: epoch,
+		Pinned: table.Pinned(p.id), Moving: assigned && owner.Boot != self.Boot,
+	})
 }

@@ -35,6 +35,9 @@ func dialWith(ctx context.Context, c *cli.Context, router string, opts client.Op
 		return nil, err
 	}
 	opts.Device = profile.Device()
+	if c.Command.Name != "status" { // Scripts use px status to check one particular router.
+		opts.RouterCache = profile.RouterCache(opts.Routers)
+	}
 	if opts.Key == nil {
 		if opts.Key, err = loginKey(c, opts.User, opts.Routers); err != nil {
 			return nil, err

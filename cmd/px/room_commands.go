@@ -76,6 +76,7 @@ func roomSubcommands() []*cli.Command {
 			name: "publish", args: "[search|off]", example: "search", usage: "publish the room as a public web page",
 			details: "Prints the page's URL. Search engines may index the page only with search. off removes the page.",
 		}.command(),
+		roomMoveCommand(),
 		roomChange{
 			name: "close", example: "--dry-run", usage: "close the room permanently and delete its messages", deletes: true,
 			details: "A closed room cannot be joined and is not listed. Operators cannot close a room without the cluster secret, " +

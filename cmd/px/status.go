@@ -34,7 +34,7 @@ placement table) and members (the nodes). Each node has:
   memory  memory use in bytes
   delays  a histogram of the time to store a message; us is the sum
 
-comms/PROTOCOL.md describes faults, hooks and the remaining keys.`
+comms/PROTOCOL.md describes faults, hooks, pins and the remaining keys.`
 
 func statusCommand() *cli.Command {
 	return &cli.Command{
@@ -53,7 +53,7 @@ func statusCommand() *cli.Command {
 				if report.Door != "" {
 					fmt.Printf("door: %s\n", describeRegistration(report.Door))
 				}
-				return cmp.Or(printNodes(os.Stdout, report), printFaults(os.Stdout, report.Faults))
+				return cmp.Or(printNodes(os.Stdout, report), printPins(os.Stdout, report), printFaults(os.Stdout, report.Faults))
 			})
 		},
 	}

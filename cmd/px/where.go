@@ -11,13 +11,14 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/markup"
 	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/comms"
 )
 
 func whereCommand() *cli.Command {
 	return &cli.Command{
 		Name: "where", Usage: "show which shard serves a room", UsageText: "px where [OPTIONS] ROOM\nexample: px where general",
 		Description: "--json prints an object: room, partition (0 to 270), shard (its name), addr (for clients), epoch (increases " +
-			"each time a shard takes over the room).",
+			"each time a shard takes over the room) and, after px room ROOM move, pinned (the shard that the partition is pinned to).",
 		Flags: append(secretFlags(), cmdline.RoomFlag(), routerFlag(), objectJSONFlag(),
 			&cli.StringFlag{Name: "user", Usage: "log in as account `NAME` (default: a guest, or the cluster secret while registration is closed)"}),
 		Action: func(c *cli.Context) error {
@@ -30,18 +31,28 @@ func whereCommand() *cli.Command {
 				if err != nil {
 					return err
 				}
-				if c.Bool("json") {
-					return json.NewEncoder(os.Stdout).Encode(struct {
-						Room      string `json:"room"`
-						Partition int    `json:"partition"`
-						Shard     string `json:"shard"`
-						Addr      string `json:"addr"`
-						Epoch     uint64 `json:"epoch"`
-					}{at.Room, at.Partition, at.Shard, at.Addr, at.Epoch})
-				}
-				_, err = fmt.Print(markup.Clean(fmt.Sprintf("#%s is served by %s at %s (partition %d, epoch %d)\n", at.Room, at.Shard, at.Addr, at.Partition, at.Epoch)))
-				return err
+				return printLocation(c, at)
 			})
 		},
 	}
+}
+
+// printLocation prints which shard serves a room.
+func printLocation(c *cli.Context, at comms.Located) error {
+	if c.Bool("json") {
+		return json.NewEncoder(os.Stdout).Encode(struct {
+			Room      string `json:"room"`
+			Partition int    `json:"partition"`
+			Shard     string `json:"shard"`
+			Addr      string `json:"addr"`
+			Epoch     uint64 `json:"epoch"`
+			Pinned    string `json:"pinned,omitempty"`
+		}{at.Room, at.Partition, at.Shard, at.Addr, at.Epoch, at.Pinned})
+	}
+	line := fmt.Sprintf("#%s is served by %s at %s (partition %d, epoch %d)", at.Room, at.Shard, at.Addr, at.Partition, at.Epoch)
+	if at.Pinned != "" {
+		line += ", pinned to " + at.Pinned
+	}
+	_, err := fmt.Println(markup.Clean(line))
+	return err
 }

@@ -85,14 +85,15 @@ func (n *accountCache) refresh(ctx context.Context) error {
 	return err
 }
 
-// watchAccounts keeps the accounts up to date until ctx is cancelled. It also follows secret rotations, which are
-// recorded with the accounts.
+// watchAccounts keeps the accounts up to date until ctx is cancelled. It also follows secret rotations and partition
+// pins, which are recorded with the accounts.
 func (m *node) watchAccounts(ctx context.Context) error {
 	outage := roomlog.NewOutage(m.logger, "cannot read accounts from storage; retrying", "accounts are readable again")
 	for {
 		err := m.accounts.refresh(ctx)
 		if ctx.Err() == nil {
 			outage.Observe(err)
+			m.applyPins()
 			m.health.Set("names", m.accountsFault(err)...)
 			if err := m.reloadSecret(ctx); err != nil {
 				return err
@@ -102,6 +103,15 @@ func (m *node) watchAccounts(ctx context.Context) error {
 			return err
 		}
 	}
+}
+
+// applyPins passes the stored partition pins to the partition table.
+func (m *node) applyPins() {
+	pins := membership.Pins{}
+	for _, pin := range m.accounts.Pins() {
+		pins[pin.Partition] = pin.Shard
+	}
+	m.cluster.SetPins(pins)
 }
 
 // accountsFault returns the health problem (a comms.Fault, shown in the node's status) for an error in reading the

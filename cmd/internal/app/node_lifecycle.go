@@ -121,6 +121,7 @@ func (m *node) join(ctx context.Context, g *group) error {
 		return err
 	}
 	m.accounts.refresh(ctx) //nolint:errcheck // watchAccounts logs the error; named logins are rejected until a refresh succeeds
+	m.applyPins()
 	if err := m.reloadSecret(ctx); err != nil {
 		return err
 	}

@@ -21,16 +21,17 @@ type Directory struct {
 	policy  atomic.Pointer[Policy] // registration policy, or nil if never set; written with mu held
 
 	mu           sync.RWMutex
-	loading      bool                  // the directory is not loaded yet, so every name is rejected
-	applied      comms.Position        // position of the last record applied from the accounts room
-	byFoldedName map[string]Entry      // entries by canonical name, which lookalike names share; see Fold
-	webhooks     map[string]Webhook    // webhooks by the hash of their secret (comms.HookKey)
-	pushUsers    map[string]bool       // set of users with a push notification target
-	operators    map[string]bool       // set of users with the operator role
-	invitations  map[string]invitation // keyed by code hash; includes expired and revoked invitations
-	sshHostKey   string                // the SSH gateways' shared host key, encrypted
-	lastRotation string                // record of the last secret rotation (see clusterKey), or ""
-	deletedCount int                   // number of deleted accounts
+	loading      bool                       // the directory is not loaded yet, so every name is rejected
+	applied      comms.Position             // position of the last record applied from the accounts room
+	byFoldedName map[string]Entry           // entries by canonical name, which lookalike names share; see Fold
+	webhooks     map[string]Webhook         // webhooks by the hash of their secret (comms.HookKey)
+	pushUsers    map[string]bool            // set of users with a push notification target
+	operators    map[string]bool            // set of users with the operator role
+	invitations  map[string]invitation      // keyed by code hash; includes expired and revoked invitations
+	sshHostKey   string                     // the SSH gateways' shared host key, encrypted
+	lastRotation string                     // record of the last secret rotation (see clusterKey), or ""
+	pins         map[int]comms.PartitionPin // by partition
+	deletedCount int                        // number of deleted accounts
 }
 
 // New returns an empty directory that is ready for use, with accounts enabled.
@@ -44,7 +45,7 @@ func New() *Directory {
 // NewUnloaded returns an empty directory that has yet to be loaded. It rejects every name until MarkLoaded is called,
 // because any name might be registered. Accounts are disabled until Enable is called.
 func NewUnloaded() *Directory {
-	return &Directory{byFoldedName: map[string]Entry{}, webhooks: map[string]Webhook{}, pushUsers: map[string]bool{}, operators: map[string]bool{}, invitations: map[string]invitation{}, loading: true}
+	return &Directory{byFoldedName: map[string]Entry{}, webhooks: map[string]Webhook{}, pushUsers: map[string]bool{}, operators: map[string]bool{}, invitations: map[string]invitation{}, pins: map[int]comms.PartitionPin{}, loading: true}
 }
 
 // MarkLoaded marks the directory as loaded. Call it after reading Room to its end, or if accounts are disabled.
@@ -94,6 +95,7 @@ func (d *Directory) Replace(by *Directory) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.applied, d.byFoldedName, d.webhooks, d.pushUsers, d.operators, d.invitations, d.sshHostKey, d.lastRotation, d.deletedCount = by.applied, by.byFoldedName, by.webhooks, by.pushUsers, by.operators, by.invitations, by.sshHostKey, by.lastRotation, by.deletedCount
+	d.pins = by.pins
 	d.policy.Store(by.policy.Load())
 }
 
@@ -124,6 +126,8 @@ func (d *Directory) applyFact(fact comms.Fact) {
 		d.sshHostKey = fact.Value
 	case fact.Key == clusterKey:
 		d.lastRotation = fact.Value
+	case strings.HasPrefix(fact.Key, pinPrefix):
+		d.applyPin(fact)
 	default:
 		e := parseEntry(fact.Key, fact.Value)
 		before := d.byFoldedName[Fold(e.Name)]

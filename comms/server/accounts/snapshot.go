@@ -35,6 +35,10 @@ func (d *Directory) Save(storageID string) []byte {
 	if d.lastRotation != "" {
 		entries.WriteString(clusterKey + " " + d.lastRotation + "\n")
 	}
+	for _, pin := range d.pins {
+		fact := pinFact(pin)
+		entries.WriteString(fact.Key + " " + fact.Value + "\n")
+	}
 	header := fmt.Sprintf(snapshotHeader, storageID, d.applied.Seq, d.applied.Epoch, sha256.Sum256(entries.Bytes()))
 	return append([]byte(header), entries.Bytes()...)
 }

@@ -1,0 +1,18 @@
+package profile
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"path/filepath"
+	"strings"
+)
+
+// RouterCache returns the file for client.Options.RouterCache that belongs to a list of routers. It returns "" if there
+// is no home directory.
+func RouterCache(routers []string) string {
+	if !filepath.IsAbs(stateHome()) {
+		return ""
+	}
+	sum := sha256.Sum256([]byte(normalizeAddr(strings.Join(routers, ",")))) // The list may be too long for a file name.
+	return filepath.Join(stateHome(), "known-routers", fmt.Sprintf("%x.json", sum[:8]))
+}

@@ -1,0 +1,45 @@
+package membership
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/cespare/xxhash/v2"
+)
+
+// Pins maps partitions to the names of the shards that should own them, regardless of the hash ring.
+type Pins map[int]string
+
+// WithPins returns a table in which each pinned partition belongs to its shard, if the table has that shard. A pin
+// therefore has no effect while its shard is down or draining. All other partitions stay where they are.
+func (t *Table) WithPins(pins Pins) *Table {
+	pinned := &Table{owners: slices.Clone(t.owners), shards: t.shards, version: t.version, pins: pins}
+	for partition, name := range pins {
+		i := slices.IndexFunc(t.shards, func(m Member) bool { return m.Name == name })
+		if i >= 0 && partition >= 0 && partition < len(t.owners) {
+			pinned.owners[partition] = int32(i)
+			pinned.version ^= xxhash.Sum64String(fmt.Sprint(partition, " ", name))
+		}
+	}
+	return pinned
+}
+
+// Pinned returns the name of the shard that a partition is pinned to, even if the table lacks that shard. It returns ""
+// if the partition is not pinned.
+func (t *Table) Pinned(partition int) string { return t.pins[partition] }
+
+// SetPins applies pins to the partition table, now and after every change of the shards. The caller must not modify
+// the map afterwards.
+func (c *Cluster) SetPins(pins Pins) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if maps.Equal(pins, c.pins) {
+		return
+	}
+	c.pins = pins
+	c.table.Store(NewTable(c.tableShards).WithPins(pins))
+	for w := range c.watchers {
+		signalChan(w)
+	}
+}
