@@ -32,7 +32,7 @@ placement table) and members (the nodes). Each node has:
   cut  true if it cannot write to storage
   secrets  the cluster secrets that it accepts
   memory  memory use in bytes
-  delays  a histogram of the time to store a message; us is the sum
+  delays  the time to store a message: counts is a histogram, and us the sum
 
 comms/PROTOCOL.md describes faults, hooks, pins and the remaining keys.`
 
