@@ -68,7 +68,8 @@ const (
 	baseGoroutines            = 120
 	goroutinesPerFile         = 1
 	goroutinesPerPartition    = 6
-	storeFDs, storeGoroutines = 80, 200 // for an embedded NATS server
+	storeFDs, storeGoroutines = 80, 200   // for an embedded NATS server
+	storeRSSKiB               = 128 << 10 // for its caches of recently written blocks
 )
 
 // checkResources checks that no running process has leaked memory, file descriptors or goroutines (invariant I10 of
@@ -106,9 +107,9 @@ func checkResources(ctx context.Context, c *Cluster) (lines []string, errs []err
 	if err != nil {
 		errs = append(errs, err)
 	}
-	fds, goroutines := baseFDs, baseGoroutines
+	rss, fds, goroutines := maxRSSKiB, baseFDs, baseGoroutines
 	if c.opts.Machines > 0 {
-		fds, goroutines = fds+storeFDs, goroutines+storeGoroutines
+		rss, fds, goroutines = rss+storeRSSKiB, fds+storeFDs, goroutines+storeGoroutines
 	}
 	type measurement struct {
 		usage      usage
@@ -140,7 +141,7 @@ func checkResources(ctx context.Context, c *Cluster) (lines []string, errs []err
 				errs = append(errs, fmt.Errorf("I10 bounded: %w", e))
 			}
 		}
-		if u.rss > maxRSSKiB {
+		if u.rss > rss {
 			errs = append(errs, fmt.Errorf("I10 bounded: %s has %d MiB without a session", p.Name, u.rss>>10))
 		}
 		if n > goroutines+goroutinesPerFile*len(files)+goroutinesPerPartition*held {

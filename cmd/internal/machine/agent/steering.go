@@ -3,6 +3,7 @@ package agent
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -18,15 +19,22 @@ const (
 	// splitDelay is how long another store must be better connected before this one hands over to it. Stores notice a
 	// dead machine at slightly different times, and their reports are up to a second old.
 	splitDelay = 2 * time.Second
+	// settleDelay is how long the connections between stores must be unchanged before balancing. Each move interrupts
+	// a stream briefly, which should not add to a failure or follow a flapping link.
+	settleDelay = 5 * time.Second
 )
 
 // steer moves replicas and leaders until ctx ends. Each step is derived from the current state, so a failed one is
 // simply repeated.
 func (a *Agent) steer(ctx context.Context, s *store.Store) {
 	var outdoneSince, nextBalance time.Time
+	var lastRoutes map[string][]string
 	for ctxtime.Sleep(ctx, steerInterval) == nil {
 		self, routes := a.Self(), a.storeRoutes()
 		better := store.BetterConnected(self.Name, routes)
+		if !maps.EqualFunc(routes, lastRoutes, slices.Equal) {
+			lastRoutes, nextBalance = routes, time.Now().Add(settleDelay)
+		}
 		var err error
 		if len(better) == 0 {
 			outdoneSince = time.Now()

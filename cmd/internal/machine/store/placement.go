@@ -60,14 +60,20 @@ func NextMove(streams []Stream, stores, leaving []string) (Move, bool) {
 			}
 		}
 	}
+	return leaderMove(streams, stores, leaders)
+}
+
+// leaderMove finds the step-down that evens out the leaders most.
+func leaderMove(streams []Stream, stores []string, leaders map[string]int) (move Move, ok bool) {
+	widest := 1
 	for _, s := range streams {
-		for _, to := range emptiest {
-			if slices.Contains(s.Followers, to) && leaders[s.Leader] > leaders[to]+1 {
-				return Move{Stream: s.Name, From: s.Leader, To: to, Leadership: true}, true
+		for _, to := range s.Followers {
+			if gap := leaders[s.Leader] - leaders[to]; gap > widest && slices.Contains(stores, to) {
+				move, ok, widest = Move{Stream: s.Name, From: s.Leader, To: to, Leadership: true}, true, gap
 			}
 		}
 	}
-	return Move{}, false
+	return move, ok
 }
 
 // replicaMove finds a stream that can move from one store to another. It prefers one that from does not lead, so that

@@ -15,7 +15,8 @@ var routineMessages = []string{
 	"Plaintext passwords", "certificate chain and hostname", "Waiting for routing", "Error trying to connect to route",
 	"handshake error", "Healthcheck failed", "JetStream has not established contact", "JetStream is not current",
 	"JetStream is still recovering", "TLS Handshake First", "Metalayer blocking snapshot",
-	"resetting first sequence", "could not replace peer",
+	"resetting first sequence", "could not replace peer", "Stream state outdated", "prior state file",
+	"Did not receive all stream info",
 }
 
 // serverLog passes the NATS server's log to px's.
