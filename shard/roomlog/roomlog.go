@@ -87,8 +87,8 @@ type Writer interface {
 	// disk before Append returns, unless IsReactionOnly is true for them.
 	//
 	// A KindChanged record with an existing sequence replaces that record. Its other fields, including Epoch, must be
-	// those of the replaced record, and the same call must add a new record to the room. The replacement is ignored
-	// if Cut has already removed the original.
+	// those of the replaced record, and the same call must add a new record to the room. Only a copy to a log that
+	// no shard uses may add that record separately. The replacement is ignored if Cut has already removed the original.
 	//
 	// To support importing truncated rooms, the first record may have any sequence in the call that creates the room.
 	// KindSet and KindTopic records with sequence 0 are not stored, and only set their fact or the topic: see
