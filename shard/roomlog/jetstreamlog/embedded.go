@@ -12,6 +12,9 @@ type Embedded struct {
 	TLS       *tls.Config                // authenticates both ends of a connection
 	Local     LocalServer                // the server in this process, used instead of Options.URL; may be nil
 	DiskSpace func() (free, size uint64) // measures the disk of this machine's server; may be nil
+
+	// PredatesFiles is the result of Log.PredatesFiles for new streams. They inherit it from the log that they replace.
+	PredatesFiles bool
 }
 
 // LocalServer is a NATS server in this process.

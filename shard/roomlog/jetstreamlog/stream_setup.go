@@ -56,6 +56,9 @@ func (l *Log) ensureStreams(ctx context.Context, opts Options) error {
 	var random [12]byte
 	rand.Read(random[:])
 	meta := map[string]string{metaIdentity: hex.EncodeToString(random[:]), metaSchema: strconv.Itoa(roomlog.NewVersion(opts.Imports)), metaPartitions: strconv.Itoa(opts.Partitions), metaUploads: "on"}
+	if opts.Embedded != nil && opts.Embedded.PredatesFiles {
+		delete(meta, metaUploads)
+	}
 	registry := jetstream.StreamConfig{
 		Name: registryStream(opts.Cluster), Subjects: []string{registryStream(opts.Cluster) + ".>"}, Description: "px: the living processes of " + opts.Cluster,
 		Storage: jetstream.FileStorage, Retention: jetstream.LimitsPolicy, Discard: jetstream.DiscardOld,

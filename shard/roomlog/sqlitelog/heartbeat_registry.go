@@ -2,6 +2,7 @@ package sqlitelog
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"encoding/json"
@@ -85,7 +86,7 @@ func (l *Log) Register(ctx context.Context, p roomlog.Process) error {
 	if err := l.writeEntry(roomlog.Entry{Process: p, Beat: 1}, false); err != nil {
 		return err
 	}
-	if err := l.checkOtherHosts(ctx); err != nil {
+	if err := cmp.Or(checkNotRetired(l.dir), l.checkOtherHosts(ctx)); err != nil {
 		return errors.Join(err, l.Deregister(ctx, p.Boot))
 	}
 	return nil

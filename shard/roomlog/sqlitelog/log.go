@@ -1,6 +1,7 @@
 package sqlitelog
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -71,7 +72,7 @@ func Open(dir string, opts Options) (*Log, error) {
 	if opts.Logger == nil {
 		opts.Logger = slog.New(slog.DiscardHandler)
 	}
-	if err := checkPartitionsDir(dir); err != nil {
+	if err := cmp.Or(checkNotRetired(dir), checkPartitionsDir(dir)); err != nil {
 		return nil, err
 	}
 	for _, sub := range []string{"partitions", "roll"} {
@@ -95,8 +96,7 @@ func Open(dir string, opts Options) (*Log, error) {
 	if err := syncDirs(dir); err != nil {
 		return nil, fmt.Errorf("data directory %s: %w", dir, err)
 	}
-	l := &Log{dir: dir, identity: identity, sync: synced, logger: opts.Logger, otherHosts: otherHostHeartbeats{byBoot: map[string]uint64{}},
-		checkpointSignal: make(chan struct{}, 1), stop: make(chan struct{})}
+	l := newLog(dir, identity, synced, opts.Logger)
 	if err := l.checkOtherHosts(context.Background()); err != nil {
 		return nil, err
 	}
@@ -107,6 +107,11 @@ func Open(dir string, opts Options) (*Log, error) {
 		}
 	}
 	return l, nil
+}
+
+func newLog(dir, identity, sync string, logger *slog.Logger) *Log {
+	return &Log{dir: dir, identity: identity, sync: sync, logger: logger, otherHosts: otherHostHeartbeats{byBoot: map[string]uint64{}},
+		checkpointSignal: make(chan struct{}, 1), stop: make(chan struct{})}
 }
 
 // Identity returns the log's permanent ID. A copy of the directory gets a different one.

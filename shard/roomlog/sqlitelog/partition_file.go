@@ -147,6 +147,9 @@ func (p *partitionFile) open(create bool) (bool, error) {
 		if p.existed.Load() {
 			return false, fmt.Errorf("%w: %s is missing", roomlog.ErrRefused, p.path)
 		}
+		if err := p.log.checkNotRemoved(); err != nil { // A running export must not mistake the partition for an empty one.
+			return false, err
+		}
 		if !create {
 			return false, nil
 		}
