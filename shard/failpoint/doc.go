@@ -30,4 +30,12 @@
 //	roomlog.release.inTx          the release is written but not committed
 //	roomlog.release.afterCommit   the partition is released, but sessions are not redirected yet
 //	roomlog.beat.inWrite          half of a heartbeat is written
+//
+// The migration from SQLite to the embedded stores defines these:
+//
+//	migration.inCopy          a page of records is copied but not verified
+//	migration.afterPass       a pass is complete, and the nodes still serve from SQLite
+//	migration.beforeSwitch    the nodes have stopped and the last pass is complete
+//	migration.afterSwitch     the switch is on disk, but no node uses the streams yet
+//	migration.beforeRemoval   the SQLite files are verified but not removed
 package failpoint

@@ -26,7 +26,7 @@ func OpenStreams(cfg Config, state machine.State) (roomlog.Log, error) {
 	if err != nil {
 		return nil, err
 	}
-	embedded := &jetstreamlog.Embedded{TLS: keys.TLS(), Local: cfg.LocalStore}
+	embedded := &jetstreamlog.Embedded{TLS: keys.TLS(), Local: cfg.LocalStore, PredatesFiles: state.PredatesFiles}
 	if !state.Self().NoStore {
 		embedded.DiskSpace = func() (free, size uint64) { return sqlitelog.DiskSpace(cfg.Data) }
 	}

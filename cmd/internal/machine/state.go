@@ -28,6 +28,10 @@ type State struct {
 	Joining  bool   `json:"joining,omitempty"`  // the cluster has not confirmed this machine yet
 	Replaces string `json:"replaces,omitempty"` // while Joining: the machine that this one replaces
 	Roster   Roster `json:"roster"`
+
+	// Only the first machine has these, for its migration.
+	PredatesFiles bool   `json:"predates_files,omitempty"` // the SQLite files were created by a release without uploads
+	Migrated      string `json:"migrated,omitempty"`       // hash of the rooms at the switch, until the SQLite files are removed
 }
 
 // Self returns this machine's entry in the roster.

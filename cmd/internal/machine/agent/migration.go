@@ -4,54 +4,148 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"io"
+	"fmt"
+	"sync"
+	"time"
 
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/membership"
-	"positivity-exchange/shard/roomlog/transfer"
+	"positivity-exchange/resources/ctxtime"
+	"positivity-exchange/shard/failpoint"
+	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/mirror"
+	"positivity-exchange/shard/roomlog/sqlitelog"
 )
 
-// migrate serves the rooms from SQLite until three stores are connected, and then moves them to the streams. It runs
-// on the first machine at every start, and returns nil once the rooms are replicated.
+// The time limit for the last pass, during which users wait. It is added to the duration of the previous pass. If the
+// last pass takes longer, the machine serves from SQLite again, and doubles the limit for the next attempt.
+const (
+	firstPauseLimit = 2 * time.Second
+	maxPauseLimit   = time.Minute
+)
+
+// trackedFiles is the SQLite log with its writes tracked. It embeds the concrete type, so that the nodes still find the
+// log's optional interfaces.
+type trackedFiles struct {
+	*sqlitelog.Log
+	tracker *mirror.Tracker
+}
+
+func (f trackedFiles) Acquire(ctx context.Context, partition int, from, to roomlog.Owner) (roomlog.Owner, error) {
+	return f.tracker.Acquire(ctx, partition, from, to)
+}
+
+func (f trackedFiles) Append(ctx context.Context, partition int, epoch uint64, records []roomlog.Record) error {
+	return f.tracker.Append(ctx, partition, epoch, records)
+}
+
+func (f trackedFiles) Cut(ctx context.Context, partition int, epoch uint64, room string, before uint64) error {
+	return f.tracker.Cut(ctx, partition, epoch, room, before)
+}
+
+// migrate serves the rooms from SQLite, if this machine has them there, until it has moved them to the streams. When it
+// returns nil, no version of px opens the data directory as SQLite storage any more.
+//
+// SQLite is authoritative until the switch, which is one synced write of the machine's state. No process opens the
+// streams before that, so a crash at any earlier point only interrupts a copy.
 func (a *Agent) migrate(ctx context.Context) error {
-	if !a.file.State().SQLite {
-		return nil
+	state := a.file.State()
+	if !state.SQLite {
+		return sqlitelog.Retire(a.cfg.Data)
 	}
-	files, err := app.OpenLog(a.cfg)
+	if state.Roster.Replicated {
+		return errStaleFiles
+	}
+	if err := sqlitelog.Reinstate(a.cfg.Data); err != nil { // The previous run may have crashed just before the switch.
+		return err
+	}
+	log, err := app.OpenLog(a.cfg)
 	if err != nil {
 		return err
 	}
-	defer files.Close()
-	n, err := a.startNodes(files)
-	if err != nil {
+	defer log.Close()
+	files, ok := log.(*sqlitelog.Log)
+	if !ok {
+		return fmt.Errorf("%s has changed while px was starting: start px again", machine.FileName)
+	}
+	if err := a.file.Update(func(s *machine.State) { s.PredatesFiles = files.PredatesFiles() }); err != nil {
 		return err
 	}
-	serving, cancel := context.WithCancel(ctx)
-	defer cancel()
-	go func() { <-n.done; cancel() }()
-	if err := a.awaitStores(serving); err != nil {
-		return cmp.Or(n.stop(), err)
-	}
-	a.setProgress("copying the rooms")
+	c := &roomCopy{agent: a, files: trackedFiles{files, mirror.NewTracker(files, membership.Partitions)}}
+	defer c.close()
 	defer a.setProgress("")
-	streams, err := a.openStreams(serving, true)
+	for limit := firstPauseLimit; ; limit = min(2*limit, maxPauseLimit) {
+		if err := a.serveWhileCopying(ctx, c, limit-firstPauseLimit); err != nil {
+			return err
+		}
+		paused := time.Now()
+		sum, err := a.finishCopy(ctx, c, limit)
+		if err == nil {
+			return a.switchToStreams(sum, paused)
+		}
+		if err := cmp.Or(sqlitelog.Reinstate(a.cfg.Data), ctx.Err()); err != nil {
+			return err
+		}
+		a.logger.Warn("cannot switch to the replicated storage yet; continuing on SQLite", "err", err)
+	}
+}
+
+var errStaleFiles = errors.New("the other machines already serve the rooms, so this data directory is an outdated copy: replace this machine with px up --join TOKEN --replaces NAME and an empty data directory")
+
+// serveWhileCopying runs the nodes on SQLite until the copy has caught up, and for at least the given time. The nodes
+// have stopped when it returns.
+func (a *Agent) serveWhileCopying(ctx context.Context, c *roomCopy, atLeast time.Duration) error {
+	n, err := a.startNodes(c.files)
 	if err != nil {
-		return cmp.Or(n.stop(), err)
-	}
-	defer streams.Close()
-	if err := n.stop(); err != nil {
 		return err
 	}
-	opts := transfer.Options{Partitions: membership.Partitions}
-	r, w := io.Pipe()
-	go func() {
-		_, err := transfer.Export(ctx, files, w, opts)
-		w.CloseWithError(err)
-	}()
-	_, err = transfer.Import(ctx, streams, r, opts)
-	if err = errors.Join(err, r.Close()); err != nil {
+	serving, cancel := context.WithCancelCause(ctx)
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	defer cancel(nil)
+	watching.Go(func() { <-n.done; cancel(nil) })
+	watching.Go(func() {
+		if a.awaitState(serving, func(s machine.State) bool { return s.Roster.Replicated }) == nil {
+			cancel(errStaleFiles)
+		}
+	})
+	if err = ctxtime.Sleep(serving, atLeast); err == nil {
+		err = c.catchUp(serving)
+	}
+	if err = cmp.Or(context.Cause(serving), err); err == nil {
+		a.setProgress("switching to the replicated storage")
+	}
+	return cmp.Or(n.stop(), err)
+}
+
+// finishCopy locks other processes out of the SQLite files, and makes the last pass.
+func (a *Agent) finishCopy(ctx context.Context, c *roomCopy, limit time.Duration) (mirror.Summary, error) {
+	ctx, cancel := context.WithTimeout(ctx, c.passTook+limit)
+	defer cancel()
+	if err := sqlitelog.Retire(a.cfg.Data); err != nil {
+		return mirror.Summary{}, err
+	}
+	// A node that registers after this check sees that the directory is retired, and exits.
+	others, err := otherProcesses(ctx, c.files)
+	if err != nil {
+		return mirror.Summary{}, err
+	}
+	if len(others) > 0 {
+		return mirror.Summary{}, fmt.Errorf("%s %s has started on the SQLite files", others[0].Role, others[0].Name)
+	}
+	return c.mirror.Finish(ctx)
+}
+
+// switchToStreams makes the streams authoritative. After an error it is unknown whether they are, so the machine must
+// exit and read its state again.
+func (a *Agent) switchToStreams(sum mirror.Summary, paused time.Time) error {
+	failpoint.Hit("migration.beforeSwitch")
+	err := a.file.Update(func(s *machine.State) { s.SQLite, s.Roster.Replicated, s.Migrated = false, true, sum.Hash })
+	if err != nil {
 		return err
 	}
-	return a.file.Update(func(s *machine.State) { s.SQLite, s.Roster.Replicated = false, true })
+	failpoint.Hit("migration.afterSwitch")
+	a.logger.Info("switched to the replicated storage", "rooms", sum.Rooms, "records", sum.Records, "sha256", sum.Hash, "last_pass", time.Since(paused).Round(time.Millisecond))
+	return nil
 }

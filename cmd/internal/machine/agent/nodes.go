@@ -61,10 +61,8 @@ func (a *Agent) Reload() {
 // runNodes serves the rooms until ctx ends: on the first machine from SQLite until it has migrated them, and then from
 // the streams.
 func (a *Agent) runNodes(ctx context.Context) error {
-	if a.roster().First().Name == a.Self().Name {
-		if err := a.migrate(ctx); err != nil {
-			return err
-		}
+	if err := a.migrate(ctx); err != nil {
+		return err
 	}
 	log, err := a.awaitStreams(ctx)
 	if err != nil {
@@ -78,6 +76,7 @@ func (a *Agent) runNodes(ctx context.Context) error {
 	untilDone, cancel := context.WithCancel(ctx)
 	var cleanup sync.WaitGroup
 	cleanup.Go(func() { a.forgetRemovedNodes(untilDone, log) })
+	cleanup.Go(func() { a.removeMigratedFiles(untilDone) })
 	select {
 	case <-ctx.Done():
 	case <-n.done:
