@@ -29,14 +29,15 @@ type HostConfig struct {
 
 // Options configures a Cluster. Dir and Binary are required.
 type Options struct {
-	Dir           string             // holds the processes' logs and, unless HostFor overrides it, their data
-	Binary        string             // path of px, from Build
-	Shards        int                // initial number of shards; 0 means 3
-	Routers       int                // number of routers; 0 means 2
-	Up            bool               // run all shards in one px up process
-	SeparateShard bool               // also run a separate shard and router next to px up
-	NATS          []*natstest.Server // storage servers; nil means SQLite
-	Machines      int                // instead of shards and routers, run px up on this many machines with embedded stores; requires Site
+	Dir           string                  // holds the processes' logs and, unless HostFor overrides it, their data
+	Binary        string                  // path of px, from Build
+	Shards        int                     // initial number of shards; 0 means 3
+	Routers       int                     // number of routers; 0 means 2
+	Up            bool                    // run all shards in one px up process
+	SeparateShard bool                    // also run a separate shard and router next to px up
+	NATS          []*natstest.Server      // storage servers; nil means SQLite
+	Machines      int                     // instead of shards and routers, run px up on this many machines with embedded stores; requires Site
+	Fill          func(data string) error // optional; prepares the data directory before any process starts
 	HostFor       func(name string) HostConfig
 	Site          *Site // optional virtual network and disk on which the processes run; Cluster.Close closes it
 	// DiskSize is the size of the disk that Site mounts at the data directory. Zero means no disk.
@@ -85,6 +86,11 @@ func StartCluster(ctx context.Context, opts Options) (*Cluster, error) {
 func (c *Cluster) start(ctx context.Context) error {
 	if c.opts.Site != nil {
 		if err := c.opts.Site.mount(c.data, c.opts.DiskSize); err != nil {
+			return err
+		}
+	}
+	if c.opts.Fill != nil {
+		if err := c.opts.Fill(c.data); err != nil {
 			return err
 		}
 	}

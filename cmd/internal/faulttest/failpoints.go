@@ -1,6 +1,7 @@
 package faulttest
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 )
@@ -11,6 +12,10 @@ var stopPoints = []string{
 	"roomlog.acquire.inTx", "roomlog.acquire.afterCommit", "roomlog.release.inTx", "roomlog.release.afterCommit", "roomlog.beat.inWrite",
 }
 
+// migrationPoints are the failpoints at which a machine can be held during its migration. A machine is the first process
+// of its PID namespace and cannot stop itself, so the stop action only prints a line, and a delay then holds it.
+var migrationPoints = []string{"migration.inCopy", "migration.afterPass", "migration.beforeSwitch", "migration.afterSwitch", "migration.beforeRemoval"}
+
 // failpoints returns the environment variable that configures a process's failpoints. A failpoint stops the process
 // once a file with its name exists in folder.
 func failpoints(folder string) (env string, err error) {
@@ -20,6 +25,9 @@ func failpoints(folder string) (env string, err error) {
 	env = "PX_FAILPOINTS="
 	for _, failpoint := range stopPoints {
 		env += failpoint + "=stop@" + filepath.Join(folder, failpoint) + ";"
+	}
+	for _, failpoint := range migrationPoints {
+		env += fmt.Sprintf("%[1]s=stop@%[2]s;%[1]s=delay:1h@%[2]s.hold;", failpoint, filepath.Join(folder, failpoint))
 	}
 	return env + slowLogFailpoints(folder) + appendFailpoints(folder), nil
 }

@@ -88,13 +88,13 @@ func (e *editor) start(ctx context.Context) error {
 	return nil
 }
 
-// makeRandomChange posts, edits or deletes one message at random.
+// makeRandomChange posts, edits, deletes or reacts to one message at random.
 func (e *editor) makeRandomChange(ctx context.Context, s *client.Session, stored <-chan client.Message) {
 	text := fmt.Sprintf("text-%d.", e.rand.Uint64())
 	e.mu.Lock()
 	seqs := slices.Sorted(maps.Keys(e.texts))
 	e.mu.Unlock()
-	do := e.rand.IntN(4)
+	do := e.rand.IntN(5)
 	if do < 2 || len(seqs) == 0 {
 		id, err := s.Post(editRoom, text)
 		if err != nil {
@@ -122,6 +122,12 @@ func (e *editor) makeRandomChange(ctx context.Context, s *client.Session, stored
 		e.mu.Unlock()
 		if err := s.Edit(ctx, editRoom, seq, text); err != nil && ctx.Err() == nil {
 			e.load.fail("editor: edit %d: %w", seq, err)
+		}
+		return
+	}
+	if do == 3 {
+		if err := s.React(ctx, editRoom, seq, "👍"); err != nil && ctx.Err() == nil {
+			e.load.fail("editor: react to %d: %w", seq, err)
 		}
 		return
 	}
