@@ -38,6 +38,9 @@ type LoginResult struct {
 
 // LogIn logs in. On the first login to a cluster it also registers the name, if it is unregistered.
 func LogIn(ctx context.Context, opts client.Options, request LoginRequest) (result LoginResult, err error) {
+	if request.LogIn == nil {
+		opts.RouterCache = profile.RouterCache(opts.Routers)
+	}
 	if opts.Code = request.Code; opts.Code != "" {
 		result.Session, err = request.registerName(ctx, opts)
 		result.Claimed = err == nil && result.Session.Own()

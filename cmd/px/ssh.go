@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 	"golang.org/x/crypto/ssh"
 
+	"positivity-exchange/client/profile"
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/gateway/sshd"
@@ -79,6 +80,11 @@ func runSSH(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	var following sync.WaitGroup
+	defer following.Wait()
+	ctx, stop := context.WithCancel(c.Context)
+	defer stop()
+	following.Go(func() { server.FollowRouters(ctx, profile.RouterCache(opts.Routers)) })
 	return ignoreCanceled(c.Context, server.run(c.Context, func(ready string) {
 		fmt.Println(ready)
 		service.NotifySystemd()

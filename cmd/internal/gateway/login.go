@@ -35,7 +35,7 @@ func (c Cluster) LogIn(ctx context.Context, user User, opts client.Options) (*cl
 	if key == "" && (opts.Claim || opts.Code != "") {
 		return nil, ErrNoKey
 	}
-	opts.Routers, opts.Device, opts.Dial = c.Routers, user.Device, c.Dial
+	opts.Routers, opts.Device, opts.Dial = c.routers(), user.Device, c.Dial
 	opts.Vouch = func(hello comms.Hello, session string, channel []byte) comms.Hello {
 		if hello.From = user.From; hello.Ticket == "" {
 			hello.Key = key

@@ -18,6 +18,7 @@ const requestTimeout = 5 * time.Second
 // Cluster is a gateway's access to the cluster.
 type Cluster struct {
 	Routers  []string                 // router addresses
+	Live     *LiveRouter              // tried before Routers; nil unless the gateway calls Follow
 	Secret   func() membership.Secret // returns the current cluster secret
 	Dial     peer.Dial                // connects to cluster nodes
 	Protocol string                   // names the gateway in errors, as its px command does: "ssh"
@@ -28,7 +29,7 @@ type AskFunc func(context.Context, comms.Command) (comms.Event, error)
 
 // Ask sends a command, authenticated with the cluster secret, to the first reachable router.
 func (c Cluster) Ask(ctx context.Context, command comms.Command) (answer comms.Event, err error) {
-	for _, router := range c.Routers {
+	for _, router := range c.routers() {
 		asking, cancel := context.WithTimeout(ctx, requestTimeout)
 		answer, err = app.AskAsOperator(asking, c.Dial, router, c.Secret().Present, command)
 		cancel()

@@ -71,10 +71,13 @@ func New(opts Options) *Server {
 	}
 	return &Server{
 		opts: opts, logger: opts.Logger, terminals: term.ServeTerminals(), connLimits: connLimits, preLogin: limits.NewPreLogin(0),
-		cluster:  gateway.Cluster{Routers: opts.Routers, Secret: opts.Secret, Dial: opts.Dial, Protocol: "ssh"},
+		cluster:  gateway.Cluster{Routers: opts.Routers, Live: &gateway.LiveRouter{}, Secret: opts.Secret, Dial: opts.Dial, Protocol: "ssh"},
 		sessions: gateway.NewSessionLimiter(opts.MaxSessions),
 	}
 }
+
+// FollowRouters lets the gateway use the cluster's other routers, until ctx ends; see gateway.Cluster.Follow.
+func (srv *Server) FollowRouters(ctx context.Context, cache string) { srv.cluster.Follow(ctx, cache) }
 
 // Run serves connections until ctx is cancelled. It then notifies the users, and returns once all connections have
 // ended. It closes the listener.
