@@ -10,6 +10,13 @@ import (
 	"positivity-exchange/comms"
 )
 
+// A device cannot make its server hold more than maxWaitingBytes of unstored messages, each of whose records counts
+// with waitingOverhead more bytes.
+const (
+	maxWaitingBytes = 2 << 20
+	waitingOverhead = 1 << 10
+)
+
 // Outgoing is an input line that the user's device keeps, and repeats until its message is stored. A front end whose
 // controller can be replaced in the meantime, as on a web server, sends every message this way.
 type Outgoing struct {
@@ -73,6 +80,9 @@ func (s *outgoingRunner) Post(p client.Pending) bool {
 		return s.refuse("%v", err)
 	}
 	p.ID = s.line.ID
+	if !s.deviceOutbox.has(p.ID) && waitingBytes(s.st) > maxWaitingBytes {
+		return s.refuse("too many messages are waiting to be stored; try again later")
+	}
 	parts, err := p.Parts()
 	if err != nil {
 		return s.refuse("%v", err)
@@ -93,4 +103,13 @@ func (s *outgoingRunner) Post(p client.Pending) bool {
 	s.deviceOutbox.track(p.ID, s.st.Room(p.Room))
 	s.postQueued(p.Room)
 	return true
+}
+
+func waitingBytes(st *state.State) (total int) {
+	for _, r := range st.Rooms {
+		for _, l := range r.Waiting {
+			total += len(l.Content) + waitingOverhead
+		}
+	}
+	return total
 }

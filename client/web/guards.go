@@ -19,10 +19,14 @@ const (
 	// maxHelloBytes is lower than maxActionBytes, because a connection counts toward the session limits only afterwards.
 	maxHelloBytes  = 128 << 10
 	maxActionBytes = 1 << 20
+	// maxQueryBytes limits the text of every action except "send". Queries are matched again for each frame.
+	maxQueryBytes = 1 << 10
 
 	// A connection may send actionBurst actions at once, and then one every actionInterval. Faster ones are read late.
+	// Each actionBytes of an action count as another one.
 	actionBurst    = 500
 	actionInterval = 10 * time.Millisecond
+	actionBytes    = 10 << 10
 )
 
 // Counters are the totals of a Handler, for metrics.
@@ -83,6 +87,10 @@ func (r *actionReader) read(maxBytes int64, timeout time.Duration) (a action, er
 	}
 	if err != nil {
 		r.handler.opts.Counters.InvalidFrames.Add(1)
+	}
+	r.due = r.due.Add(time.Duration(len(data)/actionBytes) * actionInterval)
+	if a.Do != "send" && len(a.Text) > maxQueryBytes {
+		a.Text = strings.ToValidUTF8(a.Text[:maxQueryBytes], "")
 	}
 	return a, err
 }
