@@ -62,8 +62,6 @@ func runWeb(c *cli.Context) error {
 	if err := cmdline.NoArgs(c); err != nil {
 		return err
 	}
-	service.HandleReload(c.Context, func() {})
-	debug.SetGCPercent(webGCPercent)
 	logger, err := loggerTo(c, os.Stderr)
 	if err != nil {
 		return err
@@ -89,29 +87,16 @@ func runWeb(c *cli.Context) error {
 	if c.Bool("check-config") {
 		return printConfigValid(c)
 	}
-	server, err := newWebServer(c.String("listen"), opts)
+	service.HandleReload(c.Context, func() {})
+	debug.SetGCPercent(webGCPercent)
+	server, err := newWebServer(c.String("listen"), c.String("http"), opts)
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithCancel(c.Context)
-	defer cancel()
-	defer returnMemory(ctx)()
-	ready, monitoringEnded := server.readyLine(), make(chan error, 1)
-	if c.String("http") == "" {
-		monitoringEnded <- nil
-	} else {
-		listener, err := listenHTTP("--http", c.String("http"))
-		if err != nil {
-			return err
-		}
-		ready += fmt.Sprint(" http=", listener.Addr())
-		go func() { monitoringEnded <- server.RunMonitoring(ctx, listener) }()
-	}
-	fmt.Println(ready)
+	defer returnMemory(c.Context)()
+	fmt.Println(server.readyLine())
 	service.NotifySystemd()
-	err = server.Run(ctx, server.listener, cluster)
-	cancel()
-	return errors.Join(err, <-monitoringEnded)
+	return server.run(c.Context, cluster)
 }
 
 // gatewayCluster returns a gateway's access to the cluster.
@@ -131,21 +116,28 @@ func listenHTTP(what, addr string) (net.Listener, error) {
 	return listener, nil
 }
 
-// webServer is a gateway with its listener.
+// webServer is a gateway with its listeners.
 type webServer struct {
 	*webd.Server
-	listener net.Listener
-	link     string // the URL that users open
-	exposed  bool   // other hosts connect without TLS
+	listener   net.Listener
+	monitoring net.Listener // nil: no metrics are served
+	link       string       // the URL that users open
+	exposed    bool         // other hosts connect without TLS
 }
 
-// newWebServer creates a gateway and listens on addr.
-func newWebServer(addr string, opts webd.Options) (*webServer, error) {
+// newWebServer creates a gateway and listens on addr, and on monitoringAddr unless that is empty or "off".
+func newWebServer(addr, monitoringAddr string, opts webd.Options) (*webServer, error) {
 	listener, err := listenHTTP("web gateway", addr)
 	if err != nil {
 		return nil, err
 	}
 	s := &webServer{Server: webd.New(opts), listener: listener, link: access.WebURL(listener.Addr().String())}
+	if monitoringAddr != "" && monitoringAddr != "off" {
+		if s.monitoring, err = listenHTTP("metrics of the web gateway", monitoringAddr); err != nil {
+			listener.Close()
+			return nil, err
+		}
+	}
 	switch {
 	case opts.URL != nil:
 		s.link = opts.URL.String()
@@ -164,7 +156,24 @@ func isLocalhost(u *url.URL) bool {
 }
 
 func (s *webServer) readyLine() string {
-	return fmt.Sprintf("ready web=%s url=%s", s.listener.Addr(), s.link)
+	line := fmt.Sprintf("ready web=%s url=%s", s.listener.Addr(), s.link)
+	if s.monitoring != nil {
+		line += fmt.Sprint(" http=", s.monitoring.Addr())
+	}
+	return line
+}
+
+// run serves both ports until ctx is cancelled.
+func (s *webServer) run(ctx context.Context, cluster gateway.Cluster) error {
+	if s.monitoring == nil {
+		return s.Run(ctx, s.listener, cluster)
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	monitoringEnded := make(chan error, 1)
+	go func() { monitoringEnded <- s.RunMonitoring(ctx, s.monitoring) }()
+	err := s.Run(ctx, s.listener, cluster)
+	cancel()
+	return errors.Join(err, <-monitoringEnded)
 }
 
 // listenEmbeddedWeb creates the gateway of px up, or returns nil without --web. It gives cfg the gateway's URL, so
@@ -177,7 +186,7 @@ func listenEmbeddedWeb(c *cli.Context, cfg *app.Config) (*webServer, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, err := newWebServer(c.String("web"), opts)
+	s, err := newWebServer(c.String("web"), c.String("web-http"), opts)
 	if err != nil {
 		return nil, err
 	}
@@ -197,7 +206,7 @@ func (s *webServer) start(ctx context.Context, c *cli.Context, cfg app.Config, r
 		cluster, err := gatewayCluster(c, []string{router}) // The nodes have already read the same files.
 		if err == nil {
 			cluster.Dial = dialLocalRouter(cluster.Dial, cfg.Public, router)
-			err = s.Run(ctx, s.listener, cluster)
+			err = s.run(ctx, cluster)
 		}
 		if err != nil {
 			cfg.Logger.Error("the web gateway failed", "err", err)

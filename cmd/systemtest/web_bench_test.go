@@ -85,20 +85,18 @@ func BenchmarkWebPages(b *testing.B) {
 
 	empty := usage()
 	var ready, displayed atomic.Int64
-	var all []*simulatedPage
 	for i := range pages {
 		order := slices.Concat(rooms[i%3:], rooms[:i%3])
 		p, _ := openSimulatedPage(b, server.addr("url"), fmt.Sprint("user", i), order[0], "")
 		go p.follow(order, &ready, &displayed)
-		all = append(all, p)
+		go func() { // The gateway disconnects a silent page.
+			for p.send(params{"do": "ping"}) == nil {
+				sleep(b.Context(), 25*time.Second)
+			}
+		}()
 		await(b, "logins", func() bool { return i-int(ready.Load()) < 16 })
 	}
 	await(b, "all pages", func() bool { return ready.Load() == pages })
-	for _, p := range all { // A silent page would be disconnected.
-		if err := p.send(params{"do": "ping"}); err != nil {
-			b.Fatal(err)
-		}
-	}
 	sleep(b.Context(), 3*time.Second) // The sessions save their state.
 
 	before, want := usage(), displayed.Load()+pages*messages/3

@@ -109,10 +109,14 @@ func TestWebLinkLeadsToStoredMessage(t *testing.T) {
 	}
 	t.Run("px up with plain HTTP", func(t *testing.T) {
 		addr, url := freeWebAddr(t, "http")
-		up := startUpWithWeb(t, "--web", addr, "--web-url", url)
+		monitoring := freeAddr(t)
+		up := startUpWithWeb(t, "--web", addr, "--web-url", url, "--web-http", monitoring)
 		awaitLog(t, up, "plain HTTP")
 		if chat(t, url, "web-plain").eval("isSecureContext") != "false" {
 			t.Error("the page is a secure context, so it could depend on features that plain HTTP lacks")
+		}
+		if _, metrics := request(t, "GET", "http://"+monitoring+"/metrics", "", ""); !strings.Contains(metrics, "px_web_sessions ") {
+			t.Errorf("--web-http serves %q", metrics)
 		}
 	})
 	t.Run("px up with TLS", func(t *testing.T) {

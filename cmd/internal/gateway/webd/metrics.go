@@ -38,8 +38,8 @@ func (s *Server) metrics() []metric {
 	return all
 }
 
-// WriteMetrics writes the gateway's metrics in the Prometheus text format.
-func (s *Server) WriteMetrics(w io.Writer) {
+// writeMetrics writes the gateway's metrics in the Prometheus text format.
+func (s *Server) writeMetrics(w io.Writer) {
 	for _, m := range s.metrics() {
 		fmt.Fprintf(w, "# HELP %[1]s %[2]s\n# TYPE %[1]s %[3]s\n%[1]s %[4]s\n", m.name, m.help, m.kind, strconv.FormatFloat(m.value, 'f', -1, 64))
 	}
@@ -51,7 +51,7 @@ func (s *Server) RunMonitoring(ctx context.Context, listener net.Listener) error
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })
 	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
-		s.WriteMetrics(w)
+		s.writeMetrics(w)
 	})
 	return serve(ctx, s.httpServer(mux), listener)
 }
