@@ -18,7 +18,7 @@ maintainer: The Positivity Exchange authors <px@localhost>
 license: MIT
 description: |
   chat in rooms from a terminal, on a cluster of your own
-  A server and a terminal client. Nothing runs until you enable the units px-shard@NAME and px-router.
+  A server and a terminal client. Nothing runs until you enable the units px-shard@NAME and px-router, or px-machine.
 overrides:
   deb:
     conflicts: [px (>= 1)]
