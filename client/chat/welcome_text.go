@@ -8,6 +8,9 @@ import "fmt"
 // first is at the bottom, directly above the input line, where it is visible even on a phone.
 func (c *Controller) welcomeLines() []string {
 	if c.opts.Welcome != nil {
+		if c.session == nil || !c.session.Own() {
+			return nil
+		}
 		return c.opts.Welcome
 	}
 	lines := []string{c.st.HowIn}

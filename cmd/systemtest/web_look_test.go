@@ -111,8 +111,8 @@ func TestWebAccessibility(t *testing.T) {
 	}
 
 	p.click("#input", "")
-	p.say("/dm nobody-at-all hello?")
-	p.see(".failed", "hello?")
+	p.say("A control character: \x01")
+	p.see(".failed", "A control character")
 	check("failed")
 }
 
