@@ -10,10 +10,12 @@ import (
 	"runtime/debug"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/client/access"
+	"positivity-exchange/client/profile"
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/gateway"
@@ -96,7 +98,13 @@ func runWeb(c *cli.Context) error {
 	defer returnMemory(c.Context)()
 	fmt.Println(server.readyLine())
 	service.NotifySystemd()
-	return server.run(c.Context, cluster)
+	var following sync.WaitGroup
+	defer following.Wait()
+	ctx, stop := context.WithCancel(c.Context)
+	defer stop()
+	cluster.Live = &gateway.LiveRouter{}
+	following.Go(func() { cluster.Follow(ctx, profile.RouterCache(routers)) })
+	return server.run(ctx, cluster)
 }
 
 // gatewayCluster returns a gateway's access to the cluster.
