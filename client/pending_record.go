@@ -9,6 +9,8 @@ type Pending struct {
 	Topic             bool   // equivalent to Kind == comms.KindTopic
 	Kind              string // comms.KindMessage (the default), or comms.KindTopic to set the topic to Content
 	Answers           uint64 // sequence number of the message replied to, or 0; build a reply's Content with comms.Answer.Content
+
+	File comms.File // the attached file, which is stored under this record's ID; see Session.Upload
 }
 
 // outgoing is an unacknowledged record.
@@ -34,7 +36,7 @@ type outcome struct {
 func (p Pending) command(repeat bool) comms.Command {
 	switch p.Kind {
 	case comms.KindMessage:
-		return comms.SendMessage{Room: p.Room, Content: p.Content, ID: p.ID, Again: repeat, Seen: p.Seen, Answers: p.Answers}
+		return comms.SendMessage{Room: p.Room, Content: p.Content, ID: p.ID, Again: repeat, Seen: p.Seen, Answers: p.Answers, File: p.File}
 	case comms.KindTopic:
 		return comms.SetTopic{Room: p.Room, Topic: p.Content, ID: p.ID, Again: repeat, Seen: p.Seen}
 	}

@@ -72,6 +72,8 @@ type SendMessage struct {
 	// Answers is the sequence number of the message that this one replies to, or 0. The Content of a reply must be
 	// built with Answer.Content.
 	Answers uint64 `json:"answers,omitempty"`
+	// File attaches the file that was uploaded with PutFile under the same ID. Content must then be File.Content.
+	File File `json:"file,omitzero"`
 }
 
 // SetTopic changes a room's topic. The change is stored as a record, and the sender's own copy of TopicChanged is the

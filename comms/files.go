@@ -141,6 +141,21 @@ func checkFileBytes(size int64, hash string) error {
 	return nil
 }
 
+// checkFileMessage validates a message that has a file. Its content is fixed, so that all clients show the same file.
+func checkFileMessage(m SendMessage) error {
+	if m.File == (File{}) {
+		return nil
+	}
+	if err := checkFile(m.File); err != nil {
+		return err
+	}
+	size, named := strings.CutPrefix(m.Content, filePrefix+m.File.Name+" (")
+	if !named || len(size) > len("10485760 bytes)") || m.Answers != 0 {
+		return errorf(CodeBadField, "a message with a file cannot be a reply, and its text must have the form %q", m.File.Content())
+	}
+	return nil
+}
+
 // ReadRaw reads bytes that follow the last frame and are not part of one. It fails if none arrives within WriteTimeout.
 func (r *Reader) ReadRaw(p []byte) (int, error) {
 	if r.start < r.end {

@@ -190,7 +190,11 @@ func CheckCommand(c Command) error {
 	case LeaveRoom:
 		return CheckRoomName(c.Room)
 	case SendMessage:
-		return cmp.Or(CheckRoomName(c.Room), checkOptionalID(c.ID), CheckContent(c.Content), checkReply(c))
+		return cmp.Or(CheckRoomName(c.Room), checkOptionalID(c.ID), CheckContent(c.Content), checkReply(c), checkFileMessage(c))
+	case PutFile:
+		return cmp.Or(CheckRoomName(c.Room), CheckID(c.ID), checkFileBytes(c.Size, c.SHA256))
+	case GetFile:
+		return CheckRoomName(c.Room)
 	case SetTopic:
 		return cmp.Or(CheckRoomName(c.Room), checkOptionalID(c.ID), CheckDescription(c.Topic))
 	case History:

@@ -13,6 +13,7 @@ var update = flag.Bool("update", false, "write testdata/golden.txt anew")
 
 // samples returns a populated value of every command and event type, including the legacy forms.
 func samples() (commands []Command, events []Event) {
+	file := File{Name: "hello.txt", Size: 5, SHA256: "2cf24dba5fb0a30e26e83b2ac5b9e29e1b161e5c1fa7425e73043362938b9824"}
 	commands = []Command{
 		Hello{Version: 1, User: "ada", Ticket: "1.client.ada.1.x", As: AsMember, Name: "s1", Boot: "b1"},
 		Hello{Version: 1, User: "r1", Ticket: "1.member.r1.1.x", As: AsRouter, Name: "r1", Boot: "b2"},
@@ -22,6 +23,7 @@ func samples() (commands []Command, events []Event) {
 		SendMessage{Room: "general", Content: "hello"},
 		SendMessage{Room: "general", Content: "a \"b\" \\ <c> \n\t \u2028 é", ID: "x.1", Again: true, Seen: 9},
 		SendMessage{Room: "go", Content: "ada #1234: yes", ID: "x.8", Answers: 1234},
+		PutFile{Room: "go", ID: "x.7", Size: 5, SHA256: file.SHA256}, SendMessage{Room: "go", Content: file.Content(), ID: "x.7", File: file}, GetFile{Room: "go", Seq: 12},
 		SetTopic{Room: "go", Topic: "gophers", ID: "x.2", Again: true, Seen: 4},
 		Quit{}, History{Room: "go", Before: 5, Limit: 50, Tag: "t"}, History{Room: "go", From: 1, Limit: 500},
 		CreateRoom{Room: "new", Description: "fresh"}, ListRooms{Prefix: "g", After: "go", Limit: 10, Tag: "t"}, ListRooms{},
@@ -105,6 +107,7 @@ func samples() (commands []Command, events []Event) {
 		DeviceList{Devices: []Device{{Name: "laptop", Added: 1700000000000}, {Name: "desk", Asks: true}}, Tag: "t"},
 		DeviceList{Devices: []Device{{Name: "laptop", Asks: true}}, Phone: "https://ntfy.sh/k3f9q2x7"},
 		SaidPage{Room: "go", Facts: []Fact{{"role.ada", RoleOwner}}, Records: []Record{{Kind: KindMessage, Seq: 1, Epoch: 1, User: "ada", ID: "x.1", Time: 5, Content: "hi"}}, Next: &Place{Partition: 3, Room: "go"}, Tag: "t"},
+		FileReady{Head: 11}, FileStart{file}, FileChunk{Size: 5},
 		KeyList{Claimed: true, Keys: []string{"k"}, Host: "sealed"},
 		DeviceList{Devices: []Device{{Name: "hook-go", Added: 1700000000000, Room: "go"}, {Name: "reader-go", Added: 1700000000000, Room: "go", Reads: true}}},
 		UserMessage{Room: "go", User: "ada", Content: "made bob an owner", ID: "x.4", Seq: 15, Epoch: 3, Time: 1, Fields: Fact{"role.bob", RoleOwner}.Fields()},

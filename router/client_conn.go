@@ -181,6 +181,10 @@ func (c *conn) handleLine(line []byte) (reason, tag string) {
 	case comms.Quit:
 		c.quit = true
 		return comms.CodeQuit, tag
+	case comms.PutFile:
+		return c.putFile(command, tag), ""
+	case comms.GetFile:
+		c.getFile(command, tag)
 	case comms.JoinRoom, comms.LeaveRoom, comms.SendMessage:
 		if c.helloDone || c.isRelay {
 			c.reply(comms.Error{Code: comms.CodeNotAllowed, Message: "a router does not serve rooms; locate the room and send this command to its shard"}, tag)

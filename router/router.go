@@ -66,6 +66,8 @@ type Options struct {
 	// the rooms' owners chose to publish them.
 	NoAnonymousRead bool
 
+	Files FileOptions // the zero value disables files
+
 	// BehindProxy accepts key logins even though a reverse proxy terminates the clients' TLS.
 	BehindProxy bool
 }
@@ -87,6 +89,9 @@ type Router struct {
 
 	directory *directory.Directory
 	logins    recentLogins
+
+	transfers transferCounter
+	uploads   uploadQuotas
 
 	exportSlot chan struct{} // semaphore that allows one exportUser at a time
 

@@ -49,7 +49,12 @@ func (req request) changeMessages(c comms.SetFact) {
 // queueMessageChange queues the record of an edit, a deletion or a reaction. The since parameter collects the changes
 // that other commands have made to the messages after they were read from the log. The caller holds p.mu.
 func (req request) queueMessageChange(p *partition, r *openRoom, fact comms.Fact, messages []roomlog.Record, former *room.FormerTopic, since *pendingRead) {
-	change := &room.Change{Former: former, Answer: func(err error) { req.replyToChange(err, r.Name()) }}
+	change := &room.Change{Former: former, Answer: func(err error) {
+		if _, changes := fact.Messages(); changes && fact.Value == "" && err == nil {
+			p.server.deleteFiles(messages)
+		}
+		req.replyToChange(err, r.Name())
+	}}
 	change.Decide = func(record *roomlog.Record) (changes bool, err error) {
 		p.endRead(since)
 		for i := range messages {

@@ -68,7 +68,12 @@ func (req request) setFact(c comms.SetFact) {
 		Decide: func(record *roomlog.Record) (bool, error) {
 			return r.DecideFact(&a.Person, fact, r.targetIsRegistered(fact), time.Now(), record)
 		},
-		Answer: func(err error) { req.replyToChange(err, c.Room) },
+		Answer: func(err error) {
+			if c.Key == comms.FactClosed && err == nil {
+				s.server.deleteRoomFiles(c.Room)
+			}
+			req.replyToChange(err, c.Room)
+		},
 	})
 }
 

@@ -30,6 +30,12 @@ func (s *session) submitFromReadBuffer(v comms.SendView) {
 // again is true if the client has sent the message before. seen is then the newest sequence up to which the client
 // has read the room without finding the message, so only later records can be duplicates.
 func (a *actor) submit(rec roomlog.Record, again bool, seen uint64) {
+	a.submitUnlessRefused(rec, again, seen, nil)
+}
+
+// submitUnlessRefused is like submit, but rejects the record with refusal if that is not nil. A duplicate of a stored
+// record is still acknowledged.
+func (a *actor) submitUnlessRefused(rec roomlog.Record, again bool, seen uint64, refusal error) {
 	s := a.session
 	if !again {
 		a.dedup = nil
@@ -52,7 +58,7 @@ func (a *actor) submit(rec roomlog.Record, again bool, seen uint64) {
 		}
 		seen = r.ClampSeenSeq(&a.Person, seen)
 		upTo := r.DedupCompleteAfter()
-		search := p.enqueue(a, r, rec, room.Resend{Again: again, Seen: seen})
+		search := p.enqueue(a, r, rec, room.Resend{Again: again, Seen: seen, Refusal: refusal})
 		if search == nil {
 			return
 		}
@@ -175,6 +181,10 @@ func (req request) sendMessage(c comms.SendMessage) {
 	a := req.actor
 	if c.ID == "" {
 		a.reject(&comms.Error{Code: comms.CodeBadID, Message: "a message to a shard needs an id"}, c.Room, "")
+		return
+	}
+	if c.File != (comms.File{}) {
+		a.sendFile(c)
 		return
 	}
 	rec := roomlog.Record{Room: c.Room, Kind: roomlog.KindMessage, User: a.User, ID: c.ID, Content: c.Content}

@@ -106,6 +106,9 @@ func (r *Room) DecideChange(person *Person, fact comms.Fact, messages []roomlog.
 		if err := r.facts.allowedToChange(person, &m, isCopy || isModerator && fact.Value == ""); err != nil {
 			return nil, err
 		}
+		if _, hasFile := m.FileKey(); hasFile && fact.Value != "" {
+			return nil, NotAllowed("a message with a file cannot be edited; delete it, or add a comment in a reply")
+		}
 		changed := m.WithText(fact.Value)
 		before, _ := m.Text()
 		switch after, _ := changed.Text(); {

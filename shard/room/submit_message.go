@@ -9,6 +9,8 @@ import (
 type Resend struct {
 	Again bool
 	Seen  uint64 // the client has read the room up to this sequence without finding the message
+
+	Refusal error // if not nil, the message is rejected with this error unless it is a duplicate
 }
 
 // Verdict tells the caller of Submit what happened to the message.
@@ -54,6 +56,9 @@ func (r *Room) Submit(effects *Effects, person *Person, rec roomlog.Record, repe
 		return Settled
 	case repeat.Again && repeat.Seen < r.dedup.completeAfter:
 		return Search
+	case repeat.Refusal != nil:
+		effects.add(Effect{Type: Rejected, To: person, ID: rec.ID, Err: repeat.Refusal})
+		return Settled
 	}
 	if err := r.checkSlowMode(&rec); err != nil {
 		effects.add(Effect{Type: Rejected, To: person, ID: rec.ID, Err: err})

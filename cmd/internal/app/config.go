@@ -64,6 +64,9 @@ type Config struct {
 	// Retention is the retention period of rooms whose owners have not set one; 0 keeps messages forever. It does not
 	// apply to private rooms.
 	Retention time.Duration
+	// FileSpace is the limit on the total size of uploaded files, in bytes. A negative value rejects uploads. 0 selects
+	// DefaultFileSpace, or rejects uploads in a cluster created by a release without files.
+	FileSpace int64
 	// LimitExempt lists the networks that are exempt from per-address limits because many users share them, as behind a
 	// proxy. nil means the loopback networks.
 	LimitExempt []netip.Prefix

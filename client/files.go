@@ -1,0 +1,170 @@
+package client
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"io"
+
+	"positivity-exchange/comms"
+)
+
+// Upload describes a file for [Session.Upload].
+type Upload struct {
+	Room string
+	Name string // the name that recipients see; see comms.CheckFileName
+	// ID is the ID of the file's message. Set it to retry an upload from an earlier session idempotently. If it is
+	// empty, the session generates one.
+	ID string
+	// Content provides 1 to comms.MaxFileSize bytes. It is read from its start, at least twice.
+	Content io.ReadSeeker
+	// Progress is called as bytes are sent, and starts again at 0 if the transfer is retried. It may be nil.
+	Progress func(done, total int64)
+}
+
+// transferBuffer is the number of bytes of a file that are read or written at once.
+const transferBuffer = 64 << 10
+
+// Upload stores a file in the cluster and returns the message that shares it. Nobody can download the file until that
+// message is posted, which must happen within a few hours:
+//
+//	p, err := session.Upload(ctx, client.Upload{Room: "general", Name: "shot.png", Content: f})
+//	if err != nil {
+//		return err
+//	}
+//	_, err = session.PostRecord(p)
+//
+// Uploading requires an account. The transfer has its own connection, so it does not delay messages. If it is
+// interrupted, Upload retries for a minute. A *RefusedError reports a missing permission or an exceeded quota.
+func (s *Session) Upload(ctx context.Context, u Upload) (Pending, error) {
+	file, err := describeFile(u.Name, u.Content)
+	if err != nil {
+		return Pending{}, err
+	}
+	p := Pending{Room: u.Room, ID: u.ID, Kind: comms.KindMessage, Content: file.Content(), File: file}
+	if u.ID == "" {
+		s.inspect(func() { p.ID = s.ids.Next() })
+	}
+	if err := asRefusal(comms.CheckCommand(p.command(false))); err != nil {
+		return Pending{}, err
+	}
+	err = s.transfer(ctx, func(t *transferConn) error {
+		ready, err := exchange[comms.FileReady](t, comms.PutFile{Room: p.Room, ID: p.ID, Size: file.Size, SHA256: file.SHA256})
+		if err != nil {
+			return err
+		}
+		if u.ID == "" { // A new ID cannot be among the room's earlier records, so the shard need not search them.
+			p.Seen = ready.Head
+		}
+		if err := sendContent(t, u, file.Size); err != nil {
+			return err
+		}
+		_, err = await[comms.Done](t)
+		return err
+	})
+	if err != nil {
+		return Pending{}, err
+	}
+	return p, nil
+}
+
+// describeFile measures and hashes content. It stops just beyond the size limit.
+func describeFile(name string, content io.ReadSeeker) (comms.File, error) {
+	if _, err := content.Seek(0, io.SeekStart); err != nil {
+		return comms.File{}, err
+	}
+	hash := sha256.New()
+	size, err := io.Copy(hash, io.LimitReader(content, comms.MaxFileSize+1))
+	return comms.File{Name: name, Size: size, SHA256: hex.EncodeToString(hash.Sum(nil))}, err
+}
+
+// sendContent writes the bytes of an upload.
+func sendContent(t *transferConn, u Upload, size int64) error {
+	if _, err := u.Content.Seek(0, io.SeekStart); err != nil {
+		return permanentError{err}
+	}
+	buf := make([]byte, transferBuffer)
+	for done := int64(0); done < size; {
+		chunk := buf[:min(size-done, transferBuffer)]
+		if _, err := io.ReadFull(u.Content, chunk); err != nil {
+			return permanentError{fmt.Errorf("read %s: %w", u.Name, err)}
+		}
+		if err := t.WriteLines(chunk); err != nil {
+			return err
+		}
+		if done += int64(len(chunk)); u.Progress != nil {
+			u.Progress(done, size)
+		}
+	}
+	return nil
+}
+
+// Download writes the file of a room's message to w. The room need not be joined. If the transfer is interrupted,
+// Download retries for a minute, and writes each byte only once. It verifies the file's hash at the end, so after an
+// error the caller must discard what was written.
+//
+// Unless progress is nil, it is called with done 0 before the first write, and then after each write.
+func (s *Session) Download(ctx context.Context, room string, seq uint64, w io.Writer, progress func(file comms.File, done int64)) (comms.File, error) {
+	command := comms.GetFile{Room: room, Seq: seq}
+	if err := asRefusal(comms.CheckCommand(command)); err != nil {
+		return comms.File{}, err
+	}
+	hash := sha256.New()
+	d := download{out: io.MultiWriter(w, hash), progress: progress}
+	if progress == nil {
+		d.progress = func(comms.File, int64) {}
+	}
+	if err := s.transfer(ctx, func(t *transferConn) error { return d.attempt(t, command) }); err != nil {
+		return d.file, err
+	}
+	if hex.EncodeToString(hash.Sum(nil)) != d.file.SHA256 {
+		return d.file, errors.New("the downloaded file is damaged: its SHA-256 differs from the one in the message")
+	}
+	return d.file, nil
+}
+
+// download is the state of a Download across its attempts.
+type download struct {
+	out      io.Writer
+	progress func(comms.File, int64)
+	file     comms.File // zero until a router has responded
+	written  int64
+}
+
+// attempt requests the file, and writes the bytes that earlier attempts did not receive.
+func (d *download) attempt(t *transferConn, command comms.GetFile) error {
+	start, err := exchange[comms.FileStart](t, command)
+	if err != nil {
+		return err
+	}
+	if _, valid := start.File.Fields().File(); !valid {
+		return permanentError{errors.New("the router sent an invalid description of the file")}
+	}
+	if d.file == (comms.File{}) {
+		d.file = start.File
+		d.progress(d.file, 0)
+	}
+	buf := make([]byte, transferBuffer)
+	for received := int64(0); received < d.file.Size; {
+		chunk, err := await[comms.FileChunk](t)
+		if err != nil {
+			return err
+		}
+		for end := min(received+chunk.Size, d.file.Size); received < end; {
+			n, err := t.ReadRaw(buf[:min(end-received, transferBuffer)])
+			if received += int64(n); received > d.written {
+				if _, err := d.out.Write(buf[int64(n)-(received-d.written) : n]); err != nil {
+					return permanentError{err}
+				}
+				d.written = received
+				d.progress(d.file, d.written)
+			}
+			if err != nil && received < end {
+				return err
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,40 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"sync/atomic"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/router"
+	"positivity-exchange/shard/roomlog"
+)
+
+// DefaultFileSpace is the default of Config.FileSpace in a new cluster.
+const DefaultFileSpace = 1 << 30
+
+// fileOptions returns a router's configuration for file transfers.
+func (c Config) fileOptions(log roomlog.Log) router.FileOptions {
+	storer, ok := log.(roomlog.FileStorer)
+	if !ok {
+		return router.FileOptions{}
+	}
+	space := max(c.FileSpace, 0)
+	if c.FileSpace == 0 && !storer.PredatesFiles() {
+		space = DefaultFileSpace
+	}
+	var upgraded atomic.Bool
+	return router.FileOptions{Store: storer.Files(), Space: space, SpoolDir: c.Data, Prepare: func(ctx context.Context) error {
+		if upgraded.Load() {
+			return nil
+		}
+		err := roomlog.RequireVersion4(ctx, log)
+		upgraded.Store(err == nil)
+		if errors.Is(err, roomlog.ErrRefused) && !errors.Is(err, roomlog.ErrNoAnswer) {
+			why := strings.TrimPrefix(err.Error(), roomlog.ErrRefused.Error()+": ")
+			return &comms.Error{Code: comms.CodeNotAllowed, Message: "this cluster cannot store files yet: " + why}
+		}
+		return err
+	}}
+}

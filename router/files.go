@@ -1,0 +1,243 @@
+package router
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"io"
+	"net"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/filestore"
+	"positivity-exchange/resources/atomicfile"
+)
+
+// FileOptions configures file transfers.
+type FileOptions struct {
+	Store    filestore.Store // nil disables files
+	Space    int64           // limit on the bytes in Store; 0 rejects uploads
+	SpoolDir string          // holds uploads until they are verified; empty: the system's temporary directory
+	// Prepare is called before each upload. It fails while the cluster has nodes that do not support files. It may be
+	// nil.
+	Prepare func(context.Context) error
+}
+
+const (
+	transferBuffer = 64 << 10
+	// accessTimeout limits the wait for a room's shard. It is below the time for which clients wait for a response.
+	accessTimeout = 20 * time.Second
+)
+
+var (
+	errHelloFirst  = &comms.Error{Code: comms.CodeHelloFirst, Message: "send hello first; files are transferred only after login"}
+	errGuestUpload = &comms.Error{Code: comms.CodeNotAllowed, Message: "sharing files requires an account: register your name first"}
+	errUploadsOff  = &comms.Error{Code: comms.CodeNotAllowed, Message: "file uploads are off on this server; an operator can enable them with --file-space (px help files)"}
+	errChecksum    = &comms.Error{Code: comms.CodeBadContent, Message: "the uploaded bytes do not match the announced SHA-256; the file may have changed during the upload"}
+	errFileGone    = &comms.Error{Code: comms.CodeBadRange, Message: "the file of this message is no longer stored"}
+)
+
+// putFile receives and stores a file. It runs in the connection's reader, so no other command is handled meanwhile. It
+// returns a reason for closing the connection if the upload broke off, because the start of the next line is then
+// unknown.
+func (c *conn) putFile(command comms.PutFile, tag string) (reason string) {
+	head, release, err := c.admitUpload(command)
+	if err != nil {
+		c.rejectTransfer(err, command.Room, tag)
+		return ""
+	}
+	stored := false
+	finish := func(err error) {
+		release(stored) // before the response, so that the client can start its next transfer at once
+		if err != nil {
+			c.rejectTransfer(err, command.Room, tag)
+			return
+		}
+		c.reply(comms.Done{Room: command.Room}, tag)
+	}
+	spool, err := atomicfile.NewSpool(c.router.opts.Files.SpoolDir)
+	if err != nil {
+		finish(err)
+		return ""
+	}
+	defer spool.Close()
+	c.reply(comms.FileReady{Head: head}, tag)
+	hash, buf := sha256.New(), make([]byte, transferBuffer)
+	for left := command.Size; left > 0; {
+		n, readErr := c.reader.ReadRaw(buf[:min(left, transferBuffer)])
+		if left -= int64(n); readErr != nil && left > 0 {
+			release(false)
+			return comms.CodeFrameTimeout
+		}
+		hash.Write(buf[:n])
+		if err == nil { // After a write error, keep reading, so that the client receives the response.
+			_, err = spool.Write(buf[:n])
+		}
+	}
+	if err == nil && hex.EncodeToString(hash.Sum(nil)) != command.SHA256 {
+		err = errChecksum
+	}
+	if err == nil {
+		key := filestore.KeyOf(command.Room, c.user, command.ID, command.SHA256)
+		err = c.router.opts.Files.Store.Put(c.ctx, key, command.Size, io.NewSectionReader(spool, 0, command.Size))
+		stored = err == nil
+	}
+	finish(err)
+	return ""
+}
+
+// admitUpload checks the user's permissions and quotas, and returns the sequence number of the room's newest record.
+// The caller must call release when the upload has ended.
+func (c *conn) admitUpload(command comms.PutFile) (head uint64, release func(stored bool), err error) {
+	opts := c.router.opts.Files
+	switch {
+	case !c.helloDone:
+		return 0, nil, errHelloFirst
+	case opts.Store == nil || opts.Space == 0:
+		return 0, nil, errUploadsOff
+	case c.key == "":
+		return 0, nil, errGuestUpload
+	}
+	if err := c.router.opts.Names.CheckPolicy(c.user, c.key); err != nil {
+		return 0, nil, err
+	}
+	page, err := c.readAsUser(comms.History{Room: command.Room, Before: comms.MaxSeq, Limit: 1})
+	if err != nil {
+		return 0, nil, err
+	}
+	endTransfer, err := c.router.transfers.begin(c.user)
+	if err != nil {
+		return 0, nil, err
+	}
+	endUpload, err := c.router.uploads.reserve(c.ctx, opts, c.user, command.Size, time.Now())
+	if err != nil {
+		endTransfer()
+		return 0, nil, err
+	}
+	release = func(stored bool) {
+		endUpload(stored)
+		endTransfer()
+	}
+	if opts.Prepare != nil {
+		if err := opts.Prepare(c.ctx); err != nil {
+			release(false)
+			return 0, nil, err
+		}
+	}
+	return page.Head, release, nil
+}
+
+// getFile sends the file of a message that the user may read.
+func (c *conn) getFile(command comms.GetFile, tag string) {
+	if err := c.streamFile(command, tag); err != nil {
+		c.rejectTransfer(err, command.Room, tag)
+	}
+}
+
+func (c *conn) streamFile(command comms.GetFile, tag string) error {
+	if !c.helloDone {
+		return errHelloFirst
+	}
+	page, err := c.readAsUser(comms.History{Room: command.Room, From: command.Seq, Limit: 1})
+	if err != nil {
+		return err
+	}
+	message, file, err := fileMessage(page, command.Seq)
+	if err != nil {
+		return err
+	}
+	if c.router.opts.Files.Store == nil {
+		return errFileGone
+	}
+	end, err := c.router.transfers.begin(c.transferOwner())
+	if err != nil {
+		return err
+	}
+	defer end()
+	content, err := c.router.opts.Files.Store.Open(c.ctx, filestore.KeyOf(command.Room, message.User, message.ID, file.SHA256))
+	if err != nil {
+		return err
+	}
+	defer content.Close()
+	c.reply(comms.FileStart{File: file}, tag)
+	buf := make([]byte, 0, transferBuffer+256) // with room for the chunk's line
+	for left := file.Size; left > 0; left -= transferBuffer {
+		size := min(left, transferBuffer)
+		line := comms.AppendAnswer(buf, comms.FileChunk{Size: size}, tag)
+		chunk := line[:len(line)+int(size)]
+		if _, err := io.ReadFull(content, chunk[len(line):]); err != nil {
+			return err
+		}
+		c.out.Queue(chunk) // in one piece, so that no other event comes between the line and its bytes
+		if err := c.out.WaitWritten(c.ctx); err != nil {
+			return err
+		}
+		if err := c.ctx.Err(); err != nil { // WaitWritten also returns nil once the connection is closed.
+			return err
+		}
+	}
+	return nil
+}
+
+// fileMessage finds message seq in a history page, and returns it with its file.
+func fileMessage(page comms.HistoryPage, seq uint64) (comms.Record, comms.File, error) {
+	why := "there is no such message in this room"
+	if len(page.Records) > 0 && page.Records[0].Seq == seq {
+		message := page.Records[0]
+		if file, ok := message.Fields.File(); ok {
+			return message, file, nil
+		}
+		if why = "this message has no file"; message.Fields.Change() == comms.ChangeDeleted {
+			why = "this message was deleted"
+		}
+	}
+	return comms.Record{}, comms.File{}, &comms.Error{Code: comms.CodeBadRange, Message: why}
+}
+
+// transferOwner returns the name under which the connection's transfers are counted. Guests can choose any number of
+// names, so they are counted by address.
+func (c *conn) transferOwner() string {
+	if c.key != "" {
+		return c.user
+	}
+	host, _, err := net.SplitHostPort(c.userAddr.String())
+	if err != nil {
+		host = c.userAddr.String()
+	}
+	return "guest at " + host
+}
+
+// readAsUser reads a page of history with the user's permissions. The shard thereby decides who has access to a room's
+// files.
+func (c *conn) readAsUser(query comms.History) (comms.HistoryPage, error) {
+	ctx, cancel := context.WithTimeout(c.ctx, accessTimeout)
+	defer cancel()
+	page, err := c.router.relay().Session().History(ctx, comms.Person{User: c.user, Key: c.key}, query)
+	if refused, ok := errors.AsType[*client.RefusedError](err); ok {
+		return page, &comms.Error{Code: refused.Code, Message: refused.Message, Retry: refused.Retry.Milliseconds()}
+	}
+	if err != nil {
+		return page, &comms.Error{Code: comms.CodeNotReady, Message: "the room's shard is not responding; try again", Retry: 500}
+	}
+	return page, nil
+}
+
+// rejectTransfer responds with an error. Storage errors are logged, and their details are not sent to the client.
+func (c *conn) rejectTransfer(err error, room, tag string) {
+	refusal, ok := errors.AsType[*comms.Error](err)
+	switch {
+	case ok:
+	case c.ctx.Err() != nil:
+		return
+	case errors.Is(err, filestore.ErrNotFound):
+		refusal = errFileGone
+	default:
+		c.router.logger.Warn("a file transfer failed", "err", err)
+		refusal = &comms.Error{Code: comms.CodeStorage, Message: "the file store is unavailable (the router's log shows why); try again", Retry: 2000}
+	}
+	response := *refusal
+	response.Room = room
+	c.reply(response, tag)
+}

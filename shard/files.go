@@ -1,0 +1,174 @@
+package shard
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/filestore"
+	"positivity-exchange/membership"
+	"positivity-exchange/resources/ctxtime"
+	"positivity-exchange/shard/room"
+	"positivity-exchange/shard/roomlog"
+)
+
+// Routers store the bytes of files, and shards decide how long they stay. A file is deleted with its message. A
+// periodic sweep removes what that misses: files of expired messages, uploads that were never posted, and deletions
+// that failed.
+//
+// The sweep needs no lock against new messages. A message is accepted only if its file is younger than fileLifetime,
+// and the sweep deletes only files that are older than sweepGrace, after a scan that began less than sweepTimeout ago.
+const (
+	fileLifetime  = 4 * time.Hour
+	sweepGrace    = 6 * time.Hour
+	sweepTimeout  = 30 * time.Minute // for one room
+	sweepInterval = 6 * time.Hour
+)
+
+var (
+	errGuestFile   = room.NotAllowed("sharing files requires an account: register your name first")
+	errFileMissing = &comms.Error{Code: comms.CodeBadRange, Message: "the file was not uploaded, or the upload has expired; upload it again"}
+)
+
+// sendFile stores a message that has a file, provided that its author has uploaded the file. A router has then upgraded
+// the storage to a version that earlier releases, which would drop the file field, cannot use.
+func (a *actor) sendFile(c comms.SendMessage) {
+	rec := roomlog.Record{Room: c.Room, Kind: roomlog.KindAnswer, User: a.User, ID: c.ID, Content: comms.JoinContent(c.Content, c.File.Fields())}
+	a.session.flushAndDelegate() // The file store may block, and must not delay commits.
+	refusal, err := a.checkUpload(c)
+	if err == nil {
+		a.submitUnlessRefused(rec, c.Again, c.Seen, refusal)
+	} else if a.isInOrder(rec) {
+		a.rejectUnqueued(storageError(err, c.Room), rec, c.Again)
+	}
+}
+
+// checkUpload returns the reason why a message's file cannot be posted, or nil. err is a storage error.
+func (a *actor) checkUpload(c comms.SendMessage) (refusal, err error) {
+	files := roomlog.Files(a.session.server.opts.Log)
+	switch {
+	case a.Key == "":
+		return errGuestFile, nil
+	case files == nil:
+		return errFileMissing, nil
+	}
+	ctx, cancel := context.WithTimeout(a.session.ctx, fileCheckTimeout)
+	defer cancel()
+	info, err := files.Stat(ctx, filestore.KeyOf(c.Room, a.User, c.ID, c.File.SHA256))
+	if err != nil && !errors.Is(err, filestore.ErrNotFound) {
+		return nil, err
+	}
+	if !info.Complete || info.Size != c.File.Size || time.Since(info.Uploaded) > fileLifetime {
+		return errFileMissing, nil
+	}
+	return nil, nil
+}
+
+// fileCheckTimeout is short because the check blocks a connection, which a router shares among its relayed clients.
+const fileCheckTimeout = time.Second
+
+// deleteFiles removes the files of deleted messages in the background. It takes the messages as they were before the
+// deletion.
+func (s *Server) deleteFiles(messages []roomlog.Record) {
+	var keys []filestore.Key
+	for i := range messages {
+		if key, ok := messages[i].FileKey(); ok {
+			keys = append(keys, key)
+		}
+	}
+	files := roomlog.Files(s.opts.Log)
+	if files == nil || len(keys) == 0 {
+		return
+	}
+	s.wg.Go(func() {
+		for _, key := range keys {
+			if err := files.Delete(s.ctx, key); err != nil && s.ctx.Err() == nil {
+				s.logger.Warn("cannot delete the file of a deleted message; the next sweep retries", "err", err)
+			}
+		}
+	})
+}
+
+// sweepFilesPeriodically sweeps the files of the partitions that are assigned to this shard, soon after the start and
+// then every sweepInterval, until ctx ends.
+func (s *Server) sweepFilesPeriodically(ctx context.Context) {
+	for wait := s.timing.eraseQuiet; ctxtime.Sleep(ctx, wait) == nil; {
+		wait = sweepInterval
+		table, self := s.opts.Gossip.Table(), s.opts.Gossip.Self()
+		err := sweepFiles(ctx, s.opts.Log, sweepGrace, func(partition int) bool {
+			owner, ok := table.Owner(partition)
+			return ok && owner.Boot == self.Boot
+		})
+		if err != nil && ctx.Err() == nil {
+			s.logger.Warn("cannot remove unused files; retrying in an hour", "err", err)
+			wait = time.Hour
+		}
+	}
+}
+
+// sweepFiles deletes the files in the selected partitions that no message refers to and that are older than grace.
+func sweepFiles(ctx context.Context, log roomlog.Log, grace time.Duration, selected func(partition int) bool) error {
+	files := roomlog.Files(log)
+	if files == nil {
+		return nil
+	}
+	keys, err := files.List(ctx, "")
+	if err != nil {
+		return err
+	}
+	byRoom := map[string][]filestore.Key{}
+	for _, key := range keys {
+		if selected(membership.Partition(key.Room)) {
+			byRoom[key.Room] = append(byRoom[key.Room], key)
+		}
+	}
+	for name, keys := range byRoom {
+		if failed := sweepRoom(ctx, log, name, keys, grace); err == nil { // One unreadable room must not stop the sweep.
+			err = failed
+		}
+	}
+	return err
+}
+
+// sweepRoom deletes those of a room's files that no message refers to and that are older than grace.
+func sweepRoom(ctx context.Context, log roomlog.Log, name string, keys []filestore.Key, grace time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, sweepTimeout)
+	defer cancel()
+	cutoff := time.Now().Add(-grace) // taken before the scan, in case the process is suspended during it
+	attached, err := roomlog.AttachedFiles(ctx, log, membership.Partition(name), name)
+	if err != nil {
+		return err
+	}
+	files := roomlog.Files(log)
+	for _, key := range keys {
+		if attached[key] {
+			continue
+		}
+		info, err := files.Stat(ctx, key)
+		if err == nil && info.Uploaded.Before(cutoff) {
+			err = files.Delete(ctx, key)
+		}
+		if err != nil && !errors.Is(err, filestore.ErrNotFound) {
+			return err
+		}
+	}
+	return nil
+}
+
+// deleteRoomFiles removes the files of a room that has just been closed, in the background.
+func (s *Server) deleteRoomFiles(name string) {
+	files := roomlog.Files(s.opts.Log)
+	if files == nil {
+		return
+	}
+	s.wg.Go(func() {
+		keys, err := files.List(s.ctx, name)
+		if err == nil && len(keys) > 0 {
+			err = sweepRoom(s.ctx, s.opts.Log, name, keys, 0) // which checks in storage that the room is closed
+		}
+		if err != nil && s.ctx.Err() == nil {
+			s.logger.Warn("cannot delete the files of a closed room; the next sweep retries", "err", err)
+		}
+	})
+}
