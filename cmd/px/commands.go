@@ -15,6 +15,7 @@ func commandGroups() []*cli.Command {
 		category("Chat",
 			clientCommand(),
 			sendCommand(),
+			getCommand(),
 			tailCommand(),
 			searchCommand(),
 			editCommand(),

@@ -14,18 +14,27 @@ import (
 
 func importCommand() *cli.Command {
 	return &cli.Command{
-		Name: "import", Usage: "restore an export into a new, empty cluster", UsageText: "px import [OPTIONS] FILE\npx import [OPTIONS] --keep-partial\nexample: px import rooms.jsonl",
+		Name: "import", Usage: "restore an export into a new, empty cluster", UsageText: "px import [OPTIONS] FILE\npx import [OPTIONS] --keep-partial\npx import [OPTIONS] --files DIR\nexample: px import --files files rooms.jsonl",
 		Description: "FILE may be - for standard input. No shard of the cluster may be running. px import reads all data back " +
 			"to verify it. If it is interrupted, the same command resumes it. The cluster cannot start until the import is complete. " +
 			"See px help backup.\n\n" +
+			"With --files and no FILE, px import only restores the missing files of an existing cluster, which may be running.\n\n" +
 			"If the backup's secret is given and the restored cluster gets another one, the cluster keeps its identity and its SSH\n" +
 			"host key, and all operator roles are revoked.",
 		Flags: append(append(transferFlags(), restoreFlags()...), &cli.BoolFlag{
 			Name: "keep-partial", Usage: "end an interrupted import, and keep the rooms that it has loaded",
+		}, &cli.StringFlag{
+			Name: "files", Usage: "also restore the uploaded files from `DIR`, which px export --files wrote",
 		}),
 		Action: func(c *cli.Context) error {
+			if err := checkFilesDir(c); err != nil {
+				return err
+			}
 			if c.Bool("keep-partial") {
 				return keepPartialImport(c)
+			}
+			if c.String("files") != "" && !c.Args().Present() {
+				return importFiles(c)
 			}
 			if err := cmdline.RequireArgs(c, 1, "one file"); err != nil {
 				return err

@@ -37,7 +37,7 @@ func runImport(c *cli.Context, done string, open func(app.Config) (roomlog.Log, 
 	if err != nil {
 		return err
 	}
-	return runTransfer(c, done, allowUnfinishedImport(open), func(ctx context.Context, log roomlog.Log, path string, opts transfer.Options) (transfer.Summary, error) {
+	err = runTransfer(c, done, allowUnfinishedImport(open), func(ctx context.Context, log roomlog.Log, path string, opts transfer.Options) (transfer.Summary, error) {
 		sum, err := load(ctx, log, path, opts)
 		if err != nil || former.Present == nil {
 			return sum, err
@@ -47,6 +47,10 @@ func runImport(c *cli.Context, done string, open func(app.Config) (roomlog.Log, 
 		}
 		return sum, nil
 	})
+	if err != nil || c.String("files") == "" {
+		return err
+	}
+	return importFiles(c)
 }
 
 // readBackupSecret returns the secret that belongs to the export, or the zero Secret if there is none. It also checks

@@ -20,13 +20,15 @@ import (
 
 func sendCommand() *cli.Command {
 	return &cli.Command{
-		Name: "send", Usage: "send a message, or each line of standard input", UsageText: "px send --room ROOM [OPTIONS] [TEXT | -]\npx send --to NAME [OPTIONS] [TEXT | -]\nexample: px send --room general Hello there\nexample: make 2>&1 | px send --room ci --whole",
+		Name: "send", Usage: "send a message, or each line of standard input", UsageText: "px send --room ROOM [OPTIONS] [TEXT | -]\npx send --to NAME [OPTIONS] [TEXT | -]\npx send --room ROOM --file PATH [OPTIONS] [TEXT]\nexample: px send --room general Hello there\nexample: px send --room general --file shot.png\nexample: make 2>&1 | px send --room ci --whole",
 		Description: "Without TEXT, or with -, each line of standard input is sent as a message. Colour codes are removed, and only " +
 			"the final state of a progress line is sent. Blank lines are skipped, and long lines are split into several messages. " +
 			"If a line cannot be sent, px send reports it, continues, and exits with status 1. If px send is interrupted or times " +
 			"out, the login is rejected, or a different cluster responds, it reports the last line that was stored.\n\n" +
 			"With --whole, all of standard input is one message of up to 256 KiB. Messages over 16 KiB are stored in parts, which " +
 			"px client shows as one.\n\n" +
+			"With --file, px send shares a file of up to 10 MB, and then sends TEXT, if any, as a second message. This requires an " +
+			"account. px get downloads the file; see px help files.\n\n" +
 			"With --id, the command is idempotent: repeating it stores no duplicates. Lines of standard input get the IDs ID, " +
 			"ID.2, ID.3 and so on. IDs are unique per user; without --user, the guest name is derived from the ID.\n\n" +
 			"Put flags before the text. Put -- before a text that begins with - or contains a flag.\n\n" +
@@ -34,10 +36,12 @@ func sendCommand() *cli.Command {
 			"(increases each time a shard takes over the room).",
 		Flags: []cli.Flag{
 			routerFlag(), cmdline.StringFlag("room", "", "send to `ROOM`"), cmdline.StringFlag("to", "", "send a direct message to user `NAME`; requires an account"),
-			cmdline.StringFlag("user", "", "send as `NAME` (default: a guest; with --to or in a private room, the last user of px client)"), keyFlag(),
+			cmdline.StringFlag("user", "", "send as `NAME` (default: a guest; with --to, --file or in a private room, the last user of px client)"), keyFlag(),
 			// --id has no environment variable, which would give all messages of a script the same ID.
 			&cli.StringFlag{Name: "id", Usage: "idempotency `ID` of the message: 1 to 64 of A-Z, a-z, 0-9, '-', '_' and '.'"},
 			&cli.Uint64Flag{Name: "reply-to", Usage: "reply to message `NUMBER`; with several lines, only the first is a reply", DefaultText: "none"},
+			&cli.StringFlag{Name: "file", Usage: "share the file at `PATH`; - reads standard input"},
+			&cli.StringFlag{Name: "file-name", Usage: "`NAME` under which the file is shared (default: the last part of its path)"},
 			cmdline.BoolFlag("whole", "send standard input as one message instead of line by line"),
 			&cli.DurationFlag{Name: "timeout", Usage: "give up after `TIME`", DefaultText: "never", EnvVars: []string{cmdline.EnvName("timeout")}},
 			linesJSONFlag(),
@@ -55,6 +59,13 @@ func runSend(c *cli.Context) error {
 	if c.Args().Present() && comms.IsBlank(text) {
 		return cmdline.Usagef("the message is empty")
 	}
+	file, err := fileToSend(c)
+	if err == nil && file != nil {
+		user, err = uploaderName(c)
+	}
+	if err != nil {
+		return err
+	}
 	id := c.String("id")
 	if id != "" && !comms.IsPrivate(room) {
 		user = cmp.Or(user, guestNameForID(id))
@@ -63,7 +74,7 @@ func runSend(c *cli.Context) error {
 		return connectForRoom(ctx, c, room, client.Options{User: user})
 	}
 	return pipe.Send(c.Context, connect, pipe.SendOptions{
-		Room: room, Invite: c.String("to"), Text: text, Input: c.App.Reader, Whole: c.Bool("whole"),
+		Room: room, Invite: c.String("to"), Text: text, Input: c.App.Reader, Whole: c.Bool("whole"), File: file,
 		ID: id, ReplyTo: c.Uint64("reply-to"), Timeout: c.Duration("timeout"),
 		NoTempFile: remoteUserFrom(c.Context) != nil, // Many SSH users could fill the gateway's disk.
 		Notices:    c.App.ErrWriter,

@@ -21,6 +21,7 @@ import (
 	"positivity-exchange/comms/server/limits"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/push"
+	"positivity-exchange/shard/roomlog/jetstreamlog"
 )
 
 // nodeFlags returns the flags of every command that runs a cluster node.
@@ -41,6 +42,7 @@ func nodeFlags() []cli.Flag {
 	), cmdline.Group("Limits",
 		limitFlag("rate-limit", app.DefaultRateLimit, fmt.Sprintf("allow each user `N` messages per second in a room, after a burst of %d times as many; off or 0: no limit", app.BurstSeconds)),
 		limitFlag("presence-limit", app.DefaultPresenceLimit, "in rooms with `N` or more users, list only those who posted recently, and count the others; off or 0: list all"),
+		cmdline.StringFlag("file-space", "", "routers accept uploads until all files take `SIZE`, such as 20GB; off: reject uploads (default: 1GB; off in a cluster created by a release without files)"),
 		limitExemptFlag(),
 	), storeFlags())
 }
@@ -126,6 +128,9 @@ func nodeConfig(c *cli.Context, logTo io.Writer) (app.Config, error) {
 	if err != nil {
 		return app.Config{}, err
 	}
+	if cfg.FileSpace, err = fileSpaceValue(c); err != nil {
+		return app.Config{}, err
+	}
 	if keeps := c.String("retention"); keeps != "" {
 		facts, err := command.ModerationFacts("--retention", "history", []string{keeps})
 		if err != nil {
@@ -166,6 +171,22 @@ func limitFlagValue(c *cli.Context, name string) (int, error) {
 		return 0, cmdline.Usagef("--%s %q: use a positive whole number, or off", name, value)
 	default:
 		return int(n), nil
+	}
+}
+
+// fileSpaceValue converts --file-space to the convention of app.Config.FileSpace.
+func fileSpaceValue(c *cli.Context) (int64, error) {
+	switch value := c.String("file-space"); value {
+	case "":
+		return 0, nil
+	case "off", "0":
+		return -1, nil
+	default:
+		size, err := jetstreamlog.ParseSize(value)
+		if err != nil {
+			return 0, cmdline.Usagef("--file-space %q: %s, or off", value, err)
+		}
+		return size, nil
 	}
 }
 

@@ -18,7 +18,7 @@ import (
 	"positivity-exchange/cmd/internal/cmdline"
 )
 
-// remoteUser is an SSH user who runs px send, tail, search or rooms inside the gateway process, as in "ssh
+// remoteUser is an SSH user who runs px send, get, tail, search or rooms inside the gateway process, as in "ssh
 // chat.example.org send ci". These commands must not use the process's files, environment variables or standard
 // streams.
 type remoteUser struct {
@@ -41,7 +41,7 @@ func remoteUserFrom(ctx context.Context) *remoteUser {
 
 // run runs a command and returns its exit code. The first argument of send and tail is the room.
 func (v *remoteUser) run(ctx context.Context, args []string) (exit int) {
-	const commands = "send ROOM [TEXT], tail ROOM, search ROOM TEXT, search --all TEXT and rooms; add --help to a command for details"
+	const commands = "send ROOM [TEXT], send ROOM --file NAME < FILE, get ROOM NUMBER > FILE, tail ROOM, search ROOM TEXT, search --all TEXT and rooms; add --help to a command for details"
 	app := v.app()
 	name := strings.Join(args[:min(1, len(args))], "")
 	command := app.Command(name)
@@ -53,7 +53,7 @@ func (v *remoteUser) run(ctx context.Context, args []string) (exit int) {
 		if near := cmdline.Nearest(name, commandNames(app)); near != "" {
 			fmt.Fprintf(v.errs, "px: unknown command %q; did you mean %s?\n", name, near)
 		}
-		fmt.Fprintln(v.errs, "px: this chat server has no shell or file access; its commands are "+commands)
+		fmt.Fprintln(v.errs, "px: this chat server has no shell; its commands are "+commands)
 		return exitFailed
 	}
 	args, err := cmdline.FlagsFirst(app, append([]string{app.Name, name}, insertRoomFlag(command, args[1:])...))
@@ -68,14 +68,25 @@ func (v *remoteUser) run(ctx context.Context, args []string) (exit int) {
 	return exitCode(ctx, err, app.ErrWriter)
 }
 
-// app returns the commands available over SSH. It removes the flags that name a server, a file or another user, and
-// no flag reads the environment.
+// remoteFlags lists the flags that SSH users may use. A flag that names a server, another user or a path on the gateway
+// must never be added. For SSH users, --file is only a name; see fileToSend.
+func remoteFlags() []string {
+	return []string{
+		"room", "to", "direct", "all", "id", "reply-to", "whole", "file", "file-name", "timeout", "json",
+		"since", "count", "no-follow", "limit", "prefix",
+	}
+}
+
+// app returns the commands available over SSH. They have only the remoteFlags, and no flag reads the environment.
 func (v *remoteUser) app() *cli.App {
-	commands := []*cli.Command{sendCommand(), tailCommand(), searchCommand(), roomsCommand()}
+	commands := []*cli.Command{sendCommand(), getCommand(), tailCommand(), searchCommand(), roomsCommand()}
 	for _, command := range commands {
-		command.Flags = slices.DeleteFunc(command.Flags, func(f cli.Flag) bool { return slices.Contains([]string{"router", "user", "key"}, f.Names()[0]) })
+		command.Flags = slices.DeleteFunc(command.Flags, func(f cli.Flag) bool { return !slices.Contains(remoteFlags(), f.Names()[0]) })
 		for _, f := range command.Flags {
 			cmdline.IgnoreEnvironment(f)
+			if file, ok := f.(*cli.StringFlag); ok && file.Name == "file" {
+				file.Usage = "share standard input as a file called `NAME`"
+			}
 		}
 	}
 	return &cli.App{
@@ -112,7 +123,7 @@ func insertRoomFlag(command *cli.Command, args []string) []string {
 // commandPrefixStripper strips "px " from command names in its output, because SSH users type them without it.
 type commandPrefixStripper struct{ io.Writer }
 
-var pxCommand = regexp.MustCompile(`\bpx (send|tail|search|rooms|COMMAND)\b`)
+var pxCommand = regexp.MustCompile(`\bpx (send|get|tail|search|rooms|COMMAND)\b`)
 
 func (w commandPrefixStripper) Write(b []byte) (int, error) {
 	_, err := w.Writer.Write(pxCommand.ReplaceAll(b, []byte("$1")))
@@ -137,7 +148,7 @@ func (v *remoteUser) connect(ctx context.Context, c *cli.Context, opts client.Op
 	if err == nil && s.WhyGuest() != nil {
 		fmt.Fprintf(v.errs, "px: %s is logged in as a guest: %v\n", v.user, s.WhyGuest())
 	}
-	if err == nil && c.Command.Name != "send" && c.Command.Name != "rooms" { // Only tail and search print times, so only they need the user's time zone.
+	if err == nil && (c.Command.Name == "tail" || c.Command.Name == "search") { // Only tail and search print times, so only they need the user's time zone.
 		v.zone = cmp.Or(chat.AccountZone(ctx, s), v.zone)
 	}
 	return s, err

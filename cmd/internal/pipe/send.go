@@ -23,6 +23,7 @@ type SendOptions struct {
 	Text       string        // the message; empty: send the lines of Input
 	Input      io.Reader     // may still be read after Send has returned, because a read cannot be cancelled
 	Whole      bool          // send all of Input as one message
+	File       *File         // a file to share instead of Input; Text, if any, follows it
 	ID         string        // ID of the first message, from which the others are derived; empty: generate IDs
 	ReplyTo    uint64        // sequence number of the message that the first one replies to; 0: none
 	Timeout    time.Duration // limits the whole run; 0: no limit
@@ -77,7 +78,11 @@ func Send(parent context.Context, connect func(context.Context) (*client.Session
 		}
 		return err
 	}
-	return (&sender{opts: opts, parent: parent, ctx: ctx, session: s, text: opts.Text, replyTo: to, posted: map[string]int{}}).run(acks, refusals)
+	run := &sender{opts: opts, parent: parent, ctx: ctx, session: s, text: opts.Text, replyTo: to, posted: map[string]int{}}
+	if opts.File != nil {
+		return run.sendFile(acks, refusals)
+	}
+	return run.run(acks, refusals)
 }
 
 // replyTarget returns the reference for a reply to message seq. If seq is 0, it returns the zero value.

@@ -149,7 +149,7 @@ func (s *session) command(ctx context.Context, line string) int {
 	if why := s.user.commandRefusal(line); why != "" {
 		return s.fail("%s", why)
 	}
-	script := Script{Line: line, LogIn: s.server.logInFunc(s.user), In: s.channel, Out: s.channel, Errs: s.channel.Stderr()}
+	script := Script{Line: line, LogIn: s.server.logInFunc(s.user), In: confirmedInput{s}, Out: s.channel, Errs: s.channel.Stderr()}
 	if s.user.key.id != "" {
 		script.User = s.user.name
 	}
@@ -157,6 +157,18 @@ func (s *session) command(ctx context.Context, line string) int {
 		script.Zone = zone
 	}
 	return s.server.opts.Command(ctx, script)
+}
+
+// confirmedInput is the standard input of a command. A channel also reports EOF when the connection is lost, which would
+// make a command send a truncated file or message. The end therefore counts only if the client still responds.
+type confirmedInput struct{ session *session }
+
+func (in confirmedInput) Read(p []byte) (int, error) {
+	n, err := in.session.channel.Read(p)
+	if err == io.EOF && in.session.ping() != nil {
+		err = errors.New("the SSH connection was lost")
+	}
+	return n, err
 }
 
 // interactiveProgram returns the program that runs the interactive client. It opens the terminal immediately, because

@@ -1,0 +1,73 @@
+package filetransfer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+
+	"positivity-exchange/client"
+	"positivity-exchange/comms"
+	"positivity-exchange/resources/atomicfile"
+)
+
+// Spool copies a stream to a temporary file, because an upload reads its content more than once. It stops one byte
+// beyond comms.MaxFileSize, which Session.Upload then rejects.
+func Spool(r io.Reader) (*atomicfile.Spool, error) {
+	spool, err := atomicfile.NewSpool("")
+	if err != nil {
+		return nil, fmt.Errorf("create a temporary file: %w", err)
+	}
+	if _, err := io.Copy(spool, io.LimitReader(r, comms.MaxFileSize+1)); err != nil {
+		return nil, errors.Join(err, spool.Close())
+	}
+	return spool, nil
+}
+
+// UploadPath uploads the regular file at a path that the user has typed or dragged into a terminal, and returns the
+// message to post.
+func UploadPath(ctx context.Context, s *client.Session, room, typed string, progress func(Progress)) (client.Pending, error) {
+	path := resolveTypedPath(typed)
+	switch info, err := os.Stat(path); {
+	case errors.Is(err, fs.ErrNotExist):
+		return client.Pending{}, fmt.Errorf("%s does not exist", path)
+	case err != nil:
+		return client.Pending{}, err
+	case !info.Mode().IsRegular(): // Opening a pipe could block forever.
+		return client.Pending{}, fmt.Errorf("%s is not a regular file", path)
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return client.Pending{}, err
+	}
+	defer f.Close()
+	name := filepath.Base(path)
+	return s.Upload(ctx, client.Upload{Room: room, Name: name, Content: f, Progress: func(done, total int64) {
+		progress(Progress{Verb: "uploading", Name: name, Done: done, Total: total})
+	}})
+}
+
+// resolveTypedPath expands ~, and removes the quotes or backslashes that terminals add to a dragged file's path, unless
+// the path exists as typed.
+func resolveTypedPath(typed string) string {
+	if _, err := os.Lstat(typed); err == nil {
+		return typed
+	}
+	path := typed
+	if n := len(typed); n >= 2 && typed[0] == typed[n-1] && (typed[0] == '\'' || typed[0] == '"') {
+		path = strings.ReplaceAll(typed[1:n-1], `'\''`, "'")
+	} else if runtime.GOOS != "windows" {
+		path = strings.ReplaceAll(typed, `\`, "") // A shared file's name has no backslash.
+	}
+	if rest, ok := strings.CutPrefix(path, "~/"); ok {
+		if home, err := os.UserHomeDir(); err == nil {
+			return filepath.Join(home, rest)
+		}
+	}
+	return path
+}
