@@ -26,12 +26,16 @@ type Outgoing struct {
 	Seen uint64 // the room's newest sequence number on the device at the first attempt
 
 	ReplyTo comms.Answer // the message that the line replies to, if any; it need not be loaded
+	File    comms.File   // a file that was uploaded under ID; its message is posted instead of Line
 }
 
 // Send is like Run, but posts idempotently, in o.Room and with the message ID o.ID. Sending the same o again posts no
 // duplicate, but does repeat any other effect of a slash command. TakeOutcomes reports the result.
 func (c *Controller) Send(o Outgoing, views Views) bool {
 	err := cmp.Or(comms.CheckID(o.ID), comms.CheckRoomName(o.Room))
+	if err == nil && o.File != (comms.File{}) {
+		err = comms.CheckCommand(comms.SendMessage{Room: o.Room, Content: o.File.Content(), File: o.File})
+	}
 	if err == nil && o.ReplyTo.Seq != 0 {
 		err = comms.CheckUserName(o.ReplyTo.User)
 	}
@@ -40,7 +44,12 @@ func (c *Controller) Send(o Outgoing, views Views) bool {
 		outbox.outcomes = append(outbox.outcomes, Outcome{o.ID, err.Error()})
 		return false
 	}
-	ok := command.Run(&outgoingRunner{commands{c, views}, o}, o.Line)
+	runner, ok := &outgoingRunner{commands{c, views}, o}, false
+	if o.File == (comms.File{}) {
+		ok = command.Run(runner, o.Line)
+	} else {
+		ok = runner.Post(client.Pending{Room: o.Room, Kind: comms.KindMessage, Content: o.File.Content(), File: o.File})
+	}
 	if !ok {
 		outbox.outcomes = append(outbox.outcomes, Outcome{o.ID, cmp.Or(c.st.Notice, "the command failed")})
 		c.st.Notice = ""

@@ -30,7 +30,7 @@ func (s *session) act(a action) (changed bool) {
 	}
 	switch a.Do {
 	case "send":
-		s.chat.Send(chat.Outgoing{Room: a.Room, Line: a.Text, ID: a.ID, Seen: a.Seen, ReplyTo: a.Reply}, views{s})
+		s.chat.Send(chat.Outgoing{Room: a.Room, Line: a.Text, ID: a.ID, Seen: a.Seen, ReplyTo: a.Reply, File: a.File}, views{s})
 		s.adoptOverlay()
 	case "open":
 		s.chat.Open(a.Room)

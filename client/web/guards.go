@@ -38,7 +38,7 @@ type Counters struct {
 }
 
 // allowsOrigin reports whether a request may be served. Browsers add the cookie to requests from other sites too, so a
-// WebSocket or POST must come from the page itself. Other requests only fetch public files.
+// WebSocket or POST must come from the page itself. Other requests change nothing, and other sites cannot read their responses.
 func (h *Handler) allowsOrigin(r *http.Request) bool {
 	if (r.Method == http.MethodGet || r.Method == http.MethodHead) && r.Header.Get("Upgrade") == "" {
 		return true

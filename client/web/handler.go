@@ -88,6 +88,8 @@ func NewHandler(opts Options) (h *Handler, err error) {
 	mux.Handle("GET /", h.assets)
 	mux.HandleFunc("GET /{$}", h.servePage)
 	mux.HandleFunc("GET /live", h.serveSocket)
+	mux.HandleFunc("POST /files/{room}", h.serveUpload)
+	mux.HandleFunc("GET /files/{room}/{seq}", h.serveDownload)
 	mux.HandleFunc("POST /signout", h.serveSignOut)
 	h.routes = mux
 	h.ctx, h.stop = context.WithCancel(context.Background())

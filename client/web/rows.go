@@ -57,6 +57,7 @@ type row struct {
 	SentAs    string // ID of the user's own message, which the page may still have in its outbox
 	Folded    string // size of the complete message, if Text is only its start
 
+	File      *attachment // shown instead of Text
 	Quote     *quote
 	Reactions []reaction
 
@@ -176,6 +177,9 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 		l.At().Sub(above.At()) < groupWindow
 	for _, one := range st.Reactions(l) {
 		out.Reactions = append(out.Reactions, reaction{one, st.HasReacted(l, one.Emoji)})
+	}
+	if file, ok := l.Fields.File(); ok {
+		out.File = newAttachment(st.Active, st.User, l.Seq, file)
 	}
 	if l.Mine {
 		out.SentAs = l.ID

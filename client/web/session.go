@@ -41,7 +41,7 @@ type received struct {
 	err error
 }
 
-// session runs the client for one page. Other goroutines than that of run may use only conn, stop, deliver and endOnPanic.
+// session runs the client for one page. Other goroutines than that of run may use only conn, files, stop, deliver and endOnPanic.
 type session struct {
 	handler *Handler
 
@@ -50,6 +50,8 @@ type session struct {
 	received chan received
 	conn     atomic.Pointer[websocket.Conn] // the page's newest connection
 	attached *websocket.Conn                // the connection that frames go to; nil while the page is disconnected
+
+	files fileAccess
 
 	st      state.State
 	opts    chat.Options
@@ -227,6 +229,7 @@ func (s *session) keepMarks() {
 
 // sendFrame sends the changes since the last frame, if there are any.
 func (s *session) sendFrame() {
+	s.files.cluster.Store(s.chat.Session())
 	if s.marks != nil && s.st.Personal.Known {
 		s.chat.RestoreMarks(s.marks)
 		s.marks = nil

@@ -6,13 +6,13 @@ const toolbar = $('toolbar').content.firstElementChild
 const touch = matchMedia('(pointer: coarse)')
 const load = key => localStorage.getItem('px.' + key) ?? ''
 const save = (key, value) => value ? localStorage.setItem('px.' + key, value) : localStorage.removeItem('px.' + key)
-const newID = () => 'w' + [...crypto.getRandomValues(new Uint32Array(3))].map(n => n.toString(36)).join('')
+export const newID = () => 'w' + [...crypto.getRandomValues(new Uint32Array(3))].map(n => n.toString(36)).join('')
 const canNotify = permission => isSecureContext && !touch.matches && window.Notification?.permission === permission
 const pageID = newID()
 
-let page = {} // the last pageState; while a login is in progress, the previous one
+export let page = {} // the last pageState; while a login is in progress, the previous one
 let login = load('name') // the name to log in with, and perhaps a code
-let lastSeq = 0 // the newest sequence number of the room
+export let lastSeq = 0 // the newest sequence number of the room
 
 // Connection
 let socket, online = false // online: connected and logged in
@@ -103,7 +103,7 @@ function applyPage(next) {
 	$('start').textContent = page.older ? 'Loading…' : `This is the beginning of ${page.label}.`
 	$('missed').hidden = !page.missed
 	$('back').classList.toggle('unread', page.title.startsWith('('))
-	if (page.room !== previous.room) roomOpened()
+	if (page.room !== previous.room) roomOpened(), $('composer').dispatchEvent(new Event('room'))
 	if (wasOnline) return
 	save('name', login = page.user)
 	$('code').value = lastReport = ''
@@ -160,7 +160,7 @@ function showStatus() {
 }
 
 let noticeTimer
-function showNotice(text) {
+export function showNotice(text) {
 	$('notice').textContent = text
 	clearTimeout(noticeTimer)
 	noticeTimer = setTimeout(() => $('notice').textContent = '', 10000)
@@ -173,7 +173,7 @@ const outbox = () => Object.keys(localStorage).filter(key => key.startsWith('px.
 	.filter(m => m && m.user === page.user).sort((a, b) => a.at - b.at)
 
 // post stores a line and sends it. A command is sent only once, because a second /react would undo the first.
-function post(m) {
+export function post(m) {
 	save('out.' + m.id, JSON.stringify(m))
 	if (m.command) commands.add(m.id)
 	if (online) send(m)
@@ -191,6 +191,7 @@ function run(text) {
 
 function submit() {
 	const typed = input.value.trimEnd(), text = context.edit ? `/edit #${context.edit} ${typed}` : typed
+	if (!context.edit && !/^\/(?!\/|me )/.test(typed)) $('composer').dispatchEvent(new Event('sending')) // see files.js
 	if (!typed) return
 	const at = Math.max(Date.now(), ...outbox().map(m => m.at + 1)), command = /^\/(?!\/|me )/.test(text)
 	try {

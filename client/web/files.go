@@ -1,0 +1,227 @@
+package web
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"mime"
+	"net/http"
+	"net/url"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/filetransfer"
+	"positivity-exchange/comms"
+)
+
+// Files travel in HTTP requests beside the WebSocket, over the cluster session of any page that the same browser has open
+// under the same name. The page uploads a file with POST /files/ROOM, and then sends its message through the outbox.
+
+const (
+	// uploadsPerPage limits the temporary files of one session.
+	uploadsPerPage = 4
+	// sniffLength is how many bytes http.DetectContentType examines.
+	sniffLength = 512
+	// filePolicy keeps a file from running scripts or loading anything, even if a browser renders it.
+	filePolicy = "default-src 'none'; frame-ancestors 'none'; sandbox"
+)
+
+// fileAccess is the part of a session that HTTP requests may use.
+type fileAccess struct {
+	cluster atomic.Pointer[client.Session] // nil while the page is not logged in
+	uploads atomic.Int32                   // in progress
+}
+
+// attachment is the file in a row.
+type attachment struct {
+	Name, Size, URL string
+	Picture         bool // the name suggests a picture; the content decides whether it is served as one
+}
+
+func newAttachment(room, user string, seq uint64, file comms.File) *attachment {
+	return &attachment{
+		Name: file.Name, Size: comms.FormatSize(file.Size),
+		URL:     fmt.Sprintf("files/%s/%d?user=%s", url.PathEscape(room), seq, url.QueryEscape(user)),
+		Picture: slices.Contains([]string{".png", ".jpg", ".jpeg", ".gif", ".webp"}, strings.ToLower(path.Ext(file.Name))),
+	}
+}
+
+// accessFor returns the cluster session of a page that the request's browser has open as the user in the URL. If there
+// is none, it responds with an error and returns nil.
+func (h *Handler) accessFor(w http.ResponseWriter, r *http.Request) (*fileAccess, *client.Session) {
+	browser := keyOf(h.cookieOf(r))
+	var pages []*fileAccess
+	h.mu.Lock()
+	for key, s := range h.sessions {
+		if key.browser == browser {
+			pages = append(pages, &s.files)
+		}
+	}
+	h.mu.Unlock()
+	for _, page := range pages {
+		if cluster := page.cluster.Load(); cluster != nil && cluster.User() == r.URL.Query().Get("user") {
+			return page, cluster
+		}
+	}
+	http.Error(w, "You are not signed in. Open px in this browser, then try again.", http.StatusForbidden)
+	return nil, nil
+}
+
+// serveUpload stores the request's body as a file, and responds with its description.
+func (h *Handler) serveUpload(w http.ResponseWriter, r *http.Request) {
+	page, cluster := h.accessFor(w, r)
+	if page == nil {
+		return
+	}
+	upload := client.Upload{Room: r.PathValue("room"), Name: r.URL.Query().Get("name"), ID: r.URL.Query().Get("id")}
+	running := page.uploads.Add(1)
+	defer page.uploads.Add(-1)
+	switch {
+	case !cluster.Own():
+		http.Error(w, "sharing files requires an account: register your name first", http.StatusForbidden)
+		return
+	case r.ContentLength > comms.MaxFileSize:
+		http.Error(w, "the file is larger than the limit of "+comms.FormatSize(comms.MaxFileSize), http.StatusRequestEntityTooLarge)
+		return
+	case running > uploadsPerPage:
+		http.Error(w, "too many uploads are in progress", http.StatusTooManyRequests)
+		return
+	case comms.CheckID(upload.ID) != nil:
+		http.Error(w, "the request lacks the ID of the message", http.StatusBadRequest)
+		return
+	}
+	spool, err := filetransfer.Spool(progressingReader{r.Body, w})
+	if err != nil {
+		h.opts.Logger.Debug("cannot receive an upload", "err", err)
+		http.Error(w, "the server could not receive the file", http.StatusServiceUnavailable)
+		return
+	}
+	defer spool.Close()
+	upload.Content = spool
+	extendDeadlines(w, 3*comms.WriteTimeout) // Upload may retry for a minute.
+	message, err := cluster.Upload(r.Context(), upload)
+	if err != nil {
+		h.failTransfer(w, err)
+		return
+	}
+	w.Header().Set("Content-Type", "application/json")
+	if err := json.NewEncoder(w).Encode(struct {
+		Text string     `json:"text"`
+		File comms.File `json:"file"`
+	}{message.Content, message.File}); err != nil {
+		h.opts.Logger.Debug("cannot confirm an upload", "err", err)
+	}
+}
+
+// serveDownload sends the file of a message. A browser may cache it, but must ask each time whether the user can still
+// read the message.
+func (h *Handler) serveDownload(w http.ResponseWriter, r *http.Request) {
+	w.Header().Set("Content-Security-Policy", filePolicy)
+	w.Header().Set("Cross-Origin-Resource-Policy", "same-origin")
+	page, cluster := h.accessFor(w, r)
+	if page == nil {
+		return
+	}
+	room := r.PathValue("room")
+	seq, err := strconv.ParseUint(r.PathValue("seq"), 10, 53)
+	if err != nil {
+		http.NotFound(w, r)
+		return
+	}
+	if cached := r.Header.Get("If-None-Match"); cached != "" {
+		found, err := cluster.History(r.Context(), comms.History{Room: room, From: seq, Limit: 1})
+		if err == nil && len(found.Records) > 0 && found.Records[0].Seq == seq {
+			if file, ok := found.Records[0].Fields.File(); ok && cached == strconv.Quote(file.SHA256) {
+				w.WriteHeader(http.StatusNotModified)
+				return
+			}
+		}
+	}
+	out := &fileResponse{w: w}
+	_, err = cluster.Download(r.Context(), room, seq, out, func(file comms.File, _ int64) { out.file = file })
+	if err == nil {
+		err = out.flush(0)
+	}
+	if err != nil && !out.started { // Otherwise the response is shorter than its Content-Length, and the browser discards it.
+		h.failTransfer(w, err)
+	}
+}
+
+// failTransfer responds with the reason for a failed upload or download.
+func (h *Handler) failTransfer(w http.ResponseWriter, err error) {
+	refused, ok := errors.AsType[*client.RefusedError](err)
+	switch {
+	case !ok || comms.Retryable(refused.Code):
+		h.opts.Logger.Debug("a file transfer failed", "err", err)
+		http.Error(w, "the transfer failed; try again", http.StatusServiceUnavailable)
+	case refused.Code == comms.CodeNoRoom || refused.Code == comms.CodeBadRange:
+		http.Error(w, refused.Message, http.StatusNotFound)
+	default:
+		http.Error(w, refused.Message, http.StatusForbidden)
+	}
+}
+
+// fileResponse writes a download. It holds back the first bytes until they show the file's type, and the last byte until
+// the hash has been verified.
+type fileResponse struct {
+	w       http.ResponseWriter
+	file    comms.File
+	held    []byte
+	started bool // the headers are written
+}
+
+func (f *fileResponse) Write(p []byte) (int, error) {
+	if f.held = append(f.held, p...); len(f.held) <= sniffLength {
+		return len(p), nil
+	}
+	return len(p), f.flush(1)
+}
+
+// flush writes all held bytes except the last keep.
+func (f *fileResponse) flush(keep int) error {
+	if !f.started {
+		f.started = true
+		setFileHeaders(f.w.Header(), f.file, f.held)
+	}
+	extendDeadlines(f.w, comms.WriteTimeout)
+	n, err := f.w.Write(f.held[:len(f.held)-keep])
+	f.held = slices.Delete(f.held, 0, n)
+	return err
+}
+
+// setFileHeaders describes a file that begins with head. Only raster pictures are displayed. Anything else, such as HTML
+// or SVG, could run scripts, and is always saved instead.
+func setFileHeaders(header http.Header, file comms.File, head []byte) {
+	contentType, disposition := http.DetectContentType(head), "inline"
+	if !slices.Contains([]string{"image/png", "image/jpeg", "image/gif", "image/webp"}, contentType) {
+		contentType, disposition = "application/octet-stream", "attachment"
+	}
+	header.Set("Content-Type", contentType)
+	header.Set("Content-Disposition", mime.FormatMediaType(disposition, map[string]string{"filename": filetransfer.SafeName(file.Name)}))
+	header.Set("Content-Length", strconv.FormatInt(file.Size, 10))
+	header.Set("ETag", strconv.Quote(file.SHA256))
+}
+
+// progressingReader reads a request's body, which may take any time as long as it makes progress.
+type progressingReader struct {
+	body io.Reader
+	w    http.ResponseWriter
+}
+
+func (r progressingReader) Read(p []byte) (int, error) {
+	extendDeadlines(r.w, comms.WriteTimeout)
+	return r.body.Read(p)
+}
+
+// extendDeadlines replaces the server's time limits for a request. It reports whether the connection supports that. If
+// not, the original limits still apply.
+func extendDeadlines(w http.ResponseWriter, d time.Duration) bool {
+	controller, deadline := http.NewResponseController(w), time.Now().Add(d)
+	return controller.SetReadDeadline(deadline) == nil && controller.SetWriteDeadline(deadline) == nil
+}

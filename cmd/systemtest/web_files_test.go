@@ -1,0 +1,72 @@
+package systemtest
+
+import (
+	"bytes"
+	"net/http"
+	"strings"
+	"testing"
+
+	"positivity-exchange/client"
+)
+
+// TestWebPastedScreenshotIsSharedFoundAndDeleted also drops an SVG that pretends to be a picture.
+func TestWebPastedScreenshotIsSharedFoundAndDeleted(t *testing.T) {
+	const room = "web-files"
+	c := useSharedCluster(t, room)
+	t.Parallel()
+	url := startWeb(t, c.dir, c.router).addr("url")
+	p := startChromium(t).signUp(url+"/#"+room, "web-filer")
+
+	p.eval(`void Object.assign(document.createElement('canvas'), {width: 640, height: 480}).toBlob(png => {
+		const clipboardData = new DataTransfer()
+		clipboardData.items.add(new File([png], 'image.png'))
+		$('#input').dispatchEvent(new ClipboardEvent('paste', {clipboardData, bubbles: true}))
+	})`)
+	p.await(`$('#attachments input')?.value.startsWith('screenshot-')`)
+	p.press("Enter", 0)
+	p.await(`$('#rows .picture img')?.naturalWidth === 640 && !$('#attachments input') && !$('#outbox > *')`)
+	if out, _ := mustPx(t, 0, "search", "--router", c.router, room, "screenshot"); !strings.Contains(out, "[file] screenshot-") {
+		t.Errorf("the search found %q", out)
+	}
+	seq := p.eval(`$('#rows .picture').closest('[data-seq]').dataset.seq`)
+	if png, _ := mustPx(t, 0, "get", "--router", c.router, room, seq); !strings.HasPrefix(png, "\x89PNG") {
+		t.Errorf("px get printed %.20q", png)
+	}
+	link := p.eval(`$('#rows .picture').href`)
+	response, err := http.Get(link)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if response.Body.Close(); response.StatusCode != http.StatusForbidden {
+		t.Errorf("without the cookie: %s", response.Status)
+	}
+	p.say("/delete #" + seq)
+	p.await(`!$('#rows .picture')`)
+	p.eval(`void fetch("` + link + `").then(r => window.deleted = r.status)`)
+	p.await(`window.deleted === 404`)
+
+	p.eval(`{
+		const dataTransfer = new DataTransfer(), svg = '<svg xmlns="http://www.w3.org/2000/svg" width="9" height="9"/>'
+		dataTransfer.items.add(new File([svg.padEnd(10 << 20)], ':smile: <b>.png'))
+		void document.body.dispatchEvent(new DragEvent('drop', {dataTransfer, bubbles: true}))
+	}`)
+	p.say("a caption")
+	p.see("#rows .file", ":smile: <b>.png")
+	p.await(`!$('#rows .picture')`)
+	p.eval(`void fetch($('#rows .file').href).then(async r => window.got = r.headers.get('Content-Disposition').split(';')[0] + (await r.blob()).size)`)
+	p.await(`window.got === 'attachment' + (10 << 20)`)
+
+	// Another user's file appears too.
+	other := registerUsers(t, c.router, "web-filer-2")["web-filer-2"]
+	if err := other.Join(t.Context(), room, nil); err != nil {
+		t.Fatal(err)
+	}
+	message, err := other.Upload(t.Context(), client.Upload{Room: room, Name: "page.png", Content: bytes.NewReader(p.screenshot())})
+	if err == nil {
+		_, err = other.PostRecord(message)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	p.await(`$('#rows .picture img')?.naturalWidth > 0`)
+}
