@@ -43,6 +43,11 @@ func (c *Controller) post(p client.Pending) bool {
 	if len(p.Content) > comms.MaxContent {
 		return c.postParts(p)
 	}
+	if p.File != (comms.File{}) { // The file is stored under the record's ID, which must therefore be kept.
+		*c.st = c.st.Queue(p)
+		c.postQueued(p.Room)
+		return true
+	}
 	if r := c.st.Room(p.Room); c.session == nil || !r.Joined || r.Joining || len(r.Unposted()) > 0 {
 		p.ID = c.ids.Next()
 		*c.st = c.st.Queue(p)
@@ -83,8 +88,8 @@ func (c *Controller) Retry() bool {
 	}
 	for _, l := range failed {
 		// Reuse the message ID. Either the record may already be stored and must not be duplicated, or it is a part of
-		// a multipart message, to which its ID links it.
-		if l.Unsure || l.IsPart() {
+		// a multipart message or has a file, to which its ID links it.
+		if _, hasFile := l.Fields.File(); l.Unsure || l.IsPart() || hasFile {
 			c.postAgain(room, l)
 		} else {
 			p := l.Pending(room)

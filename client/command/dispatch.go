@@ -22,6 +22,8 @@ type Program interface {
 	Open(room string) bool            // makes the room active, joining it if necessary
 	Write(record client.Pending) bool // opens a direct conversation and posts the record there
 	Invite(user, room string)         // invites the user to a private room
+	Upload(path string) bool          // shares a file in the active room
+	SaveFile(seq uint64) bool         // downloads the file of a message in the active room
 	Leave(room string)
 	Create(room, description string) bool // creates and opens a room
 	List(prefix string)                   // shows the rooms whose names begin with prefix

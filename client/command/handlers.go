@@ -29,6 +29,8 @@ func handlers() map[string]handler {
 		"edit":           {complete: completeEdit, run: runEdit},
 		"delete":         {run: runEdit},
 		"react":          {run: runReact},
+		"upload":         {run: runUpload},
+		"save":           {run: runSave},
 		"copy":           {run: fullScreenOnly(Screen.Copy)},
 		"retry":          {run: fullScreenOnly(func(s Screen, _ string) bool { return s.Retry() })},
 		"discard":        {run: fullScreenOnly(runDiscard)},

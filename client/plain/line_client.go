@@ -38,6 +38,9 @@ type Options struct {
 	Zone               *time.Location // used unless the account has a time zone; nil: the system's zone
 	AccessInstructions string         // the output of /invite in a public room; may be empty
 	RegisterHint       string         // how to register the user's name; empty: px user register
+
+	LocalFiles bool   // /upload and /save may access this machine's files; never set it for a remote user
+	SSH        string // host, or host:port, of the gateway through which a remote user transfers files
 }
 
 // Run runs the line-mode client, for screen readers and pipes. It prints messages as they arrive, and sends input
@@ -298,6 +301,9 @@ func (p *lineClient) printRecord(m client.Message) {
 	text := m.Content
 	if fact, _ := m.Fields.Fact(); m.Fields.ChangesMessages() && fact.Value != "" {
 		text += ": " + fact.Value
+	}
+	if _, hasFile := m.Fields.File(); hasFile {
+		text += fmt.Sprintf(" /save %d", m.Seq)
 	}
 	for _, row := range strings.Split(textio.FormatWithPrefix(p.st.Label(m.Room)+" ", p.st.Author(line), text), "\n") {
 		p.print("%s", row)

@@ -97,6 +97,9 @@ func (s State) lastAddressedToUser() Line {
 
 // pendingFields returns the fields that a pending record will have once it is stored.
 func pendingFields(p client.Pending) comms.Fields {
+	if p.File != (comms.File{}) {
+		return p.File.Fields()
+	}
 	if p.Answers == 0 {
 		return ""
 	}

@@ -70,6 +70,8 @@ type SavedMessage struct {
 	Answers uint64 `json:"answers,omitempty"`
 	Failed  string `json:"failed,omitempty"` // the error, if it failed
 	Unsure  bool   `json:"unsure,omitempty"` // the message failed, but may have been stored anyway
+
+	File comms.File `json:"file,omitzero"` // the attached file, which is already uploaded
 }
 
 // DescribeUnsaved describes the drafts and unsent messages that s has and before lacks, which the user would lose if s were
@@ -145,8 +147,9 @@ func (s State) Save() Saved {
 		}
 		for _, l := range r.Waiting {
 			to, _, _ := l.Answer()
+			file, _ := l.Fields.File()
 			saved.Outbox = append(saved.Outbox, SavedMessage{
-				Room: r.Name, ID: l.ID, Text: l.Content, Seen: l.Seen, Kind: l.Kind, Topic: l.Kind == comms.KindTopic, Failed: l.Reason, Unsure: l.Unsure, Answers: to.Seq,
+				Room: r.Name, ID: l.ID, Text: l.Content, Seen: l.Seen, Kind: l.Kind, Topic: l.Kind == comms.KindTopic, Failed: l.Reason, Unsure: l.Unsure, Answers: to.Seq, File: file,
 			})
 		}
 	}
@@ -190,7 +193,7 @@ func (s State) Restore(saved Saved) State {
 		if m.Kind == "" && m.Topic {
 			m.Kind = comms.KindTopic
 		}
-		l := waitingLine(client.Pending{ID: m.ID, Content: m.Text, Seen: m.Seen, Kind: m.Kind, Answers: m.Answers}, s.User, s.Now)
+		l := waitingLine(client.Pending{ID: m.ID, Content: m.Text, Seen: m.Seen, Kind: m.Kind, Answers: m.Answers, File: m.File}, s.User, s.Now)
 		l.Unsure = m.Unsure
 		if m.Failed != "" {
 			l.Mark, l.Reason = Failed, m.Failed

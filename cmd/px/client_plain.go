@@ -50,7 +50,7 @@ func runPlain(c *cli.Context, config profile.Config) (err error) {
 			fmt.Fprintln(os.Stderr, "px: cannot save the username:", err)
 		}
 	}
-	err = plain.Run(c.Context, plain.Options{Session: s, Room: config.Room, RoomIsExplicit: c.String("room") != "", In: in, Out: os.Stdout, Script: !interactive, MinTimeout: clientTimeout(), RegisterHint: registerCommandLine(c, config.Router, s.User())})
+	err = plain.Run(c.Context, plain.Options{Session: s, Room: config.Room, RoomIsExplicit: c.String("room") != "", In: in, Out: os.Stdout, Script: !interactive, LocalFiles: true, MinTimeout: clientTimeout(), RegisterHint: registerCommandLine(c, config.Router, s.User())})
 	if errors.Is(err, context.Canceled) && c.Context.Err() != nil {
 		return service.ErrInterrupted
 	}

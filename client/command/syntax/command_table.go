@@ -55,6 +55,8 @@ func CommandGroups() []CommandGroup {
 			{Name: "edit", Args: "[#NUMBER] TEXT", Does: "edit your last message", Needs: NeedsRoom},
 			{Name: "delete", Args: "[#NUMBER]", Does: "delete your last message", Needs: NeedsRoom},
 			{Name: "react", Also: []string{"+"}, Args: "[#NUMBER] :EMOJI", Does: ReactsTo, Needs: NeedsRoom},
+			{Name: "upload", Args: "PATH", Does: "share a file", Needs: NeedsRouter},
+			{Name: "save", Also: []string{"download"}, Args: "[#NUMBER]", Does: "download a file", Needs: NeedsRouter},
 			{Name: "copy", Args: "[COUNT]", Does: "copy the last messages", Needs: NeedsScreen},
 			{Name: "retry", Does: "resend failed messages", Needs: NeedsScreen},
 			{Name: "discard", Does: "discard failed messages", Needs: NeedsScreen},

@@ -158,6 +158,9 @@ func (f *Frame) LineText(l state.Line) (name, text string, style tcell.Style) {
 	case strings.TrimSpace(text) == "":
 		text, style = "(blank)", f.Theme.Dim // an empty row would look like a bug
 	}
+	if _, hasFile := l.Fields.File(); hasFile && l.Seq > 0 {
+		text += fmt.Sprintf(" /save %d", l.Seq)
+	}
 	switch l.Fields.Change() {
 	case comms.ChangeEdited:
 		text += " (edited)"

@@ -1,0 +1,102 @@
+package chat
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"positivity-exchange/client/access"
+	"positivity-exchange/client/filetransfer"
+	"positivity-exchange/comms"
+)
+
+// progressInterval is the time between updates of a transfer's progress.
+const progressInterval = 200 * time.Millisecond
+
+// UploadUsage explains /upload without a path.
+const UploadUsage = "usage: /upload PATH; most terminals insert the path when you drag a file into the window"
+
+// Upload runs /upload, which shares a local file in the active room. A remote user's files are on another machine, and
+// the path would refer to the gateway's, so that user gets instructions instead.
+func (c *commands) Upload(path string) bool {
+	room, session := c.st.Active, c.session
+	switch {
+	case c.opts.Remote && c.opts.SSH == "":
+		return c.refuse("to share a file, use the attach button, or paste or drop it into the window")
+	case c.opts.Remote:
+		c.Tell(SSHUploadHint(c.opts.SSH, c.st.User, room))
+		return true
+	case path == "":
+		return c.refuse(UploadUsage)
+	case c.rejectIfLeft(room):
+		return false
+	}
+	c.effects.Start(func(ctx context.Context) func() {
+		p, err := filetransfer.UploadPath(ctx, session, room, path, c.showProgress())
+		return func() {
+			if c.session != session { // The user has logged in again, possibly under another name.
+				return
+			}
+			if c.st.Notice = ""; err != nil {
+				c.printIn(room, "not uploaded: "+err.Error())
+				return
+			}
+			c.Post(p)
+		}
+	})
+	return true
+}
+
+// SaveFile runs /save, which downloads the file of a message in the active room.
+func (c *commands) SaveFile(seq uint64) bool {
+	room, session := c.st.Active, c.session
+	switch {
+	case c.opts.Remote && c.opts.SSH == "":
+		return c.refuse("to save a file, click its name")
+	case c.opts.Remote:
+		line, _ := c.st.Current().MessageOf(seq)
+		c.Tell(SSHSaveHint(c.opts.SSH, c.st.User, room, seq, line.Fields))
+		return true
+	}
+	c.effects.Start(func(ctx context.Context) func() {
+		text := SaveResult(filetransfer.Save(ctx, session, room, seq, c.showProgress()))
+		return func() {
+			c.st.Notice = ""
+			c.printIn(room, text)
+		}
+	})
+	return true
+}
+
+// showProgress returns a function with which a background transfer shows its progress in the status line.
+func (c *core) showProgress() func(filetransfer.Progress) {
+	return filetransfer.Throttle(progressInterval, func(p filetransfer.Progress) {
+		c.effects.Deliver(func() { c.Say("%s", p) })
+	})
+}
+
+// SaveResult describes the result of filetransfer.Save.
+func SaveResult(path string, err error) string {
+	if err != nil {
+		return "not saved: " + err.Error()
+	}
+	return "saved as " + path
+}
+
+// SSHUploadHint returns the command with which an SSH user shares a file. gateway is the host, or host:port.
+func SSHUploadHint(gateway, user, room string) string {
+	return fmt.Sprintf("to share a file, run this on your own machine: %s send %s --file NAME < FILE", access.SSHCommand(gateway, user), room)
+}
+
+// SSHSaveHint returns the command with which an SSH user downloads the file of message seq, whose fields may be unknown.
+func SSHSaveHint(gateway, user, room string, seq uint64, fields comms.Fields) string {
+	// The sender chose the name, so it is not suggested: the shell would replace an existing file of that name.
+	target := fmt.Sprint("px-", seq)
+	if file, ok := fields.File(); ok && strings.Contains(file.Name, ".") {
+		if ext := file.Name[strings.LastIndex(file.Name, "."):]; comms.CheckID(ext) == nil { // has no shell syntax
+			target += ext
+		}
+	}
+	return fmt.Sprintf("to save the file, run this on your own machine: %s get %s %d > %s", access.SSHCommand(gateway, user), room, seq, target)
+}

@@ -1,0 +1,44 @@
+package command
+
+import (
+	"slices"
+	"strings"
+
+	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/state"
+)
+
+// runUpload implements /upload.
+func runUpload(p Program, line syntax.Parsed) bool { return p.Upload(line.Args) }
+
+// runSave implements /save. It saves the file of the given message, or else of the selected one, or else the newest
+// file in the room.
+func runSave(p Program, line syntax.Parsed) bool {
+	seq, rest := syntax.CutNumber("#" + strings.TrimPrefix(line.Args, "#"))
+	if line.Args != "" && (seq == 0 || rest != "") {
+		p.Say("usage: /save, or /save NUMBER with the number that is shown after the file's name")
+		return false
+	}
+	if seq == 0 {
+		seq = defaultFileMessage(p.State())
+	}
+	if seq == 0 {
+		p.Say("no file among the loaded messages; /search [file] finds older ones, and /save NUMBER saves one")
+		return false
+	}
+	return p.SaveFile(seq)
+}
+
+// defaultFileMessage returns the sequence number of the selected message, or else of the newest loaded message that has
+// a file, or else 0.
+func defaultFileMessage(s state.State) uint64 {
+	if selected, ok := s.SelectedMessage(); ok {
+		return selected.Seq
+	}
+	for _, l := range slices.Backward(s.Current().Lines) {
+		if _, hasFile := l.Fields.File(); hasFile && !s.Personal.Hides(l) {
+			return l.Seq
+		}
+	}
+	return 0
+}
