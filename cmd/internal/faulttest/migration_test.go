@@ -38,8 +38,7 @@ type migrationRun struct {
 
 // runMigration executes steps, and then checks the outcome of the migration. PX_MESSAGES overrides the number of
 // messages.
-func runMigration(t *testing.T, messages int, steps func(context.Context, migrationRun)) {
-	plan := machinePlan(t, "PX_LONG")
+func runMigration(t *testing.T, plan Plan, messages int, steps func(context.Context, migrationRun)) {
 	if n, err := strconv.Atoi(os.Getenv("PX_MESSAGES")); err == nil {
 		messages = n
 	}
@@ -57,7 +56,7 @@ func runMigration(t *testing.T, messages int, steps func(context.Context, migrat
 }
 
 func TestMachinesGrowFromSQLite(t *testing.T) {
-	runMigration(t, 200_000, func(ctx context.Context, m migrationRun) {
+	runMigration(t, machinePlan(t, "PX_LONG"), 200_000, func(ctx context.Context, m migrationRun) {
 		m.stepWithin(ctx, "grow to three", migrationWaitLimit, func() error {
 			start, progress := time.Now(), make(chan error, 1)
 			go func() {
@@ -77,14 +76,16 @@ func TestMachinesGrowFromSQLite(t *testing.T) {
 
 // TestMachinesResumeTheMigrationAfterKills kills the first machine at each stage in turn, and repeats its command.
 func TestMachinesResumeTheMigrationAfterKills(t *testing.T) {
-	runMigration(t, 20_000, func(ctx context.Context, m migrationRun) {
+	plan := machinePlan(t, "PX_LONG")
+	plan.Build, plan.Load = pxWithFailpoints, minimalLoad
+	runMigration(t, plan, 20_000, func(ctx context.Context, m migrationRun) {
 		m.stepWithin(ctx, "five kills", 0, func() error {
 			first := m.cluster.Named("host1")
 			if err := holdAt(first, migrationPoints[0]); err != nil {
 				return err
 			}
 			joined := make(chan error, 1)
-			go func() { joined <- m.cluster.JoinMachines(ctx, []string{"host2", "host3"}) }()
+			go func() { joined <- m.cluster.JoinMachines(ctx, []string{"host2", "host3"}) }() // returns after the switch
 			return errors.Join(m.killAtEachPoint(ctx, first), <-joined)
 		})
 	})
@@ -99,13 +100,13 @@ func (m migrationRun) killAtEachPoint(ctx context.Context, first *Process) (err 
 	for i, point := range migrationPoints {
 		err = awaitLogged(ctx, first, "failpoint "+point)
 		first.Kill()
-		m.t.Logf("killed the first machine at %s", point)
 		if err == nil && point != "migration.inCopy" && point != "migration.afterPass" {
 			err = m.checkOldPxRefuses(ctx, first.Name)
 		}
 		if err != nil {
 			return err
 		}
+		m.t.Logf("killed the first machine at %s", point)
 		if first, err = c.SpawnMachine(first.Name, "--machine", c.opts.HostFor(first.Name).Host); err != nil {
 			return err
 		}
@@ -182,8 +183,11 @@ func (m migrationRun) checkOldPxRefuses(ctx context.Context, host string) error 
 
 // checkOutcome checks the hashes, the removal of the SQLite files and the old rooms.
 func (m migrationRun) checkOutcome(ctx context.Context) error {
-	c := m.cluster
-	if err := errors.Join(awaitLogged(ctx, c.Named("host1"), "the migration is complete"), c.AwaitHealthyStreams(ctx)); err != nil {
+	c, first := m.cluster, m.cluster.Named("host1")
+	if first == nil {
+		return errors.New("the first machine is not running")
+	}
+	if err := errors.Join(awaitLogged(ctx, first, "the migration is complete"), c.AwaitHealthyStreams(ctx)); err != nil {
 		return err
 	}
 	logs, err := filepath.Glob(filepath.Join(c.opts.Dir, "*-host1.log"))

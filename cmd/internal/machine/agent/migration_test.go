@@ -83,6 +83,9 @@ func TestMigrationWithObstacles(t *testing.T) {
 	eventually(t, "the migration is complete", func() bool { s := first.file.State(); return !s.SQLite && s.Migrated == "" })
 	eventually(t, "the streams can be opened", func() bool { streams, err = first.openStreams(t.Context(), false); return err == nil })
 	defer streams.Close()
+	if version, err := streams.Version(t.Context()); err != nil || version < roomlog.Version4 {
+		t.Errorf("the streams have version %d, %v; want at least %d", version, err, roomlog.Version4)
+	}
 	for room, want := range map[string]error{"kept": nil, "lost": roomlog.ErrNoRoom} {
 		if _, _, err := streams.Head(t.Context(), membership.Partition(room), room); !errors.Is(err, want) {
 			t.Errorf("room %s: got %v, want %v", room, err, want)
