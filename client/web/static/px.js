@@ -193,6 +193,7 @@ function submit() {
 	const typed = input.value.trimEnd(), text = context.edit ? `/edit #${context.edit} ${typed}` : typed
 	if (!context.edit && !/^\/(?!\/|me )/.test(typed)) $('composer').dispatchEvent(new Event('sending')) // see files.js
 	if (!typed) return
+	if (new Blob([JSON.stringify(text)]).size > 1e6) return showNotice('Not sent: the message is too long.') // the server would disconnect
 	const at = Math.max(Date.now(), ...outbox().map(m => m.at + 1)), command = /^\/(?!\/|me )/.test(text)
 	try {
 		post({do: 'send', id: newID(), at, user: page.user, room: page.room, text, seen: lastSeq, reply: context.reply, command})
