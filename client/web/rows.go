@@ -31,7 +31,9 @@ type rowKey struct {
 type rowInputs struct {
 	line, above, quoted     comms.Record
 	isNew, newest, expanded bool
-	accounts, ignored       int // sizes of State.Owned and of the ignore list
+	registered              [3]bool // whether the authors of line, above and quoted have accounts
+	accounts                int     // size of State.Owned; 0 without reactions, or every new user would render all rows again
+	ignored                 int     // size of the ignore list
 	zone                    *time.Location
 	clock                   string
 }
@@ -92,7 +94,7 @@ func (s *session) renderRows() (older, newer bool) {
 	}
 	sent.generation++
 	first, last, hasSpace := s.window()
-	in := rowInputs{accounts: len(s.st.Owned), ignored: len(s.st.Personal.Ignored()), zone: s.chat.Location(), clock: s.chat.Config().Clock}
+	in := rowInputs{ignored: len(s.st.Personal.Ignored()), zone: s.chat.Location(), clock: s.chat.Config().Clock}
 	var above state.Line
 	var key rowKey
 	aboveID := ""
@@ -110,6 +112,10 @@ func (s *session) renderRows() (older, newer bool) {
 		quoted, _, _ := r.RepliedTo(l)
 		in.line, in.above, in.quoted, in.newest, in.expanded = l.Record, above.Record, quoted.Record, l.Seq == r.Own, l.Seq == s.viewport.expanded
 		in.isNew = r.New > 0 && l.Seq > r.Marker && above.Position() <= r.Marker && (aboveID != "" || l.Seq == r.Marker+1)
+		in.registered, in.accounts = [3]bool{s.st.Owned[l.User], s.st.Owned[above.User], s.st.Owned[quoted.User]}, 0
+		if len(l.Fields.Reactions()) > 0 {
+			in.accounts = len(s.st.Owned)
+		}
 		var parts []string
 		for _, part := range r.Parts(l) {
 			parts = append(parts, part.Content)
