@@ -27,8 +27,9 @@ import (
 // defaultWebSessions is the default limit on open pages, for px web and px up.
 const defaultWebSessions = 1000
 
-// webGCPercent is the garbage collection target of px web. The default of 100 would double the memory of each page.
-const webGCPercent = 60
+// webGCPercent is the garbage collection target of px web. Most of its heap is the long-lived state of pages, which the
+// default of 100 would double.
+const webGCPercent = 25
 
 // plainHTTPWarning is logged by a gateway that other hosts reach without TLS.
 const plainHTTPWarning = "the web client uses plain HTTP, so anyone on the network can read messages and take over accounts: see px help web"

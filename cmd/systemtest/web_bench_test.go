@@ -17,14 +17,14 @@ const benchMessage = "a message of some words, with *bold* text and a link: http
 // follow reads frames until the connection ends, and reports the last 20 rows as visible, as a browser would. It opens
 // rooms one after another, and stays in the last. It adds 1 to ready once that is displayed, and then 1 to displayed
 // for each new message.
-func (p *simulatedPage) follow(rooms []string, ready, displayed *atomic.Int64) {
+func (p *simulatedPage) follow(rooms []string, ready, displayed *atomic.Int64) error {
 	var room string
 	var scroll int
 	var visible []int
 	for {
 		f, err := p.next()
 		if err != nil {
-			return
+			return err
 		}
 		if f.Page != nil && f.Page.Room != room {
 			room, visible = f.Page.Room, nil
@@ -52,7 +52,7 @@ func (p *simulatedPage) follow(rooms []string, ready, displayed *atomic.Int64) {
 			}
 		}
 		if err != nil {
-			return
+			return err
 		}
 	}
 }
@@ -85,18 +85,27 @@ func BenchmarkWebPages(b *testing.B) {
 
 	empty := usage()
 	var ready, displayed atomic.Int64
+	lost := make(chan error, pages)
+	awaitPages := func(what string, done func() bool) {
+		await(b, what, func() bool {
+			if len(lost) > 0 {
+				b.Fatalf("waiting for %s: a page lost its connection: %v", what, <-lost)
+			}
+			return done()
+		})
+	}
 	for i := range pages {
 		order := slices.Concat(rooms[i%3:], rooms[:i%3])
 		p, _ := openSimulatedPage(b, server.addr("url"), fmt.Sprint("user", i), order[0], "")
-		go p.follow(order, &ready, &displayed)
+		go func() { lost <- p.follow(order, &ready, &displayed) }()
 		go func() { // The gateway disconnects a silent page.
 			for p.send(params{"do": "ping"}) == nil {
 				sleep(b.Context(), 25*time.Second)
 			}
 		}()
-		await(b, "logins", func() bool { return i-int(ready.Load()) < 16 })
+		awaitPages("logins", func() bool { return i-int(ready.Load()) < 16 })
 	}
-	await(b, "all pages", func() bool { return ready.Load() == pages })
+	awaitPages("all pages", func() bool { return ready.Load() == pages })
 	sleep(b.Context(), 3*time.Second) // The sessions save their state.
 
 	before, want := usage(), displayed.Load()+pages*messages/3
@@ -106,7 +115,7 @@ func BenchmarkWebPages(b *testing.B) {
 		sleep(b.Context(), time.Second/3)
 		memory = max(memory, usage().Memory)
 	}
-	await(b, "all deliveries", func() bool { return displayed.Load() >= want })
+	awaitPages("all deliveries", func() bool { return displayed.Load() >= want })
 	perPage, perDelivery := float64(memory-empty.Memory)/pages/1e6, (usage().CPU-before.CPU).Seconds()*1000/(pages*messages)
 	b.ReportMetric(perPage, "MB/page")
 	b.ReportMetric(perDelivery, "cpu-ms/delivery")
