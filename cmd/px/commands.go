@@ -52,6 +52,7 @@ func commandGroups() []*cli.Command {
 			topCommand(),
 			whereCommand(),
 			drainCommand(),
+			machineCommand(),
 			secretCommand(),
 			exportCommand(),
 			importCommand(),
@@ -62,7 +63,7 @@ func commandGroups() []*cli.Command {
 			completionCommand(),
 			versionCommand(),
 		),
-		[]*cli.Command{machineCommand(), manualCommand(), oldPeopleCommand(), oldHookCommand()}, // hidden
+		[]*cli.Command{manualCommand(), oldPeopleCommand(), oldHookCommand()}, // hidden
 	)
 }
 

@@ -21,7 +21,7 @@ const defaultTokenLifetime = time.Hour
 
 func machineCommand() *cli.Command {
 	return &cli.Command{
-		Name: "machine", Hidden: true, Usage: "add, list and remove the machines of a cluster", UsageText: "px machine COMMAND [OPTIONS]\nexample: px machine token\nexample: px machine list",
+		Name: "machine", Usage: "add, list and remove the machines of a cluster", UsageText: "px machine COMMAND [OPTIONS]\nexample: px machine token\nexample: px machine list",
 		Description: "Run these commands on a machine that was started with px up --machine ADDR or px up --join TOKEN. See px help clustering.",
 		Subcommands: []*cli.Command{{
 			Name: "token", Usage: "print a token with which machines can join", UsageText: "px machine token [OPTIONS]\nexample: px machine token\nexample: px machine token --expires 10m",

@@ -17,7 +17,7 @@ import (
 const secretHelp = `Anyone who has the cluster secret has full operator access. Rotate it when an operator leaves or the secret leaks.
 Rotation causes no downtime. See px help security.
 
-If all nodes read the same file, run px secret rotate. Otherwise run new, use and drop in this order, and copy the file to
+If all nodes read the same file, or the machines have joined with a token, run px secret rotate. Otherwise run new, use and drop in this order, and copy the file to
 every host after each step. Nodes reload the file while they run.`
 
 const secretStepHelp = `The command lists the nodes that have not applied the step yet, and can be repeated. If you use
@@ -34,7 +34,7 @@ func secretCommand() *cli.Command {
 		Name: "secret", Usage: "rotate the cluster secret without downtime",
 		UsageText: "px secret COMMAND [OPTIONS]\nexample: px secret rotate", Description: secretHelp,
 		Subcommands: []*cli.Command{
-			subcommand("rotate", "run all three steps", "Requires all nodes to read the same secret file, as on a single machine. If it is interrupted, run it again."),
+			subcommand("rotate", "run all three steps", "Sends each step to the machines in px machine list, if there are any. Otherwise all nodes must read the same secret file. If it is interrupted, run it again."),
 			subcommand("new", "step 1: add a new secret, so that nodes accept both", secretStepHelp),
 			subcommand("use", "step 2: sign with the new secret", secretStepHelp),
 			subcommand("drop", "step 3: reject the old secret and close its connections", secretStepHelp),

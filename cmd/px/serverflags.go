@@ -37,7 +37,7 @@ func nodeFlags() []cli.Flag {
 		cmdline.StringFlag("secret-file", "", "`FILE` with the cluster secret (default: PX_SECRET, else DIR/secret, which the first start generates)"),
 		cmdline.StringFlag("advertise", "", "`ADDR` at which other nodes and clients reach this node, if it differs from the listen address"),
 		cmdline.StringFlag("gossip", "", "listen for gossip on `ADDR` (default: 127.0.0.1:7946 or the next free port)"),
-		&cli.StringSliceFlag{Name: "join", Usage: "join the cluster through the node with gossip address `ADDR`; may be repeated", EnvVars: []string{cmdline.EnvName("join")}},
+		&cli.StringSliceFlag{Name: "join", Usage: "join the cluster through the node with gossip address `ADDR`; may be repeated. px up also accepts a token from px machine token", EnvVars: []string{cmdline.EnvName("join")}},
 		cmdline.BoolFlag("no-fence-kill", "never kill a frozen shard process that blocks the failover of its rooms"),
 	), cmdline.Group("Limits",
 		limitFlag("rate-limit", app.DefaultRateLimit, fmt.Sprintf("allow each user `N` messages per second in a room, after a burst of %d times as many; off or 0: no limit", app.BurstSeconds)),

@@ -23,9 +23,10 @@ const upRestartAdvice = "it is part of px up: restart that process"
 
 func upCommand() *cli.Command {
 	return &cli.Command{
-		Name: "up", Usage: "run a router and shards in one process, and open the client", UsageText: "px up [OPTIONS]\nexample: px up\nexample: px up --no-client --env-file /etc/px.conf",
-		Description: "See px help tutorial and px help configuration.",
-		Before:      relaxTimers,
+		Name: "up", Usage: "run a router and shards in one process, and open the client", UsageText: "px up [OPTIONS]\nexample: px up\nexample: px up --no-client --env-file /etc/px.conf\nexample: px up --machine 10.0.0.1\nexample: px up --join TOKEN",
+		Description: "With --machine or a join token, px up runs one of several machines that replicate the rooms. It then runs one shard by default,\n" +
+			"listens on the machine's address, and opens no client. See px help tutorial, px help clustering and px help configuration.",
+		Before: relaxTimers,
 		Flags: append([]cli.Flag{
 			&cli.IntFlag{Name: "shards", Value: 3, Usage: "run `N` shards", EnvVars: []string{cmdline.EnvName("shards")}},
 			cmdline.StringFlag("listen", "127.0.0.1:8080", "listen for clients on `ADDR`"),

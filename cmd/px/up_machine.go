@@ -21,12 +21,12 @@ import (
 
 // machineFlags returns the flags with which px up becomes one of several machines.
 func machineFlags() []cli.Flag {
-	return cmdline.Hide(cmdline.Group("Several machines",
+	return cmdline.Group("Several machines",
 		cmdline.StringFlag("machine", "", "run as one of several machines, which reach this one at `ADDR` (HOST or HOST:PORT); with a join token, the default is the address from which this machine reaches them"),
 		cmdline.StringFlag("join-file", "", "like --join TOKEN, but read the token from `FILE`"),
 		cmdline.BoolFlag("no-store", "with a join token: run only a shard, and store no replicas"),
 		cmdline.StringFlag("replaces", "", "with a join token: replace the machine `NAME`, which is permanently gone"),
-	)...)
+	)
 }
 
 // machineOptions returns the options of px up on one of several machines, or nil for a plain px up.

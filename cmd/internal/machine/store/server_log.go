@@ -13,10 +13,10 @@ import (
 // configuration, or repeat every second what px reports once as a fault.
 var routineMessages = []string{
 	"Plaintext passwords", "certificate chain and hostname", "Waiting for routing", "Error trying to connect to route",
-	"handshake error", "Healthcheck failed", "JetStream has not established contact", "JetStream is not current",
+	"handshake error", "Healthcheck failed", "JetStream has not established contact",
 	"JetStream is still recovering", "TLS Handshake First", "Metalayer blocking snapshot",
 	"resetting first sequence", "could not replace peer", "Stream state outdated", "prior state file",
-	"Did not receive all stream info",
+	"Did not receive all stream info", "in health check", "is not current",
 }
 
 // serverLog passes the NATS server's log to px's.
