@@ -48,9 +48,8 @@ func (c *conn) putFile(command comms.PutFile, tag string) (reason string) {
 		c.rejectTransfer(err, command.Room, tag)
 		return ""
 	}
-	stored := false
 	finish := func(err error) {
-		release(stored) // before the response, so that the client can start its next transfer at once
+		release(err == nil) // before the response, so that the client can start its next transfer at once
 		if err != nil {
 			c.rejectTransfer(err, command.Room, tag)
 			return
@@ -80,12 +79,14 @@ func (c *conn) putFile(command comms.PutFile, tag string) (reason string) {
 		err = errChecksum
 	}
 	if err == nil {
-		key := filestore.KeyOf(command.Room, c.user, command.ID, command.SHA256)
-		err = c.router.opts.Files.Store.Put(c.ctx, key, command.Size, io.NewSectionReader(spool, 0, command.Size))
-		stored = err == nil
+		err = c.router.opts.Files.Store.Put(c.ctx, c.uploadKey(command), command.Size, io.NewSectionReader(spool, 0, command.Size))
 	}
 	finish(err)
 	return ""
+}
+
+func (c *conn) uploadKey(command comms.PutFile) filestore.Key {
+	return filestore.KeyOf(command.Room, c.user, command.ID, command.SHA256)
 }
 
 // admitUpload checks the user's permissions and quotas, and returns the sequence number of the room's newest record.
@@ -110,6 +111,10 @@ func (c *conn) admitUpload(command comms.PutFile) (head uint64, release func(sto
 	endTransfer, err := c.router.transfers.begin(c.user)
 	if err != nil {
 		return 0, nil, err
+	}
+	// The retry of a completed upload takes no space, and must succeed even if that upload exhausted a quota.
+	if info, err := opts.Store.Stat(c.ctx, c.uploadKey(command)); err == nil && info.Complete && info.Size == command.Size {
+		return page.Head, func(bool) { endTransfer() }, nil
 	}
 	endUpload, err := c.router.uploads.reserve(c.ctx, opts, c.user, command.Size, time.Now())
 	if err != nil {

@@ -89,8 +89,8 @@ func TestFilesSurviveBackupAndMoveToJetStream(t *testing.T) {
 	large, content := randomFile(t, "large.bin", comms.MaxFileSize)
 	small, _ := randomFile(t, "small.bin", 1000)
 	tooLarge, _ := randomFile(t, "huge.bin", comms.MaxFileSize+1)
-	send(0, "--file", large)
-	for range 2 {
+	for range 2 { // A second copy of the large file would not fit.
+		send(0, "--id", "large", "--file", large)
 		send(0, "--id", "once", "--file", small, "a caption")
 	}
 	if out, _ := mustPx(t, 0, "tail", "--router", router, "--no-follow", "go"); strings.Count(out, "\n") != 3 || !strings.Contains(out, "[file] large.bin (10.0 MB)") || storedFiles(t, dir, "go") != 2 {
