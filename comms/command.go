@@ -129,7 +129,7 @@ type History struct {
 
 // SearchRoom requests the newest messages and topics of a room that contain Text, as matched by Finder. The room need
 // not be joined. The response is SearchPage, Redirect or Error (CodeNotReady with a retry delay while the shard is
-// busy with other searches).
+// busy with other searches). If Words is set, it replaces Text, except on servers that predate word search.
 type SearchRoom struct {
 	Room   string `json:"r"`
 	Text   string `json:"c"`                // text to search for; must pass CheckSearchText
@@ -137,6 +137,18 @@ type SearchRoom struct {
 	Since  int64  `json:"since,omitempty"`  // stop at the first record that was written before this time, Unix milliseconds
 	Limit  int    `json:"n"`                // maximum number of matches: 1 to MaxPage
 	Tag    string `json:"tag,omitempty"`    // echoed in the response; see CheckID
+
+	Words WordQuery `json:"words,omitzero"`
+}
+
+// WordQuery makes a SearchRoom a word search. A record matches if it is within the time limits, and either has the
+// Terms and the Author, or contains Literal. Empty fields are ignored.
+type WordQuery struct {
+	Terms   string `json:"terms,omitempty"`   // word prefixes and "phrases", in any order; case and accents are ignored
+	Author  string `json:"author,omitempty"`  // username
+	Literal string `json:"literal,omitempty"` // a substring, as matched by Finder
+	Since   int64  `json:"since,omitempty"`   // only records written at or after this time, Unix milliseconds
+	Until   int64  `json:"until,omitempty"`   // only records written before this time, Unix milliseconds
 }
 
 // CreateRoom creates a persistent room. The response is RoomCreated, Redirect or Error (CodeRoomExists).

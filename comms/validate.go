@@ -211,7 +211,7 @@ func CheckCommand(c Command) error {
 		if c.Limit < 1 || c.Limit > MaxPage {
 			return errorf(CodeBadRange, "a page of search results must have 1 to %d records, not %d", MaxPage, c.Limit)
 		}
-		return cmp.Or(CheckRoomName(c.Room), checkOptionalID(c.Tag), CheckSearchText(c.Text))
+		return cmp.Or(CheckRoomName(c.Room), checkOptionalID(c.Tag), CheckSearchText(c.Text), c.Words.check())
 	case CreateRoom:
 		if RoomPeople(c.Room) != nil {
 			return errorf(CodeBadRoom, "%q cannot be created: it exists as soon as one of its participants joins", truncateForError(c.Room))
@@ -331,4 +331,17 @@ func checkOptionalID(id string) error {
 		return nil
 	}
 	return CheckID(id)
+}
+
+// check validates the texts of a word search.
+func (q WordQuery) check() error {
+	for _, text := range []string{q.Terms, q.Literal} {
+		if err := CheckSearchText(text); text != "" && err != nil {
+			return err
+		}
+	}
+	if q.Author != "" {
+		return CheckUserName(q.Author)
+	}
+	return nil
 }

@@ -3,7 +3,7 @@ package chat
 import (
 	"cmp"
 	"context"
-	"slices"
+	"strings"
 	"time"
 
 	"positivity-exchange/client"
@@ -46,7 +46,6 @@ type Search struct {
 type matches struct {
 	*state.Search
 	scope    Scope
-	rooms    []string           // the rooms to search
 	text     string             // the text to highlight; equals State.Search while this query is active
 	since    int64              // current limit on how far back to search, in Unix milliseconds; 0: no limit
 	cancel   context.CancelFunc // cancels the pending request; nil if there is none
@@ -111,15 +110,17 @@ func (s *Search) startSearch(where Scope) {
 	if !s.Active() && s.core.st.Overlay != state.OverlaySearch {
 		s.origin = s.viewports.Viewport()
 	}
-	m := &matches{scope: where, rooms: []string{s.core.st.Active}, timedOut: TimedOutShards{}}
+	m, rooms := &matches{scope: where, timedOut: TimedOutShards{}}, []string{s.core.st.Active}
 	if where != InRoom {
-		m.rooms = s.core.st.InRooms()
+		rooms = s.core.st.InRooms()
 	}
-	q := state.ParseQuery(s.query.String())
-	if q.ForUser = where == ForUser; q.ForUser {
+	q := state.Query{Text: strings.TrimSpace(s.query.String()), Zone: s.core.Location(), ForUser: where == ForUser}
+	if q.ForUser {
 		m.text, m.since = s.core.st.User, s.core.st.Now.Add(-RecentMentions).UnixMilli()
 	}
-	m.text, m.Search = cmp.Or(q.Text, m.text), s.core.st.Find(q, m.rooms)
+	if m.Search = s.core.st.Find(q, rooms); !m.Query.IsEmpty() {
+		m.text = q.Text
+	}
 	s.matches, s.selected, s.drawn, s.core.st.Search = m, 0, state.Match{}, m.text
 }
 
@@ -134,7 +135,6 @@ func (s *Search) applyChange(m client.Message) {
 func (s *Search) forgetRoom(room string) {
 	if s.matches != nil {
 		s.matches.Forget(room)
-		s.matches.rooms = slices.DeleteFunc(s.matches.rooms, func(name string) bool { return name == room })
 		s.selected = max(0, min(s.selected, len(s.matches.Found)-1))
 	}
 }
@@ -196,10 +196,13 @@ func (s *Search) Edit(change func(lineedit.Input) lineedit.Input) {
 
 // scopeText describes the search's scope.
 func (s *Search) scopeText() string {
+	if named := s.core.st.NamedRooms(s.matches.Search); named != "" {
+		return named
+	}
 	if m := s.matches; m.scope != InRoom {
-		return YourRooms(len(m.rooms))
-	} else if len(m.rooms) == 1 {
-		return s.core.st.Label(m.rooms[0])
+		return YourRooms(len(m.Rooms))
+	} else if len(m.Rooms) == 1 {
+		return s.core.st.Label(m.Rooms[0])
 	}
 	return "the room" // the user has been removed from the room
 }
@@ -215,7 +218,7 @@ type SearchResults struct {
 	Scope     Scope
 	ScopeText string        // describes Rooms for the user
 	Rooms     []string      // the rooms to search
-	Text      string        // the text to highlight; empty while there is no query
+	Text      string        // the query to highlight, for wordsearch.Hits; empty while there is no query
 	Found     []state.Match // newest first
 	Selected  int           // index into Found
 
@@ -224,6 +227,7 @@ type SearchResults struct {
 	Pending bool     // a request is in progress
 	Failed  []string // the rooms that could not be searched
 	Reason  string   // why the rooms in Failed could not be searched
+	Problem string   // what is wrong with the query, if anything
 }
 
 // Results returns the results of the latest query, or the zero value before the first search.
@@ -234,8 +238,8 @@ func (s *Search) Results() SearchResults {
 	}
 	failed, reason := m.Failed()
 	return SearchResults{
-		Scope: m.scope, ScopeText: s.scopeText(), Rooms: m.rooms, Text: m.text, Found: m.Found, Selected: s.selected,
-		Back: m.Back(), Limited: m.since > 0, Pending: m.cancel != nil, Failed: failed, Reason: reason,
+		Scope: m.scope, ScopeText: s.scopeText(), Rooms: m.Rooms, Text: m.text, Found: m.Found, Selected: s.selected,
+		Back: m.Back(), Limited: m.since > 0, Pending: m.cancel != nil, Failed: failed, Reason: reason, Problem: m.Query.Problem,
 	}
 }
 

@@ -55,7 +55,7 @@ func (s *Search) requestMatches(part *state.SearchPart) {
 		return
 	}
 	// Allow more time, since a slow response delays the search of no other room.
-	if len(m.rooms) == 1 {
+	if len(m.Rooms) == 1 {
 		timeout = PageTimeout
 	}
 	ctx, stop := context.WithTimeout(s.core.effects.Ctx, timeout)

@@ -1,6 +1,7 @@
 package plain
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -39,10 +40,17 @@ func (s *pagedSearch) nextPage() (page []state.Match) {
 // previous search.
 func (p *lineClient) Search(text string, all bool) bool {
 	switch {
-	case text != "" && all:
-		p.searchAll(state.ParseQuery(text))
 	case text != "":
-		p.search = pagedSearch{Search: p.st.Find(state.ParseQuery(text), []string{p.st.Active}), scopeText: p.st.Label(p.st.Active), singleRoom: true, initialState: p.st}
+		if q := (state.Query{Text: text, Zone: p.location()}); all {
+			p.searchAll(q)
+		} else {
+			p.beginSearch(q, []string{p.st.Active}, p.st.Label(p.st.Active), true)
+		}
+		if q := p.search.Query; q.Problem != "" || q.IsEmpty() {
+			p.Say("%s", cmp.Or(q.Problem, "nothing to search for; add a word, from:NAME or a date"))
+			p.search = pagedSearch{}
+			return false
+		}
 	case p.search.Search == nil:
 		p.Say("usage: /search TEXT for this room, /find TEXT for all rooms")
 		return false
@@ -61,7 +69,14 @@ func (p *lineClient) Mentions() {
 // searchAll begins a search in all rooms that the user is in.
 func (p *lineClient) searchAll(q state.Query) {
 	rooms := p.st.InRooms()
-	p.search = pagedSearch{Search: p.st.Find(q, rooms), scopeText: chat.YourRooms(len(rooms)), initialState: p.st}
+	p.beginSearch(q, rooms, chat.YourRooms(len(rooms)), false)
+}
+
+// beginSearch begins a search in the given rooms, unless the query names others.
+func (p *lineClient) beginSearch(q state.Query, rooms []string, scopeText string, singleRoom bool) {
+	search := p.st.Find(q, rooms)
+	named := p.st.NamedRooms(search)
+	p.search = pagedSearch{Search: search, scopeText: cmp.Or(named, scopeText), singleRoom: singleRoom && named == "", initialState: p.st}
 }
 
 // continueSearch fetches and prints the next page of matches.

@@ -4,16 +4,20 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/timeline"
+	"positivity-exchange/comms/wordsearch"
 )
 
 // Search is an incremental search of several rooms, with its results newest first. It always continues with the room
 // that has been searched least far back, so the results newer than that point are final.
 type Search struct {
 	Found []Match
+	Query wordsearch.Query
+	Rooms []string // the rooms to search
 
 	parts   []*SearchPart
 	several bool                    // there are several search texts, so a record may be found more than once
@@ -32,21 +36,25 @@ type Match struct {
 
 // SearchPart is the search for one text in one room.
 type SearchPart struct {
-	Room, Text string
-	From       uint64 // records from this sequence number on have been searched; 0 means none and 1 means all
-	Back       int64  // Unix milliseconds; all matches newer than this have been found
-	Failed     string // why the room could not be searched, if it failed
+	Room   string
+	From   uint64 // records from this sequence number on have been searched; 0 means none and 1 means all
+	Back   int64  // Unix milliseconds; all matches newer than this have been found
+	Failed string // why the room could not be searched, if it failed
+
+	request comms.SearchRoom // what to search for
 }
 
 // Request returns the next request for the room's shard, for at most limit matches no older than since.
 func (p *SearchPart) Request(limit int, since int64) comms.SearchRoom {
-	return comms.SearchRoom{Room: p.Room, Text: p.Text, Before: p.From, Since: since, Limit: limit}
+	q := p.request
+	q.Room, q.Before, q.Since, q.Limit = p.Room, p.From, max(q.Since, since), limit
+	return q
 }
 
-// newSearch starts a search for any of the texts.
-func (s State) newSearch(rooms, texts []string, wanted func(comms.Record) bool) *Search {
-	search := &Search{several: len(texts) > 1, wanted: wanted}
-	for _, name := range rooms {
+// addParts makes search send each of the requests to each of its rooms.
+func (s State) addParts(search *Search, requests []comms.SearchRoom) {
+	search.several = len(requests) > 1
+	for _, name := range search.Rooms {
 		back := int64(math.MaxInt64)
 		if r := s.Room(name); r != nil && r.Last > 0 && r.Has(r.Last) {
 			for _, l := range slices.Backward(r.Lines[:r.index(r.Last)+1]) {
@@ -55,11 +63,10 @@ func (s State) newSearch(rooms, texts []string, wanted func(comms.Record) bool) 
 				}
 			}
 		}
-		for _, text := range texts {
-			search.parts = append(search.parts, &SearchPart{Room: name, Text: text, Back: back})
+		for _, request := range requests {
+			search.parts = append(search.parts, &SearchPart{Room: name, Back: back, request: request})
 		}
 	}
-	return search
 }
 
 // Next returns the SearchPart (one text in one room) to continue with, or nil if all are finished.
@@ -104,6 +111,9 @@ func (s *Search) Take(part *SearchPart, page comms.SearchPage) {
 		}
 	}
 	part.From, part.Back = page.From, part.backTo(page.Time)
+	if s.Query.EndsWith(page) {
+		part.From = 1
+	}
 }
 
 // backTo returns the new value of p.Back once the search has reached a record with timestamp at. Timestamps from a
@@ -122,7 +132,7 @@ func (s *Search) TakeLoaded(part *SearchPart, r *Room, limit int) bool {
 	if part.From == 0 {
 		seq = r.Last
 	}
-	page, finder := comms.SearchPage{}, comms.NewFinder(part.Text)
+	page, filter := comms.SearchPage{}, wordsearch.NewFilter(part.request.Text, part.request.Words)
 	for i := r.index(seq); i >= 0 && len(page.Records) < limit; i-- {
 		l := r.Lines[i]
 		if l.Seq == 0 {
@@ -134,7 +144,7 @@ func (s *Search) TakeLoaded(part *SearchPart, r *Room, limit int) bool {
 		page.From, page.Time, seq = l.Seq, l.Time, seq-1
 		// The text of an edit, deletion, reaction or deleted message is generated. Skip it, as a shard's search does.
 		generated := l.Fields.ChangesMessages() || l.isDeleted()
-		if !generated && finder.In(l.Content) {
+		if !generated && filter.Matches(l.User, l.Time, l.Content) {
 			page.Records = append(page.Records, l.Record)
 		}
 	}
@@ -215,5 +225,18 @@ func (s *Search) Change(room string, rec comms.Record) {
 // Forget removes the results of a room that the user is no longer in.
 func (s *Search) Forget(room string) {
 	s.Found = slices.DeleteFunc(s.Found, func(m Match) bool { return m.Room == room })
+	s.Rooms = slices.DeleteFunc(slices.Clone(s.Rooms), func(name string) bool { return name == room })
 	s.parts = slices.DeleteFunc(s.parts, func(p *SearchPart) bool { return p.Room == room })
+}
+
+// NamedRooms returns the labels of the rooms that the query of a search selects with in:, or "" if it has no in:.
+func (s State) NamedRooms(search *Search) string {
+	if search.Query.Rooms == nil {
+		return ""
+	}
+	var labels []string
+	for _, room := range search.Rooms {
+		labels = append(labels, s.Label(room))
+	}
+	return strings.Join(labels, ", ")
 }

@@ -1,50 +1,64 @@
 package state
 
 import (
+	"cmp"
 	"slices"
 	"strings"
+	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/wordsearch"
 )
 
 // Query is a search query.
 type Query struct {
-	Author  string // if set, match only this user's messages
-	Text    string // text that matches must contain
-	ForUser bool   // match only mentions of the user; Text may then be empty
+	Text    string         // the query as typed; see wordsearch.Parse
+	Zone    *time.Location // the time zone of dates in Text; nil means the local zone
+	ForUser bool           // match only mentions of the user; Text may then be empty
 }
 
-// ParseQuery parses a typed query such as "from:bob build".
-func ParseQuery(typed string) (q Query) {
-	first, rest, _ := strings.Cut(strings.TrimSpace(typed), " ")
-	name, is := strings.CutPrefix(strings.ToLower(first), "from:")
-	if name = strings.TrimPrefix(name, "@"); is && comms.CheckUserName(name) == nil {
-		q.Author, typed = name, strings.TrimSpace(rest)
-	}
-	if !comms.IsBlank(typed) {
-		q.Text = typed
-	}
-	return q
-}
-
-// Find starts a search in the given rooms.
+// Find starts a search in the given rooms, or in those that the query names.
 func (s State) Find(q Query, rooms []string) *Search {
-	var texts []string
-	if q.Text != "" {
-		texts = []string{q.Text}
+	words := wordsearch.Parse(q.Text, time.Now().In(cmp.Or(q.Zone, time.Local)))
+	search := &Search{Query: words, Rooms: rooms}
+	if words.Rooms != nil {
+		search.Rooms = s.roomsNamed(words.Rooms)
+		if search.Rooms == nil {
+			search.Query.Problem = "in: requires one of your rooms, as in in:#general or in:@bob"
+		}
 	}
-	wanted := func(rec comms.Record) bool {
-		return (q.Author == "" || rec.User == q.Author) && !s.Personal.Hides(Line{Record: rec})
+	var requests []comms.SearchRoom
+	switch {
+	case q.ForUser: // Search for the user's name and highlight words, and keep the real mentions.
+		for _, name := range slices.Concat([]string{s.User}, s.Highlight) {
+			requests = append(requests, comms.SearchRoom{Text: name, Since: words.Words.Since})
+		}
+	case !words.IsEmpty():
+		requests = append(requests, words.Request())
 	}
-	if !q.ForUser {
-		return s.newSearch(rooms, texts, wanted)
+	matches := words.Matcher()
+	search.wanted = func(rec comms.Record) bool {
+		if q.ForUser && (rec.Kind != comms.KindMessage || rec.User == s.User || !s.Mentioned(rec.Content)) {
+			return false
+		}
+		return matches(rec) && !s.Personal.Hides(Line{Record: rec})
 	}
-	// Shards can only search for text. Search for the user's name and highlight words, and keep the real mentions.
-	names := slices.Concat([]string{s.User}, s.Highlight)
-	return s.newSearch(rooms, names, func(rec comms.Record) bool {
-		hasText := q.Text == "" || comms.NewFinder(q.Text).In(rec.Content)
-		return hasText && rec.Kind == comms.KindMessage && rec.User != s.User && s.Mentioned(rec.Content) && wanted(rec)
-	})
+	s.addParts(search, requests)
+	return search
+}
+
+// roomsNamed returns the user's rooms that have one of the given names or titles. "@bob" names only the direct
+// conversation with bob.
+func (s State) roomsNamed(names []string) (rooms []string) {
+	for _, room := range s.InRooms() {
+		if slices.ContainsFunc(names, func(name string) bool {
+			title, direct := strings.CutPrefix(name, "@")
+			return room == name || comms.RoomTitle(room, s.User) == title && (!direct || IsConversation(room))
+		}) {
+			rooms = append(rooms, room)
+		}
+	}
+	return rooms
 }
 
 // InRooms returns the names of the user's rooms, including private rooms and direct conversations.

@@ -24,7 +24,10 @@ func TestSearchByAuthor(t *testing.T) {
 		"From:@Bob message 299": {299},
 		"from:bob message 17":   {179, 178, 177, 176, 175, 174, 173, 172, 171, 170, 17},
 		"from:eve message":      nil,
-		"from:bob":              nil,
+		"from:mia":              {301},
+		"RIGHT 299 in:#go":      {301},
+		"299 in:nowhere":        nil,
+		"299 before:2001":       nil,
 	} {
 		a.typed("/search " + typed + "\n")
 		until(typed, func() bool { return a.results().Back == 0 })

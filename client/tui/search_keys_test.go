@@ -56,7 +56,7 @@ func TestSearchListsMatchesNewestFirst(t *testing.T) {
 		t.Errorf("Esc shows\n%s\nand before it was\n%s", dump(s), before)
 	}
 	press(a, tcell.KeyCtrlR)
-	a.typed("sage 12")
+	a.typed("mess 12")
 	a.draw()
 	if title, rows := listed(s); title != "1 found in all of #go" || len(rows) != 1 || rows[0] != "bob message 12 14:06" {
 		t.Errorf("%q, %q", title, rows)
@@ -138,7 +138,7 @@ func TestSearchHidesTextDeletedDuringRequest(t *testing.T) {
 	news.Fields = comms.DeletionOf(50).Fields()
 	a.applySessionEvent(news)
 	until("found", func() bool { return a.results().Back == 0 })
-	if found := a.results().Found; len(found) != 1 || found[0].Content != comms.DeletedWords {
+	if found := a.results().Found; len(found) != 0 {
 		t.Errorf("found %+v", found)
 	}
 }

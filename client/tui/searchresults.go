@@ -39,7 +39,7 @@ type matchListLayout struct {
 // layoutMatches lays out the list of matches above the row bottom.
 func (m searchList) layoutMatches(w, bottom int) matchListLayout {
 	l := matchListLayout{bottom: bottom, width: w, rowsPerMatch: 1, authorWidth: min(maxMatchName, max(view.MinNames, w/8))}
-	if m.Scope == chat.InRoom {
+	if m.Scope == chat.InRoom && len(m.Rooms) <= 1 {
 		return l
 	}
 	var labels []string
@@ -155,7 +155,9 @@ func (m searchList) heading() string {
 	}
 	switch {
 	case m.Text == "":
-		return "search " + m.ScopeText + " for TEXT or from:NAME TEXT"
+		return "search " + m.ScopeText + ` for words, "a phrase", from: in: before: after:`
+	case m.Problem != "" && len(m.Found) == 0:
+		return m.Problem
 	case back == 0 && len(failed) == 0:
 		return count + " in all of " + m.ScopeText
 	case back > 0 && back < math.MaxInt64:

@@ -2,11 +2,10 @@ package web
 
 import (
 	"context"
+	"math"
 	"slices"
 	"strings"
 	"time"
-	"unicode"
-	"unicode/utf8"
 
 	"positivity-exchange/client/chat"
 	"positivity-exchange/client/command"
@@ -14,6 +13,7 @@ import (
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/wordsearch"
 )
 
 // maxListed is how many rooms or users a dialog lists. Its search field finds the others.
@@ -154,46 +154,59 @@ type searchPanel struct {
 	Name    string // of the dialog
 	Room    string
 	Matches []match
+	BackTo  string // the day that the search has reached; empty if it has not started or is complete
 }
 
-// match is a search result. Hit is the matching part of its text.
+// match is a search result.
 type match struct {
 	Room, Label, Author, When string
 	Seq                       uint64
-	Before, Hit, After        string
+	Excerpt                   []excerptPiece
+}
+
+// excerptPiece is a part of the text of a search result.
+type excerptPiece struct {
+	Text string
+	Hit  bool // it matches the query
 }
 
 func (s *session) searchPanel() searchPanel {
 	p := searchPanel{SearchResults: s.chat.Search().Results(), Name: s.panel.Name, Room: s.st.Label(s.st.Active)}
+	if p.Back > 0 && p.Back < math.MaxInt64 {
+		p.BackTo = s.date(time.UnixMilli(p.Back), "2 Jan")
+	}
 	for _, found := range p.Found[:min(len(p.Found), p.Selected+2*searchPageRows)] {
 		l := state.Line{Record: found.Record}
 		m := match{Room: found.Room, Label: s.st.Label(found.Room), Author: oneLine(s.st.Author(l)), Seq: l.Seq, When: s.date(l.At(), "2 Jan") + ", " + s.clock(l.At())}
-		m.Before, m.Hit, m.After = highlight(l.Text(), p.Text)
+		m.Excerpt = highlight(l.Text(), p.Text)
 		p.Matches = append(p.Matches, m)
 	}
 	return p
 }
 
-// highlight returns an excerpt of text, split around the first occurrence of query.
-func highlight(text, query string) (before, hit, after string) {
-	const lead = 60 // bytes before the hit
-	text, query = oneLine(text), strings.ToLower(query)
-	// Keep the few letters whose lowercase form has another length, so that offsets in lower apply to text.
-	lower := strings.Map(func(r rune) rune {
-		if small := unicode.ToLower(r); utf8.RuneLen(small) == utf8.RuneLen(r) {
-			return small
+// highlight returns an excerpt of text that starts near the first match of query, with the matches marked.
+func highlight(text, query string) (pieces []excerptPiece) {
+	const lead = 60 // bytes before the first hit
+	text = oneLine(text)
+	hits := wordsearch.Hits(query, text)
+	if hits == nil {
+		return []excerptPiece{{Text: excerpt(text)}}
+	}
+	at, end := max(0, hits[0].From-lead), min(len(text), hits[0].To+excerptBytes)
+	if at > 0 {
+		pieces = append(pieces, excerptPiece{Text: "…"})
+	}
+	add := func(to int, hit bool) {
+		if to = min(to, end); to > at {
+			pieces, at = append(pieces, excerptPiece{strings.ToValidUTF8(text[at:to], ""), hit}), to
 		}
-		return r
-	}, text)
-	at := strings.Index(lower, query)
-	if at < 0 {
-		return "", "", excerpt(text)
 	}
-	if before = text[:at]; at > lead {
-		before = "…" + strings.ToValidUTF8(before[at-lead:], "")
+	for _, hit := range hits {
+		add(hit.From, false)
+		add(hit.To, true)
 	}
-	end := at + len(query)
-	return before, text[at:end], strings.ToValidUTF8(text[end:min(len(text), end+excerptBytes)], "")
+	add(end, false)
+	return pieces
 }
 
 // setting returns a setting of the active room, or "" if it is not set or not loaded yet.

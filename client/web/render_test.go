@@ -2,7 +2,6 @@ package web
 
 import (
 	"bytes"
-	"slices"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -19,7 +18,7 @@ func TestScriptStaysSmall(t *testing.T) {
 	}
 }
 
-// FuzzExcerpts checks that cutting a message never splits a character, and that a highlight is the query.
+// FuzzExcerpts checks that cutting a message never splits a character, and that a highlight is part of it.
 func FuzzExcerpts(f *testing.F) {
 	f.Add("Lunch at one?", "LUNCH")
 	f.Add(strings.Repeat("é", 2000)+"needle", "needle")
@@ -33,11 +32,13 @@ func FuzzExcerpts(f *testing.F) {
 		if !strings.HasPrefix(text, start) || len(start) > foldBytes || strings.Count(start, "\n") >= foldLines {
 			t.Errorf("fold(%q) = %q", text, start)
 		}
-		before, hit, after := highlight(text, query)
-		if hit != "" && !slices.Equal([]rune(strings.ToLower(hit)), []rune(strings.ToLower(query))) {
-			t.Errorf("highlight(%q, %q) marks %q", text, query, hit)
+		parts := []string{start, excerpt(text)}
+		for _, piece := range highlight(text, query) {
+			if parts = append(parts, piece.Text); piece.Hit && !strings.Contains(oneLine(text), piece.Text) {
+				t.Errorf("highlight(%q, %q) marks %q", text, query, piece.Text)
+			}
 		}
-		for _, part := range []string{start, before, hit, after, excerpt(text)} {
+		for _, part := range parts {
 			if !utf8.ValidString(part) {
 				t.Errorf("%q is cut to %q", text, part)
 			}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -13,13 +14,17 @@ import (
 	"positivity-exchange/client/markup"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/wordsearch"
 )
 
 func searchCommand() *cli.Command {
 	return &cli.Command{
 		Name: "search", Usage: "search the messages of one room or all rooms", UsageText: "px search ROOM TEXT [OPTIONS]\n   px search --all TEXT [OPTIONS]\nexample: px search general lunch",
-		Description: "Prints the messages and topics that contain the text, newest first. The search ignores case. At the end, it " +
+		Description: "Prints the messages and topics that contain all the words, in any order, or the text as a substring, newest first. " +
+			"Words match as prefixes, regardless of case and accents. At the end, px " +
 			"reports on standard error how far back it searched. It exits with status 1 if nothing matches.\n\n" +
+			"The text may contain \"a phrase\" in quotes, and the filters from:NAME, in:ROOM (with --all), before:DATE and " +
+			"after:DATE. A date is YYYY-MM-DD, today or yesterday, and is itself excluded.\n\n" +
 			"--all searches all public rooms, one after another.\n\n" +
 			"--json prints the same objects as px tail. To search for a text that contains a flag, put -- first, as " +
 			"in px search -- general --json.",
@@ -54,6 +59,9 @@ func runSearch(c *cli.Context) error {
 		return err
 	}
 	defer s.Close()
+	if problem := parseSearch(c, text).Problem; problem != "" {
+		fmt.Fprintln(c.App.ErrWriter, "px:", problem)
+	}
 	if room == "" {
 		return searchAll(c, s, text)
 	}
@@ -69,6 +77,11 @@ func runSearch(c *cli.Context) error {
 	return err
 }
 
+// parseSearch parses a query, with its dates in the user's time zone.
+func parseSearch(c *cli.Context, text string) wordsearch.Query {
+	return wordsearch.Parse(text, timeInUserZone(c, time.Now().UnixMilli()))
+}
+
 // searchAll searches the public rooms one after another and prints the matches.
 func searchAll(c *cli.Context, s *client.Session, text string) error {
 	var rooms []comms.Room
@@ -76,6 +89,9 @@ func searchAll(c *cli.Context, s *client.Session, text string) error {
 		rooms, err = listRooms(ctx, s, "")
 		return err
 	})
+	if q := parseSearch(c, text); q.Rooms != nil && !q.IsEmpty() {
+		rooms = slices.DeleteFunc(rooms, func(r comms.Room) bool { return !slices.Contains(q.Rooms, r.Name) })
+	}
 	found, searched, limit := 0, 0, c.Int("limit")
 	for ; err == nil && searched < len(rooms) && (limit == 0 || found < limit); searched++ {
 		var more int
@@ -105,7 +121,15 @@ func searchRoom(c *cli.Context, s *client.Session, room, text string, limit int)
 	}
 	notice := startWaitNotice(c, shardWaitText(room))
 	defer notice.Stop()
-	q := comms.SearchRoom{Room: room, Text: text}
+	query, q := parseSearch(c, text), comms.SearchRoom{Text: text}
+	if query.IsEmpty() || query.Rooms != nil && !slices.Contains(query.Rooms, room) {
+		query = wordsearch.Query{} // Only the substring can match.
+	} else {
+		query.Words.Literal = text
+		q = query.Request()
+	}
+	q.Room = room
+	matches := query.Matcher()
 	for err == nil && q.Before != 1 && (limit == 0 || found < limit) {
 		q.Limit = comms.MaxPage
 		if limit > 0 {
@@ -117,6 +141,7 @@ func searchRoom(c *cli.Context, s *client.Session, room, text string, limit int)
 			return err
 		})
 		notice.Stop()
+		page.Records = slices.DeleteFunc(page.Records, func(r comms.Record) bool { return !matches(r) })
 		for _, r := range page.Records {
 			if err := printRecord(c, prefix+timeInUserZone(c, r.Time).Format("2006-01-02 "), room, r); err != nil {
 				return found, 0, back, err
@@ -125,6 +150,9 @@ func searchRoom(c *cli.Context, s *client.Session, room, text string, limit int)
 		if err == nil {
 			found += len(page.Records)
 			q.Before, back = page.From, timeInUserZone(c, page.Time)
+			if query.EndsWith(page) {
+				q.Before = 1
+			}
 		}
 	}
 	return found, q.Before, back, err

@@ -10,10 +10,14 @@ import (
 
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/wordsearch"
 )
 
 // rareWord occurs only in the oldest message of each searched room.
 const rareWord = "yardstick"
+
+// rareWords matches only the same message. Its first two words are frequent, which is the slowest order.
+const rareWords = "anyone has " + rareWord
 
 // smallRooms returns the names of 50 rooms that together hold as many messages as the large room.
 func smallRooms() (names []string) {
@@ -74,7 +78,7 @@ func searchRooms(b *bench, f *metrics) error {
 	if _, err := searchFor(conn, "lunch"); err != nil { // This warm-up search makes the shard acquire the large room's partition, too.
 		return err
 	}
-	for _, text := range []string{"lunch", rareWord} {
+	for _, text := range []string{"lunch", rareWord, rareWords} {
 		took, err := searchFor(conn, text)
 		if err != nil {
 			return err
@@ -108,7 +112,7 @@ func searchUnderLoad(b *bench, r runningTarget, conn *comms.Conn, f *metrics) er
 		search func() error // nil for no search
 	}{
 		{"p99 us of talk", nil},
-		{"p99 us of talk while somebody searches", func() error { _, err := searchFor(conn, rareWord); return err }},
+		{"p99 us of talk while somebody searches", func() error { _, err := searchFor(conn, rareWords); return err }},
 		{"p99 us of talk while somebody searches 50 rooms", func() error { _, _, err := searchAll(conn, rareWord); return err }},
 	}
 	p99 := make([]float64, len(searches))
@@ -140,10 +144,12 @@ func searchUnderLoad(b *bench, r runningTarget, conn *comms.Conn, f *metrics) er
 	return nil
 }
 
-// searchFor returns how long it takes to find the newest message containing text in the large room.
+// searchFor returns how long it takes to find the newest match in the large room. A release without word search
+// looks for the longest word only.
 func searchFor(conn *comms.Conn, text string) (time.Duration, error) {
 	began := time.Now()
-	for q := (comms.SearchRoom{Room: "stress-0", Text: text, Limit: 50}); q.Before != 1; {
+	q := wordsearch.Parse(text, began).Request()
+	for q.Room, q.Limit = "stress-0", 50; q.Before != 1; {
 		page, err := searchPage(conn, q)
 		if err != nil {
 			return 0, err

@@ -7,12 +7,14 @@ import (
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/timeline"
+	"positivity-exchange/comms/wordsearch"
 )
 
 // Search is a query for Log.Search. The search stops when it reaches any of the limits.
 type Search struct {
-	Text   string // not empty; matched by comms.Finder
-	Before uint64 // only records below this sequence
+	Text   string          // not empty; matched by comms.Finder
+	Words  comms.WordQuery // if set, it replaces Text
+	Before uint64          // only records below this sequence
 
 	Limit      int           // maximum number of matches
 	Since      int64         // stop at the first record older than this, in Unix milliseconds
@@ -33,7 +35,7 @@ type Found struct {
 type Searcher struct {
 	Found    Found
 	search   Search
-	finder   *comms.Finder
+	filter   *wordsearch.Filter
 	began    time.Time
 	examined int // number of records examined
 	size     int // bytes of content in Found
@@ -42,21 +44,24 @@ type Searcher struct {
 
 // Begin starts the search.
 func (s Search) Begin() *Searcher {
-	return &Searcher{Found: Found{From: 1}, search: s, finder: comms.NewFinder(s.Text), began: time.Now()}
+	return &Searcher{Found: Found{From: 1}, search: s, filter: wordsearch.NewFilter(s.Text, s.Words), began: time.Now()}
 }
 
-// Match reports whether a record matches. Deleted messages and records that change messages never match, because no
+// Match reports whether a record may match. Deleted messages and records that change messages never match, because no
 // user wrote their text. Only Seq, Kind, Time and Content need to be set.
 func (s *Searcher) Match(r *Record) bool {
 	s.Found.From, s.Found.Time = r.Seq, r.Time
 	if s.examined++; s.examined%64 == 0 { // reading the clock costs as much as matching a short message
 		s.timedOut = time.Since(s.began) >= s.search.TimeLimit
 	}
-	return s.finder.In(r.Words()) && !r.IsDeleted() && !r.changesMessages()
+	return s.filter.MayMatch(r.Time, r.Words()) && !r.IsDeleted() && !r.changesMessages()
 }
 
-// Add adds a matching record to the result.
+// Add adds a complete record that Match accepted to the result, unless the search is for another author.
 func (s *Searcher) Add(r Record) {
+	if s.search.Words.Author != "" && !s.filter.Matches(r.User, r.Time, r.Words()) {
+		return
+	}
 	s.Found.Records = append(s.Found.Records, r)
 	s.size += len(r.Content)
 }

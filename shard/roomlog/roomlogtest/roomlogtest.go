@@ -60,6 +60,7 @@ func Test(t *testing.T, impl Implementation) {
 	t.Run("Renew", func(t *testing.T) { testRenew(t, impl) })
 	t.Run("RoomPaging", func(t *testing.T) { testRoomPaging(t, impl) })
 	t.Run("Search", func(t *testing.T) { testSearch(t, impl) })
+	t.Run("WordSearch", func(t *testing.T) { testWordSearch(t, impl) })
 	t.Run("AgainstModel", func(t *testing.T) { testAgainstModel(t, impl) })
 	t.Run("Reopen", func(t *testing.T) { testReopen(t, impl) })
 	if impl.Processes {

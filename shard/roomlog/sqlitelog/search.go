@@ -105,6 +105,7 @@ func (s *searcher) search(ctx context.Context, room int64, q roomlog.Search) (ro
 				return searching.Found, err
 			}
 			searching.Add(r)
+			burst += recordCost // fetch reads the record again
 		}
 		if searching.Done() {
 			return searching.Found, nil

@@ -8,7 +8,7 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client/markup"
-	"positivity-exchange/comms"
+	"positivity-exchange/comms/wordsearch"
 )
 
 // Styled converts sanitized text to cells, with links, *bold*, code and search highlighting. id makes the message's
@@ -52,18 +52,12 @@ func PlainCells(text string, style tcell.Style) []Cell {
 	return cells
 }
 
-// highlight applies reverse video to every occurrence of search in text.
+// highlight applies reverse video to the parts of text that match a search query.
 func highlight(text, search string, styles []tcell.Style) {
-	finder := comms.NewFinder(search)
-	for at := 0; ; {
-		from, to := finder.Find(text[at:])
-		if from < 0 {
-			return
-		}
-		for i := at + from; i < at+to; i++ {
+	for _, hit := range wordsearch.Hits(search, text) {
+		for i := hit.From; i < hit.To; i++ {
 			styles[i] = styles[i].Reverse(true)
 		}
-		at += to
 	}
 }
 

@@ -6,7 +6,7 @@ import (
 
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/tui/internal/canvas"
-	"positivity-exchange/comms"
+	"positivity-exchange/comms/wordsearch"
 )
 
 // This file folds long messages, such as pasted logs, to their first lines. Enter expands the selected message until
@@ -41,11 +41,7 @@ func foldText(text string, width, rows int) (first, hiddenLabel string) {
 
 // matchesSearch reports whether text matches the current search.
 func (f *Frame) matchesSearch(text string) bool {
-	if f.State.Search == "" {
-		return false
-	}
-	from, _ := comms.NewFinder(f.State.Search).Find(text)
-	return from >= 0
+	return f.State.Search != "" && wordsearch.Hits(f.State.Search, text) != nil
 }
 
 // isExpanded reports whether the user has expanded a message.

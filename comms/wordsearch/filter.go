@@ -1,0 +1,93 @@
+package wordsearch
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"positivity-exchange/comms"
+)
+
+// Filter decides which records match a search request. It is not safe for concurrent use.
+type Filter struct {
+	query   comms.WordQuery
+	terms   []term
+	literal *comms.Finder // nil if substrings do not match
+	folded  []byte        // reused for each text
+}
+
+// NewFilter returns the filter for the fields Text and Words of a comms.SearchRoom.
+func NewFilter(text string, words comms.WordQuery) *Filter {
+	f := &Filter{query: words, terms: parseTerms(words.Terms)}
+	if f.isLiteral() {
+		f.literal = comms.NewFinder(text)
+	} else if words.Literal != "" {
+		f.literal = comms.NewFinder(words.Literal)
+	}
+	return f
+}
+
+// isLiteral reports whether the request is a substring search only.
+func (f *Filter) isLiteral() bool { return f.query == comms.WordQuery{} }
+
+// MayMatch is Matches for a record whose author has not been read yet.
+func (f *Filter) MayMatch(unixMilli int64, text string) bool {
+	return f.Matches(f.query.Author, unixMilli, text)
+}
+
+// Matches reports whether a record with the given author, time and text matches.
+func (f *Filter) Matches(author string, unixMilli int64, text string) bool {
+	q := &f.query
+	if text == "" || q.Since != 0 && unixMilli < q.Since || q.Until != 0 && unixMilli >= q.Until {
+		return false
+	}
+	return !f.isLiteral() && (q.Author == "" || author == q.Author) && f.hasTerms(text) || f.literal != nil && f.literal.In(text)
+}
+
+// hasTerms reports whether text contains all terms.
+func (f *Filter) hasTerms(text string) bool {
+	f.folded = appendFolded(f.folded[:0], text)
+	for i := range f.terms {
+		if start, _ := f.terms[i].find(f.folded, 0); start < 0 {
+			return false
+		}
+	}
+	return true
+}
+
+// Hit is a part of a text, text[From:To], that matches a term.
+type Hit struct{ From, To int }
+
+// Hits returns the parts of text to highlight for a typed query, ordered by their start. They may overlap.
+// If the terms occur side by side as typed, only those places are returned, since they are the best matches.
+func Hits(typed, text string) (hits []Hit) {
+	var folded []byte
+	var origins []int // for each byte of folded, the offset of its character in text
+	for at, r := range text {
+		for folded = appendRune(folded, r); len(origins) < len(folded); {
+			origins = append(origins, at)
+		}
+	}
+	origins = append(origins, len(text))
+	terms := parseTerms(Parse(typed, time.Now()).Words.Terms)
+	if len(terms) > 1 {
+		var phrase term
+		for _, t := range terms {
+			phrase = term{append(phrase.words, t.words...), t.whole}
+		}
+		if start, _ := phrase.find(folded, 0); start >= 0 {
+			terms = []term{phrase}
+		}
+	}
+	for _, t := range terms {
+		for start, end := t.find(folded, 0); start >= 0; start, end = t.find(folded, end) {
+			next := end
+			for origins[next] == origins[end-1] { // The match ends within a character, such as ß.
+				next++
+			}
+			hits = append(hits, Hit{origins[start], origins[next]})
+		}
+	}
+	slices.SortFunc(hits, func(a, b Hit) int { return cmp.Compare(a.From, b.From) })
+	return hits
+}

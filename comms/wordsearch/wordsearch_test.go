@@ -1,0 +1,102 @@
+package wordsearch
+
+import (
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"golang.org/x/text/unicode/norm"
+
+	"positivity-exchange/comms"
+)
+
+var now = time.Date(2026, 3, 10, 12, 0, 0, 0, time.FixedZone("", 3600))
+
+func TestMatchingInAllNormalForms(t *testing.T) {
+	for _, c := range []struct{ text, matches, misses string }{ // queries are separated by |
+		{"the build of main failed again", `build failed|FAILED  build |bui fail|fail*|"main failed"|“main failed”|"main fai|"main fai*"|again?`, `uild|build passed|"build failed"|"main fail"|"mai failed"`},
+		{"the **build** _failed_, `go vet` too", `"build failed"|"failed go vet"|*build*|~~vet~~`, `"build vet"`},
+		{"lunch is with João", "joao|JOÃO|joáo", "joan"},
+		{"Łódź Straße Ærø œuvre ﬁle Việt", "lodz strasse aero oeuvre file viet|STRAẞE", "odz"},
+		{"don’t say “no”", `don't|don’t|"say no"|‘no’`, "won't"},
+		{"Ο ΔΡΌΜΟΣ προς την Αθήνα", `δρομος|"δρόμος"|αθηνα|ΑΘΗΝΑ`, "θηνα"},
+		{"мой новый Ёжик", "МОЙ|ежик|нов", "мои|новыи|овый"},
+		{"мои за́мки", "мои|замки", "мой"},
+		{"їжак", "ЇЖАК", "іжак|і"},
+		{"İSTANBUL'da ılık ÇAĞRI", "istanbul|İstanbul|ILIK|ilik|cagri|çağrı", "stanbul"},
+		{"昨日ビルドが失敗しました", `ビルド|失敗 昨日|"ビルド"|が|ﾋﾞﾙﾄﾞ|"ビルドが 失敗"`, "か|ヒルト|ビルト|成功"},
+		{"かきをdeployした", "かき|deploy|ＤＥＰＬＯＹ", "がき|ploy"},
+		{"构建失败了 สวัสดีครับ 한국어를", "失败|ครับ|한국어|국어", "하|成功"},
+		{"שָׁלוֹם مُحَمَّد", "שלום محمد", "לום"},
+		{"use c++ and snake_case, --json :) ❤️ #12", "c++|snake_case|case|--json|json|:)|❤|#12|12", "c#|--xml|:(|#2"},
+	} {
+		for _, textForm := range []norm.Form{norm.NFC, norm.NFD} {
+			for _, queryForm := range []norm.Form{norm.NFC, norm.NFD} {
+				for queries, want := range map[string]bool{c.matches: true, c.misses: false} {
+					for query := range strings.SplitSeq(queryForm.String(queries), "|") {
+						text := textForm.String(c.text)
+						if got := Parse(query, now).Matcher()(comms.Record{Content: text}); got != want {
+							t.Errorf("%+q in %+q: %v, want %v", query, text, got, want)
+						}
+					}
+				}
+			}
+		}
+	}
+}
+
+func TestParseFilters(t *testing.T) {
+	day := func(month time.Month, day int) int64 {
+		return time.Date(2026, month, day, 0, 0, 0, 0, now.Location()).UnixMilli()
+	}
+	type words = comms.WordQuery
+	for typed, want := range map[string]Query{
+		"build FROM:@Bob  main":              {Words: words{Terms: "build main", Author: "bob"}},
+		`from: from:a/b "from:bob x"`:        {Words: words{Terms: `from: from:a/b "from:bob x"`}},
+		"in:#go x in:@bob":                   {Words: words{Terms: "x"}, Rooms: []string{"go", "@bob"}},
+		"after:2026-01-31 before:2026-03-02": {Words: words{Since: day(2, 1), Until: day(3, 2)}},
+		"after:2026-01 before:today":         {Words: words{Since: day(2, 1), Until: day(3, 10)}},
+		"after:yesterday before:1960":        {Words: words{Since: day(3, 10), Until: 1}},
+		"before:2026-02-30":                  {Words: words{Terms: "before:2026-02-30"}, Problem: "before: requires a date, as in before:2026-03-10"},
+		"replies:#12 replies:x":              {Words: words{Terms: "replies:x"}, RepliesTo: 12},
+		` "" `:                               {},
+	} {
+		if got := Parse(typed, now); !reflect.DeepEqual(got, want) {
+			t.Errorf("%q: %+v, want %+v", typed, got, want)
+		}
+	}
+}
+
+func TestHitsReferToTheOriginalText(t *testing.T) {
+	text := "Joa\u0303o, die STRAßE: *main* failed"
+	var got []string
+	for _, hit := range Hits(`"main failed" from:die stras joao`, text) {
+		got = append(got, text[hit.From:hit.To])
+	}
+	if want := []string{"Joa\u0303o", "STRAß", "main* failed"}; !reflect.DeepEqual(got, want) {
+		t.Errorf("%q, want %q", got, want)
+	}
+}
+
+func FuzzSearch(f *testing.F) {
+	f.Add(`"a b" from:x é`, "@AZ[`az{ A  b É\xff")
+	f.Fuzz(func(t *testing.T, typed, text string) {
+		var slow []byte
+		for _, r := range text {
+			slow = appendDecomposed(slow, r)
+		}
+		if fast := appendFolded(nil, text); string(fast) != string(slow) {
+			t.Errorf("folded to %q, want %q", fast, slow)
+		}
+		hits, q := Hits(typed, text), Parse(typed, now)
+		for _, hit := range hits {
+			if hit.From >= hit.To || hit.To > len(text) {
+				t.Errorf("hit %v", hit)
+			}
+		}
+		if q.Words.Terms != "" && q.Matcher()(comms.Record{Content: text}) && hits == nil {
+			t.Error("a match has nothing to highlight")
+		}
+	})
+}
