@@ -32,6 +32,7 @@ func (p Pending) Parts() (records []Pending, err error) {
 	for i, text := range texts {
 		part := p
 		part.Content = text
+		part.Here = p.Here && i == 0 && comms.MentionsHere(text)
 		if len(texts) > 1 {
 			part.ID = comms.Part{Of: p.ID, Number: i + 1, Count: len(texts)}.ID()
 		}

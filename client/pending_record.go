@@ -11,6 +11,7 @@ type Pending struct {
 	Answers           uint64 // sequence number of the message replied to, or 0; build a reply's Content with comms.Answer.Content
 
 	File comms.File // the attached file, which is stored under this record's ID; see Session.Upload
+	Here bool       // notify the users who are in the room; Content must contain @here. See comms.SendMessage
 }
 
 // outgoing is an unacknowledged record.
@@ -36,7 +37,7 @@ type outcome struct {
 func (p Pending) command(repeat bool) comms.Command {
 	switch p.Kind {
 	case comms.KindMessage:
-		return comms.SendMessage{Room: p.Room, Content: p.Content, ID: p.ID, Again: repeat, Seen: p.Seen, Answers: p.Answers, File: p.File}
+		return comms.SendMessage{Room: p.Room, Content: p.Content, ID: p.ID, Again: repeat, Seen: p.Seen, Answers: p.Answers, File: p.File, Here: p.Here}
 	case comms.KindTopic:
 		return comms.SetTopic{Room: p.Room, Topic: p.Content, ID: p.ID, Again: repeat, Seen: p.Seen}
 	}

@@ -20,8 +20,8 @@ type request struct {
 func (r *request) matches(e comms.Event, room, tag string) bool {
 	switch refused := e.(type) {
 	case comms.Error:
-		// An older server that does not know the command sends this error without a room or tag.
-		if refused.Code == comms.CodeUnknownType {
+		// An older server that does not know the command sends this error without a room or tag, unless it echoes tags.
+		if refused.Code == comms.CodeUnknownType && tag == "" {
 			return !isInFirstRelease(r.command)
 		}
 	case comms.Redirect:
@@ -66,6 +66,8 @@ func roomAndTag(e comms.Event) (room, tag string) {
 	case comms.Done:
 		return e.Room, e.Tag
 	case comms.RoomFacts:
+		return e.Room, e.Tag
+	case comms.UserStatus:
 		return e.Room, e.Tag
 	case comms.RoomList:
 		return "", e.Tag

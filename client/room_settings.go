@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"positivity-exchange/comms"
@@ -20,6 +21,9 @@ func (s *Session) setFact(ctx context.Context, c comms.SetFact, who comms.Person
 	c.Tag = newTag()
 	done, err := ask[comms.Done](ctx, s, &query{request: request{command: c, person: who, room: c.Room, tag: c.Tag}, mutating: true})
 	explainUnsupportedReaction(err, c)
+	if refused, ok := errors.AsType[*RefusedError](err); ok && refused.Code == comms.CodeBadField && (comms.Fact{Key: c.Key}).PinnedMessage() != 0 && comms.CheckCommand(c) == nil {
+		refused.Message = "the server runs an older version of px, which cannot pin messages"
+	}
 	return done, err
 }
 

@@ -74,6 +74,9 @@ type SendMessage struct {
 	Answers uint64 `json:"answers,omitempty"`
 	// File attaches the file that was uploaded with PutFile under the same ID. Content must then be File.Content.
 	File File `json:"file,omitzero"`
+	// Here notifies the users who are in the room. Content must contain @here; see MentionsHere. The shard rejects the
+	// message with CodeNotAllowed if the sender lacks permission, or the room's limit is reached.
+	Here bool `json:"here,omitempty"`
 }
 
 // SetTopic changes a room's topic. The change is stored as a record, and the sender's own copy of TopicChanged is the
@@ -93,7 +96,7 @@ type SetFact struct {
 	Room  string `json:"r"`
 	Key   string `json:"key"`            // name of the room setting, such as FactSlow
 	Value string `json:"val,omitempty"`  // new value; "" removes the setting
-	Live  bool   `json:"live,omitempty"` // broadcast the value to the room without storing it; allowed only for read positions (FactRead)
+	Live  bool   `json:"live,omitempty"` // do not store the value; allowed for FactRead, which is then broadcast, and required for FactAway
 	Why   string `json:"why,omitempty"`  // an operator's reason, for the audit log
 	Tag   string `json:"tag,omitempty"`  // echoed in the response; see CheckID
 }

@@ -141,6 +141,8 @@ func CheckFact(f Fact) error {
 		values = []string{SpeakAll, SpeakNames, SpeakKnown, SpeakMembers}
 	case f.Key == FactPage:
 		values = []string{PageNone, PageQuiet, PageFound}
+	case f.PinnedMessage() != 0:
+		values = []string{"", "yes"}
 	case f.Key == FactClosed:
 		values = []string{"yes"}
 	default:
@@ -180,6 +182,9 @@ func checkPersonalFact(f Fact) error {
 	}
 	if room, is := strings.CutPrefix(f.Key, FactJoined); is {
 		return checkJoined(room, f.Value)
+	}
+	if f.Key == FactAway || f.Key == FactHidden {
+		return checkValueOneOf(f, []string{"", "yes"})
 	}
 	if f.Key == FactTimeZone {
 		return checkTimeZone(f.Value)

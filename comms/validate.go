@@ -190,7 +190,9 @@ func CheckCommand(c Command) error {
 	case LeaveRoom:
 		return CheckRoomName(c.Room)
 	case SendMessage:
-		return cmp.Or(CheckRoomName(c.Room), checkOptionalID(c.ID), CheckContent(c.Content), checkReply(c), checkFileMessage(c))
+		return cmp.Or(CheckRoomName(c.Room), checkOptionalID(c.ID), CheckContent(c.Content), checkReply(c), checkFileMessage(c), checkHere(c))
+	case Whois:
+		return checkWhois(c)
 	case PutFile:
 		return cmp.Or(CheckRoomName(c.Room), CheckID(c.ID), checkFileBytes(c.Size, c.SHA256))
 	case GetFile:
@@ -230,7 +232,10 @@ func CheckCommand(c Command) error {
 		}
 		return checkOptionalID(c.Tag)
 	case SetFact:
-		if c.Live && c.Key != FactRead {
+		if !c.Live && c.Key == FactAway {
+			return errorf(CodeBadField, `%q cannot be stored; send it with "live"`, c.Key)
+		}
+		if c.Live && c.Key != FactRead && c.Key != FactAway {
 			return errorf(CodeBadField, "%q cannot be sent as an ephemeral event", truncateForError(c.Key))
 		}
 		return cmp.Or(CheckRoomName(c.Room), checkFactInRoom(c.Room, Fact{c.Key, c.Value}), CheckDescription(c.Why), checkOptionalID(c.Tag))

@@ -36,6 +36,9 @@ func describeAction(c comms.SetFact) string {
 	if strings.HasPrefix(c.Key, comms.FactInvited) { // The rest of the key is a private room's name.
 		return "took an invitation back"
 	}
+	if strings.HasPrefix(c.Key, comms.FactPinnedMessage) {
+		return "changed the pinned messages" + where
+	}
 	switch c.Key {
 	case comms.FactClosed:
 		return "closed the room for ever" + where

@@ -41,6 +41,7 @@ func commandTable() map[string]commandHandler {
 		"create_room":  {"", (*session).flushAndDelegate, asyncForRouters(typedHandler(request.createRoom))},
 		"set":          {"", (*session).flushAndDelegate, asyncForRouters(typedHandler(request.dispatchSetFact))},
 		"facts":        {"", (*session).flushAndDelegate, asyncForRouters(typedHandler(request.listFacts))},
+		"whois":        {"", (*session).flushAndDelegate, asyncForRouters(typedHandler(request.whois))},
 		"name":         {"", (*session).flushAndDelegate, typedHandler(request.changeAccount)},
 		"devices":      {"", (*session).flushAndDelegate, typedHandler(request.listDevices)},
 		"invitations":  {"", (*session).flushAndDelegate, typedHandler(request.listInvitations)},

@@ -36,6 +36,10 @@ func (req request) dispatchSetFact(c comms.SetFact) {
 		req.session.server.wg.Go(func() { req.storeReinvitation(c) }) // The sending shard's other commands must not wait for storage.
 		return
 	}
+	if c.Key == comms.FactAway {
+		req.setAway(c)
+		return
+	}
 	req.setFact(c)
 }
 

@@ -188,8 +188,15 @@ func (req request) sendMessage(c comms.SendMessage) {
 		return
 	}
 	rec := roomlog.Record{Room: c.Room, Kind: roomlog.KindMessage, User: a.User, ID: c.ID, Content: c.Content}
-	if c.Answers != 0 && a.session.server.opts.Accounts.Enabled() { // Replies need the newer storage format, which is in use once accounts are enabled.
-		rec.Kind, rec.Content = roomlog.KindAnswer, comms.JoinContent(c.Content, comms.Answer{Seq: c.Answers}.Fields())
+	var fields comms.Fields
+	if c.Answers != 0 {
+		fields = comms.Answer{Seq: c.Answers}.Fields()
+	}
+	if c.Here {
+		fields = fields.WithHere()
+	}
+	if fields != "" && a.session.server.opts.Accounts.Enabled() { // Fields need the newer storage format, which is in use once accounts are enabled.
+		rec.Kind, rec.Content = roomlog.KindAnswer, comms.JoinContent(c.Content, fields)
 	}
 	a.submit(rec, c.Again, c.Seen)
 }

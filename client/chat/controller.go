@@ -33,6 +33,8 @@ type Controller struct {
 	invitations      Invitations      // direct-message rooms to which the other user has been invited
 	invitationAlerts invitationAlerts // limits how often invitations ring the bell
 	pushFailure      string           // the push notification failure last shown to the user; "" if none
+	away             AwayReporter
+	peerAskedAt      time.Time // when State.Peer was last requested
 }
 
 // core holds the data that the components of a Controller (history, read marks, persistence, search) share: the
@@ -154,6 +156,7 @@ func (c *Controller) Maintain() {
 	c.history.reportCaughtUp()
 	c.reads.syncReadMarks()
 	c.reads.requestReceipt()
+	c.updateStatus()
 	c.persist.save(false) //nolint:errcheck // save displays errors itself
 	c.persist.storeRemoteState()
 }

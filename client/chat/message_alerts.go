@@ -31,7 +31,7 @@ func (c *Controller) shouldAlert(before state.State, m client.Message) (ring, sh
 	if before.Watches(r) || c.inQuietHours() {
 		return false, false
 	}
-	mention := before.Mentioned(m.Content) || state.IsConversation(m.Room)
+	mention := before.Mentioned(m.Content) || before.NotifiedByHere(r, m.Record) || state.IsConversation(m.Room)
 	if r.AlreadyNotified(m.Record, mention) {
 		return false, false
 	}

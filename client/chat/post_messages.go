@@ -55,7 +55,7 @@ func (c *Controller) post(p client.Pending) bool {
 		return true
 	}
 	var err error
-	if p.ID, err = c.session.PostRecord(p); err != nil {
+	if p.ID, err = c.session.PostRecord(state.WithHere(p)); err != nil {
 		return c.refuse("%v", err)
 	}
 	*c.st = c.st.Posted(p)

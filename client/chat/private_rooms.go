@@ -86,6 +86,7 @@ func (c *Controller) applyPersonalRoomEvent(e client.Event) bool {
 	if !comms.IsPersonal(state.RoomOf(e)) {
 		return false
 	}
+	c.away.Observe(e)
 	// The personal room's storage has lost its newest records, so reload the account state.
 	if _, is := e.(client.Cut); is {
 		c.loadPersonalRoom()

@@ -2,6 +2,7 @@ package command
 
 import (
 	"cmp"
+	"context"
 	"time"
 
 	"positivity-exchange/client"
@@ -40,6 +41,8 @@ type Program interface {
 	Mentions()            // shows the user's mentions in all rooms
 	Help(about string)    // shows the keys and commands for a topic; "" shows all
 	Set(args string) bool // changes a client setting, or lists all settings
+	// Query runs a request in the background, and shows the lines or the error that it returns.
+	Query(request func(context.Context, *client.Session) (lines []string, err error))
 	Quit()
 }
 

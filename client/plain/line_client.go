@@ -63,7 +63,12 @@ func Run(ctx context.Context, opts Options) error {
 	}()
 	p.join(opts.Room)
 	p.joinPersonalRoom()
+	lastInputAt, idleCheck := time.Now(), time.NewTicker(idleCheckInterval)
+	defer idleCheck.Stop()
 	for !p.ended || p.st.HasPending() {
+		if p.st.Personal.Known {
+			p.away.Update(time.Since(lastInputAt), &p.effects, p.Session.SetAway)
+		}
 		var input <-chan textio.InputLine // nil (never ready) while input must wait for a response
 		if !p.busy && !p.ended {
 			input = lines
@@ -76,12 +81,14 @@ func Run(ctx context.Context, opts Options) error {
 				return client.ErrClosed
 			}
 			p.apply(e)
+		case <-idleCheck.C:
 		case <-p.outage.Due:
 			p.printOutage()
 		case result := <-p.effects.Results:
 			result()
 		case line, ok := <-input:
 			if ok {
+				lastInputAt = time.Now()
 				p.handleLine(line)
 			} else {
 				p.ended, p.endErr = true, readErr
@@ -93,6 +100,9 @@ func Run(ctx context.Context, opts Options) error {
 	}
 	return p.endErr
 }
+
+// idleCheckInterval is how often the client checks whether the user has become idle.
+const idleCheckInterval = 15 * time.Second
 
 // slowJoinThreshold is how long a join may take before the user is assumed to have started typing for that room.
 const slowJoinThreshold = time.Second
@@ -107,6 +117,7 @@ type lineClient struct {
 	invitations  chat.Invitations // direct-message rooms to which the other user has been invited
 	search       pagedSearch      // the search that /search without arguments continues
 	systemZone   chat.SystemZone
+	away         chat.AwayReporter
 	zoneKnown    bool // st has the account's time zone, even if the personal room is not joined
 
 	linesRead       int    // number of the last input line

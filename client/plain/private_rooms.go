@@ -39,6 +39,7 @@ func (p *lineClient) applyPersonalRoomEvent(e client.Event) bool {
 	if !comms.IsPersonal(state.RoomOf(e)) {
 		return false
 	}
+	p.away.Observe(e)
 	// The personal room's storage has lost its newest records, so reload the account state.
 	if _, is := e.(client.Cut); is {
 		p.joinPersonalRoom()

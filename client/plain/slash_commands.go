@@ -40,7 +40,7 @@ func (p *lineClient) Tell(text string) { p.Say("%s", text) }
 // Post posts a new record. The session keeps it until it is acknowledged.
 func (p *lineClient) Post(record client.Pending) bool {
 	var err error
-	if record.ID, err = p.Session.PostRecord(record); err == nil {
+	if record.ID, err = p.Session.PostRecord(state.WithHere(record)); err == nil {
 		p.st = p.st.Posted(record)
 		return true
 	}
@@ -121,6 +121,21 @@ func (p *lineClient) request(fetch func(ctx context.Context) (then func())) {
 	start(func(ctx context.Context) func() {
 		then := fetch(ctx)
 		return func() { p.busy = false; then() }
+	})
+}
+
+// Query runs a request, and prints its lines.
+func (p *lineClient) Query(request func(context.Context, *client.Session) (lines []string, err error)) {
+	p.request(func(ctx context.Context) func() {
+		lines, err := request(ctx, p.Session)
+		if err != nil {
+			lines = []string{chat.ErrorText(err)}
+		}
+		return func() {
+			for _, line := range lines {
+				p.Tell(line)
+			}
+		}
 	})
 }
 

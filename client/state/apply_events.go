@@ -149,6 +149,7 @@ func (s State) applyMessage(e client.Message) State {
 			r.Keeps = comms.Keeps(fact.Value)
 		}
 		r.applyEdit(e.Record)
+		r.redactPinned(e.Record)
 		r.applyReactions([]Line{l})
 		r.applyDeletedBy([]Line{l})
 	})

@@ -50,6 +50,7 @@ type State struct {
 	Paste   Paste
 	RoomList
 	Personal Personal
+	Peer     PeerStatus
 	Login
 	Typed
 }

@@ -82,7 +82,7 @@ func (r *Room) countNew(rec comms.Record, s State) {
 		}
 		r.Unseen = r.Unseen.Add(rec.Seq, rec.Seq)
 	}
-	r.trackMention(rec, s)
+	r.trackMentionOrHere(rec, s, s.NotifiedByHere(r, rec))
 }
 
 // countMissed counts the unexpired records up to last that this client did not receive live.
@@ -103,11 +103,14 @@ const maxForYou = 10
 
 // trackMention records rec if it is a mention or a direct message. This is separate from counting unread messages,
 // because missed records are counted at the join and their text only arrives later, in a history page.
-func (r *Room) trackMention(rec comms.Record, s State) {
+func (r *Room) trackMention(rec comms.Record, s State) { r.trackMentionOrHere(rec, s, false) }
+
+// trackMentionOrHere is like trackMention. If here is true, rec counts as a mention whatever its text.
+func (r *Room) trackMentionOrHere(rec comms.Record, s State, here bool) {
 	if rec.Kind != comms.KindMessage || rec.User == s.User || rec.Fields.ChangesMessages() || (Line{Record: rec}).isDeleted() || s.Personal.Ignores(rec.User) {
 		return
 	}
-	mentioned := s.Mentioned(rec.Content)
+	mentioned := here || s.Mentioned(rec.Content)
 	rec.Seq = r.firstPart(rec)
 	if mentioned && r.Unseen.Overlaps(rec.Seq, rec.Seq) {
 		r.Calls = r.Calls.Add(rec.Seq, rec.Seq)

@@ -115,7 +115,7 @@ func (s *session) renderChat() pageState {
 	}
 
 	header := s.roomItem(r)
-	if header.Topic, header.Count, header.Badge, header.ForUser = oneLine(r.Description), r.Count, "", false; header != s.sent.header {
+	if header.Topic, header.Count, header.Badge, header.ForUser = oneLine(s.st.Subtitle(r)), r.Count, "", false; header != s.sent.header {
 		s.sent.header = header
 		s.next.setPart("header", s.html("header", header))
 	}

@@ -190,7 +190,7 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 	if l.Mine {
 		out.SentAs = l.ID
 	}
-	out.Mention, out.Guest = !l.Mine && st.Mentioned(l.Content), st.Guest(l)
+	out.Mention, out.Guest = !l.Mine && (l.Fields.Here() || st.Mentioned(l.Content)), st.Guest(l)
 	out.Edited, out.Editable = l.Fields.Change() == comms.ChangeEdited, l.CanChange()
 	out.Stored = l.Mine && in.newest && l.Mark == state.Stored && !st.Current().IsIncomplete(l)
 	return out

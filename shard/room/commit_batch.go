@@ -27,6 +27,9 @@ func (r *Room) BeginBatch(effects *Effects, records []roomlog.Record, limit int,
 		} else if err := r.facts.Allowed(q.from, actOf(q.message.Record.Kind)); err != nil {
 			r.reject(effects, q, err)
 			continue
+		} else if err := r.checkHere(q, now); err != nil {
+			r.reject(effects, q, err)
+			continue
 		}
 		records = r.addToBatch(records, q, epoch, now)
 		if q.change != nil {
@@ -110,6 +113,7 @@ func (r *Room) publish(effects *Effects, q *queued, rec *roomlog.Record) {
 	q.message.Record = *rec
 	r.dedup.add(q.message)
 	r.sequencer.advance(rec)
+	r.trackHere(rec)
 	if c != nil && r.facts.liftsPrivateRoomBan(rec) {
 		effects.add(Effect{Type: Readmitted, Record: rec})
 	}

@@ -23,6 +23,7 @@ type seat struct {
 	deferred     *rejections
 	firstLostSeq uint64       // after data loss, the sequence of the first lost record that the client saw; otherwise 0
 	sender       *senderLimit // the user's rate limit state; nil before the first message
+	away         bool         // in a personal room, the client has reported that it is idle
 }
 
 // rejections lists the messages that a client must resend.

@@ -151,6 +151,10 @@ func describeFact(author string, fact comms.Fact) string {
 		return "has left #" + comms.RoomTitle(fact.PrivateRoom(), author)
 	case strings.HasPrefix(fact.Key, comms.FactJoined):
 		return "changed the room list"
+	case fact.PinnedMessage() != 0 && fact.Value != "":
+		return "pinned #" + fact.Key[len(comms.FactPinnedMessage):]
+	case fact.PinnedMessage() != 0:
+		return "unpinned #" + fact.Key[len(comms.FactPinnedMessage):]
 	case fact.Key == comms.FactTimeZone:
 		return "changed the time zone"
 	case strings.HasPrefix(fact.Key, comms.FactUnread):
@@ -209,7 +213,12 @@ func (r *Room) DecideFact(person *Person, fact comms.Fact, targetRegistered bool
 	if content == "" {
 		return false, nil
 	}
-	if err := r.facts.allowedToSet(person, fact, targetRegistered); err != nil {
+	if fact.PinnedMessage() != 0 {
+		err = r.allowedToPin(person, fact)
+	} else {
+		err = r.facts.allowedToSet(person, fact, targetRegistered)
+	}
+	if err != nil {
 		return false, err
 	}
 	if !r.allowSettingChange(person, now) {

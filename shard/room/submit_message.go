@@ -40,6 +40,10 @@ func (r *Room) Submit(effects *Effects, person *Person, rec roomlog.Record, repe
 	}
 	inOrder := seat.accepts(rec.ID)
 	status, known := r.dedup.lookup(&rec)
+	if status == dedupConflict {
+		rec = toggleHere(rec)
+		status, known = r.dedup.lookup(&rec)
+	}
 	switch {
 	case status == dedupConflict:
 		effects.add(Effect{Type: Rejected, To: person, ID: rec.ID, Err: errIDConflict})
@@ -77,7 +81,7 @@ func (r *Room) Submit(effects *Effects, person *Person, rec roomlog.Record, repe
 // HandleFound responds to a message for which Submit returned Search, after the caller has found a record with its ID
 // in the log.
 func (r *Room) HandleFound(effects *Effects, person *Person, rec, found *roomlog.Record) {
-	if isDuplicate(found, rec) {
+	if other := toggleHere(*rec); isDuplicate(found, rec) || isDuplicate(found, &other) {
 		if seat := r.seats[person]; seat != nil {
 			seat.markAlreadyStored()
 		}

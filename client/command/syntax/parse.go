@@ -79,10 +79,10 @@ func ircHint(word string) string {
 		return "use /connect to change your username"
 	case "kick", "kickban", "remove":
 		return "/ban NAME removes a user from this room, and /unban NAME lifts the ban"
-	case "whois", "wii":
-		return "/users lists the users in this room, and /dm NAME TEXT sends a direct message"
+	case "wii":
+		return "/whois NAME shows whether a user is online"
 	case "away", "back":
-		return "px has no away status to set"
+		return "you appear away after five idle minutes; /presence hide makes you appear offline"
 	case "voice":
 		return "/member NAME lets a user post in a restricted room"
 	case "mode", "deop", "devoice":

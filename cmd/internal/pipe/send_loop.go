@@ -154,6 +154,12 @@ func (s *sender) postLine(line textio.InputLine) {
 	if s.replyTo.Seq != 0 && s.messages == 1 {
 		p.Content, p.Answers = s.replyTo.Content(line.Text), s.replyTo.Seq
 	}
+	// Only the first message can be an @here, so that the room's limit never rejects the lines of a piped log.
+	if s.messages == 1 && comms.RoomPeople(p.Room) == nil && comms.MentionsHere(line.Text) {
+		if p.Here = s.session.Own(); !p.Here {
+			fmt.Fprintln(s.opts.Notices, "px: @here requires an account, so this message notifies no one")
+		}
+	}
 	ids, err := s.session.PostLong(p)
 	for _, id := range ids {
 		s.posted[id] = line.Number

@@ -57,7 +57,7 @@ func (v *Proxy) Handle(command comms.Command, tag string) bool {
 	case comms.LeaveRoom:
 		v.leave(command, tag)
 	case comms.SendMessage:
-		v.post(client.Pending{Room: command.Room, ID: command.ID, Content: command.Content, Seen: command.Seen, Kind: comms.KindMessage, Answers: command.Answers, File: command.File}, command.Again)
+		v.post(client.Pending{Room: command.Room, ID: command.ID, Content: command.Content, Seen: command.Seen, Kind: comms.KindMessage, Answers: command.Answers, File: command.File, Here: command.Here}, command.Again)
 	case comms.SetTopic:
 		v.post(client.Pending{Room: command.Room, ID: command.ID, Content: command.Topic, Seen: command.Seen, Topic: true, Kind: comms.KindTopic}, command.Again)
 	case comms.History:
@@ -74,7 +74,11 @@ func (v *Proxy) Handle(command comms.Command, tag string) bool {
 		})
 	case comms.SetFact:
 		v.forward(command.Room, tag, comms.CodeUnknownFate, func(ctx context.Context) (comms.Event, error) {
-			done, err := v.relay.session.SetFact(ctx, v.person(), command)
+			who := v.person()
+			if command.Key == comms.FactAway { // applies to one of the user's clients
+				who.Client = v.client
+			}
+			done, err := v.relay.session.SetFact(ctx, who, command)
 			done.Tag = "" // drop the tag of the relay's own request
 			return done, err
 		})
@@ -83,6 +87,12 @@ func (v *Proxy) Handle(command comms.Command, tag string) bool {
 			facts, err := v.relay.session.Facts(ctx, v.person(), command.Room)
 			facts.Tag = "" // drop the tag of the relay's own request
 			return facts, err
+		})
+	case comms.Whois:
+		v.forward(command.Room, tag, comms.CodeNotReady, func(ctx context.Context) (comms.Event, error) {
+			status, err := v.relay.session.Whois(ctx, v.person(), command.Room)
+			status.Tag = "" // drop the tag of the relay's own request
+			return status, err
 		})
 	case comms.CreateRoom:
 		v.forward(command.Room, tag, comms.CodeUnknownFate, func(ctx context.Context) (comms.Event, error) {

@@ -167,7 +167,7 @@ func (f *Frame) LineText(l state.Line) (name, text string, style tcell.Style) {
 	case comms.ChangeDeleted:
 		return name, text, f.Theme.Dim
 	}
-	if !l.Mine && f.State.Mentioned(l.Content[:min(len(l.Content), comms.MaxContent)]) { // search only the start of the text for mentions, because this runs on every frame
+	if !l.Mine && (l.Fields.Here() || f.State.Mentioned(l.Content[:min(len(l.Content), comms.MaxContent)])) { // search only the start of the text for mentions, because this runs on every frame
 		style = f.Theme.Mention
 	}
 	if name != "" && strings.HasPrefix(text, alarmSign) {

@@ -1,0 +1,103 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// pinExcerptLength is how many characters of each message /pins prints.
+const pinExcerptLength = 200
+
+// runPin implements /pin, which pins the given message, or else the selected or newest one.
+func runPin(p Program, line syntax.Parsed) bool {
+	st := p.State()
+	seq, ok := pinTarget(line.Args, st.Chosen)
+	for _, l := range slices.Backward(st.Current().Lines) {
+		if seq == 0 && l.IsMessage() {
+			seq = l.Seq
+		}
+	}
+	if !ok || seq == 0 {
+		p.Say("usage: /pin #NUMBER")
+		return false
+	}
+	if l, loaded := st.Current().MessageOf(seq); loaded && !l.IsMessage() {
+		p.Say("#%d cannot be pinned: it is deleted, or is not a message", seq)
+		return false
+	}
+	p.SetFact(st.Active, comms.Fact{Key: fmt.Sprint(comms.FactPinnedMessage, seq), Value: "yes"}, "")
+	return true
+}
+
+// runUnpin implements /unpin. The message need not exist any more.
+func runUnpin(p Program, line syntax.Parsed) bool {
+	seq, ok := pinTarget(line.Args, p.State().Chosen)
+	if !ok || seq == 0 {
+		p.Say("usage: /unpin #NUMBER; /pins lists the numbers")
+		return false
+	}
+	p.SetFact(p.State().Active, comms.Fact{Key: fmt.Sprint(comms.FactPinnedMessage, seq)}, "")
+	return true
+}
+
+// pinTarget parses a message number, with or without "#". Without one, it returns selected.
+func pinTarget(args string, selected uint64) (seq uint64, ok bool) {
+	if args == "" {
+		return selected, true
+	}
+	seq, rest := syntax.CutNumber("#" + strings.TrimPrefix(args, "#"))
+	return seq, seq != 0 && rest == ""
+}
+
+// runPins implements /pins. It fetches each pinned message, so that it prints only current text.
+func runPins(p Program, _ syntax.Parsed) {
+	st := p.State()
+	p.Query(func(ctx context.Context, s *client.Session) (lines []string, err error) {
+		facts, err := s.Facts(ctx, st.Active)
+		if err != nil {
+			return nil, err
+		}
+		facts = slices.DeleteFunc(facts, func(f comms.Fact) bool { return f.PinnedMessage() == 0 })
+		if len(facts) == 0 {
+			return []string{"no messages are pinned in this room; /pin #NUMBER pins one"}, nil
+		}
+		slices.SortFunc(facts, func(a, b comms.Fact) int { return cmp.Compare(a.PinnedMessage(), b.PinnedMessage()) })
+		for _, fact := range facts {
+			seq := fact.PinnedMessage()
+			page, err := s.History(ctx, comms.History{Room: st.Active, From: seq, Limit: 1})
+			if refused, ok := errors.AsType[*client.RefusedError](err); err != nil && (!ok || refused.Code != comms.CodeBadRange) {
+				return nil, err
+			}
+			lines = append(lines, state.PinnedPrefix(seq)+describePinned(st, seq, page.Records))
+		}
+		return append(lines, "/goto NUMBER shows a message, and /unpin NUMBER unpins it"), nil
+	})
+}
+
+// describePinned returns the author and the start of message seq. records is the history page that starts there.
+func describePinned(st state.State, seq uint64, records []comms.Record) string {
+	if len(records) == 0 || records[0].Seq != seq {
+		return "(expired)"
+	}
+	l := state.Line{Record: records[0]}
+	switch {
+	case l.Fields.Change() == comms.ChangeDeleted:
+		return comms.DeletedWords
+	case st.Personal.Ignores(l.User):
+		return "(from an ignored user)"
+	}
+	text := []rune(strings.Join(strings.Fields(l.Text()), " "))
+	if len(text) > pinExcerptLength {
+		text = append(text[:pinExcerptLength], '…')
+	}
+	return st.Author(l) + ": " + string(text)
+}

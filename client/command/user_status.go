@@ -1,0 +1,66 @@
+package command
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// runWhois implements /whois. In a direct conversation, the name defaults to the other user.
+func runWhois(p Program, line syntax.Parsed) bool {
+	st, user := p.State(), normalizeUser(line.Args)
+	if user == "" && state.IsConversation(st.Active) {
+		user = comms.RoomTitle(st.Active, st.User)
+	}
+	if comms.CheckUserName(user) != nil {
+		p.Say("usage: /whois NAME")
+		return false
+	}
+	if st.Current().Users[user] && !st.Owned[user] && !comms.IsPrivate(st.Active) {
+		p.Tell(user + " is a guest, and is in this room")
+		return true
+	}
+	p.Query(func(ctx context.Context, s *client.Session) ([]string, error) {
+		status, err := s.Whois(ctx, user)
+		return []string{user + " is " + status}, err
+	})
+	return true
+}
+
+// runPresence implements /presence, which shows or changes whether other users can see the user's status.
+func runPresence(p Program, line syntax.Parsed) bool {
+	if !slices.Contains([]string{"", "hide", "off", "show", "on"}, line.Args) {
+		p.Say("usage: /presence hide or /presence show")
+		return false
+	}
+	p.Query(func(ctx context.Context, s *client.Session) (_ []string, err error) {
+		if !s.Own() {
+			return nil, errors.New("guests have no online status; /register creates an account")
+		}
+		room, hide := comms.PersonalRoom(s.User()), comms.Fact{Key: comms.FactHidden, Value: "yes"}
+		hidden := line.Args == "hide" || line.Args == "off"
+		switch {
+		case line.Args == "":
+			var facts []comms.Fact
+			facts, err = s.Facts(ctx, room)
+			hidden = slices.Contains(facts, hide)
+		case hidden:
+			err = s.SetFact(ctx, room, hide)
+		default:
+			err = s.SetFact(ctx, room, comms.Fact{Key: hide.Key})
+		}
+		if refused, ok := errors.AsType[*client.RefusedError](err); ok && refused.Code == comms.CodeBadField {
+			return nil, errors.New("the server runs an older version of px, which cannot store this setting; try again after its upgrade")
+		}
+		if hidden {
+			return []string{"you appear offline, but rooms still list you; /presence show undoes this"}, err
+		}
+		return []string{"other users can see whether you are online; /presence hide makes you appear offline"}, err
+	})
+	return true
+}

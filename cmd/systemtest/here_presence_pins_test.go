@@ -1,0 +1,157 @@
+package systemtest
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"positivity-exchange/client"
+	"positivity-exchange/comms"
+	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
+)
+
+func TestHereAndPresenceThroughRelay(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts a cluster")
+	}
+	t.Parallel()
+	router := freeAddr(t)
+	start(t, "up", "--no-client", "--shards", "1", "--data", t.TempDir(), "--listen", router, "--public", router, "--http", "off", "--gossip", "127.0.0.1:0")
+	checkHereAndPresence(t, router)
+}
+
+func TestHereAndPresenceOnJetStream(t *testing.T) {
+	if testing.Short() {
+		t.Skip("starts a cluster")
+	}
+	t.Parallel()
+	c := newNATSCluster(t, natstest.Start(t, natstest.Config{}).URL())
+	c.start("shard", "--name", "s1")
+	checkHereAndPresence(t, c.router())
+}
+
+func checkHereAndPresence(t *testing.T, router string) {
+	const room = "here"
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	ctx, bobKey, catKey := t.Context(), newKey(t), newKey(t)
+	ada, bob := connectWithKey(t, "ada", newKey(t), router), connectWithKey(t, "bob", bobKey, router)
+	connectWithKey(t, "cat", catKey, router).Close()
+	must(ada.Create(ctx, room, ""))
+	must(ada.Join(ctx, room, nil))
+	send := []string{"send", "--router", router, "--room", room}
+	for range 2 {
+		mustPx(t, 0, append(send, "--user", "bob", "--key", keyFile(t, bobKey), "--id", "once", "@here lunch?")...)
+	}
+	if _, errs := mustPx(t, exitFailed, append(send, "--user", "cat", "--key", keyFile(t, catKey), "@here me too")...); !strings.Contains(errs, "wait 10 min") {
+		t.Errorf("the second @here: %s", errs)
+	}
+	if _, errs := mustPx(t, 0, append(send, "--user", "gus", "@here as text")...); !strings.Contains(errs, "requires an account") {
+		t.Errorf("a guest's @here: %s", errs)
+	}
+	for _, user := range []string{"bob", "gus"} {
+		if m := awaitEvent(t, ada, func(client.Message) bool { return true }); m.User != user || m.Fields.Here() != (user == "bob") {
+			t.Errorf("got %+v, want the message from %s", m, user)
+		}
+	}
+
+	personal := comms.PersonalRoom("bob")
+	wantStatus := func(when, user, want string) {
+		t.Helper()
+		if got, err := ada.Whois(ctx, user); got != want || err != nil {
+			t.Errorf("%s: %s is %q (%v), want %s", when, user, got, err, want)
+		}
+	}
+	wantStatus("without an account", "nobody", comms.StatusOffline)
+	wantStatus("before joining", "bob", comms.StatusOffline)
+	must(bob.Join(ctx, personal, nil))
+	wantStatus("after joining", "bob", comms.StatusOnline)
+	must(bob.SetAway(ctx, true))
+	wantStatus("idle", "bob", comms.StatusAway)
+	second := connectWithKey(t, "bob", bobKey, router)
+	must(second.Join(ctx, personal, nil))
+	wantStatus("with an active second client", "bob", comms.StatusOnline)
+	must(second.SetAway(ctx, true))
+	wantStatus("both idle", "bob", comms.StatusAway)
+	must(bob.SetAway(ctx, false))
+	for _, key := range []string{comms.FactHidden, comms.FactIgnored + "ada"} {
+		must(bob.SetFact(ctx, personal, comms.Fact{Key: key, Value: "yes"}))
+		wantStatus(key, "bob", comms.StatusOffline)
+		must(bob.SetFact(ctx, personal, comms.Fact{Key: key}))
+		wantStatus("after removing "+key, "bob", comms.StatusOnline)
+	}
+	// Going away has sent nothing, even to the user's other client.
+	awaitEvent(t, second, func(e client.Event) bool {
+		if told, _ := e.(client.FactTold); told.Fact.Key == comms.FactAway {
+			t.Errorf("the second client received %+v", told)
+		}
+		m, isRecord := e.(client.Message)
+		if fact, _ := m.Fields.Fact(); isRecord && fact.Key != comms.FactHidden {
+			t.Errorf("the first record is %+v", m)
+		}
+		return isRecord
+	})
+	if _, err := connectTo(t, "gus", router).Whois(ctx, "bob"); err == nil || !strings.Contains(err.Error(), "requires an account") {
+		t.Errorf("a guest's whois: %v", err)
+	}
+}
+
+func TestHerePresenceAndPinsOverSSH(t *testing.T) {
+	t.Parallel()
+	addr := startGateway(t, useSharedCluster(t))
+	pia, pat := dialSSH(t, addr, "pia", newSSHSigner(t)).chat("dumb"), dialSSH(t, addr, "pat", newSSHSigner(t)).chat("dumb")
+	do := func(u *sshUser, line, want string) {
+		t.Helper()
+		u.line(line)
+		u.see(want)
+	}
+	do(pia, "/create pinboard", "you are in #pinboard")
+	do(pat, "/join pinboard", "you are in #pinboard")
+	do(pat, "@here the password is fish", "pat: @here the password")
+	do(pat, "@here again", "not sent to #pinboard: @here was used")
+	page, err := connectTo(t, "", useSharedCluster(t).router).History(testContext(t), comms.History{Room: "pinboard", Before: comms.MaxSeq, Limit: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	seq := fmt.Sprint("#", page.Head)
+	do(pat, "/pin "+seq, "only owners can pin")
+	do(pia, "/pin "+seq, "pia: pinned "+seq)
+	do(pat, "/pins", "pinned "+seq+" pat: @here the password is fish")
+	do(pat, "/delete "+seq, "deleted "+seq)
+	do(pia, "/pins", "pinned "+seq+` \(deleted\)`)
+	do(pia, "/unpin "+seq, "pia: unpinned "+seq)
+	do(pia, "/pins", "no messages are pinned")
+
+	do(pia, "/whois pat", "pat is online")
+	do(pat, "/presence hide", "you appear offline")
+	do(pia, "/whois pat", "pat is offline")
+}
+
+func TestWebHerePresenceAndPins(t *testing.T) {
+	const room = "web-pins"
+	c := useSharedCluster(t)
+	t.Parallel()
+	p := startChromium(t).signUp(startWeb(t, c.dir, c.router).addr("url")+"/#general", "web-pinner")
+	p.say("/create " + room)
+	p.see("h1", room)
+	other := registerUsers(t, c.router, "web-caller")["web-caller"]
+	for _, name := range []string{room, comms.PersonalRoom("web-caller")} {
+		if err := other.Join(t.Context(), name, nil); err != nil {
+			t.Fatal(err)
+		}
+	}
+	p.say("@here the secret is fish")
+	m := awaitEvent(t, other, func(m client.Message) bool { return m.Fields.Here() })
+	p.say(fmt.Sprint("/pin #", m.Seq))
+	p.see("#rows", fmt.Sprint("pinned #", m.Seq))
+	p.say("/pins")
+	p.see("#rows", "web-pinner: @here the secret is fish")
+	p.say(fmt.Sprint("/delete #", m.Seq))
+	p.await(`!$('#rows').textContent.includes('fish')`)
+	p.say("/dm web-caller hello")
+	p.await(`$('h1').nextElementSibling.textContent === 'online'`)
+}

@@ -1,0 +1,104 @@
+package room
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/shard/roomlog"
+)
+
+// hereRoom is a room with the owner ada, the member mia, the accounts bob and cat, and the guest gus.
+type hereRoom struct {
+	*Room
+	people map[string]*Person
+	now    time.Time
+}
+
+func newHereRoom(present int) *hereRoom {
+	info := roomlog.RoomInfo{Facts: map[string]string{"role.ada": comms.RoleOwner, "role.mia": comms.RoleMember}}
+	r := &hereRoom{Open("go", InitialState{Info: info}, Limits{}), map[string]*Person{}, time.Unix(1e9, 0)}
+	names := []string{"ada", "mia", "bob", "cat", "gus"}
+	for len(names) < present {
+		names = append(names, fmt.Sprint("user-", len(names)))
+	}
+	for _, name := range names {
+		r.people[name] = &Person{User: name, Key: strings.TrimPrefix(name, "gus")}
+		r.Enter(new(Effects), r.people[name])
+	}
+	return r
+}
+
+func hereRecord(user, id string) roomlog.Record {
+	return roomlog.Record{Room: "go", Kind: roomlog.KindAnswer, User: user, ID: id, Content: comms.JoinContent("@here hi", comms.Fields("").WithHere())}
+}
+
+// commit submits records in one batch that ends with err, and returns how many are stored.
+func (r *hereRoom) commit(err error, records ...roomlog.Record) int {
+	for _, rec := range records {
+		r.Submit(new(Effects), r.people[rec.User], rec, Resend{}, r.now.UnixNano())
+	}
+	stored, _ := r.EndBatch(new(Effects), r.BeginBatch(new(Effects), nil, 100, 1, r.now.UnixMilli()), nil, err)
+	return stored
+}
+
+func TestHerePermission(t *testing.T) {
+	for _, c := range []struct {
+		user            string
+		present, stored int
+	}{{"gus", 5, 0}, {"bob", 50, 1}, {"bob", 51, 0}, {"mia", 51, 1}, {"ada", 51, 1}} {
+		if got := newHereRoom(c.present).commit(nil, hereRecord(c.user, "1")); got != c.stored {
+			t.Errorf("%+v: %d stored", c, got)
+		}
+	}
+}
+
+func TestHereLimit(t *testing.T) {
+	r := newHereRoom(5)
+	want := func(what string, stored int, records ...roomlog.Record) {
+		t.Helper()
+		if got := r.commit(nil, records...); got != stored {
+			t.Errorf("%s: %d stored, want %d", what, got, stored)
+		}
+	}
+	want("an owner does not use up the limit", 1, hereRecord("ada", "1"))
+	r.commit(errors.New("disk full"), hereRecord("bob", "1"))
+	want("a failed write does not count, but the same batch does", 1, hereRecord("bob", "1"), hereRecord("cat", "1"))
+	want("a retry", 0, hereRecord("bob", "1"))
+	r.now = r.now.Add(hereInterval - time.Millisecond)
+	want("a member shares the limit", 0, hereRecord("mia", "1"))
+	want("an owner is exempt", 1, hereRecord("ada", "2"))
+	r.now = r.now.Add(time.Millisecond)
+	want("after ten minutes", 1, hereRecord("cat", "2"))
+
+	stored := hereRecord("bob", "1")
+	stored.Seq, stored.Time = 1, r.now.UnixMilli()
+	r.Room = Open("go", InitialState{Head: roomlog.Position{Seq: 1}, Tail: []*Message{{Record: stored}}}, Limits{})
+	if r.Trim(r.now); r.IsIdle() {
+		t.Error("the room may be closed, which would reset the limit")
+	}
+	r.Enter(new(Effects), r.people["cat"])
+	want("after a move", 0, hereRecord("cat", "3"))
+}
+
+func TestRetryThroughOlderNodeThatDropsHereIsDuplicate(t *testing.T) {
+	reply := comms.Answer{User: "ada", Seq: 1}
+	plain, answer := hereRecord("bob", "1"), hereRecord("bob", "1")
+	plain.Kind, plain.Content = roomlog.KindMessage, "@here hi"
+	answer.Content = comms.JoinContent(reply.Content("@here hi"), reply.Fields())
+	for _, first := range []roomlog.Record{plain, answer, toggleHere(plain), toggleHere(answer)} {
+		r, retry := newHereRoom(5), toggleHere(first)
+		r.commit(nil, first)
+		if isHere(&retry) == isHere(&first) || toggleHere(retry) != first {
+			t.Errorf("%q becomes %q", first.Content, retry.Content)
+		}
+		var effects Effects
+		r.Submit(&effects, r.people["bob"], retry, Resend{Again: true}, 0)
+		if len(effects) != 1 || effects[0].Type != Duplicate {
+			t.Errorf("retrying %q: %+v", first.Content, effects)
+		}
+	}
+}

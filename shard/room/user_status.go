@@ -1,0 +1,30 @@
+package room
+
+import "positivity-exchange/comms"
+
+// SetAway records whether a client in a personal room is idle; see comms.FactAway.
+func (r *Room) SetAway(client *Person, away bool) {
+	for person, seat := range r.seats {
+		if person.isSameClient(client) {
+			seat.away = away
+		}
+	}
+}
+
+// StatusFor returns the status of a personal room's user, as shown to asker; see comms.UserStatus.
+func (r *Room) StatusFor(asker string) string {
+	status := comms.StatusOffline
+	if r.facts.Set[comms.FactHidden] != "" || r.facts.Set[comms.FactIgnored+asker] != "" {
+		return status
+	}
+	for person, seat := range r.seats {
+		switch {
+		case person.Router, comms.PersonalRoom(person.User) != r.Name():
+		case !seat.away:
+			return comms.StatusOnline
+		default:
+			status = comms.StatusAway
+		}
+	}
+	return status
+}
