@@ -57,12 +57,21 @@ func (p *simulatedPage) follow(rooms []string, ready, displayed *atomic.Int64) e
 	}
 }
 
-// BenchmarkWebPages opens 500 pages, each with its own account and the same three rooms of 100 messages. A third of
-// the pages display each room. It reports the memory of px web per page, and its CPU time per delivery, which is one
-// message to one page, at three messages per second. It fails above 1 MB or 1 ms.
+// BenchmarkWebPages opens 500 pages, each with its own account and three rooms of 100 messages, of which it displays one.
+// It reports the memory of px web per page, and its CPU time per delivery, which is one message to one page. Each page
+// receives three messages per second. It fails above 1 MB or 1 ms.
 func BenchmarkWebPages(b *testing.B) {
-	const pages, messages = 500, 45
-	rooms := []string{"bench-a", "bench-b", "bench-c"}
+	b.Run("100 per room", func(b *testing.B) { benchmarkWebPages(b, 5) })
+	b.Run("500 per room", func(b *testing.B) { benchmarkWebPages(b, 1) })
+}
+
+// benchmarkWebPages divides the pages into groups that share their three rooms.
+func benchmarkWebPages(b *testing.B, groups int) {
+	const pages, messages = 500, 30 // messages that each page receives
+	var rooms []string
+	for i := range 3 * groups {
+		rooms = append(rooms, fmt.Sprint("bench-", i))
+	}
 	dir := b.TempDir()
 	startShard(b, dir, "s1", "--rate-limit", "off")
 	router := startRouter(b, dir).addr("client")
@@ -95,7 +104,8 @@ func BenchmarkWebPages(b *testing.B) {
 		})
 	}
 	for i := range pages {
-		order := slices.Concat(rooms[i%3:], rooms[:i%3])
+		own := rooms[i%groups*3:][:3]
+		order := slices.Concat(own[i%3:], own[:i%3])
 		p, _ := openSimulatedPage(b, server.addr("url"), fmt.Sprint("user", i), order[0], "")
 		go func() { lost <- p.follow(order, &ready, &displayed) }()
 		go func() { // The gateway disconnects a silent page.
@@ -103,7 +113,7 @@ func BenchmarkWebPages(b *testing.B) {
 				sleep(b.Context(), 25*time.Second)
 			}
 		}()
-		awaitPages("logins", func() bool { return i-int(ready.Load()) < 16 })
+		awaitPages("logins", func() bool { return i-int(ready.Load()) < 48 })
 	}
 	awaitPages("all pages", func() bool { return ready.Load() == pages })
 	sleep(b.Context(), 3*time.Second) // The sessions save their state.
@@ -111,7 +121,9 @@ func BenchmarkWebPages(b *testing.B) {
 	before, want := usage(), displayed.Load()+pages*messages/3
 	memory := before.Memory
 	for i := range messages {
-		postAll(b, speaker, rooms[i%3], benchMessage)
+		for group := range groups {
+			postAll(b, speaker, rooms[group*3+i%3], benchMessage)
+		}
 		sleep(b.Context(), time.Second/3)
 		memory = max(memory, usage().Memory)
 	}
