@@ -277,6 +277,7 @@ type messagePanel struct {
 	Text     string
 	Sent     string
 	Editable bool
+	HasFile  bool // such a message can be deleted, but not edited
 	Emoji    []string
 }
 
@@ -285,8 +286,9 @@ func (s *session) messagePanel() *messagePanel {
 	if !loaded || !l.IsMessage() {
 		return nil
 	}
+	_, hasFile := l.Fields.File()
 	return &messagePanel{
-		Seq: l.Seq, Author: s.person(oneLine(l.User)), Text: excerpt(l.Text()), Editable: l.CanChange(),
+		Seq: l.Seq, Author: s.person(oneLine(l.User)), Text: excerpt(l.Text()), Editable: l.CanChange(), HasFile: hasFile,
 		Sent: s.date(time.UnixMilli(l.Time), "2 Jan") + ", " + s.clock(l.At()), Emoji: strings.Split(state.QuickEmoji+"🙏🔥🚀🤔😮😢👎👏", ""),
 	}
 }
