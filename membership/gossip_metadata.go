@@ -81,7 +81,7 @@ func (m meta) checkCompatible(other meta) error {
 	case m.version != other.version:
 		return fmt.Errorf("node %s uses protocol version %d, but %s uses %d: run the same version on both", other.Name, other.version, m.Name, m.version)
 	case m.constants != other.constants:
-		return fmt.Errorf("node %s has placement constants %x, %s has %x: they must be equal in a cluster", other.Name, other.constants, m.Name, m.constants)
+		return fmt.Errorf("node %s has placement constants %x, %s has %x: they would assign rooms to different shards; run the same build of px on both", other.Name, other.constants, m.Name, m.constants)
 	case m.logID != "" && other.logID != "" && m.logID != other.logID:
 		return fmt.Errorf("node %s uses storage %s, but %s uses %s: all nodes must share the same storage (--data, or --store nats://HOST on several hosts). A copy is a separate cluster: start it without --join", other.Name, other.logID, m.Name, m.logID)
 	}

@@ -173,7 +173,7 @@ func (c *Cluster) join(ctx context.Context, addr string) bool {
 		}
 		cause = why.Error()
 	}
-	c.warnings.warnOnce(addr+" "+cause, "cannot join a node that responds: check that it has the same secret and --cluster name", "addr", addr, "err", cause)
+	c.warnings.warnOnce(addr+" "+cause, "cannot join a node: it is reachable, but the gossip handshake failed; check that it has the same secret and --cluster name", "addr", addr, "err", cause)
 	return true
 }
 

@@ -61,7 +61,7 @@ func (a *actor) checkWebhook(name string, action room.Action) error {
 	case h.Room != name:
 		return room.NotAllowed("this webhook is not for #" + comms.RoomTitle(name, a.User) + "; create one with px webhook create")
 	case action == room.ActCreate, h.Reads && action != room.ActJoin && action != room.ActHistory:
-		return room.NotAllowed("this webhook may not do that")
+		return room.NotAllowed("this webhook may not do that: webhooks cannot create rooms, and read tokens can only read")
 	}
 	return nil
 }

@@ -109,7 +109,7 @@ func (p *partition) readMessages(ctx context.Context, name string, fact comms.Fa
 		messages = append(messages, *found)
 	}
 	if len(messages) == 0 {
-		return nil, &comms.Error{Code: comms.CodeBadRange, Message: fmt.Sprintf("#%s has none of these messages", name)}
+		return nil, &comms.Error{Code: comms.CodeBadRange, Message: fmt.Sprintf("#%s has none of these messages; check the message numbers", name)}
 	}
 	return messages, nil
 }

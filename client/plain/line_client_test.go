@@ -317,7 +317,7 @@ func TestPlainSearchResumesInRecoveredRoom(t *testing.T) {
 	p.search.TryAgain("")
 	p.search.Take(p.search.Next(), pages["tea"])
 	p.printMatches()
-	if got := out.String(); strings.Count(got, "#go 1 bob: lunch") != 1 || strings.Count(got, "#tea 1 bob: lunch") != 1 || !strings.Contains(got, "* 1 found; /find tries again\n") {
+	if got := out.String(); strings.Count(got, "#go 1 bob: lunch") != 1 || strings.Count(got, "#tea 1 bob: lunch") != 1 || !strings.Contains(got, "* 1 found; enter /find to retry the rooms that failed\n") {
 		t.Errorf("it prints\n%s", got)
 	}
 }
@@ -384,7 +384,7 @@ func TestPlainSearchOfAllRooms(t *testing.T) {
 	}
 	when := time.UnixMilli(f.History(comms.History{Room: "go", From: 100, Limit: 1}).Records[0].Time).Format("2006-01-02 15:04")
 	for _, want := range []string{
-		when + " #go 100 bob: message 100\n", when + " #tea 100 bob: message 100\n", "* 20 found, searched back to ", "; /find goes on\n", "* 4 found in all of your 2 rooms\n* all of your 2 rooms was searched\n* 0 found",
+		when + " #go 100 bob: message 100\n", when + " #tea 100 bob: message 100\n", "* 20 found, searched back to ", "; enter /find for older matches\n", "* 4 found in all of your 2 rooms\n* all of your 2 rooms was searched\n* 0 found",
 	} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("%q is missing in\n%s", want, out.String())
@@ -417,7 +417,7 @@ func TestPlainSearch(t *testing.T) {
 		t.Error(err)
 	}
 	for _, want := range []string{
-		"* usage: /search TEXT for this room, /find TEXT for all rooms\n", "#go 999 bob: message 999\n", "\n#go 980 bob: message 980\n* 20 found, searched back to #980; /search goes on\n#go 979 bob: message 979\n",
+		"* usage: /search TEXT for this room, /find TEXT for all rooms\n", "#go 999 bob: message 999\n", "\n#go 980 bob: message 980\n* 20 found, searched back to #980; enter /search for older matches\n#go 979 bob: message 979\n",
 		"#go 123 bob: message 123\n* 1 found in all of #go\n* all of #go was searched\n",
 	} {
 		if !strings.Contains(out.String(), want) {

@@ -150,10 +150,10 @@ func (p *lineClient) printMatches() {
 	case s.Next() == nil && len(s.printed) == len(s.Found) && len(failed) == 0:
 		p.Say("%d found in all of %s", len(page), s.scopeText)
 	case len(page) > 0 && s.singleRoom:
-		p.Say("%d found, searched back to #%d; /search goes on", len(page), page[len(page)-1].Seq)
+		p.Say("%d found, searched back to #%d; enter /search for older matches", len(page), page[len(page)-1].Seq)
 	case !s.singleRoom && back == 0: // complete except for the rooms that failed
-		p.Say("%d found; /find tries again", len(page))
+		p.Say("%d found; enter /find to retry the rooms that failed", len(page))
 	case !s.singleRoom && back < math.MaxInt64:
-		p.Say("%d found, searched back to %s; /find goes on", len(page), time.UnixMilli(back).In(zone).Format("2006-01-02 15:04"))
+		p.Say("%d found, searched back to %s; enter /find for older matches", len(page), time.UnixMilli(back).In(zone).Format("2006-01-02 15:04"))
 	}
 }

@@ -67,7 +67,7 @@ func (s *session) signOut() {
 			err = session.RemoveDevice(ctx, devices[i].Name)
 		}
 		if err != nil {
-			s.opts.Logger.Debug("cannot remove a browser that signs out", "user", session.User(), "err", err)
+			s.opts.Logger.Debug("cannot revoke a browser's device key at sign-out", "user", session.User(), "err", err)
 		}
 		return func() { s.next.SignedOut = true }
 	})

@@ -93,7 +93,7 @@ func (h *Handler) serveUpload(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "too many uploads are in progress", http.StatusTooManyRequests)
 		return
 	case comms.CheckID(upload.ID) != nil:
-		http.Error(w, "the request lacks the ID of the message", http.StatusBadRequest)
+		http.Error(w, "the upload has no valid message ID; reload the page and try again", http.StatusBadRequest)
 		return
 	}
 	spool, err := filetransfer.Spool(progressingReader{r.Body, w})

@@ -55,7 +55,7 @@ func (h *Handler) rejectOrigin(w http.ResponseWriter) {
 	if h.opts.Counters.ForeignOrigins.Add(1) == 1 {
 		h.opts.Logger.Warn("rejected a request with a foreign Origin: if users cannot connect, set the gateway's URL to the one that they open")
 	}
-	http.Error(w, "The request does not come from this site.", http.StatusForbidden)
+	http.Error(w, "The request does not come from this site. Open px at its own address and try again.", http.StatusForbidden)
 }
 
 // actionReader reads the actions of one connection, and limits their size and rate.

@@ -18,7 +18,7 @@ func auditCommand() *cli.Command {
 	return &cli.Command{
 		Name: "audit", Usage: "print the audit log of operator actions", UsageText: "px audit [OPTIONS]\nexample: px audit --user ada",
 		Description: "Each line shows the time, the operator, the action and the reason. The name operator stands for the cluster " +
-			"secret, and is followed by the system account and host. Rejected commands and commands without effect are not " +
+			"secret, and is followed by the OS user and the host that ran the command. Rejected commands and commands without effect are not " +
 			"listed. \"outcome unknown\" marks an action whose result could not be recorded: check the room. Room owners are " +
 			"listed when they close a room, or if their role comes from an operator's account.\n\n" + requiresOperator + "\n\n" +
 			"--json prints one object per line: seq, t (Unix milliseconds), u (the operator), device, c (the action), why (the reason).",

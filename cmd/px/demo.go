@@ -33,7 +33,7 @@ func demoCommand() *cli.Command {
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "user", Usage: "log in to the client as `NAME` (default: the last user of px client, else your login name)"},
 			&cli.StringFlag{Name: "listen", Usage: "accept other users on `ADDR`; clients need only this port (default: localhost only)"},
-			&cli.StringFlag{Name: "public", Usage: "public `ADDR` of --listen, if it differs, as outside a container"},
+			&cli.StringFlag{Name: "public", Usage: "`ADDR` at which other users reach the demo, if it differs from --listen, such as a container's published port"},
 			&cli.StringFlag{Name: "ssh", Usage: "run the SSH gateway on `ADDR` (default: off)"},
 			&cli.StringFlag{Name: "web", Usage: "run the web gateway on `ADDR`, with plain HTTP (default: a free port on localhost)"},
 			&cli.BoolFlag{Name: "no-client", Usage: "do not open the client, and print the bot's reports", DisableDefaultText: true},

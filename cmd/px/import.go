@@ -19,7 +19,7 @@ func importCommand() *cli.Command {
 			"to verify it. If it is interrupted, the same command resumes it. The cluster cannot start until the import is complete. " +
 			"See px help backup.\n\n" +
 			"With --files and no FILE, px import only restores the missing files of an existing cluster, which may be running.\n\n" +
-			"If the backup's secret is given and the restored cluster gets another one, the cluster keeps its identity and its SSH\n" +
+			"To restore with a new cluster secret, pass the old one with --backup-secret. Clients then still recognize the cluster and its SSH\n" +
 			"host key, and all operator roles are revoked.",
 		Flags: append(append(transferFlags(), restoreFlags()...), &cli.BoolFlag{
 			Name: "keep-partial", Usage: "end an interrupted import, and keep the rooms that it has loaded",

@@ -19,7 +19,7 @@ import (
 )
 
 func inviteCommand() *cli.Command {
-	const scope = "With --user, this covers that user's invitations. For an operator, or with the cluster secret, it covers all."
+	const scope = "With --user, the command applies only to the invitations that this user created. For an operator, or with the cluster secret, it applies to all invitations."
 	return &cli.Command{
 		Name: "invite", Usage: "create, list and revoke invitation codes",
 		UsageText: "px invite [OPTIONS] [COMMAND]\nexample: px invite --user ada\nexample: px invite --uses 10",
@@ -37,7 +37,7 @@ func inviteCommand() *cli.Command {
 			{
 				Name: "list", Usage: "list the invitations that can still be used",
 				UsageText:   "px invite list [OPTIONS]\nexample: px invite list --user ada",
-				Description: scope + "\n\n--json prints one object per line: id, by, uses, used, expires (Unix milliseconds) and, if set, suspended.",
+				Description: scope + "\n\n--json prints one object per line: id, by, uses, used, expires (Unix milliseconds) and, if the invitation cannot be used at present, suspended (the reason).",
 				Flags:       append(moderatorFlags(), linesJSONFlag()), Action: withoutArgs(listInvitations),
 			}, {
 				Name: "revoke", Usage: "revoke an invitation by its ID or code",

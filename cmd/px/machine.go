@@ -31,12 +31,12 @@ func machineCommand() *cli.Command {
 			Action: withoutArgs(withMachines(printJoinToken)),
 		}, {
 			Name: "list", Usage: "list the machines and their replicas", UsageText: "px machine list [OPTIONS]\nexample: px machine list",
-			Description: "--json prints an object: replicated (false while the rooms are in SQLite), waiting (why), streams, healthy_streams " +
+			Description: "--json prints an object: replicated (false while the rooms are in SQLite), waiting (what replication is waiting for), streams, healthy_streams " +
 				"(those with three current replicas), and machines, each with name, address, store, state (up, down or leaving), replicas and leaders.",
 			Flags: append(secretFlags(), objectJSONFlag()), Action: withoutArgs(withMachines(listMachines)),
 		}, {
 			Name: "remove", Usage: "move a machine's replicas to the others, and remove it", UsageText: "px machine remove [OPTIONS] NAME\nexample: px machine remove m3f9a01",
-			Description: "px exits on the removed machine, and its data directory cannot be used again. Three machines with a store must " +
+			Description: "px exits on the removed machine, and its data directory cannot be used again. At least three machines that store replicas must " +
 				"remain; to exchange one of three, use px up --join TOKEN --replaces NAME. The removal continues if this command is interrupted.",
 			Flags: append(secretFlags(), cmdline.ConfirmFlags()...),
 			Action: func(c *cli.Context) error {

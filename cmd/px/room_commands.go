@@ -21,8 +21,8 @@ const roomHelp = `Without a subcommand, px room prints the room's roles and sett
   speak  who may post
   page  yes if the room is published, or search if search engines may index it
   keeps  retention in milliseconds
-  suspended  by user: the role and mute that apply again when a sanction ends
-  delegated  owners who cannot close the room`
+  suspended  for each banned or muted user, the earlier role or mute that returns when the ban or mute ends
+  delegated  owners whose role comes from an operator's account; they cannot close the room`
 
 // roomChangeAccess describes the access that changing a room requires.
 const roomChangeAccess = "Requires the cluster secret, or the account of a room owner or an operator with --user. " +
@@ -53,7 +53,7 @@ func roomCommand() *cli.Command {
 
 // roomSubcommands returns the subcommands of px room. Their first argument is the room.
 func roomSubcommands() []*cli.Command {
-	const sanction = "TIME is a duration such as 10m, 1h or 2d. Without it, the sanction is permanent. It suspends the user's role until it ends."
+	const sanction = "TIME is a duration such as 10m, 1h or 2d. Without TIME, the ban or mute lasts until it is lifted. An owner or member loses that role until the ban or mute ends."
 	return []*cli.Command{
 		roomChange{name: "owner", args: "NAME", example: "ada", usage: "make a user an owner of the room"}.command(),
 		roomChange{name: "member", args: "NAME", example: "bob", usage: "make a user a member of the room"}.command(),
@@ -74,7 +74,7 @@ func roomSubcommands() []*cli.Command {
 		roomChange{name: "describe", args: "owners|everybody", example: "owners", usage: "set who may change the topic"}.command(),
 		roomChange{
 			name: "publish", args: "[search|off]", example: "search", usage: "publish the room as a public web page",
-			details: "Prints the page's URL. Search engines may index the page only with search. off removes the page.",
+			details: "Prints the page's URL. Add the argument \"search\" to let search engines index the page, or \"off\" to remove the page.",
 		}.command(),
 		roomMoveCommand(),
 		roomChange{

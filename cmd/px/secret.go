@@ -34,9 +34,9 @@ func secretCommand() *cli.Command {
 		Name: "secret", Usage: "rotate the cluster secret without downtime",
 		UsageText: "px secret COMMAND [OPTIONS]\nexample: px secret rotate", Description: secretHelp,
 		Subcommands: []*cli.Command{
-			subcommand("rotate", "run all three steps", "Sends each step to the machines in px machine list, if there are any. Otherwise all nodes must read the same secret file. If it is interrupted, run it again."),
+			subcommand("rotate", "replace the secret in one command: run new, use and drop", "Sends each step to the machines in px machine list, if there are any. Otherwise all nodes must read the same secret file. If it is interrupted, run it again."),
 			subcommand("new", "step 1: add a new secret, so that nodes accept both", secretStepHelp),
-			subcommand("use", "step 2: sign with the new secret", secretStepHelp),
+			subcommand("use", "step 2: make nodes use the new secret, and accept both", secretStepHelp),
 			subcommand("drop", "step 3: reject the old secret and close its connections", secretStepHelp),
 		},
 	}

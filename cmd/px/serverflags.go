@@ -55,7 +55,7 @@ func limitFlag(name string, preset int, usage string) cli.Flag {
 func limitExemptFlag() cli.Flag {
 	return &cli.StringSliceFlag{
 		Name: "limit-exempt", EnvVars: []string{cmdline.EnvName("limit-exempt")},
-		Usage: "exempt `ADDR`, an IP address or network that many users share, from per-address limits; may be repeated; off: do not exempt localhost",
+		Usage: "exempt `ADDR`, an IP address or network that many users share, from per-address limits; may be repeated. Localhost is exempt unless ADDR is off",
 	}
 }
 
@@ -72,8 +72,8 @@ func httpFlag() cli.Flag {
 func routerAccessFlags() []cli.Flag {
 	return cmdline.Group("Client access and webhooks",
 		cmdline.StringFlag("public", "", "public `ADDR` of this router; relay all traffic, so that clients need only one port"),
-		cmdline.BoolFlag("behind-proxy", "accept logins with a key although a proxy terminates TLS in front of this router"),
-		cmdline.StringFlag("webhook-listen", "", "serve webhooks and the HTTP API on `ADDR`; systemd: use the socket unit's port (default: off)"),
+		cmdline.BoolFlag("behind-proxy", "let accounts log in through a proxy that terminates TLS in front of this router"),
+		cmdline.StringFlag("webhook-listen", "", "serve webhooks and the HTTP API on `ADDR`; if ADDR is \"systemd\", use the port of px's systemd socket unit (default: off)"),
 		cmdline.StringFlag("webhook-url", "", "public base `URL` of the webhooks, if it is not this router's host and webhook port, or if another router serves them"),
 		cmdline.StringFlag("anonymous-read", "on", "`on|off`: whether anyone who reaches the webhook port can read public rooms without a token"),
 	)
@@ -82,7 +82,7 @@ func routerAccessFlags() []cli.Flag {
 // pushFlags returns the flags that configure push notifications, which shards send.
 func pushFlags() []cli.Flag {
 	return cmdline.Group("Push notifications",
-		&cli.StringSliceFlag{Name: "push-host", Usage: "allow push notifications through `HOST`, such as ntfy.sh; a network allows those hosts to have private addresses in it; may be repeated (default: off)", EnvVars: []string{cmdline.EnvName("push-host")}},
+		&cli.StringSliceFlag{Name: "push-host", Usage: "allow push notifications through `HOST`, such as ntfy.sh; may be repeated. If a host has a private IP address, also pass its network, such as 10.0.0.0/8 (default: off)", EnvVars: []string{cmdline.EnvName("push-host")}},
 		cmdline.StringFlag("push-token-file", "", "`FILE` with ntfy access tokens; each line has a server and its token: https://ntfy.sh tk_abc"),
 		&cli.DurationFlag{Name: "push-delay", Value: app.DefaultPushDelay, Usage: "send a push notification if a message is still unread after `TIME`", EnvVars: []string{cmdline.EnvName("push-delay")}},
 	)

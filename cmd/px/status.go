@@ -28,11 +28,11 @@ placement table) and members (the nodes). Each node has:
   owned  the number of partitions that it owns
   rooms, sessions  the number of loaded rooms and of sessions
   stored  messages and topics stored since it started; omitted if 0
-  unknown  true if only its gossip data is available
-  cut  true if it cannot write to storage
-  secrets  the cluster secrets that it accepts
+  unknown  true if the node was not queried or did not respond, so its counts are missing; it may still be running
+  cut  true if the node cannot write to storage
+  secrets  fingerprints of the cluster secrets that the node accepts
   memory  memory use in bytes
-  delays  the time to store a message: counts is a histogram, and us the sum
+  delays  how long messages took to store: "counts" has the number of messages per latency bucket, and "us" the total time in microseconds
 
 comms/PROTOCOL.md describes faults, hooks, pins and the remaining keys.`
 

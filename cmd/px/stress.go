@@ -22,7 +22,7 @@ func stressCommand() *cli.Command {
 		Description: "PROFILE is one of:\n" + profileLines() +
 			"\n\nFlags override the profile's parameters. The rooms are called #stress-0, #stress-1 and so on. They are\n" +
 			"created if they do not exist, and are not removed. The exit status is 1 if a response was wrong or the run failed.\n\n" +
-			"--json prints an object. Keys that contain us are in microseconds, keys that contain seconds are in seconds, and memory is in bytes.",
+			"--json prints an object. Times are in microseconds if the key's name contains \"us\", and in seconds if it contains \"seconds\". Memory is in bytes.",
 		Flags: append(profileFlags(),
 			routerFlag(),
 			&cli.IntSliceFlag{Name: "pid", Usage: "`PID` of a server process to measure; may be repeated (default: the shards on this machine; for the profile original, also the routers)", EnvVars: []string{cmdline.EnvName("pid")}},
@@ -86,12 +86,12 @@ func profileFlags() []cli.Flag {
 		number("sessions", "open `N` sessions in total"),
 		number("joins", "join `N` rooms per session"),
 		number("senders", "let `N` sessions post in each room; -1: all"),
-		number("window", "closed loop: keep `N` messages unacknowledged per sender and room"),
-		&cli.Float64Flag{Name: "rate", Usage: "open loop: send `N` messages per second in total", EnvVars: []string{cmdline.EnvName("rate")}, DefaultText: "the profile's"},
-		span("every", "open loop: each session sends one message per `TIME`"),
+		number("window", "send as fast as the server acknowledges, with up to `N` unacknowledged messages per sender and room"),
+		&cli.Float64Flag{Name: "rate", Usage: "send `N` messages per second in total, without waiting for acknowledgements", EnvVars: []string{cmdline.EnvName("rate")}, DefaultText: "the profile's"},
+		span("every", "send one message per session every `TIME`, without waiting for acknowledgements"),
 		number("size", "message size in `BYTES`"),
 		number("messages", "stop sending after `N` messages"),
-		number("talk", "replace each session after `N` messages per room"),
+		number("talk", "close each session once it has sent `N` messages per room, and open a new session in its place"),
 		span("warmup", "send traffic for `TIME` before measuring"),
 		span("duration", "measure for `TIME`"),
 		span("ramp", "open the sessions evenly over `TIME`"),

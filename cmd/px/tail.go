@@ -28,7 +28,7 @@ const tailHelp = `px tail reconnects when the room moves to another shard or its
   id                the message's ID
   time              Unix milliseconds, by the shard's clock
   own               true if the author was logged in to an account; otherwise any guest may have used the name
-  taken             true if a guest sent this under a registered name
+  taken             true if the author was a guest, and the name has since been registered
   answers           the number of the message that this one replies to; content then begins with its author and number
   changed           edited or deleted
   reactions         the users who reacted, by emoji; ? marks a guest
@@ -39,7 +39,7 @@ const tailHelp = `px tail reconnects when the room moves to another shard or its
 With --whole, a message in several parts is printed once its last part has arrived.
 
 To resume, pass --since the pos of the last message that the script processed. If storage has lost that message, as
-after restoring a backup, px tail warns and continues where storage does. With only a message number, it cannot detect
+after restoring a backup, px tail prints a warning and continues with the next stored message. If --since is only a message number, px tail cannot detect
 the loss and may skip messages.`
 
 func tailCommand() *cli.Command {

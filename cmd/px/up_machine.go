@@ -53,7 +53,7 @@ func machineOptions(c *cli.Context) (*agent.Options, error) {
 	case state == nil && opts.Token == nil && opts.Addr == "":
 		return nil, nil
 	case c.String("store") != "":
-		return nil, cmdline.Usagef("--store cannot be used with --machine or a join token, or in a data directory that was: the machines store the rooms themselves")
+		return nil, cmdline.Usagef("--store cannot be used with --machine or a join token, or with a data directory that was set up with either: the machines store the rooms themselves, so remove --store")
 	case state != nil && opts.NoStore && !state.Self().NoStore:
 		return nil, cmdline.Usagef("--no-store: machine %s has joined with a store; run px machine remove %[1]s, and join again with an empty data directory", state.Name)
 	case opts.NoStore || state != nil && state.Self().NoStore:

@@ -58,9 +58,9 @@ func userCommand() *cli.Command {
 				Flags:  slices.Concat(loginFilterFlags(), []cli.Flag{linesJSONFlag(), routerFlag()}, storageAccessFlags()),
 				Action: withoutArgs(listLogins),
 			},
-			accountChangeCommand("block", "disconnect a user and reject the name", "px user block eve --reason spam", comms.BlockName),
+			accountChangeCommand("block", "disconnect a user and prevent logins under that name", "px user block eve --reason spam", comms.BlockName),
 			accountChangeCommand("unblock", "allow a blocked name again", "px user unblock eve", comms.UnblockName),
-			accountChangeCommand("reserve", "reserve an unregistered name for bots without a key", "px user reserve ci", comms.KeepName),
+			accountChangeCommand("reserve", "prevent registration of a name that a bot uses as a guest", "px user reserve ci", comms.KeepName),
 			accountChangeCommand("unreserve", "allow a reserved name to be registered again", "px user unreserve ci", comms.UnkeepName),
 			{
 				Name: "export", Usage: "print all data that the cluster stores about a user",
@@ -81,7 +81,7 @@ func userCommand() *cli.Command {
 				Description: "A completed deletion cannot be undone. " + requiresOwnKey,
 				Flags:       secretOnlyFlags(), Action: withAccountName(undeleteUser),
 			}, {
-				Name: "enable-accounts", Usage: "enable accounts on data from the first release",
+				Name: "enable-accounts", Usage: "enable accounts in a cluster created by px's first release",
 				UsageText: "px user enable-accounts [OPTIONS]\nexample: px user enable-accounts --dry-run",
 				Description: "Enables accounts, room owners, bans and the default rate limits, which new clusters have from the start. " +
 					"Upgrade all nodes and make a backup first: only restoring a backup undoes this. " + requiresStorage,
@@ -117,8 +117,12 @@ func accountChangeCommand(name, usage, example, do string) *cli.Command {
 	if do == comms.BlockName || do == comms.UnblockName { // Guests may use names that no account can have.
 		check = checkBlockable
 	}
+	description := requiresOperator
+	if do == comms.BlockName {
+		description += "\n\nA block applies to the whole cluster. To hide a user's messages only from yourself, use /ignore NAME in the client."
+	}
 	return &cli.Command{
-		Name: name, Usage: usage, UsageText: "px user " + name + " [OPTIONS] NAME\nexample: " + example, Description: requiresOperator,
+		Name: name, Usage: usage, UsageText: "px user " + name + " [OPTIONS] NAME\nexample: " + example, Description: description,
 		Flags: moderatorFlags(),
 		Action: func(c *cli.Context) error {
 			user, err := usernameArg(c, check, 1, "a username")

@@ -18,9 +18,9 @@ const webhookCreateHelp = `Prints a URL. Text that is posted to the URL appears 
   curl -d "backup done" URL
 
 Each call creates another webhook, which can only post to ROOM. NAME is your account. Operators can use any unregistered
-name, which then belongs to its webhooks; they pass --user or have the cluster secret.
+name, which then belongs to its webhooks; this requires an operator's account with --user, or the cluster secret.
 
-The same port also serves published pages and, unless the router runs with --anonymous-read off, the history of every
+The router's webhook port also serves published pages and, unless the router runs with --anonymous-read off, the history of every
 public room. Neither requires a token.
 
 --json prints an object: user, room, url and, with --read, token.`

@@ -76,10 +76,10 @@ func (b *bench) addCPURatio(f *metrics, name string, talk stress.Profile, people
 // a line once all have joined.
 func readCommand() *cli.Command {
 	return &cli.Command{
-		Name: "read", Hidden: true, HideHelpCommand: true, Usage: "be in a room, through the router at ADDR", ArgsUsage: "ADDR",
+		Name: "read", Hidden: true, HideHelpCommand: true, Usage: "join a room through the router at ADDR", ArgsUsage: "ADDR",
 		Flags: []cli.Flag{
 			&cli.IntFlag{Name: "sessions", Value: 1000, Usage: "`N` people"},
-			&cli.BoolFlag{Name: "tell", Usage: "tell how far the room was read"},
+			&cli.BoolFlag{Name: "tell", Usage: "report read positions"},
 		},
 		Action: func(c *cli.Context) error {
 			var coming, all sync.WaitGroup

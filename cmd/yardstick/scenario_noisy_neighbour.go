@@ -69,7 +69,7 @@ func busyRoomCommand() *cli.Command {
 		Name: "talk", Hidden: true, HideHelpCommand: true, Usage: "keep one room busy on px, through the router at ADDR, or on nats", ArgsUsage: "px|nats ADDR",
 		Flags: []cli.Flag{
 			&cli.IntFlag{Name: "sessions", Value: 1000, Usage: "`N` sessions"},
-			&cli.BoolFlag{Name: "silent", Usage: "say nothing, each in a room alone"},
+			&cli.BoolFlag{Name: "silent", Usage: "send no messages, and use a separate room for each session"},
 		},
 		Action: func(c *cli.Context) error {
 			var d stress.Dialect = nats{c.Args().Get(1)}

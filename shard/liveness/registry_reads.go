@@ -76,7 +76,7 @@ func (c *Monitor) notify(ctx context.Context) {
 		return
 	}
 	if err := c.log.Notify(ctx); err != nil {
-		c.logger.Debug("cannot change the heartbeat registry's notice", "err", err)
+		c.logger.Debug("cannot notify other nodes that the heartbeat registry has changed", "err", err)
 	}
 }
 

@@ -45,7 +45,7 @@ func (k *Manager) Drain(ctx context.Context, progress func(held int)) error {
 	}
 	err := k.releaseAll(ctx, report)
 	if held := len(k.Held()); held > 0 && ctx.Err() == nil {
-		return fmt.Errorf("partitions still held: %d, %w", held, err)
+		return fmt.Errorf("the drain is incomplete; partitions still held: %d, %w", held, err)
 	}
 	return ctx.Err()
 }

@@ -56,7 +56,7 @@ var botLoopRate = ratelimit.Limit{Burst: 1, Every: botLoopGap}
 var factRate = ratelimit.Limit{Burst: 1000, Every: time.Second}
 
 // errTooManyFacts rejects a change of settings that exceeds factRate.
-var errTooManyFacts = &comms.Error{Code: comms.CodeTooMany, Message: "too many changes to this room; continue at one per second", Retry: factRate.Every.Milliseconds()}
+var errTooManyFacts = &comms.Error{Code: comms.CodeTooMany, Message: "too many changes to this room; wait a second between further changes", Retry: factRate.Every.Milliseconds()}
 
 // throttles reports whether a sender is part of a detected bot loop.
 func (d *botLoop) throttles(sender *senderLimit) bool {

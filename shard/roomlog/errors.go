@@ -25,10 +25,10 @@ var (
 	// ErrDamaged means that a partition's data is unreadable until an operator repairs it. Retrying does not help.
 	ErrDamaged = errors.New("what is stored is damaged")
 
-	ErrConflict   = errors.New("the owner record has changed")      // Acquire lost a race with another shard
-	ErrNoRoom     = errors.New("no such room")                      // returned by Head, Read and ReadBack
-	ErrRoomExists = errors.New("the room exists")                   // returned by Append when creating a room twice
-	ErrNameTaken  = errors.New("the name is taken by a newer boot") // returned by Beat: a newer process has the node name
+	ErrConflict   = errors.New("the owner record has changed")                    // Acquire lost a race with another shard
+	ErrNoRoom     = errors.New("no such room")                                    // returned by Head, Read and ReadBack
+	ErrRoomExists = errors.New("the room exists")                                 // returned by Append when creating a room twice
+	ErrNameTaken  = errors.New("a newer process has taken over this node's name") // returned by Beat: a newer process has the node name
 )
 
 // BlockedError reports that a write is blocked because another process was suspended inside a transaction on the

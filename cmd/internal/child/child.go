@@ -119,11 +119,11 @@ func (p *Process) Terminate(ctx context.Context, within time.Duration) error {
 	select {
 	case <-p.ended:
 		if code := p.Exit().ExitCode(); code != 0 {
-			return fmt.Errorf("%s was told to end and ended with %d: %s", p.opts.Name, code, p.LastLine())
+			return fmt.Errorf("%s exited with status %d after it was asked to stop: %s", p.opts.Name, code, p.LastLine())
 		}
 		return nil
 	case <-time.After(within):
-		return fmt.Errorf("%s was told to end and has not after %s: %s", p.opts.Name, within, p.LastLine())
+		return fmt.Errorf("%s is still running %s after it was asked to stop: %s", p.opts.Name, within, p.LastLine())
 	case <-ctx.Done():
 		return ctx.Err()
 	}

@@ -188,9 +188,9 @@ func (s *sender) recordUnsent(line int, err error) {
 	}
 	also := ""
 	if errors.Is(err, client.ErrNotJoined) {
-		s.left, also = true, ", nor is the rest"
+		s.left, also = true, ", and the remaining lines are skipped"
 	}
-	fmt.Fprintf(s.opts.Notices, "px: line %d of the input is not sent%s: %s\n", line, also, markup.Clean(err.Error()))
+	fmt.Fprintf(s.opts.Notices, "px: line %d of the input was not sent and will not be retried%s: %s\n", line, also, markup.Clean(err.Error()))
 	if line != s.lastUnsentLine {
 		s.unsent, s.lastUnsentLine = s.unsent+1, line
 	}

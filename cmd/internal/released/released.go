@@ -48,7 +48,7 @@ func source(t testing.TB, commit string, paths ...string) (dir string) {
 		}
 	}
 	if err != nil {
-		t.Skipf("the source of %s is not at hand: %v", commit, err)
+		t.Skipf("the source of %s is not available: %v", commit, err)
 	}
 	return dir
 }

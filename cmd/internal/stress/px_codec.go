@@ -49,7 +49,7 @@ func (p *Px) Next(b []byte, f *Frame) (int, error) {
 	end := bytes.IndexByte(b, '\n')
 	if end < 0 {
 		if len(b) > comms.MaxEventFrame {
-			return 0, errors.New("a line without an end")
+			return 0, errors.New("the server sent a line that exceeds the size limit")
 		}
 		return 0, nil
 	}

@@ -128,17 +128,17 @@ func (p Profile) Check() error {
 	case p.Duration <= 0:
 		return errors.New("the duration must be positive")
 	case p.Window > 0 && (p.Rate > 0 || p.Every > 0) || p.Rate > 0 && p.Every > 0:
-		return errors.New("window (closed loop), rate and every (open loop) are mutually exclusive")
+		return errors.New("--window, --rate and --every are mutually exclusive, and the profile may already set one of them")
 	case p.Rate > 0 && p.Ramp > 0:
-		return errors.New("a total rate cannot be combined with a ramp")
+		return errors.New("--rate cannot be combined with --ramp; use --every instead of --rate")
 	case p.Ramp > p.Duration:
-		return errors.New("the ramp must end within the duration")
+		return errors.New("--ramp must not be longer than --duration")
 	case p.Flood && (p.Original || p.Ramp > 0 || p.Talk > 0):
-		return errors.New("a flood requires native sessions without churn")
+		return errors.New("the flood profile cannot be combined with --ramp, --talk or legacy clients")
 	case p.Talk > 0 && p.Ramp > 0:
-		return errors.New("session churn cannot be combined with a ramp")
+		return errors.New("session churn (--talk) cannot be combined with --ramp")
 	case p.Talk > 0 && p.Window != 1:
-		return errors.New("session churn requires a window of 1")
+		return errors.New("session churn (--talk) requires --window 1")
 	case p.Talk > 0 && p.Original:
 		return errors.New("legacy clients receive no confirmation of leaving a room, so they do not support churn")
 	}

@@ -247,7 +247,7 @@ func (s *Server) releaseResponseSlot(to netip.Addr) {
 func (s *Server) rejectCrossOrigin(next http.Handler) http.Handler {
 	posts := http.NewCrossOriginProtection()
 	posts.SetDenyHandler(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		http.Error(w, "a web page cannot post here", http.StatusForbidden)
+		http.Error(w, "a web page cannot post here: cross-origin browser requests are rejected; post from a server or a script", http.StatusForbidden)
 	}))
 	guarded := posts.Handler(next)
 	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {

@@ -140,7 +140,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	case err != nil: // not 429, which many senders treat as permanent
 		h.Logger.Debug("cannot store a webhook message yet", "err", err)
 		w.Header().Set("Retry-After", "1")
-		http.Error(w, "not stored yet; send it again", http.StatusServiceUnavailable)
+		http.Error(w, "the message is not stored yet; send it again in a second", http.StatusServiceUnavailable)
 	case n.AsJSON:
 		w.Header().Set("Content-Type", "application/json")
 		json.NewEncoder(w).Encode(map[string]any{"id": comms.NewSessionID(), "time": time.Now().Unix(), "event": "message", "topic": "px", "message": answer}) //nolint:errcheck // fails only if the caller has disconnected

@@ -42,7 +42,7 @@ func (l *Log) tryRenew(ctx context.Context, boot string) error {
 		return err
 	}
 	if !found {
-		return fmt.Errorf("%w: %s is not in the heartbeat registry", roomlog.ErrNameTaken, boot)
+		return fmt.Errorf("%w: this process (boot ID %s) is not in the heartbeat registry any more; restart it with a --name that no other node uses", roomlog.ErrNameTaken, boot)
 	}
 	return l.writeEntry(ctx, roomlog.Entry{Process: own.Process, Beat: own.Beat + 1}, &own)
 }

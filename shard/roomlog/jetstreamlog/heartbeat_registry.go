@@ -97,7 +97,7 @@ func (l *Log) tryBeat(ctx context.Context, boot string, wants []int) ([]roomlog.
 	}
 	i := slices.IndexFunc(entries, func(e registryEntry) bool { return e.Boot == boot })
 	if i < 0 {
-		return nil, fmt.Errorf("%w: %s is not in the heartbeat registry", roomlog.ErrNameTaken, boot)
+		return nil, fmt.Errorf("%w: this process (boot ID %s) is not in the heartbeat registry any more; restart it with a --name that no other node uses", roomlog.ErrNameTaken, boot)
 	}
 	own := entries[i]
 	for _, e := range entries {

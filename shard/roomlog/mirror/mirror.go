@@ -91,7 +91,7 @@ func (m *Mirror) Finish(ctx context.Context) (Summary, error) {
 	sum := newLogSum()
 	for _, p := range m.partitions {
 		if m.from.hasChanges(p.id) {
-			return Summary{}, fmt.Errorf("partition %d changed during the last pass", p.id)
+			return Summary{}, fmt.Errorf("cannot finish the copy: partition %d was written to during the final copy pass", p.id)
 		}
 		sum.add(p.id, p.rooms)
 	}

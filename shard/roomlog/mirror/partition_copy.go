@@ -171,7 +171,7 @@ func (p *partitionCopy) readTargetOwner(ctx context.Context) error {
 		return err
 	}
 	if owner.Epoch != 0 && owner.Boot != ownerName {
-		return fmt.Errorf("%w: its owner is %s", ErrTargetInUse, owner.Name)
+		return fmt.Errorf("%w: shard %s has owned a partition there", ErrTargetInUse, owner.Name)
 	}
 	p.owner, p.ownerKnown = owner, true
 	return nil
@@ -181,7 +181,7 @@ func (p *partitionCopy) readTargetOwner(ctx context.Context) error {
 func (p *partitionCopy) acquire(ctx context.Context, epoch uint64) error {
 	switch {
 	case p.owner.Epoch > epoch || p.owner.Epoch == epoch && p.owner.Released:
-		return fmt.Errorf("%w: the copy has completed epoch %d", ErrDiverged, epoch)
+		return fmt.Errorf("%w: the copy is ahead of the source, whose partition is still at epoch %d", ErrDiverged, epoch)
 	case p.owner.Epoch == epoch:
 		return nil
 	}

@@ -66,7 +66,7 @@ func editCluster(dir string, edit func(*clusterFile)) error {
 // after a crash.
 func RemoveRetired(dir string) error {
 	if checkNotRetired(dir) == nil {
-		return fmt.Errorf("data directory %s is not retired", dir)
+		return fmt.Errorf("cannot remove the SQLite files in %s: the cluster has not switched to replicated storage", dir)
 	}
 	// The registry goes first: see checkNotRemoved.
 	if err := os.RemoveAll(filepath.Join(dir, "roll")); err != nil {

@@ -128,7 +128,7 @@ func (l *lineReader) read() ([]byte, error) {
 		case errors.As(err, &noText) && noText.Cut:
 			return nil, errEndsEarly
 		case noText != nil && l.n == 1:
-			return nil, errors.New("not a px export: the file does not begin with text")
+			return nil, errors.New("not a px export: the file does not begin with text; pass the JSON Lines file that px export wrote")
 		case noText != nil: // the error already has the line number
 			return nil, err
 		}

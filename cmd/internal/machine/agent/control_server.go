@@ -82,7 +82,7 @@ func (a *Agent) handleSetSecret(_ *http.Request, secret membership.Secret) (stru
 	case file == "":
 		return struct{}{}, machine.Reject(errors.New("its secret comes from PX_SECRET, which px cannot change"))
 	case !machine.Overlap(secret, own):
-		return struct{}{}, machine.Reject(errors.New("the new secret is not the next step of a rotation"))
+		return struct{}{}, machine.Reject(errors.New("the new secret is not the next step of a rotation from this machine's secret: copy the current secret file to this machine"))
 	}
 	return struct{}{}, machine.Reject(secret.Save(file))
 }

@@ -22,7 +22,7 @@ const evictTimeout = 20 * time.Second
 func (a *Agent) checkAdmitter() error {
 	state := a.file.State()
 	if state.Joining || !slices.Contains(state.Roster.Admitters(), state.Self()) {
-		return fmt.Errorf("machine %s cannot add or remove machines at present", state.Name)
+		return fmt.Errorf("machine %s cannot add or remove machines at present: use the first machine, or, once the rooms are replicated, any machine that stores replicas", state.Name)
 	}
 	return nil
 }

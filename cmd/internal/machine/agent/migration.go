@@ -132,7 +132,7 @@ func (a *Agent) finishCopy(ctx context.Context, c *roomCopy, limit time.Duration
 		return mirror.Summary{}, err
 	}
 	if len(others) > 0 {
-		return mirror.Summary{}, fmt.Errorf("%s %s has started on the SQLite files", others[0].Role, others[0].Name)
+		return mirror.Summary{}, fmt.Errorf("%s %s has started on the SQLite files during the copy: stop it so that the rooms can be replicated", others[0].Role, others[0].Name)
 	}
 	return c.mirror.Finish(ctx)
 }

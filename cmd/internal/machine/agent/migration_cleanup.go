@@ -54,7 +54,7 @@ func (a *Agent) verifyMigratedFiles(ctx context.Context) error {
 		return err
 	}
 	if sum.Hash != want {
-		return fmt.Errorf("they have the hash %s, but the replicated storage had %s at the switch", sum.Hash, want)
+		return fmt.Errorf("the SQLite files differ from what was replicated: their hash is %s, but the replicated storage had %s at the switch", sum.Hash, want)
 	}
 	a.logger.Info("the SQLite files have the same hash as the replicated storage at the switch", "sha256", sum.Hash)
 	return a.file.Update(func(s *machine.State) { s.Migrated = verified })

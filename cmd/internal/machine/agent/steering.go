@@ -79,7 +79,7 @@ func (a *Agent) yieldLeadership(ctx context.Context, s *store.Store, better []st
 	for _, stream := range s.LocalStreams() {
 		i := slices.IndexFunc(better, func(name string) bool { return slices.Contains(stream.Followers, name) })
 		if stream.Leader == self && i >= 0 {
-			a.logger.Warn("cannot reach all stores; handing a stream to a store that reaches more", "stream", stream.Name, "to", better[i])
+			a.logger.Warn("cannot reach all machines that store replicas; moving a stream's leadership to a better-connected machine", "stream", stream.Name, "to", better[i])
 			err = errors.Join(err, s.Apply(ctx, store.Move{Stream: stream.Name, From: self, To: better[i], Leadership: true}))
 		}
 	}

@@ -45,7 +45,7 @@ func (a *Agent) runStore(ctx context.Context) error {
 	defer steering.Wait()
 	defer cancel()
 	steering.Go(func() { a.steer(ctx, s) })
-	failures := roomlog.NewOutage(a.logger, "cannot apply the roster and the secret to the store; retrying", "")
+	failures := roomlog.NewOutage(a.logger, "cannot update the embedded NATS server with the current machine list and cluster secret; retrying", "")
 	for {
 		_, changed := a.file.Watch()
 		if err := s.Err(); err != nil {
