@@ -58,7 +58,7 @@ func TestDamagedPartitionDoesNotAffectOthers(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "rooms.jsonl")
 	start := time.Now()
 	_, errs, code := px("export", "--data", dir, file)
-	if code != exitFailed || !strings.Contains(errs, fmt.Sprintf("px: partition %d: ", damaged)) || !strings.Contains(errs, "--leave-out") {
+	if code != exitFailed || !strings.Contains(errs, fmt.Sprintf("px: partition %d: ", damaged)) || !strings.Contains(errs, "--skip-partition") {
 		t.Errorf("an export exited with %d: %s", code, errs)
 	}
 	if took := time.Since(start); took >= 30*time.Second { // how long px retries if storage only rejects requests

@@ -143,7 +143,7 @@ func TestPurgeRemovesTopicsReactionsAndReports(t *testing.T) {
 				s = startTraceStore(t, c.onNATS, export)
 			}
 			hers := s.people("export", "ada")
-			for text, want := range map[string]bool{adaPrefix + " first": true, adaPrefix + " replaced": true, adaPrefix + " topic of expiring": true, "bob's": false} {
+			for text, want := range map[string]bool{adaPrefix + " first": true, adaPrefix + " replaced": true, adaPrefix + " topic of expiring": true, "bob's first": false, "bob's garden": false, "bob's topic": false} {
 				if strings.Contains(hers, text) != want {
 					t.Errorf("ada's export has %q: %v, want %v\n%s", text, !want, want, hers)
 				}

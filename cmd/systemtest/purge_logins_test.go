@@ -4,6 +4,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"positivity-exchange/client"
 )
 
 func TestPurgeHandlesAwkwardNames(t *testing.T) {
@@ -46,7 +48,7 @@ func TestPurgeAfterARouterRestart(t *testing.T) {
 
 	s.eventually("people arrivals", "guest, login not recorded")
 	s.expect("people out --address 127.0.0.1", exitFailed, "as after a router restart: eve troll")
-	s.expect("people out", 0, "2 names (eve, troll)")
+	s.expect("people out", 0, "2 users (eve, troll)")
 	if out := s.expect("tail --no-follow --room general --user bot", 0, "useful"); strings.Contains(out, "spam") {
 		t.Errorf("spam is left:\n%s", out)
 	}
@@ -58,8 +60,19 @@ func TestPurgeReportsGuestsOfALostRouter(t *testing.T) {
 	t.Parallel()
 	s := newScripted(t)
 	lost := start(t, "router", "--name", "lost", "--data", s.dir, "--listen", "127.0.0.1:0", "--http", "", "--gossip", "127.0.0.1:0")
-	s.expect("send --router "+lost.addr("client")+" --room general --user troll spam", 0, "")
 	s.expect("send --room general --user eve spam", 0, "")
+	// A session that may choose its router could log in at the remaining one too.
+	troll, err := client.Connect(testContext(t), client.Options{Routers: []string{lost.addr("client")}, FixedRouters: true, User: "troll"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := troll.Join(testContext(t), "general", nil); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := troll.Send(testContext(t), "general", "spam"); err != nil {
+		t.Fatal(err)
+	}
+	troll.Close()
 	lost.kill()
 	if out := s.expect("people out", exitFailed, "1 name put out"); !strings.Contains(out, "restart: troll") {
 		t.Errorf("got %q, want troll to be reported", out)

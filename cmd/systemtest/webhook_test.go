@@ -30,9 +30,9 @@ func TestWebhookCreateListRevoke(t *testing.T) {
 	}
 	link := regexp.MustCompile(`http://\S+`)
 
-	step(c.relay, "--hooks-url", exitFailed, "hook", "--data", c.dir, "siren", "alarms")
-	step(c.router, "there is no room #alarm; px create alarm makes it", exitFailed, "hook", "--data", c.dir, "siren", "alarm")
-	siren := link.FindString(step(c.router, "said by siren", 0, "hook", "--data", c.dir, "siren", "#alarms"))
+	step(c.relay, "--webhook-url", exitFailed, "hook", "--data", c.dir, "siren", "alarms")
+	step(c.router, "there is no room #alarm; create it with px create alarm", exitFailed, "hook", "--data", c.dir, "siren", "alarm")
+	siren := link.FindString(step(c.router, "a message from siren", 0, "hook", "--data", c.dir, "siren", "#alarms"))
 	if status, answer := request(t, http.MethodPost, siren, "", "the fridge is warm"); status != http.StatusOK || answer != "ok" {
 		t.Errorf("got %d, %s", status, answer)
 	}
@@ -47,7 +47,7 @@ func TestWebhookCreateListRevoke(t *testing.T) {
 	step(c.router, "your own name", 0, "people", "claim", "warden")
 	step(c.router, "operator access is required", exitFailed, "hook", "--user", "warden", "klaxon", "alarms")
 	step(c.router, "", 0, "people", "--data", c.dir, "appoint", "warden")
-	step(c.router, "said by klaxon", 0, "hook", "--user", "warden", "klaxon", "alarms")
+	step(c.router, "a message from klaxon", 0, "hook", "--user", "warden", "klaxon", "alarms")
 	step(c.router, "speaks in #alarms", 0, "people", "--user", "warden", "devices", "klaxon")
 	step(c.router, "put out", 0, "people", "--user", "warden", "remove", "klaxon", "hook-alarms")
 	vault := strings.TrimSpace(step(c.router, "vault~", 0, "create", "--user", "warden", "--private", "vault"))

@@ -59,7 +59,7 @@ func upgrade(t *testing.T, old, program string, servers int) {
 			u.restart(ctx, "go back:", old, "router")
 			u.restart(ctx, "go back:", old, "shard")
 			u.restart(ctx, "upgrade", current, "shard")
-			early := regexp.MustCompile("px: router r[12] is of an earlier version")
+			early := regexp.MustCompile("px: router r[12] runs an older version")
 			if err := u.cluster.command(ctx, "people", u.cluster.storeFlags(), "on"); err == nil || !early.MatchString(err.Error()) {
 				t.Errorf("accounts were enabled despite old routers: %v", err)
 			}
