@@ -69,6 +69,22 @@ func (a *Agent) runNodes(ctx context.Context) error {
 		return err
 	}
 	defer log.Close()
+	for {
+		// A node gives up if storage does not respond while it registers. Exiting would also stop this machine's store,
+		// which the others may need for a majority.
+		err := a.serveStreams(ctx, log)
+		if ctx.Err() != nil || !errors.Is(err, roomlog.ErrNoAnswer) {
+			return err
+		}
+		a.logger.Warn("cannot start the nodes, because the stores do not respond; retrying", "err", err)
+		if err := ctxtime.Sleep(ctx, time.Second); err != nil {
+			return err
+		}
+	}
+}
+
+// serveStreams runs the nodes on the replicated rooms until they end, or ctx does.
+func (a *Agent) serveStreams(ctx context.Context, log roomlog.Log) error {
 	n, err := a.startNodes(log)
 	if err != nil {
 		return err
