@@ -53,7 +53,7 @@ func TestWebhookCreateListRevoke(t *testing.T) {
 	vault := strings.TrimSpace(step(c.router, "vault~", 0, "create", "--user", "warden", "--private", "vault"))
 	step(c.router, "", 0, "send", "--user", "warden", "--room", vault, "the key is under the mat")
 	step(c.router, "there is no room", exitFailed, "hook", "warden", "vault~abcdefgh")
-	made := step(c.router, "warden may read", 0, "hook", "--read", "warden", vault)
+	made := step(c.router, "warden can read", 0, "hook", "--read", "warden", vault)
 	step(c.router, "reader-private  reads a private room", 0, "people", "--secret-file", filepath.Join(c.dir, "secret"), "devices", "warden")
 	secret, address := regexp.MustCompile(`(?m)^[a-z0-9]{26}$`).FindString(made), link.FindString(made)
 	if status, read := request(t, http.MethodGet, address, secret, ""); status != http.StatusOK || !strings.Contains(read, "under the mat") {
