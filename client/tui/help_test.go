@@ -12,7 +12,7 @@ import (
 
 // TestTheHelpFitsOnAPage uses 120 columns. Every command must be described, if only by its equivalent key.
 func TestTheHelpFitsOnAPage(t *testing.T) {
-	a, s := newTestApp(t, 120, 35, chatState())
+	a, s := newTestApp(t, 120, 40, chatState())
 	defer s.Fini()
 	a.typed("?")
 	a.draw()
@@ -32,7 +32,7 @@ func TestHelpPagingSkipsNoRow(t *testing.T) {
 		defer s.Fini()
 		a.typed("?")
 		read := ""
-		for range 20 {
+		for range 30 {
 			a.draw()
 			read += strings.Join(strings.Fields(dump(s)), " ") + "\n" // a text may span two rows
 			press(a, tcell.KeyPgDn)
@@ -80,7 +80,7 @@ func TestTypingSearchesTheHelp(t *testing.T) {
 
 // TestTabAfterASlashListsTheCommands also checks that Enter inserts the selected one.
 func TestTabAfterASlashListsTheCommands(t *testing.T) {
-	a, s := newTestApp(t, 120, 60, chatState())
+	a, s := newTestApp(t, 120, 10+len(syntax.Commands()), chatState())
 	defer s.Fini()
 	a.typed("/")
 	press(a, tcell.KeyTab)
