@@ -68,6 +68,7 @@ func handlers() map[string]handler {
 		"publish":        {run: rejectInDirectMessages(runModeration("publish", ""))},
 		"search":         {run: func(p Program, line syntax.Parsed) bool { return p.Search(line.Args, false) }},
 		"find":           {run: func(p Program, line syntax.Parsed) bool { return p.Search(line.Args, true) }},
+		"replies":        {run: runReplies},
 		"unread":         {run: fullScreenOnly(runUnread)},
 		"mentions":       {run: infallible(func(p Program, _ syntax.Parsed) { p.Mentions() })},
 		"goto":           {run: func(p Program, line syntax.Parsed) bool { return p.GoTo(line.Args) }},

@@ -1,26 +1,44 @@
-// Package markup parses the formatting in messages: *bold*, `code`, fenced code blocks and URLs. It also sanitizes
-// untrusted text and expands :name: emoji codes. It does not render anything; the terminal client and the router's web
-// pages do. Start with Parse in markup.go.
+// Package markup parses the formatting in messages: *bold*, **bold**, _italic_, ~~strike~~, > quotations, `code`, fenced
+// code blocks and URLs. It also sanitizes untrusted text and expands :name: emoji codes. It does not render anything;
+// the clients and the router's web pages do. Start with Parse in markup.go.
 package markup
 
 import (
+	"cmp"
 	"regexp"
+	"slices"
 	"strings"
 )
 
-// Look is a text style.
+// Look is a set of text styles.
 type Look byte
 
 // Text styles.
 const (
-	Plain Look = iota
-	Bold
+	Bold Look = 1 << iota
+	Italic
+	Strike
+	Quote
 	Code
-	Link // a URL
+	Link // a URL; never combined with Code
+
+	Plain Look = 0
 )
 
-// String returns the style's name.
-func (l Look) String() string { return [...]string{"plain", "bold", "code", "link"}[l] }
+// lookNames has the name of each bit of a Look.
+var lookNames = []string{"bold", "italic", "strike", "quote", "code", "link"}
+
+// Is reports whether l includes the style with the given name. It is for templates.
+func (l Look) Is(name string) bool {
+	bit := slices.Index(lookNames, name)
+	return bit >= 0 && l&(1<<bit) != 0
+}
+
+// String returns the names of the styles.
+func (l Look) String() string {
+	names := slices.DeleteFunc(slices.Clone(lookNames), func(name string) bool { return !l.Is(name) })
+	return cmp.Or(strings.Join(names, "+"), "plain")
+}
 
 // Text describes the formatting of a text. Looks, Drop and Block have one element per byte, plus one at the end.
 type Text struct {
@@ -34,22 +52,32 @@ type Text struct {
 func Parse(text string) Text {
 	t := Text{Looks: make([]Look, len(text)+1), Drop: make([]bool, len(text)+1)}
 	t.Block = findCodeBlocks(text, t.Drop)
-	at := 0
-	for line := range strings.Lines(text) {
-		end := at + len(line)
-		if t.Block[at] {
-			paint(t.Looks[at:end], Code)
+	at, quoted := 0, false
+	for content := range strings.Lines(text) {
+		end := at + len(content)
+		l := line{content, t.Looks[at:end], t.Drop[at:end]}
+		if quoted = !t.Block[at] && l.parseQuote(quoted); t.Block[at] {
+			paint(l.looks, Code)
 		} else {
-			parseLine(line, t.Looks[at:end], t.Drop[at:end])
+			l.parseCode()
 		}
+		for _, m := range l.parseLinks() {
+			t.Links = append(t.Links, []int{at + m[0], at + m[1]})
+		}
+		l.parseEmphasis()
 		at = end
 	}
-	t.Links = findLinks(text)
 	for _, m := range t.Links {
-		paint(t.Looks[m[0]:m[1]], Link)
-		clear(t.Drop[m[0]:m[1]])
+		for i := m[0]; i < m[1]; i++ {
+			t.Looks[i] &^= Code
+		}
 	}
 	return t
+}
+
+// MayHaveMarkup is a quick test for texts that need no parsing.
+func MayHaveMarkup(text string) bool {
+	return strings.ContainsAny(text, delimiters+"`>") || strings.Contains(text, "://")
 }
 
 // Span is a run of text with a single style.
@@ -75,37 +103,25 @@ func Spans(text string) (all []Span) {
 	return all
 }
 
+// Blocks is like Spans, but groups the spans into code blocks, quotations and the text between them.
+func Blocks(text string) (all [][]Span) {
+	var previous Span
+	for _, span := range Spans(text) {
+		if all == nil || span.Block != previous.Block || span.Look&Quote != previous.Look&Quote {
+			all = append(all, nil)
+		}
+		all[len(all)-1], previous = append(all[len(all)-1], span), span
+	}
+	return all
+}
+
 // urlPattern matches a URL, excluding trailing punctuation.
 var urlPattern = regexp.MustCompile(`https?://[^\s<>"]+[^\s<>".,;:!?')\]}]`)
 
-// inline matches *bold* and `code` within a line.
-var inline = regexp.MustCompile("(^|[\\s(])(\\*[^\\s*](?:[^*\\n]*[^\\s*])?\\*|`[^`\\n]+`)($|[\\s).,;:!?])")
-
-// parseLine finds *bold* and `code` in one line.
-func parseLine(line string, looks []Look, drop []bool) {
-	if !strings.ContainsAny(line, "*`") { // Skip the slow regexp for most lines.
-		return
-	}
-	for from := 0; from < len(line); {
-		m := inline.FindStringSubmatchIndex(line[from:])
-		if m == nil {
-			return
-		}
-		a, b := from+m[4], from+m[5]
-		look := Bold
-		if line[a] == '`' {
-			look = Code
-		}
-		paint(looks[a:b], look)
-		drop[a], drop[b-1] = true, true
-		from = b
-	}
-}
-
-// paint sets every element of looks to the same style.
+// paint adds a style to every element of looks.
 func paint(looks []Look, with Look) {
 	for i := range looks {
-		looks[i] = with
+		looks[i] |= with
 	}
 }
 

@@ -205,16 +205,8 @@ func excerpt(text string) string {
 // hue returns the number of a user's avatar colour.
 func hue(user string) uint32 { return crc32.ChecksumIEEE([]byte(user)) % hues }
 
-// blocks sanitizes and parses a message. Each element of the result is either a code block or the text between two.
-func blocks(text string) (all [][]markup.Span) {
-	for _, span := range markup.Spans(markup.Clean(text)) {
-		if len(all) == 0 || all[len(all)-1][0].Block != span.Block {
-			all = append(all, nil)
-		}
-		all[len(all)-1] = append(all[len(all)-1], span)
-	}
-	return all
-}
+// blocks sanitizes and parses a message; see markup.Blocks.
+func blocks(text string) [][]markup.Span { return markup.Blocks(markup.Clean(text)) }
 
 // emojiPresentation asks for the coloured form of a symbol. Reactions are stored without the variation selector.
 func emojiPresentation(symbol string) string { return markup.Clean(symbol) + "\ufe0f" }

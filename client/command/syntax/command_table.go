@@ -104,6 +104,7 @@ func CommandGroups() []CommandGroup {
 			{Name: "find", Args: "[TEXT]", Does: "search all rooms"},
 			{Name: "unread", Args: "[#NUMBER]", Does: "mark as unread", Needs: NeedsScreen},
 			{Name: "mentions", Does: "list your mentions"},
+			{Name: "replies", Args: "[#NUMBER]", Does: "list replies to a message"},
 			{Name: "goto", Args: "NUMBER or YYYY-MM-DD", Does: "go to a message or date"},
 			{Name: "bare", Does: "plain view for copying", Needs: NeedsScreen},
 		}},

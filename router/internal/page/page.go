@@ -69,9 +69,10 @@ type Reaction struct {
 	Count     int
 }
 
-// Block is a fenced code block, or the text between such blocks.
+// Block is a fenced code block, a quotation, or the text between such blocks.
 type Block struct {
 	Code  bool
+	Quote bool
 	Spans []markup.Span
 }
 
@@ -142,14 +143,10 @@ func newLine(r comms.Record) Line {
 	return l
 }
 
-// blocks splits a text into prose and fenced code blocks.
+// blocks splits a text into prose, quotations and fenced code blocks.
 func blocks(text string) (all []Block) {
-	for _, span := range markup.Spans(text) {
-		if len(all) == 0 || all[len(all)-1].Code != span.Block {
-			all = append(all, Block{Code: span.Block})
-		}
-		last := &all[len(all)-1]
-		last.Spans = append(last.Spans, span)
+	for _, spans := range markup.Blocks(text) {
+		all = append(all, Block{Code: spans[0].Block, Quote: spans[0].Look&markup.Quote != 0, Spans: spans})
 	}
 	return all
 }

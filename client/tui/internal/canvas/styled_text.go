@@ -3,7 +3,6 @@ package canvas
 import (
 	"hash/fnv"
 	"strconv"
-	"strings"
 
 	"github.com/gdamore/tcell/v2"
 
@@ -11,23 +10,22 @@ import (
 	"positivity-exchange/comms/wordsearch"
 )
 
-// Styled converts sanitized text to cells, with links, *bold*, code and search highlighting. id makes the message's
+// Styled converts sanitized text to cells, with its formatting, links and search highlighting. id makes the message's
 // link IDs unique, because a terminal treats adjacent rows with one link ID as a single wrapped link.
 func (t Theme) Styled(text string, base tcell.Style, id uint64, search string) []Cell {
-	if search == "" && !strings.ContainsAny(text, "*`") && !strings.Contains(text, "://") { // Fast path for text without markup, links or search matches.
+	if search == "" && !markup.MayHaveMarkup(text) {
 		return PlainCells(text, base)
 	}
 	marked := markup.Parse(text)
-	looks := [...]tcell.Style{markup.Plain: base, markup.Bold: base.Bold(true), markup.Code: t.code, markup.Link: base}
 	styles := make([]tcell.Style, len(text)+1) // the style of each byte of the text
 	for i, look := range marked.Looks {
-		styles[i] = looks[look]
+		styles[i] = t.styleOf(look, base)
 	}
 	for i, m := range marked.Links {
 		url := text[m[0]:m[1]]
 		h := fnv.New64a()
 		h.Write([]byte(url + strconv.FormatUint(id, 10) + strconv.Itoa(i)))
-		paint(styles[m[0]:m[1]], base.Underline(true).Url(url).UrlId(strconv.FormatUint(h.Sum64(), 36)))
+		paint(styles[m[0]:m[1]], styles[m[0]].Underline(true).Url(url).UrlId(strconv.FormatUint(h.Sum64(), 36)))
 	}
 	if search != "" {
 		highlight(text, search, styles)
@@ -35,12 +33,38 @@ func (t Theme) Styled(text string, base tcell.Style, id uint64, search string) [
 	cells := make([]Cell, 0, len(text))
 	at := 0
 	for cluster, columns := range Clusters(text) {
+		if marked.Looks[at]&markup.Quote != 0 && (at == 0 || text[at-1] == '\n') {
+			cells = append(cells, PlainCells(quoteBar, t.Dim)...)
+		}
 		if !marked.Drop[at] {
 			cells = append(cells, Cell{cluster, columns, &styles[at], marked.Block[at]})
 		}
 		at += len(cluster)
 	}
 	return cells
+}
+
+// quoteBar replaces the "> " of a quotation.
+const quoteBar = "│ "
+
+// styleOf returns the style of formatted text whose unformatted style is base.
+func (t Theme) styleOf(look markup.Look, base tcell.Style) tcell.Style {
+	if look&markup.Code != 0 {
+		base = t.code
+	}
+	if look&markup.Bold != 0 {
+		base = base.Bold(true)
+	}
+	if look&markup.Italic != 0 {
+		base = base.Italic(true)
+	}
+	if look&markup.Strike != 0 {
+		base = base.StrikeThrough(true)
+	}
+	if look&markup.Quote != 0 { // The rows into which a quotation wraps have no bar.
+		base = base.Dim(true)
+	}
+	return base
 }
 
 // PlainCells converts sanitized text to cells of one style.
