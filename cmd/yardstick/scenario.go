@@ -22,7 +22,9 @@ func scenarios() []scenario {
 		}, spreadLoad},
 		{"history", "CPU of a message in a room of 1,000,000 messages compared with a new room", nil, measureLongHistory},
 		{"opening", "how long a shard takes to start on a store of 1,000,000 messages, and to respond in a room that is not loaded", nil, measureColdStart},
-		{"search", "how long it takes to find a word among 1,000,000 messages of one room, and of 50, and how searches affect chat latency", nil, searchRooms},
+		{"search", "how long it takes to find a word among 1,000,000 messages of one room, and of 50, and how searches affect chat latency", []cli.Flag{
+			&cli.StringFlag{Name: "against", Usage: "`FILE` of another build of px, whose search for one word is compared with this build's for three"},
+		}, searchRooms},
 		{"relay", "3,000 relayed clients compared with 3,000 direct clients: CPU of a message, and memory", nil, measureRelayCost},
 		{"silence", "CPU of a message with idle users on the same router, and with readers who report read positions", []cli.Flag{
 			&cli.BoolFlag{Name: "public", Value: true, Usage: "relay all clients through the router"},

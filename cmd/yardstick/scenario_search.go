@@ -58,17 +58,10 @@ func searchRooms(b *bench, f *metrics) error {
 		return err
 	}
 	defer r.stop()
-	ctx, cancel := context.WithCancel(b.Context.Context)
-	defer cancel()
-	ticket, err := r.dialect.Login(ctx, "reader")
+	conn, err := connectReader(b, r)
 	if err != nil {
 		return err
 	}
-	nc, err := r.dialect.Connect(ctx, r.shardAddr, "reader", ticket)
-	if err != nil {
-		return err
-	}
-	conn := comms.NewClientConn(nc)
 	defer conn.Close()
 	for _, room := range smallRooms() { // users search the rooms that they have joined
 		if _, err := request[comms.UserJoinedRoom](conn, comms.JoinRoom{Room: room}); err != nil {
@@ -84,6 +77,11 @@ func searchRooms(b *bench, f *metrics) error {
 			return err
 		}
 		f.add(fmt.Sprintf("ms until %q is found, alone", text), ms(took))
+	}
+	if path := b.String("against"); path != "" {
+		if err := compareSearch(b, path, conn, f); err != nil {
+			return err
+		}
 	}
 	took := map[bool]time.Duration{} // true: all small rooms; false: the large room
 	for _, all := range alternate(b, false, true) {
@@ -103,6 +101,52 @@ func searchRooms(b *bench, f *metrics) error {
 	}
 	f.add("50 rooms / one as large, until all is searched", float64(took[true])/float64(took[false]))
 	return searchUnderLoad(b, r, conn, f)
+}
+
+// connectReader connects a user to the target's shard.
+func connectReader(b *bench, r runningTarget) (*comms.Conn, error) {
+	ticket, err := r.dialect.Login(b.Context.Context, "reader")
+	if err != nil {
+		return nil, err
+	}
+	nc, err := r.dialect.Connect(b.Context.Context, r.shardAddr, "reader", ticket)
+	if err != nil {
+		return nil, err
+	}
+	return comms.NewClientConn(nc), nil
+}
+
+// compareSearch compares a search for three words on conn with a search for one word by another build of px.
+func compareSearch(b *bench, path string, conn *comms.Conn, f *metrics) error {
+	other := b.pxCluster(1, filepath.Join(b.dir, "against"))
+	other.label, other.path = "against", path
+	if b.turn == 0 {
+		if err := fillStore(b.Context.Context, other.store, []string{"stress-0"}, storedMessages, realisticText); err != nil {
+			return err
+		}
+	}
+	r, err := other.start(b.Context.Context)
+	if err != nil {
+		return err
+	}
+	defer r.stop()
+	otherConn, err := connectReader(b, r)
+	if err != nil {
+		return err
+	}
+	defer otherConn.Close()
+	if _, err := searchFor(otherConn, rareWord); err != nil { // warm-up
+		return err
+	}
+	conns, took := map[string]*comms.Conn{rareWord: otherConn, rareWords: conn}, map[string]time.Duration{}
+	for _, text := range alternate(b, rareWord, rareWords) {
+		if took[text], err = searchFor(conns[text], text); err != nil {
+			return err
+		}
+	}
+	f.add("ms until the other build finds one word", ms(took[rareWord]))
+	f.add("three words / one word in the other build", float64(took[rareWords])/float64(took[rareWord]))
+	return nil
 }
 
 // searchUnderLoad measures message latency without searches, and while one user searches continuously.
