@@ -68,6 +68,10 @@ func TestRelayedClientsSupportAllOperations(t *testing.T) {
 	if found, err := bob.Search(t.Context(), comms.SearchRoom{Room: "den", Text: "FOR EVERY", Limit: 10}); err != nil || len(found.Records) != 1 {
 		t.Errorf("found %+v: %v", found, err)
 	}
+	byWords := comms.SearchRoom{Room: "den", Text: "ignored", Words: comms.WordQuery{Terms: "every for"}, Limit: 10}
+	if found, err := bob.Search(t.Context(), byWords); err != nil || len(found.Records) != 1 {
+		t.Errorf("a word search found %+v: %v", found, err)
+	}
 	if at, err := ada.Where(t.Context(), "den"); err != nil || at.Shard != "s1" || !slices.Contains([]string{firstAddr, secondAddr}, at.Addr) {
 		t.Errorf("the room is at %+v, %v", at, err)
 	}
