@@ -4,6 +4,7 @@ import (
 	"context"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -279,6 +280,8 @@ type messagePanel struct {
 	Editable bool
 	HasFile  bool // such a message can be deleted, but not edited
 	Emoji    []string
+
+	CanPin, Pinned bool
 }
 
 func (s *session) messagePanel() *messagePanel {
@@ -290,6 +293,7 @@ func (s *session) messagePanel() *messagePanel {
 	return &messagePanel{
 		Seq: l.Seq, Author: s.person(oneLine(l.User)), Text: excerpt(l.Text()), Editable: l.CanChange(), HasFile: hasFile,
 		Sent: s.date(time.UnixMilli(l.Time), "2 Jan") + ", " + s.clock(l.At()), Emoji: strings.Split(state.QuickEmoji+"🙏🔥🚀🤔😮😢👎👏", ""),
+		CanPin: s.isOwner() || comms.IsPrivate(s.st.Active), Pinned: s.setting(comms.FactPinnedMessage+strconv.FormatUint(l.Seq, 10)) != "",
 	}
 }
 

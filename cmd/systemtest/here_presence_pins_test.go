@@ -153,5 +153,5 @@ func TestWebHerePresenceAndPins(t *testing.T) {
 	p.say(fmt.Sprint("/delete #", m.Seq))
 	p.await(`!$('#rows').textContent.includes('fish')`)
 	p.say("/dm web-caller hello")
-	p.await(`$('h1').nextElementSibling.textContent === 'online'`)
+	p.see("h1 + p", "online")
 }
