@@ -64,6 +64,7 @@ func TestResponsesEchoRequestTag(t *testing.T) {
 		{comms.AsOperator, nil, comms.ListInvitations{}, []string{"invitation_list"}},
 		{"", nil, comms.ListInvitations{}, []string{"error"}},
 		{"", nil, comms.ListFacts{Room: "go"}, []string{"room_facts"}},
+		{"", nil, comms.Whois{Room: "@ada"}, []string{"error"}},
 		{comms.AsMember, nil, comms.Yield{Partition: 3, Name: "s2", Boot: "b"}, []string{"yielded"}},
 		{comms.AsMember, nil, comms.Offer{Partition: 3}, []string{"offered"}},
 		{comms.AsMember, nil, comms.Call{User: "ada", Room: "go", By: "bob"}, []string{"error"}},

@@ -78,6 +78,10 @@ func TestPrivateRoomLooksNonexistentToOutsiders(t *testing.T) {
 		ada.send(comms.SendMessage{Room: room, ID: "x.1", Content: "the secret plan"})
 		ada.awaitMessages("x.1")
 	}
+	// whois reveals that a user is online, unless the user hides. It must then match the response for an unused name.
+	ada.send(comms.SetFact{Room: "@ada", Key: comms.FactHidden, Value: "yes"})
+	for ada.next().EventType() != "done" {
+	}
 	page, err := os.ReadFile("../comms/PROTOCOL.md")
 	if err != nil {
 		t.Fatal(err)
