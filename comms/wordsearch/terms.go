@@ -11,7 +11,7 @@ const (
 	quotes      = `"“”„‟«»`
 	markupSigns = "*_~`"
 	// edgePunctuation is ignored at the ends of a word in a query. Other signs count, as in c++, #12 and --json.
-	edgePunctuation = `.,;:!?¿¡()[]'"。、「」`
+	edgePunctuation = `.,;:!?¿¡()[]'。、「」`
 	// maxGap is how many bytes of spaces and punctuation may separate the words of a phrase.
 	maxGap = 32
 )

@@ -53,7 +53,7 @@ func (a *ACME) Expires() time.Time { return *a.expires.Load() }
 func (a *ACME) watch(ctx context.Context) {
 	// The cipher suite selects the ECDSA certificate, which browsers use.
 	hello := &tls.ClientHelloInfo{ServerName: a.host, CipherSuites: []uint16{tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256}}
-	for ctx.Err() == nil {
+	for {
 		switch cert, err := a.manager.GetCertificate(hello); {
 		case err != nil:
 			a.logger.Error("cannot obtain a TLS certificate: check that the certificate authority can reach this gateway on port 443 of the host",
@@ -65,6 +65,8 @@ func (a *ACME) watch(ctx context.Context) {
 			a.logger.Error("cannot renew the TLS certificate: check that the certificate authority can reach this gateway on port 443 of the host",
 				"host", a.host, "expires", cert.Leaf.NotAfter)
 		}
-		ctxtime.Sleep(ctx, acmeInterval)
+		if ctxtime.Sleep(ctx, acmeInterval) != nil {
+			return
+		}
 	}
 }

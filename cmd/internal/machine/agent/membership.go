@@ -69,7 +69,11 @@ func (a *Agent) handleAdmit(r *http.Request, req machine.JoinRequest) (machine.R
 	if err := cmp.Or(a.checkAdmitter(), a.checkJoin(ctx, req)); err != nil {
 		return machine.Roster{}, err
 	}
-	if !isRunning(ctx, a.client, m) && !isRunning(ctx, a.client, m) { // An unreachable voter would raise the majority for nothing.
+	reachable := isRunning(ctx, a.client, m)
+	if !reachable { // The first probe can time out on a busy machine.
+		reachable = isRunning(ctx, a.client, m)
+	}
+	if !reachable { // An unreachable voter would raise the majority for nothing.
 		return machine.Roster{}, machine.Reject(fmt.Errorf("machine %s cannot reach this machine at %s: allow ports %d to %d between the machines, or pass another address with --machine",
 			a.Self().Name, m.Addr.At(machine.PortControl), m.Addr.Port(machine.PortShard), m.Addr.Port(machine.PortControl)))
 	}
