@@ -109,7 +109,7 @@ func (r *room) rejoinAfterGap() {
 		return // The room is being left, so the gap does not matter.
 	}
 	r.shard.leaveRoom(comms.LeaveRoom{Room: r.name, Back: true}, func(comms.Event) {})
-	r.connectionLost(fmt.Errorf("record %d of #%s is missing", r.position.last.Seq+1, r.name))
+	r.connectionLost(fmt.Errorf("record %d of #%s is missing from the received messages; rejoining the room to fetch it", r.position.last.Seq+1, r.name))
 	if r.position.gapRejoins > 0 {
 		pause := min(minGapRejoinPause<<min(r.position.gapRejoins-1, 10), maxGapRejoinPause)
 		r.locating.retryAt = time.Now().Add(min(pause+rand.N(pause/4), maxGapRejoinPause))

@@ -44,7 +44,7 @@ func (m meta) encode() []byte {
 func parseMeta(b []byte) (meta, error) {
 	parts := strings.Split(string(b), "|")
 	if len(parts) != metaFields {
-		return meta{}, errors.New("metadata from another program or version")
+		return meta{}, errors.New("cannot parse gossip metadata from another program or version: run the same version of px on all nodes")
 	}
 	version, err := strconv.Atoi(parts[0])
 	if err != nil {
@@ -62,7 +62,7 @@ func parseMeta(b []byte) (meta, error) {
 		return meta{}, fmt.Errorf("node name %q: %w", m.Name, err)
 	}
 	if len(m.Client) > MaxAddr {
-		return meta{}, fmt.Errorf("client address of %d bytes", len(m.Client))
+		return meta{}, fmt.Errorf("invalid gossip metadata: the client address is %d bytes long, but the limit is %d", len(m.Client), MaxAddr)
 	}
 	return m, nil
 }

@@ -77,7 +77,9 @@ func (r *Router) serve(nc net.Conn, isRelay bool) {
 		}
 		if c.binding, err = tlsconn.Binding(nc); err != nil {
 			c.lacksBinding = true
-			r.warnUnbound.Do(func() { r.logger.Warn("some clients cannot log in with a key", "err", err) })
+			r.warnUnbound.Do(func() {
+				r.logger.Warn("some clients cannot log in with a key, because their TLS connections provide no channel binding; they need TLS 1.3", "err", err)
+			})
 		}
 		if descriptor := fanout.Descriptor(nc); descriptor != nil {
 			c.idleEntry, c.canPark = idle.NewEntry(c, descriptor), true

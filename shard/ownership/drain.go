@@ -62,7 +62,7 @@ func (k *Manager) releaseAll(ctx context.Context, released func()) error {
 		}
 		to, _ := k.gossip.Table().Owner(h.Partition)
 		if err := k.move(ctx, h.Partition, to, false); err != nil {
-			k.logger.Warn("cannot release a partition at the end of the drain", "partition", h.Partition, "err", err)
+			k.logger.Warn("cannot release a partition at the end of the drain; it fails over to another shard after this one exits", "partition", h.Partition, "err", err)
 			failure = err
 		}
 		released()

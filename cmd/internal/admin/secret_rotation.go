@@ -103,7 +103,7 @@ func (r *Rotation) DropFormer(ctx context.Context) error {
 		return err
 	}
 	if err := r.opts.SealHostKey(ctx, r.askRouter, r.client.secret); err != nil {
-		return fmt.Errorf("the host key of px ssh: %w", err)
+		return fmt.Errorf("cannot encrypt the host key of px ssh with the new secret: %w", err)
 	}
 	if ctxtime.Sleep(ctx, ticketRenewalTime) != nil {
 		return service.ErrInterrupted

@@ -143,7 +143,7 @@ func (m *node) leave() {
 // Reload rereads the TLS certificate and the CA certificates.
 func (m *node) Reload() {
 	if m.tlsState.authorities == nil {
-		m.logger.Info("no TLS files to reload")
+		m.logger.Info("no TLS files to reload: this node was started without any")
 	} else if err := m.tlsState.reload(); err != nil {
 		m.logger.Warn("cannot reload the TLS files; keeping the previous ones", "err", err)
 	} else {

@@ -51,7 +51,7 @@ func ListKeys(ctx context.Context, ask AskFunc, name string) (comms.KeyList, err
 	answer, err := ask(ctx, comms.ListKeys{User: name})
 	list, ok := answer.(comms.KeyList)
 	if err == nil && !ok {
-		err = fmt.Errorf("unexpected response from the router: %T", answer)
+		err = fmt.Errorf("internal error: unexpected response from the router to a request for account keys: %T", answer)
 	}
 	return list, err
 }

@@ -16,7 +16,7 @@ const (
 )
 
 // ErrSlow means that the connection was closed because the peer did not read its replies.
-var ErrSlow = errors.New("the peer is not reading")
+var ErrSlow = errors.New("connection closed: the peer is not reading its responses, and the send queue is full")
 
 // Writer is the sending side of one connection. A goroutine that has data for the peer writes it immediately, without
 // blocking. A dedicated goroutine runs only while the socket's buffer is full.

@@ -224,7 +224,7 @@ func (p *Pool) Call(ctx context.Context, addr string, cmd comms.Command) (comms.
 		select {
 		case response = <-req.response: // The response arrived before the connection broke.
 		default:
-			return nil, fmt.Errorf("ask %s: the connection broke", addr)
+			return nil, fmt.Errorf("request to the node at %s failed: the connection broke before the response arrived", addr)
 		}
 	case <-ctx.Done():
 		c.abandon(req)
@@ -318,13 +318,13 @@ func (p *Pool) Watch(ctx context.Context, addr string, report func(comms.RoomRep
 	c.report = report
 	c.mu.Unlock()
 	if err := c.conn.WriteCommand(comms.WatchRooms{}); err != nil {
-		return fmt.Errorf("watch rooms of %s: %w", addr, err)
+		return fmt.Errorf("cannot subscribe to the room list of the shard at %s: %w", addr, err)
 	}
 	select {
 	case <-ctx.Done():
 		return ctx.Err()
 	case <-c.done:
-		return fmt.Errorf("watch rooms of %s: the connection broke", addr)
+		return fmt.Errorf("room list updates from the shard at %s stopped: the connection broke", addr)
 	}
 }
 

@@ -63,7 +63,7 @@ func (d *Directory) recordListError(p comms.RoomReport) {
 		return
 	}
 	if d.failed[p.Partition] != p.Failed {
-		d.logger.Warn("cannot list a partition's rooms", "partition", p.Partition, "err", p.Failed)
+		d.logger.Warn("cannot list a partition's rooms, so the room list may be incomplete; the shard retries automatically", "partition", p.Partition, "err", p.Failed)
 	}
 	d.failed[p.Partition] = p.Failed
 }

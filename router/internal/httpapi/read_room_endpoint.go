@@ -118,7 +118,7 @@ func (s *Server) authenticateReader(req *http.Request, room string) (comms.Perso
 		case known && hook.Reads && hook.Room == room:
 			return comms.Person{User: hook.User, Key: key}, nil
 		case !known && !s.opts.Names.Loaded():
-			return comms.Person{}, errors.New("webhooks are not loaded yet")
+			return comms.Person{}, errors.New("webhooks are not loaded yet; try again shortly")
 		}
 	}
 	if s.opts.NoAnonymousRead {

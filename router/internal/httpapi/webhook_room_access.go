@@ -49,7 +49,7 @@ func (s *webhookSubscription) Left(a *relay.Room, err error) {
 
 // errSubscriptionLost is reported when the relay ends a room subscription without a reason. A nil error would mean that the
 // message is stored.
-var errSubscriptionLost = errors.New("the webhook lost its subscription to the room")
+var errSubscriptionLost = errors.New("the webhook lost its subscription to the room before the message was confirmed; retry the request")
 
 func (s *webhookSubscription) Posted(e client.Said) { s.finish(e.Err) }
 
@@ -115,7 +115,7 @@ func (t webhookRooms) postOnce(ctx context.Context, who comms.Person, parts []cl
 			room := historyReader{relay: session, room: p.Room}
 			if p.Seen, err = t.deliveries.indexFor(p.Room, who.User).duplicateSearchStart(ctx, room.page, p.ID); err != nil {
 				// The error is not wrapped, because the caller would mistake it for a rejection of the message.
-				return i, fmt.Errorf("search for an earlier delivery: %s", err.Error())
+				return i, fmt.Errorf("cannot check whether this webhook delivery is a duplicate: %s", err.Error())
 			}
 		}
 		p.Seen = max(p.Seen, max(joined.First, 1)-1) // Start the duplicate search after the records that retention has removed.

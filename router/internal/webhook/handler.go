@@ -109,7 +109,7 @@ func (c *authenticatedWebhook) person() comms.Person { return comms.Person{User:
 
 var (
 	errBusy           = errors.New("the router is overloaded")
-	errAccountsUnread = errors.New("webhooks are not loaded yet")
+	errAccountsUnread = errors.New("webhooks are not loaded yet; try again shortly")
 	errNoHook         = &httpError{http.StatusNotFound, "no such webhook: the URL is wrong or was revoked"}
 	errReadOnly       = &httpError{http.StatusForbidden, "this webhook is read-only; create one for posting with px webhook create"}
 	errEmpty          = &httpError{http.StatusBadRequest, "the request contains no text to post"}

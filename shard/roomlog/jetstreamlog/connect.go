@@ -179,7 +179,7 @@ func connect(urls []string, o Options, onDisconnect func(), onPermissionError fu
 		nats.DisconnectErrHandler(func(c *nats.Conn, err error) {
 			onDisconnect()
 			if !c.IsClosed() {
-				o.Logger.Warn("connection to the NATS server lost", "err", err)
+				o.Logger.Warn("connection to the NATS server lost; reconnecting automatically", "err", err)
 			}
 		}),
 		nats.ReconnectHandler(func(c *nats.Conn) {

@@ -295,7 +295,7 @@ func (l *Log) findPack(ctx context.Context, p *partitionState, room string, seq 
 		case m.streamSeq == headAt && seq == 0: // clearNewestPack has already erased the creation's text
 			return message{}, nil
 		case m.streamSeq == headAt: // cannot happen: every edit appends a newer record to the room
-			return message{}, fmt.Errorf("%w: record %d of %s is the room's newest", roomlog.ErrRefused, seq, room)
+			return message{}, fmt.Errorf("%w: internal error: cannot erase record %d of %s, because it is the room's newest", roomlog.ErrRefused, seq, room)
 		case found.last >= seq:
 			return m, nil
 		}
@@ -399,7 +399,7 @@ func (l *Log) requestRemoval(ctx context.Context, stream, subject, request strin
 		return answer.Error
 	}
 	if !answer.Success {
-		return fmt.Errorf("%s did not remove %s", subject, request)
+		return fmt.Errorf("cannot erase deleted text: JetStream reported no success for request %s with body %s", subject, request)
 	}
 	return nil
 }

@@ -38,7 +38,7 @@ func (s verifyingStore) Put(ctx context.Context, key filestore.Key, size int64, 
 		err = errors.Join(err, stored.Close())
 	}
 	if err != nil {
-		return fmt.Errorf("read the copy back: %v", err) // Not wrapped, because a Copier skips files after ErrNotFound.
+		return fmt.Errorf("cannot read the copied file to verify it: %v", err) // Not wrapped, because a Copier skips files after ErrNotFound.
 	}
 	if !bytes.Equal(got.Sum(nil), want.Sum(nil)) {
 		return errors.Join(errors.New("the copy has a different hash"), s.Delete(ctx, key))

@@ -90,7 +90,7 @@ func (p *partitionCopy) fill(ctx context.Context, c *roomCursor) error {
 		return err
 	}
 	if len(page) == 0 {
-		return fmt.Errorf("the source has lost records %d to %d", c.next, c.head.Seq)
+		return fmt.Errorf("cannot copy the room: the source has lost records %d to %d", c.next, c.head.Seq)
 	}
 	// The page ends up empty if retention has removed everything up to the head. The next pass continues.
 	page = slices.DeleteFunc(page, func(r roomlog.Record) bool { return r.Seq > c.head.Seq })

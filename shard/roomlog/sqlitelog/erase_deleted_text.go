@@ -206,7 +206,7 @@ func (l *Log) vacuum(ctx context.Context, conn *sql.Conn) error {
 }
 
 // errWALInUse means that a reader is still using the write-ahead log.
-var errWALInUse = fmt.Errorf("%w: it is being read", roomlog.ErrRefused)
+var errWALInUse = fmt.Errorf("%w: cannot empty the SQLite write-ahead log while it is being read", roomlog.ErrRefused)
 
 // emptyWAL checkpoints the whole write-ahead log and truncates it. It waits up to lockWait for readers.
 func (p *partitionFile) emptyWAL(ctx context.Context, conn *sql.Conn) error {

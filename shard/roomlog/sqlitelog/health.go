@@ -121,7 +121,7 @@ func (p *partitionFile) closeIfReplaced() {
 	if !p.isReplacedOrRemoved() {
 		return
 	}
-	p.log.logger.Error("a room file in use was removed or replaced", "file", p.path)
+	p.log.logger.Error("a room file in use was removed or replaced, so its messages may be lost: stop px before moving or restoring room files", "file", p.path)
 	p.lostTail.Store(true)
 	p.hasMessages.Store(false)
 	p.factsSeen.Store(false)

@@ -118,7 +118,7 @@ func (i *importer) importRoom(ctx context.Context, line *roomLine) error {
 		}
 	}
 	if line.Partition != i.partition || i.sum.rooms[line.Room] != nil {
-		return fmt.Errorf("room %s of partition %d is out of order", line.Room, line.Partition)
+		return fmt.Errorf("the export is damaged: room %s of partition %d is out of order", line.Room, line.Partition)
 	}
 	i.sum.addRoom(*line)
 	if _, there := i.heads[line.Room]; there {
@@ -144,7 +144,7 @@ func (i *importer) importRoom(ctx context.Context, line *roomLine) error {
 // importRecord stores a record, unless the log already has it.
 func (i *importer) importRecord(ctx context.Context, line *recordLine) error {
 	if i.partition < 0 || i.sum.rooms[line.In] == nil {
-		return fmt.Errorf("a record of room %s precedes that room's line", line.In)
+		return fmt.Errorf("the export is damaged: a record of room %s precedes that room's line", line.In)
 	}
 	r := line.record()
 	i.sum.addRecord(r)
@@ -178,7 +178,7 @@ func (i *importer) addToBatch(ctx context.Context, epoch uint64, r roomlog.Recor
 // beginPartition makes partition the current one, and reads what the log already has of it.
 func (i *importer) beginPartition(ctx context.Context, partition int) error {
 	if partition < 0 || partition >= i.opts.Partitions {
-		return fmt.Errorf("there is no partition %d", partition)
+		return fmt.Errorf("the export is damaged: there is no partition %d", partition)
 	}
 	i.partition, i.sum, i.heads, i.wasComplete = partition, newPartitionSum(), map[string]uint64{}, false
 	var err error
@@ -219,7 +219,7 @@ func (i *importer) storeBatch(ctx context.Context) error {
 	batch := i.batch
 	defer func() { i.batch, i.batchSize = i.batch[:0], 0 }()
 	if i.wasComplete {
-		return fmt.Errorf("partition %d was imported before and has lost records since", i.partition)
+		return fmt.Errorf("partition %d was imported before and has lost records since: repeat the import into empty storage", i.partition)
 	}
 	epoch := batch[0].Epoch
 	if epoch < i.owner.Epoch {
@@ -299,7 +299,7 @@ func (i *importer) acquire(ctx context.Context, epoch uint64) error {
 // export, and releases it.
 func (i *importer) endPartition(ctx context.Context, line *endLine) error {
 	if i.partition != line.End {
-		return fmt.Errorf("the end of partition %d is out of order", line.End)
+		return fmt.Errorf("the export is damaged: the end of partition %d is out of order", line.End)
 	}
 	if err := i.storeBatch(ctx); err != nil {
 		return err

@@ -91,7 +91,7 @@ func (a *Agent) receive(r machine.Report) error {
 
 func (a *Agent) handleSync(_ *http.Request, req machine.SyncRequest) (machine.Report, error) {
 	if name := a.Self().Name; req.To != name {
-		return machine.Report{}, fmt.Errorf("this is machine %s, not %s", name, req.To)
+		return machine.Report{}, fmt.Errorf("the request reached the wrong machine: this is machine %s, not %s; check the addresses in px machine list", name, req.To)
 	}
 	err := a.receive(req.Report)
 	return a.report(), err
