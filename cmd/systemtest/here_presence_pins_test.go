@@ -146,10 +146,15 @@ func TestWebHerePresenceAndPins(t *testing.T) {
 	}
 	p.say("@here the secret is fish")
 	m := awaitEvent(t, other, func(m client.Message) bool { return m.Fields.Here() })
-	p.say(fmt.Sprint("/pin #", m.Seq))
+	p.click("#rows .text", "fish")
+	p.click("[data-panel=message]", "")
+	p.click("dialog button", "Pin")
 	p.see("#rows", fmt.Sprint("pinned #", m.Seq))
-	p.say("/pins")
+	p.click("[data-panel=room]", "")
+	p.see("dialog", "Slow mode") // The menu moves when the room's settings arrive.
+	p.click("dialog button", "Pinned messages")
 	p.see("#rows", "web-pinner: @here the secret is fish")
+	p.click("#input", "") // Closing the dialog has focused the button that opened it.
 	p.say(fmt.Sprint("/delete #", m.Seq))
 	p.await(`!$('#rows').textContent.includes('fish')`)
 	p.say("/dm web-caller hello")
