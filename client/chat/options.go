@@ -54,6 +54,7 @@ type Options struct {
 	TZ   string // the remote device's time zone; empty: that of this machine
 
 	ReportsFocus bool                       // the front end reports window focus through SetFocus; otherwise an idle user counts as away
+	OmitJoins    bool                       // joins and leaves add no line to the conversation
 	KeyOf        func(action string) string // the key for an action that a notice suggests; nil or "": omit the hint
 	CanTap       func() bool                // reports whether the user has a touch screen; nil: no
 

@@ -20,9 +20,13 @@ func (s State) recordAccounts(records ...comms.Record) State {
 // WithAccounts records that the names are registered accounts.
 func (s State) WithAccounts(names ...string) State {
 	if slices.ContainsFunc(names, func(name string) bool { return !s.Owned[name] }) {
-		owned := setOf(names)
-		maps.Copy(owned, s.Owned)
-		s.Owned = owned
+		// Cloning does not rehash, so it is much faster than copying to a new map. This runs for every user who joins.
+		if s.Owned = maps.Clone(s.Owned); s.Owned == nil {
+			s.Owned = map[string]bool{}
+		}
+		for _, name := range names {
+			s.Owned[name] = true
+		}
 	}
 	return s
 }

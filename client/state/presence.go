@@ -31,6 +31,9 @@ func (s State) applyPresence(e client.Presence) State {
 			delete(users, u)
 		}
 		r.Users, r.Count = users, e.Count
+		if s.OmitJoins {
+			return
+		}
 		r.addPresenceLine(joined, left, s.Now)
 		if s.Watches(r) {
 			r.markEndRead() // A removed presence line may have been the only line below the screen.

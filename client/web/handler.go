@@ -62,6 +62,7 @@ type Handler struct {
 	opts      Options
 	assets    assets
 	templates *template.Template
+	rows      rowCache
 	routes    http.Handler
 
 	ctx  context.Context // cancelled by Close

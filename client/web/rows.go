@@ -49,6 +49,14 @@ type sentRow struct {
 
 // row is the data of the template "row".
 type row struct {
+	plainRow
+	File      *attachment // shown instead of Text
+	Quote     *quote
+	Reactions []reaction
+}
+
+// plainRow is the part of a row that can be compared by value.
+type plainRow struct {
 	ID        string
 	Seq       uint64
 	Kind      string // "message", "event" for a change to the room, or "output" for a command's output
@@ -58,10 +66,6 @@ type row struct {
 	Day, Time string // Day is set for the first row of a day
 	SentAs    string // ID of the user's own message, which the page may still have in its outbox
 	Folded    string // size of the complete message, if Text is only its start
-
-	File      *attachment // shown instead of Text
-	Quote     *quote
-	Reactions []reaction
 
 	New, Continued, Action, Mention, Guest, Edited, Editable, Stored bool
 }
@@ -75,14 +79,6 @@ type quote struct {
 type reaction struct {
 	comms.Reactions
 	Mine bool
-}
-
-// displayed returns line i as the page shows it. Joins and leaves are omitted, because phones cause them all day.
-func displayed(st *state.State, r *state.Room, i int) (l state.Line, ok bool) {
-	if r.Lines[i].Kind == state.LinePresence {
-		return l, false
-	}
-	return st.Displayed(r, i)
 }
 
 // renderRows adds the rows that are new, changed or gone to the next frame, and reports whether the room continues
@@ -99,7 +95,7 @@ func (s *session) renderRows() (older, newer bool) {
 	var key rowKey
 	aboveID := ""
 	for i := first; i <= last; i++ {
-		l, shown := displayed(&s.st, r, i)
+		l, shown := s.st.Displayed(r, i)
 		if !shown {
 			continue
 		}
@@ -127,7 +123,7 @@ func (s *session) renderRows() (older, newer bool) {
 			sent.rows[key] = old
 		}
 		if old.inputs != in || !slices.Equal(old.parts, parts) {
-			html := s.html("row", s.newRow(old.id, r.Whole(l), above, &in))
+			html := s.rowHTML(s.newRow(old.id, r.Whole(l), above, &in))
 			if sum := crc32.ChecksumIEEE([]byte(html)); sum != old.checksum {
 				old.checksum, s.next.Rows = sum, append(s.next.Rows, [3]string{old.id, aboveID, html})
 			}
@@ -152,7 +148,9 @@ func (s *session) renderRows() (older, newer bool) {
 // newRow describes how a line is shown. above is the displayed line above it, if any.
 func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 	st := &s.st
-	out := row{ID: id, Seq: l.Seq, Kind: "message", User: oneLine(l.User), Author: oneLine(st.Author(l)), Text: l.Text(), Time: s.clock(l.At()), New: in.isNew}
+	out := row{plainRow: plainRow{
+		ID: id, Seq: l.Seq, Kind: "message", User: oneLine(l.User), Author: oneLine(st.Author(l)), Text: l.Text(), Time: s.clock(l.At()), New: in.isNew,
+	}}
 	if day := s.date(l.At(), "Monday, 2 January"); above.Time == 0 || day != s.date(above.At(), "Monday, 2 January") {
 		out.Day = day
 	}

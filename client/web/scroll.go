@@ -162,7 +162,7 @@ func (s *session) window() (first, last int, hasSpace bool) {
 			if _, _, gap := r.Gap(max(i, i+by)); gap || rows <= -windowStep || rows <= 0 && next.Position()/windowStep != r.Lines[i].Position()/windowStep {
 				break
 			}
-			if _, shown := displayed(&s.st, r, i+by); shown {
+			if _, shown := s.st.Displayed(r, i+by); shown {
 				rows--
 			}
 		}

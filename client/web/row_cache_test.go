@@ -1,0 +1,58 @@
+package web
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// TestCachedRowsMatchRenderedRows renders variants of one message, as the pages of different users would.
+func TestCachedRowsMatchRenderedRows(t *testing.T) {
+	templates, err := parseTemplates()
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := &session{handler: &Handler{templates: templates}}
+	for range 2 {
+		for name, change := range map[string]func(*row){
+			"plain":           func(*row) {},
+			"own":             func(r *row) { r.SentAs, r.Editable, r.Stored = "id", true, true },
+			"mention":         func(r *row) { r.Mention = true },
+			"other room":      func(r *row) { r.Text = "private" },
+			"other time zone": func(r *row) { r.Time = "18:00" },
+			"reply":           func(r *row) { r.Quote = &quote{Seq: 1, Author: "bob", Text: "question"} },
+			"reaction":        func(r *row) { r.Reactions = []reaction{{Mine: true}} },
+		} {
+			r := row{plainRow: plainRow{ID: "m2-0", Seq: 2, Kind: "message", User: "ada", Author: "ada", Text: "hello", Time: "12:00"}}
+			change(&r)
+			if got, want := s.rowHTML(r), s.html("row", r); got != want {
+				t.Errorf("%s: got %s, want %s", name, got, want)
+			}
+		}
+	}
+	if n := len(s.handler.rows.html); n != 5 {
+		t.Errorf("%d rows are cached, want the 5 without a quote or reaction", n)
+	}
+}
+
+func TestRowCacheIsLimitedInSizeAndAge(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var c rowCache
+		var r plainRow
+		for i := range 10 {
+			r.ID = fmt.Sprint(i)
+			if c.put(r, strings.Repeat("x", rowCacheBytes/4)); len(c.html) > 4 {
+				t.Fatalf("the cache holds %d rows, want at most 4", len(c.html))
+			}
+		}
+		if _, cached := c.get(r); !cached {
+			t.Error("the newest row is not cached")
+		}
+		time.Sleep(rowCacheLifetime + time.Second)
+		if _, cached := c.get(r); cached {
+			t.Error("a row is still cached after its lifetime")
+		}
+	})
+}
