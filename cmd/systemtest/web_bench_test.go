@@ -17,12 +17,12 @@ const benchMessage = "a message of some words, with *bold* text and a link: http
 // follow reads frames until the connection ends, and reports the last 20 rows as visible, as a browser would. It opens
 // rooms one after another, and stays in the last. It adds 1 to ready once that is displayed, and then 1 to displayed
 // for each new message.
-func (p *simulatedPage) follow(rooms []string, ready, displayed *atomic.Int64) error {
+func (p *simulatedPage) follow(first webFrame, rooms []string, ready, displayed *atomic.Int64) error {
 	var room string
 	var scroll int
 	var visible []int
-	for {
-		f, err := p.next()
+	// The first frame may already show the room, if the login was quick.
+	for f, err := first, error(nil); ; f, err = p.next() {
 		if err != nil {
 			return err
 		}
@@ -96,7 +96,11 @@ func benchmarkWebPages(b *testing.B, groups int) {
 	var ready, displayed atomic.Int64
 	lost := make(chan error, pages)
 	awaitPages := func(what string, done func() bool) {
+		start := time.Now()
 		await(b, what, func() bool {
+			if time.Since(start) > time.Minute {
+				b.Fatalf("timed out waiting for %s: %d pages are ready and have displayed %d messages", what, ready.Load(), displayed.Load())
+			}
 			if len(lost) > 0 {
 				b.Fatalf("waiting for %s: a page lost its connection: %v", what, <-lost)
 			}
@@ -106,8 +110,8 @@ func benchmarkWebPages(b *testing.B, groups int) {
 	for i := range pages {
 		own := rooms[i%groups*3:][:3]
 		order := slices.Concat(own[i%3:], own[:i%3])
-		p, _ := openSimulatedPage(b, server.addr("url"), fmt.Sprint("user", i), order[0], "")
-		go func() { lost <- p.follow(order, &ready, &displayed) }()
+		p, first := openSimulatedPage(b, server.addr("url"), fmt.Sprint("user", i), order[0], "")
+		go func() { lost <- p.follow(first, order, &ready, &displayed) }()
 		go func() { // The gateway disconnects a silent page.
 			for p.send(params{"do": "ping"}) == nil {
 				sleep(b.Context(), 25*time.Second)
