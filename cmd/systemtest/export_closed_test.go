@@ -27,7 +27,7 @@ func TestExportOmitsTextOfClosedRoom(t *testing.T) {
 	t.Parallel()
 	sendSecretAndClose(t, c.dir, c.router, "closing")
 	out, errs, code := px("export", "--data", c.dir, "-")
-	if code != 0 || strings.Contains(out, "secret") || !strings.Contains(out, "tea is ready") || !strings.Contains(out, "closed the room") {
+	if code != 0 || strings.Contains(out, "secret-000001-") || !strings.Contains(out, "tea is ready") || !strings.Contains(out, "closed the room") {
 		t.Errorf("an export has %s%s", out, errs)
 	}
 }

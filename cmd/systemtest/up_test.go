@@ -41,7 +41,7 @@ func TestSecondUpRedactsNATSPassword(t *testing.T) {
 	args := []string{"up", "--no-client", "--shards", "1", "--log", "nats://ada:hunter2@" + host, "--http", "127.0.0.1:0", "--listen", "127.0.0.1:0", "--data"}
 	start(t, append(args, t.TempDir())...)
 	_, errs, code := px(append(args, t.TempDir())...)
-	if code != exitFailed || !strings.Contains(errs, "runs on nats://ada:xxxxx@"+host+" already") || strings.Contains(errs, "hunter2") {
+	if code != exitFailed || !strings.Contains(errs, "already running on nats://ada:xxxxx@"+host) || strings.Contains(errs, "hunter2") {
 		t.Errorf("the second exited with %d: %s", code, errs)
 	}
 }

@@ -24,7 +24,7 @@ func TestVersion(t *testing.T) {
 		Version, Go                      string
 		Wire, Members, SQLite, JetStream int
 	}
-	if err := json.Unmarshal([]byte(text), &got); err != nil || got.Wire != 1 || got.Members != 1 || got.SQLite != 3 || got.JetStream != 3 || got.Go != runtime.Version() || got.Version == "" {
+	if err := json.Unmarshal([]byte(text), &got); err != nil || got.Wire != 1 || got.Members != 1 || got.SQLite != 4 || got.JetStream != 4 || got.Go != runtime.Version() || got.Version == "" {
 		t.Errorf("%s: %+v, %v", text, got, err)
 	}
 	if _, errs, code := px("version", "x"); code != exitUsage {

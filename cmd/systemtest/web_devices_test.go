@@ -75,7 +75,7 @@ func TestWebLinksAndRevokesDevices(t *testing.T) {
 	c := useSharedCluster(t, "web-link")
 	t.Parallel()
 	chromium := startChromium(t)
-	desk := chromium.signUp(startWeb(t, c.dir, c.router).addr("url")+"/#web-link", "willa")
+	desk := chromium.signUp(startWeb(t, c.dir, c.router).addr("url")+"/#web-link", "winona")
 	scan := func() string {
 		desk.click("#me", "")
 		desk.click("[data-panel=link]", "")
@@ -97,7 +97,7 @@ func TestWebLinksAndRevokesDevices(t *testing.T) {
 
 	link := scan()
 	phone := chromium.followLink(link)
-	phone.see("#me", "willa")
+	phone.see("#me", "winona")
 	phone.see("#rooms", "web-link")
 	thief := chromium.followLink(link)
 	thief.see("#login-error", "code")
@@ -107,7 +107,7 @@ func TestWebLinksAndRevokesDevices(t *testing.T) {
 	desk.await("!$('[data-do=revoke]')")
 	desk.press("Escape", 0)
 	phone.reload()
-	phone.submitLogin("willa")
+	phone.submitLogin("winona")
 	phone.see("#login-help", "recovery")
 
 	// Signing out removes the device and its drafts, in all of its tabs.
@@ -115,7 +115,7 @@ func TestWebLinksAndRevokesDevices(t *testing.T) {
 	tablet.see("#start", "beginning")
 	tablet.typeText("a draft")
 	second := tablet.open(tablet.eval("location.href"))
-	second.see("#me", "willa")
+	second.see("#me", "winona")
 	tablet.click("#me", "")
 	tablet.see("[data-do=revoke]", "")
 	tablet.click("[data-do=signout]", "")
@@ -125,7 +125,7 @@ func TestWebLinksAndRevokesDevices(t *testing.T) {
 	desk.see("dialog .warning", "only key")
 
 	seeDisconnected(desk, func() {
-		if out, errs, code := px("user", "block", "--router", c.router, "--data", c.dir, "willa"); code != 0 {
+		if out, errs, code := px("user", "block", "--router", c.router, "--data", c.dir, "winona"); code != 0 {
 			t.Fatal(out, errs)
 		}
 	})

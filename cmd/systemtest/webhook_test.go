@@ -45,7 +45,7 @@ func TestWebhookCreateListRevoke(t *testing.T) {
 	})
 
 	step(c.router, "your own name", 0, "people", "claim", "warden")
-	step(c.router, "operator access is required", exitFailed, "hook", "--user", "warden", "klaxon", "alarms")
+	step(c.router, "only operators may do that", exitFailed, "hook", "--user", "warden", "klaxon", "alarms")
 	step(c.router, "", 0, "people", "--data", c.dir, "appoint", "warden")
 	step(c.router, "a message from klaxon", 0, "hook", "--user", "warden", "klaxon", "alarms")
 	step(c.router, "speaks in #alarms", 0, "people", "--user", "warden", "devices", "klaxon")
