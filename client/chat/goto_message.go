@@ -113,3 +113,13 @@ type ShowFunc func(room string, seq uint64)
 func (c *Controller) JumpTo(room string, seq uint64, show ShowFunc) {
 	c.jumpTo(room, seq, c.attention.inputCount, show)
 }
+
+// LoadRange loads as much of a range of records as fits in one page of history. It calls then on both success and failure.
+func (c *Controller) LoadRange(room string, seqs SeqRange, then func()) {
+	if !c.CanQuery(room) {
+		then()
+		return
+	}
+	q := comms.History{Room: room, From: seqs.From, Limit: int(min(seqs.To-seqs.From+1, comms.MaxPage))}
+	c.history.loadPage(q, PageTimeout, func(error) { then() })
+}

@@ -6,6 +6,7 @@ import (
 
 	"positivity-exchange/client/chat"
 	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
 )
 
 // The page holds only a window of rows around the visible ones, and reports which of them are visible. The state's
@@ -32,6 +33,9 @@ type viewport struct {
 	resumeRoom  string
 	resumeSeq   uint64
 	resumeUntil time.Time
+	// resumeRows are those old rows. The user can still scroll through them, so they remain the window until the page
+	// reports what it displays.
+	resumeRows chat.SeqRange
 }
 
 // request asks the page to scroll.
@@ -41,10 +45,16 @@ func (v *viewport) request(to string, seq uint64) {
 }
 
 // resumeAt makes the session continue where a page was scrolled to before it lost its previous session.
-func (v *viewport) resumeAt(room string, seq uint64) {
-	if seq > 0 {
-		v.resumeRoom, v.resumeSeq, v.resumeUntil = room, seq, time.Now().Add(chat.PageTimeout)
+func (v *viewport) resumeAt(room string, seq uint64, rows chat.SeqRange) {
+	if seq == 0 {
+		return
 	}
+	if rows.From == 0 || seq < rows.From || seq > rows.To {
+		rows = chat.SeqRange{From: seq, To: seq}
+	}
+	const reach = comms.MaxPage/2 - 1 // both sides must fit in one page of history
+	v.resumeRows = chat.SeqRange{From: seq - min(seq-rows.From, reach), To: seq + min(rows.To-seq, reach)}
+	v.resumeRoom, v.resumeSeq, v.resumeUntil = room, seq, time.Now().Add(chat.PageTimeout)
 }
 
 // applyView records what the page displays, and reports whether that may change the page.
@@ -54,6 +64,8 @@ func (s *session) applyView(a action) (changed bool) {
 		s.chat.SetFocus(a.Focused && !s.st.Blurred)
 		return false
 	}
+	resumed := v.resumeRows != chat.SeqRange{}
+	v.resumeRows = chat.SeqRange{}
 	v.visible, v.atEnd = a.Visible[max(0, len(a.Visible)-maxVisibleRows):], a.AtEnd
 	s.st = s.st.Update(a.Room, func(r *state.Room) {
 		if a.AtEnd || len(r.Lines) == 0 {
@@ -75,7 +87,7 @@ func (s *session) applyView(a action) (changed bool) {
 		s.chat.LoadAround(false)
 	}
 	after := s.st.Current()
-	if after.View == before.View && after.Badge() == before.Badge() {
+	if !resumed && after.View == before.View && after.Badge() == before.Badge() {
 		s.chat.FrameSent() // the usual report after a new message; the page already shows this state
 		return false
 	}
@@ -117,9 +129,14 @@ func (s *session) rowsAreReady() bool {
 	}
 	if seq := v.resumeSeq; seq > 0 && v.resumeRoom == r.Name && seq <= r.Last {
 		v.resumeSeq = 0
-		s.chat.JumpTo(r.Name, seq, func(room string, seq uint64) {
-			v.resumeUntil = time.Time{}
-			s.scrollTo(room, seq, scrollResume)
+		s.chat.LoadRange(r.Name, v.resumeRows, func() {
+			if v.resumeUntil.IsZero() {
+				return // the user has opened another room, or the wait has timed out
+			}
+			s.chat.JumpTo(v.resumeRoom, seq, func(room string, seq uint64) { // a page of large messages may end before seq
+				v.resumeUntil = time.Time{}
+				s.scrollTo(room, seq, scrollResume)
+			})
 		})
 	}
 	if v.resumeSeq > 0 || v.resumeRoom != r.Name || s.st.Now.After(v.resumeUntil) {
@@ -154,6 +171,18 @@ func (s *session) window() (first, last int, hasSpace bool) {
 	lowest := len(r.Lines) - 1 - r.Scroll
 	if lowest < 0 {
 		return 0, -1, true
+	}
+	old := s.viewport.resumeRows
+	isOld := func(i int) bool { return old.From <= r.Lines[i].Position() && r.Lines[i].Position() <= old.To }
+	if old.To > 0 && r.Name == s.viewport.resumeRoom && !r.AtEnd() && isOld(lowest) {
+		first, last = r.Stretch(lowest)
+		for !isOld(first) {
+			first++
+		}
+		for !isOld(last) {
+			last--
+		}
+		return first, last, false
 	}
 	// extend returns the index at which rows rows are reached in a direction, and how many rows are lacking.
 	extend := func(by, rows int) (i, lacking int) {

@@ -101,10 +101,17 @@ func (s *session) deliver(r received) bool {
 
 // ping returns once the browser has received all frames; see chat.Options.Ping.
 func (s *session) ping() error {
-	if conn := s.conn.Load(); conn != nil {
-		return conn.Ping(s.handler.ctx)
+	conn := s.conn.Load()
+	if conn == nil {
+		return errors.New("the page is not connected")
 	}
-	return errors.New("the page is not connected")
+	for {
+		// Ping times out after waiting 5 seconds behind a slow frame, and leaves the connection open. The controller
+		// sends no further ping on a connection after an error, so retry. writeTimeout limits the wait.
+		if err := conn.Ping(s.handler.ctx); !errors.Is(err, context.DeadlineExceeded) {
+			return err
+		}
+	}
 }
 
 // run runs the session until the page is gone, and then saves the user's state.
@@ -214,7 +221,7 @@ func (s *session) attach(conn *websocket.Conn, hello action) {
 		return
 	}
 	s.marks, _ = comms.ParseMarks(hello.Marks) // without them, the positions stored in the cluster apply
-	s.viewport.resumeAt(hello.Room, hello.Seq)
+	s.viewport.resumeAt(hello.Room, hello.Seq, hello.Rows)
 	s.logIn(hello)
 }
 

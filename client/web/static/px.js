@@ -23,7 +23,7 @@ function connect() {
 	socket = new WebSocket(new URL('live', location).href.replace(/^http/, 'ws'))
 	socket.onopen = () => send({
 		do: 'hello', page: pageID, build: document.documentElement.dataset.build, zone: Intl.DateTimeFormat().resolvedOptions().timeZone,
-		text: login, room: roomInURL(), resume: roomInURL() === (page.room ?? reloadedRoom), seq: atEnd ? 0 : visibleSeqs().at(-1), marks: load('marks.' + login),
+		text: login, room: roomInURL(), resume: roomInURL() === (page.room ?? reloadedRoom), seq: atEnd ? 0 : visibleSeqs().at(-1), marks: load('marks.' + login), rows: rowRange(),
 	})
 	socket.onmessage = e => applyFrame(JSON.parse(e.data))
 	socket.onclose = disconnect
@@ -294,7 +294,8 @@ let rowsAreCurrent = false // the rows come from the current connection
 let scrollNumber = 0, scrollTop = 0, lastReport = '', reportTimer, announced = 0
 const messageOf = seq => rows.querySelector(`:scope > [data-seq="${seq}"] article`)
 const textOf = message => message.querySelector('.text').textContent
-const visibleSeqs = () => visibleRows().map(row => +row.dataset.seq).filter(Boolean)
+const seqsOf = list => [...list].map(row => +row.dataset.seq).filter(Boolean), visibleSeqs = () => seqsOf(visibleRows())
+const rowRange = (seqs = seqsOf(rows.children)) => ({from: seqs[0], to: seqs.at(-1)})
 
 function visibleRows() {
 	const {top, bottom} = conversation.getBoundingClientRect()
