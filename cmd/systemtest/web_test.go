@@ -38,10 +38,11 @@ func (p *tab) say(text string) {
 	p.press("Enter", 0)
 }
 
-// seeStored waits until the user's newest message contains text and is marked as stored.
+// seeStored waits until the user's newest message contains text and is marked as stored. It searches only the
+// message's text, because the row also shows the time of day, which may contain the same digits.
 func (p *tab) seeStored(text string) {
 	p.t.Helper()
-	p.await(findElement("#rows article", text) + ".querySelector('.mark').checkVisibility()")
+	p.await(findElement("#rows .text:has(> .mark)", text) + ".querySelector('.mark').checkVisibility()")
 }
 
 // seeRooms waits until the room list is as given: titles, each with its badge after a colon if it has one.
