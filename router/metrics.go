@@ -30,9 +30,9 @@ var metrics = []struct {
 	{"px_slowed_total", "counter", "Messages and topics delayed by a rate limit.", true, func(m *comms.MemberStatus) any { return m.Slowed }},
 	{"px_turned_away_total", "counter", "Connections rejected or closed because of connection limits.", false, func(m *comms.MemberStatus) any { return m.TurnedAway }},
 	{"px_missing_replicas", "gauge", "NATS stream replicas that are offline.", true, func(m *comms.MemberStatus) any { return m.MissingReplicas }},
-	{"px_disk_free_bytes", "gauge", "Free bytes on the disk that holds the room files.", true, func(m *comms.MemberStatus) any { return diskValue(m, m.DiskFree) }},
-	{"px_disk_size_bytes", "gauge", "Size in bytes of the disk that holds the room files.", true, func(m *comms.MemberStatus) any { return diskValue(m, m.DiskSize) }},
-	{"px_memory_bytes", "gauge", "Memory that the process uses.", false, func(m *comms.MemberStatus) any {
+	{"px_disk_free_bytes", "gauge", "Free bytes on the disk that stores the rooms.", true, func(m *comms.MemberStatus) any { return diskValue(m, m.DiskFree) }},
+	{"px_disk_size_bytes", "gauge", "Size in bytes of the disk that stores the rooms.", true, func(m *comms.MemberStatus) any { return diskValue(m, m.DiskSize) }},
+	{"px_memory_bytes", "gauge", "Bytes of memory that the node's process uses.", false, func(m *comms.MemberStatus) any {
 		if m.Memory == 0 { // an older version, which does not report it
 			return nil
 		}
@@ -62,7 +62,7 @@ func writeMetrics(w io.Writer, report comms.StatusReport, missing []string, read
 	sample := func(name string, m *comms.MemberStatus, more string, value any) {
 		fmt.Fprintf(w, "%s{name=\"%s\",role=\"%s\",boot=\"%s\"%s} %v\n", name, labelEscaper.Replace(m.Name), m.Role, m.Boot, more, value)
 	}
-	begin("px_ready", "gauge", "1 if /readyz answers 200.")
+	begin("px_ready", "gauge", "1 if the router's /readyz returns status 200, otherwise 0.")
 	fmt.Fprintln(w, "px_ready", boolValue(ready))
 	begin("px_member", "gauge", "1 for each node known through gossip, labelled with its state.")
 	for i := range report.Members {

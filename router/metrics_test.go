@@ -21,7 +21,7 @@ func TestMetrics(t *testing.T) {
 			BytesIn: 9, BytesOut: 90, Memory: 4096, Delays: comms.Delays{Counts: [15]uint64{1: 2, 3: 1, 14: 1}, Micros: 6_002_500}},
 		{Name: "s2", Role: "shard", State: "active", Boot: "c", Unknown: true},
 	}, Faults: []comms.Fault{{What: "partition 3"}, {What: "the disk is full", Remedy: "make\nroom", Members: []string{"s1", "s2"}}}}, []string{"s3"}, true)
-	want := `# HELP px_ready 1 if /readyz answers 200.
+	want := `# HELP px_ready 1 if the router's /readyz returns status 200, otherwise 0.
 # TYPE px_ready gauge
 px_ready 1
 # HELP px_member 1 for each node known through gossip, labelled with its state.
@@ -76,13 +76,13 @@ px_turned_away_total{name="s\"1\\",role="shard",boot="b"} 8
 # HELP px_missing_replicas NATS stream replicas that are offline.
 # TYPE px_missing_replicas gauge
 px_missing_replicas{name="s\"1\\",role="shard",boot="b"} 1
-# HELP px_disk_free_bytes Free bytes on the disk that holds the room files.
+# HELP px_disk_free_bytes Free bytes on the disk that stores the rooms.
 # TYPE px_disk_free_bytes gauge
 px_disk_free_bytes{name="s\"1\\",role="shard",boot="b"} 0
-# HELP px_disk_size_bytes Size in bytes of the disk that holds the room files.
+# HELP px_disk_size_bytes Size in bytes of the disk that stores the rooms.
 # TYPE px_disk_size_bytes gauge
 px_disk_size_bytes{name="s\"1\\",role="shard",boot="b"} 5
-# HELP px_memory_bytes Memory that the process uses.
+# HELP px_memory_bytes Bytes of memory that the node's process uses.
 # TYPE px_memory_bytes gauge
 px_memory_bytes{name="s\"1\\",role="shard",boot="b"} 4096
 # HELP px_certificate_days Days until the TLS certificate expires; negative afterwards.

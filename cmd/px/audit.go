@@ -17,11 +17,17 @@ import (
 func auditCommand() *cli.Command {
 	return &cli.Command{
 		Name: "audit", Usage: "print the audit log of operator actions", UsageText: "px audit [OPTIONS]\nexample: px audit --user ada",
-		Description: "Each line shows the time, the operator, the action and the reason. The name operator stands for the cluster " +
+		Description: "Each line shows the time, the operator, the action and the reason. The name \"operator\" stands for the cluster " +
 			"secret, and is followed by the OS user and the host that ran the command. Rejected commands and commands without effect are not " +
 			"listed. \"outcome unknown\" marks an action whose result could not be recorded: check the room. Room owners are " +
-			"listed when they close a room, or if their role comes from an operator's account.\n\n" + requiresOperator + "\n\n" +
-			"--json prints one object per line: seq, t (Unix milliseconds), u (the operator), device, c (the action), why (the reason).",
+			"listed when they close a room, or if an operator's account granted them the role.\n\n" + requiresOperator + "\n\n" +
+			"--json prints one object per line, with these keys:\n" +
+			"  seq  the entry's number\n" +
+			"  t  the time in Unix milliseconds\n" +
+			"  u  the operator\n" +
+			"  device  the OS user and the host, if the cluster secret was used\n" +
+			"  c  the action\n" +
+			"  why  the reason",
 		Flags: append(secretFlags(), routerFlag(), linesJSONFlag(),
 			&cli.IntFlag{Name: "last", Value: 100, Usage: "print the newest `N` entries"},
 			&cli.StringFlag{Name: "user", Usage: "authenticate as operator `NAME` instead of with the cluster secret"}),

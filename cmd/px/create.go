@@ -16,13 +16,14 @@ import (
 func createCommand() *cli.Command {
 	return &cli.Command{
 		Name: "create", Usage: "create a room", UsageText: "px create [OPTIONS] ROOM\nexample: px create --topic 'Bread and butter' baking",
-		Description: "--private creates a room that only you and invited users can see, and prints its full name. It requires an " +
-			"account: see px user register.\n\n--json prints an object: room (the full name).",
+		Description: "--private creates a room that only you and invited users can see, and prints its full name, which other commands require. This requires an " +
+			"account: see px user register. An existing public room cannot be converted to a private room.\n\n" +
+			"--json prints an object with the key \"room\" (the room's full name).",
 		Flags: []cli.Flag{
 			cmdline.RoomFlag(), cmdline.IgnoreEnvironment(objectJSONFlag()), routerFlag(),
-			cmdline.StringFlag("topic", "", "set the room's topic to `TEXT`"), cmdline.BoolFlag("private", "create a private room"),
+			cmdline.StringFlag("topic", "", "set the room's topic to `TEXT`"), cmdline.BoolFlag("private", "create a private room; existing rooms cannot be converted"),
 			cmdline.StringFlag("invite", "", "invite the users `NAMES`, separated by commas, to the private room"),
-			cmdline.StringFlag("user", "", "create the room as `NAME`, who becomes its owner if NAME is an account (default for a private room: the last user of px client)"), keyFlag(),
+			cmdline.StringFlag("user", "", "create the room as `NAME`, who becomes its owner if NAME is an account (default for a private room: the username last used in px client)"), keyFlag(),
 		},
 		Action: func(c *cli.Context) error {
 			room, err := roomArg(c)

@@ -27,11 +27,11 @@ func demoCommand() *cli.Command {
 	return &cli.Command{
 		Name: "demo", Usage: "run a temporary cluster that demonstrates failover", UsageText: "px demo [OPTIONS]\nexample: px demo --user ada",
 		Description: "Starts five shard processes and simulated users, and opens the client in #demo. Send one of these messages " +
-			"there: kill s2, freeze s3, drain s1, add, status or help. A bot reports how many rooms moved, how long the room " +
+			"there: \"kill s2\", \"freeze s3\", \"drain s1\", \"add\", \"status\" or \"help\". A bot reports how many rooms moved, how long the room " +
 			"paused and how many messages were lost. The demo uses a temporary directory and free ports, ignores all PX_ " +
 			"variables, and removes its files when it exits.",
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "user", Usage: "log in to the client as `NAME` (default: the last user of px client, else your login name)"},
+			&cli.StringFlag{Name: "user", Usage: "log in to the client as `NAME` (default: the username last used in px client, else your login name)"},
 			&cli.StringFlag{Name: "listen", Usage: "accept other users on `ADDR`; clients need only this port (default: localhost only)"},
 			&cli.StringFlag{Name: "public", Usage: "`ADDR` at which other users reach the demo, if it differs from --listen, such as a container's published port"},
 			&cli.StringFlag{Name: "ssh", Usage: "run the SSH gateway on `ADDR` (default: off)"},

@@ -21,8 +21,13 @@ import (
 )
 
 // deviceJSON describes the output of px device list --json and px webhook list --json.
-const deviceJSON = "--json prints one object per line: name, kind (device or webhook) and, if set, added (Unix milliseconds), " +
-	"current (this device), room and read_only."
+const deviceJSON = "--json prints one object per line, with these keys:\n" +
+	"  name  the name of the device or webhook\n" +
+	"  kind  \"device\" or \"webhook\"\n" +
+	"  added  when it was added, in Unix milliseconds; omitted if unknown\n" +
+	"  current  true for this device; otherwise omitted\n" +
+	"  room  the room of a webhook or read token; otherwise omitted\n" +
+	"  read_only  true for a read token; otherwise omitted"
 
 func deviceCommand() *cli.Command {
 	return &cli.Command{
@@ -33,7 +38,7 @@ func deviceCommand() *cli.Command {
 				Name: "add", Usage: "print a code that adds another device",
 				UsageText: "px device add [OPTIONS] NAME\nexample: px device add ada",
 				Description: "Run this on a device that has the account's key. On the new device, enter the code in px client, or pass " +
-					"it to px user register --code. The code works once, for 10 minutes.\n\n--json prints an object: user, code.",
+					"it to px user register --code. The code works once, for 10 minutes.\n\n--json prints an object with the keys \"user\" and \"code\".",
 				Flags: []cli.Flag{objectJSONFlag(), routerFlag()}, Action: withAccountName(addDevice),
 			}, {
 				Name: "list", Usage: "list the devices and webhooks of an account",

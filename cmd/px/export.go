@@ -17,12 +17,12 @@ import (
 func exportCommand() *cli.Command {
 	return &cli.Command{
 		Name: "export", Usage: "back up all rooms to a JSON Lines file", UsageText: "px export [OPTIONS] FILE\nexample: px export --files files rooms.jsonl",
-		Description: "FILE may be - for standard output. The cluster may be running or stopped.\n" +
-			"If it is interrupted, the same command resumes it, unless it writes to standard output. See px help backup.",
+		Description: "FILE may be \"-\" for standard output. The cluster may be running or stopped.\n" +
+			"If the export is interrupted, the same command resumes it, unless it writes to standard output. See px help backup.",
 		Flags: append(transferFlags(), &cli.IntSliceFlag{
 			Name: "skip-partition", Usage: "skip partition `N`, whose file is damaged; may be repeated",
 		}, &cli.StringFlag{
-			Name: "files", Usage: "also copy the uploaded files to `DIR`, except those that it already has",
+			Name: "files", Usage: "also copy the uploaded files to `DIR`, except those that are already there",
 		}),
 		Action: func(c *cli.Context) error {
 			if err := cmdline.RequireArgs(c, 1, "one file"); err != nil {

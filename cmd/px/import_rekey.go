@@ -22,8 +22,8 @@ import (
 // restoreFlags are the flags with which px import moves a backup to another secret.
 func restoreFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "backup-secret", Usage: "`FILE` with the secret that the cluster had at the export (default: the export's name plus .secret, if that file exists)"},
-		cmdline.StringFlag("secret-file", "", "`FILE` with the secret that the restored cluster will use (default: PX_SECRET, else DIR/secret, which is generated if it is missing)"),
+		&cli.StringFlag{Name: "backup-secret", Usage: "`FILE` with the secret that the cluster had at the export (default: the export's file name plus \".secret\", if that file exists)"},
+		cmdline.StringFlag("secret-file", "", "`FILE` with the secret that the restored cluster will use (default: PX_SECRET, else the file \"secret\" in the data directory, which is generated if it is missing)"),
 	}
 }
 

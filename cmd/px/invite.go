@@ -25,7 +25,7 @@ func inviteCommand() *cli.Command {
 		UsageText: "px invite [OPTIONS] [COMMAND]\nexample: px invite --user ada\nexample: px invite --uses 10",
 		Description: "Without a subcommand, px invite prints a code with which new users can register while registration is by " +
 			"invitation. The code is valid for a week. Requires the cluster secret, or an account with --user. The account must " +
-			"be a week old unless it is an operator's.\n\n--json prints an object: code, uses.",
+			"be a week old unless it is an operator's.\n\n--json prints an object with the keys \"code\" and \"uses\" (how many users can register with the code).",
 		Flags: append(moderatorFlags(), usesFlag(), objectJSONFlag()),
 		Action: func(c *cli.Context) error {
 			if c.Args().Present() {
@@ -36,9 +36,14 @@ func inviteCommand() *cli.Command {
 		Subcommands: []*cli.Command{
 			{
 				Name: "list", Usage: "list the invitations that can still be used",
-				UsageText:   "px invite list [OPTIONS]\nexample: px invite list --user ada",
-				Description: scope + "\n\n--json prints one object per line: id, by, uses, used, expires (Unix milliseconds) and, if the invitation cannot be used at present, suspended (the reason).",
-				Flags:       append(moderatorFlags(), linesJSONFlag()), Action: withoutArgs(listInvitations),
+				UsageText: "px invite list [OPTIONS]\nexample: px invite list --user ada",
+				Description: scope + "\n\n--json prints one object per line, with these keys:\n" +
+					"  id  the invitation's ID\n" +
+					"  by  the user who created the invitation\n" +
+					"  uses, used  how many users can register with it in total, and how many have done so\n" +
+					"  expires  when it expires, in Unix milliseconds\n" +
+					"  suspended  why it cannot be used at present; omitted if it can be used",
+				Flags: append(moderatorFlags(), linesJSONFlag()), Action: withoutArgs(listInvitations),
 			}, {
 				Name: "revoke", Usage: "revoke an invitation by its ID or code",
 				UsageText: "px invite revoke [OPTIONS] ID\nexample: px invite revoke k7m2-9qxe-hz3t", Description: scope,

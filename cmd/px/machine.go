@@ -26,13 +26,23 @@ func machineCommand() *cli.Command {
 		Subcommands: []*cli.Command{{
 			Name: "token", Usage: "print a token with which machines can join", UsageText: "px machine token [OPTIONS]\nexample: px machine token\nexample: px machine token --expires 10m",
 			Description: "Run px up --join TOKEN on each new machine. Any number of machines can use the token until it expires or the " +
-				"cluster secret is rotated. A machine that joins receives the secret, so keep the token private.\n\n--json prints an object: token, expires (RFC 3339).",
+				"cluster secret is rotated. A machine that joins receives the secret, so keep the token private.\n\n--json prints an object with the keys \"token\" and \"expires\" (a time in RFC 3339 format).",
 			Flags:  append(secretFlags(), cmdline.TimeFlag("expires", defaultTokenLifetime, "make the token expire after `TIME`"), objectJSONFlag()),
 			Action: withoutArgs(withMachines(printJoinToken)),
 		}, {
 			Name: "list", Usage: "list the machines and their replicas", UsageText: "px machine list [OPTIONS]\nexample: px machine list",
-			Description: "--json prints an object: replicated (false while the rooms are in SQLite), waiting (what replication is waiting for), streams, healthy_streams " +
-				"(those with three current replicas), and machines, each with name, address, store, state (up, down or leaving), replicas and leaders.",
+			Description: "--json prints an object with these keys:\n" +
+				"  replicated  false while the rooms are stored in SQLite\n" +
+				"  waiting  what replication is waiting for, if anything\n" +
+				"  streams  the number of JetStream streams, which store the cluster's data\n" +
+				"  healthy_streams  the number of streams with three up-to-date replicas\n" +
+				"  machines  an array with one object per machine\n\n" +
+				"Each machine's object has these keys:\n" +
+				"  name, address  the machine's name and address\n" +
+				"  store  true if the machine stores replicas\n" +
+				"  state  \"up\", \"down\" or \"leaving\"\n" +
+				"  replicas  the number of streams of which the machine has a replica\n" +
+				"  leaders  the number of streams that the machine leads",
 			Flags: append(secretFlags(), objectJSONFlag()), Action: withoutArgs(withMachines(listMachines)),
 		}, {
 			Name: "remove", Usage: "move a machine's replicas to the others, and remove it", UsageText: "px machine remove [OPTIONS] NAME\nexample: px machine remove m3f9a01",

@@ -14,7 +14,7 @@ func reactCommand() *cli.Command {
 	return &cli.Command{
 		Name: "react", Usage: "add or remove an emoji reaction", UsageText: "px react [OPTIONS] ROOM NUMBER EMOJI\nexample: px react --user ada general 1234 :thumbsup:",
 		Description: "EMOJI is an emoji or its name. Adding the same reaction twice has no effect. px tail --json prints message " +
-			"numbers (seq) and their reactions. Put flags before the emoji.",
+			"numbers (the key \"seq\") and their reactions. Put flags before the emoji.",
 		Flags: []cli.Flag{
 			cmdline.RoomFlag(), routerFlag(), cmdline.StringFlag("user", "", "react as `NAME`"), keyFlag(),
 			cmdline.BoolFlag("remove", "remove the reaction"),

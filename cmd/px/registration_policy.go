@@ -19,12 +19,12 @@ var registrationPolicies = []string{accounts.PolicyOpen, accounts.PolicyKnown, a
 const registrationHelp = `Without an argument, px registration prints the policy. The policies are:
   open  anyone can register and post
   known  guests and accounts younger than --min-age can only read
-  invited  like known, and registering requires an invitation; invited users can post immediately
+  invited  like "known", and registering requires an invitation; invited users can post immediately
   closed  guests are rejected, nobody can register, and accounts younger than --min-age can only read
 
 Changing the policy requires the cluster secret, or an operator's account with --user. See px help moderation.
 
---json prints an object: policy and, if they apply, min_age (milliseconds) and until (Unix milliseconds).`
+--json prints an object with the keys "policy" and, if they apply, "min_age" (--min-age in milliseconds) and "until" (when the policy ends, in Unix milliseconds).`
 
 func registrationCommand() *cli.Command {
 	return &cli.Command{
@@ -39,8 +39,8 @@ func registrationCommand() *cli.Command {
 // registrationFlags returns the flags of px registration.
 func registrationFlags() []cli.Flag {
 	return []cli.Flag{
-		cmdline.TimeFlag("for", 0, "reopen registration after `TIME`, such as 1h or 2d (default: never)"),
-		cmdline.TimeFlag("min-age", 24*time.Hour, "treat accounts younger than `TIME` as new"),
+		cmdline.TimeFlag("for", 0, "change the policy to \"open\" after `TIME`, such as 1h or 2d (default: never)"),
+		cmdline.TimeFlag("min-age", 24*time.Hour, "treat accounts younger than `TIME` as new, which limits them to reading unless the policy is \"open\""),
 	}
 }
 

@@ -14,15 +14,15 @@ import (
 
 const roomHelp = `Without a subcommand, px room prints the room's roles and settings. See px help moderation.
 
---json prints an object:
+--json prints an object with these keys:
   room  the room's name
   owners, members, muted, banned  the users with each role
   guests  true if guests may post
   speak  who may post
-  page  yes if the room is published, or search if search engines may index it
+  page  "yes" if the room is published as a web page, or "search" if search engines may index it
   keeps  retention in milliseconds
   suspended  for each banned or muted user, the earlier role or mute that returns when the ban or mute ends
-  delegated  owners whose role comes from an operator's account; they cannot close the room`
+  delegated  owners who were granted the role by an operator's account, directly or through other owners; they cannot close the room`
 
 // roomChangeAccess describes the access that changing a room requires.
 const roomChangeAccess = "Requires the cluster secret, or the account of a room owner or an operator with --user. " +
@@ -69,7 +69,7 @@ func roomSubcommands() []*cli.Command {
 		roomChange{name: "slow", args: "TIME|off", example: "30s", usage: "set slow mode: the minimum time between a user's messages"}.command(),
 		roomChange{
 			name: "retention", action: "history", args: "TIME|off", example: "30d", usage: "delete messages once they reach an age", deletes: true,
-			details: "Permanently deletes messages older than TIME, now and in the future. TIME is at least 1h. See px help retention.",
+			details: "Permanently deletes messages older than TIME, now and in the future. TIME must be at least 1h. To keep all messages regardless of the cluster's default, pass \"off\" instead of TIME. See px help retention.",
 		}.command(),
 		roomChange{name: "describe", args: "owners|everybody", example: "owners", usage: "set who may change the topic"}.command(),
 		roomChange{
@@ -80,7 +80,7 @@ func roomSubcommands() []*cli.Command {
 		roomChange{
 			name: "close", example: "--dry-run", usage: "close the room permanently and delete its messages", deletes: true,
 			details: "A closed room cannot be joined and is not listed. Operators cannot close a room without the cluster secret, " +
-				"and neither can owners whose role comes from an operator's account, directly or through other owners.",
+				"and neither can owners who were granted the role by an operator's account, directly or through other owners.",
 		}.command(),
 	}
 }

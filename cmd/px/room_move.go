@@ -19,12 +19,12 @@ import (
 	"positivity-exchange/resources/ctxtime"
 )
 
-const roomMoveHelp = `Pins the room's partition to SHARD, and waits until SHARD serves it. The other rooms of the partition move too. ` +
-	`While SHARD is down or draining, another shard serves them. off removes the pin.
+const roomMoveHelp = `A partition is a group of rooms that move between shards together. This command pins the room's partition to SHARD, and waits until SHARD serves it. The other rooms of the partition move too. ` +
+	`While SHARD is down or draining, another shard serves them. To remove the pin, pass "off" instead of SHARD.
 
-Requires the cluster secret. After the first pin, older versions of px cannot open the storage. See px help clustering.
+Requires the cluster secret. Once a partition has been pinned, versions of px without this command cannot open the cluster's storage. See px help clustering.
 
---json prints the same object as px where.`
+--json prints the same object as px where --json.`
 
 func roomMoveCommand() *cli.Command {
 	return &cli.Command{

@@ -18,7 +18,7 @@ import (
 func roomsCommand() *cli.Command {
 	return &cli.Command{
 		Name: "rooms", Usage: "list the public rooms", UsageText: "px rooms [OPTIONS]\nexample: px rooms --prefix go",
-		Description: "--json prints an array of objects: name, description (the topic).",
+		Description: "--json prints an array of objects with the keys \"name\" and \"description\" (the topic).",
 		Flags:       []cli.Flag{routerFlag(), cmdline.StringFlag("prefix", "", "list only rooms whose names begin with `TEXT`"), cmdline.JSONFlag("print a JSON array")},
 		Action: func(c *cli.Context) error {
 			prefix := strings.TrimPrefix(c.String("prefix"), "#")

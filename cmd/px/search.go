@@ -24,12 +24,12 @@ func searchCommand() *cli.Command {
 			"Words match as prefixes, regardless of case and accents. At the end, px " +
 			"reports on standard error how far back it searched. It exits with status 1 if nothing matches.\n\n" +
 			"The text may contain \"a phrase\" in quotes, and the filters from:NAME, in:ROOM (with --all), before:DATE and " +
-			"after:DATE. DATE is YYYY-MM-DD, today or yesterday. Messages sent on DATE itself do not match.\n\n" +
+			"after:DATE. DATE is YYYY-MM-DD, \"today\" or \"yesterday\". Messages sent on DATE itself do not match.\n\n" +
 			"--all searches all public rooms, one after another.\n\n" +
-			"--json prints the same objects as px tail. To search for a text that contains a flag, put -- first, as " +
+			"--json prints the same objects as px tail --json. To search for a text that contains a flag, put \"--\" first, as " +
 			"in px search -- general --json.",
 		Flags: []cli.Flag{
-			cmdline.RoomFlag(), routerFlag(), cmdline.StringFlag("user", "", "search as `NAME` (default: a guest; in a private room, the last user of px client)"), keyFlag(),
+			cmdline.RoomFlag(), routerFlag(), cmdline.StringFlag("user", "", "search as `NAME` (default: a guest; in a private room, the username last used in px client)"), keyFlag(),
 			&cli.BoolFlag{Name: "all", Usage: "search all public rooms", EnvVars: []string{cmdline.EnvName("all")}},
 			&cli.IntFlag{Name: "limit", Usage: "stop after `N` messages", DefaultText: "all", EnvVars: []string{cmdline.EnvName("limit")}},
 			linesJSONFlag(),

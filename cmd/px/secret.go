@@ -17,7 +17,8 @@ import (
 const secretHelp = `Anyone who has the cluster secret has full operator access. Rotate it when an operator leaves or the secret leaks.
 Rotation causes no downtime. See px help security.
 
-If all nodes read the same file, or the machines have joined with a token, run px secret rotate. Otherwise run new, use and drop in this order, and copy the file to
+If all nodes read the same secret file, or the machines have joined with a token, run px secret rotate. Otherwise run
+px secret new, px secret use and px secret drop in this order, and copy the secret file to
 every host after each step. Nodes reload the file while they run.`
 
 const secretStepHelp = `The command lists the nodes that have not applied the step yet, and can be repeated. If you use
@@ -34,10 +35,10 @@ func secretCommand() *cli.Command {
 		Name: "secret", Usage: "rotate the cluster secret without downtime",
 		UsageText: "px secret COMMAND [OPTIONS]\nexample: px secret rotate", Description: secretHelp,
 		Subcommands: []*cli.Command{
-			subcommand("rotate", "replace the secret in one command: run new, use and drop", "Sends each step to the machines in px machine list, if there are any. Otherwise all nodes must read the same secret file. If it is interrupted, run it again."),
+			subcommand("rotate", "replace the secret by running all three rotation steps", "Runs px secret new, px secret use and px secret drop. If px machine list shows any machines, each step is sent to them. Otherwise all nodes must read the same secret file. If the command is interrupted, run it again."),
 			subcommand("new", "step 1: add a new secret, so that nodes accept both", secretStepHelp),
-			subcommand("use", "step 2: make nodes use the new secret, and accept both", secretStepHelp),
-			subcommand("drop", "step 3: reject the old secret and close its connections", secretStepHelp),
+			subcommand("use", "step 2: make nodes use the new secret, and still accept the old one", secretStepHelp),
+			subcommand("drop", "step 3: reject the old secret and close connections that use it", secretStepHelp),
 		},
 	}
 }

@@ -22,7 +22,7 @@ func secretFlags() []cli.Flag {
 const clusterAccessHeading = "Cluster access"
 
 func secretFileFlag() cli.Flag {
-	return cmdline.StringFlag("secret-file", "", "`FILE` with the cluster secret (default: PX_SECRET, else DIR/secret)")
+	return cmdline.StringFlag("secret-file", "", "`FILE` with the cluster secret (default: PX_SECRET, else the file \"secret\" in the data directory)")
 }
 
 // readSecret reads the cluster secret from --secret-file, PX_SECRET or the data directory.

@@ -21,7 +21,7 @@ import (
 func sendCommand() *cli.Command {
 	return &cli.Command{
 		Name: "send", Usage: "send a message, or each line of standard input", UsageText: "px send --room ROOM [OPTIONS] [TEXT | -]\npx send --to NAME [OPTIONS] [TEXT | -]\npx send --room ROOM --file PATH [OPTIONS] [TEXT]\nexample: px send --room general Hello there\nexample: px send --room general --file shot.png\nexample: make 2>&1 | px send --room ci --whole",
-		Description: "Without TEXT, or with -, each line of standard input is sent as a message. Colour codes are removed, and only " +
+		Description: "If TEXT is omitted or is \"-\", each line of standard input is sent as a message. Colour codes are removed, and only " +
 			"the final state of a progress line is sent. Blank lines are skipped, and long lines are split into several messages. " +
 			"If a line cannot be sent, px send reports it, continues, and exits with status 1. If px send is interrupted or times " +
 			"out, the login is rejected, or a different cluster responds, it reports the last line that was stored.\n\n" +
@@ -31,16 +31,16 @@ func sendCommand() *cli.Command {
 			"account. px get downloads the file; see px help files.\n\n" +
 			"With --id, the command is idempotent: repeating it stores no duplicates. Lines of standard input get the IDs ID, " +
 			"ID.2, ID.3 and so on. IDs are unique per user; without --user, the guest name is derived from the ID.\n\n" +
-			"Put flags before the text. Put -- before a text that begins with - or contains a flag.\n\n" +
-			"--json prints one object for each stored message or part: room, id, seq (the message number in the room), epoch " +
-			"(increases each time a shard takes over the room).",
+			"Put flags before the text. Put \"--\" before a text that begins with \"-\" or contains a flag.\n\n" +
+			"--json prints one object for each stored message or part, with the keys \"room\", \"id\", \"seq\" (the message number " +
+			"in the room) and \"epoch\" (a number that increases each time a shard takes over the room).",
 		Flags: []cli.Flag{
 			routerFlag(), cmdline.StringFlag("room", "", "send to `ROOM`"), cmdline.StringFlag("to", "", "send a direct message to user `NAME`; requires an account"),
-			cmdline.StringFlag("user", "", "send as `NAME` (default: a guest; with --to, --file or in a private room, the last user of px client)"), keyFlag(),
+			cmdline.StringFlag("user", "", "send as `NAME` (default: a guest; with --to, --file or in a private room, the username last used in px client)"), keyFlag(),
 			// --id has no environment variable, which would give all messages of a script the same ID.
 			&cli.StringFlag{Name: "id", Usage: "idempotency `ID` of the message: 1 to 64 of A-Z, a-z, 0-9, '-', '_' and '.'"},
 			&cli.Uint64Flag{Name: "reply-to", Usage: "reply to message `NUMBER`; with several lines, only the first is a reply", DefaultText: "none"},
-			&cli.StringFlag{Name: "file", Usage: "share the file at `PATH`; - reads standard input"},
+			&cli.StringFlag{Name: "file", Usage: "share the file at `PATH`; the path \"-\" reads standard input"},
 			&cli.StringFlag{Name: "file-name", Usage: "`NAME` under which the file is shared (default: the last part of its path)"},
 			cmdline.BoolFlag("whole", "send standard input as one message instead of line by line"),
 			&cli.DurationFlag{Name: "timeout", Usage: "give up after `TIME`", DefaultText: "never", EnvVars: []string{cmdline.EnvName("timeout")}},

@@ -34,15 +34,15 @@ func nodeFlags() []cli.Flag {
 		logLevelFlag("info"),
 		checkConfigFlag(),
 	}, cmdline.Group("Cluster",
-		cmdline.StringFlag("secret-file", "", "`FILE` with the cluster secret (default: PX_SECRET, else DIR/secret, which the first start generates)"),
+		cmdline.StringFlag("secret-file", "", "`FILE` with the cluster secret (default: PX_SECRET, else the file \"secret\" in the data directory, which the first start generates)"),
 		cmdline.StringFlag("advertise", "", "`ADDR` at which other nodes and clients reach this node, if it differs from the listen address"),
 		cmdline.StringFlag("gossip", "", "listen for gossip on `ADDR` (default: 127.0.0.1:7946 or the next free port)"),
 		&cli.StringSliceFlag{Name: "join", Usage: "join the cluster through the node with gossip address `ADDR`; may be repeated. px up also accepts a token from px machine token", EnvVars: []string{cmdline.EnvName("join")}},
 		cmdline.BoolFlag("no-fence-kill", "never kill a frozen shard process that blocks the failover of its rooms"),
 	), cmdline.Group("Limits",
-		limitFlag("rate-limit", app.DefaultRateLimit, fmt.Sprintf("allow each user `N` messages per second in a room, after a burst of %d times as many; off or 0: no limit", app.BurstSeconds)),
-		limitFlag("presence-limit", app.DefaultPresenceLimit, "in rooms with `N` or more users, list only those who posted recently, and count the others; off or 0: list all"),
-		cmdline.StringFlag("file-space", "", "routers accept uploads until all files take `SIZE`, such as 20GB; off: reject uploads (default: 1GB; off in a cluster created by a release without files)"),
+		limitFlag("rate-limit", app.DefaultRateLimit, fmt.Sprintf("allow each user `N` messages per second in a room, after a burst of %d times that many; \"off\" or 0 removes the limit", app.BurstSeconds)),
+		limitFlag("presence-limit", app.DefaultPresenceLimit, "in rooms with `N` or more users, list only those who posted recently, and count the others; \"off\" or 0 lists all users"),
+		cmdline.StringFlag("file-space", "", "accept uploads until the uploaded files total `SIZE`, such as 20GB; the value \"off\" rejects all uploads (default: 1GB; off in a cluster created by a px release without file sharing)"),
 		limitExemptFlag(),
 	), storeFlags())
 }
@@ -55,7 +55,7 @@ func limitFlag(name string, preset int, usage string) cli.Flag {
 func limitExemptFlag() cli.Flag {
 	return &cli.StringSliceFlag{
 		Name: "limit-exempt", EnvVars: []string{cmdline.EnvName("limit-exempt")},
-		Usage: "exempt `ADDR`, an IP address or network that many users share, from per-address limits; may be repeated. Localhost is exempt unless ADDR is off",
+		Usage: "exempt `ADDR`, an IP address or network that many users share, from per-address limits; may be repeated. Localhost is exempt unless ADDR is \"off\"",
 	}
 }
 
@@ -65,7 +65,7 @@ func logLevelFlag(preset string) cli.Flag {
 
 // httpFlag returns the flag for a router's monitoring port.
 func httpFlag() cli.Flag {
-	return cmdline.StringFlag("http", "127.0.0.1:8081", "serve /healthz, /readyz, /status and /metrics on `ADDR`, without authentication; off disables it")
+	return cmdline.StringFlag("http", "127.0.0.1:8081", "serve /healthz, /readyz, /status and /metrics on `ADDR`, without authentication; the value \"off\" disables this listener")
 }
 
 // routerAccessFlags returns the flags that configure how users and integrations reach a router.
@@ -75,7 +75,7 @@ func routerAccessFlags() []cli.Flag {
 		cmdline.BoolFlag("behind-proxy", "let accounts log in through a proxy that terminates TLS in front of this router"),
 		cmdline.StringFlag("webhook-listen", "", "serve webhooks and the HTTP API on `ADDR`; if ADDR is \"systemd\", use the port of px's systemd socket unit (default: off)"),
 		cmdline.StringFlag("webhook-url", "", "public base `URL` of the webhooks, if it is not this router's host and webhook port, or if another router serves them"),
-		cmdline.StringFlag("anonymous-read", "on", "`on|off`: whether anyone who reaches the webhook port can read public rooms without a token"),
+		cmdline.StringFlag("anonymous-read", "on", "let anyone who reaches the webhook port read public rooms without a token (`on|off`)"),
 	)
 }
 

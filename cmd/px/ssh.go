@@ -25,7 +25,7 @@ func sshCommand() *cli.Command {
 	return &cli.Command{
 		Name: "ssh", Usage: "run the SSH gateway", UsageText: "px ssh [OPTIONS]\nexample: px ssh --listen 192.168.1.5:2222",
 		Description: "Users open the client with ssh NAME@HOST, and do not need px installed. An unregistered name is registered to " +
-			"the first SSH key that uses it. There is no shell, but scripts can run send, tail, search and rooms:\n" +
+			"the first SSH key that uses it. There is no shell, but scripts can run the commands \"send\", \"tail\", \"search\" and \"rooms\":\n" +
 			"  make 2>&1 | ssh HOST send ci\n\nSee px help networking.",
 		Before: relaxTimers,
 		Flags: append([]cli.Flag{
@@ -34,7 +34,7 @@ func sshCommand() *cli.Command {
 			routerFlag(),
 			&cli.IntFlag{Name: "max-sessions", Value: defaultSSHSessions, Usage: "allow at most `N` concurrent sessions; each uses 1 to 3 MB", EnvVars: []string{cmdline.EnvName("max-sessions")}},
 			cmdline.StringFlag("host-key", "", "`FILE` with the private host key (default: a key stored in the cluster, which all gateways share)"),
-			cmdline.StringFlag("former-secret", "", "`FILE` with the previous cluster secret; pass it once after replacing the secret by hand, to keep the host key. px secret does not require this"),
+			cmdline.StringFlag("former-secret", "", "`FILE` with the previous cluster secret; pass it once after replacing the secret by hand, to keep the host key. A rotation with px secret does not require this flag"),
 			limitExemptFlag(),
 			checkConfigFlag(),
 			logLevelFlag("info"),

@@ -19,22 +19,27 @@ import (
 
 const statusHelp = `See px help monitoring and px help troubleshooting.
 
---json prints an object with the keys cluster (its name), partitions (their number), table (the version of the router's
-placement table) and members (the nodes). Each node has:
-  name, role  the role is router or shard
-  state  joining, active, draining or leaving
-  client, gossip  its addresses
+--json prints an object with these keys:
+  cluster  the cluster's name
+  partitions  the number of partitions, which are groups of rooms that move between shards together
+  table  an ID of the router's current assignment of partitions to shards
+  members  an array with one object per node
+
+Each node's object has these keys:
+  name, role  the node's name, and "router" or "shard"
+  state  "joining", "active", "draining" or "leaving"
+  client, gossip  the node's address for clients, and its address for gossip with other nodes
   boot  an ID that changes at each start
-  owned  the number of partitions that it owns
+  owned  the number of partitions that the node owns
   rooms, sessions  the number of loaded rooms and of sessions
-  stored  messages and topics stored since it started; omitted if 0
+  stored  the number of messages and topics stored since the node started; omitted if 0
   unknown  true if the node was not queried or did not respond, so its counts are missing; it may still be running
   cut  true if the node cannot write to storage
   secrets  fingerprints of the cluster secrets that the node accepts
   memory  memory use in bytes
   delays  how long messages took to store: "counts" has the number of messages per latency bucket, and "us" the total time in microseconds
 
-comms/PROTOCOL.md describes faults, hooks, pins and the remaining keys.`
+comms/PROTOCOL.md in px's source describes "faults", "hooks", "pins" and the remaining keys.`
 
 func statusCommand() *cli.Command {
 	return &cli.Command{

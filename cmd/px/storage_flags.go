@@ -23,10 +23,10 @@ func storeFlags() []cli.Flag {
 		return &cli.StringFlag{Name: name, Usage: usage, EnvVars: []string{cmdline.EnvName(name), theirs}}
 	}
 	return append(cmdline.Group("Storage",
-		cmdline.StringFlag("store", "", "store rooms on the NATS servers at `URL`, nats://host[,host...] (default: in SQLite files below DIR)"),
+		cmdline.StringFlag("store", "", "store rooms on the NATS servers at `URL`, nats://host[,host...] (default: in SQLite files in the data directory)"),
 		cmdline.StringFlag("cluster", membership.DefaultCluster, "`NAME` of the cluster"),
-		cmdline.StringFlag("sync", "normal", "durability `MODE`: with normal, acknowledged messages survive a crash of px; with full, also a power failure"),
-		cmdline.BoolFlag("local-disk", "treat DIR as a local disk even if px detects a network file system, which happens by mistake in the gVisor sandbox"),
+		cmdline.StringFlag("sync", "normal", "durability `MODE`: with \"normal\", acknowledged messages survive a crash of px; with \"full\", they also survive a power failure"),
+		cmdline.BoolFlag("local-disk", "treat the data directory as a local disk even if px detects a network file system, which happens by mistake in the gVisor sandbox"),
 	), cmdline.Group("NATS",
 		file("nats-creds", "NATS_CREDS", "`FILE` with credentials for the NATS servers"),
 		file("nats-nkey", "NATS_NKEY", "`FILE` with the nkey seed for the NATS servers"),
@@ -35,8 +35,8 @@ func storeFlags() []cli.Flag {
 		file("nats-key", "NATS_KEY", "`FILE` with the private key of --nats-cert"),
 		&cli.IntFlag{Name: "nats-replicas", Usage: "keep `N` replicas of each stream", DefaultText: "3 if --store names three hosts, else 1; px never reduces the replicas of an existing stream", EnvVars: []string{cmdline.EnvName("nats-replicas")}},
 		&cli.StringSliceFlag{Name: "nats-monitor", Usage: "monitoring `URL` of each NATS server (http://host:8222), where --sync full verifies that the server syncs every write; may be repeated", EnvVars: []string{cmdline.EnvName("nats-monitor")}},
-		cmdline.BoolFlag("nats-tls-first", "begin connections to the NATS servers with TLS, for servers with handshake_first"),
-		cmdline.StringFlag("nats-inbox-prefix", "", "`PREFIX` of the subjects on which the NATS servers reply, for a user with a private inbox"),
+		cmdline.BoolFlag("nats-tls-first", "begin connections to the NATS servers with TLS, for servers with the setting \"handshake_first\""),
+		cmdline.StringFlag("nats-inbox-prefix", "", "`PREFIX` of the subjects on which the NATS servers reply, for a NATS user who is restricted to a private inbox"),
 		cmdline.StringFlag("nats-domain", "", "`NAME` of the JetStream domain that stores the rooms, if it differs from the servers' own"),
 		cmdline.StringFlag("nats-stream-size", "", "limit each new stream to `SIZE`, such as 10GB, for NATS accounts that require a limit"),
 	)...)

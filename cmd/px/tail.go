@@ -21,24 +21,25 @@ import (
 const tailHelp = `px tail reconnects when the room moves to another shard or its shard crashes.
 
 --json prints one object per line, and omits empty keys:
-  kind              message or topic; later versions may add others
+  kind              "message" or "topic"; later versions may add others
   room, seq, epoch  the room, the message number, and a number that increases each time a shard takes over the room
-  pos               seq and epoch, for --since
+  pos               the message's position ("seq" and "epoch" combined), which --since accepts
   user, content     the author and the text
   id                the message's ID
   time              Unix milliseconds, by the shard's clock
   own               true if the author was logged in to an account; otherwise any guest may have used the name
   taken             true if the author was a guest, and the name has since been registered
-  answers           the number of the message that this one replies to; content then begins with its author and number
-  changed           edited or deleted
-  reactions         the users who reacted, by emoji; ? marks a guest
+  answers           the number of the message that this one replies to; "content" then begins with that message's author and number
+  changed           "edited" or "deleted"
+  reactions         the users who reacted, by emoji; "?" marks a guest
   part, parts       for a message over 16 KiB: the number of this part, and the total
-  key, val          a state change instead of a message. For example, role.bob is set to owner, or m.1234 to the new text
-                    of message 1234. m.1234+👍 adds a reaction to that message, and m.1234-👍 removes it
+  key, val          a state change instead of a message. For example, the key "role.bob" has the value "owner", and
+                    "m.1234" has the new text of message 1234. The key "m.1234+👍" adds a reaction to that message, and
+                    "m.1234-👍" removes it
 
 With --whole, a message in several parts is printed once its last part has arrived.
 
-To resume, pass --since the pos of the last message that the script processed. If storage has lost that message, as
+To resume, set --since to the "pos" value of the last message that the script processed. If storage has lost that message, as
 after restoring a backup, px tail prints a warning and continues with the next stored message. If --since is only a message number, px tail cannot detect
 the loss and may skip messages.`
 
@@ -48,8 +49,8 @@ func tailCommand() *cli.Command {
 		Description: tailHelp,
 		Flags: []cli.Flag{
 			routerFlag(), cmdline.StringFlag("room", "", "`ROOM`, as an alternative to the argument"), cmdline.BoolFlag("direct", "print new messages in your direct messages and private rooms"),
-			cmdline.StringFlag("user", "", "read as `NAME` (default: a guest; with --direct or in a private room, the last user of px client)"), keyFlag(),
-			&cli.StringFlag{Name: "since", Usage: "start after message `N`, a number or a pos from --json; 0: from the beginning", DefaultText: "new messages only; 0 with --no-follow", EnvVars: []string{cmdline.EnvName("since")}},
+			cmdline.StringFlag("user", "", "read as `NAME` (default: a guest; with --direct or in a private room, the username last used in px client)"), keyFlag(),
+			&cli.StringFlag{Name: "since", Usage: "start after message `N`, a message number or a \"pos\" value from --json; 0 starts at the first message", DefaultText: "new messages only; 0 with --no-follow", EnvVars: []string{cmdline.EnvName("since")}},
 			&cli.IntFlag{Name: "count", Usage: "exit after `N` messages or topics", DefaultText: "never", EnvVars: []string{cmdline.EnvName("count")}},
 			cmdline.BoolFlag("no-follow", "print the stored messages and exit"),
 			cmdline.BoolFlag("whole", "print each long message as one instead of in parts"),

@@ -22,7 +22,7 @@ import (
 // machineFlags returns the flags with which px up becomes one of several machines.
 func machineFlags() []cli.Flag {
 	return cmdline.Group("Several machines",
-		cmdline.StringFlag("machine", "", "run as one of several machines, which reach this one at `ADDR` (HOST or HOST:PORT); with a join token, the default is the address from which this machine reaches them"),
+		cmdline.StringFlag("machine", "", "run as one of several machines, and use `ADDR` (HOST or HOST:PORT) as the address at which the others reach this machine; with a join token, the default is the local address from which this machine reaches the others"),
 		cmdline.StringFlag("join-file", "", "like --join TOKEN, but read the token from `FILE`"),
 		cmdline.BoolFlag("no-store", "with a join token: run only a shard, and store no replicas"),
 		cmdline.StringFlag("replaces", "", "with a join token: replace the machine `NAME`, which is permanently gone"),

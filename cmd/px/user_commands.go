@@ -40,21 +40,27 @@ func userCommand() *cli.Command {
 				Name: "recover", Usage: "revoke all devices of a user and print a recovery code",
 				UsageText: "px user recover [OPTIONS] NAME\nexample: px user recover ada",
 				Description: "For a user who has lost all devices. The code works once, for 10 minutes, with px user register --code. " +
-					requiresSecret + "\n\n--json prints an object: user, code.",
+					requiresSecret + "\n\n--json prints an object with the keys \"user\" and \"code\".",
 				Flags:  slices.Concat(cmdline.ConfirmFlags(), []cli.Flag{objectJSONFlag()}, secretOnlyFlags()),
 				Action: withAccountName(recoverUser),
 			}, {
 				Name: "list", Usage: "list registered, reserved and blocked names",
 				UsageText: "px user list [OPTIONS]\nexample: px user list",
-				Description: requiresStorage + "\n\n--json prints one object per line: user, registered, devices, webhooks, operator, " +
-					"reserved, blocked, deleted and, if set, blocked_until and deletion_requested (Unix milliseconds).",
+				Description: requiresStorage + "\n\n--json prints one object per line, with the keys \"user\", \"registered\", " +
+					"\"devices\", \"webhooks\", \"operator\", \"reserved\", \"blocked\", \"deleted\" and, if set, \"blocked_until\" and " +
+					"\"deletion_requested\" (both in Unix milliseconds).",
 				Flags:  slices.Concat([]cli.Flag{linesJSONFlag()}, transferFlags(), cmdline.Hide(routerFlag(), secretFileFlag())),
 				Action: withoutArgs(listUsers),
 			}, {
-				Name: "logins", Usage: "list recent logins and their addresses",
+				Name: "logins", Usage: "list recent logins and their IP addresses",
 				UsageText: "px user logins [OPTIONS]\nexample: px user logins --last 30m",
-				Description: requiresSecret + " " + requiresStorage + "\n\n--json prints one object per line: time (Unix " +
-					"milliseconds), user, address, guest, new, login_recorded and, if set, invited_by.",
+				Description: requiresSecret + " " + requiresStorage + "\n\n--json prints one object per line, with these keys:\n" +
+					"  time  the time in Unix milliseconds\n" +
+					"  user, address  the username and the user's IP address\n" +
+					"  guest  true if the user has not logged in to an account\n" +
+					"  new  true if the account was registered within the period of --last\n" +
+					"  login_recorded  false if no router recorded the login; the time is then that of the registration or first message, and the address is unknown\n" +
+					"  invited_by  the user who created the account's invitation, if any",
 				Flags:  slices.Concat(loginFilterFlags(), []cli.Flag{linesJSONFlag(), routerFlag()}, storageAccessFlags()),
 				Action: withoutArgs(listLogins),
 			},
@@ -70,7 +76,7 @@ func userCommand() *cli.Command {
 			}, {
 				Name: "delete", Usage: "delete an account and all of its messages",
 				UsageText: "px user delete [OPTIONS] NAME\nexample: px user delete ada --dry-run",
-				Description: "With the account's key on this device, this asks the operators to delete the account.\n\n" +
+				Description: "With the account's key on this device, this command asks the operators to delete the account.\n\n" +
 					"With the cluster secret and access to the cluster's storage, it deletes the account and its data permanently. " +
 					"It first prints what is deleted and what remains. If it is interrupted, run it again.",
 				Flags:  slices.Concat(cmdline.ConfirmFlags(), secretOnlyFlags(), storeFlags(), []cli.Flag{logLevelFlag("warn")}),

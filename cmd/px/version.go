@@ -68,9 +68,14 @@ func (v versionReport) print(to io.Writer) {
 func versionCommand() *cli.Command {
 	return &cli.Command{
 		Name: "version", Usage: "print the px, protocol and storage versions", UsageText: "px version [--json]\nexample: px version",
-		Description: "--json prints an object: version (of the module), revision (of the source, if known), modified (true if the source " +
-			"had uncommitted changes), go, os, arch, wire (the client protocol version), members (the version of the protocol " +
-			"between nodes), sqlite and jetstream (the storage schema versions).",
+		Description: "--json prints an object with these keys:\n" +
+			"  version  the version of px\n" +
+			"  revision  the commit from which px was built, if known\n" +
+			"  modified  true if the source had uncommitted changes\n" +
+			"  go, os, arch  the Go version, the operating system and the CPU architecture\n" +
+			"  wire  the version of the client protocol\n" +
+			"  members  the version of the protocol between nodes\n" +
+			"  sqlite, jetstream  the versions of the storage schemas",
 		Flags: []cli.Flag{objectJSONFlag()},
 		Action: func(c *cli.Context) error {
 			if err := cmdline.NoArgs(c); err != nil {

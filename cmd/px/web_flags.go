@@ -17,7 +17,7 @@ import (
 
 // webURLFlag returns the flag that tells a node where the web client is.
 func webURLFlag() cli.Flag {
-	return cmdline.StringFlag("web-url", "", "public `URL` of the web client, for QR codes, invitations and push notifications (default: none, or that of --web)")
+	return cmdline.StringFlag("web-url", "", "public `URL` of the web client, for QR codes, invitations and push notifications (default: the URL of the gateway that px up --web runs, if any)")
 }
 
 // embeddedWebFlags returns the flags of px up for its gateway.
@@ -32,7 +32,7 @@ func embeddedWebFlags() []cli.Flag {
 // acmeFlags returns the flags for obtaining a certificate for the URL in the flag urlFlag.
 func acmeFlags(urlFlag string) []cli.Flag {
 	return []cli.Flag{
-		cmdline.BoolFlag("acme", "obtain and renew a certificate for the host of --"+urlFlag+", and accept the certificate authority's terms of service; port 443 of that host must reach the gateway"),
+		cmdline.BoolFlag("acme", "obtain and renew a certificate for the host of --"+urlFlag+", and accept the certificate authority's terms of service; port 443 of that host must reach the gateway. See px help web."),
 		cmdline.StringFlag("acme-directory", "", "directory `URL` of the certificate authority for --acme (default: Let's Encrypt)"),
 	}
 }
@@ -40,7 +40,7 @@ func acmeFlags(urlFlag string) []cli.Flag {
 func trustedProxyFlag() cli.Flag {
 	return &cli.StringSliceFlag{
 		Name: "trusted-proxy", EnvVars: []string{cmdline.EnvName("trusted-proxy")},
-		Usage: "read browsers' addresses from X-Forwarded-For in requests from `ADDR`, an IP address or network; may be repeated (default: off)",
+		Usage: "read browsers' IP addresses from X-Forwarded-For in requests from the proxy at `ADDR`, an IP address or network; may be repeated (default: off)",
 	}
 }
 

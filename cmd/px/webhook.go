@@ -17,16 +17,16 @@ import (
 const webhookCreateHelp = `Prints a URL. Text that is posted to the URL appears in ROOM as a message from NAME:
   curl -d "backup done" URL
 
-Each call creates another webhook, which can only post to ROOM. NAME is your account. Operators can use any unregistered
+Each run of this command creates another webhook, which can only post to ROOM. NAME is your account. Operators can use any unregistered
 name, which then belongs to its webhooks; this requires an operator's account with --user, or the cluster secret.
 
 The router's webhook port also serves published pages and, unless the router runs with --anonymous-read off, the history of every
 public room. Neither requires a token.
 
---json prints an object: user, room, url and, with --read, token.`
+--json prints an object with the keys "user", "room", "url" and, with --read, "token".`
 
 func webhookCommand() *cli.Command {
-	const access = "Requires the account's key on this device, or operator access."
+	const access = "Requires the account's key on this device, an operator's account with --user, or the cluster secret."
 	return &cli.Command{
 		Name: "webhook", Usage: "create, list and revoke webhooks and read tokens",
 		UsageText:   "px webhook COMMAND [OPTIONS] NAME\nexample: px webhook create alerts ops",

@@ -17,8 +17,12 @@ import (
 func whereCommand() *cli.Command {
 	return &cli.Command{
 		Name: "where", Usage: "show which shard serves a room", UsageText: "px where [OPTIONS] ROOM\nexample: px where general",
-		Description: "--json prints an object: room, partition (0 to 270), shard (its name), addr (for clients), epoch (increases " +
-			"each time a shard takes over the room) and, after px room ROOM move, pinned (the shard that the partition is pinned to).",
+		Description: "--json prints an object with these keys:\n" +
+			"  room  the room's name\n" +
+			"  partition  the room's partition (0 to 270), a group of rooms that move between shards together\n" +
+			"  shard, addr  the shard's name, and its address for clients\n" +
+			"  epoch  a number that increases each time a shard takes over the room\n" +
+			"  pinned  the shard to which px room ROOM move has pinned the partition, if any",
 		Flags: append(secretFlags(), cmdline.RoomFlag(), routerFlag(), objectJSONFlag(),
 			&cli.StringFlag{Name: "user", Usage: "log in as account `NAME` (default: a guest, or the cluster secret while registration is closed)"}),
 		Action: func(c *cli.Context) error {

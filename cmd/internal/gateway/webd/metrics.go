@@ -18,15 +18,15 @@ type metric struct {
 
 func (s *Server) metrics() []metric {
 	all := []metric{
-		{"px_web_sessions", "gauge", "Open pages, including those that disconnected less than a minute ago.", float64(s.sessions.Open())},
-		{"px_web_max_sessions", "gauge", "The limit on open pages.", float64(s.opts.MaxSessions)},
-		{"px_web_rejected_sessions_total", "counter", "Pages rejected because the gateway or their address had reached its session limit.", float64(s.rejectedSessions.Load())},
+		{"px_web_sessions", "gauge", "Browser pages (tabs) that have the web client open, including those that disconnected less than a minute ago.", float64(s.sessions.Open())},
+		{"px_web_max_sessions", "gauge", "Maximum number of browser pages that can have the web client open.", float64(s.opts.MaxSessions)},
+		{"px_web_rejected_sessions_total", "counter", "Browser pages rejected because the gateway or the visitor's IP address had reached its session limit.", float64(s.rejectedSessions.Load())},
 		{"px_web_rejected_connections_total", "counter", "Connections rejected or closed because of connection limits.", float64(s.preLogin.Rejected())},
-		{"px_web_rejected_hosts_total", "counter", "Requests rejected because of their Host header.", float64(s.unknownHosts.Load())},
-		{"px_web_rejected_origins_total", "counter", "Requests rejected because of their Origin header.", float64(s.counters.ForeignOrigins.Load())},
-		{"px_web_invalid_frames_total", "counter", "Malformed or oversized messages from pages. Each closes its connection.", float64(s.counters.InvalidFrames.Load())},
+		{"px_web_rejected_hosts_total", "counter", "Requests rejected because their Host header does not name this gateway.", float64(s.unknownHosts.Load())},
+		{"px_web_rejected_origins_total", "counter", "Requests rejected because their Origin header does not match this gateway.", float64(s.counters.ForeignOrigins.Load())},
+		{"px_web_invalid_frames_total", "counter", "Malformed or oversized WebSocket messages from browsers. The gateway closes the connection after each one.", float64(s.counters.InvalidFrames.Load())},
 		{"px_web_panics_total", "counter", "Sessions ended by a bug in px. The log has the stack trace.", float64(s.counters.Panics.Load())},
-		{"px_web_sent_bytes_total", "counter", "Bytes of updates sent to pages, before compression.", float64(s.counters.SentBytes.Load())},
+		{"px_web_sent_bytes_total", "counter", "Bytes of updates sent to browsers, before compression.", float64(s.counters.SentBytes.Load())},
 	}
 	if s.opts.Certificate != nil {
 		days := 0.0
