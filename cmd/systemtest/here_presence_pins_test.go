@@ -103,13 +103,13 @@ func checkHereAndPresence(t *testing.T, router string) {
 func TestHerePresenceAndPinsOverSSH(t *testing.T) {
 	t.Parallel()
 	addr := startGateway(t, useSharedCluster(t))
-	pia, pat := dialSSH(t, addr, "pia", newSSHSigner(t)).chat("dumb"), dialSSH(t, addr, "pat", newSSHSigner(t)).chat("dumb")
+	petra, pat := dialSSH(t, addr, "petra", newSSHSigner(t)).chat("dumb"), dialSSH(t, addr, "pat", newSSHSigner(t)).chat("dumb")
 	do := func(u *sshUser, line, want string) {
 		t.Helper()
 		u.line(line)
 		u.see(want)
 	}
-	do(pia, "/create pinboard", "you are in #pinboard")
+	do(petra, "/create pinboard", "you are in #pinboard")
 	do(pat, "/join pinboard", "you are in #pinboard")
 	do(pat, "@here the password is fish", "pat: @here the password")
 	do(pat, "@here again", "not sent to #pinboard: @here was used")
@@ -119,16 +119,16 @@ func TestHerePresenceAndPinsOverSSH(t *testing.T) {
 	}
 	seq := fmt.Sprint("#", page.Head)
 	do(pat, "/pin "+seq, "only owners can pin")
-	do(pia, "/pin "+seq, "pia: pinned "+seq)
+	do(petra, "/pin "+seq, "petra: pinned "+seq)
 	do(pat, "/pins", "pinned "+seq+" pat: @here the password is fish")
 	do(pat, "/delete "+seq, "deleted "+seq)
-	do(pia, "/pins", "pinned "+seq+` \(deleted\)`)
-	do(pia, "/unpin "+seq, "pia: unpinned "+seq)
-	do(pia, "/pins", "no messages are pinned")
+	do(petra, "/pins", "pinned "+seq+` \(deleted\)`)
+	do(petra, "/unpin "+seq, "petra: unpinned "+seq)
+	do(petra, "/pins", "no messages are pinned")
 
-	do(pia, "/whois pat", "pat is online")
+	do(petra, "/whois pat", "pat is online")
 	do(pat, "/presence hide", "you appear offline")
-	do(pia, "/whois pat", "pat is offline")
+	do(petra, "/whois pat", "pat is offline")
 }
 
 func TestWebHerePresenceAndPins(t *testing.T) {

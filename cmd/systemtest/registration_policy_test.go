@@ -43,7 +43,7 @@ func TestRegistrationPolicyRestrictsNewUsers(t *testing.T) {
 	if _, err := eve.History(t.Context(), comms.History{Room: "general", From: 1, Limit: 1}); err != nil {
 		t.Errorf("a guest cannot read: %v", err)
 	}
-	code := strings.Fields(step(founder, 0, "good for 2 new names", people("--places", "2", "invite")...))[0]
+	code := strings.Fields(step(founder, 0, "valid for 2 new accounts", people("--places", "2", "invite")...))[0]
 	step(friend, 0, "your own", "people", "--router", router, "claim", "--code", code, "mia")
 	step(friend, 0, "", send("mia")...)
 	step(founder, 0, "", send("ada")...)

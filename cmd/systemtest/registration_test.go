@@ -30,7 +30,7 @@ func TestEveryCommandWithRegistrationClosed(t *testing.T) {
 
 	// These commands start servers, generate load as guests, or connect to no router.
 	tested := map[string]bool{"up": true, "demo": true, "shard": true, "router": true, "ssh": true, "web": true, "stress": true, "export": true, "import": true, "version": true, "manual": true}
-	tested["help"], tested["completion"], tested["user enable-accounts"] = true, true, true
+	tested["help"], tested["completion"], tested["user enable-accounts"], tested["machine"] = true, true, true, true
 	const rejected = "registration is closed"
 	for _, c := range []struct {
 		on   *scripted
@@ -60,6 +60,7 @@ func TestEveryCommandWithRegistrationClosed(t *testing.T) {
 		{ada, "client --plain --user ada --room talk", 0, ""},
 		{ada, "create other --user ada", 0, ""},
 		{ada, "create zoo --user ada", 0, ""},
+		{ada, "get --user ada talk " + seq, exitFailed, "has no file"},
 		{ada, "react --user ada talk " + seq + " -1", 0, ""},
 		{ada, "edit --user ada talk " + seq + " hello again", 0, ""},
 		{ada, "hook ada talk", 0, "/hook/"},
