@@ -114,14 +114,15 @@ func (t Token) verifyMachine(state tls.ConnectionState) error {
 	return nil
 }
 
-// PeerToken returns the token with which the peer has authenticated, without its addresses. The token may have expired.
-func (k *Keys) PeerToken(state tls.ConnectionState) (Token, error) {
+// PeerToken returns the token with which the peer has authenticated, without its addresses, if it was derived from the
+// given secret. The token may have expired.
+func PeerToken(state tls.ConnectionState, secret []byte) (Token, error) {
 	text, isToken := strings.CutPrefix(PeerName(state), tokenNamePrefix)
 	expires, err := strconv.ParseInt(text, 10, 64)
 	if !isToken || err != nil {
 		return Token{}, ErrWrongToken
 	}
-	t := NewToken(k.Secret().Present, time.Unix(expires, 0), nil)
+	t := NewToken(secret, time.Unix(expires, 0), nil)
 	if !isSignedBy(state, publicKey(t.key())) {
 		return Token{}, ErrWrongToken
 	}

@@ -28,7 +28,7 @@ func (a *Agent) serveControl(ctx context.Context) error {
 	handle(mux, machine.Identify, a.keys.Verify, func(*http.Request, struct{}) (string, error) { return a.Self().Name, nil })
 	config := a.keys.TLS()
 	config.VerifyConnection = func(state tls.ConnectionState) error {
-		if _, err := a.keys.PeerToken(state); err == nil { // An expired token is rejected later, so that its user learns why.
+		if _, err := machine.PeerToken(state, a.keys.Secret().Present); err == nil { // An expired token is rejected later, so that its user learns why.
 			return nil
 		}
 		return a.keys.Verify(state)
@@ -65,7 +65,7 @@ func handle[Request, Reply any](mux *http.ServeMux, endpoint machine.Endpoint[Re
 }
 
 func (a *Agent) authorizeToken(state tls.ConnectionState) error {
-	token, err := a.keys.PeerToken(state)
+	token, err := machine.PeerToken(state, a.keys.Secret().Present)
 	if err == nil {
 		err = token.CheckExpiry(time.Now())
 	}

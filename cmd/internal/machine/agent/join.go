@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/membership"
 	"positivity-exchange/resources/ctxtime"
@@ -42,6 +43,15 @@ func (a *Agent) setUp(ctx context.Context) (machine.State, error) {
 	}
 	if err := os.MkdirAll(a.cfg.Data, 0o700); err != nil {
 		return state, fmt.Errorf("data directory: %w", err)
+	}
+	// The saved state would override --cluster, and make migrate reinstate a retired directory, so the storage must accept
+	// this start first.
+	log, err := app.OpenLog(a.cfg)
+	if err != nil {
+		return state, err
+	}
+	if err := log.Close(); err != nil {
+		return state, err
 	}
 	if _, _, err := membership.LoadSecret(a.cfg.Data, a.cfg.SecretFile, a.cfg.Secret); err != nil {
 		return state, err

@@ -43,7 +43,15 @@ func (a *Agent) handleEnroll(r *http.Request, req machine.JoinRequest) (machine.
 	if err := a.checkAdmitter(); err != nil {
 		return machine.Enrollment{}, err
 	}
-	state := a.file.State()
+	// The token is checked again, against the value that is returned: a whole rotation fits between the authorization of
+	// a request and the arrival of its body.
+	state, secret := a.file.State(), a.keys.Secret()
+	if _, err := machine.PeerToken(*r.TLS, secret.Present); err != nil {
+		return machine.Enrollment{}, machine.Reject(err)
+	}
+	if len(secret.Others()) > 0 { // A token from the old secret must not fetch the new one.
+		return machine.Enrollment{}, machine.Reject(errors.New("cannot join while the cluster secret is being rotated: finish the rotation with px secret rotate, then create a new token with px machine token"))
+	}
 	host, _, err := net.SplitHostPort(r.RemoteAddr)
 	if err == nil {
 		seen := net.JoinHostPort(host, strconv.Itoa(state.Self().Addr.Port(machine.PortRouter)))
@@ -56,7 +64,7 @@ func (a *Agent) handleEnroll(r *http.Request, req machine.JoinRequest) (machine.
 		return machine.Enrollment{}, machine.Reject(err)
 	}
 	a.logger.Info("sent the cluster secret to a machine with a join token", "machine", req.Member.Name, "from", host)
-	return machine.Enrollment{Addr: req.Member.Addr, Cluster: state.Cluster, Secret: a.keys.Secret(), Roster: state.Roster}, nil
+	return machine.Enrollment{Addr: req.Member.Addr, Cluster: state.Cluster, Secret: secret, Roster: state.Roster}, nil
 }
 
 func (a *Agent) handleAdmit(r *http.Request, req machine.JoinRequest) (machine.Roster, error) {

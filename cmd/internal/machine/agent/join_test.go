@@ -1,0 +1,81 @@
+package agent
+
+import (
+	"crypto/tls"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/machine"
+	"positivity-exchange/membership"
+	"positivity-exchange/shard/roomlog/sqlitelog"
+)
+
+// TestTokenDoesNotFetchTheNextSecret applies the steps of a rotation after the request has been authorized, as happens
+// if its body arrives late.
+func TestTokenDoesNotFetchTheNextSecret(t *testing.T) {
+	t.Parallel()
+	for last, want := range []string{"being rotated", machine.ErrWrongToken.Error(), machine.ErrWrongToken.Error()} {
+		a, err := New(t.Context(), configFor(t, t.TempDir()), Options{Addr: freeAddr(t)})
+		must(t, err)
+		old, next := a.keys.Secret().Present, membership.NewSecret()
+		steps := []membership.Secret{{Present: old, Next: next}, {Present: next, Former: old}, {Present: next}}
+		mux := http.NewServeMux()
+		handle(mux, machine.Enroll, a.authorizeToken, func(r *http.Request, req machine.JoinRequest) (machine.Enrollment, error) {
+			for _, step := range steps[:last+1] {
+				if _, err := a.handleSetSecret(r, step); err != nil {
+					return machine.Enrollment{}, err
+				}
+			}
+			return a.handleEnroll(r, req)
+		})
+		config := a.keys.TLS()
+		config.VerifyConnection = nil // authorizeToken checks the peer.
+		server := &http.Server{Handler: mux}
+		served := make(chan error, 1)
+		go func() { served <- server.Serve(tls.NewListener(a.control, config)) }()
+
+		client, err := machine.NewTokenClient(machine.NewToken(old, time.Now().Add(time.Hour), nil))
+		must(t, err)
+		_, err = machine.Enroll.Call(t.Context(), client, a.Self().Addr, machine.JoinRequest{Member: machine.Member{Name: machine.NewName(), Addr: freeAddr(t)}})
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("after step %d: got error %v, want one with %q", last+1, err, want)
+		}
+		client.Close()
+		must(t, server.Close())
+		<-served
+	}
+}
+
+func TestWrongClusterNameIsNotSaved(t *testing.T) {
+	t.Parallel()
+	unnamed := configFor(t, t.TempDir())
+	named := unnamed
+	named.Cluster = "foo"
+	files, err := app.OpenLog(named)
+	must(t, err)
+	must(t, files.Close())
+	if _, err := New(t.Context(), unnamed, Options{Addr: freeAddr(t)}); err == nil || !strings.Contains(err.Error(), "foo") {
+		t.Errorf("without the cluster's name, got error %v", err)
+	}
+	a, err := New(t.Context(), named, Options{Addr: freeAddr(t)})
+	must(t, err)
+	must(t, a.control.Close())
+	if got := a.file.State().Cluster; got != named.Cluster {
+		t.Errorf("the machine has cluster %q, want %q", got, named.Cluster)
+	}
+}
+
+func TestRetiredDirectoryDoesNotFoundACluster(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	must(t, sqlitelog.Retire(dir))
+	if _, err := New(t.Context(), configFor(t, dir), Options{Addr: freeAddr(t)}); err == nil || !strings.Contains(err.Error(), "--replaces") {
+		t.Errorf("got error %v, want one with --replaces", err)
+	}
+	if state, err := machine.Load(dir); state != nil || err != nil {
+		t.Errorf("the saved state is %+v, %v; want none", state, err)
+	}
+}
