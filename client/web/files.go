@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -24,8 +25,9 @@ import (
 // under the same name. The page uploads a file with POST /files/ROOM, and then sends its message through the outbox.
 
 const (
-	// uploadsPerPage limits the temporary files of one session.
-	uploadsPerPage = 4
+	// maxUploadsPerUser and maxUploads limit the uploads in progress, each of which has a temporary file.
+	maxUploadsPerUser = 4
+	maxUploads        = 64
 	// sniffLength is how many bytes http.DetectContentType examines.
 	sniffLength = 512
 	// filePolicy keeps a file from running scripts or loading anything, even if a browser renders it.
@@ -35,7 +37,37 @@ const (
 // fileAccess is the part of a session that HTTP requests may use.
 type fileAccess struct {
 	cluster atomic.Pointer[client.Session] // nil while the page is not logged in
-	uploads atomic.Int32                   // in progress
+}
+
+// uploadCounter counts the uploads in progress. It belongs to the Handler, because an upload can outlive its page.
+type uploadCounter struct {
+	mu    sync.Mutex
+	users []string // one entry per upload
+}
+
+// begin counts an upload and returns true, unless that would exceed a limit. The caller must then call end.
+func (u *uploadCounter) begin(user string) bool {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	own := 0
+	for _, other := range u.users {
+		if other == user {
+			own++
+		}
+	}
+	if own >= maxUploadsPerUser || len(u.users) >= maxUploads {
+		return false
+	}
+	u.users = append(u.users, user)
+	return true
+}
+
+// end stops counting one of the user's uploads.
+func (u *uploadCounter) end(user string) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	i := slices.Index(u.users, user)
+	u.users = slices.Delete(u.users, i, i+1)
 }
 
 // attachment is the file in a row.
@@ -54,7 +86,7 @@ func newAttachment(room, user string, seq uint64, file comms.File) *attachment {
 
 // accessFor returns the cluster session of a page that the request's browser has open as the user in the URL. If there
 // is none, it responds with an error and returns nil.
-func (h *Handler) accessFor(w http.ResponseWriter, r *http.Request) (*fileAccess, *client.Session) {
+func (h *Handler) accessFor(w http.ResponseWriter, r *http.Request) *client.Session {
 	browser := keyOf(h.cookieOf(r))
 	var pages []*fileAccess
 	h.mu.Lock()
@@ -66,22 +98,20 @@ func (h *Handler) accessFor(w http.ResponseWriter, r *http.Request) (*fileAccess
 	h.mu.Unlock()
 	for _, page := range pages {
 		if cluster := page.cluster.Load(); cluster != nil && cluster.User() == r.URL.Query().Get("user") {
-			return page, cluster
+			return cluster
 		}
 	}
 	http.Error(w, "You are not signed in. Open px in this browser, then try again.", http.StatusForbidden)
-	return nil, nil
+	return nil
 }
 
 // serveUpload stores the request's body as a file, and responds with its description.
 func (h *Handler) serveUpload(w http.ResponseWriter, r *http.Request) {
-	page, cluster := h.accessFor(w, r)
-	if page == nil {
+	cluster := h.accessFor(w, r)
+	if cluster == nil {
 		return
 	}
 	upload := client.Upload{Room: r.PathValue("room"), Name: r.URL.Query().Get("name"), ID: r.URL.Query().Get("id")}
-	running := page.uploads.Add(1)
-	defer page.uploads.Add(-1)
 	switch {
 	case !cluster.Own():
 		http.Error(w, "sharing files requires an account: register your name first", http.StatusForbidden)
@@ -89,13 +119,16 @@ func (h *Handler) serveUpload(w http.ResponseWriter, r *http.Request) {
 	case r.ContentLength > comms.MaxFileSize:
 		http.Error(w, "the file is larger than the limit of "+comms.FormatSize(comms.MaxFileSize), http.StatusRequestEntityTooLarge)
 		return
-	case running > uploadsPerPage:
-		http.Error(w, "too many uploads are in progress", http.StatusTooManyRequests)
-		return
 	case comms.CheckID(upload.ID) != nil:
 		http.Error(w, "the upload has no valid message ID; reload the page and try again", http.StatusBadRequest)
 		return
 	}
+	user := cluster.User()
+	if !h.uploads.begin(user) {
+		http.Error(w, "too many uploads are in progress", http.StatusTooManyRequests)
+		return
+	}
+	defer h.uploads.end(user)
 	spool, err := filetransfer.Spool(progressingReader{r.Body, w})
 	if err != nil {
 		h.opts.Logger.Debug("cannot receive an upload", "err", err)
@@ -124,8 +157,8 @@ func (h *Handler) serveUpload(w http.ResponseWriter, r *http.Request) {
 func (h *Handler) serveDownload(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Security-Policy", filePolicy)
 	w.Header().Set("Cross-Origin-Resource-Policy", "same-origin")
-	page, cluster := h.accessFor(w, r)
-	if page == nil {
+	cluster := h.accessFor(w, r)
+	if cluster == nil {
 		return
 	}
 	room := r.PathValue("room")

@@ -2,6 +2,7 @@ package web
 
 import (
 	"net/http/httptest"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -36,5 +37,22 @@ func TestOnlyRasterPicturesAreServedInline(t *testing.T) {
 		if got := w.Header(); got.Get("Content-Type") != c.wantType || got.Get("Content-Disposition") != c.wantDisposition {
 			t.Errorf("%s: served with %v, want %s and %s", c.name, got, c.wantType, c.wantDisposition)
 		}
+	}
+}
+
+func TestUploadsAreLimitedPerUserAndInTotal(t *testing.T) {
+	var uploads uploadCounter
+	for i := range maxUploadsPerUser + 1 {
+		if got, want := uploads.begin("ada"), i < maxUploadsPerUser; got != want {
+			t.Fatalf("upload %d of one user: admitted %t, want %t", i+1, got, want)
+		}
+	}
+	for i := maxUploadsPerUser; i <= maxUploads; i++ {
+		if got, want := uploads.begin("user"+strconv.Itoa(i)), i < maxUploads; got != want {
+			t.Fatalf("upload %d of all users: admitted %t, want %t", i+1, got, want)
+		}
+	}
+	if uploads.end("ada"); !uploads.begin("ada") || uploads.begin("bob") {
+		t.Error("a finished upload does not free exactly one slot")
 	}
 }

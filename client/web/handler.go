@@ -63,6 +63,7 @@ type Handler struct {
 	assets    assets
 	templates *template.Template
 	rows      rowCache
+	uploads   uploadCounter
 	routes    http.Handler
 
 	ctx  context.Context // cancelled by Close
