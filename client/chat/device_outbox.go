@@ -61,7 +61,7 @@ func (o *deviceOutbox) acknowledge(m client.Message) {
 }
 
 // TakeOutcomes returns the outcomes of Send since the last call. It removes failed messages from the state, because
-// the device keeps them.
+// the device keeps them, and forgets the rooms that were in the state only for those messages.
 func (c *Controller) TakeOutcomes() (outcomes []Outcome) {
 	o := &c.deviceOutbox
 	for id, p := range o.pending {
@@ -75,6 +75,9 @@ func (c *Controller) TakeOutcomes() (outcomes []Outcome) {
 			*st = st.Update(p.room, func(r *state.Room) {
 				r.Waiting = slices.DeleteFunc(slices.Clone(r.Waiting), func(l state.Line) bool { return messageID(l.ID) == id })
 			})
+			if r := st.Room(p.room); !r.Visited && !r.Joined && !r.Joining && r.Place == 0 && p.room != st.Active {
+				*st = st.Forget(p.room)
+			}
 		}
 	}
 	outcomes, o.outcomes = o.outcomes, nil

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
 
@@ -42,6 +43,32 @@ func TestOutcomeOfAMultipartMessage(t *testing.T) {
 		}
 		if waiting := len(st.Current().Waiting); !slices.Equal(got, test.want) || (waiting == 0) != (got != nil) {
 			t.Errorf("%s: got %v with %d parts waiting, want %v", name, got, waiting, test.want)
+		}
+	}
+}
+
+func TestRoomOfARejectedMessageIsForgottenUnlessInUse(t *testing.T) {
+	for name, test := range map[string]struct {
+		use  func(*state.State, *state.Room)
+		kept bool
+	}{
+		"unused":  {func(*state.State, *state.Room) {}, false},
+		"visited": {func(_ *state.State, r *state.Room) { r.Visited = true }, true},
+		"joined":  {func(_ *state.State, r *state.Room) { r.Joined = true }, true},
+		"joining": {func(_ *state.State, r *state.Room) { r.Joining = true }, true},
+		"listed":  {func(_ *state.State, r *state.Room) { r.Place = 2 }, true},
+		"active":  {func(st *state.State, r *state.Room) { st.Active = r.Name }, true},
+	} {
+		c, st := newController(t)
+		c.Send(Outgoing{Room: "typo", ID: "a1", Line: "hello"}, nil)
+		refused := &client.RefusedError{Code: comms.CodeNoRoom, Message: "no such room"}
+		c.handleJoinError("typo", refused)
+		test.use(st, st.Room("typo"))
+		if got := c.TakeOutcomes(); len(got) != 1 || got[0].ID != "a1" || !strings.HasPrefix(got[0].Failure, "Not sent: ") || !strings.Contains(got[0].Failure, refused.Message) {
+			t.Errorf("%s: got %v, want the reason for the rejection", name, got)
+		}
+		if kept := st.Room("typo") != nil; kept != test.kept {
+			t.Errorf("%s: room kept: %t, want %t", name, kept, test.kept)
 		}
 	}
 }
