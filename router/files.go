@@ -202,11 +202,15 @@ func fileMessage(page comms.HistoryPage, seq uint64) (comms.Record, comms.File, 
 }
 
 // transferOwner returns the name under which the connection's transfers are counted. Guests can choose any number of
-// names, so they are counted by address.
+// names, so they are counted by address, like connections: an IPv6 /64 is one address.
 func (c *conn) transferOwner() string {
 	if c.key != "" {
 		return c.user
 	}
+	if addr := c.router.limiter.CountedAddr(c.userAddr); addr.IsValid() {
+		return "guest at " + addr.String()
+	}
+	// The address is exempt from connection limits. Count it separately, so that exempt guests do not all share one limit.
 	host, _, err := net.SplitHostPort(c.userAddr.String())
 	if err != nil {
 		host = c.userAddr.String()
