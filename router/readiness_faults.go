@@ -63,14 +63,16 @@ func hasExpiredCertificate(m comms.MemberStatus) bool {
 
 // notReadyReason returns why a new client could not chat now, or "" if it could. A router can lose readiness, for
 // example when all shards fail or lose their storage.
+//
+// Do not reword the reasons: /readyz prints them, and deployed health checks match them.
 func (r *Router) notReadyReason() string {
 	shards := r.opts.Gossip.Table().Shards()
 	if len(shards) == 0 {
-		return "no shard is active"
+		return "no shard serves"
 	}
 	shards = slices.DeleteFunc(shards, func(m membership.Member) bool { return m.Cut })
 	if len(shards) == 0 {
-		return "no shard can reach storage"
+		return "all shards are cut off from the room log"
 	}
 	if !slices.ContainsFunc(shards, func(m membership.Member) bool { return !r.shardStatus.last(m.Boot).Stuck }) {
 		return "no room can be written to"
@@ -79,7 +81,7 @@ func (r *Router) notReadyReason() string {
 		return expired
 	}
 	if !r.opts.Names.Loaded() {
-		return "users cannot log in, because accounts are not loaded"
+		return "nobody can use a name, since it is not known to whom names belong"
 	}
 	if r.directory.IsComplete() {
 		return ""

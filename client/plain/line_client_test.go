@@ -439,3 +439,20 @@ func TestPlainNamesTheRoomThatInputGoesTo(t *testing.T) {
 		t.Errorf("got\n%s", out.String())
 	}
 }
+
+// TestHereIsTextInScripts matters because a shard may reject an @here, and the script would lose the line.
+func TestHereIsTextInScripts(t *testing.T) {
+	for _, script := range []bool{true, false} {
+		f := chattest.Serve(t, "go")
+		ctx, s := f.Session(t)
+		var out strings.Builder
+		if err := Run(ctx, Options{Session: s, Room: "go", In: strings.NewReader("@here build failed\n"), Out: &out, Script: script}); err != nil {
+			t.Fatal(err)
+		}
+		f.Mu.Lock()
+		if len(f.Said) != 1 || f.Said[0].Here == script {
+			t.Errorf("script %t: sent %+v", script, f.Said)
+		}
+		f.Mu.Unlock()
+	}
+}

@@ -40,7 +40,9 @@ func (p *lineClient) Tell(text string) { p.Say("%s", text) }
 // Post posts a new record. The session keeps it until it is acknowledged.
 func (p *lineClient) Post(record client.Pending) bool {
 	var err error
-	if record.ID, err = p.Session.PostRecord(state.WithHere(record)); err == nil {
+	record = state.WithHere(record)
+	record.Here = record.Here && !p.Script // A shard may reject an @here, and a script must not lose the line.
+	if record.ID, err = p.Session.PostRecord(record); err == nil {
 		p.st = p.st.Posted(record)
 		return true
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"strings"
 	"testing"
@@ -45,6 +46,26 @@ func TestFlagsMayFollowArguments(t *testing.T) {
 	for _, in := range []string{"px send --room go try px tail --room rust", "px send --room go hello --router=a:1"} {
 		if got, err := cmdline.FlagsFirst(newApp(), strings.Fields(in)); !errors.Is(err, cmdline.ErrUsage) {
 			t.Errorf("%s became %s, %v", in, strings.Join(got, " "), err)
+		}
+	}
+}
+
+// TestNewerFlagsInTextRemainText protects scripts that were written before these flags existed.
+func TestNewerFlagsInTextRemainText(t *testing.T) {
+	for line, want := range map[string]string{
+		"px send --room ci ran tar --file x.tar":                "",
+		"px send --room ci a --file-name=x --reply-to 1 --here": "",
+		"px search general --room x":                            "",
+		"px search general --env-file x":                        "",
+		"px edit tea 5 --room x":                                "",
+		"px send --room ci --here --file x.tar hi":              "",
+		"px search --room general --env-file f x":               "px search --env-file f general x",
+		"px search general --room x --json":                     "px search --json general --room x",
+		"px react tea 5 --remove x":                             "px react --remove tea 5 x",
+	} {
+		want = cmp.Or(want, line)
+		if got, err := cmdline.FlagsFirst(newApp(), strings.Fields(line)); err != nil || strings.Join(got, " ") != want {
+			t.Errorf("%s: got %q, %v; want %s", line, got, err, want)
 		}
 	}
 }

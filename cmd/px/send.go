@@ -40,6 +40,7 @@ func sendCommand() *cli.Command {
 			// --id has no environment variable, which would give all messages of a script the same ID.
 			&cli.StringFlag{Name: "id", Usage: "idempotency `ID` of the message: 1 to 64 of A-Z, a-z, 0-9, '-', '_' and '.'"},
 			&cli.Uint64Flag{Name: "reply-to", Usage: "reply to message `NUMBER`; with several lines, only the first is a reply", DefaultText: "none"},
+			&cli.BoolFlag{Name: "here", Usage: "notify the room if the first message contains @here; requires an account", DisableDefaultText: true},
 			&cli.StringFlag{Name: "file", Usage: "share the file at `PATH`; the path \"-\" reads standard input"},
 			&cli.StringFlag{Name: "file-name", Usage: "`NAME` under which the file is shared (default: the last part of its path)"},
 			cmdline.BoolFlag("whole", "send standard input as one message instead of line by line"),
@@ -75,7 +76,7 @@ func runSend(c *cli.Context) error {
 	}
 	return pipe.Send(c.Context, connect, pipe.SendOptions{
 		Room: room, Invite: c.String("to"), Text: text, Input: c.App.Reader, Whole: c.Bool("whole"), File: file,
-		ID: id, ReplyTo: c.Uint64("reply-to"), Timeout: c.Duration("timeout"),
+		ID: id, ReplyTo: c.Uint64("reply-to"), Here: c.Bool("here"), Timeout: c.Duration("timeout"),
 		NoTempFile: remoteUserFrom(c.Context) != nil, // Many SSH users could fill the gateway's disk.
 		Notices:    c.App.ErrWriter,
 		WaitNotice: func() *time.Timer { return startWaitNotice(c, shardWaitText(room)) },

@@ -52,6 +52,7 @@ func TestRemoteCommandsAreIsolatedFromProcess(t *testing.T) {
 		{"send --env-file /etc/px.conf ci hi", "", 2, "", "unknown flag --env-file"},
 		{"send --answer 1 ci old", "", 0, "", ""},
 		{"send --reply-to 1 ci new", "", 0, "", ""},
+		{"send ci --here @here", "", 0, "", "@here requires an account"},
 		{"help", "", 0, "send ROOM", ""},
 	} {
 		var out, errs bytes.Buffer

@@ -39,7 +39,7 @@ func TestUnreadableAccountsRejectAllLogins(t *testing.T) {
 	}
 	startShard(t, dir, "s1")
 	router = startRouter(t, dir)
-	awaitHealth(t, router, http.StatusServiceUnavailable, "not ready: users cannot log in")
+	awaitHealth(t, router, http.StatusServiceUnavailable, "not ready: nobody can use a name")
 	enter := func(user string, within time.Duration) error {
 		ctx, cancel := context.WithTimeout(t.Context(), within)
 		defer cancel()

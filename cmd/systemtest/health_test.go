@@ -98,7 +98,7 @@ func TestNotReadyWithoutStorageOrShards(t *testing.T) {
 	awaitHealth(t, router, http.StatusOK, "ready")
 
 	server.Kill()
-	awaitHealth(t, router, http.StatusServiceUnavailable, "no shard can reach storage")
+	awaitHealth(t, router, http.StatusServiceUnavailable, "cut off from the room log")
 	awaitHealth(t, router, http.StatusServiceUnavailable, "s1: there is no connection to any of the NATS servers")
 	await(t, "px status with a shard that is cut off", func() bool { // On a busy machine, the shard may briefly be declared dead.
 		out, _, code := px("status", "--router", router.addr("client"))
@@ -109,7 +109,7 @@ func TestNotReadyWithoutStorageOrShards(t *testing.T) {
 	awaitHealth(t, router, http.StatusOK, "ready")
 
 	shard.kill()
-	awaitHealth(t, router, http.StatusServiceUnavailable, "no shard is active")
+	awaitHealth(t, router, http.StatusServiceUnavailable, "no shard serves")
 }
 
 // TestEmptyHTTPAddressDisablesListener guards against listening on a random port of every interface.

@@ -45,15 +45,18 @@ func checkHereAndPresence(t *testing.T, router string) {
 	must(ada.Join(ctx, room, nil))
 	send := []string{"send", "--router", router, "--room", room}
 	for range 2 {
-		mustPx(t, 0, append(send, "--user", "bob", "--key", keyFile(t, bobKey), "--id", "once", "@here lunch?")...)
+		mustPx(t, 0, append(send, "--user", "bob", "--key", keyFile(t, bobKey), "--id", "once", "--here", "@here lunch?")...)
 	}
-	if _, errs := mustPx(t, exitFailed, append(send, "--user", "cat", "--key", keyFile(t, catKey), "@here me too")...); !strings.Contains(errs, "wait 10 min") {
+	if _, errs := mustPx(t, exitFailed, append(send, "--user", "cat", "--key", keyFile(t, catKey), "--here", "@here me too")...); !strings.Contains(errs, "wait 10 min") {
 		t.Errorf("the second @here: %s", errs)
 	}
-	if _, errs := mustPx(t, 0, append(send, "--user", "gus", "@here as text")...); !strings.Contains(errs, "requires an account") {
+	if _, errs := mustPx(t, 0, append(send, "--user", "gus", "--here", "@here as text")...); !strings.Contains(errs, "requires an account") {
 		t.Errorf("a guest's @here: %s", errs)
 	}
-	for _, user := range []string{"bob", "gus"} {
+	if _, errs := mustPx(t, 0, append(send, "--user", "cat", "--key", keyFile(t, catKey), "@here build failed")...); !strings.Contains(errs, "put --here before") {
+		t.Errorf("@here without --here: %s", errs)
+	}
+	for _, user := range []string{"bob", "gus", "cat"} {
 		if m := awaitEvent(t, ada, func(client.Message) bool { return true }); m.User != user || m.Fields.Here() != (user == "bob") {
 			t.Errorf("got %+v, want the message from %s", m, user)
 		}

@@ -34,6 +34,8 @@ type model struct {
 	seen   int               // number of entries ever added to shards
 	owners []partitionOwner  // indexed by partition
 	events []event           // newest first
+
+	printed bool // the page goes to standard output; see printedWords
 }
 
 // shard is what the model remembers about a shard between reports.

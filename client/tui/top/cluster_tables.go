@@ -60,7 +60,7 @@ func (p *model) shardCells(m comms.MemberStatus) tableRow {
 	all := []span{{string(s.mark), s.style()}, plain(m.Name), plain(m.State)}
 	switch {
 	case m.Unknown:
-		return tableRow{shardRow(m.Name), append(all, errorSpan("is not responding at "+m.Client))}
+		return tableRow{shardRow(m.Name), append(all, errorSpan(p.word("is not responding")+" at "+m.Client))}
 	case m.Cut:
 		all[2] = errorSpan("cut off")
 	case m.Stuck:
@@ -112,7 +112,7 @@ func (p *model) roomTable(onlyShard string, width int) section {
 		all = append(all, tableRow{name, slices.Concat([]span{plain(roomName(r.Room)), plain(r.Shard), number(r.People)}, flowCells(r.Flow), []span{why})})
 	}
 	return table([]column{
-		{title: "ROOM"}, {title: "SHARD"}, {"USERS", true, 1}, {"MSG/S", true, 0}, {"IN/S", true, 3}, {"OUT/S", true, 2}, {"   P99", true, 1}, {title: "NOTE"},
+		{title: "ROOM"}, {title: "SHARD"}, {p.word("USERS"), true, 1}, {"MSG/S", true, 0}, {"IN/S", true, 3}, {"OUT/S", true, 2}, {"   P99", true, 1}, {title: "NOTE"},
 	}, all, width)
 }
 
@@ -142,7 +142,7 @@ func (p *model) connectionTable(focus comms.Focus, width int) section {
 
 // faultSection lists the cluster's faults and their remedies.
 func (p *model) faultSection(width int) section {
-	s := section{heading: line{errorSpan("FAULTS")}, priority: true}
+	s := section{heading: line{errorSpan(p.word("FAULTS"))}, priority: true}
 	for i, f := range p.report.Faults {
 		what := f.What
 		if len(f.Members) > 0 {
@@ -165,7 +165,7 @@ func (p *model) faultSection(width int) section {
 
 // recentEvents lists the events, newest first.
 func (p *model) recentEvents() section {
-	s := section{heading: line{bold("RECENT EVENTS")}}
+	s := section{heading: line{bold(p.word("RECENT EVENTS"))}}
 	for _, e := range p.events {
 		s.rows = append(s.rows, row{line: line{dim(e.at.Format("15:04:05  ")), e.what}, id: fmt.Sprint("event ", e.at.UnixNano(), e.what.text)})
 	}

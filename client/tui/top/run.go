@@ -75,7 +75,7 @@ func Print(ctx context.Context, opts Options, to io.Writer, width int) error {
 	if err != nil {
 		return err
 	}
-	var p model
+	p := model{printed: true}
 	p.update(report, focus, time.Now())
 	text := p.title(width).String() + "\n"
 	for _, s := range p.page(focus, width) {

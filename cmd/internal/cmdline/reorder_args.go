@@ -12,7 +12,7 @@ import (
 // It replaces old spellings (see Aliases). Flags move in front, because the library stops parsing flags at the first
 // argument. Unknown flags move too, so that the library rejects them, unless they are part of free text (see
 // isFreeText). A known flag in the text of a message is an error, since the user may have meant it as a flag or as
-// text.
+// text. The exceptions are --id and the flags in isNewerFlag, which remain text.
 //
 // A request for help becomes px help COMMAND, whatever else is on the line. A shell comment (# ...) is dropped unless the command takes text: zsh, the shell of macOS,
 // passes on comments that are typed or pasted.
@@ -52,14 +52,16 @@ func flagsFirstAfterEnvFile(app *cli.App, args []string) ([]string, error) {
 func reorder(app *cli.App, command *cli.Command, args []string) ([]string, error) {
 	head, flags, rest := args[:2:2], []string{}, []string{}
 	takesText := slices.Contains([]string{"send", "edit", "search"}, command.Name)
+	hasRoomFlag := false
 	for i := 2; i < len(args); i++ {
 		known, takesValue := KnownFlag(command, args[i])
 		text := command.Name == "send" && len(rest) > 0 || command.Name == "edit" && len(rest) > 2
 		isRoom := known && isRoomFlag(FindFlag(command, FlagName(args[i])))
-		if (isRoom || FlagName(args[i]) == "env-file") && (text || command.Name == "search" && len(rest) > 1) {
-			known, takesValue, isRoom = false, false, false // Existing scripts may have these words in their text.
-		}
+		inText := text || command.Name == "search" && len(rest) > 1 || !hasRoomFlag && textIsNext(command, rest)
 		switch {
+		case known && inText && (isRoom || isNewerFlag(FlagName(args[i]))):
+			fmt.Fprintf(app.ErrWriter, "px: %s is treated as text: to use it as a flag, put it directly after %q\n", args[i], command.Name)
+			rest = append(rest, args[i])
 		case args[i] == "#" && i+1 < len(args) && !takesText:
 			i = len(args)
 		case args[i] == "--":
@@ -88,7 +90,7 @@ func reorder(app *cli.App, command *cli.Command, args []string) ([]string, error
 			if looksLikeFlag(room) {
 				return nil, Usagef("--room %q: a room name cannot begin with a dash", room)
 			}
-			rest = slices.Insert(rest, 0, room)
+			rest, hasRoomFlag = slices.Insert(rest, 0, room), true
 		case known || looksLikeFlag(args[i]) && !isFreeText(command, len(rest)):
 			flags = append(flags, withCurrentName(command, args[i]))
 			if takesValue {
@@ -103,6 +105,18 @@ func reorder(app *cli.App, command *cli.Command, args []string) ([]string, error
 		rest = nil // "px send -" reads standard input, like "px send". "px send -- -" sends a dash.
 	}
 	return slices.Concat(head, flags, rest), nil
+}
+
+// isNewerFlag reports whether px send, px edit or px search gained a flag after its release. Existing scripts may have
+// such a word in their text, where it must remain text. Every new flag of these commands belongs here.
+func isNewerFlag(name string) bool {
+	return slices.Contains([]string{"env-file", "file", "file-name", "here", "reply-to"}, name)
+}
+
+// textIsNext reports whether args are exactly what precedes the text in px search ROOM TEXT or px edit ROOM NUMBER TEXT.
+func textIsNext(command *cli.Command, args []string) bool {
+	isNumber := func(arg string) bool { return strings.Trim(arg, "#0123456789") == "" }
+	return command.Name == "search" && len(args) == 1 || command.Name == "edit" && len(args) == 2 && isNumber(args[1])
 }
 
 // withCurrentName replaces an old flag name in arg. The library would reject a line that has both names.

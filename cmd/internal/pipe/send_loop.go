@@ -156,8 +156,13 @@ func (s *sender) postLine(line textio.InputLine) {
 	}
 	// Only the first message can be an @here, so that the room's limit never rejects the lines of a piped log.
 	if s.messages == 1 && comms.RoomPeople(p.Room) == nil && comms.MentionsHere(line.Text) {
-		if p.Here = s.session.Own(); !p.Here {
+		switch {
+		case !s.opts.Here:
+			fmt.Fprintln(s.opts.Notices, "px: @here is sent as text; to notify the room, put --here before the text")
+		case !s.session.Own():
 			fmt.Fprintln(s.opts.Notices, "px: @here requires an account, so this message notifies no one")
+		default:
+			p.Here = true
 		}
 	}
 	ids, err := s.session.PostLong(p)
