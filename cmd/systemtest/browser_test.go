@@ -275,13 +275,23 @@ func (p *tab) click(selector, text string) {
 	await(p.t, "a place to click on "+selector+" "+text, func() bool {
 		value, err := p.tryEval("const e = " + findElement(selector, text) + `; e.scrollIntoView({block: 'nearest'})
 			const box = e.getBoundingClientRect(), x = box.x + box.width/2, y = box.y + box.height/2
-			e.contains(document.elementFromPoint(x, y)) && {x, y}`)
-		return err == nil && json.Unmarshal([]byte(value), &at) == nil
+			e.contains(document.elementFromPoint(x, y)) && (` + discardMissedClick + `, {x, y})`)
+		if err != nil || json.Unmarshal([]byte(value), &at) != nil {
+			return false
+		}
+		for _, kind := range []string{"mousePressed", "mouseReleased"} {
+			p.do("Input.dispatchMouseEvent", params{"type": kind, "x": at.X, "y": at.Y, "button": "left", "clickCount": 1})
+		}
+		missed, _ := p.tryEval("window.clickMissed") // This fails if the click has left the page.
+		return missed != "true"
 	})
-	for _, kind := range []string{"mousePressed", "mouseReleased"} {
-		p.do("Input.dispatchMouseEvent", params{"type": kind, "x": at.X, "y": at.Y, "button": "left", "clickCount": 1})
-	}
 }
+
+// discardMissedClick is a script that cancels the next click and sets clickMissed if the click does not hit the
+// element e. That happens when a new message moves the element after its position was measured.
+const discardMissedClick = `window.clickMissed = false, addEventListener('click', event => {
+	if (window.clickMissed = !e.contains(event.target)) event.preventDefault(), event.stopImmediatePropagation()
+}, {capture: true, once: true})`
 
 // typeText inserts text into the focused field.
 func (p *tab) typeText(text string) {
