@@ -43,7 +43,7 @@ type Server struct {
 	Heard         []comms.SetTopic
 	Said          []comms.SendMessage
 	stored        map[string]comms.Event // stored messages and topics, by ID
-	Facts         []comms.SetFact        // the settings (facts) that clients have set
+	Facts         []comms.SetFact        // the settings (facts) that clients have set, except their room lists
 	Known         []comms.Fact           // account settings (facts) that the personal room returns at login
 }
 
@@ -234,7 +234,9 @@ func (f *Server) respond(c comms.Command) []comms.Event {
 	case comms.SetFact:
 		f.Mu.Lock()
 		defer f.Mu.Unlock()
-		f.Facts = append(f.Facts, c)
+		if !strings.HasPrefix(c.Key, comms.FactJoined) { // The client stores its room list in the background, at any time.
+			f.Facts = append(f.Facts, c)
+		}
 		return []comms.Event{comms.Done{Room: c.Room, Tag: c.Tag}}
 	case comms.SetTopic:
 		f.Mu.Lock()
