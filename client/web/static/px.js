@@ -246,7 +246,7 @@ function setContext(next, description, text) {
 	hideCompletions()
 	input.value = text ?? load(draftKey())
 	resizeInput()
-	if (description) dialog.close(), toolbar.remove(), input.focus()
+	if (description) closePanel(), toolbar.remove(), input.focus()
 }
 
 function showCompletions(next, index = 0) {
@@ -412,7 +412,7 @@ function chooseFirst() {
 	if (dialog.open) dialog.querySelector('.list > :is(a, button)')?.click()
 }
 
-dialog.onclose = () => dialog.open || closePanel()
+dialog.oncancel = dialog.onclose = e => { if (e.type === 'cancel' || !dialog.open) closePanel() } // close can fire after the next command
 dialog.onkeydown = e => {
 	const items = [...dialog.querySelectorAll('#query:not([hidden]), .list > :is(a, button)')].filter(item => item.offsetHeight)
 	const step = {ArrowUp: -1, ArrowDown: 1}[e.key]
