@@ -30,6 +30,7 @@ Each node's object has these keys:
   state  "joining", "active", "draining" or "leaving"
   client, gossip  the node's address for clients, and its address for gossip with other nodes
   boot  an ID that changes at each start
+  version  the node's px version, if its build has one
   owned  the number of partitions that the node owns
   rooms, sessions  the number of loaded rooms and of sessions
   stored  the number of messages and topics stored since the node started; omitted if 0
