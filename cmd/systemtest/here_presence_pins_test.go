@@ -135,6 +135,7 @@ func TestHerePresenceAndPinsOverSSH(t *testing.T) {
 }
 
 func TestWebHerePresenceAndPins(t *testing.T) {
+	requireLong(t)
 	const room = "web-pins"
 	c := useSharedCluster(t)
 	t.Parallel()

@@ -71,6 +71,7 @@ func (c *chromium) followLink(link string) *tab {
 
 // TestWebLinksAndRevokesDevices also covers signing out and blocking.
 func TestWebLinksAndRevokesDevices(t *testing.T) {
+	requireLong(t)
 	requireScanner(t)
 	c := useSharedCluster(t, "web-link")
 	t.Parallel()
@@ -134,6 +135,7 @@ func TestWebLinksAndRevokesDevices(t *testing.T) {
 
 // TestWebSharesRoomsAndUnreadCountsWithTerminal links a browser by the terminal's QR code.
 func TestWebSharesRoomsAndUnreadCountsWithTerminal(t *testing.T) {
+	requireLong(t)
 	requireScanner(t)
 	t.Parallel()
 	chromium, term, dir := startChromium(t), newTerminal(t), t.TempDir()
@@ -225,6 +227,7 @@ func TestWebSharesRoomsAndUnreadCountsWithTerminal(t *testing.T) {
 
 // TestWebInvitationAndPushLinks runs px up --web with registration by invitation.
 func TestWebInvitationAndPushLinks(t *testing.T) {
+	requireLong(t)
 	t.Parallel()
 	chromium, dir, links := startChromium(t), t.TempDir(), make(chan string, 10)
 	topic := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { links <- r.Header.Get("Click") }))

@@ -100,6 +100,7 @@ func (n *faultyNetwork) switchTo(gateway *process) {
 
 // TestWebStoresEachMessageOnceUnderFaults types the numbers 1 to 100 while one fault after another strikes.
 func TestWebStoresEachMessageOnceUnderFaults(t *testing.T) {
+	requireLong(t)
 	t.Parallel()
 	chromium, dir := startChromium(t), t.TempDir()
 	shard, router := startShard(t, dir, "s1"), startRouter(t, dir).addr("client")
@@ -183,6 +184,7 @@ func TestWebStoresEachMessageOnceUnderFaults(t *testing.T) {
 
 // TestWebModerationAndRejectedMessages has a room owner mute another user, whose message is then rejected.
 func TestWebModerationAndRejectedMessages(t *testing.T) {
+	requireLong(t)
 	c := useSharedCluster(t)
 	t.Parallel()
 	chromium, url := startChromium(t), startWeb(t, c.dir, c.router).addr("url")
@@ -219,6 +221,7 @@ func TestWebModerationAndRejectedMessages(t *testing.T) {
 
 // TestWebScrollsBackInAWindowOfRows scrolls through 5,000 messages, while new ones arrive.
 func TestWebScrollsBackInAWindowOfRows(t *testing.T) {
+	requireLong(t)
 	t.Parallel()
 	chromium, dir := startChromium(t), t.TempDir()
 	startShard(t, dir, "s1", "--rate-limit", "off")

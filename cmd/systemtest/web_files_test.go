@@ -11,6 +11,7 @@ import (
 
 // TestWebPastedScreenshotIsSharedFoundAndDeleted also drops an SVG that pretends to be a picture.
 func TestWebPastedScreenshotIsSharedFoundAndDeleted(t *testing.T) {
+	requireLong(t)
 	const room = "web-files"
 	c := useSharedCluster(t, room)
 	t.Parallel()

@@ -4,6 +4,7 @@ import "testing"
 
 // TestWebOnAPhone uses a touch screen of 390 pixels, where the room list replaces the conversation.
 func TestWebOnAPhone(t *testing.T) {
+	requireLong(t)
 	c := useSharedCluster(t, "web-phone")
 	t.Parallel()
 	p := startChromium(t).signUp(startWeb(t, c.dir, c.router).addr("url")+"/#web-phone", "wnedy")

@@ -5,6 +5,7 @@ import (
 )
 
 func TestWebFormattingSearchAndReplies(t *testing.T) {
+	requireLong(t)
 	c := useSharedCluster(t, "web-words")
 	t.Parallel()
 	wynne := startChromium(t).signUp(startWeb(t, c.dir, c.router).addr("url")+"/#web-words", "wynne")

@@ -69,6 +69,7 @@ func postAll(t testing.TB, s *client.Session, room string, texts ...string) (seq
 
 // TestWebEverydayUseByKeyboard uses no mouse after the login.
 func TestWebEverydayUseByKeyboard(t *testing.T) {
+	requireLong(t)
 	c := useSharedCluster(t, "web-daily")
 	t.Parallel()
 	willow := startChromium(t).signUp(startWeb(t, c.dir, c.router).addr("url")+"/#web-daily", "willow")
