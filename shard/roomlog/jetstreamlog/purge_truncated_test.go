@@ -159,7 +159,8 @@ func TestPurgeReadsLittleOfTheStream(t *testing.T) {
 	mustSucceed(t, err)
 	figures := fmt.Sprintf("the server read %d MB of a stream of %d MB", read>>20, info.State.Bytes>>20)
 	t.Log(figures)
-	if read > 50<<20 || len(info.State.Subjects) != rounds-1 {
+	// The usual figure is 46 MB. On a busy machine, the server's cache expires and it reads some 8 MB blocks again.
+	if read > 70<<20 || len(info.State.Subjects) != rounds-1 {
 		t.Errorf("%s, and has %d edited messages left; want %d", figures, len(info.State.Subjects), rounds-1)
 	}
 }
