@@ -287,11 +287,12 @@ func (p *tab) click(selector, text string) {
 	})
 }
 
-// discardMissedClick is a script that cancels the next click and sets clickMissed if the click does not hit the
-// element e. That happens when a new message moves the element after its position was measured.
-const discardMissedClick = `window.clickMissed = false, addEventListener('click', event => {
+// discardMissedClick is a script that sets clickMissed until the next click hits the element e, and cancels that click
+// if it hits another. A click misses if the page moves or replaces the element after its position was measured.
+const discardMissedClick = `window.clickMissed = true, window.clickGuard?.abort(), window.clickGuard = new AbortController(),
+addEventListener('click', event => {
 	if (window.clickMissed = !e.contains(event.target)) event.preventDefault(), event.stopImmediatePropagation()
-}, {capture: true, once: true})`
+}, {capture: true, once: true, signal: clickGuard.signal})`
 
 // typeText inserts text into the focused field.
 func (p *tab) typeText(text string) {
