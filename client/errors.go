@@ -21,7 +21,7 @@ var ErrClosed = errors.New("the session is closed")
 var ErrNotJoined = errors.New("not in the room: join it first")
 
 // ErrLeft is returned by Join if Leave is called before the join completes.
-var ErrLeft = errors.New("the room was left before it was joined")
+var ErrLeft = errors.New("you left the room before the join completed")
 
 // ErrAnotherCluster is reported in a RouterLink if the router belongs to a different cluster than the session. The
 // session does not reveal its rooms to that router or post through it.
@@ -30,7 +30,7 @@ var ErrAnotherCluster = errors.New("found a different cluster")
 // ErrUnread is wrapped in a call's error if its context ended while the session had stopped reading from its servers
 // because too many events were unread. This happens only if the application has never read an event. To discard
 // events, set Options.EventBuffer to -1.
-var ErrUnread = errors.New("Events is not being read, so no responses can arrive")
+var ErrUnread = errors.New("the application is not reading Session.Events, so no responses can arrive")
 
 // These errors match the most common kinds of RefusedError when used with errors.Is. For other kinds, check
 // RefusedError.Code.

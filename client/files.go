@@ -140,7 +140,7 @@ func (d *download) attempt(t *transferConn, command comms.GetFile) error {
 		return err
 	}
 	if _, valid := start.File.Fields().File(); !valid {
-		return permanentError{errors.New("the router sent an invalid description of the file")}
+		return permanentError{errors.New("the router sent invalid metadata for the file")}
 	}
 	if d.file == (comms.File{}) {
 		d.file = start.File

@@ -75,9 +75,9 @@ func (r *room) drop(err error) {
 		delete(s.rooms, r.name)
 	}
 	for _, o := range r.outbox.records {
-		refusal := &RefusedError{Code: comms.CodeNotJoined, Message: "the room was left before the message was stored"}
+		refusal := &RefusedError{Code: comms.CodeNotJoined, Message: "you left the room before the message was stored"}
 		if o.sentBefore {
-			refusal = &RefusedError{Code: comms.CodeUnknownFate, Message: "the room was left before the message was acknowledged; it may have been stored"}
+			refusal = &RefusedError{Code: comms.CodeUnknownFate, Message: "you left the room before the message was acknowledged; the message may have been stored"}
 		}
 		if err != nil {
 			refusal.Message += ": " + err.Error()

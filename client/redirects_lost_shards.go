@@ -38,7 +38,7 @@ func (r *room) handleRedirect(e comms.Redirect) {
 	r.locating.redirects++
 	if e.Addr == "" || r.locating.redirects > maxRedirects {
 		r.locating.redirects = 0
-		r.retryLater(errors.New("the room is moving"), pause)
+		r.retryLater(errors.New("the room is moving to another shard"), pause)
 		return
 	}
 	r.moveTo(e.Addr, time.Now().Add(pause))

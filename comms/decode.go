@@ -115,7 +115,7 @@ func typeName(members []jsonMember, tag string) (string, error) {
 	}
 	name, err := unquote(raw[1 : len(raw)-1])
 	if err != nil {
-		return "", errorf(CodeNotUTF8, "%q holds a lone surrogate", tag)
+		return "", errorf(CodeNotUTF8, "field %q holds a lone surrogate (half of a UTF-16 pair); send whole characters", tag)
 	}
 	return name, nil
 }
@@ -203,7 +203,7 @@ func decodeValue(v reflect.Value, raw []byte, name string) error {
 		}
 		s, err := unquote(raw[1 : len(raw)-1])
 		if err != nil {
-			return errorf(CodeNotUTF8, "field %q holds a lone surrogate; send whole characters", name)
+			return errorf(CodeNotUTF8, "field %q holds a lone surrogate (half of a UTF-16 pair); send whole characters", name)
 		}
 		v.SetString(s)
 	case reflect.Int, reflect.Int64, reflect.Uint64:

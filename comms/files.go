@@ -119,7 +119,7 @@ func CheckFileName(name string) error {
 	case len(name) > MaxFileName:
 		return errorf(CodeTooLong, "the file name has %d bytes; %d are allowed", len(name), MaxFileName)
 	case IsBlank(strings.Trim(name, ".")):
-		return errorf(CodeBadField, "%q is not a valid file name", name)
+		return errorf(CodeBadField, "%q is not a valid file name: it is blank or has only dots", name)
 	case checkText(name, "") != nil || strings.ContainsFunc(name, forbidden):
 		return errorf(CodeBadField, "the file name %+q has a slash, a control character or invalid UTF-8; rename the file", truncateForError(name))
 	}

@@ -24,7 +24,7 @@ func (f Fields) WithHere() Fields { return Fields(strings.TrimPrefix(string(f)+"
 // checkHere rejects a message that would notify a room without showing why.
 func checkHere(m SendMessage) error {
 	if m.Here && !MentionsHere(m.Content) {
-		return errorf(CodeBadField, `a message with "here" must contain @here`)
+		return errorf(CodeBadField, `a message that sets the field "here" must contain @here in its text`)
 	}
 	return nil
 }

@@ -26,11 +26,11 @@ func ParsePosition(text string) (*Position, error) {
 	seq, err := strconv.ParseInt(number, 0, 64)
 	switch {
 	case err == nil && seq < 0:
-		return nil, errors.New("omit it to receive only new messages")
+		return nil, errors.New("a position cannot be negative; omit it to receive only new messages")
 	case err != nil && both:
 		return nil, errPosition
 	case err != nil:
-		return nil, errors.New("use a whole number, or the pos of a message in px tail --json, such as 5@1797904596657")
+		return nil, errors.New("use a whole number, or a message's \"pos\" field from px tail --json, such as 5@1797904596657")
 	case !both:
 		return &Position{Seq: uint64(seq)}, nil
 	}
@@ -41,4 +41,4 @@ func ParsePosition(text string) (*Position, error) {
 	return &Position{Seq: uint64(seq), Epoch: e}, nil
 }
 
-var errPosition = errors.New("use the pos of a message in px tail --json, such as 5@1797904596657")
+var errPosition = errors.New("use a message's \"pos\" field from px tail --json, such as 5@1797904596657")

@@ -222,7 +222,7 @@ func checkJoined(room, value string) error {
 	case IsPrivate(room):
 		return errorf(CodeBadRoom, "%q is not a public room", truncateForError(room))
 	case value != "" && value != "left" && (badPlace != nil || badSeq != nil || len(value) > 32):
-		return errorf(CodeBadField, `%q is neither "PLACE:SEQ" nor "left"`, truncateForError(value))
+		return errorf(CodeBadField, `%q is not a valid value for a joined room; use "left", or "PLACE:SEQ" (the room's position in the list, and a record number)`, truncateForError(value))
 	}
 	return CheckRoomName(room)
 }
@@ -240,7 +240,7 @@ func checkFactInRoom(room string, f Fact) error {
 		return err
 	}
 	if IsPersonal(room) != (checkPersonalFact(f) == nil) && f.Key != FactClosed {
-		return errorf(CodeBadField, "%q cannot be set for #%s", truncateForError(f.Key), truncateForError(room))
+		return errorf(CodeBadField, "%q cannot be set for #%s: account settings belong in a personal room, such as @ada, and room settings in other rooms", truncateForError(f.Key), truncateForError(room))
 	}
 	if f.Key == FactPage && f.Value != PageNone && IsPrivate(room) {
 		return errorf(CodeBadField, "a private room cannot be published on the web")

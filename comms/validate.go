@@ -103,7 +103,7 @@ func CheckContent(s string) error {
 		return errorf(CodeBadContent, "a message cannot be empty")
 	}
 	if len(s) > MaxContent {
-		return errorf(CodeTooLong, "the message has %d bytes; %d are allowed, send it in parts", len(s), MaxContent)
+		return errorf(CodeTooLong, "the message has %d bytes; %d are allowed, so split it into several messages", len(s), MaxContent)
 	}
 	return checkText(s, "\n\t")
 }
@@ -216,7 +216,7 @@ func CheckCommand(c Command) error {
 		return cmp.Or(CheckRoomName(c.Room), checkOptionalID(c.Tag), CheckSearchText(c.Text), c.Words.check())
 	case CreateRoom:
 		if RoomPeople(c.Room) != nil {
-			return errorf(CodeBadRoom, "%q cannot be created: it exists as soon as one of its participants joins", truncateForError(c.Room))
+			return errorf(CodeBadRoom, "%q is a direct conversation or a personal room, which cannot be created explicitly; join the room instead, which creates it", truncateForError(c.Room))
 		}
 		return cmp.Or(CheckRoomName(c.Room), CheckDescription(c.Description))
 	case ListRooms:
@@ -233,10 +233,10 @@ func CheckCommand(c Command) error {
 		return checkOptionalID(c.Tag)
 	case SetFact:
 		if !c.Live && c.Key == FactAway {
-			return errorf(CodeBadField, `%q cannot be stored; send it with "live"`, c.Key)
+			return errorf(CodeBadField, `%q cannot be stored; set "live" to true to send it as an ephemeral event`, c.Key)
 		}
 		if c.Live && c.Key != FactRead && c.Key != FactAway {
-			return errorf(CodeBadField, "%q cannot be sent as an ephemeral event", truncateForError(c.Key))
+			return errorf(CodeBadField, "%q cannot be sent as an ephemeral event; omit \"live\" to store it", truncateForError(c.Key))
 		}
 		return cmp.Or(CheckRoomName(c.Room), checkFactInRoom(c.Room, Fact{c.Key, c.Value}), CheckDescription(c.Why), checkOptionalID(c.Tag))
 	case ChangeName:
@@ -252,7 +252,7 @@ func CheckCommand(c Command) error {
 			return errorf(CodeBadField, "unknown account action %q", truncateForError(c.Do))
 		}
 		if duration, _ := time.ParseDuration(c.Value); c.Do == BlockName && c.Value != "" && duration <= 0 { // a parse error yields 0
-			return errorf(CodeBadField, "%q is not a valid block duration", truncateForError(c.Value))
+			return errorf(CodeBadField, "%q is not a valid block duration; use a positive duration such as 10m or 24h", truncateForError(c.Value))
 		}
 		if step, fingerprints, _ := strings.Cut(c.Value, " "); c.Do == ChangeSecret && (len(c.Code) != clusterNameLength || len(fingerprints) < fingerprintLength || len(fingerprints) > 2*fingerprintLength+1 || !slices.Contains([]string{SecretNew, SecretUse, SecretDrop}, step)) {
 			return errorf(CodeBadField, "a secret rotation requires the cluster name, the step %q, %q or %q, and the secrets' fingerprints", SecretNew, SecretUse, SecretDrop)
@@ -265,7 +265,7 @@ func CheckCommand(c Command) error {
 		}
 		if c.Do == AddHook || c.Do == AddReader {
 			if !IsHookKey(c.Code) {
-				return errorf(CodeBadField, "\"code\" is not the HookKey of a webhook secret")
+				return errorf(CodeBadField, "\"code\" is not the hash of a webhook secret (see comms.HookKey)")
 			}
 			if err := CheckRoomName(c.Value); err != nil {
 				return err
@@ -308,7 +308,7 @@ func CheckCommand(c Command) error {
 		return cmp.Or(CheckOwnName(c.User), checkOptionalID(c.Tag))
 	case ListSaid:
 		if c.From.Partition < 0 || len(c.From.Room) > MaxContent || c.From.Seq > MaxSeq {
-			return errorf(CodeBadRange, "\"from\" is not a valid cursor: pass \"next\" from the previous page")
+			return errorf(CodeBadRange, "\"from\" is not a valid cursor: pass the value of \"next\" from the previous page")
 		}
 		return cmp.Or(CheckOwnName(c.User), checkOptionalID(c.Tag))
 	case ListKeys:

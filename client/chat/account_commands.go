@@ -26,7 +26,7 @@ func (c *Controller) reportAccountStatus(request LoginRequest, result LoginResul
 	case request.Claim && isGuest:
 		c.Say("cannot register %s: registration is unavailable. Try /register again later", name)
 	case isGuest && result.ClaimErr == nil && result.Session.HasNames() && !c.st.Asked:
-		news = "To make " + name + " your account, use /register. Bots and scripts on other devices can then no longer use this name."
+		news = "To make " + name + " your account, use /register. Bots and scripts on other devices will then need a device key to use this name."
 	case isGuest && result.ClaimErr != nil:
 		c.login.accountNotice, c.login.showWelcome = name+" is not registered to you: "+result.ClaimErr.Error(), c.persist.profile == nil // without a local profile, welcome the user as on a first login
 		c.printAccountNotice()
@@ -144,7 +144,7 @@ func (c *core) requireAccount() bool {
 		c.Say(noConnection)
 		return false
 	case !s.Own():
-		c.Say("this requires an account; use /register to register %s", c.st.User)
+		c.Say("this command requires an account; use /register to register %s", c.st.User)
 		return false
 	}
 	return true

@@ -90,7 +90,7 @@ func (s *outgoingRunner) Post(p client.Pending) bool {
 	}
 	p.ID = s.line.ID
 	if !s.deviceOutbox.has(p.ID) && waitingBytes(s.st) > maxWaitingBytes {
-		return s.refuse("too many messages are waiting to be stored; try again later")
+		return s.refuse("too many of your messages are waiting to be stored; try again later")
 	}
 	parts, err := p.Parts()
 	if err != nil {

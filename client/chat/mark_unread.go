@@ -57,7 +57,7 @@ func (t *readMarks) shareUnread(facts []comms.Fact) {
 		return func() {
 			if refused := (*client.RefusedError)(nil); errors.As(err, &refused) && refused.Code == comms.CodeBadField {
 				t.unreadUnsupported = true
-				t.Say("marked as unread on this device only: the cluster runs an older version of px")
+				t.Say("marked as unread on this device only, because the cluster runs an older version of px")
 			}
 		}
 	})

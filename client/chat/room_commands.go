@@ -84,11 +84,11 @@ func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string
 			case isRole && fact.Value == comms.RoleBanned && room != c.st.Active:
 				// Show no hint, because the commands suggested below would act on the active room.
 			case isRole && fact.Value == comms.RoleBanned && !seen:
-				c.Say("%s has not been seen in this room; /unban %s lifts the ban", user, user)
+				c.Say("%s has not been seen in this room; if you mistyped the name, /unban %s lifts the ban", user, user)
 			case isRole && fact.Value == comms.RoleBanned:
 				c.Say("/purge %s deletes the messages that %s sent here in the last hour", user, user)
 			case fact.Key == comms.FactGuests && fact.Value != comms.SpeakAll:
-				c.Say("/member NAME exempts a user from this restriction")
+				c.Say("/member NAME lets a user post despite this restriction")
 			}
 		}
 	})

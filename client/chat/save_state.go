@@ -266,7 +266,7 @@ func (d *persistence) openProfileOf(place, name string) {
 	before, refusedHere := d.st.Save(), false
 	before.User, refusedHere = strings.CutSuffix(d.rejectedProfile, "@"+place)
 	if refusedHere {
-		*d.st = d.st.FailInherited("moved to the profile of " + name)
+		*d.st = d.st.FailInherited("written before you logged in as " + name)
 	}
 	d.openProfile(place, name)
 	if refusedHere {

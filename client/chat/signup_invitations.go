@@ -50,7 +50,7 @@ func (c *commands) listInvitations() bool {
 				c.printIn(active, textio.OneLine(line))
 			}
 			if len(list) > maxInvitationsShown {
-				c.printIn(active, fmt.Sprintf("Showing the newest of %d; px invite list prints all.", len(list)))
+				c.printIn(active, fmt.Sprintf("Only the newest of the %d invitations are shown; px invite list prints them all.", len(list)))
 			}
 			c.printIn(active, "/invite-code revoke ID revokes an invitation.")
 		})
@@ -91,7 +91,7 @@ func (c *commands) Newcomer(args string) bool {
 			if c.grantOperatorIfDenied(ctx, s, err, comms.CodeTooMany) {
 				code, err = s.NewInvitation(ctx, places)
 			}
-			text := "New users run " + start + " (then /connect, if not prompted) and enter a username followed by this code: " + code +
+			text := "New users run " + start + " (then /connect, if no login form appears) and enter a username followed by this code: " + code +
 				". The code expires in a week. Maximum uses: " + strconv.Itoa(places) + "."
 			if err != nil {
 				return "", err

@@ -17,7 +17,7 @@ func (c *Controller) endSession() {
 func (c *Controller) Connect(server string) bool {
 	switch {
 	case server != "" && c.opts.RunsCluster:
-		return c.refuse("this client is tied to its own server; to use another, run px client in a second terminal")
+		return c.refuse("cannot switch servers, because this process also runs the cluster; to use another server, run px client in a second terminal")
 	case server != "" && c.opts.Remote:
 		return c.refuse("cannot switch servers in this session; run px client on your own device")
 	}

@@ -92,7 +92,7 @@ const zoneOff = "off"
 
 // DescribeZone returns the line with which /set lists the time zone.
 func DescribeZone(name string) string {
-	return "/set timezone " + cmp.Or(name, zoneOff) + " · for your account: a name such as Europe/Berlin, or off (the zone of this device or SSH gateway)"
+	return "/set timezone " + cmp.Or(name, zoneOff) + " · your account's time zone, such as Europe/Berlin; off uses the zone of this device or SSH gateway"
 }
 
 // ZoneFact returns the account setting (fact) that "/set timezone VALUE" stores.

@@ -82,7 +82,7 @@ func runReact(p Program, line syntax.Parsed) bool {
 		symbol, ok = string(quick[place]), true
 	}
 	if !ok {
-		p.Say("%q is not an emoji; type :th and Tab to complete one, or use /reply to send text", text)
+		p.Say("%q is not an emoji; type the start of an emoji name, such as :th, and press Tab, or use /reply to send text", text)
 		return false
 	}
 	p.SetFact(s.Active, comms.Reaction{Seq: l.Seq, Emoji: symbol, Back: s.HasReacted(l, symbol)}.Fact(), "")

@@ -234,7 +234,7 @@ func runMove(s Screen, place string) bool {
 		s.Say("/move requires a position in the room list, as in /move 1")
 		return false
 	case s.State().NewFirst:
-		s.Say("unread rooms are sorted first; /set order own uses your order")
+		s.Say("unread rooms are still listed first; /set order own lists rooms in the order that you set with /move")
 	}
 	s.Change(func(st state.State) state.State { return st.Move(to) })
 	return true

@@ -81,7 +81,7 @@ func postingPolicyFacts(typed string, args []string) ([]comms.Fact, error) {
 	}
 	value, known := values[strings.Join(args, " ")]
 	if fact.Value = value; !known {
-		return nil, errors.New(typed + " requires everyone, accounts, known, known 10m, or members")
+		return nil, errors.New(typed + " requires everyone, accounts, known (accounts at least a day old), known 10m (at least 10 minutes old), or members")
 	}
 	return []comms.Fact{fact}, nil
 }
@@ -140,7 +140,7 @@ func topicPolicyFacts(typed string, args []string) ([]comms.Fact, error) {
 	case "everyone", "everybody":
 		return []comms.Fact{{Key: comms.FactTopics}}, nil
 	}
-	return nil, errors.New(typed + " requires owners or everyone")
+	return nil, errors.New(typed + " requires owners or everyone as its argument")
 }
 
 // webPageFacts returns the setting for whether a room is published on the web.
@@ -148,7 +148,7 @@ func webPageFacts(typed string, args []string) ([]comms.Fact, error) {
 	values := map[string]string{"": comms.PageQuiet, "search": comms.PageFound, "off": comms.PageNone, "no": comms.PageNone}
 	value, known := values[strings.Join(args, " ")]
 	if !known {
-		return nil, errors.New(typed + " accepts no argument, search (allow search engines) or off (unpublish)")
+		return nil, errors.New(typed + " accepts only search (allow search engines) or off (unpublish); without an argument, it publishes the room")
 	}
 	return []comms.Fact{{Key: comms.FactPage, Value: value}}, nil
 }

@@ -55,10 +55,10 @@ func runPresence(p Program, line syntax.Parsed) bool {
 			err = s.SetFact(ctx, room, comms.Fact{Key: hide.Key})
 		}
 		if refused, ok := errors.AsType[*client.RefusedError](err); ok && refused.Code == comms.CodeBadField {
-			return nil, errors.New("the server runs an older version of px, which cannot store this setting; try again after its upgrade")
+			return nil, errors.New("the server runs an older version of px, which cannot store this setting; try again after the server is upgraded")
 		}
 		if hidden {
-			return []string{"you appear offline, but rooms still list you; /presence show undoes this"}, err
+			return []string{"you appear offline, but rooms still show you in their user lists; /presence show undoes this"}, err
 		}
 		return []string{"other users can see whether you are online; /presence hide makes you appear offline"}, err
 	})

@@ -21,7 +21,7 @@ import (
 func Spool(r io.Reader) (*atomicfile.Spool, error) {
 	spool, err := atomicfile.NewSpool("")
 	if err != nil {
-		return nil, fmt.Errorf("create a temporary file: %w", err)
+		return nil, fmt.Errorf("cannot create a temporary file: %w", err)
 	}
 	if _, err := io.Copy(spool, io.LimitReader(r, comms.MaxFileSize+1)); err != nil {
 		return nil, errors.Join(err, spool.Close())

@@ -122,7 +122,7 @@ func TestPlainReturnsErrorForUnsentMessages(t *testing.T) {
 		err  error
 		want string
 	}{
-		"/fly\nhello\n":                    {nil, "* unknown command /fly; /help lists commands, // sends a slash\n"},
+		"/fly\nhello\n":                    {nil, "* unknown command /fly; /help lists commands; //text sends /text\n"},
 		"/part\n/where go\nhello\n":        {ErrNotSent, "* line 3 of the input was not sent: not in the room"},
 		"/part\n/where go\nhello\n/quit\n": {ErrNotSent, "* line 3 of the input was not sent: not in the room"},
 		"hello\n/quit\n":                   {nil, "#go ada: hello\n"},

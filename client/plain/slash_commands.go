@@ -172,7 +172,7 @@ func (p *lineClient) List(prefix string) {
 				p.Say("#%s: %s", r.Name, r.Description)
 			}
 			if list.Next != "" {
-				p.Say("there are more: /rooms PREFIX")
+				p.Say("there are more rooms: /rooms PREFIX lists those whose names start with PREFIX")
 			}
 		}
 	})
@@ -251,7 +251,7 @@ func (p *lineClient) printPageAt(target string, zone *time.Location) {
 		}
 		seq, day, err := chat.ParseGoToTarget(target, zone)
 		if err != nil {
-			err = fmt.Errorf("%w, and prints %d messages from that point", err, pageSize)
+			err = fmt.Errorf("%w; the command prints %d messages from that point", err, pageSize)
 		} else if !day.IsZero() {
 			seq, err = chat.FirstSince(history, room, day.UnixMilli(), last)
 		}

@@ -92,7 +92,7 @@ func Place(user string, routers []string, cluster string) string {
 func SetPlace(place string, routers []string, cluster string) error {
 	s, err := readServers()
 	if err != nil {
-		return fmt.Errorf("%w (the file was not changed; drafts saved for one router may not appear at another)", err)
+		return fmt.Errorf("%w (the file was not changed; drafts that you write through one router may be missing when you connect through another)", err)
 	}
 	if owner := s.clusterOf(place); owner != "" && owner != cmp.Or(cluster, unnamedCluster) {
 		return nil

@@ -14,7 +14,7 @@ import (
 )
 
 // ErrInUse means that another client has the profile open. The profile can be read, but nothing is saved.
-var ErrInUse = errors.New("another client is already open under this name; this one will not save drafts or unsent messages")
+var ErrInUse = errors.New("another client is already open under this name; this client will not save drafts or unsent messages")
 
 // Profile is the saved client state of one user in one cluster. It is not safe for concurrent use.
 type Profile struct {
@@ -74,7 +74,7 @@ func (p *Profile) Load() (state.Saved, error) {
 	var f stateFile
 	if err := readJSON(p.statePath(), &f, func() int { return f.Version }); err != nil {
 		p.readOnly = true
-		return state.Saved{}, fmt.Errorf("%w (the file was not changed, and nothing will be saved; move it away to start again)", err)
+		return state.Saved{}, fmt.Errorf("%w (the file was not changed, and nothing will be saved; rename or delete the file to start with an empty profile)", err)
 	}
 	p.cluster = f.Cluster
 	return f.Saved, nil
@@ -134,7 +134,7 @@ func (p *Profile) LoadRoom(name string) (records []comms.Record, head uint64, er
 			p.broken = map[string]bool{}
 		}
 		p.broken[name] = true
-		return nil, 0, fmt.Errorf("%w (the file was not changed; its messages are still on the servers)", err)
+		return nil, 0, fmt.Errorf("%w (this cache file was not changed; the room's messages are still on the servers)", err)
 	}
 	if f.Cluster != "" && f.Cluster != p.cluster {
 		return nil, 0, nil

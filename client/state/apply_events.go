@@ -104,7 +104,7 @@ func (s State) applyLeft(e client.Left) State {
 	if r := s.Room(e.Room); r != nil && r.Joining { // The user is already rejoining; a Joined event will follow.
 		return s.Update(e.Room, (*Room).ClearJoined)
 	}
-	why := "the room was left before the message was sent"
+	why := "you left the room before the message was sent"
 	if e.Err != nil {
 		why, s = e.Err.Error(), s.forgetRoomInputs(e.Room)
 	}

@@ -43,7 +43,7 @@ func actionGroups() []actionGroup {
 			{"newline", []string{"Alt-Enter", "Shift-Enter", "Ctrl-J"}, "new line", func(a *app) { a.insert("\n") }},
 			{"complete", []string{"Tab"}, "complete a name or /command", completeAction(1)},
 			{"editor", []string{"Alt-E"}, "compose in $EDITOR", (*app).openEditor},
-			{"history-older", []string{"Up"}, "older input in this room", func(a *app) { a.moveCursorOrRecallHistory(a.st.InputsIn(a.st.Active), 1) }},
+			{"history-older", []string{"Up"}, "previous input in this room", func(a *app) { a.moveCursorOrRecallHistory(a.st.InputsIn(a.st.Active), 1) }},
 			{"choose-older", []string{"Shift-Up"}, "select a message", func(a *app) { a.selectNext(-1) }},
 			{"copy", []string{"Alt-C"}, "copy the selected message", func(a *app) { a.Copy("") }},
 			{"retry", []string{"Alt-Y"}, "resend failed messages", func(a *app) { a.chat.Retry() }},
@@ -69,12 +69,12 @@ func actionGroups() []actionGroup {
 			{"search", []string{"Ctrl-R"}, "search this room", func(a *app) { a.chat.Search().Open(chat.InRoom) }},
 			{"find", []string{"Ctrl-S", "F3"}, "search all rooms", func(a *app) { a.chat.Search().Open(chat.Everywhere) }},
 			{"mentions", []string{"Alt-M"}, "list your mentions", func(a *app) { a.chat.Search().Open(chat.ForUser) }},
-			{"search-again", []string{"Alt-R"}, "previous match", func(a *app) { a.chat.Search().Run("", false, a.ShowMatch) }},
+			{"search-again", []string{"Alt-R"}, "previous search match", func(a *app) { a.chat.Search().Run("", false, a.ShowMatch) }},
 			{"numbers", []string{"Alt-S"}, "show message numbers", func(a *app) { a.showNumbers = !a.showNumbers }},
 			{"bare", []string{"Alt-L"}, "plain view for copying", func(a *app) { a.st.Overlay = state.OverlayBare }},
 		}},
 		{syntax.ForYou, []action{
-			{"help", []string{"F1"}, "help; also ? (?? types ?)", func(a *app) { a.Help("") }},
+			{"help", []string{"F1"}, "help (also ?); ?? types a ?", func(a *app) { a.Help("") }},
 			{"clear", []string{"Esc"}, "cancel; also acts as Alt", (*app).handleEscKey},
 			{"interrupt", []string{"Ctrl-C"}, "clear the line; twice: quit", (*app).clearLineOrQuit},
 			{"suspend", []string{"Ctrl-Z"}, "suspend; fg resumes", (*app).suspend},
@@ -83,9 +83,9 @@ func actionGroups() []actionGroup {
 		{forEditing, []action{
 			{"complete-back", []string{"Shift-Tab"}, "previous completion", completeAction(-1)},
 			{"choose-newer", []string{"Shift-Down"}, "select a newer message", func(a *app) { a.selectNext(1) }},
-			{"history-newer", []string{"Down"}, "newer input in this room", func(a *app) { a.moveCursorOrRecallHistory(a.st.InputsIn(a.st.Active), -1) }},
-			{"all-older", []string{"Ctrl-Up"}, "older input in all rooms", func(a *app) { a.moveCursorOrRecallHistory(a.st.Inputs(), 1) }},
-			{"all-newer", []string{"Ctrl-Down"}, "newer input in all rooms", func(a *app) { a.moveCursorOrRecallHistory(a.st.Inputs(), -1) }},
+			{"history-newer", []string{"Down"}, "next input in this room", func(a *app) { a.moveCursorOrRecallHistory(a.st.InputsIn(a.st.Active), -1) }},
+			{"all-older", []string{"Ctrl-Up"}, "previous input in any room", func(a *app) { a.moveCursorOrRecallHistory(a.st.Inputs(), 1) }},
+			{"all-newer", []string{"Ctrl-Down"}, "next input in any room", func(a *app) { a.moveCursorOrRecallHistory(a.st.Inputs(), -1) }},
 			{"left", []string{"Left", "Ctrl-B"}, "left", moves(-1)},
 			{"right", []string{"Right", "Ctrl-F"}, "right", moves(1)},
 			{"word-left", []string{"Alt-B", "Ctrl-Left"}, "one word left", edits(lineedit.Input.WordLeft)},
@@ -140,6 +140,6 @@ func (a *app) togglePane(hidden *bool, pane func(view.Columns) int) {
 	}
 	if *hidden = !was; needed > a.canvas.Width {
 		*hidden = was
-		a.Say("this pane requires a window of %d columns", needed)
+		a.Say("this pane requires a window of at least %d columns", needed)
 	}
 }

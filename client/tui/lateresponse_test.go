@@ -83,7 +83,7 @@ func TestBanOfUnseenNameWarns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := inTwoRooms(t)
 		a.typed("/ban evve\n")
-		if a.settle(); a.st.Notice != "evve has not been seen in this room; /unban evve lifts the ban" {
+		if a.settle(); a.st.Notice != "evve has not been seen in this room; if you mistyped the name, /unban evve lifts the ban" {
 			t.Errorf("it says %q", a.st.Notice)
 		}
 	})

@@ -118,7 +118,7 @@ func TestPanesCanBeHidden(t *testing.T) {
 	}
 	s.SetSize(80, 24)
 	a.draw()
-	if press(a, tcell.KeyF8); a.st.HidePeople || a.st.Notice != "this pane requires a window of 134 columns" {
+	if press(a, tcell.KeyF8); a.st.HidePeople || a.st.Notice != "this pane requires a window of at least 134 columns" {
 		t.Errorf("hidden where it was not: %v, %q", a.st.HidePeople, a.st.Notice)
 	}
 }

@@ -115,5 +115,5 @@ func (v views) Show(room string, seq uint64) { v.show(room, seq) }
 func (v views) ShowMatch(match state.Match) { v.chat.JumpTo(match.Room, match.Seq, v.show) }
 
 func (v views) Quit() {
-	v.chat.Say("Close the tab to quit. To sign out, open your account at the end of the room list.")
+	v.chat.Say("Close the tab to quit. To sign out, open “Account and devices” below the room list.")
 }

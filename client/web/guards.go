@@ -53,9 +53,9 @@ func (h *Handler) allowsOrigin(r *http.Request) bool {
 
 func (h *Handler) rejectOrigin(w http.ResponseWriter) {
 	if h.opts.Counters.ForeignOrigins.Add(1) == 1 {
-		h.opts.Logger.Warn("rejected a request with a foreign Origin: if users cannot connect, set the gateway's URL to the one that they open")
+		h.opts.Logger.Warn("rejected a request with a foreign Origin: if users cannot connect, set --url (--web-url for px up) to the URL that users open in their browsers")
 	}
-	http.Error(w, "The request does not come from this site. Open px at its own address and try again.", http.StatusForbidden)
+	http.Error(w, "The request came from another site, so px rejected it. Open the px web client directly and try again.", http.StatusForbidden)
 }
 
 // actionReader reads the actions of one connection, and limits their size and rate.

@@ -31,7 +31,7 @@ const (
 )
 
 // welcome is shown to a user who has just registered.
-const welcome = "This browser holds the only key to your account. To keep access if its site data is cleared, " +
+const welcome = "This browser holds the only key to your account. To keep access if the browser's site data is cleared, " +
 	"link a second device under “Account and devices”."
 
 // received is an action, or the error that ended the connection.

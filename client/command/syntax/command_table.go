@@ -50,21 +50,21 @@ type CommandGroup struct {
 func CommandGroups() []CommandGroup {
 	return []CommandGroup{
 		{ForTalk, []Command{
-			{Name: "me", Args: "TEXT", Does: "send an action message"}, // Sent as a message, which clients format specially.
+			{Name: "me", Args: "TEXT", Does: "send an action: /me waves"}, // Sent as a message, which clients format specially.
 			{Name: "reply", Also: []string{"answer", "r"}, Args: "[#NUMBER] TEXT", Does: "reply to a message"},
-			{Name: "edit", Args: "[#NUMBER] TEXT", Does: "edit your last message", Needs: NeedsRoom},
-			{Name: "delete", Args: "[#NUMBER]", Does: "delete your last message", Needs: NeedsRoom},
+			{Name: "edit", Args: "[#NUMBER] TEXT", Does: "edit one of your messages", Needs: NeedsRoom},
+			{Name: "delete", Args: "[#NUMBER]", Does: "delete a message", Needs: NeedsRoom},
 			{Name: "react", Also: []string{"+"}, Args: "[#NUMBER] :EMOJI", Does: ReactsTo, Needs: NeedsRoom},
 			{Name: "upload", Args: "PATH", Does: "share a file", Needs: NeedsRouter},
 			{Name: "save", Also: []string{"download"}, Args: "[#NUMBER]", Does: "download a file", Needs: NeedsRouter},
-			{Name: "copy", Args: "[COUNT]", Does: "copy the last messages", Needs: NeedsScreen},
+			{Name: "copy", Args: "[COUNT]", Does: "copy messages to clipboard", Needs: NeedsScreen},
 			{Name: "retry", Does: "resend failed messages", Needs: NeedsScreen},
 			{Name: "discard", Does: "discard failed messages", Needs: NeedsScreen},
 		}},
 		{ForPeople, []Command{
 			{Name: "dm", Also: []string{"msg", "query", "pm"}, Args: "NAME or #ROOM TEXT", Does: "send a direct message", split: hashRoomAndText},
 			{Name: "private", Args: "ROOM [TOPIC]", Does: "create a private room", Needs: NeedsRouter, split: roomAndText},
-			{Name: "invite", Args: "NAME ...", Does: "add private room members", Needs: NeedsRoom},
+			{Name: "invite", Args: "NAME ...", Does: "add users to a private room", Needs: NeedsRoom},
 			{Name: "invite-code", Also: []string{"newcomer"}, Args: "[COUNT, list, revoke ID]", Does: "invite a new user", Needs: NeedsScreen},
 			{Name: "report", Args: "[#NUMBER] [REASON]", Does: "report a message to owners", Needs: NeedsRoom},
 			{Name: "whois", Args: "NAME", Does: "show if a user is online", Needs: NeedsRouter},
@@ -82,7 +82,7 @@ func CommandGroups() []CommandGroup {
 			{Name: "pins", Does: "list pinned messages", Needs: NeedsRoom},
 			{Name: "pin", Args: "[#NUMBER]", Does: "pin a message", Needs: NeedsRoom},
 			{Name: "unpin", Args: "#NUMBER", Does: "unpin a message", Needs: NeedsRoom},
-			{Name: "notify", Args: "all, mentions or none", Does: "set room notifications", Needs: NeedsScreen},
+			{Name: "notify", Args: "all, mentions or none", Does: "choose when to be notified", Needs: NeedsScreen},
 			{Name: "move", Args: "POSITION", Does: "move the room in the list", Needs: NeedsScreen},
 		}},
 		{ForOwners, []Command{
@@ -91,10 +91,10 @@ func CommandGroups() []CommandGroup {
 			{Name: "purge", Also: []string{"clean"}, Args: "NAME [TIME]", Does: "delete a user's messages", Needs: NeedsRoom},
 			{Name: "mute", Args: "NAME [TIME]", Does: "make a user read-only", Needs: NeedsRoom},
 			{Name: "unmute", Args: "NAME", Does: "lift a mute", Needs: NeedsRoom},
-			{Name: "member", Args: "NAME", Does: "always let a user post", Needs: NeedsRoom},
+			{Name: "member", Args: "NAME", Does: "exempt a user from /speak", Needs: NeedsRoom},
 			{Name: "owner", Also: []string{"op"}, Args: "NAME", Does: "add a room owner", Needs: NeedsRoom},
 			{Name: "speak", Also: []string{"guests"}, Args: "everyone, accounts, known or members", Does: "set who can post", Needs: NeedsRoom},
-			{Name: "slow", Also: []string{"slowmode"}, Args: "TIME or off", Does: "set slow mode", Needs: NeedsRoom},
+			{Name: "slow", Also: []string{"slowmode"}, Args: "TIME or off", Does: "limit how often users post", Needs: NeedsRoom},
 			{Name: "retention", Also: []string{"history"}, Args: "TIME or off", Does: "set message retention", Needs: NeedsRoom},
 			{Name: "describe", Args: "owners or everyone", Does: "set who can edit the topic", Needs: NeedsRoom},
 			{Name: "publish", Args: "[search or off]", Does: "publish the room on the web", Needs: NeedsRoom},
@@ -111,7 +111,7 @@ func CommandGroups() []CommandGroup {
 		{ForYou, []Command{
 			{Name: "connect", Also: []string{"server", "login"}, Args: "[SERVER]", Does: "switch username or server", Needs: NeedsScreen},
 			{Name: "register", Also: []string{"claim"}, Does: "register your username", Needs: NeedsScreen},
-			{Name: "unregister", Also: []string{"unclaim"}, Does: "release your username", Needs: NeedsScreen},
+			{Name: "unregister", Also: []string{"unclaim"}, Does: "undo a recent registration", Needs: NeedsScreen},
 			{Name: "delete-account", Also: []string{"forget-me"}, Args: "[cancel]", Does: "request deletion", Needs: NeedsScreen},
 			{Name: "device", Also: []string{"devices"}, Args: "[list, remove NAME]", Does: "add or remove a device", Needs: NeedsScreen},
 			{Name: "webhook", Also: []string{"hook"}, Args: "[ROOM]", Does: "create a webhook", Needs: NeedsScreen, split: roomOnly},
@@ -119,7 +119,7 @@ func CommandGroups() []CommandGroup {
 			{Name: "set", Also: []string{"settings"}, Args: "[SETTING VALUE]", Does: "show or change settings"},
 			{Name: "where", Args: "[ROOM]", Does: "show a room's shard", Needs: NeedsRoom, split: roomOnly},
 			{Name: "whoami", Does: "show your name and router"},
-			{Name: "help", Args: "[COMMAND or WORD]", Does: "keys and commands"},
+			{Name: "help", Args: "[COMMAND or WORD]", Does: "list keys and commands"},
 			{Name: "quit", Also: []string{"q", "exit"}, Does: "quit; drafts are saved"},
 		}},
 	}

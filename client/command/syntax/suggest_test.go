@@ -6,7 +6,7 @@ import (
 )
 
 func TestUnknownCommandsSuggestTheNearest(t *testing.T) {
-	const none = "/help lists commands, // sends a slash"
+	const none = "/help lists commands; //text sends /text"
 	for typed, want := range map[string]string{
 		"jion":                    "did you mean /join?",
 		"JOIN":                    "did you mean /join?",

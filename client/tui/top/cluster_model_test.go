@@ -57,7 +57,7 @@ func TestWhyARoomIsSlow(t *testing.T) {
 		"The room is empty":                            func(r report) { general(r).Closed = true },
 		"rejects writes from s2":                       func(r report) { general(r).Flow.Refused = 6 },
 		"not responded for 2.5s, with 3 messages":      func(r report) { general(r).Waiting, general(r).Waited = 3, 2500*time.Millisecond },
-		"check the host of s2":                         slowly,
+		"load on the host of s2":                       slowly,
 		"Check the data directory's disk":              func(r report) { slowly(r); r.Activity.Shards[0].Flow.P99 = time.Second },
 		"#cats keeps s2 busy, with 9000 messages": func(r report) {
 			slowly(r)

@@ -28,7 +28,7 @@ func (p *model) slowReasons(r comms.RoomActivity) (all []slowReason) {
 	case m.Unknown:
 		add(m.Name+" "+p.word("is not responding"), "Shard %s is not responding. If it is frozen or disconnected, its rooms fail over within seconds.", m.Name)
 	case m.Cut || m.Stuck || r.Flow.Refused > 0:
-		add(p.word("storage errors"), "Storage rejects writes from %s. Clients keep their messages and retry until it recovers.", m.Name)
+		add(p.word("storage errors"), "Storage rejects writes from %s. Clients keep their messages and retry until storage recovers.", m.Name)
 	}
 	if r.Waited > comms.SlowStore {
 		add(p.word("waiting for storage"), "Storage has not responded for %s, with %s waiting. %s", formatDuration(r.Waited), countNoun(r.Waiting, "message"), p.slowStoreAdvice(r))
@@ -37,7 +37,7 @@ func (p *model) slowReasons(r comms.RoomActivity) (all []slowReason) {
 	}
 	if len(r.Slowed) > 0 {
 		names := abbreviateNames(r.Slowed, len(r.Slowed))
-		add(p.word("throttled: ")+names, "Messages from %s exceed the rate limit and are delayed. Other users are not affected. px room %s shows whether slow mode is on; otherwise the limit is --rate-limit.", names, r.Room)
+		add(p.word("throttled: ")+names, "Messages from %s exceed the rate limit and are delayed. Other users are not affected. Run px room %s to see whether slow mode sets the limit; otherwise --rate-limit sets it.", names, r.Room)
 	}
 	if r.Behind > 0 {
 		add(countNoun(r.Behind, "reader")+" behind", "The room is slow for %s, whose network or client is not keeping up. Other users are not affected, and nothing is lost.", countNoun(r.Behind, "reader"))
@@ -70,9 +70,9 @@ func (p *model) slowStoreAdvice(r comms.RoomActivity) string {
 		}
 	}
 	if quick > slow {
-		return "Other shards write quickly: check the host of " + r.Shard + "."
+		return "Other shards write quickly: check the CPU, disk and network load on the host of " + r.Shard + "."
 	}
-	return "Check the data directory's disk, or the NATS servers."
+	return "Check the data directory's disk for high I/O load, or the NATS servers' disks if you use NATS."
 }
 
 // describeHealthy describes a room for which there is no reason to be slow.

@@ -183,7 +183,7 @@ export function post(m) {
 
 // run runs the command of a button.
 function run(text) {
-	if (!online) return showNotice('This requires a connection.')
+	if (!online) return showNotice('You are offline. Try again after px reconnects.')
 	const id = newID()
 	commands.add(id)
 	send({do: 'send', id, room: page.room, text, seen: lastSeq})
@@ -386,7 +386,7 @@ function showPanel(name, text = '') {
 }
 
 function openPanel(name, {text, seq} = {}) {
-	if (!online) return showNotice('This requires a connection.')
+	if (!online) return showNotice('You are offline. Try again after px reconnects.')
 	if (dialog.open && panelInfo(name).textContent === $('panel-title').textContent) text ??= $('query').value
 	showPanel(name, text)
 	send({do: 'panel', panel: name, text, seq})

@@ -65,7 +65,7 @@ func (e *Entry) changeDevices(c comms.ChangeName, now time.Time) error {
 		return &comms.Error{Code: comms.CodeBadCode, Message: "this key already belongs to " + c.User + ": log in again with it"}
 	case c.Do == comms.AddKey && known: // A retry after a lost response.
 	case adds && c.Code != "" && (c.Code != e.codeHash || now.After(e.codeExpires)):
-		return &comms.Error{Code: comms.CodeBadCode, Message: "this code is wrong, already used, or older than 10 minutes; generate a new one"}
+		return &comms.Error{Code: comms.CodeBadCode, Message: "this code is wrong, already used, or older than 10 minutes; generate a new one with /device on a logged-in device, or ask an operator for a recovery code"}
 	case adds && len(e.Devices) >= maxDevices:
 		return &comms.Error{Code: comms.CodeTooMany, Message: "the name " + c.User + " has reached the limit of 16 devices; remove one first"}
 	case adds:
@@ -125,7 +125,7 @@ func (e *Entry) removeDevice(name, callerKey string) error {
 	case i < 0: // The name belonged to a webhook, or this is a retry after a lost response.
 		return nil
 	case callerKey != "" && len(e.Devices) == 1:
-		return &comms.Error{Code: comms.CodeNotAllowed, Message: name + " is the last device of " + e.Name + ", and without one you could not log in; an operator can remove it"}
+		return &comms.Error{Code: comms.CodeNotAllowed, Message: name + " is the last device of " + e.Name + ", and you cannot log in without a device; add another device first, or ask an operator to remove this one"}
 	}
 	e.Devices = slices.Delete(e.Devices, i, i+1)
 	e.codeHash = "" // Invalidate the pending device code, which the removed device may know.

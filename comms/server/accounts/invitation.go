@@ -211,5 +211,5 @@ func (d *Directory) revokeInvitation(c comms.ChangeName) (fact comms.Fact, err e
 		i.revoked, i.maxUses = true, d.countInvitationUses(code)
 		return comms.Fact{Key: invitationPrefix + code, Value: i.String()}, nil
 	}
-	return fact, &comms.Error{Code: comms.CodeBadCode, Message: "no invitation that you may revoke has this ID or code; list the invitations to find the ID"}
+	return fact, &comms.Error{Code: comms.CodeBadCode, Message: "no invitation that you may revoke has this ID or code; /invite-code list or px invite list shows the IDs"}
 }

@@ -80,7 +80,7 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 	case c.Do == comms.UnblockName:
 		e.Blocked, e.BlockedUntil = false, 0
 	case c.Do == comms.KeepName && e.Claimed && !e.Keyless:
-		return fact, &comms.Error{Code: comms.CodeNameTaken, Message: "the name " + c.User + " is registered, so bots that use it need one of its device keys"}
+		return fact, &comms.Error{Code: comms.CodeNameTaken, Message: "the name " + c.User + " is registered, so it cannot be reserved for bots; a bot needs one of the account's device keys to use the name"}
 	case c.Do == comms.KeepName:
 		e.Keyless = true
 	case c.Do == comms.UnkeepName:

@@ -129,7 +129,7 @@ func readPage(ctx context.Context, src Source, after, upTo uint64) (events []byt
 		err = errNoRecord
 	}
 	if err != nil {
-		return nil, 0, fmt.Errorf("catch up from storage after record %d: %w", after, err)
+		return nil, 0, fmt.Errorf("cannot read the records after %d from storage: %w", after, err)
 	}
 	return events, last, nil
 }

@@ -31,7 +31,7 @@ func NewCopier(dst, src Store) *Copier { return &Copier{dst: dst, src: src, copi
 func (c *Copier) Copy(ctx context.Context) (Summary, error) {
 	keys, err := c.src.List(ctx, "")
 	if err != nil {
-		return c.total, fmt.Errorf("list the files: %w", err)
+		return c.total, fmt.Errorf("cannot list the files: %w", err)
 	}
 	for _, key := range keys {
 		if err := ctx.Err(); err != nil {
@@ -39,7 +39,7 @@ func (c *Copier) Copy(ctx context.Context) (Summary, error) {
 		}
 		// ErrNotFound means that the file is still being uploaded, or was deleted meanwhile.
 		if err := c.copyFile(ctx, key); err != nil && !errors.Is(err, ErrNotFound) {
-			return c.total, fmt.Errorf("copy file %s: %w", key.Hash, err)
+			return c.total, fmt.Errorf("cannot copy file %s: %w", key.Hash, err)
 		}
 	}
 	return c.total, nil
