@@ -38,7 +38,7 @@ func splitCPUs() error {
 		}
 	}
 	if err := bind(&own); err != nil {
-		return fmt.Errorf("restrict to half of the processors: %w", err)
+		return fmt.Errorf("cannot restrict the load generator to half of the processors: %w", err)
 	}
 	serverCPUs = rest
 	return nil
@@ -86,7 +86,7 @@ func onServerCPUs(start func()) error {
 		return err
 	}
 	if err := unix.SchedSetaffinity(0, &serverCPUs); err != nil {
-		return fmt.Errorf("start on the servers' processors: %w", err)
+		return fmt.Errorf("cannot start a server on the processors reserved for servers: %w", err)
 	}
 	start()
 	return unix.SchedSetaffinity(0, &own)

@@ -4,7 +4,7 @@ package main
 
 import "errors"
 
-func splitCPUs() error { return errors.New("--apart is for Linux") }
+func splitCPUs() error { return errors.New("--apart is supported only on Linux") }
 
 func onServerCPUs(start func()) error {
 	start()

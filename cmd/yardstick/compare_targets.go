@@ -13,7 +13,7 @@ import (
 // compare measures the profiles on px, NATS and the --against build of px, alternating between them.
 func compare(c *cli.Context) error {
 	if c.Int("runs") < 1 {
-		return errors.New("nothing to measure")
+		return errors.New("--runs must be at least 1")
 	}
 	b, done, err := newBench(c)
 	if err != nil {

@@ -32,8 +32,8 @@ func newApp() *cli.App {
 	return &cli.App{
 		Name: "yardstick", Usage: "compare px with NATS core", UsageText: "yardstick --px ./px --profile fanout --runs 5 --duration 5s",
 		Flags: append(commonFlags(5),
-			&cli.StringFlag{Name: "against", Usage: "`FILE` of another build of px, measured in the same rounds"},
-			&cli.BoolFlag{Name: "no-nats", Usage: "leave NATS out"},
+			&cli.StringFlag{Name: "against", Usage: "also measure the px binary in `FILE`, for comparison"},
+			&cli.BoolFlag{Name: "no-nats", Usage: "do not measure NATS"},
 			profileFlag(),
 			&cli.DurationFlag{Name: "warmup", Value: time.Second, Usage: "duration of traffic before the measurement"},
 		),
@@ -47,14 +47,14 @@ func newApp() *cli.App {
 // commonFlags returns the flags that all measurements share.
 func commonFlags(runs int) []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "px", Usage: "`FILE` of px (default: built from this module)"},
-		&cli.IntFlag{Name: "runs", Value: runs, Usage: "`N` rounds; each measures everything once"},
-		&cli.DurationFlag{Name: "duration", Value: 5 * time.Second, Usage: "measured time of a run; tripled for the latency profile, whose p99 needs more samples"},
+		&cli.StringFlag{Name: "px", Usage: "measure the px binary in `FILE` (default: built from this module)"},
+		&cli.IntFlag{Name: "runs", Value: runs, Usage: "repeat every measurement `N` times"},
+		&cli.DurationFlag{Name: "duration", Value: 5 * time.Second, Usage: "length of each measurement; tripled for the latency profile, whose p99 needs more samples"},
 		&cli.BoolFlag{Name: "apart", Usage: "run the servers and the load generator on separate processors"},
 		&cli.StringFlag{Name: "log", Usage: "`FILE` for px's logs", Value: os.DevNull},
 	}
 }
 
 func profileFlag() cli.Flag {
-	return &cli.StringSliceFlag{Name: "profile", Usage: "`NAME` of a profile; may be repeated", Value: cli.NewStringSlice("fanout", "rooms", "small", "latency")}
+	return &cli.StringSliceFlag{Name: "profile", Usage: "`NAME` of a px stress load profile; may be repeated", Value: cli.NewStringSlice("fanout", "rooms", "small", "latency")}
 }

@@ -81,7 +81,7 @@ func (n nats) AppendSend(dst []byte, r *stress.Room, _, content []byte) []byte {
 
 func (n nats) AppendPong(dst []byte, _ *stress.Frame) []byte { return append(dst, "PONG\r\n"...) }
 
-var errNATS = errors.New("not the NATS protocol")
+var errNATS = errors.New("the server's response is not valid NATS protocol")
 
 func (n nats) Next(b []byte, f *stress.Frame) (int, error) {
 	end := bytes.IndexByte(b, '\n')

@@ -23,7 +23,7 @@ func columns() []column {
 		{"p50 us", func(r *stress.Result) float64 { return float64(r.Latency.P50) }},
 		{"p99 us", func(r *stress.Result) float64 { return float64(r.Latency.P99) }},
 		{"KiB/session", func(r *stress.Result) float64 { return r.PerHead / 1024 }},
-		{"router join s", func(r *stress.Result) float64 { return r.JoinOtherCPUSeconds }},
+		{"router join CPU", func(r *stress.Result) float64 { return r.JoinOtherCPUSeconds }},
 		{"join CPU s", func(r *stress.Result) float64 { return r.JoinCPUSeconds }},
 	}
 }
@@ -46,11 +46,11 @@ func minMedianMax(list []float64) (low, middle, high float64) {
 }
 
 func printHead(w io.Writer, profile string) {
-	fmt.Fprintf(w, "\n%s\n%4s %-8s", profile, "turn", "target")
+	fmt.Fprintf(w, "\n%s\n%4s %-8s", profile, "run", "target")
 	for _, f := range columns() {
 		fmt.Fprintf(w, " %15s", f.name)
 	}
-	fmt.Fprintf(w, " %7s %7s %9s\n", "cores", "own us", "strangers")
+	fmt.Fprintf(w, " %12s %21s %11s\n", "server cores", "generator us/delivery", "other cores")
 }
 
 func printRow(w io.Writer, turn int, target string, result *stress.Result) {
@@ -58,7 +58,7 @@ func printRow(w io.Writer, turn int, target string, result *stress.Result) {
 	for _, f := range columns() {
 		fmt.Fprintf(w, " %15.4g", f.of(result))
 	}
-	fmt.Fprintf(w, " %7.2f %7.3f %9.2f\n", result.CPUCores, result.OwnCPU, result.Strangers)
+	fmt.Fprintf(w, " %12.2f %21.3f %11.2f\n", result.CPUCores, result.OwnCPU, result.Strangers)
 }
 
 // metrics holds a scenario's metrics in the order in which they were first added.
@@ -82,7 +82,7 @@ func (f *metrics) add(name string, value float64) {
 func (f *metrics) print() {
 	for _, x := range *f {
 		low, middle, high := minMedianMax(slices.Clone(x.values))
-		fmt.Printf("%-52s median %10.4g   min %10.4g   max %10.4g  ", x.name, middle, low, high)
+		fmt.Printf("%-66s median %10.4g   min %10.4g   max %10.4g  ", x.name, middle, low, high)
 		for _, v := range x.values {
 			fmt.Printf(" %.4g", v)
 		}

@@ -16,22 +16,22 @@ type scenario struct {
 
 func scenarios() []scenario {
 	return []scenario{
-		{"neighbour", "p99 in a room while a room of 1,000 sessions is busy, on the same server and on another", nil, measureNoisyNeighbour},
-		{"spread", "CPU of 4 shards compared with 1, under the same load over 24 rooms", []cli.Flag{
-			&cli.Float64Flag{Name: "rate", Value: 500, Usage: "`N` messages a second to the one shard, and as many to the 4 together"},
+		{"neighbour", "p99 latency in one room while a second room of 1,000 sessions is busy, first on the same server and then on another", nil, measureNoisyNeighbour},
+		{"spread", "CPU time of 4 shards compared with 1 shard, under the same load over 24 rooms", []cli.Flag{
+			&cli.Float64Flag{Name: "rate", Value: 500, Usage: "send `N` messages per second in total, both to the 1-shard and to the 4-shard cluster"},
 		}, spreadLoad},
-		{"history", "CPU of a message in a room of 1,000,000 messages compared with a new room", nil, measureLongHistory},
-		{"opening", "how long a shard takes to start on a store of 1,000,000 messages, and to respond in a room that is not loaded", nil, measureColdStart},
-		{"search", "how long it takes to find a word among 1,000,000 messages of one room, and of 50, and how searches affect chat latency", []cli.Flag{
-			&cli.StringFlag{Name: "against", Usage: "`FILE` of another build of px, whose search for one word is compared with this build's for three"},
+		{"history", "CPU time per message in a room of 1,000,000 messages compared with a new room", nil, measureLongHistory},
+		{"opening", "how long a shard takes to start with 1,000,000 stored messages, and to return the history of a room that is not in memory yet", nil, measureColdStart},
+		{"search", "how long it takes to find a word among 1,000,000 messages, in one room or spread over 50 rooms, and how searches affect chat latency", []cli.Flag{
+			&cli.StringFlag{Name: "against", Usage: "compare this build's three-word search with a one-word search by the px binary in `FILE`"},
 		}, searchRooms},
-		{"relay", "3,000 relayed clients compared with 3,000 direct clients: CPU of a message, and memory", nil, measureRelayCost},
-		{"silence", "CPU of a message with idle users on the same router, and with readers who report read positions", []cli.Flag{
+		{"relay", "3,000 relayed clients compared with 3,000 direct clients: CPU time per message, and memory per user", nil, measureRelayCost},
+		{"silence", "how CPU time per message changes with idle users on the same router, and with users who sync their read positions", []cli.Flag{
 			&cli.BoolFlag{Name: "public", Value: true, Usage: "relay all clients through the router"},
-			&cli.IntFlag{Name: "silent", Value: 4000, Usage: "`N` idle users, each in another room"},
-			&cli.IntFlag{Name: "readers", Value: 1000, Usage: "`N` readers in the room of the message"},
+			&cli.IntFlag{Name: "silent", Value: 4000, Usage: "connect `N` idle users, each in a separate room"},
+			&cli.IntFlag{Name: "readers", Value: 1000, Usage: "connect `N` users who read the measured room"},
 		}, measureIdleUserCost},
-		{"tls", "CPU of the profiles with TLS compared with plaintext", []cli.Flag{profileFlag()}, compareTLS},
+		{"tls", "CPU time per delivery in each load profile, with TLS compared with plaintext", []cli.Flag{profileFlag()}, compareTLS},
 	}
 }
 

@@ -47,11 +47,11 @@ func measureColdStart(b *bench, f *metrics) error {
 		}
 		slowest = max(slowest, time.Since(asked))
 		if len(page.Records) != 50 {
-			return fmt.Errorf("#%s: %d records in a page of 50", room, len(page.Records))
+			return fmt.Errorf("#%s: the history page has %d records instead of 50", room, len(page.Records))
 		}
 	}
-	f.add("ms from the start of the process until it serves", ms(r.shardReady))
-	f.add("ms for a page in a room not open, slowest of 40", ms(slowest))
+	f.add("ms from process start until the shard is ready", ms(r.shardReady))
+	f.add("ms to read a history page of an unloaded room, slowest of 40", ms(slowest))
 	return nil
 }
 

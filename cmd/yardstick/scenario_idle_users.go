@@ -24,14 +24,14 @@ const readMarkInterval = 500 * time.Millisecond
 // each in a separate room, or all in the message's room, where they send read marks to their other clients.
 func measureIdleUserCost(b *bench, f *metrics) error {
 	talk := mustProfile("latency", b.Duration("duration"))
-	err := b.addCPURatio(f, "beside silent people in other rooms / alone, CPU of a delivery", talk,
+	err := b.addCPURatio(f, "CPU per delivery, with idle users in other rooms / without", talk,
 		[]string{"talk", "--silent", "--sessions", b.String("silent"), "px"}, nil)
 	if err != nil {
 		return err
 	}
 	talk.Sessions, talk.Senders, talk.Rate = 10, 1, 4
 	read := []string{"read", "--sessions", b.String("readers")}
-	return b.addCPURatio(f, "where everybody tells what was read / nobody, CPU of a delivery", talk, append(read, "--tell"), read)
+	return b.addCPURatio(f, "CPU per delivery, with read position sync / without", talk, append(read, "--tell"), read)
 }
 
 // addCPURatio adds the ratio of CPU time per delivery between two clusters. people and others are the yardstick
@@ -78,7 +78,7 @@ func readCommand() *cli.Command {
 	return &cli.Command{
 		Name: "read", Hidden: true, HideHelpCommand: true, Usage: "join a room through the router at ADDR", ArgsUsage: "ADDR",
 		Flags: []cli.Flag{
-			&cli.IntFlag{Name: "sessions", Value: 1000, Usage: "`N` people"},
+			&cli.IntFlag{Name: "sessions", Value: 1000, Usage: "connect `N` users"},
 			&cli.BoolFlag{Name: "tell", Usage: "report read positions"},
 		},
 		Action: func(c *cli.Context) error {

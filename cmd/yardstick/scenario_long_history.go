@@ -20,6 +20,6 @@ func measureLongHistory(b *bench, f *metrics) error {
 		}
 		cpu[s] = r.CPU
 	}
-	f.add("long / new, CPU of a delivery", cpu[store]/cpu[""])
+	f.add("CPU per delivery, room with a long history / new room", cpu[store]/cpu[""])
 	return nil
 }

@@ -57,7 +57,7 @@ func (b *bench) p99WithBusyRoom(quiet, busy runningTarget) (float64, error) {
 	result, err := b.load(quiet, mustProfile("latency", b.Duration("duration")))
 	talk.stop()
 	if err == nil && !talk.Exit().Success() {
-		err = fmt.Errorf("the busy room: %s", talk.Exit())
+		err = fmt.Errorf("the process that keeps the large room busy failed: %s", talk.Exit())
 	}
 	return float64(result.Latency.P99), err
 }
@@ -66,9 +66,9 @@ func (b *bench) p99WithBusyRoom(quiet, busy runningTarget) (float64, error) {
 // sessions have joined.
 func busyRoomCommand() *cli.Command {
 	return &cli.Command{
-		Name: "talk", Hidden: true, HideHelpCommand: true, Usage: "keep one room busy on px, through the router at ADDR, or on nats", ArgsUsage: "px|nats ADDR",
+		Name: "talk", Hidden: true, HideHelpCommand: true, Usage: "keep one room busy; ADDR is the address of a px router or a NATS server", ArgsUsage: "px|nats ADDR",
 		Flags: []cli.Flag{
-			&cli.IntFlag{Name: "sessions", Value: 1000, Usage: "`N` sessions"},
+			&cli.IntFlag{Name: "sessions", Value: 1000, Usage: "open `N` sessions"},
 			&cli.BoolFlag{Name: "silent", Usage: "send no messages, and use a separate room for each session"},
 		},
 		Action: func(c *cli.Context) error {

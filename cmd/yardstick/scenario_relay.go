@@ -29,9 +29,9 @@ func measureRelayCost(b *bench, f *metrics) error {
 			return err
 		}
 	}
-	f.add("router / owner, CPU of a message at the owner", owner[true]/owner[false])
-	f.add("router / owner, CPU of a message in all processes", all[true]/all[false])
-	f.add("router / owner, memory of somebody silent", memory[true]/memory[false])
+	f.add("shard CPU per message, relayed / direct clients", owner[true]/owner[false])
+	f.add("CPU of all processes per message, relayed / direct clients", all[true]/all[false])
+	f.add("memory per idle user, relayed / direct clients", memory[true]/memory[false])
 	return nil
 }
 

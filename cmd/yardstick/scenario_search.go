@@ -76,7 +76,7 @@ func searchRooms(b *bench, f *metrics) error {
 		if err != nil {
 			return err
 		}
-		f.add(fmt.Sprintf("ms until %q is found, alone", text), ms(took))
+		f.add(fmt.Sprintf("ms to find %q, without other load", text), ms(took))
 	}
 	if path := b.String("against"); path != "" {
 		if err := compareSearch(b, path, conn, f); err != nil {
@@ -95,11 +95,11 @@ func searchRooms(b *bench, f *metrics) error {
 			return err
 		}
 		if all {
-			f.add("ms until 50 rooms are searched, alone", ms(took[all]))
-			f.add("their first match / all of them", float64(first)/float64(took[all]))
+			f.add("ms to search 50 rooms, without other load", ms(took[all]))
+			f.add("search of 50 rooms, time to first match / total time", float64(first)/float64(took[all]))
 		}
 	}
-	f.add("50 rooms / one as large, until all is searched", float64(took[true])/float64(took[false]))
+	f.add("search time, 50 rooms / one room with as many messages", float64(took[true])/float64(took[false]))
 	return searchUnderLoad(b, r, conn, f)
 }
 
@@ -145,7 +145,7 @@ func compareSearch(b *bench, path string, conn *comms.Conn, f *metrics) error {
 		}
 	}
 	f.add("ms until the other build finds one word", ms(took[rareWord]))
-	f.add("three words / one word in the other build", float64(took[rareWords])/float64(took[rareWord]))
+	f.add("search time, three words in this build / one word in the other", float64(took[rareWords])/float64(took[rareWord]))
 	return nil
 }
 
@@ -155,9 +155,9 @@ func searchUnderLoad(b *bench, r runningTarget, conn *comms.Conn, f *metrics) er
 		name   string
 		search func() error // nil for no search
 	}{
-		{"p99 us of talk", nil},
-		{"p99 us of talk while somebody searches", func() error { _, err := searchFor(conn, rareWords); return err }},
-		{"p99 us of talk while somebody searches 50 rooms", func() error { _, _, err := searchAll(conn, rareWord); return err }},
+		{"p99 message latency in us, without searches", nil},
+		{"p99 message latency in us, during searches of one room", func() error { _, err := searchFor(conn, rareWords); return err }},
+		{"p99 message latency in us, during searches of 50 rooms", func() error { _, _, err := searchAll(conn, rareWord); return err }},
 	}
 	p99 := make([]float64, len(searches))
 	for i := range searches {
@@ -183,8 +183,8 @@ func searchUnderLoad(b *bench, r runningTarget, conn *comms.Conn, f *metrics) er
 	for i, s := range searches {
 		f.add(s.name, p99[i])
 	}
-	f.add("p99 of talk with searches / without", p99[1]/p99[0])
-	f.add("p99 of talk with searches of 50 rooms / without", p99[2]/p99[0])
+	f.add("p99 message latency, with searches of one room / without", p99[1]/p99[0])
+	f.add("p99 message latency, with searches of 50 rooms / without", p99[2]/p99[0])
 	return nil
 }
 

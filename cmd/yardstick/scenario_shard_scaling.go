@@ -38,6 +38,6 @@ func spreadLoad(b *bench, f *metrics) error {
 			cpu[n] += results[i].CPU
 		}
 	}
-	f.add("4 shards / 1, CPU of a delivery", cpu[many]/cpu[1])
+	f.add("CPU per delivery, 4 shards / 1 shard", cpu[many]/cpu[1])
 	return nil
 }

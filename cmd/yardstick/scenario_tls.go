@@ -31,7 +31,7 @@ func compareTLS(b *bench, f *metrics) error {
 			}
 			cpu[t.files != plain.files] = r.CPU
 		}
-		f.add(name+": TLS / plain, CPU of a delivery", cpu[true]/cpu[false])
+		f.add(name+": CPU per delivery, TLS / plaintext", cpu[true]/cpu[false])
 	}
 	return nil
 }

@@ -123,7 +123,7 @@ func (c *Checker) Add(e Event) {
 	case Disconnect:
 		c.report.Disconnects++
 	case Cut:
-		c.breach(I1, r.name, []int{c.line}, "%s was told that the log lost what came after %d", e.Who, e.Seq)
+		c.breach(I1, r.name, []int{c.line}, "%s was notified that storage lost the records after sequence %d", e.Who, e.Seq)
 		if at := r.reader(e.Who); at.Last() > e.Seq { // The shard reuses the lost sequence numbers, so rewind the reader.
 			at.Stream = From(e.Seq + 1)
 		}
@@ -136,7 +136,7 @@ func (c *Checker) Add(e Event) {
 	case Final:
 		c.observe(r, e).finalLine = c.line
 		if want := r.newest() + 1; e.Seq != want && !(r.retention > 0 && len(r.final) == 0) {
-			c.breach(I3, r.name, []int{c.line}, "the history has %d where %d must be", e.Seq, want)
+			c.breach(I3, r.name, []int{c.line}, "the stored history has sequence %d where sequence %d was expected", e.Seq, want)
 		}
 		// Record the stored message as this event reports it, even if earlier events disagree.
 		r.final = append(r.final, &record{seq: e.Seq, epoch: e.Epoch, message: message{e.Author, e.ID}, hash: e.Hash, line: c.line, finalLine: c.line})
@@ -177,14 +177,14 @@ func (c *Checker) ack(r *room, e Event) {
 	e.Author = e.Who
 	switch {
 	case s == nil:
-		c.breach(I2, r.name, []int{c.line}, "%s got an acknowledgement of %s, which it never sent", e.Who, e.ID)
+		c.breach(I2, r.name, []int{c.line}, "%s received an acknowledgement for message %s, but never sent that message", e.Who, e.ID)
 		return
 	case s.failLine != 0:
-		c.breach(I2, r.name, []int{s.line, s.failLine, c.line}, "%s of %s was refused for good and then acknowledged", e.ID, e.Who)
+		c.breach(I2, r.name, []int{s.line, s.failLine, c.line}, "message %s from %s was permanently rejected and then acknowledged", e.ID, e.Who)
 	case s.ackLine != 0 && s.ackSeq != e.Seq:
-		c.breach(I2, r.name, []int{s.line, s.ackLine, c.line}, "%s of %s was acknowledged as %d and, repeated, as %d", e.ID, e.Who, s.ackSeq, e.Seq)
+		c.breach(I2, r.name, []int{s.line, s.ackLine, c.line}, "message %s from %s was acknowledged with sequence %d, and with sequence %d when it was resent", e.ID, e.Who, s.ackSeq, e.Seq)
 	case e.Hash != 0 && e.Hash != s.hash:
-		c.breach(I1, r.name, []int{s.line, c.line}, "%s of %s was acknowledged with other bytes", e.ID, e.Who)
+		c.breach(I1, r.name, []int{s.line, c.line}, "message %s from %s was acknowledged with content that differs from what was sent", e.ID, e.Who)
 	}
 	if s.ackLine == 0 {
 		c.report.Acknowledged++
@@ -204,7 +204,7 @@ func (c *Checker) recordFailedSend(r *room, e Event) {
 	s := r.sends[message{e.Who, e.ID}]
 	switch {
 	case s == nil:
-		c.breach(Run, r.name, []int{c.line}, "%s of %s was never sent", e.ID, e.Who)
+		c.breach(Run, r.name, []int{c.line}, "message %s from %s is recorded as failed, but was never sent", e.ID, e.Who)
 	case e.Kind == Unknown:
 		c.report.Unknown++
 		s.unknownLine = c.line
@@ -212,7 +212,7 @@ func (c *Checker) recordFailedSend(r *room, e Event) {
 		c.report.Refused++
 		s.failLine = c.line
 		if s.ackLine != 0 && !r.mayHaveExpired(s, e.Time) { // A shard may reject the resend of a message that has expired.
-			c.breach(I2, r.name, []int{s.line, s.ackLine, c.line}, "%s of %s was acknowledged and then refused for good", e.ID, e.Who)
+			c.breach(I2, r.name, []int{s.line, s.ackLine, c.line}, "message %s from %s was acknowledged and then permanently rejected", e.ID, e.Who)
 		}
 	}
 }
@@ -231,7 +231,7 @@ func (c *Checker) deliver(r *room, e Event) {
 	at := r.reader(e.Who)
 	last := at.Last()
 	if at.Take(e.Seq, &c.report.Tally) != Next {
-		c.breach(I3, r.name, []int{at.line, c.line}, "%s was given %d after %d", e.Who, e.Seq, last)
+		c.breach(I3, r.name, []int{at.line, c.line}, "%s received sequence %d directly after sequence %d", e.Who, e.Seq, last)
 	}
 	at.line = c.line
 }
@@ -242,7 +242,7 @@ func (c *Checker) joined(r *room, e Event) {
 	if !at.Begun() {
 		at.Stream, at.line = From(e.Seq+1), c.line
 	} else if e.Seq != at.Last() {
-		c.breach(I3, r.name, []int{at.line, c.line}, "%s had %d and goes on after %d", e.Who, at.Last(), e.Seq)
+		c.breach(I3, r.name, []int{at.line, c.line}, "%s had received records up to sequence %d, but resumed after sequence %d", e.Who, at.Last(), e.Seq)
 	}
 	if e.Epoch == 0 || e.Owner == "" {
 		return
@@ -251,7 +251,7 @@ func (c *Checker) joined(r *room, e Event) {
 	if was, ok := c.owners[key]; !ok {
 		c.owners[key] = owner{e.Owner, c.line}
 	} else if was.who != e.Owner {
-		c.breach(I6, r.name, []int{was.line, c.line}, "epoch %d is %s's and %s's", e.Epoch, was.who, e.Owner)
+		c.breach(I6, r.name, []int{was.line, c.line}, "epoch %d has two owners, %s and %s", e.Epoch, was.who, e.Owner)
 	}
 	if e.Epoch > r.epoch {
 		now := Occurrence{Room: r.name, Code: e.Owner, Line: c.line, At: e.Time, Over: e.Time}
@@ -287,7 +287,7 @@ func (c *Checker) observe(r *room, e Event) *record {
 		return rec
 	}
 	if rec.epoch != now.epoch || rec.message != now.message || rec.hash != now.hash {
-		c.breach(I4, r.name, []int{rec.line, c.line}, "%d is %s and %s", e.Seq, rec, &now)
+		c.breach(I4, r.name, []int{rec.line, c.line}, "sequence %d was seen as two different records: %s and %s", e.Seq, rec, &now)
 	}
 	return rec
 }
@@ -296,21 +296,21 @@ func (c *Checker) observe(r *room, e Event) *record {
 func (c *Checker) checkNewRecord(r *room, rec *record) {
 	s := r.sends[rec.message]
 	if s == nil {
-		c.breach(I2, r.name, []int{rec.line}, "%d is %s, which nobody sent here", rec.seq, rec)
+		c.breach(I2, r.name, []int{rec.line}, "sequence %d holds %s, which was never sent to this room", rec.seq, rec)
 		return
 	}
 	if rec.hash != s.hash {
 		c.report.Altered++
-		c.breach(I1, r.name, []int{s.line, rec.line}, "%d has other bytes than %s of %s when it was sent", rec.seq, rec.id, rec.author)
+		c.breach(I1, r.name, []int{s.line, rec.line}, "the content at sequence %d differs from message %s as %s sent it", rec.seq, rec.id, rec.author)
 	}
 	if rec.seq <= s.highestSeqAtSend {
-		c.breach(I5, r.name, []int{s.highestSeqLine, s.line, rec.line}, "%s of %s was sent when %d had been seen and is %d", rec.id, rec.author, s.highestSeqAtSend, rec.seq)
+		c.breach(I5, r.name, []int{s.highestSeqLine, s.line, rec.line}, "message %s from %s was sent after a client had seen sequence %d, but has sequence %d, which is not higher", rec.id, rec.author, s.highestSeqAtSend, rec.seq)
 	}
 	switch r.orders[rec.author].Put(s.n, rec.seq, &c.report.Tally) {
 	case Again:
-		c.breach(I2, r.name, []int{s.line, s.placedLine, rec.line}, "%s of %s is there twice, the second time as %d", rec.id, rec.author, rec.seq)
+		c.breach(I2, r.name, []int{s.line, s.placedLine, rec.line}, "message %s from %s is stored twice, the second time at sequence %d", rec.id, rec.author, rec.seq)
 	case Late:
-		c.breach(I4, r.name, []int{s.line, rec.line}, "%s of %s is %d, in another order than it was sent", rec.id, rec.author, rec.seq)
+		c.breach(I4, r.name, []int{s.line, rec.line}, "message %s from %s has sequence %d, which breaks the order in which that user sent messages", rec.id, rec.author, rec.seq)
 	}
 	s.placedLine = rec.line
 }
@@ -326,5 +326,5 @@ func (c *Checker) recordFaultEvent(e Event) {
 			return
 		}
 	}
-	c.breach(Run, "", []int{c.line}, "%q is over and never began", e.Who)
+	c.breach(Run, "", []int{c.line}, "the injected fault %q is recorded as ended, but not as started", e.Who)
 }

@@ -14,11 +14,11 @@ func (c *Checker) Finish() *Report {
 		r := c.rooms[name]
 		c.report.samples[name], c.report.owners[name] = r.samples, r.ownerChanges
 		if r.readLine == 0 {
-			c.breach(Run, name, nil, "nobody read its history in the end")
+			c.breach(Run, name, nil, "the room's history was not read back at the end of the run")
 			continue
 		}
 		if r.readBackLength != uint64(len(r.final)) {
-			c.breach(Run, name, []int{r.readLine}, "its history is said to have %d records, %d were read", r.readBackLength, len(r.final))
+			c.breach(Run, name, []int{r.readLine}, "the read-back of the room reports %d records, but %d were recorded", r.readBackLength, len(r.final))
 		}
 		c.checkFinalOrder(r)
 		c.checkAckedAreStored(r)
@@ -29,11 +29,11 @@ func (c *Checker) Finish() *Report {
 			least = 1
 		}
 		if n < int64(least) {
-			c.breach(Run, "", nil, "%d %s: a run with less than %d shows nothing", n, what, least)
+			c.breach(Run, "", nil, "the run is inconclusive: it had %d %s, but the minimum is %d", n, what, least)
 		}
 	}
 	fewest(c.report.Sent, c.opts.MinSends, "messages sent")
-	fewest(int64(c.report.Moves), c.opts.MinMoves, "moves")
+	fewest(int64(c.report.Moves), c.opts.MinMoves, "room moves")
 	return &c.report
 }
 
@@ -43,7 +43,7 @@ func (c *Checker) checkFinalOrder(r *room) {
 	var at int
 	for _, rec := range r.final {
 		if rec.epoch < epoch {
-			c.breach(I6, r.name, []int{at, rec.finalLine}, "epoch %d of %d comes after epoch %d", rec.epoch, rec.seq, epoch)
+			c.breach(I6, r.name, []int{at, rec.finalLine}, "epoch %d at sequence %d follows the higher epoch %d", rec.epoch, rec.seq, epoch)
 		}
 		epoch, at = rec.epoch, rec.finalLine
 		s := r.sends[rec.message]
@@ -52,7 +52,7 @@ func (c *Checker) checkFinalOrder(r *room) {
 		}
 		s.finalSeq = rec.seq
 		if s.failLine != 0 {
-			c.breach(I2, r.name, []int{s.line, s.failLine, rec.finalLine}, "%s of %s was refused for good and is there as %d", rec.id, rec.author, rec.seq)
+			c.breach(I2, r.name, []int{s.line, s.failLine, rec.finalLine}, "message %s from %s was permanently rejected, but is stored at sequence %d", rec.id, rec.author, rec.seq)
 		}
 	}
 }
@@ -71,7 +71,7 @@ func (c *Checker) checkAckedAreStored(r *room) {
 		case s.finalSeq == 0:
 			c.reportMissing(r, key, s)
 		default:
-			c.breach(I1, r.name, []int{s.line, s.ackLine}, "%s of %s was acknowledged as %d and is %d", key.id, key.author, s.ackSeq, s.finalSeq)
+			c.breach(I1, r.name, []int{s.line, s.ackLine}, "message %s from %s was acknowledged with sequence %d, but is stored at sequence %d", key.id, key.author, s.ackSeq, s.finalSeq)
 		}
 	}
 }
@@ -81,13 +81,13 @@ func (c *Checker) checkDeliveredAreStored(r *room) {
 	for _, seq := range slices.Sorted(maps.Keys(r.records)) {
 		rec := r.records[seq]
 		if rec.finalLine == 0 && rec.delivered != 0 && !r.seqMayHaveExpired(seq, r.readAt) {
-			c.breach(I7, r.name, []int{rec.delivered}, "%d (%s) was delivered and is not in the history of %d", seq, rec, len(r.final))
+			c.breach(I7, r.name, []int{rec.delivered}, "sequence %d, %s, was delivered but is not among the %d stored records", seq, rec, len(r.final))
 		}
 	}
 	for _, who := range slices.Sorted(maps.Keys(r.readers)) {
 		at := r.readers[who]
 		if at.endLine != 0 && at.Last() != r.newest() {
-			c.breach(I3, r.name, []int{at.line, at.endLine}, "%s has %d records in the end, the history has %d", who, at.Last(), r.newest())
+			c.breach(I3, r.name, []int{at.line, at.endLine}, "%s received records up to sequence %d, but the stored history ends at sequence %d", who, at.Last(), r.newest())
 		}
 	}
 }

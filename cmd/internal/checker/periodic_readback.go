@@ -39,7 +39,7 @@ func (c *Checker) reportMissing(r *room, key message, s *sentMessage) {
 	}
 	s.missing = true
 	c.report.Missing++
-	c.breach(I1, r.name, []int{s.line, s.ackLine}, "%s of %s was acknowledged as %d and is not in the history of %d", key.id, key.author, s.ackSeq, len(r.final))
+	c.breach(I1, r.name, []int{s.line, s.ackLine}, "message %s from %s was acknowledged with sequence %d, but is not among the %d stored records", key.id, key.author, s.ackSeq, len(r.final))
 }
 
 // forget frees the state of a room's records up to seq, and the samples from which pauses are computed.

@@ -28,7 +28,7 @@ func (c *Checker) checkExpirySkip(r *room, e Event) {
 	at := r.reader(e.Who)
 	for seq := at.Last() + 1; seq <= e.Seq; seq++ {
 		if !r.seqMayHaveExpired(seq, e.Time) {
-			c.breach(I1, r.name, []int{at.line, c.line}, "%s was told that %d is removed, which is younger than the room keeps messages", e.Who, seq)
+			c.breach(I1, r.name, []int{at.line, c.line}, "%s was notified that sequence %d has expired, but that message is newer than the room's retention period", e.Who, seq)
 			break
 		}
 	}

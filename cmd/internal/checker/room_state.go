@@ -82,5 +82,5 @@ func (r *room) recordSeen(seq uint64, line int) {
 }
 
 func (r *record) String() string {
-	return fmt.Sprintf("%s of %s (epoch %d, hash %x)", r.id, r.author, r.epoch, r.hash)
+	return fmt.Sprintf("message %s from %s (epoch %d, hash %x)", r.id, r.author, r.epoch, r.hash)
 }

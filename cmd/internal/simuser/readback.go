@@ -23,7 +23,7 @@ func readAfter(ctx context.Context, s *client.Session, room string, after uint64
 		}
 		all, more = append(all, page.Records...), page.More
 		if more && len(page.Records) == 0 {
-			return all, fmt.Errorf("history of #%s: an empty page behind %d of %d", room, len(all), page.Head)
+			return all, fmt.Errorf("history of #%s: the server returned an empty page after %d records, although the newest sequence is %d", room, len(all), page.Head)
 		}
 		if len(all) == 0 {
 			break

@@ -45,10 +45,10 @@ func (p *Person) record(e client.Event) {
 			p.History.Query(func(c *checker.Checker) { tooOld = c.HasRetention(e.Room) })
 		}
 		if !tooOld {
-			p.fail(fmt.Errorf("a message in #%s was refused for good: %w", e.Room, e.Err))
+			p.fail(fmt.Errorf("a message in #%s was permanently rejected: %w", e.Room, e.Err))
 		}
 	case client.Left:
-		p.fail(fmt.Errorf("put out of #%s: %w", e.Room, e.Err))
+		p.fail(fmt.Errorf("removed from #%s: %w", e.Room, e.Err))
 	case client.Cut:
 		switch {
 		case !e.Removed:

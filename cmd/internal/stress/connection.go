@@ -51,7 +51,7 @@ func (l *link) close(err error) {
 		return
 	}
 	if errors.Is(err, io.EOF) {
-		err = fmt.Errorf("%s closed the connection of %s", l.addr, l.owner.user)
+		err = fmt.Errorf("the server at %s closed the connection of user %s", l.addr, l.owner.user)
 	}
 	l.engine.fail(err)
 }
@@ -126,7 +126,7 @@ func (l *link) subscriptionTo(name []byte) *subscription {
 			return s
 		}
 	}
-	l.engine.fail(fmt.Errorf("%s sent an event for #%s, which %s has not joined there", l.addr, name, l.owner.user))
+	l.engine.fail(fmt.Errorf("%s sent an event for #%s, which user %s has not joined on that connection", l.addr, name, l.owner.user))
 	return nil
 }
 

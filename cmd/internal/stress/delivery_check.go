@@ -102,7 +102,7 @@ func (s *subscription) accept(e *engine, f *Frame, now time.Duration) {
 // recordAltered reports a received message whose content matches nothing that was sent.
 func (e *engine) recordAltered(s *subscription, f *Frame) {
 	e.tally.Altered++
-	e.recordViolation(fmt.Errorf("#%s: content that nobody sent: number %d, id %q, %q", s.room.Name, f.Seq, f.ID, f.Content))
+	e.recordViolation(fmt.Errorf("#%s: received content that no session sent: sequence %d, id %q, content %q", s.room.Name, f.Seq, f.ID, f.Content))
 }
 
 // acceptNumbered checks a message's sequence against the one that this reader expects, and against the message that
@@ -123,7 +123,7 @@ func (s *subscription) acceptNumbered(e *engine, seq uint64, from origin) bool {
 	case known == from:
 	case known != origin{}:
 		e.tally.OutOfOrder++
-		e.recordViolation(fmt.Errorf("#%s: number %d is not the same message for all readers", r.Name, seq))
+		e.recordViolation(fmt.Errorf("#%s: readers received different messages with sequence %d", r.Name, seq))
 	default:
 		r.origins[at] = from
 		if from.sender != externalSender {
@@ -139,7 +139,7 @@ func (e *engine) recordSequence(sp *sender, n uint32, seq uint64) {
 	case checker.Again:
 		e.recordViolation(fmt.Errorf("#%s: message %d of sender %d has two sequence numbers, %d and %d", sp.subscription.room.Name, n, sp.id, sp.order[n-1], seq))
 	case checker.Late:
-		e.recordViolation(fmt.Errorf("#%s: message %d of sender %d is out of order, at %d", sp.subscription.room.Name, n, sp.id, seq))
+		e.recordViolation(fmt.Errorf("#%s: message %d of sender %d is out of order, at sequence %d", sp.subscription.room.Name, n, sp.id, seq))
 	}
 }
 
@@ -157,15 +157,15 @@ func (s *subscription) advance(e *engine, of *checker.Stream, sp *sender, n uint
 	if place == checker.Next || place == checker.Late { // A late message needs no report: it was reported as missing when it was skipped.
 		return true
 	}
-	what := fmt.Sprintf("number %d after %d", n, last)
+	what := fmt.Sprintf("received sequence %d after sequence %d", n, last)
 	if sp != nil {
-		what = fmt.Sprintf("message %d of sender %d after %d", n, sp.id, last)
+		what = fmt.Sprintf("received message %d of sender %d after that sender's message %d", n, sp.id, last)
 	}
 	if place == checker.Again {
-		e.recordViolation(fmt.Errorf("#%s: doubled: %s", s.room.Name, what))
+		e.recordViolation(fmt.Errorf("#%s: duplicate message: %s", s.room.Name, what))
 		return false
 	}
-	e.recordViolation(fmt.Errorf("#%s: %d lost or overtaken: %s", s.room.Name, n-last-1, what))
+	e.recordViolation(fmt.Errorf("#%s: messages lost or out of order: %d; %s", s.room.Name, n-last-1, what))
 	return true
 }
 

@@ -104,7 +104,7 @@ func TestNextDecodesShardEvents(t *testing.T) {
 		"a redirect":             {comms.Redirect{Room: "go", Addr: "h:1", Retry: 5}, Frame{Kind: Redirected, Room: []byte("go"), Addr: "h:1", Retry: 5 * time.Millisecond}},
 		"an error":               {comms.Error{Code: "storage", Message: "m", Room: "go", Retry: 9}, Frame{Kind: Refused, Room: []byte("go"), Text: "storage (m)", Retry: 9 * time.Millisecond}},
 		"an announcement":        {comms.RoomMoving{Rooms: []string{"go"}, Addr: "h:2"}, Frame{Kind: Other}},
-		"the end of the session": {comms.Goodbye{Reason: "quit"}, Frame{Kind: Ended, Text: "goodbye: quit"}},
+		"the end of the session": {comms.Goodbye{Reason: "quit"}, Frame{Kind: Ended, Text: "the server ended the session: quit"}},
 	}
 	for name, test := range tests {
 		t.Run(name, func(t *testing.T) {

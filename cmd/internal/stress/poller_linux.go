@@ -85,7 +85,7 @@ func (e *engine) open(l *link, nc net.Conn) error {
 	err = raw.Control(func(s uintptr) { fd, dupErr = unix.FcntlInt(s, unix.F_DUPFD_CLOEXEC, 0) })
 	nc.Close()
 	if err != nil || dupErr != nil {
-		return fmt.Errorf("take over a connection: %w", cmp.Or(err, dupErr))
+		return fmt.Errorf("cannot duplicate a connection's file descriptor: %w", cmp.Or(err, dupErr))
 	}
 	for len(e.poller.links) <= fd {
 		e.poller.links = append(e.poller.links, nil)
@@ -202,7 +202,7 @@ func (p *poller) delayAcks() error {
 			continue
 		}
 		if err := unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_QUICKACK, 0); err != nil {
-			return fmt.Errorf("delay the acknowledgements of %s: %w", l.owner.user, err)
+			return fmt.Errorf("cannot enable delayed TCP acknowledgements for user %s: %w", l.owner.user, err)
 		}
 	}
 	return nil

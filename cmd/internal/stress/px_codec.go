@@ -148,11 +148,11 @@ func parseAnyEvent(line []byte, f *Frame) error {
 			f.Kind = Redirected
 		}
 	case comms.HistoryCut:
-		f.Kind, f.Text = Ended, "storage lost the newest records of #"+e.Room+" behind "+strconv.FormatUint(e.At, 10)
+		f.Kind, f.Text = Ended, "storage lost the newest records of #"+e.Room+" after sequence "+strconv.FormatUint(e.At, 10)
 	case comms.RoomMoved:
 		f.Kind, f.Text = Moved, fmt.Sprintf("rooms %v moved to shard %s", e.Rooms, e.Shard)
 	case comms.Goodbye:
-		f.Kind, f.Text = Ended, "goodbye: "+e.Reason
+		f.Kind, f.Text = Ended, "the server ended the session: "+e.Reason
 	}
 	return nil
 }

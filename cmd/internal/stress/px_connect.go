@@ -111,7 +111,7 @@ func readWelcome(conn *comms.Conn) (comms.Welcome, error) {
 		case comms.Error:
 			return comms.Welcome{}, &event
 		case comms.Goodbye:
-			return comms.Welcome{}, fmt.Errorf("goodbye: %s", event.Reason)
+			return comms.Welcome{}, fmt.Errorf("the server ended the session: %s", event.Reason)
 		}
 	}
 }

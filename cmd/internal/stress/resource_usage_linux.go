@@ -98,7 +98,7 @@ func Listener(addr string) (pid int, err error) {
 // listenInode returns the inode of a listening IPv4 socket.
 func listenInode(at netip.AddrPort) (string, error) {
 	if !at.Addr().Is4() {
-		return "", errors.New("only IPv4 addresses are looked up")
+		return "", errors.New("px stress can find a server's process only by an IPv4 address; use --pid")
 	}
 	ip := at.Addr().As4()
 	var swapped [4]byte // the table has addresses in the machine's byte order
@@ -134,5 +134,5 @@ func raiseDescriptorLimit(need uint64) error {
 	if unix.Setrlimit(unix.RLIMIT_NOFILE, &limit) == nil {
 		return nil
 	}
-	return fmt.Errorf("%d descriptors are needed and %d are allowed: run \"ulimit -n %d\" as root first, or use fewer --sessions", need, hard, need)
+	return fmt.Errorf("this run requires %d open files, but the limit is %d: run \"ulimit -n %d\" as root first, or use fewer --sessions", need, hard, need)
 }

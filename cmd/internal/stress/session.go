@@ -56,7 +56,7 @@ func (e *engine) join(ctx context.Context, s *session, st *subscription, addr st
 	if i < 0 {
 		nc, err := e.dialect.Connect(ctx, addr, s.user, s.ticket)
 		if err != nil {
-			return fmt.Errorf("%s connects to %s: %w", s.user, addr, err)
+			return fmt.Errorf("user %s cannot connect to %s: %w", s.user, addr, err)
 		}
 		e.mu.Lock()
 		if e.ctx.Err() != nil {
@@ -83,7 +83,7 @@ func (e *engine) join(ctx context.Context, s *session, st *subscription, addr st
 		p := e.profile
 		if !p.silent() && (p.Senders == All || len(st.room.senders) < p.Senders) {
 			if len(e.senders) > maxSenders {
-				return errors.New("too many senders for one run")
+				return errors.New("too many senders for one run: lower --senders, --sessions or --joins")
 			}
 			st.sender = &sender{id: uint32(len(e.senders)), index: st.room.senderCount, subscription: st}
 			st.room.senderCount++
@@ -128,7 +128,7 @@ func (e *engine) retryJoin(st *subscription, addr string, retry time.Duration, t
 // holds e.mu.
 func (e *engine) joined(s *subscription, head uint64) {
 	if s.joined {
-		e.fail(fmt.Errorf("#%s answered a join twice", s.room.Name))
+		e.fail(fmt.Errorf("#%s: the server responded twice to one join request", s.room.Name))
 		return
 	}
 	s.joined, s.stream, e.recheck = true, checker.From(head+1), true

@@ -9,7 +9,7 @@ import (
 )
 
 // errTimeOver ends churn when its duration is over.
-var errTimeOver = errors.New("the time is over")
+var errTimeOver = errors.New("the run's duration has elapsed")
 
 // churn maintains the profile's number of sessions for its duration. Each session logs in, joins its rooms, sends its
 // messages, leaves the rooms and disconnects, and is then replaced.

@@ -48,13 +48,13 @@ func TestDeliveryErrorsAreDetected(t *testing.T) {
 				return nil
 			}
 			return deliverUnchanged(d)
-		}, func(t checker.Tally) int64 { return t.Lost }, "1 lost or overtaken: number 28 after 26"},
+		}, func(t checker.Tally) int64 { return t.Lost }, "messages lost or out of order: 1; received sequence 28 after sequence 26"},
 		{"doubled", func(d delivery) [][]byte {
 			if isCorrupted(d) {
 				return [][]byte{d.bytes(), d.bytes()}
 			}
 			return deliverUnchanged(d)
-		}, func(t checker.Tally) int64 { return t.Doubled }, "doubled: number 27 after 27"},
+		}, func(t checker.Tally) int64 { return t.Doubled }, "duplicate message: received sequence 27 after sequence 27"},
 		{"two messages swapped", func(d delivery) [][]byte {
 			if isCorrupted(d) {
 				held = &d
@@ -66,13 +66,13 @@ func TestDeliveryErrorsAreDetected(t *testing.T) {
 				return out
 			}
 			return deliverUnchanged(d)
-		}, func(t checker.Tally) int64 { return t.OutOfOrder }, "number 28 after 26"},
+		}, func(t checker.Tally) int64 { return t.OutOfOrder }, "received sequence 28 after sequence 26"},
 		{"content altered", func(d delivery) [][]byte {
 			if isCorrupted(d) {
 				d.line.Content = d.line.Content[:18] + "#" + d.line.Content[19:]
 			}
 			return deliverUnchanged(d)
-		}, func(t checker.Tally) int64 { return t.Altered }, "content that nobody sent"},
+		}, func(t checker.Tally) int64 { return t.Altered }, "content that no session sent"},
 		{"another message under the number for one reader", func(d delivery) [][]byte {
 			if d.line.Seq == 7+19 {
 				before = d.line
@@ -81,7 +81,7 @@ func TestDeliveryErrorsAreDetected(t *testing.T) {
 				d.line.ID, d.line.Content = before.ID, before.Content
 			}
 			return deliverUnchanged(d)
-		}, func(t checker.Tally) int64 { return t.OutOfOrder }, "is not the same message for all readers"},
+		}, func(t checker.Tally) int64 { return t.OutOfOrder }, "readers received different messages with sequence"},
 		{"the same message twice for all, under two numbers", func(d delivery) [][]byte {
 			if d.line.Seq < 7+20 {
 				doubled = d.line
@@ -220,7 +220,7 @@ func TestAbortedRunReportsCause(t *testing.T) {
 				return comms.Goodbye{Reason: "shutdown"}
 			}
 			return nil
-		}, "goodbye: shutdown"},
+		}, "the server ended the session: shutdown"},
 		{"nobody may log in", func(c comms.Command) comms.Event {
 			if _, ok := c.(comms.Hello); ok {
 				return comms.Error{Code: comms.CodeVersion, Message: "not this version"}

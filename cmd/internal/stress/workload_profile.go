@@ -68,7 +68,7 @@ func Named(name string) (Profile, error) {
 		for i, p := range list {
 			names[i] = p.Name
 		}
-		return Profile{}, fmt.Errorf("there is no profile %q; there are %v", name, names)
+		return Profile{}, fmt.Errorf("there is no profile %q; choose one of %v", name, names)
 	}
 	return list[i], nil
 }
@@ -118,15 +118,15 @@ func (p Profile) silent() bool {
 func (p Profile) Check() error {
 	switch {
 	case p.Rooms < 1 || p.Sessions < 1:
-		return errors.New("at least one room and one session are needed")
+		return errors.New("--room-count and --sessions must be at least 1")
 	case p.Joins < 1 || p.Joins > p.Rooms:
-		return fmt.Errorf("a session cannot join %d of %d rooms", p.Joins, p.Rooms)
+		return fmt.Errorf("--joins is %d, but must be between 1 and the number of rooms, %d (--room-count)", p.Joins, p.Rooms)
 	case p.Size < headSize || p.Size > maxSize:
-		return fmt.Errorf("a message of %d bytes: use %d to %d (it carries its sender and number)", p.Size, headSize, maxSize)
+		return fmt.Errorf("--size is %d, but must be %d to %d bytes (each message must have space for its sender's ID and a counter)", p.Size, headSize, maxSize)
 	case p.Window < 0 || p.Rate < 0 || p.Every < 0 || p.Messages < 0 || p.Warmup < 0 || p.Ramp < 0 || p.Talk < 0:
-		return errors.New("values cannot be negative")
+		return errors.New("--window, --rate, --every, --messages, --warmup, --ramp and --talk cannot be negative")
 	case p.Duration <= 0:
-		return errors.New("the duration must be positive")
+		return errors.New("--duration must be positive")
 	case p.Window > 0 && (p.Rate > 0 || p.Every > 0) || p.Rate > 0 && p.Every > 0:
 		return errors.New("--window, --rate and --every are mutually exclusive, and the profile may already set one of them")
 	case p.Rate > 0 && p.Ramp > 0:
@@ -140,7 +140,7 @@ func (p Profile) Check() error {
 	case p.Talk > 0 && p.Window != 1:
 		return errors.New("session churn (--talk) requires --window 1")
 	case p.Talk > 0 && p.Original:
-		return errors.New("legacy clients receive no confirmation of leaving a room, so they do not support churn")
+		return errors.New("legacy clients receive no confirmation of leaving a room, so they do not support session churn (--talk)")
 	}
 	return nil
 }
