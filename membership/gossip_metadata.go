@@ -48,11 +48,11 @@ func parseMeta(b []byte) (meta, error) {
 	}
 	version, err := strconv.Atoi(parts[0])
 	if err != nil {
-		return meta{}, fmt.Errorf("metadata version: %w", err)
+		return meta{}, fmt.Errorf("invalid protocol version in gossip metadata: %w", err)
 	}
 	constants, err := strconv.ParseUint(parts[1], 16, 64)
 	if err != nil {
-		return meta{}, fmt.Errorf("metadata constants: %w", err)
+		return meta{}, fmt.Errorf("invalid room placement checksum in gossip metadata: %w", err)
 	}
 	m := meta{version: version, constants: constants, logID: parts[8], Member: Member{
 		Role: Role(parts[2]), State: State(parts[3]), Cut: parts[4] == "true", Public: parts[4] == "public",
@@ -81,9 +81,9 @@ func (m meta) checkCompatible(other meta) error {
 	case m.version != other.version:
 		return fmt.Errorf("node %s uses protocol version %d, but %s uses %d: run the same version on both", other.Name, other.version, m.Name, m.version)
 	case m.constants != other.constants:
-		return fmt.Errorf("node %s has placement constants %x, %s has %x: they would assign rooms to different shards; run the same build of px on both", other.Name, other.constants, m.Name, m.constants)
+		return fmt.Errorf("node %s has room placement checksum %x, but %s has %x: the two nodes would assign rooms to different shards; run the same build of px on both", other.Name, other.constants, m.Name, m.constants)
 	case m.logID != "" && other.logID != "" && m.logID != other.logID:
-		return fmt.Errorf("node %s uses storage %s, but %s uses %s: all nodes must share the same storage (--data, or --store nats://HOST on several hosts). A copy is a separate cluster: start it without --join", other.Name, other.logID, m.Name, m.logID)
+		return fmt.Errorf("node %s uses storage %s, but %s uses %s: all nodes must share the same storage (--data, or --store nats://HOST on several hosts). If this node uses a copy of the storage, it forms a separate cluster: start it without --join", other.Name, other.logID, m.Name, m.logID)
 	}
 	return nil
 }

@@ -42,7 +42,7 @@ func parseSeeds(join []string) ([]*seed, error) {
 		}
 		s, err := parseSeed(addr)
 		if err != nil {
-			return nil, fmt.Errorf("address to join %q: %w", addr, err)
+			return nil, fmt.Errorf("--join address %q: %w", addr, err)
 		}
 		seeds = append(seeds, s)
 	}
@@ -106,7 +106,7 @@ func (c *Cluster) checkReachableFromSeeds(host string) error {
 	c.resolveSeeds(context.Background(), ip)
 	for _, s := range c.seeds {
 		if len(s.addrs) > 0 && !slices.ContainsFunc(s.addrs, isLoopback) {
-			return fmt.Errorf("gossip at %s cannot be reached from %s: set --gossip HOST:PORT", host, s.host)
+			return fmt.Errorf("gossip at %s cannot be reached from %s: set --gossip HOST:PORT to an address that other hosts can reach", host, s.host)
 		}
 	}
 	return nil

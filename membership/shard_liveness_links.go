@@ -8,7 +8,7 @@ import (
 )
 
 // ErrOtherBoot is returned by a Linker if a different process now listens at the shard's address.
-var ErrOtherBoot = errors.New("another boot answers")
+var ErrOtherBoot = errors.New("a different process now listens at the shard's address")
 
 // Link is an open connection to a shard's client port. Done is closed when it breaks.
 type Link interface {

@@ -189,7 +189,7 @@ func (c *conn) handleLine(line []byte) (reason, tag string) {
 		c.getFile(command, tag)
 	case comms.JoinRoom, comms.LeaveRoom, comms.SendMessage:
 		if c.helloDone || c.isRelay {
-			c.reply(comms.Error{Code: comms.CodeNotAllowed, Message: "a router does not serve rooms; locate the room and send this command to its shard"}, tag)
+			c.reply(comms.Error{Code: comms.CodeNotAllowed, Message: "a router does not serve rooms; send locate to find the room's shard, then send this command to that shard"}, tag)
 			return "", ""
 		}
 		if c.legacy == nil {

@@ -23,11 +23,11 @@ var metrics = []struct {
 	{"px_sessions", "gauge", "Client sessions on a shard, or all connections to a router.", false, func(m *comms.MemberStatus) any { return m.Sessions }},
 	{"px_partitions_owned", "gauge", "Partitions that the shard owns.", true, func(m *comms.MemberStatus) any { return m.Owned }},
 	{"px_rooms_open", "gauge", "Rooms that the shard has loaded in memory.", true, func(m *comms.MemberStatus) any { return m.Rooms }},
-	{"px_stored_total", "counter", "Messages and topics that the shard has stored since it was started.", true, func(m *comms.MemberStatus) any { return m.Stored }},
-	{"px_stored_bytes_total", "counter", "Bytes of messages and topics that the shard has stored.", true, func(m *comms.MemberStatus) any { return m.BytesIn }},
-	{"px_sent_bytes_total", "counter", "Bytes of messages and topics sent, summed over all recipients.", true, func(m *comms.MemberStatus) any { return m.BytesOut }},
-	{"px_refused_total", "counter", "Messages and topics rejected because of storage errors.", true, func(m *comms.MemberStatus) any { return m.Refused }},
-	{"px_slowed_total", "counter", "Messages and topics delayed by a rate limit.", true, func(m *comms.MemberStatus) any { return m.Slowed }},
+	{"px_stored_total", "counter", "Messages and topic changes that the shard has stored since it was started.", true, func(m *comms.MemberStatus) any { return m.Stored }},
+	{"px_stored_bytes_total", "counter", "Bytes of messages and topic changes that the shard has stored.", true, func(m *comms.MemberStatus) any { return m.BytesIn }},
+	{"px_sent_bytes_total", "counter", "Bytes of messages and topic changes that the shard has sent, summed over all recipients.", true, func(m *comms.MemberStatus) any { return m.BytesOut }},
+	{"px_refused_total", "counter", "Messages and topic changes rejected because of storage errors.", true, func(m *comms.MemberStatus) any { return m.Refused }},
+	{"px_slowed_total", "counter", "Messages and topic changes delayed by a rate limit.", true, func(m *comms.MemberStatus) any { return m.Slowed }},
 	{"px_turned_away_total", "counter", "Connections rejected or closed because of connection limits.", false, func(m *comms.MemberStatus) any { return m.TurnedAway }},
 	{"px_missing_replicas", "gauge", "NATS stream replicas that are offline.", true, func(m *comms.MemberStatus) any { return m.MissingReplicas }},
 	{"px_disk_free_bytes", "gauge", "Free bytes on the disk that stores the rooms.", true, func(m *comms.MemberStatus) any { return diskValue(m, m.DiskFree) }},
@@ -73,7 +73,7 @@ func writeMetrics(w io.Writer, report comms.StatusReport, missing []string, read
 	for _, name := range missing {
 		fmt.Fprintf(w, "px_missing{name=\"%s\",role=\"%s\"} 1\n", labelEscaper.Replace(name), membership.RoleShard)
 	}
-	begin("px_fault", "gauge", "1 for each current fault, by reporting node. Match on the kind label.")
+	begin("px_fault", "gauge", "1 for each current health problem and each node that reports it. In alert rules, select problems by the kind label.")
 	for _, f := range report.Faults {
 		for _, name := range append(f.Members, "")[:max(1, len(f.Members))] {
 			// A fault that no node reported gets one series with an empty node name.
@@ -104,7 +104,7 @@ func writeMetrics(w io.Writer, report comms.StatusReport, missing []string, read
 			}
 		}
 	}
-	begin("px_store_seconds", "histogram", "Time from accepting a message or topic to having stored it.")
+	begin("px_store_seconds", "histogram", "Seconds that a shard takes to store a message or topic change after accepting it.")
 	for i := range report.Members {
 		m := &report.Members[i]
 		if m.Unknown || !isShard(m) {

@@ -32,7 +32,7 @@ px_member{name="s2",role="shard",boot="c",state="active"} 1
 # HELP px_missing 1 for each shard that stopped without a clean shutdown, until it returns.
 # TYPE px_missing gauge
 px_missing{name="s3",role="shard"} 1
-# HELP px_fault 1 for each current fault, by reporting node. Match on the kind label.
+# HELP px_fault 1 for each current health problem and each node that reports it. In alert rules, select problems by the kind label.
 # TYPE px_fault gauge
 px_fault{name="",fault="partition 3",remedy="",kind="other"} 1
 px_fault{name="s1",fault="the disk is full",remedy="make\nroom",kind="other"} 1
@@ -54,19 +54,19 @@ px_partitions_owned{name="s\"1\\",role="shard",boot="b"} 1
 # HELP px_rooms_open Rooms that the shard has loaded in memory.
 # TYPE px_rooms_open gauge
 px_rooms_open{name="s\"1\\",role="shard",boot="b"} 2
-# HELP px_stored_total Messages and topics that the shard has stored since it was started.
+# HELP px_stored_total Messages and topic changes that the shard has stored since it was started.
 # TYPE px_stored_total counter
 px_stored_total{name="s\"1\\",role="shard",boot="b"} 1152921504606846976
-# HELP px_stored_bytes_total Bytes of messages and topics that the shard has stored.
+# HELP px_stored_bytes_total Bytes of messages and topic changes that the shard has stored.
 # TYPE px_stored_bytes_total counter
 px_stored_bytes_total{name="s\"1\\",role="shard",boot="b"} 9
-# HELP px_sent_bytes_total Bytes of messages and topics sent, summed over all recipients.
+# HELP px_sent_bytes_total Bytes of messages and topic changes that the shard has sent, summed over all recipients.
 # TYPE px_sent_bytes_total counter
 px_sent_bytes_total{name="s\"1\\",role="shard",boot="b"} 90
-# HELP px_refused_total Messages and topics rejected because of storage errors.
+# HELP px_refused_total Messages and topic changes rejected because of storage errors.
 # TYPE px_refused_total counter
 px_refused_total{name="s\"1\\",role="shard",boot="b"} 4
-# HELP px_slowed_total Messages and topics delayed by a rate limit.
+# HELP px_slowed_total Messages and topic changes delayed by a rate limit.
 # TYPE px_slowed_total counter
 px_slowed_total{name="s\"1\\",role="shard",boot="b"} 6
 # HELP px_turned_away_total Connections rejected or closed because of connection limits.
@@ -88,7 +88,7 @@ px_memory_bytes{name="s\"1\\",role="shard",boot="b"} 4096
 # HELP px_certificate_days Days until the TLS certificate expires; negative afterwards.
 # TYPE px_certificate_days gauge
 px_certificate_days{name="s\"1\\",role="shard",boot="b"} 30
-# HELP px_store_seconds Time from accepting a message or topic to having stored it.
+# HELP px_store_seconds Seconds that a shard takes to store a message or topic change after accepting it.
 # TYPE px_store_seconds histogram
 px_store_seconds_bucket{name="s\"1\\",role="shard",boot="b",le="0.0002"} 0
 px_store_seconds_bucket{name="s\"1\\",role="shard",boot="b",le="0.0005"} 2

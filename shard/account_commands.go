@@ -135,7 +135,7 @@ func (s *session) auditEntry(c comms.ChangeName) (act comms.Act, err error) {
 func (req request) listDevices(c comms.ListDevices) {
 	s := req.session
 	if s.role == comms.AsClient {
-		req.reject(room.NotAllowed("only operators can list accounts on a shard; ask a router about your own account"), "")
+		req.reject(room.NotAllowed("only operators can list accounts on a shard; to look up your own account, send this command to a router"), "")
 		return
 	}
 	s.server.refreshAccounts(s.ctx)

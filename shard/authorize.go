@@ -59,7 +59,7 @@ func (a *actor) checkWebhook(name string, action room.Action) error {
 	h, _ := a.session.server.opts.Accounts.Webhook(a.Key)
 	switch {
 	case h.Room != name:
-		return room.NotAllowed("this webhook is not for #" + comms.RoomTitle(name, a.User) + "; create one with px webhook create")
+		return room.NotAllowed("this webhook is not for #" + comms.RoomTitle(name, a.User) + "; create a webhook for that room with px webhook create")
 	case action == room.ActCreate, h.Reads && action != room.ActJoin && action != room.ActHistory:
 		return room.NotAllowed("this webhook may not do that: webhooks cannot create rooms, and read tokens can only read")
 	}

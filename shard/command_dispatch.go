@@ -102,7 +102,7 @@ func (req request) handle(c comms.Command) {
 	if row.role != "" && row.role != s.role {
 		refused := comms.Error{Code: comms.CodeNotAllowed, Message: "only cluster nodes may send this command"}
 		if row.role == comms.AsOperator {
-			refused.Message = "only operators may drain; use px drain with the cluster's secret"
+			refused.Message = "only operators may drain a shard; use px drain with the cluster's secret"
 		}
 		req.reply(refused)
 		return
@@ -112,7 +112,7 @@ func (req request) handle(c comms.Command) {
 
 // listRooms rejects the command, because only routers have the list of all rooms.
 func (req request) listRooms(comms.ListRooms) {
-	req.reply(comms.Error{Code: comms.CodeNotAllowed, Message: "a shard lists only its own rooms; ask a router for the list"})
+	req.reply(comms.Error{Code: comms.CodeNotAllowed, Message: "a shard does not have the list of all rooms; send this command to a router"})
 }
 
 // rejectSecondHello rejects a second hello. See login_handshake.go for the first.
@@ -135,7 +135,7 @@ func (req request) renewTicket(comms.Renew) {
 func (req request) status(c comms.Status) {
 	s := req.session
 	if c.Focus != nil && s.role != comms.AsMember && s.role != comms.AsOperator {
-		req.reply(comms.Error{Code: comms.CodeNotAllowed, Message: "a shard reports its status only to cluster nodes; ask a router"})
+		req.reply(comms.Error{Code: comms.CodeNotAllowed, Message: "a shard reports its status only to cluster nodes; send this command to a router"})
 		return
 	}
 	report := s.server.Status()

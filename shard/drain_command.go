@@ -19,7 +19,7 @@ func (req request) drain(c comms.Drain) {
 			return
 		case err != nil:
 			s.logger.Warn("drain", "err", err)
-			req.send(comms.Error{Code: comms.CodeStorage, Message: c.Name + " is exiting without releasing all partitions (" + err.Error() + "): other shards take them over when its heartbeat expires; check with px where ROOM"})
+			req.send(comms.Error{Code: comms.CodeStorage, Message: c.Name + " is exiting without releasing all partitions (" + err.Error() + "): other shards take them over when this shard's heartbeat expires; px where ROOM shows which shard serves a room"})
 		default:
 			req.send(comms.DrainProgress{Name: c.Name, Left: true})
 		}

@@ -84,7 +84,7 @@ func (s *Server) deleteFiles(messages []roomlog.Record) {
 	s.wg.Go(func() {
 		for _, key := range keys {
 			if err := files.Delete(s.ctx, key); err != nil && s.ctx.Err() == nil {
-				s.logger.Warn("cannot delete the file of a deleted message; the next sweep retries", "err", err)
+				s.logger.Warn("cannot delete the file of a deleted message; the next periodic file cleanup will retry", "err", err)
 			}
 		}
 	})
@@ -168,7 +168,7 @@ func (s *Server) deleteRoomFiles(name string) {
 			err = sweepRoom(s.ctx, s.opts.Log, name, keys, 0) // which checks in storage that the room is closed
 		}
 		if err != nil && s.ctx.Err() == nil {
-			s.logger.Warn("cannot delete the files of a closed room; the next sweep retries", "err", err)
+			s.logger.Warn("cannot delete the files of a closed room; the next periodic file cleanup will retry", "err", err)
 		}
 	})
 }

@@ -12,7 +12,7 @@ import (
 func (req request) listInvitations(comms.ListInvitations) {
 	s := req.session
 	if s.role != comms.AsOperator {
-		req.reject(room.NotAllowed("a shard lists invitations only for the cluster's secret; ask a router for your own"), "")
+		req.reject(room.NotAllowed("listing invitations on a shard requires the cluster secret; to list your own invitations, send this command to a router"), "")
 		return
 	}
 	s.server.refreshAccounts(s.ctx)

@@ -100,7 +100,7 @@ func TestDrainOfADeadShard(t *testing.T) {
 		return []comms.Event{comms.StatusReport{Cluster: "px", Members: shards}}
 	})
 	_, errs, code := px("drain", "--router", router, "--data", data, "s2")
-	if want := "px: shard s2 does not respond at " + nowhere + " and may have crashed, in which case its rooms fail over; check px status\n"; code != exitFailed || errs != want {
+	if want := "px: shard s2 does not respond at " + nowhere + " and may have crashed, in which case its rooms fail over; run px status to see the shard's state\n"; code != exitFailed || errs != want {
 		t.Errorf("exited with %d, %swant %s", code, errs, want)
 	}
 }

@@ -117,7 +117,7 @@ func parseDelay(text string) (d [2]time.Duration, err error) {
 		}
 	}
 	if d[0] < 0 || d[1] < d[0] {
-		return d, fmt.Errorf("%s is no delay", text)
+		return d, fmt.Errorf("%s is not a valid delay", text)
 	}
 	return d, nil
 }

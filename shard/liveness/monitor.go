@@ -139,7 +139,7 @@ func (c *Monitor) register(ctx context.Context) error {
 			break
 		}
 		if checks > minNameChecks && time.Now().After(deadline) {
-			return fmt.Errorf("the name %q is in use by a running node (pid %d, %s): choose another --name, or stop it first", c.self.Name, holder.OS.PID, holder.Client)
+			return fmt.Errorf("the name %q is in use by a running node (pid %d, %s): choose another --name, or stop that node first", c.self.Name, holder.OS.PID, holder.Client)
 		}
 		if err := ctxtime.Sleep(ctx, 50*time.Millisecond); err != nil {
 			return err

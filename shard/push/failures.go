@@ -52,10 +52,10 @@ func rateLimitFailure(host string, retryAt time.Time) *Failure {
 }
 
 func httpStatusFailure(host string, status int) *Failure {
-	f := &Failure{Host: host, Reason: fmt.Sprintf("the server returns HTTP %d", status), remedy: "check the push server", serverDown: status >= 500}
+	f := &Failure{Host: host, Reason: fmt.Sprintf("the server returns HTTP %d", status), remedy: "look for the cause in the push server's log", serverDown: status >= 500}
 	if status == http.StatusUnauthorized || status == http.StatusForbidden {
 		f.Reason = fmt.Sprintf("the access token is missing, wrong, or not valid for the topic (HTTP %d)", status)
-		f.remedy = "check --push-token-file, unless the user's topic URL has its own token"
+		f.remedy = "put a valid token for this server in --push-token-file; if the user's topic URL has its own token, the user must correct that URL"
 	}
 	return f
 }

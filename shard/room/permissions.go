@@ -117,7 +117,7 @@ func (f *Facts) allowedToSet(person *Person, fact comms.Fact, targetRegistered b
 	givesUp := isRole && person.dropsOwnRole(user, fact.Value)
 	switch {
 	case isRole && user == person.User && person.Key != "" && (fact.Value == comms.RoleBanned || fact.Value == comms.RoleMuted):
-		return &comms.Error{Code: comms.CodeBadField, Message: user + " is your own account: you cannot lock yourself out"}
+		return &comms.Error{Code: comms.CodeBadField, Message: user + " is your own account: you cannot ban or mute yourself"}
 	case !known && fact.Value != "" && f.atSettingLimit(fact.Key):
 		return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("a room can have at most %d roles and bans; remove some first", maxFacts)}
 	case isEnd && !f.canExpire(ends):
@@ -138,7 +138,7 @@ func (f *Facts) allowedToSet(person *Person, fact comms.Fact, targetRegistered b
 	case lastOwner:
 		return NotAllowed("a room's last owner cannot be removed; make another user an owner first")
 	case fact.Key == comms.FactClosed && !f.hasFullOwnership(person):
-		return NotAllowed("you cannot close #" + room + ": your ownership comes from an appointed operator; closing requires the cluster secret or another owner")
+		return NotAllowed("you cannot close #" + room + ": your rights in this room come from a user with the operator role, and do not include closing; use the cluster secret, or ask an owner whose rights do not come from the operator role")
 	}
 	return nil
 }

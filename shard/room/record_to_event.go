@@ -76,4 +76,4 @@ func messageEvent(r *roomlog.Record, names RegisteredNames) comms.UserMessage {
 
 // unreadableText is shown in place of a record whose kind comes from a newer version and whose content
 // comms.SplitContent cannot parse.
-const unreadableText = "(a message of a newer version)"
+const unreadableText = "(a message that only a newer version of px can show)"

@@ -49,7 +49,7 @@ func (r *Room) replacedClientState(next *roomlog.Record) []roomlog.Record {
 
 // errStaleClientState keeps a new account out of its personal room until the client state of an earlier account with
 // the same name is deleted.
-var errStaleClientState = &comms.Error{Code: comms.CodeNotReady, Message: "the saved state of this name's previous user is being deleted; try again", Retry: 200}
+var errStaleClientState = &comms.Error{Code: comms.CodeNotReady, Message: "px is still deleting the data of the previous account with this name; try again", Retry: 200}
 
 // hasStaleClientState reports whether the room holds client state from an earlier account with the same name.
 func (f *Facts) hasStaleClientState(names Standing) bool {

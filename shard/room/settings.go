@@ -140,7 +140,7 @@ func describeFact(author string, fact comms.Fact) string {
 	case ignores && fact.Value != "":
 		return "ignores " + ignored
 	case ignores:
-		return "hears " + ignored + " again"
+		return "no longer ignores " + ignored
 	case fact.Key == comms.FactInvited+fact.PrivateRoom():
 		// This text is for the invited user removing the invitation. Package shard writes the text for a new
 		// invitation.
@@ -158,13 +158,13 @@ func describeFact(author string, fact comms.Fact) string {
 	case fact.Key == comms.FactTimeZone:
 		return "changed the time zone"
 	case strings.HasPrefix(fact.Key, comms.FactUnread):
-		return "comes back to a room later"
+		return "changed a room's unread mark"
 	case fact.Key == comms.FactVisit && fact.Value == "":
-		return "deletes what was left behind"
+		return "deleted the saved client state"
 	case fact.Key == comms.FactVisit:
-		return "leaves something behind"
+		return "saved the client state"
 	case fact.TellsRead():
-		return "has read on"
+		return "updated read positions"
 	case fact.Key == comms.FactClosed:
 		return "closed the room permanently"
 	case fact.Key == comms.FactGuests && fact.Value == "no":

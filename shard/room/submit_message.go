@@ -28,7 +28,7 @@ const (
 
 var (
 	errNotJoined  = &comms.Error{Code: comms.CodeNotJoined, Message: "join the room before you post in it"}
-	errIDConflict = &comms.Error{Code: comms.CodeConflict, Message: "another message has this id; use a new id for other content"}
+	errIDConflict = &comms.Error{Code: comms.CodeConflict, Message: "another message has this id; use a new id for each new message"}
 )
 
 // Submit submits a message or topic from a person in the room. now is in Unix nanoseconds.

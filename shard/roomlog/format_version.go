@@ -34,7 +34,7 @@ func CheckNodeVersions(ctx context.Context, log Log, version int) error {
 // support VersionCuts. accounts.Room can never be truncated, because accounts are rebuilt from its records.
 func AllowCuts(ctx context.Context, log Log, room string) error {
 	if room == accountsRoom {
-		return fmt.Errorf("%w: %s keeps all records", ErrRefused, room)
+		return fmt.Errorf("%w: room %s stores the accounts, so its records cannot be removed", ErrRefused, room)
 	}
 	version, err := log.Version(ctx)
 	if err != nil || version >= VersionCuts {

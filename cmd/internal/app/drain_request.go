@@ -28,7 +28,7 @@ func Drain(ctx context.Context, dial peer.Dial, addr, name string, secret []byte
 		return fmt.Errorf("shard %s: %w", name, err)
 	}
 	if err != nil {
-		return fmt.Errorf("shard %s does not respond at %s and may have crashed, in which case its rooms fail over; check px status", name, addr)
+		return fmt.Errorf("shard %s does not respond at %s and may have crashed, in which case its rooms fail over; run px status to see the shard's state", name, addr)
 	}
 	defer conn.Close()
 	defer stop()
@@ -36,7 +36,7 @@ func Drain(ctx context.Context, dial peer.Dial, addr, name string, secret []byte
 	for {
 		e, err := conn.ReadEvent()
 		if errors.Is(err, os.ErrDeadlineExceeded) {
-			return fmt.Errorf("shard %s has reported no progress for %s; the drain may still be running: check px status", name, DrainIdleTimeout)
+			return fmt.Errorf("shard %s has reported no progress for %s; the drain may still be running: run px status to see the shard's state", name, DrainIdleTimeout)
 		}
 		if err != nil {
 			return errors.Join(ctx.Err(), fmt.Errorf("shard %s disconnected before the drain finished: %w", name, err))

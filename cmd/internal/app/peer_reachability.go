@@ -89,7 +89,7 @@ func (r *reachability) faults(members []membership.Member) (faults []comms.Fault
 		}
 		faults = append(faults, comms.Fault{
 			What:   fmt.Sprintf("%s %s cannot be reached at %s: %s", m.Role, m.Name, m.Client, f.why),
-			Remedy: cmp.Or(f.advice, fmt.Sprintf("start %s with an --advertise address that the other nodes can reach, and allow it in their firewalls", m.Name)),
+			Remedy: cmp.Or(f.advice, fmt.Sprintf("start %s with an --advertise address that the other nodes can reach, and allow that address in their firewalls", m.Name)),
 			Since:  f.since.UnixMilli(),
 		})
 	}

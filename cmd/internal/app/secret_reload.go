@@ -26,7 +26,7 @@ func (m *node) loadSecret() error {
 	}
 	// This is only a warning: with NATS storage, the directory may hold an earlier cluster's secret.
 	if membership.OtherSecret(m.cfg.Data, secret) {
-		m.logger.Warn("the configured secret differs from the one in the data directory: nodes that use that one form a separate cluster", "dir", m.cfg.Data)
+		m.logger.Warn("the configured secret differs from the one in the data directory: nodes that use the data directory's secret form a separate cluster", "dir", m.cfg.Data)
 	}
 	m.warnIfExposed()
 	m.secret, m.keys = secret, KeysOf(secret)
@@ -36,7 +36,7 @@ func (m *node) loadSecret() error {
 // warnIfExposed warns if other system users can read the secret file.
 func (m *node) warnIfExposed() {
 	if file := membership.ExposedSecret(m.cfg.Data, m.cfg.SecretFile, m.cfg.Secret); file != "" {
-		m.logger.Warn("other users can read the cluster secret, which grants operator access: restrict it with chmod 600", "file", file)
+		m.logger.Warn("other users of this host can read the cluster secret, which grants operator access: restrict it with chmod 600", "file", file)
 	}
 }
 
@@ -58,7 +58,7 @@ func (m *node) reloadSecret(ctx context.Context) error {
 		faults = append(faults, comms.Fault{What: "changes of the secret are not known: " + err.Error(), Remedy: "copy the secret file from a working node, and make it readable by the user that runs px"})
 	case secret.Equal(m.secret):
 	case !m.isRotationRecorded(ctx, KeysOf(secret).Secrets()): // The file was edited by hand; clients would mistake a node with that secret for another cluster's.
-		faults = append(faults, comms.Fault{What: "the secret was changed by hand, and the former one is used until px is started again", Remedy: "restore the secret file from another node; use px secret rotate to change it"})
+		faults = append(faults, comms.Fault{What: "the secret was changed by hand, and the former one is used until px is started again", Remedy: "restore the secret file from another node; to change the secret, use px secret rotate"})
 	default:
 		if err := m.cluster.SetSecret(secret); err != nil {
 			return err
@@ -114,7 +114,7 @@ func (m *node) checkSecret(ctx context.Context) error {
 			refused := (*comms.Error)(nil)
 			if errors.As(err, &refused) && refused.Code == comms.CodeBadTicket || m.signsWithUnknownSecret(answer) {
 				place := cmp.Or(membership.SecretFile(m.cfg.Data, m.cfg.SecretFile, m.cfg.Secret), "PX_SECRET")
-				refusals[i] = fmt.Errorf("the cluster secret was rotated, and %s does not use the one in %s: copy the secret from a running node, then restart px", e.Name, place)
+				refusals[i] = fmt.Errorf("the cluster secret was rotated, and shard %s does not use the secret in %s: copy the secret from a running node, then restart px", e.Name, place)
 			}
 		})
 	}

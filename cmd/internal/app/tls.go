@@ -138,7 +138,7 @@ func (s nodeTLS) faults() (found []comms.Fault) {
 		return nil
 	}
 	if err := s.authorities.ReloadError(); err != nil {
-		found = append(found, comms.Fault{What: "the new authorities of TLS are not used: " + err.Error(), Remedy: "fix the --tls-ca file"})
+		found = append(found, comms.Fault{What: "the new authorities of TLS are not used: " + err.Error(), Remedy: "make sure that the --tls-ca file is readable and contains PEM certificates"})
 	}
 	if s.certificate == nil {
 		return found

@@ -51,7 +51,7 @@ func pulseRoom() string {
 // allRooms lists the cluster's rooms: Room and pulseRoom first, then px's default rooms, then more up to roomCount.
 func allRooms() ([]resources.Room, error) {
 	usual, err := resources.Rooms()
-	rooms := []resources.Room{{Name: Room, Description: topic}, {Name: pulseRoom(), Description: "Moves with #demo, whose pauses are measured here"}}
+	rooms := []resources.Room{{Name: Room, Description: topic}, {Name: pulseRoom(), Description: "Used to measure how long #demo pauses; always on the same shard as #demo"}}
 	for _, r := range usual {
 		rooms = append(rooms, resources.Room{Name: r.Name, Description: "Simulated chat. /join demo to kill a server"})
 	}

@@ -58,7 +58,7 @@ func (c *simUsers) verifyAllRooms(ctx context.Context) error {
 			return err
 		}
 	}
-	err = await(ctx, "a reader still lacks messages", func() (done bool) {
+	err = await(ctx, "a simulated user has still not received all messages", func() (done bool) {
 		c.history.Query(func(ch *checker.Checker) {
 			done = !slices.ContainsFunc(c.rooms, func(room string) bool { return ch.LastReceived(room, readerName) < heads[room] })
 		})

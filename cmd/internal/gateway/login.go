@@ -9,7 +9,7 @@ import (
 )
 
 // ErrNoKey is returned when a user without a key tries to register or add a device.
-var ErrNoKey = errors.New("registering and adding a device require a key")
+var ErrNoKey = errors.New("you need a device key to register an account or to add a device")
 
 // User is what a gateway's own authentication has established.
 type User struct {

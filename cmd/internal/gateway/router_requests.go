@@ -36,9 +36,9 @@ func (c Cluster) Ask(ctx context.Context, command comms.Command) (answer comms.E
 		var refused *comms.Error
 		switch errors.As(err, &refused); {
 		case refused != nil && refused.Code == comms.CodeUnknownType:
-			return nil, &comms.Error{Code: refused.Code, Message: "the router at " + router + " runs an older version that does not support logins over " + c.Protocol + ": upgrade it first"}
+			return nil, &comms.Error{Code: refused.Code, Message: "the router at " + router + " runs an older version that does not support logins over " + c.Protocol + ": upgrade that router first"}
 		case refused != nil && refused.Code == comms.CodeBadTicket:
-			return nil, &comms.Error{Code: refused.Code, Message: "the cluster secret differs from that of px " + c.Protocol + ": copy the secret file from a cluster node"}
+			return nil, &comms.Error{Code: refused.Code, Message: "px " + c.Protocol + " uses a different secret than the cluster: copy the secret file from a cluster node"}
 		case err == nil || refused != nil:
 			return answer, err
 		}

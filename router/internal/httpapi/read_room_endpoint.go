@@ -142,7 +142,7 @@ func (l *streamReader) setStartPosition(ctx context.Context, since *comms.Positi
 		}
 	case since == nil:
 	case since.Seq > newest.Head && since.Epoch == 0:
-		err = &client.RefusedError{Code: comms.CodeBadRange, Message: fmt.Sprintf("since: the newest message in #%s is %d", l.room, newest.Head)}
+		err = &client.RefusedError{Code: comms.CodeBadRange, Message: fmt.Sprintf("since: the value is too high; the newest message in #%s is %d", l.room, newest.Head)}
 	case since.Seq+1 < newest.First:
 		l.after = &comms.Position{Seq: newest.First - 1}
 		if since.Seq > 0 {

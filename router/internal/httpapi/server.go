@@ -214,7 +214,7 @@ func (s *Server) limitPerAddress(answer http.HandlerFunc) http.HandlerFunc {
 		from := s.opts.Limiter.LimitedAddr(net.TCPAddrFromAddrPort(at))
 		if !s.acquireResponseSlot(from) {
 			w.Header().Set("Retry-After", "1")
-			http.Error(w, "your address has too many unread responses; read them first", http.StatusServiceUnavailable)
+			http.Error(w, "your IP address has too many requests in progress; finish reading their responses, then try again", http.StatusServiceUnavailable)
 			return
 		}
 		defer s.releaseResponseSlot(from)

@@ -65,7 +65,7 @@ func (p pageCache) recordsFrom(ctx context.Context, seq uint64) ([]comms.Record,
 		}
 		seq = max(seq, page.First)
 		if startingAt(page.Records, seq) == nil {
-			return nil, fmt.Errorf("cannot read the history: the store has lost record %d of #%s", seq, p.room)
+			return nil, fmt.Errorf("cannot read the history: storage has lost record %d of #%s", seq, p.room)
 		}
 		known.records = append(known.records[max(0, len(known.records)+1-maxCachedPages):], page.Records)
 	}

@@ -233,7 +233,7 @@ func (v *Proxy) post(p client.Pending, again bool) {
 		refusal.Code, refusal.Message = comms.CodeNotJoined, "join the room before you post in it"
 	case v.relay.session.Post(s.seat, p, again) != nil:
 		// The room has moved to another shard, and the client is being notified of that.
-		refusal.Code, refusal.Message, refusal.Retry = comms.CodeNotReady, "the room is moving; join it again", 200
+		refusal.Code, refusal.Message, refusal.Retry = comms.CodeNotReady, "the room is moving to another shard; join the room again", 200
 	default:
 		return
 	}

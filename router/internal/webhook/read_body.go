@@ -22,8 +22,8 @@ const (
 )
 
 var (
-	errTooLong     = &httpError{http.StatusRequestEntityTooLarge, "the body has more than 1 MiB, or more than 64 KiB with the token in it; upload a long log uncompressed, with curl -T"}
-	errLogTooLong  = &httpError{http.StatusRequestEntityTooLarge, "nothing was stored: the log has more than 1 GiB; pipe it through tail"}
+	errTooLong     = &httpError{http.StatusRequestEntityTooLarge, "the body has more than 1 MiB, or it contains the webhook token and has more than 64 KiB; upload a long log uncompressed, with curl -T"}
+	errLogTooLong  = &httpError{http.StatusRequestEntityTooLarge, "nothing was stored: the uploaded log has more than 1 GiB; shorten it, for example with tail"}
 	errInterrupted = &httpError{http.StatusBadRequest, "nothing was stored: the request was interrupted or took too long"}
 	errTooSlow     = &httpError{http.StatusRequestTimeout, "nothing was stored: the upload took more than 6 hours; write the log to a file and send that"}
 	errTooManySlow = &httpError{http.StatusServiceUnavailable, "nothing was stored: too many slow uploads are in progress; write the log to a file and send that"}

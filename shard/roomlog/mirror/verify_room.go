@@ -62,7 +62,7 @@ func (p *partitionCopy) verifyRoom(ctx context.Context, name string, epoch uint6
 		}
 	}
 	if at != head || !sameState(have, info) || have.First > info.First {
-		return c.diverged(ctx, "the head, topic or settings")
+		return c.diverged(ctx, "the newest sequence number, topic or settings")
 	}
 	have.First = info.First // have may have been read before the truncation; verifyBlocks has confirmed this.
 	c.sum.setState(at, have)

@@ -135,7 +135,9 @@ func openPartialFile(path string) (*os.File, error) {
 // resume keeps the complete partitions of an interrupted export, up to the first that has since changed in the log,
 // and truncates the rest. It returns the partition to continue with, or -1 if the file has no header.
 func (e *exporter) resume(ctx context.Context, f *os.File) (from int, err error) {
-	bad := func(err error) (int, error) { return 0, fmt.Errorf("%s: %w (remove it to start over)", f.Name(), err) }
+	bad := func(err error) (int, error) {
+		return 0, fmt.Errorf("%s: %w (remove this file to start over)", f.Name(), err)
+	}
 	in := newLineReader(f)
 	h, err := in.readHeader(e.opts.Partitions)
 	if errors.Is(err, errEndsEarly) {

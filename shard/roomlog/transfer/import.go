@@ -67,7 +67,7 @@ func Import(ctx context.Context, log roomlog.Log, r io.Reader, opts Options) (s 
 	for {
 		line, err := in.next()
 		if err != nil {
-			return s, errors.Join(fmt.Errorf("%w (earlier records were imported: import a complete copy to resume, or keep the partial data with px import --keep-partial)", err), i.storeBatch(ctx))
+			return s, errors.Join(fmt.Errorf("%w (earlier records were imported: import a complete copy of the export to resume, or keep the partial data with px import --keep-partial)", err), i.storeBatch(ctx))
 		}
 		if err := ctx.Err(); err != nil {
 			return s, err
@@ -223,7 +223,7 @@ func (i *importer) storeBatch(ctx context.Context) error {
 	}
 	epoch := batch[0].Epoch
 	if epoch < i.owner.Epoch {
-		return fmt.Errorf("epoch %d after %d: the export is damaged, or another process changed the storage", epoch, i.owner.Epoch)
+		return fmt.Errorf("records of epoch %d follow the higher epoch %d: the export is damaged, or another process changed the storage", epoch, i.owner.Epoch)
 	}
 	if i.owner.Epoch < epoch {
 		if err := retryRefused(ctx, func() error { return i.acquire(ctx, epoch) }); err != nil {
@@ -305,14 +305,14 @@ func (i *importer) endPartition(ctx context.Context, line *endLine) error {
 		return err
 	}
 	if got := i.sum.endLine(i.partition); got != *line {
-		return fmt.Errorf("partition %d of the export is damaged: it declares %d rooms, %d records, sha256 %s but contains %d, %d, %s", line.End, line.Rooms, line.Records, line.Hash, got.Rooms, got.Records, got.Hash)
+		return fmt.Errorf("partition %d of the export is damaged: it declares %d rooms, %d records, sha256 %s but contains %d rooms, %d records, sha256 %s", line.End, line.Rooms, line.Records, line.Hash, got.Rooms, got.Records, got.Hash)
 	}
 	stored, err := hashPartition(ctx, i.log, i.partition)
 	if err != nil {
 		return err
 	}
 	if stored != *line {
-		return fmt.Errorf("partition %d holds %d rooms, %d records, sha256 %s, but the export declares %d, %d, %s", line.End, stored.Rooms, stored.Records, stored.Hash, line.Rooms, line.Records, line.Hash)
+		return fmt.Errorf("partition %d holds %d rooms, %d records, sha256 %s, but the export declares %d rooms, %d records, sha256 %s", line.End, stored.Rooms, stored.Records, stored.Hash, line.Rooms, line.Records, line.Hash)
 	}
 	if err := i.releasePartition(ctx); err != nil {
 		return err

@@ -46,7 +46,7 @@ func (c *roomReader) fill(ctx context.Context, log roomlog.Log, partition int) e
 		return fmt.Errorf("room %s: %w", c.info.Name, errTruncated)
 	}
 	if len(c.page) == 0 {
-		return fmt.Errorf("room %s ends at %d, not at %d: storage has lost the newest records", c.info.Name, c.next-1, c.head.Seq)
+		return fmt.Errorf("room %s ends at record %d instead of record %d: storage has lost the newest records", c.info.Name, c.next-1, c.head.Seq)
 	}
 	for i, r := range c.page {
 		if r.Seq != c.next+uint64(i) {

@@ -147,7 +147,7 @@ func (l *login) keyboardInteractive(conn ssh.ConnMetadata, ask ssh.KeyboardInter
 		a.codeError = comms.AsError(err).Message
 		return nil, err
 	}
-	p.notice = "Your key " + p.key.device + " was added to the account " + a.name + ". You will not need a code again."
+	p.notice = "Your key " + p.key.device + " was added to the account " + a.name + ". You will not need a device code for this key again."
 	return permissions(p), nil
 }
 

@@ -41,7 +41,7 @@ func (p *identity) commandRefusal(command string) string {
 			"that needs no passphrase prompt, or connect as a guest with ssh -o PubkeyAuthentication=no"
 	case p.wanted != "" && len(words) > 0 && words[0] == "send":
 		return fmt.Sprintf("authentication as %s failed: no SSH key was offered. Use a key of that account (ssh -i FILE), "+
-			"or an unregistered name to send as a guest", p.wanted)
+			"or connect with an unregistered name to send as a guest", p.wanted)
 	}
 	return ""
 }
@@ -86,7 +86,7 @@ type authAttempt struct {
 	codeError string        // why the last code was rejected
 }
 
-var errOtherKey = errors.New("the name is registered with different keys")
+var errOtherKey = errors.New("this name is registered, but not with your SSH key")
 
 // checkOfferedKey returns nil if key may log in once it is proven: it is one of the account's keys, or the name is
 // unregistered. It records rejected keys.

@@ -124,7 +124,7 @@ func unseal(secret []byte, sealed string) (seed []byte, err error) {
 	}
 	seed, err = hostKeyCipher(secret).Open(nil, nil, b, nil)
 	if err == nil && len(seed) != ed25519.SeedSize {
-		err = errors.New("invalid host key")
+		err = errors.New("the stored SSH host key is invalid: it has the wrong length")
 	}
 	return seed, err
 }

@@ -144,7 +144,7 @@ func (s *session) fail(format string, args ...any) int {
 // command runs a non-interactive command.
 func (s *session) command(ctx context.Context, line string) int {
 	if s.vars["TERM"] != "" {
-		return s.fail("commands run without a terminal: omit -t")
+		return s.fail("commands cannot run in a terminal: omit -t from the ssh command")
 	}
 	if why := s.user.commandRefusal(line); why != "" {
 		return s.fail("%s", why)

@@ -15,14 +15,14 @@ func (s *Server) screenRequests(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !isOwnHost(r.Host, s.opts.URL) {
 			s.unknownHosts.Add(1)
-			http.Error(w, "Unknown host name. If you run this server, pass the URL that users open to px web --url, or to px up --web-url.",
+			http.Error(w, "Unknown host name. If you run this server, set its public URL with px web --url, or with px up --web-url.",
 				http.StatusMisdirectedRequest)
 			return
 		}
 		peer, header := parseAddr(r.RemoteAddr), r.Header.Values(forwardedFor)
 		if len(header) > 0 && len(s.opts.TrustedProxies) == 0 && (peer.IsLoopback() || peer.IsPrivate()) {
 			s.proxyWarning.Do(func() {
-				s.opts.Logger.Warn("ignoring " + forwardedFor + ", so per-address limits cannot tell users apart: name the proxy with --trusted-proxy")
+				s.opts.Logger.Warn("ignoring " + forwardedFor + ", so per-address limits cannot tell users apart: pass the proxy's address to --trusted-proxy")
 			})
 		}
 		r = r.Clone(r.Context())

@@ -75,16 +75,16 @@ var actionVerbs = map[string]string{
 	"opened": "opened", "open": "opened", "reopened": "reopened", "reopen": "reopened",
 	"closed": "closed", "close": "closed", "closed_by_user": "closed", "merge": "merged",
 	"created": "created", "create": "created", "deleted": "deleted", "delete": "deleted", "published": "published",
-	"ready_for_review": "wants reviews of", "approved": "approved", "approval": "approved", "answered": "answered",
+	"ready_for_review": "requested reviews of", "approved": "approved", "approval": "approved", "answered": "answered",
 	"fixed": "fixed", "dismissed": "dismissed", "renamed": "renamed", "transferred": "transferred", "archived": "archived",
-	"added": "added", "removed": "removed", "publicized": "published", "privatized": "hid",
+	"added": "added", "removed": "removed", "publicized": "published", "privatized": "made private",
 }
 
 // outcomeFormats maps the status of a build, check or deployment to a message. Unfinished and skipped runs are not
 // posted.
 var outcomeFormats = map[string]string{
 	"success": "✅ %s succeeded", "failure": "❌ %s failed", "failed": "❌ %s failed", "error": "❌ %s failed",
-	"timed_out": "❌ %s took too long", "startup_failure": "❌ %s could not start", "action_required": "❗ %s waits for somebody",
+	"timed_out": "❌ %s took too long", "startup_failure": "❌ %s could not start", "action_required": "❗ %s requires manual action",
 	"cancelled": "%s was cancelled", "canceled": "%s was cancelled",
 }
 
@@ -124,7 +124,7 @@ func (e *event) describe(kind string) string {
 	about := e.firstSubject("pull_request", "merge_request", "issue", "discussion", "object_attributes", "alert", "rule", "key", "member", "team", kind)
 	switch kind {
 	case "ping":
-		return "tells this room what happens there"
+		return "will post its events to this room"
 	case "push", "tag_push":
 		return who + " " + e.describePush()
 	case "create", "delete":
@@ -252,7 +252,7 @@ func (e *event) describeReview(who string, about, review *subject) string {
 	case strings.Contains(verdict, "approved"):
 		did = "approved"
 	case strings.Contains(verdict, "changes_requested"), strings.Contains(verdict, "rejected"):
-		did = "wants changes in"
+		did = "requested changes to"
 	case words != "":
 		did = "reviewed"
 	}
