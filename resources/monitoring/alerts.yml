@@ -33,7 +33,7 @@ groups:
         for: 3m
         labels: {severity: critical}
         annotations:
-          summary: Room files cannot be written
+          summary: px cannot write to the SQLite files that store the rooms
           runbook: troubleshooting.md#pxroomfilesreadonly
           description: &faults |-
             {{ range printf "px:known_fault{job=%q,kind=%q}" $labels.job $labels.kind | query | sortByLabel "name" -}}
@@ -52,7 +52,7 @@ groups:
         for: 3m
         labels: {severity: critical}
         annotations:
-          summary: Storage is full
+          summary: Storage is full, so px cannot store new messages
           runbook: troubleshooting.md#pxdiskfull
           description: *faults
       - alert: PxSQLiteFails
@@ -60,7 +60,7 @@ groups:
         for: 3m
         labels: {severity: critical}
         annotations:
-          summary: SQLite does not work in the data directory
+          summary: The data directory's file system does not support the shared memory files that SQLite requires
           runbook: troubleshooting.md#pxsqlitefails
           description: *faults
       - alert: PxNATSAway
@@ -68,7 +68,7 @@ groups:
         for: 3m
         labels: {severity: critical}
         annotations:
-          summary: No NATS server can be reached
+          summary: px cannot reach any NATS server, so it cannot store messages
           runbook: troubleshooting.md#pxnatsaway
           description: *faults
       - alert: PxNATSWithoutMajority
@@ -76,7 +76,7 @@ groups:
         for: 3m
         labels: {severity: critical}
         annotations:
-          summary: NATS has lost its quorum
+          summary: NATS has lost its quorum, so px cannot store messages
           runbook: troubleshooting.md#pxnatswithoutmajority
           description: *faults
       - alert: PxStreamFull
@@ -84,7 +84,7 @@ groups:
         for: 3m
         labels: {severity: critical}
         annotations:
-          summary: A NATS stream has reached its size limit
+          summary: A NATS stream has reached its size limit and rejects new messages
           runbook: troubleshooting.md#pxstreamfull
           description: *faults
       - alert: PxRoomFileDamaged
@@ -92,7 +92,7 @@ groups:
         for: 3m
         labels: {severity: critical}
         annotations:
-          summary: The rooms of a partition cannot be read
+          summary: A partition's stored data is corrupt, so px cannot read the rooms in that partition
           runbook: troubleshooting.md#pxroomfiledamaged
           description: *faults
       - alert: PxNamesUnreadable
@@ -100,7 +100,7 @@ groups:
         for: 3m
         labels: {severity: critical}
         annotations:
-          summary: Accounts cannot be read
+          summary: px cannot read the user accounts from storage
           runbook: troubleshooting.md#pxnamesunreadable
           description: *faults
       - alert: PxStoreFails
@@ -160,7 +160,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: A node reports a fault
+          summary: A px node reports a problem that has no alert of its own; the description has the details
           runbook: troubleshooting.md#pxotherfault
           description: |-
             {{ range printf "px:other_fault{job=%q}" $labels.job | query | sortByLabel "name" -}}
@@ -174,14 +174,14 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: No router is ready, so users cannot connect
+          summary: The readiness check (/readyz) fails on every router, so users cannot chat
           runbook: troubleshooting.md#pxnotready
       - alert: PxRouterNotReady
         expr: px_ready == 0 and on (job) px_ready == 1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: The router {{ $labels.instance }} is not ready, though another one is
+          summary: The readiness check (/readyz) fails on the router {{ $labels.instance }}, but passes on another router
           runbook: troubleshooting.md#pxrouternotready
       - alert: PxAllRoutersDown
         expr: max by (job) (up{job=~"px(-.+)?"}) == 0 or absent(up{job=~"px(-.+)?"})
@@ -213,7 +213,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: Only {{ $value }} shards are active
+          summary: The number of active shards is {{ $value }}, which is fewer than px:shards_wanted specifies
           runbook: troubleshooting.md#pxtoofewshards
       # A node that systemd restarts immediately is never missing for long. Routers are counted by address, because they may
       # have another name at each start.
