@@ -17,17 +17,19 @@ import (
 func auditCommand() *cli.Command {
 	return &cli.Command{
 		Name: "audit", Usage: "print the audit log of operator actions", UsageText: "px audit [OPTIONS]\nexample: px audit --user ada",
-		Description: "Each line shows the time, the operator, the action and the reason. The name \"operator\" stands for the cluster " +
-			"secret, and is followed by the OS user and the host that ran the command. Rejected commands and commands without effect are not " +
-			"listed. \"outcome unknown\" marks an action whose result could not be recorded: check the room. Room owners are " +
-			"listed when they close a room, or if an operator's account granted them the role.\n\n" + requiresOperator + "\n\n" +
+		Description: "Each line shows the time, the operator, the action and the reason. For an action that used the cluster secret, the operator is " +
+			"shown as \"operator\", followed by the OS user and the host that ran the command. Rejected commands and commands that changed " +
+			"nothing are not listed. The log also lists every closing of a room, and the actions of room owners who received the owner role " +
+			"from an operator's account.\n\n" +
+			"\"outcome unknown\" marks an action whose result could not be recorded. To find out whether such an action on a room took " +
+			"effect, look for it in the room's history, which px tail ROOM --no-follow prints.\n\n" + requiresOperator + "\n\n" +
 			"--json prints one object per line, with these keys:\n" +
-			"  seq  the entry's number\n" +
+			"  seq  the sequence number of the audit entry\n" +
 			"  t  the time in Unix milliseconds\n" +
-			"  u  the operator\n" +
+			"  u  the username of the operator\n" +
 			"  device  the OS user and the host, if the cluster secret was used\n" +
-			"  c  the action\n" +
-			"  why  the reason",
+			"  c  a description of the action\n" +
+			"  why  the reason that the operator gave",
 		Flags: append(secretFlags(), routerFlag(), linesJSONFlag(),
 			&cli.IntFlag{Name: "last", Value: 100, Usage: "print the newest `N` entries"},
 			&cli.StringFlag{Name: "user", Usage: "authenticate as operator `NAME` instead of with the cluster secret"}),

@@ -24,13 +24,13 @@ func clientCommand() *cli.Command {
 		Name: "client", Usage: "open the chat client", UsageText: "px client [OPTIONS] [ROOM]\nexample: px client --user ada --room general",
 		Description: "Press ? in the client for keyboard shortcuts. See px help terminal and px help slash-commands.",
 		Flags: []cli.Flag{
-			cmdline.Group(connectionHeading, cmdline.StringFlag("router", "", routerUsage+" (default: the configured router, else the last one used, else localhost:8080)"))[0],
-			cmdline.StringFlag("user", "", "log in as `NAME` this time (default: the configured user, else the name chosen at the first start; a guest if input is not a terminal)"),
-			cmdline.StringFlag("room", "", "open `ROOM` (default: the last open room, else the configured room)"),
-			cmdline.BoolFlag("connect", "prompt for the username and the server first"),
+			cmdline.Group(connectionHeading, cmdline.StringFlag("router", "", routerUsage+" (default: the router in the configuration file, else the last one used, else localhost:8080)"))[0],
+			cmdline.StringFlag("user", "", "log in as `NAME` for this run only (default: the user in the configuration file; without one, the name chosen at the first start, or a guest if standard input is not a terminal)"),
+			cmdline.StringFlag("room", "", "open `ROOM` (default: the last open room, else the room in the configuration file)"),
+			cmdline.BoolFlag("connect", "prompt for the username and the server before connecting"),
 			cmdline.BoolFlag("plain", "print plain lines instead of drawing a screen, for screen readers and pipes"),
 			cmdline.StringFlag("config", "", "configuration `FILE` (default: "+profile.ConfigPath()+")"),
-			cmdline.StringFlag("profile", "", "use the settings of [profiles.`NAME`] in the configuration"),
+			cmdline.StringFlag("profile", "", "use the settings in the section [profiles.`NAME`] of the configuration file"),
 			cmdline.BoolFlag("check-config", "check the configuration and exit"),
 			cmdline.BoolFlag("print-config", "print a sample configuration with all settings and their defaults, and exit"),
 		},
@@ -95,7 +95,7 @@ func runClient(c *cli.Context) error {
 	if config.Log != "" {
 		log, err := service.OpenLogFile(config.Log, service.MaxLogFile)
 		if err != nil {
-			warn(fmt.Errorf("log: %w", err))
+			warn(fmt.Errorf("cannot open the log file: %w", err))
 		} else {
 			defer log.Close()
 			opts.Logger = slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelDebug}))

@@ -15,8 +15,8 @@ func completionCommand() *cli.Command {
 	return &cli.Command{
 		Name: "completion", Usage: "print a shell completion script",
 		UsageText: "px completion bash|zsh|fish\nexample: source <(px completion bash)\nexample: px completion fish | source",
-		Description: "The script completes commands, subcommands and flags. To load it in every shell, add the example to " +
-			"the shell's startup file. The px packages install the scripts for you.",
+		Description: "The script completes commands, subcommands and flags. To load the script in every new shell, add a line like " +
+			"the examples above to the shell's startup file, such as ~/.bashrc. The px packages install the scripts for you.",
 		Action: func(c *cli.Context) error {
 			file, known := cmdline.CompletionFiles[c.Args().First()]
 			if !known || c.NArg() != 1 {

@@ -16,12 +16,13 @@ import (
 func createCommand() *cli.Command {
 	return &cli.Command{
 		Name: "create", Usage: "create a room", UsageText: "px create [OPTIONS] ROOM\nexample: px create --topic 'Bread and butter' baking",
-		Description: "--private creates a room that only you and invited users can see, and prints its full name, which other commands require. This requires an " +
+		Description: "--private creates a room that only you and invited users can see. px adds a random suffix to the room's name, and " +
+			"prints the result, such as board~k3f9q2x7. Pass this full name to other commands. Creating a private room requires an " +
 			"account: see px user register. An existing public room cannot be converted to a private room.\n\n" +
 			"--json prints an object with the key \"room\" (the room's full name).",
 		Flags: []cli.Flag{
 			cmdline.RoomFlag(), cmdline.IgnoreEnvironment(objectJSONFlag()), routerFlag(),
-			cmdline.StringFlag("topic", "", "set the room's topic to `TEXT`"), cmdline.BoolFlag("private", "create a private room; existing rooms cannot be converted"),
+			cmdline.StringFlag("topic", "", "set the room's topic to `TEXT`"), cmdline.BoolFlag("private", "create a private room; an existing room cannot be made private"),
 			cmdline.StringFlag("invite", "", "invite the users `NAMES`, separated by commas, to the private room"),
 			cmdline.StringFlag("user", "", "create the room as `NAME`, who becomes its owner if NAME is an account (default for a private room: the username last used in px client)"), keyFlag(),
 		},
@@ -55,7 +56,7 @@ func createPrivate(c *cli.Context, title string) error {
 	}
 	room := comms.NewPrivateRoom(title)
 	if err := comms.CheckRoomName(room); err != nil {
-		return cmdline.Usagef("the name %s is too long for a private room", title)
+		return cmdline.Usagef("the name %s is too long for a private room; use at most 55 characters", title)
 	}
 	invited := strings.FieldsFunc(c.String("invite"), func(r rune) bool { return r == ',' || r == ' ' })
 	if err := checkAccountNames("--invite", invited...); err != nil {

@@ -24,8 +24,8 @@ import (
 const deviceJSON = "--json prints one object per line, with these keys:\n" +
 	"  name  the name of the device or webhook\n" +
 	"  kind  \"device\" or \"webhook\"\n" +
-	"  added  when it was added, in Unix milliseconds; omitted if unknown\n" +
-	"  current  true for this device; otherwise omitted\n" +
+	"  added  when the device or webhook was added, in Unix milliseconds; omitted if unknown\n" +
+	"  current  true for the device that runs this command; otherwise omitted\n" +
 	"  room  the room of a webhook or read token; otherwise omitted\n" +
 	"  read_only  true for a read token; otherwise omitted"
 
@@ -35,10 +35,10 @@ func deviceCommand() *cli.Command {
 		UsageText: "px device COMMAND [OPTIONS] NAME\nexample: px device add ada", Description: "See px help accounts.",
 		Subcommands: []*cli.Command{
 			{
-				Name: "add", Usage: "print a code that adds another device",
+				Name: "add", Usage: "print a one-time code that adds another device to an account",
 				UsageText: "px device add [OPTIONS] NAME\nexample: px device add ada",
-				Description: "Run this on a device that has the account's key. On the new device, enter the code in px client, or pass " +
-					"it to px user register --code. The code works once, for 10 minutes.\n\n--json prints an object with the keys \"user\" and \"code\".",
+				Description: "Run this command on a device that has the account's key. On the new device, enter the code in px client, or pass " +
+					"it to px user register --code. The code can be used once, and expires after 10 minutes.\n\n--json prints an object with the keys \"user\" and \"code\".",
 				Flags: []cli.Flag{objectJSONFlag(), routerFlag()}, Action: withAccountName(addDevice),
 			}, {
 				Name: "list", Usage: "list the devices and webhooks of an account",
@@ -101,7 +101,7 @@ func printCode(c *cli.Context, name, code string) error {
 		return printJSON(c, map[string]string{"user": name, "code": code})
 	}
 	fmt.Println(code)
-	fmt.Fprintf(os.Stderr, "px: the code works once, for 10 minutes; on the new device, enter it in px client, or run px user register --code %s %s\n", code, name)
+	fmt.Fprintf(os.Stderr, "px: the code works once, and expires after 10 minutes; on the new device, enter it in px client, or run px user register --code %s %s\n", code, name)
 	return nil
 }
 

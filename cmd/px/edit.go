@@ -17,7 +17,7 @@ import (
 func editCommand() *cli.Command {
 	return &cli.Command{
 		Name: "edit", Usage: "replace the text of a message", UsageText: "px edit [OPTIONS] ROOM NUMBER TEXT\nexample: px edit --user ada general 1234 Hello there",
-		Description: "Only the author can edit a message, and only if it was sent from an account. px tail --json prints message " +
+		Description: "Only the author can edit a message, and only if the author sent it from an account, not as a guest. px tail --json prints message " +
 			"numbers (the key \"seq\"), and Alt-S shows them in the client. Put flags before the text.",
 		Flags: []cli.Flag{cmdline.RoomFlag(), routerFlag(), authorFlag(), keyFlag()},
 		Action: func(c *cli.Context) error {

@@ -18,9 +18,9 @@ func exportCommand() *cli.Command {
 	return &cli.Command{
 		Name: "export", Usage: "back up all rooms to a JSON Lines file", UsageText: "px export [OPTIONS] FILE\nexample: px export --files files rooms.jsonl",
 		Description: "FILE may be \"-\" for standard output. The cluster may be running or stopped.\n" +
-			"If the export is interrupted, the same command resumes it, unless it writes to standard output. See px help backup.",
+			"To resume an interrupted export, run the same command again. An export to standard output cannot be resumed. See px help backup.",
 		Flags: append(transferFlags(), &cli.IntSliceFlag{
-			Name: "skip-partition", Usage: "skip partition `N`, whose file is damaged; may be repeated",
+			Name: "skip-partition", Usage: "omit the rooms of partition `N` from the export, for example because its file is damaged; may be repeated",
 		}, &cli.StringFlag{
 			Name: "files", Usage: "also copy the uploaded files to `DIR`, except those that are already there",
 		}),
@@ -71,5 +71,5 @@ func requireRooms(ctx context.Context, log roomlog.Log) error {
 			return err
 		}
 	}
-	return errors.New("nothing to export: this storage has no rooms; check --data, or --store and --cluster")
+	return errors.New("nothing to export: this storage has no rooms; select the right cluster with --data, or with --store and --cluster")
 }

@@ -17,7 +17,7 @@ func helpCommand() *cli.Command {
 		Name: "help", Usage: "print the help for a command, or a page of the manual",
 		UsageText: "px help [COMMAND | TOPIC]\nexample: px help user register\nexample: px help retention | less",
 		Description: "The manual is built into px, and its pages are printed as Markdown. If a topic has the name of a command, " +
-			"add .md to select the topic. The topics are:\n" + topicLines(),
+			"add .md to print the manual page instead of the command's help, as in px help web.md. The topics are:\n" + topicLines(),
 		Action: runHelp,
 	}
 }

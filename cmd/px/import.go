@@ -15,17 +15,17 @@ import (
 func importCommand() *cli.Command {
 	return &cli.Command{
 		Name: "import", Usage: "restore an export into a new, empty cluster", UsageText: "px import [OPTIONS] [--files DIR] FILE\npx import [OPTIONS] --keep-partial\npx import [OPTIONS] --files DIR\nexample: px import --files files rooms.jsonl",
-		Description: "FILE is the output of px export, or \"-\" for standard input. Stop all shards of the cluster first. px import reads all data back " +
-			"to verify it. If the import is interrupted, the same command resumes it. The cluster cannot start until the import is complete. " +
+		Description: "FILE is the output of px export, or \"-\" for standard input. Stop all shards of the target cluster first. px import reads all data back " +
+			"to verify it. To resume an interrupted import, run the same command again. The cluster cannot start until the import is complete. " +
 			"See px help backup.\n\n" +
 			"px import --files DIR, without FILE, restores no rooms or messages. It only copies uploaded files from DIR to an " +
 			"existing cluster that lacks them. That cluster may be running.\n\n" +
 			"To restore with a new cluster secret, pass the old one with --backup-secret. Clients then still recognize the cluster and its SSH\n" +
-			"host key, and all operator roles are revoked.",
+			"host key. A restore with a new secret revokes all operator roles; grant them again with px operator add.",
 		Flags: append(append(transferFlags(), restoreFlags()...), &cli.BoolFlag{
-			Name: "keep-partial", Usage: "end an interrupted import, and keep the rooms that it has loaded",
+			Name: "keep-partial", Usage: "abandon an interrupted import, and keep the rooms that it has imported so far",
 		}, &cli.StringFlag{
-			Name: "files", Usage: "restore the uploaded files from `DIR`, which px export --files wrote; without FILE, restore nothing else",
+			Name: "files", Usage: "restore the uploaded files from `DIR`, which px export --files wrote; without the argument FILE, restore only these files",
 		}),
 		Action: func(c *cli.Context) error {
 			if err := checkFilesDir(c); err != nil {

@@ -22,7 +22,7 @@ import (
 // restoreFlags are the flags with which px import moves a backup to another secret.
 func restoreFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "backup-secret", Usage: "`FILE` with the secret that the cluster had at the export (default: the export's file name plus \".secret\", if that file exists)"},
+		&cli.StringFlag{Name: "backup-secret", Usage: "`FILE` with the secret that the cluster had at the time of the export (default: the export's file name plus \".secret\", if that file exists)"},
 		cmdline.StringFlag("secret-file", "", "`FILE` with the secret that the restored cluster will use (default: PX_SECRET, else the file \"secret\" in the data directory, which is generated if it is missing)"),
 	}
 }
@@ -43,7 +43,7 @@ func runImport(c *cli.Context, done string, open func(app.Config) (roomlog.Log, 
 			return sum, err
 		}
 		if err := rekey(c, log, former, opts.Note); err != nil {
-			return sum, fmt.Errorf("the rooms were imported, but the secret cannot be replaced: %w; do not start the cluster, and repeat the import into an empty store", err)
+			return sum, fmt.Errorf("the rooms were imported, but the secret cannot be replaced: %w; do not start the cluster, and repeat the import into empty storage", err)
 		}
 		return sum, nil
 	})
@@ -85,11 +85,11 @@ func rekey(c *cli.Context, log roomlog.Log, former membership.Secret, note func(
 		return err
 	}
 	if bytes.Equal(secret.Present, former.Present) {
-		note("the restored cluster has the backup's secret and operators; if an operator has left since, import again with a new secret")
+		note("the restored cluster has the backup's secret and operators; if an operator has left since the backup, repeat the import with a new secret")
 		return nil
 	}
 	if created {
-		note("generated a new secret in %s; do not overwrite it with an older one", membership.SecretFile(data, file, env))
+		note("generated a new secret in %s; do not overwrite that file with an older secret", membership.SecretFile(data, file, env))
 	}
 	done, err := app.Rekey(c.Context, log, former, secret, sshd.ResealHostKey)
 	if errors.Is(err, app.ErrNoAccounts) {
@@ -100,7 +100,7 @@ func rekey(c *cli.Context, log roomlog.Log, former membership.Secret, note func(
 		return err
 	}
 	if done.HostKeyLost {
-		note("the backup's secret does not decrypt its SSH host key; start px ssh with the right one as --former-secret, or with a new --host-key")
+		note("the backup's secret does not decrypt the SSH host key in the backup; pass px ssh the secret that encrypted the key with --former-secret, or a new key with --host-key")
 	}
 	if len(done.Revoked) > 0 {
 		note("revoked the operator role of %s; grant it again to current operators with px operator add NAME", strings.Join(done.Revoked, ", "))

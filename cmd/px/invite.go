@@ -19,13 +19,13 @@ import (
 )
 
 func inviteCommand() *cli.Command {
-	const scope = "With --user, the command applies only to the invitations that this user created. For an operator, or with the cluster secret, it applies to all invitations."
+	const scope = "With --user, the command applies only to the invitations that this user created. If that user is an operator, or if you use the cluster secret, the command applies to all invitations."
 	return &cli.Command{
 		Name: "invite", Usage: "create, list and revoke invitation codes",
 		UsageText: "px invite [OPTIONS] [COMMAND]\nexample: px invite --user ada\nexample: px invite --uses 10",
-		Description: "Without a subcommand, px invite prints a code with which new users can register while registration is by " +
-			"invitation. The code is valid for a week. Requires the cluster secret, or an account with --user. The account must " +
-			"be a week old unless it is an operator's.\n\n--json prints an object with the keys \"code\" and \"uses\" (how many users can register with the code).",
+		Description: "Without a subcommand, px invite prints a code with which new users can register while the registration " +
+			"policy is \"invited\". The code is valid for a week. Requires the cluster secret, or an account with --user. The account must " +
+			"be at least a week old, unless it has the operator role.\n\n--json prints an object with the keys \"code\" and \"uses\" (how many users can register with the code).",
 		Flags: append(moderatorFlags(), usesFlag(), objectJSONFlag()),
 		Action: func(c *cli.Context) error {
 			if c.Args().Present() {
@@ -40,9 +40,9 @@ func inviteCommand() *cli.Command {
 				Description: scope + "\n\n--json prints one object per line, with these keys:\n" +
 					"  id  the invitation's ID\n" +
 					"  by  the user who created the invitation\n" +
-					"  uses, used  how many users can register with it in total, and how many have done so\n" +
-					"  expires  when it expires, in Unix milliseconds\n" +
-					"  suspended  why it cannot be used at present; omitted if it can be used",
+					"  uses, used  how many users can register with the invitation in total, and how many have done so\n" +
+					"  expires  when the invitation expires, in Unix milliseconds\n" +
+					"  suspended  why the invitation cannot be used at present; omitted if it can be used",
 				Flags: append(moderatorFlags(), linesJSONFlag()), Action: withoutArgs(listInvitations),
 			}, {
 				Name: "revoke", Usage: "revoke an invitation by its ID or code",
@@ -129,7 +129,7 @@ func createInvitation(c *cli.Context) error {
 		}{code, uses})
 	}
 	fmt.Println(code)
-	fmt.Fprintf(os.Stderr, "px: the code is valid for %s, for a week; enter it in px client, or run px user register --code %s NAME\n", count(uses, "new account"), code)
+	fmt.Fprintf(os.Stderr, "px: the code is valid for %s, and expires in a week; new users enter it in px client, or run px user register --code %s NAME\n", count(uses, "new account"), code)
 	if web := clusterWebURL(c); web != "" {
 		printWebLink(access.InvitationLink(web, code))
 	}

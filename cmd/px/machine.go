@@ -24,7 +24,7 @@ func machineCommand() *cli.Command {
 		Name: "machine", Usage: "add, list and remove the machines of a cluster", UsageText: "px machine COMMAND [OPTIONS]\nexample: px machine token\nexample: px machine list",
 		Description: "Run these commands on a machine that was started with px up --machine ADDR or px up --join TOKEN. See px help clustering.",
 		Subcommands: []*cli.Command{{
-			Name: "token", Usage: "print a token with which machines can join", UsageText: "px machine token [OPTIONS]\nexample: px machine token\nexample: px machine token --expires 10m",
+			Name: "token", Usage: "print a token with which machines can join the cluster", UsageText: "px machine token [OPTIONS]\nexample: px machine token\nexample: px machine token --expires 10m",
 			Description: "Run px up --join TOKEN on each new machine. Any number of machines can use the token until it expires or the " +
 				"cluster secret is rotated. A machine that joins receives the secret, so keep the token private.\n\n--json prints an object with the keys \"token\" and \"expires\" (a time in RFC 3339 format).",
 			Flags:  append(secretFlags(), cmdline.TimeFlag("expires", defaultTokenLifetime, "make the token expire after `TIME`"), objectJSONFlag()),
@@ -32,8 +32,8 @@ func machineCommand() *cli.Command {
 		}, {
 			Name: "list", Usage: "list the machines and their replicas", UsageText: "px machine list [OPTIONS]\nexample: px machine list",
 			Description: "--json prints an object with these keys:\n" +
-				"  replicated  false while the rooms are stored in SQLite\n" +
-				"  waiting  what replication is waiting for, if anything\n" +
+				"  replicated  true once the rooms are replicated; false while they are still stored in SQLite\n" +
+				"  waiting  why replication has not started yet, if it has not\n" +
 				"  streams  the number of JetStream streams, which store the cluster's data\n" +
 				"  healthy_streams  the number of streams with three up-to-date replicas\n" +
 				"  machines  an array with one object per machine\n\n" +
@@ -42,12 +42,12 @@ func machineCommand() *cli.Command {
 				"  store  true if the machine stores replicas\n" +
 				"  state  \"up\", \"down\" or \"leaving\"\n" +
 				"  replicas  the number of streams of which the machine has a replica\n" +
-				"  leaders  the number of streams that the machine leads",
+				"  leaders  the number of streams whose leader, the replica that accepts writes, is on the machine",
 			Flags: append(secretFlags(), objectJSONFlag()), Action: withoutArgs(withMachines(listMachines)),
 		}, {
-			Name: "remove", Usage: "move a machine's replicas to the others, and remove it", UsageText: "px machine remove [OPTIONS] NAME\nexample: px machine remove m3f9a01",
-			Description: "px exits on the removed machine, and its data directory cannot be used again. At least three machines that store replicas must " +
-				"remain; to exchange one of three, use px up --join TOKEN --replaces NAME. The removal continues if this command is interrupted.",
+			Name: "remove", Usage: "move a machine's replicas to the other machines, then remove the machine", UsageText: "px machine remove [OPTIONS] NAME\nexample: px machine remove m3f9a01",
+			Description: "px exits on the removed machine, and that machine's data directory cannot be used again. At least three machines that store " +
+				"replicas must remain. To replace one of only three such machines, stop it, and run px up --join TOKEN --replaces NAME on a new machine. The removal continues if this command is interrupted.",
 			Flags: append(secretFlags(), cmdline.ConfirmFlags()...),
 			Action: func(c *cli.Context) error {
 				if err := cmdline.RequireArgs(c, 1, "the name of one machine"); err != nil {
@@ -71,7 +71,7 @@ func withMachines(action func(*cli.Context, *admin.Machines) error) cli.ActionFu
 			return err
 		}
 		if machines == nil {
-			return fmt.Errorf("%s does not belong to a cluster of several machines: start the first machine with px up --machine ADDR, or pass its --data", c.String("data"))
+			return fmt.Errorf("%s does not belong to a cluster of several machines: start the first machine with px up --machine ADDR, or set --data to the data directory of such a machine", c.String("data"))
 		}
 		defer machines.Close()
 		return action(c, machines)
@@ -144,7 +144,7 @@ func removeMachine(c *cli.Context, machines *admin.Machines) error {
 	if err := awaitRemoval(c.Context, machines, name); err != nil {
 		return err
 	}
-	_, err := fmt.Fprintf(c.App.Writer, "removed machine %s; its data directory still has the cluster secret, and may have messages: delete it\n", name)
+	_, err := fmt.Fprintf(c.App.Writer, "removed machine %s; its data directory still has the cluster secret, and may have messages: delete that directory\n", name)
 	return err
 }
 
@@ -161,7 +161,7 @@ func awaitRemoval(ctx context.Context, machines *admin.Machines, name string) er
 		}
 		progress := "moving replicas: " + count(overview.Machines[i].Replicas, "replica") + " left on " + name
 		if down := slices.IndexFunc(overview.Machines, func(m machine.Status) bool { return m.Store && m.State == machine.StateDown }); down >= 0 {
-			progress += "; waiting for machine " + overview.Machines[down].Name + ", which is down (px machine remove removes it at once)"
+			progress += "; waiting for machine " + overview.Machines[down].Name + ", which is down (start that machine, or remove it too with px machine remove)"
 		}
 		if progress != printed && overview.Streams > 0 {
 			fmt.Fprintln(os.Stderr, "px:", markup.Clean(progress))

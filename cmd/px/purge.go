@@ -24,9 +24,10 @@ func purgeCommand() *cli.Command {
 	return &cli.Command{
 		Name: "purge", Usage: "block recent guests and new accounts, and delete their activity",
 		UsageText: "px purge [OPTIONS] [NAME ...]\nexample: px purge --last 30m --dry-run\nexample: px purge eve mallory",
-		Description: "Cleans up after a raid. It blocks the guests and new accounts that logged in within --last, or the users that " +
-			"you name. It deletes their messages, topics, reactions and invitations from that period, and rooms in which only " +
-			"they posted. It first prints what it would do. If it is interrupted, run it again.\n\n" +
+		Description: "Cleans up after a raid. px purge blocks the guests who logged in, and the accounts that were registered, during " +
+			"the period given with --last. If you name users, it blocks only those users. It deletes the blocked users' messages, topics, " +
+			"reactions and invitations from that period. It also deletes the rooms that those users created, unless a user who is not purged has " +
+			"posted there. px purge prints its plan before it changes anything. If the command is interrupted, run it again.\n\n" +
 			requiresSecret + " " + requiresStorage + " See px help moderation.",
 		Flags:  slices.Concat(loginFilterFlags(), cmdline.ConfirmFlags(), secretOnlyFlags(), storeFlags(), []cli.Flag{logLevelFlag("warn")}),
 		Action: runPurge,
@@ -78,7 +79,7 @@ func runPurge(c *cli.Context) error {
 		}
 		var skipped error
 		if len(uncertain) > 0 {
-			skipped = fmt.Errorf("skipped: %s; to remove any of them, name them after px purge", describeUncertain(uncertain))
+			skipped = fmt.Errorf("skipped: %s; to purge any of these users, run px purge NAME", describeUncertain(uncertain))
 		}
 		if len(names) == 0 {
 			return cmp.Or(skipped, errors.New("no recent guests or new accounts match; px user logins lists recent logins"))
@@ -89,13 +90,13 @@ func runPurge(c *cli.Context) error {
 		}
 		effects := []string{fmt.Sprintf("this blocks %s (%s), and deletes their activity of the last %s: %s", count(len(names), "user"), abbreviateNames(c, names), comms.InWords(c.Duration("last")), describeActivity(activity)+describeClosedRooms(activity))}
 		if len(older) > 0 {
-			effects = append(effects, fmt.Sprintf("not included: %s (%s); name them to purge them", count(len(older), "older account"), abbreviateNames(c, older)))
+			effects = append(effects, fmt.Sprintf("not included: %s (%s); to purge them too, pass their names to px purge", count(len(older), "older account"), abbreviateNames(c, older)))
 		}
 		if skipped != nil {
 			effects = append(effects, describeUncertain(uncertain)+"; they are not included")
 		}
 		if len(typed) == 0 {
-			effects = append(effects, "in a new cluster, legitimate accounts are new too; px purge NAME purges only that user")
+			effects = append(effects, "in a new cluster, legitimate accounts are new too; to purge only specific users, run px purge NAME")
 		}
 		if err := cmdline.LogAndConfirm(c, "Continue?", effects...); err != nil {
 			return err

@@ -18,8 +18,8 @@ var registrationPolicies = []string{accounts.PolicyOpen, accounts.PolicyKnown, a
 
 const registrationHelp = `Without an argument, px registration prints the policy. The policies are:
   open  anyone can register and post
-  known  guests and accounts younger than --min-age can only read
-  invited  like "known", and registering requires an invitation; invited users can post immediately
+  known  anyone can register, but guests can only read, and so can accounts that are younger than --min-age
+  invited  registering requires an invitation, and invited users can post immediately. Guests can only read, and so can uninvited accounts that are younger than --min-age
   closed  guests are rejected, nobody can register, and accounts younger than --min-age can only read
 
 Changing the policy requires the cluster secret, or an operator's account with --user. See px help moderation.

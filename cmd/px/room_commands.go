@@ -18,15 +18,15 @@ const roomHelp = `Without a subcommand, px room prints the room's roles and sett
   room  the room's name
   owners, members, muted, banned  the users with each role
   guests  true if guests may post
-  speak  who may post
+  speak  a description of who may post besides owners and members
   page  "yes" if the room is published as a web page, or "search" if search engines may index it
-  keeps  retention in milliseconds
-  suspended  for each banned or muted user, the earlier role or mute that returns when the ban or mute ends
-  delegated  owners who were granted the role by an operator's account, directly or through other owners; they cannot close the room`
+  keeps  the room's retention: the age in milliseconds at which its messages are deleted
+  suspended  for each banned or muted user, the role that the user regains when the ban or mute ends. For a banned user who is also muted, the list includes "muted"
+  delegated  the delegated owners, who cannot close the room. An owner is delegated if the role came from an operator's account or from another delegated owner`
 
 // roomChangeAccess describes the access that changing a room requires.
-const roomChangeAccess = "Requires the cluster secret, or the account of a room owner or an operator with --user. " +
-	"In a private room, operators need the secret."
+const roomChangeAccess = "Requires the cluster secret, or --user with the account of a room owner or an operator. " +
+	"In a private room, the operator role is not sufficient."
 
 func roomCommand() *cli.Command {
 	return &cli.Command{
@@ -55,23 +55,28 @@ func roomCommand() *cli.Command {
 func roomSubcommands() []*cli.Command {
 	const sanction = "TIME is a duration such as 10m, 1h or 2d. Without TIME, the ban or mute lasts until it is lifted. An owner or member loses that role until the ban or mute ends."
 	return []*cli.Command{
-		roomChange{name: "owner", args: "NAME", example: "ada", usage: "make a user an owner of the room"}.command(),
-		roomChange{name: "member", args: "NAME", example: "bob", usage: "make a user a member of the room"}.command(),
+		roomChange{name: "owner", args: "NAME", example: "ada", usage: "make a user an owner (moderator) of the room"}.command(),
+		roomChange{name: "member", args: "NAME", example: "bob", usage: "make a user a member of the room, exempt from posting restrictions"}.command(),
 		roomChange{name: "ban", args: "NAME [TIME]", example: "eve 2d", usage: "ban a user from the room", details: sanction}.command(),
-		roomChange{name: "unban", args: "NAME", example: "eve", usage: "lift a ban; the user keeps any role"}.command(),
+		roomChange{name: "unban", args: "NAME", example: "eve", usage: "lift a ban; an owner or member regains that role"}.command(),
 		roomChange{name: "mute", args: "NAME [TIME]", example: "eve 10m", usage: "let a user read but not post", details: sanction}.command(),
-		roomChange{name: "unmute", args: "NAME", example: "eve", usage: "lift a mute; the user keeps any role"}.command(),
+		roomChange{name: "unmute", args: "NAME", example: "eve", usage: "lift a mute; an owner or member regains that role"}.command(),
 		roomChange{name: "reset", action: "none", args: "NAME", example: "bob", usage: "remove a user's role, ban and mute"}.command(),
-		roomChange{name: "speak", args: "everybody|names|known [TIME]|members", example: "members", usage: "set who may post", details: `  everybody  all users, including guests
-  names  users with an account
+		roomChange{name: "speak", args: "everyone|accounts|known [TIME]|members", example: "members", usage: "set who may post in the room", details: `The argument selects who may post besides the room's owners and members:
+  everyone  all users, including guests (the default)
+  accounts  users with an account, but not guests
   known [TIME]  accounts that are at least TIME old (default: 1d)
-  members  only owners and members`}.command(),
+  members  no one else, so the room is read-only for all other users`}.command(),
 		roomChange{name: "slow", args: "TIME|off", example: "30s", usage: "set slow mode: the minimum time between a user's messages"}.command(),
 		roomChange{
-			name: "retention", action: "history", args: "TIME|off", example: "30d", usage: "delete messages once they reach an age", deletes: true,
+			name: "retention", action: "history", args: "TIME|off", example: "30d", usage: "set the age at which the room's messages are deleted", deletes: true,
 			details: "Permanently deletes messages older than TIME, now and in the future. TIME must be at least 1h. To keep all messages regardless of the cluster's default, pass \"off\" instead of TIME. See px help retention.",
 		}.command(),
-		roomChange{name: "describe", args: "owners|everybody", example: "owners", usage: "set who may change the topic"}.command(),
+		roomChange{
+			name: "describe", args: "owners|everyone", example: "owners", usage: "set who may change the room's topic",
+			details: "With \"owners\", only the room's owners may change the topic. With \"everyone\" (the default), all users who may post " +
+				"in the room may change the topic. To set the topic itself, type /topic TEXT in the client.",
+		}.command(),
 		roomChange{
 			name: "publish", args: "[search|off]", example: "search", usage: "publish the room as a public web page",
 			details: "Prints the page's URL. Add the argument \"search\" to let search engines index the page, or \"off\" to remove the page.",
@@ -79,8 +84,8 @@ func roomSubcommands() []*cli.Command {
 		roomMoveCommand(),
 		roomChange{
 			name: "close", example: "--dry-run", usage: "close the room permanently and delete its messages", deletes: true,
-			details: "A closed room cannot be joined and is not listed. Operators cannot close a room without the cluster secret, " +
-				"and neither can owners who were granted the role by an operator's account, directly or through other owners.",
+			details: "A closed room cannot be joined and is not listed. Unlike other changes, closing is not permitted by the operator role. " +
+				"A delegated owner, who received the owner role from an operator's account or from another delegated owner, cannot close the room either.",
 		}.command(),
 	}
 }

@@ -19,16 +19,16 @@ import (
 	"positivity-exchange/resources/ctxtime"
 )
 
-const roomMoveHelp = `A partition is a group of rooms that move between shards together. This command pins the room's partition to SHARD, and waits until SHARD serves it. The other rooms of the partition move too. ` +
-	`While SHARD is down or draining, another shard serves them. To remove the pin, pass "off" instead of SHARD.
+const roomMoveHelp = `A partition is a group of rooms that move between shards together. This command pins the room's partition to SHARD: it moves the room, and all other rooms of the partition, to SHARD and keeps them there. The command exits once SHARD serves the partition. ` +
+	`While SHARD is down or draining, another shard serves these rooms. To remove the pin, pass "off" instead of SHARD.
 
-Requires the cluster secret. Once a partition has been pinned, versions of px without this command cannot open the cluster's storage. See px help clustering.
+Requires the cluster secret. Pinning a partition upgrades the storage format, so you can no longer roll back to a version of px that lacks this command. See px help clustering.
 
 --json prints the same object as px where --json.`
 
 func roomMoveCommand() *cli.Command {
 	return &cli.Command{
-		Name: "move", Usage: "pin the room's partition to a shard", Description: roomMoveHelp,
+		Name: "move", Usage: "move the room to a shard, and keep it there", Description: roomMoveHelp,
 		UsageText: "px room ROOM move SHARD|off [OPTIONS]\nexample: px room general move s2\nexample: px room general move off",
 		Flags:     slices.Concat([]cli.Flag{cmdline.RoomFlag(), objectJSONFlag()}, secretOnlyFlags()),
 		Action:    runRoomMove,
@@ -61,7 +61,7 @@ func runRoomMove(c *cli.Context) error {
 		}
 		at, err := o.awaitPin(ctx, s, room, shard)
 		if err != nil {
-			return fmt.Errorf("the change is stored, but #%s has not moved yet; check px where %s: %v", room, room, err)
+			return fmt.Errorf("the change is stored, but #%s has not moved yet; px where %s shows its current shard: %v", room, room, err)
 		}
 		return printLocation(c, at)
 	})

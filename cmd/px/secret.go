@@ -17,7 +17,7 @@ import (
 const secretHelp = `Anyone who has the cluster secret has full operator access. Rotate it when an operator leaves or the secret leaks.
 Rotation causes no downtime. See px help security.
 
-If all nodes read the same secret file, or the machines have joined with a token, run px secret rotate. Otherwise run
+If all nodes read the same secret file, or the machines have joined with px up --join TOKEN, run px secret rotate. Otherwise run
 px secret new, px secret use and px secret drop in this order, and copy the secret file to
 every host after each step. Nodes reload the file while they run.`
 
@@ -35,9 +35,9 @@ func secretCommand() *cli.Command {
 		Name: "secret", Usage: "rotate the cluster secret without downtime",
 		UsageText: "px secret COMMAND [OPTIONS]\nexample: px secret rotate", Description: secretHelp,
 		Subcommands: []*cli.Command{
-			subcommand("rotate", "replace the secret by running all three rotation steps", "Runs px secret new, px secret use and px secret drop. If px machine list shows any machines, each step is sent to them. Otherwise all nodes must read the same secret file. If the command is interrupted, run it again."),
-			subcommand("new", "step 1: add a new secret, so that nodes accept both", secretStepHelp),
-			subcommand("use", "step 2: make nodes use the new secret, and still accept the old one", secretStepHelp),
+			subcommand("rotate", "replace the secret by running all three rotation steps", "Runs px secret new, px secret use and px secret drop. If px machine list shows any machines, px sends them the updated secret file after each step. Otherwise all nodes must read the same secret file. If the command is interrupted, run it again."),
+			subcommand("new", "step 1: add a new secret, so that nodes accept both the old and the new secret", secretStepHelp),
+			subcommand("use", "step 2: make nodes sign with the new secret, and still accept the old one", secretStepHelp),
 			subcommand("drop", "step 3: reject the old secret and close connections that use it", secretStepHelp),
 		},
 	}
@@ -100,7 +100,7 @@ func (step rotationStep) run(ctx context.Context, rotation *admin.Rotation, oper
 	if file == "" {
 		current := operator.Secret()
 		fmt.Println(strings.Join(strings.Fields(current.String()), " "))
-		fmt.Fprintln(os.Stderr, "px: set PX_SECRET to this value here and on every node, and restart the nodes one at a time")
+		fmt.Fprintln(os.Stderr, "px: set PX_SECRET to the printed value in this shell and on every node, and restart the nodes one at a time")
 	}
 	fmt.Fprintln(os.Stderr, "px:", lagging)
 	return nil
@@ -109,7 +109,7 @@ func (step rotationStep) run(ctx context.Context, rotation *admin.Rotation, oper
 // rotateSecret runs px secret rotate, which performs all remaining steps of a secret rotation.
 func rotateSecret(c *cli.Context, rotation *admin.Rotation, file string) error {
 	if file == "" {
-		return cmdline.Usagef("px secret rotate requires a secret file that all nodes read; with PX_SECRET, start with px secret new")
+		return cmdline.Usagef("px secret rotate requires a secret file that all nodes read; with PX_SECRET, rotate step by step instead, starting with px secret new")
 	}
 	err := rotation.RunAll(c.Context)
 	if err == nil {

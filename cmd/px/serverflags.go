@@ -27,7 +27,7 @@ import (
 // nodeFlags returns the flags of every command that runs a cluster node.
 func nodeFlags() []cli.Flag {
 	return slices.Concat([]cli.Flag{
-		dataFlag("data `DIR`; nodes that share it discover each other"),
+		dataFlag("the cluster's data `DIR`; nodes that use the same directory find each other without --join"),
 		cmdline.StringFlag("rooms", "", "JSON `FILE` with the initial rooms of a new cluster (default: 24 built-in rooms)"),
 		cmdline.StringFlag("retention", "", "permanently delete messages older than `TIME`, such as 30d, except in private rooms and rooms with their own retention (default: off)"),
 		webURLFlag(),
@@ -36,12 +36,12 @@ func nodeFlags() []cli.Flag {
 	}, cmdline.Group("Cluster",
 		cmdline.StringFlag("secret-file", "", "`FILE` with the cluster secret (default: PX_SECRET, else the file \"secret\" in the data directory, which the first start generates)"),
 		cmdline.StringFlag("advertise", "", "`ADDR` at which other nodes and clients reach this node, if it differs from the listen address"),
-		cmdline.StringFlag("gossip", "", "listen for gossip on `ADDR` (default: 127.0.0.1:7946 or the next free port)"),
+		cmdline.StringFlag("gossip", "", "listen on `ADDR` for gossip, the protocol with which nodes find and monitor each other (default: 127.0.0.1:7946 or the next free port)"),
 		&cli.StringSliceFlag{Name: "join", Usage: "join the cluster through the node with gossip address `ADDR`; may be repeated. px up also accepts a token from px machine token", EnvVars: []string{cmdline.EnvName("join")}},
-		cmdline.BoolFlag("no-fence-kill", "never kill a frozen shard process that blocks the failover of its rooms"),
+		cmdline.BoolFlag("no-fence-kill", "never kill a frozen shard process that blocks the failover of its rooms; those rooms then stay unavailable until you kill the process yourself"),
 	), cmdline.Group("Limits",
 		limitFlag("rate-limit", app.DefaultRateLimit, fmt.Sprintf("allow each user `N` messages per second in a room, after a burst of %d times that many; \"off\" or 0 removes the limit", app.BurstSeconds)),
-		limitFlag("presence-limit", app.DefaultPresenceLimit, "in rooms with `N` or more users, list only those who posted recently, and count the others; \"off\" or 0 lists all users"),
+		limitFlag("presence-limit", app.DefaultPresenceLimit, "in the user list of a room with `N` or more users, show only those who posted recently, and count the others; \"off\" or 0 lists all users"),
 		cmdline.StringFlag("file-space", "", "accept uploads until the uploaded files total `SIZE`, such as 20GB; the value \"off\" rejects all uploads (default: 1GB; off in a cluster created by a px release without file sharing)"),
 		limitExemptFlag(),
 	), storeFlags())
@@ -55,7 +55,7 @@ func limitFlag(name string, preset int, usage string) cli.Flag {
 func limitExemptFlag() cli.Flag {
 	return &cli.StringSliceFlag{
 		Name: "limit-exempt", EnvVars: []string{cmdline.EnvName("limit-exempt")},
-		Usage: "exempt `ADDR`, an IP address or network that many users share, from per-address limits; may be repeated. Localhost is exempt unless ADDR is \"off\"",
+		Usage: "exempt `ADDR`, an IP address or network that many users share, from per-address limits; may be repeated. Localhost is also exempt, unless you pass the value \"off\"",
 	}
 }
 
@@ -74,7 +74,7 @@ func routerAccessFlags() []cli.Flag {
 		cmdline.StringFlag("public", "", "public `ADDR` of this router; relay all traffic, so that clients need only one port"),
 		cmdline.BoolFlag("behind-proxy", "let accounts log in through a proxy that terminates TLS in front of this router"),
 		cmdline.StringFlag("webhook-listen", "", "serve webhooks and the HTTP API on `ADDR`; if ADDR is \"systemd\", use the port of px's systemd socket unit (default: off)"),
-		cmdline.StringFlag("webhook-url", "", "public base `URL` of the webhooks, if it is not this router's host and webhook port, or if another router serves them"),
+		cmdline.StringFlag("webhook-url", "", "public base `URL` of the webhook URLs that px prints; set it if a proxy or another router serves the webhooks (default: this router's host and webhook port)"),
 		cmdline.StringFlag("anonymous-read", "on", "let anyone who reaches the webhook port read public rooms without a token (`on|off`)"),
 	)
 }
@@ -82,8 +82,8 @@ func routerAccessFlags() []cli.Flag {
 // pushFlags returns the flags that configure push notifications, which shards send.
 func pushFlags() []cli.Flag {
 	return cmdline.Group("Push notifications",
-		&cli.StringSliceFlag{Name: "push-host", Usage: "allow push notifications through `HOST`, such as ntfy.sh; may be repeated. If a host has a private IP address, also pass its network, such as 10.0.0.0/8 (default: off)", EnvVars: []string{cmdline.EnvName("push-host")}},
-		cmdline.StringFlag("push-token-file", "", "`FILE` with ntfy access tokens; each line has a server and its token: https://ntfy.sh tk_abc"),
+		&cli.StringSliceFlag{Name: "push-host", Usage: "allow push notifications through `HOST`, such as ntfy.sh; may be repeated. If a host has a private IP address, also pass its network, such as 10.0.0.0/8, in another --push-host (default: off)", EnvVars: []string{cmdline.EnvName("push-host")}},
+		cmdline.StringFlag("push-token-file", "", "`FILE` with ntfy access tokens; each line has a server's URL and its token, such as https://ntfy.sh tk_abc"),
 		&cli.DurationFlag{Name: "push-delay", Value: app.DefaultPushDelay, Usage: "send a push notification if a message is still unread after `TIME`", EnvVars: []string{cmdline.EnvName("push-delay")}},
 	)
 }

@@ -24,17 +24,18 @@ import (
 func sshCommand() *cli.Command {
 	return &cli.Command{
 		Name: "ssh", Usage: "run the SSH gateway", UsageText: "px ssh [OPTIONS]\nexample: px ssh --listen 192.168.1.5:2222",
-		Description: "Users open the client with ssh NAME@HOST, and do not need px installed. An unregistered name is registered to " +
-			"the first SSH key that uses it. There is no shell, but scripts can run the commands \"send\", \"tail\", \"search\" and \"rooms\":\n" +
+		Description: "Users open the client with ssh NAME@HOST, and do not need px installed. If a user logs in with an SSH key and an " +
+			"unregistered name, px registers the name to that key. The gateway offers no shell, but scripts can run the commands " +
+			"\"send\", \"get\", \"tail\", \"search\" and \"rooms\":\n" +
 			"  make 2>&1 | ssh HOST send ci\n\nSee px help networking.",
 		Before: relaxTimers,
 		Flags: append([]cli.Flag{
 			cmdline.StringFlag("listen", "127.0.0.1:2222", "listen for SSH connections on `ADDR`"),
 			cmdline.StringFlag("advertise", "", "public `ADDR` (HOST or HOST:PORT) of the gateway, shown in invitations (default: the address that the user connected to)"),
 			routerFlag(),
-			&cli.IntFlag{Name: "max-sessions", Value: defaultSSHSessions, Usage: "allow at most `N` concurrent sessions; each uses 1 to 3 MB", EnvVars: []string{cmdline.EnvName("max-sessions")}},
+			&cli.IntFlag{Name: "max-sessions", Value: defaultSSHSessions, Usage: "allow at most `N` concurrent sessions; each uses 1 to 3 MB of memory", EnvVars: []string{cmdline.EnvName("max-sessions")}},
 			cmdline.StringFlag("host-key", "", "`FILE` with the private host key (default: a key stored in the cluster, which all gateways share)"),
-			cmdline.StringFlag("former-secret", "", "`FILE` with the previous cluster secret; pass it once after replacing the secret by hand, to keep the host key. A rotation with px secret does not require this flag"),
+			cmdline.StringFlag("former-secret", "", "`FILE` with the previous cluster secret. If you replaced the secret by hand, start the gateway once with this flag, so that it can decrypt the stored host key. A rotation with px secret does not require this flag"),
 			limitExemptFlag(),
 			checkConfigFlag(),
 			logLevelFlag("info"),

@@ -30,21 +30,22 @@ Each node's object has these keys:
   state  "joining", "active", "draining" or "leaving"
   client, gossip  the node's address for clients, and its address for gossip with other nodes
   boot  an ID that changes at each start
-  version  the node's px version, if its build has one
+  version  the node's px version; omitted if its build has no version number
   owned  the number of partitions that the node owns
-  rooms, sessions  the number of loaded rooms and of sessions
+  rooms, sessions  the number of rooms that the node has in memory, and the number of its client sessions
   stored  the number of messages and topics stored since the node started; omitted if 0
-  unknown  true if the node was not queried or did not respond, so its counts are missing; it may still be running
+  unknown  true if the node was not queried or did not respond, so its counts are missing; the node may still be running
   cut  true if the node cannot write to storage
   secrets  fingerprints of the cluster secrets that the node accepts
   memory  memory use in bytes
   delays  how long messages took to store: "counts" has the number of messages per latency bucket, and "us" the total time in microseconds
 
-comms/PROTOCOL.md in px's source describes "faults", "hooks", "pins" and the remaining keys.`
+comms/PROTOCOL.md in px's source describes the remaining keys, including "faults" (current failures), "hooks" (the base URL of
+webhooks) and "pins" (the partitions that px room ROOM move has assigned to a shard).`
 
 func statusCommand() *cli.Command {
 	return &cli.Command{
-		Name: "status", Usage: "show the cluster's nodes and faults", UsageText: "px status [OPTIONS]\nexample: px status --router chat.example.org",
+		Name: "status", Usage: "show the cluster's nodes and any current failures", UsageText: "px status [OPTIONS]\nexample: px status --router chat.example.org",
 		Description: statusHelp,
 		Flags:       []cli.Flag{routerFlag(), objectJSONFlag()},
 		Action: func(c *cli.Context) error {

@@ -20,8 +20,8 @@ func stressCommand() *cli.Command {
 	return &cli.Command{
 		Name: "stress", Usage: "load-test a cluster and verify every response", UsageText: "px stress [OPTIONS] PROFILE\nexample: px stress fanout --duration 10s",
 		Description: "PROFILE is one of:\n" + profileLines() +
-			"\n\nFlags override the profile's parameters. The rooms are called #stress-0, #stress-1 and so on. They are\n" +
-			"created if they do not exist, and are not removed. The exit status is 1 if a response was wrong or the run failed.\n\n" +
+			"\n\nFlags override the profile's parameters. The test uses the rooms #stress-0, #stress-1 and so on. These rooms are\n" +
+			"created if they do not exist, and remain after the test. The exit status is 1 if a response was wrong or the run failed.\n\n" +
 			"--json prints an object. Times are in microseconds if the key's name contains \"us\", and in seconds if it contains \"seconds\". Memory is in bytes.",
 		Flags: append(profileFlags(),
 			routerFlag(),

@@ -26,21 +26,22 @@ const tailHelp = `px tail reconnects when the room moves to another shard or its
   pos               the message's position ("seq" and "epoch" combined), which --since accepts
   user, content     the author and the text
   id                the message's ID
-  time              Unix milliseconds, by the shard's clock
-  own               true if the author was logged in to an account; otherwise any guest may have used the name
+  time              when the message was posted, in Unix milliseconds, by the shard's clock
+  own               true if the author was logged in to an account; otherwise the author was a guest, and anyone could have used that name
   taken             true if the author was a guest, and the name has since been registered
   answers           the number of the message that this one replies to; "content" then begins with that message's author and number
   changed           "edited" or "deleted"
-  reactions         the users who reacted, by emoji; "?" marks a guest
+  reactions         the users who reacted, by emoji; a "?" after a name marks a guest
   part, parts       for a message over 16 KiB: the number of this part, and the total
-  key, val          a state change instead of a message. For example, the key "role.bob" has the value "owner", and
-                    "m.1234" has the new text of message 1234. The key "m.1234+👍" adds a reaction to that message, and
+  key, val          present if the line reports a change to the room or to an earlier message. For example, the key
+                    "role.bob" with the value "owner" makes bob an owner. The key
+                    "m.1234" has the new text of message 1234 as its value. The key "m.1234+👍" adds a reaction to that message, and
                     "m.1234-👍" removes it
 
 With --whole, a message in several parts is printed once its last part has arrived.
 
-To resume, set --since to the "pos" value of the last message that the script processed. If storage has lost that message, as
-after restoring a backup, px tail prints a warning and continues with the next stored message. If --since is only a message number, px tail cannot detect
+To resume, set --since to the "pos" value of the last message that your script processed. If storage has lost that message, for
+example because a backup was restored, px tail prints a warning and continues with the next stored message. If --since is only a message number, px tail cannot detect
 the loss and may skip messages.`
 
 func tailCommand() *cli.Command {
@@ -48,10 +49,10 @@ func tailCommand() *cli.Command {
 		Name: "tail", Usage: "print a room's messages as they arrive", UsageText: "px tail [OPTIONS] ROOM\npx tail --direct [OPTIONS]\nexample: px tail general\nexample: px tail --room general --since 0 --no-follow --json",
 		Description: tailHelp,
 		Flags: []cli.Flag{
-			routerFlag(), cmdline.StringFlag("room", "", "`ROOM`, as an alternative to the argument"), cmdline.BoolFlag("direct", "print new messages in your direct messages and private rooms"),
+			routerFlag(), cmdline.StringFlag("room", "", "the `ROOM` to follow, if it is not given as the argument"), cmdline.BoolFlag("direct", "print the new messages of all your direct conversations and private rooms"),
 			cmdline.StringFlag("user", "", "read as `NAME` (default: a guest; with --direct or in a private room, the username last used in px client)"), keyFlag(),
 			&cli.StringFlag{Name: "since", Usage: "start after message `N`, a message number or a \"pos\" value from --json; 0 starts at the first message", DefaultText: "new messages only; 0 with --no-follow", EnvVars: []string{cmdline.EnvName("since")}},
-			&cli.IntFlag{Name: "count", Usage: "exit after `N` messages or topics", DefaultText: "never", EnvVars: []string{cmdline.EnvName("count")}},
+			&cli.IntFlag{Name: "count", Usage: "exit after printing `N` messages or topic changes", DefaultText: "never", EnvVars: []string{cmdline.EnvName("count")}},
 			cmdline.BoolFlag("no-follow", "print the stored messages and exit"),
 			cmdline.BoolFlag("whole", "print each long message as one instead of in parts"),
 			linesJSONFlag(),

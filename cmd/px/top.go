@@ -27,7 +27,7 @@ func topCommand() *cli.Command {
 	return &cli.Command{
 		Name: "top", Usage: "monitor shards, rooms and latency live",
 		UsageText: "px top [OPTIONS] [ROOM | SHARD | @USER]\nexample: px top general",
-		Description: "The arrow keys select a shard, a room or a user. Enter opens the selection, Esc goes back, \"/\" searches by name, \"d\" drains a " +
+		Description: "The arrow keys select a shard, a room or a user. Enter shows the details of the selection, Esc goes back, \"/\" searches by name, \"d\" drains a " +
 			"shard after confirmation, and \"q\" quits. Without a terminal, px top prints one snapshot. " + requiresOperator + "\n\n" +
 			"--json prints one line per second: the object of px status --json with the additional key \"activity\", which " +
 			"comms/PROTOCOL.md in px's source describes.",

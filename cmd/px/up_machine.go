@@ -22,10 +22,10 @@ import (
 // machineFlags returns the flags with which px up becomes one of several machines.
 func machineFlags() []cli.Flag {
 	return cmdline.Group("Several machines",
-		cmdline.StringFlag("machine", "", "run as one of several machines, and use `ADDR` (HOST or HOST:PORT) as the address at which the others reach this machine; with a join token, the default is the local address from which this machine reaches the others"),
+		cmdline.StringFlag("machine", "", "run as one of several machines; the other machines reach this one at `ADDR` (HOST or HOST:PORT). With a join token, ADDR defaults to the local address from which this machine connects to the other machines"),
 		cmdline.StringFlag("join-file", "", "like --join TOKEN, but read the token from `FILE`"),
 		cmdline.BoolFlag("no-store", "with a join token: run only a shard, and store no replicas"),
-		cmdline.StringFlag("replaces", "", "with a join token: replace the machine `NAME`, which is permanently gone"),
+		cmdline.StringFlag("replaces", "", "with a join token: replace the machine `NAME`, which is permanently lost"),
 	)
 }
 
@@ -55,10 +55,10 @@ func machineOptions(c *cli.Context) (*agent.Options, error) {
 	case c.String("store") != "":
 		return nil, cmdline.Usagef("--store cannot be used with --machine or a join token, or with a data directory that was set up with either: the machines store the rooms themselves, so remove --store")
 	case state != nil && opts.NoStore && !state.Self().NoStore:
-		return nil, cmdline.Usagef("--no-store: machine %s has joined with a store; run px machine remove %[1]s, and join again with an empty data directory", state.Name)
+		return nil, cmdline.Usagef("--no-store: machine %s has already joined as a machine that stores replicas; run px machine remove %[1]s, and join again with an empty data directory", state.Name)
 	case opts.NoStore || state != nil && state.Self().NoStore:
 		if opts.Shards > 1 {
-			return nil, cmdline.Usagef("--shards %d: a machine without a store runs one shard; start more with px shard", opts.Shards)
+			return nil, cmdline.Usagef("--shards %d: a machine that joins with --no-store runs only one shard; start more shards with px shard", opts.Shards)
 		}
 		return opts, rejectCombination(c, "no-store", "listen", "ssh", "public", "webhook-listen", "web")
 	}

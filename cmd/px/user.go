@@ -48,7 +48,7 @@ func registerUser(c *cli.Context, name string) error {
 	case !s.HasNames():
 		return errors.New("cannot register: accounts are not enabled, because the cluster's data is from the first release; an operator can run px user enable-accounts")
 	case !s.Own():
-		return errors.New("cannot register: the shard that stores accounts is unavailable, or too many accounts were registered from your address; check px status, and try again in a minute")
+		return errors.New("cannot register: the shard that stores accounts is unavailable, or too many accounts were registered from your address; px status shows whether a shard is down; try again in a minute")
 	}
 	fmt.Printf(outputText(c, "registered %s; the account's key is stored on this device\n"), name)
 	return nil

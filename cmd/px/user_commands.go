@@ -22,8 +22,9 @@ const (
 func userCommand() *cli.Command {
 	return &cli.Command{
 		Name: "user", Usage: "register, list, block and delete accounts",
-		UsageText:   "px user COMMAND [OPTIONS]\nexample: px user register ada\nexample: px user block eve --reason spam",
-		Description: "See px help accounts and px help moderation.",
+		UsageText: "px user COMMAND [OPTIONS]\nexample: px user register ada\nexample: px user block eve --reason spam",
+		Description: "To hide a user's messages only from yourself, type /ignore NAME in the client. Only operators can run px user block, " +
+			"which locks a user out of the whole cluster.\n\nSee px help accounts and px help moderation.",
 		Subcommands: []*cli.Command{
 			{
 				Name: "register", Usage: "register an account, or add this device to one",
@@ -33,13 +34,16 @@ func userCommand() *cli.Command {
 				Flags: append(registerFlags(), routerFlag()), Action: withAccountName(registerUser),
 			}, {
 				Name: "unregister", Usage: "undo a mistyped registration",
-				UsageText:   "px user unregister [OPTIONS] NAME\nexample: px user unregister adda",
-				Description: "Releases the name. This is only possible within an hour of registering, and before the account has been used.",
-				Flags:       []cli.Flag{routerFlag()}, Action: withAccountName(unregisterUser),
+				UsageText: "px user unregister [OPTIONS] NAME\nexample: px user unregister adda",
+				Description: "Removes the account, so that anyone can register the name again. This is only possible within an hour of " +
+					"registering, and before the account has posted or stored anything in a room. The account must also have only one device, " +
+					"and no role, private room or invitation.",
+				Flags: []cli.Flag{routerFlag()}, Action: withAccountName(unregisterUser),
 			}, {
 				Name: "recover", Usage: "revoke all devices of a user and print a recovery code",
 				UsageText: "px user recover [OPTIONS] NAME\nexample: px user recover ada",
-				Description: "For a user who has lost all devices. The code works once, for 10 minutes, with px user register --code. " +
+				Description: "Use this command when a user has lost all devices. On a new device, the user passes the code to " +
+					"px user register --code. The code can be used once, and expires after 10 minutes. " +
 					requiresSecret + "\n\n--json prints an object with the keys \"user\" and \"code\".",
 				Flags:  slices.Concat(cmdline.ConfirmFlags(), []cli.Flag{objectJSONFlag()}, secretOnlyFlags()),
 				Action: withAccountName(recoverUser),
@@ -47,7 +51,7 @@ func userCommand() *cli.Command {
 				Name: "list", Usage: "list registered, reserved and blocked names",
 				UsageText: "px user list [OPTIONS]\nexample: px user list",
 				Description: requiresStorage + "\n\n--json prints one object per line, with the keys \"user\", \"registered\", " +
-					"\"devices\", \"webhooks\", \"operator\", \"reserved\", \"blocked\", \"deleted\" and, if set, \"blocked_until\" and " +
+					"\"devices\" (a count), \"webhooks\" (a count), \"operator\", \"reserved\", \"blocked\", \"deleted\" and, if set, \"blocked_until\" and " +
 					"\"deletion_requested\" (both in Unix milliseconds).",
 				Flags:  slices.Concat([]cli.Flag{linesJSONFlag()}, transferFlags(), cmdline.Hide(routerFlag(), secretFileFlag())),
 				Action: withoutArgs(listUsers),
@@ -90,7 +94,7 @@ func userCommand() *cli.Command {
 				Name: "enable-accounts", Usage: "enable accounts in a cluster created by px's first release",
 				UsageText: "px user enable-accounts [OPTIONS]\nexample: px user enable-accounts --dry-run",
 				Description: "Enables accounts, room owners, bans and the default rate limits, which new clusters have from the start. " +
-					"Upgrade all nodes and make a backup first: only restoring a backup undoes this. " + requiresStorage,
+					"Upgrade all nodes and make a backup first: you can undo this command only by restoring a backup. " + requiresStorage,
 				Flags:  slices.Concat(cmdline.ConfirmFlags(), transferFlags(), cmdline.Hide(routerFlag(), secretFileFlag())),
 				Action: withoutArgs(enableAccounts),
 			},
@@ -144,7 +148,7 @@ func accountChangeCommand(name, usage, example, do string) *cli.Command {
 func registerFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "code", Usage: "device, recovery or invitation `CODE`"},
-		&cli.StringFlag{Name: "same-as", Usage: "reuse the account's key for `ADDR`, another address of the same cluster; use this only with a router that you trust, because it could impersonate you"},
+		&cli.StringFlag{Name: "same-as", Usage: "reuse the account's key that this device has saved for `ADDR`, another address of the same cluster. Use this flag only if you trust the router in --router, because that router could impersonate you"},
 	}
 }
 

@@ -16,7 +16,7 @@ import (
 )
 
 // deleteLeftovers describes what px user delete does not remove. It is part of the confirmation prompt.
-const deleteLeftovers = "other users' messages remain, even if they mention or reply to %[1]s, and so do backups. The name can never be registered again"
+const deleteLeftovers = "other users' messages remain, even if they mention or reply to %[1]s. Existing backups are not changed. The name can never be registered again"
 
 // deleteUser runs px user delete. The account's owner can only request the deletion; an operator with the cluster
 // secret performs it.
@@ -66,7 +66,7 @@ func deleteAccount(ctx context.Context, c *cli.Context, p *admin.Purge, name str
 	if err != nil {
 		return err
 	}
-	effects := []string{fmt.Sprintf("this permanently deletes %s with all devices, webhooks and roles, and %s, including those of guests who used the name; "+deleteLeftovers, name, describeActivity(activity))}
+	effects := []string{fmt.Sprintf("this permanently deletes %s with all devices, webhooks and roles, and %s, including what guests posted under that name; "+deleteLeftovers, name, describeActivity(activity))}
 	if entry.DeletionRequested == 0 && !entry.Deleted {
 		effects = append(effects, name+" has not requested deletion")
 	}

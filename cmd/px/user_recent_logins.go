@@ -26,7 +26,7 @@ func loginFilterFlags() []cli.Flag {
 // describeUncertain explains why the named users are missing from the recent logins. It lists every name, so that the
 // operator can pass them to the purge command, px purge.
 func describeUncertain(names []string) string {
-	return fmt.Sprintf("no router has recorded when or from where %s logged in, as after a router restart: %s", count(len(names), "user"), strings.Join(names, " "))
+	return fmt.Sprintf("no router has recorded when or from where %s logged in, for example because a router restarted: %s", count(len(names), "user"), strings.Join(names, " "))
 }
 
 // parseNetworks parses the addresses and networks of --address.

@@ -38,7 +38,7 @@ func webCommand() *cli.Command {
 	return &cli.Command{
 		Name: "web", Usage: "run the web gateway, for browsers and phones",
 		UsageText: "px web [OPTIONS]\nexample: px web --listen 192.168.1.5:8000\nexample: px web --listen :443 --url https://chat.example.org --acme",
-		Description: "Users open the printed link and choose a name. They do not need px installed. The gateway requires a router " +
+		Description: "Users open the URL that px web prints at startup, and choose a username. They do not need px installed. The gateway requires a router " +
 			"and the cluster secret.\n\nSee px help web.",
 		Before: relaxTimers,
 		Flags: slices.Concat([]cli.Flag{
@@ -53,7 +53,7 @@ func webCommand() *cli.Command {
 			cmdline.StringFlag("tls-cert", "", "serve HTTPS with the certificate in `FILE` (PEM, with its chain)"),
 			cmdline.StringFlag("tls-key", "", "`FILE` with the private key of the certificate"),
 		}, acmeFlags("url")...)...), cmdline.Group("Limits",
-			&cli.IntFlag{Name: "max-sessions", Value: defaultWebSessions, Usage: "allow at most `N` open pages, and half as many from one IP address", EnvVars: []string{cmdline.EnvName("max-sessions")}},
+			&cli.IntFlag{Name: "max-sessions", Value: defaultWebSessions, Usage: "allow at most `N` open browser tabs in total, and half as many from one IP address", EnvVars: []string{cmdline.EnvName("max-sessions")}},
 			limitExemptFlag(),
 			trustedProxyFlag(),
 		), secretFlags()),

@@ -17,11 +17,12 @@ import (
 const webhookCreateHelp = `Prints a URL. Text that is posted to the URL appears in ROOM as a message from NAME:
   curl -d "backup done" URL
 
-Each run of this command creates another webhook, which can only post to ROOM. NAME is your account. Operators can use any unregistered
-name, which then belongs to its webhooks; this requires an operator's account with --user, or the cluster secret.
+Each run of this command creates another webhook, which can only post to ROOM. NAME is normally your own account.
+With the cluster secret, or an operator's account in --user, NAME can also be an unregistered name. px then creates an account
+of that name, which has only webhooks.
 
-The router's webhook port also serves published pages and, unless the router runs with --anonymous-read off, the history of every
-public room. Neither requires a token.
+Anyone who reaches the router's webhook port can read, without a token, the web pages of published rooms and the history of every
+public room. To require a token for the history, run the router with --anonymous-read off.
 
 --json prints an object with the keys "user", "room", "url" and, with --read, "token".`
 
@@ -52,8 +53,8 @@ func webhookCommand() *cli.Command {
 
 func webhookCreateFlags() []cli.Flag {
 	return append([]cli.Flag{
-		&cli.StringFlag{Name: "room", Usage: "`ROOM`, as an alternative to the second argument"},
-		&cli.BoolFlag{Name: "read", Usage: "print a token that can read the room with the access of NAME, but cannot post"},
+		&cli.StringFlag{Name: "room", Usage: "the webhook's `ROOM`, if it is not given as the second argument"},
+		&cli.BoolFlag{Name: "read", Usage: "create a read token instead of a webhook; the token can read the room with the permissions of NAME, but cannot post"},
 		objectJSONFlag(),
 	}, moderatorFlags()...)
 }
@@ -102,9 +103,9 @@ func createWebhook(ctx context.Context, c *cli.Context, n accountAccess, name, r
 	fmt.Println(prints)
 	fmt.Fprintf(os.Stderr, "px: %s\n", hint)
 	if status, err := n.session.Status(ctx); err == nil && status.NoAnonymousRead {
-		fmt.Fprintln(os.Stderr, "px: without a token, that port serves only published pages")
+		fmt.Fprintln(os.Stderr, "px: without a token, the webhook port serves only published pages")
 	} else {
-		fmt.Fprintln(os.Stderr, "px: anyone who reaches that port can also read every public room, unless its router runs with --anonymous-read off")
+		fmt.Fprintln(os.Stderr, "px: anyone who reaches the webhook port can also read every public room, unless its router runs with --anonymous-read off")
 	}
 	return nil
 }

@@ -24,7 +24,7 @@ func whereCommand() *cli.Command {
 			"  epoch  a number that increases each time a shard takes over the room\n" +
 			"  pinned  the shard to which px room ROOM move has pinned the partition, if any",
 		Flags: append(secretFlags(), cmdline.RoomFlag(), routerFlag(), objectJSONFlag(),
-			&cli.StringFlag{Name: "user", Usage: "log in as account `NAME` (default: a guest, or the cluster secret while registration is closed)"}),
+			&cli.StringFlag{Name: "user", Usage: "log in as account `NAME` (default: log in as a guest, or with the cluster secret while registration is closed)"}),
 		Action: func(c *cli.Context) error {
 			room, err := roomArg(c)
 			if err != nil {

@@ -54,7 +54,7 @@ func TestDrainWithWrongSecretNamesItsSource(t *testing.T) {
 		"a file":      {[]string{"--secret-file", file, "--data", c.dir}, nil, file},
 		"a variable":  {[]string{"--data", c.dir}, []string{"PX_SECRET=" + strings.TrimSpace(string(secret))}, "PX_SECRET"},
 	} {
-		want := "px: " + tc.want + " has another cluster's secret, which s1 rejects: check --data or --secret-file; if the secret was rotated, copy the file again\n"
+		want := "px: " + tc.want + " has another cluster's secret, which s1 rejects: select this cluster's secret with --data or --secret-file; if the secret was rotated, copy the current secret file from a node\n"
 		await(t, name+": "+want, func() bool { // On a busy machine, s1 may briefly be declared dead.
 			cmd := exec.Command(pxBinary(), append([]string{"drain", "--router", c.router, "s1"}, tc.args...)...)
 			cmd.Env = append(os.Environ(), tc.env...)

@@ -47,7 +47,7 @@ func TestPurgeAfterARouterRestart(t *testing.T) {
 	s.startRouter()
 
 	s.eventually("people arrivals", "guest, login not recorded")
-	s.expect("people out --address 127.0.0.1", exitFailed, "as after a router restart: eve troll")
+	s.expect("people out --address 127.0.0.1", exitFailed, "because a router restarted: eve troll")
 	s.expect("people out", 0, "2 users (eve, troll)")
 	if out := s.expect("tail --no-follow --room general --user bot", 0, "useful"); strings.Contains(out, "spam") {
 		t.Errorf("spam is left:\n%s", out)

@@ -121,7 +121,7 @@ func TestSecretRotationWithConnectedUsers(t *testing.T) {
 		_, err := intruder.ReadEvent()
 		return err != nil
 	})
-	if _, errs, code := px("audit", "--router", addr, "--data", dir, "--secret-file", former); code != exitFailed || !strings.Contains(errs, "copy the file again") {
+	if _, errs, code := px("audit", "--router", addr, "--data", dir, "--secret-file", former); code != exitFailed || !strings.Contains(errs, "copy the current secret file") {
 		t.Errorf("an operator with the former secret: %d, %s", code, errs)
 	}
 	startLate()

@@ -138,7 +138,7 @@ func TestTailPrefixesEveryLineWithAuthor(t *testing.T) {
 func TestTailSinceBeyondEndNamesNewest(t *testing.T) {
 	router := useSharedCluster(t, "since").router
 	t.Parallel()
-	for _, want := range []string{"px: --since 99: #since has no messages yet\n", "px: --since 99: the newest message in #since is 1\n"} {
+	for _, want := range []string{"px: --since 99: #since has no messages yet\n", "px: --since 99: the newest message in #since is 1; use that number or a lower one\n"} {
 		if out, errs, code := px("tail", "--router", router, "--room", "since", "--since", "99"); code != exitFailed || out != "" || errs != want {
 			t.Errorf("%d, %s%swant %s", code, out, errs, want)
 		}

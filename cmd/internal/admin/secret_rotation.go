@@ -164,7 +164,7 @@ func (r *Rotation) checkFileUnchanged() error {
 	}
 	now, err := membership.ReadSecret("", r.opts.File, "")
 	if err == nil && !now.Equal(r.client.secret) {
-		err = errors.New("another operator is rotating the secret: px audit shows who, and the current step")
+		err = errors.New("another operator is rotating the secret: px audit shows that operator and the current step")
 	}
 	return err
 }

@@ -36,9 +36,9 @@ func (r *Rotation) awaitNodeSecrets(ctx context.Context, expectedText string, wa
 			case m.Secrets == "":
 				lagging = append(lagging, m.Name+" runs an older version: upgrade it first")
 			case !wanted(m.Secrets) && r.opts.File == "":
-				lagging = append(lagging, m.Name+" has a different PX_SECRET: restart it with this value")
+				lagging = append(lagging, m.Name+" has a different PX_SECRET: restart it with the value that the latest step of px secret printed")
 			case !wanted(m.Secrets):
-				lagging = append(lagging, m.Name+" has not read "+r.opts.File+": if it is on another machine, copy the file there")
+				lagging = append(lagging, m.Name+" has not read "+r.opts.File+": if that node is on another machine, copy the file there")
 			}
 		}
 		if len(lagging) == 0 {

@@ -40,7 +40,7 @@ func (s *sender) sendFile(acks <-chan client.Message, refusals <-chan client.Sen
 	case failure := <-refusals:
 		return s.fileError(failure.Err, "was not sent")
 	case <-s.ctx.Done():
-		return s.fileError(context.Cause(s.ctx), "may have been sent (--id "+p.ID+" repeats it without a duplicate)")
+		return s.fileError(context.Cause(s.ctx), "may have been sent (to retry without a duplicate, repeat the command with --id "+p.ID+")")
 	}
 }
 

@@ -129,7 +129,7 @@ func (s *sender) printBacklogNotice(done <-chan struct{}) {
 	}
 	select {
 	case <-time.After(backlogNoticeDelay):
-		fmt.Fprintf(s.opts.Notices, "px: end of input; #%s is throttled, so px send exits once all messages are stored\n", s.opts.Room)
+		fmt.Fprintf(s.opts.Notices, "px: end of input; #%s is throttled, so px send keeps running until all messages are stored\n", s.opts.Room)
 	case <-done:
 	}
 }
