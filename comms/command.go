@@ -144,8 +144,8 @@ type SearchRoom struct {
 	Words WordQuery `json:"words,omitzero"`
 }
 
-// WordQuery makes a SearchRoom a word search. A record matches if it is within the time limits, and either has the
-// Terms and the Author, or contains Literal. Empty fields are ignored.
+// WordQuery makes a SearchRoom a word search. A record matches if it has the Terms and the Author and is within the
+// time limits. It also matches if it contains Literal, whatever the other fields are. Empty fields are ignored.
 type WordQuery struct {
 	Terms   string `json:"terms,omitempty"`   // word prefixes and "phrases", in any order; case and accents are ignored
 	Author  string `json:"author,omitempty"`  // username

@@ -24,7 +24,8 @@ func searchCommand() *cli.Command {
 			"Words match as prefixes, regardless of case and accents. At the end, px " +
 			"reports on standard error how far back it searched. It exits with status 1 if nothing matches.\n\n" +
 			"The text may contain \"a phrase\" in quotes, and the filters from:NAME, in:ROOM (with --all), before:DATE and " +
-			"after:DATE. DATE is YYYY-MM-DD, \"today\" or \"yesterday\". Messages sent on DATE itself do not match.\n\n" +
+			"after:DATE. DATE is YYYY-MM-DD, \"today\" or \"yesterday\". Messages sent on DATE itself do not match. " +
+			"The filters apply to the words: a message that contains the whole text as a substring is always printed.\n\n" +
 			"--all searches all public rooms, one after another.\n\n" +
 			"--json prints the same objects as px tail --json. To search for a text that contains a flag, put \"--\" first, as " +
 			"in px search -- general --json.",
@@ -89,9 +90,6 @@ func searchAll(c *cli.Context, s *client.Session, text string) error {
 		rooms, err = listRooms(ctx, s, "")
 		return err
 	})
-	if q := parseSearch(c, text); q.Rooms != nil && !q.IsEmpty() {
-		rooms = slices.DeleteFunc(rooms, func(r comms.Room) bool { return !slices.Contains(q.Rooms, r.Name) })
-	}
 	found, searched, limit := 0, 0, c.Int("limit")
 	for ; err == nil && searched < len(rooms) && (limit == 0 || found < limit); searched++ {
 		var more int

@@ -10,6 +10,8 @@ func TestSearch(t *testing.T) {
 	router := useSharedCluster(t, "searched").router
 	t.Parallel()
 	fillRoom(t, router, "searched", 1200)
+	const lookalikes = "logged in:nowhere before:2020 after:2999 replies:7 replies:5000"
+	sendMessages(t, router, "searched", lookalikes, "newest")
 	for _, c := range []struct {
 		args       string
 		out, error string // ends of the output
@@ -21,7 +23,12 @@ func TestSearch(t *testing.T) {
 		{"searched message-00 --json", `"content":"message-000001"}` + "\n", "px: 1200 found in all of #searched\n", 1200, 0},
 		{"searched 000007 MÉSS from:writer after:2020-01-01", " writer: message-000007\n", "px: 1 found in all of #searched\n", 1, 0},
 		{"searched ssage-000007", " writer: message-000007\n", "px: 1 found in all of #searched\n", 1, 0},
-		{"--all 000007 in:searched", " writer: message-000007\n", "px: 1 found in 1 of 1 rooms\n", 1, 0},
+		{"--all 000007 in:searched", " writer: message-000007\n", "px: 1 found in ", 1, 0},
+		{"--all logged in:nowhere", lookalikes + "\n", "px: 1 found in ", 1, 0},
+		{"searched before:2020", lookalikes + "\n", "px: 1 found in all of #searched\n", 1, 0},
+		{"searched after:2999", lookalikes + "\n", "px: 1 found in all of #searched\n", 1, 0},
+		{"searched replies:7", lookalikes + "\n", "px: 1 found in all of #searched\n", 1, 0},
+		{"searched replies:5000", lookalikes + "\n", "px: 1 found in all of #searched\n", 1, 0},
 		{"searched message from:eve", "", "px: no message in #searched matches", 0, 1},
 		{"searched message before:2020-01-01", "", "px: no message in #searched matches", 0, 1},
 		{"searched message before:soon", "", "px: before: requires a date", 0, 1},

@@ -8,6 +8,15 @@ import (
 	"positivity-exchange/comms"
 )
 
+// ScanPeriod returns the times between which the matches of words lie, in Unix milliseconds; 0 means no limit. A
+// literal match can have any time.
+func ScanPeriod(words comms.WordQuery) (since, until int64) {
+	if words.Literal != "" {
+		return 0, 0
+	}
+	return words.Since, words.Until
+}
+
 // Filter decides which records match a search request. It is not safe for concurrent use.
 type Filter struct {
 	query   comms.WordQuery
@@ -38,10 +47,11 @@ func (f *Filter) MayMatch(unixMilli int64, text string) bool {
 // Matches reports whether a record with the given author, time and text matches.
 func (f *Filter) Matches(author string, unixMilli int64, text string) bool {
 	q := &f.query
-	if text == "" || q.Since != 0 && unixMilli < q.Since || q.Until != 0 && unixMilli >= q.Until {
+	if text == "" {
 		return false
 	}
-	return !f.isLiteral() && (q.Author == "" || author == q.Author) && f.hasTerms(text) || f.literal != nil && f.literal.In(text)
+	inPeriod := (q.Since == 0 || unixMilli >= q.Since) && (q.Until == 0 || unixMilli < q.Until)
+	return !f.isLiteral() && inPeriod && (q.Author == "" || author == q.Author) && f.hasTerms(text) || f.literal != nil && f.literal.In(text)
 }
 
 // hasTerms reports whether text contains all terms.

@@ -88,8 +88,13 @@ func (q Query) IsEmpty() bool { return q.Words == comms.WordQuery{} && q.Replies
 // Request returns the request for the query, without Room, Before and Limit. The response may contain too much, so
 // pass its records to the function that Matcher returns.
 func (q Query) Request() comms.SearchRoom {
+	since, _ := ScanPeriod(q.Words)
 	if q.RepliesTo != 0 { // Every reply contains its reference, such as " #12: ".
-		return comms.SearchRoom{Text: comms.Answer{Seq: q.RepliesTo}.Content(""), Since: q.Words.Since}
+		request := comms.SearchRoom{Text: comms.Answer{Seq: q.RepliesTo}.Content(""), Since: since}
+		if q.Words.Literal != "" {
+			request.Words = comms.WordQuery{Terms: request.Text, Literal: q.Words.Literal}
+		}
+		return request
 	}
 	// Shards and routers that predate word search use only Text. The longest word is probably the rarest.
 	longest := ""
@@ -100,7 +105,7 @@ func (q Query) Request() comms.SearchRoom {
 			}
 		}
 	}
-	return comms.SearchRoom{Text: cmp.Or(longest, q.Words.Literal, q.Words.Author, "*"), Words: q.Words, Since: q.Words.Since}
+	return comms.SearchRoom{Text: cmp.Or(longest, q.Words.Literal, q.Words.Author, "*"), Words: q.Words, Since: since}
 }
 
 // Matcher returns a function that reports whether a record matches the query. It is not safe for concurrent use.
@@ -112,7 +117,7 @@ func (q Query) Matcher() func(comms.Record) bool {
 	return func(r comms.Record) bool {
 		if q.RepliesTo != 0 {
 			if to, _, isReply := r.Answer(); !isReply || to.Seq != q.RepliesTo {
-				return false
+				return q.Words.Literal != "" && filter.literal.In(r.Content)
 			}
 		}
 		return filter == nil || filter.Matches(r.User, r.Time, r.Content)
@@ -121,5 +126,8 @@ func (q Query) Matcher() func(comms.Record) bool {
 
 // EndsWith reports whether no record older than those searched for page can match.
 func (q Query) EndsWith(page comms.SearchPage) bool {
+	if q.Words.Literal != "" {
+		return page.From == 1
+	}
 	return page.From == 1 || q.RepliesTo != 0 && page.From <= q.RepliesTo || page.Time < q.Words.Since && !timeline.IsUnset(page.Time, q.Words.Since)
 }

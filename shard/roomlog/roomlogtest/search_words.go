@@ -30,7 +30,7 @@ func testWordSearch(t *testing.T, impl Implementation) {
 		{Author: "bob"}:                          {4, 2},
 		{Author: "bob", Literal: "ebuild"}:       {4, 3, 2},
 		{Terms: "failed", Since: 2, Until: 3}:    {2},
-		{Terms: "x", Literal: "build", Until: 3}: {1},
+		{Terms: "x", Literal: "build", Until: 3}: {3, 1},
 	} {
 		found, err := l.Search(ctx, 3, "go", roomlog.Search{Text: "lunch", Words: words, Before: 9, Limit: 9, MaxBytes: 999, MaxScanned: 9, TimeLimit: time.Minute})
 		var got []uint64
