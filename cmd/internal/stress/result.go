@@ -98,28 +98,28 @@ func (r *Result) Print(to io.Writer) {
 		r.printTraffic(row)
 	}
 	if len(r.Pids) == 0 {
-		row("server", "CPU and memory not measured: pass the server's process ID with --pid")
+		row("server", "not measured: name its process with --pid")
 	} else {
-		row("CPU while measured", "%.2f cores used by the server, %.2f cores by processes other than the server and px stress", r.CPUCores, r.Strangers)
-		row("server memory", "%.1f MiB, %.1f KiB per session more than before the sessions joined", float64(r.Memory)/(1<<20), r.PerHead/1024)
+		row("CPU while measured", "%.2f cores the server, %.2f cores neither it nor px stress", r.CPUCores, r.Strangers)
+		row("server memory", "%.1f MiB, %.1f KiB a session over what it had before", float64(r.Memory)/(1<<20), r.PerHead/1024)
 	}
 	if quiet := r.Quiet.Latency.P99; quiet > 0 {
-		row("before the flood", "latency %s; %.2f cores and %.1f MiB used by the server", r.Quiet.Latency, r.Quiet.CPUCores, float64(r.Quiet.Memory)/(1<<20))
-		row("p99 during flood / p99 before", "%.2f", float64(r.Latency.P99)/float64(quiet))
-		row("the flood", "%d messages from one user; %d idle connections, %d of them open at the end; %d logins with new usernames, of which %d registered an account",
+		row("before the flood", "latency %s; %.2f cores and %.1f MiB the server", r.Quiet.Latency, r.Quiet.CPUCores, float64(r.Quiet.Memory)/(1<<20))
+		row("p99 beside it, to that before", "%.2f", float64(r.Latency.P99)/float64(quiet))
+		row("the flood", "%d messages of one person; %d silent connections, %d of them open at the end; %d people with new names, of which %d are theirs since",
 			r.Flood.Said, r.Flood.Connected, r.Flood.Open, r.Flood.Names, r.Flood.Claimed)
 	}
 	joined := fmt.Sprint(r.Arrivals)
 	if p.Talk == 0 {
 		joined = fmt.Sprintf("%d of %d", r.Arrivals, p.Sessions)
 	}
-	row("sessions joined", "%s; time to join p50, p99, p99.9, max %s", joined, r.Arrival)
+	row("sessions joined", "%s; p50, p99, p99.9, max %s", joined, r.Arrival)
 	if r.Alone != (Guests{}) {
-		row("px client under load", "%s to connect, join and send a message; without load %s", r.Guests.Said, r.Alone.Said)
-		row("px status under load", "%s; without load %s", r.Guests.Status, r.Alone.Status)
+		row("px client beside them", "%s until a word is back; alone %s", r.Guests.Said, r.Alone.Said)
+		row("px status beside them", "%s; alone %s", r.Guests.Status, r.Alone.Status)
 	}
 	if p.Ramp == 0 && p.Talk == 0 {
-		row("time until all sessions joined", "%.2f s, %.2f s of server CPU", r.JoinSeconds, r.JoinCPUSeconds)
+		row("joining, all of them", "%.2f s, %.2f s of server CPU", r.JoinSeconds, r.JoinCPUSeconds)
 	}
 	w.Flush() //nolint:errcheck // the terminal or pipe may be gone
 	for _, f := range r.Faults {
@@ -134,7 +134,7 @@ func (r *Result) printTraffic(row func(name, format string, args ...any)) {
 	row("deliveries a second", "%.0f over %.1f s", r.PerSecond, r.Seconds)
 	if r.Measured > 0 {
 		row("latency p50, p99, p99.9, max", "%s", r.Latency)
-		row("acknowledgement latency", "%s", r.Own)
+		row("own message back", "%s", r.Own)
 	}
 	if len(r.Pids) > 0 {
 		row("server CPU a delivery", "%.3f us", r.CPU)
