@@ -206,7 +206,7 @@ func (l *Log) clearTopic(ctx context.Context, p *partitionState, epoch uint64, r
 			return err
 		}
 	}
-	if err := l.awaitReplicas(ctx, p.stream); err != nil {
+	if err := l.awaitReplicas(ctx, p.stream, 0); err != nil {
 		return err
 	}
 	m, err := encodeFacts(p, room, roomlog.WithFact(facts, comms.Fact{Key: comms.FactClosed, Value: roomlog.ClosedErased}))

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"math"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -101,21 +100,6 @@ func (l *Log) beginErasing(ctx context.Context, p *partitionState, epoch uint64)
 	return ctx, done, nil
 }
 
-// awaitReplicas waits until all replicas have applied the erasures. A replica that has gone offline may miss them, so
-// that is an error: the records then stay on the erasure list, and the shard logs the failure.
-func (l *Log) awaitReplicas(ctx context.Context, stream string) error {
-	for {
-		info, err := l.awaitInfo(ctx, stream, "", 0)
-		if err != nil {
-			return err
-		}
-		isAway := info.checkReplicas(math.MaxUint64) != nil // stop waiting if a replica is offline: appends are blocked meanwhile
-		if err = info.checkReplicas(0); err == nil || isAway || ctxtime.Sleep(ctx, replicaPollInterval) != nil {
-			return err
-		}
-	}
-}
-
 // HasUnerased reports whether the servers' files may contain text that should be erased.
 func (l *Log) HasUnerased(ctx context.Context, partition int) (bool, error) {
 	p, err := l.stateOf(partition)
@@ -191,7 +175,7 @@ func (l *Log) eraseBatch(ctx context.Context, p *partitionState, epoch uint64, p
 			purges.due[room] = true
 		}
 	}
-	if err := l.awaitReplicas(ctx, p.stream); err != nil {
+	if err := l.awaitReplicas(ctx, p.stream, 0); err != nil {
 		return false, err
 	}
 	m, err := list.message(p)

@@ -19,8 +19,9 @@ import (
 	"positivity-exchange/resources/ctxtime"
 )
 
-// Files have a stream of their own, CLUSTER-files, which the first Put creates. A file consists of a header with the
-// subject CLUSTER.files.ROOM.HASH.header, and of chunks with the subjects CLUSTER.files.ROOM.HASH.0, .1 and so on.
+// Files have a stream of their own, CLUSTER-files, which Open creates on embedded servers, and the first Put on external
+// ones. A file consists of a header with the subject CLUSTER.files.ROOM.HASH.header, and of chunks with the subjects
+// CLUSTER.files.ROOM.HASH.0, .1 and so on.
 //
 // Put writes the header first and the last chunk last, and Delete works in the opposite order. List therefore finds the
 // remains of every interrupted call, and a file is complete if its last chunk exists. The NATS object store is not used,
@@ -49,8 +50,17 @@ type fileStore struct {
 }
 
 // Files implements roomlog.FileStorer.
-func (l *Log) Files() filestore.Store {
+func (l *Log) Files() filestore.Store { return l.fileStore() }
+
+func (l *Log) fileStore() fileStore {
 	return fileStore{log: l, stream: l.cluster + "-files", prefix: l.cluster + ".files."}
+}
+
+// createFileStream creates the stream for files, unless it exists.
+func (l *Log) createFileStream(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, openTimeout)
+	defer cancel()
+	return l.fileStore().ensureStream(ctx)
 }
 
 // PredatesFiles implements roomlog.FileStorer.
@@ -258,7 +268,8 @@ func (r *chunkReader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// Delete implements filestore.Store. All replicas overwrite the file's messages.
+// Delete implements filestore.Store. All replicas overwrite the file's messages. Delete fails while a replica is
+// offline, because that replica could keep the bytes permanently.
 func (s fileStore) Delete(ctx context.Context, key filestore.Key) error {
 	ctx, done, err := s.log.calls.begin(ctx, fileTimeout)
 	if err != nil {
@@ -272,6 +283,9 @@ func (s fileStore) Delete(ctx context.Context, key filestore.Key) error {
 	if err != nil {
 		return err
 	}
+	if err := s.log.awaitReplicas(ctx, s.stream, eraseMaxLag); err != nil {
+		return err
+	}
 	for i := header.chunks() - 1; i >= 0; i-- {
 		m, err := s.get(ctx, s.chunkSubject(key, i))
 		if err == nil {
@@ -280,6 +294,9 @@ func (s fileStore) Delete(ctx context.Context, key filestore.Key) error {
 		if err != nil && !errors.Is(err, filestore.ErrNotFound) {
 			return err
 		}
+	}
+	if err := s.log.awaitReplicas(ctx, s.stream, 0); err != nil {
+		return err
 	}
 	// If a concurrent Put has replaced the header, the new one stays, so that List finds the chunks of that Put.
 	return s.log.eraseMessage(ctx, s.stream, headerSeq)

@@ -58,9 +58,22 @@ func TestDeletedFilesAreOverwrittenOnAllReplicas(t *testing.T) {
 		t.Fatal("Put accepted half of the content")
 	}
 	awaitCopies(3)
+
+	// A replica that misses a deletion could keep the bytes, so the file must stay listed for another attempt.
+	servers[2].Kill()
+	if err := files.Delete(t.Context(), whole); err == nil {
+		t.Error("a file was deleted while a server was offline")
+	}
+	servers[2].Start(t)
 	for _, key := range []filestore.Key{whole, partial} {
-		if err := files.Delete(t.Context(), key); err != nil {
-			t.Fatal(err)
+		for deadline := time.Now().Add(time.Minute); ; {
+			err := files.Delete(t.Context(), key)
+			if err == nil {
+				break
+			}
+			if time.Now().After(deadline) || ctxtime.Sleep(t.Context(), 100*time.Millisecond) != nil {
+				t.Fatal(err)
+			}
 		}
 	}
 	awaitCopies(0)

@@ -2,10 +2,13 @@ package jetstreamlog
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/nats-io/nats.go/jetstream"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/shard/roomlog"
@@ -29,6 +32,10 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 		}}}
 	}
 	streams := []string{registryStream(l.cluster)}
+	if l.embedded != nil {
+		streams = append(streams, l.fileStore().stream)
+	}
+	firstRecordStream := len(streams)
 	for k := range min(recordStreams, len(l.partitions)) {
 		streams = append(streams, recordStream(l.cluster, k))
 	}
@@ -46,7 +53,10 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 	used, writable := 0, 0          // number of non-empty record streams, and of those that accept writes
 	for i, stream := range streams {
 		info := &infos[i]
-		isFull := i > 0 && info.Config.MaxBytes > 0 && info.State.Bytes+minFreeBytes > info.Config.MaxBytes
+		if 0 < i && i < firstRecordStream && errors.Is(errs[i], jetstream.ErrStreamNotFound) {
+			continue // The first upload creates a missing file stream.
+		}
+		isFull := i >= firstRecordStream && info.Config.MaxBytes > 0 && info.State.Bytes+minFreeBytes > info.Config.MaxBytes
 		switch {
 		case errs[i] != nil || !info.leaderHasMajority():
 			silent = append(silent, stream)
@@ -57,7 +67,7 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 		if errs[i] == nil {
 			h.MissingReplicas = max(h.MissingReplicas, info.Config.Replicas-1-len(info.Cluster.Replicas)+len(info.offlineReplicas()))
 		}
-		if i == 0 || errs[i] == nil && info.State.Messages == 0 {
+		if i < firstRecordStream || errs[i] == nil && info.State.Messages == 0 {
 			continue
 		}
 		if used++; !isFull && !slices.Contains(silent, stream) {

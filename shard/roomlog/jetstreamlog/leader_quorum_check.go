@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"sync"
@@ -89,6 +90,21 @@ func (i *streamInfo) checkReplicas(maxLag uint64) error {
 		return fmt.Errorf("%w: erasing text requires all replicas, but only %d of %d exist", roomlog.ErrRefused, has, i.Config.Replicas)
 	}
 	return nil
+}
+
+// awaitReplicas waits until all replicas of a stream lag by at most maxLag. With 0, they have applied every erasure. A
+// replica that has gone offline may miss erasures, so that is an error, and the shard tries again later.
+func (l *Log) awaitReplicas(ctx context.Context, stream string, maxLag uint64) error {
+	for {
+		info, err := l.awaitInfo(ctx, stream, "", 0)
+		if err != nil {
+			return err
+		}
+		isAway := info.checkReplicas(math.MaxUint64) != nil // stop waiting if a replica is offline: appends may be blocked meanwhile
+		if err = info.checkReplicas(maxLag); err == nil || isAway || ctxtime.Sleep(ctx, replicaPollInterval) != nil {
+			return err
+		}
+	}
 }
 
 // offlineReplicas returns the names of the servers that the leader has not heard from recently.

@@ -119,6 +119,9 @@ func Open(opts Options) (*Log, error) {
 	if err == nil {
 		err = l.ensureStreams(opening, opts)
 	}
+	if err == nil && opts.Embedded != nil && !opts.Existing { // NATS creates no stream while one of three machines is down.
+		err = l.createFileStream(opening)
+	}
 	if err != nil {
 		err = cmp.Or(opts.Opening.Err(), explainDenial(opening, err))
 		l.calls.cancel()

@@ -19,7 +19,9 @@ import (
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/cmd/internal/machine/store"
+	"positivity-exchange/comms/server/filestore"
 	"positivity-exchange/membership"
+	"positivity-exchange/shard/roomlog"
 )
 
 // usedAddrs holds the addresses that freeAddr has returned.
@@ -89,6 +91,20 @@ func (m *testMachine) join(t *testing.T) *testMachine {
 	joined := startMachine(t, t.TempDir(), Options{Addr: freeAddr(t), Token: m.token(time.Hour)})
 	eventually(t, "the machine has joined", func() bool { return !joined.file.State().Joining })
 	return joined
+}
+
+// startThreeMachines waits until three new machines serve the replicated rooms.
+func startThreeMachines(t *testing.T) []*testMachine {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("runs three NATS servers")
+	}
+	first := startMachine(t, t.TempDir(), Options{Addr: freeAddr(t)})
+	machines := []*testMachine{first, first.join(t), first.join(t)}
+	for _, m := range machines {
+		eventually(t, "the machine serves the replicated rooms", func() bool { return m.roster().Replicated && m.nodes.Load() != nil })
+	}
+	return machines
 }
 
 func eventually(t *testing.T, what string, holds func() bool) {
@@ -179,18 +195,25 @@ func TestSecondMachineWaitsMovesAndIsRemoved(t *testing.T) {
 	}
 }
 
+func TestFirstFileIsStoredWhileAMachineIsDown(t *testing.T) {
+	t.Parallel()
+	machines := startThreeMachines(t)
+	for _, m := range machines {
+		t.Logf("machine %s has stopped: %v", m.Self().Name, m.stop())
+	}
+	startMachine(t, machines[1].cfg.Data, Options{})
+	streams, err := startMachine(t, machines[0].cfg.Data, Options{}).awaitStreams(t.Context())
+	must(t, err)
+	defer streams.Close()
+	must(t, roomlog.Files(streams).Put(t.Context(), filestore.KeyOf("general", "ada", "1", ""), 5, strings.NewReader("hello")))
+}
+
 // TestStoresAcceptOnlyTheCurrentSecret also checks that a rotation closes the connections of a process that has only
 // the old secret, and no others.
 func TestStoresAcceptOnlyTheCurrentSecret(t *testing.T) {
-	if testing.Short() {
-		t.Skip("runs four NATS servers")
-	}
 	t.Parallel()
-	first := startMachine(t, t.TempDir(), Options{Addr: freeAddr(t)})
-	machines := []*testMachine{first, first.join(t), first.join(t)}
-	for _, m := range machines {
-		eventually(t, "the machine serves the replicated rooms", func() bool { return m.roster().Replicated && m.nodes.Load() != nil })
-	}
+	machines := startThreeMachines(t)
+	first := machines[0]
 	addr, old := first.Self().Addr, first.keys.Secret()
 	checkRefused(t, addr, fixedKeys(t, "other", membership.Secret{Present: membership.NewSecret()}))
 
