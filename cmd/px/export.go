@@ -19,7 +19,7 @@ func exportCommand() *cli.Command {
 		Name: "export", Usage: "back up all rooms to a JSON Lines file", UsageText: "px export [OPTIONS] FILE\nexample: px export --files files rooms.jsonl",
 		Description: "FILE may be \"-\" for standard output. The cluster may be running or stopped.\n" +
 			"To resume an interrupted export, run the same command again. An export to standard output cannot be resumed. See px help backup.",
-		Flags: append(transferFlags(), &cli.IntSliceFlag{
+		Flags: append(storageAccessFlags(), &cli.IntSliceFlag{
 			Name: "skip-partition", Usage: "omit the rooms of partition `N` from the export, for example because its file is damaged; may be repeated",
 		}, &cli.StringFlag{
 			Name: "files", Usage: "also copy the uploaded files to `DIR`, except those that are already there",

@@ -54,13 +54,8 @@ func checkFilesDir(c *cli.Context) error {
 // importFiles restores the files of the cluster's messages from the directory of --files. A directory that several
 // exports share also has files that were deleted, or uploaded later. Those are not restored.
 func importFiles(c *cli.Context) error {
-	logger, err := loggerTo(c, os.Stderr)
-	if err != nil {
-		return err
-	}
-	ctx, cfg := c.Context, storeConfig(c)
-	cfg.AnyCluster, cfg.Logger = true, logger
-	log, err := openExistingLog(cfg)
+	ctx := c.Context
+	log, err := openStorageWith(c, openExistingLog)
 	if err != nil {
 		return err
 	}

@@ -23,15 +23,7 @@ func transferFlags() []cli.Flag {
 
 // runTransfer opens storage, runs an export or import, and shows its progress. done is the verb for the summary line.
 func runTransfer(c *cli.Context, done string, open func(app.Config) (roomlog.Log, error), run func(context.Context, roomlog.Log, string, transfer.Options) (transfer.Summary, error)) error {
-	logger, err := loggerTo(c, os.Stderr)
-	if err != nil {
-		return err
-	}
-	cfg := storeConfig(c)
-	// Accept SQLite files of any cluster: --data already selects which cluster is meant.
-	cfg.AnyCluster = true
-	cfg.Logger = logger
-	log, err := open(cfg)
+	log, err := openStorageWith(c, open)
 	if err != nil {
 		return err
 	}

@@ -57,7 +57,7 @@ func ignoreCanceled(ctx context.Context, err error) error {
 }
 
 // commandLine reconstructs the running command with every flag that was set on the command line or in the
-// environment. Passwords are redacted, and store replaces the value of --store.
+// environment. Passwords are redacted, join tokens are omitted, and store replaces the value of --store.
 func commandLine(c *cli.Context, store string) string {
 	line := "px " + c.Command.Name
 	if os.Getenv("PX_SECRET") != "" {
@@ -75,7 +75,7 @@ func commandLine(c *cli.Context, store string) string {
 				line += " --" + name
 			}
 		case *cli.StringSliceFlag:
-			values = c.StringSlice(name)
+			values = withoutTokens(c.StringSlice(name))
 		case *cli.StringFlag:
 			if isPath := strings.Contains(f.Usage, "`FILE`") || strings.Contains(f.Usage, "`DIR`"); isPath && values[0] != "" {
 				values[0], _ = filepath.Abs(values[0]) // the file was already found, so its path can be resolved

@@ -14,7 +14,7 @@ func TestRestartCommandHasNoPasswords(t *testing.T) {
 	app := newApp()
 	app.Command("shard").Before = nil
 	app.Command("shard").Action = func(c *cli.Context) error { got = commandLine(c, storeConfig(c).StoreLocation()); return nil }
-	args := "px shard --name s1 --data /d --no-fence-kill --join a:1 --join b:1 --log nats://hunter2@n1,u:hunter2@n2 --nats-monitor http://u:hunter2@n1:8222"
+	args := "px shard --name s1 --data /d --no-fence-kill --join a:1 --join b:1 --join pxjoin_hunter2 --log nats://hunter2@n1,u:hunter2@n2 --nats-monitor http://u:hunter2@n1:8222"
 	if err := app.Run(strings.Fields(args)); err != nil {
 		t.Fatal(err)
 	}

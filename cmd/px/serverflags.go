@@ -7,7 +7,6 @@ import (
 	"net"
 	"net/netip"
 	"net/url"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -98,7 +97,6 @@ func nodeConfig(c *cli.Context, logTo io.Writer) (app.Config, error) {
 		return app.Config{}, err
 	}
 	cfg := storeConfig(c)
-	cfg.SecretFile, cfg.Secret = c.String("secret-file"), os.Getenv("PX_SECRET")
 	cfg.Advertise, cfg.Gossip, cfg.Join, cfg.RoomsFile = c.String("advertise"), c.String("gossip"), c.StringSlice("join"), c.String("rooms")
 	if cfg.Public = c.String("public"); cfg.Public != "" {
 		if err := checkPublicAddr(cfg.Public); err != nil {

@@ -47,10 +47,12 @@ func storageAccessFlags() []cli.Flag {
 	return append(transferFlags(), cmdline.Group(clusterAccessHeading, secretFileFlag())...)
 }
 
-// storeConfig returns the configuration that storeFlags select.
+// storeConfig returns the configuration that storeFlags select. It includes the cluster secret, which the stores of
+// several machines require.
 func storeConfig(c *cli.Context) app.Config {
 	return app.Config{
 		Log: c.String("store"), Cluster: c.String("cluster"), Data: c.String("data"), Sync: c.String("sync"), LocalDisk: c.Bool("local-disk"), StartContext: c.Context,
+		SecretFile: c.String("secret-file"), Secret: os.Getenv("PX_SECRET"),
 		NATS: app.NATS{
 			Creds: c.String("nats-creds"), NKey: c.String("nats-nkey"), CA: c.String("nats-ca"), Cert: c.String("nats-cert"), Key: c.String("nats-key"),
 			Replicas: c.Int("nats-replicas"), Monitor: c.StringSlice("nats-monitor"),
@@ -64,13 +66,18 @@ func openStorage(c *cli.Context) (roomlog.Log, error) {
 	if err := resolveDataDir(c); err != nil {
 		return nil, err
 	}
+	return openStorageWith(c, openExistingLog)
+}
+
+// openStorageWith passes the storage configuration of a command that is not a server to open.
+func openStorageWith(c *cli.Context, open func(app.Config) (roomlog.Log, error)) (roomlog.Log, error) {
 	logger, err := loggerTo(c, os.Stderr)
 	if err != nil {
 		return nil, err
 	}
 	cfg := storeConfig(c)
-	cfg.AnyCluster, cfg.Logger = true, logger
-	return openExistingLog(cfg)
+	cfg.AnyCluster, cfg.Logger = true, logger // --data already selects which cluster's SQLite files are meant.
+	return open(cfg)
 }
 
 // openExistingLog opens storage without ever creating it, so that a mistyped --data is an error and not an empty

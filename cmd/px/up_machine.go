@@ -7,7 +7,6 @@ import (
 	"net"
 	"os"
 	"slices"
-	"sync"
 
 	"github.com/urfave/cli/v2"
 
@@ -79,7 +78,7 @@ func joinToken(c *cli.Context, joined bool) (*machine.Token, error) {
 		text = string(data)
 	}
 	token, err := machine.ParseToken(text)
-	return &token, err
+	return &token, markIfPermanent(err)
 }
 
 func withoutTokens(join []string) []string {
@@ -102,10 +101,10 @@ func runMachine(c *cli.Context, opts agent.Options) error {
 	if err != nil {
 		return err
 	}
-	opts.OnWaiting = sync.OnceFunc(service.NotifySystemd) // The wait for a third machine may exceed any start timeout.
+	opts.OnWaiting = service.NotifySystemd // The wait for other machines may exceed any start timeout.
 	a, err := agent.New(c.Context, cfg, opts)
 	if err != nil {
-		return ignoreCanceled(c.Context, err)
+		return markIfPermanent(ignoreCanceled(c.Context, err))
 	}
 	service.HandleReload(c.Context, a.Reload)
 	fmt.Printf("machine %s address=%s\n", a.Self().Name, a.Self().Addr)
@@ -126,11 +125,7 @@ func runMachine(c *cli.Context, opts agent.Options) error {
 	case <-ctx.Done():
 	}
 	stop() // The gateways have ended. Their sessions needed the shards to save their state.
-	err = errors.Join(err, ignoreCanceled(serving, <-done))
-	if errors.Is(err, agent.ErrRemoved) {
-		return permanentError{err}
-	}
-	return err
+	return markIfPermanent(errors.Join(err, ignoreCanceled(serving, <-done)))
 }
 
 // serveMachineGateways announces that the machine is ready, and runs its gateways until ctx ends.
@@ -160,6 +155,16 @@ func serveMachineGateways(ctx context.Context, c *cli.Context, cfg app.Config, a
 type permanentError struct{ error }
 
 func (permanentError) Is(target error) bool { return target == cmdline.ErrUsage }
+
+// markIfPermanent returns a permanentError if starting px again cannot resolve err.
+func markIfPermanent(err error) error {
+	_, rejected := errors.AsType[*machine.RejectedError](err)
+	causes := []error{agent.ErrRemoved, agent.ErrStaleFiles, machine.ErrDamagedToken, machine.ErrWrongToken}
+	if rejected || slices.ContainsFunc(causes, func(cause error) bool { return errors.Is(err, cause) }) {
+		return permanentError{err}
+	}
+	return err
+}
 
 // joinLocalMachine adapts the configuration of px shard or px router if its data directory belongs to a machine, so
 // that the other machines can reach the node.

@@ -79,7 +79,7 @@ func (m *Machines) SendSecret(ctx context.Context, secret membership.Secret) err
 			continue
 		}
 		if _, err := machine.SetSecret.CallAny(ctx, m.client, []machine.Addr{to.Addr}, machineTimeout, secret); err != nil {
-			errs = append(errs, fmt.Errorf("cannot send the secret to machine %s: %w; start or remove that machine, then run px secret rotate again", to.Name, err))
+			errs = append(errs, fmt.Errorf("cannot send the secret to machine %s: %w; start that machine or replace it (px up --join TOKEN --replaces %[1]s), then run px secret rotate again", to.Name, err))
 		}
 	}
 	return errors.Join(errs...)

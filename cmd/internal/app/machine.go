@@ -70,9 +70,6 @@ func (c Config) OnMachine(state machine.State, gossipPort int) Config {
 	return c
 }
 
-// MachineShardName returns the name of a machine's i-th shard, counting from 0.
-func MachineShardName(machineName string, i int) string { return machineName + "-" + upShardName(i) }
-
 // MachineShard returns the configuration of a machine's i-th shard, given that of its router. The first shard has
 // fixed ports. Shards listen on the machine's address, or on all addresses if the router does.
 func (c Config) MachineShard(i int) Config {
@@ -85,7 +82,7 @@ func (c Config) MachineShard(i int) Config {
 		port, gossipPort = addr.Port(machine.PortShard), addr.Port(machine.PortShardGossip)
 	}
 	gossipHost, _, _ := net.SplitHostPort(c.Gossip)
-	c.Name, c.Listen, c.Gossip = MachineShardName(c.Machine.Name, i), net.JoinHostPort(host, fmt.Sprint(port)), net.JoinHostPort(gossipHost, fmt.Sprint(gossipPort))
+	c.Name, c.Listen, c.Gossip = c.upShardName(i), net.JoinHostPort(host, fmt.Sprint(port)), net.JoinHostPort(gossipHost, fmt.Sprint(gossipPort))
 	c.Advertise, c.HTTP, c.WebhookListen, c.WebhookURL = advertiseHost(c.Advertise), "", "", ""
 	return c
 }

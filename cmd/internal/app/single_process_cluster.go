@@ -64,7 +64,7 @@ func newUp(cfg Config, n int, log roomlog.Log, closeLog func() error) (up *Up, e
 		return up, err
 	}
 	for i := range n {
-		if shardConfig.Name = upShardName(i); cfg.Machine != nil {
+		if shardConfig.Name = cfg.upShardName(i); cfg.Machine != nil {
 			shardConfig = cfg.MachineShard(i)
 		}
 		s, err := NewShard(shardConfig, log)
@@ -76,7 +76,13 @@ func newUp(cfg Config, n int, log roomlog.Log, closeLog func() error) (up *Up, e
 	return up, nil
 }
 
-func upShardName(i int) string { return fmt.Sprintf("s%d", i+1) }
+// upShardName returns the name of the i-th shard of px up, counting from 0.
+func (c Config) upShardName(i int) string {
+	if c.Machine != nil {
+		return fmt.Sprintf("%s-s%d", c.Machine.Name, i+1)
+	}
+	return fmt.Sprintf("s%d", i+1)
+}
 
 // awaitShardNames returns an error if a running process on this machine, most likely another px up, uses one of the
 // shard names. Otherwise this process would wait for the name indefinitely. A process that is shutting down gets some
@@ -111,7 +117,7 @@ func (c Config) checkShardNames(entries []roomlog.Entry, n int) error {
 	}
 	me := roomlog.ThisProcess()
 	for i := range n {
-		shard := find(func(e roomlog.Entry) bool { return e.Name == upShardName(i) && e.OS != me && isRunning(e.OS) })
+		shard := find(func(e roomlog.Entry) bool { return e.Name == c.upShardName(i) && e.OS != me && isRunning(e.OS) })
 		if shard == nil {
 			continue
 		}

@@ -26,7 +26,8 @@ type Options struct {
 	Replaces string
 	Shards   int // 0 means 1
 
-	// OnWaiting is called when the machine is part of the cluster, but cannot serve until further machines join.
+	// OnWaiting is called when the machine is part of the cluster, but cannot serve until other machines join,
+	// return, or finish the migration.
 	OnWaiting func()
 }
 

@@ -55,7 +55,7 @@ func (a *Agent) migrate(ctx context.Context) error {
 		return sqlitelog.Retire(a.cfg.Data)
 	}
 	if state.Roster.Replicated {
-		return errStaleFiles
+		return ErrStaleFiles
 	}
 	if err := sqlitelog.Reinstate(a.cfg.Data); err != nil { // The previous run may have crashed just before the switch.
 		return err
@@ -91,7 +91,8 @@ func (a *Agent) migrate(ctx context.Context) error {
 	}
 }
 
-var errStaleFiles = errors.New("the other machines already serve the rooms, so this data directory is an outdated copy: replace this machine with px up --join TOKEN --replaces NAME and an empty data directory")
+// ErrStaleFiles is returned by a first machine whose data directory was restored from before the migration.
+var ErrStaleFiles = errors.New("the other machines already serve the rooms, so this data directory is an outdated copy: replace this machine with px up --join TOKEN --replaces NAME and an empty data directory")
 
 // serveWhileCopying runs the nodes on SQLite until the copy has caught up, and for at least the given time. The nodes
 // have stopped when it returns.
@@ -107,7 +108,7 @@ func (a *Agent) serveWhileCopying(ctx context.Context, c *roomCopy, atLeast time
 	watching.Go(func() { <-n.done; cancel(nil) })
 	watching.Go(func() {
 		if a.awaitState(serving, func(s machine.State) bool { return s.Roster.Replicated }) == nil {
-			cancel(errStaleFiles)
+			cancel(ErrStaleFiles)
 		}
 	})
 	if err = ctxtime.Sleep(serving, atLeast); err == nil {

@@ -58,7 +58,7 @@ func (c *roomCopy) catchUp(ctx context.Context) error {
 		case err == nil || ctx.Err() != nil:
 			return ctx.Err()
 		case errors.Is(err, mirror.ErrTargetInUse) || a.roster().Replicated:
-			return errStaleFiles
+			return ErrStaleFiles
 		case errors.Is(err, mirror.ErrDiverged) && !c.discarded:
 			a.logger.Warn("the unfinished copy does not match the SQLite files, as after a power failure or a restore; starting over", "err", err)
 			if err = c.discard(ctx); err == nil {

@@ -96,8 +96,8 @@ func TestMigrationWithObstacles(t *testing.T) {
 	must(t, before.Save(dir))
 	restored := startMachine(t, dir, Options{})
 	<-restored.done
-	if err := restored.stop(); !errors.Is(err, errStaleFiles) {
-		t.Errorf("the restored machine ended with %v, want %v", err, errStaleFiles)
+	if err := restored.stop(); !errors.Is(err, ErrStaleFiles) {
+		t.Errorf("the restored machine ended with %v, want %v", err, ErrStaleFiles)
 	}
 }
 

@@ -104,13 +104,17 @@ func (a *Agent) serveStreams(ctx context.Context, log roomlog.Log) error {
 
 // awaitStreams waits until the rooms are replicated, and opens them.
 func (a *Agent) awaitStreams(ctx context.Context) (roomlog.Log, error) {
+	if a.opts.OnWaiting != nil {
+		delay := catchUpTimeout // Opening the streams of a healthy cluster takes less.
+		if !a.roster().Replicated {
+			delay = 0
+		}
+		defer time.AfterFunc(delay, a.opts.OnWaiting).Stop()
+	}
 	for logged := ""; !a.roster().Replicated; {
 		if text := a.waitingFor(); text != logged {
 			a.logger.Info("the rooms are not replicated yet, so this machine does not serve them", "status", text)
 			logged = text
-		}
-		if len(a.roster().Stores()) < machine.Replicas && a.opts.OnWaiting != nil {
-			a.opts.OnWaiting()
 		}
 		second, cancel := context.WithTimeout(ctx, time.Second)
 		err := a.awaitState(second, func(s machine.State) bool { return s.Roster.Replicated })

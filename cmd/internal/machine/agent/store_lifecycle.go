@@ -12,6 +12,7 @@ import (
 	"positivity-exchange/cmd/internal/machine/store"
 	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/sqlitelog"
 )
 
 const (
@@ -21,13 +22,16 @@ const (
 	pollInterval = 50 * time.Millisecond
 )
 
+func shouldRunStore(s machine.State) bool { return slices.Contains(s.Roster.RunningStores(), s.Self()) }
+
 // runStore starts the store once the roster calls for it, and runs it until ctx ends.
 func (a *Agent) runStore(ctx context.Context) error {
-	if err := a.awaitState(ctx, func(s machine.State) bool { return slices.Contains(s.Roster.RunningStores(), s.Self()) }); err != nil {
+	if err := a.awaitState(ctx, shouldRunStore); err != nil {
 		return err
 	}
 	revoked := revocation{secret: a.keys.Secret()}
-	s, err := store.Start(store.Options{Dir: a.cfg.Data, Self: a.Self(), ClusterID: a.roster().ID, Roster: a.roster, Keys: a.keys, Logger: a.logger})
+	free, _ := sqlitelog.DiskSpace(a.cfg.Data)
+	s, err := store.Start(store.Options{Dir: a.cfg.Data, DiskFree: free, Self: a.Self(), ClusterID: a.roster().ID, Roster: a.roster, Keys: a.keys, Logger: a.logger})
 	if err != nil {
 		return err
 	}
@@ -67,7 +71,7 @@ func (a *Agent) runStore(ctx context.Context) error {
 
 // awaitStore waits until this machine's store has started and satisfies a condition.
 func (a *Agent) awaitStore(ctx context.Context, holds func(*store.Store) bool) error {
-	if err := a.awaitState(ctx, func(s machine.State) bool { return slices.Contains(s.Roster.RunningStores(), s.Self()) }); err != nil {
+	if err := a.awaitState(ctx, shouldRunStore); err != nil {
 		return err
 	}
 	for {
