@@ -11,7 +11,6 @@ import (
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
-	"positivity-exchange/client/textio"
 	"positivity-exchange/client/tui/internal/canvas"
 	"positivity-exchange/client/tui/internal/view"
 	"positivity-exchange/client/tui/term"
@@ -106,7 +105,7 @@ func buildHelpEntries(st *state.State, bound bindings) (entries []helpEntry) {
 		case syntax.ForRooms:
 			add(group.Purpose, "Alt-1", "to Alt-9", "first to ninth room")
 		case syntax.ForYou:
-			add(group.Purpose, "You are", "", fmt.Sprintf("%s, online for %s; router %s", st.User, st.Online(), textio.OneLine(st.Router.Addr)))
+			add(group.Purpose, "You are", "", fmt.Sprintf("%s, online for %s", st.User, st.Online()))
 		}
 	}
 	addKeys(forEditing)

@@ -12,7 +12,7 @@ import (
 
 // TestTheHelpFitsOnAPage uses 120 columns. Every command must be described, if only by its equivalent key.
 func TestTheHelpFitsOnAPage(t *testing.T) {
-	a, s := newTestApp(t, 120, 40, chatState())
+	a, s := newTestApp(t, 120, 35, chatState())
 	defer s.Fini()
 	a.typed("?")
 	a.draw()

@@ -11,7 +11,7 @@ func unknownCommandHint(word string) string {
 	if name := nearest(word); name != "" {
 		return "did you mean /" + name + "?"
 	}
-	return "/help lists commands; //text sends /text"
+	return "/help lists commands; start with // to send a message that begins with a slash"
 }
 
 // nearest returns the name of the command that word most likely means, or "" if none is similar. word may be a name or

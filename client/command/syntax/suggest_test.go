@@ -6,7 +6,7 @@ import (
 )
 
 func TestUnknownCommandsSuggestTheNearest(t *testing.T) {
-	const none = "/help lists commands; //text sends /text"
+	const none = "/help lists commands; start with // to send a message that begins with a slash"
 	for typed, want := range map[string]string{
 		"jion":                    "did you mean /join?",
 		"JOIN":                    "did you mean /join?",
