@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
 	"time"
 
 	"positivity-exchange/client/state"
@@ -141,10 +139,4 @@ func YourRooms(n int) string {
 		return "your only room"
 	}
 	return fmt.Sprintf("your %d rooms", n)
-}
-
-// HasWords reports whether every word of query occurs in one of texts, ignoring case.
-func HasWords(query string, texts ...string) bool {
-	all := strings.ToLower(strings.Join(texts, " "))
-	return !slices.ContainsFunc(strings.Fields(strings.ToLower(query)), func(word string) bool { return !strings.Contains(all, word) })
 }

@@ -42,7 +42,7 @@ type Program interface {
 	Help(about string)    // shows the keys and commands for a topic; "" shows all
 	Set(args string) bool // changes a client setting, or lists all settings
 	// Query runs a request in the background, and shows the lines or the error that it returns.
-	Query(request func(context.Context, *client.Session) (lines []string, err error))
+	Query(request func(context.Context, *client.Session) (Lines, error))
 	Quit()
 }
 
@@ -96,3 +96,9 @@ func Run(p Program, typed string) bool {
 func newMessage(room, text string) client.Pending {
 	return client.Pending{Room: room, Kind: comms.KindMessage, Content: syntax.Content(text)}
 }
+
+// Lines returns the output of a query. It receives the state at the time when the output is shown.
+type Lines func(now state.State) []string
+
+// oneLine returns Lines that consist of text.
+func oneLine(text string) Lines { return func(state.State) []string { return []string{text} } }

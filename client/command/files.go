@@ -2,7 +2,6 @@ package command
 
 import (
 	"slices"
-	"strings"
 
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
@@ -14,13 +13,10 @@ func runUpload(p Program, line syntax.Parsed) bool { return p.Upload(line.Args) 
 // runSave implements /save. It saves the file of the given message, or else of the selected one, or else the newest
 // file in the room.
 func runSave(p Program, line syntax.Parsed) bool {
-	seq, rest := syntax.CutNumber("#" + strings.TrimPrefix(line.Args, "#"))
-	if line.Args != "" && (seq == 0 || rest != "") {
+	seq, ok := messageNumber(line.Args, defaultFileMessage(p.State()))
+	if !ok {
 		p.Say("usage: /save, or /save NUMBER with the number that is shown after the file's name")
 		return false
-	}
-	if seq == 0 {
-		seq = defaultFileMessage(p.State())
 	}
 	if seq == 0 {
 		p.Say("no file among the loaded messages; /search [file] finds older ones, and /save NUMBER saves one")

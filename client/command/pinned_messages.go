@@ -20,7 +20,7 @@ const pinExcerptLength = 200
 // runPin implements /pin, which pins the given message, or else the selected or newest one.
 func runPin(p Program, line syntax.Parsed) bool {
 	st := p.State()
-	seq, ok := pinTarget(line.Args, st.Chosen)
+	seq, ok := messageNumber(line.Args, st.Chosen)
 	for _, l := range slices.Backward(st.Current().Lines) {
 		if seq == 0 && l.IsMessage() {
 			seq = l.Seq
@@ -40,7 +40,7 @@ func runPin(p Program, line syntax.Parsed) bool {
 
 // runUnpin implements /unpin. The message need not exist any more.
 func runUnpin(p Program, line syntax.Parsed) bool {
-	seq, ok := pinTarget(line.Args, p.State().Chosen)
+	seq, ok := messageNumber(line.Args, p.State().Chosen)
 	if !ok || seq == 0 {
 		p.Say("usage: /unpin #NUMBER; /pins lists the numbers")
 		return false
@@ -49,37 +49,34 @@ func runUnpin(p Program, line syntax.Parsed) bool {
 	return true
 }
 
-// pinTarget parses a message number, with or without "#". Without one, it returns selected.
-func pinTarget(args string, selected uint64) (seq uint64, ok bool) {
-	if args == "" {
-		return selected, true
-	}
-	seq, rest := syntax.CutNumber("#" + strings.TrimPrefix(args, "#"))
-	return seq, seq != 0 && rest == ""
-}
-
 // runPins implements /pins. It fetches each pinned message, so that it prints only current text.
 func runPins(p Program, _ syntax.Parsed) {
 	st := p.State()
-	p.Query(func(ctx context.Context, s *client.Session) (lines []string, err error) {
+	p.Query(func(ctx context.Context, s *client.Session) (Lines, error) {
 		facts, err := s.Facts(ctx, st.Active)
 		if err != nil {
 			return nil, err
 		}
 		facts = slices.DeleteFunc(facts, func(f comms.Fact) bool { return f.PinnedMessage() == 0 })
 		if len(facts) == 0 {
-			return []string{"no messages are pinned in this room; /pin #NUMBER pins one"}, nil
+			return oneLine("no messages are pinned in this room; /pin #NUMBER pins one"), nil
 		}
 		slices.SortFunc(facts, func(a, b comms.Fact) int { return cmp.Compare(a.PinnedMessage(), b.PinnedMessage()) })
-		for _, fact := range facts {
-			seq := fact.PinnedMessage()
-			page, err := s.History(ctx, comms.History{Room: st.Active, From: seq, Limit: 1})
+		pages := make([][]comms.Record, len(facts))
+		for i, fact := range facts {
+			page, err := s.History(ctx, comms.History{Room: st.Active, From: fact.PinnedMessage(), Limit: 1})
 			if refused, ok := errors.AsType[*client.RefusedError](err); err != nil && (!ok || refused.Code != comms.CodeBadRange) {
 				return nil, err
 			}
-			lines = append(lines, state.PinnedPrefix(seq)+describePinned(st, seq, page.Records))
+			pages[i] = page.Records
 		}
-		return append(lines, "/goto NUMBER shows a message, and /unpin NUMBER unpins it"), nil
+		return func(now state.State) (lines []string) {
+			for i, fact := range facts {
+				seq := fact.PinnedMessage()
+				lines = append(lines, state.PinnedPrefix(seq)+describePinned(st, seq, now.UpToDate(st, st.Active, pages[i])))
+			}
+			return append(lines, "/goto NUMBER shows a message, and /unpin NUMBER unpins it")
+		}, nil
 	})
 }
 

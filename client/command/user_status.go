@@ -25,9 +25,9 @@ func runWhois(p Program, line syntax.Parsed) bool {
 		p.Tell(user + " is a guest, and is in this room")
 		return true
 	}
-	p.Query(func(ctx context.Context, s *client.Session) ([]string, error) {
+	p.Query(func(ctx context.Context, s *client.Session) (Lines, error) {
 		status, err := s.Whois(ctx, user)
-		return []string{user + " is " + status}, err
+		return oneLine(user + " is " + status), err
 	})
 	return true
 }
@@ -38,7 +38,7 @@ func runPresence(p Program, line syntax.Parsed) bool {
 		p.Say("usage: /presence hide or /presence show")
 		return false
 	}
-	p.Query(func(ctx context.Context, s *client.Session) (_ []string, err error) {
+	p.Query(func(ctx context.Context, s *client.Session) (_ Lines, err error) {
 		if !s.Own() {
 			return nil, errors.New("guests have no online status; /register creates an account")
 		}
@@ -58,9 +58,9 @@ func runPresence(p Program, line syntax.Parsed) bool {
 			return nil, errors.New("the server runs an older version of px, which cannot store this setting; try again after the server is upgraded")
 		}
 		if hidden {
-			return []string{"you appear offline, but rooms still show you in their user lists; /presence show undoes this"}, err
+			return oneLine("you appear offline, but rooms still show you in their user lists; /presence show undoes this"), err
 		}
-		return []string{"other users can see whether you are online; /presence hide makes you appear offline"}, err
+		return oneLine("other users can see whether you are online; /presence hide makes you appear offline"), err
 	})
 	return true
 }

@@ -46,8 +46,11 @@ func (p *lineClient) SaveFile(seq uint64) bool {
 		return true
 	}
 	p.transfer(func(ctx context.Context, progress func(filetransfer.Progress)) func() {
-		text := chat.SaveResult(filetransfer.Save(ctx, p.Session, room, seq, progress))
-		return func() { p.Tell(text) }
+		path, err := filetransfer.Save(ctx, p.Session, room, seq, progress)
+		return func() {
+			p.failed = p.failed || p.Script && err != nil
+			p.Tell(chat.SaveResult(path, err))
+		}
 	})
 	return true
 }

@@ -15,6 +15,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/chat"
+	"positivity-exchange/client/command"
 	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
@@ -122,7 +123,7 @@ func TestPlainReturnsErrorForUnsentMessages(t *testing.T) {
 		err  error
 		want string
 	}{
-		"/fly\nhello\n":                    {nil, "* unknown command /fly; /help lists commands; //text sends /text\n"},
+		"/fly\nhello\n":                    {nil, "* unknown command /fly; /help lists commands; start with // to send a message that begins with a slash\n"},
 		"/part\n/where go\nhello\n":        {ErrNotSent, "* line 3 of the input was not sent: not in the room"},
 		"/part\n/where go\nhello\n/quit\n": {ErrNotSent, "* line 3 of the input was not sent: not in the room"},
 		"hello\n/quit\n":                   {nil, "#go ada: hello\n"},
@@ -264,21 +265,23 @@ func TestPlainExplainsRemovalFromRoom(t *testing.T) {
 func TestPlainHidesTextDeletedDuringRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := chattest.ServeInBubble(t, "go")
-		f.Past = 50
+		f.Past, f.Settings = 50, []comms.Fact{{Key: comms.FactPinnedMessage + "50", Value: "yes"}}
 		ctx, s := f.Session(t)
 		for what, ask := range map[string]func(*lineClient) bool{
 			"search": func(p *lineClient) bool { return p.Search("message 50", false) },
 			"goto":   func(p *lineClient) bool { return p.GoTo("50") },
+			"pins":   func(p *lineClient) bool { return command.Run(p, "/pins") },
 		} {
 			var out strings.Builder
 			p := &lineClient{Options: Options{Session: s, Out: &out}, effects: chat.Effects{Ctx: ctx, Results: make(chan func())}}
 			p.st = state.State{User: "ada"}.Open("go").Apply(client.Joined{Room: "go", Head: comms.Position{Seq: 50}})
 			ask(p)
+			show := <-p.effects.Results
 			deletion := said("go", "bob", "deleted #50", 51)
 			deletion.Fields = comms.DeletionOf(50).Fields()
 			p.apply(deletion)
-			(<-p.effects.Results)()
-			if got := out.String(); !strings.Contains(got, "#go 50 ") || strings.Contains(got, "message 50") {
+			show()
+			if got := out.String(); !strings.Contains(got, "50 ") || !strings.Contains(got, comms.DeletedWords) || strings.Contains(got, "message 50") {
 				t.Errorf("%s prints\n%s", what, got)
 			}
 		}
@@ -424,6 +427,20 @@ func TestPlainSearch(t *testing.T) {
 			t.Errorf("%q is missing in\n%s", want, out.String())
 		}
 	}
+}
+
+func TestPlainSearchOfLargeRoomReportsProgress(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := chattest.ServeInBubble(t, "go")
+		f.Past, f.SearchTime = 1150, comms.SearchTime
+		ctx, s := f.Session(t)
+		typed, until, end := talk(t, ctx, s)
+		typed(`/search "message 17"`)
+		until("; enter /search for older matches")
+		typed("/search")
+		until("#go 17 bob: message 17")
+		end()
+	})
 }
 
 func TestPlainNamesTheRoomThatInputGoesTo(t *testing.T) {

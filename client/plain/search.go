@@ -15,6 +15,10 @@ import (
 	"positivity-exchange/comms"
 )
 
+// searchStep is how long an interactive search of one room runs before it prints what it has found. The user cannot
+// enter anything meanwhile. It leaves time for one more page within chat.RequestTimeout.
+const searchStep = chat.RequestTimeout / 2
+
 // pagedSearch is the state of a search in line mode, which the user can continue.
 type pagedSearch struct {
 	*state.Search
@@ -94,10 +98,10 @@ func (p *lineClient) continueSearch() {
 		if p.Script {
 			timeout = chat.PageTimeout
 		}
-		silent := chat.TimedOutShards{}
+		silent, began := chat.TimedOutShards{}, time.Now()
 		for s.Final() < len(s.printed)+pageSize {
 			part := s.Next()
-			if part == nil || part.Back < since {
+			if part == nil || part.Back < since || s.singleRoom && !p.Script && time.Since(began) > searchStep {
 				break
 			}
 			shard := chat.ShardOf(s.initialState, part.Room)
@@ -149,6 +153,8 @@ func (p *lineClient) printMatches() {
 	switch {
 	case s.Next() == nil && len(s.printed) == len(s.Found) && len(failed) == 0:
 		p.Say("%d found in all of %s", len(page), s.scopeText)
+	case s.singleRoom && len(page) < pageSize && len(failed) == 0 && back < math.MaxInt64:
+		p.Say("%d found, searched back to %s; enter /search for older matches", len(page), time.UnixMilli(back).In(zone).Format("2006-01-02 15:04"))
 	case len(page) > 0 && s.singleRoom:
 		p.Say("%d found, searched back to #%d; enter /search for older matches", len(page), page[len(page)-1].Seq)
 	case !s.singleRoom && back == 0: // complete except for the rooms that failed

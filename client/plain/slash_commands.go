@@ -9,6 +9,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/chat"
+	"positivity-exchange/client/command"
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
@@ -127,14 +128,15 @@ func (p *lineClient) request(fetch func(ctx context.Context) (then func())) {
 }
 
 // Query runs a request, and prints its lines.
-func (p *lineClient) Query(request func(context.Context, *client.Session) (lines []string, err error)) {
+func (p *lineClient) Query(request func(context.Context, *client.Session) (command.Lines, error)) {
 	p.request(func(ctx context.Context) func() {
 		lines, err := request(ctx, p.Session)
-		if err != nil {
-			lines = []string{chat.ErrorText(err)}
-		}
 		return func() {
-			for _, line := range lines {
+			if err != nil {
+				p.Tell(chat.ErrorText(err))
+				return
+			}
+			for _, line := range lines(p.st) {
 				p.Tell(line)
 			}
 		}
@@ -262,8 +264,11 @@ func (p *lineClient) printPageAt(target string, zone *time.Location) {
 		return func() {
 			if err != nil {
 				p.Say("%s", chat.ErrorText(err))
+				return
 			}
-			for _, rec := range p.st.UpToDate(asked, room, page.Records) {
+			records := p.st.UpToDate(asked, room, page.Records)
+			p.st = p.st.WithHistory(room, page) // so that /reply and /react accept the printed numbers
+			for _, rec := range records {
 				if rec.Kind == comms.KindMessage && !p.st.Personal.Hides(state.Line{Record: rec}) {
 					p.print("%s", textio.FormatWithPrefix(fmt.Sprintf("%s %d ", p.st.Label(room), rec.Seq), rec.User, strings.ReplaceAll(rec.Content, "\n", " / ")))
 				}

@@ -38,12 +38,14 @@ type Server struct {
 	Code          string            // device code that adds a key
 	Mute          bool              // registrations succeed but get no response
 	Full          bool              // messages are silently not stored
+	SearchTime    time.Duration     // how long each page of a search takes
 	Pages         int               // number of history requests received before a personal room was joined
 	Open          []*comms.Conn     // all connections, including closed ones
 	Heard         []comms.SetTopic
 	Said          []comms.SendMessage
 	stored        map[string]comms.Event // stored messages and topics, by ID
 	Facts         []comms.SetFact        // the settings (facts) that clients have set, except their room lists
+	Settings      []comms.Fact           // further settings (facts) of every room
 	Known         []comms.Fact           // account settings (facts) that the personal room returns at login
 }
 
@@ -225,12 +227,13 @@ func (f *Server) respond(c comms.Command) []comms.Event {
 		delete(f.Owners, c.User)
 		return []comms.Event{comms.Done{Tag: c.Tag}}
 	case comms.SearchRoom:
+		time.Sleep(f.SearchTime)
 		return []comms.Event{f.search(c)}
 	case comms.ListFacts:
 		if comms.IsPersonal(c.Room) {
 			return []comms.Event{comms.RoomFacts{Room: c.Room, Facts: f.Known, Tag: c.Tag}}
 		}
-		return []comms.Event{comms.RoomFacts{Room: c.Room, Facts: []comms.Fact{{Key: "role.ada", Value: comms.RoleOwner}}, Tag: c.Tag}}
+		return []comms.Event{comms.RoomFacts{Room: c.Room, Facts: append([]comms.Fact{{Key: "role.ada", Value: comms.RoleOwner}}, f.Settings...), Tag: c.Tag}}
 	case comms.SetFact:
 		f.Mu.Lock()
 		defer f.Mu.Unlock()
