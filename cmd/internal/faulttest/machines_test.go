@@ -167,7 +167,10 @@ func TestMachinesAreReplacedAddedAndRemoved(t *testing.T) {
 		r.stepWithin(ctx, "grow to five", 0, func() error {
 			start := time.Now()
 			err := errors.Join(c.JoinMachines(ctx, []string{"host5", "host6"}), c.AwaitMachines(ctx, "balance", isBalanced(5)))
-			t.Logf("five machines were balanced after %s [%s]", time.Since(start).Round(time.Second), machineTimeout)
+			took := time.Since(start)
+			if t.Logf("five machines were balanced after %s [%s]", took.Round(time.Second), machineTimeout); took > failThreshold(machineTimeout) {
+				t.Error("that is too long")
+			}
 			return err
 		})
 		r.stepWithin(ctx, "add one without a store", machinePlannedLimits.Max, func() error {

@@ -2,7 +2,10 @@ package faulttest
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"crypto/rand"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -27,6 +30,7 @@ const (
 	lastReleaseWithoutMachines = "ff2c34e2"
 	migrationWaitLimit         = 3 * time.Second
 	oldRooms                   = 100
+	fileOwner, fileRoom        = "filer", "general"
 )
 
 // migrationRun is a run that starts on one machine, with a data directory that an older release has written.
@@ -34,6 +38,8 @@ type migrationRun struct {
 	*run
 	old      string // path of the older px
 	messages int    // in the old rooms
+
+	files map[string]string // content of the shared files, by message number
 }
 
 // runMigration executes steps, and then checks the outcome of the migration. PX_MESSAGES overrides the number of
@@ -44,15 +50,35 @@ func runMigration(t *testing.T, plan Plan, messages int, steps func(context.Cont
 	}
 	old := released.Px(t, lastReleaseWithoutMachines)
 	plan.Cluster.Machines, plan.MinMoves = 1, -1
+	plan.Cluster.Args = append(plan.Cluster.Args, "--file-space", "1GB")
 	plan.Cluster.Fill = func(data string) error { return importOldRooms(t.Context(), old, data, messages) }
 	plan.CustomSteps = func(ctx context.Context, r *run) {
-		m := migrationRun{r, old, messages}
+		m := migrationRun{r, old, messages, map[string]string{}}
+		if _, err := r.cluster.OnMachine(ctx, "host1", "user", "register", fileOwner); err != nil {
+			t.Error(err)
+		}
+		m.shareFile(ctx)
 		steps(ctx, m)
 		if err := m.checkOutcome(ctx); err != nil {
 			t.Error(err)
 		}
 	}
 	Execute(t, plan)
+}
+
+// shareFile posts a new file of two JetStream chunks.
+func (m migrationRun) shareFile(ctx context.Context) {
+	path, content := filepath.Join(m.cluster.opts.Dir, "upload"), strings.Repeat(rand.Text(), 12_000)
+	var sent struct{ Seq uint64 }
+	out, err := "", os.WriteFile(path, []byte(content), 0o600)
+	if err == nil {
+		out, err = m.cluster.OnMachine(ctx, "host1", "send", "--user", fileOwner, "--room", fileRoom, "--json", "--file", path)
+	}
+	if err := cmp.Or(err, json.Unmarshal([]byte(out), &sent)); err != nil {
+		m.t.Error(err)
+		return
+	}
+	m.files[fmt.Sprint(sent.Seq)] = content
 }
 
 func TestMachinesGrowFromSQLite(t *testing.T) {
@@ -64,6 +90,7 @@ func TestMachinesGrowFromSQLite(t *testing.T) {
 					if strings.HasPrefix(o.Waiting, "copying") {
 						m.t.Logf("px machine list: %s", o.Waiting)
 					}
+					m.shareFile(ctx)
 					return o.Replicated
 				})
 			}()
@@ -77,7 +104,7 @@ func TestMachinesGrowFromSQLite(t *testing.T) {
 // TestMachinesResumeTheMigrationAfterKills kills the first machine at each stage in turn, and repeats its command.
 func TestMachinesResumeTheMigrationAfterKills(t *testing.T) {
 	plan := machinePlan(t, "PX_LONG")
-	plan.Build, plan.Load = pxWithFailpoints, minimalLoad
+	plan.Build = pxWithFailpoints
 	runMigration(t, plan, 20_000, func(ctx context.Context, m migrationRun) {
 		m.stepWithin(ctx, "five kills", 0, func() error {
 			first := m.cluster.Named("host1")
@@ -181,7 +208,7 @@ func (m migrationRun) checkOldPxRefuses(ctx context.Context, host string) error 
 	return nil
 }
 
-// checkOutcome checks the hashes, the removal of the SQLite files and the old rooms.
+// checkOutcome checks the hashes, the removal of the SQLite files, the shared files and the old rooms.
 func (m migrationRun) checkOutcome(ctx context.Context) error {
 	c, first := m.cluster, m.cluster.Named("host1")
 	if first == nil {
@@ -204,6 +231,12 @@ func (m migrationRun) checkOutcome(ctx context.Context) error {
 	if left, err := filepath.Glob(filepath.Join(c.data, "partitions", "*")); err != nil || len(left) > 0 {
 		errs = append(errs, fmt.Errorf("SQLite files are left: %v, %v", left, err))
 	}
+	for seq, want := range m.files {
+		if got, err := c.OnMachine(ctx, "host3", "get", fileRoom, seq); got != want {
+			errs = append(errs, errors.Join(fmt.Errorf("the file of message %s has changed", seq), err))
+		}
+	}
+	m.t.Logf("compared %d files", len(m.files))
 	s, err := m.load.connect(ctx, "historian")
 	if err != nil {
 		return errors.Join(append(errs, err)...)
