@@ -17,7 +17,7 @@ func TestManualPagesMatchHelp(t *testing.T) {
 	for page, want := range map[string]string{
 		"px.1":            "\n.TP\n\\fBpx\\-send(1)\\fP\nsend a message, or each line of standard input\n",
 		"px-send.1":       "\n.TP\n\\fB\\-\\-room ROOM\\fP\nsend to ROOM [$PX_ROOM]\n",
-		"px-device.1":     "\n.TP\n\\fBpx\\-device\\-add(1)\\fP\nprint a one-time code",
+		"px-device.1":     "\n.TP\n\\fBpx\\-device\\-add(1)\\fP\nprint a one\\-time code",
 		"px-room-speak.1": "\n.TP\n\\fBaccounts\\fP\nusers with an account",
 		"px-stress.1":     "\n.PP\nFlags override",
 	} {

@@ -22,7 +22,7 @@ import (
 )
 
 // randomFile writes a file of random bytes, and returns its path and content.
-func randomFile(t *testing.T, name string, size int) (path string, content []byte) {
+func randomFile(t testing.TB, name string, size int) (path string, content []byte) {
 	t.Helper()
 	path, content = filepath.Join(t.TempDir(), name), make([]byte, size)
 	rand.Read(content)
@@ -33,7 +33,7 @@ func randomFile(t *testing.T, name string, size int) (path string, content []byt
 }
 
 // shareFile uploads and posts a file in a room that the session has joined.
-func shareFile(t *testing.T, s *client.Session, room string, content []byte) client.Message {
+func shareFile(t testing.TB, s *client.Session, room string, content []byte) client.Message {
 	t.Helper()
 	p, err := s.Upload(testContext(t), client.Upload{Room: room, Name: "a.bin", Content: bytes.NewReader(content)})
 	if err == nil {
@@ -102,6 +102,10 @@ func TestFilesSurviveBackupAndMoveToJetStream(t *testing.T) {
 		}
 	}
 	wantFile("1", content)
+	overQuota := client.Upload{Room: "go", Name: "a", Content: bytes.NewReader(content), Progress: func(int64, int64) { t.Error("bytes were sent although they do not fit") }}
+	if _, err := connectWithKey(t, "ada", key, router).Upload(t.Context(), overQuota); err == nil {
+		t.Error("an upload beyond --file-space succeeded")
+	}
 
 	export := filepath.Join(backup, "rooms.jsonl")
 	if _, errs := mustPx(t, 0, "export", "--data", dir, export+".first"); !strings.Contains(errs, "omits 2 uploaded files") {
@@ -270,6 +274,27 @@ func TestFilesOverSSH(t *testing.T) {
 	}
 }
 
+// TestSSHSessionsCannotReachGatewayFiles expects instructions in place of a transfer, in line mode and full screen.
+func TestSSHSessionsCannotReachGatewayFiles(t *testing.T) {
+	const room = "file-gateway"
+	c := useSharedCluster(t, room)
+	t.Parallel()
+	addr := startGateway(t, c)
+	for _, term := range []string{"dumb", "xterm"} {
+		u := dialSSH(t, addr, "file-"+term, newSSHSigner(t)).chat(term)
+		u.see("▸|you are in")
+		u.line("/join " + room)
+		u.see("#" + room)
+		u.line("/upload " + filepath.Join(c.dir, "secret"))
+		u.see("--file")
+		u.line("/save 1")
+		u.see("px-1")
+	}
+	if n := storedFiles(t, c.dir, room); n != 0 {
+		t.Errorf("%d files were uploaded", n)
+	}
+}
+
 func TestUploadAndSaveInBothTerminalClients(t *testing.T) {
 	term := newTerminal(t)
 	t.Parallel()
@@ -300,4 +325,10 @@ func TestUploadAndSaveInBothTerminalClients(t *testing.T) {
 		t.Errorf("line mode: status %d: %s%s", status, out, errs)
 	}
 	wantSaved("my notes-2")
+
+	failing := exec.Command(cmd.Path, cmd.Args[1:]...)
+	failing.Env, failing.Stdin = cmd.Env, strings.NewReader("/save 99\n")
+	if out, errs, status := runCommand(failing); status != exitFailed || !strings.Contains(out, "not saved") {
+		t.Errorf("saving a missing file: status %d: %s%s", status, out, errs)
+	}
 }

@@ -2,6 +2,8 @@ package systemtest
 
 import (
 	"fmt"
+	"os"
+	"os/exec"
 	"strings"
 	"testing"
 
@@ -18,6 +20,7 @@ func TestHereAndPresenceThroughRelay(t *testing.T) {
 	router := freeAddr(t)
 	start(t, "up", "--no-client", "--shards", "1", "--data", t.TempDir(), "--listen", router, "--public", router, "--http", "off", "--gossip", "127.0.0.1:0")
 	checkHereAndPresence(t, router)
+	checkPinsAndReplies(t, router)
 }
 
 func TestHereAndPresenceOnJetStream(t *testing.T) {
@@ -27,7 +30,33 @@ func TestHereAndPresenceOnJetStream(t *testing.T) {
 	t.Parallel()
 	c := newNATSCluster(t, natstest.Start(t, natstest.Config{}).URL())
 	c.start("shard", "--name", "s1")
-	checkHereAndPresence(t, c.router())
+	router := c.router()
+	checkHereAndPresence(t, router)
+	checkPinsAndReplies(t, router)
+}
+
+// checkPinsAndReplies runs each command in a new line-mode client, which has loaded no messages.
+func checkPinsAndReplies(t *testing.T, router string) {
+	home := t.TempDir()
+	awaitOutput(t, home, 0, "dee", "user", "register", "--router", router, "dee")
+	awaitOutput(t, home, 0, "", "create", "--router", router, "--user", "dee", "board")
+	for _, step := range []struct{ line, want, unwanted string }{
+		{line: "the password is fish"}, // The first record is the room's creation.
+		{line: "/goto 2\n/reply #2 thanks"},
+		{line: "dee wrote #2: the password is cod"},
+		{"/replies 2", "thanks\n* 1 found", "cod"},
+		{line: "/pin 2"},
+		{line: "/pins", want: "pinned #2 dee: the password is fish"},
+		{line: "/delete #2"},
+		{"/pins", "pinned #2 (deleted)", "fish"},
+	} {
+		cmd := exec.Command(pxBinary(), "client", "--plain", "--router", router, "--room", "board", "--user", "dee")
+		cmd.Env, cmd.Stdin = append(os.Environ(), "HOME="+home, "XDG_STATE_HOME="+home), strings.NewReader(step.line+"\n")
+		out, errs, status := runCommand(cmd)
+		if status != 0 || !strings.Contains(out, step.want) || step.unwanted != "" && strings.Contains(out, step.unwanted) {
+			t.Errorf("%s: status %d: %s%s", step.line, status, out, errs)
+		}
+	}
 }
 
 func checkHereAndPresence(t *testing.T, router string) {

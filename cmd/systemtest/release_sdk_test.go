@@ -2,6 +2,7 @@ package systemtest
 
 import (
 	"bytes"
+	"errors"
 	"os/exec"
 	"strings"
 	"testing"
@@ -132,5 +133,28 @@ func TestReleasedProgramsReadNewKindsOfRecord(t *testing.T) {
 			t.Errorf("the record of a new kind came as %+v", m)
 		}
 		break
+	}
+}
+
+func TestReleasedProgramsShowFilesHereAndPinsAsText(t *testing.T) {
+	requireLong(t)
+	t.Parallel()
+	reader, dir := released.Build(t, releasedReader), t.TempDir()
+	startShard(t, dir, "s1")
+	router := startRouter(t, dir).addr("client")
+	ctx, key := testContext(t), newKey(t)
+	ada := connectWithKey(t, "ada", key, router)
+	if err := errors.Join(ada.Create(ctx, "news", ""), ada.Join(ctx, "news", nil)); err != nil {
+		t.Fatal(err)
+	}
+	shareFile(t, ada, "news", []byte("hello"))
+	mustPx(t, 0, "send", "--router", router, "--room", "news", "--user", "ada", "--key", keyFile(t, key), "--here", "@here look")
+	if err := ada.SetFact(ctx, "news", comms.Fact{Key: comms.FactPinnedMessage + "2", Value: "yes"}); err != nil {
+		t.Fatal(err)
+	}
+	sendMessages(t, router, "news", "the end")
+	got, errs, _ := runCommand(exec.CommandContext(ctx, reader, router, "news"))
+	if want := "message 2 [file] a.bin (5 B)\nmessage 3 @here look\nmessage 4 pinned #2\nmessage 5 the end\n"; !strings.HasSuffix(got, want) {
+		t.Errorf("the released program printed\n%s%swant\n%s", got, errs, want)
 	}
 }

@@ -27,7 +27,7 @@ func connectTo(t testing.TB, user string, routers ...string) *client.Session {
 }
 
 // connectWithKey connects a client with a key, and registers its name.
-func connectWithKey(t *testing.T, user string, key ed25519.PrivateKey, routers ...string) (s *client.Session) {
+func connectWithKey(t testing.TB, user string, key ed25519.PrivateKey, routers ...string) (s *client.Session) {
 	t.Helper()
 	await(t, user+" with a name", func() bool { // A router waits three seconds for the decision; the first can take longer.
 		var err error
@@ -80,7 +80,7 @@ func registerUsers(t *testing.T, router string, users ...string) map[string]*cli
 	return people
 }
 
-func newKey(t *testing.T) ed25519.PrivateKey {
+func newKey(t testing.TB) ed25519.PrivateKey {
 	t.Helper()
 	_, key, err := ed25519.GenerateKey(nil)
 	if err != nil {
@@ -107,7 +107,7 @@ func drainEvents(s *client.Session) {
 }
 
 // awaitEvent reads events until one matches.
-func awaitEvent[E client.Event](t *testing.T, s *client.Session, fits func(E) bool) E {
+func awaitEvent[E client.Event](t testing.TB, s *client.Session, fits func(E) bool) E {
 	t.Helper()
 	ctx := testContext(t)
 	for {

@@ -71,6 +71,10 @@ func deleteAda(t *testing.T, router string, secret ...string) (key string) {
 		said, err := ada.Send(ctx, room, adaPrefix+" text in "+room)
 		must(err)
 		must(ada.Rewrite(ctx, room, said.Seq, adaPrefix+" edited"))
+		file, err := ada.Upload(ctx, client.Upload{Room: room, Name: adaPrefix + " name", Content: strings.NewReader(adaPrefix + " file")})
+		must(err)
+		_, err = ada.PostRecord(file)
+		must(err)
 	}
 	must(bob.Join(ctx, "garden", nil))
 	answer, err := bob.Send(ctx, "garden", "ada #2: yes, ada")
@@ -114,14 +118,18 @@ func eraseFiles(t *testing.T, members []*process, open func() (roomlog.Log, erro
 	if longTests {
 		return
 	}
-	for _, p := range members {
-		p.kill()
-	}
 	log, err := open()
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer log.Close()
+	await(t, "the removal of the uploaded files", func() bool {
+		keys, err := roomlog.Files(log).List(t.Context(), "")
+		return err == nil && len(keys) == 0
+	})
+	for _, p := range members {
+		p.kill()
+	}
 	for partition := range membership.Partitions {
 		has, err := log.HasUnerased(t.Context(), partition)
 		if err == nil && has {

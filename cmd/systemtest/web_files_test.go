@@ -3,6 +3,7 @@ package systemtest
 import (
 	"bytes"
 	"net/http"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -17,6 +18,10 @@ func TestWebPastedScreenshotIsSharedFoundAndDeleted(t *testing.T) {
 	t.Parallel()
 	url := startWeb(t, c.dir, c.router).addr("url")
 	p := startChromium(t).signUp(url+"/#"+room, "web-filer")
+
+	p.say("/upload " + filepath.Join(c.dir, "secret"))
+	p.see("body", "use the attach button")
+	p.eval(`void ($('#input').value = '')`)
 
 	p.eval(`void Object.assign(document.createElement('canvas'), {width: 640, height: 480}).toBlob(png => {
 		const clipboardData = new DataTransfer()
