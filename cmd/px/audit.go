@@ -18,21 +18,21 @@ func auditCommand() *cli.Command {
 	return &cli.Command{
 		Name: "audit", Usage: "print the audit log of operator actions", UsageText: "px audit [OPTIONS]\nexample: px audit --user ada",
 		Description: "Each line shows the time, the operator, the action and the reason. For an action that used the cluster secret, the operator is " +
-			"shown as \"operator\", followed by the OS user and the host that ran the command. Rejected commands and commands that changed " +
-			"nothing are not listed. The log also lists every closing of a room, and the actions of room owners who received the owner role " +
-			"from an operator's account.\n\n" +
-			"\"outcome unknown\" marks an action whose result could not be recorded. To find out whether such an action on a room took " +
-			"effect, look for it in the room's history, which px tail ROOM --no-follow prints.\n\n" + requiresOperator + "\n\n" +
+			"shown as \"operator\", followed by the OS user who ran the command and the name of the host. Rejected commands and commands that changed " +
+			"nothing are not listed.\n\nThe log also has an entry for each room that was closed, even if an ordinary room owner closed it. " +
+			"If a user with the operator role made another user a room owner, the log also lists that owner's actions in the room.\n\n" +
+			"\"outcome unknown\" marks an action whose result could not be recorded. If the action concerned a room, print the room's " +
+			"history with px tail ROOM --no-follow. The action took effect if it appears in that history.\n\n" + requiresOperator + "\n\n" +
 			"--json prints one object per line, with these keys:\n" +
 			"  seq  the sequence number of the audit entry\n" +
-			"  t  the time in Unix milliseconds\n" +
+			"  t  the time of the action, in Unix milliseconds\n" +
 			"  u  the username of the operator\n" +
-			"  device  the OS user and the host, if the cluster secret was used\n" +
+			"  device  the OS user who ran the command and the name of the host; present only if the action used the cluster secret\n" +
 			"  c  a description of the action\n" +
 			"  why  the reason that the operator gave",
 		Flags: append(secretFlags(), routerFlag(), linesJSONFlag(),
 			&cli.IntFlag{Name: "last", Value: 100, Usage: "print the newest `N` entries"},
-			&cli.StringFlag{Name: "user", Usage: "authenticate as operator `NAME` instead of with the cluster secret"}),
+			&cli.StringFlag{Name: "user", Usage: "log in to the operator's account `NAME` instead of using the cluster secret"}),
 		Action: func(c *cli.Context) error {
 			if err := cmdline.NoArgs(c); err != nil {
 				return err

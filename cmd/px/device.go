@@ -23,11 +23,11 @@ import (
 // deviceJSON describes the output of px device list --json and px webhook list --json.
 const deviceJSON = "--json prints one object per line, with these keys:\n" +
 	"  name  the name of the device or webhook\n" +
-	"  kind  \"device\" or \"webhook\"\n" +
+	"  kind  \"device\" or \"webhook\"; a read token has the kind \"webhook\"\n" +
 	"  added  when the device or webhook was added, in Unix milliseconds; omitted if unknown\n" +
 	"  current  true for the device that runs this command; otherwise omitted\n" +
-	"  room  the room of a webhook or read token; otherwise omitted\n" +
-	"  read_only  true for a read token; otherwise omitted"
+	"  room  the room that the webhook posts to, or that the read token can read; omitted for a device\n" +
+	"  read_only  true for a read token, which lets a program read one room over HTTP; otherwise omitted"
 
 func deviceCommand() *cli.Command {
 	return &cli.Command{
@@ -37,7 +37,7 @@ func deviceCommand() *cli.Command {
 			{
 				Name: "add", Usage: "print a one-time code that adds another device to an account",
 				UsageText: "px device add [OPTIONS] NAME\nexample: px device add ada",
-				Description: "Run this command on a device that has the account's key. On the new device, enter the code in px client, or pass " +
+				Description: "Run this command on a device that can already log in to the account. On the new device, enter the printed code in px client, or pass " +
 					"it to px user register --code. The code can be used once, and expires after 10 minutes.\n\n--json prints an object with the keys \"user\" and \"code\".",
 				Flags: []cli.Flag{objectJSONFlag(), routerFlag()}, Action: withAccountName(addDevice),
 			}, {
@@ -47,7 +47,7 @@ func deviceCommand() *cli.Command {
 			}, {
 				Name: "remove", Usage: "revoke a device's key and end its sessions",
 				UsageText:   "px device remove [OPTIONS] NAME DEVICE\nexample: px device remove ada laptop",
-				Description: "px device list shows the device names. " + requiresOwnKey,
+				Description: "DEVICE is the name of the device, as px device list prints it. " + requiresOwnKey,
 				Flags:       moderatorFlags(), Action: removeDevice("device", anyDevice),
 			},
 		},

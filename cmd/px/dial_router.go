@@ -97,7 +97,7 @@ func explainLogin(e *client.LoginError, opts client.Options) error {
 
 // keyFlag returns the --key flag of commands that log in to an account.
 func keyFlag() cli.Flag {
-	return cmdline.StringFlag("key", "", "`FILE` with the account's private key (default: the key that px user register created)")
+	return cmdline.StringFlag("key", "", "`FILE` with the account's private key (default: the key that px saved on this device for the account)")
 }
 
 // loginKey returns the user's private key, or nil for a guest.
@@ -124,7 +124,7 @@ const defaultRouter = "localhost:8080"
 const connectionHeading = "Connection"
 
 // routerUsage describes --router.
-const routerUsage = "router `ADDR` (HOST or HOST:PORT; the default port is 8080), or several separated by commas"
+const routerUsage = "connect to the router at `ADDR`, given as HOST or HOST:PORT. The default port is 8080. To list several routers, separate their addresses with commas"
 
 func routerFlag() cli.Flag {
 	return cmdline.Group(connectionHeading, cmdline.StringFlag("router", defaultRouter, routerUsage))[0]

@@ -18,7 +18,7 @@ import (
 )
 
 func transferFlags() []cli.Flag {
-	return slices.Concat([]cli.Flag{logLevelFlag("warn")}, cmdline.Group(clusterAccessHeading, dataFlag("the cluster's data `DIR`")), storeFlags())
+	return slices.Concat([]cli.Flag{logLevelFlag("warn")}, cmdline.Group(clusterAccessHeading, dataFlag("the cluster's data directory `DIR`")), storeFlags())
 }
 
 // runTransfer opens storage, runs an export or import, and shows its progress. done is the verb for the summary line.

@@ -19,12 +19,12 @@ import (
 )
 
 func inviteCommand() *cli.Command {
-	const scope = "With --user, the command applies only to the invitations that this user created. If that user is an operator, or if you use the cluster secret, the command applies to all invitations."
+	const scope = "An ordinary user, named with --user, can list and revoke only the invitations that they created. An operator, or anyone who has the cluster secret, can list and revoke the invitations of all users."
 	return &cli.Command{
 		Name: "invite", Usage: "create, list and revoke invitation codes",
 		UsageText: "px invite [OPTIONS] [COMMAND]\nexample: px invite --user ada\nexample: px invite --uses 10",
-		Description: "Without a subcommand, px invite prints a code with which new users can register while the registration " +
-			"policy is \"invited\". The code is valid for a week. Requires the cluster secret, or an account with --user. The account must " +
+		Description: "Without a subcommand, px invite creates an invitation and prints its code. New users need such a code to register while the registration " +
+			"policy is \"invited\". The code is valid for a week. Requires either the cluster secret, or --user with the name of your account. The account must " +
 			"be at least a week old, unless it has the operator role.\n\n--json prints an object with the keys \"code\" and \"uses\" (how many users can register with the code).",
 		Flags: append(moderatorFlags(), usesFlag(), objectJSONFlag()),
 		Action: func(c *cli.Context) error {
@@ -35,7 +35,7 @@ func inviteCommand() *cli.Command {
 		},
 		Subcommands: []*cli.Command{
 			{
-				Name: "list", Usage: "list the invitations that can still be used",
+				Name: "list", Usage: "list the invitations that have uses left",
 				UsageText: "px invite list [OPTIONS]\nexample: px invite list --user ada",
 				Description: scope + "\n\n--json prints one object per line, with these keys:\n" +
 					"  id  the invitation's ID\n" +

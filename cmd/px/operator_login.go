@@ -24,8 +24,8 @@ type operator struct {
 // PX_USER for px send still use the cluster secret here.
 func operatorFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "user", Usage: "authenticate as account `NAME` instead of with the cluster secret"},
-		&cli.StringFlag{Name: "reason", Usage: "record `TEXT` as the reason in the audit log"},
+		&cli.StringFlag{Name: "user", Usage: "log in to your account `NAME` instead of using the cluster secret"},
+		&cli.StringFlag{Name: "reason", Usage: "record `TEXT` in the audit log as the reason for this action"},
 	}
 }
 

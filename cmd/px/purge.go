@@ -24,10 +24,12 @@ func purgeCommand() *cli.Command {
 	return &cli.Command{
 		Name: "purge", Usage: "block recent guests and new accounts, and delete their activity",
 		UsageText: "px purge [OPTIONS] [NAME ...]\nexample: px purge --last 30m --dry-run\nexample: px purge eve mallory",
-		Description: "Cleans up after a raid. px purge blocks the guests who logged in, and the accounts that were registered, during " +
-			"the period given with --last. If you name users, it blocks only those users. It deletes the blocked users' messages, topics, " +
-			"reactions and invitations from that period. It also deletes the rooms that those users created, unless a user who is not purged has " +
-			"posted there. px purge prints its plan before it changes anything. If the command is interrupted, run it again.\n\n" +
+		Description: "Use px purge after a raid, in which many guests or new accounts post spam or abuse. px purge blocks the guests who logged in during " +
+			"the period given with --last. It also blocks the accounts that were registered during that period. If you give usernames " +
+			"as arguments, px purge blocks those users instead.\n\n" +
+			"Next, px purge deletes the messages, topics, reactions and invitations that the blocked users created during the period. " +
+			"It also deletes each room that one of these users created, provided that only these users have posted in the room.\n\n" +
+			"px purge prints what it will block and delete before it changes anything. If the command is interrupted, run it again.\n\n" +
 			requiresSecret + " " + requiresStorage + " See px help moderation.",
 		Flags:  slices.Concat(loginFilterFlags(), cmdline.ConfirmFlags(), secretOnlyFlags(), storeFlags(), []cli.Flag{logLevelFlag("warn")}),
 		Action: runPurge,

@@ -16,15 +16,18 @@ import (
 // registrationPolicies lists the arguments of px registration. closed is stored as accounts.PolicyClosed.
 var registrationPolicies = []string{accounts.PolicyOpen, accounts.PolicyKnown, accounts.PolicyInvited, "closed"}
 
-const registrationHelp = `Without an argument, px registration prints the policy. The policies are:
+const registrationHelp = `Without an argument, px registration prints the current registration policy. An account counts as new until it reaches the age set with --min-age. The policies are:
   open  anyone can register and post
-  known  anyone can register, but guests can only read, and so can accounts that are younger than --min-age
-  invited  registering requires an invitation, and invited users can post immediately. Guests can only read, and so can uninvited accounts that are younger than --min-age
-  closed  guests are rejected, nobody can register, and accounts younger than --min-age can only read
+  known  anyone can register. Guests and new accounts can read but cannot post
+  invited  only users with an invitation can register, and they can post immediately. Guests can read but cannot post. The same limit applies to new accounts that were registered without an invitation
+  closed  nobody can register, and guests cannot log in. New accounts can read but cannot post
 
-Changing the policy requires the cluster secret, or an operator's account with --user. See px help moderation.
+Changing the policy requires either the cluster secret, or --user with the name of an operator's account. See px help moderation.
 
---json prints an object with the keys "policy" and, if they apply, "min_age" (--min-age in milliseconds) and "until" (when the policy ends, in Unix milliseconds).`
+--json prints an object with these keys:
+  policy  the name of the current policy
+  min_age  the value of --min-age, in milliseconds; omitted if it does not apply
+  until  when the policy reverts to "open", in Unix milliseconds; omitted if --for was not given`
 
 func registrationCommand() *cli.Command {
 	return &cli.Command{
@@ -39,8 +42,8 @@ func registrationCommand() *cli.Command {
 // registrationFlags returns the flags of px registration.
 func registrationFlags() []cli.Flag {
 	return []cli.Flag{
-		cmdline.TimeFlag("for", 0, "change the policy to \"open\" after `TIME`, such as 1h or 2d (default: never)"),
-		cmdline.TimeFlag("min-age", 24*time.Hour, "treat accounts younger than `TIME` as new, which limits them to reading unless the policy is \"open\""),
+		cmdline.TimeFlag("for", 0, "revert to the policy \"open\" after `TIME`, such as 1h or 2d (default: never)"),
+		cmdline.TimeFlag("min-age", 24*time.Hour, "treat an account as new for `TIME` after its registration. Every policy except \"open\" restricts posting by new accounts"),
 	}
 }
 

@@ -15,14 +15,14 @@ import (
 
 // secretFlags returns the flags that locate the cluster secret.
 func secretFlags() []cli.Flag {
-	return cmdline.Group(clusterAccessHeading, dataFlag("the cluster's data `DIR`, which contains its secret"), secretFileFlag())
+	return cmdline.Group(clusterAccessHeading, dataFlag("the cluster's data directory `DIR`, from which px reads the cluster secret"), secretFileFlag())
 }
 
 // clusterAccessHeading groups the flags that locate the cluster's secret and data in the help.
 const clusterAccessHeading = "Cluster access"
 
 func secretFileFlag() cli.Flag {
-	return cmdline.StringFlag("secret-file", "", "`FILE` with the cluster secret (default: PX_SECRET, else the file \"secret\" in the data directory)")
+	return cmdline.StringFlag("secret-file", "", "`FILE` with the cluster secret (default: the secret in the variable PX_SECRET if that is set, otherwise the file \"secret\" in the data directory)")
 }
 
 // readSecret reads the cluster secret from --secret-file, PX_SECRET or the data directory.

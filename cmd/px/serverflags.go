@@ -59,7 +59,7 @@ func limitExemptFlag() cli.Flag {
 }
 
 func logLevelFlag(preset string) cli.Flag {
-	return cmdline.StringFlag("log-level", preset, "log `LEVEL`: debug, info, warn or error; logs go to standard error")
+	return cmdline.StringFlag("log-level", preset, "lowest `LEVEL` to log: debug, info, warn or error. Logs go to standard error")
 }
 
 // httpFlag returns the flag for a router's monitoring port.

@@ -13,64 +13,71 @@ import (
 
 // These sentences describe the access that a command requires.
 const (
-	requiresOperator = "Requires the cluster secret, or an operator's account with --user."
+	requiresOperator = "Requires either the cluster secret, or --user with the name of an operator's account."
 	requiresSecret   = "Requires the cluster secret."
-	requiresStorage  = "Requires access to the cluster's storage: --data, or --store for NATS."
-	requiresOwnKey   = "Requires the account's key on this device, or the cluster secret."
+	requiresStorage  = "The command opens the cluster's storage directly. Set --data to the cluster's data directory, or set --store if the rooms are stored on external NATS servers."
+	requiresOwnKey   = "Requires either the cluster secret, or the key of account NAME on this device."
 )
 
 func userCommand() *cli.Command {
 	return &cli.Command{
 		Name: "user", Usage: "register, list, block and delete accounts",
 		UsageText: "px user COMMAND [OPTIONS]\nexample: px user register ada\nexample: px user block eve --reason spam",
-		Description: "To hide a user's messages only from yourself, type /ignore NAME in the client. Only operators can run px user block, " +
-			"which locks a user out of the whole cluster.\n\nSee px help accounts and px help moderation.",
+		Description: "px user block locks a user out of the whole cluster, and only operators can run it. " +
+			"If you just want to stop seeing a user's messages, type /ignore NAME in the client.\n\nSee px help accounts and px help moderation.",
 		Subcommands: []*cli.Command{
 			{
 				Name: "register", Usage: "register an account, or add this device to one",
 				UsageText: "px user register [OPTIONS] NAME\nexample: px user register ada\nexample: px user register --code k7m2-9qxe-hz3t ada",
-				Description: "Creates a key on this device, which authenticates the account from then on. To add this device to an " +
-					"existing account, run px device add on a device that has its key, and pass the code with --code.",
+				Description: "Registers the account NAME and saves a new private key on this device. px uses that key instead of a password " +
+					"to log in to the account.\n\nTo add this device to an existing account, first run px device add on a device that " +
+					"already uses the account. That command prints a code. Then run px user register on this device, and pass the code with --code.",
 				Flags: append(registerFlags(), routerFlag()), Action: withAccountName(registerUser),
 			}, {
 				Name: "unregister", Usage: "undo a mistyped registration",
 				UsageText: "px user unregister [OPTIONS] NAME\nexample: px user unregister adda",
-				Description: "Removes the account, so that anyone can register the name again. This is only possible within an hour of " +
-					"registering, and before the account has posted or stored anything in a room. The account must also have only one device, " +
-					"and no role, private room or invitation.",
+				Description: "Removes the account, so that anyone can register the name again. You can unregister an account only during the " +
+					"first hour after its registration. The account must have only one device, and no messages or other activity in any room. " +
+					"The account must also have no role, private room or invitation.",
 				Flags: []cli.Flag{routerFlag()}, Action: withAccountName(unregisterUser),
 			}, {
 				Name: "recover", Usage: "revoke all devices of a user and print a recovery code",
 				UsageText: "px user recover [OPTIONS] NAME\nexample: px user recover ada",
-				Description: "Use this command when a user has lost all devices. On a new device, the user passes the code to " +
-					"px user register --code. The code can be used once, and expires after 10 minutes. " +
+				Description: "Use this command when a user has lost every device that can log in to the account. Give the printed recovery code to the user, " +
+					"who runs px user register --code CODE NAME on a new device. The code can be used once, and expires after 10 minutes. " +
 					requiresSecret + "\n\n--json prints an object with the keys \"user\" and \"code\".",
 				Flags:  slices.Concat(cmdline.ConfirmFlags(), []cli.Flag{objectJSONFlag()}, secretOnlyFlags()),
 				Action: withAccountName(recoverUser),
 			}, {
 				Name: "list", Usage: "list registered, reserved and blocked names",
 				UsageText: "px user list [OPTIONS]\nexample: px user list",
-				Description: requiresStorage + "\n\n--json prints one object per line, with the keys \"user\", \"registered\", " +
-					"\"devices\" (a count), \"webhooks\" (a count), \"operator\", \"reserved\", \"blocked\", \"deleted\" and, if set, \"blocked_until\" and " +
-					"\"deletion_requested\" (both in Unix milliseconds).",
+				Description: requiresStorage + "\n\n--json prints one object per line, with these keys:\n" +
+					"  user  the username\n" +
+					"  registered  true if the name belongs to an account\n" +
+					"  devices, webhooks  how many devices and how many webhooks the account has\n" +
+					"  operator  true if the account has the operator role\n" +
+					"  reserved, blocked  whether the name is reserved, and whether it is blocked\n" +
+					"  deleted  true if the account has been deleted\n" +
+					"  blocked_until  when a temporary block ends, in Unix milliseconds; omitted if there is no such block\n" +
+					"  deletion_requested  when the user asked for the account to be deleted, in Unix milliseconds; omitted if there is no such request",
 				Flags:  slices.Concat([]cli.Flag{linesJSONFlag()}, transferFlags(), cmdline.Hide(routerFlag(), secretFileFlag())),
 				Action: withoutArgs(listUsers),
 			}, {
 				Name: "logins", Usage: "list recent logins and their IP addresses",
 				UsageText: "px user logins [OPTIONS]\nexample: px user logins --last 30m",
 				Description: requiresSecret + " " + requiresStorage + "\n\n--json prints one object per line, with these keys:\n" +
-					"  time  the time in Unix milliseconds\n" +
+					"  time  when the user logged in, in Unix milliseconds\n" +
 					"  user, address  the username and the user's IP address\n" +
-					"  guest  true if the user has not logged in to an account\n" +
-					"  new  true if the account was registered within the period of --last\n" +
-					"  login_recorded  false if no router recorded the login; the time is then that of the registration or first message, and the address is unknown\n" +
-					"  invited_by  the user who created the account's invitation, if any",
+					"  guest  true if the user logged in as a guest, without an account\n" +
+					"  new  true if the account was registered during the period given with --last\n" +
+					"  login_recorded  false if no router has a record of the login. In that case the IP address is unknown, and \"time\" is when the user registered or first posted\n" +
+					"  invited_by  the user who invited this user; omitted if the account was registered without an invitation",
 				Flags:  slices.Concat(loginFilterFlags(), []cli.Flag{linesJSONFlag(), routerFlag()}, storageAccessFlags()),
 				Action: withoutArgs(listLogins),
 			},
 			accountChangeCommand("block", "disconnect a user and prevent logins under that name", "px user block eve --reason spam", comms.BlockName),
-			accountChangeCommand("unblock", "allow a blocked name again", "px user unblock eve", comms.UnblockName),
-			accountChangeCommand("reserve", "prevent registration of a name that a bot uses as a guest", "px user reserve ci", comms.KeepName),
+			accountChangeCommand("unblock", "let a blocked user log in", "px user unblock eve", comms.UnblockName),
+			accountChangeCommand("reserve", "prevent anyone from registering a bot's guest name", "px user reserve ci", comms.KeepName),
 			accountChangeCommand("unreserve", "allow a reserved name to be registered again", "px user unreserve ci", comms.UnkeepName),
 			{
 				Name: "export", Usage: "print all data that the cluster stores about a user",
@@ -80,20 +87,21 @@ func userCommand() *cli.Command {
 			}, {
 				Name: "delete", Usage: "delete an account and all of its messages",
 				UsageText: "px user delete [OPTIONS] NAME\nexample: px user delete ada --dry-run",
-				Description: "With the account's key on this device, this command asks the operators to delete the account.\n\n" +
-					"With the cluster secret and access to the cluster's storage, it deletes the account and its data permanently. " +
-					"It first prints what is deleted and what remains. If it is interrupted, run it again.",
+				Description: "If this device has the key of account NAME, the command only records a deletion request. An operator must then delete the account.\n\n" +
+					"If an operator runs the command with the cluster secret, it deletes the account and its data permanently. This requires " +
+					"access to the cluster's storage, through --data or --store. The command first prints which data it will delete and " +
+					"which data will remain. If the command is interrupted, run it again.",
 				Flags:  slices.Concat(cmdline.ConfirmFlags(), secretOnlyFlags(), storeFlags(), []cli.Flag{logLevelFlag("warn")}),
 				Action: withAccountName(deleteUser),
 			}, {
 				Name: "undelete", Usage: "cancel a request to delete an account",
 				UsageText:   "px user undelete [OPTIONS] NAME\nexample: px user undelete ada",
-				Description: "A completed deletion cannot be undone. " + requiresOwnKey,
+				Description: "Withdraws the request that the user made with px user delete. This command cannot restore an account that an operator has already deleted. " + requiresOwnKey,
 				Flags:       secretOnlyFlags(), Action: withAccountName(undeleteUser),
 			}, {
 				Name: "enable-accounts", Usage: "enable accounts in a cluster created by px's first release",
 				UsageText: "px user enable-accounts [OPTIONS]\nexample: px user enable-accounts --dry-run",
-				Description: "Enables accounts, room owners, bans and the default rate limits, which new clusters have from the start. " +
+				Description: "Enables accounts, room owners, bans and the default rate limits. Only a cluster created by px's first release needs this command, because newer clusters start with these features enabled. " +
 					"Upgrade all nodes and make a backup first: you can undo this command only by restoring a backup. " + requiresStorage,
 				Flags:  slices.Concat(cmdline.ConfirmFlags(), transferFlags(), cmdline.Hide(routerFlag(), secretFileFlag())),
 				Action: withoutArgs(enableAccounts),
@@ -106,7 +114,7 @@ func operatorCommand() *cli.Command {
 	return &cli.Command{
 		Name: "operator", Usage: "grant or revoke the operator role",
 		UsageText:   "px operator COMMAND [OPTIONS] NAME\nexample: px operator add ada",
-		Description: "Operators moderate all public rooms without the cluster secret. px user list shows who has the role. See px help moderation.",
+		Description: "A user with the operator role can moderate every public room, and does not need the cluster secret to do so. px user list shows which users have the role. See px help moderation.",
 		Subcommands: []*cli.Command{
 			{
 				Name: "add", Usage: "grant the operator role to an account",
@@ -129,7 +137,7 @@ func accountChangeCommand(name, usage, example, do string) *cli.Command {
 	}
 	description := requiresOperator
 	if do == comms.BlockName {
-		description += "\n\nA block applies to the whole cluster. To hide a user's messages only from yourself, use /ignore NAME in the client."
+		description += "\n\nA block applies to the whole cluster. If you just want to stop seeing a user's messages, type /ignore NAME in the client instead."
 	}
 	return &cli.Command{
 		Name: name, Usage: usage, UsageText: "px user " + name + " [OPTIONS] NAME\nexample: " + example, Description: description,
@@ -147,8 +155,8 @@ func accountChangeCommand(name, usage, example, do string) *cli.Command {
 // registerFlags returns the flags of px user register.
 func registerFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "code", Usage: "device, recovery or invitation `CODE`"},
-		&cli.StringFlag{Name: "same-as", Usage: "reuse the account's key that this device has saved for `ADDR`, another address of the same cluster. Use this flag only if you trust the router in --router, because that router could impersonate you"},
+		&cli.StringFlag{Name: "code", Usage: "the `CODE` that px device add, px user recover or px invite printed"},
+		&cli.StringFlag{Name: "same-as", Usage: "keep using your existing key after the cluster's address has changed. `ADDR` is the old address, and --router is the new one. Use this flag only if you trust the router at the new address, because that router could impersonate you"},
 	}
 }
 

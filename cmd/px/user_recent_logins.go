@@ -18,8 +18,8 @@ import (
 // loginFilterFlags returns the flags that select recent logins for px user logins and px purge.
 func loginFilterFlags() []cli.Flag {
 	return []cli.Flag{
-		cmdline.TimeFlag("last", time.Hour, "select logins within the last `TIME`, at most 1d"),
-		&cli.StringSliceFlag{Name: "address", Usage: "select only logins from `ADDR`, an IP address or network; may be repeated"},
+		cmdline.TimeFlag("last", time.Hour, "how far back to look, as a `TIME` such as 30m or 2h; the maximum is 1d"),
+		&cli.StringSliceFlag{Name: "address", Usage: "include only users who logged in from `ADDR`, an IP address or a network such as 192.0.2.0/24; repeat the flag for several addresses"},
 	}
 }
 

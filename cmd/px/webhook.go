@@ -17,21 +17,22 @@ import (
 const webhookCreateHelp = `Prints a URL. Text that is posted to the URL appears in ROOM as a message from NAME:
   curl -d "backup done" URL
 
-Each run of this command creates another webhook, which can only post to ROOM. NAME is normally your own account.
-With the cluster secret, or an operator's account in --user, NAME can also be an unregistered name. px then creates an account
-of that name, which has only webhooks.
+Each run of this command creates a new webhook. The webhook can post to ROOM, and can do nothing else.
 
-Anyone who reaches the router's webhook port can read, without a token, the web pages of published rooms and the history of every
-public room. To require a token for the history, run the router with --anonymous-read off.
+NAME is normally your own account. An operator can also give an unregistered name as NAME. px then creates an account of that
+name, which has webhooks but no devices. To act as an operator, use the cluster secret, or set --user to an operator's account.
+
+By default, anyone who can connect to the router's webhook port can read the history of every public room. To require a read
+token for this, run the router with --anonymous-read off. Rooms that are published as web pages stay readable without a token.
 
 --json prints an object with the keys "user", "room", "url" and, with --read, "token".`
 
 func webhookCommand() *cli.Command {
-	const access = "Requires the account's key on this device, an operator's account with --user, or the cluster secret."
+	const access = "Requires either the cluster secret, or the key of account NAME on this device. If the account has only webhooks and no devices, you can instead set --user to an operator's account."
 	return &cli.Command{
 		Name: "webhook", Usage: "create, list and revoke webhooks and read tokens",
 		UsageText:   "px webhook COMMAND [OPTIONS] NAME\nexample: px webhook create alerts ops",
-		Description: "Webhooks let integrations such as curl and Alertmanager post over HTTP. They require a router with --webhook-listen. See px help webhooks.",
+		Description: "Webhooks let integrations such as curl and Alertmanager post messages over HTTP. A read token lets a program read one room over HTTP. Both require a router that was started with --webhook-listen. See px help webhooks.",
 		Subcommands: []*cli.Command{
 			{
 				Name: "create", Usage: "create a webhook and print its URL",
@@ -44,7 +45,7 @@ func webhookCommand() *cli.Command {
 			}, {
 				Name: "revoke", Usage: "revoke a webhook or a read token",
 				UsageText:   "px webhook revoke [OPTIONS] NAME WEBHOOK\nexample: px webhook revoke alerts hook-ops",
-				Description: "px webhook list shows the webhook names. " + access,
+				Description: "WEBHOOK is the name of the webhook or read token, as px webhook list prints it. " + access,
 				Flags:       moderatorFlags(), Action: removeDevice("webhook", isWebhook),
 			},
 		},
@@ -53,8 +54,8 @@ func webhookCommand() *cli.Command {
 
 func webhookCreateFlags() []cli.Flag {
 	return append([]cli.Flag{
-		&cli.StringFlag{Name: "room", Usage: "the webhook's `ROOM`, if it is not given as the second argument"},
-		&cli.BoolFlag{Name: "read", Usage: "create a read token instead of a webhook; the token can read the room with the permissions of NAME, but cannot post"},
+		&cli.StringFlag{Name: "room", Usage: "the `ROOM` that the webhook posts to; you can use this flag instead of the second argument"},
+		&cli.BoolFlag{Name: "read", Usage: "create a read token instead of a webhook. With the token, a program can read ROOM over HTTP with the permissions of account NAME, but cannot post"},
 		objectJSONFlag(),
 	}, moderatorFlags()...)
 }

@@ -15,7 +15,7 @@ import (
 
 // EnvFileFlag returns the --env-file flag. Run loads the file before it parses the other flags.
 func EnvFileFlag() cli.Flag {
-	return StringFlag("env-file", "", "read PX_ variables from `FILE`, such as /etc/px.conf; flags and the environment override the file")
+	return StringFlag("env-file", "", "read settings from `FILE`, such as /etc/px.conf, which has one PX_ variable per line. Flags and environment variables override the settings in the file")
 }
 
 // loadEnvFile sets the variables of --env-file that the environment does not have in any spelling. args is the result
