@@ -43,7 +43,7 @@ func ask[Answer comms.Event](ctx context.Context, s *Session, q *query) (answer 
 			return s.timeoutError(err, q.refusal)
 		})
 		if q.room != "" {
-			err = fmt.Errorf("query the shard of #%s: %w", q.room, err)
+			err = fmt.Errorf("cannot query the shard of #%s: %w", q.room, err)
 		}
 	}
 	answer, _ = e.(Answer)

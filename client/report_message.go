@@ -35,7 +35,7 @@ func (s *Session) Report(ctx context.Context, room string, seq uint64, why strin
 	case len(recipients) == 0:
 		return nil, errors.New("cannot send the report: the room has no owner with an account, and the cluster has no operator account")
 	case !slices.ContainsFunc(recipients, isOther):
-		return nil, errors.New("cannot send the report: you are its only recipient, because reports go to the room's owners or to operators")
+		return nil, errors.New("cannot send the report: reports go to the room's owners or to operators, and you would be the only recipient")
 	}
 	recipients = slices.DeleteFunc(recipients, func(user string) bool { return !isOther(user) })
 	page, err := s.History(ctx, comms.History{Room: room, From: seq, Limit: 1})

@@ -254,7 +254,7 @@ func (s *Session) routerLost(l *link, err error) {
 	case r.current == l:
 		r.current, r.retryAt, r.failures = nil, time.Time{}, 1
 	case r.current != nil, l.learned && !rejected: // The application did not ask for this connection.
-		s.opts.Logger.Debug("cannot use another router", "addr", l.addr, "err", err)
+		s.opts.Logger.Debug("cannot connect to an alternative router", "addr", l.addr, "err", err)
 		return
 	case errors.Is(err, ErrAnotherCluster) && rounds < 2 && len(r.known.all) > 0:
 		return // Applications give up on this error, but a learned router may still respond.

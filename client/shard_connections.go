@@ -199,7 +199,7 @@ func (s *Session) shardTooOld(l *link) {
 	why := &RefusedError{Code: comms.CodeVersion, Message: fmt.Sprintf("the shard at %s is older than this router and rejects relayed clients: upgrade the shards first", l.addr)}
 	if now := time.Now(); now.Sub(s.relay.warnedAt) > time.Minute {
 		s.relay.warnedAt = now
-		s.opts.Logger.Error("a shard is older than this router: upgrade the shards first, or run the older router", "addr", l.addr)
+		s.opts.Logger.Error("a shard is older than this router: upgrade the shards first, or downgrade the router to their version", "addr", l.addr)
 	}
 	for _, r := range s.rooms {
 		if r.shard == l && r.join.caller != nil {

@@ -71,7 +71,7 @@ func (c *commands) Claim() {
 	case !c.session.HasNames():
 		c.Say("accounts are not enabled on this cluster; an operator can run px user enable-accounts")
 	case c.st.Connect.Name.Empty():
-		c.Say("you are a guest; use /connect to choose a username")
+		c.Say("you have no username to register; use /connect to choose a username")
 	default:
 		c.endSession()
 		c.startLogin(c.st.Connect.Router.String(), LoginRequest{Name: c.st.User, Claim: true, Persist: true})

@@ -97,7 +97,7 @@ func (c *Controller) jumpTo(name string, seq uint64, inputCount int, show ShowFu
 			switch {
 			case !c.history.mergePage(name, page):
 			case c.attention.inputCount != inputCount:
-				c.Say("message loaded; use /goto %d in %s to show it", seq, c.st.Label(name))
+				c.Say("the message is now loaded; use /goto %d in %s to show it", seq, c.st.Label(name))
 			default:
 				show(name, seq)
 			}

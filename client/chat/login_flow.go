@@ -210,7 +210,7 @@ func (c *Controller) showOtherCluster(router string) {
 	if c.st.Notice != "" {
 		also = "; " + c.st.Notice
 	}
-	c.Say("the cluster at %s has changed since your last login; showing the new cluster's rooms%s", router, also)
+	c.Say("the cluster at %s was replaced after your last login; showing the new cluster's rooms%s", router, also)
 	c.openInitialRoom()
 }
 

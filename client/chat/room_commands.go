@@ -88,7 +88,7 @@ func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string
 			case isRole && fact.Value == comms.RoleBanned:
 				c.Say("/purge %s deletes the messages that %s sent here in the last hour", user, user)
 			case fact.Key == comms.FactGuests && fact.Value != comms.SpeakAll:
-				c.Say("/member NAME lets a user post despite this restriction")
+				c.Say("/member NAME exempts a user from the room's posting restriction")
 			}
 		}
 	})

@@ -114,7 +114,7 @@ func (d *persistence) leaveProfile() (lost error) {
 func (d *persistence) closeProfile() {
 	if d.profile != nil {
 		if err := d.profile.Close(); err != nil {
-			d.opts.Logger.Warn("cannot close the profile", "err", err)
+			d.opts.Logger.Warn("cannot close the local profile (saved drafts and cached messages)", "err", err)
 		}
 	}
 	d.saver, d.profile, d.remote, d.name = nil, nil, nil, ""
@@ -223,7 +223,7 @@ func (d *persistence) saveCache(final bool) {
 		}
 		d.cached[r.Name] = cachedRoom{r.Last, d.savedAt}
 		if err := d.profile.SaveRoom(r.Name, records, r.Last); err != nil {
-			d.opts.Logger.Warn("cannot save a room's cache", "room", r.Name, "err", err)
+			d.opts.Logger.Warn("cannot save a room's messages to the local cache", "room", r.Name, "err", err)
 		}
 		if !final {
 			return

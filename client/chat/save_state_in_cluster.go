@@ -55,7 +55,7 @@ func loadRemoteState(ctx context.Context, s *client.Session, justRegistered bool
 		}
 	}
 	if err != nil {
-		v.loadErr = fmt.Errorf("cannot load your saved state; reconnect in a moment: %w", err)
+		v.loadErr = fmt.Errorf("cannot load your drafts and unsent messages; reconnect in a moment: %w", err)
 	}
 	return v
 }
@@ -108,7 +108,7 @@ func (v *remoteState) prepareStore(s *client.Session) func(ctx context.Context) 
 	return func(ctx context.Context) error {
 		err := s.SetFact(ctx, comms.PersonalRoom(s.User()), comms.Fact{Key: comms.FactVisit, Value: text})
 		if refused := (*client.RefusedError)(nil); errors.As(err, &refused) && refused.Code == comms.CodeBadField {
-			return errors.New("a shard runs an older version of px")
+			return errors.New("a shard runs an older version of px, which cannot store drafts")
 		}
 		return err
 	}
@@ -167,6 +167,6 @@ func awaitRemoteState(stored <-chan error) error {
 	case err := <-stored:
 		return err
 	case <-time.After(remoteSaveExitTimeout):
-		return errors.New("the cluster is not responding; your latest input is saved only if it recovers within a few minutes")
+		return errors.New("the cluster is not responding; your latest input is lost unless the cluster recovers within a few minutes")
 	}
 }

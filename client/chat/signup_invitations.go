@@ -43,14 +43,14 @@ func (c *commands) listInvitations() bool {
 				return
 			}
 			for _, i := range list[max(0, len(list)-maxInvitationsShown):] {
-				line := fmt.Sprintf("%s by %s, %d of %d used, expires %s", i.ID, i.By, i.Used, i.Uses, c.inUserZone(time.UnixMilli(i.Expires)).Format("2006-01-02 15:04"))
+				line := fmt.Sprintf("%s created by %s, %d of %d used, expires %s", i.ID, i.By, i.Used, i.Uses, c.inUserZone(time.UnixMilli(i.Expires)).Format("2006-01-02 15:04"))
 				if i.Suspended != "" {
 					line += ", suspended: " + i.Suspended
 				}
 				c.printIn(active, textio.OneLine(line))
 			}
 			if len(list) > maxInvitationsShown {
-				c.printIn(active, fmt.Sprintf("Only the newest of the %d invitations are shown; px invite list prints them all.", len(list)))
+				c.printIn(active, fmt.Sprintf("Older invitations are not shown; px invite list prints all %d.", len(list)))
 			}
 			c.printIn(active, "/invite-code revoke ID revokes an invitation.")
 		})
@@ -91,7 +91,7 @@ func (c *commands) Newcomer(args string) bool {
 			if c.grantOperatorIfDenied(ctx, s, err, comms.CodeTooMany) {
 				code, err = s.NewInvitation(ctx, places)
 			}
-			text := "New users run " + start + " (then /connect, if no login form appears) and enter a username followed by this code: " + code +
+			text := "New users run " + start + " to open the login form (or /connect, if it does not appear). There they enter a username followed by this code: " + code +
 				". The code expires in a week. Maximum uses: " + strconv.Itoa(places) + "."
 			if err != nil {
 				return "", err

@@ -17,7 +17,7 @@ func (c *Controller) welcomeLines() []string {
 	if others := len(c.st.Rooms) - len(c.st.Mine()); others > 0 {
 		if hint := c.keyHint("", "palette", fmt.Sprintf("finds users and %d other rooms.", others)); hint != "" {
 			if c.opts.CanTap != nil && c.opts.CanTap() {
-				hint += " You can also tap the key's name below."
+				hint += " You can also tap that shortcut below."
 			}
 			lines = append(lines, hint)
 		}

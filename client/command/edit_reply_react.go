@@ -19,10 +19,10 @@ func runEdit(p Program, line syntax.Parsed) bool {
 	}
 	switch {
 	case isLast && r.MissesAfter(seq):
-		p.Say("newer messages are not loaded yet, and one may be yours; give the message number, as in /%s #1234", line.Command)
+		p.Say("your last message may not be loaded yet; give the message number, as in /%s #1234", line.Command)
 		return false
 	case isLast && len(r.Waiting) > 0:
-		p.Say("your last message is still being sent; for an older one, give its number, as in /%s #1234", line.Command)
+		p.Say("your last message is still being sent; to change an older message, give its number, as in /%s #1234", line.Command)
 		return false
 	case seq == 0:
 		p.Say("you have no message to edit or delete in this room")
@@ -108,7 +108,7 @@ func printReactions(p Program, l state.Line) bool {
 		said = append(said, one.Emoji+" "+strings.Join(one.Users, ", "))
 	}
 	if said == nil {
-		p.Say("that message has no reactions yet; give an emoji, as in /react :thumbsup:")
+		p.Say("that message has no reactions yet; to add one, give an emoji, as in /react :thumbsup:")
 		return false
 	}
 	p.Tell(strings.Join(said, " · "))

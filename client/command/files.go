@@ -19,7 +19,7 @@ func runSave(p Program, line syntax.Parsed) bool {
 		return false
 	}
 	if seq == 0 {
-		p.Say("no file among the loaded messages; /search [file] finds older ones, and /save NUMBER saves one")
+		p.Say("no file among the loaded messages; find older files with /search [file], then use /save NUMBER")
 		return false
 	}
 	return p.SaveFile(seq)

@@ -123,7 +123,7 @@ func runNames(p Program, line syntax.Parsed) bool {
 	if r == nil || !r.Joined {
 		why := p.State().NotIn(room)
 		if r != nil && r.Place > 0 {
-			why = p.State().Label(room) + " is not joined yet, so its users are unknown"
+			why = p.State().Label(room) + " is not joined yet, so its users cannot be listed"
 		}
 		p.Say("%s", why)
 		return false
@@ -234,7 +234,7 @@ func runMove(s Screen, place string) bool {
 		s.Say("/move requires a position in the room list, as in /move 1")
 		return false
 	case s.State().NewFirst:
-		s.Say("unread rooms are still listed first; /set order own lists rooms in the order that you set with /move")
+		s.Say("unread rooms are still listed first; to use only your own order, type /set order own")
 	}
 	s.Change(func(st state.State) state.State { return st.Move(to) })
 	return true

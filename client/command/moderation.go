@@ -81,7 +81,7 @@ func postingPolicyFacts(typed string, args []string) ([]comms.Fact, error) {
 	}
 	value, known := values[strings.Join(args, " ")]
 	if fact.Value = value; !known {
-		return nil, errors.New(typed + " requires everyone, accounts, known (accounts at least a day old), known 10m (at least 10 minutes old), or members")
+		return nil, errors.New(typed + " requires one of these values: everyone, accounts, members, known (accounts at least a day old), or known with a minimum account age, as in known 10m")
 	}
 	return []comms.Fact{fact}, nil
 }
@@ -114,7 +114,7 @@ func ExpiryWarning(fact comms.Fact) string {
 	if fact.Key != comms.FactKeeps || comms.Keeps(fact.Value) == 0 {
 		return ""
 	}
-	return "messages older than " + comms.InWords(comms.Keeps(fact.Value)) + " will be permanently deleted, now and in future"
+	return "messages older than " + comms.InWords(comms.Keeps(fact.Value)) + " will be permanently deleted, now and as newer messages reach that age"
 }
 
 // runRetention implements /retention, which sets retention. Expiry is irreversible, so it requires a trailing "yes".
@@ -140,7 +140,7 @@ func topicPolicyFacts(typed string, args []string) ([]comms.Fact, error) {
 	case "everyone", "everybody":
 		return []comms.Fact{{Key: comms.FactTopics}}, nil
 	}
-	return nil, errors.New(typed + " requires owners or everyone as its argument")
+	return nil, errors.New(typed + " requires one of these values: owners, everyone")
 }
 
 // webPageFacts returns the setting for whether a room is published on the web.
@@ -148,7 +148,7 @@ func webPageFacts(typed string, args []string) ([]comms.Fact, error) {
 	values := map[string]string{"": comms.PageQuiet, "search": comms.PageFound, "off": comms.PageNone, "no": comms.PageNone}
 	value, known := values[strings.Join(args, " ")]
 	if !known {
-		return nil, errors.New(typed + " accepts only search (allow search engines) or off (unpublish); without an argument, it publishes the room")
+		return nil, errors.New(typed + " accepts no argument (publish the room), search (publish it and allow search engines) or off (unpublish it)")
 	}
 	return []comms.Fact{{Key: comms.FactPage, Value: value}}, nil
 }

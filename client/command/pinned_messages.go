@@ -31,7 +31,7 @@ func runPin(p Program, line syntax.Parsed) bool {
 		return false
 	}
 	if l, loaded := st.Current().MessageOf(seq); loaded && !l.IsMessage() {
-		p.Say("#%d cannot be pinned: it is deleted, or is not a message", seq)
+		p.Say("#%d cannot be pinned: it is deleted, or is an event such as a topic change", seq)
 		return false
 	}
 	p.SetFact(st.Active, comms.Fact{Key: fmt.Sprint(comms.FactPinnedMessage, seq), Value: "yes"}, "")

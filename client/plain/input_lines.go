@@ -16,7 +16,7 @@ func (p *lineClient) handleLine(line textio.InputLine) {
 	case p.dropNextLine:
 		p.dropNextLine, p.skippedLine = false, line.Number
 		if !comms.IsBlank(line.Text) {
-			p.Say("that line was dropped because the current room changed and the line may be meant for the previous room; what you write next goes to %s", p.st.Label(p.st.Active))
+			p.Say("that line was dropped, because you may have meant it for the previous room; what you write next goes to %s", p.st.Label(p.st.Active))
 		}
 	case comms.IsBlank(line.Text):
 	case line.Part == 0 && line.More && isCommand:

@@ -18,7 +18,7 @@ import (
 )
 
 // ErrNotSent is returned by Run if some of its input was not stored.
-var ErrNotSent = errors.New("not everything was sent")
+var ErrNotSent = errors.New("some of the input was not sent")
 
 // Options configures Run.
 type Options struct {
@@ -253,7 +253,7 @@ func (p *lineClient) apply(e client.Event) {
 		p.handleLeft(e)
 	case client.Held:
 		if e.Err != nil {
-			p.Say("%s: your messages are waiting: %v", p.st.Label(e.Room), e.Err)
+			p.Say("%s: your messages are waiting to be stored: %v", p.st.Label(e.Room), e.Err)
 		} else {
 			p.Say("%s: your messages are accepted again", p.st.Label(e.Room))
 		}
@@ -270,7 +270,7 @@ func (p *lineClient) apply(e client.Event) {
 		if e.Removed {
 			p.Say("%s: the messages up to #%d are removed", p.st.Label(e.Room), e.At)
 		} else {
-			p.Say("%s: the store has lost the messages after #%d", p.st.Label(e.Room), e.At)
+			p.Say("%s: the server's storage has lost the messages after #%d", p.st.Label(e.Room), e.At)
 		}
 	case client.SendFailed:
 		p.failed = true
@@ -283,7 +283,7 @@ func (p *lineClient) apply(e client.Event) {
 		// A different cluster now responds at the router's address. Report that only once, although the routers are
 		// polled every few seconds.
 		if p.st.Foreign != "" && before.Foreign == "" {
-			p.Say("a different cluster is now at %s, so nothing is sent", e.Addr)
+			p.Say("a different cluster is now at %s, so your messages are not sent", e.Addr)
 		}
 	}
 }

@@ -60,7 +60,7 @@ func TestPlainContinuesAfterInitialJoinFails(t *testing.T) {
 		"a person":                     {"hello\n/join tea\nhi\n", false, false, refused + "* not sent: not in the room: join it first\n", ""},
 		"a person who has named it":    {"/join tea\nhi\n", false, true, refused, ""},
 		"a script":                     {"/join tea\nhi\n", true, false, refused, ""},
-		"a script that speaks at once": {"hello\n/join tea\nhi\n", true, false, refused + "* line 1 of the input was not sent", "not everything was sent"},
+		"a script that speaks at once": {"hello\n/join tea\nhi\n", true, false, refused + "* line 1 of the input was not sent", "some of the input was not sent"},
 		"a script that has named it":   {"/join tea\nhi\n", true, true, "", "#typo: no such room: the remaining input was not sent"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -369,7 +369,7 @@ func TestPlainReportsForeignClusterOnce(t *testing.T) {
 	for _, e := range foreign() {
 		p.apply(e)
 	}
-	const said = "* a different cluster is now at r:1, so nothing is sent\n"
+	const said = "* a different cluster is now at r:1, so your messages are not sent\n"
 	if want := said + said; out.String() != want {
 		t.Errorf("got\n%swant\n%s", out.String(), want)
 	}

@@ -253,7 +253,7 @@ func (p *lineClient) printPageAt(target string, zone *time.Location) {
 		}
 		seq, day, err := chat.ParseGoToTarget(target, zone)
 		if err != nil {
-			err = fmt.Errorf("%w; the command prints %d messages from that point", err, pageSize)
+			err = fmt.Errorf("%w; it prints %d messages, starting at that number or date", err, pageSize)
 		} else if !day.IsZero() {
 			seq, err = chat.FirstSince(history, room, day.UnixMilli(), last)
 		}

@@ -46,11 +46,11 @@ func Key(user string, routers []string) (ed25519.PrivateKey, error) {
 func ReadKey(path string) (ed25519.PrivateKey, error) {
 	b, err := os.ReadFile(path)
 	if err != nil {
-		return nil, fmt.Errorf("key: %w", err)
+		return nil, fmt.Errorf("cannot load the device key: %w", err)
 	}
 	seed, err := base64.RawURLEncoding.DecodeString(strings.TrimSpace(string(b)))
 	if err != nil || len(seed) != ed25519.SeedSize {
-		return nil, fmt.Errorf("key: %s does not contain a valid key", path)
+		return nil, fmt.Errorf("cannot load the device key: %s does not contain a valid key", path)
 	}
 	return ed25519.NewKeyFromSeed(seed), nil
 }
@@ -75,12 +75,12 @@ func MakeKey(user string, routers []string) (ed25519.PrivateKey, error) {
 func SaveKey(user string, routers []string, key ed25519.PrivateKey) error {
 	dir := filepath.Dir(keyPath(user, ""))
 	if err := makeDir(dir); err != nil {
-		return fmt.Errorf("key: %w", err)
+		return fmt.Errorf("cannot save the device key: %w", err)
 	}
 	text := base64.RawURLEncoding.EncodeToString(key.Seed()) + "\n"
 	tmp, err := atomicfile.WriteTemp(dir, "new-*", text) // The file is complete before it is linked into place.
 	if err != nil {
-		return fmt.Errorf("key: %w", err)
+		return fmt.Errorf("cannot save the device key: %w", err)
 	}
 	defer os.Remove(tmp)
 	for _, r := range routers {
@@ -93,7 +93,7 @@ func SaveKey(user string, routers []string, key ed25519.PrivateKey) error {
 			continue
 		}
 		if err != nil {
-			return fmt.Errorf("key: %w", err)
+			return fmt.Errorf("cannot save the device key: %w", err)
 		}
 	}
 	// Sync the directory too: the cluster will require this key after a power failure.

@@ -92,7 +92,7 @@ func Place(user string, routers []string, cluster string) string {
 func SetPlace(place string, routers []string, cluster string) error {
 	s, err := readServers()
 	if err != nil {
-		return fmt.Errorf("%w (the file was not changed; drafts that you write through one router may be missing when you connect through another)", err)
+		return fmt.Errorf("%w (the file was not changed; until you repair or delete it, your drafts may be missing when you connect to a different router)", err)
 	}
 	if owner := s.clusterOf(place); owner != "" && owner != cmp.Or(cluster, unnamedCluster) {
 		return nil

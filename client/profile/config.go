@@ -91,7 +91,7 @@ func (c Config) Text() string { return c.file.text }
 func parseConfig(path, text string) (Config, error) {
 	var defaults Config
 	if _, err := toml.Decode(uncommentNewer(Sample), &defaults); err != nil {
-		return defaults, fmt.Errorf("the built-in configuration: %w", err)
+		return defaults, fmt.Errorf("cannot parse the built-in configuration: %w", err)
 	}
 	c := defaults
 	c.file = configFile{path, uncommentNewer(text)}
@@ -121,7 +121,7 @@ func (c Config) With(name string) (Config, error) {
 	}
 	p, ok := c.Profiles[name]
 	if !ok {
-		return c, fmt.Errorf("the configuration has no [profiles.%s]", name)
+		return c, fmt.Errorf("the configuration file has no [profiles.%s] section", name)
 	}
 	c.User, c.Router, c.Room = cmp.Or(p.User, c.User), cmp.Or(p.Router, c.Router), cmp.Or(p.Room, c.Room)
 	return c, nil

@@ -26,7 +26,7 @@ func (f configFile) checkTypes() error {
 		return nil // parseConfig reports the same error in more detail.
 	}
 	if _, err := toml.Decode(uncommentNewer(Sample), &sample); err != nil {
-		return fmt.Errorf("the built-in configuration: %w", err)
+		return fmt.Errorf("cannot parse the built-in configuration: %w", err)
 	}
 	sample["keys"] = map[string]any{anyName: ""}
 	sample["profiles"] = map[string]any{anyName: map[string]any{"user": "", "router": "", "room": ""}}

@@ -14,7 +14,7 @@ import (
 )
 
 // ErrInUse means that another client has the profile open. The profile can be read, but nothing is saved.
-var ErrInUse = errors.New("another client is already open under this name; this client will not save drafts or unsent messages")
+var ErrInUse = errors.New("another client is already open with this username; this client will not save drafts or unsent messages")
 
 // Profile is the saved client state of one user in one cluster. It is not safe for concurrent use.
 type Profile struct {

@@ -56,7 +56,7 @@ func SetWithFallback(fact comms.Fact, set func(comms.Fact) error, list func() ([
 		return err
 	}
 	if suspended, _ := StatusOf(facts, user); len(suspended) > 0 {
-		return fmt.Errorf("cannot %s %s: this older server would also remove the user's role or mute; upgrade the server, or remove them all with px room ROOM none %[2]s", fact.Value, user)
+		return fmt.Errorf("cannot %s %s: the server runs an older px, which would also remove the user's role or mute; upgrade the server, or clear the user's ban, mute and role together with px room ROOM none %[2]s", fact.Value, user)
 	}
 	return set(comms.Fact{Key: fact.Key})
 }

@@ -75,7 +75,7 @@ func (s State) ReplyTarget(seq uint64) (original Line, refused string) {
 	original = s.lastAddressedToUser()
 	switch {
 	case r.MissesAfter(original.Seq):
-		refused = "newer messages are not loaded yet, and one may be for you; use /reply #1234 TEXT"
+		refused = "the last message addressed to you may not be loaded yet; use /reply #1234 TEXT"
 	case original.Seq == 0:
 		refused = "no message here is addressed to you; use /reply #1234 TEXT to reply to any message"
 	case r.CommandAt > 0 && original.Seq > r.CommandAt:

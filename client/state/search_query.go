@@ -24,7 +24,7 @@ func (s State) Find(q Query, rooms []string) *Search {
 	if words.Rooms != nil {
 		search.Rooms = s.roomsNamed(words.Rooms)
 		if search.Rooms == nil {
-			search.Query.Problem = "in: requires one of your rooms, as in in:#general or in:@bob"
+			search.Query.Problem = "the in: filter requires one of your rooms, such as in:#general or in:@bob"
 		}
 	}
 	var requests []comms.SearchRoom

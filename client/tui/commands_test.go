@@ -209,7 +209,7 @@ func TestLateResponseDoesNotNavigateAfterAKey(t *testing.T) {
 		a.st = a.st.Apply(testMessage("tea", "bob", "far ahead", 50))
 		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set("/goto 7") })
 		a.typed("\nwell")
-		until("it is loaded", func() bool { return a.st.Notice == "message loaded; use /goto 7 in #tea to show it" })
+		until("it is loaded", func() bool { return a.st.Notice == "the message is now loaded; use /goto 7 in #tea to show it" })
 		if r := a.st.Current(); !r.AtEnd() || r.Draft.String() != "well" {
 			t.Errorf("scrolled to %d, with %q", r.Scroll, r.Draft.String())
 		}

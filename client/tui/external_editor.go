@@ -123,7 +123,7 @@ func (a *app) resumeTerminal() bool {
 	a.chat.RegainFocus()
 	a.canvas.Invalidate()
 	if err := a.screen.Resume(); err != nil {
-		a.opts.Logger.Error("cannot restore the screen after the editor", "err", err)
+		a.opts.Logger.Error("cannot restore the screen after running the external editor", "err", err)
 		a.quitting.wanted, a.opts.RunsCluster = true, false // quitting cannot be confirmed without a screen
 		return false
 	}

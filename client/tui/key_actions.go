@@ -75,7 +75,7 @@ func actionGroups() []actionGroup {
 		}},
 		{syntax.ForYou, []action{
 			{"help", []string{"F1"}, "help (also ?); ?? types a ?", func(a *app) { a.Help("") }},
-			{"clear", []string{"Esc"}, "cancel; also acts as Alt", (*app).handleEscKey},
+			{"clear", []string{"Esc"}, "cancel; Esc then K is Alt-K", (*app).handleEscKey},
 			{"interrupt", []string{"Ctrl-C"}, "clear the line; twice: quit", (*app).clearLineOrQuit},
 			{"suspend", []string{"Ctrl-Z"}, "suspend; fg resumes", (*app).suspend},
 			{"quit", []string{"Ctrl-Q"}, "quit; drafts are saved", (*app).Quit},
@@ -93,7 +93,7 @@ func actionGroups() []actionGroup {
 			{"line-start", []string{"Home", "Ctrl-A"}, "start of the line", edits(lineedit.Input.Home)},
 			{"line-end", []string{"End", "Ctrl-E"}, "end of the line", edits(lineedit.Input.End)},
 			{"delete-left", []string{"Backspace"}, "delete to the left", edits(func(in lineedit.Input) lineedit.Input { return in.Delete(-1) })},
-			{"delete-right", []string{"Delete", "Ctrl-D"}, "delete to the right, or the selected message", (*app).deleteRight},
+			{"delete-right", []string{"Delete", "Ctrl-D"}, "delete the next character or the selected message", (*app).deleteRight},
 			{"kill-left", []string{"Ctrl-U"}, "cut to the start of the line", edits(lineedit.Input.KillLeft)},
 			{"kill-right", []string{"Ctrl-K"}, "cut to the end of the line", edits(lineedit.Input.KillRight)},
 			{"kill-word", []string{"Ctrl-W"}, "cut the previous word", edits(lineedit.Input.KillWord)},
@@ -113,7 +113,7 @@ func actions() (all []action) {
 		all = append(all, group.actions...)
 	}
 	for i := 1; i <= 9; i++ {
-		none := fmt.Sprintf("you are in fewer than %d rooms; Alt-K finds more", i)
+		none := fmt.Sprintf("you are in fewer than %d rooms; Alt-K finds more rooms", i)
 		all = append(all, action{fmt.Sprintf("room-%d", i), []string{fmt.Sprintf("Alt-%d", i)}, "", func(a *app) { a.openRoomOrNotify(a.st.At(i-1), none) }})
 	}
 	return all

@@ -39,7 +39,7 @@ func newBindings(c profile.Config) (b bindings, firstErr error) {
 		case sent == "":
 			refuse("unknown key %q: use a name such as Alt-K, Ctrl-N, F5, PgUp or Alt-Enter", key)
 		case sent != key:
-			refuse("terminals send %q as %s: bind that key instead", key, sent)
+			refuse("terminals send %q as %s: bind %[2]s instead", key, sent)
 		case name == "none":
 			delete(b, key)
 		case !ok:

@@ -39,7 +39,7 @@ func TestIndistinguishableKeysAreBoundByOneName(t *testing.T) {
 		}
 	}
 	err := CheckKeys(profile.Config{Keys: map[string]string{"Ctrl-/": "quit"}})
-	if want := `terminals send "Ctrl-/" as Ctrl-_: bind that key instead`; err == nil || !strings.HasSuffix(err.Error(), want) {
+	if want := `terminals send "Ctrl-/" as Ctrl-_: bind Ctrl-_ instead`; err == nil || !strings.HasSuffix(err.Error(), want) {
 		t.Errorf("got %v, want %s", err, want)
 	}
 }

@@ -78,7 +78,7 @@ func TestAPasteStaysInItsRoom(t *testing.T) {
 	a.handleTerminalEvent(tcell.NewEventPaste(false))
 	a.st = a.st.Open("go").Apply(client.Joined{Room: "go", Users: []string{"ada"}, Count: 1})
 	a.typed("\n")
-	if r := a.st.Room("general"); !strings.HasPrefix(r.Draft.String(), "a secret\n") || !a.st.Room("go").Draft.Empty() || a.st.Notice != "the paste is in your draft in #general" {
+	if r := a.st.Room("general"); !strings.HasPrefix(r.Draft.String(), "a secret\n") || !a.st.Room("go").Draft.Empty() || a.st.Notice != "the pasted text was added to your draft in #general" {
 		t.Errorf("#general has %q, #go %q; the notice is %q", r.Draft.String(), a.st.Room("go").Draft.String(), a.st.Notice)
 	}
 }

@@ -59,7 +59,7 @@ func TestDifferentClusterAtSameAddress(t *testing.T) {
 	}
 	a.typed("half a ")
 	until("in the other's room", func() bool { r := a.st.Current(); return r != nil && r.Joined })
-	if got := drawn(); strings.Contains(got, "in A") || strings.Contains(got, "half") || !strings.Contains(got, "the cluster at "+f.Addr()+" has changed") || !strings.Contains(got, "press Enter to continue") || a.st.Active != "general" {
+	if got := drawn(); strings.Contains(got, "in A") || strings.Contains(got, "half") || !strings.Contains(got, "the cluster at "+f.Addr()+" was replaced") || !strings.Contains(got, "press Enter to continue") || a.st.Active != "general" {
 		t.Errorf("in #%s:\n%s", a.st.Active, got)
 	}
 	a.handleTerminalEvent(tcell.NewEventPaste(true))

@@ -96,7 +96,7 @@ func (a *app) handlePastePreviewKey(e *tcell.EventKey) {
 		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return withPaste(in, text) })
 	case e.Key() == tcell.KeyEnter:
 		a.st = a.st.Update(room, func(r *state.Room) { r.Draft = withPaste(r.Draft, text) })
-		a.Say("the paste is in your draft in %s", a.st.Label(room))
+		a.Say("the pasted text was added to your draft in %s", a.st.Label(room))
 	case e.Key() == tcell.KeyEscape:
 	default:
 		return

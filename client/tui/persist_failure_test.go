@@ -101,7 +101,7 @@ func TestSecondClientOfAProfileSavesNothing(t *testing.T) {
 	a.probe().OpenProfile("r:1", "ada")
 	a.st = a.st.Open("go").Edit(func(in lineedit.Input) lineedit.Input { return in.Set("half a thought") })
 	_, cancel := context.WithCancel(t.Context())
-	if err := a.saveAndStop(cancel); err == nil || !strings.Contains(err.Error(), "another client is already open under this name") {
+	if err := a.saveAndStop(cancel); err == nil || !strings.Contains(err.Error(), "another client is already open with this username") {
 		t.Errorf("at the end: %v", err)
 	}
 }

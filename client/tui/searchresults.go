@@ -177,7 +177,7 @@ func (m searchList) hint(width int) string {
 	more := "Tab searches all rooms"
 	switch {
 	case m.Limited && m.Back > 0:
-		more = "Down at the end loads older matches"
+		more = "Down on the last match loads more"
 	case m.Scope != chat.InRoom:
 		more = "Tab searches this room"
 	}

@@ -98,7 +98,7 @@ func Run(ctx context.Context, opts Options) (err error) {
 		err = term.InitScreen(opts.Screen)
 	}
 	if err != nil {
-		return fmt.Errorf("terminal: %w (px client --plain works without a terminal)", err)
+		return fmt.Errorf("cannot open the terminal: %w (px client --plain works without a terminal)", err)
 	}
 	lastLine := ""
 	defer func() { opts.Terminal.Print(lastLine) }() // runs after the screen is released

@@ -148,7 +148,7 @@ func (h *Handler) serveUpload(w http.ResponseWriter, r *http.Request) {
 		Text string     `json:"text"`
 		File comms.File `json:"file"`
 	}{message.Content, message.File}); err != nil {
-		h.opts.Logger.Debug("cannot confirm an upload", "err", err)
+		h.opts.Logger.Debug("cannot send the upload confirmation to the browser", "err", err)
 	}
 }
 

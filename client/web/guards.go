@@ -53,7 +53,7 @@ func (h *Handler) allowsOrigin(r *http.Request) bool {
 
 func (h *Handler) rejectOrigin(w http.ResponseWriter) {
 	if h.opts.Counters.ForeignOrigins.Add(1) == 1 {
-		h.opts.Logger.Warn("rejected a request with a foreign Origin: if users cannot connect, set --url (--web-url for px up) to the URL that users open in their browsers")
+		h.opts.Logger.Warn("rejected a request whose Origin header names another site: if users cannot connect, set --url (--web-url for px up) to the URL that users open in their browsers")
 	}
 	http.Error(w, "The request came from another site, so px rejected it. Open the px web client directly and try again.", http.StatusForbidden)
 }

@@ -103,7 +103,7 @@ func (s *session) deliver(r received) bool {
 func (s *session) ping() error {
 	conn := s.conn.Load()
 	if conn == nil {
-		return errors.New("the page is not connected")
+		return errors.New("the browser tab is not connected")
 	}
 	for {
 		// Ping times out after waiting 5 seconds behind a slow frame, and leaves the connection open. The controller

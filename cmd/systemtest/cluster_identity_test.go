@@ -35,7 +35,7 @@ func TestAnotherClusterAtTheSameAddress(t *testing.T) {
 
 	cluster = up("B")
 	w = term.client("elsewhere", 80, 24, args...)
-	w.seeText("the cluster at " + router + " has changed")
+	w.seeText("the cluster at " + router + " was replaced")
 	screen := w.seeText("no messages yet")
 	if strings.Contains(screen, "in A") || strings.Contains(screen, "missing") {
 		t.Errorf("of the first cluster is shown:\n%s", screen)

@@ -49,7 +49,7 @@ func TestReportGoesToOwnerOrOperators(t *testing.T) {
 		if want := fmt.Sprintf("report: #%s %d, walburga: cheap\npills\nagain", room, seq); err != nil || len(page.Records) == 0 || page.Records[0].Content != want {
 			t.Errorf("%s reads %+v, %v; want %q", who.User(), page.Records, err, want)
 		}
-		if told, err := who.Report(t.Context(), room, seq, ""); slices.Contains(told, who.User()) || err != nil && !strings.Contains(err.Error(), "you are its only recipient") {
+		if told, err := who.Report(t.Context(), room, seq, ""); slices.Contains(told, who.User()) || err != nil && !strings.Contains(err.Error(), "you would be the only recipient") {
 			t.Errorf("%s reports a message: %v are told, %v", who.User(), told, err)
 		}
 	}

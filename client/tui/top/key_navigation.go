@@ -232,5 +232,5 @@ func (v *view) showDrainResult(name string, err error) {
 	if s.leaving = true; s.gone == stateGone {
 		s.gone = stateDrained
 	}
-	v.notice = plain(name + " has left. To start it: " + v.restartCommand(name))
+	v.notice = plain(name + " has left the cluster. To start it: " + v.restartCommand(name))
 }

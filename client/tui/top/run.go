@@ -102,7 +102,7 @@ func Run(ctx context.Context, opts Options) error {
 		err = screen.Init()
 	}
 	if err != nil {
-		return fmt.Errorf("terminal: %w", err)
+		return fmt.Errorf("cannot open the terminal: %w", err)
 	}
 	defer screen.Fini()
 	s := eventLoop{opts: opts, screen: screen, changes: make(chan func())}

@@ -37,7 +37,7 @@ func (p *model) slowReasons(r comms.RoomActivity) (all []slowReason) {
 	}
 	if len(r.Slowed) > 0 {
 		names := abbreviateNames(r.Slowed, len(r.Slowed))
-		add(p.word("throttled: ")+names, "Messages from %s exceed the rate limit and are delayed. Other users are not affected. Run px room %s to see whether slow mode sets the limit; otherwise --rate-limit sets it.", names, r.Room)
+		add(p.word("throttled: ")+names, "Messages from %s exceed the rate limit and are delayed. Other users are not affected. The limit comes from the room's slow mode (see px room %s) or from --rate-limit.", names, r.Room)
 	}
 	if r.Behind > 0 {
 		add(countNoun(r.Behind, "reader")+" behind", "The room is slow for %s, whose network or client is not keeping up. Other users are not affected, and nothing is lost.", countNoun(r.Behind, "reader"))
@@ -88,5 +88,5 @@ func (p *model) describeHealthy(r comms.RoomActivity) string {
 	case r.Flow.P99 == 0:
 		return "Nothing is slow: no messages are waiting, and all readers are up to date."
 	}
-	return "Nothing is slow: messages are stored in " + formatLatency(r.Flow.P99) + ", and all readers have them."
+	return "Nothing is slow: messages are stored in " + formatLatency(r.Flow.P99) + ", and all readers are up to date."
 }
