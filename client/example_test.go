@@ -243,5 +243,5 @@ func ExampleRefusedError() {
 		fmt.Println(refused)
 	}
 	// Output:
-	// "Ada" is not a valid username; use 1 to 32 of a-z, 0-9 and '-'
+	// "Ada" is not a valid username; use 1 to 32 characters: a-z, 0-9 and '-'
 }

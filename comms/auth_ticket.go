@@ -71,7 +71,7 @@ func (k Keys) Check(ticket, role, user string, now time.Time) error {
 	case late <= ClockSkew:
 		return nil
 	case role == AsClient:
-		return errorf(CodeExpired, "the ticket expired %s ago by this node's clock; request a new ticket from a router, and if that has also expired, synchronize both hosts' clocks", late.Round(time.Second))
+		return errorf(CodeExpired, "the ticket expired %s ago by this node's clock; request a new ticket from a router. If the new ticket is also rejected as expired, synchronize both hosts' clocks", late.Round(time.Second))
 	}
 	// Nodes and operators issue a new ticket for each connection, so an expired one means clock skew.
 	return errorf(CodeExpired, "the clock of %s %q is %s behind this node's: synchronize both hosts' clocks", role, user, (late + TicketLifetime).Round(time.Second))

@@ -111,7 +111,7 @@ func typeName(members []jsonMember, tag string) (string, error) {
 		return "", err
 	}
 	if len(raw) < 2 || raw[0] != '"' {
-		return "", errorf(CodeUnknownType, "the object lacks the string field %q, which specifies its type", tag)
+		return "", errorf(CodeUnknownType, "the JSON object lacks the string field %q, which specifies the type of command or event", tag)
 	}
 	name, err := unquote(raw[1 : len(raw)-1])
 	if err != nil {

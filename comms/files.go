@@ -151,7 +151,7 @@ func checkFileMessage(m SendMessage) error {
 	}
 	size, named := strings.CutPrefix(m.Content, filePrefix+m.File.Name+" (")
 	if !named || len(size) > len("10485760 bytes)") || m.Answers != 0 {
-		return errorf(CodeBadField, "a message with a file cannot be a reply, and its text must have the form %q", m.File.Content())
+		return errorf(CodeBadField, "invalid message with a file: the message must not be a reply, and its text must have the form %q", m.File.Content())
 	}
 	return nil
 }

@@ -92,7 +92,7 @@ func (r *Reader) Next() ([]byte, error) {
 }
 
 func (r *Reader) frameTooLongError() error {
-	return errorf(CodeFrameTooLong, "a line has more than %d bytes; send shorter ones", r.max)
+	return errorf(CodeFrameTooLong, "a line has more than %d bytes; send shorter lines", r.max)
 }
 
 // fill makes room in the buffer and reads once.

@@ -40,14 +40,14 @@ func (h Hello) CheckSignature(session string, channel []byte, behindProxy bool) 
 	}
 	signature, err := base64.RawURLEncoding.Strict().DecodeString(h.Sig)
 	if err != nil || !ed25519.Verify(key, h.loginSignedText(session), signature) {
-		return errorf(CodeBadKey, "the login signature does not match the key or this connection")
+		return errorf(CodeBadKey, "the login signature is invalid: it was made with another key or for another connection")
 	}
 	return h.checkChannelBinding(channel, behindProxy)
 }
 
 func (h Hello) checkChannelBinding(channel []byte, behindProxy bool) error {
 	if !behindProxy && h.Channel != base64.RawURLEncoding.EncodeToString(channel) {
-		return errorf(CodeBadKey, "the login was signed for another TLS connection: if a proxy terminates TLS, the router needs --behind-proxy")
+		return errorf(CodeBadKey, "the login was signed for another TLS connection: if a proxy terminates TLS, start the router with --behind-proxy")
 	}
 	return nil
 }

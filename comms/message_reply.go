@@ -59,5 +59,5 @@ func checkReply(m SendMessage) error {
 	if _, _, ok := parseReply(m.Content, m.Answers); m.Answers == 0 || ok {
 		return nil
 	}
-	return errorf(CodeBadField, "a reply to message %d must begin with its author and number, as in %q", m.Answers, Answer{"ada", m.Answers}.Content("yes"))
+	return errorf(CodeBadField, "a reply to message %d must begin with that message's author and number, as in %q", m.Answers, Answer{"ada", m.Answers}.Content("yes"))
 }

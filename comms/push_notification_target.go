@@ -66,7 +66,7 @@ func ParsePhone(text string) (Phone, error) {
 	case len(address) > MaxDescription:
 		return Phone{}, errorf(CodeTooLong, "the push topic URL has %d bytes; %d are allowed", len(address), MaxDescription)
 	case more != "" && more != pushTextOption:
-		return Phone{}, errorf(CodeBadField, "only %q may follow the push topic URL; put an access token in the URL: https://:TOKEN@ntfy.sh/TOPIC", pushTextOption)
+		return Phone{}, errorf(CodeBadField, "only the word %q may follow the push topic URL. To use an access token, put it in the URL: https://:TOKEN@ntfy.sh/TOPIC", pushTextOption)
 	}
 	return Phone{URL: address, Text: more != ""}, nil
 }

@@ -169,7 +169,7 @@ func checkNumericValue(f Fact, limit uint64) error {
 func checkPersonalFact(f Fact) error {
 	if f.TellsRead() {
 		if len(f.Value) > MaxContent {
-			return errorf(CodeTooLong, "the read positions have %d bytes; %d are allowed", len(f.Value), MaxContent)
+			return errorf(CodeTooLong, "the list of read positions has %d bytes; %d are allowed", len(f.Value), MaxContent)
 		}
 		_, err := ParseMarks(f.Value)
 		return err
@@ -240,7 +240,7 @@ func checkFactInRoom(room string, f Fact) error {
 		return err
 	}
 	if IsPersonal(room) != (checkPersonalFact(f) == nil) && f.Key != FactClosed {
-		return errorf(CodeBadField, "%q cannot be set for #%s: account settings belong in a personal room, such as @ada, and room settings in other rooms", truncateForError(f.Key), truncateForError(room))
+		return errorf(CodeBadField, "%q cannot be set for #%s: a personal room, such as @ada, accepts only account settings. All other rooms accept only room settings", truncateForError(f.Key), truncateForError(room))
 	}
 	if f.Key == FactPage && f.Value != PageNone && IsPrivate(room) {
 		return errorf(CodeBadField, "a private room cannot be published on the web")

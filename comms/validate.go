@@ -31,7 +31,7 @@ func isValidRoomName[T string | []byte](s T) bool {
 // CheckRoomName validates the name of a public or private room. It returns nil or a *Error with CodeBadRoom.
 func CheckRoomName(s string) error {
 	if !isValidRoomName(s) {
-		return errorf(CodeBadRoom, "%q is not a valid room name; use 1 to %d of a-z, 0-9 and '-'", truncateForError(s), MaxRoomName)
+		return errorf(CodeBadRoom, "%q is not a valid room name; use 1 to %d characters: a-z, 0-9 and '-'", truncateForError(s), MaxRoomName)
 	}
 	return nil
 }
@@ -39,7 +39,7 @@ func CheckRoomName(s string) error {
 // CheckUserName validates a username. It returns nil or a *Error with CodeBadUser.
 func CheckUserName(s string) error {
 	if !isValidName(s, MaxUserName) {
-		return errorf(CodeBadUser, "%q is not a valid username; use 1 to %d of a-z, 0-9 and '-'", truncateForError(s), MaxUserName)
+		return errorf(CodeBadUser, "%q is not a valid username; use 1 to %d characters: a-z, 0-9 and '-'", truncateForError(s), MaxUserName)
 	}
 	return nil
 }
@@ -80,7 +80,7 @@ func CheckOwnName(s string) error {
 // CheckID validates a message ID, client ID or tag. It returns nil or a *Error with CodeBadID.
 func CheckID(s string) error {
 	if !isValidID(s) {
-		return errorf(CodeBadID, "%q is not a valid ID; use 1 to %d of A-Z, a-z, 0-9, '-', '_' and '.'", truncateForError(s), MaxClientID)
+		return errorf(CodeBadID, "%q is not a valid ID; use 1 to %d characters: A-Z, a-z, 0-9, '-', '_' and '.'", truncateForError(s), MaxClientID)
 	}
 	return nil
 }
@@ -207,7 +207,7 @@ func CheckCommand(c Command) error {
 			return errorf(CodeBadRange, "a history page must have 1 to %d records, not %d", MaxPage, c.Limit)
 		}
 		if c.Before != 0 && c.From != 0 {
-			return errorf(CodeBadRange, "give \"before\" or \"from\", not both")
+			return errorf(CodeBadRange, "a request cannot have both \"before\" and \"from\"; omit one of these fields")
 		}
 	case SearchRoom:
 		if c.Limit < 1 || c.Limit > MaxPage {
@@ -216,12 +216,12 @@ func CheckCommand(c Command) error {
 		return cmp.Or(CheckRoomName(c.Room), checkOptionalID(c.Tag), CheckSearchText(c.Text), c.Words.check())
 	case CreateRoom:
 		if RoomPeople(c.Room) != nil {
-			return errorf(CodeBadRoom, "%q is a direct conversation or a personal room, which cannot be created explicitly; join the room instead, which creates it", truncateForError(c.Room))
+			return errorf(CodeBadRoom, "%q is a direct conversation or a personal room, which cannot be created explicitly; join the room, and it is created automatically", truncateForError(c.Room))
 		}
 		return cmp.Or(CheckRoomName(c.Room), CheckDescription(c.Description))
 	case ListRooms:
 		if c.Limit < 0 || c.Limit > MaxPage {
-			return errorf(CodeBadRange, "a list page must have 1 to %d rooms, not %d", MaxPage, c.Limit)
+			return errorf(CodeBadRange, "a page of the room list must have 1 to %d rooms, not %d", MaxPage, c.Limit)
 		}
 		for _, name := range [...]string{c.Prefix, c.After} {
 			if name != "" {
@@ -246,7 +246,7 @@ func CheckCommand(c Command) error {
 			}
 		}
 		if hash, err := base64.RawURLEncoding.DecodeString(c.Code); err != nil || (c.Do == AddCode || c.Do == RecoverCode || c.Do == AdmitKey || c.Do == Invite) && len(hash) != sha256.Size {
-			return errorf(CodeBadField, "\"code\" is not the hash of a device code")
+			return errorf(CodeBadField, "field \"code\" must be the SHA-256 hash of a device, recovery or invitation code, in base64url")
 		}
 		if !slices.Contains([]string{ClaimName, UnclaimName, UseName, AddKey, AddCode, RecoverCode, RemoveKey, KeepName, UnkeepName, BlockName, UnblockName, LeaveName, StayName, DeleteName, AppointName, DismissName, NoteAct, SetDoor, Invite, RevokeInvitation, AddHook, AddReader, SetPhone, AdmitKey, SetHostKey, ChangeSecret, PinPartition}, c.Do) {
 			return errorf(CodeBadField, "unknown account action %q", truncateForError(c.Do))
@@ -255,17 +255,17 @@ func CheckCommand(c Command) error {
 			return errorf(CodeBadField, "%q is not a valid block duration; use a positive duration such as 10m or 24h", truncateForError(c.Value))
 		}
 		if step, fingerprints, _ := strings.Cut(c.Value, " "); c.Do == ChangeSecret && (len(c.Code) != clusterNameLength || len(fingerprints) < fingerprintLength || len(fingerprints) > 2*fingerprintLength+1 || !slices.Contains([]string{SecretNew, SecretUse, SecretDrop}, step)) {
-			return errorf(CodeBadField, "a secret rotation requires the cluster name, the step %q, %q or %q, and the secrets' fingerprints", SecretNew, SecretUse, SecretDrop)
+			return errorf(CodeBadField, "invalid request to rotate the secret: it must contain the cluster name, a step (%q, %q or %q) and the fingerprints of the secrets", SecretNew, SecretUse, SecretDrop)
 		}
 		if room, _, _ := strings.Cut(c.Value, " "); c.Do == PinPartition && CheckRoomName(room) != nil {
 			return CheckRoomName(room)
 		}
 		if c.Do == RemoveKey && c.Device == "" {
-			return errorf(CodeBadField, "\"device\" must specify the device to remove")
+			return errorf(CodeBadField, "field \"device\" must specify the device to remove")
 		}
 		if c.Do == AddHook || c.Do == AddReader {
 			if !IsHookKey(c.Code) {
-				return errorf(CodeBadField, "\"code\" is not the hash of a webhook secret (see comms.HookKey)")
+				return errorf(CodeBadField, "field \"code\" is not the hash of a webhook secret (see comms.HookKey)")
 			}
 			if err := CheckRoomName(c.Value); err != nil {
 				return err
@@ -328,7 +328,7 @@ func checkOptionalDeviceName(name string) error {
 	if name == "" || isValidName(name, MaxDeviceName) {
 		return nil
 	}
-	return errorf(CodeBadField, "%q is not a valid device name; use 1 to %d of a-z, 0-9 and '-'", truncateForError(name), MaxDeviceName)
+	return errorf(CodeBadField, "%q is not a valid device name; use 1 to %d characters: a-z, 0-9 and '-'", truncateForError(name), MaxDeviceName)
 }
 
 func checkOptionalID(id string) error {

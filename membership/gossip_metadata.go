@@ -44,7 +44,7 @@ func (m meta) encode() []byte {
 func parseMeta(b []byte) (meta, error) {
 	parts := strings.Split(string(b), "|")
 	if len(parts) != metaFields {
-		return meta{}, errors.New("cannot parse gossip metadata from another program or version: run the same version of px on all nodes")
+		return meta{}, errors.New("cannot parse gossip metadata: the sender is another program or another version of px; run the same version of px on all nodes")
 	}
 	version, err := strconv.Atoi(parts[0])
 	if err != nil {
@@ -59,7 +59,7 @@ func parseMeta(b []byte) (meta, error) {
 		Name: parts[5], Boot: parts[6], Client: parts[7], checksStore: strings.HasPrefix(parts[0], "0"),
 	}}
 	if err := CheckName(m.Name); err != nil {
-		return meta{}, fmt.Errorf("node name %q: %w", m.Name, err)
+		return meta{}, fmt.Errorf("invalid node name %q: %w", m.Name, err)
 	}
 	if len(m.Client) > MaxAddr {
 		return meta{}, fmt.Errorf("invalid gossip metadata: the client address is %d bytes long, but the limit is %d", len(m.Client), MaxAddr)
@@ -70,7 +70,7 @@ func parseMeta(b []byte) (meta, error) {
 // CheckName returns an error if name is not a valid node name.
 func CheckName(name string) error {
 	if len(name) == 0 || len(name) > MaxName || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789-") != "" {
-		return fmt.Errorf("use 1 to %d of a-z, 0-9 and '-'", MaxName)
+		return fmt.Errorf("use 1 to %d characters: a-z, 0-9 and '-'", MaxName)
 	}
 	return nil
 }
@@ -83,7 +83,7 @@ func (m meta) checkCompatible(other meta) error {
 	case m.constants != other.constants:
 		return fmt.Errorf("node %s has room placement checksum %x, but %s has %x: the two nodes would assign rooms to different shards; run the same build of px on both", other.Name, other.constants, m.Name, m.constants)
 	case m.logID != "" && other.logID != "" && m.logID != other.logID:
-		return fmt.Errorf("node %s uses storage %s, but %s uses %s: all nodes must share the same storage (--data, or --store nats://HOST on several hosts). If this node uses a copy of the storage, it forms a separate cluster: start it without --join", other.Name, other.logID, m.Name, m.logID)
+		return fmt.Errorf("node %s uses storage %s, but %s uses %s: all nodes must share the same storage. Give them the same --data on one host, or the same --store nats://HOST on several hosts. If this node uses a copy of the storage and should form a separate cluster, start it without --join", other.Name, other.logID, m.Name, m.logID)
 	}
 	return nil
 }

@@ -54,7 +54,7 @@ type Cluster struct {
 // New opens the gossip sockets, so that Self returns the final addresses. It does not join other nodes yet.
 func New(opts Options) (*Cluster, error) {
 	if err := CheckName(opts.Name); err != nil {
-		return nil, fmt.Errorf("node name %q: %w", opts.Name, err)
+		return nil, fmt.Errorf("invalid node name %q: %w", opts.Name, err)
 	}
 	if opts.Boot == "" {
 		opts.Boot = NewBoot()
@@ -102,7 +102,7 @@ func New(opts Options) (*Cluster, error) {
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("gossip on %s: %w", opts.Bind, err)
+		return nil, fmt.Errorf("cannot start gossip on %s: %w", opts.Bind, err)
 	}
 	addr := c.list.LocalNode().Address()
 	c.mu.Lock()

@@ -42,7 +42,7 @@ func parseSeeds(join []string) ([]*seed, error) {
 		}
 		s, err := parseSeed(addr)
 		if err != nil {
-			return nil, fmt.Errorf("--join address %q: %w", addr, err)
+			return nil, fmt.Errorf("invalid --join address %q: %w", addr, err)
 		}
 		seeds = append(seeds, s)
 	}
@@ -173,7 +173,7 @@ func (c *Cluster) join(ctx context.Context, addr string) bool {
 		}
 		cause = why.Error()
 	}
-	c.warnings.warnOnce(addr+" "+cause, "cannot join a node: it is reachable, but the gossip handshake failed; check that it has the same secret and --cluster name", "addr", addr, "err", cause)
+	c.warnings.warnOnce(addr+" "+cause, "cannot join a node: it is reachable, but the gossip handshake failed; check that both nodes have the same secret and --cluster name", "addr", addr, "err", cause)
 	return true
 }
 

@@ -22,17 +22,17 @@ func bindPorts(bind string) (host string, ports []int, err error) {
 	}
 	host, text, err := net.SplitHostPort(bind)
 	if err != nil {
-		return "", nil, fmt.Errorf("gossip address %q: %w", bind, err)
+		return "", nil, fmt.Errorf("cannot use gossip address %q: %w", bind, err)
 	}
 	port, err := strconv.Atoi(text)
 	if err != nil || port < 0 || port > 65535 {
-		return "", nil, fmt.Errorf("gossip address %q: the port must be 0 to 65535", bind)
+		return "", nil, fmt.Errorf("invalid gossip address %q: the port must be 0 to 65535", bind)
 	}
 	if host = bindHost(host); host == "" {
 		return "0.0.0.0", []int{port}, nil
 	}
 	if host, err = resolveOne(host, nil); err != nil {
-		return "", nil, fmt.Errorf("gossip address %q: %w", bind, err)
+		return "", nil, fmt.Errorf("cannot use gossip address %q: %w", bind, err)
 	}
 	return host, []int{port}, nil
 }
@@ -82,13 +82,13 @@ func (o Options) advertiseIP(host string) (string, error) {
 	}
 	if o.Advertise == "" {
 		if ip.IsUnspecified() && ip.To4() == nil {
-			return "", fmt.Errorf("gossip on %s: cannot choose an address to advertise to other nodes: add --advertise HOST", o.Bind)
+			return "", fmt.Errorf("gossip listens on all interfaces (%s), so px cannot choose an address to advertise to other nodes: add --advertise HOST", o.Bind)
 		}
 		return "", nil // memberlist finds an IPv4 address
 	}
 	found, err := resolveOne(o.Advertise, ip)
 	if err != nil {
-		return "", fmt.Errorf("advertised gossip address %s: %w", o.Advertise, err)
+		return "", fmt.Errorf("cannot resolve the advertised gossip address %s: %w", o.Advertise, err)
 	}
 	return found, nil
 }

@@ -111,6 +111,6 @@ func (c *Cluster) storeCheckResult() (known bool, err error) {
 	if ours || unaware == nil {
 		return true, nil
 	}
-	return true, fmt.Errorf("%s %s at %s uses another copy of these rooms. That node's version is too old to detect the copy, so the node would send messages to this cluster's storage. To run both clusters, give this one its own secret: remove the file named secret from its data directory, or pass another secret with --secret-file",
+	return true, fmt.Errorf("%s %s at %s uses another copy of these rooms, so it belongs to a separate cluster. That node's version is too old to detect this, and it would send its messages to this cluster. To run both clusters, give this cluster its own secret: remove the file named secret from this node's data directory, or pass another secret with --secret-file",
 		unaware.Role, unaware.Name, unaware.Client)
 }

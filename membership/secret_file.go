@@ -68,7 +68,7 @@ func LoadSecret(dir, file, env string) (secret Secret, created bool, err error) 
 		return secret, false, err
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return Secret{}, false, fmt.Errorf("data directory: %w", err)
+		return Secret{}, false, fmt.Errorf("cannot create the data directory: %w", err)
 	}
 	err = writeSecret(filepath.Join(dir, "secret"), Secret{Present: NewSecret()}, os.Link)
 	// os.Link fails if another process created the file first. That process's secret is then used.

@@ -65,7 +65,7 @@ func (c *Cluster) monitorShardLink(ctx context.Context, m Member) {
 			c.setShardUnreachable(m.Boot, true)
 		case !reached:
 			if tries++; tries == maxInitialDials {
-				c.logger.Warn("cannot connect to a shard, so other shards serve its partitions: check its --advertise address and firewall", "shard", m.Name, "addr", m.Client, "err", err)
+				c.logger.Warn("cannot connect to a shard, so other shards serve its partitions: check the unreachable shard's --advertise address and firewall", "shard", m.Name, "addr", m.Client, "err", err)
 				c.setShardUnreachable(m.Boot, true)
 			}
 		}

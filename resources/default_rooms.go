@@ -32,16 +32,16 @@ func Rooms() ([]Room, error) { return parseRooms(embedded) }
 func LoadRooms(path string) ([]Room, error) {
 	f, err := os.Open(path)
 	if err != nil {
-		return nil, fmt.Errorf("rooms file: %w", err)
+		return nil, fmt.Errorf("cannot open the rooms file: %w", err)
 	}
 	defer f.Close()
 	b, err := io.ReadAll(io.LimitReader(textfile.NewReader(f), maxFileSize+1))
 	if err != nil {
-		return nil, fmt.Errorf("rooms file %s: %w", path, err)
+		return nil, fmt.Errorf("cannot load the rooms file %s: %w", path, err)
 	}
 	rooms, err := parseRooms(b)
 	if err != nil {
-		return nil, fmt.Errorf("rooms file %s: %w", path, err)
+		return nil, fmt.Errorf("cannot load the rooms file %s: %w", path, err)
 	}
 	return rooms, nil
 }
@@ -50,16 +50,16 @@ func LoadRooms(path string) ([]Room, error) {
 // duplicate names, unknown keys and an empty list. Errors identify the line or entry.
 func parseRooms(b []byte) ([]Room, error) {
 	if len(b) > maxFileSize {
-		return nil, fmt.Errorf("larger than %d bytes", maxFileSize)
+		return nil, fmt.Errorf("the file is larger than %d bytes", maxFileSize)
 	}
 	d := json.NewDecoder(bytes.NewReader(b))
 	d.DisallowUnknownFields()
 	var rooms []Room
 	if err := d.Decode(&rooms); err != nil {
-		return nil, fmt.Errorf("line %d: not a JSON array of {\"name\", \"description\"}: %w", errorLine(b, d, err), err)
+		return nil, fmt.Errorf("line %d: not a JSON array of objects with the keys \"name\" and \"description\": %w", errorLine(b, d, err), err)
 	}
 	if d.More() {
-		return nil, errors.New("unexpected data after the array")
+		return nil, errors.New("the file has unexpected data after the array of rooms")
 	}
 	if len(rooms) == 0 {
 		return nil, errors.New("the file lists no rooms; add at least one")

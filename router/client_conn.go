@@ -78,7 +78,7 @@ func (r *Router) serve(nc net.Conn, isRelay bool) {
 		if c.binding, err = tlsconn.Binding(nc); err != nil {
 			c.lacksBinding = true
 			r.warnUnbound.Do(func() {
-				r.logger.Warn("some clients cannot log in with a key, because their TLS connections provide no channel binding; they need TLS 1.3", "err", err)
+				r.logger.Warn("some clients cannot log in with a key, because their TLS connections provide no channel binding; these clients must use TLS 1.3", "err", err)
 			})
 		}
 		if descriptor := fanout.Descriptor(nc); descriptor != nil {
@@ -88,7 +88,7 @@ func (r *Router) serve(nc net.Conn, isRelay bool) {
 	c.reader = comms.NewReader(nc, comms.MaxCommandFrame, 0) // no idle timeout yet: the login deadline applies until the hello
 	c.out = r.pool.NewWriter(nc, func(why error) {
 		if errors.Is(why, fanout.ErrSlow) {
-			r.logger.Debug("closing a connection that is not reading")
+			r.logger.Debug("closing a connection: the client is not reading its responses")
 		}
 		c.cancel()
 		close(c.closed)
@@ -189,7 +189,7 @@ func (c *conn) handleLine(line []byte) (reason, tag string) {
 		c.getFile(command, tag)
 	case comms.JoinRoom, comms.LeaveRoom, comms.SendMessage:
 		if c.helloDone || c.isRelay {
-			c.reply(comms.Error{Code: comms.CodeNotAllowed, Message: "a router does not serve rooms; send locate to find the room's shard, then send this command to that shard"}, tag)
+			c.reply(comms.Error{Code: comms.CodeNotAllowed, Message: "a router does not serve rooms; send the locate command to find the room's shard, then send the rejected command to that shard"}, tag)
 			return "", ""
 		}
 		if c.legacy == nil {

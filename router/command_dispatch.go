@@ -18,7 +18,7 @@ func (c *conn) handle(command comms.Command, tag string) {
 		c.reply(c.router.directory.List(command), tag)
 	case comms.Renew:
 		if !c.helloDone {
-			c.reject(tag, comms.CodeHelloFirst, "send hello first; tickets (login tokens for shards) are issued only after login")
+			c.reject(tag, comms.CodeHelloFirst, "send hello first to log in; the router issues tickets (login tokens for shards) only after login")
 			return
 		}
 		c.reply(c.issueTicket(), tag)
@@ -42,7 +42,7 @@ func (c *conn) handle(command comms.Command, tag string) {
 		c.reply(comms.PongEvent(command), tag)
 	case comms.Pong:
 	default:
-		c.reject(tag, comms.CodeNotAllowed, "a router does not handle "+command.CommandType()+"; send locate to find the room's shard, then send this command to that shard")
+		c.reject(tag, comms.CodeNotAllowed, "a router does not handle "+command.CommandType()+"; send the locate command to find the room's shard, then send the rejected command to that shard")
 	}
 }
 

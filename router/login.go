@@ -20,13 +20,13 @@ func (c *conn) hello(command comms.Hello, tag string) {
 	var err error
 	switch {
 	case command.Version != comms.Version:
-		err = &comms.Error{Code: comms.CodeVersion, Message: fmt.Sprintf("this router uses protocol version %d", comms.Version)}
+		err = &comms.Error{Code: comms.CodeVersion, Message: fmt.Sprintf("unsupported protocol version: this router uses protocol version %d", comms.Version)}
 	case c.helloDone, c.legacy != nil:
 		err = &comms.Error{Code: comms.CodeHelloTwice, Message: "you are already logged in"}
 	case command.Cluster != "" && c.router.clusterID() == "":
 		err = accounts.ErrNotLoaded
 	case command.Cluster != "" && command.Cluster != c.router.clusterID():
-		err = &comms.Error{Code: comms.CodeNotAllowed, Message: "this router belongs to another cluster"}
+		err = &comms.Error{Code: comms.CodeNotAllowed, Message: "this router belongs to another cluster, not to the one that the client expects; check the router address"}
 	case command.As == comms.AsOperator:
 		c.operatorHello(command, tag)
 		return
@@ -204,7 +204,7 @@ func (c *conn) recordAddress(h comms.Hello) {
 }
 
 // errUnbound rejects a key login over a TLS connection that has no channel binding.
-var errUnbound = &comms.Error{Code: comms.CodeBadKey, Message: "this TLS connection is not secure enough for key authentication: it requires TLS 1.3, or 1.2 with Extended Master Secret"}
+var errUnbound = &comms.Error{Code: comms.CodeBadKey, Message: "this TLS connection is not secure enough for key authentication: it requires TLS 1.3, or TLS 1.2 with the Extended Master Secret extension"}
 
 // registerKey submits a change that adds a key, possibly with a code that the user has entered, and returns the key.
 func (c *conn) registerKey(change comms.ChangeName) (key string, err error) {

@@ -156,7 +156,7 @@ func (r *Router) Run(ctx context.Context) error {
 	}
 	r.wg.Go(func() {
 		if err := r.idleWatcher.Run(r.ctx); err != nil && r.ctx.Err() == nil {
-			r.logger.Error("cannot start the idle poller: idle connections use more memory", "err", err)
+			r.logger.Error("cannot start the poller for idle connections, so they will use more memory", "err", err)
 		}
 	})
 	r.wg.Go(func() {

@@ -83,7 +83,7 @@ func (a *commandAudit) finish(err error) {
 		return
 	}
 	if err := a.writeEntry(s.ctx, outcome); err != nil {
-		s.logger.Warn("cannot record an outcome in the audit log", "user", a.actor.User, "action", describeAction(a.command), "outcome", outcome, "err", err)
+		s.logger.Warn("cannot record the outcome of an action in the audit log", "user", a.actor.User, "action", describeAction(a.command), "outcome", outcome, "err", err)
 	} else if outcome == roomlog.OutcomeDone && a.mayBeBulkDeletion() {
 		s.deletions.begin(a.seriesKey(), time.Now())
 	}
@@ -99,7 +99,7 @@ func (a *commandAudit) writeEntry(ctx context.Context, outcome roomlog.Outcome) 
 		User: a.actor.User, Do: comms.NoteAct, Device: a.actor.session.device, Did: did, Why: a.command.Why, Code: a.id, Value: string(outcome),
 	})
 	if err != nil && comms.AsError(err).Code == comms.CodeBadField {
-		s.logger.Warn("cannot write to the audit log, because an older shard owns it: upgrade all shards", "action", did)
+		s.logger.Warn("cannot write to the audit log, because the shard that stores the log runs an older version of px: upgrade all shards", "action", did)
 		return nil
 	}
 	return err

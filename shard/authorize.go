@@ -24,7 +24,7 @@ func (s *Server) checkStorageVersion(ctx context.Context) error {
 		return storageError(err, "")
 	}
 	if version < roomlog.VersionFacts {
-		return room.NotAllowed("room roles, bans and message editing require accounts; an operator can enable them with px user enable-accounts")
+		return room.NotAllowed("room roles, bans and message editing require accounts; an operator can enable accounts with px user enable-accounts")
 	}
 	return nil
 }

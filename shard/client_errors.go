@@ -13,7 +13,7 @@ import (
 var errStopping = &comms.Error{Code: comms.CodeShutdown, Message: "the shard is stopping; ask a router which shard to use instead", Retry: 200}
 
 // errPartitionEnded means that the shard no longer owns the partition.
-var errPartitionEnded = errors.New("this shard no longer owns the partition")
+var errPartitionEnded = errors.New("this shard no longer owns the room's partition")
 
 // errorEvent returns the response to a failed command: a redirect or an error.
 func errorEvent(err error, room, id string) comms.Event {
@@ -52,7 +52,7 @@ func storageError(err error, room string) error {
 	case errors.Is(err, roomlog.ErrFenced):
 		return &comms.Error{Code: comms.CodeNotReady, Message: "the room has moved; ask a router for the room's new shard", Retry: 50}
 	}
-	return &comms.Error{Code: comms.CodeStorage, Message: "storage rejected the request (px status may show why); try again", Retry: 500}
+	return &comms.Error{Code: comms.CodeStorage, Message: "storage rejected the request; try again. If this error persists, run px status to look for the cause", Retry: 500}
 }
 
 // clientError translates storage errors for the client. It returns nil, protocol errors and redirects unchanged.

@@ -45,14 +45,14 @@ func (p *partition) reacquire(epoch uint64, lost error) {
 		return
 	}
 	s := p.server
-	s.logger.Warn("storage has lost its newest records; reloading the partition's rooms and notifying clients of the loss: look for a disk failure, or for a crash in the NATS servers' logs", "partition", p.id, "epoch", epoch, "err", lost)
+	s.logger.Warn("storage has lost its newest records. The shard reloads the partition's rooms and notifies clients of the loss. Look for a disk failure, or for a crash in the NATS servers' logs", "partition", p.id, "epoch", epoch, "err", lost)
 	s.wg.Go(func() {
 		_, err := s.manager.Reacquire(s.ctx, p.id, epoch)
 		if err != nil {
 			p.appends.reacquiring.Store(false) // The next append that detects the loss calls reacquire again.
 		}
 		if err != nil && !errors.Is(err, roomlog.ErrFenced) {
-			s.logger.Warn("cannot reacquire a partition", "partition", p.id, "err", err)
+			s.logger.Warn("cannot reacquire a partition to reload its rooms after storage lost records", "partition", p.id, "err", err)
 			return
 		}
 		s.manager.Fenced(p.id, epoch)
@@ -61,7 +61,7 @@ func (p *partition) reacquire(epoch uint64, lost error) {
 
 // reportFenced tells the ownership manager that the log rejected an append because the partition has another owner.
 func (p *partition) reportFenced(epoch uint64, records int) {
-	p.server.logger.Warn("append refused: the partition has another owner; no acknowledged messages are lost, and clients resend unacknowledged messages to the new owner automatically", "partition", p.id, "epoch", epoch, "records", records)
+	p.server.logger.Warn("append refused: the partition has another owner. No acknowledged messages are lost. Clients resend unacknowledged messages to the new owner automatically", "partition", p.id, "epoch", epoch, "records", records)
 	p.server.manager.Fenced(p.id, epoch)
 }
 

@@ -18,8 +18,8 @@ func (req request) drain(c comms.Drain) {
 		case s.ctx.Err() != nil:
 			return
 		case err != nil:
-			s.logger.Warn("drain", "err", err)
-			req.send(comms.Error{Code: comms.CodeStorage, Message: c.Name + " is exiting without releasing all partitions (" + err.Error() + "): other shards take them over when this shard's heartbeat expires; px where ROOM shows which shard serves a room"})
+			s.logger.Warn("cannot finish the drain", "err", err)
+			req.send(comms.Error{Code: comms.CodeStorage, Message: c.Name + " is exiting without releasing all partitions (" + err.Error() + "). Other shards take over the remaining partitions when this shard's heartbeat expires. To see which shard serves a room, run px where ROOM"})
 		default:
 			req.send(comms.DrainProgress{Name: c.Name, Left: true})
 		}

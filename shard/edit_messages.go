@@ -104,12 +104,12 @@ func (p *partition) readMessages(ctx context.Context, name string, fact comms.Fa
 		case !isSaid:
 			return nil, room.NotAllowed(fmt.Sprintf("record %d of #%s is not a message: it cannot be changed", seq, name))
 		case found.Kind == roomlog.KindTopic && fact.Value != "":
-			return nil, room.NotAllowed("a topic can be deleted, but not edited; set a new one")
+			return nil, room.NotAllowed("a topic can be deleted, but not edited; set a new topic instead")
 		}
 		messages = append(messages, *found)
 	}
 	if len(messages) == 0 {
-		return nil, &comms.Error{Code: comms.CodeBadRange, Message: fmt.Sprintf("#%s has none of these messages; check the message numbers", name)}
+		return nil, &comms.Error{Code: comms.CodeBadRange, Message: fmt.Sprintf("none of these messages exist in #%s; check the message numbers", name)}
 	}
 	return messages, nil
 }

@@ -101,7 +101,7 @@ func (s *Server) openPartitionsNeedingCleanup(ctx context.Context) {
 				}
 			}
 			if err != nil {
-				s.logger.Debug("cannot scan for deleted text", "partition", id, "err", err)
+				s.logger.Debug("cannot check a partition for deleted text that must be erased from storage", "partition", id, "err", err)
 				wait = eraseRetryFactor * s.timing.eraseQuiet
 			}
 		}

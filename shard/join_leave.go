@@ -22,7 +22,7 @@ func (req request) join(c comms.JoinRoom) {
 		if c.After != nil && c.After.Seq > r.Head().Seq && (c.After.Epoch == 0 || !rechecked) {
 			p.mu.Unlock()
 			if c.After.Epoch == 0 {
-				req.reject(&comms.Error{Code: comms.CodeBadRange, Message: "\"after\" is greater than the room's newest sequence number; join without it"}, c.Room)
+				req.reject(&comms.Error{Code: comms.CodeBadRange, Message: "field \"after\" is greater than the room's newest sequence number; join without this field"}, c.Room)
 				return
 			}
 			// The client has seen records that this shard has not, so another shard may own the room.
@@ -153,7 +153,7 @@ func (req request) joinLocked(p *partition, r *openRoom, c comms.JoinRoom, from 
 func (req request) joinRelayed(p *partition, r *openRoom, from resumePoint) {
 	a := req.actor
 	if !r.subscribers[req.session] {
-		req.reject(&comms.Error{Code: comms.CodeNotJoined, Message: "a router must join a room before its relayed clients do"}, r.Name())
+		req.reject(&comms.Error{Code: comms.CodeNotJoined, Message: "the router has not joined this room; a router must join a room before it can relay clients to that room"}, r.Name())
 		return
 	}
 	if h, _ := req.session.server.opts.Accounts.Webhook(a.Key); h.Reads {

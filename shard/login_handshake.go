@@ -30,7 +30,7 @@ func (req request) hello(c comms.Command) (reason string) {
 	var err error
 	switch {
 	case !ok:
-		err = &comms.Error{Code: comms.CodeHelloFirst, Message: "send hello with a ticket first; to get a ticket (a login token), log in to a router"}
+		err = &comms.Error{Code: comms.CodeHelloFirst, Message: "you are not logged in: send hello with a ticket (a login token) first. To get a ticket, log in to a router"}
 	case h.Version != comms.Version:
 		err = &comms.Error{Code: comms.CodeVersion, Message: fmt.Sprintf("this shard uses protocol version %d", comms.Version)}
 	default:

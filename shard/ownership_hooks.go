@@ -47,7 +47,7 @@ func (r *ownershipHooks) Announce(partition int, to membership.Member) {
 }
 
 // errResolving means that a partition cannot be released yet, because the outcome of its last append is unknown.
-var errResolving = errors.New("cannot release the partition yet: storage has not confirmed or rejected its last write")
+var errResolving = errors.New("cannot release the partition yet: storage has not yet responded to the partition's last write")
 
 // Stop pauses the partition, waits for the batch in progress, and returns the encoded handover.
 func (r *ownershipHooks) Stop(ctx context.Context, partition int) ([]byte, error) {

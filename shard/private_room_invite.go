@@ -20,7 +20,7 @@ func (req request) invite(c comms.SetFact) {
 		req.reject(comms.NoRoom(c.Room), c.Room)
 		return
 	case c.Value != a.User || othersConversation:
-		req.reject(&comms.Error{Code: comms.CodeBadField, Message: "you can invite users only as yourself, and only to your own rooms"}, c.Room)
+		req.reject(&comms.Error{Code: comms.CodeBadField, Message: "invalid invitation: the sender must be your own username, and the room must not be a direct conversation with a third user"}, c.Room)
 		return
 	case !req.session.server.isRegistered(req.session.ctx, invited):
 		req.replyToChange(nil, c.Room)

@@ -74,7 +74,7 @@ func (p *partition) applyEffects(r *openRoom) {
 		case room.Listed:
 			p.server.roomsChanged(p.id)
 		case room.Replaced:
-			r.removeWithError(actorOf(effect.To), comms.Error{Code: comms.CodeReplaced, Message: "you have joined the room on another connection"})
+			r.removeWithError(actorOf(effect.To), comms.Error{Code: comms.CodeReplaced, Message: "you have joined the room on another connection, which replaces this one"})
 		case room.Readmitted:
 			p.reinvite(effect.Record)
 		case room.Evicted:

@@ -59,7 +59,7 @@ func (s *Server) revalidatePushes(ctx context.Context, user string, pending []co
 func (s *Server) storedFacts(ctx context.Context, name string) (room.Facts, error) {
 	_, info, err := s.opts.Log.Head(ctx, membership.Partition(name), name)
 	if err != nil && !errors.Is(err, roomlog.ErrNoRoom) {
-		return room.Facts{}, fmt.Errorf("read room settings: %w", err)
+		return room.Facts{}, fmt.Errorf("cannot read the room settings: %w", err)
 	}
 	return room.StoredFacts(name, info), nil
 }

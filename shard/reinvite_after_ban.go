@@ -24,7 +24,7 @@ func (p *partition) reinvite(lifted *roomlog.Record) {
 	invitation := comms.SetFact{Room: comms.PersonalRoom(user), Key: comms.FactInvited + lifted.Room, Value: lifted.User}
 	s.wg.Go(func() {
 		if err := s.opts.Reinvite(s.ctx, invitation); err != nil && s.ctx.Err() == nil {
-			s.logger.Warn("cannot invite a user back to a private room after a ban; an owner can use /invite", "user", user, "err", err)
+			s.logger.Warn("cannot invite a user back to a private room after the user's ban ended; a room owner can invite the user with /invite", "user", user, "err", err)
 		}
 	})
 }

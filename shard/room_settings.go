@@ -24,7 +24,7 @@ func (req request) setFact(c comms.SetFact) {
 		return
 	}
 	if c.Key == comms.FactClosed && comms.IsPersonal(c.Room) && !s.server.isDeleted(s.ctx, comms.RoomPeople(c.Room)[0]) {
-		req.reject(room.NotAllowed("a personal room cannot be closed; delete its owner with px user delete"), c.Room)
+		req.reject(room.NotAllowed("a personal room cannot be closed; to remove it, delete the user's account with px user delete"), c.Room)
 		return
 	}
 	if comms.IsPersonal(c.Room) && a.IsStranger(c.Room, nil, room.ActSet) {

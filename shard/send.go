@@ -180,7 +180,7 @@ func (a *actor) rejectUnqueued(err error, rec roomlog.Record, again bool) {
 func (req request) sendMessage(c comms.SendMessage) {
 	a := req.actor
 	if c.ID == "" {
-		a.reject(&comms.Error{Code: comms.CodeBadID, Message: "a message to a shard needs an id"}, c.Room, "")
+		a.reject(&comms.Error{Code: comms.CodeBadID, Message: "the message has no \"id\" field; give each message a unique ID"}, c.Room, "")
 		return
 	}
 	if c.File != (comms.File{}) {
@@ -205,7 +205,7 @@ func (req request) sendMessage(c comms.SendMessage) {
 func (req request) setTopic(c comms.SetTopic) {
 	a := req.actor
 	if c.ID == "" {
-		a.reject(&comms.Error{Code: comms.CodeBadID, Message: "a topic needs an id"}, c.Room, "")
+		a.reject(&comms.Error{Code: comms.CodeBadID, Message: "the topic change has no \"id\" field; give each topic change a unique ID"}, c.Room, "")
 		return
 	}
 	a.submit(roomlog.Record{Room: c.Room, Kind: roomlog.KindTopic, User: a.User, ID: c.ID, Content: c.Topic}, c.Again, c.Seen)

@@ -44,7 +44,7 @@ func TestCommandsAcceptPrivateRoomDisplayName(t *testing.T) {
 		{"/join boar", " opens boar", s},
 		{"/join board", " opens board", s.Apply(client.Joined{Room: "board"})},
 		{"/invite bob @mia,eve", " invites bob invites mia invites eve", s},
-		{"/invite bob Mia!", ` says "Mia!" is not a valid username; use 1 to 32 of a-z, 0-9 and '-'`, s},
+		{"/invite bob Mia!", ` says "Mia!" is not a valid username; use 1 to 32 characters: a-z, 0-9 and '-'`, s},
 		{"/ban", " says /ban requires a username", s},
 		{"/ban bob", " says direct messages have no moderation; to block this user, use /ignore bob", s.Apply(client.Joined{Room: "ada+bob"}).Open("ada+bob")},
 		{"/invite", " says usage: /invite NAME ...", s},

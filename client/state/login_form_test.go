@@ -21,7 +21,7 @@ func TestConnectParsesNameAndDeviceCode(t *testing.T) {
 		"happydancers":        {taken: "ada", name: "happydancers"}, // uses only the letters of a code
 		"ada lovelace":        {refused: "a username cannot contain spaces; a device code looks like k7m2-9qxe-hz3t"},
 		"ada k7m2-9qxe-hz3":   {refused: "a username cannot contain spaces; a device code looks like k7m2-9qxe-hz3t"},
-		"a.d":                 {refused: `"a.d" is not a valid username; use 1 to 32 of a-z, 0-9 and '-'`},
+		"a.d":                 {refused: `"a.d" is not a valid username; use 1 to 32 characters: a-z, 0-9 and '-'`},
 	} {
 		page := Connect{Name: lineedit.NewInput(typed), Taken: c.taken}
 		name, code, err := page.Who()

@@ -193,8 +193,8 @@ func TestCachedTopicIsShownAtStart(t *testing.T) {
 // TestInvalidInitialRoomFallsBack expects the last room or else general, and a notice with the reason.
 func TestInvalidInitialRoomFallsBack(t *testing.T) {
 	for name, c := range map[string]struct{ ask, last, want, notice string }{
-		"no such name":           {"Bad Room", "tea", "tea", `"Bad Room" is not a valid room name; use 1 to 64 of a-z, 0-9 and '-'`},
-		"no such name, no visit": {"Bad Room", "", "general", `"Bad Room" is not a valid room name; use 1 to 64 of a-z, 0-9 and '-'`},
+		"no such name":           {"Bad Room", "tea", "tea", `"Bad Room" is not a valid room name; use 1 to 64 characters: a-z, 0-9 and '-'`},
+		"no such name, no visit": {"Bad Room", "", "general", `"Bad Room" is not a valid room name; use 1 to 64 characters: a-z, 0-9 and '-'`},
 		"no such room":           {"nowhere", "tea", "tea", "room #nowhere does not exist; /create nowhere creates it"},
 		"no such room, no visit": {"nowhere", "", "general", "room #nowhere does not exist; /create nowhere creates it"},
 	} {

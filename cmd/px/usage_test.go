@@ -36,7 +36,7 @@ func TestUsageErrors(t *testing.T) {
 		"direct, no end":   {[]string{"tail", "--direct", "--no-follow"}, "--direct and --no-follow cannot be combined"},
 		"to and room":      {[]string{"send", "--user", "ada", "--to", "bob", "--room", "go", "hi"}, "--to and --room cannot be combined"},
 		"invite to open":   {[]string{"create", "--invite", "bob", "board"}, "--invite requires --private"},
-		"bad shard name":   {[]string{"shard", "--name", "S 1", "--data", dir}, `"S 1": use 1 to 32 of a-z`},
+		"bad shard name":   {[]string{"shard", "--name", "S 1", "--data", dir}, `"S 1": use 1 to 32 characters: a-z`},
 		"bad sync":         {[]string{"shard", "--name", "s1", "--data", dir, "--sync", "maybe"}, `"maybe": use normal or full`},
 		"other's gossip":   {[]string{"shard", "--name", "s1", "--data", dir, "--gossip", "nowhere"}, `"nowhere": use host:port`},
 		"a log nowhere":    {[]string{"router", "--data", dir, "--log", "foo"}, `"foo": use nats://`},

@@ -31,7 +31,7 @@ func TestInvitationsAreListedAndRevoked(t *testing.T) {
 	if out := people(0, "ID BY", "--user bob invite list"); strings.Contains(out, listed.ID) {
 		t.Errorf("bob sees eve's invitation:\n%s", out)
 	}
-	people(exitFailed, "no invitation that you may revoke", "--user bob invite revoke "+listed.ID)
+	people(exitFailed, "you may not revoke the invitation", "--user bob invite revoke "+listed.ID)
 
 	people(0, "", "block eve")
 	people(0, "suspended: its author is blocked", "invite list")

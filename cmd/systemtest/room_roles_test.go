@@ -35,8 +35,8 @@ func TestRolesSurviveFailoverAndRestore(t *testing.T) {
 	check := func() {
 		t.Helper()
 		run(0, facts, "room --json general")
-		run(exitFailed, "come from a user with the operator role", "room --user olga general close")
-		run(exitFailed, "come from a user with the operator role", "room --user bob general close")
+		run(exitFailed, "the operator role is not sufficient", "room --user olga general close")
+		run(exitFailed, "the operator role is not sufficient", "room --user bob general close")
 	}
 	check()
 	shard.kill()

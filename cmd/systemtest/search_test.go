@@ -31,7 +31,7 @@ func TestSearch(t *testing.T) {
 		{"searched replies:5000", lookalikes + "\n", "px: 1 found in all of #searched\n", 1, 0},
 		{"searched message from:eve", "", "px: no message in #searched matches", 0, 1},
 		{"searched message before:2020-01-01", "", "px: no message in #searched matches", 0, 1},
-		{"searched message before:soon", "", "px: before: requires a date", 0, 1},
+		{"searched message before:soon", "", "px: the filter before: requires a date", 0, 1},
 		{"searched 100%", "", "px: no message in #searched matches \"100%\"\n", 0, 1},
 		{"--all no-such-message", "", "rooms matches \"no-such-message\"\n", 0, 1},
 		{"nowhere x", "", "px: there is no room #nowhere; create it first\n", 0, 1},

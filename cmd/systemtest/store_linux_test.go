@@ -141,7 +141,7 @@ func TestShardWithOtherStorageCannotJoin(t *testing.T) {
 			return false
 		}
 	})
-	if errs, code := second.log(), second.cmd.ProcessState.ExitCode(); code != exitFailed || !strings.Contains(errs, "share the same storage (--data, or --store nats://") {
+	if errs, code := second.log(), second.cmd.ProcessState.ExitCode(); code != exitFailed || !strings.Contains(errs, "share the same storage. Give them the same --data") {
 		t.Errorf("exited with %d: %s", code, errs)
 	}
 	if state := stateOf(first); state == 'Z' {

@@ -19,7 +19,7 @@ func TestUpUserBecomesOperatorOnDemand(t *testing.T) {
 	}
 	w.seeText("see you ta ten")
 	w.line("/edit #1 see you at ten")
-	w.seeText("only bob may change messages from bob")
+	w.seeText("only bob may change this message")
 	appointed := func() string {
 		out, errs, code := px("audit", "--router", router, "--data", dir)
 		if code != 0 {

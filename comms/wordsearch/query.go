@@ -52,7 +52,7 @@ func (q *Query) addFilter(name, value string, now time.Time) bool {
 		start, end, ok := parsePeriod(value, now)
 		switch { // The limits are at least 1, because 0 means no limit.
 		case !ok:
-			q.Problem = fmt.Sprintf("%s: requires a date, as in %[1]s:%s", name, now.Format(time.DateOnly))
+			q.Problem = fmt.Sprintf("the filter %s: requires a date, as in %[1]s:%s", name, now.Format(time.DateOnly))
 		case name == "before":
 			q.Words.Until = max(1, start.UnixMilli())
 		default:

@@ -58,7 +58,7 @@ func TestParseFilters(t *testing.T) {
 		"after:2026-01-31 before:2026-03-02": {Words: words{Since: day(2, 1), Until: day(3, 2)}},
 		"after:2026-01 before:today":         {Words: words{Since: day(2, 1), Until: day(3, 10)}},
 		"after:yesterday before:1960":        {Words: words{Since: day(3, 10), Until: 1}},
-		"before:2026-02-30":                  {Words: words{Terms: "before:2026-02-30"}, Problem: "before: requires a date, as in before:2026-03-10"},
+		"before:2026-02-30":                  {Words: words{Terms: "before:2026-02-30"}, Problem: "the filter before: requires a date, as in before:2026-03-10"},
 		"replies:#12 replies:x":              {Words: words{Terms: "replies:x"}, RepliesTo: 12},
 		` "" `:                               {},
 	} {

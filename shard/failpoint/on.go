@@ -136,7 +136,7 @@ func parsePoints(text string) (map[string][]*point, error) {
 		if counted {
 			n, err := strconv.Atoi(count)
 			if err != nil || n < 1 {
-				return nil, fmt.Errorf("failpoint %q: the hit count after * must be 1 or more", item)
+				return nil, fmt.Errorf("invalid failpoint %q: the hit count after * must be 1 or more", item)
 			}
 			p.fireAt, p.hitsLeft = n, n
 		}
@@ -145,11 +145,11 @@ func parsePoints(text string) (map[string][]*point, error) {
 		case "delay":
 			var err error
 			if p.delayRange, err = parseDelay(length); err != nil || counted {
-				return nil, fmt.Errorf("failpoint %q: want name=delay:50ms or name=delay:50ms-500ms, without a hit count", item)
+				return nil, fmt.Errorf("invalid failpoint %q: use name=delay:50ms or name=delay:50ms-500ms, without a hit count", item)
 			}
 		case "fail":
 			if p.fail = true; counted {
-				return nil, fmt.Errorf("failpoint %q: the fail action applies to every hit: remove the count after *", item)
+				return nil, fmt.Errorf("invalid failpoint %q: the fail action applies to every hit: remove the count after *", item)
 			}
 		case "stop":
 			p.signal = syscall.SIGSTOP
@@ -159,7 +159,7 @@ func parsePoints(text string) (map[string][]*point, error) {
 			ok = false
 		}
 		if !ok || name == "" {
-			return nil, fmt.Errorf("failpoint %q: want name=stop, name=kill, name=fail or name=delay:50ms", item)
+			return nil, fmt.Errorf("invalid failpoint %q: use name=stop, name=kill, name=fail or name=delay:50ms", item)
 		}
 		points[name] = append(points[name], p)
 	}

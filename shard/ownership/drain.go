@@ -45,7 +45,7 @@ func (k *Manager) Drain(ctx context.Context, progress func(held int)) error {
 	}
 	err := k.releaseAll(ctx, report)
 	if held := len(k.Held()); held > 0 && ctx.Err() == nil {
-		return fmt.Errorf("the drain is incomplete; partitions still held: %d, %w", held, err)
+		return fmt.Errorf("the drain is incomplete: the shard could not release %d of its partitions: %w", held, err)
 	}
 	return ctx.Err()
 }
@@ -62,7 +62,7 @@ func (k *Manager) releaseAll(ctx context.Context, released func()) error {
 		}
 		to, _ := k.gossip.Table().Owner(h.Partition)
 		if err := k.move(ctx, h.Partition, to, false); err != nil {
-			k.logger.Warn("cannot release a partition at the end of the drain; it fails over to another shard after this one exits", "partition", h.Partition, "err", err)
+			k.logger.Warn("cannot release a partition at the end of the drain; another shard takes over the partition after this shard exits", "partition", h.Partition, "err", err)
 			failure = err
 		}
 		released()

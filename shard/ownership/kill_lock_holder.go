@@ -53,6 +53,6 @@ func (k *Manager) killLockHolder(ctx context.Context, b *roomlog.BlockedError) {
 		return
 	}
 	if err := forcer.End(ctx, b); err != nil {
-		k.lockOutage.Observe(fmt.Errorf("kill the lock holder: %w", err), "partition", b.Partition, "pid", b.OS.PID)
+		k.lockOutage.Observe(fmt.Errorf("cannot kill the process that holds the partition's lock: %w", err), "partition", b.Partition, "pid", b.OS.PID)
 	}
 }

@@ -91,7 +91,7 @@ func NewManager(log Store, monitor *liveness.Monitor, gossip Gossip, peers Peers
 		log: log, monitor: monitor, gossip: gossip, peers: peers, rooms: rooms, opts: opts, logger: opts.Logger,
 		movesDue:     make(chan struct{}, 1),
 		recordOutage: roomlog.NewOutage(opts.Logger, "cannot read or write partition owner records; retrying", "partition owner records are readable again"),
-		lockOutage:   roomlog.NewOutage(opts.Logger, "waiting for a process that holds a partition's lock", ""),
+		lockOutage:   roomlog.NewOutage(opts.Logger, "cannot take over a partition yet: waiting for a process that holds the partition's lock", ""),
 	}
 	k.background.ctx, k.background.cancel = context.WithCancel(context.Background())
 	for i := range k.slots {

@@ -23,7 +23,7 @@ func (h *Hosts) SetTokens(text string) error {
 		case strings.ContainsFunc(fields[1], func(r rune) bool { return r <= ' ' || r > '~' }):
 			return fmt.Errorf("line %d: the token must be printable ASCII", i+1)
 		case h.Check(fields[0]) != nil:
-			return fmt.Errorf("line %d: the server is not allowed; add its host to --push-host", i+1)
+			return fmt.Errorf("line %d: the push server is not allowed; add its host to --push-host", i+1)
 		}
 		tokens[originOf(server)] = fields[1]
 	}

@@ -51,7 +51,7 @@ func (r *Room) checkHere(q *queued, now int64) error {
 	case q.from.Key == "":
 		return NotAllowed("@here requires an account" + fix + ", or /register first")
 	case len(r.presence.list()) > hereOpenTo && r.facts.roleOf(q.from) != comms.RoleMember:
-		return NotAllowed(fmt.Sprintf("only owners and members can use @here when more than %d users are present%s", hereOpenTo, fix))
+		return NotAllowed(fmt.Sprintf("only room owners and users with the member role can use @here when more than %d users are present%s", hereOpenTo, fix))
 	case wait > 0:
 		return NotAllowed(fmt.Sprintf("@here was used in this room recently%s, or wait %d min", fix, (wait+time.Minute-1)/time.Minute))
 	}

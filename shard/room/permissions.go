@@ -121,24 +121,24 @@ func (f *Facts) allowedToSet(person *Person, fact comms.Fact, targetRegistered b
 	case !known && fact.Value != "" && f.atSettingLimit(fact.Key):
 		return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("a room can have at most %d roles and bans; remove some first", maxFacts)}
 	case isEnd && !f.canExpire(ends):
-		return &comms.Error{Code: comms.CodeBadField, Message: "only bans and mutes can expire, and " + ends + " has none"}
+		return &comms.Error{Code: comms.CodeBadField, Message: "only bans and mutes can expire, and " + ends + " is neither banned nor muted"}
 	case isRole && fact.Value == comms.RoleMuted && comms.IsPrivate(room):
 		// Shards of older versions would treat a muted user as a non-member, and hide the private room from that user.
-		return &comms.Error{Code: comms.CodeBadField, Message: "users cannot be muted in a private room; ban them to remove them"}
+		return &comms.Error{Code: comms.CodeBadField, Message: "users cannot be muted in a private room; to remove a user from the room, ban the user"}
 	case RequiresAccount(room, fact) && !targetRegistered && comms.IsPrivate(room):
 		return NotRegistered(user)
 	case RequiresAccount(room, fact) && !targetRegistered:
-		return NotAllowed("any guest can use the name " + user + ", which is not registered: a room owner must register first, with /claim or px user register " + user)
+		return NotAllowed("the name " + user + " is not registered, so it cannot own a room: the user must register first, with /claim or px user register " + user)
 	case person.Operator, comms.IsPersonal(room): // Allowed has already rejected everyone but the personal room's owner.
 		return nil
 	case !isOwner && !givesUp && len(f.owners()) == 0:
-		return NotAllowed("#" + room + " has no owner yet; an operator can make you one: px room " + room + " owner " + person.User)
+		return NotAllowed("#" + room + " has no owner yet; an operator can make you the owner with px room " + room + " owner " + person.User)
 	case !isOwner && !givesUp:
 		return NotAllowed("only owners of #" + comms.RoomTitle(room, person.User) + " may do that" + f.suggestOwners("do it"))
 	case lastOwner:
 		return NotAllowed("a room's last owner cannot be removed; make another user an owner first")
 	case fact.Key == comms.FactClosed && !f.hasFullOwnership(person):
-		return NotAllowed("you cannot close #" + room + ": your rights in this room come from a user with the operator role, and do not include closing; use the cluster secret, or ask an owner whose rights do not come from the operator role")
+		return NotAllowed("you cannot close #" + room + ": the operator role is not sufficient, nor is an owner role that was delegated by an operator. Use the cluster secret, or ask a room owner whose role was not delegated")
 	}
 	return nil
 }
@@ -176,7 +176,7 @@ func (f *Facts) allowedToChange(person *Person, m *roomlog.Record, anyAuthor boo
 	case m.User == person.User:
 		return NotAllowed("a guest's messages cannot be changed, because other users may use the same name" + f.suggestOwners("delete it"))
 	}
-	return NotAllowed("only " + m.User + " may change messages from " + m.User + "" + f.suggestOwners("delete it"))
+	return NotAllowed("only " + m.User + " may change this message" + f.suggestOwners("delete it"))
 }
 
 // IsStranger reports whether a private room is hidden from the person. If so, every command must get the same response

@@ -56,7 +56,7 @@ var botLoopRate = ratelimit.Limit{Burst: 1, Every: botLoopGap}
 var factRate = ratelimit.Limit{Burst: 1000, Every: time.Second}
 
 // errTooManyFacts rejects a change of settings that exceeds factRate.
-var errTooManyFacts = &comms.Error{Code: comms.CodeTooMany, Message: "too many changes to this room; wait a second between further changes", Retry: factRate.Every.Milliseconds()}
+var errTooManyFacts = &comms.Error{Code: comms.CodeTooMany, Message: "you have made too many changes to this room's settings; wait a second before each further change", Retry: factRate.Every.Milliseconds()}
 
 // throttles reports whether a sender is part of a detected bot loop.
 func (d *botLoop) throttles(sender *senderLimit) bool {
@@ -137,7 +137,7 @@ func (r *Room) checkSlowMode(rec *roomlog.Record) error {
 	if len(r.limiter.heldOf(rec.User)) < maxHeldInSlowMode || r.slowModeRate(rec.User).Every == 0 || r.isContinuation(rec) {
 		return nil
 	}
-	return NotAllowed("slow mode allows one message every " + r.facts.Set[comms.FactSlow] + " s in #" + r.Name() + "; " + strconv.Itoa(maxHeldInSlowMode) + " of your messages are already waiting")
+	return NotAllowed("slow mode allows one message every " + r.facts.Set[comms.FactSlow] + " s in #" + r.Name() + "; " + strconv.Itoa(maxHeldInSlowMode) + " of your messages are already waiting to be posted, so try again later")
 }
 
 // isContinuation reports whether a record is a later part of a multipart message whose previous part the room has

@@ -49,7 +49,7 @@ func checkReactions(all []comms.Reactions) error {
 	}
 	switch {
 	case len(all) > comms.MaxEmoji:
-		return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("the message has reached the limit of %d different emoji; react with one of those", comms.MaxEmoji)}
+		return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("the message has reached the limit of %d different emoji; react with an emoji that it already has", comms.MaxEmoji)}
 	case people > comms.MaxReactions:
 		return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("the message has reached the limit of %d reactions", comms.MaxReactions)}
 	}

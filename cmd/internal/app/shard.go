@@ -83,7 +83,7 @@ func (s *Shard) Run(ctx context.Context) error {
 	case <-s.drained:
 	case <-ctx.Done():
 		if err := s.server.Drain(context.WithoutCancel(ctx), nil); err != nil {
-			s.logger.Warn("drain", "err", err)
+			s.logger.Warn("cannot finish the drain", "err", err)
 		}
 	}
 	s.leave()

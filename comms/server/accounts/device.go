@@ -62,7 +62,7 @@ func (e *Entry) changeDevices(c comms.ChangeName, now time.Time) error {
 	case c.Do == comms.AdmitKey && known:
 		// The account already has the key, but this must not succeed as a retry. AdmitKey does not prove possession of
 		// the private key, so anyone who knows the public key could log in without a code.
-		return &comms.Error{Code: comms.CodeBadCode, Message: "this key already belongs to " + c.User + ": log in again with it"}
+		return &comms.Error{Code: comms.CodeBadCode, Message: "this key already belongs to " + c.User + ", so it needs no code: log in with the key"}
 	case c.Do == comms.AddKey && known: // A retry after a lost response.
 	case adds && c.Code != "" && (c.Code != e.codeHash || now.After(e.codeExpires)):
 		return &comms.Error{Code: comms.CodeBadCode, Message: "this code is wrong, already used, or older than 10 minutes; generate a new one with /device on a logged-in device, or ask an operator for a recovery code"}

@@ -76,7 +76,7 @@ func (d *Directory) checkInvitation(code string, now time.Time) error {
 	case i.revoked, known && d.suspensionReason(i, now) != "":
 		return &comms.Error{Code: comms.CodeBadCode, Message: "this invitation was revoked or suspended; ask for another one"}
 	case !known || !d.isInvitationLive(i, now):
-		return &comms.Error{Code: comms.CodeBadCode, Message: "no account has this name, and the code is not a valid invitation (invitations expire after a week); check the name and the code"}
+		return &comms.Error{Code: comms.CodeBadCode, Message: "no account has this name, and the code is not a valid invitation; check the name and the code. Invitations expire after a week"}
 	case d.countInvitationUses(code) >= i.maxUses:
 		return &comms.Error{Code: comms.CodeBadCode, Message: "this invitation has already been used; ask for another one"}
 	}
@@ -145,7 +145,7 @@ func (d *Directory) invite(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 	case e.age(now) < invitationLifetime:
 		return fact, notAllowed("your account is less than a week old and cannot invite others yet; ask an operator")
 	case d.invitationQuotaUsed(c.User, now)+c.Places > invitationQuota:
-		return fact, &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("you can invite %d users per week; ask an operator for more", invitationQuota)}
+		return fact, &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("you can invite %d users per week; ask an operator for more invitations", invitationQuota)}
 	}
 	return comms.Fact{Key: invitationPrefix + c.Code, Value: invitation{author: c.User, maxUses: c.Places, expires: now.Add(invitationLifetime)}.String()}, nil
 }
@@ -211,5 +211,5 @@ func (d *Directory) revokeInvitation(c comms.ChangeName) (fact comms.Fact, err e
 		i.revoked, i.maxUses = true, d.countInvitationUses(code)
 		return comms.Fact{Key: invitationPrefix + code, Value: i.String()}, nil
 	}
-	return fact, &comms.Error{Code: comms.CodeBadCode, Message: "no invitation that you may revoke has this ID or code; /invite-code list or px invite list shows the IDs"}
+	return fact, &comms.Error{Code: comms.CodeBadCode, Message: "no invitation has this ID or code, or you may not revoke the invitation; /invite-code list or px invite list shows the IDs"}
 }

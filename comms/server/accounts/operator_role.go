@@ -8,7 +8,7 @@ import (
 )
 
 // ErrNotOperator rejects a request that requires the operator role.
-var ErrNotOperator = &comms.Error{Code: comms.CodeNotAllowed, Message: "only operators may do that; px operator add grants the role"}
+var ErrNotOperator = &comms.Error{Code: comms.CodeNotAllowed, Message: "only operators may do that; the operator role is granted with px operator add"}
 
 // ErrNeedsSecret rejects a request that requires the cluster secret, not just the operator role.
 var ErrNeedsSecret = &comms.Error{Code: comms.CodeNotAllowed, Message: "this action requires the cluster secret"}

@@ -28,7 +28,7 @@ func (d *Directory) changeHostKey(c comms.ChangeName) (fact comms.Fact, err erro
 	case c.Value == d.sshHostKey: // A retry after a lost response.
 		return fact, nil
 	case c.Code != comms.HashHostKey(d.sshHostKey):
-		return fact, &comms.Error{Code: comms.CodeNameTaken, Message: "another SSH gateway has just set the host key"}
+		return fact, &comms.Error{Code: comms.CodeNameTaken, Message: "cannot store the SSH host key: another SSH gateway has just set the host key"}
 	}
 	return comms.Fact{Key: hostKey, Value: c.Value}, nil
 }

@@ -80,13 +80,13 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 	case c.Do == comms.UnblockName:
 		e.Blocked, e.BlockedUntil = false, 0
 	case c.Do == comms.KeepName && e.Claimed && !e.Keyless:
-		return fact, &comms.Error{Code: comms.CodeNameTaken, Message: "the name " + c.User + " is registered, so it cannot be reserved for bots; a bot needs one of the account's device keys to use the name"}
+		return fact, &comms.Error{Code: comms.CodeNameTaken, Message: "the name " + c.User + " is registered, so it cannot be reserved for bots; to use this name, a bot must log in with one of the account's device keys"}
 	case c.Do == comms.KeepName:
 		e.Keyless = true
 	case c.Do == comms.UnkeepName:
 		e.Keyless = false
 	case c.Do == comms.AppointName && len(e.Devices) == 0:
-		return fact, &comms.Error{Code: comms.CodeBadField, Message: "the name " + c.User + " is not registered: an operator needs an account"}
+		return fact, &comms.Error{Code: comms.CodeBadField, Message: "the name " + c.User + " is not registered: only a registered user can become an operator"}
 	case c.Do == comms.AppointName:
 		e.Operator, e.provisional = true, false
 	case c.Do == comms.DismissName:

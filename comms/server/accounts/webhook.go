@@ -92,7 +92,7 @@ func (e *Entry) addWebhook(c comms.ChangeName, now time.Time) error {
 	case e.isBlocked(), c.Key != "" && e.deviceIndex(c.Key) < 0:
 		return e.rejectionError(c.User)
 	case e.Keyless:
-		return &comms.Error{Code: comms.CodeNameTaken, Message: "the name " + c.User + " is reserved for bots without a key, so it cannot have webhooks; release it with px user unreserve " + c.User}
+		return &comms.Error{Code: comms.CodeNameTaken, Message: "the name " + c.User + " is reserved for bots that log in without a key, so it cannot have webhooks; remove the reservation with px user unreserve " + c.User}
 	case len(e.Webhooks) >= maxWebhooks:
 		return &comms.Error{Code: comms.CodeTooMany, Message: fmt.Sprintf("the name %s has reached the limit of %d webhooks; revoke one first", c.User, maxWebhooks)}
 	case !e.Claimed:

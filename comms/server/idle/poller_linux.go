@@ -45,7 +45,7 @@ func newPoller() (*poller, error) {
 	}
 	if err != nil {
 		p.close()
-		return nil, fmt.Errorf("wait for epoll: %w", err)
+		return nil, fmt.Errorf("cannot register the epoll descriptor with the Go runtime: %w", err)
 	}
 	return p, nil
 }

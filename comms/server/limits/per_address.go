@@ -194,7 +194,7 @@ func (a *addressLimiter) reportRejection(addr netip.Addr, refused string) {
 	what := refused + " from " + addr.String() + " are refused, since there were too many"
 	const remedy = "if many users share the address, such as a proxy's, exempt it with --limit-exempt"
 	// Logs are persistent and must not contain users' addresses, so only the in-memory fault names the address.
-	a.logger.Warn(refused + " from one address are rejected by the rate limit; px status shows the address for a minute; " + remedy)
+	a.logger.Warn(refused + " from one address are rejected by the rate limit; run px status within a minute to see the address; " + remedy)
 	a.faults.Set(probeAddresses, comms.Fault{What: what, Remedy: remedy})
 	if a.clearFault == nil {
 		a.clearFault = time.AfterFunc(faultDuration, func() { a.faults.Set(probeAddresses) })

@@ -140,7 +140,7 @@ func (s *Server) Close() error { return s.http.Close() }
 func (s *Server) logExposure() {
 	addr := s.opts.Listener.Addr()
 	if s.opts.NoAnonymousRead {
-		s.opts.Logger.Info("the webhook port serves published pages to anyone; posting and reading rooms require a token", "addr", addr.String())
+		s.opts.Logger.Info("the webhook port serves published pages to anyone; all other requests to read or post require a token", "addr", addr.String())
 		return
 	}
 	level := slog.LevelWarn

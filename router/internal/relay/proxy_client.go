@@ -228,7 +228,7 @@ func (v *Proxy) post(p client.Pending, again bool) {
 	refusal := comms.Error{Room: p.Room, ID: p.ID}
 	switch {
 	case p.ID == "":
-		refusal.Code, refusal.Message = comms.CodeBadID, "a message needs an id"
+		refusal.Code, refusal.Message = comms.CodeBadID, "the message has no \"id\" field; give each message a unique ID"
 	case s == nil:
 		refusal.Code, refusal.Message = comms.CodeNotJoined, "join the room before you post in it"
 	case v.relay.session.Post(s.seat, p, again) != nil:

@@ -318,7 +318,7 @@ func (b *alertTracker) assignResponder(seq uint64, user string) {
 		ctx, cancel := context.WithTimeout(b.handler.ctx, storeTimeout)
 		defer cancel()
 		if err := b.edit(ctx, seq, ""); err != nil { // on failure, the next notification adds the user's name to the message
-			b.handler.Logger.Debug("cannot add the responder's name to an alert message; the next notification adds it", "err", err)
+			b.handler.Logger.Debug("cannot add the responder's name to an alert message; px adds the name when the next notification for that alert arrives", "err", err)
 		}
 	})
 }
