@@ -30,7 +30,7 @@ func resolveDataDir(c *cli.Context) error {
 	if err != nil {
 		return cmdline.Usagef("px %s requires --data DIR or PX_DATA, because HOME is not set", c.Command.Name)
 	}
-	fmt.Fprintf(os.Stderr, "px: HOME is not set, so px uses the data directory that it found below the current directory; in future, pass --data %s\n", here)
+	fmt.Fprintf(os.Stderr, "px: HOME is not set, so px uses an existing data directory inside the current directory; to avoid this warning, pass --data %s\n", here)
 	return errors.Join(c.Set("data", here), os.Setenv(cmdline.EnvName("data"), here)) // The variable is needed if px re-executes itself.
 }
 

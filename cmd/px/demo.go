@@ -113,7 +113,7 @@ func demoHints(d *demo.Demo, px string) tui.Demo {
 		IsOpen:              len(ways) > 0,
 	}
 	if !hints.IsOpen {
-		hints.AccessInstructions = fmt.Sprintf("On this machine, join with %s client --router %s --room %s. For other machines, start %[1]s demo with --listen, --ssh or --web", px, d.Router, demo.Room)
+		hints.AccessInstructions = fmt.Sprintf("On this machine, join with %s client --router %s --room %s. To let users join from other machines, start %[1]s demo with --listen, --ssh or --web", px, d.Router, demo.Room)
 	}
 	return hints
 }

@@ -83,7 +83,7 @@ func addDevice(c *cli.Context, name string) error {
 // recoverUser prints a recovery code for a user who has lost all devices. It requires operator access. The account's
 // keys are revoked immediately, because someone else may have found a device.
 func recoverUser(c *cli.Context, name string) error {
-	if err := cmdline.Confirm(c, "Remove them?", "this removes all devices of "+name+", and prints a recovery code"); err != nil {
+	if err := cmdline.Confirm(c, "Remove them?", "this removes all devices of "+name+" from the account, and prints a recovery code"); err != nil {
 		return err
 	}
 	code := comms.NewDeviceCode()
@@ -180,7 +180,7 @@ func withAccount(c *cli.Context, name string, do func(context.Context, accountAc
 	}
 	operator, err := newOperator(c)
 	if err != nil {
-		return fmt.Errorf("this device has no key for %s, so operator access is required: %w", name, err)
+		return fmt.Errorf("this device has no key for %s, so the cluster secret is required: %w", name, err)
 	}
 	return operator.query("", func(ctx context.Context, s *client.Session) error {
 		devices := func(ctx context.Context) ([]comms.Device, error) {

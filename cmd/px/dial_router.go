@@ -89,7 +89,7 @@ func explainLogin(e *client.LoginError, opts client.Options) error {
 		return e.Refused
 	}
 	if key, known := profile.KnownKey(opts.User, e.Cluster); key != nil && !key.Equal(opts.Key) {
-		return fmt.Errorf("%w. This appears to be the cluster at %s, where you have that account. If you are sure that it is the same cluster, run: px user register --router %s --same-as %s %s",
+		return fmt.Errorf("%w. You have an account with that name at %s, which appears to be another address of this cluster. If you are sure that it is the same cluster, run: px user register --router %s --same-as %s %s",
 			e.Refused, known, strings.Join(opts.Routers, ","), known, opts.User)
 	}
 	return fmt.Errorf("%w (if the account is yours, px device add --help explains how to add this device)", e.Refused)

@@ -54,7 +54,7 @@ func drain(c *cli.Context, report comms.StatusReport) error {
 	}
 	i := slices.IndexFunc(report.Members, func(m comms.MemberStatus) bool { return m.Name == name && m.Role == string(membership.RoleShard) })
 	if i < 0 {
-		return fmt.Errorf("no shard is named %q; px status lists them", name)
+		return fmt.Errorf("no shard is named %q; px status lists the shards", name)
 	}
 	if !slices.ContainsFunc(report.Members, func(m comms.MemberStatus) bool {
 		return m.Role == string(membership.RoleShard) && m.Name != name && m.State == string(membership.StateActive)
@@ -83,7 +83,7 @@ func drain(c *cli.Context, report comms.StatusReport) error {
 		printDrainProgress(c, name, p)
 	})
 	if err != nil && c.Context.Err() != nil {
-		fmt.Fprintf(os.Stderr, "px: %s %s; check it with px status\n", name, fate)
+		fmt.Fprintf(os.Stderr, "px: interrupted, but shard %s %s; px status shows the shard's state\n", name, fate)
 		return service.ErrInterrupted
 	}
 	return admin.ExplainSecret(secretSource(c), name, err)

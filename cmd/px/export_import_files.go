@@ -31,7 +31,7 @@ func exportFiles(ctx context.Context, c *cli.Context, log roomlog.Log) error {
 	}
 	sum, err := filestore.NewCopier(filestore.Dir{Path: dir}, files).Copy(ctx)
 	if err != nil {
-		return fmt.Errorf("the rooms were exported, but not all files: %w", err)
+		return fmt.Errorf("the rooms were exported, but some uploaded files could not be copied: %w", err)
 	}
 	if sum.Files > 0 {
 		fmt.Fprintf(os.Stderr, "exported %s (%s) to %s\n", countFiles(sum.Files), comms.FormatSize(sum.Bytes), dir)
@@ -74,7 +74,7 @@ func importFiles(c *cli.Context) error {
 	}
 	sum, err := copier.Copy(ctx)
 	if err != nil {
-		return fmt.Errorf("not all files were imported: %w; to continue, run px import --files DIR without FILE", err)
+		return fmt.Errorf("not all files were imported: %w; to copy the remaining uploaded files, run px import --files DIR without the export file argument", err)
 	}
 	fmt.Fprintf(os.Stderr, "imported %s (%s)\n", countFiles(sum.Files), comms.FormatSize(sum.Bytes))
 	return nil

@@ -60,7 +60,7 @@ func keepPartialImport(c *cli.Context) error {
 	if err := cmdline.NoArgs(c); err != nil {
 		return err
 	}
-	return runImport(c, "imported, without the rest:", openExistingLog, func(ctx context.Context, log roomlog.Log, _ string, opts transfer.Options) (transfer.Summary, error) {
+	return runImport(c, "imported only part of the export file:", openExistingLog, func(ctx context.Context, log roomlog.Log, _ string, opts transfer.Options) (transfer.Summary, error) {
 		return transfer.AbortImport(ctx, log, opts)
 	})
 }

@@ -71,7 +71,7 @@ func readBackupSecret(c *cli.Context) (membership.Secret, error) {
 	if errors.Is(err, fs.ErrNotExist) && !hasExplicitSecret(c) {
 		if err = nil; c.String("store") != "" {
 			// With --store, nodes may run on several hosts, and a secret generated here would not reach the others.
-			err = cmdline.Usagef("the restored cluster needs a secret: name the file that its nodes will use with --secret-file")
+			err = cmdline.Usagef("the restored cluster needs a secret: set --secret-file to the secret file that its nodes will use")
 		}
 	}
 	return former, err
@@ -85,7 +85,7 @@ func rekey(c *cli.Context, log roomlog.Log, former membership.Secret, note func(
 		return err
 	}
 	if bytes.Equal(secret.Present, former.Present) {
-		note("the restored cluster has the backup's secret and operators; if an operator has left since the backup, repeat the import with a new secret")
+		note("the restored cluster has the backup's secret and operators. Anyone who was an operator at the time of the backup has access again. To revoke that access, repeat the import with a new secret")
 		return nil
 	}
 	if created {
@@ -93,17 +93,17 @@ func rekey(c *cli.Context, log roomlog.Log, former membership.Secret, note func(
 	}
 	done, err := app.Rekey(c.Context, log, former, secret, sshd.ResealHostKey)
 	if errors.Is(err, app.ErrNoAccounts) {
-		note("%v, so clients will see a different cluster unless its nodes use the backup's secret", err)
+		note("%v. Start the restored nodes with the backup's secret; otherwise clients will see a different cluster", err)
 		return nil
 	}
 	if err != nil {
 		return err
 	}
 	if done.HostKeyLost {
-		note("the backup's secret does not decrypt the SSH host key in the backup; pass px ssh the secret that encrypted the key with --former-secret, or a new key with --host-key")
+		note("the backup's secret does not decrypt the SSH host key in the backup. To keep that key, start px ssh with --former-secret and the secret that encrypted the key. To use a new key, start px ssh with --host-key")
 	}
 	if len(done.Revoked) > 0 {
-		note("revoked the operator role of %s; grant it again to current operators with px operator add NAME", strings.Join(done.Revoked, ", "))
+		note("revoked the operator role of %s, because the secret has changed; for each user who should keep the role, run px operator add NAME", strings.Join(done.Revoked, ", "))
 	}
 	return nil
 }

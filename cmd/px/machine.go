@@ -71,7 +71,7 @@ func withMachines(action func(*cli.Context, *admin.Machines) error) cli.ActionFu
 			return err
 		}
 		if machines == nil {
-			return fmt.Errorf("%s does not belong to a cluster of several machines: start the first machine with px up --machine ADDR, or set --data to the data directory of such a machine", c.String("data"))
+			return fmt.Errorf("the data directory %s does not belong to a cluster of several machines. If you have such a cluster, set --data to this machine's data directory. To create one, run px up --machine ADDR", c.String("data"))
 		}
 		defer machines.Close()
 		return action(c, machines)
@@ -125,7 +125,7 @@ func describeReplication(o machine.Overview) string {
 	case !o.Replicated:
 		return "the rooms are not replicated yet: " + o.Waiting
 	case o.Streams == 0:
-		return "the stores have no leader: a majority of the machines with a store must be running"
+		return "the replicated storage has no leader: more than half of the machines that store replicas must be running"
 	}
 	return fmt.Sprintf("%d of %d streams have %d current replicas", o.HealthyStreams, o.Streams, machine.Replicas)
 }

@@ -81,7 +81,7 @@ func runPurge(c *cli.Context) error {
 		}
 		var skipped error
 		if len(uncertain) > 0 {
-			skipped = fmt.Errorf("skipped: %s; to purge any of these users, run px purge NAME", describeUncertain(uncertain))
+			skipped = fmt.Errorf("some users were skipped: %s; to purge any of these users, run px purge NAME", describeUncertain(uncertain))
 		}
 		if len(names) == 0 {
 			return cmp.Or(skipped, errors.New("no recent guests or new accounts match; px user logins lists recent logins"))
@@ -92,13 +92,13 @@ func runPurge(c *cli.Context) error {
 		}
 		effects := []string{fmt.Sprintf("this blocks %s (%s), and deletes their activity of the last %s: %s", count(len(names), "user"), abbreviateNames(c, names), comms.InWords(c.Duration("last")), describeActivity(activity)+describeClosedRooms(activity))}
 		if len(older) > 0 {
-			effects = append(effects, fmt.Sprintf("not included: %s (%s); to purge them too, pass their names to px purge", count(len(older), "older account"), abbreviateNames(c, older)))
+			effects = append(effects, fmt.Sprintf("this does not purge %s (%s); to purge them too, pass their names to px purge", count(len(older), "older account"), abbreviateNames(c, older)))
 		}
 		if skipped != nil {
-			effects = append(effects, describeUncertain(uncertain)+"; they are not included")
+			effects = append(effects, describeUncertain(uncertain)+"; these users will not be purged")
 		}
 		if len(typed) == 0 {
-			effects = append(effects, "in a new cluster, legitimate accounts are new too; to purge only specific users, run px purge NAME")
+			effects = append(effects, "this selects all new accounts, which may include legitimate users, especially in a new cluster; to purge only specific users, run px purge NAME")
 		}
 		if err := cmdline.LogAndConfirm(c, "Continue?", effects...); err != nil {
 			return err
@@ -130,7 +130,7 @@ func describeClosedRooms(activity []query.UserActivity) string {
 			n++
 		}
 	}
-	return ", " + count(n, "room") + " in which only they posted"
+	return ", " + count(n, "room") + " in which only these users posted"
 }
 
 // describeActivity summarizes how much a purge or deletion removes.
@@ -148,7 +148,7 @@ func describeActivity(activity []query.UserActivity) string {
 	}
 	sum := fmt.Sprintf("%s in %s, %s, %s", count(messages, "message"), count(rooms, "room"), count(reactions, "reaction"), count(invitations, "invitation"))
 	if reports > 0 {
-		sum += ", " + count(reports, "report") + " with copies of their text"
+		sum += ", " + count(reports, "report") + " quoting their messages"
 	}
 	return sum
 }

@@ -61,7 +61,7 @@ func runRoomMove(c *cli.Context) error {
 		}
 		at, err := o.awaitPin(ctx, s, room, shard)
 		if err != nil {
-			return fmt.Errorf("the change is stored, but #%s has not moved yet; px where %s shows its current shard: %v", room, room, err)
+			return fmt.Errorf("the request to move is stored, but #%s has not moved yet; px where %s shows its current shard: %v", room, room, err)
 		}
 		return printLocation(c, at)
 	})
@@ -76,7 +76,7 @@ func (o *operator) pin(ctx context.Context, s *client.Session, room, shard strin
 	}
 	err := o.Change(ctx, s, comms.ChangeName{User: comms.OperatorUser, Do: comms.PinPartition, Value: strings.TrimSpace(room + " " + shard), Why: o.c.String("reason")})
 	if refused, ok := errors.AsType[*comms.Error](err); ok && refused.Code == comms.CodeBadField && comms.CheckDescription(o.c.String("reason")) == nil {
-		return errors.New("cannot pin the partition: a shard runs an older version of px: upgrade all nodes, then try again")
+		return errors.New("cannot move the room, because a shard runs an older version of px; upgrade all nodes, then try again")
 	}
 	return err
 }

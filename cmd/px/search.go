@@ -71,9 +71,9 @@ func runSearch(c *cli.Context) error {
 	case err == nil && found == 0:
 		return fmt.Errorf("no message in #%s matches %q", room, text)
 	case before == 1:
-		fmt.Fprintf(c.App.ErrWriter, "px: %d found in all of #%s\n", found, room)
+		fmt.Fprintf(c.App.ErrWriter, "px: %d found in the entire history of #%s\n", found, room)
 	case before > 1:
-		fmt.Fprintf(c.App.ErrWriter, "px: %d found, searched back to #%d of %s\n", found, before, back.Format("2006-01-02 15:04"))
+		fmt.Fprintf(c.App.ErrWriter, "px: %d found; messages older than #%d (sent %s) were not searched\n", found, before, back.Format("2006-01-02 15:04"))
 	}
 	return err
 }
@@ -106,7 +106,7 @@ func searchAll(c *cli.Context, s *client.Session, text string) error {
 	case found == 0:
 		return fmt.Errorf("no message in %d rooms matches %q", searched, text)
 	}
-	fmt.Fprintf(c.App.ErrWriter, "px: %d found in %d of %d rooms\n", found, searched, len(rooms))
+	fmt.Fprintf(c.App.ErrWriter, "px: %d found in a search of %d of the %d public rooms\n", found, searched, len(rooms))
 	return nil
 }
 

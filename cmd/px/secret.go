@@ -109,7 +109,7 @@ func (step rotationStep) run(ctx context.Context, rotation *admin.Rotation, oper
 // rotateSecret runs px secret rotate, which performs all remaining steps of a secret rotation.
 func rotateSecret(c *cli.Context, rotation *admin.Rotation, file string) error {
 	if file == "" {
-		return cmdline.Usagef("px secret rotate requires a secret file that all nodes read; with PX_SECRET, rotate step by step instead, starting with px secret new")
+		return cmdline.Usagef("px secret rotate requires a secret file, but the secret comes from PX_SECRET; rotate step by step instead, starting with px secret new")
 	}
 	err := rotation.RunAll(c.Context)
 	if err == nil {

@@ -29,7 +29,7 @@ func fileToSend(c *cli.Context) (*pipe.File, error) {
 	case !c.IsSet("file"):
 		return nil, nil
 	case source == "" || source == "-" && c.String("file-name") == "":
-		return nil, cmdline.Usagef("--file requires a path, or - together with --file-name NAME")
+		return nil, cmdline.Usagef("--file requires a path; to send standard input as a file, use --file - --file-name NAME")
 	}
 	if err := rejectCombination(c, "file", "whole", "reply-to"); err != nil {
 		return nil, err
@@ -50,7 +50,7 @@ func fileToSend(c *cli.Context) (*pipe.File, error) {
 		file.Open = func() (io.ReadSeekCloser, error) { return openSeekable(source, info) }
 	}
 	if err := comms.CheckFileName(file.Name); err != nil {
-		return nil, cmdline.Usagef("%s, or set --file-name", err)
+		return nil, cmdline.Usagef("%s; to share the file under another name, set --file-name", err)
 	}
 	return file, nil
 }

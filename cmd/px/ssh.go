@@ -163,11 +163,11 @@ func secretReloader(c *cli.Context) (now func() membership.Secret, err error) {
 func readHostKey(file string) (ssh.Signer, error) {
 	b, err := textfile.Read(file)
 	if err != nil {
-		return nil, fmt.Errorf("host key: %w", err)
+		return nil, fmt.Errorf("cannot read the SSH host key: %w", err)
 	}
 	host, err := ssh.ParsePrivateKey(b)
 	if err != nil {
-		return nil, fmt.Errorf("host key %s: %w; create one with ssh-keygen -t ed25519 -N '' -f FILE", file, err)
+		return nil, fmt.Errorf("cannot parse the SSH host key %s: %w; create a key with ssh-keygen -t ed25519 -N '' -f FILE", file, err)
 	}
 	return host, nil
 }

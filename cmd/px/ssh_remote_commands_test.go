@@ -37,7 +37,7 @@ func TestRemoteCommandsAreIsolatedFromProcess(t *testing.T) {
 		{"send ci --whole", "six\nseven", 0, "", ""},
 		{"tail ci --since 1 --count 2", "", 0, "two\n", ""},
 		{"tail --no-follow ci", "", 0, "eve: three and four\n", ""},
-		{"search ci SEVEN", "", 0, "six\n", "px: 1 found in all of #ci"},
+		{"search ci SEVEN", "", 0, "six\n", "px: 1 found in the entire history of #ci"},
 		{"search --all SEVEN", "", 0, "#ci " + time.Now().UTC().Format("2006-"), " found in "},
 		{"rooms --prefix ci", "", 0, "#ci\n", ""},
 		{"send", "", 2, "", "send requires --room; send --help shows an example"},

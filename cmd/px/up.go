@@ -19,7 +19,7 @@ import (
 )
 
 // upRestartAdvice tells operators how to restart a shard of px up.
-const upRestartAdvice = "it is part of px up: restart that process"
+const upRestartAdvice = "this shard runs inside px up, so restart the px up process"
 
 func upCommand() *cli.Command {
 	return &cli.Command{

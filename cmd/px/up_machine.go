@@ -52,9 +52,9 @@ func machineOptions(c *cli.Context) (*agent.Options, error) {
 	case state == nil && opts.Token == nil && opts.Addr == "":
 		return nil, nil
 	case c.String("store") != "":
-		return nil, cmdline.Usagef("--store cannot be used with --machine or a join token, or with a data directory that was set up with either: the machines store the rooms themselves, so remove --store")
+		return nil, cmdline.Usagef("--store cannot be used in a cluster of several machines, because the machines store the rooms themselves. This machine is part of such a cluster through --machine, --join or its data directory, so remove --store")
 	case state != nil && opts.NoStore && !state.Self().NoStore:
-		return nil, cmdline.Usagef("--no-store: machine %s has already joined as a machine that stores replicas; run px machine remove %[1]s, and join again with an empty data directory", state.Name)
+		return nil, cmdline.Usagef("--no-store: machine %s has already joined and stores replicas; to change that, run px machine remove %[1]s, and join again with an empty data directory", state.Name)
 	case opts.NoStore || state != nil && state.Self().NoStore:
 		if opts.Shards > 1 {
 			return nil, cmdline.Usagef("--shards %d: a machine that joins with --no-store runs only one shard; start more shards with px shard", opts.Shards)

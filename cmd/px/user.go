@@ -46,9 +46,9 @@ func registerUser(c *cli.Context, name string) error {
 	defer s.Close()
 	switch {
 	case !s.HasNames():
-		return errors.New("cannot register: accounts are not enabled, because the cluster's data is from the first release; an operator can run px user enable-accounts")
+		return errors.New("cannot register: accounts are not enabled, because the cluster's data was created by a px version without accounts; an operator can run px user enable-accounts")
 	case !s.Own():
-		return errors.New("cannot register: the shard that stores accounts is unavailable, or too many accounts were registered from your address; px status shows whether a shard is down; try again in a minute")
+		return errors.New("cannot register: the shard that stores accounts is unavailable, or too many accounts were registered from your IP address; try again in a minute. To see whether a shard is down, run px status")
 	}
 	fmt.Printf(outputText(c, "registered %s; the account's key is stored on this device\n"), name)
 	return nil

@@ -33,7 +33,7 @@ func enableAccounts(c *cli.Context) error {
 		if err := printReservedAuthors(c, log); err != nil {
 			return err
 		}
-		if err := cmdline.Confirm(c, "Have you made a backup? Continue?", "this enables accounts; px's first release cannot open the data afterwards"); err != nil {
+		if err := cmdline.Confirm(c, "Have you made a backup? Continue?", "this enables accounts; afterwards, px versions without accounts cannot open the cluster's data"); err != nil {
 			return err
 		}
 		if err := log.SetVersion(c.Context, roomlog.VersionFacts); err != nil {

@@ -57,7 +57,7 @@ func listLogins(c *cli.Context) error {
 			return err
 		}
 		if len(uncertain) > 0 {
-			fmt.Fprintf(os.Stderr, "px: not listed: %s\n", describeUncertain(uncertain))
+			fmt.Fprintf(os.Stderr, "px: some users are not listed: %s\n", describeUncertain(uncertain))
 		}
 		if c.Bool("json") {
 			type line struct {

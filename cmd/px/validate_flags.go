@@ -119,7 +119,7 @@ func valueProblem(name, value string) string {
 		_, err = jetstreamlog.ParseSize(value)
 	case "store":
 		if err = jetstreamlog.CheckURL(value); err != nil {
-			err = fmt.Errorf("%w, or omit the flag to use SQLite files in --data", err)
+			err = fmt.Errorf("%w; to store rooms in SQLite files in the data directory instead, omit --store", err)
 		}
 	case "listen", "http", "gossip", "web":
 		if _, port, err := net.SplitHostPort(value); err != nil || !isPort(port) {

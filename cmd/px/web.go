@@ -120,7 +120,7 @@ func gatewayCluster(c *cli.Context, routers []string) (cluster gateway.Cluster, 
 func listenHTTP(what, addr string) (net.Listener, error) {
 	listener, err := membership.Listen(addr)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w; use another address, or port 0 for a free port", what, err)
+		return nil, fmt.Errorf("cannot open the port for the %s: %w; use another address, or port 0 for a free port", what, err)
 	}
 	return listener, nil
 }

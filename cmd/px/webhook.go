@@ -104,9 +104,9 @@ func createWebhook(ctx context.Context, c *cli.Context, n accountAccess, name, r
 	fmt.Println(prints)
 	fmt.Fprintf(os.Stderr, "px: %s\n", hint)
 	if status, err := n.session.Status(ctx); err == nil && status.NoAnonymousRead {
-		fmt.Fprintln(os.Stderr, "px: without a token, the webhook port serves only published pages")
+		fmt.Fprintln(os.Stderr, "px: requests to the webhook port without a read token can read only the published pages of rooms")
 	} else {
-		fmt.Fprintln(os.Stderr, "px: anyone who reaches the webhook port can also read every public room, unless its router runs with --anonymous-read off")
+		fmt.Fprintln(os.Stderr, "px: anyone who can connect to the webhook port can also read every public room; to prevent that, run the router with --anonymous-read off")
 	}
 	return nil
 }

@@ -99,7 +99,7 @@ func TestTailAndSendExitWhenClusterIsReplaced(t *testing.T) {
 	up()
 	for p, want := range map[*process]string{
 		tail: "px: found a different cluster at " + router + "\n",
-		send: "px: found a different cluster at " + router + ": everything up to line 1 of the input is stored; 1 message not acknowledged: ",
+		send: "px: found a different cluster at " + router + ": everything up to line 1 of the input is stored; 1 message not acknowledged and possibly not stored; IDs: ",
 	} {
 		await(t, "end", func() bool {
 			select {

@@ -54,7 +54,7 @@ func TestDrainWithWrongSecretNamesItsSource(t *testing.T) {
 		"a file":      {[]string{"--secret-file", file, "--data", c.dir}, nil, file},
 		"a variable":  {[]string{"--data", c.dir}, []string{"PX_SECRET=" + strings.TrimSpace(string(secret))}, "PX_SECRET"},
 	} {
-		want := "px: " + tc.want + " has another cluster's secret, which s1 rejects: select this cluster's secret with --data or --secret-file; if the secret was rotated, copy the current secret file from a node\n"
+		want := "px: " + tc.want + " has another cluster's secret or an outdated one, and s1 rejects it. Select the right secret with --data or --secret-file. If the secret was rotated, copy the current secret file from a node\n"
 		await(t, name+": "+want, func() bool { // On a busy machine, s1 may briefly be declared dead.
 			cmd := exec.Command(pxBinary(), append([]string{"drain", "--router", c.router, "s1"}, tc.args...)...)
 			cmd.Env = append(os.Environ(), tc.env...)
@@ -113,7 +113,7 @@ func TestInterruptedDrainReportsThatShardContinues(t *testing.T) {
 	}
 	spoken := make(chan struct{})
 	close(spoken)
-	for want, speaks := range map[string]chan struct{}{"px: s1 continues draining; check it with px status\n": spoken, "px: s1 may still drain; check it with px status\n": nil} {
+	for want, speaks := range map[string]chan struct{}{"px: interrupted, but shard s1 continues draining; px status shows the shard's state\n": spoken, "px: interrupted, but shard s1 may still drain; px status shows the shard's state\n": nil} {
 		addr, asked := slowDrain(t, speaks)
 		drain, line, err := spawn(t, exec.Command(pxBinary(), "drain", "--router", addr, "--data", data, "s1"))
 		if err != nil {

@@ -43,7 +43,7 @@ func TestSendContinuesAfterRejectedLine(t *testing.T) {
 		t.Fatalf("%d, %s", code, out)
 	}
 	out, code := pxWithInput("one\n\n2\nthree\nfour\n", send...)
-	if want := "px: line 3 of the input was not sent and will not be retried: a different message was already sent with this --id; use a new ID for a new message\npx: not sent: 1 line of the input\n"; code != exitFailed || out != want {
+	if want := "px: line 3 of the input was not sent and will not be retried: a different message was already sent with this --id; use a new ID for a new message\npx: 1 line of the input could not be sent\n"; code != exitFailed || out != want {
 		t.Errorf("%d, %swant %s", code, out, want)
 	}
 	if texts := storedTexts(t, router, "one-id", 4); !slices.Equal(texts, []string{"one", "two", "three", "four"}) {

@@ -64,7 +64,7 @@ func TestCommandsReportTemporaryShardErrors(t *testing.T) {
 	for command, want := range map[string]string{
 		"create go": notDone,
 		"room go ban eve --secret-file " + secretFile(t): notDone,
-		"send --room go --timeout 10s hi":                "px: #go: the disk is full; trying again\npx: timed out: 1 message not acknowledged: ",
+		"send --room go --timeout 10s hi":                "px: #go: the disk is full; trying again\npx: timed out: 1 message not acknowledged and possibly not stored; IDs: ",
 	} {
 		waiting.Go(func() {
 			name, rest, _ := strings.Cut(command, " ")

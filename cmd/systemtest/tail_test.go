@@ -70,7 +70,7 @@ func TestTailResumesAfterRestoredBackup(t *testing.T) {
 	}
 	startShard(t, restored, "s1")
 	router = startWebhookRouter(t, restored, "127.0.0.1:0")
-	const lost = "px: the store has lost the messages after #3, up to #5\n"
+	const lost = "px: the server's storage has lost the messages after #3, up to #5\n"
 	for _, c := range []struct{ say, since, texts, errs string }{
 		{"", positions[2], "", ""},
 		{"", positions[4], "", lost},
@@ -138,7 +138,7 @@ func TestTailPrefixesEveryLineWithAuthor(t *testing.T) {
 func TestTailSinceBeyondEndNamesNewest(t *testing.T) {
 	router := useSharedCluster(t, "since").router
 	t.Parallel()
-	for _, want := range []string{"px: --since 99: #since has no messages yet\n", "px: --since 99: the newest message in #since is 1; use that number or a lower one\n"} {
+	for _, want := range []string{"px: --since 99: #since has no messages yet\n", "px: --since 99: the newest message in #since has the number 1; use that number or a lower one\n"} {
 		if out, errs, code := px("tail", "--router", router, "--room", "since", "--since", "99"); code != exitFailed || out != "" || errs != want {
 			t.Errorf("%d, %s%swant %s", code, out, errs, want)
 		}

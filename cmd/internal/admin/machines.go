@@ -56,7 +56,7 @@ func (m *Machines) NewToken(expires time.Time) machine.Token {
 func (m *Machines) List(ctx context.Context) (machine.Overview, error) {
 	overview, err := machine.List.CallAny(ctx, m.client, machine.Addrs(m.state.Roster.Stores(), m.state.Name), machineTimeout, struct{}{})
 	if err != nil && ctx.Err() == nil {
-		err = fmt.Errorf("none of the machines that store replicas responds; start px up on those machines: %w", err)
+		err = fmt.Errorf("cannot reach any machine that stores replicas: %w; start px up on those machines", err)
 	}
 	return overview, err
 }

@@ -87,7 +87,7 @@ func (p *Purge) blockUsers(ctx context.Context, names map[string]bool) (rejected
 			if refused.Code != comms.CodeNameBlocked && refused.Code != comms.CodeNameTaken {
 				mu.Lock()
 				defer mu.Unlock()
-				rejected = append(rejected, fmt.Errorf("the messages of %s are deleted, but the name cannot be blocked: %w", name, err))
+				rejected = append(rejected, fmt.Errorf("deleted the messages of %s, but cannot block that username: %w", name, err))
 			}
 			return nil
 		})

@@ -64,11 +64,11 @@ func (r *Rotation) RunAll(ctx context.Context) error {
 func (r *Rotation) AddNext(ctx context.Context) error {
 	switch {
 	case r.client.secret.Former != nil:
-		return errors.New("the previous secret is still accepted: run px secret drop first")
+		return errors.New("the last rotation is unfinished, so the previous secret is still accepted: run px secret drop first")
 	case r.client.secret.Next != nil:
 		return nil
 	}
-	if err := r.awaitNodeSecrets(ctx, "report which secrets they accept", func(string) bool { return true }); err != nil {
+	if err := r.awaitNodeSecrets(ctx, "have reported their accepted secrets", func(string) bool { return true }); err != nil {
 		return err
 	}
 	return r.commitStep(ctx, comms.SecretNew, membership.Secret{Present: r.client.secret.Present, Next: membership.NewSecret()})

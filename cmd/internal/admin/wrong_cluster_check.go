@@ -30,7 +30,7 @@ func CheckDataDir(dir string, report comms.StatusReport) error {
 	}
 	for _, e := range entries {
 		if known, gone := roomlog.ProcessGone(e.OS); known && !gone {
-			return fmt.Errorf("%s is used by another cluster, which includes the node %s: specify that cluster's router with --router", dir, e.Name)
+			return fmt.Errorf("the data directory %s is used by another cluster (its node %s is running), not by the cluster of the selected router. To act on the directory's cluster, specify that cluster's router with --router", dir, e.Name)
 		}
 	}
 	return nil
@@ -39,7 +39,7 @@ func CheckDataDir(dir string, report comms.StatusReport) error {
 // ExplainSecret adds the source of the secret to err if a node rejected the secret.
 func ExplainSecret(source, node string, err error) error {
 	if refused, ok := errors.AsType[*comms.Error](err); ok && refused.Code == comms.CodeBadTicket {
-		return fmt.Errorf("%s has another cluster's secret, which %s rejects: select this cluster's secret with --data or --secret-file; if the secret was rotated, copy the current secret file from a node", source, node)
+		return fmt.Errorf("%s has another cluster's secret or an outdated one, and %s rejects it. Select the right secret with --data or --secret-file. If the secret was rotated, copy the current secret file from a node", source, node)
 	}
 	return err
 }

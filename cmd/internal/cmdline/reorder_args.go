@@ -74,7 +74,7 @@ func reorder(app *cli.App, command *cli.Command, args []string) ([]string, error
 			fmt.Fprintf(app.ErrWriter, "px: %s is sent as text: to set the message ID, put the flag before the text\n", args[i])
 			rest = append(rest, args[i])
 		case text && known:
-			return nil, Usagef("%s is inside the message text; put flags before the text, or put -- before a text that contains a flag", args[i])
+			return nil, Usagef("%s is inside the message text; put flags before the text. To send it as part of the message, put -- before the text", args[i])
 		case text:
 			rest = append(rest, args[i])
 		case IsHelp(args[i]):

@@ -81,7 +81,7 @@ func (s *sender) run(acks <-chan client.Message, refusals <-chan client.SendFail
 		return s.abortError()
 	}
 	if s.unsent > 0 {
-		return errors.Join(s.err, fmt.Errorf("not sent: %s of the input", countNoun(s.unsent, "line")))
+		return errors.Join(s.err, fmt.Errorf("%s of the input could not be sent", countNoun(s.unsent, "line")))
 	}
 	return s.err
 }
@@ -129,7 +129,7 @@ func (s *sender) printBacklogNotice(done <-chan struct{}) {
 	}
 	select {
 	case <-time.After(backlogNoticeDelay):
-		fmt.Fprintf(s.opts.Notices, "px: end of input; #%s is throttled, so px send keeps running until all messages are stored\n", s.opts.Room)
+		fmt.Fprintf(s.opts.Notices, "px: all input has been read, but #%s is throttled by a rate limit; px send keeps running until all messages are stored\n", s.opts.Room)
 	case <-done:
 	}
 }
@@ -158,7 +158,7 @@ func (s *sender) postLine(line textio.InputLine) {
 	if s.messages == 1 && comms.RoomPeople(p.Room) == nil && comms.MentionsHere(line.Text) {
 		switch {
 		case !s.opts.Here:
-			fmt.Fprintln(s.opts.Notices, "px: @here is sent as text; to notify the room, put --here before the text")
+			fmt.Fprintln(s.opts.Notices, "px: @here is sent as text and notifies no one; to notify the room, put --here before the text")
 		case !s.session.Own():
 			fmt.Fprintln(s.opts.Notices, "px: @here requires an account, so this message notifies no one")
 		default:
@@ -225,7 +225,7 @@ func (s *sender) abortError() error {
 	}
 	err := fmt.Errorf("%s: %s", over, s.describeStored())
 	if s.err != nil && !errors.Is(s.err, stopped) {
-		err = fmt.Errorf("%w; earlier input: %w", s.err, err)
+		err = fmt.Errorf("%w; while sending the earlier input: %w", s.err, err)
 	}
 	if s.parent.Err() != nil {
 		fmt.Fprintln(s.opts.Notices, "px:", markup.Clean(err.Error()))
@@ -251,7 +251,7 @@ func (s *sender) describeStored() string {
 		parts = append(parts, all)
 	}
 	if len(ids) > 0 {
-		parts = append(parts, fmt.Sprintf("%s not acknowledged: %s", countNoun(len(ids), "message"), strings.Join(ids, " ")))
+		parts = append(parts, fmt.Sprintf("%s not acknowledged and possibly not stored; IDs: %s", countNoun(len(ids), "message"), strings.Join(ids, " ")))
 	}
 	return cmp.Or(strings.Join(parts, "; "), "nothing was sent")
 }

@@ -129,7 +129,7 @@ func (t *tailer) explainSinceError(ctx context.Context, err error) error {
 	case len(page.Records) == 0:
 		return fmt.Errorf("--since %s: #%s has no messages yet", t.opts.Since, t.opts.Room)
 	}
-	return fmt.Errorf("--since %s: the newest message in #%s is %d; use that number or a lower one", t.opts.Since, t.opts.Room, page.Records[0].Seq)
+	return fmt.Errorf("--since %s: the newest message in #%s has the number %d; use that number or a lower one", t.opts.Since, t.opts.Room, page.Records[0].Seq)
 }
 
 // printMessages prints a room's messages until --count of them have arrived or, with --no-follow, until the existing ones
@@ -205,7 +205,7 @@ func (t *tailer) printCut(e client.Cut) {
 		t.last, t.cut = e.At, true
 		return
 	}
-	lost := fmt.Sprintf("the store has lost the messages after #%d", e.At)
+	lost := fmt.Sprintf("the server's storage has lost the messages after #%d", e.At)
 	if t.last > e.At {
 		lost += fmt.Sprintf(", up to #%d", t.last)
 	}
