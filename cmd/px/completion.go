@@ -16,7 +16,7 @@ func completionCommand() *cli.Command {
 		Name: "completion", Usage: "print a shell completion script",
 		UsageText: "px completion bash|zsh|fish\nexample: source <(px completion bash)\nexample: px completion fish | source",
 		Description: "The script completes commands, subcommands and flags. To load the script in every new shell, add a line like " +
-			"the examples above to the shell's startup file, such as ~/.bashrc. The px packages install the scripts for you.",
+			"the examples above to the shell's startup file, such as ~/.bashrc. If you installed px from a system package, the scripts are already installed.",
 		Action: func(c *cli.Context) error {
 			file, known := cmdline.CompletionFiles[c.Args().First()]
 			if !known || c.NArg() != 1 {

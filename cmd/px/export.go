@@ -20,9 +20,9 @@ func exportCommand() *cli.Command {
 		Description: "FILE may be \"-\" for standard output. The cluster may be running or stopped.\n" +
 			"To resume an interrupted export, run the same command again. An export to standard output cannot be resumed. See px help backup.",
 		Flags: append(storageAccessFlags(), &cli.IntSliceFlag{
-			Name: "skip-partition", Usage: "omit the rooms of partition `N` from the export, for example because its file is damaged; may be repeated",
+			Name: "skip-partition", Usage: "do not export the rooms in partition `N`; may be repeated. Use this flag if the partition's SQLite file is damaged",
 		}, &cli.StringFlag{
-			Name: "files", Usage: "also copy the uploaded files to `DIR`, except those that are already there",
+			Name: "files", Usage: "also copy the files that users have uploaded to the directory `DIR`. Files that are already in DIR are skipped",
 		}),
 		Action: func(c *cli.Context) error {
 			if err := cmdline.RequireArgs(c, 1, "one file"); err != nil {

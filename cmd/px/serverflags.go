@@ -26,9 +26,9 @@ import (
 // nodeFlags returns the flags of every command that runs a cluster node.
 func nodeFlags() []cli.Flag {
 	return slices.Concat([]cli.Flag{
-		dataFlag("the cluster's data `DIR`; nodes that use the same directory find each other without --join"),
+		dataFlag("keep the cluster's data in `DIR`. Nodes that use the same directory find each other without --join"),
 		cmdline.StringFlag("rooms", "", "JSON `FILE` with the initial rooms of a new cluster (default: 24 built-in rooms)"),
-		cmdline.StringFlag("retention", "", "permanently delete messages older than `TIME`, such as 30d, except in private rooms and rooms with their own retention (default: off)"),
+		cmdline.StringFlag("retention", "", "permanently delete messages older than `TIME`, such as 30d. This flag does not apply to private rooms, direct messages, or rooms that have their own retention period (default: off)"),
 		webURLFlag(),
 		logLevelFlag("info"),
 		checkConfigFlag(),
@@ -36,12 +36,12 @@ func nodeFlags() []cli.Flag {
 		cmdline.StringFlag("secret-file", "", "`FILE` with the cluster secret (default: PX_SECRET, else the file \"secret\" in the data directory, which the first start generates)"),
 		cmdline.StringFlag("advertise", "", "`ADDR` at which other nodes and clients reach this node, if it differs from the listen address"),
 		cmdline.StringFlag("gossip", "", "listen on `ADDR` for gossip, the protocol with which nodes find and monitor each other (default: 127.0.0.1:7946 or the next free port)"),
-		&cli.StringSliceFlag{Name: "join", Usage: "join the cluster through the node with gossip address `ADDR`; may be repeated. px up also accepts a token from px machine token", EnvVars: []string{cmdline.EnvName("join")}},
-		cmdline.BoolFlag("no-fence-kill", "never kill a frozen shard process that blocks the failover of its rooms; those rooms then stay unavailable until you kill the process yourself"),
+		&cli.StringSliceFlag{Name: "join", Usage: "join the cluster through the node with gossip address `ADDR`; may be repeated. For px up, the value may instead be a join token, which px machine token prints", EnvVars: []string{cmdline.EnvName("join")}},
+		cmdline.BoolFlag("no-fence-kill", "do not kill a frozen shard process that holds the lock on a SQLite file. With this flag, the rooms in that file stay unavailable until you kill the process yourself"),
 	), cmdline.Group("Limits",
-		limitFlag("rate-limit", app.DefaultRateLimit, fmt.Sprintf("allow each user `N` messages per second in a room, after a burst of %d times that many; \"off\" or 0 removes the limit", app.BurstSeconds)),
-		limitFlag("presence-limit", app.DefaultPresenceLimit, "in the user list of a room with `N` or more users, show only those who posted recently, and count the others; \"off\" or 0 lists all users"),
-		cmdline.StringFlag("file-space", "", "accept uploads until the uploaded files total `SIZE`, such as 20GB; the value \"off\" rejects all uploads (default: 1GB; off in a cluster created by a px release without file sharing)"),
+		limitFlag("rate-limit", app.DefaultRateLimit, fmt.Sprintf("limit each user to `N` messages per second in each room. A user may first send a burst of %d times N messages. The value \"off\" or 0 removes the limit", app.BurstSeconds)),
+		limitFlag("presence-limit", app.DefaultPresenceLimit, "shorten the user list of a room that has `N` or more users. The short list shows the users who posted recently, and the number of other users. The value \"off\" or 0 always shows the full list"),
+		cmdline.StringFlag("file-space", "", "limit the total size of all uploaded files to `SIZE`, such as 20GB. The value \"off\" rejects all uploads (default: 1GB, or off if the cluster was created by a px release that had no file sharing)"),
 		limitExemptFlag(),
 	), storeFlags())
 }
@@ -54,7 +54,7 @@ func limitFlag(name string, preset int, usage string) cli.Flag {
 func limitExemptFlag() cli.Flag {
 	return &cli.StringSliceFlag{
 		Name: "limit-exempt", EnvVars: []string{cmdline.EnvName("limit-exempt")},
-		Usage: "exempt `ADDR`, an IP address or network that many users share, from per-address limits; may be repeated. Localhost is also exempt, unless you pass the value \"off\"",
+		Usage: "do not apply the per-IP-address limits to `ADDR`, an IP address or network that many users share; may be repeated. Localhost is exempt by default; the value \"off\" applies the limits to localhost too",
 	}
 }
 
@@ -70,19 +70,19 @@ func httpFlag() cli.Flag {
 // routerAccessFlags returns the flags that configure how users and integrations reach a router.
 func routerAccessFlags() []cli.Flag {
 	return cmdline.Group("Client access and webhooks",
-		cmdline.StringFlag("public", "", "public `ADDR` of this router; relay all traffic, so that clients need only one port"),
-		cmdline.BoolFlag("behind-proxy", "let accounts log in through a proxy that terminates TLS in front of this router"),
-		cmdline.StringFlag("webhook-listen", "", "serve webhooks and the HTTP API on `ADDR`; if ADDR is \"systemd\", use the port of px's systemd socket unit (default: off)"),
-		cmdline.StringFlag("webhook-url", "", "public base `URL` of the webhook URLs that px prints; set it if a proxy or another router serves the webhooks (default: this router's host and webhook port)"),
-		cmdline.StringFlag("anonymous-read", "on", "let anyone who reaches the webhook port read public rooms without a token (`on|off`)"),
+		cmdline.StringFlag("public", "", "public `ADDR` of this router. With this flag, the router relays all traffic between clients and shards, so clients need to reach only this address"),
+		cmdline.BoolFlag("behind-proxy", "set this flag if a proxy terminates TLS in front of this router. Without the flag, users cannot log in to their accounts through that proxy. The flag weakens the security of logins. See px help security."),
+		cmdline.StringFlag("webhook-listen", "", "serve webhooks and the HTTP API on `ADDR`. The value \"systemd\" uses the socket that systemd passes to px through socket activation (default: off)"),
+		cmdline.StringFlag("webhook-url", "", "public base `URL` that px puts at the start of each new webhook URL. Set this flag if a proxy or another router serves the webhooks (default: this router's host and webhook port)"),
+		cmdline.StringFlag("anonymous-read", "on", "whether the HTTP API on the webhook port lets anyone read public rooms without a token (`on|off`)"),
 	)
 }
 
 // pushFlags returns the flags that configure push notifications, which shards send.
 func pushFlags() []cli.Flag {
 	return cmdline.Group("Push notifications",
-		&cli.StringSliceFlag{Name: "push-host", Usage: "allow push notifications through `HOST`, such as ntfy.sh; may be repeated. If a host has a private IP address, also pass its network, such as 10.0.0.0/8, in another --push-host (default: off)", EnvVars: []string{cmdline.EnvName("push-host")}},
-		cmdline.StringFlag("push-token-file", "", "`FILE` with ntfy access tokens; each line has a server's URL and its token, such as https://ntfy.sh tk_abc"),
+		&cli.StringSliceFlag{Name: "push-host", Usage: "let shards send push notifications to the push server `HOST`, such as ntfy.sh; may be repeated. If HOST resolves to a private IP address, also allow its network, as in --push-host 10.0.0.0/8 (default: off)", EnvVars: []string{cmdline.EnvName("push-host")}},
+		cmdline.StringFlag("push-token-file", "", "`FILE` with ntfy access tokens; each line has the URL of an ntfy server and the token for that server, such as https://ntfy.sh tk_abc"),
 		&cli.DurationFlag{Name: "push-delay", Value: app.DefaultPushDelay, Usage: "send a push notification if a message is still unread after `TIME`", EnvVars: []string{cmdline.EnvName("push-delay")}},
 	)
 }

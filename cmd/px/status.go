@@ -22,26 +22,26 @@ const statusHelp = `See px help monitoring and px help troubleshooting.
 --json prints an object with these keys:
   cluster  the cluster's name
   partitions  the number of partitions, which are groups of rooms that move between shards together
-  table  an ID of the router's current assignment of partitions to shards
+  table  the version ID of the router's partition table, which assigns partitions to shards
   members  an array with one object per node
 
 Each node's object has these keys:
-  name, role  the node's name, and "router" or "shard"
+  name, role  the node's name, and its role: "router" or "shard"
   state  "joining", "active", "draining" or "leaving"
   client, gossip  the node's address for clients, and its address for gossip with other nodes
-  boot  an ID that changes at each start
+  boot  an ID that changes each time the node starts
   version  the node's px version; omitted if its build has no version number
   owned  the number of partitions that the node owns
   rooms, sessions  the number of rooms that the node has in memory, and the number of its client sessions
-  stored  the number of messages and topics stored since the node started; omitted if 0
-  unknown  true if the node was not queried or did not respond, so its counts are missing; the node may still be running
+  stored  the number of messages and topic changes that the node has stored since it started; omitted if 0
+  unknown  true if the node's statistics are missing, because the node was not queried or did not respond. The node may still be running
   cut  true if the node cannot write to storage
   secrets  fingerprints of the cluster secrets that the node accepts
-  memory  memory use in bytes
-  delays  how long messages took to store: "counts" has the number of messages per latency bucket, and "us" the total time in microseconds
+  memory  the memory use of the node's process, in bytes
+  delays  a histogram of the time that the node took to store each message. "counts" is the number of messages in each bucket, and "us" is the sum of all times in microseconds
 
 comms/PROTOCOL.md in px's source describes the remaining keys, including "faults" (current failures), "hooks" (the base URL of
-webhooks) and "pins" (the partitions that px room ROOM move has assigned to a shard).`
+webhooks) and "pins" (the partitions that an operator has assigned to a specific shard with px room ROOM move).`
 
 func statusCommand() *cli.Command {
 	return &cli.Command{

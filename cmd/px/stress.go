@@ -21,11 +21,11 @@ func stressCommand() *cli.Command {
 		Name: "stress", Usage: "load-test a cluster and verify every response", UsageText: "px stress [OPTIONS] PROFILE\nexample: px stress fanout --duration 10s",
 		Description: "PROFILE is one of:\n" + profileLines() +
 			"\n\nFlags override the profile's parameters. The test uses the rooms #stress-0, #stress-1 and so on. These rooms are\n" +
-			"created if they do not exist, and remain after the test. The exit status is 1 if a response was wrong or the run failed.\n\n" +
-			"--json prints an object. Times are in microseconds if the key's name contains \"us\", and in seconds if it contains \"seconds\". Memory is in bytes.",
+			"created if they do not exist, and remain after the test. The exit status is 1 if a server response failed verification, or if the test could not be completed.\n\n" +
+			"--json prints an object. Keys with \"_us\" in their name are in microseconds, and keys with \"seconds\" in their name are in seconds. The durations under \"profile\" are in nanoseconds. Memory is in bytes.",
 		Flags: append(profileFlags(),
 			routerFlag(),
-			&cli.IntSliceFlag{Name: "pid", Usage: "`PID` of a server process to measure; may be repeated (default: the shards on this machine; for the profile \"original\", also the routers)", EnvVars: []string{cmdline.EnvName("pid")}},
+			&cli.IntSliceFlag{Name: "pid", Usage: "measure the CPU and memory use of the server process `PID`; may be repeated. By default, px measures the shards on this machine. The profile \"original\" also measures the routers", EnvVars: []string{cmdline.EnvName("pid")}},
 			objectJSONFlag(),
 		),
 		Action: runStress,
@@ -46,14 +46,14 @@ func describeProfile(p stress.Profile) string {
 	if p.Original {
 		clients = count(p.Sessions, "legacy client")
 	}
-	parts := []string{fmt.Sprintf("%s, %s, %s per session", clients, count(p.Rooms, "room"), count(p.Joins, "room"))}
+	parts := []string{fmt.Sprintf("%s in %s; each session joins %s", clients, count(p.Rooms, "room"), count(p.Joins, "room"))}
 	senders := count(p.Senders, "sender") + " per room"
 	if p.Senders == stress.All {
 		senders = "all sessions send"
 	}
 	switch {
 	case p.Window > 0:
-		parts = append(parts, fmt.Sprintf("%s, with %s in flight each", senders, count(p.Window, "message")))
+		parts = append(parts, fmt.Sprintf("%s, each with up to %s awaiting acknowledgement", senders, count(p.Window, "message")))
 	case p.Rate > 0:
 		parts = append(parts, fmt.Sprintf("%s, %g messages per second in total", senders, p.Rate))
 	case p.Every > 0:
@@ -62,13 +62,13 @@ func describeProfile(p stress.Profile) string {
 		parts = append(parts, "no messages")
 	}
 	if p.Ramp > 0 {
-		parts = append(parts, "sessions open over "+cmdline.ShortDuration(p.Ramp))
+		parts = append(parts, "sessions are opened gradually over "+cmdline.ShortDuration(p.Ramp))
 	}
 	if p.Talk > 0 {
-		parts = append(parts, "a session is replaced after "+count(p.Talk, "message")+" per room")
+		parts = append(parts, "a new session replaces each session that has sent "+count(p.Talk, "message")+" per room")
 	}
 	if p.Flood {
-		parts = append(parts, "other clients then flood the server")
+		parts = append(parts, "px measures twice, the second time while abusive clients flood the server")
 	}
 	return strings.Join(parts, "; ")
 }
@@ -76,25 +76,25 @@ func describeProfile(p stress.Profile) string {
 // profileFlags returns the flags that override the parameters of a load profile.
 func profileFlags() []cli.Flag {
 	number := func(name, usage string) cli.Flag {
-		return &cli.IntFlag{Name: name, Usage: usage, EnvVars: []string{cmdline.EnvName(name)}, DefaultText: "the profile's"}
+		return &cli.IntFlag{Name: name, Usage: usage, EnvVars: []string{cmdline.EnvName(name)}, DefaultText: "set by the profile"}
 	}
 	span := func(name, usage string) cli.Flag {
-		return &cli.DurationFlag{Name: name, Usage: usage, EnvVars: []string{cmdline.EnvName(name)}, DefaultText: "the profile's"}
+		return &cli.DurationFlag{Name: name, Usage: usage, EnvVars: []string{cmdline.EnvName(name)}, DefaultText: "set by the profile"}
 	}
 	return []cli.Flag{
 		number("room-count", "use `N` rooms"),
 		number("sessions", "open `N` sessions in total"),
-		number("joins", "join `N` rooms per session"),
+		number("joins", "make each session join `N` rooms"),
 		number("senders", "let `N` sessions post in each room; a value of -1 lets all sessions post"),
-		number("window", "send as fast as the server acknowledges, with up to `N` unacknowledged messages per sender and room"),
-		&cli.Float64Flag{Name: "rate", Usage: "send `N` messages per second in total, without waiting for acknowledgements", EnvVars: []string{cmdline.EnvName("rate")}, DefaultText: "the profile's"},
-		span("every", "send one message per session every `TIME`, without waiting for acknowledgements"),
+		number("window", "allow each sender up to `N` unacknowledged messages per room. A sender sends its next message as soon as an acknowledgement arrives"),
+		&cli.Float64Flag{Name: "rate", Usage: "send `N` messages per second in total, without waiting for acknowledgements", EnvVars: []string{cmdline.EnvName("rate")}, DefaultText: "set by the profile"},
+		span("every", "make each session send one message every `TIME`, without waiting for acknowledgements"),
 		number("size", "message size in `BYTES`"),
-		number("messages", "stop sending after `N` messages"),
+		number("messages", "stop sending after `N` messages in total"),
 		number("talk", "close each session once it has sent `N` messages per room, and open a new session in its place"),
 		span("warmup", "send traffic for `TIME` before measuring"),
 		span("duration", "measure for `TIME`"),
-		span("ramp", "open the sessions evenly over `TIME`"),
+		span("ramp", "open the sessions at a steady rate over `TIME`, instead of all at once"),
 	}
 }
 

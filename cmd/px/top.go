@@ -29,8 +29,8 @@ func topCommand() *cli.Command {
 		UsageText: "px top [OPTIONS] [ROOM | SHARD | @USER]\nexample: px top general",
 		Description: "The arrow keys select a shard, a room or a user. Enter shows the details of the selection, Esc goes back, \"/\" searches by name, \"d\" drains a " +
 			"shard after confirmation, and \"q\" quits. Without a terminal, px top prints one snapshot. " + requiresOperator + "\n\n" +
-			"--json prints one line per second: the object of px status --json with the additional key \"activity\", which " +
-			"comms/PROTOCOL.md in px's source describes.",
+			"--json prints one JSON object per second. The object has the same keys as the output of px status --json, plus the key \"activity\". " +
+			"comms/PROTOCOL.md in px's source describes that key.",
 		Flags: append(secretFlags(), routerFlag(), linesJSONFlag(),
 			&cli.BoolFlag{Name: "once", Usage: "print one snapshot and exit", DisableDefaultText: true},
 			&cli.StringFlag{Name: "user", Usage: "authenticate as operator `NAME` instead of with the cluster secret"}),

@@ -17,7 +17,7 @@ import (
 
 // webURLFlag returns the flag that tells a node where the web client is.
 func webURLFlag() cli.Flag {
-	return cmdline.StringFlag("web-url", "", "public `URL` of the web client, for QR codes, invitations and push notifications (default: the URL of the gateway that px up --web runs, if any)")
+	return cmdline.StringFlag("web-url", "", "public `URL` of the web client. px uses this URL for the links in QR codes, invitations and push notifications (default: with px up --web, the URL of that web gateway; otherwise none)")
 }
 
 // embeddedWebFlags returns the flags of px up for its gateway.
@@ -32,15 +32,15 @@ func embeddedWebFlags() []cli.Flag {
 // acmeFlags returns the flags for obtaining a certificate for the URL in the flag urlFlag.
 func acmeFlags(urlFlag string) []cli.Flag {
 	return []cli.Flag{
-		cmdline.BoolFlag("acme", "obtain and renew a certificate for the host of --"+urlFlag+", and accept the certificate authority's terms of service; port 443 of that host must reach the gateway. See px help web."),
-		cmdline.StringFlag("acme-directory", "", "directory `URL` of the certificate authority for --acme (default: Let's Encrypt)"),
+		cmdline.BoolFlag("acme", "automatically obtain and renew a TLS certificate for the host name in --"+urlFlag+". By setting this flag, you accept the certificate authority's terms of service. Connections to port 443 of that host must reach the web gateway. See px help web."),
+		cmdline.StringFlag("acme-directory", "", "ACME directory `URL` of the certificate authority that --acme uses (default: Let's Encrypt)"),
 	}
 }
 
 func trustedProxyFlag() cli.Flag {
 	return &cli.StringSliceFlag{
 		Name: "trusted-proxy", EnvVars: []string{cmdline.EnvName("trusted-proxy")},
-		Usage: "read browsers' IP addresses from X-Forwarded-For in requests from the proxy at `ADDR`, an IP address or network; may be repeated (default: off)",
+		Usage: "trust the reverse proxy at `ADDR`, an IP address or network; may be repeated. For requests from that proxy, px reads the browser's IP address from the X-Forwarded-For header (default: off)",
 	}
 }
 

@@ -19,12 +19,12 @@ func whereCommand() *cli.Command {
 		Name: "where", Usage: "show which shard serves a room", UsageText: "px where [OPTIONS] ROOM\nexample: px where general",
 		Description: "--json prints an object with these keys:\n" +
 			"  room  the room's name\n" +
-			"  partition  the room's partition (0 to 270), a group of rooms that move between shards together\n" +
+			"  partition  the number of the room's partition (0 to 270). A partition is a group of rooms that move between shards together\n" +
 			"  shard, addr  the shard's name, and its address for clients\n" +
 			"  epoch  a number that increases each time a shard takes over the room\n" +
-			"  pinned  the shard to which px room ROOM move has pinned the partition, if any",
+			"  pinned  the shard to which an operator has assigned the partition with px room ROOM move; omitted if there is none",
 		Flags: append(secretFlags(), cmdline.RoomFlag(), routerFlag(), objectJSONFlag(),
-			&cli.StringFlag{Name: "user", Usage: "log in as account `NAME` (default: log in as a guest, or with the cluster secret while registration is closed)"}),
+			&cli.StringFlag{Name: "user", Usage: "log in to the account `NAME`. Without this flag, px logs in as a guest, or uses the cluster secret if the cluster rejects guests"}),
 		Action: func(c *cli.Context) error {
 			room, err := roomArg(c)
 			if err != nil {
