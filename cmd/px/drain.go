@@ -22,8 +22,11 @@ import (
 func drainCommand() *cli.Command {
 	return &cli.Command{
 		Name: "drain", Usage: "move a shard's rooms to the other shards, then stop the shard", UsageText: "px drain [OPTIONS] SHARD\nexample: px drain s2",
-		Description: requiresSecret + " See px help clustering.\n\n--json prints one object per progress report, with the keys \"shard\" (the shard's name), " +
-			"\"partitions\" and \"sessions\" (how many remain on the shard), and \"left\" (true once the shard has left the cluster).",
+		Description: requiresSecret + " See px help clustering.\n\n--json prints one object per progress report, with these keys:\n" +
+			"  shard  the shard's name\n" +
+			"  partitions  the number of partitions (groups of rooms) that are still on the shard\n" +
+			"  sessions  the number of client sessions that are still on the shard\n" +
+			"  left  true once the shard has left the cluster",
 		Flags: append(secretFlags(), routerFlag(), cmdline.IgnoreEnvironment(linesJSONFlag())),
 		Action: func(c *cli.Context) error {
 			var report comms.StatusReport

@@ -15,17 +15,17 @@ import (
 func importCommand() *cli.Command {
 	return &cli.Command{
 		Name: "import", Usage: "restore an export into a new, empty cluster", UsageText: "px import [OPTIONS] [--files DIR] FILE\npx import [OPTIONS] --keep-partial\npx import [OPTIONS] --files DIR\nexample: px import --files files rooms.jsonl",
-		Description: "FILE is the output of px export, or \"-\" for standard input. Stop all shards of the target cluster first. px import reads all data back " +
+		Description: "FILE is the output of px export, or \"-\" for standard input. Stop all shards of the target cluster first. After writing the data, px import reads it back " +
 			"to verify it. To resume an interrupted import, run the same command again. The cluster cannot start until the import is complete. " +
 			"See px help backup.\n\n" +
-			"px import --files DIR, without FILE, restores no rooms or messages. It only copies uploaded files from DIR to an " +
-			"existing cluster that lacks them. That cluster may be running.\n\n" +
-			"To restore with a new cluster secret, pass the old one with --backup-secret. Clients then still recognize the cluster and its SSH\n" +
-			"host key. A restore with a new secret revokes all operator roles; grant them again with px operator add.",
+			"If you pass --files DIR and omit FILE, px import restores no rooms or messages. It only copies missing uploaded files from DIR into an " +
+			"existing cluster. That cluster may be running.\n\n" +
+			"The restored cluster may use a new cluster secret. In that case, pass the old secret with --backup-secret, so that clients still recognize\n" +
+			"the cluster and its SSH host key. A restore with a new secret revokes all operator roles; grant them again with px operator add.",
 		Flags: append(append(transferFlags(), restoreFlags()...), &cli.BoolFlag{
 			Name: "keep-partial", Usage: "abandon an interrupted import, and keep the rooms that it has imported so far",
 		}, &cli.StringFlag{
-			Name: "files", Usage: "restore the uploaded files from `DIR`, which px export --files wrote; without the argument FILE, restore only these files",
+			Name: "files", Usage: "restore the uploaded files from `DIR`, a directory written by px export --files. If you omit the argument FILE, px restores only the uploaded files",
 		}),
 		Action: func(c *cli.Context) error {
 			if err := checkFilesDir(c); err != nil {

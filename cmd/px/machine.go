@@ -26,28 +26,29 @@ func machineCommand() *cli.Command {
 		Subcommands: []*cli.Command{{
 			Name: "token", Usage: "print a token with which machines can join the cluster", UsageText: "px machine token [OPTIONS]\nexample: px machine token\nexample: px machine token --expires 10m",
 			Description: "Run px up --join TOKEN on each new machine. Any number of machines can use the token until it expires or the " +
-				"cluster secret is rotated. A machine that joins receives the secret, so keep the token private.\n\n--json prints an object with the keys \"token\" and \"expires\" (a time in RFC 3339 format).",
+				"cluster secret is rotated. A machine that joins receives the cluster secret, so keep the token private.\n\n--json prints an object with the keys \"token\" and \"expires\" (a time in RFC 3339 format).",
 			Flags:  append(secretFlags(), cmdline.TimeFlag("expires", defaultTokenLifetime, "make the token expire after `TIME`"), objectJSONFlag()),
 			Action: withoutArgs(withMachines(printJoinToken)),
 		}, {
 			Name: "list", Usage: "list the machines and their replicas", UsageText: "px machine list [OPTIONS]\nexample: px machine list",
 			Description: "--json prints an object with these keys:\n" +
 				"  replicated  true once the rooms are replicated; false while they are still stored in SQLite\n" +
-				"  waiting  why replication has not started yet, if it has not\n" +
+				"  waiting  the reason why replication has not started yet; omitted once it has started\n" +
 				"  streams  the number of JetStream streams, which store the cluster's data\n" +
 				"  healthy_streams  the number of streams with three up-to-date replicas\n" +
 				"  machines  an array with one object per machine\n\n" +
 				"Each machine's object has these keys:\n" +
 				"  name, address  the machine's name and address\n" +
-				"  store  true if the machine stores replicas\n" +
+				"  store  true if the machine stores replicas of the streams\n" +
 				"  state  \"up\", \"down\" or \"leaving\"\n" +
-				"  replicas  the number of streams of which the machine has a replica\n" +
-				"  leaders  the number of streams whose leader, the replica that accepts writes, is on the machine",
+				"  replicas  the number of stream replicas on the machine\n" +
+				"  leaders  the number of stream leaders on the machine. A stream's leader is the replica that accepts writes",
 			Flags: append(secretFlags(), objectJSONFlag()), Action: withoutArgs(withMachines(listMachines)),
 		}, {
 			Name: "remove", Usage: "move a machine's replicas to the other machines, then remove the machine", UsageText: "px machine remove [OPTIONS] NAME\nexample: px machine remove m3f9a01",
-			Description: "px exits on the removed machine, and that machine's data directory cannot be used again. At least three machines that store " +
-				"replicas must remain. To replace one of only three such machines, stop it, and run px up --join TOKEN --replaces NAME on a new machine. The removal continues if this command is interrupted.",
+			Description: "The px process on the removed machine exits, and that machine's data directory cannot be used again. The removal continues even if you interrupt this command.\n\n" +
+				"px rejects the removal if fewer than three machines that store replicas would remain. In that case, replace the machine instead: " +
+				"stop px on the old machine, and run px up --join TOKEN --replaces NAME on a new machine.",
 			Flags: append(secretFlags(), cmdline.ConfirmFlags()...),
 			Action: func(c *cli.Context) error {
 				if err := cmdline.RequireArgs(c, 1, "the name of one machine"); err != nil {

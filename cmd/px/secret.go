@@ -14,15 +14,15 @@ import (
 	"positivity-exchange/membership"
 )
 
-const secretHelp = `Anyone who has the cluster secret has full operator access. Rotate it when an operator leaves or the secret leaks.
+const secretHelp = `Anyone who has the cluster secret has full operator access. Rotate the secret if it leaks, or when an operator leaves your team.
 Rotation causes no downtime. See px help security.
 
-If all nodes read the same secret file, or the machines have joined with px up --join TOKEN, run px secret rotate. Otherwise run
+Run px secret rotate if all nodes read the same secret file, or if you set up the cluster with px up --join TOKEN. Otherwise run
 px secret new, px secret use and px secret drop in this order, and copy the secret file to
 every host after each step. Nodes reload the file while they run.`
 
-const secretStepHelp = `The command lists the nodes that have not applied the step yet, and can be repeated. If you use
-PX_SECRET instead of a file, it prints the new value: set it on every node, and restart the nodes one at a time.`
+const secretStepHelp = `The command lists the nodes that have not applied this step yet. It is safe to run the command again. If the secret is in
+PX_SECRET instead of a file, the command prints a new value for PX_SECRET. Set that value on every node, and restart the nodes one at a time.`
 
 func secretCommand() *cli.Command {
 	subcommand := func(name, usage, description string) *cli.Command {
@@ -35,7 +35,7 @@ func secretCommand() *cli.Command {
 		Name: "secret", Usage: "rotate the cluster secret without downtime",
 		UsageText: "px secret COMMAND [OPTIONS]\nexample: px secret rotate", Description: secretHelp,
 		Subcommands: []*cli.Command{
-			subcommand("rotate", "replace the secret by running all three rotation steps", "Runs px secret new, px secret use and px secret drop. If px machine list shows any machines, px sends them the updated secret file after each step. Otherwise all nodes must read the same secret file. If the command is interrupted, run it again."),
+			subcommand("rotate", "replace the secret by running all three rotation steps", "This command runs px secret new, px secret use and px secret drop. If you set up the cluster with px up --machine and px up --join TOKEN, px sends the updated secret file to every machine after each step. In any other cluster, all nodes must read the same secret file. If the command is interrupted, run it again."),
 			subcommand("new", "step 1: add a new secret, so that nodes accept both the old and the new secret", secretStepHelp),
 			subcommand("use", "step 2: make nodes sign with the new secret, and still accept the old one", secretStepHelp),
 			subcommand("drop", "step 3: reject the old secret and close connections that use it", secretStepHelp),

@@ -24,18 +24,18 @@ import (
 func sshCommand() *cli.Command {
 	return &cli.Command{
 		Name: "ssh", Usage: "run the SSH gateway", UsageText: "px ssh [OPTIONS]\nexample: px ssh --listen 192.168.1.5:2222",
-		Description: "Users open the client with ssh NAME@HOST, and do not need px installed. If a user logs in with an SSH key and an " +
-			"unregistered name, px registers the name to that key. The gateway offers no shell, but scripts can run the commands " +
+		Description: "Users open the client with ssh NAME@HOST, and do not need px installed. If NAME is not registered and the user has " +
+			"an SSH key, px creates the account NAME for that key. The gateway offers no shell, but scripts can run the commands " +
 			"\"send\", \"get\", \"tail\", \"search\" and \"rooms\":\n" +
 			"  make 2>&1 | ssh HOST send ci\n\nSee px help networking.",
 		Before: relaxTimers,
 		Flags: append([]cli.Flag{
 			cmdline.StringFlag("listen", "127.0.0.1:2222", "listen for SSH connections on `ADDR`"),
-			cmdline.StringFlag("advertise", "", "public `ADDR` (HOST or HOST:PORT) of the gateway, shown in invitations (default: the address that the user connected to)"),
+			cmdline.StringFlag("advertise", "", "public `ADDR` (HOST or HOST:PORT) of the gateway, shown in invitations (default: the address at which the inviting user connected to the gateway)"),
 			routerFlag(),
 			&cli.IntFlag{Name: "max-sessions", Value: defaultSSHSessions, Usage: "allow at most `N` concurrent sessions; each uses 1 to 3 MB of memory", EnvVars: []string{cmdline.EnvName("max-sessions")}},
-			cmdline.StringFlag("host-key", "", "`FILE` with the private host key (default: a key stored in the cluster, which all gateways share)"),
-			cmdline.StringFlag("former-secret", "", "`FILE` with the previous cluster secret. If you replaced the secret by hand, start the gateway once with this flag, so that it can decrypt the stored host key. A rotation with px secret does not require this flag"),
+			cmdline.StringFlag("host-key", "", "`FILE` with the private SSH host key (default: a key that is stored in the cluster and shared by all SSH gateways)"),
+			cmdline.StringFlag("former-secret", "", "`FILE` with the previous cluster secret, which the gateway uses to decrypt the stored SSH host key. Start the gateway once with this flag if you replaced the secret by hand. You do not need this flag after a rotation with px secret"),
 			limitExemptFlag(),
 			checkConfigFlag(),
 			logLevelFlag("info"),

@@ -24,7 +24,7 @@ const upRestartAdvice = "this shard runs inside px up, so restart the px up proc
 func upCommand() *cli.Command {
 	return &cli.Command{
 		Name: "up", Usage: "run a router and shards in one process, and open the client", UsageText: "px up [OPTIONS]\nexample: px up\nexample: px up --no-client --env-file /etc/px.conf\nexample: px up --machine 10.0.0.1\nexample: px up --join TOKEN",
-		Description: "With --machine or a join token, px up runs one of several machines that replicate the rooms. In this mode, px up runs one shard by default,\n" +
+		Description: "With --machine or --join TOKEN, this machine becomes part of a cluster of several machines, which replicate the rooms. In this mode, px up runs one shard by default,\n" +
 			"listens on the machine's address, and opens no client. See px help tutorial, px help clustering and px help configuration.",
 		Before: relaxTimers,
 		Flags: append([]cli.Flag{
@@ -32,7 +32,7 @@ func upCommand() *cli.Command {
 			cmdline.StringFlag("listen", "127.0.0.1:8080", "listen for clients on `ADDR`"),
 			httpFlag(),
 			cmdline.StringFlag("ssh", "", "run the SSH gateway on `ADDR` (default: off)"),
-			cmdline.StringFlag("user", "", "log in to the client as `NAME` for this run only (default: the user in the client's configuration file, else the name chosen at the first start)"),
+			cmdline.StringFlag("user", "", "log in to the client as `NAME` for this run only (default: the username in the client's configuration file, else the username that you chose when the client first started)"),
 			cmdline.BoolFlag("no-client", "do not open the client, even in a terminal"),
 		}, slices.Concat(machineFlags(), embeddedWebFlags(), routerAccessFlags(), pushFlags(), nodeFlags())...),
 		Action: withConfigCheck(runUp),

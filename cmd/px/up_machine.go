@@ -21,10 +21,10 @@ import (
 // machineFlags returns the flags with which px up becomes one of several machines.
 func machineFlags() []cli.Flag {
 	return cmdline.Group("Several machines",
-		cmdline.StringFlag("machine", "", "run as one of several machines; the other machines reach this one at `ADDR` (HOST or HOST:PORT). With a join token, ADDR defaults to the local address from which this machine connects to the other machines"),
+		cmdline.StringFlag("machine", "", "make this machine part of a cluster of several machines. `ADDR` (HOST or HOST:PORT) is the address at which the other machines reach this one. With --join TOKEN, this flag is optional: px then uses the local IP address of its connection to the cluster"),
 		cmdline.StringFlag("join-file", "", "like --join TOKEN, but read the token from `FILE`"),
-		cmdline.BoolFlag("no-store", "with a join token: run only a shard, and store no replicas"),
-		cmdline.StringFlag("replaces", "", "with a join token: replace the machine `NAME`, which is permanently lost"),
+		cmdline.BoolFlag("no-store", "run only a shard on this machine, with no router and no replicas of the cluster's data. Requires a join token"),
+		cmdline.StringFlag("replaces", "", "join the cluster as the replacement for the permanently lost machine `NAME`. Requires a join token"),
 	)
 }
 

@@ -53,7 +53,7 @@ func webCommand() *cli.Command {
 			cmdline.StringFlag("tls-cert", "", "serve HTTPS with the certificate in `FILE` (PEM, with its chain)"),
 			cmdline.StringFlag("tls-key", "", "`FILE` with the private key of the certificate"),
 		}, acmeFlags("url")...)...), cmdline.Group("Limits",
-			&cli.IntFlag{Name: "max-sessions", Value: defaultWebSessions, Usage: "allow at most `N` open browser tabs in total, and half as many from one IP address", EnvVars: []string{cmdline.EnvName("max-sessions")}},
+			&cli.IntFlag{Name: "max-sessions", Value: defaultWebSessions, Usage: "allow at most `N` connected browser tabs in total, and at most N/2 from one IP address", EnvVars: []string{cmdline.EnvName("max-sessions")}},
 			limitExemptFlag(),
 			trustedProxyFlag(),
 		), secretFlags()),
