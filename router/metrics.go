@@ -20,8 +20,8 @@ var metrics = []struct {
 	shards           bool                            // only shards report this metric
 	value            func(m *comms.MemberStatus) any // returns a number, or nil if the node has no value
 }{
-	{"px_sessions", "gauge", "Client sessions on a shard, or all connections to a router.", false, func(m *comms.MemberStatus) any { return m.Sessions }},
-	{"px_partitions_owned", "gauge", "Partitions that the shard owns.", true, func(m *comms.MemberStatus) any { return m.Owned }},
+	{"px_sessions", "gauge", "On a shard, the number of client sessions. On a router, the number of open connections.", false, func(m *comms.MemberStatus) any { return m.Sessions }},
+	{"px_partitions_owned", "gauge", "Number of partitions (groups of rooms) that the shard serves.", true, func(m *comms.MemberStatus) any { return m.Owned }},
 	{"px_rooms_open", "gauge", "Rooms that the shard has loaded in memory.", true, func(m *comms.MemberStatus) any { return m.Rooms }},
 	{"px_stored_total", "counter", "Messages and topic changes that the shard has stored since it was started.", true, func(m *comms.MemberStatus) any { return m.Stored }},
 	{"px_stored_bytes_total", "counter", "Bytes of messages and topic changes that the shard has stored.", true, func(m *comms.MemberStatus) any { return m.BytesIn }},
@@ -29,7 +29,7 @@ var metrics = []struct {
 	{"px_refused_total", "counter", "Messages and topic changes rejected because of storage errors.", true, func(m *comms.MemberStatus) any { return m.Refused }},
 	{"px_slowed_total", "counter", "Messages and topic changes delayed by a rate limit.", true, func(m *comms.MemberStatus) any { return m.Slowed }},
 	{"px_turned_away_total", "counter", "Connections rejected or closed because of connection limits.", false, func(m *comms.MemberStatus) any { return m.TurnedAway }},
-	{"px_missing_replicas", "gauge", "NATS stream replicas that are offline.", true, func(m *comms.MemberStatus) any { return m.MissingReplicas }},
+	{"px_missing_replicas", "gauge", "Number of offline replicas of the NATS streams in which px stores its data.", true, func(m *comms.MemberStatus) any { return m.MissingReplicas }},
 	{"px_disk_free_bytes", "gauge", "Free bytes on the disk that stores the rooms.", true, func(m *comms.MemberStatus) any { return diskValue(m, m.DiskFree) }},
 	{"px_disk_size_bytes", "gauge", "Size in bytes of the disk that stores the rooms.", true, func(m *comms.MemberStatus) any { return diskValue(m, m.DiskSize) }},
 	{"px_memory_bytes", "gauge", "Bytes of memory that the node's process uses.", false, func(m *comms.MemberStatus) any {
@@ -38,7 +38,7 @@ var metrics = []struct {
 		}
 		return m.Memory
 	}},
-	{"px_certificate_days", "gauge", "Days until the TLS certificate expires; negative afterwards.", false, func(m *comms.MemberStatus) any {
+	{"px_certificate_days", "gauge", "Days until the node's TLS certificate expires. The value is negative if the certificate has expired.", false, func(m *comms.MemberStatus) any {
 		if m.CertificateEnds == 0 {
 			return nil
 		}
@@ -62,31 +62,31 @@ func writeMetrics(w io.Writer, report comms.StatusReport, missing []string, read
 	sample := func(name string, m *comms.MemberStatus, more string, value any) {
 		fmt.Fprintf(w, "%s{name=\"%s\",role=\"%s\",boot=\"%s\"%s} %v\n", name, labelEscaper.Replace(m.Name), m.Role, m.Boot, more, value)
 	}
-	begin("px_ready", "gauge", "1 if the router's /readyz returns status 200, otherwise 0.")
+	begin("px_ready", "gauge", "1 if the router is ready, which means that its /readyz endpoint returns status 200. Otherwise 0.")
 	fmt.Fprintln(w, "px_ready", boolValue(ready))
-	begin("px_member", "gauge", "1 for each node known through gossip, labelled with its state.")
+	begin("px_member", "gauge", "One series for each node that the router knows through gossip. The value is always 1. The state label has the node's state, such as active or draining.")
 	for i := range report.Members {
 		m := &report.Members[i]
 		sample("px_member", m, `,state="`+m.State+`"`, 1)
 	}
-	begin("px_missing", "gauge", "1 for each shard that stopped without a clean shutdown, until it returns.")
+	begin("px_missing", "gauge", "One series for each shard that stopped without a clean shutdown. The value is always 1. The series disappears when the shard runs again.")
 	for _, name := range missing {
 		fmt.Fprintf(w, "px_missing{name=\"%s\",role=\"%s\"} 1\n", labelEscaper.Replace(name), membership.RoleShard)
 	}
-	begin("px_fault", "gauge", "1 for each current health problem and each node that reports it. In alert rules, select problems by the kind label.")
+	begin("px_fault", "gauge", "One series for each current health problem, with the value 1. If several nodes report the same problem, each node has its own series. In alert rules, select problems by the kind label.")
 	for _, f := range report.Faults {
 		for _, name := range append(f.Members, "")[:max(1, len(f.Members))] {
 			// A fault that no node reported gets one series with an empty node name.
 			fmt.Fprintf(w, "px_fault{name=\"%s\",fault=\"%s\",remedy=\"%s\",kind=\"%s\"} 1\n", labelEscaper.Replace(name), labelEscaper.Replace(f.What), labelEscaper.Replace(f.Remedy), faultKind(f.What))
 		}
 	}
-	begin("px_build_info", "gauge", "1 for each node, labelled with its px version.")
+	begin("px_build_info", "gauge", "One series for each node. The value is always 1. The version label has the node's px version.")
 	for i := range report.Members {
 		if m := &report.Members[i]; m.Version != "" {
 			sample("px_build_info", m, `,version="`+labelEscaper.Replace(m.Version)+`"`, 1)
 		}
 	}
-	begin("px_cut", "gauge", "1 for a shard that cannot write to storage.")
+	begin("px_cut", "gauge", "1 if the shard cannot write to storage, otherwise 0.")
 	for i := range report.Members {
 		if m := &report.Members[i]; isShard(m) {
 			sample("px_cut", m, "", boolValue(m.Cut))
@@ -104,7 +104,7 @@ func writeMetrics(w io.Writer, report comms.StatusReport, missing []string, read
 			}
 		}
 	}
-	begin("px_store_seconds", "histogram", "Seconds that a shard takes to store a message or topic change after accepting it.")
+	begin("px_store_seconds", "histogram", "Time in seconds from when a shard accepts a message or topic change until the shard has stored it.")
 	for i := range report.Members {
 		m := &report.Members[i]
 		if m.Unknown || !isShard(m) {

@@ -21,34 +21,34 @@ func TestMetrics(t *testing.T) {
 			BytesIn: 9, BytesOut: 90, Memory: 4096, Delays: comms.Delays{Counts: [15]uint64{1: 2, 3: 1, 14: 1}, Micros: 6_002_500}},
 		{Name: "s2", Role: "shard", State: "active", Boot: "c", Unknown: true},
 	}, Faults: []comms.Fault{{What: "partition 3"}, {What: "the disk is full", Remedy: "make\nroom", Members: []string{"s1", "s2"}}}}, []string{"s3"}, true)
-	want := `# HELP px_ready 1 if the router's /readyz returns status 200, otherwise 0.
+	want := `# HELP px_ready 1 if the router is ready, which means that its /readyz endpoint returns status 200. Otherwise 0.
 # TYPE px_ready gauge
 px_ready 1
-# HELP px_member 1 for each node known through gossip, labelled with its state.
+# HELP px_member One series for each node that the router knows through gossip. The value is always 1. The state label has the node's state, such as active or draining.
 # TYPE px_member gauge
 px_member{name="r1",role="router",boot="a",state="active"} 1
 px_member{name="s\"1\\",role="shard",boot="b",state="draining"} 1
 px_member{name="s2",role="shard",boot="c",state="active"} 1
-# HELP px_missing 1 for each shard that stopped without a clean shutdown, until it returns.
+# HELP px_missing One series for each shard that stopped without a clean shutdown. The value is always 1. The series disappears when the shard runs again.
 # TYPE px_missing gauge
 px_missing{name="s3",role="shard"} 1
-# HELP px_fault 1 for each current health problem and each node that reports it. In alert rules, select problems by the kind label.
+# HELP px_fault One series for each current health problem, with the value 1. If several nodes report the same problem, each node has its own series. In alert rules, select problems by the kind label.
 # TYPE px_fault gauge
 px_fault{name="",fault="partition 3",remedy="",kind="other"} 1
 px_fault{name="s1",fault="the disk is full",remedy="make\nroom",kind="other"} 1
 px_fault{name="s2",fault="the disk is full",remedy="make\nroom",kind="other"} 1
-# HELP px_build_info 1 for each node, labelled with its px version.
+# HELP px_build_info One series for each node. The value is always 1. The version label has the node's px version.
 # TYPE px_build_info gauge
 px_build_info{name="r1",role="router",boot="a",version="v1.2.3"} 1
-# HELP px_cut 1 for a shard that cannot write to storage.
+# HELP px_cut 1 if the shard cannot write to storage, otherwise 0.
 # TYPE px_cut gauge
 px_cut{name="s\"1\\",role="shard",boot="b"} 1
 px_cut{name="s2",role="shard",boot="c"} 0
-# HELP px_sessions Client sessions on a shard, or all connections to a router.
+# HELP px_sessions On a shard, the number of client sessions. On a router, the number of open connections.
 # TYPE px_sessions gauge
 px_sessions{name="r1",role="router",boot="a"} 7
 px_sessions{name="s\"1\\",role="shard",boot="b"} 3
-# HELP px_partitions_owned Partitions that the shard owns.
+# HELP px_partitions_owned Number of partitions (groups of rooms) that the shard serves.
 # TYPE px_partitions_owned gauge
 px_partitions_owned{name="s\"1\\",role="shard",boot="b"} 1
 # HELP px_rooms_open Rooms that the shard has loaded in memory.
@@ -73,7 +73,7 @@ px_slowed_total{name="s\"1\\",role="shard",boot="b"} 6
 # TYPE px_turned_away_total counter
 px_turned_away_total{name="r1",role="router",boot="a"} 0
 px_turned_away_total{name="s\"1\\",role="shard",boot="b"} 8
-# HELP px_missing_replicas NATS stream replicas that are offline.
+# HELP px_missing_replicas Number of offline replicas of the NATS streams in which px stores its data.
 # TYPE px_missing_replicas gauge
 px_missing_replicas{name="s\"1\\",role="shard",boot="b"} 1
 # HELP px_disk_free_bytes Free bytes on the disk that stores the rooms.
@@ -85,10 +85,10 @@ px_disk_size_bytes{name="s\"1\\",role="shard",boot="b"} 5
 # HELP px_memory_bytes Bytes of memory that the node's process uses.
 # TYPE px_memory_bytes gauge
 px_memory_bytes{name="s\"1\\",role="shard",boot="b"} 4096
-# HELP px_certificate_days Days until the TLS certificate expires; negative afterwards.
+# HELP px_certificate_days Days until the node's TLS certificate expires. The value is negative if the certificate has expired.
 # TYPE px_certificate_days gauge
 px_certificate_days{name="s\"1\\",role="shard",boot="b"} 30
-# HELP px_store_seconds Seconds that a shard takes to store a message or topic change after accepting it.
+# HELP px_store_seconds Time in seconds from when a shard accepts a message or topic change until the shard has stored it.
 # TYPE px_store_seconds histogram
 px_store_seconds_bucket{name="s\"1\\",role="shard",boot="b",le="0.0002"} 0
 px_store_seconds_bucket{name="s\"1\\",role="shard",boot="b",le="0.0005"} 2

@@ -16,15 +16,15 @@ import (
 func createCommand() *cli.Command {
 	return &cli.Command{
 		Name: "create", Usage: "create a room", UsageText: "px create [OPTIONS] ROOM\nexample: px create --topic 'Bread and butter' baking",
-		Description: "--private creates a room that only you and invited users can see. px adds a random suffix to the room's name, and " +
-			"prints the result, such as board~k3f9q2x7. Pass this full name to other commands. Creating a private room requires an " +
+		Description: "--private creates a room that only you and invited users can see. px adds a random suffix to the name of a private room, and " +
+			"prints the full name, such as board~k3f9q2x7. Pass this full name to other commands. Creating a private room requires an " +
 			"account: see px user register. An existing public room cannot be converted to a private room.\n\n" +
 			"--json prints an object with the key \"room\" (the room's full name).",
 		Flags: []cli.Flag{
 			cmdline.RoomFlag(), cmdline.IgnoreEnvironment(objectJSONFlag()), routerFlag(),
 			cmdline.StringFlag("topic", "", "set the room's topic to `TEXT`"), cmdline.BoolFlag("private", "create a private room; an existing room cannot be made private"),
-			cmdline.StringFlag("invite", "", "invite the users `NAMES`, separated by commas, to the private room"),
-			cmdline.StringFlag("user", "", "create the room as `NAME`, who becomes its owner if NAME is an account (default for a private room: the username last used in px client)"), keyFlag(),
+			cmdline.StringFlag("invite", "", "with --private: invite these users to the new room; `NAMES` is a comma-separated list of usernames"),
+			cmdline.StringFlag("user", "", "create the room as user `NAME`. If this user has an account, the user becomes the room's owner. With --private, the default is the username last used in px client"), keyFlag(),
 		},
 		Action: func(c *cli.Context) error {
 			room, err := roomArg(c)

@@ -17,8 +17,8 @@ import (
 func editCommand() *cli.Command {
 	return &cli.Command{
 		Name: "edit", Usage: "replace the text of a message", UsageText: "px edit [OPTIONS] ROOM NUMBER TEXT\nexample: px edit --user ada general 1234 Hello there",
-		Description: "Only the author can edit a message, and only if the author sent it from an account, not as a guest. px tail --json prints message " +
-			"numbers (the key \"seq\"), and Alt-S shows them in the client. Put flags before the text.",
+		Description: "Only the author can edit a message. Messages that were sent by guests cannot be edited. NUMBER is the message " +
+			"number, which px tail --json prints under the key \"seq\". To see message numbers in px client, press Alt-S. Put all flags before TEXT.",
 		Flags: []cli.Flag{cmdline.RoomFlag(), routerFlag(), authorFlag(), keyFlag()},
 		Action: func(c *cli.Context) error {
 			if c.Args().Len() < 3 || c.String("user") == "" {

@@ -13,10 +13,10 @@ import (
 func reactCommand() *cli.Command {
 	return &cli.Command{
 		Name: "react", Usage: "add or remove an emoji reaction", UsageText: "px react [OPTIONS] ROOM NUMBER EMOJI\nexample: px react --user ada general 1234 :thumbsup:",
-		Description: "EMOJI is an emoji or its name. Adding the same reaction twice has no effect. px tail --json prints message " +
-			"numbers (the key \"seq\") and their reactions. Put flags before the emoji.",
+		Description: "EMOJI is an emoji character, or an emoji name such as :thumbsup:. Adding the same reaction twice has no effect. NUMBER is the message " +
+			"number, which px tail --json prints under the key \"seq\". px tail --json also prints each message's reactions. Put all flags before EMOJI.",
 		Flags: []cli.Flag{
-			cmdline.RoomFlag(), routerFlag(), cmdline.StringFlag("user", "", "react as `NAME`"), keyFlag(),
+			cmdline.RoomFlag(), routerFlag(), cmdline.StringFlag("user", "", "react as user `NAME` (required)"), keyFlag(),
 			cmdline.BoolFlag("remove", "remove the reaction"),
 		},
 		Action: func(c *cli.Context) error {

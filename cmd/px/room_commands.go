@@ -16,17 +16,17 @@ const roomHelp = `Without a subcommand, px room prints the room's roles and sett
 
 --json prints an object with these keys:
   room  the room's name
-  owners, members, muted, banned  the users with each role
+  owners, members, muted, banned  four lists of usernames: the room's owners, members, muted users and banned users
   guests  true if guests may post
-  speak  a description of who may post besides owners and members
-  page  "yes" if the room is published as a web page, or "search" if search engines may index it
+  speak  text that describes which users may post, in addition to the room's owners and members
+  page  "yes" if the room is published as a web page, or "search" if it is published and search engines may index the page
   keeps  the room's retention: the age in milliseconds at which its messages are deleted
-  suspended  for each banned or muted user, the role that the user regains when the ban or mute ends. For a banned user who is also muted, the list includes "muted"
-  delegated  the delegated owners, who cannot close the room. An owner is delegated if the role came from an operator's account or from another delegated owner`
+  suspended  for each banned or muted user, a list of the roles that the user regains when the ban or mute ends. The list includes "muted" if a banned user will still be muted after the ban
+  delegated  the room's delegated owners. These owners were appointed by a user with the operator role or by another delegated owner, and cannot close the room`
 
 // roomChangeAccess describes the access that changing a room requires.
-const roomChangeAccess = "Requires the cluster secret, or --user with the account of a room owner or an operator. " +
-	"In a private room, the operator role is not sufficient."
+const roomChangeAccess = "To run this command, use the cluster secret, or pass --user with the account of one of the room's owners. " +
+	"A user with the operator role can also change a public room, but cannot close it."
 
 func roomCommand() *cli.Command {
 	return &cli.Command{
@@ -53,24 +53,24 @@ func roomCommand() *cli.Command {
 
 // roomSubcommands returns the subcommands of px room. Their first argument is the room.
 func roomSubcommands() []*cli.Command {
-	const sanction = "TIME is a duration such as 10m, 1h or 2d. Without TIME, the ban or mute lasts until it is lifted. An owner or member loses that role until the ban or mute ends."
+	const sanction = "TIME is a duration such as 10m, 1h or 2d. Without TIME, the ban or mute lasts until it is lifted. If the user has the owner or member role, the role is suspended until the ban or mute ends."
 	return []*cli.Command{
 		roomChange{name: "owner", args: "NAME", example: "ada", usage: "make a user an owner (moderator) of the room"}.command(),
-		roomChange{name: "member", args: "NAME", example: "bob", usage: "make a user a member of the room, exempt from posting restrictions"}.command(),
+		roomChange{name: "member", args: "NAME", example: "bob", usage: "let a user post even if the room restricts posting (member role)"}.command(),
 		roomChange{name: "ban", args: "NAME [TIME]", example: "eve 2d", usage: "ban a user from the room", details: sanction}.command(),
-		roomChange{name: "unban", args: "NAME", example: "eve", usage: "lift a ban; an owner or member regains that role"}.command(),
+		roomChange{name: "unban", args: "NAME", example: "eve", usage: "lift a ban and restore the user's previous role"}.command(),
 		roomChange{name: "mute", args: "NAME [TIME]", example: "eve 10m", usage: "let a user read but not post", details: sanction}.command(),
-		roomChange{name: "unmute", args: "NAME", example: "eve", usage: "lift a mute; an owner or member regains that role"}.command(),
+		roomChange{name: "unmute", args: "NAME", example: "eve", usage: "lift a mute and restore the user's previous role"}.command(),
 		roomChange{name: "reset", action: "none", args: "NAME", example: "bob", usage: "remove a user's role, ban and mute"}.command(),
-		roomChange{name: "speak", args: "everyone|accounts|known [TIME]|members", example: "members", usage: "set who may post in the room", details: `The argument selects who may post besides the room's owners and members:
+		roomChange{name: "speak", args: "everyone|accounts|known [TIME]|members", example: "members", usage: "set who may post in the room", details: `This setting does not restrict the room's owners and members. The argument selects which other users may post:
   everyone  all users, including guests (the default)
   accounts  users with an account, but not guests
-  known [TIME]  accounts that are at least TIME old (default: 1d)
-  members  no one else, so the room is read-only for all other users`}.command(),
+  known [TIME]  users whose account is at least TIME old (default: 1d)
+  members  no other users; only owners and members may post`}.command(),
 		roomChange{name: "slow", args: "TIME|off", example: "30s", usage: "set slow mode: the minimum time between a user's messages"}.command(),
 		roomChange{
 			name: "retention", action: "history", args: "TIME|off", example: "30d", usage: "set the age at which the room's messages are deleted", deletes: true,
-			details: "Permanently deletes messages older than TIME, now and in the future. TIME must be at least 1h. To keep all messages regardless of the cluster's default, pass \"off\" instead of TIME. See px help retention.",
+			details: "Permanently deletes the room's messages that are older than TIME. From then on, px deletes each message after it reaches that age. TIME must be at least 1h. To keep all of the room's messages, pass \"off\" instead of TIME. Both settings override the cluster's default retention. See px help retention.",
 		}.command(),
 		roomChange{
 			name: "describe", args: "owners|everyone", example: "owners", usage: "set who may change the room's topic",
@@ -79,13 +79,13 @@ func roomSubcommands() []*cli.Command {
 		}.command(),
 		roomChange{
 			name: "publish", args: "[search|off]", example: "search", usage: "publish the room as a public web page",
-			details: "Prints the page's URL. Add the argument \"search\" to let search engines index the page, or \"off\" to remove the page.",
+			details: "Prints the URL of the room's web page. To let search engines index the page, add the argument \"search\". To stop publishing the room, pass \"off\".",
 		}.command(),
 		roomMoveCommand(),
 		roomChange{
 			name: "close", example: "--dry-run", usage: "close the room permanently and delete its messages", deletes: true,
-			details: "A closed room cannot be joined and is not listed. Unlike other changes, closing is not permitted by the operator role. " +
-				"A delegated owner, who received the owner role from an operator's account or from another delegated owner, cannot close the room either.",
+			details: "Users cannot join a closed room, and it no longer appears in room lists.\n\n" +
+				"Delegated owners cannot close a room. A delegated owner is an owner who was appointed by a user with the operator role, or by another delegated owner.",
 		}.command(),
 	}
 }

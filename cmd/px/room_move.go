@@ -19,10 +19,10 @@ import (
 	"positivity-exchange/resources/ctxtime"
 )
 
-const roomMoveHelp = `A partition is a group of rooms that move between shards together. This command pins the room's partition to SHARD: it moves the room, and all other rooms of the partition, to SHARD and keeps them there. The command exits once SHARD serves the partition. ` +
-	`While SHARD is down or draining, another shard serves these rooms. To remove the pin, pass "off" instead of SHARD.
+const roomMoveHelp = `A partition is a group of rooms that move between shards together. This command moves the room's whole partition to SHARD, so the other rooms in that partition move too. The partition is then pinned, which means that it stays on SHARD. The command exits once SHARD serves the partition. ` +
+	`While SHARD is down or draining, another shard serves the partition. To unpin the partition, pass "off" instead of SHARD.
 
-Requires the cluster secret. Pinning a partition upgrades the storage format, so you can no longer roll back to a version of px that lacks this command. See px help clustering.
+Requires the cluster secret. Pinning a partition upgrades the cluster's storage format. After that, you cannot downgrade to a px version that has no px room move command. See px help clustering.
 
 --json prints the same object as px where --json.`
 

@@ -20,19 +20,19 @@ import (
 func searchCommand() *cli.Command {
 	return &cli.Command{
 		Name: "search", Usage: "search the messages of one room or all rooms", UsageText: "px search ROOM TEXT [OPTIONS]\n   px search --all TEXT [OPTIONS]\nexample: px search general lunch",
-		Description: "Prints the messages and topics that contain all the words, in any order, or the text as a substring, newest first. " +
-			"Words match as prefixes, regardless of case and accents. At the end, px " +
-			"reports on standard error how far back it searched. It exits with status 1 if nothing matches.\n\n" +
-			"The text may contain \"a phrase\" in quotes, and the filters from:NAME, in:ROOM (with --all), before:DATE and " +
-			"after:DATE. DATE is YYYY-MM-DD, \"today\" or \"yesterday\". Messages sent on DATE itself do not match. " +
-			"The filters apply to the words: a message that contains the whole text as a substring is always printed.\n\n" +
+		Description: "Prints the matching messages and topic changes, newest first. A message matches if it contains all the words of TEXT, in any order. " +
+			"A search word also matches longer words that begin with it. Case and accents are ignored. When the search ends, px " +
+			"reports on standard error how much of the history it searched. px search exits with status 1 if nothing matches.\n\n" +
+			"To match an exact phrase, put it in double quotes inside TEXT. TEXT may also contain the filters from:NAME, in:ROOM (with --all), before:DATE and " +
+			"after:DATE. DATE is YYYY-MM-DD, \"today\" or \"yesterday\". Both date filters exclude the messages sent on DATE.\n\n" +
+			"px search also prints every message that contains TEXT literally, as a substring. The filters do not apply to these matches.\n\n" +
 			"--all searches all public rooms, one after another.\n\n" +
-			"--json prints the same objects as px tail --json. To search for a text that contains a flag, put \"--\" first, as " +
-			"in px search -- general --json.",
+			"--json prints the same objects as px tail --json. If TEXT looks like a flag, put the argument \"--\" before ROOM. " +
+			"For example, px search -- general --json searches #general for the text --json.",
 		Flags: []cli.Flag{
-			cmdline.RoomFlag(), routerFlag(), cmdline.StringFlag("user", "", "search as `NAME` (default: a guest; in a private room, the username last used in px client)"), keyFlag(),
+			cmdline.RoomFlag(), routerFlag(), cmdline.StringFlag("user", "", "search as user `NAME`. By default, px searches as a guest. For private rooms, the default is the username last used in px client"), keyFlag(),
 			&cli.BoolFlag{Name: "all", Usage: "search all public rooms", EnvVars: []string{cmdline.EnvName("all")}},
-			&cli.IntFlag{Name: "limit", Usage: "stop after `N` messages", DefaultText: "all", EnvVars: []string{cmdline.EnvName("limit")}},
+			&cli.IntFlag{Name: "limit", Usage: "print at most `N` matching messages", DefaultText: "all", EnvVars: []string{cmdline.EnvName("limit")}},
 			linesJSONFlag(),
 		},
 		Action: runSearch,

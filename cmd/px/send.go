@@ -21,32 +21,32 @@ import (
 func sendCommand() *cli.Command {
 	return &cli.Command{
 		Name: "send", Usage: "send a message, or each line of standard input", UsageText: "px send --room ROOM [OPTIONS] [TEXT | -]\npx send --to NAME [OPTIONS] [TEXT | -]\npx send --room ROOM --file PATH [OPTIONS] [TEXT]\nexample: px send --room general Hello there\nexample: px send --room general --file shot.png\nexample: make 2>&1 | px send --room ci --whole",
-		Description: "If TEXT is omitted or is \"-\", each line of standard input is sent as a message. Colour codes are removed. If a line " +
-			"redraws itself, as a progress bar does, only its final text is sent. Blank lines are skipped, and long lines are split into several " +
+		Description: "If TEXT is omitted or is \"-\", each line of standard input is sent as a message. Terminal colour codes are removed. If a program " +
+			"overwrites a line, for example to draw a progress bar, only the line's final text is sent. Blank lines are skipped, and long lines are split into several " +
 			"messages. If a line cannot be sent, px send reports that line, continues with the next one, and finally exits with status 1.\n\n" +
-			"px send stops early if it is interrupted or times out, if its login is rejected, or if a different cluster responds at the " +
-			"router's address. px send then reports the last line that was stored.\n\n" +
-			"With --whole, all of standard input is one message of up to 256 KiB. Messages over 16 KiB are stored in parts, which " +
-			"px client shows as one.\n\n" +
-			"With --file, px send shares a file of up to 10 MB, and then sends TEXT, if any, as a second message. Sharing a file " +
-			"requires an account. px get downloads the file; see px help files.\n\n" +
-			"With --id, the command is idempotent: repeating it stores no duplicates. For example, with --id job, the lines of standard " +
-			"input get the message IDs job, job.2, job.3 and so on. Duplicates are detected per user, so repeat the command with the same " +
-			"--user. Without --user, px derives the guest name from the ID, so that a repeated command uses the same name.\n\n" +
-			"Put flags before the text. Put \"--\" before a text that begins with \"-\" or contains a flag.\n\n" +
-			"--json prints one object for each stored message or part, with the keys \"room\", \"id\", \"seq\" (the message number " +
-			"in the room) and \"epoch\" (a number that increases each time a shard takes over the room).",
+			"px send stops before the end of its input if it is interrupted, times out or cannot log in. It also stops if the " +
+			"router's address now leads to a different cluster. In each case, px send reports the last line that was stored.\n\n" +
+			"With --whole, all of standard input is one message of up to 256 KiB. A message over 16 KiB is stored in several parts. " +
+			"px client displays the parts as one message.\n\n" +
+			"With --file, px send shares a file of up to 10 MB, and then sends any TEXT as a second message. Sharing a file " +
+			"requires an account. To download a shared file, use px get. See px help files.\n\n" +
+			"With --id, the command is idempotent: repeating it stores no duplicates. Each line of standard " +
+			"input gets its own message ID: if --id is \"job\", the IDs are job, job.2, job.3 and so on. Duplicates are detected per user, so repeat the command with the same " +
+			"--user. Without --user, px sends as a guest. The guest's name is derived from the ID, so a repeated command sends under the same name.\n\n" +
+			"Put all flags before TEXT. If TEXT begins with \"-\" or contains a flag name such as --json, put the argument \"--\" before TEXT. px then treats everything after \"--\" as text.\n\n" +
+			"--json prints one object for each stored message, or for each part of a long message. The object has the keys \"room\", \"id\", \"seq\" (the message number " +
+			"in the room) and \"epoch\" (a counter that increases each time a shard starts serving the room).",
 		Flags: []cli.Flag{
 			routerFlag(), cmdline.StringFlag("room", "", "send to `ROOM`"), cmdline.StringFlag("to", "", "send a direct message to user `NAME`; requires an account"),
-			cmdline.StringFlag("user", "", "send as `NAME` (default: a guest; with --to or --file, or in a private room, the username last used in px client)"), keyFlag(),
+			cmdline.StringFlag("user", "", "send as user `NAME`. By default, px sends as a guest. For --to, --file and private rooms, the default is the username last used in px client"), keyFlag(),
 			// --id has no environment variable, which would give all messages of a script the same ID.
-			&cli.StringFlag{Name: "id", Usage: "idempotency `ID` of the message: 1 to 64 characters from A-Z, a-z, 0-9, '-', '_' and '.'"},
+			&cli.StringFlag{Name: "id", Usage: "give the message this `ID`, so that repeating the command stores no duplicate. An ID has 1 to 64 characters from A-Z, a-z, 0-9, '-', '_' and '.'"},
 			&cli.Uint64Flag{Name: "reply-to", Usage: "reply to message `NUMBER`; if the input has several lines, only the first line is sent as a reply", DefaultText: "none"},
-			&cli.BoolFlag{Name: "here", Usage: "if the first message contains @here, notify the users who are connected to the room; requires an account", DisableDefaultText: true},
-			&cli.StringFlag{Name: "file", Usage: "share the file at `PATH`; the path \"-\" reads standard input"},
+			&cli.BoolFlag{Name: "here", Usage: "notify all users who are connected to the room. The first message that the command sends must contain @here, and the sender must have an account", DisableDefaultText: true},
+			&cli.StringFlag{Name: "file", Usage: "share the file at `PATH`; if PATH is \"-\", read the file's content from standard input"},
 			&cli.StringFlag{Name: "file-name", Usage: "`NAME` under which the file is shared (default: the last part of its path)"},
 			cmdline.BoolFlag("whole", "send standard input as one message instead of line by line"),
-			&cli.DurationFlag{Name: "timeout", Usage: "give up after `TIME`", DefaultText: "never", EnvVars: []string{cmdline.EnvName("timeout")}},
+			&cli.DurationFlag{Name: "timeout", Usage: "fail if sending has not finished after `TIME`, such as 30s", DefaultText: "never", EnvVars: []string{cmdline.EnvName("timeout")}},
 			linesJSONFlag(),
 		},
 		Action: runSend,

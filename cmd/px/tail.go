@@ -18,43 +18,43 @@ import (
 )
 
 // tailHelp documents the output of px tail for script authors.
-const tailHelp = `px tail reconnects when the room moves to another shard or its shard crashes.
+const tailHelp = `px tail reconnects automatically if the room moves to another shard, or if the room's shard crashes.
 
---json prints one object per line, and omits empty keys:
-  kind              "message" or "topic"; later versions may add others
-  room, seq, epoch  the room, the message number, and a number that increases each time a shard takes over the room
-  pos               the message's position ("seq" and "epoch" combined), which --since accepts
+--json prints one object per line, with the following keys. Keys with empty values are omitted.
+  kind              "message", or "topic" for a topic change; later versions of px may add other kinds
+  room, seq, epoch  "room" is the room's name, and "seq" is the message number. "epoch" is a counter that increases each time a shard starts serving the room
+  pos               the message's position, which combines "seq" and "epoch". Pass it to --since to resume after this message
   user, content     the author and the text
-  id                the message's ID
-  time              when the message was posted, in Unix milliseconds, by the shard's clock
-  own               true if the author was logged in to an account; otherwise the author was a guest, and anyone could have used that name
-  taken             true if the author was a guest, and the name has since been registered
-  answers           the number of the message that this one replies to; "content" then begins with that message's author and number
-  changed           "edited" or "deleted"
-  reactions         the users who reacted, by emoji; a "?" after a name marks a guest
-  part, parts       for a message over 16 KiB: the number of this part, and the total
-  key, val          present if the line reports a change to the room or to an earlier message. For example, the key
-                    "role.bob" with the value "owner" makes bob an owner. The key
-                    "m.1234" has the new text of message 1234 as its value. The key "m.1234+👍" adds a reaction to that message, and
-                    "m.1234-👍" removes it
+  id                the ID that the sender gave the message, used to detect duplicates
+  time              when the message was posted, in milliseconds since 1970 (Unix time), according to the shard's clock
+  own               true if the author was logged in to an account. Otherwise the author was a guest, whose name is not verified
+  taken             true if the author was a guest, and an account with the guest's name was registered later
+  answers           in a reply, the number of the original message. The "content" of a reply begins with the original message's author and number
+  changed           "edited" or "deleted", if the message was changed after it was posted
+  reactions         for each emoji, the users who reacted with it. The names of guests end with "?"
+  part, parts       for a message over 16 KiB: the number of this part, and the total number of parts
+  key, val          present if the object reports a change to the room or to an earlier message. "key" names what changed, and "val" is
+                    the new value. For example, the key "role.bob" with the value "owner" means that bob became a room owner. The key
+                    "m.1234" means that message 1234 was edited, and the value is the new text. The key "m.1234+👍" means that a reaction
+                    was added to message 1234, and "m.1234-👍" means that the reaction was removed
 
-With --whole, a message in several parts is printed once its last part has arrived.
+With --whole, px tail waits for all parts of a long message, and then prints them as one message.
 
-To resume, set --since to the "pos" value of the last message that your script processed. If storage has lost that message, for
-example because a backup was restored, px tail prints a warning and continues with the next stored message. If --since is only a message number, px tail cannot detect
-the loss and may skip messages.`
+To continue where an earlier run stopped, set --since to the "pos" value of the last message that your script processed. If storage has lost that message, for
+example because a backup was restored, px tail prints a warning and continues with the next stored message. If you pass a message number instead of
+a "pos" value, px tail cannot detect lost messages, and may skip newer ones.`
 
 func tailCommand() *cli.Command {
 	return &cli.Command{
 		Name: "tail", Usage: "print a room's messages as they arrive", UsageText: "px tail [OPTIONS] ROOM\npx tail --direct [OPTIONS]\nexample: px tail general\nexample: px tail --room general --since 0 --no-follow --json",
 		Description: tailHelp,
 		Flags: []cli.Flag{
-			routerFlag(), cmdline.StringFlag("room", "", "the `ROOM` to follow, if it is not given as the argument"), cmdline.BoolFlag("direct", "print the new messages of all your direct conversations and private rooms"),
-			cmdline.StringFlag("user", "", "read as `NAME` (default: a guest; with --direct or in a private room, the username last used in px client)"), keyFlag(),
-			&cli.StringFlag{Name: "since", Usage: "start after message `N`, a message number or a \"pos\" value from --json; 0 starts at the first message", DefaultText: "new messages only; 0 with --no-follow", EnvVars: []string{cmdline.EnvName("since")}},
+			routerFlag(), cmdline.StringFlag("room", "", "the `ROOM` whose messages to print; an alternative to the ROOM argument"), cmdline.BoolFlag("direct", "print the new messages of all your direct conversations and private rooms"),
+			cmdline.StringFlag("user", "", "read as user `NAME`. By default, px reads as a guest. For --direct and private rooms, the default is the username last used in px client"), keyFlag(),
+			&cli.StringFlag{Name: "since", Usage: "print the messages that follow message `N`. N is a message number, or a \"pos\" value that --json printed. Use 0 to start at the room's first message", DefaultText: "only new messages, or all stored messages with --no-follow", EnvVars: []string{cmdline.EnvName("since")}},
 			&cli.IntFlag{Name: "count", Usage: "exit after printing `N` messages or topic changes", DefaultText: "never", EnvVars: []string{cmdline.EnvName("count")}},
-			cmdline.BoolFlag("no-follow", "print the stored messages and exit"),
-			cmdline.BoolFlag("whole", "print each long message as one instead of in parts"),
+			cmdline.BoolFlag("no-follow", "print the stored messages and exit, without waiting for new ones"),
+			cmdline.BoolFlag("whole", "join the parts of each message over 16 KiB, and print them as one message"),
 			linesJSONFlag(),
 		},
 		Action: runTail,

@@ -91,7 +91,7 @@ func CommandGroups() []CommandGroup {
 			{Name: "purge", Also: []string{"clean"}, Args: "NAME [TIME]", Does: "delete a user's messages", Needs: NeedsRoom},
 			{Name: "mute", Args: "NAME [TIME]", Does: "make a user read-only", Needs: NeedsRoom},
 			{Name: "unmute", Args: "NAME", Does: "lift a mute", Needs: NeedsRoom},
-			{Name: "member", Args: "NAME", Does: "exempt a user from /speak", Needs: NeedsRoom},
+			{Name: "member", Args: "NAME", Does: "make a user a room member", Needs: NeedsRoom},
 			{Name: "owner", Also: []string{"op"}, Args: "NAME", Does: "add a room owner", Needs: NeedsRoom},
 			{Name: "speak", Also: []string{"guests"}, Args: "everyone, accounts, known or members", Does: "set who can post", Needs: NeedsRoom},
 			{Name: "slow", Also: []string{"slowmode"}, Args: "TIME or off", Does: "limit how often users post", Needs: NeedsRoom},

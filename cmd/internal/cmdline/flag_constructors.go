@@ -25,7 +25,7 @@ func BoolFlag(name, usage string) *cli.BoolFlag {
 func JSONFlag(usage string) *cli.BoolFlag { return BoolFlag("json", usage) }
 
 // roomFlagUsage identifies the flag that RoomFlag returns.
-const roomFlagUsage = "the `ROOM` to act on, if it is not given as the first argument"
+const roomFlagUsage = "the name of the `ROOM`; an alternative to giving the room as the first argument"
 
 // RoomFlag returns the --room flag of a command whose first argument is a room. FlagsFirst turns its value into that
 // argument. The flag has no environment variable, which would shift the arguments of existing scripts.

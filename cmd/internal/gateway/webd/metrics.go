@@ -18,22 +18,22 @@ type metric struct {
 
 func (s *Server) metrics() []metric {
 	all := []metric{
-		{"px_web_sessions", "gauge", "Browser pages (tabs) that have the web client open, including those that disconnected less than a minute ago.", float64(s.sessions.Open())},
-		{"px_web_max_sessions", "gauge", "Maximum number of browser pages that can have the web client open.", float64(s.opts.MaxSessions)},
-		{"px_web_rejected_sessions_total", "counter", "Browser pages rejected because the gateway or the visitor's IP address had reached its session limit.", float64(s.rejectedSessions.Load())},
+		{"px_web_sessions", "gauge", "Number of browser tabs that have the web client open. A tab is still counted for one minute after it disconnects.", float64(s.sessions.Open())},
+		{"px_web_max_sessions", "gauge", "Maximum number of browser tabs that can have the web client open at the same time.", float64(s.opts.MaxSessions)},
+		{"px_web_rejected_sessions_total", "counter", "New sessions (browser tabs) rejected because of a session limit: either the gateway's total limit or the limit per IP address.", float64(s.rejectedSessions.Load())},
 		{"px_web_rejected_connections_total", "counter", "Connections rejected or closed because of connection limits.", float64(s.preLogin.Rejected())},
 		{"px_web_rejected_hosts_total", "counter", "Requests rejected because their Host header does not name this gateway.", float64(s.unknownHosts.Load())},
 		{"px_web_rejected_origins_total", "counter", "Requests rejected because their Origin header does not match this gateway.", float64(s.counters.ForeignOrigins.Load())},
 		{"px_web_invalid_frames_total", "counter", "Malformed or oversized WebSocket messages from browsers. The gateway closes the connection after each one.", float64(s.counters.InvalidFrames.Load())},
-		{"px_web_panics_total", "counter", "Sessions ended by a bug in px. The log has the stack trace.", float64(s.counters.Panics.Load())},
-		{"px_web_sent_bytes_total", "counter", "Bytes of updates sent to browsers, before compression.", float64(s.counters.SentBytes.Load())},
+		{"px_web_panics_total", "counter", "Browser sessions that ended because of a bug in px (a panic). The gateway's log has the stack trace.", float64(s.counters.Panics.Load())},
+		{"px_web_sent_bytes_total", "counter", "Bytes that the gateway has sent to browsers to update the chat page, measured before compression.", float64(s.counters.SentBytes.Load())},
 	}
 	if s.opts.Certificate != nil {
 		days := 0.0
 		if expires := s.opts.Certificate.Expires(); !expires.IsZero() {
 			days = time.Until(expires).Hours() / 24
 		}
-		all = append(all, metric{"px_web_certificate_days", "gauge", "Days until the gateway's TLS certificate expires; 0 until --acme has obtained one.", days})
+		all = append(all, metric{"px_web_certificate_days", "gauge", "Days until the gateway's TLS certificate expires. With --acme, the value is 0 until the gateway has obtained its first certificate.", days})
 	}
 	return all
 }
