@@ -36,12 +36,12 @@ func TestBadCommandLines(t *testing.T) {
 		"unknown flag":     {[]string{"status", "--fly"}, exitUsage, "-fly"},
 		"no shard's name":  {[]string{"shard", "--data", dir}, exitUsage, "px shard requires --name"},
 		"bad log level":    {[]string{"shard", "--name", "s1", "--log-level", "loud"}, exitUsage, "loud"},
-		"port in use":      {[]string{"shard", "--name", "s1", "--data", dir, "--listen", taken.Addr().String()}, exitFailed, "px: --listen " + taken.Addr().String() + ": address already in use: choose another address, or port 0 for any free port\n"},
-		"HTTP port in use": {[]string{"router", "--data", dir, "--listen", "127.0.0.1:0", "--http", taken.Addr().String()}, exitFailed, "px: --http " + taken.Addr().String() + ": address already in use"},
+		"port in use":      {[]string{"shard", "--name", "s1", "--data", dir, "--listen", taken.Addr().String()}, exitFailed, "px: cannot listen on " + taken.Addr().String() + " (--listen): address already in use: choose another address, or port 0 for any free port\n"},
+		"HTTP port in use": {[]string{"router", "--data", dir, "--listen", "127.0.0.1:0", "--http", taken.Addr().String()}, exitFailed, "px: cannot listen on " + taken.Addr().String() + " (--http): address already in use"},
 		"rooms file":       {[]string{"shard", "--name", "s1", "--data", dir, "--rooms", rooms}, exitFailed, "twice"},
 		"no rooms file":    {[]string{"shard", "--name", "s1", "--data", dir, "--rooms", rooms + "x"}, exitFailed, "rooms.jsonx"},
 		"data is a file":   {[]string{"shard", "--name", "s1", "--data", rooms}, exitFailed, "data directory"},
-		"not an address":   {[]string{"shard", "--name", "s1", "--data", dir, "--listen", "0.0.0.0:0"}, exitFailed, "0.0.0.0:0 is not reachable from other hosts: add --advertise HOST"},
+		"not an address":   {[]string{"shard", "--name", "s1", "--data", dir, "--listen", "0.0.0.0:0"}, exitFailed, "other hosts reach 0.0.0.0:0: add --advertise HOST"},
 		"no plain address": {[]string{"client", "--plain", "--router", "http://x:1"}, exitUsage, `invalid router address "http://x:1"`},
 	} {
 		t.Run(name, func(t *testing.T) {

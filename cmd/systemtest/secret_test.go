@@ -76,7 +76,7 @@ func TestSecretRotationWithConnectedUsers(t *testing.T) {
 	startLate := func() {
 		t.Helper()
 		late := exec.CommandContext(testContext(t), pxBinary(), "shard", "--name", "late", "--data", dir, "--gossip", "127.0.0.1:0", "--secret-file", former)
-		if out, err := late.CombinedOutput(); err == nil || !bytes.Contains(out, []byte("copy the secret from a running node")) {
+		if out, err := late.CombinedOutput(); err == nil || !bytes.Contains(out, []byte("copy the current secret from a running node")) {
 			t.Errorf("a shard that was down meanwhile: %v, %s", err, out)
 		}
 	}

@@ -125,7 +125,7 @@ func TestOpenSSHScripts(t *testing.T) {
 		{"scp", "", h.ssh("saskia", saskia), "scp -t /tmp", "", "px: this chat server has no shell", 1},
 		{"sftp", "", append([]string{"ssh", "-s"}, h.ssh("saskia", saskia)[1:]...), "sftp", "", "px: this chat server does not support scp or sftp", 1},
 		{"no terminal", "", h.ssh("saskia", saskia), "", "", "px: the chat needs a terminal", 1},
-		{"a way to another host", "", append([]string{"ssh", "-W", listener.Addr().String()}, h.ssh("saskia", saskia)[1:]...), "", "", "does not support forwarding", 255},
+		{"a way to another host", "", append([]string{"ssh", "-W", listener.Addr().String()}, h.ssh("saskia", saskia)[1:]...), "", "", "does not support SSH forwarding", 255},
 		{"a way back", "", append([]string{"ssh", "-o", "ExitOnForwardFailure=yes", "-R", "0:" + listener.Addr().String()}, h.ssh("saskia", saskia)[1:]...), "rooms", "", "remote port forwarding failed", 255},
 	} {
 		out, errs, exit := h.run(c.input, c.command, strings.Fields(c.words)...)

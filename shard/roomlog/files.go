@@ -56,7 +56,7 @@ func AttachedFiles(ctx context.Context, log Log, partition int, room string) (ma
 		last = r.Seq
 	}
 	if last < head.Seq {
-		return nil, fmt.Errorf("cannot list a room's files: storage returned records only up to %d of %d", last, head.Seq)
+		return nil, fmt.Errorf("cannot list a room's files: storage returned only the first %d of the room's %d records", last, head.Seq)
 	}
 	return keys, nil
 }

@@ -36,7 +36,7 @@ func ProcessStat(pid int) (state byte, start uint64, err error) {
 	// The command name, in parentheses, may contain any character, so count fields from its end.
 	fields := bytes.Fields(b[bytes.LastIndexByte(b, ')')+1:])
 	if len(fields) < 20 {
-		return 0, 0, errors.New("truncated /proc stat line")
+		return 0, 0, errors.New("cannot parse /proc/PID/stat: it has too few fields")
 	}
 	start, err = strconv.ParseUint(string(fields[19]), 10, 64)
 	return fields[0][0], start, err

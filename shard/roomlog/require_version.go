@@ -19,7 +19,7 @@ func RequireVersion4(ctx context.Context, log Log) error {
 		return err
 	}
 	if version < VersionFacts {
-		return fmt.Errorf("%w: the storage has the format of the first release: run px user enable-accounts first", ErrRefused)
+		return fmt.Errorf("%w: the storage still uses the format of px's first release: run px user enable-accounts to upgrade it", ErrRefused)
 	}
 	entries, err := log.Entries(ctx)
 	if err != nil {

@@ -161,10 +161,10 @@ func (c Config) rooms() ([]comms.Room, error) {
 	rooms := make([]comms.Room, len(list))
 	for i, r := range list {
 		if err := comms.CheckRoomName(r.Name); err != nil {
-			return nil, fmt.Errorf("rooms file %s: %w", c.RoomsFile, err)
+			return nil, fmt.Errorf("rooms file %s has an invalid room name: %w", c.RoomsFile, err)
 		}
 		if err := comms.CheckDescription(r.Description); err != nil {
-			return nil, fmt.Errorf("rooms file %s: room %q: %w", c.RoomsFile, r.Name, err)
+			return nil, fmt.Errorf("rooms file %s has an invalid topic for room %q: %w", c.RoomsFile, r.Name, err)
 		}
 		rooms[i] = comms.Room{Name: r.Name, Description: r.Description}
 	}

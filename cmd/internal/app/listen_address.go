@@ -24,7 +24,7 @@ func (c Config) listenOn(flag, addr string) (net.Listener, error) {
 		err = call.Err
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s %s: %w: choose another address, or port 0 for any free port", flag, addr, err)
+		return nil, fmt.Errorf("cannot listen on %[2]s (%[1]s): %[3]w: choose another address, or port 0 for any free port", flag, addr, err)
 	}
 	return ln, nil
 }
@@ -70,7 +70,7 @@ func publicAddr(addr, bound, advertise string) (string, error) {
 		}
 	}
 	if isUnspecified(host) {
-		return "", fmt.Errorf("%s is not reachable from other hosts: add --advertise HOST", addr)
+		return "", fmt.Errorf("cannot determine the address at which other hosts reach %s: add --advertise HOST", addr)
 	}
 	public := net.JoinHostPort(host, port)
 	if len(public) > membership.MaxAddr {

@@ -153,6 +153,6 @@ func (m *node) Reload() {
 
 func (m *node) close() {
 	if err := m.peers.Close(); err != nil {
-		m.logger.Debug("cannot close peer connections", "err", err)
+		m.logger.Debug("cannot close the connections to other nodes", "err", err)
 	}
 }

@@ -114,7 +114,7 @@ func (m *node) checkSecret(ctx context.Context) error {
 			refused := (*comms.Error)(nil)
 			if errors.As(err, &refused) && refused.Code == comms.CodeBadTicket || m.signsWithUnknownSecret(answer) {
 				place := cmp.Or(membership.SecretFile(m.cfg.Data, m.cfg.SecretFile, m.cfg.Secret), "PX_SECRET")
-				refusals[i] = fmt.Errorf("the cluster secret was rotated, and shard %s does not use the secret in %s: copy the secret from a running node, then restart px", e.Name, place)
+				refusals[i] = fmt.Errorf("the cluster secret was rotated, and shard %s no longer uses the secret in %s: copy the current secret from a running node, then restart px", e.Name, place)
 			}
 		})
 	}

@@ -123,7 +123,7 @@ func (p *Process) Terminate(ctx context.Context, within time.Duration) error {
 		}
 		return nil
 	case <-time.After(within):
-		return fmt.Errorf("%s is still running %s after it was asked to stop: %s", p.opts.Name, within, p.LastLine())
+		return fmt.Errorf("%s did not exit within %s after it was asked to stop: %s", p.opts.Name, within, p.LastLine())
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -153,7 +153,7 @@ func (p *Process) Exit() *os.ProcessState {
 // Logged returns what the process has written to Options.Log.
 func (p *Process) Logged() string {
 	if p.opts.Log == "" {
-		return "see its standard error"
+		return "see the standard error output of that process"
 	}
 	b, err := os.ReadFile(p.opts.Log)
 	if err != nil {

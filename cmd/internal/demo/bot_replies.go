@@ -37,7 +37,7 @@ func (f checkResult) text() string {
 		text += ", " + formatThousands(f.OutOfOrder) + " out of order"
 	}
 	if f.Breaches > 0 {
-		return fmt.Sprintf("*%s.* px violated a delivery guarantee, first in %s.", text, f.First)
+		return fmt.Sprintf("*%s.* px violated a delivery guarantee. The first violation was in %s.", text, f.First)
 	}
 	return text + "."
 }

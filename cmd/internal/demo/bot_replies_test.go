@@ -25,10 +25,10 @@ func TestOutcomeText(t *testing.T) {
 			command: command{"", ended, "s2"}, Moved: 20, HereMoved: true, Figures: well,
 		},
 		"Running: s1, s3 and s4. Frozen: s5. This room is on s4. 0 of 12,408 messages lost.": {command: command{"ada", status, ""}, Figures: well},
-		"🔴 ada added s3. No room moved. *3 of 1,234,567 messages lost, 1 duplicated, 1,200 out of order.* px violated a delivery guarantee, first in #go: 7 is gone.": {
+		"🔴 ada added s3. No room moved. *3 of 1,234,567 messages lost, 1 duplicated, 1,200 out of order.* px violated a delivery guarantee. The first violation was in #go: 7 is gone.": {
 			command: command{"ada", add, "s3"}, Figures: bad,
 		},
-		"🔴 *0 of 5 messages lost.* px violated a delivery guarantee, first in #go: epoch 3 is s1's and s2's.": {
+		"🔴 *0 of 5 messages lost.* px violated a delivery guarantee. The first violation was in #go: epoch 3 is s1's and s2's.": {
 			command: command{Verb: check}, Figures: checkResult{Messages: 5, Breaches: 1, First: "#go: epoch 3 is s1's and s2's"},
 		},
 		"🔴 *kill s2: rooms are still moving.*": {command: command{"ada", kill, "s2"}, Figures: well, Trouble: "rooms are still moving"},

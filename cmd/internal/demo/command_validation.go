@@ -70,7 +70,7 @@ func (s clusterState) stopRefusalText(c command) string {
 	case !slices.Contains(s.Running, c.Shard):
 		return fmt.Sprintf("You can %s %s.", c.Verb, joinNames(s.Running, "or"))
 	case len(s.Running) == 1:
-		return fmt.Sprintf("%s is the last running shard: without it you could not send `add`.", c.Shard)
+		return fmt.Sprintf("%s is the last running shard, and the chat needs one. Type `add` first.", c.Shard)
 	}
 	return ""
 }

@@ -146,7 +146,7 @@ func TestMachinesAreReplacedAddedAndRemoved(t *testing.T) {
 	plan.CustomSteps = func(ctx context.Context, r *run) {
 		c := r.cluster
 		r.stepWithin(ctx, "remove one of three", machinePlannedLimits.Max, func() error {
-			return wantFailure(removeMachine(ctx, c, "host2"), "3 replicas require 3 machines")
+			return wantFailure(removeMachine(ctx, c, "host2"), "needs at least 3 machines")
 		})
 		r.stepWithin(ctx, "replace", machineLossLimits.Max, func() error {
 			name, err := c.MachineName("host1")

@@ -225,7 +225,7 @@ func (m migrationRun) checkOutcome(ctx context.Context) error {
 		logged, errs = append(logged, text...), append(errs, err)
 	}
 	m.t.Logf("%s", bytes.Join(regexp.MustCompile(`.*(replicated storage|SQLite).*`).FindAll(logged, -1), []byte("\n")))
-	if !bytes.Contains(logged, []byte("have the same hash")) || bytes.Contains(logged, []byte("starting over")) {
+	if !bytes.Contains(logged, []byte("have the same hash")) || bytes.Contains(logged, []byte("restarting the migration")) {
 		errs = append(errs, errors.New("the hashes were not compared, or the copy was not resumed"))
 	}
 	if left, err := filepath.Glob(filepath.Join(c.data, "partitions", "*")); err != nil || len(left) > 0 {

@@ -63,7 +63,7 @@ func (e Endpoint[Request, Reply]) Call(ctx context.Context, c *Client, addr Addr
 		err = json.Unmarshal(body, &reply)
 	}
 	if _, rejected := errors.AsType[*RejectedError](err); err != nil && !rejected {
-		err = fmt.Errorf("machine at %s: %w", addr.At(PortControl), err)
+		err = fmt.Errorf("the request to the machine at %s failed: %w", addr.At(PortControl), err)
 	}
 	return reply, err
 }

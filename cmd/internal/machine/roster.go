@@ -154,13 +154,13 @@ func (r Roster) CheckJoin(m Member, replaces string) error {
 			return err
 		}
 		if m.NoStore && !old.NoStore {
-			return fmt.Errorf("machine %s has a store, so its replacement needs one: omit --no-store", replaces)
+			return fmt.Errorf("machine %s stores replicas, so its replacement must store them too: omit --no-store", replaces)
 		}
 		old.Stage = Removed
 		r = r.With(old)
 	}
 	if _, taken := r.Find(m.Name); taken {
-		return fmt.Errorf("the generated name %s is in use: run the command again", m.Name)
+		return fmt.Errorf("the randomly generated machine name %s is in use: run the command again", m.Name)
 	}
 	for _, other := range r.Current() {
 		if other.Addr == m.Addr {
@@ -168,7 +168,7 @@ func (r Roster) CheckJoin(m Member, replaces string) error {
 		}
 	}
 	if !m.NoStore && len(r.Stores()) >= MaxStores {
-		return fmt.Errorf("the cluster has the maximum of %d machines with a store: add --no-store", MaxStores)
+		return fmt.Errorf("the cluster already has the maximum of %d machines that store replicas: add --no-store to join without storing any", MaxStores)
 	}
 	return nil
 }
@@ -177,7 +177,7 @@ func (r Roster) CheckJoin(m Member, replaces string) error {
 func (r Roster) CheckRemove(name string) (Member, error) {
 	m, err := r.removable(name)
 	if err == nil && !m.NoStore && m.Stage == Active && (r.activeStores() == Replicas || r.Replicated && r.activeStores() < Replicas) {
-		err = fmt.Errorf("cannot remove %s: %d replicas require %[2]d machines with a store; join another machine first, or replace this one with px up --join TOKEN --replaces %[1]s", name, Replicas)
+		err = fmt.Errorf("cannot remove %s: the cluster needs at least %d machines that store replicas; add another machine first, or replace this one with px up --join TOKEN --replaces %[1]s", name, Replicas)
 	}
 	return m, err
 }

@@ -62,7 +62,7 @@ func Load(dir string) (*State, error) {
 		return nil, fmt.Errorf("%s was written by a newer version of px: upgrade px", path)
 	}
 	if _, listed := s.Roster.Find(s.Name); err == nil && !listed {
-		err = errors.New("it does not list this machine")
+		err = errors.New("this machine is missing from the file's list of machines")
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s is damaged: %w; replace this machine with px up --join TOKEN --replaces NAME and an empty data directory", path, err)

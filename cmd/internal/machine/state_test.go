@@ -31,7 +31,7 @@ func TestUpdatesAreSavedBeforeTheyAreVisible(t *testing.T) {
 }
 
 func TestUnusableStateFilesAreErrors(t *testing.T) {
-	for text, want := range map[string]string{"": "is damaged", "{}": "does not list this machine", `{"format":2,"roster":7}`: "newer version"} {
+	for text, want := range map[string]string{"": "is damaged", "{}": "this machine is missing", `{"format":2,"roster":7}`: "newer version"} {
 		dir := t.TempDir()
 		if err := WriteFile(dir, FileName, text); err != nil {
 			t.Fatal(err)

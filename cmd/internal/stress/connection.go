@@ -33,7 +33,7 @@ func (l *link) flush() {
 	}
 	n, err := l.pipe.Write(l.out)
 	if err != nil {
-		l.close(fmt.Errorf("write to %s: %w", l.addr, err))
+		l.close(fmt.Errorf("cannot write to %s: %w", l.addr, err))
 		return
 	}
 	l.blocked = n < len(l.out)
@@ -108,9 +108,9 @@ func (l *link) handle(f *Frame, now time.Duration) {
 		case s != nil && !s.joined:
 			e.retryJoin(s, f.Addr, f.Retry, f.Text)
 		case f.Kind == Redirected:
-			e.fail(fmt.Errorf("#%s has moved away from %s: %w", f.Room, l.addr, ErrMoved))
+			e.fail(fmt.Errorf("#%s has moved from the shard at %s to another shard: %w", f.Room, l.addr, ErrMoved))
 		default:
-			e.fail(fmt.Errorf("%s refused a command in #%s: %s", l.addr, f.Room, f.Text))
+			e.fail(fmt.Errorf("the server at %s refused a command in #%s: %s", l.addr, f.Room, f.Text))
 		}
 	case Moved:
 		l.close(fmt.Errorf("%s: %s: %w", l.addr, f.Text, ErrMoved))
@@ -126,7 +126,7 @@ func (l *link) subscriptionTo(name []byte) *subscription {
 			return s
 		}
 	}
-	l.engine.fail(fmt.Errorf("%s sent an event for #%s, which user %s has not joined on that connection", l.addr, name, l.owner.user))
+	l.engine.fail(fmt.Errorf("the server at %s sent an event for #%s, which user %s has not joined on that connection", l.addr, name, l.owner.user))
 	return nil
 }
 

@@ -25,7 +25,7 @@ func (e *engine) openReader(l *link, nc net.Conn) error {
 				l.handleReceived(data, e.now())
 			}
 			if err != nil {
-				l.close(fmt.Errorf("read from %s: %w", l.addr, err))
+				l.close(fmt.Errorf("cannot read from %s: %w", l.addr, err))
 			}
 			closed := l.closed
 			e.mu.Unlock()

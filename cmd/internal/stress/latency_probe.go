@@ -73,10 +73,10 @@ func (p *Px) probe(ctx context.Context) (said, status time.Duration, err error) 
 	}
 	defer session.Close()
 	if err := session.Join(ctx, probeRoom, nil); err != nil {
-		return 0, 0, fmt.Errorf("join: %w", err)
+		return 0, 0, fmt.Errorf("cannot join the room: %w", err)
 	}
 	if _, err := session.Send(ctx, probeRoom, "hello"); err != nil {
-		return 0, 0, fmt.Errorf("send a message: %w", err)
+		return 0, 0, fmt.Errorf("cannot send a message: %w", err)
 	}
 	said = time.Since(began)
 	for {

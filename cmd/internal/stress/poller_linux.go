@@ -162,7 +162,7 @@ func (p *poller) serve(l *link, ev unix.EpollEvent) {
 		l.close(io.EOF)
 		return
 	case err != nil:
-		l.close(fmt.Errorf("read from %s: %w", l.addr, err))
+		l.close(fmt.Errorf("cannot read from %s: %w", l.addr, err))
 		return
 	}
 	now := p.engine.now()

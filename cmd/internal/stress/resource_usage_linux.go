@@ -23,7 +23,7 @@ func usageOf(pid int) (u Usage, err error) {
 	if err := unix.ClockGettime(int32(^pid<<3|2), &ts); errors.Is(err, unix.EINVAL) {
 		return u, fmt.Errorf("no process has PID %d", pid)
 	} else if err != nil {
-		return u, fmt.Errorf("CPU time of process %d: %w", pid, err)
+		return u, fmt.Errorf("cannot read the CPU time of process %d: %w", pid, err)
 	}
 	u.CPU = time.Duration(ts.Nano())
 	kib, err := procField(pid, "status", "VmRSS:")
@@ -46,7 +46,7 @@ func procField(pid int, file, key string) (int64, error) {
 			return strconv.ParseInt(fields[1], 10, 64)
 		}
 	}
-	return 0, fmt.Errorf("%s has no %s", path, key)
+	return 0, fmt.Errorf("cannot measure resource usage: %s has no field %q", path, key)
 }
 
 // machineCPUTime returns the CPU time used by all processes on the machine, including steal time.
@@ -59,7 +59,7 @@ func machineCPUTime() (time.Duration, error) {
 	first, _, _ := strings.Cut(string(b), "\n")
 	fields := strings.Fields(first)
 	if len(fields) < 9 {
-		return 0, errors.New("/proc/stat has too few fields")
+		return 0, errors.New("cannot measure the machine's CPU time: /proc/stat has too few fields")
 	}
 	var ticks int64
 	for _, i := range []int{1, 2, 3, 6, 7, 8} {
@@ -98,7 +98,7 @@ func Listener(addr string) (pid int, err error) {
 // listenInode returns the inode of a listening IPv4 socket.
 func listenInode(at netip.AddrPort) (string, error) {
 	if !at.Addr().Is4() {
-		return "", errors.New("px stress can find a server's process only by an IPv4 address; use --pid")
+		return "", errors.New("cannot find the server's process, because its address is not IPv4: pass the process ID with --pid")
 	}
 	ip := at.Addr().As4()
 	var swapped [4]byte // the table has addresses in the machine's byte order
@@ -124,7 +124,7 @@ func listenInode(at netip.AddrPort) (string, error) {
 func raiseDescriptorLimit(need uint64) error {
 	var limit unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {
-		return fmt.Errorf("file descriptor limit: %w", err)
+		return fmt.Errorf("cannot read the file descriptor limit: %w", err)
 	}
 	if limit.Cur >= need {
 		return nil

@@ -34,7 +34,7 @@ const (
 func (e *engine) addSession(ctx context.Context, s *session, first int) error {
 	var err error
 	if s.ticket, err = e.dialect.Login(ctx, s.user); err != nil {
-		return fmt.Errorf("log in as %s: %w", s.user, err)
+		return fmt.Errorf("cannot log in as %s: %w", s.user, err)
 	}
 	for j := range e.profile.Joins {
 		if err := e.join(ctx, s, &subscription{room: e.rooms[(first+j)%len(e.rooms)], session: s}, ""); err != nil {
@@ -193,7 +193,7 @@ func (e *engine) addSessions(ctx context.Context, count int, over time.Duration)
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	limited, stop := context.WithTimeoutCause(ctx, joinTimeout, errors.New("rooms were not joined within "+joinTimeout.String()))
+	limited, stop := context.WithTimeoutCause(ctx, joinTimeout, errors.New("the sessions did not join all their rooms within "+joinTimeout.String()))
 	defer stop()
 	return e.await(limited, func() bool { return e.pendingJoins == 0 })
 }

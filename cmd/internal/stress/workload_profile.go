@@ -128,7 +128,7 @@ func (p Profile) Check() error {
 	case p.Duration <= 0:
 		return errors.New("--duration must be positive")
 	case p.Window > 0 && (p.Rate > 0 || p.Every > 0) || p.Rate > 0 && p.Every > 0:
-		return errors.New("--window, --rate and --every are mutually exclusive, and the profile may already set one of them")
+		return errors.New("--window, --rate and --every are mutually exclusive; note that the selected profile may already set one of them")
 	case p.Rate > 0 && p.Ramp > 0:
 		return errors.New("--rate cannot be combined with --ramp; use --every instead of --rate")
 	case p.Ramp > p.Duration:
@@ -140,7 +140,7 @@ func (p Profile) Check() error {
 	case p.Talk > 0 && p.Window != 1:
 		return errors.New("session churn (--talk) requires --window 1")
 	case p.Talk > 0 && p.Original:
-		return errors.New("legacy clients receive no confirmation of leaving a room, so they do not support session churn (--talk)")
+		return errors.New("session churn (--talk) cannot be combined with legacy clients, because the server does not confirm when they leave a room")
 	}
 	return nil
 }

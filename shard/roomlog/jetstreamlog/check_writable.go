@@ -46,13 +46,13 @@ func (l *Log) CheckWritable(ctx context.Context) error {
 	case denied != nil:
 		return fmt.Errorf("storage: %w", denied)
 	case err != nil:
-		l.logger.Warn("cannot verify yet that storage is writable", "err", err)
+		l.logger.Warn("cannot verify that storage is writable; starting anyway", "err", err)
 		return nil
 	}
 	purge := fmt.Appendf(nil, `{"filter":%q,"seq":1,"keep":1}`, topicSubject(p, "probe")) // an empty request would purge all messages
 	l.nc.RequestWithContext(ctx, l.purgeSubject(p.stream), purge)                         //nolint:errcheck // a permission error cancels ctx
 	if denied := explainDenial(ctx, nil); denied != nil {
-		l.logger.Warn("cannot purge streams: expired messages will remain on the NATS servers", "err", denied)
+		l.logger.Warn("the NATS user has no permission to purge streams, so expired messages will remain on the NATS servers", "err", denied)
 	}
 	return nil
 }

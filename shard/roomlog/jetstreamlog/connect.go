@@ -76,10 +76,10 @@ func (o *Options) applyDefaults() ([]string, error) {
 		}
 	}
 	if o.InboxPrefix = strings.TrimSuffix(o.InboxPrefix, "."); !validSubject(o.InboxPrefix) {
-		return nil, fmt.Errorf("--nats-inbox-prefix %q: use a subject without wildcards, such as _INBOX_px", o.InboxPrefix)
+		return nil, fmt.Errorf("--nats-inbox-prefix %q is not valid: use a subject without wildcards, such as _INBOX_px", o.InboxPrefix)
 	}
 	if o.Domain != "" && (strings.Contains(o.Domain, ".") || !validSubject(o.Domain)) {
-		return nil, fmt.Errorf("--nats-domain %q: use the name in the servers' jetstream block", o.Domain)
+		return nil, fmt.Errorf("--nats-domain %q is not valid: use the domain that is set in the jetstream block of the NATS servers' configuration", o.Domain)
 	}
 	if o.Replicas == 0 {
 		o.replicasNotGiven, o.Replicas = true, 1
@@ -88,7 +88,7 @@ func (o *Options) applyDefaults() ([]string, error) {
 		}
 	}
 	if o.Replicas < 1 || o.Replicas > 5 {
-		return nil, fmt.Errorf("--nats-replicas %d: use 1, 3 or 5", o.Replicas)
+		return nil, fmt.Errorf("--nats-replicas %d is out of range: use 1, 3 or 5", o.Replicas)
 	}
 	return urls, nil
 }
@@ -186,7 +186,7 @@ func connect(urls []string, o Options, onDisconnect func(), onPermissionError fu
 			lastError = ""
 			o.Logger.Info("reconnected to NATS", "addr", Redacted(c.ConnectedUrl()))
 			if err := checkConnectedVersion(c); err != nil { // the server may have been replaced
-				o.Logger.Error("NATS server check failed: failover may not work", "err", err)
+				o.Logger.Error("reconnected to a NATS server whose version is too old: failover may not work", "err", err)
 			}
 		}),
 		nats.ErrorHandler(func(_ *nats.Conn, _ *nats.Subscription, err error) {
@@ -221,7 +221,7 @@ func connect(urls []string, o Options, onDisconnect func(), onPermissionError fu
 		case absent:
 			return nil, fmt.Errorf("storage at %s: no NATS server responds: check that one is running with JetStream enabled", Redacted(o.URL))
 		default:
-			return nil, fmt.Errorf("storage at %s: %w%s", Redacted(o.URL), err, o.adviceOnConnect(err))
+			return nil, fmt.Errorf("cannot connect to the storage at %s: %w%s", Redacted(o.URL), err, o.adviceOnConnect(err))
 		}
 	}
 }
@@ -240,7 +240,7 @@ func (o Options) adviceOnConnect(err error) string {
 	case o.Embedded != nil:
 		return ""
 	case !o.TLSFirst && (errors.Is(err, io.EOF) || isTimeout(err)):
-		return " (if the servers have handshake_first, add --nats-tls-first)"
+		return " (if the NATS servers' TLS configuration sets handshake_first, add --nats-tls-first)"
 	case o.TLSFirst && errors.As(err, &noTLS):
 		return " (the server does not use handshake_first: omit --nats-tls-first)"
 	}

@@ -39,7 +39,7 @@ func nkey(file string) (nats.Option, error) {
 		return nil, err
 	}
 	if !nkeys.IsValidPublicUserKey(public) {
-		return nil, errors.New("not an NKey user seed")
+		return nil, errors.New("the file's key is not an NKey user seed")
 	}
 	return nats.Nkey(public, signer(file)), nil
 }

@@ -19,7 +19,7 @@ func (l *Log) DiscardRooms(ctx context.Context) error {
 	for k := range recordStreams {
 		name := recordStream(l.cluster, k)
 		if err := l.js.DeleteStream(ctx, name); err != nil && !errors.Is(err, jetstream.ErrStreamNotFound) {
-			return fmt.Errorf("delete stream %s: %w", name, err)
+			return fmt.Errorf("cannot delete stream %s: %w", name, err)
 		}
 	}
 	return nil

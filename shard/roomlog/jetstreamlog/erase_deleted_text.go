@@ -47,7 +47,7 @@ func (l *Log) Erase(ctx context.Context, partition int, epoch uint64) error {
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("erase deleted text of partition %d: %w", partition, err)
+		return fmt.Errorf("cannot erase the text of deleted messages in partition %d: %w", partition, err)
 	}
 	return nil
 }
@@ -383,7 +383,7 @@ func (l *Log) requestRemoval(ctx context.Context, stream, subject, request strin
 		return answer.Error
 	}
 	if !answer.Success {
-		return fmt.Errorf("cannot erase deleted text: JetStream reported no success for request %s with body %s", subject, request)
+		return fmt.Errorf("JetStream did not report success for the request %s with body %s", subject, request)
 	}
 	return nil
 }

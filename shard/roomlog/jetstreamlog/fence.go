@@ -128,7 +128,7 @@ func (l *Log) upgradeIfAged(ctx context.Context, p *partitionState) error {
 	if err := roomlog.RequireVersion4(ctx, l); err != nil {
 		return err
 	}
-	l.logger.Info("upgraded the storage to version 4 to keep appends fast; earlier releases can no longer open it", "partition", p.number)
+	l.logger.Info("upgraded the storage to version 4 of its format, which keeps writes fast; earlier releases of px can no longer open the storage", "partition", p.number)
 	return nil
 }
 

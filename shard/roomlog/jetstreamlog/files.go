@@ -145,7 +145,7 @@ func (s fileStore) ensureStream(ctx context.Context) error {
 		return err
 	})
 	if err != nil && !errors.Is(err, jetstream.ErrStreamNameAlreadyInUse) {
-		return fmt.Errorf("create stream %s: %w", s.stream, err)
+		return fmt.Errorf("cannot create stream %s: %w", s.stream, err)
 	}
 	return nil
 }

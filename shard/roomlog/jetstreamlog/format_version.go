@@ -72,7 +72,7 @@ func (l *Log) setStreamVersion(ctx context.Context, name string, version int) er
 		return nil // a cluster with few partitions has fewer streams
 	}
 	if err != nil {
-		return fmt.Errorf("%w: change the version of stream %s: %w", roomlog.ErrRefused, name, explainDenial(ctx, err))
+		return fmt.Errorf("%w: cannot change the format version of stream %s: %w", roomlog.ErrRefused, name, explainDenial(ctx, err))
 	}
 	return nil
 }

@@ -21,11 +21,11 @@ func checkServersSyncAlways(opts Options) error {
 		return nil
 	}
 	if opts.Sync != roomlog.SyncFull {
-		opts.Logger.Info("JetStream syncs to disk every 2 minutes unless the servers set sync_interval: always (--sync full requires this); if a majority loses power at once, recently acknowledged messages can be lost")
+		opts.Logger.Info("by default, JetStream syncs to disk every 2 minutes, so recent messages can be lost if a majority of the NATS servers lose power at once; to prevent this, set sync_interval: always on each server (--sync full verifies that setting)")
 		return nil
 	}
 	if len(opts.Monitor) == 0 {
-		return errors.New("--sync full: set sync_interval: always in each NATS server's jetstream block, and pass their monitoring addresses with --nats-monitor http://HOST:8222 so that px can verify it")
+		return errors.New("--sync full requires --nats-monitor: set sync_interval: always in each NATS server's jetstream block, then pass --nats-monitor http://HOST:8222 for each server so that px can verify the setting")
 	}
 	client := http.Client{Timeout: monitorTimeout}
 	defer client.CloseIdleConnections()
@@ -63,7 +63,7 @@ func checkServersSyncAlways(opts Options) error {
 		return fmt.Errorf("--nats-monitor: %w", errors.Join(lost...))
 	}
 	for _, err := range lost {
-		opts.Logger.Warn("--sync full: cannot verify that one NATS server syncs every write; the majority does", "err", err)
+		opts.Logger.Warn("--sync full: cannot reach one NATS server to verify that it syncs every write; continuing, because a majority of the servers passed the check", "err", err)
 	}
 	return nil
 }

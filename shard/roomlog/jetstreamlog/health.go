@@ -102,5 +102,5 @@ func (l *Log) lostServerRemedy(server string) string {
 	if l.embedded != nil {
 		return fmt.Sprintf("start px on machine %s; if that machine is permanently lost, replace it (px up --join TOKEN --replaces %[1]s)", server)
 	}
-	return fmt.Sprintf("restart the server; if it is permanently lost, add a replacement, then remove the old one (nats server cluster peer-remove %s)", server)
+	return fmt.Sprintf("restart the NATS server; if it is permanently lost, add a replacement, then remove the old one (nats server cluster peer-remove %s)", server)
 }

@@ -87,7 +87,7 @@ func (i *streamInfo) checkReplicas(maxLag uint64) error {
 		return fmt.Errorf("%w: erasing text requires all replicas, but NATS server %s is offline or has just restarted", roomlog.ErrRefused, strings.Join(missing, ", "))
 	}
 	if has := 1 + len(i.Cluster.Replicas); has < i.Config.Replicas {
-		return fmt.Errorf("%w: erasing text requires all replicas, but only %d of %d exist", roomlog.ErrRefused, has, i.Config.Replicas)
+		return fmt.Errorf("%w: erasing text requires all replicas, but only %d of the stream's %d replicas exist", roomlog.ErrRefused, has, i.Config.Replicas)
 	}
 	return nil
 }

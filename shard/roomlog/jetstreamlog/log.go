@@ -102,7 +102,7 @@ func Open(opts Options) (*Log, error) {
 		positions: posCache{bySubject: map[string][]streamPos{}},
 		leaders:   leaderChecks{at: map[string]time.Time{}},
 
-		upgradeFailures: roomlog.NewOutage(opts.Logger, "cannot upgrade the storage to version 4, which keeps appends fast", ""),
+		upgradeFailures: roomlog.NewOutage(opts.Logger, "cannot upgrade the storage to version 4 of its format, so writes may become slower", ""),
 	}
 	for p := range opts.Partitions {
 		base := fmt.Sprintf("%s.%d.", opts.Cluster, p)
@@ -126,7 +126,7 @@ func Open(opts Options) (*Log, error) {
 		err = cmp.Or(opts.Opening.Err(), explainDenial(opening, err))
 		l.calls.cancel()
 		nc.Close()
-		return nil, fmt.Errorf("storage at %s: %w", Redacted(opts.URL), err)
+		return nil, fmt.Errorf("cannot open the storage at %s: %w", Redacted(opts.URL), err)
 	}
 	return l, nil
 }

@@ -174,7 +174,7 @@ func (l *Log) purgeDue(ctx context.Context, p *partitionState, purges *purgeTrac
 	for room := range purges.due {
 		first, err := l.purgeTruncated(ctx, p, room)
 		if err != nil {
-			return fmt.Errorf("purge expired messages: %w", err)
+			return fmt.Errorf("purging the expired messages failed: %w", err)
 		}
 		purges.done[room] = first
 		delete(purges.due, room)

@@ -27,7 +27,7 @@ func TestOpenThroughOneServerKeepsReplicaCount(t *testing.T) {
 	retryIfStalled(openTimeout, func() {
 		_, err = Open(Options{URL: servers[0].URL(), Cluster: "px", Partitions: 3, Replicas: 1})
 	})
-	if err == nil || !strings.Contains(err.Error(), "replicas is 3, not 1 (--nats-replicas 3 accepts the current replica count") {
+	if err == nil || !strings.Contains(err.Error(), "replicas is 3, but must be 1 (to keep the current replica count, pass --nats-replicas 3") {
 		t.Errorf("with Replicas 1: %v", err)
 	}
 }

@@ -79,7 +79,7 @@ func (l *Log) WatchElections() error {
 		l.canceler.leaderChanged(strings.TrimPrefix(m.Subject, leaderElectedPrefix))
 	})
 	if err != nil {
-		return fmt.Errorf("subscribe to leader elections: %w", err)
+		return fmt.Errorf("cannot subscribe to JetStream's leader election events: %w", err)
 	}
 	return nil
 }

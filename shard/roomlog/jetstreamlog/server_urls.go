@@ -31,7 +31,7 @@ func serverURLs(list string) ([]string, error) {
 		switch u.Scheme {
 		case "nats", "tls":
 			if u.Path != "" && u.Path != "/" {
-				return nil, fmt.Errorf("use %s://host[:port][,host...]; only ws:// and wss:// have a path", u.Scheme)
+				return nil, fmt.Errorf("use %s://host[:port][,host...]; only ws:// and wss:// URLs can have a path", u.Scheme)
 			}
 			u.Path, u.RawQuery = "", ""
 		case "ws", "wss":

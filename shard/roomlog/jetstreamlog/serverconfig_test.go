@@ -213,7 +213,7 @@ func TestAccountThatRequiresStreamSize(t *testing.T) {
 	s := natstest.Start(t, natstest.Config{Conf: `accounts { A: { users: [{user: px, password: p}], jetstream { max_bytes_required: true, max_store: 600MB, store_max_stream_bytes: 100MB } } }`})
 	o := Options{URL: strings.Replace(s.URL(), "//", "//px:p@", 1), Cluster: "px", Partitions: 9}
 	for _, c := range []struct{ size, says string }{
-		{"", "--nats-stream-size"}, {"much", "such as 500MB"}, {"200MB", "more than the account allows"},
+		{"", "--nats-stream-size"}, {"much", "such as 500MB"}, {"200MB", "more than the NATS account allows"},
 		{"90MB", "not enough space for stream px-records-"}, // must be last, because it creates some streams
 	} {
 		o.StreamSize = c.size

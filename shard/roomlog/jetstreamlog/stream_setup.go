@@ -142,19 +142,19 @@ func (l *Log) ensureStream(ctx context.Context, want jetstream.StreamConfig, opt
 			continue // another process has just created it
 		case errors.As(err, &api) && api.ErrorCode == jetstream.JSErrCodeJetStreamNotEnabledForAccount,
 			errors.As(err, &api) && api.ErrorCode == jetstream.JSErrCodeJetStreamNotEnabled:
-			return want, fmt.Errorf("JetStream is not enabled there: start nats-server with -js or a jetstream block, and allow it for the account: %w", err)
+			return want, fmt.Errorf("JetStream is not enabled on the NATS server: start nats-server with -js or a jetstream block, and enable JetStream for px's NATS account: %w", err)
 		case errors.As(err, &api) && api.ErrorCode == codeNeedsSize:
-			return want, fmt.Errorf("the account requires a size for each stream: set --nats-stream-size, such as 1GB; px creates %d streams for the rooms, each of that size: %w", recordStreams, err)
+			return want, fmt.Errorf("the NATS account requires a size limit for each stream: set one with --nats-stream-size, such as 1GB (px creates %d streams of that size for the rooms): %w", recordStreams, err)
 		case errors.As(err, &api) && api.ErrorCode == codeSizeTooLarge:
-			return want, fmt.Errorf("--nats-stream-size %s is more than the account allows for one stream: %w", opts.StreamSize, err)
+			return want, fmt.Errorf("--nats-stream-size %s is more than the NATS account allows for one stream: %w", opts.StreamSize, err)
 		case errors.As(err, &api) && opts.streamBytes > 0 && (api.ErrorCode == codeNoStorage || api.ErrorCode == codeAccountFull || api.ErrorCode == codeServerFull):
-			return want, fmt.Errorf("not enough space for stream %s with %d replicas of %s: lower --nats-stream-size, or raise the storage limit of the account or servers; px creates %d such streams: %w", want.Name, want.Replicas, opts.StreamSize, recordStreams, err)
+			return want, fmt.Errorf("not enough space for stream %s with %d replicas of %s each: lower --nats-stream-size, or raise the storage limit of the NATS account or servers (px creates %d streams of that size): %w", want.Name, want.Replicas, opts.StreamSize, recordStreams, err)
 		case errors.As(err, &api) && (api.Code < 500 || api.ErrorCode == codeNotClustered) && api.ErrorCode != codeNoPeers || ctx.Err() != nil:
-			return want, fmt.Errorf("stream %s with %d replicas: %w", want.Name, want.Replicas, cmp.Or(answer, err))
+			return want, fmt.Errorf("cannot set up stream %s with %d replicas: %w", want.Name, want.Replicas, cmp.Or(answer, err))
 		}
 		waiting.Observe(err, "stream", want.Name)
 		if ctxtime.Sleep(ctx, 250*time.Millisecond) != nil {
-			return want, fmt.Errorf("stream %s with %d replicas: %w", want.Name, want.Replicas, cmp.Or(answer, err))
+			return want, fmt.Errorf("cannot set up stream %s with %d replicas: %w", want.Name, want.Replicas, cmp.Or(answer, err))
 		}
 	}
 }
@@ -170,7 +170,7 @@ func (l *Log) compareConfig(have, want jetstream.StreamConfig, imports bool) err
 	var diff []string
 	note := func(what string, have, want any) {
 		if fmt.Sprint(have) != fmt.Sprint(want) {
-			diff = append(diff, fmt.Sprintf("%s is %v, not %v", what, have, want))
+			diff = append(diff, fmt.Sprintf("%s is %v, but must be %v", what, have, want))
 		}
 	}
 	slices.Sort(have.Subjects)
@@ -199,9 +199,9 @@ func (l *Log) compareConfig(have, want jetstream.StreamConfig, imports bool) err
 	if len(diff) == 0 {
 		return nil
 	}
-	remedy := fmt.Sprintf("fix editable settings with nats stream edit %s", want.Name)
+	remedy := fmt.Sprintf("change the settings with nats stream edit %s, where NATS allows it", want.Name)
 	if have.Replicas != want.Replicas {
-		remedy = fmt.Sprintf("--nats-replicas %d accepts the current replica count; %s", have.Replicas, remedy)
+		remedy = fmt.Sprintf("to keep the current replica count, pass --nats-replicas %d; otherwise, %s", have.Replicas, remedy)
 	}
 	if schema > Schema {
 		remedy = "run a newer px"

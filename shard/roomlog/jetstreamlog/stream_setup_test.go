@@ -98,13 +98,13 @@ func TestOpenReportsStreamConfigMismatch(t *testing.T) {
 	}
 	good := s.CachedInfo().Config
 	for want, change := range map[string]func(*jetstream.StreamConfig){
-		"max messages is 5, not 0":                         func(c *jetstream.StreamConfig) { c.MaxMsgs = 5 },
-		"max age is 1h0m0s, not 0s":                        func(c *jetstream.StreamConfig) { c.MaxAge = time.Hour },
-		"discard is DiscardOld, not DiscardNew":            func(c *jetstream.StreamConfig) { c.Discard = jetstream.DiscardOld },
-		"subjects is [px.1.> px.7.>], not [px.1.>]":        func(c *jetstream.StreamConfig) { c.Subjects = append(c.Subjects, "px.7.>") },
-		"allow atomic publish is false, not true":          func(c *jetstream.StreamConfig) { c.AllowAtomicPublish = false },
-		"px-schema is 9, not 2 (run a newer px)":           func(c *jetstream.StreamConfig) { c.Metadata[metaSchema] = "9" },
-		"px-identity is another, not " + l.Identity() + "": func(c *jetstream.StreamConfig) { c.Metadata[metaIdentity] = "another" },
+		"max messages is 5, but must be 0":                         func(c *jetstream.StreamConfig) { c.MaxMsgs = 5 },
+		"max age is 1h0m0s, but must be 0s":                        func(c *jetstream.StreamConfig) { c.MaxAge = time.Hour },
+		"discard is DiscardOld, but must be DiscardNew":            func(c *jetstream.StreamConfig) { c.Discard = jetstream.DiscardOld },
+		"subjects is [px.1.> px.7.>], but must be [px.1.>]":        func(c *jetstream.StreamConfig) { c.Subjects = append(c.Subjects, "px.7.>") },
+		"allow atomic publish is false, but must be true":          func(c *jetstream.StreamConfig) { c.AllowAtomicPublish = false },
+		"px-schema is 9, but must be 2 (run a newer px)":           func(c *jetstream.StreamConfig) { c.Metadata[metaSchema] = "9" },
+		"px-identity is another, but must be " + l.Identity() + "": func(c *jetstream.StreamConfig) { c.Metadata[metaIdentity] = "another" },
 	} {
 		bad := good
 		bad.Subjects = slices.Clone(good.Subjects)
@@ -124,11 +124,11 @@ func TestOpenReportsStreamConfigMismatch(t *testing.T) {
 		t.Fatal(err)
 	}
 	opts.Partitions = 4
-	if _, err := Open(opts); err == nil || !strings.Contains(err.Error(), "px-partitions is 3, not 4") {
+	if _, err := Open(opts); err == nil || !strings.Contains(err.Error(), "px-partitions is 3, but must be 4") {
 		t.Errorf("other constants: %v", err)
 	}
 	opts.Replicas = 3
-	if _, err := Open(opts); err == nil || !strings.Contains(err.Error(), "replicas is 1, not 3") {
+	if _, err := Open(opts); err == nil || !strings.Contains(err.Error(), "replicas is 1, but must be 3") {
 		t.Errorf("other replicas: %v", err)
 	}
 	opts.Cluster = "other"

@@ -74,7 +74,7 @@ func (l *Log) Cut(ctx context.Context, partition int, epoch uint64, room string,
 		err = l.Reclaim(ctx, partition, room, before)
 	}
 	if err != nil {
-		return fmt.Errorf("remove old records of partition %d: %w", partition, err)
+		return fmt.Errorf("cannot remove old records of partition %d: %w", partition, err)
 	}
 	p.purgedCreations.Delete(room)
 	return nil

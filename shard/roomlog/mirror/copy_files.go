@@ -41,7 +41,7 @@ func (s verifyingStore) Put(ctx context.Context, key filestore.Key, size int64, 
 		return fmt.Errorf("cannot read the copied file to verify it: %v", err) // Not wrapped, because a Copier skips files after ErrNotFound.
 	}
 	if !bytes.Equal(got.Sum(nil), want.Sum(nil)) {
-		return errors.Join(errors.New("the copy has a different hash"), s.Delete(ctx, key))
+		return errors.Join(errors.New("the copied file is damaged: its hash differs from the original file's hash"), s.Delete(ctx, key))
 	}
 	return nil
 }

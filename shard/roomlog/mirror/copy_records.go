@@ -70,7 +70,7 @@ func (p *partitionCopy) seek(ctx context.Context, c *roomCursor) error {
 		return err
 	}
 	if at.Seq > c.head.Seq {
-		return fmt.Errorf("%w: the copy ends at record %d, the source at %d", ErrDiverged, at.Seq, c.head.Seq)
+		return fmt.Errorf("%w: the room ends at record %d in the target, but at record %d in the source", ErrDiverged, at.Seq, c.head.Seq)
 	}
 	c.created, c.next = err == nil, at.Seq+1
 	if p.rooms[c.name] == nil { // An earlier run has copied these records.
@@ -90,7 +90,7 @@ func (p *partitionCopy) fill(ctx context.Context, c *roomCursor) error {
 		return err
 	}
 	if len(page) == 0 {
-		return fmt.Errorf("cannot copy the room: the source has lost records %d to %d", c.next, c.head.Seq)
+		return fmt.Errorf("cannot copy the room: the source storage has lost records %d to %d", c.next, c.head.Seq)
 	}
 	// The page ends up empty if retention has removed everything up to the head. The next pass continues.
 	page = slices.DeleteFunc(page, func(r roomlog.Record) bool { return r.Seq > c.head.Seq })

@@ -22,9 +22,9 @@ const (
 
 var (
 	// ErrDiverged means that the target has data that the source lacks, and that cannot be corrected.
-	ErrDiverged = errors.New("the copy differs from the source")
+	ErrDiverged = errors.New("the migration's target storage differs from its source storage")
 	// ErrTargetInUse means that shards have written to the target, which may therefore be newer than the source.
-	ErrTargetInUse = errors.New("shards have already used the target storage")
+	ErrTargetInUse = errors.New("shards have already used the migration's target storage")
 )
 
 // Mirror copies a log into another that no shard has used. Only Progress may be called concurrently with other methods.
@@ -91,7 +91,7 @@ func (m *Mirror) Finish(ctx context.Context) (Summary, error) {
 	sum := newLogSum()
 	for _, p := range m.partitions {
 		if m.from.hasChanges(p.id) {
-			return Summary{}, fmt.Errorf("cannot finish the copy: partition %d was written to during the final copy pass", p.id)
+			return Summary{}, fmt.Errorf("cannot finish the migration: partition %d changed while the last changes were being copied", p.id)
 		}
 		sum.add(p.id, p.rooms)
 	}

@@ -160,7 +160,7 @@ func (p *partitionCopy) checkNoExtraRooms(ctx context.Context, source []*roomCur
 	}
 	names, err := roomNames(ctx, p.to, p.id)
 	if i := slices.IndexFunc(names, func(name string) bool { return !known[name] }); i >= 0 {
-		return fmt.Errorf("%w: only the copy has room %s", ErrDiverged, names[i])
+		return fmt.Errorf("%w: the room %s exists in the target, but not in the source", ErrDiverged, names[i])
 	}
 	return err
 }
@@ -171,7 +171,7 @@ func (p *partitionCopy) readTargetOwner(ctx context.Context) error {
 		return err
 	}
 	if owner.Epoch != 0 && owner.Boot != ownerName {
-		return fmt.Errorf("%w: shard %s has owned a partition there", ErrTargetInUse, owner.Name)
+		return fmt.Errorf("%w: shard %s is recorded as the owner of one of its partitions", ErrTargetInUse, owner.Name)
 	}
 	p.owner, p.ownerKnown = owner, true
 	return nil
@@ -181,7 +181,7 @@ func (p *partitionCopy) readTargetOwner(ctx context.Context) error {
 func (p *partitionCopy) acquire(ctx context.Context, epoch uint64) error {
 	switch {
 	case p.owner.Epoch > epoch || p.owner.Epoch == epoch && p.owner.Released:
-		return fmt.Errorf("%w: the copy is ahead of the source, whose partition is still at epoch %d", ErrDiverged, epoch)
+		return fmt.Errorf("%w: the partition's owner record is newer in the target than in the source, where its epoch is %d", ErrDiverged, epoch)
 	case p.owner.Epoch == epoch:
 		return nil
 	}

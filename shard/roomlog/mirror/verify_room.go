@@ -13,7 +13,7 @@ import (
 
 // errRoomChanged means that a room could not be verified because it has changed during the pass. The next pass tries
 // again.
-var errRoomChanged = errors.New("the room changed while its copy was being verified; the next copy pass retries")
+var errRoomChanged = errors.New("the room changed while the migration was verifying it; px will verify the room again")
 
 // roomCheck verifies one room in one pass.
 type roomCheck struct {

@@ -57,7 +57,7 @@ func (l *Log) bindIdentity() error {
 	}
 	f.Place, l.identity = fingerprint, f.Identity
 	if err := f.write(l.clusterPath(), os.Rename); err != nil {
-		return fmt.Errorf("data directory %s: %w", l.dir, err)
+		return fmt.Errorf("cannot update cluster.json in data directory %s: %w", l.dir, err)
 	}
 	return nil
 }
@@ -71,7 +71,7 @@ func (l *Log) detachFromOriginal(f *clusterFile, fingerprint string, entries []s
 	}
 	made := sha256.Sum256([]byte(f.Identity + " " + fingerprint)) // deterministic, so that concurrent starts agree
 	f.Identity = hex.EncodeToString(made[:12])
-	l.logger.Info("this data directory is a copy: it forms a separate cluster from the original", "dir", l.dir)
+	l.logger.Info("this data directory is a copy of another one, so its nodes form a separate cluster", "dir", l.dir)
 	return nil
 }
 

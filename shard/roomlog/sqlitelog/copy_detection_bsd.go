@@ -15,7 +15,7 @@ import (
 func dirFingerprint(dir string) (fingerprint string, createdAt time.Time, err error) {
 	var st unix.Stat_t
 	if err := unix.Stat(dir, &st); err != nil {
-		return "", time.Time{}, fmt.Errorf("data directory: %s: %w", dir, err)
+		return "", time.Time{}, fmt.Errorf("cannot inspect %s in the data directory: %w", dir, err)
 	}
 	return fmt.Sprintf("%d-%d.%09d", st.Ino, st.Btim.Sec, st.Btim.Nsec), time.Unix(st.Btim.Unix()), nil
 }

@@ -13,7 +13,7 @@ import (
 func dirFingerprint(dir string) (fingerprint string, createdAt time.Time, err error) {
 	var st unix.Statx_t
 	if err := unix.Statx(unix.AT_FDCWD, dir, 0, unix.STATX_INO|unix.STATX_BTIME, &st); err != nil {
-		return "", time.Time{}, fmt.Errorf("data directory: %s: %w", dir, err)
+		return "", time.Time{}, fmt.Errorf("cannot inspect %s in the data directory: %w", dir, err)
 	}
 	if st.Mask&unix.STATX_BTIME != 0 {
 		createdAt = time.Unix(st.Btime.Sec, int64(st.Btime.Nsec))

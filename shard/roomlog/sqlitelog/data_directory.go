@@ -53,14 +53,14 @@ func loadOrCreateIdentity(dir string, opts Options) (string, error) {
 		f, err = readCluster(path)
 	}
 	if err != nil {
-		return "", fmt.Errorf("data directory %s: %w", dir, err)
+		return "", fmt.Errorf("cannot open data directory %s: %w", dir, err)
 	}
 	schema, err := roomlog.OpenVersion(f.Schema, opts.Imports)
 	if err != nil {
-		return "", fmt.Errorf("data directory %s: %w", dir, err)
+		return "", fmt.Errorf("cannot open data directory %s: %w", dir, err)
 	}
 	if schema > Schema {
-		return "", fmt.Errorf("data directory %s has schema %d, but this version supports up to %d: run a newer px", dir, schema, Schema)
+		return "", fmt.Errorf("data directory %s has schema %d, but this version of px supports schemas only up to %d: run a newer px", dir, schema, Schema)
 	}
 	probe, err := os.CreateTemp(filepath.Join(dir, "roll"), "probe-*")
 	if err != nil {
@@ -84,7 +84,7 @@ func checkPartitionsDir(dir string) error {
 		}
 	}
 	if missing := missingDirFault(filepath.Join(dir, "partitions")); missing != nil {
-		return fmt.Errorf("data directory %s was in use, but %s: %s", dir, missing.What, missing.Remedy)
+		return fmt.Errorf("data directory %s has been used before, but %s: %s", dir, missing.What, missing.Remedy)
 	}
 	return nil
 }
@@ -115,7 +115,7 @@ func checkMounted(dir string) error {
 		}
 		return nil
 	}
-	return fmt.Errorf("data directory %s was in use, but the disk at %s, which holds its rooms, is not mounted: mount it; to start without the old rooms, remove %s", dir, rooms, mark)
+	return fmt.Errorf("data directory %s keeps its rooms on a disk at %s, which is not mounted: mount it; to start without the old rooms, remove %s", dir, rooms, mark)
 }
 
 // removeWorldPermissions removes other users' permissions on a directory, which mkdir grants by default.
@@ -155,14 +155,14 @@ func (f clusterFile) checkCluster(dir, path string, opts Options) error {
 		return fmt.Errorf("data directory %s holds the rooms of cluster %q, not of %q: use --cluster %s, or choose another directory with --data",
 			dir, f.Cluster, opts.Cluster, f.Cluster)
 	case opts.Partitions != 0 && f.Partitions != 0 && f.Partitions != opts.Partitions:
-		return fmt.Errorf("data directory %s has %d partitions, but this version uses %d: run the version that created it, or choose another directory with --data",
+		return fmt.Errorf("data directory %s has %d partitions, but this version of px uses %d: run the version that created it, or choose another directory with --data",
 			dir, f.Partitions, opts.Partitions)
 	case opts.Cluster == "" || f.Cluster != "":
 		return nil
 	}
 	f.Cluster, f.Partitions = opts.Cluster, opts.Partitions
 	if err := f.write(path, os.Rename); err != nil {
-		return fmt.Errorf("data directory %s: %w", dir, err)
+		return fmt.Errorf("cannot update cluster.json in data directory %s: %w", dir, err)
 	}
 	return nil
 }
@@ -187,7 +187,7 @@ func (l *Log) SetVersion(_ context.Context, version int) error {
 		err = atomicfile.SyncDir(l.dir)
 	}
 	if err != nil {
-		return fmt.Errorf("%w: data directory %s: %w", roomlog.ErrRefused, l.dir, err)
+		return fmt.Errorf("%w: cannot change the format version of data directory %s: %w", roomlog.ErrRefused, l.dir, err)
 	}
 	return nil
 }

@@ -56,7 +56,7 @@ func (l *Log) Erase(ctx context.Context, partition int, epoch uint64) error {
 		defer conn.Close()
 		return p.erase(ctx, conn, epoch)
 	})
-	return l.writeError("erase deleted text of", partition, true, err)
+	return l.writeError("cannot erase the text of deleted messages in", partition, true, err)
 }
 
 // HasUnerased reports whether the partition's files may contain text that should be erased.
@@ -191,7 +191,7 @@ func (l *Log) vacuum(ctx context.Context, conn *sql.Conn) error {
 		return err
 	}
 	if free, disk := DiskSpace(l.partitionsDir()); disk > 0 && free < 2*uint64(size) {
-		return fmt.Errorf("%w: erasing requires %d MiB of temporary space, but only %d MiB are free", roomlog.ErrRefused, 2*size>>20+1, free>>20)
+		return fmt.Errorf("%w: erasing requires %d MiB of temporary disk space, but only %d MiB are free", roomlog.ErrRefused, 2*size>>20+1, free>>20)
 	}
 	if size > maxInMemoryVacuum {
 		// temp_store_directory applies to the whole process, but only VACUUM's temporary copies use it.

@@ -17,7 +17,7 @@ import (
 func checkSameFileOwner(dir, existingFile, newFile string) error {
 	var theirs, ours syscall.Stat_t
 	if err := errors.Join(syscall.Stat(existingFile, &theirs), syscall.Stat(newFile, &ours)); err != nil {
-		return fmt.Errorf("data directory %s: %w", dir, err)
+		return fmt.Errorf("cannot check who owns the files in data directory %s: %w", dir, err)
 	}
 	if theirs.Uid != ours.Uid {
 		return fmt.Errorf("data directory %s belongs to another user (UID %d, but px runs as UID %d): run px as that user, or choose another directory with --data",

@@ -91,7 +91,7 @@ var _ roomlog.Forcer = (*Log)(nil)
 // the lock is free.
 func (l *Log) End(ctx context.Context, b *roomlog.BlockedError) error {
 	if b.OS.PID == 0 || b.OS.PID == os.Getpid() {
-		return errors.New("cannot identify the process that holds the lock")
+		return errors.New("cannot identify the process that holds the partition's write lock")
 	}
 	path := l.fileOf(b.Partition).path
 	fd, err := unix.PidfdOpen(b.OS.PID, 0)
@@ -101,11 +101,11 @@ func (l *Log) End(ctx context.Context, b *roomlog.BlockedError) error {
 	defer unix.Close(fd)
 	// Check after PidfdOpen, so that a reused PID cannot receive the signal.
 	if lockHolder(path) != b.OS {
-		return errors.New("the process has released the lock")
+		return errors.New("the process was not killed, because it no longer holds the partition's write lock")
 	}
 	l.logger.Warn("killing a stopped process that holds a partition's write lock", "pid", b.OS.PID, "partition", b.Partition, "held", b.For)
 	if err := unix.PidfdSendSignal(fd, unix.SIGKILL, nil, 0); err != nil {
-		return fmt.Errorf("kill process %d: %w", b.OS.PID, err)
+		return fmt.Errorf("cannot kill process %d: %w", b.OS.PID, err)
 	}
 	for lockHolder(path) == b.OS {
 		if err := ctxtime.Sleep(ctx, time.Millisecond); err != nil {

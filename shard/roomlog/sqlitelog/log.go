@@ -77,7 +77,7 @@ func Open(dir string, opts Options) (*Log, error) {
 	}
 	for _, sub := range []string{"partitions", "roll"} {
 		if err := os.MkdirAll(filepath.Join(dir, sub), 0o700); err != nil {
-			return nil, fmt.Errorf("data directory %s: %w (choose another with --data)", dir, err)
+			return nil, fmt.Errorf("cannot create data directory %s: %w (choose another with --data)", dir, err)
 		}
 	}
 	if err := rejectNetworkFileSystem(dir); err != nil && !opts.LocalDisk {
@@ -94,7 +94,7 @@ func Open(dir string, opts Options) (*Log, error) {
 		opts.Logger.Warn("other users of this host can read the room files: restrict access with chmod o-rwx", "dir", filepath.Join(dir, "partitions"), "err", err)
 	}
 	if err := syncDirs(dir); err != nil {
-		return nil, fmt.Errorf("data directory %s: %w", dir, err)
+		return nil, fmt.Errorf("cannot sync data directory %s to disk: %w", dir, err)
 	}
 	l := newLog(dir, identity, synced, opts.Logger)
 	if err := l.checkOtherHosts(context.Background()); err != nil {
@@ -157,7 +157,7 @@ func (l *Log) CloseIdle(partition int) {
 // logClose logs the error, if any, of closing p.
 func (l *Log) logClose(p *partitionFile, err error) {
 	if err != nil {
-		l.logger.Warn("cannot close a partition", "partition", p.partition, "err", err)
+		l.logger.Warn("cannot close a partition's SQLite file", "partition", p.partition, "err", err)
 	}
 }
 

@@ -18,7 +18,7 @@ func blockSize(st *unix.Statfs_t) uint64 { return uint64(st.Bsize) }
 func rejectNetworkFileSystem(dir string) error {
 	var st unix.Statfs_t
 	if err := unix.Statfs(dir, &st); err != nil {
-		return fmt.Errorf("data directory %s: %w", dir, err)
+		return fmt.Errorf("cannot determine the file system of data directory %s: %w", dir, err)
 	}
 	kind, from := unix.ByteSliceToString(st.Fstypename[:]), unix.ByteSliceToString(st.Mntfromname[:])
 	_, program, _ := strings.Cut(kind, ".") // kind looks like "fusefs.sshfs"

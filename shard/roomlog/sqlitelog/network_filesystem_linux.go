@@ -31,7 +31,7 @@ func blockSize(st *unix.Statfs_t) uint64 {
 func rejectNetworkFileSystem(dir string) error {
 	var st unix.Statfs_t
 	if err := unix.Statfs(dir, &st); err != nil {
-		return fmt.Errorf("data directory %s: %w", dir, err)
+		return fmt.Errorf("cannot determine the file system of data directory %s: %w", dir, err)
 	}
 	kind := networkTypes[uint32(st.Type)]
 	if uint32(st.Type) == unix.FUSE_SUPER_MAGIC {

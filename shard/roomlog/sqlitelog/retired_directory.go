@@ -47,7 +47,7 @@ func editCluster(dir string, edit func(*clusterFile)) error {
 	path := filepath.Join(dir, "cluster.json")
 	before, err := readCluster(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("data directory %s: %w", dir, err)
+		return fmt.Errorf("cannot read cluster.json in data directory %s: %w", dir, err)
 	}
 	after := before
 	if edit(&after); after == before {
@@ -57,7 +57,7 @@ func editCluster(dir string, edit func(*clusterFile)) error {
 		err = atomicfile.SyncDir(dir)
 	}
 	if err != nil {
-		return fmt.Errorf("data directory %s: %w", dir, err)
+		return fmt.Errorf("cannot update cluster.json in data directory %s: %w", dir, err)
 	}
 	return nil
 }

@@ -44,7 +44,7 @@ func (l *Log) Cut(ctx context.Context, partition int, epoch uint64, room string,
 			err = p.checkpoint(ctx)
 		}
 		if err != nil {
-			return l.writeError("remove old records of", partition, known, err)
+			return l.writeError("cannot remove old records of", partition, known, err)
 		}
 	}
 	return nil

@@ -68,7 +68,7 @@ func (l *Log) probe(ctx context.Context, sync string) (fault *comms.Fault, full 
 	err := probeSQLite(ctx, path, sync)
 	for _, end := range []string{"", "-wal", "-shm", "-journal"} {
 		if err := os.Remove(path + end); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			l.logger.Warn("cannot remove the write test file", "err", err)
+			l.logger.Warn("cannot remove the temporary file that tests whether the disk is writable", "err", err)
 		}
 	}
 	var made *fs.PathError

@@ -101,7 +101,7 @@ func exportTo(ctx context.Context, log roomlog.Log, f *os.File, opts Options) (s
 			return s, err
 		}
 	} else {
-		opts.Note("resuming at partition %d: %d records are in %s", from, e.recordsDone, f.Name())
+		opts.Note("resuming at partition %d: %d records were already exported to %s", from, e.recordsDone, f.Name())
 	}
 	return e.writePartitions(ctx, from)
 }
@@ -136,7 +136,7 @@ func openPartialFile(path string) (*os.File, error) {
 // and truncates the rest. It returns the partition to continue with, or -1 if the file has no header.
 func (e *exporter) resume(ctx context.Context, f *os.File) (from int, err error) {
 	bad := func(err error) (int, error) {
-		return 0, fmt.Errorf("%s: %w (remove this file to start over)", f.Name(), err)
+		return 0, fmt.Errorf("cannot resume the export in %s: %w (remove this file to start over)", f.Name(), err)
 	}
 	in := newLineReader(f)
 	h, err := in.readHeader(e.opts.Partitions)
@@ -147,10 +147,10 @@ func (e *exporter) resume(ctx context.Context, f *os.File) (from int, err error)
 		return bad(err)
 	}
 	if h.Log != e.log.Identity() {
-		return bad(fmt.Errorf("it was exported from storage %s, not %s", h.Log, e.log.Identity()))
+		return bad(fmt.Errorf("the file was exported from the storage with ID %s, but this storage has ID %s", h.Log, e.log.Identity()))
 	}
 	if now, err := e.version(ctx); err != nil || h.Version != now {
-		return bad(errors.Join(err, fmt.Errorf("it has format version %d, but storage now has version %d", h.Version, now)))
+		return bad(errors.Join(err, fmt.Errorf("the file has format version %d, but storage now has version %d", h.Version, now)))
 	}
 	e.recordsExpected = h.Records
 	keep := in.offset
@@ -168,12 +168,12 @@ func (e *exporter) resume(ctx context.Context, f *os.File) (from int, err error)
 			s.addRoom(*line)
 		case *recordLine:
 			if s.rooms[line.In] == nil {
-				return bad(fmt.Errorf("line %d: record without a room", in.n))
+				return bad(fmt.Errorf("line %d has a record of a room that the file has not declared", in.n))
 			}
 			s.addRecord(line.record())
 		case *endLine:
 			if got := s.endLine(line.End); got != *line {
-				return bad(fmt.Errorf("partition %d is damaged", line.End))
+				return bad(fmt.Errorf("the file's data for partition %d is damaged", line.End))
 			}
 			same, err := e.logMatchesExport(ctx, from, line.End, s)
 			if err != nil {

@@ -146,7 +146,7 @@ func (l *lineReader) read() ([]byte, error) {
 func (l *lineReader) checkAtEOF() error {
 	last := l.n
 	if _, err := l.read(); !errors.Is(err, errEndsEarly) {
-		return fmt.Errorf("line %d follows the end of the export, which is line %d: import each export into a separate cluster", l.n, last)
+		return fmt.Errorf("the file continues at line %d, although the export ends at line %d: if it contains several exports, import each into a separate cluster", l.n, last)
 	}
 	return nil
 }
@@ -182,9 +182,9 @@ func (l *lineReader) readHeader(partitions int) (header, error) {
 	case !ok:
 		return header{}, errors.New("not a px export: the first line is not a header")
 	case h.Version < 1 || h.Version > version:
-		return header{}, fmt.Errorf("the export has version %d, but this px supports up to %d: run a newer px", h.Version, version)
+		return header{}, fmt.Errorf("the export has version %d, but this px supports versions only up to %d: run a newer px", h.Version, version)
 	case h.Partitions != partitions:
-		return header{}, fmt.Errorf("the export is from a cluster with %d partitions, not %d", h.Partitions, partitions)
+		return header{}, fmt.Errorf("the export is from a cluster with %d partitions, but this cluster has %d", h.Partitions, partitions)
 	case !validIdentity(h.Log):
 		return header{}, fmt.Errorf("the export has an invalid storage ID %q", h.Log)
 	}

@@ -67,7 +67,7 @@ func Import(ctx context.Context, log roomlog.Log, r io.Reader, opts Options) (s 
 	for {
 		line, err := in.next()
 		if err != nil {
-			return s, errors.Join(fmt.Errorf("%w (earlier records were imported: import a complete copy of the export to resume, or keep the partial data with px import --keep-partial)", err), i.storeBatch(ctx))
+			return s, errors.Join(fmt.Errorf("%w (the import is incomplete: to resume it, import an undamaged copy of the export, or keep the partial data with px import --keep-partial)", err), i.storeBatch(ctx))
 		}
 		if err := ctx.Err(); err != nil {
 			return s, err
@@ -144,7 +144,7 @@ func (i *importer) importRoom(ctx context.Context, line *roomLine) error {
 // importRecord stores a record, unless the log already has it.
 func (i *importer) importRecord(ctx context.Context, line *recordLine) error {
 	if i.partition < 0 || i.sum.rooms[line.In] == nil {
-		return fmt.Errorf("the export is damaged: a record of room %s precedes that room's line", line.In)
+		return fmt.Errorf("the export is damaged: a record of room %s comes before the line that declares the room", line.In)
 	}
 	r := line.record()
 	i.sum.addRecord(r)
@@ -178,7 +178,7 @@ func (i *importer) addToBatch(ctx context.Context, epoch uint64, r roomlog.Recor
 // beginPartition makes partition the current one, and reads what the log already has of it.
 func (i *importer) beginPartition(ctx context.Context, partition int) error {
 	if partition < 0 || partition >= i.opts.Partitions {
-		return fmt.Errorf("the export is damaged: there is no partition %d", partition)
+		return fmt.Errorf("the export is damaged: it refers to partition %d, which does not exist", partition)
 	}
 	i.partition, i.sum, i.heads, i.wasComplete = partition, newPartitionSum(), map[string]uint64{}, false
 	var err error
@@ -194,7 +194,7 @@ func (i *importer) beginPartition(ctx context.Context, partition int) error {
 func (i *importer) readImportOwner(ctx context.Context, partition int) (o roomlog.Owner, err error) {
 	err = retryRefused(ctx, func() (err error) { o, err = i.log.Owner(ctx, partition); return err })
 	if err == nil && o.Epoch != 0 && o.Boot != i.boot {
-		err = fmt.Errorf("partition %d was used before (epoch %d of %s), but an import requires empty storage: use a new --data directory, or a new --cluster name on NATS", partition, o.Epoch, o.Name)
+		err = fmt.Errorf("partition %d was used before (in epoch %d, by %s), but an import requires empty storage: use a new --data directory, or a new --cluster name on NATS", partition, o.Epoch, o.Name)
 	}
 	return o, err
 }
@@ -223,7 +223,7 @@ func (i *importer) storeBatch(ctx context.Context) error {
 	}
 	epoch := batch[0].Epoch
 	if epoch < i.owner.Epoch {
-		return fmt.Errorf("records of epoch %d follow the higher epoch %d: the export is damaged, or another process changed the storage", epoch, i.owner.Epoch)
+		return fmt.Errorf("cannot import records of epoch %d, because their partition is already at the later epoch %d: the export is damaged, or another process changed the storage", epoch, i.owner.Epoch)
 	}
 	if i.owner.Epoch < epoch {
 		if err := retryRefused(ctx, func() error { return i.acquire(ctx, epoch) }); err != nil {
@@ -299,7 +299,7 @@ func (i *importer) acquire(ctx context.Context, epoch uint64) error {
 // export, and releases it.
 func (i *importer) endPartition(ctx context.Context, line *endLine) error {
 	if i.partition != line.End {
-		return fmt.Errorf("the export is damaged: the end of partition %d is out of order", line.End)
+		return fmt.Errorf("the export is damaged: the line that ends partition %d is out of order", line.End)
 	}
 	if err := i.storeBatch(ctx); err != nil {
 		return err
@@ -312,7 +312,7 @@ func (i *importer) endPartition(ctx context.Context, line *endLine) error {
 		return err
 	}
 	if stored != *line {
-		return fmt.Errorf("partition %d holds %d rooms, %d records, sha256 %s, but the export declares %d rooms, %d records, sha256 %s", line.End, stored.Rooms, stored.Records, stored.Hash, line.Rooms, line.Records, line.Hash)
+		return fmt.Errorf("verification of the import failed: partition %d holds %d rooms, %d records, sha256 %s, but the export declares %d rooms, %d records, sha256 %s", line.End, stored.Rooms, stored.Records, stored.Hash, line.Rooms, line.Records, line.Hash)
 	}
 	if err := i.releasePartition(ctx); err != nil {
 		return err

@@ -53,7 +53,7 @@ func (c *roomReader) fill(ctx context.Context, log roomlog.Log, partition int) e
 			return fmt.Errorf("storage is damaged: room %s is missing record %d", c.info.Name, c.next+uint64(i))
 		}
 		if !utf8.ValidString(r.User) || !utf8.ValidString(r.ID) || !utf8.ValidString(r.Content) {
-			return fmt.Errorf("storage is damaged: room %s: record %d is not UTF-8", c.info.Name, r.Seq)
+			return fmt.Errorf("storage is damaged: in room %s, record %d is not UTF-8", c.info.Name, r.Seq)
 		}
 	}
 	c.next += uint64(len(c.page))

@@ -473,12 +473,12 @@ func TestImportRejectsInvalidInputOrTarget(t *testing.T) {
 		"a path for a log":      {replace(h.Log, "../../x"), "invalid storage ID"},
 		"one word changed":      {replace(`"user":"ada"`, `"user":"eve"`), "damaged"},
 		"a record left out":     {text[:strings.Index(text, `{"seq":2,`)] + text[strings.Index(text, `{"seq":3,`):], ""},
-		"two exports":           {text + text, fmt.Sprintf("line %d follows the end", strings.Count(text, "\n")+1)},
+		"two exports":           {text + text, fmt.Sprintf("continues at line %d,", strings.Count(text, "\n")+1)},
 		"cut in the middle":     {text[:len(text)/2], "is truncated"},
 		"cut in a character":    {text[:strings.IndexFunc(text, func(r rune) bool { return r > 0x7f })+1], "is truncated"},
 		"without its end":       {text[:strings.Index(text, `{"total"`)], "is truncated"},
 		"in Latin-1":            {replace(`"user":"ada"`, "\"user\":\"\xe4da\""), "line 3 is not UTF-8"},
-		"record without a room": {text[:strings.Index(text, "\n")+1] + text[strings.Index(text, `{"seq":1,`):], "precedes that room's line"},
+		"record without a room": {text[:strings.Index(text, "\n")+1] + text[strings.Index(text, `{"seq":1,`):], "before the line that declares the room"},
 	} {
 		if _, err := Import(t.Context(), openSQLite(t, t.TempDir()), strings.NewReader(c.text), options); err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), ": line ") {
 			t.Errorf("%s: %v, want %q", name, err, c.want)

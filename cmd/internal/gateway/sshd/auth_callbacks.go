@@ -152,7 +152,7 @@ func (l *login) keyboardInteractive(conn ssh.ConnMetadata, ask ssh.KeyboardInter
 }
 
 // errNoKey is returned when a user without an SSH key tries to register or add a device.
-var errNoKey = errors.New("this requires an SSH key; create one with ssh-keygen and reconnect")
+var errNoKey = errors.New("you need an SSH key to register an account or to add a device; create one with ssh-keygen and reconnect")
 
 // logInFunc returns a replacement for client.Connect that vouches for the user's key and address.
 func (srv *Server) logInFunc(p *identity) func(context.Context, client.Options) (*client.Session, error) {

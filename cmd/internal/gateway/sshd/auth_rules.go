@@ -35,10 +35,10 @@ func (p *identity) commandRefusal(command string) string {
 		return p.notice
 	case p.keyRejected && p.wanted != "":
 		return fmt.Sprintf("authentication as %s failed: no SSH key was accepted. Use a key of that account (ssh -i FILE), "+
-			"or add this key: log in once from a terminal and enter a code from /device", p.wanted)
+			"or add your key to the account: run /device where you are already logged in, then connect with ssh interactively and enter the code", p.wanted)
 	case p.keyRejected:
 		return "authentication failed: the SSH key is of an unsupported type or could not sign. Use an Ed25519, ECDSA or RSA key " +
-			"that needs no passphrase prompt, or connect as a guest with ssh -o PubkeyAuthentication=no"
+			"that ssh can use without asking for a passphrase, or connect as a guest with ssh -o PubkeyAuthentication=no"
 	case p.wanted != "" && len(words) > 0 && words[0] == "send":
 		return fmt.Sprintf("authentication as %s failed: no SSH key was offered. Use a key of that account (ssh -i FILE), "+
 			"or connect with an unregistered name to send as a guest", p.wanted)

@@ -139,7 +139,7 @@ func (srv *Server) serve(stopping context.Context, nc net.Conn, host ssh.Signer)
 				return
 			}
 			if offered.ChannelType() != "session" {
-				offered.Reject(ssh.Prohibited, "this chat server does not support forwarding") //nolint:errcheck // the client may have disconnected
+				offered.Reject(ssh.Prohibited, "this chat server does not support SSH forwarding") //nolint:errcheck // the client may have disconnected
 				continue
 			}
 			if open.Load() == maxSessions {

@@ -144,7 +144,7 @@ func (s *session) fail(format string, args ...any) int {
 // command runs a non-interactive command.
 func (s *session) command(ctx context.Context, line string) int {
 	if s.vars["TERM"] != "" {
-		return s.fail("commands cannot run in a terminal: omit -t from the ssh command")
+		return s.fail("commands for scripts do not accept a pseudo-terminal: omit -t from the ssh command")
 	}
 	if why := s.user.commandRefusal(line); why != "" {
 		return s.fail("%s", why)
@@ -176,7 +176,7 @@ func (in confirmedInput) Read(p []byte) (int, error) {
 func (s *session) interactiveProgram() func(context.Context) int {
 	if !s.hasPTY {
 		return func(context.Context) int {
-			return s.fail("the chat needs a terminal: add -t. For the commands available to scripts, run %s help", access.SSHCommand(s.server.address(s.local), cmp.Or(s.user.name, "NAME")))
+			return s.fail("the chat needs a terminal: add -t to the ssh command. For the commands available to scripts, run %s help", access.SSHCommand(s.server.address(s.local), cmp.Or(s.user.name, "NAME")))
 		}
 	}
 	if term.IsLineTerminal(s.vars["TERM"]) {

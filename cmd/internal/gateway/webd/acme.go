@@ -56,13 +56,13 @@ func (a *ACME) watch(ctx context.Context) {
 	for {
 		switch cert, err := a.manager.GetCertificate(hello); {
 		case err != nil:
-			a.logger.Error("cannot obtain a TLS certificate: check that the certificate authority can reach this gateway on port 443 of the host",
+			a.logger.Error("cannot obtain a TLS certificate: check that the certificate authority can reach this gateway on port 443 at its public host name",
 				"host", a.host, "err", err)
 		case !cert.Leaf.NotAfter.Equal(a.Expires()):
 			a.expires.Store(&cert.Leaf.NotAfter)
 			a.logger.Info("using a TLS certificate from ACME", "host", a.host, "expires", cert.Leaf.NotAfter)
 		case time.Until(cert.Leaf.NotAfter) < cert.Leaf.NotAfter.Sub(cert.Leaf.NotBefore)/20:
-			a.logger.Error("cannot renew the TLS certificate: check that the certificate authority can reach this gateway on port 443 of the host",
+			a.logger.Error("cannot renew the TLS certificate: check that the certificate authority can reach this gateway on port 443 at its public host name",
 				"host", a.host, "expires", cert.Leaf.NotAfter)
 		}
 		if ctxtime.Sleep(ctx, acmeInterval) != nil {

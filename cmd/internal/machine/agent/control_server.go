@@ -80,9 +80,9 @@ func (a *Agent) handleSetSecret(_ *http.Request, secret membership.Secret) (stru
 	case secret.Equal(own):
 		return struct{}{}, nil
 	case file == "":
-		return struct{}{}, machine.Reject(errors.New("its secret comes from PX_SECRET, which px cannot change"))
+		return struct{}{}, machine.Reject(errors.New("this machine's secret comes from the variable PX_SECRET, which px cannot change"))
 	case !machine.Overlap(secret, own):
-		return struct{}{}, machine.Reject(errors.New("the new secret is not the next step of a rotation from this machine's secret: copy the current secret file to this machine"))
+		return struct{}{}, machine.Reject(errors.New("this machine has missed a step of a secret rotation, so it cannot accept the new secret: copy the current secret file to this machine"))
 	}
 	return struct{}{}, machine.Reject(secret.Save(file))
 }

@@ -65,7 +65,7 @@ func (a *Agent) listen(addr machine.Addr) (err error) {
 		err = call.Err
 	}
 	if err != nil {
-		return fmt.Errorf("cannot listen on %s: %w; pass --machine HOST:PORT with an address of this machine, where PORT and PORT+%d to PORT+%d are free",
+		return fmt.Errorf("cannot listen on %s: %w; pass an address of this machine with --machine HOST:PORT. PORT must be free, and so must the ports from PORT+%d to PORT+%d",
 			addr.At(machine.PortControl), err, machine.PortShard, machine.PortControl)
 	}
 	return nil
@@ -79,7 +79,7 @@ func (a *Agent) resume(ctx context.Context, state machine.State) (machine.State,
 		return state, err
 	}
 	if t := a.opts.Token; t != nil && !t.IsFor(state.Roster, keys.Secret().Present) {
-		return state, fmt.Errorf("%s belongs to another cluster than the join token: omit --join, or pass an empty directory with --data", a.cfg.Data)
+		return state, fmt.Errorf("data directory %s and the join token belong to different clusters: omit --join, or pass an empty directory with --data", a.cfg.Data)
 	}
 	moved := a.opts.Addr != "" && a.opts.Addr != self.Addr
 	if err = a.listen(cmp.Or(a.opts.Addr, self.Addr)); err == nil && !moved {
@@ -88,7 +88,7 @@ func (a *Agent) resume(ctx context.Context, state machine.State) (machine.State,
 	client := machine.NewClient(keys)
 	defer client.Close()
 	if isRunning(ctx, client, self) {
-		return state, fmt.Errorf("machine %s is already running on %s, at %s", self.Name, a.cfg.Data, self.Addr)
+		return state, fmt.Errorf("machine %s is already running with data directory %s, at address %s", self.Name, a.cfg.Data, self.Addr)
 	}
 	if err != nil {
 		return state, err
@@ -110,7 +110,7 @@ func isRunning(ctx context.Context, client *machine.Client, m machine.Member) bo
 // afterwards, by finishJoining, so that a crash cannot leave a machine in the roster that has no data directory.
 func (a *Agent) enroll(ctx context.Context) (state machine.State, err error) {
 	if _, err := os.Stat(filepath.Join(a.cfg.Data, "cluster.json")); err == nil {
-		return state, fmt.Errorf("%s already has the rooms of a cluster, and joining would hide them: pass an empty directory with --data", a.cfg.Data)
+		return state, fmt.Errorf("data directory %s already has the rooms of a cluster, which would become inaccessible after joining: pass an empty directory with --data", a.cfg.Data)
 	}
 	client, err := machine.NewTokenClient(*a.opts.Token)
 	if err != nil {
@@ -140,7 +140,7 @@ func explainEnrollError(token machine.Token, err error) error {
 	if errors.Is(err, machine.ErrWrongToken) || machine.IsTLSRefusal(err) {
 		return machine.ErrWrongToken
 	}
-	return cmp.Or(token.CheckExpiry(time.Now()), fmt.Errorf("cannot reach the cluster: %w; check that px is running there, and that the firewall allows that port", err))
+	return cmp.Or(token.CheckExpiry(time.Now()), fmt.Errorf("cannot reach the cluster: %w; check that px is running at that address, and that the firewall allows the port", err))
 }
 
 // saveSecret writes the cluster secret to the data directory, unless this machine is configured with it already.
@@ -149,7 +149,7 @@ func (a *Agent) saveSecret(secret membership.Secret) error {
 	file := membership.SecretFile(a.cfg.Data, a.cfg.SecretFile, a.cfg.Secret)
 	switch {
 	case err == nil && !bytes.Equal(own.Present, secret.Present):
-		return fmt.Errorf("%s has the secret of another cluster: remove it, and px fetches the right one", cmp.Or(file, "PX_SECRET"))
+		return fmt.Errorf("%s has the secret of another cluster: remove that secret and join again, so that px fetches this cluster's secret", cmp.Or(file, "PX_SECRET"))
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return err
 	}

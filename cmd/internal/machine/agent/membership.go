@@ -22,7 +22,7 @@ const evictTimeout = 20 * time.Second
 func (a *Agent) checkAdmitter() error {
 	state := a.file.State()
 	if state.Joining || !slices.Contains(state.Roster.Admitters(), state.Self()) {
-		return fmt.Errorf("machine %s cannot add or remove machines at present: use the first machine, or, once the rooms are replicated, any machine that stores replicas", state.Name)
+		return fmt.Errorf("machine %s cannot add or remove machines at present: use the machine that created the cluster. After the rooms are replicated, any machine that stores replicas also works", state.Name)
 	}
 	return nil
 }
@@ -63,7 +63,7 @@ func (a *Agent) handleEnroll(r *http.Request, req machine.JoinRequest) (machine.
 	if err != nil {
 		return machine.Enrollment{}, machine.Reject(err)
 	}
-	a.logger.Info("sent the cluster secret to a machine with a join token", "machine", req.Member.Name, "from", host)
+	a.logger.Info("sent the cluster secret to a machine that presented a valid join token", "machine", req.Member.Name, "from", host)
 	return machine.Enrollment{Addr: req.Member.Addr, Cluster: state.Cluster, Secret: secret, Roster: state.Roster}, nil
 }
 
@@ -145,7 +145,7 @@ func (a *Agent) evict(ctx context.Context, m machine.Member) error {
 			return nil
 		}
 		if ctxtime.Sleep(ctx, 250*time.Millisecond) != nil {
-			return fmt.Errorf("cannot remove machine %s, because the stores have no majority without it (%w): start the machines that are down", m.Name, err)
+			return fmt.Errorf("cannot remove machine %s, because the other machines that store replicas have no majority without it (%w): start the machines that are down", m.Name, err)
 		}
 	}
 }
@@ -153,7 +153,7 @@ func (a *Agent) evict(ctx context.Context, m machine.Member) error {
 func (a *Agent) tryEvict(ctx context.Context, m machine.Member) error {
 	s := a.store.Load()
 	if s == nil {
-		return errors.New("this machine's store has not started")
+		return errors.New("this machine's embedded NATS server has not started")
 	}
 	streams, err := s.Streams(ctx)
 	if err != nil {

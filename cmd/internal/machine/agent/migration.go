@@ -133,7 +133,7 @@ func (a *Agent) finishCopy(ctx context.Context, c *roomCopy, limit time.Duration
 		return mirror.Summary{}, err
 	}
 	if len(others) > 0 {
-		return mirror.Summary{}, fmt.Errorf("%s %s has started on the SQLite files during the copy: stop it so that the rooms can be replicated", others[0].Role, others[0].Name)
+		return mirror.Summary{}, fmt.Errorf("%s %s started using the SQLite files during the migration: stop that node so that the rooms can be replicated", others[0].Role, others[0].Name)
 	}
 	return c.mirror.Finish(ctx)
 }

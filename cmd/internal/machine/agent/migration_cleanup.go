@@ -37,7 +37,7 @@ func (a *Agent) removeMigratedFiles(ctx context.Context) {
 	if err == nil {
 		a.logger.Info("removed the SQLite files; the migration is complete")
 	} else if ctx.Err() == nil {
-		a.logger.Error("cannot remove the SQLite files; the next start tries again (see px help clustering)", "dir", a.cfg.Data, "err", err)
+		a.logger.Error("cannot remove the SQLite files; px tries again at its next start (see px help clustering)", "dir", a.cfg.Data, "err", err)
 	}
 }
 
@@ -54,8 +54,8 @@ func (a *Agent) verifyMigratedFiles(ctx context.Context) error {
 		return err
 	}
 	if sum.Hash != want {
-		return fmt.Errorf("the SQLite files differ from what was replicated: their hash is %s, but the replicated storage had %s at the switch", sum.Hash, want)
+		return fmt.Errorf("the SQLite files differ from what was replicated: their hash is %s, but the replicated storage had the hash %s when the cluster switched to it", sum.Hash, want)
 	}
-	a.logger.Info("the SQLite files have the same hash as the replicated storage at the switch", "sha256", sum.Hash)
+	a.logger.Info("verified the migration: the SQLite files have the same hash as the data that was replicated", "sha256", sum.Hash)
 	return a.file.Update(func(s *machine.State) { s.Migrated = verified })
 }

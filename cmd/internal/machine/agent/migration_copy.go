@@ -60,7 +60,7 @@ func (c *roomCopy) catchUp(ctx context.Context) error {
 		case errors.Is(err, mirror.ErrTargetInUse) || a.roster().Replicated:
 			return ErrStaleFiles
 		case errors.Is(err, mirror.ErrDiverged) && !c.discarded:
-			a.logger.Warn("the unfinished copy does not match the SQLite files, as after a power failure or a restore; starting over", "err", err)
+			a.logger.Warn("restarting the migration to replicated storage, because the data copied so far does not match the SQLite files; a power failure or a restore can cause this", "err", err)
 			if err = c.discard(ctx); err == nil {
 				continue
 			}
@@ -78,7 +78,7 @@ func (c *roomCopy) discard(ctx context.Context) error {
 	defer c.close()
 	streams, ok := c.streams.(*jetstreamlog.Log)
 	if !ok {
-		return fmt.Errorf("cannot discard a %T", c.streams)
+		return fmt.Errorf("internal error: cannot delete the partly migrated data from storage of type %T", c.streams)
 	}
 	err := streams.DiscardRooms(ctx)
 	c.discarded = err == nil
@@ -136,7 +136,7 @@ func (c *roomCopy) reportProgress(ctx context.Context) {
 		if done == 0 { // The records are still being counted.
 			text = "copying the rooms"
 		} else if done == total {
-			text = "copying the latest changes"
+			text = "copying the latest changes to the replicated storage"
 		}
 		c.agent.setProgress(text)
 		if time.Since(logged) >= progressLogInterval {
@@ -169,9 +169,9 @@ func (c *roomCopy) awaitSoleUse(ctx context.Context) error {
 		if running == nil {
 			continue
 		}
-		text := fmt.Sprintf("waiting for %s %s (process %d) to stop using the SQLite files: stop it, and start it again once the rooms are replicated", running.Role, running.Name, running.OS.PID)
+		text := fmt.Sprintf("waiting for %s %s (process %d) to stop using the SQLite files: stop that node, and start it again once the rooms are replicated", running.Role, running.Name, running.OS.PID)
 		if c.agent.setProgress(text); text != logged {
-			c.agent.logger.Warn("cannot replicate the rooms while another process uses the SQLite files: stop it", "node", running.Name, "pid", running.OS.PID)
+			c.agent.logger.Warn("cannot replicate the rooms while another process uses the SQLite files: stop that process", "node", running.Name, "pid", running.OS.PID)
 			logged = text
 		}
 		if err := ctxtime.Sleep(ctx, refreshInterval); err != nil {

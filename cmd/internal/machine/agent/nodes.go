@@ -76,7 +76,7 @@ func (a *Agent) runNodes(ctx context.Context) error {
 		if ctx.Err() != nil || !errors.Is(err, roomlog.ErrNoAnswer) {
 			return err
 		}
-		a.logger.Warn("cannot start the nodes, because the stores do not respond; retrying", "err", err)
+		a.logger.Warn("cannot start this machine's nodes, because the replicated storage does not respond; retrying", "err", err)
 		if err := ctxtime.Sleep(ctx, time.Second); err != nil {
 			return err
 		}
@@ -123,7 +123,7 @@ func (a *Agent) awaitStreams(ctx context.Context) (roomlog.Log, error) {
 			return nil, ctx.Err()
 		}
 	}
-	failures := roomlog.NewOutage(a.logger, "cannot open the rooms; waiting for a majority of the machines with a store", "")
+	failures := roomlog.NewOutage(a.logger, "cannot open the rooms; waiting for a majority of the machines that store replicas", "")
 	for {
 		log, err := a.openStreams(ctx, false)
 		if err == nil {
@@ -197,7 +197,7 @@ func (a *Agent) awaitReady(ctx context.Context, n *nodes) {
 		limited, cancel := context.WithTimeout(ctx, catchUpTimeout)
 		defer cancel()
 		if a.awaitStore(limited, (*store.Store).IsCurrent) != nil && ctx.Err() == nil {
-			a.logger.Info("this machine's replicas are still catching up; px machine list shows when all are current")
+			a.logger.Info("this machine's replicas are still catching up; px machine list shows their progress")
 		}
 	}
 	if ctx.Err() == nil {
@@ -215,7 +215,7 @@ func (a *Agent) reportWaiting(ctx context.Context, router *app.Router) {
 		}
 		remedy := a.waitingFor()
 		if len(roster.Stores()) < machine.Replicas {
-			remedy += "; add another with px machine token and px up --join TOKEN"
+			remedy += "; add a machine with px machine token and px up --join TOKEN"
 		}
 		router.SetMachineFaults(comms.Fault{What: "the rooms are not replicated yet", Remedy: remedy})
 	}
@@ -236,7 +236,7 @@ func (a *Agent) forgetRemovedNodes(ctx context.Context, log roomlog.Log) {
 		if done, err := deregisterRemoved(ctx, log, roster); done {
 			forgotten = removed(roster)
 		} else if err != nil {
-			a.logger.Debug("cannot deregister the nodes of a removed machine; retrying", "err", err)
+			a.logger.Debug("cannot delete a removed machine's nodes from the heartbeat registry; retrying", "err", err)
 		}
 	}
 }

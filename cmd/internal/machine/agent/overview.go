@@ -19,7 +19,7 @@ func (a *Agent) waitingFor() string {
 		return ""
 	}
 	if stores := len(roster.Stores()); stores < machine.Replicas {
-		return fmt.Sprintf("%d of the %d machines with a store that replication requires have joined", stores, machine.Replicas)
+		return fmt.Sprintf("%d of the %d machines required for replication have joined", stores, machine.Replicas)
 	}
 	var down []string
 	for _, m := range roster.RunningStores() {
@@ -33,7 +33,7 @@ func (a *Agent) waitingFor() string {
 	if first, _ := a.reportOf(roster.First()); first.progress != "" {
 		return first.progress
 	}
-	return fmt.Sprintf("waiting for the stores to connect to each other on port %d", a.Self().Addr.Port(machine.PortRoutes))
+	return fmt.Sprintf("waiting for the machines' embedded NATS servers to connect to each other on port %d", a.Self().Addr.Port(machine.PortRoutes))
 }
 
 func (a *Agent) handleList(r *http.Request, _ struct{}) (machine.Overview, error) {

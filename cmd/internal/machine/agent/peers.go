@@ -160,7 +160,7 @@ func (a *Agent) syncLoop(ctx context.Context, name string) {
 		case 1: // Each rotation causes one refusal, on the connection that used the old secret.
 			continue
 		case missedSyncs:
-			a.logger.Warn("cannot connect to a machine, because it has another secret: copy the current secret file to the machine that missed the rotation, and restart px there", "machine", name)
+			a.logger.Warn("cannot connect to a machine, because its cluster secret differs from this machine's: copy the current secret file to the machine that missed the rotation, and restart px there", "machine", name)
 		}
 		select {
 		case <-ctx.Done():

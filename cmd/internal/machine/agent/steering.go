@@ -54,7 +54,7 @@ func (a *Agent) steer(ctx context.Context, s *store.Store) {
 			}
 		}
 		if err != nil && ctx.Err() == nil {
-			a.logger.Debug("cannot move a replica or leader; retrying", "err", err)
+			a.logger.Debug("cannot move a stream's replica or leadership to another machine; retrying", "err", err)
 		}
 	}
 }

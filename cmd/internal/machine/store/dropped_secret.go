@@ -36,7 +36,7 @@ func (s *Store) CloseRoutesExcept(pins []string) error {
 
 func (s *Store) reload(opts *server.Options) error {
 	if err := s.server.ReloadOptions(opts); err != nil {
-		return fmt.Errorf("reconfigure the embedded NATS server: %w", err)
+		return fmt.Errorf("cannot reconfigure the embedded NATS server: %w", err)
 	}
 	return nil
 }

@@ -48,7 +48,7 @@ func Start(opts Options) (*Store, error) {
 	s.routes, s.maxStored = s.wantedRoutes(), storageLimit(opts)
 	var err error
 	if s.server, err = server.NewServer(s.serverOptions()); err != nil {
-		return nil, fmt.Errorf("embedded NATS server: %w", err)
+		return nil, fmt.Errorf("cannot start the embedded NATS server: %w", err)
 	}
 	s.server.SetLogger(s.log, false, false)
 	s.server.Start()
@@ -144,14 +144,14 @@ func (s *Store) handOver(ctx context.Context) (pending bool) {
 	for _, stream := range s.LocalStreams() {
 		if stream.Leader == s.opts.Self.Name {
 			if err := s.server.JetStreamStepdownStream(roomsAccount, stream.Name); err != nil {
-				s.opts.Logger.Debug("cannot hand over a stream", "stream", stream.Name, "err", err)
+				s.opts.Logger.Debug("cannot transfer a stream's leadership to another machine", "stream", stream.Name, "err", err)
 			}
 		}
 		pending = pending || stream.Leader == s.opts.Self.Name || stream.Leader == ""
 	}
 	if s.IsMetaLeader() {
 		if err := s.MoveMetaLeader(ctx, ""); err != nil {
-			s.opts.Logger.Debug("cannot hand over the metadata group", "err", err)
+			s.opts.Logger.Debug("cannot transfer the leadership of JetStream's metadata group to another machine", "err", err)
 		}
 	}
 	leader, _ := s.metaGroup()
