@@ -13,10 +13,11 @@ const (
 	maxBackoff       = 2 * time.Second       // maximum delay between retries
 )
 
-// backoff returns the delay after the given number of failures. It adds jitter, so that the clients of a failed
-// server do not all reconnect at once.
+// backoff returns the delay after the given number of failures. It doubles with every second failure, so that it adds at
+// most about half to the duration of a short outage. It has jitter, so that the clients of a failed server do not all
+// reconnect at once.
 func backoff(failures int) time.Duration {
-	d := min(minBackoff<<min(failures, 10), maxBackoff)
+	d := min(minBackoff<<min(failures/2, 10), maxBackoff)
 	return d/2 + rand.N(d/2+1)
 }
 

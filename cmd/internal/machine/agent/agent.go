@@ -46,6 +46,8 @@ type Agent struct {
 	nodes    atomic.Pointer[nodes]       // nil until the nodes have started for the first time
 	progress atomic.Pointer[string]      // state of the migration; may be nil
 
+	closingFiles sync.WaitGroup // the SQLite files, after the migration
+
 	changing  sync.Mutex // held while this machine adds or removes another
 	ready     chan struct{}
 	markReady func()

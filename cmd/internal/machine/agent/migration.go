@@ -64,7 +64,11 @@ func (a *Agent) migrate(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	defer log.Close()
+	defer a.closingFiles.Go(func() { // Closing syncs every file, and users must not wait for that.
+		if err := log.Close(); err != nil {
+			a.logger.Warn("cannot close the SQLite files", "err", err)
+		}
+	})
 	files, ok := log.(*sqlitelog.Log)
 	if !ok {
 		return fmt.Errorf("%s has changed while px was starting: start px again", machine.FileName)

@@ -26,6 +26,7 @@ func (a *Agent) removeMigratedFiles(ctx context.Context) {
 	if a.file.State().Migrated == "" || ctxtime.Sleep(ctx, cleanupDelay) != nil {
 		return
 	}
+	a.closingFiles.Wait()
 	err := a.verifyMigratedFiles(ctx)
 	if err == nil {
 		failpoint.Hit("migration.beforeRemoval")

@@ -61,6 +61,7 @@ func (a *Agent) Reload() {
 // runNodes serves the rooms until ctx ends: on the first machine from SQLite until it has migrated them, and then from
 // the streams.
 func (a *Agent) runNodes(ctx context.Context) error {
+	defer a.closingFiles.Wait()
 	if err := a.migrate(ctx); err != nil {
 		return err
 	}
