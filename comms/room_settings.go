@@ -240,7 +240,7 @@ func checkFactInRoom(room string, f Fact) error {
 		return err
 	}
 	if IsPersonal(room) != (checkPersonalFact(f) == nil) && f.Key != FactClosed {
-		return errorf(CodeBadField, "%q cannot be set for #%s: a personal room, such as @ada, accepts only account settings. All other rooms accept only room settings", truncateForError(f.Key), truncateForError(room))
+		return errorf(CodeBadField, "%q cannot be set for #%s: personal rooms accept only account settings, and all other rooms accept only room settings", truncateForError(f.Key), truncateForError(room))
 	}
 	if f.Key == FactPage && f.Value != PageNone && IsPrivate(room) {
 		return errorf(CodeBadField, "a private room cannot be published on the web")

@@ -331,7 +331,7 @@ func TestIncompatibilityErrorNamesBothSides(t *testing.T) {
 		"fits":            {func(*meta) {}, nil},
 		"no log to name":  {func(m *meta) { m.logID = "" }, nil},
 		"other version":   {func(m *meta) { m.version = 2 }, []string{"s1", "s2", "version 2", "uses 1"}},
-		"other constants": {func(m *meta) { m.constants = 0xbb }, []string{"s1", "s2", "aa", "bb", "constants"}},
+		"other constants": {func(m *meta) { m.constants = 0xbb }, []string{"s1", "s2", "aa", "bb", "placement"}},
 		"other log":       {func(m *meta) { m.logID = "log-b" }, []string{"s1", "s2", "log-a", "log-b"}},
 	} {
 		other := mine

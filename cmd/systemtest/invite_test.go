@@ -38,7 +38,7 @@ func TestInvitationsAreListedAndRevoked(t *testing.T) {
 	people(exitFailed, "revoked or suspended", "claim --code "+eves+" mia")
 
 	ada.line("/newcomer list")
-	ada.seeText(listed.ID + " by eve, 0 of 50 used")
+	ada.seeText(listed.ID + " created by eve, 0 of 50 used")
 	ada.line("/newcomer revoke " + listed.ID)
 	ada.seeText("The invitation is revoked.")
 	people(0, "", "unblock eve")

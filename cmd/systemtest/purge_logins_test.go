@@ -74,7 +74,7 @@ func TestPurgeReportsGuestsOfALostRouter(t *testing.T) {
 	}
 	troll.Close()
 	lost.kill()
-	if out := s.expect("people out", exitFailed, "1 name put out"); !strings.Contains(out, "restart: troll") {
+	if out := s.expect("people out", exitFailed, "1 name put out"); !strings.Contains(out, "restarted: troll") {
 		t.Errorf("got %q, want troll to be reported", out)
 	}
 	s.expect("people out troll", 0, "1 message")

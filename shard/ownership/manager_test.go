@@ -349,8 +349,8 @@ func TestDrainReportsUnreleasedPartitions(t *testing.T) {
 		a.log.CutOff(true)
 		start := time.Now()
 		err := a.manager.Drain(t.Context(), nil)
-		if !errors.Is(err, errStorageUnreachable) || !strings.Contains(err.Error(), "held: 3") {
-			t.Errorf("it holds %d and says %v", len(a.manager.Held()), err)
+		if !errors.Is(err, errStorageUnreachable) || !strings.Contains(err.Error(), "could not release 3") {
+			t.Errorf("the shard holds %d partitions, and Drain returned %v", len(a.manager.Held()), err)
 		}
 		if took := time.Since(start); took > 9*time.Second {
 			t.Errorf("the drain took %s", took)

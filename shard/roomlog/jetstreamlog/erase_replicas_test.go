@@ -30,7 +30,7 @@ func TestCheckReplicas(t *testing.T) {
 		"one is away":                   {3, []replica{here, {Name: "n3", Offline: true}}, "server n3 is offline"},
 		"one is silent":                 {3, []replica{here, {Name: "n3", Active: time.Minute, Lag: 500}}, "server n3 is offline"},
 		"one has come back":             {3, []replica{here, {Name: "n3", Lag: 500}}, "server n3 is offline or has just restarted"},
-		"one was removed for good":      {3, []replica{here}, "2 of 3"},
+		"one was removed for good":      {3, []replica{here}, "2 of the stream's 3"},
 		"one more than before, for now": {3, []replica{here, here, here}, ""},
 	} {
 		var info streamInfo
