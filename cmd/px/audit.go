@@ -21,8 +21,8 @@ func auditCommand() *cli.Command {
 			"shown as \"operator\", followed by the OS user who ran the command and the name of the host. Rejected commands and commands that changed " +
 			"nothing are not listed.\n\nThe log also has an entry for each room that was closed, even if an ordinary room owner closed it. " +
 			"If a user with the operator role made another user a room owner, the log also lists that owner's actions in the room.\n\n" +
-			"\"outcome unknown\" marks an action whose result could not be recorded. If the action concerned a room, print the room's " +
-			"history with px tail ROOM --no-follow. The action took effect if it appears in that history.\n\n" + requiresOperator + "\n\n" +
+			"\"outcome unknown\" marks an action whose result could not be recorded. An action in a room took effect if it " +
+			"appears in the room's history, which px tail ROOM --no-follow prints.\n\n" + requiresOperator + "\n\n" +
 			"--json prints one object per line, with these keys:\n" +
 			"  seq  the sequence number of the audit entry\n" +
 			"  t  the time of the action, in Unix milliseconds\n" +

@@ -18,8 +18,8 @@ func deleteCommand() *cli.Command {
 		Name: "delete", Usage: "delete a message, or a user's recent messages",
 		UsageText: "px delete [OPTIONS] ROOM NUMBER\npx delete [OPTIONS] ROOM --from NAME --last TIME\nexample: px delete general 1234\nexample: px delete general --from eve --last 10m",
 		Description: "The deleted text disappears for all readers immediately. It is erased from storage within a day, but remains in backups. " +
-			"To delete a topic, pass the message number of the topic change. If you delete the current topic, the room returns to an earlier topic. " +
-			"px chooses the most recent topic that was not written by the author of the deleted topic.\n\n" +
+			"To delete a topic, pass the message number of the topic change. If you delete the current topic, the room returns to " +
+			"the most recent topic by a different author.\n\n" +
 			"Requires the cluster secret or --user. The account given with --user must be the message's author, a room owner or an operator. In a terminal, px delete " +
 			"prompts for confirmation.",
 		Flags: append(slices.Concat(secretFlags(), cmdline.ConfirmFlags()), cmdline.RoomFlag(), routerFlag(), authorFlag(), keyFlag(),

@@ -24,8 +24,8 @@ func inviteCommand() *cli.Command {
 		Name: "invite", Usage: "create, list and revoke invitation codes",
 		UsageText: "px invite [OPTIONS] [COMMAND]\nexample: px invite --user ada\nexample: px invite --uses 10",
 		Description: "Without a subcommand, px invite creates an invitation and prints its code. New users need such a code to register while the registration " +
-			"policy is \"invited\". The code is valid for a week. Requires either the cluster secret, or --user with the name of your account. The account must " +
-			"be at least a week old, unless it has the operator role.\n\n--json prints an object with the keys \"code\" and \"uses\" (how many users can register with the code).",
+			"policy is \"invited\". The code is valid for a week. Requires either the cluster secret, or --user with the name of your account. Unless you are an operator, " +
+			"your account must be at least a week old.\n\n--json prints an object with the keys \"code\" and \"uses\" (how many users can register with the code).",
 		Flags: append(moderatorFlags(), usesFlag(), objectJSONFlag()),
 		Action: func(c *cli.Context) error {
 			if c.Args().Present() {

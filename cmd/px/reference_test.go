@@ -49,7 +49,7 @@ const commandConventions = `px --help lists the commands. To print one command's
 
 - Flags may come before or after a command's arguments. With px send and px edit, flags must come before the message text.
 - Many flags can also be set with an environment variable, which is shown in brackets after the flag's description.
-- A flag overrides its environment variable. An environment variable overrides the same variable in the --env-file file.
+- A flag overrides its environment variable. The environment overrides the file given with --env-file.
 - The exit status is 0 for success, 1 for failure, 2 for a usage error and 130 for an interrupt.
 - Without --secret-file, px reads the cluster secret from the environment variable PX_SECRET, if it is set.
 - The environment variable PX_REQUEST_TIMEOUT sets how long a command waits to connect to a router, and how long it waits for each response (default: 10s).
@@ -111,9 +111,11 @@ func writeCommandSection(out *strings.Builder, page cmdline.HelpPage, firstUse m
 func slashCommandReference() string {
 	var out strings.Builder
 	out.WriteString("# Slash command reference\n\n" + generatedNotice +
-		"Type these commands in the chat client, where `/help` also lists them. Arguments in brackets are optional. `#NUMBER` is a\n" +
-		"message number, such as `#1234`. `TIME` is a duration, such as `10m` or `2d`. Commands marked \"not with `--plain`\" are\n" +
-		"unavailable in `px client --plain`. See [the terminal client](terminal.md) for details.\n")
+		"Type these commands in [the chat client](terminal.md), where `/help` lists them. Bracketed arguments are optional. `#NUMBER` is a\n" +
+		"message number, such as `#1234`. `TIME` is a duration, such as `10m` or `2d`. `--plain` refers to `px client --plain`.\n\n" +
+		"`/speak known` [limits posting](moderation.md#restricting-who-can-post) to accounts at least a day old. `/member` exempts a user\n" +
+		"from `/speak` and `/slow`. `/publish search` allows search engine indexing. `/push URL text` includes message text in\n" +
+		"notifications. `/dm #ROOM TEXT` posts to that room.\n")
 	for _, group := range syntax.CommandGroups() {
 		fmt.Fprintf(&out, "\n## %s\n\n| Command | Description | Aliases |\n|---|---|---|\n", group.Purpose)
 		for _, c := range group.Commands {

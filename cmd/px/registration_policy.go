@@ -19,8 +19,8 @@ var registrationPolicies = []string{accounts.PolicyOpen, accounts.PolicyKnown, a
 const registrationHelp = `Without an argument, px registration prints the current registration policy. An account counts as new until it reaches the age set with --min-age. The policies are:
   open  anyone can register and post
   known  anyone can register. Guests and new accounts can read but cannot post
-  invited  only users with an invitation can register, and they can post immediately. Guests can read but cannot post. The same limit applies to new accounts that were registered without an invitation
-  closed  nobody can register, and guests cannot log in. New accounts can read but cannot post
+  invited  only invited users can register, and they can post immediately. Guests can read but cannot post, and neither can new accounts that registered uninvited under an earlier policy
+  closed  nobody can register, and guests cannot log in. Accounts that are still new can read but cannot post
 
 Changing the policy requires either the cluster secret, or --user with the name of an operator's account. See px help moderation.
 

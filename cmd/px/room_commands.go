@@ -18,15 +18,15 @@ const roomHelp = `Without a subcommand, px room prints the room's roles and sett
   room  the room's name
   owners, members, muted, banned  four lists of usernames: the room's owners, members, muted users and banned users
   guests  true if guests may post
-  speak  text that describes which users may post, in addition to the room's owners and members
+  speak  a description of who may post besides the room's owners and members
   page  "yes" if the room is published as a web page, or "search" if it is published and search engines may index the page
   keeps  the room's retention: the age in milliseconds at which its messages are deleted
   suspended  for each banned or muted user, a list of the roles that the user regains when the ban or mute ends. The list includes "muted" if a banned user will still be muted after the ban
-  delegated  the room's delegated owners. These owners were appointed by a user with the operator role or by another delegated owner, and cannot close the room`
+  delegated  the delegated owners, who cannot close the room. They were appointed by a user with the operator role or by another delegated owner`
 
 // roomChangeAccess describes the access that changing a room requires.
-const roomChangeAccess = "To run this command, use the cluster secret, or pass --user with the account of one of the room's owners. " +
-	"A user with the operator role can also change a public room, but cannot close it."
+const roomChangeAccess = "Requires the cluster secret, or --user with a room owner's account. " +
+	"In a public room, an operator's account also works, except for closing the room."
 
 func roomCommand() *cli.Command {
 	return &cli.Command{
@@ -70,7 +70,7 @@ func roomSubcommands() []*cli.Command {
 		roomChange{name: "slow", args: "TIME|off", example: "30s", usage: "set slow mode: the minimum time between a user's messages"}.command(),
 		roomChange{
 			name: "retention", action: "history", args: "TIME|off", example: "30d", usage: "set the age at which the room's messages are deleted", deletes: true,
-			details: "Permanently deletes the room's messages that are older than TIME. From then on, px deletes each message after it reaches that age. TIME must be at least 1h. To keep all of the room's messages, pass \"off\" instead of TIME. Both settings override the cluster's default retention. See px help retention.",
+			details: "Permanently deletes the room's messages that are older than TIME. From then on, px deletes each message after it reaches that age. TIME must be at least 1h. To keep all of the room's messages, pass \"off\" instead of TIME. Either value overrides the cluster's default retention. See px help retention.",
 		}.command(),
 		roomChange{
 			name: "describe", args: "owners|everyone", example: "owners", usage: "set who may change the room's topic",

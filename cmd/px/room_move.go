@@ -19,10 +19,10 @@ import (
 	"positivity-exchange/resources/ctxtime"
 )
 
-const roomMoveHelp = `A partition is a group of rooms that move between shards together. This command moves the room's whole partition to SHARD, so the other rooms in that partition move too. The partition is then pinned, which means that it stays on SHARD. The command exits once SHARD serves the partition. ` +
+const roomMoveHelp = `A partition is a group of rooms that move between shards together. This command moves the room's whole partition to SHARD and pins it, so that it stays there. The command exits once SHARD serves the partition. ` +
 	`While SHARD is down or draining, another shard serves the partition. To unpin the partition, pass "off" instead of SHARD.
 
-Requires the cluster secret. Pinning a partition upgrades the cluster's storage format. After that, you cannot downgrade to a px version that has no px room move command. See px help clustering.
+Requires the cluster secret. Pinning a partition upgrades the cluster's storage format, so you can no longer downgrade to a px version without this command. See px help clustering.
 
 --json prints the same object as px where --json.`
 

@@ -15,7 +15,7 @@ import (
 )
 
 const secretHelp = `Anyone who has the cluster secret has full operator access. Rotate the secret if it leaks, or when an operator leaves your team.
-Rotation causes no downtime. See px help security.
+See px help security.
 
 Run px secret rotate if all nodes read the same secret file, or if you set up the cluster with px up --join TOKEN. Otherwise run
 px secret new, px secret use and px secret drop in this order, and copy the secret file to
@@ -37,7 +37,7 @@ func secretCommand() *cli.Command {
 		Subcommands: []*cli.Command{
 			subcommand("rotate", "replace the secret by running all three rotation steps", "This command runs px secret new, px secret use and px secret drop. If you set up the cluster with px up --machine and px up --join TOKEN, px sends the updated secret file to every machine after each step. In any other cluster, all nodes must read the same secret file. If the command is interrupted, run it again."),
 			subcommand("new", "step 1: add a new secret, so that nodes accept both the old and the new secret", secretStepHelp),
-			subcommand("use", "step 2: make nodes sign with the new secret, and still accept the old one", secretStepHelp),
+			subcommand("use", "step 2: make nodes use the new secret, but still accept the old one", secretStepHelp),
 			subcommand("drop", "step 3: reject the old secret and close connections that use it", secretStepHelp),
 		},
 	}

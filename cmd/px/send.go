@@ -25,14 +25,14 @@ func sendCommand() *cli.Command {
 			"overwrites a line, for example to draw a progress bar, only the line's final text is sent. Blank lines are skipped, and long lines are split into several " +
 			"messages. If a line cannot be sent, px send reports that line, continues with the next one, and finally exits with status 1.\n\n" +
 			"px send stops before the end of its input if it is interrupted, times out or cannot log in. It also stops if the " +
-			"router's address now leads to a different cluster. In each case, px send reports the last line that was stored.\n\n" +
+			"router's address now leads to a different cluster. Whenever it stops early, it reports the last line that was stored.\n\n" +
 			"With --whole, all of standard input is one message of up to 256 KiB. A message over 16 KiB is stored in several parts. " +
 			"px client displays the parts as one message.\n\n" +
 			"With --file, px send shares a file of up to 10 MB, and then sends any TEXT as a second message. Sharing a file " +
 			"requires an account. To download a shared file, use px get. See px help files.\n\n" +
 			"With --id, the command is idempotent: repeating it stores no duplicates. Each line of standard " +
 			"input gets its own message ID: if --id is \"job\", the IDs are job, job.2, job.3 and so on. Duplicates are detected per user, so repeat the command with the same " +
-			"--user. Without --user, px sends as a guest. The guest's name is derived from the ID, so a repeated command sends under the same name.\n\n" +
+			"--user. Without --user, px derives a guest name from --id, so a repeated command sends as the same guest.\n\n" +
 			"Put all flags before TEXT. If TEXT begins with \"-\" or contains a flag name such as --json, put the argument \"--\" before TEXT. px then treats everything after \"--\" as text.\n\n" +
 			"--json prints one object for each stored message, or for each part of a long message. The object has the keys \"room\", \"id\", \"seq\" (the message number " +
 			"in the room) and \"epoch\" (a counter that increases each time a shard starts serving the room).",

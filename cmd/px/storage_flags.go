@@ -37,7 +37,7 @@ func storeFlags() []cli.Flag {
 		&cli.StringSliceFlag{Name: "nats-monitor", Usage: "monitoring `URL` of a NATS server (http://host:8222); repeat the flag for each server. With --sync full, px uses this URL to verify that the server syncs every write to disk", EnvVars: []string{cmdline.EnvName("nats-monitor")}},
 		cmdline.BoolFlag("nats-tls-first", "start the TLS handshake as soon as px connects to a NATS server. Use this flag if the NATS servers are configured with \"handshake_first\""),
 		cmdline.StringFlag("nats-inbox-prefix", "", "receive NATS replies on subjects that begin with `PREFIX` instead of _INBOX. Use this flag if px's NATS user may subscribe only to its own inbox subjects"),
-		cmdline.StringFlag("nats-domain", "", "`NAME` of the JetStream domain that stores the rooms. Use this flag if the NATS servers in --store are outside that domain, as leaf nodes can be"),
+		cmdline.StringFlag("nats-domain", "", "`NAME` of the JetStream domain that stores the rooms. Use this flag if the NATS servers in --store, such as leaf nodes, are outside that domain"),
 		cmdline.StringFlag("nats-stream-size", "", "limit each JetStream stream that px creates to `SIZE`, such as 10GB. Use this flag if your NATS account requires a size limit on every stream"),
 	)...)
 }

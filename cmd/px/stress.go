@@ -20,7 +20,7 @@ func stressCommand() *cli.Command {
 	return &cli.Command{
 		Name: "stress", Usage: "load-test a cluster and verify every response", UsageText: "px stress [OPTIONS] PROFILE\nexample: px stress fanout --duration 10s",
 		Description: "PROFILE is one of:\n" + profileLines() +
-			"\n\nFlags override the profile's parameters. The test uses the rooms #stress-0, #stress-1 and so on. These rooms are\n" +
+			"\n\nLegacy clients use the original px protocol. Flags override the profile's parameters. The test uses the rooms #stress-0, #stress-1 and so on. These rooms are\n" +
 			"created if they do not exist, and remain after the test. The exit status is 1 if a server response failed verification, or if the test could not be completed.\n\n" +
 			"--json prints an object. Keys with \"_us\" in their name are in microseconds, and keys with \"seconds\" in their name are in seconds. The durations under \"profile\" are in nanoseconds. Memory is in bytes.",
 		Flags: append(profileFlags(),

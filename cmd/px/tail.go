@@ -41,8 +41,8 @@ const tailHelp = `px tail reconnects automatically if the room moves to another 
 With --whole, px tail waits for all parts of a long message, and then prints them as one message.
 
 To continue where an earlier run stopped, set --since to the "pos" value of the last message that your script processed. If storage has lost that message, for
-example because a backup was restored, px tail prints a warning and continues with the next stored message. If you pass a message number instead of
-a "pos" value, px tail cannot detect lost messages, and may skip newer ones.`
+example because a backup was restored, px tail prints a warning and continues with the next stored message. If --since is a message number instead,
+px tail cannot detect the loss, and may skip new messages that reuse the lost numbers.`
 
 func tailCommand() *cli.Command {
 	return &cli.Command{

@@ -77,7 +77,7 @@ func userCommand() *cli.Command {
 			},
 			accountChangeCommand("block", "disconnect a user and prevent logins under that name", "px user block eve --reason spam", comms.BlockName),
 			accountChangeCommand("unblock", "let a blocked user log in", "px user unblock eve", comms.UnblockName),
-			accountChangeCommand("reserve", "prevent anyone from registering a bot's guest name", "px user reserve ci", comms.KeepName),
+			accountChangeCommand("reserve", "prevent anyone from registering a name, such as a bot's", "px user reserve ci", comms.KeepName),
 			accountChangeCommand("unreserve", "allow a reserved name to be registered again", "px user unreserve ci", comms.UnkeepName),
 			{
 				Name: "export", Usage: "print all data that the cluster stores about a user",
