@@ -56,7 +56,7 @@ func TestCatchUpFailureIsLogged(t *testing.T) {
 		c.join("go", &comms.Position{Seq: 1, Epoch: old.Epoch})
 		c.expectError(comms.CodeUnreadable)
 		level := []string{"WARN", "DEBUG"}[i] // a second warning would add nothing
-		want := []string{"level=" + level, "user=" + user, "room=go", "after record 1", "no leader"}
+		want := []string{"level=" + level, "user=" + user, "room=go", "records after 1", "no leader"}
 		await(t, "word of why "+user+" is out of the room", func() bool {
 			for line := range strings.Lines(logs.String()) {
 				found := 0
