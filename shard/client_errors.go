@@ -52,7 +52,7 @@ func storageError(err error, room string) error {
 	case errors.Is(err, roomlog.ErrFenced):
 		return &comms.Error{Code: comms.CodeNotReady, Message: "the room has moved; ask a router for the room's new shard", Retry: 50}
 	}
-	return &comms.Error{Code: comms.CodeStorage, Message: "storage rejected the request; try again. If this error persists, run px status to look for the cause", Retry: 500}
+	return &comms.Error{Code: comms.CodeStorage, Message: "storage rejected the request (px status may show why); try again", Retry: 500}
 }
 
 // clientError translates storage errors for the client. It returns nil, protocol errors and redirects unchanged.

@@ -22,7 +22,7 @@ type dedupCache struct {
 const maxDedupCache = 10_000
 
 // errTooOld rejects a resent message whose original may have been stored and has since expired.
-var errTooOld = &comms.Error{Code: comms.CodeBadRange, Message: "this resent message may be a duplicate: the original may have been posted and then removed by retention. To post it anyway, send it as a new message"}
+var errTooOld = &comms.Error{Code: comms.CodeBadRange, Message: "this resent message was rejected because it may be a duplicate: retention has removed the history in which px would find the original. To post it anyway, send it as a new message"}
 
 // findDuplicateInLog looks for rec's ID among the room's records with a sequence after seen and up to upTo. It
 // returns nil if there is no such record. Only the reader goroutine of the actor's session calls it.

@@ -35,7 +35,7 @@ func inviteCommand() *cli.Command {
 		},
 		Subcommands: []*cli.Command{
 			{
-				Name: "list", Usage: "list the invitations that have uses left",
+				Name: "list", Usage: "list the unexpired invitations that have uses left",
 				UsageText: "px invite list [OPTIONS]\nexample: px invite list --user ada",
 				Description: scope + "\n\n--json prints one object per line, with these keys:\n" +
 					"  id  the invitation's ID\n" +

@@ -25,7 +25,7 @@ func searchCommand() *cli.Command {
 			"reports on standard error how much of the history it searched. px search exits with status 1 if nothing matches.\n\n" +
 			"To match an exact phrase, put it in double quotes inside TEXT. TEXT may also contain the filters from:NAME, in:ROOM (with --all), before:DATE and " +
 			"after:DATE. DATE is YYYY-MM-DD, \"today\" or \"yesterday\". Both date filters exclude the messages sent on DATE.\n\n" +
-			"px search also prints every message that contains the whole of TEXT as a substring, treating any filters as plain text.\n\n" +
+			"px search also prints every message that contains the whole of TEXT as a substring, treating any filters as plain text. Filters therefore do not make px search faster.\n\n" +
 			"--all searches all public rooms, one after another.\n\n" +
 			"--json prints the same objects as px tail --json. If TEXT looks like a flag, put the argument \"--\" before ROOM. " +
 			"For example, px search -- general --json searches #general for the text --json.",

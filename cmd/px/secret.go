@@ -36,9 +36,9 @@ func secretCommand() *cli.Command {
 		UsageText: "px secret COMMAND [OPTIONS]\nexample: px secret rotate", Description: secretHelp,
 		Subcommands: []*cli.Command{
 			subcommand("rotate", "replace the secret by running all three rotation steps", "This command runs px secret new, px secret use and px secret drop. If you set up the cluster with px up --machine and px up --join TOKEN, px sends the updated secret file to every machine after each step. In any other cluster, all nodes must read the same secret file. If the command is interrupted, run it again."),
-			subcommand("new", "step 1: add a new secret, so that nodes accept both the old and the new secret", secretStepHelp),
-			subcommand("use", "step 2: make nodes use the new secret, but still accept the old one", secretStepHelp),
-			subcommand("drop", "step 3: reject the old secret and close connections that use it", secretStepHelp),
+			subcommand("new", "rotation step 1: add a new secret, so that nodes accept both the old and the new secret", secretStepHelp),
+			subcommand("use", "rotation step 2: make nodes use the new secret, but still accept the old one", secretStepHelp),
+			subcommand("drop", "rotation step 3: reject the old secret and close connections that use it", secretStepHelp),
 		},
 	}
 }

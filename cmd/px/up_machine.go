@@ -158,9 +158,8 @@ func (permanentError) Is(target error) bool { return target == cmdline.ErrUsage 
 
 // markIfPermanent returns a permanentError if starting px again cannot resolve err.
 func markIfPermanent(err error) error {
-	_, rejected := errors.AsType[*machine.RejectedError](err)
-	causes := []error{agent.ErrRemoved, agent.ErrStaleFiles, machine.ErrDamagedToken, machine.ErrWrongToken}
-	if rejected || slices.ContainsFunc(causes, func(cause error) bool { return errors.Is(err, cause) }) {
+	causes := []error{agent.ErrRemoved, agent.ErrStaleFiles, machine.ErrDamagedToken, machine.ErrExpiredToken, machine.ErrWrongToken}
+	if slices.ContainsFunc(causes, func(cause error) bool { return errors.Is(err, cause) }) {
 		return permanentError{err}
 	}
 	return err

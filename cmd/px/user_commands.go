@@ -87,7 +87,7 @@ func userCommand() *cli.Command {
 			}, {
 				Name: "delete", Usage: "delete an account and all of its messages",
 				UsageText: "px user delete [OPTIONS] NAME\nexample: px user delete ada --dry-run",
-				Description: "If this device has the key of account NAME, the command only records a deletion request. An operator must then delete the account.\n\n" +
+				Description: "If this device has the key of account NAME and you do not pass --secret-file, the command only records a deletion request. An operator must then delete the account.\n\n" +
 					"If an operator runs the command with the cluster secret, it deletes the account and its data permanently. This requires " +
 					"access to the cluster's storage, through --data or --store. The command first prints which data it will delete and " +
 					"which data will remain. If the command is interrupted, run it again.",
@@ -156,7 +156,7 @@ func accountChangeCommand(name, usage, example, do string) *cli.Command {
 func registerFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "code", Usage: "the `CODE` that px device add, px user recover or px invite printed"},
-		&cli.StringFlag{Name: "same-as", Usage: "keep using your existing key after the cluster's address has changed. `ADDR` is the old address, and --router is the new one. Use this flag only if you trust the router at the new address, because that router could impersonate you"},
+		&cli.StringFlag{Name: "same-as", Usage: "reuse the key that this device saved for `ADDR`, which is an old or alternative address of the same cluster. Use this flag only if you trust the router in --router, because that router could impersonate you"},
 	}
 }
 

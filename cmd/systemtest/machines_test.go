@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -16,12 +17,15 @@ import (
 	"positivity-exchange/membership"
 )
 
+// triedMachineAddrs counts the addresses that freeMachineAddr has tried, so that it returns none twice.
+var triedMachineAddrs atomic.Int64
+
 // freeMachineAddr returns a loopback address whose ports for a machine are all free. They are below those of freeAddr
 // and natstest.
 func freeMachineAddr(t *testing.T) string {
 	t.Helper()
 	for range 100 {
-		addr, free := machine.Addr("127.0.0.1:"+strconv.FormatInt(4000+20*((portOffset+triedPorts.Add(1))%200), 10)), true
+		addr, free := machine.Addr("127.0.0.1:"+strconv.FormatInt(4000+20*((portOffset+triedMachineAddrs.Add(1))%200), 10)), true
 		for port := machine.PortRouter; port <= machine.PortControl && free; port++ {
 			ln, err := net.Listen("tcp", addr.At(port))
 			if free = err == nil; free {
@@ -92,8 +96,12 @@ func (h machineHost) up(flags ...string) *process {
 	if err != nil {
 		h.t.Fatal(err)
 	}
+	ctx := testContext(h.t)
 	go func() {
-		<-p.exited
+		select {
+		case <-p.exited:
+		case <-ctx.Done():
+		}
 		systemd.Close()
 	}()
 	if _, _, err := systemd.ReadFrom(make([]byte, 64)); err != nil {

@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"hash/crc32"
 	"slices"
 	"strconv"
@@ -25,6 +26,8 @@ const (
 var (
 	// ErrDamagedToken is returned for a token that was truncated or mistyped.
 	ErrDamagedToken = errors.New("the join token is truncated or mistyped: copy the whole line that px machine token prints")
+	// ErrExpiredToken is returned for a token that is too old.
+	ErrExpiredToken = errors.New("the join token expired")
 	// ErrWrongToken is returned if the machine at a token's address has not issued the token.
 	ErrWrongToken = errors.New("the join token belongs to another cluster, or the cluster secret was rotated since it was created: create a new one with px machine token")
 )
@@ -99,7 +102,7 @@ func (t Token) CheckExpiry(now time.Time) error {
 	if now.Before(t.Expires) {
 		return nil
 	}
-	return errors.New("the join token expired at " + t.Expires.UTC().Format(time.DateTime) + " UTC: create a new one with px machine token")
+	return fmt.Errorf("%w at %s UTC: create a new one with px machine token", ErrExpiredToken, t.Expires.UTC().Format(time.DateTime))
 }
 
 func (t Token) key() ed25519.PrivateKey {

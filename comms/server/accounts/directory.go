@@ -63,7 +63,7 @@ func (d *Directory) Loaded() bool {
 }
 
 // ErrNotLoaded is the retryable error for requests made before the directory is loaded.
-var ErrNotLoaded = &comms.Error{Code: comms.CodeNotReady, Message: "accounts are not loaded yet; try again. If this error persists, run px status to see the cause", Retry: 1000}
+var ErrNotLoaded = &comms.Error{Code: comms.CodeNotReady, Message: "accounts are not loaded yet; px status may show why", Retry: 1000}
 
 // Enabled reports whether accounts are enabled. They are disabled while storage has the format of the first release,
 // and the cluster then accepts everything that release did: the later limits and reserved names apply only after

@@ -134,8 +134,11 @@ func (a *Agent) enroll(ctx context.Context) (state machine.State, err error) {
 }
 
 func explainEnrollError(token machine.Token, err error) error {
-	if _, rejected := errors.AsType[*machine.RejectedError](err); rejected || errors.Is(err, context.Canceled) {
+	if errors.Is(err, context.Canceled) {
 		return err
+	}
+	if _, rejected := errors.AsType[*machine.RejectedError](err); rejected {
+		return cmp.Or(token.CheckExpiry(time.Now()), err)
 	}
 	if errors.Is(err, machine.ErrWrongToken) || machine.IsTLSRefusal(err) {
 		return machine.ErrWrongToken

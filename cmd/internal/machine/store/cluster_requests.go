@@ -25,7 +25,7 @@ const (
 func (s *Store) Streams(ctx context.Context) (streams []Stream, err error) {
 	var list server.JSApiStreamListResponse
 	if err := request(ctx, s.rooms, server.JSApiStreamList, server.JSApiStreamListRequest{}, &list); err != nil {
-		return nil, fmt.Errorf("cannot list the streams: %w", err)
+		return nil, fmt.Errorf("cannot ask the embedded NATS servers where their replicas are: %w", err)
 	}
 	for _, info := range list.Streams {
 		streams = append(streams, newStream(info.Config.Name, info.Cluster))

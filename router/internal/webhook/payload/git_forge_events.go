@@ -77,7 +77,7 @@ var actionVerbs = map[string]string{
 	"created": "created", "create": "created", "deleted": "deleted", "delete": "deleted", "published": "published",
 	"ready_for_review": "requested reviews of", "approved": "approved", "approval": "approved", "answered": "answered",
 	"fixed": "fixed", "dismissed": "dismissed", "renamed": "renamed", "transferred": "transferred", "archived": "archived",
-	"added": "added", "removed": "removed", "publicized": "published", "privatized": "made private",
+	"added": "added", "removed": "removed", "publicized": "published", "privatized": "restricted access to",
 }
 
 // outcomeFormats maps the status of a build, check or deployment to a message. Unfinished and skipped runs are not
