@@ -126,7 +126,7 @@ func describeReplication(o machine.Overview) string {
 	case !o.Replicated:
 		return "the rooms are not replicated yet: " + o.Waiting
 	case o.Streams == 0:
-		return "the replicated storage has no leader: more than half of the machines that store replicas must be running"
+		return "the replicated storage has no leader: an election takes about 10 s, and requires more than half of the machines that store replicas to be running"
 	}
 	return fmt.Sprintf("%d of %d streams have %d current replicas", o.HealthyStreams, o.Streams, machine.Replicas)
 }
