@@ -223,8 +223,8 @@ func (l *Load) startReconnecting(p *simuser.Person, stay simuser.Stay, rng *rand
 // joinWithQuietRoom joins w to room and to a new room, to which w posts once and which then stays idle. This imitates
 // real users, who are in several rooms at once.
 func (l *Load) joinWithQuietRoom(ctx context.Context, w *simuser.Person, room string) error {
-	quiet := l.addQuietRoom("q-" + w.Name)
-	if err := l.create(ctx, quiet); err != nil {
+	quiet, err := l.createQuietRoom(ctx, "q-"+w.Name)
+	if err != nil {
 		return err
 	}
 	if err := w.Enter(ctx, room, quiet); err != nil {

@@ -1,6 +1,7 @@
 package faulttest
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -15,13 +16,19 @@ func (l *Load) fail(format string, args ...any) {
 	l.errs = append(l.errs, fmt.Errorf(format, args...))
 }
 
-// addQuietRoom registers a room that is written to only once, and returns its unique name.
-func (l *Load) addQuietRoom(name string) string {
+// createQuietRoom creates a room that is written to only once, and returns its name. prefix must be unique to the
+// caller. A room whose creation fails may not exist, so it is not read back.
+func (l *Load) createQuietRoom(ctx context.Context, prefix string) (string, error) {
+	l.mu.Lock()
+	name := fmt.Sprintf("%s-%d", prefix, len(l.quiet))
+	l.mu.Unlock()
+	if err := l.create(ctx, name); err != nil {
+		return "", err
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	name = fmt.Sprintf("%s-%d", name, len(l.quiet))
 	l.quiet = append(l.quiet, name)
-	return name
+	return name, nil
 }
 
 // allRooms lists all rooms that were written to.

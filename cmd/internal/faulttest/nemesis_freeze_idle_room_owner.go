@@ -16,8 +16,8 @@ import (
 // freezeQuietRoomOwner freezes the shard that owns a room, and writes to the room only through the shard that takes it
 // over. The resumed owner therefore cannot learn from a rejected append that it has been replaced.
 func freezeQuietRoomOwner(ctx context.Context, e *Episode) error {
-	room := e.Load.addQuietRoom("quiet-" + e.ID)
-	if err := e.Load.create(ctx, room); err != nil {
+	room, err := e.Load.createQuietRoom(ctx, "quiet-"+e.ID)
+	if err != nil {
 		return err
 	}
 	w, err := openPinned(ctx, e.Load, room, "witness-"+e.ID)
