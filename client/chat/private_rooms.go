@@ -114,7 +114,7 @@ func (c *Controller) applyPersonalRoomEvent(e client.Event) bool {
 	}
 	known := c.st.Personal.Has(fact)
 	// Skip an entry that the state already had: this client set it, and has already applied it.
-	if *c.st = c.st.WithFact(fact); !known {
+	if *c.st = c.st.WithReceivedFact(fact); !known {
 		c.reads.handleUnreadFact(fact)
 	}
 	c.reads.handleReadFact(fact, state.State.ReadElsewhere)

@@ -51,7 +51,7 @@ func (p *lineClient) applyPersonalRoomEvent(e client.Event) bool {
 	}
 	m, _ := e.(client.Message)
 	if fact, is := m.Fields.Fact(); is {
-		p.st = p.st.WithFact(fact)
+		p.st = p.st.WithReceivedFact(fact)
 		chat.ReportIgnored(fact, p.Say)
 		p.joinRoomFromFact(fact, client.FromStart)
 	}

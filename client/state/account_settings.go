@@ -13,6 +13,7 @@ import (
 type Personal struct {
 	Known bool                  // the account settings have been loaded; guests have none
 	facts map[string]comms.Fact // account settings by key
+	early []comms.Fact          // changes that the server sent while the settings were being loaded
 }
 
 // Has reports whether the account setting is present with the same value.
@@ -93,13 +94,26 @@ func cachedPersonal(users []string, zone string) Personal {
 	return p
 }
 
-// WithPersonal replaces all account settings.
+// WithPersonal replaces all account settings. It keeps the changes that were received during the first load, because
+// they may be newer than facts.
 func (s State) WithPersonal(facts []comms.Fact) State {
+	early := s.Personal.early
 	s.Personal = Personal{Known: true, facts: map[string]comms.Fact{}}
 	for _, fact := range facts {
 		s.Personal.facts[fact.Key] = fact
 	}
+	for _, fact := range early {
+		s = s.WithFact(fact)
+	}
 	return s.discountIgnored()
+}
+
+// WithReceivedFact is WithFact for a change that the server has sent.
+func (s State) WithReceivedFact(fact comms.Fact) State {
+	if !s.Personal.Known {
+		s.Personal.early = append(slices.Clip(s.Personal.early), fact)
+	}
+	return s.WithFact(fact)
 }
 
 // discountIgnored removes the loaded messages of ignored users from the unread counts.

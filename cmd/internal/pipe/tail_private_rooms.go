@@ -170,7 +170,7 @@ func (d *privateRoomsTail) printMessages(ctx context.Context) error {
 func (d *privateRoomsTail) handleRecord(ctx context.Context, m client.Message) bool {
 	if comms.IsPersonal(m.Room) {
 		if fact, is := m.Fields.Fact(); is {
-			d.st = d.st.WithFact(fact)
+			d.st = d.st.WithReceivedFact(fact)
 			d.joinListedRoom(ctx, fact, client.FromStart)
 		}
 		return false
