@@ -19,7 +19,7 @@ func TestManualPagesMatchHelp(t *testing.T) {
 		"px-send.1":       "\n.TP\n\\fB\\-\\-room ROOM\\fP\nsend to ROOM [$PX_ROOM]\n",
 		"px-device.1":     "\n.TP\n\\fBpx\\-device\\-add(1)\\fP\nprint a one\\-time code",
 		"px-room-speak.1": "\n.TP\n\\fBaccounts\\fP\nusers with an account",
-		"px-stress.1":     "\n.PP\nFlags override",
+		"px-stress.1":     "\n.PP\nLegacy clients",
 	} {
 		if !strings.Contains(pages[page], want) {
 			t.Errorf("%s lacks %q:\n%s", page, want, pages[page])

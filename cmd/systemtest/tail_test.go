@@ -70,7 +70,7 @@ func TestTailResumesAfterRestoredBackup(t *testing.T) {
 	}
 	startShard(t, restored, "s1")
 	router = startWebhookRouter(t, restored, "127.0.0.1:0")
-	const lost = "px: the server's storage has lost the messages after #3, up to #5\n"
+	const lost = "px: the store has lost the messages after #3, up to #5\n"
 	for _, c := range []struct{ say, since, texts, errs string }{
 		{"", positions[2], "", ""},
 		{"", positions[4], "", lost},

@@ -205,7 +205,7 @@ func (t *tailer) printCut(e client.Cut) {
 		t.last, t.cut = e.At, true
 		return
 	}
-	lost := fmt.Sprintf("the server's storage has lost the messages after #%d", e.At)
+	lost := fmt.Sprintf("the store has lost the messages after #%d", e.At)
 	if t.last > e.At {
 		lost += fmt.Sprintf(", up to #%d", t.last)
 	}
