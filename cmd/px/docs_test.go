@@ -90,6 +90,9 @@ func TestReferencesToTheManualResolve(t *testing.T) {
 			return nil
 		}
 		text, err := os.ReadFile(path)
+		if slices.Contains(text, 0) { // a binary, such as the px that the README builds
+			return err
+		}
 		for line := range strings.Lines(string(text)) {
 			if !strings.Contains(line, "px help ") && !strings.Contains(line, ".md") {
 				continue
