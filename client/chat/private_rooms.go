@@ -52,8 +52,8 @@ func (c *Controller) loadPersonalRoom() {
 			*c.st = c.st.WithPersonal(facts)
 			c.joinPrivateRooms()
 			c.syncRoomList(facts)
-			for _, fact := range facts { // join first, because read marks apply only to known rooms
-				c.syncPrivateRoom(fact, true)
+			for _, room := range c.st.RoomsToJoin(facts) { // join first, because read marks apply only to known rooms
+				c.joinListedRoom(room, true)
 			}
 			for _, fact := range facts {
 				c.reads.handleReadFact(fact, state.State.ReadBefore)
@@ -87,8 +87,10 @@ func (c *Controller) applyPersonalRoomEvent(e client.Event) bool {
 		return false
 	}
 	c.away.Observe(e)
-	// The personal room's storage has lost its newest records, so reload the account state.
-	if _, is := e.(client.Cut); is {
+	before := c.st.Personal
+	var follow state.Follow
+	*c.st, follow = c.st.ApplyPersonal(e)
+	if follow.Reload {
 		c.loadPersonalRoom()
 	}
 	if told, is := e.(client.FactTold); is {
@@ -112,13 +114,17 @@ func (c *Controller) applyPersonalRoomEvent(e client.Event) bool {
 	if !is {
 		return true
 	}
-	known := c.st.Personal.Has(fact)
 	// Skip an entry that the state already had: this client set it, and has already applied it.
-	if *c.st = c.st.WithReceivedFact(fact); !known {
+	if !before.Has(fact) {
 		c.reads.handleUnreadFact(fact)
 	}
 	c.reads.handleReadFact(fact, state.State.ReadElsewhere)
-	c.syncPrivateRoom(fact, false)
+	for _, room := range follow.Join {
+		c.joinListedRoom(room, false)
+	}
+	for _, room := range follow.Leave {
+		c.leaveRoom(room)
+	}
 	c.followMembership(fact)
 	if c.persist.remote != nil && fact.Key == comms.FactVisit {
 		c.persist.remote.handleFact(fact, c.persist.stateToSave())
@@ -137,25 +143,13 @@ func (c *Controller) applyPersonalRoomEvent(e client.Event) bool {
 	return true
 }
 
-// syncPrivateRoom joins or leaves a private room to match a membership or invitation entry (fact) in the user's
-// personal room. In a room that is new to this client, messages count as unread unless a read mark covers them. The
-// exception is a room that another of the user's clients joins while this one runs (not atLogin): the user is reading
-// it on that client.
-func (c *Controller) syncPrivateRoom(fact comms.Fact, atLogin bool) {
-	room := fact.PrivateRoom()
-	if room == "" {
-		return
-	}
-	r := c.st.Room(room)
-	in := r != nil && (r.In() || r.Joining)
-	invited := fact.Key == comms.FactInvited+room && !c.st.Personal.IsIn(room)
-	switch {
-	case fact.Value != "" && !in:
-		*c.st = c.st.Update(room, func(r *state.Room) { r.Visited = r.Visited || invited || atLogin })
-		c.join(room)
-	case fact.Value == "" && !invited && in && !r.Joining:
-		c.leaveRoom(room)
-	}
+// joinListedRoom joins a private room that the user's personal room lists. In a room that is new to this client,
+// messages count as unread unless a read mark covers them. The exception is a room that another of the user's clients
+// joins while this one runs (not atLogin): the user is reading it on that client.
+func (c *Controller) joinListedRoom(room string, atLogin bool) {
+	invited := !c.st.Personal.IsIn(room)
+	*c.st = c.st.Update(room, func(r *state.Room) { r.Visited = r.Visited || invited || atLogin })
+	c.join(room)
 }
 
 // forgetPrivateRoom forgets a private room to which the user has no access, including its messages and the user's drafts.

@@ -27,8 +27,8 @@ func (p *lineClient) joinPersonalRoom() {
 				return
 			}
 			p.st = p.st.WithPersonal(facts)
-			for _, fact := range facts {
-				p.joinRoomFromFact(fact, nil)
+			for _, room := range p.st.RoomsToJoin(facts) {
+				p.joinListedRoom(room, nil)
 			}
 		}
 	})
@@ -40,8 +40,9 @@ func (p *lineClient) applyPersonalRoomEvent(e client.Event) bool {
 		return false
 	}
 	p.away.Observe(e)
-	// The personal room's storage has lost its newest records, so reload the account state.
-	if _, is := e.(client.Cut); is {
+	var follow state.Follow
+	p.st, follow = p.st.ApplyPersonal(e)
+	if follow.Reload {
 		p.joinPersonalRoom()
 	}
 	if told, is := e.(client.FactTold); is && told.Fact.Key == comms.FactPushFailure && told.Fact.Value != p.pushFailure {
@@ -51,20 +52,17 @@ func (p *lineClient) applyPersonalRoomEvent(e client.Event) bool {
 	}
 	m, _ := e.(client.Message)
 	if fact, is := m.Fields.Fact(); is {
-		p.st = p.st.WithReceivedFact(fact)
 		chat.ReportIgnored(fact, p.Say)
-		p.joinRoomFromFact(fact, client.FromStart)
+	}
+	// Ignore follow.Leave: the next input line, which the user may be typing, would go to another room.
+	for _, room := range follow.Join {
+		p.joinListedRoom(room, client.FromStart)
 	}
 	return true
 }
 
-// joinRoomFromFact joins the private room named by a membership or invitation entry (fact) in the user's personal
-// room.
-func (p *lineClient) joinRoomFromFact(fact comms.Fact, after *comms.Position) {
-	room := fact.PrivateRoom()
-	if r := p.st.Room(room); room == "" || fact.Value == "" || r != nil && (r.In() || r.Joining) {
-		return
-	}
+// joinListedRoom joins a private room that the user's personal room lists, without making it active.
+func (p *lineClient) joinListedRoom(room string, after *comms.Position) {
 	p.st = p.st.Join(room)
 	p.effects.Start(func(ctx context.Context) func() {
 		err := p.Session.Join(ctx, room, after)

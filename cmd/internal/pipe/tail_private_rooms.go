@@ -73,11 +73,9 @@ func (d *privateRoomsTail) fail(err error) {
 	}
 }
 
-// joinListedRoom joins the private room that a state entry of the user's personal room refers to, if the user is a
-// member of that room or invited to it.
-func (d *privateRoomsTail) joinListedRoom(ctx context.Context, fact comms.Fact, after *comms.Position) {
-	room := fact.PrivateRoom()
-	if room == "" || fact.Value == "" || d.joined[room] {
+// joinListedRoom joins a private room that the user's personal room lists, unless it is already joined.
+func (d *privateRoomsTail) joinListedRoom(ctx context.Context, room string, after *comms.Position) {
+	if d.joined[room] {
 		return
 	}
 	d.joined[room] = true
@@ -126,8 +124,8 @@ func (d *privateRoomsTail) printMessages(ctx context.Context) error {
 			d.forgetRoom(ctx, room)
 		case facts := <-d.facts:
 			d.st = d.st.WithPersonal(facts)
-			for _, fact := range facts {
-				d.joinListedRoom(ctx, fact, after)
+			for _, room := range d.st.RoomsToJoin(facts) {
+				d.joinListedRoom(ctx, room, after)
 			}
 			after = client.FromStart
 		case e, ok := <-d.session.Events():
@@ -138,20 +136,19 @@ func (d *privateRoomsTail) printMessages(ctx context.Context) error {
 				return err
 			}
 			recordOutage(d.opts.Notices, &outage, e)
+			if comms.IsPersonal(state.RoomOf(e)) {
+				if err := d.applyPersonalRoomEvent(ctx, e); err != nil {
+					return err
+				}
+				continue
+			}
 			switch e := e.(type) {
 			case client.Left:
-				if comms.IsPersonal(e.Room) {
-					return fmt.Errorf("stopped following the direct messages of %s: %w", d.opts.User, e.Err)
-				}
 				if delete(d.joined, e.Room); errors.Is(e.Err, client.ErrNoRoom) {
 					d.forgetRoom(ctx, e.Room)
 				}
-			case client.Cut:
-				if comms.IsPersonal(e.Room) { // Storage has lost records, which may include recent state changes, so reload the state.
-					go d.loadPersonalRoom(ctx)
-				}
 			case client.Message:
-				if !d.handleRecord(ctx, e) {
+				if !d.handleRecord(e) {
 					continue
 				}
 				if err := d.opts.Print(e); err != nil {
@@ -165,16 +162,26 @@ func (d *privateRoomsTail) printMessages(ctx context.Context) error {
 	}
 }
 
+// applyPersonalRoomEvent handles an event of the user's personal room. It returns an error if that room was left.
+// Rooms that the user leaves on another client stay joined, so that their messages are still printed.
+func (d *privateRoomsTail) applyPersonalRoomEvent(ctx context.Context, e client.Event) error {
+	if left, is := e.(client.Left); is {
+		return fmt.Errorf("stopped following the direct messages of %s: %w", d.opts.User, left.Err)
+	}
+	var follow state.Follow
+	d.st, follow = d.st.ApplyPersonal(e)
+	if follow.Reload {
+		go d.loadPersonalRoom(ctx)
+	}
+	for _, room := range follow.Join {
+		d.joinListedRoom(ctx, room, client.FromStart)
+	}
+	return nil
+}
+
 // handleRecord updates the state with a record, and reports whether to print it. Records from before the command
 // started are skipped, because a room that is joined again later may be replayed from its first record.
-func (d *privateRoomsTail) handleRecord(ctx context.Context, m client.Message) bool {
-	if comms.IsPersonal(m.Room) {
-		if fact, is := m.Fields.Fact(); is {
-			d.st = d.st.WithReceivedFact(fact)
-			d.joinListedRoom(ctx, fact, client.FromStart)
-		}
-		return false
-	}
+func (d *privateRoomsTail) handleRecord(m client.Message) bool {
 	d.last[m.Room] = comms.Position{Seq: m.Seq, Epoch: m.Epoch}
 	return m.Time >= d.since.UnixMilli() && !d.st.Personal.Silences(m.Record)
 }
