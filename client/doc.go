@@ -166,18 +166,3 @@ package client
 // To add a record kind, add a case to command and recordOf in pending_record.go. To
 // add a query, add a method that names its command and response type, as in
 // room_cluster_queries.go.
-//
-// The files by topic:
-//
-//   - Session: session.go, connect.go, options.go, event_loop.go, room_scheduler.go,
-//     run_on_event_loop.go, backoff.go.
-//   - Events and errors: events.go, eventqueue.go, errors.go.
-//   - Connections: server_connection.go, connection_writer.go, response_matching.go,
-//     router_connections.go, first_login.go, shard_connections.go, ticket_renewal.go.
-//   - Rooms: room_state_machine.go, locate_shard.go, join.go, ordered_delivery.go,
-//     redirects_lost_shards.go, failover_watch.go, leave.go.
-//   - Posting: post.go, pending_record.go, outbox.go, multipart_post_edit.go, multipart_joiner.go.
-//   - Other calls: query_retry.go, room_cluster_queries.go, room_settings.go, read_positions.go,
-//     account_devices.go, edit_delete.go, reactions.go, report_message.go, operator_actions.go,
-//     registration_invitations.go, webhooks.go, push_notifications.go.
-//   - Relay: router_relay.go, relay_room_members.go.

@@ -23,7 +23,7 @@
 //		case line := <-input:
 //			c.RecordActivity()
 //			c.Run(line, views)
-//		case <-ticker.C: // a few times a second
+//		case <-ticker.C: // a few times a second, unless focus is always reported
 //			c.Tick()
 //		}
 //		st.Now = time.Now()

@@ -36,8 +36,8 @@ func (c *core) FocusedState() state.State {
 	return st
 }
 
-// Tick must be called a few times a second. It treats a front end that does not report focus as unfocused after
-// idleTimeout.
+// Tick treats a front end that does not report focus as unfocused after idleTimeout. Such a front end must call it a
+// few times a second. One that always reports focus, such as client/web, need not call it.
 func (c *core) Tick() {
 	if !c.attention.reportsFocus && !c.st.Blurred && c.opts.Now().Sub(c.attention.lastInputAt) > idleTimeout {
 		*c.st = c.st.Focus(false)

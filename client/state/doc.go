@@ -1,5 +1,5 @@
-// Package state is the terminal client's model: rooms, messages, drafts, unread
-// counts and unsent messages.
+// Package state is the model of the full-screen, line-mode and web clients: rooms,
+// messages, drafts, unread counts and unsent messages.
 // Its functions are pure: they take a State and return a modified copy. The
 // package does no drawing, networking or file access, and has no clock;
 // client/chat and the front end do all that, and the front end sets State.Now.
