@@ -4,11 +4,13 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"positivity-exchange/client/command"
 )
 
 const (
 	// RequestTimeout limits a request for which the user is waiting.
-	RequestTimeout = 5 * time.Second
+	RequestTimeout = command.RequestTimeout
 
 	// PageTimeout limits the request for a page that the user scrolled to. It is long, because on a slow network a
 	// retry would start from scratch.

@@ -205,14 +205,6 @@ func (c *Controller) accountRequiredText() string {
 	return AccountRequiredText("/register")
 }
 
-// Invite invites a user to a private room. It shows no notice, since the room gets a record of the invitation.
-func (c *commands) Invite(user, room string) {
-	s := c.session
-	c.effects.Request(func(ctx context.Context) func() {
-		return c.orShowError(s.Invite(ctx, user, room), func() {})
-	})
-}
-
 // Write opens a direct conversation and posts a record there.
 func (c *commands) Write(record client.Pending) bool {
 	return c.maySendDirectMessage() && c.Open(record.Room) && c.Post(record)

@@ -7,15 +7,15 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/command"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
 
-// This file implements the slash commands that send a request about a room to the cluster, such as creating the room,
-// changing its settings and reporting a message.
+// This file implements the slash commands that send a request about a room to the cluster, such as creating the room
+// and changing its settings.
 
 // CanQuery reports whether the room's shard or a router is reachable. If room is "", only a router counts.
 func (c *core) CanQuery(room string) bool {
@@ -102,39 +102,29 @@ func (c *core) grantOperatorIfDenied(ctx context.Context, s *client.Session, err
 		(refused.Code == comms.CodeNotAllowed || slices.Contains(codes, refused.Code)) && c.opts.BecomeOperator(ctx, s) == nil
 }
 
-// Report reports a message to the room's owners.
-func (c *commands) Report(room string, seq uint64, reason string) {
-	s := c.session
-	c.effects.Request(func(ctx context.Context) func() {
-		told, err := s.Report(ctx, room, seq, reason)
-		return c.orShowError(err, func() { c.Say("%s", ReportNotice(told)) })
-	})
-}
-
-// Clean deletes a user's recent messages in a room.
-func (c *commands) Clean(room, user string, window time.Duration) {
-	s := c.session
-	c.effects.RequestWithTimeout(rewriteTimeout, func(ctx context.Context) func() {
-		text, err := DeleteRecent(ctx, s, room, user, window)
-		if c.grantOperatorIfDenied(ctx, s, err) {
-			text, err = DeleteRecent(ctx, s, room, user, window)
+// Query runs a request in the background. Unless its lines are a notice, it prints them in the room that is active at
+// the time of the call.
+func (c *commands) Query(opts command.QueryOptions, request command.Request) {
+	s, active := c.session, c.st.Active
+	c.effects.RequestWithTimeout(cmp.Or(opts.Timeout, PageTimeout), func(ctx context.Context) func() {
+		lines, err := request(ctx, s)
+		if opts.Moderates && c.grantOperatorIfDenied(ctx, s, err) {
+			lines, err = request(ctx, s)
 		}
-		return c.orShowError(err, func() { c.Say("%s", text) })
+		return c.orShowError(err, func() {
+			if lines == nil {
+				return
+			}
+			for _, line := range lines(*c.st) {
+				if opts.Notice {
+					c.Say("%s", line)
+				} else {
+					c.printIn(active, line)
+				}
+			}
+		})
 	})
 }
-
-// Where prints which shard serves a room. The result goes to the room that is active at the time of the call.
-func (c *commands) Where(room string) {
-	s, active, label := c.session, c.st.Active, c.st.Label(room)
-	c.effects.Request(func(ctx context.Context) func() {
-		text, err := WhereIs(ctx, s, room, label)
-		return c.orShowError(err, func() { c.printIn(active, text) })
-	})
-}
-
-// rewriteTimeout limits changing a multipart message. Every part counts against the shard's rate limit, so the last
-// ones may be delayed into the next minute.
-const rewriteTimeout = 2 * time.Minute
 
 // restoreRejectedEdit puts a rejected /edit command back into the empty input line if the text is too long for the
 // input history, where the user could otherwise recall it.

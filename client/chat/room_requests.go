@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/command"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -31,20 +32,6 @@ func RoomErrorText(label string, err error) string {
 		return text
 	}
 	return label + ": " + err.Error()
-}
-
-// ReportNotice returns the notice that lists who received a report.
-func ReportNotice(recipients []string) string {
-	return "reported privately to " + strings.Join(recipients, ", ")
-}
-
-// DeleteRecent deletes a user's recent messages in a room, and returns a notice about the result.
-func DeleteRecent(ctx context.Context, s *client.Session, room, user string, window time.Duration) (text string, err error) {
-	seqs, err := s.SaidBy(ctx, room, user, time.Now().Add(-window))
-	if err != nil || len(seqs) == 0 {
-		return user + " has no recent messages in this room", err
-	}
-	return fmt.Sprintf("messages from %s deleted: %d", user, len(seqs)), s.Delete(ctx, room, seqs...)
 }
 
 // SetFact applies changes to a room's settings. If requiredSanction is not empty, the user named in the first change
@@ -72,15 +59,6 @@ func rewriteMessage(ctx context.Context, s *client.Session, room, _ string, fact
 	return s.Rewrite(ctx, room, seqs[0], facts[0].Value)
 }
 
-// WhereIs returns a sentence that names the shard serving a room. label is the room's display name.
-func WhereIs(ctx context.Context, s *client.Session, room, label string) (text string, err error) {
-	at, err := s.Where(ctx, room)
-	if err != nil {
-		return "", err
-	}
-	return fmt.Sprintf("%s is served by %s at %s, epoch %d", label, at.Shard, at.Addr, at.Epoch), nil
-}
-
 // ChangeFunc applies changes to a room's settings or messages. Its parameters are those of the function SetFact in this
 // package.
 type ChangeFunc func(ctx context.Context, s *client.Session, room, requiredSanction string, changes []comms.Fact) error
@@ -88,7 +66,7 @@ type ChangeFunc func(ctx context.Context, s *client.Session, room, requiredSanct
 // ChangeFor returns the function that applies a change to a room setting or message (a fact), and the timeout for it.
 func ChangeFor(st state.State, room string, fact comms.Fact) (ChangeFunc, time.Duration) {
 	if st.MayHaveParts(room, fact) {
-		return rewriteMessage, rewriteTimeout
+		return rewriteMessage, command.RewriteTimeout
 	}
 	return SetFact, RequestTimeout
 }

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"positivity-exchange/client"
-	"positivity-exchange/client/command"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -72,18 +71,5 @@ func (c *Controller) updateStatus() {
 				c.st.Peer.Status = status
 			}
 		}
-	})
-}
-
-// Query runs a request in the background, and prints its lines in the room that is active at the time of the call.
-func (c *commands) Query(request func(context.Context, *client.Session) (command.Lines, error)) {
-	s, active := c.session, c.st.Active
-	c.effects.RequestWithTimeout(PageTimeout, func(ctx context.Context) func() {
-		lines, err := request(ctx, s)
-		return c.orShowError(err, func() {
-			for _, line := range lines(*c.st) {
-				c.printIn(active, line)
-			}
-		})
 	})
 }

@@ -11,8 +11,9 @@ import (
 	"positivity-exchange/comms"
 )
 
-// Program is the front end that runs commands: the full-screen client or the line-mode client. A method that returns
-// a bool reports success, and has shown the reason for a failure.
+// Program is the client that runs commands: line mode, or the chat.Controller of the full-screen client or the web
+// client. A method that returns a bool reports success, and has shown the reason for a failure. A command that only
+// sends requests and shows the result needs no method here: it uses Query.
 type Program interface {
 	// State returns the current state. Messages go to its Active room.
 	State() state.State
@@ -22,7 +23,6 @@ type Program interface {
 	Post(record client.Pending) bool
 	Open(room string) bool            // makes the room active, joining it if necessary
 	Write(record client.Pending) bool // opens a direct conversation and posts the record there
-	Invite(user, room string)         // invites the user to a private room
 	Upload(path string) bool          // shares a file in the active room
 	SaveFile(seq uint64) bool         // downloads the file of a message in the active room
 	Leave(room string)
@@ -32,21 +32,18 @@ type Program interface {
 	// mute), the change applies only if the target user currently has that sanction. Each change becomes a record of
 	// the room.
 	SetFact(room string, fact comms.Fact, only string, then ...comms.Fact)
-	Report(room string, seq uint64, why string)    // reports a message to the room's owners
-	Clean(room, user string, lately time.Duration) // deletes a user's recent messages
-	Where(room string)                             // shows which shard serves the room
-	GoTo(place string) bool                        // jumps to a message number or a date
+	GoTo(place string) bool // jumps to a message number or a date
 	// Search searches the active room, or all joined rooms. Empty text continues the previous search.
 	Search(text string, all bool) bool
 	Mentions()            // shows the user's mentions in all rooms
 	Help(about string)    // shows the keys and commands for a topic; "" shows all
 	Set(args string) bool // changes a client setting, or lists all settings
 	// Query runs a request in the background, and shows the lines or the error that it returns.
-	Query(request func(context.Context, *client.Session) (Lines, error))
+	Query(opts QueryOptions, request Request)
 	Quit()
 }
 
-// Screen is the full-screen front end.
+// Screen is a Program that keeps its rooms on a screen: the full-screen client or the web client.
 type Screen interface {
 	Program
 	Change(func(state.State) state.State)
@@ -95,6 +92,27 @@ func Run(p Program, typed string) bool {
 // newMessage returns a message to post; see syntax.Content.
 func newMessage(room, text string) client.Pending {
 	return client.Pending{Room: room, Kind: comms.KindMessage, Content: syntax.Content(text)}
+}
+
+const (
+	// RequestTimeout limits a request for which the user is waiting.
+	RequestTimeout = 5 * time.Second
+
+	// RewriteTimeout limits a change of many records. Every record counts against the shard's rate limit, so the last
+	// ones may be delayed into the next minute.
+	RewriteTimeout = 2 * time.Minute
+)
+
+// Request is the part of a command that uses the network. It runs outside the event loop, so it must not call the
+// Program. It returns nil Lines if there is nothing to show, and its Lines are ignored if it returns an error.
+type Request func(context.Context, *client.Session) (Lines, error)
+
+// QueryOptions describes how a Screen runs a Request. Line mode ignores them: it has its own timeouts, prints all
+// output alike, and never grants roles.
+type QueryOptions struct {
+	Timeout   time.Duration // 0: long enough to load a page of history
+	Notice    bool          // the output is a brief confirmation, shown as by Say
+	Moderates bool          // if permission is denied, a user who runs the cluster becomes an operator and retries
 }
 
 // Lines returns the output of a query. It receives the state at the time when the output is shown.

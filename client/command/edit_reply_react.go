@@ -1,8 +1,10 @@
 package command
 
 import (
+	"context"
 	"strings"
 
+	"positivity-exchange/client"
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/parts"
 	"positivity-exchange/client/state"
@@ -97,7 +99,11 @@ func runReport(p Program, line syntax.Parsed) bool {
 		p.Say("%s", refused)
 		return false
 	}
-	p.Report(p.State().Active, l.Seq, why)
+	room, opts := p.State().Active, QueryOptions{Timeout: RequestTimeout, Notice: true}
+	p.Query(opts, func(ctx context.Context, s *client.Session) (Lines, error) {
+		recipients, err := s.Report(ctx, room, l.Seq, why)
+		return oneLine("reported privately to " + strings.Join(recipients, ", ")), err
+	})
 	return true
 }
 

@@ -2,6 +2,7 @@ package command
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"strconv"
 	"strings"
@@ -81,7 +82,7 @@ func handlers() map[string]handler {
 		"webhook":        {complete: completeAnyRoom, run: func(p Program, line syntax.Parsed) bool { return p.(Screen).Hook(cmp.Or(line.Room, p.State().Active)) }},
 		"push":           {run: fullScreenOnly(Screen.Phone)},
 		"set":            {run: func(p Program, line syntax.Parsed) bool { return p.Set(line.Args) }},
-		"where":          {complete: completeAnyRoom, run: infallible(func(p Program, line syntax.Parsed) { p.Where(cmp.Or(line.Room, p.State().Active)) })},
+		"where":          {complete: completeAnyRoom, run: infallible(runWhere)},
 		"whoami":         {run: infallible(runWhoAmI)},
 		"help":           {run: infallible(runHelp)},
 		"quit":           {run: infallible(func(p Program, _ syntax.Parsed) { p.Quit() })},
@@ -200,6 +201,16 @@ func runDiscard(s Screen, _ string) bool {
 func runBare(s Screen, _ string) bool {
 	s.Change(func(st state.State) state.State { st.Overlay = state.OverlayBare; return st })
 	return true
+}
+
+// runWhere implements /where, which shows the shard that serves a room.
+func runWhere(p Program, line syntax.Parsed) {
+	room := cmp.Or(line.Room, p.State().Active)
+	label := p.State().Label(room)
+	p.Query(QueryOptions{Timeout: RequestTimeout}, func(ctx context.Context, s *client.Session) (Lines, error) {
+		at, err := s.Where(ctx, room)
+		return oneLine(fmt.Sprintf("%s is served by %s at %s, epoch %d", label, at.Shard, at.Addr, at.Epoch)), err
+	})
 }
 
 // runWhoAmI implements /whoami.

@@ -2,12 +2,14 @@ package command
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"strconv"
 	"strings"
 	"time"
 
+	"positivity-exchange/client"
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/comms"
 )
@@ -193,6 +195,14 @@ func runClean(p Program, line syntax.Parsed) bool {
 		p.Say("usage: /purge NAME [TIME]; /purge eve 2h deletes eve's messages of the last 2 hours (default: 1h)")
 		return false
 	}
-	p.Clean(p.State().Active, normalizeUser(user), lately)
+	user = normalizeUser(user)
+	room, opts := p.State().Active, QueryOptions{Timeout: RewriteTimeout, Notice: true, Moderates: true}
+	p.Query(opts, func(ctx context.Context, s *client.Session) (Lines, error) {
+		seqs, err := s.SaidBy(ctx, room, user, time.Now().Add(-lately))
+		if err != nil || len(seqs) == 0 {
+			return oneLine(user + " has no recent messages in this room"), err
+		}
+		return oneLine(fmt.Sprintf("messages from %s deleted: %d", user, len(seqs))), s.Delete(ctx, room, seqs...)
+	})
 	return true
 }

@@ -52,7 +52,7 @@ func runUnpin(p Program, line syntax.Parsed) bool {
 // runPins implements /pins. It fetches each pinned message, so that it prints only current text.
 func runPins(p Program, _ syntax.Parsed) {
 	st := p.State()
-	p.Query(func(ctx context.Context, s *client.Session) (Lines, error) {
+	p.Query(QueryOptions{}, func(ctx context.Context, s *client.Session) (Lines, error) {
 		facts, err := s.Facts(ctx, st.Active)
 		if err != nil {
 			return nil, err

@@ -1,8 +1,10 @@
 package command
 
 import (
+	"context"
 	"strings"
 
+	"positivity-exchange/client"
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
@@ -78,11 +80,18 @@ func runInvite(p Program, line syntax.Parsed) bool {
 		p.Say("cannot invite users to a direct conversation; /private ROOM creates a private room")
 	default:
 		for _, name := range names {
-			p.Invite(name, s.Active)
+			invite(p, name, s.Active)
 		}
 		return true
 	}
 	return false
+}
+
+// invite invites a user to a private room. It shows no confirmation, because the room gets a record of the invitation.
+func invite(p Program, user, room string) {
+	p.Query(QueryOptions{Timeout: RequestTimeout}, func(ctx context.Context, s *client.Session) (Lines, error) {
+		return nil, s.Invite(ctx, user, room)
+	})
 }
 
 // runIgnore returns the implementation of /ignore or /unignore. Without a name, it shows the ignore list.

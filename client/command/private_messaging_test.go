@@ -8,6 +8,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
@@ -16,6 +17,7 @@ import (
 // recordingProgram is a Program that records its notices, the rooms that it opens and the users that it invites.
 type recordingProgram struct {
 	Program
+	t   *testing.T
 	st  state.State
 	did string
 }
@@ -30,7 +32,20 @@ func (p *recordingProgram) Say(text string, args ...any) {
 
 func (p *recordingProgram) Open(room string) bool { p.did += " opens " + room; return true }
 
-func (p *recordingProgram) Invite(user, _ string) { p.did += " invites " + user }
+// Query runs a request on a new server, and records the invitations that the server receives.
+func (p *recordingProgram) Query(_ QueryOptions, request Request) {
+	server := chattest.Serve(p.t)
+	if _, err := request(server.Session(p.t)); err != nil {
+		p.Say("%v", err)
+	}
+	server.Mu.Lock()
+	defer server.Mu.Unlock()
+	for _, fact := range server.Facts {
+		if fact.Key == comms.FactInvited+p.st.Active {
+			p.did += " invites " + strings.TrimPrefix(fact.Room, comms.PersonalRoom(""))
+		}
+	}
+}
 
 // A public room of the same name takes precedence if the user has joined it.
 func TestCommandsAcceptPrivateRoomDisplayName(t *testing.T) {
@@ -49,7 +64,7 @@ func TestCommandsAcceptPrivateRoomDisplayName(t *testing.T) {
 		{"/ban bob", " says direct messages have no moderation; to block this user, use /ignore bob", s.Apply(client.Joined{Room: "ada+bob"}).Open("ada+bob")},
 		{"/invite", " says usage: /invite NAME ...", s},
 	} {
-		p := &recordingProgram{st: c.st}
+		p := &recordingProgram{t: t, st: c.st}
 		if Run(p, c.typed); p.did != c.want {
 			t.Errorf("%s:%s, not%s", c.typed, p.did, c.want)
 		}
@@ -74,7 +89,7 @@ func TestRoomCannotImpersonatePrivateRoom(t *testing.T) {
 		"beside another private one":       {invited, board, "#" + board},
 		"beside a public one that is hers": {listed.Apply(client.Joined{Room: "board"}), "board", "#" + board},
 	} {
-		p := &recordingProgram{st: c.st}
+		p := &recordingProgram{t: t, st: c.st}
 		if Run(p, "/join #board"); p.did != " opens "+c.means || c.st.Label(board) != c.label {
 			t.Errorf("%s: /join #board%s, not %s; the private one is %s, not %s", name, p.did, c.means, c.st.Label(board), c.label)
 		}
@@ -112,7 +127,7 @@ func TestNamesInCommandsIgnoreCase(t *testing.T) {
 		"/msg Mr.Bob are you?":  " says usage: /dm NAME [TEXT] for another user, or /dm #ROOM TEXT",
 		"/msg ADA to myself ;)": " says usage: /dm NAME [TEXT] for another user, or /dm #ROOM TEXT",
 	} {
-		p := &recordingProgram{st: s}
+		p := &recordingProgram{t: t, st: s}
 		if Run(p, typed); p.did != want {
 			t.Errorf("%s:%s, not%s", typed, p.did, want)
 		}

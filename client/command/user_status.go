@@ -25,7 +25,7 @@ func runWhois(p Program, line syntax.Parsed) bool {
 		p.Tell(user + " is a guest, and is in this room")
 		return true
 	}
-	p.Query(func(ctx context.Context, s *client.Session) (Lines, error) {
+	p.Query(QueryOptions{}, func(ctx context.Context, s *client.Session) (Lines, error) {
 		status, err := s.Whois(ctx, user)
 		return oneLine(user + " is " + status), err
 	})
@@ -38,7 +38,7 @@ func runPresence(p Program, line syntax.Parsed) bool {
 		p.Say("usage: /presence hide or /presence show")
 		return false
 	}
-	p.Query(func(ctx context.Context, s *client.Session) (_ Lines, err error) {
+	p.Query(QueryOptions{}, func(ctx context.Context, s *client.Session) (_ Lines, err error) {
 		if !s.Own() {
 			return nil, errors.New("guests have no online status; /register creates an account")
 		}

@@ -124,6 +124,7 @@ type lineClient struct {
 	dropNextLine    bool   // discard the next line, which may have been meant for another room
 	skippedLine     int    // number of the last discarded line, whose remaining parts are discarded too
 	busy            bool   // a join or request is pending; no input is read until it completes
+	requests        int    // pending requests; one command may start several
 	opening         string // the requested room whose join is pending
 	entering        string // the joined room whose Joined event is pending; busy stays set until then
 	lateInitialRoom string // the initial room, if its join is so slow that the client stopped waiting and accepts input

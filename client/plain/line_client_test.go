@@ -473,3 +473,27 @@ func TestHereIsTextInScripts(t *testing.T) {
 		f.Mu.Unlock()
 	}
 }
+
+// TestScriptWaitsForEveryRequestOfACommand covers /invite with several names, as the last line of a script.
+func TestScriptWaitsForEveryRequestOfACommand(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := chattest.ServeInBubble(t, board)
+		ctx, s := f.Session(t)
+		var out strings.Builder
+		p := &lineClient{
+			Options: Options{Session: s, Out: &out, Script: true},
+			effects: chat.Effects{Ctx: ctx, Results: make(chan func())},
+			st:      state.State{User: "ada"}.Apply(client.Joined{Room: board}).Open(board),
+		}
+		command.Run(p, "/invite bob mia eve")
+		for pending := 3; pending > 0; pending-- {
+			if !p.busy {
+				t.Errorf("input is read while %d invitations are pending", pending)
+			}
+			(<-p.effects.Results)()
+		}
+		if p.busy || out.Len() > 0 {
+			t.Errorf("at the end, busy is %t and the output is %q; want false and none", p.busy, out.String())
+		}
+	})
+}

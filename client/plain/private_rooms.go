@@ -115,15 +115,3 @@ func (p *lineClient) postDeferred() {
 		}
 	})
 }
-
-// Invite invites a user to a private room.
-func (p *lineClient) Invite(user, room string) {
-	p.request(func(ctx context.Context) func() {
-		err := p.Session.Invite(ctx, user, room)
-		return func() {
-			if err != nil {
-				p.Say("%s", chat.ErrorText(err))
-			}
-		}
-	})
-}

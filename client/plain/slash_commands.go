@@ -117,23 +117,31 @@ func (p *lineClient) Quit() {
 // returns. Input is paused meanwhile. Scripts have no timeout, because their next line may depend on the result.
 func (p *lineClient) request(fetch func(ctx context.Context) (then func())) {
 	p.busy = true
+	p.requests++
 	start := p.effects.Request
 	if p.Script {
 		start = p.effects.Start
 	}
 	start(func(ctx context.Context) func() {
 		then := fetch(ctx)
-		return func() { p.busy = false; then() }
+		return func() {
+			p.requests--
+			p.busy = p.requests > 0
+			then()
+		}
 	})
 }
 
 // Query runs a request, and prints its lines.
-func (p *lineClient) Query(request func(context.Context, *client.Session) (command.Lines, error)) {
+func (p *lineClient) Query(_ command.QueryOptions, request command.Request) {
 	p.request(func(ctx context.Context) func() {
 		lines, err := request(ctx, p.Session)
 		return func() {
 			if err != nil {
 				p.Tell(chat.ErrorText(err))
+				return
+			}
+			if lines == nil {
 				return
 			}
 			for _, line := range lines(p.st) {
@@ -196,45 +204,6 @@ func (p *lineClient) SetFact(room string, fact comms.Fact, requiredSanction stri
 				p.Say("%s", notice)
 			}
 		}
-	})
-}
-
-// Report reports a message to the room's owners.
-func (p *lineClient) Report(room string, seq uint64, reason string) {
-	p.request(func(ctx context.Context) func() {
-		told, err := p.Session.Report(ctx, room, seq, reason)
-		return func() {
-			if err != nil {
-				p.Say("%s", chat.ErrorText(err))
-				return
-			}
-			p.Say("%s", chat.ReportNotice(told))
-		}
-	})
-}
-
-// Clean deletes a user's recent messages in a room.
-func (p *lineClient) Clean(room, user string, window time.Duration) {
-	p.request(func(ctx context.Context) func() {
-		text, err := chat.DeleteRecent(ctx, p.Session, room, user, window)
-		return func() {
-			if err != nil {
-				text = chat.ErrorText(err)
-			}
-			p.Say("%s", text)
-		}
-	})
-}
-
-// Where prints which shard serves a room.
-func (p *lineClient) Where(room string) {
-	label := p.st.Label(room)
-	p.request(func(ctx context.Context) func() {
-		text, err := chat.WhereIs(ctx, p.Session, room, label)
-		if err != nil {
-			text = chat.ErrorText(err)
-		}
-		return func() { p.Tell(text) }
 	})
 }
 
