@@ -6,12 +6,13 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
-	"os"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"positivity-exchange/resources/testlevel"
 )
 
 func shards(names ...string) []Member {
@@ -97,13 +98,19 @@ func TestConcurrentRebuildsKeepAllChanges(t *testing.T) {
 // TestJoinsAndLeavesMoveFewPartitions builds tables of 1 to 20 shards for up to 100 sets of names. It bounds the load
 // of the fullest shard, and the number of partitions that move between two remaining shards.
 func TestJoinsAndLeavesMoveFewPartitions(t *testing.T) {
+	testJoinsAndLeavesMoveFewPartitions(t, 2)
+}
+
+func TestLongJoinsAndLeavesMoveFewPartitions(t *testing.T) {
+	testlevel.Long(t)
+	testJoinsAndLeavesMoveFewPartitions(t, 100)
+}
+
+func testJoinsAndLeavesMoveFewPartitions(t *testing.T, sets int) {
 	t.Parallel()
 	rng := rand.New(rand.NewPCG(1, 2))
 	var sum, worst, fullest float64
-	runs, sets := 0, 100
-	if testing.Short() || os.Getenv("PX_LONG") == "" {
-		sets = 2
-	}
+	runs := 0
 	for range sets {
 		var names []string
 		prefix := fmt.Sprintf("%x-", rng.Uint32())

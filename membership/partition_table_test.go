@@ -4,9 +4,10 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"testing"
+
+	"positivity-exchange/resources/testlevel"
 )
 
 // numberedShards returns n shards whose names begin with prefix.
@@ -21,11 +22,16 @@ func numberedShards(prefix string, n int) []Member {
 // Both placement implementations must produce the same table. Otherwise most partitions would move when a cluster
 // grows beyond libraryShards.
 func TestPlacementMatchesLibrary(t *testing.T) {
+	testPlacementMatchesLibrary(t, 1, 2, 3, 5, 8, 13, 20, 21, libraryShards, libraryShards+1)
+}
+
+func TestLongPlacementMatchesLibrary(t *testing.T) {
+	testlevel.Long(t)
+	testPlacementMatchesLibrary(t, 270, 271) // The library takes a second for each.
+}
+
+func testPlacementMatchesLibrary(t *testing.T, sizes ...int) {
 	rng := rand.New(rand.NewPCG(3, 4))
-	sizes := []int{1, 2, 3, 5, 8, 13, 20, 21, libraryShards, libraryShards + 1, 270, 271}
-	if testing.Short() || os.Getenv("PX_LONG") == "" {
-		sizes = sizes[:10] // the library takes a second for each of the others
-	}
 	for _, n := range sizes {
 		list := NewTable(numberedShards(fmt.Sprintf("%x-", rng.Uint32()), n)).Shards()
 		library, own := assignWithLibrary(list, Partitions), assignWithSingleSort(list, Partitions)
@@ -53,11 +59,16 @@ func TestLookupsAllocateNothing(t *testing.T) {
 // resources/docs/benchmarks.md. For several partition counts, it shows the load of the fullest of 1,000 shards
 // and how many partitions a join moves.
 func TestPartitionCountsOfAThousandShards(t *testing.T) {
+	testPartitionCountsOfAThousandShards(t, 16381)
+}
+
+func TestLongPartitionCountsOfAThousandShards(t *testing.T) {
+	testlevel.Long(t)
+	testPartitionCountsOfAThousandShards(t, 1009, 2053, 4093, 8191, 16381, 32749)
+}
+
+func testPartitionCountsOfAThousandShards(t *testing.T, counts ...int) {
 	const size = 1000
-	counts := []int{1009, 2053, 4093, 8191, 16381, 32749}
-	if testing.Short() || os.Getenv("PX_LONG") == "" {
-		counts = counts[4:5] // the recommended count
-	}
 	rng := rand.New(rand.NewPCG(5, 6))
 	list := numberedShards("shard-", size+1)
 	for _, partitions := range counts {
@@ -87,11 +98,9 @@ func TestPartitionCountsOfAThousandShards(t *testing.T) {
 	}
 }
 
-// TestBalanceOfManyShards logs how evenly partitions are spread in large clusters.
-func TestBalanceOfManyShards(t *testing.T) {
-	if os.Getenv("PX_LONG") == "" {
-		t.Skip("prints figures; set PX_LONG=1")
-	}
+// TestSoakBalanceOfManyShards logs how evenly partitions are spread in large clusters.
+func TestSoakBalanceOfManyShards(t *testing.T) {
+	testlevel.Soak(t)
 	for _, size := range []int{48, 192, Partitions, 960} { // 48, 192, 960: clusters of 50, 200 and 1,000 nodes with 4% routers
 		table := NewTable(numberedShards("s", size))
 		load := map[string]int{}

@@ -11,24 +11,26 @@ import (
 
 	"positivity-exchange/membership"
 	"positivity-exchange/membership/membershiptest"
+	"positivity-exchange/resources/testlevel"
 )
-
-// scaleSizes returns the cluster sizes for TestLargeClusterConverges. PX_SIM_MEMBERS overrides them; large sizes take
-// minutes.
-func scaleSizes() []int {
-	if n, err := strconv.Atoi(os.Getenv("PX_SIM_MEMBERS")); err == nil && n > 1 {
-		return []int{n}
-	}
-	if testing.Short() || os.Getenv("PX_LONG") == "" {
-		return []int{8}
-	}
-	return []int{20, 50}
-}
 
 // TestLargeClusterConverges starts all nodes at once, as after a power failure. It logs the time to converge after
 // the start, a join, a drain and a crash, the idle gossip traffic, and how many of 100,000 rooms a join moves.
+// PX_SIM_MEMBERS sets the cluster size; large sizes take minutes.
 func TestLargeClusterConverges(t *testing.T) {
-	for _, size := range scaleSizes() {
+	testLargeClusterConverges(t, 8)
+}
+
+func TestLongLargeClusterConverges(t *testing.T) {
+	testlevel.Long(t)
+	testLargeClusterConverges(t, 20, 50)
+}
+
+func testLargeClusterConverges(t *testing.T, sizes ...int) {
+	if n, err := strconv.Atoi(os.Getenv("PX_SIM_MEMBERS")); err == nil && n > 1 {
+		sizes = []int{n}
+	}
+	for _, size := range sizes {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
 			simulate(t, func(t *testing.T, s *simulation) { testConvergence(t, s, size) })
 		})

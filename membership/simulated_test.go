@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"sync"
 	"syscall"
 	"testing"
@@ -15,6 +14,7 @@ import (
 
 	"positivity-exchange/membership"
 	"positivity-exchange/membership/membershiptest"
+	"positivity-exchange/resources/testlevel"
 )
 
 func TestMain(m *testing.M) { membershiptest.Main(m) }
@@ -243,10 +243,15 @@ func TestPacketLossCausesNoFalseFailures(t *testing.T) {
 // A node that is suspected after a brief outage refutes the suspicion. The refutation must reach all nodes, because
 // one that misses it would declare the node dead.
 func TestBriefOutageCausesNoFalseFailures(t *testing.T) {
-	silences := 100
-	if testing.Short() || os.Getenv("PX_LONG") == "" {
-		silences = 5
-	}
+	testBriefOutageCausesNoFalseFailures(t, 5)
+}
+
+func TestLongBriefOutageCausesNoFalseFailures(t *testing.T) {
+	testlevel.Long(t)
+	testBriefOutageCausesNoFalseFailures(t, 100)
+}
+
+func testBriefOutageCausesNoFalseFailures(t *testing.T, silences int) {
 	for _, size := range []int{5, 9, 20} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
 			t.Parallel()

@@ -89,7 +89,7 @@ func TestLinesInUTF16AreRead(t *testing.T) {
 }
 
 // A cut never splits a character, and splits a word only if it must.
-func TestLongLinesAreCut(t *testing.T) {
+func TestOverlongLinesAreCut(t *testing.T) {
 	const limit = comms.MaxContent
 	for name, c := range map[string]struct {
 		line  string

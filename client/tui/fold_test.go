@@ -11,8 +11,8 @@ import (
 	"positivity-exchange/client/state"
 )
 
-// TestLongMessagesAreFolded expects them to be folded except while the reader has expanded them.
-func TestLongMessagesAreFolded(t *testing.T) {
+// TestFoldingOfLongMessages expects them to be folded except while the reader has expanded them.
+func TestFoldingOfLongMessages(t *testing.T) {
 	var log []string
 	for i := range 200 {
 		log = append(log, fmt.Sprintf("step %d is done", i+1))

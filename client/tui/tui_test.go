@@ -23,6 +23,7 @@ import (
 	"positivity-exchange/client/tui/internal/canvas"
 	"positivity-exchange/client/tui/term"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/testlevel"
 )
 
 var update = flag.Bool("update", false, "write the golden screens anew")
@@ -236,14 +237,19 @@ func TestGoldenScreens(t *testing.T) {
 	}
 }
 
-// TestNothingCrashesInTinyWindows draws every state at each small width and height, and with PX_LONG=1 at each pair
-// of them.
+// TestNothingCrashesInTinyWindows draws every state at each small width and height. The long test draws it at
+// each pair of them.
 func TestNothingCrashesInTinyWindows(t *testing.T) {
+	testNothingCrashesInTinyWindows(t, 4)
+}
+
+func TestLongNothingCrashesInTinyWindows(t *testing.T) {
+	testlevel.Long(t)
+	testNothingCrashesInTinyWindows(t, 1)
+}
+
+func testNothingCrashesInTinyWindows(t *testing.T, step int) {
 	t.Parallel()
-	step := 4
-	if os.Getenv("PX_LONG") != "" {
-		step = 1
-	}
 	for _, st := range states() {
 		a, s := newTestApp(t, 1, 1, st)
 		for w := 1; w < 24; w++ {

@@ -8,6 +8,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"positivity-exchange/resources/testlevel"
 )
 
 // shardCountRule returns the example rule from the monitoring README, adapted to n shards.
@@ -17,9 +19,9 @@ func shardCountRule(t *testing.T, n int) string {
 	return strings.Replace(wanted, `"3"`, fmt.Sprintf(`"%d"`, n), 1)
 }
 
-// TestAlertsOfNodesThatFailToRestart simulates a failed upgrade: nodes shut down cleanly, then refuse to start.
-func TestAlertsOfNodesThatFailToRestart(t *testing.T) {
-	requireLong(t)
+// TestLongAlertsOfNodesThatFailToRestart simulates a failed upgrade: nodes shut down cleanly, then refuse to start.
+func TestLongAlertsOfNodesThatFailToRestart(t *testing.T) {
+	testlevel.Long(t)
 	requirePromtool(t)
 	t.Parallel()
 	dir := t.TempDir()
@@ -56,10 +58,10 @@ func TestAlertsOfNodesThatFailToRestart(t *testing.T) {
 	awaitAlerts(t, now, "PxAllRoutersDown")
 }
 
-// TestAlertsOfRestartLoop checks that five restarts fire the alert even though the node is up at
+// TestLongAlertsOfRestartLoop checks that five restarts fire the alert even though the node is up at
 // every scrape, and that four do not.
-func TestAlertsOfRestartLoop(t *testing.T) {
-	requireLong(t)
+func TestLongAlertsOfRestartLoop(t *testing.T) {
+	testlevel.Long(t)
 	requirePromtool(t)
 	t.Parallel()
 	for _, role := range []string{"shard", "router"} {

@@ -7,6 +7,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"positivity-exchange/resources/testlevel"
 )
 
 // signFor replaces the cluster's certificate with one for host that is valid for d.
@@ -43,10 +45,10 @@ func (c *tlsCluster) expireAt(member, router *process) {
 	}
 }
 
-// TestAlertsOfCertificates gives one of two routers an unusable certificate, removes its CA file, and lets its
+// TestLongAlertsOfCertificates gives one of two routers an unusable certificate, removes its CA file, and lets its
 // certificate expire. Then a shard's certificate expires. All test certificates expire within a day.
-func TestAlertsOfCertificates(t *testing.T) {
-	requireLong(t)
+func TestLongAlertsOfCertificates(t *testing.T) {
+	testlevel.Long(t)
 	requirePromtool(t)
 	t.Parallel()
 	c := newTLSCluster(t)

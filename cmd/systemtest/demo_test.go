@@ -18,6 +18,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/cmd/internal/demo"
+	"positivity-exchange/resources/testlevel"
 )
 
 // processesOf returns the IDs of the processes whose command lines contain all words.
@@ -139,9 +140,9 @@ func TestDemoIsIsolatedAndCleansUp(t *testing.T) {
 	awaitCleanup(t, data)
 }
 
-// TestDemoSurvivesExternalKills kills every shard from outside, and then the demo itself while a shard is frozen.
-func TestDemoSurvivesExternalKills(t *testing.T) {
-	requireLong(t)
+// TestLongDemoSurvivesExternalKills kills every shard from outside, and then the demo itself while a shard is frozen.
+func TestLongDemoSurvivesExternalKills(t *testing.T) {
+	testlevel.Long(t)
 	d := startDemo(t)
 	for n := 1; n <= 5; n++ {
 		for _, pid := range processesOf(t, d.dir, fmt.Sprintf("--name\x00s%d\x00", n)) {
@@ -156,9 +157,9 @@ func TestDemoSurvivesExternalKills(t *testing.T) {
 	awaitCleanup(t, d.dir)
 }
 
-// TestDemoInATerminal closes the terminal, and checks that no files are left in the user's home.
-func TestDemoInATerminal(t *testing.T) {
-	requireLong(t)
+// TestLongDemoInATerminal closes the terminal, and checks that no files are left in the user's home.
+func TestLongDemoInATerminal(t *testing.T) {
+	testlevel.Long(t)
 	term, dir := newTerminal(t), t.TempDir()
 	w := term.open("demo", 80, 24, fmt.Sprintf("HOME=%s XDG_STATE_HOME= XDG_CACHE_HOME= TMPDIR=%[1]s USER=Ada exec %s demo", dir, pxBinary()))
 	w.seeText("Watch in a second terminal")

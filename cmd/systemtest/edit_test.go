@@ -10,6 +10,7 @@ import (
 
 	"positivity-exchange/cmd/internal/released"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/testlevel"
 )
 
 // TestEditDeleteAndReact has a user edit and delete her own messages, and an operator delete another user's. The changes
@@ -88,10 +89,10 @@ func TestEditDeleteAndReact(t *testing.T) {
 	}
 }
 
-// TestReleasedProgramsSeeChangesAsText checks that edits, replies and reactions reach old clients as ordinary messages,
+// TestLongReleasedProgramsSeeChangesAsText checks that edits, replies and reactions reach old clients as ordinary messages,
 // with no gaps.
-func TestReleasedProgramsSeeChangesAsText(t *testing.T) {
-	requireLong(t)
+func TestLongReleasedProgramsSeeChangesAsText(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	reader := released.Build(t, releasedReader)
 	dir, ada := t.TempDir(), t.TempDir()

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"positivity-exchange/resources/testlevel"
 )
 
 // sendSecretAndClose sends a confidential text to a room, and closes the room.
@@ -32,10 +34,10 @@ func TestExportOmitsTextOfClosedRoom(t *testing.T) {
 	}
 }
 
-// TestClosedRoomIsErasedAfterCrash checks that the text is erased even if the room's partition is never
+// TestLongClosedRoomIsErasedAfterCrash checks that the text is erased even if the room's partition is never
 // used again.
-func TestClosedRoomIsErasedAfterCrash(t *testing.T) {
-	requireLong(t)
+func TestLongClosedRoomIsErasedAfterCrash(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	dir := t.TempDir()
 	shard := startShard(t, dir, "s1")

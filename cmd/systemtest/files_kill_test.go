@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/resources/testlevel"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
@@ -74,10 +75,10 @@ func startTripwireProxy(t *testing.T, target string, armed *atomic.Pointer[tripw
 	return ln.Addr().String()
 }
 
-// TestFileIsSharedOnceDespiteKills kills the client, the router or the shard at each step of px send --file, and then
+// TestLongFileIsSharedOnceDespiteKills kills the client, the router or the shard at each step of px send --file, and then
 // repeats the command.
-func TestFileIsSharedOnceDespiteKills(t *testing.T) {
-	requireLong(t)
+func TestLongFileIsSharedOnceDespiteKills(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	steps := []tripwire{
 		{fromClient: true, text: `"put_file"`},

@@ -8,13 +8,14 @@ import (
 	"testing"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/testlevel"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// TestLargestFilePassesThroughEveryClient relays a file from a script to SSH, the browser, the terminal and back. The
+// TestLongLargestFilePassesThroughEveryClient relays a file from a script to SSH, the browser, the terminal and back. The
 // certificate covers only the public address, so no client can reach a shard.
-func TestLargestFilePassesThroughEveryClient(t *testing.T) {
-	requireLong(t)
+func TestLongLargestFilePassesThroughEveryClient(t *testing.T) {
+	testlevel.Long(t)
 	for _, store := range []string{"sqlite", "jetstream"} {
 		t.Run(store, func(t *testing.T) {
 			term := newTerminal(t)

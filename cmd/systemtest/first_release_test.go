@@ -7,12 +7,13 @@ import (
 	"testing"
 
 	"positivity-exchange/cmd/internal/released"
+	"positivity-exchange/resources/testlevel"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// TestFirstReleaseOpensImportedStorage imports the release's export with the current px, into each kind of storage.
-func TestFirstReleaseOpensImportedStorage(t *testing.T) {
-	requireLong(t)
+// TestLongFirstReleaseOpensImportedStorage imports the release's export with the current px, into each kind of storage.
+func TestLongFirstReleaseOpensImportedStorage(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	old := released.Px(t, release)
 	for store, log := range map[string][]string{
@@ -38,10 +39,10 @@ func TestFirstReleaseOpensImportedStorage(t *testing.T) {
 	}
 }
 
-// TestFirstReleaseCanSendInvisibleLines sends the invisible frames of a spinner. They must not end px send, or the
+// TestLongFirstReleaseCanSendInvisibleLines sends the invisible frames of a spinner. They must not end px send, or the
 // program that pipes into it.
-func TestFirstReleaseCanSendInvisibleLines(t *testing.T) {
-	requireLong(t)
+func TestLongFirstReleaseCanSendInvisibleLines(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	old, dir := released.Px(t, release), t.TempDir()
 	startShard(t, dir, "s1")

@@ -9,6 +9,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/testlevel"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
@@ -163,8 +164,8 @@ func TestHerePresenceAndPinsOverSSH(t *testing.T) {
 	do(petra, "/whois pat", "pat is offline")
 }
 
-func TestWebHerePresenceAndPins(t *testing.T) {
-	requireLong(t)
+func TestLongWebHerePresenceAndPins(t *testing.T) {
+	testlevel.Long(t)
 	const room = "web-pins"
 	c := useSharedCluster(t)
 	t.Parallel()

@@ -14,6 +14,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/cmd/internal/released"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/testlevel"
 )
 
 // expireAllButLast creates a published room, sends messages, and waits until retention has removed all but the last.
@@ -75,10 +76,10 @@ func TestHTTPReadersResumeAfterRetention(t *testing.T) {
 	}
 }
 
-// TestTailResumesAfterRetention covers released versions and relayed clients too. They have read the first
+// TestLongTailResumesAfterRetention covers released versions and relayed clients too. They have read the first
 // message, and return when only the last is left.
-func TestTailResumesAfterRetention(t *testing.T) {
-	requireLong(t)
+func TestLongTailResumesAfterRetention(t *testing.T) {
+	testlevel.Long(t)
 	c := useSharedCluster(t)
 	t.Parallel()
 	seen, last := expireAllButLast(t, registerUsers(t, c.router, "dora")["dora"], "den")

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/resources/testlevel"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
@@ -112,9 +113,9 @@ func TestJetStreamClusterWithoutSharedDirectory(t *testing.T) {
 	}
 }
 
-// TestShardStopsWhileStorageIsDown checks that the shard exits although it cannot release its partitions.
-func TestShardStopsWhileStorageIsDown(t *testing.T) {
-	requireLong(t)
+// TestLongShardStopsWhileStorageIsDown checks that the shard exits although it cannot release its partitions.
+func TestLongShardStopsWhileStorageIsDown(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	server := natstest.Start(t, natstest.Config{})
 	a := newNATSCluster(t, server.URL())

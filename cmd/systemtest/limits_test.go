@@ -14,6 +14,7 @@ import (
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/released"
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/testlevel"
 )
 
 // TestSendKeepsReadingWhileThrottled checks that the producing program does not block. More lines are throttled than fit
@@ -230,9 +231,9 @@ func main() {
 }
 `
 
-// TestReleasedProgramIsThrottled checks that no message is rejected, and that the program does not reconnect.
-func TestReleasedProgramIsThrottled(t *testing.T) {
-	requireLong(t)
+// TestLongReleasedProgramIsThrottled checks that no message is rejected, and that the program does not reconnect.
+func TestLongReleasedProgramIsThrottled(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	talker := released.Build(t, releasedSender)
 	dir := t.TempDir()

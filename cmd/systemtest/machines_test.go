@@ -15,6 +15,7 @@ import (
 
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/testlevel"
 )
 
 // triedMachineAddrs counts the addresses that freeMachineAddr has tried, so that it returns none twice.
@@ -148,9 +149,9 @@ func TestBadJoinTokensAreNotRetriedAndLeaveNoFile(t *testing.T) {
 	}
 }
 
-// TestOperatorToolsWorkOnThreeMachines covers the gateways, px top, additional shards and backups.
-func TestOperatorToolsWorkOnThreeMachines(t *testing.T) {
-	requireLong(t)
+// TestLongOperatorToolsWorkOnThreeMachines covers the gateways, px top, additional shards and backups.
+func TestLongOperatorToolsWorkOnThreeMachines(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	first, second, third := newFirstMachineHost(t), newMachineHost(t), newMachineHost(t)
 	first.up()

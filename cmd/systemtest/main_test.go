@@ -48,18 +48,6 @@ var pxBinary = sync.OnceValue(func() string {
 	return binaryPath
 })
 
-// longTests reports whether long tests are enabled.
-var longTests = os.Getenv("PX_LONG") != "" // read before TestMain unsets it
-
-// requireLong skips a test unless long tests are enabled.
-func requireLong(t *testing.T) {
-	t.Helper()
-	os.Getenv("PX_LONG") // This makes a cached skip depend on the variable; see pxBinary.
-	if testing.Short() || !longTests {
-		t.Skip("long test: set PX_LONG=1")
-	}
-}
-
 // commandTimeout is the request timeout of commands in tests. It exceeds any delay of a busy machine, so that a
 // command that hangs can be told from a slow one.
 const commandTimeout = time.Minute

@@ -6,12 +6,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"positivity-exchange/resources/testlevel"
 )
 
-// TestChangedModulePath runs scripts/module in a local git clone. go install must work from there, and the command
+// TestSoakChangedModulePath runs scripts/module in a local git clone. go install must work from there, and the command
 // that the script prints must migrate a program written for the first release.
-func TestChangedModulePath(t *testing.T) {
-	requireLong(t)
+func TestSoakChangedModulePath(t *testing.T) {
+	testlevel.Soak(t)
 	t.Parallel()
 	dir := t.TempDir()
 	program := filepath.Join(dir, "program")

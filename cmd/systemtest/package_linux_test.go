@@ -13,12 +13,14 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"positivity-exchange/resources/testlevel"
 )
 
-// TestPackages runs scripts/package on the last commit. The packages must be reproducible, and px must run from each
+// TestSoakPackages runs scripts/package on the last commit. The packages must be reproducible, and px must run from each
 // with an empty home directory.
-func TestPackages(t *testing.T) {
-	requireLong(t)
+func TestSoakPackages(t *testing.T) {
+	testlevel.Soak(t)
 	var sums [2]string
 	dir := t.TempDir()
 	for i := range sums {

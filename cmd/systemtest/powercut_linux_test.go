@@ -14,6 +14,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/testlevel"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
@@ -205,10 +206,10 @@ func checkObservers(t *testing.T, c *powerCutCluster, room string, all []*observ
 	return lost
 }
 
-// TestPowerCutWithSyncFull cuts the power twice under load. With --sync full, no acknowledged or delivered message
+// TestLongPowerCutWithSyncFull cuts the power twice under load. With --sync full, no acknowledged or delivered message
 // may be lost.
-func TestPowerCutWithSyncFull(t *testing.T) {
-	requireLong(t)
+func TestLongPowerCutWithSyncFull(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	c := newPowerCutCluster(t, "full")
 	for range 2 {
@@ -230,10 +231,10 @@ func TestPowerCutWithSyncFull(t *testing.T) {
 	t.Logf("%d epochs issued, none twice", c.checkEpochs())
 }
 
-// TestPowerCutWithoutSync cuts the power under load while appends are not synced. Only the end of each room may be
+// TestLongPowerCutWithoutSync cuts the power under load while appends are not synced. Only the end of each room may be
 // lost, and every client that saw it is notified.
-func TestPowerCutWithoutSync(t *testing.T) {
-	requireLong(t)
+func TestLongPowerCutWithoutSync(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	c := newPowerCutCluster(t, "normal")
 	lost, seen := 0, 0
@@ -255,10 +256,10 @@ func TestPowerCutWithoutSync(t *testing.T) {
 	}
 }
 
-// TestPowerCutOfAJetStreamServer cuts the power of the NATS server only. With sync_interval: always, which --sync
+// TestLongPowerCutOfAJetStreamServer cuts the power of the NATS server only. With sync_interval: always, which --sync
 // full requires, no acknowledged or delivered message is lost.
-func TestPowerCutOfAJetStreamServer(t *testing.T) {
-	requireLong(t)
+func TestLongPowerCutOfAJetStreamServer(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	d := newDisk(t)
 	dir := filepath.Join(d.dir, "nats")

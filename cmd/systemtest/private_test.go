@@ -10,6 +10,7 @@ import (
 
 	"positivity-exchange/cmd/internal/released"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/testlevel"
 )
 
 // TestDirectMessagesAndPrivateRoomInScripts has two users exchange direct messages, and three use a private room. A removed member can
@@ -74,9 +75,9 @@ func TestDirectMessagesAndPrivateRoomInScripts(t *testing.T) {
 	}
 }
 
-// TestReleasedProgramsAreUnaffectedByPrivateRooms checks that old clients miss no public message and see no private one.
-func TestReleasedProgramsAreUnaffectedByPrivateRooms(t *testing.T) {
-	requireLong(t)
+// TestLongReleasedProgramsAreUnaffectedByPrivateRooms checks that old clients miss no public message and see no private one.
+func TestLongReleasedProgramsAreUnaffectedByPrivateRooms(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	reader := released.Build(t, releasedReader)
 	dir := t.TempDir()

@@ -160,9 +160,6 @@ func TestPurgeRemovesTopicsReactionsAndReports(t *testing.T) {
 					t.Errorf("the rooms have %q: %v, want %v\n%s", text, !want, want, left)
 				}
 			}
-			if longTests { // eraseFiles would leave the erasing to the shards.
-				return
-			}
 			eraseFiles(t, s.members, s.open)
 			// Records removed by retention stay in the NATS files until their space is reused.
 			if found, _ := exec.Command("grep", "-raoE", adaPrefix+" (first|replaced|reported|second|topic of garden)|🌈|🦄", s.dir).Output(); len(found) > 0 {

@@ -13,6 +13,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/testlevel"
 )
 
 // raiders are users from five addresses who spam rooms.
@@ -98,11 +99,16 @@ func (r *raiders) connectAll(names, guests int) {
 
 // TestInviteOnlyRegistrationStopsRaid checks that users without an invitation can only read.
 func TestInviteOnlyRegistrationStopsRaid(t *testing.T) {
+	testInviteOnlyRegistrationStopsRaid(t, 6, 3)
+}
+
+func TestSoakInviteOnlyRegistrationStopsRaid(t *testing.T) {
+	testlevel.Soak(t)
+	testInviteOnlyRegistrationStopsRaid(t, 200, 50)
+}
+
+func testInviteOnlyRegistrationStopsRaid(t *testing.T, names, guests int) {
 	t.Parallel()
-	names, guests := 6, 3
-	if longTests {
-		names, guests = 200, 50
-	}
 	dir := t.TempDir()
 	startShard(t, dir, "s1", "--shared-address", "none")
 	router := startRouter(t, dir).addr("client")
@@ -160,13 +166,18 @@ func (k *latencyProbe) next() time.Duration {
 }
 
 // TestPurgeUndoesRaid has new accounts and guests flood rooms, change topics, and send invitations and direct
-// messages. PX_LONG=1 uses 250 raiders.
+// messages.
 func TestPurgeUndoesRaid(t *testing.T) {
+	testPurgeUndoesRaid(t, 3, 4, 15, 5)
+}
+
+func TestSoakPurgeUndoesRaid(t *testing.T) {
+	testlevel.Soak(t)
+	testPurgeUndoesRaid(t, 24, 30, 200, 50)
+}
+
+func testPurgeUndoesRaid(t *testing.T, rooms, people, names, guests int) {
 	t.Parallel()
-	rooms, people, names, guests := 3, 4, 15, 5
-	if longTests {
-		rooms, people, names, guests = 24, 30, 200, 50
-	}
 	dir := t.TempDir()
 	startShard(t, dir, "s1", "--shared-address", "none")
 	router := start(t, "router", "--data", dir, "--listen", "127.0.0.1:0", "--http", "", "--gossip", "127.0.0.1:0", "--shared-address", "none").addr("client")

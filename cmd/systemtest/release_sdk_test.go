@@ -11,6 +11,7 @@ import (
 	"positivity-exchange/cmd/internal/released"
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/testlevel"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/sqlitelog"
 )
@@ -84,10 +85,10 @@ func appendOffline(t testing.TB, dir string, record roomlog.Record) {
 	}
 }
 
-// TestReleasedProgramsReadNewKindsOfRecord stores a record of a kind that only this test knows. Programs for the
+// TestLongReleasedProgramsReadNewKindsOfRecord stores a record of a kind that only this test knows. Programs for the
 // first release show its text and continue, and current programs also get its fields.
-func TestReleasedProgramsReadNewKindsOfRecord(t *testing.T) {
-	requireLong(t)
+func TestLongReleasedProgramsReadNewKindsOfRecord(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	reader := released.Build(t, releasedReader)
 	dir := t.TempDir()
@@ -136,8 +137,8 @@ func TestReleasedProgramsReadNewKindsOfRecord(t *testing.T) {
 	}
 }
 
-func TestReleasedProgramsShowFilesHereAndPinsAsText(t *testing.T) {
-	requireLong(t)
+func TestLongReleasedProgramsShowFilesHereAndPinsAsText(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	reader, dir := released.Build(t, releasedReader), t.TempDir()
 	startShard(t, dir, "s1")

@@ -11,8 +11,8 @@ import (
 	"positivity-exchange/comms"
 )
 
-// TestLongMessages checks that a message that is stored in parts is sent, read, edited and deleted as one.
-func TestLongMessages(t *testing.T) {
+// TestSendingLongMessages checks that a message that is stored in parts is sent, read, edited and deleted as one.
+func TestSendingLongMessages(t *testing.T) {
 	c, home := useSharedCluster(t, "long"), t.TempDir()
 	t.Parallel()
 	await(t, "claimed name", func() bool {

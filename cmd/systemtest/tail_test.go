@@ -7,12 +7,14 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"positivity-exchange/resources/testlevel"
 )
 
-// TestTailResumesAfterRestoredBackup checks that the position of a message missing from the backup is recognised,
+// TestLongTailResumesAfterRestoredBackup checks that the position of a message missing from the backup is recognised,
 // even if a new message has its sequence number.
-func TestTailResumesAfterRestoredBackup(t *testing.T) {
-	requireLong(t)
+func TestLongTailResumesAfterRestoredBackup(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	dir, restored := t.TempDir(), t.TempDir()
 	old := startShard(t, dir, "s1")

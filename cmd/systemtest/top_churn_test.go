@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/testlevel"
 )
 
 // shardRows has the state and the numbers of partitions, loaded rooms and sessions of each shard that responds.
@@ -67,13 +68,13 @@ func takeSnapshot(t *testing.T, router *process) statusSnapshot {
 	return g
 }
 
-// TestTopAgreesWithStatusAndMetrics kills and restarts shards of a 20-shard cluster one at a time, under load.
+// TestSoakTopAgreesWithStatusAndMetrics kills and restarts shards of a 20-shard cluster one at a time, under load.
 //
 // The sources cannot be read simultaneously, so px top is read between two snapshots and must show every row on which
 // they agree. A number may change and change back in between, but not three times in a row. The interactive screen
 // lags by a second, and must agree before the next kill.
-func TestTopAgreesWithStatusAndMetrics(t *testing.T) {
-	requireLong(t)
+func TestSoakTopAgreesWithStatusAndMetrics(t *testing.T) {
+	testlevel.Soak(t)
 	const shards, kills = 20, 10
 	dir, running := t.TempDir(), map[string]*process{}
 	for i := range shards {

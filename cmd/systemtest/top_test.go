@@ -15,6 +15,7 @@ import (
 	"positivity-exchange/cmd/internal/released"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/testlevel"
 )
 
 // topOf returns the report of px top --once --json.
@@ -139,9 +140,9 @@ func TestTopShowsSlowRelayedReader(t *testing.T) {
 	})
 }
 
-// TestTopWithReleasedPrograms simulates an upgrade in progress.
-func TestTopWithReleasedPrograms(t *testing.T) {
-	requireLong(t)
+// TestLongTopWithReleasedPrograms simulates an upgrade in progress.
+func TestLongTopWithReleasedPrograms(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	old, dir := released.Px(t, "c9dd366d"), t.TempDir()
 	var former *process

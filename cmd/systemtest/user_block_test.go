@@ -13,6 +13,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/testlevel"
 )
 
 // sendHello sends a hello over a new connection, which lasts until the test ends, and returns the response. Routers
@@ -132,13 +133,18 @@ func TestRevokedLoginsAreDisconnectedEverywhere(t *testing.T) {
 }
 
 // TestConcurrentRegistrationHasOneWinnerDuringFailover has two users register the same name through different routers, while the
-// shards are killed and restarted in turn. PX_LONG=1 uses a thousand names.
+// shards are killed and restarted in turn.
 func TestConcurrentRegistrationHasOneWinnerDuringFailover(t *testing.T) {
+	testConcurrentRegistration(t, 40, 200*time.Millisecond)
+}
+
+func TestSoakConcurrentRegistrationHasOneWinnerDuringFailover(t *testing.T) {
+	testlevel.Soak(t)
+	testConcurrentRegistration(t, 1000, 0)
+}
+
+func testConcurrentRegistration(t *testing.T, names int, pause time.Duration) {
 	t.Parallel()
-	names := 40
-	if longTests {
-		names = 1000
-	}
 	dir := t.TempDir()
 	routers := []string{startRouter(t, dir).addr("client"), startRouter(t, dir).addr("client")}
 	shards := []*process{startShard(t, dir, "s1"), startShard(t, dir, "s2")}
@@ -182,9 +188,7 @@ func TestConcurrentRegistrationHasOneWinnerDuringFailover(t *testing.T) {
 						t.Errorf("%s changes hands: %t, then %t", user, owns[i], own)
 					}
 				}
-				if !longTests {
-					sleep(t.Context(), 200*time.Millisecond) // spreads the registrations over the kills
-				}
+				sleep(t.Context(), pause) // spreads the registrations over the kills
 			}
 		})
 	}

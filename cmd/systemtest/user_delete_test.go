@@ -10,6 +10,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/testlevel"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/jetstreamlog"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
@@ -17,15 +18,28 @@ import (
 )
 
 // TestDeletedUserIsErasedFromAllFiles looks for texts, keys and device names. Ada requests the deletion, and an operator
-// performs it. With PX_LONG=1 the shards erase the files themselves, which takes minutes.
+// performs it. In the soak test the shards erase the files themselves, which takes minutes.
 func TestDeletedUserIsErasedFromAllFiles(t *testing.T) {
+	testDeletedUserIsErasedFromAllFiles(t, false)
+}
+
+func TestSoakDeletedUserIsErasedFromAllFiles(t *testing.T) {
+	testlevel.Soak(t)
+	testDeletedUserIsErasedFromAllFiles(t, true)
+}
+
+func testDeletedUserIsErasedFromAllFiles(t *testing.T, byShards bool) {
 	t.Run("SQLite", func(t *testing.T) {
 		t.Parallel()
 		dir := t.TempDir()
 		shard, router := startShard(t, dir, "s1"), startRouter(t, dir)
 		key := deleteAda(t, router.addr("client"), "--data", dir)
-		eraseFiles(t, []*process{shard, router}, func() (roomlog.Log, error) { return sqlitelog.Open(dir, sqlitelog.Options{}) })
-		checkErased(t, key, dir)
+		if !byShards {
+			eraseFiles(t, []*process{shard, router}, func() (roomlog.Log, error) {
+				return sqlitelog.Open(dir, sqlitelog.Options{})
+			})
+		}
+		checkErased(t, key, byShards, dir)
 	})
 	t.Run("NATS", func(t *testing.T) {
 		t.Parallel()
@@ -34,10 +48,12 @@ func TestDeletedUserIsErasedFromAllFiles(t *testing.T) {
 		shard := a.start("shard", "--name", "s1")
 		router := a.start("router", "--listen", "127.0.0.1:0", "--http", "")
 		key := deleteAda(t, router.addr("client"), "--secret-file", a.secret, "--log", a.log)
-		eraseFiles(t, []*process{shard, router}, func() (roomlog.Log, error) {
-			return jetstreamlog.Open(jetstreamlog.Options{URL: a.log, Cluster: "px", Partitions: membership.Partitions})
-		})
-		checkErased(t, key, server.Config.Dir, filepath.Dir(t.TempDir())) // The second holds all of the test's directories.
+		if !byShards {
+			eraseFiles(t, []*process{shard, router}, func() (roomlog.Log, error) {
+				return jetstreamlog.Open(jetstreamlog.Options{URL: a.log, Cluster: "px", Partitions: membership.Partitions})
+			})
+		}
+		checkErased(t, key, byShards, server.Config.Dir, filepath.Dir(t.TempDir())) // The second holds all of the test's directories.
 	})
 }
 
@@ -111,13 +127,9 @@ func deleteAda(t *testing.T, router string, secret ...string) (key string) {
 	return comms.PublicKey(own)
 }
 
-// eraseFiles stops the processes and erases deleted data, as a shard does once its rooms are idle. In long tests it
-// leaves that to the shards.
+// eraseFiles stops the processes and erases deleted data, as a shard does once its rooms are idle.
 func eraseFiles(t *testing.T, members []*process, open func() (roomlog.Log, error)) {
 	t.Helper()
-	if longTests {
-		return
-	}
 	log, err := open()
 	if err != nil {
 		t.Fatal(err)
@@ -147,9 +159,9 @@ func eraseFiles(t *testing.T, members []*process, open func() (roomlog.Log, erro
 	}
 }
 
-// checkErased waits until no file in the directories contains Ada's data. It searches with grep, because a process
-// that closes an SQLite file loses its locks on it.
-func checkErased(t *testing.T, key string, dirs ...string) {
+// checkErased checks that no file in the directories contains Ada's data, and may wait for that. It searches with
+// grep, because a process that closes an SQLite file loses its locks on it.
+func checkErased(t *testing.T, key string, wait bool, dirs ...string) {
 	t.Helper()
 	if out, err := exec.Command("grep", append([]string{"-raF", "yes, ada"}, dirs...)...).Output(); err != nil || len(out) == 0 {
 		t.Errorf("bob's answer is not there: %v", err)
@@ -159,7 +171,7 @@ func checkErased(t *testing.T, key string, dirs ...string) {
 		if len(left) == 0 {
 			return
 		}
-		if !longTests || time.Now().After(deadline) {
+		if !wait || time.Now().After(deadline) {
 			t.Errorf("this is still there:\n%s", left)
 			return
 		}

@@ -6,12 +6,21 @@ import (
 	"strings"
 	"testing"
 
+	"positivity-exchange/resources/testlevel"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// TestImportKeepsAccountsAndRoles imports a cluster elsewhere with its secret, including private rooms. PX_LONG=1 also
-// imports into SQLite.
+// TestImportKeepsAccountsAndRoles imports a cluster elsewhere with its secret, including private rooms.
 func TestImportKeepsAccountsAndRoles(t *testing.T) {
+	testImportKeepsAccountsAndRoles(t, false)
+}
+
+func TestLongImportKeepsAccountsAndRoles(t *testing.T) {
+	testlevel.Long(t)
+	testImportKeepsAccountsAndRoles(t, true)
+}
+
+func testImportKeepsAccountsAndRoles(t *testing.T, alsoSQLite bool) {
 	t.Parallel()
 	dir, addr := t.TempDir(), freeAddr(t)
 	home := map[string]string{"ada": t.TempDir(), "bob": t.TempDir(), "eve": t.TempDir()}
@@ -57,7 +66,7 @@ func TestImportKeepsAccountsAndRoles(t *testing.T) {
 	}
 
 	logs := [][]string{{"--log", natstest.Start(t, natstest.Config{}).URL()}}
-	if longTests {
+	if alsoSQLite {
 		logs = append(logs, nil)
 	}
 	for _, log := range logs {

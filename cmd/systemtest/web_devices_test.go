@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/testlevel"
 )
 
 // requireScanner skips the test if scanQRCode cannot work.
@@ -69,9 +70,9 @@ func (c *chromium) followLink(link string) *tab {
 	return p
 }
 
-// TestWebLinksAndRevokesDevices also covers signing out and blocking.
-func TestWebLinksAndRevokesDevices(t *testing.T) {
-	requireLong(t)
+// TestLongWebLinksAndRevokesDevices also covers signing out and blocking.
+func TestLongWebLinksAndRevokesDevices(t *testing.T) {
+	testlevel.Long(t)
 	requireScanner(t)
 	c := useSharedCluster(t, "web-link")
 	t.Parallel()
@@ -133,9 +134,9 @@ func TestWebLinksAndRevokesDevices(t *testing.T) {
 	desk.see("#login-error", "blocked")
 }
 
-// TestWebSharesRoomsAndUnreadCountsWithTerminal links a browser by the terminal's QR code.
-func TestWebSharesRoomsAndUnreadCountsWithTerminal(t *testing.T) {
-	requireLong(t)
+// TestLongWebSharesRoomsAndUnreadCountsWithTerminal links a browser by the terminal's QR code.
+func TestLongWebSharesRoomsAndUnreadCountsWithTerminal(t *testing.T) {
+	testlevel.Long(t)
 	requireScanner(t)
 	t.Parallel()
 	chromium, term, dir := startChromium(t), newTerminal(t), t.TempDir()
@@ -225,9 +226,9 @@ func TestWebSharesRoomsAndUnreadCountsWithTerminal(t *testing.T) {
 	p.seeRooms("random:3 help go:1 bob:1")
 }
 
-// TestWebInvitationAndPushLinks runs px up --web with registration by invitation.
-func TestWebInvitationAndPushLinks(t *testing.T) {
-	requireLong(t)
+// TestLongWebInvitationAndPushLinks runs px up --web with registration by invitation.
+func TestLongWebInvitationAndPushLinks(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	chromium, dir, links := startChromium(t), t.TempDir(), make(chan string, 10)
 	topic := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { links <- r.Header.Get("Click") }))

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"sync"
 	"testing"
+
+	"positivity-exchange/resources/testlevel"
 )
 
 // networkState is how a faultyNetwork treats traffic.
@@ -98,9 +100,9 @@ func (n *faultyNetwork) switchTo(gateway *process) {
 	n.target = gateway.addr("web")
 }
 
-// TestWebStoresEachMessageOnceUnderFaults types the numbers 1 to 100 while one fault after another strikes.
-func TestWebStoresEachMessageOnceUnderFaults(t *testing.T) {
-	requireLong(t)
+// TestLongWebStoresEachMessageOnceUnderFaults types the numbers 1 to 100 while one fault after another strikes.
+func TestLongWebStoresEachMessageOnceUnderFaults(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	chromium, dir := startChromium(t), t.TempDir()
 	shard, router := startShard(t, dir, "s1"), startRouter(t, dir).addr("client")
@@ -182,9 +184,9 @@ func TestWebStoresEachMessageOnceUnderFaults(t *testing.T) {
 	}
 }
 
-// TestWebModerationAndRejectedMessages has a room owner mute another user, whose message is then rejected.
-func TestWebModerationAndRejectedMessages(t *testing.T) {
-	requireLong(t)
+// TestLongWebModerationAndRejectedMessages has a room owner mute another user, whose message is then rejected.
+func TestLongWebModerationAndRejectedMessages(t *testing.T) {
+	testlevel.Long(t)
 	c := useSharedCluster(t)
 	t.Parallel()
 	chromium, url := startChromium(t), startWeb(t, c.dir, c.router).addr("url")
@@ -219,9 +221,9 @@ func TestWebModerationAndRejectedMessages(t *testing.T) {
 	p.seeStored("let me speak")
 }
 
-// TestWebScrollsBackInAWindowOfRows scrolls through 5,000 messages, while new ones arrive.
-func TestWebScrollsBackInAWindowOfRows(t *testing.T) {
-	requireLong(t)
+// TestLongWebScrollsBackInAWindowOfRows scrolls through 5,000 messages, while new ones arrive.
+func TestLongWebScrollsBackInAWindowOfRows(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	chromium, dir := startChromium(t), t.TempDir()
 	startShard(t, dir, "s1", "--rate-limit", "off")

@@ -8,11 +8,12 @@ import (
 	"testing"
 
 	"positivity-exchange/client"
+	"positivity-exchange/resources/testlevel"
 )
 
-// TestWebPastedScreenshotIsSharedFoundAndDeleted also drops an SVG that pretends to be a picture.
-func TestWebPastedScreenshotIsSharedFoundAndDeleted(t *testing.T) {
-	requireLong(t)
+// TestLongWebPastedScreenshotIsSharedFoundAndDeleted also drops an SVG that pretends to be a picture.
+func TestLongWebPastedScreenshotIsSharedFoundAndDeleted(t *testing.T) {
+	testlevel.Long(t)
 	const room = "web-files"
 	c := useSharedCluster(t, room)
 	t.Parallel()

@@ -10,6 +10,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/testlevel"
 )
 
 // axeCore is the accessibility checker, which npm downloads for the test.
@@ -31,10 +32,10 @@ func loadAxe(t *testing.T) string {
 	return string(script)
 }
 
-// TestWebAccessibility checks every view at both sizes, light and dark. If WEB_SCREENSHOTS names a directory, it saves
+// TestLongWebAccessibility checks every view at both sizes, light and dark. If WEB_SCREENSHOTS names a directory, it saves
 // a screenshot of each there.
-func TestWebAccessibility(t *testing.T) {
-	requireLong(t)
+func TestLongWebAccessibility(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	axe, c := loadAxe(t), startCluster(t)
 	t.Cleanup(c.kill)

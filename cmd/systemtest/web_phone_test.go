@@ -1,10 +1,14 @@
 package systemtest
 
-import "testing"
+import (
+	"testing"
 
-// TestWebOnAPhone uses a touch screen of 390 pixels, where the room list replaces the conversation.
-func TestWebOnAPhone(t *testing.T) {
-	requireLong(t)
+	"positivity-exchange/resources/testlevel"
+)
+
+// TestLongWebOnAPhone uses a touch screen of 390 pixels, where the room list replaces the conversation.
+func TestLongWebOnAPhone(t *testing.T) {
+	testlevel.Long(t)
 	c := useSharedCluster(t, "web-phone")
 	t.Parallel()
 	p := startChromium(t).signUp(startWeb(t, c.dir, c.router).addr("url")+"/#web-phone", "wnedy")

@@ -2,10 +2,12 @@ package systemtest
 
 import (
 	"testing"
+
+	"positivity-exchange/resources/testlevel"
 )
 
-func TestWebFormattingSearchAndReplies(t *testing.T) {
-	requireLong(t)
+func TestLongWebFormattingSearchAndReplies(t *testing.T) {
+	testlevel.Long(t)
 	c := useSharedCluster(t, "web-words")
 	t.Parallel()
 	wynne := startChromium(t).signUp(startWeb(t, c.dir, c.router).addr("url")+"/#web-words", "wynne")

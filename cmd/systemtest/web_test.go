@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"positivity-exchange/client"
+	"positivity-exchange/resources/testlevel"
 )
 
 // startWeb starts a web gateway for the cluster in dir. The ready line has its "url".
@@ -67,9 +68,9 @@ func postAll(t testing.TB, s *client.Session, room string, texts ...string) (seq
 	return seq
 }
 
-// TestWebEverydayUseByKeyboard uses no mouse after the login.
-func TestWebEverydayUseByKeyboard(t *testing.T) {
-	requireLong(t)
+// TestLongWebEverydayUseByKeyboard uses no mouse after the login.
+func TestLongWebEverydayUseByKeyboard(t *testing.T) {
+	testlevel.Long(t)
 	c := useSharedCluster(t, "web-daily")
 	t.Parallel()
 	willow := startChromium(t).signUp(startWeb(t, c.dir, c.router).addr("url")+"/#web-daily", "willow")

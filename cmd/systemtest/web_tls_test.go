@@ -23,6 +23,7 @@ import (
 
 	"positivity-exchange/comms/tlsconn"
 	"positivity-exchange/comms/tlsconn/testcert"
+	"positivity-exchange/resources/testlevel"
 )
 
 // webHost is a name that only the tests' browser and DNS server resolve. Unlike localhost, it is not a secure context.
@@ -214,8 +215,8 @@ func startPebble(t *testing.T, gateway string, files testcert.Files) (pebble *pr
 	return pebble, "https://" + listen + "/dir", roots
 }
 
-func TestWebObtainsCertificateFromACME(t *testing.T) {
-	requireLong(t)
+func TestLongWebObtainsCertificateFromACME(t *testing.T) {
+	testlevel.Long(t)
 	requireProgram(t, "pebble")
 	if runtime.GOOS != "linux" {
 		t.Skip("px would not trust Pebble, because this system ignores SSL_CERT_FILE")

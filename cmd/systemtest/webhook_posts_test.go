@@ -13,6 +13,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/testlevel"
 )
 
 // webhookCluster is a private cluster with a webhook for one room.
@@ -114,11 +115,16 @@ func postOnce(t testing.TB, url, body string, headers ...string) (status int, an
 
 // TestPostsDuringADrainAndAKill checks that a sender that never retries loses nothing while the room's shards stop.
 func TestPostsDuringADrainAndAKill(t *testing.T) {
+	testPostsDuringADrainAndAKill(t, 300, true)
+}
+
+func TestLongPostsDuringADrainAndAKill(t *testing.T) {
+	testlevel.Long(t)
+	testPostsDuringADrainAndAKill(t, 6000, false)
+}
+
+func testPostsDuringADrainAndAKill(t *testing.T, posts int, mayRetry bool) {
 	t.Parallel()
-	posts := 300
-	if longTests {
-		posts = 6000
-	}
 	c := startWebhookCluster(t, 3, 1)
 	owner := func() *process {
 		s := connectTo(t, "", c.routers[0].addr("client"))
@@ -165,7 +171,7 @@ func TestPostsDuringADrainAndAKill(t *testing.T) {
 		want = append(want, text)
 	}
 	t.Logf("%d posts, longest wait %v; %d took more than one", posts, longest, late)
-	if longTests && late > 0 {
+	if !mayRetry && late > 0 {
 		t.Error("a tool that never repeats would have lost something")
 	}
 	if got := c.messages(); !slices.Equal(got, want) {

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"positivity-exchange/resources/testlevel"
 )
 
 // mutations lists the rules that this package's tests must enforce. Each entry has a text that occurs exactly once in
@@ -41,16 +43,25 @@ var mutations = map[string]struct{ file, text, broken string }{
 	"limits: thirty changes a minute":                    {"edit_messages.go", "return c.byUser[person.User] <= MaxChangesAMinute", "return true"},
 }
 
-// TestEveryRuleMutationIsCaught checks that every mutation still applies. With PX_LONG=1 it applies each in turn, and
+// TestEveryRuleMutationApplies checks that every mutation still applies. The soak test applies each in turn, and
 // expects another test in this package to fail.
-func TestEveryRuleMutationIsCaught(t *testing.T) {
+func TestEveryRuleMutationApplies(t *testing.T) {
+	checkMutations(t, false)
+}
+
+func TestSoakEveryRuleMutationIsCaught(t *testing.T) {
+	testlevel.Soak(t)
+	checkMutations(t, true)
+}
+
+func checkMutations(t *testing.T, runTests bool) {
 	for name, rule := range mutations {
 		t.Run(name, func(t *testing.T) {
 			source, err := os.ReadFile(rule.file)
 			if err != nil || strings.Count(string(source), rule.text) != 1 {
 				t.Fatalf("%s has %q %d times, %v", rule.file, rule.text, strings.Count(string(source), rule.text), err)
 			}
-			if os.Getenv("PX_LONG") == "" {
+			if !runTests {
 				return
 			}
 			path, err := filepath.Abs(rule.file)
@@ -64,7 +75,7 @@ func TestEveryRuleMutationIsCaught(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			run := exec.Command("go", "test", "-vet=off", "-timeout=30s", "-skip=TestEveryRuleMutationIsCaught", "-overlay="+overlay, ".")
+			run := exec.Command("go", "test", "-vet=off", "-timeout=30s", "-skip=EveryRuleMutation", "-overlay="+overlay, ".")
 			out, err := run.CombinedOutput()
 			if err == nil || !strings.Contains(string(out), "--- FAIL: ") {
 				t.Errorf("no test fails:\n%s", out)

@@ -14,7 +14,7 @@ import (
 
 // A long outage needs an operator, who may read only errors, and only recent ones. It is therefore logged as an error
 // once a minute, and not in between.
-func TestLongOutageIsLoggedEveryMinute(t *testing.T) {
+func TestLastingOutageIsLoggedEveryMinute(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var logged bytes.Buffer
 		outage := roomlog.NewOutage(slog.New(slog.NewTextHandler(&logged, nil)), "cut off", "back")

@@ -20,6 +20,7 @@ import (
 	"positivity-exchange/cmd/internal/checker"
 	"positivity-exchange/cmd/internal/faulttest"
 	"positivity-exchange/cmd/internal/simuser"
+	"positivity-exchange/resources/testlevel"
 )
 
 // testDemo is a running demo, with the user ada in its room.
@@ -82,22 +83,27 @@ func (r *testDemo) nextHostMessage() string {
 	return ""
 }
 
-// TestRandomCommandsAgreeWithTheChecker kills, freezes or drains 50 shards and compares the host's replies with a
+// TestLongDemoAgreesWithTheChecker kills, freezes or drains shards and compares the host's replies with a
 // second checker. That checker gets the recorded history without the demo's read-back and forget events, followed by
-// a final read-back through new processes, as in the fault tests. PX_DEMO_SEED replays a run, and PX_DEMO_COMMANDS
-// sets the number of commands.
-func TestRandomCommandsAgreeWithTheChecker(t *testing.T) {
-	if testing.Short() || os.Getenv("PX_LONG") == "" {
-		t.Skip("takes long: set PX_LONG=1")
-	}
+// a final read-back through new processes, as in the fault tests. PX_DEMO_SEED replays a run.
+func TestLongDemoAgreesWithTheChecker(t *testing.T) {
+	testlevel.Long(t)
+	testRandomCommands(t, 8)
+}
+
+func TestSoakDemoAgreesWithTheChecker(t *testing.T) {
+	testlevel.Soak(t)
+	testRandomCommands(t, 50)
+}
+
+func testRandomCommands(t *testing.T, commands int) {
 	seed, _ := strconv.ParseUint(os.Getenv("PX_DEMO_SEED"), 10, 64)
 	seed = cmp.Or(seed, rand.Uint64N(1e6))
-	commands, _ := strconv.Atoi(os.Getenv("PX_DEMO_COMMANDS"))
 	t.Logf("PX_DEMO_SEED=%d", seed)
 	var history strings.Builder
 	r := startDemo(t, Options{history: &history, checkInterval: 3 * time.Second})
 	r.nextHostMessage() // the help text
-	answers := r.runRandomCommands(t, rand.New(rand.NewPCG(seed, 0)), cmp.Or(commands, 50))
+	answers := r.runRandomCommands(t, rand.New(rand.NewPCG(seed, 0)), commands)
 	r.stop()
 	r.host.users.leave()
 

@@ -8,12 +8,12 @@ import (
 	"time"
 )
 
-// longDiskSize is large enough for the data that TestLong writes.
+// longDiskSize is large enough for the data that TestRandomSchedule writes.
 const longDiskSize = 1 << 30
 
-// TestLong runs a seed's random schedule under the acceptance test's load. scripts/faults invokes it with
+// TestRandomSchedule runs a seed's random schedule under the acceptance test's load. scripts/faults invokes it with
 // PX_FAULT_SEED, PX_FAULT_LOG (sqlite, nats or machines) and PX_FAULT_MINUTES.
-func TestLong(t *testing.T) {
+func TestRandomSchedule(t *testing.T) {
 	text := os.Getenv("PX_FAULT_SEED")
 	if text == "" {
 		t.Skip("takes minutes: scripts/faults asks for it")

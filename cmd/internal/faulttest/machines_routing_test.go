@@ -8,11 +8,13 @@ import (
 	"testing"
 
 	"positivity-exchange/client"
+	"positivity-exchange/resources/testlevel"
 )
 
-// TestMachinesKeepAPinnedPartition pins the hot room to the shard of the third machine.
-func TestMachinesKeepAPinnedPartition(t *testing.T) {
-	plan := machinePlan(t, "PX_LONG")
+// TestSoakMachinesKeepAPinnedPartition pins the hot room to the shard of the third machine.
+func TestSoakMachinesKeepAPinnedPartition(t *testing.T) {
+	testlevel.Soak(t)
+	plan := machinePlan(t, "PX_SOAK")
 	plan.CustomSteps = func(ctx context.Context, r *run) {
 		c := r.cluster
 		name, err := c.MachineName("host3")
@@ -54,10 +56,11 @@ func TestMachinesKeepAPinnedPartition(t *testing.T) {
 	Execute(t, plan)
 }
 
-// TestMachinesOutliveTheOnlyGivenRouter gives a session and the px command the address of the first machine only, and
+// TestSoakMachinesOutliveTheOnlyGivenRouter gives a session and the px command the address of the first machine only, and
 // kills that machine permanently.
-func TestMachinesOutliveTheOnlyGivenRouter(t *testing.T) {
-	plan := machinePlan(t, "PX_LONG")
+func TestSoakMachinesOutliveTheOnlyGivenRouter(t *testing.T) {
+	testlevel.Soak(t)
+	plan := machinePlan(t, "PX_SOAK")
 	plan.CustomSteps = func(ctx context.Context, r *run) {
 		c := r.cluster
 		first := c.Named("host1")

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"positivity-exchange/cmd/internal/machine"
+	"positivity-exchange/resources/testlevel"
 )
 
 // machineLoad has 24 rooms with five messages a second each, and the hot room.
@@ -37,7 +38,7 @@ func machinePlan(t *testing.T, variable string) Plan {
 // startEmptyMachines starts three machines without any load.
 func startEmptyMachines(t *testing.T) (c *Cluster, took time.Duration) {
 	t.Helper()
-	opts := machinePlan(t, "PX_LONG").Cluster
+	opts := machinePlan(t, "PX_SOAK").Cluster
 	var err error
 	if opts.Binary, err = px(); err != nil {
 		t.Fatal(err)
@@ -60,7 +61,8 @@ func startEmptyMachines(t *testing.T) (c *Cluster, took time.Duration) {
 	return c, time.Since(start)
 }
 
-func TestMachinesStartFromNothing(t *testing.T) {
+func TestSoakMachinesStartFromNothing(t *testing.T) {
+	testlevel.Soak(t)
 	const limit = 20 * time.Second
 	for range 20 {
 		t.Run("", func(t *testing.T) {
@@ -73,7 +75,8 @@ func TestMachinesStartFromNothing(t *testing.T) {
 	}
 }
 
-func TestMachinesIdleCheaply(t *testing.T) {
+func TestSoakMachinesIdleCheaply(t *testing.T) {
+	testlevel.Soak(t)
 	const period, maxPercent, maxMB = 30 * time.Second, 6, 80
 	c, _ := startEmptyMachines(t)
 	sleep(t.Context(), 10*time.Second) // The leaders are being balanced.
@@ -120,29 +123,33 @@ func TestMachinesBriefly(t *testing.T) {
 	Execute(t, plan)
 }
 
-// TestMachinesSurviveTheLossOfEach harms the machines in turn, so that each suffers each fault at least once.
-func TestMachinesSurviveTheLossOfEach(t *testing.T) {
-	plan := machinePlan(t, "PX_LONG")
+// TestSoakMachinesSurviveTheLossOfEach harms the machines in turn, so that each suffers each fault at least once.
+func TestSoakMachinesSurviveTheLossOfEach(t *testing.T) {
+	testlevel.Soak(t)
+	plan := machinePlan(t, "PX_SOAK")
 	for _, fault := range []string{"machine-kill", "machine-cut", "machine-freeze"} {
 		plan.Phases = append(plan.Phases, SequentialSchedule(plan.Seed, slices.Repeat([]string{fault}, 5)...)...)
 	}
 	Execute(t, plan)
 }
 
-func TestMachinesThatLoseOnlyEachOther(t *testing.T) {
-	plan := machinePlan(t, "PX_LONG")
+func TestSoakMachinesThatLoseOnlyEachOther(t *testing.T) {
+	testlevel.Soak(t)
+	plan := machinePlan(t, "PX_SOAK")
 	plan.Phases, plan.MinMoves = SequentialSchedule(plan.Seed, "machine-split", "machine-split", "machine-split"), -1
 	Execute(t, plan)
 }
 
-func TestMachinesRestartAndRotateUnnoticed(t *testing.T) {
-	plan := machinePlan(t, "PX_LONG")
+func TestSoakMachinesRestartAndRotateUnnoticed(t *testing.T) {
+	testlevel.Soak(t)
+	plan := machinePlan(t, "PX_SOAK")
 	plan.Phases = SequentialSchedule(plan.Seed, "machine-restart", "machine-restart", "machine-restart", "machine-secret", "machine-secret")
 	Execute(t, plan)
 }
 
-func TestMachinesAreReplacedAddedAndRemoved(t *testing.T) {
-	plan := machinePlan(t, "PX_LONG")
+func TestSoakMachinesAreReplacedAddedAndRemoved(t *testing.T) {
+	testlevel.Soak(t)
+	plan := machinePlan(t, "PX_SOAK")
 	plan.CustomSteps = func(ctx context.Context, r *run) {
 		c := r.cluster
 		r.stepWithin(ctx, "remove one of three", machinePlannedLimits.Max, func() error {

@@ -21,6 +21,7 @@ import (
 	"positivity-exchange/cmd/internal/released"
 	"positivity-exchange/cmd/internal/simuser"
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/testlevel"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/memlog"
 	"positivity-exchange/shard/roomlog/transfer"
@@ -81,8 +82,9 @@ func (m migrationRun) shareFile(ctx context.Context) {
 	m.files[fmt.Sprint(sent.Seq)] = content
 }
 
-func TestMachinesGrowFromSQLite(t *testing.T) {
-	runMigration(t, machinePlan(t, "PX_LONG"), 200_000, func(ctx context.Context, m migrationRun) {
+func TestSoakMachinesGrowFromSQLite(t *testing.T) {
+	testlevel.Soak(t)
+	runMigration(t, machinePlan(t, "PX_SOAK"), 200_000, func(ctx context.Context, m migrationRun) {
 		m.stepWithin(ctx, "grow to three", migrationWaitLimit, func() error {
 			start, progress := time.Now(), make(chan error, 1)
 			go func() {
@@ -101,9 +103,10 @@ func TestMachinesGrowFromSQLite(t *testing.T) {
 	})
 }
 
-// TestMachinesResumeTheMigrationAfterKills kills the first machine at each stage in turn, and repeats its command.
-func TestMachinesResumeTheMigrationAfterKills(t *testing.T) {
-	plan := machinePlan(t, "PX_LONG")
+// TestSoakMachinesResumeTheMigrationAfterKills kills the first machine at each stage in turn, and repeats its command.
+func TestSoakMachinesResumeTheMigrationAfterKills(t *testing.T) {
+	testlevel.Soak(t)
+	plan := machinePlan(t, "PX_SOAK")
 	plan.Build = pxWithFailpoints
 	runMigration(t, plan, 20_000, func(ctx context.Context, m migrationRun) {
 		m.stepWithin(ctx, "five kills", 0, func() error {

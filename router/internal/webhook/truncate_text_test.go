@@ -22,7 +22,7 @@ func buildLog(format string, size int) string {
 	return log.String() + "error: cannot link"
 }
 
-func TestLongLogsKeepTheirEnd(t *testing.T) {
+func TestTruncatedLogsKeepTheirEnd(t *testing.T) {
 	const line = "compiling file %d of the project\n"
 	utf16, err := unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(buildLog("🔥 %d\r\n", maxBody))
 	if err != nil {
@@ -52,7 +52,7 @@ func TestLongLogsKeepTheirEnd(t *testing.T) {
 	}
 }
 
-func TestLongJSONIsRejectedWhole(t *testing.T) {
+func TestOversizedJSONIsRejectedWhole(t *testing.T) {
 	r := newRecorder(t)
 	for _, size := range []int{parts.MaxText + 1, maxBody} {
 		body := io.MultiReader(strings.NewReader(`{"text":"`), strings.NewReader(strings.Repeat("x", size)+`"}`)) // of unknown length

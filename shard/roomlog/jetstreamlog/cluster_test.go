@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"positivity-exchange/resources/ctxtime"
+	"positivity-exchange/resources/testlevel"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 	"positivity-exchange/shard/roomlog/roomlogtest"
@@ -243,14 +244,12 @@ func checkIsolatedLeaderIsDistrusted(t *testing.T, l *Log, servers []*natstest.S
 	t.Logf("the isolated leader was distrusted after %s", time.Since(start))
 }
 
-// In TestLeaderFailureDuringTakeoversLosesNothing, two writers compete for each of two partitions while a stream
+// In TestLongLeaderFailureDuringTakeoversLosesNothing, two writers compete for each of two partitions while a stream
 // leader is killed. PX_NATS_KILLS sets the number of kills, PX_NATS_KILL_EVERY the seconds between them, and
 // PX_NATS_PACE the milliseconds between appends.
-func TestLeaderFailureDuringTakeoversLosesNothing(t *testing.T) {
+func TestLongLeaderFailureDuringTakeoversLosesNothing(t *testing.T) {
 	t.Parallel()
-	if testing.Short() || os.Getenv("PX_LONG") == "" {
-		t.Skip("an election takes up to 9 s: set PX_LONG=1")
-	}
+	testlevel.Long(t)
 	servers := natstest.StartCluster(t, 3)
 	url := natstest.URLs(servers)
 	l := openOwned(t, url)

@@ -1,11 +1,11 @@
 package jetstreamlog
 
 import (
-	"os"
 	"testing"
 	"time"
 
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/testlevel"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 	"positivity-exchange/shard/roomlog/roomlogtest"
@@ -14,38 +14,35 @@ import (
 // TestErasedTextIsInNoFile scans the servers' files. Clustered servers keep the text in their replication logs until
 // the next snapshot, about 4 minutes later.
 func TestErasedTextIsInNoFile(t *testing.T) {
+	testErasedTextIsInNoFile(t, 1, 0)
+}
+
+func TestSoakErasedTextIsInNoFileOfThreeServers(t *testing.T) {
+	testlevel.Soak(t)
+	testErasedTextIsInNoFile(t, 3, 10*time.Minute)
+}
+
+func testErasedTextIsInNoFile(t *testing.T, count int, within time.Duration) {
 	t.Parallel()
-	for _, c := range []struct {
-		name    string
-		servers int
-		within  time.Duration
-	}{{"one server", 1, 0}, {"three servers", 3, 10 * time.Minute}} {
-		t.Run(c.name, func(t *testing.T) {
-			if c.within > 0 && os.Getenv("PX_LONG") == "" {
-				t.Skip("takes 4 minutes; PX_LONG=1 runs it")
-			}
-			t.Parallel()
-			servers := natstest.StartCluster(t, c.servers)
-			var dirs []string
-			for _, s := range servers {
-				dirs = append(dirs, s.Config.Dir)
-			}
-			l := mustOpen(t, Options{URL: natstest.URLs(servers), Cluster: "px", Partitions: membership.Partitions})
-			stays, goes := roomlogtest.WriteAndDelete(t, l, 7)
-			roomlogtest.Erase(t, l, 7, 1)
-			for deadline := time.Now().Add(c.within); ; time.Sleep(5 * time.Second) {
-				n, example := roomlogtest.FindInFiles(t, goes, dirs...)
-				if n == 0 {
-					break
-				}
-				if time.Now().After(deadline) {
-					t.Fatalf("%d of %d deleted texts are still there: %s", n, len(goes), example)
-				}
-			}
-			if n, _ := roomlogtest.FindInFiles(t, stays, dirs...); n != len(stays) {
-				t.Errorf("only %d of %d undeleted texts remain", n, len(stays))
-			}
-		})
+	servers := natstest.StartCluster(t, count)
+	var dirs []string
+	for _, s := range servers {
+		dirs = append(dirs, s.Config.Dir)
+	}
+	l := mustOpen(t, Options{URL: natstest.URLs(servers), Cluster: "px", Partitions: membership.Partitions})
+	stays, goes := roomlogtest.WriteAndDelete(t, l, 7)
+	roomlogtest.Erase(t, l, 7, 1)
+	for deadline := time.Now().Add(within); ; time.Sleep(5 * time.Second) {
+		n, example := roomlogtest.FindInFiles(t, goes, dirs...)
+		if n == 0 {
+			break
+		}
+		if time.Now().After(deadline) {
+			t.Fatalf("%d of %d deleted texts are still there: %s", n, len(goes), example)
+		}
+	}
+	if n, _ := roomlogtest.FindInFiles(t, stays, dirs...); n != len(stays) {
+		t.Errorf("only %d of %d undeleted texts remain", n, len(stays))
 	}
 }
 

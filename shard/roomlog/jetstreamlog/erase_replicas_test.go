@@ -3,7 +3,6 @@ package jetstreamlog
 import (
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -12,6 +11,7 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/testlevel"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 	"positivity-exchange/shard/roomlog/roomlogtest"
@@ -136,22 +136,18 @@ func (e *pendingErase) finish(servers []*natstest.Server) {
 }
 
 // Erasing only from the online replicas would leave the text on the offline one permanently.
-func TestEraseWaitsForOfflineReplica(t *testing.T) {
+func TestLongEraseWaitsForOfflineReplica(t *testing.T) {
 	t.Parallel()
-	if os.Getenv("PX_LONG") == "" {
-		t.Skip("takes 20 s; PX_LONG=1 runs it")
-	}
+	testlevel.Long(t)
 	servers := natstest.StartCluster(t, 3)
 	e := deleteWithReplicaDown(t, servers)
 	e.away.Start(t)
 	e.finish(servers)
 }
 
-// TestEraseSucceedsAfterReplicaIsReplaced follows the procedure in resources/docs/clustering.md.
-func TestEraseSucceedsAfterReplicaIsReplaced(t *testing.T) {
-	if os.Getenv("PX_LONG") == "" {
-		t.Skip("takes half a minute; PX_LONG=1 runs it")
-	}
+// TestLongEraseSucceedsAfterReplicaIsReplaced follows the procedure in resources/docs/clustering.md.
+func TestLongEraseSucceedsAfterReplicaIsReplaced(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	servers := natstest.StartCluster(t, 4)
 	for _, s := range servers {

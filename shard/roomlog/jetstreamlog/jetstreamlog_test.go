@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/testlevel"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 	"positivity-exchange/shard/roomlog/roomlogtest"
@@ -41,4 +42,10 @@ func TestMain(m *testing.M) {
 func TestConformance(t *testing.T) {
 	t.Parallel()
 	roomlogtest.Test(t, implementationAt(natstest.Start(t, natstest.Config{}).URL()))
+}
+
+func TestLongConformance(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	roomlogtest.TestLong(t, implementationAt(natstest.Start(t, natstest.Config{}).URL()))
 }

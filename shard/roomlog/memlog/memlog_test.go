@@ -5,6 +5,7 @@ import (
 	"sync"
 	"testing"
 
+	"positivity-exchange/resources/testlevel"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/memlog"
 	"positivity-exchange/shard/roomlog/roomlogtest"
@@ -28,6 +29,11 @@ func implementation() roomlogtest.Implementation {
 func TestMain(m *testing.M) { roomlogtest.Main(m, implementation()) }
 
 func TestConformance(t *testing.T) { roomlogtest.Test(t, implementation()) }
+
+func TestLongConformance(t *testing.T) {
+	testlevel.Long(t)
+	roomlogtest.TestLong(t, implementation())
+}
 
 func TestCutOffAndLostResponses(t *testing.T) {
 	store, ctx := memlog.NewStore(), t.Context()

@@ -7,12 +7,12 @@ import (
 	"io"
 	"maps"
 	"math/rand/v2"
-	"os"
 	"sync"
 	"testing"
 
 	"go.uber.org/goleak"
 
+	"positivity-exchange/resources/testlevel"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/jetstreamlog"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
@@ -222,10 +222,7 @@ func compareRooms(t *testing.T, source, target roomlog.Log) {
 	}
 }
 
-func seeds(normal, long uint64) uint64 {
-	if os.Getenv("PX_LONG") != "" {
-		return long
-	}
+func seeds(normal uint64) uint64 {
 	if testing.Short() {
 		return (normal + 9) / 10
 	}
@@ -240,8 +237,17 @@ func openSQLite(t *testing.T) roomlog.Log {
 }
 
 func TestRandomMigration(t *testing.T) {
+	testRandomMigration(t, seeds(30))
+}
+
+func TestSoakRandomMigration(t *testing.T) {
+	testlevel.Soak(t)
+	testRandomMigration(t, 1000)
+}
+
+func testRandomMigration(t *testing.T, count uint64) {
 	t.Parallel()
-	for seed := range seeds(30, 1000) {
+	for seed := range count {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			runRandomMigration(t, seed, memlog.NewStore().Open(), memlog.NewStore().Open(), 10)
 		})
@@ -249,9 +255,18 @@ func TestRandomMigration(t *testing.T) {
 }
 
 func TestRandomMigrationFromSQLiteToJetStream(t *testing.T) {
+	testRandomMigrationFromSQLiteToJetStream(t, seeds(2))
+}
+
+func TestSoakRandomMigrationFromSQLiteToJetStream(t *testing.T) {
+	testlevel.Soak(t)
+	testRandomMigrationFromSQLiteToJetStream(t, 40)
+}
+
+func testRandomMigrationFromSQLiteToJetStream(t *testing.T, count uint64) {
 	t.Parallel()
 	server := natstest.Start(t, natstest.Config{})
-	for seed := range seeds(2, 40) {
+	for seed := range count {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			target, err := jetstreamlog.Open(jetstreamlog.Options{URL: server.URL(), Cluster: fmt.Sprint("px", seed), Partitions: partitions, Imports: true})
 			must(t, err)

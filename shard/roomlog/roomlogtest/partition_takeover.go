@@ -59,14 +59,11 @@ func appendAfterTakeOver(t *testing.T, l roomlog.Log, partition int, owner rooml
 	}
 }
 
-// wantsLong reports whether the long versions of tests are enabled, as they are in CI.
-func wantsLong() bool { return !testing.Short() && os.Getenv("PX_LONG") != "" }
-
 // testTakeovers takes partitions from real processes and checks the log's guarantees: no acknowledged record is lost,
 // nothing from a former owner is stored after its successor's first append, surviving former owners detect the
 // takeover, and only the process that blocks a takeover is killed.
 func testTakeovers(t *testing.T, impl Implementation) {
-	share, long := max(1, impl.Share), wantsLong()
+	share, long := max(1, impl.Share), impl.long
 	if !long {
 		share *= 10
 	}

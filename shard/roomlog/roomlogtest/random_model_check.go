@@ -29,7 +29,7 @@ type model struct {
 // testAgainstModel makes random calls, both valid and invalid, and compares the log with the model.
 func testAgainstModel(t *testing.T, impl Implementation) {
 	l := open(t, impl, impl.Fresh(t))
-	reduceRapidRuns(t, impl.Share)
+	reduceRapidRuns(t, impl)
 	partition := 0
 	rapid.Check(t, func(t *rapid.T) {
 		p := partition
@@ -53,10 +53,11 @@ func testAgainstModel(t *testing.T, impl Implementation) {
 	})
 }
 
-// reduceRapidRuns divides the number of random runs of the property-testing library rapid by share. Unless long tests
-// are enabled, it divides by at least 4.
-func reduceRapidRuns(t *testing.T, share int) {
-	if !wantsLong() {
+// reduceRapidRuns divides the number of random runs of the property-testing library rapid by impl.Share. Except in long
+// tests, it divides by at least 4.
+func reduceRapidRuns(t *testing.T, impl Implementation) {
+	share := impl.Share
+	if !impl.long {
 		share = max(share, 4)
 	}
 	checks := flag.Lookup("rapid.checks")

@@ -24,6 +24,8 @@ type Implementation struct {
 	// Share is a divisor for the number of takeovers and random runs, for logs on which those are expensive. 0 means
 	// 1.
 	Share int
+
+	long bool // set by TestLong
 }
 
 // writerEnv is the environment variable that passes the spec to a writer process.
@@ -63,6 +65,17 @@ func Test(t *testing.T, impl Implementation) {
 	t.Run("WordSearch", func(t *testing.T) { testWordSearch(t, impl) })
 	t.Run("AgainstModel", func(t *testing.T) { testAgainstModel(t, impl) })
 	t.Run("Reopen", func(t *testing.T) { testReopen(t, impl) })
+	if impl.Processes {
+		t.Run("Takeovers", func(t *testing.T) { testTakeovers(t, impl) })
+		t.Run("KilledWhileTruncating", func(t *testing.T) { testKilledWhileTruncating(t, impl) })
+	}
+}
+
+// TestLong runs the parts of the suite that have a size, at their full size. The caller is a long test.
+func TestLong(t *testing.T, impl Implementation) {
+	impl.long = true
+	t.Run("Search", func(t *testing.T) { testSearch(t, impl) })
+	t.Run("AgainstModel", func(t *testing.T) { testAgainstModel(t, impl) })
 	if impl.Processes {
 		t.Run("Takeovers", func(t *testing.T) { testTakeovers(t, impl) })
 		t.Run("KilledWhileTruncating", func(t *testing.T) { testKilledWhileTruncating(t, impl) })

@@ -23,7 +23,7 @@ func testSearch(t *testing.T, impl Implementation) {
 	if _, err := l.Acquire(ctx, 3, roomlog.Owner{}, roomlog.Owner{Boot: "b"}); err != nil {
 		t.Fatal(err)
 	}
-	reduceRapidRuns(t, impl.Share)
+	reduceRapidRuns(t, impl)
 	words := rapid.SliceOfN(rapid.SampledFrom(searchedTexts), 1, 12)
 	batch := []roomlog.Record{creation("go", "a"), creation("tea", "a"), message("tea", 1, "a")}
 	for i := range 700 { // more records than any implementation reads in one page

@@ -151,7 +151,7 @@ func testKilledWhileTruncating(t *testing.T, impl Implementation) {
 		t.Fatal(err)
 	}
 	rounds := 3
-	if wantsLong() {
+	if impl.long {
 		rounds = 20
 	}
 	for range rounds {

@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"positivity-exchange/resources/testlevel"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -121,10 +122,8 @@ func keepOpen(t *testing.T, p *partitionFile) {
 }
 
 // Readers see a partial index header and wait. After 10 s, SQLite reports a locking protocol error.
-func TestDetectsProcessSuspendedWritingWALIndexHeader(t *testing.T) {
-	if testing.Short() || os.Getenv("PX_LONG") == "" {
-		t.Skip("takes 20 s: set PX_LONG=1")
-	}
+func TestLongDetectsProcessSuspendedWritingWALIndexHeader(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	l := open(t, t.TempDir())
 	acquireWithRoom(t, l, 3)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"positivity-exchange/resources/testlevel"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/roomlogtest"
 )
@@ -25,6 +26,12 @@ func TestMain(m *testing.M) { roomlogtest.Main(m, implementation()) }
 func TestConformance(t *testing.T) {
 	t.Parallel()
 	roomlogtest.Test(t, implementation())
+}
+
+func TestLongConformance(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	roomlogtest.TestLong(t, implementation())
 }
 
 func open(t *testing.T, dir string) *Log {

@@ -15,14 +15,13 @@ import (
 	"positivity-exchange/cmd/internal/demo"
 	"positivity-exchange/cmd/internal/simuser"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/testlevel"
 )
 
-// TestDemoReportsLostMessages builds the shards with a defect that always shows. PX_DEMO_DEFECT selects
+// TestLongDemoReportsLostMessages builds the shards with a defect that always shows. PX_DEMO_DEFECT selects
 // another mutation; "ack before append", for example, loses a message only if a kill comes at the right moment.
-func TestDemoReportsLostMessages(t *testing.T) {
-	if testing.Short() || os.Getenv("PX_LONG") == "" {
-		t.Skip("takes long: set PX_LONG=1")
-	}
+func TestLongDemoReportsLostMessages(t *testing.T) {
+	testlevel.Long(t)
 	program := buildWith(t, cmp.Or(os.Getenv("PX_DEMO_DEFECT"), "history read off by one"))
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()

@@ -1,15 +1,25 @@
 package main
 
 import (
-	"os"
 	"os/exec"
 	"path/filepath"
 	"testing"
+
+	"positivity-exchange/resources/testlevel"
 )
 
-// TestMutationsApplyAndCompile checks that every listed mutation applies to the current source. With PX_LONG=1 it
+// TestMutationsApply checks that every listed mutation applies to the current source. The long test
 // also compiles them, in batches of mutations that do not conflict.
-func TestMutationsApplyAndCompile(t *testing.T) {
+func TestMutationsApply(t *testing.T) {
+	checkMutations(t, false)
+}
+
+func TestLongMutationsCompile(t *testing.T) {
+	testlevel.Long(t)
+	checkMutations(t, true)
+}
+
+func checkMutations(t *testing.T, compile bool) {
 	root, err := moduleRoot()
 	if err != nil {
 		t.Fatal(err)
@@ -33,7 +43,7 @@ func TestMutationsApplyAndCompile(t *testing.T) {
 			}
 		}
 		left = next
-		if os.Getenv("PX_LONG") == "" {
+		if !compile {
 			continue
 		}
 		if build.Args[3], err = all.write(t.TempDir()); err != nil {

@@ -1,18 +1,17 @@
 package sim
 
 import (
-	"os"
 	"strings"
 	"testing"
+
+	"positivity-exchange/resources/testlevel"
 )
 
-// TestPlantedDefectsAreCaught shows that the simulation can fail: each defect planted in the log is found within a
+// TestLongPlantedDefectsAreCaught shows that the simulation can fail: each defect planted in the log is found within a
 // few seeds, usually by the invariant that it breaks.
-func TestPlantedDefectsAreCaught(t *testing.T) {
+func TestLongPlantedDefectsAreCaught(t *testing.T) {
 	skipIfShortOrRace(t)
-	if os.Getenv("PX_LONG") == "" {
-		t.Skip("runs some hundred seeds: set PX_LONG=1")
-	}
+	testlevel.Long(t)
 	for _, d := range allDefects {
 		caught := false
 		runSeeds(childSpec{Defect: d}, 1, 40, func(o childSpec, res *Result, err error) bool {

@@ -8,6 +8,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"positivity-exchange/resources/testlevel"
 )
 
 // envUint reads a number from an environment variable.
@@ -24,11 +26,19 @@ func envUint(t *testing.T, name string, or uint64) uint64 {
 	return n
 }
 
-// TestSimulation runs seeds from PX_SIM_FROM (1) on, PX_SIM_SEEDS of them: 20, or 100 with
-// PX_LONG=1.
+// TestSimulation runs seeds from PX_SIM_FROM (1) on, PX_SIM_SEEDS of them (20). The long test continues to 100.
 // PX_SIM_SEED replays one, with its schedule and history in the log;
 // PX_SIM_LOG=1 adds what all processes log.
 func TestSimulation(t *testing.T) {
+	testSimulation(t, 1, 20)
+}
+
+func TestLongSimulation(t *testing.T) {
+	testlevel.Long(t)
+	testSimulation(t, 21, 80)
+}
+
+func testSimulation(t *testing.T, first, seeds uint64) {
 	skipIfShortOrRace(t)
 	if os.Getenv("PX_SIM_SEED") != "" {
 		seed := envUint(t, "PX_SIM_SEED", 0)
@@ -42,11 +52,7 @@ func TestSimulation(t *testing.T) {
 		reportResult(t, res)
 		return
 	}
-	seeds := uint64(20)
-	if os.Getenv("PX_LONG") != "" {
-		seeds = 100
-	}
-	from, n := envUint(t, "PX_SIM_FROM", 1), envUint(t, "PX_SIM_SEEDS", seeds)
+	from, n := envUint(t, "PX_SIM_FROM", first), envUint(t, "PX_SIM_SEEDS", seeds)
 	began := time.Now()
 	var total Result
 	runSeeds(childSpec{}, from, n, func(o childSpec, res *Result, err error) bool {

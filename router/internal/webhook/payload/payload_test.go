@@ -123,7 +123,7 @@ func TestDeliveryIDComesFromHeaders(t *testing.T) {
 	}
 }
 
-func TestLongTextIsNotTruncated(t *testing.T) {
+func TestParserDoesNotTruncateLongText(t *testing.T) {
 	long := strings.Repeat("ü", 10*comms.MaxContent)
 	for _, body := range []string{long, `{"text":"` + long + `"}`} {
 		if n := read(t, post("/"+secret), []byte(body)); n.Text != long || !n.AsJSON {
