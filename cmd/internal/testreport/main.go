@@ -1,0 +1,138 @@
+// Command testreport lets .ci/run list the tests that no step ran.
+//
+// With -record FILE, it reads the output of go test -json, prints what go test prints without -json, and appends the
+// outcome of each test to FILE. It exits with status 1 if a package failed. With -skipped FILE, it prints the tests
+// that were skipped in every recorded run, with the reason.
+package main
+
+import (
+	"bufio"
+	"encoding/json"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// event is a line of go test -json. In the record, Output is the reason for a skip.
+type event struct {
+	Action, Package, Test, Output string
+}
+
+var errFailed = errors.New("tests failed")
+
+func main() {
+	record := flag.String("record", "", "append the outcomes of the tests on standard input to `FILE`")
+	skipped := flag.String("skipped", "", "print the tests in `FILE` that never ran")
+	verbose := flag.Bool("v", false, "also print the output of passing tests")
+	flag.Parse()
+	if err := run(*record, *skipped, *verbose); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+}
+
+func run(record, skipped string, verbose bool) error {
+	if skipped != "" {
+		file, err := os.Open(skipped)
+		if err != nil {
+			return err
+		}
+		defer file.Close()
+		return printSkipped(file, os.Stdout)
+	}
+	file, err := os.OpenFile(record, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
+	if err != nil {
+		return err
+	}
+	return errors.Join(report(os.Stdin, os.Stdout, file, verbose), file.Close())
+}
+
+// progress matches the lines that only go test -v prints.
+var progress = regexp.MustCompile(`^(=== (RUN|PAUSE|CONT|NAME) |PASS\n)`)
+
+// report prints the output of each package when the package ends, without that of its passed and skipped tests. A test
+// that crashed or timed out has no outcome, so its output is printed.
+func report(in io.Reader, out, record io.Writer, verbose bool) (result error) {
+	held := map[string][]event{} // by package
+	lines := bufio.NewScanner(in)
+	lines.Buffer(nil, 1<<24)
+	for lines.Scan() {
+		var e event
+		if json.Unmarshal(lines.Bytes(), &e) != nil {
+			fmt.Fprintln(out, lines.Text())
+			continue
+		}
+		switch {
+		case e.Action == "build-output", e.Action == "output" && verbose:
+			fmt.Fprint(out, e.Output)
+		case e.Action == "fail":
+			result = errFailed
+		}
+		switch {
+		case e.Action == "output" && !progress.MatchString(e.Output):
+			held[e.Package] = append(held[e.Package], e)
+		case e.Action != "pass" && e.Action != "skip" && e.Action != "fail":
+		case e.Test == "":
+			for _, line := range held[e.Package] {
+				if !verbose && e.Action != "skip" {
+					fmt.Fprint(out, line.Output)
+				}
+			}
+			delete(held, e.Package)
+		default:
+			if e.Action == "skip" {
+				e.Output = lastMessage(held[e.Package], e.Test)
+			}
+			if err := json.NewEncoder(record).Encode(e); err != nil {
+				return err
+			}
+			if e.Action != "fail" {
+				held[e.Package] = slices.DeleteFunc(held[e.Package], func(line event) bool { return line.Test == e.Test })
+			}
+		}
+	}
+	return errors.Join(result, lines.Err())
+}
+
+// lastMessage returns the last line that a test logged.
+func lastMessage(lines []event, test string) string {
+	for _, line := range slices.Backward(lines) {
+		if text := strings.TrimSpace(line.Output); line.Test == test && !strings.HasPrefix(text, "--- ") {
+			return text
+		}
+	}
+	return ""
+}
+
+// printSkipped omits the tests that package testlevel skipped, because their names assign them to another step.
+func printSkipped(record io.Reader, out io.Writer) error {
+	reasons := map[string]string{}
+	ran := map[string]bool{}
+	for events := json.NewDecoder(record); events.More(); {
+		var e event
+		if err := events.Decode(&e); err != nil {
+			return err
+		}
+		name := e.Package + " " + e.Test
+		switch {
+		case e.Action != "skip":
+			ran[name] = true
+		case reasons[name] == "" && !otherLevel.MatchString(e.Output):
+			reasons[name] = e.Output
+		}
+	}
+	maps.DeleteFunc(reasons, func(name, _ string) bool { return ran[name] })
+	fmt.Fprintf(out, "== skipped tests: %d\n", len(reasons))
+	for _, name := range slices.Sorted(maps.Keys(reasons)) {
+		fmt.Fprintf(out, "%s: %s\n", name, reasons[name])
+	}
+	return nil
+}
+
+var otherLevel = regexp.MustCompile(`set PX_(LONG|SOAK)=1 to run this test$`)
