@@ -14,7 +14,7 @@ import (
 )
 
 // startOnDevice starts the client on one of ada's devices, and waits until she is in a room or the connect page prompts her.
-// shown returns the screen's text.
+// shown returns the screen's text. It requires a synctest bubble.
 func startOnDevice(t *testing.T, f *chattest.Server, home string, keys ...string) (a *app, shown func() string) {
 	t.Helper()
 	a, until := newOfflineApp(t, "general", "")
@@ -22,19 +22,21 @@ func startOnDevice(t *testing.T, f *chattest.Server, home string, keys ...string
 		t.Setenv(v, home)
 	}
 	a.st = state.State{Now: noon, Connect: state.Connect{Router: lineedit.NewInput(f.Addr()), Name: lineedit.NewInput("ada"), Field: state.FieldName}}
-	*a.probe().ProfileName, a.opts.Routers, a.opts.Dial, a.opts.RunsCluster = "", []string{f.Addr()}, f.Dial, f.Own
+	a.opts.Routers, a.opts.Dial, a.opts.RunsCluster = []string{f.Addr()}, f.Dial, f.Own
 	settled := func() bool {
-		return a.chat.Session() != nil && a.st.Current().Joined && *a.probe().RoomsAreListed || a.st.Page == state.PageConnect && !a.st.Connect.Busy
+		return a.chat.Session() != nil && a.st.Current().Joined || a.st.Page == state.PageConnect && !a.st.Connect.Busy
 	}
 	if profile.LastUser() != "" {
-		a.probe().Resume(f.Addr(), "ada")
+		a.start(f.Addr())
 	} else {
 		a.typed("\n")
 	}
 	until("it is there", settled)
+	a.settle()
 	for _, text := range keys {
 		a.typed(text)
 		until("it has done what was typed", settled)
+		a.settle()
 	}
 	return a, func() string {
 		a.draw()
@@ -45,11 +47,7 @@ func startOnDevice(t *testing.T, f *chattest.Server, home string, keys ...string
 // leave closes the session and the profile.
 func (a *app) leave(t *testing.T) {
 	t.Helper()
-	if a.chat.Session() != nil {
-		a.chat.Session().Close()
-	}
-	*a.probe().Session, *a.probe().SessionEvents = nil, nil
-	if err := a.probe().LeaveProfile(); err != nil {
+	if _, err := a.chat.Close(); err != nil {
 		t.Error(err)
 	}
 }
@@ -106,23 +104,6 @@ func TestAccountNoticeFollowsTheHistory(t *testing.T) {
 			t.Errorf("got\n%s", got)
 		}
 		a.leave(t)
-	})
-}
-
-// TestHistoryLoadsBeforePersonalRoomIsCreated matters because a shard handles requests in order, and creating a room
-// is slow.
-func TestHistoryLoadsBeforePersonalRoomIsCreated(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		f := chattest.ServeInBubble(t, "general", "@ada")
-		f.GiveNames("A", map[string]string{})
-		f.Past = 60
-		a, _ := startOnDevice(t, f, t.TempDir())
-		a.until(t, "the personal room is known", func() bool { return a.st.Personal.Known })
-		f.Mu.Lock()
-		defer f.Mu.Unlock()
-		if f.Pages == 0 || !a.st.Current().Has(60) {
-			t.Error("the personal room was joined before the messages were asked for")
-		}
 	})
 }
 

@@ -69,7 +69,7 @@ func BenchmarkFirstPaint(b *testing.B) {
 		b.Fatal(err)
 	}
 	for _, r := range st.Rooms {
-		if err := p.SaveRoom(r.Name, r.Records(cachedRecords), r.Last); err != nil {
+		if err := p.SaveRoom(r.Name, r.Records(len(r.Lines)), r.Last); err != nil {
 			b.Fatal(err)
 		}
 	}
@@ -105,9 +105,7 @@ func BenchmarkPour(b *testing.B) {
 		a, s := newTestApp(b, 80, 24, full())
 		a.opts.Now = time.Now
 		a.st.Now = time.Now()
-		a.effects.Results = make(chan func(), 16)
-		events := make(chan client.Event, 256)
-		*a.probe().SessionEvents = events
+		a.effects.Results = make(chan func(), 256)
 		ctx, cancel := context.WithCancel(b.Context())
 		a.effects.Ctx = ctx
 		var ui sync.WaitGroup
@@ -120,7 +118,8 @@ func BenchmarkPour(b *testing.B) {
 				if due := start.Add(time.Duration(seq-101) * time.Second / perSecond); time.Until(due) > time.Millisecond {
 					<-time.After(time.Until(due))
 				}
-				events <- testMessage("room-000", "bob", "a message of the usual length, with some words in it", seq)
+				m := testMessage("room-000", "bob", "a message of the usual length, with some words in it", seq)
+				a.effects.Results <- func() { a.chat.Apply(m) }
 			}
 		})
 		var latencies []time.Duration

@@ -1,13 +1,9 @@
 package tui
 
 import (
-	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"github.com/gdamore/tcell/v2"
 
@@ -23,8 +19,7 @@ import (
 func inRooms(t *testing.T, f *chattest.Server, rooms ...string) (a *app, until func(what string, holds func() bool)) {
 	t.Helper()
 	a, until = newOfflineApp(t, rooms[0], f.Addr())
-	a.opts.Dial = f.Dial
-	a.probe().LogIn(f.Addr(), "ada", true)
+	a.logIn(t, f)
 	until("logged in", func() bool { return a.chat.Session() != nil && a.st.Router.Up })
 	for _, name := range rooms {
 		a.chat.Open(name)
@@ -41,39 +36,6 @@ func (a *app) hasLocalLine(room, text string) bool {
 		}
 	}
 	return false
-}
-
-func TestCommandsActOnTheNamedOrActiveRoom(t *testing.T) {
-	a, until := inRooms(t, chattest.Serve(t, "go", "tea"), "go", "tea")
-	a.typed("/where #go\n")
-	until("told where #go is", func() bool { return a.hasLocalLine("tea", "#go is served by ") })
-	a.typed("/where\n")
-	until("told where #tea is", func() bool { return a.hasLocalLine("tea", "#tea is served by ") })
-	a.typed("/names go\n/names\n")
-	if !a.hasLocalLine("tea", "1 in #go: ada") || !a.hasLocalLine("tea", "1 here: ada") {
-		t.Errorf("names: %+v", a.st.Current().Lines)
-	}
-	for _, line := range []string{"/part nowhere\n", "/names #nowhere\n"} {
-		a.typed(line)
-		until(line, func() bool { return a.st.Notice == "you are not in #nowhere" })
-		a.editFocusedInput(lineedit.Input.KillLeft)
-	}
-	a.typed("/part #go\n")
-	until("#go is left", func() bool { return a.st.Room("go").Place == 0 })
-	if a.st.Active != "tea" || !a.st.Room("tea").Joined {
-		t.Errorf("then in #%s, #tea joined: %v", a.st.Active, a.st.Room("tea").Joined)
-	}
-}
-
-// TestInvalidRoomNameJoinsNothing matters because the active room may have been left.
-func TestInvalidRoomNameJoinsNothing(t *testing.T) {
-	a, until := inRooms(t, chattest.Serve(t, "go"), "go")
-	a.typed("/part\n")
-	until("left", func() bool { return !a.st.Room("go").Joined })
-	a.typed("/join Go!\n")
-	if r := a.st.Room("go"); r.Joining || !r.Parted {
-		t.Errorf("#go is joined again; the notice is %q", a.st.Notice)
-	}
 }
 
 // TestCommandsFailAtOnceWithoutAServer also checks that they do not run after a reconnect.
@@ -178,44 +140,6 @@ func TestCopyIncludesUnsentMessages(t *testing.T) {
 	}
 }
 
-func TestRequestsTimeOut(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		a, s := newTestApp(t, 80, 24, chatState())
-		defer s.Fini()
-		a.effects.Ctx, a.effects.Results = t.Context(), make(chan func(), 1)
-		began := time.Now()
-		a.effects.Request(func(ctx context.Context) func() {
-			<-ctx.Done()
-			return func() { a.probe().ShowError(fmt.Errorf("ask the owner: %w", ctx.Err())) }
-		})
-		(<-a.effects.Results)()
-		if took := time.Since(began); a.st.Notice != "timed out: the cluster did not respond" || took > 6*time.Second {
-			t.Errorf("after %s: %q", took, a.st.Notice)
-		}
-	})
-}
-
-// TestLateResponseDoesNotNavigateAfterAKey covers a created room and a loaded message.
-func TestLateResponseDoesNotNavigateAfterAKey(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		a, until := inRooms(t, chattest.ServeInBubble(t, "go"), "go")
-		a.typed("/create tea\n")
-		until("#tea is open", func() bool { return a.st.Active == "tea" && a.st.Current().Joined })
-		a.typed("/create milk\nso")
-		until("#milk is there", func() bool { return a.st.Notice == "created #milk; /join milk opens it" })
-		if r := a.st.Current(); r.Name != "tea" || r.Draft.String() != "so" {
-			t.Errorf("in #%s, with %q", r.Name, r.Draft.String())
-		}
-		a.st = a.st.Apply(testMessage("tea", "bob", "far ahead", 50))
-		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set("/goto 7") })
-		a.typed("\nwell")
-		until("it is loaded", func() bool { return a.st.Notice == "the message is now loaded; use /goto 7 in #tea to show it" })
-		if r := a.st.Current(); !r.AtEnd() || r.Draft.String() != "well" {
-			t.Errorf("scrolled to %d, with %q", r.Scroll, r.Draft.String())
-		}
-	})
-}
-
 // TestListShowsRoomsWithPrefix expects known rooms to appear first.
 func TestListShowsRoomsWithPrefix(t *testing.T) {
 	f := chattest.Serve(t, "tea")
@@ -265,178 +189,19 @@ func TestLeftRoomRejectsMessagesUntilRejoined(t *testing.T) {
 	until("it is said", func() bool { return len(a.st.Current().Waiting) == 0 })
 }
 
-// TestLeftRoomIsNotRejoinedAtStart covers the last active room. It is rejoined if the command line names it.
-func TestLeftRoomIsNotRejoinedAtStart(t *testing.T) {
-	f := chattest.Serve(t, "books", "tea")
-	a, until := inRooms(t, f, "books")
-	a.typed("/part\n")
-	until("it is left", func() bool { return a.st.Room("books").Parted })
-	saved := a.st.Save()
-	for _, ask := range []string{"", "books"} {
-		a, until := newOfflineApp(t, "tea", f.Addr())
-		a.opts.Room, a.st.Rooms, a.st.Active = ask, nil, saved.Active
-		a.st = a.st.Restore(saved)
-		a.probe().OpenFirst()
-		a.probe().LogIn(f.Addr(), "ada", true)
-		until("the rooms are listed", func() bool { return a.st.Room("tea") != nil })
-		if ask != "" {
-			until("it is joined", func() bool { return a.st.Current().Joined })
-			continue
-		}
-		if r := a.st.Current(); r.Name != "books" || r.Joining || r.Joined || !a.hasLocalLine("books", "you have left #books; /join books reopens it, Alt-K finds other rooms") {
-			t.Errorf("the next visit: %+v", r)
-		}
-	}
-}
-
-func TestLeaveDuringPendingJoin(t *testing.T) {
-	a, s := newTestApp(t, 80, 24, chatState().Open("milk").Take("milk"))
-	defer s.Fini()
-	a.probe().HandleJoinError("milk", client.ErrLeft)
-	if r := a.st.Room("milk"); r.Place != 0 || a.st.Active != "general" || a.st.Notice != "you have left #milk" {
-		t.Errorf("in #%s, with %q; %+v", a.st.Active, a.st.Notice, r)
-	}
-}
-
-// TestRoomLostByStorageIsReported expects a notice with the reason, and unsent messages to be kept as failed.
-func TestRoomLostByStorageIsReported(t *testing.T) {
-	a, s := newTestApp(t, 80, 24, chatState().Open("milk").Take("milk").Queue(client.Pending{Room: "milk", ID: "1", Content: "hi"}))
-	defer s.Fini()
-	a.applySessionEvent(client.Left{Room: "milk", Err: &client.RefusedError{Code: comms.CodeNotAllowed, Message: "it is shut"}})
-	r := a.st.Room("milk")
-	if r.Joined || r.Parted || r.Place != 0 || a.st.Notice != "#milk: it is shut" || r.Waiting[0].Reason != "it is shut" {
-		t.Errorf("shut: %q, %+v", a.st.Notice, r)
-	}
-	a.applySessionEvent(client.Left{Room: "go", Err: &client.RefusedError{Code: comms.CodeNoRoom, Message: "there is no room go"}})
-	if a.st.Room("go") != nil || a.st.Notice != "room #go does not exist; /create go creates it" {
-		t.Errorf("lost: %q", a.st.Notice)
-	}
-}
-
 // TestClosedRoomDropsCachedMessages also checks that the reason stays on the screen.
 func TestClosedRoomDropsCachedMessages(t *testing.T) {
 	st := room(1, 5)
 	a, s := newTestApp(t, 100, 24, st.Update("go", func(r *state.Room) { r.Joined = false }))
 	defer s.Fini()
 	for range 2 { // the second refusal adds no second line
-		a.probe().HandleJoinError("go", &client.RefusedError{Code: comms.CodeNotAllowed, Message: "#go is closed for ever"})
+		closed := &client.RefusedError{Code: comms.CodeNotAllowed, Message: "#go is closed for ever"}
+		a.applySessionEvent(client.Left{Room: "go", Err: closed})
 	}
 	a.st.Notice = ""
 	a.draw()
 	if got := dump(s); strings.Contains(got, "message 5") || strings.Count(got, "#go is closed for ever; Alt-K finds other rooms") != 1 {
 		t.Errorf("the screen is\n%s", got)
-	}
-}
-
-func TestRejectedCreateStaysInTheInputLine(t *testing.T) {
-	f := chattest.Serve(t, "go")
-	a, _ := inRooms(t, f, "go")
-	for line, notice := range map[string]string{
-		"/create Foo all about it":                     `"Foo" is not a valid room name; use 1 to 64 characters: a-z, 0-9 and '-'`,
-		"/create foo " + strings.Repeat("about ", 400): comms.CheckDescription(strings.TrimSpace(strings.Repeat("about ", 400))).Error(),
-	} {
-		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set(line) })
-		a.typed("\n")
-		if got := a.st.Current().Draft.String(); got != line || a.st.Notice != notice {
-			t.Errorf("the line is %q, the notice %q", got, a.st.Notice)
-		}
-	}
-}
-
-// TestRefusedRoomStopsConnecting covers a room whose shard was unavailable at the first attempt.
-func TestRefusedRoomStopsConnecting(t *testing.T) {
-	for _, code := range []string{comms.CodeNotAllowed, comms.CodeNoRoom, comms.CodeExpired} {
-		a, s := newTestApp(t, 80, 24, chatState().Open("milk").Join("milk").Edit(func(in lineedit.Input) lineedit.Input { return in.Set("kept") }))
-		defer s.Fini()
-		ctx, cancel := context.WithCancel(t.Context())
-		a.effects.Ctx = ctx
-		defer a.effects.Wait()
-		defer cancel()
-		a.applySessionEvent(client.RoomLink{Room: "milk", State: client.LinkReconnecting})
-		a.st.Now = a.st.Now.Add(3 * time.Second)
-		status := func() string { return a.st.Status(a.st.Current(), 80, false) }
-		if a.st.Active != "milk" || !strings.Contains(status(), "connecting (3 s)") {
-			t.Fatalf("before, in #%s: %q", a.st.Active, status())
-		}
-		a.probe().HandleJoinError("milk", &client.RefusedError{Code: code, Message: "no"})
-		if a.st.Active != "milk" || strings.Contains(status(), "connecting") {
-			t.Errorf("%s: in #%s: %q", code, a.st.Active, status())
-		}
-	}
-}
-
-// TestJoinRightAfterPart expects to stay in the room and send to it, although the shard has not confirmed the leave.
-func TestJoinRightAfterPart(t *testing.T) {
-	f := chattest.Serve(t, "go", "tea")
-	a, until := newOfflineApp(t, "tea", f.Addr())
-	a.probe().LogIn(f.Addr(), "ada", true)
-	a.chat.Open("go")
-	until("in both", func() bool { return a.st.Room("go").Joined && a.st.Room("tea").Joined })
-	a.typed("/part\nnot in it\n")
-	if r := a.st.Current(); r.Draft.String() != "not in it" || a.st.Notice != "you have left #go: use /join go first" {
-		t.Errorf("the line is %q, the notice %q", r.Draft.String(), a.st.Notice)
-	}
-	a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set("") })
-	a.typed("/join go\nhello\n")
-	until("hello is said", func() bool { return slices.Equal(f.Texts(), []string{"hello"}) && len(a.st.Room("go").Waiting) == 0 })
-	if r := a.st.Current(); r.Name != "go" || !r.Joined || r.Joining || r.Parted || r.Place == 0 {
-		t.Errorf("in #%s: %+v", r.Name, r)
-	}
-}
-
-// TestPartAndJoinTwice runs the commands before the shard confirms the first leave. The last command wins.
-func TestPartAndJoinTwice(t *testing.T) {
-	f := chattest.Serve(t, "go")
-	a, until := inRooms(t, f, "go")
-	f.Mu.Lock() // blocks the response to the leave
-	a.typed("/part\n/join go\n")
-	for !a.st.Room("go").Parted { // the session may not know of the join yet
-		a.typed("/part\n")
-	}
-	a.typed("/join go\nhello\n")
-	f.Mu.Unlock()
-	until("hello is said", func() bool { return slices.Equal(f.Texts(), []string{"hello"}) && len(a.st.Room("go").Waiting) == 0 })
-	if r := a.st.Current(); r.Name != "go" || !r.In() || r.Joining {
-		t.Errorf("in #%s: %+v", r.Name, r)
-	}
-}
-
-// TestLeavingTwoRooms expects neither room to become active, in whichever order the shards confirm.
-func TestLeavingTwoRooms(t *testing.T) {
-	f := chattest.Serve(t, "go", "tea")
-	a, until := newOfflineApp(t, "tea", f.Addr())
-	a.probe().LogIn(f.Addr(), "ada", true)
-	a.chat.Open("go")
-	until("in both", func() bool { return a.st.Room("go").Joined && a.st.Room("tea").Joined })
-	a.typed("/part\n/part tea\n")
-	until("out of both", func() bool { return !a.st.Room("go").Joined && !a.st.Room("tea").Joined })
-	if goRoom, tea := a.st.Room("go"), a.st.Room("tea"); goRoom.Joining || tea.Joining || !goRoom.Parted || !tea.Parted {
-		t.Errorf("%+v\n%+v", goRoom, tea)
-	}
-}
-
-// TestRetryKeepsIDOfPossiblyStoredMessage also checks the order, and a restart. With a new ID the message could be
-// stored twice.
-func TestRetryKeepsIDOfPossiblyStoredMessage(t *testing.T) {
-	f := chattest.Serve(t, "go")
-	a, until := inRooms(t, f, "go")
-	for id, code := range map[string]string{"lost.1": comms.CodeUnknownFate, "not.2": comms.CodeNotJoined} {
-		a.st = a.st.Queue(client.Pending{Room: "go", ID: id, Content: "hello"})
-		a.applySessionEvent(client.SendFailed{Room: "go", ID: id, Err: &client.RefusedError{Code: code, Message: "the room was left"}})
-	}
-	saved := a.st.Save()
-	a.st = a.st.Update("go", func(r *state.Room) { r.Waiting = nil }).Restore(saved)
-	a.typed("/retry\n")
-	until("both are said", func() bool { return len(f.Texts()) == 2 && len(a.st.Current().Waiting) == 0 })
-	f.Mu.Lock()
-	defer f.Mu.Unlock()
-	for _, m := range f.Said {
-		if m.Again != (m.ID == "lost.1") || m.ID == "not.2" {
-			t.Errorf("said: %+v", m)
-		}
-	}
-	if f.Said[0].ID != "lost.1" && f.Said[1].ID != "lost.1" {
-		t.Errorf("said anew: %+v", f.Said)
 	}
 }
 

@@ -25,6 +25,12 @@ func connectPages() map[string]state.State {
 	howIn := access.New(access.Config{Routers: "127.0.0.1:8080", RunsCluster: true}, own).Instructions()
 	welcome := state.State{Page: state.PageChat, User: "ada", Now: noon, Login: state.Login{HowIn: howIn}}
 	welcome = welcome.Apply(client.Joined{Room: "general", Users: []string{"ada"}, Count: 1, Description: "Everything and nothing"}).WithRooms([]comms.Room{{Name: "go"}, {Name: "music"}}).Open("general")
+	for _, line := range []string{ // as in TestWelcomeEndsWithWhatToDoFirst in client/chat
+		"ada is now registered to you", howIn,
+		"Alt-K finds users and 2 other rooms.", "Type here and press Enter to post to #general.",
+	} {
+		welcome = welcome.Tell("general", line)
+	}
 	return map[string]state.State{
 		"welcome":     welcome,
 		"first":       page("", func(*state.Connect) {}),
@@ -42,7 +48,6 @@ func TestConnectPagesMatchGoldenFiles(t *testing.T) {
 		var screens strings.Builder
 		for _, size := range [][2]int{{40, 10}, {44, 22}, {80, 24}} {
 			a, s := newTestApp(t, size[0], size[1], st)
-			a.probe().Welcome("ada is now registered to you", st.Page == state.PageChat)
 			a.draw()
 			fmt.Fprintf(&screens, "%d x %d\n%s\n", size[0], size[1], strings.TrimRight(dump(s), "\n")+"\n")
 			s.Fini()

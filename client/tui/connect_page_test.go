@@ -1,17 +1,17 @@
 package tui
 
 import (
+	"context"
 	"errors"
+	"net"
 	"testing"
 	"testing/synctest"
 
 	"github.com/gdamore/tcell/v2"
 
-	"positivity-exchange/client"
 	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
-	"positivity-exchange/comms"
 )
 
 func TestConnectPageUsesLineEditingKeys(t *testing.T) {
@@ -40,32 +40,6 @@ func TestConnectPageUsesLineEditingKeys(t *testing.T) {
 		}
 		s.Fini()
 	}
-}
-
-// TestEditingServerCancelsLogin expects Enter to try the new address, and no result from the old one.
-func TestEditingServerCancelsLogin(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		a, until := newOfflineApp(t, "go", "")
-		f := chattest.ServeInBubble(t, "general")
-		a.opts.Dial = f.Dial
-		a.st = state.State{Connect: state.Connect{Router: lineedit.NewInput("silent:1"), Name: lineedit.NewInput("ada"), Field: state.FieldServer}}
-		a.typed("\n")
-		if !a.st.Connect.Busy {
-			t.Fatal("Enter does not connect")
-		}
-		a.typed("\n") // repeating it starts no new attempt
-		first := *a.probe().LoginNumber
-		a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyCtrlU, 0, tcell.ModNone))
-		a.typed(f.Addr())
-		if a.st.Connect.Busy || *a.probe().LoginNumber == first {
-			t.Error("the first try goes on")
-		}
-		a.typed("\n")
-		until("in the room", func() bool { r := a.st.Current(); return r != nil && r.Joined })
-		if a.st.Page != state.PageChat || a.st.Connect.Error != "" {
-			t.Errorf("page %d, %q", a.st.Page, a.st.Connect.Error)
-		}
-	})
 }
 
 // TestCancelledLoginResultIsIgnored covers an error and a session; the page shows another address by then.
@@ -116,42 +90,55 @@ func TestConnectPageInASmallWindow(t *testing.T) {
 }
 
 func TestTypingReplacesRejectedOrPrefilledField(t *testing.T) {
-	taken := &client.LoginError{Refused: &client.RefusedError{Code: comms.CodeNameTaken, Message: "the name ada belongs to somebody"}}
-	wrongCode := &client.LoginError{Refused: &client.RefusedError{Code: comms.CodeBadCode, Message: "this code is wrong"}}
+	fails := func(a *app) { // runs a login to its failure
+		a.typed("\n")
+		for a.st.Connect.Busy {
+			(<-a.effects.Results)()
+		}
+	}
 	for name, c := range map[string]struct {
 		before func(*app)
 		typed  string
 		want   string // server and name
 	}{
-		"the name is taken": {func(a *app) { a.probe().LoginFailed(taken) }, "bob", "host:1 bob"},
-		"it is corrected":   {func(a *app) { a.probe().LoginFailed(taken); press(a, tcell.KeyEnd) }, "2", "host:1 ada2"},
-		"from its start":    {func(a *app) { a.probe().LoginFailed(taken); press(a, tcell.KeyHome) }, "m", "host:1 mada"},
-		"it is deleted":     {func(a *app) { a.probe().LoginFailed(taken); press(a, tcell.KeyBackspace) }, "", "host:1 "},
+		"the name is taken": {func(a *app) { fails(a) }, "bob", "host:1 bob"},
+		"it is corrected":   {func(a *app) { fails(a); press(a, tcell.KeyEnd) }, "2", "host:1 ada2"},
+		"from its start":    {func(a *app) { fails(a); press(a, tcell.KeyHome) }, "m", "host:1 mada"},
+		"it is deleted":     {func(a *app) { fails(a); press(a, tcell.KeyBackspace) }, "", "host:1 "},
 		"it is pasted": {func(a *app) {
-			a.probe().LoginFailed(taken)
+			fails(a)
 			a.handleTerminalEvent(tcell.NewEventPaste(true))
 			a.typed("bob")
 			a.handleTerminalEvent(tcell.NewEventPaste(false))
 		}, "", "host:1 bob"},
 		"no name at all": {func(a *app) { a.st.Connect.GoTo(state.FieldName); a.typed("a d\n") }, "bob", "host:1 bob"},
 		"the code is wrong": {func(a *app) {
-			a.probe().LoginFailed(taken)
-			a.typed("abcd-abcd-abcd")
-			a.probe().LoginFailed(wrongCode)
+			fails(a)
+			a.typed("k7m2-9qxe-hz3x")
+			fails(a)
 		}, "efgh", "host:1 efgh"},
-		"nobody answers":            {func(a *app) { a.st.Connect.GoTo(state.FieldServer); a.probe().LoginFailed(errors.New("no answer")) }, "other:2", "other:2 ada"},
+		"nobody answers": {func(a *app) {
+			a.opts.Dial = func(context.Context, string) (net.Conn, error) { return nil, errors.New("no answer") }
+			a.st.Connect.GoTo(state.FieldServer)
+			fails(a)
+		}, "other:2", "other:2 ada"},
 		"no address":                {func(a *app) { a.st.Connect.GoTo(state.FieldServer); a.typed("a:b:c\n") }, "other:2", "other:2 ada"},
 		"the name of the last time": {func(a *app) { a.st.Connect.GoTo(state.FieldServer); press(a, tcell.KeyDown) }, "bob", "host:1 bob"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			a, _ := newOfflineApp(t, "go", "host:1")
-			a.st.Page, a.st.Connect = state.PageConnect, state.Connect{Router: lineedit.NewInput("host:1"), Name: lineedit.NewInput("ada"), Field: state.FieldName}
-			c.before(a)
-			a.typed(c.typed)
-			page := a.st.Connect
-			if got := page.Router.String() + " " + page.Name.String(); got != c.want {
-				t.Errorf("the page has %q, want %q", got, c.want)
-			}
+			synctest.Test(t, func(t *testing.T) {
+				f := chattest.ServeInBubble(t, "go")
+				f.GiveNames("A", map[string]string{"ada": "another user's key"})
+				a, _ := newOfflineApp(t, "go", "host:1")
+				a.opts.Dial = func(ctx context.Context, _ string) (net.Conn, error) { return f.Dial(ctx, f.Addr()) }
+				a.st.Page, a.st.Connect = state.PageConnect, state.Connect{Router: lineedit.NewInput("host:1"), Name: lineedit.NewInput("ada"), Field: state.FieldName}
+				c.before(a)
+				a.typed(c.typed)
+				page := a.st.Connect
+				if got := page.Router.String() + " " + page.Name.String(); got != c.want {
+					t.Errorf("the page has %q, want %q", got, c.want)
+				}
+			})
 		})
 	}
 }

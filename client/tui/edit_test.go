@@ -1,7 +1,6 @@
 package tui
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -9,7 +8,6 @@ import (
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client/internal/chattest"
-	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
 
@@ -93,58 +91,9 @@ func TestRoomOwnerIsOfferedDeletion(t *testing.T) {
 		a.until(t, "the room is loaded", func() bool { return a.st.Current().Has(3) })
 		a.draw()
 		a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
-		a.probe().FetchRole()
+		a.chat.Maintain()
 		a.until(t, "the key is offered", func() bool {
 			return strings.Contains(shown(), "Enter replies · Delete deletes · + reacts")
 		})
-	})
-}
-
-// TestEditsOfMentionsAreLoaded covers a room that the user has fully read on another device.
-func TestEditsOfMentionsAreLoaded(t *testing.T) {
-	f := chattest.Serve(t, "tea", "go")
-	f.Past = 500
-	a, until := newOfflineApp(t, "tea", f.Addr())
-	shown := comms.HistoryPage{Room: "go", Head: 100, Records: []comms.Record{testMessage("go", "bob", "ada: lunch?", 100).Record}}
-	a.st = a.st.Take("go").WithHistory("go", shown).Update("go", func(r *state.Room) { r.Read, r.Visited = f.Past, true })
-	a.probe().LogIn(f.Addr(), "ada", true)
-	until("nothing is missing", func() bool { r := a.st.Room("go"); return r.Has(f.Past) && !r.MissesAfter(100) })
-}
-
-// TestLatePageOfLeftRoomIsIgnored matters because the client no longer learns of deletions there.
-func TestLatePageOfLeftRoomIsIgnored(t *testing.T) {
-	for way, leave := range roomClosures() {
-		a := inBoard(t)
-		page := comms.HistoryPage{Room: board, Head: 1, Records: []comms.Record{testMessage(board, "bob", "a password", 1).Record}}
-		if !a.probe().MergePage(board, page) {
-			t.Errorf("%s: the page was not taken before", way)
-		}
-		leave(a)
-		if r := a.st.Room(board); a.probe().MergePage(board, page) || r != nil && len(r.Lines) > 0 {
-			t.Errorf("%s: the room has %+v", way, r)
-		}
-	}
-}
-
-// TestSentMessagesAreRecheckedAfterAbsence matters because a deleted message could still be recalled from the input
-// history.
-func TestSentMessagesAreRecheckedAfterAbsence(t *testing.T) {
-	f := chattest.Serve(t, "go", "tea")
-	f.Past = 5000
-	a, until := newOfflineApp(t, "go", f.Addr())
-	for seq := uint64(1); seq <= 3; seq++ {
-		a.st = a.st.Remember(fmt.Sprint("password ", seq)).Apply(testMessage("go", "ada", fmt.Sprint("password ", seq), seq))
-	}
-	a.probe().LogIn(f.Addr(), "ada", true)
-	until("it is asked for", func() bool {
-		f.Mu.Lock()
-		defer f.Mu.Unlock()
-		asked := 0
-		for _, q := range f.Asked {
-			if q.Room == "go" && q.Limit == 1 && q.From == uint64(asked+1) {
-				asked++
-			}
-		}
-		return asked == 3
 	})
 }

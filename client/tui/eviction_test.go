@@ -105,7 +105,7 @@ func TestInputContinuesAfterVoluntaryLeave(t *testing.T) {
 	for meanwhile, want := range map[string]string{"": "hello", "and ": ""} {
 		f := chattest.Serve(t, "go", "tea")
 		a, until := newOfflineApp(t, "go", f.Addr())
-		a.probe().LogIn(f.Addr(), "ada", true)
+		a.logIn(t, f)
 		until("in the first room", func() bool { return a.st.Room("go").Joined })
 		a.typed("/join tea\n")
 		until("in the second one", func() bool { return a.st.Room("tea").Joined })

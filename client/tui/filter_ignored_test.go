@@ -19,12 +19,12 @@ func TestOlderPagesReplaceIgnoredMessages(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	f.Past = 300
 	a, until := newOfflineApp(t, "go", f.Addr())
-	a.probe().LogIn(f.Addr(), "ada", true)
+	a.logIn(t, f)
 	until("loaded", func() bool { return a.st.Current().Has(300) })
 	a.st = a.st.WithPersonal(ignoring("bob"))
 	until("all that was said before", func() bool {
 		a.draw()
-		a.probe().LoadToFill()
+		a.chat.Maintain()
 		return a.st.Current().Oldest() == 1
 	})
 	f.Mu.Lock()

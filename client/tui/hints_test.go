@@ -5,8 +5,6 @@ import (
 	"testing"
 
 	"positivity-exchange/client/access"
-	"positivity-exchange/client/internal/chattest"
-	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/tui/internal/canvas"
 )
@@ -27,30 +25,6 @@ func TestCommandsInNoticesNameTheCurrentCluster(t *testing.T) {
 	}
 	if got, want := access.RewriteCommands("./px", "h:1", "", "use px people on"), "use ./px people --router h:1 on"; got != want {
 		t.Errorf("got %q, want %q", got, want)
-	}
-}
-
-func TestClaimRejectsAnotherName(t *testing.T) {
-	a, _ := newOfflineApp(t, "go", "nowhere:1")
-	for typed, want := range map[string]string{"/claim bob": "/connect to log in as bob", "/claim": noConnection, "/claim @Ada": noConnection} {
-		a.typed("\x15" + typed + "\n")
-		if !strings.Contains(a.st.Notice, want) {
-			t.Errorf("%s: %q", typed, a.st.Notice)
-		}
-		a.st = a.st.Edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
-	}
-}
-
-// TestCreateOpensExistingRoom covers a room that this client did not know.
-func TestCreateOpensExistingRoom(t *testing.T) {
-	f := chattest.Serve(t, "go", "tea")
-	a, until := newOfflineApp(t, "go", f.Addr())
-	a.probe().LogIn(f.Addr(), "ada", true)
-	until("in the first room", func() bool { return a.st.Room("go").Joined })
-	a.typed("/create tea\n")
-	until("in the second one", func() bool { return a.st.Active == "tea" && a.st.Current().Joined })
-	if a.st.Notice == "" {
-		t.Error("nothing says that it was there")
 	}
 }
 

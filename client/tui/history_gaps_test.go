@@ -4,12 +4,9 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"github.com/gdamore/tcell/v2"
 
-	"positivity-exchange/client"
 	"positivity-exchange/client/chat"
 	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/state"
@@ -34,8 +31,7 @@ func TestHeldPageKeySkipsNoMessage(t *testing.T) {
 	f.Past = n
 	a, until := newOfflineApp(t, "go", f.Addr())
 	a.st = stateWithGap(n)
-	a.probe().LogIn(f.Addr(), "ada", true)
-	until("connected", func() bool { return a.chat.Session() != nil })
+	a.logIn(t, f)
 	for key, done := range map[tcell.Key]string{tcell.KeyPgUp: "message 1\n", tcell.KeyPgDn: fmt.Sprintf("message %d\n", n)} {
 		a.st = stateWithGap(n)
 		if key == tcell.KeyPgDn {
@@ -75,8 +71,7 @@ func TestScrollingPassesAnUnloadableGap(t *testing.T) {
 			f.Damage = code
 			a, until := newOfflineApp(t, "go", f.Addr())
 			a.st = stateWithGap(700)
-			a.probe().LogIn(f.Addr(), "ada", true)
-			until("connected", func() bool { return a.chat.Session() != nil })
+			a.logIn(t, f)
 			a.st = stateWithGap(700)
 			a.draw()
 			up := func() (screen string) {
@@ -100,79 +95,11 @@ func TestScrollingPassesAnUnloadableGap(t *testing.T) {
 	}
 }
 
-// TestLostRecordsAreDetectedAtTheRightPosition has three cached messages, of which the storage lost two before it
-// continued. A page that began at the last one would put the break there.
-func TestLostRecordsAreDetectedAtTheRightPosition(t *testing.T) {
-	f := chattest.Serve(t, "go")
-	f.Past = 4
-	a, until := newOfflineApp(t, "go", f.Addr())
-	page := comms.HistoryPage{Head: 3}
-	for seq, user := range []string{"bob", "eve", "eve"} {
-		page.Records = append(page.Records, testMessage("go", user, "as it was", uint64(seq+1)).Record)
-	}
-	a.st = a.st.WithHistory("go", page)
-	a.probe().LogIn(f.Addr(), "ada", true)
-	until("joined", func() bool { return a.st.Current().Joined })
-	a.probe().FillHole() // as after each frame
-	until("all is there", func() bool { return a.st.Current().Has(4) && !a.probe().FillingHole["go"] })
-	f.Mu.Lock()
-	defer f.Mu.Unlock()
-	if len(f.Asked) != 1 {
-		t.Errorf("asked for %+v, of which any may come first", f.Asked)
-	}
-	if l := a.st.Current().Lines[1]; l.Kind != state.LineCut || l.After != 1 {
-		t.Errorf("behind the first message stands %+v", l)
-	}
-}
-
-// TestAGapIsFilledInItsOwnRoom switches rooms before the next frame.
-func TestAGapIsFilledInItsOwnRoom(t *testing.T) {
-	f := chattest.Serve(t, "go", "tea")
-	a, until := newOfflineApp(t, "go", f.Addr())
-	a.probe().LogIn(f.Addr(), "ada", true)
-	until("connected", func() bool { return a.chat.Session() != nil })
-	a.st = room(1, 5).Apply(testMessage("go", "bob", "far ahead", 8)).Apply(client.Joined{Room: "tea"}).Apply(testMessage("tea", "bob", "all of it", 1))
-	if a.draw(); a.drawn.gap != (view.SeqRange{From: 6, To: 7}) {
-		t.Fatalf("the gap is %+v", a.drawn.gap)
-	}
-	a.st = a.st.Open("tea")
-	if a.probe().FillHole(); a.probe().FillingHole["tea"] {
-		t.Error("#tea is asked for what #go lacks")
-	}
-}
-
-// TestUnreadablePageIsRetriedSlowly covers a damaged record in the storage.
-func TestUnreadablePageIsRetriedSlowly(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		f := chattest.ServeInBubble(t, "go")
-		f.Damage = comms.CodeInternal
-		a, until := newOfflineApp(t, "go", f.Addr())
-		a.opts.Dial = f.Dial
-		a.probe().LogIn(f.Addr(), "ada", true)
-		until("in the room", func() bool { return a.st.Current().Joined && !a.probe().FillingHole["go"] })
-		a.st = room(1, 5).Apply(testMessage("go", "bob", "far ahead", 8))
-		a.probe().FillHole()
-		until("refused", func() bool { return a.st.Notice != "" })
-		refused := time.Now()
-		until("asked again", func() bool { return !a.probe().FillingHole["go"] })
-		if pause := time.Since(refused); pause < 10*time.Second {
-			t.Errorf("it is asked again after %s", pause)
-		}
-	})
-}
-
-func TestCaughtUpNoticeFollowsOnlyLongGaps(t *testing.T) {
-	for missing, want := range map[time.Duration]string{time.Second: "", 3 * time.Second: "all missing messages are loaded"} {
-		a, s := newTestApp(t, 80, 24, room(1, 5).Apply(testMessage("go", "bob", "far ahead", 8)))
-		defer s.Fini()
-		a.probe().ReportCaughtUp()
-		a.st.Now = a.st.Now.Add(missing)
-		if a.probe().ReportCaughtUp(); a.st.Notice != "" {
-			t.Errorf("with a gap: %q", a.st.Notice)
-		}
-		a.st = a.st.WithHistory("go", comms.HistoryPage{Head: 8, Records: []comms.Record{testMessage("go", "bob", "six", 6).Record, testMessage("go", "bob", "seven", 7).Record}})
-		if a.probe().ReportCaughtUp(); a.st.Notice != want {
-			t.Errorf("after %s: %q, want %q", missing, a.st.Notice, want)
-		}
+func TestVisibleGapIsReported(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, room(1, 5).Apply(testMessage("go", "bob", "far ahead", 8)))
+	defer s.Fini()
+	a.draw()
+	if want := (view.SeqRange{From: 6, To: 7}); a.drawn.gap != want {
+		t.Errorf("the gap is %+v, want %+v", a.drawn.gap, want)
 	}
 }

@@ -1,7 +1,6 @@
 package tui
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -10,12 +9,10 @@ import (
 
 	"github.com/gdamore/tcell/v2"
 
-	"positivity-exchange/client"
 	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
-	"positivity-exchange/comms"
 )
 
 // TestDraftsMoveFromRejectedNameToNewName covers a rejection at the start and during a session. Nothing is sent
@@ -28,13 +25,13 @@ func TestDraftsMoveFromRejectedNameToNewName(t *testing.T) {
 				f.Name = "A"
 				a, until := newOfflineApp(t, "go", "")
 				a.opts.Dial = f.Dial
-				saveProfile(t, f.Addr(), "A")
+				chattest.SaveProfile(t, f.Addr(), "A")
 				a.st = state.State{Now: noon, Connect: state.Connect{Router: lineedit.NewInput(f.Addr()), Name: lineedit.NewInput("ada")}}
-				*a.probe().ProfileName, a.opts.Routers, f.Full = "", []string{f.Addr()}, true
+				f.Full = true
 				if !inTalk {
 					f.Refuse("ada")
 				}
-				a.probe().Resume(f.Addr(), "ada")
+				a.start(f.Addr())
 				if inTalk {
 					until("in the room", func() bool { return a.chat.Session() != nil && a.st.Current().Joined })
 					f.Refuse("ada")
@@ -59,7 +56,7 @@ func TestDraftsMoveFromRejectedNameToNewName(t *testing.T) {
 				a.chat.Retry()
 				until("sent", func() bool { return slices.Contains(f.Texts(), "meant for A") })
 
-				before, err := profile.Open("ada" + strings.TrimPrefix(*a.probe().ProfileName, "ada2"))
+				before, err := profile.Open("ada@" + f.Addr())
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -82,8 +79,8 @@ func TestDraftsMoveFromRejectedNameToNewName(t *testing.T) {
 func TestChatKeysAreDroppedOnUnexpectedConnectPage(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	a, until := newOfflineApp(t, "go", f.Addr())
-	a.st.Connect, a.opts.RunsCluster = state.Connect{Router: lineedit.NewInput(f.Addr()), Name: lineedit.NewInput("ada")}, true
-	a.probe().LogIn(f.Addr(), "ada", true)
+	a.opts.RunsCluster = true
+	a.logIn(t, f)
 	until("in the room", func() bool { return a.chat.Session() != nil && a.st.Current().Joined })
 	if a.typed("who wants tea? "); a.shouldQuit() {
 		t.Fatal("it ends in the middle of a talk")
@@ -112,49 +109,5 @@ func TestChatKeysAreDroppedOnUnexpectedConnectPage(t *testing.T) {
 	}
 	if press(a, tcell.KeyEscape); !a.shouldQuit() {
 		t.Error("it asks again what can still be read")
-	}
-}
-
-// TestRevokedDeviceForgetsPrivateRooms matters because someone else may have the device. Other rejections, or another
-// cluster, remove nothing.
-func TestRevokedDeviceForgetsPrivateRooms(t *testing.T) {
-	refusal := func(code string) *client.RefusedError { return &client.RefusedError{Code: code, Message: "no"} }
-	for name, c := range map[string]struct {
-		why     error
-		forgets bool
-	}{
-		"in the middle of a talk":       {refusal(comms.CodeNameTaken), true},
-		"at the start":                  {&client.LoginError{Cluster: "A", Refused: refusal(comms.CodeNameTaken)}, true},
-		"by another cluster":            {&client.LoginError{Cluster: "B", Refused: refusal(comms.CodeNameTaken)}, false},
-		"by one that does not say":      {&client.LoginError{Refused: refusal(comms.CodeNameTaken)}, false},
-		"an operator blocks the name":   {refusal(comms.CodeNameBlocked), false},
-		"the client is of a wrong time": {&client.LoginError{Cluster: "A", Refused: refusal(comms.CodeVersion)}, false},
-	} {
-		t.Run(name, func(t *testing.T) {
-			a, _ := newOfflineApp(t, "go", "host:1")
-			if _, err := profile.MakeKey("ada", []string{"host:1"}); err != nil {
-				t.Fatal(err)
-			}
-			*a.probe().ProfileName = ""
-			saveProfile(t, "host:1", "A")
-			a.st.Connect = state.Connect{Router: lineedit.NewInput("host:1"), Name: lineedit.NewInput("ada")}
-			a.probe().OpenProfile("host:1", "ada")
-			for _, room := range []string{board, "ada+bob"} {
-				a.st = a.st.Apply(client.Joined{Room: room}).Apply(testMessage(room, "bob", "a secret in "+room, 1)).Open(room)
-				a.typed("a secret of mine\n")
-				a.typed("half a secret")
-			}
-			a.probe().Save(true) //nolint:errcheck // the test checks what was saved
-			a.probe().LoginFailed(c.why)
-			a.probe().Save(false) //nolint:errcheck // as above
-			saved, err := a.probe().Profile.Load()
-			if err != nil {
-				t.Fatal(err)
-			}
-			kept := fmt.Sprintf("%+v %q", saved, a.probe().Profile.Rooms())
-			if strings.Contains(kept, "secret") == c.forgets || strings.Contains(kept, board) == c.forgets || !strings.Contains(kept, "so ") || !strings.Contains(kept, "meant for A") {
-				t.Errorf("on the disk is %s", kept)
-			}
-		})
 	}
 }

@@ -4,13 +4,11 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client"
-	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -50,12 +48,12 @@ func TestMarkUnreadLastsUntilRoomIsReopened(t *testing.T) {
 	if n := restarted.Room("general").Unread(); n != 4 {
 		t.Errorf("after another start %d are unread", n)
 	}
-	a.probe().OpenRoom("music")
+	a.chat.Open("music")
 	a.drawAndMaintain()
 	if got := dump(s); a.st.Room("general").Badge() != "4" || !strings.Contains(got, "general  4 │") {
 		t.Errorf("from another room it has %q:\n%s", a.st.Room("general").Badge(), got)
 	}
-	a.probe().OpenRoom("general")
+	a.chat.Open("general")
 	a.drawAndMaintain()
 	if got := dump(s); a.st.Current().Unread() != 0 || !strings.Contains(got, " 4 new ") {
 		t.Errorf("back there, %d are unread:\n%s", a.st.Current().Unread(), got)
@@ -64,60 +62,6 @@ func TestMarkUnreadLastsUntilRoomIsReopened(t *testing.T) {
 	if a.st.Notice != "no messages from other users to mark as unread" || a.st.Current().Draft.Empty() {
 		t.Errorf("what is not there yet: %q", a.st.Notice)
 	}
-}
-
-// TestUnreadMarkReachesOtherDevices includes a device that starts later and knows that all was read. The mark ends
-// when one device displays the room.
-func TestUnreadMarkReachesOtherDevices(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		f, a, until := newAccountApp(t)
-		unread := func() (values []string) { // as the cluster received them
-			f.Mu.Lock()
-			defer f.Mu.Unlock()
-			for _, fact := range f.Facts {
-				if fact.Key == comms.FactUnread+"go" {
-					values = append(values, fact.Value)
-				}
-			}
-			return values
-		}
-		other, s := newTestApp(t, 80, 24, state.State{Page: state.PageChat, User: "ada", Now: noon}.Apply(client.Joined{Room: "go"}).Apply(client.Joined{Room: "tea"}).Open("tea"))
-		defer s.Fini()
-		other.effects.Ctx, other.effects.Results = a.effects.Ctx, a.effects.Results
-		tell := func(fact comms.Fact) {
-			m := testMessage(comms.PersonalRoom("ada"), "ada", "", 1)
-			m.Fields = fact.Fields()
-			other.applySessionEvent(m)
-		}
-		for seq := uint64(1); seq <= 5; seq++ {
-			m := testMessage("go", "bob", fmt.Sprint("step ", seq), seq)
-			a.applySessionEvent(m)
-			other.applySessionEvent(m)
-		}
-		a.drawAndMaintain()
-		tell(comms.Fact{Key: comms.FactRead, Value: "go:5"})
-		if n := other.st.Room("go").Unread(); n != 0 {
-			t.Fatalf("before, the other one has %d", n)
-		}
-		a.typed("/unread #4\n")
-		until("told", func() bool { return len(unread()) == 1 })
-		tell(comms.Fact{Key: comms.FactUnread + "go", Value: unread()[0]})
-		tell(comms.Fact{Key: comms.FactRead, Value: "go:5"}) // older, or from a released client
-		if n := other.st.Room("go").Unread(); n != 2 {
-			t.Errorf("the other one has %d unread, after %q", n, unread())
-		}
-		a.probe().OpenRoom("tea")
-		a.drawAndMaintain()
-		if len(unread()) != 1 {
-			t.Errorf("nobody has shown it, and told is %q", unread())
-		}
-		a.probe().OpenRoom("go")
-		a.drawAndMaintain()
-		until("told that it was shown", func() bool { return len(unread()) == 2 && unread()[1] == "" })
-		if tell(comms.Fact{Key: comms.FactUnread + "go"}); other.st.Room("go").Unread() != 0 {
-			t.Errorf("then the other one has %d unread", other.st.Room("go").Unread())
-		}
-	})
 }
 
 // TestReadAllCanBeUndone also checks its notice, and undoing after a new message has arrived.
@@ -148,23 +92,6 @@ func TestReadAllCanBeUndone(t *testing.T) {
 	a.applySessionEvent(testMessage("music", "bob", "and on", 4))
 	if pressAlt(a, 'h'); a.st.Notice != "marked as read: #music; Alt-H to undo" {
 		t.Errorf("an hour later: %q", a.st.Notice)
-	}
-}
-
-// TestReadAllUndoEndsWithTheLogin matters because another cluster may have rooms of the same names.
-func TestReadAllUndoEndsWithTheLogin(t *testing.T) {
-	f, other := chattest.Serve(t, "general"), chattest.Serve(t, "general")
-	f.Past, other.Past = 300, 100
-	a, until := newOfflineApp(t, "general", f.Addr())
-	a.probe().LogIn(f.Addr(), "ada", true)
-	until("in the room", func() bool { return a.st.Room("general").Has(300) })
-	a.st = a.st.LeaveUnread("general", comms.Mark{Read: 50})
-	pressAlt(a, 'h')
-	a.chat.Connect(other.Addr())
-	a.probe().LogIn(other.Addr(), "ada", true)
-	until("in the other one", func() bool { r := a.st.Room("general"); return r != nil && r.Has(100) })
-	if pressAlt(a, 'h'); a.st.Notice != "no unread messages" {
-		t.Errorf("it says %q", a.st.Notice)
 	}
 }
 

@@ -74,7 +74,7 @@ func TestDeleteCommandEndsWithItsSelection(t *testing.T) {
 // TestDeleteCommandIsNotSavedAsDraft matters because the selection is not restored.
 func TestDeleteCommandIsNotSavedAsDraft(t *testing.T) {
 	a, _ := newOfflineApp(t, "go", "nowhere:1")
-	a.probe().OpenProfile("nowhere:1", "ada")
+	a.startWithoutServer()
 	own := testMessage("go", "ada", "a typo", 1)
 	own.Mine, own.Own = true, true
 	a.st = a.st.Open("go").Take("go").Apply(own)
@@ -83,7 +83,7 @@ func TestDeleteCommandIsNotSavedAsDraft(t *testing.T) {
 	if press(a, tcell.KeyDelete); a.st.Current().Draft.String() != "/delete #1" {
 		t.Fatalf("the line is %q", a.st.Current().Draft.String())
 	}
-	a.probe().OpenProfile("nowhere:1", "ada")
+	a.startWithoutServer()
 	if r := a.st.Current(); r.Name != "go" || !r.Draft.Empty() {
 		t.Errorf("in #%s, the line is %q", r.Name, r.Draft.String())
 	}

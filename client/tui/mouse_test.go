@@ -99,7 +99,7 @@ func TestCopyModeReleasesTheMouse(t *testing.T) {
 		defer s.Fini()
 		screen := &mouseScreen{SimulationScreen: s}
 		a.screen = screen
-		a.probe().ApplyConfig(profile.Config{Mouse: configured})
+		a.configure(profile.Config{Mouse: configured})
 		var taken []string
 		for _, overlay := range []int{state.OverlayNone, state.OverlayBare, state.OverlayNone} {
 			a.st.Overlay = overlay

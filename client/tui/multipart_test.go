@@ -115,25 +115,6 @@ func TestALongTextIsPostedInParts(t *testing.T) {
 	}
 }
 
-// TestRejectedEditReturnsToTheInputLine matters because its text exists nowhere else.
-func TestRejectedEditReturnsToTheInputLine(t *testing.T) {
-	a, s := newTestApp(t, 80, 24, chatState())
-	defer s.Fini()
-	edit := comms.ChangeOf(4, steps)
-	if a.probe().KeepEdit("general", edit); a.st.Current().Draft.String() != "/edit #4 "+steps {
-		t.Errorf("the line has %.50q", a.st.Current().Draft.String())
-	}
-	a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set("something else") })
-	if a.probe().KeepEdit("general", edit); a.st.Current().Draft.String() != "something else" {
-		t.Errorf("what was written since became %.50q", a.st.Current().Draft.String())
-	}
-	a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Set(steps + steps) })
-	press(a, tcell.KeyEnter)
-	if a.st.Current().Draft.String() != steps+steps || !strings.Contains(a.st.Notice, "limit 256 KiB") {
-		t.Errorf("of a text that is too long, %d bytes stay; %q", len(a.st.Current().Draft.String()), a.st.Notice)
-	}
-}
-
 func TestPartsAndScreenAgreeOnCodeFences(t *testing.T) {
 	line := strings.Repeat("x", 99) + "\n"
 	for _, text := range []string{
@@ -159,9 +140,7 @@ func TestMultipartMentionAlertsOnce(t *testing.T) {
 		a, s := newTestApp(t, 80, 24, st)
 		rung := 0
 		inParts(st, "eve", text, func(m client.Message) {
-			before := a.st
-			a.st = a.st.Apply(m)
-			if ring, _ := a.probe().Alerts(before, m); ring {
+			if a.rings(m) {
 				rung++
 			}
 		})

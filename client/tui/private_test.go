@@ -3,35 +3,14 @@ package tui
 import (
 	"strings"
 	"testing"
-	"testing/synctest"
 
 	"github.com/gdamore/tcell/v2"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/chat"
-	"positivity-exchange/client/internal/chattest"
-	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
-
-func TestLatePageDoesNotRestoreRoomAfterRemoval(t *testing.T) {
-	const board = "board~k3f9q2x7"
-	f := chattest.Serve(t, "go", board)
-	f.Past = 10
-	a, until := newOfflineApp(t, "go", f.Addr())
-	a.probe().LogIn(f.Addr(), "ada", true)
-	until("in the first room", func() bool { return a.st.Room("go").Joined })
-	a.chat.Open(board)
-	until("in the private room", func() bool { r := a.st.Room(board); return r != nil && r.Joined && len(r.Lines) > 0 })
-	answered := false
-	a.probe().LoadPage(comms.History{Room: board, From: 1, Limit: 10}, chat.BackgroundTimeout, func(error) { answered = true })
-	a.probe().Evict(board)
-	until("the page has come", func() bool { return answered })
-	if a.st.Room(board) != nil || a.st.Active != "go" || !strings.Contains(a.st.Notice, "private rooms and direct messages require an account") {
-		t.Errorf("in #%s, with %+v; the notice is %q", a.st.Active, a.st.Room(board), a.st.Notice)
-	}
-}
 
 func TestPrivateRoomsAreShownByShortName(t *testing.T) {
 	const board = "board~k3f9q2x7"
@@ -50,36 +29,14 @@ func TestPrivateRoomsAreShownByShortName(t *testing.T) {
 	}
 }
 
-// TestInvitationShowsANotice covers terminals without desktop notifications.
-func TestInvitationShowsANotice(t *testing.T) {
-	a, _ := newOfflineApp(t, "go", "nowhere:1")
-	invitation := testMessage(comms.PersonalRoom("ada"), "bob", "invites ada", 1)
-	invitation.Fields = comms.Fact{Key: comms.FactInvited + board, Value: "bob"}.Fields()
-	a.applySessionEvent(invitation)
-	if a.st.Notice != "bob invited you to #board" || a.st.Active != "go" {
-		t.Errorf("in #%s, the notice is %q", a.st.Active, a.st.Notice)
-	}
-}
-
-func TestMessageToMistypedNameReturnsToTheInputLine(t *testing.T) {
-	a, _ := newOfflineApp(t, "go", "nowhere:1")
-	a.typed("/msg bbo are you there?\n")
-	if a.st.Active != "ada+bbo" || len(a.st.Current().Waiting) != 1 {
-		t.Fatalf("in #%s, waiting is %+v", a.st.Active, a.st.Current().Waiting)
-	}
-	a.probe().HandleJoinError("ada+bbo", &client.RefusedError{Code: comms.CodeNotAllowed, Message: "nobody has claimed the name bbo"})
-	if got := a.st.Current().Draft.String(); a.st.Active != "go" || got != "/msg bbo are you there?" || a.st.Room("ada+bbo") != nil || a.st.Notice != "nobody has claimed the name bbo" {
-		t.Errorf("in #%s, the line is %q, the notice %q", a.st.Active, got, a.st.Notice)
-	}
-}
-
 // TestRejectedDirectMessageGoesToInputHistory covers an input line that already has a draft.
 func TestRejectedDirectMessageGoesToInputHistory(t *testing.T) {
 	a, _ := newOfflineApp(t, "go", "nowhere:1")
 	a.typed("a draft")
 	a.applyChoice(state.Choice{Name: "/msg"})
 	a.typed("bbo are you there?\nit is ur")
-	a.probe().HandleJoinError("ada+bbo", &client.RefusedError{Code: comms.CodeNotAllowed, Message: "nobody has claimed the name bbo"})
+	unknown := &client.RefusedError{Code: comms.CodeNotAllowed, Message: "nobody has claimed the name bbo"}
+	a.applySessionEvent(client.Left{Room: "ada+bbo", Err: unknown})
 	if a.st.Notice != "nobody has claimed the name bbo; Up restores your text" {
 		t.Errorf("the notice is %q", a.st.Notice)
 	}
@@ -90,64 +47,5 @@ func TestRejectedDirectMessageGoesToInputHistory(t *testing.T) {
 	press(a, tcell.KeyUp)
 	if got := a.st.Current().Draft.String(); got != "/msg bbo are you there?\nit is ur" {
 		t.Errorf("Up brings %q", got)
-	}
-}
-
-// TestTemporaryGuestKeepsPrivateDrafts covers a cluster that cannot verify accounts. The user is a guest then, and
-// private rooms do not exist for guests.
-func TestTemporaryGuestKeepsPrivateDrafts(t *testing.T) {
-	const board = "board~k3f9q2x7"
-	f := chattest.Serve(t, "go")
-	a, until := newOfflineApp(t, "go", f.Addr())
-	a.st = a.st.Update(board, func(r *state.Room) { r.Visited, r.Place, r.Draft = true, 2, lineedit.NewInput("half a thought") })
-	a.st = a.st.Queue(client.Pending{Room: board, ID: "x.1", Content: "to be sent"})
-	a.probe().LogIn(f.Addr(), "ada", true)
-	until("refused", func() bool { return strings.Contains(a.st.Notice, "require an account") })
-	r := a.st.Room(board)
-	if r == nil || r.Draft.String() != "half a thought" || len(r.Unposted()) != 1 || r.Place == 0 {
-		t.Errorf("what is left is %+v", r)
-	}
-}
-
-func TestGuestIsToldThatPrivateRoomsNeedAnAccount(t *testing.T) {
-	f := chattest.Serve(t, "general")
-	f.Name = "A"
-	a, until := newOfflineApp(t, "general", f.Addr())
-	a.probe().LogIn(f.Addr(), "", true)
-	until("in the room", func() bool { return a.chat.Session() != nil && a.st.Room("general").Joined })
-	if a.typed("/private board\n"); !strings.Contains(a.st.Notice, "use /connect to choose a username") {
-		t.Errorf("the notice is %q", a.st.Notice)
-	}
-}
-
-// TestMuteKeepsUserInPrivateRoom matters because only members can read there.
-func TestMuteKeepsUserInPrivateRoom(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		a := inTwoRooms(t)
-		a.st = a.st.Apply(client.Joined{Room: board, Users: []string{"ada", "bob"}, Count: 2}).Open(board)
-		a.typed("/mute bob\n")
-		if !strings.Contains(a.st.Notice, "/ban NAME removes a member") || a.st.Current().Draft.String() != "/mute bob" {
-			t.Errorf("it says %q", a.st.Notice)
-		}
-	})
-}
-
-func TestNewDeviceCountsUnreadDirectMessages(t *testing.T) {
-	const room = "ada+bob"
-	for read, want := range map[uint64]int{0: 10, 7: 3, 10: 0} {
-		f := chattest.Serve(t, "go", room, comms.PersonalRoom("ada"))
-		f.Past = 10
-		f.Known = []comms.Fact{{Key: comms.FactInvited + room, Value: "bob"}, {Key: comms.FactRoom + room, Value: "yes"}}
-		if read > 0 {
-			f.Known = append(f.Known, comms.Marks{room: {Read: read}}.Facts()...)
-		}
-		a, until := newOfflineApp(t, "go", f.Addr())
-		a.probe().LogIn(f.Addr(), "ada", true)
-		until("logged in", func() bool { return a.st.Room("go").Joined })
-		a.probe().ReadPersonal()
-		until("in the conversation", func() bool { r := a.st.Room(room); return r != nil && r.Joined })
-		if got := a.st.Room(room).ForUser(); got != want {
-			t.Errorf("read up to %d of 10: %d unread, want %d", read, got, want)
-		}
 	}
 }

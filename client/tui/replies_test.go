@@ -6,7 +6,6 @@ import (
 
 	"github.com/gdamore/tcell/v2"
 
-	"positivity-exchange/client"
 	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/comms"
 )
@@ -16,7 +15,7 @@ func TestReplyTargetIsShownAboveTheReply(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	f.Past = 900
 	a, until := newOfflineApp(t, "go", f.Addr())
-	a.probe().LogIn(f.Addr(), "ada", true)
+	a.logIn(t, f)
 	until("the end of the room is loaded", func() bool { return a.st.Current().Joined && a.st.Current().Has(900) })
 	to := comms.Answer{User: "bob", Seq: 7}
 	old := testMessage("go", "eve", to.Content("that was long ago"), 901)
@@ -52,11 +51,11 @@ func TestReplyToUserCountsAsMention(t *testing.T) {
 	defer s.Fini()
 	m := testMessage("go", "bob", comms.Answer{User: "ada", Seq: 9}.Content("yes"), 10)
 	m.Fields = comms.Answer{Seq: 9}.Fields()
-	if ring, _ := a.probe().Alerts(a.st, m); !ring {
+	before := a.st.Room("go").Mentions()
+	if !a.rings(m) {
 		t.Error("no bell rings")
 	}
-	before := a.st.Room("go").Mentions()
-	if a.st = a.st.Apply(client.Event(m)); a.st.Room("go").Mentions() != before+1 {
+	if a.st.Room("go").Mentions() != before+1 {
 		t.Errorf("%d mentions", a.st.Room("go").Mentions())
 	}
 }

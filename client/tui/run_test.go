@@ -17,8 +17,6 @@ import (
 	"go.uber.org/goleak"
 
 	"positivity-exchange/client"
-	"positivity-exchange/client/internal/chattest"
-	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
@@ -114,103 +112,21 @@ func (o *opened) Init() error {
 	return o.SimulationScreen.Init()
 }
 
-// TestFailedSaveIsRetried also checks that a failure at exit is an error.
-func TestFailedSaveIsRetried(t *testing.T) {
-	dir := tempHome(t)
-	a, s := newTestApp(t, 80, 24, state.State{})
-	defer s.Fini()
-	a.probe().OpenProfile("r:1", "ada")
-	a.st = a.st.Open("go").Edit(func(in lineedit.Input) lineedit.Input { return in.Set("a draft") })
-	home := filepath.Join(dir, "XDG_STATE_HOME")
-	if err := os.Rename(home, home+"-away"); err != nil { // as if the disk were full
-		t.Fatal(err)
-	}
-	if err := a.probe().Save(true); err == nil || a.st.Notice == "" {
-		t.Errorf("saved nowhere: %v, %q", err, a.st.Notice)
-	}
-	if err := os.Rename(home+"-away", home); err != nil {
-		t.Fatal(err)
-	}
-	if err := a.probe().Save(true); err != nil {
-		t.Error(err)
-	}
-	if saved, err := a.probe().Profile.Load(); err != nil || saved.Rooms["go"].Draft != "a draft" {
-		t.Errorf("%+v, %v", saved, err)
-	}
-	if err := a.probe().Profile.Close(); err != nil {
-		t.Fatal(err)
-	}
-}
-
-// TestAnotherNameOpensAnotherProfile checks that ada's messages are not sent under another name.
-func TestAnotherNameOpensAnotherProfile(t *testing.T) {
-	tempHome(t)
-	a, s := newTestApp(t, 80, 24, state.State{})
-	defer s.Fini()
-	if a.probe().OpenProfile("r:1", "ada") {
-		t.Error("there was a visit before the first")
-	}
-	a.st = a.st.Open("go").Edit(func(in lineedit.Input) lineedit.Input { return in.Set("ada's secret") })
-	if a.probe().OpenProfile("r:1", "bob") || len(a.st.Rooms) != 0 || a.st.User != "bob" {
-		t.Errorf("bob has %d rooms, as %s", len(a.st.Rooms), a.st.User)
-	}
-	if !a.probe().OpenProfile("r:1", "ada") || a.st.Room("go").Draft.String() != "ada's secret" {
-		t.Error("ada's draft is gone")
-	}
-	if err := a.probe().Profile.Close(); err != nil {
-		t.Fatal(err)
-	}
-}
-
 // TestCachedTopicIsShownAtStart uses no cluster, and expects no gap after the topic.
 func TestCachedTopicIsShownAtStart(t *testing.T) {
-	tempHome(t)
-	a, s := newTestApp(t, 80, 24, state.State{Page: state.PageChat})
-	defer s.Fini()
-	a.probe().OpenProfile("r:1", "ada")
+	a, _ := newOfflineApp(t, "go", "")
+	a.startWithoutServer()
 	a.st = a.st.Open("go").Take("go")
 	topic := testMessage("go", "bob", "Tea at four", 2)
 	topic.Kind = comms.KindTopic
 	for _, m := range []client.Message{testMessage("go", "bob", "before", 1), topic, testMessage("go", "bob", "after", 3)} {
 		a.applySessionEvent(m)
 	}
-	if err := errors.Join(a.probe().Save(true), a.probe().Profile.Close()); err != nil {
-		t.Fatal(err)
-	}
-	a, s = newTestApp(t, 80, 24, state.State{Page: state.PageChat, Login: state.Login{Offline: "no server at r:1"}})
-	defer s.Fini()
-	a.probe().OpenProfile("r:1", "ada")
-	a.chat.Open("go")
+	a.leave(t)
+	a.st = state.State{Login: state.Login{Offline: "no server at silent:1"}}
+	a.startWithoutServer()
 	a.draw()
-	if got := dump(s); !strings.Contains(got, "bob set the topic: Tea at four") || strings.Contains(got, "not loaded") {
+	if got := dump(a.screen.(tcell.SimulationScreen)); !strings.Contains(got, "bob set the topic: Tea at four") || strings.Contains(got, "not loaded") {
 		t.Errorf("from the disk:\n%s", got)
-	}
-	if err := a.probe().Profile.Close(); err != nil {
-		t.Fatal(err)
-	}
-}
-
-// TestInvalidInitialRoomFallsBack expects the last room or else general, and a notice with the reason.
-func TestInvalidInitialRoomFallsBack(t *testing.T) {
-	for name, c := range map[string]struct{ ask, last, want, notice string }{
-		"no such name":           {"Bad Room", "tea", "tea", `"Bad Room" is not a valid room name; use 1 to 64 characters: a-z, 0-9 and '-'`},
-		"no such name, no visit": {"Bad Room", "", "general", `"Bad Room" is not a valid room name; use 1 to 64 characters: a-z, 0-9 and '-'`},
-		"no such room":           {"nowhere", "tea", "tea", "room #nowhere does not exist; /create nowhere creates it"},
-		"no such room, no visit": {"nowhere", "", "general", "room #nowhere does not exist; /create nowhere creates it"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			f := chattest.Serve(t, "books", "general", "tea")
-			a, until := newOfflineApp(t, "tea", f.Addr())
-			a.st = a.st.WithRooms([]comms.Room{{Name: "books"}})
-			if a.opts.Room, a.st.Active = c.ask, c.last; c.last == "" {
-				a.st = a.st.Apply(client.Left{Room: "tea"})
-			}
-			a.probe().OpenFirst()
-			a.probe().LogIn(f.Addr(), "ada", true)
-			until("in a room", func() bool { r := a.st.Current(); return r != nil && r.Joined && a.st.Notice != "" })
-			if a.st.Active != c.want || a.st.Notice != c.notice || a.st.Room("books").Joined {
-				t.Errorf("in #%s, with %q", a.st.Active, a.st.Notice)
-			}
-		})
 	}
 }

@@ -254,8 +254,7 @@ func TestScrollingToTheTopLoadsOlderMessages(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	a, until := newOfflineApp(t, "go", f.Addr())
 	a.st = room(101, 30)
-	a.probe().LogIn(f.Addr(), "ada", true)
-	until("connected", func() bool { return a.chat.Session() != nil })
+	a.logIn(t, f)
 	a.draw()
 	press(a, tcell.KeyPgUp)
 	if !a.st.Current().Loading {

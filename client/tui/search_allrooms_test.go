@@ -33,9 +33,8 @@ func TestAllRoomsAreSearched(t *testing.T) {
 		f := chattest.ServeInBubble(t, "go", "tea", "art")
 		f.Past = 1000
 		a, until := newOfflineApp(t, "go", f.Addr())
-		a.opts.Dial = f.Dial
 		a.st = a.st.Take("tea").Take("art")
-		a.probe().LogIn(f.Addr(), "ada", true)
+		a.logIn(t, f)
 		until("loaded", func() bool {
 			return a.st.Room("go").Has(1000) && a.st.Room("tea").Joined && a.st.Room("art").Joined
 		})
@@ -81,7 +80,7 @@ func TestSearchFollowsConcurrentChanges(t *testing.T) {
 	f.Past = 300
 	a, until := newOfflineApp(t, "go", f.Addr())
 	a.st = a.st.Take("tea").Take("art")
-	a.probe().LogIn(f.Addr(), "ada", true)
+	a.logIn(t, f)
 	until("loaded", func() bool {
 		return a.st.Room("go").Has(300) && a.st.Room("tea").Joined && a.st.Room("art").Joined && a.st.Router.Up
 	})
@@ -156,7 +155,7 @@ func TestOldMentionsLoadOnlyOnRequest(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	f.Past = 500 // on the same day as noon
 	a, until := newOfflineApp(t, "go", f.Addr())
-	a.probe().LogIn(f.Addr(), "ada", true)
+	a.logIn(t, f)
 	until("loaded", func() bool { return a.st.Room("go").Has(500) })
 	a.st.Highlight, a.st.Now = []string{"message 12"}, noon.AddDate(0, 2, 0)
 	a.draw()
@@ -197,7 +196,7 @@ func TestClosedSearchSendsNoRequest(t *testing.T) {
 		a.chat.Search().Open(chat.Everywhere)
 		a.typed("message 1")
 		press(a, tcell.KeyEscape)
-		time.Sleep(2 * searchDebounce)
+		time.Sleep(time.Minute) // virtual time, far beyond the delay before a search starts
 		if a.settle(); a.results().Pending {
 			t.Error("a shard is asked")
 		}

@@ -91,8 +91,7 @@ func TestSearchContinuesAtTheShard(t *testing.T) {
 		f := chattest.ServeInBubble(t, "go")
 		f.Past = 2000
 		a, until := newOfflineApp(t, "go", f.Addr())
-		a.opts.Dial = f.Dial
-		a.probe().LogIn(f.Addr(), "ada", true)
+		a.logIn(t, f)
 		until("loaded", func() bool { return a.st.Current().Has(2000) })
 		a.draw()
 		a.typed("/search message 77\n")
@@ -126,28 +125,11 @@ func TestSearchContinuesAtTheShard(t *testing.T) {
 	})
 }
 
-func TestSearchHidesTextDeletedDuringRequest(t *testing.T) {
-	f := chattest.Serve(t, "go")
-	f.Past = 200
-	a, until := newOfflineApp(t, "go", f.Addr())
-	a.probe().LogIn(f.Addr(), "ada", true)
-	until("loaded", func() bool { return a.st.Current().Has(200) })
-	a.draw()
-	a.typed("/search message 50\n")
-	news := testMessage("go", "bob", "deleted #50", 201)
-	news.Fields = comms.DeletionOf(50).Fields()
-	a.applySessionEvent(news)
-	until("found", func() bool { return a.results().Back == 0 })
-	if found := a.results().Found; len(found) != 0 {
-		t.Errorf("found %+v", found)
-	}
-}
-
 func TestSearchFetchesMoreOnlyAtTheEndOfTheList(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	f.Past = 2000
 	a, until := newOfflineApp(t, "go", f.Addr())
-	a.probe().LogIn(f.Addr(), "ada", true)
+	a.logIn(t, f)
 	until("loaded", func() bool { return a.st.Current().Has(2000) })
 	a.draw()
 	a.typed("/search message\n")

@@ -16,7 +16,7 @@ func TestSetAppliesAndSavesSettings(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	a.probe().ApplyConfig(config)
+	a.configure(config)
 	a.st = a.st.Apply(testMessage("general", "bob", "hello", 1))
 	shown := func() string {
 		a.draw()

@@ -60,7 +60,7 @@ func TestThemes(t *testing.T) {
 	defer s.Fini()
 	a.opts.NoColor = "1"
 	for name, want := range map[string]bool{"": false, "auto": false, "rich": true, "light": true, "mono": false} {
-		a.probe().ApplyConfig(profile.Config{Theme: name})
+		a.configure(profile.Config{Theme: name})
 		if coloured(a.themeFor(tcell.ColorDefault)) != want {
 			t.Errorf("with NO_COLOR, %q has colours: %v", name, !want)
 		}

@@ -59,7 +59,7 @@ func TestTimeZoneIsStoredInTheAccount(t *testing.T) {
 		if last.Room != "@ada" || last.Key != comms.FactTimeZone || last.Value != "Asia/Kathmandu" {
 			t.Errorf("stored %+v", last)
 		}
-		if got := (state.State{}).Restore(a.probe().Saved()).Personal.Remembered().TimeZone(); got != "Asia/Kathmandu" {
+		if got := (state.State{}).Restore(a.st.Save()).Personal.Remembered().TimeZone(); got != "Asia/Kathmandu" {
 			t.Errorf("the next start without a server has the zone %q", got)
 		}
 		a.typed("/set timezone off\n")

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -111,11 +112,37 @@ func newTestApp(t interface{ Fatal(...any) }, w, h int, st state.State) (*app, t
 		effects: chat.Effects{Ctx: context.Background(), Results: make(chan func(), 1024)}, // buffered, so that timers that fire after the test do not block
 	}
 	a.opts.KeyOf, a.opts.CanTap = a.keyOf, a.isMobile
+	now := a.opts.Now
+	a.opts.Now = func() time.Time { return time.Time{} } // the user has been idle for long
 	a.chat = chat.New(&a.st, &a.effects, &a.opts.Options)
+	a.opts.Now = now
 	a.chat.TakeEvents() // keep the theme above
-	a.st, *a.probe().ActiveAt = seen(st), time.Time{}
+	a.st = seen(st)
 	return a, s
 }
+
+// configure gives the app a new controller with a configuration, and keeps the state.
+func (a *app) configure(config profile.Config) {
+	st := a.st
+	a.opts.Config = config
+	a.chat = chat.New(&a.st, &a.effects, &a.opts.Options)
+	a.st = st
+}
+
+// rings applies a message, and reports whether it rings the bell.
+func (a *app) rings(m client.Message) bool {
+	a.chat.Apply(m)
+	return slices.ContainsFunc(a.chat.TakeEvents(), func(e chat.Event) bool {
+		alert, _ := e.(chat.Alert)
+		return alert.Ring
+	})
+}
+
+// goTo runs /goto.
+func (a *app) goTo(place string) bool { return a.chat.GoTo(place, a.Show) }
+
+// results returns the results of the latest search.
+func (a *app) results() chat.SearchResults { return a.chat.Search().Results() }
 
 // states returns the states that have golden screens.
 func states() map[string]state.State {

@@ -9,7 +9,6 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/chat"
-	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/state"
 )
 
@@ -90,20 +89,6 @@ func TestGoToBeyondTheEndShowsTheNewestMessage(t *testing.T) {
 	a.typed("/goto 999999\n")
 	if r := a.st.Current(); !r.AtEnd() || a.st.Notice != "the newest message in #general is #4" {
 		t.Errorf("scroll %d, %q", r.Scroll, a.st.Notice)
-	}
-}
-
-// TestOldUnreadMentionIsFound has far more than a page of later messages.
-func TestOldUnreadMentionIsFound(t *testing.T) {
-	f := chattest.Serve(t, "go", "tea")
-	f.Past = 600
-	a, until := newOfflineApp(t, "go", f.Addr())
-	a.st.Highlight = []string{"205"}
-	a.st = a.st.Take("tea").Update("tea", func(r *state.Room) { r.Read, r.Visited = 200, true })
-	a.probe().LogIn(f.Addr(), "ada", true)
-	until("it is found", func() bool { return a.st.Room("tea").Mentions() == 1 })
-	if r := a.st.Room("tea"); r.Unread() != 400 || a.st.NextUnread() != "tea" {
-		t.Errorf("%d unread, and next is %q", r.Unread(), a.st.NextUnread())
 	}
 }
 
@@ -195,10 +180,9 @@ func TestCoveredMessagesStayUnread(t *testing.T) {
 		cover(a)
 		a.draw()
 		m := testMessage("general", "bob", "ada: prod is down", 5)
-		if ring, _ := a.probe().Alerts(a.st, m); !ring {
+		if !a.rings(m) {
 			t.Errorf("%s: a mention below it does not ring", name)
 		}
-		a.applySessionEvent(m)
 		a.draw()
 		a.handleTerminalEvent(tcell.NewEventFocus(false))
 		a.handleTerminalEvent(tcell.NewEventFocus(true))

@@ -1,14 +1,11 @@
 package tui
 
 import (
-	"errors"
-	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 
 	"positivity-exchange/client/internal/chattest"
-	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
 )
@@ -27,34 +24,6 @@ func TestGuestIsWelcomedAndCanRegister(t *testing.T) {
 		if got := shown(); !a.chat.Session().Own() || strings.Contains(got, "You are logged in as the guest") {
 			t.Errorf("as bob:\n%s", got)
 		}
-		a.leave(t)
-	})
-}
-
-// TestFallbackServerIsSuggested applies if it responds and the last server does not.
-func TestFallbackServerIsSuggested(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		last, f := chattest.ServeInBubble(t, "general"), chattest.ServeInBubble(t, "general")
-		home := t.TempDir()
-		a, _ := startOnDevice(t, last, home)
-		a.leave(t)
-		a, _ = newOfflineApp(t, "general", "")
-		for _, v := range []string{"XDG_STATE_HOME", "XDG_CACHE_HOME", "XDG_CONFIG_HOME"} {
-			t.Setenv(v, home)
-		}
-		*a.probe().ProfileName, a.opts.Routers, a.opts.Dial, a.opts.FallbackRouter = "", []string{last.Addr()}, f.Dial, f.Addr()
-		a.st = state.State{Now: noon, Connect: state.Connect{Router: lineedit.NewInput(last.Addr()), Name: lineedit.NewInput("ada")}}
-		a.probe().Resume(last.Addr(), "ada")
-		isNamed := func() bool {
-			return slices.ContainsFunc(a.st.Current().Lines, func(l state.Line) bool { return strings.Contains(l.DisplayText(), "use /connect "+f.Addr()) })
-		}
-		a.until(t, "it is named", isNamed)
-		a.st.Page = state.PageConnect // as for a new user
-		a.probe().LoginFailed(errors.New("nobody answers"))
-		a.until(t, "the page names it, too", func() bool { return a.st.Connect.Router.String() == f.Addr() })
-		a.st.Page = state.PageChat
-		a.typed("/connect " + f.Addr() + "\n\n")
-		a.until(t, "there", func() bool { return a.chat.Session() != nil && a.st.Current().Joined })
 		a.leave(t)
 	})
 }

@@ -1,4 +1,4 @@
-package tui
+package chat
 
 import (
 	"context"
@@ -13,6 +13,7 @@ import (
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
 )
 
 // TestUnusableStateDirectoryIsReported expects a notice at once, and an error at exit if text is lost.
@@ -28,13 +29,13 @@ func TestUnusableStateDirectoryIsReported(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := chattest.Serve(t, "general")
-			a, until := newOfflineApp(t, "general", "")
+			a, until := newOfflineFrontEnd(t, "general", "")
 			ctx, cancel := context.WithCancel(t.Context())
-			a.effects.Ctx, *a.probe().ProfileName, a.opts.Routers = ctx, "", []string{f.Addr()}
+			a.effects.Ctx, a.persist.name, a.opts.Routers = ctx, "", []string{f.Addr()}
 			if err := os.WriteFile(os.Getenv("XDG_STATE_HOME"), nil, 0o600); err != nil { // a file in place of the directory
 				t.Fatal(err)
 			}
-			a.probe().LogIn(f.Addr(), "ada", true)
+			a.logIn(f.Addr(), "ada", true)
 			until("in the room", func() bool { r := a.st.Current(); return r != nil && r.Joined })
 			if !strings.Contains(a.st.Notice, "not a directory") || !strings.HasSuffix(a.st.Notice, "; drafts and unsent messages will not be saved") {
 				t.Errorf("the notice is %q", a.st.Notice)
@@ -44,7 +45,7 @@ func TestUnusableStateDirectoryIsReported(t *testing.T) {
 			a.typed("\n" + c.typed) // Enter confirms the change of rooms
 			err := a.saveAndStop(cancel)
 			a.st = state.State{}
-			a.probe().ForgetClosed()
+			a.persist, a.session = persistence{core: a.core}, nil
 			switch {
 			case c.lost == "" && err != nil:
 				t.Errorf("nothing is lost: %v", err)
@@ -58,15 +59,14 @@ func TestUnusableStateDirectoryIsReported(t *testing.T) {
 // TestFullDiskIsReportedOnce matters because a notice hides the status line. A later failure is reported again.
 func TestFullDiskIsReportedOnce(t *testing.T) {
 	tempHome(t)
-	a, s := newTestApp(t, 80, 24, state.State{})
-	defer s.Fini()
-	a.probe().OpenProfile("r:1", "ada")
-	defer a.probe().Profile.Close()
+	a := newFrontEnd(t, state.State{})
+	a.persist.openProfile("r:1", "ada")
+	defer a.persist.profile.Close()
 	full := filepath.Join(os.Getenv("XDG_STATE_HOME"), "positivity-exchange", "ada_r_1", "client.json.tmp")
 	saves := func(draft string) (notice string) {
 		a.st = a.st.Open("go").Edit(func(in lineedit.Input) lineedit.Input { return in.Set(draft) })
-		a.st.Notice, *a.probe().SavedAt = "", time.Time{}
-		a.probe().Save(false) //nolint:errcheck // the test checks the notice
+		a.st.Notice, a.persist.savedAt = "", time.Time{}
+		a.persist.save(false) //nolint:errcheck // the test checks the notice
 		return a.st.Notice
 	}
 	for range 2 {
@@ -96,9 +96,8 @@ func TestSecondClientOfAProfileSavesNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer first.Close()
-	a, s := newTestApp(t, 80, 24, state.State{})
-	defer s.Fini()
-	a.probe().OpenProfile("r:1", "ada")
+	a := newFrontEnd(t, state.State{})
+	a.persist.openProfile("r:1", "ada")
 	a.st = a.st.Open("go").Edit(func(in lineedit.Input) lineedit.Input { return in.Set("half a thought") })
 	_, cancel := context.WithCancel(t.Context())
 	if err := a.saveAndStop(cancel); err == nil || !strings.Contains(err.Error(), "another client is already open with this username") {
@@ -119,11 +118,10 @@ func TestSaveErrorOfPreviousProfileIsReported(t *testing.T) {
 				}
 				defer first.Close()
 			}
-			a, s := newTestApp(t, 80, 24, state.State{})
-			defer s.Fini()
-			a.probe().OpenProfile("r:1", "ada")
+			a := newFrontEnd(t, state.State{})
+			a.persist.openProfile("r:1", "ada")
 			a.st = a.st.Open("go").Queue(client.Pending{Room: "go", ID: "1", Content: "hello"})
-			a.probe().OpenProfile(next, "ada")
+			a.persist.openProfile(next, "ada")
 			lost := "cannot save 1 unsent message: " + profile.ErrInUse.Error()
 			if a.st.Notice != lost+also {
 				t.Errorf("the notice is %q", a.st.Notice)
@@ -150,15 +148,87 @@ func TestSecondClientLosesOnlyItsOwnChanges(t *testing.T) {
 		}); err != nil {
 			t.Fatal(err)
 		}
-		a, s := newTestApp(t, 80, 24, state.State{Page: state.PageChat})
-		defer s.Fini()
-		a.probe().OpenProfile("r:1", "ada")
-		a.probe().OpenFirst()
-		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return in.Insert(typed) })
+		a := newFrontEnd(t, state.State{Page: state.PageChat})
+		a.persist.openProfile("r:1", "ada")
+		a.openInitialRoom()
+		a.edit(func(in lineedit.Input) lineedit.Input { return in.Insert(typed) })
 		_, cancel := context.WithCancel(t.Context())
 		err = a.saveAndStop(cancel)
 		if lost == "" && err != nil || lost != "" && (err == nil || !strings.HasPrefix(err.Error(), "cannot save "+lost+": ")) {
 			t.Errorf("%q typed: %v", typed, err)
 		}
+	}
+}
+
+// TestFullDiskErrorNamesTheLostText expects a notice while the user types, and an error at exit about text that was
+// not saved earlier.
+func TestFullDiskErrorNamesTheLostText(t *testing.T) {
+	for typed, lost := range map[string]string{"": "", " and more": "cannot save 1 draft: "} {
+		tempHome(t)
+		a := newFrontEnd(t, state.State{})
+		a.persist.openProfile("r:1", "ada")
+		a.st = a.st.Open("go").Edit(func(in lineedit.Input) lineedit.Input { return in.Set("half a thought") })
+		if err := a.persist.save(true); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.Mkdir(filepath.Join(os.Getenv("XDG_STATE_HOME"), "positivity-exchange", "ada_r_1", "client.json.tmp"), 0o700); err != nil { // makes writing the file fail
+			t.Fatal(err)
+		}
+		a.st = a.st.Open("tea").Open("go").Edit(func(in lineedit.Input) lineedit.Input { return in.Insert(typed) })
+		a.persist.savedAt = time.Time{}
+		a.persist.save(false) //nolint:errcheck // the test checks the notice
+		if typed != "" && !strings.HasPrefix(a.st.Notice, "your input is not saved: ") {
+			t.Errorf("while one writes, the notice is %q", a.st.Notice)
+		}
+		err := a.persist.leaveProfile()
+		if lost == "" && err != nil || lost != "" && (err == nil || !strings.HasPrefix(err.Error(), lost)) {
+			t.Errorf("%q typed: %v", typed, err)
+		}
+	}
+}
+
+// TestFailedSaveIsRetried also checks that a failure at exit is an error.
+func TestFailedSaveIsRetried(t *testing.T) {
+	dir := tempHome(t)
+	a := newFrontEnd(t, state.State{})
+	a.persist.openProfile("r:1", "ada")
+	a.st = a.st.Open("go").Edit(func(in lineedit.Input) lineedit.Input { return in.Set("a draft") })
+	home := filepath.Join(dir, "XDG_STATE_HOME")
+	if err := os.Rename(home, home+"-away"); err != nil { // as if the disk were full
+		t.Fatal(err)
+	}
+	if err := a.persist.save(true); err == nil || a.st.Notice == "" {
+		t.Errorf("saved nowhere: %v, %q", err, a.st.Notice)
+	}
+	if err := os.Rename(home+"-away", home); err != nil {
+		t.Fatal(err)
+	}
+	if err := a.persist.save(true); err != nil {
+		t.Error(err)
+	}
+	if saved, err := a.persist.profile.Load(); err != nil || saved.Rooms["go"].Draft != "a draft" {
+		t.Errorf("%+v, %v", saved, err)
+	}
+	if err := a.persist.profile.Close(); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestSaveWarningIsOnlyShownWhileItHolds(t *testing.T) {
+	st := chatState().Update("general", func(r *state.Room) { r.Waiting = nil })
+	a := newFrontEnd(t, st.Posted(client.Pending{Room: "general", ID: "long", Content: strings.Repeat("x", comms.MaxContent)}))
+	a.persist.saver = &remoteState{}
+	if _ = a.persist.save(false); a.st.Notice != "" {
+		t.Errorf("a message in flight causes %q", a.st.Notice)
+	}
+	a.st.Now, a.persist.savedAt = a.st.Now.Add(time.Minute), time.Time{}
+	if _ = a.persist.save(false); !strings.Contains(a.st.Notice, "unsent") {
+		t.Errorf("an overdue message causes %q", a.st.Notice)
+	}
+	stored := testMessage("general", "ada", "x", 5)
+	stored.ID, stored.Mine = "long", true
+	a.Apply(stored)
+	if _ = a.persist.save(false); a.st.Notice != "" {
+		t.Errorf("a stored message leaves %q", a.st.Notice)
 	}
 }

@@ -1,4 +1,4 @@
-package tui
+package chat
 
 import (
 	"context"
@@ -9,38 +9,37 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/internal/chattest"
-	"positivity-exchange/client/tui/term"
 	"positivity-exchange/comms"
 )
 
-// remoteReader is a client at a remote terminal whose pings the test answers.
+// remoteReader is a client on a remote device whose pings the test answers.
 type remoteReader struct {
-	*app
+	*frontEnd
 	server  *chattest.Server
 	answers chan error
 }
 
 func newRemoteReader(t *testing.T, phone bool) *remoteReader {
-	f, a, _ := newAccountApp(t)
+	f, a, _ := newAccountFrontEnd(t)
 	r := &remoteReader{a, f, make(chan error)}
 	t.Cleanup(func() { close(r.answers) })
 	a.opts.Now = time.Now
 	a.opts.Remote, a.opts.TZ = true, "UTC"
-	a.opts.Terminal, a.opts.Ping = &term.Terminal{}, func() error { return <-r.answers }
-	a.probe().InitReceipt(a.st, "go")
-	a.chat.RecordActivity()
-	a.applySessionEvent(client.FactTold{Room: comms.PersonalRoom("ada"), Fact: comms.Fact{Key: comms.FactRead}, Clients: 2, Phone: phone})
-	r.chat.FrameSent()
+	a.opts.Ping = func() error { return <-r.answers }
+	a.reads.initReceipt(a.st, "go")
+	a.RecordActivity()
+	a.Apply(client.FactTold{Room: comms.PersonalRoom("ada"), Fact: comms.Fact{Key: comms.FactRead}, Clients: 2, Phone: phone})
+	r.FrameSent()
 	return r
 }
 
 // show draws a new message.
 func (r *remoteReader) show(room, text string, seq uint64) {
-	r.applySessionEvent(testMessage(room, "bob", text, seq))
+	r.Apply(testMessage(room, "bob", text, seq))
 	if room == r.st.Active {
 		r.st = r.st.Shown([]uint64{seq})
 	}
-	r.chat.FrameSent()
+	r.FrameSent()
 	r.tick()
 }
 
@@ -56,8 +55,8 @@ func (r *remoteReader) tick() {
 			idle = true
 		}
 	}
-	r.probe().ShareRead()
-	r.probe().RequestReceipt()
+	r.reads.syncReadMarks()
+	r.reads.requestReceipt()
 	synctest.Wait()
 }
 
@@ -72,7 +71,7 @@ func (r *remoteReader) respond() {
 
 func (r *remoteReader) wantRead(t *testing.T, want string, told int) {
 	t.Helper()
-	if got := r.probe().Received().Marks().String(); got != want || r.server.Told() != told {
+	if got := r.reads.confirmedState().Marks().String(); got != want || r.server.Told() != told {
 		t.Errorf("read is %q, sent %d times; want %q, sent %d times", got, r.server.Told(), want, told)
 	}
 }
@@ -86,12 +85,12 @@ func TestRemoteMessagesAreReadOnlyAfterAResponse(t *testing.T) {
 			r.wantRead(t, "", 0)
 			r.respond() // to the ping that preceded the second message
 			r.wantRead(t, "go:1", 1)
-			if got := r.probe().Saved().Rooms["go"].Read; got != 1 {
+			if got := r.persist.stateToSave().Rooms["go"].Read; got != 1 {
 				t.Errorf("the saved position is %d, want 1", got)
 			}
 			r.respond()
 			r.wantRead(t, "go:2", 2)
-			if r.probe().Pinging {
+			if r.reads.receipts.pinging {
 				t.Error("an idle client pings the terminal")
 			}
 		})
@@ -106,7 +105,7 @@ func TestUnconfirmedMentionKeepsItsPushNotification(t *testing.T) {
 			r.show("go", "hello", 1)
 			r.show(room, "ada: call me", 2)
 			r.respond() // the connection dies after this
-			r.applySessionEvent(client.FactTold{Room: comms.PersonalRoom("ada"), Fact: comms.Fact{Key: comms.FactRead}, Clients: 3, Phone: true})
+			r.Apply(client.FactTold{Room: comms.PersonalRoom("ada"), Fact: comms.Fact{Key: comms.FactRead}, Clients: 3, Phone: true})
 			r.tick()
 			r.tick()
 			r.wantRead(t, "go:1", 0)
@@ -127,7 +126,7 @@ func TestRemoteMentionKeepsItsBadgeUntilAKey(t *testing.T) {
 		r.show("go", "ada: call me", 1)
 		r.respond()
 		r.wantRead(t, "go:1!1", 1)
-		r.chat.RecordActivity()
+		r.RecordActivity()
 		r.tick()
 		r.wantRead(t, "go:1", 2)
 	})
@@ -147,13 +146,13 @@ func TestRemoteClientStoresOnlyConfirmedPositionsAtExit(t *testing.T) {
 			r.show("go", "one", 1)
 			r.respond()
 			r.opts.Ping = c.ping
-			r.applySessionEvent(testMessage("go", "bob", "two", 2))
-			r.chat.FrameSent()
+			r.Apply(testMessage("go", "bob", "two", 2))
+			r.FrameSent()
 			_, cancel := context.WithCancel(t.Context())
 			if err := r.saveAndStop(cancel); err != nil {
 				t.Fatal(err)
 			}
-			*r.probe().Session, r.st = nil, r.st.LoggedOut()
+			r.session, r.st = nil, r.st.LoggedOut()
 			if got := r.server.KeptMarks()["go"].Read; got != c.want {
 				t.Errorf("%s: stored %d, want %d", c.name, got, c.want)
 			}

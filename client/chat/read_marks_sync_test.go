@@ -1,42 +1,42 @@
-package tui
+package chat
 
 import (
 	"context"
+	"fmt"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"github.com/gdamore/tcell/v2"
-
 	"positivity-exchange/client"
 	"positivity-exchange/client/internal/chattest"
+	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
 
-// newAccountApp returns ada's app, logged in to her account, in #go and her personal room.
-func newAccountApp(t *testing.T) (f *chattest.Server, a *app, until func(what string, holds func() bool)) {
+// newAccountFrontEnd returns ada's front end, logged in to her account, in #go and her personal room.
+func newAccountFrontEnd(t *testing.T) (f *chattest.Server, a *frontEnd, until func(what string, holds func() bool)) {
 	f = chattest.ServeInBubble(t, "go", comms.PersonalRoom("ada"))
 	f.GiveNames("A", map[string]string{})
-	a, until = newOfflineApp(t, "go", f.Addr())
+	a, until = newOfflineFrontEnd(t, "go", f.Addr())
 	a.opts.Dial = f.Dial
-	a.probe().LogIn(f.Addr(), "ada", true)
+	a.logIn(f.Addr(), "ada", true)
 	until("in the room", func() bool { return a.st.Current().Joined && a.st.Personal.Known })
 	return f, a, until
 }
 
 func TestReadMarksAreStoredAtExit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f, a, until := newAccountApp(t)
+		f, a, until := newAccountFrontEnd(t)
 		for _, line := range []string{"one\n", "two\n"} {
 			a.typed(line)
 			until("stored", func() bool { return len(a.st.Current().Waiting) == 0 })
-			a.probe().ShareRead()
+			a.reads.syncReadMarks()
 		}
 		_, cancel := context.WithCancel(t.Context())
 		if err := a.saveAndStop(cancel); err != nil {
 			t.Fatal(err)
 		}
-		*a.probe().Session, a.st = nil, a.st.LoggedOut()
+		a.session, a.st = nil, a.st.LoggedOut()
 		f.Mu.Lock()
 		defer f.Mu.Unlock()
 		if last := f.Facts[len(f.Facts)-1]; last.Live || last.Key != comms.FactRead || last.Value != "go:2" {
@@ -49,20 +49,21 @@ func TestReadMarksAreStoredAtExit(t *testing.T) {
 // which of the new messages are read.
 func TestReadMarksAreClampedAfterStorageLoss(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		_, a, until := newAccountApp(t)
+		_, a, until := newAccountFrontEnd(t)
 		for seq, lose := range []func(){
 			func() {
 				a.typed("/part\n/join go\n") // as after a restored backup, the room ends early
 				until("in the room again", func() bool { return a.st.Current().Joined && !a.st.Current().Joining })
 			},
-			func() { a.applySessionEvent(client.Cut{Room: "go", At: 1}) },
+			func() { a.Apply(client.Cut{Room: "go", At: 1}) },
 		} {
-			a.probe().ResetMarks(comms.Marks{"go": {Read: 100}}, noon)
+			a.reads = readMarks{core: a.core}
+			a.reads.mergeShared(comms.Marks{"go": {Read: 100}}, noon)
 			lose()
 			a.typed("one\n")
 			until("stored", func() bool { return len(a.st.Current().Waiting) == 0 })
-			if a.probe().ShareRead(); a.probe().SharedMarks["go"].Read != uint64(seq+1) {
-				t.Errorf("the others hear of %v", a.probe().SharedMarks)
+			if a.reads.syncReadMarks(); a.reads.shared["go"].Read != uint64(seq+1) {
+				t.Errorf("the others hear of %v", a.reads.shared)
 			}
 		}
 	})
@@ -71,16 +72,16 @@ func TestReadMarksAreClampedAfterStorageLoss(t *testing.T) {
 // TestOtherClientsReadMarksAreStored covers a client that exited before storing them.
 func TestOtherClientsReadMarksAreStored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f, a, until := newAccountApp(t)
+		f, a, until := newAccountFrontEnd(t)
 		now := noon
 		a.opts.Now = func() time.Time { return now }
-		a.applySessionEvent(client.FactTold{Room: comms.PersonalRoom("ada"), Fact: comms.Fact{Key: comms.FactRead, Value: "tea:7"}})
+		a.Apply(client.FactTold{Room: comms.PersonalRoom("ada"), Fact: comms.Fact{Key: comms.FactRead, Value: "tea:7"}})
 		for ; now.Before(noon.Add(storeReadMaxDelay)); now = now.Add(time.Minute) {
-			if a.probe().ShareRead(); f.KeptMarks() != nil {
+			if a.reads.syncReadMarks(); f.KeptMarks() != nil {
 				t.Fatalf("kept after %s: the other client may do that itself", now.Sub(noon))
 			}
 		}
-		a.probe().ShareRead()
+		a.reads.syncReadMarks()
 		until("kept", func() bool { return f.KeptMarks()["tea"].Read == 7 })
 	})
 }
@@ -92,9 +93,9 @@ func TestConversationFromAnotherClientHasUnreadMessages(t *testing.T) {
 		f := chattest.ServeInBubble(t, "go", comms.PersonalRoom("ada"), talk)
 		f.GiveNames("A", map[string]string{})
 		f.Past, f.Known = 15, []comms.Fact{{Key: comms.FactRead, Value: talk + ":12"}, {Key: comms.FactRoom + talk, Value: "yes"}}
-		a, until := newOfflineApp(t, "go", f.Addr())
+		a, until := newOfflineFrontEnd(t, "go", f.Addr())
 		a.opts.Dial = f.Dial
-		a.probe().LogIn(f.Addr(), "ada", true)
+		a.logIn(f.Addr(), "ada", true)
 		until("in the conversation", func() bool { r := a.st.Room(talk); return r != nil && r.Joined })
 		if n := a.st.Room(talk).Unread(); n != 3 {
 			t.Errorf("%d messages are unread, want 3", n)
@@ -106,14 +107,14 @@ func TestConversationFromAnotherClientHasUnreadMessages(t *testing.T) {
 // pause.
 func TestReadMarksAreStoredDuringContinuousReading(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f, a, until := newAccountApp(t)
+		f, a, until := newAccountFrontEnd(t)
 		now := noon
 		a.opts.Now = func() time.Time { return now }
 		for seq := uint64(1); seq <= 180; seq++ { // half an hour
 			now = now.Add(10 * time.Second)
-			a.applySessionEvent(testMessage("go", "bob", "and on", seq))
-			a.probe().ShareRead() // sends the mark
-			a.probe().ShareRead()
+			a.Apply(testMessage("go", "bob", "and on", seq))
+			a.reads.syncReadMarks() // sends the mark
+			a.reads.syncReadMarks()
 			const tenMinutes = 60 // messages
 			until("kept", func() bool { return seq < tenMinutes+2 || f.KeptMarks()["go"].Read >= seq-tenMinutes-1 })
 		}
@@ -123,19 +124,19 @@ func TestReadMarksAreStoredDuringContinuousReading(t *testing.T) {
 // TestNewClientReceivesUnstoredReadMarks covers marks that were sent while no other client was connected.
 func TestNewClientReceivesUnstoredReadMarks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f, a, until := newAccountApp(t)
+		f, a, until := newAccountFrontEnd(t)
 		now, personal := noon, comms.PersonalRoom("ada")
 		a.opts.Now = func() time.Time { return now }
-		a.applySessionEvent(testMessage("go", "bob", "hello", 1))
-		a.probe().ShareRead()
+		a.Apply(testMessage("go", "bob", "hello", 1))
+		a.reads.syncReadMarks()
 		until("told", func() bool { return f.Told() == 1 })
 		now = now.Add(sendReadEvery)
-		a.applySessionEvent(client.FactTold{Room: personal, Fact: comms.Fact{Key: comms.FactRead}, Clients: 2})
-		a.probe().ShareRead()
+		a.Apply(client.FactTold{Room: personal, Fact: comms.Fact{Key: comms.FactRead}, Clients: 2})
+		a.reads.syncReadMarks()
 		until("told again", func() bool { return f.Told() == 2 })
 		now = now.Add(sendReadEvery)
-		a.applySessionEvent(testMessage(personal, "ada", "", 1))
-		a.probe().ShareRead()
+		a.Apply(testMessage(personal, "ada", "", 1))
+		a.reads.syncReadMarks()
 		if synctest.Wait(); f.Told() != 2 {
 			t.Errorf("told %d times", f.Told())
 		}
@@ -146,15 +147,15 @@ func TestNewClientReceivesUnstoredReadMarks(t *testing.T) {
 // away right afterwards. It does not apply after minutes without a key.
 func TestActivityCancelsPushNotifications(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f, a, _ := newAccountApp(t)
+		f, a, _ := newAccountFrontEnd(t)
 		now := noon
 		a.opts.Now = func() time.Time { return now }
-		a.chat.RecordActivity()
-		a.applySessionEvent(client.FactTold{Room: comms.PersonalRoom("ada"), Fact: comms.Fact{Key: comms.FactRead}, Clients: 2, Phone: true})
+		a.RecordActivity()
+		a.Apply(client.FactTold{Room: comms.PersonalRoom("ada"), Fact: comms.Fact{Key: comms.FactRead}, Clients: 2, Phone: true})
 		hears := func(room, text string, seq uint64) func() {
-			return func() { a.applySessionEvent(testMessage(room, "bob", text, seq)) }
+			return func() { a.Apply(testMessage(room, "bob", text, seq)) }
 		}
-		looksAway := func() { a.handleTerminalEvent(tcell.NewEventFocus(false)) }
+		looksAway := func() { a.SetFocus(false) }
 		for i, step := range []struct {
 			after time.Duration
 			do    func()
@@ -167,14 +168,14 @@ func TestActivityCancelsPushNotifications(t *testing.T) {
 			{0, looksAway, 3},
 			{sendReadEvery, func() {}, 3},
 			{time.Second, hears("tea", "ada: where are you?", 4), 3},
-			{time.Minute, func() { a.handleTerminalEvent(tcell.NewEventFocus(true)) }, 4},
+			{time.Minute, func() { a.SetFocus(true) }, 4},
 			{2 * awayAfter, hears("go", "ada: it is late", 2), 4},
 			{time.Second, hears("tea", "ada: too late", 5), 4},
-			{time.Second, a.chat.RecordActivity, 5},
+			{time.Second, a.RecordActivity, 5},
 		} {
 			now = now.Add(step.after)
 			step.do()
-			a.probe().ShareRead()
+			a.reads.syncReadMarks()
 			if synctest.Wait(); f.Told() != step.told {
 				t.Errorf("step %d: told %d times, want %d", i+1, f.Told(), step.told)
 			}
@@ -184,15 +185,85 @@ func TestActivityCancelsPushNotifications(t *testing.T) {
 
 func TestFailedReadMarksAreResent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		_, a, until := newAccountApp(t)
-		*a.probe().SessionEvents = nil
-		if err := a.chat.Session().Close(); err != nil {
+		_, a, until := newAccountFrontEnd(t)
+		a.sessionEvents = nil
+		if err := a.Session().Close(); err != nil {
 			t.Fatal(err)
 		}
-		a.applySessionEvent(testMessage("go", "bob", "hello", 1))
-		if a.probe().ShareRead(); a.probe().SharedMarks["go"].Read != 1 {
-			t.Fatalf("told is %v", a.probe().SharedMarks)
+		a.Apply(testMessage("go", "bob", "hello", 1))
+		if a.reads.syncReadMarks(); a.reads.shared["go"].Read != 1 {
+			t.Fatalf("told is %v", a.reads.shared)
 		}
-		until("to be told", func() bool { return a.probe().SharedMarks["go"].Read == 0 })
+		until("to be told", func() bool { return a.reads.shared["go"].Read == 0 })
 	})
+}
+
+// TestUnreadMarkReachesOtherDevices includes a device that starts later and knows that all was read. The mark ends
+// when one device displays the room.
+func TestUnreadMarkReachesOtherDevices(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, a, until := newAccountFrontEnd(t)
+		unread := func() (values []string) { // as the cluster received them
+			f.Mu.Lock()
+			defer f.Mu.Unlock()
+			for _, fact := range f.Facts {
+				if fact.Key == comms.FactUnread+"go" {
+					values = append(values, fact.Value)
+				}
+			}
+			return values
+		}
+		other := newFrontEnd(t, state.State{Page: state.PageChat, User: "ada", Now: noon}.Apply(client.Joined{Room: "go"}).Apply(client.Joined{Room: "tea"}).Open("tea"))
+		other.effects.Ctx, other.effects.Results = a.effects.Ctx, a.effects.Results
+		tell := func(fact comms.Fact) {
+			m := testMessage(comms.PersonalRoom("ada"), "ada", "", 1)
+			m.Fields = fact.Fields()
+			other.Apply(m)
+		}
+		for seq := uint64(1); seq <= 5; seq++ {
+			m := testMessage("go", "bob", fmt.Sprint("step ", seq), seq)
+			a.Apply(m)
+			other.Apply(m)
+		}
+		a.display()
+		tell(comms.Fact{Key: comms.FactRead, Value: "go:5"})
+		if n := other.st.Room("go").Unread(); n != 0 {
+			t.Fatalf("before, the other one has %d", n)
+		}
+		a.typed("/unread #4\n")
+		until("told", func() bool { return len(unread()) == 1 })
+		tell(comms.Fact{Key: comms.FactUnread + "go", Value: unread()[0]})
+		tell(comms.Fact{Key: comms.FactRead, Value: "go:5"}) // older, or from a released client
+		if n := other.st.Room("go").Unread(); n != 2 {
+			t.Errorf("the other one has %d unread, after %q", n, unread())
+		}
+		a.openRoom("tea")
+		a.display()
+		if len(unread()) != 1 {
+			t.Errorf("nobody has shown it, and told is %q", unread())
+		}
+		a.openRoom("go")
+		a.display()
+		until("told that it was shown", func() bool { return len(unread()) == 2 && unread()[1] == "" })
+		if tell(comms.Fact{Key: comms.FactUnread + "go"}); other.st.Room("go").Unread() != 0 {
+			t.Errorf("then the other one has %d unread", other.st.Room("go").Unread())
+		}
+	})
+}
+
+// TestReadAllUndoEndsWithTheLogin matters because another cluster may have rooms of the same names.
+func TestReadAllUndoEndsWithTheLogin(t *testing.T) {
+	f, other := chattest.Serve(t, "general"), chattest.Serve(t, "general")
+	f.Past, other.Past = 300, 100
+	a, until := newOfflineFrontEnd(t, "general", f.Addr())
+	a.logIn(f.Addr(), "ada", true)
+	until("in the room", func() bool { return a.st.Room("general").Has(300) })
+	a.st = a.st.LeaveUnread("general", comms.Mark{Read: 50})
+	a.ReadAll()
+	a.Connect(other.Addr())
+	a.logIn(other.Addr(), "ada", true)
+	until("in the other one", func() bool { r := a.st.Room("general"); return r != nil && r.Has(100) })
+	if a.ReadAll(); a.st.Notice != "no unread messages" {
+		t.Errorf("it says %q", a.st.Notice)
+	}
 }

@@ -1,4 +1,4 @@
-package tui
+package chat
 
 import (
 	"slices"
@@ -7,6 +7,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/internal/chattest"
+	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
@@ -16,8 +17,8 @@ import (
 func TestOnlyJoinedRoomsAreCached(t *testing.T) {
 	f := chattest.Serve(t, "general", "go")
 	f.Name = "A"
-	a, until := newOfflineApp(t, "go", "")
-	saveProfile(t, f.Addr(), "A")
+	a, until := newOfflineFrontEnd(t, "go", "")
+	chattest.SaveProfile(t, f.Addr(), "A")
 	before, err := profile.Open("ada@" + f.Addr())
 	if err != nil {
 		t.Fatal(err)
@@ -32,20 +33,20 @@ func TestOnlyJoinedRoomsAreCached(t *testing.T) {
 		t.Fatal(err)
 	}
 	a.st = state.State{Now: noon}
-	*a.probe().ProfileName, a.opts.Routers = "", []string{f.Addr()}
-	a.probe().Resume(f.Addr(), "ada")
+	a.persist.name, a.opts.Routers = "", []string{f.Addr()}
+	a.restoreAndLogIn(f.Addr(), "ada")
 	kept := func(want ...string) {
 		t.Helper()
-		if err := a.probe().Save(true); err != nil {
+		if err := a.persist.save(true); err != nil {
 			t.Fatal(err)
 		}
-		rooms := a.probe().Profile.Rooms()
+		rooms := a.persist.profile.Rooms()
 		if !slices.Equal(rooms, want) {
 			t.Errorf("kept are %v, want %v", rooms, want)
 		}
 	}
 	kept("go")
-	until("in the room", func() bool { return a.chat.Session() != nil && a.st.Current().Joined })
+	until("in the room", func() bool { return a.Session() != nil && a.st.Current().Joined })
 	a.typed("hello\n")
 	until("stored", func() bool { return len(a.st.Current().Waiting) == 0 })
 	kept("go")
@@ -58,8 +59,8 @@ func TestOnlyJoinedRoomsAreCached(t *testing.T) {
 
 // TestEditedRoomIsCachedFirst matters because a killed client would show the old text at its next start.
 func TestEditedRoomIsCachedFirst(t *testing.T) {
-	a, _ := newOfflineApp(t, "go", "nowhere:1")
-	a.probe().OpenProfile("nowhere:1", "ada")
+	a, _ := newOfflineFrontEnd(t, "go", "nowhere:1")
+	a.persist.openProfile("nowhere:1", "ada")
 	a.st = a.st.Take("busy").Open("go").Take("go")
 	edit, deletion := testMessage("go", "bob", "edited #1", 2), testMessage("go", "bob", "deleted #1", 3)
 	edit.Fields, deletion.Fields = comms.ChangeOf(1, "a secret").Fields(), comms.DeletionOf(1).Fields()
@@ -67,15 +68,34 @@ func TestEditedRoomIsCachedFirst(t *testing.T) {
 		event client.Event
 		want  string
 	}{{testMessage("go", "bob", "a password", 1), "a password"}, {edit, "a secret"}, {deletion, comms.DeletedWords}} {
-		a.applySessionEvent(testMessage("busy", "eve", "and on", a.st.Room("busy").Last+1))
-		a.applySessionEvent(step.event)
-		*a.probe().SavedAt = time.Now().Add(-saveEvery)
-		a.probe().SetCachedAt("busy", time.Now().Add(-time.Hour))
-		if err := a.probe().Save(false); err != nil {
+		a.Apply(testMessage("busy", "eve", "and on", a.st.Room("busy").Last+1))
+		a.Apply(step.event)
+		a.persist.savedAt = time.Now().Add(-saveEvery)
+		a.persist.cached["busy"] = cachedRoom{at: time.Now().Add(-time.Hour)}
+		if err := a.persist.save(false); err != nil {
 			t.Fatal(err)
 		}
-		if records, _, err := a.probe().Profile.LoadRoom("go"); err != nil || len(records) == 0 || records[0].Content != step.want {
+		if records, _, err := a.persist.profile.LoadRoom("go"); err != nil || len(records) == 0 || records[0].Content != step.want {
 			t.Errorf("the disk has %+v, %v; want %q", records, err, step.want)
 		}
+	}
+}
+
+// TestAnotherNameOpensAnotherProfile checks that ada's messages are not sent under another name.
+func TestAnotherNameOpensAnotherProfile(t *testing.T) {
+	tempHome(t)
+	a := newFrontEnd(t, state.State{})
+	if a.persist.openProfile("r:1", "ada") {
+		t.Error("there was a visit before the first")
+	}
+	a.st = a.st.Open("go").Edit(func(in lineedit.Input) lineedit.Input { return in.Set("ada's secret") })
+	if a.persist.openProfile("r:1", "bob") || len(a.st.Rooms) != 0 || a.st.User != "bob" {
+		t.Errorf("bob has %d rooms, as %s", len(a.st.Rooms), a.st.User)
+	}
+	if !a.persist.openProfile("r:1", "ada") || a.st.Room("go").Draft.String() != "ada's secret" {
+		t.Error("ada's draft is gone")
+	}
+	if err := a.persist.profile.Close(); err != nil {
+		t.Fatal(err)
 	}
 }

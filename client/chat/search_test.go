@@ -1,4 +1,4 @@
-package tui
+package chat
 
 import (
 	"slices"
@@ -7,17 +7,18 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/internal/chattest"
 	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
 )
 
 // TestSearchByAuthor covers loaded messages and the shard.
 func TestSearchByAuthor(t *testing.T) {
 	f := chattest.Serve(t, "go")
 	f.Past = 300
-	a, until := newOfflineApp(t, "go", f.Addr())
-	a.probe().LogIn(f.Addr(), "ada", true)
+	a, until := newOfflineFrontEnd(t, "go", f.Addr())
+	a.logIn(f.Addr(), "ada", true)
 	until("loaded", func() bool { return a.st.Current().Has(300) })
-	a.draw()
-	a.applySessionEvent(client.Event(testMessage("go", "mia", "message 299 was right", 301)))
+	a.display()
+	a.Apply(client.Event(testMessage("go", "mia", "message 299 was right", 301)))
 	for typed, want := range map[string][]uint64{
 		"message 299":           {301, 299},
 		"from:mia message 299":  {301},
@@ -30,15 +31,32 @@ func TestSearchByAuthor(t *testing.T) {
 		"299 before:2001":       nil,
 	} {
 		a.typed("/search " + typed + "\n")
-		until(typed, func() bool { return a.results().Back == 0 })
+		until(typed, func() bool { return a.Search().Results().Back == 0 })
 		var found []uint64
-		for _, rec := range a.results().Found {
+		for _, rec := range a.Search().Results().Found {
 			found = append(found, rec.Seq)
 		}
 		if !slices.Equal(found, want) {
 			t.Errorf("%s: found %v, want %v", typed, found, want)
 		}
-		a.chat.Search().End()
+		a.Search().End()
 		a.st.Overlay = state.OverlayNone
+	}
+}
+
+func TestSearchHidesTextDeletedDuringRequest(t *testing.T) {
+	f := chattest.Serve(t, "go")
+	f.Past = 200
+	a, until := newOfflineFrontEnd(t, "go", f.Addr())
+	a.logIn(f.Addr(), "ada", true)
+	until("loaded", func() bool { return a.st.Current().Has(200) })
+	a.display()
+	a.typed("/search message 50\n")
+	news := testMessage("go", "bob", "deleted #50", 201)
+	news.Fields = comms.DeletionOf(50).Fields()
+	a.Apply(news)
+	until("found", func() bool { return a.Search().Results().Back == 0 })
+	if found := a.Search().Results().Found; len(found) != 0 {
+		t.Errorf("found %+v", found)
 	}
 }

@@ -1,0 +1,191 @@
+package chat
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/internal/chattest"
+	"positivity-exchange/client/internal/lineedit"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// TestInvalidRoomNameJoinsNothing matters because the active room may have been left.
+func TestInvalidRoomNameJoinsNothing(t *testing.T) {
+	a, until := inRooms(t, chattest.Serve(t, "go"), "go")
+	a.typed("/part\n")
+	until("left", func() bool { return !a.st.Room("go").Joined })
+	a.typed("/join Go!\n")
+	if r := a.st.Room("go"); r.Joining || !r.Parted {
+		t.Errorf("#go is joined again; the notice is %q", a.st.Notice)
+	}
+}
+
+// TestLeftRoomIsNotRejoinedAtStart covers the last active room. It is rejoined if the command line names it.
+func TestLeftRoomIsNotRejoinedAtStart(t *testing.T) {
+	f := chattest.Serve(t, "books", "tea")
+	a, until := inRooms(t, f, "books")
+	a.typed("/part\n")
+	until("it is left", func() bool { return a.st.Room("books").Parted })
+	saved := a.st.Save()
+	for _, ask := range []string{"", "books"} {
+		a, until := newOfflineFrontEnd(t, "tea", f.Addr())
+		a.opts.Room, a.st.Rooms, a.st.Active = ask, nil, saved.Active
+		a.st = a.st.Restore(saved)
+		a.openInitialRoom()
+		a.logIn(f.Addr(), "ada", true)
+		until("the rooms are listed", func() bool { return a.st.Room("tea") != nil })
+		if ask != "" {
+			until("it is joined", func() bool { return a.st.Current().Joined })
+			continue
+		}
+		if r := a.st.Current(); r.Name != "books" || r.Joining || r.Joined || !a.hasLocalLine("books", "you have left #books; /join books reopens it, Alt-K finds other rooms") {
+			t.Errorf("the next visit: %+v", r)
+		}
+	}
+}
+
+func TestLeaveDuringPendingJoin(t *testing.T) {
+	a := newFrontEnd(t, chatState().Open("milk").Take("milk"))
+	a.handleJoinError("milk", client.ErrLeft)
+	if r := a.st.Room("milk"); r.Place != 0 || a.st.Active != "general" || a.st.Notice != "you have left #milk" {
+		t.Errorf("in #%s, with %q; %+v", a.st.Active, a.st.Notice, r)
+	}
+}
+
+// TestRoomLostByStorageIsReported expects a notice with the reason, and unsent messages to be kept as failed.
+func TestRoomLostByStorageIsReported(t *testing.T) {
+	a := newFrontEnd(t, chatState().Open("milk").Take("milk").Queue(client.Pending{Room: "milk", ID: "1", Content: "hi"}))
+	a.Apply(client.Left{Room: "milk", Err: &client.RefusedError{Code: comms.CodeNotAllowed, Message: "it is shut"}})
+	r := a.st.Room("milk")
+	if r.Joined || r.Parted || r.Place != 0 || a.st.Notice != "#milk: it is shut" || r.Waiting[0].Reason != "it is shut" {
+		t.Errorf("shut: %q, %+v", a.st.Notice, r)
+	}
+	a.Apply(client.Left{Room: "go", Err: &client.RefusedError{Code: comms.CodeNoRoom, Message: "there is no room go"}})
+	if a.st.Room("go") != nil || a.st.Notice != "room #go does not exist; /create go creates it" {
+		t.Errorf("lost: %q", a.st.Notice)
+	}
+}
+
+// TestRefusedRoomStopsConnecting covers a room whose shard was unavailable at the first attempt.
+func TestRefusedRoomStopsConnecting(t *testing.T) {
+	for _, code := range []string{comms.CodeNotAllowed, comms.CodeNoRoom, comms.CodeExpired} {
+		a := newFrontEnd(t, chatState().Open("milk").Join("milk").Edit(func(in lineedit.Input) lineedit.Input { return in.Set("kept") }))
+		ctx, cancel := context.WithCancel(t.Context())
+		a.effects.Ctx = ctx
+		defer a.effects.Wait()
+		defer cancel()
+		a.Apply(client.RoomLink{Room: "milk", State: client.LinkReconnecting})
+		a.st.Now = a.st.Now.Add(3 * time.Second)
+		status := func() string { return a.st.Status(a.st.Current(), 80, false) }
+		if a.st.Active != "milk" || !strings.Contains(status(), "connecting (3 s)") {
+			t.Fatalf("before, in #%s: %q", a.st.Active, status())
+		}
+		a.handleJoinError("milk", &client.RefusedError{Code: code, Message: "no"})
+		if a.st.Active != "milk" || strings.Contains(status(), "connecting") {
+			t.Errorf("%s: in #%s: %q", code, a.st.Active, status())
+		}
+	}
+}
+
+// TestJoinRightAfterPart expects to stay in the room and send to it, although the shard has not confirmed the leave.
+func TestJoinRightAfterPart(t *testing.T) {
+	f := chattest.Serve(t, "go", "tea")
+	a, until := newOfflineFrontEnd(t, "tea", f.Addr())
+	a.logIn(f.Addr(), "ada", true)
+	a.Open("go")
+	until("in both", func() bool { return a.st.Room("go").Joined && a.st.Room("tea").Joined })
+	a.typed("/part\nnot in it\n")
+	if r := a.st.Current(); r.Draft.String() != "not in it" || a.st.Notice != "you have left #go: use /join go first" {
+		t.Errorf("the line is %q, the notice %q", r.Draft.String(), a.st.Notice)
+	}
+	a.edit(func(in lineedit.Input) lineedit.Input { return in.Set("") })
+	a.typed("/join go\nhello\n")
+	until("hello is said", func() bool { return slices.Equal(f.Texts(), []string{"hello"}) && len(a.st.Room("go").Waiting) == 0 })
+	if r := a.st.Current(); r.Name != "go" || !r.Joined || r.Joining || r.Parted || r.Place == 0 {
+		t.Errorf("in #%s: %+v", r.Name, r)
+	}
+}
+
+// TestPartAndJoinTwice runs the commands before the shard confirms the first leave. The last command wins.
+func TestPartAndJoinTwice(t *testing.T) {
+	f := chattest.Serve(t, "go")
+	a, until := inRooms(t, f, "go")
+	f.Mu.Lock() // blocks the response to the leave
+	a.typed("/part\n/join go\n")
+	for !a.st.Room("go").Parted { // the session may not know of the join yet
+		a.typed("/part\n")
+	}
+	a.typed("/join go\nhello\n")
+	f.Mu.Unlock()
+	until("hello is said", func() bool { return slices.Equal(f.Texts(), []string{"hello"}) && len(a.st.Room("go").Waiting) == 0 })
+	if r := a.st.Current(); r.Name != "go" || !r.In() || r.Joining {
+		t.Errorf("in #%s: %+v", r.Name, r)
+	}
+}
+
+// TestLeavingTwoRooms expects neither room to become active, in whichever order the shards confirm.
+func TestLeavingTwoRooms(t *testing.T) {
+	f := chattest.Serve(t, "go", "tea")
+	a, until := newOfflineFrontEnd(t, "tea", f.Addr())
+	a.logIn(f.Addr(), "ada", true)
+	a.Open("go")
+	until("in both", func() bool { return a.st.Room("go").Joined && a.st.Room("tea").Joined })
+	a.typed("/part\n/part tea\n")
+	until("out of both", func() bool { return !a.st.Room("go").Joined && !a.st.Room("tea").Joined })
+	if goRoom, tea := a.st.Room("go"), a.st.Room("tea"); goRoom.Joining || tea.Joining || !goRoom.Parted || !tea.Parted {
+		t.Errorf("%+v\n%+v", goRoom, tea)
+	}
+}
+
+// TestMissingRoomIsJoinedOnlyOnce checks that a draft or a message keeps the room open with its text, and that only
+// the user retries.
+func TestMissingRoomIsJoinedOnlyOnce(t *testing.T) {
+	for name, c := range map[string]struct {
+		keys   string
+		failed int
+	}{
+		"with a message": {"hello\n", 1},
+		"with a draft":   {"hello", 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := chattest.Serve(t, "go")
+			a, until := newOfflineFrontEnd(t, "go", f.Addr())
+			a.typed("/join tpyo\n" + c.keys)
+			a.logIn(f.Addr(), "ada", true)
+			refused := func() bool { return strings.HasPrefix(a.st.Notice, "room #tpyo does not exist") }
+			until("refused", refused)
+			r := a.st.Current()
+			if r.Name != "tpyo" || r.Joining || len(r.Waiting) != c.failed || c.failed == 0 && r.Draft.String() != "hello" {
+				t.Errorf("in #%s, joining %v, waiting %+v, draft %q", r.Name, r.Joining, r.Waiting, r.Draft.String())
+			}
+			a.st.Notice = ""
+			if c.failed > 0 {
+				a.Retry()
+			} else {
+				a.typed("\n")
+			}
+			until("refused again", refused)
+			if r := a.st.Current(); r.Joining || len(r.Waiting) != 1 || r.Waiting[0].Mark != state.Failed || r.Waiting[0].Content != "hello" {
+				t.Errorf("then: joining %v, waiting %+v", r.Joining, r.Waiting)
+			}
+		})
+	}
+}
+
+func TestClockSkewKeepsRoomAndQueue(t *testing.T) {
+	a := newFrontEnd(t, state.State{})
+	ctx, cancel := context.WithCancel(t.Context())
+	a.effects.Ctx = ctx
+	defer a.effects.Wait()
+	defer cancel()
+	a.st = a.st.Open("go").Take("go").Queue(client.Pending{Room: "go", ID: "1", Content: "hello"})
+	a.handleJoinError("go", &client.RefusedError{Code: comms.CodeExpired, Message: "set both machines' clocks"})
+	if r := a.st.Room("go"); r.Place == 0 || len(r.Unposted()) != 1 || a.st.Notice != "#go: set both machines' clocks" {
+		t.Errorf("place %d, waiting %+v, notice %q", r.Place, r.Waiting, a.st.Notice)
+	}
+}

@@ -1,0 +1,111 @@
+package chat
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/internal/chattest"
+	"positivity-exchange/client/internal/lineedit"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+func TestLatePageDoesNotRestoreRoomAfterRemoval(t *testing.T) {
+	f := chattest.Serve(t, "go", board)
+	f.Past = 10
+	a, until := newOfflineFrontEnd(t, "go", f.Addr())
+	a.logIn(f.Addr(), "ada", true)
+	until("in the first room", func() bool { return a.st.Room("go").Joined })
+	a.Open(board)
+	until("in the private room", func() bool { r := a.st.Room(board); return r != nil && r.Joined && len(r.Lines) > 0 })
+	answered := false
+	a.history.loadPage(comms.History{Room: board, From: 1, Limit: 10}, BackgroundTimeout, func(error) { answered = true })
+	a.forgetPrivateRoom(board)
+	until("the page has come", func() bool { return answered })
+	if a.st.Room(board) != nil || a.st.Active != "go" || !strings.Contains(a.st.Notice, "private rooms and direct messages require an account") {
+		t.Errorf("in #%s, with %+v; the notice is %q", a.st.Active, a.st.Room(board), a.st.Notice)
+	}
+}
+
+// TestInvitationShowsANotice covers terminals without desktop notifications.
+func TestInvitationShowsANotice(t *testing.T) {
+	a, _ := newOfflineFrontEnd(t, "go", "nowhere:1")
+	invitation := testMessage(comms.PersonalRoom("ada"), "bob", "invites ada", 1)
+	invitation.Fields = comms.Fact{Key: comms.FactInvited + board, Value: "bob"}.Fields()
+	a.Apply(invitation)
+	if a.st.Notice != "bob invited you to #board" || a.st.Active != "go" {
+		t.Errorf("in #%s, the notice is %q", a.st.Active, a.st.Notice)
+	}
+}
+
+func TestMessageToMistypedNameReturnsToTheInputLine(t *testing.T) {
+	a, _ := newOfflineFrontEnd(t, "go", "nowhere:1")
+	a.typed("/msg bbo are you there?\n")
+	if a.st.Active != "ada+bbo" || len(a.st.Current().Waiting) != 1 {
+		t.Fatalf("in #%s, waiting is %+v", a.st.Active, a.st.Current().Waiting)
+	}
+	a.handleJoinError("ada+bbo", &client.RefusedError{Code: comms.CodeNotAllowed, Message: "nobody has claimed the name bbo"})
+	if got := a.st.Current().Draft.String(); a.st.Active != "go" || got != "/msg bbo are you there?" || a.st.Room("ada+bbo") != nil || a.st.Notice != "nobody has claimed the name bbo" {
+		t.Errorf("in #%s, the line is %q, the notice %q", a.st.Active, got, a.st.Notice)
+	}
+}
+
+// TestTemporaryGuestKeepsPrivateDrafts covers a cluster that cannot verify accounts. The user is a guest then, and
+// private rooms do not exist for guests.
+func TestTemporaryGuestKeepsPrivateDrafts(t *testing.T) {
+	f := chattest.Serve(t, "go")
+	a, until := newOfflineFrontEnd(t, "go", f.Addr())
+	a.st = a.st.Update(board, func(r *state.Room) { r.Visited, r.Place, r.Draft = true, 2, lineedit.NewInput("half a thought") })
+	a.st = a.st.Queue(client.Pending{Room: board, ID: "x.1", Content: "to be sent"})
+	a.logIn(f.Addr(), "ada", true)
+	until("refused", func() bool { return strings.Contains(a.st.Notice, "require an account") })
+	r := a.st.Room(board)
+	if r == nil || r.Draft.String() != "half a thought" || len(r.Unposted()) != 1 || r.Place == 0 {
+		t.Errorf("what is left is %+v", r)
+	}
+}
+
+func TestGuestIsToldThatPrivateRoomsNeedAnAccount(t *testing.T) {
+	f := chattest.Serve(t, "general")
+	f.Name = "A"
+	a, until := newOfflineFrontEnd(t, "general", f.Addr())
+	a.logIn(f.Addr(), "", true)
+	until("in the room", func() bool { return a.Session() != nil && a.st.Room("general").Joined })
+	if a.typed("/private board\n"); !strings.Contains(a.st.Notice, "use /connect to choose a username") {
+		t.Errorf("the notice is %q", a.st.Notice)
+	}
+}
+
+// TestMuteKeepsUserInPrivateRoom matters because only members can read there.
+func TestMuteKeepsUserInPrivateRoom(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := inTwoRooms(t)
+		a.st = a.st.Apply(client.Joined{Room: board, Users: []string{"ada", "bob"}, Count: 2}).Open(board)
+		a.typed("/mute bob\n")
+		if !strings.Contains(a.st.Notice, "/ban NAME removes a member") || a.st.Current().Draft.String() != "/mute bob" {
+			t.Errorf("it says %q", a.st.Notice)
+		}
+	})
+}
+
+func TestNewDeviceCountsUnreadDirectMessages(t *testing.T) {
+	const room = "ada+bob"
+	for read, want := range map[uint64]int{0: 10, 7: 3, 10: 0} {
+		f := chattest.Serve(t, "go", room, comms.PersonalRoom("ada"))
+		f.Past = 10
+		f.Known = []comms.Fact{{Key: comms.FactInvited + room, Value: "bob"}, {Key: comms.FactRoom + room, Value: "yes"}}
+		if read > 0 {
+			f.Known = append(f.Known, comms.Marks{room: {Read: read}}.Facts()...)
+		}
+		a, until := newOfflineFrontEnd(t, "go", f.Addr())
+		a.logIn(f.Addr(), "ada", true)
+		until("logged in", func() bool { return a.st.Room("go").Joined })
+		a.loadPersonalRoom()
+		until("in the conversation", func() bool { r := a.st.Room(room); return r != nil && r.Joined })
+		if got := a.st.Room(room).ForUser(); got != want {
+			t.Errorf("read up to %d of 10: %d unread, want %d", read, got, want)
+		}
+	}
+}
