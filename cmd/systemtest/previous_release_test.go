@@ -2,7 +2,6 @@ package systemtest
 
 import (
 	"fmt"
-	"os"
 	"os/exec"
 	"slices"
 	"strings"
@@ -11,29 +10,24 @@ import (
 	"time"
 
 	"positivity-exchange/cmd/internal/checker"
+	"positivity-exchange/cmd/internal/released"
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/testlevel"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/jetstreamlog"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// previousPath is the path of the release ff2c34e2, if the developer has one.
-var previousPath = os.Getenv("PX_PREVIOUS") // read before TestMain unsets it
+// lastBeforeVersion4 is the commit of release 0.3.0, the last without storage version 4.
+const lastBeforeVersion4 = "ff2c34e2"
 
-// previousBinary returns the path of the release ff2c34e2, or skips the test.
-func previousBinary(t testing.TB) string {
-	t.Helper()
-	if previousPath == "" {
-		t.Skip("set PX_PREVIOUS to the path of a px built from ff2c34e2")
-	}
-	return previousPath
-}
-
-// TestFrozenOlderShardCannotWriteAfterVersion4 upgrades the storage while the previous release owns a room and is
-// frozen.
-func TestFrozenOlderShardCannotWriteAfterVersion4(t *testing.T) {
-	previous, ctx := previousBinary(t), testContext(t)
+// TestLongFrozenOlderShardCannotWriteAfterVersion4 upgrades the storage while an older release owns a room and
+// is frozen.
+func TestLongFrozenOlderShardCannotWriteAfterVersion4(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
+	previous := released.Px(t, lastBeforeVersion4)
+	ctx := testContext(t)
 	url := natstest.URLs(natstest.StartCluster(t, 3))
 	log, err := jetstreamlog.Open(jetstreamlog.Options{URL: url, Cluster: "px", Partitions: membership.Partitions})
 	if err != nil {
@@ -94,10 +88,10 @@ func TestFrozenOlderShardCannotWriteAfterVersion4(t *testing.T) {
 	}
 }
 
-// BenchmarkUpReady compares the median time until px up is ready with that of the previous release. The two take turns,
+// BenchmarkUpReady compares the median time until px up is ready with that of release 0.3.0. The two take turns,
 // each time with a new data directory.
 func BenchmarkUpReady(b *testing.B) {
-	binaries := []string{pxBinary(), previousBinary(b)}
+	binaries := []string{pxBinary(), released.Px(b, lastBeforeVersion4)}
 	took := make([][]time.Duration, len(binaries))
 	for b.Loop() {
 		for i, binary := range binaries {

@@ -1,67 +1,128 @@
-// Package released supports compatibility tests. It builds px from earlier commits, and programs against the released
+// Package released supports compatibility tests. It lists the releases, and builds their px and programs against their
 // SDK, so that tests can run them against the current px.
+//
+// The file releases.txt has the number and the commit of each release, oldest first. Shell scripts read it too.
 package released
 
 import (
+	"crypto/sha256"
+	_ "embed"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 )
 
-// Commit is the commit of the released version.
+// Commit is the commit of the first release.
 const Commit = "a5cc94b"
 
-// Px builds px at a commit and returns the binary's path. It skips the test if the commit is not available.
-func Px(t testing.TB, commit string) string {
-	t.Helper()
-	return compile(t, source(t, commit), "./cmd/px")
+// Release is a version with which px stays compatible.
+type Release struct{ Number, Commit string }
+
+//go:embed releases.txt
+var list string
+
+// All returns the releases, oldest first.
+func All() (all []Release) {
+	for line := range strings.Lines(list) {
+		number, commit, _ := strings.Cut(strings.TrimSpace(line), " ")
+		all = append(all, Release{number, commit})
+	}
+	return all
 }
 
-// Build builds a single-file program against the released SDK and returns the binary's path. It skips the test if the
-// release's source is not available.
+// Newest returns the last release.
+func Newest() Release {
+	all := All()
+	return all[len(all)-1]
+}
+
+// Px builds px at a commit and returns the binary's path. If the clone lacks the commit, the test is skipped, or fails
+// if the variable CI is set.
+func Px(t testing.TB, commit string) string {
+	t.Helper()
+	return compile(t, commit, "px", "./cmd/px")
+}
+
+// Build is like Px for a single-file program that uses the SDK of the first release.
 func Build(t testing.TB, program string) string {
 	t.Helper()
-	dir := source(t, Commit, "go.mod", "go.sum", "client", "comms")
-	main := filepath.Join(dir, "program", "main.go")
-	if err := os.Mkdir(filepath.Dir(main), 0o700); err != nil {
-		t.Fatal(err)
-	}
+	main := filepath.Join(t.TempDir(), "main.go")
 	if err := os.WriteFile(main, []byte(program), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	return compile(t, dir, "./program")
+	return compile(t, Commit, fmt.Sprintf("program-%.8x", sha256.Sum256([]byte(program))), main)
 }
 
-// source extracts the given paths of a commit, or all its files, into a new directory.
-func source(t testing.TB, commit string, paths ...string) (dir string) {
+// building keeps parallel tests from compiling the same packages at once.
+var building sync.Mutex
+
+// compile builds target in the source of a commit. The source and the binary stay in the user's cache directory, so
+// each binary is linked once. The flag -trimpath would require compiling all dependencies a second time.
+func compile(t testing.TB, commit, name, target string) string {
 	t.Helper()
-	dir = t.TempDir()
-	top, err := exec.Command("git", "rev-parse", "--show-toplevel").Output()
-	if err == nil {
-		archive := filepath.Join(dir, "source.tar")
-		args := []string{"-C", strings.TrimSpace(string(top)), "archive", "--output", archive, commit}
-		err = exec.Command("git", append(args, paths...)...).Run()
-		if err == nil {
-			err = exec.Command("tar", "-C", dir, "-xf", archive).Run()
+	if out, err := exec.Command("git", "cat-file", "-e", commit+"^{commit}").CombinedOutput(); err != nil {
+		stop := t.Skipf
+		if os.Getenv("CI") != "" {
+			stop = t.Fatalf
 		}
+		stop("this test requires commit %s; in a shallow clone, run git fetch --unshallow: %v: %s", commit, err, out)
 	}
+	cache, err := os.UserCacheDir()
 	if err != nil {
-		t.Skipf("the source of %s is not available: %v", commit, err)
+		t.Fatal(err)
 	}
-	return dir
+	dir := filepath.Join(cache, "px-releases", commit)
+	source, binary := filepath.Join(dir, "source"), filepath.Join(dir, name)
+	building.Lock()
+	defer building.Unlock()
+	create(t, source, func(path string) {
+		top := strings.TrimSpace(run(t, "", "git", "rev-parse", "--show-toplevel"))
+		run(t, top, "git", "archive", "--prefix=source/", "--output", path+".tar", commit)
+		run(t, filepath.Dir(path), "tar", "-xf", path+".tar")
+	})
+	create(t, binary, func(path string) {
+		run(t, source, "go", "build", "-buildvcs=false", "-ldflags=-w", "-o", path, target)
+	})
+	return binary
 }
 
-// compile builds a command from the source in dir. With -trimpath, later tests hit Go's build cache although they use
-// other directories.
-func compile(t testing.TB, dir, command string) (path string) {
+// create has write create a missing file or directory elsewhere, and then renames it, so that the tests of other
+// packages never find it incomplete.
+func create(t testing.TB, path string, write func(path string)) {
 	t.Helper()
-	path = filepath.Join(dir, "px-program")
-	build := exec.Command("go", "build", "-trimpath", "-o", path, command)
-	build.Dir = dir
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
+	exists := func() bool {
+		_, err := os.Stat(path)
+		return err == nil
 	}
-	return path
+	if exists() {
+		return
+	}
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	staging, err := os.MkdirTemp(filepath.Dir(path), "staging")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer os.RemoveAll(staging)
+	staged := filepath.Join(staging, filepath.Base(path))
+	write(staged)
+	if err := os.Rename(staged, path); err != nil && !exists() {
+		t.Fatal(err)
+	}
+}
+
+func run(t testing.TB, dir, program string, args ...string) string {
+	t.Helper()
+	cmd := exec.Command(program, args...)
+	cmd.Dir = dir
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		t.Fatalf("%s: %v: %s", cmd, err, out)
+	}
+	return string(out)
 }
