@@ -6,10 +6,10 @@ import (
 	"io"
 	"os"
 	"runtime"
-	"runtime/debug"
 
 	"github.com/urfave/cli/v2"
 
+	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
@@ -20,7 +20,7 @@ import (
 // versionReport is the output of px version: the source that px was built from, and
 // the protocols and stores that it supports.
 type versionReport struct {
-	Version   string `json:"version"`            // module version; "(devel)" if unknown
+	Version   string `json:"version"`            // release number
 	Revision  string `json:"revision,omitempty"` // VCS revision, if built in a checkout
 	Modified  bool   `json:"modified"`           // the checkout had uncommitted changes
 	Go        string `json:"go"`
@@ -34,22 +34,10 @@ type versionReport struct {
 
 func version() versionReport {
 	v := versionReport{
-		Version: "(devel)", Go: runtime.Version(), OS: runtime.GOOS, Arch: runtime.GOARCH,
+		Version: app.Release, Go: runtime.Version(), OS: runtime.GOOS, Arch: runtime.GOARCH,
 		Wire: comms.Version, Members: membership.Version, SQLite: sqlitelog.Schema, JetStream: jetstreamlog.Schema,
 	}
-	info, ok := debug.ReadBuildInfo()
-	if !ok {
-		return v
-	}
-	v.Version = info.Main.Version
-	for _, s := range info.Settings {
-		switch s.Key {
-		case "vcs.revision":
-			v.Revision = s.Value
-		case "vcs.modified":
-			v.Modified = s.Value == "true"
-		}
-	}
+	v.Revision, v.Modified = app.Revision()
 	return v
 }
 
@@ -69,7 +57,7 @@ func versionCommand() *cli.Command {
 	return &cli.Command{
 		Name: "version", Usage: "print the px, protocol and storage versions", UsageText: "px version [--json]\nexample: px version",
 		Description: "--json prints an object with these keys:\n" +
-			"  version  the version of px\n" +
+			"  version  the release number of px\n" +
 			"  revision  the commit from which px was built, if known\n" +
 			"  modified  true if the source had uncommitted changes\n" +
 			"  go, os, arch  the Go version, the operating system and the CPU architecture\n" +

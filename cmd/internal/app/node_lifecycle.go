@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"runtime/debug"
 	"time"
 
 	"positivity-exchange/comms"
@@ -36,15 +35,6 @@ type node struct {
 	secretChecked time.Time // when checkSecret last compared this node's secret with the shards'
 }
 
-// Version returns the module version of this program, or "(devel)" if it is unknown.
-func Version() string {
-	info, ok := debug.ReadBuildInfo()
-	if !ok || info.Main.Version == "" {
-		return "(devel)"
-	}
-	return info.Main.Version
-}
-
 // newNode creates a node and binds its gossip sockets. It starts nothing.
 func newNode(cfg Config, role membership.Role, client string, log roomlog.Log) (*node, error) {
 	logger := cfg.Logger
@@ -69,7 +59,7 @@ func newNode(cfg Config, role membership.Role, client string, log roomlog.Log) (
 			return nil, err
 		}
 	}
-	m.health = &health.Registry{Version: Version(), CertificateExpiry: m.tlsState.certificateExpiry, TLS: m.tlsState.faults, Secrets: m.keys.Secrets, Memory: health.Memory}
+	m.health = &health.Registry{Version: nodeVersion(), CertificateExpiry: m.tlsState.certificateExpiry, TLS: m.tlsState.faults, Secrets: m.keys.Secrets, Memory: health.Memory}
 	if cfg.LimitExempt != nil {
 		cfg.connLimits.SetExempt(cfg.LimitExempt)
 	}
