@@ -149,9 +149,10 @@ func checkFileMessage(m SendMessage) error {
 	if err := checkFile(m.File); err != nil {
 		return err
 	}
-	size, named := strings.CutPrefix(m.Content, filePrefix+m.File.Name+" (")
-	if !named || len(size) > len("10485760 bytes)") || m.Answers != 0 {
-		return errorf(CodeBadField, "invalid message with a file: the message must not be a reply, and its text must have the form %q", m.File.Content())
+	_, text, _ := parseReply(m.Content, m.Answers)
+	size, named := strings.CutPrefix(text, filePrefix+m.File.Name+" (")
+	if !named || len(size) > len("10485760 bytes)") {
+		return errorf(CodeBadField, "invalid message with a file: its text must have the form %q", m.File.Content())
 	}
 	return nil
 }

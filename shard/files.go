@@ -34,7 +34,11 @@ var (
 // sendFile stores a message that has a file, provided that its author has uploaded the file. A router has then upgraded
 // the storage to a version that earlier releases, which would drop the file field, cannot use.
 func (a *actor) sendFile(c comms.SendMessage) {
-	rec := roomlog.Record{Room: c.Room, Kind: roomlog.KindAnswer, User: a.User, ID: c.ID, Content: comms.JoinContent(c.Content, c.File.Fields())}
+	fields := c.File.Fields()
+	if c.Answers != 0 {
+		fields += "," + comms.Answer{Seq: c.Answers}.Fields()
+	}
+	rec := roomlog.Record{Room: c.Room, Kind: roomlog.KindAnswer, User: a.User, ID: c.ID, Content: comms.JoinContent(c.Content, fields)}
 	a.session.flushAndDelegate() // The file store may block, and must not delay commits.
 	refusal, err := a.checkUpload(c)
 	if err == nil {

@@ -19,13 +19,13 @@ const UploadUsage = "usage: /upload PATH; most terminals insert the path when yo
 
 // Upload runs /upload, which shares a local file in the active room. A remote user's files are on another machine, and
 // the path would refer to the gateway's, so that user gets instructions instead.
-func (c *commands) Upload(path string) bool {
+func (c *commands) Upload(path string, replyTo comms.Answer) bool {
 	room, session := c.st.Active, c.session
 	switch {
 	case c.opts.Remote && c.opts.SSH == "":
 		return c.refuse("to share a file, use the attach button, or paste or drop it into the window")
 	case c.opts.Remote:
-		c.Tell(SSHUploadHint(c.opts.SSH, c.st.User, room))
+		c.Tell(SSHUploadHint(c.opts.SSH, c.st.User, room, replyTo.Seq))
 		return true
 	case path == "":
 		return c.refuse(UploadUsage)
@@ -42,7 +42,7 @@ func (c *commands) Upload(path string) bool {
 				c.printIn(room, "not uploaded: "+err.Error())
 				return
 			}
-			c.Post(p)
+			c.Post(filetransfer.AsReply(p, replyTo))
 		}
 	})
 	return true
@@ -85,8 +85,13 @@ func SaveResult(path string, err error) string {
 }
 
 // SSHUploadHint returns the command with which an SSH user shares a file. gateway is the host, or host:port.
-func SSHUploadHint(gateway, user, room string) string {
-	return fmt.Sprintf("to share a file, run this on your own machine: %s send %s --file NAME < FILE", access.SSHCommand(gateway, user), room)
+// replyTo is the sequence number of the message that the file replies to, or 0.
+func SSHUploadHint(gateway, user, room string, replyTo uint64) string {
+	send := access.SSHCommand(gateway, user) + " send " + room
+	if replyTo != 0 {
+		send += fmt.Sprint(" --reply-to ", replyTo)
+	}
+	return "to share a file, run this on your own machine: " + send + " --file NAME < FILE"
 }
 
 // SSHSaveHint returns the command with which an SSH user downloads the file of message seq, whose fields may be unknown.

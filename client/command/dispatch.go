@@ -23,8 +23,9 @@ type Program interface {
 	Post(record client.Pending) bool
 	Open(room string) bool            // makes the room active, joining it if necessary
 	Write(record client.Pending) bool // opens a direct conversation and posts the record there
-	Upload(path string) bool          // shares a file in the active room
 	SaveFile(seq uint64) bool         // downloads the file of a message in the active room
+	// Upload shares a file in the active room, as a reply unless replyTo is zero.
+	Upload(path string, replyTo comms.Answer) bool
 	Leave(room string)
 	Create(room, description string) bool // creates and opens a room
 	List(prefix string)                   // shows the rooms whose names begin with prefix

@@ -2,6 +2,7 @@ package command
 
 import (
 	"context"
+	"fmt"
 	"strings"
 
 	"positivity-exchange/client"
@@ -60,6 +61,9 @@ func runAnswer(p Program, line syntax.Parsed) bool {
 	if refused != "" {
 		p.Say("%s", refused)
 		return false
+	}
+	if inner, _ := syntax.Parse(text); inner.Command == "upload" {
+		return Run(p, fmt.Sprintf("/upload #%d %s", original.Seq, inner.Args))
 	}
 	answer := newMessage(p.State().Active, text)
 	answer.Content, answer.Answers = comms.Answer{User: original.User, Seq: original.Seq}.Content(answer.Content), original.Seq

@@ -5,10 +5,25 @@ import (
 
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
 )
 
-// runUpload implements /upload.
-func runUpload(p Program, line syntax.Parsed) bool { return p.Upload(line.Args) }
+// runUpload implements /upload. The file replies to the given message, or else to the selected one, if any.
+func runUpload(p Program, line syntax.Parsed) bool {
+	seq, path := syntax.CutNumber(line.Args)
+	if selected, ok := p.State().SelectedMessage(); ok && seq == 0 {
+		seq = selected.Seq
+	}
+	if seq == 0 {
+		return p.Upload(path, comms.Answer{})
+	}
+	original, refused := p.State().ReplyTarget(seq)
+	if refused != "" {
+		p.Say("%s", refused)
+		return false
+	}
+	return p.Upload(path, comms.Answer{User: original.User, Seq: original.Seq})
+}
 
 // runSave implements /save. It saves the file of the given message, or else of the selected one, or else the newest
 // file in the room.

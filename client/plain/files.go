@@ -7,17 +7,18 @@ import (
 
 	"positivity-exchange/client/chat"
 	"positivity-exchange/client/filetransfer"
+	"positivity-exchange/comms"
 )
 
 // progressInterval is the time between progress lines. It is long, because a screen reader speaks each of them.
 const progressInterval = 3 * time.Second
 
 // Upload shares a local file in the active room.
-func (p *lineClient) Upload(path string) bool {
+func (p *lineClient) Upload(path string, replyTo comms.Answer) bool {
 	room := p.st.Active
 	switch {
 	case !p.LocalFiles:
-		p.Tell(chat.SSHUploadHint(cmp.Or(p.SSH, "HOST"), p.st.User, room))
+		p.Tell(chat.SSHUploadHint(cmp.Or(p.SSH, "HOST"), p.st.User, room, replyTo.Seq))
 		return true
 	case path == "":
 		p.Say(chat.UploadUsage)
@@ -31,7 +32,7 @@ func (p *lineClient) Upload(path string) bool {
 				p.Say("not uploaded: %v", err)
 				return
 			}
-			p.Post(record)
+			p.Post(filetransfer.AsReply(record, replyTo))
 		}
 	})
 	return true

@@ -3,6 +3,7 @@ package state
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
@@ -97,11 +98,12 @@ func (s State) lastAddressedToUser() Line {
 
 // pendingFields returns the fields that a pending record will have once it is stored.
 func pendingFields(p client.Pending) comms.Fields {
+	var fields []string
 	if p.File != (comms.File{}) {
-		return p.File.Fields()
+		fields = append(fields, string(p.File.Fields()))
 	}
-	if p.Answers == 0 {
-		return ""
+	if p.Answers != 0 {
+		fields = append(fields, string(comms.Answer{Seq: p.Answers}.Fields()))
 	}
-	return comms.Answer{Seq: p.Answers}.Fields()
+	return comms.Fields(strings.Join(fields, ","))
 }

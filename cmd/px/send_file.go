@@ -31,7 +31,7 @@ func fileToSend(c *cli.Context) (*pipe.File, error) {
 	case source == "" || source == "-" && c.String("file-name") == "":
 		return nil, cmdline.Usagef("--file requires a path; to send standard input as a file, use --file - --file-name NAME")
 	}
-	if err := rejectCombination(c, "file", "whole", "reply-to"); err != nil {
+	if err := rejectCombination(c, "file", "whole"); err != nil {
 		return nil, err
 	}
 	file := &pipe.File{Name: cmp.Or(c.String("file-name"), path.Base(filepath.ToSlash(source)))}

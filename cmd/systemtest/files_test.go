@@ -315,16 +315,27 @@ func TestUploadAndSaveInBothTerminalClients(t *testing.T) {
 	w.line("/save")
 	w.seeText("saved as")
 	wantSaved("my notes")
+	w.line("/reply #1 /upload '" + path + "'")
+	w.seeText("[file] .my notes (2 KB) /save 2")
 
 	home := t.TempDir()
 	awaitOutput(t, home, 0, "file-bob", "user", "register", "--router", router, "file-bob")
 	cmd := exec.Command(pxBinary(), "client", "--plain", "--router", router, "--room", room, "--user", "file-bob")
 	cmd.Env = append(os.Environ(), "HOME="+home, "XDG_STATE_HOME="+home, "XDG_DOWNLOAD_DIR="+downloads)
-	cmd.Stdin = strings.NewReader("/save 1\n/upload " + path + "\n")
-	if out, errs, status := runCommand(cmd); status != 0 || !strings.Contains(out, "[file] .my notes (2 KB) /save 2") {
+	cmd.Stdin = strings.NewReader("/save 2\n/goto 2\n/upload #2 " + path + "\n")
+	if out, errs, status := runCommand(cmd); status != 0 || !strings.Contains(out, "[file] .my notes (2 KB) /save 3") {
 		t.Errorf("line mode: status %d: %s%s", status, out, errs)
 	}
 	wantSaved("my notes-2")
+	if out, status := pxInHome(home, "send", "--router", router, "--room", room, "--user", "file-bob", "--json", "--reply-to", "3", "--file", path); status != 0 {
+		t.Fatalf("px send: status %d: %s", status, out)
+	}
+	stored, _ := mustPx(t, 0, "tail", "--router", router, "--no-follow", "--json", room)
+	for i, line := range strings.Split(strings.TrimSpace(stored), "\n")[1:] {
+		if !strings.Contains(line, `"answers":`+strconv.Itoa(i+1)) || !strings.Contains(line, `"sha256"`) {
+			t.Errorf("message %d is not a file that replies to the previous message: %s", i+2, line)
+		}
+	}
 
 	failing := exec.Command(cmd.Path, cmd.Args[1:]...)
 	failing.Env, failing.Stdin = cmd.Env, strings.NewReader("/save 99\n")

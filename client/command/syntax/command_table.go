@@ -57,7 +57,7 @@ func CommandGroups() []CommandGroup {
 			{Name: "react", Also: []string{"+"}, Args: "[#NUMBER] :EMOJI", Does: ReactsTo, Needs: NeedsRoom},
 			{Name: "pin", Args: "[#NUMBER]", Does: "pin a message", Needs: NeedsRoom},
 			{Name: "unpin", Args: "#NUMBER", Does: "unpin a message", Needs: NeedsRoom},
-			{Name: "upload", Args: "PATH", Does: "share a file", Needs: NeedsRouter},
+			{Name: "upload", Args: "[#NUMBER] PATH", Does: "share a file", Needs: NeedsRouter},
 			{Name: "save", Also: []string{"download"}, Args: "[#NUMBER]", Does: "download a file", Needs: NeedsRouter},
 			{Name: "copy", Args: "[COUNT]", Does: "copy messages to clipboard", Needs: NeedsScreen},
 			{Name: "retry", Does: "resend failed messages", Needs: NeedsScreen},

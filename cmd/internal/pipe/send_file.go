@@ -27,7 +27,7 @@ func (s *sender) sendFile(acks <-chan client.Message, refusals <-chan client.Sen
 	if err != nil {
 		return s.fileError(err, "was not sent")
 	}
-	if _, err := s.session.PostRecord(p); err != nil {
+	if _, err := s.session.PostRecord(filetransfer.AsReply(p, s.replyTo)); err != nil {
 		return s.fileError(err, "was not sent")
 	}
 	select {
