@@ -1,6 +1,7 @@
 package chat
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -108,4 +109,40 @@ func TestNewDeviceCountsUnreadDirectMessages(t *testing.T) {
 			t.Errorf("read up to %d of 10: %d unread, want %d", read, got, want)
 		}
 	}
+}
+
+// TestPrivateRoomsFollowTheUsersOtherClients also checks that leaving clears the invitation, which would bring the
+// room back.
+func TestPrivateRoomsFollowTheUsersOtherClients(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, a, until := newAccountFrontEnd(t)
+		f.Mu.Lock()
+		f.Rooms = append(f.Rooms, board)
+		f.Mu.Unlock()
+		receive := func(user, key, value string) {
+			m := testMessage(comms.PersonalRoom("ada"), user, "", 1)
+			m.Fields = comms.Fact{Key: key + board, Value: value}.Fields()
+			a.Apply(m)
+		}
+		stored := func(key, value string) func() bool {
+			return func() bool {
+				f.Mu.Lock()
+				defer f.Mu.Unlock()
+				return slices.ContainsFunc(f.Facts, func(set comms.SetFact) bool {
+					return set.Key == key+board && set.Value == value
+				})
+			}
+		}
+		receive("bob", comms.FactInvited, "bob")
+		until("the membership is stored", stored(comms.FactRoom, "yes"))
+		receive("ada", comms.FactRoom, "yes")
+		if r := a.st.Room(board); !r.In() || a.st.Active != "go" {
+			t.Errorf("joined is %t, with #%s active; want true, and #go", r.In(), a.st.Active)
+		}
+		receive("ada", comms.FactRoom, "")
+		until("the invitation is cleared", stored(comms.FactInvited, ""))
+		if a.st.Room(board).In() {
+			t.Error("still in the room that another client has left")
+		}
+	})
 }
