@@ -25,6 +25,7 @@ func Connect(ctx context.Context, opts Options) (*Session, error) {
 	}
 	s := newSession(opts.withDefaults())
 	s.loadRouterCache()
+	s.routers.search = newClusterSearch(ctx)
 	s.wg.Go(s.loop)
 	select {
 	case err := <-s.login.outcome:

@@ -23,6 +23,9 @@ type Options struct {
 	Routers []string
 	// RouterCache is the path of a file in which the session saves the routers that it learns. Connect falls back to
 	// them if none of Routers responds. Use one file per value of Routers. If it is empty, nothing is saved.
+	//
+	// If another cluster has taken over one of Routers, Connect prefers the saved cluster for as long as any of its
+	// routers responds. Otherwise it logs a warning, and logs in to the other cluster.
 	RouterCache string
 	// FixedRouters restricts the session to Routers.
 	FixedRouters bool

@@ -20,9 +20,10 @@ type routers struct {
 	cluster      string    // cluster ID from the first login; the session never switches clusters
 	otherCluster bool      // the last router to respond belongs to a different cluster
 
-	known    knownRouters // the routers that the session has learned of
-	cache    routerCache  // Options.RouterCache
-	spreadAt time.Time    // earliest time to move to the preferred router
+	known    knownRouters  // the routers that the session has learned of
+	cache    routerCache   // Options.RouterCache
+	search   clusterSearch // keeps the first login with the cluster in the cache
+	spreadAt time.Time     // earliest time to move to the preferred router
 }
 
 // nextRouterAfter is how long to wait for a router's handshake before also dialing the next router.
@@ -51,6 +52,7 @@ func (s *Session) stepRouters(now time.Time) {
 	for _, l := range s.shards.links {
 		s.stepShardProbe(l, now)
 	}
+	s.stepClusterSearch(now)
 	if s.routers.current != nil {
 		s.stepCurrentRouter(now)
 	} else if !now.Before(s.routers.retryAt) {
@@ -75,11 +77,11 @@ func (s *Session) dropSilentRouter(l *link, now time.Time) {
 // first router that accepts the hello.
 func (s *Session) dialNextRouter(now time.Time) {
 	r := &s.routers
-	isOpen := func(addr string) bool {
-		return slices.ContainsFunc(r.links, func(l *link) bool { return l.addr == addr || l.advertisedAddr() == addr })
+	skip := func(addr string) bool {
+		return r.isAvoided(addr) || slices.ContainsFunc(r.links, func(l *link) bool { return l.addr == addr || l.advertisedAddr() == addr })
 	}
-	if r.round = slices.DeleteFunc(r.round, isOpen); len(r.round) == 0 {
-		r.round = slices.DeleteFunc(s.routerRound(), isOpen)
+	if r.round = slices.DeleteFunc(r.round, skip); len(r.round) == 0 {
+		r.round = slices.DeleteFunc(s.routerRound(), skip)
 	}
 	if len(r.round) > 0 {
 		s.dialRouter(r.round[0], now)
@@ -96,12 +98,17 @@ func (s *Session) dialRouter(addr string, now time.Time) {
 	if l.learned {
 		// Routers of earlier releases ignore Cluster. Do not let one in another cluster register the account again.
 		hello.Cluster, hello.Claim = s.routers.expectedCluster(), hello.Claim && !s.authenticated
+	} else if hello.Claim && s.routers.prefersKnownCluster() { // Do not register the account in a cluster that is then avoided.
+		hello.Cluster = s.routers.expectedCluster()
 	}
 	l.open(hello, func(e comms.Event) {
 		refused, ok := e.(comms.Error)
 		switch {
-		case ok && !l.welcomed && (refused.Code == comms.CodeTooMany || comms.Retryable(refused.Code)): // Temporary: try another router, or this one later.
+		case ok && !l.welcomed && s.avoidForeignRouter(l, refused.Cluster):
+			return
+		case ok && !l.welcomed && isTemporary(refused): // Try another router, or this one later.
 			s.routerLost(l, errors.New(refused.Message))
+			s.routers.recordFailure(addr, &refused)
 			return
 		case ok && !l.welcomed:
 			s.handleLoginError(l, refused)
@@ -138,6 +145,9 @@ func (s *Session) handleRouterEvent(l *link, e comms.Event) {
 // cluster than the first login's, because an address can be reassigned.
 func (s *Session) handleRouterWelcome(l *link, e comms.Welcome) {
 	r := &s.routers
+	if s.avoidForeignRouter(l, e.Cluster) {
+		return
+	}
 	// A router reports no cluster to an operator, but has just accepted the cluster's secret.
 	if l.learned && !l.operator && (e.Cluster == "" || e.Cluster != r.expectedCluster()) {
 		r.known.forget(l.addr)
@@ -246,6 +256,7 @@ func (s *Session) routerLost(l *link, err error) {
 	s.routers.links = slices.DeleteFunc(s.routers.links, func(other *link) bool { return other == l })
 	r := &s.routers
 	r.known.setFailed(l.advertisedAddr(), true)
+	r.recordFailure(l.addr, err)
 	rounds := r.failures / (1 + len(r.known.all)) // Try each known router before backing off.
 	r.retryAt = time.Now().Add(backoff(rounds))
 	r.failures++

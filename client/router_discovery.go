@@ -26,7 +26,7 @@ var errSilentShard = errors.New("the shard is not responding")
 func (s *Session) isLearned(addr string) bool { return !slices.Contains(s.opts.Routers, addr) }
 
 // routerRound returns all routers in the order in which to dial them. The given routers come first at the first login,
-// because they decide which cluster the session belongs to. Later, only the preferred router precedes them, in case
+// because they may have moved to another cluster. Later, only the preferred router precedes them, in case
 // the client cannot reach any of the learned addresses.
 func (s *Session) routerRound() (round []string) {
 	r := &s.routers

@@ -14,10 +14,10 @@ import (
 	"positivity-exchange/resources/atomicfile"
 )
 
-// Account keys are stored per user and router address, and are only used at that address. They are not selected by
-// cluster ID: without TLS, any server could claim a cluster's ID, obtain a login signed with the user's key, and use it
-// to log in to the real cluster. At a new address the user must therefore confirm which cluster it leads to. KnownKey
-// then finds the key, and SaveKey stores it for the new address too.
+// Account keys are stored per user and router address, and are only used at that address and at the routers that it has
+// listed (see learnedKey). They are not selected by cluster ID: without TLS, any server could claim a cluster's ID, obtain
+// a login signed with the user's key, and use it to log in to the real cluster. At any other address the user must
+// therefore confirm which cluster it leads to. KnownKey then finds the key, and SaveKey stores it for that address too.
 
 // keyPath returns the path of a user's key for a router address.
 func keyPath(user, router string) string {
@@ -26,6 +26,15 @@ func keyPath(user, router string) string {
 
 // Key returns the user's account key for any of the routers, or nil if this device has none.
 func Key(user string, routers []string) (ed25519.PrivateKey, error) {
+	key, err := storedKey(user, routers)
+	if key == nil && err == nil && user != "" {
+		key, _ = learnedKey(user, routers)
+	}
+	return key, err
+}
+
+// storedKey is like Key, but ignores the keys of the cluster's other routers.
+func storedKey(user string, routers []string) (ed25519.PrivateKey, error) {
 	if user == "" {
 		return nil, nil
 	}
@@ -55,9 +64,10 @@ func ReadKey(path string) (ed25519.PrivateKey, error) {
 	return ed25519.NewKeyFromSeed(seed), nil
 }
 
-// MakeKey is like Key, but generates and stores a key if there is none.
+// MakeKey returns the key that is stored for any of the routers, or generates and stores one. It never returns the key of
+// another address: a server that lists another cluster's routers would then have access to the new account there.
 func MakeKey(user string, routers []string) (ed25519.PrivateKey, error) {
-	key, err := Key(user, routers)
+	key, err := storedKey(user, routers)
 	if key != nil || err != nil {
 		return key, err
 	}
@@ -67,7 +77,7 @@ func MakeKey(user string, routers []string) (ed25519.PrivateKey, error) {
 	if err := SaveKey(user, routers, key); err != nil && !errors.Is(err, fs.ErrExist) {
 		return nil, err
 	}
-	return Key(user, routers) // Another process may have created one concurrently.
+	return storedKey(user, routers) // Another process may have created one concurrently.
 }
 
 // SaveKey stores a key for each of the routers, in files that only the user can read. If an address already has a

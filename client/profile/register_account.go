@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"slices"
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
@@ -21,12 +22,16 @@ func Device() string {
 // Claim registers opts.User as an account, stores its key on this device, and returns a session for it. Check
 // Session.Own for success, because a cluster may not allow registration.
 func Claim(ctx context.Context, opts client.Options) (*client.Session, error) {
-	if opts.Code != "" {
+	stored, err := storedKey(opts.User, opts.Routers)
+	if err != nil {
+		return nil, err
+	}
+	if opts.Code != "" || stored == nil { // The account may have been registered at another of the cluster's routers.
 		if s, err := loginWithExistingKey(ctx, opts); s != nil || err != nil {
 			return s, err
 		}
 	}
-	before, err := Key(opts.User, opts.Routers)
+	before, err := storedKey(opts.User, opts.Routers)
 	if err != nil {
 		return nil, err
 	}
@@ -53,7 +58,8 @@ func Unclaim(ctx context.Context, s *client.Session, routers []string) error {
 	}
 	// Ignore a read error: an unreadable key file cannot be used to log in, so it may stay.
 	if key, _ := Key(s.User(), routers); key != nil {
-		removeKey(s.User(), routers, key)
+		_, others := learnedKey(s.User(), routers)
+		removeKey(s.User(), slices.Concat(routers, others), key)
 	}
 	if LastUser() == s.User() {
 		return os.Remove(lastUserPath())

@@ -5,6 +5,7 @@ import (
 	"crypto/ed25519"
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -46,8 +47,13 @@ func dialWith(ctx context.Context, c *cli.Context, router string, opts client.Op
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout())
 	defer cancel()
 	notice := startWaitNotice(c, "connecting to "+strings.Join(opts.Routers, ","))
+	known := profile.KnownCluster(opts.Routers)
 	s, err := connect(ctx, opts)
 	notice.Stop()
+	if err == nil && opts.RouterCache != "" && known != "" && s.Cluster() != "" && s.Cluster() != known {
+		fmt.Fprintf(os.Stderr, "px: warning: a different cluster responds at %s, and no router of the cluster that you used before does; "+
+			"continuing with the new cluster\n", strings.Join(opts.Routers, ","))
+	}
 	if err != nil && c.Context.Err() != nil {
 		return nil, service.ErrInterrupted
 	}
