@@ -152,8 +152,18 @@ func nodeConfig(c *cli.Context, logTo io.Writer) (app.Config, error) {
 		return app.Config{}, cmdline.Usagef("--push-delay %s: the delay cannot be negative", cfg.PushDelay)
 	}
 	cfg.TLS, cfg.NoFenceKill, cfg.BehindProxy = secure, c.Bool("no-fence-kill"), c.Bool("behind-proxy")
-	cfg.Logger = logger
+	cfg.Logger, cfg.GivenFlags = logger, givenFlags(c, app.SharedFlags())
 	return cfg, nil
+}
+
+// givenFlags returns those of names that are set to a value. An empty value selects a flag's default.
+func givenFlags(c *cli.Context, names []string) []string {
+	return slices.DeleteFunc(names, func(name string) bool {
+		if _, isList := cmdline.FindFlag(c.Command, name).(*cli.StringSliceFlag); isList {
+			return strings.Join(c.StringSlice(name), "") == ""
+		}
+		return !c.IsSet(name) || c.String(name) == ""
+	})
 }
 
 // limitFlagValue converts a limit flag to the convention of app.Config: 0 if the flag is unset, and negative for no

@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"slices"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -25,6 +26,7 @@ func machineFlags() []cli.Flag {
 		cmdline.StringFlag("join-file", "", "like --join TOKEN, but read the token from `FILE`"),
 		cmdline.BoolFlag("no-store", "run only a shard on this machine, with no router and no replicas of the cluster's data. Requires a join token"),
 		cmdline.StringFlag("replaces", "", "join the cluster as the replacement for the permanently lost machine `NAME`. Requires a join token"),
+		cmdline.IgnoreEnvironment(cmdline.BoolFlag("new-cluster", "run a new cluster at the address in --machine, even if the machines of an earlier cluster keep calling that address")),
 	)
 }
 
@@ -34,7 +36,7 @@ func machineOptions(c *cli.Context) (*agent.Options, error) {
 	if err != nil {
 		return nil, err
 	}
-	opts := &agent.Options{NoStore: c.Bool("no-store"), Replaces: c.String("replaces")}
+	opts := &agent.Options{NoStore: c.Bool("no-store"), Replaces: c.String("replaces"), NewCluster: c.Bool("new-cluster")}
 	if text := c.String("machine"); text != "" {
 		if opts.Addr, err = machine.ParseAddr(text); err != nil {
 			return nil, cmdline.Usagef("--machine %q: %s", text, err)
@@ -45,6 +47,9 @@ func machineOptions(c *cli.Context) (*agent.Options, error) {
 	}
 	if c.IsSet("shards") {
 		opts.Shards = c.Int("shards")
+	}
+	if state == nil && opts.Token == nil && hasEmptyJoin(c) {
+		fmt.Fprintln(os.Stderr, "px: warning: --join or PX_JOIN is empty, so this machine joins no cluster, and runs its own. To join, pass the output of px machine token")
 	}
 	switch {
 	case state == nil && opts.Token == nil && (opts.NoStore || opts.Replaces != ""):
@@ -79,6 +84,12 @@ func joinToken(c *cli.Context, joined bool) (*machine.Token, error) {
 	}
 	token, err := machine.ParseToken(text)
 	return &token, markIfPermanent(err)
+}
+
+// hasEmptyJoin reports whether --join was given without a value, as by an unset shell variable.
+func hasEmptyJoin(c *cli.Context) bool {
+	_, inEnvironment := os.LookupEnv(cmdline.EnvName("join"))
+	return (c.IsSet("join") || inEnvironment) && strings.TrimSpace(strings.Join(c.StringSlice("join"), "")) == ""
 }
 
 func withoutTokens(join []string) []string {
@@ -158,7 +169,7 @@ func (permanentError) Is(target error) bool { return target == cmdline.ErrUsage 
 
 // markIfPermanent returns a permanentError if starting px again cannot resolve err.
 func markIfPermanent(err error) error {
-	causes := []error{agent.ErrRemoved, agent.ErrStaleFiles, machine.ErrDamagedToken, machine.ErrExpiredToken, machine.ErrWrongToken}
+	causes := []error{agent.ErrRemoved, agent.ErrStaleFiles, agent.ErrOldPeers, agent.ErrCopied, machine.ErrDamagedToken, machine.ErrExpiredToken, machine.ErrWrongToken}
 	if slices.ContainsFunc(causes, func(cause error) bool { return errors.Is(err, cause) }) {
 		return permanentError{err}
 	}
@@ -179,5 +190,5 @@ func joinLocalMachine(c *cli.Context, cfg app.Config) (app.Config, error) {
 	if _, port, err := net.SplitHostPort(cfg.Listen); err == nil && !c.IsSet("listen") {
 		cfg.Listen = net.JoinHostPort(state.Self().Addr.Host(), port)
 	}
-	return cfg.OnMachine(*state, 0), nil
+	return cfg.OnMachine(*state, 0).Inherit(state.Settings)
 }

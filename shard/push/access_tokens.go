@@ -31,6 +31,9 @@ func (h *Hosts) SetTokens(text string) error {
 	return nil
 }
 
+// HasTokens reports whether the operator has set any access token.
+func (h Hosts) HasTokens() bool { return len(h.tokens) > 0 }
+
 // originOf returns the scheme, host and port of a URL. Tokens are matched by origin, so that a user cannot make px send a
 // token for an HTTPS server in clear text by choosing an http:// topic.
 func originOf(u *url.URL) string { return u.Scheme + "://" + hostOf(u) }

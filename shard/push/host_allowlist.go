@@ -39,6 +39,15 @@ func ParseHosts(values []string) (h Hosts, bad string) {
 	return h, ""
 }
 
+// Values returns a list from which ParseHosts creates the same allowlist.
+func (h Hosts) Values() []string {
+	values := slices.Clone(h.names)
+	for _, network := range h.networks {
+		values = append(values, network.String())
+	}
+	return values
+}
+
 // Check returns nil if the host of a topic URL is allowed. The error is a *comms.Error.
 func (h Hosts) Check(topic string) error {
 	u, err := url.Parse(topic)

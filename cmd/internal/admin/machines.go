@@ -54,7 +54,7 @@ func (m *Machines) NewToken(expires time.Time) machine.Token {
 
 // List describes the machines, as the first store that responds sees them.
 func (m *Machines) List(ctx context.Context) (machine.Overview, error) {
-	overview, err := machine.List.CallAny(ctx, m.client, machine.Addrs(m.state.Roster.Stores(), m.state.Name), machineTimeout, struct{}{})
+	overview, err := machine.List.CallAny(ctx, m.client, machine.Addrs(m.state.Roster.Stores(), m.state.Name), machineTimeout, machine.ListRequest{})
 	if err != nil && ctx.Err() == nil {
 		err = fmt.Errorf("cannot reach any machine that stores replicas: %w; start px up on those machines", err)
 	}

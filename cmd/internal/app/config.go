@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"positivity-exchange/client/profile"
@@ -86,6 +87,10 @@ type Config struct {
 	Machine    *machine.Member
 	LocalStore jetstreamlog.LocalServer
 
+	// GivenFlags lists those of SharedFlags that the operator has set. A machine does not inherit them.
+	GivenFlags  []string
+	customRooms []comms.Room // content of RoomsFile, or the inherited list; set by Inherit
+
 	connLimits *limits.ConnLimiter // connection limits shared by the nodes of a process; nil: the node creates its own
 	accounts   *accountCache       // account cache shared by the nodes of a process; nil: the node creates its own
 }
@@ -151,6 +156,9 @@ func DataWithoutHome() string {
 
 // rooms reads the rooms file, or the embedded one. It rejects rooms that a client could not create.
 func (c Config) rooms() ([]comms.Room, error) {
+	if c.customRooms != nil {
+		return slices.Clone(c.customRooms), nil
+	}
 	list, err := resources.Rooms()
 	if c.RoomsFile != "" {
 		list, err = resources.LoadRooms(c.RoomsFile)

@@ -14,16 +14,25 @@ import (
 // DefaultFileSpace is the default of Config.FileSpace in a new cluster.
 const DefaultFileSpace = 1 << 30
 
+// WithStorageDefaults returns the configuration with the default that depends on the storage: that of FileSpace.
+func (c Config) WithStorageDefaults(log roomlog.Log) Config {
+	if c.FileSpace != 0 {
+		return c
+	}
+	c.FileSpace = DefaultFileSpace
+	if storer, ok := log.(roomlog.FileStorer); !ok || storer.PredatesFiles() {
+		c.FileSpace = -1
+	}
+	return c
+}
+
 // fileOptions returns a router's configuration for file transfers.
 func (c Config) fileOptions(log roomlog.Log) router.FileOptions {
 	storer, ok := log.(roomlog.FileStorer)
 	if !ok {
 		return router.FileOptions{}
 	}
-	space := max(c.FileSpace, 0)
-	if c.FileSpace == 0 && !storer.PredatesFiles() {
-		space = DefaultFileSpace
-	}
+	space := max(c.WithStorageDefaults(log).FileSpace, 0)
 	var upgraded atomic.Bool
 	return router.FileOptions{Store: storer.Files(), Space: space, SpoolDir: c.Data, Prepare: func(ctx context.Context) error {
 		if upgraded.Load() {

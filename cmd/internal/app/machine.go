@@ -61,6 +61,8 @@ func (c Config) OnMachine(state machine.State, gossipPort int) Config {
 	c.Cluster, c.Gossip = state.Cluster, cmp.Or(c.Gossip, net.JoinHostPort(host, fmt.Sprint(gossipPort)))
 	if listenHost, _, _ := net.SplitHostPort(c.Listen); listenHost == "" || isUnspecified(listenHost) {
 		c.Advertise = cmp.Or(c.Advertise, host)
+	} else if listenHost == host {
+		c.Advertise = cmp.Or(c.Advertise, c.certifiedName(host))
 	}
 	if !state.SQLite { // Until the switch, all nodes are on the first machine and find each other through its directory.
 		for _, m := range state.Roster.Stores() {
@@ -68,6 +70,13 @@ func (c Config) OnMachine(state machine.State, gossipPort int) Config {
 		}
 	}
 	return c
+}
+
+// ForMachine returns the configuration of the router of px up on a machine.
+func (c Config) ForMachine(state machine.State) Config {
+	self := state.Self()
+	c.Name, c.Machine, c.Listen = self.Name, &self, cmp.Or(c.Listen, string(self.Addr))
+	return c.OnMachine(state, self.Addr.Port(machine.PortRouterGossip))
 }
 
 // MachineShard returns the configuration of a machine's i-th shard, given that of its router. The first shard has
@@ -84,8 +93,15 @@ func (c Config) MachineShard(i int) Config {
 	gossipHost, _, _ := net.SplitHostPort(c.Gossip)
 	c.Name, c.Listen, c.Gossip = c.upShardName(i), net.JoinHostPort(host, fmt.Sprint(port)), net.JoinHostPort(gossipHost, fmt.Sprint(gossipPort))
 	c.Advertise, c.HTTP, c.WebhookListen, c.WebhookURL = advertiseHost(c.Advertise), "", "", ""
+	c.Advertise = cmp.Or(c.Advertise, c.certifiedName(addr.Host()))
 	return c
 }
+
+// Members returns the nodes that this node has found through gossip, including itself.
+func (m *node) Members() []membership.Member { return m.cluster.Members() }
+
+// SetFaults replaces the faults of one probe that runs outside the node.
+func (m *node) SetFaults(probe string, faults ...comms.Fault) { m.health.Set(probe, faults...) }
 
 // SetMachineFaults replaces the faults that the node reports on behalf of its machine.
 func (m *node) SetMachineFaults(faults ...comms.Fault) { m.health.Set("machine", faults...) }

@@ -3,6 +3,7 @@ package app
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
@@ -110,9 +111,17 @@ func (c Config) checkCertificate(s nodeTLS, role membership.Role, public string)
 		return err
 	}
 	if err := s.certificate.Check(trusted, append([]string{host}, c.publicHosts()...)...); err != nil {
-		return fmt.Errorf("other nodes would reject this shard's certificate at %s: %w", public, err)
+		return fmt.Errorf("other nodes would reject this shard's certificate at %s: %w%s", public, err, advertiseHint(err))
 	}
 	return nil
+}
+
+// advertiseHint returns advice if err means that a certificate is for another host.
+func advertiseHint(err error) string {
+	if _, ok := errors.AsType[x509.HostnameError](err); ok {
+		return "; if the certificate's host is this machine, pass that host to --advertise"
+	}
+	return ""
 }
 
 // reload rereads the files. After an error, the previous content stays in use.

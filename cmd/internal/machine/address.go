@@ -63,6 +63,13 @@ func (a Addr) Host() string {
 	return host
 }
 
+// HasHostName reports whether the host is a name that is meant to resolve to an address on the network.
+func (a Addr) HasHostName() bool {
+	host := strings.ToLower(a.Host())
+	_, err := netip.ParseAddr(host)
+	return err != nil && host != "localhost" && !strings.HasSuffix(host, ".localhost")
+}
+
 // Port returns the number of one of the machine's ports.
 func (a Addr) Port(p Port) int {
 	_, text, _ := net.SplitHostPort(string(a))

@@ -17,7 +17,7 @@ const (
 	// Identify returns the name of the machine.
 	Identify Endpoint[struct{}, string] = "/v1/identify"
 	// List describes all machines.
-	List Endpoint[struct{}, Overview] = "/v1/list"
+	List Endpoint[ListRequest, Overview] = "/v1/list"
 	// Remove removes a machine, or begins to move its replicas away. It is idempotent.
 	Remove Endpoint[RemoveRequest, struct{}] = "/v1/remove"
 	// SetSecret replaces the machine's secret file with the next step of a rotation.
@@ -26,16 +26,18 @@ const (
 
 // JoinRequest describes a new machine.
 type JoinRequest struct {
-	Member   Member `json:"machine"` // for Enroll, an empty address means the one from which the request came
-	Replaces string `json:"replaces,omitempty"`
+	Member   Member   `json:"machine"` // for Enroll, an empty address means the one from which the request came
+	Replaces string   `json:"replaces,omitempty"`
+	Settings Settings `json:"settings,omitempty"` // for Enroll: those that the machine will not inherit
 }
 
 // Enrollment is the reply to Enroll.
 type Enrollment struct {
-	Addr    Addr              `json:"address"` // of the new machine
-	Cluster string            `json:"cluster"`
-	Secret  membership.Secret `json:"secret"`
-	Roster  Roster            `json:"roster"`
+	Addr     Addr              `json:"address"` // of the new machine
+	Cluster  string            `json:"cluster"`
+	Secret   membership.Secret `json:"secret"`
+	Roster   Roster            `json:"roster"`
+	Settings Settings          `json:"settings"` // for the machine to inherit; nil from earlier releases
 }
 
 // Report is what machines regularly tell each other.
@@ -45,12 +47,19 @@ type Report struct {
 	Pin      string   `json:"pin"`                // see Keys.Pin
 	Routes   []string `json:"routes,omitempty"`   // the other stores to which this machine's store is connected
 	Progress string   `json:"progress,omitempty"` // state of the migration from SQLite; only from the first machine
+	Nodes    []string `json:"nodes,omitempty"`    // names of the machine's nodes that serve clients
+	Settings Settings `json:"settings,omitempty"`
 }
 
 // SyncRequest is the request for Sync.
 type SyncRequest struct {
 	To string `json:"to"` // the intended receiver, whose address may now belong to its replacement
 	Report
+}
+
+// ListRequest is the request for List.
+type ListRequest struct {
+	Probe bool `json:"probe,omitempty"` // call the other stores first, to notice a failure in the last seconds
 }
 
 // RemoveRequest is the request for Remove.

@@ -11,6 +11,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -41,7 +42,15 @@ func NewTokenClient(t Token) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return newClient(tlsConfig(func() *tls.Certificate { return cert }, t.verifyMachine)), nil
+	config := tlsConfig(func() *tls.Certificate { return cert }, t.verifyMachine)
+	config.NextProtos = []string{"http/1.1"} // See IsMachineHello.
+	return newClient(config), nil
+}
+
+// IsMachineHello reports whether a TLS handshake begins like that of a client with a cluster secret. Clients with a join
+// token, browsers and monitoring tools offer an application protocol or older TLS versions. This authenticates nothing.
+func IsMachineHello(hello *tls.ClientHelloInfo) bool {
+	return len(hello.SupportedProtos) == 0 && slices.Equal(hello.SupportedVersions, []uint16{tls.VersionTLS13})
 }
 
 func newClient(config *tls.Config) *Client {

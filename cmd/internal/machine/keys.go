@@ -22,6 +22,12 @@ import (
 // ErrWrongSecret is returned by a TLS handshake with a peer that lacks the cluster secret.
 var ErrWrongSecret = errors.New("the peer does not have this cluster's secret")
 
+// WrongSecretError is ErrWrongSecret with the machine name that the peer claims.
+type WrongSecretError struct{ Peer string }
+
+func (*WrongSecretError) Error() string { return ErrWrongSecret.Error() }
+func (*WrongSecretError) Unwrap() error { return ErrWrongSecret }
+
 // Keys authenticates connections between machines. Each process generates a key, and signs its certificate with the
 // cluster key, an Ed25519 key derived from the cluster secret. Host names and clocks play no part, so nothing expires
 // and addresses may change. Keys is safe for concurrent use.
@@ -96,7 +102,7 @@ func (k *Keys) Pin() string { return k.pin }
 // Verify returns ErrWrongSecret unless the peer's certificate was signed with a secret that is currently accepted.
 func (k *Keys) Verify(state tls.ConnectionState) error {
 	if !slices.ContainsFunc(k.current().signers, func(signer ed25519.PublicKey) bool { return isSignedBy(state, signer) }) {
-		return ErrWrongSecret
+		return &WrongSecretError{Peer: PeerName(state)}
 	}
 	return nil
 }

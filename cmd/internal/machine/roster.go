@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"slices"
+	"strings"
 )
 
 const (
@@ -41,6 +42,13 @@ type Member struct {
 // NewName generates a machine name. Every empty data directory gets a new one, because NATS assumes that a server
 // with a known name still has its data.
 func NewName() string { return "m" + randomHex(3) }
+
+// IsName reports whether NewName may have generated a name.
+func IsName(name string) bool {
+	digits, ok := strings.CutPrefix(name, "m")
+	b, err := hex.DecodeString(digits)
+	return ok && err == nil && len(b) == 3
+}
 
 func randomHex(bytes int) string {
 	b := make([]byte, bytes)

@@ -29,6 +29,12 @@ type State struct {
 	Replaces string `json:"replaces,omitempty"` // while Joining: the machine that this one replaces
 	Roster   Roster `json:"roster"`
 
+	Settings Settings `json:"settings,omitempty"` // inherited when the machine joined
+
+	// Only the first machine has these, to notice that it has replaced a cluster by accident.
+	FoundedEmpty int64 `json:"founded_empty,omitempty"` // when it founded the cluster without any rooms, in Unix seconds
+	Contested    bool  `json:"contested,omitempty"`     // machines of another cluster have called it since
+
 	// Only the first machine has these, for its migration.
 	PredatesFiles bool   `json:"predates_files,omitempty"` // the SQLite files were created by a release without uploads
 	Migrated      string `json:"migrated,omitempty"`       // hash of the rooms at the switch, until the SQLite files are removed

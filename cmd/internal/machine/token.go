@@ -61,6 +61,9 @@ func IsToken(text string) bool {
 // IsFor reports whether the token was issued by the cluster with the given roster and secret. The secret may have been
 // rotated since, or the addresses changed, but hardly both.
 func (t Token) IsFor(roster Roster, secret []byte) bool {
+	if len(roster.Members) == 1 && len(t.Addrs) > 1 { // The machine has founded a new cluster at an address of the old one.
+		return false
+	}
 	return t.signer == NewToken(secret, t.Expires, nil).signer || slices.ContainsFunc(roster.Members, func(m Member) bool { return slices.Contains(t.Addrs, m.Addr) })
 }
 

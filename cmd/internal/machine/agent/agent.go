@@ -26,6 +26,8 @@ type Options struct {
 	Replaces string
 	Shards   int // 0 means 1
 
+	NewCluster bool // keep running although machines of another cluster call this address; see old_peers.go
+
 	// OnWaiting is called when the machine is part of the cluster, but cannot serve until other machines join,
 	// return, or finish the migration.
 	OnWaiting func()
@@ -41,10 +43,13 @@ type Agent struct {
 	client  *machine.Client
 	control net.Listener
 	peers   peerReports
+	foreign foreignCalls
+	abort   context.CancelCauseFunc // makes Run return an error; set by Run
 
-	store    atomic.Pointer[store.Store] // nil until the store has started
-	nodes    atomic.Pointer[nodes]       // nil until the nodes have started for the first time
-	progress atomic.Pointer[string]      // state of the migration; may be nil
+	store    atomic.Pointer[store.Store]      // nil until the store has started
+	nodes    atomic.Pointer[nodes]            // nil until the nodes have started for the first time
+	progress atomic.Pointer[string]           // state of the migration; may be nil
+	settings atomic.Pointer[machine.Settings] // as reported to other machines
 
 	closingFiles sync.WaitGroup // the SQLite files, after the migration
 
@@ -59,9 +64,20 @@ type Agent struct {
 func New(ctx context.Context, cfg app.Config, opts Options) (*Agent, error) {
 	a := &Agent{cfg: cfg, opts: opts, logger: cfg.Logger, ready: make(chan struct{})}
 	a.markReady = sync.OnceFunc(func() { close(a.ready) })
+	var err error
+	if a.cfg, err = cfg.Inherit(nil); err != nil { // A join compares the content of the rooms file.
+		return nil, err
+	}
 	state, err := a.setUp(ctx)
 	if err == nil {
 		a.keys, err = cfg.MachineKeys(state.Name)
+	}
+	if err == nil {
+		a.file = machine.NewFile(cfg.Data, state)
+		err = a.inheritSettings()
+	}
+	if err == nil && opts.NewCluster {
+		err = a.file.Update(func(s *machine.State) { s.FoundedEmpty, s.Contested = 0, false })
 	}
 	if err != nil {
 		if a.control != nil {
@@ -69,8 +85,9 @@ func New(ctx context.Context, cfg app.Config, opts Options) (*Agent, error) {
 		}
 		return nil, err
 	}
-	a.file, a.client = machine.NewFile(cfg.Data, state), machine.NewClient(a.keys)
+	a.client = machine.NewClient(a.keys)
 	a.cfg.Cluster = state.Cluster
+	a.warnOfLoopback()
 	return a, nil
 }
 
@@ -88,6 +105,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	defer a.client.Close()
 	serving, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
+	a.abort = fail
 	start := func(task func(context.Context) error) (stop func()) {
 		taskCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 		var running sync.WaitGroup
@@ -104,11 +122,13 @@ func (a *Agent) Run(ctx context.Context) error {
 	defer start(a.serveControl)()
 	err := a.finishJoining(serving)
 	if err == nil {
-		a.syncOnce(serving) // A replaced machine must find out before it starts anything.
-		err = a.checkNotRemoved()
+		// A replaced, copied or wiped machine must find out before it starts anything.
+		a.syncOnce(serving)
+		err = cmp.Or(a.checkNotRemoved(), a.awaitOldPeers(serving), serving.Err())
 	}
 	if err == nil {
 		defer start(a.syncPeers)()
+		defer start(a.findCluster)()
 		defer start(a.runStore)()
 		defer start(a.watchRoster)()
 		err = a.runNodes(serving)

@@ -61,7 +61,12 @@ func configFor(t *testing.T, dir string) app.Config {
 
 func startMachine(t *testing.T, dir string, opts Options) *testMachine {
 	t.Helper()
-	a, err := New(t.Context(), configFor(t, dir), opts)
+	return startWith(t, configFor(t, dir), opts)
+}
+
+func startWith(t *testing.T, cfg app.Config, opts Options) *testMachine {
+	t.Helper()
+	a, err := New(t.Context(), cfg, opts)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -162,7 +167,7 @@ func TestATokenOnlyEnrolls(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer client.Close()
-	if _, err := machine.List.Call(t.Context(), client, first.Self().Addr, struct{}{}); err == nil || !strings.Contains(err.Error(), machine.ErrWrongSecret.Error()) {
+	if _, err := machine.List.Call(t.Context(), client, first.Self().Addr, machine.ListRequest{}); err == nil || !strings.Contains(err.Error(), machine.ErrWrongSecret.Error()) {
 		t.Errorf("listing the machines with a token returned %v", err)
 	}
 }

@@ -37,6 +37,7 @@ func (a *Agent) serveControl(ctx context.Context) error {
 		Handler: mux, ReadTimeout: 10 * time.Second, IdleTimeout: time.Minute,
 		BaseContext: func(net.Listener) context.Context { return ctx }, ErrorLog: slog.NewLogLogger(a.logger.Handler(), slog.LevelDebug),
 	}
+	a.watchHandshakes(server, config)
 	defer context.AfterFunc(ctx, func() { server.Close() })()
 	return fmt.Errorf("control port: %w", server.Serve(tls.NewListener(a.control, config)))
 }

@@ -5,8 +5,12 @@
 // has three stores, those start their NATS servers, and the first machine migrates the rooms (migration.go). From then
 // on all machines are equal.
 //
+// A joining machine inherits the settings that must agree (settings.go). A new cluster stops if it has replaced another by
+// accident (old_peers.go).
+//
 // Run owns these tasks, and returns after all have ended:
 //   - the control port (control_server.go), and the exchange of reports with other machines (peers.go);
+//   - the search for a cluster that has moved to other addresses (addresses.go);
 //   - the store (store_lifecycle.go), with the loop that moves replicas and leaders (steering.go);
 //   - the nodes (nodes.go). They stop first, because shards hand over their rooms through the store.
 package agent

@@ -44,6 +44,9 @@ func (a *Agent) setUp(ctx context.Context) (machine.State, error) {
 	if err := os.MkdirAll(a.cfg.Data, 0o700); err != nil {
 		return state, fmt.Errorf("data directory: %w", err)
 	}
+	if !hasRooms(a.cfg.Data) {
+		state.FoundedEmpty = time.Now().Unix()
+	}
 	// The saved state would override --cluster, and make migrate reinstate a retired directory, so the storage must accept
 	// this start first.
 	log, err := app.OpenLog(a.cfg)
@@ -56,7 +59,18 @@ func (a *Agent) setUp(ctx context.Context) (machine.State, error) {
 	if _, _, err := membership.LoadSecret(a.cfg.Data, a.cfg.SecretFile, a.cfg.Secret); err != nil {
 		return state, err
 	}
-	return state, state.Save(a.cfg.Data)
+	if err := state.Save(a.cfg.Data); err != nil {
+		return state, err
+	}
+	a.logger.Info("founded a new cluster; to add this machine to an existing cluster instead, use px up --join TOKEN",
+		"machine", name, "data", a.cfg.Data, "empty", state.FoundedEmpty != 0)
+	return state, nil
+}
+
+// hasRooms reports whether a data directory has been used for SQLite storage.
+func hasRooms(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, "cluster.json"))
+	return err == nil
 }
 
 func (a *Agent) listen(addr machine.Addr) (err error) {
@@ -79,7 +93,8 @@ func (a *Agent) resume(ctx context.Context, state machine.State) (machine.State,
 		return state, err
 	}
 	if t := a.opts.Token; t != nil && !t.IsFor(state.Roster, keys.Secret().Present) {
-		return state, fmt.Errorf("data directory %s and the join token belong to different clusters: omit --join, or pass an empty directory with --data", a.cfg.Data)
+		return state, fmt.Errorf("data directory %s and the join token belong to different clusters: to keep the directory's cluster, remove --join or PX_JOIN; "+
+			"to join the token's cluster, empty the directory or pass an empty one with --data", a.cfg.Data)
 	}
 	moved := a.opts.Addr != "" && a.opts.Addr != self.Addr
 	if err = a.listen(cmp.Or(a.opts.Addr, self.Addr)); err == nil && !moved {
@@ -88,7 +103,7 @@ func (a *Agent) resume(ctx context.Context, state machine.State) (machine.State,
 	client := machine.NewClient(keys)
 	defer client.Close()
 	if isRunning(ctx, client, self) {
-		return state, fmt.Errorf("machine %s is already running with data directory %s, at address %s", self.Name, a.cfg.Data, self.Addr)
+		return state, explainRunning(self, a.cfg.Data)
 	}
 	if err != nil {
 		return state, err
@@ -109,8 +124,9 @@ func isRunning(ctx context.Context, client *machine.Client, m machine.Member) bo
 // enroll fetches the secret and the roster with the token, and saves them. The machine is added to the roster only
 // afterwards, by finishJoining, so that a crash cannot leave a machine in the roster that has no data directory.
 func (a *Agent) enroll(ctx context.Context) (state machine.State, err error) {
-	if _, err := os.Stat(filepath.Join(a.cfg.Data, "cluster.json")); err == nil {
-		return state, fmt.Errorf("data directory %s already has the rooms of a cluster, which would become inaccessible after joining: pass an empty directory with --data", a.cfg.Data)
+	if hasRooms(a.cfg.Data) {
+		return state, fmt.Errorf("data directory %s already has the rooms of a cluster, which would become inaccessible after joining: "+
+			"to serve these rooms, as after a restore, remove --join or PX_JOIN and pass --machine ADDR; to join, pass an empty directory with --data", a.cfg.Data)
 	}
 	client, err := machine.NewTokenClient(*a.opts.Token)
 	if err != nil {
@@ -118,7 +134,8 @@ func (a *Agent) enroll(ctx context.Context) (state machine.State, err error) {
 	}
 	defer client.Close()
 	self := machine.Member{Name: machine.NewName(), Addr: a.opts.Addr, NoStore: a.opts.NoStore}
-	reply, err := machine.Enroll.CallAny(ctx, client, a.opts.Token.Addrs, enrollTimeout, machine.JoinRequest{Member: self, Replaces: a.opts.Replaces})
+	request := machine.JoinRequest{Member: self, Replaces: a.opts.Replaces, Settings: a.cfg.GivenSettings()}
+	reply, err := machine.Enroll.CallAny(ctx, client, a.opts.Token.Addrs, enrollTimeout, request)
 	if err != nil {
 		return state, explainEnrollError(*a.opts.Token, err)
 	}
@@ -126,10 +143,17 @@ func (a *Agent) enroll(ctx context.Context) (state machine.State, err error) {
 	if err := a.listen(self.Addr); err != nil {
 		return state, err
 	}
+	state = machine.State{Name: self.Name, Cluster: reply.Cluster, Joining: true, Replaces: a.opts.Replaces, Roster: reply.Roster.With(self), Settings: reply.Settings}
+	if err := a.cfg.CheckMachineTLS(state); err != nil {
+		return state, err
+	}
+	if reply.Settings == nil {
+		a.logger.Warn("cannot inherit the cluster's settings, because the cluster runs an earlier release: " +
+			"start this machine with the same flags as the others, such as --retention and --tls-cert")
+	}
 	if err := a.saveSecret(reply.Secret); err != nil {
 		return state, err
 	}
-	state = machine.State{Name: self.Name, Cluster: reply.Cluster, Joining: true, Replaces: a.opts.Replaces, Roster: reply.Roster.With(self)}
 	return state, state.Save(a.cfg.Data)
 }
 
@@ -143,7 +167,7 @@ func explainEnrollError(token machine.Token, err error) error {
 	if errors.Is(err, machine.ErrWrongToken) || machine.IsTLSRefusal(err) {
 		return machine.ErrWrongToken
 	}
-	return cmp.Or(token.CheckExpiry(time.Now()), fmt.Errorf("cannot reach the cluster: %w; check that px is running at that address, and that the firewall allows the port", err))
+	return cmp.Or(token.CheckExpiry(time.Now()), fmt.Errorf("cannot reach the cluster: %w; check that px is running at that address, and that the firewall allows the port%s", err, hostsFileHint(token.Addrs...)))
 }
 
 // saveSecret writes the cluster secret to the data directory, unless this machine is configured with it already.

@@ -60,11 +60,14 @@ func (a *Agent) handleEnroll(r *http.Request, req machine.JoinRequest) (machine.
 	if err == nil {
 		err = a.checkJoin(r.Context(), req)
 	}
+	if err == nil {
+		err = a.checkSettings(req)
+	}
 	if err != nil {
 		return machine.Enrollment{}, machine.Reject(err)
 	}
 	a.logger.Info("sent the cluster secret to a machine that presented a valid join token", "machine", req.Member.Name, "from", host)
-	return machine.Enrollment{Addr: req.Member.Addr, Cluster: state.Cluster, Secret: secret, Roster: state.Roster}, nil
+	return machine.Enrollment{Addr: req.Member.Addr, Cluster: state.Cluster, Secret: secret, Roster: state.Roster, Settings: a.cfg.InheritableSettings()}, nil
 }
 
 func (a *Agent) handleAdmit(r *http.Request, req machine.JoinRequest) (machine.Roster, error) {
@@ -82,8 +85,8 @@ func (a *Agent) handleAdmit(r *http.Request, req machine.JoinRequest) (machine.R
 		reachable = isRunning(ctx, a.client, m)
 	}
 	if !reachable { // An unreachable voter would raise the majority for nothing.
-		return machine.Roster{}, machine.Reject(fmt.Errorf("machine %s cannot reach this machine at %s: allow ports %d to %d between the machines, or pass another address with --machine",
-			a.Self().Name, m.Addr.At(machine.PortControl), m.Addr.Port(machine.PortShard), m.Addr.Port(machine.PortControl)))
+		return machine.Roster{}, machine.Reject(fmt.Errorf("machine %s cannot reach this machine at %s: allow ports %d to %d between the machines, or pass another address with --machine%s",
+			a.Self().Name, m.Addr.At(machine.PortControl), m.Addr.Port(machine.PortShard), m.Addr.Port(machine.PortControl), hostsFileHint(m.Addr)))
 	}
 	changed := []machine.Member{}
 	if old, ok := a.roster().Find(req.Replaces); ok { // Remove before adding: a fourth voter would raise the majority to three.

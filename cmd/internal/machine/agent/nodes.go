@@ -140,9 +140,8 @@ func (a *Agent) awaitStreams(ctx context.Context) (roomlog.Log, error) {
 // startNodes starts the router and the shards. The caller must stop them, and then close log.
 func (a *Agent) startNodes(log roomlog.Log) (*nodes, error) {
 	state := a.file.State()
-	self, cfg := state.Self(), a.cfg
-	cfg.Name, cfg.Machine, cfg.Listen = self.Name, &self, cmp.Or(cfg.Listen, string(self.Addr))
-	cfg = cfg.OnMachine(state, self.Addr.Port(machine.PortRouterGossip))
+	self, cfg := state.Self(), a.cfg.ForMachine(state)
+	a.publishSettings(cfg.WithStorageDefaults(log).EffectiveSettings(!self.NoStore))
 	n := &nodes{done: make(chan struct{})}
 	var run func(context.Context) error
 	if self.NoStore { // A router on each of many machines would only add heartbeats and gossip.
@@ -165,6 +164,9 @@ func (a *Agent) startNodes(log roomlog.Log) (*nodes, error) {
 		defer close(n.done)
 		var watching sync.WaitGroup
 		watching.Go(func() { a.awaitReady(ctx, n) })
+		if n.router != nil {
+			watching.Go(func() { a.reportFaults(ctx, n.router) })
+		}
 		if state.SQLite {
 			watching.Go(func() { a.reportWaiting(ctx, n.router) })
 		}

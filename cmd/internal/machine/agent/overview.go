@@ -1,9 +1,12 @@
 package agent
 
 import (
+	"context"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
+	"sync"
 
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/cmd/internal/machine/store"
@@ -36,8 +39,12 @@ func (a *Agent) waitingFor() string {
 	return fmt.Sprintf("waiting for the machines' embedded NATS servers to connect to each other on port %d", a.Self().Addr.Port(machine.PortRoutes))
 }
 
-func (a *Agent) handleList(r *http.Request, _ struct{}) (machine.Overview, error) {
+func (a *Agent) handleList(r *http.Request, req machine.ListRequest) (machine.Overview, error) {
 	roster := a.roster()
+	var silent []string
+	if req.Probe {
+		silent = a.silentStores(r.Context())
+	}
 	overview := machine.Overview{Replicated: roster.Replicated, Waiting: a.waitingFor()}
 	var streams []store.Stream
 	if s := a.store.Load(); s != nil {
@@ -54,7 +61,7 @@ func (a *Agent) handleList(r *http.Request, _ struct{}) (machine.Overview, error
 	replicas, leaders := store.Count(streams)
 	for _, m := range roster.Current() {
 		status := machine.Status{Name: m.Name, Addr: m.Addr, Store: !m.NoStore, State: machine.StateUp, Replicas: replicas[m.Name], Leaders: leaders[m.Name]}
-		if _, up := a.reportOf(m); !up {
+		if _, up := a.reportOf(m); !up || slices.Contains(silent, m.Name) {
 			status.State = machine.StateDown
 		} else if m.Stage == machine.Leaving {
 			status.State = machine.StateLeaving
@@ -62,4 +69,20 @@ func (a *Agent) handleList(r *http.Request, _ struct{}) (machine.Overview, error
 		overview.Machines = append(overview.Machines, status)
 	}
 	return overview, nil
+}
+
+// silentStores returns the names of the other stores that do not respond now.
+func (a *Agent) silentStores(ctx context.Context) []string {
+	others, _ := a.otherStores()
+	names := make([]string, len(others))
+	var calls sync.WaitGroup
+	for i, m := range others {
+		calls.Go(func() {
+			if !isRunning(ctx, a.client, m) {
+				names[i] = m.Name
+			}
+		})
+	}
+	calls.Wait()
+	return slices.DeleteFunc(names, func(name string) bool { return name == "" })
 }

@@ -20,6 +20,8 @@ const (
 	missedSyncs = 3
 )
 
+var errOtherCluster = errors.New("the two machines have the same secret, but belong to different clusters")
+
 // peerReports remembers the newest report of each machine.
 type peerReports struct {
 	mu     sync.Mutex
@@ -31,6 +33,8 @@ type peerReport struct {
 	pin      string
 	routes   []string
 	progress string
+	nodes    []string
+	settings machine.Settings
 }
 
 func (p *peerReports) set(r machine.Report) {
@@ -39,7 +43,7 @@ func (p *peerReports) set(r machine.Report) {
 	if p.byName == nil {
 		p.byName = map[string]peerReport{}
 	}
-	p.byName[r.Name] = peerReport{at: time.Now(), pin: r.Pin, routes: r.Routes, progress: r.Progress}
+	p.byName[r.Name] = peerReport{at: time.Now(), pin: r.Pin, routes: r.Routes, progress: r.Progress, nodes: r.Nodes, settings: r.Settings}
 }
 
 // get returns a machine's report, or false if it has not sent one recently.
@@ -65,12 +69,12 @@ func (a *Agent) reportOf(m machine.Member) (peerReport, bool) {
 		return a.peers.get(m)
 	}
 	own := a.report()
-	return peerReport{routes: own.Routes, progress: own.Progress}, true
+	return peerReport{routes: own.Routes, progress: own.Progress, settings: own.Settings}, true
 }
 
 func (a *Agent) report() machine.Report {
 	state := a.file.State()
-	r := machine.Report{Name: state.Name, Roster: state.Roster, Pin: a.keys.Pin()}
+	r := machine.Report{Name: state.Name, Roster: state.Roster, Pin: a.keys.Pin(), Nodes: a.activeNodes(), Settings: *a.settings.Load()}
 	if s := a.store.Load(); s != nil {
 		r.Routes = s.Routes()
 	}
@@ -83,13 +87,21 @@ func (a *Agent) report() machine.Report {
 // receive processes another machine's report.
 func (a *Agent) receive(r machine.Report) error {
 	if r.Roster.ID != a.roster().ID {
-		return errors.New("the two machines have the same secret, but belong to different clusters")
+		return errOtherCluster
+	}
+	if err := checkNotCopied(a.file.State(), r.Roster); err != nil {
+		a.abort(err)
+		return err
 	}
 	a.peers.set(r)
 	return a.file.Update(func(s *machine.State) { s.Roster = s.Roster.Merge(r.Roster) })
 }
 
-func (a *Agent) handleSync(_ *http.Request, req machine.SyncRequest) (machine.Report, error) {
+func (a *Agent) handleSync(r *http.Request, req machine.SyncRequest) (machine.Report, error) {
+	if req.Roster.ID != a.roster().ID {
+		a.noteForeignCall(r.RemoteAddr)
+		return machine.Report{}, machine.Reject(errOtherCluster)
+	}
 	if name := a.Self().Name; req.To != name {
 		return machine.Report{}, fmt.Errorf("the request reached the wrong machine: this is machine %s, not %s; check the addresses in px machine list", name, req.To)
 	}
@@ -153,14 +165,14 @@ func (a *Agent) syncLoop(ctx context.Context, name string) {
 		if m.Stage == machine.Removed { // That exchange has told the machine, if it is running.
 			return
 		}
-		if refusals++; !errors.Is(err, machine.ErrWrongSecret) && !machine.IsTLSRefusal(err) {
+		if refusals++; !isRefusal(err) {
 			refusals = 0
 		}
 		switch refusals {
 		case 1: // Each rotation causes one refusal, on the connection that used the old secret.
 			continue
 		case missedSyncs:
-			a.logger.Warn("cannot connect to a machine, because its cluster secret differs from this machine's: copy the current secret file to the machine that missed the rotation, and restart px there", "machine", name)
+			a.logger.Warn(explainRefusal(m, err), "machine", name)
 		}
 		select {
 		case <-ctx.Done():

@@ -1,0 +1,84 @@
+package agent
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/machine"
+	"positivity-exchange/comms"
+	"positivity-exchange/membership"
+	"positivity-exchange/resources/ctxtime"
+)
+
+// gossipGrace is how long gossip may lack a running node before that is a fault. Nodes that were cut off from each
+// other need a few seconds to meet again.
+const gossipGrace = 15 * time.Second
+
+// reportFaults shows in the router's status what only the reports of other machines reveal, until ctx ends.
+func (a *Agent) reportFaults(ctx context.Context, router *app.Router) {
+	unheard := unheardMachines{}
+	for ctxtime.Sleep(ctx, syncInterval) == nil {
+		running := map[machine.Member][]string{}
+		for _, m := range a.roster().Current() {
+			if report, up := a.peers.get(m); up {
+				running[m] = report.nodes
+			}
+		}
+		gossip := unheard.faults(running, router.Members(), time.Now())
+		router.SetFaults("machines", slices.Concat(a.settingFaults(), gossip, a.oldPeerFaults())...)
+	}
+}
+
+// unheardMachines records since when gossip lacks a running node of each machine.
+type unheardMachines map[string]time.Time
+
+// faults compares the nodes that machines report as running with the nodes that gossip has found.
+func (u unheardMachines) faults(running map[machine.Member][]string, found []membership.Member, now time.Time) (faults []comms.Fault) {
+	isMissing := func(node string) bool {
+		return !slices.ContainsFunc(found, func(m membership.Member) bool { return m.Name == node })
+	}
+	before := maps.Clone(u)
+	clear(u)
+	for m, nodes := range running {
+		if !slices.ContainsFunc(nodes, isMissing) {
+			continue
+		}
+		u[m.Name] = cmp.Or(before[m.Name], now)
+		if now.Sub(u[m.Name]) >= gossipGrace {
+			faults = append(faults, comms.Fault{
+				What: "gossip does not reach machine " + m.Name + ", although px is running there",
+				Remedy: fmt.Sprintf("in the firewalls of all machines, allow TCP and UDP to the gossip ports, which are %d and %d on %s",
+					m.Addr.Port(machine.PortRouterGossip), m.Addr.Port(machine.PortShardGossip), m.Addr.Host()),
+			})
+		}
+	}
+	slices.SortFunc(faults, func(a, b comms.Fault) int { return cmp.Compare(a.What, b.What) })
+	return faults
+}
+
+// activeNodes returns the names of this machine's nodes that serve clients.
+func (a *Agent) activeNodes() (names []string) {
+	n := a.nodes.Load()
+	if n == nil {
+		return nil
+	}
+	select {
+	case <-n.done:
+		return nil
+	default:
+	}
+	if n.router != nil && n.router.Self().State == membership.StateActive {
+		names = append(names, n.router.Self().Name)
+	}
+	for _, s := range n.shards {
+		if s.Self().State == membership.StateActive {
+			names = append(names, s.Self().Name)
+		}
+	}
+	return names
+}

@@ -1,0 +1,68 @@
+package agent
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/machine"
+)
+
+func TestSettingsAreInheritedOnlyWhenJoining(t *testing.T) {
+	t.Parallel()
+	const month = 30 * 24 * time.Hour
+	cfg := configFor(t, t.TempDir())
+	cfg.Retention = month
+	first := startWith(t, cfg, Options{Addr: freeAddr(t), NewCluster: true})
+	second := first.join(t)
+	restart := func(given ...string) {
+		t.Logf("the second machine has stopped: %v", second.stop())
+		cfg := configFor(t, second.cfg.Data)
+		cfg.GivenFlags = given
+		second = startWith(t, cfg, Options{})
+	}
+	restart()
+	if second.cfg.Retention != month {
+		t.Errorf("the second machine has retention %v, want %v", second.cfg.Retention, month)
+	}
+	if faults := first.settingFaults(); len(faults) > 0 {
+		t.Errorf("got faults %v", faults)
+	}
+
+	restart("retention")
+	restart() // The state is now that of a machine that joined with an earlier release.
+	eventually(t, "both machines report the disagreement", func() bool {
+		return len(first.settingFaults()) == 1 && len(second.settingFaults()) == 1
+	})
+	restart()
+	if second.cfg.Retention != 0 {
+		t.Errorf("the second machine has taken over retention %v", second.cfg.Retention)
+	}
+}
+
+func TestConflictingSettingsRejectAJoin(t *testing.T) {
+	t.Parallel()
+	first := startMachine(t, t.TempDir(), Options{Addr: freeAddr(t), NewCluster: true})
+	<-first.Ready()
+	for want, joining := range map[string]app.Config{
+		"--retention is 1h on this machine, but off on":     {Retention: time.Hour},
+		"--file-space is off on this machine, but 1GB on":   {FileSpace: -1},
+		"--tls-cert is set on this machine, but not set on": {TLS: app.TLS{Cert: "cert.pem", Key: "key.pem"}},
+		"must also serve TLS":                               {TLS: app.TLS{CA: "ca.pem"}},
+	} {
+		joining.Data, joining.Logger = filepath.Join(t.TempDir(), "data"), first.logger
+		_, err := New(t.Context(), joining, Options{Addr: freeAddr(t), Token: first.token(time.Hour)})
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got error %v, want one with %q", err, want)
+		}
+		if _, err := os.Stat(joining.Data); err == nil {
+			t.Errorf("%s: the data directory was created", want)
+		}
+	}
+	if err := first.checkSettings(machine.JoinRequest{}); err != nil {
+		t.Errorf("a machine of an earlier release got %v", err)
+	}
+}

@@ -1,0 +1,29 @@
+package machine
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestJoiningMachineMustAgreeOrInherit(t *testing.T) {
+	agreed := map[string]Settings{"m1": {"retention": "30d"}, "m2": {"retention": "30d"}, "old": nil}
+	split := map[string]Settings{"m1": {"retention": "30d"}, "m2": {"retention": "off"}, "m3": {"retention": "off"}}
+	for _, test := range []struct {
+		joining Settings
+		cluster map[string]Settings
+		want    string // part of the error; empty: none
+	}{
+		{Settings{}, agreed, ""},
+		{Settings{"retention": "30d"}, agreed, ""},
+		{Settings{"of-a-newer-release": "on"}, agreed, ""},
+		{Settings{"retention": "off"}, agreed, "--retention is off on this machine, but 30d on m1, m2"},
+		{Settings{}, split, "--retention cannot be inherited, because it is 30d on m1; off on m2, m3"},
+		{Settings{"retention": "off"}, split, ""},
+		{Settings{"retention": "1d"}, split, "--retention is 1d on this machine"},
+	} {
+		err := CheckSettings(test.joining, test.cluster)
+		if (err == nil) != (test.want == "") || err != nil && !strings.Contains(err.Error(), test.want) {
+			t.Errorf("%v joining %v: got error %v, want %q", test.joining, test.cluster, err, test.want)
+		}
+	}
+}
