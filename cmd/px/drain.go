@@ -27,7 +27,8 @@ func drainCommand() *cli.Command {
 			"  partitions  the number of partitions (groups of rooms) that are still on the shard\n" +
 			"  sessions  the number of client sessions that are still on the shard\n" +
 			"  left  true once the shard has left the cluster",
-		Flags: append(secretFlags(), routerFlag(), cmdline.IgnoreEnvironment(linesJSONFlag())),
+		Flags: append(secretFlags(), routerFlag(), cmdline.IgnoreEnvironment(linesJSONFlag()),
+			cmdline.IgnoreEnvironment(cmdline.BoolFlag("yes", "do not prompt for confirmation, and drain the shard even if rooms stop accepting messages"))),
 		Action: func(c *cli.Context) error {
 			var report comms.StatusReport
 			err := runQuery(c, cmdline.RequireArgs(c, 1, "one shard"), "", func(ctx context.Context, s *client.Session) (err error) {
@@ -63,9 +64,11 @@ func drain(c *cli.Context, report comms.StatusReport) error {
 		return m.Role == string(membership.RoleShard) && m.Name != name && m.State == string(membership.StateActive)
 	}) {
 		fmt.Fprintln(os.Stderr, "px: no other shard is active, so the rooms will be unavailable until one starts")
-		if err := cmdline.ConfirmInteractive(c.Context, "Drain "+name+" anyway, and stop serving all rooms?"); err != nil {
+		if err := confirmDrain(c, "Drain "+name+" anyway, and stop serving all rooms?"); err != nil {
 			return err
 		}
+	} else if err := confirmDrainRisk(c, name, admin.CheckDrain(c.Context, secretDataDir(c), secret, report, name)); err != nil {
+		return err
 	}
 	toShards, err := nodeDialer(c)
 	if err != nil {
@@ -90,6 +93,29 @@ func drain(c *cli.Context, report comms.StatusReport) error {
 		return service.ErrInterrupted
 	}
 	return admin.ExplainSecret(secretSource(c), name, err)
+}
+
+// confirmDrainRisk returns nil if the shard may be drained despite the risk. Scripts need --yes to cause an outage.
+func confirmDrainRisk(c *cli.Context, shard string, risk admin.DrainRisk) error {
+	if risk.Reason == "" {
+		return nil
+	}
+	if risk.Outage && !c.Bool("yes") && !cmdline.Prompts(c) {
+		return fmt.Errorf("%s, or add --yes to drain anyway", risk.Reason)
+	}
+	if risk.Outage {
+		return cmdline.LogAndConfirm(c, "Drain "+shard+" anyway?", risk.Reason)
+	}
+	fmt.Fprintln(os.Stderr, "px:", risk.Reason)
+	return confirmDrain(c, "Drain "+shard+" anyway?")
+}
+
+// confirmDrain prompts in a terminal, unless --yes is set.
+func confirmDrain(c *cli.Context, question string) error {
+	if c.Bool("yes") {
+		return nil
+	}
+	return cmdline.ConfirmInteractive(c.Context, question)
 }
 
 // printDrainProgress prints one progress report of a draining shard.

@@ -176,6 +176,9 @@ func (c *Client) Drain(ctx context.Context, report comms.StatusReport, shard com
 	if err := CheckDataDir(c.opts.DataDir, report); err != nil {
 		return err
 	}
+	if risk := CheckDrain(ctx, c.opts.DataDir, c.secret, report, shard.Name); risk.Outage {
+		return errors.New(risk.Reason)
+	}
 	err := app.Drain(ctx, c.opts.Dial, shard.Client, shard.Name, c.secret.Present, func(comms.DrainProgress) {})
 	return ExplainSecret(c.opts.SecretSource, shard.Name, err)
 }
