@@ -139,8 +139,9 @@ func nodeConfig(c *cli.Context, logTo io.Writer) (app.Config, error) {
 	if cfg.LimitExempt, err = parseLimitExempt(c.StringSlice("limit-exempt")); err != nil {
 		return app.Config{}, err
 	}
+	pushHosts := slices.DeleteFunc(slices.Clone(c.StringSlice("push-host")), func(host string) bool { return host == "off" })
 	var bad string
-	if cfg.PushHosts, bad = push.ParseHosts(slices.DeleteFunc(c.StringSlice("push-host"), func(host string) bool { return host == "off" })); bad != "" {
+	if cfg.PushHosts, bad = push.ParseHosts(pushHosts); bad != "" {
 		return app.Config{}, cmdline.Usagef("--push-host %q: use a host, such as ntfy.sh or ntfy.lan:2586, or a network, such as 10.0.0.0/8", bad)
 	}
 	if path := c.String("push-token-file"); path != "" {

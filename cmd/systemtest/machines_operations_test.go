@@ -35,7 +35,6 @@ func TestLongThreeMachinesSurviveOperatorMistakes(t *testing.T) {
 	first, second, third := newFirstMachineHost(t), newMachineHost(t), newMachineHost(t)
 	lost := first.up("--retention", "30d", "--file-space", "off", "--new-cluster")
 	token := strings.TrimSpace(first.px("machine", "token"))
-	second.expect(1, "--retention is off on this machine, but 30d", "up", "--machine", second.addr, "--join", token, "--retention", "off")
 	others := []*process{second.up("--join", token), third.up("--join", token, "--retention", "720h")}
 	first.await("10 of 10 streams have 3 current replicas", "machine", "list")
 	for _, h := range []machineHost{first, second, third} {
@@ -64,6 +63,28 @@ func TestLongThreeMachinesSurviveOperatorMistakes(t *testing.T) {
 		p.kill()
 	}
 	user.expect(0, "a different cluster responds", "send", "--room", "general", "to the new cluster")
+}
+
+// A flag that restates its default must not be mistaken for a missing one, and silently inherited.
+func TestJoinWithExplicitDefaultsIsRejected(t *testing.T) {
+	t.Parallel()
+	first, second := newFirstMachineHost(t), newMachineHost(t)
+	flags, defaults := []string{"--new-cluster"}, []string{"up", "--machine", second.addr}
+	settings := [][3]string{
+		{"--retention", "30d", "off"}, {"--file-space", "off", "1GB"}, {"--rate-limit", "5", "50"}, {"--presence-limit", "off", "1000"},
+		{"--anonymous-read", "off", "on"}, {"--push-host", "127.0.0.1:1", "off"}, {"--push-delay", "5s", "1m"},
+		{"--limit-exempt", "off", "127.0.0.0/8"},
+	}
+	for _, s := range settings {
+		flags, defaults = append(flags, s[0], s[1]), append(defaults, s[0], s[2])
+	}
+	first.up(flags...)
+	_, errs, status := runCommand(second.command(append(defaults, "--join", strings.TrimSpace(first.px("machine", "token")))...))
+	for _, s := range settings {
+		if status != 1 || !strings.Contains(errs, s[0]+" differs") {
+			t.Errorf("%s: status %d: %s", s[0], status, errs)
+		}
+	}
 }
 
 func TestEmptyJoinValueIsReported(t *testing.T) {

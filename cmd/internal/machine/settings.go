@@ -38,19 +38,19 @@ func CheckSettings(joining Settings, byMachine map[string]Settings) error {
 	for _, flag := range slices.Sorted(maps.Keys(joining)) {
 		values := machinesByValue(byMachine, flag)
 		if len(values) > 0 && values[joining[flag]] == nil {
-			problems = append(problems, fmt.Sprintf("--%s is %s on this machine, but %s", flag, joining[flag], describeValues(values)))
+			problems = append(problems, fmt.Sprintf("--%s differs (%s here; %s)", flag, joining[flag], describeValues(values)))
 		}
 	}
 	for _, d := range Disagreements(byMachine) {
 		if _, given := joining[d.Flag]; !given {
-			problems = append(problems, fmt.Sprintf("--%s cannot be inherited, because it is %s", d.Flag, d.Values))
+			problems = append(problems, fmt.Sprintf("--%s cannot be inherited (%s)", d.Flag, d.Values))
 		}
 	}
 	if len(problems) == 0 {
 		return nil
 	}
 	return fmt.Errorf("cannot join, because all machines must have the same settings: %s. "+
-		"Set these flags on this machine as in the cluster; see px help clustering", strings.Join(problems, ". "))
+		"Set these flags on this machine as in the cluster; see px help clustering", strings.Join(problems, ", "))
 }
 
 // machinesByValue returns the sorted names of the machines that have each value of a flag.

@@ -16,10 +16,10 @@ func TestJoiningMachineMustAgreeOrInherit(t *testing.T) {
 		{Settings{}, agreed, ""},
 		{Settings{"retention": "30d"}, agreed, ""},
 		{Settings{"of-a-newer-release": "on"}, agreed, ""},
-		{Settings{"retention": "off"}, agreed, "--retention is off on this machine, but 30d on m1, m2"},
-		{Settings{}, split, "--retention cannot be inherited, because it is 30d on m1; off on m2, m3"},
+		{Settings{"retention": "off"}, agreed, "--retention differs (off here; 30d on m1, m2)"},
+		{Settings{}, split, "--retention cannot be inherited (30d on m1; off on m2, m3)"},
 		{Settings{"retention": "off"}, split, ""},
-		{Settings{"retention": "1d"}, split, "--retention is 1d on this machine"},
+		{Settings{"retention": "1d"}, split, "--retention differs (1d here;"},
 	} {
 		err := CheckSettings(test.joining, test.cluster)
 		if (err == nil) != (test.want == "") || err != nil && !strings.Contains(err.Error(), test.want) {

@@ -48,10 +48,10 @@ func TestConflictingSettingsRejectAJoin(t *testing.T) {
 	first := startMachine(t, t.TempDir(), Options{Addr: freeAddr(t), NewCluster: true})
 	<-first.Ready()
 	for want, joining := range map[string]app.Config{
-		"--retention is 1h on this machine, but off on":     {Retention: time.Hour},
-		"--file-space is off on this machine, but 1GB on":   {FileSpace: -1},
-		"--tls-cert is set on this machine, but not set on": {TLS: app.TLS{Cert: "cert.pem", Key: "key.pem"}},
-		"must also serve TLS":                               {TLS: app.TLS{CA: "ca.pem"}},
+		"--retention differs (1h here; off on":     {Retention: time.Hour},
+		"--file-space differs (off here; 1GB on":   {FileSpace: -1},
+		"--tls-cert differs (set here; not set on": {TLS: app.TLS{Cert: "cert.pem", Key: "key.pem"}},
+		"must also serve TLS":                      {TLS: app.TLS{CA: "ca.pem"}},
 	} {
 		joining.Data, joining.Logger = filepath.Join(t.TempDir(), "data"), first.logger
 		_, err := New(t.Context(), joining, Options{Addr: freeAddr(t), Token: first.token(time.Hour)})
