@@ -23,6 +23,7 @@ type Filter struct {
 	terms   []term
 	literal *comms.Finder // nil if substrings do not match
 	folded  []byte        // reused for each text
+	joined  []byte        // folded without the markers that clients may hide; empty if it has no markers
 }
 
 // NewFilter returns the filter for the fields Text and Words of a comms.SearchRoom.
@@ -57,8 +58,17 @@ func (f *Filter) Matches(author string, unixMilli int64, text string) bool {
 // hasTerms reports whether text contains all terms.
 func (f *Filter) hasTerms(text string) bool {
 	f.folded = appendFolded(f.folded[:0], text)
+	f.joined = f.joined[:0]
 	for i := range f.terms {
-		if start, _ := f.terms[i].find(f.folded, 0); start < 0 {
+		if f.terms[i].occursIn(f.folded) {
+			continue
+		}
+		if len(f.joined) == 0 && hasMarker(f.folded) {
+			for from, to := range outsideMarkers(f.folded) {
+				f.joined = append(f.joined, f.folded[from:to]...)
+			}
+		}
+		if !f.terms[i].occursIn(f.joined) {
 			return false
 		}
 	}
@@ -79,25 +89,39 @@ func Hits(typed, text string) (hits []Hit) {
 		}
 	}
 	origins = append(origins, len(text))
+	var joined []byte
+	var joinedOrigins []int // for each byte of joined, its offset in folded
+	for from, to := range outsideMarkers(folded) {
+		joined = append(joined, folded[from:to]...)
+		for at := from; at < to; at++ {
+			joinedOrigins = append(joinedOrigins, at)
+		}
+	}
+	add := func(start, last int) {
+		next := last + 1
+		for origins[next] == origins[last] { // The match ends within a character, such as ß.
+			next++
+		}
+		hits = append(hits, Hit{origins[start], origins[next]})
+	}
 	terms := parseTerms(Parse(typed, time.Now()).Words.Terms)
 	if len(terms) > 1 {
 		var phrase term
 		for _, t := range terms {
 			phrase = term{append(phrase.words, t.words...), t.whole}
 		}
-		if start, _ := phrase.find(folded, 0); start >= 0 {
+		if phrase.occursIn(folded) || phrase.occursIn(joined) {
 			terms = []term{phrase}
 		}
 	}
 	for _, t := range terms {
 		for start, end := t.find(folded, 0); start >= 0; start, end = t.find(folded, end) {
-			next := end
-			for origins[next] == origins[end-1] { // The match ends within a character, such as ß.
-				next++
-			}
-			hits = append(hits, Hit{origins[start], origins[next]})
+			add(start, end-1)
+		}
+		for start, end := t.find(joined, 0); start >= 0; start, end = t.find(joined, end) {
+			add(joinedOrigins[start], joinedOrigins[end-1])
 		}
 	}
-	slices.SortFunc(hits, func(a, b Hit) int { return cmp.Compare(a.From, b.From) })
-	return hits
+	slices.SortFunc(hits, func(a, b Hit) int { return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.To, b.To)) })
+	return slices.Compact(hits)
 }

@@ -2,6 +2,7 @@ package wordsearch
 
 import (
 	"bytes"
+	"iter"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -89,6 +90,48 @@ func (t *term) find(text []byte, from int) (start, end int) {
 	}
 }
 
+func (t *term) occursIn(text []byte) bool {
+	start, _ := t.find(text, 0)
+	return start >= 0
+}
+
+// hasMarker reports whether folded text contains a formatting marker. It runs on every scanned message, and
+// bytes.IndexByte is much faster than bytes.IndexAny.
+func hasMarker(text []byte) bool {
+	for i := range len(markupSigns) {
+		if bytes.IndexByte(text, markupSigns[i]) >= 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// outsideMarkers yields the bounds of the parts of folded text between the markers that clients may hide. Joined, they
+// contain each word as it is displayed. Clients never hide a marker within a word, as in snake_case and 2*3.
+func outsideMarkers(text []byte) iter.Seq2[int, int] {
+	return func(yield func(from, to int) bool) {
+		from := 0
+		for at := 0; ; {
+			i := bytes.IndexAny(text[at:], markupSigns)
+			if i < 0 {
+				yield(from, len(text))
+				return
+			}
+			start := at + i
+			at = len(text) - len(bytes.TrimLeft(text[start:], markupSigns))
+			before, _ := utf8.DecodeLastRune(text[:start])
+			after, _ := utf8.DecodeRune(text[at:])
+			if isOneWord(before, after) {
+				continue
+			}
+			if !yield(from, start) {
+				return
+			}
+			from = at
+		}
+	}
+}
+
 // matchRest returns the end of a match whose first word ends at offset at, or -1.
 func (t *term) matchRest(text []byte, at int) int {
 	for _, word := range t.words[1:] {
@@ -113,7 +156,12 @@ func (t *term) matchRest(text []byte, at int) int {
 func isBoundary(text []byte, at int) bool {
 	before, _ := utf8.DecodeLastRune(text[:at])
 	after, _ := utf8.DecodeRune(text[at:])
-	return !continuesLetter(after) && (!isWordRune(before) || !isWordRune(after) || isUnspaced(before) || isUnspaced(after))
+	return !continuesLetter(after) && !isOneWord(before, after)
+}
+
+// isOneWord reports whether two adjacent characters certainly belong to the same word.
+func isOneWord(before, after rune) bool {
+	return isWordRune(before) && isWordRune(after) && !isUnspaced(before) && !isUnspaced(after)
 }
 
 func isWordRune(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) || unicode.IsMark(r) }

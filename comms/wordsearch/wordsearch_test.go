@@ -17,6 +17,8 @@ func TestMatchingInAllNormalForms(t *testing.T) {
 	for _, c := range []struct{ text, matches, misses string }{ // queries are separated by |
 		{"the build of main failed again", `build failed|FAILED  build |bui fail|fail*|"main failed"|“main failed”|"main fai|"main fai*"|again?`, `uild|build passed|"build failed"|"main fail"|"mai failed"`},
 		{"the **build** _failed_, `go vet` too", `"build failed"|"failed go vet"|*build*|~~vet~~`, `"build vet"`},
+		{"请**今天**提交 `main.go`:12", `今天提交|请今天|"请今天提交"|main.go:12|12 请今天`, "请提交|main.go:13"},
+		{"*well*-known `a_b`'s 2*3*4", "well-known|known|a_b's|2*3", "ab|234"},
 		{"lunch is with João", "joao|JOÃO|joáo", "joan"},
 		{"Łódź Straße Ærø œuvre ﬁle Việt", "lodz strasse aero oeuvre file viet|STRAẞE", "odz"},
 		{"don’t say “no”", `don't|don’t|"say no"|‘no’`, "won't"},
@@ -69,12 +71,12 @@ func TestParseFilters(t *testing.T) {
 }
 
 func TestHitsReferToTheOriginalText(t *testing.T) {
-	text := "Joa\u0303o, die STRAßE: *main* failed"
+	text := "Joa\u0303o, die STRAßE: *main* failed `a.go`:1"
 	var got []string
-	for _, hit := range Hits(`"main failed" from:die stras joao`, text) {
+	for _, hit := range Hits(`"main failed" from:die stras joao a.go:1`, text) {
 		got = append(got, text[hit.From:hit.To])
 	}
-	if want := []string{"Joa\u0303o", "STRAß", "main* failed"}; !reflect.DeepEqual(got, want) {
+	if want := []string{"Joa\u0303o", "STRAß", "main* failed", "a.go`:1"}; !reflect.DeepEqual(got, want) {
 		t.Errorf("%q, want %q", got, want)
 	}
 }
