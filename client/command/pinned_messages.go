@@ -17,12 +17,12 @@ import (
 // pinExcerptLength is how many characters of each message /pins prints.
 const pinExcerptLength = 200
 
-// runPin implements /pin, which pins the given message, or else the selected or newest one.
+// runPin implements /pin, which pins the given message, or else the selected or newest displayed one.
 func runPin(p Program, line syntax.Parsed) bool {
 	st := p.State()
 	seq, ok := messageNumber(line.Args, st.Chosen)
 	for _, l := range slices.Backward(st.Current().Lines) {
-		if seq == 0 && l.IsMessage() {
+		if seq == 0 && l.IsMessage() && !st.Personal.Hides(l) {
 			seq = l.Seq
 		}
 	}
