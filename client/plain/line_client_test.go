@@ -497,3 +497,13 @@ func TestScriptWaitsForEveryRequestOfACommand(t *testing.T) {
 		}
 	})
 }
+
+// The client has seen no message from the account, so only the record shows that the name is registered.
+func TestFetchedMessageOfGuestIsMarked(t *testing.T) {
+	var out strings.Builder
+	p := lineClient{Options: Options{Out: &out}}
+	p.printNumbered("", "go", comms.Record{Kind: comms.KindMessage, Seq: 7, User: "mia", Taken: true, Content: "a\nb"})
+	if want := "#go 7 mia?: a / b\n"; out.String() != want {
+		t.Errorf("printed %q, want %q", out.String(), want)
+	}
+}

@@ -140,7 +140,7 @@ func (p *lineClient) printMatches() {
 			before = time.UnixMilli(m.Time).In(zone).Format("2006-01-02 15:04 ")
 		}
 		rec := p.st.UpToDate(s.initialState, m.Room, []comms.Record{m.Record})[0]
-		p.print("%s", textio.FormatWithPrefix(fmt.Sprintf("%s%s %d ", before, p.st.Label(m.Room), rec.Seq), rec.User, strings.ReplaceAll(rec.Content, "\n", " / ")))
+		p.printNumbered(before, m.Room, rec)
 	}
 	failed, reason := s.Failed()
 	for _, room := range failed {
@@ -162,4 +162,11 @@ func (p *lineClient) printMatches() {
 	case !s.singleRoom && back < math.MaxInt64:
 		p.Say("%d found, searched back to %s; enter /find for older matches", len(page), time.UnixMilli(back).In(zone).Format("2006-01-02 15:04"))
 	}
+}
+
+// printNumbered prints a fetched message on one line, with its room and number.
+func (p *lineClient) printNumbered(before, room string, rec comms.Record) {
+	before += fmt.Sprintf("%s %d ", p.st.Label(room), rec.Seq)
+	author := p.st.Author(state.Line{Record: rec})
+	p.print("%s", textio.FormatWithPrefix(before, author, strings.ReplaceAll(rec.Content, "\n", " / ")))
 }

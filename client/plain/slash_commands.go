@@ -12,7 +12,6 @@ import (
 	"positivity-exchange/client/command"
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
-	"positivity-exchange/client/textio"
 	"positivity-exchange/comms"
 )
 
@@ -239,7 +238,7 @@ func (p *lineClient) printPageAt(target string, zone *time.Location) {
 			p.st = p.st.WithHistory(room, page) // so that /reply and /react accept the printed numbers
 			for _, rec := range records {
 				if rec.Kind == comms.KindMessage && !p.st.Personal.Hides(state.Line{Record: rec}) {
-					p.print("%s", textio.FormatWithPrefix(fmt.Sprintf("%s %d ", p.st.Label(room), rec.Seq), rec.User, strings.ReplaceAll(rec.Content, "\n", " / ")))
+					p.printNumbered("", room, rec)
 				}
 			}
 		}

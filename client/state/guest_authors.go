@@ -43,7 +43,7 @@ func (s State) authenticated(l Line) bool { return l.Own || l.Seq == 0 && s.Owne
 // Author returns the display name of a line's author. A guest who used a name that is now registered gets a question
 // mark: "ada?".
 func (s State) Author(l Line) string {
-	if s.Owned[l.User] && !s.authenticated(l) {
+	if (l.Taken || s.Owned[l.User]) && !s.authenticated(l) {
 		return l.User + "?"
 	}
 	return l.User
