@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"time"
 
 	"positivity-exchange/client"
@@ -112,8 +113,15 @@ func (d *privateRoomsTail) forgetRoom(ctx context.Context, room string) {
 func (d *privateRoomsTail) printMessages(ctx context.Context) error {
 	var outage textio.Outage
 	var after *comms.Position // nil at first: existing rooms are followed from their newest message
+	var away chat.AwayReporter
+	effects := chat.Effects{Ctx: ctx, Results: make(chan func())}
 	for printed := 0; ; {
+		if d.st.Personal.Known {
+			away.Update(math.MaxInt64, &effects, d.session.SetAway) // The command reads no input, so it is always idle.
+		}
 		select {
+		case then := <-effects.Results:
+			then()
 		case <-ctx.Done():
 			return service.ErrInterrupted
 		case err := <-d.failed:
@@ -141,6 +149,9 @@ func (d *privateRoomsTail) printMessages(ctx context.Context) error {
 					return err
 				}
 				continue
+			}
+			if comms.IsPersonal(state.RoomOf(e)) {
+				away.Observe(e)
 			}
 			switch e := e.(type) {
 			case client.Left:
