@@ -184,6 +184,11 @@ func (r *room) handleRecordError(e comms.Error) {
 		r.rejoinAfterGap()
 	case e.Code == comms.CodeNotJoined:
 		r.session.shardLost(r.shard, refusal)
+	case e.Code == comms.CodeBadField && r.outbox.records[i].Here && i == r.outbox.inFlight-1:
+		// Older servers do not recognize every form of @here, such as "_@here_". No later record has been sent, so the
+		// message keeps its place if it is sent again as plain text.
+		r.outbox.records[i].Here = false
+		r.outbox.resendAfter(0)
 	case comms.Retryable(e.Code):
 		if e.Code != comms.CodeOutOfOrder { // CodeOutOfOrder is only a consequence of an earlier rejection.
 			r.lastErr = refusal

@@ -5,8 +5,18 @@ import "strings"
 // hereField marks a message that notifies the users who are in its room when it is posted.
 const hereField = `"here":true`
 
-// MentionsHere reports whether text contains "@here" as a word, outside code, URLs and email addresses.
-func MentionsHere(text string) bool { return Mentions(text, "@here") }
+// quotation matches a quoted line. In a reply, the first line follows a reference such as "ada #12: ".
+var quotation = lazyRegexp(`(?m)(?:^|\A[a-z0-9-]+ #\d+: )[ \t]*>[ \t>@].*`)
+
+// MentionsHere reports whether text contains "@here" as a word, outside quotations, code, URLs and email addresses.
+func MentionsHere(text string) bool {
+	if !strings.Contains(text, "@") {
+		return false
+	}
+	// Only the @ signs are removed, because a line that starts with > can also end a code block.
+	text = quotation().ReplaceAllStringFunc(text, func(line string) string { return strings.ReplaceAll(line, "@", " ") })
+	return Mentions(text, "@here")
+}
 
 // Here reports whether the shard has accepted a message as an @here; see SendMessage.Here. An edit removes the field.
 func (f Fields) Here() bool {
@@ -21,9 +31,10 @@ func (f Fields) Here() bool {
 // WithHere returns f with the field that marks an @here appended.
 func (f Fields) WithHere() Fields { return Fields(strings.TrimPrefix(string(f)+","+hereField, ",")) }
 
-// checkHere rejects a message that would notify a room without showing why.
+// checkHere rejects a message that would notify a room without showing why. It accepts a quoted @here, for which
+// older clients set the field; the shard stores such a message without the field.
 func checkHere(m SendMessage) error {
-	if m.Here && !MentionsHere(m.Content) {
+	if m.Here && !Mentions(m.Content, "@here") {
 		return errorf(CodeBadField, `a message that sets the field "here" must contain @here in its text`)
 	}
 	return nil

@@ -5,17 +5,20 @@ import (
 	"strings"
 	"sync"
 	"unicode/utf8"
+
+	"positivity-exchange/comms/linktext"
 )
 
 // Mentions reports whether text contains user as a whole word, in any case and with or without an @. Occurrences in
-// code, URLs, email addresses and paths do not count. The user argument may also be any other keyword.
+// code, URLs, email addresses and paths do not count. A name with an @ may touch letters of other scripts than Latin,
+// as in "@adaさん". The user argument may also be any other keyword.
 func Mentions(text, user string) bool {
 	text, user = strings.ToLower(text), strings.ToLower(user)
 	if user == "" || !strings.Contains(text, user) { // Fast path: most texts do not contain the name at all.
 		return false
 	}
-	if !nonProse().MatchString(user) { // Blank out code, URLs and paths, unless the keyword itself looks like one.
-		text = nonProse().ReplaceAllString(text, " ")
+	if !codeOrURL().MatchString(user) && !address().MatchString(user) { // Blank out code, URLs and paths, unless the keyword itself looks like one.
+		text, user = prose(text), strings.Map(blankSeparator, user)
 	}
 	isShort := utf8.RuneCountInString(user) <= 2
 	for from := 0; ; {
@@ -25,7 +28,8 @@ func Mentions(text, user string) bool {
 		}
 		i += from
 		from = i + len(user)
-		if !wordContinuesBefore(text[:i], isShort) && !wordContinuesAfter(text[from:], isShort) {
+		startsWord := user[0] == '@' && !letterBefore().MatchString(text[:i]) || !wordContinuesBefore(text[:i], isShort)
+		if startsWord && !wordContinuesAfter(text[from:], isShort) {
 			return true
 		}
 	}
@@ -36,14 +40,39 @@ func lazyRegexp(expression string) func() *regexp.Regexp {
 	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expression) })
 }
 
-// nonProse matches the parts of lowercase text that cannot contain mentions: code, URLs, email addresses, hosts,
-// paths, file names, and references such as ada/project#12.
-var nonProse = lazyRegexp("(?s:```.*?(?:```|$))|`[^`\n]+`" +
-	`|(?:[a-z][a-z0-9+.-]*://|www\.)[^\s<>"]+` +
-	`|[\pL\pN_.+%-]+@[\pL\pN][^\s<>"]*` +
-	`|(?:^|[\s("'=])(?:~|\.{1,2})?/[^\s<>"]+` +
-	`|[\pL\pN_-]+(?:/[\pL\pN_-]+)*(?:\.[\pL\pN_-]+)+(?:[/:?#][^\s<>"]*)?` +
-	`|[\pL\pN_-]+/[\pL\pN_-]+#\d+`)
+// prose returns lowercase text without the parts that cannot contain mentions, and with spaces between each @name and
+// the letters of other scripts.
+func prose(text string) string {
+	text = codeOrURL().ReplaceAllString(strings.Map(blankSeparator, text), " ")
+	text = scriptAfterName().ReplaceAllString(text, "$1 $2")
+	text = scriptBeforeName().ReplaceAllString(text, "$1 $2")
+	return address().ReplaceAllString(text, " ")
+}
+
+// blankSeparator maps punctuation that ends a URL to a space. It keeps the full-width @ of East Asian keyboards.
+func blankSeparator(r rune) rune {
+	if r != '＠' && linktext.IsSeparator(r) {
+		return ' '
+	}
+	return r
+}
+
+var (
+	codeOrURL = lazyRegexp("(?s:```.*?(?:```|$))|`[^`\n]+`" + `|(?:[a-z][a-z0-9+.-]*://|www\.)[^\s<>"]+`)
+
+	// address matches email addresses, paths, hosts, file names, and references such as ada/project#12. An @ after
+	// punctuation, as in "+@ada", belongs to an email address only if a domain with a dot follows.
+	address = lazyRegexp(`[\pL\pN_.+%-]*[\pL\pN]@[\pL\pN][^\s<>",;]*` +
+		`|[\pL\pN][\pL\pN_.+%-]*@[\pL\pN-]+\.\pL[^\s<>",;]*` +
+		`|(?:^|[\s("'=])(?:~|\.{1,2})?/[^\s<>"]+` +
+		`|[\pL\pN_-]+(?:/[\pL\pN_-]+)*(?:\.[\pL\pN_-]+)+(?:[/:?#][^\s<>"]*)?` +
+		`|[\pL\pN_-]+/[\pL\pN_-]+#\d+`)
+
+	// Latin letters with accents are excluded, so that "@josé" does not mention jos.
+	scriptAfterName  = lazyRegexp(`([@＠][a-z0-9-]+)(_*[^\PL\p{Latin}ʼ])`)
+	scriptBeforeName = lazyRegexp(`([^\PL\p{Latin}]\pM*)(@)`)
+	letterBefore     = lazyRegexp(`[\pL\pN]$`)
+)
 
 var (
 	// wordBefore matches text that ends in the middle of a word, such as "don'" before "t".

@@ -13,12 +13,16 @@ func TestMentions(t *testing.T) {
 			[]string{
 				"ada", "Ada: look", "@ada", "hi,ada!", "(ada)", `"ada"`, "'ada'", "“ada”", "«ada»", "*ada*", "_ada_", "thanks ada.", "hm...ada?", "ada/bob: lunch?", "cc:ada", "> ada said so",
 				"ada's turn", "ada’s turn", "ada'll do it", "Ada'ya sor", "l'ada", "le tour d’ada", "dell'ada", "ada #12: yes", "/me waves at ada",
+				"_@ada look_", "_@ada_", "+@ada", "-@ada", "thanks...@ada", "ok.@ada", "@bob+@ada", "bob@example.org,@ada", "`ls`@ada",
+				"@adaさん", "请@ada看一下main.go", "＠adaさん", "_@ada_さん", "@ada님", "привет@ada", "ל-@ada", "ขอบคุณนี้@adaครับ",
+				"https://example.org/x、@ada", "见 /tmp/x，ada", "bob@example.org请@ada",
 				"see https://example.org/x, ada", "ada https://example.org/ada/project", "`make` fails, ada", "main.go,ada: look", "a `ada` and ada", "```\nx\n```\nada?",
 			},
 			[]string{
 				"", "adam", "canada", "ada-2", "ada_test", "test_ada", "x-ada", "ada2",
 				"https://example.org/ada/project/issues", "http://ada/", "(https://example.org/ada)", "ssh://ada@example.org", "www.ada.org", "ada.example.org", "example.org/ada", "example.org/?user=ada", "mailto:ada@example.org",
 				"ada@example.org", "bob@ada", "git@example.org:ada/x.git", "/home/ada/x", "~/ada", "see ./ada", "src/ada/main.go", "ada.go:12", "ada/project#12", "HOME=/home/ada",
+				"@adaé", "@adamさん", "ada_@example.org", "bob+@ada.org", "用户@ada.org", "ada@例子.com", "https://example.org/请@ada", "`请@ada`",
 				"`ada`", "`user := ada` fails", "```\nada: 1\n```", "```ada", "<https://example.org/ada>",
 			},
 		},
@@ -41,5 +45,24 @@ func TestMentions(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+func TestMentionsHere(t *testing.T) {
+	for want, texts := range map[bool][]string{
+		true: {
+			"_@here_", "+@here", "-@here", "ok...@here", "请@here看", "> lunch?\n@here yes", "a > b @here", "ada #12: @here",
+			">_< @here", "```\n> a```\n@here",
+		},
+		false: {"> @here", "a\n> b _@here_", ">@here", " >> @here", "ada #12: > @here", "me@here", "me_@here.org", "@hereford"},
+	} {
+		for _, text := range texts {
+			if MentionsHere(text) != want {
+				t.Errorf("%q: %v, want %v", text, !want, want)
+			}
+		}
+	}
+	if err := checkHere(SendMessage{Content: "> @here", Here: true}); err != nil {
+		t.Errorf("the quoted @here of an older client is rejected: %v", err)
 	}
 }

@@ -192,7 +192,7 @@ func (req request) sendMessage(c comms.SendMessage) {
 	if c.Answers != 0 {
 		fields = comms.Answer{Seq: c.Answers}.Fields()
 	}
-	if c.Here {
+	if c.Here && comms.MentionsHere(c.Content) {
 		fields = fields.WithHere()
 	}
 	if fields != "" && a.session.server.opts.Accounts.Enabled() { // Fields need the newer storage format, which is in use once accounts are enabled.

@@ -91,6 +91,13 @@ func checkHereAndPresence(t *testing.T, router string) {
 			t.Errorf("got %+v, want the message from %s", m, user)
 		}
 	}
+	for text, notifies := range map[string]bool{"> @here": false, "_@here_": true} {
+		_, err := ada.PostRecord(client.Pending{Room: room, Content: text, Here: true})
+		must(err)
+		if m := awaitEvent(t, ada, func(client.Message) bool { return true }); m.Content != text || m.Fields.Here() != notifies {
+			t.Errorf("%q is stored as %+v", text, m)
+		}
+	}
 
 	personal := comms.PersonalRoom("bob")
 	wantStatus := func(when, user, want string) {
@@ -127,6 +134,14 @@ func checkHereAndPresence(t *testing.T, router string) {
 			t.Errorf("the first record is %+v", m)
 		}
 		return isRecord
+	})
+	tail := exec.Command(pxBinary(), "tail", "--direct", "--router", router, "--user", "cat", "--key", keyFile(t, catKey))
+	must(tail.Start())
+	defer tail.Wait()
+	defer tail.Process.Kill()
+	await(t, "the status away for a user who runs only px tail --direct", func() bool {
+		status, err := ada.Whois(ctx, "cat")
+		return err == nil && status == comms.StatusAway
 	})
 	if _, err := connectTo(t, "gus", router).Whois(ctx, "bob"); err == nil || !strings.Contains(err.Error(), "requires an account") {
 		t.Errorf("a guest's whois: %v", err)

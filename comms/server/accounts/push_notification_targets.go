@@ -45,8 +45,11 @@ func (d *Directory) PushCandidates(text string) (users []string) {
 	return users
 }
 
-// isWordSeparator reports whether r cannot be part of a name, or of a longer word that contains one.
-func isWordSeparator(r rune) bool { return r != '-' && !unicode.IsLetter(r) && !unicode.IsNumber(r) }
+// isWordSeparator reports whether r cannot be part of a name, or of a longer word that contains one. Letters of
+// other scripts than Latin may touch an @name; see comms.Mentions.
+func isWordSeparator(r rune) bool {
+	return r != '-' && !unicode.Is(unicode.Latin, r) && !unicode.IsDigit(r)
+}
 
 // indexPushTarget updates d.pushUsers after a change to an account.
 func (d *Directory) indexPushTarget(e *Entry) {

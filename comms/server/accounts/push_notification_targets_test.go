@@ -58,6 +58,7 @@ func TestPushCandidatesAreMentionedUsers(t *testing.T) {
 	for text, want := range map[string][]string{
 		"": nil, "adam, canada, ada-2, adaé": nil, "eve: look": nil,
 		"@Ada's turn, bob! ada?": {"ada", "bob"}, "l’ada (x-1) x": {"ada", "x-1"},
+		"请@adaさん _@bob_": {"ada", "bob"},
 	} {
 		if got := d.PushCandidates(text); !slices.Equal(got, want) {
 			t.Errorf("%q calls %q, want %q", text, got, want)
