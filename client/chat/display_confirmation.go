@@ -70,7 +70,7 @@ func (t *readMarks) recordMentions() {
 		r.mentions, r.room, r.keys = nil, last.Name, t.attention.inputCount
 	}
 	for _, line := range t.st.Current().ForYou {
-		if line.Seq > last.Last && t.st.Mentioned(line.Content) {
+		if line.Seq > last.Last && t.st.Highlights(line) {
 			r.mentions = r.mentions.Add(line.Seq, line.Seq)
 		}
 	}

@@ -2,9 +2,13 @@ package chat
 
 import (
 	"positivity-exchange/client"
+	"positivity-exchange/client/markup"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
+
+// alertBytes limits the text of an Alert.
+const alertBytes = 600
 
 // emitMessageAlert emits an Alert for a message that the user might miss. before is the state
 // before the message.
@@ -17,7 +21,7 @@ func (c *Controller) emitMessageAlert(before state.State, m client.Message) {
 	if !state.IsConversation(m.Room) {
 		title += " in " + c.st.Label(m.Room)
 	}
-	c.emit(Alert{Ring: ring, Show: show, Title: title, Text: state.Line{Record: m.Record}.Text()})
+	c.emit(Alert{Ring: ring, Show: show, Title: title, Text: markup.Excerpt(m.Record, alertBytes)})
 }
 
 // shouldAlert decides whether a message rings the bell and whether it shows a desktop notification. Mentions and direct

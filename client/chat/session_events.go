@@ -32,7 +32,7 @@ func (c *Controller) Apply(e client.Event) {
 			c.persist.savedAt = time.Time{}
 		}
 		c.emitMessageAlert(before, e)
-		if c.st.Mentioned(e.Content) || state.IsConversation(e.Room) {
+		if c.st.Mentioned(e.Content) || e.Fields.Here() || state.IsConversation(e.Room) {
 			c.reads.mentionedAt = c.opts.Now()
 		}
 	case client.RouterLink:

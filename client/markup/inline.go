@@ -4,15 +4,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
-)
 
-// emphasis maps each delimiter to its style. __ is missing on purpose: it is more often a name, such as __init__.
-var emphasis = map[string]Look{"*": Bold, "**": Bold, "***": Bold | Italic, "_": Italic, "~~": Strike}
-
-const (
-	delimiters = "*_~"
-	mayPrecede = delimiters + `(["'“‘„«—`         // characters that may precede an opening delimiter, apart from spaces
-	mayFollow  = delimiters + `)]"'”’“»—.,;:!?…-` // characters that may follow a closing delimiter
+	"positivity-exchange/comms/linktext"
 )
 
 // line is one line outside code blocks, with its parts of Text.Looks and Text.Drop.
@@ -46,72 +39,32 @@ func (l line) enclose(from, to, size int, look Look) {
 	mark(l.drop[to-size : to])
 }
 
-// parseCode finds code between equal runs of one or two backticks.
+// parseCode finds code between equal runs of one or two backticks. A backslash before the opening run makes both runs
+// text. A backslash before the closing run only is part of the code, as in a Windows path.
 func (l line) parseCode() {
-	start, size := -1, 0
+	start, size, escaped := -1, 0, false
 	for at := 0; at < len(l.text); at++ {
 		if l.text[at] != '`' {
 			continue
 		}
 		end := l.runEnd(at)
-		before, after := l.around(at, end)
+		from := len(strings.TrimSuffix(l.text[:at], `\`))
+		before, after := l.around(from, end)
 		switch {
 		case start >= 0 && end-at == size && !isSpacedWord(after):
-			l.enclose(start, end, size, Code)
+			if escaped {
+				mark(l.drop[start-1 : start])
+				mark(l.drop[from:at])
+			} else {
+				l.enclose(start, end, size, Code)
+			}
 			start = -1
+		case from < at && (start >= 0 || before == '\\'):
 		case (start < 0 || end-at == size) && end-at <= 2 && !isSpacedWord(before):
-			start, size = at, end-at
+			start, size, escaped = at, end-at, from < at
 		}
 		at = end - 1
 	}
-}
-
-// parseEmphasis finds bold, italic and struck text. Delimiters count only around whole words, so that snake_case,
-// 2*3*4 and paths stay as typed. They do not count in code and URLs.
-func (l line) parseEmphasis() {
-	open := map[string]int{} // the offset of each delimiter that is not closed yet
-	for at := 0; at < len(l.text); at++ {
-		if strings.IndexByte(delimiters, l.text[at]) < 0 || l.looks[at]&(Code|Link) != 0 {
-			continue
-		}
-		end := l.runEnd(at)
-		run := l.text[at:end]
-		start, isOpen := open[run]
-		switch {
-		case emphasis[run] == Plain:
-		case isOpen && l.closes(at, end):
-			l.enclose(start, end, len(run), emphasis[run])
-			delete(open, run)
-		case l.opens(at, end):
-			open[run] = at
-		case run == "*": // a multiplication or a wildcard
-			delete(open, run)
-		}
-		at = end - 1
-	}
-}
-
-// opens reports whether the delimiter text[from:to] can start emphasis.
-func (l line) opens(from, to int) bool {
-	before, after := l.around(from, to)
-	if unicode.IsSpace(after) || l.text[from] == '_' && strings.ContainsRune(",.;)]", after) { // as in _, err := f()
-		return false
-	}
-	return unicode.IsSpace(before) || strings.ContainsRune(mayPrecede, before) || to-from > 1 && isUnspaced(before)
-}
-
-// closes reports whether the delimiter text[from:to] can end emphasis.
-func (l line) closes(from, to int) bool {
-	before, after := l.around(from, to)
-	if unicode.IsSpace(before) || before == '/' && to-from > 1 { // as in **/testdata/**
-		return false
-	}
-	if l.text[from] == '_' && after == '.' {
-		if _, next := l.around(from, to+1); isWord(next) { // as in _config_.yml
-			return false
-		}
-	}
-	return unicode.IsSpace(after) || strings.ContainsRune(mayFollow, after) || to-from > 1 && isUnspaced(after)
 }
 
 // isUnspaced reports whether r is a Chinese, Japanese or Korean character, which may touch a delimiter.
@@ -123,7 +76,7 @@ func isSpacedWord(r rune) bool { return isWord(r) && !isUnspaced(r) }
 
 // parseLinks finds the URLs, and returns their offsets. It must run after parseCode, and before parseEmphasis.
 func (l line) parseLinks() [][]int {
-	links := findLinks(l.text)
+	links := linktext.Find(l.text)
 	for _, m := range links {
 		for end := m[0]; end < m[1]; end++ {
 			if l.drop[end] { // the end of the code that contains the URL
@@ -132,7 +85,8 @@ func (l line) parseLinks() [][]int {
 		}
 		// In **https://example.org**, the last characters close the emphasis.
 		url := l.text[m[0]:m[1]]
-		if bare := strings.TrimRight(url, delimiters); bare != url && l.looks[m[0]]&Code == 0 && l.endsEmphasis(m[0], bare, url[len(url)-1]) {
+		if bare := strings.TrimRight(url, delimiters+`\`); bare != url && url[len(url)-1] != '\\' &&
+			l.looks[m[0]]&Code == 0 && l.endsEmphasis(m[0], bare, url[len(url)-1]) {
 			m[1] = m[0] + len(strings.TrimRight(bare, ".,;:!?"))
 		}
 		paint(l.looks[m[0]:m[1]], Link)
@@ -146,22 +100,29 @@ func (l line) endsEmphasis(at int, url string, delimiter byte) bool {
 	if i < 0 || delimiter == '*' && strings.Contains(url, "*") {
 		return false
 	}
-	return l.opens(len(strings.TrimRight(l.text[:i], string(delimiter))), i+1)
+	m, ok := l.markerAt(len(strings.TrimRight(l.text[:i], string(delimiter)+`\`)))
+	return ok && l.opens(m)
 }
 
 // parseQuote reports whether the line is a quotation, and hides its marker. A marker without text only continues a
 // quotation.
 func (l line) parseQuote(continued bool) bool {
-	marker := "> "
-	if strings.TrimRight(l.text, " \n") == ">" {
-		if marker = ">"; !continued {
+	text, escaped := strings.CutPrefix(l.text, `\`)
+	sign := "> "
+	if strings.TrimRight(text, blanks) == ">" {
+		if !continued {
 			return false
 		}
+		sign = ">"
 	}
-	if !strings.HasPrefix(l.text, marker) {
+	if !strings.HasPrefix(text, sign) {
+		return false
+	}
+	if escaped {
+		l.drop[0] = true
 		return false
 	}
 	paint(l.looks, Quote)
-	mark(l.drop[:len(marker)])
+	mark(l.drop[:len(sign)])
 	return true
 }

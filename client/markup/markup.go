@@ -1,6 +1,6 @@
 // Package markup parses the formatting in messages: *bold*, **bold**, _italic_, ~~strike~~, > quotations, `code`, fenced
 // code blocks and URLs. It also sanitizes untrusted text and expands :name: emoji codes. It does not render anything;
-// the clients and the router's web pages do. Start with Parse in markup.go.
+// the clients and the router's web pages do. Start with Parse in markup.go; Blocks in spans.go prepares a text for HTML.
 package markup
 
 import (
@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"positivity-exchange/comms/linktext"
 )
 
 // Look is a set of text styles.
@@ -75,48 +77,20 @@ func Parse(text string) Text {
 	return t
 }
 
+// ParseLiteral is like Parse for text that has no formatting, such as a file name or a notice. It finds only the URLs.
+func ParseLiteral(text string) Text {
+	size := len(text) + 1
+	t := Text{Looks: make([]Look, size), Drop: make([]bool, size), Block: make([]bool, size), Links: linktext.Find(text)}
+	for _, m := range t.Links {
+		paint(t.Looks[m[0]:m[1]], Link)
+	}
+	return t
+}
+
 // MayHaveMarkup is a quick test for texts that need no parsing.
 func MayHaveMarkup(text string) bool {
 	return strings.ContainsAny(text, delimiters+"`>") || strings.Contains(text, "://")
 }
-
-// Span is a run of text with a single style.
-type Span struct {
-	Text  string
-	Look  Look
-	Block bool // the span is in a fenced code block
-}
-
-// Spans splits text into runs of one style, omitting the markup characters.
-func Spans(text string) (all []Span) {
-	t := Parse(text)
-	for at := 0; at < len(text); {
-		end := at + 1
-		for end < len(text) && t.Looks[end] == t.Looks[at] && t.Drop[end] == t.Drop[at] && t.Block[end] == t.Block[at] {
-			end++
-		}
-		if !t.Drop[at] {
-			all = append(all, Span{text[at:end], t.Looks[at], t.Block[at]})
-		}
-		at = end
-	}
-	return all
-}
-
-// Blocks is like Spans, but groups the spans into code blocks, quotations and the text between them.
-func Blocks(text string) (all [][]Span) {
-	var previous Span
-	for _, span := range Spans(text) {
-		if all == nil || span.Block != previous.Block || span.Look&Quote != previous.Look&Quote {
-			all = append(all, nil)
-		}
-		all[len(all)-1], previous = append(all[len(all)-1], span), span
-	}
-	return all
-}
-
-// urlPattern matches a URL, excluding trailing punctuation.
-var urlPattern = regexp.MustCompile(`https?://[^\s<>"]+[^\s<>".,;:!?')\]}]`)
 
 // paint adds a style to every element of looks.
 func paint(looks []Look, with Look) {
@@ -126,15 +100,21 @@ func paint(looks []Look, with Look) {
 }
 
 // findCodeBlocks returns which bytes of text are in fenced code blocks, including the fences, and marks the fences in drop.
-// An unclosed block extends to the end of the text. If the text has nothing but fences, they are displayed literally.
+// An unclosed block extends to the end of the text. A fence that opens a block on the last line is displayed literally,
+// and so are the fences of a text that has nothing else.
 func findCodeBlocks(text string, drop []bool) (code []bool) {
 	code = make([]bool, len(text)+1)
 	inside, at, kept := false, 0, false // at is the line's offset; kept is whether any line has visible content
+	lastContent := len(strings.TrimRight(text, blanks))
 	for line := range strings.Lines(text) {
 		begin, end := at, at+len(line)
 		at = end
-		content := strings.TrimRight(line, " \n")
-		if rest, fence := strings.CutPrefix(content, "```"); fence && !inside {
+		content := strings.TrimRight(line, blanks)
+		if !inside && strings.HasPrefix(content, "\\```") {
+			drop[begin] = true
+		}
+		rest, opens := strings.CutPrefix(content, "```")
+		if opens && !inside && (end < lastContent || !language.MatchString(rest)) {
 			inside = true
 			if language.MatchString(rest) {
 				mark(drop[begin:end])
@@ -173,29 +153,26 @@ func findCodeBlocks(text string, drop []bool) (code []bool) {
 	return code
 }
 
+// TrimOpenFence removes the last line from the start of a folded message if that line opens a code block. Without the
+// code, the fence would be displayed.
+func TrimOpenFence(start string) string {
+	continued := start + "\ncode"
+	drop := make([]bool, len(continued)+1)
+	if code := findCodeBlocks(continued, drop); drop[len(start)] && code[len(start)+1] {
+		return start[:max(0, strings.LastIndexByte(start, '\n'))]
+	}
+	return start
+}
+
+// blanks is the white space that may end a line.
+const blanks = " \t\n"
+
 // language matches what may follow an opening fence: a language name or nothing.
-var language = regexp.MustCompile(`^ *[\w+#.-]*$`)
+var language = regexp.MustCompile(`^[ \t]*[\w+#.-]*$`)
 
 // mark sets all flags to true.
 func mark(flags []bool) {
 	for i := range flags {
 		flags[i] = true
 	}
-}
-
-// findLinks returns the start and end offsets of the URLs in text. A trailing closing bracket is part of a URL that
-// contains the matching opening bracket.
-func findLinks(text string) [][]int {
-	found := urlPattern.FindAllStringIndex(text, -1)
-	for _, m := range found {
-		open := map[byte]int{} // number of unclosed brackets, by closing character
-		for i, closing := range []byte(")]}") {
-			url := text[m[0]:m[1]]
-			open[closing] = strings.Count(url, "([{"[i:i+1]) - strings.Count(url, string(closing))
-		}
-		for ; m[1] < len(text) && open[text[m[1]]] > 0; m[1]++ {
-			open[text[m[1]]]--
-		}
-	}
-	return found
 }

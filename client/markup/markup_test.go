@@ -3,6 +3,8 @@ package markup
 import (
 	"strings"
 	"testing"
+
+	"positivity-exchange/comms"
 )
 
 func TestSpansParseAndStripMarkup(t *testing.T) {
@@ -39,15 +41,21 @@ func TestSpansParseAndStripMarkup(t *testing.T) {
 	}
 }
 
-func TestLinkIncludesOnlyBalancedBrackets(t *testing.T) {
+func TestLinkEndsBeforePunctuationAndUnbalancedBrackets(t *testing.T) {
 	for text, want := range map[string]string{
-		"https://e.org/wiki/Foo_(bar)":              "https://e.org/wiki/Foo_(bar)",
-		"(see https://e.org/wiki/Foo_(bar))":        "https://e.org/wiki/Foo_(bar)",
-		"(see https://e.org/wiki/Foo).":             "https://e.org/wiki/Foo",
-		"https://e.org/a_(b)_(c), or":               "https://e.org/a_(b)_(c)",
-		"https://e.org/f(x[1]).":                    "https://e.org/f(x[1])",
-		"[https://e.org/f]":                         "https://e.org/f",
-		"https://e.org/a(b).html, and https://e/b.": "https://e.org/a(b).html https://e/b",
+		"https://e.org/wiki/Foo_(bar)":                           "https://e.org/wiki/Foo_(bar)",
+		"(see https://e.org/wiki/Foo_(bar))":                     "https://e.org/wiki/Foo_(bar)",
+		"(see https://e.org/wiki/Foo).":                          "https://e.org/wiki/Foo",
+		"https://e.org/a_(b)_(c), or":                            "https://e.org/a_(b)_(c)",
+		"https://e.org/f(x[1]).":                                 "https://e.org/f(x[1])",
+		"[https://e.org/f]":                                      "https://e.org/f",
+		"https://e.org/plan、確認してください。":                           "https://e.org/plan",
+		"见https://e.org/a，和（https://e.org/b）":                    "https://e.org/a https://e.org/b",
+		"「https://e.org/a」https://e.org/b\u3000次":                "https://e.org/a https://e.org/b",
+		"“https://e.org/a” https://e.org/b، و ‘https://e.org/c’": "https://e.org/a https://e.org/b https://e.org/c",
+		"https://e.org/wiki/ジョン・レノン。":                            "https://e.org/wiki/ジョン・レノン",
+		"https://e.org/wiki/Bose–Einstein…":                      "https://e.org/wiki/Bose–Einstein",
+		"https://e.org/a(b).html, and https://e/b.":              "https://e.org/a(b).html https://e/b",
 	} {
 		var got []string
 		for _, span := range Spans(text) {
@@ -66,11 +74,93 @@ func TestCodeAndArithmeticStayAsTyped(t *testing.T) {
 		"snake_case_name and MAX_SIZE_", "__init__ and __main__", "_private, _other", "_, err := f(_)", "_config_.yml", "a _ b _ c",
 		"2 * 3 * 4", "2**3 + x**2", "a ** b ** c", "f(*args, **kwargs)", "*p = a*b*", "**/testdata/** src/**/*.go", "*.go *.md",
 		"~/a ~/b", "~5 to 7~", "~~~", "****", "-_- ^_^", ">", ">_<", ">>> 1", ">= 3", "a -> b", "**a\nb**",
+		`{"Action": "*", "Resource": "*"}`, "count(*) and count(*)", "rm -rf *.log tmp*", `¯\_(ツ)_/¯`, `C:\*.txt D:\*.txt`,
+		`^\*+\s\*$`, `\\*a*`, "*_* ^*^", "***.***.1.1", "*️⃣ and a*", "a\n```", "a\n```b", `\>a`, "a \\` b", "重**「a」**要",
 	} {
 		for _, span := range Spans(text) {
 			if span != (Span{Text: text}) {
 				t.Errorf("%q has the span %+v", text, span)
 			}
+		}
+	}
+}
+
+func TestProseIsFormatted(t *testing.T) {
+	for _, text := range []string{
+		"*done.*", "(*really*)", `"*never* again"`, "*don't*", "_@bob_", "*#12*, ok", "*$5*", "*100%*", "*C++*", "*well*-known",
+		"*[FIRING:1] disk (db)*", `*"quoted"*`, "*🔥*", "**--force**", "**/join**", "**1) first**", "**a = b**", "**Note:** x",
+		"**「重要」**、です", "说明(**重要**)", "*`a = b` fails*", "*see https://e.org/?a=(b*", "~~*both*~~",
+	} {
+		if got := Strip(text); got != strings.NewReplacer("*", "", "_", "", "~", "", "`", "").Replace(text) {
+			t.Errorf("%s is displayed as %s", text, got)
+		}
+	}
+}
+
+func TestBackslashEscapesMarkersThatWouldFormat(t *testing.T) {
+	for text, want := range map[string]string{
+		`\*a\*`: "*a*", `\*a*`: "*a*", `*a\*`: "*a*", `\*\*a\*\*`: "**a**", `\**a**`: "**a**", `\_a\_ \_b`: `_a_ \_b`,
+		`\~~a~~`: "~~a~~", `*a\* b*`: "a* b", `\*a *b*`: `\*a b`, `*a \*b\* c*`: "a *b* c", "\\`a\\`": "`a`", "\\`a`": "`a`",
+		"`C:\\`": `C:\`, "`\\*a\\*`": `\*a\*`, `\> a`: "> a", "\\```\na\n\\```": "```\na\n```", "```\n\\*a*\n```": `\*a*`,
+	} {
+		if got := Strip(text); got != want {
+			t.Errorf("%s is displayed as %s, want %s", text, got, want)
+		}
+	}
+}
+
+func TestBlocksKeepTabsAndGiveEachLineItsDirection(t *testing.T) {
+	for _, c := range []struct {
+		text string
+		kind Kind
+		want string
+	}{
+		{"a\tb\n```\t\n\tc\n```", Message, "(a\tb\n)(\tc)"},
+		{"@dana האם ה-server", Message, "rtl([@dana] האם ה-server)"},
+		{"dana: مرحبا *@bob*", Message, "rtl(dana: مرحبا [@bob])"},
+		{"hello שלום\nשלום hello\n12\n> ok", Message, "ltr(hello שלום\n)rtl(שלום hello\n)rtl(12\n)ltr(ok)"},
+		{"https://e.org `ls` שלום a@b", Message, "rtl(https://e.org ls שלום a@b)"},
+		{"ada בודקת\nada בודקת", Action, "rtl(ada בודקת\n)ltr(ada בודקת)"},
+		{"> _a_ `b`", Literal, "(> _a_ `b`)"},
+	} {
+		got := ""
+		for _, block := range Blocks(c.text, c.kind) {
+			for _, run := range block.Runs {
+				got += run.Dir + "("
+				for _, span := range run.Spans {
+					if span.Name {
+						span.Text = "[" + span.Text + "]"
+					}
+					got += span.Text
+				}
+				got += ")"
+			}
+		}
+		if got != c.want {
+			t.Errorf("%q: %q, want %q", c.text, got, c.want)
+		}
+	}
+}
+
+func TestTrimOpenFence(t *testing.T) {
+	for start, want := range map[string]string{"a\n```go": "a", "```\na\n```": "```\na\n```", "a\n```\nb": "a\n```\nb", "a": "a", "": ""} {
+		if got := TrimOpenFence(start); got != want {
+			t.Errorf("%q: %q, want %q", start, got, want)
+		}
+	}
+}
+
+func TestExcerptFormatsOnlyUsersMessages(t *testing.T) {
+	const text = "_a_\nb"
+	file := comms.File{Name: "_a_ b", Size: 1, SHA256: strings.Repeat("0", 64)}
+	for want, r := range map[string]comms.Record{
+		"a b":          {Kind: comms.KindMessage, User: "ada", Content: text},
+		"_a_ b":        {Kind: comms.KindMessage, User: comms.NoticeUser, Content: text},
+		"*topic*":      {Kind: comms.KindTopic, User: "ada", Content: "*topic*"},
+		file.Content(): {Kind: comms.KindMessage, User: "ada", Content: file.Content(), Fields: file.Fields()},
+	} {
+		if got := Excerpt(r, 100); got != want {
+			t.Errorf("%q, want %q", got, want)
 		}
 	}
 }
@@ -81,7 +171,7 @@ func FuzzParse(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		parsed := Parse(text)
 		for i := range len(text) {
-			if parsed.Drop[i] && (parsed.Looks[i]&Link != 0 || !parsed.Block[i] && !strings.Contains("*_~`> \n", text[i:i+1])) {
+			if parsed.Drop[i] && (parsed.Looks[i]&Link != 0 || !parsed.Block[i] && !strings.Contains("*_~`> \n\\", text[i:i+1])) {
 				t.Errorf("byte %d is hidden", i)
 			}
 		}

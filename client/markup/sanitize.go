@@ -13,7 +13,10 @@ const tabWidth = 4
 
 // Clean sanitizes untrusted text for display. It expands tabs, and removes control characters other than newlines,
 // invisible and bidirectional formatting characters, and excess combining marks.
-func Clean(s string) string {
+func Clean(s string) string { return clean(s, strings.Repeat(" ", tabWidth)) }
+
+// clean is like Clean, and replaces each tab with the given text.
+func clean(s, tab string) string {
 	if !strings.ContainsFunc(s, needsCheck) {
 		return s
 	}
@@ -22,7 +25,7 @@ func Clean(s string) string {
 	for _, r := range s {
 		switch {
 		case r == '\t':
-			b.WriteString(strings.Repeat(" ", tabWidth))
+			b.WriteString(tab)
 		case r != '\n' && Hidden(r):
 			continue
 		case isMark(r):

@@ -1,5 +1,7 @@
 package state
 
+import "positivity-exchange/comms"
+
 // Displayed returns line i of a room as front ends display it; ok is false if the line is hidden. A multipart message
 // is displayed at its first part, and has only that part's text; see Room.Whole.
 func (s State) Displayed(r *Room, i int) (l Line, ok bool) {
@@ -12,4 +14,10 @@ func (s State) Displayed(r *Room, i int) (l Line, ok bool) {
 		l, ok = r.Shown(i)
 	}
 	return l, ok && !s.Personal.Hides(l)
+}
+
+// Highlights reports whether a message is displayed as a mention of the user. It runs on every frame, so it examines
+// only the first part of a multipart message.
+func (s State) Highlights(l Line) bool {
+	return !l.Mine && (l.Fields.Here() || s.Mentioned(l.Content[:min(len(l.Content), comms.MaxContent)]))
 }

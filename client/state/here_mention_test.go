@@ -1,6 +1,7 @@
 package state
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -37,5 +38,25 @@ func TestHereIsMentionOnlyLiveAndUnmuted(t *testing.T) {
 		if got := s.Apply(m).Room("tea").Mentions(); got != c.mentions {
 			t.Errorf("%+v: %d mentions", c, got)
 		}
+	}
+}
+
+func TestMentionListIncludesHere(t *testing.T) {
+	var log []comms.Record
+	for i, text := range []string{"ada: look", "@here drill", "@here as text", "@here ada"} {
+		log = append(log, textMessage("go", "bob", text, uint64(i+1)).Record)
+	}
+	log[1].Fields, log[3].Fields = log[1].Fields.WithHere(), log[3].Fields.WithHere()
+	search := State{User: "ada"}.Find(Query{ForUser: true}, []string{"go"})
+	for part := search.Next(); part != nil; part = search.Next() {
+		search.Take(part, searchPage(log, part.Request(10, 0), 10))
+	}
+	var found []uint64
+	for _, m := range search.Found {
+		found = append(found, m.Seq)
+	}
+	slices.Sort(found)
+	if want := []uint64{1, 2, 4}; !slices.Equal(found, want) {
+		t.Errorf("found %v, want %v", found, want)
 	}
 }

@@ -29,8 +29,8 @@ func (s State) Find(q Query, rooms []string) *Search {
 	}
 	var requests []comms.SearchRoom
 	switch {
-	case q.ForUser: // Search for the user's name and highlight words, and keep the real mentions.
-		for _, name := range slices.Concat([]string{s.User}, s.Highlight) {
+	case q.ForUser: // Search for the user's name, @here and highlight words, and keep the real mentions.
+		for _, name := range slices.Concat([]string{s.User, "@here"}, s.Highlight) {
 			requests = append(requests, comms.SearchRoom{Text: name, Since: words.Words.Since})
 		}
 	case !words.IsEmpty():
@@ -38,7 +38,7 @@ func (s State) Find(q Query, rooms []string) *Search {
 	}
 	matches := words.Matcher()
 	search.wanted = func(rec comms.Record) bool {
-		if q.ForUser && (rec.Kind != comms.KindMessage || rec.User == s.User || !s.Mentioned(rec.Content)) {
+		if q.ForUser && (rec.Kind != comms.KindMessage || rec.User == s.User || !s.Highlights(Line{Record: rec})) {
 			return false
 		}
 		return matches(rec) && !s.Personal.Hides(Line{Record: rec})

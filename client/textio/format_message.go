@@ -22,7 +22,7 @@ func FormatWithPrefix(before, user, text string) string {
 	name, text := OneLine(user), markup.Clean(text)
 	author := before + name + ": "
 	first := author
-	if what, ok := strings.CutPrefix(text, "/me "); ok {
+	if what, ok := markup.CutAction(text); ok {
 		first, text = before+"* "+name+" ", what
 	}
 	return first + strings.ReplaceAll(text, "\n", "\n"+author)

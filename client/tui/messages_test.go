@@ -9,6 +9,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/tui/internal/canvas"
+	"positivity-exchange/comms"
 )
 
 // shownIn returns the conversation's rows on an 80-column screen, trimmed and without the room list.
@@ -145,5 +146,39 @@ func TestAnAlarmIsRed(t *testing.T) {
 			t.Errorf("%q is red: %v, want %v", text, !want, want)
 		}
 		s.Fini()
+	}
+}
+
+func TestOnlyTheTextOfMessagesIsFormatted(t *testing.T) {
+	file := comms.File{Name: "_draft_ plan.txt", Size: 1, SHA256: strings.Repeat("0", 64)}
+	upload := testMessage("go", "bob", file.Content(), 1)
+	upload.Fields = file.Fields()
+	edit := testMessage("go", "bob", "edited", 3)
+	edit.Fields = comms.ChangeOf(2, "```\nmake check\n```").Fields()
+	topic := testMessage("go", "bob", "~~old~~ name", 6)
+	topic.Kind = comms.KindTopic
+	reply := testMessage("go", "eve", comms.Answer{User: "bob", Seq: 1}.Content("*thanks*"), 4)
+	reply.Fields = comms.Answer{Seq: 1}.Fields()
+	st := state.State{Page: state.PageChat, User: "ada", Now: noon}.Open("go")
+	for _, m := range []client.Message{
+		upload, testMessage("go", "bob", "make", 2), edit, reply, testMessage("go", comms.NoticeUser, "a *notice*", 5), topic,
+	} {
+		st = st.Apply(m)
+	}
+	a, s := newTestApp(t, 100, 24, st)
+	defer s.Fini()
+	a.chat.Tell("saved as `_a_`.txt")
+	a.draw()
+	got := dump(s)
+	for _, want := range []string{
+		"_draft_ plan.txt (1 B) /save 1", "↳ bob: [file] _draft_ plan.txt", " thanks", "make check", "(edited)", "a *notice*",
+		"topic: ~~old~~ name", "saved as `_a_`.txt",
+	} {
+		if !strings.Contains(got, want) {
+			t.Errorf("%q is missing from\n%s", want, got)
+		}
+	}
+	if strings.Contains(got, "```") {
+		t.Errorf("the edited code block shows a fence:\n%s", got)
 	}
 }

@@ -3,7 +3,6 @@ package tui
 import (
 	"fmt"
 	"math"
-	"strings"
 	"time"
 
 	"github.com/gdamore/tcell/v2"
@@ -109,7 +108,8 @@ func (m searchList) drawMatch(match state.Match, l matchListLayout, y int, chose
 		x, y, end = 3, y+1, l.width
 	}
 	width := max(0, end-1-x)
-	cells := m.frame.Theme.Styled(strings.ReplaceAll(text, "\n", " "), style, match.Seq, textio.OneLine(m.Text))
+	cells := m.frame.LineCells(line, text, style, textio.OneLine(m.Text))
+	cells = canvas.JoinLines(canvas.AppendNote(cells, view.LineNote(line), style))
 	m.frame.Canvas.PutCells(x, y, width, trimToShowMatch(cells, width))
 	if chosen {
 		for row := range l.rowsPerMatch {

@@ -12,6 +12,7 @@ import (
 	"positivity-exchange/client/command"
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/internal/lineedit"
+	"positivity-exchange/client/markup"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/wordsearch"
@@ -179,19 +180,18 @@ func (s *session) searchPanel() searchPanel {
 	for _, found := range p.Found[:min(len(p.Found), p.Selected+2*searchPageRows)] {
 		l := state.Line{Record: found.Record}
 		m := match{Room: found.Room, Label: s.st.Label(found.Room), Author: oneLine(s.st.Author(l)), Seq: l.Seq, When: s.date(l.At(), "2 Jan") + ", " + s.clock(l.At())}
-		m.Excerpt = highlight(l.Text(), p.Text)
+		m.Excerpt = highlight(markup.Excerpt(l.Record, comms.MaxContent), p.Text)
 		p.Matches = append(p.Matches, m)
 	}
 	return p
 }
 
-// highlight returns an excerpt of text that starts near the first match of query, with the matches marked.
+// highlight returns an excerpt of a sanitized line that starts near the first match of query, with the matches marked.
 func highlight(text, query string) (pieces []excerptPiece) {
 	const lead = 60 // bytes before the first hit
-	text = oneLine(text)
 	hits := wordsearch.Hits(query, text)
 	if hits == nil {
-		return []excerptPiece{{Text: excerpt(text)}}
+		return []excerptPiece{{Text: strings.ToValidUTF8(text[:min(len(text), excerptBytes)], "")}}
 	}
 	at, end := max(0, hits[0].From-lead), min(len(text), hits[0].To+excerptBytes)
 	if at > 0 {
@@ -291,7 +291,7 @@ func (s *session) messagePanel() *messagePanel {
 	}
 	_, hasFile := l.Fields.File()
 	return &messagePanel{
-		Seq: l.Seq, Author: s.person(oneLine(l.User)), Text: excerpt(l.Text()), Editable: l.CanChange(), HasFile: hasFile,
+		Seq: l.Seq, Author: s.person(oneLine(l.User)), Text: markup.Excerpt(l.Record, excerptBytes), Editable: l.CanChange(), HasFile: hasFile,
 		Sent: s.date(time.UnixMilli(l.Time), "2 Jan") + ", " + s.clock(l.At()), Emoji: strings.Split(state.QuickEmoji+"🙏🔥🚀🤔😮😢👎👏", ""),
 		CanPin: s.isOwner() || comms.IsPrivate(s.st.Active), Pinned: s.setting(comms.FactPinnedMessage+strconv.FormatUint(l.Seq, 10)) != "",
 	}

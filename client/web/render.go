@@ -64,7 +64,7 @@ func (f *frame) setPart(id, html string) {
 
 func parseTemplates() (*template.Template, error) {
 	return template.New("").Funcs(template.FuncMap{
-		"hue": hue, "blocks": blocks, "emoji": emojiPresentation, "qrPath": qrPath, "join": strings.Join,
+		"hue": hue, "emoji": emojiPresentation, "qrPath": qrPath, "join": strings.Join,
 	}).ParseFS(embedded, "templates.html")
 }
 
@@ -193,20 +193,19 @@ func (s *session) date(at time.Time, layout string) string {
 // oneLine sanitizes untrusted text, and joins its lines.
 func oneLine(text string) string { return textio.OneLine(text) }
 
-// excerpt returns the start of a message on one line, without formatting.
-func excerpt(text string) string {
-	var b strings.Builder
-	for _, span := range markup.Spans(markup.Clean(strings.ToValidUTF8(text[:min(len(text), excerptBytes)], ""))) {
-		b.WriteString(span.Text)
-	}
-	return oneLine(b.String())
-}
-
 // hue returns the number of a user's avatar colour.
 func hue(user string) uint32 { return crc32.ChecksumIEEE([]byte(user)) % hues }
 
-// blocks sanitizes and parses a message; see markup.Blocks.
-func blocks(text string) [][]markup.Span { return markup.Blocks(markup.Clean(text)) }
+// Blocks returns the row's text, sanitized and parsed.
+func (r plainRow) Blocks() []markup.Block {
+	switch {
+	case r.Literal:
+		return markup.Blocks(r.Text, markup.Literal)
+	case r.Action:
+		return markup.Blocks(r.Text, markup.Action)
+	}
+	return markup.Blocks(r.Text, markup.Message)
+}
 
 // emojiPresentation asks for the coloured form of a symbol. Reactions are stored without the variation selector.
 func emojiPresentation(symbol string) string { return markup.Clean(symbol) + "\ufe0f" }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
+	"positivity-exchange/client/markup"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -32,8 +33,8 @@ func FuzzExcerpts(f *testing.F) {
 		if !strings.HasPrefix(text, start) || len(start) > foldBytes || strings.Count(start, "\n") >= foldLines {
 			t.Errorf("fold(%q) = %q", text, start)
 		}
-		parts := []string{start, excerpt(text)}
-		for _, piece := range highlight(text, query) {
+		parts := []string{start, markup.Excerpt(comms.Record{Kind: comms.KindMessage, Content: text}, excerptBytes)}
+		for _, piece := range highlight(oneLine(text), query) {
 			if parts = append(parts, piece.Text); piece.Hit && !strings.Contains(oneLine(text), piece.Text) {
 				t.Errorf("highlight(%q, %q) marks %q", text, query, piece.Text)
 			}

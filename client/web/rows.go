@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"positivity-exchange/client/chat"
+	"positivity-exchange/client/markup"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -67,7 +68,7 @@ type plainRow struct {
 	SentAs    string // ID of the user's own message, which the page may still have in its outbox
 	Folded    string // size of the complete message, if Text is only its start
 
-	New, Continued, Action, Mention, Guest, Edited, Editable, Stored bool
+	New, Continued, Literal, Action, Mention, Guest, Edited, Editable, Stored bool
 }
 
 // quote is the message that a row replies to.
@@ -151,6 +152,7 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 	out := row{plainRow: plainRow{
 		ID: id, Seq: l.Seq, Kind: "message", User: oneLine(l.User), Author: oneLine(st.Author(l)), Text: l.Text(), Time: s.clock(l.At()), New: in.isNew,
 	}}
+	out.Literal = markup.IsLiteral(l.Record)
 	if day := s.date(l.At(), "Monday, 2 January"); above.Time == 0 || day != s.date(above.At(), "Monday, 2 January") {
 		out.Day = day
 	}
@@ -165,7 +167,7 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 		out.Kind, out.Text = "event", out.Author+" "+oneLine(out.Text)
 		return out
 	}
-	if what, isAction := strings.CutPrefix(out.Text, "/me "); isAction {
+	if what, isAction := markup.CutAction(out.Text); isAction {
 		out.Action, out.Text = true, out.Author+" "+what
 	}
 	if start := fold(out.Text); !in.expanded && start != out.Text {
@@ -174,7 +176,7 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 	if original, loaded, isReply := st.Current().RepliedTo(l); isReply {
 		out.Quote = &quote{Seq: original.Seq, Author: oneLine(original.User)}
 		if loaded && !st.Personal.Ignores(original.User) {
-			out.Quote.Author, out.Quote.Text = oneLine(st.Author(original)), excerpt(original.Text())
+			out.Quote.Author, out.Quote.Text = oneLine(st.Author(original)), markup.Excerpt(original.Record, excerptBytes)
 		}
 	}
 	out.Continued = out.Quote == nil && out.Day == "" && !out.New && above.IsMessage() && st.Author(above) == st.Author(l) &&
@@ -188,7 +190,10 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 	if l.Mine {
 		out.SentAs = l.ID
 	}
-	out.Mention, out.Guest = !l.Mine && (l.Fields.Here() || st.Mentioned(l.Content)), st.Guest(l)
+	out.Mention, out.Guest = st.Highlights(l), st.Guest(l)
+	for _, part := range st.Current().Parts(l) {
+		out.Mention = out.Mention || st.Highlights(*part)
+	}
 	out.Edited, out.Editable = l.Fields.Change() == comms.ChangeEdited, l.CanChange()
 	out.Stored = l.Mine && in.newest && l.Mark == state.Stored && !st.Current().IsIncomplete(l)
 	return out
@@ -200,7 +205,7 @@ func fold(text string) string {
 		return text
 	}
 	lines := strings.SplitN(strings.ToValidUTF8(text[:min(len(text), foldBytes/2)], ""), "\n", foldLines/2+1)
-	return strings.Join(lines[:min(len(lines), foldLines/2)], "\n")
+	return markup.TrimOpenFence(strings.Join(lines[:min(len(lines), foldLines/2)], "\n"))
 }
 
 // describeSize returns the size of a folded text.

@@ -265,7 +265,7 @@ func (s *session) takeEvents() {
 	}
 	for _, e := range s.chat.TakeEvents() {
 		if alert, is := e.(chat.Alert); is && alert.Show {
-			s.next.Alert = []string{oneLine(alert.Title), excerpt(alert.Text)}
+			s.next.Alert = []string{oneLine(alert.Title), alert.Text}
 		}
 	}
 	s.next.Notice, s.next.Blur = s.st.Notice, s.chat.InputIsStale()

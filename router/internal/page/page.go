@@ -56,9 +56,9 @@ type Line struct {
 	Notice    bool // shown as a sentence that starts with the user's name, as for /me
 	To        comms.Answer
 	Quote     string // start of the message replied to, if it is on the page
-	Blocks    []Block
-	Preview   []Block // start of a folded message; nil if it is not folded
-	Left      int     // number of lines hidden by folding
+	Blocks    []markup.Block
+	Preview   []markup.Block // start of a folded message; nil if it is not folded
+	Left      int            // number of lines hidden by folding
 	Edited    bool
 	Reactions []Reaction
 }
@@ -67,13 +67,6 @@ type Line struct {
 type Reaction struct {
 	Emoji, By string
 	Count     int
-}
-
-// Block is a fenced code block, a quotation, or the text between such blocks.
-type Block struct {
-	Code  bool
-	Quote bool
-	Spans []markup.Span
 }
 
 const (
@@ -96,14 +89,14 @@ func Lines(room string, records []comms.Record) (lines []Line) {
 	for _, m := range joiner.Unfinished() {
 		joined = append(joined, m.Record)
 	}
-	texts := map[uint64]string{}
+	shown := map[uint64]comms.Record{}
 	for _, r := range joined {
 		if !Shows(r) {
 			continue
 		}
 		l := newLine(r)
-		l.Quote = excerpt(markup.Clean(texts[l.To.Seq]), quoteLength)
-		_, texts[r.Seq], _ = r.Answer()
+		l.Quote = excerpt(markup.Excerpt(shown[l.To.Seq], comms.MaxContent), quoteLength)
+		shown[r.Seq] = r
 		if len(lines) > 0 {
 			above := lines[len(lines)-1]
 			l.NewDay = above.At.Format(time.DateOnly) != l.At.Format(time.DateOnly)
@@ -129,26 +122,21 @@ func newLine(r comms.Record) Line {
 	if r.Taken {
 		l.User += comms.GuestSign
 	}
-	text = markup.Clean(text)
-	if does, is := strings.CutPrefix(text, "/me "); is {
-		l.Notice, text = true, l.User+" "+does
-	}
+	kind := markup.Message
 	if r.Kind == comms.KindTopic {
 		l.Notice, text = true, l.User+" set the topic: "+text
+	} else if does, is := markup.CutAction(text); is {
+		l.Notice, text, kind = true, l.User+" "+does, markup.Action
+	}
+	if markup.IsLiteral(r) {
+		kind = markup.Literal
 	}
 	if n := strings.Count(text, "\n") + 1; n >= foldThreshold {
-		l.Preview, l.Left = blocks(strings.Join(strings.SplitN(text, "\n", previewLines+1)[:previewLines], "\n")), n-previewLines
+		start := strings.Join(strings.SplitN(text, "\n", previewLines+1)[:previewLines], "\n")
+		l.Preview, l.Left = markup.Blocks(markup.TrimOpenFence(start), kind), n-previewLines
 	}
-	l.Blocks = blocks(text)
+	l.Blocks = markup.Blocks(text, kind)
 	return l
-}
-
-// blocks splits a text into prose, quotations and fenced code blocks.
-func blocks(text string) (all []Block) {
-	for _, spans := range markup.Blocks(text) {
-		all = append(all, Block{Code: spans[0].Block, Quote: spans[0].Look&markup.Quote != 0, Spans: spans})
-	}
-	return all
 }
 
 // excerpt returns text as one line of at most limit characters.

@@ -99,7 +99,7 @@ func TestPageRendersMessages(t *testing.T) {
 		}
 	}
 	got := strings.Join(words, " ")
-	want := "#ops #ops Thursday 1 January 1970 ada Is s2 up? 👀 1 bob ↳ ada : Is *s2* up? yes mia waves bob it was the disk mia " +
+	want := "#ops #ops Thursday 1 January 1970 ada Is s2 up? 👀 1 bob ↳ ada : Is s2 up? yes mia waves bob it was the disk mia " +
 		strings.Repeat("log ", previewLines) + "… 15 more lines fold " + strings.Repeat("log ", 20) + "end Times are in UTC."
 	if got != want {
 		t.Errorf("got  %s\nwant %s", got, want)

@@ -3,6 +3,7 @@ package canvas
 import (
 	"hash/fnv"
 	"strconv"
+	"strings"
 
 	"github.com/gdamore/tcell/v2"
 
@@ -16,7 +17,15 @@ func (t Theme) Styled(text string, base tcell.Style, id uint64, search string) [
 	if search == "" && !markup.MayHaveMarkup(text) {
 		return PlainCells(text, base)
 	}
-	marked := markup.Parse(text)
+	return t.cells(text, markup.Parse(text), base, id, search)
+}
+
+// Literal is like Styled for text that has no formatting.
+func (t Theme) Literal(text string, base tcell.Style, id uint64, search string) []Cell {
+	return t.cells(text, markup.ParseLiteral(text), base, id, search)
+}
+
+func (t Theme) cells(text string, marked markup.Text, base tcell.Style, id uint64, search string) []Cell {
 	styles := make([]tcell.Style, len(text)+1) // the style of each byte of the text
 	for i, look := range marked.Looks {
 		styles[i] = t.styleOf(look, base)
@@ -72,6 +81,24 @@ func PlainCells(text string, style tcell.Style) []Cell {
 	cells := make([]Cell, 0, len(text))
 	for cluster, columns := range Clusters(text) {
 		cells = append(cells, Cell{Text: cluster, Width: columns, Style: &style})
+	}
+	return cells
+}
+
+// AppendNote appends unformatted text, such as "(edited)", to a message. After a code block, the note starts a new row.
+func AppendNote(cells []Cell, note string, style tcell.Style) []Cell {
+	if n := len(cells); n > 0 && cells[n-1].code && note != "" {
+		note = strings.TrimLeft(note, " ")
+	}
+	return append(cells, PlainCells(note, style)...)
+}
+
+// JoinLines replaces the line breaks in cells with spaces.
+func JoinLines(cells []Cell) []Cell {
+	for i := range cells {
+		if cells[i].Text == "\n" {
+			cells[i].Text, cells[i].Width = " ", 1
+		}
 	}
 	return cells
 }

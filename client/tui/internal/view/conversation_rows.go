@@ -147,7 +147,7 @@ func (f *Frame) LineText(l state.Line) (name, text string, style tcell.Style) {
 		return "", textio.OneLine(l.DisplayText()), f.Theme.Dim
 	}
 	name, text, style = textio.OneLine(f.State.Author(l)), markup.Clean(l.Text()), f.Theme.Plain
-	what, isMe := strings.CutPrefix(text, "/me ")
+	what, isMe := markup.CutAction(text)
 	switch {
 	case changesRoom(l):
 		name, text, style = "", name+" "+textio.OneLine(text), f.Theme.Dim
@@ -158,26 +158,43 @@ func (f *Frame) LineText(l state.Line) (name, text string, style tcell.Style) {
 	case strings.TrimSpace(text) == "":
 		text, style = "(blank)", f.Theme.Dim // an empty row would look like a bug
 	}
-	if _, hasFile := l.Fields.File(); hasFile && l.Seq > 0 {
-		text += fmt.Sprintf(" /save %d", l.Seq)
-	}
-	switch l.Fields.Change() {
-	case comms.ChangeEdited:
-		text += " (edited)"
-	case comms.ChangeDeleted:
-		return name, text, f.Theme.Dim
-	}
-	if !l.Mine && (l.Fields.Here() || f.State.Mentioned(l.Content[:min(len(l.Content), comms.MaxContent)])) { // search only the start of the text for mentions, because this runs on every frame
+	switch {
+	case l.Fields.Change() == comms.ChangeDeleted:
+		style = f.Theme.Dim
+	case name != "" && strings.HasPrefix(text, alarmSign):
+		style = f.Theme.Bad
+	case f.State.Highlights(l):
 		style = f.Theme.Mention
 	}
-	if name != "" && strings.HasPrefix(text, alarmSign) {
-		style = f.Theme.Bad
-	}
-	if l.Reason != "" {
-		again := cmp.Or(f.KeyOf("retry"), "/retry")
-		text += "\n(" + textio.OneLine(l.Reason) + "; " + again + " resends, /discard removes it)"
-	}
 	return name, text, style
+}
+
+// LineCells converts the text that LineText returns for a line to cells.
+func (f *Frame) LineCells(l state.Line, text string, style tcell.Style, search string) []canvas.Cell {
+	if markup.IsLiteral(l.Record) {
+		return f.Theme.Literal(text, style, l.Seq, search)
+	}
+	return f.Theme.Styled(text, style, l.Seq, search)
+}
+
+// LineNote returns what the client adds after the text of a line, such as " (edited)".
+func LineNote(l state.Line) (note string) {
+	if _, hasFile := l.Fields.File(); hasFile && l.Seq > 0 {
+		note = fmt.Sprintf(" /save %d", l.Seq)
+	}
+	if l.Fields.Change() == comms.ChangeEdited {
+		note += " (edited)"
+	}
+	return note
+}
+
+// failureText returns why the user's message was not stored and what the user can do, or "" if it has not failed.
+func (f *Frame) failureText(l state.Line) string {
+	if l.Reason == "" {
+		return ""
+	}
+	again := cmp.Or(f.KeyOf("retry"), "/retry")
+	return "(" + textio.OneLine(l.Reason) + "; " + again + " resends, /discard removes it)"
 }
 
 // replyQuote returns the author and start of the message to which a line replies, or "" if it is not a reply.
@@ -191,20 +208,11 @@ func (f *Frame) replyQuote(r *state.Room, l state.Line) string {
 	case f.State.Personal.Ignores(original.User):
 		return "↳ " + original.User + ": (ignored)"
 	}
-	return "↳ " + textio.OneLine(f.State.Author(original)) + ": " + excerpt(original.Text())
+	return "↳ " + textio.OneLine(f.State.Author(original)) + ": " + markup.Excerpt(original.Record, maxExcerpt)
 }
 
-// maxExcerpt limits how many bytes of a message the excerpt function parses, because it runs on every frame.
+// maxExcerpt limits how many bytes of a message are parsed for an excerpt, because that happens on every frame.
 const maxExcerpt = 2048
-
-// excerpt returns the start of a message as one line, without its markup characters.
-func excerpt(text string) string {
-	var line strings.Builder
-	for _, span := range markup.Spans(markup.Clean(strings.ToValidUTF8(text[:min(len(text), maxExcerpt)], ""))) {
-		line.WriteString(span.Text)
-	}
-	return textio.OneLine(line.String())
-}
 
 // changesRoom reports whether a line records a change to the room, such as a ban.
 func changesRoom(l state.Line) bool {
@@ -213,7 +221,10 @@ func changesRoom(l state.Line) bool {
 }
 
 // isAction reports whether a message is a /me action.
-func isAction(l state.Line) bool { return strings.HasPrefix(markup.Clean(l.Text()), "/me ") }
+func isAction(l state.Line) bool {
+	_, is := markup.CutAction(markup.Clean(l.Text()))
+	return is
+}
 
 // dayText returns the label of the rule above a day's first line.
 func (f *Frame) dayText(day time.Time) string {

@@ -3,7 +3,6 @@ package view
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/gdamore/tcell/v2"
@@ -20,6 +19,7 @@ type layoutOptions struct {
 	width, foldedRows int
 	style             tcell.Style
 	search            string // text to highlight
+	note, failure     string // see LineNote and Frame.failureText
 	expanded          bool
 	incomplete        bool   // the message's last parts have not arrived
 	number            uint64 // sequence number shown before the text; 0: none
@@ -38,6 +38,7 @@ type cachedLayout struct {
 // layOutMessageCached returns the rows of a message. For a multipart message, text is that of the first part.
 func (f *Frame) layOutMessageCached(r *state.Room, l state.Line, text string, opts layoutOptions) [][]canvas.Cell {
 	opts.incomplete = f.State.Now.Sub(l.At()) >= partsTimeout && r.IsIncomplete(l)
+	opts.note, opts.failure = LineNote(l), f.failureText(l)
 	var parts []string
 	for _, part := range r.Parts(l) {
 		parts = append(parts, part.Content)
@@ -68,35 +69,28 @@ func (f *Frame) PruneLayoutCache() {
 	}
 }
 
-// layOutText returns the rows of a text. For a failed message, the last line of text is the reason.
+// layOutText returns the rows of a line with the given text.
 func (f *Frame) layOutText(l state.Line, text string, opts layoutOptions) (rows [][]canvas.Cell) {
-	hiddenLabel, reason := "", ""
+	hiddenLabel := ""
 	if !opts.expanded && !f.matchesSearch(text) {
-		said := text
-		if l.Reason != "" {
-			at := strings.LastIndexByte(text, '\n')
-			said, reason = text[:at], text[at+1:]
-		}
-		if said, hiddenLabel = foldText(said, opts.width, opts.foldedRows); hiddenLabel != "" {
-			text = said
-		}
-		if hiddenLabel != "" && l.Fields.Change() != "" {
-			hiddenLabel += " (edited)"
-		}
+		text, hiddenLabel = foldText(text, opts.width, opts.foldedRows)
 	}
-	cells := f.Theme.Styled(text, opts.style, l.Seq, opts.search)
+	cells := f.LineCells(l, text, opts.style, opts.search)
+	if hiddenLabel == "" {
+		cells = canvas.AppendNote(cells, opts.note, opts.style)
+	}
 	if opts.number != 0 {
 		cells = slices.Concat(canvas.PlainCells(fmt.Sprintf("%d ", opts.number), f.Theme.Dim), cells)
 	}
 	rows = canvas.WrapCells(cells, opts.width)
 	if hiddenLabel != "" {
-		rows = append(rows, canvas.PlainCells(hiddenLabel, f.Theme.Dim))
+		rows = append(rows, canvas.PlainCells(hiddenLabel+opts.note, f.Theme.Dim))
 	}
 	if opts.incomplete {
 		rows = append(rows, canvas.PlainCells("… the rest has not arrived", f.Theme.Dim))
 	}
-	if hiddenLabel != "" && reason != "" {
-		rows = append(rows, canvas.WrapCells(canvas.PlainCells(reason, opts.style), opts.width)...)
+	if opts.failure != "" {
+		rows = append(rows, canvas.WrapCells(canvas.PlainCells(opts.failure, opts.style), opts.width)...)
 	}
 	return rows
 }

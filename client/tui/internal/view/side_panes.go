@@ -7,6 +7,7 @@ import (
 
 	"github.com/gdamore/tcell/v2"
 
+	"positivity-exchange/client/markup"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
 	"positivity-exchange/client/tui/internal/canvas"
@@ -182,7 +183,7 @@ func (f *Frame) drawMentionList(mentions []mention, x, top, width, bottom int) {
 	f.Canvas.Put(x+2, top, width-3, f.Theme.Dim, "for you")
 	y := top + 1
 	for _, c := range mentions {
-		rows := canvas.Wrap(excerpt(c.line.Text()), width-5)
+		rows := canvas.Wrap(markup.Excerpt(c.line.Record, maxExcerpt), width-5)
 		if rows = rows[:min(len(rows), forYouRows)]; y+len(rows) >= bottom {
 			return
 		}

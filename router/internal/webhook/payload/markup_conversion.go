@@ -51,7 +51,7 @@ func convertChatMarkup(text string, slack bool) string {
 func markdownToMarkup(text string) string { return convertOutsideCode(text, convertMarkdown) }
 
 func convertMarkdown(text string) string {
-	text = replace(text, boldWords, true, func(m []string) string { return "*" + m[1] + "*" })
+	text = replace(text, boldWords, true, func(m []string) string { return withBoldMarkers(m[1]) })
 	if strings.Contains(text, "](") {
 		text = replace(text, links, true, func(m []string) string { return textWithLink(m[1], m[2]) })
 	}

@@ -8,6 +8,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"positivity-exchange/client/markup"
 	"positivity-exchange/comms"
 	"positivity-exchange/resources/textfile"
 )
@@ -120,6 +121,15 @@ func formatUTC(at time.Time) string { return at.UTC().Format("2 Jan 15:04 UTC") 
 func bold(text string) string {
 	if text == "" || strings.ContainsAny(text, "*`\n") {
 		return text
+	}
+	return withBoldMarkers(text)
+}
+
+// withBoldMarkers encloses text in single asterisks, or in double ones if clients would take the result for code.
+func withBoldMarkers(text string) string {
+	sample := strings.ReplaceAll(text, placeholder, "`code`")
+	if !markup.Parse("*" + sample + "*").Drop[0] && markup.Parse("**" + sample + "**").Drop[0] {
+		return "**" + text + "**"
 	}
 	return "*" + text + "*"
 }
