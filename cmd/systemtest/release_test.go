@@ -23,7 +23,13 @@ const release = released.Commit
 func unpack(t testing.TB, archive string) string {
 	t.Helper()
 	dir := t.TempDir()
-	f, err := os.Open(filepath.Join("testdata", release, archive))
+	unpackInto(t, filepath.Join("testdata", release, archive), dir)
+	return dir
+}
+
+func unpackInto(t testing.TB, archive, dir string) {
+	t.Helper()
+	f, err := os.Open(archive)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,7 +39,6 @@ func unpack(t testing.TB, archive string) string {
 		t.Fatal(err)
 	}
 	untar(t, unzipped, dir)
-	return dir
 }
 
 // untar extracts an archive into dir. It keeps modification times, because px waits on recent heartbeats from another

@@ -1,6 +1,7 @@
 package systemtest
 
 import (
+	"cmp"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -33,6 +34,12 @@ var buildAttribute = regexp.MustCompile(`data-build="(\w+)"`)
 // forwardedFor is the value of X-Forwarded-For, if any.
 func openSimulatedPage(t testing.TB, url, user, room, forwardedFor string) (*simulatedPage, webFrame) {
 	t.Helper()
+	return openSimulatedPageWithCookie(t, url, "", user, room, forwardedFor)
+}
+
+// openSimulatedPageWithCookie is openSimulatedPage for a browser that already has a cookie, given as NAME=VALUE.
+func openSimulatedPageWithCookie(t testing.TB, url, cookie, user, room, forwardedFor string) (*simulatedPage, webFrame) {
+	t.Helper()
 	response, err := http.Get(url)
 	if err != nil {
 		t.Fatal(err)
@@ -43,7 +50,7 @@ func openSimulatedPage(t testing.TB, url, user, room, forwardedFor string) (*sim
 	if err != nil || build == nil || len(response.Cookies()) == 0 {
 		t.Fatalf("GET %s: %s, %v", url, response.Status, err)
 	}
-	header := http.Header{"Origin": {url}, "Cookie": {fmt.Sprint("px=", response.Cookies()[0].Value)}}
+	header := http.Header{"Origin": {url}, "Cookie": {cmp.Or(cookie, fmt.Sprint("px=", response.Cookies()[0].Value))}}
 	if forwardedFor != "" {
 		header.Set("X-Forwarded-For", forwardedFor)
 	}

@@ -1,0 +1,257 @@
+package systemtest
+
+import (
+	"errors"
+	"io/fs"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"golang.org/x/crypto/ssh"
+
+	"positivity-exchange/cmd/internal/released"
+	"positivity-exchange/resources/testlevel"
+)
+
+// TestLongDataOfEveryReleaseOpens checks the archives in testdata/COMMIT. They contain a data directory (data), the
+// users' home directory (client), and values that the release printed (kept). The checks use that release's commands.
+// release_test.go checks the data of the first release.
+func TestLongDataOfEveryReleaseOpens(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	checks := map[string][]func(*releaseData){
+		"0.2.0": {checkAccountsAndEdits, checkDraftAndQueuedMessage},
+		"0.3.0": {checkModerationAndIntegrations},
+		"0.4.0": {checkFilesPinsAndBrowser, checkThreeMachines},
+	}
+	for _, r := range released.All()[1:] {
+		if checks[r.Number] == nil {
+			t.Errorf("release %s has no check of its stored data", r.Number)
+		}
+		for _, check := range checks[r.Number] {
+			t.Run(r.Number, func(t *testing.T) {
+				t.Parallel()
+				check(unpackRelease(t, r))
+			})
+		}
+	}
+}
+
+// releaseData is a directory with the contents of all archives of a release.
+type releaseData struct {
+	*testing.T
+	dir, router string
+}
+
+func unpackRelease(t *testing.T, r released.Release) *releaseData {
+	d := &releaseData{T: t, dir: t.TempDir(), router: freeAddr(t)}
+	archives, _ := filepath.Glob(filepath.Join("testdata", r.Commit, "*.tgz")) // The pattern is valid.
+	for _, archive := range archives {
+		unpackInto(t, archive, d.dir)
+	}
+	return d
+}
+
+// up starts px up. Clients file their keys and state under the router's address, so up replaces the port that the
+// release used with a free one.
+func (d *releaseData) up(oldPort, flags string) {
+	d.Helper()
+	_, port, _ := net.SplitHostPort(d.router)
+	moved := filepath.Join(d.dir, "home")
+	source := os.DirFS(filepath.Join(d.dir, "client"))
+	err := fs.WalkDir(source, ".", func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return err
+		}
+		content, err := fs.ReadFile(source, path)
+		text := strings.ReplaceAll(string(content), "127.0.0.1:"+oldPort, d.router)
+		to := filepath.Join(moved, strings.ReplaceAll(path, oldPort, port))
+		return errors.Join(err, os.MkdirAll(filepath.Dir(to), 0o700), os.WriteFile(to, []byte(text), 0o600))
+	})
+	if err != nil {
+		d.Fatal(err)
+	}
+	d.serve("up --no-client --data data --http= --gossip 127.0.0.1:0 --listen " + d.router + " " + flags)
+	d.awaitPort(d.router)
+}
+
+// command returns a px command that runs in the directory, with a subdirectory as its home directory.
+func (d *releaseData) command(home, line string) *exec.Cmd {
+	cmd := exec.Command(pxBinary(), strings.Fields(line)...)
+	cmd.Dir = d.dir
+	cmd.Env = append(os.Environ(), d.environment(home)...)
+	return cmd
+}
+
+func (d *releaseData) environment(home string) []string {
+	return []string{
+		"HOME=" + filepath.Join(d.dir, home), "PX_ROUTER=" + d.router,
+		"XDG_STATE_HOME=", "XDG_CACHE_HOME=", "XDG_CONFIG_HOME=", "XDG_DATA_HOME=",
+	}
+}
+
+func (d *releaseData) serve(line string) {
+	d.Helper()
+	if _, _, err := spawn(d, d.command("server", line)); err != nil {
+		d.Fatal(err)
+	}
+}
+
+func (d *releaseData) awaitPort(addr string) {
+	d.Helper()
+	await(d.T, "a listener on "+addr, func() bool {
+		conn, err := net.Dial("tcp", addr)
+		return err == nil && conn.Close() == nil
+	})
+}
+
+// expect runs a command with the users' keys, and returns its standard output. The command must succeed and print
+// every text in want, except that a text with the prefix "!" must be absent.
+func (d *releaseData) expect(line string, want ...string) string {
+	d.Helper()
+	out, errs, code := runCommand(d.command("home", line))
+	if code != 0 {
+		d.Errorf("px %s: exit status %d: %s", line, code, errs)
+	}
+	d.contains("px "+line, out+errs, want...)
+	return out
+}
+
+func (d *releaseData) contains(what, got string, want ...string) {
+	d.Helper()
+	for _, w := range want {
+		if text, absent := strings.CutPrefix(w, "!"); strings.Contains(got, text) == absent {
+			d.Errorf("%s: want %q in:\n%.3000s", what, w, got)
+		}
+	}
+}
+
+func (d *releaseData) expectRejection(home, line, cause string) {
+	d.Helper()
+	if _, errs, code := runCommand(d.command(home, line)); code != exitFailed || !strings.Contains(errs, cause) {
+		d.Errorf("px %s: exit status %d: %s; want a failure with %q", line, code, errs, cause)
+	}
+}
+
+func (d *releaseData) kept(name string) string {
+	d.Helper()
+	content, err := os.ReadFile(filepath.Join(d.dir, "kept", name))
+	if err != nil {
+		d.Fatal(err)
+	}
+	return string(content)
+}
+
+func checkAccountsAndEdits(d *releaseData) {
+	d.up("28473", "")
+	d.expect("tail --user ada --no-follow --room tearoom", "ada two, mended", "spam 3", "yes, with milk", "!ada 3")
+	d.expect("tail --user ada --no-follow --room board~gu491fxi", "only the three of us", "good")
+	d.expect("tail --user ada --no-follow --room ada+bob", "lunch?", "at one")
+	d.expect("tail --no-follow --room general", "Everything, and tea")
+	d.expect("people list --data data", "ada", "bob", "mia")
+	d.expect("room tearoom --data data", "eve", "bob")
+	d.expectRejection("stranger", "send --user ada --room general hello", "registered")
+	d.expectRejection("stranger", "send --user eve --room tearoom hello", "banned")
+}
+
+func checkDraftAndQueuedMessage(d *releaseData) {
+	term := newTerminal(d)
+	d.up("28473", "")
+	term.env = d.environment("home")
+	term.client("ada", 100, 30, "--user", "ada").seeText("a draft of c9dd366d")
+	await(d.T, "the queued message", func() bool {
+		return strings.Contains(d.expect("tail --user ada --no-follow --room tearoom"), "said while nobody served")
+	})
+}
+
+func checkModerationAndIntegrations(d *releaseData) {
+	hooks, gateway := freeAddr(d), freeAddr(d)
+	d.up("28474", "--hooks "+hooks+" --ssh "+gateway)
+	d.expect("tail --user ada --no-follow --json --room tearoom", "first pot", "with milk", "👍", `line 1\n`, "line 4000",
+		"backup done", "hello over ssh", "!somebody who has left")
+	d.expect("room --data data --json tearoom", `"banned":["eve"]`)
+	d.expect("room --data data --json brief", `"keeps":315360000000`)
+	d.expect("people list --data data", "sam")
+	d.expect("people door --data data", "invit")
+	d.expect("audit --user ada", "zed")
+	d.expectRejection("home", "send --user eve --room tearoom hello", "banned")
+	d.expect("import --data second export.jsonl", "52ea71098a2942fb2fb3f2904fc4e96fc42dc95c73993f259c12ace5e82dd076")
+
+	d.awaitPort(hooks)
+	webhook := strings.Replace(strings.TrimSpace(d.kept("hook")), "127.0.0.1:28475", hooks, 1)
+	_, body := request(d.T, "POST", webhook, "", "posted again")
+	d.contains("the webhook", body, "ok")
+	_, body = request(d.T, "GET", "http://"+hooks+"/rooms/tearoom?since=0", strings.TrimSpace(d.kept("read")), "")
+	d.contains("the read token", body, "posted again")
+	await(d.T, "the message on the published page", func() bool {
+		_, body = request(d.T, "GET", "http://"+hooks+"/pages/tearoom", "", "")
+		return strings.Contains(body, "posted again")
+	})
+
+	d.awaitPort(gateway)
+	var hostKey string
+	_, err := ssh.Dial("tcp", gateway, &ssh.ClientConfig{
+		HostKeyCallback: func(_ string, _ net.Addr, key ssh.PublicKey) error {
+			hostKey = string(ssh.MarshalAuthorizedKey(key))
+			return errors.New("the test does not log in")
+		},
+	})
+	if _, want, _ := strings.Cut(d.kept("known_hosts"), " "); hostKey != want {
+		d.Errorf("the SSH host key is %q (%v), want %q", hostKey, err, want)
+	}
+}
+
+func checkFilesPinsAndBrowser(d *releaseData) {
+	d.up("28484", "")
+	d.expect("tail --user ada --no-follow --json --room studio", "the **plan** for Zoë", `"key":"pin.2"`)
+	d.expectPlan("get --user bob studio 3")
+	d.expect("tail --user bob --no-follow --room ada+bob", "only for you")
+	d.expect("tail --no-follow --room general", "from a browser")
+	d.expect("room --data data --json studio", `"suspended":{"eve":["member"]}`)
+	d.expect("where studio", "pinned to s2")
+	d.expect("device list --data data noor", "web-linux")
+	d.expect("import --data second --files files export.jsonl",
+		"653cc0cba0725d0a3ff8743766fc3cda1284a22f71daa6ad42a0be21b3c6fcd9")
+
+	url := startWeb(d, filepath.Join(d.dir, "data"), d.router).addr("url")
+	page, frame := openSimulatedPageWithCookie(d, url, strings.TrimSpace(d.kept("cookie")), "noor", "general", "")
+	defer time.AfterFunc(commandTimeout, func() { page.conn.CloseNow() }).Stop()
+	for frame.Page == nil || frame.Page.User != "noor" {
+		var err error
+		if frame, err = page.next(); err != nil {
+			d.Fatalf("the browser's cookie does not sign in: %v", err)
+		}
+	}
+}
+
+func (d *releaseData) expectPlan(line string) {
+	d.Helper()
+	if got, want := d.expect(line), d.kept("plan.bin"); got != want {
+		d.Errorf("px %s: got %d bytes that differ from the %d bytes of the uploaded file", line, len(got), len(want))
+	}
+}
+
+// checkThreeMachines starts machines that were all killed. Their addresses are stored in their directories.
+func checkThreeMachines(d *releaseData) {
+	d.router = "127.0.28.3:8080"
+	ln, err := net.Listen("tcp", d.router)
+	if errors.Is(err, syscall.EADDRNOTAVAIL) {
+		d.Skip("this system has no loopback address 127.0.28.3")
+	}
+	if err != nil {
+		d.Fatal(err)
+	}
+	ln.Close()
+	for _, dir := range []string{"m1", "m2", "m3"} {
+		d.serve("up --no-client --http off --data " + dir)
+	}
+	d.awaitPort(d.router)
+	d.expect("tail --no-follow --room general", "stored on three machines")
+	d.expectPlan("get studio 3")
+	d.expect("send --room general --timeout 60s --json again", `"seq"`)
+}
