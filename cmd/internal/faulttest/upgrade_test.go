@@ -10,33 +10,45 @@ import (
 	"time"
 
 	"positivity-exchange/cmd/internal/released"
+	"positivity-exchange/resources/testlevel"
 )
 
-// TestUpgrade replaces each process of an older px with the current one under load, rolls back, upgrades again and
-// then enables accounts, following resources/docs/upgrading.md. Some users have released or legacy clients.
+// TestUpgrade replaces each process of the newest release with the current px under load, rolls back and upgrades
+// again, following resources/docs/upgrading.md. Some users have released or legacy clients.
 func TestUpgrade(t *testing.T) {
 	if brief() {
 		t.Skip("runs with PX_FAULTS=1")
 	}
-	program := released.Build(t, releasedClientSource)
-	for _, commit := range []string{released.Commit, "da6bd1e"} {
-		t.Run(commit, func(t *testing.T) {
-			old := released.Px(t, commit)
-			for store, servers := range map[string]int{"sqlite": 0, "nats": 3} {
-				t.Run(store, func(t *testing.T) {
-					t.Parallel()
-					upgrade(t, old, program, servers)
-				})
-			}
-		})
+	upgradeOnEachStore(t, released.Newest())
+}
+
+// TestSoakUpgrade is TestUpgrade from the older releases. It finally enables accounts in a cluster of the first one.
+func TestSoakUpgrade(t *testing.T) {
+	testlevel.Soak(t)
+	for _, from := range released.All() {
+		if from != released.Newest() {
+			upgradeOnEachStore(t, from)
+		}
 	}
 }
 
-func upgrade(t *testing.T, old, program string, servers int) {
+func upgradeOnEachStore(t *testing.T, from released.Release) {
+	t.Run(from.Number, func(t *testing.T) {
+		old, program := released.Px(t, from.Commit), released.Build(t, releasedClientSource)
+		for store, servers := range map[string]int{"sqlite": 0, "nats": 3} {
+			t.Run(store, func(t *testing.T) {
+				t.Parallel()
+				upgrade(t, old, program, servers, from.Commit != released.Commit)
+			})
+		}
+	})
+}
+
+func upgrade(t *testing.T, old, program string, servers int, hasAccounts bool) {
 	Execute(t, Plan{
 		Seed: 1, NATS: servers, Build: func() (string, error) { return old, nil }, SkipLimits: raceEnabled,
 		Load:   LoadOptions{Rooms: 9, HotWriters: 6, Guests: true},
-		Replay: "PX_FAULTS=1 go test ./cmd/internal/faulttest -v -run " + t.Name(),
+		Replay: "PX_FAULTS=1 PX_SOAK=1 go test ./cmd/internal/faulttest -v -run " + t.Name(),
 		CustomSteps: func(ctx context.Context, r *run) {
 			current, err := px()
 			if err != nil {
@@ -54,17 +66,25 @@ func upgrade(t *testing.T, old, program string, servers int) {
 			users := startReleasedClients(t, program, r.cluster.Routers(), 100*time.Millisecond, nil)
 			legacy := startLegacyClients(t, "port", r.cluster.Routers())
 			u := upgradeRun{r}
+			if hasAccounts {
+				u.useAccounts(ctx)
+			}
 			u.replaceShards(ctx, current)
 			u.restart(ctx, "upgrade", current, "router")
 			u.restart(ctx, "go back:", old, "router")
 			u.restart(ctx, "go back:", old, "shard")
 			u.restart(ctx, "upgrade", current, "shard")
-			early := regexp.MustCompile("px: router r[12] runs an older version")
-			if err := u.cluster.command(ctx, "people", u.cluster.storeFlags(), "on"); err == nil || !early.MatchString(err.Error()) {
-				t.Errorf("accounts were enabled despite old routers: %v", err)
+			if !hasAccounts {
+				u.checkAccountsNeedNewRouters(ctx)
 			}
 			u.restart(ctx, "upgrade", current, "router")
-			u.enableAccounts(ctx, old)
+			if !hasAccounts {
+				u.step(ctx, "people on", func() error { return u.cluster.command(ctx, "people", u.cluster.storeFlags(), "on") })
+				u.useAccounts(ctx)
+				u.checkDowngradeIsRejected(ctx, old)
+			}
+			u.step(ctx, "the ban holds", func() error { return u.checkBan(ctx) })
+			u.step(ctx, "talk", func() error { sleep(ctx, quietTime); return nil })
 			legacy.end(session)
 			users.end(session)
 		},
@@ -102,20 +122,41 @@ func (u upgradeRun) restart(ctx context.Context, what, px, kind string) {
 	}
 }
 
-// enableAccounts enables accounts, uses them, and checks that a shard of the old version no longer starts.
-func (u upgradeRun) enableAccounts(ctx context.Context, old string) {
-	u.step(ctx, "people on", func() error { return u.cluster.command(ctx, "people", u.cluster.storeFlags(), "on") })
+func (u upgradeRun) checkAccountsNeedNewRouters(ctx context.Context) {
+	early := regexp.MustCompile("px: router r[12] runs an older version")
+	u.step(ctx, "people on, too early", func() error {
+		err := u.cluster.command(ctx, "people", u.cluster.storeFlags(), "on")
+		if err == nil || !early.MatchString(err.Error()) {
+			return fmt.Errorf("accounts were enabled despite old routers: %v", err)
+		}
+		return nil
+	})
+}
+
+// useAccounts registers ada, bans eve, and adds the users with accounts to the load.
+func (u upgradeRun) useAccounts(ctx context.Context) {
 	u.step(ctx, "names and roles", func() error {
 		px, operator := u.cluster.command, u.cluster.operatorFlags()
-		talk := []string{"--router", u.cluster.Routers()[0], "--room", "port", "--user", "eve"}
-		err := errors.Join(
-			px(ctx, "people", talk[:2], "claim", "ada"), px(ctx, "room", operator, "port", "owner", "ada"),
-			px(ctx, "send", talk, "hello"), px(ctx, "room", operator, "port", "ban", "eve"))
-		if refused := px(ctx, "send", talk, "still here"); refused == nil || !strings.Contains(refused.Error(), "banned") {
-			err = errors.Join(err, fmt.Errorf("eve is banned and speaks: %v", refused))
-		}
-		return errors.Join(err, u.load.startAccountUsers(ctx))
+		return errors.Join(
+			px(ctx, "people", []string{"--router", u.cluster.Routers()[0]}, "claim", "ada"),
+			px(ctx, "room", operator, "port", "owner", "ada"),
+			u.sendAsEve(ctx, "hello"),
+			px(ctx, "room", operator, "port", "ban", "eve"),
+			u.checkBan(ctx),
+			u.load.startAccountUsers(ctx))
 	})
+}
+
+func (u upgradeRun) sendAsEve(ctx context.Context, text string) error {
+	return u.cluster.command(ctx, "send", []string{"--router", u.cluster.Routers()[0], "--room", "port", "--user", "eve"}, text)
+}
+
+func (u upgradeRun) checkBan(ctx context.Context) error {
+	return wantFailure(u.sendAsEve(ctx, "still here"), "banned")
+}
+
+// checkDowngradeIsRejected starts a shard of a release without accounts.
+func (u upgradeRun) checkDowngradeIsRejected(ctx context.Context, old string) {
 	u.step(ctx, "a downgrade", func() error {
 		current := u.cluster.opts.Binary
 		defer func() { u.cluster.opts.Binary = current }()
@@ -126,5 +167,4 @@ func (u upgradeRun) enableAccounts(ctx context.Context, old string) {
 		}
 		return nil
 	})
-	u.step(ctx, "talk", func() error { sleep(ctx, quietTime); return nil })
 }
