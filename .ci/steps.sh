@@ -94,19 +94,20 @@ summarize() {
   ! grep -q FAILED "$work/summary"
 }
 
-# go_test ARGUMENT... is go test, and records which tests were skipped. The lint step runs go vet.
+# go_test ARGUMENT... is go test, and records which tests were skipped. The variable verbose enables -v.
+# The lint step runs go vet.
 go_test() {
   go test -vet=off -json "$@" | go run ./cmd/internal/testreport -record "$work/tests" ${verbose:+-v}
 }
 
 # go_test_named PREFIX ARGUMENT... runs the tests whose names start with the prefix. It selects the packages that have
-# such a test, because ./... would link a test binary for every package.
+# such a test, because ./... would link a test binary for every package. The variable except names a package to omit.
 go_test_named() {
   local prefix=$1 packages
   shift
-  packages=$(git grep --untracked -l "^func $prefix" -- '*_test.go' | sed 's|^|./|; s|/[^/]*$||' | sort -u)
+  packages=$(git grep --untracked -l "^func $prefix" -- '*_test.go' | sed 's|^|./|; s|/[^/]*$||' | sort -u | grep -vxF "${except-}")
   # shellcheck disable=SC2086 # one argument for each package
-  go_test -run "^$prefix" "$@" ${packages:?no test is named $prefix…}
+  go_test -run "^$prefix" "$@" $packages
 }
 
 # install_tool PACKAGE VERSION installs a Go program, unless that version is installed.

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/resources/testlevel"
 )
 
@@ -59,6 +60,9 @@ func TestSoakChangedModulePath(t *testing.T) {
 // checkInstalledBinary starts a cluster with an installed px in an empty home directory, and exchanges messages.
 func checkInstalledBinary(t *testing.T, px string) {
 	t.Helper()
+	if out, err := exec.Command(px, "version").Output(); !strings.HasPrefix(string(out), "px "+app.Release+",") {
+		t.Errorf("px version: got %q, %v; want release %s", out, err, app.Release)
+	}
 	router := freeAddr(t)
 	cmd := exec.Command(px, "up", "--no-client", "--listen", router, "--http", "", "--gossip", "127.0.0.1:0")
 	cmd.Env = []string{"HOME=" + t.TempDir()}

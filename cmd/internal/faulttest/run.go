@@ -71,6 +71,7 @@ func Execute(t testing.TB, plan Plan) {
 			told.logSummary()
 			return
 		}
+		// PX_FAULT_KEEP=1 also keeps the files of a run that passed.
 		if os.Getenv("PX_FAULT_KEEP") != "" {
 			t.Logf("history and logs are kept in %s", dir)
 			return

@@ -4,5 +4,5 @@
 // decide who owns a name, as for any other client.
 //
 // Cluster queries routers and logs users in, and SessionLimiter limits concurrent sessions. This package accepts no
-// connections: package sshd is the SSH gateway.
+// connections: package sshd is the SSH gateway, and package webd is the web gateway.
 package gateway

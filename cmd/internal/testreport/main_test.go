@@ -17,7 +17,7 @@ import ("os"; "testing")
 func TestPasses(t *testing.T)    { t.Log("noise") }
 func TestFails(t *testing.T)     { t.Run("part", func(t *testing.T) { t.Error("wrong sum") }) }
 func TestNeedsNft(t *testing.T)  { t.Log("noise"); t.Skip("nft is missing") }
-func TestLongOther(t *testing.T) { t.Skip("set PX_LONG=1 to run this test") }
+func TestElsewhere(t *testing.T) { t.Skip("set PX_LONG=1 to run this test") }
 func TestNotShort(t *testing.T)  { if testing.Short() { t.Skip("slow") } }
 func TestCrashes(t *testing.T)   { println("last words"); os.Exit(3) }
 `

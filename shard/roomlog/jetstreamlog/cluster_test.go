@@ -63,12 +63,10 @@ func killLeaders(ctx context.Context, t *testing.T, l *Log, stream string, serve
 	return killed
 }
 
-// TestConformanceOnThreeServers runs only with PX_NATS_THREE=1. PX_NATS_KILL_EVERY=5 also kills the leader of the
-// first partition's stream every 5 s, and PX_NATS_SHARE=1 runs the suite at full size.
-func TestConformanceOnThreeServers(t *testing.T) {
-	if envInt("PX_NATS_THREE", 0) == 0 {
-		t.Skip("takes minutes: PX_NATS_THREE=1 asks for it, PX_NATS_KILL_EVERY=5 kills the leader every 5 s besides")
-	}
+// TestSoakConformanceOnThreeServers runs the suite on replicated streams. PX_NATS_KILL_EVERY=5 also kills the leader of
+// the first partition's stream every 5 s, and PX_NATS_SHARE=1 runs the suite at full size.
+func TestSoakConformanceOnThreeServers(t *testing.T) {
+	testlevel.Soak(t)
 	servers := natstest.StartCluster(t, 3)
 	impl := implementationAt(natstest.URLs(servers))
 	if every := envInt("PX_NATS_KILL_EVERY", 0); every > 0 {

@@ -130,6 +130,7 @@ func TestMissingPurgePermissionBlocksNothing(t *testing.T) {
 }
 
 // TestPurgeReadsLittleOfTheStream removes one edited message from a room whose edits are spread over the stream.
+// PX_PURGE_ROUNDS makes the stream longer.
 func TestPurgeReadsLittleOfTheStream(t *testing.T) {
 	t.Parallel()
 	server := natstest.Start(t, natstest.Config{})

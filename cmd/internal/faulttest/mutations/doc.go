@@ -8,8 +8,8 @@
 //
 // The source tree is never modified. A mutation is a list of exact replacements (list.go), and
 // the modified files are passed to the go command as an overlay. A replacement whose text does
-// not occur exactly once is an error. This package's tests apply every mutation and, with
-// PX_LONG=1, compile it, which keeps the list up to date.
+// not occur exactly once is an error. This package's tests apply every mutation and, in
+// CI, compile it, which keeps the list up to date.
 //
 // The unmodified source runs first as a control, because a test that fails there proves nothing.
 //

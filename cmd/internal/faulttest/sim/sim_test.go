@@ -129,7 +129,7 @@ func runSeeds(o childSpec, from, n uint64, onResult func(childSpec, *Result, err
 }
 
 // TestReplay runs one seed until two processes have the same start. Their histories must then be identical, to the
-// byte and the nanosecond.
+// byte and the nanosecond. PX_SIM_SEED selects the seed, and PX_SIM_TIMES limits the number of runs.
 func TestReplay(t *testing.T) {
 	skipIfShortOrRace(t)
 	seed := envUint(t, "PX_SIM_SEED", 7)
