@@ -42,6 +42,9 @@ func (l *Log) Append(ctx context.Context, partition int, epoch uint64, records [
 	if failpoint.Fails("roomlog.append.refuse") {
 		return fmt.Errorf("%w: a failpoint", roomlog.ErrRefused)
 	}
+	if err := l.disks.current().checkAppend(records, l.imports); err != nil {
+		return fmt.Errorf("append to partition %d: %w", partition, err)
+	}
 	for {
 		err := l.tryAppend(ctx, p, epoch, records)
 		if errors.Is(err, errStale) {

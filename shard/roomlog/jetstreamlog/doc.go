@@ -69,6 +69,11 @@
 // Cut only stores a truncation marker. Erase then purges the older messages, one
 // subject at a time. In a full stream, Cut purges them itself before storing anything.
 //
+// # Disk space
+//
+// Embedded servers report their free space (disk_reports.go), and messages and files
+// are rejected before a disk is full (disk_space.go).
+//
 // # Goroutines
 //
 // The package starts no long-lived goroutines. Those of the NATS client run until Close.

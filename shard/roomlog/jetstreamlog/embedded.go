@@ -7,6 +7,10 @@ import (
 	"github.com/nats-io/nats.go"
 )
 
+// RestoreFromSurvivor is the advice for embedded servers that have lost their majority.
+const RestoreFromSurvivor = "if two machines are permanently lost, stop px on a remaining machine, run px export there, " +
+	"and restore that export (see px help clustering)"
+
 // Embedded describes NATS servers that px runs itself. Their version, authentication and sync mode need no checks.
 type Embedded struct {
 	TLS       *tls.Config                // authenticates both ends of a connection

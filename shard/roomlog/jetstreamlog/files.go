@@ -95,6 +95,9 @@ func (s fileStore) Put(ctx context.Context, key filestore.Key, size int64, conte
 	if complete, err := s.isComplete(ctx, key, header); complete || err != nil {
 		return err
 	}
+	if err := s.log.measureDisks(ctx).checkFile(size); err != nil {
+		return err
+	}
 	buf := make([]byte, chunkSize)
 	for i := range header.chunks() {
 		chunk := buf[:min(chunkSize, size-int64(i)*chunkSize)]
@@ -319,16 +322,15 @@ func (s fileStore) List(ctx context.Context, room string) (keys []filestore.Key,
 	return keys, err
 }
 
-// Usage implements filestore.Store. It counts one replica.
+// Usage implements filestore.Store. It counts one replica, and describes the fullest disk of the embedded servers.
 func (s fileStore) Usage(ctx context.Context) (u filestore.Usage, err error) {
 	ctx, done, err := s.log.calls.begin(ctx, appendTimeout)
 	if err != nil {
 		return u, err
 	}
 	defer done()
-	if e := s.log.embedded; e != nil && e.DiskSpace != nil {
-		u.DiskFree, u.DiskSize = e.DiskSpace()
-	}
+	fullest := s.log.measureDisks(ctx).fullest()
+	u.DiskFree, u.DiskSize = fullest.Free, fullest.Size
 	info, _, err := s.info(ctx, "", 0)
 	u.Bytes = info.State.Bytes
 	return u, err

@@ -74,18 +74,20 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 			writable++
 		}
 	}
-	h.Stuck = used > 0 && writable == 0
+	disks := l.disks.current()
+	h.Faults = disks.faults()
+	h.Stuck = used > 0 && writable == 0 || disks.rejectMessages()
 	slices.Sort(away)
 	for _, server := range slices.Compact(away) {
 		h.Faults = append(h.Faults, comms.Fault{
 			What:   fmt.Sprintf("NATS server %s does not answer, so rooms lack a copy, deleted text stays in the files, and the loss of one more server may stop all writing", server),
-			Remedy: l.lostServerRemedy(server),
+			Remedy: l.lostServerRemedy(server, len(silent) == 0),
 		})
 	}
 	if len(silent) > 0 {
 		h.Faults = append(h.Faults, comms.Fault{
 			What:   fmt.Sprintf("streams without a leader, or whose leader has no majority: %s", strings.Join(silent, ", ")),
-			Remedy: "start the stopped NATS servers and check the network between them: a majority must be running",
+			Remedy: l.noMajorityRemedy(),
 		})
 	}
 	if len(full) > 0 {
@@ -98,9 +100,20 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 }
 
 // lostServerRemedy returns the fix for a server that does not respond.
-func (l *Log) lostServerRemedy(server string) string {
+func (l *Log) lostServerRemedy(server string, hasMajority bool) string {
+	if l.embedded != nil && !hasMajority { // A replacement needs a majority.
+		return "start px on machine " + server
+	}
 	if l.embedded != nil {
 		return fmt.Sprintf("start px on machine %s; if that machine is permanently lost, replace it (px up --join TOKEN --replaces %[1]s)", server)
 	}
 	return fmt.Sprintf("restart the NATS server; if it is permanently lost, add a replacement, then remove the old one (nats server cluster peer-remove %s)", server)
+}
+
+// noMajorityRemedy returns the fix for streams without a leader.
+func (l *Log) noMajorityRemedy() string {
+	if l.embedded != nil {
+		return "start px on the machines that are down, and check the network between them; " + RestoreFromSurvivor
+	}
+	return "start the stopped NATS servers and check the network between them: a majority must be running"
 }

@@ -40,8 +40,10 @@ type Log struct {
 	positions  posCache          // speeds up finding history pages
 	leaders    leaderChecks      // when each stream's leader last had a quorum
 	calls      *activeCalls      // calls in progress
+	disks      diskReports       // free space of the embedded servers
 
 	predatesFiles bool // see roomlog.FileStorer
+	imports       bool // see Options.Imports
 
 	hasVersion4     atomic.Bool     // the log is known to have roomlog.Version4, so partitions get the narrow fence
 	upgradeFailures *roomlog.Outage // logs the failures of upgradeIfAged
@@ -101,6 +103,7 @@ func Open(opts Options) (*Log, error) {
 		nc: nc, canceler: attempts, denials: denials, logger: opts.Logger, embedded: opts.Embedded, cluster: opts.Cluster, apiPrefix: opts.apiPrefix(), calls: newActiveCalls(),
 		positions: posCache{bySubject: map[string][]streamPos{}},
 		leaders:   leaderChecks{at: map[string]time.Time{}},
+		imports:   opts.Imports,
 
 		upgradeFailures: roomlog.NewOutage(opts.Logger, "cannot upgrade the storage to version 4 of its format, so writes may become slower", ""),
 	}
@@ -112,7 +115,7 @@ func Open(opts Options) (*Log, error) {
 		l.js, err = jetstream.NewWithAPIPrefix(nc, l.apiPrefix)
 	}
 	if err == nil && opts.Embedded != nil {
-		err = l.WatchElections()
+		err = cmp.Or(l.WatchElections(), l.watchDisks())
 	} else if err == nil {
 		err = checkAllServerVersions(nc, urls, opts)
 	}

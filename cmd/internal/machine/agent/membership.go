@@ -13,6 +13,7 @@ import (
 
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/resources/ctxtime"
+	"positivity-exchange/shard/roomlog/jetstreamlog"
 )
 
 // evictTimeout limits the removal of a voter. It allows for an election.
@@ -148,7 +149,8 @@ func (a *Agent) evict(ctx context.Context, m machine.Member) error {
 			return nil
 		}
 		if ctxtime.Sleep(ctx, 250*time.Millisecond) != nil {
-			return fmt.Errorf("cannot remove machine %s, because the other machines that store replicas have no majority without it (%w): start the machines that are down", m.Name, err)
+			return fmt.Errorf("cannot remove machine %s, because the other machines that store replicas have no majority without it (%w): start the machines that are down; %s",
+				m.Name, err, jetstreamlog.RestoreFromSurvivor)
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"positivity-exchange/cmd/internal/machine/store"
 	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/jetstreamlog"
 	"positivity-exchange/shard/roomlog/sqlitelog"
 )
 
@@ -30,8 +31,7 @@ func (a *Agent) runStore(ctx context.Context) error {
 		return err
 	}
 	revoked := revocation{secret: a.keys.Secret()}
-	free, _ := sqlitelog.DiskSpace(a.cfg.Data)
-	s, err := store.Start(store.Options{Dir: a.cfg.Data, DiskFree: free, Self: a.Self(), ClusterID: a.roster().ID, Roster: a.roster, Keys: a.keys, Logger: a.logger})
+	s, err := store.Start(store.Options{Dir: a.cfg.Data, Self: a.Self(), ClusterID: a.roster().ID, Roster: a.roster, Keys: a.keys, Logger: a.logger})
 	if err != nil {
 		return err
 	}
@@ -49,6 +49,7 @@ func (a *Agent) runStore(ctx context.Context) error {
 	defer steering.Wait()
 	defer cancel()
 	steering.Go(func() { a.steer(ctx, s) })
+	steering.Go(func() { a.reportDisk(ctx, s) })
 	failures := roomlog.NewOutage(a.logger, "cannot update the embedded NATS server with the current machine list and cluster secret; retrying", "")
 	for {
 		_, changed := a.file.Watch()
@@ -65,6 +66,18 @@ func (a *Agent) runStore(ctx context.Context) error {
 			return nil
 		case <-changed:
 		case <-time.After(refreshInterval):
+		}
+	}
+}
+
+// reportDisk tells all nodes how much space this machine's disk has left, until ctx ends.
+func (a *Agent) reportDisk(ctx context.Context, s *store.Store) {
+	measure := func() (free, size uint64) { return sqlitelog.DiskSpace(a.cfg.Data) }
+	failures := roomlog.NewOutage(a.logger, "cannot report this machine's free disk space; retrying", "")
+	for {
+		failures.Observe(jetstreamlog.ReportDisk(ctx, s, a.Self().Name, measure))
+		if ctxtime.Sleep(ctx, refreshInterval) != nil {
+			return
 		}
 	}
 }

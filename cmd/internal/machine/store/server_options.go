@@ -2,9 +2,7 @@ package store
 
 import (
 	"crypto/tls"
-	"errors"
 	"fmt"
-	"io/fs"
 	"net/url"
 	"path/filepath"
 	"time"
@@ -31,27 +29,13 @@ const (
 // subdirectory is where the server keeps its files within the data directory.
 const subdirectory = "store"
 
-// storageLimit lets the streams grow by 95% of the free disk space. At the limit the server rejects writes, whereas a
-// full disk would stop it. NATS would allow only 75%, and so reject writes before px warns about the disk.
-func storageLimit(opts Options) (limit int64) {
-	if opts.DiskFree == 0 {
-		return 0
-	}
-	err := filepath.WalkDir(filepath.Join(opts.Dir, subdirectory), func(_ string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() {
-			return err
-		}
-		info, err := entry.Info()
-		if err == nil {
-			limit += info.Size()
-		}
-		return err
-	})
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return 0
-	}
-	return limit + int64(opts.DiskFree/100*95)
-}
+// noStorageLimit replaces NATS's default limit, which is fixed at startup. A server at its limit stops voting, so px
+// rejects writes itself before the disk is full.
+const noStorageLimit = 1 << 50
+
+// maxCatchUp limits the bytes in flight to replicas that are catching up. Pings queue behind those bytes, so with NATS's
+// default of 64 MB a slow route would be closed as stale. Two leaders together need 0.8 s for this much at 10 Mbit/s.
+const maxCatchUp = 512 << 10
 
 // serverOptions returns a new value each time, because the server modifies and keeps it.
 func (s *Store) serverOptions() *server.Options {
@@ -63,7 +47,8 @@ func (s *Store) serverOptions() *server.Options {
 		TLSConfig: s.clientTLS, TLSVerify: true, TLSHandshakeFirst: true, TLSTimeout: tlsTimeoutSeconds,
 		Accounts: []*server.Account{system}, SystemAccount: system.Name, NoAuthUser: roomsUser,
 		Users:     []*server.User{{Username: roomsUser}, {Username: systemUser, Password: systemUser, Account: system}},
-		JetStream: true, StoreDir: filepath.Join(s.opts.Dir, subdirectory), JetStreamMaxStore: s.maxStored, DisableJetStreamBanner: true,
+		JetStream: true, StoreDir: filepath.Join(s.opts.Dir, subdirectory), DisableJetStreamBanner: true,
+		JetStreamMaxStore: noStorageLimit, JetStreamMaxCatchup: maxCatchUp,
 		SyncAlways: true, // By default NATS syncs every two minutes.
 		Cluster: server.ClusterOpts{
 			Name: "px-" + s.opts.ClusterID, Host: self.Addr.Host(), Port: self.Addr.Port(machine.PortRoutes), PoolSize: 1,

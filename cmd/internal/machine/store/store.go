@@ -19,10 +19,9 @@ import (
 // handOverTimeout limits how long Close waits for other stores to take over as leaders.
 const handOverTimeout = 2 * time.Second
 
-// Options configures a Store. All fields except DiskFree are required.
+// Options configures a Store. All fields are required.
 type Options struct {
 	Dir       string // data directory
-	DiskFree  uint64 // free bytes on the disk of Dir; 0 if unknown
 	Self      machine.Member
 	ClusterID string
 	Roster    func() machine.Roster // returns the current roster
@@ -38,14 +37,13 @@ type Store struct {
 	log                 *serverLog
 	server              *server.Server
 	rooms, system       *nats.Conn // in-process connections to the two accounts
-	maxStored           int64      // limit on the bytes of all streams; 0 leaves the limit to NATS
 	routes              []string   // route addresses of all stores, including this one
 }
 
 // Start starts the server and recovers its data. It does not wait for other stores.
 func Start(opts Options) (*Store, error) {
 	s := &Store{opts: opts, clientTLS: opts.Keys.TLS(), routeTLS: newRouteTLS(opts.Keys, opts.Roster), log: &serverLog{logger: opts.Logger}}
-	s.routes, s.maxStored = s.wantedRoutes(), storageLimit(opts)
+	s.routes = s.wantedRoutes()
 	var err error
 	if s.server, err = server.NewServer(s.serverOptions()); err != nil {
 		return nil, fmt.Errorf("cannot start the embedded NATS server: %w", err)
