@@ -19,8 +19,8 @@ var faultKinds = []struct {
 	{"store-limit", faultPattern(`streams at their limit`)},
 
 	// Partition 233 holds the accounts, so the advice for a damaged partition does not apply to it.
-	{"names", faultPattern(`.*, since the names cannot be read|the rooms of partition 233 cannot be listed`)},
-	{"damaged", faultPattern(`the rooms of partition \d+ cannot be listed`)},
+	{"names", faultPattern(`.*, since the names cannot be read|the rooms of partition 233 cannot be listed|partition 233 has unreadable`)},
+	{"damaged", faultPattern(`the rooms of partition \d+ cannot be listed|partition \d+ has unreadable`)},
 	{"failing", faultPattern(`the store has not answered|the shard is cut off|rooms cannot be|messages to the rooms of`)},
 
 	{"replica", faultPattern(`NATS server .* does not answer`)},

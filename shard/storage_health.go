@@ -25,9 +25,10 @@ const (
 
 // Names under which the shard reports faults to its health.Registry.
 const (
-	probeStore = "store"      // faults found by the storage health check
-	probeSlow  = "store slow" // the storage health check is slow
-	probeUse   = "store use"  // storage operations are failing
+	probeStore  = "store"        // faults found by the storage health check
+	probeDamage = "store damage" // reads have found damage
+	probeSlow   = "store slow"   // the storage health check is slow
+	probeUse    = "store use"    // storage operations are failing
 )
 
 // watchStore checks the health of storage until ctx ends.
@@ -41,6 +42,7 @@ func (s *Server) watchStore(ctx context.Context) {
 		found := s.inspectStore(ctx)
 		s.storeHealth.Store(&found)
 		s.opts.Health.Set(probeStore, found.Faults...)
+		s.opts.Health.Set(probeDamage, found.Damage...)
 		var failing []comms.Fault
 		if len(found.Faults) > 0 {
 			healthySince = time.Time{}

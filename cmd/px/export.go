@@ -5,10 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 
 	"github.com/urfave/cli/v2"
 
+	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/cmd/internal/machine/agent"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/transfer"
@@ -18,7 +21,10 @@ func exportCommand() *cli.Command {
 	return &cli.Command{
 		Name: "export", Usage: "back up all rooms to a JSON Lines file", UsageText: "px export [OPTIONS] FILE\nexample: px export --files files rooms.jsonl",
 		Description: "FILE may be \"-\" for standard output. The cluster may be running or stopped.\n" +
-			"To resume an interrupted export, run the same command again. An export to standard output cannot be resumed. See px help backup.",
+			"To resume an interrupted export, run the same command again. An export to standard output cannot be resumed.\n\n" +
+			"If a cluster of several machines is stopped or has lost its majority, stop px on one machine and run px export there. " +
+			"That export may lack the newest messages.\n\n" +
+			"If storage is damaged, px export writes everything readable, names what is missing, and exits with status 1. See px help backup.",
 		Flags: append(storageAccessFlags(), &cli.IntSliceFlag{
 			Name: "skip-partition", Usage: "do not export the rooms in partition `N`; may be repeated. Use this flag if the partition's SQLite file is damaged",
 		}, &cli.StringFlag{
@@ -33,28 +39,55 @@ func exportCommand() *cli.Command {
 					return cmdline.Usagef("--skip-partition %d: use a partition from 0 to %d", p, membership.Partitions-1)
 				}
 			}
-			return runTransfer(c, "exported", openExistingLog, func(ctx context.Context, log roomlog.Log, path string, opts transfer.Options) (transfer.Summary, error) {
-				if err := requireRooms(ctx, log); err != nil {
-					return transfer.Summary{}, err
-				}
-				opts.Skip = c.IntSlice("skip-partition")
-				var sum transfer.Summary
-				var err error
-				if path == "-" {
-					sum, err = transfer.Export(ctx, log, os.Stdout, opts)
-				} else {
-					sum, err = transfer.ExportFile(ctx, log, path, opts)
-				}
-				if errors.Is(err, roomlog.ErrDamaged) {
-					err = fmt.Errorf("%w (to export the other partitions, add --skip-partition N)", err)
-				}
-				if err != nil {
-					return sum, err
-				}
-				return sum, exportFiles(ctx, c, log)
-			})
+			return export(c)
 		},
 	}
+}
+
+func export(c *cli.Context) error {
+	var losses []string
+	open := func(cfg app.Config) (roomlog.Log, error) {
+		if cfg.Log != "" {
+			return openExistingLog(cfg)
+		}
+		tempDir := filepath.Dir(c.Args().First()) // The disk of the export is likelier to have space than /tmp.
+		if c.Args().First() == "-" {
+			tempDir = os.TempDir()
+		}
+		stopped, err := agent.OpenIfStopped(c.Context, cfg, tempDir)
+		if err != nil {
+			return nil, err
+		}
+		if stopped == nil {
+			return openExistingLog(cfg)
+		}
+		fmt.Fprintf(os.Stderr, "px: warning: the cluster is not running, so the export has only the replicas of machine %s, "+
+			"and may lack the newest messages\n", stopped.Machine)
+		losses = stopped.Losses
+		return stopped, nil
+	}
+	return runTransfer(c, "exported", open, func(ctx context.Context, log roomlog.Log, path string, opts transfer.Options) (transfer.Summary, error) {
+		if err := requireRooms(ctx, log); err != nil {
+			return transfer.Summary{}, err
+		}
+		opts.Skip, opts.Losses = c.IntSlice("skip-partition"), losses
+		var sum transfer.Summary
+		var err error
+		if path == "-" {
+			sum, err = transfer.Export(ctx, log, os.Stdout, opts)
+		} else {
+			sum, err = transfer.ExportFile(ctx, log, path, opts)
+		}
+		if incomplete, ok := errors.AsType[*transfer.IncompleteError](err); ok {
+			for _, loss := range incomplete.Losses {
+				opts.Note("%s", loss)
+			}
+			err = fmt.Errorf("the export is incomplete, but has everything that is readable (%s); see px help backup", sum)
+		} else if err != nil {
+			return sum, err
+		}
+		return sum, errors.Join(err, exportFiles(ctx, c, log))
+	})
 }
 
 // requireRooms returns an error if storage has no rooms, because an empty export could be mistaken for a backup. The

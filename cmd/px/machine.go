@@ -15,6 +15,7 @@ import (
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/resources/ctxtime"
+	"positivity-exchange/shard/roomlog/jetstreamlog"
 )
 
 const defaultTokenLifetime = time.Hour
@@ -126,7 +127,8 @@ func describeReplication(o machine.Overview) string {
 	case !o.Replicated:
 		return "the rooms are not replicated yet: " + o.Waiting
 	case o.Streams == 0:
-		return "the replicated storage has no leader: an election takes about 10 s, and requires more than half of the machines that store replicas to be running"
+		return "the replicated storage has no leader: an election takes about 10 s, and requires more than half of the machines that store replicas to be running; " +
+			jetstreamlog.RestoreFromSurvivor
 	}
 	return fmt.Sprintf("%d of %d streams have %d current replicas", o.HealthyStreams, o.Streams, machine.Replicas)
 }

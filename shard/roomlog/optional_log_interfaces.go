@@ -38,6 +38,7 @@ type Checker interface {
 // Health describes the condition of a log's underlying store.
 type Health struct {
 	Faults          []comms.Fault // problems that prevent writes, or soon will
+	Damage          []comms.Fault // partitions with unreadable records
 	Stuck           bool          // storage rejects writes to all non-empty rooms (to all rooms, if all are empty)
 	MissingReplicas int           // replicas that do not respond
 	DiskFree        uint64        // free bytes on the data disk

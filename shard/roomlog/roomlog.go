@@ -118,7 +118,8 @@ type Reader interface {
 	// Creation returns the record that created a room. Its text is empty if it was erased.
 	Creation(ctx context.Context, partition int, room string) (Record, error)
 	// Read returns records with Seq >= from in ascending order, skipping any that Cut has removed. It returns at most
-	// limit records and about maxBytes of content, but at least one record if any exists.
+	// limit records and about maxBytes of content, but at least one record if any exists. If any other record is
+	// missing from the page, it returns an error that wraps ErrDamaged, as does ReadBack.
 	Read(ctx context.Context, partition int, room string, from uint64, limit, maxBytes int) ([]Record, error)
 	// ReadBack returns the newest records with Seq < before, in ascending order.
 	ReadBack(ctx context.Context, partition int, room string, before uint64, limit, maxBytes int) ([]Record, error)

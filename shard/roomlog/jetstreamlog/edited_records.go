@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/nats-io/nats.go"
 
@@ -92,7 +93,7 @@ func (s *singleRecords) read(ctx context.Context, block uint64) error {
 	}
 	s.firstBlock, s.bySeq = block, map[uint64]roomlog.Record{}
 	for subject, m := range newest {
-		if subject == s.partition.ownerSubject || subject == marker {
+		if !strings.HasPrefix(subject, roomSubject(s.partition, s.room)+".m.") {
 			continue
 		}
 		found, err := decodeRecords(s.room, m)

@@ -19,6 +19,8 @@ type Embedded struct {
 
 	// PredatesFiles is the result of Log.PredatesFiles for new streams. They inherit it from the log that they replace.
 	PredatesFiles bool
+	// Metadata overrides the metadata of new streams, for the copy of a log that lacks some streams.
+	Metadata map[string]string
 }
 
 // LocalServer is a NATS server in this process.

@@ -52,8 +52,10 @@ type fileStore struct {
 // Files implements roomlog.FileStorer.
 func (l *Log) Files() filestore.Store { return l.fileStore() }
 
+func fileStream(cluster string) string { return cluster + "-files" }
+
 func (l *Log) fileStore() fileStore {
-	return fileStore{log: l, stream: l.cluster + "-files", prefix: l.cluster + ".files."}
+	return fileStore{log: l, stream: fileStream(l.cluster), prefix: l.cluster + ".files."}
 }
 
 // createFileStream creates the stream for files, unless it exists.

@@ -74,6 +74,7 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 			writable++
 		}
 	}
+	h.Damage = l.damage.Faults(ctx, damageRemedy)
 	disks := l.disks.current()
 	h.Faults = disks.faults()
 	h.Stuck = used > 0 && writable == 0 || disks.rejectMessages()

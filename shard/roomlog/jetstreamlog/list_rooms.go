@@ -4,9 +4,7 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"time"
 
-	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -27,7 +25,7 @@ func (l *Log) Rooms(ctx context.Context, partition int, after string, limit int)
 	defer done()
 	names, upTo, err := l.roomNames(ctx, p)
 	if err != nil {
-		return nil, unreachableError(p.stream, err)
+		return nil, err
 	}
 	first, found := slices.BinarySearch(names, after)
 	if found {
@@ -39,32 +37,36 @@ func (l *Log) Rooms(ctx context.Context, partition int, after string, limit int)
 	for chunk := range slices.Chunk(names, roomInfoBatchSize) {
 		described, err := l.readRoomInfos(ctx, p, chunk, upTo)
 		if err != nil {
-			return nil, unreachableError(p.stream, err)
+			return nil, err
 		}
 		rooms = append(rooms, described...)
 	}
 	return rooms, nil
 }
 
-// roomNames returns the sorted names of a partition's rooms, and the stream's newest sequence.
+// roomNames returns the sorted names of a partition's rooms, and the stream's newest sequence. Each room has both a
+// topic and records, but damage may have destroyed either.
 func (l *Log) roomNames(ctx context.Context, p *partitionState) (names []string, upTo uint64, err error) {
 	prefix := strings.TrimSuffix(p.filter, ">")
-	for {
-		var info streamInfo
-		if info, err = l.fetchInfo(ctx, p.stream, prefix+"*.topic", len(names)); err == nil {
+	for _, suffix := range []string{"", ".topic"} {
+		for listed := 0; ; {
+			info, err := l.awaitInfo(ctx, p.stream, prefix+"*"+suffix, listed)
+			if err != nil {
+				return nil, 0, err
+			}
 			for subject := range info.State.Subjects {
-				names = append(names, strings.TrimSuffix(strings.TrimPrefix(subject, prefix), ".topic"))
+				if name := strings.TrimSuffix(strings.TrimPrefix(subject, prefix), suffix); validRoom(name) {
+					names = append(names, name)
+				}
 			}
-			if len(info.State.Subjects) > 0 && len(names) < info.Total {
-				continue
+			listed, upTo = listed+len(info.State.Subjects), info.State.LastSeq
+			if len(info.State.Subjects) == 0 || listed >= info.Total {
+				break
 			}
-			slices.Sort(names)
-			return slices.Compact(names), info.State.LastSeq, nil
-		}
-		if ctx.Err() != nil || ctxtime.Sleep(ctx, 20*time.Millisecond) != nil {
-			return nil, 0, err
 		}
 	}
+	slices.Sort(names)
+	return slices.Compact(names), upTo, nil
 }
 
 // readRoomInfos reads the topics, settings and truncation markers of rooms from a replica that has reached stream
@@ -74,25 +76,11 @@ func (l *Log) readRoomInfos(ctx context.Context, p *partitionState, names []stri
 	for _, name := range names {
 		subjects = append(subjects, topicSubject(p, name), factsSubject(p, name), markerSubject(p, name))
 	}
-	for {
-		found, reached, err := l.getFromReplica(ctx, p.stream, getMessageRequest{MultiLast: subjects})
-		newest, described := map[string]message{}, 0
-		for _, m := range found {
-			newest[m.subject] = m
-			if strings.HasSuffix(m.subject, ".topic") {
-				described++
-			}
-		}
-		if err == nil && described == len(names) && reached >= upTo {
-			return decodeRoomInfos(p, names, newest)
-		}
-		if err == nil {
-			err = errLagging
-		}
-		if ctx.Err() != nil || ctxtime.Sleep(ctx, 5*time.Millisecond) != nil {
-			return nil, err
-		}
+	newest, err := l.newestFromReplica(ctx, p, upTo, subjects...)
+	if err != nil {
+		return nil, err
 	}
+	return decodeRoomInfos(p, names, newest)
 }
 
 // decodeRoomInfos calls decodeRoomInfo for each name.

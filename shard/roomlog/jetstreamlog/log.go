@@ -40,6 +40,7 @@ type Log struct {
 	positions  posCache          // speeds up finding history pages
 	leaders    leaderChecks      // when each stream's leader last had a quorum
 	calls      *activeCalls      // calls in progress
+	damage     roomlog.Damage    // partitions in which reads have found gaps
 	disks      diskReports       // free space of the embedded servers
 
 	predatesFiles bool // see roomlog.FileStorer

@@ -121,10 +121,16 @@ func (l *Log) newestMessages(ctx context.Context, p *partitionState, subjects ..
 // the stream sequence in the parameter seen. Subjects may contain wildcards.
 func (l *Log) newestFromReplica(ctx context.Context, p *partitionState, seen uint64, subjects ...string) (map[string]message, error) {
 	newest := map[string]message{}
+	anchor := p.ownerSubject
 	for began := time.Now(); ; {
-		// Also request the owner record, which always exists. The reply is then never empty, and so reports the
-		// replica's newest stream sequence.
-		found, upTo, err := l.getFromReplica(ctx, p.stream, getMessageRequest{MultiLast: append(slices.Clone(subjects), p.ownerSubject)})
+		// Also request the owner record, which exists unless storage is damaged. The reply is then not empty, and so
+		// reports the replica's newest stream sequence.
+		found, upTo, err := l.getFromReplica(ctx, p.stream, getMessageRequest{MultiLast: append(slices.Clone(subjects), anchor)})
+		if err == nil && len(found) == 0 { // The owner record is lost, or the replica is empty.
+			if m, err := l.getFromLeader(ctx, p.stream, getMessageRequest{LastFor: p.filter}); err == nil {
+				anchor = m.subject
+			}
+		}
 		if err == nil && upTo < seen && time.Since(began) > catchUpTimeout {
 			seen = l.lowerMinReadSeq(ctx, p, seen)
 		}
@@ -270,101 +276,5 @@ func (l *Log) readBack(ctx context.Context, p *partitionState, room string, befo
 		}
 	}
 	slices.Reverse(records)
-	return records, nil
-}
-
-// readPage returns the records from..to, stopping early at limit records or maxBytes of content, and skipping
-// truncated ones. "to" must not exceed head.seq. A replica's reply is used only up to the first gap that individually
-// stored records cannot fill; the rest is requested again, possibly from another replica.
-func (l *Log) readPage(ctx context.Context, p *partitionState, room string, from, to uint64, limit, maxBytes int, head streamPos) ([]roomlog.Record, error) {
-	subject := roomSubject(p, room)
-	singles := singleRecords{log: l, partition: p, room: room, minStreamSeq: max(p.minReadSeq.Load(), head.streamSeq)}
-	from, err := singles.skipRemoved(ctx, from)
-	if err != nil || from > to {
-		return nil, err
-	}
-	if span := uint64(limit); span <= to-from {
-		to = from + span - 1
-	}
-	at, err := l.seekRecord(ctx, p.stream, subject, from, head)
-	if err != nil {
-		return nil, err
-	}
-	var records []roomlog.Record
-	var last streamPos
-	take := func(r roomlog.Record) {
-		records = append(records, r)
-		from++
-		maxBytes -= len(r.Content)
-	}
-	for wait := time.Millisecond; from <= to && maxBytes > 0; {
-		want := min(to-from+1+seekTolerance, pageMessages)
-		most := min(min(maxBytes, pageBytes)*3/2+1<<10, int(want)*512+16<<10) // byte limit of the request; one message may hold many records
-		found, _, err := l.getFromReplica(ctx, p.stream, getMessageRequest{Seq: at, NextFor: subject, Batch: int(want), MaxBytes: most})
-		progress := false
-		for _, m := range found {
-			pack, err := decodeRecords(room, m)
-			if err != nil {
-				return nil, err
-			}
-			for from < pack[0].Seq && from <= to && maxBytes > 0 { // the batch message that held these records was erased
-				single, there, err := singles.find(ctx, from)
-				if err != nil {
-					return nil, err
-				}
-				if !there {
-					break
-				}
-				take(single)
-				progress = true
-			}
-			if pack[0].Seq > from {
-				break // records are missing before this message; request them again
-			}
-			for _, r := range pack {
-				if r.Seq != from || from > to || maxBytes <= 0 {
-					continue
-				}
-				last = streamPos{r.Seq, m.streamSeq}
-				single, there, err := singles.find(ctx, from)
-				if err != nil {
-					return nil, err
-				}
-				if there {
-					r = single
-				}
-				take(r)
-			}
-			at, progress = m.streamSeq+1, true
-		}
-		if progress {
-			continue
-		}
-		if err == nil {
-			err = errLagging
-		}
-		if ctx.Err() != nil || ctxtime.Sleep(ctx, wait) != nil {
-			return nil, unreachableError(p.stream, err)
-		}
-		wait = min(2*wait, 50*time.Millisecond)
-		singles.dropCache() // the missing records may meanwhile have been stored individually, or truncated
-		begins, err := singles.skipRemoved(ctx, from)
-		if err == nil && begins == from && len(found) > 0 {
-			begins, err = singles.skipPurged(ctx, from)
-		}
-		if err != nil || begins > from && len(records) > 0 || begins > to {
-			return records, err
-		}
-		from = begins
-		if len(records) == 0 { // the cached position is wrong if the stream has lost its newest messages
-			l.positions.forget(subject)
-			if at, err = l.seekRecord(ctx, p.stream, subject, from, head); err != nil {
-				return nil, err
-			}
-		}
-	}
-	if last.streamSeq > 0 {
-		l.positions.add(subject, last)
-	}
 	return records, nil
 }

@@ -92,7 +92,7 @@ func decodeRecordRange(m message) (s recordRange, err error) {
 
 // damagedError returns the error for a message that cannot be decoded.
 func damagedError(m message, err error) error {
-	return fmt.Errorf("%w: %s at %d is damaged: %w", roomlog.ErrRefused, m.subject, m.streamSeq, err)
+	return fmt.Errorf("%w: %w: %s at %d is damaged: %w", roomlog.ErrRefused, roomlog.ErrDamaged, m.subject, m.streamSeq, err)
 }
 
 // decodeRecords returns the records in a NATS message. There is at least one.

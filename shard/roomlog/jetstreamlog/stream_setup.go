@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -46,6 +47,14 @@ const (
 func registryStream(cluster string) string      { return cluster + "-roll" }
 func recordStream(cluster string, k int) string { return fmt.Sprintf("%s-records-%d", cluster, k) }
 
+// DataStreams returns the names of the streams that hold a cluster's rooms and files.
+func DataStreams(cluster string) (names []string) {
+	for k := range recordStreams {
+		names = append(names, recordStream(cluster, k))
+	}
+	return append(names, fileStream(cluster))
+}
+
 // ensureStreams creates or checks all streams and reads the log's identity.
 func (l *Log) ensureStreams(ctx context.Context, opts Options) error {
 	if err := checkServersSyncAlways(opts); err != nil {
@@ -58,6 +67,9 @@ func (l *Log) ensureStreams(ctx context.Context, opts Options) error {
 	meta := map[string]string{metaIdentity: hex.EncodeToString(random[:]), metaSchema: strconv.Itoa(roomlog.NewVersion(opts.Imports)), metaPartitions: strconv.Itoa(opts.Partitions), metaUploads: "on"}
 	if opts.Embedded != nil && opts.Embedded.PredatesFiles {
 		delete(meta, metaUploads)
+	}
+	if opts.Embedded != nil {
+		maps.Copy(meta, opts.Embedded.Metadata)
 	}
 	registry := jetstream.StreamConfig{
 		Name: registryStream(opts.Cluster), Subjects: []string{registryStream(opts.Cluster) + ".>"}, Description: "px: the living processes of " + opts.Cluster,

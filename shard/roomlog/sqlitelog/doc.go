@@ -33,6 +33,11 @@
 // gaps. The directory's identity, new epochs and new rooms are always synced. The
 // heartbeat registry is not, because no node survives a power failure.
 //
+// # Damage
+//
+// Reads fail if a page of records has a gap, and the health check reads all records once
+// a day: see damage.go. Records have no checksum, so a flipped bit in a text is not found.
+//
 // # Erasure
 //
 // SQLite overwrites the old text of changed and truncated records (secure_delete),

@@ -15,7 +15,7 @@ import (
 
 var _ roomlog.Inspector = (*Log)(nil)
 
-// Inspect runs the checks of CheckWritable without syncing to disk, and also detects missing files.
+// Inspect runs the checks of CheckWritable without syncing to disk, and also detects missing and damaged files.
 func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 	dir := l.partitionsDir()
 	for _, p := range l.allFiles() {
@@ -38,6 +38,8 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 	if denied := files.fault(dir); denied != nil {
 		h.Faults = append(h.Faults, *denied)
 	}
+	l.scrub(ctx, slices.Sorted(slices.Values(files.partitions)))
+	h.Damage = l.damage.Faults(ctx, damageRemedy)
 	others := l.missingFiles(files.partitions) // missing files first; other unwritable partitions are added below
 	if len(others) > 0 {
 		h.Faults = append(h.Faults, comms.Fault{

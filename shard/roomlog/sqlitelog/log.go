@@ -54,6 +54,8 @@ type Log struct {
 
 	otherHosts otherHostHeartbeats
 	lastProbe  probeCache
+	damage     roomlog.Damage
+	scrubbed   scrubCursor
 
 	checkpointSignal chan struct{} // capacity 1; wakes the checkpointer
 	stop             chan struct{} // closed to stop the checkpointer

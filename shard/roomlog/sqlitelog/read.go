@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	sqlite3 "modernc.org/sqlite/lib"
 
@@ -45,6 +46,16 @@ func markDamaged(err error) error {
 	return err
 }
 
+// markUnscannable wraps an error of Scan in ErrDamaged if a value has the wrong type, as in a row of zeros.
+// database/sql has no type for that error, so it is whatever comes from neither SQLite nor the context.
+func markUnscannable(err error) error {
+	var fromSQLite interface{ Code() int }
+	if err == nil || errors.As(err, &fromSQLite) || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
+		return err
+	}
+	return fmt.Errorf("%w: %w", roomlog.ErrDamaged, err)
+}
+
 // Head returns a room's newest position, topic and settings (facts).
 func (l *Log) Head(ctx context.Context, partition int, room string) (at roomlog.Position, info roomlog.RoomInfo, err error) {
 	err = l.withDB(partition, func(db *sql.DB) error {
@@ -63,6 +74,13 @@ func (l *Log) Head(ctx context.Context, partition int, room string) (at roomlog.
 		var key int64
 		err = db.QueryRowContext(ctx, "SELECT key, epoch FROM records WHERE key BETWEEN ? AND ? ORDER BY key DESC LIMIT 1", id<<roomShift, id<<roomShift|maxSeq).Scan(&key, &at.Epoch)
 		at.Seq = uint64(key & maxSeq)
+		if errors.Is(err, sql.ErrNoRows) { // Even an empty room has its creation record.
+			return fmt.Errorf("%w: the newest record of room %s is unreadable", roomlog.ErrDamaged, room)
+		}
+		return markUnscannable(err)
+	})
+	l.damage.Observe(partition, err, func(ctx context.Context) error {
+		_, _, err := l.Head(ctx, partition, room)
 		return err
 	})
 	return at, info, err
@@ -70,7 +88,7 @@ func (l *Log) Head(ctx context.Context, partition int, room string) (at roomlog.
 
 // Creation returns the record that created a room.
 func (l *Log) Creation(ctx context.Context, partition int, room string) (roomlog.Record, error) {
-	records, err := l.readPage(ctx, partition, room, "SELECT * FROM records WHERE key BETWEEN ? AND ? LIMIT ?", 0, 0, 1, 1)
+	records, err := l.readPage(ctx, partition, pageQuery{room: room, limit: 1, maxBytes: 1})
 	if err != nil || len(records) == 0 {
 		return roomlog.Record{Room: room}, err
 	}
@@ -80,7 +98,7 @@ func (l *Log) Creation(ctx context.Context, partition int, room string) (roomlog
 // Read returns records with Seq >= from in ascending order.
 func (l *Log) Read(ctx context.Context, partition int, room string, from uint64, limit, maxBytes int) ([]roomlog.Record, error) {
 	from = max(from, 1) // skip the creation record
-	return l.readPage(ctx, partition, room, "SELECT * FROM records WHERE key BETWEEN ? AND ? ORDER BY key ASC LIMIT ?", from, maxSeq, limit, maxBytes)
+	return l.readPage(ctx, partition, pageQuery{room: room, from: from, to: maxSeq, limit: limit, maxBytes: maxBytes})
 }
 
 // ReadBack returns the newest records with Seq < before in ascending order.
@@ -89,40 +107,63 @@ func (l *Log) ReadBack(ctx context.Context, partition int, room string, before u
 		_, _, err := l.Head(ctx, partition, room)
 		return nil, err
 	}
-	records, err := l.readPage(ctx, partition, room, "SELECT * FROM records WHERE key BETWEEN ? AND ? ORDER BY key DESC LIMIT ?", 1, min(before-1, maxSeq), limit, maxBytes)
+	q := pageQuery{room: room, from: 1, to: min(before-1, maxSeq), backward: true, limit: limit, maxBytes: maxBytes}
+	records, err := l.readPage(ctx, partition, q)
 	slices.Reverse(records)
 	return records, err
 }
 
-// readPage runs query, which must select a key range of records, for a room's sequences between from and to. It stops
-// after maxBytes of content.
-func (l *Log) readPage(ctx context.Context, partition int, room, query string, from, to uint64, limit, maxBytes int) (records []roomlog.Record, err error) {
+// readPage returns a page of records in the order in which they were read. It stops after q.maxBytes of content.
+func (l *Log) readPage(ctx context.Context, partition int, q pageQuery) (records []roomlog.Record, err error) {
 	err = l.withDB(partition, func(db *sql.DB) error {
 		records = nil
-		id, _, err := findRoom(ctx, db, room)
-		if err != nil || from > maxSeq {
+		id, _, err := findRoom(ctx, db, q.room)
+		if err != nil || q.from > maxSeq {
 			return err
 		}
-		rows, err := db.QueryContext(ctx, query, id<<roomShift|int64(from), id<<roomShift|int64(to), limit)
-		if err != nil {
+		var isFull bool
+		if records, isFull, err = q.run(ctx, db, id); err != nil || q.limit < 1 || q.maxBytes < 1 {
 			return err
 		}
-		defer rows.Close()
-		for size := 0; size < maxBytes && rows.Next(); {
-			r := roomlog.Record{Room: room}
-			var key int64
-			var kind int64
-			if err := rows.Scan(&key, &r.Epoch, &kind, &r.User, &r.ID, &r.Time, &r.Content); err != nil {
-				return err
-			}
-			r.Seq = uint64(key & maxSeq)
-			r.Kind, r.Own = decodeKindAndAuth(kind)
-			size += len(r.Content)
-			records = append(records, r)
-		}
-		return rows.Err()
+		return q.checkComplete(ctx, db, id, records, isFull)
 	})
-	return records, err
+	if err != nil {
+		l.damage.Observe(partition, err, func(ctx context.Context) error {
+			_, err := l.readPage(ctx, partition, q)
+			return err
+		})
+		return nil, err
+	}
+	return records, nil
+}
+
+// run reads the page. isFull reports whether it has reached one of its limits.
+func (q pageQuery) run(ctx context.Context, db *sql.DB, roomID int64) (records []roomlog.Record, isFull bool, err error) {
+	query := "SELECT * FROM records WHERE key BETWEEN ? AND ? ORDER BY key ASC LIMIT ?"
+	if q.backward {
+		query = "SELECT * FROM records WHERE key BETWEEN ? AND ? ORDER BY key DESC LIMIT ?"
+	}
+	rows, err := db.QueryContext(ctx, query, roomID<<roomShift|int64(q.from), roomID<<roomShift|int64(q.to), q.limit)
+	if err != nil {
+		return nil, false, err
+	}
+	defer rows.Close()
+	size := 0
+	for size < q.maxBytes && rows.Next() {
+		r := roomlog.Record{Room: q.room}
+		var key, kind int64
+		if err := rows.Scan(&key, &r.Epoch, &kind, &r.User, &r.ID, &r.Time, &r.Content); err != nil {
+			return nil, false, markUnscannable(err)
+		}
+		r.Seq = uint64(key & maxSeq)
+		if strings.Contains(r.Content, zeroedText) {
+			return nil, false, &roomlog.GapError{Room: q.room, From: r.Seq, To: r.Seq}
+		}
+		r.Kind, r.Own = decodeKindAndAuth(kind)
+		size += len(r.Content)
+		records = append(records, r)
+	}
+	return records, size >= q.maxBytes || len(records) == q.limit, rows.Err()
 }
 
 // closeAfterRead returns a function to call after a read. If the partition's file was closed before the read, that
@@ -150,7 +191,7 @@ func (l *Log) Rooms(ctx context.Context, partition int, after string, limit int)
 		for rows.Next() {
 			var r roomlog.RoomInfo
 			if err := rows.Scan(&r.Name, &r.Description, &r.First); err != nil {
-				return err
+				return markUnscannable(err)
 			}
 			rooms = append(rooms, r)
 		}
@@ -162,5 +203,9 @@ func (l *Log) Rooms(ctx context.Context, partition int, after string, limit int)
 	if errors.Is(err, roomlog.ErrNoRoom) {
 		return nil, nil
 	}
+	l.damage.Observe(partition, err, func(ctx context.Context) error {
+		_, err := l.Rooms(ctx, partition, after, limit)
+		return err
+	})
 	return rooms, err
 }

@@ -97,5 +97,5 @@ func (t *totalSum) add(e endLine) {
 // line returns the file's last line.
 func (t *totalSum) line() totalLine {
 	t.Hash = hex.EncodeToString(t.hash.Sum(nil))
-	return totalLine{true, t.Rooms, t.Records, t.Hash}
+	return totalLine{Total: true, Rooms: t.Rooms, Records: t.Records, Hash: t.Hash}
 }

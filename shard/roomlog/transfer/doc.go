@@ -43,6 +43,11 @@
 //	partition  SHA-256 over each room by name: name, description, number of records, the room's 32 bytes
 //	total      SHA-256 over each partition with rooms: its number, its 32 bytes
 //
+// # Damage
+//
+// An export writes a message by px in place of each lost record, and omits a partition
+// whose rooms cannot be listed. The last line then has "incomplete":true. See salvage.go.
+//
 // # Resuming
 //
 // An export writes FILE.part and renames it at the end. When restarted, it keeps the

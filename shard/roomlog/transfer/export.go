@@ -2,12 +2,15 @@ package transfer
 
 import (
 	"bufio"
+	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -20,6 +23,7 @@ import (
 type Options struct {
 	Partitions int                              // the cluster's number of partitions
 	Skip       []int                            // partitions that an export skips
+	Losses     []string                         // what an export's log is known to lack; see IncompleteError
 	Progress   func(records, of uint64)         // called often, from one goroutine; may be nil
 	Note       func(format string, args ...any) // receives messages for the operator; may be nil
 }
@@ -41,18 +45,20 @@ type exporter struct {
 	w               *bufio.Writer
 	json            *json.Encoder // writes lines to w
 	total           *totalSum
-	recordsDone     uint64 // records written, including those of an interrupted run
-	recordsExpected uint64 // records in the log when the export began
+	recordsDone     uint64   // records written, including those of an interrupted run
+	recordsExpected uint64   // records in the log when the export began
+	losses          []string // see IncompleteError
 }
 
 func newExporter(log roomlog.Log, w io.Writer, opts Options) *exporter {
-	e := &exporter{log: log, opts: opts, w: bufio.NewWriterSize(w, 1<<16), total: newTotalSum()}
+	e := &exporter{log: log, opts: opts, w: bufio.NewWriterSize(w, 1<<16), total: newTotalSum(), losses: slices.Clone(opts.Losses)}
 	e.json = json.NewEncoder(e.w)
 	e.json.SetEscapeHTML(false)
 	return e
 }
 
-// Export writes all rooms of log to w.
+// Export writes all rooms of log to w. If some records are unreadable, it writes the rest and returns an
+// *IncompleteError.
 func Export(ctx context.Context, log roomlog.Log, w io.Writer, opts Options) (Summary, error) {
 	opts.applyDefaults()
 	e := newExporter(log, w, opts)
@@ -62,10 +68,10 @@ func Export(ctx context.Context, log roomlog.Log, w io.Writer, opts Options) (Su
 	return e.writePartitions(ctx, 0)
 }
 
-// ExportFile writes all rooms of log to path. It resumes an interrupted export to the same path.
+// ExportFile is like Export, but writes to path. It resumes an interrupted export to the same path.
 func ExportFile(ctx context.Context, log roomlog.Log, path string, opts Options) (s Summary, err error) {
 	opts.applyDefaults()
-	f, err := openPartialFile(path)
+	f, err := openPartialFile(path, len(opts.Skip) > 0)
 	if err != nil {
 		return s, err
 	}
@@ -73,7 +79,7 @@ func ExportFile(ctx context.Context, log roomlog.Log, path string, opts Options)
 	for err = errTruncated; errors.Is(err, errTruncated); {
 		s, err = exportTo(ctx, log, f, opts)
 	}
-	if err != nil {
+	if _, isWritten := errors.AsType[*IncompleteError](err); err != nil && !isWritten {
 		return s, err
 	}
 	if err := errors.Join(f.Sync(), f.Close()); err != nil {
@@ -82,7 +88,7 @@ func ExportFile(ctx context.Context, log roomlog.Log, path string, opts Options)
 	if err := os.Rename(path+".part", path); err != nil {
 		return s, err
 	}
-	return s, atomicfile.SyncDir(filepath.Dir(path)) // the operator may delete the exported log after this
+	return s, cmp.Or(atomicfile.SyncDir(filepath.Dir(path)), err) // the operator may delete the exported log after this
 }
 
 // exportTo writes all rooms of log to f, keeping what an interrupted export has already written there.
@@ -106,10 +112,11 @@ func exportTo(ctx context.Context, log roomlog.Log, f *os.File, opts Options) (s
 	return e.writePartitions(ctx, from)
 }
 
-// openPartialFile opens path's .part file and locks it until it is closed.
-func openPartialFile(path string) (*os.File, error) {
+// openPartialFile opens path's .part file and locks it until it is closed. path must not exist. With
+// replacesIncomplete, it may be an incomplete export.
+func openPartialFile(path string, replacesIncomplete bool) (*os.File, error) {
 	checkMissing := func() error {
-		if _, err := os.Stat(path); err == nil {
+		if _, err := os.Stat(path); err == nil && (!replacesIncomplete || !isIncomplete(path)) {
 			return fmt.Errorf("%s already exists: move it, or choose another file name", path)
 		}
 		return nil
@@ -130,6 +137,21 @@ func openPartialFile(path string) (*os.File, error) {
 		return nil, errors.Join(err, f.Close())
 	}
 	return f, nil
+}
+
+// isIncomplete reports whether path is an export that ended with an IncompleteError.
+func isIncomplete(path string) bool {
+	f, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	want := []byte(`,"incomplete":true}` + "\n")
+	if _, err := f.Seek(-int64(len(want)), io.SeekEnd); err != nil {
+		return false
+	}
+	end, err := io.ReadAll(f)
+	return err == nil && bytes.Equal(end, want)
 }
 
 // resume keeps the complete partitions of an interrupted export, up to the first that has since changed in the log,
@@ -170,6 +192,9 @@ func (e *exporter) resume(ctx context.Context, f *os.File) (from int, err error)
 			if s.rooms[line.In] == nil {
 				return bad(fmt.Errorf("line %d has a record of a room that the file has not declared", in.n))
 			}
+			if isStandIn(line.record()) { // Read the partition again, to report its gaps.
+				return from, e.truncate(f, keep)
+			}
 			s.addRecord(line.record())
 		case *endLine:
 			if got := s.endLine(line.End); got != *line {
@@ -199,7 +224,11 @@ func (e *exporter) logMatchesExport(ctx context.Context, from, to int, s *partit
 		var all []*roomReader
 		if !slices.Contains(e.opts.Skip, p) {
 			var err error
-			if all, err = readersOf(ctx, e.log, p); err != nil {
+			all, err = readersOf(ctx, e.log, p)
+			if errors.Is(err, roomlog.ErrDamaged) {
+				return false, nil
+			}
+			if err != nil {
 				return false, fmt.Errorf("partition %d: %w", p, err)
 			}
 		}
@@ -208,7 +237,7 @@ func (e *exporter) logMatchesExport(ctx context.Context, from, to int, s *partit
 		}
 		hideClosedRoomText(all)
 		for _, c := range all {
-			if r := s.rooms[c.info.Name]; r == nil || r.head != c.head || r.first != c.info.First || r.description != c.info.Description {
+			if r := s.rooms[c.info.Name]; r == nil || c.lacksEnd || r.head != c.head || r.first != c.info.First || r.description != c.info.Description {
 				return false, nil
 			}
 		}
@@ -243,7 +272,7 @@ func (e *exporter) writeHeader(ctx context.Context) error {
 			continue
 		}
 		all, err := readersOf(ctx, e.log, p)
-		if err != nil {
+		if err != nil && !errors.Is(err, roomlog.ErrDamaged) { // writePartition reports damage
 			return fmt.Errorf("partition %d: %w", p, err)
 		}
 		h.Rooms += uint64(len(all))
@@ -267,14 +296,32 @@ func (e *exporter) writePartitions(ctx context.Context, from int) (Summary, erro
 		}
 	}
 	line := e.total.line()
-	return e.total.Summary, errors.Join(e.json.Encode(line), e.w.Flush())
+	line.Incomplete = len(e.losses) > 0
+	if err := errors.Join(e.json.Encode(line), e.w.Flush()); err != nil || !line.Incomplete {
+		return e.total.Summary, err
+	}
+	return e.total.Summary, &IncompleteError{Losses: e.losses}
 }
 
 // writePartition writes the lines of one partition, or nothing if it has no rooms.
 func (e *exporter) writePartition(ctx context.Context, p int) error {
 	all, err := consistentReadersOf(ctx, e.log, p)
+	report := func(loss string) { e.losses = append(e.losses, loss) }
+	if errors.Is(err, roomlog.ErrDamaged) {
+		report(fmt.Sprintf("partition %d: none of its rooms can be read: %v (to accept that loss, add --skip-partition %[1]d)", p, err))
+		return nil
+	}
 	if err != nil || len(all) == 0 {
 		return err
+	}
+	for _, c := range all {
+		c.salvage = &salvage{report: report}
+		if c.info.First > 0 {
+			c.salvage.facts = maps.Clone(c.info.Facts)
+		}
+		if c.lacksEnd {
+			report(fmt.Sprintf("room %s lacks all records after %d", c.info.Name, c.head.Seq))
+		}
 	}
 	if err := readCreations(ctx, e.log, p, all); err != nil {
 		return err

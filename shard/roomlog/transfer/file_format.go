@@ -73,6 +73,8 @@ type totalLine struct {
 	Rooms   uint64 `json:"rooms"`
 	Records uint64 `json:"records"`
 	Hash    string `json:"sha256"`
+
+	Incomplete bool `json:"incomplete,omitempty"` // see IncompleteError; older versions ignore it
 }
 
 // Summary describes what was exported or imported.

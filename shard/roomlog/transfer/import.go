@@ -80,6 +80,10 @@ func Import(ctx context.Context, log roomlog.Log, r io.Reader, opts Options) (s 
 		case *endLine:
 			err = i.endPartition(ctx, line)
 		case *totalLine:
+			if line.Incomplete {
+				opts.Note("warning: this export was made from damaged storage, and lacks some records or rooms")
+				line.Incomplete = false
+			}
 			if got := i.total.line(); got != *line {
 				return s, fmt.Errorf("the export is damaged: it declares %s but contains %s", Summary{line.Rooms, line.Records, line.Hash}, i.total.Summary)
 			}

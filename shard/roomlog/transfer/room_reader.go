@@ -27,6 +27,8 @@ type roomReader struct {
 	next        uint64           // sequence at which the next page begins
 	page        []roomlog.Record // records read but not yet consumed
 	hidesText   bool             // strip the text from records
+	salvage     *salvage         // nil if damage is an error
+	lacksEnd    bool             // the records after head are unreadable
 	lineWritten bool             // the export line that describes the room was written
 }
 
@@ -35,34 +37,55 @@ func (c *roomReader) fill(ctx context.Context, log roomlog.Log, partition int) e
 	if len(c.page) > 0 || c.next > c.head.Seq {
 		return nil
 	}
+	if c.salvage != nil {
+		return c.fillSalvaging(ctx, log, partition)
+	}
+	err := c.readPage(ctx, log, partition, pageRecords)
+	c.hideText(c.page)
+	return err
+}
+
+// readPage reads up to limit records into c.page. The error wraps roomlog.ErrDamaged if any of them is lost.
+func (c *roomReader) readPage(ctx context.Context, log roomlog.Log, partition int, limit uint64) error {
+	var page []roomlog.Record
 	err := retryRefused(ctx, func() (err error) {
-		c.page, err = log.Read(ctx, partition, c.info.Name, c.next, int(min(pageRecords, c.head.Seq-c.next+1)), pageBytes)
+		page, err = log.Read(ctx, partition, c.info.Name, c.next, int(min(limit, c.head.Seq-c.next+1)), pageBytes)
 		return err
 	})
 	if err != nil {
 		return fmt.Errorf("room %s: %w", c.info.Name, err)
 	}
-	if len(c.page) > 0 && c.page[0].Seq > c.next {
-		return fmt.Errorf("room %s: %w", c.info.Name, errTruncated)
+	if len(page) == 0 {
+		return fmt.Errorf("%w: room %s ends at record %d instead of record %d", roomlog.ErrDamaged, c.info.Name, c.next-1, c.head.Seq)
 	}
-	if len(c.page) == 0 {
-		return fmt.Errorf("room %s ends at record %d instead of record %d: storage has lost the newest records", c.info.Name, c.next-1, c.head.Seq)
+	if page[0].Seq > c.next {
+		_, info, err := headOf(ctx, log, partition, c.info.Name)
+		if err != nil {
+			return err
+		}
+		if info.First > c.next {
+			return fmt.Errorf("room %s: %w", c.info.Name, errTruncated)
+		}
 	}
-	for i, r := range c.page {
-		if r.Seq != c.next+uint64(i) {
-			return fmt.Errorf("storage is damaged: room %s is missing record %d", c.info.Name, c.next+uint64(i))
+	for i, r := range page {
+		if want := c.next + uint64(i); r.Seq != want {
+			return &roomlog.GapError{Room: c.info.Name, From: want, To: max(r.Seq, want+1) - 1}
 		}
 		if !utf8.ValidString(r.User) || !utf8.ValidString(r.ID) || !utf8.ValidString(r.Content) {
-			return fmt.Errorf("storage is damaged: in room %s, record %d is not UTF-8", c.info.Name, r.Seq)
+			return fmt.Errorf("%w: in room %s, record %d is not UTF-8", roomlog.ErrDamaged, c.info.Name, r.Seq)
 		}
 	}
-	c.next += uint64(len(c.page))
-	if c.hidesText {
-		for i := range c.page {
-			c.page[i] = c.page[i].WithoutText()
-		}
-	}
+	c.page, c.next = page, c.next+uint64(len(page))
 	return nil
+}
+
+// hideText strips the text from records if the room is closed.
+func (c *roomReader) hideText(records []roomlog.Record) {
+	if c.hidesText {
+		for i := range records {
+			records[i] = records[i].WithoutText()
+		}
+	}
 }
 
 // hideClosedRoomText makes closed rooms read as if they were erased, since the log may not have erased them yet.
@@ -74,11 +97,13 @@ func hideClosedRoomText(rooms []*roomReader) {
 	}
 }
 
-// readCreations reads the rooms' creation records.
+// readCreations reads the creation records of rooms that are being exported.
 func readCreations(ctx context.Context, log roomlog.Log, partition int, rooms []*roomReader) error {
 	for _, c := range rooms {
 		err := retryRefused(ctx, func() (err error) { c.creation, err = log.Creation(ctx, partition, c.info.Name); return err })
-		if err != nil {
+		if errors.Is(err, roomlog.ErrDamaged) {
+			c.salvage.report(fmt.Sprintf("room %s lacks the record of its creation", c.info.Name))
+		} else if err != nil && !c.lacksEnd {
 			return fmt.Errorf("room %s: %w", c.info.Name, err)
 		}
 	}
@@ -127,7 +152,11 @@ func readersOf(ctx context.Context, log roomlog.Log, partition int) (all []*room
 		}
 		for _, info := range rooms {
 			c := &roomReader{info: info, next: max(info.First, 1)}
-			if c.head, _, err = headOf(ctx, log, partition, info.Name); err != nil {
+			c.head, _, err = headOf(ctx, log, partition, info.Name)
+			if errors.Is(err, roomlog.ErrDamaged) || errors.Is(err, roomlog.ErrNoRoom) {
+				err = c.findReadableEnd(ctx, log, partition)
+			}
+			if err != nil {
 				return nil, err
 			}
 			all = append(all, c)
@@ -153,6 +182,9 @@ func headOf(ctx context.Context, log roomlog.Log, partition int, room string) (a
 func consistentReadersOf(ctx context.Context, log roomlog.Log, partition int) ([]*roomReader, error) {
 	all, err := readersOf(ctx, log, partition)
 	for _, c := range all {
+		if c.lacksEnd { // The room cannot change.
+			continue
+		}
 		if err := c.alignTopicWithHead(ctx, log, partition); err != nil {
 			return nil, err
 		}

@@ -1,0 +1,100 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/machine"
+	"positivity-exchange/cmd/internal/machine/store"
+	"positivity-exchange/membership"
+	"positivity-exchange/shard/roomlog/jetstreamlog"
+)
+
+// stoppedProbeTimeout limits the check whether a machine runs. It is longer than the timeout for connecting.
+const stoppedProbeTimeout = 5 * time.Second
+
+// StoppedReplicas is the rooms as one stopped machine has them.
+type StoppedReplicas struct {
+	*jetstreamlog.Log
+	Machine string
+	Losses  []string // describes the streams and files that are missing or unreadable
+
+	replicas *store.Copy
+}
+
+// Close closes the rooms and deletes their temporary copy.
+func (r *StoppedReplicas) Close() error { return errors.Join(r.Log.Close(), r.replicas.Close()) }
+
+// OpenIfStopped opens a copy of the replicas in cfg.Data if px is stopped there and the other machines have no
+// majority. It makes the copy within tempDir. It returns nil if the rooms should be opened as usual: the directory has
+// no replicas, or the cluster runs and thus has the newest messages.
+func OpenIfStopped(ctx context.Context, cfg app.Config, tempDir string) (*StoppedReplicas, error) {
+	state, err := machine.Load(cfg.Data)
+	if err != nil || state == nil || state.SQLite || !state.Roster.Replicated || state.Self().Stage == machine.Removed {
+		return nil, err
+	}
+	down, err := downStores(ctx, cfg, *state)
+	stores := len(state.Roster.Stores())
+	if err != nil || 2*len(down) < stores {
+		return nil, err
+	}
+	if !slices.Contains(down, state.Name) {
+		return nil, fmt.Errorf("the cluster has no majority, because %d of its %d machines with replicas do not respond (%s): start them; %s",
+			len(down), stores, strings.Join(down, ", "), jetstreamlog.RestoreFromSurvivor)
+	}
+	replicas, err := store.OpenCopy(ctx, cfg.Data, tempDir, cfg.Logger)
+	if err != nil {
+		return nil, err
+	}
+	r := &StoppedReplicas{Machine: state.Name, replicas: replicas}
+	for _, err := range replicas.Unreadable {
+		r.Losses = append(r.Losses, err.Error())
+	}
+	for _, stream := range jetstreamlog.DataStreams(state.Cluster) {
+		if !slices.Contains(replicas.Streams, stream) {
+			r.Losses = append(r.Losses, fmt.Sprintf("machine %s has no replica of stream %s", state.Name, stream))
+		}
+	}
+	r.Log, err = jetstreamlog.Open(jetstreamlog.Options{ // This creates the missing streams.
+		URL: "nats://" + state.Name, Embedded: &jetstreamlog.Embedded{Local: replicas, Metadata: replicas.Metadata},
+		Cluster: state.Cluster, Partitions: membership.Partitions, Replicas: 1, Logger: cfg.Logger, Opening: ctx,
+	})
+	if err != nil {
+		return nil, errors.Join(err, replicas.Close())
+	}
+	return r, nil
+}
+
+// downStores returns the names of the machines with a store on which px does not run.
+func downStores(ctx context.Context, cfg app.Config, state machine.State) ([]string, error) {
+	keys, err := cfg.MachineKeys(state.Name)
+	if err != nil {
+		return nil, err
+	}
+	client := machine.NewClient(keys)
+	defer client.Close()
+	ctx, cancel := context.WithTimeout(ctx, stoppedProbeTimeout)
+	defer cancel()
+	stores := state.Roster.Stores()
+	down := make([]string, len(stores))
+	var probes sync.WaitGroup
+	for i, m := range stores {
+		probes.Go(func() {
+			name, err := machine.Identify.Call(ctx, client, m.Addr, struct{}{})
+			// A process that accepts the connection may only be busy, or have another secret. Its files must not be copied.
+			failure, _ := errors.AsType[*net.OpError](err)
+			if err == nil && name != m.Name || failure != nil && failure.Op == "dial" {
+				down[i] = m.Name
+			}
+		})
+	}
+	probes.Wait()
+	return slices.DeleteFunc(down, func(name string) bool { return name == "" }), nil
+}

@@ -1,0 +1,201 @@
+package store
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"log/slog"
+	"maps"
+	"net"
+	"net/url"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/nats-io/nats-server/v2/server"
+	"github.com/nats-io/nats.go"
+)
+
+// Copy serves a temporary copy of a stopped store's replicas, without ports and without other stores. It has to be a
+// copy, because NATS changes the files that it opens.
+type Copy struct {
+	Streams    []string          // the streams of which the store has messages
+	Metadata   map[string]string // the metadata of all streams, merged
+	Unreadable []error           // why files could not be copied completely
+
+	dir    string
+	log    *serverLog
+	server *server.Server
+}
+
+// OpenCopy copies the replicas in the data directory dataDir to a new directory within tempDir, and serves them as
+// unreplicated streams. It changes nothing in dataDir. It ignores the Raft logs, which may have newer messages.
+func OpenCopy(ctx context.Context, dataDir, tempDir string, logger *slog.Logger) (*Copy, error) {
+	dir, err := os.MkdirTemp(tempDir, "px-export-")
+	if err != nil {
+		return nil, fmt.Errorf("cannot create a directory for a temporary copy of the replicas: %w", err)
+	}
+	c := &Copy{Metadata: map[string]string{}, dir: dir, log: &serverLog{logger: logger}}
+	if err := c.open(ctx, replicasDir(filepath.Join(dataDir, subdirectory))); err != nil {
+		return nil, errors.Join(err, c.Close())
+	}
+	return c, nil
+}
+
+// replicasDir returns the directory in which a server has a subdirectory for each stream.
+func replicasDir(storeDir string) string {
+	return filepath.Join(storeDir, server.JetStreamStoreDir, roomsAccount, "streams")
+}
+
+func (c *Copy) open(ctx context.Context, source string) error {
+	streams, err := os.ReadDir(source)
+	if err != nil {
+		return fmt.Errorf("cannot read this machine's replicas: %w", err)
+	}
+	configDir, messageDir := filepath.Join(c.dir, "configs"), filepath.Join(c.dir, "messages")
+	for _, stream := range streams {
+		name := stream.Name()
+		messages := filepath.Join(name, "msgs")
+		if _, err := os.Stat(filepath.Join(source, messages)); errors.Is(err, fs.ErrNotExist) || name[0] == '.' { // being deleted
+			continue
+		}
+		c.Streams = append(c.Streams, name)
+		if err := c.copyFiles(ctx, filepath.Join(replicasDir(configDir), name), filepath.Join(source, name)); err != nil {
+			return err
+		}
+	}
+	configs, err := readConfigs(configDir, c.log.logger)
+	if err != nil {
+		return err
+	}
+	if len(configs) == 0 {
+		return fmt.Errorf("%s has no readable replica: run this command on another machine", source)
+	}
+	c.server, err = server.NewServer(&server.Options{
+		DontListen: true, NoSigs: true,
+		JetStream: true, StoreDir: messageDir, JetStreamMaxStore: noStorageLimit, DisableJetStreamBanner: true,
+	})
+	if err != nil {
+		return err
+	}
+	c.server.SetLogger(c.log, false, false)
+	c.server.Start()
+	for c.log.err() == nil && !c.server.ReadyForConnections(100*time.Millisecond) {
+	}
+	if err := c.log.err(); err != nil {
+		return err
+	}
+	for _, name := range c.Streams {
+		messages := filepath.Join(name, "msgs")
+		if err := c.copyFiles(ctx, filepath.Join(replicasDir(messageDir), messages), filepath.Join(source, messages)); err != nil {
+			return err
+		}
+	}
+	return c.createStreams(ctx, configs)
+}
+
+// copyFiles copies the files of a directory, but not its subdirectories.
+func (c *Copy) copyFiles(ctx context.Context, to, from string) error {
+	entries, err := os.ReadDir(from)
+	if err == nil {
+		err = os.MkdirAll(to, 0o700)
+	}
+	for _, e := range entries {
+		if err == nil && !e.IsDir() {
+			err = cmp.Or(ctx.Err(), c.copyFile(filepath.Join(to, e.Name()), filepath.Join(from, e.Name())))
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("cannot make a temporary copy of this machine's replicas in %s: %w", c.dir, err)
+	}
+	return nil
+}
+
+// copyFile copies a file, or as much of it as the disk can read.
+func (c *Copy) copyFile(to, from string) error {
+	source, err := os.Open(from)
+	if err != nil {
+		return err
+	}
+	defer source.Close()
+	content, err := io.ReadAll(source) // NATS's files have a few megabytes.
+	if err != nil {
+		c.Unreadable = append(c.Unreadable, err)
+	}
+	return os.WriteFile(to, content, 0o600)
+}
+
+// readConfigs returns the configurations of the streams in storeDir, which has no messages. Only a clustered server
+// loads replicated streams. Such a server must have ports and a route, so it gets passwords that are known to no one,
+// and a route to port 0.
+func readConfigs(storeDir string, logger *slog.Logger) (configs []server.StreamConfig, err error) {
+	const loopback = "127.0.0.1"
+	s, err := server.NewServer(&server.Options{
+		ServerName: "export", Host: loopback, Port: server.RANDOM_PORT, NoSigs: true, Authorization: rand.Text(),
+		JetStream: true, StoreDir: storeDir, JetStreamMaxStore: noStorageLimit, DisableJetStreamBanner: true,
+		Cluster: server.ClusterOpts{Name: "export", Host: loopback, Port: server.RANDOM_PORT, Username: "px", Password: rand.Text()},
+		Routes:  []*url.URL{{Scheme: "nats", Host: loopback + ":0"}},
+	})
+	if err != nil {
+		return nil, err
+	}
+	log := &serverLog{logger: logger}
+	log.stopping.Store(true) // The server would warn about the missing cluster.
+	s.SetLogger(log, false, false)
+	s.Start()
+	defer s.WaitForShutdown()
+	defer s.Shutdown()
+	account, err := s.JszAccount(&server.JSzOptions{Account: roomsAccount, Streams: true, Config: true})
+	if err = cmp.Or(log.err(), err); err != nil {
+		return nil, fmt.Errorf("cannot read the configuration of this machine's replicas: %w", err)
+	}
+	for _, stream := range account.Streams {
+		configs = append(configs, *stream.Config)
+	}
+	return configs, nil
+}
+
+// createStreams creates unreplicated streams, for which NATS adopts the message files that are already there. After a
+// crash it reads all of them, so there is no time limit.
+func (c *Copy) createStreams(ctx context.Context, configs []server.StreamConfig) error {
+	nc, err := nats.Connect("", nats.InProcessServer(c.server), nats.Timeout(10*time.Second))
+	if err != nil {
+		return err
+	}
+	defer nc.Close()
+	for _, config := range configs {
+		maps.Copy(c.Metadata, config.Metadata)
+		config.Replicas, config.Placement = 1, nil
+		body, err := json.Marshal(config)
+		if err != nil {
+			return err
+		}
+		reply, err := nc.RequestWithContext(ctx, fmt.Sprintf(server.JSApiStreamCreateT, config.Name), body)
+		if err == nil {
+			var response server.ApiResponse
+			err = cmp.Or(json.Unmarshal(reply.Data, &response), response.ToError())
+		}
+		if err != nil {
+			return fmt.Errorf("cannot open the copy of stream %s: %w", config.Name, err)
+		}
+	}
+	return nil
+}
+
+// InProcessConn returns a connection for a NATS client in this process.
+func (c *Copy) InProcessConn() (net.Conn, error) { return c.server.InProcessConn() }
+
+// Close stops the server and deletes the copy.
+func (c *Copy) Close() error {
+	if c.server != nil {
+		c.log.stopping.Store(true)
+		c.server.Shutdown()
+		c.server.WaitForShutdown()
+	}
+	return os.RemoveAll(c.dir)
+}

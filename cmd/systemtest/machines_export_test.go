@@ -1,0 +1,95 @@
+package systemtest
+
+import (
+	"crypto/sha256"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"positivity-exchange/resources/testlevel"
+)
+
+// hashFiles returns the hash of each file below dir, and the zero value for each directory.
+func hashFiles(t *testing.T, dir string) map[string][sha256.Size]byte {
+	t.Helper()
+	hashes := map[string][sha256.Size]byte{}
+	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			hashes[path] = [sha256.Size]byte{}
+			return err
+		}
+		content, err := os.ReadFile(path)
+		hashes[path] = sha256.Sum256(content)
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return hashes
+}
+
+func TestLongSurvivorOfThreeMachinesIsExportedAndRestored(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	first, second, survivor := newFirstMachineHost(t), newMachineHost(t), newMachineHost(t)
+	lost := []*process{first.up()}
+	token := strings.TrimSpace(first.px("machine", "token"))
+	lost = append(lost, second.up("--join", token))
+	running := survivor.up("--join", token)
+	first.await("10 of 10 streams have 3 current replicas", "machine", "list")
+	survivor.await("general", "rooms")
+	path, content := randomFile(t, "a.bin", 1<<20)
+	survivor.px("user", "register", "ada")
+	survivor.px("send", "--user", "ada", "--room", "general", "--file", path)
+	survivor.px("send", "--user", "ada", "--room", "general", "the last words")
+	await(t, "the survivor has the last message", func() bool {
+		blocks, _ := filepath.Glob(filepath.Join(survivor.data, "store/jetstream/*/streams/*/msgs/*"))
+		for _, block := range blocks {
+			if data, err := os.ReadFile(block); err == nil && strings.Contains(string(data), "the last words") {
+				return true
+			}
+		}
+		return false
+	})
+	for _, p := range lost {
+		p.kill()
+	}
+	out := t.TempDir()
+	export, files := filepath.Join(out, "rooms.jsonl"), filepath.Join(out, "files")
+	if _, errs, status := runCommand(survivor.command("export", export)); status != exitFailed || !strings.Contains(errs, "no majority") {
+		t.Errorf("while px runs, the export exited with %d: %s", status, errs)
+	}
+
+	running.kill()
+	before := hashFiles(t, survivor.data)
+	if _, errs, status := runCommand(survivor.command("export", "--files", files, export)); status != 0 || !strings.Contains(errs, "may lack the newest") {
+		t.Fatalf("the export exited with %d: %s", status, errs)
+	}
+	if !maps.Equal(before, hashFiles(t, survivor.data)) {
+		t.Error("the export has changed the data directory")
+	}
+	if left, err := os.ReadDir(out); err != nil || len(left) != 2 {
+		t.Errorf("the export has left %v, %v; want the file and the directory of uploads", left, err)
+	}
+	restored := newFirstMachineHost(t)
+	restored.px("import", "--files", files, export)
+	restored.up()
+	restored.await("the last words", "tail", "--no-follow", "--room", "general")
+	if got := restored.px("get", "general", "1"); got != string(content) {
+		t.Errorf("the restored file has %d bytes that differ from the original", len(got))
+	}
+
+	// With more than three machines, no machine has all streams. The stream of heartbeats holds nothing to export.
+	for _, stream := range []string{"px-roll", "px-records-0"} {
+		if err := os.RemoveAll(filepath.Join(survivor.data, "store/jetstream/$G/streams", stream)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	text, errs, status := runCommand(survivor.command("export", "-"))
+	if status != exitFailed || !strings.Contains(errs, "no replica of stream px-records-0") || !strings.Contains(text, "the last words") {
+		t.Errorf("without two streams, the export exited with %d: %s", status, errs)
+	}
+}

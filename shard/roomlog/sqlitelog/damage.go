@@ -1,0 +1,141 @@
+package sqlitelog
+
+import (
+	"context"
+	"database/sql"
+	"fmt"
+	"sync"
+	"time"
+
+	"positivity-exchange/shard/roomlog"
+)
+
+// damageRemedy is the fix for a damaged partition file.
+const damageRemedy = "check the disk; stop px and restore the partition's file from a copy, or save the readable records " +
+	"with px export and restore that export (see px help troubleshooting)"
+
+// zeroedText marks a zeroed sector within a long text, which SQLite does not notice. Users cannot send this character.
+const zeroedText = "\x00\x00\x00\x00\x00\x00\x00\x00"
+
+// pageQuery selects a page of a room's records: the oldest or the newest with sequences between from and to.
+type pageQuery struct {
+	room            string
+	from, to        uint64
+	backward        bool
+	limit, maxBytes int
+}
+
+// checkComplete returns an error if records are missing from a page, which is in the order in which it was read. SQLite
+// does not notice rows that were overwritten with zeros: it skips them, or ends the page there.
+func (q pageQuery) checkComplete(ctx context.Context, db *sql.DB, roomID int64, page []roomlog.Record, isFull bool) error {
+	start, step := q.from, uint64(1)
+	if q.backward {
+		start, step = q.to, ^uint64(0) // adding it subtracts 1
+	}
+	if len(page) == 0 || page[0].Seq != start {
+		mayBeNew := q.backward || len(page) == 0
+		if err := q.checkAbsent(ctx, db, roomID, start, mayBeNew); err != nil || len(page) == 0 {
+			return err
+		}
+	}
+	next := page[0].Seq
+	for _, r := range page {
+		switch {
+		case r.Seq == next:
+			next += step
+		case q.backward && r.Seq < next:
+			return &roomlog.GapError{Room: q.room, From: r.Seq + 1, To: next}
+		case !q.backward && r.Seq > next:
+			return &roomlog.GapError{Room: q.room, From: next, To: r.Seq - 1}
+		default:
+			return fmt.Errorf("%w: the records of room %s are out of order at %d", roomlog.ErrDamaged, q.room, next)
+		}
+	}
+	if isFull || next < q.from || next > q.to {
+		return nil
+	}
+	return q.checkAbsent(ctx, db, roomID, next, !q.backward)
+}
+
+// checkAbsent returns an error if a record that a page lacks lies between the room's oldest and newest records. With
+// mayBeNew, it may have been appended since. One statement reads both ends, because Cut and Append move them.
+func (q pageQuery) checkAbsent(ctx context.Context, db *sql.DB, roomID int64, seq uint64, mayBeNew bool) error {
+	if seq == 0 || seq >= maxSeq {
+		return nil
+	}
+	base := roomID << roomShift
+	key := base | int64(seq)
+	var oldest, next sql.NullInt64
+	err := db.QueryRowContext(ctx, `SELECT (SELECT min(key) FROM records WHERE key BETWEEN ?1 AND ?3),
+		(SELECT min(key) FROM records WHERE key BETWEEN ?2 AND ?3)`, base|1, key, base|maxSeq).Scan(&oldest, &next)
+	if err != nil || !next.Valid || oldest.Int64 > key || next.Int64 == key && mayBeNew {
+		return err
+	}
+	return &roomlog.GapError{Room: q.room, From: seq, To: uint64(max(next.Int64-1, key) - base)}
+}
+
+// The scrub reads all records once a day, so that damage is found in rooms that no user reads. Each health check
+// continues it for scrubSlice, in pages, so that it never holds up a checkpoint for long.
+const (
+	scrubInterval = 24 * time.Hour
+	scrubSlice    = 20 * time.Millisecond
+	scrubRecords  = 1000
+)
+
+// scrubCursor is the position of the scrub.
+type scrubCursor struct {
+	mu        sync.Mutex // held while scrubbing
+	finished  time.Time  // when the last pass ended
+	partition int
+	room      string // the room being read, or the previous one if next is 0
+	next      uint64 // the next sequence to read
+}
+
+// scrub continues to read the given partitions, which are sorted. The reads themselves record any damage.
+func (l *Log) scrub(ctx context.Context, partitions []int) {
+	c := &l.scrubbed
+	if !c.mu.TryLock() {
+		return
+	}
+	defer c.mu.Unlock()
+	if !c.finished.IsZero() && time.Since(c.finished) < scrubInterval {
+		return
+	}
+	deadline := time.Now().Add(scrubSlice)
+	for _, partition := range partitions {
+		if partition < c.partition {
+			continue
+		}
+		if partition > c.partition {
+			c.partition, c.room, c.next = partition, "", 0
+		}
+		if !l.scrubPartition(ctx, c, deadline) {
+			return
+		}
+	}
+	c.finished, c.partition, c.room, c.next = time.Now(), 0, "", 0
+}
+
+// scrubPartition reads from the cursor until the deadline, and reports whether it has finished the partition. An error
+// finishes it too.
+func (l *Log) scrubPartition(ctx context.Context, c *scrubCursor, deadline time.Time) (finished bool) {
+	defer l.closeAfterRead(c.partition)()
+	for time.Now().Before(deadline) {
+		if c.next == 0 {
+			rooms, err := l.Rooms(ctx, c.partition, c.room, 1)
+			if err != nil || len(rooms) == 0 {
+				return true
+			}
+			c.room, c.next = rooms[0].Name, 1
+		}
+		page, err := l.Read(ctx, c.partition, c.room, c.next, scrubRecords, 1<<20)
+		if err != nil {
+			return true
+		}
+		c.next = 0
+		if len(page) > 0 {
+			c.next = page[len(page)-1].Seq + 1
+		}
+	}
+	return false
+}
