@@ -73,6 +73,8 @@ const (
 	// requires a device code.
 	AdmitKey   = "admit"
 	SetHostKey = "hostkey" // store the gateways' shared host key; see KeyList.Host
+	// SignOutKey removes Key from the account, even if it is the last one. A gateway sends it for the key's holder.
+	SignOutKey = "signout"
 
 	// ChangeSecret records a step in rotating the cluster secret. The first rotation also stores the cluster's name,
 	// which is otherwise derived from the secret.

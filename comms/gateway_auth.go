@@ -11,6 +11,7 @@ import (
 // secret. The response is KeyList or Error.
 type ListKeys struct {
 	User string `json:"u"`
+	Key  string `json:"key,omitempty"` // instead of User: requests the accounts that have this key
 }
 
 // KeyList is the response to ListKeys.
@@ -18,6 +19,9 @@ type KeyList struct {
 	Claimed bool     `json:"claimed,omitempty"` // the name is registered, even if it has no keys left
 	Keys    []string `json:"keys"`              // the account's public keys
 	Host    string   `json:"host,omitempty"`    // the gateways' shared private host key, encrypted; empty if not yet set
+
+	Operator bool     `json:"operator,omitempty"` // the account has the operator role
+	Users    []string `json:"users,omitempty"`    // the accounts that have ListKeys.Key, sorted
 }
 
 // gatewaySignaturePrefix separates gateway signatures from tickets, so that one cannot be used as the other.

@@ -240,7 +240,7 @@ func CheckCommand(c Command) error {
 		}
 		return cmp.Or(CheckRoomName(c.Room), checkFactInRoom(c.Room, Fact{c.Key, c.Value}), CheckDescription(c.Why), checkOptionalID(c.Tag))
 	case ChangeName:
-		if c.Do == ClaimName || c.Do == AddKey || c.Do == AdmitKey {
+		if c.Do == ClaimName || c.Do == AddKey || c.Do == AdmitKey || c.Do == SignOutKey {
 			if _, err := decodeKey(c.Key); err != nil {
 				return err
 			}
@@ -248,7 +248,7 @@ func CheckCommand(c Command) error {
 		if hash, err := base64.RawURLEncoding.DecodeString(c.Code); err != nil || (c.Do == AddCode || c.Do == RecoverCode || c.Do == AdmitKey || c.Do == Invite) && len(hash) != sha256.Size {
 			return errorf(CodeBadField, "field \"code\" must be the SHA-256 hash of a device, recovery or invitation code, in base64url")
 		}
-		if !slices.Contains([]string{ClaimName, UnclaimName, UseName, AddKey, AddCode, RecoverCode, RemoveKey, KeepName, UnkeepName, BlockName, UnblockName, LeaveName, StayName, DeleteName, AppointName, DismissName, NoteAct, SetDoor, Invite, RevokeInvitation, AddHook, AddReader, SetPhone, AdmitKey, SetHostKey, ChangeSecret, PinPartition}, c.Do) {
+		if !slices.Contains([]string{ClaimName, UnclaimName, UseName, AddKey, AddCode, RecoverCode, RemoveKey, KeepName, UnkeepName, BlockName, UnblockName, LeaveName, StayName, DeleteName, AppointName, DismissName, NoteAct, SetDoor, Invite, RevokeInvitation, AddHook, AddReader, SetPhone, AdmitKey, SignOutKey, SetHostKey, ChangeSecret, PinPartition}, c.Do) {
 			return errorf(CodeBadField, "unknown account action %q", truncateForError(c.Do))
 		}
 		if duration, _ := time.ParseDuration(c.Value); c.Do == BlockName && c.Value != "" && duration <= 0 { // a parse error yields 0
@@ -312,6 +312,10 @@ func CheckCommand(c Command) error {
 		}
 		return cmp.Or(CheckOwnName(c.User), checkOptionalID(c.Tag))
 	case ListKeys:
+		if c.Key != "" {
+			_, err := decodeKey(c.Key)
+			return err
+		}
 		return CheckUserName(c.User)
 	case ListFacts:
 		return cmp.Or(CheckRoomName(c.Room), checkOptionalID(c.Tag))

@@ -43,7 +43,8 @@ func samples() (commands []Command, events []Event) {
 		Hello{Version: 1, User: "ada", Key: "k", Sig: "x", Claim: true, Device: "ssh-ed25519-k7m2", From: "192.0.2.7"}, Hello{Version: 1, User: "ada", Ticket: "t", Sig: "x", From: "192.0.2.7", Client: "c"},
 		ListSaid{User: "ada", Tag: "t"}, ListSaid{User: "ada", From: Place{Partition: 3, Room: "go", Seq: 9}},
 		ListInvitations{Tag: "t"}, ChangeName{User: "ada", Do: RevokeInvitation, Value: "3f9c02b7e1", Tag: "t"},
-		ListKeys{User: "ada"}, ChangeName{User: OperatorUser, Do: SetHostKey, Value: "sealed", Tag: "t"},
+		ListKeys{User: "ada"}, ListKeys{Key: "0K2mQ9xv7c1bZr8tYw4nHs6dLf3gJp5aEu0iOk2mQ9w"},
+		ChangeName{User: OperatorUser, Do: SetHostKey, Value: "sealed", Tag: "t"},
 		Hello{Version: 1, User: "ada", Discover: true, Cluster: "c"}, ChangeName{User: OperatorUser, Do: PinPartition, Value: "go s2", Tag: "t"},
 		ChangeName{User: OperatorUser, Do: ChangeSecret, Code: "u7RkUD8js21g5VjU", Value: SecretUse + " k3f9q2x7 p8ndZ4wc", Tag: "t"},
 	}

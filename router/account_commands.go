@@ -39,7 +39,7 @@ func (c *conn) changeAccount(command comms.ChangeName) comms.Event {
 	user, key, hasSecret := c.user, c.key, c.hasSecret
 	c.mu.Unlock()
 	command.By = ""
-	if hasSecret && (command.Do == comms.AdmitKey || command.Do == comms.SetHostKey) {
+	if hasSecret && slices.Contains([]string{comms.AdmitKey, comms.SignOutKey, comms.SetHostKey}, command.Do) {
 		if _, err := c.registerKey(command); err != nil {
 			return *comms.AsError(err)
 		}
@@ -100,6 +100,9 @@ func (c *conn) listKeys(command comms.ListKeys) comms.Event {
 	}
 	c.router.refreshAccounts(c.ctx) // the user may have added a key just now
 	list, err := c.router.opts.Names.Keys(command.User)
+	if err == nil && command.Key != "" {
+		list.Users, err = c.router.opts.Names.UsersOfKey(command.Key)
+	}
 	if err != nil {
 		return *comms.AsError(err)
 	}

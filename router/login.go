@@ -160,6 +160,8 @@ func (c *conn) authenticate(h comms.Hello) (key string, err error) {
 		return h.Key, nil
 	case claims && h.Code != "" && err == nil: // the name is unregistered, so the code is an invitation
 		change.Code = comms.HashInvitation(h.Code)
+	case claims && h.Code != "" && names.IsInvitation(comms.HashInvitation(h.Code)):
+		return "", err // The name is at fault, and the code is still unused.
 	case claims && h.Code != "":
 		change.Do, change.Code = comms.AddKey, comms.HashDeviceCode(h.User, h.Code)
 	case err != nil || !claims:

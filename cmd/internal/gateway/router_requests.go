@@ -48,7 +48,32 @@ func (c Cluster) Ask(ctx context.Context, command comms.Command) (answer comms.E
 
 // ListKeys fetches whether a name is registered, and its keys.
 func ListKeys(ctx context.Context, ask AskFunc, name string) (comms.KeyList, error) {
-	answer, err := ask(ctx, comms.ListKeys{User: name})
+	return listKeys(ctx, ask, comms.ListKeys{User: name})
+}
+
+// Account fetches whether a name is registered, its keys, and whether it has the operator role.
+func (c Cluster) Account(ctx context.Context, name string) (comms.KeyList, error) {
+	return ListKeys(ctx, c.Ask, name)
+}
+
+// UsersOfKey fetches the names of the accounts that have a device key. The error is errors.ErrUnsupported if the
+// router is too old for that.
+func (c Cluster) UsersOfKey(ctx context.Context, key string) ([]string, error) {
+	list, err := listKeys(ctx, c.Ask, comms.ListKeys{Key: key})
+	if refused, is := errors.AsType[*comms.Error](err); is && refused.Code == comms.CodeBadUser {
+		return nil, fmt.Errorf("the router cannot look up a key; upgrade it: %w", errors.ErrUnsupported)
+	}
+	return list.Users, err
+}
+
+// SignOut removes a device key from an account, even its last one.
+func (c Cluster) SignOut(ctx context.Context, name, key string) error {
+	_, err := c.Ask(ctx, comms.ChangeName{User: name, Do: comms.SignOutKey, Key: key})
+	return err
+}
+
+func listKeys(ctx context.Context, ask AskFunc, request comms.ListKeys) (comms.KeyList, error) {
+	answer, err := ask(ctx, request)
 	list, ok := answer.(comms.KeyList)
 	if err == nil && !ok {
 		err = fmt.Errorf("internal error: unexpected response from the router to a request for account keys: %T", answer)

@@ -83,6 +83,14 @@ func (d *Directory) checkInvitation(code string, now time.Time) error {
 	return nil
 }
 
+// IsInvitation reports whether an invitation with this code hash was ever created.
+func (d *Directory) IsInvitation(code string) bool {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	_, known := d.invitations[code]
+	return known
+}
+
 // isInvitationLive reports whether an invitation has not ended permanently by expiry, revocation or the deletion of its author.
 func (d *Directory) isInvitationLive(i invitation, now time.Time) bool {
 	return !i.revoked && !now.After(i.expires) && !d.byFoldedName[Fold(i.author)].Deleted

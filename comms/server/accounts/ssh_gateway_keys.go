@@ -1,6 +1,10 @@
 package accounts
 
-import "positivity-exchange/comms"
+import (
+	"slices"
+
+	"positivity-exchange/comms"
+)
 
 // hostKey is the key of the record that holds the SSH gateways' shared host key. It cannot collide with a username.
 const hostKey = "@ssh"
@@ -14,12 +18,29 @@ func (d *Directory) Keys(name string) (list comms.KeyList, err error) {
 	}
 	list.Host, list.Keys = d.sshHostKey, []string{}
 	if e := d.byFoldedName[Fold(name)]; e.Name == name {
-		list.Claimed = e.Claimed
+		list.Claimed, list.Operator = e.Claimed, e.Operator
 		for _, device := range e.Devices {
 			list.Keys = append(list.Keys, device.Key)
 		}
 	}
 	return list, nil
+}
+
+// UsersOfKey returns the sorted names of the accounts that have a device key, including blocked ones. It scans all
+// accounts, because only a browser that does not know its name needs it. The error is a *comms.Error.
+func (d *Directory) UsersOfKey(key string) (users []string, err error) {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	if d.loading {
+		return nil, ErrNotLoaded
+	}
+	for _, e := range d.byFoldedName {
+		if e.deviceIndex(key) >= 0 {
+			users = append(users, e.Name)
+		}
+	}
+	slices.Sort(users)
+	return users, nil
 }
 
 // changeHostKey returns the record that stores a new SSH host key. It fails if another gateway changed the key first.

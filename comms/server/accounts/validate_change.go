@@ -59,6 +59,10 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 		err = &comms.Error{Code: comms.CodeBadField, Message: "no account is registered as " + c.User}
 	case c.Do == comms.DeleteName:
 		e.delete(d.isInvitationLive(d.invitations[e.invitationHash], now))
+	case c.Do == comms.SignOutKey:
+		if i := e.deviceIndex(c.Key); i >= 0 { // A retry after a lost response finds no key.
+			err = e.removeDevice(e.Devices[i].Name, "")
+		}
 	case c.Do == comms.UseName:
 		err = e.makePermanent(c.Key)
 	case c.Do == comms.UnclaimName:
