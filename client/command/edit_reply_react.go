@@ -37,6 +37,9 @@ func runEdit(p Program, line syntax.Parsed) bool {
 		p.Say("usage: /delete or /delete #1234; to delete a user's recent messages, use /purge NAME")
 		return false
 	}
+	if _, indented, _ := strings.Cut(line.Args, " "); !isLast {
+		text = indented // Only the first space separates the number from the text.
+	}
 	change := comms.ChangeOf(seq, syntax.Content(text))
 	err := comms.CheckFact(change)
 	// Text that exceeds one record is allowed if it replaces a multipart message.
