@@ -17,6 +17,9 @@ func newAccessInfo(opts *Options, routers string, localAddrs []net.Addr) access.
 
 // accessInstructions returns the text that explains how other users connect.
 func accessInstructions(opts *Options, routers string, localAddrs []net.Addr) string {
+	if opts.Browser {
+		return "Others can join at " + opts.Web
+	}
 	if opts.Demo != nil {
 		return opts.Demo.AccessInstructions
 	}

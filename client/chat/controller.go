@@ -76,7 +76,7 @@ func New(st *state.State, effects *Effects, opts *Options) *Controller {
 	now := opts.Now()
 	*st = state.State{
 		Page: state.PageConnect, Now: now, Login: state.Login{Since: now},
-		Notice: textio.OneLine(opts.Warning), Shares: opts.Remote, OmitJoins: opts.OmitJoins,
+		Notice: textio.OneLine(opts.Warning), Shares: opts.Remote, OmitJoins: opts.OmitJoins, Browser: opts.Browser,
 	}
 	shared := &core{
 		st: st, effects: effects, opts: opts,

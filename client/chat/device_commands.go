@@ -55,6 +55,11 @@ func (c *commands) addDevice() {
 		}
 		web := WebURL(ctx, s, c.opts.Web)
 		return func() {
+			if c.opts.Browser {
+				c.printIn(active, "Open "+access.DeviceLink(web, s.User(), code)+" on the other device, or sign in there with the code "+
+					code+". The code works once and expires in 10 minutes.")
+				return
+			}
 			prompt := "enter this as the username: " + s.User() + " " + code
 			if c.opts.Remote {
 				prompt = "enter this code: " + code

@@ -15,10 +15,39 @@ type Outcome struct {
 	Failure string // why the line failed; empty if its message is stored or its command has run
 }
 
+// Opened is the room in which the user continues after an Outgoing line, such as the room that /join names.
+type Opened struct{ ID, Room string }
+
 // deviceOutbox tracks the lines passed to Send until their outcome is known.
 type deviceOutbox struct {
 	pending  map[string]pendingLine // by Outgoing.ID
 	outcomes []Outcome
+	opened   []Opened
+	running  string // ID of the line that Send is running, unless its outcome is postponed
+}
+
+// postpone is for a command that waits for the cluster. It returns the function that reports the command's result and
+// the room that is active afterwards. Outside Send, that function does nothing.
+func (o *deviceOutbox) postpone() (report func(room string, err error)) {
+	id := o.running
+	o.running = ""
+	return func(room string, err error) {
+		switch {
+		case id == "":
+		case err != nil:
+			o.outcomes = append(o.outcomes, Outcome{id, ErrorText(err)})
+		default:
+			o.outcomes = append(o.outcomes, Outcome{ID: id})
+			o.opened = append(o.opened, Opened{id, room})
+		}
+	}
+}
+
+// TakeOpened returns the rooms of the lines that have run since the last call. A line's room is known before its
+// message is stored.
+func (c *Controller) TakeOpened() (opened []Opened) {
+	opened, c.deviceOutbox.opened = c.deviceOutbox.opened, nil
+	return opened
 }
 
 // pendingLine is an Outgoing line whose message is not completely stored.

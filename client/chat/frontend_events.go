@@ -9,6 +9,8 @@ type Alert struct {
 	Ring        bool // ring the bell
 	Show        bool // show a desktop notification
 	Title, Text string
+	Room        string // the room to open for the alert
+	Seq         uint64 // the message; 0 if the alert is not about one
 }
 
 // NoticeChanged reports that State.Notice has been set, possibly to the same text, so its display time starts again.

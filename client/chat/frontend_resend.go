@@ -23,7 +23,9 @@ type Outgoing struct {
 	Room string // the room in which the input line was typed, which need not be active
 	Line string
 	ID   string // the message's ID, which the device has generated
-	Seen uint64 // the room's newest sequence number on the device at the first attempt
+	Seen uint64 // the room's newest sequence number on the device at the first attempt; 0 if unknown
+	// IsNew means that this is the first attempt, so the room's current sequence number can replace an unknown Seen.
+	IsNew bool
 
 	ReplyTo comms.Answer // the message that the line replies to, if any; it need not be loaded
 	File    comms.File   // a file that was uploaded under ID; its message is posted instead of Line
@@ -44,17 +46,24 @@ func (c *Controller) Send(o Outgoing, views Views) bool {
 		outbox.outcomes = append(outbox.outcomes, Outcome{o.ID, err.Error()})
 		return false
 	}
-	runner, ok := &outgoingRunner{commands{c, views}, o}, false
+	runner, ok := &outgoingRunner{commands: commands{c, views}, line: o}, false
+	outbox.running = o.ID
 	if o.File == (comms.File{}) {
 		ok = command.Run(runner, o.Line)
 	} else {
 		ok = runner.Post(client.Pending{Room: o.Room, Kind: comms.KindMessage, Content: o.File.Content(), File: o.File})
 	}
-	if !ok {
+	postponed := outbox.running == ""
+	outbox.running = ""
+	switch {
+	case !ok:
 		outbox.outcomes = append(outbox.outcomes, Outcome{o.ID, cmp.Or(c.st.Notice, "the command failed")})
 		c.st.Notice = ""
-	} else if !outbox.has(o.ID) {
-		outbox.outcomes = append(outbox.outcomes, Outcome{ID: o.ID})
+	case !postponed:
+		outbox.opened = append(outbox.opened, Opened{o.ID, cmp.Or(runner.opened, o.Room)})
+		if !outbox.has(o.ID) {
+			outbox.outcomes = append(outbox.outcomes, Outcome{ID: o.ID})
+		}
 	}
 	return ok
 }
@@ -63,7 +72,15 @@ func (c *Controller) Send(o Outgoing, views Views) bool {
 // active room and under a new ID.
 type outgoingRunner struct {
 	commands
-	line Outgoing
+	line   Outgoing
+	opened string // the room that the line has opened, if any
+}
+
+// Open opens a room, and records that the line has done so.
+func (s *outgoingRunner) Open(room string) bool {
+	ok := s.commands.Open(room)
+	s.opened = s.st.Active
+	return ok
 }
 
 // State returns the state as if Outgoing.Room were the active room.
@@ -106,7 +123,10 @@ func (s *outgoingRunner) Post(p client.Pending) bool {
 	for _, part := range parts {
 		isPart := func(l state.Line) bool { return l.ID == part.ID && l.User == s.st.User }
 		if r := s.st.Room(p.Room); !slices.ContainsFunc(r.Waiting, isPart) && !slices.ContainsFunc(r.Lines, isPart) {
-			*s.st = s.st.Queue(part).Update(p.Room, func(r *state.Room) { r.Waiting[len(r.Waiting)-1].Seen = seen })
+			*s.st = s.st.Queue(part).Update(p.Room, func(r *state.Room) {
+				queued := &r.Waiting[len(r.Waiting)-1]
+				queued.Seen, queued.IsNew = seen, s.line.IsNew && seen == 0
+			})
 		}
 	}
 	s.deviceOutbox.track(p.ID, s.st.Room(p.Room))

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/access"
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
@@ -80,6 +81,9 @@ func (c *Controller) joinsAtLogin(r *state.Room) bool {
 // submitQueuedRecords passes a room's queued records to the session, in order.
 func (c *Controller) submitQueuedRecords(name string) {
 	for _, l := range c.st.Room(name).Unposted() {
+		if l.IsNew {
+			l.Seen = c.st.Room(name).Last
+		}
 		if _, err := c.session.PostRecord(l.Pending(name)); err != nil {
 			c.Say("%v", err)
 			return
@@ -178,7 +182,11 @@ func (c *Controller) handleJoinError(name string, err error) {
 		// Print the error in the room too. The status line notice expires, and nothing else would explain why the room
 		// is empty.
 		if name == c.st.Active {
-			c.printIn(name, RoomErrorText(c.st.Label(name), err)+c.keyHint("; ", "palette", "finds other rooms"))
+			text := RoomErrorText(c.st.Label(name), err)
+			if c.opts.Browser {
+				text = access.ForBrowser(text)
+			}
+			c.printIn(name, text+c.keyHint("; ", "palette", "finds other rooms"))
 		}
 	}
 	c.Say("%s", RoomErrorText(c.st.Label(name), err))

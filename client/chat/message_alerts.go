@@ -21,7 +21,7 @@ func (c *Controller) emitMessageAlert(before state.State, m client.Message) {
 	if !state.IsConversation(m.Room) {
 		title += " in " + c.st.Label(m.Room)
 	}
-	c.emit(Alert{Ring: ring, Show: show, Title: title, Text: markup.Excerpt(m.Record, alertBytes)})
+	c.emit(Alert{Ring: ring, Show: show, Title: title, Text: markup.Excerpt(m.Record, alertBytes), Room: m.Room, Seq: m.Seq})
 }
 
 // shouldAlert decides whether a message rings the bell and whether it shows a desktop notification. Mentions and direct

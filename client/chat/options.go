@@ -41,6 +41,9 @@ type Options struct {
 	// Remote means that the user is not at this machine. The controller then uses no local profile, saves the state in
 	// the cluster, and rejects /connect to other servers. It requires LogIn.
 	Remote bool
+	// Browser means that the remote user has a web browser, and no terminal. Output then has links in place of command
+	// lines and router addresses.
+	Browser bool
 	// LogIn is like client.Connect, but adds the remote user's credentials. It may be called with a name other than
 	// User, with a device code, or with Claim set for an unregistered name, in which case its error explains why
 	// registration failed.

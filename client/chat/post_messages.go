@@ -50,7 +50,7 @@ func (c *Controller) post(p client.Pending) bool {
 	}
 	if r := c.st.Room(p.Room); c.session == nil || !r.Joined || r.Joining || len(r.Unposted()) > 0 {
 		p.ID = c.ids.Next()
-		*c.st = c.st.Queue(p)
+		*c.st = c.st.QueueNew(p)
 		c.join(p.Room)
 		return true
 	}
@@ -70,7 +70,7 @@ func (c *Controller) postParts(p client.Pending) bool {
 		return c.refuse("%v", err)
 	}
 	for _, part := range parts {
-		*c.st = c.st.Queue(part)
+		*c.st = c.st.QueueNew(part)
 	}
 	c.postQueued(p.Room)
 	return true

@@ -24,7 +24,7 @@ func (c *core) CanQuery(room string) bool {
 }
 
 // Create creates a room and opens it, unless the user has pressed a key in the meantime. A room that already exists
-// is opened too, because the client does not know every room.
+// is opened too, because the client does not know every room. A browser opens the room itself; see Opened.
 func (c *commands) Create(name, description string) bool {
 	if err := cmp.Or(comms.CheckRoomName(name), comms.CheckDescription(description)); err != nil {
 		return c.refuse("%v", err)
@@ -32,23 +32,38 @@ func (c *commands) Create(name, description string) bool {
 	if comms.IsPrivate(name) && !c.session.Own() {
 		return c.refuse("%s", c.accountRequiredText())
 	}
-	s, keys := c.session, c.attention.inputCount
+	s, keys, report := c.session, c.attention.inputCount, c.deviceOutbox.postpone()
+	open := func() {
+		report(name, nil)
+		if c.opts.Browser {
+			c.join(name)
+		} else {
+			c.Open(name)
+		}
+	}
 	c.effects.Request(func(ctx context.Context) func() {
 		err := s.Create(ctx, name, description)
-		if errors.Is(err, client.ErrRoomExists) {
-			return func() { c.Open(name); c.showError(err) }
-		}
-		return c.orShowError(err, func() {
+		return func() {
+			switch {
+			case errors.Is(err, client.ErrRoomExists):
+				open()
+				c.showError(err)
+				return
+			case err != nil:
+				report("", err)
+				c.showError(err)
+				return
+			}
 			*c.st = c.st.WithRooms([]comms.Room{{Name: name, Description: description}})
-			if c.attention.inputCount != keys {
+			if c.attention.inputCount != keys && !c.opts.Browser {
 				c.Say("created %s; %s opens it", c.st.Label(name), c.st.ReopenCommand(name))
 				return
 			}
-			c.Open(name)
+			open()
 			if comms.IsPrivate(name) {
 				c.Say("you are the only member of %s; /invite NAME adds others", c.st.Label(name))
 			}
-		})
+		}
 	})
 	return true
 }
@@ -62,6 +77,7 @@ func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string
 	// requiresOwner is true if the change requires the room owner's rights. Reacting does not, and neither does
 	// editing a message, which only its author may do.
 	requiresOwner := !reacts && !(ofMessages && fact.Value != "")
+	report := c.deviceOutbox.postpone()
 	setFact, timeout := ChangeFor(*c.st, room, fact)
 	user, isRole := strings.CutPrefix(fact.Key, comms.FactRole)
 	seen := isRole && c.st.HasSeen(room, user) // whether the user was seen in the room; checked now, before a ban removes the user
@@ -75,6 +91,7 @@ func (c *commands) SetFact(room string, fact comms.Fact, requiredSanction string
 			notice = ChangeNotice(ctx, s, room, fact)
 		}
 		return func() {
+			report(room, err)
 			switch {
 			case err != nil:
 				c.showError(err)

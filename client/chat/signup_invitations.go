@@ -96,6 +96,10 @@ func (c *commands) Newcomer(args string) bool {
 			if err != nil {
 				return "", err
 			}
+			if c.opts.Browser {
+				link := access.InvitationLink(c.opts.Web, code)
+				return fmt.Sprintf("Send this link to new users: %s It expires in a week. Maximum uses: %d.", link, places), nil
+			}
 			if web := WebURL(ctx, s, c.opts.Web); web != "" {
 				text += " In a browser, they open " + access.InvitationLink(web, code)
 			}

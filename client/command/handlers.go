@@ -230,11 +230,13 @@ func runWhoAmI(p Program, _ syntax.Parsed) {
 	if rooms == 1 {
 		count = "1 room"
 	}
-	router := "no router is reachable"
-	if s.Router.Up {
-		router = "router " + s.Router.Addr
+	router := "; no router is reachable"
+	if s.Browser {
+		router = ""
+	} else if s.Router.Up {
+		router = "; router " + s.Router.Addr
 	}
-	p.Tell(fmt.Sprintf("you are %s, online for %s, in %s; %s", s.User, s.Online(), count, router))
+	p.Tell(fmt.Sprintf("you are %s, online for %s, in %s%s", s.User, s.Online(), count, router))
 }
 
 // runMove implements /move. It warns if unread rooms are sorted first, because positions then have little effect.

@@ -43,6 +43,7 @@ type Delivery struct {
 	Reason string    // error text, if the record failed
 	Since  time.Time // when Mark was set
 	Seen   uint64    // the room's newest sequence number at posting; shards search for duplicates after it
+	IsNew  bool      // see State.QueueNew
 }
 
 // recordLine returns the line for a stored record.

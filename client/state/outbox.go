@@ -23,6 +23,12 @@ func (s State) Queue(p client.Pending) State {
 	})
 }
 
+// QueueNew is like Queue, for a record whose ID has never been sent. Its Seen is set when it is submitted. The room may
+// not be joined yet, and a shard rejects a record whose Seen is older than the room's retained history.
+func (s State) QueueNew(p client.Pending) State {
+	return s.Queue(p).Update(p.Room, func(r *Room) { r.Waiting[len(r.Waiting)-1].IsNew = true })
+}
+
 // Posted adds an outgoing record that has been passed to a session.
 func (s State) Posted(p client.Pending) State {
 	s = s.Queue(p)
@@ -34,7 +40,7 @@ func (s State) Posted(p client.Pending) State {
 func (s State) Submitted(room, id string, seen uint64) State {
 	return s.updateWaiting(room, func(l *Line) {
 		if l.ID == id {
-			l.Posted, l.Seen = true, seen
+			l.Posted, l.IsNew, l.Seen = true, false, seen
 		}
 	})
 }

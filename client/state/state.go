@@ -40,6 +40,7 @@ type State struct {
 	Chosen    uint64          // sequence number of the selected message in the active room; 0 if none
 	Blurred   bool            // the user is not looking at the terminal, as far as is known
 	Shares    bool            // the process hosts many users; to save memory, the active room keeps no more lines than others
+	Browser   bool            // the user has a web browser and no terminal
 	OmitJoins bool            // joins and leaves add no line to the conversation
 
 	Asked      bool // the user has been asked whether to register the name

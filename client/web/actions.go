@@ -3,9 +3,7 @@ package web
 import (
 	"positivity-exchange/client/chat"
 	"positivity-exchange/client/command"
-	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
-	"positivity-exchange/comms"
 )
 
 // maxCompletions is how many completions the page lists.
@@ -23,22 +21,20 @@ func (s *session) act(a action) (changed bool) {
 	}
 	s.respond = true
 	if !s.st.LoggedIn {
-		if a.Do == "login" {
-			s.logIn(a)
-		}
 		return true
 	}
 	switch a.Do {
 	case "send":
-		s.chat.Send(chat.Outgoing{Room: a.Room, Line: a.Text, ID: a.ID, Seen: a.Seen, ReplyTo: a.Reply, File: a.File}, views{s})
-		s.adoptOverlay()
+		s.send(a)
 	case "open":
-		s.chat.Open(a.Room)
+		s.open(a)
+	case "go":
+		s.switcher.waiting = append(s.switcher.waiting[max(0, len(s.switcher.waiting)-maxWaitingQueries):], a)
 	case "end":
 		s.chat.ShowNewest()
 		s.viewport.request(scrollEnd, 0)
 	case "jump":
-		s.chat.JumpTo(a.Room, a.Seq, s.show)
+		s.chat.JumpTo(s.st.Active, a.Seq, s.show)
 	case "missed":
 		var first uint64
 		if s.st, first = s.st.FirstNew(); first > 0 {
@@ -48,10 +44,6 @@ func (s *session) act(a action) (changed bool) {
 		s.chat.ReadAll()
 	case "expand":
 		s.viewport.expanded = a.Seq
-	case "edit":
-		if l, loaded := s.st.Current().MessageOf(a.Seq); loaded && l.CanChange() {
-			s.next.Edit = &messageText{l.Seq, s.st.Current().Whole(l).Text()}
-		}
 	case "complete":
 		word, list := command.Completions(s.st, a.Text)
 		s.next.Completions = &completions{a.Text, word, list[:min(len(list), maxCompletions)]}
@@ -64,23 +56,36 @@ func (s *session) act(a action) (changed bool) {
 		}
 	case "revoke":
 		s.revokeDevice(a.Text)
-	case "signout":
-		s.signOut()
 	}
 	return true
 }
 
-// logIn logs in with a.Text, which is a name and optionally a code, and then opens a.Room.
-func (s *session) logIn(a action) {
-	if s.opts.Room = a.Room; comms.CheckRoomName(a.Room) != nil {
-		s.opts.Room = ""
+// send posts a message or runs a command.
+func (s *session) send(a action) {
+	if a.Opens {
+		s.opening[a.ID] = true
 	}
-	s.opts.RoomIsResumed = a.Resume
-	s.chat.RecordInput()
-	s.st.Connect.GoTo(state.FieldName)
-	s.st.Connect.Taken = "" // the form has a separate field for the code
-	s.chat.EditLoginField(func(lineedit.Input) lineedit.Input { return lineedit.NewInput(a.Text) })
-	s.chat.LogIn()
+	line := chat.Outgoing{Room: a.Room, Line: a.Text, ID: a.ID, Seen: a.Seen, IsNew: a.IsNew, ReplyTo: a.Reply, File: a.File}
+	s.chat.Send(line, views{s})
+	s.adoptOverlay()
+}
+
+// open opens the room that the user has chosen, at message a.Seq unless that is 0.
+func (s *session) open(a action) {
+	// The page has emptied the conversation and replaced the header, even if the room is the active one.
+	s.choice, s.sent.page.Room, s.sent.header, s.viewport.room, s.viewport.pending = a.Choice, "", roomItem{}, "", nil
+	if a.Seq == 0 {
+		s.chat.Open(a.Room)
+		return
+	}
+	s.chat.JumpTo(a.Room, a.Seq, func(room string, seq uint64) {
+		if s.choice == a.Choice {
+			s.show(room, seq)
+		}
+	})
+	if s.st.Active != a.Room { // The message is still being loaded.
+		s.chat.Open(a.Room)
+	}
 }
 
 // adoptOverlay replaces a terminal overlay that a command has opened with its counterpart in the page.

@@ -7,10 +7,14 @@ import (
 	"embed"
 	"fmt"
 	"io/fs"
+	"maps"
 	"net/http"
 	"path"
+	"slices"
 	"strings"
 	"time"
+
+	"positivity-exchange/client/command/syntax"
 )
 
 //go:embed static templates.html
@@ -24,7 +28,7 @@ type asset struct {
 
 // assets are the files of the page.
 type assets struct {
-	build string           // hash of all embedded files, which replaces {{build}} in them
+	build string           // hash of all embedded files
 	files map[string]asset // by URL path
 }
 
@@ -44,12 +48,21 @@ func loadAssets() (assets, error) {
 		return err
 	})
 	a := assets{build: fmt.Sprintf("%.8x", hash.Sum(nil)), files: map[string]asset{}}
+	var preloads strings.Builder
+	for _, name := range slices.Sorted(maps.Keys(contents)) {
+		if path.Ext(name) == ".js" {
+			fmt.Fprintf(&preloads, `<link rel="modulepreload" href="build/%s/%s">`, a.build, path.Base(name))
+		}
+	}
+	placeholders := strings.NewReplacer("{{build}}", a.build, "{{preloads}}", preloads.String(), "{{opening}}", openingCommands())
 	for name, content := range contents {
 		url, isStatic := strings.CutPrefix(name, "static")
 		if !isStatic {
 			continue
 		}
-		content = bytes.ReplaceAll(content, []byte("{{build}}"), []byte(a.build))
+		if url == "/index.html" {
+			content = []byte(placeholders.Replace(string(content)))
+		}
 		var gzipped bytes.Buffer
 		w := gzip.NewWriter(&gzipped)
 		if _, err := w.Write(content); err != nil {
@@ -63,9 +76,33 @@ func loadAssets() (assets, error) {
 	return a, err
 }
 
-// ServeHTTP serves a file. Browsers revalidate it on every load, so that an upgrade takes effect at once.
+// openingCommands returns the names and aliases of the slash commands that open a room, each followed by a colon and
+// "again" or "once": whether the page may repeat the command after a lost connection.
+func openingCommands() string {
+	var words []string
+	for _, command := range syntax.Commands() {
+		repeats, opens := map[string]string{"join": "again", "dm": "again", "create": "again", "private": "once"}[command.Name]
+		if opens {
+			for _, name := range append([]string{command.Name}, command.Also...) {
+				words = append(words, name+":"+repeats)
+			}
+		}
+	}
+	return strings.Join(words, " ")
+}
+
+// ServeHTTP serves a file. Browsers revalidate the page on every load, so that an upgrade takes effect at once. Its
+// scripts and styles have the build in their paths, and are cached. A request for another build, as behind a load
+// balancer during an upgrade, gets this build's file.
 func (a assets) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	file, found := a.files[r.URL.Path]
+	name := r.URL.Path
+	if build := r.PathValue("build"); build != "" {
+		name = "/" + r.PathValue("file")
+		if build == a.build {
+			w.Header().Set("Cache-Control", "private, max-age=31536000, immutable")
+		}
+	}
+	file, found := a.files[name]
 	if !found {
 		http.NotFound(w, r)
 		return

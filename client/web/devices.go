@@ -57,22 +57,6 @@ func (s *session) revokeDevice(name string) {
 	s.loadDevices(func(ctx context.Context) error { return session.RemoveDevice(ctx, name) })
 }
 
-// signOut removes this browser from the account, and tells the page to discard its cookie. The second step alone
-// makes the key unusable, so a failure of the first, as for an account's last device, is only logged.
-func (s *session) signOut() {
-	session := s.chat.Session()
-	s.effects.Request(func(ctx context.Context) func() {
-		devices, err := session.Devices(ctx)
-		if i := slices.IndexFunc(devices, func(d comms.Device) bool { return d.Asks }); i >= 0 {
-			err = session.RemoveDevice(ctx, devices[i].Name)
-		}
-		if err != nil {
-			s.opts.Logger.Debug("cannot revoke a browser's device key at sign-out", "user", session.User(), "err", err)
-		}
-		return func() { s.next.SignedOut = true }
-	})
-}
-
 // createCode creates the code for the dialog "link" or "invitation".
 func (s *session) createCode() {
 	session, invites := s.chat.Session(), s.panel.Name == "invitation"

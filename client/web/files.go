@@ -1,8 +1,6 @@
 package web
 
 import (
-	"cmp"
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,7 +9,6 @@ import (
 	"net/http"
 	"net/url"
 	"path"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -109,42 +106,6 @@ func (h *Handler) accessFor(w http.ResponseWriter, r *http.Request) *client.Sess
 	return nil
 }
 
-// uploaded is the response to an upload.
-type uploaded struct {
-	Text  string       `json:"text"`
-	File  comms.File   `json:"file"`
-	Reply *replyTarget `json:"reply,omitempty"`
-}
-
-// replyTarget is a comms.Answer as the page spells it.
-type replyTarget struct {
-	User string `json:"user"`
-	Seq  uint64 `json:"seq"`
-}
-
-// findReplyTarget looks up the message whose sequence number is in the parameter "reply". It returns nil if the
-// parameter is empty or 0.
-func findReplyTarget(r *http.Request, cluster *client.Session) (*replyTarget, error) {
-	gone := &client.RefusedError{Code: comms.CodeBadRange, Message: "the message that you are replying to does not exist"}
-	seq, err := strconv.ParseUint(cmp.Or(r.URL.Query().Get("reply"), "0"), 10, 53)
-	if err != nil {
-		return nil, gone
-	}
-	if seq == 0 {
-		return nil, nil
-	}
-	ctx, cancel := context.WithTimeout(r.Context(), comms.WriteTimeout)
-	defer cancel()
-	found, err := cluster.History(ctx, comms.History{Room: r.PathValue("room"), From: seq, Limit: 1})
-	if err != nil {
-		return nil, err
-	}
-	if len(found.Records) == 0 || found.Records[0].Seq != seq {
-		return nil, gone
-	}
-	return &replyTarget{User: found.Records[0].User, Seq: seq}, nil
-}
-
 // serveUpload stores the request's body as a file, and responds with its description.
 func (h *Handler) serveUpload(w http.ResponseWriter, r *http.Request) {
 	cluster := h.accessFor(w, r)
@@ -178,18 +139,16 @@ func (h *Handler) serveUpload(w http.ResponseWriter, r *http.Request) {
 	defer spool.Close()
 	upload.Content = spool
 	extendDeadlines(w, 3*comms.WriteTimeout) // Upload may retry for a minute.
-	reply, err := findReplyTarget(r, cluster)
-	if err != nil {
-		h.failTransfer(w, err)
-		return
-	}
 	message, err := cluster.Upload(r.Context(), upload)
 	if err != nil {
 		h.failTransfer(w, err)
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")
-	if err := json.NewEncoder(w).Encode(uploaded{message.Content, message.File, reply}); err != nil {
+	if err := json.NewEncoder(w).Encode(struct {
+		Text string     `json:"text"`
+		File comms.File `json:"file"`
+	}{message.Content, message.File}); err != nil {
 		h.opts.Logger.Debug("cannot send the upload confirmation to the browser", "err", err)
 	}
 }
@@ -236,27 +195,10 @@ func (h *Handler) failTransfer(w http.ResponseWriter, err error) {
 		h.opts.Logger.Debug("a file transfer failed", "err", err)
 		http.Error(w, "the transfer failed; try again", http.StatusServiceUnavailable)
 	case refused.Code == comms.CodeNoRoom || refused.Code == comms.CodeBadRange:
-		http.Error(w, withoutTerminalAdvice(refused.Message), http.StatusNotFound)
+		http.Error(w, notice(refused.Message), http.StatusNotFound)
 	default:
-		http.Error(w, withoutTerminalAdvice(refused.Message), http.StatusForbidden)
+		http.Error(w, notice(refused.Message), http.StatusForbidden)
 	}
-}
-
-// terminalAdvice matches a flag, a px command, a slash command or an address with a port.
-var terminalAdvice = regexp.MustCompile(`(^|[\s(])(--[a-z]|px [a-z]|/[a-z])|[\w\]]:\d{2,5}\b`)
-
-// withoutTerminalAdvice cuts a server's explanation before the first clause that a browser's user cannot act on.
-func withoutTerminalAdvice(message string) string {
-	found := terminalAdvice.FindStringIndex(message)
-	if found == nil {
-		return message
-	}
-	before := message[:found[0]+1]
-	end := max(strings.LastIndex(before, "; "), strings.LastIndex(before, ": "), strings.LastIndex(before, " ("))
-	if end < 0 {
-		return "the server rejected the file; ask an operator for help"
-	}
-	return message[:end]
 }
 
 // fileResponse writes a download. It holds back the first bytes until they show the file's type, and the last byte until

@@ -56,18 +56,3 @@ func TestUploadsAreLimitedPerUserAndInTotal(t *testing.T) {
 		t.Error("a finished upload does not free exactly one slot")
 	}
 }
-
-func TestTransferErrorsOmitTerminalAdvice(t *testing.T) {
-	for message, want := range map[string]string{
-		"file uploads are off; an operator can enable them with --file-space (px help files)": "file uploads are off",
-		"this cluster cannot store files yet: the node at 10.0.0.7:7000 is too old":           "this cluster cannot store files yet",
-		"an invitation is required (px help moderation)":                                      "an invitation is required",
-		"you are a guest here: /register creates an account":                                  "you are a guest here",
-		"[::1]:8080 is not responding":                                                        "the server rejected the file; ask an operator for help",
-		"your quota of 100.0 MB per day is used; try again in 2 hours":                        "your quota of 100.0 MB per day is used; try again in 2 hours",
-	} {
-		if got := withoutTerminalAdvice(message); got != want {
-			t.Errorf("%q became %q, want %q", message, got, want)
-		}
-	}
-}

@@ -2,9 +2,6 @@ package web
 
 import (
 	"context"
-	"crypto/rand"
-	"crypto/sha256"
-	"encoding/base64"
 	"html/template"
 	"log/slog"
 	"net/http"
@@ -23,13 +20,6 @@ const (
 	contentSecurityPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; " +
 		"connect-src 'self'; manifest-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 
-	// keyPrefix separates the hash of a cookie from other hashes. Changing it would sign every browser out.
-	keyPrefix = "positivity-exchange web key v1\n"
-	// cookieLifetime is the most that browsers allow. Every page load renews it.
-	cookieLifetime = 400 * 24 * time.Hour
-	// minCookieLength is the length of rand.Text.
-	minCookieLength = 26
-
 	helloTimeout = 10 * time.Second
 	// readTimeout ends a silent connection. Browsers run the timers of a hidden page only once a minute.
 	readTimeout  = 2 * time.Minute
@@ -45,9 +35,10 @@ type Browser struct {
 
 // Options configures a Handler. All fields except URL and Secure are required.
 type Options struct {
-	Routers []string
-	URL     string // public URL for links, without a trailing slash; empty: the address at which each page was opened
-	Secure  bool   // browsers connect with TLS
+	Routers  []string
+	Accounts Accounts
+	URL      string // public URL for links, without a trailing slash; empty: the address at which each page was opened
+	Secure   bool   // browsers connect with TLS
 
 	// LogIn is like client.Connect, but adds the browser's credentials; see chat.Options.LogIn.
 	LogIn func(ctx context.Context, browser Browser, opts client.Options) (*client.Session, error)
@@ -88,10 +79,12 @@ func NewHandler(opts Options) (h *Handler, err error) {
 	}
 	mux := http.NewServeMux()
 	mux.Handle("GET /", h.assets)
+	mux.Handle("GET /build/{build}/{file}", h.assets)
 	mux.HandleFunc("GET /{$}", h.servePage)
 	mux.HandleFunc("GET /live", h.serveSocket)
 	mux.HandleFunc("POST /files/{room}", h.serveUpload)
 	mux.HandleFunc("GET /files/{room}/{seq}", h.serveDownload)
+	mux.HandleFunc("POST /signin", h.serveSignIn)
 	mux.HandleFunc("POST /signout", h.serveSignOut)
 	h.routes = mux
 	h.ctx, h.stop = context.WithCancel(context.Background())
@@ -117,58 +110,6 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	h.routes.ServeHTTP(w, r)
-}
-
-// servePage serves the page, and sets or renews the cookie.
-func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
-	secret := h.cookieOf(r)
-	if secret == "" {
-		secret = rand.Text()
-	}
-	h.setCookie(w, secret)
-	h.assets.ServeHTTP(w, r)
-}
-
-// serveSignOut replaces the cookie, and ends the sessions of all of the browser's pages.
-func (h *Handler) serveSignOut(w http.ResponseWriter, r *http.Request) {
-	h.setCookie(w, rand.Text())
-	w.WriteHeader(http.StatusNoContent)
-	browser := keyOf(h.cookieOf(r))
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	for key, s := range h.sessions {
-		if key.browser == browser {
-			s.stop()
-		}
-	}
-}
-
-func (h *Handler) cookieName() string {
-	if h.opts.Secure {
-		return "__Host-px" // the prefix keeps subdomains and plain HTTP from setting the cookie
-	}
-	return "px"
-}
-
-// cookieOf returns the browser's secret, or "" if it has none.
-func (h *Handler) cookieOf(r *http.Request) string {
-	if c, err := r.Cookie(h.cookieName()); err == nil && len(c.Value) >= minCookieLength {
-		return c.Value
-	}
-	return ""
-}
-
-func (h *Handler) setCookie(w http.ResponseWriter, secret string) {
-	http.SetCookie(w, &http.Cookie{
-		Name: h.cookieName(), Value: secret, Path: "/", MaxAge: int(cookieLifetime.Seconds()),
-		HttpOnly: true, Secure: h.opts.Secure, SameSite: http.SameSiteLaxMode,
-	})
-}
-
-// keyOf returns the device key for a cookie.
-func keyOf(secret string) string {
-	sum := sha256.Sum256([]byte(keyPrefix + secret))
-	return base64.RawURLEncoding.EncodeToString(sum[:])
 }
 
 // deviceName returns the name of a browser in its user's device list.
@@ -228,7 +169,7 @@ func (h *Handler) sessionFor(r *http.Request, hello action) (*session, frame) {
 	case hello.Build != h.assets.build:
 		return nil, frame{Reload: true}
 	case secret == "":
-		return nil, frame{Refused: "px requires cookies. Allow them for this site and reload the page."}
+		return nil, frame{NoCookie: true}
 	}
 	from, _ := netip.ParseAddrPort(r.RemoteAddr) // the zero Addr for a Unix socket
 	browser := Browser{Key: keyOf(secret), Device: deviceName(r.UserAgent()), From: from.Addr().Unmap().WithZone("")}

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"positivity-exchange/client/chat"
-	"positivity-exchange/client/command"
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/markup"
@@ -27,10 +26,11 @@ var searchPanels = []string{chat.InRoom: "search", chat.Everywhere: "find", chat
 // panel is the open dialog, with the data that was fetched for it.
 type panel struct {
 	panelState
-	facts   []comms.Fact   // settings of the active room
-	devices []comms.Device // nil until loaded
-	code    string         // device or invitation code; empty until created
-	err     string         // why a request failed
+	facts    []comms.Fact   // settings of the active room
+	operator bool           // the user has the operator role
+	devices  []comms.Device // nil until loaded
+	code     string         // device or invitation code; empty until created
+	err      string         // why a request failed
 }
 
 // showPanel opens a dialog as the result of a command.
@@ -49,19 +49,25 @@ func (s *session) setPanel(p panelState) {
 	} else if s.st.Overlay == state.OverlaySearch {
 		s.st.Overlay, s.st.Search = state.OverlayNone, "" // Search.End would scroll back to where the search began
 	}
+	s.sent.listed = false
 	if p.Name == s.panel.Name {
 		s.panel.panelState = p
 		return
 	}
 	s.panel, s.sent.panel = panel{panelState: p}, "" // the page empties the dialog
 	switch p.Name {
-	case "rooms":
+	case "rooms", "direct":
 		s.chat.RefreshRooms()
+		s.switcher.accounts = nil
 	case "room", "people", "user", "message":
 		room, session := s.st.Active, s.chat.Session()
 		s.loadPanel(func(ctx context.Context) (func(), error) {
 			facts, err := session.Facts(ctx, room)
 			return func() { s.panel.facts = facts }, err
+		})
+		s.loadPanel(func(ctx context.Context) (func(), error) {
+			account, err := s.handler.opts.Accounts.Account(ctx, session.User())
+			return func() { s.panel.operator = account.Operator && session.Own() }, err
 		})
 	case "account":
 		s.loadDevices(nil)
@@ -79,7 +85,7 @@ func (s *session) loadPanel(request func(context.Context) (apply func(), err err
 			switch {
 			case s.panel.Name != name:
 			case err != nil:
-				s.panel.err = oneLine(chat.ErrorText(err))
+				s.panel.err = notice(chat.ErrorText(err))
 			default:
 				apply()
 			}
@@ -91,7 +97,7 @@ func (s *session) loadPanel(request func(context.Context) (apply func(), err err
 func (s *session) renderPanel() (html string) {
 	switch name := s.panel.Name; name {
 	case "rooms", "direct":
-		html = s.html("panel-rooms", s.switcherPanel())
+		html = s.html("panel-rooms", s.switcherPanel(name, s.panel.Text))
 	case "search", "find", "mentions":
 		html = s.html("panel-search", s.searchPanel())
 	case "room":
@@ -113,41 +119,6 @@ func (s *session) renderPanel() (html string) {
 		html = s.html("panel-error", s.panel.err) + html
 	}
 	return html
-}
-
-// switcherPanel lists the rooms and users that match a query.
-type switcherPanel struct {
-	Rooms   []roomItem
-	Users   []string
-	NewRoom string // the query, if a room of that name could be created
-	NewUser string // the query, if it could be the name of a user who is not listed
-}
-
-func (s *session) switcherPanel() (p switcherPanel) {
-	st, query := s.st, strings.ToLower(strings.Trim(s.panel.Text, " #@"))
-	onlyUsers := s.panel.Name == "direct"
-	if st.Palette.Query = lineedit.NewInput(query); onlyUsers && query == "" {
-		p.Users = slices.DeleteFunc(st.Current().People(), func(user string) bool { return user == st.User })
-	}
-	for _, choice := range command.Choices(st) {
-		switch r := st.Room(choice.Room); {
-		case len(p.Rooms)+len(p.Users) >= maxListed, strings.HasPrefix(choice.Name, "/"), choice.Name == st.User:
-		case r == nil:
-			p.Users = append(p.Users, oneLine(choice.Name))
-		case !onlyUsers:
-			item := s.roomItem(r)
-			item.Topic, item.Active = oneLine(r.Description), false
-			p.Rooms = append(p.Rooms, item)
-		}
-	}
-	p.Users = p.Users[:min(len(p.Users), maxListed)]
-	if !onlyUsers && comms.CheckRoomName(query) == nil && !comms.IsPrivate(query) && st.Room(query) == nil {
-		p.NewRoom = query
-	}
-	if comms.CheckUserName(query) == nil && query != st.User && !slices.Contains(p.Users, query) {
-		p.NewUser = query
-	}
-	return p
 }
 
 // searchPanel lists the results of a search.
@@ -218,26 +189,30 @@ func (s *session) setting(key string) string {
 	return ""
 }
 
-// isOwner reports whether the user owns the active room. It only decides which buttons are offered.
-func (s *session) isOwner() bool { return s.setting(comms.FactRole+s.st.User) == comms.RoleOwner }
+// isOwner reports whether the user has an owner's permissions in the active room, as operators have in every public
+// one. It only decides which buttons are offered.
+func (s *session) isOwner() bool {
+	return s.setting(comms.FactRole+s.st.User) == comms.RoleOwner || s.panel.operator && !comms.IsPrivate(s.st.Active)
+}
 
 // roomPanel has the settings of the active room.
 type roomPanel struct {
 	roomItem
 	Notify, Speak, Slow string
-	Owner               bool
+	Owner, CanSetTopic  bool
 }
 
 func (s *session) roomPanel() roomPanel {
 	r := s.st.Current()
 	p := roomPanel{roomItem: s.roomItem(r), Notify: r.Level, Speak: s.setting(comms.FactGuests), Slow: s.setting(comms.FactSlow), Owner: s.isOwner()}
-	p.Topic = oneLine(r.Description)
+	p.Topic, p.CanSetTopic = oneLine(r.Description), p.Owner || s.setting(comms.FactTopics) == ""
 	return p
 }
 
 // person is a user in relation to the active room.
 type person struct {
 	Name, Role           string
+	Conversation         string // the direct conversation with this user
 	Me, Ignored, Private bool
 	Moderate             bool // the user who is looking may moderate this one
 }
@@ -249,6 +224,7 @@ func (s *session) person(name string) person {
 	return person{
 		Name: name, Role: s.setting(comms.FactRole + name), Me: name == s.st.User, Ignored: s.st.Personal.Ignores(name),
 		Private: comms.IsPrivate(s.st.Active), Moderate: s.isOwner() && name != s.st.User,
+		Conversation: comms.Conversation(s.st.User, name),
 	}
 }
 
@@ -301,7 +277,8 @@ func (s *session) messagePanel() *messagePanel {
 func helpPanel(query string) (groups []syntax.CommandGroup) {
 	for _, group := range syntax.CommandGroups() {
 		group.Commands = slices.DeleteFunc(group.Commands, func(c syntax.Command) bool {
-			return slices.Contains([]string{"bare", "copy", "retry", "discard", "quit"}, c.Name) || !chat.HasWords(query, "/"+c.Name, c.Does)
+			terminalOnly := []string{"bare", "copy", "retry", "discard", "quit", "connect", "upload", "save"}
+			return slices.Contains(terminalOnly, c.Name) || !chat.HasWords(query, "/"+c.Name, c.Does)
 		})
 		if len(group.Commands) > 0 {
 			groups = append(groups, group)

@@ -33,6 +33,7 @@ type sentState struct {
 	header roomItem
 	rooms  []roomItem
 	panel  string // HTML
+	listed bool   // the page knows that the dialog lists the results for its query
 
 	rows       map[rowKey]*sentRow // nil until the active room's first rows are sent
 	generation int                 // counts the calls of renderRows
@@ -62,6 +63,22 @@ func (f *frame) setPart(id, html string) {
 	f.Parts[id] = html
 }
 
+// setOutcome reports that the line with an ID has succeeded, or why it has failed.
+func (f *frame) setOutcome(id, failure string) {
+	if f.Outcomes == nil {
+		f.Outcomes = map[string]string{}
+	}
+	f.Outcomes[id] = failure
+}
+
+// setOpened reports the room that the line with an ID leads to.
+func (f *frame) setOpened(id string, room roomLink) {
+	if f.Opened == nil {
+		f.Opened = map[string]roomLink{}
+	}
+	f.Opened[id] = room
+}
+
 func parseTemplates() (*template.Template, error) {
 	return template.New("").Funcs(template.FuncMap{
 		"hue": hue, "emoji": emojiPresentation, "qrPath": qrPath, "join": strings.Join,
@@ -79,7 +96,7 @@ func (s *session) html(name string, data any) string {
 
 // render adds to the next frame whatever differs from what the page has.
 func (s *session) render() {
-	page := pageState{Title: "px", Error: oneLine(s.st.Connect.Error), Busy: s.st.Connect.Busy, Taken: s.st.Connect.Taken != ""}
+	page := s.loginState()
 	switch {
 	case s.st.Page != state.PageChat:
 		s.sent, s.viewport.room = sentState{page: s.sent.page}, ""
@@ -99,7 +116,7 @@ func (s *session) renderChat() pageState {
 	if s.sent.page.Room != s.st.Active {
 		s.sent.rows = nil
 	}
-	page := pageState{User: s.st.User, Hue: hue(s.st.User), Older: true}
+	page := pageState{User: s.st.User, Hue: hue(s.st.User), Choice: s.choice, Older: true}
 	if s.sent.rows != nil || s.rowsAreReady() {
 		s.followState()
 		page.Older, page.Newer = s.renderRows()
@@ -132,8 +149,8 @@ func (s *session) renderChat() pageState {
 		s.sent.panel = html
 		s.next.setPart("panel-body", html)
 	}
-	if query := s.panel.Text; s.respond && s.panel.Name != "" {
-		s.next.Query = &query
+	if query := s.panel.Text; s.panel.Name != "" && !s.sent.listed && s.listIsComplete() {
+		s.sent.listed, s.next.Query = true, &query
 	}
 	return page
 }
@@ -149,21 +166,24 @@ func (s *session) status() string {
 	if r.Held != "" {
 		text += ": " + r.Held
 	}
-	return oneLine(text)
+	return notice(text)
 }
 
 // roomItem is a room in a list or in the header.
 type roomItem struct {
 	Name, Title, Topic string
+	Label              string // see pageState.Label
 	Icon               string // "hash", "lock", or "" for a direct conversation
 	Badge              string
-	ForUser, Active    bool // ForUser: the badge counts mentions or direct messages
+	ForUser            bool // ForUser: the badge counts mentions or direct messages
 	Count              int  // users who are present
 }
 
+func (s *session) roomLink(room string) roomLink { return roomLink{room, s.st.Label(room)} }
+
 func (s *session) roomItem(r *state.Room) roomItem {
 	item := roomItem{
-		Name: r.Name, Title: s.st.RoomTitle(r.Name), Icon: "hash", Active: r.Name == s.st.Active,
+		Name: r.Name, Label: s.st.Label(r.Name), Title: s.st.RoomTitle(r.Name), Icon: "hash",
 		Badge: strings.TrimPrefix(r.Badge(), "↑"), ForUser: r.ForUser() > 0, // pageState.Missed replaces the arrow
 	}
 	if state.IsConversation(r.Name) {
@@ -189,6 +209,9 @@ func (s *session) date(at time.Time, layout string) string {
 	}
 	return at.Format(layout)
 }
+
+// notice prepares an error or a confirmation for the page.
+func notice(text string) string { return access.ForBrowser(oneLine(text)) }
 
 // oneLine sanitizes untrusted text, and joins its lines.
 func oneLine(text string) string { return textio.OneLine(text) }

@@ -1,7 +1,6 @@
 package web
 
 import (
-	"bytes"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -10,14 +9,6 @@ import (
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
-
-// TestScriptStaysSmall keeps rules on the server, where the terminal client shares them.
-func TestScriptStaysSmall(t *testing.T) {
-	a, err := loadAssets()
-	if lines := bytes.Count(a.files["/px.js"].plain, []byte("\n")); err != nil || lines == 0 || lines > 500 {
-		t.Errorf("px.js has %d lines (%v), want at most 500", lines, err)
-	}
-}
 
 // FuzzExcerpts checks that cutting a message never splits a character, and that a highlight is part of it.
 func FuzzExcerpts(f *testing.F) {

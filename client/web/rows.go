@@ -66,6 +66,7 @@ type plainRow struct {
 	Text      string
 	Day, Time string // Day is set for the first row of a day
 	SentAs    string // ID of the user's own message, which the page may still have in its outbox
+	Source    string // the text as it was typed, if the user can edit it
 	Folded    string // size of the complete message, if Text is only its start
 
 	New, Continued, Literal, Action, Mention, Guest, Edited, Editable, Stored bool
@@ -195,6 +196,9 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 		out.Mention = out.Mention || st.Highlights(*part)
 	}
 	out.Edited, out.Editable = l.Fields.Change() == comms.ChangeEdited, l.CanChange()
+	if out.Editable && out.File == nil {
+		out.Source = l.Text()
+	}
 	out.Stored = l.Mine && in.newest && l.Mark == state.Stored && !st.Current().IsIncomplete(l)
 	return out
 }

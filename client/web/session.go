@@ -44,6 +44,7 @@ type received struct {
 // session runs the client for one page. Other goroutines than that of run may use only conn, files, stop, deliver and endOnPanic.
 type session struct {
 	handler *Handler
+	key     string // the browser's device key
 
 	ctx      context.Context
 	stop     context.CancelFunc
@@ -63,14 +64,18 @@ type session struct {
 	sent     sentState
 	viewport viewport
 	panel    panel
+	switcher switcher
+	choice   int             // see pageState.Choice
+	opening  map[string]bool // IDs of the commands whose room the page waits for
+	signIn   signIn
 	marks    comms.Marks // read positions from the page that have not been applied yet
 }
 
 func newSession(h *Handler, browser Browser, origin string, hello action) *session {
-	s := &session{handler: h, received: make(chan received)}
+	s := &session{handler: h, key: browser.Key, received: make(chan received), opening: map[string]bool{}}
 	s.ctx, s.stop = context.WithCancel(h.ctx)
 	s.opts = chat.Options{
-		Routers: h.opts.Routers, Remote: true, ShowConnectPage: true, Config: profile.Defaults(), TZ: hello.Zone,
+		Routers: h.opts.Routers, Remote: true, Browser: true, ShowConnectPage: true, Config: profile.Defaults(), TZ: hello.Zone,
 		Web: cmp.Or(h.opts.URL, origin), Welcome: []string{welcome},
 		OmitJoins:    true, // phones cause joins and leaves all day
 		ReportsFocus: true, Ping: s.ping, Now: time.Now, Logger: h.opts.Logger,
@@ -211,18 +216,18 @@ func (s *session) loop() {
 
 // attach starts sending frames to a new connection, whose first action was hello.
 func (s *session) attach(conn *websocket.Conn, hello action) {
-	s.attached, s.respond, s.sent = conn, true, sentState{}
+	s.attached, s.respond, s.sent, s.choice = conn, true, sentState{}, hello.Choice
 	s.chat.ResetDevice()
 	s.closePanel()
 	if s.st.LoggedIn && !hello.Resume && hello.Room != "" { // the user chose another room while offline
 		s.chat.Open(hello.Room)
 	}
-	if s.st.Page == state.PageChat || hello.Text == "" {
+	if s.st.Page == state.PageChat {
 		return
 	}
 	s.marks, _ = comms.ParseMarks(hello.Marks) // without them, the positions stored in the cluster apply
 	s.viewport.resumeAt(hello.Room, hello.Seq, hello.Rows)
-	s.logIn(hello)
+	s.identify(hello)
 }
 
 // keepMarks exchanges read positions with the page, which keeps them in case this process is killed.
@@ -257,17 +262,21 @@ func (s *session) sendFrame() {
 
 // takeEvents moves the controller's one-time output into the next frame.
 func (s *session) takeEvents() {
-	for _, outcome := range s.chat.TakeOutcomes() {
-		if s.next.Outcomes == nil {
-			s.next.Outcomes = map[string]string{}
+	s.answerQueries()
+	for _, opened := range s.chat.TakeOpened() {
+		if s.opening[opened.ID] {
+			s.next.setOpened(opened.ID, s.roomLink(opened.Room))
 		}
-		s.next.Outcomes[outcome.ID] = oneLine(outcome.Failure)
+	}
+	for _, outcome := range s.chat.TakeOutcomes() {
+		delete(s.opening, outcome.ID)
+		s.next.setOutcome(outcome.ID, notice(outcome.Failure))
 	}
 	for _, e := range s.chat.TakeEvents() {
-		if alert, is := e.(chat.Alert); is && alert.Show {
-			s.next.Alert = []string{oneLine(alert.Title), alert.Text}
+		if a, is := e.(chat.Alert); is && a.Show {
+			s.next.Alert = &alert{s.roomLink(a.Room), a.Seq, oneLine(a.Title), a.Text}
 		}
 	}
-	s.next.Notice, s.next.Blur = s.st.Notice, s.chat.InputIsStale()
+	s.next.Notice, s.next.Blur = notice(s.st.Notice), s.chat.InputIsStale()
 	s.chat.ResumeInput() // also clears the notice
 }

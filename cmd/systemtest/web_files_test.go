@@ -77,13 +77,12 @@ func TestLongWebPastedScreenshotIsSharedFoundAndDeleted(t *testing.T) {
 	}
 	p.await(`$('#rows .picture img')?.naturalWidth > 0`)
 
-	// The retry of an upload stores nothing, and the response names the message replied to.
+	// The retry of an upload stores nothing.
 	before := storedFiles(t, c.dir, room)
 	for range 2 {
-		p.eval(`window.reply = null; void fetch('files/` + room + `?user=web-filer&id=again&name=a.txt&reply=' +
-			$('#rows .picture').closest('[data-seq]').dataset.seq, {method: 'POST', body: 'text'})
-			.then(async r => window.reply = (await r.json()).reply)`)
-		p.await(`window.reply?.user === 'web-filer-2'`)
+		p.eval(`window.reply = null; void fetch('files/` + room + `?user=web-filer&id=again&name=a.txt',
+			{method: 'POST', body: 'text'}).then(r => window.reply = r.status)`)
+		p.await(`window.reply === 200`)
 	}
 	if added := storedFiles(t, c.dir, room) - before; added != 1 {
 		t.Errorf("an upload and its retry stored %d files", added)

@@ -85,7 +85,7 @@ func TestLongWebAccessibility(t *testing.T) {
 	p.typeText("@")
 	p.see("#completions", "@noor")
 	check("completions")
-	p.eval("$('#input').value = ''; $('#input').oninput()")
+	p.eval("$('#input').value = ''; $('#input').dispatchEvent(new Event('input'))")
 
 	for _, dialog := range []struct {
 		name   string
@@ -143,7 +143,7 @@ func stageConversation(t *testing.T, ada *tab, users map[string]*client.Session)
 	ada.see("[aria-pressed=true]", "3")
 	postAll(t, kofi, "backend", "Why does this one fail now and then?\n```go\nfor range jobs {\n\tgo func() { wg.Add(1); work() }()\n}\n```")
 	ada.click("#rows .text", "now and then")
-	ada.press("r", 0)
+	ada.click(".toolbar [data-do=reply]", "")
 	ada.say("`Add` races with `Wait`. Use `wg.Go(work)`, which does both.")
 	ada.seeStored("races")
 	react(postAll(t, kofi, "backend", "That was it. *200 runs*, all green."), "❤", noor)

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/rand"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"regexp"
@@ -47,10 +46,10 @@ func openSimulatedPageWithCookie(t testing.TB, url, cookie, user, room, forwarde
 	defer response.Body.Close()
 	html, err := io.ReadAll(response.Body)
 	build := buildAttribute.FindSubmatch(html)
-	if err != nil || build == nil || len(response.Cookies()) == 0 {
+	if err != nil || build == nil {
 		t.Fatalf("GET %s: %s, %v", url, response.Status, err)
 	}
-	header := http.Header{"Origin": {url}, "Cookie": {cmp.Or(cookie, fmt.Sprint("px=", response.Cookies()[0].Value))}}
+	header := http.Header{"Origin": {url}, "Cookie": {cmp.Or(cookie, "px="+rand.Text())}}
 	if forwardedFor != "" {
 		header.Set("X-Forwarded-For", forwardedFor)
 	}

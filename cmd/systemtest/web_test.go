@@ -102,6 +102,7 @@ func TestLongWebEverydayUseByKeyboard(t *testing.T) {
 	willow.press("Tab", 0)
 	willow.press("Enter", 0)
 	willow.see(".reactions [aria-pressed=true]", "1")
+	willow.press("ArrowUp", 0)
 	willow.press("Delete", 0)
 	willow.see("#rows .event", "deleted")
 

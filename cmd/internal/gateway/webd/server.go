@@ -76,7 +76,8 @@ func (s *Server) Run(ctx context.Context, listener net.Listener, cluster gateway
 	defer listener.Close()
 	cluster.Protocol = "web"
 	opts := web.Options{
-		Routers: cluster.Routers, Secure: s.opts.IsSecure(), Admit: s.admit, Counters: &s.counters, Logger: s.opts.Logger,
+		Routers: cluster.Routers, Accounts: cluster,
+		Secure: s.opts.IsSecure(), Admit: s.admit, Counters: &s.counters, Logger: s.opts.Logger,
 		LogIn: func(ctx context.Context, browser web.Browser, opts client.Options) (*client.Session, error) {
 			// The browser has proven its key by presenting the cookie.
 			return cluster.LogIn(ctx, gateway.User{Key: browser.Key, Device: browser.Device, Proven: true, From: browser.From.String()}, opts)

@@ -1,0 +1,74 @@
+// The types of the page's messages, for the type checker. protocol.go describes each field. This file is not served.
+
+/**
+ * @typedef {object} PageState
+ * @property {string} user
+ * @property {string} error
+ * @property {boolean} busy
+ * @property {boolean} taken
+ * @property {number} choice
+ * @property {string} room
+ * @property {string} label
+ * @property {string} title
+ * @property {string} status
+ * @property {number} hue
+ * @property {boolean} older
+ * @property {boolean} newer
+ * @property {boolean} missed
+ */
+
+/** @typedef {{room: string, label: string}} RoomLink */
+/** @typedef {RoomLink & {seq: number, title: string, text: string}} Alert */
+/** @typedef {{number: number, to: 'end' | 'opened' | 'resume' | 'show', seq: number}} ScrollRequest */
+/** @typedef {{text: string, word: string, list: string[] | null}} Completions */
+/** @typedef {{user: string, seq: number}} Reply */
+
+/**
+ * @typedef {object} Frame
+ * @property {boolean} [reload]
+ * @property {string} [refused]
+ * @property {boolean} [noCookie]
+ * @property {PageState} [page]
+ * @property {Record<string, string>} [parts]
+ * @property {number} [last]
+ * @property {string} [marks]
+ * @property {boolean} [reset]
+ * @property {[id: string, aboveID: string, html: string][]} [rows]
+ * @property {string[]} [gone]
+ * @property {ScrollRequest} [scroll]
+ * @property {Record<string, string>} [outcomes]
+ * @property {Record<string, RoomLink>} [opened]
+ * @property {string} [notice]
+ * @property {Alert} [alert]
+ * @property {boolean} [blur]
+ * @property {{name: string, text: string}} [panel]
+ * @property {string} [query]
+ * @property {Completions} [completions]
+ */
+
+/** @typedef {{do: string} & Record<string, unknown>} Action */
+
+/**
+ * An entry of the outbox, which is also the action that sends it. Later versions must be able to read these.
+ * @typedef {object} Entry
+ * @property {'send' | 'go'} do
+ * @property {string} id
+ * @property {number} at orders the entries
+ * @property {string} user
+ * @property {string} room
+ * @property {string} text
+ * @property {number} seen
+ * @property {string} [label] of the room
+ * @property {string} [shown] displayed in place of text
+ * @property {string} [panel] the dialog in which the text of a "go" was typed
+ * @property {Reply} [reply]
+ * @property {unknown} [file] as the server has described it
+ * @property {boolean} [isNew] it has never been sent
+ * @property {boolean} [command] it is a slash command
+ * @property {boolean} [repeat] it is a command that may be sent again, as every message may
+ * @property {boolean} [opens] it is a command that opens a room
+ * @property {boolean} [opened] it has done so
+ * @property {string} [failure] why it is not sent again until the user asks
+ */
+
+export {}

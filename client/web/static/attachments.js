@@ -1,0 +1,195 @@
+// Files are attached by button, paste or drop, and wait in their room's composer, where they can be renamed or removed.
+// Sending uploads them one at a time, and hands each message to the outbox.
+/** @import {Reply, RoomLink} from '../protocol.js' */
+import {$, dialog, find, input, instantiate} from './dom.js'
+import {showNotice} from './notices.js'
+import {newEntry, post, release} from './outbox.js'
+import {withoutLocation} from './photo.js'
+import {isPlaceholder, newID, state} from './state.js'
+import {upload} from './upload.js'
+
+/**
+ * @typedef {object} Attachment
+ * @property {string} id of its message, which a retry keeps
+ * @property {RoomLink} to
+ * @property {Promise<Blob>} content
+ * @property {HTMLElement} item
+ * @property {AbortController} removal
+ * @property {Reply} [reply]
+ * @property {string} [caption] ID of the text that it was sent with; set while it is on its way
+ */
+
+const maxSize = 10 << 20
+const picker = find(document, '#picker', HTMLInputElement)
+/** @type {Attachment[]} of all rooms */
+let attachments = []
+let uploading = false
+
+/** @param {Attachment} attachment */
+const nameField = ({item}) => find(item, 'input', HTMLInputElement)
+
+const unsent = () => attachments.filter(a => a.to.room === state.room && !a.caption)
+
+export const hasAttachments = () => unsent().length > 0
+
+/** showAttachments shows the files of the chosen room. */
+export function showAttachments() {
+	$('attachments').replaceChildren(...attachments.filter(a => a.to.room === state.room).map(a => a.item))
+}
+
+/**
+ * @param {File} file
+ * @param {string} name
+ */
+function attach(file, name = file.name) {
+	if (!state.page.user) return
+	if (!file.size || file.size > maxSize) return showNotice(`${name} ${file.size ? 'is larger than the limit of 10 MB' : 'is empty'}.`)
+	const item = $('attachments').appendChild(instantiate('attachment'))
+	const to = {room: state.room, label: state.label}
+	const attachment = {id: newID(), to, content: withoutLocation(file), item, removal: new AbortController()}
+	attachments.push(attachment)
+	attachment.content.catch(() => {
+		remove(attachment, false)
+		showNotice(`${name} cannot be read. Folders cannot be attached.`)
+	})
+	nameField(attachment).value = name
+	nameField(attachment).addEventListener('keydown', e => {
+		if (e.key !== 'Enter' || e.isComposing) return
+		e.preventDefault() // Enter ends the renaming, and does not send yet.
+		input.focus()
+	})
+	find(item, 'button', HTMLElement).addEventListener('click', () => {
+		remove(attachment, false)
+		input.focus()
+	})
+	drawPreview(find(item, 'canvas', HTMLCanvasElement), file)
+	input.focus()
+}
+
+/**
+ * @param {HTMLCanvasElement} canvas
+ * @param {File} file
+ */
+async function drawPreview(canvas, file) {
+	try {
+		const picture = await createImageBitmap(file)
+		const side = Math.min(picture.width, picture.height)
+		const [x, y] = [(picture.width - side) / 2, (picture.height - side) / 2]
+		canvas.getContext('2d')?.drawImage(picture, x, y, side, side, 0, 0, canvas.width, canvas.height)
+	} catch {
+		canvas.remove() // not a picture
+	}
+}
+
+/**
+ * remove removes a file from the composer. Its caption follows the last file that it was sent with.
+ * @param {Attachment} attachment
+ * @param {boolean} uploaded
+ */
+function remove(attachment, uploaded) {
+	attachment.removal.abort()
+	attachment.item.remove()
+	attachments = attachments.filter(a => a !== attachment)
+	const {caption} = attachment
+	if (caption && !attachments.some(a => a.caption === caption)) release(caption, uploaded)
+}
+
+/**
+ * setSending shows a file as on its way, or returns it to the user.
+ * @param {Attachment} attachment
+ * @param {string | undefined} caption
+ * @param {string} failure
+ */
+function setSending(attachment, caption, failure = '') {
+	if (attachment.caption) release(attachment.caption, false)
+	attachment.caption = caption
+	nameField(attachment).disabled = !!caption
+	find(attachment.item, 'progress', HTMLElement).hidden = !caption
+	find(attachment.item, '.error', HTMLElement).textContent = failure && 'Not sent: ' + failure
+}
+
+/**
+ * sendAttachments sends the files of the chosen room.
+ * @param {string} caption is the ID of the text that follows them; the outbox need not have it
+ * @param {Reply} [reply] is answered by the first file
+ */
+export function sendAttachments(caption, reply) {
+	const files = unsent()
+	files[0].reply = reply ?? files[0].reply
+	for (const attachment of files) setSending(attachment, caption)
+	uploadAll()
+}
+
+/**
+ * moveAttachments gives the files of a placeholder their room.
+ * @param {string} placeholder
+ * @param {RoomLink} to
+ * @param {boolean} opened is false if that is not the room that they were meant for
+ */
+export function moveAttachments(placeholder, {room, label}, opened) {
+	for (const attachment of attachments.filter(a => a.to.room === placeholder)) {
+		attachment.to = {room, label}
+		if (!opened && attachment.caption) setSending(attachment, undefined, 'the room for this file did not open.')
+	}
+	showAttachments()
+	uploadAll()
+}
+
+async function uploadAll() {
+	const attachment = attachments.find(a => a.caption && !isPlaceholder(a.to.room))
+	if (uploading || !attachment) return
+	uploading = true
+	const {id, to, item, reply, removal: {signal}} = attachment
+	const entry = {...newEntry(to, ''), id, reply}
+	const name = nameField(attachment).value.trim()
+	try {
+		const url = `files/${encodeURIComponent(to.room)}?${new URLSearchParams({user: entry.user, id, name})}`
+		const {text, file} = await upload(url, await attachment.content, find(item, 'progress', HTMLProgressElement), signal)
+		post({...entry, text, file})
+		remove(attachment, true)
+	} catch (error) {
+		if (!signal.aborted) {
+			const failure = error instanceof Error ? error.message : String(error)
+			setSending(attachment, undefined, failure)
+			if (to.room !== state.room) showNotice(`${name} was not sent to ${to.label}: ${failure}`)
+		}
+	}
+	uploading = false
+	uploadAll()
+}
+
+$('attach').addEventListener('click', () => picker.click())
+picker.addEventListener('change', () => {
+	for (const file of picker.files ?? []) attach(file)
+	picker.value = ''
+})
+
+document.addEventListener('paste', e => {
+	const {files = [], types = []} = e.clipboardData ?? {}
+	// Text copied from an office program comes with a picture of itself.
+	if (!files.length || dialog.open || types.includes('text/html') && types.includes('text/plain')) return
+	e.preventDefault()
+	const time = new Date().toLocaleString('sv').replace(/\D/g, '-')
+	// Browsers call every screenshot image.png.
+	for (const file of files) attach(file, file.name.replace(/^image(?=\.\w+$)/, 'screenshot-' + time))
+})
+
+/**
+ * @param {DragEvent} e
+ * @param {boolean} isOver whether files are being dragged over the page
+ */
+function handleDrag(e, isOver) {
+	if (!e.dataTransfer?.types.includes('Files')) return
+	e.preventDefault()
+	$('composer').classList.toggle('dropping', isOver)
+}
+
+document.addEventListener('dragover', e => handleDrag(e, true))
+document.addEventListener('dragleave', e => handleDrag(e, false))
+document.addEventListener('drop', e => {
+	handleDrag(e, false)
+	for (const file of e.dataTransfer?.files ?? []) attach(file)
+})
+addEventListener('beforeunload', e => {
+	if (attachments.length) e.preventDefault()
+})

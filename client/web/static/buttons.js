@@ -1,0 +1,88 @@
+// The buttons, links and forms that templates.html and index.html declare with data attributes.
+import {startEdit, startReply} from './composer.js'
+import {send} from './connection.js'
+import {closest, dialog, find, input, touch} from './dom.js'
+import {setContext} from './drafts.js'
+import {choose, closeList, linkOf, openList, opensRoom, openWith} from './navigation.js'
+import {discard, newEntry, retry, run} from './outbox.js'
+import {closePanel, openPanel} from './panels.js'
+import {goToEnd} from './scroll.js'
+import {signOut} from './signin.js'
+import {state} from './state.js'
+
+/** @typedef {{seq: number, text?: string, id?: string}} Subject what a button is about */
+
+/** @type {Record<string, (subject: Subject) => void>} the actions that need more than sending their name */
+const actions = {
+	list: openList,
+	close: closePanel,
+	cancel: () => setContext({}),
+	end: goToEnd,
+	signout: signOut,
+	reply: ({seq}) => startReply(seq),
+	edit: ({seq}) => startEdit(seq),
+	retry: ({id = ''}) => retry(id),
+	discard: ({id = ''}) => discard(id),
+	react({seq, text}) {
+		run(`/react #${seq} ${text}`)
+		if (touch.matches) closest(document.activeElement, '*')?.blur() // hides the toolbar
+	},
+	delete({seq}) {
+		if (!confirm('Delete this message for everyone?')) return
+		closePanel()
+		run('/delete #' + seq)
+	},
+	notify() {
+		Notification.requestPermission()
+		closePanel()
+	},
+	'read-all'() {
+		closePanel()
+		send({do: 'read-all'})
+	},
+}
+
+/**
+ * @param {string} name
+ * @param {Subject} subject
+ */
+export function perform(name, subject) {
+	if (name in actions) actions[name](subject)
+	else send({do: name, seq: subject.seq, text: subject.text})
+}
+
+/** @param {string} command */
+function runFromDialog(command) {
+	closeList()
+	if (opensRoom(command)) openWith(newEntry(state, command))
+	else run(command)
+}
+
+/** @param {HTMLElement} control */
+function activate(control) {
+	const {text, room, panel, do: action, run: command, confirm: question} = control.dataset
+	if (question && !confirm(question)) return
+	const subject = {text, seq: Number(closest(control, '[data-seq]')?.dataset.seq ?? 0), id: control.closest('article')?.id}
+	if (room) choose(linkOf(control), subject.seq)
+	else if (panel) openPanel(panel, subject)
+	else if (action) perform(action, subject)
+	else if (command) runFromDialog(command)
+}
+
+document.addEventListener('click', e => {
+	if (e.target === dialog) closePanel()
+	const control = closest(e.target, '[data-room], [data-do], [data-panel], button[data-run]')
+	if (!control || control.matches('a') && (e.ctrlKey || e.metaKey || e.shiftKey)) return // Those open another tab.
+	e.preventDefault()
+	activate(control)
+	// After a click with the mouse, Space and Enter belong to the text, and must not press the button again.
+	if (e.detail > 0 && !touch.matches && !dialog.open) input.focus({preventScroll: true})
+})
+document.addEventListener('change', ({target}) => {
+	if (target instanceof HTMLSelectElement) run(`${target.dataset.run} ${target.value}`)
+})
+dialog.addEventListener('submit', e => {
+	e.preventDefault()
+	const form = closest(e.target, 'form')
+	if (form) runFromDialog(`${form.dataset.run} ${find(form, 'input', HTMLInputElement).value}`)
+})

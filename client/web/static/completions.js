@@ -1,0 +1,75 @@
+// Completion of names, rooms, emoji and commands in the input.
+/** @import {Completions} from '../protocol.js' */
+import {send} from './connection.js'
+import {$, input} from './dom.js'
+
+const box = $('completions')
+/** @type {{text: string, word: string, list: string[]}} */
+let offer = {text: '', word: '', list: []}
+let chosen = 0
+
+const beforeCursor = () => input.value.slice(0, input.selectionStart).slice(-200)
+
+export function hideCompletions() {
+	offer = {text: '', word: '', list: []}
+	draw()
+}
+
+/** @param {Completions} completions are shown unless the user has typed on */
+export function showCompletions(completions) {
+	if (completions.text !== beforeCursor()) return
+	offer = {...completions, list: completions.list ?? []}
+	chosen = 0
+	draw()
+}
+
+function draw() {
+	box.hidden = !offer.list.length
+	box.replaceChildren(...offer.list.map((text, i) => {
+		const option = document.createElement('div')
+		option.id = 'completion-' + i
+		option.textContent = text
+		option.setAttribute('role', 'option')
+		option.setAttribute('aria-selected', String(i === chosen))
+		option.onclick = () => complete(i)
+		return option
+	}))
+	if (offer.list.length) input.setAttribute('aria-activedescendant', 'completion-' + chosen)
+	else input.removeAttribute('aria-activedescendant')
+}
+
+/** @param {number} index */
+function complete(index) {
+	if (offer.text !== beforeCursor()) return
+	input.setRangeText(offer.list[index], input.selectionStart - offer.word.length, input.selectionStart, 'end')
+	input.dispatchEvent(new Event('input'))
+}
+
+/**
+ * handleCompletionKey reports whether a key in the input was meant for the list.
+ * @param {KeyboardEvent} e
+ */
+export function handleCompletionKey(e) {
+	const {text, word, list} = offer
+	if (!list.length) return false
+	const isCurrent = text === beforeCursor()
+	const isUnfinished = !list.some(candidate => candidate.trim() === word)
+	if (e.key === 'ArrowUp' || e.key === 'ArrowDown') {
+		chosen = (chosen + (e.key === 'ArrowUp' ? list.length - 1 : 1)) % list.length
+		draw()
+	} else if (isCurrent && !e.shiftKey && (e.key === 'Tab' || e.key === 'Enter' && isUnfinished)) {
+		complete(chosen)
+	} else if (e.key === 'Escape') {
+		hideCompletions()
+	} else {
+		return false
+	}
+	return true
+}
+
+input.addEventListener('input', () => {
+	if (/(^\/[\w-]*|(^|\s)([@#][\w-]*|:[\w+-]{2,}))$/.test(beforeCursor())) send({do: 'complete', text: beforeCursor()})
+	else hideCompletions()
+})
+input.addEventListener('blur', hideCompletions)
+box.addEventListener('pointerdown', e => e.preventDefault()) // keeps a phone's keyboard open

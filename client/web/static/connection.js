@@ -1,0 +1,104 @@
+// The WebSocket: reconnecting, and noticing a dead network.
+/** @import {Action, Frame} from '../protocol.js' */
+
+/**
+ * @typedef {object} Listener
+ * @property {() => Action} hello returns the first action of a connection
+ * @property {(frame: Frame) => void} frame
+ * @property {(failures: number) => void} lost is told how many connections in a row have failed
+ */
+
+const connectTimeout = 10_000
+const responseTimeout = 8000
+const pingInterval = 25_000
+const longestPress = 700
+
+/** @type {Listener} */
+let listener
+/** @type {WebSocket | null} */
+let socket = null
+/** @type {Frame[] | null} the frames that wait for the end of a click */
+let held = null
+let deadline = 0
+let retry = 0
+let releaseTimer = 0
+let failures = 0
+
+/** @param {Listener} to */
+export function listen(to) {
+	listener = to
+	setInterval(() => send({do: 'ping'}), pingInterval)
+	// A click is lost if its target moves between the press and the release.
+	addEventListener('pointerdown', () => holdFrames(longestPress), true)
+	for (const type of ['pointerup', 'pointercancel']) addEventListener(type, () => holdFrames(30), true)
+}
+
+/** connect replaces the connection, if there is one. */
+export function connect() {
+	close()
+	socket = new WebSocket(new URL('live', location.href).href.replace(/^http/, 'ws'))
+	socket.onopen = () => send(listener.hello())
+	socket.onmessage = e => receive(JSON.parse(e.data))
+	socket.onclose = reconnect
+	deadline = setTimeout(reconnect, connectTimeout)
+}
+
+/** close ends the connection until the next call of connect or checkConnection. */
+export function close() {
+	clearTimeout(retry)
+	clearTimeout(deadline)
+	deadline = 0
+	held = null
+	if (!socket) return
+	socket.onopen = socket.onmessage = socket.onclose = null
+	socket.close(4000)
+	socket = null
+}
+
+/** reconnect gives up on the connection, which a dead network would never close, and schedules the next attempt. */
+function reconnect() {
+	releaseFrames()
+	if (!socket) return // One of those frames has closed it.
+	close()
+	failures++
+	listener.lost(failures)
+	retry = setTimeout(connect, Math.min(100 * 2 ** failures, 5000) * (1 + Math.random()) / 2)
+}
+
+/** checkConnection finds out soon whether the connection works, as after a phone was unlocked. */
+export function checkConnection() {
+	if (socket) send({do: 'ping'})
+	else connect()
+}
+
+/**
+ * send sends an action. The server responds to all but two, so silence means that the connection is dead.
+ * @param {Action} action
+ */
+export function send(action) {
+	if (socket?.readyState !== WebSocket.OPEN) return
+	socket.send(JSON.stringify(action))
+	if (action.do !== 'view' && action.do !== 'input') deadline ||= setTimeout(reconnect, responseTimeout)
+}
+
+/** @param {Frame} frame */
+function receive(frame) {
+	clearTimeout(deadline)
+	deadline = 0
+	if (!frame.refused) failures = 0
+	if (held) held.push(frame)
+	else listener.frame(frame)
+}
+
+/** @param {number} milliseconds */
+function holdFrames(milliseconds) {
+	held ??= []
+	clearTimeout(releaseTimer)
+	releaseTimer = setTimeout(releaseFrames, milliseconds)
+}
+
+function releaseFrames() {
+	const frames = held ?? []
+	held = null
+	for (const frame of frames) listener.frame(frame)
+}

@@ -1,0 +1,90 @@
+// What the user is writing in each room: the text, the message that it replies to, or an edit.
+/** @import {Reply} from '../protocol.js' */
+import {$, find, input} from './dom.js'
+import {state} from './state.js'
+import {load, trySave} from './storage.js'
+
+/** @typedef {{reply?: Reply, edit?: {seq: number, text: string}}} Context */
+
+/** @type {Map<string, string>} the values for which the storage had no space */
+const unsaved = new Map()
+/** @type {Map<string, string>} by room: the text that is replied to. Other users' messages are not stored. */
+const quotes = new Map()
+/** @type {Context} of the chosen room */
+export let context = {}
+
+/**
+ * @param {'draft' | 'context'} kind
+ * @param {string} room
+ */
+const keyOf = (kind, room) => `${kind}.${state.page.user}.${room}`
+
+/** @param {string} key */
+const read = key => unsaved.get(key) ?? load(key)
+
+/**
+ * @param {string} key
+ * @param {string} value
+ */
+function write(key, value) {
+	unsaved.delete(key)
+	if (!trySave(key, value)) unsaved.set(key, value)
+}
+
+const saveContext = () => write(keyOf('context', state.room), context.reply || context.edit ? JSON.stringify(context) : '')
+
+/** resize makes the input as high as its text. Longer texts exceed the maximum anyway. */
+const resize = () => $('field').setAttribute('data-text', input.value.slice(0, 5000))
+
+/** saveDraft stores the content of the input. */
+export function saveDraft() {
+	resize()
+	if (!context.edit) return write(keyOf('draft', state.room), input.value)
+	context.edit.text = input.value
+	saveContext()
+}
+
+/** showDraft fills in the composer for the chosen room. */
+export function showDraft() {
+	context = JSON.parse(read(keyOf('context', state.room)) || '{}')
+	const {reply, edit} = context
+	const quote = quotes.has(state.room) ? ': ' + quotes.get(state.room) : ''
+	$('context').hidden = !reply && !edit
+	find($('context'), 'span', HTMLElement).textContent = reply ? `Replying to ${reply.user}${quote}` : 'Editing your message'
+	const text = edit?.text ?? read(keyOf('draft', state.room))
+	if (input.value !== text) input.value = text
+	resize()
+}
+
+/**
+ * setContext starts a reply or an edit, or ends it. The room's draft returns after an edit.
+ * @param {Context} next
+ * @param {string} quote
+ */
+export function setContext(next, quote = '') {
+	context = next
+	if (quote) quotes.set(state.room, quote)
+	else quotes.delete(state.room)
+	saveContext()
+	showDraft()
+}
+
+/** clearDraft empties the composer after its content was sent. */
+export function clearDraft() {
+	if (!context.edit) write(keyOf('draft', state.room), '')
+	setContext({})
+}
+
+/**
+ * moveDraft appends a placeholder's draft to that of a room, and reports whether there was one.
+ * @param {string} placeholder
+ * @param {string} room
+ */
+export function moveDraft(placeholder, room) {
+	const text = read(keyOf('draft', placeholder))
+	if (!text) return false
+	write(keyOf('draft', room), [read(keyOf('draft', room)), text].filter(Boolean).join('\n'))
+	write(keyOf('draft', placeholder), '')
+	write(keyOf('context', room), '') // The text was not written as that room's reply or edit.
+	return true
+}

@@ -1,0 +1,104 @@
+// Shortcuts, and the rule that typing goes to the input.
+import {perform} from './buttons.js'
+import {send} from './connection.js'
+import {$, closest, dialog, findAll, input} from './dom.js'
+import {choose, linkOf, roomLinks} from './navigation.js'
+import {openPanel} from './panels.js'
+import {visibleRows} from './scroll.js'
+import {state} from './state.js'
+
+/** @type {Record<string, string>} */
+const messageKeys = {r: 'reply', e: 'edit', Delete: 'delete', Backspace: 'delete'}
+/** The user has selected the focused message with the arrow keys. A message that was clicked has no shortcuts. */
+let selecting = false
+let reportedAt = 0
+
+/**
+ * keyOf returns the name of a key, or its lowercase letter. A layout without Latin letters gets that of the US layout.
+ * @param {KeyboardEvent} e
+ */
+function keyOf(e) {
+	if (e.key.length > 1) return e.key
+	return (/^[ -~]$/.test(e.key) ? e.key : e.code.replace(/^Key/, '')).toLowerCase()
+}
+
+/** @param {KeyboardEvent} e */
+const stepOf = e => Number(e.key === 'ArrowDown') - Number(e.key === 'ArrowUp')
+
+/**
+ * @param {number} step
+ * @param {boolean} onlyUnread
+ */
+function chooseNeighbour(step, onlyUnread) {
+	const links = roomLinks().filter(a => !onlyUnread || a.matches('.unread, [aria-current]'))
+	const at = links.findIndex(a => a.matches('[aria-current]'))
+	const link = links.at(step < 0 ? Math.max(at, 0) - 1 : (at + 1) % links.length)
+	if (link) choose(linkOf(link))
+}
+
+/**
+ * handleMessageKey reports whether a key was meant for the messages.
+ * @param {KeyboardEvent} e
+ */
+function handleMessageKey(e) {
+	const message = closest(e.target, '#rows article')
+	if (e.target === input && e.key === 'ArrowUp' && !input.value) {
+		visibleRows().map(row => row.querySelector('article')).findLast(Boolean)?.focus()
+	} else if (message && stepOf(e)) {
+		const all = findAll($('rows'), 'article')
+		const next = all[Math.max(0, all.indexOf(message) + stepOf(e))] ?? input
+		next.focus()
+	} else if (message && selecting) {
+		const subject = {seq: Number(message.parentElement?.dataset.seq)}
+		if (keyOf(e) in messageKeys) perform(messageKeys[keyOf(e)], subject)
+		else if (e.target === message && (e.key === 'Enter' || e.key === '+')) openPanel('message', subject)
+		else return false
+		return true
+	} else {
+		return false
+	}
+	selecting = document.activeElement !== input
+	return true
+}
+
+/**
+ * isTyping reports whether a key outside any field is meant for the input.
+ * @param {KeyboardEvent} e
+ */
+function isTyping(e) {
+	if (closest(e.target, 'input, textarea')) return false
+	if ((e.ctrlKey || e.metaKey) && !e.getModifierState('AltGraph')) return keyOf(e) === 'v'
+	if (e.key === ' ' || e.key === 'Enter') return !closest(e.target, 'a, button, #conversation:focus')
+	return [...e.key].length === 1 || ['Escape', 'Backspace', 'Dead', 'Process'].includes(e.key)
+}
+
+document.addEventListener('keydown', e => {
+	if (!state.page.user || e.defaultPrevented || !e.key) return // Autofill sends events without a key.
+	const command = (e.ctrlKey || e.metaKey) && !e.altKey
+	if (command && keyOf(e) === 'k') openPanel('rooms')
+	else if (command && e.shiftKey && keyOf(e) === 'f') openPanel('search')
+	else if (dialog.open) return
+	else if (e.altKey && stepOf(e)) chooseNeighbour(stepOf(e), e.shiftKey)
+	else if (e.ctrlKey || e.metaKey || e.altKey || e.isComposing || !handleMessageKey(e)) {
+		if (!isTyping(e)) return
+		input.focus()
+		if (e.key !== 'Enter') return // The browser types the key into the input.
+		input.dispatchEvent(new KeyboardEvent('keydown', {key: e.key, shiftKey: e.shiftKey}))
+	}
+	e.preventDefault()
+})
+
+function stopSelecting() {
+	selecting = false
+}
+
+/** reportInput tells the server that the user is active. */
+function reportInput() {
+	if (Date.now() - reportedAt < 500) return
+	reportedAt = Date.now()
+	send({do: 'input'})
+}
+
+addEventListener('pointerdown', stopSelecting, true)
+input.addEventListener('focus', stopSelecting)
+for (const type of ['keydown', 'pointerdown', 'wheel']) addEventListener(type, reportInput, {capture: true, passive: true})

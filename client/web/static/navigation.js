@@ -1,0 +1,215 @@
+// Which room the user is in. The page decides that at once, and the server follows, so that text goes to the room that
+// the user chose last, however slow the connection is.
+/** @import {Entry, RoomLink} from '../protocol.js' */
+import {moveAttachments, showAttachments} from './attachments.js'
+import {hideCompletions} from './completions.js'
+import {send} from './connection.js'
+import {$, find, findAll, input, instantiate, touch} from './dom.js'
+import {moveDraft, showDraft} from './drafts.js'
+import {showNotice} from './notices.js'
+import {entryOf, moveEntries, post, showIn, showOutbox} from './outbox.js'
+import {closePanel} from './panels.js'
+import {clearRows} from './rows.js'
+import {leaveRoom, restoreScroll} from './scroll.js'
+import {isPlaceholder, placeholderFor, serverHasRoom, state} from './state.js'
+
+/** For each command that opens a room: "again" if it may be repeated, or else "once". */
+const openingCommands = new Map(document.documentElement.dataset.opening?.split(' ').map(word => {
+	const [name, repeats] = word.split(':')
+	return [name, repeats]
+}))
+/** A user who has typed this recently may not have noticed a change of room. */
+const typingPause = 2000
+let typedAt = 0
+
+/** @param {string} text */
+const commandOf = text => text.match(/^\/(\S+) +\S/)?.[1].toLowerCase() ?? ''
+
+/** @param {string} text of the input */
+export const opensRoom = text => openingCommands.has(commandOf(text))
+
+export const roomLinks = () => findAll($('rooms'), 'a')
+
+/**
+ * @param {HTMLElement} element with data-room and data-label
+ * @returns {RoomLink}
+ */
+export const linkOf = ({dataset: {room = '', label = room}}) => ({room, label})
+
+/** roomInURL returns the room in the address bar, which may be percent-encoded, or "" if there is none. */
+export function roomInURL() {
+	try {
+		return location.hash.includes('=') ? '' : decodeURIComponent(location.hash.slice(1))
+	} catch {
+		return ''
+	}
+}
+
+/**
+ * choose opens a room at the user's request.
+ * @param {RoomLink} link
+ * @param {number} seq of the message to show; 0 for the reading position
+ * @param {boolean} isNewStep whether Back returns to the current view
+ */
+export function choose(link, seq = 0, isNewStep = true) {
+	if (isNewStep && (link.room !== state.origin.room || isListing())) history.pushState(null, '', '#' + link.room)
+	if (link.room === state.room && serverHasRoom()) {
+		reveal()
+		if (seq) send({do: 'jump', seq})
+		return
+	}
+	enter(link)
+	request(seq)
+}
+
+/** @param {number} seq */
+function request(seq = 0) {
+	state.choice++
+	if (state.online) send({do: 'open', room: state.room, choice: state.choice, seq})
+}
+
+/**
+ * enter changes the page to a room whose rows have not arrived yet.
+ * @param {RoomLink} link
+ */
+function enter({room, label}) {
+	state.room = room
+	state.label = label
+	if (!isPlaceholder(room)) state.origin = {room, label}
+	const heading = instantiate('heading')
+	find(heading, 'span', HTMLElement).textContent = label.replace(/^#/, '')
+	$('header').replaceChildren(heading)
+	$('missed').hidden = true
+	leaveRoom()
+	clearRows()
+	hideCompletions()
+	showNotice('')
+	showRoom()
+	showDraft()
+	showAttachments()
+	showOutbox()
+	reveal()
+}
+
+/** reveal uncovers the chosen room for typing. */
+function reveal() {
+	history.replaceState(null, '', '#' + state.origin.room)
+	state.doubtful = false
+	closePanel()
+	showList(false)
+	if (!touch.matches) input.focus()
+}
+
+/** showRoom shows the chosen room's name wherever the server's HTML does not. */
+export function showRoom() {
+	const isLoaded = serverHasRoom()
+	if (isLoaded) state.label = state.origin.label = state.page.label
+	input.placeholder = 'Message ' + state.label
+	$('start').textContent = isLoaded && !state.page.older ? `This is the beginning of ${state.label}.` : 'Loading…'
+	for (const link of roomLinks()) {
+		if (link.dataset.room === state.room) link.setAttribute('aria-current', 'page')
+		else link.removeAttribute('aria-current')
+	}
+}
+
+/**
+ * openWith posts an entry that opens a room which only the server can name, and enters a placeholder for that room. It
+ * throws if the browser has no space.
+ * @param {Entry} entry a command for which opensRoom is true, or a "go"
+ * @param {() => void} posted is called while the previous room is still the chosen one
+ */
+export function openWith(entry, posted = () => {}) {
+	const repeat = openingCommands.get(commandOf(entry.text)) !== 'once'
+	post({...entry, ...state.origin, seen: isPlaceholder(entry.room) ? 0 : entry.seen, command: true, opens: true, repeat})
+	posted()
+	const name = entry.do === 'go' ? entry.text : entry.text.split(/\s+/)[1]
+	state.choice++
+	enter({room: placeholderFor(entry.id), label: name.slice(0, 64) + '…'})
+}
+
+/**
+ * resolve replaces the placeholder of a command with the room that the command has opened.
+ * @param {string} id
+ * @param {RoomLink} link
+ */
+export function resolve(id, link) {
+	const placeholder = placeholderFor(id)
+	showIn(id, link)
+	moveDraft(placeholder, link.room)
+	moveAttachments(placeholder, link, true)
+	if (state.room === placeholder) choose(link)
+	else if (state.room === link.room) showDraft()
+	moveEntries(placeholder, link, '')
+}
+
+/**
+ * abandon returns to the previous room after a command has failed. Nothing that was written for its room is sent.
+ * @param {string} id
+ */
+export function abandon(id) {
+	const placeholder = placeholderFor(id)
+	const entry = entryOf(id)
+	const origin = entry ? {room: entry.room, label: entry.label ?? entry.room} : state.origin
+	const hadEntries = moveEntries(placeholder, origin, 'Not sent: the room for this message did not open. Retry posts it here.')
+	const hadDraft = moveDraft(placeholder, origin.room)
+	moveAttachments(placeholder, origin, false)
+	if (state.room !== placeholder) return
+	choose(origin, 0, false)
+	state.doubtful = hadEntries || hadDraft || Date.now() - typedAt < typingPause
+}
+
+/** catchUp tells a new connection what the user has chosen since it was opened. */
+export function catchUp() {
+	if (!isPlaceholder(state.room)) {
+		if (state.room && state.page.choice !== state.choice) request()
+	} else if (!entryOf(state.room.slice(1))) {
+		abandon(state.room.slice(1)) // Another tab has received the outcome.
+	}
+}
+
+/**
+ * follow handles a room that the server has opened by itself, as after /leave or a ban.
+ * @param {boolean} isStray whether an old command has opened it, which the user's later choice overrides
+ * @param {boolean} isUnexpected
+ */
+export function follow(isStray, isUnexpected) {
+	if (state.page.choice !== state.choice || isPlaceholder(state.room) || state.page.room === state.room) return
+	if (isStray) return request()
+	const wasTyping = !!state.room && (isUnexpected || !!input.value || Date.now() - typedAt < typingPause)
+	enter(state.page)
+	state.doubtful = wasTyping
+}
+
+const isListing = () => $('chat').classList.contains('listing')
+
+/** @param {boolean} shown whether the room list covers the conversation on a narrow screen */
+function showList(shown) {
+	$('chat').classList.toggle('listing', shown)
+	restoreScroll()
+}
+
+export function openList() {
+	history.pushState('list', '')
+	showList(true)
+}
+
+export const closeList = () => reveal()
+
+input.addEventListener('beforeinput', () => {
+	if (!input.value.startsWith('/')) typedAt = Date.now()
+})
+
+// Browsers also send popstate when the user edits the address or follows a link to it.
+addEventListener('popstate', e => {
+	if (location.hash.includes('=')) return location.reload()
+	if (!state.page.user) return
+	const room = roomInURL()
+	const link = roomLinks().find(a => a.dataset.room === room)
+	if (e.state === 'list') {
+		closePanel()
+		history.replaceState('list', '', '#' + state.origin.room)
+		showList(true)
+	} else if (room) {
+		choose(link ? linkOf(link) : {room, label: '#' + room}, 0, false)
+	}
+})

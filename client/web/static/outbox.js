@@ -1,0 +1,209 @@
+// The outbox. A message stays in the storage, and is resent under the same ID, until its outcome arrives.
+/** @import {Entry, RoomLink} from '../protocol.js' */
+import {send} from './connection.js'
+import {$, find, findAll, instantiate} from './dom.js'
+import {showNotice, showOffline} from './notices.js'
+import {isPlaceholder, newID, state} from './state.js'
+import {load, loadAll, save, trySave} from './storage.js'
+
+/** @type {Set<string>} this page's commands that must not be sent again, and have no outcome yet */
+const running = new Set()
+/** @type {Set<string>} the captions whose files this page is uploading; see holdBack */
+const captions = new Set()
+
+/**
+ * @param {string} id
+ * @returns {Entry | null}
+ */
+export const entryOf = id => JSON.parse(load('out.' + id) || 'null')
+
+/** @returns {Entry[]} the user's entries, oldest first */
+const entries = () => loadAll('out.').map(text => JSON.parse(text || 'null'))
+	.filter(entry => entry?.user === state.page.user).sort((a, b) => a.at - b.at)
+
+/** @param {Entry} entry */
+const rewrite = entry => trySave('out.' + entry.id, JSON.stringify(entry))
+
+/**
+ * runsOnce reports whether an entry must not be repeated. A second /react would undo the first.
+ * @param {Entry} entry
+ */
+const runsOnce = entry => !!entry.command && !entry.repeat
+
+/** @param {Entry} entry */
+const hasFailed = entry => !!entry.failure && !captions.has(entry.id)
+
+/**
+ * newEntry returns an entry for a room, which is not in the outbox yet.
+ * @param {RoomLink} to
+ * @param {string} text
+ * @returns {Entry}
+ */
+export function newEntry({room, label}, text) {
+	const at = Math.max(Date.now(), ...entries().map(entry => entry.at + 1))
+	return {do: 'send', id: newID(), at, user: state.page.user, room, label, text, seen: state.lastSeqs.get(room) ?? 0, isNew: true}
+}
+
+/**
+ * post stores an entry, and sends it if possible. It throws if the browser has no space.
+ * @param {Entry} entry
+ */
+export function post(entry) {
+	save('out.' + entry.id, JSON.stringify(entry))
+	transmit(entry)
+	showOutbox()
+}
+
+/** @param {Entry} entry */
+function transmit(entry) {
+	if (!state.online || entry.failure || isPlaceholder(entry.room)) return
+	rewrite({...entry, isNew: false})
+	if (runsOnce(entry)) running.add(entry.id)
+	send(entry)
+}
+
+/**
+ * holdBack stores the caption of files that are being uploaded. It is stored as failed, which is what the user must
+ * find if the page is closed first. It throws if the browser has no space.
+ * @param {Entry} entry
+ */
+export function holdBack(entry) {
+	captions.add(entry.id)
+	post({...entry, failure: 'Not sent: its file was not uploaded.'})
+}
+
+/**
+ * release ends holdBack.
+ * @param {string} id
+ * @param {boolean} uploaded
+ */
+export function release(id, uploaded) {
+	const entry = entryOf(id)
+	if (captions.delete(id) && entry && uploaded) post({...entry, at: Date.now() + 1, failure: ''})
+	showOutbox()
+}
+
+/**
+ * run runs the command of a button, which has no entry.
+ * @param {string} text
+ */
+export function run(text) {
+	if (!state.online || isPlaceholder(state.room)) return showOffline()
+	const entry = newEntry(state, text)
+	running.add(entry.id)
+	send(entry)
+}
+
+/** resend sends the waiting entries on a new connection. It returns the IDs of the commands that it may not send. */
+export function resend() {
+	const waiting = entries().filter(entry => !entry.failure)
+	const lost = waiting.filter(entry => runsOnce(entry) && !entry.isNew)
+	for (const entry of waiting) {
+		if (!lost.includes(entry)) transmit(entry)
+	}
+	return lost.map(entry => entry.id)
+}
+
+/** takeRunning returns the IDs of the commands whose outcome is lost with the connection. */
+export function takeRunning() {
+	const ids = [...running]
+	running.clear()
+	return ids
+}
+
+/**
+ * settle records an outcome.
+ * @param {string} id
+ * @param {string} failure is empty for a success
+ */
+export function settle(id, failure) {
+	const entry = entryOf(id)
+	running.delete(id)
+	if (!failure) save('out.' + id, '')
+	else if (entry) rewrite({...entry, failure})
+	else showNotice(failure)
+}
+
+/**
+ * moveEntries gives the entries of a placeholder their room. They are sent, unless there is a failure.
+ * @param {string} placeholder
+ * @param {RoomLink} to
+ * @param {string} failure
+ */
+export function moveEntries(placeholder, {room, label}, failure) {
+	const held = entries().filter(entry => entry.room === placeholder)
+	for (const entry of held) {
+		const moved = {...entry, room, label, seen: state.lastSeqs.get(room) ?? 0, failure: failure || entry.failure}
+		rewrite(moved)
+		transmit(moved)
+	}
+	return held.length > 0
+}
+
+/**
+ * showIn moves a command such as "/dm bob hi" to the room that it has opened, where its message belongs.
+ * @param {string} id
+ * @param {RoomLink} opened
+ */
+export function showIn(id, {room, label}) {
+	const entry = entryOf(id)
+	if (entry && entry.room !== room) rewrite({...entry, room, label, seen: 0, opened: true})
+}
+
+/** @param {string} id of a failed entry */
+export function retry(id) {
+	const entry = entryOf(id)
+	if (entry) post({...entry, failure: ''})
+}
+
+/** @param {string} id */
+export function discard(id) {
+	save('out.' + id, '')
+	showOutbox()
+}
+
+/** @param {HTMLElement} element with an avatar and a name, which become the user's */
+export function showUser(element) {
+	const avatar = find(element, '.avatar', HTMLElement)
+	avatar.textContent = state.page.user[0]
+	avatar.className = 'avatar h' + state.page.hue
+	find(element, 'b', HTMLElement).textContent = state.page.user
+}
+
+/** showOutbox shows the room's unsent messages, and the failed ones of rooms that the user is not in. */
+export function showOutbox() {
+	const listed = findAll($('rooms'), 'a').map(link => link.dataset.room)
+	const all = entries()
+	const shown = all.filter(entry => hasFailed(entry)
+		? entry.room === state.room || !listed.includes(entry.room)
+		: entry.room === state.room && (!entry.command || entry.shown))
+	for (const row of [...$('outbox').children]) {
+		if (!shown.some(entry => entry.id === row.id)) row.remove()
+	}
+	for (const entry of shown) showEntry(entry)
+
+	const waiting = all.filter(entry => !hasFailed(entry) && entry.do === 'send').length
+	const offline = `${state.refusal || 'Offline. Reconnecting…'} ${waiting ? waiting + ' waiting to be sent.' : ''}`
+	const text = state.online ? state.page.status : offline
+	if ($('status').textContent !== text) $('status').textContent = text
+	$('status').className = state.online ? '' : 'offline'
+}
+
+/** @param {Entry} entry */
+function showEntry(entry) {
+	let row = document.getElementById(entry.id)
+	if (!row) {
+		row = $('outbox').appendChild(instantiate('unsent'))
+		row.id = entry.id
+		row.dataset.user = entry.user
+		find(row, '.text span', HTMLElement).textContent = entry.shown ?? entry.text
+		showUser(row)
+	}
+	const above = row.previousElementSibling ?? $('rows').lastElementChild?.querySelector('article')
+	row.classList.toggle('continued', above?.getAttribute('data-user') === entry.user)
+	row.classList.toggle('failed', hasFailed(entry))
+	const elsewhere = entry.room === state.room ? '' : `For ${entry.label ?? entry.room}. `
+	const failure = hasFailed(entry) ? elsewhere + entry.failure : ''
+	const error = find(row, '.error span', HTMLElement)
+	if (error.textContent !== failure) error.textContent = failure
+}

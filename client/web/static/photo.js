@@ -1,0 +1,108 @@
+// Removing from a photo where it was taken. The metadata is overwritten in place, so the pixels, the orientation and
+// the colour profile stay as they are, and no offset in the file changes. Exif and XMP are found by their signatures,
+// which works for JPEG, WebP, HEIC, AVIF, JPEG XL and TIFF, and for the further pictures that phones embed in a photo.
+
+const pictureSignature = /^(\xff\xd8\xff|\x89PNG|RIFF....WEBP|....ftyp|....JXL |II\*\0|MM\0\*)/s
+/** The size of each TIFF field type, in bytes. */
+const typeSizes = [0, 1, 1, 2, 4, 8, 1, 1, 2, 4, 8, 4, 8, 4]
+const gpsPointerTag = 0x8825
+const entrySize = 12
+
+/**
+ * textOf returns one character per byte, for searching.
+ * @param {Uint8Array} bytes
+ */
+function textOf(bytes) {
+	let text = ''
+	for (let at = 0; at < bytes.length; at += 8192) text += String.fromCharCode(...bytes.subarray(at, at + 8192))
+	return text
+}
+
+/**
+ * withoutLocation returns a file's content, without location data if it is a picture. It rejects if the file cannot be
+ * read. The result is a copy, so a later change of the file does not break its upload.
+ * @param {Blob} file
+ */
+export async function withoutLocation(file) {
+	const bytes = new Uint8Array(await file.arrayBuffer())
+	const head = textOf(bytes.subarray(0, 12))
+	if (!pictureSignature.test(head)) return new Blob([bytes])
+	if (head.startsWith('\x89PNG')) return new Blob(cleanPNG(bytes))
+	clearMetadata(bytes)
+	return new Blob([bytes])
+}
+
+/** @param {Uint8Array} bytes */
+function clearMetadata(bytes) {
+	const text = textOf(bytes)
+	// Exif begins with a TIFF header, in either byte order.
+	for (const {index} of text.matchAll(/II\*\0|MM\0\*/g)) clearGPS(bytes.subarray(index))
+	// XMP has each property as an attribute or as an element, under any prefix.
+	const name = '[\\w-]{1,40}:(?:GPS\\w*|Gps\\w*|Latitude|Longitude|Longtitude|Location\\w*|Sublocation|City|State|Country\\w*)'
+	const property = new RegExp(`\\s${name}\\s*=\\s*(?:"[^"]{0,500}"|'[^']{0,500}')|<(${name})[\\s>][^]{0,5000}?</\\1>`, 'g')
+	for (const {index, 0: match} of text.matchAll(property)) bytes.fill(0x20, index, index + match.length)
+	// IPTC has the names of places. Its JPEG segment begins with a length that includes itself.
+	for (const {index, 0: match} of text.matchAll(/\xff\xed..Photoshop 3\.0\0/gs)) {
+		bytes.fill(0, index + match.length, index + 2 + bytes[index + 2] * 256 + bytes[index + 3])
+	}
+	// Videos, including the one in a motion photo, have coordinates such as +48.8577+002.2950/.
+	for (const {index, 0: match} of text.matchAll(/[+-]\d\d\.\d{2,20}[+-]\d{3}\.\d{2,20}(?:[+-][\d.]{1,20})?\//g)) {
+		bytes.set(new TextEncoder().encode(match.replace(/\d/g, '0')), index)
+	}
+}
+
+/**
+ * clearGPS empties the GPS directory of a TIFF structure. It changes nothing in other data that begins like one.
+ * @param {Uint8Array} tiff
+ */
+function clearGPS(tiff) {
+	const view = new DataView(tiff.buffer, tiff.byteOffset, tiff.length)
+	const littleEndian = tiff[0] === 0x49
+	/** @param {number} at */
+	const short = at => at + 2 <= tiff.length ? view.getUint16(at, littleEndian) : 0
+	/** @param {number} at */
+	const long = at => at + 4 <= tiff.length ? view.getUint32(at, littleEndian) : 0
+	/** @param {number} directory */
+	const entriesOf = directory => Array.from({length: directory < 8 ? 0 : short(directory)}, (_, i) => directory + 2 + i * entrySize)
+
+	const pointer = entriesOf(long(4)).find(at => short(at) === gpsPointerTag && long(at + 4) === 1)
+	const directory = pointer ? long(pointer + 8) : 0
+	const entries = entriesOf(directory)
+	if (!entries.length || entries.length > 64) return
+	for (const at of entries) {
+		const size = (typeSizes[short(at + 2)] ?? 0) * long(at + 4)
+		if (size > 4 && size < 4096) tiff.fill(0, long(at + 8), long(at + 8) + size) // Smaller values are in the entry.
+	}
+	tiff.fill(0, directory, directory + 2 + entries.length * entrySize)
+}
+
+/**
+ * cleanPNG returns the parts of a PNG file. Its chunks have checksums, and may hold metadata in compressed form.
+ * @param {Uint8Array<ArrayBuffer>} bytes
+ */
+function cleanPNG(bytes) {
+	const view = new DataView(bytes.buffer)
+	const parts = [bytes.subarray(0, 8)]
+	let at = 8
+	while (at + 12 <= bytes.length) {
+		const end = at + 12 + view.getUint32(at)
+		const start = textOf(bytes.subarray(at + 4, at + 32))
+		if (start.startsWith('eXIf') && end <= bytes.length) {
+			clearMetadata(bytes.subarray(at + 8, end - 4))
+			view.setUint32(end - 4, crc32(bytes.subarray(at + 4, end - 4)))
+		}
+		if (!/^(tEXt|zTXt|iTXt)(XML:com\.adobe\.xmp|Raw profile|exif:GPS)/.test(start)) parts.push(bytes.subarray(at, end))
+		at = end
+	}
+	return [...parts, bytes.subarray(at)]
+}
+
+/** @param {Uint8Array} bytes */
+function crc32(bytes) {
+	let crc = ~0
+	for (const byte of bytes) {
+		crc ^= byte
+		for (let bit = 0; bit < 8; bit++) crc = crc >>> 1 ^ (crc & 1 ? 0xedb88320 : 0)
+	}
+	return ~crc >>> 0
+}

@@ -1,0 +1,74 @@
+// The rows of the conversation.
+/** @import {Frame} from '../protocol.js' */
+import {$, closest, find, instantiate, parse, update} from './dom.js'
+import {settle} from './outbox.js'
+import {isAtEnd, setRowsAreCurrent} from './scroll.js'
+
+const rows = $('rows')
+const toolbar = instantiate('toolbar')
+/** The newest message that screen readers need not be told about. */
+let announced = 0
+
+/** @param {number} seq */
+export const messageOf = seq => closest(rows.querySelector(`:scope > [data-seq="${seq}"] article`), 'article')
+
+/** @param {Element} message */
+export const textOf = message => message.querySelector('.text')?.textContent ?? ''
+
+export const hideToolbar = () => toolbar.remove()
+
+export function clearRows() {
+	rows.replaceChildren()
+	announced = 0
+}
+
+/** @param {Frame} frame */
+export function applyRows(frame) {
+	const changed = frame.rows ?? []
+	if (frame.reset) {
+		const kept = new Set(changed.map(([id]) => id))
+		for (const row of [...rows.children]) {
+			if (!kept.has(row.id)) row.remove()
+		}
+		setRowsAreCurrent(true)
+	}
+	for (const id of frame.gone ?? []) document.getElementById(id)?.remove()
+	for (const [id, aboveID, html] of changed) {
+		const row = placeRow(id, aboveID, html)
+		const seq = Number(row.dataset.seq ?? 0)
+		const message = row.querySelector('article')
+		if (row.dataset.sent) settle(row.dataset.sent, '')
+		else if (message && !frame.reset && isAtEnd() && seq > announced) $('announcer').textContent = `${message.dataset.user}: ${textOf(message)}`
+		announced = Math.max(announced, seq)
+	}
+}
+
+/**
+ * @param {string} id
+ * @param {string} aboveID is empty for the first row
+ * @param {string} html
+ */
+function placeRow(id, aboveID, html) {
+	const wanted = find(parse(html), 'div', HTMLElement)
+	const old = document.getElementById(id)
+	const hadFocus = old?.contains(document.activeElement)
+	if (old) update(old, wanted)
+	const row = old ?? wanted
+	const next = aboveID ? $(aboveID).nextElementSibling : rows.firstElementChild
+	if (next !== row) rows.insertBefore(row, next)
+	if (hadFocus && !row.contains(document.activeElement)) (row.querySelector('article') ?? $('input')).focus({preventScroll: true})
+	return row
+}
+
+/** @param {Event} e */
+function offerToolbar(e) {
+	const message = closest(e.target, 'article')
+	const isTouch = e instanceof PointerEvent && e.pointerType === 'touch' // A tap focuses the message.
+	if (message && !isTouch && !message.contains(toolbar)) message.append(toolbar)
+}
+
+rows.addEventListener('pointerover', offerToolbar)
+rows.addEventListener('focusin', offerToolbar)
+rows.addEventListener('load', e => closest(e.target, 'img')?.style.setProperty('height', 'auto'), true)
+// A file with the name of a picture may be something else. Its link remains.
+rows.addEventListener('error', e => closest(e.target, '.picture')?.remove(), true)

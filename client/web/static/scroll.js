@@ -1,0 +1,157 @@
+// The reading position: keeping it while rows and the window change, and reporting what is on the screen.
+/** @import {ScrollRequest} from '../protocol.js' */
+import {send} from './connection.js'
+import {$, dialog, findAll} from './dom.js'
+import {setReading} from './notices.js'
+import {serverHasRoom, state} from './state.js'
+
+/** @typedef {[id: string, bottom: number][]} Anchors rows, and where they are on the screen */
+
+const conversation = $('conversation')
+const rows = $('rows')
+
+/** The page follows new messages. */
+let atEnd = true
+/** The rows come from the current connection. */
+let rowsAreCurrent = false
+/** The row at the lower edge of the screen, and how much of it is below that edge. Unlike pixels, it survives a resize. */
+let place = {id: '', hidden: 0}
+/** The scroll position and the layout that place was noted in. */
+let noted = {top: 0, layout: ''}
+let scrollNumber = 0
+let lastReport = ''
+let reportTimer = 0
+
+const layout = () => [conversation.clientWidth, conversation.clientHeight, rows.offsetHeight].join()
+const allRows = () => findAll(rows, ':scope > *')
+
+/** @param {HTMLElement[]} list of rows */
+const seqsOf = list => list.map(row => Number(row.dataset.seq)).filter(Boolean)
+
+export function visibleRows() {
+	const screen = conversation.getBoundingClientRect()
+	return allRows().filter(row => {
+		const {top, bottom} = row.getBoundingClientRect()
+		return bottom > screen.top && top < screen.bottom
+	})
+}
+
+/** position describes the reading position for a new session. */
+export function position() {
+	const seqs = seqsOf(allRows())
+	return {seq: atEnd ? 0 : seqsOf(visibleRows()).at(-1), rows: {from: seqs[0], to: seqs.at(-1)}}
+}
+
+export const isAtEnd = () => atEnd
+
+/** @param {boolean} current whether the server has sent the rows that the page holds */
+export function setRowsAreCurrent(current) {
+	rowsAreCurrent = current
+	lastReport = ''
+}
+
+/** leaveRoom forgets the position, and stops the server from counting new messages as read. */
+export function leaveRoom() {
+	atEnd = true
+	setRowsAreCurrent(false)
+	setReading('')
+	if (state.online) send({do: 'view', focused: false})
+}
+
+/** @returns {Anchors} to pass to restoreScroll after rows have changed */
+export function takeAnchors() {
+	adapt()
+	return visibleRows().map(row => [row.id, row.getBoundingClientRect().bottom])
+}
+
+/**
+ * restoreScroll keeps the anchors where they were on the screen, or applies the server's scroll request.
+ * @param {Anchors} anchors
+ * @param {ScrollRequest} [request]
+ */
+export function restoreScroll(anchors = [], request) {
+	const anchor = anchors.find(([id]) => document.getElementById(id))
+	const target = request?.seq ? allRows().find(row => Number(row.dataset.seq) >= request.seq) ?? allRows().at(-1) : null
+	if (request) {
+		scrollNumber = request.number
+		atEnd = !target
+	}
+	if (target && request?.to === 'show') {
+		target.scrollIntoView({block: 'center'})
+		if (!document.activeElement?.matches('#input:not(:placeholder-shown)')) target.querySelector('article')?.focus({preventScroll: true})
+	} else if (atEnd) {
+		conversation.scrollTop = conversation.scrollHeight
+	} else if (anchor) {
+		conversation.scrollTop += $(anchor[0]).getBoundingClientRect().bottom - anchor[1]
+	} else {
+		target?.scrollIntoView({block: 'end'})
+	}
+	const divider = request?.to === 'opened' ? rows.querySelector('.new') : null
+	if (divider && divider.getBoundingClientRect().top < conversation.getBoundingClientRect().top) divider.scrollIntoView()
+	if (request) updateAtEnd()
+	notePlace()
+	reportView()
+}
+
+export function goToEnd() {
+	if (!atEnd) send({do: 'end'})
+	atEnd = true
+	restoreScroll()
+}
+
+/** @param {number} pages to scroll down; negative to scroll up */
+export const scrollByPages = pages => conversation.scrollBy(0, conversation.clientHeight * 0.9 * pages)
+
+function updateAtEnd() {
+	if (!conversation.offsetHeight) return
+	atEnd = !state.page.newer && conversation.scrollHeight - conversation.scrollTop - conversation.clientHeight < 8
+}
+
+function notePlace() {
+	noted = {top: conversation.scrollTop, layout: layout()}
+	const row = atEnd ? undefined : visibleRows().at(-1)
+	if (!row) return
+	const {bottom, height} = row.getBoundingClientRect()
+	place = {id: row.id, hidden: (bottom - conversation.getBoundingClientRect().bottom) / height}
+}
+
+/** adapt handles what has happened without the page's doing: a change of size, or the user's scrolling. */
+function adapt() {
+	if (layout() !== noted.layout) {
+		const row = document.getElementById(place.id)?.getBoundingClientRect()
+		if (atEnd) conversation.scrollTop = conversation.scrollHeight
+		else if (row) conversation.scrollTop += row.bottom - row.height * place.hidden - conversation.getBoundingClientRect().bottom
+		noted = {top: conversation.scrollTop, layout: layout()}
+	} else if (conversation.scrollTop !== noted.top) {
+		updateAtEnd()
+		notePlace()
+	}
+}
+
+/** reportView tells the server what is on the screen. Nothing else counts as read. */
+export function reportView() {
+	$('newest').hidden = atEnd
+	const focused = !document.hidden && document.hasFocus() && conversation.offsetHeight > 0 && !dialog.open
+	const isLive = state.online && rowsAreCurrent && serverHasRoom()
+	setReading(isLive && focused && atEnd ? state.room : '')
+	if (!isLive) return
+	const view = {do: 'view', room: state.room, visible: seqsOf(visibleRows()), focused, atEnd, scroll: scrollNumber}
+	const report = JSON.stringify([view, rows.firstElementChild?.id])
+	if (report !== lastReport) send(view)
+	lastReport = report
+}
+
+function handleMove() {
+	adapt()
+	reportTimer ||= setTimeout(() => {
+		reportTimer = 0
+		reportView()
+	}, 50)
+}
+
+conversation.addEventListener('scroll', handleMove)
+const sizes = new ResizeObserver(handleMove)
+sizes.observe(conversation)
+sizes.observe(rows)
+for (const type of ['focus', 'blur']) addEventListener(type, reportView)
+document.addEventListener('visibilitychange', reportView)

@@ -1,0 +1,141 @@
+// The sign-in form, and signing out; see signin.go.
+/** @import {PageState} from '../protocol.js' */
+import {close, connect} from './connection.js'
+import {$, find} from './dom.js'
+import {load, trySave} from './storage.js'
+
+const name = find(document, '#name', HTMLInputElement)
+const code = find(document, '#code', HTMLInputElement)
+const button = find(document, '#login-button', HTMLButtonElement)
+const needsCookies = 'px requires cookies. Allow them for this site, and reload the page.'
+
+// A link only fills in the form, so following one cannot sign a user in to someone else's account. It stays in the
+// address until it was used, and so survives a reload.
+const [, linkedName = '', linkedCode = ''] = location.hash.match(/^#(?:link=([\w-]+)\.|invite=)([\w-]+)$/) ?? []
+let followsLink = !!linkedCode
+/** What the user has entered, until the server has accepted or rejected it. */
+let entered = ''
+
+/** loginText returns the name to log in with, and perhaps a code. If it is empty, the cookie decides. */
+export const loginText = () => entered || load('name')
+
+/** mayConnect is false while the page waits for the user to confirm a link or to sign out. */
+export const mayConnect = () => !!entered || !followsLink && $('login-signout').hidden
+
+/** @param {boolean} busy */
+export function setBusy(busy) {
+	button.disabled = busy
+}
+
+/** @param {string} error */
+export function showForm(error) {
+	const wasHidden = $('login').hidden
+	$('login').hidden = false
+	$('chat').hidden = true
+	$('login-error').textContent = error
+	if (wasHidden) name.focus()
+}
+
+export function showNeedsCookies() {
+	showForm(needsCookies)
+	setBusy(true)
+}
+
+function showCodeField() {
+	$('code-field').hidden = false
+	$('has-code').hidden = true
+}
+
+/** startForm fills in the form from the storage and the link. */
+export function startForm() {
+	name.value = linkedName || load('name')
+	if (!followsLink) return
+	code.value = linkedCode
+	$('login-intro').textContent = linkedName
+		? `Continue to sign in as ${linkedName} on this device.`
+		: 'You are invited. Choose a name to start chatting.'
+	showCodeField()
+	showForm('')
+}
+
+/** handleNoCookie shows the form to a browser without a cookie. Only submitting it creates one. */
+export function handleNoCookie() {
+	close()
+	showForm(entered ? needsCookies : '')
+	setBusy(false)
+	entered = ''
+}
+
+/** @param {string} user */
+export function handleSignedIn(user) {
+	entered = code.value = ''
+	followsLink = false
+	name.value = user
+	trySave('name', user)
+	$('login-signout').hidden = true
+	$('login').hidden = true
+	$('chat').hidden = false
+}
+
+/**
+ * handleNotSignedIn shows the form after a rejection, or if the cookie belongs to no account.
+ * @param {PageState} page
+ * @param {boolean} wasSignedIn
+ */
+export function handleNotSignedIn(page, wasSignedIn) {
+	// Logging in again automatically would register a name that the user has just given up.
+	if (wasSignedIn || page.error && !entered) trySave('name', '')
+	if (page.error) entered = ''
+	if (!mayConnect()) close()
+	const isInvited = followsLink && !linkedName
+	const needsCode = page.taken && !isInvited
+	$('login-help').hidden = !needsCode
+	if (needsCode) showCodeField()
+	showForm(page.error)
+	if (page.error) (needsCode ? code : name).focus()
+}
+
+/**
+ * post returns the response, or null if there is none.
+ * @param {string} path
+ * @param {string} body
+ */
+const post = (path, body) => fetch(path, {method: 'POST', body, signal: AbortSignal.timeout(20_000)}).catch(() => null)
+
+async function submit() {
+	const text = `${name.value} ${code.value}`.trim()
+	setBusy(true)
+	close()
+	const response = await post('signin', text)
+	if (response?.ok) {
+		entered = text
+		return connect()
+	}
+	const isFromPx = response?.headers.get('Content-Type')?.startsWith('text/plain')
+	showForm(response && isFromPx ? await response.text() : 'Cannot reach the server. Try again in a moment.')
+	setBusy(false)
+	name.focus()
+	$('login-signout').hidden = response?.status !== 409 // The cookie belongs to another account.
+}
+
+/** signOut revokes the cookie, and discards everything that the browser has stored. */
+export async function signOut() {
+	close()
+	const response = await post('signout', '')
+	if (!response?.ok) {
+		alert('You are still signed in, because the server is not available. Try again in a moment.')
+		return location.reload()
+	}
+	localStorage.clear() // Other tabs notice this, and reload.
+	if (!followsLink) history.replaceState(null, '', location.pathname)
+	location.reload()
+}
+
+$('login-form').addEventListener('submit', e => {
+	e.preventDefault()
+	submit()
+})
+$('has-code').addEventListener('click', () => {
+	showCodeField()
+	code.focus()
+})

@@ -1,0 +1,42 @@
+// What all modules know about the page.
+/** @import {PageState, RoomLink} from '../protocol.js' */
+
+export const state = {
+	/** @type {PageState} the server's last report; during a login, the one before */
+	page: {
+		user: '', error: '', busy: false, taken: false, choice: 0, room: '', label: '', title: '', status: '', hue: 0,
+		older: false, newer: false, missed: false,
+	},
+	/** The page is connected and logged in. */
+	online: false,
+	/** Counts how often it has become online. */
+	connections: 0,
+	/** Why the server has no session for the page, if it has said so. */
+	refusal: '',
+	/** The room that the user has chosen, and to which the input belongs. The server may not know it yet. */
+	room: '',
+	label: '',
+	/** Counts the user's choices of a room. */
+	choice: 0,
+	/** @type {RoomLink} the last chosen room that is not a placeholder */
+	origin: {room: '', label: ''},
+	/** The room has changed unexpectedly while the user was typing, so sending requires a confirmation. */
+	doubtful: false,
+	/** @type {Map<string, number>} the newest sequence number of each room that the page has displayed */
+	lastSeqs: new Map(),
+}
+
+export const newID = () => 'w' + [...crypto.getRandomValues(new Uint32Array(3))].map(n => n.toString(36)).join('')
+
+/**
+ * placeholderFor returns the name that stands for the room which a command such as /join will open. Whatever the user
+ * writes until the server has named that room belongs to the placeholder, and waits.
+ * @param {string} id of the command
+ */
+export const placeholderFor = id => '?' + id
+
+/** @param {string} room */
+export const isPlaceholder = room => room.startsWith('?')
+
+/** serverHasRoom reports whether the server's frames are about the room that the user has chosen. */
+export const serverHasRoom = () => state.page.choice === state.choice && state.page.room === state.room

@@ -1,0 +1,51 @@
+// The browser's storage, which all tabs share. Its keys outlive a build, and must stay readable:
+//
+//	name                 the user who is signed in
+//	out.ID               an entry of the outbox
+//	draft.USER.ROOM      unsent text
+//	context.USER.ROOM    the reply or edit in progress
+//	marks.USER           read positions
+
+const prefix = 'px.'
+
+/** hasStorage is false if the browser blocks cookies. The other functions then throw. */
+export function hasStorage() {
+	try {
+		localStorage.getItem(prefix)
+		return true
+	} catch {
+		return false
+	}
+}
+
+/** @param {string} key */
+export const load = key => localStorage.getItem(prefix + key) ?? ''
+
+/**
+ * save stores a value, or removes the key if the value is empty. It throws if the browser has no space.
+ * @param {string} key
+ * @param {string} value
+ */
+export function save(key, value) {
+	if (value) localStorage.setItem(prefix + key, value)
+	else localStorage.removeItem(prefix + key)
+}
+
+/**
+ * trySave is like save, but reports a failure instead of throwing.
+ * @param {string} key
+ * @param {string} value
+ */
+export function trySave(key, value) {
+	try {
+		save(key, value)
+		return true
+	} catch {
+		return false
+	}
+}
+
+/** @param {string} start of the keys whose values are returned */
+export function loadAll(start) {
+	return Object.keys(localStorage).filter(key => key.startsWith(prefix + start)).map(key => localStorage.getItem(key) ?? '')
+}

@@ -1,0 +1,147 @@
+package web
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"positivity-exchange/client/chat"
+	"positivity-exchange/client/command"
+	"positivity-exchange/client/internal/lineedit"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+const (
+	maxWaitingQueries = 8
+	maxKnownAccounts  = 100
+)
+
+var errNoAccount = errors.New("no such account")
+
+// switcher finds rooms and users by name, for the dialogs "rooms" and "direct".
+type switcher struct {
+	accounts map[string]error // by name: nil if a user can be reached under it, errNoAccount, or why the lookup failed
+	looking  bool             // a lookup is in progress
+	waiting  []action         // "go" actions without a response
+}
+
+// switcherPanel lists the rooms and direct conversations that match a query.
+type switcherPanel struct {
+	Query     string
+	OnlyUsers bool
+	Rooms     []roomItem // best first
+	NewRoom   string     // the query, if a room of that name could be created
+	Pending   bool       // the list may still change
+	err       error      // why it is unknown whether the query names an account
+}
+
+// lookUpAccount returns whether a name is an account that has a device; see switcher.accounts. If the result is not
+// known yet, it arrives with a later event.
+func (s *session) lookUpAccount(name string) (known bool, err error) {
+	if comms.CheckOwnName(name) != nil {
+		return true, errNoAccount
+	}
+	err, known = s.switcher.accounts[name]
+	if known || s.switcher.looking {
+		return known, err
+	}
+	s.switcher.looking = true
+	s.effects.Request(func(ctx context.Context) func() {
+		account, err := s.handler.opts.Accounts.Account(ctx, name)
+		if err == nil && len(account.Keys) == 0 {
+			err = errNoAccount
+		}
+		return func() {
+			if s.switcher.accounts == nil || len(s.switcher.accounts) >= maxKnownAccounts {
+				s.switcher.accounts = map[string]error{}
+			}
+			s.switcher.accounts[name], s.switcher.looking = err, false
+		}
+	})
+	return false, nil
+}
+
+// switcherPanel returns the matches for the text of the search field. A leading # or @ restricts them to rooms or
+// users. A user who is offline is found by the complete name.
+func (s *session) switcherPanel(dialog, text string) switcherPanel {
+	st, text := s.st, strings.ToLower(strings.TrimSpace(text))
+	p := switcherPanel{Query: strings.TrimLeft(text, "#@"), OnlyUsers: dialog == "direct" || strings.HasPrefix(text, "@")}
+	onlyRooms := strings.HasPrefix(text, "#")
+	add := func(r *state.Room) {
+		isListed := slices.ContainsFunc(p.Rooms, func(item roomItem) bool { return item.Name == r.Name })
+		if direct := state.IsConversation(r.Name); isListed || direct && onlyRooms || !direct && p.OnlyUsers || len(p.Rooms) >= maxListed {
+			return
+		}
+		item := s.roomItem(r)
+		item.Topic = oneLine(r.Description)
+		p.Rooms = append(p.Rooms, item)
+	}
+	addUser := func(user string) {
+		if name := comms.Conversation(st.User, user); user != st.User && comms.CheckRoomName(name) == nil {
+			add(cmp.Or(st.Room(name), &state.Room{Name: name}))
+		}
+	}
+
+	for _, r := range st.Mine() {
+		if comms.RoomTitle(r.Name, st.User) == p.Query {
+			add(r)
+		}
+	}
+	known, err := s.lookUpAccount(p.Query)
+	if known && err == nil {
+		addUser(p.Query)
+	} else if !errors.Is(err, errNoAccount) {
+		p.err = err
+	}
+	p.Pending = !known || s.chat.Session().Own() && !st.Personal.Known
+	if r := st.Room(p.Query); r != nil && p.Query != "" {
+		add(r)
+	}
+	st.Palette.Query = lineedit.NewInput(p.Query)
+	for _, choice := range command.Choices(st) {
+		if r := st.Room(choice.Room); r != nil {
+			add(r)
+		} else if !strings.HasPrefix(choice.Name, "/") {
+			addUser(choice.Name)
+		}
+	}
+	if p.OnlyUsers && p.Query == "" {
+		for _, user := range st.Current().People() {
+			addUser(user)
+		}
+	}
+	if !p.OnlyUsers && comms.CheckRoomName(p.Query) == nil && !comms.IsPrivate(p.Query) && st.Room(p.Query) == nil {
+		p.NewRoom = p.Query
+	}
+	return p
+}
+
+// listIsComplete reports whether the first entry of the open dialog is final, so that Enter may choose it.
+func (s *session) listIsComplete() bool {
+	return s.panel.Name != "rooms" && s.panel.Name != "direct" || !s.switcherPanel(s.panel.Name, s.panel.Text).Pending
+}
+
+// answerQueries responds to the "go" actions. The page sends one if the user presses Enter before the list has
+// arrived. The user has not seen the result, so it must begin with the query.
+func (s *session) answerQueries() {
+	for len(s.switcher.waiting) > 0 && s.st.LoggedIn {
+		a := s.switcher.waiting[0]
+		p := s.switcherPanel(a.Panel, a.Text)
+		if p.Pending {
+			return
+		}
+		s.switcher.waiting = s.switcher.waiting[1:]
+		switch {
+		case p.err != nil:
+			s.next.setOutcome(a.ID, notice(chat.ErrorText(p.err)))
+		case len(p.Rooms) == 0 || !strings.HasPrefix(p.Rooms[0].Title, p.Query):
+			s.next.setOutcome(a.ID, "No room or user is named “"+oneLine(p.Query)+"”.")
+		default:
+			s.next.setOpened(a.ID, s.roomLink(p.Rooms[0].Name))
+			s.next.setOutcome(a.ID, "")
+		}
+	}
+}
