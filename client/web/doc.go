@@ -1,16 +1,20 @@
 // Package web is the front end for browsers. Each open page has a session on the server, which runs a chat.Controller
 // and sends HTML over a WebSocket. The page places that HTML and reports what the user does and sees. It implements
-// one rule itself: it keeps each message in localStorage, and resends it under the same ID until the outcome arrives.
+// only the rules that must hold without a connection: it decides which room the input belongs to, and keeps each
+// message in localStorage, resending it under the same ID until the outcome arrives.
 //
 // Read protocol.go first, then session.go and actions.go.
 //
-//	handler.go, assets.go    HTTP: the cookie, the embedded files, the WebSocket
+//	handler.go, assets.go    HTTP: the WebSocket and the embedded files
+//	signin.go                the cookie, signing in and signing out
 //	guards.go                the Origin check, limits on actions, and recovery from panics
 //	session.go, actions.go   a page's event loop, and what the page can ask for
 //	render.go, rows.go       what has changed since the last frame
 //	scroll.go                the window of rows around the visible ones
 //	panels.go, devices.go    dialogs, which are rendered only while they are open
-//	templates.html, static/  markup, styles and script
+//	switcher.go              finding a room or user by name
+//	templates.html, static/  markup, styles and JavaScript modules; start with static/px.js
+//	protocol.js              the types of protocol.go, for scripts/check-js
 //
 // The messages between page and server are private, and may change with every build: a page reloads when the server's
 // build differs from its own. The cookie, the links of package access, and the outbox in localStorage outlive a build,

@@ -22,9 +22,12 @@ type simulatedPage struct {
 // webFrame has the fields of a frame that these tests read.
 type webFrame struct {
 	Refused string
-	Page    *struct{ User, Room string }
-	Rows    [][3]string // element ID, ID of the row above, and HTML
-	Scroll  *struct{ Number int }
+	Page    *struct {
+		User, Room string
+		Busy       bool
+	}
+	Rows   [][3]string // element ID, ID of the row above, and HTML
+	Scroll *struct{ Number int }
 }
 
 var buildAttribute = regexp.MustCompile(`data-build="(\w+)"`)

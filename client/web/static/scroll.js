@@ -78,7 +78,7 @@ export function restoreScroll(anchors = [], request) {
 	}
 	if (target && request?.to === 'show') {
 		target.scrollIntoView({block: 'center'})
-		if (!document.activeElement?.matches('#input:not(:placeholder-shown)')) target.querySelector('article')?.focus({preventScroll: true})
+		target.querySelector('article')?.focus({preventScroll: true})
 	} else if (atEnd) {
 		conversation.scrollTop = conversation.scrollHeight
 	} else if (anchor) {
