@@ -68,13 +68,13 @@ func (l line) markerAt(at int) (m marker, ok bool) {
 	return m, m.to > m.from
 }
 
-// parseEmphasis finds bold, italic and struck text. Delimiters do not count in code, in URLs, and in the brackets of
+// parseEmphasis finds bold, italic and struck text. Delimiters do not count in code, in URLs, and in what looks like
 // source code.
 func (l line) parseEmphasis() {
-	if !strings.ContainsAny(l.text, delimiters) {
+	if !strings.ContainsAny(l.text, delimiters) || l.isStatement() {
 		return
 	}
-	sourceEnds := l.findSourceBrackets()
+	sourceEnds := l.findSource()
 	open := map[markerKind]marker{} // the markers that are not closed yet
 	for at := 0; at < len(l.text); at++ {
 		if end, isSource := sourceEnds[at]; isSource {
@@ -198,6 +198,9 @@ func (l line) enclosesProse(opener, closer marker) bool {
 	if isStraightQuote(before) && isStraightQuote(after) {
 		return false // a string, as in -name '*test*'
 	}
+	if opener.run == "_" && (strings.HasPrefix(l.text[closer.to:], " =") || strings.HasSuffix(l.text[:opener.from], "= ")) {
+		return false // a name in an assignment, such as _fields_
+	}
 	first, _ := utf8.DecodeRuneInString(content)
 	last, _ := utf8.DecodeLastRuneInString(content)
 	return isEdge(first, mayStart) && isEdge(last, mayEnd) && isBalanced(content) && !codeSigns.MatchString(content)
@@ -241,9 +244,10 @@ func isBalanced(text string) bool {
 	return depth == 0 && strings.Count(text, `"`)%2 == 0
 }
 
-// findSourceBrackets returns the offsets of the brackets of calls, subscripts, objects, arrays of strings and shell
-// tests, as a map from each opening bracket to the closing one.
-func (l line) findSourceBrackets() map[int]int {
+// findSource returns the parts of the line that are source code, as a map from the first offset of each part to its
+// last. These are the brackets of calls, subscripts, objects, arrays of strings and shell tests, and the patterns of a
+// shell's case statement.
+func (l line) findSource() map[int]int {
 	ends := map[int]int{}
 	var open []int
 	for at, c := range []byte(l.text) {
@@ -251,15 +255,31 @@ func (l line) findSourceBrackets() map[int]int {
 		case l.looks[at]&(Code|Link) != 0:
 		case c == '(' || c == '[' || c == '{':
 			open = append(open, at)
+			if c == '(' && l.opensSource(at) {
+				ends[at] = len(l.text) // The arguments may continue on the next line.
+			}
+		case c == ')' && len(open) == 0 && strings.HasSuffix(l.text[:at], "*"):
+			ends[0] = at
 		case (c == ')' || c == ']' || c == '}') && len(open) > 0:
 			start := open[len(open)-1]
 			open = open[:len(open)-1]
-			before, after := l.around(l.skipBack(start), start+1)
-			followsName := before < utf8.RuneSelf && isWord(before) || before == '$'
-			if followsName || l.text[start] == '{' || l.text[start] == '[' && strings.ContainsRune(`"'[ `, after) {
+			if l.opensSource(start) {
 				ends[start] = at
 			}
 		}
 	}
 	return ends
+}
+
+// opensSource reports whether the opening bracket at an offset is part of source code.
+func (l line) opensSource(at int) bool {
+	before, after := l.around(l.skipBack(at), at+1)
+	followsName := before < utf8.RuneSelf && isWord(before) || before == '$'
+	return followsName || l.text[at] == '{' || l.text[at] == '[' && strings.ContainsRune(`"'[ `, after)
+}
+
+// isStatement reports whether the line ends like a line of a C-like language.
+func (l line) isStatement() bool {
+	text := strings.TrimRight(l.text, blanks)
+	return strings.HasSuffix(text, ");") || strings.HasSuffix(text, "{") || strings.HasSuffix(text, " */")
 }

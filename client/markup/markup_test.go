@@ -76,6 +76,7 @@ func TestCodeAndArithmeticStayAsTyped(t *testing.T) {
 		"~/a ~/b", "~5 to 7~", "~~~", "****", "-_- ^_^", ">", ">_<", ">>> 1", ">= 3", "a -> b", "**a\nb**",
 		`{"Action": "*", "Resource": "*"}`, "count(*) and count(*)", "rm -rf *.log tmp*", `¯\_(ツ)_/¯`, `C:\*.txt D:\*.txt`,
 		`^\*+\s\*$`, `\\*a*`, "*_* ^*^", "***.***.1.1", "*️⃣ and a*", "a\n```", "a\n```b", `\>a`, "a \\` b", "重**「a」**要",
+		"_fields_ = _order_", "extern T f (_Mdouble_ x);", "Tree(Factory *f, Tree* l,", "int _arch; /* ARCH_* */", "*linux*) make ;;",
 	} {
 		for _, span := range Spans(text) {
 			if span != (Span{Text: text}) {
@@ -89,7 +90,8 @@ func TestProseIsFormatted(t *testing.T) {
 	for _, text := range []string{
 		"*done.*", "(*really*)", `"*never* again"`, "*don't*", "_@bob_", "*#12*, ok", "*$5*", "*100%*", "*C++*", "*well*-known",
 		"*[FIRING:1] disk (db)*", `*"quoted"*`, "*🔥*", "**--force**", "**/join**", "**1) first**", "**a = b**", "**Note:** x",
-		"**「重要」**、です", "说明(**重要**)", "*`a = b` fails*", "*see https://e.org/?a=(b*", "~~*both*~~",
+		"**「重要」**、です", "说明(**重要**)", "*`a = b` fails*", "*see https://e.org/?a=(b*",
+		"1) *thanks* :)", "~~*both*~~",
 	} {
 		if got := Strip(text); got != strings.NewReplacer("*", "", "_", "", "~", "", "`", "").Replace(text) {
 			t.Errorf("%s is displayed as %s", text, got)
@@ -168,10 +170,19 @@ func TestExcerptFormatsOnlyUsersMessages(t *testing.T) {
 // FuzzParse checks that parsing hides only markup characters, and that links are shown in full.
 func FuzzParse(f *testing.F) {
 	f.Add("> **a _b_** `c` ~~https://e.org/~~\n>")
+	f.Add("\\*a\\* \\`b\\` f(*c) @d שלום\n```go\n\te\n```")
 	f.Fuzz(func(t *testing.T, text string) {
 		parsed := Parse(text)
+		if start := TrimOpenFence(text); !strings.HasPrefix(text, start) {
+			t.Errorf("trimmed to %q", start)
+		}
+		for _, block := range Blocks(text, Action) {
+			if len(block.Runs) == 0 {
+				t.Error("a block is empty")
+			}
+		}
 		for i := range len(text) {
-			if parsed.Drop[i] && (parsed.Looks[i]&Link != 0 || !parsed.Block[i] && !strings.Contains("*_~`> \n\\", text[i:i+1])) {
+			if parsed.Drop[i] && (parsed.Looks[i]&Link != 0 || !parsed.Block[i] && !strings.Contains("*_~`> \t\n\\", text[i:i+1])) {
 				t.Errorf("byte %d is hidden", i)
 			}
 		}

@@ -49,3 +49,20 @@ func TestDropScrolledPastKeepsTheScreenAndTheEnd(t *testing.T) {
 		t.Errorf("%d lines are left, scrolled to #%d; want 2000 and #1000", len(r.Lines), lowest)
 	}
 }
+
+func TestRowKeepsTabsAndSetsTheDirectionOfLines(t *testing.T) {
+	templates, err := parseTemplates()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for want, r := range map[string]plainRow{
+		">\tmake</pre>": {Text: "```\n\tmake\n```"},
+		"<span dir=\"ltr\">hi\n</span><span dir=\"rtl\"><bdi dir=\"ltr\">@dana</bdi> שלום</span>": {Text: "hi\n@dana שלום"},
+		"_a_ <a href=\"https://e.org\"": {Text: "_a_ https://e.org", Literal: true},
+	} {
+		var html strings.Builder
+		if err := templates.ExecuteTemplate(&html, "text", r.Blocks()); err != nil || !strings.Contains(html.String(), want) {
+			t.Errorf("%q is rendered as %q (%v), want %q in it", r.Text, html.String(), err, want)
+		}
+	}
+}
