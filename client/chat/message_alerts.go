@@ -17,7 +17,7 @@ func (c *Controller) emitMessageAlert(before state.State, m client.Message) {
 	if !ring && !show {
 		return
 	}
-	title := m.User
+	title := c.st.Author(state.Line{Record: m.Record})
 	if !state.IsConversation(m.Room) {
 		title += " in " + c.st.Label(m.Room)
 	}

@@ -30,8 +30,8 @@ func (f *Frame) CopyRows(r *state.Room, i, w int) (rows []CopyRow) {
 	if l.Kind != comms.KindMessage || !shown {
 		return nil
 	}
-	if above := f.lineAbove(r, i); above == nil || above.Kind != comms.KindMessage || above.User != l.User || !f.SameDay(above.At(), l.At()) {
-		rows = append(rows, CopyRow{text: f.Clock(l.At()) + " " + textio.OneLine(l.User), head: true})
+	if above := f.lineAbove(r, i); above == nil || above.Kind != comms.KindMessage || f.State.Author(*above) != f.State.Author(l) || !f.SameDay(above.At(), l.At()) {
+		rows = append(rows, CopyRow{text: f.Clock(l.At()) + " " + textio.OneLine(f.State.Author(l)), head: true})
 	}
 	for line := range strings.SplitSeq(markup.Clean(r.Whole(l).Text()), "\n") {
 		from, at, used := 0, 0, 0
