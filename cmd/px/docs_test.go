@@ -13,11 +13,19 @@ import (
 // root is the repository root, relative to this package.
 const root = "../.."
 
+// isForeign reports whether entry is a directory that Git or npm manages.
+func isForeign(entry fs.DirEntry) bool {
+	return entry.IsDir() && (entry.Name() == ".git" || entry.Name() == "node_modules")
+}
+
 // pages returns the text of every Markdown file, by path.
 func pages(t *testing.T) map[string]string {
 	t.Helper()
 	texts := map[string]string{}
-	err := filepath.WalkDir(root, func(path string, _ fs.DirEntry, err error) error {
+	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
+		if err == nil && isForeign(entry) {
+			return fs.SkipDir
+		}
 		if err != nil || filepath.Ext(path) != ".md" {
 			return err
 		}
@@ -81,7 +89,7 @@ func TestReferencesToTheManualResolve(t *testing.T) {
 	byFile := regexp.MustCompile(`([\w/-]+/[\w-]+\.md)(?:#([\w-]+))?|([\w-]+\.md)#([\w-]+)`)
 	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
-			if err == nil && (entry.Name() == ".git" || entry.Name() == "testdata") {
+			if err == nil && (isForeign(entry) || entry.Name() == "testdata") {
 				return fs.SkipDir
 			}
 			return err
