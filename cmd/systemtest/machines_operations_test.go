@@ -1,6 +1,7 @@
 package systemtest
 
 import (
+	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -46,6 +47,11 @@ func TestLongThreeMachinesSurviveOperatorMistakes(t *testing.T) {
 	user.px("user", "register", "ada")
 	user.px("send", "--router", second.addr, "--user", "ada", "--room", "general", "at another machine")
 	user.px("user", "register", "--router", third.addr, "ada")
+	user.px("user", "register", "bob")
+	user.px("user", "unregister", "--router", second.addr, "bob")
+	if keys, err := filepath.Glob(filepath.Join(user.other, "*", "keys", "*")); err != nil || len(keys) != 1 {
+		t.Errorf("the device has keys %v, %v; want only ada's", keys, err)
+	}
 	path, _ := randomFile(t, "a.bin", 10)
 	user.expect(1, "upload", "send", "--router", second.addr, "--user", "ada", "--room", "general", "--file", path)
 
