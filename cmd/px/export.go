@@ -45,7 +45,6 @@ func exportCommand() *cli.Command {
 }
 
 func export(c *cli.Context) error {
-	var losses []string
 	open := func(cfg app.Config) (roomlog.Log, error) {
 		if cfg.Log != "" {
 			return openExistingLog(cfg)
@@ -63,14 +62,16 @@ func export(c *cli.Context) error {
 		}
 		fmt.Fprintf(os.Stderr, "px: warning: the cluster is not running, so the export has only the replicas of machine %s, "+
 			"and may lack the newest messages\n", stopped.Machine)
-		losses = stopped.Losses
 		return stopped, nil
 	}
 	return runTransfer(c, "exported", open, func(ctx context.Context, log roomlog.Log, path string, opts transfer.Options) (transfer.Summary, error) {
 		if err := requireRooms(ctx, log); err != nil {
 			return transfer.Summary{}, err
 		}
-		opts.Skip, opts.Losses = c.IntSlice("skip-partition"), losses
+		opts.Skip = c.IntSlice("skip-partition")
+		if stopped, ok := log.(*agent.StoppedReplicas); ok {
+			opts.Losses = stopped.Losses
+		}
 		var sum transfer.Summary
 		var err error
 		if path == "-" {

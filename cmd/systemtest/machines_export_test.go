@@ -1,6 +1,7 @@
 package systemtest
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"io/fs"
 	"maps"
@@ -45,10 +46,11 @@ func TestLongSurvivorOfThreeMachinesIsExportedAndRestored(t *testing.T) {
 	survivor.px("user", "register", "ada")
 	survivor.px("send", "--user", "ada", "--room", "general", "--file", path)
 	survivor.px("send", "--user", "ada", "--room", "general", "the last words")
+	var lastBlock string
 	await(t, "the survivor has the last message", func() bool {
 		blocks, _ := filepath.Glob(filepath.Join(survivor.data, "store/jetstream/*/streams/*/msgs/*"))
-		for _, block := range blocks {
-			if data, err := os.ReadFile(block); err == nil && strings.Contains(string(data), "the last words") {
+		for _, lastBlock = range blocks {
+			if data, err := os.ReadFile(lastBlock); err == nil && strings.Contains(string(data), "the last words") {
 				return true
 			}
 		}
@@ -80,6 +82,21 @@ func TestLongSurvivorOfThreeMachinesIsExportedAndRestored(t *testing.T) {
 	restored.await("the last words", "tail", "--no-follow", "--room", "general")
 	if got := restored.px("get", "general", "1"); got != string(content) {
 		t.Errorf("the restored file has %d bytes that differ from the original", len(got))
+	}
+
+	// NATS drops the rest of a damaged file, so the room ends early.
+	intact, err := os.ReadFile(lastBlock)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Truncate(lastBlock, int64(bytes.Index(intact, []byte("the last words")))); err != nil {
+		t.Fatal(err)
+	}
+	if _, errs, status := runCommand(survivor.command("export", "-")); status != exitFailed || !strings.Contains(errs, "is damaged") {
+		t.Errorf("with a truncated file, the export exited with %d: %s", status, errs)
+	}
+	if err := os.WriteFile(lastBlock, intact, 0o600); err != nil {
+		t.Fatal(err)
 	}
 
 	// With more than three machines, no machine has all streams. The stream of heartbeats holds nothing to export.

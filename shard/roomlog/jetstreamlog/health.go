@@ -80,9 +80,16 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 	h.Stuck = used > 0 && writable == 0 || disks.rejectMessages()
 	slices.Sort(away)
 	for _, server := range slices.Compact(away) {
+		remedy := l.lostServerRemedy(server, len(silent) == 0)
+		if slices.ContainsFunc(disks, func(d disk) bool { return d.Machine == server }) { // The server is running.
+			if len(silent) > 0 { // A stream without a leader lists every server as silent.
+				continue
+			}
+			remedy = fmt.Sprintf("px runs on machine %s: check its log, and its connections to the other machines", server)
+		}
 		h.Faults = append(h.Faults, comms.Fault{
 			What:   fmt.Sprintf("NATS server %s does not answer, so rooms lack a copy, deleted text stays in the files, and the loss of one more server may stop all writing", server),
-			Remedy: l.lostServerRemedy(server, len(silent) == 0),
+			Remedy: remedy,
 		})
 	}
 	if len(silent) > 0 {

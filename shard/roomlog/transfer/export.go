@@ -23,9 +23,11 @@ import (
 type Options struct {
 	Partitions int                              // the cluster's number of partitions
 	Skip       []int                            // partitions that an export skips
-	Losses     []string                         // what an export's log is known to lack; see IncompleteError
 	Progress   func(records, of uint64)         // called often, from one goroutine; may be nil
 	Note       func(format string, args ...any) // receives messages for the operator; may be nil
+
+	// Losses describes damage that leaves no gap in a room. An export calls it after reading the rooms. It may be nil.
+	Losses func(context.Context) ([]string, error)
 }
 
 // applyDefaults replaces nil callbacks with no-ops.
@@ -51,7 +53,7 @@ type exporter struct {
 }
 
 func newExporter(log roomlog.Log, w io.Writer, opts Options) *exporter {
-	e := &exporter{log: log, opts: opts, w: bufio.NewWriterSize(w, 1<<16), total: newTotalSum(), losses: slices.Clone(opts.Losses)}
+	e := &exporter{log: log, opts: opts, w: bufio.NewWriterSize(w, 1<<16), total: newTotalSum()}
 	e.json = json.NewEncoder(e.w)
 	e.json.SetEscapeHTML(false)
 	return e
@@ -294,6 +296,13 @@ func (e *exporter) writePartitions(ctx context.Context, from int) (Summary, erro
 		if err := e.writePartition(ctx, p); err != nil {
 			return Summary{}, errors.Join(fmt.Errorf("partition %d: %w", p, err), e.w.Flush())
 		}
+	}
+	if e.opts.Losses != nil {
+		losses, err := e.opts.Losses(ctx)
+		if err != nil {
+			return Summary{}, errors.Join(err, e.w.Flush())
+		}
+		e.losses = append(e.losses, losses...)
 	}
 	line := e.total.line()
 	line.Incomplete = len(e.losses) > 0

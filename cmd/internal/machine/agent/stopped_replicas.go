@@ -24,9 +24,28 @@ const stoppedProbeTimeout = 5 * time.Second
 type StoppedReplicas struct {
 	*jetstreamlog.Log
 	Machine string
-	Losses  []string // describes the streams and files that are missing or unreadable
 
+	cluster  string
 	replicas *store.Copy
+}
+
+// Losses describes the streams and files that are missing, or that reads have found damaged so far.
+func (r *StoppedReplicas) Losses(ctx context.Context) (losses []string, err error) {
+	for _, err := range r.replicas.Unreadable {
+		losses = append(losses, err.Error())
+	}
+	for _, stream := range jetstreamlog.DataStreams(r.cluster) {
+		hasDropped, err := r.replicas.HasDropped(ctx, stream)
+		switch {
+		case err != nil:
+			return nil, fmt.Errorf("cannot check the copy of stream %s: %w", stream, err)
+		case !slices.Contains(r.replicas.Streams, stream):
+			losses = append(losses, fmt.Sprintf("machine %s has no replica of stream %s", r.Machine, stream))
+		case hasDropped:
+			losses = append(losses, fmt.Sprintf("the replica of stream %s is damaged, so its rooms or files may lack any number of messages", stream))
+		}
+	}
+	return losses, nil
 }
 
 // Close closes the rooms and deletes their temporary copy.
@@ -53,15 +72,7 @@ func OpenIfStopped(ctx context.Context, cfg app.Config, tempDir string) (*Stoppe
 	if err != nil {
 		return nil, err
 	}
-	r := &StoppedReplicas{Machine: state.Name, replicas: replicas}
-	for _, err := range replicas.Unreadable {
-		r.Losses = append(r.Losses, err.Error())
-	}
-	for _, stream := range jetstreamlog.DataStreams(state.Cluster) {
-		if !slices.Contains(replicas.Streams, stream) {
-			r.Losses = append(r.Losses, fmt.Sprintf("machine %s has no replica of stream %s", state.Name, stream))
-		}
-	}
+	r := &StoppedReplicas{Machine: state.Name, cluster: state.Cluster, replicas: replicas}
 	r.Log, err = jetstreamlog.Open(jetstreamlog.Options{ // This creates the missing streams.
 		URL: "nats://" + state.Name, Embedded: &jetstreamlog.Embedded{Local: replicas, Metadata: replicas.Metadata},
 		Cluster: state.Cluster, Partitions: membership.Partitions, Replicas: 1, Logger: cfg.Logger, Opening: ctx,

@@ -31,6 +31,7 @@ type Copy struct {
 	dir    string
 	log    *serverLog
 	server *server.Server
+	client *nats.Conn
 }
 
 // OpenCopy copies the replicas in the data directory dataDir to a new directory within tempDir, and serves them as
@@ -88,6 +89,9 @@ func (c *Copy) open(ctx context.Context, source string) error {
 	for c.log.err() == nil && !c.server.ReadyForConnections(100*time.Millisecond) {
 	}
 	if err := c.log.err(); err != nil {
+		return err
+	}
+	if c.client, err = nats.Connect("", nats.InProcessServer(c.server), nats.Timeout(10*time.Second)); err != nil {
 		return err
 	}
 	for _, name := range c.Streams {
@@ -163,11 +167,6 @@ func readConfigs(storeDir string, logger *slog.Logger) (configs []server.StreamC
 // createStreams creates unreplicated streams, for which NATS adopts the message files that are already there. After a
 // crash it reads all of them, so there is no time limit.
 func (c *Copy) createStreams(ctx context.Context, configs []server.StreamConfig) error {
-	nc, err := nats.Connect("", nats.InProcessServer(c.server), nats.Timeout(10*time.Second))
-	if err != nil {
-		return err
-	}
-	defer nc.Close()
 	for _, config := range configs {
 		maps.Copy(c.Metadata, config.Metadata)
 		config.Replicas, config.Placement = 1, nil
@@ -175,7 +174,7 @@ func (c *Copy) createStreams(ctx context.Context, configs []server.StreamConfig)
 		if err != nil {
 			return err
 		}
-		reply, err := nc.RequestWithContext(ctx, fmt.Sprintf(server.JSApiStreamCreateT, config.Name), body)
+		reply, err := c.client.RequestWithContext(ctx, fmt.Sprintf(server.JSApiStreamCreateT, config.Name), body)
 		if err == nil {
 			var response server.ApiResponse
 			err = cmp.Or(json.Unmarshal(reply.Data, &response), response.ToError())
@@ -187,6 +186,21 @@ func (c *Copy) createStreams(ctx context.Context, configs []server.StreamConfig)
 	return nil
 }
 
+// HasDropped reports whether NATS has dropped part of a stream's files so far. It drops the rest of a file on reading a
+// damaged record. Rooms then end early, which no gap reveals.
+func (c *Copy) HasDropped(ctx context.Context, stream string) (bool, error) {
+	details := `{"deleted_details":true}` // NATS reports losses only with these details.
+	reply, err := c.client.RequestWithContext(ctx, fmt.Sprintf(server.JSApiStreamInfoT, stream), []byte(details))
+	if err != nil {
+		return false, err
+	}
+	var info server.JSApiStreamInfoResponse
+	if err := cmp.Or(json.Unmarshal(reply.Data, &info), info.ToError()); err != nil {
+		return false, err
+	}
+	return info.State.Lost != nil, nil
+}
+
 // InProcessConn returns a connection for a NATS client in this process.
 func (c *Copy) InProcessConn() (net.Conn, error) { return c.server.InProcessConn() }
 
@@ -194,6 +208,7 @@ func (c *Copy) InProcessConn() (net.Conn, error) { return c.server.InProcessConn
 func (c *Copy) Close() error {
 	if c.server != nil {
 		c.log.stopping.Store(true)
+		c.client.Close()
 		c.server.Shutdown()
 		c.server.WaitForShutdown()
 	}
