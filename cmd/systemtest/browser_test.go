@@ -28,6 +28,7 @@ type chromium struct {
 	lastID   int
 	waiting  map[int]chan devtoolsMessage
 	problems []string // uncaught exceptions and violations of the Content Security Policy
+	console  []string // everything else that a page's console shows
 }
 
 // devtoolsMessage is a response or an event.
@@ -104,9 +105,18 @@ func (c *chromium) read(r *bufio.Reader) {
 		}
 		if m.Method == "Runtime.exceptionThrown" || m.Method == "Log.entryAdded" && bytes.Contains(m.Params, []byte("Content Security Policy")) {
 			c.problems = append(c.problems, string(m.Params))
+		} else if m.Method == "Runtime.consoleAPICalled" || m.Method == "Log.entryAdded" {
+			c.console = append(c.console, string(m.Params))
 		}
 		c.mu.Unlock()
 	}
+}
+
+// consoleEntries returns what the pages' consoles have shown, as JSON objects.
+func (c *chromium) consoleEntries() []string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Clone(c.console)
 }
 
 // post sends a command, and returns the channel for its response.
@@ -302,14 +312,15 @@ func (p *tab) typeText(text string) {
 
 // Modifiers for press.
 const (
-	withAlt  = 1
-	withCtrl = 2
+	withAlt   = 1
+	withCtrl  = 2
+	withShift = 8
 )
 
 // press presses a key, named as in KeyboardEvent.key, with the sum of some modifiers.
 func (p *tab) press(key string, modifiers int) {
 	p.t.Helper()
-	code := map[string]int{"Tab": 9, "Enter": 13, "Escape": 27, "ArrowUp": 38, "ArrowDown": 40, "Delete": 46}[key]
+	code := map[string]int{"Tab": 9, "Enter": 13, "Escape": 27, "End": 35, "ArrowUp": 38, "ArrowDown": 40, "Delete": 46}[key]
 	down := params{"type": "keyDown", "key": key, "windowsVirtualKeyCode": code, "modifiers": modifiers}
 	if key == "Enter" {
 		down["text"] = "\r"

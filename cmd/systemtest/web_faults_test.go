@@ -2,11 +2,13 @@ package systemtest
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"net"
 	"slices"
 	"strconv"
 	"sync"
 	"testing"
+	"time"
 
 	"positivity-exchange/resources/testlevel"
 )
@@ -28,6 +30,9 @@ type faultyNetwork struct {
 	target string
 	state  networkState
 	conns  []net.Conn
+
+	maxDelay     time.Duration // each piece of data is delayed randomly by up to this much
+	stalledUntil time.Time
 }
 
 func newFaultyNetwork(t *testing.T) *faultyNetwork {
@@ -64,7 +69,9 @@ func (n *faultyNetwork) forward(to, from net.Conn, lostFrom networkState) {
 		size, err := from.Read(buffer)
 		n.mu.Lock()
 		lost = lost || n.state >= lostFrom
+		delay := max(rand.N(n.maxDelay+1), time.Until(n.stalledUntil))
 		n.mu.Unlock()
+		time.Sleep(delay)
 		if !lost {
 			to.Write(buffer[:size])
 		}
@@ -81,6 +88,28 @@ func (n *faultyNetwork) set(state networkState) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.state = state
+}
+
+// setDelay delays all data randomly by up to limit.
+func (n *faultyNetwork) setDelay(limit time.Duration) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.maxDelay = limit
+}
+
+// stall holds back all data for a time.
+func (n *faultyNetwork) stall(d time.Duration) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.stalledUntil = time.Now().Add(d)
+}
+
+// unplug closes all connections, and closes new ones until switchTo is called.
+func (n *faultyNetwork) unplug() {
+	n.mu.Lock()
+	n.target = ""
+	n.mu.Unlock()
+	n.cut()
 }
 
 // cut closes all connections.
