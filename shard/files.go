@@ -140,9 +140,13 @@ func sweepRoom(ctx context.Context, log roomlog.Log, name string, keys []filesto
 	ctx, cancel := context.WithTimeout(ctx, sweepTimeout)
 	defer cancel()
 	cutoff := time.Now().Add(-grace) // taken before the scan, in case the process is suspended during it
-	attached, err := roomlog.AttachedFiles(ctx, log, membership.Partition(name), name)
+	attachments, err := roomlog.Attachments(ctx, log, membership.Partition(name), name)
 	if err != nil {
 		return err
+	}
+	attached := map[filestore.Key]bool{}
+	for _, a := range attachments {
+		attached[a.Key] = true
 	}
 	files := roomlog.Files(log)
 	for _, key := range keys {

@@ -28,7 +28,7 @@ func exportCommand() *cli.Command {
 		Flags: append(storageAccessFlags(), &cli.IntSliceFlag{
 			Name: "skip-partition", Usage: "do not export the rooms in partition `N`; may be repeated. Use this flag if the partition's SQLite file is damaged",
 		}, &cli.StringFlag{
-			Name: "files", Usage: "also copy the files that users have uploaded to the directory `DIR`. Files that are already in DIR are skipped",
+			Name: "files", Usage: "also copy the files that users have uploaded to the directory `DIR`. Intact files that are already in DIR are not copied again",
 		}),
 		Action: func(c *cli.Context) error {
 			if err := cmdline.RequireArgs(c, 1, "one file"); err != nil {

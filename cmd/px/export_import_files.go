@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 
 	"github.com/urfave/cli/v2"
 
@@ -13,14 +14,15 @@ import (
 	"positivity-exchange/comms/server/filestore"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/transfer"
 )
 
 // exportFiles copies the uploaded files to the directory of --files. It runs after the export of the records, so every
 // exported message has its file, unless it has been deleted meanwhile.
 func exportFiles(ctx context.Context, c *cli.Context, log roomlog.Log) error {
-	files, dir := roomlog.Files(log), c.String("files")
+	dir := c.String("files")
 	if dir == "" {
-		keys, err := files.List(ctx, "")
+		keys, err := roomlog.Files(log).List(ctx, "")
 		if len(keys) > 0 {
 			fmt.Fprintf(os.Stderr, "px: warning: the export omits %s; add --files DIR to include them\n", countFiles(len(keys)))
 		}
@@ -29,14 +31,38 @@ func exportFiles(ctx context.Context, c *cli.Context, log roomlog.Log) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	sum, err := filestore.NewCopier(filestore.Dir{Path: dir}, files).Copy(ctx)
+	opts := transfer.Options{Partitions: membership.Partitions, Skip: c.IntSlice("skip-partition")}
+	report, err := transfer.ExportFiles(ctx, log, filestore.Dir{Path: dir}, opts)
 	if err != nil {
 		return fmt.Errorf("the rooms were exported, but some uploaded files could not be copied: %w", err)
 	}
-	if sum.Files > 0 {
-		fmt.Fprintf(os.Stderr, "exported %s (%s) to %s\n", countFiles(sum.Files), comms.FormatSize(sum.Bytes), dir)
+	if report.Files > 0 {
+		fmt.Fprintf(os.Stderr, "exported %s (%s) to %s\n", countFiles(report.Files), comms.FormatSize(report.Bytes), dir)
+	}
+	printFileReport(report)
+	if len(report.OnlyInBackup) > 0 {
+		fmt.Fprintf(os.Stderr, "px: warning: the backup has the only intact copy of %s; to repair the cluster, run px import --files %s\n",
+			countFiles(len(report.OnlyInBackup)), dir)
+	}
+	if len(report.Lost) > 0 {
+		return fmt.Errorf("the backup lacks %s, of which the cluster has no intact copy; %s", countFiles(len(report.Lost)), lostFilesAdvice)
 	}
 	return nil
+}
+
+const lostFilesAdvice = "run px import --files DIR with another backup, or delete the messages listed above"
+
+// printFileReport prints the repairs and the problems in a report.
+func printFileReport(report transfer.FileReport) {
+	if report.Repaired > 0 {
+		fmt.Fprintf(os.Stderr, "px: replaced the damaged copy of %s\n", countFiles(report.Repaired))
+	}
+	for _, err := range report.Unchecked {
+		fmt.Fprintln(os.Stderr, "px: warning: cannot compare a room's files with its messages:", err)
+	}
+	for _, fault := range slices.Concat(report.OnlyInBackup, report.Lost) {
+		fmt.Fprintln(os.Stderr, "px:", fault)
+	}
 }
 
 // checkFilesDir returns an error if --files does not name a directory, so that a typo is reported before a long import.
@@ -51,32 +77,38 @@ func checkFilesDir(c *cli.Context) error {
 	return err
 }
 
-// importFiles restores the files of the cluster's messages from the directory of --files. A directory that several
-// exports share also has files that were deleted, or uploaded later. Those are not restored.
+// importFiles restores the files of the cluster's messages from the directory of --files. Without that flag, it only
+// warns if files are missing.
 func importFiles(c *cli.Context) error {
-	ctx := c.Context
 	log, err := openStorageWith(c, openExistingLog)
 	if err != nil {
 		return err
 	}
 	defer log.Close()
-	var room string // Files are listed by room, so each room is scanned once.
-	var attached map[filestore.Key]bool
-	copier := filestore.NewCopier(roomlog.Files(log), filestore.Dir{Path: c.String("files")})
-	copier.Include = func(key filestore.Key) (_ bool, err error) {
-		if key.Room != room {
-			room = key.Room
-			if attached, err = roomlog.AttachedFiles(ctx, log, membership.Partition(room), room); errors.Is(err, roomlog.ErrNoRoom) {
-				err = nil
-			}
+	dir, opts := c.String("files"), transfer.Options{Partitions: membership.Partitions}
+	if dir == "" { // The cluster is its own backup, so nothing is copied.
+		report, err := transfer.ImportFiles(c.Context, log, roomlog.Files(log), opts)
+		if len(report.Lost) > 0 {
+			fmt.Fprintf(os.Stderr, "px: warning: the import omits %s; to add the files, run px import --files DIR without the export file argument\n",
+				countFiles(len(report.Lost)))
 		}
-		return attached[key], err
+		return err
 	}
-	sum, err := copier.Copy(ctx)
+	report, err := transfer.ImportFiles(c.Context, log, filestore.Dir{Path: dir}, opts)
+	if err == nil {
+		fmt.Fprintf(os.Stderr, "imported %s (%s)\n", countFiles(report.Files), comms.FormatSize(report.Bytes))
+		printFileReport(report)
+	}
+	if err == nil && len(report.Unchecked) > 0 {
+		err = errors.New("some rooms cannot be read")
+	}
 	if err != nil {
 		return fmt.Errorf("not all files were imported: %w; to copy the remaining uploaded files, run px import --files DIR without the export file argument", err)
 	}
-	fmt.Fprintf(os.Stderr, "imported %s (%s)\n", countFiles(sum.Files), comms.FormatSize(sum.Bytes))
+	if len(report.Lost) > 0 {
+		return fmt.Errorf("%s has no intact copy of %s. Everything else is restored, and the cluster can start; %s",
+			dir, countFiles(len(report.Lost)), lostFilesAdvice)
+	}
 	return nil
 }
 

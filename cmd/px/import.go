@@ -8,6 +8,7 @@ import (
 
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/transfer"
 )
@@ -18,7 +19,7 @@ func importCommand() *cli.Command {
 		Description: "FILE is the output of px export, or \"-\" for standard input. Stop all shards of the target cluster first. After writing the data, px import reads it back " +
 			"to verify it. To resume an interrupted import, run the same command again. The cluster cannot start until the import is complete. " +
 			"See px help backup.\n\n" +
-			"If you pass --files DIR and omit FILE, px import restores no rooms or messages. It only copies missing uploaded files from DIR into an " +
+			"If you pass --files DIR and omit FILE, px import restores no rooms or messages. It only copies missing and damaged uploaded files from DIR into an " +
 			"existing cluster. That cluster may be running.\n\n" +
 			"The restored cluster may use a new cluster secret. In that case, pass the old secret with --backup-secret, so that clients still recognize\n" +
 			"the cluster and its SSH host key. A restore with a new secret revokes all operator roles; grant them again with px operator add.",
@@ -48,8 +49,12 @@ func importCommand() *cli.Command {
 				}
 				defer in.Close()
 			}
+			export, err := transfer.CheckStart(in, membership.Partitions)
+			if err != nil {
+				return err
+			}
 			return runImport(c, "imported", app.OpenLog, func(ctx context.Context, log roomlog.Log, _ string, opts transfer.Options) (transfer.Summary, error) {
-				return transfer.Import(ctx, log, in, opts)
+				return transfer.Import(ctx, log, export, opts)
 			})
 		},
 	}

@@ -47,7 +47,7 @@ func runImport(c *cli.Context, done string, open func(app.Config) (roomlog.Log, 
 		}
 		return sum, nil
 	})
-	if err != nil || c.String("files") == "" {
+	if err != nil {
 		return err
 	}
 	return importFiles(c)

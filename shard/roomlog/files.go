@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/filestore"
 )
 
@@ -35,28 +36,34 @@ func (r *Record) FileKey() (key filestore.Key, ok bool) {
 	return filestore.KeyOf(r.Room, r.User, r.ID, file.SHA256), true
 }
 
-// AttachedFiles scans a room and returns the keys of the files in its messages. A closed room has none. It fails unless
-// it has read the room to its end, so a file that is missing from the result can be deleted.
-func AttachedFiles(ctx context.Context, log Log, partition int, room string) (map[filestore.Key]bool, error) {
+// Attachment is the file of a message.
+type Attachment struct {
+	Partition int
+	Seq       uint64
+	Key       filestore.Key
+	File      comms.File
+}
+
+// Attachments scans a room and returns the files in its messages. A closed room has none. It returns an error, along with
+// what it has found, unless it has read the room to its end. After success, any other file of the room can be deleted.
+func Attachments(ctx context.Context, log Log, partition int, room string) (found []Attachment, err error) {
 	head, info, err := log.Head(ctx, partition, room)
-	if err != nil {
+	if err != nil || info.IsClosed() {
 		return nil, err
 	}
-	keys, last := map[filestore.Key]bool{}, uint64(0)
-	if info.IsClosed() {
-		return keys, nil
-	}
+	last := uint64(0)
 	for r, err := range EachRecord(ctx, log, partition, room, 1) {
 		if err != nil {
-			return nil, err
+			return found, err
 		}
 		if key, ok := r.FileKey(); ok {
-			keys[key] = true
+			file, _ := r.message().Fields.File()
+			found = append(found, Attachment{Partition: partition, Seq: r.Seq, Key: key, File: file})
 		}
 		last = r.Seq
 	}
 	if last < head.Seq {
-		return nil, fmt.Errorf("cannot list a room's files: storage returned only the first %d of the room's %d records", last, head.Seq)
+		return found, fmt.Errorf("cannot list a room's files: storage returned only the first %d of the room's %d records", last, head.Seq)
 	}
-	return keys, nil
+	return found, nil
 }

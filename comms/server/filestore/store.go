@@ -15,6 +15,21 @@ import (
 // ErrNotFound means that no complete file is stored under a key.
 var ErrNotFound = errors.New("the file is not stored")
 
+// ErrDamaged means that a file's content does not match its message.
+var ErrDamaged = errors.New("the file is damaged: its SHA-256 differs from the one in the message")
+
+// ReadVerified reads the content of a file, and returns ErrDamaged unless it matches the description.
+func ReadVerified(stored io.Reader, file comms.File) ([]byte, error) {
+	content, err := io.ReadAll(io.LimitReader(stored, file.Size+1))
+	if err != nil {
+		return nil, err
+	}
+	if sum := sha256.Sum256(content); hex.EncodeToString(sum[:]) != file.SHA256 {
+		return nil, ErrDamaged
+	}
+	return content, nil
+}
+
 // Key identifies a stored file.
 type Key struct {
 	Room string

@@ -7,11 +7,9 @@ import (
 	"io"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"positivity-exchange/comms"
-	"positivity-exchange/resources/textfile"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -47,8 +45,7 @@ type importer struct {
 // shard may use the log until the import has finished: see roomlog.Importing.
 func Import(ctx context.Context, log roomlog.Log, r io.Reader, opts Options) (s Summary, err error) {
 	opts.applyDefaults()
-	// An editor or a shell may have removed the final newline.
-	in := newLineReader(io.MultiReader(textfile.NewReader(r), strings.NewReader("\n")))
+	in := newImportReader(r)
 	h, err := in.readHeader(opts.Partitions)
 	if err != nil {
 		return s, err

@@ -1,0 +1,165 @@
+package transfer
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"positivity-exchange/comms/server/filestore"
+	"positivity-exchange/shard/roomlog"
+)
+
+// FileFault describes a message whose file is missing or damaged.
+type FileFault struct {
+	roomlog.Attachment
+	Err error // filestore.ErrNotFound, filestore.ErrDamaged or a read error
+}
+
+func (f FileFault) String() string {
+	return fmt.Sprintf("message %d in %s, %q: %v", f.Seq, f.Key.Room, f.File.Name, f.Err)
+}
+
+// FileReport is the result of comparing stored files with the messages that refer to them.
+type FileReport struct {
+	filestore.Summary             // the files that the destination has
+	Repaired          int         // damaged files in the destination that were replaced
+	Lost              []FileFault // files of which neither side has an intact copy, with the fault of the source
+	OnlyInBackup      []FileFault // files that are intact in the backup, but not in the cluster
+	Unchecked         []error     // why rooms could not be read to their end
+}
+
+// ExportFiles copies the log's files to a backup, verifies both copies against their messages, and replaces damaged
+// copies in the backup. Files whose message was not found, for example in opts.Skip, are copied without verification.
+func ExportFiles(ctx context.Context, log roomlog.Log, backup filestore.Store, opts Options) (FileReport, error) {
+	var report FileReport
+	cluster, checked := roomlog.Files(log), map[filestore.Key]bool{}
+	err := report.eachAttachment(ctx, log, opts, func(a roomlog.Attachment) error {
+		checked[a.Key] = true
+		content, fault := readVerified(ctx, cluster, a)
+		if fault != nil && wasDeleted(ctx, log, a) {
+			return nil
+		}
+		saved, backupFault := readVerified(ctx, backup, a)
+		switch {
+		case fault == nil:
+			return report.store(ctx, backup, a, content, backupFault)
+		case backupFault == nil:
+			report.OnlyInBackup = append(report.OnlyInBackup, FileFault{a, fault})
+			return report.store(ctx, backup, a, saved, nil) // which keeps the only good copy from being pruned
+		}
+		report.Lost = append(report.Lost, FileFault{a, fault})
+		return nil
+	})
+	if err != nil {
+		return report, err
+	}
+	copier := filestore.NewCopier(backup, cluster)
+	copier.Include = func(key filestore.Key) (bool, error) { return !checked[key], nil }
+	rest, err := copier.Copy(ctx)
+	report.Files += rest.Files
+	report.Bytes += rest.Bytes
+	return report, err
+}
+
+// ImportFiles restores the missing and damaged files of the log's messages from a backup. The log may be in use. A
+// backup that several exports share also has files that were deleted or uploaded later, which are not restored.
+func ImportFiles(ctx context.Context, log roomlog.Log, backup filestore.Store, opts Options) (FileReport, error) {
+	var report FileReport
+	cluster := roomlog.Files(log)
+	err := report.eachAttachment(ctx, log, opts, func(a roomlog.Attachment) error {
+		_, fault := readVerified(ctx, cluster, a)
+		if fault == nil {
+			report.count(a)
+			return nil
+		}
+		if wasDeleted(ctx, log, a) {
+			return nil
+		}
+		content, backupFault := readVerified(ctx, backup, a)
+		if backupFault != nil {
+			report.Lost = append(report.Lost, FileFault{a, backupFault})
+			return nil
+		}
+		return report.store(ctx, cluster, a, content, fault)
+	})
+	return report, err
+}
+
+// eachAttachment calls visit for each message with a file. It records unreadable rooms in r.Unchecked, and continues.
+func (r *FileReport) eachAttachment(ctx context.Context, log roomlog.Log, opts Options, visit func(roomlog.Attachment) error) error {
+	version, err := log.Version(ctx)
+	if err != nil || version < roomlog.Version4 { // The first upload sets that version.
+		return err
+	}
+	for partition := range opts.Partitions {
+		if slices.Contains(opts.Skip, partition) {
+			continue
+		}
+		for room, err := range roomlog.EachRoom(ctx, log, partition, "") {
+			var attachments []roomlog.Attachment
+			if err == nil {
+				attachments, err = roomlog.Attachments(ctx, log, partition, room.Name)
+			}
+			if ctx.Err() != nil {
+				return ctx.Err()
+			}
+			if err != nil {
+				r.Unchecked = append(r.Unchecked, fmt.Errorf("partition %d: %w", partition, err))
+			}
+			for _, a := range attachments {
+				if err := errors.Join(visit(a), ctx.Err()); err != nil {
+					return fmt.Errorf("the file of message %d in %s: %w", a.Seq, room.Name, err)
+				}
+			}
+		}
+		log.CloseIdle(partition)
+	}
+	return nil
+}
+
+// store gives dst the verified content of a file. fault is what is wrong with the copy in dst, if anything.
+func (r *FileReport) store(ctx context.Context, dst filestore.Store, a roomlog.Attachment, content []byte, fault error) error {
+	if fault != nil {
+		if err := dst.Delete(ctx, a.Key); err != nil { // Put would keep what is there.
+			return err
+		}
+	}
+	if err := dst.Put(ctx, a.Key, a.File.Size, bytes.NewReader(content)); err != nil {
+		return err
+	}
+	if fault != nil && !errors.Is(fault, filestore.ErrNotFound) {
+		r.Repaired++
+	}
+	r.count(a)
+	return nil
+}
+
+func (r *FileReport) count(a roomlog.Attachment) {
+	r.Files++
+	r.Bytes += a.File.Size
+}
+
+// readVerified returns the content of a file if it matches the hash in its message.
+func readVerified(ctx context.Context, store filestore.Store, a roomlog.Attachment) ([]byte, error) {
+	stored, err := store.Open(ctx, a.Key)
+	if err != nil {
+		return nil, err
+	}
+	defer stored.Close()
+	return filestore.ReadVerified(stored, a.File)
+}
+
+// wasDeleted reports whether a running cluster has removed a message, or closed its room, since the room was scanned.
+func wasDeleted(ctx context.Context, log roomlog.Log, a roomlog.Attachment) bool {
+	_, info, err := log.Head(ctx, a.Partition, a.Key.Room)
+	if err != nil {
+		return false
+	}
+	if info.IsClosed() || info.First > a.Seq {
+		return true
+	}
+	records, err := log.Read(ctx, a.Partition, a.Key.Room, a.Seq, 1, maxLine)
+	return err == nil && len(records) == 1 && records[0].IsDeleted()
+}
