@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"mime"
 	"net/http"
 	"net/url"
@@ -99,6 +100,9 @@ func (h *Handler) accessFor(w http.ResponseWriter, r *http.Request) *client.Sess
 	h.mu.Unlock()
 	for _, page := range pages {
 		if cluster := page.cluster.Load(); cluster != nil && cluster.User() == r.URL.Query().Get("user") {
+			if h.opts.Transferring != nil {
+				h.opts.Transferring(r)
+			}
 			return cluster
 		}
 	}
@@ -132,7 +136,11 @@ func (h *Handler) serveUpload(w http.ResponseWriter, r *http.Request) {
 	defer h.uploads.end(user)
 	spool, err := filetransfer.Spool(progressingReader{r.Body, w})
 	if err != nil {
-		h.opts.Logger.Debug("cannot receive an upload", "err", err)
+		if _, isLocal := errors.AsType[*fs.PathError](err); isLocal {
+			h.opts.Logger.Error("cannot write an upload to a temporary file; set TMPDIR to a directory with free space", "err", err)
+		} else {
+			h.opts.Logger.Debug("cannot receive an upload", "err", err)
+		}
 		http.Error(w, "the server could not receive the file", http.StatusServiceUnavailable)
 		return
 	}

@@ -46,6 +46,9 @@ type Options struct {
 	Admit    func(browser Browser) (release func(), err error)
 	Counters *Counters
 	Logger   *slog.Logger
+
+	// Transferring, if not nil, is called when a logged-in user's request starts to upload or download a file.
+	Transferring func(*http.Request)
 }
 
 // Handler serves the web client. It checks the Origin of requests, but not their Host.

@@ -7,8 +7,10 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/urfave/cli/v2"
+	"golang.org/x/net/idna"
 
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/gateway/webd"
@@ -55,6 +57,13 @@ func parseWebURL(c *cli.Context, flag string) (*url.URL, error) {
 		return nil, cmdline.Usagef("--%s %q: use a URL without a path, such as https://chat.example.org", flag, c.String(flag))
 	}
 	u.Host = strings.TrimSuffix(u.Host, map[string]string{"http": ":80", "https": ":443"}[u.Scheme])
+	if host := u.Hostname(); strings.ContainsFunc(host, func(r rune) bool { return r > unicode.MaxASCII }) {
+		ascii, err := idna.Lookup.ToASCII(host) // Browsers send this form in Host, Origin and the TLS handshake.
+		if err != nil {
+			return nil, cmdline.Usagef("--%s %q: the host name is invalid: %v", flag, c.String(flag), err)
+		}
+		u.Host = ascii + strings.TrimPrefix(u.Host, host)
+	}
 	return u, nil
 }
 

@@ -2,9 +2,12 @@ package main
 
 import (
 	"errors"
+	"flag"
 	"io"
 	"strings"
 	"testing"
+
+	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/cmd/internal/cmdline"
 )
@@ -30,6 +33,25 @@ func TestWebFlagsAreChecked(t *testing.T) {
 		err := app.RunContext(t.Context(), append([]string{"px", "web", "--check-config", "--data", t.TempDir(), "--router", "127.0.0.1:1"}, strings.Fields(flags)...))
 		if want == "" && err != nil || want != "" && (!errors.Is(err, cmdline.ErrUsage) || !strings.Contains(err.Error(), want)) {
 			t.Errorf("px web %s: got %v, want %q", flags, err, want)
+		}
+	}
+}
+
+func TestWebURLIsWrittenAsBrowsersSendIt(t *testing.T) {
+	for text, want := range map[string]string{ // "": rejected
+		"http://bücher.test":         "http://xn--bcher-kva.test",
+		"https://BÜCHER.test:443/":   "https://xn--bcher-kva.test",
+		"http://bu\u0308cher.test:8": "http://xn--bcher-kva.test:8",
+		"https://straße.test":        "https://xn--strae-oqa.test",
+		"https://例え。test":            "https://xn--r8jz45g.test",
+		"http://my_host:8000":        "http://my_host:8000",
+		"http://a\u202eb.test":       "",
+	} {
+		flags := flag.NewFlagSet("web", flag.ContinueOnError)
+		flags.String("url", text, "")
+		got, err := parseWebURL(cli.NewContext(nil, flags, nil), "url")
+		if (err != nil) != (want == "") || err == nil && got.String() != want {
+			t.Errorf("%q: got %v, %v, want %q", text, got, err, want)
 		}
 	}
 }

@@ -11,12 +11,20 @@ type Spool struct {
 	unlinked bool
 }
 
-// NewSpool creates a Spool in dir, or in the system's temporary directory if dir is empty or unusable. Where the system
-// allows it, the file has no name, so that even a crash leaves nothing behind.
+// NewSpool creates a Spool in the first usable directory among dir, which may be empty, the system's temporary directory
+// and the home directory. A container may have only the last. Where the system allows it, the file has no name, so that
+// even a crash leaves nothing behind.
 func NewSpool(dir string) (*Spool, error) {
-	f, err := os.CreateTemp(dir, "px-spool-*")
+	const pattern = "px-spool-*"
+	f, err := os.CreateTemp(dir, pattern)
 	if err != nil && dir != "" {
 		return NewSpool("")
+	}
+	if home, noHome := os.UserHomeDir(); err != nil && noHome == nil {
+		var homeErr error
+		if f, homeErr = os.CreateTemp(home, pattern); homeErr == nil {
+			err = nil
+		}
 	}
 	if err != nil {
 		return nil, err

@@ -3,70 +3,123 @@ package webd
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"log/slog"
+	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
 	"golang.org/x/crypto/acme"
-	"golang.org/x/crypto/acme/autocert"
 
 	"positivity-exchange/resources/ctxtime"
 )
 
 // DefaultACMEDirectory is the directory URL of Let's Encrypt.
-const DefaultACMEDirectory = autocert.DefaultACMEDirectory
+const DefaultACMEDirectory = acme.LetsEncryptURL
 
-// acmeInterval is how often the certificate is checked. It keeps retries below the limit of Let's Encrypt, which is five
-// failed validations an hour.
-const acmeInterval = 20 * time.Minute
+const (
+	// acmeInterval is the time between checks of the certificate, and between attempts after a failed validation.
+	acmeInterval = 20 * time.Minute
+	// firstACMERetry is the first delay after any other failure, such as a network that is not up yet. It doubles.
+	firstACMERetry = time.Minute
+	// maxRenewalLead is how long before its expiry a certificate is renewed, unless that exceeds a third of its life.
+	maxRenewalLead = 30 * 24 * time.Hour
+)
 
 // ACME obtains and renews the certificate for one host name. The certificate authority validates the name by connecting
 // to its port 443 (TLS-ALPN-01).
+//
+// Only the goroutine that runs watch contacts the authority. Package autocert is not used, because it lets any visitor
+// start a validation, and discards the reasons for failures.
 type ACME struct {
-	host    string
-	manager *autocert.Manager
-	logger  *slog.Logger
-	expires atomic.Pointer[time.Time]
+	host, directoryURL, dir string
+	logger                  *slog.Logger
+
+	current   atomic.Pointer[tls.Certificate] // nil until there is one
+	challenge atomic.Pointer[tls.Certificate] // nil except during a validation
+	failing   atomic.Bool                     // the last attempt to obtain a certificate failed
 }
 
 // NewACME returns a certificate source that stores its keys and certificates in dir. It accepts the terms of service of
 // the certificate authority at directoryURL.
 func NewACME(host, directoryURL, dir string, logger *slog.Logger) *ACME {
-	a := &ACME{host: host, logger: logger, manager: &autocert.Manager{
-		Prompt: autocert.AcceptTOS, Cache: autocert.DirCache(dir), HostPolicy: autocert.HostWhitelist(host),
-		Client: &acme.Client{DirectoryURL: directoryURL},
-	}}
-	a.expires.Store(new(time.Time))
-	return a
+	return &ACME{host: strings.TrimSuffix(host, "."), directoryURL: directoryURL, dir: dir, logger: logger}
 }
 
 // Config returns the server's TLS configuration. It omits HTTP/2, which the WebSocket cannot use.
 func (a *ACME) Config() *tls.Config {
-	return &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: a.manager.GetCertificate, NextProtos: []string{"http/1.1", acme.ALPNProto}}
+	return &tls.Config{MinVersion: tls.VersionTLS12, GetCertificate: a.certificateFor, NextProtos: []string{"http/1.1", acme.ALPNProto}}
+}
+
+func (a *ACME) certificateFor(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+	cert := a.current.Load()
+	if slices.Equal(hello.SupportedProtos, []string{acme.ALPNProto}) {
+		cert = a.challenge.Load()
+	}
+	if cert == nil || !strings.EqualFold(hello.ServerName, a.host) {
+		return nil, errors.New("no certificate for the requested name")
+	}
+	return cert, nil
 }
 
 // Expires returns when the certificate expires, or the zero time if there is none yet.
-func (a *ACME) Expires() time.Time { return *a.expires.Load() }
+func (a *ACME) Expires() time.Time {
+	if cert := a.current.Load(); cert != nil {
+		return cert.Leaf.NotAfter
+	}
+	return time.Time{}
+}
 
-// watch requests the certificate until ctx is cancelled. On its own, autocert would wait for the first user, and would
-// log neither failures nor renewals.
+// watch keeps the certificate current until ctx is cancelled.
 func (a *ACME) watch(ctx context.Context) {
-	// The cipher suite selects the ECDSA certificate, which browsers use.
-	hello := &tls.ClientHelloInfo{ServerName: a.host, CipherSuites: []uint16{tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256}}
-	for {
-		switch cert, err := a.manager.GetCertificate(hello); {
-		case err != nil:
-			a.logger.Error("cannot obtain a TLS certificate: check that the certificate authority can reach this gateway on port 443 at its public host name",
-				"host", a.host, "err", err)
-		case !cert.Leaf.NotAfter.Equal(a.Expires()):
-			a.expires.Store(&cert.Leaf.NotAfter)
-			a.logger.Info("using a TLS certificate from ACME", "host", a.host, "expires", cert.Leaf.NotAfter)
-		case time.Until(cert.Leaf.NotAfter) < cert.Leaf.NotAfter.Sub(cert.Leaf.NotBefore)/20:
-			a.logger.Error("cannot renew the TLS certificate: check that the certificate authority can reach this gateway on port 443 at its public host name",
-				"host", a.host, "expires", cert.Leaf.NotAfter)
+	for retry := firstACMERetry; ; {
+		wait := acmeInterval
+		err := a.renewIfDue(ctx)
+		if ctx.Err() != nil {
+			return
 		}
-		if ctxtime.Sleep(ctx, acmeInterval) != nil {
+		a.failing.Store(err != nil)
+		if err == nil {
+			retry = firstACMERetry
+		} else {
+			if !errors.Is(err, errValidation) {
+				wait, retry = retry, min(2*retry, acmeInterval)
+			}
+			a.logFailure(err, wait)
+		}
+		if ctxtime.Sleep(ctx, wait) != nil {
 			return
 		}
 	}
+}
+
+// renewIfDue obtains a certificate if there is none, or if it is close to its expiry.
+func (a *ACME) renewIfDue(ctx context.Context) error {
+	if cert := a.current.Load(); cert != nil {
+		life := cert.Leaf.NotAfter.Sub(cert.Leaf.NotBefore)
+		if time.Until(cert.Leaf.NotAfter) > min(life/3, maxRenewalLead) {
+			return nil
+		}
+	}
+	cert, err := a.order(ctx)
+	if err != nil {
+		return err
+	}
+	a.use(cert)
+	return nil
+}
+
+func (a *ACME) use(cert *tls.Certificate) {
+	a.current.Store(cert)
+	a.logger.Info("using a TLS certificate from ACME", "host", a.host, "expires", cert.Leaf.NotAfter)
+}
+
+func (a *ACME) logFailure(err error, retry time.Duration) {
+	logger := a.logger.With("host", a.host, "err", err, "retry", retry)
+	if expires := a.Expires(); !expires.IsZero() {
+		logger.Error("cannot renew the TLS certificate; see px help web", "expires", expires)
+		return
+	}
+	logger.Error("cannot obtain a TLS certificate; see px help web")
 }

@@ -1,6 +1,7 @@
 package webd
 
 import (
+	"context"
 	"crypto/tls"
 	"net"
 	"net/http"
@@ -31,7 +32,7 @@ func (l limitedListener) Accept() (net.Conn, error) {
 type limitedConn struct {
 	net.Conn
 	server  *Server
-	pending *limits.PendingConn // only trackConnState uses it, and net/http does not call that concurrently
+	pending *limits.PendingConn // used by trackConnState and markLoggedIn, which never run concurrently with HTTP/1
 	freed   sync.Once
 }
 
@@ -43,10 +44,7 @@ func (c *limitedConn) Close() error {
 // trackConnState treats every connection except a WebSocket as not logged in. Such a connection is closed when it has
 // been idle for a while, or to make room for a new one, so idle connections cannot keep users out.
 func trackConnState(nc net.Conn, state http.ConnState) {
-	if secure, is := nc.(*tls.Conn); is {
-		nc = secure.NetConn()
-	}
-	c := nc.(*limitedConn)
+	c := limitedConnOf(nc)
 	if c.pending != nil {
 		c.pending.Leave()
 	}
@@ -54,3 +52,21 @@ func trackConnState(nc net.Conn, state http.ConnState) {
 		c.pending = c.server.preLogin.Enter(c.server.connLimits.LimitedAddr(c.RemoteAddr()), func(string) { c.Conn.Close() })
 	}
 }
+
+func limitedConnOf(nc net.Conn) *limitedConn {
+	if secure, is := nc.(*tls.Conn); is {
+		nc = secure.NetConn()
+	}
+	return nc.(*limitedConn)
+}
+
+// connKey is the context key of a request's *limitedConn.
+type connKey struct{}
+
+func withConn(ctx context.Context, nc net.Conn) context.Context {
+	return context.WithValue(ctx, connKey{}, limitedConnOf(nc))
+}
+
+// markLoggedIn exempts a request's connection from the limits of trackConnState until the request ends. A file transfer
+// may outlast those limits, and has its own.
+func markLoggedIn(r *http.Request) { r.Context().Value(connKey{}).(*limitedConn).pending.Leave() }

@@ -35,6 +35,13 @@ func (s *Server) metrics() []metric {
 		}
 		all = append(all, metric{"px_web_certificate_days", "gauge", "Days until the gateway's TLS certificate expires. With --acme, the value is 0 until the gateway has obtained its first certificate.", days})
 	}
+	if acme, is := s.opts.Certificate.(*ACME); is {
+		failing := 0.0
+		if acme.failing.Load() {
+			failing = 1
+		}
+		all = append(all, metric{"px_web_acme_failing", "gauge", "With --acme, 1 if the last attempt to obtain or renew the certificate failed, otherwise 0. The gateway's log has the reason.", failing})
+	}
 	return all
 }
 

@@ -83,6 +83,7 @@ func (s *Server) Run(ctx context.Context, listener net.Listener, cluster gateway
 			return cluster.LogIn(ctx, gateway.User{Key: browser.Key, Device: browser.Device, Proven: true, From: browser.From.String()}, opts)
 		},
 	}
+	opts.Transferring = markLoggedIn
 	if s.opts.URL != nil {
 		opts.URL = s.opts.URL.String()
 	}
@@ -97,10 +98,15 @@ func (s *Server) Run(ctx context.Context, listener net.Listener, cluster gateway
 		listener = tls.NewListener(listener, s.opts.Certificate.Config())
 	}
 	if acme, is := s.opts.Certificate.(*ACME); is {
-		go acme.watch(ctx) // Not awaited, because autocert cannot cancel an order.
+		acme.load()
+		ctx, stop := context.WithCancel(ctx)
+		var watching sync.WaitGroup
+		watching.Go(func() { acme.watch(ctx) })
+		defer watching.Wait()
+		defer stop()
 	}
 	server := s.httpServer(s.screenRequests(pages))
-	server.ConnState = trackConnState
+	server.ConnState, server.ConnContext = trackConnState, withConn
 	return serve(ctx, server, listener)
 }
 

@@ -1,0 +1,155 @@
+package webd
+
+import (
+	"bytes"
+	"context"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"golang.org/x/crypto/acme"
+)
+
+const (
+	testHost   = "chat.px.test"
+	testReason = "CAA record prevents issuance"
+)
+
+// startRejectingAuthority starts a certificate authority whose validations fail. It returns the directory URL and the
+// number of validations so far.
+func startRejectingAuthority(t *testing.T) (directory string, validations *atomic.Int64) {
+	validations = new(atomic.Int64)
+	var validated atomic.Bool // the current order
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Replay-Nonce", rand.Text())
+		w.Header().Set("Location", "http://"+r.Host+r.URL.Path)
+		body := `{"newNonce":"BASE/nonce","newAccount":"BASE/account","newOrder":"BASE/order"}`
+		switch r.URL.Path {
+		case "/order":
+			validated.Store(false)
+			w.WriteHeader(http.StatusCreated)
+			body = `{"status":"pending","authorizations":["BASE/authorization"]}`
+		case "/challenge":
+			validated.Store(true)
+			validations.Add(1)
+		case "/authorization":
+			body = `{"status":"pending","challenges":[{"type":"tls-alpn-01","url":"BASE/challenge","token":"t"}]}`
+			if validated.Load() {
+				body = `{"status":"invalid","challenges":[{"error":{"detail":"` + testReason + `"}}]}`
+			}
+		}
+		fmt.Fprint(w, strings.ReplaceAll(body, "BASE", "http://"+r.Host))
+	}))
+	t.Cleanup(server.Close)
+	return server.URL, validations
+}
+
+// storeCertificate stores a certificate that is valid for life, of which left remains.
+func storeCertificate(t *testing.T, a *ACME, life, left time.Duration) {
+	t.Helper()
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		t.Fatal(err)
+	}
+	template := &x509.Certificate{DNSNames: []string{testHost}, NotBefore: time.Now().Add(left - life), NotAfter: time.Now().Add(left)}
+	der, createErr := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
+	text, err := encodeKey(key)
+	text = append(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})...)
+	if err := errors.Join(createErr, err, a.write(testHost, text)); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestVisitorsAndRestartsStayBelowTheLimitOnFailedValidations(t *testing.T) {
+	directory, validations := startRejectingAuthority(t)
+	dir := t.TempDir()
+	var a *ACME
+	for start := range 10 {
+		a = NewACME(testHost, directory, dir, slog.New(slog.DiscardHandler))
+		if err := a.renewIfDue(t.Context()); err == nil || strings.Contains(err.Error(), testReason) != (start < maxFailuresPerHour) {
+			t.Errorf("start %d: %v", start+1, err)
+		}
+		for _, protocols := range [][]string{nil, {acme.ALPNProto}} {
+			if _, err := a.certificateFor(&tls.ClientHelloInfo{ServerName: testHost, SupportedProtos: protocols}); err == nil {
+				t.Errorf("a visitor with the protocols %q got a certificate", protocols)
+			}
+		}
+	}
+	if n := validations.Load(); n != maxFailuresPerHour {
+		t.Errorf("%d validations, want %d", n, maxFailuresPerHour)
+	}
+	failures := a.recentFailures()
+	failures[0] = failures[0].Add(-time.Hour)
+	if err := a.saveFailures(failures); err != nil {
+		t.Fatal(err)
+	}
+	if err := a.renewIfDue(t.Context()); !errors.Is(err, errValidation) {
+		t.Errorf("an hour after the first failure: %v, want another validation", err)
+	}
+}
+
+// cancellingWriter cancels a context once the written log has an error.
+type cancellingWriter struct {
+	bytes.Buffer
+	cancel func()
+}
+
+func (w *cancellingWriter) Write(p []byte) (int, error) {
+	if bytes.Contains(p, []byte("level=ERROR")) {
+		w.cancel()
+	}
+	return w.Buffer.Write(p)
+}
+
+func TestFailedRenewalIsReportedAtOnce(t *testing.T) {
+	const day = 24 * time.Hour
+	directory, _ := startRejectingAuthority(t)
+	for _, c := range []struct {
+		life, left time.Duration
+		due        bool
+	}{
+		{90 * day, 31 * day, false},
+		{90 * day, 29 * day, true},
+		{365 * day, 31 * day, false},
+		{6 * day, 3 * day, false},
+		{6 * day, day, true},
+		{90 * day, -day, true},
+	} {
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		log := &cancellingWriter{cancel: cancel}
+		a := NewACME(testHost, directory, t.TempDir(), slog.New(slog.NewTextHandler(log, nil)))
+		storeCertificate(t, a, c.life, c.left)
+		a.load()
+		if due := a.renewIfDue(ctx) != nil; due != c.due {
+			t.Fatalf("%+v: a renewal was attempted: %t", c, due)
+		}
+		if !c.due {
+			continue
+		}
+		a.watch(ctx)
+		var metrics strings.Builder
+		New(Options{Certificate: a}).writeMetrics(&metrics)
+		if !strings.Contains(log.String(), "cannot renew") || !strings.Contains(log.String(), testReason) {
+			t.Errorf("%+v: the log lacks the failure or its reason:\n%s", c, log)
+		}
+		if !strings.Contains(metrics.String(), "\npx_web_acme_failing 1\n") {
+			t.Errorf("%+v: the metrics lack the failure:\n%s", c, &metrics)
+		}
+		if _, err := a.certificateFor(&tls.ClientHelloInfo{ServerName: testHost}); err != nil {
+			t.Errorf("%+v: the old certificate is not served: %v", c, err)
+		}
+	}
+}
