@@ -20,7 +20,7 @@ import (
 
 func sendCommand() *cli.Command {
 	return &cli.Command{
-		Name: "send", Usage: "send a message, or each line of standard input", UsageText: "px send --room ROOM [OPTIONS] [TEXT | -]\npx send --to NAME [OPTIONS] [TEXT | -]\npx send --room ROOM --file PATH [OPTIONS] [TEXT]\nexample: px send --room general Hello there\nexample: px send --room general --file shot.png\nexample: make 2>&1 | px send --room ci --whole",
+		Name: "send", Usage: "send a message, or each line of standard input", UsageText: "px send --room ROOM [OPTIONS] [TEXT | -]\npx send --to NAME [OPTIONS] [TEXT | -]\npx send --room ROOM --file PATH [OPTIONS] [TEXT | -]\nexample: px send --room general Hello there\nexample: px send --room general --file shot.png\nexample: make 2>&1 | px send --room ci --whole",
 		Description: "If TEXT is omitted or is \"-\", each line of standard input is sent as a message. Terminal colour codes are removed. If a program " +
 			"overwrites a line, for example to draw a progress bar, only the line's final text is sent. Blank lines are skipped, and long lines are split into several " +
 			"messages. If a line cannot be sent, px send reports that line, continues with the next one, and finally exits with status 1.\n\n" +
@@ -28,7 +28,7 @@ func sendCommand() *cli.Command {
 			"router's address now leads to a different cluster. Whenever it stops early, it reports the last line that was stored.\n\n" +
 			"With --whole, all of standard input is one message of up to 256 KiB. A message over 16 KiB is stored in several parts. " +
 			"px client displays the parts as one message.\n\n" +
-			"With --file, px send shares a file of up to 10 MB, and then sends any TEXT as a second message. Sharing a file " +
+			"With --file, px send shares a file of up to 10 MB, and then sends any TEXT as a second message. To read that caption from standard input, pass \"-\" as TEXT. Sharing a file " +
 			"requires an account. To download a shared file, use px get. See px help files.\n\n" +
 			"With --id, the command is idempotent: repeating it stores no duplicates. Each line of standard " +
 			"input gets its own message ID: if --id is \"job\", the IDs are job, job.2, job.3 and so on. Duplicates are detected per user, so repeat the command with the same " +
@@ -42,7 +42,7 @@ func sendCommand() *cli.Command {
 			// --id has no environment variable, which would give all messages of a script the same ID.
 			&cli.StringFlag{Name: "id", Usage: "give the message this `ID`, so that repeating the command stores no duplicate. An ID has 1 to 64 characters from A-Z, a-z, 0-9, '-', '_' and '.'"},
 			&cli.Uint64Flag{Name: "reply-to", Usage: "reply to message `NUMBER`; if the input has several lines, only the first line is sent as a reply", DefaultText: "none"},
-			&cli.BoolFlag{Name: "here", Usage: "notify all users who are connected to the room. The first message that the command sends must contain @here, and the sender must have an account", DisableDefaultText: true},
+			&cli.BoolFlag{Name: "here", Usage: "notify all users who are connected to the room. The first text that the command sends must contain @here, and the sender must have an account", DisableDefaultText: true},
 			&cli.StringFlag{Name: "file", Usage: "share the file at `PATH`; if PATH is \"-\", read the file's content from standard input"},
 			&cli.StringFlag{Name: "file-name", Usage: "`NAME` under which the file is shared (default: the last part of its path)"},
 			cmdline.BoolFlag("whole", "send standard input as one message instead of line by line"),
@@ -69,6 +69,9 @@ func runSend(c *cli.Context) error {
 	if err != nil {
 		return err
 	}
+	if file != nil && file.CaptionInInput {
+		text = ""
+	}
 	id := c.String("id")
 	if id != "" && !comms.IsPrivate(room) {
 		user = cmp.Or(user, guestNameForID(id))
@@ -76,7 +79,7 @@ func runSend(c *cli.Context) error {
 	connect := func(ctx context.Context) (*client.Session, error) {
 		return connectForRoom(ctx, c, room, client.Options{User: user})
 	}
-	return pipe.Send(c.Context, connect, pipe.SendOptions{
+	err = pipe.Send(c.Context, connect, pipe.SendOptions{
 		Room: room, Invite: c.String("to"), Text: text, Input: c.App.Reader, Whole: c.Bool("whole"), File: file,
 		ID: id, ReplyTo: c.Uint64("reply-to"), Here: c.Bool("here"), Timeout: c.Duration("timeout"),
 		NoTempFile: remoteUserFrom(c.Context) != nil, // Many SSH users could fill the gateway's disk.
@@ -85,6 +88,10 @@ func runSend(c *cli.Context) error {
 		BeforeRead: func() { printTypingHint(c) },
 		Stored:     func(m client.Message) error { return printStored(c, m) },
 	})
+	if err == nil && file != nil {
+		return checkInputUnused(c, file)
+	}
+	return err
 }
 
 // printTypingHint explains px send to a user who types its input.

@@ -8,6 +8,8 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -35,9 +37,13 @@ func fileToSend(c *cli.Context) (*pipe.File, error) {
 		return nil, err
 	}
 	file := &pipe.File{Name: cmp.Or(c.String("file-name"), path.Base(filepath.ToSlash(source)))}
+	file.CaptionInInput = slices.Equal(c.Args().Slice(), []string{"-"})
+	if err := checkCaption(c, file); err != nil {
+		return nil, err
+	}
 	file.Progress, file.Uploaded = fileProgress(c)
 	switch {
-	case source == "-" || remoteUserFrom(c.Context) != nil:
+	case isFileInInput(c):
 		file.Open = func() (io.ReadSeekCloser, error) { return filetransfer.Spool(c.App.Reader) }
 	default:
 		info, err := os.Stat(source)
@@ -53,6 +59,56 @@ func fileToSend(c *cli.Context) (*pipe.File, error) {
 		return nil, cmdline.Usagef("%s; to share the file under another name, set --file-name", err)
 	}
 	return file, nil
+}
+
+// isFileInInput reports whether standard input has the content of the file to share.
+func isFileInInput(c *cli.Context) bool {
+	return c.String("file") == "-" || remoteUserFrom(c.Context) != nil
+}
+
+// checkCaption rejects a command line whose text cannot have the effect that the user intends.
+func checkCaption(c *cli.Context, file *pipe.File) error {
+	words := c.Args().Slice()
+	isNoOtherFile := func(word string) bool {
+		info, err := os.Stat(word)
+		return err != nil || !info.Mode().IsRegular() || word == c.String("file")
+	}
+	switch {
+	case file.CaptionInInput && isFileInInput(c):
+		return cmdline.Usagef("standard input cannot provide both the file and its caption; pass the caption as an argument")
+	case file.CaptionInInput:
+		return nil
+	case c.Bool("here") && !comms.MentionsHere(strings.Join(words, " ")):
+		return cmdline.Usagef("with --file, --here requires a caption that contains @here")
+	case len(words) > 0 && !isFileInInput(c) && !slices.ContainsFunc(words, isNoOtherFile): // as after --file *.png
+		return cmdline.Usagef("%q is a file, but would be sent as a caption; run px send once for each file. "+
+			"To use a file's name as the caption, pipe it to px send --file PATH -", words[0])
+	}
+	return nil
+}
+
+// checkInputUnused returns an error if standard input has a caption that was not sent. px does not read that input
+// unasked, because in a shell loop it may be the list of further files, and in a CI job it may never end.
+func checkInputUnused(c *cli.Context, file *pipe.File) error {
+	in, isLocal := c.App.Reader.(*os.File)
+	if !isLocal || isFileInInput(c) || c.Args().Present() || !hasUnreadInput(in) {
+		return nil
+	}
+	return fmt.Errorf("%q was sent, but standard input was not; to send it as the caption, end the command with -, "+
+		"or to ignore it, add </dev/null", file.Name)
+}
+
+// hasUnreadInput reports whether in is a pipe that has data, or a file with content that no process has begun to read.
+func hasUnreadInput(in *os.File) bool {
+	info, err := in.Stat()
+	if err != nil || info.Mode()&os.ModeCharDevice != 0 {
+		return false
+	}
+	if !info.Mode().IsRegular() {
+		return pipeHasData(in)
+	}
+	offset, err := in.Seek(0, io.SeekCurrent)
+	return err == nil && offset == 0 && info.Size() > 0
 }
 
 // uploaderName returns the account that shares a file: the SSH user, else --user, else the last user of px client.

@@ -188,7 +188,11 @@ func (s *sshServer) run(ctx context.Context, printReady func(ready string)) (err
 // runRemoteCommand runs a command received over SSH.
 func runRemoteCommand(ctx context.Context, s sshd.Script) (exit int) {
 	v := &remoteUser{user: s.User, logIn: s.LogIn, in: s.In, out: s.Out, errs: s.Errs, zone: s.Zone}
-	return v.run(ctx, splitRemoteCommand(s.Line))
+	args, err := splitRemoteCommand(s.Line)
+	if err != nil {
+		return exitCode(ctx, err, s.Errs)
+	}
+	return v.run(ctx, args)
 }
 
 // startEmbeddedSSH starts a gateway at the --ssh address of px up. The gateway runs until ctx is cancelled, and wait blocks

@@ -136,6 +136,15 @@ func printRecordAt(c *cli.Context, pos comms.Position, prefix, room string, r co
 		_, err = fmt.Fprintf(c.App.Writer, "%s%s * %s set the topic: %s\n", prefix, at.Format("15:04"), author, markup.Clean(r.Content))
 	default:
 		_, err = fmt.Fprintln(c.App.Writer, prefix+strings.ReplaceAll(textio.FormatMessage(at, author, r.Content), "\n", "\n"+prefix))
+		printDownloadHint(c, room, r)
 	}
 	return err
+}
+
+// printDownloadHint prints the command that downloads a message's file, if it has one. The hint goes to standard error,
+// so that scripts read one line per message. px tail prints it only on a terminal, because its errors may go to a log.
+func printDownloadHint(c *cli.Context, room string, r comms.Record) {
+	if file, ok := r.Fields.File(); ok && (c.Command.Name == "search" || cmdline.IsTerminal(c.App.ErrWriter)) {
+		fmt.Fprintf(c.App.ErrWriter, "px: to download %q, run px get %s %d > FILE\n", file.Name, room, r.Seq)
+	}
 }

@@ -19,6 +19,12 @@ func ConvertCR(text string) string {
 	return strings.ReplaceAll(text, "\r", "\n")
 }
 
+// NormalizeLineEnds replaces each CR LF and each other CR with LF. It suits configuration files, which have no progress
+// bars, but may have been edited on several systems.
+func NormalizeLineEnds(text string) string {
+	return strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text)
+}
+
 // maxLookahead is how many bytes after the first CR a stream is searched for an LF.
 const maxLookahead = 4 << 20
 

@@ -81,7 +81,7 @@ var assignment = regexp.MustCompile(`^(?:export\s+)?([A-Za-z_]\w*)[ \t]*=[ \t]*`
 // parseEnvFile returns the PX_ variables of a file in the format of systemd's EnvironmentFile. Errors never quote the
 // file, which may contain secrets.
 func parseEnvFile(text string) (map[string]string, error) {
-	text = strings.ReplaceAll(text, "\r\n", "\n")
+	text = textfile.NormalizeLineEnds(text)
 	variables := map[string]string{}
 	for rest := text; ; {
 		if rest = strings.TrimLeft(rest, " \t\n"); rest == "" {

@@ -14,6 +14,8 @@ func TestParseEnvFile(t *testing.T) {
 		" export PX_A = a b \nPX_B=1\nPX_B=$HOME # x": "map[PX_A:a b PX_B:$HOME # x]",
 		`PX_A=" a \"b\" \n "`:                         `map[PX_A: a "b" \n ]`,
 		"PX_A='a\\\nb'\nPX_B=a\\\nb":                  "map[PX_A:a\\\nb PX_B:ab]",
+		"# old Mac\rPX_A=1\rPX_B=2\r":                 "map[PX_A:1 PX_B:2]",
+		"# mixed\rPX_A=1\r\nPX_B=2\n":                 "map[PX_A:1 PX_B:2]",
 		"PX_A=1\nhunter2":                             "line 2: expected NAME=VALUE",
 		"\n\nPX_A=\"hunter2":                          "line 3: the closing quote is missing",
 	} {

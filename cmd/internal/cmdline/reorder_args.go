@@ -52,7 +52,7 @@ func flagsFirstAfterEnvFile(app *cli.App, args []string) ([]string, error) {
 func reorder(app *cli.App, command *cli.Command, args []string) ([]string, error) {
 	head, flags, rest := args[:2:2], []string{}, []string{}
 	takesText := slices.Contains([]string{"send", "edit", "search"}, command.Name)
-	hasRoomFlag := false
+	hasRoomFlag, hasFile := false, false
 	for i := 2; i < len(args); i++ {
 		known, takesValue := KnownFlag(command, args[i])
 		text := command.Name == "send" && len(rest) > 0 || command.Name == "edit" && len(rest) > 2
@@ -91,7 +91,10 @@ func reorder(app *cli.App, command *cli.Command, args []string) ([]string, error
 				return nil, Usagef("--room %q: a room name cannot begin with a dash", room)
 			}
 			rest, hasRoomFlag = slices.Insert(rest, 0, room), true
+		case command.Name == "send" && known && FlagName(args[i]) == "file" && hasFile:
+			return nil, Usagef("--file can be given only once; run px send once for each file")
 		case known || looksLikeFlag(args[i]) && !isFreeText(command, len(rest)):
+			hasFile = hasFile || FlagName(args[i]) == "file"
 			flags = append(flags, withCurrentName(command, args[i]))
 			if takesValue {
 				i++
@@ -101,8 +104,10 @@ func reorder(app *cli.App, command *cli.Command, args []string) ([]string, error
 			rest = append(rest, args[i])
 		}
 	}
-	if command.Name == "send" && slices.Equal(rest, []string{"-"}) {
-		rest = nil // "px send -" reads standard input, like "px send". "px send -- -" sends a dash.
+	if command.Name == "send" && slices.Equal(rest, []string{"-"}) && !hasFile {
+		// "px send -" reads standard input, like "px send". "px send -- -" sends a dash. With --file, only the dash
+		// makes px read standard input.
+		rest = nil
 	}
 	return slices.Concat(head, flags, rest), nil
 }

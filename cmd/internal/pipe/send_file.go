@@ -14,6 +14,8 @@ import (
 // File is a file for Send to share.
 type File struct {
 	Name string
+	// CaptionInInput makes Send post the lines of SendOptions.Input after the file.
+	CaptionInInput bool
 	// Open returns the content. It is called after the room is joined, because it may read a long stream.
 	Open func() (io.ReadSeekCloser, error)
 	// Progress is called during the upload, and Uploaded after it, whether or not it succeeded.
@@ -21,7 +23,7 @@ type File struct {
 	Uploaded func()
 }
 
-// sendFile uploads and posts opts.File, and then sends the text, if there is one, as a second message.
+// sendFile uploads and posts opts.File, and then sends the caption, if there is one.
 func (s *sender) sendFile(acks <-chan client.Message, refusals <-chan client.SendFailed) error {
 	p, err := s.upload()
 	if err != nil {
@@ -33,7 +35,7 @@ func (s *sender) sendFile(acks <-chan client.Message, refusals <-chan client.Sen
 	select {
 	case m := <-acks:
 		s.messages, s.newest = 1, m.Seq
-		if err := s.opts.Stored(m); err != nil || s.text == "" {
+		if err := s.opts.Stored(m); err != nil || s.text == "" && !s.opts.File.CaptionInInput {
 			return err
 		}
 		return s.run(acks, refusals)

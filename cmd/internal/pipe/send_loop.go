@@ -154,9 +154,12 @@ func (s *sender) postLine(line textio.InputLine) {
 	if s.replyTo.Seq != 0 && s.messages == 1 {
 		p.Content, p.Answers = s.replyTo.Content(line.Text), s.replyTo.Seq
 	}
-	// Only the first message can be an @here, so that the room's limit never rejects the lines of a piped log.
-	if s.messages == 1 && comms.RoomPeople(p.Room) == nil && comms.MentionsHere(line.Text) {
+	// Only the first text can be an @here, so that the room's limit never rejects the lines of a piped log.
+	isFirstText := s.messages == 1 || s.messages == 2 && s.opts.File != nil
+	if mentionsHere := comms.MentionsHere(line.Text); isFirstText && comms.RoomPeople(p.Room) == nil && (mentionsHere || s.opts.Here) {
 		switch {
+		case !mentionsHere:
+			fmt.Fprintln(s.opts.Notices, "px: --here notifies no one, because the first message does not contain @here")
 		case !s.opts.Here:
 			fmt.Fprintln(s.opts.Notices, "px: @here is sent as text and notifies no one; to notify the room, put --here before the text")
 		case !s.session.Own():
