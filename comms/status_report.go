@@ -53,6 +53,9 @@ type StatusReport struct {
 	NoAnonymousRead bool `json:"no_anonymous_read,omitempty"`
 
 	Pins []PartitionPin `json:"pins,omitempty"` // routers only: the pinned partitions
+
+	FileBytes int64 `json:"file_bytes,omitempty"` // routers only: bytes that uploaded files take in storage
+	FileSpace int64 `json:"file_space,omitempty"` // routers only: the limit on FileBytes; 0 if uploads are off
 }
 
 // PartitionPin assigns a partition to a shard whenever that shard is active.

@@ -36,7 +36,9 @@ func (r *Router) pollShardStatus(ctx context.Context) {
 // Status queries every shard and returns the status of the whole cluster. Other routers are not queried, because
 // nodes connect only to shards.
 func (r *Router) Status(ctx context.Context) comms.StatusReport {
-	return r.queryShards(ctx, time.Second, nil)
+	report := r.queryShards(ctx, time.Second, nil)
+	r.addFileSpace(ctx, &report)
+	return report
 }
 
 // queryShards implements Status. Shards that do not respond within timeout are marked as unknown. If focus is not

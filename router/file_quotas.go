@@ -105,12 +105,13 @@ func (q *uploadQuotas) reserve(ctx context.Context, opts FileOptions, user strin
 }
 
 // measureIfNeeded measures the store if the last measurement is old, or if it would reject the upload although files may
-// have been deleted since.
+// have been deleted since. size is 0 if there is no upload.
 func (q *uploadQuotas) measureIfNeeded(ctx context.Context, opts FileOptions, size int64, now time.Time) error {
 	q.measuring.Lock()
 	defer q.measuring.Unlock()
 	q.mu.Lock()
-	current, stored := now.Sub(q.measuredAt) < usageMaxAge && q.checkSpace(opts.Space, size) == nil, q.stored
+	current := now.Sub(q.measuredAt) < usageMaxAge && (size == 0 || q.checkSpace(opts.Space, size) == nil)
+	stored := q.stored
 	q.mu.Unlock()
 	if current {
 		return nil
@@ -128,6 +129,13 @@ func (q *uploadQuotas) measureIfNeeded(ctx context.Context, opts FileOptions, si
 		}
 	}
 	return nil
+}
+
+// used returns the size of the store according to the last measurement, plus what this router has stored since.
+func (q *uploadQuotas) used() int64 {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.usage.Bytes + q.stored - q.storedThen
 }
 
 // checkSpace returns an error if the store has no room for size more bytes. The caller holds mu.

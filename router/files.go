@@ -20,6 +20,8 @@ type FileOptions struct {
 	Store    filestore.Store // nil disables files
 	Space    int64           // limit on the bytes in Store; 0 rejects uploads
 	SpoolDir string          // holds uploads until they are verified; empty: the system's temporary directory
+	// MayPost returns a *comms.Error if the user may not post in the room. It is required if Store is set.
+	MayPost func(ctx context.Context, room string, user comms.Person) error
 	// Prepare is called before each upload. It fails while the cluster has nodes that do not support files. It may be
 	// nil.
 	Prepare func(context.Context) error
@@ -78,6 +80,9 @@ func (c *conn) putFile(command comms.PutFile, tag string) (reason string) {
 	if err == nil && hex.EncodeToString(hash.Sum(nil)) != command.SHA256 {
 		err = errChecksum
 	}
+	if err == nil { // The user may have been muted during a slow upload.
+		err = c.checkMayPost(command)
+	}
 	if err == nil {
 		err = c.router.opts.Files.Store.Put(c.ctx, c.uploadKey(command), command.Size, io.NewSectionReader(spool, 0, command.Size))
 	}
@@ -101,11 +106,11 @@ func (c *conn) admitUpload(command comms.PutFile) (head uint64, release func(sto
 	case c.key == "":
 		return 0, nil, errGuestUpload
 	}
-	if err := c.router.opts.Names.CheckPolicy(c.user, c.key); err != nil {
-		return 0, nil, err
-	}
 	page, err := c.readAsUser(comms.History{Room: command.Room, Before: comms.MaxSeq, Limit: 1})
 	if err != nil {
+		return 0, nil, err
+	}
+	if err := c.checkMayPost(command); err != nil {
 		return 0, nil, err
 	}
 	endTransfer, err := c.router.transfers.begin(c.user)
@@ -113,7 +118,7 @@ func (c *conn) admitUpload(command comms.PutFile) (head uint64, release func(sto
 		return 0, nil, err
 	}
 	// The retry of a completed upload takes no space, and must succeed even if that upload exhausted a quota.
-	if info, err := opts.Store.Stat(c.ctx, c.uploadKey(command)); err == nil && info.Complete && info.Size == command.Size {
+	if c.isStored(command) {
 		return page.Head, func(bool) { endTransfer() }, nil
 	}
 	endUpload, err := c.router.uploads.reserve(c.ctx, opts, c.user, command.Size, time.Now())
@@ -134,6 +139,24 @@ func (c *conn) admitUpload(command comms.PutFile) (head uint64, release func(sto
 	return page.Head, release, nil
 }
 
+// checkMayPost returns an error if the shard would reject the upload's message, whose file would then take space for
+// hours. The retry of a completed upload passes, because its message may be stored already.
+func (c *conn) checkMayPost(command comms.PutFile) error {
+	ctx, cancel := context.WithTimeout(c.ctx, accessTimeout)
+	defer cancel()
+	err := c.router.opts.Files.MayPost(ctx, command.Room, comms.Person{User: c.user, Key: c.key})
+	if err != nil && c.isStored(command) {
+		return nil
+	}
+	return err
+}
+
+// isStored reports whether an upload is the retry of a completed one.
+func (c *conn) isStored(command comms.PutFile) bool {
+	info, err := c.router.opts.Files.Store.Stat(c.ctx, c.uploadKey(command))
+	return err == nil && info.Complete && info.Size == command.Size
+}
+
 // getFile sends the file of a message that the user may read.
 func (c *conn) getFile(command comms.GetFile, tag string) {
 	if err := c.streamFile(command, tag); err != nil {
@@ -145,7 +168,7 @@ func (c *conn) streamFile(command comms.GetFile, tag string) error {
 	if !c.helloDone {
 		return errHelloFirst
 	}
-	page, err := c.readAsUser(comms.History{Room: command.Room, From: command.Seq, Limit: 1})
+	page, err := c.readMessage(command)
 	if err != nil {
 		return err
 	}
@@ -186,6 +209,24 @@ func (c *conn) streamFile(command comms.GetFile, tag string) error {
 	return nil
 }
 
+// readMessage reads the page with the message of a download. A user who has lost access to a room can still read their own
+// messages with files, as with px user export.
+func (c *conn) readMessage(command comms.GetFile) (comms.HistoryPage, error) {
+	query := comms.History{Room: command.Room, From: command.Seq, Limit: 1}
+	page, err := c.readAsUser(query)
+	if err == nil || c.key == "" || comms.Retryable(comms.AsError(err).Code) {
+		return page, err
+	}
+	if c.router.opts.Names.CheckLogin(c.user, c.key) != nil || comms.IsHookKey(c.key) {
+		return page, err
+	}
+	unchecked, _ := c.readAs(comms.Person{}, query) // After a failure, the page is empty.
+	if message, _, noFile := fileMessage(unchecked, command.Seq); noFile == nil && message.User == c.user && message.Own {
+		return unchecked, nil
+	}
+	return page, err
+}
+
 // fileMessage finds message seq in a history page, and returns it with its file.
 func fileMessage(page comms.HistoryPage, seq uint64) (comms.Record, comms.File, error) {
 	why := "there is no such message in this room"
@@ -221,9 +262,14 @@ func (c *conn) transferOwner() string {
 // readAsUser reads a page of history with the user's permissions. The shard thereby decides who has access to a room's
 // files.
 func (c *conn) readAsUser(query comms.History) (comms.HistoryPage, error) {
+	return c.readAs(comms.Person{User: c.user, Key: c.key}, query)
+}
+
+// readAs reads a page of history for a user, or with the router's own permissions if reader is zero.
+func (c *conn) readAs(reader comms.Person, query comms.History) (comms.HistoryPage, error) {
 	ctx, cancel := context.WithTimeout(c.ctx, accessTimeout)
 	defer cancel()
-	page, err := c.router.relay().Session().History(ctx, comms.Person{User: c.user, Key: c.key}, query)
+	page, err := c.router.relay().Session().History(ctx, reader, query)
 	if refused, ok := errors.AsType[*client.RefusedError](err); ok {
 		return page, &comms.Error{Code: refused.Code, Message: refused.Message, Retry: refused.Retry.Milliseconds()}
 	}

@@ -104,6 +104,10 @@ func writeMetrics(w io.Writer, report comms.StatusReport, missing []string, read
 			}
 		}
 	}
+	begin("px_file_bytes", "gauge", "Bytes that uploaded files take in storage. Replicas are not counted.")
+	fmt.Fprintln(w, "px_file_bytes", report.FileBytes)
+	begin("px_file_space_bytes", "gauge", "The router's limit on px_file_bytes, set with --file-space. 0 if uploads are off.")
+	fmt.Fprintln(w, "px_file_space_bytes", report.FileSpace)
 	begin("px_store_seconds", "histogram", "Time in seconds from when a shard accepts a message or topic change until the shard has stored it.")
 	for i := range report.Members {
 		m := &report.Members[i]

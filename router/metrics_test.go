@@ -88,6 +88,12 @@ px_memory_bytes{name="s\"1\\",role="shard",boot="b"} 4096
 # HELP px_certificate_days Days until the node's TLS certificate expires. The value is negative if the certificate has expired.
 # TYPE px_certificate_days gauge
 px_certificate_days{name="s\"1\\",role="shard",boot="b"} 30
+# HELP px_file_bytes Bytes that uploaded files take in storage. Replicas are not counted.
+# TYPE px_file_bytes gauge
+px_file_bytes 0
+# HELP px_file_space_bytes The router's limit on px_file_bytes, set with --file-space. 0 if uploads are off.
+# TYPE px_file_space_bytes gauge
+px_file_space_bytes 0
 # HELP px_store_seconds Time in seconds from when a shard accepts a message or topic change until the shard has stored it.
 # TYPE px_store_seconds histogram
 px_store_seconds_bucket{name="s\"1\\",role="shard",boot="b",le="0.0002"} 0

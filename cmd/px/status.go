@@ -24,6 +24,7 @@ const statusHelp = `See px help monitoring and px help troubleshooting.
   partitions  the number of partitions, which are groups of rooms that move between shards together
   table  the version ID of the router's partition table, which assigns partitions to shards
   members  an array with one object per node
+  file_bytes, file_space  the bytes that uploaded files take, and their limit; omitted if 0
 
 Each node's object has these keys:
   name, role  the node's name, and its role: "router" or "shard"
@@ -60,7 +61,7 @@ func statusCommand() *cli.Command {
 				if report.Door != "" {
 					fmt.Printf("door: %s\n", describeRegistration(report.Door))
 				}
-				return cmp.Or(printNodes(os.Stdout, report), printPins(os.Stdout, report), printFaults(os.Stdout, report.Faults))
+				return cmp.Or(printNodes(os.Stdout, report), printPins(os.Stdout, report), printFileSpace(os.Stdout, report), printFaults(os.Stdout, report.Faults))
 			})
 		},
 	}
@@ -85,6 +86,19 @@ func printNodes(to io.Writer, report comms.StatusReport) error {
 			fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\n", m.Name, m.Role, state, m.Client, numbers)
 		}
 	})
+}
+
+// printFileSpace prints the space that uploaded files take, if there are any.
+func printFileSpace(to io.Writer, report comms.StatusReport) error {
+	if report.FileBytes == 0 {
+		return nil
+	}
+	limit := " of " + comms.FormatSize(report.FileSpace)
+	if report.FileSpace == 0 {
+		limit = "; uploads are off"
+	}
+	_, err := fmt.Fprintf(to, "\nfile space used: %s%s\n", comms.FormatSize(report.FileBytes), limit)
+	return err
 }
 
 // printFaults prints one line per cluster fault.

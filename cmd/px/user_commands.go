@@ -83,7 +83,11 @@ func userCommand() *cli.Command {
 				Name: "export", Usage: "print all data that the cluster stores about a user",
 				UsageText:   "px user export [OPTIONS] NAME\nexample: px user export ada > ada.jsonl",
 				Description: "Prints one JSON object per line. " + requiresOwnKey,
-				Flags:       append(secretOnlyFlags(), cmdline.JSONFlag("no effect: the output is always JSON")), Action: withAccountName(exportUser),
+				Flags: slices.Concat([]cli.Flag{
+					&cli.StringFlag{Name: "files", Usage: "also save the files that the user has uploaded in the directory `DIR`. With the cluster secret, this requires access to storage, through --data or --store"},
+					cmdline.JSONFlag("no effect: the output is always JSON"), logLevelFlag("warn"),
+				}, secretOnlyFlags(), storeFlags()),
+				Action: withAccountName(exportUser),
 			}, {
 				Name: "delete", Usage: "delete an account and all of its messages",
 				UsageText: "px user delete [OPTIONS] NAME\nexample: px user delete ada --dry-run",

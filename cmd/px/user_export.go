@@ -31,6 +31,14 @@ func exportUser(c *cli.Context, name string) error {
 		return err
 	}
 	defer s.Close()
+	files := &userFiles{c: c, session: s}
+	if operator != nil {
+		closeStore, err := files.openStore()
+		if err != nil {
+			return err
+		}
+		defer closeStore()
+	}
 	for from := new(comms.Place); from != nil; {
 		var page comms.SaidPage
 		err := askWithTimeout(c, "", func(ctx context.Context) (err error) {
@@ -43,19 +51,19 @@ func exportUser(c *cli.Context, name string) error {
 			return err
 		})
 		if err == nil {
-			err = printUserData(c, page)
+			err = printUserData(c, page, files)
 		}
 		if err != nil {
 			return err
 		}
 		from = page.Next
 	}
-	return nil
+	return files.finish()
 }
 
 // printUserData prints one JSON object with a room's state entries about the user, such as roles, and one object per
 // record.
-func printUserData(c *cli.Context, page comms.SaidPage) error {
+func printUserData(c *cli.Context, page comms.SaidPage, files *userFiles) error {
 	out := json.NewEncoder(c.App.Writer)
 	out.SetEscapeHTML(false)
 	if len(page.Facts) > 0 {
@@ -71,13 +79,21 @@ func printUserData(c *cli.Context, page comms.SaidPage) error {
 		}
 	}
 	for _, r := range page.Records {
+		file, hasFile := r.Fields.File()
+		path := ""
+		if hasFile {
+			path = files.save(page.Room, r, file)
+		}
 		if err := out.Encode(struct {
 			Room string `json:"room"`
 			Seq  uint64 `json:"seq"`
 			Time string `json:"time"`
 			Kind string `json:"kind"`
 			Text string `json:"text"`
-		}{page.Room, r.Seq, timeInUserZone(c, r.Time).Format(time.RFC3339), r.Kind, r.Content}); err != nil {
+
+			File comms.File `json:"file,omitzero"`
+			Path string     `json:"path,omitempty"`
+		}{page.Room, r.Seq, timeInUserZone(c, r.Time).Format(time.RFC3339), r.Kind, r.Content, file, path}); err != nil {
 			return err
 		}
 	}

@@ -246,3 +246,49 @@ groups:
             {{ range printf "min by (name) (px_certificate_days{job=%q}) < 14" $labels.job | query | sortByLabel "name" -}}
             {{ .Labels.name }}: {{ .Value }} days
             {{ end }}
+      - alert: PxFileSpaceLow
+        expr: max by (job) (last_over_time(px_file_bytes[2m]) / (last_over_time(px_file_space_bytes[2m]) > 0)) > 0.9
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: Uploaded files take {{ $value | humanizePercentage }} of the file space
+          runbook: troubleshooting.md#pxfilespacelow
+
+  # Scrape the web gateways as a job of their own, named px_web or px_web-SOMETHING.
+  - name: px-web
+    rules:
+      - alert: PxWebGatewayDown
+        expr: up{job=~"px_web(-.+)?"} == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Prometheus cannot scrape the web gateway {{ $labels.instance }}
+          runbook: troubleshooting.md#pxwebgatewaydown
+      - alert: PxWebCertificateNotIssued
+        expr: last_over_time(px_web_acme_failing[2m]) == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: The web gateway {{ $labels.instance }} cannot obtain or renew its TLS certificate
+          runbook: troubleshooting.md#pxwebcertificatenotissued
+      # With --acme, the previous rule fires earlier, and a short-lived certificate is always close to its expiry.
+      - alert: PxWebCertificateExpires
+        expr: last_over_time(px_web_certificate_days[2m]) < 14 unless last_over_time(px_web_acme_failing[2m])
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: The TLS certificate of the web gateway {{ $labels.instance }} has {{ $value | humanize }} days left
+          runbook: troubleshooting.md#pxwebcertificateexpires
+      - alert: PxWebSessionsLow
+        expr: last_over_time(px_web_sessions[2m]) / last_over_time(px_web_max_sessions[2m]) > 0.9
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: The web gateway {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its sessions
+          runbook: troubleshooting.md#pxwebsessionslow
+      - alert: PxWebSessionCrashed
+        expr: increase(px_web_panics_total[30m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: A bug ended a browser session on the web gateway {{ $labels.instance }}
+          runbook: troubleshooting.md#pxwebsessioncrashed

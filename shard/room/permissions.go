@@ -63,6 +63,9 @@ func (f *Facts) Allowed(person *Person, action Action) error {
 	return nil
 }
 
+// AllowedToSend checks whether a person may send a message.
+func (f *Facts) AllowedToSend(person *Person) error { return f.Allowed(person, actMessage) }
+
 // allowedToPost checks whether a person who is not an owner may post in the room.
 func (f *Facts) allowedToPost(person *Person, role string, action Action) error {
 	speaks := f.Set[comms.FactGuests]

@@ -5,9 +5,12 @@ import (
 	"errors"
 	"strings"
 	"sync/atomic"
+	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/membership"
 	"positivity-exchange/router"
+	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -27,14 +30,14 @@ func (c Config) WithStorageDefaults(log roomlog.Log) Config {
 }
 
 // fileOptions returns a router's configuration for file transfers.
-func (c Config) fileOptions(log roomlog.Log) router.FileOptions {
+func (c Config) fileOptions(log roomlog.Log, names *accountCache) router.FileOptions {
 	storer, ok := log.(roomlog.FileStorer)
 	if !ok {
 		return router.FileOptions{}
 	}
 	space := max(c.WithStorageDefaults(log).FileSpace, 0)
 	var upgraded atomic.Bool
-	return router.FileOptions{Store: storer.Files(), Space: space, SpoolDir: c.Data, Prepare: func(ctx context.Context) error {
+	return router.FileOptions{Store: storer.Files(), Space: space, SpoolDir: c.Data, MayPost: names.mayPost, Prepare: func(ctx context.Context) error {
 		if upgraded.Load() {
 			return nil
 		}
@@ -46,4 +49,15 @@ func (c Config) fileOptions(log roomlog.Log) router.FileOptions {
 		}
 		return err
 	}}
+}
+
+// mayPost applies the rule by which a shard accepts or rejects a user's message; see router.FileOptions.
+func (n *accountCache) mayPost(ctx context.Context, name string, user comms.Person) error {
+	_, info, err := n.log.Head(ctx, membership.Partition(name), name)
+	if err != nil {
+		return err
+	}
+	facts := room.StoredFacts(name, info)
+	person := &room.Person{User: user.User, Key: user.Key, Standing: n.Directory}
+	return facts.WithoutExpiredSanctions(time.Now()).AllowedToSend(person)
 }
