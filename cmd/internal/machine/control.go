@@ -14,6 +14,8 @@ const (
 	Admit Endpoint[JoinRequest, Roster] = "/v1/admit"
 	// Sync exchanges reports between two machines.
 	Sync Endpoint[SyncRequest, Report] = "/v1/sync"
+	// GetCounts returns the counts of the machine's replicas, or none unless the machine has the given name.
+	GetCounts Endpoint[string, Counts] = "/v1/counts"
 	// Identify returns the name of the machine.
 	Identify Endpoint[struct{}, string] = "/v1/identify"
 	// List describes all machines.
@@ -49,6 +51,15 @@ type Report struct {
 	Progress string   `json:"progress,omitempty"` // state of the migration from SQLite; only from the first machine
 	Nodes    []string `json:"nodes,omitempty"`    // names of the machine's nodes that serve clients
 	Settings Settings `json:"settings,omitempty"`
+
+	Integrity Integrity `json:"integrity,omitzero"` // empty from releases that do not check their replicas
+}
+
+// Integrity is what a machine has found out about its own replicas.
+type Integrity struct {
+	State    string   `json:"state"`              // StateUp, StateChecking, StateDamaged or StateDiverged
+	Detail   string   `json:"detail,omitempty"`   // the progress of the check, or what is wrong
+	Diverged []string `json:"diverged,omitempty"` // the streams whose replica differs from the other two
 }
 
 // SyncRequest is the request for Sync.
@@ -82,16 +93,25 @@ type Status struct {
 	Name     string `json:"name"`
 	Addr     Addr   `json:"address"`
 	Store    bool   `json:"store"`
-	State    string `json:"state"`    // StateUp, StateDown or StateLeaving
+	State    string `json:"state"`    // one of the constants below
 	Replicas int    `json:"replicas"` // number of streams of which it has a replica
 	Leaders  int    `json:"leaders"`  // number of streams that it leads
+
+	Detail string `json:"detail,omitempty"` // see Integrity.Detail
 }
+
+// IsStoreHeld reports whether the machine is running, but does not start its store yet.
+func (s Status) IsStoreHeld() bool { return s.State == StateChecking || s.State == StateDamaged }
 
 // The values of Status.State.
 const (
 	StateUp      = "up"
 	StateDown    = "down"
 	StateLeaving = "leaving"
+
+	StateChecking = "checking" // it verifies its replicas before it starts its store
+	StateDamaged  = "damaged"  // its store stays stopped until it can be repaired
+	StateDiverged = "diverged" // its store runs, but a replica differs from the other two
 )
 
 // RejectedError is a machine's final answer that it will not execute a request. Repeating the request, or sending it to

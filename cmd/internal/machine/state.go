@@ -29,6 +29,9 @@ type State struct {
 	Replaces string `json:"replaces,omitempty"` // while Joining: the machine that this one replaces
 	Roster   Roster `json:"roster"`
 
+	Repairs   []Repair `json:"repairs,omitempty"`   // oldest first
+	Repairing bool     `json:"repairing,omitempty"` // the store's files belong to the name before the newest repair
+
 	Settings Settings `json:"settings,omitempty"` // inherited when the machine joined
 
 	// Only the first machine has these, to notice that it has replaced a cluster by accident.
@@ -107,6 +110,7 @@ type File struct {
 	dir string
 
 	writing sync.Mutex // serializes Update, so that readers never wait for the disk
+	final   bool       // UpdateForRestart has saved the state for the next process
 
 	mu      sync.Mutex
 	state   State
@@ -139,7 +143,7 @@ func (f *File) Update(edit func(*State)) error {
 	next := before
 	next.Roster = before.Roster.With() // copies the members
 	edit(&next)
-	if reflect.DeepEqual(next, before) {
+	if f.final || reflect.DeepEqual(next, before) {
 		return nil
 	}
 	if err := next.Save(f.dir); err != nil {
@@ -150,4 +154,16 @@ func (f *File) Update(edit func(*State)) error {
 	close(f.changed)
 	f.state, f.changed = next, make(chan struct{})
 	return nil
+}
+
+// UpdateForRestart saves a state that only the next process may use. This process keeps the current state, and must not
+// report the new one to other machines. Later updates have no effect.
+func (f *File) UpdateForRestart(edit func(*State)) error {
+	f.writing.Lock()
+	defer f.writing.Unlock()
+	next := f.State()
+	edit(&next)
+	err := next.Save(f.dir)
+	f.final = err == nil
+	return err
 }
