@@ -2,6 +2,10 @@
 // store.go. server_options.go configures the server, cluster_requests.go has the administrative requests, and
 // placement.go has the rules that decide where replicas and leaders belong.
 //
+// NATS verifies a message only when it reads it, and drops damaged data without telling the other replicas. check.go
+// therefore verifies a store before it starts, scrub.go while it runs, and inventory.go notices lost files. They rely on
+// the server's directory layout and on the warnings in damage.go, but parse none of its files.
+//
 // Elections are left to NATS, which waits 4 to 9 s after losing a leader. px only asks leaders to step down: before an
 // orderly stop, to balance the stores, and when another replica reaches more stores than the leader does.
 //

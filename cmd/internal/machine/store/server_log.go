@@ -22,6 +22,7 @@ var routineMessages = []string{
 // serverLog passes the NATS server's log to px's.
 type serverLog struct {
 	logger   *slog.Logger
+	onDamage func(reason string)   // may be nil
 	fatal    atomic.Pointer[error] // The embedded server keeps running after Fatalf, so px has to stop it.
 	stopping atomic.Bool           // The server warns about its own shutdown.
 }
@@ -32,6 +33,9 @@ func (l *serverLog) log(level slog.Level, format string, args []any) {
 		level = slog.LevelDebug
 	}
 	l.logger.Log(context.Background(), level, "embedded NATS server: "+text)
+	if l.onDamage != nil && damageWarning.MatchString(text) {
+		l.onDamage(text)
+	}
 }
 
 func (l *serverLog) Noticef(format string, args ...any) { l.log(slog.LevelDebug, format, args) }

@@ -27,6 +27,10 @@ type Options struct {
 	Roster    func() machine.Roster // returns the current roster
 	Keys      *machine.Keys
 	Logger    *slog.Logger
+
+	// OnDamage is called when NATS has read damaged data, possibly with its locks held. If it returns, NATS drops the
+	// data and continues. It may be nil.
+	OnDamage func(reason string)
 }
 
 // Store is a running NATS server. It is safe for concurrent use, except that RefreshRoutes, CloseRoutesExcept
@@ -42,20 +46,14 @@ type Store struct {
 
 // Start starts the server and recovers its data. It does not wait for other stores.
 func Start(opts Options) (*Store, error) {
-	s := &Store{opts: opts, clientTLS: opts.Keys.TLS(), routeTLS: newRouteTLS(opts.Keys, opts.Roster), log: &serverLog{logger: opts.Logger}}
+	s := &Store{opts: opts, clientTLS: opts.Keys.TLS(), routeTLS: newRouteTLS(opts.Keys, opts.Roster)}
+	s.log = &serverLog{logger: opts.Logger, onDamage: opts.OnDamage}
 	s.routes = s.wantedRoutes()
 	var err error
 	if s.server, err = server.NewServer(s.serverOptions()); err != nil {
 		return nil, fmt.Errorf("cannot start the embedded NATS server: %w", err)
 	}
-	s.server.SetLogger(s.log, false, false)
-	s.server.Start()
-	for s.log.err() == nil && !s.server.ReadyForConnections(100*time.Millisecond) {
-	}
-	if err = s.log.err(); err == nil {
-		s.rooms, err = s.connect()
-	}
-	if err == nil {
+	if err = s.start(); err == nil {
 		s.system, err = s.connect(nats.UserInfo(systemUser, systemUser))
 	}
 	if err != nil {
@@ -63,6 +61,18 @@ func Start(opts Options) (*Store, error) {
 		return nil, err
 	}
 	return s, nil
+}
+
+// start starts the server, and connects to the account of the rooms.
+func (s *Store) start() (err error) {
+	s.server.SetLogger(s.log, false, false)
+	s.server.Start()
+	for s.log.err() == nil && !s.server.ReadyForConnections(100*time.Millisecond) {
+	}
+	if err = s.log.err(); err == nil {
+		s.rooms, err = s.connect()
+	}
+	return err
 }
 
 func (s *Store) connect(opts ...nats.Option) (*nats.Conn, error) {

@@ -1,0 +1,257 @@
+package store
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/nats-io/nats-server/v2/server"
+	"github.com/nats-io/nats.go"
+
+	"positivity-exchange/cmd/internal/machine"
+)
+
+// indexFile is where NATS summarizes the message files in the same directory.
+const indexFile = "index.db"
+
+// Limits for one request of Check.
+const (
+	checkMessages, checkBytes = 20_000, 8 << 20
+	checkTimeout              = 5 * time.Minute
+)
+
+// Findings is the result of a Check that has found no proof of damage.
+type Findings struct {
+	Counts machine.Counts // without positions in the Raft logs, which only a running store has
+	// Suspects are the streams that have lost a file, part of a file or messages since the last inventory. Deletions just
+	// before a crash look the same, so only the other replicas can tell whether that is damage.
+	Suspects []string
+}
+
+// Check verifies the stopped store in a data directory before it can vote, lead or answer a read.
+type Check struct {
+	Dir      string
+	OnDamage func(reason string) // required; see Options.OnDamage
+
+	done, total atomic.Int64 // bytes
+}
+
+// Percent returns how much of the store Run has read. It may be called concurrently with Run.
+func (c *Check) Percent() int { return int(100 * c.done.Load() / max(c.total.Load(), 1)) }
+
+// Run reads every message. It returns a *DamageError if it can prove that data is lost.
+func (c *Check) Run(ctx context.Context) (Findings, error) {
+	storeDir := filepath.Join(c.Dir, subdirectory)
+	files, err := listAllFiles(storeDir)
+	if err != nil {
+		return Findings{}, err
+	}
+	saved := loadInventory(storeDir)
+	if err := saved.prepare(storeDir, files); err != nil {
+		return Findings{}, err
+	}
+	found := Findings{Counts: machine.Counts{}}
+	if len(files) == 0 {
+		return found, nil
+	}
+	unreadable, err := c.readStreams(ctx, storeDir, files, found.Counts)
+	if err != nil { // NATS cannot open a stream that has an unreadable sector.
+		return Findings{}, errors.Join(err, findUnreadable(ctx, storeDir, files))
+	}
+	for _, stream := range slices.Sorted(maps.Keys(files)) {
+		now, err := listFiles(storeDir, stream)
+		if err == nil && unreadable[stream] { // This alone is no proof: an outdated index may list a deleted message.
+			err = verifyFiles(ctx, storeDir, stream, now)
+		}
+		if err != nil {
+			return Findings{}, err
+		}
+		for name, synced := range saved.Streams[stream] {
+			if files[stream][name] >= synced && now[name] < synced { // NATS has truncated more than a torn write.
+				return Findings{}, damagedRecord(storeDir, stream, name, now[name])
+			}
+		}
+		if unreadable[stream] || saved.Streams[stream].largerThan(now) != "" {
+			found.Suspects = append(found.Suspects, stream)
+		}
+	}
+	return found, nil
+}
+
+func listAllFiles(storeDir string) (map[string]fileSizes, error) {
+	streams, err := streamNames(storeDir)
+	if err != nil {
+		return nil, err
+	}
+	files := map[string]fileSizes{}
+	for _, stream := range streams {
+		if files[stream], err = listFiles(storeDir, stream); err != nil {
+			return nil, err
+		}
+	}
+	return files, nil
+}
+
+// prepare returns a *DamageError if a file has shrunk since an orderly stop. Otherwise it readies the files for NATS.
+func (v inventory) prepare(storeDir string, files map[string]fileSizes) error {
+	if !v.Stopped {
+		return v.removeIndexes(storeDir)
+	}
+	hasRun := false // A release that keeps no inventory may have run since.
+	for stream, sizes := range files {
+		hasRun = hasRun || sizes.largerThan(v.Streams[stream]) != ""
+	}
+	for stream, sizes := range v.Streams {
+		if name := sizes.largerThan(files[stream]); name != "" && !hasRun {
+			path := filepath.Join(messagesDir(storeDir, stream), name)
+			return &DamageError{Reason: path + " has shrunk or vanished since px stopped"}
+		}
+	}
+	v.Stopped = false
+	return v.save(storeDir)
+}
+
+// removeIndexes makes NATS rebuild its indexes from the message files after a crash. When NATS loads an index, it forgets
+// the files that have only deleted messages, but leaves them on disk. When it then replays its Raft log, it appends to
+// those files as if they were new, and the replica keeps messages that the other replicas delete.
+func (v inventory) removeIndexes(storeDir string) error {
+	for stream := range v.Streams {
+		if err := os.Remove(filepath.Join(messagesDir(storeDir, stream), indexFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	return nil
+}
+
+// readStreams fills in counts, and returns the streams whose index lists messages that cannot be read.
+//
+// A clustered replica answers reads only after it has joined its group, and may then become the leader. A standalone
+// server refuses replicated streams. Each replica's messages are therefore linked into an unreplicated stream.
+func (c *Check) readStreams(
+	ctx context.Context, storeDir string, files map[string]fileSizes, counts machine.Counts,
+) (unreadable map[string]bool, err error) {
+	scratch, err := startScratch(storeDir, func(reason string) { // Name the file, and not its link.
+		c.OnDamage(strings.ReplaceAll(reason, filepath.Join(storeDir, scratchSubdirectory), storeDir))
+	})
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, scratch.close()) }()
+	bytes := map[string]int64{}
+	for stream, sizes := range files {
+		for _, size := range sizes {
+			bytes[stream] += size
+		}
+		c.total.Add(bytes[stream])
+	}
+	unreadable = map[string]bool{}
+	for stream := range files {
+		state, err := scratch.openLinked(ctx, storeDir, stream, files[stream])
+		if err != nil {
+			return nil, fmt.Errorf("stream %s: %w", stream, err)
+		}
+		before := c.done.Load()
+		read, err := scratch.readAll(ctx, stream, func(read uint64) {
+			c.done.Store(before + int64(float64(bytes[stream])*float64(read)/float64(max(state.Msgs, read, 1))))
+		})
+		if err != nil {
+			return nil, fmt.Errorf("stream %s: %w", stream, err)
+		}
+		c.done.Store(before + bytes[stream])
+		unreadable[stream] = read < state.Msgs
+		state.Msgs = read
+		counts[stream] = countOf(state)
+	}
+	return unreadable, nil
+}
+
+// openLinked opens a stream on links to the store's message files. It copies their index, because the store must not get
+// the one that the scratchServer writes; see removeIndexes.
+func (s *scratchServer) openLinked(ctx context.Context, storeDir, stream string, files fileSizes) (server.StreamState, error) {
+	links := messagesDir(s.dir, stream)
+	dir, err := filepath.Abs(messagesDir(storeDir, stream))
+	if err = errors.Join(err, os.MkdirAll(links, 0o700)); err != nil {
+		return server.StreamState{}, err
+	}
+	for name := range files {
+		if err := os.Symlink(filepath.Join(dir, name), filepath.Join(links, name)); err != nil {
+			return server.StreamState{}, err
+		}
+	}
+	if index, err := os.ReadFile(filepath.Join(dir, indexFile)); err == nil { // NATS can do without it.
+		if err := os.WriteFile(filepath.Join(links, indexFile), index, 0o600); err != nil {
+			return server.StreamState{}, err
+		}
+	}
+	return s.open(ctx, stream)
+}
+
+// readAll returns the number of readable messages in a stream. NATS skips those with a wrong checksum.
+func (s *scratchServer) readAll(ctx context.Context, stream string, progress func(read uint64)) (read uint64, err error) {
+	replies, err := s.store.rooms.SubscribeSync(nats.NewInbox())
+	if err != nil {
+		return 0, err
+	}
+	defer func() { err = errors.Join(err, replies.Unsubscribe()) }()
+	for last := uint64(0); ctx.Err() == nil; progress(read) {
+		body, err := json.Marshal(server.JSApiMsgGetRequest{
+			Seq: last + 1, NextFor: ">", Batch: checkMessages, MaxBytes: checkBytes, NoHeaders: true,
+		})
+		if err == nil {
+			err = s.store.rooms.PublishRequest(fmt.Sprintf(server.JSDirectMsgGetT, stream), replies.Subject, body)
+		}
+		if err != nil {
+			return 0, err
+		}
+		m, err := replies.NextMsg(checkTimeout)
+		for ; err == nil && m.Header.Get("Status") == ""; read++ {
+			m, err = replies.NextMsg(checkTimeout)
+		}
+		if err != nil || m.Header.Get("Status") == "404" {
+			return read, err
+		}
+		if last, err = strconv.ParseUint(m.Header.Get(server.JSLastSequence), 10, 64); err != nil {
+			return 0, fmt.Errorf("unexpected reply %v", m.Header)
+		}
+	}
+	return 0, ctx.Err()
+}
+
+// findUnreadable returns a *DamageError if the disk cannot read one of the files.
+func findUnreadable(ctx context.Context, storeDir string, files map[string]fileSizes) error {
+	for stream, sizes := range files {
+		for name := range sizes {
+			if _, err := readMessageFile(storeDir, stream, name); ctx.Err() != nil || isDamage(err) {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// verifyFiles returns a *DamageError if a file of a stopped store has a wrong checksum. NATS must have opened the stream,
+// which removes a record that a crash has torn.
+func verifyFiles(ctx context.Context, storeDir, stream string, files fileSizes) (err error) {
+	v := verifier{storeDir: storeDir}
+	defer func() { err = errors.Join(err, v.close()) }()
+	for name := range files {
+		found, err := v.verify(ctx, stream, name, verifiedFile{})
+		if err != nil {
+			return err
+		}
+		if found.isDamaged() {
+			return damagedRecord(storeDir, stream, name, found.intact)
+		}
+	}
+	return nil
+}

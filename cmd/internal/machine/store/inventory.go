@@ -1,0 +1,191 @@
+package store
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/nats-io/nats-server/v2/server"
+
+	"positivity-exchange/cmd/internal/machine"
+)
+
+// inventoryMaxAge is how long a file may grow before Update records its size again.
+const inventoryMaxAge = 30 * time.Second
+
+// streamsDir returns the directory in which a server with the given StoreDir has one directory per stream.
+func streamsDir(storeDir string) string {
+	return filepath.Join(storeDir, server.JetStreamStoreDir, roomsAccount, "streams")
+}
+
+// messagesDir returns the directory with a stream's message files.
+func messagesDir(storeDir, stream string) string {
+	return filepath.Join(streamsDir(storeDir), stream, "msgs")
+}
+
+// streamNames returns the streams that have a directory for message files.
+func streamNames(storeDir string) (names []string, err error) {
+	entries, err := os.ReadDir(streamsDir(storeDir))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	for _, e := range entries {
+		_, missing := os.Stat(messagesDir(storeDir, e.Name()))
+		if missing == nil && e.Name()[0] != '.' { // NATS prepends a dot before it deletes a stream.
+			names = append(names, e.Name())
+		}
+	}
+	return names, err
+}
+
+// fileSizes maps the names of a stream's message files to their sizes.
+type fileSizes map[string]int64
+
+// listFiles returns a stream's message files. The server may be deleting them.
+func listFiles(storeDir, stream string) (fileSizes, error) {
+	entries, err := os.ReadDir(messagesDir(storeDir, stream))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	sizes := fileSizes{}
+	for _, e := range entries {
+		if filepath.Ext(e.Name()) != ".blk" {
+			continue
+		}
+		info, err := e.Info()
+		if err == nil {
+			sizes[e.Name()] = info.Size()
+		} else if !errors.Is(err, fs.ErrNotExist) {
+			return nil, err
+		}
+	}
+	return sizes, nil
+}
+
+// largerThan returns a file that is smaller or missing in other, or "" if there is none.
+func (f fileSizes) largerThan(other fileSizes) string {
+	for _, name := range slices.Sorted(maps.Keys(f)) {
+		if f[name] > other[name] {
+			return name
+		}
+	}
+	return ""
+}
+
+// inventory is the content of inventoryFile.
+type inventory struct {
+	Stopped bool                 `json:"stopped,omitempty"` // it was taken after the server had stopped in order
+	Streams map[string]fileSizes `json:"streams"`
+}
+
+// loadInventory returns an empty inventory if the file is missing or unreadable, which only costs evidence.
+func loadInventory(storeDir string) inventory {
+	var saved inventory
+	data, err := os.ReadFile(filepath.Join(storeDir, inventoryFile))
+	if err != nil || json.Unmarshal(data, &saved) != nil || saved.Streams == nil {
+		return inventory{Streams: map[string]fileSizes{}}
+	}
+	return saved
+}
+
+func (v inventory) save(storeDir string) error {
+	data, err := json.Marshal(v)
+	if err != nil {
+		return err
+	}
+	return machine.WriteFile(storeDir, inventoryFile, string(data)+"\n")
+}
+
+// Inventory records how large a store's message files are, so that Check can notice a file that has shrunk or vanished.
+// NATS would take the missing messages for deleted ones. An Inventory is not safe for concurrent use.
+type Inventory struct {
+	storeDir string
+	saved    inventory
+	unsaved  bool
+	listed   map[string]listing
+}
+
+// listing identifies the state of a stream's directory when its files were last listed.
+type listing struct{ at, modified time.Time }
+
+// OpenInventory returns the inventory of the store in the data directory dir.
+func OpenInventory(dir string) *Inventory {
+	storeDir := filepath.Join(dir, subdirectory)
+	return &Inventory{storeDir: storeDir, saved: loadInventory(storeDir), listed: map[string]listing{}}
+}
+
+// Update records the files of a running store. The entries of the suspect streams stay, so that the next Check suspects
+// these streams again.
+func (v *Inventory) Update(suspects []string) error { return v.update(suspects, false) }
+
+// Close records the files of a store that has stopped in order. From then on, any loss is proof of damage.
+func (v *Inventory) Close(suspects []string) error {
+	clear(v.listed)
+	return v.update(suspects, len(suspects) == 0)
+}
+
+func (v *Inventory) update(suspects []string, stopped bool) error {
+	v.unsaved = v.unsaved || v.saved.Stopped != stopped
+	v.saved.Stopped = stopped
+	streams, err := streamNames(v.storeDir)
+	if err != nil {
+		return err
+	}
+	maps.DeleteFunc(v.saved.Streams, func(stream string, _ fileSizes) bool { // Its replica has moved to another machine.
+		gone := !slices.Contains(streams, stream) && !slices.Contains(suspects, stream)
+		v.unsaved = v.unsaved || gone
+		return gone
+	})
+	for _, stream := range streams {
+		if !slices.Contains(suspects, stream) {
+			err = errors.Join(err, v.updateStream(stream))
+		}
+	}
+	if err == nil && v.unsaved {
+		err = v.saved.save(v.storeDir)
+		v.unsaved = err != nil
+	}
+	return err
+}
+
+func (v *Inventory) updateStream(stream string) error {
+	dir := messagesDir(v.storeDir, stream)
+	info, err := os.Stat(dir)
+	if err != nil {
+		return err
+	}
+	if last := v.listed[stream]; last.modified.Equal(info.ModTime()) && time.Since(last.at) < inventoryMaxAge {
+		return nil
+	}
+	sizes, err := listFiles(v.storeDir, stream)
+	if err != nil {
+		return err
+	}
+	for name, size := range sizes {
+		if size == v.saved.Streams[stream][name] {
+			continue
+		}
+		// NATS syncs its Raft log and not these files, so a power failure could otherwise shrink them.
+		if err := syncFile(filepath.Join(dir, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("sync %s: %w", name, err)
+		}
+	}
+	v.unsaved = v.unsaved || !maps.Equal(sizes, v.saved.Streams[stream])
+	v.saved.Streams[stream] = sizes
+	v.listed[stream] = listing{at: time.Now(), modified: info.ModTime()}
+	return nil
+}
+
+func syncFile(path string) error {
+	f, err := os.OpenFile(path, os.O_RDWR, 0)
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Sync(), f.Close())
+}

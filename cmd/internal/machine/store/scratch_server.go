@@ -1,0 +1,99 @@
+package store
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+
+	"github.com/nats-io/nats-server/v2/server"
+)
+
+// scratchSubdirectory is where a scratchServer keeps its files within the store's directory.
+const scratchSubdirectory = "check"
+
+// scratchServer is a temporary NATS server without ports, which interprets message files for px.
+type scratchServer struct {
+	store *Store
+	dir   string
+}
+
+// startScratch starts a scratchServer without streams.
+func startScratch(storeDir string, onDamage func(string)) (*scratchServer, error) {
+	dir := filepath.Join(storeDir, scratchSubdirectory)
+	if err := os.RemoveAll(dir); err != nil {
+		return nil, err
+	}
+	s := &Store{log: &serverLog{logger: slog.New(slog.DiscardHandler), onDamage: onDamage}}
+	var err error
+	s.server, err = server.NewServer(&server.Options{
+		DontListen: true, NoSigs: true, JetStream: true, DisableJetStreamBanner: true,
+		StoreDir: dir, JetStreamMaxStore: 1 << 60,
+	})
+	if err != nil {
+		return nil, err
+	}
+	scratch := &scratchServer{store: s, dir: dir}
+	if err := s.start(); err != nil {
+		return nil, errors.Join(err, scratch.close())
+	}
+	return scratch, nil
+}
+
+func (s *scratchServer) close() error {
+	s.store.shutdown()
+	return os.RemoveAll(s.dir)
+}
+
+// open creates an unreplicated stream, which adopts the message files that are already in its directory. Unless their
+// index is up to date, NATS reads them all, and truncates each at its first damaged record.
+func (s *scratchServer) open(ctx context.Context, stream string) (server.StreamState, error) {
+	config, err := json.Marshal(server.StreamConfig{Name: stream, Storage: server.FileStorage, AllowDirect: true})
+	if err != nil {
+		return server.StreamState{}, err
+	}
+	reply, err := s.store.rooms.RequestWithContext(ctx, fmt.Sprintf(server.JSApiStreamCreateT, stream), config)
+	if err != nil {
+		return server.StreamState{}, err
+	}
+	var created server.JSApiStreamCreateResponse
+	if err := cmp.Or(json.Unmarshal(reply.Data, &created), created.ToError()); err != nil {
+		return server.StreamState{}, err
+	}
+	return created.State, nil
+}
+
+// fileContent is what NATS finds in one message file.
+type fileContent struct {
+	intact   int64  // the number of bytes before the first damaged record
+	messages uint64 // includes messages whose deletion is recorded in a later file
+}
+
+// inspect opens a copy of a message file. The checksums depend on the names of the stream and the file.
+func (s *scratchServer) inspect(ctx context.Context, stream, file string, data []byte) (fileContent, error) {
+	dir := messagesDir(s.dir, stream)
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return fileContent{}, err
+	}
+	if err := os.WriteFile(filepath.Join(dir, file), data, 0o600); err != nil {
+		return fileContent{}, err
+	}
+	if _, err := s.open(ctx, stream); err != nil {
+		return fileContent{}, err
+	}
+	var info server.JSApiStreamInfoResponse
+	details := server.JSApiStreamInfoRequest{DeletedDetails: true} // NATS reports losses only with these details.
+	if err := request(ctx, s.store.rooms, fmt.Sprintf(server.JSApiStreamInfoT, stream), details, &info); err != nil {
+		return fileContent{}, err
+	}
+	content := fileContent{intact: int64(len(data)), messages: info.State.Msgs}
+	if lost := info.State.Lost; lost != nil {
+		content.intact -= int64(lost.Bytes)
+	}
+	_, err := s.store.rooms.RequestWithContext(ctx, fmt.Sprintf(server.JSApiStreamDeleteT, stream), nil)
+	return content, err
+}

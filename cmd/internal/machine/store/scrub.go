@@ -1,0 +1,153 @@
+package store
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"hash/maphash"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+	"time"
+
+	"positivity-exchange/cmd/internal/machine"
+	"positivity-exchange/resources/ctxtime"
+)
+
+// scrubRate is the number of bytes per second that a scrub reads.
+const scrubRate = 4 << 20
+
+// verifiedFile is the result of verifying a message file.
+type verifiedFile struct {
+	fileContent
+	size int64
+	hash uint64
+}
+
+func (f verifiedFile) isDamaged() bool { return f.intact < f.size }
+
+// readMessageFile returns a *DamageError if the disk reports an unreadable sector.
+func readMessageFile(storeDir, stream, name string) ([]byte, error) {
+	data, err := os.ReadFile(filepath.Join(messagesDir(storeDir, stream), name))
+	if errors.Is(err, syscall.EIO) {
+		return nil, &DamageError{Reason: err.Error()}
+	}
+	return data, err
+}
+
+// verifier verifies copies of message files. It starts a scratchServer when it first needs one.
+type verifier struct {
+	storeDir string
+	seed     maphash.Seed
+	scratch  *scratchServer
+}
+
+// verify reads a file. It returns known if the file is unchanged since then, which saves writing a copy.
+func (v *verifier) verify(ctx context.Context, stream, name string, known verifiedFile) (verifiedFile, error) {
+	data, err := readMessageFile(v.storeDir, stream, name)
+	if err != nil || len(data) == 0 {
+		return verifiedFile{}, err
+	}
+	if v.seed == (maphash.Seed{}) {
+		v.seed = maphash.MakeSeed()
+	}
+	found := verifiedFile{size: int64(len(data)), hash: maphash.Bytes(v.seed, data)}
+	if found.size == known.size && found.hash == known.hash {
+		return known, nil
+	}
+	if v.scratch == nil {
+		if v.scratch, err = startScratch(v.storeDir, nil); err != nil {
+			return found, err
+		}
+	}
+	found.fileContent, err = v.scratch.inspect(ctx, stream, name, data)
+	return found, err
+}
+
+func (v *verifier) close() (err error) {
+	if v.scratch != nil {
+		err = v.scratch.close()
+		v.scratch = nil
+	}
+	return err
+}
+
+// Scrubber verifies the message files of a running store, including those that no user reads. No request reads a
+// chosen replica, so it verifies copies of the files. It is not safe for concurrent use.
+type Scrubber struct {
+	verifier verifier
+	counts   func() machine.Counts
+	verified map[string]map[string]verifiedFile // by stream and file name
+}
+
+// NewScrubber returns a Scrubber for the store in the data directory dir. counts is that store's Counts method.
+func NewScrubber(dir string, counts func() machine.Counts) *Scrubber {
+	return &Scrubber{
+		verifier: verifier{storeDir: filepath.Join(dir, subdirectory)}, counts: counts,
+		verified: map[string]map[string]verifiedFile{},
+	}
+}
+
+// Pass verifies each file once. It returns a *DamageError if it can prove that data is lost.
+func (s *Scrubber) Pass(ctx context.Context) (err error) {
+	defer func() { err = errors.Join(err, s.verifier.close()) }()
+	for stream := range s.counts() {
+		missing, err := s.scrubStream(ctx, stream)
+		if err == nil && missing > 0 { // NATS may have replaced the whole replica during the first attempt.
+			missing, err = s.scrubStream(ctx, stream)
+		}
+		if err != nil {
+			return err
+		}
+		if missing > 0 {
+			reason := fmt.Sprintf("the files of stream %s lack %d of the messages in its index", stream, missing)
+			return &DamageError{Reason: reason, ByIndex: true}
+		}
+	}
+	return nil
+}
+
+// scrubStream verifies a stream's files, and returns how many messages they certainly lack.
+func (s *Scrubber) scrubStream(ctx context.Context, stream string) (missing uint64, err error) {
+	before := s.counts()[stream]
+	files, err := listFiles(s.verifier.storeDir, stream)
+	if err != nil {
+		return 0, err
+	}
+	var messages uint64
+	verified := map[string]verifiedFile{}
+	for name, size := range files {
+		if err := ctxtime.Sleep(ctx, time.Duration(size)*time.Second/scrubRate); err != nil {
+			return 0, err
+		}
+		found, err := s.scrubFile(ctx, stream, name)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return 0, err
+		}
+		verified[name] = found
+		messages += found.messages
+	}
+	s.verified[stream] = verified
+	after := s.counts()[stream]
+	if !before.Current || !after.Current || after.Last < before.Last || after.Absent < before.Absent {
+		return 0, nil
+	}
+	return before.Last - min(before.Last, after.Absent+messages), nil
+}
+
+func (s *Scrubber) scrubFile(ctx context.Context, stream, name string) (verifiedFile, error) {
+	first, err := s.verifier.verify(ctx, stream, name, s.verified[stream][name])
+	if err != nil || !first.isDamaged() {
+		return first, err
+	}
+	// The copy may have ended within a record that NATS was writing. Counting waits for that write.
+	if !s.counts()[stream].Current {
+		return first, fmt.Errorf("stream %s is not current, so %s may be incomplete", stream, name)
+	}
+	second, err := s.verifier.verify(ctx, stream, name, verifiedFile{})
+	if err == nil && second.isDamaged() && second.intact == first.intact {
+		err = damagedRecord(s.verifier.storeDir, stream, name, second.intact)
+	}
+	return second, err
+}
