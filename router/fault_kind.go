@@ -24,6 +24,7 @@ var faultKinds = []struct {
 	{"failing", faultPattern(`the store has not answered|the shard is cut off|rooms cannot be|messages to the rooms of`)},
 
 	{"replica", faultPattern(`NATS server .* does not answer`)},
+	{"replica-damaged", faultPattern(`the replicas on machine \S+ (are damaged|have diverged)`)},
 	{"tls-expired", faultPattern(`the TLS certificate has expired|.* cannot be reached at .*certificate of .* expired on `)},
 	{"unreachable", faultPattern(`(shard|router) .* cannot be reached at `)},
 	{"tls-unused", faultPattern(`the new TLS certificate is not used`)},

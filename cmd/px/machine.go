@@ -41,7 +41,8 @@ func machineCommand() *cli.Command {
 				"Each machine's object has these keys:\n" +
 				"  name, address  the machine's name and address\n" +
 				"  store  true if the machine stores replicas of the streams\n" +
-				"  state  \"up\", \"down\" or \"leaving\"\n" +
+				"  state  \"up\", \"down\", \"leaving\", \"checking\", \"damaged\" or \"diverged\"\n" +
+				"  detail  the progress of the check, or what is wrong with the replicas; omitted in the other states\n" +
 				"  replicas  the number of stream replicas on the machine\n" +
 				"  leaders  the number of stream leaders on the machine. A stream's leader is the replica that accepts writes",
 			Flags: append(secretFlags(), objectJSONFlag()), Action: withoutArgs(withMachines(listMachines)),
@@ -119,6 +120,11 @@ func listMachines(c *cli.Context, machines *admin.Machines) error {
 			fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\n", m.Name, m.Addr, m.State, store, counts)
 		}
 		fmt.Fprintf(w, "\n%s\n", describeReplication(overview))
+		for _, m := range overview.Machines {
+			if m.Detail != "" {
+				fmt.Fprintf(w, "%s: %s\n", m.Name, m.Detail)
+			}
+		}
 	})
 }
 

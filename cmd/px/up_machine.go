@@ -113,6 +113,7 @@ func runMachine(c *cli.Context, opts agent.Options) error {
 		return err
 	}
 	opts.OnWaiting = service.NotifySystemd // The wait for other machines may exceed any start timeout.
+	opts.OnChecking, opts.Restart, opts.Abort = service.ExtendStartTimeout, service.Restart, service.Abort
 	a, err := agent.New(c.Context, cfg, opts)
 	if err != nil {
 		return markIfPermanent(ignoreCanceled(c.Context, err))

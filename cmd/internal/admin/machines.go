@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"positivity-exchange/cmd/internal/app"
@@ -52,9 +53,21 @@ func (m *Machines) NewToken(expires time.Time) machine.Token {
 	return machine.NewToken(m.keys.Secret().Present, expires, m.admitters())
 }
 
-// List describes the machines, as the first store that responds sees them.
+// List describes the machines, as the first store that responds sees them. It prefers a machine whose store is running,
+// because only that can count replicas.
 func (m *Machines) List(ctx context.Context) (machine.Overview, error) {
 	overview, err := machine.List.CallAny(ctx, m.client, machine.Addrs(m.state.Roster.Stores(), m.state.Name), machineTimeout, machine.ListRequest{})
+	if overview.Streams == 0 && slices.ContainsFunc(overview.Machines, machine.Status.IsStoreHeld) {
+		var running []machine.Addr
+		for _, other := range overview.Machines {
+			if other.Store && other.State == machine.StateUp {
+				running = append(running, other.Addr)
+			}
+		}
+		if better, err := machine.List.CallAny(ctx, m.client, running, machineTimeout, machine.ListRequest{}); err == nil && better.Streams > 0 {
+			return better, nil
+		}
+	}
 	if err != nil && ctx.Err() == nil {
 		err = fmt.Errorf("cannot reach any machine that stores replicas: %w; start px up on those machines", err)
 	}

@@ -31,6 +31,12 @@ type Options struct {
 	// OnWaiting is called when the machine is part of the cluster, but cannot serve until other machines join,
 	// return, or finish the migration.
 	OnWaiting func()
+	// OnChecking is called regularly while the machine verifies its replicas, which can take longer than any start timeout.
+	OnChecking func()
+	// Restart replaces the process with a new run of the same command, and Abort ends it with an error. Neither cleans up
+	// or returns. They are called only if the replicas are damaged.
+	Restart func()
+	Abort   func(error)
 }
 
 // Agent runs a machine.
@@ -50,6 +56,8 @@ type Agent struct {
 	nodes    atomic.Pointer[nodes]            // nil until the nodes have started for the first time
 	progress atomic.Pointer[string]           // state of the migration; may be nil
 	settings atomic.Pointer[machine.Settings] // as reported to other machines
+
+	replicas replicaState
 
 	closingFiles sync.WaitGroup // the SQLite files, after the migration
 
@@ -129,8 +137,11 @@ func (a *Agent) Run(ctx context.Context) error {
 	if err == nil {
 		defer start(a.syncPeers)()
 		defer start(a.findCluster)()
-		defer start(a.runStore)()
 		defer start(a.watchRoster)()
+		err = a.verifyStore(serving)
+	}
+	if err == nil {
+		defer start(a.runStore)()
 		err = a.runNodes(serving)
 	}
 	if ctx.Err() == nil {

@@ -23,6 +23,7 @@ func (a *Agent) serveControl(ctx context.Context) error {
 	handle(mux, machine.Admit, a.keys.Verify, a.handleAdmit)
 	handle(mux, machine.Remove, a.keys.Verify, a.handleRemove)
 	handle(mux, machine.Sync, a.keys.Verify, a.handleSync)
+	handle(mux, machine.GetCounts, a.keys.Verify, a.handleCounts)
 	handle(mux, machine.List, a.keys.Verify, a.handleList)
 	handle(mux, machine.SetSecret, a.keys.Verify, a.handleSetSecret)
 	handle(mux, machine.Identify, a.keys.Verify, func(*http.Request, struct{}) (string, error) { return a.Self().Name, nil })

@@ -12,5 +12,6 @@
 //   - the control port (control_server.go), and the exchange of reports with other machines (peers.go);
 //   - the search for a cluster that has moved to other addresses (addresses.go);
 //   - the store (store_lifecycle.go), with the loop that moves replicas and leaders (steering.go);
+//   - the search for damaged replicas (replica_check.go, replica_watch.go), and their repair (repair.go);
 //   - the nodes (nodes.go). They stop first, because shards hand over their rooms through the store.
 package agent

@@ -204,7 +204,8 @@ func (a *Agent) finishJoining(ctx context.Context) error {
 	failures := roomlog.NewOutage(a.logger, "cannot join the cluster yet; retrying", "")
 	for {
 		roster, err := machine.Admit.CallAny(ctx, a.client, addrs, admitTimeout, machine.JoinRequest{Member: state.Self(), Replaces: state.Replaces})
-		if _, rejected := errors.AsType[*machine.RejectedError](err); rejected { // Undo the enrolment, so that the next attempt starts afresh.
+		if _, rejected := errors.AsType[*machine.RejectedError](err); rejected && !state.Repairing {
+			// Undo the enrolment, so that the next attempt starts afresh.
 			if a.cfg.SecretFile == "" && a.cfg.Secret == "" {
 				err = errors.Join(err, os.Remove(filepath.Join(a.cfg.Data, "secret")))
 			}

@@ -54,15 +54,17 @@ func (a *Agent) handleList(r *http.Request, req machine.ListRequest) (machine.Ov
 		}
 	}
 	for _, s := range streams {
-		if overview.Streams++; s.Healthy {
+		if overview.Streams++; s.Healthy && !a.hasDiverged(s) {
 			overview.HealthyStreams++
 		}
 	}
 	replicas, leaders := store.Count(streams)
 	for _, m := range roster.Current() {
 		status := machine.Status{Name: m.Name, Addr: m.Addr, Store: !m.NoStore, State: machine.StateUp, Replicas: replicas[m.Name], Leaders: leaders[m.Name]}
-		if _, up := a.reportOf(m); !up || slices.Contains(silent, m.Name) {
+		if report, up := a.reportOf(m); !up || slices.Contains(silent, m.Name) {
 			status.State = machine.StateDown
+		} else if report.integrity.Detail != "" {
+			status.State, status.Detail = report.integrity.State, report.integrity.Detail
 		} else if m.Stage == machine.Leaving {
 			status.State = machine.StateLeaving
 		}

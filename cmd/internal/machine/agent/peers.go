@@ -35,6 +35,8 @@ type peerReport struct {
 	progress string
 	nodes    []string
 	settings machine.Settings
+
+	integrity machine.Integrity
 }
 
 func (p *peerReports) set(r machine.Report) {
@@ -43,7 +45,9 @@ func (p *peerReports) set(r machine.Report) {
 	if p.byName == nil {
 		p.byName = map[string]peerReport{}
 	}
-	p.byName[r.Name] = peerReport{at: time.Now(), pin: r.Pin, routes: r.Routes, progress: r.Progress, nodes: r.Nodes, settings: r.Settings}
+	p.byName[r.Name] = peerReport{
+		at: time.Now(), pin: r.Pin, routes: r.Routes, progress: r.Progress, nodes: r.Nodes, settings: r.Settings, integrity: r.Integrity,
+	}
 }
 
 // get returns a machine's report, or false if it has not sent one recently.
@@ -69,12 +73,13 @@ func (a *Agent) reportOf(m machine.Member) (peerReport, bool) {
 		return a.peers.get(m)
 	}
 	own := a.report()
-	return peerReport{routes: own.Routes, progress: own.Progress, settings: own.Settings}, true
+	return peerReport{routes: own.Routes, progress: own.Progress, settings: own.Settings, integrity: own.Integrity}, true
 }
 
 func (a *Agent) report() machine.Report {
 	state := a.file.State()
 	r := machine.Report{Name: state.Name, Roster: state.Roster, Pin: a.keys.Pin(), Nodes: a.activeNodes(), Settings: *a.settings.Load()}
+	r.Integrity = a.replicas.integrity()
 	if s := a.store.Load(); s != nil {
 		r.Routes = s.Routes()
 	}

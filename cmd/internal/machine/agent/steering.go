@@ -114,6 +114,7 @@ func (a *Agent) balance(ctx context.Context, s *store.Store, routes map[string][
 			return true, a.updateMembers(m)
 		case m.Stage == machine.Leaving:
 			leaving = append(leaving, m.Name)
+		case len(a.integrityOf(m).Diverged) > 0: // It would serve or pass on the wrong messages.
 		case up && len(connections) >= len(routes)-1: // A store that misses another must not become a leader again.
 			staying = append(staying, m.Name)
 		}

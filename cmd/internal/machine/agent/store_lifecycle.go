@@ -31,11 +31,14 @@ func (a *Agent) runStore(ctx context.Context) error {
 		return err
 	}
 	revoked := revocation{secret: a.keys.Secret()}
-	s, err := store.Start(store.Options{Dir: a.cfg.Data, Self: a.Self(), ClusterID: a.roster().ID, Roster: a.roster, Keys: a.keys, Logger: a.logger})
+	s, err := store.Start(store.Options{
+		Dir: a.cfg.Data, Self: a.Self(), ClusterID: a.roster().ID, Roster: a.roster, Keys: a.keys,
+		Logger: a.logger, OnDamage: a.onDamage,
+	})
 	if err != nil {
 		return err
 	}
-	defer s.Close()
+	defer a.closeStore(s)
 	if self := a.Self(); self.RaftID != s.RaftID() {
 		self.RaftID, self.Version = s.RaftID(), self.Version+1
 		if err := a.updateMembers(self); err != nil {
@@ -50,6 +53,7 @@ func (a *Agent) runStore(ctx context.Context) error {
 	defer cancel()
 	steering.Go(func() { a.steer(ctx, s) })
 	steering.Go(func() { a.reportDisk(ctx, s) })
+	steering.Go(func() { a.watchReplicas(ctx, s) })
 	failures := roomlog.NewOutage(a.logger, "cannot update the embedded NATS server with the current machine list and cluster secret; retrying", "")
 	for {
 		_, changed := a.file.Watch()

@@ -1,0 +1,128 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/machine"
+	"positivity-exchange/cmd/internal/machine/store"
+	"positivity-exchange/resources/ctxtime"
+)
+
+// errRestarted ends an agent whose Options.Restart has returned, as it does in tests.
+var errRestarted = errors.New("the machine must be started again")
+
+// onDamage marks the store as damaged and restarts the process. It does not return, so a NATS goroutine that calls it
+// neither answers its request nor truncates the damaged file.
+func (a *Agent) onDamage(reason string) {
+	if !a.roster().Replicated { // The migration verifies its copy against the SQLite files.
+		return
+	}
+	a.markDamaged(reason)
+	a.opts.Restart()
+}
+
+// markDamaged ends the process if it cannot write the mark, because a restart would then run the damaged store.
+func (a *Agent) markDamaged(reason string) {
+	if err := store.MarkDamaged(a.cfg.Data, reason); err != nil {
+		a.opts.Abort(fmt.Errorf("this machine's replicas are damaged (%s), and px cannot record that: %w; %s",
+			reason, err, replaceAdvice(a.Self().Name)))
+	}
+}
+
+func replaceAdvice(name string) string {
+	return "replace the machine: stop px there, and run px up --join TOKEN --replaces " + name + " with an empty data directory"
+}
+
+// repair waits until the other machines can do without this one's damaged store, and then restarts the machine as its
+// own replacement. The files stay until the other machines have admitted the replacement; see finishRepair.
+func (a *Agent) repair(ctx context.Context, reason string) error {
+	a.logger.Error("this machine's replicas are damaged, so its store stays stopped until they are repaired", "reason", reason)
+	for logged := ""; ; {
+		obstacle := a.repairObstacle(ctx)
+		if obstacle == "" {
+			break
+		}
+		a.replicas.hold(machine.StateDamaged, reason+"; "+obstacle)
+		if obstacle != logged {
+			a.logger.Warn("cannot repair this machine's replicas yet", "cause", obstacle)
+			logged = obstacle
+			if a.opts.OnWaiting != nil {
+				a.opts.OnWaiting()
+			}
+		}
+		if err := ctxtime.Sleep(ctx, syncInterval); err != nil {
+			return err
+		}
+	}
+	name := machine.NewName()
+	a.logger.Warn("replacing this machine's damaged replicas with copies from the other machines; check its disk",
+		"machine", a.Self().Name, "new_name", name)
+	err := a.file.UpdateForRestart(func(s *machine.State) { s.BeginRepair(name, time.Now()) })
+	if err != nil {
+		return err
+	}
+	a.opts.Restart() // The name is part of the machine's keys.
+	return errRestarted
+}
+
+// repairObstacle returns why the store must not be discarded, or "" if it may.
+func (a *Agent) repairObstacle(ctx context.Context) string {
+	state := a.file.State()
+	if !state.MayRepair(time.Now()) {
+		return fmt.Sprintf("the machine was already repaired %d times within a day: change its disk, and %s",
+			machine.MaxRepairs, replaceAdvice(state.Name))
+	}
+	counts := a.otherCounts(ctx)
+	unknown := 0
+	for _, m := range state.Roster.Stores() {
+		switch report, up := a.reportOf(m); {
+		case len(report.integrity.Diverged) > 0 || !up:
+			delete(counts, m.Name)
+		case report.integrity.State == "" && len(report.routes) > 0:
+			unknown++
+		}
+	}
+	if !machine.HaveMajority(counts, unknown) {
+		return "the repair requires two intact replicas on other machines: start the machines that are down, " +
+			`or see "Two damaged machines" in px help clustering`
+	}
+	return ""
+}
+
+// finishRepair deletes the damaged store once the cluster has admitted this machine under its new name.
+func (a *Agent) finishRepair() error {
+	if !a.file.State().Repairing {
+		return nil
+	}
+	if err := store.Discard(a.cfg.Data); err != nil {
+		return fmt.Errorf("cannot delete this machine's damaged replicas: %w", err)
+	}
+	return a.file.Update(func(s *machine.State) { s.Repairing = false })
+}
+
+// movePins makes the rooms that were pinned to this machine before a repair follow its new name. It returns when that is
+// done, or ctx ends.
+func (a *Agent) movePins(ctx context.Context, router *app.Router) {
+	select {
+	case <-a.ready:
+	case <-ctx.Done():
+		return
+	}
+	state := a.file.State()
+	for _, former := range state.Repairs {
+		for {
+			err := router.MovePins(ctx, former.Name, state.Name)
+			if err == nil {
+				break
+			}
+			a.logger.Debug("cannot move the pinned rooms to this machine's new name; retrying", "err", err)
+			if ctxtime.Sleep(ctx, 5*time.Second) != nil {
+				return
+			}
+		}
+	}
+}

@@ -1,0 +1,100 @@
+package agent
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+
+	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/machine"
+	"positivity-exchange/cmd/internal/machine/store"
+	"positivity-exchange/comms"
+	"positivity-exchange/resources/ctxtime"
+)
+
+// replicaState is what a machine has found out about its own replicas. It is safe for concurrent use.
+type replicaState struct {
+	mu       sync.Mutex
+	held     machine.Integrity // why the store is not running; empty otherwise
+	atStart  machine.Counts
+	suspects []string // see store.Findings
+	diverged []string
+}
+
+// hold reports a state in which the store does not run. An empty state ends that.
+func (r *replicaState) hold(state, detail string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.held = machine.Integrity{State: state, Detail: detail}
+}
+
+func (r *replicaState) begin(found store.Findings) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.atStart, r.suspects = found.Counts, found.Suspects
+}
+
+// findings returns the counts from before the store started, and the streams that are still suspect.
+func (r *replicaState) findings() store.Findings {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return store.Findings{Counts: r.atStart, Suspects: r.suspects}
+}
+
+// update replaces the suspect and the diverged streams.
+func (r *replicaState) update(suspects []string, diverged map[string]bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.suspects, r.diverged = suspects, slices.Sorted(maps.Keys(diverged))
+}
+
+func (r *replicaState) integrity() machine.Integrity {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	switch {
+	case r.held.State != "":
+		return r.held
+	case len(r.diverged) > 0:
+		detail := "its replicas of these streams differ from the other replicas: " + strings.Join(r.diverged, ", ")
+		return machine.Integrity{State: machine.StateDiverged, Detail: detail, Diverged: r.diverged}
+	}
+	return machine.Integrity{State: machine.StateUp}
+}
+
+// integrityOf returns what a machine reports about its replicas, or nothing if it is down.
+func (a *Agent) integrityOf(m machine.Member) machine.Integrity {
+	report, _ := a.reportOf(m)
+	return report.integrity
+}
+
+// hasDiverged reports whether any replica of a stream differs from the other two.
+func (a *Agent) hasDiverged(s store.Stream) bool {
+	return slices.ContainsFunc(a.roster().Stores(), func(m machine.Member) bool {
+		return slices.Contains(a.integrityOf(m).Diverged, s.Name)
+	})
+}
+
+// reportIntegrity shows all machines' damaged and diverged replicas in the router's status, until ctx ends. A damaged
+// machine runs no router, so the others report for it.
+func (a *Agent) reportIntegrity(ctx context.Context, router *app.Router) {
+	for ctxtime.Sleep(ctx, syncInterval) == nil {
+		var faults []comms.Fault
+		for _, m := range a.roster().Stores() {
+			switch integrity := a.integrityOf(m); integrity.State {
+			case machine.StateDamaged:
+				faults = append(faults, comms.Fault{
+					What: fmt.Sprintf("the replicas on machine %s are damaged", m.Name), Remedy: integrity.Detail,
+				})
+			case machine.StateDiverged:
+				faults = append(faults, comms.Fault{
+					What:   fmt.Sprintf("the replicas on machine %s have diverged", m.Name),
+					Remedy: integrity.Detail + "; keep a copy of its data directory, and " + replaceAdvice(m.Name),
+				})
+			}
+		}
+		router.SetFaults("replicas", faults...)
+	}
+}

@@ -1,0 +1,228 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"positivity-exchange/cmd/internal/machine"
+	"positivity-exchange/cmd/internal/machine/store"
+	"positivity-exchange/resources/ctxtime"
+	"positivity-exchange/shard/roomlog"
+)
+
+const (
+	inventoryInterval = 250 * time.Millisecond
+	// A replica has diverged if it differs from both others in confirmations comparisons in a row.
+	compareInterval, confirmations = 2 * time.Second, 3
+	// After a pass, the scrub rests restFactor times as long as the pass took, within these limits.
+	restFactor, minScrubRest, maxScrubRest = 10, 15 * time.Second, 24 * time.Hour
+	// maxUnconfirmed limits the counts per stream that wait for a leader.
+	maxUnconfirmed = 8
+)
+
+// watchReplicas looks for damaged and diverged replicas in the running store, until ctx ends.
+func (a *Agent) watchReplicas(ctx context.Context, s *store.Store) {
+	if a.awaitState(ctx, func(s machine.State) bool { return s.Roster.Replicated }) != nil {
+		return
+	}
+	var tasks sync.WaitGroup
+	tasks.Go(func() { a.keepInventory(ctx) })
+	tasks.Go(func() { a.scrub(ctx, s) })
+	tasks.Go(func() { a.compareReplicas(ctx, s) })
+	tasks.Wait()
+}
+
+func (a *Agent) keepInventory(ctx context.Context) {
+	inventory := store.OpenInventory(a.cfg.Data)
+	for ctxtime.Sleep(ctx, inventoryInterval) == nil {
+		if err := inventory.Update(a.replicas.findings().Suspects); err != nil {
+			a.logger.Debug("cannot record the sizes of the replicas' files; retrying", "err", err)
+		}
+	}
+}
+
+// closeStore stops the store, and records its files for the next check.
+func (a *Agent) closeStore(s *store.Store) {
+	failed := s.Err() != nil
+	s.Close()
+	if failed || !a.roster().Replicated {
+		return
+	}
+	if err := store.OpenInventory(a.cfg.Data).Close(a.replicas.findings().Suspects); err != nil {
+		a.logger.Debug("cannot record the sizes of the replicas' files", "err", err)
+	}
+}
+
+func (a *Agent) scrub(ctx context.Context, s *store.Store) {
+	scrubber := store.NewScrubber(a.cfg.Data, s.Counts)
+	failures := roomlog.NewOutage(a.logger, "cannot verify this machine's replicas; retrying", "")
+	for rest := minScrubRest; ctxtime.Sleep(ctx, rest) == nil; {
+		began := time.Now()
+		err := scrubber.Pass(ctx)
+		if ctx.Err() != nil {
+			return
+		}
+		switch damage, ok := errors.AsType[*store.DamageError](err); {
+		case !ok || s.Err() != nil: // A full disk tears the last record.
+		case !damage.ByIndex || a.repairObstacle(ctx) == "":
+			a.onDamage(damage.Reason)
+		}
+		failures.Observe(err)
+		rest = min(max(restFactor*time.Since(began), minScrubRest), maxScrubRest)
+	}
+}
+
+// compareReplicas compares this machine's replicas with the others, until ctx ends. A difference does not show which
+// replica is right, so it causes a repair only in a stream that has also lost files.
+func (a *Agent) compareReplicas(ctx context.Context, s *store.Store) {
+	forked, err := store.Forked(a.cfg.Data)
+	if err != nil {
+		a.logger.Warn("cannot read which of this machine's replicas have diverged", "err", err)
+	}
+	histories := map[string]*history{}
+	for stream, c := range a.replicas.findings().Counts {
+		histories[stream] = &history{unconfirmed: []machine.Count{c}}
+	}
+	differences := map[string]int{} // consecutive comparisons
+	var before machine.Sample
+	for {
+		now := machine.Sample{Own: s.Counts(), Others: a.otherCounts(ctx)}
+		suspects := slices.Clone(a.replicas.findings().Suspects)
+		diverged := map[string]bool{}
+		for stream, own := range now.Own {
+			if histories[stream] == nil {
+				histories[stream] = &history{}
+			}
+			if histories[stream].hasForked(ctx, s, stream, own) && !slices.Contains(forked, stream) {
+				forked = append(forked, stream)
+				if err := store.MarkForked(a.cfg.Data, stream); err != nil {
+					a.logger.Warn("cannot record that a replica has diverged", "stream", stream, "err", err)
+				}
+			}
+			verdict := machine.Judge(stream, before, now)
+			differences[stream] = countDifferences(differences[stream], verdict)
+			if verdict == machine.Agrees {
+				suspects = slices.DeleteFunc(suspects, func(name string) bool { return name == stream })
+			}
+			if differences[stream] >= confirmations && verdict == machine.Lacking && slices.Contains(suspects, stream) {
+				a.onDamage(lostMessages(stream).Reason)
+			}
+			if differences[stream] >= confirmations || slices.Contains(forked, stream) {
+				diverged[stream] = true
+			}
+		}
+		a.handleDiverged(ctx, s, diverged, now)
+		a.replicas.update(suspects, diverged)
+		before = now
+		if ctxtime.Sleep(ctx, compareInterval) != nil {
+			return
+		}
+	}
+}
+
+// countDifferences returns the number of consecutive differences after another comparison. A confirmed difference stays
+// until the replica matches another one again.
+func countDifferences(n int, verdict machine.Verdict) int {
+	switch {
+	case verdict == machine.Differs, verdict == machine.Lacking:
+		return min(n+1, confirmations)
+	case verdict == machine.Undecided && n == confirmations:
+		return n
+	}
+	return 0
+}
+
+// history finds out whether a new leader continues the messages that a replica has. It does not if a majority was
+// restored from a snapshot of its disks.
+type history struct {
+	term        uint64          // of the last leader that had the replica's newest message
+	unconfirmed []machine.Count // the counts since then
+}
+
+func (h *history) hasForked(ctx context.Context, s *store.Store, stream string, now machine.Count) (forked bool) {
+	if !now.Current {
+		isNew := !slices.ContainsFunc(h.unconfirmed, func(c machine.Count) bool { return c.Last == now.Last })
+		if isNew && len(h.unconfirmed) < maxUnconfirmed {
+			h.unconfirmed = append(h.unconfirmed, now)
+		}
+		return false
+	}
+	for _, c := range h.unconfirmed {
+		if forked || now.Term == h.term {
+			break
+		}
+		var err error
+		if forked, err = s.HasForked(ctx, stream, c); err != nil { // The next call asks again.
+			return false
+		}
+	}
+	h.term, h.unconfirmed = now.Term, []machine.Count{now}
+	return forked
+}
+
+// handleDiverged logs newly diverged replicas, and hands the leadership of all of them to other machines.
+func (a *Agent) handleDiverged(ctx context.Context, s *store.Store, diverged map[string]bool, now machine.Sample) {
+	if len(diverged) == 0 {
+		return
+	}
+	known, self, roster := a.replicas.integrity().Diverged, a.Self().Name, a.roster()
+	for _, stream := range s.LocalStreams() {
+		if !diverged[stream.Name] {
+			continue
+		}
+		if !slices.Contains(known, stream.Name) {
+			counts := map[string]machine.Count{self: now.Own[stream.Name]}
+			for name, other := range now.Others {
+				counts[name] = other[stream.Name]
+			}
+			a.logger.Error("this machine's replica of a stream has diverged from the other replicas; see px status",
+				"stream", stream.Name, "counts", counts)
+		}
+		i := slices.IndexFunc(stream.Followers, func(name string) bool {
+			m, _ := roster.Find(name)
+			return now.Others[name][stream.Name].Current && !slices.Contains(a.integrityOf(m).Diverged, stream.Name)
+		})
+		if stream.Leader != self || i < 0 {
+			continue
+		}
+		if err := s.Apply(ctx, store.Move{Stream: stream.Name, From: self, To: stream.Followers[i], Leadership: true}); err != nil {
+			a.logger.Debug("cannot move a stream's leadership to another machine; retrying", "err", err)
+		}
+	}
+}
+
+// otherCounts returns the counts of the other machines whose store is running.
+func (a *Agent) otherCounts(ctx context.Context) map[string]machine.Counts {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	var mu sync.Mutex
+	var calls sync.WaitGroup
+	all := map[string]machine.Counts{}
+	state := a.file.State()
+	for _, m := range state.Roster.Stores() {
+		if m.Name == state.Name {
+			continue
+		}
+		calls.Go(func() {
+			counts, err := machine.GetCounts.Call(ctx, a.client, m.Addr, m.Name)
+			if err == nil && len(counts) > 0 {
+				mu.Lock()
+				defer mu.Unlock()
+				all[m.Name] = counts
+			}
+		})
+	}
+	calls.Wait()
+	return all
+}
+
+func (a *Agent) handleCounts(_ *http.Request, name string) (machine.Counts, error) {
+	if s := a.store.Load(); s != nil && name == a.Self().Name {
+		return s.Counts(), nil
+	}
+	return nil, nil
+}
