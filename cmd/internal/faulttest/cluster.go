@@ -60,6 +60,7 @@ type Cluster struct {
 	natsClaimed bool            // a running fault has taken a NATS server down
 	starts      int
 	machineTurn int // number of machine faults so far; selects the next target
+	disks       diskDamage
 }
 
 // StartCluster starts the processes that opts describes.

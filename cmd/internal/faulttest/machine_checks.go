@@ -79,4 +79,7 @@ func (r *run) reportMachineWaits(b *strings.Builder, c *checker.Report, noise ti
 	if n := r.cluster.countLogged(lostTailWarning); n > 0 {
 		r.t.Errorf("shards have logged %q %d times, although no store has lost anything", lostTailWarning, n)
 	}
+	if err := r.cluster.checkNoFalseAlarm(); err != nil {
+		r.t.Error(err)
+	}
 }

@@ -119,7 +119,7 @@ func TestMachinesBriefly(t *testing.T) {
 	plan := machinePlan(t, "PX_FAULTS")
 	t.Parallel()
 	plan.Load = minimalLoad
-	plan.Phases = SequentialSchedule(plan.Seed, "machine-restart", "machine-secret", "machine-kill")
+	plan.Phases = SequentialSchedule(plan.Seed, "machine-restart", "machine-secret", "machine-kill", "machine-damage")
 	Execute(t, plan)
 }
 

@@ -41,6 +41,7 @@ func MachineNemeses() []Nemesis {
 		nemesis("machine-split", 25*time.Second, machineSplitLimits, splitMachines),
 		nemesis("machine-restart", time.Second, machinePlannedLimits, restartMachine),
 		nemesis("machine-secret", time.Second, machinePlannedLimits, rotateMachineSecret),
+		nemesis("machine-damage", 10*time.Second, machineLossLimits, damageMachine),
 	}
 }
 

@@ -1,0 +1,134 @@
+package faulttest
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"positivity-exchange/cmd/internal/machine"
+)
+
+// divergedWarning is part of what a machine logs if one of its replicas differs from the others.
+const divergedWarning = "has diverged from the other replicas"
+
+// diskDamage records the damage that a run has done to the machines' disks.
+type diskDamage struct {
+	mu     sync.Mutex // held during an episode, because px survives damage on only one machine at a time
+	byHost map[string]int
+}
+
+// damageMachine damages a message file of a machine that is running, stopped or killed, and waits for the repair.
+func damageMachine(ctx context.Context, e *Episode, p *Process) error {
+	c := e.Cluster
+	if !c.disks.mu.TryLock() {
+		return errNoFreeTarget
+	}
+	defer c.disks.mu.Unlock()
+	before, err := machine.Load(c.dataOf(p.Name))
+	if err != nil || !before.MayRepair(time.Now()) {
+		return err
+	}
+	if c.disks.byHost == nil {
+		c.disks.byHost = map[string]int{}
+	}
+	c.disks.byHost[p.Name]++
+	kinds := []string{"bit", "sector", "truncate", "delete"}
+	state := []string{"running", "stopped", "killed"}[e.Rand.IntN(3)]
+	switch state {
+	case "running":
+		kinds = kinds[:2] // A running machine reports a lost file that users read, but leaves the repair to the operator.
+	case "stopped":
+		if err := e.ErrUnlessOverlapping(p.Terminate(machineTimeout)); err != nil {
+			return err
+		}
+	case "killed":
+		p.Kill()
+	}
+	kind := kinds[e.Rand.IntN(len(kinds))]
+	path, persists, err := damageMessageFile(c.dataOf(p.Name), kind, e.Rand.Float64(), e.Rand.Float64())
+	e.t.Logf("%s: %s in %s, while px is %s", e.ID, kind, path, state)
+	if state != "running" {
+		_, startErr := c.StartMachine(p.Name)
+		err = errors.Join(err, startErr)
+	}
+	if err != nil {
+		return err
+	}
+	isRepaired := func() bool {
+		now, err := machine.Load(c.dataOf(p.Name))
+		return err == nil && now.Name != before.Name && !now.Repairing
+	}
+	// NATS may also rewrite the file from its cache or its Raft log. px then needs some time to compare the replicas.
+	if err := waitFor(ctx, machineTimeout, "repair of "+path, func() bool { return isRepaired() || !persists() }); err != nil {
+		return err
+	}
+	for end := time.Now().Add(e.Length); !isRepaired() && time.Now().Before(end) && ctx.Err() == nil; {
+		sleep(ctx, 100*time.Millisecond)
+	}
+	return c.AwaitHealthyStreams(ctx)
+}
+
+// damageMessageFile damages one of the rooms' message files. which and where are between 0 and 1, and select the file
+// and the position. persists reports whether the file still has the bytes that were written into it.
+func damageMessageFile(data, kind string, which, where float64) (path string, persists func() bool, err error) {
+	const sector = 512
+	all, err := filepath.Glob(filepath.Join(data, "store", "jetstream", "*", "streams", "*-records-*", "msgs", "*.blk"))
+	var paths []string
+	for _, path := range all {
+		if info, err := os.Stat(path); err == nil && info.Size() >= 2*sector {
+			paths = append(paths, path)
+		}
+	}
+	if len(paths) == 0 {
+		return "", nil, errors.Join(err, fmt.Errorf("%s has no message files", data))
+	}
+	path = paths[int(which*float64(len(paths)))]
+	content, err := os.ReadFile(path)
+	if err != nil {
+		return path, nil, err
+	}
+	offset := int(where * float64(len(content)-sector))
+	garbage := []byte{content[offset] ^ 1}
+	switch kind {
+	case "delete":
+		return path, func() bool { return false }, os.Remove(path)
+	case "truncate":
+		return path, func() bool { return false }, os.Truncate(path, int64(offset))
+	case "sector":
+		garbage, offset = make([]byte, sector), offset/sector*sector
+	}
+	f, err := os.OpenFile(path, os.O_WRONLY, 0)
+	if err != nil {
+		return path, nil, err
+	}
+	_, err = f.WriteAt(garbage, int64(offset))
+	copy(content[offset:], garbage)
+	return path, func() bool {
+		now, err := os.ReadFile(path)
+		return err == nil && bytes.HasPrefix(now, content[:offset+len(garbage)])
+	}, errors.Join(err, f.Close())
+}
+
+// checkNoFalseAlarm returns an error if a machine has repaired itself more often than its disk was damaged, or if any
+// replica has diverged.
+func (c *Cluster) checkNoFalseAlarm() (err error) {
+	c.disks.mu.Lock()
+	defer c.disks.mu.Unlock()
+	for i := range c.opts.Machines {
+		host := hostName(i)
+		state, loadErr := machine.Load(c.dataOf(host))
+		if state != nil && len(state.Repairs) > c.disks.byHost[host] {
+			loadErr = fmt.Errorf("%s has repaired itself %d times, but was damaged %d times", host, len(state.Repairs), c.disks.byHost[host])
+		}
+		err = errors.Join(err, loadErr)
+	}
+	if n := c.countLogged(divergedWarning); n > 0 {
+		err = errors.Join(err, fmt.Errorf("machines have logged %q %d times", divergedWarning, n))
+	}
+	return err
+}
