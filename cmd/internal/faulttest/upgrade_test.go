@@ -38,13 +38,15 @@ func upgradeOnEachStore(t *testing.T, from released.Release) {
 		for store, servers := range map[string]int{"sqlite": 0, "nats": 3} {
 			t.Run(store, func(t *testing.T) {
 				t.Parallel()
-				upgrade(t, old, program, servers, from.Commit != released.Commit)
+				upgrade(t, old, program, servers, from)
 			})
 		}
 	})
 }
 
-func upgrade(t *testing.T, old, program string, servers int, hasAccounts bool) {
+func upgrade(t *testing.T, old, program string, servers int, from released.Release) {
+	hasAccounts := from.Number != "0.1.0"
+	hasReactions := hasAccounts && from.Number != "0.2.0" // The load's users with accounts require reactions.
 	Execute(t, Plan{
 		Seed: 1, NATS: servers, Build: func() (string, error) { return old, nil }, SkipLimits: raceEnabled,
 		Load:   LoadOptions{Rooms: 9, HotWriters: 6, Guests: true},
@@ -69,6 +71,9 @@ func upgrade(t *testing.T, old, program string, servers int, hasAccounts bool) {
 			if hasAccounts {
 				u.useAccounts(ctx)
 			}
+			if hasReactions {
+				u.startAccountLoad(ctx)
+			}
 			u.replaceShards(ctx, current)
 			u.restart(ctx, "upgrade", current, "router")
 			u.restart(ctx, "go back:", old, "router")
@@ -82,6 +87,9 @@ func upgrade(t *testing.T, old, program string, servers int, hasAccounts bool) {
 				u.step(ctx, "people on", func() error { return u.cluster.command(ctx, "people", u.cluster.storeFlags(), "on") })
 				u.useAccounts(ctx)
 				u.checkDowngradeIsRejected(ctx, old)
+			}
+			if !hasReactions {
+				u.startAccountLoad(ctx)
 			}
 			u.step(ctx, "the ban holds", func() error { return u.checkBan(ctx) })
 			u.step(ctx, "talk", func() error { sleep(ctx, quietTime); return nil })
@@ -133,7 +141,7 @@ func (u upgradeRun) checkAccountsNeedNewRouters(ctx context.Context) {
 	})
 }
 
-// useAccounts registers ada, bans eve, and adds the users with accounts to the load.
+// useAccounts registers ada, makes her the owner of a room, and bans eve from it.
 func (u upgradeRun) useAccounts(ctx context.Context) {
 	u.step(ctx, "names and roles", func() error {
 		px, operator := u.cluster.command, u.cluster.operatorFlags()
@@ -142,9 +150,12 @@ func (u upgradeRun) useAccounts(ctx context.Context) {
 			px(ctx, "room", operator, "port", "owner", "ada"),
 			u.sendAsEve(ctx, "hello"),
 			px(ctx, "room", operator, "port", "ban", "eve"),
-			u.checkBan(ctx),
-			u.load.startAccountUsers(ctx))
+			u.checkBan(ctx))
 	})
+}
+
+func (u upgradeRun) startAccountLoad(ctx context.Context) {
+	u.step(ctx, "users with accounts", func() error { return u.load.startAccountUsers(ctx) })
 }
 
 func (u upgradeRun) sendAsEve(ctx context.Context, text string) error {
