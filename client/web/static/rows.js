@@ -63,12 +63,13 @@ function placeRow(id, aboveID, html) {
 /** @param {Event} e */
 function offerToolbar(e) {
 	const message = closest(e.target, 'article')
-	const isTouch = e instanceof PointerEvent && e.pointerType === 'touch' // A tap focuses the message.
+	const isTouch = e instanceof PointerEvent && e.type === 'pointerover' && e.pointerType === 'touch' // It may scroll.
 	if (message && !isTouch && !message.contains(toolbar)) message.append(toolbar)
 }
 
 rows.addEventListener('pointerover', offerToolbar)
 rows.addEventListener('focusin', offerToolbar)
+rows.addEventListener('click', offerToolbar) // The message may have kept the focus while a mouse took the toolbar.
 rows.addEventListener('load', e => closest(e.target, 'img')?.style.setProperty('height', 'auto'), true)
 // A file with the name of a picture may be something else. Its link remains.
 rows.addEventListener('error', e => closest(e.target, '.picture')?.remove(), true)
