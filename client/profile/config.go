@@ -6,8 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"path/filepath"
+	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -87,12 +90,21 @@ func ParseConfig(text string) (Config, error) {
 // Text returns the configuration's source text.
 func (c Config) Text() string { return c.file.text }
 
+// parseSample parses Sample only once, because a gateway needs the defaults at every login.
+var parseSample = sync.OnceValues(func() (c Config, err error) {
+	_, err = toml.Decode(uncommentNewer(Sample), &c)
+	return c, err
+})
+
 // parseConfig parses the text of a configuration file. On failure it returns the defaults.
 func parseConfig(path, text string) (Config, error) {
-	var defaults Config
-	if _, err := toml.Decode(uncommentNewer(Sample), &defaults); err != nil {
+	defaults, err := parseSample()
+	if err != nil {
 		return defaults, fmt.Errorf("cannot parse the built-in configuration: %w", err)
 	}
+	// Decoding writes into existing slices and maps.
+	defaults.Highlight = slices.Clone(defaults.Highlight)
+	defaults.Keys, defaults.Profiles = maps.Clone(defaults.Keys), maps.Clone(defaults.Profiles)
 	c := defaults
 	c.file = configFile{path, uncommentNewer(text)}
 	if err := c.file.checkTypes(); err != nil {
