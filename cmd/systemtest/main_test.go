@@ -57,6 +57,7 @@ const commandTimeout = time.Minute
 // that they wait without occupying a slot.
 func TestMain(m *testing.M) {
 	natstest.Main()
+	runBroadcasterIfAsked()
 	// Servers inherit the timer slack. Otherwise each would re-execute itself to set it.
 	service.RelaxTimers()
 	testflag.Set("test.parallel", fmt.Sprint(6*runtime.NumCPU())) //nolint:errcheck // the value is valid; the command line is parsed later and overrides it

@@ -1,143 +1,267 @@
 package systemtest
 
 import (
+	"context"
+	"crypto/rand"
+	"flag"
 	"fmt"
+	mathrand "math/rand/v2"
+	"net/http"
+	"os"
+	"os/exec"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/coder/websocket"
+
+	"positivity-exchange/client"
+	"positivity-exchange/cmd/internal/released"
 	"positivity-exchange/cmd/internal/stress"
 )
 
-const benchMessage = "a message of some words, with *bold* text and a link: https://example.org/page"
+var (
+	benchTabs     = flag.Int("web-tabs", 1000, "BenchmarkWebPages: tabs in the busy room, each with its own account")
+	benchRooms    = flag.Int("web-rooms", 500, "BenchmarkWebPages: other rooms")
+	benchAccounts = flag.Int("web-accounts", 2000, "BenchmarkWebPages: other accounts")
+)
 
-// follow reads frames until the connection ends, and reports the last 20 rows as visible, as a browser would. It opens
-// rooms one after another, and stays in the last. It adds 1 to ready once that is displayed, and then 1 to displayed
-// for each new message.
-func (p *simulatedPage) follow(first webFrame, rooms []string, ready, displayed *atomic.Int64) error {
-	var room string
-	var scroll int
+const (
+	benchRoom     = "general"
+	benchMessage  = "a message of some words, with *bold* text and a link: https://example.org/page"
+	benchMessages = 30
+	benchInterval = time.Second / 2
+	sentMark      = " sent-at-" // followed by Unix microseconds
+)
+
+// crowd is a number of simulated tabs in one room. They reconnect and report their view as the page does.
+type crowd struct {
+	b       *testing.B
+	url     string
+	build   string
+	cookies []string
+	hidden  atomic.Bool
+
+	ready, displayed atomic.Int64 // tabs that show the room, and messages that they have displayed
+
+	mu        sync.Mutex
+	latencies []time.Duration
+}
+
+// open connects all tabs, a few at a time. They stay until the returned function is called.
+func (c *crowd) open() (closeAll func()) {
+	ctx, cancel := context.WithCancel(c.b.Context())
+	var tabs sync.WaitGroup
+	for i, cookie := range c.cookies {
+		tabs.Go(func() {
+			for failures := 1; ctx.Err() == nil; failures++ {
+				if c.follow(ctx, fmt.Sprint("tab", i), cookie) {
+					failures = 1
+				}
+				backoff := min(100*time.Millisecond<<min(failures, 6), 5*time.Second)
+				sleep(ctx, backoff/2+mathrand.N(backoff/2))
+			}
+		})
+		await(c.b, "logins", func() bool { return i-int(c.ready.Load()) < 48 })
+	}
+	c.awaitAll()
+	return func() {
+		cancel()
+		tabs.Wait()
+	}
+}
+
+func (c *crowd) awaitAll() {
+	await(c.b, "all tabs", func() bool { return int(c.ready.Load()) == len(c.cookies) })
+}
+
+// follow runs one connection of a tab, and reports whether it got as far as showing the room.
+func (c *crowd) follow(ctx context.Context, user, cookie string) (wasReady bool) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	options := websocket.DialOptions{
+		HTTPHeader: http.Header{"Origin": {c.url}, "Cookie": {cookie}}, CompressionMode: websocket.CompressionNoContextTakeover,
+	}
+	conn, _, err := websocket.Dial(ctx, c.url+"/live", &options)
+	if err != nil {
+		return false
+	}
+	context.AfterFunc(ctx, func() { conn.Close(websocket.StatusGoingAway, "") })
+	conn.SetReadLimit(-1)
+	p := &simulatedPage{c.b, conn}
+	err = p.send(params{"do": "hello", "page": rand.Text(), "build": c.build, "text": user, "room": benchRoom})
+	go func() { // The gateway disconnects a silent page.
+		for sleep(ctx, 25*time.Second); ctx.Err() == nil && p.send(params{"do": "ping"}) == nil; {
+			sleep(ctx, 25*time.Second)
+		}
+	}()
 	var visible []int
-	// The first frame may already show the room, if the login was quick.
-	for f, err := first, error(nil); ; f, err = p.next() {
-		if err != nil {
-			return err
-		}
-		if f.Page != nil && f.Page.Room != room {
-			room, visible = f.Page.Room, nil
-		}
-		if f.Scroll != nil {
+	for scroll := 0; err == nil; {
+		var f webFrame
+		if f, err = p.next(); f.Scroll != nil {
 			scroll = f.Scroll.Number
 		}
 		for _, row := range f.Rows {
 			position, local, _ := strings.Cut(row[0][1:], "-")
-			if seq, _ := strconv.Atoi(position); local == "0" && (visible == nil || seq > slices.Max(visible)) {
-				if visible = append(visible[max(0, len(visible)-19):], seq); len(rooms) == 0 {
-					displayed.Add(1)
-				}
+			if seq, _ := strconv.Atoi(position); local == "0" && (visible == nil || seq > visible[len(visible)-1]) {
+				visible = append(visible[max(0, len(visible)-19):], seq)
+				c.display(row[2], wasReady)
 			}
 		}
 		if len(f.Rows) == 0 || visible == nil {
 			continue
 		}
-		err = p.send(params{"do": "view", "room": room, "visible": visible, "focused": true, "atEnd": true, "scroll": scroll})
-		if err == nil && len(rooms) > 0 && room == rooms[0] {
-			if rooms = rooms[1:]; len(rooms) == 0 {
-				ready.Add(1)
-			} else {
-				err = p.send(params{"do": "open", "room": rooms[0]})
-			}
+		if !wasReady {
+			wasReady = true
+			c.ready.Add(1)
+			defer c.ready.Add(-1)
 		}
+		hidden := c.hidden.Load()
+		err = p.send(params{"do": "view", "room": benchRoom, "visible": visible, "focused": !hidden, "hidden": hidden, "atEnd": true, "scroll": scroll})
+	}
+	return wasReady
+}
+
+func (c *crowd) display(html string, isNew bool) {
+	_, after, found := strings.Cut(html, sentMark)
+	if !found || !isNew {
+		return
+	}
+	sent, _ := strconv.ParseInt(after[:16], 10, 64)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.latencies = append(c.latencies, time.Since(time.UnixMicro(sent)))
+	c.displayed.Add(1)
+}
+
+// deliveryCost is what one server needs for a crowd.
+type deliveryCost struct {
+	cpu, latency float64 // in µs: per message and tab, and the median
+	memory       float64 // in KB per tab
+}
+
+func usageOf(b *testing.B, server *process) stress.Usage {
+	usage, err := stress.UsageOf([]int{server.cmd.Process.Pid})
+	if err != nil {
+		b.Fatal(err)
+	}
+	return usage
+}
+
+// measure posts messages to a crowd. empty is the server's usage without tabs.
+func (c *crowd) measure(server *process, empty stress.Usage, post func(text string)) deliveryCost {
+	var memory float64
+	postSome := func(count int) {
+		want := c.displayed.Load() + int64(count*len(c.cookies))
+		for range count {
+			next := time.Now().Add(benchInterval)
+			post(fmt.Sprint(benchMessage, sentMark, time.Now().UnixMicro()))
+			sleep(c.b.Context(), time.Until(next))
+			memory = max(memory, float64(usageOf(c.b, server).Memory-empty.Memory))
+		}
+		await(c.b, "all deliveries", func() bool { return c.displayed.Load() >= want })
+	}
+	postSome(10) // The tabs report whether they are hidden, and the sessions finish their logins.
+	c.mu.Lock()
+	c.latencies, memory = nil, 0
+	c.mu.Unlock()
+	before := usageOf(c.b, server)
+	postSome(benchMessages)
+	cpu, tabs := usageOf(c.b, server).CPU-before.CPU, float64(len(c.cookies))
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	slices.Sort(c.latencies)
+	return deliveryCost{
+		cpu: float64(cpu.Microseconds()) / tabs / benchMessages, latency: float64(c.latencies[len(c.latencies)/2].Microseconds()),
+		memory: memory / tabs / 1000,
+	}
+}
+
+func launchForBenchmark(b *testing.B, program string, args ...string) *process {
+	p, err := launch(b, exec.Command(program, args...))
+	if err != nil {
+		b.Fatalf("%s: %v\n%s", program, err, p.log())
+	}
+	return p
+}
+
+func measureBroadcaster(b *testing.B, cookies []string) deliveryCost {
+	server := launchForBenchmark(b, os.Args[0], broadcasterArg)
+	defer server.kill()
+	c, empty := &crowd{b: b, url: "http://" + server.addr("web"), cookies: cookies}, usageOf(b, server)
+	defer c.open()()
+	return c.measure(server, empty, func(text string) {
+		response, err := http.Post(c.url, "text/plain", strings.NewReader(text))
 		if err != nil {
-			return err
+			b.Fatal(err)
 		}
-	}
+		response.Body.Close()
+	})
 }
 
-// BenchmarkWebPages opens 500 pages, each with its own account and three rooms of 100 messages, of which it displays one.
-// It reports the memory of px web per page, and its CPU time per delivery, which is one message to one page. Each page
-// receives three messages per second. It fails above 1 MB or 1 ms.
-func BenchmarkWebPages(b *testing.B) {
-	b.Run("100 per room", func(b *testing.B) { benchmarkWebPages(b, 5) })
-	b.Run("500 per room", func(b *testing.B) { benchmarkWebPages(b, 1) })
-}
-
-// benchmarkWebPages divides the pages into groups that share their three rooms.
-func benchmarkWebPages(b *testing.B, groups int) {
-	const pages, messages = 500, 30 // messages that each page receives
-	var rooms []string
-	for i := range 3 * groups {
-		rooms = append(rooms, fmt.Sprint("bench-", i))
-	}
-	dir := b.TempDir()
+// startBenchCluster starts a cluster with many rooms and accounts, and returns a session in the busy room.
+func startBenchCluster(b *testing.B) (dir, router string, speaker *client.Session) {
+	dir = b.TempDir()
 	startShard(b, dir, "s1", "--rate-limit", "off")
-	router := startRouter(b, dir).addr("client")
-	speaker := connectTo(b, "speaker", router)
+	router = startRouter(b, dir).addr("client")
+	speaker = connectTo(b, "speaker", router)
 	drainEvents(speaker)
-	for _, room := range rooms {
-		if err := speaker.Create(b.Context(), room, ""); err != nil {
+	postAll(b, speaker, benchRoom, slices.Repeat([]string{benchMessage}, 100)...)
+	for i := range *benchRooms {
+		if err := speaker.Create(b.Context(), fmt.Sprint("other-", i), "the topic of a room in which no tab is"); err != nil {
 			b.Fatal(err)
 		}
-		postAll(b, speaker, room, slices.Repeat([]string{benchMessage}, 100)...)
 	}
-	server := startWeb(b, dir, router)
-	usage := func() stress.Usage {
-		u, err := stress.UsageOf([]int{server.cmd.Process.Pid})
+	for i := range *benchAccounts {
+		s, err := client.Connect(b.Context(), client.Options{Routers: []string{router}, User: fmt.Sprint("other", i), Key: newKey(b), Claim: true})
 		if err != nil {
 			b.Fatal(err)
 		}
-		return u
+		s.Close()
 	}
+	return dir, router, speaker
+}
 
-	empty := usage()
-	var ready, displayed atomic.Int64
-	lost := make(chan error, pages)
-	awaitPages := func(what string, done func() bool) {
-		start := time.Now()
-		await(b, what, func() bool {
-			if time.Since(start) > time.Minute {
-				b.Fatalf("timed out waiting for %s: %d pages are ready and have displayed %d messages", what, ready.Load(), displayed.Load())
-			}
-			if len(lost) > 0 {
-				b.Fatalf("waiting for %s: a page lost its connection: %v", what, <-lost)
-			}
-			return done()
-		})
+// BenchmarkWebPages has one room of tabs at two messages a second. For this build's gateway and the newest release's,
+// it reports the cost of a delivery as multiples of a minimal broadcaster's, and the cost of a restart.
+func BenchmarkWebPages(b *testing.B) {
+	cookies := make([]string, *benchTabs)
+	for i := range cookies {
+		cookies[i] = "px=" + rand.Text()
 	}
-	for i := range pages {
-		own := rooms[i%groups*3:][:3]
-		order := slices.Concat(own[i%3:], own[:i%3])
-		p, first := openSimulatedPage(b, server.addr("url"), fmt.Sprint("user", i), order[0], "")
-		go func() { lost <- p.follow(first, order, &ready, &displayed) }()
-		go func() { // The gateway disconnects a silent page.
-			for p.send(params{"do": "ping"}) == nil {
-				sleep(b.Context(), 25*time.Second)
-			}
-		}()
-		awaitPages("logins", func() bool { return i-int(ready.Load()) < 48 })
-	}
-	awaitPages("all pages", func() bool { return ready.Load() == pages })
-	sleep(b.Context(), 3*time.Second) // The sessions save their state.
+	least := measureBroadcaster(b, cookies)
+	b.Logf("the broadcaster: %.0f µs per delivery, a median latency of %.0f µs, %.0f KB per tab", least.cpu, least.latency, least.memory)
+	dir, router, speaker := startBenchCluster(b)
+	post := func(text string) { postAll(b, speaker, benchRoom, text) }
+	measureGateway := func(b *testing.B, program string) {
+		args := []string{"web", "--data", dir, "--router", router, "--listen", freeAddr(b), "--max-sessions", fmt.Sprint(4 * len(cookies))}
+		server := launchForBenchmark(b, program, args...)
+		c, empty := &crowd{b: b, url: server.addr("url"), build: buildOf(b, server.addr("url")), cookies: cookies}, usageOf(b, server)
+		closeAll := c.open()
+		shown := c.measure(server, empty, post)
+		c.hidden.Store(true)
+		hidden := c.measure(server, empty, post)
 
-	before, want := usage(), displayed.Load()+pages*messages/3
-	memory := before.Memory
-	for i := range messages {
-		for group := range groups {
-			postAll(b, speaker, rooms[group*3+i%3], benchMessage)
-		}
-		sleep(b.Context(), time.Second/3)
-		memory = max(memory, usage().Memory)
+		server.kill()
+		await(b, "the tabs to disconnect", func() bool { return c.ready.Load() == 0 })
+		began := time.Now()
+		server = launchForBenchmark(b, program, args...)
+		c.awaitAll()
+		b.ReportMetric(time.Since(began).Seconds(), "restart-s")
+		b.ReportMetric(usageOf(b, server).CPU.Seconds(), "restart-cpu-s")
+		server.kill()
+		closeAll()
+
+		b.ReportMetric(shown.cpu/least.cpu, "x-cpu")
+		b.ReportMetric(hidden.cpu/least.cpu, "x-cpu-hidden")
+		b.ReportMetric(shown.latency/least.latency, "x-latency")
+		b.ReportMetric(shown.memory/least.memory, "x-memory")
+		b.ReportMetric(0, "ns/op")
 	}
-	awaitPages("all deliveries", func() bool { return displayed.Load() >= want })
-	perPage, perDelivery := float64(memory-empty.Memory)/pages/1e6, (usage().CPU-before.CPU).Seconds()*1000/(pages*messages)
-	b.ReportMetric(perPage, "MB/page")
-	b.ReportMetric(perDelivery, "cpu-ms/delivery")
-	b.ReportMetric((before.CPU-empty.CPU).Seconds()*1000/pages, "cpu-ms/login")
-	b.ReportMetric(0, "ns/op")
-	if perPage >= 1 || perDelivery >= 1 {
-		b.Errorf("%.2f MB per page and %.2f ms per delivery, want less than 1 of each", perPage, perDelivery)
-	}
+	b.Run("current", func(b *testing.B) { measureGateway(b, pxBinary()) })
+	b.Run("released", func(b *testing.B) { measureGateway(b, released.Px(b, released.Newest().Commit)) })
 }

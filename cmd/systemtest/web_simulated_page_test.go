@@ -42,16 +42,6 @@ func openSimulatedPage(t testing.TB, url, user, room, forwardedFor string) (*sim
 // openSimulatedPageWithCookie is openSimulatedPage for a browser that already has a cookie, given as NAME=VALUE.
 func openSimulatedPageWithCookie(t testing.TB, url, cookie, user, room, forwardedFor string) (*simulatedPage, webFrame) {
 	t.Helper()
-	response, err := http.Get(url)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer response.Body.Close()
-	html, err := io.ReadAll(response.Body)
-	build := buildAttribute.FindSubmatch(html)
-	if err != nil || build == nil {
-		t.Fatalf("GET %s: %s, %v", url, response.Status, err)
-	}
 	header := http.Header{"Origin": {url}, "Cookie": {cmp.Or(cookie, "px="+rand.Text())}}
 	if forwardedFor != "" {
 		header.Set("X-Forwarded-For", forwardedFor)
@@ -63,7 +53,7 @@ func openSimulatedPageWithCookie(t testing.TB, url, cookie, user, room, forwarde
 	t.Cleanup(func() { conn.CloseNow() })
 	conn.SetReadLimit(-1)
 	p := &simulatedPage{t, conn}
-	err = p.send(params{"do": "hello", "page": rand.Text(), "build": string(build[1]), "text": user, "room": room})
+	err = p.send(params{"do": "hello", "page": rand.Text(), "build": buildOf(t, url), "text": user, "room": room})
 	first, readErr := p.next()
 	if err := errors.Join(err, readErr); err != nil {
 		t.Fatal(err)
@@ -76,4 +66,20 @@ func (p *simulatedPage) send(action params) error { return wsjson.Write(p.t.Cont
 func (p *simulatedPage) next() (f webFrame, err error) {
 	err = wsjson.Read(p.t.Context(), p.conn, &f)
 	return f, err
+}
+
+// buildOf returns the build of the page at url.
+func buildOf(t testing.TB, url string) string {
+	t.Helper()
+	response, err := http.Get(url)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer response.Body.Close()
+	html, err := io.ReadAll(response.Body)
+	build := buildAttribute.FindSubmatch(html)
+	if err != nil || build == nil {
+		t.Fatalf("GET %s: %s, %v", url, response.Status, err)
+	}
+	return string(build[1])
 }
