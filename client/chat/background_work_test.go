@@ -53,7 +53,7 @@ func TestBanHintAppearsOnlyInItsRoom(t *testing.T) {
 	for open, actionable := range map[string]bool{"go": true, "tea": false} {
 		synctest.Test(t, func(t *testing.T) {
 			a := inTwoRooms(t)
-			a.st = a.st.Update("go", func(r *state.Room) { r.Users = map[string]bool{"eve": true} })
+			a.st = a.st.Update("go", func(r *state.Room) { r.Users = state.Names{"eve"} })
 			a.typed("/ban eve\n")
 			a.openRoom(open)
 			if a.settle(); strings.HasPrefix(a.st.Notice, "/purge eve") != actionable {

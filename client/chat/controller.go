@@ -29,6 +29,7 @@ type Controller struct {
 	ids              *comms.IDSource  // generates IDs for records that are queued without a session
 	roomCommand      roomCommand      // the pending join or leave, whose result may change the active room
 	roomsListed      time.Time        // when the full room list was last requested
+	hasRoomList      bool             // that request has finished or failed, or an earlier one has
 	joinedRooms      joinedRooms      // changes to the stored list of public rooms
 	invitations      Invitations      // direct-message rooms to which the other user has been invited
 	invitationAlerts invitationAlerts // limits how often invitations ring the bell

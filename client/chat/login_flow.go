@@ -123,7 +123,7 @@ func (c *Controller) handleLoginSuccess(s *client.Session, routers []string, nam
 	c.session, c.sessionEvents = s, s.Events()
 	c.st.Connect.Busy, c.st.Connect.Taken, c.st.Offline = false, "", ""
 	c.st.Connect.Name = lineedit.NewInput(name) // remove any device or invitation code from the field; a code works only once
-	c.login.roomsListed = false
+	c.login.roomsListed = c.opts.Browser
 	c.updateAccessInstructions()
 	c.st.LoggedIn, c.st.User, c.st.Since, c.st.HasNames = true, s.User(), c.opts.Now(), s.HasNames()
 	if s.Own() {
@@ -144,7 +144,9 @@ func (c *Controller) handleLoginSuccess(s *client.Session, routers []string, nam
 			c.join(r.Name)
 		}
 	}
-	c.listRooms("", true)
+	if !c.opts.Browser { // see ForgetRoomList
+		c.listRooms("", true)
+	}
 }
 
 // openRemoteState restores a remote user's saved state, unless it is already open. Guests have none, because a guest

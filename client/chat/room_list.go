@@ -32,7 +32,7 @@ func (c *Controller) listRooms(prefix string, userRequested bool) {
 			case userRequested && more:
 				c.Say("showing the first %d rooms; /rooms PREFIX finds others", len(rooms))
 			}
-			c.login.roomsListed = true
+			c.login.roomsListed, c.hasRoomList = true, c.hasRoomList || prefix == ""
 			c.printAccountNotice()
 		}
 	})
@@ -42,6 +42,17 @@ func (c *Controller) listRooms(prefix string, userRequested bool) {
 func (c *Controller) RefreshRooms() {
 	if c.session != nil && c.opts.Now().Sub(c.roomsListed) >= relistInterval {
 		c.listRooms("", false)
+	}
+}
+
+// HasRoomList reports whether the state has the cluster's rooms, or loading them has failed.
+func (c *Controller) HasRoomList() bool { return c.hasRoomList }
+
+// ForgetRoomList removes the cluster's rooms from the state once the list is stale. Each of them costs memory, and time
+// at every event, so a browser's controller has them only after RefreshRooms.
+func (c *Controller) ForgetRoomList() {
+	if c.hasRoomList && c.opts.Now().Sub(c.roomsListed) >= relistInterval {
+		*c.st, c.hasRoomList = c.st.WithoutListedRooms(), false
 	}
 }
 

@@ -39,8 +39,10 @@ func (c *Controller) Apply(e client.Event) {
 		if refused := (*client.RefusedError)(nil); errors.As(e.Err, &refused) {
 			c.endSession()
 			c.handleLoginFailure(refused)
-		} else if e.Up { // rooms may have been created while no router was reachable
-			c.RefreshRooms()
+		} else if e.Up {
+			if !c.opts.Browser { // rooms may have been created while no router was reachable
+				c.RefreshRooms()
+			}
 		} else if c.st.Foreign != "" && before.Foreign == "" {
 			// A different cluster now responds at the router's address. Report that only once, although the routers are
 			// polled every few seconds.

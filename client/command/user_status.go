@@ -21,7 +21,7 @@ func runWhois(p Program, line syntax.Parsed) bool {
 		p.Say("usage: /whois NAME")
 		return false
 	}
-	if st.Current().Users[user] && !st.Owned[user] && !comms.IsPrivate(st.Active) {
+	if st.Current().Users.Has(user) && !st.Owned.Has(user) && !comms.IsPrivate(st.Active) {
 		p.Tell(user + " is a guest, and is in this room")
 		return true
 	}

@@ -155,15 +155,6 @@ func (s State) applyMessage(e client.Message) State {
 	})
 }
 
-// setOf converts names to a set.
-func setOf(names []string) map[string]bool {
-	set := make(map[string]bool, len(names))
-	for _, name := range names {
-		set[name] = true
-	}
-	return set
-}
-
 // plural formats a count with its noun: "1 message", "2 messages".
 func plural(n int, thing string) string {
 	if n == 1 {

@@ -87,8 +87,7 @@ func (c *Conversation) Hole() (from, to uint64, ok bool) {
 // record was appended.
 func (c *Conversation) updateHole(before *Conversation) {
 	n := len(before.Lines)
-	// Replacing a line always copies the slice, so the same backing array means that the first n lines are unchanged.
-	if n > 0 && len(c.Lines) >= n && &c.Lines[0] == &before.Lines[0] {
+	if Extends(c.Lines, before.Lines) {
 		isSame := len(c.Lines) == n && c.Last == before.Last
 		hasNext := len(c.Lines) == n+1 && c.Last == before.Last+1 && c.Lines[n].Seq == c.Last
 		if isSame || hasNext {
@@ -96,6 +95,12 @@ func (c *Conversation) updateHole(before *Conversation) {
 		}
 	}
 	c.hole = c.findHole()
+}
+
+// Extends reports whether lines is before, which is not empty, with any number of lines appended. Replacing a line
+// always copies the slice, so the same backing array means that the earlier lines are unchanged.
+func Extends(lines, before []Line) bool {
+	return len(before) > 0 && len(lines) >= len(before) && &lines[0] == &before[0]
 }
 
 // findHole scans the lines for the newest gap.

@@ -2,7 +2,6 @@ package state
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -13,27 +12,13 @@ import (
 // applyPresence applies joins and leaves to a room.
 func (s State) applyPresence(e client.Presence) State {
 	return s.Update(e.Room, func(r *Room) {
-		users := maps.Clone(r.Users)
-		if users == nil {
-			users = map[string]bool{}
-		}
-		var joined, left []string
-		for _, u := range e.Joined {
-			if !users[u] && u != s.User {
-				joined = append(joined, u)
-			}
-			users[u] = true
-		}
-		for _, u := range e.Left {
-			if users[u] {
-				left = append(left, u)
-			}
-			delete(users, u)
-		}
-		r.Users, r.Count = users, e.Count
+		before, withJoined := r.Users, r.Users.With(e.Joined...)
+		r.Users, r.Count = withJoined.Without(e.Left...), e.Count
 		if s.OmitJoins {
 			return
 		}
+		joined := slices.DeleteFunc(slices.Clone(e.Joined), func(u string) bool { return before.Has(u) || u == s.User })
+		left := slices.DeleteFunc(slices.Clone(e.Left), func(u string) bool { return !withJoined.Has(u) })
 		r.addPresenceLine(joined, left, s.Now)
 		if s.Watches(r) {
 			r.markEndRead() // A removed presence line may have been the only line below the screen.
@@ -43,20 +28,20 @@ func (s State) applyPresence(e client.Presence) State {
 
 // SharesRoomWith reports whether a user is present in any joined room. If not, the user may still be online.
 func (s State) SharesRoomWith(user string) bool {
-	return slices.ContainsFunc(s.Rooms, func(r *Room) bool { return r.Users[user] })
+	return slices.ContainsFunc(s.Rooms, func(r *Room) bool { return r.Users.Has(user) })
 }
 
 // replaceParticipants sets a new list of the users who are present, as after a reconnect. It adds no line to the
 // conversation, but corrects a final join/leave line that the list contradicts.
 func (r *Room) replaceParticipants(users []string, count int, now time.Time) {
-	r.Participants = Participants{setOf(users), count}
+	r.Participants = Participants{Names{}.With(users...), count}
 	n := len(r.Lines)
 	if n == 0 || r.Lines[n-1].Kind != LinePresence {
 		return
 	}
 	isComplete := len(users) >= count
-	back := slices.DeleteFunc(slices.Clone(r.Lines[n-1].Left), func(u string) bool { return !r.Users[u] })
-	gone := slices.DeleteFunc(slices.Clone(r.Lines[n-1].Joined), func(u string) bool { return r.Users[u] || !isComplete })
+	back := slices.DeleteFunc(slices.Clone(r.Lines[n-1].Left), func(u string) bool { return !r.Users.Has(u) })
+	gone := slices.DeleteFunc(slices.Clone(r.Lines[n-1].Joined), func(u string) bool { return r.Users.Has(u) || !isComplete })
 	r.addPresenceLine(back, gone, now)
 }
 

@@ -13,7 +13,7 @@ func TestOmitJoinsTracksUsersWithoutAddingLines(t *testing.T) {
 	if r := after.Room("go"); len(r.Lines) != 0 || !slices.Equal(r.People(), []string{"eve"}) {
 		t.Errorf("got %d lines and users %v, want no lines and eve", len(r.Lines), r.People())
 	}
-	if !after.Owned["bob"] || !after.Owned["eve"] || before.Owned["eve"] {
+	if !after.Owned.Has("bob") || !after.Owned.Has("eve") || before.Owned.Has("eve") {
 		t.Errorf("accounts changed from %v to %v, want from bob to bob and eve", before.Owned, after.Owned)
 	}
 }

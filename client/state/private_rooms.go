@@ -72,7 +72,7 @@ func (s State) UserToInvite(e client.Event) (user string) {
 		return ""
 	}
 	other := comms.RoomTitle(m.Room, s.User)
-	if r := s.Room(m.Room); r != nil && r.Users[other] {
+	if r := s.Room(m.Room); r != nil && r.Users.Has(other) {
 		return ""
 	}
 	return other

@@ -63,7 +63,7 @@ func (s State) Reactions(l Line) (all []comms.Reactions) {
 		var users []string
 		for _, name := range one.Users {
 			user, isGuest := strings.CutSuffix(name, comms.GuestSign)
-			if isGuest && s.Owned[user] {
+			if isGuest && s.Owned.Has(user) {
 				user = name
 			}
 			if !s.Personal.Ignores(strings.TrimSuffix(name, comms.GuestSign)) {
@@ -80,7 +80,7 @@ func (s State) Reactions(l Line) (all []comms.Reactions) {
 // HasReacted reports whether the user has reacted to l with emoji.
 func (s State) HasReacted(l Line, emoji string) bool {
 	name := s.User
-	if !s.Owned[name] {
+	if !s.Owned.Has(name) {
 		name += comms.GuestSign
 	}
 	return slices.ContainsFunc(l.Fields.Reactions(), func(one comms.Reactions) bool { return one.Emoji == emoji && slices.Contains(one.Users, name) })

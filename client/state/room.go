@@ -1,7 +1,6 @@
 package state
 
 import (
-	"maps"
 	"slices"
 	"time"
 
@@ -56,17 +55,17 @@ func (m Membership) In() bool { return m.Joined && !m.Parted }
 
 // Participants are the users present in a room. They are only known while it is joined.
 type Participants struct {
-	Users map[string]bool // set of the participants' names
-	Count int             // total number; Users has at most comms.MaxUsersListed
+	Users Names
+	Count int // total number; Users has at most comms.MaxUsersListed
 }
 
 // People returns the participants' names, sorted.
-func (p Participants) People() []string { return slices.Sorted(maps.Keys(p.Users)) }
+func (p Participants) People() []string { return slices.Clone(p.Users) }
 
 // HasSeen reports whether user may be present in a room, or is the author of one of its loaded lines.
 func (s State) HasSeen(room, user string) bool {
 	r := s.Room(room)
-	return r == nil || r.Users[user] || r.Count > len(r.Users) || slices.ContainsFunc(r.Lines, func(l Line) bool { return l.User == user })
+	return r == nil || r.Users.Has(user) || r.Count > len(r.Users) || slices.ContainsFunc(r.Lines, func(l Line) bool { return l.User == user })
 }
 
 // Topic is a room's topic.

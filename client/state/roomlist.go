@@ -2,6 +2,7 @@ package state
 
 import (
 	"cmp"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -194,6 +195,15 @@ func (s State) WithRooms(rooms []comms.Room) State {
 		list = append(list, &Room{Name: name, Topic: Topic{Description: about}})
 	}
 	s.Rooms = sorted(list)
+	return s
+}
+
+// WithoutListedRooms removes the rooms that only WithRooms has added.
+func (s State) WithoutListedRooms() State {
+	s.Rooms = slices.DeleteFunc(slices.Clone(s.Rooms), func(r *Room) bool {
+		return r.Name != s.Active && reflect.DeepEqual(*r, Room{Name: r.Name, Topic: r.Topic})
+	})
+	s.Rooms = slices.Clone(s.Rooms) // frees the larger array
 	return s
 }
 

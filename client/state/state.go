@@ -34,14 +34,14 @@ type State struct {
 	User    string    // user name
 	Notice  string    // transient one-line notice, cleared by the next key or a timeout
 
-	Owned     map[string]bool // names known to be registered accounts
-	Highlight []string        // additional words that count as mentions
-	Search    string          // text that is highlighted in the conversation
-	Chosen    uint64          // sequence number of the selected message in the active room; 0 if none
-	Blurred   bool            // the user is not looking at the terminal, as far as is known
-	Shares    bool            // the process hosts many users; to save memory, the active room keeps no more lines than others
-	Browser   bool            // the user has a web browser and no terminal
-	OmitJoins bool            // joins and leaves add no line to the conversation
+	Owned     Names    // names known to be registered accounts
+	Highlight []string // additional words that count as mentions
+	Search    string   // text that is highlighted in the conversation
+	Chosen    uint64   // sequence number of the selected message in the active room; 0 if none
+	Blurred   bool     // the user is not looking at the terminal, as far as is known
+	Shares    bool     // the process hosts many users; to save memory, the active room keeps no more lines than others
+	Browser   bool     // the user has a web browser and no terminal
+	OmitJoins bool     // joins and leaves add no line to the conversation
 
 	Asked      bool // the user has been asked whether to register the name
 	HideRooms  bool // the room list is hidden

@@ -1,6 +1,8 @@
 package web
 
 import (
+	"strings"
+
 	"positivity-exchange/client/chat"
 	"positivity-exchange/client/command"
 	"positivity-exchange/client/state"
@@ -29,6 +31,7 @@ func (s *session) act(a action) (changed bool) {
 	case "open":
 		s.open(a)
 	case "go":
+		s.chat.RefreshRooms()
 		s.switcher.waiting = append(s.switcher.waiting[max(0, len(s.switcher.waiting)-maxWaitingQueries):], a)
 	case "end":
 		s.chat.ShowNewest()
@@ -45,6 +48,9 @@ func (s *session) act(a action) (changed bool) {
 	case "expand":
 		s.viewport.expanded = a.Seq
 	case "complete":
+		if strings.ContainsAny(a.Text, "#/") {
+			s.chat.RefreshRooms()
+		}
 		word, list := command.Completions(s.st, a.Text)
 		s.next.Completions = &completions{a.Text, word, list[:min(len(list), maxCompletions)]}
 	case "panel":

@@ -9,7 +9,9 @@
 //	signin.go                the cookie, signing in and signing out
 //	guards.go                the Origin check, limits on actions, and recovery from panics
 //	session.go, actions.go   a page's event loop, and what the page can ask for
-//	render.go, rows.go       what has changed since the last frame
+//	pace.go                  how soon a change is sent
+//	render.go, window.go     what has changed since the last frame
+//	rows.go                  how a message is shown
 //	scroll.go                the window of rows around the visible ones
 //	panels.go, devices.go    dialogs, which are rendered only while they are open
 //	switcher.go              finding a room or user by name

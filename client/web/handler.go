@@ -2,6 +2,7 @@ package web
 
 import (
 	"context"
+	"hash/maphash"
 	"html/template"
 	"log/slog"
 	"net/http"
@@ -57,6 +58,7 @@ type Handler struct {
 	assets    assets
 	templates *template.Template
 	rows      rowCache
+	seed      maphash.Seed // for the inputs of rows
 	uploads   uploadCounter
 	routes    http.Handler
 
@@ -73,7 +75,7 @@ type sessionKey struct{ browser, page string }
 
 // NewHandler returns a handler, which the caller must close.
 func NewHandler(opts Options) (h *Handler, err error) {
-	h = &Handler{opts: opts, sessions: map[sessionKey]*session{}}
+	h = &Handler{opts: opts, seed: maphash.MakeSeed(), sessions: map[sessionKey]*session{}}
 	if h.assets, err = loadAssets(); err != nil {
 		return nil, err
 	}

@@ -240,7 +240,7 @@ func (s *session) peoplePanel() (lists [2][]person) {
 		add(0, name)
 	}
 	for _, fact := range s.panel.facts {
-		if name, isRole := strings.CutPrefix(fact.Key, comms.FactRole); isRole && !r.Users[name] {
+		if name, isRole := strings.CutPrefix(fact.Key, comms.FactRole); isRole && !r.Users.Has(name) {
 			add(1, name)
 		}
 	}

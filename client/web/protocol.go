@@ -36,6 +36,7 @@ type action struct {
 
 	Visible []uint64 // "view": the messages on the screen, oldest first
 	Focused bool     // "view": the user can see the conversation
+	Hidden  bool     // "view": the tab is in the background
 	AtEnd   bool     // "view": the newest message is on the screen
 	Scroll  int      // "view": the Number of the last scrollRequest that the page has applied
 }

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"positivity-exchange/client/access"
-	"positivity-exchange/client/chat"
 	"positivity-exchange/client/markup"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/textio"
@@ -34,12 +33,7 @@ type sentState struct {
 	rooms  []roomItem
 	panel  string // HTML
 	listed bool   // the page knows that the dialog lists the results for its query
-
-	rows       map[rowKey]*sentRow // nil until the active room's first rows are sent
-	generation int                 // counts the calls of renderRows
-	linesAbove int                 // lines from the top of the window to the lowest visible one
-	hasSpace   bool                // the window could hold more rows at its top
-	gapAbove   chat.SeqRange       // the missing records above the window
+	window sentWindow
 }
 
 // encode returns the frame as JSON.
@@ -114,19 +108,17 @@ func (s *session) render() {
 // renderChat renders the parts of the chat page.
 func (s *session) renderChat() pageState {
 	if s.sent.page.Room != s.st.Active {
-		s.sent.rows = nil
+		s.sent.window.rows = nil
 	}
 	page := pageState{User: s.st.User, Hue: hue(s.st.User), Choice: s.choice, Older: true}
-	if s.sent.rows != nil || s.rowsAreReady() {
+	if s.sent.window.rows != nil || s.rowsAreReady() {
 		s.followState()
 		page.Older, page.Newer = s.renderRows()
 	}
 	s.reportView()
 	r := s.st.Current()
 	page.Room, page.Label, page.Title, page.Status = r.Name, s.st.Label(r.Name), s.st.Title(), s.status()
-	if first, visible := r.Unseen.First(), s.viewport.visible; first > 0 && len(visible) > 0 {
-		page.Missed = first < visible[0]
-	}
+	page.Missed = s.hasMissed()
 	if last := r.Last; last != s.sent.last || s.sent.page.Room != r.Name {
 		s.sent.last, s.next.Last = last, &last
 	}
@@ -154,6 +146,15 @@ func (s *session) renderChat() pageState {
 	}
 	return page
 }
+
+// hasMissed reports whether there are unread messages above the screen.
+func (s *session) hasMissed() bool {
+	first, visible := s.st.Current().Unseen.First(), s.viewport.visible
+	return first > 0 && len(visible) > 0 && first < visible[0]
+}
+
+// badge returns a room's badge without the arrow, which pageState.Missed replaces.
+func badge(r *state.Room) string { return strings.TrimPrefix(r.Badge(), "↑") }
 
 // status returns the terminal's status line without the parts that the page shows in other ways.
 func (s *session) status() string {
@@ -184,7 +185,7 @@ func (s *session) roomLink(room string) roomLink { return roomLink{room, s.st.La
 func (s *session) roomItem(r *state.Room) roomItem {
 	item := roomItem{
 		Name: r.Name, Label: s.st.Label(r.Name), Title: s.st.RoomTitle(r.Name), Icon: "hash",
-		Badge: strings.TrimPrefix(r.Badge(), "↑"), ForUser: r.ForUser() > 0, // pageState.Missed replaces the arrow
+		Badge: badge(r), ForUser: r.ForUser() > 0,
 	}
 	if state.IsConversation(r.Name) {
 		item.Icon = ""

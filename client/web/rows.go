@@ -2,12 +2,9 @@ package web
 
 import (
 	"fmt"
-	"hash/crc32"
-	"slices"
 	"strings"
 	"time"
 
-	"positivity-exchange/client/chat"
 	"positivity-exchange/client/markup"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
@@ -20,33 +17,6 @@ const (
 	foldLines = 20
 	foldBytes = 3000
 )
-
-// rowKey identifies a line of a room. Local lines have no sequence number, and may be identical.
-type rowKey struct {
-	position uint64
-	local    int // 1 for the first local line after a record, and so on; 0 for a record
-}
-
-// rowInputs is everything that a row is rendered from. Comparing it is much cheaper than rendering, and nearly all
-// rows of a frame are unchanged.
-type rowInputs struct {
-	line, above, quoted     comms.Record
-	isNew, newest, expanded bool
-	registered              [3]bool // whether the authors of line, above and quoted have accounts
-	accounts                int     // size of State.Owned; 0 without reactions, or every new user would render all rows again
-	ignored                 int     // size of the ignore list
-	zone                    *time.Location
-	clock                   string
-}
-
-// sentRow is a row that the page has.
-type sentRow struct {
-	id         string
-	inputs     rowInputs
-	parts      []string // the texts of a multipart message
-	checksum   uint32   // of the HTML
-	generation int      // the last sentState.generation that included the row
-}
 
 // row is the data of the template "row".
 type row struct {
@@ -81,70 +51,6 @@ type quote struct {
 type reaction struct {
 	comms.Reactions
 	Mine bool
-}
-
-// renderRows adds the rows that are new, changed or gone to the next frame, and reports whether the room continues
-// above and below them.
-func (s *session) renderRows() (older, newer bool) {
-	r, sent := s.st.Current(), &s.sent
-	if sent.rows == nil {
-		sent.rows, s.next.Reset = map[rowKey]*sentRow{}, true
-	}
-	sent.generation++
-	first, last, hasSpace := s.window()
-	in := rowInputs{ignored: len(s.st.Personal.Ignored()), zone: s.chat.Location(), clock: s.chat.Config().Clock}
-	var above state.Line
-	var key rowKey
-	aboveID := ""
-	for i := first; i <= last; i++ {
-		l, shown := s.st.Displayed(r, i)
-		if !shown {
-			continue
-		}
-		if l.Seq != 0 || key.position != l.After {
-			key = rowKey{position: l.Position()}
-		}
-		if l.Seq == 0 {
-			key.local++
-		}
-		quoted, _, _ := r.RepliedTo(l)
-		in.line, in.above, in.quoted, in.newest, in.expanded = l.Record, above.Record, quoted.Record, l.Seq == r.Own, l.Seq == s.viewport.expanded
-		in.isNew = r.New > 0 && l.Seq > r.Marker && above.Position() <= r.Marker && (aboveID != "" || l.Seq == r.Marker+1)
-		in.registered, in.accounts = [3]bool{s.st.Owned[l.User], s.st.Owned[above.User], s.st.Owned[quoted.User]}, 0
-		if len(l.Fields.Reactions()) > 0 {
-			in.accounts = len(s.st.Owned)
-		}
-		var parts []string
-		for _, part := range r.Parts(l) {
-			parts = append(parts, part.Content)
-		}
-
-		old := sent.rows[key]
-		if old == nil {
-			old = &sentRow{id: fmt.Sprintf("m%d-%d", key.position, key.local)}
-			sent.rows[key] = old
-		}
-		if old.inputs != in || !slices.Equal(old.parts, parts) {
-			html := s.rowHTML(s.newRow(old.id, r.Whole(l), above, &in))
-			if sum := crc32.ChecksumIEEE([]byte(html)); sum != old.checksum {
-				old.checksum, s.next.Rows = sum, append(s.next.Rows, [3]string{old.id, aboveID, html})
-			}
-			old.inputs, old.parts = in, parts
-		}
-		old.generation, above, aboveID = sent.generation, l, old.id
-	}
-	for key, old := range sent.rows {
-		if old.generation != sent.generation {
-			s.next.Gone = append(s.next.Gone, old.id)
-			delete(sent.rows, key)
-		}
-	}
-
-	sent.linesAbove, sent.hasSpace, sent.gapAbove = len(r.Lines)-r.Scroll-first, hasSpace, chat.SeqRange{}
-	if from, to, missing := r.Gap(first); missing {
-		sent.gapAbove = chat.SeqRange{From: from, To: to}
-	}
-	return first > 0 || !r.HasOldest(), last < len(r.Lines)-1
 }
 
 // newRow describes how a line is shown. above is the displayed line above it, if any.

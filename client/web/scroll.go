@@ -24,6 +24,7 @@ type viewport struct {
 	room    string   // the room whose rows were sent last
 	visible []uint64 // as last reported
 	atEnd   bool     // as last reported or requested
+	hidden  bool     // as last reported
 
 	pending  *scrollRequest // for the next frame with rows
 	requests int            // number of scroll requests; reports that precede the last one are obsolete
@@ -36,6 +37,11 @@ type viewport struct {
 	// resumeRows are those old rows. The user can still scroll through them, so they remain the window until the page
 	// reports what it displays.
 	resumeRows chat.SeqRange
+}
+
+// screenRows returns how many rows the screen holds, rounded up so that it rarely changes.
+func (v *viewport) screenRows() int {
+	return max((len(v.visible)+windowStep-1)/windowStep*windowStep, maxVisibleRows/4)
 }
 
 // request asks the page to scroll.
@@ -60,9 +66,14 @@ func (v *viewport) resumeAt(room string, seq uint64, rows chat.SeqRange) {
 // applyView records what the page displays, and reports whether that may change the page.
 func (s *session) applyView(a action) (changed bool) {
 	v, before := &s.viewport, s.st.Current()
+	reappeared := v.hidden && !a.Hidden
+	v.hidden, s.respond = a.Hidden, s.respond || reappeared
+	if !a.Focused && !s.st.Blurred {
+		s.chat.Maintain() // Read positions cancel push notifications only while the user is present.
+	}
 	if !s.st.LoggedIn || a.Room != s.st.Active || a.Scroll != v.requests {
 		s.chat.SetFocus(a.Focused && !s.st.Blurred)
-		return false
+		return reappeared
 	}
 	resumed := v.resumeRows != chat.SeqRange{}
 	v.resumeRows = chat.SeqRange{}
@@ -87,8 +98,10 @@ func (s *session) applyView(a action) (changed bool) {
 		s.chat.LoadAround(false)
 	}
 	after := s.st.Current()
-	if !resumed && after.View == before.View && after.Badge() == before.Badge() {
-		s.chat.FrameSent() // the usual report after a new message; the page already shows this state
+	if !resumed && !reappeared && after.View == before.View && badge(after) == badge(before) && s.hasMissed() == s.sent.page.Missed {
+		if !s.changedAt.After(s.renderedAt) {
+			s.chat.FrameSent() // the usual report after a new message; the page already shows this state
+		}
 		return false
 	}
 	s.respond = true // scrolling must not wait for slowFrame
@@ -197,17 +210,17 @@ func (s *session) window() (first, last int, hasSpace bool) {
 		}
 		return i, rows
 	}
-	first, lacking := extend(-1, max(len(s.viewport.visible), maxVisibleRows/4)+marginRows)
+	first, lacking := extend(-1, s.viewport.screenRows()+marginRows)
 	last, _ = extend(1, marginRows)
 	return first, last, lacking > 0
 }
 
 // reportView tells the controller what the page displays, so that it loads what is missing there.
 func (s *session) reportView() {
-	r, sent := s.st.Current(), &s.sent
-	view := chat.View{Room: r.Name, Records: s.viewport.visible, Lines: sent.linesAbove, Height: searchPageRows}
-	if sent.hasSpace {
-		view.Gap, view.HasSpace = sent.gapAbove, sent.gapAbove == chat.SeqRange{}
+	r, w := s.st.Current(), &s.sent.window
+	view := chat.View{Room: r.Name, Records: s.viewport.visible, Lines: w.linesAbove, Height: searchPageRows}
+	if w.hasSpace {
+		view.Gap, view.HasSpace = w.gapAbove, w.gapAbove == chat.SeqRange{}
 	}
 	s.chat.SetView(view)
 }

@@ -19,13 +19,6 @@ import (
 const (
 	// reattachWindow is how long a session outlives its connection. Phones disconnect whenever they lock.
 	reattachWindow = time.Minute
-	// quickFrame is the delay of a frame while the user is active, and slowFrame that of a frame that shows only other
-	// users' activity. Changes within the delay share one frame.
-	quickFrame = 5 * time.Millisecond
-	slowFrame  = 100 * time.Millisecond
-	// A session does its periodic work every tick, or every idleTick once nothing has happened for that long.
-	tick     = 500 * time.Millisecond
-	idleTick = 5 * time.Second
 	// saveTimeout limits saving the user's state after the session has ended.
 	saveTimeout = 5 * time.Second
 )
@@ -59,8 +52,9 @@ type session struct {
 	effects chat.Effects
 	chat    *chat.Controller
 
-	next     frame // one-time content of the next frame
-	respond  bool  // the page is waiting for a frame, even an empty one
+	next     frame      // one-time content of the next frame
+	respond  bool       // the page is waiting for a frame, even an empty one
+	alert    chat.Alert // for the next frame
 	sent     sentState
 	viewport viewport
 	panel    panel
@@ -69,6 +63,9 @@ type session struct {
 	opening  map[string]bool // IDs of the commands whose room the page waits for
 	signIn   signIn
 	marks    comms.Marks // read positions from the page that have not been applied yet
+
+	// When the state last changed, when it was last rendered, and when that last changed the page.
+	changedAt, renderedAt, framedAt time.Time
 }
 
 func newSession(h *Handler, browser Browser, origin string, hello action) *session {
@@ -148,10 +145,9 @@ func (s *session) disconnect() {
 func (s *session) loop() {
 	defer s.endOnPanic()
 	ticker, frame, expiry := time.NewTimer(tick), time.NewTimer(time.Hour), time.NewTimer(reattachWindow)
-	var frameDue, changedAt time.Time // frameDue is zero if no frame is scheduled
-	idle := false
+	var frameDue time.Time // zero if no frame is scheduled
+	period := tick         // of ticker
 	for {
-		delay := slowFrame
 		select {
 		case <-s.ctx.Done():
 			return
@@ -180,33 +176,38 @@ func (s *session) loop() {
 			}
 			s.st.Now = time.Now()
 			s.chat.Apply(e)
+			s.takeAlerts()
 		case result := <-s.effects.Results:
 			s.st.Now = time.Now()
 			result()
+			s.keepMarks()
 		case s.st.Now = <-ticker.C:
 			s.chat.Maintain()
 			s.keepMarks()
-			if idle = s.st.Now.Sub(changedAt) > idleTick; idle {
-				ticker.Reset(idleTick)
-			} else {
-				ticker.Reset(tick)
+			if s.panel.Name == "" && len(s.switcher.waiting) == 0 {
+				s.chat.ForgetRoomList()
 			}
+			period = s.activity().tickPeriod()
+			ticker.Reset(period)
 			if s.next.Marks == "" && s.status() == s.sent.page.Status && s.viewport.resumeUntil.IsZero() {
 				continue
 			}
 		case s.st.Now = <-frame.C:
 			frameDue = time.Time{}
+			walks, interactive := s.sent.window.walks, s.activity().isInteractive()
 			s.sendFrame()
-			s.chat.Maintain()
+			if interactive || s.sent.window.walks != walks { // A frame that only adds rows leaves this to the next tick.
+				s.chat.Maintain()
+			}
 			continue
 		}
-		if changedAt = s.st.Now; idle {
-			idle = false
+		s.changedAt = s.st.Now
+		now := s.activity()
+		if now.tickPeriod() < period {
+			period = now.tickPeriod()
 			ticker.Reset(tick)
 		}
-		if s.respond || s.chat.Idle() < time.Second {
-			delay = quickFrame
-		}
+		delay := now.frameDelay()
 		if due := s.st.Now.Add(delay); frameDue.IsZero() || due.Before(frameDue) {
 			frameDue = due
 			frame.Reset(delay)
@@ -217,6 +218,7 @@ func (s *session) loop() {
 // attach starts sending frames to a new connection, whose first action was hello.
 func (s *session) attach(conn *websocket.Conn, hello action) {
 	s.attached, s.respond, s.sent, s.choice = conn, true, sentState{}, hello.Choice
+	s.viewport.hidden = false
 	s.chat.ResetDevice()
 	s.closePanel()
 	if s.st.LoggedIn && !hello.Resume && hello.Room != "" { // the user chose another room while offline
@@ -256,7 +258,10 @@ func (s *session) sendFrame() {
 	if (s.respond || !s.next.isEmpty()) && s.handler.writeFrame(s.attached, &s.next) != nil {
 		s.attached.CloseNow() // its reader then reports the end of the connection
 	}
-	s.next, s.respond = frame{}, false
+	if s.next.Rows != nil || s.next.Parts != nil || s.next.Page != nil {
+		s.framedAt = s.st.Now
+	}
+	s.next, s.respond, s.renderedAt = frame{}, false, s.st.Now
 	s.chat.FrameSent()
 }
 
@@ -272,11 +277,19 @@ func (s *session) takeEvents() {
 		delete(s.opening, outcome.ID)
 		s.next.setOutcome(outcome.ID, notice(outcome.Failure))
 	}
-	for _, e := range s.chat.TakeEvents() {
-		if a, is := e.(chat.Alert); is && a.Show {
-			s.next.Alert = &alert{s.roomLink(a.Room), a.Seq, oneLine(a.Title), a.Text}
-		}
+	s.takeAlerts()
+	if a := s.alert; a.Show {
+		s.next.Alert, s.alert = &alert{s.roomLink(a.Room), a.Seq, oneLine(a.Title), a.Text}, chat.Alert{}
 	}
 	s.next.Notice, s.next.Blur = notice(s.st.Notice), s.chat.InputIsStale()
 	s.chat.ResumeInput() // also clears the notice
+}
+
+// takeAlerts keeps the controller's newest alert for the next frame, and prefers that of a mention or direct message.
+func (s *session) takeAlerts() {
+	for _, e := range s.chat.TakeEvents() {
+		if a, is := e.(chat.Alert); is && a.Show && (a.Ring || !s.alert.Ring) {
+			s.alert = a
+		}
+	}
 }

@@ -96,7 +96,7 @@ func (s *session) switcherPanel(dialog, text string) switcherPanel {
 	} else if !errors.Is(err, errNoAccount) {
 		p.err = err
 	}
-	p.Pending = !known || s.chat.Session().Own() && !st.Personal.Known
+	p.Pending = !known || !s.chat.HasRoomList() || s.chat.Session().Own() && !st.Personal.Known
 	if r := st.Room(p.Query); r != nil && p.Query != "" {
 		add(r)
 	}

@@ -9,7 +9,7 @@ import {moveDraft, showDraft} from './drafts.js'
 import {showNotice} from './notices.js'
 import {entryOf, moveEntries, post, showIn, showOutbox} from './outbox.js'
 import {closePanel} from './panels.js'
-import {clearRows} from './rows.js'
+import {switchRows} from './rows.js'
 import {leaveRoom, restoreScroll} from './scroll.js'
 import {isPlaceholder, placeholderFor, serverHasRoom, state} from './state.js'
 
@@ -73,6 +73,7 @@ function request(seq = 0) {
  * @param {RoomLink} link
  */
 function enter({room, label}) {
+	switchRows(state.room, room)
 	state.room = room
 	state.label = label
 	if (!isPlaceholder(room)) state.origin = {room, label}
@@ -81,7 +82,6 @@ function enter({room, label}) {
 	$('header').replaceChildren(heading)
 	$('missed').hidden = true
 	leaveRoom()
-	clearRows()
 	hideCompletions()
 	showNotice('')
 	showRoom()

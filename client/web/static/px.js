@@ -10,7 +10,7 @@ import {abandon, catchUp, choose, follow, resolve, roomInURL, showRoom} from './
 import {notify, showNotice} from './notices.js'
 import {discard, entryOf, resend, settle, showOutbox, showUser, takeRunning} from './outbox.js'
 import {closePanel, restorePanel, setListed, showPanel} from './panels.js'
-import {applyRows} from './rows.js'
+import {applyRows, forgetRows} from './rows.js'
 import {position, reportView, restoreScroll, setRowsAreCurrent, takeAnchors} from './scroll.js'
 import * as signIn from './signin.js'
 import {isPlaceholder, newID, serverHasRoom, state} from './state.js'
@@ -97,6 +97,7 @@ function applyPage(page) {
 function clearChat() {
 	state.room = ''
 	state.page = {...state.page, user: ''}
+	forgetRows()
 	for (const id of ['rows', 'rooms', 'header', 'outbox', 'panel-body']) $(id).replaceChildren()
 	closePanel()
 }

@@ -1,6 +1,6 @@
 // The rows of the conversation.
 /** @import {Frame} from '../protocol.js' */
-import {$, closest, find, instantiate, parse, update} from './dom.js'
+import {$, closest, find, findAll, instantiate, parse, update} from './dom.js'
 import {settle} from './outbox.js'
 import {isAtEnd, setRowsAreCurrent} from './scroll.js'
 
@@ -17,10 +17,27 @@ export const textOf = message => message.querySelector('.text')?.textContent ?? 
 
 export const hideToolbar = () => toolbar.remove()
 
-export function clearRows() {
-	rows.replaceChildren()
+/** @type {Map<string, Element[]>} the newest rows of the rooms that the user has left most recently, oldest first */
+const recent = new Map()
+const maxRecent = 8
+
+/**
+ * switchRows shows what the page remembers of a room, until the server sends its rows. They do not count as read.
+ * @param {string} from
+ * @param {string} to
+ */
+export function switchRows(from, to) {
+	const listed = findAll($('rooms'), 'a').map(link => link.dataset.room)
+	recent.delete(from)
+	if (isAtEnd()) recent.set(from, [...rows.children])
+	for (const room of recent.keys()) {
+		if (recent.size > maxRecent || !listed.includes(room)) recent.delete(room)
+	}
+	rows.replaceChildren(...recent.get(to) ?? [])
 	announced = 0
 }
+
+export const forgetRows = () => recent.clear()
 
 /** @param {Frame} frame */
 export function applyRows(frame) {

@@ -135,7 +135,8 @@ export function reportView() {
 	const isLive = state.online && rowsAreCurrent && serverHasRoom()
 	setReading(isLive && focused && atEnd ? state.room : '')
 	if (!isLive) return
-	const view = {do: 'view', room: state.room, visible: seqsOf(visibleRows()), focused, atEnd, scroll: scrollNumber}
+	const visible = seqsOf(visibleRows())
+	const view = {do: 'view', room: state.room, visible, focused, hidden: document.hidden, atEnd, scroll: scrollNumber}
 	const report = JSON.stringify([view, rows.firstElementChild?.id])
 	if (report !== lastReport) send(view)
 	lastReport = report

@@ -54,7 +54,7 @@ func linesAround(before, after string, lines int) (near, next string) {
 
 // DrawDraft draws the input line and the cursor, starting at row y.
 func (f *Frame) DrawDraft(l draftLayout, w, y int) {
-	f.Canvas.Put(1, y, w-1, f.AuthorStyle(f.State.User, f.State.HasNames && !f.State.Owned[f.State.User]), l.prompt)
+	f.Canvas.Put(1, y, w-1, f.AuthorStyle(f.State.User, f.State.HasNames && !f.State.Owned.Has(f.State.User)), l.prompt)
 	for i, row := range l.Rows {
 		f.Canvas.Put(l.textStart, y+i, w-l.textStart, f.Theme.Plain, row)
 	}

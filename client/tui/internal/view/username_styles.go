@@ -70,7 +70,7 @@ func (l *nameStyles) freeColour(user string, n int, r *state.Room) int {
 	if !slices.Contains(taken, false) {
 		clear(taken)
 		for other, colour := range l.colours {
-			taken[colour%n] = taken[colour%n] || r.Users[other]
+			taken[colour%n] = taken[colour%n] || r.Users.Has(other)
 		}
 	}
 	for i := range n {

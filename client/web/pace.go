@@ -1,0 +1,59 @@
+package web
+
+import "time"
+
+const (
+	// quickFrame is the delay of a frame. Changes within the delay share the frame.
+	quickFrame = 2 * time.Millisecond
+	// Frames that show only other users' activity are at least slowFrame apart, or hiddenFrame for a hidden page.
+	slowFrame   = 100 * time.Millisecond
+	hiddenFrame = 5 * time.Second
+
+	// A session does its periodic work every tick, every passiveTick while the user only reads, and every idleTick once
+	// nothing has happened for that long. That work includes confirming, sharing and saving read positions.
+	tick        = 500 * time.Millisecond
+	passiveTick = 3 * time.Second
+	idleTick    = 5 * time.Second
+)
+
+// activity is what decides how soon a session sends a frame and does its periodic work.
+type activity struct {
+	urgent      bool          // the page waits for a response, or the user is to be alerted
+	unsettled   bool          // the page shows a connection problem, or waits for its reading position
+	hidden      bool          // the page is not on the screen
+	sinceInput  time.Duration // by the user
+	sinceChange time.Duration // of the state
+	sinceFrame  time.Duration // since the last frame that changed the page
+}
+
+// isInteractive reports whether the user may be waiting for the result of an action.
+func (a activity) isInteractive() bool { return a.urgent || a.sinceInput < time.Second }
+
+// frameDelay returns how long a change waits for further ones. The first change after a pause is sent at once.
+func (a activity) frameDelay() time.Duration {
+	switch {
+	case a.isInteractive():
+		return quickFrame
+	case a.hidden:
+		return max(quickFrame, hiddenFrame-a.sinceFrame)
+	}
+	return max(quickFrame, slowFrame-a.sinceFrame)
+}
+
+// tickPeriod returns the interval of the periodic work.
+func (a activity) tickPeriod() time.Duration {
+	switch {
+	case a.sinceChange > idleTick:
+		return idleTick
+	case a.unsettled || a.sinceInput < idleTick:
+		return tick
+	}
+	return passiveTick
+}
+
+func (s *session) activity() activity {
+	return activity{
+		urgent: s.respond || s.alert.Ring, unsettled: s.sent.page.Status != "" || !s.viewport.resumeUntil.IsZero(),
+		hidden: s.viewport.hidden, sinceInput: s.chat.Idle(), sinceChange: s.st.Now.Sub(s.changedAt), sinceFrame: s.st.Now.Sub(s.framedAt),
+	}
+}

@@ -1,0 +1,187 @@
+package web
+
+import (
+	"hash/crc32"
+	"hash/maphash"
+	"strconv"
+	"strings"
+	"time"
+
+	"positivity-exchange/client/chat"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// Most frames only add a message below the rows that the page has, and so render only that row. Any other change
+// walks all rows of the window, and renders those whose inputs have changed.
+
+// maxAppended is how many lines are added to a window before it is computed again, which removes rows at its top.
+const maxAppended = 2 * windowStep
+
+// rowKey identifies a line of a room. Local lines have no sequence number, and may be identical.
+type rowKey struct {
+	position uint64
+	local    int // 1 for the first local line after a record, and so on; 0 for a record
+}
+
+// id returns the ID of the row's element.
+func (k rowKey) id() string {
+	return "m" + strconv.FormatUint(k.position, 10) + "-" + strconv.Itoa(k.local)
+}
+
+// preferences are the user's settings that affect how rows look.
+type preferences struct {
+	ignored, config string
+	zone            *time.Location
+}
+
+// rowInputs is everything that a row is rendered from, except the further parts of a long message.
+type rowInputs struct {
+	line, above, quoted     comms.Record
+	isNew, newest, expanded bool
+	registered              [3]bool // whether the authors of line, above and quoted have accounts
+	accounts                int     // size of State.Owned; 0 without reactions, or every new user would render all rows again
+	preferences
+}
+
+// sentRow is a row that the page has.
+type sentRow struct {
+	inputs   uint64 // hash of its rowInputs
+	checksum uint32 // of its HTML
+	walk     uint32 // the last sentWindow.walks that included it
+}
+
+// windowInputs is everything except the room's lines that decides which rows the page has, and how they look.
+type windowInputs struct {
+	view                  state.View
+	own, marker, expanded uint64
+	hasNew                bool
+	accounts, screenRows  int
+	resumeRows            chat.SeqRange
+	preferences
+}
+
+// sentWindow is the window of rows that the page has.
+type sentWindow struct {
+	rows  map[rowKey]sentRow // nil until the active room's first rows are sent
+	walks uint32             // how often all rows were walked
+
+	inputs                   windowInputs
+	lines, waiting, answered []state.Line  // of the room, as of the last frame
+	first, last, appended    int           // indexes into lines, and the lines added since the last walk
+	hasSpace                 bool          // more rows would fit at the top
+	linesAbove               int           // from the top of the window to the lowest visible line
+	gapAbove                 chat.SeqRange // the missing records above the window
+
+	bottom    state.Line // the last displayed line, if hasBottom
+	bottomKey rowKey
+	hasBottom bool
+}
+
+// onlyGrew reports whether the page's rows are still right, apart from those of the lines that were added to r.
+func (w *sentWindow) onlyGrew(r *state.Room, inputs windowInputs) bool {
+	isSame := func(lines, before []state.Line) bool {
+		return len(lines) == len(before) && (len(lines) == 0 || state.Extends(lines, before))
+	}
+	if inputs != w.inputs || !state.Extends(r.Lines, w.lines) || !isSame(r.Waiting, w.waiting) || !isSame(r.Answered, w.answered) {
+		return false
+	}
+	added := len(r.Lines) - len(w.lines)
+	if added > 0 && (!r.AtEnd() || w.appended+added > maxAppended) {
+		return false
+	}
+	for i := len(w.lines); i < len(r.Lines); i++ { // Only a whole message that follows without a gap leaves the rest alone.
+		if _, _, gap := r.Gap(i); gap || r.Lines[i].Seq == 0 || !r.Lines[i].IsMessage() || r.Lines[i].IsPart() {
+			return false
+		}
+	}
+	return true
+}
+
+// renderRows adds the rows that are new, changed or gone to the next frame, and reports whether the room continues
+// above and below them.
+func (s *session) renderRows() (older, newer bool) {
+	r, w := s.st.Current(), &s.sent.window
+	inputs := windowInputs{
+		view: r.View, own: r.Own, marker: r.Marker, expanded: s.viewport.expanded, hasNew: r.New > 0,
+		accounts: len(s.st.Owned), screenRows: s.viewport.screenRows(), resumeRows: s.viewport.resumeRows,
+		preferences: preferences{strings.Join(s.st.Personal.Ignored(), " "), s.chat.Config().Text(), s.chat.Location()},
+	}
+	if w.rows == nil {
+		w.rows, w.lines, s.next.Reset = map[rowKey]sentRow{}, nil, true
+	}
+	if w.onlyGrew(r, inputs) {
+		for i := len(w.lines); i < len(r.Lines); i++ {
+			s.renderRow(r, i)
+			w.last, w.appended = i, w.appended+1
+		}
+	} else {
+		*w = sentWindow{rows: w.rows, walks: w.walks + 1, inputs: inputs}
+		w.first, w.last, w.hasSpace = s.window()
+		for i := w.first; i <= w.last; i++ {
+			s.renderRow(r, i)
+		}
+		for key, row := range w.rows {
+			if row.walk != w.walks {
+				s.next.Gone = append(s.next.Gone, key.id())
+				delete(w.rows, key)
+			}
+		}
+	}
+	w.lines, w.waiting, w.answered = r.Lines, r.Waiting, r.Answered
+	w.linesAbove, w.gapAbove = len(r.Lines)-r.Scroll-w.first, chat.SeqRange{}
+	if from, to, missing := r.Gap(w.first); missing {
+		w.gapAbove = chat.SeqRange{From: from, To: to}
+	}
+	return w.first > 0 || !r.HasOldest(), w.last < len(r.Lines)-1
+}
+
+// renderRow adds line i to the bottom of the window, and to the next frame unless the page has its row.
+func (s *session) renderRow(r *state.Room, i int) {
+	l, shown := s.st.Displayed(r, i)
+	if !shown {
+		return
+	}
+	w, owned := &s.sent.window, s.st.Owned
+	above, key := w.bottom, w.bottomKey
+	if l.Seq != 0 || key.position != l.After {
+		key = rowKey{position: l.Position()}
+	}
+	if l.Seq == 0 {
+		key.local++
+	}
+	quoted, _, _ := r.RepliedTo(l)
+	in := rowInputs{
+		line: l.Record, above: above.Record, quoted: quoted.Record, newest: l.Seq == r.Own, expanded: l.Seq == s.viewport.expanded,
+		isNew:       r.New > 0 && l.Seq > r.Marker && above.Position() <= r.Marker && (w.hasBottom || l.Seq == r.Marker+1),
+		registered:  [3]bool{owned.Has(l.User), owned.Has(above.User), owned.Has(quoted.User)},
+		preferences: w.inputs.preferences,
+	}
+	if len(l.Fields.Reactions()) > 0 {
+		in.accounts = len(owned)
+	}
+
+	sent, hash := w.rows[key], s.hashInputs(&in, r.Parts(l))
+	if hash != sent.inputs {
+		id, aboveID := key.id(), ""
+		if w.hasBottom {
+			aboveID = w.bottomKey.id()
+		}
+		html := s.rowHTML(s.newRow(id, r.Whole(l), above, &in))
+		if sum := crc32.ChecksumIEEE([]byte(html)); sum != sent.checksum {
+			sent.checksum = sum
+			s.next.Rows = append(s.next.Rows, [3]string{id, aboveID, html})
+		}
+	}
+	w.rows[key] = sentRow{hash, sent.checksum, w.walks}
+	w.bottom, w.bottomKey, w.hasBottom = l, key, true
+}
+
+// hashInputs returns the hash of what a row is rendered from. It takes less memory than the inputs themselves.
+func (s *session) hashInputs(in *rowInputs, parts []*state.Line) uint64 {
+	hash := maphash.Comparable(s.handler.seed, *in)
+	for _, part := range parts {
+		hash = hash*31 + maphash.String(s.handler.seed, part.Content)
+	}
+	return hash
+}
