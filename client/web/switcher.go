@@ -101,7 +101,11 @@ func (s *session) switcherPanel(dialog, text string) switcherPanel {
 		add(r)
 	}
 	st.Palette.Query = lineedit.NewInput(p.Query)
-	for _, choice := range command.Choices(st) {
+	choices := command.Choices(st)
+	if p.Query != "" {
+		slices.SortStableFunc(choices, func(a, b state.Choice) int { return cmp.Compare(rank(st, a, p.Query), rank(st, b, p.Query)) })
+	}
+	for _, choice := range choices {
 		if r := st.Room(choice.Room); r != nil {
 			add(r)
 		} else if !strings.HasPrefix(choice.Name, "/") {
@@ -117,6 +121,19 @@ func (s *session) switcherPanel(dialog, text string) switcherPanel {
 		p.NewRoom = p.Query
 	}
 	return p
+}
+
+// rank orders the matches of a query: names that begin with it come first, and among them the user's own rooms.
+func rank(st state.State, choice state.Choice, query string) (rank int) {
+	if !strings.HasPrefix(strings.TrimLeft(choice.Name, "#[@"), query) {
+		rank += 3
+	}
+	if r := st.Room(choice.Room); r == nil {
+		rank++
+	} else if r.Place == 0 {
+		rank += 2
+	}
+	return rank
 }
 
 // listIsComplete reports whether the first entry of the open dialog is final, so that Enter may choose it.

@@ -81,6 +81,22 @@ func TestLongWebTextWaitsForItsRoom(t *testing.T) {
 	reconnect()
 	p.await(`$('#rows [data-source]').dataset.source === '    indented\n    question?'`)
 
+	t.Log("the user's own private room is the first match, and its draft goes when the user leaves")
+	p.say("/private web-orion")
+	p.see("#start", "beginning of #web-orion")
+	p.typeText("secret five")
+	p.click("#rooms a", "web-origin")
+	p.say("/leave web-origin")
+	p.seeRooms("web-orion")
+	p.press("k", withCtrl)
+	p.typeText("web-ori")
+	p.await("$$('dialog a').map(a => a.dataset.label).join() === '#web-orion,#web-origin'")
+	p.click("dialog a", "web-origin")
+	p.see("#start", "beginning of #web-origin")
+	p.await("JSON.stringify(localStorage).includes('secret five')")
+	p.say("/leave web-orion")
+	p.await("!JSON.stringify(localStorage).includes('secret five')")
+
 	out, _ := mustPx(t, 0, "tail", "--router", c.router, "--room", "web-origin", "--since", "0", "--no-follow")
 	if strings.Contains(out, "secret") || strings.Index(out, "report.txt") > strings.Index(out, "the caption") {
 		t.Errorf("want no secret, and the file before its caption:\n%s", out)
@@ -182,6 +198,9 @@ func TestLongWebControlsAndRedrawing(t *testing.T) {
 	p.click("#back", "")
 	p.click("#rooms a", "web-aside")
 	p.see("#header", "web-aside")
+	p.click("[data-panel=search]", "")
+	p.eval("history.back()")
+	p.await("!$('dialog').open && $('#input').checkVisibility()")
 	p.eval("history.back()")
 	p.see("#rooms", "web-page")
 }

@@ -38,19 +38,32 @@ export function showAttachments() {
 }
 
 /**
+ * @param {Iterable<File>} files
+ * @param {(name: string) => string} rename
+ */
+function attachAll(files, rename = name => name) {
+	if (!state.page.user) return
+	const rejected = []
+	for (const file of files) {
+		if (file.size > maxSize) rejected.push(`${file.name} is larger than the limit of 10 MB`)
+		else if (!file.size) rejected.push(`${file.name} is empty`)
+		else attach(file, rename(file.name))
+	}
+	if (rejected.length) showNotice(`Not attached: ${rejected.join(', and ')}.`)
+}
+
+/**
  * @param {File} file
  * @param {string} name
  */
-function attach(file, name = file.name) {
-	if (!state.page.user) return
-	if (!file.size || file.size > maxSize) return showNotice(`${name} ${file.size ? 'is larger than the limit of 10 MB' : 'is empty'}.`)
+function attach(file, name) {
 	const item = $('attachments').appendChild(instantiate('attachment'))
 	const to = {room: state.room, label: state.label}
 	const attachment = {id: newID(), to, content: withoutLocation(file), item, removal: new AbortController()}
 	attachments.push(attachment)
 	attachment.content.catch(() => {
 		remove(attachment, false)
-		showNotice(`${name} cannot be read. Folders cannot be attached.`)
+		showNotice(`Not attached: ${name} is a folder, or cannot be read.`)
 	})
 	nameField(attachment).value = name
 	nameField(attachment).addEventListener('keydown', e => {
@@ -151,7 +164,7 @@ async function uploadAll() {
 		if (!signal.aborted) {
 			const failure = error instanceof Error ? error.message : String(error)
 			setSending(attachment, undefined, failure)
-			if (to.room !== state.room) showNotice(`${name} was not sent to ${to.label}: ${failure}`)
+			if (to.room !== state.room) showNotice(`The file ${name} was not sent to ${to.label}: ${failure}`)
 		}
 	}
 	uploading = false
@@ -160,7 +173,7 @@ async function uploadAll() {
 
 $('attach').addEventListener('click', () => picker.click())
 picker.addEventListener('change', () => {
-	for (const file of picker.files ?? []) attach(file)
+	attachAll(picker.files ?? [])
 	picker.value = ''
 })
 
@@ -171,7 +184,7 @@ document.addEventListener('paste', e => {
 	e.preventDefault()
 	const time = new Date().toLocaleString('sv').replace(/\D/g, '-')
 	// Browsers call every screenshot image.png.
-	for (const file of files) attach(file, file.name.replace(/^image(?=\.\w+$)/, 'screenshot-' + time))
+	attachAll(files, name => name.replace(/^image(?=\.\w+$)/, 'screenshot-' + time))
 })
 
 /**
@@ -188,7 +201,7 @@ document.addEventListener('dragover', e => handleDrag(e, true))
 document.addEventListener('dragleave', e => handleDrag(e, false))
 document.addEventListener('drop', e => {
 	handleDrag(e, false)
-	for (const file of e.dataTransfer?.files ?? []) attach(file)
+	attachAll(e.dataTransfer?.files ?? [])
 })
 addEventListener('beforeunload', e => {
 	if (attachments.length) e.preventDefault()

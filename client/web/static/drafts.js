@@ -88,3 +88,10 @@ export function moveDraft(placeholder, room) {
 	write(keyOf('context', room), '') // The text was not written as that room's reply or edit.
 	return true
 }
+
+/** @param {string} room whose draft, reply and edit are deleted */
+export function deleteDraft(room) {
+	write(keyOf('draft', room), '')
+	write(keyOf('context', room), '')
+	quotes.delete(room)
+}

@@ -4,7 +4,7 @@
 import {moveAttachments, showAttachments} from './attachments.js'
 import {hideCompletions} from './completions.js'
 import {send} from './connection.js'
-import {$, find, findAll, input, instantiate, touch} from './dom.js'
+import {$, dialog, find, findAll, input, instantiate, touch} from './dom.js'
 import {moveDraft, showDraft} from './drafts.js'
 import {showNotice} from './notices.js'
 import {entryOf, moveEntries, post, showIn, showOutbox} from './outbox.js'
@@ -205,7 +205,10 @@ addEventListener('popstate', e => {
 	if (!state.page.user) return
 	const room = roomInURL()
 	const link = roomLinks().find(a => a.dataset.room === room)
-	if (e.state === 'list') {
+	if (dialog.open && touch.matches) { // On a phone, Back closes only the dialog.
+		closePanel()
+		history.pushState(isListing() ? 'list' : null, '', '#' + state.origin.room)
+	} else if (e.state === 'list') {
 		closePanel()
 		history.replaceState('list', '', '#' + state.origin.room)
 		showList(true)

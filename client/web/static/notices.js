@@ -7,6 +7,7 @@ let noticeTimer = 0
 /** @param {string} text an error or a confirmation; empty removes it */
 export function showNotice(text) {
 	$('notice').textContent = text
+	$('notice').classList.toggle('verbatim', text.startsWith('/')) // A command must not be capitalized.
 	clearTimeout(noticeTimer)
 	noticeTimer = setTimeout(() => $('notice').replaceChildren(), 10_000)
 }

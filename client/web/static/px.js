@@ -6,7 +6,8 @@ import {showCompletions} from './completions.js'
 import {offerCorrection} from './composer.js'
 import {checkConnection, close, connect, listen} from './connection.js'
 import {$, parse, updateChildren} from './dom.js'
-import {abandon, catchUp, choose, follow, resolve, roomInURL, showRoom} from './navigation.js'
+import {deleteDraft} from './drafts.js'
+import {abandon, catchUp, choose, follow, linkOf, resolve, roomInURL, roomLinks, showRoom} from './navigation.js'
 import {notify, showNotice} from './notices.js'
 import {discard, entryOf, resend, settle, showOutbox, showUser, takeRunning} from './outbox.js'
 import {closePanel, restorePanel, setListed, showPanel} from './panels.js'
@@ -55,7 +56,8 @@ function applyFrame(frame) {
 	if (frame.marks) trySave('marks.' + state.page.user, frame.marks)
 	if (frame.panel) showPanel(frame.panel.name, frame.panel.text)
 	for (const [id, html] of Object.entries(frame.parts ?? {})) {
-		if (id !== 'header' || serverHasRoom()) updateChildren($(id), parse(html))
+		if (id === 'rooms') updateRoomList(html, wasOnline)
+		else if (id !== 'header' || serverHasRoom()) updateChildren($(id), parse(html))
 	}
 	if (serverHasRoom()) {
 		if (frame.last !== undefined) state.lastSeqs.set(state.room, frame.last)
@@ -69,6 +71,20 @@ function applyFrame(frame) {
 	showOutbox()
 	restoreScroll(anchors, serverHasRoom() ? frame.scroll : undefined)
 	if (frame.query !== undefined) setListed(frame.query)
+}
+
+/**
+ * updateRoomList also deletes the drafts of private rooms that the user has left or was removed from.
+ * @param {string} html
+ * @param {boolean} wasOnline is false if the list may be incomplete, because the session is new
+ */
+function updateRoomList(html, wasOnline) {
+	const before = roomLinks().filter(link => link.querySelector('[href="#i-lock"]')).map(link => linkOf(link).room)
+	updateChildren($('rooms'), parse(html))
+	const after = roomLinks().map(link => linkOf(link).room)
+	for (const room of before) {
+		if (wasOnline && room !== state.room && !after.includes(room)) deleteDraft(room)
+	}
 }
 
 /** @param {PageState} page */

@@ -55,9 +55,16 @@ export function applyRows(frame) {
 		const seq = Number(row.dataset.seq ?? 0)
 		const message = row.querySelector('article')
 		if (row.dataset.sent) settle(row.dataset.sent, '')
-		else if (message && !frame.reset && isAtEnd() && seq > announced) $('announcer').textContent = `${message.dataset.user}: ${textOf(message)}`
+		else if (message && !frame.reset && isAtEnd() && seq > announced) announce(message)
 		announced = Math.max(announced, seq)
 	}
+}
+
+/** @param {HTMLElement} message for screen readers. The copy is removed again, because the message may be deleted. */
+function announce(message) {
+	const copy = new Text(`${message.dataset.user}: ${textOf(message)}`)
+	$('announcer').replaceChildren(copy)
+	setTimeout(() => copy.remove(), 3000)
 }
 
 /**
