@@ -15,6 +15,7 @@ import (
 	"positivity-exchange/comms"
 	"positivity-exchange/resources/ctxtime"
 	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/jetstreamlog"
 )
 
 // catchUpTimeout limits how long readiness waits for this machine's replicas. A replacement may have to copy for much
@@ -130,7 +131,7 @@ func (a *Agent) awaitStreams(ctx context.Context) (roomlog.Log, error) {
 		if err == nil {
 			return log, nil
 		}
-		failures.Observe(err)
+		failures.Observe(err, "advice", jetstreamlog.RestoreFromSurvivor)
 		if err := ctxtime.Sleep(ctx, 250*time.Millisecond); err != nil {
 			return nil, err
 		}

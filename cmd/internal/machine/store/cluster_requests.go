@@ -58,6 +58,9 @@ func newStream(name string, info *server.ClusterInfo) Stream {
 	stream.Healthy = info.Leader != "" && info.Desired == nil && len(info.Replicas) == machine.Replicas-1
 	for _, r := range info.Replicas {
 		stream.Followers = append(stream.Followers, r.Name)
+		if !r.Current {
+			stream.Behind = append(stream.Behind, r.Name)
+		}
 		stream.Healthy = stream.Healthy && !r.Offline && !r.Pending && r.Active < maxSilence && (r.Current || r.Lag < maxLag && r.Active > 0)
 	}
 	return stream

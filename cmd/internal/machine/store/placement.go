@@ -10,7 +10,8 @@ type Stream struct {
 	Name      string
 	Leader    string // empty during an election
 	Followers []string
-	Healthy   bool // it has a leader and exactly three current replicas
+	Behind    []string // the followers that lack some of the leader's entries or messages
+	Healthy   bool     // it has a leader and exactly three current replicas
 }
 
 // Holders returns the stores that have a replica, the leader last.
@@ -68,6 +69,9 @@ func leaderMove(streams []Stream, stores []string, leaders map[string]int) (move
 	widest := 1
 	for _, s := range streams {
 		for _, to := range s.Followers {
+			if slices.Contains(s.Behind, to) { // It could not take over, and the election would restart its catching up.
+				continue
+			}
 			if gap := leaders[s.Leader] - leaders[to]; gap > widest && slices.Contains(stores, to) {
 				move, ok, widest = Move{Stream: s.Name, From: s.Leader, To: to, Leadership: true}, true, gap
 			}

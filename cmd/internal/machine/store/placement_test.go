@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
+
+	"github.com/nats-io/nats-server/v2/server"
 
 	"pgregory.net/rapid"
 )
@@ -70,6 +73,20 @@ func TestBetterConnected(t *testing.T) {
 	} {
 		if got := BetterConnected("a", test.routes); !slices.Equal(got, test.want) {
 			t.Errorf("%s: got %v, want %v", name, got, test.want)
+		}
+	}
+}
+
+func TestLeadershipDoesNotMoveToAReplicaThatIsCatchingUp(t *testing.T) {
+	for _, isCurrent := range []bool{true, false} {
+		stream := newStream("files", &server.ClusterInfo{Leader: "a", Replicas: []*server.PeerInfo{
+			{Name: "b", Current: true, Active: time.Millisecond},
+			{Name: "c", Current: isCurrent, Lag: 90, Active: time.Millisecond},
+		}})
+		ledByB := Stream{Name: "rooms", Leader: "b", Followers: []string{"a", "c"}, Healthy: true}
+		move, ok := NextMove([]Stream{stream, stream, ledByB}, []string{"a", "b", "c"}, nil)
+		if ok != isCurrent {
+			t.Errorf("current: %v; got the move %+v, %v", isCurrent, move, ok)
 		}
 	}
 }

@@ -21,9 +21,10 @@ const (
 
 const (
 	tlsTimeoutSeconds = 5
-	// A route is closed after 2 to 3 s of silence. It is then dialled again every second or two, whereas TCP would back
-	// off for much longer.
-	routePingInterval, routeMaxPingsOut = time.Second, 2
+	// A route is closed after 3 to 4 s of silence. It is then dialled again every second or two, whereas TCP would back
+	// off for much longer. A shorter time would close routes of 10 Mbit/s, because a replica that catches up is sent
+	// 2 MB of the Raft log at once, in addition to maxCatchUp.
+	routePingInterval, routeMaxPingsOut = time.Second, 3
 )
 
 // subdirectory is where the server keeps its files within the data directory.
@@ -34,7 +35,7 @@ const subdirectory = "store"
 const noStorageLimit = 1 << 50
 
 // maxCatchUp limits the bytes in flight to replicas that are catching up. Pings queue behind those bytes, so with NATS's
-// default of 64 MB a slow route would be closed as stale. Two leaders together need 0.8 s for this much at 10 Mbit/s.
+// default of 64 MB a slow route would be closed as stale.
 const maxCatchUp = 512 << 10
 
 // serverOptions returns a new value each time, because the server modifies and keeps it.
