@@ -90,7 +90,7 @@ func drainRisk(o machine.Overview, shard, name string) DrainRisk {
 		return DrainRisk{}
 	}
 	for _, m := range o.Machines {
-		if m.Name != name && m.Store && m.State == machine.StateDown {
+		if m.Name != name && m.Store && (m.State == machine.StateDown || m.IsStoreHeld()) {
 			return outageRisk(shard, name, "machine "+m.Name)
 		}
 	}

@@ -41,6 +41,8 @@ func TestDrainRisk(t *testing.T) {
 		"catching up":              {up, 9, true, true, false},
 		"down":                     {down, 0, true, true, true},
 		"down, unnoticed by NATS":  {down, 10, true, true, true},
+		"damaged":                  {machine.Status{Name: "m2", Store: true, State: machine.StateDamaged}, 0, true, true, true},
+		"checking":                 {machine.Status{Name: "m2", Store: true, State: machine.StateChecking}, 0, true, true, true},
 		"down, without a store":    {machine.Status{Name: "m2", State: machine.StateDown}, 10, true, false, false},
 		"down, before a migration": {down, 0, false, false, false},
 	} {
