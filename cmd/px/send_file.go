@@ -94,8 +94,21 @@ func checkInputUnused(c *cli.Context, file *pipe.File) error {
 	if !isLocal || isFileInInput(c) || c.Args().Present() || !hasUnreadInput(in) {
 		return nil
 	}
-	return fmt.Errorf("%q was sent, but standard input was not; to send it as the caption, end the command with -, "+
+	err := fmt.Errorf("%q was sent, but standard input was not; to send it as the caption, end the command with -, "+
 		"or to ignore it, add </dev/null", file.Name)
+	if mayShareInput(in) {
+		fmt.Fprintln(c.App.ErrWriter, "px: warning:", err)
+		return nil
+	}
+	return err
+}
+
+// mayShareInput is false if in is known not to be the parent's standard input too. In a shell loop it is, and the loop
+// must not fail.
+func mayShareInput(in *os.File) bool {
+	own, ownErr := in.Stat()
+	parents, err := os.Stat(fmt.Sprintf("/proc/%d/fd/0", os.Getppid()))
+	return ownErr != nil || err != nil || os.SameFile(own, parents)
 }
 
 // hasUnreadInput reports whether in is a pipe that has data, or a file with content that no process has begun to read.

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strconv"
 	"strings"
 	"testing"
@@ -144,6 +145,10 @@ func TestSendWithFileDropsNoInputSilently(t *testing.T) {
 	a, _ := randomFile(t, "a.txt", 10)
 	b, _ := randomFile(t, "b.txt", 10)
 	send := []string{"send", "--router", c.router, "--room", room, "--user", "file-captioner", "--key", keyFile(t, key), "--file", a}
+	unreadInputStatus := 0
+	if runtime.GOOS == "linux" {
+		unreadInputStatus = exitFailed
+	}
 	for _, test := range []struct {
 		args        []string
 		input, want string
@@ -152,7 +157,7 @@ func TestSendWithFileDropsNoInputSilently(t *testing.T) {
 		{[]string{"--file=" + b}, "", "only once", exitUsage},
 		{[]string{b}, "", "would be sent as a caption", exitUsage},
 		{[]string{"--here"}, "", "requires a caption", exitUsage},
-		{nil, "unasked\n", "standard input was not", exitFailed},
+		{nil, "unasked\n", "standard input was not", unreadInputStatus},
 		{[]string{"-"}, "piped caption\n", "", 0},
 		{[]string{"--here", "@here look"}, "", "", 0},
 	} {
@@ -177,5 +182,9 @@ func TestSendWithFileDropsNoInputSilently(t *testing.T) {
 	}
 	if out, errs := mustPx(t, 0, "search", "--router", c.router, room, "a.txt"); strings.Contains(out, "px get") || !strings.Contains(errs, "px get "+room+" 4 ") {
 		t.Errorf("px search printed %q, and %q on standard error", out, errs)
+	}
+	loop := exec.Command("sh", append([]string{"-ec", `printf 'a\nb\n' | while read -r _; do "$@"; done`, "-", pxBinary()}, send...)...)
+	if _, errs, status := runCommand(loop); status != 0 {
+		t.Errorf("a loop over standard input exited with status %d, want 0: %s", status, errs)
 	}
 }
