@@ -28,7 +28,7 @@ func (c *Controller) reportAccountStatus(request LoginRequest, result LoginResul
 	case isGuest && result.ClaimErr == nil && result.Session.HasNames() && !c.st.Asked:
 		news = "To make " + name + " your account, use /register. Bots and scripts on other devices will then need a device key to use this name."
 	case isGuest && result.ClaimErr != nil:
-		c.login.accountNotice, c.login.showWelcome = name+" is not registered to you: "+result.ClaimErr.Error(), c.persist.profile == nil // without a local profile, welcome the user as on a first login
+		c.login.accountNotice, c.login.showWelcome = name+" is not registered to you: "+c.forUser(result.ClaimErr.Error()), c.persist.profile == nil // without a local profile, welcome the user as on a first login
 		c.printAccountNotice()
 		return // do not record the offer to register, so that it is repeated at the next login
 	default:

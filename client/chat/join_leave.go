@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"positivity-exchange/client"
-	"positivity-exchange/client/access"
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
@@ -182,11 +181,7 @@ func (c *Controller) handleJoinError(name string, err error) {
 		// Print the error in the room too. The status line notice expires, and nothing else would explain why the room
 		// is empty.
 		if name == c.st.Active {
-			text := RoomErrorText(c.st.Label(name), err)
-			if c.opts.Browser {
-				text = access.ForBrowser(text)
-			}
-			c.printIn(name, text+c.keyHint("; ", "palette", "finds other rooms"))
+			c.printIn(name, c.forUser(RoomErrorText(c.st.Label(name), err))+c.keyHint("; ", "palette", "finds other rooms"))
 		}
 	}
 	c.Say("%s", RoomErrorText(c.st.Label(name), err))

@@ -20,6 +20,14 @@ func (c *core) Say(format string, args ...any) {
 	}
 }
 
+// forUser prepares the text of an error for printing in a room. A browser's front end prepares notices itself.
+func (c *core) forUser(text string) string {
+	if c.opts.Browser {
+		return access.ForBrowser(text)
+	}
+	return text
+}
+
 // refuse shows a notice that explains why a command was rejected, and returns false.
 func (c *core) refuse(format string, args ...any) bool {
 	c.Say(format, args...)

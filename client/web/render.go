@@ -24,6 +24,9 @@ const (
 	statusWidth  = 200
 )
 
+// serverTerms replaces the parts of a cluster in the status line.
+var serverTerms = strings.NewReplacer("no router", "the server is not available", "no shard", "this room is not available")
+
 // sentState is what the page has been sent on its current connection.
 type sentState struct {
 	page   pageState
@@ -163,7 +166,7 @@ func (s *session) status() string {
 	}
 	r := *s.st.Current()
 	r.View, r.Lines, r.Joining = state.View{}, nil, false
-	text := s.st.Status(&r, statusWidth, true)
+	text := serverTerms.Replace(s.st.Status(&r, statusWidth, true))
 	if r.Held != "" {
 		text += ": " + r.Held
 	}

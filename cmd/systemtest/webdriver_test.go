@@ -45,7 +45,7 @@ func startBrowserProcess(t *testing.T, home string, env []string, program string
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) })
+	t.Cleanup(func() { syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }) //nolint:errcheck // the browser may have exited
 	return p, firstLine
 }
 

@@ -122,6 +122,7 @@ export function openWith(entry, posted = () => {}) {
 	const repeat = openingCommands.get(commandOf(entry.text)) !== 'once'
 	post({...entry, ...state.origin, seen: isPlaceholder(entry.room) ? 0 : entry.seen, command: true, opens: true, repeat})
 	posted()
+	typedAt = 0
 	const name = entry.do === 'go' ? entry.text : entry.text.split(/\s+/)[1]
 	state.choice++
 	enter({room: placeholderFor(entry.id), label: name.slice(0, 64) + '…'})

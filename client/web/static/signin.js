@@ -2,7 +2,7 @@
 /** @import {PageState} from '../protocol.js' */
 import {close, connect} from './connection.js'
 import {$, find} from './dom.js'
-import {load, trySave} from './storage.js'
+import {load, removeUsers, trySave} from './storage.js'
 
 const name = find(document, '#name', HTMLInputElement)
 const code = find(document, '#code', HTMLInputElement)
@@ -72,6 +72,7 @@ export function handleSignedIn(user) {
 	followsLink = false
 	name.value = user
 	trySave('name', user)
+	removeUsers(other => other !== user)
 	$('login-signout').hidden = true
 	$('login').hidden = true
 	$('chat').hidden = false
@@ -84,14 +85,17 @@ export function handleSignedIn(user) {
  */
 export function handleNotSignedIn(page, wasSignedIn) {
 	// Logging in again automatically would register a name that the user has just given up.
+	const previous = load('name')
+	const isRevoked = page.taken && !entered
 	if (wasSignedIn || page.error && !entered) trySave('name', '')
+	if (isRevoked) removeUsers(user => user === previous) // The device may be in someone else's hands.
 	if (page.error) entered = ''
 	if (!mayConnect()) close()
 	const isInvited = followsLink && !linkedName
 	const needsCode = page.taken && !isInvited
 	$('login-help').hidden = !needsCode
 	if (needsCode) showCodeField()
-	showForm(page.error)
+	showForm(isRevoked ? `This browser is not a device of the account ${previous || name.value}.` : page.error)
 	if (page.error) (needsCode ? code : name).focus()
 }
 
@@ -124,7 +128,7 @@ export async function signOut() {
 	const response = await post('signout', '')
 	if (!response?.ok) {
 		alert('You are still signed in, because the server is not available. Try again in a moment.')
-		return location.reload()
+		return mayConnect() ? connect() : undefined
 	}
 	localStorage.clear() // Other tabs notice this, and reload.
 	if (!followsLink) history.replaceState(null, '', location.pathname)
@@ -134,6 +138,9 @@ export async function signOut() {
 $('login-form').addEventListener('submit', e => {
 	e.preventDefault()
 	submit()
+})
+addEventListener('popstate', () => {
+	if (followsLink) location.reload() // The user has left the link.
 })
 $('has-code').addEventListener('click', () => {
 	showCodeField()

@@ -49,3 +49,12 @@ export function trySave(key, value) {
 export function loadAll(start) {
 	return Object.keys(localStorage).filter(key => key.startsWith(prefix + start)).map(key => localStorage.getItem(key) ?? '')
 }
+
+/** @param {(user: string) => boolean} matches selects the users whose drafts, outbox and read positions are deleted */
+export function removeUsers(matches) {
+	for (const [key, value] of Object.entries(localStorage)) {
+		const [, kind, rest] = key.split('.')
+		const user = kind === 'out' ? JSON.parse(value).user : rest
+		if (key.startsWith(prefix) && user && matches(user)) localStorage.removeItem(key)
+	}
+}
