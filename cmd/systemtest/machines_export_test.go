@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"positivity-exchange/cmd/internal/machine/store"
 	"positivity-exchange/resources/testlevel"
 )
 
@@ -97,6 +98,14 @@ func TestLongSurvivorOfThreeMachinesIsExportedAndRestored(t *testing.T) {
 	}
 	if err := os.WriteFile(lastBlock, intact, 0o600); err != nil {
 		t.Fatal(err)
+	}
+
+	// NATS has forgotten the damage that px has recorded.
+	if err := store.MarkDamaged(survivor.data, "a wrong checksum"); err != nil {
+		t.Fatal(err)
+	}
+	if _, errs, status := runCommand(survivor.command("export", "-")); status != exitFailed || !strings.Contains(errs, "a wrong checksum") {
+		t.Errorf("with recorded damage, the export exited with %d: %s", status, errs)
 	}
 
 	// With more than three machines, no machine has all streams. The stream of heartbeats holds nothing to export.

@@ -31,8 +31,8 @@ type StoppedReplicas struct {
 
 // Losses describes the streams and files that are missing, or that reads have found damaged so far.
 func (r *StoppedReplicas) Losses(ctx context.Context) (losses []string, err error) {
-	for _, err := range r.replicas.Unreadable {
-		losses = append(losses, err.Error())
+	for _, err := range r.replicas.Damage {
+		losses = append(losses, fmt.Sprintf("the replicas are damaged, so rooms may lack any number of messages: %v", err))
 	}
 	for _, stream := range jetstreamlog.DataStreams(r.cluster) {
 		hasDropped, err := r.replicas.HasDropped(ctx, stream)

@@ -107,7 +107,16 @@ func (v inventory) prepare(storeDir string, files map[string]fileSizes) error {
 	if !v.Stopped {
 		return v.removeIndexes(storeDir)
 	}
-	hasRun := false // A release that keeps no inventory may have run since.
+	if err := v.checkShrunk(storeDir, files); err != nil {
+		return err
+	}
+	v.Stopped = false
+	return v.save(storeDir)
+}
+
+// checkShrunk returns a *DamageError if a file has shrunk since an orderly stop.
+func (v inventory) checkShrunk(storeDir string, files map[string]fileSizes) error {
+	hasRun := !v.Stopped // A release that keeps no inventory may also have run since.
 	for stream, sizes := range files {
 		hasRun = hasRun || sizes.largerThan(v.Streams[stream]) != ""
 	}
@@ -117,8 +126,7 @@ func (v inventory) prepare(storeDir string, files map[string]fileSizes) error {
 			return &DamageError{Reason: path + " has shrunk or vanished since px stopped"}
 		}
 	}
-	v.Stopped = false
-	return v.save(storeDir)
+	return nil
 }
 
 // removeIndexes makes NATS rebuild its indexes from the message files after a crash. When NATS loads an index, it forgets

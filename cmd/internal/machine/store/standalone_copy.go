@@ -8,30 +8,26 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"log/slog"
 	"maps"
 	"net"
 	"net/url"
 	"os"
 	"path/filepath"
-	"time"
+	"slices"
 
 	"github.com/nats-io/nats-server/v2/server"
-	"github.com/nats-io/nats.go"
 )
 
 // Copy serves a temporary copy of a stopped store's replicas, without ports and without other stores. It has to be a
 // copy, because NATS changes the files that it opens.
 type Copy struct {
-	Streams    []string          // the streams of which the store has messages
-	Metadata   map[string]string // the metadata of all streams, merged
-	Unreadable []error           // why files could not be copied completely
+	Streams  []string          // the streams of which the store has messages
+	Metadata map[string]string // the metadata of all streams, merged
+	Damage   []error           // damage that was known before any read
 
-	dir    string
-	log    *serverLog
-	server *server.Server
-	client *nats.Conn
+	dir        string
+	standalone *Store
 }
 
 // OpenCopy copies the replicas in the data directory dataDir to a new directory within tempDir, and serves them as
@@ -41,62 +37,48 @@ func OpenCopy(ctx context.Context, dataDir, tempDir string, logger *slog.Logger)
 	if err != nil {
 		return nil, fmt.Errorf("cannot create a directory for a temporary copy of the replicas: %w", err)
 	}
-	c := &Copy{Metadata: map[string]string{}, dir: dir, log: &serverLog{logger: logger}}
-	if err := c.open(ctx, replicasDir(filepath.Join(dataDir, subdirectory))); err != nil {
+	c := &Copy{Metadata: map[string]string{}, dir: dir, standalone: &Store{log: &serverLog{logger: logger}}}
+	if err := c.open(ctx, dataDir); err != nil {
 		return nil, errors.Join(err, c.Close())
 	}
 	return c, nil
 }
 
-// replicasDir returns the directory in which a server has a subdirectory for each stream.
-func replicasDir(storeDir string) string {
-	return filepath.Join(storeDir, server.JetStreamStoreDir, roomsAccount, "streams")
-}
-
-func (c *Copy) open(ctx context.Context, source string) error {
-	streams, err := os.ReadDir(source)
+func (c *Copy) open(ctx context.Context, dataDir string) error {
+	source := filepath.Join(dataDir, subdirectory)
+	files, err := listAllFiles(source)
 	if err != nil {
 		return fmt.Errorf("cannot read this machine's replicas: %w", err)
 	}
-	configDir, messageDir := filepath.Join(c.dir, "configs"), filepath.Join(c.dir, "messages")
-	for _, stream := range streams {
-		name := stream.Name()
-		messages := filepath.Join(name, "msgs")
-		if _, err := os.Stat(filepath.Join(source, messages)); errors.Is(err, fs.ErrNotExist) || name[0] == '.' { // being deleted
-			continue
-		}
-		c.Streams = append(c.Streams, name)
-		if err := c.copyFiles(ctx, filepath.Join(replicasDir(configDir), name), filepath.Join(source, name)); err != nil {
+	if err := cmp.Or(MarkedDamage(dataDir), loadInventory(source).checkShrunk(source, files)); err != nil {
+		c.Damage = append(c.Damage, err)
+	}
+	c.Streams = slices.Sorted(maps.Keys(files))
+	configDir, copyDir := filepath.Join(c.dir, "configs"), filepath.Join(c.dir, "messages")
+	for _, name := range c.Streams {
+		if err := c.copyFiles(ctx, filepath.Join(streamsDir(configDir), name), filepath.Join(streamsDir(source), name)); err != nil {
 			return err
 		}
 	}
-	configs, err := readConfigs(configDir, c.log.logger)
+	configs, err := readConfigs(configDir, c.standalone.log.logger)
 	if err != nil {
 		return err
 	}
 	if len(configs) == 0 {
 		return fmt.Errorf("%s has no readable replica: run this command on another machine", source)
 	}
-	c.server, err = server.NewServer(&server.Options{
+	c.standalone.server, err = server.NewServer(&server.Options{
 		DontListen: true, NoSigs: true,
-		JetStream: true, StoreDir: messageDir, JetStreamMaxStore: noStorageLimit, DisableJetStreamBanner: true,
+		JetStream: true, StoreDir: copyDir, JetStreamMaxStore: noStorageLimit, DisableJetStreamBanner: true,
 	})
 	if err != nil {
 		return err
 	}
-	c.server.SetLogger(c.log, false, false)
-	c.server.Start()
-	for c.log.err() == nil && !c.server.ReadyForConnections(100*time.Millisecond) {
-	}
-	if err := c.log.err(); err != nil {
-		return err
-	}
-	if c.client, err = nats.Connect("", nats.InProcessServer(c.server), nats.Timeout(10*time.Second)); err != nil {
+	if err := c.standalone.start(); err != nil {
 		return err
 	}
 	for _, name := range c.Streams {
-		messages := filepath.Join(name, "msgs")
-		if err := c.copyFiles(ctx, filepath.Join(replicasDir(messageDir), messages), filepath.Join(source, messages)); err != nil {
+		if err := c.copyFiles(ctx, messagesDir(copyDir, name), messagesDir(source, name)); err != nil {
 			return err
 		}
 	}
@@ -129,7 +111,7 @@ func (c *Copy) copyFile(to, from string) error {
 	defer source.Close()
 	content, err := io.ReadAll(source) // NATS's files have a few megabytes.
 	if err != nil {
-		c.Unreadable = append(c.Unreadable, err)
+		c.Damage = append(c.Damage, err)
 	}
 	return os.WriteFile(to, content, 0o600)
 }
@@ -174,7 +156,7 @@ func (c *Copy) createStreams(ctx context.Context, configs []server.StreamConfig)
 		if err != nil {
 			return err
 		}
-		reply, err := c.client.RequestWithContext(ctx, fmt.Sprintf(server.JSApiStreamCreateT, config.Name), body)
+		reply, err := c.standalone.rooms.RequestWithContext(ctx, fmt.Sprintf(server.JSApiStreamCreateT, config.Name), body)
 		if err == nil {
 			var response server.ApiResponse
 			err = cmp.Or(json.Unmarshal(reply.Data, &response), response.ToError())
@@ -190,7 +172,7 @@ func (c *Copy) createStreams(ctx context.Context, configs []server.StreamConfig)
 // damaged record. Rooms then end early, which no gap reveals.
 func (c *Copy) HasDropped(ctx context.Context, stream string) (bool, error) {
 	details := `{"deleted_details":true}` // NATS reports losses only with these details.
-	reply, err := c.client.RequestWithContext(ctx, fmt.Sprintf(server.JSApiStreamInfoT, stream), []byte(details))
+	reply, err := c.standalone.rooms.RequestWithContext(ctx, fmt.Sprintf(server.JSApiStreamInfoT, stream), []byte(details))
 	if err != nil {
 		return false, err
 	}
@@ -202,15 +184,12 @@ func (c *Copy) HasDropped(ctx context.Context, stream string) (bool, error) {
 }
 
 // InProcessConn returns a connection for a NATS client in this process.
-func (c *Copy) InProcessConn() (net.Conn, error) { return c.server.InProcessConn() }
+func (c *Copy) InProcessConn() (net.Conn, error) { return c.standalone.InProcessConn() }
 
 // Close stops the server and deletes the copy.
 func (c *Copy) Close() error {
-	if c.server != nil {
-		c.log.stopping.Store(true)
-		c.client.Close()
-		c.server.Shutdown()
-		c.server.WaitForShutdown()
+	if c.standalone.server != nil {
+		c.standalone.shutdown()
 	}
 	return os.RemoveAll(c.dir)
 }
