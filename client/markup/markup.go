@@ -113,9 +113,6 @@ func findCodeBlocks(text string, drop []bool) (code []bool) {
 		if !inside && strings.HasPrefix(content, "\\```") {
 			drop[begin] = true
 		}
-		if bare := strings.TrimLeft(content, " "); strings.HasPrefix(bare, "```") && language.MatchString(bare[3:]) && (!inside || bare == "```") {
-			content = bare // A fence on its own line may be indented, as below a list item.
-		}
 		rest, opens := strings.CutPrefix(content, "```")
 		if opens && !inside && (end < lastContent || !language.MatchString(rest)) {
 			inside = true

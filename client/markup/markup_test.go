@@ -9,21 +9,20 @@ import (
 
 func TestSpansParseAndStripMarkup(t *testing.T) {
 	for text, want := range map[string]string{
-		"**a b**, _c_ (~~d~~) ***e***":             "[a b]bold [, ] [c]italic [ (] [d]strike [) ] [e]bold+italic",
-		"**a _b_ `_c_`**":                          "[a ]bold [b]bold+italic [ ]bold [_c_]bold+code",
-		"_**a**_ _snake_case_":                     "[a]bold+italic [ ] [snake_case]italic",
-		"これは**重要**です":                              "[これは] [重要]bold [です]",
-		"**https://e.org/a_b** `https://e.org`":    "[https://e.org/a_b]bold+link [ ] [https://e.org]link",
-		"https://e.org/_a_ ``a ` _b_``":            "[https://e.org/_a_]link [ ] [a ` _b_]code",
-		"> a *b*\n>\n> c\nd > e":                   "[a ]quote [b]bold+quote [\n]quote [\n]quote [c\n]quote [d > e]",
-		"```\n> _a_\n```":                          "[> _a_]codeblock",
-		"a *b c* d":                                "[a ] [b c]bold [ d]",
-		"2*3*4 `x*y*z` **":                         "[2*3*4 ] [x*y*z]code [ **]",
-		"*see https://e.org/*a*":                   "[*see ] [https://e.org/*a*]link",
-		"so:\n```go\nx = *p*\n```\ndone":           "[so:\n] [x = *p*\n]codeblock [done]",
-		"1. so\n   ```sh\n   ls *a*\n   ```\ndone": "[1. so\n] [   ls *a*\n]codeblock [done]",
-		"```\nhttps://e.org is code\n":             "[https://e.org]linkblock [ is code\n]codeblock",
-		"javascript:alert(1) ftp://e.org":          "[javascript:alert(1) ftp://e.org]",
+		"**a b**, _c_ (~~d~~) ***e***":          "[a b]bold [, ] [c]italic [ (] [d]strike [) ] [e]bold+italic",
+		"**a _b_ `_c_`**":                       "[a ]bold [b]bold+italic [ ]bold [_c_]bold+code",
+		"_**a**_ _snake_case_":                  "[a]bold+italic [ ] [snake_case]italic",
+		"これは**重要**です":                           "[これは] [重要]bold [です]",
+		"**https://e.org/a_b** `https://e.org`": "[https://e.org/a_b]bold+link [ ] [https://e.org]link",
+		"https://e.org/_a_ ``a ` _b_``":         "[https://e.org/_a_]link [ ] [a ` _b_]code",
+		"> a *b*\n>\n> c\nd > e":                "[a ]quote [b]bold+quote [\n]quote [\n]quote [c\n]quote [d > e]",
+		"```\n> _a_\n```":                       "[> _a_]codeblock",
+		"a *b c* d":                             "[a ] [b c]bold [ d]",
+		"2*3*4 `x*y*z` **":                      "[2*3*4 ] [x*y*z]code [ **]",
+		"*see https://e.org/*a*":                "[*see ] [https://e.org/*a*]link",
+		"so:\n```go\nx = *p*\n```\ndone":        "[so:\n] [x = *p*\n]codeblock [done]",
+		"```\nhttps://e.org is code\n":          "[https://e.org]linkblock [ is code\n]codeblock",
+		"javascript:alert(1) ftp://e.org":       "[javascript:alert(1) ftp://e.org]",
 	} {
 		var got []string
 		for _, span := range Spans(text) {
