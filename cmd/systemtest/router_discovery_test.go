@@ -77,7 +77,8 @@ func TestCommandsOutliveTheirOnlyRouter(t *testing.T) {
 		return startNamedRouter(t, dir, "r1", given)
 	}
 	startShard(t, dir, "s1")
-	second := startNamedRouter(t, dir, "r2", "127.0.0.1:0").addr("client")
+	remembered := startNamedRouter(t, dir, "r2", "127.0.0.1:0")
+	second := remembered.addr("client")
 	first := routerAt(dir)
 	awaitOutput(t, home, 0, second, "status", "--router", given)
 	awaitOutput(t, home, 0, "", "user", "register", "--router", given, "ada")
@@ -88,10 +89,12 @@ func TestCommandsOutliveTheirOnlyRouter(t *testing.T) {
 		t.Errorf("stored %q", got)
 	}
 
-	// The given address decides which cluster a command uses, although the remembered router is still running.
+	// Another cluster at the given address is used only once no remembered router responds.
 	other := t.TempDir()
 	startShard(t, other, "other")
 	routerAt(other)
+	awaitOutput(t, home, 0, "served by s1", "where", "--router", given, "general")
+	remembered.kill()
 	awaitOutput(t, home, 0, "served by other", "where", "--router", given, "general")
 }
 
