@@ -32,7 +32,10 @@ type State struct {
 	Repairs   []Repair `json:"repairs,omitempty"`   // oldest first
 	Repairing bool     `json:"repairing,omitempty"` // the store's files belong to the name before the newest repair
 
-	Settings Settings `json:"settings,omitempty"` // inherited when the machine joined
+	Settings     Settings `json:"settings,omitempty"`      // inherited when the machine joined, and overwritten by flags
+	LastSettings Settings `json:"last_settings,omitempty"` // given or inherited at the last start; never applied
+
+	JoinedWith int64 `json:"joined_with,omitempty"` // identifies the machine's join token by its expiry, in Unix seconds
 
 	// Only the first machine has these, to notice that it has replaced a cluster by accident.
 	FoundedEmpty int64 `json:"founded_empty,omitempty"` // when it founded the cluster without any rooms, in Unix seconds

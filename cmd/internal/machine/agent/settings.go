@@ -8,23 +8,35 @@ import (
 	"positivity-exchange/comms"
 )
 
-// inheritSettings completes the configuration with the settings that the machine received when it joined. It forgets
-// those that the operator has overridden, so that removing a flag later never brings an old value back.
+// inheritSettings completes the configuration with the settings that the machine received when it joined. A flag
+// overwrites the saved value, so that removing the flag later brings back neither an old value nor the default.
 func (a *Agent) inheritSettings() (err error) {
-	inherited, given := maps.Clone(a.file.State().Settings), a.cfg.GivenSettings()
-	maps.DeleteFunc(inherited, func(flag, _ string) bool { return given[flag] != "" })
-	if a.cfg, err = a.cfg.Inherit(inherited); err != nil {
+	state, flags := a.file.State(), a.cfg.InheritableSettings()
+	if a.cfg, err = a.cfg.Inherit(state.Settings); err != nil {
 		return err
 	}
 	a.publishSettings(a.cfg.EffectiveSettings(!a.Self().NoStore))
-	if len(inherited) > 0 {
-		var values []any
-		for _, flag := range slices.Sorted(maps.Keys(inherited)) {
-			values = append(values, flag, a.cfg.GivenSettings()[flag])
+	saved, chosen := maps.Clone(state.Settings), a.cfg.GivenSettings()
+	var inherited []any
+	for _, flag := range slices.Sorted(maps.Keys(saved)) {
+		switch value := flags[flag]; {
+		case value == "":
+			inherited = append(inherited, flag, chosen[flag])
+		case value != saved[flag]:
+			a.logger.Info("a flag replaces an inherited setting, also for later starts", flag, chosen[flag])
+			saved[flag] = value
 		}
-		a.logger.Info("using settings that this machine inherited when it joined", values...)
 	}
-	return a.file.Update(func(s *machine.State) { s.Settings = inherited })
+	if len(inherited) > 0 {
+		a.logger.Info("using settings that this machine inherited when it joined", inherited...)
+	}
+	for _, flag := range slices.Sorted(maps.Keys(state.LastSettings)) {
+		if _, found := chosen[flag]; !found {
+			a.logger.Warn("--"+flag+" was set at the last start and is missing, so its default applies: "+
+				"to keep the setting, restart px with the flag", "last_value", state.LastSettings[flag])
+		}
+	}
+	return a.file.Update(func(s *machine.State) { s.Settings, s.LastSettings = saved, chosen })
 }
 
 func (a *Agent) publishSettings(settings machine.Settings) { a.settings.Store(&settings) }

@@ -33,7 +33,7 @@ func TestSettingsAreInheritedOnlyWhenJoining(t *testing.T) {
 	}
 
 	restart("retention")
-	restart() // The state is now that of a machine that joined with an earlier release.
+	restart()
 	eventually(t, "both machines report the disagreement", func() bool {
 		return len(first.settingFaults()) == 1 && len(second.settingFaults()) == 1
 	})
@@ -64,5 +64,41 @@ func TestConflictingSettingsRejectAJoin(t *testing.T) {
 	}
 	if err := first.checkSettings(machine.JoinRequest{}); err != nil {
 		t.Errorf("a machine of an earlier release got %v", err)
+	}
+}
+
+func TestSettingsNeverFallBackSilently(t *testing.T) {
+	t.Parallel()
+	const missing, off, day = -1, 0, 24 * time.Hour
+	for name, test := range map[string]struct {
+		inherited machine.Settings
+		flags     []time.Duration // --retention at each start
+		want      time.Duration
+		warns     bool // at the last start
+	}{
+		"repeated":      {machine.Settings{"retention": "30d"}, []time.Duration{30 * day, missing}, 30 * day, false},
+		"changed":       {machine.Settings{"retention": "30d"}, []time.Duration{missing, day, missing}, day, false},
+		"turned off":    {machine.Settings{"retention": "30d"}, []time.Duration{off, missing}, off, false},
+		"not inherited": {nil, []time.Duration{day, missing}, off, true},
+		"never set":     {nil, []time.Duration{missing, missing}, off, false},
+	} {
+		dir := t.TempDir()
+		must(t, machine.State{Name: "m1", Roster: machine.NewRoster("m1", "127.0.0.1:1"), Settings: test.inherited}.Save(dir))
+		var got time.Duration
+		var warned bool
+		for _, flag := range test.flags {
+			cfg, log := loggedConfig(dir)
+			if flag != missing {
+				cfg.Retention, cfg.GivenFlags = flag, []string{"retention"}
+			}
+			state, err := machine.Load(dir)
+			must(t, err)
+			a := &Agent{cfg: cfg, logger: cfg.Logger, file: machine.NewFile(dir, *state)}
+			must(t, a.inheritSettings())
+			got, warned = a.cfg.Retention, log.has("--retention was set at the last start")
+		}
+		if got != test.want || warned != test.warns {
+			t.Errorf("%s: got retention %v and warning %t, want %v and %t", name, got, warned, test.want, test.warns)
+		}
 	}
 }
