@@ -170,7 +170,10 @@ func (permanentError) Is(target error) bool { return target == cmdline.ErrUsage 
 
 // markIfPermanent returns a permanentError if starting px again cannot resolve err.
 func markIfPermanent(err error) error {
-	causes := []error{agent.ErrRemoved, agent.ErrStaleFiles, agent.ErrOldPeers, agent.ErrCopied, machine.ErrDamagedToken, machine.ErrExpiredToken, machine.ErrWrongToken}
+	causes := []error{
+		agent.ErrRemoved, agent.ErrStaleFiles, agent.ErrOldPeers, agent.ErrCopied, agent.ErrForeignToken,
+		machine.ErrDamagedToken, machine.ErrExpiredToken, machine.ErrWrongToken,
+	}
 	if slices.ContainsFunc(causes, func(cause error) bool { return errors.Is(err, cause) }) {
 		return permanentError{err}
 	}

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"positivity-exchange/cmd/internal/app"
@@ -23,6 +24,9 @@ const (
 	admitTimeout  = 30 * time.Second // long enough for an election, which a replacement may have to wait for
 	probeTimeout  = 2 * time.Second  // for finding out whether a machine is running
 )
+
+// ErrForeignToken is returned by a machine that is started with the join token of another cluster.
+var ErrForeignToken = errors.New("the join token belongs to another cluster than the data directory")
 
 // setUp returns the machine's saved state, and binds the control port. It saves a new state only after that has
 // succeeded.
@@ -92,16 +96,16 @@ func (a *Agent) resume(ctx context.Context, state machine.State) (machine.State,
 	if err != nil {
 		return state, err
 	}
-	if t := a.opts.Token; t != nil && !t.IsFor(state.Roster, keys.Secret().Present) {
-		return state, fmt.Errorf("data directory %s and the join token belong to different clusters: to keep the directory's cluster, remove --join or PX_JOIN; "+
-			"to join the token's cluster, empty the directory or pass an empty one with --data", a.cfg.Data)
+	client := machine.NewClient(keys)
+	defer client.Close()
+	if t := a.opts.Token; t != nil && (!t.IsFor(state.Roster, keys.Secret().Present) || leadsElsewhere(ctx, client, *t, state)) {
+		return state, fmt.Errorf("%w %s: to keep the directory's cluster, remove --join or PX_JOIN; "+
+			"to join the token's cluster, empty the directory or pass an empty one with --data", ErrForeignToken, a.cfg.Data)
 	}
 	moved := a.opts.Addr != "" && a.opts.Addr != self.Addr
 	if err = a.listen(cmp.Or(a.opts.Addr, self.Addr)); err == nil && !moved {
 		return state, nil
 	}
-	client := machine.NewClient(keys)
-	defer client.Close()
 	if isRunning(ctx, client, self) {
 		return state, explainRunning(self, a.cfg.Data)
 	}
@@ -111,6 +115,19 @@ func (a *Agent) resume(ctx context.Context, state machine.State) (machine.State,
 	self.Addr, self.Version = a.opts.Addr, self.Version+1
 	state.Roster = state.Roster.With(self)
 	return state, state.Save(a.cfg.Data)
+}
+
+// leadsElsewhere reports whether a new token's addresses belong to another cluster with the same secret, as after a
+// restore. A token that is merely left in the configuration proves nothing: a wiped machine may have its address.
+func leadsElsewhere(ctx context.Context, client *machine.Client, t machine.Token, state machine.State) bool {
+	if t.Expires.Unix() == state.JoinedWith || t.CheckExpiry(time.Now()) != nil {
+		return false
+	}
+	overview, err := machine.List.CallAny(ctx, client, t.Addrs, probeTimeout, machine.ListRequest{})
+	return err == nil && !slices.ContainsFunc(overview.Machines, func(m machine.Status) bool {
+		_, known := state.Roster.Find(m.Name)
+		return known
+	})
 }
 
 // isRunning reports whether a machine responds at its address.
@@ -144,6 +161,7 @@ func (a *Agent) enroll(ctx context.Context) (state machine.State, err error) {
 		return state, err
 	}
 	state = machine.State{Name: self.Name, Cluster: reply.Cluster, Joining: true, Replaces: a.opts.Replaces, Roster: reply.Roster.With(self), Settings: reply.Settings}
+	state.JoinedWith = a.opts.Token.Expires.Unix()
 	if err := a.cfg.CheckMachineTLS(state); err != nil {
 		return state, err
 	}

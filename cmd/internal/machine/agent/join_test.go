@@ -2,6 +2,7 @@ package agent
 
 import (
 	"crypto/tls"
+	"errors"
 	"net/http"
 	"strings"
 	"testing"
@@ -78,4 +79,27 @@ func TestRetiredDirectoryDoesNotFoundACluster(t *testing.T) {
 	if state, err := machine.Load(dir); state != nil || err != nil {
 		t.Errorf("the saved state is %+v, %v; want none", state, err)
 	}
+}
+
+func TestOldDirectoryRejectsTheTokenOfARestoredCluster(t *testing.T) {
+	t.Parallel()
+	first := startMachine(t, t.TempDir(), Options{Addr: freeAddr(t), NewCluster: true})
+	second := first.join(t)
+	t.Logf("the second machine has stopped: %v", second.stop())
+	restart := func(token *machine.Token) error {
+		a, err := New(t.Context(), configFor(t, second.cfg.Data), Options{Token: token})
+		if err != nil {
+			return err
+		}
+		return a.control.Close()
+	}
+	must(t, restart(first.token(2*time.Hour)))
+	t.Logf("the first machine has stopped: %v", first.stop())
+
+	cfg := configFor(t, t.TempDir())
+	cfg.Secret = strings.TrimSpace(first.keys.Secret().String())
+	restored := startWith(t, cfg, Options{Addr: first.Self().Addr, NewCluster: true})
+	eventually(t, "the new token is rejected", func() bool { return errors.Is(restart(restored.token(2*time.Hour)), ErrForeignToken) })
+	must(t, restart(second.opts.Token))
+	must(t, restart(first.token(-time.Hour)))
 }
