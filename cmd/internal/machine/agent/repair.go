@@ -72,10 +72,6 @@ func (a *Agent) repair(ctx context.Context, reason string) error {
 // repairObstacle returns why the store must not be discarded, or "" if it may.
 func (a *Agent) repairObstacle(ctx context.Context) string {
 	state := a.file.State()
-	if !state.MayRepair(time.Now()) {
-		return fmt.Sprintf("the machine was already repaired %d times within a day: change its disk, and %s",
-			machine.MaxRepairs, replaceAdvice(state.Name))
-	}
 	counts := a.otherCounts(ctx)
 	unknown := 0
 	for _, m := range state.Roster.Stores() {
@@ -89,6 +85,10 @@ func (a *Agent) repairObstacle(ctx context.Context) string {
 	if !machine.HaveMajority(counts, unknown) {
 		return "the repair requires two intact replicas on other machines: start the machines that are down, " +
 			`or see "Two damaged machines" in px help clustering`
+	}
+	if !state.MayRepair(time.Now()) { // Checked last, because a replacement also requires the majority.
+		return fmt.Sprintf("the machine was already repaired %d times within a day: change its disk, and %s",
+			machine.MaxRepairs, replaceAdvice(state.Name))
 	}
 	return ""
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/cmd/internal/machine/store"
@@ -128,6 +129,19 @@ func flipBit(t *testing.T, path string, at func([]byte) int) {
 func replaceDir(t *testing.T, dir, with string) {
 	t.Helper()
 	must(t, errors.Join(os.RemoveAll(dir), os.CopyFS(dir, os.DirFS(with))))
+}
+
+func TestRepairLimitDoesNotAdviseAReplacementWithoutAMajority(t *testing.T) {
+	t.Parallel()
+	state := machine.State{Name: "m1", Roster: machine.NewRoster("m1", "127.0.0.1:1")}
+	state.Repairs = slices.Repeat([]machine.Repair{{At: time.Now()}}, machine.MaxRepairs)
+	a, err := New(t.Context(), configFor(t, t.TempDir()), Options{Addr: freeAddr(t)})
+	must(t, err)
+	must(t, a.control.Close())
+	a.file = machine.NewFile(a.cfg.Data, state)
+	if got := a.repairObstacle(t.Context()); !strings.Contains(got, "Two damaged machines") {
+		t.Errorf("got the advice %q", got)
+	}
 }
 
 func TestLongRepairWaitsForTwoIntactMachines(t *testing.T) {
