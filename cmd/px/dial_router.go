@@ -67,9 +67,20 @@ func dialWith(ctx context.Context, c *cli.Context, router string, opts client.Op
 		return nil, fmt.Errorf("router %s: %w", strings.Join(opts.Routers, ","), err)
 	}
 	if _, ok := errors.AsType[*client.UnreachableError](err); ok {
-		return nil, fmt.Errorf("%w (%s)", err, routerHint(opts.Routers))
+		return nil, explainUnreachable(err, c.Command.Name, opts.Routers)
 	}
 	return s, err
+}
+
+// explainUnreachable adds advice to the error of a command that reaches no router. Operators start with px status, and a
+// machine that waits for a majority has no router yet.
+func explainUnreachable(err error, command string, tried []string) error {
+	err = fmt.Errorf("%w (%s)", err, routerHint(tried))
+	if command == "status" {
+		return fmt.Errorf("%w. If px up is running there as one of several machines, it may be waiting for the others: "+
+			"run px machine list on that machine", err)
+	}
+	return err
 }
 
 // routerHint tells the user what to do when none of the tried routers answers. Only px client returns to its last router by

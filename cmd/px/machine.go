@@ -133,8 +133,14 @@ func describeReplication(o machine.Overview) string {
 	case !o.Replicated:
 		return "the rooms are not replicated yet: " + o.Waiting
 	case o.Streams == 0:
-		return "the replicated storage has no leader: an election takes about 10 s, and requires more than half of the machines that store replicas to be running; " +
-			jetstreamlog.RestoreFromSurvivor
+		text := "the replicated storage has no leader: an election takes about 10 s, and requires more than half of the machines that store replicas to be running"
+		lost := slices.DeleteFunc(slices.Clone(o.Machines), func(m machine.Status) bool {
+			return !m.Store || m.State != machine.StateDown && m.State != machine.StateDamaged
+		})
+		if len(lost) > 1 {
+			text += "; " + jetstreamlog.RestoreFromSurvivor
+		}
+		return text
 	}
 	return fmt.Sprintf("%d of %d streams have %d current replicas", o.HealthyStreams, o.Streams, machine.Replicas)
 }

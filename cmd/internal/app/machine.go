@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"strings"
+	"time"
 
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/comms"
@@ -36,6 +37,7 @@ func OpenStreams(cfg Config, state machine.State) (roomlog.Log, error) {
 	}
 	if cfg.LocalStore != nil {
 		hosts = hosts[:1]
+		embedded.LocalName, embedded.Opened = state.Name, time.Now()
 	}
 	return jetstreamlog.Open(jetstreamlog.Options{
 		URL: "nats://" + strings.Join(hosts, ","), Embedded: embedded, Cluster: state.Cluster, Partitions: membership.Partitions,

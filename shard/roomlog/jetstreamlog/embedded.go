@@ -3,6 +3,7 @@ package jetstreamlog
 import (
 	"crypto/tls"
 	"net"
+	"time"
 
 	"github.com/nats-io/nats.go"
 )
@@ -17,6 +18,10 @@ type Embedded struct {
 	Local     LocalServer                // the server in this process, used instead of Options.URL; may be nil
 	DiskSpace func() (free, size uint64) // measures the disk of this machine's server; may be nil
 
+	// LocalName is the name of Local, and Opened the time at which this process connects to it.
+	LocalName string
+	Opened    time.Time
+
 	// PredatesFiles is the result of Log.PredatesFiles for new streams. They inherit it from the log that they replace.
 	PredatesFiles bool
 	// Metadata overrides the metadata of new streams, for the copy of a log that lacks some streams.
@@ -26,6 +31,14 @@ type Embedded struct {
 // LocalServer is a NATS server in this process.
 type LocalServer interface {
 	InProcessConn() (net.Conn, error)
+}
+
+// rejoinGrace is how long the leaders of the streams may take to notice that a restarted server is back.
+const rejoinGrace = 15 * time.Second
+
+// isRejoining reports whether server is the one in this process, and has only just started. e may be nil.
+func (e *Embedded) isRejoining(server string, now time.Time) bool {
+	return e != nil && server == e.LocalName && now.Sub(e.Opened) < rejoinGrace
 }
 
 func (e *Embedded) connectOptions() []nats.Option {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/nats-io/nats.go/jetstream"
 
@@ -80,6 +81,9 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 	h.Stuck = used > 0 && writable == 0 || disks.rejectMessages()
 	slices.Sort(away)
 	for _, server := range slices.Compact(away) {
+		if l.embedded.isRejoining(server, time.Now()) {
+			continue
+		}
 		remedy := l.lostServerRemedy(server, len(silent) == 0)
 		if slices.ContainsFunc(disks, func(d disk) bool { return d.Machine == server }) { // The server is running.
 			if len(silent) > 0 { // A stream without a leader lists every server as silent.
@@ -95,7 +99,7 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 	if len(silent) > 0 {
 		h.Faults = append(h.Faults, comms.Fault{
 			What:   fmt.Sprintf("streams without a leader, or whose leader has no majority: %s", strings.Join(silent, ", ")),
-			Remedy: l.noMajorityRemedy(),
+			Remedy: l.noMajorityRemedy(len(disks)),
 		})
 	}
 	if len(full) > 0 {
@@ -118,8 +122,12 @@ func (l *Log) lostServerRemedy(server string, hasMajority bool) string {
 	return fmt.Sprintf("restart the NATS server; if it is permanently lost, add a replacement, then remove the old one (nats server cluster peer-remove %s)", server)
 }
 
-// noMajorityRemedy returns the fix for streams without a leader.
-func (l *Log) noMajorityRemedy() string {
+// noMajorityRemedy returns the fix for streams without a leader. running is the number of embedded servers that respond.
+func (l *Log) noMajorityRemedy(running int) string {
+	if l.embedded != nil && running > 1 {
+		return "an election takes about 10 s; if the fault persists, run px machine list, start px on the machines that are down, " +
+			"and check the network between them"
+	}
 	if l.embedded != nil {
 		return "start px on the machines that are down, and check the network between them; " + RestoreFromSurvivor
 	}

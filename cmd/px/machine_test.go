@@ -1,0 +1,34 @@
+package main
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"positivity-exchange/cmd/internal/machine"
+)
+
+func TestMachineListAdvisesARestoreOnlyWithTwoLostMachines(t *testing.T) {
+	for states, want := range map[string]bool{
+		"up up up": false, "up up down": false, "up checking down": false, "up down down": true, "up damaged down": true,
+	} {
+		overview := machine.Overview{Replicated: true, Machines: []machine.Status{{State: machine.StateDown}}}
+		for _, state := range strings.Fields(states) {
+			overview.Machines = append(overview.Machines, machine.Status{Store: true, State: state})
+		}
+		if got := describeReplication(overview); strings.Contains(got, "px export") != want {
+			t.Errorf("%s: got %q", states, got)
+		}
+	}
+}
+
+func TestUnreachableStatusPointsToMachineList(t *testing.T) {
+	t.Setenv("XDG_STATE_HOME", t.TempDir())
+	refused := errors.New("connection refused")
+	for command, want := range map[string]bool{"status": true, "send": false} {
+		err := explainUnreachable(refused, command, []string{"10.0.0.1:8080"})
+		if !errors.Is(err, refused) || strings.Contains(err.Error(), "px machine list") != want {
+			t.Errorf("px %s: got %v", command, err)
+		}
+	}
+}
