@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"time"
 
 	"positivity-exchange/comms"
@@ -18,7 +19,11 @@ const (
 )
 
 // transferConn is a connection to a router that carries one file.
-type transferConn struct{ *comms.Conn }
+type transferConn struct {
+	*comms.Conn
+	nc      net.Conn // for writes without a deadline
+	onEvent func()   // called for each received event; may be nil
+}
 
 // permanentError marks the failure of a transfer that a retry would not fix.
 type permanentError struct{ error }
@@ -83,7 +88,7 @@ func (s *Session) tryTransfer(ctx context.Context, attempt func(*transferConn) e
 	if err != nil {
 		return err
 	}
-	t := &transferConn{comms.NewClientConn(nc)}
+	t := &transferConn{Conn: comms.NewClientConn(nc), nc: nc}
 	defer t.Close()
 	defer context.AfterFunc(ctx, func() { t.Close() })()
 	t.SetIdle(comms.DialTimeout)
@@ -117,6 +122,9 @@ func await[E comms.Event](t *transferConn) (none E, err error) {
 		event, err := t.ReadEvent()
 		if err != nil {
 			return none, err
+		}
+		if t.onEvent != nil {
+			t.onEvent()
 		}
 		switch e := event.(type) {
 		case E:

@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync"
+	"time"
 
 	"positivity-exchange/comms"
 )
@@ -58,11 +60,7 @@ func (s *Session) Upload(ctx context.Context, u Upload) (Pending, error) {
 		if u.ID == "" { // A new ID cannot be among the room's earlier records, so the shard need not search them.
 			p.Seen = ready.Head
 		}
-		if err := sendContent(t, u, file.Size); err != nil {
-			return err
-		}
-		_, err = await[comms.Done](t)
-		return err
+		return t.upload(u, file.Size)
 	})
 	if err != nil {
 		return Pending{}, err
@@ -80,8 +78,42 @@ func describeFile(name string, content io.ReadSeeker) (comms.File, error) {
 	return comms.File{Name: name, Size: size, SHA256: hex.EncodeToString(hash.Sum(nil))}, err
 }
 
-// sendContent writes the bytes of an upload.
-func sendContent(t *transferConn, u Upload, size int64) error {
+// upload sends the bytes of a file, waits for the router's response, and closes the connection. Socket buffers can hold
+// minutes of a slow upload, so neither a blocked write nor a late response means that the upload has stalled. It has
+// stalled only if the router's keep-alives stop too.
+func (t *transferConn) upload(u Upload, size int64) error {
+	t.SetIdle(0)
+	if err := t.nc.SetWriteDeadline(time.Time{}); err != nil {
+		return err
+	}
+	var once sync.Once
+	var result error
+	end := func(err error) {
+		once.Do(func() {
+			result = err
+			t.Close()
+		})
+	}
+	stall := time.AfterFunc(comms.WriteTimeout, func() {
+		end(fmt.Errorf("the upload made no progress for %s", comms.InWords(comms.WriteTimeout)))
+	})
+	defer stall.Stop()
+	progressed := func() { stall.Reset(comms.WriteTimeout) }
+	t.onEvent = progressed
+	var reader sync.WaitGroup
+	reader.Go(func() {
+		_, err := await[comms.Done](t)
+		end(err)
+	})
+	if err := sendContent(t.nc, u, size, progressed); err != nil {
+		end(err)
+	}
+	reader.Wait()
+	return result
+}
+
+// sendContent writes the bytes of an upload, and calls written after each write.
+func sendContent(w io.Writer, u Upload, size int64, written func()) error {
 	if _, err := u.Content.Seek(0, io.SeekStart); err != nil {
 		return permanentError{err}
 	}
@@ -91,9 +123,10 @@ func sendContent(t *transferConn, u Upload, size int64) error {
 		if _, err := io.ReadFull(u.Content, chunk); err != nil {
 			return permanentError{fmt.Errorf("read %s: %w", u.Name, err)}
 		}
-		if err := t.WriteLines(chunk); err != nil {
+		if _, err := w.Write(chunk); err != nil {
 			return err
 		}
+		written()
 		if done += int64(len(chunk)); u.Progress != nil {
 			u.Progress(done, size)
 		}

@@ -31,6 +31,8 @@ const (
 	transferBuffer = 64 << 10
 	// accessTimeout limits the wait for a room's shard. It is below the time for which clients wait for a response.
 	accessTimeout = 20 * time.Second
+	// uploadKeepAlive is the interval at which a client is told that its upload is still arriving.
+	uploadKeepAlive = 5 * time.Second
 )
 
 var (
@@ -66,11 +68,16 @@ func (c *conn) putFile(command comms.PutFile, tag string) (reason string) {
 	defer spool.Close()
 	c.reply(comms.FileReady{Head: head}, tag)
 	hash, buf := sha256.New(), make([]byte, transferBuffer)
+	reportedAt := time.Now()
 	for left := command.Size; left > 0; {
 		n, readErr := c.reader.ReadRaw(buf[:min(left, transferBuffer)])
 		if left -= int64(n); readErr != nil && left > 0 {
 			release(false)
 			return comms.CodeFrameTimeout
+		}
+		if time.Since(reportedAt) >= uploadKeepAlive {
+			c.send(comms.PongEvent{}) // A client would respond to a ping in the middle of the file.
+			reportedAt = time.Now()
 		}
 		hash.Write(buf[:n])
 		if err == nil { // After a write error, keep reading, so that the client receives the response.
