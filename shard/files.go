@@ -94,6 +94,27 @@ func (s *Server) deleteFiles(messages []roomlog.Record) {
 	})
 }
 
+// deleteUnpostedFile removes the file of a message whose ID was already taken, in the background. It scans the room
+// first, because a client that reuses IDs without announcing its retries can have posted the same file long ago.
+func (s *Server) deleteUnpostedFile(message *roomlog.Record) {
+	key, ok := message.FileKey()
+	files := roomlog.Files(s.opts.Log)
+	if !ok || files == nil {
+		return
+	}
+	s.wg.Go(func() {
+		s.unpostedScan.Lock()
+		defer s.unpostedScan.Unlock()
+		_, err := files.Stat(s.ctx, key)
+		if err == nil {
+			err = sweepRoom(s.ctx, s.opts.Log, key.Room, []filestore.Key{key}, 0)
+		}
+		if err != nil && !errors.Is(err, filestore.ErrNotFound) && s.ctx.Err() == nil {
+			s.logger.Warn("cannot delete the file of a rejected message; the periodic file cleanup will retry", "err", err)
+		}
+	})
+}
+
 // sweepFilesPeriodically sweeps the files of the partitions that are assigned to this shard, soon after the start and
 // then every sweepInterval, until ctx ends.
 func (s *Server) sweepFilesPeriodically(ctx context.Context) {

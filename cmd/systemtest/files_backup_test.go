@@ -3,10 +3,13 @@ package systemtest
 import (
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
+	"positivity-exchange/client"
 	"positivity-exchange/comms/server/filestore"
+	"positivity-exchange/membership"
 )
 
 func TestBackupAndRestoreVerifyAndRepairFiles(t *testing.T) {
@@ -54,6 +57,10 @@ func TestBackupAndRestoreVerifyAndRepairFiles(t *testing.T) {
 	files, rooms := filepath.Join(backup, "files"), filepath.Join(backup, "rooms.jsonl")
 	export := []string{"export", "--data", data, "--files", files, "-"}
 
+	_, err := ada.Upload(testContext(t), client.Upload{Room: "go", Name: "unposted", Content: strings.NewReader(content)})
+	must(err)
+	run(0, "exported 5 uploaded files", "export", "--data", data, "--files", t.TempDir(), "--skip-partition",
+		strconv.Itoa(membership.Partition("go")), "-")
 	run(0, "exported 4 uploaded files", "export", "--data", data, "--files", files, rooms)
 	damage(backup)
 	run(0, "replaced the damaged copy of 3", export...)

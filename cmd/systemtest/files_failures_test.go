@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"net"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -55,4 +56,36 @@ func TestRouterSendsKeepAlivesDuringSlowUpload(t *testing.T) {
 	if _, err := s.Upload(testContext(t), upload); err != nil {
 		t.Error(err)
 	}
+}
+
+func TestUploadWithReusedIDTakesNoSpace(t *testing.T) {
+	const room, user = "file-reused", "file-reuser"
+	c := useSharedCluster(t, room)
+	t.Parallel()
+	key := newKey(t)
+	s := connectWithKey(t, user, key, c.router)
+	first, content := randomFile(t, "first", 10)
+	second, _ := randomFile(t, "second", 10)
+	send := func(status, files int, args ...string) {
+		t.Helper()
+		mustPx(t, status, append([]string{"send", "--router", c.router, "--room", room, "--user", user, "--key", keyFile(t, key)}, args...)...)
+		await(t, "the cleanup after "+strings.Join(args, " "), func() bool { return storedFiles(t, c.dir, room) == files })
+	}
+	send(0, 1, "--id", "file", "--file", first)
+	send(0, 1, "--id", "text", "hello")
+	send(exitFailed, 1, "--id", "file", "--file", first, "--file-name", "renamed")
+	send(exitFailed, 1, "--id", "file", "--file", second)
+	send(exitFailed, 1, "--id", "text", "--file", second)
+	if err := s.React(testContext(t), room, 1, "👍"); err != nil {
+		t.Fatal(err)
+	}
+	send(0, 1, "--id", "file", "--file", first)
+	if got, _ := mustPx(t, 0, "get", "--router", c.router, room, "1"); got != string(content) {
+		t.Errorf("the first file has %q, want %q", got, content)
+	}
+	if err := s.Delete(testContext(t), room, 1); err != nil {
+		t.Fatal(err)
+	}
+	await(t, "the removal of the file", func() bool { return storedFiles(t, c.dir, room) == 0 })
+	send(0, 0, "--id", "file", "--file", first)
 }

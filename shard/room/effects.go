@@ -37,6 +37,7 @@ const (
 	Replaced                     // remove the user in Effect.To, whose client has rejoined over another connection
 	Evicted                      // evict the user in Effect.To, who has lost access to the room
 	Readmitted                   // Record has lifted the ban on a member of a private room
+	Orphaned                     // Effect.Record will not be stored; delete its file if no message refers to it
 )
 
 func (e *Effects) add(one Effect) { *e = append(*e, one) }

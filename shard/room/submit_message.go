@@ -44,6 +44,9 @@ func (r *Room) Submit(effects *Effects, person *Person, rec roomlog.Record, repe
 		rec = toggleHere(rec)
 		status, known = r.dedup.lookup(&rec)
 	}
+	if known != nil && known.Record.Seq != 0 {
+		releaseUpload(effects, rec, &known.Record)
+	}
 	switch {
 	case status == dedupConflict:
 		effects.add(Effect{Type: Rejected, To: person, ID: rec.ID, Err: errIDConflict})
@@ -81,6 +84,7 @@ func (r *Room) Submit(effects *Effects, person *Person, rec roomlog.Record, repe
 // HandleFound responds to a message for which Submit returned Search, after the caller has found a record with its ID
 // in the log.
 func (r *Room) HandleFound(effects *Effects, person *Person, rec, found *roomlog.Record) {
+	releaseUpload(effects, *rec, found)
 	if other := toggleHere(*rec); isDuplicate(found, rec) || isDuplicate(found, &other) {
 		if seat := r.seats[person]; seat != nil {
 			seat.markAlreadyStored()
@@ -88,6 +92,18 @@ func (r *Room) HandleFound(effects *Effects, person *Person, rec, found *roomlog
 		effects.add(Effect{Type: Duplicate, To: person, Record: found})
 	} else {
 		effects.add(Effect{Type: Rejected, To: person, ID: rec.ID, Err: errIDConflict})
+	}
+}
+
+// releaseUpload reports the file of rec as orphaned, unless the stored message with the same author and ID refers to it.
+func releaseUpload(effects *Effects, rec roomlog.Record, stored *roomlog.Record) {
+	uploaded, hasFile := rec.FileKey()
+	if !hasFile {
+		return
+	}
+	if attached, _ := stored.FileKey(); attached != uploaded {
+		unposted := rec
+		effects.add(Effect{Type: Orphaned, Record: &unposted})
 	}
 }
 

@@ -31,7 +31,8 @@ type FileReport struct {
 }
 
 // ExportFiles copies the log's files to a backup, verifies both copies against their messages, and replaces damaged
-// copies in the backup. Files whose message was not found, for example in opts.Skip, are copied without verification.
+// copies in the backup. Files without a message are omitted. If some messages were skipped or unreadable, such files
+// may be in use, and are copied without verification.
 func ExportFiles(ctx context.Context, log roomlog.Log, backup filestore.Store, opts Options) (FileReport, error) {
 	var report FileReport
 	cluster, checked := roomlog.Files(log), map[filestore.Key]bool{}
@@ -52,7 +53,7 @@ func ExportFiles(ctx context.Context, log roomlog.Log, backup filestore.Store, o
 		report.Lost = append(report.Lost, FileFault{a, fault})
 		return nil
 	})
-	if err != nil {
+	if err != nil || len(opts.Skip) == 0 && len(report.Unchecked) == 0 {
 		return report, err
 	}
 	copier := filestore.NewCopier(backup, cluster)
