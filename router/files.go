@@ -41,6 +41,7 @@ var (
 	errUploadsOff  = &comms.Error{Code: comms.CodeNotAllowed, Message: "file uploads are off on this server; an operator can enable them with --file-space (px help files)"}
 	errChecksum    = &comms.Error{Code: comms.CodeBadContent, Message: "the uploaded file does not match the SHA-256 checksum in the upload request; the file may have changed during the upload"}
 	errFileGone    = &comms.Error{Code: comms.CodeBadRange, Message: "the file attached to this message is no longer stored"}
+	errFileDamaged = &comms.Error{Code: comms.CodeBadContent, Message: "the stored file is damaged: it is shorter than its message states; an operator can restore it from a backup (px help files)"}
 )
 
 // putFile receives and stores a file. It runs in the connection's reader, so no other command is handled meanwhile. It
@@ -191,7 +192,8 @@ func (c *conn) streamFile(command comms.GetFile, tag string) error {
 		return err
 	}
 	defer end()
-	content, err := c.router.opts.Files.Store.Open(c.ctx, filestore.KeyOf(command.Room, message.User, message.ID, file.SHA256))
+	key := filestore.KeyOf(command.Room, message.User, message.ID, file.SHA256)
+	content, err := c.router.opts.Files.Store.Open(c.ctx, key)
 	if err != nil {
 		return err
 	}
@@ -202,7 +204,12 @@ func (c *conn) streamFile(command comms.GetFile, tag string) error {
 		size := min(left, transferBuffer)
 		line := comms.AppendAnswer(buf, comms.FileChunk{Size: size}, tag)
 		chunk := line[:len(line)+int(size)]
-		if _, err := io.ReadFull(content, chunk[len(line):]); err != nil {
+		_, err := io.ReadFull(content, chunk[len(line):])
+		if err == io.EOF || err == io.ErrUnexpectedEOF { // A wrapped EOF is a lost connection to storage.
+			c.router.logger.Error("a stored file is truncated; restore it with px import --files DIR", "file", key.Hash)
+			return errFileDamaged
+		}
+		if err != nil {
 			return err
 		}
 		c.out.Queue(chunk) // in one piece, so that no other event comes between the line and its bytes

@@ -67,6 +67,7 @@ func TestBackupAndRestoreVerifyAndRepairFiles(t *testing.T) {
 	wantIntact(backup)
 
 	damage(data)
+	run(exitFailed, "the stored file is damaged", "get", "--router", router, "go", "2")
 	run(0, "only intact copy of 4", export...)
 	wantIntact(backup)
 	run(exitFailed, `message 3 in go, "a.bin": the file is damaged`, "export", "--data", data, "--files", t.TempDir(), "-")
