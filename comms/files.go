@@ -121,7 +121,7 @@ func CheckFileName(name string) error {
 	case IsBlank(strings.Trim(name, ".")):
 		return errorf(CodeBadField, "%q is not a valid file name: it is blank or has only dots", name)
 	case checkText(name, "") != nil || strings.ContainsFunc(name, forbidden):
-		return errorf(CodeBadField, "the file name %+q has a slash, a control character or invalid UTF-8; rename the file", truncateForError(name))
+		return errorf(CodeBadField, "the file name %+q has a slash, a control character or invalid UTF-8; use another name", truncateForError(name))
 	}
 	return nil
 }

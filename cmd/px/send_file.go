@@ -30,7 +30,9 @@ func fileToSend(c *cli.Context) (*pipe.File, error) {
 		return nil, cmdline.Usagef("--file-name requires --file")
 	case !c.IsSet("file"):
 		return nil, nil
-	case source == "" || source == "-" && c.String("file-name") == "":
+	case source == "-" && c.String("file-name") == "":
+		return nil, cmdline.Usagef("--file - requires a name for the file; add --file-name NAME")
+	case source == "":
 		return nil, cmdline.Usagef("--file requires a path; to send standard input as a file, use --file - --file-name NAME")
 	}
 	if err := rejectCombination(c, "file", "whole"); err != nil {
@@ -56,7 +58,10 @@ func fileToSend(c *cli.Context) (*pipe.File, error) {
 		file.Open = func() (io.ReadSeekCloser, error) { return openSeekable(source, info) }
 	}
 	if err := comms.CheckFileName(file.Name); err != nil {
-		return nil, cmdline.Usagef("%s; to share the file under another name, set --file-name", err)
+		if c.String("file-name") != "" {
+			return nil, cmdline.Usagef("--file-name: %s", err)
+		}
+		return nil, cmdline.Usagef("%s (--file-name sets the name)", err)
 	}
 	return file, nil
 }
@@ -94,6 +99,9 @@ func checkInputUnused(c *cli.Context, file *pipe.File) error {
 	if !isLocal || isFileInInput(c) || c.Args().Present() || !hasUnreadInput(in) {
 		return nil
 	}
+	if isSameFile(in, c.String("file")) { // as with --file /dev/stdin
+		return nil
+	}
 	err := fmt.Errorf("%q was sent, but standard input was not; to send it as the caption, end the command with -, "+
 		"or to ignore it, add </dev/null", file.Name)
 	if mayShareInput(in) {
@@ -101,6 +109,13 @@ func checkInputUnused(c *cli.Context, file *pipe.File) error {
 		return nil
 	}
 	return err
+}
+
+// isSameFile reports whether path names the open file f.
+func isSameFile(f *os.File, path string) bool {
+	open, openErr := f.Stat()
+	named, err := os.Stat(path)
+	return openErr == nil && err == nil && os.SameFile(open, named)
 }
 
 // mayShareInput is false if in is known not to be the parent's standard input too. In a shell loop it is, and the loop

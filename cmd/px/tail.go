@@ -14,6 +14,7 @@ import (
 	"positivity-exchange/client/textio"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/pipe"
+	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 )
 
@@ -145,6 +146,23 @@ func printRecordAt(c *cli.Context, pos comms.Position, prefix, room string, r co
 // so that scripts read one line per message. px tail prints it only on a terminal, because its errors may go to a log.
 func printDownloadHint(c *cli.Context, room string, r comms.Record) {
 	if file, ok := r.Fields.File(); ok && (c.Command.Name == "search" || cmdline.IsTerminal(c.App.ErrWriter)) {
-		fmt.Fprintf(c.App.ErrWriter, "px: to download %q, run px get %s %d > FILE\n", file.Name, room, r.Seq)
+		fmt.Fprintf(c.App.ErrWriter, "px: to download %q, run %s > FILE\n", file.Name, downloadCommand(c, room, r.Seq))
 	}
+}
+
+// downloadCommand returns the command that downloads a message's file, with the server and the login of c.
+func downloadCommand(c *cli.Context, room string, seq uint64) string {
+	command := fmt.Sprintf("get %s %d", room, seq)
+	if remoteUserFrom(c.Context) != nil {
+		return "ssh HOST " + command
+	}
+	for _, flag := range []string{"router", "tls-ca", "user", "key"} {
+		if c.IsSet(flag) {
+			command += " --" + flag + " " + service.ShellQuote(c.String(flag))
+		}
+	}
+	if c.Bool("tls") {
+		command += " --tls"
+	}
+	return "px " + command
 }

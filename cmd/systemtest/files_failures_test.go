@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"context"
 	"net"
+	"os"
+	"os/exec"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -88,4 +90,40 @@ func TestUploadWithReusedIDTakesNoSpace(t *testing.T) {
 	}
 	await(t, "the removal of the file", func() bool { return storedFiles(t, c.dir, room) == 0 })
 	send(0, 0, "--id", "file", "--file", first)
+}
+
+func TestFileFromRedirectedInputAndItsDownloadHint(t *testing.T) {
+	const room, user = "file-hint~k3f9q2x7", "file-hinter"
+	c := useSharedCluster(t)
+	t.Parallel()
+	key := newKey(t)
+	if err := connectWithKey(t, user, key, c.router).Create(testContext(t), room, ""); err != nil {
+		t.Fatal(err)
+	}
+	login := []string{"--router", c.router, "--user", user, "--key", keyFile(t, key), "--room", room}
+	path, content := randomFile(t, "a", 10)
+	in, err := os.Open(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer in.Close()
+	send := exec.Command(pxBinary(), append([]string{"send", "--file", "/dev/stdin", "--file-name", "notes"}, login...)...)
+	send.Stdin = in
+	if _, errs, status := runCommand(send); status != 0 || strings.Contains(errs, "standard input") {
+		t.Errorf("--file /dev/stdin: status %d: %s", status, errs)
+	}
+	_, errs := mustPx(t, 0, append(append([]string{"search"}, login...), "notes")...)
+	_, hint, _ := strings.Cut(errs, "run px ")
+	hint, _, _ = strings.Cut(hint, " > FILE")
+	if got, errs, _ := runCommand(exec.Command("sh", "-c", `"$0" `+hint, pxBinary())); got != string(content) {
+		t.Errorf("px %s printed %q, want %q: %s", hint, got, content, errs)
+	}
+	for want, args := range map[string][]string{
+		"--file - requires a name": {"send", "--file", "-"},
+		"--file-name: ":            {"send", "--file", path, "--file-name", "a/b"},
+	} {
+		if _, errs := mustPx(t, exitUsage, append(args, login...)...); !strings.Contains(errs, want) {
+			t.Errorf("px %q printed %q, want %q", args, errs, want)
+		}
+	}
 }

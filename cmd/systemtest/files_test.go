@@ -269,6 +269,9 @@ func TestFilesOverSSH(t *testing.T) {
 	if out, errs, exit = h.run("", ssh, "get", room, seq); exit != 0 || out != string(content) {
 		t.Errorf("get: status %d and %d bytes: %s", exit, len(out), errs)
 	}
+	if _, errs, _ = h.run("", ssh, "search", room, "secret"); !strings.Contains(errs, "run ssh HOST get "+room) {
+		t.Errorf("search printed the hint %q", errs)
+	}
 	if out, _, _ = h.run("", ssh, "tail", room, "--no-follow"); strings.Count(out, "\n") != 1 || !strings.Contains(out, "[file] secret (3.0 MB)") {
 		t.Errorf("the room has\n%s", out)
 	}
