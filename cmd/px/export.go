@@ -87,7 +87,11 @@ func export(c *cli.Context) error {
 		} else if err != nil {
 			return sum, err
 		}
-		return sum, errors.Join(err, exportFiles(ctx, c, log))
+		filesErr := exportFiles(ctx, c, log)
+		if err == nil && filesErr != nil && ctx.Err() == nil { // The rooms are saved, although the command fails.
+			fmt.Fprintln(os.Stderr, "exported", sum)
+		}
+		return sum, errors.Join(err, filesErr)
 	})
 }
 

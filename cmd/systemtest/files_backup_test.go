@@ -71,6 +71,7 @@ func TestBackupAndRestoreVerifyAndRepairFiles(t *testing.T) {
 	run(0, "only intact copy of 4", export...)
 	wantIntact(backup)
 	run(exitFailed, `message 3 in go, "a.bin": the file is damaged`, "export", "--data", data, "--files", t.TempDir(), "-")
+	run(exitFailed, " records, ", "export", "--data", data, "--files", t.TempDir(), "-")
 	run(0, "replaced the damaged copy of 3", "import", "--data", data, "--files", files)
 	wantIntact(data)
 
