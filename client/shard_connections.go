@@ -189,6 +189,9 @@ func (r *room) handleRecordError(e comms.Error) {
 		// message keeps its place if it is sent again as plain text.
 		r.outbox.records[i].Here = false
 		r.outbox.resendAfter(0)
+	case e.Code == comms.CodeBadField && r.outbox.records[i].File != (comms.File{}) && r.outbox.records[i].Answers != 0:
+		refusal.Message = "the server is too old to accept a file as a reply; share the file without replying"
+		r.completeRecord(i, outcome{err: refusal})
 	case comms.Retryable(e.Code):
 		if e.Code != comms.CodeOutOfOrder { // CodeOutOfOrder is only a consequence of an earlier rejection.
 			r.lastErr = refusal
