@@ -3,15 +3,18 @@ package systemtest
 import (
 	"bytes"
 	"context"
+	"errors"
 	"net"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/comms"
 )
 
 // tricklingConn sends a large write byte by byte, until the router has sent a keep-alive.
@@ -125,5 +128,29 @@ func TestFileFromRedirectedInputAndItsDownloadHint(t *testing.T) {
 		if _, errs := mustPx(t, exitUsage, append(args, login...)...); !strings.Contains(errs, want) {
 			t.Errorf("px %q printed %q, want %q", args, errs, want)
 		}
+	}
+}
+
+func TestSendTimeoutNamesSlowMode(t *testing.T) {
+	const room, user = "file-slow", "file-slowed"
+	c := useSharedCluster(t)
+	t.Parallel()
+	ctx, key := testContext(t), newKey(t)
+	owner := registerUsers(t, c.router, "file-slow-owner")["file-slow-owner"]
+	err := errors.Join(owner.Create(ctx, room, ""), owner.SetFact(ctx, room, comms.Fact{Key: comms.FactSlow, Value: "600"}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	connectWithKey(t, user, key, c.router).Close()
+	path, _ := randomFile(t, "a", 10)
+	send := []string{"send", "--router", c.router, "--room", room, "--user", user, "--key", keyFile(t, key)}
+	mustPx(t, 0, append(send, "first")...)
+	for _, args := range [][]string{{"--id", "text", "second"}, {"--id", "file", "--file", path}} {
+		timeout := 250 * time.Millisecond
+		await(t, "a timeout that names slow mode", func() bool {
+			timeout *= 2 // On a busy machine, a short timeout expires before the message is posted.
+			_, errs := mustPx(t, exitFailed, slices.Concat(send, []string{"--timeout", timeout.String()}, args)...)
+			return strings.Contains(errs, "slow mode (one message every 600 s)")
+		})
 	}
 }

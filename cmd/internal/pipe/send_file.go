@@ -42,7 +42,8 @@ func (s *sender) sendFile(acks <-chan client.Message, refusals <-chan client.Sen
 	case failure := <-refusals:
 		return s.fileError(failure.Err, "was not sent")
 	case <-s.ctx.Done():
-		return s.fileError(context.Cause(s.ctx), "may have been sent (to retry without a duplicate, repeat the command with --id "+p.ID+")")
+		outcome := "may have been sent (to retry without a duplicate, repeat the command with --id " + p.ID + ")"
+		return s.fileError(context.Cause(s.ctx), outcome+s.slowModeNote())
 	}
 }
 

@@ -226,7 +226,7 @@ func (s *sender) abortError() error {
 	} else if cause != stopped { // The session failed permanently, for example because the login was rejected.
 		over = cause.Error()
 	}
-	err := fmt.Errorf("%s: %s", over, s.describeStored())
+	err := fmt.Errorf("%s: %s%s", over, s.describeStored(), s.slowModeNote())
 	if s.err != nil && !errors.Is(s.err, stopped) {
 		err = fmt.Errorf("%w; while sending the earlier input: %w", s.err, err)
 	}
@@ -235,6 +235,23 @@ func (s *sender) abortError() error {
 		return service.ErrInterrupted
 	}
 	return err
+}
+
+// slowModeNote returns a suffix for the error of a timeout if the room's slow mode may be delaying a posted message.
+func (s *sender) slowModeNote() string {
+	if !errors.Is(s.ctx.Err(), context.DeadlineExceeded) || len(s.session.Unacknowledged()) == 0 {
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(s.parent, time.Second)
+	defer cancel()
+	facts, _ := s.session.Facts(ctx, s.opts.Room) // After a failure, the list is empty.
+	for _, fact := range facts {
+		if fact.Key == comms.FactSlow && fact.Value != "" {
+			return fmt.Sprintf("; #%s is in slow mode (one message every %s s), and delayed messages can still be posted",
+				s.opts.Room, markup.Clean(fact.Value))
+		}
+	}
+	return ""
 }
 
 // describeStored describes which lines are certainly stored, and which messages may be.
