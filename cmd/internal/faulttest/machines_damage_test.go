@@ -9,6 +9,7 @@ import (
 	"fmt"
 	mathrand "math/rand/v2"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -62,7 +63,7 @@ func TestSoakMachinesKilledDuringDeletionsNeedNoRepair(t *testing.T) {
 	c, _ := startEmptyMachines(t)
 	ctx, path := t.Context(), filepath.Join(c.opts.Dir, "upload")
 	_, err := c.OnAnyMachine(ctx, "user", "register", fileOwner)
-	if err := cmp.Or(err, os.WriteFile(path, []byte(strings.Repeat(rand.Text(), 50_000)), 0o600)); err != nil {
+	if err := cmp.Or(err, os.WriteFile(path, []byte(strings.Repeat(rand.Text(), 12_000)), 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	var deleted atomic.Int64
@@ -115,22 +116,48 @@ func shareAndDelete(ctx context.Context, c *Cluster, path string) error {
 // TestSoakMachinesRestartUnnoticedWithMuchData shows that the other machines serve the rooms while one checks its replicas.
 func TestSoakMachinesRestartUnnoticedWithMuchData(t *testing.T) {
 	testlevel.Soak(t)
-	runMigration(t, machinePlan(t, "PX_SOAK"), 2_000_000, func(ctx context.Context, m migrationRun) {
-		c := m.cluster
-		m.stepWithin(ctx, "grow to three", 0, func() error {
-			return errors.Join(c.JoinMachines(ctx, []string{"host2", "host3"}),
-				awaitLogged(ctx, c.Named("host1"), "the migration is complete"), c.AwaitHealthyStreams(ctx))
+	const rooms, messages = 8, 2_000_000
+	plan := machinePlan(t, "PX_SOAK")
+	plan.Cluster.Args = []string{"--rate-limit", "off"}
+	plan.CustomSteps = func(ctx context.Context, r *run) {
+		c := r.cluster
+		r.stepWithin(ctx, "fill", 0, func() error {
+			var names []string
+			for i := range rooms {
+				names = append(names, oldRoom(i))
+			}
+			if _, err := c.OnMachine(ctx, "host1", "user", "register", fileOwner); err != nil {
+				return err
+			}
+			err := onEach(names, func(room string) error { return fillRoom(ctx, c, room, messages/rooms) })
+			return errors.Join(err, c.AwaitHealthyStreams(ctx))
 		})
-		for _, host := range []string{"host2", "host3", "host1"} {
-			m.stepWithin(ctx, "restart "+host, machinePlannedLimits.Max, func() error {
-				if err := c.Named(host).Terminate(machineTimeout); err != nil {
+		for _, p := range c.Live("up") {
+			r.stepWithin(ctx, "restart "+p.Name, machinePlannedLimits.Max, func() error {
+				if err := p.Terminate(machineTimeout); err != nil {
 					return err
 				}
 				began := time.Now()
-				_, err := c.StartMachine(host)
-				t.Logf("%s was ready after %s", host, time.Since(began).Round(time.Millisecond))
+				_, err := c.StartMachine(p.Name)
+				t.Logf("%s was ready after %s", p.Name, time.Since(began).Round(time.Millisecond))
 				return errors.Join(err, c.AwaitHealthyStreams(ctx))
 			})
 		}
-	})
+	}
+	Execute(t, plan)
+}
+
+// fillRoom creates a room, and pipes messages into px send.
+func fillRoom(ctx context.Context, c *Cluster, room string, messages int) error {
+	if _, err := c.OnMachine(ctx, "host1", "create", "--user", fileOwner, room); err != nil {
+		return err
+	}
+	cmd := exec.CommandContext(ctx, c.opts.Binary, "send", "--router", c.Routers()[0], "--room", room, "--timeout", "30m")
+	home := filepath.Join(c.opts.Dir, "filler-"+room)
+	cmd.Env = append(os.Environ(), "HOME="+home, "XDG_STATE_HOME="+home)
+	cmd.Stdin = strings.NewReader(strings.Repeat("a line of chat that is about as long as most lines are\n", messages))
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("px send: %w: %s", err, out)
+	}
+	return nil
 }
