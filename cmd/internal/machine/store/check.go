@@ -76,11 +76,8 @@ func (c *Check) Run(ctx context.Context) (Findings, error) {
 		if err != nil {
 			return Findings{}, err
 		}
-		for name, synced := range saved.Streams[stream] {
-			if files[stream][name] >= synced && now[name] < synced { // NATS has truncated more than a torn write.
-				return Findings{}, damagedRecord(storeDir, stream, name, now[name])
-			}
-		}
+		// A file that NATS has truncated is no proof either: NATS rewrites files when it replays its Raft log, so a torn
+		// record may begin below the size in the inventory.
 		if unreadable[stream] || saved.Streams[stream].largerThan(now) != "" {
 			found.Suspects = append(found.Suspects, stream)
 		}

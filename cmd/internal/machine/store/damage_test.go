@@ -144,11 +144,6 @@ func TestCheckSuspectsDamageAfterACrashUntilItIsCleared(t *testing.T) {
 			dir, file := smallStore(t)
 			crash(t, dir, file(1))
 			damage(t, file(1))
-			if name == "bit" || name == "sectors" {
-				if got := runCheck(t, dir); got != "damaged" {
-					t.Errorf("got %s, want damaged", got)
-				}
-			}
 			for start := 1; start <= 2; start++ { // The first check has truncated the file.
 				if got := runCheck(t, dir); got != "suspect" {
 					t.Errorf("start %d: got %s, want suspect", start, got)
@@ -182,6 +177,15 @@ func TestCheckAcceptsIntactStores(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestTornRecordBelowTheInventorysSizeIsNoProof(t *testing.T) {
+	dir, file := smallStore(t)
+	edit(t, file(3), func(data []byte) []byte { return append(data, data[:500]...) })
+	crash(t, dir, "")
+	if got := runCheck(t, dir); got != "suspect" {
+		t.Errorf("got %s, want suspect", got)
 	}
 }
 
