@@ -35,7 +35,7 @@ Each node's object has these keys:
   owned  the number of partitions that the node owns
   rooms, sessions  the number of rooms that the node has in memory, and the number of its client sessions
   stored  the number of messages and topic changes that the node has stored since it started; omitted if 0
-  refused, slowed  the number of messages that the node has rejected, and that a rate limit has delayed; omitted if 0
+  refused, slowed  the number of messages that storage has rejected, and that a rate limit has delayed; omitted if 0
   unknown  true if the node's statistics are missing, because the node was not queried or did not respond. The node may still be running
   cut  true if the node cannot write to storage
   secrets  fingerprints of the cluster secrets that the node accepts
