@@ -26,6 +26,8 @@ type viewport struct {
 	atEnd   bool     // as last reported or requested
 	hidden  bool     // as last reported
 
+	mostVisible int // the largest number of rows that were visible at once
+
 	pending  *scrollRequest // for the next frame with rows
 	requests int            // number of scroll requests; reports that precede the last one are obsolete
 	expanded uint64         // the long message that is shown in full, if any
@@ -39,10 +41,9 @@ type viewport struct {
 	resumeRows chat.SeqRange
 }
 
-// screenRows returns how many rows the screen holds, rounded up so that it rarely changes.
-func (v *viewport) screenRows() int {
-	return max((len(v.visible)+windowStep-1)/windowStep*windowStep, maxVisibleRows/4)
-}
+// screenRows returns how many rows the screen holds. It never decreases, because a smaller window would lose the rows
+// at its top, to which the user may have scrolled since the last report.
+func (v *viewport) screenRows() int { return max(v.mostVisible, maxVisibleRows/4) }
 
 // request asks the page to scroll.
 func (v *viewport) request(to string, seq uint64) {
@@ -78,6 +79,7 @@ func (s *session) applyView(a action) (changed bool) {
 	resumed := v.resumeRows != chat.SeqRange{}
 	v.resumeRows = chat.SeqRange{}
 	v.visible, v.atEnd = a.Visible[max(0, len(a.Visible)-maxVisibleRows):], a.AtEnd
+	v.mostVisible = max(v.mostVisible, len(v.visible))
 	s.st = s.st.Update(a.Room, func(r *state.Room) {
 		if a.AtEnd || len(r.Lines) == 0 {
 			r.ToEnd()

@@ -291,7 +291,7 @@ func TestLongWebScrollsBackInAWindowOfRows(t *testing.T) {
 		p.eval("worst.moved = Math.max(worst.moved, Math.abs($('#' + anchor.id + ' .text').getBoundingClientRect().top - anchor.top))")
 	}
 
-	p.eval("void scrollBackTo(1)")
+	p.eval("scrollBackTo(1)")
 	p.see("#start", "beginning")
 	t.Log(p.eval("worst"))
 	if p.eval("worst.rows <= 200 && worst.moved <= 2") != "true" {
