@@ -105,7 +105,8 @@ export function showRoom() {
 	const isLoaded = serverHasRoom()
 	if (isLoaded) state.label = state.origin.label = state.page.label
 	input.placeholder = 'Message ' + state.label
-	$('start').textContent = isLoaded && !state.page.older ? `This is the beginning of ${state.label}.` : 'Loading…'
+	const what = state.label.startsWith('#') ? state.label : 'your conversation with ' + state.label
+	$('start').textContent = isLoaded && !state.page.older ? `This is the beginning of ${what}.` : 'Loading…'
 	for (const link of roomLinks()) {
 		if (link.dataset.room === state.room) link.setAttribute('aria-current', 'page')
 		else link.removeAttribute('aria-current')
