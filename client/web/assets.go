@@ -10,6 +10,7 @@ import (
 	"maps"
 	"net/http"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -17,7 +18,7 @@ import (
 	"positivity-exchange/client/command/syntax"
 )
 
-//go:embed static templates.html
+//go:embed static templates
 var embedded embed.FS
 
 // asset is an embedded file, ready to serve.
@@ -49,11 +50,10 @@ func loadAssets() (assets, error) {
 	})
 	a := assets{build: fmt.Sprintf("%.8x", hash.Sum(nil)), files: map[string]asset{}}
 	var preloads strings.Builder
-	for _, name := range slices.Sorted(maps.Keys(contents)) {
-		if path.Ext(name) == ".js" {
-			fmt.Fprintf(&preloads, `<link rel="modulepreload" href="build/%s/%s">`, a.build, path.Base(name))
-		}
+	for _, name := range initialModules(contents) {
+		fmt.Fprintf(&preloads, `<link rel="modulepreload" href="build/%s/%s">`, a.build, name)
 	}
+	joinStyles(contents)
 	placeholders := strings.NewReplacer("{{build}}", a.build, "{{preloads}}", preloads.String(), "{{opening}}", openingCommands())
 	for name, content := range contents {
 		url, isStatic := strings.CutPrefix(name, "static")
@@ -74,6 +74,31 @@ func loadAssets() (assets, error) {
 		a.files[strings.TrimSuffix(url, "index.html")] = asset{types[path.Ext(name)], content, gzipped.Bytes()}
 	}
 	return a, err
+}
+
+// initialModules returns px.js and the modules that it needs in order to start. The page loads the others on first use.
+func initialModules(contents map[string][]byte) []string {
+	imports := regexp.MustCompile(`(?m)^import (?:[^;]* from )?['"]\./([^'"]+)['"];`)
+	modules := []string{"px.js"}
+	for i := 0; i < len(modules); i++ {
+		for _, found := range imports.FindAllSubmatch(contents["static/"+modules[i]], -1) {
+			if name := string(found[1]); !slices.Contains(modules, name) {
+				modules = append(modules, name)
+			}
+		}
+	}
+	return modules
+}
+
+// joinStyles appends all other style sheets to px.css, so that the page needs only one request.
+func joinStyles(contents map[string][]byte) {
+	const joined = "static/px.css"
+	for _, name := range slices.Sorted(maps.Keys(contents)) {
+		if path.Ext(name) == ".css" && name != joined {
+			contents[joined] = append(contents[joined], contents[name]...)
+			delete(contents, name)
+		}
+	}
 }
 
 // openingCommands returns the names and aliases of the slash commands that open a room, each followed by a colon and

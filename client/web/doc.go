@@ -15,7 +15,7 @@
 //	scroll.go                the window of rows around the visible ones
 //	panels.go, devices.go    dialogs, which are rendered only while they are open
 //	switcher.go              finding a room or user by name
-//	templates.html, static/  markup, styles and JavaScript modules; start with static/px.js
+//	templates/, static/      markup, styles and JavaScript modules; start with static/px.js
 //	protocol.js              the types of protocol.go, for scripts/check-js
 //
 // The messages between page and server are private, and may change with every build: a page reloads when the server's

@@ -79,14 +79,14 @@ func (f *frame) setOpened(id string, room roomLink) {
 func parseTemplates() (*template.Template, error) {
 	return template.New("").Funcs(template.FuncMap{
 		"hue": hue, "emoji": emojiPresentation, "qrPath": qrPath, "join": strings.Join,
-	}).ParseFS(embedded, "templates.html")
+	}).ParseFS(embedded, "templates/*.html")
 }
 
 // html renders a template. All user text reaches the page this way, or as the textContent of an element.
 func (s *session) html(name string, data any) string {
 	var b strings.Builder
 	if err := s.handler.templates.ExecuteTemplate(&b, name, data); err != nil {
-		panic(err) // a defect in templates.html
+		panic(err) // a defect in a template
 	}
 	return b.String()
 }
