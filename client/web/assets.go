@@ -78,7 +78,7 @@ func loadAssets() (assets, error) {
 
 // initialModules returns px.js and the modules that it needs in order to start. The page loads the others on first use.
 func initialModules(contents map[string][]byte) []string {
-	imports := regexp.MustCompile(`(?m)^import (?:[^;]* from )?['"]\./([^'"]+)['"];`)
+	imports := regexp.MustCompile(`(?m)^(?:import .*|\} from )'\./(.+)'$`)
 	modules := []string{"px.js"}
 	for i := 0; i < len(modules); i++ {
 		for _, found := range imports.FindAllSubmatch(contents["static/"+modules[i]], -1) {

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"log/slog"
@@ -179,11 +180,17 @@ func TestPageIsSmall(t *testing.T) {
 	t.Parallel()
 	a, err := loadAssets()
 	size := 0
-	for _, file := range a.files {
-		size += len(file.gzipped)
+	page := a.files["/"]
+	for path, file := range a.files {
+		if path == "/" || bytes.Contains(page.plain, []byte(path[1:]+`"`)) {
+			size += len(file.gzipped)
+		}
 	}
-	t.Logf("%d files, %d bytes gzipped", len(a.files), size)
-	if err != nil || size >= 60_000 {
-		t.Errorf("the page has %d bytes gzipped (%v), want less than 60,000", size, err)
+	t.Logf("the first load has %d bytes gzipped", size)
+	if err != nil || size >= 50_000 {
+		t.Errorf("the first load has %d bytes gzipped (%v), want less than 50,000", size, err)
+	}
+	if !bytes.Contains(page.plain, []byte("/dom.js")) {
+		t.Error("the page does not preload the modules that px.js imports")
 	}
 }

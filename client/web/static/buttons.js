@@ -1,4 +1,4 @@
-// The buttons, links and forms that templates.html and index.html declare with data attributes.
+// The buttons, links and forms that the templates and index.html declare with data attributes.
 import {startEdit, startReply} from './composer.js'
 import {send} from './connection.js'
 import {closest, dialog, find, input, touch} from './dom.js'
