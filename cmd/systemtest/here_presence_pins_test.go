@@ -186,7 +186,7 @@ func TestLongWebHerePresenceAndPins(t *testing.T) {
 	t.Parallel()
 	p := startChromium(t).signUp(startWeb(t, c.dir, c.router).addr("url")+"/#general", "web-pinner")
 	p.say("/create " + room)
-	p.see("h1", room)
+	p.see("#start", "beginning of #"+room) // The header has the name before the room exists.
 	other := registerUsers(t, c.router, "web-caller")["web-caller"]
 	for _, name := range []string{room, comms.PersonalRoom("web-caller")} {
 		if err := other.Join(t.Context(), name, nil); err != nil {

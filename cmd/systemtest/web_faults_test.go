@@ -221,7 +221,7 @@ func TestLongWebModerationAndRejectedMessages(t *testing.T) {
 	chromium, url := startChromium(t), startWeb(t, c.dir, c.router).addr("url")
 	owner := chromium.signUp(url, "wilma")
 	owner.say("/create web-muted")
-	owner.see("#header", "web-muted")
+	owner.see("#start", "beginning of #web-muted")
 	p := chromium.signUp(url+"/#web-muted", "wes")
 	p.say("first")
 	owner.click("#rows [data-panel=user]", "wes")
