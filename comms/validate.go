@@ -302,6 +302,8 @@ func CheckCommand(c Command) error {
 			return cmp.Or(CheckOwnName(c.User), CheckDescription(c.Failure), checkOptionalID(c.Tag))
 		}
 		return cmp.Or(CheckOwnName(c.User), CheckUserName(c.By), CheckRoomName(c.Room), CheckDescription(c.Text), checkOptionalID(c.Tag))
+	case ListPeople:
+		return checkListPeople(c)
 	case ListInvitations:
 		return checkOptionalID(c.Tag)
 	case ListDevices:

@@ -1,0 +1,14 @@
+package client
+
+import (
+	"context"
+
+	"positivity-exchange/comms"
+)
+
+// People looks up accounts by username, or returns one page of the accounts that match a query; see comms.ListPeople.
+// Older routers reject the request with comms.CodeUnknownType.
+func (s *Session) People(ctx context.Context, q comms.ListPeople) (comms.PeopleList, error) {
+	q.Tag = newTag()
+	return ask[comms.PeopleList](ctx, s, &query{request: request{command: q, tag: q.Tag}})
+}

@@ -1,0 +1,69 @@
+package comms
+
+import "cmp"
+
+// ListPeople asks a router about accounts: either about the exact names in Users, or for one page of the accounts that
+// match Query. Every logged-in user may look up names. Pages require an operator, or any account on a private server.
+// The response is PeopleList or Error.
+type ListPeople struct {
+	Users     []string `json:"users,omitempty"` // at most MaxPage usernames; excludes the other fields
+	Query     string   `json:"q,omitempty"`     // text to find in the names; "" matches every account
+	InvitedBy string   `json:"by,omitempty"`    // list only the accounts that this user invited; requires an operator
+	After     string   `json:"after,omitempty"` // PeopleList.Next of the previous page
+	Limit     int      `json:"n,omitempty"`     // maximum size of the page; 0 means MaxPage
+	Tag       string   `json:"tag,omitempty"`   // echoed in the response; see CheckID
+}
+
+// CommandType implements Command.
+func (ListPeople) CommandType() string { return "people" }
+
+// PeopleList is the response to ListPeople. It omits unregistered names and deleted accounts. Only operators get blocked
+// accounts.
+type PeopleList struct {
+	People []Profile `json:"people"`         // sorted by username
+	Next   string    `json:"next,omitempty"` // the ListPeople.After of the next page; "" on the last page
+	Tag    string    `json:"tag,omitempty"`
+}
+
+// EventType implements Event.
+func (PeopleList) EventType() string { return "people_list" }
+
+// Profile describes an account. Times are Unix milliseconds.
+type Profile struct {
+	User     string `json:"u"`
+	Operator bool   `json:"operator,omitempty"`
+	Bot      bool   `json:"bot,omitempty"` // the account exists only for webhooks
+
+	// If an operator recovered the account within the last 30 days, these fields hold the operator's name and the time.
+	RecoveredBy string `json:"recovered_by,omitempty"`
+	Recovered   int64  `json:"recovered,omitempty"`
+
+	// Only operators get the remaining fields.
+
+	Registered        int64  `json:"registered,omitempty"` // 0 if unknown
+	InvitedBy         string `json:"invited_by,omitempty"`
+	Blocked           bool   `json:"blocked,omitempty"`
+	DeletionRequested int64  `json:"deletion_requested,omitempty"`
+}
+
+func checkListPeople(c ListPeople) error {
+	switch {
+	case len(c.Users) > MaxPage:
+		return errorf(CodeBadRange, "\"users\" has %d names; %d are allowed", len(c.Users), MaxPage)
+	case c.Limit < 0 || c.Limit > MaxPage:
+		return errorf(CodeBadRange, "the limit must be 1 to %d accounts, not %d", MaxPage, c.Limit)
+	case len(c.Users) > 0 && (c.Query != "" || c.InvitedBy != "" || c.After != "" || c.Limit != 0):
+		return errorf(CodeBadField, "\"users\" cannot be combined with \"q\", \"by\", \"after\" or \"n\"")
+	}
+	for _, user := range c.Users {
+		if err := CheckUserName(user); err != nil {
+			return err
+		}
+	}
+	for _, user := range []string{c.InvitedBy, c.After} {
+		if err := CheckUserName(user); user != "" && err != nil {
+			return err
+		}
+	}
+	return cmp.Or(CheckDescription(c.Query), checkOptionalID(c.Tag))
+}

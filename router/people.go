@@ -1,0 +1,26 @@
+package router
+
+import (
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/accounts"
+)
+
+// listPeople looks up accounts by name, or returns a page of them. A public server gives pages only to operators, so
+// that strangers cannot collect its member list.
+func (c *conn) listPeople(command comms.ListPeople) comms.Event {
+	if !c.helloDone {
+		return comms.Error{Code: comms.CodeHelloFirst, Message: "send hello first to log in; only logged-in users can look up accounts"}
+	}
+	if len(command.Users) == 1 || c.isOperator() {
+		c.router.refreshAccounts(c.ctx) // the user may have changed the account just now
+	}
+	isOperator := c.isOperator()
+	if len(command.Users) == 0 && !isOperator {
+		return *accounts.ErrNotOperator
+	}
+	list, err := c.router.opts.Names.People(command, isOperator)
+	if err != nil {
+		return *comms.AsError(err)
+	}
+	return list
+}

@@ -1,0 +1,64 @@
+package router
+
+import (
+	"reflect"
+	"testing"
+	"testing/synctest"
+
+	"positivity-exchange/comms"
+)
+
+func TestPeopleShowsEachUserWhatTheyMaySee(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r, stop := newPipeRouter()
+		defer stop()
+		for i, entry := range []comms.Fact{
+			{Key: "ada", Value: "KA operator since:5"},
+			{Key: "bob", Value: "KB since:6 by:ada leaves:9"},
+			{Key: "bot", Value: "claimed tool"},
+			{Key: "eve", Value: "KE blocked by:bob"},
+			{Key: "gone", Value: "claimed blocked gone"},
+			{Key: "reserved", Value: "keyless"},
+		} {
+			r.opts.Names.Apply(comms.Position{Seq: uint64(i + 1), Epoch: 1}, entry, true)
+		}
+		login := func(user, key string) *conn {
+			return &conn{router: r, ctx: r.ctx, helloDone: true, user: user, key: key}
+		}
+		page := func(next string, people ...comms.Profile) comms.Event {
+			return comms.PeopleList{People: append([]comms.Profile{}, people...), Next: next}
+		}
+		operator, member, guest := login("ada", "KA"), login("bob", "KB"), login("cy", "")
+		ada := comms.Profile{User: "ada", Operator: true, Registered: 5}
+		bob := comms.Profile{User: "bob", Registered: 6, InvitedBy: "ada", DeletionRequested: 9}
+		bot := comms.Profile{User: "bot", Bot: true}
+		eve := comms.Profile{User: "eve", InvitedBy: "bob", Blocked: true}
+		names := comms.ListPeople{Users: []string{"eve", "bob", "b0b", "gone", "reserved", "nobody", "ada", "bob"}}
+		public := page("", comms.Profile{User: "ada", Operator: true}, comms.Profile{User: "bob"})
+		for name, test := range map[string]struct {
+			from  *conn
+			query comms.ListPeople
+			want  comms.Event
+		}{
+			"names, operator":  {operator, names, page("", ada, bob, eve)},
+			"names, member":    {member, names, public},
+			"names, guest":     {guest, names, public},
+			"first page":       {operator, comms.ListPeople{Limit: 2}, page("bob", ada, bob)},
+			"last page":        {operator, comms.ListPeople{Limit: 2, After: "bob"}, page("", bot, eve)},
+			"query":            {operator, comms.ListPeople{Query: " @BO"}, page("", bob, bot)},
+			"no match":         {operator, comms.ListPeople{Query: "z"}, page("")},
+			"invited by":       {operator, comms.ListPeople{InvitedBy: "bob"}, page("", eve)},
+			"page, member":     {member, comms.ListPeople{}, comms.Error{Code: comms.CodeNotAllowed}},
+			"page, guest":      {guest, comms.ListPeople{Query: "a"}, comms.Error{Code: comms.CodeNotAllowed}},
+			"names, no log-in": {&conn{router: r, ctx: r.ctx}, names, comms.Error{Code: comms.CodeHelloFirst}},
+		} {
+			got := test.from.listPeople(test.query)
+			if rejection, ok := got.(comms.Error); ok {
+				got = comms.Error{Code: rejection.Code}
+			}
+			if !reflect.DeepEqual(got, test.want) {
+				t.Errorf("%s: got %+v, want %+v", name, got, test.want)
+			}
+		}
+	})
+}
