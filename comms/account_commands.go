@@ -22,6 +22,8 @@ package comms
 //   - BlockName: the duration, such as "24h0m0s", or "" for a permanent block
 //   - AddHook, AddReader: the room
 //   - SetPhone: Phone.String
+//   - SetDisplayName: the name
+//   - SetPicture: "SEQ:SHA256", the number of a file message in the user's personal room and the file's hash
 //   - SetHostKey: KeyList.Host
 //   - ChangeSecret: the step, such as SecretNew, followed by Keys.Secrets as of that step
 //   - PinPartition: a room, a space and a shard's name, or only the room to remove the pin
@@ -58,6 +60,10 @@ const (
 	LeaveName  = "leave"  // request account deletion, which a holder of the cluster secret performs with DeleteName
 	StayName   = "stay"   // cancel a request for account deletion
 	DeleteName = "delete" // delete the account's keys and data, and retire the name permanently
+
+	SetDisplayName = "display-name"  // set the name that clients show beside the username; an empty value removes it
+	SetPicture     = "picture"       // set the profile picture; an empty value removes it
+	ClearProfile   = "clear-profile" // remove a user's display name and picture; for operators
 
 	AppointName = "appoint" // grant the operator role to an account
 	DismissName = "dismiss" // revoke the operator role

@@ -158,6 +158,9 @@ type WordQuery struct {
 type CreateRoom struct {
 	Room        string `json:"r"`
 	Description string `json:"d,omitempty"`
+	// Members holds usernames separated by spaces, and makes the room a group of these users and the sender. Older
+	// servers ignore it and make the sender the room's owner, so check the result with ListFacts.
+	Members string `json:"members,omitempty"`
 }
 
 // ListRooms requests from a router the rooms whose names start with Prefix and sort after After, in name order. The

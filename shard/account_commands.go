@@ -121,6 +121,8 @@ func (s *session) auditEntry(c comms.ChangeName) (act comms.Act, err error) {
 		act.Did = fmt.Sprintf("invited %d new people", c.Places)
 	case comms.RevokeInvitation:
 		act.Did = "revoked invitation " + accounts.RevokedID(c)
+	case comms.ClearProfile:
+		act.Did = "cleared the profile of " + c.User
 	case comms.RemoveKey:
 		act.Did = roomlog.DeviceRemovedText(c.Device, c.User)
 	case comms.AddHook:
@@ -153,7 +155,7 @@ func (s *Server) enterAccountsRoom(ctx context.Context) (p *partition, r *openRo
 	}
 	r, err = p.openRoom(ctx, accounts.Room)
 	if errors.Is(err, roomlog.ErrNoRoom) {
-		if _, err = p.createRoom(ctx, accounts.Room, "", &actor{}); err == nil || errors.Is(err, roomlog.ErrRoomExists) {
+		if _, err = p.createRoom(ctx, systemRoomRecords(accounts.Room)); err == nil || errors.Is(err, roomlog.ErrRoomExists) {
 			r, err = p.openRoom(ctx, accounts.Room)
 		}
 	}

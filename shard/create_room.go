@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"net"
+	"strings"
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/group"
 	"positivity-exchange/comms/server/limits"
 	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
@@ -21,8 +23,9 @@ func (req request) createRoom(c comms.CreateRoom) {
 		return
 	}
 	var epoch uint64
-	if err = req.actor.markAccountUsed(); err == nil {
-		epoch, err = s.createWithQuota(p, c.Room, c.Description, req.actor)
+	records, err := req.actor.creationRecords(c)
+	if err == nil {
+		epoch, err = s.createWithQuota(p, records)
 	}
 	if err != nil && comms.IsPrivate(c.Room) {
 		err = req.actor.hideRoomExists(c.Room, err)
@@ -37,22 +40,60 @@ func (req request) createRoom(c comms.CreateRoom) {
 	req.reply(comms.RoomCreated{Room: c.Room, Description: c.Description, Epoch: epoch})
 }
 
-// createRoom stores a new room and returns the epoch that it was stored under. A creator with an account becomes the
-// room's owner.
-func (p *partition) createRoom(ctx context.Context, name, description string, by *actor) (epoch uint64, err error) {
+// creationRecords returns the first records of a room that the actor creates. A creator with an account becomes the
+// room's owner, unless the room is a group. Its errors can be sent to the client.
+func (a *actor) creationRecords(c comms.CreateRoom) ([]roomlog.Record, error) {
+	if err := a.markAccountUsed(); err != nil {
+		return nil, err
+	}
+	if c.Members != "" {
+		return a.groupRecords(c)
+	}
+	now := time.Now().UnixMilli()
+	records := []roomlog.Record{{Room: c.Room, Kind: roomlog.KindCreated, User: a.User, Content: c.Description, Time: now}}
+	if a.Key != "" {
+		owner := comms.Fact{Key: comms.FactRole + a.User, Value: comms.RoleOwner}
+		records = append(records, roomlog.Record{
+			Room: c.Room, Seq: 1, Kind: roomlog.KindSet, Own: true, User: a.User, ID: comms.NewSessionID(), Time: now, Content: roomlog.SetContent(roomlog.RoomCreatedText, owner),
+		})
+	}
+	return records, nil
+}
+
+// groupRecords is creationRecords for a group. Every member must have an account, because anyone could register a free
+// name later and read the room.
+func (a *actor) groupRecords(c comms.CreateRoom) ([]roomlog.Record, error) {
+	if !group.HasName(c.Room) {
+		return nil, &comms.Error{Code: comms.CodeBadField, Message: `"members" requires a room named like ` + group.NewRoom()}
+	}
+	members, err := group.Normalize(a.User, strings.Fields(c.Members))
+	if err != nil {
+		return nil, err
+	}
+	s := a.session
+	for _, user := range members {
+		if !s.server.isRegistered(s.ctx, user) {
+			return nil, room.NotRegistered(user)
+		}
+		if err := s.server.markAccountUsed(s.ctx, user, ""); err != nil {
+			return nil, err
+		}
+	}
+	return roomlog.GroupRecords(c.Room, a.User, members, time.Now().UnixMilli()), nil
+}
+
+// systemRoomRecords returns the first record of a room that has no creator.
+func systemRoomRecords(name string) []roomlog.Record {
+	return []roomlog.Record{{Room: name, Kind: roomlog.KindCreated, Time: time.Now().UnixMilli()}}
+}
+
+// createRoom stores the first records of a new room and returns the epoch that they were stored under.
+func (p *partition) createRoom(ctx context.Context, records []roomlog.Record) (epoch uint64, err error) {
 	if p.lockAccepting(ctx) != nil {
 		return 0, roomlog.ErrFenced // The partition has moved.
 	}
 	epoch = p.epoch
 	p.mu.Unlock()
-	now := time.Now().UnixMilli()
-	records := []roomlog.Record{{Room: name, Kind: roomlog.KindCreated, User: by.User, Content: description, Time: now}}
-	if by.Key != "" {
-		owner := comms.Fact{Key: comms.FactRole + by.User, Value: comms.RoleOwner}
-		records = append(records, roomlog.Record{
-			Room: name, Seq: 1, Kind: roomlog.KindSet, Own: true, User: by.User, ID: comms.NewSessionID(), Time: now, Content: roomlog.SetContent(roomlog.RoomCreatedText, owner),
-		})
-	}
 	err = p.append(ctx, epoch, records)
 	if errors.Is(err, roomlog.ErrFenced) {
 		p.reportFenced(epoch, len(records))
@@ -62,7 +103,7 @@ func (p *partition) createRoom(ctx context.Context, name, description string, by
 
 // createWithQuota calls createRoom and charges the room to the quota of the session's address. Its errors can be sent
 // to the client.
-func (s *session) createWithQuota(p *partition, name, description string, by *actor) (epoch uint64, err error) {
+func (s *session) createWithQuota(p *partition, records []roomlog.Record) (epoch uint64, err error) {
 	var from net.Addr // nil for a router, which enforces the quota for its clients
 	if s.role == comms.AsClient {
 		from = s.remoteAddr
@@ -70,9 +111,9 @@ func (s *session) createWithQuota(p *partition, name, description string, by *ac
 	if err := s.server.connLimiter.TakeQuota(limits.RoomQuota, from); err != nil {
 		return 0, err
 	}
-	if epoch, err = p.createRoom(s.ctx, name, description, by); err != nil {
+	if epoch, err = p.createRoom(s.ctx, records); err != nil {
 		s.server.connLimiter.RefundQuota(limits.RoomQuota, from)
-		return 0, storageError(err, name)
+		return 0, storageError(err, records[0].Room)
 	}
 	return epoch, nil
 }
@@ -93,7 +134,7 @@ func (s *session) createImplicitRoom(p *partition, name string) error {
 			return err
 		}
 	}
-	_, err := s.createWithQuota(p, name, "", &actor{})
+	_, err := s.createWithQuota(p, systemRoomRecords(name))
 	if err != nil && comms.AsError(err).Code == comms.CodeRoomExists { // The conversation's other user has just created the room.
 		return nil
 	}

@@ -134,6 +134,8 @@ func (f *Facts) allowedToSet(person *Person, fact comms.Fact, targetRegistered b
 		return NotAllowed("the name " + user + " is not registered, so it cannot own a room: the user must register first, with /claim or px user register " + user)
 	case person.Operator, comms.IsPersonal(room): // Allowed has already rejected everyone but the personal room's owner.
 		return nil
+	case !givesUp && f.GroupMembers() != nil:
+		return NotAllowed("a group's members and settings cannot be changed; start another group, or create a private room")
 	case !isOwner && !givesUp && len(f.owners()) == 0:
 		return NotAllowed("#" + room + " has no owner yet; an operator can make you the owner with px room " + room + " owner " + person.User)
 	case !isOwner && !givesUp:

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/group"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -83,6 +84,9 @@ func (f *Facts) owners() (names []string) {
 	slices.Sort(names)
 	return names
 }
+
+// GroupMembers returns the sorted members of a group, or nil if the room is not a group.
+func (f *Facts) GroupMembers() []string { return group.Members(f.Room, f.Set) }
 
 // someOwners returns up to three owners, for error messages that suggest whom to ask.
 func (f *Facts) someOwners() []string {

@@ -29,6 +29,8 @@ type Entry struct {
 	InvitedBy      string // the inviting user; "" if there was no invitation
 	invitationHash string // hash of the invitation code used to register
 
+	encodedProfile string // the display name and picture; see Entry.Profile
+
 	provisional bool // nothing has been stored by or about the user, so the account can still be unregistered
 
 	codeHash    string    // comms.HashDeviceCode of the pending device code, or ""
@@ -119,6 +121,9 @@ func (e *Entry) encode() string {
 	if e.invitationHash != "" {
 		tokens = append(tokens, tokenInvitation+e.invitationHash)
 	}
+	if e.encodedProfile != "" {
+		tokens = append(tokens, tokenProfile+e.encodedProfile)
+	}
 	if e.codeHash != "" {
 		tokens = append(tokens, fmt.Sprint(tokenCode, e.codeHash, ":", e.codeExpires.Unix()))
 	}
@@ -157,6 +162,8 @@ func parseEntry(name, value string) (e Entry) {
 			e.InvitedBy = rest
 		case kind == tokenInvitation:
 			e.invitationHash = rest
+		case kind == tokenProfile:
+			e.encodedProfile = rest
 		case kind == tokenCode:
 			hash, until, _ := strings.Cut(rest, ":")
 			seconds, _ := strconv.ParseInt(until, 10, 64) // An invalid expiry counts as expired.

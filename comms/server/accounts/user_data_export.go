@@ -21,6 +21,7 @@ func (d *Directory) Export(name string) (facts []comms.Fact) {
 		}
 	}
 	add("claimed", formatTime(e.Since))
+	add("display name", e.Profile().Name)
 	add("invited by", e.InvitedBy)
 	if e.Operator {
 		add("operator", "yes")

@@ -53,6 +53,8 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 		err = e.addWebhook(c, now)
 	case c.Do == comms.SetPhone:
 		err = e.setPushTarget(c)
+	case c.Do == comms.SetDisplayName, c.Do == comms.SetPicture, c.Do == comms.ClearProfile:
+		err = d.changeProfile(&e, c, now)
 	case c.Do == comms.LeaveName, c.Do == comms.StayName:
 		err = e.requestDeletion(c, now)
 	case c.Do == comms.DeleteName && !e.Claimed:

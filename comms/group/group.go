@@ -1,0 +1,68 @@
+// Package group holds the rules for group messages. A group is a private room with the title "group" and without an
+// owner. All its members get their role when the room is created, and nobody can add another reader.
+package group
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"positivity-exchange/comms"
+)
+
+// Limits on the number of members with which a group is created.
+const (
+	MinMembers = 3
+	MaxMembers = 9
+)
+
+const title = "group"
+
+// NewRoom generates the name of a group's room. The name is random, because a stranger could create and own a room
+// whose name follows from its members.
+func NewRoom() string { return comms.NewPrivateRoom(title) }
+
+// HasName reports whether room is named like a group. So is an ordinary private room that its owner called "group":
+// only Members can tell the two apart.
+func HasName(room string) bool { return strings.HasPrefix(room, title+"~") }
+
+// Members returns the sorted members of a group, given the room's settings by key. It returns nil if the room is not
+// a group.
+func Members(room string, settings map[string]string) (members []string) {
+	if !HasName(room) {
+		return nil
+	}
+	for key, value := range settings {
+		user, isRole := strings.CutPrefix(key, comms.FactRole)
+		switch {
+		case !isRole:
+		case value == comms.RoleOwner:
+			return nil
+		case value == comms.RoleMember:
+			members = append(members, user)
+		}
+	}
+	slices.Sort(members)
+	return members
+}
+
+// Normalize returns the sorted members of the group that creator starts with others, who may include the creator and
+// duplicates. The error is a *comms.Error.
+func Normalize(creator string, others []string) ([]string, error) {
+	members := append(slices.Clone(others), creator)
+	slices.Sort(members)
+	members = slices.Compact(members)
+	if len(members) < MinMembers || len(members) > MaxMembers {
+		why := fmt.Sprintf("a group has %d to %d members, including you", MinMembers, MaxMembers)
+		if len(members) > MaxMembers {
+			why += "; create a private room for more"
+		}
+		return nil, &comms.Error{Code: comms.CodeBadField, Message: why}
+	}
+	for _, user := range members {
+		if err := comms.CheckOwnName(user); err != nil {
+			return nil, err
+		}
+	}
+	return members, nil
+}
