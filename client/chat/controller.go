@@ -20,6 +20,7 @@ type Controller struct {
 	*core
 
 	history historyLoader
+	threads threadLoader
 	reads   readMarks
 	persist persistence
 	search  Search
@@ -34,6 +35,7 @@ type Controller struct {
 	invitations      Invitations      // direct-message rooms to which the other user has been invited
 	invitationAlerts invitationAlerts // limits how often invitations ring the bell
 	pushFailure      string           // the push notification failure last shown to the user; "" if none
+	linked           linkedMessage
 	away             AwayReporter
 	peerAskedAt      time.Time // when State.Peer was last requested
 }
@@ -90,6 +92,7 @@ func New(st *state.State, effects *Effects, opts *Options) *Controller {
 			c.loadPersonalRoom()
 		}
 	}}
+	c.threads = threadLoader{core: shared}
 	c.reads = readMarks{core: shared}
 	c.search = Search{core: shared, viewports: c}
 	c.persist = persistence{core: shared, reads: &c.reads, runDetached: opts.RunDetached, cached: map[string]cachedRoom{}}
@@ -150,6 +153,8 @@ func (c *Controller) ReadAll() { c.reads.readAll() }
 // Maintain does the work that can wait until a frame is displayed: it loads the records that the view lacks, sends read
 // marks to the user's other clients, and saves the state. Call it after every frame and every Tick.
 func (c *Controller) Maintain() {
+	c.showLinked()
+	c.threads.load()
 	c.history.fillHole()
 	c.history.loadToFillScreen()
 	c.history.loadReplyTargets()

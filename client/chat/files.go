@@ -8,6 +8,7 @@ import (
 
 	"positivity-exchange/client/access"
 	"positivity-exchange/client/filetransfer"
+	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
 
@@ -42,7 +43,7 @@ func (c *commands) Upload(path string, replyTo comms.Answer) bool {
 				c.printIn(room, "not uploaded: "+err.Error())
 				return
 			}
-			c.Post(filetransfer.AsReply(p, replyTo))
+			c.Post(state.AsReply(p, replyTo))
 		}
 	})
 	return true

@@ -27,8 +27,9 @@ type Outgoing struct {
 	// IsNew means that this is the first attempt, so the room's current sequence number can replace an unknown Seen.
 	IsNew bool
 
-	ReplyTo comms.Answer // the message that the line replies to, if any; it need not be loaded
-	File    comms.File   // a file that was uploaded under ID; its message is posted instead of Line
+	ReplyTo  comms.Answer // the message that the line replies to, if any; it need not be loaded
+	InThread bool         // ReplyTo is the root of the thread in which the line was typed, even if it is itself a reply
+	File     comms.File   // a file that was uploaded under ID; its message is posted instead of Line
 }
 
 // Send is like Run, but posts idempotently, in o.Room and with the message ID o.ID. Sending the same o again posts no
@@ -85,7 +86,7 @@ func (s *outgoingRunner) Open(room string) bool {
 
 // State returns the state as if Outgoing.Room were the active room.
 func (s *outgoingRunner) State() state.State {
-	st := s.st.Update(s.line.Room, func(*state.Room) {})
+	st := s.st.Update(s.line.Room, func(r *state.Room) { r.Thread = state.Thread{} }) // Only ReplyTo makes a reply.
 	st.Active = s.line.Room
 	return st
 }
@@ -100,7 +101,11 @@ func (s *outgoingRunner) Write(p client.Pending) bool {
 // already has, whether waiting, failed or stored.
 func (s *outgoingRunner) Post(p client.Pending) bool {
 	if to := s.line.ReplyTo; to.Seq != 0 && p.Kind == comms.KindMessage && p.Room == s.line.Room && p.Answers == 0 {
-		p.Content, p.Answers = to.Content(p.Content), to.Seq
+		if s.line.InThread {
+			p = state.AsReply(p, to)
+		} else {
+			p = s.st.InReplyTo(p, to)
+		}
 	}
 	if err := state.CheckText(p.Kind, p.Content); err != nil {
 		return s.refuse("%v", err)

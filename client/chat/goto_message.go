@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/linktext"
 	"positivity-exchange/comms/timeline"
 )
 
@@ -44,9 +45,12 @@ func ParseGoToTarget(text string, zone *time.Location) (seq uint64, day time.Tim
 	return 0, day, err
 }
 
-// GoTo jumps to a message number or to the first message of a date. If the message has to be loaded, the jump happens
-// only if the user has pressed no key in the meantime.
+// GoTo jumps to a message number, a permalink, or the first message of a date. If the message has to be loaded, the jump
+// happens only if the user has pressed no key in the meantime.
 func (c *Controller) GoTo(target string, show ShowFunc) bool {
+	if room, seq, isLink := linktext.ParsePermalink(target); isLink {
+		return c.OpenAt(room, seq, show)
+	}
 	r := c.st.Current()
 	seq, day, err := ParseGoToTarget(target, c.Location())
 	switch {

@@ -21,6 +21,7 @@ func (c *Controller) Post(p client.Pending) bool {
 	}
 	*c.st = c.st.Update(p.Room, func(r *state.Room) {
 		r.LeftUnread = false // posting clears a manual unread mark
+		r.Thread.Under = 0
 		if r.ToEnd(); r.Unread() == 0 {
 			r.New = 0 // replying removes the "new" divider, unless unread messages remain
 		}

@@ -2,7 +2,7 @@ package chat
 
 import "positivity-exchange/client/state"
 
-// Viewport is a snapshot of what the chat page shows: the room, the scroll position and the selection.
+// Viewport is a snapshot of what the chat page shows: the room, the scroll position, the thread and the selection.
 type Viewport struct {
 	room       string
 	atEnd      bool   // scrolled to the end; seq and hiddenRows are then zero
@@ -12,6 +12,7 @@ type Viewport struct {
 	marker      uint64 // position of the "new" divider; see state.Reading
 	newCount    int
 	selectedSeq uint64 // the selected message
+	thread      state.Thread
 	previous    string // the previously active room
 }
 
@@ -19,6 +20,7 @@ type Viewport struct {
 func (c *Controller) Viewport() Viewport {
 	r := c.st.Current()
 	p := Viewport{room: r.Name, atEnd: true, marker: r.Marker, newCount: r.New, selectedSeq: c.st.Chosen, previous: c.st.Previous}
+	p.thread = r.Thread
 	if !r.AtEnd() && len(r.Lines) > 0 {
 		p.atEnd, p.seq, p.hiddenRows = false, r.Lines[len(r.Lines)-1-r.Scroll].Position(), r.Under
 	}
@@ -41,6 +43,7 @@ func (c *Controller) ReturnTo(p Viewport) {
 			r.ScrollTo(p.seq, 0)
 			r.Under = p.hiddenRows
 		}
+		r.Thread = p.thread
 		if r.New == 0 {
 			r.Marker, r.New = p.marker, p.newCount
 		}

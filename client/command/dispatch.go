@@ -55,6 +55,7 @@ type Screen interface {
 	Unclaim()                   // unregisters the user's name
 	ForgetMe(args string) bool  // requests deletion of the account; "cancel" withdraws the request
 	Device(args string) bool    // adds, lists or removes the account's devices
+	Link(seq uint64)            // prints the permalink of a message in the active room
 	Hook(room string) bool      // creates a webhook that posts to the room as the user
 	Phone(args string) bool     // configures or shows push notifications
 	Retry() bool                // resends the active room's failed messages
@@ -71,7 +72,7 @@ func Run(p Program, typed string) bool {
 	}
 	open := p.State().Active
 	if line.Command == "" {
-		return p.Post(newMessage(open, line.Text))
+		return postTyped(p, newMessage(open, line.Text))
 	}
 	command, _ := syntax.Lookup(line.Command)
 	h := handlers()[command.Name]

@@ -68,9 +68,8 @@ func runAnswer(p Program, line syntax.Parsed) bool {
 	if inner, _ := syntax.Parse(text); inner.Command == "upload" {
 		return Run(p, fmt.Sprintf("/upload #%d %s", original.Seq, inner.Args))
 	}
-	answer := newMessage(p.State().Active, text)
-	answer.Content, answer.Answers = comms.Answer{User: original.User, Seq: original.Seq}.Content(answer.Content), original.Seq
-	return p.Post(answer)
+	s := p.State()
+	return p.Post(s.InReplyTo(newMessage(s.Active, text), comms.Answer{User: original.User, Seq: original.Seq}))
 }
 
 // runReact implements /react, which toggles the user's reaction to a message. Without an emoji, it lists the

@@ -160,7 +160,7 @@ func TestReplyTargetSelection(t *testing.T) {
 		{s, "/answer yes :tea:", "bob #1: yes 🍵", 1},
 		{s, "/reply #2 yes", "bob #2: yes", 2},
 		{s, "/answer #3 indeed", "ada #3: indeed", 3},
-		{again, "/answer good", "eve #5: good", 5},
+		{again, "/answer good", "ada #3: @eve good", 3},
 		{private, "/answer yes", "bob #1: yes", 1},
 		{deleted, "/answer yes", "", 0},
 		{s, "/answer #9 yes", "", 0},

@@ -8,21 +8,22 @@ import (
 	"positivity-exchange/comms"
 )
 
-// runUpload implements /upload. The file replies to the given message, or else to the selected one, if any.
+// runUpload implements /upload. The file replies to the given message, the selected one, or the open thread.
 func runUpload(p Program, line syntax.Parsed) bool {
 	seq, path := syntax.CutNumber(line.Args)
 	if selected, ok := p.State().SelectedMessage(); ok && seq == 0 {
 		seq = selected.Seq
 	}
 	if seq == 0 {
-		return p.Upload(path, comms.Answer{})
+		thread, ok := threadAddress(p)
+		return ok && p.Upload(path, thread)
 	}
 	original, refused := p.State().ReplyTarget(seq)
 	if refused != "" {
 		p.Say("%s", refused)
 		return false
 	}
-	return p.Upload(path, comms.Answer{User: original.User, Seq: original.Seq})
+	return p.Upload(path, p.State().Current().RootOf(comms.Answer{User: original.User, Seq: original.Seq}))
 }
 
 // runSave implements /save. It saves the file of the given message, or else of the selected one, or else the newest

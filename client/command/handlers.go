@@ -70,6 +70,8 @@ func handlers() map[string]handler {
 		"search":         {run: func(p Program, line syntax.Parsed) bool { return p.Search(line.Args, false) }},
 		"find":           {run: func(p Program, line syntax.Parsed) bool { return p.Search(line.Args, true) }},
 		"replies":        {run: runReplies},
+		"thread":         {run: runThread},
+		"link":           {run: fullScreenOnly(runLink)},
 		"unread":         {run: fullScreenOnly(runUnread)},
 		"mentions":       {run: infallible(func(p Program, _ syntax.Parsed) { p.Mentions() })},
 		"goto":           {run: func(p Program, line syntax.Parsed) bool { return p.GoTo(line.Args) }},

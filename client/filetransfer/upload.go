@@ -52,14 +52,6 @@ func UploadPath(ctx context.Context, s *client.Session, room, typed string, prog
 	}})
 }
 
-// AsReply returns the message of an uploaded file as a reply, or unchanged if to is zero.
-func AsReply(p client.Pending, to comms.Answer) client.Pending {
-	if to.Seq != 0 {
-		p.Content, p.Answers = to.Content(p.Content), to.Seq
-	}
-	return p
-}
-
 // resolveTypedPath expands ~, and removes the quotes or backslashes that terminals add to a dragged file's path, unless
 // the path exists as typed.
 func resolveTypedPath(typed string) string {

@@ -7,6 +7,7 @@ import (
 
 	"positivity-exchange/client/chat"
 	"positivity-exchange/client/filetransfer"
+	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
 
@@ -32,7 +33,7 @@ func (p *lineClient) Upload(path string, replyTo comms.Answer) bool {
 				p.Say("not uploaded: %v", err)
 				return
 			}
-			p.Post(filetransfer.AsReply(record, replyTo))
+			p.Post(state.AsReply(record, replyTo))
 		}
 	})
 	return true

@@ -23,6 +23,7 @@ type Line struct {
 	After        uint64 // if Seq is 0, the sequence number of the preceding record
 	Mine         bool   // written by the user
 	DeletedBy    string // who deleted the message, if known
+	RepliesUpTo  uint64 // in Conversation.Answered: the replies up to this sequence number are there too
 	Delivery
 
 	Joined, Left []string // user names, for LinePresence

@@ -31,8 +31,8 @@ type Conversation struct {
 	Own   uint64     // sequence number of the user's newest loaded message
 	hole  comms.Span // cached range of the newest missing records; zero if there is no gap
 
-	// Answered holds the messages outside Lines that were requested because replies quote them. An entry's ID is empty
-	// while its message is still being fetched.
+	// Answered holds the messages outside Lines that were requested because replies quote them, or for a thread. An
+	// entry's ID is empty while its message is still being fetched.
 	Answered []Line
 
 	Loading      bool      // a page is being loaded because the user scrolled to it
@@ -59,6 +59,17 @@ func (c *Conversation) index(seq uint64) int {
 		return i
 	}
 	return -1
+}
+
+// loaded returns record seq from Lines, or else from Answered.
+func (c *Conversation) loaded(seq uint64) (l Line, ok bool) {
+	if i := c.index(seq); i >= 0 {
+		return c.Lines[i], true
+	}
+	if i := c.fetchedIndex(seq); i >= 0 && c.Answered[i].ID != "" {
+		return c.Answered[i], true
+	}
+	return l, false
 }
 
 // Has reports whether record seq is loaded.

@@ -79,11 +79,11 @@ func (r *Room) updateMessage(seq uint64, changed func(comms.Record) comms.Record
 // SelectedMessage returns the selected message of the active room; ok is false if there is none or it was deleted.
 func (s State) SelectedMessage() (l Line, ok bool) {
 	r := s.Current()
-	if i := r.index(s.Chosen); s.Chosen > 0 && i >= 0 {
-		l = r.Beginning(r.Lines[i])
-		return l, l.IsMessage()
+	if l, ok = r.loaded(s.Chosen); s.Chosen == 0 || !ok {
+		return Line{}, false
 	}
-	return l, false
+	l = r.Beginning(l)
+	return l, l.IsMessage()
 }
 
 // CanChange reports whether the user can edit and delete the line. Messages sent as a guest cannot be changed.

@@ -154,7 +154,7 @@ func (r *Room) firstPart(rec comms.Record) uint64 {
 func (r *Room) MessageOf(seq uint64) (l Line, ok bool) {
 	i := r.index(seq)
 	if i < 0 {
-		return l, false
+		return r.loaded(seq)
 	}
 	// If the first part is not in Lines, it is still unacknowledged, and the line of record seq is returned.
 	if first := r.index(r.firstPart(r.Lines[i].Record)); first >= 0 {

@@ -43,6 +43,10 @@ func (r *Room) applyReactions(lines []Line) {
 			if i := r.index(to.Seq); i >= 0 && l.Seq > r.Lines[i].Fields.Reacted() {
 				first, changed[to.Seq] = min(first, l.Seq), true
 			}
+			if i := r.fetchedIndex(to.Seq); i >= 0 && l.Seq > r.Answered[i].Fields.Reacted() {
+				r.Answered = slices.Clone(r.Answered)
+				r.Answered[i].react(to, l)
+			}
 		}
 	}
 	if len(changed) == 0 {

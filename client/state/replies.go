@@ -27,11 +27,8 @@ func (c *Conversation) RepliedTo(l Line) (original Line, loaded, ok bool) {
 	if !ok {
 		return original, false, false
 	}
-	if i := c.index(to.Seq); i >= 0 {
-		return c.Lines[i], true, true
-	}
-	if i := c.fetchedIndex(to.Seq); i >= 0 && c.Answered[i].ID != "" {
-		return c.Answered[i], true, true
+	if original, loaded = c.loaded(to.Seq); loaded {
+		return original, true, true
 	}
 	original.User, original.Seq = to.User, to.Seq
 	return original, false, true
@@ -56,11 +53,11 @@ func (s State) WithOriginal(room string, rec comms.Record) State {
 			if asked := r.Answered[i]; asked.Fields.Change() != "" { // The original message was edited or deleted during the fetch.
 				rec.Content, rec.Fields = asked.Content, asked.Fields
 			}
-			r.Answered[i].Record = rec
+			r.Answered[i].Record, r.Answered[i].Mine = rec, rec.User == s.User
 			return
 		}
 		r.Answered = append(r.Answered, Line{Record: rec})
-		r.Answered = r.Answered[max(0, len(r.Answered)-maxAnswered):]
+		r.trimAnswered()
 	})
 }
 
@@ -68,8 +65,8 @@ func (s State) WithOriginal(room string, rec comms.Record) State {
 // explanation for the user.
 func (s State) ReplyTarget(seq uint64) (original Line, refused string) {
 	r := s.Current()
-	if i := r.index(seq); seq > 0 && i >= 0 {
-		return r.Lines[i], ""
+	if l, isLoaded := r.loaded(seq); seq > 0 && isLoaded {
+		return l, ""
 	} else if seq > 0 {
 		return original, fmt.Sprintf("message %d is not loaded: /goto %d shows it", seq, seq)
 	}

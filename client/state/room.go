@@ -23,6 +23,7 @@ type Room struct {
 	Keeps   time.Duration  // retention period; 0 means forever
 	Draft   lineedit.Input // the line being written
 	Waiting []Line         // the user's unacknowledged records, oldest first
+	Thread  Thread
 
 	CommandAt uint64 // newest sequence number when the user began typing the command in Draft; 0 if unknown
 

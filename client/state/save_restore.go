@@ -159,7 +159,7 @@ func (s State) Save() Saved {
 // save returns the room's persistent state, which is zero if there is nothing to save.
 func (r *Room) save() SavedRoom {
 	saved := SavedRoom{
-		Joined: r.In() || r.Joining || r.Place > 0, Parted: r.Parted, Visited: r.Visited, Draft: r.Draft.Own(), Aside: r.Draft.Aside(),
+		Joined: r.In() || r.Joining || r.Place > 0, Parted: r.Parted, Visited: r.Visited, Draft: r.addressedDraft(), Aside: r.Draft.Aside(),
 		Read: r.Read, Before: r.Before, Unseen: r.Unseen.Remove(r.Read+1, comms.MaxSeq), Calls: r.Calls.Remove(r.Read+1, comms.MaxSeq), Level: r.Level, Place: r.Place,
 	}
 	if r.Place > 0 {

@@ -53,7 +53,12 @@ func (r *Room) markEndRead() {
 }
 
 // Covered reports whether an overlay hides the active conversation.
-func (s State) Covered() bool { return s.Overlay != OverlayNone && s.Overlay != OverlayBare }
+func (s State) Covered() bool {
+	if s.Overlay == OverlayNone { // A browser shows a thread beside the conversation, or reports that it is hidden.
+		return !s.Browser && s.Current().Thread.Root != 0
+	}
+	return s.Overlay != OverlayBare
+}
 
 // isViewing reports whether the user is looking at the active conversation.
 func (s State) isViewing() bool { return !s.Blurred && !s.Covered() }

@@ -38,7 +38,9 @@ func (a *app) handleEscKey() {
 	closes := a.alt.hadNotice || a.st.Chosen != 0 || a.st.Search != "" || a.chat.Search().Active()
 	a.chat.Selection().Clear()
 	a.chat.Search().End()
-	if !closes {
+	if !closes && a.inThread() {
+		a.closeThread()
+	} else if !closes {
 		a.alt.escPressedAt = a.opts.Now()
 	}
 }

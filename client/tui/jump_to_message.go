@@ -31,6 +31,7 @@ func (a *app) Show(name string, seq uint64) {
 		a.chat.Open(name)
 		a.st.Search = search
 	}
+	a.st = a.st.CloseThread()
 	if r := a.st.Current(); r.Name == name {
 		i := len(r.Lines) - 1 - r.Scroll
 		rows := a.view().LineRows(r, i, a.drawn.columns)

@@ -66,6 +66,7 @@ func actionGroups() []actionGroup {
 			{"newest", []string{"Alt-End", "Alt->"}, "newest message", func(a *app) { a.chat.ShowNewest() }},
 			{"first-unread", []string{"Alt-U"}, "first new message", (*app).showFirstUnread},
 			{"unread", []string{"Alt-N"}, "mark as unread", func(a *app) { a.chat.Run("/unread", a) }},
+			{"thread", []string{"Alt-T"}, "open or close a thread", (*app).toggleThread},
 			{"search", []string{"Ctrl-R"}, "search this room", func(a *app) { a.chat.Search().Open(chat.InRoom) }},
 			{"find", []string{"Ctrl-S", "F3"}, "search all rooms", func(a *app) { a.chat.Search().Open(chat.Everywhere) }},
 			{"mentions", []string{"Alt-M"}, "list your mentions", func(a *app) { a.chat.Search().Open(chat.ForUser) }},

@@ -19,6 +19,10 @@ import (
 // selectNext moves the selection to the previous message (by -1) or the next (by 1). Without a selection, moving up
 // starts at the lowest message on the screen.
 func (a *app) selectNext(by int) {
+	if a.inThread() {
+		a.selectInThread(by)
+		return
+	}
 	r := a.st.Current()
 	at := a.chat.Selection().Index(r.Lines)
 	if at < 0 && by > 0 {
@@ -117,6 +121,9 @@ func (a *app) selectionHint(width int) string {
 	if actionable {
 		reacts = " · + reacts"
 		later = a.view().Hint(" · ", "unread", "marks unread")
+		if !a.inThread() && (l.Root() != 0 || a.st.CountReplies(a.st.Current(), l.Seq).Loaded > 0) {
+			later = a.view().Hint(" · ", "thread", "opens the thread")
+		}
 	}
 	copies, end := a.view().Hint(" · ", "copy", "copies"), a.view().Hint(" · ", "clear", "cancels")
 	for _, rest := range []string{copies + later + ignores + end, copies + ignores + end, copies + end, end, ""} {
@@ -138,6 +145,9 @@ func (a *app) Copy(count string) bool {
 	lines := r.Lines[:max(0, len(r.Lines)-r.Scroll)]
 	if r.Scroll == 0 {
 		lines = slices.Concat(lines, r.Waiting)
+	}
+	if a.inThread() {
+		lines = a.st.ThreadLines(r)
 	}
 	if at := a.chat.Selection().Index(lines); at >= 0 {
 		lines = lines[:at+1]
@@ -175,6 +185,10 @@ func clipboardText(text string) string {
 // expandSelected unfolds the selected message and scrolls to its first line.
 func (a *app) expandSelected() {
 	a.chat.Selection().Expand()
+	if a.inThread() {
+		a.selectInThread(0)
+		return
+	}
 	a.st = a.st.Update(a.st.Active, func(r *state.Room) { r.ScrollTo(a.st.Chosen, 0) })
 	r := a.st.Current()
 	a.scrollRows(max(0, a.lineHeight(r, len(r.Lines)-1-r.Scroll)-a.drawn.height+1)) // avoid the top row, which a date or unread-count header may cover

@@ -23,7 +23,7 @@ func TestEscActsAsAltPrefix(t *testing.T) {
 	}{
 		"the palette":               {nil, time.Second, "k", "", state.OverlayPalette},
 		"with a capital, as phones": {nil, 0, "K", "", state.OverlayPalette},
-		"a key without Alt":         {nil, 0, "t", "t", state.OverlayNone},
+		"a key without Alt":         {nil, 0, "o", "o", state.OverlayNone},
 		"one key alone":             {nil, 0, "tk", "tk", state.OverlayNone},
 		"a new line":                {func(a *app) { a.typed("one") }, 0, "\ntwo", "one\ntwo", state.OverlayNone},
 		"a command":                 {nil, 0, "/msg bob a secret", "/msg bob a secret", state.OverlayNone},

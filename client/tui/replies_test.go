@@ -33,15 +33,15 @@ func TestReplyTargetIsShownAboveTheReply(t *testing.T) {
 	until("it is loaded", func() bool { return shows("↳ bob: message 7") })
 
 	a.handleTerminalEvent(tcell.NewEventKey(tcell.KeyUp, 0, tcell.ModShift))
-	if !shows("Enter replies · + reacts · Alt-C copies · Esc cancels") {
+	if !shows("Enter replies · + reacts · Alt-C copies") {
 		t.Errorf("chosen is #%d:\n%s", a.st.Chosen, dump(a.screen.(tcell.SimulationScreen)))
 	}
 	a.typed("\nindeed\n")
-	if !shows("ada ↳ eve: that was long ago indeed") || a.st.Chosen != 0 {
+	if !shows("that was long ago ada ↳ @eve indeed") || a.st.Chosen != 0 {
 		t.Errorf("after it:\n%s", dump(a.screen.(tcell.SimulationScreen)))
 	}
 	until("it is sent", func() bool { f.Mu.Lock(); defer f.Mu.Unlock(); return len(f.Said) == 1 })
-	if got := f.Said[0]; got.Content != "eve #901: indeed" || got.Answers != 901 {
+	if got := f.Said[0]; got.Content != "bob #7: @eve indeed" || got.Answers != 7 {
 		t.Errorf("sent is %+v", got)
 	}
 }

@@ -14,6 +14,10 @@ func (a *app) scrollPages(by int) { a.scrollRows(by * max(1, a.drawn.height-1)) 
 // scrollRows scrolls by rows (positive is towards older lines) and loads missing records nearby. It stops at a gap
 // until its records arrive; otherwise holding the key down would skip them.
 func (a *app) scrollRows(by int) {
+	if a.inThread() && a.st.Overlay != state.OverlayBare {
+		a.scrollThread(by)
+		return
+	}
 	r := a.st.Current()
 	newest := len(r.Lines) - 1
 	at := newest - r.Scroll // index of the line at the bottom of the screen

@@ -37,7 +37,9 @@ func (s *session) act(a action) (changed bool) {
 		s.chat.ShowNewest()
 		s.viewport.request(scrollEnd, 0)
 	case "jump":
-		s.chat.JumpTo(s.st.Active, a.Seq, s.show)
+		s.chat.OpenAt(s.st.Active, a.Seq, s.show)
+	case "thread":
+		s.openThread(a)
 	case "missed":
 		var first uint64
 		if s.st, first = s.st.FirstNew(); first > 0 {
@@ -71,20 +73,25 @@ func (s *session) send(a action) {
 	if a.Opens {
 		s.opening[a.ID] = true
 	}
-	line := chat.Outgoing{Room: a.Room, Line: a.Text, ID: a.ID, Seen: a.Seen, IsNew: a.IsNew, ReplyTo: a.Reply, File: a.File}
+	line := chat.Outgoing{
+		Room: a.Room, Line: a.Text, ID: a.ID, Seen: a.Seen, IsNew: a.IsNew, ReplyTo: a.Reply, InThread: a.Thread, File: a.File,
+	}
+	thread := s.st.Current().Thread
 	s.chat.Send(line, views{s})
 	s.adoptOverlay()
+	s.adoptThread(thread)
 }
 
 // open opens the room that the user has chosen, at message a.Seq unless that is 0.
 func (s *session) open(a action) {
 	// The page has emptied the conversation and replaced the header, even if the room is the active one.
 	s.choice, s.sent.page.Room, s.sent.header, s.viewport.room, s.viewport.pending = a.Choice, "", roomItem{}, "", nil
+	s.st = s.st.CloseThread()
 	if a.Seq == 0 {
 		s.chat.Open(a.Room)
 		return
 	}
-	s.chat.JumpTo(a.Room, a.Seq, func(room string, seq uint64) {
+	s.chat.OpenAt(a.Room, a.Seq, func(room string, seq uint64) {
 		if s.choice == a.Choice {
 			s.show(room, seq)
 		}

@@ -55,6 +55,8 @@ func loadAssets() (assets, error) {
 	}
 	joinStyles(contents)
 	placeholders := strings.NewReplacer("{{build}}", a.build, "{{preloads}}", preloads.String(), "{{opening}}", openingCommands())
+	// Comments are a third of the scripts. The lines stay, so that stack traces match the source.
+	commentLine := regexp.MustCompile(`(?m)^\t*(//.*|/\*\*|/\*\*[^*\n]*\*/| \*( .*|/)?)$`)
 	for name, content := range contents {
 		url, isStatic := strings.CutPrefix(name, "static")
 		if !isStatic {
@@ -62,6 +64,9 @@ func loadAssets() (assets, error) {
 		}
 		if url == "/index.html" {
 			content = []byte(placeholders.Replace(string(content)))
+		}
+		if path.Ext(name) == ".js" {
+			content = commentLine.ReplaceAll(content, nil)
 		}
 		var gzipped bytes.Buffer
 		w := gzip.NewWriter(&gzipped)

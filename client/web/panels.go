@@ -14,6 +14,7 @@ import (
 	"positivity-exchange/client/markup"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/linktext"
 	"positivity-exchange/comms/wordsearch"
 )
 
@@ -256,6 +257,8 @@ type messagePanel struct {
 	Editable bool
 	HasFile  bool // such a message can be deleted, but not edited
 	Emoji    []string
+	Thread   threadLink
+	Link     string
 
 	CanPin, Pinned bool
 }
@@ -269,6 +272,7 @@ func (s *session) messagePanel() *messagePanel {
 	return &messagePanel{
 		Seq: l.Seq, Author: s.person(oneLine(l.User)), Text: markup.Excerpt(l.Record, excerptBytes), Editable: l.CanChange(), HasFile: hasFile,
 		Sent: s.date(time.UnixMilli(l.Time), "2 Jan") + ", " + s.clock(l.At()), Emoji: strings.Split(state.QuickEmoji+"🙏🔥🚀🤔😮😢👎👏", ""),
+		Thread: s.threadOf(l), Link: linktext.Permalink(s.opts.Web, s.st.Active, l.Seq),
 		CanPin: s.isOwner() || comms.IsPrivate(s.st.Active), Pinned: s.setting(comms.FactPinnedMessage+strconv.FormatUint(l.Seq, 10)) != "",
 	}
 }

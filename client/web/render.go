@@ -35,6 +35,7 @@ type sentState struct {
 	header roomItem
 	rooms  []roomItem
 	panel  string // HTML
+	thread string // HTML
 	listed bool   // the page knows that the dialog lists the results for its query
 	window sentWindow
 }
@@ -119,6 +120,7 @@ func (s *session) renderChat() pageState {
 		page.Older, page.Newer = s.renderRows()
 	}
 	s.reportView()
+	s.renderThread()
 	r := s.st.Current()
 	page.Room, page.Label, page.Title, page.Status = r.Name, s.st.Label(r.Name), s.st.Title(), s.status()
 	page.Missed = s.hasMissed()

@@ -22,7 +22,7 @@ func TestCachedRowsMatchRenderedRows(t *testing.T) {
 			"mention":         func(r *row) { r.Mention = true },
 			"other room":      func(r *row) { r.Text = "private" },
 			"other time zone": func(r *row) { r.Time = "18:00" },
-			"reply":           func(r *row) { r.Quote = &quote{Seq: 1, Author: "bob", Text: "question"} },
+			"reply":           func(r *row) { r.Quote = quote{Seq: 1, Author: "bob", Text: "question"} },
 			"reaction":        func(r *row) { r.Reactions = []reaction{{Mine: true}} },
 		} {
 			r := row{plainRow: plainRow{ID: "m2-0", Seq: 2, Kind: "message", User: "ada", Author: "ada", Text: "hello", Time: "12:00"}}
@@ -32,8 +32,8 @@ func TestCachedRowsMatchRenderedRows(t *testing.T) {
 			}
 		}
 	}
-	if n := len(s.handler.rows.html); n != 5 {
-		t.Errorf("%d rows are cached, want the 5 without a quote or reaction", n)
+	if n := len(s.handler.rows.html); n != 6 {
+		t.Errorf("%d rows are cached, want the 6 without a reaction", n)
 	}
 }
 

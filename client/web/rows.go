@@ -22,7 +22,6 @@ const (
 type row struct {
 	plainRow
 	File      *attachment // shown instead of Text
-	Quote     *quote
 	Reactions []reaction
 }
 
@@ -34,18 +33,21 @@ type plainRow struct {
 	User      string
 	Author    string // User, marked if a guest wrote under a name that is now registered
 	Text      string
-	Day, Time string // Day is set for the first row of a day
-	SentAs    string // ID of the user's own message, which the page may still have in its outbox
-	Source    string // the text as it was typed, if the user can edit it
-	Folded    string // size of the complete message, if Text is only its start
+	Day, Time string     // Day is set for the first row of a day
+	SentAs    string     // ID of the user's own message, which the page may still have in its outbox
+	Source    string     // the text as it was typed, if the user can edit it
+	Replies   string     // such as "3 replies"
+	Thread    threadLink // the thread that opens for the row, unless the row is its root
+	Quote     quote      // zero if the row is no reply, or shares the quote of the row above
+	Folded    string     // size of the complete message, if Text is only its start
 
-	New, Continued, Literal, Action, Mention, Guest, Edited, Editable, Stored bool
+	New, Continued, Reply, Literal, Action, Mention, Guest, Edited, Editable, Stored bool
 }
 
 // quote is the message that a row replies to.
 type quote struct {
-	Seq          uint64
-	Author, Text string
+	Seq                uint64
+	User, Author, Text string
 }
 
 type reaction struct {
@@ -59,7 +61,7 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 	out := row{plainRow: plainRow{
 		ID: id, Seq: l.Seq, Kind: "message", User: oneLine(l.User), Author: oneLine(st.Author(l)), Text: l.Text(), Time: s.clock(l.At()), New: in.isNew,
 	}}
-	out.Literal = markup.IsLiteral(l.Record)
+	out.Literal, out.Replies = markup.IsLiteral(l.Record), in.replies.String()
 	if day := s.date(l.At(), "Monday, 2 January"); above.Time == 0 || day != s.date(above.At(), "Monday, 2 January") {
 		out.Day = day
 	}
@@ -80,14 +82,18 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 	if start := fold(out.Text); !in.expanded && start != out.Text {
 		out.Text, out.Folded = start, describeSize(out.Text)
 	}
-	if original, loaded, isReply := st.Current().RepliedTo(l); isReply {
-		out.Quote = &quote{Seq: original.Seq, Author: oneLine(original.User)}
+	original, loaded, isReply := st.Current().RepliedTo(l)
+	continuesThread := above.Root() == original.Seq && out.Day == "" && !out.New
+	if out.Reply = isReply; isReply && !continuesThread {
+		out.Quote = quote{Seq: original.Seq, User: original.User, Author: oneLine(original.User)}
 		if loaded && !st.Personal.Ignores(original.User) {
 			out.Quote.Author, out.Quote.Text = oneLine(st.Author(original)), markup.Excerpt(original.Record, excerptBytes)
 		}
 	}
-	out.Continued = out.Quote == nil && out.Day == "" && !out.New && above.IsMessage() && st.Author(above) == st.Author(l) &&
-		l.At().Sub(above.At()) < groupWindow
+	if isReply && in.replies.Loaded == 0 {
+		out.Thread = threadLink{original.User, original.Seq}
+	}
+	out.Continued = continuesThread && above.IsMessage() && st.Author(above) == st.Author(l) && l.At().Sub(above.At()) < groupWindow
 	for _, one := range st.Reactions(l) {
 		out.Reactions = append(out.Reactions, reaction{one, st.HasReacted(l, one.Emoji)})
 	}

@@ -221,6 +221,7 @@ func (s *session) attach(conn *websocket.Conn, hello action) {
 	s.viewport.hidden = false
 	s.chat.ResetDevice()
 	s.closePanel()
+	s.st = s.st.CloseThread()                               // The page opens it again.
 	if s.st.LoggedIn && !hello.Resume && hello.Room != "" { // the user chose another room while offline
 		s.chat.Open(hello.Room)
 	}

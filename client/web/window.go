@@ -39,6 +39,7 @@ type preferences struct {
 type rowInputs struct {
 	line, above, quoted     comms.Record
 	isNew, newest, expanded bool
+	replies                 state.ReplyCount
 	registered              [3]bool // whether the authors of line, above and quoted have accounts
 	accounts                int     // size of State.Owned; 0 without reactions, or every new user would render all rows again
 	preferences
@@ -57,6 +58,7 @@ type windowInputs struct {
 	own, marker, expanded uint64
 	hasNew                bool
 	accounts, screenRows  int
+	holeEnd               uint64 // decides whether reply counts are exact
 	resumeRows            chat.SeqRange
 	preferences
 }
@@ -90,8 +92,9 @@ func (w *sentWindow) onlyGrew(r *state.Room, inputs windowInputs) bool {
 	if added > 0 && (!r.AtEnd() || w.appended+added > maxAppended) {
 		return false
 	}
-	for i := len(w.lines); i < len(r.Lines); i++ { // Only a whole message that follows without a gap leaves the rest alone.
-		if _, _, gap := r.Gap(i); gap || r.Lines[i].Seq == 0 || !r.Lines[i].IsMessage() || r.Lines[i].IsPart() {
+	for i := len(w.lines); i < len(r.Lines); i++ { // Only a whole message that follows without a gap, and is no reply, leaves the rest alone.
+		l := &r.Lines[i]
+		if _, _, gap := r.Gap(i); gap || l.Seq == 0 || !l.IsMessage() || l.IsPart() || l.Root() != 0 {
 			return false
 		}
 	}
@@ -107,6 +110,7 @@ func (s *session) renderRows() (older, newer bool) {
 		accounts: len(s.st.Owned), screenRows: s.viewport.screenRows(), resumeRows: s.viewport.resumeRows,
 		preferences: preferences{strings.Join(s.st.Personal.Ignored(), " "), s.chat.Config().Text(), s.chat.Location()},
 	}
+	_, inputs.holeEnd, _ = r.Hole()
 	if w.rows == nil {
 		w.rows, w.lines, s.next.Reset = map[rowKey]sentRow{}, nil, true
 	}
@@ -155,7 +159,7 @@ func (s *session) renderRow(r *state.Room, i int) {
 		line: l.Record, above: above.Record, quoted: quoted.Record, newest: l.Seq == r.Own, expanded: l.Seq == s.viewport.expanded,
 		isNew:       r.New > 0 && l.Seq > r.Marker && above.Position() <= r.Marker && (w.hasBottom || l.Seq == r.Marker+1),
 		registered:  [3]bool{owned.Has(l.User), owned.Has(above.User), owned.Has(quoted.User)},
-		preferences: w.inputs.preferences,
+		preferences: w.inputs.preferences, replies: s.st.CountReplies(r, l.Seq),
 	}
 	if len(l.Fields.Reactions()) > 0 {
 		in.accounts = len(owned)

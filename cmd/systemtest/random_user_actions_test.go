@@ -40,6 +40,7 @@ func userActions() []userAction {
 		{"select text", 1, onDesktop, andWrite((*user).selectText)},
 		{"react", 2, nil, (*user).react},
 		{"reply", 2, notEditing, andWrite((*user).startReply)},
+		{"thread", 2, nil, andWrite((*user).writeInThread)},
 		{"edit", 2, noContext, andWrite((*user).startEdit)},
 		{"cancel", 1, hasContext, (*user).cancel},
 		{"attach", 2, notEditing, andWrite((*user).attach)},
@@ -187,10 +188,43 @@ func (u *randomUser) react() {
 }
 
 func (u *randomUser) startReply() {
-	if seq := u.pickMessage(""); seq != 0 {
+	if seq := u.pickMessage(":not(.reply)"); seq != 0 {
 		u.pointAtMessage(seq, ".toolbar [data-do=reply]")
 		u.room.replyTo = seq
 	}
+}
+
+// writeInThread opens a thread, writes there, and closes it. The text may stay as the thread's draft.
+func (u *randomUser) writeInThread() {
+	seq, r := u.pickMessage(":not(.reply)"), u.room
+	if seq == 0 {
+		return
+	}
+	u.pointAtMessage(seq, ".toolbar [data-do=thread]")
+	u.expect("the thread's draft", fmt.Sprintf("$('#thread #input').value === %q", r.threadDrafts[seq]))
+	if u.oneIn(3) {
+		u.cutLink()
+	}
+	if !u.phone && u.oneIn(2) { // The room's input is beside the thread.
+		u.point("#stand-in", "")
+		u.checkScreen()
+		u.writeAndSend()
+		u.point("#stand-in", "")
+	}
+	text := u.unique("in a thread ")
+	u.focusInput()
+	u.typeKeys(text)
+	if r.threadDrafts == nil {
+		r.threadDrafts = map[uint64]string{}
+	}
+	r.threadDrafts[seq] += text
+	if !u.oneIn(3) {
+		u.submit(u.oneIn(2))
+		u.mistyped = false
+		r.sent = append(r.sent, &userMessage{text: r.threadDrafts[seq], replyTo: seq})
+		delete(r.threadDrafts, seq)
+	}
+	u.point("[data-do=close-thread]", "")
 }
 
 func (u *randomUser) startEdit() {

@@ -105,6 +105,8 @@ type userRoom struct {
 	editing *userMessage
 	edited  string // the text of the unfinished edit
 
+	threadDrafts map[uint64]string // by root
+
 	sent      []*userMessage
 	reactedTo []uint64
 }

@@ -111,6 +111,11 @@ func TestLongWebAccessibility(t *testing.T) {
 		p.click("[data-do=close]", "")
 	}
 
+	p.click("#rows .replies", "1 reply")
+	p.see("#thread-rows", "races")
+	check("thread")
+	p.click("[data-do=close-thread]", "")
+
 	p.click("#input", "")
 	p.say("A control character: \x01")
 	p.see(".failed", "A control character")
@@ -125,8 +130,7 @@ func stageConversation(t *testing.T, ada *tab, users map[string]*client.Session)
 	noor, kofi, bob := users["noor"], users["kofi"], users["bob"]
 	for _, command := range []string{"/join help", "/join random", "/private launch", "/create backend Services, storage and on-call"} {
 		ada.say(command)
-		ada.see("#header", strings.Fields(command)[1])
-		ada.see("#start", "beginning")
+		ada.see("#start", "beginning of #"+strings.Fields(command)[1])
 	}
 	react := func(seq uint64, emoji string, by ...*client.Session) {
 		for _, s := range by {

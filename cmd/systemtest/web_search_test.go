@@ -24,9 +24,9 @@ func TestLongWebFormattingSearchAndReplies(t *testing.T) {
 	wynne.press("ArrowUp", 0)
 	wynne.press("ArrowUp", 0)
 	wynne.press("Enter", 0)
-	wynne.click("dialog button", "Show replies")
-	wynne.see(".results", "mine")
-	wynne.see("dialog .hint", "1 found")
+	wynne.click("dialog button", "Open thread")
+	wynne.see("#thread-rows", "mine")
+	wynne.see("#thread-rows .summary", "1 reply")
 	wynne.press("Escape", 0)
 
 	wynne.click("#input", "")

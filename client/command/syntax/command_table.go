@@ -105,7 +105,9 @@ func CommandGroups() []CommandGroup {
 			{Name: "unread", Args: "[#NUMBER]", Does: "mark as unread", Needs: NeedsScreen},
 			{Name: "mentions", Does: "list your mentions"},
 			{Name: "replies", Args: "[#NUMBER]", Does: "list replies to a message"},
-			{Name: "goto", Args: "NUMBER or YYYY-MM-DD", Does: "go to a message or date"},
+			{Name: "thread", Args: "[#NUMBER]", Does: "open a message's thread"},
+			{Name: "link", Args: "[#NUMBER]", Does: "show a link to a message", Needs: NeedsScreen},
+			{Name: "goto", Args: "NUMBER, LINK or YYYY-MM-DD", Does: "go to a message or date"},
 			{Name: "bare", Does: "plain view for copying", Needs: NeedsScreen},
 		}},
 		{ForYou, []Command{

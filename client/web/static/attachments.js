@@ -12,6 +12,7 @@ import {upload} from './upload.js'
  * @typedef {object} Attachment
  * @property {string} id of its message, which a retry keeps
  * @property {RoomLink} to
+ * @property {Reply | null} thread
  * @property {Promise<Blob>} content
  * @property {HTMLElement} item
  * @property {AbortController} removal
@@ -28,13 +29,15 @@ let uploading = false
 /** @param {Attachment} attachment */
 const nameField = ({item}) => find(item, 'input', HTMLInputElement)
 
-const unsent = () => attachments.filter(a => a.to.room === state.room && !a.caption)
+/** here returns the files of the room or thread that has the composer. */
+const here = () => attachments.filter(a => a.to.room === state.room && a.thread?.seq === (state.inThread ? state.thread?.seq : undefined))
+
+const unsent = () => here().filter(a => !a.caption)
 
 export const hasAttachments = () => unsent().length > 0
 
-/** showAttachments shows the files of the chosen room. */
 export function showAttachments() {
-	$('attachments').replaceChildren(...attachments.filter(a => a.to.room === state.room).map(a => a.item))
+	$('attachments').replaceChildren(...here().map(a => a.item))
 }
 
 /**
@@ -59,7 +62,8 @@ function attachAll(files, rename = name => name) {
 function attach(file, name) {
 	const item = $('attachments').appendChild(instantiate('attachment'))
 	const to = {room: state.room, label: state.label}
-	const attachment = {id: newID(), to, content: withoutLocation(file), item, removal: new AbortController()}
+	const thread = state.inThread ? state.thread : null
+	const attachment = {id: newID(), to, thread, content: withoutLocation(file), item, removal: new AbortController()}
 	attachments.push(attachment)
 	attachment.content.catch(() => {
 		remove(attachment, false)
@@ -152,8 +156,8 @@ async function uploadAll() {
 	const attachment = attachments.find(a => a.caption && !isPlaceholder(a.to.room))
 	if (uploading || !attachment) return
 	uploading = true
-	const {id, to, item, reply, removal: {signal}} = attachment
-	const entry = {...newEntry(to, ''), id, reply}
+	const {id, to, item, reply, thread, removal: {signal}} = attachment
+	const entry = {...newEntry(to, ''), id, reply: thread ?? reply, thread: !!thread}
 	const name = nameField(attachment).value.trim()
 	try {
 		const url = `files/${encodeURIComponent(to.room)}?${new URLSearchParams({user: entry.user, id, name})}`

@@ -4,11 +4,14 @@ import {send} from './connection.js'
 import {closest, dialog, find, input, touch} from './dom.js'
 import {setContext} from './drafts.js'
 import {choose, closeList, linkOf, openList, opensRoom, openWith} from './navigation.js'
+import {showNotice} from './notices.js'
 import {discard, newEntry, retry, run} from './outbox.js'
 import {closePanel, openPanel} from './panels.js'
+import {threadOf} from './rows.js'
 import {goToEnd} from './scroll.js'
 import {signOut} from './signin.js'
 import {state} from './state.js'
+import {closeThread, openThread, writeIn} from './thread.js'
 
 /** @typedef {{seq: number, text?: string, id?: string}} Subject what a button is about */
 
@@ -21,6 +24,11 @@ const actions = {
 	signout: signOut,
 	reply: ({seq}) => startReply(seq),
 	edit: ({seq}) => startEdit(seq),
+	thread: ({seq, text}) => openThread(text ? {user: text, seq} : threadOf(seq)),
+	'close-thread': closeThread,
+	'write-here': () => writeIn(!state.inThread),
+	'show-root': () => choose(state.origin, state.thread?.seq),
+	'copy-link': ({text = ''}) => copyLink(text),
 	retry: ({id = ''}) => retry(id),
 	discard: ({id = ''}) => discard(id),
 	react({seq, text}) {
@@ -51,6 +59,17 @@ export function perform(name, subject) {
 	else send({do: name, seq: subject.seq, text: subject.text})
 }
 
+/** @param {string} link */
+async function copyLink(link) {
+	closePanel()
+	try {
+		await navigator.clipboard.writeText(link)
+		showNotice('Link copied.')
+	} catch { // Pages without HTTPS have no clipboard.
+		prompt('Copy this link:', link)
+	}
+}
+
 /** @param {string} command */
 function runFromDialog(command) {
 	closeList()
@@ -71,6 +90,9 @@ function activate(control) {
 
 document.addEventListener('click', e => {
 	if (e.target === dialog) closePanel()
+	const link = closest(e.target, '.text a[target]')
+	// A permalink to this server opens in this page.
+	if (link?.getAttribute('href')?.startsWith(new URL('#', location.href).href)) link.removeAttribute('target')
 	const control = closest(e.target, '[data-room], [data-do], [data-panel], button[data-run]')
 	if (!control || control.matches('a') && (e.ctrlKey || e.metaKey || e.shiftKey)) return // Those open another tab.
 	e.preventDefault()

@@ -2,7 +2,7 @@
 /** @import {Entry} from '../protocol.js' */
 import {hasAttachments, sendAttachments} from './attachments.js'
 import {handleCompletionKey, hideCompletions} from './completions.js'
-import {$, input, touch} from './dom.js'
+import {$, closest, input, touch} from './dom.js'
 import {clearDraft, context, saveDraft, setContext} from './drafts.js'
 import {opensRoom, openWith} from './navigation.js'
 import {showNotice} from './notices.js'
@@ -11,6 +11,7 @@ import {closePanel} from './panels.js'
 import {hideToolbar, messageOf, textOf} from './rows.js'
 import {goToEnd, scrollByPages} from './scroll.js'
 import {state} from './state.js'
+import {closeThread, showThreadEnd, threadCoversRoom, writeIn} from './thread.js'
 
 /** The server closes the connection for a larger action. */
 const maxActionBytes = 1e6
@@ -29,7 +30,8 @@ const isCommand = text => /^\/(?!me )[^\s/]+(\s|$)/.test(text)
 function entryFor(text) {
 	const {edit, reply} = context
 	if (edit) return {...newEntry(state, `/edit #${edit.seq} ${text}`), command: true, repeat: true, shown: text}
-	return {...newEntry(state, text), command: isCommand(text), reply}
+	const entry = {...newEntry(state, text), command: isCommand(text), reply}
+	return state.inThread && state.thread ? {...entry, reply: state.thread, thread: true} : entry
 }
 
 function submit() {
@@ -46,13 +48,14 @@ function submit() {
 	try {
 		if (opensRoom(entry.text)) return openWith(entry, clearDraft)
 		if (!withFiles) post(entry)
-		else if (text) holdBack({...entry, reply: undefined})
+		else if (text) holdBack(entry.thread ? entry : {...entry, reply: undefined})
 	} catch {
 		return showNotice('Not sent: the browser has no space to keep the message.')
 	}
 	if (withFiles) sendAttachments(entry.id, entry.reply)
 	clearDraft()
-	if (!entry.command) goToEnd()
+	if (entry.thread) showThreadEnd()
+	else if (!entry.command) goToEnd()
 }
 
 /**
@@ -60,7 +63,7 @@ function submit() {
  * @param {Entry} entry
  */
 export function offerCorrection(entry) {
-	if (!entry.command || entry.shown || entry.room !== state.room || input.value || context.edit) return false
+	if (!entry.command || entry.shown || entry.room !== state.room || !!entry.thread !== state.inThread || input.value || context.edit) return false
 	input.value = entry.text
 	saveDraft()
 	return true
@@ -70,6 +73,8 @@ export function offerCorrection(entry) {
 export function startReply(seq) {
 	const message = messageOf(seq)
 	if (!message) return
+	if (threadCoversRoom()) return focusInput()
+	writeIn(false, false)
 	setContext({reply: {user: message.dataset.user ?? '', seq}}, textOf(message))
 	focusInput()
 }
@@ -78,6 +83,7 @@ export function startReply(seq) {
 export function startEdit(seq) {
 	const text = messageOf(seq)?.dataset.source
 	if (text === undefined) return
+	writeIn(threadCoversRoom() || !!closest(document.activeElement, '#thread') && !!$('thread-rows').querySelector(`[data-seq="${seq}"]`), false)
 	setContext({edit: {seq, text}})
 	focusInput()
 }
@@ -93,6 +99,7 @@ input.addEventListener('keydown', e => {
 	if (e.isComposing || e.keyCode === 229 || e.altKey) return // 229: an input method is composing a word
 	if (handleCompletionKey(e)) return e.preventDefault()
 	if (e.key === 'Escape' && (context.reply || context.edit)) setContext({})
+	else if (e.key === 'Escape' && state.thread) closeThread()
 	else if (e.key === 'Escape') goToEnd()
 	else if (e.key === 'Enter' && !e.shiftKey && (!touch.matches || e.ctrlKey || e.metaKey)) submit()
 	else if (e.key === 'PageUp' || e.key === 'PageDown') scrollByPages(e.key === 'PageUp' ? -1 : 1)

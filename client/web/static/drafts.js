@@ -1,8 +1,8 @@
-// What the user is writing in each room: the text, the message that it replies to, or an edit.
+// What the user is writing in each room and thread: the text, the message that it replies to, or an edit.
 /** @import {Reply} from '../protocol.js' */
 import {$, find, input} from './dom.js'
-import {state} from './state.js'
-import {load, trySave} from './storage.js'
+import {placeOf, state} from './state.js'
+import {keysOf, load, trySave} from './storage.js'
 
 /** @typedef {{reply?: Reply, edit?: {seq: number, text: string}}} Context */
 
@@ -31,7 +31,7 @@ function write(key, value) {
 	if (!trySave(key, value)) unsaved.set(key, value)
 }
 
-const saveContext = () => write(keyOf('context', state.room), context.reply || context.edit ? JSON.stringify(context) : '')
+const saveContext = () => write(keyOf('context', placeOf()), context.reply || context.edit ? JSON.stringify(context) : '')
 
 /** resize makes the input as high as its text. Longer texts exceed the maximum anyway. */
 const resize = () => $('field').setAttribute('data-text', input.value.slice(0, 5000))
@@ -39,19 +39,22 @@ const resize = () => $('field').setAttribute('data-text', input.value.slice(0, 5
 /** saveDraft stores the content of the input. */
 export function saveDraft() {
 	resize()
-	if (!context.edit) return write(keyOf('draft', state.room), input.value)
+	if (!context.edit) return write(keyOf('draft', placeOf()), input.value)
 	context.edit.text = input.value
 	saveContext()
 }
 
+/** @param {string} place see placeOf */
+export const draftOf = place => read(keyOf('draft', place))
+
 /** showDraft fills in the composer for the chosen room. */
 export function showDraft() {
-	context = JSON.parse(read(keyOf('context', state.room)) || '{}')
+	context = JSON.parse(read(keyOf('context', placeOf())) || '{}')
 	const {reply, edit} = context
-	const quote = quotes.has(state.room) ? ': ' + quotes.get(state.room) : ''
+	const quote = quotes.has(placeOf()) ? ': ' + quotes.get(placeOf()) : ''
 	$('context').hidden = !reply && !edit
 	find($('context'), 'span', HTMLElement).textContent = reply ? `Replying to ${reply.user}${quote}` : 'Editing your message'
-	const text = edit?.text ?? read(keyOf('draft', state.room))
+	const text = edit?.text ?? read(keyOf('draft', placeOf()))
 	if (input.value !== text) input.value = text
 	resize()
 }
@@ -63,15 +66,15 @@ export function showDraft() {
  */
 export function setContext(next, quote = '') {
 	context = next
-	if (quote) quotes.set(state.room, quote)
-	else quotes.delete(state.room)
+	if (quote) quotes.set(placeOf(), quote)
+	else quotes.delete(placeOf())
 	saveContext()
 	showDraft()
 }
 
 /** clearDraft empties the composer after its content was sent. */
 export function clearDraft() {
-	if (!context.edit) write(keyOf('draft', state.room), '')
+	if (!context.edit) write(keyOf('draft', placeOf()), '')
 	setContext({})
 }
 
@@ -89,8 +92,9 @@ export function moveDraft(placeholder, room) {
 	return true
 }
 
-/** @param {string} room whose draft, reply and edit are deleted */
+/** @param {string} room whose draft, reply and edit are deleted, with those of its threads */
 export function deleteDraft(room) {
+	for (const key of [...keysOf(keyOf('draft', room + '/')), ...keysOf(keyOf('context', room + '/'))]) write(key, '')
 	write(keyOf('draft', room), '')
 	write(keyOf('context', room), '')
 	quotes.delete(room)

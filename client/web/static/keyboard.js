@@ -8,7 +8,7 @@ import {visibleRows} from './scroll.js'
 import {state} from './state.js'
 
 /** @type {Record<string, string>} */
-const messageKeys = {r: 'reply', e: 'edit', Delete: 'delete', Backspace: 'delete'}
+const messageKeys = {r: 'reply', t: 'thread', e: 'edit', Delete: 'delete', Backspace: 'delete'}
 /** The user has selected the focused message with the arrow keys. A message that was clicked has no shortcuts. */
 let selecting = false
 let reportedAt = 0
@@ -41,11 +41,12 @@ function chooseNeighbour(step, onlyUnread) {
  * @param {KeyboardEvent} e
  */
 function handleMessageKey(e) {
-	const message = closest(e.target, '#rows article')
+	const message = closest(e.target, '#rows article, #thread-rows article')
 	if (e.target === input && e.key === 'ArrowUp' && !input.value) {
-		visibleRows().map(row => row.querySelector('article')).findLast(Boolean)?.focus()
+		const rows = state.inThread ? findAll($('thread-rows'), 'div[data-seq]') : visibleRows()
+		rows.map(row => row.querySelector('article')).findLast(Boolean)?.focus()
 	} else if (message && stepOf(e)) {
-		const all = findAll($('rows'), 'article')
+		const all = findAll(closest(message, '#rows, #thread-rows') ?? message, 'article')
 		const next = all[Math.max(0, all.indexOf(message) + stepOf(e))] ?? input
 		next.focus()
 	} else if (message && selecting) {

@@ -12,6 +12,7 @@ import {closePanel} from './panels.js'
 import {switchRows} from './rows.js'
 import {leaveRoom, restoreScroll} from './scroll.js'
 import {isPlaceholder, placeholderFor, serverHasRoom, state} from './state.js'
+import {closeThread, placeholderOf, requestThread, threadCoversRoom} from './thread.js'
 
 /** For each command that opens a room: "again" if it may be repeated, or else "once". */
 const openingCommands = new Map(document.documentElement.dataset.opening?.split(' ').map(word => {
@@ -36,12 +37,13 @@ export const roomLinks = () => findAll($('rooms'), 'a')
  */
 export const linkOf = ({dataset: {room = '', label = room}}) => ({room, label})
 
-/** roomInURL returns the room in the address bar, which may be percent-encoded, or "" if there is none. */
-export function roomInURL() {
+/** linkInURL parses #ROOM or #ROOM/NUMBER in the address bar, which may be percent-encoded. Missing parts are "" and 0. */
+export function linkInURL() {
 	try {
-		return location.hash.includes('=') ? '' : decodeURIComponent(location.hash.slice(1))
+		const [room, number = ''] = location.hash.includes('=') ? [''] : decodeURIComponent(location.hash.slice(1)).split('/')
+		return {room, seq: /^\d{1,15}$/.test(number) ? Number(number) : 0}
 	} catch {
-		return ''
+		return {room: '', seq: 0}
 	}
 }
 
@@ -54,6 +56,7 @@ export function roomInURL() {
 export function choose(link, seq = 0, isNewStep = true) {
 	if (isNewStep && (link.room !== state.origin.room || isListing())) history.pushState(null, '', '#' + link.room)
 	if (link.room === state.room && serverHasRoom()) {
+		if (threadCoversRoom()) closeThread()
 		reveal()
 		if (seq) send({do: 'jump', seq})
 		return
@@ -73,6 +76,7 @@ function request(seq = 0) {
  * @param {RoomLink} link
  */
 function enter({room, label}) {
+	closeThread()
 	switchRows(state.room, room)
 	state.room = room
 	state.label = label
@@ -93,7 +97,7 @@ function enter({room, label}) {
 
 /** reveal uncovers the chosen room for typing. */
 function reveal() {
-	history.replaceState(null, '', '#' + state.origin.room)
+	history.replaceState(threadCoversRoom() ? 'thread' : null, '', '#' + state.origin.room)
 	state.doubtful = false
 	closePanel()
 	showList(false)
@@ -104,7 +108,7 @@ function reveal() {
 export function showRoom() {
 	const isLoaded = serverHasRoom()
 	if (isLoaded) state.label = state.origin.label = state.page.label
-	input.placeholder = 'Message ' + state.label
+	input.placeholder = placeholderOf(state.inThread)
 	const what = state.label.startsWith('#') ? state.label : 'your conversation with ' + state.label
 	$('start').textContent = isLoaded && !state.page.older ? `This is the beginning of ${what}.` : 'Loading…'
 	for (const link of roomLinks()) {
@@ -176,7 +180,10 @@ export function catchUp() {
  */
 export function follow(isStray, isUnexpected) {
 	if (state.page.choice !== state.choice || isPlaceholder(state.room) || state.page.room === state.room) return
-	if (isStray) return request()
+	if (isStray) {
+		request()
+		return requestThread()
+	}
 	const wasTyping = !!state.room && (isUnexpected || !!input.value || Date.now() - typedAt < typingPause)
 	enter(state.page)
 	state.doubtful = wasTyping
@@ -205,16 +212,17 @@ input.addEventListener('beforeinput', () => {
 addEventListener('popstate', e => {
 	if (location.hash.includes('=')) return location.reload()
 	if (!state.page.user) return
-	const room = roomInURL()
+	const {room, seq} = linkInURL()
 	const link = roomLinks().find(a => a.dataset.room === room)
 	if (dialog.open && touch.matches) { // On a phone, Back closes only the dialog.
 		closePanel()
-		history.pushState(isListing() ? 'list' : null, '', '#' + state.origin.room)
+		history.pushState(isListing() ? 'list' : threadCoversRoom() ? 'thread' : null, '', '#' + state.origin.room)
 	} else if (e.state === 'list') {
 		closePanel()
+		closeThread()
 		history.replaceState('list', '', '#' + state.origin.room)
 		showList(true)
 	} else if (room) {
-		choose(link ? linkOf(link) : {room, label: '#' + room}, 0, false)
+		choose(link ? linkOf(link) : {room, label: '#' + room}, seq, false)
 	}
 })

@@ -177,8 +177,8 @@ export function showOutbox() {
 	const shown = all.filter(entry => hasFailed(entry)
 		? entry.room === state.room || !listed.includes(entry.room)
 		: entry.room === state.room && (!entry.command || entry.shown))
-	for (const row of [...$('outbox').children]) {
-		if (!shown.some(entry => entry.id === row.id)) row.remove()
+	for (const row of [...$('outbox').children, ...$('thread-outbox').children]) {
+		if (!shown.some(entry => entry.id === row.id && listOf(entry) === row.parentElement)) row.remove()
 	}
 	for (const entry of shown) showEntry(entry)
 
@@ -190,16 +190,21 @@ export function showOutbox() {
 }
 
 /** @param {Entry} entry */
+function listOf({thread, room, reply}) {
+	return $(thread && room === state.room && reply?.seq === state.thread?.seq ? 'thread-outbox' : 'outbox')
+}
+
+/** @param {Entry} entry */
 function showEntry(entry) {
 	let row = document.getElementById(entry.id)
 	if (!row) {
-		row = $('outbox').appendChild(instantiate('unsent'))
+		row = listOf(entry).appendChild(instantiate('unsent'))
 		row.id = entry.id
 		row.dataset.user = entry.user
 		find(row, '.text span', HTMLElement).textContent = entry.shown ?? entry.text
 		showUser(row)
 	}
-	const above = row.previousElementSibling ?? $('rows').lastElementChild?.querySelector('article')
+	const above = row.previousElementSibling ?? (entry.thread ? null : $('rows').lastElementChild?.querySelector('article'))
 	row.classList.toggle('continued', above?.getAttribute('data-user') === entry.user)
 	row.classList.toggle('failed', hasFailed(entry))
 	const elsewhere = entry.room === state.room ? '' : `For ${entry.label ?? entry.room}. `

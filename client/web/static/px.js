@@ -4,10 +4,10 @@
 import './keyboard.js'
 import {showCompletions} from './completions.js'
 import {offerCorrection} from './composer.js'
-import {checkConnection, close, connect, listen} from './connection.js'
+import {checkConnection, close, connect, listen, send} from './connection.js'
 import {$, parse, updateChildren} from './dom.js'
 import {deleteDraft} from './drafts.js'
-import {abandon, catchUp, choose, follow, linkOf, resolve, roomInURL, roomLinks, showRoom} from './navigation.js'
+import {abandon, catchUp, choose, follow, linkInURL, linkOf, resolve, roomLinks, showRoom} from './navigation.js'
 import {notify, showNotice} from './notices.js'
 import {discard, entryOf, resend, settle, showOutbox, showUser, takeRunning} from './outbox.js'
 import {closePanel, restorePanel, setListed, showPanel} from './panels.js'
@@ -16,6 +16,7 @@ import {position, reportView, restoreScroll, setRowsAreCurrent, takeAnchors} fro
 import * as signIn from './signin.js'
 import {isPlaceholder, newID, serverHasRoom, state} from './state.js'
 import {hasStorage, load, trySave} from './storage.js'
+import {applyThread, closeThread, openThread, requestThread} from './thread.js'
 
 const pageID = newID()
 const wasReloaded = performance.getEntriesByType('navigation').some(e => e instanceof PerformanceNavigationTiming && e.type === 'reload')
@@ -29,7 +30,7 @@ function hello() {
 		zone: Intl.DateTimeFormat().resolvedOptions().timeZone,
 		text,
 		marks: load('marks.' + text),
-		room: state.room ? state.origin.room : roomInURL(),
+		room: state.room ? state.origin.room : linkInURL().room,
 		resume: state.room ? serverHasRoom() : wasReloaded,
 		choice: state.choice,
 		...position(),
@@ -50,13 +51,17 @@ function applyFrame(frame) {
 
 	const opened = Object.entries(frame.opened ?? {})
 	for (const [id, link] of opened) resolve(id, link)
+	const permalink = state.room ? null : linkInURL() // Entering the first room rewrites the address.
 	follow(opened.length > 0, !!frame.blur)
+	if (permalink?.seq && permalink.room === state.room) send({do: 'jump', seq: permalink.seq})
 	if (!wasOnline) resume()
 	if (frame.notice) showNotice(frame.notice)
 	if (frame.marks) trySave('marks.' + state.page.user, frame.marks)
 	if (frame.panel) showPanel(frame.panel.name, frame.panel.text)
+	if (frame.thread && serverHasRoom()) openThread(frame.thread)
 	for (const [id, html] of Object.entries(frame.parts ?? {})) {
 		if (id === 'rooms') updateRoomList(html, wasOnline)
+		else if (id === 'thread-rows') applyThread(html)
 		else if (id !== 'header' || serverHasRoom()) updateChildren($(id), parse(html))
 	}
 	if (serverHasRoom()) {
@@ -111,6 +116,7 @@ function applyPage(page) {
 
 /** clearChat removes the conversation from a page that is not signed in. */
 function clearChat() {
+	closeThread()
 	state.room = ''
 	state.page = {...state.page, user: ''}
 	forgetRows()
@@ -127,6 +133,7 @@ function handleNoCookie() {
 /** resume continues on a new connection what the user has begun. */
 function resume() {
 	catchUp()
+	if (state.thread) requestThread()
 	restorePanel()
 	for (const id of resend()) applyOutcome(id, 'The command may not have run.')
 }

@@ -10,7 +10,16 @@ const toolbar = instantiate('toolbar')
 let announced = 0
 
 /** @param {number} seq */
-export const messageOf = seq => closest(rows.querySelector(`:scope > [data-seq="${seq}"] article`), 'article')
+export const messageOf = seq => closest($('chat').querySelector(`div[data-seq="${seq}"] > article`), 'article')
+
+/**
+ * threadOf returns the root of the thread that opens for a message.
+ * @param {number} seq
+ */
+export function threadOf(seq) {
+	const {user = '', root, rootUser = ''} = messageOf(seq)?.dataset ?? {}
+	return root ? {user: rootUser, seq: Number(root)} : {user, seq}
+}
 
 /** @param {Element} message */
 export const textOf = message => message.querySelector('.text')?.textContent ?? ''
@@ -91,9 +100,11 @@ function offerToolbar(e) {
 	if (message && !isTouch && !message.contains(toolbar)) message.append(toolbar)
 }
 
-rows.addEventListener('pointerover', offerToolbar)
-rows.addEventListener('focusin', offerToolbar)
-rows.addEventListener('click', offerToolbar) // The message may have kept the focus while a mouse took the toolbar.
-rows.addEventListener('load', e => closest(e.target, 'img')?.style.setProperty('height', 'auto'), true)
-// A file with the name of a picture may be something else. Its link remains.
-rows.addEventListener('error', e => closest(e.target, '.picture')?.remove(), true)
+for (const list of [rows, $('thread-rows')]) {
+	list.addEventListener('pointerover', offerToolbar)
+	list.addEventListener('focusin', offerToolbar)
+	list.addEventListener('click', offerToolbar) // The message may have kept the focus while a mouse took the toolbar.
+	list.addEventListener('load', e => closest(e.target, 'img')?.style.setProperty('height', 'auto'), true)
+	// A file with the name of a picture may be something else. Its link remains.
+	list.addEventListener('error', e => closest(e.target, '.picture')?.remove(), true)
+}

@@ -1,5 +1,5 @@
 // What all modules know about the page.
-/** @import {PageState, RoomLink} from '../protocol.js' */
+/** @import {PageState, Reply, RoomLink} from '../protocol.js' */
 
 export const state = {
 	/** @type {PageState} the server's last report; during a login, the one before */
@@ -16,6 +16,10 @@ export const state = {
 	/** The room that the user has chosen, and to which the input belongs. The server may not know it yet. */
 	room: '',
 	label: '',
+	/** @type {Reply | null} the root of the open thread, which is in that room */
+	thread: null,
+	/** The input belongs to that thread instead. */
+	inThread: false,
 	/** Counts the user's choices of a room. */
 	choice: 0,
 	/** @type {RoomLink} the last chosen room that is not a placeholder */
@@ -25,6 +29,12 @@ export const state = {
 	/** @type {Map<string, number>} the newest sequence number of each room that the page has displayed */
 	lastSeqs: new Map(),
 }
+
+/**
+ * placeOf names the chosen room or its open thread. Each place has its own draft and attachments.
+ * @param {boolean} inThread
+ */
+export const placeOf = (inThread = state.inThread) => inThread && state.thread ? `${state.room}/${state.thread.seq}` : state.room
 
 export const newID = () => 'w' + [...crypto.getRandomValues(new Uint32Array(3))].map(n => n.toString(36)).join('')
 

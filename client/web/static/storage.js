@@ -2,7 +2,7 @@
 //
 //	name                 the user who is signed in
 //	out.ID               an entry of the outbox
-//	draft.USER.ROOM      unsent text
+//	draft.USER.ROOM      unsent text; ROOM/NUMBER for a thread
 //	context.USER.ROOM    the reply or edit in progress
 //	marks.USER           read positions
 
@@ -45,10 +45,11 @@ export function trySave(key, value) {
 	}
 }
 
+/** @param {string} start of the keys that are returned */
+export const keysOf = start => Object.keys(localStorage).filter(key => key.startsWith(prefix + start)).map(key => key.slice(prefix.length))
+
 /** @param {string} start of the keys whose values are returned */
-export function loadAll(start) {
-	return Object.keys(localStorage).filter(key => key.startsWith(prefix + start)).map(key => localStorage.getItem(key) ?? '')
-}
+export const loadAll = start => keysOf(start).map(load)
 
 /** @param {(user: string) => boolean} matches selects the users whose drafts, outbox and read positions are deleted */
 export function removeUsers(matches) {

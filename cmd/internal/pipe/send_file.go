@@ -8,6 +8,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/filetransfer"
+	"positivity-exchange/client/state"
 	"positivity-exchange/cmd/internal/service"
 )
 
@@ -29,7 +30,7 @@ func (s *sender) sendFile(acks <-chan client.Message, refusals <-chan client.Sen
 	if err != nil {
 		return s.fileError(err, "was not sent")
 	}
-	if _, err := s.session.PostRecord(filetransfer.AsReply(p, s.replyTo)); err != nil {
+	if _, err := s.session.PostRecord(state.AsReply(p, s.replyTo)); err != nil {
 		return s.fileError(err, "was not sent")
 	}
 	select {

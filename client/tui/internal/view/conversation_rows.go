@@ -114,11 +114,14 @@ func (f *Frame) textRows(r *state.Room, l state.Line, above *state.Line, c Colum
 		rows = append(rows, one)
 	}
 	first := len(rows)
-	if quote := f.replyQuote(r, l); quote != "" {
+	// Consecutive replies to one message share its quote.
+	sharesQuote := first == 0 && l.Root() != 0 && above.Root() == l.Root()
+	if quote := f.replyQuote(r, l); quote != "" && !sharesQuote && (!f.inThread || l.Seq == r.Thread.Root) {
 		add(canvas.PlainCells(canvas.Shorten(quote, c.Text), f.Theme.Dim))
 	}
 	begin := len(rows)
 	opts := layoutOptions{width: c.Text, foldedRows: f.foldedRows(), style: style, search: search, expanded: f.isExpanded(l)}
+	opts.marksReply = sharesQuote && !f.inThread
 	if f.ShowNumbers {
 		opts.number = l.Seq
 	}

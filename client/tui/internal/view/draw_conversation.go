@@ -26,6 +26,16 @@ func (f *Frame) DrawMessages(r *state.Room, c Columns, height int) Visible {
 	rows = rows[max(0, len(rows)-height):]
 	v.HasSpace = len(rows) < height && len(r.Lines) > 0
 	f.addScrolledOffContext(r, rows, v.Lines)
+	if above := height - len(rows); above > 0 && r.Joined && r.Last == 0 && len(r.Waiting) == 0 {
+		f.Canvas.Put(c.textBegin(), above, c.Text, f.Theme.Dim, "no messages yet")
+	}
+	v.ByRow = make([]uint64, 1+height)
+	f.drawRows(r, rows, c, &v)
+	return v
+}
+
+// drawRows draws rows so that they end at the last screen row of v.ByRow, and fills in that and v.Records.
+func (f *Frame) drawRows(r *state.Room, rows []Row, c Columns, v *Visible) {
 	var names []string
 	for _, one := range rows {
 		names = append(names, one.name)
@@ -34,16 +44,11 @@ func (f *Frame) DrawMessages(r *state.Room, c Columns, height int) Visible {
 		}
 	}
 	shown := f.nameStylesOf(r.Name).shortenNames(names, c.Names)
-	if above := height - len(rows); above > 0 && r.Joined && r.Last == 0 && len(r.Waiting) == 0 {
-		f.Canvas.Put(c.textBegin(), above, c.Text, f.Theme.Dim, "no messages yet")
-	}
-	v.ByRow = make([]uint64, 1+height)
 	for i, one := range rows {
-		y := 1 + height - len(rows) + i
+		y := len(v.ByRow) - len(rows) + i
 		v.ByRow[y] = one.record
 		f.drawRow(one, shown[one.name], c, y)
 	}
-	return v
 }
 
 // drawRow draws a conversation row at screen row y. name is already shortened.

@@ -23,6 +23,8 @@ type Frame struct {
 	Console     bool           // the terminal is the Linux console
 
 	KeyOf func(action string) string // returns the first key of an action, or "" if none is bound
+
+	inThread bool // the rows are laid out for the open thread
 }
 
 // Cache holds what must last from one frame to the next. The zero value is ready to use.

@@ -21,6 +21,7 @@ type layoutOptions struct {
 	search            string // text to highlight
 	note, failure     string // see LineNote and Frame.failureText
 	expanded          bool
+	marksReply        bool   // the message is a reply without a quote of its own
 	incomplete        bool   // the message's last parts have not arrived
 	number            uint64 // sequence number shown before the text; 0: none
 }
@@ -39,6 +40,9 @@ type cachedLayout struct {
 func (f *Frame) layOutMessageCached(r *state.Room, l state.Line, text string, opts layoutOptions) [][]canvas.Cell {
 	opts.incomplete = f.State.Now.Sub(l.At()) >= partsTimeout && r.IsIncomplete(l)
 	opts.note, opts.failure = LineNote(l), f.failureText(l)
+	if count := f.State.CountReplies(r, l.Seq).String(); count != "" && (!f.inThread || l.Seq != r.Thread.Root) {
+		opts.note += " (" + count + ")"
+	}
 	var parts []string
 	for _, part := range r.Parts(l) {
 		parts = append(parts, part.Content)
@@ -78,6 +82,9 @@ func (f *Frame) layOutText(l state.Line, text string, opts layoutOptions) (rows 
 	cells := f.LineCells(l, text, opts.style, opts.search)
 	if hiddenLabel == "" {
 		cells = canvas.AppendNote(cells, opts.note, opts.style)
+	}
+	if opts.marksReply {
+		cells = slices.Concat(canvas.PlainCells("↳ ", f.Theme.Dim), cells)
 	}
 	if opts.number != 0 {
 		cells = slices.Concat(canvas.PlainCells(fmt.Sprintf("%d ", opts.number), f.Theme.Dim), cells)

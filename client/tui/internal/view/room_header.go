@@ -32,7 +32,11 @@ func (f *Frame) DrawHeader(r *state.Room, w int) {
 		counts = "retention " + comms.InWords(r.Keeps) + "  " + counts
 	}
 	end := w - 1 - len(counts) // leave one space between the topic and the counts at the right
-	x := f.Canvas.Put(1, 0, end-1, f.Theme.Bold, canvas.Shorten(f.State.DisplayName(r.Name), end-1)) + 2
-	f.Canvas.Put(x, 0, end-x, f.Theme.Dim, canvas.Shorten(textio.OneLine(f.State.Subtitle(r)), end-x))
+	title, subtitle := f.State.DisplayName(r.Name), textio.OneLine(f.State.Subtitle(r))
+	if r.Thread.Root != 0 {
+		title, subtitle = "Thread in "+title, f.Hint("", "clear", "returns to the room")
+	}
+	x := f.Canvas.Put(1, 0, end-1, f.Theme.Bold, canvas.Shorten(title, end-1)) + 2
+	f.Canvas.Put(x, 0, end-x, f.Theme.Dim, canvas.Shorten(subtitle, end-x))
 	f.Canvas.Put(w-len(counts), 0, len(counts), f.Theme.Plain, counts)
 }

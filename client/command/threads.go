@@ -1,0 +1,92 @@
+package command
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// runReplies lists the replies to the message with the given number, or to the selected message.
+func runReplies(p Program, line syntax.Parsed) bool {
+	seq, ok := messageNumber(line.Args, p.State().Chosen)
+	if !ok || seq == 0 {
+		p.Say("usage: /replies #NUMBER, or select a message first")
+		return false
+	}
+	return p.Search(fmt.Sprintf("replies:%d", seq), false)
+}
+
+// runThread opens the thread of the given message, or else of the selected one, or else of the newest reply. Line mode
+// lists the replies instead.
+func runThread(p Program, line syntax.Parsed) bool {
+	screen, isScreen := p.(Screen)
+	if !isScreen {
+		return runReplies(p, line)
+	}
+	r := p.State().Current()
+	seq, ok := messageNumber(line.Args, cmp.Or(p.State().Chosen, newestReply(p.State())))
+	if !ok || seq == 0 {
+		p.Say("usage: /thread #NUMBER, or select a message first")
+		return false
+	}
+	if seq > r.Last {
+		p.Say("the newest message in %s is #%d", p.State().Label(r.Name), r.Last)
+		return false
+	}
+	if l, loaded := r.MessageOf(seq); loaded {
+		seq = p.State().ThreadOf(r, l)
+	}
+	screen.Change(func(s state.State) state.State { return s.OpenThread(seq) })
+	return true
+}
+
+// newestReply returns the sequence number of the active room's newest loaded reply, or 0.
+func newestReply(s state.State) uint64 {
+	for _, l := range slices.Backward(s.Current().Lines) {
+		if l.Root() != 0 && !s.Personal.Hides(l) {
+			return l.Seq
+		}
+	}
+	return 0
+}
+
+// threadAddress returns what a message in the open thread replies to, or the zero Answer if no thread is open.
+func threadAddress(p Program) (to comms.Answer, ok bool) {
+	r := p.State().Current()
+	to, ok = p.State().ThreadAddress(r)
+	if !ok && r.Thread.Root != 0 {
+		p.Say("not sent: the thread's first message is not loaded")
+		return to, false
+	}
+	return to, true
+}
+
+// postTyped posts a message that was typed without a command: in the open thread, if there is one.
+func postTyped(p Program, message client.Pending) bool {
+	thread, ok := threadAddress(p)
+	if !comms.IsBlank(message.Content) {
+		message = state.AsReply(message, thread)
+	}
+	return ok && p.Post(message)
+}
+
+// runLink shows the permalink of the given message, or else of the selected one, or else of the open thread.
+func runLink(s Screen, args string) bool {
+	r := s.State().Current()
+	seq, ok := messageNumber(args, cmp.Or(s.State().Chosen, r.Thread.Root))
+	if !ok || seq == 0 || seq > r.Last {
+		s.Say("usage: /link #NUMBER, or select a message first")
+		return false
+	}
+	if !s.Has(syntax.NeedsSession, "") {
+		s.Say("/link requires a connection; try again after reconnecting")
+		return false
+	}
+	s.Link(seq)
+	return true
+}

@@ -1,0 +1,279 @@
+package state
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/markup"
+	"positivity-exchange/comms"
+)
+
+// A thread is a message, called its root, and the messages that reply to it. Nothing is stored for a thread, so its
+// replies are counted among the loaded records. Those in a gap are fetched when the thread is opened.
+
+// Thread is the thread that is open in a room.
+type Thread struct {
+	Root    uint64    // sequence number; 0 if no thread is open
+	Since   time.Time // when it was opened
+	Under   int       // screen rows that client/tui hides below the screen
+	Failure string    // why its missing replies could not be fetched
+}
+
+// ReplyCount is the number of replies to a message.
+type ReplyCount struct {
+	Loaded  int
+	AtLeast bool // records that are not loaded may contain more
+}
+
+// String returns a text such as "3+ replies", or "" if no reply is known.
+func (c ReplyCount) String() string {
+	switch {
+	case c.Loaded == 0:
+		return ""
+	case c.AtLeast:
+		return fmt.Sprintf("%d+ replies", c.Loaded)
+	case c.Loaded == 1:
+		return "1 reply"
+	}
+	return fmt.Sprintf("%d replies", c.Loaded)
+}
+
+// Root returns the sequence number of the message that l replies to, or 0.
+func (l Line) Root() uint64 {
+	to, _, _ := l.Answer()
+	return to.Seq
+}
+
+// eachReply calls visit for the loaded replies to root that the user has not hidden, in no particular order.
+func (s State) eachReply(r *Room, root uint64, visit func(*Line)) {
+	var field string
+	isReply := func(l *Line) bool {
+		if l.Fields == "" {
+			return false
+		}
+		if field == "" {
+			field = string(comms.Answer{Seq: root}.Fields())
+		}
+		return strings.Contains(string(l.Fields), field) && l.Root() == root && l.IsMessage() && !s.Personal.Hides(*l)
+	}
+	for i := r.find(root + 1); i < len(r.Lines); i++ {
+		if isReply(&r.Lines[i]) {
+			visit(&r.Lines[i])
+		}
+	}
+	for i := range r.Answered {
+		if l := &r.Answered[i]; l.Seq > root && isReply(l) && !r.Has(l.Seq) {
+			visit(l)
+		}
+	}
+}
+
+// CountReplies counts the replies to a message.
+func (s State) CountReplies(r *Room, root uint64) (c ReplyCount) {
+	if root == 0 {
+		return c
+	}
+	s.eachReply(r, root, func(*Line) { c.Loaded++ })
+	if c.Loaded > 0 {
+		_, c.AtLeast = r.MissingReplies(root)
+	}
+	return c
+}
+
+// MissingReplies returns the range of records that may contain messages of a thread that are not loaded.
+func (c *Conversation) MissingReplies(root uint64) (seqs comms.Span, missing bool) {
+	seqs = comms.Span{max(root, c.First), c.Last}
+	if i := c.fetchedIndex(root); i >= 0 {
+		seqs[0] = max(seqs[0], c.Answered[i].RepliesUpTo+1)
+	}
+	if _, to, hasHole := c.Hole(); hasHole {
+		seqs[1] = to
+	} else if oldest := c.Oldest(); oldest > 0 {
+		seqs[1] = oldest - 1
+	}
+	return seqs, seqs[0] <= seqs[1]
+}
+
+// WithReplies adds fetched replies to root, which has only a sequence number if it has expired. They are all of its
+// replies up to sequence number upTo, apart from those that were added before.
+func (s State) WithReplies(room string, root comms.Record, replies []comms.Record, upTo uint64) State {
+	return s.recordAccounts(root).recordAccounts(replies...).Update(room, func(r *Room) {
+		line := func(rec comms.Record) Line { return recordLine(rec, rec.User == s.User, s.Now.Add(-markAfter)) }
+		// The root comes first, so that it is dropped before any reply, and RepliesUpTo with it.
+		thread := []Line{line(root)}
+		thread[0].RepliesUpTo = upTo
+		fetched := map[uint64]bool{root.Seq: true}
+		for _, rec := range replies {
+			thread, fetched[rec.Seq] = append(thread, line(rec)), true
+		}
+		var others []Line
+		for _, l := range r.Answered {
+			switch {
+			case fetched[l.Seq]:
+			case l.Root() == root.Seq:
+				thread = append(thread, l)
+			default:
+				others = append(others, l)
+			}
+		}
+		r.Answered = append(others, thread...)
+		r.trimAnswered()
+	})
+}
+
+// trimAnswered drops the oldest entries of Answered beyond maxAnswered, except those of the open thread.
+func (r *Room) trimAnswered() {
+	excess, root := len(r.Answered)-maxAnswered, r.Thread.Root
+	r.Answered = slices.DeleteFunc(r.Answered, func(l Line) bool {
+		if excess <= 0 || root != 0 && (l.Seq == root || l.Root() == root) {
+			return false
+		}
+		excess--
+		return true
+	})
+}
+
+// ThreadOf returns the root of the thread that opens for a message. A reply that has replies of its own is a root.
+func (s State) ThreadOf(r *Room, l Line) uint64 {
+	if l.Root() == 0 || s.CountReplies(r, l.Seq).Loaded > 0 {
+		return l.Seq
+	}
+	return l.Root()
+}
+
+// OpenThread opens the thread of the active room that starts with message root.
+func (s State) OpenThread(root uint64) State {
+	s.Chosen = 0
+	return s.Update(s.Active, func(r *Room) { r.Thread = Thread{Root: root, Since: s.Now} })
+}
+
+// CloseThread returns to the active room's timeline. A draft becomes a /reply command, so that it still goes to the thread.
+func (s State) CloseThread() State {
+	if s.Current().Thread.Root == 0 {
+		return s
+	}
+	return s.Update(s.Active, func(r *Room) {
+		if addressed := r.addressedDraft(); addressed != r.Draft.Own() {
+			r.Draft = r.Draft.Set(addressed)
+		}
+		r.Thread = Thread{}
+	})
+}
+
+// addressedDraft returns the draft in a form that keeps its meaning without the open thread.
+func (r *Room) addressedDraft() string {
+	draft := r.Draft.Own()
+	_, isAction := markup.CutAction(draft)
+	isCommand := strings.HasPrefix(draft, "/") && !strings.HasPrefix(draft, "//") && !isAction
+	if r.Thread.Root == 0 || comms.IsBlank(draft) || isCommand {
+		return draft
+	}
+	return fmt.Sprintf("/reply #%d %s", r.Thread.Root, draft)
+}
+
+// ThreadLines returns the lines of a room's open thread: the root or a notice in its place, the stored replies, and the
+// output of the commands that were run since it was opened.
+func (s State) ThreadLines(r *Room) []Line {
+	var lines []Line
+	s.eachReply(r, r.Thread.Root, func(l *Line) { lines = append(lines, r.Beginning(*l)) })
+	for _, l := range slices.Backward(r.Lines) {
+		if l.Kind == LineNotice && !l.At().Before(r.Thread.Since.Truncate(time.Millisecond)) {
+			lines = append(lines, l)
+		}
+	}
+	slices.Reverse(lines)
+	slices.SortStableFunc(lines, compareLines)
+
+	root, isLoaded := r.loaded(r.Thread.Root)
+	notice := func(text string) Line {
+		at := r.Thread.Since
+		if isLoaded {
+			at = root.At()
+		} else if len(lines) > 0 {
+			at = lines[0].At()
+		}
+		return localLine(LineNotice, text, r.Thread.Root, at)
+	}
+	_, isMissing := r.MissingReplies(r.Thread.Root)
+	switch root = r.Beginning(root); {
+	case !isLoaded && isMissing:
+		root = notice("the first message is not loaded yet")
+	case !isLoaded:
+		root = notice("the first message is no longer stored")
+	case !root.IsMessage():
+		root = notice("the first message was deleted")
+	case s.Personal.Hides(root):
+		root = notice("the first message is from a user whom you ignore")
+	}
+	return append([]Line{root}, lines...)
+}
+
+// ThreadStatus explains why a room's open thread may lack replies. It returns "" if the thread is complete.
+func (r *Room) ThreadStatus() string {
+	if _, missing := r.MissingReplies(r.Thread.Root); !missing {
+		return ""
+	}
+	if r.Thread.Failure != "" {
+		return "some replies are missing: " + r.Thread.Failure
+	}
+	return "loading replies…"
+}
+
+// ThreadAddress returns what a reply in a room's open thread refers to. ok is false if no thread is open, or none of
+// its messages is loaded.
+func (s State) ThreadAddress(r *Room) (to comms.Answer, ok bool) {
+	if r.Thread.Root == 0 {
+		return to, false
+	}
+	if root, isLoaded := r.loaded(r.Thread.Root); isLoaded && comms.CheckUserName(root.User) == nil {
+		return comms.Answer{User: root.User, Seq: root.Seq}, true
+	}
+	s.eachReply(r, r.Thread.Root, func(l *Line) { to, _, ok = l.Answer() })
+	return to, ok
+}
+
+// AsReply makes p a reply to a message, unless to is zero.
+func AsReply(p client.Pending, to comms.Answer) client.Pending {
+	if to.Seq != 0 {
+		p.Content, p.Answers = to.Content(p.Content), to.Seq
+	}
+	return p
+}
+
+// RootOf returns the root of the thread that contains a message, which is the message itself unless it is a loaded reply.
+func (r *Room) RootOf(message comms.Answer) comms.Answer {
+	l, isLoaded := r.loaded(message.Seq)
+	to, _, isReply := l.Answer()
+	if !isLoaded || !isReply || message.Seq == r.Thread.Root {
+		return message
+	}
+	// The reply's author chose the name in its prefix.
+	if root, ok := r.loaded(to.Seq); ok && comms.CheckUserName(root.User) == nil {
+		to.User = root.User
+	}
+	return to
+}
+
+// InReplyTo makes p a reply in the thread of a message. If that message is itself a reply, p answers the root, and
+// mentions the message's author.
+func (s State) InReplyTo(p client.Pending, message comms.Answer) client.Pending {
+	root := message
+	if r := s.Room(p.Room); r != nil {
+		root = r.RootOf(message)
+	}
+	mention := "@" + message.User
+	_, isAction := markup.CutAction(p.Content)
+	switch {
+	case message.User == root.User, message.User == s.User, p.File != (comms.File{}), slices.Contains(strings.Fields(p.Content), mention):
+	case isAction:
+		p.Content += " " + mention
+	case strings.HasPrefix(p.Content, "```"), strings.HasPrefix(p.Content, "> "), strings.Contains(p.Content, "\n"):
+		p.Content = mention + "\n" + p.Content // The first line may be a block or an item of a list.
+	default:
+		p.Content = mention + " " + p.Content
+	}
+	return AsReply(p, root)
+}

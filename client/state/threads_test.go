@@ -1,0 +1,133 @@
+package state
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"testing"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/internal/lineedit"
+	"positivity-exchange/comms"
+)
+
+func TestReplyCountsMatchAnIndependentCount(t *testing.T) {
+	for seed := range uint64(30) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		s, rootOf, seq := stateInRoom("go"), map[uint64]uint64{}, uint64(0)
+		add := func(m client.Message) {
+			seq++
+			s = s.Apply(m)
+		}
+		var messages []uint64
+		for range 150 {
+			if len(messages) == 0 || random.IntN(5) == 0 {
+				add(textMessage("go", "bob", "bob #1: not a reply", seq+1))
+				messages = append(messages, seq)
+				continue
+			}
+			target := messages[random.IntN(len(messages))]
+			to := comms.Answer{User: "bob", Seq: target}
+			switch random.IntN(6) {
+			case 0:
+				add(changeRecord("bob", comms.DeletionOf(target), seq+1))
+				delete(rootOf, target)
+			case 1:
+				add(changeRecord("bob", comms.ChangeOf(target, "edited"), seq+1))
+			case 2:
+				add(reactionRecord("bob", comms.Reaction{Seq: target, Emoji: "👍"}, seq+1))
+			case 3: // a long reply, each of whose parts claims to be one
+				messages, rootOf[seq+1] = append(messages, seq+1), target
+				for _, part := range pasted("go", seq+1) {
+					if part.User == "eve" {
+						part.Content, part.Fields = to.Content(part.Content), to.Fields()
+					}
+					part.ID = fmt.Sprint("long", messages[len(messages)-1], part.ID)
+					add(part)
+				}
+			default:
+				add(replyMessage("bob", "yes", seq+1, to))
+				messages, rootOf[seq] = append(messages, seq), target
+			}
+		}
+		want := map[uint64]int{}
+		for _, root := range rootOf {
+			want[root]++
+		}
+		for _, root := range messages {
+			if got := s.CountReplies(s.Current(), root); got != (ReplyCount{Loaded: want[root]}) {
+				t.Fatalf("seed %d: message %d has %+v, want %d replies", seed, root, got, want[root])
+			}
+		}
+	}
+}
+
+func TestThreadAcrossAGap(t *testing.T) {
+	const far = 5000
+	to := comms.Answer{User: "bob", Seq: 2}
+	root := textMessage("go", "bob", "lunch?", 2).Record
+	reply := func(seq uint64) comms.Record { return replyMessage("eve", fmt.Sprint("reply ", seq), seq, to).Record }
+	s := stateInRoom("go").WithHistory("go", comms.HistoryPage{Head: far, Records: []comms.Record{reply(far)}})
+	s = s.WithHistory("go", comms.HistoryPage{Head: far, Records: []comms.Record{root, reply(3)}}).OpenThread(2)
+	check := func(want string) {
+		t.Helper()
+		got := s.CountReplies(s.Current(), 2).String()
+		for _, l := range s.ThreadLines(s.Current()) {
+			got += "; " + l.Text()
+		}
+		if got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+	check("2+ replies; lunch?; reply 3; reply 5000")
+	if seqs, _ := s.Current().MissingReplies(2); seqs[1] != far-1 {
+		t.Errorf("missing are %v, want the records up to %d", seqs, far-1)
+	}
+	s = s.WithReplies("go", root, []comms.Record{reply(900), reply(3)}, far-1)
+	check("3 replies; lunch?; reply 3; reply 900; reply 5000")
+	for seq := range uint64(2 * maxAnswered) { // Quotes do not displace the open thread.
+		s = s.WithOriginal("go", comms.Record{Seq: 1000 + seq})
+	}
+	s = s.Apply(changeRecord("eve", comms.ChangeOf(900, "edited"), far+1))
+	check("3 replies; lunch?; reply 3; edited; reply 5000")
+	s = s.Apply(changeRecord("eve", comms.DeletionOf(900), far+2)).Apply(changeRecord("bob", comms.DeletionOf(2), far+3))
+	check("2 replies; the first message was deleted; reply 3; reply 5000")
+	s = s.Apply(client.Cut{Room: "go", At: far - 1, Removed: true})
+	check("1 reply; the first message is no longer stored; reply 5000")
+	if got, ok := s.ThreadAddress(s.Current()); !ok || got != to {
+		t.Errorf("a reply goes to %+v, want %+v", got, to)
+	}
+}
+
+func TestReplyToAReplyAnswersTheRoot(t *testing.T) {
+	s := stateInRoom("go").Apply(textMessage("go", "bob", "lunch?", 1))
+	for i, user := range []string{"eve", "bob", s.User} {
+		s = s.Apply(replyMessage(user, "yes", uint64(i+2), comms.Answer{User: "forged", Seq: 1}))
+	}
+	for _, c := range []struct {
+		to         comms.Answer
+		text, want string
+	}{
+		{comms.Answer{User: "bob", Seq: 1}, "ok", "bob #1: ok"},
+		{comms.Answer{User: "eve", Seq: 2}, "ok", "bob #1: @eve ok"},
+		{comms.Answer{User: "eve", Seq: 2}, "ok @eve", "bob #1: ok @eve"},
+		{comms.Answer{User: "eve", Seq: 2}, "/me nods", "bob #1: /me nods @eve"},
+		{comms.Answer{User: "eve", Seq: 2}, "```\nx\n```", "bob #1: @eve\n```\nx\n```"},
+		{comms.Answer{User: "bob", Seq: 3}, "ok", "bob #1: ok"},
+		{comms.Answer{User: s.User, Seq: 4}, "ok", "bob #1: ok"},
+		{comms.Answer{User: "eve", Seq: 99}, "ok", "eve #99: ok"},
+	} {
+		if got := s.InReplyTo(client.Pending{Room: "go", Content: c.text}, c.to); got.Content != c.want {
+			t.Errorf("%q to %+v: got %q, want %q", c.text, c.to, got.Content, c.want)
+		}
+	}
+}
+
+func TestDraftOfAThreadKeepsItsAddress(t *testing.T) {
+	for draft, want := range map[string]string{"": "", "yes": "/reply #1 yes", "/me nods": "/reply #1 /me nods", "/join go": "/join go"} {
+		s := stateInRoom("go").Apply(textMessage("go", "bob", "lunch?", 1)).OpenThread(1)
+		s = s.Edit(func(in lineedit.Input) lineedit.Input { return in.Set(draft) })
+		if got := s.CloseThread().Current().Draft.String(); got != want {
+			t.Errorf("%q becomes %q, want %q", draft, got, want)
+		}
+	}
+}

@@ -1,0 +1,42 @@
+package view
+
+import (
+	"cmp"
+	"slices"
+
+	"positivity-exchange/client/state"
+)
+
+// ThreadRows lays out a room's open thread: the root, a rule, and the replies.
+func (f *Frame) ThreadRows(room *state.Room, c Columns) (rows []Row) {
+	r := *room
+	r.New = 0 // The divider counts the messages of the whole room.
+	inThread := *f
+	inThread.inThread = true
+	lines := f.State.ThreadLines(&r)
+	for _, l := range r.Waiting {
+		if l.Root() == r.Thread.Root {
+			lines = append(lines, r.Beginning(l))
+		}
+	}
+	rows = inThread.textRows(&r, lines[0], nil, c)
+	rule := cmp.Or(r.ThreadStatus(), f.State.CountReplies(&r, r.Thread.Root).String(), "no replies yet")
+	rows = append(rows, Row{rule: rule, style: f.Theme.Dim})
+	lines[0].User = "" // The first reply always shows its author.
+	for i := 1; i < len(lines); i++ {
+		rows = append(rows, inThread.textRows(&r, lines[i], &lines[i-1], c)...)
+	}
+	return rows
+}
+
+// DrawThread draws rows of a thread in place of the conversation, aligned to the bottom.
+func (f *Frame) DrawThread(r *state.Room, rows []Row, c Columns, height int) Visible {
+	v := Visible{ByRow: make([]uint64, 1+height)}
+	f.drawRows(r, rows[max(0, len(rows)-height):], c, &v)
+	return v
+}
+
+// RowOf returns the index of the row in which a message begins, or -1.
+func RowOf(rows []Row, seq uint64) int {
+	return slices.IndexFunc(rows, func(one Row) bool { return one.Begins == seq })
+}

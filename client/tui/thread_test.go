@@ -1,0 +1,65 @@
+package tui
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/gdamore/tcell/v2"
+
+	"positivity-exchange/client/internal/chattest"
+	"positivity-exchange/comms"
+)
+
+func TestThreadReplacesTheTimeline(t *testing.T) {
+	f := chattest.Serve(t, "go")
+	f.Past = 900
+	a, until := newOfflineApp(t, "go", f.Addr())
+	a.logIn(t, f)
+	until("the end of the room is loaded", func() bool { return a.st.Current().Joined && a.st.Current().Has(900) })
+	to := comms.Answer{User: "bob", Seq: 898}
+	for i, user := range []string{"eve", "zoe"} {
+		reply := testMessage("go", user, to.Content("answer of "+user), uint64(901+i))
+		reply.Fields = to.Fields()
+		a.applySessionEvent(reply)
+	}
+	a.st = a.st.Focus(true)
+	expect := func(text string, want bool) {
+		t.Helper()
+		a.draw()
+		screen := dump(a.screen.(tcell.SimulationScreen))
+		if strings.Contains(strings.Join(strings.Fields(strings.ReplaceAll(screen, "│", " ")), " "), text) != want {
+			t.Errorf("want %q on the screen: %v\n%s", text, want, screen)
+		}
+	}
+	press := func(key tcell.Key, r rune, mod tcell.ModMask) { a.handleTerminalEvent(tcell.NewEventKey(key, r, mod)) }
+	expect("message 898 (2 replies)", true)
+	expect("zoe ↳ answer of zoe", true)
+
+	press(tcell.KeyEscape, 0, 0) // out of habit, before a word that starts with the key for threads
+	a.typed("the")
+	expect("ada ▸ the", true)
+	expect("Thread in #go", false)
+	press(tcell.KeyCtrlU, 0, tcell.ModCtrl)
+
+	press(tcell.KeyRune, 't', tcell.ModAlt)
+	expect("Thread in #go", true)
+	expect("eve answer of eve", true)
+	expect("message 899", false)
+	a.applySessionEvent(testMessage("go", "bob", "elsewhere", 903))
+	expect("elsewhere", false)
+	if n := a.st.Current().Unread(); n != 1 {
+		t.Errorf("%d messages are unread, want the one outside the thread", n)
+	}
+
+	a.typed("in the thread\n")
+	expect("ada in the thread", true)
+	until("it is sent", func() bool { return len(f.Texts()) == 1 })
+	if got := f.Texts()[0]; got != "bob #898: in the thread" {
+		t.Errorf("sent is %q", got)
+	}
+
+	a.typed("unfinished")
+	press(tcell.KeyEscape, 0, 0)
+	expect("/reply #898 unfinished", true)
+	expect("elsewhere", true)
+}

@@ -1,0 +1,80 @@
+// The open thread. The page has one composer, which moves between the room and the thread. A stand-in takes its place.
+/** @import {Reply} from '../protocol.js' */
+import {showAttachments} from './attachments.js'
+import {hideCompletions} from './completions.js'
+import {send} from './connection.js'
+import {$, find, input, parse, touch, updateChildren} from './dom.js'
+import {draftOf, showDraft} from './drafts.js'
+import {showOutbox} from './outbox.js'
+import {closePanel} from './panels.js'
+import {restoreScroll} from './scroll.js'
+import {placeOf, state} from './state.js'
+
+const scroller = $('thread-scroller')
+
+/** threadCoversRoom reports whether the screen has no space for both. */
+export const threadCoversRoom = () => !!state.thread && !$('room').offsetWidth
+
+/** requestThread tells the server which thread is open. */
+export const requestThread = () => send({do: 'thread', room: state.room, seq: state.thread?.seq ?? 0})
+
+/** @param {Reply} root of a thread in the chosen room */
+export function openThread(root) {
+	closePanel()
+	if (root.seq !== state.thread?.seq) $('thread-rows').replaceChildren()
+	state.thread = root
+	$('thread').hidden = false
+	$('thread-room').textContent = state.label
+	if (threadCoversRoom() && history.state !== 'thread') history.pushState('thread', '')
+	requestThread()
+	writeIn(true, !touch.matches)
+}
+
+export function closeThread() {
+	if (!state.thread) return
+	state.thread = null
+	$('thread').hidden = true
+	$('thread-rows').replaceChildren()
+	requestThread()
+	writeIn(false, !touch.matches)
+}
+
+/**
+ * writeIn moves the composer, and fills it with the draft of its new place.
+ * @param {boolean} inThread
+ * @param {boolean} focus
+ */
+export function writeIn(inThread, focus = true) {
+	state.inThread = inThread
+	const [here, there] = (inThread ? ['thread', 'room'] : ['room', 'thread']).map(id => find($(id), 'footer', HTMLElement))
+	const standIn = $('stand-in')
+	if (!here.contains(input)) here.append($('notice'), $('status'), $('composer'))
+	there.append(standIn)
+	standIn.textContent = draftOf(placeOf(!inThread)) || placeholderOf(!inThread)
+	input.placeholder = placeholderOf(inThread)
+	hideCompletions()
+	showDraft()
+	showAttachments()
+	showOutbox()
+	restoreScroll()
+	if (focus) input.focus()
+}
+
+/** @param {boolean} inThread */
+export const placeholderOf = inThread => inThread ? 'Reply in thread' : 'Message ' + state.label
+
+export const showThreadEnd = () => scroller.scrollTo(0, scroller.scrollHeight)
+
+/** @param {string} html of a thread, which may be one that the user has closed */
+export function applyThread(html) {
+	const wanted = parse(html)
+	if (!state.thread || find(wanted, 'div', HTMLElement).dataset.thread !== placeOf(true)) return
+	const wasAtEnd = scroller.scrollHeight - scroller.scrollTop - scroller.clientHeight < 8
+	updateChildren($('thread-rows'), wanted)
+	if (wasAtEnd) showThreadEnd()
+}
+
+// A phone that is rotated may hide the room, and the composer with it.
+addEventListener('resize', () => {
+	if (threadCoversRoom() && !state.inThread) writeIn(true, false)
+})

@@ -1,0 +1,98 @@
+package web
+
+import (
+	"html/template"
+	"strconv"
+	"strings"
+
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// threadView is the data of the template "thread".
+type threadView struct {
+	Room          string
+	Seq           uint64
+	Root, Replies template.HTML
+	Summary       string
+}
+
+// threadLink names a thread of the active room for the page.
+type threadLink struct {
+	User string `json:"user"` // author of the root
+	Seq  uint64 `json:"seq"`
+}
+
+// openThread opens the thread that the page shows, or closes it if a.Seq is 0.
+func (s *session) openThread(a action) {
+	if s.st = s.st.CloseThread(); a.Seq != 0 && a.Room == s.st.Active {
+		s.st = s.st.OpenThread(a.Seq)
+	}
+	s.sent.thread = "" // The page has emptied it.
+}
+
+// adoptThread makes the page show the thread that a command has opened in place of the one before.
+func (s *session) adoptThread(before state.Thread) {
+	r := s.st.Current()
+	if r.Thread.Root == 0 || r.Thread == before {
+		return
+	}
+	if to, ok := s.st.ThreadAddress(r); ok {
+		s.next.Thread = &threadLink{to.User, to.Seq}
+		return
+	}
+	s.st = s.st.Update(r.Name, func(r *state.Room) { r.Thread = before })
+	s.chat.Say("That message is not loaded. Scroll to it, and open its thread there.")
+}
+
+// renderThread adds the open thread to the next frame if it has changed.
+func (s *session) renderThread() {
+	r := s.st.Current()
+	if r.Thread.Root == 0 {
+		return
+	}
+	view := threadView{Room: r.Name, Seq: r.Thread.Root, Summary: notice(r.ThreadStatus())}
+	if view.Summary == "" {
+		view.Summary = s.st.CountReplies(r, r.Thread.Root).String()
+	}
+	lines := s.st.ThreadLines(r)
+	view.Root = template.HTML(s.threadRow("t0", lines[0], state.Line{}))
+	lines[0].User = "" // The first reply always shows its author.
+	var replies strings.Builder
+	for i := 1; i < len(lines); i++ {
+		id := "t" + strconv.FormatUint(lines[i].Seq, 10)
+		if lines[i].Seq == 0 {
+			id = "t-" + strconv.Itoa(i)
+		}
+		replies.WriteString(s.threadRow(id, lines[i], lines[i-1]))
+	}
+	view.Replies = template.HTML(replies.String())
+	if html := s.html("thread", view); html != s.sent.thread {
+		s.sent.thread = html
+		s.next.setPart("thread-rows", html)
+	}
+}
+
+// threadRow renders a line of the open thread.
+func (s *session) threadRow(id string, l, above state.Line) string {
+	r := s.st.Current()
+	in := rowInputs{expanded: l.Seq == s.viewport.expanded}
+	if l.Seq != r.Thread.Root {
+		in.replies = s.st.CountReplies(r, l.Seq)
+	}
+	out := s.newRow(id, r.Whole(l), above, &in)
+	if l.Root() == r.Thread.Root {
+		out.Quote = quote{}
+	}
+	return s.rowHTML(out)
+}
+
+// threadOf returns the thread that opens for a message.
+func (s *session) threadOf(l state.Line) threadLink {
+	r := s.st.Current()
+	root := comms.Answer{User: l.User, Seq: l.Seq}
+	if s.st.ThreadOf(r, l) != l.Seq {
+		root = r.RootOf(root)
+	}
+	return threadLink{root.User, root.Seq}
+}
