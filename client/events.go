@@ -7,8 +7,8 @@ import (
 )
 
 // Event is a value received from [Session.Events]. It is one of [Message], [Joined], [Left], [Presence], [People],
-// [NamesTaken], [FactTold], [Cut], [SendFailed], [Held], [RoomLink] and [RouterLink]. A Relay also emits Seated,
-// Unseated and Said.
+// [NamesTaken], [FactTold], [Cut], [SendFailed], [Held], [RoomLink], [RouterLink] and [ServerChanged]. A Relay also emits
+// Seated, Unseated and Said.
 type Event interface{ event() }
 
 // Message delivers one record of a room: a chat message (comms.KindMessage) or another kind. A change of a setting,
@@ -131,6 +131,11 @@ type RouterLink struct {
 	Err  error  // why the connection closed, such as ErrAnotherCluster; a *RefusedError means that the login is permanently revoked
 }
 
+// ServerChanged reports a change of the server's settings after the first login. See [Session.Server].
+type ServerChanged struct {
+	Server comms.ServerInfo
+}
+
 // Seated reports that a room's shard has admitted a relayed user to the room. See [Relay.Join].
 type Seated struct {
 	Seat   *Seat
@@ -154,18 +159,19 @@ type Said struct {
 	Line string
 }
 
-func (Said) event()       {}
-func (Seated) event()     {}
-func (Unseated) event()   {}
-func (Message) event()    {}
-func (Joined) event()     {}
-func (Left) event()       {}
-func (Presence) event()   {}
-func (People) event()     {}
-func (Cut) event()        {}
-func (FactTold) event()   {}
-func (NamesTaken) event() {}
-func (SendFailed) event() {}
-func (Held) event()       {}
-func (RoomLink) event()   {}
-func (RouterLink) event() {}
+func (Said) event()          {}
+func (Seated) event()        {}
+func (Unseated) event()      {}
+func (Message) event()       {}
+func (Joined) event()        {}
+func (Left) event()          {}
+func (Presence) event()      {}
+func (People) event()        {}
+func (Cut) event()           {}
+func (FactTold) event()      {}
+func (NamesTaken) event()    {}
+func (SendFailed) event()    {}
+func (Held) event()          {}
+func (RoomLink) event()      {}
+func (RouterLink) event()    {}
+func (ServerChanged) event() {}

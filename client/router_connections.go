@@ -125,6 +125,8 @@ func (s *Session) handleRouterEvent(l *link, e comms.Event) {
 		s.handleRouterWelcome(l, e)
 	case comms.RouterList:
 		s.handleRouterList(l, e)
+	case comms.ServerInfo:
+		s.setServer(e)
 	case comms.Ticket:
 		s.ticket.setFromRouter(e.Ticket)
 	case comms.RoomMoved:
@@ -169,6 +171,7 @@ func (s *Session) handleRouterWelcome(l *link, e comms.Welcome) {
 		r.known.all = nil // The cached routers belong to a cluster that used to have this address.
 	}
 	l.handleWelcome(e.Name)
+	s.setServer(e.Server)
 	for _, other := range s.routers.links {
 		if other != l {
 			other.close()

@@ -29,6 +29,7 @@ type Session struct {
 
 	user          string           // the requested user name, then the one assigned by the router
 	hasAccounts   bool             // the cluster supports accounts
+	server        comms.ServerInfo // as last reported by a router
 	authenticated bool             // the last login authenticated with Options.Key
 	guestReason   string           // why Options.Claim failed; empty if it succeeded or no reason was given
 	clientID      string           // sent to shards, so that they recognize this session across connections
@@ -121,4 +122,18 @@ func (s *Session) HasNames() (has bool) {
 func (s *Session) Cluster() (cluster string) {
 	s.inspect(func() { cluster = s.routers.cluster })
 	return cluster
+}
+
+// Server returns the server's settings, such as the team's name.
+func (s *Session) Server() (server comms.ServerInfo) {
+	s.inspect(func() { server = s.server })
+	return server
+}
+
+// setServer records the settings that a router has reported.
+func (s *Session) setServer(server comms.ServerInfo) {
+	if s.routers.loggedIn && server != s.server {
+		s.events.add(ServerChanged{server})
+	}
+	s.server = server
 }

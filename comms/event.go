@@ -172,6 +172,8 @@ type Welcome struct {
 	Own     bool   `json:"own,omitempty"`     // routers only: the client is authenticated as the account
 	Guest   string `json:"guest,omitempty"`   // routers only: why registration failed, leaving the client a guest
 	Names   bool   `json:"names,omitempty"`   // routers only: the cluster supports accounts
+
+	Server ServerInfo `json:"server,omitzero"` // routers only
 }
 
 // RouterList lists the addresses of the routers that a client can use, beginning with the sender's. It is empty if

@@ -77,6 +77,7 @@ func samples() (commands []Command, events []Event) {
 		Presence{Room: "go", Joined: []string{"a"}, Left: []string{"b"}, Count: 2}, PresenceList{Room: "go", Users: []string{"a"}, Count: 1},
 		Located{Room: "go", Partition: 3, Shard: "s1", Addr: "h:1", Epoch: 4},
 		Located{Room: "go", Partition: 3, Shard: "s1", Addr: "h:1", Epoch: 4, Pinned: "s2", Moving: true}, RouterList{Routers: []string{"a:8080", "b:8080"}},
+		ServerInfo{Name: "Acme", Private: true, Recovery: true, Setup: true},
 		StatusReport{Cluster: "px", Partitions: 271, Table: "ab", Members: []MemberStatus{}, Pins: []PartitionPin{{Partition: 3, Shard: "s2", Room: "go"}}},
 		Redirect{Room: "go", Partition: 3, Shard: "s1", Addr: "h:1", Epoch: 4, ID: "x.1", Retry: 200},
 		RoomMoving{3, []string{"go"}, "s2", "h:2"},

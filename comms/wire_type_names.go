@@ -12,7 +12,7 @@ var (
 	)
 	eventTypes = typesByName[Event](Event.EventType,
 		LoginSuccessful{}, RoomParticipation{}, UserJoinedRoom{}, UserMessage{}, TopicChanged{}, HistoryPage{},
-		HistoryCut{}, Welcome{}, RouterList{}, Ticket{}, RoomLeft{}, RoomCreated{}, RoomList{}, Presence{}, PresenceList{},
+		HistoryCut{}, Welcome{}, RouterList{}, ServerInfo{}, Ticket{}, RoomLeft{}, RoomCreated{}, RoomList{}, Presence{}, PresenceList{},
 		Located{}, Redirect{}, RoomMoving{}, RoomMoved{}, Error{}, PingEvent{}, PongEvent{}, Goodbye{},
 		StatusReport{}, DrainProgress{}, Yielded{}, Offered{}, RoomReport{}, SearchPage{}, Done{}, RoomFacts{}, FactTold{}, NamesTaken{}, DeviceList{}, ActList{}, ArrivalList{}, KeyList{}, SaidPage{}, InvitationList{}, FileReady{}, FileStart{}, FileChunk{}, UserStatus{},
 		PeopleList{},

@@ -32,6 +32,7 @@ func (r *Router) watchAccounts(ctx context.Context) {
 		if now := r.opts.Names.State(); now != seen {
 			seen = now
 			r.closeUnauthorized()
+			r.announceServerInfo()
 			if r.api != nil {
 				r.api.CloseRevokedStreams()
 			}

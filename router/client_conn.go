@@ -48,6 +48,7 @@ type conn struct {
 	helloDone   bool                   // the client has logged in with hello, so it is not a legacy client
 	hasSecret   bool                   // the client has authenticated with the cluster secret
 	discovers   bool                   // the client has asked for comms.RouterList events
+	announced   *comms.ServerInfo      // the settings last sent to the client; nil before the welcome
 	signer      comms.Signer           // the cluster secret that admitted the client, if any
 	located     map[string]locatedRoom // rooms that the client has located, by name
 	locateCount uint64                 // number of locate commands so far

@@ -83,7 +83,7 @@ func (c *conn) hello(command comms.Hello, tag string) {
 	router, ticket := c.router.opts, c.issueTicket()
 	own := key != ""
 	c.subscribeToRouters(command)
-	c.reply(comms.Welcome{
+	c.welcome(comms.Welcome{
 		Version: comms.Version, Session: comms.NewSessionID(), User: c.user, Role: string(membership.RoleRouter), Name: router.Name, Boot: router.Boot,
 		Ticket: ticket.Ticket, Expires: ticket.Expires, Cluster: cmp.Or(c.router.clusterID(), router.Keys.Cluster()), Own: own, Guest: guest,
 		// Names means that accounts are enabled. A user's own account proves that, even if the router learns it only a
@@ -123,7 +123,7 @@ func (c *conn) operatorHello(hello comms.Hello, tag string) {
 	c.leavePreLogin()
 	c.leavePreLogin = func() {} // lets the pre-login entry be garbage collected
 	c.subscribeToRouters(hello)
-	c.reply(comms.Welcome{Version: comms.Version, Session: comms.NewSessionID(), User: hello.User, Name: c.router.opts.Name, Boot: c.router.opts.Boot}, tag)
+	c.welcome(comms.Welcome{Version: comms.Version, Session: comms.NewSessionID(), User: hello.User, Name: c.router.opts.Name, Boot: c.router.opts.Boot}, tag)
 }
 
 // isOperator reports whether the client has the cluster secret or an account with the operator role.
@@ -159,6 +159,8 @@ func (c *conn) authenticate(h comms.Hello) (key string, err error) {
 		}
 		return h.Key, nil
 	case claims && h.Code != "" && err == nil: // the name is unregistered, so the code is an invitation
+		change.Code = comms.HashInvitation(h.Code)
+	case claims && h.Code != "" && names.Private() && names.IsInvitation(comms.HashInvitation(h.Code)):
 		change.Code = comms.HashInvitation(h.Code)
 	case claims && h.Code != "" && names.IsInvitation(comms.HashInvitation(h.Code)):
 		return "", err // The name is at fault, and the code is still unused.

@@ -29,6 +29,8 @@ func (req request) changeAccount(c comms.ChangeName) {
 		err = s.server.checkPushURL(c.Value)
 	} else if err == nil && c.Do == comms.PinPartition {
 		err = s.server.preparePin(s.ctx, requestedPin(c))
+	} else if err == nil && c.Do == comms.SetAccess {
+		err = s.server.prepareAccess(s.ctx, c)
 	}
 	if err != nil {
 		req.reject(err, "")
@@ -117,6 +119,8 @@ func (s *session) auditEntry(c comms.ChangeName) (act comms.Act, err error) {
 		}[step]
 	case comms.PinPartition:
 		act.Did = describePin(requestedPin(c))
+	case comms.SetAccess, comms.SetTeamName, comms.InviteOperator, comms.FinishSetup:
+		act.Did = describeSettings(c)
 	case comms.Invite:
 		act.Did = fmt.Sprintf("invited %d new people", c.Places)
 	case comms.RevokeInvitation:

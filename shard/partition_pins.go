@@ -2,14 +2,12 @@ package shard
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
-	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -40,11 +38,5 @@ func (s *Server) preparePin(ctx context.Context, pin comms.PartitionPin) error {
 	if !slices.ContainsFunc(s.opts.Gossip.Table().Shards(), func(m membership.Member) bool { return m.Name == pin.Shard }) {
 		return &comms.Error{Code: comms.CodeNoSuchMember, Message: fmt.Sprintf("no active shard is named %q; px status lists them", pin.Shard)}
 	}
-	switch err := roomlog.RequireVersion4(ctx, s.opts.Log); {
-	case errors.Is(err, roomlog.ErrRefused) && !errors.Is(err, roomlog.ErrNoAnswer):
-		return room.NotAllowed("cannot pin the partition: " + strings.TrimPrefix(err.Error(), roomlog.ErrRefused.Error()+": "))
-	case err != nil:
-		return storageError(err, "")
-	}
-	return nil
+	return s.requireVersion(ctx, roomlog.Version4, "cannot pin the partition")
 }

@@ -15,6 +15,9 @@ func DeviceLink(base, user, code string) string { return base + "/#link=" + user
 // InvitationLink returns the link with which a new user registers. base is the web client's URL.
 func InvitationLink(base, code string) string { return base + "/#invite=" + code }
 
+// SetupLink returns the link with which a new server's first operator registers. base is the web client's URL.
+func SetupLink(base, code string) string { return base + "/#setup=" + code }
+
 // WebURL returns the URL of a web client that listens on address without TLS.
 func WebURL(address string) string { return "http://" + resolveWildcardHost(address, LocalAddresses()) }
 

@@ -126,6 +126,7 @@ func (c *Controller) handleLoginSuccess(s *client.Session, routers []string, nam
 	c.login.roomsListed = c.opts.Browser
 	c.updateAccessInstructions()
 	c.st.LoggedIn, c.st.User, c.st.Since, c.st.HasNames = true, s.User(), c.opts.Now(), s.HasNames()
+	c.st.Server = s.Server()
 	if s.Own() {
 		*c.st = c.st.WithAccounts(s.User())
 	}

@@ -56,6 +56,8 @@ func (s State) Apply(e client.Event) State {
 			}
 			r.Link = e
 		})
+	case client.ServerChanged:
+		s.Server = e.Server
 	case client.RouterLink:
 		if e.Up != s.Router.Up || s.RouterAt.IsZero() { // Repeated failures do not reset RouterAt.
 			s.RouterAt = s.Now

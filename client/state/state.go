@@ -6,6 +6,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/internal/lineedit"
+	"positivity-exchange/comms"
 )
 
 // Pages of the client.
@@ -61,6 +62,7 @@ type State struct {
 type Login struct {
 	LoggedIn bool              // there is a session
 	HasNames bool              // the cluster supports accounts
+	Server   comms.ServerInfo  // the team's name, and whether the server is private
 	Since    time.Time         // when the session started
 	Router   client.RouterLink // router connection state as last reported by the session
 	RouterAt time.Time         // when Router.Up last changed

@@ -61,13 +61,13 @@ func TestLongFrozenOlderShardCannotWriteAfterVersion4(t *testing.T) {
 	if err := log.Register(ctx, remote); err != nil {
 		t.Fatal(err)
 	}
-	if err := roomlog.RequireVersion4(ctx, log); err == nil {
+	if err := roomlog.RequireVersion(ctx, log, roomlog.Version4); err == nil {
 		t.Fatal("the storage was upgraded while an older shard was running")
 	}
 
 	old.signal(syscall.SIGSTOP)
 	awaitState(t, old, 'T')
-	if err := roomlog.RequireVersion4(ctx, log); err != nil {
+	if err := roomlog.RequireVersion(ctx, log, roomlog.Version4); err != nil {
 		t.Fatal(err)
 	}
 	a.start("shard", "--name", "new")

@@ -10,8 +10,9 @@ const (
 	VersionFirst  = 1 // only messages and topics; authors are never marked as authenticated
 	VersionFacts  = 2 // adds all other record kinds and authenticated authors; the version of new logs
 	VersionCuts   = 3 // rooms may be truncated; see AllowCuts
-	Version4      = 4 // JetStream partitions may have the narrow fence, among other features; see RequireVersion4
-	NewestVersion = Version4
+	Version4      = 4 // JetStream partitions may have the narrow fence, among other features; see RequireVersion
+	Version5      = 5 // the server is private, unless a record in accounts.Room makes it public
+	NewestVersion = Version5
 )
 
 // accountsRoom must equal accounts.Room. It is repeated here so that storage does not depend on package accounts.
@@ -51,4 +52,11 @@ func AllowCuts(ctx context.Context, log Log, room string) error {
 		return err
 	}
 	return log.SetVersion(ctx, VersionCuts)
+}
+
+// PrivateByDefault reports whether a stored version, with or without the markers Importing and Retired, is at least
+// Version5.
+func PrivateByDefault(stored int) bool {
+	version, _ := WithoutRetired(stored % Importing)
+	return version >= Version5
 }

@@ -6,16 +6,16 @@ import (
 	"slices"
 )
 
-// RequireVersion4 upgrades the log to Version4 unless it has that version already. Call it before storing anything that
+// RequireVersion upgrades the log to want, which is at least Version4. Call it before storing anything that
 // earlier releases would misread. They cannot open the log afterwards, so do not call it before a user needs the
 // feature. It fails with ErrRefused while a live node does not support the version, and may take heartbeatWait to find
 // that out.
 //
 // Nodes of earlier releases that are frozen or cut off lose their entries in the heartbeat registry, which makes them
 // exit when they resume.
-func RequireVersion4(ctx context.Context, log Log) error {
+func RequireVersion(ctx context.Context, log Log, want int) error {
 	version, err := log.Version(ctx)
-	if err != nil || version >= Version4 {
+	if err != nil || version >= want {
 		return err
 	}
 	if version < VersionFacts {
@@ -25,19 +25,23 @@ func RequireVersion4(ctx context.Context, log Log) error {
 	if err != nil {
 		return err
 	}
-	if slices.ContainsFunc(entries, Entry.PredatesVersion4) {
-		if err := CheckNodeVersions(ctx, log, Version4); err != nil {
+	if slices.ContainsFunc(entries, func(e Entry) bool { return e.Version < want }) {
+		if err := CheckNodeVersions(ctx, log, want); err != nil {
 			return fmt.Errorf("%w: %w", ErrRefused, err)
 		}
 	}
-	if err := log.SetVersion(ctx, Version4); err != nil {
+	// The check may have taken a while. Do not undo an upgrade to a later version that happened meanwhile.
+	if version, err = log.Version(ctx); err != nil || version >= want {
+		return err
+	}
+	if err := log.SetVersion(ctx, want); err != nil {
 		return err
 	}
 	if entries, err = log.Entries(ctx); err != nil { // read again, because a node may have started meanwhile
 		return err
 	}
 	for _, e := range entries {
-		if e.PredatesVersion4() {
+		if e.Version < want {
 			if err := log.Deregister(ctx, e.Boot); err != nil {
 				return err
 			}

@@ -36,7 +36,7 @@ func TestVersion4RequiresSupportOnAllLiveNodes(t *testing.T) {
 					}
 				}).Stop()
 			}
-			err := roomlog.RequireVersion4(ctx, log)
+			err := roomlog.RequireVersion(ctx, log, roomlog.Version4)
 			got, versionErr := log.Version(ctx)
 			if errors.Is(err, roomlog.ErrRefused) != (c.want < 4) || versionErr != nil || got != c.want {
 				t.Errorf("%s: %v; the log has version %d, %v; want %d", name, err, got, versionErr, c.want)
@@ -57,7 +57,7 @@ func TestAllowCutsDoesNotUndoVersion4(t *testing.T) {
 		allowed := make(chan error)
 		go func() { allowed <- roomlog.AllowCuts(ctx, log, "go") }()
 		synctest.Wait() // AllowCuts now waits for the node's heartbeat
-		err := errors.Join(roomlog.RequireVersion4(ctx, log), <-allowed)
+		err := errors.Join(roomlog.RequireVersion(ctx, log, roomlog.Version4), <-allowed)
 		if got, versionErr := log.Version(ctx); err != nil || versionErr != nil || got != roomlog.Version4 {
 			t.Errorf("%v; the log has version %d, %v; want 4", err, got, versionErr)
 		}

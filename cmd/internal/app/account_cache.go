@@ -44,6 +44,7 @@ type accountCache struct {
 // checked it against log.
 func newAccountCache(cfg Config, log roomlog.Log) *accountCache {
 	n := &accountCache{Directory: accounts.NewUnloaded(), log: log}
+	n.SetPrivateByDefault(true) // until the storage version has been read
 	if cfg.Data == "" {
 		return n
 	}

@@ -41,7 +41,7 @@ func (c Config) fileOptions(log roomlog.Log, names *accountCache) router.FileOpt
 		if upgraded.Load() {
 			return nil
 		}
-		err := roomlog.RequireVersion4(ctx, log)
+		err := roomlog.RequireVersion(ctx, log, roomlog.Version4)
 		upgraded.Store(err == nil)
 		if errors.Is(err, roomlog.ErrRefused) && !errors.Is(err, roomlog.ErrNoAnswer) {
 			why := strings.TrimPrefix(err.Error(), roomlog.ErrRefused.Error()+": ")

@@ -69,7 +69,7 @@ func AskAsOperator(ctx context.Context, dial peer.Dial, addr string, secret []by
 			return nil, &e
 		case comms.Goodbye: // The shard is stopping or full, and has not executed the command.
 			return nil, fmt.Errorf("the server closed the connection: %s", e.Reason)
-		case comms.LoginSuccessful, comms.Welcome, comms.PingEvent: // Skip greetings and pings.
+		case comms.LoginSuccessful, comms.Welcome, comms.ServerInfo, comms.PingEvent: // Skip greetings and pings.
 		default:
 			return e, nil
 		}

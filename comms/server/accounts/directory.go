@@ -32,6 +32,10 @@ type Directory struct {
 	lastRotation string                     // record of the last secret rotation (see clusterKey), or ""
 	pins         map[int]comms.PartitionPin // by partition
 	deletedCount int                        // number of deleted accounts
+
+	server           *serverSettings  // nil if never stored
+	setup            *setupInvitation // nil unless the storage was created by setup
+	privateByDefault bool             // see SetPrivateByDefault
 }
 
 // New returns an empty directory that is ready for use, with accounts enabled.
@@ -95,7 +99,7 @@ func (d *Directory) Replace(by *Directory) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.applied, d.byFoldedName, d.webhooks, d.pushUsers, d.operators, d.invitations, d.sshHostKey, d.lastRotation, d.deletedCount = by.applied, by.byFoldedName, by.webhooks, by.pushUsers, by.operators, by.invitations, by.sshHostKey, by.lastRotation, by.deletedCount
-	d.pins = by.pins
+	d.pins, d.server, d.setup, d.privateByDefault = by.pins, by.server, by.setup, by.privateByDefault
 	d.policy.Store(by.policy.Load())
 }
 
@@ -122,6 +126,11 @@ func (d *Directory) applyFact(fact comms.Fact) {
 	case fact.Key == policyKey:
 		policy, _ := ParsePolicy(fact.Value) // An unrecognized policy from a newer version counts as open.
 		d.policy.Store(&policy)
+	case fact.Key == serverKey:
+		settings := serverSettings{}.with(fact.Value)
+		d.server = &settings
+	case fact.Key == setupKey:
+		d.setup = parseSetupInvitation(fact.Value)
 	case fact.Key == hostKey:
 		d.sshHostKey = fact.Value
 	case fact.Key == clusterKey:
@@ -146,6 +155,8 @@ func (d *Directory) applyFact(fact comms.Fact) {
 // Check returns a nil error if a client may use the name, with the given key or as a guest if key is "". The result
 // authenticated reports whether the key belongs to the account. The error is a *comms.Error with CodeNameTaken,
 // CodeNameBlocked, CodeBadUser (reserved name) or CodeNotReady (directory not loaded).
+//
+// This is the gate of a private server, which admits only keys that belong to the account.
 func (d *Directory) Check(name, key string) (authenticated bool, err error) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -163,6 +174,8 @@ func (d *Directory) checkLocked(name, key string) (authenticated bool, err error
 	switch {
 	case d.loading:
 		return false, ErrNotLoaded
+	case d.isPrivate() && (name != e.Name || e.deviceIndex(key) < 0 && !e.hasWebhook(key)):
+		return false, d.errPrivate()
 	case e.isAvailable() && key == "" && d.Policy().State == PolicyClosed:
 		return false, errRegistrationClosed(time.Now(), d.Policy())
 	case e.isAvailable():

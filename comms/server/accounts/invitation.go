@@ -73,6 +73,8 @@ func parseInvitation(text string) (i invitation) {
 func (d *Directory) checkInvitation(code string, now time.Time) error {
 	i, known := d.invitations[code]
 	switch {
+	case d.isSetupCode(code):
+		return d.checkSetupInvitation(now)
 	case i.revoked, known && d.suspensionReason(i, now) != "":
 		return &comms.Error{Code: comms.CodeBadCode, Message: "this invitation was revoked or suspended; ask for another one"}
 	case !known || !d.isInvitationLive(i, now):
@@ -88,7 +90,7 @@ func (d *Directory) IsInvitation(code string) bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	_, known := d.invitations[code]
-	return known
+	return known || d.isSetupCode(code)
 }
 
 // isInvitationLive reports whether an invitation has not ended permanently by expiry, revocation or the deletion of its author.

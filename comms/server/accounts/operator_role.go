@@ -37,7 +37,7 @@ func (d *Directory) Operators(limit int) (names []string) {
 // OperatorsMay reports whether the operator role, without the cluster secret, permits a comms.ChangeName operation on
 // other users' names.
 func OperatorsMay(do string) bool {
-	return slices.Contains([]string{comms.KeepName, comms.UnkeepName, comms.BlockName, comms.UnblockName, comms.SetDoor, comms.ClearProfile}, do)
+	return slices.Contains([]string{comms.KeepName, comms.UnkeepName, comms.BlockName, comms.UnblockName, comms.SetDoor, comms.ClearProfile, comms.SetTeamName, comms.FinishSetup}, do)
 }
 
 // checkOperator returns nil if the operator c.By may make the change without the cluster secret.

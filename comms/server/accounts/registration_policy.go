@@ -177,6 +177,8 @@ func (d *Directory) checkRegistration(name, code string, now time.Time) error {
 		return errRegistrationClosed(now, policy)
 	case code != "":
 		return d.checkInvitation(code, now)
+	case d.isPrivate():
+		return d.errPrivate()
 	case policy.State == PolicyInvited:
 		return &comms.Error{Code: comms.CodeNameTaken, Message: "the name " + name + " is available, but registration requires an invitation: ask an existing user for a code"}
 	}

@@ -29,6 +29,12 @@ func (d *Directory) Save(storageID string) []byte {
 	if policy := d.policy.Load(); policy != nil {
 		entries.WriteString(policyKey + " " + policy.String() + "\n")
 	}
+	if d.server != nil {
+		entries.WriteString(serverKey + " " + d.server.String() + "\n")
+	}
+	if d.setup != nil {
+		entries.WriteString(setupKey + " " + d.setup.fact().Value + "\n")
+	}
 	if d.sshHostKey != "" {
 		entries.WriteString(hostKey + " " + d.sshHostKey + "\n")
 	}

@@ -29,6 +29,10 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 	switch {
 	case c.Do == comms.SetDoor:
 		return changePolicy(c.Value, now)
+	case c.Do == comms.SetAccess, c.Do == comms.SetTeamName, c.Do == comms.FinishSetup:
+		return d.changeSettings(c)
+	case c.Do == comms.InviteOperator:
+		return d.inviteOperator(c.Code, now)
 	case c.Do == comms.Invite:
 		return d.invite(c, now)
 	case c.Do == comms.RevokeInvitation:
@@ -75,6 +79,9 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 		}
 		e.provisional = true
 		e.Since, e.InvitedBy, e.invitationHash = now.UnixMilli(), d.invitations[c.Code].author, c.Code
+		if d.isSetupCode(c.Code) { // One record registers and grants the role, so a crash cannot separate them.
+			e.InvitedBy, e.Operator, e.provisional = comms.OperatorUser, true, false
+		}
 		fallthrough
 	case c.Do == comms.ClaimName: // A retry after a lost response.
 		e.addDevice(c.Key, c.Device, now)

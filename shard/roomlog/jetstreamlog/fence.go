@@ -125,7 +125,7 @@ func (l *Log) upgradeIfAged(ctx context.Context, p *partitionState) error {
 	if err != nil || slices.ContainsFunc(entries, mayRun) {
 		return err
 	}
-	if err := roomlog.RequireVersion4(ctx, l); err != nil {
+	if err := roomlog.RequireVersion(ctx, l, roomlog.Version4); err != nil {
 		return err
 	}
 	l.logger.Info("upgraded the storage to version 4 of its format, which keeps writes fast; earlier releases of px can no longer open the storage", "partition", p.number)

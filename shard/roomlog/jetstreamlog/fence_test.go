@@ -140,7 +140,7 @@ func TestMixedVersionsStayFenced(t *testing.T) {
 	} {
 		l, ctx := openOwned(t, url), t.Context()
 		old := &olderNode{Log: mustOpen(t, Options{URL: url, Cluster: l.cluster, Partitions: 2}).Log}
-		if err := errors.Join(old.readOwner(ctx), old.setTopic(ctx), roomlog.RequireVersion4(ctx, l), old.setTopic(ctx), narrow(ctx, l)); err != nil {
+		if err := errors.Join(old.readOwner(ctx), old.setTopic(ctx), roomlog.RequireVersion(ctx, l, roomlog.Version4), old.setTopic(ctx), narrow(ctx, l)); err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
 		if err := old.setTopic(ctx); !errors.Is(err, errStale) {
@@ -164,7 +164,7 @@ func TestEveryWriteAdvancesNarrowFence(t *testing.T) {
 	t.Parallel()
 	l, ctx := openOwned(t, natstest.Start(t, natstest.Config{}).URL()), t.Context()
 	p := l.partitions[0]
-	if err := errors.Join(roomlog.RequireVersion4(ctx, l), l.Append(ctx, 0, 1, []roomlog.Record{record("go", 1)})); err != nil {
+	if err := errors.Join(roomlog.RequireVersion(ctx, l, roomlog.Version4), l.Append(ctx, 0, 1, []roomlog.Record{record("go", 1)})); err != nil {
 		t.Fatal(err)
 	}
 	before := p.newestSeq
@@ -202,7 +202,7 @@ func TestTakeoversAcrossFenceChangeLoseNothing(t *testing.T) {
 		})
 	}
 	awaitFenced(2)
-	if err := roomlog.RequireVersion4(ctx, l); err != nil {
+	if err := roomlog.RequireVersion(ctx, l, roomlog.Version4); err != nil {
 		t.Fatal(err)
 	}
 	awaitFenced(6)

@@ -21,10 +21,14 @@ func ReadAccounts(ctx context.Context, log roomlog.Log, partition int, d *accoun
 
 // applyAccountRecords applies new account records to d. Unlike ReadAccounts, it does not mark the directory as read.
 func applyAccountRecords(ctx context.Context, log roomlog.Log, partition int, d *accounts.Directory) error {
-	if !d.Enabled() {
+	if !d.Enabled() || !d.Loaded() {
 		version, err := log.Version(ctx)
-		if err != nil || version < roomlog.VersionFacts {
+		if err != nil {
 			return err
+		}
+		d.SetPrivateByDefault(roomlog.PrivateByDefault(version))
+		if version < roomlog.VersionFacts {
+			return nil
 		}
 		d.Enable()
 	}
@@ -37,7 +41,7 @@ func applyAccountRecords(ctx context.Context, log roomlog.Log, partition int, d 
 		}
 		switch lost := known.Seq > 0 && (len(page) == 0 || page[0].Seq != known.Seq || page[0].Epoch != known.Epoch); {
 		case lost: // rebuild in a new directory, so that no account looks unregistered meanwhile
-			rebuilt := accounts.New()
+			rebuilt := accounts.NewUnloaded()
 			err := applyAccountRecords(ctx, log, partition, rebuilt)
 			if err == nil {
 				d.Replace(rebuilt)

@@ -1,0 +1,158 @@
+package accounts
+
+import (
+	"fmt"
+	"net/url"
+	"strings"
+	"unicode/utf8"
+
+	"positivity-exchange/comms"
+)
+
+// serverKey is the key of the record that holds the server's settings. It cannot collide with a username.
+const serverKey = "@server"
+
+// Words in the value of a comms.SetAccess, and in the stored settings.
+const (
+	AccessPrivate     = "private"
+	AccessPublic      = "public"
+	RecoveryOperators = "recovery:operators"
+	RecoveryOff       = "recovery:off"
+
+	tokenTeamName = "name:" // followed by the URL-escaped name
+)
+
+// MaxTeamName is the maximum number of characters in a team's name.
+const MaxTeamName = 40
+
+// serverSettings is the content of the record under serverKey.
+type serverSettings struct {
+	// access is AccessPrivate, AccessPublic, or "" if it was never chosen. Naming the team must not store
+	// AccessPublic, or losing a later record would open a private server.
+	access   string
+	name     string
+	recovery bool
+	unknown  string // tokens from newer versions, each with a leading space
+}
+
+// String returns the stored form of the settings.
+func (s serverSettings) String() string {
+	text := s.access + " " + tokenTeamName + url.QueryEscape(s.name)
+	if s.recovery {
+		text += " " + RecoveryOperators
+	}
+	return strings.TrimSpace(text + s.unknown)
+}
+
+// with returns the settings changed by the tokens in text.
+func (s serverSettings) with(text string) serverSettings {
+	for _, token := range strings.Fields(text) {
+		name, isName := strings.CutPrefix(token, tokenTeamName)
+		switch {
+		case token == AccessPrivate, token == AccessPublic:
+			s.access = token
+		case token == RecoveryOperators, token == RecoveryOff:
+			s.recovery = token == RecoveryOperators
+		case isName:
+			s.name, _ = url.QueryUnescape(name) // an invalid name becomes empty
+		default:
+			s.unknown += " " + token
+		}
+	}
+	return s
+}
+
+// settings returns the stored settings or their defaults. The caller holds d.mu.
+func (d *Directory) settings() serverSettings {
+	if d.server != nil {
+		return *d.server
+	}
+	return serverSettings{recovery: d.setup != nil}
+}
+
+// SetPrivateByDefault sets whether the server is private unless a record makes it public, as it is on storage version
+// 5. A partial restore or a lost write thus never opens a private server.
+func (d *Directory) SetPrivateByDefault(private bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.privateByDefault = private
+}
+
+// Private reports whether only users with an account have access. Until the directory is loaded, that is assumed of
+// every server that may be private.
+func (d *Directory) Private() bool {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	return d.isPrivate()
+}
+
+// isPrivate is Private for a caller that holds d.mu.
+func (d *Directory) isPrivate() bool {
+	access := d.settings().access
+	return access == AccessPrivate || d.privateByDefault && (d.loading || access == "")
+}
+
+// TeamName returns the team's name, or "" if it has none.
+func (d *Directory) TeamName() string { return d.ServerInfo("").Name }
+
+// OperatorsRecover reports whether operators may recover accounts without the cluster secret.
+func (d *Directory) OperatorsRecover() bool { return d.ServerInfo("").Recovery }
+
+// ServerInfo returns the settings as they are sent to an authenticated user, or to any other client if user is "".
+func (d *Directory) ServerInfo(user string) comms.ServerInfo {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	s := d.settings()
+	return comms.ServerInfo{Name: s.name, Private: d.isPrivate(), Recovery: s.recovery, Setup: d.mayFinishSetup(user)}
+}
+
+// errPrivate returns the rejection of a client without a valid key or code. It is the same for all names, so that it
+// does not reveal which of them are registered. The caller holds d.mu.
+func (d *Directory) errPrivate() error {
+	subject := "this server"
+	if name := d.settings().name; name != "" {
+		subject = name
+	}
+	return &comms.Error{Code: comms.CodeNameTaken, Message: subject + " is private: log in from a device of your account, or with an invitation or device code"}
+}
+
+// checkTeamName returns the name without surplus spaces. The error is a *comms.Error.
+func checkTeamName(name string) (string, error) {
+	name = strings.Join(strings.Fields(name), " ")
+	switch {
+	case utf8.RuneCountInString(name) > MaxTeamName:
+		return "", &comms.Error{Code: comms.CodeTooLong, Message: fmt.Sprintf("a team name can have at most %d characters", MaxTeamName)}
+	case comms.CheckDescription(name) != nil, name != "" && comms.IsBlank(name):
+		return "", &comms.Error{Code: comms.CodeBadContent, Message: "a team name must be visible text, without control characters"}
+	}
+	return name, nil
+}
+
+// changeSettings validates a comms.SetAccess, SetTeamName or FinishSetup, and returns the record to store for it.
+func (d *Directory) changeSettings(c comms.ChangeName) (fact comms.Fact, err error) {
+	s := d.settings()
+	access, name := "", s.name
+	switch c.Do {
+	case comms.SetAccess:
+		access = c.Value
+	case comms.SetTeamName:
+		name = c.Value
+	case comms.FinishSetup:
+		access, name, _ = strings.Cut(c.Value, " ")
+	}
+	asked := serverSettings{}.with(access)
+	if asked.unknown != "" || asked.name != "" || c.Do == comms.FinishSetup && asked.access == "" {
+		return fact, &comms.Error{Code: comms.CodeBadField, Message: "invalid access setting; see px access --help"}
+	}
+	s = s.with(access)
+	if s.name, err = checkTeamName(name); err != nil {
+		return fact, err
+	}
+	switch {
+	case d.server != nil && s == *d.server: // Nothing changes, as in a retry after a lost response.
+		return fact, nil
+	case c.Do == comms.FinishSetup && !d.mayFinishSetup(c.By):
+		return fact, notAllowed("this server is already set up; changing its access requires the cluster secret: see px access --help")
+	}
+	return comms.Fact{Key: serverKey, Value: s.String()}, nil
+}

@@ -1,0 +1,28 @@
+package comms
+
+// ServerInfo holds the settings of a server that concern its clients. A router includes it in Welcome, and sends it as
+// an event after each change. The zero value describes a public server without a name.
+type ServerInfo struct {
+	Name     string `json:"name,omitempty"`     // the team's name
+	Private  bool   `json:"private,omitempty"`  // only users with an account have access, and registration requires an invitation
+	Recovery bool   `json:"recovery,omitempty"` // operators may recover accounts
+	Setup    bool   `json:"setup,omitempty"`    // this user has used the setup invitation, and has yet to send FinishSetup
+}
+
+// EventType implements Event.
+func (ServerInfo) EventType() string { return "server_info" }
+
+// Operations on the server's settings, for ChangeName.Do.
+const (
+	// SetAccess requires the cluster secret. Value has one or two words: "private" or "public", and "recovery:operators"
+	// or "recovery:off".
+	SetAccess = "access"
+	// SetTeamName sets ServerInfo.Name to Value, which may be empty. Operators may send it.
+	SetTeamName = "team"
+	// InviteOperator replaces the setup invitation, which registers the server's first operator. Code is the
+	// HashInvitation of its code. It requires the cluster secret.
+	InviteOperator = "setup-invite"
+	// FinishSetup stores a new server's first settings. Value is "private" or "public", a space, and the team's name.
+	// Only the user who has used the setup invitation may send it.
+	FinishSetup = "setup"
+)

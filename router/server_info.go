@@ -1,0 +1,32 @@
+package router
+
+import "positivity-exchange/comms"
+
+// serverInfo returns the server's settings as they apply to this client. The caller holds c.mu.
+func (c *conn) serverInfo() comms.ServerInfo {
+	if c.key == "" {
+		return c.router.opts.Names.ServerInfo("")
+	}
+	return c.router.opts.Names.ServerInfo(c.user)
+}
+
+// welcome completes a login. It holds c.mu while it sends, so that announceServerInfo cannot overtake it.
+func (c *conn) welcome(welcome comms.Welcome, tag string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	info := c.serverInfo()
+	welcome.Server, c.announced = info, &info
+	c.reply(welcome, tag)
+}
+
+// announceServerInfo sends the server's settings to the clients for which they have changed.
+func (r *Router) announceServerInfo() {
+	for _, c := range r.connections() {
+		c.mu.Lock()
+		if info := c.serverInfo(); c.announced != nil && info != *c.announced {
+			*c.announced = info
+			c.send(info)
+		}
+		c.mu.Unlock()
+	}
+}
