@@ -232,7 +232,8 @@ func decodeValue(v reflect.Value, raw []byte, name string) error {
 		if raw[0] != '{' {
 			return wrong("an object")
 		}
-		members, err := scanObject(raw, nil)
+		var scratch [12]jsonMember
+		members, err := scanObject(raw, scratch[:0])
 		if err != nil {
 			return wrong("an object")
 		}

@@ -1,16 +1,32 @@
 package chat
 
+import (
+	"positivity-exchange/client/markup"
+	"positivity-exchange/comms"
+)
+
 // Event is something for the front end to act on that the state does not express; see Controller.TakeEvents. A front
 // end may ignore any event.
 type Event interface{ event() }
 
 // Alert asks for the user's attention. Its texts come from other users and are not sanitized.
 type Alert struct {
-	Ring        bool // ring the bell
-	Show        bool // show a desktop notification
-	Title, Text string
-	Room        string // the room to open for the alert
-	Seq         uint64 // the message; 0 if the alert is not about one
+	Ring  bool // ring the bell
+	Show  bool // show a desktop notification
+	Title string
+	Room  string // the room to open for the alert
+	Seq   uint64 // the message; 0 if the alert is not about one
+
+	text    string
+	message comms.Record
+}
+
+// Body returns the text of the notification. Most alerts of a busy room are never shown, so it is computed only now.
+func (a Alert) Body() string {
+	if a.Seq == 0 {
+		return a.text
+	}
+	return markup.Excerpt(a.message, alertBytes)
 }
 
 // NoticeChanged reports that State.Notice has been set, possibly to the same text, so its display time starts again.

@@ -2,7 +2,6 @@ package chat
 
 import (
 	"positivity-exchange/client"
-	"positivity-exchange/client/markup"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -21,7 +20,7 @@ func (c *Controller) emitMessageAlert(before state.State, m client.Message) {
 	if !state.IsConversation(m.Room) {
 		title += " in " + c.st.Label(m.Room)
 	}
-	c.emit(Alert{Ring: ring, Show: show, Title: title, Text: markup.Excerpt(m.Record, alertBytes), Room: m.Room, Seq: m.Seq})
+	c.emit(Alert{Ring: ring, Show: show, Title: title, Room: m.Room, Seq: m.Seq, message: m.Record})
 }
 
 // shouldAlert decides whether a message rings the bell and whether it shows a desktop notification. Mentions and direct

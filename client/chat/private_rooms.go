@@ -137,7 +137,7 @@ func (c *Controller) applyPersonalRoomEvent(e client.Event) bool {
 			c.Say("%s %s", m.User, text) // announce invitations only; a direct message is visible without a notice
 		}
 		if !c.inQuietHours() && c.invitationAlerts.allow(m.User, c.opts.Now()) {
-			c.emit(Alert{Ring: true, Show: true, Title: m.User, Text: text, Room: fact.PrivateRoom()})
+			c.emit(Alert{Ring: true, Show: true, Title: m.User, text: text, Room: fact.PrivateRoom()})
 		}
 	}
 	return true

@@ -107,6 +107,9 @@ func parseConfig(path, text string) (Config, error) {
 	defaults.Keys, defaults.Profiles = maps.Clone(defaults.Keys), maps.Clone(defaults.Profiles)
 	c := defaults
 	c.file = configFile{path, uncommentNewer(text)}
+	if text == "" {
+		return c, nil
+	}
 	if err := c.file.checkTypes(); err != nil {
 		return defaults, err
 	}

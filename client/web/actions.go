@@ -86,7 +86,7 @@ func (s *session) send(a action) {
 func (s *session) open(a action) {
 	// The page has emptied the conversation and replaced the header, even if the room is the active one.
 	s.choice, s.sent.page.Room, s.sent.header, s.viewport.room, s.viewport.pending = a.Choice, "", roomItem{}, "", nil
-	s.st = s.st.CloseThread()
+	s.st, s.sent.sums = s.st.CloseThread(), nil
 	if a.Seq == 0 {
 		s.chat.Open(a.Room)
 		return

@@ -60,6 +60,7 @@ type Handler struct {
 	rows      rowCache
 	seed      maphash.Seed // for the inputs of rows
 	uploads   uploadCounter
+	logins    loginTurns
 	routes    http.Handler
 
 	ctx  context.Context // cancelled by Close
@@ -75,7 +76,7 @@ type sessionKey struct{ browser, page string }
 
 // NewHandler returns a handler, which the caller must close.
 func NewHandler(opts Options) (h *Handler, err error) {
-	h = &Handler{opts: opts, seed: maphash.MakeSeed(), sessions: map[sessionKey]*session{}}
+	h = &Handler{opts: opts, seed: maphash.MakeSeed(), logins: make(loginTurns, concurrentLogins), sessions: map[sessionKey]*session{}}
 	if h.assets, err = loadAssets(); err != nil {
 		return nil, err
 	}
@@ -132,7 +133,7 @@ func (h *Handler) serveSocket(w http.ResponseWriter, r *http.Request) {
 	conn, err := websocket.Accept(w, r, &websocket.AcceptOptions{
 		InsecureSkipVerify: true, // ServeHTTP has checked the Origin
 		// Only large frames are worth compressing.
-		CompressionMode: websocket.CompressionNoContextTakeover, CompressionThreshold: 4096,
+		CompressionMode: websocket.CompressionNoContextTakeover, CompressionThreshold: 8192,
 	})
 	if err != nil {
 		return

@@ -33,7 +33,7 @@
  * @property {number} [last]
  * @property {string} [marks]
  * @property {boolean} [reset]
- * @property {[id: string, aboveID: string, html: string][]} [rows]
+ * @property {[id: string, aboveID: string, html: string, sum: string][]} [rows]
  * @property {string[]} [gone]
  * @property {ScrollRequest} [scroll]
  * @property {Record<string, string>} [outcomes]

@@ -29,15 +29,17 @@ var serverTerms = strings.NewReplacer("no router", "the server is not available"
 
 // sentState is what the page has been sent on its current connection.
 type sentState struct {
-	page   pageState
-	last   uint64
-	marks  string
-	header roomItem
-	rooms  []roomItem
-	panel  string // HTML
-	thread string // HTML
-	listed bool   // the page knows that the dialog lists the results for its query
-	window sentWindow
+	page     pageState
+	last     uint64
+	marks    string
+	header   roomItem
+	rooms    []roomItem
+	panel    string // HTML
+	thread   string // HTML
+	listed   bool   // the page knows that the dialog lists the results for its query
+	window   sentWindow
+	sums     map[string]string // action.Sums, until the first rows are sent
+	sumsRoom string
 }
 
 // encode returns the frame as JSON.
@@ -97,7 +99,7 @@ func (s *session) render() {
 	page := s.loginState()
 	switch {
 	case s.st.Page != state.PageChat:
-		s.sent, s.viewport.room = sentState{page: s.sent.page}, ""
+		s.sent, s.viewport.room = sentState{page: s.sent.page, sums: s.sent.sums, sumsRoom: s.sent.sumsRoom}, ""
 		s.closePanel()
 	case !s.st.LoggedIn:
 		page = pageState{Title: "px", Busy: true} // as during /register
@@ -114,10 +116,15 @@ func (s *session) renderChat() pageState {
 	if s.sent.page.Room != s.st.Active {
 		s.sent.window.rows = nil
 	}
+	if s.sent.sumsRoom != s.st.Active {
+		s.sent.sums = nil // The page follows the server, and drops its rows.
+	}
 	page := pageState{User: s.st.User, Hue: hue(s.st.User), Choice: s.choice, Older: true}
 	if s.sent.window.rows != nil || s.rowsAreReady() {
 		s.followState()
 		page.Older, page.Newer = s.renderRows()
+		s.sent.sums = nil
+		s.endTurn()
 	}
 	s.reportView()
 	s.renderThread()

@@ -217,7 +217,7 @@ func (s *session) loop() {
 
 // attach starts sending frames to a new connection, whose first action was hello.
 func (s *session) attach(conn *websocket.Conn, hello action) {
-	s.attached, s.respond, s.sent, s.choice = conn, true, sentState{}, hello.Choice
+	s.attached, s.respond, s.sent, s.choice = conn, true, sentState{sums: hello.Sums, sumsRoom: hello.Room}, hello.Choice
 	s.viewport.hidden = false
 	s.chat.ResetDevice()
 	s.closePanel()
@@ -280,7 +280,7 @@ func (s *session) takeEvents() {
 	}
 	s.takeAlerts()
 	if a := s.alert; a.Show {
-		s.next.Alert, s.alert = &alert{s.roomLink(a.Room), a.Seq, oneLine(a.Title), a.Text}, chat.Alert{}
+		s.next.Alert, s.alert = &alert{s.roomLink(a.Room), a.Seq, oneLine(a.Title), a.Body()}, chat.Alert{}
 	}
 	s.next.Notice, s.next.Blur = notice(s.st.Notice), s.chat.InputIsStale()
 	s.chat.ResumeInput() // also clears the notice

@@ -144,17 +144,24 @@ func keyOf(secret string) string {
 type signIn struct {
 	hello   action // the newest one
 	pending bool   // the lookup is in progress
+	waiting bool   // for a turn; see awaitTurn
+	endTurn func() // nil unless it is the session's turn
 }
 
 // identify logs in with the name in hello, or else as the account that has the cookie. If there is none, the page
 // shows the sign-in form.
 func (s *session) identify(hello action) {
 	s.signIn.hello = hello
-	if hello.Text != "" {
-		s.logIn(hello)
-	} else if !s.signIn.pending {
-		s.lookUpCookie()
+	if s.signIn.waiting {
+		return
 	}
+	s.awaitTurn(func() {
+		if s.signIn.hello.Text != "" {
+			s.logIn(s.signIn.hello)
+		} else if !s.signIn.pending {
+			s.lookUpCookie()
+		}
+	})
 }
 
 func (s *session) lookUpCookie() {
@@ -191,5 +198,5 @@ func (s *session) logIn(hello action) {
 // loginState returns the state of the sign-in form.
 func (s *session) loginState() pageState {
 	form := &s.st.Connect
-	return pageState{Title: "px", Error: notice(form.Error), Busy: form.Busy || s.signIn.pending, Taken: form.Taken != ""}
+	return pageState{Title: "px", Error: notice(form.Error), Busy: form.Busy || s.signIn.pending || s.signIn.waiting, Taken: form.Taken != ""}
 }

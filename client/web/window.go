@@ -174,7 +174,11 @@ func (s *session) renderRow(r *state.Room, i int) {
 		html := s.rowHTML(s.newRow(id, r.Whole(l), above, &in))
 		if sum := crc32.ChecksumIEEE([]byte(html)); sum != sent.checksum {
 			sent.checksum = sum
-			s.next.Rows = append(s.next.Rows, [3]string{id, aboveID, html})
+			text := strconv.FormatUint(uint64(sum), 36)
+			if s.sent.sums[id] == text { // The page has kept the row from its last connection.
+				html = ""
+			}
+			s.next.Rows = append(s.next.Rows, [4]string{id, aboveID, html, text})
 		}
 	}
 	w.rows[key] = sentRow{hash, sent.checksum, w.walks}

@@ -29,7 +29,7 @@ const defaultWebSessions = 1000
 
 // webGCPercent is the garbage collection target of px web. Most of its heap is the long-lived state of pages, which the
 // default of 100 would double.
-const webGCPercent = 25
+const webGCPercent = 50
 
 // plainHTTPWarning is logged by a gateway that other hosts reach without TLS.
 const plainHTTPWarning = "the web client uses plain HTTP, so anyone on the network can read messages and take over accounts: see px help web"

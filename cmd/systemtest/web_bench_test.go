@@ -58,8 +58,9 @@ func (c *crowd) open() (closeAll func()) {
 	var tabs sync.WaitGroup
 	for i, cookie := range c.cookies {
 		tabs.Go(func() {
+			sums := map[string]string{}
 			for failures := 1; ctx.Err() == nil; failures++ {
-				if c.follow(ctx, fmt.Sprint("tab", i), cookie) {
+				if c.follow(ctx, fmt.Sprint("tab", i), cookie, sums) {
 					failures = 1
 				}
 				backoff := min(100*time.Millisecond<<min(failures, 6), 5*time.Second)
@@ -79,8 +80,9 @@ func (c *crowd) awaitAll() {
 	await(c.b, "all tabs", func() bool { return int(c.ready.Load()) == len(c.cookies) })
 }
 
-// follow runs one connection of a tab, and reports whether it got as far as showing the room.
-func (c *crowd) follow(ctx context.Context, user, cookie string) (wasReady bool) {
+// follow runs one connection of a tab, and reports whether it got as far as showing the room. sums has
+// the checksums of the tab's rows.
+func (c *crowd) follow(ctx context.Context, user, cookie string, sums map[string]string) (wasReady bool) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	options := websocket.DialOptions{
@@ -93,7 +95,7 @@ func (c *crowd) follow(ctx context.Context, user, cookie string) (wasReady bool)
 	context.AfterFunc(ctx, func() { conn.Close(websocket.StatusGoingAway, "") })
 	conn.SetReadLimit(-1)
 	p := &simulatedPage{c.b, conn}
-	err = p.send(params{"do": "hello", "page": rand.Text(), "build": c.build, "text": user, "room": benchRoom})
+	err = p.send(params{"do": "hello", "page": rand.Text(), "build": c.build, "text": user, "room": benchRoom, "sums": sums})
 	go func() { // The gateway disconnects a silent page.
 		for sleep(ctx, 25*time.Second); ctx.Err() == nil && p.send(params{"do": "ping"}) == nil; {
 			sleep(ctx, 25*time.Second)
@@ -105,7 +107,11 @@ func (c *crowd) follow(ctx context.Context, user, cookie string) (wasReady bool)
 		if f, err = p.next(); f.Scroll != nil {
 			scroll = f.Scroll.Number
 		}
+		for _, id := range f.Gone {
+			delete(sums, id)
+		}
 		for _, row := range f.Rows {
+			sums[row[0]] = row[3]
 			position, local, _ := strings.Cut(row[0][1:], "-")
 			if seq, _ := strconv.Atoi(position); local == "0" && (visible == nil || seq > visible[len(visible)-1]) {
 				visible = append(visible[max(0, len(visible)-19):], seq)

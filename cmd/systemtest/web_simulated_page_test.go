@@ -26,7 +26,8 @@ type webFrame struct {
 		User, Room string
 		Busy       bool
 	}
-	Rows   [][3]string // element ID, ID of the row above, and HTML
+	Rows   [][4]string // element ID, ID of the row above, HTML, and checksum
+	Gone   []string
 	Scroll *struct{ Number int }
 }
 

@@ -11,7 +11,7 @@ import {abandon, catchUp, choose, follow, linkInURL, linkOf, resolve, roomLinks,
 import {notify, showNotice} from './notices.js'
 import {discard, entryOf, resend, settle, showOutbox, showUser, takeRunning} from './outbox.js'
 import {closePanel, restorePanel, setListed, showPanel} from './panels.js'
-import {applyRows, forgetRows} from './rows.js'
+import {applyRows, forgetRows, rowSums} from './rows.js'
 import {position, reportView, restoreScroll, setRowsAreCurrent, takeAnchors} from './scroll.js'
 import * as signIn from './signin.js'
 import {isPlaceholder, newID, serverHasRoom, state} from './state.js'
@@ -33,6 +33,7 @@ function hello() {
 		room: state.room ? state.origin.room : linkInURL().room,
 		resume: state.room ? serverHasRoom() : wasReloaded,
 		choice: state.choice,
+		sums: rowSums(),
 		...position(),
 	}
 }

@@ -24,6 +24,11 @@ export function threadOf(seq) {
 /** @param {Element} message */
 export const textOf = message => message.querySelector('.text')?.textContent ?? ''
 
+/** @type {WeakMap<Element, string>} the checksum of each row, with which a new connection need not send it again */
+const sums = new WeakMap()
+
+export const rowSums = () => Object.fromEntries([...rows.children].map(row => [row.id, sums.get(row)]))
+
 export const hideToolbar = () => toolbar.remove()
 
 /** @type {Map<string, Element[]>} the newest rows of the rooms that the user has left most recently, oldest first */
@@ -59,8 +64,9 @@ export function applyRows(frame) {
 		setRowsAreCurrent(true)
 	}
 	for (const id of frame.gone ?? []) document.getElementById(id)?.remove()
-	for (const [id, aboveID, html] of changed) {
+	for (const [id, aboveID, html, sum] of changed) {
 		const row = placeRow(id, aboveID, html)
+		sums.set(row, sum)
 		const seq = Number(row.dataset.seq ?? 0)
 		const message = row.querySelector('article')
 		if (row.dataset.sent) settle(row.dataset.sent, '')
@@ -79,10 +85,10 @@ function announce(message) {
 /**
  * @param {string} id
  * @param {string} aboveID is empty for the first row
- * @param {string} html
+ * @param {string} html is empty if the page has the row
  */
 function placeRow(id, aboveID, html) {
-	const wanted = find(parse(html), 'div', HTMLElement)
+	const wanted = html ? find(parse(html), 'div', HTMLElement) : $(id)
 	const old = document.getElementById(id)
 	const hadFocus = old?.contains(document.activeElement)
 	if (old) update(old, wanted)
