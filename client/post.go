@@ -132,10 +132,15 @@ func (s *Session) Unacknowledged() (list []Pending) {
 // reports the outcome. To retry in a later session, call Repost with that ID, not Send. The same applies when Send
 // returns ErrClosed.
 func (s *Session) Send(ctx context.Context, name, content string) (Message, error) {
+	return s.postAndWait(ctx, Pending{Room: name, Content: content})
+}
+
+// postAndWait implements Send for any record.
+func (s *Session) postAndWait(ctx context.Context, p Pending) (Message, error) {
 	s.waitingCalls.Add(1)
 	defer s.waitingCalls.Add(-1)
 	caller := make(chan outcome, 1)
-	o, err := s.enqueue(Pending{Room: name, Content: content}, caller)
+	o, err := s.enqueue(p, caller)
 	if err != nil {
 		return Message{}, err
 	}

@@ -77,6 +77,8 @@ func roomAndTag(e comms.Event) (room, tag string) {
 		return "", e.Tag
 	case comms.InvitationList:
 		return "", e.Tag
+	case comms.Picture:
+		return "", e.Tag
 	case comms.PeopleList:
 		return "", e.Tag
 	case comms.SaidPage:

@@ -51,7 +51,18 @@ func (s *Session) facts(ctx context.Context, name string, who comms.Person) (com
 //		return err
 //	}
 //	return session.Invite(ctx, "bob", room)
+//
+// A public room is added to the user's room list. That requires an account on a private server, and the operator role
+// on a public one.
 func (s *Session) Invite(ctx context.Context, user, room string) error {
+	if !comms.IsPrivate(room) {
+		add := comms.SetFact{Room: room, Key: comms.FactAdd + user, Live: true}
+		_, err := s.setFact(ctx, add, comms.Person{})
+		if refused, ok := errors.AsType[*RefusedError](err); ok && refused.Code == comms.CodeBadField { // from an older server
+			refused.Message = "#" + room + " is public, so " + user + " can join without an invitation"
+		}
+		return err
+	}
 	if comms.RoomPeople(room) == nil {
 		facts, err := s.Facts(ctx, room)
 		if err != nil {

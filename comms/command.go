@@ -232,6 +232,10 @@ type Call struct {
 	Seq   uint64 `json:"seq,omitempty"`   // the message's sequence number, used to reread it before notifying; 0 from older shards
 	Tag   string `json:"tag,omitempty"`
 
+	// Add asks for Room to be added to the user's room list, with the messages from Seq on unread, instead of for a push
+	// notification.
+	Add bool `json:"add,omitempty"`
+
 	// Failure is the reason why a push notification failed, or "" if it succeeded. It is used only if Room is empty,
 	// which makes the command a delivery report instead of a notification request. Older shards reject such reports.
 	Failure string `json:"failure,omitempty"`

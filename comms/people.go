@@ -31,6 +31,8 @@ func (PeopleList) EventType() string { return "people_list" }
 // Profile describes an account. Times are Unix milliseconds.
 type Profile struct {
 	User     string `json:"u"`
+	Name     string `json:"name,omitempty"`    // the display name; always show User beside it
+	Picture  string `json:"picture,omitempty"` // the first hexadecimal digits of the picture's SHA-256 hash; see GetPicture
 	Operator bool   `json:"operator,omitempty"`
 	Bot      bool   `json:"bot,omitempty"` // the account exists only for webhooks
 

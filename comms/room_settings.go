@@ -239,7 +239,9 @@ func checkFactInRoom(room string, f Fact) error {
 	if err := CheckFact(f); err != nil {
 		return err
 	}
-	if IsPersonal(room) != (checkPersonalFact(f) == nil) && f.Key != FactClosed {
+	_, changesMessages := f.Messages()
+	isForAnyRoom := f.Key == FactClosed || changesMessages && f.Value == "" // A profile picture is a message in a personal room.
+	if IsPersonal(room) != (checkPersonalFact(f) == nil) && !isForAnyRoom {
 		return errorf(CodeBadField, "%q cannot be set for #%s: personal rooms accept only account settings, and all other rooms accept only room settings", truncateForError(f.Key), truncateForError(room))
 	}
 	if f.Key == FactPage && f.Value != PageNone && IsPrivate(room) {

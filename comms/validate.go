@@ -232,6 +232,9 @@ func CheckCommand(c Command) error {
 		}
 		return checkOptionalID(c.Tag)
 	case SetFact:
+		if isRoomSignal(c.Key) {
+			return cmp.Or(CheckRoomName(c.Room), checkRoomSignal(c), checkOptionalID(c.Tag))
+		}
 		if !c.Live && c.Key == FactAway {
 			return errorf(CodeBadField, `%q cannot be stored; set "live" to true to send it as an ephemeral event`, c.Key)
 		}
@@ -302,6 +305,8 @@ func CheckCommand(c Command) error {
 			return cmp.Or(CheckOwnName(c.User), CheckDescription(c.Failure), checkOptionalID(c.Tag))
 		}
 		return cmp.Or(CheckOwnName(c.User), CheckUserName(c.By), CheckRoomName(c.Room), CheckDescription(c.Text), checkOptionalID(c.Tag))
+	case GetPicture:
+		return cmp.Or(CheckOwnName(c.User), checkOptionalID(c.Tag))
 	case ListPeople:
 		return checkListPeople(c)
 	case ListInvitations:

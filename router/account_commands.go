@@ -53,7 +53,7 @@ func (c *conn) changeAccount(command comms.ChangeName) comms.Event {
 	case forOperators:
 		command.By = user
 	case (command.Do == comms.Invite || command.Do == comms.RevokeInvitation) && key != "" && command.User == user:
-	case key == "" || command.User != user || !aboutHooks && !slices.Contains([]string{comms.AddCode, comms.SetPhone, comms.SetDisplayName, comms.UnclaimName, comms.LeaveName, comms.StayName}, command.Do):
+	case key == "" || command.User != user || !aboutHooks && !slices.Contains([]string{comms.AddCode, comms.SetPhone, comms.SetDisplayName, comms.SetPicture, comms.UnclaimName, comms.LeaveName, comms.StayName}, command.Do):
 		return errNotAccountOwner
 	}
 	if made, counts := map[string]limits.Quota{comms.AddCode: limits.DeviceCodeQuota, comms.SetPhone: limits.PushQuota}[command.Do]; counts {
@@ -62,6 +62,9 @@ func (c *conn) changeAccount(command comms.ChangeName) comms.Event {
 		}
 	}
 	command.Key = key
+	if command.Do == comms.SetPicture {
+		return c.setPicture(command)
+	}
 	if err := c.router.changeAccount(c.ctx, command); err != nil {
 		return *comms.AsError(err)
 	}

@@ -28,6 +28,8 @@ func (c *conn) handle(command comms.Command, tag string) {
 		c.reply(c.listDevices(command), tag)
 	case comms.ListInvitations:
 		c.reply(c.listInvitations(), tag)
+	case comms.GetPicture:
+		c.getPicture(command, tag)
 	case comms.ListPeople:
 		c.reply(c.listPeople(command), tag)
 	case comms.ListKeys:

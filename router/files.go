@@ -293,20 +293,27 @@ func (c *conn) readAs(reader comms.Person, query comms.History) (comms.HistoryPa
 	return page, nil
 }
 
-// rejectTransfer responds with an error. Storage errors are logged, and their details are not sent to the client.
+// rejectTransfer responds with an error, unless the connection has ended.
 func (c *conn) rejectTransfer(err error, room, tag string) {
+	response := c.transferError(err)
+	response.Room = room
+	if c.ctx.Err() == nil {
+		c.reply(response, tag)
+	}
+}
+
+// transferError returns the response for an error. Storage errors are logged, and their details are not sent to the client.
+func (c *conn) transferError(err error) comms.Error {
 	refusal, ok := errors.AsType[*comms.Error](err)
 	switch {
 	case ok:
 	case c.ctx.Err() != nil:
-		return
+		refusal = &comms.Error{Code: comms.CodeShutdown, Message: "the connection is closing"}
 	case errors.Is(err, filestore.ErrNotFound):
 		refusal = errFileGone
 	default:
 		c.router.logger.Warn("a file transfer failed", "err", err)
 		refusal = &comms.Error{Code: comms.CodeStorage, Message: "the file store is unavailable (the router's log shows why); try again", Retry: 2000}
 	}
-	response := *refusal
-	response.Room = room
-	c.reply(response, tag)
+	return *refusal
 }

@@ -15,7 +15,8 @@ func (c *conn) listPeople(command comms.ListPeople) comms.Event {
 		c.router.refreshAccounts(c.ctx) // the user may have changed the account just now
 	}
 	isOperator := c.isOperator()
-	if len(command.Users) == 0 && !isOperator {
+	mayList := isOperator || c.router.opts.Names.Private() && command.InvitedBy == "" // There, only accounts can log in.
+	if len(command.Users) == 0 && !mayList {
 		return *accounts.ErrNotOperator
 	}
 	list, err := c.router.opts.Names.People(command, isOperator)

@@ -40,10 +40,10 @@ func (req request) invite(c comms.SetFact) {
 		return
 	}
 	defer p.mu.Unlock()
-	since := req.session.server.opts.Accounts.Since
+	accounts := req.session.server.opts.Accounts
 	p.queueChange(a, r, roomlog.KindSet, &room.Change{
 		Decide: func(record *roomlog.Record) (bool, error) {
-			_, displaced := r.Facts().AcceptsInvitation(a.User, name, since)
+			_, displaced := r.Facts().AcceptsInvitation(a.User, name, accounts)
 			record.Content = roomlog.SetContent("takes the place of an older invitation", comms.Fact{Key: comms.FactInvited + displaced})
 			return displaced != "", nil
 		},
@@ -52,7 +52,7 @@ func (req request) invite(c comms.SetFact) {
 	p.queueChange(a, r, roomlog.KindSet, &room.Change{
 		Decide: func(record *roomlog.Record) (bool, error) {
 			record.Content = roomlog.SetContent("invites "+invited+" to #"+comms.RoomTitle(name, invited), comms.Fact{Key: c.Key, Value: c.Value})
-			takes, displaced := r.Facts().AcceptsInvitation(a.User, name, since)
+			takes, displaced := r.Facts().AcceptsInvitation(a.User, name, accounts)
 			return takes && displaced == "", nil
 		},
 		Answer: func(err error) { req.replyToChange(err, c.Room) },

@@ -116,5 +116,6 @@ func (p *partition) publish(r *openRoom, effect *room.Effect) {
 	p.commits.event = room.AppendRecord(p.commits.event[:0], effect.Shown, p.server.opts.Accounts)
 	r.ring.Append(effect.Record.Seq, p.commits.event)
 	r.countStored(p.commits.endedAt, effect.Accepted, len(effect.Record.Content), len(p.commits.event)*len(r.subscribers))
+	p.addRecipients(r, effect.Record)
 	p.notifyRecipients(r, effect.Record)
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/atname"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/push"
 	"positivity-exchange/shard/roomlog"
@@ -37,6 +38,9 @@ func (p *partition) notifyRecipients(r *openRoom, rec *roomlog.Record) {
 	}
 	people := comms.RoomPeople(r.Name())
 	if people == nil {
+		people = r.Facts().GroupMembers()
+	}
+	if people == nil {
 		people = s.opts.Accounts.PushCandidates(text)
 	}
 	for _, user := range people {
@@ -45,6 +49,8 @@ func (p *partition) notifyRecipients(r *openRoom, rec *roomlog.Record) {
 		}
 		call := comms.Call{User: user, Room: r.Name(), Seq: rec.Seq, By: rec.User, Time: rec.Time, Joins: r.IsPresent(user)}
 		s.wg.Go(func() {
+			// A user whom the message adds to the room counts as joined, whichever request arrives first.
+			call.Joins = call.Joins || s.addsMentionedUsers(call.Room) && atname.Mentions(text, user)
 			if call.Text = push.Preview(text); isDirectOrMention(user, call.Room, text) {
 				s.sendPushRequest(call)
 			}
@@ -81,6 +87,11 @@ func (req request) handlePushRequest(c comms.Call) {
 		}
 		if err != nil {
 			req.reject(clientError(err, personalRoom), personalRoom)
+			return
+		}
+		if c.Add {
+			req.storeAddition(p, r, c)
+			p.mu.Unlock()
 			return
 		}
 		if c.Room == "" {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/group"
 	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/push"
@@ -83,7 +84,7 @@ func mayBeNotified(facts *room.Facts, user string) bool {
 	return facts.Allowed(&room.Person{User: user, Key: "any"}, room.ActJoin) == nil
 }
 
-// isDirectOrMention reports whether a message is a direct message, or mentions the user.
+// isDirectOrMention reports whether a message is a direct or group message, or mentions the user.
 func isDirectOrMention(user, room, text string) bool {
-	return comms.RoomPeople(room) != nil || comms.Mentions(text, user)
+	return comms.RoomPeople(room) != nil || group.HasName(room) || comms.Mentions(text, user)
 }

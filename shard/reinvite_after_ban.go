@@ -36,11 +36,16 @@ func (req request) dispatchSetFact(c comms.SetFact) {
 		req.session.server.wg.Go(func() { req.storeReinvitation(c) }) // The sending shard's other commands must not wait for storage.
 		return
 	}
-	if c.Key == comms.FactAway {
+	switch {
+	case c.Key == comms.FactAway:
 		req.setAway(c)
-		return
+	case c.Key == comms.FactTyping:
+		req.reportTyping(c)
+	case strings.HasPrefix(c.Key, comms.FactAdd):
+		req.addUser(c)
+	default:
+		req.setFact(c)
 	}
-	req.setFact(c)
 }
 
 // storeReinvitation stores an invitation that another shard has sent.
@@ -65,7 +70,7 @@ func (req request) storeReinvitation(c comms.SetFact) {
 	p.queueChange(newActor(req.session, comms.Person{User: c.Value}), r, roomlog.KindSet, &room.Change{
 		Decide: func(record *roomlog.Record) (bool, error) {
 			record.Content = roomlog.SetContent("invites "+invited+" back to #"+comms.RoomTitle(fact.PrivateRoom(), invited), fact)
-			takes, displaced := r.Facts().AcceptsInvitation(c.Value, fact.PrivateRoom(), s.opts.Accounts.Since)
+			takes, displaced := r.Facts().AcceptsInvitation(c.Value, fact.PrivateRoom(), s.opts.Accounts)
 			return takes && displaced == "" && !r.Facts().Closed(), nil
 		},
 		Answer: func(err error) { req.replyToChange(err, c.Room) },

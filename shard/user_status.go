@@ -41,3 +41,22 @@ func (req request) setAway(c comms.SetFact) {
 	}
 	req.replyToChange(err, c.Room)
 }
+
+// reportTyping tells the clients in a direct conversation or a group that the sender is typing. Nothing is stored.
+func (req request) reportTyping(c comms.SetFact) {
+	a := req.actor
+	p, r, _, err := a.enterRoom(c.Room, room.ActSet)
+	if err != nil {
+		req.reject(err, c.Room)
+		return
+	}
+	if isDirect := len(comms.RoomPeople(c.Room)) == 2 || r.Facts().GroupMembers() != nil; !isDirect || a.Webhook {
+		p.mu.Unlock()
+		req.reject(room.NotAllowed("typing is shown only between users in direct conversations and groups"), c.Room)
+		return
+	}
+	r.ring.Notice(comms.AppendEvent(nil, comms.FactTold{Room: c.Room, Key: c.Key, Value: a.User}))
+	p.mu.Unlock()
+	r.ring.Wake()
+	req.replyToChange(nil, c.Room)
+}

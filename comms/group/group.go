@@ -46,6 +46,15 @@ func Members(room string, settings map[string]string) (members []string) {
 	return members
 }
 
+// MembersIn is Members for a list of settings.
+func MembersIn(room string, facts []comms.Fact) []string {
+	settings := map[string]string{}
+	for _, fact := range facts {
+		settings[fact.Key] = fact.Value
+	}
+	return Members(room, settings)
+}
+
 // Normalize returns the sorted members of the group that creator starts with others, who may include the creator and
 // duplicates. The error is a *comms.Error.
 func Normalize(creator string, others []string) ([]string, error) {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/group"
 )
 
 const (
@@ -63,6 +64,8 @@ func notificationLine(call comms.Call, withText bool) string {
 		return call.By + ": " + call.Text
 	case isConversation:
 		return call.By + " sent you a direct message"
+	case group.HasName(call.Room) && !withText:
+		return call.By + " sent you a group message"
 	case withText:
 		return call.By + " in " + room + ": " + call.Text
 	case comms.IsPrivate(call.Room):

@@ -14,6 +14,15 @@ const (
 	MaxOpen        = 900 // open invitations per user in total
 )
 
+// maxOpenFromColleague replaces MaxOpenFromOne on a private server, where a new user may be added to many rooms at once.
+const maxOpenFromColleague = 100
+
+// Inviters describes the accounts that send invitations; see accounts.Directory.
+type Inviters interface {
+	Since(user string) int64 // when the name was registered, in Unix milliseconds
+	Private() bool           // whether the server is private
+}
+
 // openInvitations returns the invitations in a personal room that its user has not accepted.
 func (f *Facts) openInvitations() (open []comms.Fact) {
 	for key, sender := range f.Set {
@@ -28,9 +37,9 @@ func (f *Facts) openInvitations() (open []comms.Fact) {
 // most one invitation to each room. If the user already has MaxOpen open invitations, displaced is the room of an
 // invitation that must be removed first.
 //
-// The displaced invitation is from the sender who has the most. Ties go against the newest account, according to
-// since, so that new accounts displace each other rather than established users.
-func (f *Facts) AcceptsInvitation(from, room string, since func(user string) int64) (takes bool, displaced string) {
+// The displaced invitation is from the sender who has the most. Ties go against the newest account, so that
+// new accounts displace each other rather than established users.
+func (f *Facts) AcceptsInvitation(from, room string, accounts Inviters) (takes bool, displaced string) {
 	known := f.Set[comms.FactInvited+room] != "" || f.Set[comms.FactRoom+room] != ""
 	if known || f.Set[comms.FactIgnored+from] != "" {
 		return false, ""
@@ -39,12 +48,16 @@ func (f *Facts) AcceptsInvitation(from, room string, since func(user string) int
 	for _, invitation := range open {
 		by[invitation.Value]++
 	}
-	if by[from] > MaxOpenFromOne || len(open) < MaxOpen {
-		return by[from] <= MaxOpenFromOne, ""
+	limit := MaxOpenFromOne
+	if accounts.Private() {
+		limit = maxOpenFromColleague
+	}
+	if by[from] > limit || len(open) < MaxOpen {
+		return by[from] <= limit, ""
 	}
 	most := from
 	for sender, n := range by {
-		if n > by[most] || n == by[most] && since(sender) > since(most) {
+		if n > by[most] || n == by[most] && accounts.Since(sender) > accounts.Since(most) {
 			most = sender
 		}
 	}

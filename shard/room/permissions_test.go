@@ -91,7 +91,7 @@ func TestAcceptedInvitationsDoNotCountTowardsLimits(t *testing.T) {
 	f := Facts{Set: map[string]string{}}
 	name := func(i int) string { return fmt.Sprintf("r~%08d", i) }
 	for i := range maxFacts {
-		if takes, displaced := f.AcceptsInvitation("bob", name(i), nil); !takes || displaced != "" {
+		if takes, displaced := f.AcceptsInvitation("bob", name(i), inviters{}); !takes || displaced != "" {
 			t.Fatalf("invitation %d is dropped", i)
 		}
 		f.Set[comms.FactInvited+name(i)], f.Set[comms.FactRoom+name(i)] = "bob", "yes"
@@ -106,12 +106,8 @@ func TestAcceptedInvitationsDoNotCountTowardsLimits(t *testing.T) {
 func TestInvitationSpamDoesNotDisplaceOlderAccounts(t *testing.T) {
 	for strangers, each := range map[int]int{90: MaxOpenFromOne + 1, MaxOpen + 1: 1} {
 		f, open := Facts{Set: map[string]string{}}, map[string]int{}
-		since := func(user string) int64 {
-			n, _ := strconv.Atoi(strings.TrimPrefix(user, "eve-"))
-			return int64(n)
-		}
 		invite := func(from, room string) {
-			takes, displaced := f.AcceptsInvitation(from, room, since)
+			takes, displaced := f.AcceptsInvitation(from, room, inviters{})
 			if displaced != "" {
 				open[f.Set[comms.FactInvited+displaced]]--
 				delete(f.Set, comms.FactInvited+displaced)
@@ -228,5 +224,50 @@ func TestNobodyIsMutedInAPrivateRoom(t *testing.T) {
 	err := f.allowedToSet(&Person{User: "ada", Key: "A"}, comms.Fact{Key: "role.bob", Value: comms.RoleMuted}, true)
 	if err == nil || comms.AsError(err).Code != comms.CodeBadField {
 		t.Errorf("got %v", err)
+	}
+}
+
+// inviters implements Inviters. The account eve-N was registered at the time N, and all others at 0.
+type inviters struct{ private bool }
+
+func (i inviters) Private() bool { return i.private }
+
+func (inviters) Since(user string) int64 {
+	n, _ := strconv.Atoi(strings.TrimPrefix(user, "eve-"))
+	return int64(n)
+}
+
+func TestPrivateServerAllowsMoreOpenInvitations(t *testing.T) {
+	for private, want := range map[bool]int{false: MaxOpenFromOne, true: maxOpenFromColleague} {
+		f := Facts{Set: map[string]string{}}
+		for i := range 2 * want {
+			if fact, adds := f.Addition(comms.Call{By: "bob", Room: fmt.Sprintf("r~%08d", i)}, inviters{private}); adds {
+				f.Set[fact.Key] = fact.Value
+			}
+		}
+		if len(f.Set) != want {
+			t.Errorf("private %v: %d invitations are open, want %d", private, len(f.Set), want)
+		}
+	}
+}
+
+func TestAdditionToAPublicRoom(t *testing.T) {
+	for _, c := range []struct {
+		personal map[string]string
+		want     string // "" if the room is not added
+	}{
+		{nil, "1:6"},
+		{map[string]string{"joined.general": "1:0"}, "2:6"},
+		{map[string]string{"joined.go": "left"}, "2:6"},
+		{map[string]string{"joined.go": "1:3"}, ""},
+		{map[string]string{"ignore.bob": "yes"}, ""},
+		{map[string]string{"joined.go": "left", "notify.go": "none"}, ""},
+		{map[string]string{"closed": "yes"}, ""},
+	} {
+		f := Facts{Set: c.personal}
+		fact, adds := f.Addition(comms.Call{User: "ada", By: "bob", Room: "go", Seq: 7}, inviters{})
+		if adds != (c.want != "") || adds && (fact.Value != c.want || comms.CheckFact(fact) != nil) {
+			t.Errorf("%v: got %v, %v; want %q", c.personal, fact, adds, c.want)
+		}
 	}
 }

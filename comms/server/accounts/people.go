@@ -3,9 +3,9 @@ package accounts
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/displayname"
 )
 
 // People answers a comms.ListPeople. The caller decides whether the user may request pages. Operators also get blocked
@@ -38,9 +38,9 @@ func (d *Directory) People(q comms.ListPeople, forOperator bool) (comms.PeopleLi
 
 // matchingNames returns the names that match the filters of a page, in no order. The caller holds d.mu.
 func (d *Directory) matchingNames(q comms.ListPeople) (names []string) {
-	text := strings.ToLower(strings.TrimPrefix(strings.TrimSpace(q.Query), "@"))
+	query := displayname.NewQuery(q.Query)
 	for _, e := range d.byFoldedName {
-		if e.Name > q.After && strings.Contains(e.Name, text) && (q.InvitedBy == "" || e.InvitedBy == q.InvitedBy) {
+		if e.Name > q.After && (q.InvitedBy == "" || e.InvitedBy == q.InvitedBy) && query.Matches(e.Name, e.Profile().Name) {
 			names = append(names, e.Name)
 		}
 	}
@@ -50,9 +50,18 @@ func (d *Directory) matchingNames(q comms.ListPeople) (names []string) {
 // profile returns what other users may know about the account.
 func (e *Entry) profile(forOperator bool) comms.Profile {
 	p := comms.Profile{User: e.Name, Operator: e.Operator, Bot: e.WebhookOnly}
+	shown := e.Profile()
+	p.Name, p.Picture = shown.Name, shown.Picture
 	if forOperator {
 		p.Registered, p.InvitedBy = e.Since, e.InvitedBy
 		p.Blocked, p.DeletionRequested = e.isBlocked(), e.DeletionRequested
 	}
 	return p
+}
+
+// IsReachable reports whether messages can reach a user: the name is an account that is not blocked, and does not exist
+// only for webhooks.
+func (d *Directory) IsReachable(user string) bool {
+	e, isAccount := d.Entry(user)
+	return isAccount && !e.isBlocked() && !e.WebhookOnly
 }

@@ -50,7 +50,8 @@ func (s *UserData) scanPartition(ctx context.Context, log roomlog.Log, user stri
 		if s.Facts = factsAboutUser(&room, user); len(s.Facts) > 0 || room.Name == accounts.Room {
 			s.Room = room.Name
 		}
-		if !comms.IsPersonal(room.Name) && !room.IsClosed() { // personal rooms hold only settings, and closed rooms no text
+		isOthers := comms.IsPersonal(room.Name) && room.Name != comms.PersonalRoom(user)
+		if !isOthers && !room.IsClosed() { // closed rooms hold no text
 			s.Next.Seq = 1
 			if err = s.readTopics(ctx, log, &room, user); err == nil {
 				err = s.readRecords(ctx, log, user, deadline)
@@ -85,7 +86,9 @@ func (s *UserData) readRecords(ctx context.Context, log roomlog.Log, user string
 		if err != nil {
 			return err
 		}
-		if r.User == user && !r.IsDeleted() {
+		_, hasFile := r.FileKey()
+		isSetting := comms.IsPersonal(s.Next.Room) && !hasFile // A file in a personal room is a profile picture.
+		if r.User == user && !r.IsDeleted() && !isSetting {
 			s.Room, s.Records = s.Next.Room, append(s.Records, *r)
 			size += len(r.Content)
 		}

@@ -1,0 +1,39 @@
+package atname
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+)
+
+func mentioned(text string) []string {
+	users := Candidates(text, func(user string) bool { return user != "nobody" })
+	return slices.DeleteFunc(users, func(user string) bool { return !Mentions(text, user) })
+}
+
+func TestOnlyExplicitMentionsCount(t *testing.T) {
+	for text, want := range map[string]string{
+		"ada, see this":                       "",
+		"@Ada, @bob-2 and (@ada). @nobody":    "ada bob-2",
+		"@adaさん 请@bob ＠cy":                    "ada bob cy",
+		"@ada님 ถึง@bob":                       "ada bob",
+		"ada@bob.org `@cy` https://e.org/@di": "",
+		"@josé":                               "",
+		"@ @@":                                "",
+	} {
+		if got := strings.Join(mentioned(text), " "); got != want {
+			t.Errorf("%q mentions %q, want %q", text, got, want)
+		}
+	}
+}
+
+func TestMentionsAreLimited(t *testing.T) {
+	var text strings.Builder
+	for i := range 2 * Max {
+		fmt.Fprintf(&text, "@nobody @user%d ", i)
+	}
+	if got := len(mentioned(text.String())); got != Max {
+		t.Errorf("got %d users, want %d", got, Max)
+	}
+}

@@ -1,0 +1,29 @@
+package room
+
+import (
+	"fmt"
+	"strings"
+
+	"positivity-exchange/comms"
+)
+
+// Addition returns the entry that adds the room of a comms.Call to the room list in this personal room. adds is false
+// if the list has the room already, or if the user does not want it.
+func (f *Facts) Addition(c comms.Call, accounts Inviters) (fact comms.Fact, adds bool) {
+	if f.Closed() || f.Set["notify."+c.Room] == "none" {
+		return fact, false
+	}
+	if comms.IsPrivate(c.Room) {
+		accepts, displaced := f.AcceptsInvitation(c.By, c.Room, accounts)
+		return comms.Fact{Key: comms.FactInvited + c.Room, Value: c.By}, accepts && displaced == ""
+	}
+	place := 1
+	for key := range f.Set {
+		if strings.HasPrefix(key, comms.FactJoined) {
+			place++
+		}
+	}
+	fact = comms.Fact{Key: comms.FactJoined + c.Room, Value: fmt.Sprintf("%d:%d", place, max(c.Seq, 1)-1)}
+	isListable := f.Set[fact.Key] == "left" || f.Set[fact.Key] == "" && !f.atSettingLimit(fact.Key)
+	return fact, isListable && f.Set[comms.FactIgnored+c.By] == ""
+}
