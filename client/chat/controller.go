@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"sync"
 	"time"
 
 	"positivity-exchange/client"
@@ -38,6 +39,9 @@ type Controller struct {
 	linked           linkedMessage
 	away             AwayReporter
 	peerAskedAt      time.Time // when State.Peer was last requested
+	typing           typingReports
+	peopleSearches   peopleSearches
+	startingGroup    sync.Mutex // held by the effect that finds or creates a group, so that a repeated command finds it
 }
 
 // core holds the data that the components of a Controller (history, read marks, persistence, search) share: the
@@ -163,6 +167,8 @@ func (c *Controller) Maintain() {
 	c.reads.syncReadMarks()
 	c.reads.requestReceipt()
 	c.updateStatus()
+	c.reportDraftChange()
+	c.maintainPeople()
 	c.persist.save(false) //nolint:errcheck // save displays errors itself
 	c.persist.storeRemoteState()
 }

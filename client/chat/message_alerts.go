@@ -34,7 +34,7 @@ func (c *Controller) shouldAlert(before state.State, m client.Message) (ring, sh
 	if before.Watches(r) || c.inQuietHours() {
 		return false, false
 	}
-	mention := before.Mentioned(m.Content) || before.NotifiedByHere(r, m.Record) || state.IsConversation(m.Room)
+	mention := before.Mentioned(m.Content) || before.NotifiedByHere(r, m.Record) || r.IsDirect()
 	if r.AlreadyNotified(m.Record, mention) {
 		return false, false
 	}

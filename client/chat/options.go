@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/people"
 	"positivity-exchange/client/profile"
 )
 
@@ -55,6 +56,9 @@ type Options struct {
 	// and must return an error when the connection ends. If it is nil, displayed messages count as read at once.
 	Ping func() error
 	TZ   string // the remote device's time zone; empty: that of this machine
+
+	// Profiles is a cache that the controllers of a gateway share. If it is nil, each login has its own.
+	Profiles *people.Cache
 
 	ReportsFocus bool                       // the front end reports window focus through SetFocus; otherwise an idle user counts as away
 	OmitJoins    bool                       // joins and leaves add no line to the conversation

@@ -9,6 +9,7 @@ import (
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/group"
 )
 
 // This file handles private rooms. All of a user's clients join the user's personal room, whose state entries (facts)
@@ -29,6 +30,7 @@ func (c *Controller) trimConversations(joined string) {
 func (c *Controller) joinPersonalRoom() {
 	c.st.Personal, c.reads = c.st.Personal.Remembered(), readMarks{core: c.core} // discard the previous login's data
 	c.pushFailure, c.joinedRooms = "", joinedRooms{}
+	c.resetPeople()
 	switch {
 	case !c.session.Own():
 		c.st.Personal = state.Personal{} // guests have no ignore list
@@ -132,7 +134,9 @@ func (c *Controller) applyPersonalRoomEvent(e client.Event) bool {
 	ReportIgnored(fact, c.Say)
 	if m.User != c.st.User && fact.Value != "" {
 		text := "sent you a direct message"
-		if room := fact.PrivateRoom(); !state.IsConversation(room) {
+		if room := fact.PrivateRoom(); group.HasName(room) {
+			text = "sent you a group message"
+		} else if !state.IsConversation(room) {
 			text = "invited you to " + c.st.Label(room)
 			c.Say("%s %s", m.User, text) // announce invitations only; a direct message is visible without a notice
 		}

@@ -47,6 +47,7 @@ type matches struct {
 	*state.Search
 	scope    Scope
 	text     string             // the text to highlight; equals State.Search while this query is active
+	resolved string             // the query, with a username in its from: filter
 	since    int64              // current limit on how far back to search, in Unix milliseconds; 0: no limit
 	cancel   context.CancelFunc // cancels the pending request; nil if there is none
 	delay    time.Duration      // wait before the next request
@@ -118,10 +119,26 @@ func (s *Search) startSearch(where Scope) {
 	if q.ForUser {
 		m.text, m.since = s.core.st.User, s.core.st.Now.Add(-RecentMentions).UnixMilli()
 	}
+	typed := q.Text
+	q.Text = s.resolvedQuery()
+	m.resolved = q.Text
 	if m.Search = s.core.st.Find(q, rooms); !m.Query.IsEmpty() {
-		m.text = q.Text
+		m.text = typed
 	}
 	s.matches, s.selected, s.drawn, s.core.st.Search = m, 0, state.Match{}, m.text
+}
+
+// resolvedQuery returns the query with a username in place of a display name in its from: filter.
+func (s *Search) resolvedQuery() string {
+	return s.core.st.ResolveAuthor(strings.TrimSpace(s.query.String()))
+}
+
+// resolveAuthor searches again if the directory has changed which user the from: filter names.
+func (s *Search) resolveAuthor() {
+	if s.matches != nil && s.matches.resolved != s.resolvedQuery() {
+		s.startSearch(s.matches.scope)
+		s.findMore()
+	}
 }
 
 // applyChange updates the matches after a message is edited or deleted.

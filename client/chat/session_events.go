@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"positivity-exchange/client"
-	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
 
@@ -21,6 +20,9 @@ func (c *Controller) Apply(e client.Event) {
 	before := *c.st
 	*c.st = c.st.Apply(e)
 	c.invitations.InviteIfAbsent(*c.st, e, c.effects, c.session.Invite)
+	FollowMembers(c.st, e, c.effects, c.session)
+	c.applyTyping(e)
+	ReportNonMembers(c.st, e, c.effects, c.session, c.Say)
 	switch e := e.(type) {
 	case client.Message:
 		c.deviceOutbox.acknowledge(e)
@@ -32,7 +34,7 @@ func (c *Controller) Apply(e client.Event) {
 			c.persist.savedAt = time.Time{}
 		}
 		c.emitMessageAlert(before, e)
-		if c.st.Mentioned(e.Content) || e.Fields.Here() || state.IsConversation(e.Room) {
+		if c.st.Mentioned(e.Content) || e.Fields.Here() || c.st.IsDirect(e.Room) {
 			c.reads.mentionedAt = c.opts.Now()
 		}
 	case client.RouterLink:

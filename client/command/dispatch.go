@@ -23,7 +23,10 @@ type Program interface {
 	Post(record client.Pending) bool
 	Open(room string) bool            // makes the room active, joining it if necessary
 	Write(record client.Pending) bool // opens a direct conversation and posts the record there
-	SaveFile(seq uint64) bool         // downloads the file of a message in the active room
+	// StartGroup opens the group with these sorted members, which the state does not have, and posts first there
+	// unless its content is blank.
+	StartGroup(members []string, first client.Pending) bool
+	SaveFile(seq uint64) bool // downloads the file of a message in the active room
 	// Upload shares a file in the active room, as a reply unless replyTo is zero.
 	Upload(path string, replyTo comms.Answer) bool
 	Leave(room string)

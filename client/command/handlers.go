@@ -36,6 +36,8 @@ func handlers() map[string]handler {
 		"retry":          {run: fullScreenOnly(func(s Screen, _ string) bool { return s.Retry() })},
 		"discard":        {run: fullScreenOnly(runDiscard)},
 		"dm":             {complete: completeRecipient, run: runMsg},
+		"people":         {run: infallible(runPeople)},
+		"profile":        {complete: completeProfile, run: runProfile},
 		"private":        {run: runPrivate},
 		"invite":         {run: runInvite},
 		"invite-code":    {run: fullScreenOnly(Screen.Newcomer)},

@@ -1,11 +1,13 @@
 package command
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/sahilm/fuzzy"
 
 	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
 )
 
@@ -37,8 +39,28 @@ func Choices(s state.State) []state.Choice {
 		return matchingChoices(query, append(commandChoices(), userChoices(s)...), "")
 	default:
 		all := append(roomChoices(s), commandChoices()...)
-		return matchingChoices(query, append(all, userChoices(s)...), "#/")
+		return withNamedUsers(s, query, matchingChoices(query, append(all, userChoices(s)...), "#/"))
 	}
+}
+
+// withNamedUsers appends to choices the further users whose username or display name matches query, and describes all
+// users by their display names.
+func withNamedUsers(s state.State, query string, choices []state.Choice) []state.Choice {
+	listed := map[string]int{} // index in choices by username
+	for i, c := range choices {
+		if c.Room == "" {
+			listed[c.Name] = i
+		}
+	}
+	users := s.MatchUsers(s.KnownUsers(), query)
+	for _, user := range users[:min(len(users), people.MaxFound)] {
+		i, isListed := listed[user]
+		if !isListed {
+			i, choices = len(choices), append(choices, state.Choice{Name: user})
+		}
+		choices[i].About = cmp.Or(s.Profiles.Get(user).Name, choices[i].About)
+	}
+	return choices
 }
 
 // matchingChoices returns the choices that fuzzily match query, best first. Leading characters that are in

@@ -2,24 +2,43 @@ package command
 
 import (
 	"context"
+	"fmt"
+	"slices"
 	"strings"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/command/syntax"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/group"
 )
 
-// runMsg implements /dm. It opens a direct conversation and sends the text there, or posts it to a #ROOM.
+// runMsg implements /dm. It opens a direct conversation or a group and sends the text there, or posts it to a #ROOM.
 func runMsg(p Program, line syntax.Parsed) bool {
 	if line.Room != "" || strings.HasPrefix(line.Args, "#") {
 		return runMsgRoom(p, line)
 	}
-	name, text, _ := strings.Cut(line.Args, " ")
-	room := comms.Conversation(p.State().User, normalizeUser(name))
-	if comms.CheckRoomName(room) != nil {
-		p.Say("usage: /dm NAME [TEXT] for another user, or /dm #ROOM TEXT")
+	st := p.State()
+	list, text, _ := strings.Cut(line.Args, " ")
+	var others state.Names
+	for name := range strings.SplitSeq(list, ",") {
+		others = others.With(normalizeUser(name))
+	}
+	others = others.Without(st.User)
+	if len(others) == 0 || slices.ContainsFunc(others, func(user string) bool { return comms.CheckOwnName(user) != nil }) {
+		p.Say("usage: /dm NAME [TEXT], /dm NAME,NAME [TEXT] or /dm #ROOM TEXT")
 		return false
+	}
+	room := comms.Conversation(st.User, others[0])
+	if len(others) > 1 {
+		members, err := group.Normalize(st.User, others)
+		if err != nil {
+			p.Say("%v", err)
+			return false
+		}
+		if room = st.GroupOf(members); room == "" {
+			return p.StartGroup(members, newMessage("", text))
+		}
 	}
 	if comms.IsBlank(text) {
 		return p.Open(room)
@@ -58,7 +77,7 @@ func runPrivate(p Program, line syntax.Parsed) bool {
 	return p.Create(comms.NewPrivateRoom(line.Room), line.Text)
 }
 
-// runInvite implements /invite, which invites users to the active private room.
+// runInvite implements /invite, which adds users to the active room.
 func runInvite(p Program, line syntax.Parsed) bool {
 	s, names := p.State(), strings.FieldsFunc(line.Args, func(r rune) bool { return r == ' ' || r == ',' })
 	for i, name := range names {
@@ -74,10 +93,11 @@ func runInvite(p Program, line syntax.Parsed) bool {
 		return true
 	case len(names) == 0:
 		p.Say("usage: /invite NAME ...")
+	case s.IsDirect(s.Active):
+		p.Say("cannot add users to a conversation; /dm %s starts a group", strings.Join(slices.Concat(s.Recipients(s.Active), names), ","))
 	case !comms.IsPrivate(s.Active):
-		p.Say("%s is public, so %s can join without an invitation", s.Label(s.Active), strings.Join(names, " and "))
-	case state.IsConversation(s.Active):
-		p.Say("cannot invite users to a direct conversation; /private ROOM creates a private room")
+		addToPublicRoom(p, names, s.Active)
+		return true
 	default:
 		for _, name := range names {
 			invite(p, name, s.Active)
@@ -91,6 +111,22 @@ func runInvite(p Program, line syntax.Parsed) bool {
 func invite(p Program, user, room string) {
 	p.Query(QueryOptions{Timeout: RequestTimeout}, func(ctx context.Context, s *client.Session) (Lines, error) {
 		return nil, s.Invite(ctx, user, room)
+	})
+}
+
+// addToPublicRoom adds a public room to the room lists of users. It stops at the first failure.
+func addToPublicRoom(p Program, users []string, room string) {
+	p.Query(QueryOptions{Notice: true}, func(ctx context.Context, s *client.Session) (Lines, error) {
+		for i, user := range users {
+			err := s.Invite(ctx, user, room)
+			if err != nil && i > 0 {
+				err = fmt.Errorf("added only %s: %v", strings.Join(users[:i], ", "), err)
+			}
+			if err != nil {
+				return nil, err
+			}
+		}
+		return oneLine("added " + strings.Join(users, ", ") + " to #" + room), nil
 	})
 }
 
@@ -116,13 +152,11 @@ func runIgnore(value string) func(Program, syntax.Parsed) bool {
 	}
 }
 
-// completeRecipient completes the first argument of /dm: users who share a room, then rooms.
+// completeRecipient completes the first argument of /dm: users, then rooms.
 func completeRecipient(s state.State, word string) (list []string) {
 	if !strings.HasPrefix(word, "#") {
-		for _, c := range userChoices(s) {
-			if c.Name != s.User && strings.HasPrefix(c.Name, strings.TrimPrefix(word, "@")) {
-				list = append(list, c.Name+" ")
-			}
+		for _, user := range s.MatchUsers(s.KnownUsers(), word) {
+			list = append(list, user+" ")
 		}
 	}
 	return append(list, completeHashRoom(s, word)...)

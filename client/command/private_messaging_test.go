@@ -124,8 +124,8 @@ func TestNamesInCommandsIgnoreCase(t *testing.T) {
 		"/msg @Bob":             " opens ada+bob",
 		"/msg #Rust hello":      " says you are not in #rust",
 		"/invite Bob, Mia":      " invites bob invites mia",
-		"/msg Mr.Bob are you?":  " says usage: /dm NAME [TEXT] for another user, or /dm #ROOM TEXT",
-		"/msg ADA to myself ;)": " says usage: /dm NAME [TEXT] for another user, or /dm #ROOM TEXT",
+		"/msg Mr.Bob are you?":  " says usage: /dm NAME [TEXT], /dm NAME,NAME [TEXT] or /dm #ROOM TEXT",
+		"/msg ADA to myself ;)": " says usage: /dm NAME [TEXT], /dm NAME,NAME [TEXT] or /dm #ROOM TEXT",
 	} {
 		p := &recordingProgram{t: t, st: s}
 		if Run(p, typed); p.did != want {

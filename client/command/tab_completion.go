@@ -12,9 +12,6 @@ import (
 	"positivity-exchange/client/state"
 )
 
-// recentLines is how many lines are searched for recent authors when completing a name.
-const recentLines = 200
-
 // Complete completes the word before the cursor: a command after '/', a room after '#', an emoji after ':', and
 // otherwise a user name. Repeated calls cycle through the candidates, forward if by is 1 and backward from the last
 // if it is -1.
@@ -54,6 +51,10 @@ func candidates(s state.State, word, before string) []string {
 		return completeRoom(s, s.Rooms, word, " ")
 	case word[0] == ':' && len(word) > 1:
 		return markup.CompleteEmoji(word)
+	case word[0] == '@':
+		return withAffixes("@", s.MatchUsers(s.KnownUsers(), word), " ")
+	case isUserArgument(before):
+		return withAffixes("", s.MatchUsers(s.KnownUsers(), word), " ")
 	default:
 		return completeUser(s, word, first)
 	}
@@ -80,12 +81,12 @@ func completeCommand(word string) (list []string) {
 }
 
 // completeRoom returns the titles of the rooms that start with word, each followed by end. They have a '#' if word
-// does. A direct conversation is returned under its full name and never has a '#'.
+// does. A direct conversation or a group is returned under its full name and never has a '#'.
 func completeRoom(s state.State, rooms []*state.Room, word, end string) (list []string) {
 	sign := word[:len(word)-len(syntax.RoomName(word))]
 	for _, r := range rooms {
 		name := r.Name
-		if !state.IsConversation(name) {
+		if !r.IsDirect() {
 			name = sign + s.RoomTitle(name)
 		}
 		if strings.HasPrefix(name, word) {
@@ -138,33 +139,20 @@ func completeEdit(s state.State, word string) []string {
 	return candidates(s, word, " ")
 }
 
-// completeUser returns the active room's users whose names start with word. Recent authors come first, newest at the
-// top and including those who have left, followed by the other participants in alphabetical order. A name at the
-// start of a message gets a colon.
-func completeUser(s state.State, word string, first bool) (list []string) {
-	r := s.Current()
-	name, mention := strings.CutPrefix(word, "@")
-	at, end := "", " "
-	switch {
-	case mention:
-		at = "@"
-	case first:
-		end = ": "
+// completeUser returns the active room's users whose usernames start with word. A name at the start of a message gets a
+// colon.
+func completeUser(s state.State, word string, first bool) []string {
+	users := slices.DeleteFunc(s.RoomUsers(), func(user string) bool { return !strings.HasPrefix(user, word) })
+	if first {
+		return withAffixes("", users, ": ")
 	}
-	seen := map[string]bool{s.User: true}
-	add := func(u string) {
-		if !seen[u] && strings.HasPrefix(u, name) {
-			list = append(list, at+u+end)
-		}
-		seen[u] = true
-	}
-	for i := len(r.Lines) - 1; i >= max(0, len(r.Lines)-recentLines); i-- {
-		if u := r.Lines[i].User; u != "" {
-			add(u)
-		}
-	}
-	for _, u := range r.People() {
-		add(u)
+	return withAffixes("", users, " ")
+}
+
+// withAffixes returns each of words between prefix and suffix.
+func withAffixes(prefix string, words []string, suffix string) (list []string) {
+	for _, word := range words {
+		list = append(list, prefix+word+suffix)
 	}
 	return list
 }

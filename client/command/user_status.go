@@ -27,7 +27,14 @@ func runWhois(p Program, line syntax.Parsed) bool {
 	}
 	p.Query(QueryOptions{}, func(ctx context.Context, s *client.Session) (Lines, error) {
 		status, err := s.Whois(ctx, user)
-		return oneLine(user + " is " + status), err
+		if err != nil {
+			return nil, err
+		}
+		lines := []string{user + " is " + status}
+		if found, _ := st.Profiles.Fetch(ctx, s, user); len(found) > 0 && found[0].Name != "" { // Older servers have no names.
+			lines = append(lines, Named(user, found[0].Name))
+		}
+		return func(state.State) []string { return lines }, nil
 	})
 	return true
 }

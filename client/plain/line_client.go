@@ -237,6 +237,10 @@ func (p *lineClient) apply(e client.Event) {
 	before := p.st
 	p.st = p.st.Apply(e)
 	p.invitations.InviteIfAbsent(p.st, e, &p.effects, p.Session.Invite)
+	chat.FollowMembers(&p.st, e, &p.effects, p.Session)
+	if !p.Script {
+		chat.ReportNonMembers(&p.st, e, &p.effects, p.Session, p.Say)
+	}
 	p.outage.Observe(e)
 	switch e := e.(type) {
 	case client.Joined:

@@ -83,8 +83,7 @@ func (p *lineClient) joinListedRoom(room string, after *comms.Position) {
 
 // Write switches to a direct conversation, and posts a record there once it is joined.
 func (p *lineClient) Write(record client.Pending) bool {
-	if !p.Session.Own() {
-		p.Say("%s", chat.AccountRequiredText(cmp.Or(p.RegisterHint, "px user register "+p.st.User)))
+	if !p.maySendDirectMessage() {
 		return false
 	}
 	if r := p.st.Room(record.Room); r != nil && r.In() {
@@ -103,7 +102,12 @@ func (p *lineClient) postDeferred() {
 	if first == nil || first.Room != p.st.Active {
 		return
 	}
-	p.deferredPost, p.invitations[first.Room] = nil, true
+	p.deferredPost = nil
+	if !state.IsConversation(first.Room) { // A group's shard invites the other members.
+		p.Post(*first)
+		return
+	}
+	p.invitations[first.Room] = true
 	user := comms.RoomTitle(first.Room, p.st.User)
 	p.request(func(ctx context.Context) func() {
 		err := p.Session.Invite(ctx, user, first.Room)
@@ -114,4 +118,37 @@ func (p *lineClient) postDeferred() {
 			p.Post(*first)
 		}
 	})
+}
+
+// StartGroup finds or creates a group, switches to it, and posts first there.
+func (p *lineClient) StartGroup(members []string, first client.Pending) bool {
+	if !p.maySendDirectMessage() {
+		return false
+	}
+	p.request(func(ctx context.Context) func() {
+		room, err := chat.StartGroup(ctx, p.Session, members)
+		return func() {
+			switch {
+			case err != nil && p.Script: // The script's next lines must not go to the previous room.
+				p.endScript(p.st.Active, err)
+			case err != nil:
+				p.Say("%s", chat.ErrorText(err))
+			case comms.IsBlank(first.Content):
+				p.st = p.st.WithMembers(room, members)
+				p.Open(room)
+			default:
+				p.st, first.Room = p.st.WithMembers(room, members), room
+				p.Write(first)
+			}
+		}
+	})
+	return true
+}
+
+// maySendDirectMessage reports whether the user may send direct messages. If not, it prints the reason.
+func (p *lineClient) maySendDirectMessage() bool {
+	if !p.Session.Own() {
+		p.Say("%s", chat.AccountRequiredText(cmp.Or(p.RegisterHint, "px user register "+p.st.User)))
+	}
+	return p.Session.Own()
 }

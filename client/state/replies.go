@@ -86,7 +86,7 @@ func (s State) ReplyTarget(seq uint64) (original Line, refused string) {
 // the other user. It returns the zero Line if none is loaded.
 func (s State) lastAddressedToUser() Line {
 	for _, l := range slices.Backward(s.Current().Lines) {
-		if !l.Mine && l.IsMessage() && !s.Personal.Ignores(l.User) && (IsConversation(s.Active) || s.Mentioned(l.Content)) {
+		if !l.Mine && l.IsMessage() && !s.Personal.Ignores(l.User) && (s.IsDirect(s.Active) || s.Mentioned(l.Content)) {
 			return l
 		}
 	}

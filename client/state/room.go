@@ -27,6 +27,8 @@ type Room struct {
 
 	CommandAt uint64 // newest sequence number when the user began typing the command in Draft; 0 if unknown
 
+	Group Group
+
 	Membership
 	Participants
 	Topic

@@ -20,27 +20,34 @@ func (s State) ListTitle(room string) string {
 	switch {
 	case !comms.IsPrivate(room):
 		return room
-	case IsConversation(room):
+	case s.Recipients(room) != nil:
 		return s.RoomTitle(room)
 	}
 	return "[" + s.RoomTitle(room) + "]"
 }
 
-// Label returns a room's name as users type it: its RoomTitle, with a '#' unless it is a direct conversation.
+// Label returns a room's name as users type it: its RoomTitle, with a '#' unless it is a direct conversation or a
+// group.
 func (s State) Label(room string) string {
-	if IsConversation(room) {
+	if s.Recipients(room) != nil {
 		return s.RoomTitle(room)
 	}
 	return "#" + s.RoomTitle(room)
 }
 
-// RoomTitle returns a room's short name: general, board for a private room, or the other user's name for a direct
-// conversation. If another room has the same title, a private room gets its full name, so that it cannot be
+// RoomTitle returns a room's short name: general, board for a private room, or the other users' names for a direct
+// conversation or a group. If another room has the same title, a private room gets its full name, so that it cannot be
 // impersonated.
 func (s State) RoomTitle(room string) string {
 	title := comms.RoomTitle(room, s.User)
 	if title == room || IsConversation(room) {
 		return title
+	}
+	switch others := s.Recipients(room); {
+	case len(others) == 1: // The other members were deleted. The group must not look like a direct conversation.
+		return others[0] + " (group)"
+	case len(others) > 1:
+		return strings.Join(others, ", ")
 	}
 	for _, r := range s.Rooms {
 		if r.Name != room && s.hasTitle(r.Name, title) {
@@ -79,8 +86,8 @@ func (s State) ReopenCommand(room string) string {
 
 // LeftNotice returns the notice shown after leaving a room.
 func (s State) LeftNotice(room string) string {
-	if IsConversation(room) {
-		return "your conversation with " + comms.RoomTitle(room, s.User) + " is closed"
+	if s.Recipients(room) != nil {
+		return "your conversation with " + s.RoomTitle(room) + " is closed"
 	}
 	return "you have left " + s.Label(room)
 }

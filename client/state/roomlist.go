@@ -60,7 +60,7 @@ func (l RoomList) manualOrder() []*Room {
 		return mine
 	}
 	at := len(mine)
-	if !IsConversation(open.Name) {
+	if !open.IsDirect() {
 		at = firstDirect(mine)
 	}
 	return slices.Insert(mine, at, open)
@@ -133,7 +133,7 @@ func (r *Room) listSection() int {
 	switch {
 	case r.Place == 0:
 		return 2
-	case IsConversation(r.Name):
+	case r.IsDirect():
 		return 1
 	}
 	return 0
@@ -144,7 +144,7 @@ func (l RoomList) FirstDirect() int { return firstDirect(l.Mine()) }
 
 // firstDirect returns the index of the first direct conversation, or len(rooms) if there is none.
 func firstDirect(rooms []*Room) int {
-	if i := slices.IndexFunc(rooms, func(r *Room) bool { return IsConversation(r.Name) }); i >= 0 {
+	if i := slices.IndexFunc(rooms, func(r *Room) bool { return r.IsDirect() }); i >= 0 {
 		return i
 	}
 	return len(rooms)

@@ -36,7 +36,7 @@ func (s State) Move(to int) State {
 	}
 	list = slices.Delete(list, at, at+1)
 	first, last := 0, firstDirect(list)
-	if IsConversation(open.Name) {
+	if open.IsDirect() {
 		first, last = last, len(list)
 	}
 	list = slices.Insert(list, max(first, min(to-1, last)), open)

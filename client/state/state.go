@@ -6,6 +6,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/internal/lineedit"
+	"positivity-exchange/client/people"
 	"positivity-exchange/comms"
 )
 
@@ -54,6 +55,9 @@ type State struct {
 	RoomList
 	Personal Personal
 	Peer     PeerStatus
+	Typists  []Typist
+	Profiles *people.Cache // display names and pictures; shared, and changed in place
+	Found    Names         // the users that the last search of the directory has found
 	Login
 	Typed
 }

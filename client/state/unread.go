@@ -121,7 +121,7 @@ func (r *Room) trackMentionOrHere(rec comms.Record, s State, here bool) {
 		r.Calls = r.Calls.Add(rec.Seq, rec.Seq)
 	}
 	at, known := slices.BinarySearchFunc(r.ForYou, rec.Seq, func(l Line, seq uint64) int { return cmp.Compare(l.Seq, seq) })
-	if !known && (mentioned || IsConversation(r.Name)) {
+	if !known && (mentioned || r.IsDirect() && !r.listsMember(Line{Record: rec})) {
 		r.ForYou = slices.Insert(slices.Clone(r.ForYou), at, recordLine(rec, false, s.Now))
 		r.ForYou = r.ForYou[max(0, len(r.ForYou)-maxForYou):]
 	}
@@ -131,7 +131,7 @@ func (r *Room) trackMentionOrHere(rec comms.Record, s State, here bool) {
 // before their content is known, but these do not count: an edit, deletion or reaction, a deleted message, a later part
 // of a multipart message, an ignored user's message, and the user's own message from an earlier run or another device.
 func (r *Room) correctMissedCount(l Line, p Personal) {
-	if l.Mine || l.Fields.ChangesMessages() || l.isDeleted() || isLaterPart(l.ID) || p.Hides(l) {
+	if l.Mine || l.Fields.ChangesMessages() || l.isDeleted() || isLaterPart(l.ID) || p.Hides(l) || r.listsMember(l) {
 		r.uncount(l.Seq)
 	}
 }
@@ -249,7 +249,7 @@ func (s State) Mentioned(text string) bool {
 // ForUser counts the room's messages that are addressed to the user: mentions, or all unread messages in an unmuted
 // direct conversation.
 func (r *Room) ForUser() int {
-	if IsConversation(r.Name) && r.Level != NotifyNone {
+	if r.IsDirect() && r.Level != NotifyNone {
 		return max(r.Mentions(), r.Unread())
 	}
 	return r.Mentions()

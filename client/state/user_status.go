@@ -6,13 +6,15 @@ type PeerStatus struct {
 	Status string // see comms.UserStatus; "" if unknown
 }
 
-// Subtitle returns the text next to a room's name: its topic, after the other user's status in a direct conversation.
+// Subtitle returns the text next to a room's name: its topic, after the typing indicator or the other user's status in
+// a direct conversation.
 func (s State) Subtitle(r *Room) string {
-	switch {
-	case s.Peer.Room != r.Name || s.Peer.Status == "":
-		return r.Description
-	case r.Description == "":
-		return s.Peer.Status
+	status := s.typingText(r.Name)
+	if status == "" && s.Peer.Room == r.Name {
+		status = s.Peer.Status
 	}
-	return s.Peer.Status + " · " + r.Description
+	if status == "" || r.Description == "" {
+		return status + r.Description
+	}
+	return status + " · " + r.Description
 }

@@ -76,8 +76,8 @@ func TestCommandsKeepTheScrollPosition(t *testing.T) {
 	for _, c := range []struct{ line, stays, notice string }{
 		{"/copy", "", "1 copied"},
 		{"/copy x", "/copy x", "/copy requires a message count, as in /copy 3"},
-		{"/msg", "/msg", "usage: /dm NAME [TEXT] for another user, or /dm #ROOM TEXT"},
-		{"/msg ada a secret", "/msg ada a secret", "usage: /dm NAME [TEXT] for another user, or /dm #ROOM TEXT"},
+		{"/msg", "/msg", "usage: /dm NAME [TEXT], /dm NAME,NAME [TEXT] or /dm #ROOM TEXT"},
+		{"/msg ada a secret", "/msg ada a secret", "usage: /dm NAME [TEXT], /dm NAME,NAME [TEXT] or /dm #ROOM TEXT"},
 		{"/msg #tea a long text", "/msg #tea a long text", "you are not in #tea: /join it first"},
 		{"/notify xx", "/notify xx", "usage: /notify all, mentions or none"},
 		{"/names tea", "/names tea", "you are not in #tea"},

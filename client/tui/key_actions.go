@@ -131,6 +131,9 @@ func completeAction(by int) func(*app) {
 			return
 		}
 		a.editFocusedInput(func(in lineedit.Input) lineedit.Input { return command.Complete(a.st, in, by) })
+		if named := command.NameBefore(a.st, a.st.Current().Draft.Before()); named != "" {
+			a.Say("%s", named)
+		}
 	}
 }
 

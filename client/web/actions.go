@@ -4,7 +4,6 @@ import (
 	"strings"
 
 	"positivity-exchange/client/chat"
-	"positivity-exchange/client/command"
 	"positivity-exchange/client/state"
 )
 
@@ -53,8 +52,16 @@ func (s *session) act(a action) (changed bool) {
 		if strings.ContainsAny(a.Text, "#/") {
 			s.chat.RefreshRooms()
 		}
-		word, list := command.Completions(s.st, a.Text)
-		s.next.Completions = &completions{a.Text, word, list[:min(len(list), maxCompletions)]}
+		s.complete(a.Text)
+	case "typing":
+		if a.Room == s.st.Active {
+			s.chat.ReportTyping()
+		}
+	case "pick":
+		s.pick(a.Text)
+	case "unpick":
+		s.unpick(a.Text)
+	case "refresh": // The page has changed the user's picture.
 	case "panel":
 		s.setPanel(panelState{a.Panel, a.Text, a.Seq})
 	case "more":

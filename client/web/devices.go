@@ -12,6 +12,7 @@ import (
 // accountPanel lists the user's devices.
 type accountPanel struct {
 	User    string
+	Face    face
 	Guest   bool
 	Devices []device
 }
@@ -22,7 +23,7 @@ type device struct {
 }
 
 func (s *session) accountPanel() accountPanel {
-	p := accountPanel{User: s.st.User, Guest: !s.chat.Session().Own()}
+	p := accountPanel{User: s.st.User, Face: s.face(s.st.User), Guest: !s.chat.Session().Own()}
 	for _, d := range s.panel.devices {
 		one := device{Name: oneLine(d.Name), Current: d.Asks}
 		if d.Added != 0 {

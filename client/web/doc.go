@@ -14,6 +14,7 @@
 //	rows.go                  how a message is shown
 //	scroll.go                the window of rows around the visible ones
 //	panels.go, devices.go    dialogs, which are rendered only while they are open
+//	people.go, pictures.go   profiles, and the dialogs that list or choose users
 //	switcher.go              finding a room or user by name
 //	templates/, static/      markup, styles and JavaScript modules; start with static/px.js
 //	protocol.js              the types of protocol.go, for scripts/check-js

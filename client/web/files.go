@@ -34,6 +34,8 @@ const (
 	sniffLength = 512
 	// filePolicy keeps a file from running scripts or loading anything, even if a browser renders it.
 	filePolicy = "default-src 'none'; frame-ancestors 'none'; sandbox"
+
+	notSignedIn = "You are not signed in. Open px in this browser, then try again."
 )
 
 // fileAccess is the part of a session that HTTP requests may use.
@@ -86,27 +88,34 @@ func newAttachment(room, user string, seq uint64, file comms.File) *attachment {
 	}
 }
 
+// clustersOf returns the cluster sessions of the pages that the request's browser has open.
+func (h *Handler) clustersOf(r *http.Request) (clusters []*client.Session) {
+	browser := keyOf(h.cookieOf(r))
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for key, s := range h.sessions {
+		if key.browser != browser {
+			continue
+		}
+		if cluster := s.files.cluster.Load(); cluster != nil {
+			clusters = append(clusters, cluster)
+		}
+	}
+	return clusters
+}
+
 // accessFor returns the cluster session of a page that the request's browser has open as the user in the URL. If there
 // is none, it responds with an error and returns nil.
 func (h *Handler) accessFor(w http.ResponseWriter, r *http.Request) *client.Session {
-	browser := keyOf(h.cookieOf(r))
-	var pages []*fileAccess
-	h.mu.Lock()
-	for key, s := range h.sessions {
-		if key.browser == browser {
-			pages = append(pages, &s.files)
-		}
-	}
-	h.mu.Unlock()
-	for _, page := range pages {
-		if cluster := page.cluster.Load(); cluster != nil && cluster.User() == r.URL.Query().Get("user") {
+	for _, cluster := range h.clustersOf(r) {
+		if cluster.User() == r.URL.Query().Get("user") {
 			if h.opts.Transferring != nil {
 				h.opts.Transferring(r)
 			}
 			return cluster
 		}
 	}
-	http.Error(w, "You are not signed in. Open px in this browser, then try again.", http.StatusForbidden)
+	http.Error(w, notSignedIn, http.StatusForbidden)
 	return nil
 }
 

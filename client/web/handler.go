@@ -14,6 +14,7 @@ import (
 	"github.com/coder/websocket"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/people"
 	"positivity-exchange/comms"
 )
 
@@ -58,6 +59,8 @@ type Handler struct {
 	assets    assets
 	templates *template.Template
 	rows      rowCache
+	profiles  people.Cache
+	pictures  pictureCache
 	seed      maphash.Seed // for the inputs of rows
 	uploads   uploadCounter
 	logins    loginTurns
@@ -90,6 +93,9 @@ func NewHandler(opts Options) (h *Handler, err error) {
 	mux.HandleFunc("GET /live", h.serveSocket)
 	mux.HandleFunc("POST /files/{room}", h.serveUpload)
 	mux.HandleFunc("GET /files/{room}/{seq}", h.serveDownload)
+	mux.HandleFunc("GET /pictures/{user}/{hash}", h.servePicture)
+	mux.HandleFunc("POST /picture", h.servePictureUpload)
+	mux.HandleFunc("POST /username", h.serveUsername)
 	mux.HandleFunc("POST /signin", h.serveSignIn)
 	mux.HandleFunc("POST /signout", h.serveSignOut)
 	h.routes = mux

@@ -27,6 +27,7 @@ var searchPanels = []string{chat.InRoom: "search", chat.Everywhere: "find", chat
 // panel is the open dialog, with the data that was fetched for it.
 type panel struct {
 	panelState
+	people   peopleState
 	facts    []comms.Fact   // settings of the active room
 	operator bool           // the user has the operator role
 	devices  []comms.Device // nil until loaded
@@ -56,11 +57,12 @@ func (s *session) setPanel(p panelState) {
 		return
 	}
 	s.panel, s.sent.panel = panel{panelState: p}, "" // the page empties the dialog
+	s.chat.ForgetPeople()
 	switch p.Name {
 	case "rooms", "direct":
 		s.chat.RefreshRooms()
 		s.switcher.accounts = nil
-	case "room", "people", "user", "message":
+	case "room", "people", "user", "profile", "message", "add":
 		room, session := s.st.Active, s.chat.Session()
 		s.loadPanel(func(ctx context.Context) (func(), error) {
 			facts, err := session.Facts(ctx, room)
@@ -105,8 +107,14 @@ func (s *session) renderPanel() (html string) {
 		html = s.html("panel-room", s.roomPanel())
 	case "people":
 		html = s.html("panel-people", s.peoplePanel())
-	case "user":
-		html = s.html("panel-user", s.person(oneLine(s.panel.Text)))
+	case "user", "profile":
+		html = s.html("panel-profile", s.profilePanel())
+	case "edit-profile":
+		html = s.html("panel-edit-profile", s.face(s.st.User))
+	case "directory":
+		html = s.html("panel-directory", s.peopleList())
+	case "group", "add":
+		html = s.html("panel-pick", s.peopleList())
 	case "message":
 		html = s.html("panel-message", s.messagePanel())
 	case "account":
@@ -201,18 +209,21 @@ type roomPanel struct {
 	roomItem
 	Notify, Speak, Slow string
 	Owner, CanSetTopic  bool
+	Direct, CanAdd      bool
 }
 
 func (s *session) roomPanel() roomPanel {
 	r := s.st.Current()
 	p := roomPanel{roomItem: s.roomItem(r), Notify: r.Level, Speak: s.setting(comms.FactGuests), Slow: s.setting(comms.FactSlow), Owner: s.isOwner()}
 	p.Topic, p.CanSetTopic = oneLine(r.Description), p.Owner || s.setting(comms.FactTopics) == ""
+	p.Direct, p.CanAdd = r.IsDirect(), s.canAdd()
 	return p
 }
 
 // person is a user in relation to the active room.
 type person struct {
 	Name, Role           string
+	Face                 face
 	Conversation         string // the direct conversation with this user
 	Me, Ignored, Private bool
 	Moderate             bool // the user who is looking may moderate this one
@@ -220,32 +231,37 @@ type person struct {
 
 func (s *session) person(name string) person {
 	if comms.CheckUserName(name) != nil {
-		return person{Name: name, Me: true} // offers no commands
+		return person{Name: name, Face: face{User: name}, Me: true} // offers no commands
 	}
 	return person{
 		Name: name, Role: s.setting(comms.FactRole + name), Me: name == s.st.User, Ignored: s.st.Personal.Ignores(name),
 		Private: comms.IsPrivate(s.st.Active), Moderate: s.isOwner() && name != s.st.User,
-		Conversation: comms.Conversation(s.st.User, name),
+		Conversation: comms.Conversation(s.st.User, name), Face: s.face(name),
 	}
 }
 
 // peoplePanel lists the users who are present, followed by the absent ones who have a role.
-func (s *session) peoplePanel() (lists [2][]person) {
+type peoplePanel struct {
+	Present, Absent []person
+	CanAdd          bool
+}
+
+func (s *session) peoplePanel() peoplePanel {
 	r := s.st.Current()
-	add := func(list int, name string) {
-		if chat.HasWords(s.panel.Text, name) && len(lists[list]) < maxListed {
-			lists[list] = append(lists[list], s.person(oneLine(name)))
+	list := func(names []string) (people []person) {
+		names = s.st.MatchUsers(names, s.panel.Text)
+		for _, name := range names[:min(len(names), maxListed)] {
+			people = append(people, s.person(oneLine(name)))
 		}
+		return people
 	}
-	for _, name := range r.People() {
-		add(0, name)
-	}
+	var absent []string
 	for _, fact := range s.panel.facts {
 		if name, isRole := strings.CutPrefix(fact.Key, comms.FactRole); isRole && !r.Users.Has(name) {
-			add(1, name)
+			absent = append(absent, name)
 		}
 	}
-	return lists
+	return peoplePanel{Present: list(r.Users), Absent: list(absent), CanAdd: s.canAdd() && s.panel.Text == ""}
 }
 
 // messagePanel has the actions for a message.

@@ -72,10 +72,12 @@ type frame struct {
 
 // pageState is what the script needs besides HTML.
 type pageState struct {
-	User  string `json:"user"` // empty while the login form is shown
-	Error string `json:"error"`
-	Busy  bool   `json:"busy"`  // a login is in progress
-	Taken bool   `json:"taken"` // the login requires a code
+	User    string `json:"user"`    // empty while the login form is shown
+	Name    string `json:"name"`    // the user's display name, if any
+	Picture string `json:"picture"` // URL of the user's picture, if any
+	Error   string `json:"error"`
+	Busy    bool   `json:"busy"`  // a login is in progress
+	Taken   bool   `json:"taken"` // the login requires a code
 
 	// Choice is the last action.Choice that the server has applied. The page changes rooms without waiting, and ignores
 	// Room, Last, the rows and the header until the server has caught up.
@@ -129,7 +131,8 @@ type alert struct {
 
 // completions are the candidates for the last Word of Text.
 type completions struct {
-	Text string   `json:"text"`
-	Word string   `json:"word"`
-	List []string `json:"list"`
+	Text  string   `json:"text"`
+	Word  string   `json:"word"`
+	List  []string `json:"list"`
+	Names []string `json:"names"` // the display name for each entry of List, or ""
 }

@@ -3,6 +3,8 @@
 /**
  * @typedef {object} PageState
  * @property {string} user
+ * @property {string} name
+ * @property {string} picture
  * @property {string} error
  * @property {boolean} busy
  * @property {boolean} taken
@@ -20,7 +22,7 @@
 /** @typedef {{room: string, label: string}} RoomLink */
 /** @typedef {RoomLink & {seq: number, title: string, text: string}} Alert */
 /** @typedef {{number: number, to: 'end' | 'opened' | 'resume' | 'show', seq: number}} ScrollRequest */
-/** @typedef {{text: string, word: string, list: string[] | null}} Completions */
+/** @typedef {{text: string, word: string, list: string[] | null, names: string[]}} Completions */
 /** @typedef {{user: string, seq: number}} Reply */
 
 /**

@@ -32,6 +32,7 @@ type sentState struct {
 	page     pageState
 	last     uint64
 	marks    string
+	profiles uint64 // people.Cache.Version
 	header   roomItem
 	rooms    []roomItem
 	panel    string // HTML
@@ -96,7 +97,7 @@ func (s *session) html(name string, data any) string {
 
 // render adds to the next frame whatever differs from what the page has.
 func (s *session) render() {
-	page := s.loginState()
+	page, profiles := s.loginState(), s.st.Profiles.Version()
 	switch {
 	case s.st.Page != state.PageChat:
 		s.sent, s.viewport.room = sentState{page: s.sent.page, sums: s.sent.sums, sumsRoom: s.sent.sumsRoom}, ""
@@ -106,6 +107,7 @@ func (s *session) render() {
 	default:
 		page = s.renderChat()
 	}
+	s.sent.profiles = profiles
 	if page != s.sent.page {
 		s.sent.page, s.next.Page = page, &page
 	}
@@ -130,6 +132,10 @@ func (s *session) renderChat() pageState {
 	s.renderThread()
 	r := s.st.Current()
 	page.Room, page.Label, page.Title, page.Status = r.Name, s.st.Label(r.Name), s.st.Title(), s.status()
+	if s.st.Personal.Known {
+		me := s.face(s.st.User)
+		page.Name, page.Picture = me.Name, me.Picture
+	}
 	page.Missed = s.hasMissed()
 	if last := r.Last; last != s.sent.last || s.sent.page.Room != r.Name {
 		s.sent.last, s.next.Last = last, &last
@@ -186,7 +192,8 @@ func (s *session) status() string {
 type roomItem struct {
 	Name, Title, Topic string
 	Label              string // see pageState.Label
-	Icon               string // "hash", "lock", or "" for a direct conversation
+	Icon               string // "hash", "lock", "people" for a group, or "" for a direct conversation
+	Face               face   // the other user of a direct conversation
 	Badge              string
 	ForUser            bool // ForUser: the badge counts mentions or direct messages
 	Count              int  // users who are present
@@ -200,7 +207,9 @@ func (s *session) roomItem(r *state.Room) roomItem {
 		Badge: badge(r), ForUser: r.ForUser() > 0,
 	}
 	if state.IsConversation(r.Name) {
-		item.Icon = ""
+		item.Icon, item.Face = "", s.face(item.Title)
+	} else if r.IsGroup() {
+		item.Icon = "people"
 	} else if comms.IsPrivate(r.Name) {
 		item.Icon = "lock"
 	}

@@ -32,6 +32,7 @@ type plainRow struct {
 	Kind      string // "message", "event" for a change to the room, or "output" for a command's output
 	User      string
 	Author    string // User, marked if a guest wrote under a name that is now registered
+	Face      face   // has no name or picture unless the author was logged in to the account
 	Text      string
 	Day, Time string     // Day is set for the first row of a day
 	SentAs    string     // ID of the user's own message, which the page may still have in its outbox
@@ -61,6 +62,7 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 	out := row{plainRow: plainRow{
 		ID: id, Seq: l.Seq, Kind: "message", User: oneLine(l.User), Author: oneLine(st.Author(l)), Text: l.Text(), Time: s.clock(l.At()), New: in.isNew,
 	}}
+	out.Face = s.authorFace(l)
 	out.Literal, out.Replies = markup.IsLiteral(l.Record), in.replies.String()
 	if day := s.date(l.At(), "Monday, 2 January"); above.Time == 0 || day != s.date(above.At(), "Monday, 2 January") {
 		out.Day = day

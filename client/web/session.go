@@ -52,17 +52,18 @@ type session struct {
 	effects chat.Effects
 	chat    *chat.Controller
 
-	next     frame      // one-time content of the next frame
-	respond  bool       // the page is waiting for a frame, even an empty one
-	alert    chat.Alert // for the next frame
-	sent     sentState
-	viewport viewport
-	panel    panel
-	switcher switcher
-	choice   int             // see pageState.Choice
-	opening  map[string]bool // IDs of the commands whose room the page waits for
-	signIn   signIn
-	marks    comms.Marks // read positions from the page that have not been applied yet
+	next       frame      // one-time content of the next frame
+	respond    bool       // the page is waiting for a frame, even an empty one
+	alert      chat.Alert // for the next frame
+	sent       sentState
+	viewport   viewport
+	panel      panel
+	switcher   switcher
+	choice     int             // see pageState.Choice
+	opening    map[string]bool // IDs of the commands whose room the page waits for
+	signIn     signIn
+	completing string      // the text whose completions wait for the directory
+	marks      comms.Marks // read positions from the page that have not been applied yet
 
 	// When the state last changed, when it was last rendered, and when that last changed the page.
 	changedAt, renderedAt, framedAt time.Time
@@ -75,7 +76,7 @@ func newSession(h *Handler, browser Browser, origin string, hello action) *sessi
 		Routers: h.opts.Routers, Remote: true, Browser: true, ShowConnectPage: true, Config: profile.Defaults(), TZ: hello.Zone,
 		Web: cmp.Or(h.opts.URL, origin), Welcome: []string{welcome},
 		OmitJoins:    true, // phones cause joins and leaves all day
-		ReportsFocus: true, Ping: s.ping, Now: time.Now, Logger: h.opts.Logger,
+		ReportsFocus: true, Ping: s.ping, Now: time.Now, Logger: h.opts.Logger, Profiles: &h.profiles,
 		LogIn: func(ctx context.Context, opts client.Options) (*client.Session, error) {
 			return h.opts.LogIn(ctx, browser, opts)
 		},
@@ -189,7 +190,7 @@ func (s *session) loop() {
 			}
 			period = s.activity().tickPeriod()
 			ticker.Reset(period)
-			if s.next.Marks == "" && s.status() == s.sent.page.Status && s.viewport.resumeUntil.IsZero() {
+			if s.next.Marks == "" && s.sent.profiles == s.st.Profiles.Version() && s.status() == s.sent.page.Status && s.viewport.resumeUntil.IsZero() {
 				continue
 			}
 		case s.st.Now = <-frame.C:
@@ -269,6 +270,7 @@ func (s *session) sendFrame() {
 // takeEvents moves the controller's one-time output into the next frame.
 func (s *session) takeEvents() {
 	s.answerQueries()
+	s.completeAgain()
 	for _, opened := range s.chat.TakeOpened() {
 		if s.opening[opened.ID] {
 			s.next.setOpened(opened.ID, s.roomLink(opened.Room))

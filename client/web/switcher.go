@@ -12,6 +12,7 @@ import (
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/displayname"
 )
 
 const (
@@ -65,14 +66,18 @@ func (s *session) lookUpAccount(name string) (known bool, err error) {
 }
 
 // switcherPanel returns the matches for the text of the search field. A leading # or @ restricts them to rooms or
-// users. A user who is offline is found by the complete name.
+// users. Unless the user may search the directory, a user who is offline is found only by the complete username.
 func (s *session) switcherPanel(dialog, text string) switcherPanel {
-	st, text := s.st, strings.ToLower(strings.TrimSpace(text))
+	var directory chat.PeopleResult
+	if text = strings.ToLower(strings.TrimSpace(text)); !strings.HasPrefix(text, "#") && (text != "" || dialog == "direct") {
+		directory = s.chat.FindPeople(strings.TrimLeft(text, "@"))
+	}
+	st := s.st
 	p := switcherPanel{Query: strings.TrimLeft(text, "#@"), OnlyUsers: dialog == "direct" || strings.HasPrefix(text, "@")}
 	onlyRooms := strings.HasPrefix(text, "#")
 	add := func(r *state.Room) {
 		isListed := slices.ContainsFunc(p.Rooms, func(item roomItem) bool { return item.Name == r.Name })
-		if direct := state.IsConversation(r.Name); isListed || direct && onlyRooms || !direct && p.OnlyUsers || len(p.Rooms) >= maxListed {
+		if direct := r.IsDirect(); isListed || direct && onlyRooms || !direct && p.OnlyUsers || len(p.Rooms) >= maxListed {
 			return
 		}
 		item := s.roomItem(r)
@@ -96,7 +101,7 @@ func (s *session) switcherPanel(dialog, text string) switcherPanel {
 	} else if !errors.Is(err, errNoAccount) {
 		p.err = err
 	}
-	p.Pending = !known || !s.chat.HasRoomList() || s.chat.Session().Own() && !st.Personal.Known
+	p.Pending = !known || directory.Pending || !s.chat.HasRoomList() || s.chat.Session().Own() && !st.Personal.Known
 	if r := st.Room(p.Query); r != nil && p.Query != "" {
 		add(r)
 	}
@@ -113,7 +118,7 @@ func (s *session) switcherPanel(dialog, text string) switcherPanel {
 		}
 	}
 	if p.OnlyUsers && p.Query == "" {
-		for _, user := range st.Current().People() {
+		for _, user := range slices.Concat(st.Current().People(), directory.Users) {
 			addUser(user)
 		}
 	}
@@ -138,6 +143,9 @@ func rank(st state.State, choice state.Choice, query string) (rank int) {
 
 // listIsComplete reports whether the first entry of the open dialog is final, so that Enter may choose it.
 func (s *session) listIsComplete() bool {
+	if isPeopleList(s.panel.Name) {
+		return !s.chat.FindPeople(s.panel.Text).Pending
+	}
 	return s.panel.Name != "rooms" && s.panel.Name != "direct" || !s.switcherPanel(s.panel.Name, s.panel.Text).Pending
 }
 
@@ -154,11 +162,16 @@ func (s *session) answerQueries() {
 		switch {
 		case p.err != nil:
 			s.next.setOutcome(a.ID, notice(chat.ErrorText(p.err)))
-		case len(p.Rooms) == 0 || !strings.HasPrefix(p.Rooms[0].Title, p.Query):
+		case len(p.Rooms) == 0 || !p.Rooms[0].beginsWith(p.Query):
 			s.next.setOutcome(a.ID, "No room or user is named “"+oneLine(p.Query)+"”.")
 		default:
 			s.next.setOpened(a.ID, s.roomLink(p.Rooms[0].Name))
 			s.next.setOutcome(a.ID, "")
 		}
 	}
+}
+
+// beginsWith reports whether the room's title, or a word of its user's display name, begins with query.
+func (r roomItem) beginsWith(query string) bool {
+	return strings.HasPrefix(r.Title, query) || r.Face.Name != "" && displayname.NewQuery(query).Matches("", r.Face.Name)
 }

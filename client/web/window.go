@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"positivity-exchange/client/chat"
+	"positivity-exchange/client/people"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
 )
@@ -38,6 +39,7 @@ type preferences struct {
 // rowInputs is everything that a row is rendered from, except the further parts of a long message.
 type rowInputs struct {
 	line, above, quoted     comms.Record
+	profile                 people.Profile // of the author
 	isNew, newest, expanded bool
 	replies                 state.ReplyCount
 	registered              [3]bool // whether the authors of line, above and quoted have accounts
@@ -56,6 +58,7 @@ type sentRow struct {
 type windowInputs struct {
 	view                  state.View
 	own, marker, expanded uint64
+	profiles              uint64 // people.Cache.Version
 	hasNew                bool
 	accounts, screenRows  int
 	holeEnd               uint64 // decides whether reply counts are exact
@@ -106,7 +109,7 @@ func (w *sentWindow) onlyGrew(r *state.Room, inputs windowInputs) bool {
 func (s *session) renderRows() (older, newer bool) {
 	r, w := s.st.Current(), &s.sent.window
 	inputs := windowInputs{
-		view: r.View, own: r.Own, marker: r.Marker, expanded: s.viewport.expanded, hasNew: r.New > 0,
+		view: r.View, profiles: s.st.Profiles.Version(), own: r.Own, marker: r.Marker, expanded: s.viewport.expanded, hasNew: r.New > 0,
 		accounts: len(s.st.Owned), screenRows: s.viewport.screenRows(), resumeRows: s.viewport.resumeRows,
 		preferences: preferences{strings.Join(s.st.Personal.Ignored(), " "), s.chat.Config().Text(), s.chat.Location()},
 	}
@@ -160,6 +163,9 @@ func (s *session) renderRow(r *state.Room, i int) {
 		isNew:       r.New > 0 && l.Seq > r.Marker && above.Position() <= r.Marker && (w.hasBottom || l.Seq == r.Marker+1),
 		registered:  [3]bool{owned.Has(l.User), owned.Has(above.User), owned.Has(quoted.User)},
 		preferences: w.inputs.preferences, replies: s.st.CountReplies(r, l.Seq),
+	}
+	if l.Own {
+		in.profile = s.st.Profiles.Get(l.User)
 	}
 	if len(l.Fields.Reactions()) > 0 {
 		in.accounts = len(owned)

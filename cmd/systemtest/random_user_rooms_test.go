@@ -114,11 +114,11 @@ func (u *randomUser) leaveRoomList() {
 func (u *randomUser) chooseByCommand() {
 	r := u.otherRoom(true)
 	command := "/join "
-	if r.isDirect() {
+	if r.isDirect() || r.title == groupTitle {
 		command = "/dm "
 	}
 	u.focusInput()
-	u.typeKeys(command + r.title)
+	u.typeKeys(command + strings.ReplaceAll(r.title, " ", ""))
 	u.submit(true)
 	u.chose(r)
 	u.needsServer = true

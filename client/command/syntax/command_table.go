@@ -65,8 +65,9 @@ func CommandGroups() []CommandGroup {
 		}},
 		{ForPeople, []Command{
 			{Name: "dm", Also: []string{"msg", "query", "pm"}, Args: "NAME or #ROOM TEXT", Does: "send a direct message", split: hashRoomAndText},
+			{Name: "people", Args: "[TEXT]", Does: "find users by name", Needs: NeedsRouter},
 			{Name: "private", Args: "ROOM [TOPIC]", Does: "create a private room", Needs: NeedsRouter, split: roomAndText},
-			{Name: "invite", Args: "NAME ...", Does: "add users to a private room", Needs: NeedsRoom},
+			{Name: "invite", Args: "NAME ...", Does: "add users to the room", Needs: NeedsRoom},
 			{Name: "invite-code", Also: []string{"newcomer"}, Args: "[COUNT, list, revoke ID]", Does: "invite a new user", Needs: NeedsScreen},
 			{Name: "report", Args: "[#NUMBER] [REASON]", Does: "report a message to owners", Needs: NeedsRoom},
 			{Name: "whois", Args: "NAME", Does: "show if a user is online", Needs: NeedsRouter},
@@ -112,6 +113,7 @@ func CommandGroups() []CommandGroup {
 		}},
 		{ForYou, []Command{
 			{Name: "connect", Also: []string{"server", "login"}, Args: "[SERVER]", Does: "switch username or server", Needs: NeedsScreen},
+			{Name: "profile", Args: "[name TEXT]", Does: "set your display name", Needs: NeedsSession},
 			{Name: "register", Also: []string{"claim"}, Does: "register your username", Needs: NeedsScreen},
 			{Name: "unregister", Also: []string{"unclaim"}, Does: "undo a recent registration", Needs: NeedsScreen},
 			{Name: "delete-account", Also: []string{"forget-me"}, Args: "[cancel]", Does: "request deletion", Needs: NeedsScreen},

@@ -226,6 +226,8 @@ func (f *Server) respond(c comms.Command) []comms.Event {
 		defer f.Mu.Unlock()
 		delete(f.Owners, c.User)
 		return []comms.Event{comms.Done{Tag: c.Tag}}
+	case comms.ListPeople:
+		return []comms.Event{comms.PeopleList{Tag: c.Tag}}
 	case comms.SearchRoom:
 		time.Sleep(f.SearchTime)
 		return []comms.Event{f.search(c)}

@@ -13,6 +13,8 @@ import {signOut} from './signin.js'
 import {state} from './state.js'
 import {closeThread, openThread, writeIn} from './thread.js'
 
+const picture = find(document, '#picture', HTMLInputElement)
+
 /** @typedef {{seq: number, text?: string, id?: string}} Subject what a button is about */
 
 /** @type {Record<string, (subject: Subject) => void>} the actions that need more than sending their name */
@@ -40,6 +42,11 @@ const actions = {
 		closePanel()
 		run('/delete #' + seq)
 	},
+	pick({text}) {
+		send({do: 'pick', text})
+		openPanel(dialog.dataset.name ?? '', {text: ''})
+	},
+	picture: () => picture.click(),
 	notify() {
 		Notification.requestPermission()
 		closePanel()
@@ -102,6 +109,12 @@ document.addEventListener('click', e => {
 })
 document.addEventListener('change', ({target}) => {
 	if (target instanceof HTMLSelectElement) run(`${target.dataset.run} ${target.value}`)
+})
+picture.addEventListener('change', async () => {
+	const [file] = picture.files ?? []
+	const {setPicture} = await import('./profile.js')
+	if (file) await setPicture(file)
+	picture.value = ''
 })
 dialog.addEventListener('submit', e => {
 	e.preventDefault()

@@ -4,7 +4,7 @@ import {send} from './connection.js'
 import {$, input} from './dom.js'
 
 const box = $('completions')
-/** @type {{text: string, word: string, list: string[]}} */
+/** @type {{text: string, word: string, list: string[], names?: string[]}} */
 let offer = {text: '', word: '', list: []}
 let chosen = 0
 
@@ -18,8 +18,9 @@ export function hideCompletions() {
 /** @param {Completions} completions are shown unless the user has typed on */
 export function showCompletions(completions) {
 	if (completions.text !== beforeCursor()) return
+	const kept = completions.text === offer.text && chosen > 0 ? offer.list[chosen] : '' // The list can arrive twice.
 	offer = {...completions, list: completions.list ?? []}
-	chosen = 0
+	chosen = Math.max(0, offer.list.indexOf(kept))
 	draw()
 }
 
@@ -29,6 +30,7 @@ function draw() {
 		const option = document.createElement('div')
 		option.id = 'completion-' + i
 		option.textContent = text
+		if (offer.names?.[i]) option.append(Object.assign(document.createElement('bdi'), {textContent: offer.names[i], className: 'hint'}))
 		option.setAttribute('role', 'option')
 		option.setAttribute('aria-selected', String(i === chosen))
 		option.onclick = () => complete(i)
@@ -68,7 +70,7 @@ export function handleCompletionKey(e) {
 }
 
 input.addEventListener('input', () => {
-	if (/(^\/[\w-]*|(^|\s)([@#][\w-]*|:[\w+-]{2,}))$/.test(beforeCursor())) send({do: 'complete', text: beforeCursor()})
+	if (/(^\/[\w-]*|(^|\s)([@#][\p{L}\p{M}\w-]*|:[\w+-]{2,}))$/u.test(beforeCursor())) send({do: 'complete', text: beforeCursor()})
 	else hideCompletions()
 })
 input.addEventListener('blur', hideCompletions)

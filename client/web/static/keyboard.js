@@ -12,6 +12,7 @@ const messageKeys = {r: 'reply', t: 'thread', e: 'edit', Delete: 'delete', Backs
 /** The user has selected the focused message with the arrow keys. A message that was clicked has no shortcuts. */
 let selecting = false
 let reportedAt = 0
+let typedAt = 0
 
 /**
  * keyOf returns the name of a key, or its lowercase letter. A layout without Latin letters gets that of the US layout.
@@ -100,6 +101,14 @@ function reportInput() {
 	send({do: 'input'})
 }
 
+/** reportTyping feeds the typing indicator of a direct conversation or a group. */
+function reportTyping() {
+	if (state.label.startsWith('#') || !/^[^/]/.test(input.value) || Date.now() - typedAt < 1600) return
+	typedAt = Date.now()
+	send({do: 'typing', room: state.room})
+}
+
+input.addEventListener('input', reportTyping)
 addEventListener('pointerdown', stopSelecting, true)
 input.addEventListener('focus', stopSelecting)
 for (const type of ['keydown', 'pointerdown', 'wheel']) addEventListener(type, reportInput, {capture: true, passive: true})

@@ -165,9 +165,11 @@ export function discard(id) {
 /** @param {HTMLElement} element with an avatar and a name, which become the user's */
 export function showUser(element) {
 	const avatar = find(element, '.avatar', HTMLElement)
-	avatar.textContent = state.page.user[0]
+	const {user, name, picture} = state.page
+	avatar.textContent = [...name || user][0]
+	if (picture) avatar.append(Object.assign(new Image(), {src: picture, alt: ''}))
 	avatar.className = 'avatar h' + state.page.hue
-	find(element, 'b', HTMLElement).textContent = state.page.user
+	find(element, 'b', HTMLElement).textContent = name || user
 }
 
 /** showOutbox shows the room's unsent messages, and the failed ones of rooms that the user is not in. */

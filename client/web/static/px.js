@@ -9,7 +9,7 @@ import {$, parse, updateChildren} from './dom.js'
 import {deleteDraft} from './drafts.js'
 import {abandon, catchUp, choose, follow, linkInURL, linkOf, resolve, roomLinks, showRoom} from './navigation.js'
 import {notify, showNotice} from './notices.js'
-import {discard, entryOf, resend, settle, showOutbox, showUser, takeRunning} from './outbox.js'
+import {discard, entryOf, resend, run, settle, showOutbox, showUser, takeRunning} from './outbox.js'
 import {closePanel, restorePanel, setListed, showPanel} from './panels.js'
 import {applyRows, forgetRows, rowSums} from './rows.js'
 import {position, reportView, restoreScroll, setRowsAreCurrent, takeAnchors} from './scroll.js'
@@ -110,8 +110,8 @@ function applyPage(page) {
 		state.connections++
 		setRowsAreCurrent(false)
 		signIn.handleSignedIn(page.user)
-		showUser($('me'))
 	}
+	showUser($('me'))
 	$('back').classList.toggle('unread', page.title.startsWith('('))
 }
 
@@ -136,6 +136,8 @@ function resume() {
 	catchUp()
 	if (state.thread) requestThread()
 	restorePanel()
+	const name = signIn.takeDisplayName()
+	if (name) run('/profile name ' + name)
 	for (const id of resend()) applyOutcome(id, 'The command may not have run.')
 }
 

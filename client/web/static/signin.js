@@ -5,6 +5,7 @@ import {$, find} from './dom.js'
 import {load, removeUsers, trySave} from './storage.js'
 
 const name = find(document, '#name', HTMLInputElement)
+const displayName = find(document, '#display-name', HTMLInputElement)
 const code = find(document, '#code', HTMLInputElement)
 const button = find(document, '#login-button', HTMLButtonElement)
 const needsCookies = 'px requires cookies. Allow them for this site, and reload the page.'
@@ -15,6 +16,8 @@ const [, linkedName = '', linkedCode = ''] = location.hash.match(/^#(?:link=([\w
 let followsLink = !!linkedCode
 /** What the user has entered, until the server has accepted or rejected it. */
 let entered = ''
+/** The username that was last filled in for the display name. */
+let suggested = ''
 
 /** loginText returns the name to log in with, and perhaps a code. If it is empty, the cookie decides. */
 export const loginText = () => entered || load('name')
@@ -49,6 +52,7 @@ function showCodeField() {
 /** startForm fills in the form from the storage and the link. */
 export function startForm() {
 	name.value = linkedName || load('name')
+	$('display-name-field').hidden = !!name.value
 	if (!followsLink) return
 	code.value = linkedCode
 	$('login-intro').textContent = linkedName
@@ -122,6 +126,21 @@ async function submit() {
 	$('login-signout').hidden = response?.status !== 409 // The cookie belongs to another account.
 }
 
+/** suggestUsername fills in a username for the display name, unless the user has typed one. */
+async function suggestUsername() {
+	const typed = displayName.value
+	const response = await post('username', typed)
+	const username = response?.ok ? await response.text() : ''
+	if (typed === displayName.value && name.value === suggested) name.value = suggested = username
+}
+
+/** takeDisplayName returns the name that the user has entered in the form, once. */
+export function takeDisplayName() {
+	const typed = displayName.value.trim()
+	displayName.value = ''
+	return typed
+}
+
 /** signOut revokes the cookie, and discards everything that the browser has stored. */
 export async function signOut() {
 	close()
@@ -142,6 +161,7 @@ $('login-form').addEventListener('submit', e => {
 addEventListener('popstate', () => {
 	if (followsLink) location.reload() // The user has left the link.
 })
+displayName.addEventListener('input', suggestUsername)
 $('has-code').addEventListener('click', () => {
 	showCodeField()
 	code.focus()

@@ -4,7 +4,7 @@
 export const state = {
 	/** @type {PageState} the server's last report; during a login, the one before */
 	page: {
-		user: '', error: '', busy: false, taken: false, choice: 0, room: '', label: '', title: '', status: '', hue: 0,
+		user: '', name: '', picture: '', error: '', busy: false, taken: false, choice: 0, room: '', label: '', title: '', status: '', hue: 0,
 		older: false, newer: false, missed: false,
 	},
 	/** The page is connected and logged in. */

@@ -50,7 +50,7 @@ func (f *Frame) layOutMessageCached(r *state.Room, l state.Line, text string, op
 	if len(parts) < 2 && !opts.incomplete {
 		return f.layOutText(l, text, opts)
 	}
-	if !state.IsConversation(r.Name) && slices.ContainsFunc(r.ForYou, func(m state.Line) bool { return m.Seq == l.Seq }) {
+	if !r.IsDirect() && slices.ContainsFunc(r.ForYou, func(m state.Line) bool { return m.Seq == l.Seq }) {
 		opts.style = f.Theme.Mention // highlight the whole multipart message if any part mentions the user
 	}
 	for i := range f.Cache.longRows {

@@ -167,7 +167,7 @@ func (f *Frame) mentionsElsewhere() (mentions []mention) {
 			continue
 		}
 		lines := slices.DeleteFunc(slices.Clone(r.ForYou), f.State.Personal.Hides)
-		if state.IsConversation(r.Name) {
+		if r.IsDirect() {
 			lines = lines[max(0, len(lines)-1):]
 		}
 		for _, l := range lines {

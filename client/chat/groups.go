@@ -1,0 +1,135 @@
+package chat
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/group"
+)
+
+// StartGroup returns the user's group with exactly these sorted members, and creates it if there is none. It asks the
+// cluster, so that a repeated command finds the group even in a new session. The other members' clients list the group
+// once it has a message.
+func StartGroup(ctx context.Context, s *client.Session, members []string) (room string, err error) {
+	personal, err := PersonalFacts(ctx, s)
+	if err != nil {
+		return "", err
+	}
+	if room, err = findGroup(ctx, s, groupsIn(personal), members); err == nil && room == "" {
+		room, err = s.CreateGroup(ctx, members)
+	}
+	if err != nil {
+		return "", err
+	}
+	return room, s.SetFact(ctx, comms.PersonalRoom(s.User()), comms.Fact{Key: comms.FactRoom + room, Value: "yes"})
+}
+
+// findGroup returns the first of rooms that is a group with these members, or "" if there is none.
+func findGroup(ctx context.Context, s *client.Session, rooms, members []string) (string, error) {
+	for _, room := range rooms {
+		found, err := loadMembers(ctx, s, room)
+		if refused, ok := errors.AsType[*client.RefusedError](err); ok && !comms.Retryable(refused.Code) {
+			continue // The user can no longer enter the room.
+		}
+		if err != nil || slices.Equal(found, members) {
+			return room, err
+		}
+	}
+	return "", nil
+}
+
+// groupsIn returns the sorted rooms with a group's name that a personal room lists, or has a read position for.
+func groupsIn(personal []comms.Fact) []string {
+	rooms := slices.Collect(maps.Keys(state.State{}.WithPersonal(personal).Personal.Marks()))
+	for _, fact := range personal {
+		rooms = append(rooms, fact.PrivateRoom())
+	}
+	rooms = slices.DeleteFunc(rooms, func(room string) bool { return !group.HasName(room) })
+	slices.Sort(rooms)
+	return slices.Compact(rooms)
+}
+
+// loadMembers returns the members of a group, or nil if the room is not a group.
+func loadMembers(ctx context.Context, s *client.Session, room string) ([]string, error) {
+	facts, err := s.Facts(ctx, room)
+	return group.MembersIn(room, facts), err
+}
+
+// FollowMembers loads a group's members into st if e shows that the user has joined it, or that a role has changed.
+func FollowMembers(st *state.State, e client.Event, effects *Effects, s *client.Session) {
+	room := state.RoomOf(e)
+	if !group.HasName(room) {
+		return
+	}
+	_, joined := e.(client.Joined)
+	m, _ := e.(client.Message)
+	if fact, _ := m.Fields.Fact(); !joined && !strings.HasPrefix(fact.Key, comms.FactRole) {
+		return
+	}
+	effects.RequestWithTimeout(BackgroundTimeout, func(ctx context.Context) func() {
+		members, err := loadMembers(ctx, s, room)
+		return func() {
+			if err == nil && st.Room(room) != nil {
+				*st = st.WithMembers(room, members)
+			}
+		}
+	})
+}
+
+// StartGroup opens a group that the state does not have, unless the user has pressed a key in the meantime, and posts
+// first there.
+func (c *commands) StartGroup(members []string, first client.Pending) bool {
+	keys := c.attention.inputCount
+	return c.startGroup(members, func(room string) {
+		if c.attention.inputCount == keys {
+			c.Open(room)
+		} else {
+			c.join(room)
+			c.Say("started a group with %s; %s opens it", c.st.Label(room), c.st.ReopenCommand(room))
+		}
+		if !comms.IsBlank(first.Content) {
+			first.Room = room
+			c.Post(first)
+		}
+	})
+}
+
+// StartGroup runs the line again once the state has its group.
+func (s *outgoingRunner) StartGroup(members []string, _ client.Pending) bool {
+	return s.startGroup(members, func(string) { s.Send(s.line, s.Views) })
+}
+
+// startGroup finds or creates a group in the background, adds it to the state, and calls then.
+func (c *commands) startGroup(members []string, then func(room string)) bool {
+	if !c.CanQuery("") {
+		return c.refuse("starting a group requires a connection; try again after reconnecting")
+	}
+	if !c.maySendDirectMessage() {
+		return false
+	}
+	s, report := c.session, c.deviceOutbox.postpone()
+	c.effects.RequestWithTimeout(PageTimeout, func(ctx context.Context) func() {
+		c.startingGroup.Lock()
+		defer c.startingGroup.Unlock()
+		room, err := StartGroup(ctx, s, members)
+		return func() {
+			if err == nil && c.session != s {
+				err = client.ErrClosed
+			}
+			if err != nil {
+				report("", err)
+				c.showError(err)
+				return
+			}
+			*c.st = c.st.WithMembers(room, members).WithFact(comms.Fact{Key: comms.FactRoom + room, Value: "yes"})
+			then(room)
+		}
+	})
+	return true
+}

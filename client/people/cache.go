@@ -1,0 +1,144 @@
+// Package people finds users in the cluster's directory, and caches the display names and pictures that clients show.
+package people
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"positivity-exchange/comms"
+)
+
+const (
+	// refreshInterval is how long a changed profile can take to appear in other clients.
+	refreshInterval = time.Minute
+	// retryDelay is the pause after a request that has not succeeded.
+	retryDelay = 5 * time.Second
+	// maxCached is the number of users at which a Cache starts again empty.
+	maxCached = 20_000
+)
+
+// Profile is what a client shows beside a username. Its texts are not sanitized.
+type Profile struct {
+	Name    string // the display name, or ""
+	Picture string // identifies the picture; "" if there is none
+}
+
+// Directory looks up accounts. A *client.Session is one.
+type Directory interface {
+	People(ctx context.Context, q comms.ListPeople) (comms.PeopleList, error)
+}
+
+// Cache holds the profiles of the users that clients have displayed. All users of a gateway can share one, because it
+// returns only what every user may look up by name, and cannot be listed. It is safe for concurrent use. The zero value
+// is empty, and a nil *Cache stays empty.
+type Cache struct {
+	version atomic.Uint64
+
+	mu          sync.RWMutex
+	profiles    map[string]Profile // also has the users who have no profile
+	wanted      map[string]bool    // the users to fetch next
+	notBefore   time.Time          // a request is in progress, or has failed
+	refreshedAt time.Time
+}
+
+// Get returns a user's profile without waiting. It is empty until Due and Fetch have loaded it.
+func (c *Cache) Get(user string) Profile {
+	if c == nil {
+		return Profile{}
+	}
+	c.mu.RLock()
+	profile, known := c.profiles[user]
+	c.mu.RUnlock()
+	if known || comms.CheckOwnName(user) != nil {
+		return profile
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if _, known := c.profiles[user]; !known {
+		c.put(user, Profile{})
+		c.wanted[user] = true
+	}
+	return c.profiles[user]
+}
+
+// Version returns a number that changes whenever a result of Get does.
+func (c *Cache) Version() uint64 {
+	if c == nil {
+		return 0
+	}
+	return c.version.Load()
+}
+
+// Due returns the users whose profiles the caller must pass to Fetch. It returns them to only one caller at a time.
+func (c *Cache) Due(now time.Time) (users []string) {
+	if c == nil {
+		return nil
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if now.Before(c.notBefore) {
+		return nil
+	}
+	if now.Sub(c.refreshedAt) >= refreshInterval {
+		c.refreshedAt = now
+		for user := range c.profiles {
+			c.wanted[user] = true
+		}
+	}
+	for user := range c.wanted {
+		users, c.notBefore = append(users, user), now.Add(retryDelay)
+		if len(users) == comms.MaxPage {
+			break
+		}
+	}
+	return users
+}
+
+// Fetch looks up at most comms.MaxPage users, stores their profiles, and returns those who have an account.
+func (c *Cache) Fetch(ctx context.Context, directory Directory, users ...string) ([]comms.Profile, error) {
+	list, err := directory.People(ctx, comms.ListPeople{Users: users})
+	if c == nil || err != nil && !hasCode(err, comms.CodeUnknownType) { // An older server has no profiles.
+		return list.People, err
+	}
+	c.store(users, list.People)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.notBefore = time.Time{}
+	return list.People, err
+}
+
+// store replaces the profiles of users. A user who is not among found has none.
+func (c *Cache) store(users []string, found []comms.Profile) {
+	if c == nil {
+		return
+	}
+	profiles := map[string]Profile{}
+	for _, p := range found {
+		if !p.Blocked { // Only operators get blocked accounts.
+			profiles[p.User] = Profile{Name: p.Name, Picture: p.Picture}
+		}
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, user := range users {
+		c.put(user, profiles[user])
+		delete(c.wanted, user)
+	}
+}
+
+// put stores one profile. The caller holds c.mu.
+func (c *Cache) put(user string, profile Profile) {
+	if len(c.profiles) >= maxCached {
+		c.profiles = nil
+		c.version.Add(1)
+	}
+	if c.profiles == nil {
+		c.profiles, c.wanted = map[string]Profile{}, map[string]bool{}
+	}
+	if c.profiles[user] != profile {
+		c.version.Add(1)
+	}
+	c.profiles[user] = profile
+}

@@ -1,0 +1,86 @@
+package state
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/people"
+	"positivity-exchange/comms"
+)
+
+// fixedDirectory implements people.Directory.
+type fixedDirectory []comms.Profile
+
+func (d fixedDirectory) People(context.Context, comms.ListPeople) (comms.PeopleList, error) {
+	return comms.PeopleList{People: d}, nil
+}
+
+// withColleagues returns the state of ada, whose client has found some users in the directory.
+func withColleagues(t *testing.T) State {
+	s := State{User: "ada", Profiles: &people.Cache{}}.Apply(client.Joined{Room: "go"}).Open("go")
+	found, err := s.Profiles.Search(t.Context(), fixedDirectory{
+		{User: "jg", Name: "José García"}, {User: "lopez", Name: "Ana Ruiz"}, {User: "m1", Name: "Maria Lopez"},
+		{User: "m2", Name: "Maria Lopez"}, {User: "ming", Name: "李明"},
+	}, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.Found = found.Users
+	return s
+}
+
+func TestUsersAreMatchedByUsernameFirst(t *testing.T) {
+	s := withColleagues(t)
+	for text, want := range map[string]string{"@JOSE": "jg", "lop": "lopez m1 m2", "明": "ming", "ada": "", "": "jg lopez m1 m2 ming"} {
+		if got := strings.Join(s.MatchUsers(s.KnownUsers(), text), " "); got != want {
+			t.Errorf("%q matches %q, want %q", text, got, want)
+		}
+	}
+}
+
+func TestAuthorFilterAcceptsAnUnambiguousName(t *testing.T) {
+	s := withColleagues(t)
+	for query, want := range map[string]string{
+		"lunch from:jose": "lunch from:jg",
+		"From:García jo":  "From:jg jo",
+		"from:李":          "from:ming",
+		"from:lopez":      "from:lopez",
+		"from:maria":      "from:maria",
+		"from:jo":         "from:jo",
+		"from:@jose":      "from:@jose",
+		"jose from:":      "jose from:",
+	} {
+		if got := s.ResolveAuthor(query); got != want {
+			t.Errorf("ResolveAuthor(%q) = %q, want %q", query, got, want)
+		}
+	}
+}
+
+func TestRoomWithAnOwnerCannotImitateAGroup(t *testing.T) {
+	const group, owned = "group~aaaaaaaa", "group~bbbbbbbb"
+	s := State{User: "ada"}.Apply(client.Joined{Room: group}).Apply(client.Joined{Room: owned})
+	s = s.WithMembers(group, []string{"ada", "bob", "cy"}).WithMembers(owned, nil)
+	if got := s.DisplayName(group) + " " + s.DisplayName(owned); got != "bob, cy ["+owned+"]" {
+		t.Errorf("the rooms are displayed as %q", got)
+	}
+	if got := s.GroupOf([]string{"ada", "bob", "cy"}); got != group || s.IsDirect(owned) || s.Rooms[1].Name != group {
+		t.Errorf("the group is %q, and the list ends with %q", got, s.Rooms[1].Name)
+	}
+}
+
+func TestTypingIndicatorEndsAndOmitsIgnoredUsers(t *testing.T) {
+	const room = "group~aaaaaaaa"
+	s := State{User: "ada", Now: time.Now()}.Apply(client.Joined{Room: room}).WithFact(comms.Fact{Key: "ignore.eve", Value: "yes"})
+	for i, user := range []string{"cy", "bob", "ada", "eve"} {
+		s = s.WithTypist(Typist{room, user, s.Now.Add(time.Duration(i+1) * time.Second)})
+	}
+	for _, want := range []string{"bob, cy are typing…", "bob is typing…", ""} {
+		if got := s.Subtitle(s.Room(room)); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+		s.Now = s.Now.Add(time.Second)
+	}
+}

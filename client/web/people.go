@@ -1,0 +1,241 @@
+package web
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"positivity-exchange/client/chat"
+	"positivity-exchange/client/command"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/displayname"
+	"positivity-exchange/comms/group"
+)
+
+// maxPicked is how many users the dialog "add" adds to a room at once.
+const maxPicked = 50
+
+// face is how a user is displayed; see the templates "face" and "who".
+type face struct {
+	User    string
+	Name    string // the display name, or ""
+	Picture string // URL, or ""
+}
+
+// authorFace returns the face of a line's author. A guest may have used the name of an account, and gets only the name.
+func (s *session) authorFace(l state.Line) face {
+	if !l.Own {
+		return face{User: oneLine(l.User)}
+	}
+	return s.face(l.User)
+}
+
+// face returns the name and picture of an account.
+func (s *session) face(user string) face {
+	profile := s.st.Profiles.Get(user)
+	f := face{User: oneLine(user), Name: oneLine(profile.Name)}
+	if profile.Picture != "" {
+		f.Picture = "pictures/" + user + "/" + profile.Picture
+	}
+	return f
+}
+
+// peopleState is the data of the open dialog about users.
+type peopleState struct {
+	picked  []string      // "group" and "add": the chosen users, sorted
+	user    string        // "profile": the user whose account and status were requested
+	account comms.Profile // zero until it is loaded, and for a name without an account
+	status  string        // see comms.UserStatus; "" if unknown
+}
+
+// isPeopleList reports whether a dialog lists the directory.
+func isPeopleList(dialog string) bool {
+	return dialog == "directory" || dialog == "group" || dialog == "add"
+}
+
+// peopleList is the data of the dialogs for which isPeopleList is true.
+type peopleList struct {
+	chat.PeopleResult
+	People, Picked []face
+	Query, Failure string
+	Label, Run     string // the button that applies the choice; Run is empty until users are chosen
+	StartsGroup    bool   // the user adds people to a conversation whose members cannot change
+	IsFull         bool   // no further user can be chosen
+}
+
+// peopleList returns the users who match the dialog's query, except those who are already chosen.
+func (s *session) peopleList() peopleList {
+	list := peopleList{PeopleResult: s.chat.FindPeople(s.panel.Text), Query: s.panel.Text}
+	if list.Err != nil {
+		list.Failure = notice(chat.ErrorText(list.Err))
+	}
+	candidates := slices.Clone(list.Users)
+	if list.ExactOnly || list.Pending || list.Err != nil {
+		candidates = append(s.st.KnownUsers(), s.st.User)
+		slices.Sort(candidates)
+	}
+	picked, omitted := s.panel.people.picked, []string(nil)
+	if s.panel.Name != "directory" {
+		omitted = slices.Concat(picked, s.alreadyIncluded(), []string{s.st.User})
+	}
+	for _, user := range s.st.MatchUsers(candidates, s.panel.Text) {
+		if len(list.People) < maxListed && !slices.Contains(omitted, user) {
+			list.People = append(list.People, s.face(user))
+		}
+	}
+	for _, user := range picked {
+		list.Picked = append(list.Picked, s.face(user))
+	}
+	list.IsFull = !s.canPick()
+	list.StartsGroup = s.panel.Name == "add" && s.picksRecipients()
+	switch {
+	case len(picked) == 0:
+	case s.picksRecipients():
+		list.Label, list.Run = "Start conversation", "/dm "+strings.Join(slices.Concat(s.alreadyIncluded(), picked), ",")
+	default:
+		list.Label, list.Run = "Add to "+s.st.Label(s.st.Active), "/invite "+strings.Join(picked, " ")
+	}
+	return list
+}
+
+// picksRecipients reports whether the chosen users start a conversation, instead of being added to the active room.
+func (s *session) picksRecipients() bool {
+	return s.panel.Name == "group" || s.st.IsDirect(s.st.Active)
+}
+
+// alreadyIncluded returns the other users who are known to be in the room to which the dialog adds users.
+func (s *session) alreadyIncluded() (users []string) {
+	r := s.st.Current()
+	switch {
+	case s.panel.Name != "add":
+		return nil
+	case r.IsDirect():
+		return s.st.Recipients(r.Name)
+	case !comms.IsPrivate(r.Name):
+		return r.Users
+	}
+	for _, fact := range s.panel.facts {
+		if user, isRole := strings.CutPrefix(fact.Key, comms.FactRole); isRole && fact.Value != comms.RoleBanned {
+			users = append(users, user)
+		}
+	}
+	return users
+}
+
+// canAdd reports whether the user is offered to add others to the active room.
+func (s *session) canAdd() bool {
+	if comms.IsPrivate(s.st.Active) {
+		return s.st.IsDirect(s.st.Active) || s.isOwner()
+	}
+	return s.st.Server.Private || s.panel.operator
+}
+
+// canPick reports whether another user can be chosen.
+func (s *session) canPick() bool {
+	if s.picksRecipients() {
+		return 1+len(s.alreadyIncluded())+len(s.panel.people.picked) < group.MaxMembers
+	}
+	return len(s.panel.people.picked) < maxPicked
+}
+
+// pick adds a user to the dialog's choice.
+func (s *session) pick(user string) {
+	picked := &s.panel.people.picked
+	if at, isPicked := slices.BinarySearch(*picked, user); !isPicked && comms.CheckOwnName(user) == nil && s.canPick() {
+		*picked = slices.Insert(*picked, at, user)
+	}
+}
+
+// unpick removes a user from the dialog's choice.
+func (s *session) unpick(user string) {
+	s.panel.people.picked = slices.DeleteFunc(s.panel.people.picked, func(other string) bool { return other == user })
+}
+
+// profilePanel describes a user.
+type profilePanel struct {
+	person
+	Account   comms.Profile
+	Marks     []string // status and roles
+	Recovered string   // the day on which an operator recovered the account
+	CanClear  bool     // the user who is looking may remove the name and picture
+}
+
+func (s *session) profilePanel() profilePanel {
+	user := s.panel.Text
+	if s.panel.people.user != user && comms.CheckOwnName(user) == nil {
+		s.loadProfile(user)
+	}
+	p := profilePanel{person: s.person(oneLine(user))}
+	if loaded := s.panel.people; loaded.user == user {
+		p.Account, p.Marks = loaded.account, []string{loaded.status}
+	}
+	if p.Account.Operator {
+		p.Marks = append(p.Marks, "operator")
+	}
+	if p.Account.Bot {
+		p.Marks = []string{"bot"}
+	}
+	p.Marks = slices.DeleteFunc(append(p.Marks, p.Role), func(mark string) bool { return mark == "" })
+	if p.Account.Recovered != 0 {
+		p.Recovered = s.date(time.UnixMilli(p.Account.Recovered), "2 January")
+	}
+	p.CanClear = s.panel.operator && !p.Me && !p.Account.Operator && p.Account.Name+p.Account.Picture != ""
+	return p
+}
+
+// loadProfile fetches a user's account and status for the dialog. After an error, the dialog omits them.
+func (s *session) loadProfile(user string) {
+	s.panel.people = peopleState{user: user}
+	cluster, profiles := s.chat.Session(), s.st.Profiles
+	s.loadPanel(func(ctx context.Context) (func(), error) {
+		loaded := peopleState{user: user}
+		if found, _ := profiles.Fetch(ctx, cluster, user); len(found) > 0 {
+			loaded.account = found[0]
+			loaded.status, _ = cluster.Whois(ctx, user)
+		}
+		return func() {
+			if s.panel.people.user == user {
+				s.panel.people = loaded
+			}
+		}, nil
+	})
+}
+
+// complete sends the completions for the text before the cursor. If the directory may have more, they are sent again
+// with its result.
+func (s *session) complete(text string) {
+	s.completing = ""
+	if typed := command.TypedUser(text); typed != "" && s.chat.FindPeople(typed).Pending {
+		s.completing = text
+	}
+	word, list := command.Completions(s.st, text)
+	list = list[:min(len(list), maxCompletions)]
+	names := make([]string, len(list))
+	for i, completion := range list {
+		names[i] = s.face(command.CompletedUser(completion)).Name
+	}
+	s.next.Completions = &completions{Text: text, Word: word, List: list, Names: names}
+}
+
+// completeAgain repeats complete once the directory has responded.
+func (s *session) completeAgain() {
+	if s.completing != "" && !s.chat.FindPeople(command.TypedUser(s.completing)).Pending {
+		s.complete(s.completing)
+	}
+}
+
+// serveUsername responds with the username that the sign-up form suggests for the display name in the request's body.
+func (h *Handler) serveUsername(w http.ResponseWriter, r *http.Request) {
+	name, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxQueryBytes))
+	if err == nil {
+		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
+		_, err = io.WriteString(w, displayname.SuggestUsername(string(name)))
+	}
+	if err != nil {
+		h.opts.Logger.Debug("cannot suggest a username", "err", err)
+	}
+}

@@ -1,0 +1,108 @@
+package web
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"io"
+	"net/http"
+	"strings"
+	"sync"
+
+	"positivity-exchange/client/chat"
+	"positivity-exchange/comms"
+)
+
+// pictureCacheBytes limits the profile pictures that a gateway keeps in memory.
+const pictureCacheBytes = 16 << 20
+
+// pictureCache holds profile pictures by the hash in their URL.
+type pictureCache struct {
+	mu    sync.Mutex
+	data  map[string][]byte
+	bytes int
+}
+
+func (c *pictureCache) get(hash string) []byte {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.data[hash]
+}
+
+// put adds a picture, and removes arbitrary others to make room for it.
+func (c *pictureCache) put(hash string, picture []byte) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.data == nil {
+		c.data = map[string][]byte{}
+	}
+	c.bytes += len(picture) - len(c.data[hash])
+	c.data[hash] = picture
+	for other, data := range c.data {
+		if c.bytes <= pictureCacheBytes {
+			break
+		}
+		c.bytes -= len(data)
+		delete(c.data, other)
+	}
+}
+
+// servePicture sends a user's current profile picture to a browser that is signed in. The URL is the same for all users,
+// so that they can share rendered rows, and changes with the picture.
+func (h *Handler) servePicture(w http.ResponseWriter, r *http.Request) {
+	w.Header().Set("Content-Security-Policy", filePolicy)
+	w.Header().Set("Cross-Origin-Resource-Policy", "same-origin")
+	clusters := h.clustersOf(r)
+	if len(clusters) == 0 {
+		http.Error(w, notSignedIn, http.StatusForbidden)
+		return
+	}
+	user, hash := r.PathValue("user"), r.PathValue("hash")
+	var picture []byte
+	if h.profiles.Get(user).Picture == hash {
+		picture = h.pictures.get(hash)
+	}
+	if picture == nil {
+		ctx, cancel := context.WithTimeout(r.Context(), chat.PageTimeout)
+		defer cancel()
+		var err error
+		if picture, err = clusters[0].Picture(ctx, user); err != nil {
+			h.failTransfer(w, err)
+			return
+		}
+		if sum := sha256.Sum256(picture); !strings.HasPrefix(hex.EncodeToString(sum[:]), hash) {
+			http.NotFound(w, r)
+			return
+		}
+		h.pictures.put(hash, picture)
+	}
+	setFileHeaders(w.Header(), comms.File{Name: user, Size: int64(len(picture)), SHA256: hash}, picture)
+	w.Header().Set("Cache-Control", "private, max-age=86400, immutable")
+	if _, err := w.Write(picture); err != nil {
+		h.opts.Logger.Debug("cannot send a profile picture", "err", err)
+	}
+}
+
+// servePictureUpload makes the request's body the user's profile picture.
+func (h *Handler) servePictureUpload(w http.ResponseWriter, r *http.Request) {
+	cluster := h.accessFor(w, r)
+	if cluster == nil {
+		return
+	}
+	picture, err := io.ReadAll(http.MaxBytesReader(w, r.Body, comms.MaxPictureSize))
+	if err != nil {
+		http.Error(w, "the picture is larger than the limit of "+comms.FormatSize(comms.MaxPictureSize), http.StatusRequestEntityTooLarge)
+		return
+	}
+	extendDeadlines(w, 2*chat.PageTimeout)
+	ctx, cancel := context.WithTimeout(r.Context(), chat.PageTimeout)
+	defer cancel()
+	if err = cluster.SetPicture(ctx, picture); err == nil {
+		_, err = h.profiles.Fetch(ctx, cluster, cluster.User())
+	}
+	if err != nil {
+		h.failTransfer(w, err)
+		return
+	}
+	w.WriteHeader(http.StatusNoContent)
+}
