@@ -21,6 +21,7 @@ package comms
 //   - SetDoor: the registration policy
 //   - BlockName: the duration, such as "24h0m0s", or "" for a permanent block
 //   - AddHook, AddReader: the room
+//   - AdmitKey: the HashInvitation of the code, with which a private server registers the name
 //   - SetPhone: Phone.String
 //   - SetDisplayName: the name
 //   - SetPicture: "SEQ:SHA256", the number of a file message in the user's personal room and the file's hash

@@ -22,6 +22,8 @@ type KeyList struct {
 
 	Operator bool     `json:"operator,omitempty"` // the account has the operator role
 	Users    []string `json:"users,omitempty"`    // the accounts that have ListKeys.Key, sorted
+
+	Server ServerInfo `json:"server,omitzero"` // what the gateway may show before a login
 }
 
 // gatewaySignaturePrefix separates gateway signatures from tickets, so that one cannot be used as the other.

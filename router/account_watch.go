@@ -47,14 +47,14 @@ func (r *Router) closeUnauthorized() {
 	for c := range r.conns {
 		c.mu.Lock()
 		err := r.opts.Names.CheckLogin(c.user, c.key)
-		helloDone, hasSecret := c.helloDone, c.hasSecret
+		helloDone, hasSecret, isLegacy := c.helloDone, c.hasSecret, c.isLegacy
 		c.mu.Unlock()
 		switch {
 		case err == nil || c.isRelay || hasSecret:
 		case helloDone:
 			refused := comms.AsError(err)
 			c.out.Close(comms.AppendEvent(comms.AppendEvent(nil, *refused), comms.Goodbye{Reason: refused.Code}), goodbyeTimeout)
-		default: // a legacy client, which gets a new name when it reconnects
+		case isLegacy: // It gets a new name when it reconnects. Other connections are checked when they log in.
 			c.cancel()
 		}
 	}

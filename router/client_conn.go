@@ -46,6 +46,7 @@ type conn struct {
 	user        string
 	key         string                 // public key with which the client has authenticated; "" for guests
 	helloDone   bool                   // the client has logged in with hello, so it is not a legacy client
+	isLegacy    bool                   // the client has sent a room command without a hello
 	hasSecret   bool                   // the client has authenticated with the cluster secret
 	discovers   bool                   // the client has asked for comms.RouterList events
 	announced   *comms.ServerInfo      // the settings last sent to the client; nil before the welcome
@@ -99,7 +100,7 @@ func (r *Router) serve(nc net.Conn, isRelay bool) {
 	r.mu.Lock()
 	r.conns[c] = struct{}{}
 	r.mu.Unlock()
-	c.send(comms.LoginSuccessful{Session: c.session, User: c.user, Rooms: r.directory.Greeting()})
+	c.send(comms.LoginSuccessful{Session: c.session, User: c.user, Rooms: r.greetingRooms()})
 	c.runReader(false)
 }
 
@@ -174,7 +175,7 @@ func (c *conn) handleLine(line []byte) (reason, tag string) {
 		}
 		return "", ""
 	}
-	if c.proxy != nil && c.proxy.Handle(command, tag) {
+	if c.rejectStranger(command, tag) || c.proxy != nil && c.proxy.Handle(command, tag) {
 		return "", ""
 	}
 	if c.rejectIfFull(command, tag) {
@@ -194,6 +195,9 @@ func (c *conn) handleLine(line []byte) (reason, tag string) {
 			return "", ""
 		}
 		if c.legacy == nil {
+			c.mu.Lock()
+			c.isLegacy = true
+			c.mu.Unlock()
 			c.legacy = relay.NewLegacy(c.router.relay(), relayConn{c}, c.user)
 			c.recordLogin(c.user, "")
 			c.setIdleTimeout()

@@ -84,7 +84,7 @@ func (r *Router) queryShards(ctx context.Context, timeout time.Duration, focus *
 		}
 	}
 	report.Faults, report.Pins = r.faults(), r.opts.Names.Pins()
-	report.NoAnonymousRead = r.opts.NoAnonymousRead && r.opts.WebhookListener != nil
+	report.NoAnonymousRead = (r.opts.NoAnonymousRead || r.opts.Names.Private()) && r.opts.WebhookListener != nil
 	if policy := r.opts.Names.Policy(); policy.State != accounts.PolicyOpen {
 		report.Door = policy.String()
 	}

@@ -51,7 +51,7 @@ func (c *conn) hello(command comms.Hello, tag string) {
 		}
 	}
 	guest := "" // why the client stays a guest although it tried to register
-	if err != nil && comms.AsError(err).Code == comms.CodeTooMany {
+	if err != nil && comms.AsError(err).Code == comms.CodeTooMany && !c.router.opts.Names.Private() {
 		guest, err = comms.AsError(err).Message, nil
 	}
 	if err == nil && (proxied || command.From != "") {
@@ -102,6 +102,8 @@ func (c *conn) setIdentity(user, key string) error {
 			return err
 		}
 		c.user = user
+	} else if err := c.router.checkGuest(c.user); err != nil && !c.isRelay {
+		return err
 	}
 	c.key, c.helloDone = key, true
 	return nil
@@ -161,6 +163,7 @@ func (c *conn) authenticate(h comms.Hello) (key string, err error) {
 	case claims && h.Code != "" && err == nil: // the name is unregistered, so the code is an invitation
 		change.Code = comms.HashInvitation(h.Code)
 	case claims && h.Code != "" && names.Private() && names.IsInvitation(comms.HashInvitation(h.Code)):
+		// The shard checks the invitation first, and only then reveals whether the name is taken.
 		change.Code = comms.HashInvitation(h.Code)
 	case claims && h.Code != "" && names.IsInvitation(comms.HashInvitation(h.Code)):
 		return "", err // The name is at fault, and the code is still unused.
@@ -172,7 +175,9 @@ func (c *conn) authenticate(h comms.Hello) (key string, err error) {
 	if err := comms.CheckOwnName(h.User); err != nil {
 		return "", err
 	}
-	if change.Do == comms.AddKey {
+	// A private server has no guests to fall back to. Its invitations limit registrations, so a team that shares an
+	// address needs no quota.
+	if change.Do == comms.AddKey || names.Private() {
 		return c.registerKey(change)
 	}
 	limiter := c.router.limiter

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/redact"
 )
 
@@ -19,11 +20,11 @@ func (r *Router) serveMonitoring(ctx context.Context) {
 	mux.HandleFunc("GET /readyz", r.serveReady)
 	mux.HandleFunc("GET /status", func(w http.ResponseWriter, req *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
-		json.NewEncoder(w).Encode(r.Status(req.Context())) //nolint:errcheck // fails only if the client has disconnected
+		json.NewEncoder(w).Encode(r.forMonitoring(r.Status(req.Context()))) //nolint:errcheck // fails only if the client has disconnected
 	})
 	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, req *http.Request) {
 		w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
-		report := r.Status(req.Context())
+		report := r.forMonitoring(r.Status(req.Context()))
 		writeMetrics(w, report, r.missingShards(), r.notReadyReason() == "")
 	})
 	server := &http.Server{Handler: mux, ReadTimeout: 5 * time.Second, WriteTimeout: 5 * time.Second, IdleTimeout: time.Minute, ErrorLog: redact.ErrorLog(r.logger)}
@@ -41,7 +42,7 @@ func (r *Router) serveReady(w http.ResponseWriter, _ *http.Request) {
 	if why != "" {
 		answer, before = "not ready: "+why+"\n", ""
 	}
-	for _, fault := range r.faults() {
+	for _, fault := range r.forMonitoring(comms.StatusReport{Faults: r.faults()}).Faults {
 		answer += before + fault.String() + "\n"
 	}
 	if why != "" {

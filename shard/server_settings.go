@@ -15,11 +15,10 @@ import (
 // prepareAccess upgrades the storage if nodes of earlier releases would ignore the new access setting.
 func (s *Server) prepareAccess(ctx context.Context, c comms.ChangeName) error {
 	words := strings.Fields(c.Value)
-	private := slices.Contains(words, accounts.AccessPrivate)
-	if !private && !slices.Contains(words, accounts.RecoveryOperators) {
+	if !accounts.RequiresVersion5(words) {
 		return nil
 	}
-	return s.requireVersion5(ctx, c.User, private)
+	return s.requireVersion5(ctx, c.User, slices.Contains(words, accounts.AccessPrivate))
 }
 
 // requireVersion5 upgrades the storage to roomlog.Version5. That version is private by default, so a public server

@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/markup"
 	"positivity-exchange/comms"
 )
 
@@ -169,11 +170,16 @@ func fitParts(parts []statusPart, width int) string {
 	return joined()
 }
 
+// TeamName returns the team's name, ready for display, or "" if it has none.
+func (s State) TeamName() string {
+	return strings.Join(strings.Fields(markup.Clean(s.Server.Name)), " ")
+}
+
 // Title returns the terminal's window title.
 func (s State) Title() string {
-	title := "px"
+	title := cmp.Or(s.TeamName(), "px")
 	if s.Active != "" {
-		title = s.DisplayName(s.Active) + " · px"
+		title = s.DisplayName(s.Active) + " · " + title
 	}
 	unread, mentions, _ := s.Totals()
 	switch {

@@ -69,6 +69,10 @@ func (s *session) act(a action) (changed bool) {
 			s.chat.Search().Move(len(s.chat.Search().Results().Found) + 1)
 			s.chat.Search().Retry("")
 		}
+	case "setup":
+		s.finishSetup(a.Text)
+	case "setup-done":
+		s.firstRun, s.firstRunDone = nil, true
 	case "revoke":
 		s.revokeDevice(a.Text)
 	}

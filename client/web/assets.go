@@ -5,6 +5,7 @@ import (
 	"compress/gzip"
 	"crypto/sha256"
 	"embed"
+	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -25,6 +26,15 @@ var embedded embed.FS
 type asset struct {
 	contentType    string
 	plain, gzipped []byte
+}
+
+// newAsset compresses a file.
+func newAsset(contentType string, content []byte) (asset, error) {
+	var gzipped bytes.Buffer
+	w := gzip.NewWriter(&gzipped)
+	_, err := w.Write(content)
+	err = errors.Join(err, w.Close())
+	return asset{contentType, content, gzipped.Bytes()}, err
 }
 
 // assets are the files of the page.
@@ -68,15 +78,11 @@ func loadAssets() (assets, error) {
 		if path.Ext(name) == ".js" {
 			content = commentLine.ReplaceAll(content, nil)
 		}
-		var gzipped bytes.Buffer
-		w := gzip.NewWriter(&gzipped)
-		if _, err := w.Write(content); err != nil {
+		file, err := newAsset(types[path.Ext(name)], content)
+		if err != nil {
 			return a, err
 		}
-		if err := w.Close(); err != nil {
-			return a, err
-		}
-		a.files[strings.TrimSuffix(url, "index.html")] = asset{types[path.Ext(name)], content, gzipped.Bytes()}
+		a.files[strings.TrimSuffix(url, "index.html")] = file
 	}
 	return a, err
 }

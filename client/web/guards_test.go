@@ -15,6 +15,7 @@ import (
 	"github.com/coder/websocket/wsjson"
 
 	"positivity-exchange/client"
+	"positivity-exchange/comms"
 )
 
 // loginServer is a Handler without a cluster. Every login fails, and that of the user "panic" panics.
@@ -29,6 +30,10 @@ type loginServer struct {
 type noAccounts struct{ Accounts }
 
 func (noAccounts) UsersOfKey(context.Context, string) ([]string, error) { return nil, nil }
+
+func (noAccounts) Account(context.Context, string) (comms.KeyList, error) {
+	return comms.KeyList{}, nil
+}
 
 func newLoginServer(t *testing.T, opts Options) *loginServer {
 	s := &loginServer{t: t, ended: make(chan struct{}, 10)}

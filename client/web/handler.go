@@ -57,6 +57,7 @@ type Options struct {
 type Handler struct {
 	opts      Options
 	assets    assets
+	team      teamCache
 	templates *template.Template
 	rows      rowCache
 	profiles  people.Cache
@@ -83,6 +84,9 @@ func NewHandler(opts Options) (h *Handler, err error) {
 	if h.assets, err = loadAssets(); err != nil {
 		return nil, err
 	}
+	if err := h.setTeam(comms.ServerInfo{}); err != nil {
+		return nil, err
+	}
 	if h.templates, err = parseTemplates(); err != nil {
 		return nil, err
 	}
@@ -90,6 +94,7 @@ func NewHandler(opts Options) (h *Handler, err error) {
 	mux.Handle("GET /", h.assets)
 	mux.Handle("GET /build/{build}/{file}", h.assets)
 	mux.HandleFunc("GET /{$}", h.servePage)
+	mux.HandleFunc("GET /manifest.json", h.serveTeamFile)
 	mux.HandleFunc("GET /live", h.serveSocket)
 	mux.HandleFunc("POST /files/{room}", h.serveUpload)
 	mux.HandleFunc("GET /files/{room}/{seq}", h.serveDownload)

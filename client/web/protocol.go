@@ -79,6 +79,9 @@ type pageState struct {
 	Busy    bool   `json:"busy"`  // a login is in progress
 	Taken   bool   `json:"taken"` // the login requires a code
 
+	Team  string `json:"team,omitempty"`  // the team's name
+	Setup bool   `json:"setup,omitempty"` // the first-run page replaces the chat
+
 	// Choice is the last action.Choice that the server has applied. The page changes rooms without waiting, and ignores
 	// Room, Last, the rows and the header until the server has caught up.
 	Choice int `json:"choice"`

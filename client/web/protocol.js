@@ -8,6 +8,8 @@
  * @property {string} error
  * @property {boolean} busy
  * @property {boolean} taken
+ * @property {string} [team]
+ * @property {boolean} [setup]
  * @property {number} choice
  * @property {string} room
  * @property {string} label

@@ -41,6 +41,7 @@ type sentState struct {
 	window   sentWindow
 	sums     map[string]string // action.Sums, until the first rows are sent
 	sumsRoom string
+	firstRun string // HTML
 }
 
 // encode returns the frame as JSON.
@@ -137,6 +138,7 @@ func (s *session) renderChat() pageState {
 		page.Name, page.Picture = me.Name, me.Picture
 	}
 	page.Missed = s.hasMissed()
+	page.Team, page.Setup = s.st.Server.Name, s.renderFirstRun()
 	if last := r.Last; last != s.sent.last || s.sent.page.Room != r.Name {
 		s.sent.last, s.next.Last = last, &last
 	}

@@ -65,6 +65,9 @@ type session struct {
 	completing string      // the text whose completions wait for the directory
 	marks      comms.Marks // read positions from the page that have not been applied yet
 
+	firstRun     *firstRun // nil until the user submits the first-run page
+	firstRunDone bool      // the user has left that page
+
 	// When the state last changed, when it was last rendered, and when that last changed the page.
 	changedAt, renderedAt, framedAt time.Time
 }

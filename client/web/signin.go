@@ -49,7 +49,7 @@ func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 	if secret := h.cookieOf(r); secret != "" {
 		h.setCookie(w, secret, cookieLifetime)
 	}
-	h.assets.ServeHTTP(w, r)
+	h.serveTeamFile(w, r)
 }
 
 // serveSignIn prepares the cookie for a login. The request's body is the name, perhaps followed by a code.
@@ -198,5 +198,6 @@ func (s *session) logIn(hello action) {
 // loginState returns the state of the sign-in form.
 func (s *session) loginState() pageState {
 	form := &s.st.Connect
-	return pageState{Title: "px", Error: notice(form.Error), Busy: form.Busy || s.signIn.pending || s.signIn.waiting, Taken: form.Taken != ""}
+	title := shortTeamName(s.handler.team.current.Load().server)
+	return pageState{Title: title, Error: notice(form.Error), Busy: form.Busy || s.signIn.pending || s.signIn.waiting, Taken: form.Taken != ""}
 }

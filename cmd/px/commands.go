@@ -34,6 +34,7 @@ func commandGroups() []*cli.Command {
 			webhookCommand(),
 		),
 		category("Moderation",
+			accessCommand(),
 			registrationCommand(),
 			purgeCommand(),
 			operatorCommand(),

@@ -102,7 +102,7 @@ func routerHint(tried []string) string {
 // explainLogin returns the error for a rejected login. If the name is already registered, it adds advice on using the
 // account from this device, in case the account is the user's own.
 func explainLogin(e *client.LoginError, opts client.Options) error {
-	if e.Refused.Code != comms.CodeNameTaken || opts.Claim {
+	if e.Refused.Code != comms.CodeNameTaken || opts.Claim || opts.User == "" {
 		return e.Refused
 	}
 	if key, known := profile.KnownKey(opts.User, e.Cluster); key != nil && !key.Equal(opts.Key) {

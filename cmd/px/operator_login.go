@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"slices"
 
@@ -62,7 +63,10 @@ func (o *operator) connect() (*client.Session, error) {
 	c := o.c
 	s, err := dial(c.Context, c, c.String("router"), o.SessionOptions())
 	if _, ok := errors.AsType[*client.RefusedError](err); ok {
-		return dial(c.Context, c, c.String("router"), client.Options{EventBuffer: -1})
+		s, err = dial(c.Context, c, c.String("router"), client.Options{EventBuffer: -1})
+	}
+	if isLoginRejected(err) {
+		return nil, fmt.Errorf("the server is private, and rejected the cluster secret from %s", secretSource(c))
 	}
 	return s, err
 }

@@ -16,16 +16,35 @@ import (
 // error instead. room is the room whose shard ask contacts, or "" for a router; it is only used in messages.
 //
 // ask must be safe to repeat: while registration is closed, a router admits guests for such queries, but disconnects
-// them whenever an account changes.
+// them whenever an account changes. If guests are rejected, as by a private server, runQuery logs in as --user, or with
+// the cluster secret.
 func runQuery(c *cli.Context, usage error, room string, ask func(context.Context, *client.Session) error) error {
 	if usage != nil {
 		return usage
 	}
-	for attempt := 1; ; attempt++ {
-		if err := queryAs(c, "", room, ask); !isLoginRejected(err) || attempt == guestAttempts {
+	var err error
+	for range guestAttempts {
+		if err = queryAs(c, "", room, ask); !isLoginRejected(err) {
 			return err
 		}
 	}
+	if remoteUserFrom(c.Context) != nil { // An SSH user must not borrow the gateway's secret.
+		return err
+	}
+	if user := c.String("user"); user != "" {
+		return queryAs(c, user, room, ask)
+	}
+	operator, noSecret := newOperator(c)
+	if noSecret != nil {
+		return fmt.Errorf("%w (log in with --user NAME, or select the cluster secret with --data)", err)
+	}
+	return operator.query(room, ask)
+}
+
+// privateQueryFlags returns the flags with which runQuery logs in to a private server.
+func privateQueryFlags() []cli.Flag {
+	user := &cli.StringFlag{Name: "user", Usage: "on a private server, log in to your account `NAME` instead of using the cluster secret"}
+	return append([]cli.Flag{user}, secretFlags()...)
 }
 
 // guestAttempts is how many times runQuery logs in as a guest before it gives up.

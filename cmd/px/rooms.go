@@ -19,7 +19,9 @@ func roomsCommand() *cli.Command {
 	return &cli.Command{
 		Name: "rooms", Usage: "list the public rooms", UsageText: "px rooms [OPTIONS]\nexample: px rooms --prefix go",
 		Description: "--json prints an array of objects with the keys \"name\" and \"description\" (the topic).",
-		Flags:       []cli.Flag{routerFlag(), cmdline.StringFlag("prefix", "", "list only rooms whose names begin with `TEXT`"), cmdline.JSONFlag("print a JSON array")},
+		Flags: append([]cli.Flag{
+			routerFlag(), cmdline.StringFlag("prefix", "", "list only rooms whose names begin with `TEXT`"), cmdline.JSONFlag("print a JSON array"),
+		}, privateQueryFlags()...),
 		Action: func(c *cli.Context) error {
 			prefix := strings.TrimPrefix(c.String("prefix"), "#")
 			return runQuery(c, cmp.Or(cmdline.NoArgs(c), checkPrefix(prefix)), "", func(ctx context.Context, s *client.Session) error {

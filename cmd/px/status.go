@@ -49,7 +49,7 @@ func statusCommand() *cli.Command {
 	return &cli.Command{
 		Name: "status", Usage: "show the cluster's nodes and any current failures", UsageText: "px status [OPTIONS]\nexample: px status --router chat.example.org",
 		Description: statusHelp,
-		Flags:       []cli.Flag{routerFlag(), objectJSONFlag()},
+		Flags:       append([]cli.Flag{routerFlag(), objectJSONFlag()}, privateQueryFlags()...),
 		Action: func(c *cli.Context) error {
 			return runQuery(c, cmdline.NoArgs(c), "", func(ctx context.Context, s *client.Session) error {
 				report, err := s.Status(ctx)

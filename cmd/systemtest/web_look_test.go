@@ -32,6 +32,32 @@ func loadAxe(t *testing.T) string {
 	return string(script)
 }
 
+// checkView runs the checker, which the page has loaded, on the current view. prepare restores what a change of size undoes.
+func checkView(t *testing.T, p *tab, view string, prepare ...func()) {
+	for _, size := range [][2]int{{390, 844}, {1280, 800}} {
+		p.resize(size[0], size[1])
+		p.eval("new Promise(done => requestAnimationFrame(() => setTimeout(done)))") // lets the page adapt
+		for _, step := range prepare {
+			step()
+		}
+		for _, scheme := range []string{"light", "dark"} {
+			name := fmt.Sprint(view, "-", size[0], "-", scheme)
+			p.do("Emulation.setEmulatedMedia", params{"features": []params{{"name": "prefers-color-scheme", "value": scheme}}})
+			if dir := os.Getenv("WEB_SCREENSHOTS"); dir != "" {
+				if err := os.WriteFile(filepath.Join(dir, name+".png"), p.screenshot(), 0o644); err != nil {
+					t.Fatal(err)
+				}
+			}
+			if found := p.eval(`axe.run({preload: false, resultTypes: ['violations']}).then(r => r.violations.flatMap(v => v.nodes.map(n => v.id + ' ' + n.target + ': ' + n.failureSummary)).join('\n'))`); found != "" {
+				t.Errorf("%s:\n%s", name, found)
+			}
+			if p.eval("$$('body, #conversation, #panel-body').some(e => e.scrollWidth > e.clientWidth)") == "true" {
+				t.Errorf("%s: the content is wider than the page", name)
+			}
+		}
+	}
+}
+
 // TestLongWebAccessibility checks every view at both sizes, light and dark. If WEB_SCREENSHOTS names a directory, it saves
 // a screenshot of each there.
 func TestLongWebAccessibility(t *testing.T) {
@@ -43,31 +69,7 @@ func TestLongWebAccessibility(t *testing.T) {
 	p.see("#login", "Choose a name")
 	p.eval(axe + ";0")
 
-	// check runs the checker on the current view. prepare restores what a change of size undoes.
-	check := func(view string, prepare ...func()) {
-		for _, size := range [][2]int{{390, 844}, {1280, 800}} {
-			p.resize(size[0], size[1])
-			p.eval("new Promise(done => requestAnimationFrame(() => setTimeout(done)))") // lets the page adapt
-			for _, step := range prepare {
-				step()
-			}
-			for _, scheme := range []string{"light", "dark"} {
-				name := fmt.Sprint(view, "-", size[0], "-", scheme)
-				p.do("Emulation.setEmulatedMedia", params{"features": []params{{"name": "prefers-color-scheme", "value": scheme}}})
-				if dir := os.Getenv("WEB_SCREENSHOTS"); dir != "" {
-					if err := os.WriteFile(filepath.Join(dir, name+".png"), p.screenshot(), 0o644); err != nil {
-						t.Fatal(err)
-					}
-				}
-				if found := p.eval(`axe.run({preload: false, resultTypes: ['violations']}).then(r => r.violations.flatMap(v => v.nodes.map(n => v.id + ' ' + n.target + ': ' + n.failureSummary)).join('\n'))`); found != "" {
-					t.Errorf("%s:\n%s", name, found)
-				}
-				if p.eval("$$('body, #conversation, #panel-body').some(e => e.scrollWidth > e.clientWidth)") == "true" {
-					t.Errorf("%s: the content is wider than the page", name)
-				}
-			}
-		}
-	}
+	check := func(view string, prepare ...func()) { checkView(t, p, view, prepare...) }
 	check("login")
 	p.submitLogin("ada")
 	p.see("#rows", "link a second device")

@@ -102,6 +102,9 @@ function applyPage(page) {
 	state.page = page
 	state.online = !!page.user
 	document.title = page.title
+	$('setup').hidden = !page.setup
+	if (page.setup) import('./first_run.js').then(firstRun => firstRun.show())
+	if (page.user) $('team').textContent = page.team ?? 'Positivity Exchange'
 	if (!state.online) {
 		clearChat()
 		return signIn.handleNotSignedIn(page, wasSignedIn)

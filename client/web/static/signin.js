@@ -8,11 +8,12 @@ const name = find(document, '#name', HTMLInputElement)
 const displayName = find(document, '#display-name', HTMLInputElement)
 const code = find(document, '#code', HTMLInputElement)
 const button = find(document, '#login-button', HTMLButtonElement)
+const isPrivate = $('login').dataset.private === 'true'
 const needsCookies = 'px requires cookies. Allow them for this site, and reload the page.'
 
 // A link only fills in the form, so following one cannot sign a user in to someone else's account. It stays in the
 // address until it was used, and so survives a reload.
-const [, linkedName = '', linkedCode = ''] = location.hash.match(/^#(?:link=([\w-]+)\.|invite=)([\w-]+)$/) ?? []
+const [, linkedName = '', linkedCode = ''] = location.hash.match(/^#(?:link=([\w-]+)\.|invite=|setup=)([\w-]+)$/) ?? []
 let followsLink = !!linkedCode
 /** What the user has entered, until the server has accepted or rejected it. */
 let entered = ''
@@ -34,7 +35,7 @@ export function setBusy(busy) {
 export function showForm(error) {
 	const wasHidden = $('login').hidden
 	$('login').hidden = false
-	$('chat').hidden = true
+	$('chat').hidden = $('setup').hidden = true
 	$('login-error').textContent = error
 	if (wasHidden) name.focus()
 }
@@ -53,12 +54,19 @@ function showCodeField() {
 export function startForm() {
 	name.value = linkedName || load('name')
 	$('display-name-field').hidden = !!name.value
+	if (isPrivate) {
+		$('login-intro').textContent = 'This team is private. To join, open your invitation link, or enter a name and a code.'
+		if (!followsLink) showCodeField()
+	}
 	if (!followsLink) return
 	code.value = linkedCode
 	$('login-intro').textContent = linkedName
 		? `Continue to sign in as ${linkedName} on this device.`
+		: location.hash.startsWith('#setup=')
+		? 'Welcome to your new server. First choose a name for yourself, its operator.'
 		: 'You are invited. Choose a name to start chatting.'
-	showCodeField()
+	if (isPrivate) $('has-code').hidden = true
+	else showCodeField()
 	showForm('')
 }
 

@@ -31,6 +31,8 @@ type Entry struct {
 
 	encodedProfile string // the display name and picture; see Entry.Profile
 
+	spentInvitations []string // hashes of the invitations that earlier, unregistered accounts of this name have used
+
 	provisional bool // nothing has been stored by or about the user, so the account can still be unregistered
 
 	codeHash    string    // comms.HashDeviceCode of the pending device code, or ""
@@ -59,6 +61,7 @@ const (
 	tokenDeletionRequested = "leaves:"     // followed by Entry.DeletionRequested
 	tokenSince             = "since:"      // followed by Entry.Since
 	tokenInvitation        = "via:"        // followed by Entry.invitationHash
+	tokenSpent             = "spent:"      // followed by one of Entry.spentInvitations
 	tokenDevice            = "device:"     // followed by ADDED:NAME; describes the preceding key
 	tokenWebhook           = "hook:"       // followed by ADDED:NAME:ROOM; describes the preceding webhook key
 	tokenReader            = "reader:"     // like tokenWebhook, for a read-only token
@@ -124,6 +127,9 @@ func (e *Entry) encode() string {
 	if e.encodedProfile != "" {
 		tokens = append(tokens, tokenProfile+e.encodedProfile)
 	}
+	for _, hash := range e.spentInvitations {
+		tokens = append(tokens, tokenSpent+hash)
+	}
 	if e.codeHash != "" {
 		tokens = append(tokens, fmt.Sprint(tokenCode, e.codeHash, ":", e.codeExpires.Unix()))
 	}
@@ -164,6 +170,8 @@ func parseEntry(name, value string) (e Entry) {
 			e.invitationHash = rest
 		case kind == tokenProfile:
 			e.encodedProfile = rest
+		case kind == tokenSpent:
+			e.spentInvitations = append(e.spentInvitations, rest)
 		case kind == tokenCode:
 			hash, until, _ := strings.Cut(rest, ":")
 			seconds, _ := strconv.ParseInt(until, 10, 64) // An invalid expiry counts as expired.

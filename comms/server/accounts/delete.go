@@ -28,7 +28,7 @@ func (e *Entry) delete(invitationIsLive bool) {
 	if !invitationIsLive {
 		e.invitationHash = ""
 	}
-	*e = Entry{Name: e.Name, Since: e.Since, Claimed: true, Blocked: true, Deleted: true, invitationHash: e.invitationHash}
+	*e = Entry{Name: e.Name, Since: e.Since, Claimed: true, Blocked: true, Deleted: true, invitationHash: e.invitationHash, spentInvitations: e.spentInvitations}
 }
 
 // IsDeleted reports whether the account was deleted.

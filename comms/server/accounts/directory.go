@@ -194,9 +194,13 @@ func (d *Directory) CheckLogin(name, key string) error {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
 	authenticated, err := d.checkLocked(name, key)
-	if err == nil && !authenticated && key != "" && d.byFoldedName[Fold(name)].Claimed {
-		err = &comms.Error{Code: comms.CodeNameTaken, Message: "this device was removed from the account " + name}
+	if err != nil || authenticated || key == "" {
+		return err
 	}
+	if d.byFoldedName[Fold(name)].Claimed {
+		return &comms.Error{Code: comms.CodeNameTaken, Message: "this device was removed from the account " + name}
+	}
+	_, err = d.checkLocked(name, "") // The name is not registered, so the user is a guest despite the key.
 	return err
 }
 

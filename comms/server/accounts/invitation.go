@@ -77,6 +77,8 @@ func (d *Directory) checkInvitation(code string, now time.Time) error {
 		return d.checkSetupInvitation(now)
 	case i.revoked, known && d.suspensionReason(i, now) != "":
 		return &comms.Error{Code: comms.CodeBadCode, Message: "this invitation was revoked or suspended; ask for another one"}
+	case d.isPrivate() && (!known || !d.isInvitationLive(i, now)):
+		return errPrivateCode
 	case !known || !d.isInvitationLive(i, now):
 		return &comms.Error{Code: comms.CodeBadCode, Message: "no account has this name, and the code is not a valid invitation; check the name and the code. Invitations expire after a week"}
 	case d.countInvitationUses(code) >= i.maxUses:
@@ -89,6 +91,11 @@ func (d *Directory) checkInvitation(code string, now time.Time) error {
 func (d *Directory) IsInvitation(code string) bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
+	return d.isInvitation(code)
+}
+
+// isInvitation is IsInvitation for a caller that holds d.mu.
+func (d *Directory) isInvitation(code string) bool {
 	_, known := d.invitations[code]
 	return known || d.isSetupCode(code)
 }
@@ -130,8 +137,21 @@ func (d *Directory) countInvitationUses(code string) (n int) {
 		if e.invitationHash == code {
 			n++
 		}
+		for _, spent := range e.spentInvitations {
+			if spent == code {
+				n++
+			}
+		}
 	}
 	return n
+}
+
+// usedInvitations returns the code hash of each invitation with which this name was registered.
+func (e *Entry) usedInvitations() []string {
+	if e.invitationHash == "" {
+		return e.spentInvitations
+	}
+	return append(slices.Clone(e.spentInvitations), e.invitationHash)
 }
 
 // invite validates a new invitation and returns the record to store for it. New accounts cannot invite, or one abuser
@@ -184,7 +204,9 @@ func (d *Directory) Invitations(author string, now time.Time) []comms.Invitation
 	defer d.mu.RUnlock()
 	used := map[string]int{}
 	for _, e := range d.byFoldedName {
-		used[e.invitationHash]++
+		for _, hash := range e.usedInvitations() {
+			used[hash]++
+		}
 	}
 	list := []comms.Invitation{}
 	for code, i := range d.invitations {

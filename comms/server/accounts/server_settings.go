@@ -3,6 +3,7 @@ package accounts
 import (
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -24,6 +25,11 @@ const (
 
 // MaxTeamName is the maximum number of characters in a team's name.
 const MaxTeamName = 40
+
+// RequiresVersion5 reports whether the words of a comms.SetAccess choose something that earlier releases would ignore.
+func RequiresVersion5(words []string) bool {
+	return slices.Contains(words, AccessPrivate) || slices.Contains(words, RecoveryOperators)
+}
 
 // serverSettings is the content of the record under serverKey.
 type serverSettings struct {
@@ -102,6 +108,11 @@ func (d *Directory) OperatorsRecover() bool { return d.ServerInfo("").Recovery }
 func (d *Directory) ServerInfo(user string) comms.ServerInfo {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
+	return d.serverInfo(user)
+}
+
+// serverInfo is ServerInfo for a caller that holds d.mu.
+func (d *Directory) serverInfo(user string) comms.ServerInfo {
 	s := d.settings()
 	return comms.ServerInfo{Name: s.name, Private: d.isPrivate(), Recovery: s.recovery, Setup: d.mayFinishSetup(user)}
 }
@@ -113,7 +124,7 @@ func (d *Directory) errPrivate() error {
 	if name := d.settings().name; name != "" {
 		subject = name
 	}
-	return &comms.Error{Code: comms.CodeNameTaken, Message: subject + " is private: log in from a device of your account, or with an invitation or device code"}
+	return &comms.Error{Code: comms.CodeNameTaken, Message: subject + " is private: to log in, you need an invitation or a device code"}
 }
 
 // checkTeamName returns the name without surplus spaces. The error is a *comms.Error.

@@ -17,6 +17,7 @@ func (d *Directory) Keys(name string) (list comms.KeyList, err error) {
 		return list, ErrNotLoaded
 	}
 	list.Host, list.Keys = d.sshHostKey, []string{}
+	list.Server = d.serverInfo("")
 	if e := d.byFoldedName[Fold(name)]; e.Name == name {
 		list.Claimed, list.Operator = e.Claimed, e.Operator
 		for _, device := range e.Devices {

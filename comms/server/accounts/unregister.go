@@ -34,8 +34,9 @@ func (e *Entry) makePermanent(key string) error {
 }
 
 // unregister releases the name, provided that a later owner would inherit nothing. The key is the one with which the
-// owner logged in. The error is a *comms.Error.
-func (e *Entry) unregister(key string, now time.Time) error {
+// owner logged in. On a private server the invitation stays used, or its holder could read without leaving an account
+// behind. The error is a *comms.Error.
+func (e *Entry) unregister(key string, now time.Time, private bool) error {
 	why := ""
 	switch {
 	case e.isAvailable(): // A retry after a lost response.
@@ -49,7 +50,11 @@ func (e *Entry) unregister(key string, now time.Time) error {
 	case now.Sub(time.UnixMilli(cmp.Or(e.Since, e.Devices[0].Added))) > unregisterWindow:
 		why = "it was registered more than an hour ago"
 	default:
-		*e = Entry{Name: e.Name, Keyless: e.Keyless}
+		spent := e.spentInvitations
+		if private {
+			spent = e.usedInvitations()
+		}
+		*e = Entry{Name: e.Name, Keyless: e.Keyless, spentInvitations: spent}
 		return nil
 	}
 	return &comms.Error{Code: comms.CodeNotAllowed, Message: "the name " + e.Name + " cannot be unregistered: " + why}

@@ -12,6 +12,11 @@ import (
 func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, err error) {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
+	if d.isPrivate() {
+		if c, err = d.screenNewKey(c, now); err != nil {
+			return fact, err
+		}
+	}
 	before := d.byFoldedName[Fold(c.User)]
 	e, free := before, before.isAvailable()
 	e.Devices, e.Webhooks = slices.Clone(before.Devices), slices.Clone(before.Webhooks)
@@ -72,7 +77,7 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 	case c.Do == comms.UseName:
 		err = e.makePermanent(c.Key)
 	case c.Do == comms.UnclaimName:
-		err = e.unregister(c.Key, now)
+		err = e.unregister(c.Key, now, d.isPrivate())
 	case c.Do == comms.ClaimName && free:
 		if err := d.checkRegistration(c.User, c.Code, now); err != nil {
 			return fact, err

@@ -121,7 +121,7 @@ func (s *Server) authenticateReader(req *http.Request, room string) (comms.Perso
 			return comms.Person{}, errors.New("webhooks are not loaded yet; try again shortly")
 		}
 	}
-	if s.opts.NoAnonymousRead {
+	if s.opts.NoAnonymousRead || s.opts.Names.Private() {
 		return comms.Person{}, errTokenRequired
 	}
 	return newGuest(), nil

@@ -138,6 +138,9 @@ func (s *Server) Close() error { return s.http.Close() }
 // logExposure tells the operator what the port serves without a token. It is often the only port that is open to the
 // Internet.
 func (s *Server) logExposure() {
+	if s.opts.Names.Private() {
+		return
+	}
 	addr := s.opts.Listener.Addr()
 	if s.opts.NoAnonymousRead {
 		s.opts.Logger.Info("the webhook port serves published pages to anyone; all other requests to read or post require a token", "addr", addr.String())

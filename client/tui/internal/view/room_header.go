@@ -9,8 +9,9 @@ import (
 	"positivity-exchange/comms"
 )
 
-// DrawHeader draws the room's name, topic, retention and presence. Presence is the number of users or, in a direct
-// conversation, whether the other user is online. A narrow screen shows the unread totals of all rooms instead.
+// DrawHeader draws the room's name and topic, the team's name, retention and presence. Presence is the number of users
+// or, in a direct conversation, whether the other user is online. A narrow screen shows the unread totals of all
+// rooms instead.
 func (f *Frame) DrawHeader(r *state.Room, w int) {
 	counts := ""
 	if w < Narrow {
@@ -35,6 +36,11 @@ func (f *Frame) DrawHeader(r *state.Room, w int) {
 	title, subtitle := f.State.DisplayName(r.Name), textio.OneLine(f.State.Subtitle(r))
 	if r.Thread.Root != 0 {
 		title, subtitle = "Thread in "+title, f.Hint("", "clear", "returns to the room")
+	}
+	if team := canvas.Shorten(f.State.TeamName(), w/4); team != "" && w >= Narrow {
+		width := canvas.TextWidth(team)
+		f.Canvas.Put(end-width-1, 0, width, f.Theme.Bold, team)
+		end -= width + 3
 	}
 	x := f.Canvas.Put(1, 0, end-1, f.Theme.Bold, canvas.Shorten(title, end-1)) + 2
 	f.Canvas.Put(x, 0, end-x, f.Theme.Dim, canvas.Shorten(subtitle, end-x))

@@ -65,12 +65,13 @@ func (l *login) lookup(name string) (*authAttempt, error) {
 		return l.attempt, nil
 	}
 	a := &authAttempt{name: name}
-	if comms.CheckUserName(name) == nil {
-		var err error
-		if a.known, err = gateway.ListKeys(l.ctx, l.server.cluster.Ask, name); err != nil {
-			l.server.logger.Warn("cannot authenticate users", "err", err)
-			return nil, &ssh.BannerError{Err: err, Message: "px: the cluster is not responding; try again in a moment\n"}
-		}
+	if comms.CheckUserName(name) != nil {
+		name = comms.OperatorUser // It has no keys, and the response still tells whether the server is private.
+	}
+	var err error
+	if a.known, err = gateway.ListKeys(l.ctx, l.server.cluster.Ask, name); err != nil {
+		l.server.logger.Warn("cannot authenticate users", "err", err)
+		return nil, &ssh.BannerError{Err: err, Message: "px: the cluster is not responding; try again in a moment\n"}
 	}
 	l.attempt = a
 	return a, nil
@@ -118,6 +119,10 @@ func (l *login) keyboardInteractive(conn ssh.ConnMetadata, ask ssh.KeyboardInter
 		guest.wanted = a.name
 		guest.name, guest.notice = "", a.name+" is registered with an SSH key, so you are logged in as a guest"
 	}
+	private := a.known.Server.Private
+	if private && !a.mayHaveCode() {
+		return nil, errNoGuests
+	}
 	if !a.mayHaveCode() {
 		_, err := ask("", "", nil, nil)
 		return permissions(guest), err
@@ -125,6 +130,9 @@ func (l *login) keyboardInteractive(conn ssh.ConnMetadata, ask ssh.KeyboardInter
 	text, question := a.codePrompt()
 	code, err := ask("", text, []string{question}, []bool{false})
 	if err != nil || strings.TrimSpace(code[0]) == "" {
+		if private {
+			return nil, errNoGuests
+		}
 		return permissions(guest), err
 	}
 	if p.key = a.refused[0]; len(a.refused) > 1 {
@@ -142,7 +150,10 @@ func (l *login) keyboardInteractive(conn ssh.ConnMetadata, ask ssh.KeyboardInter
 	// Accept the user only if this AdmitKey request succeeds, not merely because a login with the key works. The client
 	// has not proven that it has the private key. An attacker could offer a public key that the account's owner is
 	// about to add, wait at this prompt until it is added, and then get in without a valid code.
-	_, err = l.server.cluster.Ask(l.ctx, comms.ChangeName{User: a.name, Do: comms.AdmitKey, Key: p.key.id, Device: p.key.device, Code: comms.HashDeviceCode(a.name, code[0])})
+	_, err = l.server.cluster.Ask(l.ctx, comms.ChangeName{
+		User: a.name, Do: comms.AdmitKey, Key: p.key.id, Device: p.key.device,
+		Code: comms.HashDeviceCode(a.name, code[0]), Value: comms.HashInvitation(code[0]),
+	})
 	if err != nil {
 		a.codeError = comms.AsError(err).Message
 		return nil, err

@@ -91,7 +91,7 @@ var errOtherKey = errors.New("this name is registered, but not with your SSH key
 // checkOfferedKey returns nil if key may log in once it is proven: it is one of the account's keys, or the name is
 // unregistered. It records rejected keys.
 func (a *authAttempt) checkOfferedKey(key sshKey) error {
-	if !a.known.Claimed || slices.Contains(a.known.Keys, key.id) {
+	if !a.known.Claimed && !a.known.Server.Private || slices.Contains(a.known.Keys, key.id) {
 		return nil
 	}
 	if !slices.Contains(a.refused, key) {
@@ -100,14 +100,20 @@ func (a *authAttempt) checkOfferedKey(key sshKey) error {
 	return errOtherKey
 }
 
-// mayHaveCode reports whether the user may be the account's owner on a new device, whose key a device code can admit.
-func (a *authAttempt) mayHaveCode() bool { return a.known.Claimed && len(a.refused) > 0 }
+// mayHaveCode reports whether the user may be the account's owner on a new device, whose key a device code can admit,
+// or may have an invitation to a private server.
+func (a *authAttempt) mayHaveCode() bool {
+	return (a.known.Claimed || a.known.Server.Private) && len(a.refused) > 0
+}
 
 // codePrompt returns the prompt for a device code. ssh -q does not show the introductory text, so errors are included
 // in the question.
 func (a *authAttempt) codePrompt() (text, question string) {
 	text = fmt.Sprintf("%s is registered, but not with your SSH key. If you are %s, run /device where you are already logged in.", a.name, a.name)
 	question = "Device code, or Enter to log in as a guest: "
+	if a.known.Server.Private {
+		text, question = a.privateCodePrompt()
+	}
 	if a.codeError != "" {
 		question = "Code rejected: " + a.codeError + ". " + question
 	}

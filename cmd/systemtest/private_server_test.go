@@ -1,0 +1,335 @@
+package systemtest
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"golang.org/x/crypto/ssh"
+
+	"positivity-exchange/client"
+	"positivity-exchange/cmd/internal/app"
+	"positivity-exchange/cmd/internal/released"
+	"positivity-exchange/comms"
+	"positivity-exchange/membership"
+	"positivity-exchange/resources/testlevel"
+	"positivity-exchange/shard/roomlog"
+)
+
+// confidential matches the room, topic, username and message that TestPrivateServer hides.
+var confidential = regexp.MustCompile(`merger|takeover|zelda|sell-now`)
+
+// strangerRoutes has a request for each HTTP route: the listener, the method and the path. No response to a stranger
+// may match confidential. Add a row for every new route.
+var strangerRoutes = map[string]string{
+	"GET /healthz":                "http GET /healthz",
+	"GET /readyz":                 "http GET /readyz",
+	"GET /status":                 "http GET /status",
+	"GET /metrics":                "http GET /metrics",
+	"POST /":                      "hooks POST /hook/wrong",
+	"PUT /":                       "hooks PUT /hook/wrong",
+	"/":                           "hooks GET /",
+	"GET /rooms/{room}":           "hooks GET /rooms/merger",
+	"GET /pages/{room}":           "hooks GET /pages/merger",
+	"GET /pages/{room}/{which}":   "hooks GET /pages/merger/2",
+	"GET /pages/style.css":        "hooks GET /pages/style.css",
+	"GET /":                       "web GET /icon.svg",
+	"GET /{$}":                    "web GET /",
+	"GET /manifest.json":          "web GET /manifest.json",
+	"GET /build/{build}/{file}":   "web GET /build/0/px.js",
+	"GET /live":                   "web GET /live",
+	"POST /files/{room}":          "web POST /files/merger",
+	"GET /files/{room}/{seq}":     "web GET /files/merger/2",
+	"POST /signin":                "web POST /signin",
+	"POST /username":              "web POST /username",
+	"POST /picture":               "web POST /picture",
+	"GET /pictures/{user}/{hash}": "web GET /pictures/zelda/0",
+	"POST /signout":               "web POST /signout",
+}
+
+// findInSource returns the first submatches of a pattern in the files that match globs, except tests.
+func findInSource(t *testing.T, pattern string, globs ...string) (found []string) {
+	for _, glob := range globs {
+		paths, err := filepath.Glob("../../" + glob)
+		if err != nil || len(paths) == 0 {
+			t.Fatalf("no file matches %s: %v", glob, err)
+		}
+		for _, path := range slices.DeleteFunc(paths, func(path string) bool { return strings.HasSuffix(path, "_test.go") }) {
+			source, err := os.ReadFile(path)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, match := range regexp.MustCompile(pattern).FindAllStringSubmatch(string(source), -1) {
+				found = append(found, match[1])
+			}
+		}
+	}
+	return found
+}
+
+// strangerCommands returns the examples in PROTOCOL.md, aimed at the hidden room. Every command needs at least one.
+func strangerCommands(t *testing.T) (commands []comms.Command) {
+	missing := findInSource(t, `CommandType\(\) string\s+\{ return "(\w+)" \}`, "comms/*.go")
+	for _, line := range findInSource(t, `(?m)^(\{"_ct":.*\})$`, "comms/PROTOCOL.md") {
+		if command, _, err := comms.DecodeRequest([]byte(strings.ReplaceAll(line, `"r":"go"`, `"r":"merger"`))); err == nil {
+			commands = append(commands, command)
+			missing = slices.DeleteFunc(missing, func(name string) bool { return name == command.CommandType() })
+		}
+	}
+	if len(missing) > 0 {
+		t.Errorf("PROTOCOL.md has no valid example of the commands %v", missing)
+	}
+	return commands
+}
+
+// transcript sends commands on a new connection, and returns the events until the server closes it.
+func transcript(t *testing.T, addr string, commands ...comms.Command) (events []comms.Event) {
+	conn := comms.NewClientConn(dialPlain(t, addr))
+	defer conn.Close()
+	if err := conn.WriteCommand(append(commands, comms.Quit{})...); err != nil {
+		t.Fatal(err)
+	}
+	for {
+		e, err := conn.ReadEvent()
+		if err != nil {
+			return events
+		}
+		events = append(events, e)
+	}
+}
+
+// checkStrangerCommands sends every command to a node, without a login and after each of the given ones.
+func checkStrangerCommands(t *testing.T, addr string, logins ...comms.Command) {
+	for _, command := range strangerCommands(t) {
+		for _, login := range append(logins, comms.Pong{}) {
+			for _, e := range transcript(t, addr, login, command) {
+				harmless := false
+				switch e := e.(type) {
+				case comms.Error:
+					harmless = !confidential.MatchString(e.Message)
+				case comms.Goodbye, comms.PongEvent:
+					harmless = true
+				case comms.LoginSuccessful:
+					harmless = len(e.Rooms) == 0
+				case comms.UserMessage:
+					harmless = e.User == comms.NoticeUser
+				}
+				if !harmless {
+					t.Errorf("%s: %+v, then %+v: got %+v", addr, login, command, e)
+				}
+			}
+		}
+	}
+}
+
+// sshWithCode logs in with a new key, and enters a code. It returns what the gateway has displayed.
+func sshWithCode(t *testing.T, addr, user, code string) (shown string, err error) {
+	conn, err := ssh.Dial("tcp", addr, &ssh.ClientConfig{
+		User: user, HostKeyCallback: ssh.InsecureIgnoreHostKey(),
+		BannerCallback: func(text string) error {
+			shown += text
+			return nil
+		},
+		Auth: []ssh.AuthMethod{ssh.PublicKeys(newSSHSigner(t)), ssh.KeyboardInteractive(func(_, text string, questions []string, _ []bool) ([]string, error) {
+			shown += fmt.Sprint(text, questions)
+			return slices.Repeat([]string{code}, len(questions)), nil
+		})},
+	})
+	if err != nil {
+		return shown, err
+	}
+	defer conn.Close()
+	session, err := conn.NewSession()
+	if err != nil {
+		return shown, err
+	}
+	out, err := session.CombinedOutput("rooms")
+	return shown + string(out), err
+}
+
+// awaitRevocation waits until a router has rejected a session's login.
+func awaitRevocation(t *testing.T, s *client.Session) {
+	awaitEvent(t, s, func(link client.RouterLink) bool {
+		_, refused := errors.AsType[*client.RefusedError](link.Err)
+		return refused
+	})
+}
+
+// TestPrivateServer makes a public server private, and tries every way in.
+func TestPrivateServer(t *testing.T) {
+	t.Parallel()
+	dir, relay, home := t.TempDir(), freeAddr(t), t.TempDir()
+	shard := startShard(t, dir, "s1")
+	router := start(t, "router", "--data", dir, "--gossip", "127.0.0.1:0", "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--hooks", "127.0.0.1:0")
+	start(t, "router", "--data", dir, "--gossip", "127.0.0.1:0", "--listen", relay, "--public", relay, "--http=")
+	addr := router.addr("client")
+	run := func(want, line string) string {
+		t.Helper()
+		return awaitOutput(t, home, 0, want, append(strings.Fields(line), "--router", addr, "--data", dir)...)
+	}
+	zelda := connectWithKey(t, "zelda", newKey(t), addr)
+	drainEvents(zelda)
+	awaitOutput(t, home, 0, "", "create", "--router", addr, "--topic", "takeover", "merger")
+	postAll(t, zelda, "merger", "sell-now")
+	hook := createWebhook(t, router, dir, "alerts", "merger")
+	run("", "room merger publish")
+	run("", "room merger move s1")
+	run("", "user reserve bot")
+	run("access: public", "access")
+	guests := []*client.Session{connectTo(t, "gus", addr), connectTo(t, "bot", relay)}
+	var ticket string // issued while the server is public
+	for _, e := range transcript(t, addr, comms.Hello{Version: comms.Version, User: "gus"}) {
+		if welcome, is := e.(comms.Welcome); is {
+			ticket = welcome.Ticket
+		}
+	}
+
+	run("keep their access: 1 account", "access private")
+	run("", "registration open")
+	for _, guest := range guests {
+		awaitRevocation(t, guest)
+	}
+	withTicket := comms.Hello{Version: comms.Version, User: "gus", Ticket: ticket}
+	await(t, "the shard to reject guests", func() bool {
+		return !slices.ContainsFunc(transcript(t, shard.addr("client"), withTicket), func(e comms.Event) bool { return e.EventType() == "welcome" })
+	})
+	checkStrangerCommands(t, addr, comms.Hello{Version: comms.Version}, comms.Hello{Version: comms.Version, User: "bot"})
+	checkStrangerCommands(t, relay, withTicket)
+	checkStrangerCommands(t, shard.addr("client"), withTicket)
+
+	bases := map[string]string{"http": "http://" + router.addr("http"), "hooks": router.addr("hooks"), "web": startWeb(t, dir, addr).addr("url")}
+	sources := []string{"router/*.go", "router/internal/*/*.go", "client/web/*.go", "cmd/internal/gateway/webd/*.go"}
+	for _, route := range findInSource(t, `\.Handle(?:Func)?\("([^"]+)"`, sources...) {
+		row := strings.Fields(strangerRoutes[route])
+		if len(row) == 0 {
+			t.Errorf("strangerRoutes has no row for %q", route)
+			continue
+		}
+		if status, body := request(t, row[1], bases[row[0]]+row[2], "", "x"); confidential.MatchString(body) {
+			t.Errorf("%s: got %d %.200q", route, status, body)
+		}
+	}
+	if status, answer := post(t, hook, "still works"); status != http.StatusOK {
+		t.Errorf("webhook: got %d %s", status, answer)
+	}
+	run("merger", "rooms")
+	run("s1", "status")
+	awaitOutput(t, home, exitFailed, "is private", "rooms", "--router", addr)
+
+	code := regexp.MustCompile(`\w{4}-\w{4}-\w{4}`).FindString(run("", "invite --uses 3"))
+	gateway := startGateway(t, &cluster{dir: dir, router: addr})
+	known, knownErr := sshWithCode(t, gateway, "zelda", "")
+	unknown, unknownErr := sshWithCode(t, gateway, "nobody", "")
+	if knownErr == nil || unknownErr == nil || known != unknown {
+		t.Errorf("SSH without a code: got %q, %v for an account, and %q, %v for an unregistered name", known, knownErr, unknown, unknownErr)
+	}
+	if shown, err := sshWithCode(t, gateway, "sam", code); err != nil || !strings.Contains(shown, "merger") {
+		t.Errorf("SSH with an invitation: got %q, %v", shown, err)
+	}
+	awaitOutput(t, home, exitFailed, "registered to another user", "user", "register", "--router", addr, "--code", code, "zelda")
+	awaitOutput(t, home, 0, "", "user", "register", "--router", addr, "--code", code, "mia")
+	awaitOutput(t, home, 0, "merger", "rooms", "--router", addr, "--user", "mia")
+
+	opts := client.Options{Routers: []string{addr}, User: "eve", Key: newKey(t), Claim: true, Code: code}
+	eve, err := client.Connect(testContext(t), opts)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer eve.Close()
+	eve.Unclaim(t.Context()) //nolint:errcheck // the router may disconnect the session before it responds
+	awaitRevocation(t, eve)
+	awaitOutput(t, home, exitFailed, "already been used", "user", "register", "--router", addr, "--code", code, "eve")
+
+	run("including their history", "access public --recovery operators")
+	awaitOutput(t, home, 0, "merger", "rooms", "--router", addr)
+}
+
+// startNewServer starts a shard and a router on storage that is prepared as by px setup, and returns the setup code.
+func startNewServer(t *testing.T) (c *cluster, code string) {
+	dir := t.TempDir()
+	log, err := app.OpenLog(app.Config{Data: dir})
+	if err == nil {
+		err = errors.Join(app.PrepareSetup(t.Context(), log), log.Close())
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	shard := startShard(t, dir, "s1")
+	secret, err := membership.ReadSecret(dir, "", "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	code = comms.NewDeviceCode()
+	await(t, "the setup invitation", func() bool {
+		invite := comms.ChangeName{User: comms.OperatorUser, Do: comms.InviteOperator, Code: comms.HashInvitation(code)}
+		answer, _ := app.AskAsOperator(t.Context(), nil, shard.addr("client"), secret.Present, invite) // retried until it is done
+		return answer != nil && answer.EventType() == comms.Done{}.EventType()
+	})
+	return &cluster{dir: dir, router: startRouter(t, dir).addr("client")}, code
+}
+
+func TestSimultaneousUsesOfTheSetupLinkCreateOneOperator(t *testing.T) {
+	t.Parallel()
+	c, code := startNewServer(t)
+	var wg sync.WaitGroup
+	for user, code := range map[string]string{"ada": code, "bob": code, "eve": ""} {
+		opts := client.Options{Routers: []string{c.router}, User: user, Key: newKey(t), Claim: true, Code: code}
+		wg.Go(func() {
+			if s, err := client.Connect(testContext(t), opts); err == nil {
+				defer s.Close()
+				if want := (comms.ServerInfo{Private: true, Recovery: true, Setup: true}); s.Server() != want {
+					t.Errorf("%s: got %+v, want %+v", user, s.Server(), want)
+				}
+			}
+		})
+	}
+	wg.Wait()
+	out, errs, _ := px("user", "list", "--data", c.dir)
+	if strings.Count(out, "\n") != 1 || !strings.Contains(out, "operator") || strings.Contains(out, "eve") {
+		t.Errorf("got the users %q %s, want one operator", out, errs)
+	}
+}
+
+// TestLongPrivateServerKeepsTheLastReleaseOut also removes the accounts, as a partial restore would.
+func TestLongPrivateServerKeepsTheLastReleaseOut(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	dir, home := t.TempDir(), t.TempDir()
+	previous := func() *exec.Cmd {
+		return exec.Command(released.Px(t, "d3cbf1ff"), "router", "--name", "old", "--data", dir, "--gossip", "127.0.0.1:0", "--listen", "127.0.0.1:0", "--http=")
+	}
+	shard, router := startShard(t, dir, "s1"), startRouter(t, dir)
+	old, err := launch(t, previous())
+	if err != nil {
+		t.Fatal(err, old.log())
+	}
+	access := func(code int, want string, args ...string) {
+		t.Helper()
+		awaitOutput(t, home, code, want, append([]string{"access", "--router", router.addr("client"), "--data", dir}, args...)...)
+	}
+	access(exitFailed, "router old runs an older version", "private")
+	old.kill()
+	access(0, "version 5", "--recovery", "operators")
+	access(0, "access: public recovery: operators")
+	if _, errs, code := runCommand(previous()); code == 0 || !strings.Contains(errs, fmt.Sprint("has schema ", roomlog.Version5)) {
+		t.Errorf("the last release: got %d, %s", code, errs)
+	}
+
+	router.kill()
+	shard.kill()
+	partitions := filepath.Join(dir, "partitions")
+	if err := errors.Join(os.RemoveAll(partitions), os.Mkdir(partitions, 0o700)); err != nil {
+		t.Fatal(err)
+	}
+	router = startRouter(t, dir)
+	access(0, "access: private")
+	checkStrangerCommands(t, router.addr("client"))
+}

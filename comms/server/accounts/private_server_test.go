@@ -1,0 +1,154 @@
+package accounts
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"positivity-exchange/comms"
+)
+
+func serverChange(do, value string) comms.ChangeName {
+	return comms.ChangeName{User: comms.OperatorUser, Do: do, Value: value}
+}
+
+// privateServer returns invitingUsers on a private server, with the invitation "code" for one user, the blocked user
+// bob, the deleted user nina and the reserved name bot.
+func privateServer(t *testing.T) *Directory {
+	d := invitingUsers(t)
+	mustApply(t, d, serverChange(comms.SetAccess, AccessPrivate),
+		comms.ChangeName{User: comms.OperatorUser, Do: comms.Invite, Code: "code", Places: 1},
+		comms.ChangeName{User: "bob", Do: comms.BlockName}, comms.ChangeName{User: "nina", Do: comms.DeleteName},
+		comms.ChangeName{User: "bot", Do: comms.KeepName})
+	return d
+}
+
+func TestStrangersGetOneResponseForAllNames(t *testing.T) {
+	d := privateServer(t)
+	change := func(do, code string) func(string) error {
+		return func(name string) error {
+			_, err := d.Change(comms.ChangeName{User: name, Do: do, Key: "other", Code: code}, time.Now())
+			return err
+		}
+	}
+	for what, try := range map[string]func(name string) error{
+		"guest":             func(name string) error { return d.CheckLogin(name, "") },
+		"wrong key":         func(name string) error { return d.CheckLogin(name, "other") },
+		"no invitation":     change(comms.ClaimName, ""),
+		"wrong invitation":  change(comms.ClaimName, "wrong"),
+		"wrong device code": change(comms.AddKey, "wrong"),
+		"wrong SSH code":    change(comms.AdmitKey, "wrong"),
+	} {
+		want := try("nobody")
+		for _, name := range []string{"ada", "a-da", "bob", "nina", "bot"} {
+			if got := try(name); want == nil || got == nil || *comms.AsError(got) != *comms.AsError(want) {
+				t.Errorf("%s, %s: got %v, want the rejection %v", what, name, got, want)
+			}
+		}
+	}
+	if _, err := d.Change(registration("a-da", "code"), time.Now()); err == nil || !strings.Contains(err.Error(), "looks like ada") {
+		t.Errorf("an invited user chose a taken name: got %v", err)
+	}
+}
+
+func TestUnregisteringKeepsAPrivateServersInvitationUsed(t *testing.T) {
+	d := privateServer(t)
+	mustApply(t, d, registration("eve", "code"), comms.ChangeName{User: "eve", Do: comms.UnclaimName, Key: "eve"})
+	if d.CheckLogin("eve", "eve") == nil {
+		t.Error("the unregistered user's login is still valid")
+	}
+	mustApply(t, d, comms.ChangeName{User: comms.OperatorUser, Do: comms.Invite, Code: "other", Places: 1}, registration("eve", "other"))
+	if got := applyAt(d, time.Now(), registration("eva", "code")); got != comms.CodeBadCode {
+		t.Errorf("second use: got %q, want %q", got, comms.CodeBadCode)
+	}
+}
+
+func TestUnregisteredUserIsAGuestWhileRegistrationIsClosed(t *testing.T) {
+	d := New()
+	mustApply(t, d, registration("eve", ""), serverChange(comms.SetDoor, PolicyClosed), comms.ChangeName{User: "eve", Do: comms.UnclaimName, Key: "eve"})
+	if d.CheckLogin("eve", "eve") == nil {
+		t.Error("the login is still valid")
+	}
+}
+
+func TestVersion5IsPrivateUnlessStoredAsPublic(t *testing.T) {
+	for _, c := range []struct {
+		changes         []comms.ChangeName
+		version5, loads bool
+		want            bool
+	}{
+		{nil, false, true, false},
+		{nil, true, true, true},
+		{[]comms.ChangeName{serverChange(comms.SetTeamName, "Acme")}, false, true, false},
+		{[]comms.ChangeName{serverChange(comms.SetTeamName, "Acme")}, true, true, true},
+		{[]comms.ChangeName{serverChange(comms.SetAccess, AccessPublic)}, true, true, false},
+		{[]comms.ChangeName{serverChange(comms.SetAccess, AccessPublic)}, true, false, true},
+		{[]comms.ChangeName{serverChange(comms.SetAccess, AccessPrivate), serverChange(comms.SetDoor, PolicyOpen)}, true, true, true},
+	} {
+		source, d := New(), NewUnloaded()
+		mustApply(t, source, c.changes...)
+		d.Load(source.Save("id"), "id")
+		d.SetPrivateByDefault(c.version5)
+		if c.loads {
+			d.MarkLoaded()
+		}
+		if got := d.Private(); got != c.want {
+			t.Errorf("%+v: got private %t", c, got)
+		}
+	}
+}
+
+func TestSetupInvitation(t *testing.T) {
+	d := New()
+	d.SetPrivateByDefault(true)
+	invite := func(code string) comms.ChangeName {
+		return comms.ChangeName{User: comms.OperatorUser, Do: comms.InviteOperator, Code: code}
+	}
+	finish := func(user, value string) comms.ChangeName {
+		return comms.ChangeName{User: user, By: user, Key: user, Do: comms.FinishSetup, Value: value}
+	}
+	for i, step := range []struct {
+		change comms.ChangeName
+		after  time.Duration
+		want   string
+	}{
+		{registration("eve", ""), 0, comms.CodeNameTaken},
+		{invite("first"), 0, ""},
+		{invite("second"), 0, ""},
+		{registration("ada", "first"), 0, comms.CodeBadCode},
+		{registration("ada", "second"), setupLifetime + time.Minute, comms.CodeBadCode},
+		{registration("ada", "second"), 0, ""},
+		{registration("eve", "second"), 0, comms.CodeBadCode},
+		{invite("third"), 0, ErrSetUp.Code},
+		{comms.ChangeName{User: "ada", Key: "ada", Do: comms.Invite, Code: "team", Places: 50}, 0, ""},
+		{registration("bob", "team"), 0, ""},
+		{comms.ChangeName{User: "bob", Do: comms.AppointName}, 0, ""},
+		{finish("bob", "public Acme"), 0, comms.CodeNotAllowed},
+		{finish("ada", "Acme"), 0, comms.CodeBadField},
+		{finish("ada", "private \x1b[2J"), 0, comms.CodeBadContent},
+		{finish("ada", "private "+strings.Repeat("é", MaxTeamName+1)), 0, comms.CodeTooLong},
+		{finish("ada", "private  Café + 100% public"), 0, ""},
+		{finish("ada", "private Café + 100% public"), 0, ""},
+		{finish("ada", "public Acme"), 0, comms.CodeNotAllowed},
+		{comms.ChangeName{User: "ada", By: "ada", Key: "ada", Do: comms.SetAccess, Value: AccessPublic}, 0, comms.CodeNotAllowed},
+	} {
+		if got := applyAt(d, time.Now().Add(step.after), step.change); got != step.want {
+			t.Fatalf("step %d, %+v: got %q, want %q", i, step.change, got, step.want)
+		}
+	}
+	want := comms.ServerInfo{Name: "Café + 100% public", Private: true, Recovery: true}
+	if got := d.ServerInfo("ada"); got != want {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
+func FuzzServerSettingsRoundTrip(f *testing.F) {
+	f.Add("private name:A+b%25 recovery:operators sso:x")
+	f.Add("name:%zz public")
+	f.Fuzz(func(t *testing.T, text string) {
+		want := serverSettings{}.with(text)
+		if got := (serverSettings{}).with(want.String()); got != want {
+			t.Errorf("got %+v, want %+v", got, want)
+		}
+	})
+}

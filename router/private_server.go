@@ -1,0 +1,81 @@
+package router
+
+import (
+	"regexp"
+
+	"positivity-exchange/comms"
+)
+
+// rejectStranger rejects a command if the server is private and the client has not authenticated, and reports whether
+// it did. Every command passes through it, so a new command is closed to strangers unless it is listed here. The
+// directory decides who may authenticate: see accounts.Directory.Check.
+func (c *conn) rejectStranger(command comms.Command, tag string) bool {
+	if c.key != "" || c.hasSecret || c.isRelay {
+		return false
+	}
+	switch command.(type) {
+	case comms.Hello, comms.Ping, comms.Pong, comms.Quit:
+		return false
+	}
+	err := c.router.checkGuest(c.user)
+	if err == nil {
+		return false
+	}
+	refusal := comms.AsError(err)
+	c.reply(*refusal, tag)
+	if join, is := command.(comms.JoinRoom); is && !c.helloDone { // Legacy clients display only messages.
+		c.send(comms.UserMessage{Room: join.Room, User: comms.NoticeUser, Content: refusal.Message})
+	}
+	return true
+}
+
+// checkGuest returns an error if the server is private, or may be because its accounts are not loaded yet.
+func (r *Router) checkGuest(name string) error {
+	switch {
+	case !r.opts.Names.Private():
+		return nil
+	case !r.opts.Names.Loaded():
+		return errSecretOnly
+	}
+	return r.opts.Names.CheckLogin(name, "")
+}
+
+// errSecretOnly is not retryable, so that px status falls back to the cluster secret and reports the cause.
+var errSecretOnly = &comms.Error{Code: comms.CodeNameTaken, Message: "accounts are not loaded, so this server admits no guests; px status may show why"}
+
+// greetingRooms returns the rooms that the greeting lists.
+func (r *Router) greetingRooms() []comms.Room {
+	if r.opts.Names.Private() {
+		return []comms.Room{}
+	}
+	return r.directory.Greeting()
+}
+
+// forMonitoring removes the names of a private server's rooms from a report, because the monitoring port has no
+// authentication.
+func (r *Router) forMonitoring(report comms.StatusReport) comms.StatusReport {
+	if !r.opts.Names.Private() {
+		return report
+	}
+	for i := range report.Pins {
+		report.Pins[i].Room = ""
+	}
+	for i := range report.Faults {
+		fault := &report.Faults[i]
+		fault.What, fault.Remedy = hideRoomNames(fault.What), hideRoomNames(fault.Remedy)
+	}
+	return report
+}
+
+// roomInFault matches how storage errors name a room: "room NAME lacks", "room NAME:", "of room NAME" and "#NAME".
+var roomInFault = regexp.MustCompile(`\b(of room |in room )[a-z0-9-]+|\b(room )[a-z0-9-]+( lacks|:)|(#)[a-z0-9-]+`)
+
+// hideRoomNames redacts the names of rooms in the text of a fault.
+func hideRoomNames(text string) string {
+	return roomInFault.ReplaceAllStringFunc(text, func(found string) string {
+		if found == "room log:" { // the storage, not a room
+			return found
+		}
+		return roomInFault.ReplaceAllString(found, "${1}${2}${4}(hidden)${3}")
+	})
+}
