@@ -16,7 +16,7 @@ func (c *Controller) reportAccountStatus(request LoginRequest, result LoginResul
 	news := ""
 	switch {
 	case request.Code != "" && result.Claimed:
-		news = "logged in as " + name + " on this device"
+		news, c.login.showWelcome = "logged in as "+name+" on this device", result.firstDevice
 	case result.Claimed:
 		news, c.login.showWelcome = name+" is now registered to you. If you mistyped the name, use /unregister.", !request.Claim
 	case name == "":

@@ -34,6 +34,9 @@ type LoginResult struct {
 	Session  *client.Session
 	Claimed  bool  // this login registered the name or added this device to the account
 	ClaimErr error // why registration failed; nil if it succeeded or was not attempted
+
+	// firstDevice means that a code has added the only device of an account on a private server, as an invitation does.
+	firstDevice bool
 }
 
 // LogIn logs in. On the first login to a cluster it also registers the name, if it is unregistered.
@@ -44,6 +47,7 @@ func LogIn(ctx context.Context, opts client.Options, request LoginRequest) (resu
 	if opts.Code = request.Code; opts.Code != "" {
 		result.Session, err = request.registerName(ctx, opts)
 		result.Claimed = err == nil && result.Session.Own()
+		result.firstDevice = result.Claimed && result.Session.Server().Private && request.hasOneDevice(ctx, result.Session)
 		return result, err
 	}
 	result.Session, err = request.NewSession(ctx, opts)
@@ -60,6 +64,14 @@ func LogIn(ctx context.Context, opts client.Options, request LoginRequest) (resu
 	result.Session, err = request.NewSession(ctx, opts)
 	result.Claimed = err == nil && result.Session.Own()
 	return result, err
+}
+
+// hasOneDevice reports whether the session's account is known to have no other device.
+func (r *LoginRequest) hasOneDevice(ctx context.Context, s *client.Session) bool {
+	ctx, stop := context.WithTimeout(ctx, max(registerTimeout, r.MinTimeout))
+	defer stop()
+	devices, err := s.Devices(ctx)
+	return err == nil && len(devices) == 1
 }
 
 // shouldRegister reports whether the session's name is unregistered and should be registered now. A name that was
