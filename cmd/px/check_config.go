@@ -15,7 +15,7 @@ import (
 // checkConfigFlag returns the --check-config flag of the servers. It has no environment variable, which would stop
 // them from starting.
 func checkConfigFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "check-config", Usage: "validate the options and any files that they refer to, then exit without starting or changing anything", DisableDefaultText: true}
+	return &cli.BoolFlag{Name: "check-config", Usage: "validate the options, the option lines of --env-file, and any files that they refer to, then exit without starting or changing anything", DisableDefaultText: true}
 }
 
 // withConfigCheck returns the action of a command that runs nodes: it calls run unless --check-config is set.

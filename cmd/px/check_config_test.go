@@ -3,8 +3,11 @@ package main
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
+
+	"positivity-exchange/cmd/internal/cmdline"
 )
 
 // writeEnvFile writes a file for --env-file, and removes the variables that loading it may set when the test ends.
@@ -66,5 +69,45 @@ func TestCheckConfig(t *testing.T) {
 	}
 	if _, err := os.Stat(data); err == nil {
 		t.Error("the check created the data directory")
+	}
+}
+
+func TestCheckConfigReadsOptionLines(t *testing.T) {
+	t.Setenv("PX_DATA", filepath.Join(t.TempDir(), "data"))
+	t.Setenv("PX_RETENSION", "")
+	for _, c := range []struct{ command, file, problem, warning string }{
+		{"router", `ROUTER_OPTIONS="--listen 127.0.0.1:0"` + "\nSSH_OPTIONS='--listen :22'\nTZ=UTC", "", ""},
+		{"router", `ROUTER_OPTIONS="--lisen 127.0.0.1:0"`, "ROUTER_OPTIONS", ""},
+		{"router", `ROUTER_OPTIONS="--check-config=false --talk-rate 5"`, "", ""},
+		{"router", `ROUTER_OPTIONS="--help"`, "ROUTER_OPTIONS", ""},
+		{"router", `ROUTER_OPTIONS="--rooms '/no such file'"`, "/no such file", ""},
+		{"router --rate-limit 5", `ROUTER_OPTIONS="--rate-limit fast"`, "", ""},
+		{"router --rate-limit fast", `ROUTER_OPTIONS="--http off"`, "--rate-limit", ""},
+		{"router", `SHARD_OPTIONS="--retention 1m"`, "SHARD_OPTIONS", ""},
+		{"router", `SHARD_OPTIONS="--rooms /missing"`, "", "SHARD_OPTIONS cannot start"},
+		{"shard --name s2", `WEB_OPTIONS="--acme"`, "WEB_OPTIONS", ""},
+		{"up", `SSH_OPTIONS="2222"`, "SSH_OPTIONS", ""},
+		{"router", `MACHINE_OPTIONS="--shards 0"`, "MACHINE_OPTIONS", ""},
+		{"router", "PX_RETENSION=90d", "", "PX_RETENSION is unknown, and has no effect; did you mean PX_RETENTION?"},
+		{"router", "ROUTER_OPTION=x", "", "did you mean ROUTER_OPTIONS?"},
+		{"router", "px_retention=90d", "", "px_retention is unknown"},
+		{"router", "PX_TALK_RATE=5", "", ""},
+	} {
+		os.Unsetenv("PX_RETENSION")
+		var out, warnings strings.Builder
+		app := newApp()
+		app.Writer, app.ErrWriter = &out, &warnings
+		args := strings.Fields("px " + c.command + " --check-config --env-file")
+		err := cmdline.Run(t.Context(), app, append(args, writeEnvFile(t, c.file)))
+		if (err == nil) != (c.problem == "") || err != nil && !strings.Contains(err.Error(), c.problem) {
+			t.Errorf("%+v: got the error %v", c, err)
+		}
+		if isValid := out.String() == "the configuration is valid\n"; isValid != (err == nil) {
+			t.Errorf("%+v: got %q with the error %v", c, out.String(), err)
+		}
+		got := regexp.MustCompile(`.* PX_(LONG|SOAK) .*\n`).ReplaceAllString(warnings.String(), "")
+		if !strings.Contains(got, c.warning) || c.warning == "" && got != "" {
+			t.Errorf("%+v: got the warnings %q", c, got)
+		}
 	}
 }

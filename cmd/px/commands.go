@@ -82,7 +82,7 @@ func newApp() *cli.App {
 		UsageText: "px COMMAND [OPTIONS]\nexample: px up\nexample: px client --router chat.example.org\nexample: px send --room general Hello",
 		Description: "px up starts a local cluster and opens the client. px COMMAND --help describes a command, and px help TOPIC " +
 			"prints a page of the manual.",
-		Commands:       withFlagValidation(withEnvFile(withTLS(cmdline.Flatten(commandGroups())))),
+		Commands:       withFlagValidation(withOptionLineCheck(withEnvFile(withTLS(cmdline.Flatten(commandGroups()))))),
 		Writer:         os.Stdout,
 		ErrWriter:      os.Stderr,
 		HideHelp:       true, // cmdline.FlagsFirst turns --help into px help.
@@ -90,6 +90,7 @@ func newApp() *cli.App {
 		Flags:          []cli.Flag{&cli.BoolFlag{Name: "version", Aliases: []string{"v"}, Usage: "print the version", DisableDefaultText: true}},
 		ExitErrHandler: func(*cli.Context, error) {}, // main chooses the exit code.
 		OnUsageError:   cmdline.OnUsageError,
+		Before:         loadPackageConfig,
 		Action: func(c *cli.Context) error {
 			if c.Bool("version") && !c.Args().Present() {
 				version().print(os.Stdout)
@@ -123,6 +124,9 @@ func withFlagValidation(commands []*cli.Command) []*cli.Command {
 		before := command.Before
 		command.Before = func(c *cli.Context) error {
 			err := checkFlags(c)
+			if err == nil && remoteUserFrom(c.Context) == nil {
+				err = useLocalRouter(c)
+			}
 			if err == nil && before != nil {
 				err = before(c)
 			}

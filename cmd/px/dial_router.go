@@ -35,6 +35,11 @@ func dialWith(ctx context.Context, c *cli.Context, router string, opts client.Op
 	if opts.TLS, err = clientTLS(c); err != nil {
 		return nil, err
 	}
+	if _, isLocal := localRouterOf(c); isLocal && opts.Dial == nil {
+		if opts.Dial, err = nodeDialer(c); err != nil {
+			return nil, err
+		}
+	}
 	opts.Device = profile.Device()
 	if c.Command.Name != "status" { // Scripts use px status to check one particular router.
 		opts.RouterCache = profile.RouterCache(opts.Routers)

@@ -12,6 +12,7 @@ import (
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/cmd/internal/machine/agent"
+	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/transfer"
@@ -49,8 +50,8 @@ func export(c *cli.Context) error {
 		if cfg.Log != "" {
 			return openExistingLog(cfg)
 		}
-		tempDir := filepath.Dir(c.Args().First()) // The disk of the export is likelier to have space than /tmp.
-		if c.Args().First() == "-" {
+		tempDir := filepath.Dir(c.Args().First())            // The disk of the export is likelier to have space than /tmp.
+		if c.Args().First() == "-" || service.IsSwitched() { // The data's owner may have no access to that directory.
 			tempDir = os.TempDir()
 		}
 		stopped, err := agent.OpenIfStopped(c.Context, cfg, tempDir)
@@ -68,6 +69,7 @@ func export(c *cli.Context) error {
 		if err := requireRooms(ctx, log); err != nil {
 			return transfer.Summary{}, err
 		}
+		opts.AccessFile = service.AsCaller
 		opts.Skip = c.IntSlice("skip-partition")
 		if stopped, ok := log.(*agent.StoppedReplicas); ok {
 			opts.Losses = stopped.Losses

@@ -10,8 +10,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
-	"positivity-exchange/comms/server/filestore"
 	"positivity-exchange/membership"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/transfer"
@@ -28,11 +28,11 @@ func exportFiles(ctx context.Context, c *cli.Context, log roomlog.Log) error {
 		}
 		return err
 	}
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := service.AsCaller(dir, func() error { return os.MkdirAll(dir, 0o700) }); err != nil {
 		return err
 	}
 	opts := transfer.Options{Partitions: membership.Partitions, Skip: c.IntSlice("skip-partition")}
-	report, err := transfer.ExportFiles(ctx, log, filestore.Dir{Path: dir}, opts)
+	report, err := transfer.ExportFiles(ctx, log, newBackupDir(dir), opts)
 	if err != nil {
 		return fmt.Errorf("the rooms were exported, but some uploaded files could not be copied: %w", err)
 	}
@@ -94,7 +94,7 @@ func importFiles(c *cli.Context) error {
 		}
 		return err
 	}
-	report, err := transfer.ImportFiles(c.Context, log, filestore.Dir{Path: dir}, opts)
+	report, err := transfer.ImportFiles(c.Context, log, newBackupDir(dir), opts)
 	if err == nil {
 		fmt.Fprintf(os.Stderr, "imported %s (%s)\n", countFiles(report.Files), comms.FormatSize(report.Bytes))
 		printFileReport(report)

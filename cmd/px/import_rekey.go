@@ -37,6 +37,9 @@ func runImport(c *cli.Context, done string, open func(app.Config) (roomlog.Log, 
 	if err != nil {
 		return err
 	}
+	if err := createPackageData(c.String("data")); err != nil {
+		return err
+	}
 	err = runTransfer(c, done, allowUnfinishedImport(open), func(ctx context.Context, log roomlog.Log, path string, opts transfer.Options) (transfer.Summary, error) {
 		sum, err := load(ctx, log, path, opts)
 		if err != nil || former.Present == nil {

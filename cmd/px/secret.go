@@ -45,6 +45,11 @@ func secretCommand() *cli.Command {
 
 // runSecret runs the named subcommand of px secret.
 func runSecret(c *cli.Context, name string) error {
+	if dir := secretDataDir(c); dir != "" {
+		if err := switchToDataOwner(dir); err != nil {
+			return err
+		}
+	}
 	o, err := newOperator(c)
 	if err != nil {
 		return err

@@ -25,6 +25,8 @@ func secretFileFlag() cli.Flag {
 	return cmdline.StringFlag("secret-file", "", "`FILE` with the cluster secret (default: the secret in the variable PX_SECRET if that is set, otherwise the file \"secret\" in the data directory)")
 }
 
+var errNoSecret = errors.New("there is no cluster secret")
+
 // readSecret reads the cluster secret from --secret-file, PX_SECRET or the data directory.
 func readSecret(c *cli.Context) (membership.Secret, error) {
 	if !hasExplicitSecret(c) {
@@ -34,7 +36,7 @@ func readSecret(c *cli.Context) (membership.Secret, error) {
 	}
 	secret, err := membership.ReadSecret(c.String("data"), c.String("secret-file"), os.Getenv("PX_SECRET"))
 	if errors.Is(err, fs.ErrNotExist) && c.String("secret-file") == "" {
-		return membership.Secret{}, fmt.Errorf("there is no cluster secret in %s; set --data or --secret-file", c.String("data"))
+		return membership.Secret{}, fmt.Errorf("%w in %s; set --data or --secret-file%s", errNoSecret, c.String("data"), sudoHint())
 	}
 	return secret, err
 }

@@ -31,6 +31,9 @@ func shardCommand() *cli.Command {
 				return err
 			}
 			cfg.Name, cfg.Listen, cfg.ShardsOnly = c.String("name"), c.String("listen"), true
+			if config := unitConfigOf(c); config != nil && cfg.TLS.Cert != "" {
+				cfg.Public = config.router(c.App).public // The shards may then share the router's certificate.
+			}
 			cfg.RestartCommand = service.RestartCommand(commandLine(c, cfg.StoreLocation()))
 			if cfg, err = joinLocalMachine(c, cfg); err != nil {
 				return err

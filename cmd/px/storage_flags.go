@@ -75,6 +75,9 @@ func openStorageWith(c *cli.Context, open func(app.Config) (roomlog.Log, error))
 	if err != nil {
 		return nil, err
 	}
+	if err := switchToDataOwner(c.String("data")); err != nil {
+		return nil, err
+	}
 	cfg := storeConfig(c)
 	cfg.AnyCluster, cfg.Logger = true, logger // --data already selects which cluster's SQLite files are meant.
 	return open(cfg)
@@ -89,7 +92,7 @@ func openExistingLog(cfg app.Config) (roomlog.Log, error) {
 			_, err = os.Stat(filepath.Join(cfg.Data, machine.FileName))
 		}
 		if errors.Is(err, fs.ErrNotExist) {
-			return nil, fmt.Errorf("there is no cluster data in %s; set --data to the cluster's data directory, or set --store if the rooms are stored in NATS", cfg.Data)
+			return nil, fmt.Errorf("there is no cluster data in %s; set --data to the cluster's data directory, or set --store if the rooms are stored in NATS%s", cfg.Data, sudoHint())
 		}
 		if err != nil {
 			return nil, fmt.Errorf("data directory: %w", err)

@@ -84,7 +84,13 @@ func nodeDialer(c *cli.Context) (peer.Dial, error) {
 			hosts = append(hosts, host)
 		}
 	}
-	return func(ctx context.Context, addr string) (net.Conn, error) {
+	local, isLocal := localRouterOf(c)
+	hosts = append(hosts, local.hosts()...)
+	dial := func(ctx context.Context, addr string) (net.Conn, error) {
 		return tlsconn.Dial(ctx, addr, secure, hosts...)
-	}, nil
+	}
+	if isLocal {
+		return dialLocalRouter(dial, local.public, local.addr), nil
+	}
+	return dial, nil
 }

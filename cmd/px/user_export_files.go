@@ -10,6 +10,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/filetransfer"
+	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/filestore"
 	"positivity-exchange/shard/roomlog"
@@ -47,10 +48,12 @@ func (u *userFiles) save(room string, r comms.Record, file comms.File) (path str
 	path = filepath.Join(dir, filetransfer.SafeName(room), fmt.Sprint(r.Seq, "-", filetransfer.SafeName(file.Name)))
 	content, err := u.read(room, r, file)
 	if err == nil {
-		err = os.MkdirAll(filepath.Dir(path), 0o700)
-	}
-	if err == nil {
-		err = os.WriteFile(path, content, 0o600)
+		err = service.AsCaller(dir, func() error {
+			if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+				return err
+			}
+			return os.WriteFile(path, content, 0o600)
+		})
 	}
 	if err != nil {
 		u.unsaved++

@@ -38,7 +38,7 @@ type Config struct {
 	WebURL          string   // URL of the web client, for links; empty: none
 	NoAnonymousRead bool     // reading a room through the HTTP API requires a token
 	Advertise       string   // host or host:port at which others reach this node, if not Listen
-	Public          string   // router only: public host:port for relayed clients; empty: clients connect to shards directly
+	Public          string   // the router's public host:port for relayed clients; empty: clients connect to shards directly
 	BehindProxy     bool     // router only: a proxy terminates the clients' TLS
 	Gossip          string   // host:port for gossip; empty: 127.0.0.1:7946 or the next free port
 	Join            []string // gossip addresses of seed nodes

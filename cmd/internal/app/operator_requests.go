@@ -1,6 +1,7 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -42,12 +43,12 @@ func OperatorHello(secret []byte) comms.Hello {
 }
 
 // systemAccount identifies the system user and host that use the cluster secret. Audit entries record it in
-// comms.Act.Device.
+// comms.Act.Device. Under sudo, the user is the one who ran sudo.
 func systemAccount() string {
 	host, _ := os.Hostname() // Without a host name, the user alone is recorded.
 	account := ""
 	if who, err := user.Current(); err == nil {
-		account = strings.ReplaceAll(who.Username, ".", "-") + "-"
+		account = strings.ReplaceAll(cmp.Or(os.Getenv("SUDO_USER"), who.Username), ".", "-") + "-"
 	}
 	return comms.DeviceName(account + host)
 }

@@ -1,8 +1,10 @@
 package cmdline
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"regexp"
 	"slices"
@@ -18,67 +20,130 @@ func EnvFileFlag() cli.Flag {
 	return StringFlag("env-file", "", "read settings from `FILE`, such as /etc/px.conf, which has one PX_ variable per line. Flags and environment variables override the settings in the file")
 }
 
-// loadEnvFile sets the variables of --env-file that the environment does not have in any spelling. args is the result
-// of FlagsFirst.
+// loadEnvFile applies the file that --env-file or its variable names. args is the result of FlagsFirst.
 func loadEnvFile(app *cli.App, args []string) error {
-	path := envFilePath(app, args)
+	if len(args) < 2 {
+		return nil
+	}
+	command := app.Command(args[1])
+	if command == nil {
+		return nil
+	}
+	path := FlagValue(command, "env-file", args[2:], os.Getenv)
 	if path == "" {
 		return nil
 	}
+	variables, err := ReadEnvFile(path)
+	if err != nil {
+		return err
+	}
+	return SetDefaults(variables)
+}
+
+// ReadEnvFile returns all variables of a configuration file.
+func ReadEnvFile(path string) (map[string]string, error) {
 	text, err := textfile.Read(path)
 	if err != nil {
-		return fmt.Errorf("cannot read --env-file: %w", err)
+		return nil, fmt.Errorf("cannot read --env-file: %w", err)
 	}
 	variables, err := parseEnvFile(string(text))
 	if err != nil {
-		return Usagef("--env-file %s: %v", path, err)
+		return nil, Usagef("--env-file %s: %v", path, err)
 	}
-	inherited := map[string]bool{}
-	for name := range variables {
-		inherited[name] = slices.ContainsFunc(variableNames(name), func(spelling string) bool {
+	return variables, nil
+}
+
+// SetDefaults sets those PX_ variables of a configuration file that the environment does not have in any spelling.
+func SetDefaults(variables map[string]string) error {
+	missing := maps.Clone(variables)
+	maps.DeleteFunc(missing, func(name, _ string) bool {
+		return !strings.HasPrefix(name, "PX_") || slices.ContainsFunc(variableNames(name), func(spelling string) bool {
 			_, isSet := os.LookupEnv(spelling)
 			return isSet
 		})
-	}
-	for name, value := range variables {
-		if inherited[name] {
-			continue
-		}
+	})
+	for name, value := range missing {
 		if err := os.Setenv(name, value); err != nil {
-			return Usagef("--env-file %s: cannot set %s: %v", path, name, err)
+			return Usagef("cannot set %s from the configuration file: %v", name, err)
 		}
 	}
 	return nil
 }
 
-// envFilePath returns the value of --env-file or its variable, or "" if the command has no such flag.
-func envFilePath(app *cli.App, args []string) string {
-	if len(args) < 2 {
+// FlagValue returns the value that a flag of the command would get from args, which begin with flags, or else from its
+// variables. It ignores the flag's default, and returns "" if the command has no such flag.
+func FlagValue(command *cli.Command, name string, args []string, getenv func(string) string) string {
+	flag := FindFlag(command, name)
+	if flag == nil {
 		return ""
 	}
-	command := app.Command(args[1])
-	if command == nil || FindFlag(command, "env-file") == nil {
-		return ""
+	result := ""
+	for _, variable := range Variables(flag) {
+		result = cmp.Or(result, getenv(variable))
 	}
-	path := os.Getenv(EnvName("env-file"))
-	for i := 2; i < len(args) && looksLikeFlag(args[i]) && args[i] != "--"; i++ {
-		name := FlagName(args[i])
-		_, value, _ := strings.Cut(args[i], "=")
-		if _, takesValue := KnownFlag(command, args[i]); takesValue {
+	for i := 0; i < len(args) && looksLikeFlag(args[i]) && args[i] != "--"; i++ {
+		matches := hasName(flag, FlagName(args[i]))
+		_, value, hasValue := strings.Cut(args[i], "=")
+		if _, takesValue := KnownFlag(command, args[i]); takesValue && i+1 < len(args) {
 			i++
 			value = args[i]
+		} else if !takesValue && !hasValue {
+			value = "true"
 		}
-		if name == "env-file" {
-			path = value
+		if matches {
+			result = value
 		}
 	}
-	return path
+	return result
+}
+
+// Variables returns the environment variables that set a flag.
+func Variables(f cli.Flag) []string {
+	return *flagField(f, "EnvVars").Addr().Interface().(*[]string)
+}
+
+// SplitOptions splits a line such as ROUTER_OPTIONS into arguments, as systemd does for $NAME in ExecStart: quotes and
+// backslashes protect spaces, and a missing closing quote is not an error.
+func SplitOptions(line string) (args []string) {
+	var word []byte
+	var quote byte
+	inWord := false
+	for i := 0; i < len(line); i++ {
+		c := line[i]
+		switch {
+		case c == '\\' && i+1 < len(line):
+			i++
+			word = append(word, line[i])
+		case quote != 0 && c == quote:
+			quote = 0
+		case quote == 0 && (c == '"' || c == '\''):
+			quote = c
+		case quote == 0 && strings.IndexByte(" \t\r\n", c) >= 0:
+			if inWord {
+				args = append(args, string(word))
+			}
+			word, inWord = nil, false
+			continue
+		default:
+			word = append(word, c)
+		}
+		inWord = true
+	}
+	if inWord {
+		args = append(args, string(word))
+	}
+	return args
+}
+
+// Quote returns text in double quotes, in the form that both a configuration file and SplitOptions read.
+func Quote(text string) string {
+	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(text) + `"`
 }
 
 // assignment matches the start of a line that sets a variable.
 var assignment = regexp.MustCompile(`^(?:export\s+)?([A-Za-z_]\w*)[ \t]*=[ \t]*`)
 
-// parseEnvFile returns the PX_ variables of a file in the format of systemd's EnvironmentFile. Errors never quote the
+// parseEnvFile returns the variables of a file in the format of systemd's EnvironmentFile. Errors never quote the
 // file, which may contain secrets.
 func parseEnvFile(text string) (map[string]string, error) {
 	text = textfile.NormalizeLineEnds(text)
@@ -100,9 +165,8 @@ func parseEnvFile(text string) (map[string]string, error) {
 		if err != nil {
 			return nil, fmt.Errorf("line %d: %w", line, err)
 		}
-		if rest = after; strings.HasPrefix(m[1], "PX_") {
-			variables[m[1]] = value
-		}
+		variables[m[1]] = value
+		rest = after
 	}
 }
 

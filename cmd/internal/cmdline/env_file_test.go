@@ -10,7 +10,7 @@ func TestParseEnvFile(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]string{
 		"# it's a comment\n; too\n\nPX_A=1\r\n":       "map[PX_A:1]",
-		"ROUTER_OPTIONS=\"--a b\"\nPATH=/x\nPX_A=":    "map[PX_A:]",
+		"ROUTER_OPTIONS=\"--a b\"\nPATH=/x\nPX_A=":    "map[PATH:/x PX_A: ROUTER_OPTIONS:--a b]",
 		" export PX_A = a b \nPX_B=1\nPX_B=$HOME # x": "map[PX_A:a b PX_B:$HOME # x]",
 		`PX_A=" a \"b\" \n "`:                         `map[PX_A: a "b" \n ]`,
 		"PX_A='a\\\nb'\nPX_B=a\\\nb":                  "map[PX_A:a\\\nb PX_B:ab]",
@@ -38,9 +38,34 @@ func FuzzEnvFileValue(f *testing.F) {
 			t.Errorf("got both %v and %v", variables, err)
 		}
 		value = strings.ReplaceAll(value, "\r", "")
-		variables, err := parseEnvFile(`PX_A="` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(value) + `"`)
+		variables, err := parseEnvFile("PX_A=" + Quote(value))
 		if err != nil || variables["PX_A"] != value {
 			t.Errorf("%q was read as %q, %v", value, variables["PX_A"], err)
+		}
+	})
+}
+
+func TestSplitOptions(t *testing.T) {
+	t.Parallel()
+	for line, want := range map[string]string{
+		"":                        `[]`,
+		" --a \t b\n--c=d ":       `["--a" "b" "--c=d"]`,
+		`--a 'b c' "d 'e" f\ g`:   `["--a" "b c" "d 'e" "f g"]`,
+		`--a="b c"d '' "unclosed`: `["--a=b cd" "" "unclosed"]`,
+	} {
+		if got := fmt.Sprintf("%q", SplitOptions(line)); got != want {
+			t.Errorf("%q: got %s, want %s", line, got, want)
+		}
+	}
+}
+
+// FuzzSplitOptions checks that any line can be split, and that a quoted argument is read back unchanged.
+func FuzzSplitOptions(f *testing.F) {
+	f.Add(`a "b\" 'c\`)
+	f.Fuzz(func(t *testing.T, arg string) {
+		SplitOptions(arg)
+		if got := SplitOptions("--a " + Quote(arg)); len(got) != 2 || got[1] != arg {
+			t.Errorf("%q was read as %q", arg, got)
 		}
 	})
 }

@@ -28,12 +28,19 @@ type Options struct {
 
 	// Losses describes damage that leaves no gap in a room. An export calls it after reading the rooms. It may be nil.
 	Losses func(context.Context) ([]string, error)
+
+	// AccessFile runs the steps of ExportFile that open or rename the file, which may require other permissions than
+	// the log does. It may be nil.
+	AccessFile func(path string, access func() error) error
 }
 
 // applyDefaults replaces nil callbacks with no-ops.
 func (o *Options) applyDefaults() {
 	if o.Progress == nil {
 		o.Progress = func(uint64, uint64) {}
+	}
+	if o.AccessFile == nil {
+		o.AccessFile = func(_ string, access func() error) error { return access() }
 	}
 	if o.Note == nil {
 		o.Note = func(string, ...any) {}
@@ -73,7 +80,11 @@ func Export(ctx context.Context, log roomlog.Log, w io.Writer, opts Options) (Su
 // ExportFile is like Export, but writes to path. It resumes an interrupted export to the same path.
 func ExportFile(ctx context.Context, log roomlog.Log, path string, opts Options) (s Summary, err error) {
 	opts.applyDefaults()
-	f, err := openPartialFile(path, len(opts.Skip) > 0)
+	var f *os.File
+	err = opts.AccessFile(path, func() error {
+		f, err = openPartialFile(path, len(opts.Skip) > 0)
+		return err
+	})
 	if err != nil {
 		return s, err
 	}
@@ -87,10 +98,13 @@ func ExportFile(ctx context.Context, log roomlog.Log, path string, opts Options)
 	if err := errors.Join(f.Sync(), f.Close()); err != nil {
 		return s, err
 	}
-	if err := os.Rename(path+".part", path); err != nil {
-		return s, err
-	}
-	return s, cmp.Or(atomicfile.SyncDir(filepath.Dir(path)), err) // the operator may delete the exported log after this
+	renameErr := opts.AccessFile(path, func() error {
+		if err := os.Rename(path+".part", path); err != nil {
+			return err
+		}
+		return atomicfile.SyncDir(filepath.Dir(path)) // the operator may delete the exported log after this
+	})
+	return s, cmp.Or(renameErr, err)
 }
 
 // exportTo writes all rooms of log to f, keeping what an interrupted export has already written there.
