@@ -50,6 +50,7 @@ type Options struct {
 	ReadAudit           func(ctx context.Context, before uint64, limit int) ([]comms.Act, error) // reads the audit log for comms.ListActs
 	Limiter             *limits.ConnLimiter                                                      // connection limits shared by the process's listeners; nil if there are no others
 	Rooms               []comms.Room                                                             // from the rooms file: listed first, and assumed to exist until a shard reports their partition
+	OmitsRoom           func(name string) bool                                                   // reports that one of Rooms does not apply; called when Run starts; may be nil
 	Health              *health.Registry                                                         // this node's faults; if nil, the Router creates its own
 	Missing             func() []string                                                          // names of shards that seem to have crashed; may be nil
 	Logger              *slog.Logger
@@ -142,6 +143,9 @@ func New(opts Options) *Router {
 
 // Run accepts and serves connections until ctx ends. It returns after all its goroutines have ended.
 func (r *Router) Run(ctx context.Context) error {
+	if r.opts.OmitsRoom != nil {
+		r.directory.OmitFileRooms(r.opts.OmitsRoom)
+	}
 	defer r.startFanoutPool()()
 	defer r.wg.Wait()
 	if r.api != nil {

@@ -5,9 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"time"
 
+	"positivity-exchange/comms"
 	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
 )
@@ -65,6 +67,13 @@ func (r *loadLock) acquireWithin(ctx context.Context, wait time.Duration) error 
 	return cmp.Or(ctx.Err(), errLoadTimeout)
 }
 
+// fileRoomsOf returns the preconfigured rooms of a partition.
+func (s *Server) fileRoomsOf(partition int) []comms.Room {
+	return slices.DeleteFunc(slices.Clone(s.fileRooms[partition]), func(r comms.Room) bool {
+		return s.opts.OmitsRoom != nil && s.opts.OmitsRoom(r.Name)
+	})
+}
+
 // createFileRooms stores those of the partition's preconfigured rooms (Options.Rooms, from the rooms file) that the
 // log lacks. It does so once each time the partition is opened.
 func (p *partition) createFileRooms(ctx context.Context) error {
@@ -79,7 +88,7 @@ func (p *partition) createFileRooms(ctx context.Context) error {
 		return nil
 	}
 	var missing []roomlog.Record
-	for _, r := range p.server.fileRooms[p.id] {
+	for _, r := range p.server.fileRoomsOf(p.id) {
 		at, info, err := p.server.opts.Log.Head(ctx, p.id, r.Name)
 		switch {
 		case errors.Is(err, roomlog.ErrNoRoom):

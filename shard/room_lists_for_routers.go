@@ -176,7 +176,7 @@ func (s *Server) listRooms(sess *session, partition int) (list []comms.Room, err
 		}
 		after = page[len(page)-1].Name
 	}
-	for _, r := range s.fileRooms[partition] {
+	for _, r := range s.fileRoomsOf(partition) {
 		if !have[r.Name] {
 			list = append(list, r)
 		}

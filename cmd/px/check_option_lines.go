@@ -17,7 +17,7 @@ import (
 // withOptionLineCheck extends the --check-config of all servers to the whole configuration file.
 func withOptionLineCheck(commands []*cli.Command) []*cli.Command {
 	for _, command := range commands {
-		if cmdline.FindFlag(command, "check-config") == nil {
+		if !isServer(command) {
 			continue
 		}
 		action := command.Action

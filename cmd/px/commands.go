@@ -41,6 +41,7 @@ func commandGroups() []*cli.Command {
 			auditCommand(),
 		),
 		category("Servers",
+			setupCommand(),
 			upCommand(),
 			shardCommand(),
 			routerCommand(),
@@ -109,6 +110,7 @@ func newApp() *cli.App {
 func withEnvFile(commands []*cli.Command) []*cli.Command {
 	for _, command := range commands {
 		switch {
+		case command.Name == "setup": // It always uses the package's file.
 		case cmdline.FindFlag(command, "router") != nil || cmdline.FindFlag(command, "data") != nil:
 			command.Flags = append(command.Flags, cmdline.EnvFileFlag())
 		case command.Name == "version": // It has no use for the file, but a wrapper script may pass it to every command.

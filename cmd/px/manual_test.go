@@ -45,7 +45,7 @@ func TestBashCompletes(t *testing.T) {
 		t.Fatal(err)
 	}
 	for line, want := range map[string]string{
-		"px se":                "send search secret",
+		"px se":                "send search setup secret",
 		"px send --ro":         "--router --room",
 		"px user un":           "unregister unblock unreserve undelete",
 		"px user register --c": "--code",

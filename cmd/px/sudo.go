@@ -29,11 +29,7 @@ const (
 
 // isAdministrative reports whether a command manages a cluster, instead of running a server or chatting.
 func isAdministrative(command *cli.Command) bool {
-	if slices.Contains([]string{"status", "rooms"}, command.Name) {
-		return true
-	}
-	isServer := cmdline.FindFlag(command, "check-config") != nil
-	return cmdline.FindFlag(command, "data") != nil && !isServer && command.Name != "demo"
+	return cmdline.FindFlag(command, "data") != nil && !isServer(command) && command.Name != "demo"
 }
 
 // loadPackageConfig makes sudo px COMMAND manage the packaged server: it applies that server's configuration, unless
@@ -48,7 +44,7 @@ func loadPackageConfig(c *cli.Context) error {
 	}
 	isNamed := func(flag string) bool { return cmdline.FlagValue(command, flag, c.Args().Tail(), os.Getenv) != "" }
 	namesCluster := slices.ContainsFunc([]string{"data", "env-file", "store", "secret-file"}, isNamed)
-	if namesCluster || os.Getenv("PX_SECRET") != "" || exists(app.DefaultData()) {
+	if command.Name != "setup" && (namesCluster || os.Getenv("PX_SECRET") != "" || exists(app.DefaultData())) {
 		return nil
 	}
 	variables, err := cmdline.ReadEnvFile(packageConfig)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -25,6 +26,11 @@ func optionLines() []optionLine {
 		{"SSH_OPTIONS", "ssh"},
 		{"WEB_OPTIONS", "web"},
 	}
+}
+
+// isServer reports whether a unit runs the command.
+func isServer(command *cli.Command) bool {
+	return slices.ContainsFunc(optionLines(), func(line optionLine) bool { return line.command == command.Name })
 }
 
 // unitConfig holds the variables of the configuration file, as the systemd units receive them.
@@ -63,7 +69,7 @@ func unitConfigOf(c *cli.Context) unitConfig {
 		return config
 	}
 	_, isUnit := os.LookupEnv("ROUTER_OPTIONS")
-	if !isUnit || cmdline.FindFlag(c.Command, "check-config") == nil {
+	if !isUnit || !isServer(c.Command) {
 		return nil
 	}
 	config := unitConfig{}

@@ -23,7 +23,7 @@ const upRestartAdvice = "this shard runs inside px up, so restart the px up proc
 
 func upCommand() *cli.Command {
 	return &cli.Command{
-		Name: "up", Usage: "run a router and shards in one process, and open the client", UsageText: "px up [OPTIONS]\nexample: px up\nexample: px up --no-client --env-file /etc/px.conf\nexample: px up --machine 10.0.0.1\nexample: px up --join TOKEN",
+		Name: "up", Usage: "run a router and shards in one process, and open the client", UsageText: "px up [OPTIONS]\nexample: px up\nexample: px up --no-client --env-file /etc/px.conf\nexample: px up --setup --web :443 --web-url https://chat.example.org --acme\nexample: px up --machine 10.0.0.1\nexample: px up --join TOKEN",
 		Description: "With --machine or --join TOKEN, this machine becomes part of a cluster of several machines, which replicate the rooms. In this mode, px up runs one shard by default,\n" +
 			"listens on the machine's address, and opens no client. See px help tutorial, px help clustering and px help configuration.",
 		Before: relaxTimers,
@@ -34,6 +34,7 @@ func upCommand() *cli.Command {
 			cmdline.StringFlag("ssh", "", "run the SSH gateway on `ADDR` (default: off)"),
 			cmdline.StringFlag("user", "", "log in to the client as `NAME` for this run only (default: the username in the client's configuration file, else the username that you chose when the client first started)"),
 			cmdline.BoolFlag("no-client", "do not open the client, even in a terminal"),
+			setupFlag(),
 		}, slices.Concat(machineFlags(), embeddedWebFlags(), routerAccessFlags(), pushFlags(), nodeFlags())...),
 		Action: withConfigCheck(runUp),
 	}
@@ -48,7 +49,7 @@ func runUp(c *cli.Context) error {
 	} else if opts != nil {
 		return runMachine(c, *opts)
 	}
-	withClient := !c.Bool("no-client") && fullScreenUnavailableReason() == ""
+	withClient := !c.Bool("no-client") && !c.Bool("setup") && fullScreenUnavailableReason() == ""
 	logTo := io.Writer(os.Stderr)
 	if !withClient {
 		service.HandleReload(c.Context, func() {})
@@ -73,6 +74,9 @@ func runUp(c *cli.Context) error {
 	cfg.RestartCommand = upRestartAdvice
 	notice := startWaitNotice(c, "waiting for storage at "+cfg.StoreLocation()) // Print this on the terminal, because the log may go to a file.
 	defer notice.Stop()
+	if err := prepareUp(c, cfg, false); err != nil || c.Context.Err() != nil {
+		return err
+	}
 	web, err := listenEmbeddedWeb(c, &cfg)
 	if err != nil {
 		return err
@@ -130,6 +134,10 @@ func runUp(c *cli.Context) error {
 			webEnded()
 			stop()
 		})
+	}
+	if err := printUpSetupLink(ctx, c, cfg, up.Router.Addr()); err != nil {
+		cancel()
+		return errors.Join(err, ignoreCanceled(ctx, <-done))
 	}
 	if !withClient {
 		return ignoreCanceled(c.Context, <-done)

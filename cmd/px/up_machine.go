@@ -16,6 +16,7 @@ import (
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/cmd/internal/machine/agent"
 	"positivity-exchange/cmd/internal/service"
+	"positivity-exchange/comms/server/accounts"
 	"positivity-exchange/resources/textfile"
 )
 
@@ -108,6 +109,9 @@ func runMachine(c *cli.Context, opts agent.Options) error {
 	if c.IsSet("listen") {
 		cfg.Listen = c.String("listen")
 	}
+	if err := prepareUp(c, cfg, opts.Token != nil); err != nil || c.Context.Err() != nil {
+		return err
+	}
 	web, err := listenEmbeddedWeb(c, &cfg)
 	if err != nil {
 		return err
@@ -152,6 +156,9 @@ func serveMachineGateways(ctx context.Context, c *cli.Context, cfg app.Config, a
 	service.NotifySystemd()
 	if router != nil {
 		printReady := func(ready string) { fmt.Println(ready) }
+		if err := printUpSetupLink(ctx, c, cfg, router.Addr()); err != nil {
+			return err
+		}
 		_, sshEnded, err := startEmbeddedSSH(ctx, c, cfg, router.Addr(), printReady)
 		if err != nil {
 			return err
@@ -172,7 +179,7 @@ func (permanentError) Is(target error) bool { return target == cmdline.ErrUsage 
 func markIfPermanent(err error) error {
 	causes := []error{
 		agent.ErrRemoved, agent.ErrStaleFiles, agent.ErrOldPeers, agent.ErrCopied, agent.ErrForeignToken,
-		machine.ErrDamagedToken, machine.ErrExpiredToken, machine.ErrWrongToken,
+		machine.ErrDamagedToken, machine.ErrExpiredToken, machine.ErrWrongToken, accounts.ErrNotSetUp,
 	}
 	if slices.ContainsFunc(causes, func(cause error) bool { return errors.Is(err, cause) }) {
 		return permanentError{err}

@@ -35,6 +35,11 @@ func clusterWebURL(c *cli.Context) (web string) {
 // printWebLink prints a link on standard error, with its QR code if that is a terminal.
 func printWebLink(link string) {
 	fmt.Fprintf(os.Stderr, "px: in a browser, open %s\n", link)
+	printQRCode(link)
+}
+
+// printQRCode prints the QR code of a link on standard error, if that is a terminal.
+func printQRCode(link string) {
 	if !term.IsTerminal(int(os.Stderr.Fd())) {
 		return
 	}

@@ -17,8 +17,8 @@ section: net
 maintainer: The Positivity Exchange authors <px@localhost>
 license: MIT
 description: |
-  chat in rooms from a terminal, on a cluster of your own
-  A server and a terminal client. Nothing runs until you enable the units px-shard@NAME and px-router, or px-machine.
+  self-hosted chat server and terminal client
+  Users connect with a terminal, SSH or a browser. Nothing runs until you run px setup, or enable the units yourself.
 overrides:
   deb:
     conflicts: [px (>= 1)]
@@ -36,7 +36,7 @@ rpm:
   scripts:
     posttrans: package/replaced
   buildhost: localhost
-  summary: chat in rooms from a terminal, on a cluster of your own
+  summary: self-hosted chat server and terminal client
 umask: 0o022
 scripts:
   preinstall: package/installing

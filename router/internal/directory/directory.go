@@ -36,6 +36,12 @@ func New(fileRooms []comms.Room, logger *slog.Logger) *Directory {
 	return d
 }
 
+// OmitFileRooms removes some of the rooms that New was given. It must be called before any other method.
+func (d *Directory) OmitFileRooms(omits func(name string) bool) {
+	d.fileRooms = slices.DeleteFunc(slices.Clone(d.fileRooms), func(r comms.Room) bool { return omits(r.Name) })
+	d.snapshot.Store(newSnapshot(sortedRooms(d.fileRooms), d.fileRooms))
+}
+
 // Record stores the complete room list of a partition.
 func (d *Directory) Record(p comms.RoomReport) {
 	d.mu.Lock()

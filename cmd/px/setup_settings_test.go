@@ -1,0 +1,58 @@
+package main
+
+import (
+	"maps"
+	"strings"
+	"testing"
+
+	"github.com/urfave/cli/v2"
+
+	"positivity-exchange/cmd/internal/cmdline"
+)
+
+func TestSetupAddsMissingSettings(t *testing.T) {
+	t.Setenv("HOME", t.TempDir())
+	const known = "PX_WEB_URL=https://a.example\nWEB_OPTIONS='--listen :443 --acme'"
+	for _, c := range []struct{ file, flags, options, problem string }{
+		{"TZ=UTC", "--url https://A.example/ --acme", "--listen :443 --acme", ""},
+		{"", "--url https://a.example --acme --listen :8443", "--listen :8443 --acme", ""},
+		{"", "--url https://a.example", "--listen 127.0.0.1:8000 --trusted-proxy 127.0.0.1", ""},
+		{"", "--url http://10.0.0.1:8000", "--listen :8000", ""},
+		{"", "--url http://localhost:8000", "--listen localhost:8000", ""},
+		{"PX_WEB_URL=https://a.example\nWEB_OPTIONS=", "--acme", "--listen :443 --acme", ""},
+		{"WEB_OPTIONS='--url https://a.example --acme'", "", "--url https://a.example --acme", ""},
+		{known, "--url https://a.example/ --acme", "--listen :443 --acme", ""},
+		{known, "--url https://b.example --acme", "", "already has the URL"},
+		{known, "--listen :444", "", "--listen differs"},
+		{"WEB_OPTIONS=--listen=:80", "--url https://a.example --acme", "", "--acme differs"},
+		{"", "", "", "requires --url"},
+		{"", "--url a.example", "", "use a URL"},
+		{"", "--url http://a.example --acme", "", "--acme requires"},
+	} {
+		path := writeEnvFile(t, c.file)
+		config, err := cmdline.ReadEnvFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		app := newApp()
+		app.Before = nil // This host may have the package.
+		app.Command("setup").Action = func(c *cli.Context) error {
+			settings, err := missingSettings(c, config)
+			if err != nil {
+				return err
+			}
+			return addSettings(path, config, settings)
+		}
+		err = cmdline.Run(t.Context(), app, strings.Fields("px setup "+c.flags))
+		if (err == nil) != (c.problem == "") || err != nil && !strings.Contains(err.Error(), c.problem) {
+			t.Errorf("%+v: got the error %v", c, err)
+		}
+		saved, readErr := cmdline.ReadEnvFile(path)
+		if readErr != nil || !maps.Equal(saved, config) {
+			t.Errorf("%+v: the file has %v (%v), want %v", c, saved, readErr, config)
+		}
+		if err == nil && (saved["WEB_OPTIONS"] != c.options || saved["PX_WEB_URL"] == "") {
+			t.Errorf("%+v: got %v", c, saved)
+		}
+	}
+}
