@@ -29,6 +29,12 @@ func (s *Session) DevicesOf(ctx context.Context, name string) ([]comms.Device, e
 	return answer.Devices, err
 }
 
+// Recoveries returns each operator's latest recovery of the user's account, oldest first.
+func (s *Session) Recoveries(ctx context.Context) ([]comms.Recovery, error) {
+	answer, err := s.listDevices(ctx, s.User())
+	return answer.Recoveries, err
+}
+
 // listDevices fetches an account's devices, webhooks and push target from a router.
 func (s *Session) listDevices(ctx context.Context, name string) (comms.DeviceList, error) {
 	command := comms.ListDevices{User: name, Tag: newTag()}

@@ -21,7 +21,9 @@ const deviceCodeLength = 12
 type DeviceList struct {
 	Devices []Device `json:"devices"`         // in the order in which they were added
 	Phone   string   `json:"phone,omitempty"` // the requesting user's push notification target; see Phone.String
-	Tag     string   `json:"tag,omitempty"`
+	// Recoveries has each operator's latest recovery of the account, oldest first.
+	Recoveries []Recovery `json:"recoveries,omitempty"`
+	Tag        string     `json:"tag,omitempty"`
 }
 
 // Device is a computer, program or webhook that holds one of an account's keys.

@@ -70,6 +70,7 @@ func samples() (commands []Command, events []Event) {
 		Picture{Data: "iVBORw0K", Tag: "t"},
 		PeopleList{People: []Profile{{User: "ada", Operator: true}, {User: "bob", RecoveredBy: "ada", Recovered: 1700000000000}}, Tag: "t"},
 		PeopleList{People: []Profile{{User: "eve", Registered: 1700000000000, InvitedBy: "bob", Blocked: true}}, Next: "eve"},
+		DeviceList{Devices: []Device{{Name: "phone", Asks: true}}, Recoveries: []Recovery{{By: "ada", Time: 1700000000000}}},
 		HistoryCut{Room: "go", At: 7},
 		Welcome{Version: 1, Session: "s", User: "ada", Role: "shard", Name: "s1", Boot: "b", Ticket: "t", Expires: 5},
 		Welcome{Version: 1, Session: "s", User: "ada", Role: "router", Name: "r1", Boot: "b", Ticket: "t", Expires: 5, Cluster: "c"},

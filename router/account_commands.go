@@ -46,7 +46,7 @@ func (c *conn) changeAccount(command comms.ChangeName) comms.Event {
 		return comms.Done{}
 	}
 	aboutHooks := slices.Contains([]string{comms.AddHook, comms.AddReader, comms.RemoveKey}, command.Do)
-	forOperators := accounts.OperatorsMay(command.Do) || aboutHooks && key != "" && command.User != user // accounts.Directory.Change checks whose webhooks the user may change
+	forOperators := accounts.OperatorsMay(command.Do) || command.Do == comms.RecoverCode || aboutHooks && key != "" && command.User != user // accounts.Directory.Change checks whose webhooks the user may change
 	switch {
 	case forOperators && !c.router.opts.Names.IsOperator(user, key):
 		return *accounts.ErrNotOperator
@@ -84,7 +84,7 @@ func (c *conn) listDevices(command comms.ListDevices) comms.Event {
 	names := c.router.opts.Names
 	switch {
 	case key != "" && command.User == user:
-		return comms.DeviceList{Devices: names.Devices(user, key), Phone: names.PushTarget(user).String()}
+		return comms.DeviceList{Devices: names.Devices(user, key), Phone: names.PushTarget(user).String(), Recoveries: names.Recoveries(user)}
 	case !names.IsOperator(user, key):
 		return errNotAccountOwner
 	case !names.IsWebhookAccount(command.User):

@@ -234,6 +234,9 @@ func (c *conn) readMessage(command comms.GetFile) (comms.HistoryPage, error) {
 	if c.router.opts.Names.CheckLogin(c.user, c.key) != nil || comms.IsHookKey(c.key) {
 		return page, err
 	}
+	if c.router.opts.Names.RecentlyRecovered(c.user, time.Now()) { // The room would store no notice of the recovery.
+		return page, err
+	}
 	unchecked, _ := c.readAs(comms.Person{}, query) // After a failure, the page is empty.
 	if message, _, noFile := fileMessage(unchecked, command.Seq); noFile == nil && message.User == c.user && message.Own {
 		return unchecked, nil

@@ -1,6 +1,8 @@
 package router
 
 import (
+	"time"
+
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
 )
@@ -13,6 +15,9 @@ func (c *conn) exportUser(command comms.ListSaid) comms.Event {
 	c.mu.Unlock()
 	if !isOwner && !hasSecret || c.router.opts.ReadUserData == nil {
 		return *accounts.ErrNeedsSecret
+	}
+	if !hasSecret && c.router.opts.Names.RecentlyRecovered(command.User, time.Now()) {
+		return *accounts.ErrRecentlyRecovered
 	}
 	select {
 	case c.router.exportSlot <- struct{}{}:

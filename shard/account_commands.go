@@ -145,7 +145,7 @@ func (req request) listDevices(c comms.ListDevices) {
 		return
 	}
 	s.server.refreshAccounts(s.ctx)
-	req.reply(comms.DeviceList{Devices: s.server.opts.Accounts.Devices(c.User, "")})
+	req.reply(comms.DeviceList{Devices: s.server.opts.Accounts.Devices(c.User, ""), Recoveries: s.server.opts.Accounts.Recoveries(c.User)})
 }
 
 // errAccountsStale rejects an account change while the account directory is out of date. The caller should retry.

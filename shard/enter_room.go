@@ -17,7 +17,7 @@ const commandTimeout = time.Second
 
 // enterRoom finds a room's partition, loads the room, and checks the actor's login and permission. Every room command
 // uses it, except that messages to an open room use lockOpenRoom. It starts over if the partition moves in the
-// meantime. Its errors can be sent to the client.
+// meantime, or if it had to announce the recovery of the actor's account. Its errors can be sent to the client.
 //
 // On success it returns with p.mu held. For room.ActHistory and room.ActCreate it only looks the room up in the log,
 // and returns a nil r without the lock. These actions therefore work even while the room is moving or its newest
@@ -57,10 +57,16 @@ func (a *actor) enterRoom(name string, action room.Action) (p *partition, r *ope
 			if !a.Router {
 				err = known.WithoutExpiredSanctions(time.Now()).Allowed(&a.Person, action)
 			}
-			if err != nil && r != nil {
+			recovery, due := a.dueRecoveryNotice(&known, action)
+			if (err != nil || due) && r != nil {
 				p.mu.Unlock()
 			}
-			return p, r, head, err
+			if err != nil || !due {
+				return p, r, head, err
+			}
+			if err := p.announceRecovery(s.ctx, name, a.User, recovery); err != nil {
+				return nil, nil, head, err
+			}
 		case s.ctx.Err() != nil:
 			return nil, nil, head, errStopping
 		case action != room.ActHistory && errors.Is(err, roomlog.ErrNoRoom) && comms.RoomPeople(name) != nil:

@@ -64,7 +64,11 @@ func (s *Server) sendPushRequest(call comms.Call) {
 	if s.opts.SendPush == nil {
 		return
 	}
-	if err := s.opts.SendPush(s.ctx, call); err != nil {
+	err := s.announceRecoveryForPush(call)
+	if err == nil {
+		err = s.opts.SendPush(s.ctx, call)
+	}
+	if err != nil {
 		s.logger.Debug("cannot send a push notification", "user", call.User, "err", err)
 	}
 }

@@ -33,6 +33,8 @@ type Entry struct {
 
 	spentInvitations []string // hashes of the invitations that earlier, unregistered accounts of this name have used
 
+	Recoveries []comms.Recovery // each operator's latest recovery of the account, oldest first
+
 	provisional bool // nothing has been stored by or about the user, so the account can still be unregistered
 
 	codeHash    string    // comms.HashDeviceCode of the pending device code, or ""
@@ -130,6 +132,9 @@ func (e *Entry) encode() string {
 	for _, hash := range e.spentInvitations {
 		tokens = append(tokens, tokenSpent+hash)
 	}
+	for _, r := range e.Recoveries {
+		tokens = append(tokens, encodeRecovery(r))
+	}
 	if e.codeHash != "" {
 		tokens = append(tokens, fmt.Sprint(tokenCode, e.codeHash, ":", e.codeExpires.Unix()))
 	}
@@ -172,6 +177,8 @@ func parseEntry(name, value string) (e Entry) {
 			e.encodedProfile = rest
 		case kind == tokenSpent:
 			e.spentInvitations = append(e.spentInvitations, rest)
+		case kind == tokenRecovered:
+			e.Recoveries = append(e.Recoveries, parseRecovery(rest))
 		case kind == tokenCode:
 			hash, until, _ := strings.Cut(rest, ":")
 			seconds, _ := strconv.ParseInt(until, 10, 64) // An invalid expiry counts as expired.

@@ -49,6 +49,8 @@ func (d *Directory) checkOperator(c comms.ChangeName, e *Entry) error {
 	case OperatorsMay(c.Do) && (!e.Operator || c.User == c.By):
 		// An operator may not act on another operator's account, so that a rogue operator cannot block the others.
 		return nil
+	case c.Do == comms.RecoverCode: // recoverByOperator makes further checks.
+		return nil
 	case managesWebhooks && (e.WebhookOnly || e.isAvailable()): // An operator must not be able to post as another user.
 		return nil
 	}

@@ -3,6 +3,7 @@ package accounts
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/displayname"
@@ -52,6 +53,8 @@ func (e *Entry) profile(forOperator bool) comms.Profile {
 	p := comms.Profile{User: e.Name, Operator: e.Operator, Bot: e.WebhookOnly}
 	shown := e.Profile()
 	p.Name, p.Picture = shown.Name, shown.Picture
+	recovery := e.recentRecovery(time.Now())
+	p.RecoveredBy, p.Recovered = recovery.By, recovery.Time
 	if forOperator {
 		p.Registered, p.InvitedBy = e.Since, e.InvitedBy
 		p.Blocked, p.DeletionRequested = e.isBlocked(), e.DeletionRequested

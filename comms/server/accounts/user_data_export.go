@@ -34,6 +34,9 @@ func (d *Directory) Export(name string) (facts []comms.Fact) {
 	if e.DeletionRequested != 0 {
 		add("asks to be deleted since", formatTime(e.DeletionRequested))
 	}
+	for _, r := range e.Recoveries {
+		add("recovered by "+r.By, formatTime(r.Time))
+	}
 	for _, device := range e.Devices {
 		add("computer "+device.Name, "added "+formatTime(device.Added))
 	}

@@ -74,6 +74,8 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 		if i := e.deviceIndex(c.Key); i >= 0 { // A retry after a lost response finds no key.
 			err = e.removeDevice(e.Devices[i].Name, "")
 		}
+	case c.Do == comms.RecoverCode && c.By != "":
+		err = d.recoverByOperator(&e, c, now)
 	case c.Do == comms.UseName:
 		err = e.makePermanent(c.Key)
 	case c.Do == comms.UnclaimName:
