@@ -21,7 +21,7 @@ func (c *commands) Device(args string) bool {
 	}
 	do, device, _ := strings.Cut(args, " ")
 	device = strings.TrimSpace(device)
-	st := *c.st
+	st, zone := *c.st, c.Location()
 	var request func(context.Context) (text string, err error)
 	switch {
 	case args == "" || args == "add":
@@ -30,7 +30,15 @@ func (c *commands) Device(args string) bool {
 	case args == "list":
 		request = func(ctx context.Context) (string, error) {
 			devices, err := s.Devices(ctx)
-			return "Devices of " + s.User() + ": " + deviceNames(devices) + ". " + webhookNames(st, devices) + "/device remove NAME revokes access.", err
+			if err != nil {
+				return "", err
+			}
+			text := "Devices of " + s.User() + ": " + deviceNames(devices) + ". " + webhookNames(st, devices)
+			recoveries, err := s.Recoveries(ctx)
+			for _, r := range recoveries {
+				text += DescribeRecovery(r, zone) + " "
+			}
+			return text + "/device remove NAME revokes access.", err
 		}
 	case (do == "remove" || do == "revoke") && device != "":
 		request = func(ctx context.Context) (string, error) {
@@ -42,6 +50,12 @@ func (c *commands) Device(args string) bool {
 	}
 	c.printResult(request)
 	return true
+}
+
+// DescribeRecovery returns the sentence with which a device list shows a recovery by an operator.
+func DescribeRecovery(r comms.Recovery, zone *time.Location) string {
+	at := time.UnixMilli(r.Time).In(zone).Format("2 January 2006 at 15:04")
+	return "The operator " + textio.OneLine(r.By) + " recovered this account on " + at + "."
 }
 
 // addDevice prints a device code and, if the cluster has a web client, a link that contains it.

@@ -257,6 +257,9 @@ func (h *historyLoader) fetchOwnerRole() {
 	h.effects.Start(func(ctx context.Context) func() {
 		facts, err := s.Facts(ctx, r.Name)
 		owns := err == nil && slices.Contains(facts, comms.Fact{Key: comms.FactRole + s.User(), Value: comms.RoleOwner})
+		if !owns && !comms.IsPrivate(r.Name) {
+			owns, _ = IsOperator(ctx, s) // After an error, the owner's keys are not offered.
+		}
 		return func() {
 			if owns && h.st.Room(r.Name) != nil {
 				setRole(comms.RoleOwner)

@@ -43,11 +43,7 @@ func (c *commands) listInvitations() bool {
 				return
 			}
 			for _, i := range list[max(0, len(list)-maxInvitationsShown):] {
-				line := fmt.Sprintf("%s created by %s, %d of %d used, expires %s", i.ID, i.By, i.Used, i.Uses, c.inUserZone(time.UnixMilli(i.Expires)).Format("2006-01-02 15:04"))
-				if i.Suspended != "" {
-					line += ", suspended: " + i.Suspended
-				}
-				c.printIn(active, textio.OneLine(line))
+				c.printIn(active, describeInvitation(i, c.Location()))
 			}
 			if len(list) > maxInvitationsShown {
 				c.printIn(active, fmt.Sprintf("Older invitations are not shown; px invite list prints all %d.", len(list)))
@@ -56,6 +52,16 @@ func (c *commands) listInvitations() bool {
 		})
 	})
 	return true
+}
+
+// describeInvitation returns an invitation's line in a list.
+func describeInvitation(i comms.Invitation, zone *time.Location) string {
+	expires := time.UnixMilli(i.Expires).In(zone).Format("2006-01-02 15:04")
+	line := fmt.Sprintf("%s created by %s, %d of %d used, expires %s", i.ID, i.By, i.Used, i.Uses, expires)
+	if i.Suspended != "" {
+		line += ", suspended: " + i.Suspended
+	}
+	return textio.OneLine(line)
 }
 
 // revokeInvitation runs /invite-code revoke.

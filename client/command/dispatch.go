@@ -44,6 +44,7 @@ type Program interface {
 	Set(args string) bool // changes a client setting, or lists all settings
 	// Query runs a request in the background, and shows the lines or the error that it returns.
 	Query(opts QueryOptions, request Request)
+	Admin(args string) // runs a subcommand of /admin
 	Quit()
 }
 

@@ -69,6 +69,7 @@ func handlers() map[string]handler {
 		"retention":      {run: runRetention},
 		"describe":       {run: rejectInDirectMessages(runModeration("describe", ""))},
 		"publish":        {run: rejectInDirectMessages(runModeration("publish", ""))},
+		"admin":          {run: infallible(func(p Program, line syntax.Parsed) { p.Admin(line.Args) })},
 		"search":         {run: func(p Program, line syntax.Parsed) bool { return p.Search(line.Args, false) }},
 		"find":           {run: func(p Program, line syntax.Parsed) bool { return p.Search(line.Args, true) }},
 		"replies":        {run: runReplies},

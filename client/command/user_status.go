@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/command/syntax"
@@ -30,13 +31,23 @@ func runWhois(p Program, line syntax.Parsed) bool {
 		if err != nil {
 			return nil, err
 		}
-		lines := []string{user + " is " + status}
+		lines := []string{user + " is " + status + recoveryMark(ctx, s, user)}
 		if found, _ := st.Profiles.Fetch(ctx, s, user); len(found) > 0 && found[0].Name != "" { // Older servers have no names.
 			lines = append(lines, Named(user, found[0].Name))
 		}
 		return func(state.State) []string { return lines }, nil
 	})
 	return true
+}
+
+// recoveryMark returns a clause about a recent recovery of the user's account by an operator, or "" if there was none.
+func recoveryMark(ctx context.Context, s *client.Session, user string) string {
+	list, _ := s.People(ctx, comms.ListPeople{Users: []string{user}}) // Older routers reject the request.
+	if len(list.People) == 0 || list.People[0].RecoveredBy == "" {
+		return ""
+	}
+	p := list.People[0]
+	return "; the operator " + p.RecoveredBy + " recovered this account on " + time.UnixMilli(p.Recovered).UTC().Format("2006-01-02 15:04 MST")
 }
 
 // runPresence implements /presence, which shows or changes whether other users can see the user's status.

@@ -150,6 +150,11 @@ func (p *lineClient) Query(_ command.QueryOptions, request command.Request) {
 	})
 }
 
+// Admin runs /admin.
+func (p *lineClient) Admin(args string) {
+	p.withZone(func() { chat.RunAdmin(p, args, "", p.location()) })
+}
+
 // Create creates a room and opens it. A room that already exists is opened too.
 func (p *lineClient) Create(room, description string) bool {
 	p.request(func(ctx context.Context) func() {

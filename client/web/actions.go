@@ -73,6 +73,8 @@ func (s *session) act(a action) (changed bool) {
 		s.finishSetup(a.Text)
 	case "setup-done":
 		s.firstRun, s.firstRunDone = nil, true
+	case "admin":
+		s.administer(a.Text)
 	case "revoke":
 		s.revokeDevice(a.Text)
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"positivity-exchange/client/access"
+	"positivity-exchange/client/chat"
 	"positivity-exchange/comms"
 )
 
@@ -15,6 +16,9 @@ type accountPanel struct {
 	Face    face
 	Guest   bool
 	Devices []device
+
+	Operator   bool
+	Recoveries []string // by operators, as sentences
 }
 
 type device struct {
@@ -24,6 +28,10 @@ type device struct {
 
 func (s *session) accountPanel() accountPanel {
 	p := accountPanel{User: s.st.User, Face: s.face(s.st.User), Guest: !s.chat.Session().Own()}
+	p.Operator = s.panel.operator
+	for _, r := range s.panel.recoveries {
+		p.Recoveries = append(p.Recoveries, chat.DescribeRecovery(r, s.chat.Location()))
+	}
 	for _, d := range s.panel.devices {
 		one := device{Name: oneLine(d.Name), Current: d.Asks}
 		if d.Added != 0 {
@@ -48,7 +56,11 @@ func (s *session) loadDevices(first func(context.Context) error) {
 		}
 		devices, err := session.Devices(ctx)
 		devices = slices.DeleteFunc(devices, func(d comms.Device) bool { return d.Room != "" }) // webhooks
-		return func() { s.panel.devices = devices }, err
+		if err != nil {
+			return nil, err
+		}
+		recoveries, err := session.Recoveries(ctx)
+		return func() { s.panel.devices, s.panel.recoveries = devices, recoveries }, err
 	})
 }
 

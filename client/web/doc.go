@@ -15,6 +15,7 @@
 //	scroll.go                the window of rows around the visible ones
 //	panels.go, devices.go    dialogs, which are rendered only while they are open
 //	people.go, pictures.go   profiles, and the dialogs that list or choose users
+//	admin.go                 the dialogs for administration and reports
 //	switcher.go              finding a room or user by name
 //	templates/, static/      markup, styles and JavaScript modules; start with static/px.js
 //	protocol.js              the types of protocol.go, for scripts/check-js

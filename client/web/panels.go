@@ -27,12 +27,14 @@ var searchPanels = []string{chat.InRoom: "search", chat.Everywhere: "find", chat
 // panel is the open dialog, with the data that was fetched for it.
 type panel struct {
 	panelState
-	people   peopleState
-	facts    []comms.Fact   // settings of the active room
-	operator bool           // the user has the operator role
-	devices  []comms.Device // nil until loaded
-	code     string         // device or invitation code; empty until created
-	err      string         // why a request failed
+	people     peopleState
+	facts      []comms.Fact     // settings of the active room
+	operator   bool             // the user has the operator role
+	devices    []comms.Device   // nil until loaded
+	code       string           // device or invitation code; empty until created
+	admin      *adminDialog     // nil in other dialogs
+	recoveries []comms.Recovery // of the user's account, by operators
+	err        string           // why a request failed
 }
 
 // showPanel opens a dialog as the result of a command.
@@ -68,15 +70,25 @@ func (s *session) setPanel(p panelState) {
 			facts, err := session.Facts(ctx, room)
 			return func() { s.panel.facts = facts }, err
 		})
-		s.loadPanel(func(ctx context.Context) (func(), error) {
-			account, err := s.handler.opts.Accounts.Account(ctx, session.User())
-			return func() { s.panel.operator = account.Operator && session.Own() }, err
-		})
+		s.loadOperatorRole()
+	case "admin", "report":
+		s.panel.admin = &adminDialog{view: "members"}
+		s.administer(p.Text)
 	case "account":
+		s.loadOperatorRole()
 		s.loadDevices(nil)
 	case "link", "invitation":
 		s.createCode()
 	}
+}
+
+// loadOperatorRole finds out whether the dialog should offer an operator's controls.
+func (s *session) loadOperatorRole() {
+	session := s.chat.Session()
+	s.loadPanel(func(ctx context.Context) (func(), error) {
+		account, err := s.handler.opts.Accounts.Account(ctx, session.User())
+		return func() { s.panel.operator = account.Operator && session.Own() }, err
+	})
 }
 
 // loadPanel runs a request in the background, and applies its result unless another dialog is open by then.
@@ -121,6 +133,12 @@ func (s *session) renderPanel() (html string) {
 		html = s.html("panel-account", s.accountPanel())
 	case "link", "invitation":
 		html = s.html("panel-"+name, s.codePanel())
+	case "admin", "report":
+		if p := s.adminPanel(); p.Section == "report" {
+			html = s.html("panel-report", p)
+		} else {
+			html = s.html("panel-admin", p)
+		}
 	case "help":
 		html = s.html("panel-help", helpPanel(s.panel.Text))
 	}

@@ -24,7 +24,7 @@ type rowCache struct {
 
 // rowHTML renders a row, or takes it from the handler's cache.
 func (s *session) rowHTML(r row) string {
-	if r.File != nil || len(r.Reactions) > 0 || r.Kind == "output" {
+	if r.File != nil || r.Report != nil || len(r.Reactions) > 0 || r.Kind == "output" {
 		return s.html("row", r)
 	}
 	html, cached := s.handler.rows.get(r.plainRow)

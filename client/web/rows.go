@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"positivity-exchange/client/chat"
 	"positivity-exchange/client/markup"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
@@ -23,6 +24,7 @@ type row struct {
 	plainRow
 	File      *attachment // shown instead of Text
 	Reactions []reaction
+	Report    *chat.Report // the message that this one reports, if any
 }
 
 // plainRow is the part of a row that can be compared by value.
@@ -101,6 +103,9 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 	}
 	if file, ok := l.Fields.File(); ok {
 		out.File = newAttachment(st.Active, st.User, l.Seq, file)
+	}
+	if report, ok := chat.ParseReport(st, l); ok {
+		out.Report = new(report)
 	}
 	if l.Mine {
 		out.SentAs = l.ID

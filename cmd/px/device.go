@@ -92,7 +92,13 @@ func recoverUser(c *cli.Context, name string) error {
 		return err
 	}
 	fmt.Fprintf(os.Stderr, "px: revoked all devices of %s\n", name)
-	return printCode(c, name, code)
+	if err := printCode(c, name, code); err != nil || c.Bool("json") {
+		return err
+	}
+	if web := clusterWebURL(c); web != "" {
+		printWebLink(access.DeviceLink(web, name, code))
+	}
+	return nil
 }
 
 // printCode prints a device code on standard output, and instructions on standard error.
@@ -112,6 +118,13 @@ func listDevices(selected func(comms.Device) bool) func(c *cli.Context, name str
 			devices, err := n.devices(ctx)
 			if err != nil {
 				return err
+			}
+			recoveries, err := n.recoveries(ctx)
+			if err != nil {
+				return err
+			}
+			for _, r := range recoveries {
+				fmt.Fprintf(os.Stderr, "px: %s\n", chat.DescribeRecovery(r, time.Local))
 			}
 			return printDevices(c, slices.DeleteFunc(devices, func(d comms.Device) bool { return !selected(d) }))
 		})
@@ -148,6 +161,8 @@ type accountAccess struct {
 	session *client.Session // a router session, not necessarily logged in to this account
 	devices func(context.Context) ([]comms.Device, error)
 	change  func(context.Context, comms.ChangeName) error
+
+	recoveries func(context.Context) ([]comms.Recovery, error) // by operators
 }
 
 // actingUser returns the user to log in as in order to manage the account called name. That is the account's owner if
@@ -175,7 +190,13 @@ func withAccount(c *cli.Context, name string, do func(context.Context, accountAc
 	if user != "" {
 		return queryAs(c, user, "", func(ctx context.Context, s *client.Session) error {
 			devices := func(ctx context.Context) ([]comms.Device, error) { return s.DevicesOf(ctx, name) }
-			return do(ctx, accountAccess{s, devices, s.ChangeName})
+			recoveries := func(ctx context.Context) ([]comms.Recovery, error) {
+				if user != name { // The account exists only for webhooks, and operators cannot recover those.
+					return nil, nil
+				}
+				return s.Recoveries(ctx)
+			}
+			return do(ctx, accountAccess{s, devices, s.ChangeName, recoveries})
 		})
 	}
 	operator, err := newOperator(c)
@@ -183,13 +204,21 @@ func withAccount(c *cli.Context, name string, do func(context.Context, accountAc
 		return fmt.Errorf("this device has no key for %s, so the cluster secret is required: %w", name, err)
 	}
 	return operator.query("", func(ctx context.Context, s *client.Session) error {
-		devices := func(ctx context.Context) ([]comms.Device, error) {
+		fetch := func(ctx context.Context) (comms.DeviceList, error) {
 			answer, err := operator.Ask(ctx, s, comms.ListDevices{User: name})
 			list, _ := answer.(comms.DeviceList)
+			return list, err
+		}
+		devices := func(ctx context.Context) ([]comms.Device, error) {
+			list, err := fetch(ctx)
 			return list.Devices, err
 		}
+		recoveries := func(ctx context.Context) ([]comms.Recovery, error) {
+			list, err := fetch(ctx)
+			return list.Recoveries, err
+		}
 		change := func(ctx context.Context, change comms.ChangeName) error { return operator.Change(ctx, s, change) }
-		return do(ctx, accountAccess{s, devices, change})
+		return do(ctx, accountAccess{s, devices, change, recoveries})
 	})
 }
 

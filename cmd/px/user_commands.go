@@ -44,7 +44,7 @@ func userCommand() *cli.Command {
 				Name: "recover", Usage: "revoke all devices of a user and print a recovery code",
 				UsageText: "px user recover [OPTIONS] NAME\nexample: px user recover ada",
 				Description: "Use this command when a user has lost every device that can log in to the account. Give the printed recovery code to the user, " +
-					"who runs px user register --code CODE NAME on a new device. The code can be used once, and expires after 10 minutes. " +
+					"who runs px user register --code CODE NAME on a new device. If the cluster has a web client, the command also prints a link for a browser. The code can be used once, and expires after 10 minutes. " +
 					requiresSecret + "\n\n--json prints an object with the keys \"user\" and \"code\".",
 				Flags:  slices.Concat(cmdline.ConfirmFlags(), []cli.Flag{objectJSONFlag()}, secretOnlyFlags()),
 				Action: withAccountName(recoverUser),

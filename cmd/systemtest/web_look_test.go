@@ -77,7 +77,8 @@ func TestLongWebAccessibility(t *testing.T) {
 	if out, errs, code := px("operator", "add", "--router", c.router, "--data", c.dir, "ada"); code != 0 { // so that she may invite
 		t.Fatal(out, errs)
 	}
-	stageConversation(t, p, registerUsers(t, c.router, "noor", "kofi", "bob"))
+	users := registerUsers(t, c.router, "noor", "kofi", "bob")
+	stageConversation(t, p, users)
 	check("chat")
 	check("toolbar", func() { p.click("#rows article .text", "200 runs") })
 	check("list", func() { p.eval("$('#back').checkVisibility() && $('#back').click()") })
@@ -125,6 +126,8 @@ func TestLongWebAccessibility(t *testing.T) {
 	p.say("A control character: \x01")
 	p.see(".failed", "A control character")
 	check("failed")
+
+	administerInBrowser(t, c, p, users, check)
 }
 
 // stageConversation fills the page with a typical day in a room that its user owns.

@@ -99,6 +99,7 @@ func CommandGroups() []CommandGroup {
 			{Name: "retention", Also: []string{"history"}, Args: "TIME or off", Does: "set message retention", Needs: NeedsRoom},
 			{Name: "describe", Args: "owners or everyone", Does: "set who can edit the topic", Needs: NeedsRoom},
 			{Name: "publish", Args: "[search or off]", Does: "publish the room on the web", Needs: NeedsRoom},
+			{Name: "admin", Args: "[SUBCOMMAND]", Does: "administer the server", Needs: NeedsRouter},
 		}},
 		{ForReading, []Command{
 			{Name: "search", Args: "[TEXT]", Does: "search this room"},

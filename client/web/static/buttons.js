@@ -119,5 +119,8 @@ picture.addEventListener('change', async () => {
 dialog.addEventListener('submit', e => {
 	e.preventDefault()
 	const form = closest(e.target, 'form')
-	if (form) runFromDialog(`${form.dataset.run} ${find(form, 'input', HTMLInputElement).value}`)
+	if (!form || form.dataset.confirm && !confirm(form.dataset.confirm)) return
+	const {value} = find(form, 'input', HTMLInputElement)
+	if (form.dataset.send) send({do: form.dataset.send, text: `${form.dataset.text} ${value}`})
+	else runFromDialog(`${form.dataset.run} ${value}`)
 })

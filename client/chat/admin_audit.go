@@ -1,0 +1,59 @@
+package chat
+
+import (
+	"regexp"
+	"strings"
+)
+
+// auditWordings translates the stored descriptions of audit entries, which scripts read and so cannot change, into
+// standard terms. Each pattern matches the start of a description.
+var auditWordings = []struct {
+	stored  *regexp.Regexp
+	display string
+}{
+	{regexp.MustCompile(`^(block|unblock) (\S+)$`), "${1}ed $2"},
+	{regexp.MustCompile(`^keep (\S+)$`), "reserved the name $1"},
+	{regexp.MustCompile(`^unkeep (\S+)$`), "ended the reservation of $1"},
+	{regexp.MustCompile(`^appoint (\S+)$`), "granted the operator role to $1"},
+	{regexp.MustCompile(`^dismiss (\S+)$`), "revoked the operator role of $1"},
+	{regexp.MustCompile(`^recover (\S+)$`), "recovered the account $1"},
+	{regexp.MustCompile(`^delete (\S+)$`), "deleted the account $1"},
+	{regexp.MustCompile(`^code (\S+)$`), "created a device code for $1"},
+	{regexp.MustCompile(`^set the door to shut`), "set the registration policy to closed"},
+	{regexp.MustCompile(`^set the door to`), "set the registration policy to"},
+	{regexp.MustCompile(`^invited 1 new people$`), "created an invitation for 1 user"},
+	{regexp.MustCompile(`^invited (\d+) new people$`), "created an invitation for $1 users"},
+	{regexp.MustCompile(`^took a computer off the name`), "revoked a device of"},
+	{regexp.MustCompile(`^took (\S+) off the name`), "revoked $1 of"},
+	{regexp.MustCompile(`^let a tool speak as`), "created a webhook for"},
+	{regexp.MustCompile(`^let a tool read as`), "created a read token for"},
+	{regexp.MustCompile(`^made a new secret$`), "began to rotate the cluster secret"},
+	{regexp.MustCompile(`^had the new secret take the place of the former one$`), "switched to the new cluster secret"},
+	{regexp.MustCompile(`^gave the former secret up$`), "retired the old cluster secret"},
+	{regexp.MustCompile(`^limited the ban or silence of`), "limited the ban or mute of"},
+	{regexp.MustCompile(`^took an invitation back`), "revoked an invitation"},
+	{regexp.MustCompile(`^took the role or the ban from`), "removed the role, ban and mute of"},
+	{regexp.MustCompile(`^closed the room for ever`), "closed the room permanently"},
+	{regexp.MustCompile(`^let everybody speak`), "allowed everyone to post"},
+	{regexp.MustCompile(`^let no guests speak`), "restricted posting to accounts"},
+	{regexp.MustCompile(`^let members alone speak`), "restricted posting to members"},
+	{regexp.MustCompile(`^let no new names speak`), "restricted posting to established accounts"},
+	{regexp.MustCompile(`^changed the pause between messages`), "changed slow mode"},
+	{regexp.MustCompile(`^changed who describes the room`), "changed who can edit the topic"},
+	{regexp.MustCompile(`^changed whether the web has the room`), "changed web publishing"},
+	{regexp.MustCompile(`^changed for how long the room keeps what is said`), "changed the retention"},
+}
+
+// rewordAudit returns the description of an audit entry for display.
+func rewordAudit(stored string) string {
+	const unknown = "outcome unknown: "
+	if action, is := strings.CutPrefix(stored, unknown); is {
+		return unknown + rewordAudit(action)
+	}
+	for _, wording := range auditWordings {
+		if wording.stored.MatchString(stored) {
+			return wording.stored.ReplaceAllString(stored, wording.display)
+		}
+	}
+	return stored
+}

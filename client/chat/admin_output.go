@@ -1,0 +1,99 @@
+package chat
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/command"
+	"positivity-exchange/client/markup"
+	"positivity-exchange/client/state"
+	"positivity-exchange/client/textio"
+	"positivity-exchange/comms"
+)
+
+// Admin runs /admin.
+func (c *commands) Admin(args string) { RunAdmin(c, args, c.opts.Web, c.Location()) }
+
+// RunAdmin runs /admin in a program, and prints the result. Without arguments, it lists the subcommands. web is as in
+// Admin.
+func RunAdmin(p command.Program, args, web string, zone *time.Location) {
+	if args == "" {
+		for _, c := range adminCommands() {
+			p.Tell("/admin " + c.name + " " + c.args + ": " + c.does)
+		}
+		return
+	}
+	st := p.State()
+	args = completeReport(&st, args)
+	p.Query(command.QueryOptions{Moderates: true}, func(ctx context.Context, s *client.Session) (command.Lines, error) {
+		result, err := Admin{Session: s, Web: web}.Run(ctx, args)
+		return func(st state.State) []string { return result.lines(st, zone) }, err
+	})
+}
+
+// lines returns the result as sanitized text.
+func (r AdminResult) lines(st state.State, zone *time.Location) (lines []string) {
+	add := func(parts ...string) { lines = append(lines, textio.OneLine(strings.Join(parts, ""))) }
+	date := func(at time.Time) string { return at.In(zone).Format(time.DateOnly) }
+	clock := func(ms int64) string { return time.UnixMilli(ms).In(zone).Format("2006-01-02 15:04") }
+	addAccounts := func(accounts ...comms.Profile) {
+		for _, p := range accounts {
+			add(strings.TrimSuffix(p.User+": "+strings.Join(DescribeAccount(p, date), ", "), ": "))
+		}
+	}
+	if r.Notice != "" {
+		add(r.Notice)
+	}
+	if r.Code != "" {
+		add("Code: ", r.Code)
+	}
+	if r.Link != "" {
+		add("Link: ", r.Link)
+	}
+	if r.Member != nil {
+		addAccounts(*r.Member)
+	}
+	addAccounts(r.Members...)
+	if len(r.Invited) > 0 {
+		add("Accounts that this user invited:")
+		addAccounts(r.Invited...)
+	}
+	for _, i := range r.Invitations[:min(len(r.Invitations), maxInvitationsShown)] {
+		add(describeInvitation(i, zone))
+	}
+	if len(r.Invitations) > maxInvitationsShown {
+		add(fmt.Sprintf("Older invitations are not shown; px invite list prints all %d.", len(r.Invitations)))
+	}
+	for _, act := range r.Audit {
+		add(clock(act.Time), " ", act.By, inParentheses(act.Device), " ", act.Did, inParentheses(act.Why))
+	}
+	if p := r.Policy; p != nil && p.Until != 0 {
+		add("The registration policy is ", p.Name, " until ", clock(p.Until), ".")
+	} else if p != nil {
+		add("The registration policy is ", p.Name, ".")
+	}
+	if m := r.Reported; m != nil {
+		text := markup.Excerpt(m.Record, comms.MaxContent)
+		if m.Deleted {
+			text = "(deleted)"
+		}
+		add("Stored in ", st.Label(m.Room), " at ", clock(m.Time), inParentheses(m.Link), ", from ", m.User, ": ", text)
+		args := Report{Room: m.Room, Seq: m.Seq}.Args()
+		add("/admin ", args, " delete deletes the message, and /admin ", args, " block blocks ", m.User, ".")
+	}
+	if r.Next != "" {
+		add("/admin ", r.Next, " lists more.")
+	}
+	return lines
+}
+
+// inParentheses returns a space and text in parentheses, or "" if text is empty.
+func inParentheses(text string) string {
+	if text == "" {
+		return ""
+	}
+	return " (" + text + ")"
+}

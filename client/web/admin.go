@@ -1,0 +1,195 @@
+package web
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"positivity-exchange/client/access"
+	"positivity-exchange/client/chat"
+	"positivity-exchange/client/markup"
+	"positivity-exchange/comms"
+)
+
+// adminDialog is the state of the dialogs "admin" and "report". Their controls send the arguments of /admin: those that
+// only read select the view, and the others run an action, after which the view is loaded again.
+type adminDialog struct {
+	view     string            // the arguments that load the view
+	loaded   *chat.AdminResult // nil while the view is loading, or if that failed
+	done     chat.AdminResult  // the result of the last action in this view
+	operator bool
+	acting   bool // an action is running
+	requests int  // identifies the newest request
+}
+
+// isAdminView reports whether the arguments of /admin change nothing.
+func isAdminView(args string) bool {
+	words := strings.Fields(args)
+	if len(words) == 0 {
+		return true
+	}
+	switch words[0] {
+	case "members", "member", "audit":
+		return true
+	case "invitations", "policy":
+		return len(words) == 1
+	}
+	return words[0] == "report" && len(words) == 3
+}
+
+// administer runs the arguments of /admin for the open dialog.
+func (s *session) administer(args string) {
+	d := s.panel.admin
+	// Ignoring clicks during an action prevents a second one, and the loss of a link that is shown only once.
+	if d == nil || d.acting {
+		return
+	}
+	action := ""
+	switch args = strings.TrimSpace(args); {
+	case isAdminView(args):
+		d.view, d.loaded = cmp.Or(args, "members"), nil
+	case args == "name": // The field was emptied.
+		action = "name off"
+	default:
+		action = args
+	}
+	d.requests++
+	d.done, d.acting, s.panel.err = chat.AdminResult{}, action != "", ""
+	admin, view, request := chat.Admin{Session: s.chat.Session(), Web: s.opts.Web}, d.view, d.requests
+	s.effects.RequestWithTimeout(chat.PageTimeout, func(ctx context.Context) func() {
+		var done chat.AdminResult
+		var failure error
+		if action != "" {
+			done, failure = admin.Run(ctx, action)
+		}
+		loaded, err := admin.Run(ctx, view)
+		operator, _ := chat.IsOperator(ctx, admin.Session) // After an error, fewer buttons are offered.
+		return func() {
+			if s.panel.admin != d || d.requests != request {
+				return
+			}
+			d.done, d.acting, d.operator = done, false, operator
+			if err == nil {
+				loaded.Policy = cmp.Or(done.Policy, loaded.Policy) // The router may not have read the change yet.
+				d.loaded = &loaded
+			}
+			if err := cmp.Or(failure, err); err != nil {
+				s.panel.err = notice(chat.ErrorText(err))
+			}
+		}
+	})
+}
+
+// adminPanel is the data of the templates in admin.html.
+type adminPanel struct {
+	Section string // the view's subcommand
+	Query   string // of the member list
+	Loaded  bool
+	Notice  string     // confirms the last action
+	Code    *codePanel // a new invitation or recovery link
+	Empty   string     // explains an empty list
+	Next    string
+	Server  comms.ServerInfo
+
+	Member           *adminAccount
+	Members, Invited []adminAccount
+	Invitations      []adminEntry
+	Audit            []adminEntry
+	Policy           adminEntry
+	Reported         *reportedMessage
+}
+
+// adminAccount is an account in the member list.
+type adminAccount struct {
+	comms.Profile
+	Notes           string
+	RecoveryWarning string
+}
+
+// adminEntry is an invitation, an audit entry or the registration policy.
+type adminEntry struct{ ID, Title, Detail string }
+
+// reportedMessage is the stored message that a report refers to.
+type reportedMessage struct {
+	Args                    string // of /admin, without an action
+	Author, Where, Text     string
+	Claimed                 string // the author according to the report, if that is wrong
+	Deleted, CanBlockAuthor bool
+}
+
+func (s *session) adminPanel() adminPanel {
+	d := s.panel.admin
+	p := adminPanel{Notice: oneLine(d.done.Notice), Server: s.st.Server, Loaded: d.loaded != nil}
+	p.Section, p.Query, _ = strings.Cut(d.view, " ")
+	if strings.HasPrefix(p.Query, "after:") {
+		_, p.Query, _ = strings.Cut(p.Query, " ")
+	}
+	if d.done.Link != "" {
+		qr := access.NewQRCode(d.done.Link)
+		p.Code = &codePanel{Link: d.done.Link, QR: qr, Size: len(qr) + 8}
+	}
+	r := d.loaded
+	if r == nil {
+		return p
+	}
+	p.Empty, p.Next = r.Notice, r.Next
+	p.Members, p.Invited = s.adminAccounts(r.Members...), s.adminAccounts(r.Invited...)
+	if r.Member != nil {
+		p.Member = &s.adminAccounts(*r.Member)[0]
+	}
+	for _, i := range r.Invitations[:min(len(r.Invitations), maxListed)] {
+		detail := "Created by " + i.By + " · expires " + s.dateAndTime(i.Expires)
+		if i.Suspended != "" {
+			detail += " · suspended: " + i.Suspended
+		}
+		p.Invitations = append(p.Invitations, adminEntry{i.ID, fmt.Sprintf("%d of %d used", i.Used, i.Uses), oneLine(detail)})
+	}
+	for _, act := range r.Audit {
+		detail := s.dateAndTime(act.Time)
+		if act.Device != "" {
+			detail += " · from " + act.Device
+		}
+		if act.Why != "" {
+			detail += " · reason: " + act.Why
+		}
+		p.Audit = append(p.Audit, adminEntry{oneLine(act.By), oneLine(act.Did), oneLine(detail)})
+	}
+	if r.Policy != nil {
+		p.Policy.ID = r.Policy.Name
+		if r.Policy.Until != 0 {
+			p.Policy.Detail = s.dateAndTime(r.Policy.Until)
+		}
+	}
+	if r.Reported != nil {
+		p.Reported, p.Invited = s.reportedMessage(r.Reported), s.adminAccounts(d.done.Invited...)
+	}
+	return p
+}
+
+func (s *session) dateAndTime(ms int64) string {
+	return s.date(time.UnixMilli(ms), "2 Jan") + ", " + s.clock(time.UnixMilli(ms))
+}
+
+func (s *session) adminAccounts(profiles ...comms.Profile) (accounts []adminAccount) {
+	for _, p := range profiles {
+		notes := chat.DescribeAccount(p, func(at time.Time) string { return s.date(at, "2 Jan") })
+		accounts = append(accounts, adminAccount{p, oneLine(strings.Join(notes, " · ")), chat.RecoveryWarning(p.User)})
+	}
+	return accounts
+}
+
+func (s *session) reportedMessage(m *chat.ReportedMessage) *reportedMessage {
+	shown := &reportedMessage{
+		Args: s.panel.admin.view, Author: oneLine(m.User), Text: markup.Excerpt(m.Record, comms.MaxContent),
+		Where: s.st.Label(m.Room) + " · " + s.dateAndTime(m.Time), Deleted: m.Deleted,
+		CanBlockAuthor: s.panel.admin.operator && !m.Taken && m.User != s.st.User,
+	}
+	if l, loaded := s.st.Current().MessageOf(s.panel.Seq); loaded {
+		if report, ok := chat.ParseReport(&s.st, l); ok && report.Author != m.User {
+			shown.Claimed = report.Author
+		}
+	}
+	return shown
+}
