@@ -23,6 +23,11 @@ func (s *Session) Devices(ctx context.Context) ([]comms.Device, error) {
 	return s.DevicesOf(ctx, s.User())
 }
 
+// DeviceList is like Devices, and also returns the settings for push notifications.
+func (s *Session) DeviceList(ctx context.Context) (comms.DeviceList, error) {
+	return s.listDevices(ctx, s.User())
+}
+
 // DevicesOf is like Devices, for another account that was created for webhooks. Only operators may list those.
 func (s *Session) DevicesOf(ctx context.Context, name string) ([]comms.Device, error) {
 	answer, err := s.listDevices(ctx, name)

@@ -90,6 +90,34 @@ const (
 	PinPartition = "pin"
 )
 
+// Account operations for Web Push. Older servers reject them with CodeBadField.
+const (
+	// SetSubscription stores the subscription of the device Key, and sends it a test notification. Value is the endpoint,
+	// the browser's public key, its authentication secret and DeviceList.PushKey, separated by spaces. An empty Value
+	// removes the subscription. Routers accept it from the account's owner.
+	SetSubscription = "subscribe"
+	// NotePush stores in Value why notifications to a subscription fail, or "" if they work again. Code identifies the
+	// subscription. Only nodes send it.
+	NotePush = "pushed"
+	// DropSubscription removes the subscription that Code identifies, after it has expired. Only nodes send it.
+	DropSubscription = "expired"
+	// CreatePushKey creates the cluster's Web Push key unless it exists. It requires the cluster secret, and fails with
+	// CodeNotAllowed if Web Push is off.
+	CreatePushKey = "pushkey"
+	// ResetPushKey replaces that key, which drops all subscriptions. It requires the cluster secret.
+	ResetPushKey = "pushreset"
+)
+
+// Account operations for passkeys, which RemoveKey revokes by name. Older servers reject them with CodeBadField.
+const (
+	// AddPasskey adds a passkey named Device. Value is its credential ID and its public key (a DER SubjectPublicKeyInfo),
+	// both in base64url, separated by a space. Routers accept it from the account's owner.
+	AddPasskey = "passkey"
+	// UsePasskey adds the device Key after a gateway has verified a passkey's assertion. Value is the credential ID, a
+	// space, and when the challenge was issued, in Unix milliseconds. It requires the cluster secret.
+	UsePasskey = "usepasskey"
+)
+
 // Steps of secret rotation, for ChangeSecret.
 const (
 	SecretNew  = "new"  // nodes accept both secrets, and still sign with the old one

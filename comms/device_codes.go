@@ -24,6 +24,9 @@ type DeviceList struct {
 	// Recoveries has each operator's latest recovery of the account, oldest first.
 	Recoveries []Recovery `json:"recoveries,omitempty"`
 	Tag        string     `json:"tag,omitempty"`
+
+	PushKey      string `json:"push_key,omitempty"`      // the cluster's public Web Push key, in base64url; "" if it has none
+	PushEndpoint string `json:"push_endpoint,omitempty"` // the endpoint of the requesting device's subscription, if it has one
 }
 
 // Device is a computer, program or webhook that holds one of an account's keys.
@@ -33,6 +36,10 @@ type Device struct {
 	Asks  bool   `json:"asks,omitempty"`  // the list was requested from this device
 	Room  string `json:"r,omitempty"`     // for a webhook: its room; operators see "(private room)" instead of a private room's name
 	Reads bool   `json:"reads,omitempty"` // for a webhook: the token can only read the room
+
+	PushHost    string `json:"push,omitempty"`         // the push service of the device's Web Push subscription; "" if it has none
+	PushFailure string `json:"push_failure,omitempty"` // why notifications to that subscription fail
+	Passkey     string `json:"passkey,omitempty"`      // for a passkey: its credential ID, in base64url
 }
 
 // NewDeviceCode generates a random code for adding a device to an account. The code is grouped for reading aloud, as

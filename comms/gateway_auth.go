@@ -24,6 +24,8 @@ type KeyList struct {
 	Users    []string `json:"users,omitempty"`    // the accounts that have ListKeys.Key, sorted
 
 	Server ServerInfo `json:"server,omitzero"` // what the gateway may show before a login
+
+	Passkeys []string `json:"passkeys,omitempty"` // each is the value with which AddPasskey has added it
 }
 
 // gatewaySignaturePrefix separates gateway signatures from tickets, so that one cannot be used as the other.

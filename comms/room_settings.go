@@ -40,6 +40,9 @@ const (
 	// "PLACE:SEQ": its position in the room list, and the sequence number after which its messages count as unread.
 	// After the user has left, it is "left". Older servers reject it with CodeBadField.
 	FactJoined = "joined."
+	// FactNotify is a key prefix, followed by a room name. The value is the room's notification level: "all", "mentions"
+	// or "none", which also stops push notifications. Older servers reject it with CodeBadField.
+	FactNotify = "notify."
 )
 
 // Roles that a user can have in a room. Most users have none.
@@ -182,6 +185,9 @@ func checkPersonalFact(f Fact) error {
 	}
 	if room, is := strings.CutPrefix(f.Key, FactJoined); is {
 		return checkJoined(room, f.Value)
+	}
+	if room, is := strings.CutPrefix(f.Key, FactNotify); is {
+		return cmp.Or(CheckRoomName(room), checkValueOneOf(f, []string{"", "all", "mentions", "none"}))
 	}
 	if f.Key == FactAway || f.Key == FactHidden {
 		return checkValueOneOf(f, []string{"", "yes"})

@@ -34,6 +34,9 @@ type MemberStatus struct {
 	BytesOut uint64 `json:"bytes_out,omitempty"` // event bytes sent, summed over all connections
 	Delays   Delays `json:"delays,omitzero"`     // storage latency of messages and topics
 	Memory   uint64 `json:"memory,omitempty"`    // process memory in bytes
+
+	PushAccepted uint64 `json:"push_accepted,omitempty"` // push notifications that their targets accepted since startup
+	PushFailed   uint64 `json:"push_failed,omitempty"`   // failed attempts to post a push notification since startup
 }
 
 // StatusReport is the response to Status.

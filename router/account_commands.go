@@ -39,7 +39,7 @@ func (c *conn) changeAccount(command comms.ChangeName) comms.Event {
 	user, key, hasSecret := c.user, c.key, c.hasSecret
 	c.mu.Unlock()
 	command.By = ""
-	if hasSecret && slices.Contains([]string{comms.AdmitKey, comms.SignOutKey, comms.SetHostKey}, command.Do) {
+	if hasSecret && slices.Contains([]string{comms.AdmitKey, comms.SignOutKey, comms.SetHostKey, comms.CreatePushKey, comms.UsePasskey}, command.Do) {
 		if _, err := c.registerKey(command); err != nil {
 			return *comms.AsError(err)
 		}
@@ -53,10 +53,16 @@ func (c *conn) changeAccount(command comms.ChangeName) comms.Event {
 	case forOperators:
 		command.By = user
 	case (command.Do == comms.Invite || command.Do == comms.RevokeInvitation) && key != "" && command.User == user:
+	case (command.Do == comms.SetSubscription || command.Do == comms.AddPasskey) && key != "" && command.User == user:
 	case key == "" || command.User != user || !aboutHooks && !slices.Contains([]string{comms.AddCode, comms.SetPhone, comms.SetDisplayName, comms.SetPicture, comms.UnclaimName, comms.LeaveName, comms.StayName}, command.Do):
 		return errNotAccountOwner
 	}
-	if made, counts := map[string]limits.Quota{comms.AddCode: limits.DeviceCodeQuota, comms.SetPhone: limits.PushQuota}[command.Do]; counts {
+	quotas := map[string]limits.Quota{
+		comms.AddCode: limits.DeviceCodeQuota, comms.AddPasskey: limits.DeviceCodeQuota,
+		comms.SetPhone: limits.PushQuota, comms.SetSubscription: limits.PushQuota,
+	}
+	unsubscribes := command.Do == comms.SetSubscription && command.Value == ""
+	if made, counts := quotas[command.Do]; counts && !unsubscribes {
 		if err := c.router.limiter.TakeQuota(made, c.userAddr); err != nil {
 			return *comms.AsError(err)
 		}
@@ -84,7 +90,12 @@ func (c *conn) listDevices(command comms.ListDevices) comms.Event {
 	names := c.router.opts.Names
 	switch {
 	case key != "" && command.User == user:
-		return comms.DeviceList{Devices: names.Devices(user, key), Phone: names.PushTarget(user).String(), Recoveries: names.Recoveries(user)}
+		list := comms.DeviceList{Devices: names.Devices(user, key), Phone: names.PushTarget(user).String(), Recoveries: names.Recoveries(user)}
+		list.PushKey = names.PushKey().Public
+		if own := names.Subscriptions(user, key); len(own) > 0 {
+			list.PushEndpoint = own[0].Endpoint
+		}
+		return list
 	case !names.IsOperator(user, key):
 		return errNotAccountOwner
 	case !names.IsWebhookAccount(command.User):

@@ -29,6 +29,8 @@ var metrics = []struct {
 	{"px_refused_total", "counter", "Messages and topic changes rejected because of storage errors.", true, func(m *comms.MemberStatus) any { return m.Refused }},
 	{"px_slowed_total", "counter", "Messages and topic changes delayed by a rate limit.", true, func(m *comms.MemberStatus) any { return m.Slowed }},
 	{"px_turned_away_total", "counter", "Connections rejected or closed because of connection limits.", false, func(m *comms.MemberStatus) any { return m.TurnedAway }},
+	{"px_push_accepted_total", "counter", "Push notifications that ntfy servers and browsers' push services have accepted from the shard.", true, func(m *comms.MemberStatus) any { return m.PushAccepted }},
+	{"px_push_failed_total", "counter", "Failed attempts to post a push notification. Expired subscriptions are not counted.", true, func(m *comms.MemberStatus) any { return m.PushFailed }},
 	{"px_missing_replicas", "gauge", "Number of offline replicas of the NATS streams in which px stores its data.", true, func(m *comms.MemberStatus) any { return m.MissingReplicas }},
 	{"px_disk_free_bytes", "gauge", "Free bytes on the disk that stores the rooms.", true, func(m *comms.MemberStatus) any { return diskValue(m, m.DiskFree) }},
 	{"px_disk_size_bytes", "gauge", "Size in bytes of the disk that stores the rooms.", true, func(m *comms.MemberStatus) any { return diskValue(m, m.DiskSize) }},

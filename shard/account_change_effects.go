@@ -44,7 +44,7 @@ func (s *Server) notifyAccountChanges() {
 		var rings []*fanout.Ring
 		for name, r := range p.rooms {
 			if comms.IsPersonal(name) {
-				r.SetPushEnabled(s.opts.Accounts.PushTarget(comms.RoomPeople(name)[0]).URL != "")
+				r.SetPushEnabled(s.hasPush(comms.RoomPeople(name)[0]))
 				r.DeleteStaleClientState(s.opts.Accounts)
 				p.scheduleRoom(r)
 			}

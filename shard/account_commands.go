@@ -25,9 +25,10 @@ func (req request) changeAccount(c comms.ChangeName) {
 		req.reject(err, "")
 		return
 	}
-	if err = s.server.checkStorageVersion(s.ctx); err == nil && c.Do == comms.SetPhone {
-		err = s.server.checkPushURL(c.Value)
-	} else if err == nil && c.Do == comms.PinPartition {
+	if err = s.server.checkStorageVersion(s.ctx); err == nil {
+		err = s.server.checkPushChange(c)
+	}
+	if err == nil && c.Do == comms.PinPartition {
 		err = s.server.preparePin(s.ctx, requestedPin(c))
 	} else if err == nil && c.Do == comms.SetAccess {
 		err = s.server.prepareAccess(s.ctx, c)
@@ -81,8 +82,8 @@ func (req request) changeAccount(c comms.ChangeName) {
 			return true, nil
 		},
 		Answer: func(err error) {
-			if err == nil && c.Do == comms.SetPhone {
-				s.server.sendTestPush(c.User)
+			if err == nil && (c.Do == comms.SetPhone || c.Do == comms.SetSubscription) {
+				s.server.sendTestPush(c)
 			}
 			req.replyToChange(err, accounts.Room)
 		},
@@ -121,6 +122,8 @@ func (s *session) auditEntry(c comms.ChangeName) (act comms.Act, err error) {
 		act.Did = describePin(requestedPin(c))
 	case comms.SetAccess, comms.SetTeamName, comms.InviteOperator, comms.FinishSetup:
 		act.Did = describeSettings(c)
+	case comms.ResetPushKey:
+		act.Did = "replaced the Web Push key"
 	case comms.Invite:
 		act.Did = fmt.Sprintf("invited %d new people", c.Places)
 	case comms.RevokeInvitation:

@@ -32,7 +32,7 @@ func newRoom(p *partition, name string, head roomHead, tail []*room.Message, cli
 	}
 	r := room.Open(name, past, p.server.roomLimits())
 	if comms.IsPersonal(name) {
-		r.SetPushEnabled(p.server.opts.Accounts.PushTarget(comms.RoomPeople(name)[0]).URL != "")
+		r.SetPushEnabled(p.server.hasPush(comms.RoomPeople(name)[0]))
 	}
 	return &openRoom{
 		Room: r, partition: p, usedAt: time.Now(), takenNames: r.GuestNamesNowRegistered(p.server.opts.Accounts),

@@ -44,7 +44,7 @@ func (p *partition) notifyRecipients(r *openRoom, rec *roomlog.Record) {
 		people = s.opts.Accounts.PushCandidates(text)
 	}
 	for _, user := range people {
-		if user == rec.User || s.opts.Accounts.PushTarget(user).URL == "" || !mayBeNotified(r.Facts(), user) {
+		if user == rec.User || !s.hasPush(user) || !mayBeNotified(r.Facts(), user) {
 			continue
 		}
 		call := comms.Call{User: user, Room: r.Name(), Seq: rec.Seq, By: rec.User, Time: rec.Time, Joins: r.IsPresent(user)}
@@ -119,7 +119,7 @@ func (p *partition) pushQueue(user string) *push.Queue {
 // recordUserActive records that the user is active in a client, which cancels the user's pending push notifications.
 // The caller holds mu.
 func (p *partition) recordUserActive(user string) {
-	if p.server.opts.Accounts.PushTarget(user).URL != "" {
+	if p.server.hasPush(user) {
 		p.pushQueue(user).MarkActive(time.Now())
 	}
 }
@@ -147,30 +147,20 @@ func (p *partition) deliverPush(user string, pending []comms.Call) {
 		p.updatePushQueue(user, func(c *push.Queue) { c.Retry(pending, time.Now().Add(revalidateRetryDelay)) })
 		return
 	}
-	to := s.opts.Accounts.PushTarget(user)
-	if len(current) == 0 || to.URL == "" {
+	if len(current) == 0 || !s.hasPush(user) {
 		return
 	}
-	failure, retryAt := s.postNotification(to, push.Notification(current, to.Text), push.LinkedRoom(current, to.Text))
+	results := s.postToTargets(user, current)
+	if len(results) == 0 {
+		return
+	}
+	failure, retryAt := push.Outcome(results)
 	p.updatePushQueue(user, func(c *push.Queue) {
-		if s.opts.Accounts.PushTarget(user).URL == to.URL { // Otherwise the result is for a push URL that the user has replaced.
-			p.recordPushResult(user, failure)
-		}
+		p.recordPushResult(user, failure)
 		if !retryAt.IsZero() {
 			c.Retry(current, retryAt)
 		}
 	})
-}
-
-// postNotification posts a notification to a user's push server. failure describes why that failed, and is empty on
-// success. retryAt is when to try again, or zero if there should be no retry.
-func (s *Server) postNotification(to comms.Phone, notice, room string) (failure string, retryAt time.Time) {
-	err := s.opts.Push.PostAbout(s.ctx, to.URL, notice, room)
-	s.outages.push.Observe(err)
-	if failed, is := errors.AsType[*push.Failure](err); is {
-		return failed.Summary(), failed.RetryAt
-	}
-	return "", time.Time{}
 }
 
 // updatePushQueue calls update on the user's push queue with mu held. If the partition has moved, it then forwards
@@ -197,7 +187,8 @@ func (p *partition) recordPushResult(user, failure string) {
 // It is called when the set of the user's connected clients has changed, because the user was probably offline when
 // the failure happened. The caller holds mu, and must call r.ring.Wake afterwards.
 func (p *partition) repeatPushFailure(r *openRoom) {
-	if pending := p.pushQueues[comms.RoomPeople(r.Name())[0]]; pending != nil && pending.Failure() != "" {
+	user := comms.RoomPeople(r.Name())[0]
+	if pending := p.pushQueues[user]; pending != nil && pending.Failure() != "" && p.server.hasPush(user) {
 		r.ring.Notice(pushResultEvent(r.Name(), pending.Failure()))
 	}
 }
@@ -220,25 +211,4 @@ func (p *partition) forwardPushQueues() {
 		}
 	}
 	clear(p.pushQueues)
-}
-
-// checkPushURL returns nil if the shard may post to a push target, given in the format of comms.Phone.String.
-func (s *Server) checkPushURL(value string) error {
-	to, err := comms.ParsePhone(value)
-	if err != nil || to.URL == "" {
-		return err
-	}
-	return s.opts.Push.Check(to.URL)
-}
-
-// sendTestPush posts a test notification to the URL that a user has just set, and reports the result to the shard of
-// the user's personal room. If the user has turned notifications off, that clears an earlier failure.
-func (s *Server) sendTestPush(user string) {
-	s.wg.Go(func() {
-		result := comms.Call{User: user}
-		if to := s.opts.Accounts.PushTarget(user); to.URL != "" {
-			result.Failure, _ = s.postNotification(to, "px will notify you here about mentions of "+user+" and direct messages to "+user+".", "")
-		}
-		s.sendPushRequest(result)
-	})
 }

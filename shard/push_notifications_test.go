@@ -28,7 +28,7 @@ type pushRig struct {
 	dropsSeq      atomic.Bool     // requests lack a sequence, as from an older shard
 }
 
-func newPushRig(t *testing.T) *pushRig {
+func newPushRig(t *testing.T, changes ...func(*Options)) *pushRig {
 	t.Helper()
 	rig := &pushRig{t: t, notifications: make(chan string, 10), calls: make(chan comms.Call, 10)}
 	mock := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -51,6 +51,9 @@ func newPushRig(t *testing.T) *pushRig {
 		}
 		defer func() { rig.calls <- call }()
 		return pool.RequestPush(ctx, func() string { return rig.addr }, call)
+	}
+	for _, change := range changes {
+		change(&opts)
 	}
 	rig.server = run(t, opts)
 	registerAccounts(t, rig.addr, "ada", "bob", "cy")
@@ -115,6 +118,7 @@ func TestPushIsCheckedWhenSent(t *testing.T) {
 		"recipient removed":    {room: privateRoom, by: "ada", key: "role.bob"},
 		"room closed":          {room: privateRoom, by: "ada", key: comms.FactClosed, value: "yes"},
 		"author ignored":       {room: direct, by: "bob", key: comms.FactIgnored + "ada", value: "yes"},
+		"level none":           {room: direct, by: "bob", key: comms.FactNotify + direct, value: "none"},
 		"author blocked":       {room: direct, account: comms.ChangeName{User: "ada", Do: comms.BlockName}},
 		"author blocked, 1 h":  {room: "go", account: comms.ChangeName{User: "ada", Do: comms.BlockName, Value: "1h"}},
 		"author deleted":       {room: direct, account: comms.ChangeName{User: "ada", Do: comms.DeleteName}},

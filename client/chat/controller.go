@@ -33,6 +33,7 @@ type Controller struct {
 	roomsListed      time.Time        // when the full room list was last requested
 	hasRoomList      bool             // that request has finished or failed, or an earlier one has
 	joinedRooms      joinedRooms      // changes to the stored list of public rooms
+	levels           unsentLevels     // notification levels that are not stored yet
 	invitations      Invitations      // direct-message rooms to which the other user has been invited
 	invitationAlerts invitationAlerts // limits how often invitations ring the bell
 	pushFailure      string           // the push notification failure last shown to the user; "" if none

@@ -130,6 +130,9 @@ func deviceNames(devices []comms.Device) string {
 		if d.Asks {
 			name += " (this device)"
 		}
+		if d.PushFailure != "" {
+			name += " (notifications fail: " + textio.OneLine(d.PushFailure) + ")"
+		}
 		names = append(names, name)
 	}
 	return strings.Join(names, ", ")

@@ -54,6 +54,7 @@ func (c *Controller) loadPersonalRoom() {
 			*c.st = c.st.WithPersonal(facts)
 			c.joinPrivateRooms()
 			c.syncRoomList(facts)
+			c.shareLevels()
 			for _, room := range c.st.RoomsToJoin(facts) { // join first, because read marks apply only to known rooms
 				c.joinListedRoom(room, true)
 			}

@@ -64,6 +64,8 @@ type Screen interface {
 	Phone(args string) bool     // configures or shows push notifications
 	Retry() bool                // resends the active room's failed messages
 	LeaveUnread(comms.Marks)    // marks messages after the given positions as unread, on all the user's clients
+
+	SetLevel(room, level string) // sets a room's notification level, on all the user's clients
 }
 
 // Run executes an input line and reports whether it succeeded. On failure the reason has been shown, and the caller

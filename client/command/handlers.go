@@ -175,7 +175,7 @@ func runNotify(s Screen, level string) bool {
 		return false
 	}
 	open := s.State().Active
-	s.Change(func(st state.State) state.State { return st.Update(open, func(r *state.Room) { r.Level = level }) })
+	s.SetLevel(open, level)
 	s.Say("notifications in %s: %s", s.State().Label(open), level)
 	return true
 }

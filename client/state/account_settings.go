@@ -71,6 +71,18 @@ func (p Personal) IsIn(room string) bool { return p.facts[comms.FactRoom+room].V
 // Joined returns the value of a public room's comms.FactJoined entry, or "" if there is none.
 func (p Personal) Joined(room string) string { return p.facts[comms.FactJoined+room].Value }
 
+// Level returns a room's stored notification level, or "" if there is none.
+func (p Personal) Level(room string) string { return p.facts[comms.FactNotify+room].Value }
+
+// withStoredLevel applies a room's stored notification level, if it has one.
+func (s State) withStoredLevel(room string) State {
+	level := s.Personal.Level(room)
+	if r := s.Room(room); r == nil || level == "" || level == r.Level {
+		return s
+	}
+	return s.Update(room, func(r *Room) { r.Level = level })
+}
+
 // About returns the user's account settings that concern a room: joined, invited, or marked as unread.
 func (p Personal) About(room string) (facts []comms.Fact) {
 	for _, key := range []string{comms.FactRoom + room, comms.FactInvited + room, comms.FactUnread + room} {
@@ -104,6 +116,9 @@ func (s State) WithPersonal(facts []comms.Fact) State {
 	}
 	for _, fact := range early {
 		s = s.WithFact(fact)
+	}
+	for _, r := range s.Rooms {
+		s = s.withStoredLevel(r.Name)
 	}
 	return s.discountIgnored()
 }
@@ -139,6 +154,9 @@ func (s State) WithFact(fact comms.Fact) State {
 	}
 	if s.Personal.facts[fact.Key] = fact; fact.Value == "" {
 		delete(s.Personal.facts, fact.Key)
+	}
+	if room, is := strings.CutPrefix(fact.Key, comms.FactNotify); is {
+		return s.withStoredLevel(room)
 	}
 	if strings.HasPrefix(fact.Key, comms.FactIgnored) {
 		return s.discountIgnored()

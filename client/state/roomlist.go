@@ -104,7 +104,7 @@ func (s State) Update(name string, change func(*Room)) State {
 	i := slices.IndexFunc(s.Rooms, func(r *Room) bool { return r.Name == name })
 	if i < 0 {
 		i = len(s.Rooms)
-		s.Rooms = append(s.Rooms, &Room{Name: name})
+		s.Rooms = append(s.Rooms, &Room{Name: name, Level: s.Personal.Level(name)})
 	}
 	r := *s.Rooms[i]
 	change(&r)

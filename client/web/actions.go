@@ -75,6 +75,10 @@ func (s *session) act(a action) (changed bool) {
 		s.firstRun, s.firstRunDone = nil, true
 	case "admin":
 		s.administer(a.Text)
+	case "subscribe":
+		s.subscribe(a)
+	case "passkey":
+		s.savePasskey(a)
 	case "revoke":
 		s.revokeDevice(a.Text)
 	}

@@ -12,10 +12,12 @@ import (
 
 // accountPanel lists the user's devices.
 type accountPanel struct {
-	User    string
-	Face    face
-	Guest   bool
-	Devices []device
+	User     string
+	Face     face
+	Guest    bool
+	Devices  []device
+	Passkeys []device
+	WebPush  bool // the cluster sends notifications to browsers
 
 	Operator   bool
 	Recoveries []string // by operators, as sentences
@@ -24,6 +26,8 @@ type accountPanel struct {
 type device struct {
 	Name, Added string
 	Current     bool
+	Notified    bool   // the device has a push subscription
+	Failure     string // why its notifications fail
 }
 
 func (s *session) accountPanel() accountPanel {
@@ -32,12 +36,17 @@ func (s *session) accountPanel() accountPanel {
 	for _, r := range s.panel.recoveries {
 		p.Recoveries = append(p.Recoveries, chat.DescribeRecovery(r, s.chat.Location()))
 	}
+	p.WebPush = s.device.state.PushKey != ""
 	for _, d := range s.panel.devices {
-		one := device{Name: oneLine(d.Name), Current: d.Asks}
+		one := device{Name: oneLine(d.Name), Current: d.Asks, Notified: p.WebPush && d.PushHost != "", Failure: oneLine(d.PushFailure)}
 		if d.Added != 0 {
 			one.Added = s.date(time.UnixMilli(d.Added), "2 January")
 		}
-		p.Devices = append(p.Devices, one)
+		if d.Passkey != "" {
+			p.Passkeys = append(p.Passkeys, one)
+		} else {
+			p.Devices = append(p.Devices, one)
+		}
 	}
 	return p
 }
@@ -60,7 +69,10 @@ func (s *session) loadDevices(first func(context.Context) error) {
 			return nil, err
 		}
 		recoveries, err := session.Recoveries(ctx)
-		return func() { s.panel.devices, s.panel.recoveries = devices, recoveries }, err
+		return func() {
+			s.panel.devices, s.panel.recoveries = devices, recoveries
+			s.loadDevice(session)
+		}, err
 	})
 }
 

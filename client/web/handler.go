@@ -65,6 +65,7 @@ type Handler struct {
 	seed      maphash.Seed // for the inputs of rows
 	uploads   uploadCounter
 	logins    loginTurns
+	pushOffer pushOffer
 	routes    http.Handler
 
 	ctx  context.Context // cancelled by Close
@@ -81,6 +82,7 @@ type sessionKey struct{ browser, page string }
 // NewHandler returns a handler, which the caller must close.
 func NewHandler(opts Options) (h *Handler, err error) {
 	h = &Handler{opts: opts, seed: maphash.MakeSeed(), logins: make(loginTurns, concurrentLogins), sessions: map[sessionKey]*session{}}
+	h.pushOffer.turn = make(chan struct{}, 1)
 	if h.assets, err = loadAssets(); err != nil {
 		return nil, err
 	}
@@ -103,6 +105,8 @@ func NewHandler(opts Options) (h *Handler, err error) {
 	mux.HandleFunc("POST /username", h.serveUsername)
 	mux.HandleFunc("POST /signin", h.serveSignIn)
 	mux.HandleFunc("POST /signout", h.serveSignOut)
+	mux.HandleFunc("POST /passkey/challenge", h.servePasskeyChallenge)
+	mux.HandleFunc("POST /passkey", h.servePasskey)
 	h.routes = mux
 	h.ctx, h.stop = context.WithCancel(context.Background())
 	return h, nil

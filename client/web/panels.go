@@ -139,6 +139,8 @@ func (s *session) renderPanel() (html string) {
 		} else {
 			html = s.html("panel-admin", p)
 		}
+	case "install":
+		html = s.html("panel-install", s.device.state)
 	case "help":
 		html = s.html("panel-help", helpPanel(s.panel.Text))
 	}

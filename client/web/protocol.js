@@ -25,6 +25,7 @@
 /** @typedef {RoomLink & {seq: number, title: string, text: string}} Alert */
 /** @typedef {{number: number, to: 'end' | 'opened' | 'resume' | 'show', seq: number}} ScrollRequest */
 /** @typedef {{text: string, word: string, list: string[] | null, names: string[]}} Completions */
+/** @typedef {{pushKey: string, endpoint: string, canSavePasskey: boolean, passkeys: string, offerPasskey: boolean}} DeviceState */
 /** @typedef {{user: string, seq: number}} Reply */
 
 /**
@@ -42,6 +43,7 @@
  * @property {ScrollRequest} [scroll]
  * @property {Record<string, string>} [outcomes]
  * @property {Record<string, RoomLink>} [opened]
+ * @property {DeviceState} [device]
  * @property {string} [notice]
  * @property {Alert} [alert]
  * @property {boolean} [blur]

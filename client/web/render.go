@@ -42,6 +42,9 @@ type sentState struct {
 	sums     map[string]string // action.Sums, until the first rows are sent
 	sumsRoom string
 	firstRun string // HTML
+
+	device      deviceState
+	loadsDevice bool // the device's state has been requested for this connection
 }
 
 // encode returns the frame as JSON.
@@ -107,6 +110,7 @@ func (s *session) render() {
 		page = pageState{Title: "px", Busy: true} // as during /register
 	default:
 		page = s.renderChat()
+		s.renderDevice()
 	}
 	s.sent.profiles = profiles
 	if page != s.sent.page {

@@ -67,6 +67,7 @@ type session struct {
 
 	firstRun     *firstRun // nil until the user submits the first-run page
 	firstRunDone bool      // the user has left that page
+	device       ownDevice
 
 	// When the state last changed, when it was last rendered, and when that last changed the page.
 	changedAt, renderedAt, framedAt time.Time
@@ -74,6 +75,7 @@ type session struct {
 
 func newSession(h *Handler, browser Browser, origin string, hello action) *session {
 	s := &session{handler: h, key: browser.Key, received: make(chan received), opening: map[string]bool{}}
+	s.device = ownDevice{name: browser.Device, origin: origin}
 	s.ctx, s.stop = context.WithCancel(h.ctx)
 	s.opts = chat.Options{
 		Routers: h.opts.Routers, Remote: true, Browser: true, ShowConnectPage: true, Config: profile.Defaults(), TZ: hello.Zone,

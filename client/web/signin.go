@@ -42,6 +42,10 @@ type Accounts interface {
 	UsersOfKey(ctx context.Context, key string) ([]string, error)
 	// SignOut removes a key from an account, even its last one.
 	SignOut(ctx context.Context, name, key string) error
+	// UsePasskey adds a device to an account, for the passkey that has signed a challenge issued at the given time.
+	UsePasskey(ctx context.Context, name, id string, issued time.Time, key, device string) error
+	// OffersWebPush reports whether the cluster sends notifications to browsers.
+	OffersWebPush(ctx context.Context) (bool, error)
 }
 
 // servePage serves the page, and renews the cookie if there is one.

@@ -48,6 +48,9 @@ func TestCheckConfig(t *testing.T) {
 	t.Setenv("PX_LISTEN", "127.0.0.1:0")
 	missing, secret := filepath.Join(t.TempDir(), "missing"), writeEnvFile(t, strings.Repeat("0123456789abcdef", 4))
 	for line, problem := range map[string]string{
+		"up --web-push --web-url https://chat.example.org": "",
+		"up --web-push --web-url http://chat.example.org":  "--web-push requires --web-url with https",
+		"up --web-push": "--web-push requires --web-url with https",
 		"up --http off --ssh off --webhook-listen off --push-host off --retention off --rate-limit off --limit-exempt off": "",
 		"shard --name s1 --secret-file " + secret: "",
 		"router":                       "",

@@ -56,6 +56,7 @@ func commandGroups() []*cli.Command {
 			drainCommand(),
 			machineCommand(),
 			secretCommand(),
+			pushCommand(),
 			exportCommand(),
 			importCommand(),
 			stressCommand(),

@@ -23,11 +23,13 @@ import (
 // deviceJSON describes the output of px device list --json and px webhook list --json.
 const deviceJSON = "--json prints one object per line, with these keys:\n" +
 	"  name  the name of the device or webhook\n" +
-	"  kind  \"device\" or \"webhook\"; a read token has the kind \"webhook\"\n" +
+	"  kind  \"device\", \"passkey\" or \"webhook\"; a read token has the kind \"webhook\"\n" +
 	"  added  when the device or webhook was added, in Unix milliseconds; omitted if unknown\n" +
 	"  current  true for the device that runs this command; otherwise omitted\n" +
 	"  room  the room that the webhook posts to, or that the read token can read; omitted for a device\n" +
-	"  read_only  true for a read token, which lets a program read one room over HTTP; otherwise omitted"
+	"  read_only  true for a read token, which lets a program read one room over HTTP; otherwise omitted\n" +
+	"  push_service  host of a browser's push service; omitted without notifications\n" +
+	"  push_failure  why those notifications fail; otherwise omitted"
 
 func deviceCommand() *cli.Command {
 	return &cli.Command{
@@ -234,13 +236,20 @@ func printDevices(c *cli.Context, devices []comms.Device) error {
 			if comms.CheckRoomName(d.Room) != nil { // Operators are not shown the names of private rooms.
 				place = "a private room"
 			}
-			if d.Reads {
+			if d.Passkey != "" {
+				notes = append(notes, "passkey")
+			} else if d.Reads {
 				notes = append(notes, "reads "+place)
 			} else if d.Room != "" {
 				notes = append(notes, outputText(c, "posts to ")+place)
 			}
 			if d.Added != 0 {
 				notes = append(notes, "added "+time.UnixMilli(d.Added).Format("2006-01-02 15:04"))
+			}
+			if d.PushFailure != "" {
+				notes = append(notes, "notifications fail: "+markup.Clean(d.PushFailure))
+			} else if d.PushHost != "" {
+				notes = append(notes, "notifications on")
 			}
 			if d.Asks {
 				notes = append(notes, outputText(c, "this device"))
@@ -259,14 +268,19 @@ func printDevicesJSON(c *cli.Context, devices []comms.Device) error {
 		Current  bool   `json:"current,omitempty"`
 		Room     string `json:"room,omitempty"`
 		ReadOnly bool   `json:"read_only,omitempty"`
+
+		PushService string `json:"push_service,omitempty"`
+		PushFailure string `json:"push_failure,omitempty"`
 	}
 	var lines []line
 	for _, d := range devices {
 		kind := "device"
 		if isWebhook(d) {
 			kind = "webhook"
+		} else if d.Passkey != "" {
+			kind = "passkey"
 		}
-		lines = append(lines, line{d.Name, kind, d.Added, d.Asks, d.Room, d.Reads})
+		lines = append(lines, line{d.Name, kind, d.Added, d.Asks, d.Room, d.Reads, d.PushHost, d.PushFailure})
 	}
 	return printJSON(c, lines...)
 }

@@ -81,6 +81,8 @@ func routerAccessFlags() []cli.Flag {
 // pushFlags returns the flags that configure push notifications, which shards send.
 func pushFlags() []cli.Flag {
 	return cmdline.Group("Push notifications",
+		cmdline.BoolFlag("web-push", "let shards send notifications to browsers, through the push services of Apple, Google, Microsoft and Mozilla. Requires --web-url with https. See px help networking."),
+		&cli.StringSliceFlag{Name: "web-push-host", Usage: "with --web-push, also allow the push service `HOST`; may be repeated, and accepts networks like --push-host (default: off)", EnvVars: []string{cmdline.EnvName("web-push-host")}},
 		&cli.StringSliceFlag{Name: "push-host", Usage: "let shards send push notifications to the push server `HOST`, such as ntfy.sh; may be repeated. If HOST resolves to a private IP address, also allow its network, as in --push-host 10.0.0.0/8 (default: off)", EnvVars: []string{cmdline.EnvName("push-host")}},
 		cmdline.StringFlag("push-token-file", "", "`FILE` with ntfy access tokens; each line has the URL of an ntfy server and the token for that server, such as https://ntfy.sh tk_abc"),
 		&cli.DurationFlag{Name: "push-delay", Value: app.DefaultPushDelay, Usage: "send a push notification if a message is still unread after `TIME`", EnvVars: []string{cmdline.EnvName("push-delay")}},
@@ -148,6 +150,9 @@ func nodeConfig(c *cli.Context, logTo io.Writer) (app.Config, error) {
 		if err := readPushTokens(path, &cfg.PushHosts); err != nil {
 			return app.Config{}, err
 		}
+	}
+	if err := applyWebPushFlags(c, &cfg); err != nil {
+		return app.Config{}, err
 	}
 	if cfg.PushDelay = c.Duration("push-delay"); cfg.PushDelay < 0 {
 		return app.Config{}, cmdline.Usagef("--push-delay %s: the delay cannot be negative", cfg.PushDelay)

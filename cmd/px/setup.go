@@ -64,6 +64,7 @@ func runSetup(c *cli.Context) error {
 	if err := addSettings(packageConfig, config, settings); err != nil {
 		return err
 	}
+	announceWebPush(c.App.ErrWriter, settings)
 	units = append(units, "px-web", "px-backup.timer")
 	if err := startUnits(c, units, !isSetUp || len(settings) > 0); err != nil {
 		return err

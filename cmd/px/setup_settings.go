@@ -4,14 +4,17 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"net/url"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/shard/push"
 )
 
 // proxiedWebAddr is where the gateway listens behind a reverse proxy. It is the default of px web.
@@ -22,9 +25,24 @@ type setting struct{ name, value string }
 
 // setupSettings returns the lines that px setup adds to the configuration file, unless the file sets their variables.
 func setupSettings(c *cli.Context, web *url.URL) []setting {
-	return []setting{
+	settings := []setting{
 		{"PX_WEB_URL", web.String()},
 		{"WEB_OPTIONS", webOptionsLine(c, web)},
+	}
+	if web.Scheme == "https" {
+		settings = append(settings, webPushSetting())
+	}
+	return settings
+}
+
+func webPushSetting() setting { return setting{cmdline.EnvName("web-push"), "true"} }
+
+// announceWebPush names the outside hosts that the server contacts, if the added settings enable Web Push.
+func announceWebPush(w io.Writer, added []setting) {
+	if slices.Contains(added, webPushSetting()) {
+		fmt.Fprintf(w, "px: enabled notifications for phones and browsers. To deliver them, this server connects to %s. "+
+			"To prevent that, set %s=false in %s, and restart the units\n",
+			strings.Join(push.WebServices(), ", "), webPushSetting().name, packageConfig)
 	}
 }
 

@@ -17,6 +17,7 @@ func TestSetupAddsMissingSettings(t *testing.T) {
 		{"TZ=UTC", "--url https://A.example/ --acme", "--listen :443 --acme", ""},
 		{"", "--url https://a.example --acme --listen :8443", "--listen :8443 --acme", ""},
 		{"", "--url https://a.example", "--listen 127.0.0.1:8000 --trusted-proxy 127.0.0.1", ""},
+		{"PX_WEB_PUSH=false", "--url https://a.example --acme", "--listen :443 --acme", ""},
 		{"", "--url http://10.0.0.1:8000", "--listen :8000", ""},
 		{"", "--url http://localhost:8000", "--listen localhost:8000", ""},
 		{"PX_WEB_URL=https://a.example\nWEB_OPTIONS=", "--acme", "--listen :443 --acme", ""},
@@ -34,6 +35,7 @@ func TestSetupAddsMissingSettings(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		var notice strings.Builder
 		app := newApp()
 		app.Before = nil // This host may have the package.
 		app.Command("setup").Action = func(c *cli.Context) error {
@@ -41,6 +43,7 @@ func TestSetupAddsMissingSettings(t *testing.T) {
 			if err != nil {
 				return err
 			}
+			announceWebPush(&notice, settings)
 			return addSettings(path, config, settings)
 		}
 		err = cmdline.Run(t.Context(), app, strings.Fields("px setup "+c.flags))
@@ -53,6 +56,10 @@ func TestSetupAddsMissingSettings(t *testing.T) {
 		}
 		if err == nil && (saved["WEB_OPTIONS"] != c.options || saved["PX_WEB_URL"] == "") {
 			t.Errorf("%+v: got %v", c, saved)
+		}
+		wantsPush := err == nil && strings.HasPrefix(saved["PX_WEB_URL"], "https:") && !strings.Contains(c.file, "PX_WEB_PUSH")
+		if (saved["PX_WEB_PUSH"] == "true") != wantsPush || strings.Contains(notice.String(), "*.push.apple.com") != wantsPush {
+			t.Errorf("%+v: got PX_WEB_PUSH=%s and the notice %q", c, saved["PX_WEB_PUSH"], &notice)
 		}
 	}
 }

@@ -53,6 +53,8 @@ var strangerRoutes = map[string]string{
 	"POST /picture":               "web POST /picture",
 	"GET /pictures/{user}/{hash}": "web GET /pictures/zelda/0",
 	"POST /signout":               "web POST /signout",
+	"POST /passkey/challenge":     "web POST /passkey/challenge",
+	"POST /passkey":               "web POST /passkey",
 }
 
 // findInSource returns the first submatches of a pattern in the files that match globs, except tests.

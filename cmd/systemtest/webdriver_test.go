@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -81,10 +82,11 @@ type firefox struct {
 	lastID  int
 }
 
-func startFirefox(t *testing.T) *firefox {
+// startFirefox starts a browser. preferences are lines of user.js that override firefoxPreferences.
+func startFirefox(t *testing.T, preferences ...string) *firefox {
 	t.Helper()
 	home := browserHome(t)
-	if err := os.WriteFile(filepath.Join(home, "user.js"), []byte(firefoxPreferences), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(home, "user.js"), []byte(firefoxPreferences+strings.Join(preferences, "")), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	p, _ := startBrowserProcess(t, home, nil,
@@ -149,7 +151,7 @@ func (f *firefox) remote(expression string) (remoteValue, error) {
 		ExceptionDetails *struct{ Text string }
 	}
 	err := f.call("script.evaluate",
-		params{"expression": expression, "target": params{"context": f.context}, "awaitPromise": false}, &response)
+		params{"expression": expression, "target": params{"context": f.context}, "awaitPromise": true}, &response)
 	if response.ExceptionDetails != nil {
 		err = errors.New(response.ExceptionDetails.Text)
 	}

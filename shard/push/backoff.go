@@ -4,6 +4,7 @@ import (
 	"errors"
 	"maps"
 	"net/http"
+	"net/url"
 	"strconv"
 	"sync"
 	"time"
@@ -22,11 +23,11 @@ const (
 )
 
 // backoff tracks the senders that a push server has rate limited. A sender is a push server's host together with the
-// credentials used there. When a sender's pause ends, a single request (the probe) tests whether the limit still
-// applies.
+// credentials used there, or a Web Push endpoint. When a sender's pause ends, a single request (the probe) tests
+// whether the limit still applies.
 type backoff struct {
 	mu     sync.Mutex
-	paused map[string]pause // by sender, which is a push server's host plus the credentials used
+	paused map[string]pause // by sender
 }
 
 // pause is the rate limit state of one sender.
@@ -34,6 +35,27 @@ type pause struct {
 	since   time.Time // time of the first HTTP 429 response in the current series
 	until   time.Time
 	probing bool
+}
+
+// do sends a request and returns the status of the response. If the sender is or becomes rate limited, it returns when
+// the sender may post again instead. The error does not contain the URL, which is secret.
+func (b *backoff) do(client *http.Client, sender string, request *http.Request) (status int, retryAt time.Time, err error) {
+	wait, probe := b.admit(sender, time.Now())
+	if !wait.IsZero() {
+		return 0, wait, nil
+	}
+	if probe {
+		defer b.endProbe(sender)
+	}
+	response, err := client.Do(request)
+	if failed, ok := errors.AsType[*url.Error](err); ok {
+		return 0, time.Time{}, failed.Err
+	}
+	defer response.Body.Close()
+	if response.StatusCode == http.StatusTooManyRequests {
+		return 0, b.pause(sender, response.Header.Get("Retry-After"), time.Now()), nil
+	}
+	return response.StatusCode, time.Time{}, nil
 }
 
 // admit returns the time until which the sender must wait, or zero if it may post now. If probe is true, the caller must

@@ -24,6 +24,7 @@ type Failure struct {
 	Host    string
 	Reason  string    // safe to show to anyone: it contains no text from the server, and no network addresses
 	RetryAt time.Time // set if the sender is rate limited; the notification was not accepted, so a retry is no duplicate
+	Gone    bool      // the subscription has expired, and must be removed
 
 	remedy     string // advice for operators on how to fix the failure
 	serverDown bool   // the failure affects all topics of the host
@@ -43,6 +44,31 @@ func (f *Failure) Error() string {
 
 // Unwrap returns the underlying error, if any.
 func (f *Failure) Unwrap() error { return f.cause }
+
+// Outcome combines the results of posting one notification to several targets, where nil is a success. It returns the
+// failure to tell the user, or "", and when to post the notification again, or zero.
+//
+// A retry goes to all targets, and delays the user's later notifications. It therefore requires that one target is rate
+// limited, and that no other has accepted the notification or is only down, in which case it may have accepted it too.
+func Outcome(results []*Failure) (failure string, retryAt time.Time) {
+	mayRetry := true
+	for _, f := range results {
+		if f == nil || f.serverDown {
+			mayRetry = false
+		}
+		if f == nil {
+			continue
+		}
+		failure = max(failure, f.Summary()) // The order of the results is random, and each change is announced.
+		if !f.RetryAt.IsZero() && (retryAt.IsZero() || f.RetryAt.Before(retryAt)) {
+			retryAt = f.RetryAt
+		}
+	}
+	if !mayRetry {
+		return failure, time.Time{}
+	}
+	return failure, retryAt
+}
 
 func rateLimitFailure(host string, retryAt time.Time) *Failure {
 	return &Failure{
@@ -88,14 +114,14 @@ func (f *failures) record(topic *url.URL, failure *Failure, now time.Time) {
 	defer f.mu.Unlock()
 	host := hostOf(topic)
 	if failure == nil {
-		delete(f.byTopic, host+topic.Path)
+		delete(f.byTopic, host+topic.RequestURI())
 		maps.DeleteFunc(f.byTopic, func(_ string, r recentFailure) bool { return r.Host == host && r.serverDown })
 		return
 	}
 	if f.byTopic == nil {
 		f.byTopic = map[string]recentFailure{}
 	}
-	f.byTopic[host+topic.Path] = recentFailure{failure, now.Add(max(failureShown, failure.RetryAt.Sub(now)))}
+	f.byTopic[host+topic.RequestURI()] = recentFailure{failure, now.Add(max(failureShown, failure.RetryAt.Sub(now)))}
 }
 
 // faults drops expired failures, and returns one fault for each host and reason.

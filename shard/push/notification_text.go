@@ -14,12 +14,14 @@ const (
 )
 
 // Preview returns a one-line preview of a message's text.
-func Preview(text string) string {
-	text = strings.Join(strings.Fields(text), " ")
-	if len(text) <= maxText {
+func Preview(text string) string { return shorten(strings.Join(strings.Fields(text), " "), maxText) }
+
+// shorten cuts text after at most limit bytes, and marks the cut.
+func shorten(text string, limit int) string {
+	if len(text) <= limit {
 		return text
 	}
-	return strings.ToValidUTF8(text[:maxText], "") + " …"
+	return strings.ToValidUTF8(text[:limit], "") + " …"
 }
 
 // Notification returns the body of the notification for some messages. Identical lines are merged and shown with a count.

@@ -2,7 +2,8 @@ package push
 
 import (
 	"context"
-	"errors"
+	"crypto/tls"
+	"crypto/x509"
 	"net"
 	"net/http"
 	"net/url"
@@ -24,15 +25,22 @@ type Poster struct {
 	failures *failures
 }
 
-// NewPoster returns a Poster for the given hosts. It never uses a proxy, which would prevent it from checking the
-// resolved addresses.
+// NewPoster returns a Poster for the given hosts.
 func NewPoster(hosts Hosts) Poster {
+	return Poster{Hosts: hosts, backoff: &backoff{}, failures: &failures{}, client: newClient(hosts, nil)}
+}
+
+// newClient returns a client that connects only to the addresses that hosts allows, and follows no redirect. It never
+// uses a proxy, which would prevent it from checking the resolved addresses.
+func newClient(hosts Hosts, roots *x509.CertPool) *http.Client {
 	dialer := net.Dialer{Timeout: postTimeout, Control: hosts.checkDialAddress}
-	return Poster{Hosts: hosts, backoff: &backoff{}, failures: &failures{}, client: &http.Client{
-		Transport:     &http.Transport{DialContext: dialer.DialContext, DisableKeepAlives: true},
+	return &http.Client{
+		Transport: &http.Transport{
+			DialContext: dialer.DialContext, DisableKeepAlives: true, TLSClientConfig: &tls.Config{RootCAs: roots},
+		},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		Timeout:       postTimeout,
-	}}
+	}
 }
 
 // Post makes at most one attempt to post a notification to a topic URL, and none while the sender is rate limited. Text
@@ -73,23 +81,14 @@ func (p Poster) send(request *http.Request) *Failure {
 
 	// ntfy counts messages per account, or per IP address for requests without one.
 	sender := host + " " + request.Header.Get("Authorization")
-	wait, probe := p.backoff.admit(sender, time.Now())
-	if !wait.IsZero() {
-		return rateLimitFailure(host, wait)
-	}
-	if probe {
-		defer p.backoff.endProbe(sender)
-	}
-	response, err := p.client.Do(request)
-	if failed, ok := errors.AsType[*url.Error](err); ok {
-		return unreachableFailure(host, failed.Err) // Unwrap the error, whose text contains the secret topic URL.
-	}
-	defer response.Body.Close()
+	status, retryAt, err := p.backoff.do(p.client, sender, request)
 	switch {
-	case response.StatusCode == http.StatusTooManyRequests:
-		return rateLimitFailure(host, p.backoff.pause(sender, response.Header.Get("Retry-After"), time.Now()))
-	case response.StatusCode/100 != 2:
-		return httpStatusFailure(host, response.StatusCode)
+	case err != nil:
+		return unreachableFailure(host, err)
+	case !retryAt.IsZero():
+		return rateLimitFailure(host, retryAt)
+	case status/100 != 2:
+		return httpStatusFailure(host, status)
 	}
 	return nil
 }

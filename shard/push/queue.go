@@ -88,13 +88,14 @@ func (c *Queue) IsIdle(now time.Time) bool {
 }
 
 // Wants reports whether a user wants a push notification for a message, given the settings of the user's
-// comms.PersonalRoom. A mention in a public room counts only if the user is present in the room or has a saved read
-// position for it, because a username may be a common word.
+// comms.PersonalRoom. A mention in a public room counts only if the user is present in the room, has it in the
+// room list or has a saved read position for it, because a username may be a common word.
 func Wants(facts map[string]string, call comms.Call) bool {
-	if facts[comms.FactIgnored+call.By] != "" {
+	if facts[comms.FactIgnored+call.By] != "" || facts[comms.FactNotify+call.Room] == "none" {
 		return false
 	}
-	if call.Joins || comms.IsPrivate(call.Room) {
+	joined := facts[comms.FactJoined+call.Room]
+	if call.Joins || comms.IsPrivate(call.Room) || joined != "" && joined != "left" {
 		return true
 	}
 	for key, value := range facts {

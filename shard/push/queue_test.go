@@ -57,12 +57,18 @@ func TestQueueBatchesAndCancelsNotifications(t *testing.T) {
 
 func TestWantsDirectMessagesAndMentionsInJoinedRooms(t *testing.T) {
 	facts := map[string]string{comms.FactRead: "go:7 tea:9", comms.FactRead + ".2": "zoo:1", comms.FactIgnored + "eve": "yes"}
+	facts[comms.FactJoined+"added"], facts[comms.FactJoined+"gone"] = "3:0", "left"
+	facts[comms.FactNotify+"go"], facts[comms.FactNotify+"ada+cy"], facts[comms.FactNotify+"tea"] = "none", "none", "mentions"
 	for _, c := range []struct {
 		call comms.Call
 		want bool
 	}{
 		{comms.Call{Room: "tea", By: "bob"}, true},
 		{comms.Call{Room: "zoo", By: "bob"}, true},
+		{comms.Call{Room: "added", By: "bob"}, true},
+		{comms.Call{Room: "gone", By: "bob"}, false},
+		{comms.Call{Room: "go", By: "bob", Joins: true}, false},
+		{comms.Call{Room: "ada+cy", By: "cy"}, false},
 		{comms.Call{Room: "o", By: "bob"}, false},
 		{comms.Call{Room: "ops", By: "bob"}, false},
 		{comms.Call{Room: "ops", By: "bob", Joins: true}, true},

@@ -159,6 +159,8 @@ func describeFact(author string, fact comms.Fact) string {
 		return "pinned #" + fact.Key[len(comms.FactPinnedMessage):]
 	case fact.PinnedMessage() != 0:
 		return "unpinned #" + fact.Key[len(comms.FactPinnedMessage):]
+	case strings.HasPrefix(fact.Key, comms.FactNotify):
+		return "changed a room's notification level"
 	case fact.Key == comms.FactTimeZone:
 		return "changed the time zone"
 	case strings.HasPrefix(fact.Key, comms.FactUnread):

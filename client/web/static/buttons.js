@@ -18,7 +18,7 @@ const picture = find(document, '#picture', HTMLInputElement)
 /** @typedef {{seq: number, text?: string, id?: string}} Subject what a button is about */
 
 /** @type {Record<string, (subject: Subject) => void>} the actions that need more than sending their name */
-const actions = {
+export const actions = {
 	list: openList,
 	close: closePanel,
 	cancel: () => setContext({}),

@@ -30,6 +30,14 @@ export function setReading(room) {
 	if (room) navigator.locks?.request('px.reading.' + room, {mode: 'shared'}, () => stopped)
 }
 
+/** @type {((alert: Alert) => void) | undefined} */
+let notifier
+
+/** @param {typeof notifier} show displays notifications in place of the page */
+export function setNotifier(show) {
+	notifier = show
+}
+
 /**
  * notify shows a desktop notification, unless another tab shows the message to the user.
  * @param {Alert} alert
@@ -39,6 +47,7 @@ export async function notify(alert, open) {
 	if (!canNotify('granted')) return
 	const locks = await navigator.locks?.query()
 	if (locks?.held?.some(lock => lock.name === 'px.reading.' + alert.room)) return
+	if (notifier) return notifier(alert)
 	// The notifications of several tabs have the same tag, so the browser shows only one.
 	const notification = new Notification(alert.title, {body: alert.text, tag: `${alert.room} ${alert.seq}`})
 	notification.onclick = () => {

@@ -29,6 +29,7 @@ function hello() {
 		build: document.documentElement.dataset.build,
 		zone: Intl.DateTimeFormat().resolvedOptions().timeZone,
 		text,
+		isNew: signIn.isEntered(),
 		marks: load('marks.' + text),
 		room: state.room ? state.origin.room : linkInURL().room,
 		resume: state.room ? serverHasRoom() : wasReloaded,
@@ -58,6 +59,8 @@ function applyFrame(frame) {
 	if (!wasOnline) resume()
 	if (frame.notice) showNotice(frame.notice)
 	if (frame.marks) trySave('marks.' + state.page.user, frame.marks)
+	const {device} = frame
+	if (device) import('./device.js').then(module => module.updateDevice(device))
 	if (frame.panel) showPanel(frame.panel.name, frame.panel.text)
 	if (frame.thread && serverHasRoom()) openThread(frame.thread)
 	for (const [id, html] of Object.entries(frame.parts ?? {})) {

@@ -23,6 +23,8 @@ let suggested = ''
 /** loginText returns the name to log in with, and perhaps a code. If it is empty, the cookie decides. */
 export const loginText = () => entered || load('name')
 
+export const isEntered = () => !!entered
+
 /** mayConnect is false while the page waits for the user to confirm a link or to sign out. */
 export const mayConnect = () => !!entered || !followsLink && $('login-signout').hidden
 
@@ -116,7 +118,21 @@ export function handleNotSignedIn(page, wasSignedIn) {
  * @param {string} path
  * @param {string} body
  */
-const post = (path, body) => fetch(path, {method: 'POST', body, signal: AbortSignal.timeout(20_000)}).catch(() => null)
+export const post = (path, body) => fetch(path, {method: 'POST', body, signal: AbortSignal.timeout(20_000)}).catch(() => null)
+
+/** @param {Response | null} response that is not a success */
+export async function refusalOf(response) {
+	const isFromPx = response?.headers.get('Content-Type')?.startsWith('text/plain')
+	return response && isFromPx ? response.text() : 'Cannot reach the server. Try again in a moment.'
+}
+
+/** connectByCookie signs in to the account that the cookie has just been added to. */
+export function connectByCookie() {
+	entered = ''
+	followsLink = false
+	trySave('name', '')
+	connect()
+}
 
 async function submit() {
 	const text = `${name.value} ${code.value}`.trim()
@@ -127,8 +143,7 @@ async function submit() {
 		entered = text
 		return connect()
 	}
-	const isFromPx = response?.headers.get('Content-Type')?.startsWith('text/plain')
-	showForm(response && isFromPx ? await response.text() : 'Cannot reach the server. Try again in a moment.')
+	showForm(await refusalOf(response))
 	setBusy(false)
 	name.focus()
 	$('login-signout').hidden = response?.status !== 409 // The cookie belongs to another account.
@@ -157,6 +172,7 @@ export async function signOut() {
 		alert('You are still signed in, because the server is not available. Try again in a moment.')
 		return mayConnect() ? connect() : undefined
 	}
+	await navigator.serviceWorker?.getRegistration().then(worker => worker?.unregister()).catch(() => {})
 	localStorage.clear() // Other tabs notice this, and reload.
 	if (!followsLink) history.replaceState(null, '', location.pathname)
 	location.reload()
@@ -174,3 +190,5 @@ $('has-code').addEventListener('click', () => {
 	showCodeField()
 	code.focus()
 })
+$('use-passkey').hidden = !window.PublicKeyCredential || /^[\d.]+$|:/.test(location.hostname)
+$('use-passkey').addEventListener('click', () => import('./passkeys.js').then(module => module.signInWithPasskey()))

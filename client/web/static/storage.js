@@ -5,6 +5,8 @@
 //	draft.USER.ROOM      unsent text; ROOM/NUMBER for a thread
 //	context.USER.ROOM    the reply or edit in progress
 //	marks.USER           read positions
+//	push.USER            "on" or "off": whether this browser should get push notifications
+//	offered.USER         the offers that the user has answered
 
 const prefix = 'px.'
 

@@ -72,7 +72,11 @@ type Config struct {
 	// proxy. nil means the loopback networks.
 	LimitExempt []netip.Prefix
 
-	PushHosts push.Hosts    // hosts to which shards may send push notifications
+	PushHosts push.Hosts // hosts to which shards may send push notifications
+
+	WebPushURL   string     // URL of the web client, which Web Push notifications link to; empty disables Web Push
+	WebPushHosts push.Hosts // push services that are allowed in addition to push.WebServices
+
 	PushDelay time.Duration // how long a message stays unread before it is pushed; 0: DefaultPushDelay
 
 	Sync         string // when storage flushes writes to disk; empty: roomlog.SyncNormal

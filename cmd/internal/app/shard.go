@@ -47,9 +47,14 @@ func NewShard(cfg Config, log roomlog.Log) (*Shard, error) {
 	s := &Shard{node: m, drained: make(chan struct{}), ready: make(chan struct{})}
 	poster := push.NewPoster(cfg.PushHosts)
 	poster.WebURL = cfg.WebURL
+	var webPoster *push.WebPoster
+	if cfg.WebPushURL != "" {
+		webPoster = push.NewWebPoster(cfg.WebPushURL, cfg.WebPushHosts, nil)
+	}
 	s.server = shard.New(shard.Options{
 		Name: cfg.Name, Boot: m.boot, Cluster: cfg.Cluster, RestartCommand: cfg.RestartCommand, Listener: ln, TLS: m.tlsState.listener, Log: log, Gossip: m.cluster,
 		Monitor: m.liveness, Peers: shard.NewPeers(m.peers, m.cfg.Name, m.boot), Keys: m.keys, Accounts: m.accounts.Directory, ChangeAccount: m.changeAccount, Reinvite: m.reinvite, SendPush: m.requestPush, Push: poster, PushDelay: cmp.Or(cfg.PushDelay, DefaultPushDelay), Limiter: cfg.connLimits, Rooms: rooms, OmitsRoom: m.omitsRoom, Health: m.health, Logger: m.logger, Limits: cfg.limits(), ExplicitLimits: roomLimits(cfg.RateLimit, cfg.PresenceLimit),
+		WebPush:   webPoster,
 		Ownership: ownership.Options{NoFenceKill: cfg.NoFenceKill, Logger: m.logger},
 		OnDrained: sync.OnceFunc(func() { close(s.drained) }),
 	})

@@ -52,14 +52,20 @@ func sharedSettings() []sharedSetting {
 	}, {
 		flag: "push-host",
 		get:  func(c Config) string { return formatList(c.PushHosts.Values()) },
+		set:  func(c *Config, value string) error { return parsePushHosts(value, &c.PushHosts) },
+	}, {
+		flag: "web-push", // The value is the web client's URL, without which an inheriting machine could not send anything.
+		get:  func(c Config) string { return cmp.Or(c.WebPushURL, off) },
 		set: func(c *Config, value string) error {
-			hosts, bad := push.ParseHosts(parseList(value))
-			if bad != "" {
-				return fmt.Errorf("%q is not a host or a network", bad)
+			if value != off {
+				c.WebPushURL = value
 			}
-			c.PushHosts = hosts
 			return nil
 		},
+	}, {
+		flag: "web-push-host",
+		get:  func(c Config) string { return formatList(c.WebPushHosts.Values()) },
+		set:  func(c *Config, value string) error { return parsePushHosts(value, &c.WebPushHosts) },
 	}, {
 		flag: "push-delay",
 		get:  func(c Config) string { return formatDuration(cmp.Or(c.PushDelay, DefaultPushDelay)) },
@@ -86,6 +92,15 @@ func sharedSettings() []sharedSetting {
 		flag: "tls-cert",
 		get:  func(c Config) string { return setOrNot(c.TLS.Cert != "") },
 	}}
+}
+
+func parsePushHosts(value string, hosts *push.Hosts) error {
+	parsed, bad := push.ParseHosts(parseList(value))
+	if bad != "" {
+		return fmt.Errorf("%q is not a host or a network", bad)
+	}
+	*hosts = parsed
+	return nil
 }
 
 const builtInRooms = "the built-in list"

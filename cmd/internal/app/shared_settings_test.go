@@ -48,6 +48,8 @@ func TestSettingsSurviveTwoJoins(t *testing.T) {
 		{Config{LimitExempt: append(limits.Loopback(), office)}, "limit-exempt", "127.0.0.0/8,192.0.2.0/24,::1/128"},
 		{Config{NoAnonymousRead: true}, "anonymous-read", "off"},
 		{Config{PushHosts: hosts}, "push-host", "10.0.0.7,10.0.0.7/32,10.1.0.0/16,ntfy.lan:2586"},
+		{Config{WebPushURL: "https://chat.example.org"}, "web-push", "https://chat.example.org"},
+		{Config{WebPushHosts: hosts}, "web-push-host", "10.0.0.7,10.0.0.7/32,10.1.0.0/16,ntfy.lan:2586"},
 		{Config{PushDelay: 1500 * time.Millisecond}, "push-delay", "1.5s"},
 	} {
 		want := machine.Settings{test.flag: test.value}

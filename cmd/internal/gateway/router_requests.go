@@ -72,6 +72,14 @@ func (c Cluster) SignOut(ctx context.Context, name, key string) error {
 	return err
 }
 
+// UsePasskey adds a device to an account, after the caller has verified that the passkey with an ID has signed a
+// challenge that was issued at the given time.
+func (c Cluster) UsePasskey(ctx context.Context, name, id string, issued time.Time, key, device string) error {
+	value := fmt.Sprint(id, " ", issued.UnixMilli())
+	_, err := c.Ask(ctx, comms.ChangeName{User: name, Do: comms.UsePasskey, Key: key, Device: device, Value: value})
+	return err
+}
+
 func listKeys(ctx context.Context, ask AskFunc, request comms.ListKeys) (comms.KeyList, error) {
 	answer, err := ask(ctx, request)
 	list, ok := answer.(comms.KeyList)

@@ -29,7 +29,8 @@ type Entry struct {
 	InvitedBy      string // the inviting user; "" if there was no invitation
 	invitationHash string // hash of the invitation code used to register
 
-	encodedProfile string // the display name and picture; see Entry.Profile
+	encodedProfile string    // the display name and picture; see Entry.Profile
+	passkeys       []passkey // shared between copies of the entry, so clone it before a change
 
 	spentInvitations []string // hashes of the invitations that earlier, unregistered accounts of this name have used
 
@@ -80,6 +81,10 @@ func (e *Entry) encode() string {
 		if d.Added != 0 || d.hasCustomName() {
 			tokens = append(tokens, fmt.Sprint(tokenDevice, d.Added, ":", d.Name))
 		}
+	}
+	tokens = append(tokens, e.subscriptionTokens()...)
+	for _, p := range e.passkeys {
+		tokens = append(tokens, p.token())
 	}
 	for _, h := range e.Webhooks {
 		tokens = append(tokens, h.encodeTokens()...)
@@ -191,6 +196,12 @@ func parseEntry(name, value string) (e Entry) {
 			if h, ok := parseWebhook(name, before, rest, kind == tokenReader); ok {
 				e.Webhooks = append(e.Webhooks, h)
 			}
+		case kind == tokenPasskey:
+			e.Claimed = true // Older versions count the token as a device, and then omit tokenClaimed.
+			e.parsePasskeyToken(rest)
+		case kind == tokenSubscription:
+			e.Claimed = true
+			e.parseSubscriptionToken(rest)
 		case kind == tokenPush, kind == tokenPushText:
 			e.Phone = comms.Phone{URL: rest, Text: kind == tokenPushText}
 		case comms.IsHookKey(token):

@@ -20,6 +20,8 @@ type Device struct {
 	Key   string // public key, encoded as in comms.Hello
 	Name  string // unique within the account
 	Added int64  // Unix milliseconds; 0 if unknown
+
+	subscription *Subscription // nil if the device has none; read it with Directory.subscriptionOf
 }
 
 // newDevice returns a device with a default name derived from its key.
@@ -80,6 +82,7 @@ func (e *Entry) changeDevices(c comms.ChangeName, now time.Time) error {
 	case c.Do == comms.RecoverCode:
 		// Recovery revokes all of the account's access and rights, because the holder of the recovery code may not be
 		// the original owner.
+		e.passkeys = nil
 		e.Devices, e.Webhooks, e.Phone, e.Operator, e.DeletionRequested = nil, nil, comms.Phone{}, false, 0
 		fallthrough
 	case c.Do == comms.AddCode:
@@ -107,6 +110,9 @@ func (e *Entry) addDevice(key, name string, now time.Time) {
 func (e *Entry) uniqueDeviceName(name string) string {
 	free := name
 	taken := func() bool {
+		if slices.ContainsFunc(e.passkeys, func(p passkey) bool { return p.name == free }) {
+			return true
+		}
 		return slices.ContainsFunc(e.Devices, func(d Device) bool { return d.Name == free }) || slices.ContainsFunc(e.Webhooks, func(h Webhook) bool { return h.Device == free })
 	}
 	for n := 2; taken(); n++ {
@@ -116,13 +122,14 @@ func (e *Entry) uniqueDeviceName(name string) string {
 	return free
 }
 
-// removeDevice removes a device or webhook by name. The callerKey is the key with which the owner logged in, or ""
+// removeDevice removes a device, passkey or webhook by name. The callerKey is the key with which the owner logged in, or ""
 // for an operator. Only operators can remove the last device.
 func (e *Entry) removeDevice(name, callerKey string) error {
 	e.Webhooks = slices.DeleteFunc(e.Webhooks, func(h Webhook) bool { return h.Device == name })
+	e.passkeys = slices.DeleteFunc(slices.Clone(e.passkeys), func(p passkey) bool { return p.name == name })
 	i := slices.IndexFunc(e.Devices, func(d Device) bool { return d.Name == name })
 	switch {
-	case i < 0: // The name belonged to a webhook, or this is a retry after a lost response.
+	case i < 0: // The name belonged to a passkey or webhook, or this is a retry after a lost response.
 		return nil
 	case callerKey != "" && len(e.Devices) == 1:
 		return &comms.Error{Code: comms.CodeNotAllowed, Message: name + " is the last device of " + e.Name + ", and you cannot log in without a device; add another device first, or ask an operator to remove this one"}
@@ -162,7 +169,14 @@ func (d *Directory) Devices(name, callerKey string) []comms.Device {
 	devices := []comms.Device{}
 	if e := d.byFoldedName[Fold(name)]; e.Name == name {
 		for _, known := range e.Devices {
-			devices = append(devices, comms.Device{Name: known.Name, Added: known.Added, Asks: known.Key == callerKey})
+			device := comms.Device{Name: known.Name, Added: known.Added, Asks: known.Key == callerKey}
+			if s := d.subscriptionOf(known); s != nil {
+				device.PushHost, device.PushFailure = s.host(), s.Failure
+			}
+			devices = append(devices, device)
+		}
+		for _, p := range e.passkeys {
+			devices = append(devices, comms.Device{Name: p.name, Added: p.added, Passkey: p.id})
 		}
 		for _, h := range e.Webhooks {
 			room := h.Room

@@ -29,6 +29,7 @@ type Directory struct {
 	operators    map[string]bool            // set of users with the operator role
 	invitations  map[string]invitation      // keyed by code hash; includes expired and revoked invitations
 	sshHostKey   string                     // the SSH gateways' shared host key, encrypted
+	pushKey      PushKey                    // the cluster's Web Push key
 	lastRotation string                     // record of the last secret rotation (see clusterKey), or ""
 	pins         map[int]comms.PartitionPin // by partition
 	deletedCount int                        // number of deleted accounts
@@ -100,6 +101,7 @@ func (d *Directory) Replace(by *Directory) {
 	defer d.mu.Unlock()
 	d.applied, d.byFoldedName, d.webhooks, d.pushUsers, d.operators, d.invitations, d.sshHostKey, d.lastRotation, d.deletedCount = by.applied, by.byFoldedName, by.webhooks, by.pushUsers, by.operators, by.invitations, by.sshHostKey, by.lastRotation, by.deletedCount
 	d.pins, d.server, d.setup, d.privateByDefault = by.pins, by.server, by.setup, by.privateByDefault
+	d.pushKey = by.pushKey
 	d.policy.Store(by.policy.Load())
 }
 
@@ -133,6 +135,8 @@ func (d *Directory) applyFact(fact comms.Fact) {
 		d.setup = parseSetupInvitation(fact.Value)
 	case fact.Key == hostKey:
 		d.sshHostKey = fact.Value
+	case fact.Key == pushKeyName:
+		d.pushKey = parsePushKey(fact.Value)
 	case fact.Key == clusterKey:
 		d.lastRotation = fact.Value
 	case strings.HasPrefix(fact.Key, pinPrefix):
@@ -236,7 +240,7 @@ func (d *Directory) IsBlocked(name string) bool {
 	return e.isBlocked()
 }
 
-// CanLogIn reports whether a name is an account that is not blocked or deleted, and has a device.
+// CanLogIn reports whether a name is an account that is not blocked or deleted, and has a device or a passkey.
 func (d *Directory) CanLogIn(name string) bool {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -246,7 +250,7 @@ func (d *Directory) CanLogIn(name string) bool {
 // canLogIn is CanLogIn for a caller that holds d.mu.
 func (d *Directory) canLogIn(name string) bool {
 	e := d.byFoldedName[Fold(name)]
-	return e.Name == name && !e.isBlocked() && len(e.Devices) > 0
+	return e.Name == name && !e.isBlocked() && len(e.Devices)+len(e.passkeys) > 0
 }
 
 // Registered returns those of the users present in a room who have an account, so that presence events can

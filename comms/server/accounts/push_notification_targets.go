@@ -11,7 +11,7 @@ import (
 // maxNotified is the maximum number of users that one message can send push notifications to.
 const maxNotified = 20
 
-// PushTarget returns a user's push notification target. It is zero if there is none or the account is blocked.
+// PushTarget returns a user's ntfy topic. It is zero if there is none or the account is blocked.
 func (d *Directory) PushTarget(name string) comms.Phone {
 	d.mu.RLock()
 	defer d.mu.RUnlock()
@@ -53,7 +53,8 @@ func isWordSeparator(r rune) bool {
 
 // indexPushTarget updates d.pushUsers after a change to an account.
 func (d *Directory) indexPushTarget(e *Entry) {
-	if delete(d.pushUsers, e.Name); e.Phone.URL != "" {
+	delete(d.pushUsers, e.Name)
+	if e.Phone.URL != "" || slices.ContainsFunc(e.Devices, func(device Device) bool { return device.subscription != nil }) {
 		d.pushUsers[e.Name] = true
 	}
 }

@@ -38,6 +38,9 @@ func (d *Directory) Save(storageID string) []byte {
 	if d.sshHostKey != "" {
 		entries.WriteString(hostKey + " " + d.sshHostKey + "\n")
 	}
+	if d.pushKey.stored != "" {
+		entries.WriteString(pushKeyName + " " + d.pushKey.stored + "\n")
+	}
 	if d.lastRotation != "" {
 		entries.WriteString(clusterKey + " " + d.lastRotation + "\n")
 	}

@@ -23,6 +23,9 @@ func (d *Directory) Keys(name string) (list comms.KeyList, err error) {
 		for _, device := range e.Devices {
 			list.Keys = append(list.Keys, device.Key)
 		}
+		for _, p := range e.passkeys {
+			list.Passkeys = append(list.Passkeys, p.id+" "+p.publicKey)
+		}
 	}
 	return list, nil
 }

@@ -39,6 +39,12 @@ func (d *Directory) Export(name string) (facts []comms.Fact) {
 	}
 	for _, device := range e.Devices {
 		add("computer "+device.Name, "added "+formatTime(device.Added))
+		if s := device.subscription; s != nil {
+			add("push service of "+device.Name, s.host())
+		}
+	}
+	for _, p := range e.passkeys {
+		add("passkey "+p.name, "added "+formatTime(p.added))
 	}
 	for _, h := range e.Webhooks {
 		does := "speaks"

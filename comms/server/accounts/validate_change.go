@@ -44,6 +44,8 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 		return d.revokeInvitation(c)
 	case c.Do == comms.SetHostKey:
 		return d.changeHostKey(c)
+	case c.Do == comms.CreatePushKey, c.Do == comms.ResetPushKey:
+		return d.changePushKey(c)
 	case c.Do == comms.ChangeSecret:
 		return d.rotateSecret(c), nil
 	case c.User != e.Name:
@@ -64,6 +66,14 @@ func (d *Directory) Change(c comms.ChangeName, now time.Time) (fact comms.Fact, 
 		err = e.setPushTarget(c)
 	case c.Do == comms.SetDisplayName, c.Do == comms.SetPicture, c.Do == comms.ClearProfile:
 		err = d.changeProfile(&e, c, now)
+	case c.Do == comms.AddPasskey:
+		err = e.addPasskey(c, now)
+	case c.Do == comms.UsePasskey:
+		err = e.usePasskey(c, now)
+	case c.Do == comms.SetSubscription:
+		err = d.subscribe(&e, c)
+	case c.Do == comms.NotePush, c.Do == comms.DropSubscription:
+		e.notePush(c)
 	case c.Do == comms.LeaveName, c.Do == comms.StayName:
 		err = e.requestDeletion(c, now)
 	case c.Do == comms.DeleteName && !e.Claimed:
