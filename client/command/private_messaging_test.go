@@ -32,6 +32,11 @@ func (p *recordingProgram) Say(text string, args ...any) {
 
 func (p *recordingProgram) Open(room string) bool { p.did += " opens " + room; return true }
 
+func (p *recordingProgram) StartGroup(members []string, first client.Pending) bool {
+	p.did += fmt.Sprintf(" starts %s with %q", members, first.Content)
+	return true
+}
+
 // Query runs a request on a new server, and records the invitations that the server receives.
 func (p *recordingProgram) Query(_ QueryOptions, request Request) {
 	server := chattest.Serve(p.t)
@@ -126,6 +131,25 @@ func TestNamesInCommandsIgnoreCase(t *testing.T) {
 		"/invite Bob, Mia":      " invites bob invites mia",
 		"/msg Mr.Bob are you?":  " says usage: /dm NAME [TEXT], /dm NAME,NAME [TEXT] or /dm #ROOM TEXT",
 		"/msg ADA to myself ;)": " says usage: /dm NAME [TEXT], /dm NAME,NAME [TEXT] or /dm #ROOM TEXT",
+	} {
+		p := &recordingProgram{t: t, st: s}
+		if Run(p, typed); p.did != want {
+			t.Errorf("%s:%s, not%s", typed, p.did, want)
+		}
+	}
+}
+
+func TestDirectMessageToSeveralUsers(t *testing.T) {
+	const known = "group~k3f9q2x7"
+	s := state.State{User: "ada"}.WithMembers(known, []string{"ada", "bob", "cy"}).Open(known)
+	for typed, want := range map[string]string{
+		"/dm cy,@Bob":           " opens " + known,
+		"/dm bob,ada,cy,bob":    " opens " + known,
+		"/dm ada,bob":           " opens ada+bob",
+		"/dm di,bob hi, all":    ` starts [ada bob di] with "hi, all"`,
+		"/dm bob, how are you?": " says usage: /dm NAME [TEXT], /dm NAME,NAME [TEXT] or /dm #ROOM TEXT",
+		"/dm b,c,d,e,f,g,h,i,j": " says a group has 3 to 9 members, including you; create a private room for more",
+		"/invite di":            " says cannot add users to a conversation; /dm bob,cy,di starts a group",
 	} {
 		p := &recordingProgram{t: t, st: s}
 		if Run(p, typed); p.did != want {

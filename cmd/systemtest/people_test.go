@@ -23,6 +23,7 @@ import (
 	"positivity-exchange/cmd/internal/admin"
 	"positivity-exchange/cmd/internal/released"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/group"
 	"positivity-exchange/membership"
 	"positivity-exchange/resources/testlevel"
 )
@@ -241,6 +242,13 @@ func TestLongGroupWorksWithAnOlderClient(t *testing.T) {
 	// A new session finds the group by its members.
 	asCy(pxBinary(), "/dm bob,ada see you\n", "client", "--user", "cy")
 	awaitEvent(t, ada, func(m client.Message) bool { return m.Room == room && m.Content == "see you" })
+
+	// Deleting a member leaves the group to the others.
+	c.admin("user delete", "--yes", "bob")
+	facts, err := ada.Facts(ctx, room)
+	if members := group.MembersIn(room, facts); err != nil || !slices.Equal(members, []string{"ada", "cy"}) {
+		t.Errorf("after bob's deletion, the members are %q (%v)", members, err)
+	}
 }
 
 // TestLongProfileSurvivesRestoreAndRollbackUntilDeletion follows one account's names and pictures.
