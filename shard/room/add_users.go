@@ -10,7 +10,7 @@ import (
 // Addition returns the entry that adds the room of a comms.Call to the room list in this personal room. adds is false
 // if the list has the room already, or if the user does not want it.
 func (f *Facts) Addition(c comms.Call, accounts Inviters) (fact comms.Fact, adds bool) {
-	if f.Closed() || f.Set["notify."+c.Room] == "none" {
+	if f.Closed() || f.Set[comms.FactNotify+c.Room] == "none" {
 		return fact, false
 	}
 	if comms.IsPrivate(c.Room) {
