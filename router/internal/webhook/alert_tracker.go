@@ -14,7 +14,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
 	"positivity-exchange/resources/ctxtime"
-	"positivity-exchange/router/internal/webhook/payload"
+	"positivity-exchange/router/payload"
 )
 
 const (

@@ -15,7 +15,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
-	"positivity-exchange/router/internal/webhook/payload"
+	"positivity-exchange/router/payload"
 )
 
 // alertRoom is a room that deduplicates IDs forever and delivers records to followers after a delay.

@@ -17,7 +17,7 @@ import (
 	"positivity-exchange/client/parts"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
-	"positivity-exchange/router/internal/webhook/payload"
+	"positivity-exchange/router/payload"
 )
 
 const (
