@@ -11,7 +11,7 @@ package comms
 // UseName it is the key with which the owner logged in, or "" for operators.
 //
 // Code holds:
-//   - AddCode, RecoverCode, AdmitKey, and AddKey if the user entered a code: the HashDeviceCode of the code
+//   - AddCode, FirstCode, RecoverCode, AdmitKey, and AddKey if the user entered a code: the HashDeviceCode of the code
 //   - Invite, and ClaimName with an invitation: the HashInvitation of the code
 //   - AddHook, AddReader: the HookKey of the secret
 //   - SetHostKey: the HashHostKey of the previous value
@@ -82,6 +82,10 @@ const (
 	SetHostKey = "hostkey" // store the gateways' shared host key; see KeyList.Host
 	// SignOutKey removes Key from the account, even if it is the last one. A gateway sends it for the key's holder.
 	SignOutKey = "signout"
+
+	// FirstCode is like AddCode for an account without devices, such as an imported one. The code lasts seven days. It
+	// requires the cluster secret.
+	FirstCode = "first-code"
 
 	// ChangeSecret records a step in rotating the cluster secret. The first rotation also stores the cluster's name,
 	// which is otherwise derived from the secret.

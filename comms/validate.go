@@ -248,11 +248,11 @@ func CheckCommand(c Command) error {
 				return err
 			}
 		}
-		if hash, err := base64.RawURLEncoding.DecodeString(c.Code); err != nil || (c.Do == AddCode || c.Do == RecoverCode || c.Do == AdmitKey || c.Do == Invite || c.Do == InviteOperator) && len(hash) != sha256.Size {
+		if hash, err := base64.RawURLEncoding.DecodeString(c.Code); err != nil || (c.Do == AddCode || c.Do == FirstCode || c.Do == RecoverCode || c.Do == AdmitKey || c.Do == Invite || c.Do == InviteOperator) && len(hash) != sha256.Size {
 			return errorf(CodeBadField, "field \"code\" must be the SHA-256 hash of a device, recovery or invitation code, in base64url")
 		}
 		forBrowsers := slices.Contains([]string{SetSubscription, NotePush, DropSubscription, CreatePushKey, ResetPushKey, AddPasskey, UsePasskey}, c.Do)
-		if !forBrowsers && !slices.Contains([]string{ClaimName, UnclaimName, UseName, AddKey, AddCode, RecoverCode, RemoveKey, KeepName, UnkeepName, BlockName, UnblockName, LeaveName, StayName, DeleteName, AppointName, DismissName, NoteAct, SetDoor, Invite, RevokeInvitation, AddHook, AddReader, SetPhone, SetDisplayName, SetPicture, ClearProfile, AdmitKey, SignOutKey, SetHostKey, ChangeSecret, PinPartition, SetAccess, SetTeamName, InviteOperator, FinishSetup}, c.Do) {
+		if !forBrowsers && !slices.Contains([]string{ClaimName, UnclaimName, UseName, AddKey, AddCode, FirstCode, RecoverCode, RemoveKey, KeepName, UnkeepName, BlockName, UnblockName, LeaveName, StayName, DeleteName, AppointName, DismissName, NoteAct, SetDoor, Invite, RevokeInvitation, AddHook, AddReader, SetPhone, SetDisplayName, SetPicture, ClearProfile, AdmitKey, SignOutKey, SetHostKey, ChangeSecret, PinPartition, SetAccess, SetTeamName, InviteOperator, FinishSetup}, c.Do) {
 			return errorf(CodeBadField, "unknown account action %q", truncateForError(c.Do))
 		}
 		if duration, _ := time.ParseDuration(c.Value); c.Do == BlockName && c.Value != "" && duration <= 0 { // a parse error yields 0

@@ -130,6 +130,8 @@ func (s *session) auditEntry(c comms.ChangeName) (act comms.Act, err error) {
 		act.Did = "revoked invitation " + accounts.RevokedID(c)
 	case comms.ClearProfile:
 		act.Did = "cleared the profile of " + c.User
+	case comms.FirstCode:
+		act.Did = "created a login code for " + c.User
 	case comms.RemoveKey:
 		act.Did = roomlog.DeviceRemovedText(c.Device, c.User)
 	case comms.AddHook:

@@ -92,7 +92,7 @@ func openExistingLog(cfg app.Config) (roomlog.Log, error) {
 			_, err = os.Stat(filepath.Join(cfg.Data, machine.FileName))
 		}
 		if errors.Is(err, fs.ErrNotExist) {
-			return nil, fmt.Errorf("there is no cluster data in %s; set --data to the cluster's data directory, or set --store if the rooms are stored in NATS%s", cfg.Data, sudoHint())
+			return nil, roomlog.MissingError("there is no cluster data in " + cfg.Data + "; set --data to the cluster's data directory, or set --store if the rooms are stored in NATS" + sudoHint())
 		}
 		if err != nil {
 			return nil, fmt.Errorf("data directory: %w", err)

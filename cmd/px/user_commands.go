@@ -75,6 +75,7 @@ func userCommand() *cli.Command {
 				Flags:  slices.Concat(loginFilterFlags(), []cli.Flag{linesJSONFlag(), routerFlag()}, storageAccessFlags()),
 				Action: withoutArgs(listLogins),
 			},
+			userInviteCommand(),
 			accountChangeCommand("block", "disconnect a user and prevent logins under that name", "px user block eve --reason spam", comms.BlockName),
 			accountChangeCommand("unblock", "let a blocked user log in", "px user unblock eve", comms.UnblockName),
 			accountChangeCommand("reserve", "prevent anyone from registering a name, such as a bot's", "px user reserve ci", comms.KeepName),

@@ -25,6 +25,8 @@ var layoutContent = strings.Fields(`text content description alt_text subtitle s
 type layout struct {
 	parts []part
 	slack bool // the list being added uses Slack's escapes, such as &amp;
+
+	convert func(string) string // replaces convertChatMarkup, if set
 }
 
 // part is a piece of a layout that starts on a new line.
@@ -137,7 +139,7 @@ func (l *layout) addTable(rows *value) {
 		}
 		var cells []string
 		for _, item := range row.items {
-			cell := layout{slack: l.slack}
+			cell := layout{slack: l.slack, convert: l.convert}
 			cell.add(item)
 			cells = append(cells, cell.renderWithout())
 		}
@@ -165,6 +167,9 @@ func (l *layout) toMarkup(v *value) string {
 		return text
 	case "plain_text":
 		return convertOutsideCode(text, expandEmojiNames)
+	}
+	if l.convert != nil {
+		return l.convert(text)
 	}
 	return convertChatMarkup(text, l.slack)
 }

@@ -31,6 +31,11 @@ var (
 	ErrNameTaken  = errors.New("a newer process has taken over this node's name") // returned by Beat: a newer process has the node name
 )
 
+// MissingError reports that storage does not exist, to a caller that has asked not to create it.
+type MissingError string
+
+func (e MissingError) Error() string { return string(e) }
+
 // BlockedError reports that a write is blocked because another process was suspended inside a transaction on the
 // partition. Reads are blocked too if that process was suspended while recovering or closing the file. It wraps
 // ErrRefused.

@@ -126,7 +126,7 @@ func (l *Log) ensureStream(ctx context.Context, want jetstream.StreamConfig, opt
 		s, err := l.js.Stream(attempt, want.Name)
 		if errors.Is(err, jetstream.ErrStreamNotFound) && opts.Existing {
 			cancel()
-			return want, fmt.Errorf("no storage found for cluster %q: stream %s does not exist; check --cluster", l.cluster, want.Name)
+			return want, roomlog.MissingError(fmt.Sprintf("no storage found for cluster %q: stream %s does not exist; check --cluster", l.cluster, want.Name))
 		}
 		if errors.Is(err, jetstream.ErrStreamNotFound) {
 			s, err = l.js.CreateStream(attempt, want)

@@ -22,6 +22,9 @@ func AbortImport(ctx context.Context, log roomlog.Log, opts Options) (s Summary,
 	if i.boot, err = i.previousBoot(ctx); err != nil {
 		return s, err
 	}
+	if i.boot == appenderBoot {
+		return abortAppender(ctx, log, opts)
+	}
 	leave, err := i.register(ctx)
 	if err != nil {
 		return s, err
@@ -46,12 +49,18 @@ func AbortImport(ctx context.Context, log roomlog.Log, opts Options) (s Summary,
 	return i.total.Summary, i.setVersion(ctx, version-roomlog.Importing)
 }
 
-// previousBoot returns the boot ID that the interrupted import used in owner records.
+// previousBoot returns the boot ID that the interrupted import used in owner records. An Appender shares the log with
+// earlier owners, but an Import is the only one.
 func (i *importer) previousBoot(ctx context.Context) (string, error) {
+	boot := importName // the interrupted import had stored nothing yet
 	for p := range i.opts.Partitions {
-		if o, err := i.log.Owner(ctx, p); err != nil || o.Epoch != 0 {
+		o, err := i.log.Owner(ctx, p)
+		if err != nil || o.Boot == appenderBoot {
 			return o.Boot, err
 		}
+		if o.Epoch != 0 {
+			boot = o.Boot
+		}
 	}
-	return importName, nil // the interrupted import had stored nothing yet
+	return boot, nil
 }

@@ -1,6 +1,7 @@
 // Package transfer exports all rooms of a log to a file and imports them into an
 // empty log, for backups and for migration between SQLite and JetStream. It does not
-// merge logs. Start with export.go and import.go.
+// merge logs. Start with export.go and import.go. appender.go lets other importers add
+// records to a used log.
 //
 // ExportFile counts the rooms and records and writes the header. For each partition it
 // then reads every room up to its current head, merges the rooms and writes

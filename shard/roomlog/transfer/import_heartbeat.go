@@ -31,6 +31,11 @@ func (i *importer) register(ctx context.Context) (leave func() error, err error)
 			i.finishedEarlier++
 		}
 	}
+	return i.startHeartbeats(ctx)
+}
+
+// startHeartbeats adds the import to the heartbeat registry until the caller calls leave.
+func (i *importer) startHeartbeats(ctx context.Context) (leave func() error, err error) {
 	self := roomlog.Process{Name: importName, Boot: i.boot, Role: importName, OS: roomlog.ThisProcess(), Version: roomlog.NewestVersion}
 	if err := retryRefused(ctx, func() error { return i.log.Register(ctx, self) }); err != nil {
 		return nil, err

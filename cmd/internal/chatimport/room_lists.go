@@ -1,0 +1,114 @@
+package chatimport
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"positivity-exchange/comms"
+	"positivity-exchange/shard/roomlog"
+	"positivity-exchange/shard/roomlog/transfer"
+)
+
+// maxListedRooms leaves a user room to join more, because a session can be in at most 1,000.
+const maxListedRooms = 900
+
+// writeRoomLists adds the rooms to their members' room lists, and marks the imported messages as read.
+func (i *Import) writeRoomLists(ctx context.Context, out *transfer.Appender) error {
+	rooms := slices.Clone(i.rooms)
+	slices.SortStableFunc(rooms, func(a, b *room) int { return cmp.Compare(b.stored.active, a.stored.active) })
+	byUser := map[string][]*room{}
+	for _, r := range rooms {
+		// Members could not find an archived private room again, because its name is secret.
+		if r.skipped || r.stored.closed || r.channel.Archived && !comms.IsPrivate(r.name) {
+			continue
+		}
+		for _, member := range r.members {
+			if r.admits(member) {
+				byUser[member] = append(byUser[member], r)
+			}
+		}
+	}
+	for n, name := range slices.Sorted(maps.Keys(byUser)) {
+		i.opts.Progress("listing rooms", uint64(n), uint64(len(byUser)))
+		b, err := i.newBatch(ctx, comms.PersonalRoom(name), out)
+		if err != nil {
+			return err
+		}
+		if b.info.IsClosed() || i.cluster.accounts.IsDeleted(name) {
+			continue
+		}
+		now := time.Now().UnixMilli()
+		for _, fact := range roomListChanges(b.info.Facts, byUser[name]) {
+			if !b.exists {
+				b.create(roomlog.Record{Time: now})
+			}
+			content := roomlog.SetContent("changed the room list", fact)
+			b.add(roomlog.Record{Kind: roomlog.KindSet, Own: true, User: name, ID: comms.NewSessionID(), Time: now, Content: content})
+		}
+		if err := b.flush(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// admits reports whether a user may join the room.
+func (r *room) admits(user string) bool {
+	role := r.stored.facts[comms.FactRole+user]
+	if people := comms.RoomPeople(r.name); people != nil {
+		return slices.Contains(people, user)
+	}
+	if comms.IsPrivate(r.name) {
+		return role == comms.RoleOwner || role == comms.RoleMember
+	}
+	return role != comms.RoleBanned
+}
+
+// roomListChanges returns the entries to store in a personal room that has the given ones.
+func roomListChanges(facts map[string]string, rooms []*room) (changes []comms.Fact) {
+	marks, listed := comms.Marks{}, 0
+	for key, value := range facts {
+		if (comms.Fact{Key: key}).TellsRead() {
+			stored, _ := comms.ParseMarks(value) // validated by the shard that stored it
+			maps.Copy(marks, stored)
+		} else if strings.HasPrefix(key, comms.FactRoom) || strings.HasPrefix(key, comms.FactJoined) && value != "left" {
+			listed++
+		}
+	}
+	hasRead := false
+	for _, r := range rooms {
+		entry := comms.Fact{Key: comms.FactJoined + r.name, Value: fmt.Sprintf("%d:%d", listed+1, r.stored.lastImported)}
+		if comms.IsPrivate(r.name) {
+			entry = comms.Fact{Key: comms.FactRoom + r.name, Value: "yes"}
+		}
+		mark, wasIn := marks[r.name] // Leaving a private room removes its entry, but not its read position.
+		read := comms.Mark{Read: r.stored.lastImported}
+		if wasIn || facts[entry.Key] != "" || facts[comms.FactInvited+r.name] != "" {
+			_, since, _ := strings.Cut(facts[entry.Key], ":")
+			joinedAt, _ := strconv.ParseUint(since, 10, 64) // 0 for other entries
+			if r.stored.lastOther > joinedAt {              // Messages that were posted in px stay unread.
+				read.Unseen = read.Unseen.Add(joinedAt+1, r.stored.lastOther)
+			}
+		} else if listed < maxListedRooms {
+			changes = append(changes, entry)
+			listed++
+		} else {
+			continue
+		}
+		if mark.Read < read.Read {
+			marks[r.name], hasRead = mark.With(read), true
+		}
+	}
+	for _, fact := range marks.Facts() {
+		if hasRead && facts[fact.Key] != fact.Value {
+			changes = append(changes, fact)
+		}
+	}
+	return changes
+}

@@ -1,0 +1,263 @@
+package source
+
+import (
+	"cmp"
+	"encoding/json"
+	"path"
+	"regexp"
+	"strings"
+
+	"positivity-exchange/router/payload"
+)
+
+type slackMessage struct {
+	Subtype     string
+	TS          scalar
+	ThreadTS    scalar `json:"thread_ts"`
+	User        string
+	BotID       string `json:"bot_id"`
+	Username    string
+	BotProfile  struct{ Name string } `json:"bot_profile"`
+	UserProfile struct {
+		Name     string
+		RealName string `json:"real_name"`
+	} `json:"user_profile"`
+	Comment     struct{ User string }
+	Text        string
+	Edited      *struct{}
+	PinnedTo    []string `json:"pinned_to"`
+	Blocks      []json.RawMessage
+	Attachments []json.RawMessage
+	File        *slackFile // older exports have one file per message
+	Files       []slackFile
+	Reactions   []struct {
+		Name  string
+		Users []string
+		Count int
+	}
+}
+
+type slackFile struct {
+	ID, Name, Title string
+	Size            int64
+	IsExternal      bool   `json:"is_external"`
+	URL             string `json:"url_private"`
+	DownloadURL     string `json:"url_private_download"`
+}
+
+// slackSkipReason returns why entries of a subtype are not imported, or "". Unknown subtypes count as messages.
+func slackSkipReason(subtype string) string {
+	switch subtype {
+	case "tombstone":
+		return skipDeleted
+	case "message_changed", "message_deleted", "message_replied":
+		return skipEditLog
+	case "bot_add", "bot_remove", "bot_enable", "bot_disable", "pinned_item", "unpinned_item", "reminder_add",
+		"joiner_notification", "app_conversation_join", "app_conversation_leave", "tabbed_canvas_updated":
+		return skipNotice
+	}
+	if strings.HasPrefix(subtype, "channel_") || strings.HasPrefix(subtype, "group_") {
+		return skipNotice
+	}
+	return ""
+}
+
+// addedIntegration matches the only place in which older exports name a bot.
+var addedIntegration = regexp.MustCompile(`/services/(B\w+)\|([^>]+)>`)
+
+func (r *slackReader) addMessage(at position, channel *Channel, entry *slackMessage) error {
+	if entry.Subtype == "bot_add" {
+		if m := addedIntegration.FindStringSubmatch(entry.Text); m != nil {
+			r.botNames[m[1]] = m[2]
+		}
+	}
+	if reason := slackSkipReason(entry.Subtype); reason != "" {
+		return r.skip(reason)
+	}
+	m := &Message{Channel: channel.ID, ID: slackID(channel, entry.TS), Time: slackTime(entry.TS)}
+	if entry.ThreadTS != "" && slackID(channel, entry.ThreadTS) != m.ID {
+		m.Parent = slackID(channel, entry.ThreadTS)
+	}
+	m.Edited, m.Pinned = entry.Edited != nil, r.pinned[m.ID]
+	for _, id := range entry.PinnedTo {
+		m.Pinned = m.Pinned || id == channel.ID
+	}
+	if err := entry.convertText(m); err != nil {
+		return r.malformed(at, err.Error())
+	}
+	r.setAuthor(m, entry)
+	for _, reaction := range entry.Reactions {
+		m.Reactions = append(m.Reactions, Reaction{Emoji: emojiNamed(reaction.Name), Users: reaction.Users, Count: reaction.Count})
+	}
+	if entry.File != nil && entry.Subtype == "file_share" && len(entry.Files) == 0 { // Comments and mentions repeat the file.
+		entry.Files = []slackFile{*entry.File}
+	}
+	for _, f := range entry.Files {
+		m.Files = append(m.Files, r.file(path.Dir(at.file), f))
+	}
+	return r.add(at, m)
+}
+
+// slackID returns the ID of the message with a ts, which is unique only within its channel. It restores the zeros
+// that a program drops if it treats ts as a number.
+func slackID(channel *Channel, ts scalar) string {
+	whole, fraction, _ := strings.Cut(string(ts), ".")
+	return channel.ID + "." + whole + "." + fraction + "000000"[min(len(fraction), 6):]
+}
+
+// setAuthor finds the author, and adds it to the users if necessary.
+func (r *slackReader) setAuthor(m *Message, entry *slackMessage) {
+	if m.Author = cmp.Or(entry.User, entry.Comment.User); m.Author != "" {
+		user := r.slackUser(m.Author)
+		user.Name = cmp.Or(user.Name, entry.UserProfile.Name, entry.BotProfile.Name, entry.Username)
+		user.RealName = cmp.Or(user.RealName, entry.UserProfile.RealName)
+		return
+	}
+	if m.Author = cmp.Or(entry.BotID, entry.Username); m.Author == "" {
+		return
+	}
+	bot := r.user(m.Author, inactiveBot)
+	bot.Name = cmp.Or(bot.Name, entry.BotProfile.Name, r.botNames[m.Author], entry.Username)
+	if entry.Username != "" && !strings.EqualFold(entry.Username, bot.Name) { // A bridge posts for many users.
+		m.Text = joinLines(payload.Bold(entry.Username), m.Text)
+	}
+}
+
+func (r *slackReader) slackUser(id string) *User {
+	if r.Users[id] == nil && id == slackbotID {
+		r.user(id, inactiveBot).Name = "slackbot"
+	}
+	return r.user(id, inactiveUnlisted)
+}
+
+// file finds a file where the programs that add files to a Slack export put it.
+func (r *slackReader) file(folder string, f slackFile) File {
+	file := File{ID: f.ID, Name: cmp.Or(f.Name, f.Title, f.ID), Size: f.Size}
+	if f.IsExternal || f.ID == "" {
+		return file
+	}
+	file.URL = cmp.Or(f.DownloadURL, f.URL)
+	file.Path = cmp.Or(
+		r.archive.firstWithPrefix(path.Join(r.top, "__uploads", f.ID)+"/"),
+		r.archive.firstWithPrefix(path.Join(folder, "attachments", f.ID+"-")),
+		r.archive.firstWithPrefix(path.Join(r.top, "attachments", f.ID+"-")),
+	)
+	return file
+}
+
+// convertText sets the text of m, including blocks and attachments, and counts link previews.
+func (entry *slackMessage) convertText(m *Message) (err error) {
+	m.Text = convertSlack(entry.Text)
+	var objects [][]byte
+	for _, raw := range entry.Blocks {
+		var block struct{ Type string }
+		if m.Text == "" || entry.BotID != "" && json.Unmarshal(raw, &block) == nil && block.Type != "rich_text" {
+			objects = append(objects, raw) // Otherwise the block repeats the text.
+		}
+	}
+	shared := ""
+	for _, raw := range entry.Attachments {
+		var a struct {
+			IsShare     bool   `json:"is_share"`
+			IsAppUnfurl bool   `json:"is_app_unfurl"`
+			FromURL     string `json:"from_url"`
+			OriginalURL string `json:"original_url"`
+			AuthorName  string `json:"author_name"`
+			Text        string
+		}
+		switch err := json.Unmarshal(raw, &a); {
+		case err == nil && a.IsShare:
+			shared = joinLines(shared, payload.Quote(joinLines(payload.Bold(a.AuthorName), convertSlack(a.Text))))
+		case m.Text != "" && (a.FromURL != "" || a.OriginalURL != "" || a.IsAppUnfurl):
+			m.Previews++
+		default:
+			objects = append(objects, raw)
+		}
+	}
+	if entry.Subtype == "me_message" && m.Text != "" && !strings.ContainsAny(m.Text, "_\n") {
+		m.Text = "_" + m.Text + "_"
+	}
+	m.Text, err = withFlattened(m.Text, objects, convertSlack)
+	m.Text = withoutFileTokens(joinLines(m.Text, shared))
+	return err
+}
+
+var (
+	slackStrike  = regexp.MustCompile(`(^|[\s(*_])~([^~\s](?:[^~\n]*[^~\s])?)~($|[\s.,;:!?)*_])`)
+	slackTone    = regexp.MustCompile(`::skin-tone-\d:`)
+	slackEscapes = strings.NewReplacer("&lt;", "<", "&gt;", ">", "&amp;", "&")
+	fileToken    = regexp.MustCompile(`[?&](?:t|token)=xox[a-z][\w.%-]+`)
+)
+
+// withoutFileTokens removes the token that an export adds to the URLs of files, and that gives access to all of them.
+func withoutFileTokens(text string) string {
+	if !strings.Contains(text, "=xox") {
+		return text
+	}
+	return fileToken.ReplaceAllString(text, "")
+}
+
+// convertSlack converts Slack's markup. Slack escapes characters and marks up links inside code too.
+func convertSlack(text string) string {
+	code := func(text string) string { return slackEscapes.Replace(replaceSlackTags(text, true)) }
+	prose := func(text string) string {
+		if strings.Contains(text, "~") {
+			// Twice, because neighbouring matches share the space between them.
+			text = slackStrike.ReplaceAllString(slackStrike.ReplaceAllString(text, "$1~~$2~~$3"), "$1~~$2~~$3")
+		}
+		if strings.Contains(text, "::skin-tone") {
+			text = slackTone.ReplaceAllString(text, ":")
+		}
+		if strings.Count(text, ":") > 1 {
+			text = payload.ExpandEmoji(text)
+		}
+		return slackEscapes.Replace(replaceSlackTags(text, false))
+	}
+	block := func(text string) string { return "\n" + strings.TrimPrefix(code(text), "\n") }
+	return withoutFileTokens(convertText(text, prose, code, block))
+}
+
+// replaceSlackTags converts the links and mentions in angle brackets.
+func replaceSlackTags(text string, inCode bool) string {
+	var b strings.Builder
+	for {
+		end := strings.IndexByte(text, '>')
+		if end < 0 {
+			return b.String() + text
+		}
+		start := strings.LastIndexByte(text[:end], '<')
+		if start < 0 {
+			b.WriteString(text[:end+1])
+		} else {
+			b.WriteString(text[:start])
+			b.WriteString(convertSlackTag(text[start:end+1], inCode))
+		}
+		text = text[end+1:]
+	}
+}
+
+// convertSlackTag converts one text in angle brackets. Bots do not always escape brackets, so it may be ordinary text.
+func convertSlackTag(tag string, inCode bool) string {
+	target, label, _ := strings.Cut(tag[1:len(tag)-1], "|")
+	if len(target) < 2 || strings.ContainsAny(target, " \t\n") && !strings.HasPrefix(target, "!date") {
+		return tag
+	}
+	scheme, address, _ := strings.Cut(target, ":")
+	switch sign, id := target[:1], target[1:]; {
+	case sign == "@":
+		return mention(sign, id, cmp.Or(strings.TrimPrefix(label, sign), id))
+	case sign == "#":
+		return mention(sign, id, cmp.Or(label, "private-channel"))
+	case target == "!here" || target == "!channel" || target == "!everyone":
+		return "@" + id
+	case sign == "!":
+		return cmp.Or(label, "@"+id)
+	case !strings.HasPrefix(address, "//") && scheme != "mailto" && scheme != "tel":
+		return tag
+	case label == "" || label == target:
+		return target
+	case inCode || label == strings.TrimPrefix(address, "//"): // Slack made a link of what the user typed.
+		return label
+	}
+	return label + " (" + target + ")"
+}

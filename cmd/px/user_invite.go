@@ -1,0 +1,121 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/access"
+	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/comms"
+	"positivity-exchange/comms/server/accounts"
+	"positivity-exchange/membership"
+	"positivity-exchange/shard/roomlog/query"
+)
+
+func userInviteCommand() *cli.Command {
+	return &cli.Command{
+		Name: "invite", Usage: "print login links for imported accounts",
+		UsageText: "px user invite [OPTIONS] NAME...\npx user invite [OPTIONS] --all\nexample: px user invite --all > links.tsv\nexample: px user invite ada",
+		Description: "Prints one line for each account, with the username, a device code and its web link, separated by tabs. The link is empty if " +
+			"the router has no --web-url. The code can be used once, expires after 7 days, and replaces the account's earlier code. " +
+			"The account must have no devices. " + requiresSecret + " See px help moving.\n\n" +
+			"To invite a user who has no account yet, use px invite instead.\n\n" +
+			"--json prints one object per line, with the keys \"user\", \"code\" and \"link\".",
+		Flags: slices.Concat([]cli.Flag{
+			&cli.BoolFlag{
+				Name: "all", DisableDefaultText: true,
+				Usage: "invite every account without devices, except blocked accounts, webhook accounts and those with an unexpired code. This requires access to storage, through --data or --store",
+			},
+			linesJSONFlag(), logLevelFlag("warn"),
+		}, secretOnlyFlags(), storeFlags()),
+		Action: inviteUsers,
+	}
+}
+
+// inviteUsers prints a device code for each selected account. An account that is rejected does not stop the others.
+func inviteUsers(c *cli.Context) error {
+	names, err := usersToInvite(c)
+	if err != nil {
+		return err
+	}
+	if len(names) == 0 {
+		fmt.Fprintln(os.Stderr, "px: no account needs a code; to replace a code that was lost, run px user invite NAME")
+		return nil
+	}
+	operator, err := newOperator(c)
+	if err != nil {
+		return err
+	}
+	web, rejected := clusterWebURL(c), 0
+	for _, name := range names {
+		code := comms.NewDeviceCode()
+		change := comms.ChangeName{User: name, Do: comms.FirstCode, Code: comms.HashDeviceCode(name, code), Why: c.String("reason")}
+		err := operator.query("", func(ctx context.Context, s *client.Session) error { return operator.Change(ctx, s, change) })
+		if refused, ok := errors.AsType[*comms.Error](err); ok && !comms.Retryable(refused.Code) && len(names) > 1 {
+			fmt.Fprintf(os.Stderr, "px: %s: %s\n", name, refused.Message)
+			rejected++
+			continue
+		}
+		if err == nil {
+			err = printInvitedUser(c, web, name, code)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if rejected > 0 {
+		return fmt.Errorf("%d of %d accounts got no code", rejected, len(names))
+	}
+	fmt.Fprintln(os.Stderr, "px: each code works once, and expires after 7 days; send it privately, because it opens the account")
+	if web == "" {
+		fmt.Fprintln(os.Stderr, "px: there are no links, because the router has no --web-url; users enter the code in px client, or run px user register --code CODE NAME")
+	}
+	return nil
+}
+
+// usersToInvite returns the accounts that the arguments or --all select.
+func usersToInvite(c *cli.Context) (names []string, err error) {
+	if c.Bool("all") == c.Args().Present() {
+		return nil, cmdline.Usagef("px user invite requires either usernames or --all")
+	}
+	for _, name := range c.Args().Slice() {
+		name = strings.ToLower(name)
+		if err := comms.CheckOwnName(name); err != nil {
+			return nil, cmdline.Usagef("%s", err)
+		}
+		if !slices.Contains(names, name) { // A second code would invalidate the first.
+			names = append(names, name)
+		}
+	}
+	if !c.Bool("all") {
+		return names, nil
+	}
+	log, err := openStorage(c)
+	if err != nil {
+		return nil, err
+	}
+	defer log.Close()
+	directory := accounts.New()
+	err = query.ReadAccounts(c.Context, log, membership.Partition(accounts.Room), directory)
+	return directory.AwaitingFirstCode(time.Now()), err
+}
+
+func printInvitedUser(c *cli.Context, web, name, code string) error {
+	link := ""
+	if web != "" {
+		link = access.DeviceLink(web, name, code)
+	}
+	if c.Bool("json") {
+		return printJSON(c, map[string]string{"user": name, "code": code, "link": link})
+	}
+	_, err := fmt.Printf("%s\t%s\t%s\n", name, code, link)
+	return err
+}

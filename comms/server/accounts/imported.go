@@ -1,0 +1,73 @@
+package accounts
+
+import (
+	"cmp"
+	"time"
+
+	"positivity-exchange/comms"
+)
+
+// CheckNewName returns a *comms.Error unless an account may have the name. It does not check whether the name is taken.
+func CheckNewName(name string) error {
+	if isGuestName(name) {
+		return &comms.Error{Code: comms.CodeNameTaken, Message: "names like " + name + " are reserved for guests and cannot be registered"}
+	}
+	return cmp.Or(comms.CheckOwnName(name), CheckNotReserved(name))
+}
+
+// Holder returns the entry that prevents the registration of a name. Its name may be a lookalike.
+func (d *Directory) Holder(name string) (e Entry, taken bool) {
+	d.mu.RLock()
+	defer d.mu.RUnlock()
+	e = d.byFoldedName[Fold(name)]
+	return e, !e.isAvailable()
+}
+
+// Imported returns the entry for the account of a user from another chat. The account has no device, so only a device
+// code opens it. It has no registration time either, so the restrictions for new accounts do not apply. The caller has
+// checked both names.
+func Imported(name, displayName string, blocked bool) comms.Fact {
+	e := Entry{Name: name, Claimed: true, Blocked: blocked}
+	e.setProfile(Profile{Name: displayName})
+	return comms.Fact{Key: name, Value: e.encode()}
+}
+
+// firstCodeLifetime gives a colleague time to read the message with the code.
+const firstCodeLifetime = 7 * 24 * time.Hour
+
+// checkFirstCode returns a *comms.Error unless the account may get the code for its first device.
+func (e *Entry) checkFirstCode() error {
+	why := ""
+	switch {
+	case !e.Claimed:
+		return &comms.Error{Code: comms.CodeBadField, Message: "no account is registered as " + e.Name}
+	case e.isBlocked():
+		why = "is blocked; run px user unblock first"
+	case len(e.Devices) > 0:
+		why = "already has a device; if the user has lost it, run px user recover"
+	case e.WebhookOnly || len(e.Webhooks) > 0:
+		why = "has webhooks; to hand it to a user, run px user recover"
+	default:
+		return nil
+	}
+	return &comms.Error{Code: comms.CodeNotAllowed, Message: "the account " + e.Name + " " + why}
+}
+
+// setFirstCode applies comms.FirstCode. The error is a *comms.Error.
+func (e *Entry) setFirstCode(hash string, now time.Time) error {
+	if err := e.checkFirstCode(); err != nil {
+		return err
+	}
+	e.codeHash, e.codeExpires = hash, now.Add(firstCodeLifetime)
+	return nil
+}
+
+// AwaitingFirstCode returns the sorted accounts that may get a code for their first device, and have no unexpired code.
+func (d *Directory) AwaitingFirstCode(now time.Time) (names []string) {
+	for _, e := range d.All() {
+		if e.checkFirstCode() == nil && (e.codeHash == "" || now.After(e.codeExpires)) {
+			names = append(names, e.Name)
+		}
+	}
+	return names
+}
