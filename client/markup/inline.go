@@ -1,11 +1,10 @@
 package markup
 
 import (
+	"regexp"
 	"strings"
 	"unicode"
 	"unicode/utf8"
-
-	"positivity-exchange/comms/linktext"
 )
 
 // line is one line outside code blocks, with its parts of Text.Looks and Text.Drop.
@@ -74,36 +73,6 @@ func isUnspaced(r rune) bool {
 
 func isSpacedWord(r rune) bool { return isWord(r) && !isUnspaced(r) }
 
-// parseLinks finds the URLs, and returns their offsets. It must run after parseCode, and before parseEmphasis.
-func (l line) parseLinks() [][]int {
-	links := linktext.Find(l.text)
-	for _, m := range links {
-		for end := m[0]; end < m[1]; end++ {
-			if l.drop[end] { // the end of the code that contains the URL
-				m[1] = end
-			}
-		}
-		// In **https://example.org**, the last characters close the emphasis.
-		url := l.text[m[0]:m[1]]
-		if bare := strings.TrimRight(url, delimiters+`\`); bare != url && url[len(url)-1] != '\\' &&
-			l.looks[m[0]]&Code == 0 && l.endsEmphasis(m[0], bare, url[len(url)-1]) {
-			m[1] = m[0] + len(strings.TrimRight(bare, ".,;:!?"))
-		}
-		paint(l.looks[m[0]:m[1]], Link)
-	}
-	return links
-}
-
-// endsEmphasis reports whether a delimiter that follows the URL at an offset closes one before the URL.
-func (l line) endsEmphasis(at int, url string, delimiter byte) bool {
-	i := strings.LastIndexByte(l.text[:at], delimiter)
-	if i < 0 || delimiter == '*' && strings.Contains(url, "*") {
-		return false
-	}
-	m, ok := l.markerAt(len(strings.TrimRight(l.text[:i], string(delimiter)+`\`)))
-	return ok && l.opens(m)
-}
-
 // parseQuote reports whether the line is a quotation, and hides its marker. A marker without text only continues a
 // quotation.
 func (l line) parseQuote(continued bool) bool {
@@ -125,4 +94,17 @@ func (l line) parseQuote(continued bool) bool {
 	paint(l.looks, Quote)
 	mark(l.drop[:len(sign)])
 	return true
+}
+
+// bullet matches the start of a list item, possibly in a quotation. The sign is displayed as typed, because the line may
+// also come from a diff.
+var bullet = regexp.MustCompile(`^(?:> )?([ \t]{0,16}(?:[-*+•]|\d{1,3}[.)]) )[^\s]`)
+
+// findBullet returns the offsets of the line's indentation and list sign, which are equal if it is not a list item.
+func (l line) findBullet() (from, to int) {
+	m := bullet.FindStringSubmatchIndex(l.text)
+	if m == nil || l.looks[0]&Code != 0 {
+		return 0, 0
+	}
+	return m[2], m[3]
 }

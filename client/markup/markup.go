@@ -1,5 +1,5 @@
 // Package markup parses the formatting in messages: *bold*, **bold**, _italic_, ~~strike~~, > quotations, `code`, fenced
-// code blocks and URLs. It also sanitizes untrusted text and expands :name: emoji codes. It does not render anything;
+// code blocks, lists and links. It also sanitizes untrusted text and expands :name: emoji codes. It renders nothing;
 // the clients and the router's web pages do. Start with Parse in markup.go; Blocks in spans.go prepares a text for HTML.
 package markup
 
@@ -8,8 +8,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-
-	"positivity-exchange/comms/linktext"
 )
 
 // Look is a set of text styles.
@@ -22,13 +20,14 @@ const (
 	Strike
 	Quote
 	Code
-	Link // a URL; never combined with Code
+	Link   // an address or its label; never combined with Code
+	Bullet // the start of a list item, up to its text
 
 	Plain Look = 0
 )
 
 // lookNames has the name of each bit of a Look.
-var lookNames = []string{"bold", "italic", "strike", "quote", "code", "link"}
+var lookNames = []string{"bold", "italic", "strike", "quote", "code", "link", "bullet"}
 
 // Is reports whether l includes the style with the given name. It is for templates.
 func (l Look) Is(name string) bool {
@@ -45,9 +44,9 @@ func (l Look) String() string {
 // Text describes the formatting of a text. Looks, Drop and Block have one element per byte, plus one at the end.
 type Text struct {
 	Looks []Look
-	Drop  []bool  // markup characters, which are not displayed
-	Block []bool  // the byte is in a fenced code block
-	Links [][]int // start and end offsets of URLs
+	Drop  []bool   // markup characters, which are not displayed
+	Block []bool   // the byte is in a fenced code block
+	Links []Target // in the order of the text
 }
 
 // Parse finds the formatting in text.
@@ -55,6 +54,7 @@ func Parse(text string) Text {
 	t := Text{Looks: make([]Look, len(text)+1), Drop: make([]bool, len(text)+1)}
 	t.Block = findCodeBlocks(text, t.Drop)
 	at, quoted := 0, false
+	var bullets [][]Look
 	for content := range strings.Lines(text) {
 		end := at + len(content)
 		l := line{content, t.Looks[at:end], t.Drop[at:end]}
@@ -63,33 +63,41 @@ func Parse(text string) Text {
 		} else {
 			l.parseCode()
 		}
-		for _, m := range l.parseLinks() {
-			t.Links = append(t.Links, []int{at + m[0], at + m[1]})
-		}
+		links := l.parseLinks(true)
 		l.parseEmphasis()
+		for _, link := range links {
+			l.showLabel(link)
+			t.Links = append(t.Links, link.movedBy(at))
+		}
+		if from, to := l.findBullet(); to > from {
+			bullets = append(bullets, l.looks[from:to])
+		}
 		at = end
 	}
-	for _, m := range t.Links {
-		for i := m[0]; i < m[1]; i++ {
+	for _, link := range t.Links {
+		for i := link.Label; i < link.To; i++ {
 			t.Looks[i] &^= Code
+		}
+	}
+	if len(bullets) > 1 { // A single line that starts with a dash or a number is not a list.
+		for _, bullet := range bullets {
+			paint(bullet, Bullet)
 		}
 	}
 	return t
 }
 
-// ParseLiteral is like Parse for text that has no formatting, such as a file name or a notice. It finds only the URLs.
+// ParseLiteral is like Parse for text that has no formatting, such as a file name or a topic. It finds only addresses.
 func ParseLiteral(text string) Text {
 	size := len(text) + 1
-	t := Text{Looks: make([]Look, size), Drop: make([]bool, size), Block: make([]bool, size), Links: linktext.Find(text)}
-	for _, m := range t.Links {
-		paint(t.Looks[m[0]:m[1]], Link)
-	}
+	t := Text{Looks: make([]Look, size), Drop: make([]bool, size), Block: make([]bool, size)}
+	t.Links = line{text, t.Looks, t.Drop}.parseLinks(false)
 	return t
 }
 
 // MayHaveMarkup is a quick test for texts that need no parsing.
 func MayHaveMarkup(text string) bool {
-	return strings.ContainsAny(text, delimiters+"`>") || strings.Contains(text, "://")
+	return strings.ContainsAny(text, delimiters+"`>@\n") || strings.Contains(text, "://") || mayHaveWWW(text)
 }
 
 // paint adds a style to every element of looks.

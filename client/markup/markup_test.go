@@ -1,6 +1,7 @@
 package markup
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -130,7 +131,7 @@ func TestBlocksKeepTabsAndGiveEachLineItsDirection(t *testing.T) {
 			for _, run := range block.Runs {
 				got += run.Dir + "("
 				for _, span := range run.Spans {
-					if span.Name {
+					if span.User != "" {
 						span.Text = "[" + span.Text + "]"
 					}
 					got += span.Text
@@ -171,6 +172,7 @@ func TestExcerptFormatsOnlyUsersMessages(t *testing.T) {
 func FuzzParse(f *testing.F) {
 	f.Add("> **a _b_** `c` ~~https://e.org/~~\n>")
 	f.Add("\\*a\\* \\`b\\` f(*c) @d שלום\n```go\n\te\n```")
+	f.Add("- [*a* `b`](https://e.org/(c)) www.e.org/d\n- _a@e.org_ #e")
 	f.Fuzz(func(t *testing.T, text string) {
 		parsed := Parse(text)
 		if start := TrimOpenFence(text); !strings.HasPrefix(text, start) {
@@ -182,9 +184,19 @@ func FuzzParse(f *testing.F) {
 			}
 		}
 		for i := range len(text) {
-			if parsed.Drop[i] && (parsed.Looks[i]&Link != 0 || !parsed.Block[i] && !strings.Contains("*_~`> \t\n\\", text[i:i+1])) {
+			if parsed.Drop[i] && !parsed.Block[i] && !strings.Contains("*_~`>[ \t\n\\", text[i:i+1]) {
 				t.Errorf("byte %d is hidden", i)
 			}
+		}
+		done := 0
+		for _, link := range parsed.Links {
+			if link.Label < done || slices.Contains(parsed.Drop[link.From:link.To], true) {
+				t.Errorf("the link %+v overlaps another, or is partly hidden", link)
+			}
+			if !strings.HasPrefix(link.URL, "http") && !strings.HasPrefix(link.URL, "mailto:") {
+				t.Errorf("the link %+v has another scheme", link)
+			}
+			done = link.To
 		}
 	})
 }

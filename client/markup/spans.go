@@ -11,23 +11,41 @@ import (
 type Span struct {
 	Text  string
 	Look  Look
-	Block bool // the span is in a fenced code block
-	Name  bool // the span is an @name in a right-to-left line, where it must be isolated to keep its @ on the left
+	Block bool   // the span is in a fenced code block
+	URL   string // where a Link leads
+
+	// Only Blocks sets the remaining fields.
+	Host bool // the span is the host of a link with a label, in place of its URL
+	Reference
 }
 
 // Spans splits text into runs of one style, omitting the markup characters.
-func Spans(text string) []Span { return Parse(text).spans(text) }
+func Spans(text string) []Span { return Parse(text).spans(text, false) }
 
-func (t Text) spans(text string) (all []Span) {
-	for at := 0; at < len(text); {
-		end := at + 1
-		for end < len(text) && t.Looks[end] == t.Looks[at] && t.Drop[end] == t.Drop[at] && t.Block[end] == t.Block[at] {
+// spans is like Spans. If onlyHosts is set, a link with a label shows its host instead of its URL.
+func (t Text) spans(text string, onlyHosts bool) (all []Span) {
+	text, links := t.Displayed(text), t.Links
+	for at, end := 0, 0; at < len(text); at = end {
+		for len(links) > 0 && links[0].To <= at {
+			links = links[1:]
+		}
+		limit := len(text)
+		span := Span{Look: t.Looks[at], Block: t.Block[at]}
+		if span.Look&Link != 0 {
+			span.URL, limit = links[0].URL, links[0].To
+			span.Host = onlyHosts && links[0].hasLabel() && at == links[0].From
+		}
+		end = at + 1
+		for end < limit && t.Looks[end] == t.Looks[at] && t.Drop[end] == t.Drop[at] && t.Block[end] == t.Block[at] {
 			end++
 		}
-		if !t.Drop[at] {
-			all = append(all, Span{Text: text[at:end], Look: t.Looks[at], Block: t.Block[at]})
+		span.Text = text[at:end]
+		if span.Host {
+			span.Text, end = hostOf(span.URL), limit
 		}
-		at = end
+		if !t.Drop[at] {
+			all = append(all, span)
+		}
 	}
 	return all
 }
@@ -57,11 +75,21 @@ type Block struct {
 	Runs        []Run
 }
 
-// Run is a part of a block with one writing direction. If a text has right-to-left letters, each line outside code
-// blocks is a run, including its newline. Otherwise each block is one run.
+// Run is a part of a block with one writing direction and indentation. If a text has right-to-left letters or a list,
+// each line outside code blocks is a run, including its newline. Otherwise each block is one run.
 type Run struct {
-	Dir   string // "ltr" or "rtl" for a line, and otherwise empty
-	Spans []Span
+	Dir    string // "ltr" or "rtl" for a line, and otherwise empty
+	Bullet string // the indentation and sign of a list item, which precede Spans
+	Spans  []Span
+}
+
+// maxDepth is the deepest level of a nested list that gets its own indentation.
+const maxDepth = 3
+
+// Depth returns how deeply a list item is nested, from 0 to maxDepth.
+func (r Run) Depth() int {
+	bullet := strings.ReplaceAll(r.Bullet, "\t", "  ")
+	return min((len(bullet)-len(strings.TrimLeft(bullet, " ")))/2, maxDepth)
 }
 
 // Blocks sanitizes and parses a text for display in a browser. Unlike Clean, it keeps tabs, so that they are copied.
@@ -71,7 +99,12 @@ func Blocks(text string, kind Kind) (all []Block) {
 	if kind == Literal {
 		parse = ParseLiteral
 	}
-	for _, span := range parse(text).spans(text) {
+	spans, hasList := parse(text).spans(text, true), false
+	if strings.ContainsAny(text, "#@") {
+		spans = splitReferences(spans)
+	}
+	for _, span := range spans {
+		hasList = hasList || span.Look&Bullet != 0
 		quote := span.Look&Quote != 0
 		if n := len(all); n == 0 || all[n-1].Code != span.Block || all[n-1].Quote != quote {
 			all = append(all, Block{Code: span.Block, Quote: quote, Runs: []Run{{}}})
@@ -79,15 +112,15 @@ func Blocks(text string, kind Kind) (all []Block) {
 		run := &all[len(all)-1].Runs[0]
 		run.Spans = append(run.Spans, span)
 	}
-	if strings.ContainsFunc(text, isRightToLeft) {
-		setDirections(all, kind)
+	if hasList || strings.ContainsFunc(text, isRightToLeft) {
+		splitRuns(all, kind)
 	}
 	return all
 }
 
-// setDirections splits the blocks into lines, and gives each line its direction. A line without letters keeps the
+// splitRuns splits the blocks into lines, and gives each line its direction and bullet. A line without letters keeps the
 // direction of the line above.
-func setDirections(blocks []Block, kind Kind) {
+func splitRuns(blocks []Block, kind Kind) {
 	dir, hasAuthor := "ltr", kind == Action
 	for i, block := range blocks {
 		if block.Code {
@@ -100,10 +133,11 @@ func setDirections(blocks []Block, kind Kind) {
 			} else if ok {
 				dir = "ltr"
 			}
-			if dir == "rtl" {
-				spans = splitNames(spans)
+			run := Run{Dir: dir, Spans: spans}
+			if spans[0].Look&Bullet != 0 {
+				run.Bullet, run.Spans = spans[0].Text, spans[1:]
 			}
-			blocks[i].Runs = append(blocks[i].Runs, Run{dir, spans})
+			blocks[i].Runs = append(blocks[i].Runs, run)
 			hasAuthor = false
 		}
 	}
@@ -123,18 +157,15 @@ func splitLines(spans []Span) (lines [][]Span) {
 	return lines
 }
 
-var (
-	atName = regexp.MustCompile(`\B@[A-Za-z0-9][A-Za-z0-9-]*`)
-	// addressee matches a name at the start of a line in the form that tab completion inserts.
-	addressee = regexp.MustCompile(`^[a-z0-9-]+: `)
-)
+// addressee matches a name at the start of a line in the form that tab completion inserts.
+var addressee = regexp.MustCompile(`^[a-z0-9-]+: `)
 
-// firstLetter returns the letter that determines a line's direction. It skips usernames, URLs and code, which are Latin
+// firstLetter returns the letter that determines a line's direction. It skips names, URLs and code, which are Latin
 // in every language.
 func firstLetter(spans []Span, hasAuthor bool) (letter rune, ok bool) {
 	var b strings.Builder
 	for _, span := range spans {
-		if span.Look&(Code|Link) == 0 {
+		if span.Look&(Code|Link) == 0 && !span.IsReference() {
 			b.WriteString(span.Text)
 		}
 	}
@@ -142,7 +173,6 @@ func firstLetter(spans []Span, hasAuthor bool) (letter rune, ok bool) {
 	if hasAuthor {
 		_, text, _ = strings.Cut(text, " ")
 	}
-	text = atName.ReplaceAllString(text, "")
 	if strings.ContainsFunc(text, isRightToLeft) {
 		text = addressee.ReplaceAllString(text, "")
 	}
@@ -151,24 +181,6 @@ func firstLetter(spans []Span, hasAuthor bool) (letter rune, ok bool) {
 		return runes[i], true
 	}
 	return 0, false
-}
-
-// splitNames gives each @name a span of its own.
-func splitNames(spans []Span) (all []Span) {
-	for _, span := range spans {
-		if span.Look&(Code|Link) != 0 {
-			all = append(all, span)
-			continue
-		}
-		done := 0
-		for _, m := range atName.FindAllStringIndex(span.Text, -1) {
-			all = append(all, Span{Text: span.Text[done:m[0]], Look: span.Look})
-			all = append(all, Span{Text: span.Text[m[0]:m[1]], Look: span.Look, Name: true})
-			done = m[1]
-		}
-		all = append(all, Span{Text: span.Text[done:], Look: span.Look})
-	}
-	return slices.DeleteFunc(all, func(span Span) bool { return span.Text == "" })
 }
 
 // isRightToLeft reports whether r is a letter of a script that is written from right to left.

@@ -12,10 +12,11 @@ import (
 // wheelRows is how many rows one notch of the wheel scrolls.
 const wheelRows = 3
 
-// handleMouse handles the wheel and clicks on rooms, palette entries, messages and the status line.
+// handleMouse handles the wheel and clicks on rooms, palette entries, messages, names and the status line.
 func (a *app) handleMouse(e *tcell.EventMouse) {
 	x, y := e.Position()
 	w, rooms := a.canvas.Width, a.drawn.roomRows
+	named := a.drawn.text.ReferenceAt(x, y)
 	switch b := e.Buttons(); {
 	case a.st.Page != state.PageChat:
 	case b&tcell.WheelUp != 0:
@@ -33,6 +34,10 @@ func (a *app) handleMouse(e *tcell.EventMouse) {
 		a.handleStatusLineClick(x)
 	case b&tcell.Button1 != 0 && x < a.drawn.columns.Rooms && y < len(rooms) && rooms[y] != "":
 		a.chat.Open(rooms[y])
+	case b&tcell.Button1 != 0 && named.Room != "":
+		a.chat.Open(a.st.ResolveRoom(named.Room))
+	case b&tcell.Button1 != 0 && named.User != "" && named.User != "here":
+		a.chat.Run("/whois "+named.User, a)
 	case b&tcell.Button1 != 0 && x >= a.drawn.columns.Rooms && x < w-a.drawn.columns.Side && y < len(a.drawn.seqByRow):
 		a.chat.Selection().Select(a.drawn.seqByRow[y])
 		if _, ok := a.st.SelectedMessage(); !ok {

@@ -111,3 +111,18 @@ func TestCopyModeReleasesTheMouse(t *testing.T) {
 		}
 	}
 }
+
+func TestClickOnRoomNameOpensTheRoom(t *testing.T) {
+	a, s := newTestApp(t, 80, 24, chatState().Take("go").Tell("general", "see #go for more"))
+	defer s.Fini()
+	a.draw()
+	for y, row := range strings.Split(dump(s), "\n") {
+		if before, _, found := strings.Cut(row, "#go for"); found {
+			a.clicked(len([]rune(before))+1, y, tcell.Button1)
+			break
+		}
+	}
+	if a.st.Active != "go" {
+		t.Errorf("a click led to #%s:\n%s", a.st.Active, dump(s))
+	}
+}

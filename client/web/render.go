@@ -87,6 +87,7 @@ func (f *frame) setOpened(id string, room roomLink) {
 func parseTemplates() (*template.Template, error) {
 	return template.New("").Funcs(template.FuncMap{
 		"hue": hue, "emoji": emojiPresentation, "qrPath": qrPath, "join": strings.Join,
+		"literal": func(text string) []markup.Block { return markup.Blocks(text, markup.Literal) },
 	}).ParseFS(embedded, "templates/*.html")
 }
 

@@ -35,7 +35,7 @@ func Find(text string) (found [][]int) {
 			return found
 		}
 		start, rest := at+m[0], at+m[1]
-		size := length(text[rest:])
+		size := Length(text[rest:])
 		at = rest + size
 		if size > 1 {
 			found = append(found, []int{start, at})
@@ -43,9 +43,9 @@ func Find(text string) (found [][]int) {
 	}
 }
 
-// length returns how much of the text after a scheme belongs to the URL. A trailing closing bracket belongs to a URL
+// Length returns how much of the text after a scheme belongs to the URL. A trailing closing bracket belongs to a URL
 // that contains the matching opening bracket.
-func length(text string) int {
+func Length(text string) int {
 	end := strings.IndexFunc(text, func(r rune) bool { return r <= ' ' || strings.ContainsRune(`<>"`, r) || IsSeparator(r) })
 	if end < 0 {
 		end = len(text)

@@ -100,7 +100,7 @@ document.addEventListener('click', e => {
 	const link = closest(e.target, '.text a[target]')
 	// A permalink to this server opens in this page.
 	if (link?.getAttribute('href')?.startsWith(new URL('#', location.href).href)) link.removeAttribute('target')
-	const control = closest(e.target, '[data-room], [data-do], [data-panel], button[data-run]')
+	const control = closest(e.target, '[data-room], [data-do], [data-panel], :is(a, button)[data-run]')
 	if (!control || control.matches('a') && (e.ctrlKey || e.metaKey || e.shiftKey)) return // Those open another tab.
 	e.preventDefault()
 	activate(control)

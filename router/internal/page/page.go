@@ -154,6 +154,9 @@ func (p *Page) Write(to io.Writer) error {
 	return room.Execute(to, p)
 }
 
+// TopicBlocks returns the topic with its links.
+func (p *Page) TopicBlocks() []markup.Block { return markup.Blocks(p.Topic, markup.Literal) }
+
 // Title returns the page's HTML title.
 func (p *Page) Title() string {
 	if p.Day.IsZero() {

@@ -21,3 +21,44 @@ func TestStyledRendersMarkdown(t *testing.T) {
 		t.Errorf("the text is %q", text)
 	}
 }
+
+func textOf(cells []Cell) (text string) {
+	for _, cell := range cells {
+		text += cell.Text
+	}
+	return text
+}
+
+func TestListItemsWrapBelowTheirText(t *testing.T) {
+	got := ""
+	for _, row := range WrapCells((Theme{}).Styled("to do\n- one two three\n\n10. four five\nsix seven eight", tcell.StyleDefault, 1, ""), 10) {
+		got += textOf(row) + "|"
+	}
+	if want := "to do|- one two|  three||10. four|    five|six seven|eight|"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestLinksKeepTheirWholeURL(t *testing.T) {
+	cells := (Theme{}).Styled("[plan](https://e.org/a)", tcell.StyleDefault, 1, "")
+	if got := textOf(cells); got != "plan (https://e.org/a)" {
+		t.Errorf("the text is %q", got)
+	}
+	if style := *cells[0].Style; style != *cells[6].Style || style == tcell.StyleDefault {
+		t.Error("the label does not have the hyperlink of its URL")
+	}
+	if got := textOf(ShortenCells(cells, 9)); got != "plan (ht…" {
+		t.Errorf("shortened to %q", got)
+	}
+}
+
+func TestReferenceAt(t *testing.T) {
+	cells, got := (Theme{}).Styled("日 *#go* `@a` @b", tcell.StyleDefault, 1, ""), ""
+	for column := -1; column < 13; column++ {
+		r := ReferenceAt(cells, column)
+		got += r.Room + r.User + ","
+	}
+	if want := ",,,,go,go,go,,,,,b,b,,"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

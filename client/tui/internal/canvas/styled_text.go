@@ -30,11 +30,17 @@ func (t Theme) cells(text string, marked markup.Text, base tcell.Style, id uint6
 	for i, look := range marked.Looks {
 		styles[i] = t.styleOf(look, base)
 	}
-	for i, m := range marked.Links {
-		url := text[m[0]:m[1]]
+	// A link with a label shows its whole URL too, because not every terminal supports hyperlinks.
+	text = marked.Displayed(text)
+	for i, link := range marked.Links {
 		h := fnv.New64a()
-		h.Write([]byte(url + strconv.FormatUint(id, 10) + strconv.Itoa(i)))
-		paint(styles[m[0]:m[1]], styles[m[0]].Underline(true).Url(url).UrlId(strconv.FormatUint(h.Sum64(), 36)))
+		h.Write([]byte(link.URL + strconv.FormatUint(id, 10) + strconv.Itoa(i)))
+		linkID := strconv.FormatUint(h.Sum64(), 36)
+		for at := link.Label; at < link.To; at++ {
+			if marked.Looks[at]&markup.Link != 0 {
+				styles[at] = styles[at].Underline(true).Url(link.URL).UrlId(linkID)
+			}
+		}
 	}
 	if search != "" {
 		highlight(text, search, styles)
@@ -46,7 +52,7 @@ func (t Theme) cells(text string, marked markup.Text, base tcell.Style, id uint6
 			cells = append(cells, PlainCells(quoteBar, t.Dim)...)
 		}
 		if !marked.Drop[at] {
-			cells = append(cells, Cell{cluster, columns, &styles[at], marked.Block[at]})
+			cells = append(cells, Cell{cluster, columns, &styles[at], marked.Block[at], marked.Looks[at]})
 		}
 		at += len(cluster)
 	}
@@ -112,9 +118,42 @@ func highlight(text, search string, styles []tcell.Style) {
 	}
 }
 
-// paint sets every element of styles to one style.
-func paint(styles []tcell.Style, with tcell.Style) {
-	for i := range styles {
-		styles[i] = with
+// ShortenCells cuts cells to at most width columns, and marks the cut with an ellipsis. A link that is cut keeps its
+// whole URL.
+func ShortenCells(cells []Cell, width int) []Cell {
+	used := CellsWidth(cells)
+	if used <= width {
+		return cells
 	}
+	for len(cells) > 0 && used >= width {
+		last := cells[len(cells)-1]
+		cells, used = cells[:len(cells)-1], used-last.Width
+		if used < width {
+			return append(cells, Cell{Text: "…", Width: 1, Style: last.Style})
+		}
+	}
+	return nil
+}
+
+// ReferenceAt returns the #room or @name at a column of a row.
+func ReferenceAt(row []Cell, column int) (r markup.Reference) {
+	var text strings.Builder
+	offset := -1
+	for _, c := range row {
+		if column >= 0 && column < c.Width {
+			offset = text.Len()
+		}
+		column -= c.Width
+		if c.look&(markup.Code|markup.Link) != 0 {
+			text.WriteByte(' ')
+		} else {
+			text.WriteString(c.Text)
+		}
+	}
+	markup.FindReferences(text.String(), func(from, to int, found markup.Reference) {
+		if from <= offset && offset < to {
+			r = found
+		}
+	})
+	return r
 }

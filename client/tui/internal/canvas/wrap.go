@@ -1,10 +1,13 @@
 package canvas
 
 import (
+	"math"
 	"slices"
 	"strings"
 
 	"github.com/gdamore/tcell/v2"
+
+	"positivity-exchange/client/markup"
 )
 
 // Cell is one grapheme cluster as it is drawn.
@@ -13,6 +16,7 @@ type Cell struct {
 	Width int          // width in screen columns
 	Style *tcell.Style // colours and hyperlink; shared by many cells
 	code  bool         // part of a fenced code block
+	look  markup.Look
 }
 
 // codeBar precedes each row of a fenced code block.
@@ -37,7 +41,7 @@ func WrapCells(cells []Cell, width int) (rows [][]Cell) {
 		if len(part) > 0 && part[0].code {
 			rows = append(rows, codeRows(part, width)...)
 		} else {
-			rows = append(rows, wrapWords(part, width)...)
+			rows = append(rows, wrapLines(part, width)...)
 		}
 	}
 	return rows
@@ -64,7 +68,33 @@ func codeRows(cells []Cell, width int) (rows [][]Cell) {
 	return append(rows, row)
 }
 
-// wrapWords wraps text outside code blocks.
+// wrapLines wraps text outside code blocks. The further rows of a list item start below its text.
+func wrapLines(cells []Cell, width int) (rows [][]Cell) {
+	isBullet := func(c Cell) bool { return c.look&markup.Bullet != 0 }
+	if !slices.ContainsFunc(cells, isBullet) {
+		return wrapWords(cells, width)
+	}
+	for _, line := range wrapWords(cells, math.MaxInt) {
+		start := 0 // of the item's text
+		for i, c := range line {
+			if isBullet(c) {
+				start = i + 1
+			}
+		}
+		lead, indent := line[:start], CellsWidth(line[:start])
+		if start == 0 || indent > width/2 {
+			rows = append(rows, wrapWords(line, width)...)
+			continue
+		}
+		for _, row := range wrapWords(line[start:], width-indent) {
+			rows = append(rows, slices.Concat(lead, row))
+			lead = PlainCells(strings.Repeat(" ", indent), *line[0].Style)
+		}
+	}
+	return rows
+}
+
+// wrapWords wraps text without indentation.
 func wrapWords(cells []Cell, width int) (rows [][]Cell) {
 	begin, word, used := 0, 0, 0 // start of the row, start of its last word, and its width so far
 	for i := range cells {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"positivity-exchange/client/markup"
 	"positivity-exchange/client/state"
 	"positivity-exchange/client/tui/internal/canvas"
 )
@@ -15,6 +16,21 @@ type Visible struct {
 	HasSpace bool     // the loaded messages do not fill the screen, so its top rows are empty
 	Records  []uint64 // sequence numbers of the records that start on the screen
 	ByRow    []uint64 // for each screen row, the sequence number of the message that a click selects
+	Text     ScreenText
+}
+
+// ScreenText is the text of the messages on the screen.
+type ScreenText struct {
+	left int             // the column at which the rows start
+	rows [][]canvas.Cell // by screen row
+}
+
+// ReferenceAt returns the #room or @name at a position on the screen.
+func (t ScreenText) ReferenceAt(x, y int) markup.Reference {
+	if y < 0 || y >= len(t.rows) {
+		return markup.Reference{}
+	}
+	return canvas.ReferenceAt(t.rows[y], x-t.left)
 }
 
 // SeqRange is an inclusive range of sequence numbers. The zero value is empty.
@@ -44,9 +60,10 @@ func (f *Frame) drawRows(r *state.Room, rows []Row, c Columns, v *Visible) {
 		}
 	}
 	shown := f.nameStylesOf(r.Name).shortenNames(names, c.Names)
+	v.Text = ScreenText{c.textBegin(), make([][]canvas.Cell, len(v.ByRow))}
 	for i, one := range rows {
 		y := len(v.ByRow) - len(rows) + i
-		v.ByRow[y] = one.record
+		v.ByRow[y], v.Text.rows[y] = one.record, one.Cells
 		f.drawRow(one, shown[one.name], c, y)
 	}
 }

@@ -43,6 +43,6 @@ func (f *Frame) DrawHeader(r *state.Room, w int) {
 		end -= width + 3
 	}
 	x := f.Canvas.Put(1, 0, end-1, f.Theme.Bold, canvas.Shorten(title, end-1)) + 2
-	f.Canvas.Put(x, 0, end-x, f.Theme.Dim, canvas.Shorten(subtitle, end-x))
+	f.Canvas.PutCells(x, 0, end-x, canvas.ShortenCells(f.Theme.Literal(subtitle, f.Theme.Dim, 0, ""), end-x))
 	f.Canvas.Put(w-len(counts), 0, len(counts), f.Theme.Plain, counts)
 }
