@@ -18,7 +18,9 @@ var (
 
 // ForBrowser rewrites a notice for a user who has no terminal. It replaces server addresses, and omits the advice that
 // needs a command line. Notices come from servers of any version, which do not know what client shows them.
-func ForBrowser(notice string) string {
+func ForBrowser(notice string) string { return WithButtons(withoutCommandLines(notice)) }
+
+func withoutCommandLines(notice string) string {
 	if !strings.ContainsAny(notice, ":;(") {
 		return notice
 	}

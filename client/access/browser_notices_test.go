@@ -14,7 +14,7 @@ func TestForBrowserOmitsAddressesAndCommandLines(t *testing.T) {
 
 		"#go has no owner yet; an operator can make you the owner with px room go owner ada": "#go has no owner yet; ask an operator",
 		"no push to a.example; an operator can allow it with --push-host a.example":          "no push to a.example; ask an operator",
-		"the user must register first: with /claim or px user register bob":                  "the user must register first: with /claim",
+		"the user must register first: with /claim or px user register bob":                  "the user must register first: under “Account and devices”",
 
 		"file uploads are off; an operator can enable them with --file-space (px help files)": "file uploads are off; ask an operator",
 		"an invitation is required (px help moderation)":                                      "an invitation is required",
@@ -22,6 +22,12 @@ func TestForBrowserOmitsAddressesAndCommandLines(t *testing.T) {
 		"muted until 14:30 (px reconnects automatically)": "muted until 14:30 (px reconnects automatically)",
 		"not a topic: https://ntfy.example:8443/abc":      "not a topic: https://ntfy.example:8443/abc",
 		"": "",
+
+		"room #go does not exist; /create go creates it": "room #go does not exist",
+		"ignoring eve; /unignore eve undoes this":        "ignoring eve; you can undo this in Settings",
+		"you have left #go: use /join go first":          "you have left #go: reopen it with “Go to…” first",
+		"2 failed: /retry or /discard":                   "2 failed",
+		"usage: /unpin #NUMBER; /pins lists the numbers": "usage: /unpin #NUMBER; /pins lists the numbers",
 	} {
 		if got := ForBrowser(notice); got != want {
 			t.Errorf("ForBrowser(%q)\n got %q\nwant %q", notice, got, want)

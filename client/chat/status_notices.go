@@ -44,6 +44,9 @@ func (c *core) printIn(room, text string) {
 		c.Say("%s", text)
 		return
 	}
+	if c.opts.Browser {
+		text = access.WithButtons(text)
+	}
 	*c.st = c.st.Tell(room, text)
 	c.ViewChanged()
 }

@@ -1,7 +1,6 @@
 package command
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -49,52 +48,86 @@ func runUnpin(p Program, line syntax.Parsed) bool {
 	return true
 }
 
-// runPins implements /pins. It fetches each pinned message, so that it prints only current text.
+// PinnedMessages returns the sequence numbers of a room's pinned messages, oldest first.
+func PinnedMessages(ctx context.Context, s *client.Session, room string) (seqs []uint64, err error) {
+	facts, err := s.Facts(ctx, room)
+	for _, fact := range facts {
+		if seq := fact.PinnedMessage(); seq != 0 {
+			seqs = append(seqs, seq)
+		}
+	}
+	slices.Sort(seqs)
+	return seqs, err
+}
+
+// Pin is a pinned message.
+type Pin struct {
+	Seq  uint64
+	page []comms.Record // the history page that starts at Seq
+}
+
+// FetchPins fetches each pinned message of a room, oldest first.
+func FetchPins(ctx context.Context, s *client.Session, room string) (pins []Pin, err error) {
+	seqs, err := PinnedMessages(ctx, s, room)
+	if err != nil {
+		return nil, err
+	}
+	for _, seq := range seqs {
+		page, err := s.History(ctx, comms.History{Room: room, From: seq, Limit: 1})
+		if refused, ok := errors.AsType[*client.RefusedError](err); err != nil && (!ok || refused.Code != comms.CodeBadRange) {
+			return nil, err
+		}
+		pins = append(pins, Pin{seq, page.Records})
+	}
+	return pins, nil
+}
+
+// Message returns the current version of the message, or the text to show in its place. atRequest is the state in
+// which the pins of the active room were requested.
+func (p Pin) Message(atRequest, now state.State) (l state.Line, missing string) {
+	records := now.UpToDate(atRequest, atRequest.Active, p.page)
+	if len(records) == 0 || records[0].Seq != p.Seq {
+		return l, "(expired)"
+	}
+	l = state.Line{Record: records[0]}
+	switch {
+	case l.Fields.Change() == comms.ChangeDeleted:
+		return l, comms.DeletedWords
+	case now.Personal.Ignores(l.User):
+		return l, "(from an ignored user)"
+	}
+	return l, ""
+}
+
+// runPins implements /pins.
 func runPins(p Program, _ syntax.Parsed) {
 	st := p.State()
 	p.Query(QueryOptions{}, func(ctx context.Context, s *client.Session) (Lines, error) {
-		facts, err := s.Facts(ctx, st.Active)
+		pins, err := FetchPins(ctx, s, st.Active)
 		if err != nil {
 			return nil, err
 		}
-		facts = slices.DeleteFunc(facts, func(f comms.Fact) bool { return f.PinnedMessage() == 0 })
-		if len(facts) == 0 {
+		if len(pins) == 0 {
 			return oneLine("no messages are pinned in this room; /pin #NUMBER pins one"), nil
 		}
-		slices.SortFunc(facts, func(a, b comms.Fact) int { return cmp.Compare(a.PinnedMessage(), b.PinnedMessage()) })
-		pages := make([][]comms.Record, len(facts))
-		for i, fact := range facts {
-			page, err := s.History(ctx, comms.History{Room: st.Active, From: fact.PinnedMessage(), Limit: 1})
-			if refused, ok := errors.AsType[*client.RefusedError](err); err != nil && (!ok || refused.Code != comms.CodeBadRange) {
-				return nil, err
-			}
-			pages[i] = page.Records
-		}
 		return func(now state.State) (lines []string) {
-			for i, fact := range facts {
-				seq := fact.PinnedMessage()
-				lines = append(lines, state.PinnedPrefix(seq)+describePinned(st, seq, now.UpToDate(st, st.Active, pages[i])))
+			for _, pin := range pins {
+				lines = append(lines, state.PinnedPrefix(pin.Seq)+describePinned(pin, st, now))
 			}
 			return append(lines, "/goto NUMBER shows a message, and /unpin NUMBER unpins it")
 		}, nil
 	})
 }
 
-// describePinned returns the author and the start of message seq. records is the history page that starts there.
-func describePinned(st state.State, seq uint64, records []comms.Record) string {
-	if len(records) == 0 || records[0].Seq != seq {
-		return "(expired)"
-	}
-	l := state.Line{Record: records[0]}
-	switch {
-	case l.Fields.Change() == comms.ChangeDeleted:
-		return comms.DeletedWords
-	case st.Personal.Ignores(l.User):
-		return "(from an ignored user)"
+// describePinned returns the author and the start of a pinned message.
+func describePinned(pin Pin, atRequest, now state.State) string {
+	l, missing := pin.Message(atRequest, now)
+	if missing != "" {
+		return missing
 	}
 	text := []rune(strings.Join(strings.Fields(l.Text()), " "))
 	if len(text) > pinExcerptLength {
 		text = append(text[:pinExcerptLength], '…')
 	}
-	return st.Author(l) + ": " + string(text)
+	return now.Author(l) + ": " + string(text)
 }

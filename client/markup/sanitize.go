@@ -15,6 +15,9 @@ const tabWidth = 4
 // invisible and bidirectional formatting characters, and excess combining marks.
 func Clean(s string) string { return clean(s, strings.Repeat(" ", tabWidth)) }
 
+// CleanKeepingTabs is like Clean for text that users may copy.
+func CleanKeepingTabs(s string) string { return clean(s, "\t") }
+
 // clean is like Clean, and replaces each tab with the given text.
 func clean(s, tab string) string {
 	if !strings.ContainsFunc(s, needsCheck) {

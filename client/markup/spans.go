@@ -94,7 +94,7 @@ func (r Run) Depth() int {
 
 // Blocks sanitizes and parses a text for display in a browser. Unlike Clean, it keeps tabs, so that they are copied.
 func Blocks(text string, kind Kind) (all []Block) {
-	text = clean(text, "\t")
+	text = CleanKeepingTabs(text)
 	parse := Parse
 	if kind == Literal {
 		parse = ParseLiteral

@@ -154,6 +154,9 @@ func (c Config) IsQuiet(at time.Time) bool {
 	return minute >= from || minute < to // The quiet hours span midnight.
 }
 
+// Sets reports whether a top-level setting is given, as opposed to having its default.
+func (c Config) Sets(name string) bool { return c.file.text != "" && c.file.where(name) != c.file.path }
+
 // Where returns the file and line of a setting, for error messages. The arguments are its table names followed by its
 // key.
 func (c Config) Where(setting ...string) string { return c.file.where(setting...) }

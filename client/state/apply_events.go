@@ -132,6 +132,10 @@ func (s State) applyMessage(e client.Message) State {
 		if e.Kind == comms.KindTopic && e.Seq > r.Described {
 			r.Topic = Topic{e.Content, e.Seq}
 		}
+		fact, _ := e.Fields.Fact()
+		if fact.PinnedMessage() != 0 {
+			r.LastPin = e.Seq
+		}
 		if r.Has(e.Seq) {
 			return // Already loaded from a history page.
 		}
@@ -144,7 +148,7 @@ func (s State) applyMessage(e client.Message) State {
 		r.trackUserNewest(l)
 		r.add(l, keep)
 		r.countNew(e.Record, s)
-		switch fact, _ := e.Fields.Fact(); fact.Key {
+		switch fact.Key {
 		case comms.FactRole + s.User:
 			r.Role = Role{fact.Value, true}
 		case comms.FactKeeps:

@@ -79,6 +79,10 @@ func (s *session) act(a action) (changed bool) {
 		s.subscribe(a)
 	case "passkey":
 		s.savePasskey(a)
+	case "add-webhook", "revoke-webhook":
+		if s.panel.Name == "webhooks" {
+			s.loadWebhooks(a)
+		}
 	case "revoke":
 		s.revokeDevice(a.Text)
 	}
@@ -87,6 +91,9 @@ func (s *session) act(a action) (changed bool) {
 
 // send posts a message or runs a command.
 func (s *session) send(a action) {
+	if s.showDialogFor(a) {
+		return
+	}
 	if a.Opens {
 		s.opening[a.ID] = true
 	}
@@ -141,7 +148,7 @@ func (v views) List(prefix string) {
 }
 
 func (v views) Copy(string) bool {
-	v.chat.Say("In a browser, select the text to copy it.")
+	v.chat.Say("In a browser, choose “Copy text” in a message's menu.")
 	return false
 }
 

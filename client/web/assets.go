@@ -58,6 +58,10 @@ func loadAssets() (assets, error) {
 		}
 		return err
 	})
+	if err == nil {
+		contents["static/emoji.json"], err = emojiList()
+		hash.Write(contents["static/emoji.json"])
+	}
 	a := assets{build: fmt.Sprintf("%.8x", hash.Sum(nil)), files: map[string]asset{}}
 	var preloads strings.Builder
 	for _, name := range initialModules(contents) {

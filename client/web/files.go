@@ -77,15 +77,21 @@ func (u *uploadCounter) end(user string) {
 // attachment is the file in a row.
 type attachment struct {
 	Name, Size, URL string
-	Picture         bool // the name suggests a picture; the content decides whether it is served as one
+	Preview         string // URL of what the conversation shows of a picture
+	Picture         bool   // the name suggests a picture; the content decides whether it is served as one
 }
 
 func newAttachment(room, user string, seq uint64, file comms.File) *attachment {
-	return &attachment{
+	a := &attachment{
 		Name: file.Name, Size: comms.FormatSize(file.Size),
 		URL:     fmt.Sprintf("files/%s/%d?user=%s", url.PathEscape(room), seq, url.QueryEscape(user)),
 		Picture: slices.Contains([]string{".png", ".jpg", ".jpeg", ".gif", ".webp"}, strings.ToLower(path.Ext(file.Name))),
 	}
+	a.Preview = a.URL
+	if file.Size > previewAbove {
+		a.Preview += "&preview"
+	}
+	return a
 }
 
 // clustersOf returns the cluster sessions of the pages that the request's browser has open.
@@ -193,6 +199,10 @@ func (h *Handler) serveDownload(w http.ResponseWriter, r *http.Request) {
 				return
 			}
 		}
+	}
+	if r.URL.Query().Has("preview") {
+		h.servePreview(w, r, cluster, room, seq)
+		return
 	}
 	out := &fileResponse{w: w}
 	_, err = cluster.Download(r.Context(), room, seq, out, func(file comms.File, _ int64) { out.file = file })

@@ -66,6 +66,7 @@ type Handler struct {
 	uploads   uploadCounter
 	logins    loginTurns
 	pushOffer pushOffer
+	previews  *previewCache
 	routes    http.Handler
 
 	ctx  context.Context // cancelled by Close
@@ -83,6 +84,7 @@ type sessionKey struct{ browser, page string }
 func NewHandler(opts Options) (h *Handler, err error) {
 	h = &Handler{opts: opts, seed: maphash.MakeSeed(), logins: make(loginTurns, concurrentLogins), sessions: map[sessionKey]*session{}}
 	h.pushOffer.turn = make(chan struct{}, 1)
+	h.previews = newPreviewCache()
 	if h.assets, err = loadAssets(); err != nil {
 		return nil, err
 	}

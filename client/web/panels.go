@@ -35,6 +35,7 @@ type panel struct {
 	admin      *adminDialog     // nil in other dialogs
 	recoveries []comms.Recovery // of the user's account, by operators
 	err        string           // why a request failed
+	pins       *fetchedPins     // nil until loaded
 }
 
 // showPanel opens a dialog as the result of a command.
@@ -61,10 +62,13 @@ func (s *session) setPanel(p panelState) {
 	s.panel, s.sent.panel = panel{panelState: p}, "" // the page empties the dialog
 	s.chat.ForgetPeople()
 	switch p.Name {
-	case "rooms", "direct":
+	case "rooms", "direct", "create":
 		s.chat.RefreshRooms()
 		s.switcher.accounts = nil
-	case "room", "people", "user", "profile", "message", "add":
+	case "room", "people", "user", "profile", "message", "add", "advanced", "pins":
+		if p.Name == "pins" {
+			s.loadPins()
+		}
 		room, session := s.st.Active, s.chat.Session()
 		s.loadPanel(func(ctx context.Context) (func(), error) {
 			facts, err := session.Facts(ctx, room)
@@ -74,6 +78,8 @@ func (s *session) setPanel(p panelState) {
 	case "admin", "report":
 		s.panel.admin = &adminDialog{view: "members"}
 		s.administer(p.Text)
+	case "webhooks":
+		s.loadWebhooks(action{})
 	case "account":
 		s.loadOperatorRole()
 		s.loadDevices(nil)
@@ -141,6 +147,20 @@ func (s *session) renderPanel() (html string) {
 		}
 	case "install":
 		html = s.html("panel-install", s.device.state)
+	case "create":
+		html = s.html("panel-create", s.createPanel(s.panel.Text))
+	case "pins":
+		html = s.html("panel-pins", s.pinsPanel())
+	case "picture":
+		html = s.html("panel-picture", s.picturePanel())
+	case "emoji":
+		html = s.html("panel-emoji", nil)
+	case "settings":
+		html = s.html("panel-settings", s.settingsPanel())
+	case "advanced":
+		html = s.html("panel-advanced", s.advancedPanel())
+	case "webhooks":
+		html = s.html("panel-webhooks", s.webhooksPanel())
 	case "help":
 		html = s.html("panel-help", helpPanel(s.panel.Text))
 	}
@@ -289,6 +309,7 @@ type messagePanel struct {
 	Seq      uint64
 	Author   person
 	Text     string
+	Source   string // the whole text as it was typed
 	Sent     string
 	Editable bool
 	HasFile  bool // such a message can be deleted, but not edited
@@ -307,8 +328,9 @@ func (s *session) messagePanel() *messagePanel {
 	_, hasFile := l.Fields.File()
 	return &messagePanel{
 		Seq: l.Seq, Author: s.person(oneLine(l.User)), Text: markup.Excerpt(l.Record, excerptBytes), Editable: l.CanChange(), HasFile: hasFile,
-		Sent: s.date(time.UnixMilli(l.Time), "2 Jan") + ", " + s.clock(l.At()), Emoji: strings.Split(state.QuickEmoji+"🙏🔥🚀🤔😮😢👎👏", ""),
+		Sent: s.date(time.UnixMilli(l.Time), "2 Jan") + ", " + s.clock(l.At()), Emoji: strings.Split(commonEmoji, ""),
 		Thread: s.threadOf(l), Link: linktext.Permalink(s.opts.Web, s.st.Active, l.Seq),
+		Source: markup.CleanKeepingTabs(s.st.Current().Whole(l).Text()),
 		CanPin: s.isOwner() || comms.IsPrivate(s.st.Active), Pinned: s.setting(comms.FactPinnedMessage+strconv.FormatUint(l.Seq, 10)) != "",
 	}
 }

@@ -20,6 +20,7 @@ type action struct {
 	Page   string // identifies the page among those of its browser
 	Build  string // the build that served the page
 	Zone   string // IANA name of the browser's time zone
+	Hour12 bool   // the browser's locale has a 12-hour clock
 	Marks  string // the last frame.Marks that the browser has received for this name
 	Resume bool   // Room is where the page was, not a room that the user asks for
 
@@ -133,6 +134,7 @@ type alert struct {
 	Seq   uint64 `json:"seq"`
 	Title string `json:"title"`
 	Text  string `json:"text"`
+	Sound bool   `json:"sound"`
 }
 
 // completions are the candidates for the last Word of Text.

@@ -128,6 +128,7 @@ func (s *session) renderChat() pageState {
 		s.sent.sums = nil // The page follows the server, and drops its rows.
 	}
 	page := pageState{User: s.st.User, Hue: hue(s.st.User), Choice: s.choice, Older: true}
+	s.followPins()
 	if s.sent.window.rows != nil || s.rowsAreReady() {
 		s.followState()
 		page.Older, page.Newer = s.renderRows()
@@ -149,6 +150,7 @@ func (s *session) renderChat() pageState {
 	}
 
 	header := s.roomItem(r)
+	header.Pins = len(s.pins.seqs)
 	if header.Topic, header.Count, header.Badge, header.ForUser = oneLine(s.st.Subtitle(r)), r.Count, "", false; header != s.sent.header {
 		s.sent.header = header
 		s.next.setPart("header", s.html("header", header))
@@ -204,6 +206,7 @@ type roomItem struct {
 	Badge              string
 	ForUser            bool // ForUser: the badge counts mentions or direct messages
 	Count              int  // users who are present
+	Pins               int  // pinned messages
 }
 
 func (s *session) roomLink(room string) roomLink { return roomLink{room, s.st.Label(room)} }
@@ -225,7 +228,7 @@ func (s *session) roomItem(r *state.Room) roomItem {
 
 // clock formats the time of day as the user prefers it.
 func (s *session) clock(at time.Time) string {
-	if s.chat.Config().Clock == "12h" {
+	if s.uses12Hours() {
 		return at.In(s.chat.Location()).Format("3:04pm")
 	}
 	return at.In(s.chat.Location()).Format("15:04")

@@ -44,7 +44,7 @@ type plainRow struct {
 	Quote     quote      // zero if the row is no reply, or shares the quote of the row above
 	Folded    string     // size of the complete message, if Text is only its start
 
-	New, Continued, Reply, Literal, Action, Mention, Guest, Edited, Editable, Stored bool
+	New, Continued, Reply, Literal, Action, Mention, Guest, Edited, Editable, Stored, Pinned bool
 }
 
 // quote is the message that a row replies to.
@@ -77,7 +77,7 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 		out.Kind, out.Text = "event", oneLine(l.DisplayText())
 		return out
 	case !l.IsMessage() && len(st.Current().Parts(l)) == 0: // such as a ban, which a message must not be able to imitate
-		out.Kind, out.Text = "event", out.Author+" "+oneLine(out.Text)
+		out.Kind, out.Text = "event", out.Author+" "+describeEvent(l)
 		return out
 	}
 	if what, isAction := markup.CutAction(out.Text); isAction {
@@ -98,6 +98,9 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 		out.Thread = threadLink{original.User, original.Seq}
 	}
 	out.Continued = continuesThread && above.IsMessage() && st.Author(above) == st.Author(l) && l.At().Sub(above.At()) < groupWindow
+	if s.isPinned(l.Seq) {
+		out.Pinned, out.Continued = true, false // The mark is beside the author's name.
+	}
 	for _, one := range st.Reactions(l) {
 		out.Reactions = append(out.Reactions, reaction{one, st.HasReacted(l, one.Emoji)})
 	}

@@ -59,6 +59,7 @@ type session struct {
 	viewport   viewport
 	panel      panel
 	switcher   switcher
+	pins       pins
 	choice     int             // see pageState.Choice
 	opening    map[string]bool // IDs of the commands whose room the page waits for
 	signIn     signIn
@@ -69,6 +70,8 @@ type session struct {
 	firstRunDone bool      // the user has left that page
 	device       ownDevice
 
+	localeHas12Hours bool // see action.Hour12
+
 	// When the state last changed, when it was last rendered, and when that last changed the page.
 	changedAt, renderedAt, framedAt time.Time
 }
@@ -76,6 +79,7 @@ type session struct {
 func newSession(h *Handler, browser Browser, origin string, hello action) *session {
 	s := &session{handler: h, key: browser.Key, received: make(chan received), opening: map[string]bool{}}
 	s.device = ownDevice{name: browser.Device, origin: origin}
+	s.localeHas12Hours = hello.Hour12
 	s.ctx, s.stop = context.WithCancel(h.ctx)
 	s.opts = chat.Options{
 		Routers: h.opts.Routers, Remote: true, Browser: true, ShowConnectPage: true, Config: profile.Defaults(), TZ: hello.Zone,
@@ -287,7 +291,8 @@ func (s *session) takeEvents() {
 	}
 	s.takeAlerts()
 	if a := s.alert; a.Show {
-		s.next.Alert, s.alert = &alert{s.roomLink(a.Room), a.Seq, oneLine(a.Title), a.Body()}, chat.Alert{}
+		sound := a.Ring && s.chat.Config().Bell
+		s.next.Alert, s.alert = &alert{s.roomLink(a.Room), a.Seq, oneLine(a.Title), a.Body(), sound}, chat.Alert{}
 	}
 	s.next.Notice, s.next.Blur = notice(s.st.Notice), s.chat.InputIsStale()
 	s.chat.ResumeInput() // also clears the notice

@@ -34,7 +34,7 @@ type switcherPanel struct {
 	Query     string
 	OnlyUsers bool
 	Rooms     []roomItem // best first
-	NewRoom   string     // the query, if a room of that name could be created
+	NewRoom   string     // the query as a room name, if such a room could be created
 	Pending   bool       // the list may still change
 	err       error      // why it is unknown whether the query names an account
 }
@@ -122,8 +122,38 @@ func (s *session) switcherPanel(dialog, text string) switcherPanel {
 			addUser(user)
 		}
 	}
-	if !p.OnlyUsers && comms.CheckRoomName(p.Query) == nil && !comms.IsPrivate(p.Query) && st.Room(p.Query) == nil {
-		p.NewRoom = p.Query
+	if !p.OnlyUsers && !comms.IsPrivate(p.Query) {
+		if name := roomNameFor(p.Query); st.Room(name) != nil {
+			add(st.Room(name))
+		} else {
+			p.NewRoom = name
+		}
+	}
+	return p
+}
+
+// roomNameFor returns a valid room name for a title, such as product-launch for "Product Launch". It returns "" if the
+// title has no Latin letters or digits.
+func roomNameFor(title string) string {
+	title = displayname.Fold(title)
+	if comms.CheckRoomName(title) == nil && !comms.IsPrivate(title) {
+		return title
+	}
+	name := strings.Join(strings.FieldsFunc(title, func(r rune) bool { return (r < 'a' || r > 'z') && (r < '0' || r > '9') }), "-")
+	return strings.TrimRight(name[:min(len(name), comms.MaxRoomName)], "-")
+}
+
+// createPanel offers to create the room for a title, unless it exists.
+type createPanel struct {
+	Name     string
+	Existing *roomItem
+}
+
+func (s *session) createPanel(title string) createPanel {
+	p := createPanel{Name: roomNameFor(title)}
+	if r := s.st.Room(s.st.ResolveRoom(p.Name)); r != nil && p.Name != "" {
+		item := s.roomItem(r)
+		p.Existing = &item
 	}
 	return p
 }

@@ -41,6 +41,7 @@ type rowInputs struct {
 	line, above, quoted     comms.Record
 	profile                 people.Profile // of the author
 	isNew, newest, expanded bool
+	pinned                  bool
 	replies                 state.ReplyCount
 	registered              [3]bool // whether the authors of line, above and quoted have accounts
 	accounts                int     // size of State.Owned; 0 without reactions, or every new user would render all rows again
@@ -61,6 +62,7 @@ type windowInputs struct {
 	profiles              uint64 // people.Cache.Version
 	hasNew                bool
 	accounts, screenRows  int
+	pinChanges            int
 	holeEnd               uint64 // decides whether reply counts are exact
 	resumeRows            chat.SeqRange
 	preferences
@@ -110,7 +112,7 @@ func (s *session) renderRows() (older, newer bool) {
 	r, w := s.st.Current(), &s.sent.window
 	inputs := windowInputs{
 		view: r.View, profiles: s.st.Profiles.Version(), own: r.Own, marker: r.Marker, expanded: s.viewport.expanded, hasNew: r.New > 0,
-		accounts: len(s.st.Owned), screenRows: s.viewport.screenRows(), resumeRows: s.viewport.resumeRows,
+		accounts: len(s.st.Owned), screenRows: s.viewport.screenRows(), resumeRows: s.viewport.resumeRows, pinChanges: s.pins.changes,
 		preferences: preferences{strings.Join(s.st.Personal.Ignored(), " "), s.chat.Config().Text(), s.chat.Location()},
 	}
 	_, inputs.holeEnd, _ = r.Hole()
@@ -162,6 +164,7 @@ func (s *session) renderRow(r *state.Room, i int) {
 		line: l.Record, above: above.Record, quoted: quoted.Record, newest: l.Seq == r.Own, expanded: l.Seq == s.viewport.expanded,
 		isNew:       r.New > 0 && l.Seq > r.Marker && above.Position() <= r.Marker && (w.hasBottom || l.Seq == r.Marker+1),
 		registered:  [3]bool{owned.Has(l.User), owned.Has(above.User), owned.Has(quoted.User)},
+		pinned:      s.isPinned(l.Seq),
 		preferences: w.inputs.preferences, replies: s.st.CountReplies(r, l.Seq),
 	}
 	if l.Own {

@@ -135,7 +135,7 @@ func TestWebUserTextIsInert(t *testing.T) {
 	p.see("#rows", "last <img src=x")
 	check("messages")
 
-	p.press("ArrowUp", 0)
+	p.press("ArrowUp", withShift)
 	p.press("r", 0)
 	p.say("a reply")
 	p.see(".quote", "last <img")

@@ -17,11 +17,11 @@ func TestLongWebFormattingSearchAndReplies(t *testing.T) {
 	wynne.see("#rows blockquote i", "João")
 	wynne.see("#rows blockquote s", "passed")
 
-	wynne.press("ArrowUp", 0)
+	wynne.press("ArrowUp", withShift)
 	wynne.press("r", 0)
 	wynne.say("mine")
 	wynne.seeStored("mine")
-	wynne.press("ArrowUp", 0)
+	wynne.press("ArrowUp", withShift)
 	wynne.press("ArrowUp", 0)
 	wynne.press("Enter", 0)
 	wynne.click("dialog button", "Open thread")

@@ -80,7 +80,7 @@ func TestLongWebEverydayUseByKeyboard(t *testing.T) {
 	willow.see("#rows .text b", "this")
 
 	// Reply, with name completion.
-	willow.press("ArrowUp", 0)
+	willow.press("ArrowUp", withShift)
 	willow.press("r", 0)
 	willow.see("#context", "Replying to weston")
 	willow.typeText("yes @we")
@@ -91,18 +91,18 @@ func TestLongWebEverydayUseByKeyboard(t *testing.T) {
 	willow.see(".quote", "is this on?")
 
 	// Edit, react and delete.
-	willow.press("ArrowUp", 0)
+	willow.press("ArrowUp", withShift)
 	willow.press("e", 0)
 	willow.await("$('#input').value === 'yes @weston it iz'")
 	willow.say(" (is)")
 	willow.see("#rows article", "it iz (is) (edited)")
-	willow.press("ArrowUp", 0)
+	willow.press("ArrowUp", withShift)
 	willow.press("Enter", 0)
 	willow.see("dialog .emoji", "👍")
 	willow.press("Tab", 0)
 	willow.press("Enter", 0)
 	willow.see(".reactions [aria-pressed=true]", "1")
-	willow.press("ArrowUp", 0)
+	willow.press("ArrowUp", withShift)
 	willow.press("Delete", 0)
 	willow.see("#rows .event", "deleted")
 
@@ -110,7 +110,7 @@ func TestLongWebEverydayUseByKeyboard(t *testing.T) {
 	willow.press("Escape", 0)
 	willow.say(strings.Repeat("a line of a long log file\n", 999) + "the end")
 	willow.see(".expand", "1000 lines")
-	willow.press("ArrowUp", 0)
+	willow.press("ArrowUp", withShift)
 	willow.press("Tab", 0)
 	willow.press("Enter", 0)
 	willow.seeStored("the end")

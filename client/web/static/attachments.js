@@ -4,7 +4,7 @@
 import {$, dialog, find, input, instantiate} from './dom.js'
 import {showNotice} from './notices.js'
 import {newEntry, post, release} from './outbox.js'
-import {withoutLocation} from './photo.js'
+import {scaledDown, withoutLocation} from './photo.js'
 import {isPlaceholder, newID, state} from './state.js'
 import {upload} from './upload.js'
 
@@ -40,6 +40,9 @@ export function showAttachments() {
 	$('attachments').replaceChildren(...here().map(a => a.item))
 }
 
+/** @param {File} file */
+const tooLarge = file => `${file.name} is larger than the limit of 10 MB`
+
 /**
  * @param {Iterable<File>} files
  * @param {(name: string) => string} rename
@@ -48,7 +51,9 @@ function attachAll(files, rename = name => name) {
 	if (!state.page.user) return
 	const rejected = []
 	for (const file of files) {
-		if (file.size > maxSize) rejected.push(`${file.name} is larger than the limit of 10 MB`)
+		const isPhoto = /^image\/(jpeg|png|webp|hei[cf]|avif)$/.test(file.type)
+		if (file.size > maxSize && isPhoto) attach(file, rename(file.name).replace(/(\.\w+)?$/, '.jpg'))
+		else if (file.size > maxSize) rejected.push(tooLarge(file))
 		else if (!file.size) rejected.push(`${file.name} is empty`)
 		else attach(file, rename(file.name))
 	}
@@ -63,11 +68,14 @@ function attach(file, name) {
 	const item = $('attachments').appendChild(instantiate('attachment'))
 	const to = {room: state.room, label: state.label}
 	const thread = state.inThread ? state.thread : null
-	const attachment = {id: newID(), to, thread, content: withoutLocation(file), item, removal: new AbortController()}
+	const isLarge = file.size > maxSize
+	const content = isLarge ? scaledDown(file, maxSize) : withoutLocation(file)
+	if (isLarge) showNotice(`${tooLarge(file)}, so a smaller copy is attached.`)
+	const attachment = {id: newID(), to, thread, content, item, removal: new AbortController()}
 	attachments.push(attachment)
 	attachment.content.catch(() => {
 		remove(attachment, false)
-		showNotice(`Not attached: ${name} is a folder, or cannot be read.`)
+		showNotice(`Not attached: ${isLarge ? tooLarge(file) : name + ' is a folder, or cannot be read'}.`)
 	})
 	nameField(attachment).value = name
 	nameField(attachment).addEventListener('keydown', e => {

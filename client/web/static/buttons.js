@@ -30,12 +30,21 @@ export const actions = {
 	'close-thread': closeThread,
 	'write-here': () => writeIn(!state.inThread),
 	'show-root': () => choose(state.origin, state.thread?.seq),
-	'copy-link': ({text = ''}) => copyLink(text),
+	'copy-link': ({text = ''}) => copy(text, 'Link'),
+	copy: ({text = ''}) => copy(text, 'Text'),
 	retry: ({id = ''}) => retry(id),
 	discard: ({id = ''}) => discard(id),
 	react({seq, text}) {
 		run(`/react #${seq} ${text}`)
 		if (touch.matches) closest(document.activeElement, '*')?.blur() // hides the toolbar
+	},
+	emoji({seq}) {
+		openPanel('emoji')
+		if (!state.online) return
+		import('./emoji.js').then(picker => picker.showEmoji(seq)).catch(() => {
+			closePanel()
+			showNotice('Cannot load the emoji. Reload the page and try again.')
+		})
 	},
 	delete({seq}) {
 		if (!confirm('Delete this message for everyone?')) return
@@ -66,15 +75,27 @@ export function perform(name, subject) {
 	else send({do: name, seq: subject.seq, text: subject.text})
 }
 
-/** @param {string} link */
-async function copyLink(link) {
+/**
+ * @param {string} text
+ * @param {string} what it is, for the notice
+ */
+async function copy(text, what) {
 	closePanel()
 	try {
-		await navigator.clipboard.writeText(link)
-		showNotice('Link copied.')
-	} catch { // Pages without HTTPS have no clipboard.
-		prompt('Copy this link:', link)
+		await navigator.clipboard.writeText(text)
+	} catch { // Pages without HTTPS have only the older interface.
+		document.oncopy = e => {
+			e.preventDefault()
+			e.clipboardData?.setData('text/plain', text)
+		}
+		const copied = document.execCommand('copy')
+		document.oncopy = null
+		if (!copied) {
+			prompt('Copy this:', text)
+			return
+		}
 	}
+	showNotice(what + ' copied.')
 }
 
 /** @param {string} command */
@@ -108,7 +129,10 @@ document.addEventListener('click', e => {
 	if (e.detail > 0 && !touch.matches && !dialog.open) input.focus({preventScroll: true})
 })
 document.addEventListener('change', ({target}) => {
-	if (target instanceof HTMLSelectElement) run(`${target.dataset.run} ${target.value}`)
+	if (!(target instanceof HTMLSelectElement) || !target.dataset.run) return
+	const question = target.selectedOptions[0].dataset.confirm
+	if (!question || confirm(question)) run(`${target.dataset.run} ${target.value}`)
+	else target.selectedIndex = Math.max(0, [...target.options].findIndex(option => option.defaultSelected))
 })
 picture.addEventListener('change', async () => {
 	const [file] = picture.files ?? []

@@ -2,6 +2,7 @@
 import {perform} from './buttons.js'
 import {send} from './connection.js'
 import {$, closest, dialog, findAll, input} from './dom.js'
+import {context} from './drafts.js'
 import {choose, linkOf, roomLinks} from './navigation.js'
 import {openPanel} from './panels.js'
 import {visibleRows} from './scroll.js'
@@ -37,13 +38,23 @@ function chooseNeighbour(step, onlyUnread) {
 	if (link) choose(linkOf(link))
 }
 
+/** editLast edits the user's last message, unless the page cannot know which that is. */
+function editLast() {
+	const hasLater = $('chat').querySelector('.unsent') || state.page.newer && !state.inThread
+	const last = findAll($(state.inThread ? 'thread-rows' : 'rows'), '.editable').at(-1)
+	if (last && !hasLater && !context.reply && !context.edit) perform('edit', {seq: Number(last.parentElement?.dataset.seq)})
+}
+
 /**
  * handleMessageKey reports whether a key was meant for the messages.
  * @param {KeyboardEvent} e
  */
 function handleMessageKey(e) {
 	const message = closest(e.target, '#rows article, #thread-rows article')
-	if (e.target === input && e.key === 'ArrowUp' && !input.value) {
+	const isUp = e.target === input && e.key === 'ArrowUp' && !input.value
+	if (isUp && !e.shiftKey) {
+		editLast()
+	} else if (isUp) {
 		const rows = state.inThread ? findAll($('thread-rows'), 'div[data-seq]') : visibleRows()
 		rows.map(row => row.querySelector('article')).findLast(Boolean)?.focus()
 	} else if (message && stepOf(e)) {

@@ -1,6 +1,7 @@
-// The line above the input, and desktop notifications.
+// The line above the input, the tab's icon, the sound, and desktop notifications.
 /** @import {Alert} from '../protocol.js' */
-import {$, touch} from './dom.js'
+import {$, find, touch} from './dom.js'
+import {load, trySave} from './storage.js'
 
 let noticeTimer = 0
 
@@ -39,14 +40,15 @@ export function setNotifier(show) {
 }
 
 /**
- * notify shows a desktop notification, unless another tab shows the message to the user.
+ * notify plays the sound and shows a desktop notification, unless another tab shows the message to the user.
  * @param {Alert} alert
  * @param {(alert: Alert) => void} open is called for a click
  */
 export async function notify(alert, open) {
-	if (!canNotify('granted')) return
 	const locks = await navigator.locks?.query()
 	if (locks?.held?.some(lock => lock.name === 'px.reading.' + alert.room)) return
+	if (alert.sound) playSound()
+	if (!canNotify('granted')) return
 	if (notifier) return notifier(alert)
 	// The notifications of several tabs have the same tag, so the browser shows only one.
 	const notification = new Notification(alert.title, {body: alert.text, tag: `${alert.room} ${alert.seq}`})
@@ -55,4 +57,25 @@ export async function notify(alert, open) {
 		focus()
 		open(alert)
 	}
+}
+
+/** @param {boolean} marked whether there are unread mentions or direct messages */
+export function showIcon(marked) {
+	const link = find(document, '[rel=icon]', HTMLLinkElement)
+	const file = marked ? 'icon-mention.svg' : 'icon.svg'
+	if (link.getAttribute('href') !== file) link.setAttribute('href', file)
+}
+
+/** playSound plays two notes, at most once in two seconds for all tabs. Browsers allow that only after a click or key. */
+function playSound() {
+	if (navigator.userActivation?.hasBeenActive === false || Math.abs(Date.now() - Number(load('sounded'))) < 2000) return
+	trySave('sounded', String(Date.now()))
+	const audio = new AudioContext()
+	const tone = new OscillatorNode(audio, {frequency: 660})
+	const volume = new GainNode(audio, {gain: 0.15})
+	tone.frequency.setValueAtTime(880, 0.1)
+	volume.gain.setTargetAtTime(0, 0.12, 0.08)
+	tone.connect(volume).connect(audio.destination)
+	tone.start()
+	setTimeout(() => audio.close(), 1000)
 }

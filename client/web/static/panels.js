@@ -115,6 +115,8 @@ dialog.addEventListener('keydown', e => {
 		items.at(e.key === 'ArrowUp' ? Math.max(at, 0) - 1 : (at + 1) % items.length)?.focus()
 	} else if (e.key === 'Enter' && e.target === query) {
 		chooseFirst()
+	} else if (dialog.dataset.name === 'picture' && e.key.startsWith('Arrow') && !e.altKey) {
+		findAll(dialog, `[aria-keyshortcuts=${e.key}]`)[0]?.click()
 	} else {
 		return
 	}

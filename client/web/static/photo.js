@@ -1,6 +1,8 @@
-// Removing from a photo where it was taken. The metadata is overwritten in place, so the pixels, the orientation and
-// the colour profile stay as they are, and no offset in the file changes. Exif and XMP are found by their signatures,
-// which works for JPEG, WebP, HEIC, AVIF, JPEG XL and TIFF, and for the further pictures that phones embed in a photo.
+// Preparing a photo for its upload: scaling it down, or removing where it was taken.
+//
+// The metadata is overwritten in place, so the pixels, the orientation and the colour profile stay as they are, and no
+// offset in the file changes. Exif and XMP are found by their signatures, which works for JPEG, WebP, HEIC, AVIF, JPEG XL
+// and TIFF, and for the further pictures that phones embed in a photo.
 
 const pictureSignature = /^(\xff\xd8\xff|\x89PNG|RIFF....WEBP|....ftyp|....JXL |II\*\0|MM\0\*)/s
 /** The size of each TIFF field type, in bytes. */
@@ -105,4 +107,26 @@ function crc32(bytes) {
 		for (let bit = 0; bit < 8; bit++) crc = crc >>> 1 ^ (crc & 1 ? 0xedb88320 : 0)
 	}
 	return ~crc >>> 0
+}
+
+/**
+ * scaledDown returns an upright JPEG of at most maxSize bytes, without metadata. It rejects if the browser cannot
+ * decode the picture.
+ * @param {Blob} file
+ * @param {number} maxSize
+ * @returns {Promise<Blob>}
+ */
+export async function scaledDown(file, maxSize) {
+	const picture = await createImageBitmap(file)
+	// The canvas of an iPhone has at most 4096 × 4096 pixels.
+	for (let scale = Math.min(1, 4096 / Math.max(picture.width, picture.height)); ; scale *= 0.7) {
+		const canvas = new OffscreenCanvas(Math.ceil(picture.width * scale), Math.ceil(picture.height * scale))
+		const context = canvas.getContext('2d')
+		if (!context) throw new Error('the browser has no canvas')
+		context.fillStyle = '#fff'
+		context.fillRect(0, 0, canvas.width, canvas.height)
+		context.drawImage(picture, 0, 0, canvas.width, canvas.height)
+		const scaled = await canvas.convertToBlob({type: 'image/jpeg', quality: 0.85})
+		if (scaled.size <= maxSize) return scaled
+	}
 }

@@ -8,7 +8,7 @@ import {checkConnection, close, connect, listen, send} from './connection.js'
 import {$, parse, updateChildren} from './dom.js'
 import {deleteDraft} from './drafts.js'
 import {abandon, catchUp, choose, follow, linkInURL, linkOf, resolve, roomLinks, showRoom} from './navigation.js'
-import {notify, showNotice} from './notices.js'
+import {notify, showIcon, showNotice} from './notices.js'
 import {discard, entryOf, resend, run, settle, showOutbox, showUser, takeRunning} from './outbox.js'
 import {closePanel, restorePanel, setListed, showPanel} from './panels.js'
 import {applyRows, forgetRows, rowSums} from './rows.js'
@@ -28,6 +28,7 @@ function hello() {
 		page: pageID,
 		build: document.documentElement.dataset.build,
 		zone: Intl.DateTimeFormat().resolvedOptions().timeZone,
+		hour12: Intl.DateTimeFormat(undefined, {hour: 'numeric'}).resolvedOptions().hour12,
 		text,
 		isNew: signIn.isEntered(),
 		marks: load('marks.' + text),
@@ -105,6 +106,7 @@ function applyPage(page) {
 	state.page = page
 	state.online = !!page.user
 	document.title = page.title
+	showIcon(page.title.startsWith('(@'))
 	$('setup').hidden = !page.setup
 	if (page.setup) import('./first_run.js').then(firstRun => firstRun.show())
 	if (page.user) $('team').textContent = page.team ?? 'Positivity Exchange'

@@ -37,6 +37,7 @@ func TestImportsFollowArchitecture(t *testing.T) {
 		"github.com/BurntSushi/toml":       "client/profile",
 		"github.com/kyokomi/emoji":         "client",
 		"github.com/coder/websocket":       "client/web",
+		"golang.org/x/image":               "client/web/thumbnail",
 		"rsc.io/qr":                        "client/access",
 		"github.com/sahilm/fuzzy":          "client/command",
 		"golang.org/x/term":                "cmd",

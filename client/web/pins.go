@@ -1,0 +1,100 @@
+package web
+
+import (
+	"context"
+	"slices"
+
+	"positivity-exchange/client/command"
+	"positivity-exchange/client/markup"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// pins are the pinned messages of the active room. They are loaded when a room is opened, and when its pins change.
+type pins struct {
+	room    string
+	lastPin uint64 // state.Room.LastPin at the last request
+	seqs    []uint64
+	changes int // how often seqs has changed
+}
+
+func (s *session) isPinned(seq uint64) bool {
+	return s.pins.room == s.st.Active && slices.Contains(s.pins.seqs, seq)
+}
+
+// followPins requests the pins of the active room, unless they are current.
+func (s *session) followPins() {
+	r, cluster := s.st.Current(), s.chat.Session()
+	room, lastPin := r.Name, r.LastPin
+	if room != s.pins.room {
+		s.pins = pins{changes: s.pins.changes}
+	}
+	if cluster == nil || !r.Joined || room == s.pins.room && lastPin == s.pins.lastPin {
+		return
+	}
+	s.pins.room, s.pins.lastPin = room, lastPin
+	s.effects.Request(func(ctx context.Context) func() {
+		seqs, err := command.PinnedMessages(ctx, cluster, room)
+		return func() {
+			if err == nil && room == s.pins.room && lastPin == s.pins.lastPin && !slices.Equal(seqs, s.pins.seqs) {
+				s.pins.seqs = seqs
+				s.pins.changes++
+			}
+		}
+	})
+}
+
+// fetchedPins are the messages for the dialog "pins".
+type fetchedPins struct {
+	pins      []command.Pin
+	atRequest state.State
+}
+
+func (s *session) loadPins() {
+	st, cluster := s.st, s.chat.Session()
+	s.loadPanel(func(ctx context.Context) (func(), error) {
+		pins, err := command.FetchPins(ctx, cluster, st.Active)
+		return func() { s.panel.pins = &fetchedPins{pins, st} }, err
+	})
+}
+
+// pinsPanel lists the pinned messages, newest first.
+type pinsPanel struct {
+	Pins     []pinItem
+	CanUnpin bool
+}
+
+type pinItem struct {
+	roomLink
+	Seq                      uint64
+	User, Author, When, Text string // Author is empty if the message cannot be shown, and Text is then the reason
+}
+
+func (s *session) pinsPanel() *pinsPanel {
+	fetched := s.panel.pins
+	if fetched == nil {
+		return nil
+	}
+	p := &pinsPanel{CanUnpin: s.isOwner() || comms.IsPrivate(s.st.Active)}
+	for _, pin := range slices.Backward(fetched.pins) {
+		l, missing := pin.Message(fetched.atRequest, s.st)
+		item := pinItem{roomLink: s.roomLink(fetched.atRequest.Active), Seq: pin.Seq, Text: missing}
+		if missing == "" {
+			item.User, item.Author, item.Text = oneLine(l.User), oneLine(s.st.Author(l)), markup.Excerpt(l.Record, 2*excerptBytes)
+			item.When = s.date(l.At(), "2 Jan") + ", " + s.clock(l.At())
+		}
+		p.Pins = append(p.Pins, item)
+	}
+	return p
+}
+
+// describeEvent returns a change to the room, without the message number that a pin has in the terminal.
+func describeEvent(l state.Line) string {
+	switch fact, _ := l.Fields.Fact(); {
+	case fact.PinnedMessage() == 0:
+		return oneLine(l.Text())
+	case fact.Value == "":
+		return "unpinned a message"
+	}
+	return "pinned a message"
+}

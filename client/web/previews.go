@@ -1,0 +1,138 @@
+package web
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"net/http"
+	"strconv"
+	"sync"
+	"time"
+
+	"positivity-exchange/client"
+	"positivity-exchange/client/web/thumbnail"
+	"positivity-exchange/comms"
+)
+
+const (
+	// previewAbove is the size of the largest picture that a conversation shows as it is.
+	previewAbove = 256 << 10
+	// previewCacheBytes limits the thumbnails in memory.
+	previewCacheBytes = 16 << 20
+	// previewLifetime limits how long the thumbnail of a deleted file stays in memory. It is never served.
+	previewLifetime = 10 * time.Minute
+	// previewTimeout limits the download of an original, during which no other thumbnail is made.
+	previewTimeout = 20 * time.Second
+)
+
+var errOnlyDescription = errors.New("the file's content is not needed")
+
+// previewKey includes the message, so that a message which claims the hash of another file gets nothing from the cache.
+type previewKey struct {
+	room   string
+	seq    uint64
+	sha256 string
+}
+
+// previewCache makes thumbnails one at a time, and keeps the recent ones.
+type previewCache struct {
+	making chan struct{} // holds a value while a thumbnail is being made
+
+	mu         sync.Mutex
+	thumbnails map[previewKey][]byte // nil for a file that has none
+	bytes      int
+}
+
+func newPreviewCache() *previewCache {
+	return &previewCache{making: make(chan struct{}, 1), thumbnails: map[previewKey][]byte{}}
+}
+
+// get returns a file's thumbnail, or nil if none can be made. It calls download unless the result is cached.
+func (c *previewCache) get(ctx context.Context, key previewKey, download func() ([]byte, error)) ([]byte, error) {
+	if small, cached := c.lookUp(key); cached {
+		return small, nil
+	}
+	select {
+	case c.making <- struct{}{}:
+		defer func() { <-c.making }()
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	if small, cached := c.lookUp(key); cached {
+		return small, nil
+	}
+	content, err := download()
+	if err != nil {
+		return nil, err
+	}
+	small, err := thumbnail.Make(content)
+	if err != nil {
+		small = nil
+	}
+	c.put(key, small)
+	return small, nil
+}
+
+func (c *previewCache) lookUp(key previewKey) (small []byte, cached bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	small, cached = c.thumbnails[key]
+	return small, cached
+}
+
+// put adds a thumbnail for previewLifetime. A full cache first drops arbitrary others.
+func (c *previewCache) put(key previewKey, small []byte) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for other := range c.thumbnails {
+		if c.bytes+cap(small) > previewCacheBytes {
+			c.remove(other)
+		}
+	}
+	c.thumbnails[key] = small
+	c.bytes += cap(small)
+	time.AfterFunc(previewLifetime, func() {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.remove(key)
+	})
+}
+
+// remove requires c.mu.
+func (c *previewCache) remove(key previewKey) {
+	c.bytes -= cap(c.thumbnails[key])
+	delete(c.thumbnails, key)
+}
+
+// servePreview sends the thumbnail of a message's file. It always begins to download the file, so that the cluster
+// decides whether the user may have it.
+func (h *Handler) servePreview(w http.ResponseWriter, r *http.Request, cluster *client.Session, room string, seq uint64) {
+	file, err := cluster.Download(r.Context(), room, seq, rejectingWriter{}, nil)
+	if err != nil && !errors.Is(err, errOnlyDescription) {
+		h.failTransfer(w, err)
+		return
+	}
+	extendDeadlines(w, 3*comms.WriteTimeout) // for the thumbnails that are made first
+	small, err := h.previews.get(r.Context(), previewKey{room, seq, file.SHA256}, func() ([]byte, error) {
+		ctx, cancel := context.WithTimeout(r.Context(), previewTimeout)
+		defer cancel()
+		content := bytes.NewBuffer(make([]byte, 0, min(file.Size, comms.MaxFileSize)))
+		_, err := cluster.Download(ctx, room, seq, content, nil)
+		return content.Bytes(), err
+	})
+	switch {
+	case err != nil:
+		h.failTransfer(w, err)
+	case small == nil:
+		http.Error(w, "this file has no preview", http.StatusUnsupportedMediaType)
+	default:
+		w.Header().Set("Content-Type", "image/jpeg")
+		w.Header().Set("ETag", strconv.Quote(file.SHA256))
+		http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(small))
+	}
+}
+
+// rejectingWriter ends a download at its first bytes.
+type rejectingWriter struct{}
+
+func (rejectingWriter) Write([]byte) (int, error) { return 0, errOnlyDescription }

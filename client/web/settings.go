@@ -1,0 +1,123 @@
+package web
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"positivity-exchange/client/command/syntax"
+	"positivity-exchange/client/state"
+	"positivity-exchange/comms"
+)
+
+// settingsPanel has those of the user's settings that apply to a browser.
+type settingsPanel struct {
+	Sound, Hour12, UnreadFirst, Hidden, Guest bool
+	Highlight, Quiet, Zone                    string
+	Ignored                                   []string
+}
+
+func (s *session) settingsPanel() settingsPanel {
+	config, personal := s.chat.Config(), s.st.Personal
+	return settingsPanel{
+		Sound: config.Bell, Hour12: s.uses12Hours(), UnreadFirst: s.st.NewFirst, Guest: !s.chat.Session().Own(),
+		Highlight: strings.Join(config.Highlight, " "), Quiet: config.Quiet, Zone: personal.TimeZone(),
+		Hidden: personal.Has(comms.Fact{Key: comms.FactHidden, Value: "yes"}), Ignored: personal.Ignored(),
+	}
+}
+
+// uses12Hours follows the browser's locale until the user chooses a clock.
+func (s *session) uses12Hours() bool {
+	if config := s.chat.Config(); config.Sets("clock") {
+		return config.Clock == "12h"
+	}
+	return s.localeHas12Hours
+}
+
+// showDialogFor opens the dialog that replaces a command's output, and reports whether there is one.
+func (s *session) showDialogFor(a action) bool {
+	if !strings.HasPrefix(a.Text, "/") || a.Room != s.st.Active {
+		return false
+	}
+	line, err := syntax.Parse(a.Text)
+	name := map[string]string{"pins": "pins", "set": "settings"}[line.Command]
+	if err != nil || name == "" || line.Args != "" {
+		return false
+	}
+	s.showPanel(panelState{Name: name})
+	s.next.setOutcome(a.ID, "")
+	return true
+}
+
+// advancedPanel has the settings of the active room that are rarely changed.
+type advancedPanel struct {
+	Owner, Public, Direct, OwnersSetTopic bool
+	Retention, Page                       string
+	Positions                             []position
+}
+
+// position is a place in the room list.
+type position struct {
+	Number, Shown int // among all rooms, and in the room's section of the list
+	Current       bool
+}
+
+func (s *session) advancedPanel() advancedPanel {
+	r := s.st.Current()
+	p := advancedPanel{
+		Owner: s.isOwner(), Public: !comms.IsPrivate(r.Name), Direct: state.IsConversation(r.Name),
+		OwnersSetTopic: s.setting(comms.FactTopics) != "", Page: s.setting(comms.FactPage),
+	}
+	if r.Keeps > 0 {
+		p.Retention = comms.InWords(r.Keeps)
+	}
+	for i, other := range s.st.UserRooms() {
+		if state.IsConversation(other.Name) == p.Direct && !s.st.NewFirst {
+			p.Positions = append(p.Positions, position{i + 1, len(p.Positions) + 1, other.Name == r.Name})
+		}
+	}
+	return p
+}
+
+// webhooksPanel lists the user's webhooks.
+type webhooksPanel struct {
+	Room     string // where a new webhook would post
+	URL      string // of the webhook that was just created
+	Webhooks []webhook
+}
+
+type webhook struct {
+	Name, Room string
+	Reads      bool
+}
+
+func (s *session) webhooksPanel() webhooksPanel {
+	p := webhooksPanel{Room: s.st.Label(s.st.Active), URL: s.panel.code}
+	for _, d := range s.panel.devices {
+		p.Webhooks = append(p.Webhooks, webhook{oneLine(d.Name), s.st.Label(d.Room), d.Reads})
+	}
+	return p
+}
+
+// loadWebhooks loads the user's webhooks into the dialog, after carrying out an action that adds or revokes one.
+func (s *session) loadWebhooks(a action) {
+	cluster, room := s.chat.Session(), s.st.Active
+	s.loadPanel(func(ctx context.Context) (func(), error) {
+		var url string
+		switch a.Do {
+		case "add-webhook":
+			hook, err := cluster.NewHook(ctx, cluster.User(), room, false)
+			if err != nil {
+				return nil, err
+			}
+			url = oneLine(hook.Address)
+		case "revoke-webhook":
+			if err := cluster.RemoveDevice(ctx, a.Text); err != nil {
+				return nil, err
+			}
+		}
+		devices, err := cluster.Devices(ctx)
+		devices = slices.DeleteFunc(devices, func(d comms.Device) bool { return d.Room == "" })
+		return func() { s.panel.devices, s.panel.code, s.panel.err = devices, url, "" }, err
+	})
+}
