@@ -28,6 +28,7 @@ type webFrame struct {
 	}
 	Rows   [][4]string // element ID, ID of the row above, HTML, and checksum
 	Gone   []string
+	Parts  map[string]string
 	Scroll *struct{ Number int }
 }
 
