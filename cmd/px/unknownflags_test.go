@@ -28,6 +28,9 @@ func parseOnly(t *testing.T, line ...string) (args []string, err error) {
 }
 
 func TestEveryCommandRejectsUnknownFlagsInEveryPosition(t *testing.T) {
+	if testing.Short() {
+		t.Skip("builds the command tree over a thousand times")
+	}
 	t.Parallel()
 	freeTextFrom := map[string]int{"send": 1, "search": 1, "edit": 2, "react": 2}
 	for _, command := range newApp().Commands {

@@ -12,6 +12,7 @@ import (
 	"positivity-exchange/cmd/internal/faulttest/netns"
 	"positivity-exchange/cmd/internal/released"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/testlevel"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
@@ -21,8 +22,12 @@ func TestOnePort(t *testing.T) {
 	if brief() {
 		t.Skip("runs with PX_FAULTS=1")
 	}
-	t.Run("sqlite", func(t *testing.T) { onePort(t, 0) })
-	t.Run("nats", func(t *testing.T) { onePort(t, 3) })
+	onePort(t, 0)
+}
+
+func TestSoakOnePortOnNATS(t *testing.T) {
+	testlevel.Soak(t)
+	onePort(t, 3)
 }
 
 func onePort(t *testing.T, servers int) {
