@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -124,16 +125,27 @@ func (p drivenPage) seeNotification(text string) {
 	await(p.t, "the notification "+text, func() bool { return strings.Contains(p.notifications(), text) })
 }
 
-// seeMention waits for the notification of a mention of ada. Delivery is at most once, so it repeats a lost mention.
+// seePushed calls post, and waits for the notification that it returns. Delivery is at most once, so it calls post again
+// if none arrives.
+func (p drivenPage) seePushed(post func() (notification string)) {
+	p.t.Helper()
+	var postedAt time.Time
+	var wanted []string
+	await(p.t, "a notification", func() bool {
+		if time.Since(postedAt) > 5*time.Second {
+			wanted = append(wanted, post())
+			postedAt = time.Now()
+		}
+		shown := p.notifications()
+		return slices.ContainsFunc(wanted, func(text string) bool { return strings.Contains(shown, text) })
+	})
+}
+
 func (p drivenPage) seeMention(author *client.Session, text string) {
 	p.t.Helper()
-	var sentAt time.Time
-	await(p.t, "a notification "+text, func() bool {
-		if time.Since(sentAt) > 5*time.Second {
-			postAll(p.t, author, "general", "ada: "+text)
-			sentAt = time.Now()
-		}
-		return strings.Contains(p.notifications(), author.User()+" in #general: ada: "+text)
+	p.seePushed(func() string {
+		postAll(p.t, author, "general", "ada: "+text)
+		return author.User() + " in #general: ada: " + text
 	})
 }
 
@@ -148,6 +160,16 @@ func restoreWithNewSecret(t *testing.T, dir string) string {
 func TestLongWebPushInFirefox(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
+	testPushInFirefox(t, 2)
+}
+
+func TestSoakWebPushInFirefox(t *testing.T) {
+	testlevel.Soak(t)
+	testPushInFirefox(t, 20)
+}
+
+// testPushInFirefox subscribes, reloads the page several times, and then receives notifications while it is closed.
+func testPushInFirefox(t *testing.T, reloads int) {
 	service, dir, address := startPushService(t), t.TempDir(), freeAddr(t)
 	url := "http://" + address
 	p := drivenPage{t, startFirefox(t, service.preferences())}
@@ -163,7 +185,7 @@ func TestLongWebPushInFirefox(t *testing.T) {
 	p.click("#offer button", "Notify me on this device")
 	p.seeNotification("Notifications are on")
 	const isSubscribed = "document.documentElement.dataset.push === 'on'"
-	for range 20 {
+	for range reloads {
 		p.must(p.navigate(url))
 		p.await(isSubscribed)
 	}
@@ -176,8 +198,9 @@ func TestLongWebPushInFirefox(t *testing.T) {
 	closePage()
 	p.seeMention(bob, "with the page closed <b>🎉")
 	p.must(bob.ChangeName(t.Context(), comms.ChangeName{User: "bob", Do: comms.SetDisplayName, Value: "Bob Stone"}))
-	seq := postAll(t, bob, "ada+bob", "lunch?")
-	p.seeNotification(fmt.Sprintf("Bob Stone (bob): lunch? %s/#ada+bob/%d", url, seq))
+	p.seePushed(func() string {
+		return fmt.Sprintf("Bob Stone (bob): lunch? %s/#ada+bob/%d", url, postAll(t, bob, "ada+bob", "lunch?"))
+	})
 	service.deliver(params{"channelID": *service.channel.Load()})
 	p.seeNotification("You have a new message.")
 
