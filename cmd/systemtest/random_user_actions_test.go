@@ -37,6 +37,8 @@ func userActions() []userAction {
 		{"Ctrl-K: offline user", 1, nil, andWrite((*user).chooseOfflineColleague)},
 		{"Ctrl-K: typo", 1, nil, (*user).mistypeInSwitcher},
 		{"Ctrl-K: create", 1, func(u *user) bool { return len(u.rooms) < 9 }, andWrite((*user).createRoom)},
+		{"create: dialog", 1, func(u *user) bool { return len(u.rooms) < 9 }, andWrite((*user).createRoomInDialog)},
+		{"choose: link", 1, nil, andWrite((*user).chooseByLink)},
 		{"send", 3, nil, (*user).writeAndSend},
 		{"draft", 2, nil, (*user).write},
 		{"click a message", 2, nil, (*user).clickMessage},
@@ -45,6 +47,8 @@ func userActions() []userAction {
 		{"reply", 2, notEditing, andWrite((*user).startReply)},
 		{"thread", 2, nil, andWrite((*user).writeInThread)},
 		{"edit", 2, noContext, andWrite((*user).startEdit)},
+		{"edit: Up", 1, func(u *user) bool { return !u.phone && inputIsFree(u) }, andWrite((*user).editLast)},
+		{"emoji", 1, nil, andWrite((*user).pickEmoji)},
 		{"cancel", 1, hasContext, (*user).cancel},
 		{"attach", 2, notEditing, andWrite((*user).attach)},
 		{"reload", 1, nil, (*user).reload},
@@ -148,7 +152,7 @@ func (u *randomUser) pickMessage(selector string) uint64 {
 	u.awaitConnection()
 	var seqs []uint64
 	script := fmt.Sprintf("$$(%q).slice(-4).map(e => +e.closest('[data-seq]').dataset.seq)",
-		"#rows article"+selector+":not(:has(.file))")
+		"#rows article"+selector+":not(:has(.file, .reference))")
 	if len(u.room.sent) > 0 || u.room.name == "general" {
 		u.expect("the room's messages", "$('#rows article')")
 	}
@@ -245,6 +249,32 @@ func (u *randomUser) startEdit() {
 	u.room.editing = u.room.sent[i]
 	u.room.edited = u.room.editing.text
 	u.checkScreen()
+}
+
+// editLast presses Up, which must edit the last text that the user has sent, or nothing.
+func (u *randomUser) editLast() {
+	u.awaitConnection()
+	u.awaitUploads()
+	u.awaitStored()
+	for _, m := range slices.Backward(u.room.sent) {
+		if m.file != "" {
+			continue
+		}
+		u.expect("the last message", fmt.Sprintf("!$('.unsent') && $$('#rows .editable').at(-1)?.dataset.source === %q", m.text))
+		u.point("#input", "")
+		u.page.press("ArrowUp", 0)
+		u.room.editing, u.room.edited = m, m.text
+		u.checkScreen()
+		return
+	}
+}
+
+func (u *randomUser) pickEmoji() {
+	u.awaitConnection()
+	u.write()
+	u.point("#add-emoji", "")
+	u.point(".emoji.all button", "🚀")
+	*u.room.input() += "🚀"
 }
 
 func (u *randomUser) cancel() {

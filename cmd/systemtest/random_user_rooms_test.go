@@ -192,3 +192,30 @@ func (u *randomUser) createRoom() {
 	u.rooms = append(u.rooms, &userRoom{name: name, title: name, colleague: "bob"})
 	u.chose(u.rooms[len(u.rooms)-1])
 }
+
+func (u *randomUser) createRoomInDialog() {
+	title := u.unique("Product Launch ")
+	name := strings.ReplaceAll(strings.ToLower(title), " ", "-")
+	u.awaitConnection()
+	u.showRoomList()
+	u.point("[data-panel=create]", "")
+	u.typeKeys(title)
+	u.public = append(u.public, name)
+	u.point("dialog button", "Create the room "+name)
+	u.rooms = append(u.rooms, &userRoom{name: name, title: name, colleague: "bob"})
+	u.chose(u.rooms[len(u.rooms)-1])
+}
+
+// chooseByLink clicks the name of another room in a colleague's message.
+func (u *randomUser) chooseByLink() {
+	r, colleague := u.otherRoom(true), u.colleagues[u.room.colleague]
+	if r.isDirect() || colleague == nil {
+		return
+	}
+	u.awaitConnection()
+	seq := postAll(u.t, colleague, u.room.name, "see #"+r.title)
+	u.point(fmt.Sprintf(`#rows > [data-seq="%d"] .reference`, seq), "")
+	u.chose(r)
+	u.needsServer = true
+	u.checkScreen()
+}

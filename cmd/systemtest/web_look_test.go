@@ -84,6 +84,9 @@ func TestLongWebAccessibility(t *testing.T) {
 	check("list", func() { p.eval("$('#back').checkVisibility() && $('#back').click()") })
 	p.eval("history.back()")
 
+	stageLinks(t, p, users["noor"])
+	check("links")
+
 	p.click("#input", "")
 	p.typeText("@")
 	p.see("#completions", "@noor")
@@ -107,6 +110,13 @@ func TestLongWebAccessibility(t *testing.T) {
 		{"account", []string{"#me", ""}, "this browser"},
 		{"link", []string{"#me", "", "[data-panel=link]", ""}, "Scan"},
 		{"invitation", []string{"#me", "", "[data-panel=invitation]", ""}, "#invite="},
+		{"create", []string{"[data-panel=create]", ""}, "Type a name"},
+		{"emoji", []string{"#add-emoji", ""}, "🚀"},
+		{"pins", []string{"[data-panel=pins]", ""}, "Unpin"},
+		{"picture", []string{".picture", ""}, "Save"},
+		{"settings", []string{"#me", "", "[data-panel=settings]", ""}, "Clock"},
+		{"advanced", []string{"[data-panel=room]", "", "[data-panel=advanced]", ""}, "Keep messages"},
+		{"webhooks", []string{"#me", "", "[data-panel=settings]", "", "[data-panel=webhooks]", ""}, "Create a webhook"},
 		{"help", []string{"#me", "", "[data-panel=help]", ""}, "/ban"},
 	} {
 		for i := 0; i < len(dialog.clicks); i += 2 {
@@ -173,4 +183,20 @@ func stageConversation(t *testing.T, ada *tab, users map[string]*client.Session)
 	}
 	ada.seeRooms("general:3 help:@1 random launch backend noor:1")
 	ada.do("Input.dispatchMouseEvent", params{"type": "mouseMoved", "x": 0, "y": 0})
+}
+
+// stageLinks adds a photo, a pinned list with links, and a draft in another room.
+func stageLinks(t *testing.T, ada *tab, noor *client.Session) {
+	postPhoto(t, noor, "backend", "sunset.jpg")
+	list := postAll(t, noor, "backend", "For Monday:\n1. Read [the plan](https://example.org/plan), and ask @kofi in #help about "+
+		"whatever is unclear, before the meeting starts\n  - www.example.org has the slides\n2. Write to team@example.org")
+	ada.see(".item", "slides")
+	ada.click("#input", "")
+	ada.say(fmt.Sprint("/pin #", list))
+	ada.see(".pinned", "Pinned")
+	ada.eval(`localStorage.setItem('px.draft.ada.random', 'later')`)
+	ada.say("Thanks!")
+	ada.seeStored("Thanks!")
+	ada.see(".draft", "random")
+	ada.await(`$('.picture img').naturalWidth > 0`)
 }
