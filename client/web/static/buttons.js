@@ -4,7 +4,7 @@ import {send} from './connection.js'
 import {closest, dialog, find, input, touch} from './dom.js'
 import {setContext} from './drafts.js'
 import {choose, closeList, linkOf, openList, opensRoom, openWith} from './navigation.js'
-import {showNotice} from './notices.js'
+import {notLoaded, showNotice} from './notices.js'
 import {discard, newEntry, retry, run} from './outbox.js'
 import {closePanel, openPanel} from './panels.js'
 import {threadOf} from './rows.js'
@@ -43,7 +43,7 @@ export const actions = {
 		if (!state.online) return
 		import('./emoji.js').then(picker => picker.showEmoji(seq)).catch(() => {
 			closePanel()
-			showNotice('Cannot load the emoji. Reload the page and try again.')
+			showNotice(notLoaded)
 		})
 	},
 	delete({seq}) {
@@ -136,8 +136,7 @@ document.addEventListener('change', ({target}) => {
 })
 picture.addEventListener('change', async () => {
 	const [file] = picture.files ?? []
-	const {setPicture} = await import('./profile.js')
-	if (file) await setPicture(file)
+	if (file) await import('./profile.js').then(profile => profile.setPicture(file), () => showNotice(notLoaded))
 	picture.value = ''
 })
 dialog.addEventListener('submit', e => {

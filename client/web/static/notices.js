@@ -13,6 +13,9 @@ export function showNotice(text) {
 	noticeTimer = setTimeout(() => $('notice').replaceChildren(), 10_000)
 }
 
+/** notLoaded reports a failed import(). Some browsers do not try again before a reload. */
+export const notLoaded = 'A part of the page could not be loaded. Check your connection, and reload the page.'
+
 export const showOffline = () => showNotice('You are offline. Try again after px reconnects.')
 
 /** @param {NotificationPermission} permission */

@@ -8,7 +8,7 @@ import {checkConnection, close, connect, listen, send} from './connection.js'
 import {$, parse, updateChildren} from './dom.js'
 import {deleteDraft} from './drafts.js'
 import {abandon, catchUp, choose, follow, linkInURL, linkOf, resolve, roomLinks, showRoom} from './navigation.js'
-import {notify, showIcon, showNotice} from './notices.js'
+import {notify, notLoaded, showIcon, showNotice} from './notices.js'
 import {discard, entryOf, resend, run, settle, showOutbox, showUser, takeRunning} from './outbox.js'
 import {closePanel, restorePanel, setListed, showPanel} from './panels.js'
 import {applyRows, forgetRows, rowSums} from './rows.js'
@@ -61,7 +61,7 @@ function applyFrame(frame) {
 	if (frame.notice) showNotice(frame.notice)
 	if (frame.marks) trySave('marks.' + state.page.user, frame.marks)
 	const {device} = frame
-	if (device) import('./device.js').then(module => module.updateDevice(device))
+	if (device) import('./device.js').then(module => module.updateDevice(device), () => {}) // The chat works without it.
 	if (frame.panel) showPanel(frame.panel.name, frame.panel.text)
 	if (frame.thread && serverHasRoom()) openThread(frame.thread)
 	for (const [id, html] of Object.entries(frame.parts ?? {})) {
@@ -108,7 +108,7 @@ function applyPage(page) {
 	document.title = page.title
 	showIcon(page.title.startsWith('(@'))
 	$('setup').hidden = !page.setup
-	if (page.setup) import('./first_run.js').then(firstRun => firstRun.show())
+	if (page.setup) import('./first_run.js').then(firstRun => firstRun.show(), () => showNotice(notLoaded))
 	if (page.user) $('team').textContent = page.team ?? 'Positivity Exchange'
 	if (!state.online) {
 		clearChat()

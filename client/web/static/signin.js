@@ -2,6 +2,7 @@
 /** @import {PageState} from '../protocol.js' */
 import {close, connect} from './connection.js'
 import {$, find} from './dom.js'
+import {notLoaded} from './notices.js'
 import {load, removeUsers, trySave} from './storage.js'
 
 const name = find(document, '#name', HTMLInputElement)
@@ -191,4 +192,6 @@ $('has-code').addEventListener('click', () => {
 	code.focus()
 })
 $('use-passkey').hidden = !window.PublicKeyCredential || /^[\d.]+$|:/.test(location.hostname)
-$('use-passkey').addEventListener('click', () => import('./passkeys.js').then(module => module.signInWithPasskey()))
+$('use-passkey').addEventListener('click', () => {
+	import('./passkeys.js').then(module => module.signInWithPasskey(), () => showForm(notLoaded))
+})
