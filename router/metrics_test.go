@@ -73,6 +73,12 @@ px_slowed_total{name="s\"1\\",role="shard",boot="b"} 6
 # TYPE px_turned_away_total counter
 px_turned_away_total{name="r1",role="router",boot="a"} 0
 px_turned_away_total{name="s\"1\\",role="shard",boot="b"} 8
+# HELP px_push_accepted_total Push notifications that ntfy servers and browsers' push services have accepted from the shard.
+# TYPE px_push_accepted_total counter
+px_push_accepted_total{name="s\"1\\",role="shard",boot="b"} 0
+# HELP px_push_failed_total Failed attempts to post a push notification. Expired subscriptions are not counted.
+# TYPE px_push_failed_total counter
+px_push_failed_total{name="s\"1\\",role="shard",boot="b"} 0
 # HELP px_missing_replicas Number of offline replicas of the NATS streams in which px stores its data.
 # TYPE px_missing_replicas gauge
 px_missing_replicas{name="s\"1\\",role="shard",boot="b"} 1

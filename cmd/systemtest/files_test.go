@@ -335,8 +335,9 @@ func TestUploadAndSaveInBothTerminalClients(t *testing.T) {
 	}
 	stored, _ := mustPx(t, 0, "tail", "--router", router, "--no-follow", "--json", room)
 	for i, line := range strings.Split(strings.TrimSpace(stored), "\n")[1:] {
-		if !strings.Contains(line, `"answers":`+strconv.Itoa(i+1)) || !strings.Contains(line, `"sha256"`) {
-			t.Errorf("message %d is not a file that replies to the previous message: %s", i+2, line)
+		answers := []int{1, 1, 3}[i] // The clients answer the root of a thread, and px send the message that it names.
+		if !strings.Contains(line, `"answers":`+strconv.Itoa(answers)) || !strings.Contains(line, `"sha256"`) {
+			t.Errorf("message %d is not a file that replies to message %d: %s", i+2, answers, line)
 		}
 	}
 

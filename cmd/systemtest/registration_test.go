@@ -31,6 +31,7 @@ func TestEveryCommandWithRegistrationClosed(t *testing.T) {
 	// These commands start servers, generate load as guests, or connect to no router.
 	tested := map[string]bool{"up": true, "demo": true, "shard": true, "router": true, "ssh": true, "web": true, "stress": true, "export": true, "import": true, "version": true, "manual": true}
 	tested["help"], tested["completion"], tested["user enable-accounts"], tested["machine"] = true, true, true, true
+	tested["setup"] = true
 	const rejected = "registration is closed"
 	for _, c := range []struct {
 		on   *scripted
@@ -101,6 +102,9 @@ func TestEveryCommandWithRegistrationClosed(t *testing.T) {
 		{secret, "people arrivals", 0, "eve"},
 		{secret, "people export bob", 0, "bob"},
 		{secret, "people out eve", 0, "1 name put out"},
+		{secret, "access", 0, "access: public"},
+		{secret, "push reset --yes", 0, ""},
+		{secret, "user invite bob", exitFailed, "device"},
 		{secret, "people code bob", 0, "works once"},
 		{secret, "people delete bob", 0, "bob is deleted"},
 		{secret, "room other close", 0, ""},
