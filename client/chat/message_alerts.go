@@ -31,7 +31,7 @@ func (c *Controller) shouldAlert(before state.State, m client.Message) (ring, sh
 	if r == nil || m.Kind != comms.KindMessage || m.Fields.ChangesMessages() || m.User == before.User || before.Personal.Ignores(m.User) || r.Level == state.NotifyNone {
 		return false, false
 	}
-	if before.Watches(r) || c.inQuietHours() {
+	if before.Watches(r) || c.inQuietHours() || r.ListsMember(state.Line{Record: m.Record}) {
 		return false, false
 	}
 	mention := before.Mentioned(m.Content) || before.NotifiedByHere(r, m.Record) || r.IsDirect()

@@ -29,8 +29,8 @@ func (s State) IsDirect(room string) bool {
 	return r == nil || r.IsGroup()
 }
 
-// listsMember reports whether l is one of the records that give a group its members. They do not count as unread.
-func (r *Room) listsMember(l Line) bool {
+// ListsMember reports whether l adds a member to a group or removes one. Such records neither count as unread nor alert.
+func (r *Room) ListsMember(l Line) bool {
 	if !r.IsGroup() {
 		return false
 	}

@@ -75,7 +75,8 @@ func (r *Room) countNew(rec comms.Record, s State) {
 	counted := rec.Seq <= r.Counted
 	r.Counted = max(r.Counted, rec.Seq)
 	watched, unread := s.Watches(r), r.Unread()
-	noNews := counted || rec.User == s.User || s.Personal.Ignores(rec.User) || rec.Fields.ChangesMessages() || isLaterPart(rec.ID)
+	noNews := counted || rec.User == s.User || s.Personal.Ignores(rec.User) || rec.Fields.ChangesMessages() || isLaterPart(rec.ID) ||
+		r.ListsMember(Line{Record: rec})
 	if watched || unread == 0 && noNews {
 		r.Read = max(r.Read, rec.Seq)
 	}
@@ -121,7 +122,7 @@ func (r *Room) trackMentionOrHere(rec comms.Record, s State, here bool) {
 		r.Calls = r.Calls.Add(rec.Seq, rec.Seq)
 	}
 	at, known := slices.BinarySearchFunc(r.ForYou, rec.Seq, func(l Line, seq uint64) int { return cmp.Compare(l.Seq, seq) })
-	if !known && (mentioned || r.IsDirect() && !r.listsMember(Line{Record: rec})) {
+	if !known && (mentioned || r.IsDirect() && !r.ListsMember(Line{Record: rec})) {
 		r.ForYou = slices.Insert(slices.Clone(r.ForYou), at, recordLine(rec, false, s.Now))
 		r.ForYou = r.ForYou[max(0, len(r.ForYou)-maxForYou):]
 	}
@@ -131,7 +132,7 @@ func (r *Room) trackMentionOrHere(rec comms.Record, s State, here bool) {
 // before their content is known, but these do not count: an edit, deletion or reaction, a deleted message, a later part
 // of a multipart message, an ignored user's message, and the user's own message from an earlier run or another device.
 func (r *Room) correctMissedCount(l Line, p Personal) {
-	if l.Mine || l.Fields.ChangesMessages() || l.isDeleted() || isLaterPart(l.ID) || p.Hides(l) || r.listsMember(l) {
+	if l.Mine || l.Fields.ChangesMessages() || l.isDeleted() || isLaterPart(l.ID) || p.Hides(l) || r.ListsMember(l) {
 		r.uncount(l.Seq)
 	}
 }
