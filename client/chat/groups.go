@@ -15,7 +15,7 @@ import (
 
 // StartGroup returns the user's group with exactly these sorted members, and creates it if there is none. It asks the
 // cluster, so that a repeated command finds the group even in a new session. The other members' clients list the group
-// once it has a message.
+// once it has a message. A room is returned with an error if the group exists, but is not in the user's room list.
 func StartGroup(ctx context.Context, s *client.Session, members []string) (room string, err error) {
 	personal, err := PersonalFacts(ctx, s)
 	if err != nil {
@@ -83,52 +83,90 @@ func FollowMembers(st *state.State, e client.Event, effects *Effects, s *client.
 }
 
 // StartGroup opens a group that the state does not have, unless the user has pressed a key in the meantime, and posts
-// first there.
+// first there. If that fails, the user gets the text back.
 func (c *commands) StartGroup(members []string, first client.Pending) bool {
-	keys := c.attention.inputCount
-	return c.startGroup(members, func(room string) {
-		if c.attention.inputCount == keys {
+	keys, origin, s := c.attention.inputCount, c.st.Active, c.session
+	others := strings.Join(state.Names(members).Without(c.st.User), ",")
+	waiting := "starting a group with " + others + "…"
+	started := c.startGroup(members, func(room string, err error) {
+		if c.st.Notice == waiting {
+			c.st.Notice = ""
+		}
+		line := strings.TrimSpace("/dm " + others + " " + first.Content)
+		switch {
+		case err != nil:
+			c.returnLine(origin, line, "cannot start a group with "+others+": "+ErrorText(err), c.session == s)
+			return
+		case c.attention.inputCount == keys:
 			c.Open(room)
-		} else {
+		default:
 			c.join(room)
 			c.Say("started a group with %s; %s opens it", c.st.Label(room), c.st.ReopenCommand(room))
 		}
-		if !comms.IsBlank(first.Content) {
-			first.Room = room
-			c.Post(first)
+		if first.Room = room; !comms.IsBlank(first.Content) && !c.Post(first) {
+			c.returnLine(c.st.Active, line, c.st.Notice, true)
 		}
+	})
+	if started {
+		c.Say("%s", waiting)
+	}
+	return started
+}
+
+// returnLine reports a command that has failed after the input was cleared. The report is printed in the room, because
+// a notice disappears at the next key. The line returns to the room's input if that is empty and still belongs to the
+// same login, and is otherwise part of the report.
+func (c *core) returnLine(room, line, failure string, sameLogin bool) {
+	c.Say("%s", failure)
+	if r := c.st.Room(room); r == nil {
+		room = c.st.Active
+	} else if sameLogin && r.Draft.Empty() && !c.opts.Browser {
+		*c.st = c.st.Update(room, func(r *state.Room) { r.Draft = r.Draft.Set(line) })
+		c.printIn(room, failure)
+		return
+	}
+	c.printIn(room, failure+"; not sent: "+line)
+}
+
+// StartGroup runs the line again once the state has its group. If that fails, the device keeps the line.
+func (s *outgoingRunner) StartGroup(members []string, _ client.Pending) bool {
+	report := s.deviceOutbox.postpone()
+	return s.startGroup(members, func(_ string, err error) {
+		if err != nil {
+			report("", err)
+			s.showError(err)
+			return
+		}
+		s.Send(s.line, s.Views)
 	})
 }
 
-// StartGroup runs the line again once the state has its group.
-func (s *outgoingRunner) StartGroup(members []string, _ client.Pending) bool {
-	return s.startGroup(members, func(string) { s.Send(s.line, s.Views) })
-}
-
-// startGroup finds or creates a group in the background, adds it to the state, and calls then.
-func (c *commands) startGroup(members []string, then func(room string)) bool {
+// startGroup finds or creates a group in the background, adds it to the state, and calls then with the result.
+func (c *commands) startGroup(members []string, then func(room string, err error)) bool {
 	if !c.CanQuery("") {
 		return c.refuse("starting a group requires a connection; try again after reconnecting")
 	}
 	if !c.maySendDirectMessage() {
 		return false
 	}
-	s, report := c.session, c.deviceOutbox.postpone()
+	s := c.session
 	c.effects.RequestWithTimeout(PageTimeout, func(ctx context.Context) func() {
 		c.startingGroup.Lock()
 		defer c.startingGroup.Unlock()
 		room, err := StartGroup(ctx, s, members)
 		return func() {
-			if err == nil && c.session != s {
-				err = client.ErrClosed
+			switch {
+			case c.session != s:
+				then("", client.ErrClosed)
+			case room == "":
+				then("", err)
+			case err != nil: // The group exists, so messages can wait in its outbox. Joining it adds it to the room list.
+				*c.st = c.st.WithMembers(room, members)
+				then(room, nil)
+			default:
+				*c.st = c.st.WithMembers(room, members).WithFact(comms.Fact{Key: comms.FactRoom + room, Value: "yes"})
+				then(room, nil)
 			}
-			if err != nil {
-				report("", err)
-				c.showError(err)
-				return
-			}
-			*c.st = c.st.WithMembers(room, members).WithFact(comms.Fact{Key: comms.FactRoom + room, Value: "yes"})
-			then(room)
 		}
 	})
 	return true

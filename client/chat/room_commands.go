@@ -41,7 +41,7 @@ func (c *commands) Create(name, description string) bool {
 			c.Open(name)
 		}
 	}
-	c.effects.Request(func(ctx context.Context) func() {
+	c.effects.RequestWithTimeout(PageTimeout, func(ctx context.Context) func() { // long enough for a failover
 		err := s.Create(ctx, name, description)
 		return func() {
 			switch {

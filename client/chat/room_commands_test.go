@@ -65,6 +65,7 @@ func TestPurgeOutlastsOtherRequests(t *testing.T) {
 		"/purge bob":   command.RewriteTimeout,
 		"/report spam": RequestTimeout,
 		"/pins":        PageTimeout,
+		"/create new":  PageTimeout,
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			f, a, _ := newAccountFrontEnd(t)
