@@ -14,7 +14,7 @@ func (s State) applyPresence(e client.Presence) State {
 	return s.Update(e.Room, func(r *Room) {
 		before, withJoined := r.Users, r.Users.With(e.Joined...)
 		r.Users, r.Count = withJoined.Without(e.Left...), e.Count
-		if s.OmitJoins {
+		if s.OmitJoins || r.IsGroup() { // In a group, "left" would read as a change of its members.
 			return
 		}
 		joined := slices.DeleteFunc(slices.Clone(e.Joined), func(u string) bool { return before.Has(u) || u == s.User })

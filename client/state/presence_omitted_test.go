@@ -17,3 +17,12 @@ func TestOmitJoinsTracksUsersWithoutAddingLines(t *testing.T) {
 		t.Errorf("accounts changed from %v to %v, want from bob to bob and eve", before.Owned, after.Owned)
 	}
 }
+
+func TestGroupShowsNoJoinsOrLeaves(t *testing.T) {
+	const room = "group~aaaaaaaa"
+	s := State{User: "ada"}.Apply(client.Joined{Room: room, Users: []string{"ada", "bob"}, Count: 2})
+	s = s.Apply(client.Presence{Room: room, Joined: []string{"eve"}, Left: []string{"bob"}, Count: 2})
+	if r := s.Room(room); len(r.Lines) != 0 || !r.Users.Has("eve") || r.Users.Has("bob") {
+		t.Errorf("got %d lines and users %v, want no lines, ada and eve", len(r.Lines), r.Users)
+	}
+}
