@@ -67,7 +67,13 @@ func TestLongWebPasskeys(t *testing.T) {
 	p.saveScreenshot("account-1280")
 	p.resize(390, 844)
 	p.saveScreenshot("account-390")
+	p.eval("$('#chat').classList.add('listing')")
+	p.click(`dialog [data-do="save-passkey"]`, "")
+	p.see("#list-notice", "already has a passkey")
+	p.await("$('#list-notice').offsetHeight > 0")
 	p.resize(1280, 800)
+	p.click("#me", "ada")
+	p.see("#panel-body h3", "Passkeys")
 
 	p.click(`[data-do="revoke"][data-text^="passkey"]`, "")
 	p.await(`!$('[data-text^="passkey"]')`)

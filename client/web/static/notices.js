@@ -7,10 +7,11 @@ let noticeTimer = 0
 
 /** @param {string} text an error or a confirmation; empty removes it */
 export function showNotice(text) {
-	$('notice').textContent = text
+	const places = [$('notice'), $('list-notice')] // On a narrow screen, the room list covers the first.
+	for (const place of places) place.textContent = text
 	$('notice').classList.toggle('verbatim', text.startsWith('/')) // A command must not be capitalized.
 	clearTimeout(noticeTimer)
-	noticeTimer = setTimeout(() => $('notice').replaceChildren(), 10_000)
+	noticeTimer = setTimeout(() => places.forEach(place => place.replaceChildren()), 10_000)
 }
 
 /** notLoaded reports a failed import(). Some browsers do not try again before a reload. */
