@@ -33,6 +33,7 @@ type room struct {
 	members []string // sorted
 
 	skipped    bool
+	undecided  bool           // the plan has yet to make the room public or private
 	earlier    []importedRoom // where earlier imports stored the channel
 	isRecorded bool           // earlier includes this room
 
@@ -53,6 +54,12 @@ func (c *choices) chooseRooms(rows map[string]*channelRows) (rooms []*room) {
 			used[comms.RoomTitle(earlier.name, "")] = true
 		}
 	}
+	// Channels whose names need no change come first, so that "meetup-" does not take the name of "meetup".
+	changes := map[string]int{}
+	for id, channel := range c.export.Channels {
+		changes[id] = nameChange(channel.Name, roomName(channel.Name))
+	}
+	slices.SortStableFunc(ids, func(a, b string) int { return changes[a] - changes[b] })
 	byName := map[string]*room{}
 	for _, id := range ids {
 		r := &room{channel: c.export.Channels[id], earlier: c.cluster.rooms[originID(c.export.Format, plan.Channel, id)]}
@@ -173,7 +180,8 @@ func (c *choices) chooseNamedRoom(r *room, salt string) {
 	from, l := r.channel, r.line
 	isPrivate, isDecided := from.Access != source.Public, from.Access != source.Unknown
 	if n := len(r.earlier); n > 0 && comms.RoomTitle(r.earlier[n-1].name, "") == l.Name {
-		isPrivate, isDecided = comms.IsPrivate(r.earlier[n-1].name), true
+		isPrivate = comms.IsPrivate(r.earlier[n-1].name)
+		isDecided = isPrivate || from.Access != source.Private // The channel may have become private since.
 	}
 	if l.Action.Verb == plan.Public || l.Action.Verb == plan.Private {
 		isPrivate, isDecided = l.Action.Verb == plan.Private, true
@@ -196,7 +204,11 @@ func (c *choices) chooseNamedRoom(r *room, salt string) {
 	case comms.IsPrivate(l.Name) || comms.CheckRoomName(r.name) != nil:
 		ask(l, "a room name has 1 to %d of the characters a-z, 0-9 and -: correct it, and set the action again", maxTitle)
 		r.name = c.privateName(r, "room", salt)
+	case !isDecided && from.Access == source.Private:
+		ask(l, "the channel is private, but was imported into a public room: set the action to private:OWNER to put its new "+
+			"messages in a private room, to public, or to skip")
 	case !isDecided:
+		r.undecided = true
 		ask(l, "the export does not show who could read this channel: set the action to public, private:OWNER or skip")
 	case l.Action.Verb == plan.Private && !c.canOwn(r.owner) && len(r.earlier) == 0:
 		ask(l, "the owner %s is not the px name of an active user: set the action to private:OWNER", r.owner)
@@ -237,7 +249,7 @@ func (c *choices) checkRoom(r *room) {
 	case !r.isRecorded && strings.Contains(r.name, "~"):
 		ask(r.line, "the private room exists, but this import did not create it: remove the line server:random, and set the action again")
 	case r.counts.Redated > 0 && (!r.line.Action.Redate || r.line.Action.Undecided):
-		ask(r.line, "%d of the messages are older than the room's newest message, of %s: replace the ? with redate to store them "+
-			"at that time, or %s", r.counts.Redated, time.UnixMilli(r.stored.newestMessage).UTC().Format(time.DateOnly), others)
+		ask(r.line, "the room's newest message, of %[2]s, is newer than %[1]d of the messages: replace the ? with redate to store them "+
+			"at that time, or %[3]s", r.counts.Redated, time.UnixMilli(r.stored.newestMessage).UTC().Format(time.DateOnly), others)
 	}
 }

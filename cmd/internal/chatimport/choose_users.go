@@ -85,11 +85,24 @@ func numbered(name string, limit int, isFree func(string) bool) string {
 	}
 }
 
+// nameChange ranks the claim to a px name: 0 if the source's name differs at most in case, and 1 otherwise.
+func nameChange(sourceName, name string) int {
+	if strings.EqualFold(sourceName, name) {
+		return 0
+	}
+	return 1
+}
+
 // chooseUsers assigns an account to every user.
 func (c *choices) chooseUsers() error {
-	// Users who can log in come first, so that no bot takes a colleague's name.
+	// Users who can log in come first, so that no bot takes a colleague's name. Next come those whose names
+	// need no change.
+	changes := map[string]int{}
+	for _, u := range c.export.Users {
+		changes[u.ID] = nameChange(u.Name, displayname.SuggestUsername(u.Name))
+	}
 	all := slices.SortedFunc(maps.Values(c.export.Users), func(a, b *source.User) int {
-		return cmp.Or(min(len(a.Inactive), 1)-min(len(b.Inactive), 1), cmp.Compare(a.ID, b.ID))
+		return cmp.Or(min(len(a.Inactive), 1)-min(len(b.Inactive), 1), changes[a.ID]-changes[b.ID], cmp.Compare(a.ID, b.ID))
 	})
 	used := map[string]bool{}
 	for _, l := range c.plan.Lines {

@@ -7,8 +7,11 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 
+	"positivity-exchange/cmd/internal/chatimport/source"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/displayname"
 )
 
 // Reasons in Counts.Skipped, besides those of package source.
@@ -94,8 +97,10 @@ type Summary struct {
 	BlockedAccounts int      `json:"blocked_accounts"` // among the new ones
 	Merged          []string `json:"merged_accounts,omitempty"`
 	PublicRooms     int      `json:"new_public_rooms"`
-	PrivateRooms    int      `json:"new_private_rooms"`        // including direct conversations
-	UsedRooms       []string `json:"existing_rooms,omitempty"` // public rooms that get their first imported messages
+	PrivateRooms    int      `json:"new_private_rooms"`         // including direct conversations
+	UsedRooms       []string `json:"existing_rooms,omitempty"`  // public rooms that get their first imported messages
+	UndecidedRooms  int      `json:"undecided_rooms,omitempty"` // new rooms that the plan has yet to make public or private
+	Renamed         []string `json:"renamed,omitempty"`         // new accounts and rooms whose names differ from the export's
 	MakesPrivate    bool     `json:"makes_server_private"`
 	NewLines        int      `json:"new_plan_lines"`
 	Problems        []string `json:"problems,omitempty"`
@@ -103,7 +108,8 @@ type Summary struct {
 }
 
 func (i *Import) summary() *Summary {
-	s := &Summary{Entries: i.export.Entries, Problems: i.export.Problems, MakesPrivate: i.makesPrivate, NewLines: i.choices.added}
+	s := &Summary{Entries: i.export.Entries, MakesPrivate: i.makesPrivate, NewLines: i.choices.added}
+	s.Problems = slices.Concat(i.export.Problems, i.accessWarnings())
 	s.add(Counts{Skipped: i.export.Skipped})
 	for _, u := range i.choices.newUsers {
 		if u.merged {
@@ -111,14 +117,20 @@ func (i *Import) summary() *Summary {
 			continue
 		}
 		s.Accounts++
+		s.noteRename("user", i.export.Users[u.line.ID].Name, u.name)
 		if u.blocked {
 			s.BlockedAccounts++
 		}
 	}
 	for _, r := range i.rooms {
 		s.add(r.counts)
+		if !r.skipped && !r.isRecorded && r.channel.Access != source.Direct {
+			s.noteRename("channel", r.channel.Name, r.line.Name)
+		}
 		switch isPrivate := comms.IsPrivate(r.name); {
 		case r.skipped:
+		case r.undecided:
+			s.UndecidedRooms++
 		case !r.stored.exists && isPrivate:
 			s.PrivateRooms++
 		case !r.stored.exists:
@@ -135,6 +147,20 @@ func (i *Import) summary() *Summary {
 	return s
 }
 
+// maxRenamedLines is how many of Summary.Renamed are printed.
+const maxRenamedLines = 20
+
+// noteRename lists a px name that differs from the source's in more than case, accents and punctuation.
+func (s *Summary) noteRename(kind, sourceName, name string) {
+	letters := func(text string) string {
+		isOther := func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsNumber(r) }
+		return strings.Join(strings.FieldsFunc(displayname.Fold(text), isOther), "")
+	}
+	if sourceName != "" && letters(sourceName) != letters(name) {
+		s.Renamed = append(s.Renamed, fmt.Sprintf("%s %q to %s", kind, sourceName, name))
+	}
+}
+
 // Lines returns the summary for a terminal, except for the questions. The lines may quote names from the export.
 func (s *Summary) Lines() (lines []string) {
 	add := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
@@ -143,19 +169,32 @@ func (s *Summary) Lines() (lines []string) {
 			add(format, counts[key], key)
 		}
 	}
-	add("%9d entries in the export", s.Entries)
+	entries := "entries"
+	if s.Entries == 1 {
+		entries = "entry"
+	}
+	add("%9d %s in the export", s.Entries, entries)
 	add("%9d imported (replies: %d, reactions: %d, pins: %d, files: %d)", s.Imported, s.Replies, s.Reactions, s.Pins, s.Files)
 	add("%9d already present", s.Present)
 	addEach("%9d skipped: %s", s.Skipped)
 	if len(s.Omitted) > 0 {
 		add("omitted from the imported messages:")
-		addEach("%9d %s", s.Omitted)
+		addEach("  %[2]s: %[1]d", s.Omitted)
 	}
 	add("new accounts: %d, of which %d are blocked", s.Accounts, s.BlockedAccounts)
 	if len(s.Merged) > 0 {
 		add("merged into the accounts: %s", strings.Join(s.Merged, ", "))
 	}
 	add("new rooms: %d public, %d private or direct", s.PublicRooms, s.PrivateRooms)
+	if s.UndecidedRooms > 0 {
+		add("rooms that the plan must make public or private: %d", s.UndecidedRooms)
+	}
+	for _, renamed := range s.Renamed[:min(len(s.Renamed), maxRenamedLines)] {
+		add("renamed: %s", renamed)
+	}
+	if more := len(s.Renamed) - maxRenamedLines; more > 0 {
+		add("renamed: %d more; see the plan", more)
+	}
 	if len(s.UsedRooms) > 0 {
 		add("added to the existing rooms: #%s", strings.Join(s.UsedRooms, ", #"))
 	}

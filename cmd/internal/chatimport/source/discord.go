@@ -196,7 +196,9 @@ var discordNotices = []scalar{
 
 func (r *discordReader) addMessage(at position, c *discordChannel, entry *discordMessage) error {
 	title, startsThread := r.titles[string(entry.ID)]
-	if slices.Contains(discordNotices, entry.Type) {
+	// A thread's starter is normally an empty reference to a message in the channel.
+	isFullStarter := (entry.Type == "ThreadStarterMessage" || entry.Type == "21") && (entry.Content != "" || len(entry.Attachments) > 0)
+	if slices.Contains(discordNotices, entry.Type) && !isFullStarter {
 		if !startsThread || c.isPublicThread() {
 			return r.skip(skipNotice)
 		}

@@ -38,6 +38,9 @@ const (
 	inactiveUnlisted    = "not in the export's list of users"
 )
 
+// IsDeactivated reports whether the exported chat has disabled the user's account.
+func (u *User) IsDeactivated() bool { return u.Inactive == inactiveDeactivated }
+
 // Access tells who could read a channel.
 type Access int
 

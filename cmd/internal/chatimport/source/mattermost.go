@@ -95,6 +95,7 @@ func readMattermost(base *reader) error {
 	if err := r.archive.readDocument(names[0], r.readLines); err != nil {
 		return err
 	}
+	r.addTeamsToSharedNames()
 	for _, m := range r.memberships {
 		if c := r.Channels[m.channel]; c != nil {
 			c.Members = append(c.Members, m.user)
@@ -104,6 +105,19 @@ func readMattermost(base *reader) error {
 		}
 	}
 	return nil
+}
+
+// addTeamsToSharedNames puts the team before the name of each channel that shares its name with another.
+func (r *mattermostReader) addTeamsToSharedNames() {
+	uses := map[string]int{}
+	for _, c := range r.Channels {
+		uses[c.Name]++
+	}
+	for _, c := range r.Channels {
+		if team, _, _ := strings.Cut(c.ID, "/"); c.Access != Direct && uses[c.Name] > 1 {
+			c.Name = team + "/" + c.Name
+		}
+	}
 }
 
 func (r *mattermostReader) readLines(s *stream) error {
@@ -207,6 +221,8 @@ func (r *mattermostReader) addThread(at position, root *mattermostPost) error {
 		var id string
 		var err error
 		switch {
+		case channel == nil && root.Channel == "":
+			err = r.malformed(at, "the message has neither a channel nor the members of a direct conversation")
 		case channel == nil:
 			err = r.malformed(at, fmt.Sprintf("the export does not list the channel %q before its messages", root.Channel))
 		case strings.HasPrefix(post.Type, "system_"):
@@ -243,7 +259,10 @@ func (r *mattermostReader) addPost(at position, channel *Channel, parent string,
 			objects = append(objects, raw)
 		}
 	}
-	if m.Text, err = withFlattened(convertMattermost(post.Message), objects, convertMattermost); err != nil {
+	convert := func(text string) string {
+		return convertMarkdown(text, func(prose string) string { return r.markChannelLinks(channel, markMattermostUsers(prose)) })
+	}
+	if m.Text, err = withFlattened(convert(post.Message), objects, convert); err != nil {
 		return "", r.malformed(at, err.Error())
 	}
 	if post.Props.Sender != "" { // A webhook posts under the account that created it.
@@ -266,14 +285,31 @@ func (r *mattermostReader) addPost(at position, channel *Channel, parent string,
 // mattermostMention also matches the preceding character, to exclude URLs and email addresses.
 var mattermostMention = regexp.MustCompile(`(?:^|[^\w/=])@[\w.-]*\w`)
 
-func convertMattermost(text string) string {
-	return convertMarkdown(text, func(prose string) string {
-		if !strings.Contains(prose, "@") {
-			return prose
+func convertMattermost(text string) string { return convertMarkdown(text, markMattermostUsers) }
+
+func markMattermostUsers(prose string) string {
+	if !strings.Contains(prose, "@") {
+		return prose
+	}
+	return mattermostMention.ReplaceAllStringFunc(prose, func(match string) string {
+		at := strings.LastIndexByte(match, '@')
+		return match[:at] + mention("@", strings.ToLower(match[at+1:]), match[at+1:])
+	})
+}
+
+var mattermostChannelLink = regexp.MustCompile(`(?:^|[\s(])~[\w-]+`)
+
+// markChannelLinks marks the links, such as ~town-square, to channels of the team that a message was posted in.
+func (r *mattermostReader) markChannelLinks(postedIn *Channel, prose string) string {
+	if !strings.Contains(prose, "~") {
+		return prose
+	}
+	team, _, _ := strings.Cut(postedIn.ID, "/")
+	return mattermostChannelLink.ReplaceAllStringFunc(prose, func(match string) string {
+		before, name, _ := strings.Cut(match, "~")
+		if linked := r.Channels[team+"/"+name]; linked != nil {
+			return before + mention("#", linked.ID, name)
 		}
-		return mattermostMention.ReplaceAllStringFunc(prose, func(match string) string {
-			at := strings.LastIndexByte(match, '@')
-			return match[:at] + mention("@", strings.ToLower(match[at+1:]), match[at+1:])
-		})
+		return match
 	})
 }

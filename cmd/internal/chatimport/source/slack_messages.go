@@ -39,6 +39,7 @@ type slackMessage struct {
 
 type slackFile struct {
 	ID, Name, Title string
+	Mode            string
 	Size            int64
 	IsExternal      bool   `json:"is_external"`
 	URL             string `json:"url_private"`
@@ -130,9 +131,12 @@ func (r *slackReader) slackUser(id string) *User {
 	return r.user(id, inactiveUnlisted)
 }
 
+// slackNamelessFiles describes, by mode, the files of which an export has only the ID.
+var slackNamelessFiles = map[string]string{"hidden_by_limit": "(hidden by Slack's plan limit)", "tombstone": "(deleted in Slack)"}
+
 // file finds a file where the programs that add files to a Slack export put it.
 func (r *slackReader) file(folder string, f slackFile) File {
-	file := File{ID: f.ID, Name: cmp.Or(f.Name, f.Title, f.ID), Size: f.Size}
+	file := File{ID: f.ID, Name: cmp.Or(f.Name, f.Title, slackNamelessFiles[f.Mode], f.ID), Size: f.Size}
 	if f.IsExternal || f.ID == "" {
 		return file
 	}
