@@ -59,6 +59,20 @@ func (s State) Recipients(room string) []string {
 	return nil
 }
 
+// isOnlyMember reports whether the room is a group of only the user, such as imported notes to self.
+func (s State) isOnlyMember(room string) bool {
+	if !group.HasName(room) {
+		return false
+	}
+	r := s.Room(room)
+	return r != nil && len(r.Group.Members) == 1 && r.Group.Members[0] == s.User
+}
+
+// isNamedAfterUsers reports whether the room's title consists of usernames.
+func (s State) isNamedAfterUsers(room string) bool {
+	return s.Recipients(room) != nil || s.isOnlyMember(room)
+}
+
 // GroupOf returns the known group with exactly these sorted members, or "" if there is none. Of several, all clients
 // choose the same.
 func (s State) GroupOf(members []string) (room string) {

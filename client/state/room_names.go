@@ -20,7 +20,7 @@ func (s State) ListTitle(room string) string {
 	switch {
 	case !comms.IsPrivate(room):
 		return room
-	case s.Recipients(room) != nil:
+	case s.isNamedAfterUsers(room):
 		return s.RoomTitle(room)
 	}
 	return "[" + s.RoomTitle(room) + "]"
@@ -29,7 +29,7 @@ func (s State) ListTitle(room string) string {
 // Label returns a room's name as users type it: its RoomTitle, with a '#' unless it is a direct conversation or a
 // group.
 func (s State) Label(room string) string {
-	if s.Recipients(room) != nil {
+	if s.isNamedAfterUsers(room) {
 		return s.RoomTitle(room)
 	}
 	return "#" + s.RoomTitle(room)
@@ -44,6 +44,8 @@ func (s State) RoomTitle(room string) string {
 		return title
 	}
 	switch others := s.Recipients(room); {
+	case s.isOnlyMember(room):
+		return s.User + " (only you)"
 	case len(others) == 1: // The other members were deleted. The group must not look like a direct conversation.
 		return others[0] + " (group)"
 	case len(others) > 1:

@@ -67,7 +67,7 @@ func (e *Entry) changeDevices(c comms.ChangeName, now time.Time) error {
 		return &comms.Error{Code: comms.CodeBadCode, Message: "this key already belongs to " + c.User + ", so it needs no code: log in with the key"}
 	case c.Do == comms.AddKey && known: // A retry after a lost response.
 	case adds && c.Code != "" && (c.Code != e.codeHash || now.After(e.codeExpires)):
-		return &comms.Error{Code: comms.CodeBadCode, Message: "this code is wrong, already used, or older than 10 minutes; generate a new one with /device on a logged-in device, or ask an operator for a recovery code"}
+		return &comms.Error{Code: comms.CodeBadCode, Message: "this code is wrong, already used or expired; generate a new one with /device on a logged-in device, or ask an operator for a new code"}
 	case adds && len(e.Devices) >= maxDevices:
 		return &comms.Error{Code: comms.CodeTooMany, Message: "the name " + c.User + " has reached the limit of 16 devices; remove one first"}
 	case adds:

@@ -2,6 +2,7 @@ package accounts
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -32,6 +33,9 @@ func TestFirstCodeOpensOnlyUnusedAccountsForSevenDays(t *testing.T) {
 		awaiting := d.AwaitingFirstCode(now.Add(after))
 		if (err != nil) != expired || slices.Contains(awaiting, "ada") != expired || len(awaiting) > 1 {
 			t.Errorf("after %v: got %v, and %q await a code", after, err, awaiting)
+		}
+		if err != nil && !strings.Contains(err.Error(), "or expired") {
+			t.Errorf("after %v: the error %q does not name the cause", after, err)
 		}
 	}
 }
