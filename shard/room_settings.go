@@ -27,6 +27,10 @@ func (req request) setFact(c comms.SetFact) {
 		req.reject(room.NotAllowed("a personal room cannot be closed; to remove it, delete the user's account with px user delete"), c.Room)
 		return
 	}
+	if c.Key == comms.FactPage && c.Value != comms.PageNone && s.server.opts.Accounts.Private() {
+		req.reject(room.NotAllowed("this server is private, so its rooms cannot be published on the web"), c.Room)
+		return
+	}
 	if comms.IsPersonal(c.Room) && a.IsStranger(c.Room, nil, room.ActSet) {
 		req.invite(c)
 		return

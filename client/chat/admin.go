@@ -42,18 +42,6 @@ type AdminResult struct {
 	Code, Link string
 }
 
-// Policy is a registration policy.
-type Policy struct {
-	Name  string // one of Policies
-	Until int64  // when the policy reverts to open, in Unix milliseconds; 0 if never
-}
-
-// Policies returns the names of the registration policies.
-func Policies() []string { return []string{"open", "known", "invited", "closed"} }
-
-// storedClosed is the protocol's name for the policy "closed".
-const storedClosed = "shut"
-
 // adminCommand is a subcommand of /admin.
 type adminCommand struct {
 	name, args, does string
@@ -155,16 +143,26 @@ func (a Admin) members(ctx context.Context, first, rest string) (r AdminResult, 
 	return r, err
 }
 
+// account returns a user's profile, or nil if the name is not registered.
+func (a Admin) account(ctx context.Context, user string) (*comms.Profile, error) {
+	list, err := a.Session.People(ctx, comms.ListPeople{Users: []string{user}})
+	if err != nil || len(list.People) == 0 {
+		return nil, err
+	}
+	return &list.People[0], nil
+}
+
+func errNoAccount(user string) error { return errors.New("no account is registered as " + user) }
+
 func (a Admin) member(ctx context.Context, typed, rest string) (r AdminResult, err error) {
 	user, err := username(typed)
 	if err != nil || rest != "" {
 		return r, errAdminUsage
 	}
-	list, err := a.Session.People(ctx, comms.ListPeople{Users: []string{user}})
-	if err != nil || len(list.People) == 0 {
-		return r, cmp.Or(err, errors.New("no account is registered as "+user))
+	r.Member, err = a.account(ctx, user)
+	if r.Member == nil {
+		return r, cmp.Or(err, errNoAccount(user))
 	}
-	r.Member = &list.People[0]
 	invited, err := a.Session.People(ctx, comms.ListPeople{InvitedBy: user})
 	r.Invited = invited.People
 	return r, err
@@ -179,11 +177,34 @@ func (a Admin) block(ctx context.Context, typed, reason string) (r AdminResult, 
 	if user == a.Session.User() {
 		return r, errors.New("you cannot block your own account")
 	}
-	if err := a.Session.ChangeName(ctx, comms.ChangeName{User: user, Do: comms.BlockName, Why: reason}); err != nil {
+	account, err := a.account(ctx, user)
+	if err != nil || account == nil && a.Session.Server().Private { // A private server has no guests to block.
+		return r, cmp.Or(err, errNoAccount(user))
+	}
+	err = a.Session.ChangeName(ctx, comms.ChangeName{User: user, Do: comms.BlockName, Why: reason})
+	refused, isRefused := errors.AsType[*client.RefusedError](err)
+	switch {
+	case isRefused && refused.Code == comms.CodeNotAllowed && account != nil && account.Operator:
+		return r, &client.RefusedError{Code: refused.Code, Message: user + " is an operator, and blocking one requires the cluster secret"}
+	case err != nil:
 		return r, err
+	case account == nil:
+		return AdminResult{Notice: user + " is blocked. No account has this name, so the block affects only a guest."}, nil
 	}
 	invited, _ := a.Session.People(ctx, comms.ListPeople{InvitedBy: user}) // The block has succeeded in any case.
-	return AdminResult{Notice: user + " is blocked.", Invited: invited.People}, nil
+	return AdminResult{Notice: user + " is blocked." + a.rejoinWarning(ctx, account), Invited: invited.People}, nil
+}
+
+// rejoinWarning returns a sentence to append if the invitation that a blocked user has used may still work. Profiles
+// name only the inviter, so any used invitation from that inviter counts.
+func (a Admin) rejoinWarning(ctx context.Context, blocked *comms.Profile) string {
+	active, _ := a.Session.Invitations(ctx) // After an error, only the warning is missing.
+	mayHaveUsed := func(i comms.Invitation) bool { return i.By == blocked.InvitedBy && i.Used > 0 && i.Suspended == "" }
+	if !slices.ContainsFunc(active, mayHaveUsed) {
+		return ""
+	}
+	return " An invitation from " + blocked.InvitedBy + " is still active, so " + blocked.User +
+		" may be able to join under another name. To prevent that, revoke the invitation."
 }
 
 func (a Admin) unblock(ctx context.Context, typed, reason string) (r AdminResult, err error) {
@@ -191,7 +212,14 @@ func (a Admin) unblock(ctx context.Context, typed, reason string) (r AdminResult
 	if err != nil {
 		return r, err
 	}
+	account, err := a.account(ctx, user)
+	if err != nil {
+		return r, err
+	}
 	r.Notice = user + " is unblocked."
+	if account == nil {
+		r.Notice += " No account has this name."
+	}
 	return r, a.Session.ChangeName(ctx, comms.ChangeName{User: user, Do: comms.UnblockName, Why: reason})
 }
 
@@ -217,31 +245,6 @@ func (a Admin) invitations(ctx context.Context, do, arg string) (r AdminResult, 
 		err = errAdminUsage
 	}
 	return r, err
-}
-
-func (a Admin) policy(ctx context.Context, name, rest string) (r AdminResult, err error) {
-	if name == "" {
-		report, err := a.Session.Status(ctx)
-		return AdminResult{Policy: parsePolicy(report.Door)}, err
-	}
-	if !slices.Contains(Policies(), name) || rest != "" {
-		return r, errAdminUsage
-	}
-	stored := strings.Replace(name, "closed", storedClosed, 1)
-	r.Policy = &Policy{Name: name}
-	return r, a.Session.ChangeName(ctx, comms.ChangeName{User: a.Session.User(), Do: comms.SetDoor, Value: stored})
-}
-
-// parsePolicy parses comms.StatusReport.Door.
-func parsePolicy(text string) *Policy {
-	name, options := cutWord(text)
-	policy := &Policy{Name: strings.Replace(cmp.Or(name, "open"), storedClosed, "closed", 1)}
-	for _, option := range strings.Fields(options) {
-		if until, is := strings.CutPrefix(option, "until:"); is {
-			policy.Until, _ = strconv.ParseInt(until, 10, 64) // An invalid time is not shown.
-		}
-	}
-	return policy
 }
 
 func (a Admin) teamName(ctx context.Context, first, rest string) (r AdminResult, err error) {
@@ -287,13 +290,33 @@ func RecoveryWarning(user string) string {
 		", and in every private conversation that the account opens."
 }
 
+// checkRecoverable returns why the cluster would reject a recovery, so that the operator is not asked to confirm it.
+func (a Admin) checkRecoverable(ctx context.Context, user string) error {
+	account, err := a.account(ctx, user)
+	switch {
+	case account == nil:
+		return cmp.Or(err, errNoAccount(user))
+	case account.Operator:
+		return errors.New(user + " is an operator, and recovering one requires the cluster secret")
+	case !a.Session.Server().Recovery:
+		return errors.New("recovering accounts on this server requires the cluster secret; " +
+			"to let operators do it, run px access --recovery operators")
+	case account.Blocked:
+		return errors.New(user + " is blocked, and cannot be recovered")
+	case account.Bot:
+		return errors.New(user + " exists only for webhooks, and cannot be recovered")
+	}
+	return nil
+}
+
 func (a Admin) recoverAccount(ctx context.Context, typed, confirmed string) (r AdminResult, err error) {
 	user, err := username(typed)
 	if err != nil {
 		return r, err
 	}
 	if confirmed != "yes" {
-		return AdminResult{Notice: RecoveryWarning(user) + " To confirm, use /admin recover " + user + " yes"}, nil
+		r.Notice = RecoveryWarning(user) + " To confirm, use /admin recover " + user + " yes"
+		return r, a.checkRecoverable(ctx, user)
 	}
 	r.Code = comms.NewDeviceCode()
 	change := comms.ChangeName{User: user, Do: comms.RecoverCode, Code: comms.HashDeviceCode(user, r.Code)}

@@ -33,7 +33,9 @@ var auditWordings = []struct {
 	{regexp.MustCompile(`^limited the ban or silence of`), "limited the ban or mute of"},
 	{regexp.MustCompile(`^took an invitation back`), "revoked an invitation"},
 	{regexp.MustCompile(`^took the role or the ban from`), "removed the role, ban and mute of"},
-	{regexp.MustCompile(`^closed the room for ever`), "closed the room permanently"},
+	// Deleting an account closes its personal room, which the log does not distinguish from other private rooms.
+	{regexp.MustCompile(`^closed the room for ever in a private room`), "erased a deleted account's settings, or closed a private room"},
+	{regexp.MustCompile(`^closed the room for ever in`), "permanently closed"},
 	{regexp.MustCompile(`^let everybody speak`), "allowed everyone to post"},
 	{regexp.MustCompile(`^let no guests speak`), "restricted posting to accounts"},
 	{regexp.MustCompile(`^let members alone speak`), "restricted posting to members"},

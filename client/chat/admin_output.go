@@ -75,6 +75,9 @@ func (r AdminResult) lines(st state.State, zone *time.Location) (lines []string)
 	} else if p != nil {
 		add("The registration policy is ", p.Name, ".")
 	}
+	if r.Policy != nil {
+		add(r.Policy.Effect(st.Server.Private), ".")
+	}
 	if m := r.Reported; m != nil {
 		text := markup.Excerpt(m.Record, comms.MaxContent)
 		if m.Deleted {

@@ -1,6 +1,7 @@
 package chat
 
 import (
+	"strings"
 	"testing"
 
 	"positivity-exchange/client"
@@ -63,9 +64,28 @@ func TestAdminAuditUsesStandardTerms(t *testing.T) {
 		"banned eve in #go":               "banned eve in #go",
 
 		"outcome unknown: let no guests speak in #go": "outcome unknown: restricted posting to accounts in #go",
+		"closed the room for ever in #go":             "permanently closed #go",
+		"closed the room for ever in a private room":  "erased a deleted account's settings, or closed a private room",
 	} {
 		if got := rewordAudit(stored); got != want {
 			t.Errorf("%q: got %q, want %q", stored, got, want)
+		}
+	}
+}
+
+func TestAdminPolicyNamesWhoCannotPost(t *testing.T) {
+	for _, test := range []struct {
+		stored  string
+		private bool
+		want    string
+	}{
+		{"", true, "Invited users can join and post"},
+		{"shut", true, "Members can still post"},
+		{"shut", false, "younger than 24 hours cannot post"},
+		{"known young:600000", true, "younger than 10 minutes can read but cannot post"},
+	} {
+		if got := parsePolicy(test.stored).Effect(test.private); !strings.Contains(got, test.want) {
+			t.Errorf("%q, private %t: got %q, want %q", test.stored, test.private, got, test.want)
 		}
 	}
 }

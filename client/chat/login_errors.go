@@ -3,6 +3,7 @@ package chat
 import (
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"positivity-exchange/client"
@@ -18,12 +19,14 @@ func (c *Controller) handleLoginFailure(reason error) {
 	page := &c.st.Connect
 	c.staleInput = c.staleInput || c.st.Page == state.PageChat
 	c.st.Page, page.Busy, page.Error = state.PageConnect, false, reason.Error()
+	page.NeedsCode = false
 	var refused *client.RefusedError
 	if !errors.As(reason, &refused) {
 		page.GoTo(page.Field)
 		c.suggestFallbackRouter(page.Router.String())
 		return
 	}
+	page.NeedsCode = NeedsCode(refused)
 	c.search.reset() // another user may log in next
 	page.Error, c.persist.rejectedProfile = refused.Message, c.persist.name
 	name, _, _ := page.Who() // already validated at login
@@ -34,6 +37,13 @@ func (c *Controller) handleLoginFailure(reason error) {
 	case comms.CodeBadCode:
 		page.Taken = name
 	}
+}
+
+// NeedsCode reports whether a private server has rejected a login for lack of a valid invitation or device code. Such
+// rejections reuse the error codes that older clients handle, so only their text identifies them.
+func NeedsCode(refused *client.RefusedError) bool {
+	return strings.HasSuffix(refused.Message, "you need an invitation or a device code") ||
+		strings.HasSuffix(refused.Message, "ask for a new invitation or device code")
 }
 
 // handleNameTaken handles a login that was rejected because the name is registered. If this device has a key for the

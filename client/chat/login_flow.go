@@ -56,6 +56,7 @@ func (c *Controller) restoreAndLogIn(router, name string) {
 // LogIn logs in with the values on the connect page.
 func (c *Controller) LogIn() {
 	page := &c.st.Connect
+	page.NeedsCode = false
 	name, code, err := page.Who()
 	if page.Error = ""; err != nil {
 		page.Error = err.Error()

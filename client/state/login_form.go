@@ -2,6 +2,7 @@ package state
 
 import (
 	"errors"
+	"regexp"
 	"strings"
 
 	"positivity-exchange/client/internal/lineedit"
@@ -22,6 +23,8 @@ type Connect struct {
 	Field int    // the focused input: FieldName or FieldServer
 	Error string // why the last login failed, if it did
 	Taken string // the last name rejected as already registered, if any
+	// NeedsCode is set if a private server has rejected the login for lack of a valid invitation or device code.
+	NeedsCode bool
 	// Known is set if the server claims to belong to a cluster in which the user already has an account. It is the
 	// address at which this device has reached that cluster before. The form then asks for confirmation.
 	Known string
@@ -42,7 +45,7 @@ func (c *Connect) GoTo(field int) {
 // in "ada k7m2-9qxe-hz3t", or only the code if a name was just rejected as already registered (see Taken). A device
 // code is never accepted as a name, because names are public and the code is secret.
 func (c *Connect) Who() (name, code string, err error) {
-	text := strings.ToLower(strings.TrimSpace(c.Name.String())) // Names are lowercase.
+	text := strings.ToLower(strings.TrimSpace(LinkToCode(c.Name.String()))) // Names are lowercase.
 	if after := parseDeviceCode(strings.TrimPrefix(text, c.Taken)); c.Taken != "" && after != "" {
 		return c.Taken, after, nil
 	}
@@ -60,6 +63,13 @@ func (c *Connect) Who() (name, code string, err error) {
 	}
 	return name, code, nil
 }
+
+// linkWithCode matches the links of package access, with any punctuation that was copied along.
+var linkWithCode = regexp.MustCompile(`\S*#(?:invite=|setup=|link=[\w-]+\.)([\w-]+)\S*`)
+
+// LinkToCode replaces a device, invitation or setup link in text with its code. Users often have only the link, so
+// prompts for a code accept it.
+func LinkToCode(text string) string { return linkWithCode.ReplaceAllString(text, "$1") }
 
 // parseDeviceCode returns text as a device code, or "" if it is not one. The groups must be separated by hyphens or
 // spaces, because the text could otherwise be a name.

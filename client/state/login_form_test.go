@@ -22,6 +22,10 @@ func TestConnectParsesNameAndDeviceCode(t *testing.T) {
 		"ada lovelace":        {refused: "a username cannot contain spaces; a device code looks like k7m2-9qxe-hz3t"},
 		"ada k7m2-9qxe-hz3":   {refused: "a username cannot contain spaces; a device code looks like k7m2-9qxe-hz3t"},
 		"a.d":                 {refused: `"a.d" is not a valid username; use 1 to 32 characters: a-z, 0-9 and '-'`},
+
+		"tia https://chat.example.org/#invite=k7m2-9qxe-hz3t": {name: "tia", code: "k7m2-9qxe-hz3t"},
+		"tia <http://[::1]:8000/px/#setup=k7m2-9qxe-hz3t>.":   {name: "tia", code: "k7m2-9qxe-hz3t"},
+		"https://chat.example.org/#link=ada.k7m2-9qxe-hz3t":   {taken: "ada", name: "ada", code: "k7m2-9qxe-hz3t"},
 	} {
 		page := Connect{Name: lineedit.NewInput(typed), Taken: c.taken}
 		name, code, err := page.Who()

@@ -115,7 +115,11 @@ func (p connectPage) rows(width int) []connectRow {
 		add(p.frame.Theme.Dim, 0, "Press y only if you are sure: a malicious server could imitate your cluster and then post as you.")
 	case c.Error != "":
 		add(p.frame.Theme.Bad, 0, textio.OneLine(c.Error))
-		if c.Taken != "" {
+		if c.NeedsCode {
+			rows = append(rows, connectRow{dropOrder: 1})
+			add(p.frame.Theme.Plain, 0, "Enter a username, a space, and your invitation link or code. "+
+				"If you have an account, run /device where you are logged in to get a code.")
+		} else if c.Taken != "" {
 			rows = append(rows, connectRow{dropOrder: 1})
 			add(p.frame.Theme.Plain, 0, "Choose another username. If "+textio.OneLine(c.Taken)+" is your account, run /device where you are logged in and enter the code here.")
 		} else if p.fieldCount > 1 {

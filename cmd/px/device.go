@@ -94,6 +94,7 @@ func recoverUser(c *cli.Context, name string) error {
 		return err
 	}
 	fmt.Fprintf(os.Stderr, "px: revoked all devices of %s\n", name)
+	fmt.Fprintf(os.Stderr, "px: recovery also revokes the operator role; if %[1]s had it, run px operator add %[1]s once %[1]s has logged in\n", name)
 	if err := printCode(c, name, code); err != nil || c.Bool("json") {
 		return err
 	}

@@ -22,6 +22,8 @@ const registrationHelp = `Without an argument, px registration prints the curren
   invited  only invited users can register, and they can post immediately. Guests can read but cannot post, and neither can new accounts that registered uninvited under an earlier policy
   closed  nobody can register, and guests cannot log in. Accounts that are still new can read but cannot post
 
+On a private server, registration always requires an invitation, and only "known" stops new accounts from posting.
+
 Changing the policy requires either the cluster secret, or --user with the name of an operator's account. See px help moderation.
 
 --json prints an object with these keys:

@@ -62,6 +62,8 @@ func printSetupLink(ctx context.Context, c *cli.Context, router, public, web str
 	if err != nil {
 		return fmt.Errorf("cannot create the setup link: %w", err)
 	}
+	fmt.Fprintln(c.App.ErrWriter, "px: this server has no operator. If you already have an account, as after a restore, "+
+		"run px operator add NAME. Otherwise:")
 	if web == "" {
 		fmt.Fprintln(c.App.ErrWriter, "px: to become the operator, enter this code in px client, or run px user register --code CODE NAME. It works once, for a day:")
 		_, err = fmt.Fprintln(c.App.Writer, code)

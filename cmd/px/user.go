@@ -14,6 +14,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/profile"
+	"positivity-exchange/client/state"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/accounts"
@@ -39,7 +40,8 @@ func registerUser(c *cli.Context, name string) error {
 			return err
 		}
 	}
-	s, err := dialWith(c.Context, c, c.String("router"), client.Options{User: name, Claim: true, Code: c.String("code"), EventBuffer: -1}, profile.Claim)
+	code := state.LinkToCode(c.String("code"))
+	s, err := dialWith(c.Context, c, c.String("router"), client.Options{User: name, Claim: true, Code: code, EventBuffer: -1}, profile.Claim)
 	if err != nil {
 		return err
 	}

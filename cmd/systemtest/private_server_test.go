@@ -16,6 +16,8 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"positivity-exchange/client"
+	"positivity-exchange/client/access"
+	"positivity-exchange/client/chat"
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/released"
 	"positivity-exchange/comms"
@@ -227,17 +229,18 @@ func TestPrivateServer(t *testing.T) {
 	awaitOutput(t, home, exitFailed, "is private", "rooms", "--router", addr)
 
 	code := regexp.MustCompile(`\w{4}-\w{4}-\w{4}`).FindString(run("", "invite --uses 3"))
+	link := access.InvitationLink("https://chat.example.org", code)
 	gateway := startGateway(t, &cluster{dir: dir, router: addr})
 	known, knownErr := sshWithCode(t, gateway, "zelda", "")
 	unknown, unknownErr := sshWithCode(t, gateway, "nobody", "")
 	if knownErr == nil || unknownErr == nil || known != unknown {
 		t.Errorf("SSH without a code: got %q, %v for an account, and %q, %v for an unregistered name", known, knownErr, unknown, unknownErr)
 	}
-	if shown, err := sshWithCode(t, gateway, "sam", code); err != nil || !strings.Contains(shown, "merger") {
+	if shown, err := sshWithCode(t, gateway, "sam", link); err != nil || !strings.Contains(shown, "merger") {
 		t.Errorf("SSH with an invitation: got %q, %v", shown, err)
 	}
 	awaitOutput(t, home, exitFailed, "registered to another user", "user", "register", "--router", addr, "--code", code, "zelda")
-	awaitOutput(t, home, 0, "", "user", "register", "--router", addr, "--code", code, "mia")
+	awaitOutput(t, home, 0, "", "user", "register", "--router", addr, "--code", link, "mia")
 	awaitOutput(t, home, 0, "merger", "rooms", "--router", addr, "--user", "mia")
 
 	opts := client.Options{Routers: []string{addr}, User: "eve", Key: newKey(t), Claim: true, Code: code}
@@ -249,6 +252,23 @@ func TestPrivateServer(t *testing.T) {
 	eve.Unclaim(t.Context()) //nolint:errcheck // the router may disconnect the session before it responds
 	awaitRevocation(t, eve)
 	awaitOutput(t, home, exitFailed, "already been used", "user", "register", "--router", addr, "--code", code, "eve")
+	for what, code := range map[string]string{"no code": "", "a wrong code": comms.NewDeviceCode(), "a used code": code} {
+		opts := client.Options{Routers: []string{addr}, User: "tia", Key: newKey(t), Claim: code != "", Code: code}
+		_, err := client.Connect(testContext(t), opts)
+		if refused, ok := errors.AsType[*client.RefusedError](err); !ok || !chat.NeedsCode(refused) {
+			t.Errorf("%s: got %v, want a rejection after which the login form explains invitations", what, err)
+		}
+	}
+	awaitOutput(t, home, exitFailed, "cannot be published", "room", "general", "publish", "--router", addr, "--data", dir)
+	run("", "operator add zelda")
+	await(t, "the rejection of a mistyped name", func() bool {
+		_, err := chat.Admin{Session: zelda}.Run(t.Context(), "block nobdy")
+		return err != nil && err.Error() == "no account is registered as nobdy"
+	})
+	run("", "invite --uses 2") // unused, so mia cannot have it
+	if r, err := (chat.Admin{Session: zelda}).Run(t.Context(), "block mia"); r.Notice != "mia is blocked." {
+		t.Errorf("a block after the invitation was used up: got %q, %v", r.Notice, err)
+	}
 
 	run("including their history", "access public --recovery operators")
 	awaitOutput(t, home, 0, "merger", "rooms", "--router", addr)

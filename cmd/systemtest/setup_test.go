@@ -44,6 +44,9 @@ func awaitSetupCode(t *testing.T, p *process) string {
 		match = regexp.MustCompile(`(?m)^https://chat\.example\.org/#setup=(\S+)\n`).FindStringSubmatch(p.log())
 		return match != nil
 	})
+	if !strings.Contains(p.log(), "px operator add NAME") {
+		t.Errorf("no advice for a user who already has an account:\n%s", p.log())
+	}
 	return match[1]
 }
 

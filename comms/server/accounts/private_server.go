@@ -6,8 +6,11 @@ import (
 	"positivity-exchange/comms"
 )
 
+// privateCodeAdvice ends the rejection of a code on a private server. Clients choose their hint by it.
+const privateCodeAdvice = "; ask for a new invitation or device code"
+
 // errPrivateCode rejects a code on a private server. It is the same for all names.
-var errPrivateCode = &comms.Error{Code: comms.CodeBadCode, Message: "this code is wrong, already used or expired; ask for a new invitation or device code"}
+var errPrivateCode = &comms.Error{Code: comms.CodeBadCode, Message: "this code is wrong, already used or expired" + privateCodeAdvice}
 
 // screenNewKey checks a request that adds a key on a private server, before anything that depends on the name. Only
 // a user with a valid code thus learns whether a name is taken. It returns the change to make: a comms.AdmitKey with

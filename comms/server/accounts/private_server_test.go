@@ -152,3 +152,17 @@ func FuzzServerSettingsRoundTrip(f *testing.F) {
 		}
 	})
 }
+
+func TestOnlyTheWaitingPeriodStopsAPrivateServersNewAccountsFromPosting(t *testing.T) {
+	d := New()
+	mustApply(t, d, registration("early", ""), serverChange(comms.SetAccess, AccessPrivate),
+		comms.ChangeName{User: comms.OperatorUser, Do: comms.Invite, Code: "code", Places: 1}, registration("pia", "code"))
+	for policy, want := range map[string]bool{PolicyOpen: true, PolicyInvited: true, PolicyClosed: true, PolicyKnown: false} {
+		mustApply(t, d, serverChange(comms.SetDoor, policy))
+		for _, user := range []string{"early", "pia"} {
+			if err := d.CheckPolicy(user, user); (err == nil) != want {
+				t.Errorf("%s, %s: got %v, want permission %t", policy, user, err, want)
+			}
+		}
+	}
+}

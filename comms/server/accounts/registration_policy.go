@@ -143,6 +143,8 @@ func (d *Directory) CheckPolicy(name, key string) error {
 		return nil
 	case policy.State == PolicyKnown:
 		return notAllowed("your account is new: you can post in " + comms.InWords(policy.MinAge-age))
+	case d.isPrivate(): // Strangers cannot register here, so a new team can close registration and keep talking.
+		return nil
 	}
 	return notAllowed("new accounts have read-only access" + policy.reopenHint(now))
 }

@@ -119,6 +119,7 @@ func (d *Directory) serverInfo(user string) comms.ServerInfo {
 
 // errPrivate returns the rejection of a client without a valid key or code. It is the same for all names, so that it
 // does not reveal which of them are registered. The caller holds d.mu.
+// Clients choose their hint by the end of the message.
 func (d *Directory) errPrivate() error {
 	subject := "this server"
 	if name := d.settings().name; name != "" {

@@ -10,6 +10,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/client/access"
+	"positivity-exchange/client/state"
 	"positivity-exchange/cmd/internal/gateway"
 	"positivity-exchange/comms"
 )
@@ -146,7 +147,7 @@ func (l *login) keyboardInteractive(conn ssh.ConnMetadata, ask ssh.KeyboardInter
 		}
 	}
 	// The /device command of px client prints the username before the code, and users may paste both.
-	code[0] = strings.TrimPrefix(strings.TrimSpace(code[0]), a.name+" ")
+	code[0] = strings.TrimPrefix(strings.TrimSpace(state.LinkToCode(code[0])), a.name+" ")
 	// Accept the user only if this AdmitKey request succeeds, not merely because a login with the key works. The client
 	// has not proven that it has the private key. An attacker could offer a public key that the account's owner is
 	// about to add, wait at this prompt until it is added, and then get in without a valid code.
