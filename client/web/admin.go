@@ -97,7 +97,8 @@ type adminPanel struct {
 	Members, Invited []adminAccount
 	Invitations      []adminEntry
 	Audit            []adminEntry
-	Policy           adminEntry
+	Policies         []policyChoice
+	PolicyEnds       string // when the registration policy reverts to open, if it does
 	Reported         *reportedMessage
 }
 
@@ -108,8 +109,32 @@ type adminAccount struct {
 	RecoveryWarning string
 }
 
-// adminEntry is an invitation, an audit entry or the registration policy.
+// adminEntry is an invitation or an audit entry.
 type adminEntry struct{ ID, Title, Detail string }
+
+// policyChoice is the button for a registration policy.
+type policyChoice struct {
+	Name, Title, Effect string
+	Selected            bool
+}
+
+// policyChoices returns the buttons for the policies. On a private server, open is the same as invited, and has none.
+func policyChoices(current chat.Policy, private bool) (choices []policyChoice) {
+	titles := map[string]string{"open": "Open", "known": "Waiting period", "invited": "By invitation", "closed": "Closed"}
+	names := chat.Policies()
+	if private {
+		names = []string{"invited", "known", "closed"}
+		current.Name = strings.Replace(current.Name, "open", "invited", 1)
+	}
+	for _, name := range names {
+		policy := chat.Policy{Name: name}
+		if name == current.Name {
+			policy = current
+		}
+		choices = append(choices, policyChoice{name, titles[name], policy.Effect(private), name == current.Name})
+	}
+	return choices
+}
 
 // reportedMessage is the stored message that a report refers to.
 type reportedMessage struct {
@@ -157,9 +182,9 @@ func (s *session) adminPanel() adminPanel {
 		p.Audit = append(p.Audit, adminEntry{oneLine(act.By), oneLine(act.Did), oneLine(detail)})
 	}
 	if r.Policy != nil {
-		p.Policy.ID = r.Policy.Name
+		p.Policies = policyChoices(*r.Policy, p.Server.Private)
 		if r.Policy.Until != 0 {
-			p.Policy.Detail = s.dateAndTime(r.Policy.Until)
+			p.PolicyEnds = s.dateAndTime(r.Policy.Until)
 		}
 	}
 	if r.Reported != nil {

@@ -51,9 +51,9 @@ func (s *session) showDialogFor(a action) bool {
 
 // advancedPanel has the settings of the active room that are rarely changed.
 type advancedPanel struct {
-	Owner, Public, Direct, OwnersSetTopic bool
-	Retention, Page                       string
-	Positions                             []position
+	Owner, CanPublish, Direct, OwnersSetTopic bool
+	Retention, Page                           string
+	Positions                                 []position
 }
 
 // position is a place in the room list.
@@ -65,7 +65,7 @@ type position struct {
 func (s *session) advancedPanel() advancedPanel {
 	r := s.st.Current()
 	p := advancedPanel{
-		Owner: s.isOwner(), Public: !comms.IsPrivate(r.Name), Direct: state.IsConversation(r.Name),
+		Owner: s.isOwner(), CanPublish: !comms.IsPrivate(r.Name) && !s.st.Server.Private, Direct: state.IsConversation(r.Name),
 		OwnersSetTopic: s.setting(comms.FactTopics) != "", Page: s.setting(comms.FactPage),
 	}
 	if r.Keeps > 0 {

@@ -10,11 +10,13 @@ import (
 	"io"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"positivity-exchange/client/internal/lineedit"
 	"positivity-exchange/client/state"
 	"positivity-exchange/comms"
+	"positivity-exchange/comms/displayname"
 )
 
 // A browser's device key is the hash of its cookie. Only the sign-in form creates a cookie, and it replaces any cookie
@@ -56,14 +58,30 @@ func (h *Handler) servePage(w http.ResponseWriter, r *http.Request) {
 	h.serveTeamFile(w, r)
 }
 
-// serveSignIn prepares the cookie for a login. The request's body is the name, perhaps followed by a code.
-func (h *Handler) serveSignIn(w http.ResponseWriter, r *http.Request) {
-	text, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxQueryBytes))
-	form, name := state.Connect{Name: lineedit.NewInput(string(text))}, ""
-	if err == nil {
-		name, _, err = form.Who()
+// parseSignIn returns the username in the sign-in form's fields: the name, perhaps followed by a line with a code.
+func parseSignIn(fields string) (name string, err error) {
+	typed, code, hasCodeField := strings.Cut(fields, "\n")
+	form := state.Connect{Name: lineedit.NewInput(typed + " " + code)}
+	name, _, err = form.Who()
+	if err == nil || !hasCodeField {
+		return name, cmp.Or(err, comms.CheckUserName(name))
 	}
-	if err = cmp.Or(err, comms.CheckUserName(name)); err != nil {
+	words := strings.Fields(strings.ToLower(state.LinkToCode(typed)))
+	switch {
+	case slices.ContainsFunc(words, comms.IsDeviceCode): // A secret must not be suggested as a name.
+	case len(words) > 1:
+		return "", errors.New("a username cannot contain spaces; try " + cmp.Or(displayname.SuggestUsername(typed), "a single word"))
+	case len(words) == 1 && comms.CheckUserName(words[0]) == nil:
+		return "", errors.New("this is not a valid code; enter the whole link, or a code like k7m2-9qxe-hz3t")
+	}
+	return "", err
+}
+
+// serveSignIn prepares the cookie for a login. The request's body is as for parseSignIn.
+func (h *Handler) serveSignIn(w http.ResponseWriter, r *http.Request) {
+	text, readErr := io.ReadAll(http.MaxBytesReader(w, r.Body, maxQueryBytes))
+	name, err := parseSignIn(string(text))
+	if err = cmp.Or(readErr, err); err != nil {
 		http.Error(w, notice(err.Error()), http.StatusBadRequest)
 		return
 	}

@@ -63,8 +63,7 @@ func administerInBrowser(t *testing.T, c *cluster, p *tab, users map[string]*cli
 	if err := users["noor"].Invite(t.Context(), "ada", direct); err != nil {
 		t.Fatal(err)
 	}
-	p.click("dialog .link", "Revoke")
-	p.see("dialog", "No active invitations")
+	p.see("dialog .list", "of 5 used")
 
 	p.click(".tabs button", "Settings")
 	submit("name", "Chess Club")
@@ -84,7 +83,7 @@ func administerInBrowser(t *testing.T, c *cluster, p *tab, users map[string]*cli
 	p.click("dialog button", "Delete this message")
 	p.see(".reported", "was deleted")
 	submit("report", "spam")
-	p.see(".confirmation", "eve is blocked")
+	p.see(".confirmation", "eve is blocked. An invitation from ada is still active")
 	p.click("[data-do=close]", "")
 
 	p.click("#me", "")
@@ -95,6 +94,9 @@ func administerInBrowser(t *testing.T, c *cluster, p *tab, users map[string]*cli
 	p.click("dialog .list button", "blocked")
 	p.click("dialog button", "Unblock")
 	p.see(".confirmation", "eve is unblocked")
+	p.click(".tabs button", "Invitations")
+	p.click("dialog .link", "Revoke")
+	p.see("dialog", "No active invitations")
 	p.click(".tabs button", "Members")
 	p.see("dialog .list", "noor")
 	submit("members", "kof")

@@ -10,24 +10,30 @@ const displayName = find(document, '#display-name', HTMLInputElement)
 const code = find(document, '#code', HTMLInputElement)
 const button = find(document, '#login-button', HTMLButtonElement)
 const isPrivate = $('login').dataset.private === 'true'
+const usualIntro = isPrivate
+	? 'This team is private. To join, open your invitation link, or enter a name and a code.'
+	: $('login-intro').textContent
 const needsCookies = 'px requires cookies. Allow them for this site, and reload the page.'
 
 // A link only fills in the form, so following one cannot sign a user in to someone else's account. It stays in the
 // address until it was used, and so survives a reload.
 const [, linkedName = '', linkedCode = ''] = location.hash.match(/^#(?:link=([\w-]+)\.|invite=|setup=)([\w-]+)$/) ?? []
 let followsLink = !!linkedCode
+/** A member who opens an invitation again gets the chat, so the form waits until the cookie has been looked up. */
+let triesCookie = followsLink && !linkedName
 /** What the user has entered, until the server has accepted or rejected it. */
 let entered = ''
 /** The username that was last filled in for the display name. */
 let suggested = ''
+let suggesting = Promise.resolve()
 
 /** loginText returns the name to log in with, and perhaps a code. If it is empty, the cookie decides. */
-export const loginText = () => entered || load('name')
+export const loginText = () => entered || (followsLink ? '' : load('name'))
 
 export const isEntered = () => !!entered
 
 /** mayConnect is false while the page waits for the user to confirm a link or to sign out. */
-export const mayConnect = () => !!entered || !followsLink && $('login-signout').hidden
+export const mayConnect = () => !!entered || triesCookie || !followsLink && $('login-signout').hidden
 
 /** @param {boolean} busy */
 export function setBusy(busy) {
@@ -40,7 +46,7 @@ export function showForm(error) {
 	$('login').hidden = false
 	$('chat').hidden = $('setup').hidden = true
 	$('login-error').textContent = error
-	if (wasHidden) name.focus()
+	if (wasHidden) (followsLink && !$('display-name-field').hidden ? displayName : name).focus()
 }
 
 export function showNeedsCookies() {
@@ -53,15 +59,17 @@ function showCodeField() {
 	$('has-code').hidden = true
 }
 
+/** resetForm gives the form the text and the fields that it has without a link. */
+function resetForm() {
+	$('login-intro').textContent = usualIntro
+	if (isPrivate) showCodeField()
+}
+
 /** startForm fills in the form from the storage and the link. */
 export function startForm() {
 	name.value = linkedName || load('name')
 	$('display-name-field').hidden = !!name.value
-	if (isPrivate) {
-		$('login-intro').textContent = 'This team is private. To join, open your invitation link, or enter a name and a code.'
-		if (!followsLink) showCodeField()
-	}
-	if (!followsLink) return
+	if (!followsLink) return resetForm()
 	code.value = linkedCode
 	$('login-intro').textContent = linkedName
 		? `Continue to sign in as ${linkedName} on this device.`
@@ -70,11 +78,12 @@ export function startForm() {
 		: 'You are invited. Choose a name to start chatting.'
 	if (isPrivate) $('has-code').hidden = true
 	else showCodeField()
-	showForm('')
+	if (!triesCookie) showForm('')
 }
 
 /** handleNoCookie shows the form to a browser without a cookie. Only submitting it creates one. */
 export function handleNoCookie() {
+	triesCookie = false
 	close()
 	showForm(entered ? needsCookies : '')
 	setBusy(false)
@@ -84,7 +93,8 @@ export function handleNoCookie() {
 /** @param {string} user */
 export function handleSignedIn(user) {
 	entered = code.value = ''
-	followsLink = false
+	followsLink = triesCookie = false
+	resetForm()
 	name.value = user
 	trySave('name', user)
 	removeUsers(other => other !== user)
@@ -99,6 +109,7 @@ export function handleSignedIn(user) {
  * @param {boolean} wasSignedIn
  */
 export function handleNotSignedIn(page, wasSignedIn) {
+	triesCookie = false
 	// Logging in again automatically would register a name that the user has just given up.
 	const previous = load('name')
 	const isRevoked = page.taken && !entered
@@ -110,7 +121,9 @@ export function handleNotSignedIn(page, wasSignedIn) {
 	const needsCode = page.taken && !isInvited
 	$('login-help').hidden = !needsCode
 	if (needsCode) showCodeField()
-	showForm(isRevoked ? `This browser is not a device of the account ${previous || name.value}.` : page.error)
+	// A private server does not reveal whether the account still exists.
+	const cause = isPrivate ? ' The device was revoked, or the account was recovered or deleted.' : ''
+	showForm(isRevoked ? `This browser is not a device of the account ${previous || name.value}.${cause}` : page.error)
 	if (page.error) (needsCode ? code : name).focus()
 }
 
@@ -136,10 +149,11 @@ export function connectByCookie() {
 }
 
 async function submit() {
-	const text = `${name.value} ${code.value}`.trim()
 	setBusy(true)
 	close()
-	const response = await post('signin', text)
+	await suggesting // Otherwise a fast typist would register the beginning of the name.
+	const text = `${name.value} ${code.value}`.trim()
+	const response = await post('signin', `${name.value}\n${code.value}`)
 	if (response?.ok) {
 		entered = text
 		return connect()
@@ -186,7 +200,9 @@ $('login-form').addEventListener('submit', e => {
 addEventListener('popstate', () => {
 	if (followsLink) location.reload() // The user has left the link.
 })
-displayName.addEventListener('input', suggestUsername)
+displayName.addEventListener('input', () => {
+	suggesting = suggestUsername()
+})
 $('has-code').addEventListener('click', () => {
 	showCodeField()
 	code.focus()
