@@ -198,11 +198,12 @@ func TestLongWebHerePresenceAndPins(t *testing.T) {
 	p.click("#rows .text", "fish")
 	p.click("[data-panel=message]", "")
 	p.click("dialog button", "Pin")
-	p.see("#rows", fmt.Sprint("pinned #", m.Seq))
+	p.see("#rows", "pinned a message")
 	p.click("[data-panel=room]", "")
 	p.see("dialog", "Slow mode") // The menu moves when the room's settings arrive.
 	p.click("dialog button", "Pinned messages")
-	p.see("#rows", "web-pinner: @here the secret is fish")
+	p.see("dialog", "@here the secret is fish")
+	p.click("[data-do=close]", "")
 	p.click("#input", "") // Closing the dialog has focused the button that opened it.
 	p.say(fmt.Sprint("/delete #", m.Seq))
 	p.await(`!$('#rows').textContent.includes('fish')`)

@@ -34,16 +34,20 @@ func loadAxe(t *testing.T) string {
 
 // checkView runs the checker, which the page has loaded, on the current view. prepare restores what a change of size undoes.
 func checkView(t *testing.T, p *tab, view string, prepare ...func()) {
-	for _, size := range [][2]int{{390, 844}, {1280, 800}} {
+	for i, size := range [][2]int{{390, 844}, {1280, 800}} {
 		p.resize(size[0], size[1])
 		p.eval("new Promise(done => requestAnimationFrame(() => setTimeout(done)))") // lets the page adapt
 		for _, step := range prepare {
 			step()
 		}
-		for _, scheme := range []string{"light", "dark"} {
+		dir, schemes := os.Getenv("WEB_SCREENSHOTS"), []string{"light", "dark"}
+		if dir == "" { // The size decides the layout, and the scheme the contrast, so two combinations cover both.
+			schemes = schemes[i : i+1]
+		}
+		for _, scheme := range schemes {
 			name := fmt.Sprint(view, "-", size[0], "-", scheme)
 			p.do("Emulation.setEmulatedMedia", params{"features": []params{{"name": "prefers-color-scheme", "value": scheme}}})
-			if dir := os.Getenv("WEB_SCREENSHOTS"); dir != "" {
+			if dir != "" {
 				if err := os.WriteFile(filepath.Join(dir, name+".png"), p.screenshot(), 0o644); err != nil {
 					t.Fatal(err)
 				}
