@@ -148,6 +148,11 @@ func (p *lineClient) join(room string) {
 	p.effects.Start(func(ctx context.Context) func() {
 		err := p.Session.Join(ctx, room, p.backlogStart(ctx, room))
 		return func() {
+			if refused, is := errors.AsType[*client.RefusedError](err); is && refused.Code == comms.CodeJoined {
+				if r := p.st.Room(room); r.In() || r.Joining { // joinListedRoom was first
+					err = nil
+				}
+			}
 			if p.opening == room {
 				p.opening = ""
 			}

@@ -71,6 +71,11 @@ func (p *lineClient) joinListedRoom(room string, after *comms.Position) {
 				return
 			}
 			p.st = p.st.Update(room, func(r *state.Room) { r.Joining = false })
+			if p.entering == room { // A command is waiting for this join.
+				p.entering, p.busy = "", false
+				p.joinFailed(room, err)
+				return
+			}
 			var refused *client.RefusedError
 			if !errors.As(err, &refused) {
 				p.Say("%s: %v", p.st.Label(room), err)
