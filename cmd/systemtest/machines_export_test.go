@@ -44,7 +44,7 @@ func TestLongSurvivorOfThreeMachinesIsExportedAndRestored(t *testing.T) {
 	first.await("10 of 10 streams have 3 current replicas", "machine", "list")
 	survivor.await("general", "rooms")
 	path, content := randomFile(t, "a.bin", 1<<20)
-	survivor.px("user", "register", "ada")
+	survivor.await("registered ada", "user", "register", "ada")
 	survivor.px("send", "--user", "ada", "--room", "general", "--file", path)
 	survivor.px("send", "--user", "ada", "--room", "general", "the last words")
 	var lastBlock string

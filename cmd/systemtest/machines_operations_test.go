@@ -44,10 +44,10 @@ func TestLongThreeMachinesSurviveOperatorMistakes(t *testing.T) {
 
 	user := newMachineHost(t) // a device that runs only clients
 	user.addr = first.addr
-	user.px("user", "register", "ada")
+	user.await("registered ada", "user", "register", "ada")
 	user.px("send", "--router", second.addr, "--user", "ada", "--room", "general", "at another machine")
 	user.px("user", "register", "--router", third.addr, "ada")
-	user.px("user", "register", "bob")
+	user.await("registered bob", "user", "register", "bob")
 	user.px("user", "unregister", "--router", second.addr, "bob")
 	if keys, err := filepath.Glob(filepath.Join(user.other, "*", "keys", "*")); err != nil || len(keys) != 1 {
 		t.Errorf("the device has keys %v, %v; want only ada's", keys, err)

@@ -163,7 +163,7 @@ func TestLongOperatorToolsWorkOnThreeMachines(t *testing.T) {
 	second.await("general", "rooms")
 
 	path, content := randomFile(t, "a.bin", 1<<20)
-	second.px("user", "register", "ada")
+	second.await("registered ada", "user", "register", "ada")
 	second.px("send", "--user", "ada", "--room", "general", "--file", path)
 
 	// The packages run a shard named s1, which must not be mistaken for the shard of another px up.
