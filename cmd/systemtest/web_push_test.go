@@ -57,7 +57,7 @@ func startPushService(t *testing.T) *pushService {
 
 func (s *pushService) deliver(push params) {
 	push["messageType"], push["version"] = "notification", fmt.Sprint(s.versions.Add(1))
-	wsjson.Write(s.t.Context(), s.firefox.Load(), push) //nolint:errcheck // the test waits for the notification
+	wsjson.Write(s.t.Context(), s.firefox.Load(), push) // The test waits for the notification.
 }
 
 func (s *pushService) serveFirefox(w http.ResponseWriter, r *http.Request) {
