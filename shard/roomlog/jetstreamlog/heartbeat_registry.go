@@ -1,6 +1,7 @@
 package jetstreamlog
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -82,7 +83,7 @@ func (l *Log) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Ent
 	for {
 		entries, err := l.tryBeat(ctx, boot, wants)
 		// Only this process writes the entry, so errStale means that an earlier heartbeat, which timed out, was
-		// stored after the entry was read. Retry.
+		// stored after the entry was read, or that a replica lacked the entry. Retry.
 		if !errors.Is(err, errStale) {
 			return entries, err
 		}
@@ -97,6 +98,10 @@ func (l *Log) tryBeat(ctx context.Context, boot string, wants []int) ([]roomlog.
 	}
 	i := slices.IndexFunc(entries, func(e registryEntry) bool { return e.Boot == boot })
 	if i < 0 {
+		// The node exits without its entry, so only the leader's response counts. A replica may be catching up.
+		if _, found, err := l.readEntry(ctx, boot); err != nil || found {
+			return nil, cmp.Or(err, errStale)
+		}
 		return nil, fmt.Errorf("%w: this process (boot ID %s) is not in the heartbeat registry any more; restart it with a --name that no other node uses", roomlog.ErrNameTaken, boot)
 	}
 	own := entries[i]
