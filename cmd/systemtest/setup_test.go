@@ -35,18 +35,15 @@ func (h setupHost) startAlone() *process {
 func awaitSetupCode(t *testing.T, p *process) string {
 	t.Helper()
 	var match []string
-	await(t, "the setup link", func() bool {
+	await(t, "the setup link, and the advice for existing accounts", func() bool {
 		select {
 		case <-p.exited:
 			t.Fatalf("px up --setup has exited:\n%s", p.log())
 		default:
 		}
 		match = regexp.MustCompile(`(?m)^https://chat\.example\.org/#setup=(\S+)\n`).FindStringSubmatch(p.log())
-		return match != nil
+		return match != nil && strings.Contains(p.log(), "px operator add NAME")
 	})
-	if !strings.Contains(p.log(), "px operator add NAME") {
-		t.Errorf("no advice for a user who already has an account:\n%s", p.log())
-	}
 	return match[1]
 }
 
