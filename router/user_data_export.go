@@ -16,6 +16,7 @@ func (c *conn) exportUser(command comms.ListSaid) comms.Event {
 	if !isOwner && !hasSecret || c.router.opts.ReadUserData == nil {
 		return *accounts.ErrNeedsSecret
 	}
+	c.router.refreshAccounts(c.ctx) // The account may have been changed or recovered just now.
 	if !hasSecret && c.router.opts.Names.RecentlyRecovered(command.User, time.Now()) {
 		return *accounts.ErrRecentlyRecovered
 	}
