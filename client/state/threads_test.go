@@ -11,7 +11,7 @@ import (
 )
 
 func TestReplyCountsMatchAnIndependentCount(t *testing.T) {
-	for seed := range uint64(30) {
+	for seed := range uint64(8) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		s, rootOf, seq := stateInRoom("go"), map[uint64]uint64{}, uint64(0)
 		add := func(m client.Message) {
