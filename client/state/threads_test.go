@@ -11,7 +11,7 @@ import (
 )
 
 func TestReplyCountsMatchAnIndependentCount(t *testing.T) {
-	for seed := range uint64(8) {
+	for seed := range uint64(30) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		s, rootOf, seq := stateInRoom("go"), map[uint64]uint64{}, uint64(0)
 		add := func(m client.Message) {
@@ -37,11 +37,10 @@ func TestReplyCountsMatchAnIndependentCount(t *testing.T) {
 				add(reactionRecord("bob", comms.Reaction{Seq: target, Emoji: "👍"}, seq+1))
 			case 3: // a long reply, each of whose parts claims to be one
 				messages, rootOf[seq+1] = append(messages, seq+1), target
-				for _, part := range pasted("go", seq+1) {
-					if part.User == "eve" {
-						part.Content, part.Fields = to.Content(part.Content), to.Fields()
-					}
-					part.ID = fmt.Sprint("long", messages[len(messages)-1], part.ID)
+				id := fmt.Sprint("long", seq)
+				for number := range 2 {
+					part := replyMessage("eve", "a part", seq+1, to)
+					part.ID = comms.Part{Of: id, Number: number + 1, Count: 2}.ID()
 					add(part)
 				}
 			default:
