@@ -231,6 +231,14 @@ func testPushInFirefox(t *testing.T, reloads int) {
 	})
 	closePage()
 	p.seeMention(eve, "after the reset")
+
+	// The browser loses its cookie but keeps its subscription, and another user signs up.
+	p.await("(window.request ??= fetch('signout', {method: 'POST'}).then(() => window.done = true)) && window.done")
+	p.await("localStorage.removeItem('px.name') ?? true")
+	p.must(p.navigate(url))
+	p.click("#name", "")
+	p.typeKeys("fay" + enterKey)
+	p.await(`(navigator.serviceWorker.ready.then(r => r.pushManager.getSubscription()).then(s => window.ended = !s), window.ended)`)
 }
 
 // saveScreenshot saves the page in the directory that WEB_SCREENSHOTS names, if any.

@@ -68,6 +68,8 @@ func notificationLine(call comms.Call, withText bool) string {
 		return call.By + " sent you a direct message"
 	case group.HasName(call.Room) && !withText:
 		return call.By + " sent you a group message"
+	case group.HasName(call.Room):
+		return call.By + " in a group: " + call.Text
 	case withText:
 		return call.By + " in " + room + ": " + call.Text
 	case comms.IsPrivate(call.Room):

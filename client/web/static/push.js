@@ -49,6 +49,8 @@ export async function updatePush(newest, changed) {
 	followPage()
 	if (isStored()) trySave(wantedKey(), 'on')
 	const isWanted = load(wantedKey()) === 'on' || !!device.endpoint && load(wantedKey()) !== 'off'
+	// Another account has left the subscription behind when its cookie was lost. Its messages must not appear here.
+	if (!isStored() && !isWanted) await unsubscribe()
 	if (isStored() || !isWanted || isChanging || renewedFor === device.pushKey || Notification.permission !== 'granted') return
 	renewedFor = device.pushKey
 	subscribe(false).catch(() => {}).then(changed) // Safari may require a click, which the account dialog then offers.
@@ -76,6 +78,7 @@ export async function turnOn() {
 	closePanel()
 	if (!state.online) return showOffline()
 	renewedFor = device.pushKey
+	trySave(wantedKey(), 'on')
 	try {
 		await subscribe(true)
 	} catch {
@@ -91,8 +94,13 @@ export async function turnOff() {
 	renewedFor = device.pushKey
 	trySave(wantedKey(), 'off')
 	send({do: 'subscribe', data: ''})
-	await subscription?.unsubscribe().catch(() => {}) // The server has stopped using it anyway.
+	await unsubscribe()
+}
+
+async function unsubscribe() {
+	const ended = subscription
 	subscription = null
+	await ended?.unsubscribe().catch(() => {}) // The next load tries again.
 }
 
 /**
