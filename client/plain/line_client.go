@@ -149,7 +149,7 @@ func (p *lineClient) join(room string) {
 		err := p.Session.Join(ctx, room, p.backlogStart(ctx, room))
 		return func() {
 			if refused, is := errors.AsType[*client.RefusedError](err); is && refused.Code == comms.CodeJoined {
-				if r := p.st.Room(room); r.In() || r.Joining { // joinListedRoom was first
+				if r := p.st.Room(room); r != nil && (r.In() || r.Joining) { // joinListedRoom was first
 					err = nil
 				}
 			}
