@@ -88,7 +88,8 @@ func (s *session) newRow(id string, l, above state.Line, in *rowInputs) row {
 	}
 	original, loaded, isReply := st.Current().RepliedTo(l)
 	continuesThread := above.Root() == original.Seq && out.Day == "" && !out.New
-	if out.Reply = isReply; isReply && !continuesThread {
+	out.Reply = isReply
+	if isReply && !continuesThread {
 		out.Quote = quote{Seq: original.Seq, User: original.User, Author: oneLine(original.User)}
 		if loaded && !st.Personal.Ignores(original.User) {
 			out.Quote.Author, out.Quote.Text = oneLine(st.Author(original)), markup.Excerpt(original.Record, excerptBytes)

@@ -199,7 +199,8 @@ func (s *session) loop() {
 			}
 			period = s.activity().tickPeriod()
 			ticker.Reset(period)
-			if s.next.Marks == "" && s.sent.profiles == s.st.Profiles.Version() && s.status() == s.sent.page.Status && s.viewport.resumeUntil.IsZero() {
+			if s.next.Marks == "" && s.sent.profiles == s.st.Profiles.Version() && s.status() == s.sent.page.Status &&
+				s.viewport.resumeUntil.IsZero() {
 				continue
 			}
 		case s.st.Now = <-frame.C:

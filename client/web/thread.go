@@ -25,7 +25,8 @@ type threadLink struct {
 
 // openThread opens the thread that the page shows, or closes it if a.Seq is 0.
 func (s *session) openThread(a action) {
-	if s.st = s.st.CloseThread(); a.Seq != 0 && a.Room == s.st.Active {
+	s.st = s.st.CloseThread()
+	if a.Seq != 0 && a.Room == s.st.Active {
 		s.st = s.st.OpenThread(a.Seq)
 	}
 	s.sent.thread = "" // The page has emptied it.

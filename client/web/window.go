@@ -97,7 +97,8 @@ func (w *sentWindow) onlyGrew(r *state.Room, inputs windowInputs) bool {
 	if added > 0 && (!r.AtEnd() || w.appended+added > maxAppended) {
 		return false
 	}
-	for i := len(w.lines); i < len(r.Lines); i++ { // Only a whole message that follows without a gap, and is no reply, leaves the rest alone.
+	// Only a whole message that follows without a gap, and is no reply, leaves the rest alone.
+	for i := len(w.lines); i < len(r.Lines); i++ {
 		l := &r.Lines[i]
 		if _, _, gap := r.Gap(i); gap || l.Seq == 0 || !l.IsMessage() || l.IsPart() || l.Root() != 0 {
 			return false
