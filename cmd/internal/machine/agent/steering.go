@@ -29,6 +29,7 @@ const (
 func (a *Agent) steer(ctx context.Context, s *store.Store) {
 	var outdoneSince, nextBalance time.Time
 	var lastRoutes map[string][]string
+	var stalled store.StalledLeaders
 	for ctxtime.Sleep(ctx, steerInterval) == nil {
 		self, routes := a.Self(), a.storeRoutes()
 		better := store.BetterConnected(self.Name, routes)
@@ -49,7 +50,7 @@ func (a *Agent) steer(ctx context.Context, s *store.Store) {
 			err = s.MoveMetaLeader(ctx, "")
 		case time.Now().After(nextBalance):
 			var busy bool
-			if busy, err = a.balance(ctx, s, routes); !busy {
+			if busy, err = a.balance(ctx, s, routes, &stalled); !busy {
 				nextBalance = time.Now().Add(balancedInterval)
 			}
 		}
@@ -88,7 +89,7 @@ func (a *Agent) yieldLeadership(ctx context.Context, s *store.Store, better []st
 
 // balance takes one step towards the placement that the roster calls for. Only the metadata leader runs it. It reports
 // whether more steps are likely to follow.
-func (a *Agent) balance(ctx context.Context, s *store.Store, routes map[string][]string) (busy bool, err error) {
+func (a *Agent) balance(ctx context.Context, s *store.Store, routes map[string][]string, stalled *store.StalledLeaders) (busy bool, err error) {
 	roster := a.roster()
 	for _, m := range s.Voters(roster.Members) {
 		if m.Stage == machine.Removed {
@@ -102,6 +103,7 @@ func (a *Agent) balance(ctx context.Context, s *store.Store, routes map[string][
 	if err != nil {
 		return false, err
 	}
+	stalled.Mark(streams, time.Now())
 	replicas, _ := store.Count(streams)
 	healthy := len(streams) > 0 && !slices.ContainsFunc(streams, func(s store.Stream) bool { return !s.Healthy })
 	var staying, leaving []string

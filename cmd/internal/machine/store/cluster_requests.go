@@ -50,7 +50,7 @@ func (s *Store) LocalStreams() (streams []Stream) {
 }
 
 func newStream(name string, info *server.ClusterInfo) Stream {
-	stream := Stream{Name: name}
+	stream := Stream{Name: name, Lags: map[string]uint64{}}
 	if info == nil {
 		return stream
 	}
@@ -61,7 +61,11 @@ func newStream(name string, info *server.ClusterInfo) Stream {
 		if !r.Current {
 			stream.Behind = append(stream.Behind, r.Name)
 		}
-		stream.Healthy = stream.Healthy && !r.Offline && !r.Pending && r.Active < maxSilence && (r.Current || r.Lag < maxLag && r.Active > 0)
+		responds := !r.Offline && !r.Pending && r.Active < maxSilence
+		if responds && !r.Current && r.Lag > 0 && r.Active > 0 {
+			stream.Lags[r.Name] = r.Lag
+		}
+		stream.Healthy = stream.Healthy && responds && (r.Current || r.Lag < maxLag && r.Active > 0)
 	}
 	return stream
 }

@@ -8,7 +8,8 @@
 // the server's directory layout and on the warnings in damage.go, but parse none of its files.
 //
 // Elections are left to NATS, which waits 4 to 9 s after losing a leader. px only asks leaders to step down: before an
-// orderly stop, to balance the stores, and when another replica reaches more stores than the leader does.
+// orderly stop, to balance the stores, when a follower makes no progress, and when another replica reaches more stores
+// than the leader does.
 //
 // The goroutines are those of the NATS server and client. All end with Close.
 package store

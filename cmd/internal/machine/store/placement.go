@@ -10,8 +10,10 @@ type Stream struct {
 	Name      string
 	Leader    string // empty during an election
 	Followers []string
-	Behind    []string // the followers that lack some of the leader's entries or messages
-	Healthy   bool     // it has a leader and exactly three current replicas
+	Behind    []string          // the followers that lack some of the leader's entries or messages
+	Lags      map[string]uint64 // how many they lack, for those that respond
+	Stalled   []string          // the holders that should not lead; see StalledLeaders
+	Healthy   bool              // it has a leader and exactly three current replicas
 }
 
 // Holders returns the stores that have a replica, the leader last.
@@ -20,6 +22,14 @@ func (s Stream) Holders() []string {
 		return s.Followers
 	}
 	return append(slices.Clone(s.Followers), s.Leader)
+}
+
+// successors returns those of stores that may take over as leader. A follower that is behind could not, and the
+// election would restart its catching up.
+func (s Stream) successors(stores []string) []string {
+	return slices.DeleteFunc(slices.Clone(s.Followers), func(name string) bool {
+		return !slices.Contains(stores, name) || slices.Contains(s.Behind, name) || slices.Contains(s.Stalled, name)
+	})
 }
 
 // Move transfers a stream's replica, or only its leadership, from one store to another.
@@ -41,9 +51,14 @@ func Count(streams []Stream) (replicas, leaders map[string]int) {
 }
 
 // NextMove returns the next step towards an even distribution over stores, because NATS places a stream only once. It
-// first empties the leaving stores, then evens out replicas, and then leaders. Nothing moves unless all streams are
-// healthy, so at most one replica is being copied at a time.
+// first replaces stalled leaders, then empties the leaving stores, then evens out replicas, and then leaders. Only the
+// first of these happens while a stream is unhealthy, so at most one replica is being copied at a time.
 func NextMove(streams []Stream, stores, leaving []string) (Move, bool) {
+	for _, s := range streams {
+		if to := s.successors(stores); slices.Contains(s.Stalled, s.Leader) && len(to) > 0 {
+			return Move{Stream: s.Name, From: s.Leader, To: to[0], Leadership: true}, true
+		}
+	}
 	if slices.ContainsFunc(streams, func(s Stream) bool { return !s.Healthy }) {
 		return Move{}, false
 	}
@@ -68,11 +83,8 @@ func NextMove(streams []Stream, stores, leaving []string) (Move, bool) {
 func leaderMove(streams []Stream, stores []string, leaders map[string]int) (move Move, ok bool) {
 	widest := 1
 	for _, s := range streams {
-		for _, to := range s.Followers {
-			if slices.Contains(s.Behind, to) { // It could not take over, and the election would restart its catching up.
-				continue
-			}
-			if gap := leaders[s.Leader] - leaders[to]; gap > widest && slices.Contains(stores, to) {
+		for _, to := range s.successors(stores) {
+			if gap := leaders[s.Leader] - leaders[to]; gap > widest {
 				move, ok, widest = Move{Stream: s.Name, From: s.Leader, To: to, Leadership: true}, true, gap
 			}
 		}
