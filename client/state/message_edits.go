@@ -34,6 +34,7 @@ func (r *Room) applyEdit(rec comms.Record) {
 		r.updateMessage(seq, func(old comms.Record) comms.Record { return withText(old, fact.Value) })
 		if fact.Value == "" {
 			r.uncount(seq)
+			r.LastDeletion = max(r.LastDeletion, rec.Seq)
 		}
 	}
 }

@@ -25,8 +25,9 @@ type Room struct {
 	Waiting []Line         // the user's unacknowledged records, oldest first
 	Thread  Thread
 
-	LastPin   uint64 // sequence number of the last pin or unpin that has arrived; 0 if none has
-	CommandAt uint64 // newest sequence number when the user began typing the command in Draft; 0 if unknown
+	LastPin      uint64 // sequence number of the last pin or unpin that has arrived; 0 if none has
+	LastDeletion uint64 // sequence number of the newest deletion that has been loaded; 0 if none has
+	CommandAt    uint64 // newest sequence number when the user began typing the command in Draft; 0 if unknown
 
 	Group Group
 

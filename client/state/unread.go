@@ -194,6 +194,9 @@ func (r *Room) markAllRead() {
 	r.Unseen, r.Calls, r.Read, r.LeftUnread = nil, nil, max(r.Read, r.Last), false
 }
 
+// ReadActive marks everything in the active room as read.
+func (s State) ReadActive() State { return s.Update(s.Active, (*Room).markAllRead) }
+
 // ReadAll marks everything in all rooms as read.
 func (s State) ReadAll() State {
 	for _, r := range s.Rooms {

@@ -44,6 +44,8 @@ func (s *session) act(a action) (changed bool) {
 		if s.st, first = s.st.FirstNew(); first > 0 {
 			s.chat.JumpTo(s.st.Active, first, s.show)
 		}
+	case "read":
+		s.st = s.st.ReadActive()
 	case "read-all":
 		s.chat.ReadAll()
 	case "expand":

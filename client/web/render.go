@@ -224,6 +224,8 @@ type roomItem struct {
 	ForUser            bool // ForUser: the badge counts mentions or direct messages
 	Count              int  // users who are present
 	Pins               int  // pinned messages
+	// Removed changes when messages are deleted or expire. The page then discards the rows that it remembers of the room.
+	Removed uint64
 }
 
 func (s *session) roomLink(room string) roomLink { return roomLink{room, s.st.Label(room)} }
@@ -231,7 +233,7 @@ func (s *session) roomLink(room string) roomLink { return roomLink{room, s.st.La
 func (s *session) roomItem(r *state.Room) roomItem {
 	item := roomItem{
 		Name: r.Name, Label: s.st.Label(r.Name), Title: s.st.RoomTitle(r.Name), Icon: "hash",
-		Badge: badge(r), ForUser: r.ForUser() > 0,
+		Badge: badge(r), ForUser: r.ForUser() > 0, Removed: r.LastDeletion + r.First,
 	}
 	if state.IsConversation(r.Name) {
 		item.Icon, item.Face = "", s.face(item.Title)

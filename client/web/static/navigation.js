@@ -10,7 +10,7 @@ import {showNotice} from './notices.js'
 import {entryOf, moveEntries, post, showIn, showOutbox} from './outbox.js'
 import {closePanel} from './panels.js'
 import {switchRows} from './rows.js'
-import {leaveRoom, restoreScroll} from './scroll.js'
+import {leaveRoom, restoreScroll, returnTo} from './scroll.js'
 import {isPlaceholder, placeholderFor, serverHasRoom, state} from './state.js'
 import {closeThread, placeholderOf, requestThread, threadCoversRoom} from './thread.js'
 
@@ -77,7 +77,7 @@ function request(seq = 0) {
  */
 function enter({room, label}) {
 	closeThread()
-	switchRows(state.room, room)
+	const place = switchRows(state.room, room)
 	state.room = room
 	state.label = label
 	if (!isPlaceholder(room)) state.origin = {room, label}
@@ -93,6 +93,7 @@ function enter({room, label}) {
 	showAttachments()
 	showOutbox()
 	reveal()
+	if (place) returnTo(place)
 }
 
 /** reveal uncovers the chosen room for typing. */

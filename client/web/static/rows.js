@@ -1,8 +1,10 @@
 // The rows of the conversation.
 /** @import {Frame} from '../protocol.js' */
+/** @import {Place} from './scroll.js' */
 import {$, closest, find, findAll, instantiate, parse, update} from './dom.js'
 import {settle} from './outbox.js'
-import {isAtEnd, setRowsAreCurrent} from './scroll.js'
+import {currentPlace, isAtEnd, setRowsAreCurrent} from './scroll.js'
+import {state} from './state.js'
 
 const rows = $('rows')
 const toolbar = instantiate('toolbar')
@@ -31,24 +33,32 @@ export const rowSums = () => Object.fromEntries([...rows.children].map(row => [r
 
 export const hideToolbar = () => toolbar.remove()
 
-/** @type {Map<string, Element[]>} the newest rows of the rooms that the user has left most recently, oldest first */
+/** @type {Map<string, {rows: Element[], place?: Place, removed?: string}>} the rooms left most recently, oldest first */
 const recent = new Map()
 const maxRecent = 8
+/** @type {string | undefined} removedIn, as of the displayed rows */
+let removed
+
+/** @param {string} room is listed with a value that changes when its messages are deleted or expire */
+const removedIn = room => findAll($('rooms'), 'a').find(link => link.dataset.room === room)?.dataset.removed
 
 /**
- * switchRows shows what the page remembers of a room, until the server sends its rows. They do not count as read.
+ * switchRows shows what the page remembers of a room, until the server sends its rows. They do not count as read. It
+ * returns where the user was in them.
  * @param {string} from
  * @param {string} to
  */
 export function switchRows(from, to) {
-	const listed = findAll($('rooms'), 'a').map(link => link.dataset.room)
 	recent.delete(from)
-	if (isAtEnd()) recent.set(from, [...rows.children])
-	for (const room of recent.keys()) {
-		if (recent.size > maxRecent || !listed.includes(room)) recent.delete(room)
+	recent.set(from, {rows: [...rows.children], place: currentPlace(), removed})
+	for (const [room, left] of recent) {
+		if (recent.size > maxRecent || !left.removed || left.removed !== removedIn(room)) recent.delete(room)
 	}
-	rows.replaceChildren(...recent.get(to) ?? [])
+	const known = recent.get(to)
+	rows.replaceChildren(...known?.rows ?? [])
+	removed = known?.removed
 	announced = 0
+	return known?.place
 }
 
 export const forgetRows = () => recent.clear()
@@ -56,6 +66,7 @@ export const forgetRows = () => recent.clear()
 /** @param {Frame} frame */
 export function applyRows(frame) {
 	const changed = frame.rows ?? []
+	removed = removedIn(state.room)
 	if (frame.reset) {
 		const kept = new Set(changed.map(([id]) => id))
 		for (const row of [...rows.children]) {

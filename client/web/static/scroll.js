@@ -6,6 +6,7 @@ import {setReading} from './notices.js'
 import {serverHasRoom, state} from './state.js'
 
 /** @typedef {[id: string, bottom: number][]} Anchors rows, and where they are on the screen */
+/** @typedef {{id: string, hidden: number}} Place the row at the lower edge of the screen, and how much of it is below that edge */
 
 const conversation = $('conversation')
 const rows = $('rows')
@@ -14,7 +15,7 @@ const rows = $('rows')
 let atEnd = true
 /** The rows come from the current connection. */
 let rowsAreCurrent = false
-/** The row at the lower edge of the screen, and how much of it is below that edge. Unlike pixels, it survives a resize. */
+/** @type {Place} unlike pixels, it survives a resize */
 let place = {id: '', hidden: 0}
 /** The scroll position and the layout that place was noted in. */
 let noted = {top: 0, layout: ''}
@@ -45,6 +46,16 @@ export function position() {
 }
 
 export const isAtEnd = () => atEnd
+
+export const currentPlace = () => atEnd ? undefined : place
+
+/** @param {Place} earlier */
+export function returnTo(earlier) {
+	atEnd = false
+	place = earlier
+	noted.layout = ''
+	handleMove()
+}
 
 /** @param {boolean} current whether the server has sent the rows that the page holds */
 export function setRowsAreCurrent(current) {
