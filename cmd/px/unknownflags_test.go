@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/resources/testlevel"
 )
 
 // parseOnly parses a command line as main does, and returns the arguments that the command would receive.
@@ -27,10 +28,8 @@ func parseOnly(t *testing.T, line ...string) (args []string, err error) {
 	return args, err
 }
 
-func TestEveryCommandRejectsUnknownFlagsInEveryPosition(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds the command tree over a thousand times")
-	}
+func TestLongEveryCommandRejectsUnknownFlagsInEveryPosition(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	freeTextFrom := map[string]int{"send": 1, "search": 1, "edit": 2, "react": 2}
 	for _, command := range newApp().Commands {

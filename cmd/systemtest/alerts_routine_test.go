@@ -5,6 +5,8 @@ import (
 	"os"
 	"testing"
 	"time"
+
+	"positivity-exchange/resources/testlevel"
 )
 
 // These variables are read before TestMain unsets them.
@@ -24,9 +26,10 @@ func checkNoAlerts(t *testing.T, scrapes recording) {
 	}
 }
 
-// TestRoutineFillsDashboardWithoutAlerts runs one round without pauses. The replay has a scrape right after each
+// TestLongRoutineFillsDashboardWithoutAlerts runs one round without pauses. The replay has a scrape right after each
 // step, then a minute of the settled cluster, and finally the end state for as long as any alert can be pending.
-func TestRoutineFillsDashboardWithoutAlerts(t *testing.T) {
+func TestLongRoutineFillsDashboardWithoutAlerts(t *testing.T) {
+	testlevel.Long(t)
 	requirePromtool(t)
 	t.Parallel()
 	r := startRoutine(t)

@@ -5,12 +5,15 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"positivity-exchange/resources/testlevel"
 )
 
-// TestAnotherClusterAtTheSameAddress simulates px up with another --data. The client must neither send queued
+// TestLongAnotherClusterAtTheSameAddress simulates px up with another --data. The client must neither send queued
 // messages to the second cluster nor mix up their histories, and everything is intact when the first cluster returns.
 // The same applies to a client that stays open.
-func TestAnotherClusterAtTheSameAddress(t *testing.T) {
+func TestLongAnotherClusterAtTheSameAddress(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	term := newTerminal(t)
 	router, dirs := freeAddr(t), map[string]string{"A": t.TempDir(), "B": t.TempDir()}

@@ -6,11 +6,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"positivity-exchange/resources/testlevel"
 )
 
-// TestDestructiveCommandsPromptAndDryRun runs each command that deletes data with --dry-run, with the answer no, and then
+// TestLongDestructiveCommandsPromptAndDryRun runs each command that deletes data with --dry-run, with the answer no, and then
 // for real. Output is always redirected.
-func TestDestructiveCommandsPromptAndDryRun(t *testing.T) {
+func TestLongDestructiveCommandsPromptAndDryRun(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	term, s := newTerminal(t), newScripted(t)
 	bob := s.otherDevice()

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"positivity-exchange/resources/testlevel"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
@@ -65,9 +66,10 @@ func awaitShards(t *testing.T, router string, n int) {
 	})
 }
 
-// TestCopiedNATSStorageIsSeparateCluster starts px on a copy of a NATS server's files. It uses the same secret, so that
+// TestLongCopiedNATSStorageIsSeparateCluster starts px on a copy of a NATS server's files. It uses the same secret, so that
 // its nodes discover those of the original.
-func TestCopiedNATSStorageIsSeparateCluster(t *testing.T) {
+func TestLongCopiedNATSStorageIsSeparateCluster(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	original := natstest.Start(t, natstest.Config{})
 	a := newNATSCluster(t, original.URL())

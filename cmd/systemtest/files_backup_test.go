@@ -10,9 +10,11 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/comms/server/filestore"
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/testlevel"
 )
 
-func TestBackupAndRestoreVerifyAndRepairFiles(t *testing.T) {
+func TestLongBackupAndRestoreVerifyAndRepairFiles(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	data, backup, router := t.TempDir(), t.TempDir(), freeAddr(t)
 	start(t, "up", "--no-client", "--shards", "1", "--data", data, "--listen", router, "--http", "off", "--gossip", "127.0.0.1:0")

@@ -18,6 +18,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
 	"positivity-exchange/comms/server/filestore"
+	"positivity-exchange/resources/testlevel"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
@@ -65,11 +66,9 @@ func mustPx(t *testing.T, status int, args ...string) (stdout, stderr string) {
 	return stdout, stderr
 }
 
-// TestFilesSurviveBackupAndMoveToJetStream shares the largest file through a relay, and restores it into the other store.
-func TestFilesSurviveBackupAndMoveToJetStream(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts two clusters")
-	}
+// TestLongFilesSurviveBackupAndMoveToJetStream shares the largest file through a relay, and restores it into the other store.
+func TestLongFilesSurviveBackupAndMoveToJetStream(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	dir, backup, router, key := t.TempDir(), t.TempDir(), freeAddr(t), newKey(t)
 	start(t, "up", "--no-client", "--shards", "1", "--data", dir, "--listen", router, "--public", router, "--http", "off", "--gossip", "127.0.0.1:0", "--file-space", "11MB")

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"positivity-exchange/resources/testlevel"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
@@ -201,9 +202,10 @@ func TestUnreachableAdvertisedAddressesAreReported(t *testing.T) {
 	awaitHealth(t, router, http.StatusOK, "s2: router outside cannot be reached at 127.0.0.34:")
 }
 
-// TestLostNATSServerIsReported checks that the first loss is reported although it does not affect users, and that the
+// TestLongLostNATSServerIsReported checks that the first loss is reported although it does not affect users, and that the
 // second makes px not ready.
-func TestLostNATSServerIsReported(t *testing.T) {
+func TestLongLostNATSServerIsReported(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	servers := natstest.StartCluster(t, 3)
 	a := newNATSCluster(t, natstest.URLs(servers))

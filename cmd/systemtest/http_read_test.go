@@ -16,12 +16,14 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/testlevel"
 )
 
-// TestHTTPReadersResumeAcrossFailover has readers disconnect at random and resume from their last position, while the room's shard is
+// TestLongHTTPReadersResumeAcrossFailover has readers disconnect at random and resume from their last position, while the room's shard is
 // killed and its successor drained. Each reader gets every message once and in order, and none appears in the room's
 // user list.
-func TestHTTPReadersResumeAcrossFailover(t *testing.T) {
+func TestLongHTTPReadersResumeAcrossFailover(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	const messages, readers = 3000, 6
 	dir := t.TempDir()

@@ -9,12 +9,14 @@ import (
 	"syscall"
 	"testing"
 
+	"positivity-exchange/resources/testlevel"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
-// TestPartialImportIsNotServed kills an import, then imports a truncated export. No command may use the storage
+// TestLongPartialImportIsNotServed kills an import, then imports a truncated export. No command may use the storage
 // until the import is finished.
-func TestPartialImportIsNotServed(t *testing.T) {
+func TestLongPartialImportIsNotServed(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	dir := t.TempDir()
 	shard, router := startShard(t, dir, "s1"), startRouter(t, dir)

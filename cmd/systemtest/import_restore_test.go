@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"positivity-exchange/resources/testlevel"
 )
 
 // restoreSite is a shard and a router with webhooks on their own data directory.
@@ -49,7 +51,8 @@ func (s restoreSite) backUp(kept, name string) string {
 	return filepath.Join(kept, name+".jsonl")
 }
 
-func TestEveryBackupRestoresAfterARotation(t *testing.T) {
+func TestLongEveryBackupRestoresAfterARotation(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	site, kept, home := startRestoreSite(t, t.TempDir()), t.TempDir(), t.TempDir()
 	identity := connectTo(t, "", site.addr("client")).Cluster()

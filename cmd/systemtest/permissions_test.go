@@ -18,6 +18,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/client/profile"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/testlevel"
 	"positivity-exchange/shard/rightstest"
 )
 
@@ -31,7 +32,8 @@ type accessCluster struct {
 	webhooks, readers        map[string]client.Hook
 }
 
-func TestPermissionsOverEveryAccessMethod(t *testing.T) {
+func TestLongPermissionsOverEveryAccessMethod(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	c := startAccessCluster(t)
 	for _, user := range rightstest.Users() {

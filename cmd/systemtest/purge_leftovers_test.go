@@ -10,6 +10,7 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/testlevel"
 	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/jetstreamlog"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
@@ -122,9 +123,10 @@ func leaveTraces(t *testing.T, router string) {
 	}
 }
 
-// TestPurgeRemovesTopicsReactionsAndReports covers both commands that delete a user's content, on both kinds of
+// TestLongPurgeRemovesTopicsReactionsAndReports covers both commands that delete a user's content, on both kinds of
 // storage, with and without a restore.
-func TestPurgeRemovesTopicsReactionsAndReports(t *testing.T) {
+func TestLongPurgeRemovesTopicsReactionsAndReports(t *testing.T) {
+	testlevel.Long(t)
 	for name, c := range map[string]struct {
 		onNATS, restores bool
 		command          string

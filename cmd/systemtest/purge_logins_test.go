@@ -6,9 +6,11 @@ import (
 	"testing"
 
 	"positivity-exchange/client"
+	"positivity-exchange/resources/testlevel"
 )
 
-func TestPurgeHandlesAwkwardNames(t *testing.T) {
+func TestLongPurgeHandlesAwkwardNames(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	s := newScripted(t)
 	s.expect("people keep friend", 0, "")

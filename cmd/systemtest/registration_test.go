@@ -9,9 +9,11 @@ import (
 	"positivity-exchange/client"
 	"positivity-exchange/cmd/internal/cmdline"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/testlevel"
 )
 
-func TestEveryCommandWithRegistrationClosed(t *testing.T) {
+func TestLongEveryCommandWithRegistrationClosed(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	secret := newScripted(t)
 	ada, bob, guest := secret.otherDevice(), secret.otherDevice(), secret.otherDevice()

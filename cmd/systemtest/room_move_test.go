@@ -4,12 +4,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"positivity-exchange/resources/testlevel"
 )
 
-func TestPinnedPartitionFollowsItsShard(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts several processes")
-	}
+func TestLongPinnedPartitionFollowsItsShard(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	dir, home := t.TempDir(), t.TempDir()
 	shards := map[string]*process{"s1": startShard(t, dir, "s1"), "s2": startShard(t, dir, "s2")}

@@ -8,11 +8,13 @@ import (
 
 	"positivity-exchange/client/chat"
 	"positivity-exchange/comms"
+	"positivity-exchange/resources/testlevel"
 )
 
-// TestRolesSurviveFailoverAndRestore checks delegated ownership and suspended roles after the operator is dismissed,
+// TestLongRolesSurviveFailoverAndRestore checks delegated ownership and suspended roles after the operator is dismissed,
 // after the shard is killed, and after an export and import.
-func TestRolesSurviveFailoverAndRestore(t *testing.T) {
+func TestLongRolesSurviveFailoverAndRestore(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	dir, home := t.TempDir(), t.TempDir()
 	shard, router := startShard(t, dir, "s1"), startRouter(t, dir).addr("client")

@@ -11,6 +11,7 @@ import (
 
 	"positivity-exchange/client"
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/testlevel"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
@@ -25,9 +26,10 @@ func replaceDir(t *testing.T, dir, by string) {
 	}
 }
 
-// TestStorageRollbackIsReportedToReaders restores the storage from a copy. Everyone who saw lost messages is notified and receives
+// TestLongStorageRollbackIsReportedToReaders restores the storage from a copy. Everyone who saw lost messages is notified and receives
 // the new ones: direct and relayed clients that stay open, and programs that resume from a saved position.
-func TestStorageRollbackIsReportedToReaders(t *testing.T) {
+func TestLongStorageRollbackIsReportedToReaders(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	file := fmt.Sprintf("partitions/%03d.db", membership.Partition("go"))
 	for name, c := range map[string]struct {

@@ -8,11 +8,13 @@ import (
 	"time"
 
 	"positivity-exchange/cmd/internal/stress"
+	"positivity-exchange/resources/testlevel"
 )
 
-// TestStressMeasuresACluster checks that px stress finds the shard's process, prints one object, and exits with
+// TestLongStressMeasuresACluster checks that px stress finds the shard's process, prints one object, and exits with
 // status 0.
-func TestStressMeasuresACluster(t *testing.T) {
+func TestLongStressMeasuresACluster(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	dir := t.TempDir()
 	shard := startShard(t, dir, "s1")

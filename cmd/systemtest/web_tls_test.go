@@ -93,7 +93,8 @@ func startNginx(t *testing.T, addr, upstream string, files testcert.Files) {
 	awaitListening(t, addr)
 }
 
-func TestWebLinkLeadsToStoredMessage(t *testing.T) {
+func TestLongWebLinkLeadsToStoredMessage(t *testing.T) {
+	testlevel.Long(t)
 	c := useSharedCluster(t)
 	t.Parallel()
 	shared := startChromium(t, "--host-resolver-rules=MAP "+webHost+" 127.0.0.1", "--ignore-certificate-errors")

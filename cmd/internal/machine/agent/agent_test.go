@@ -21,6 +21,7 @@ import (
 	"positivity-exchange/cmd/internal/machine/store"
 	"positivity-exchange/comms/server/filestore"
 	"positivity-exchange/membership"
+	"positivity-exchange/resources/testlevel"
 	"positivity-exchange/shard/roomlog"
 )
 
@@ -200,7 +201,8 @@ func TestSecondMachineWaitsMovesAndIsRemoved(t *testing.T) {
 	}
 }
 
-func TestFirstFileIsStoredWhileAMachineIsDown(t *testing.T) {
+func TestLongFirstFileIsStoredWhileAMachineIsDown(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	machines := startThreeMachines(t)
 	for _, m := range machines {
