@@ -185,7 +185,9 @@ func (r Roster) CheckJoin(m Member, replaces string) error {
 func (r Roster) CheckRemove(name string) (Member, error) {
 	m, err := r.removable(name)
 	if err == nil && !m.NoStore && m.Stage == Active && (r.activeStores() == Replicas || r.Replicated && r.activeStores() < Replicas) {
-		err = fmt.Errorf("cannot remove %s: the cluster needs at least %d machines that store replicas; add another machine first, or replace this one with px up --join TOKEN --replaces %[1]s", name, Replicas)
+		err = fmt.Errorf("cannot remove %s: the cluster needs at least %d machines that store replicas; "+
+			"add another machine first, or replace this one with px up --join TOKEN --replaces %[1]s. "+
+			"If two machines are lost, see px help repair", name, Replicas)
 	}
 	return m, err
 }

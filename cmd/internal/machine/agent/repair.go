@@ -73,16 +73,23 @@ func (a *Agent) repair(ctx context.Context, reason string) error {
 func (a *Agent) repairObstacle(ctx context.Context) string {
 	state := a.file.State()
 	counts := a.otherCounts(ctx)
+	othersAreIntact := len(counts) >= max(len(state.Roster.Stores()), machine.Replicas)-1
 	unknown := 0
 	for _, m := range state.Roster.Stores() {
 		switch report, up := a.reportOf(m); {
-		case len(report.integrity.Diverged) > 0 || !up:
+		case len(report.integrity.Diverged) > 0:
+			othersAreIntact = false
+			delete(counts, m.Name)
+		case !up:
 			delete(counts, m.Name)
 		case report.integrity.State == "" && len(report.routes) > 0:
 			unknown++
 		}
 	}
 	if !machine.HaveMajority(counts, unknown) {
+		if othersAreIntact {
+			return "the repair begins once the other machines have elected new leaders and caught up"
+		}
 		return "the repair requires two intact replicas on other machines: start the machines that are down, " +
 			`or see "Two damaged machines" in px help repair`
 	}

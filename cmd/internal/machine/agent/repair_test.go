@@ -178,6 +178,32 @@ func TestLongRepairWaitsForTwoIntactMachines(t *testing.T) {
 	}
 }
 
+func TestLongEmptiedStoresDoNotVote(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	c := startSupervised(t)
+	c.put(t, "first text")
+	c.stop(t)
+	second, third, name := c[1], c[2], c[1].Self().Name
+	intact := t.TempDir()
+	replaceDir(t, intact, third.storeDir())
+	must(t, os.RemoveAll(second.storeDir()))
+	replaceDir(t, third.storeDir(), t.TempDir()) // like a disk that is not mounted
+
+	c.start(t)
+	c.await(t, "two machines are listed as damaged", func(o machine.Overview) bool { return countState(o, machine.StateDamaged) == 2 })
+
+	c[2:].stop(t)
+	must(t, os.CopyFS(third.storeDir(), os.DirFS(intact)))
+	c[2:].start(t)
+	c.await(t, "the second machine is repaired", func(o machine.Overview) bool {
+		return second.Self().Name != name && second.has("first text") && isHealthy(o)
+	})
+	if repairs := third.file.State().Repairs; len(repairs) > 0 {
+		t.Errorf("the machine whose files were put back has the repairs %v, want none", repairs)
+	}
+}
+
 func TestLongReplicaThatMerelyDiffersIsReportedAndDoesNotLead(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()

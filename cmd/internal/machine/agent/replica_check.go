@@ -28,6 +28,10 @@ func (a *Agent) verifyStore(ctx context.Context) error {
 	if err := a.finishRepair(); err != nil {
 		return err
 	}
+	// An empty store must not vote under a name that has voted before. It gets no mark, so that its files can be put back.
+	if a.Self().RaftID != "" && store.IsMissing(a.cfg.Data) {
+		return a.repair(ctx, "store/ in "+a.cfg.Data+" is empty or missing, although this machine has stored replicas there")
+	}
 	err := store.MarkedDamage(a.cfg.Data)
 	if err == nil {
 		err = a.checkStore(ctx)

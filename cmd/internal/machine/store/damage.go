@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/nats-io/nats-server/v2/server"
+
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/resources/atomicfile"
 )
@@ -61,6 +63,12 @@ func MarkedDamage(dir string) error {
 		return err
 	}
 	return &DamageError{Reason: strings.TrimSpace(string(reason))}
+}
+
+// IsMissing reports whether the data directory dir lacks the files that a store creates at its first start.
+func IsMissing(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, subdirectory, server.JetStreamStoreDir))
+	return errors.Is(err, fs.ErrNotExist)
 }
 
 // MarkForked records that a stream's replica has another message than its leader under the same sequence. The replica
