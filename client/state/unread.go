@@ -176,6 +176,17 @@ func (s State) Shown(records []uint64) State {
 	})
 }
 
+// ShownInThread marks records of the active room as displayed. Unlike with Shown, the room itself may be out of sight,
+// and its earlier messages stay unread.
+func (s State) ShownInThread(records []uint64) State {
+	for _, seq := range records {
+		if r := s.Current(); !r.LeftUnread && r.Unseen.Overlaps(seq, seq) {
+			s = s.Update(r.Name, func(r *Room) { r.markSeen(seq, seq) })
+		}
+	}
+	return s
+}
+
 // startTrackingAfter starts tracking unread messages after sequence number seq. Earlier messages count as read.
 func (r *Reading) startTrackingAfter(seq uint64) {
 	r.Read, r.Counted, r.Unseen, r.Calls, r.Before = seq, seq, nil, nil, comms.Spans(nil).Add(1, seq)
@@ -194,8 +205,13 @@ func (r *Room) markAllRead() {
 	r.Unseen, r.Calls, r.Read, r.LeftUnread = nil, nil, max(r.Read, r.Last), false
 }
 
-// ReadActive marks everything in the active room as read.
-func (s State) ReadActive() State { return s.Update(s.Active, (*Room).markAllRead) }
+// ReadUpTo marks the active room's messages up to seq as read, whether or not they were displayed.
+func (s State) ReadUpTo(seq uint64) State {
+	return s.Update(s.Active, func(r *Room) {
+		r.Read, r.LeftUnread = max(r.Read, min(seq, r.Last)), false
+		r.markSeen(1, seq)
+	})
+}
 
 // ReadAll marks everything in all rooms as read.
 func (s State) ReadAll() State {

@@ -376,3 +376,23 @@ func TestMessagesStayUnseenUntilDisplayed(t *testing.T) {
 		})
 	})
 }
+
+func TestReadingSomeMessagesLeavesTheOthersUnread(t *testing.T) {
+	s := stateInRoom("go").Focus(false)
+	for seq := uint64(1); seq <= 5; seq++ {
+		s = s.Apply(textMessage("go", "bob", "ada: look", seq))
+	}
+	for name, test := range map[string]struct {
+		state State
+		want  int
+	}{
+		"up to a message":     {s.ReadUpTo(3), 2},
+		"up to none":          {s.ReadUpTo(0), 5},
+		"past the newest one": {s.ReadUpTo(9).Apply(textMessage("go", "bob", "ada: look", 6)), 1},
+		"in a thread":         {s.ShownInThread([]uint64{2, 5}), 3},
+	} {
+		if r := test.state.Current(); r.Unread() != test.want || r.Mentions() != test.want {
+			t.Errorf("%s: got %d unread and %d mentions, want %d", name, r.Unread(), r.Mentions(), test.want)
+		}
+	}
+}

@@ -45,7 +45,9 @@ func (s *session) act(a action) (changed bool) {
 			s.chat.JumpTo(s.st.Active, first, s.show)
 		}
 	case "read":
-		s.st = s.st.ReadActive()
+		if a.Room == s.st.Active {
+			s.st = s.st.ReadUpTo(a.Seq)
+		}
 	case "read-all":
 		s.chat.ReadAll()
 	case "expand":
@@ -113,8 +115,11 @@ func (s *session) open(a action) {
 	// The page has emptied the conversation and replaced the header, even if the room is the active one.
 	s.choice, s.sent.page.Room, s.sent.header, s.viewport.room, s.viewport.pending = a.Choice, "", roomItem{}, "", nil
 	s.st, s.sent.sums = s.st.CloseThread(), nil
-	if a.Seq == 0 {
+	if a.Seq == 0 || a.Resume {
 		s.chat.Open(a.Room)
+		if s.st.Current().AtEnd() { // The page may remember a place from an earlier session.
+			s.viewport.resumeAt(a.Room, a.Seq, a.Rows)
+		}
 		return
 	}
 	s.chat.OpenAt(a.Room, a.Seq, func(room string, seq uint64) {

@@ -22,7 +22,7 @@ type action struct {
 	Zone   string // IANA name of the browser's time zone
 	Hour12 bool   // the browser's locale has a 12-hour clock
 	Marks  string // the last frame.Marks that the browser has received for this name
-	Resume bool   // Room is where the page was, not a room that the user asks for
+	Resume bool   // Room is where the page was, not a room that the user asks for; "open": Seq and Rows are as in "hello"
 
 	Rows chat.SeqRange     // "hello": the first and last record that the page holds
 	Sums map[string]string // "hello": the checksums of the page's rows, by element ID
@@ -39,11 +39,13 @@ type action struct {
 
 	Panel string // "panel": the dialog to show; empty closes it
 
-	Visible []uint64 // "view": the messages on the screen, oldest first
-	Focused bool     // "view": the user can see the conversation
-	Hidden  bool     // "view": the tab is in the background
-	AtEnd   bool     // "view": the newest message is on the screen
-	Scroll  int      // "view": the Number of the last scrollRequest that the page has applied
+	Visible  []uint64 // "view": the messages on the screen, oldest first
+	Obscured []uint64 // "view": those of Visible whose text is cut off or covered
+	InThread []uint64 // "view": the messages that the user can read in the open thread
+	Focused  bool     // "view": the user can see the conversation
+	Hidden   bool     // "view": the tab is in the background
+	AtEnd    bool     // "view": the newest message is on the screen
+	Scroll   int      // "view": the Number of the last scrollRequest that the page has applied
 }
 
 // frame is a message to the page. It holds only what has changed since the previous one.

@@ -191,8 +191,8 @@ func (s *session) signOnBanner() string {
 
 // hasMissed reports whether there are unread messages above the screen.
 func (s *session) hasMissed() bool {
-	first, visible := s.st.Current().Unseen.First(), s.viewport.visible
-	return first > 0 && len(visible) > 0 && first < visible[0]
+	first, legible := s.st.Current().Unseen.First(), s.viewport.legible
+	return first > 0 && len(legible) > 0 && first < legible[0]
 }
 
 // badge returns a room's badge without the arrow, which pageState.Missed replaces.

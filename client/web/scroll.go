@@ -22,7 +22,7 @@ const (
 // viewport is what the page displays.
 type viewport struct {
 	room    string   // the room whose rows were sent last
-	visible []uint64 // as last reported
+	legible []uint64 // the visible messages that are not obscured, as last reported
 	atEnd   bool     // as last reported or requested
 	hidden  bool     // as last reported
 
@@ -78,23 +78,24 @@ func (s *session) applyView(a action) (changed bool) {
 	}
 	resumed := v.resumeRows != chat.SeqRange{}
 	v.resumeRows = chat.SeqRange{}
-	v.visible, v.atEnd = a.Visible[max(0, len(a.Visible)-maxVisibleRows):], a.AtEnd
-	v.mostVisible = max(v.mostVisible, len(v.visible))
+	visible, obscured := lastScreenful(a.Visible), lastScreenful(a.Obscured)
+	v.atEnd, v.mostVisible = a.AtEnd, max(v.mostVisible, len(visible))
 	switch atEnd := a.AtEnd || len(before.Lines) == 0; {
 	case atEnd && !before.AtEnd():
 		s.st = s.st.Update(a.Room, (*state.Room).ToEnd)
-	case !atEnd && len(v.visible) > 0:
+	case !atEnd && len(visible) > 0:
 		s.st = s.st.Update(a.Room, func(r *state.Room) {
-			r.ScrollTo(slices.Max(v.visible), 0)
+			r.ScrollTo(slices.Max(visible), 0)
 			r.Under = 1 // the newest row may be visible although the page does not follow it
 			dropScrolledPast(r)
 		})
 	}
+	v.legible = slices.DeleteFunc(visible, func(seq uint64) bool { return slices.Contains(obscured, seq) })
 	s.reportView()
 	if a.Focused == s.st.Blurred {
 		s.chat.SetFocus(a.Focused)
 	}
-	s.st = s.st.Shown(v.visible)
+	s.st = s.st.Shown(v.legible).ShownInThread(lastScreenful(a.InThread))
 	s.chat.ViewChanged()
 	if !a.AtEnd && s.chat.CanQuery(a.Room) {
 		s.chat.LoadAround(true)
@@ -110,6 +111,9 @@ func (s *session) applyView(a action) (changed bool) {
 	s.respond = true // scrolling must not wait for slowFrame
 	return true
 }
+
+// lastScreenful limits a list of messages from the page.
+func lastScreenful(seqs []uint64) []uint64 { return seqs[max(0, len(seqs)-maxVisibleRows):] }
 
 // dropScrolledPast unloads the lines between the screen and the end of a room once there are many, which bounds the
 // memory of a page that scrolls far back. The gap is large enough that it is only loaded again where it is viewed.
@@ -166,7 +170,7 @@ func (s *session) followState() {
 	v, r := &s.viewport, s.st.Current()
 	opened := v.room != r.Name
 	if opened {
-		v.room, v.visible, v.expanded = r.Name, nil, 0
+		v.room, v.legible, v.expanded = r.Name, nil, 0
 	}
 	switch {
 	case v.pending != nil:
@@ -221,7 +225,7 @@ func (s *session) window() (first, last int, hasSpace bool) {
 // reportView tells the controller what the page displays, so that it loads what is missing there.
 func (s *session) reportView() {
 	r, w := s.st.Current(), &s.sent.window
-	view := chat.View{Room: r.Name, Records: s.viewport.visible, Lines: w.linesAbove, Height: searchPageRows}
+	view := chat.View{Room: r.Name, Records: s.viewport.legible, Lines: w.linesAbove, Height: searchPageRows}
 	if w.hasSpace {
 		view.Gap, view.HasSpace = w.gapAbove, w.gapAbove == chat.SeqRange{}
 	}

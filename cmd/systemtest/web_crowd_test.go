@@ -121,7 +121,10 @@ func (c *crowd) follow(ctx context.Context, user, cookie string, sums map[string
 			defer c.ready.Add(-1)
 		}
 		hidden := c.hidden.Load()
-		err = p.send(params{"do": "view", "room": benchRoom, "visible": visible, "focused": !hidden, "hidden": hidden, "atEnd": true, "scroll": scroll})
+		err = p.send(params{
+			"do": "view", "room": benchRoom, "visible": visible, "obscured": visible[:1], "inThread": []int{},
+			"focused": !hidden, "hidden": hidden, "atEnd": true, "scroll": scroll,
+		})
 	}
 	return wasReady
 }

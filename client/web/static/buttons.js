@@ -4,7 +4,7 @@ import {send} from './connection.js'
 import {closest, dialog, find, input, touch} from './dom.js'
 import {setContext} from './drafts.js'
 import {choose, closeList, linkOf, openList, opensRoom, openWith} from './navigation.js'
-import {notLoaded, showNotice} from './notices.js'
+import {notLoaded, showNotice, showOffline} from './notices.js'
 import {discard, newEntry, retry, run} from './outbox.js'
 import {closePanel, openPanel} from './panels.js'
 import {threadOf} from './rows.js'
@@ -60,6 +60,11 @@ export const actions = {
 		Notification.requestPermission()
 		closePanel()
 	},
+	read() {
+		if (!state.online) return showOffline()
+		send({do: 'read', room: state.room, seq: state.lastSeqs.get(state.room)}) // Newer messages may be on their way.
+		if (!touch.matches) input.focus() // The button disappears.
+	},
 	'read-all'() {
 		closePanel()
 		send({do: 'read-all'})
@@ -72,7 +77,8 @@ export const actions = {
  */
 export function perform(name, subject) {
 	if (name in actions) actions[name](subject)
-	else send({do: name, seq: subject.seq, text: subject.text})
+	else if (state.online) send({do: name, seq: subject.seq, text: subject.text})
+	else showOffline()
 }
 
 /**

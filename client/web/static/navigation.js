@@ -10,7 +10,7 @@ import {showNotice} from './notices.js'
 import {entryOf, moveEntries, post, showIn, showOutbox} from './outbox.js'
 import {closePanel} from './panels.js'
 import {switchRows} from './rows.js'
-import {leaveRoom, restoreScroll, returnTo} from './scroll.js'
+import {leaveRoom, position, restoreScroll, returnTo} from './scroll.js'
 import {isPlaceholder, placeholderFor, serverHasRoom, state} from './state.js'
 import {closeThread, placeholderOf, requestThread, threadCoversRoom} from './thread.js'
 
@@ -68,7 +68,8 @@ export function choose(link, seq = 0, isNewStep = true) {
 /** @param {number} seq */
 function request(seq = 0) {
 	state.choice++
-	if (state.online) send({do: 'open', room: state.room, choice: state.choice, seq})
+	const where = seq ? {seq} : {resume: true, ...position()}
+	if (state.online) send({do: 'open', room: state.room, choice: state.choice, ...where})
 }
 
 /**

@@ -10,6 +10,9 @@ import {serverHasRoom, state} from './state.js'
 
 const conversation = $('conversation')
 const rows = $('rows')
+const thread = $('thread-scroller')
+/** How many pixels of a message's text must be in view for it to count as read: most of a line. */
+const legibleHeight = 14
 
 /** The page follows new messages. */
 let atEnd = true
@@ -38,6 +41,22 @@ export function visibleRows() {
 		return bottom > screen.top && top < screen.bottom
 	})
 }
+
+/** clearArea returns the part of the conversation that the floating buttons cannot cover. */
+function clearArea() {
+	const {top, bottom, height} = conversation.getBoundingClientRect()
+	const margin = Math.min(parseFloat(getComputedStyle(conversation).scrollPaddingTop), height / 4)
+	return {top: top + margin, bottom: atEnd ? bottom : bottom - margin}
+}
+
+/**
+ * @param {HTMLElement} row
+ * @param {{top: number, bottom: number}} area of the screen
+ */
+const isLegible = (row, area) => findAll(row, '.text, .picture').some(content => {
+	const {top, bottom} = content.getBoundingClientRect()
+	return Math.min(bottom, area.bottom) - Math.max(top, area.top) >= Math.min(legibleHeight, bottom - top)
+})
 
 /** position describes the reading position for a new session. */
 export function position() {
@@ -100,7 +119,7 @@ export function restoreScroll(anchors = [], request) {
 		target?.scrollIntoView({block: 'end'})
 	}
 	const divider = request?.to === 'opened' ? rows.querySelector('.new') : null
-	if (divider && divider.getBoundingClientRect().top < conversation.getBoundingClientRect().top) divider.scrollIntoView()
+	if (divider && divider.getBoundingClientRect().top < clearArea().top) divider.scrollIntoView()
 	if (request) updateAtEnd()
 	notePlace()
 	reportView()
@@ -113,7 +132,10 @@ export function goToEnd() {
 }
 
 /** @param {number} pages to scroll down; negative to scroll up */
-export const scrollByPages = pages => conversation.scrollBy(0, conversation.clientHeight * 0.9 * pages)
+export function scrollByPages(pages) {
+	const {top, bottom} = clearArea()
+	conversation.scrollBy(0, (bottom - top) * 0.9 * pages)
+}
 
 function updateAtEnd() {
 	if (!conversation.offsetHeight) return
@@ -144,12 +166,20 @@ function adapt() {
 /** reportView tells the server what is on the screen. Nothing else counts as read. */
 export function reportView() {
 	$('newest').hidden = atEnd
-	const focused = !document.hidden && document.hasFocus() && conversation.offsetHeight > 0 && !dialog.open
+	const isLooking = !document.hidden && document.hasFocus() && !dialog.open
+	const focused = isLooking && conversation.offsetHeight > 0
 	const isLive = state.online && rowsAreCurrent && serverHasRoom()
 	setReading(isLive && focused && atEnd ? state.room : '')
 	if (!isLive) return
-	const visible = seqsOf(visibleRows())
-	const view = {do: 'view', room: state.room, visible, focused, hidden: document.hidden, atEnd, scroll: scrollNumber}
+	const visible = visibleRows()
+	const area = clearArea()
+	const threadRows = isLooking && thread.offsetHeight ? findAll(thread, 'div[data-seq]') : []
+	const view = {
+		do: 'view', room: state.room, focused, hidden: document.hidden, atEnd, scroll: scrollNumber,
+		visible: seqsOf(visible),
+		obscured: seqsOf(visible.filter(row => !isLegible(row, area))),
+		inThread: seqsOf(threadRows.filter(row => isLegible(row, thread.getBoundingClientRect()))),
+	}
 	const report = JSON.stringify([view, rows.firstElementChild?.id])
 	if (report !== lastReport) send(view)
 	lastReport = report
@@ -164,6 +194,7 @@ function handleMove() {
 }
 
 conversation.addEventListener('scroll', handleMove)
+thread.addEventListener('scroll', handleMove)
 const sizes = new ResizeObserver(handleMove)
 sizes.observe(conversation)
 sizes.observe(rows)
