@@ -59,6 +59,8 @@ func startChromium(t testing.TB, flags ...string) *chromium {
 	flags = append(flags, "--headless", "--remote-debugging-pipe", "--user-data-dir="+dir, "--no-startup-window", "--no-first-run",
 		"--disable-gpu", "--disable-quic", "--disable-background-networking", "--disable-component-update", "--disable-sync",
 		"--disable-extensions", "--hide-scrollbars", "--disable-smooth-scrolling", "--disable-dev-shm-usage", "--no-proxy-server")
+	// Each window would otherwise load the address bar's popups, in a process of their own.
+	flags = append(flags, "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup")
 	if os.Geteuid() == 0 {
 		flags = append(flags, "--no-sandbox") // Chromium does not start as root without it
 	}
