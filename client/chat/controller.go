@@ -162,9 +162,7 @@ func (c *Controller) Maintain() {
 	c.threads.load()
 	c.history.fillHole()
 	c.history.loadToFillScreen()
-	if c.opts.Browser && c.st.Personal.Known { // The ignore list corrects the unread counts only for loaded lines.
-		c.history.unloadAboveView()
-	}
+	c.history.unloadAboveView()
 	c.history.loadReplyTargets()
 	c.history.fetchOwnerRole()
 	c.history.reportCaughtUp()

@@ -89,8 +89,13 @@ func (h *historyLoader) loadMissed(name string, before uint64, limit int) {
 		hasNews := len(r.Unseen) > 0 && missingTo >= r.Unseen.First()
 		mayChange := len(r.ForYou) > 0 && r.MissesAfter(r.ForYou[0].Seq)
 		if (hasNews || mayChange) && missingTo+1 < before && r.Last-missingTo < state.LargeHole {
-			h.loadMissed(name, missingTo+1, comms.MaxPage)
+			limit := comms.MaxPage
+			if !hole && !mayChange { // The extra page is context for the first unread message.
+				limit = int(min(missingTo-r.Unseen.First()+historyPage, comms.MaxPage))
+			}
+			h.loadMissed(name, missingTo+1, limit)
 		}
+		h.unloadAboveView() // before a frame keeps a reference to the lines
 	})
 }
 
@@ -164,10 +169,13 @@ func (h *historyLoader) loadToFillScreen() {
 // unloadAboveView unloads the older lines of rooms that are scrolled to their end, which leaves about as much as after
 // a login. They would otherwise take most of the memory of a process that serves many pages.
 func (h *historyLoader) unloadAboveView() {
+	if !h.opts.Browser || !h.st.Personal.Known { // The ignore list corrects the unread counts only for loaded lines.
+		return
+	}
 	for _, r := range h.st.Rooms {
 		keep := historyPage
 		if r.Name == h.st.Active {
-			isInUse := h.attention.inputCount > 0 && h.Idle() < unloadDelay
+			isInUse := h.attention.inputCount > h.attention.loginInputs && h.Idle() < unloadDelay
 			if isInUse || h.view.Room != r.Name || h.view.HasSpace {
 				continue
 			}

@@ -174,6 +174,10 @@ func TestLatePageOfLeftRoomIsIgnored(t *testing.T) {
 
 func TestLinesAboveTheViewAreUnloaded(t *testing.T) {
 	const loaded = 400
+	logIn := func(a *frontEnd) {
+		a.RecordInput()
+		a.LogIn()
+	}
 	change := func(do func(*state.Room)) func(*frontEnd) {
 		return func(a *frontEnd) { a.st = a.st.Update("go", do) }
 	}
@@ -183,6 +187,8 @@ func TestLinesAboveTheViewAreUnloaded(t *testing.T) {
 	}{
 		"a menu may be open":      {func(a *frontEnd) { a.RecordInput() }, loaded},
 		"idle since an input":     {func(a *frontEnd) { a.attention.inputCount = 1 }, historyPage},
+		"only logged in":          {logIn, historyPage},
+		"in a terminal":           {func(a *frontEnd) { a.opts.Browser = false }, loaded},
 		"at the end":              {func(*frontEnd) {}, historyPage},
 		"in another room":         {func(a *frontEnd) { a.st = a.st.Open("tea") }, historyPage},
 		"a tall view":             {func(a *frontEnd) { a.view.Lines = 200 }, 201},
@@ -196,6 +202,7 @@ func TestLinesAboveTheViewAreUnloaded(t *testing.T) {
 	} {
 		a := newFrontEnd(t, room(1, loaded))
 		a.SetView(View{Room: "go", Lines: 65})
+		a.opts.Browser, a.st.Personal.Known = true, true
 		test.prepare(a)
 		a.history.unloadAboveView()
 		if lines := a.st.Room("go").Lines; len(lines) != test.want || lines[len(lines)-1].Seq != loaded {
@@ -206,6 +213,7 @@ func TestLinesAboveTheViewAreUnloaded(t *testing.T) {
 
 func TestUnloadingKeepsQuotesMentionsAndUnreadCounts(t *testing.T) {
 	a := newFrontEnd(t, room(1, 1).Open("tea"))
+	a.opts.Browser, a.st.Personal.Known = true, true
 	quoted := comms.Answer{User: "bob", Seq: 1}
 	post := func(from, to uint64) {
 		for seq := from; seq <= to; seq++ {

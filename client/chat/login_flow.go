@@ -55,6 +55,7 @@ func (c *Controller) restoreAndLogIn(router, name string) {
 
 // LogIn logs in with the values on the connect page.
 func (c *Controller) LogIn() {
+	c.attention.loginInputs = c.attention.inputCount
 	page := &c.st.Connect
 	page.NeedsCode = false
 	name, code, err := page.Who()

@@ -13,6 +13,7 @@ const idleTimeout = time.Minute
 // userActivity tracks whether the user is watching the front end.
 type userActivity struct {
 	inputCount   int       // number of keys, clicks and pastes; a late response switches rooms only if this is unchanged
+	loginInputs  int       // inputCount when the login form was submitted
 	lastInputAt  time.Time // time of the last key, click, paste or focus gain
 	reportsFocus bool
 }

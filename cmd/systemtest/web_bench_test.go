@@ -22,6 +22,7 @@ var (
 	benchTabs     = flag.Int("web-tabs", 1000, "BenchmarkWebPages: tabs in the busy room, each with its own account")
 	benchRooms    = flag.Int("web-rooms", 500, "BenchmarkWebPages: other rooms")
 	benchAccounts = flag.Int("web-accounts", 2000, "BenchmarkWebPages: other accounts")
+	benchUnread   = flag.Int("web-unread", 0, "BenchmarkWebPages: messages that the tabs miss before the first run")
 	benchBuilds   = flag.String("web-builds", "current,released",
 		"BenchmarkWebPages: the gateways to measure: current, released, a commit, or the absolute path of a binary")
 	benchParts = flag.String("web-parts", "visible,hidden,restart", "BenchmarkWebPages: what to measure")
@@ -104,6 +105,7 @@ func startBenchCluster(b *testing.B) benchCluster {
 	closeAll := c.newCrowd(b, server).open()
 	server.kill()
 	closeAll()
+	postAll(b, c.speaker, benchRoom, slices.Repeat([]string{benchMessage}, *benchUnread)...)
 	return c
 }
 
