@@ -20,8 +20,8 @@
 // Log.Append takes the partition file's write lock, checks the epoch in the owner
 // record, inserts the records and commits, all in one short transaction. No lock is
 // held between appends, because a suspended process keeps its locks. If a process is
-// suspended inside a transaction, or while closing a file as its last user, then on
-// Linux BlockedError identifies it and End can kill it.
+// suspended inside a transaction, or while it holds one of SQLite's other exclusive
+// locks, then on Linux BlockedError identifies it and End can kill it.
 //
 // One goroutine checkpoints changed files and closes idle ones until Close.
 //

@@ -17,26 +17,34 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// walWriteLock is the byte of the -shm file that a WAL writer locks (SQLite,
-// "WAL-mode file format": locks begin at offset 120, the write lock first).
-const walWriteLock = 120
+// The bytes of the -shm file that SQLite locks ("WAL-mode file format"). The bytes between the first two are omitted:
+// a checkpoint locks them for long, and blocks nobody.
+const (
+	walWriteLock = 120
+	walReadLock  = 124 // the first of four; exclusive while a process sets a read mark
+	walOpenLock  = 128 // exclusive while the first process to open the file resets it
+)
 
-// dbSharedLock is the first byte on which every process that has the database open
-// holds a shared lock (SQLite, "Database File Format": the lock-byte page). The last
-// one to close it holds that lock exclusively until the write-ahead log is gone.
-const dbSharedLock = 0x40000002
+// The bytes of the database that SQLite locks ("Database File Format": the lock-byte page).
+const (
+	dbPendingLock = 0x40000000 // this byte and the next are steps toward an exclusive lock, as when creating the file
+	dbSharedLock  = 0x40000002 // exclusive while the last process to close the file removes the write-ahead log
+)
 
-// lockHolder returns the process that prevents others from writing to or opening the database at path, or the zero
-// value if it is unknown.
+// lockHolder returns the process that prevents others from using the database at path, or the zero value if it is
+// unknown.
 func lockHolder(path string) roomlog.OSProcess {
-	if holder := findByteLockHolder(path+"-shm", walWriteLock); holder.PID != 0 {
+	if holder := findByteLockHolder(path+"-shm", walWriteLock, walWriteLock); holder.PID != 0 {
 		return holder
 	}
-	return findByteLockHolder(path, dbSharedLock)
+	if holder := findByteLockHolder(path+"-shm", walReadLock, walOpenLock); holder.PID != 0 {
+		return holder
+	}
+	return findByteLockHolder(path, dbPendingLock, dbSharedLock)
 }
 
-// findByteLockHolder searches /proc/locks for the process that holds a write lock on the given byte of a file.
-func findByteLockHolder(path string, lock int64) roomlog.OSProcess {
+// findByteLockHolder searches /proc/locks for a process that holds a write lock on any byte from first to last.
+func findByteLockHolder(path string, first, last int64) roomlog.OSProcess {
 	file, err := os.Stat(path)
 	if err != nil {
 		return roomlog.OSProcess{}
@@ -56,7 +64,7 @@ func findByteLockHolder(path string, lock int64) roomlog.OSProcess {
 		pid, err := strconv.Atoi(f[4])
 		from, err2 := strconv.ParseInt(f[6], 10, 64)
 		to, err3 := strconv.ParseInt(f[7], 10, 64)
-		if !same || err != nil || err2 != nil || err3 != nil || from > lock || to < lock {
+		if !same || err != nil || err2 != nil || err3 != nil || from > last || to < first {
 			continue
 		}
 		// /proc/locks reports the file system's device, which may differ from the file's: stat returns the

@@ -23,9 +23,12 @@ import (
 //   - a -shm file: rebuilding the index of the write-ahead log
 //   - a -shm file prefixed with halfWritten: writing the header of that index
 //   - a database: closing the last connection
+//
+// If lockBytesEnv has an offset and a length, the process only locks those bytes of the file.
 const (
-	lockFileEnv = "PX_TEST_LOCKING"
-	halfWritten = "half-written:"
+	lockFileEnv  = "PX_TEST_LOCKING"
+	lockBytesEnv = "PX_TEST_LOCKED_BYTES"
+	halfWritten  = "half-written:"
 )
 
 func init() {
@@ -37,9 +40,15 @@ func init() {
 	if err != nil {
 		panic(err)
 	}
-	locks := []unix.Flock_t{{Type: unix.F_WRLCK, Start: dbSharedLock - 2, Len: 1}, {Type: unix.F_WRLCK, Start: dbSharedLock, Len: 510}}
-	recovering := strings.HasSuffix(path, "-shm") && !isHalfWritten
+	locks := []unix.Flock_t{{Type: unix.F_WRLCK, Start: dbPendingLock, Len: 1}, {Type: unix.F_WRLCK, Start: dbSharedLock, Len: 510}}
+	bytes := os.Getenv(lockBytesEnv)
+	recovering := strings.HasSuffix(path, "-shm") && !isHalfWritten && bytes == ""
 	switch { // byte 128 means "open"; the others are the write, checkpoint and recovery locks
+	case bytes != "":
+		locks = []unix.Flock_t{{Type: unix.F_WRLCK}}
+		if _, err := fmt.Sscan(bytes, &locks[0].Start, &locks[0].Len); err != nil {
+			panic(err)
+		}
 	case isHalfWritten:
 		locks = []unix.Flock_t{{Type: unix.F_RDLCK, Start: 128, Len: 1}, {Type: unix.F_WRLCK, Start: walWriteLock, Len: 1}}
 	case recovering:
@@ -111,7 +120,8 @@ func testSuspendedInRecovery(t *testing.T, dir string) {
 	}
 	keepOpen(t, l.fileOf(3))
 	// Read through a second log, because a process is not blocked by its own locks.
-	_ = awaitBlocked(t, open(t, dir), startLockHolder(t, l.fileOf(3).path+"-shm"))
+	read := readingOwner(t, open(t, dir))
+	_ = awaitBlocked(t, startLockHolder(t, l.fileOf(3).path+"-shm"), read)
 }
 
 // keepOpen prevents a partition's file from being closed as idle, which removes its -wal and -shm files. On a busy
@@ -128,7 +138,8 @@ func TestLongDetectsProcessSuspendedWritingWALIndexHeader(t *testing.T) {
 	l := open(t, t.TempDir())
 	acquireWithRoom(t, l, 3)
 	keepOpen(t, l.fileOf(3))
-	_ = awaitBlocked(t, open(t, l.dir), startLockHolder(t, halfWritten+l.fileOf(3).path+"-shm"))
+	read := readingOwner(t, open(t, l.dir))
+	_ = awaitBlocked(t, startLockHolder(t, halfWritten+l.fileOf(3).path+"-shm"), read)
 }
 
 // The last process to close a partition checkpoints it, and no other can open it meanwhile. If it is suspended then,
@@ -137,24 +148,83 @@ func TestKillsProcessSuspendedWhileClosing(t *testing.T) {
 	l := open(t, t.TempDir())
 	acquireWithRoom(t, l, 3)
 	l.CloseIdle(3)
-	pid := startLockHolder(t, l.fileOf(3).path)
-	err := errors.New("not tried yet")
-	for deadline := time.Now().Add(time.Minute); err != nil && time.Now().Before(deadline); { // End can miss the lock holder, too
-		err = l.End(t.Context(), awaitBlocked(t, l, pid))
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	killBlocker(t, l, startLockHolder(t, l.fileOf(3).path), readingOwner(t, l))
 	if o, err := l.Owner(t.Context(), 3); err != nil || o.Epoch != 1 {
 		t.Errorf("after its end: %+v, %v", o, err)
 	}
 }
 
+// SQLite takes several other locks for an instant. A process that is suspended then must not block a failover.
+func TestLongKillsProcessSuspendedWithABriefLock(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	// After a complete checkpoint, a transaction needs no read mark until it commits.
+	checkpoint := func(t *testing.T, p *partitionFile) {
+		keepOpen(t, p)
+		if err := p.checkpoint(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	closeFile := func(t *testing.T, p *partitionFile) {
+		if err := errors.Join(p.close(), os.WriteFile(p.path+"-shm", nil, 0o600)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for name, c := range map[string]struct {
+		prepare       func(*testing.T, *partitionFile)
+		suffix, bytes string
+	}{
+		"setting a read mark":         {checkpoint, "-shm", "124 4"},
+		"creating the WAL index":      {closeFile, "-shm", "128 1"},
+		"upgrading the database lock": {closeFile, "", "0x40000000 1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			l := open(t, t.TempDir())
+			former := acquireWithRoom(t, l, 3)
+			c.prepare(t, l.fileOf(3))
+			pid := startLockHolder(t, l.fileOf(3).path+c.suffix, lockBytesEnv+"="+c.bytes)
+			acquire := func() error {
+				_, err := l.Acquire(t.Context(), 3, former, roomlog.Owner{Name: "s2", Boot: "2"})
+				return err
+			}
+			killBlocker(t, l, pid, acquire)
+			if err := acquire(); err != nil {
+				t.Errorf("cannot acquire the partition after the process was killed: %v", err)
+			}
+		})
+	}
+}
+
+// killBlocker kills the process pid once it has blocked the operation for long enough. It retries, because End can
+// miss the lock holder, too.
+func killBlocker(t *testing.T, l *Log, pid int, operation func() error) {
+	t.Helper()
+	for deadline := time.Now().Add(time.Minute); ; {
+		err := l.End(t.Context(), awaitBlocked(t, pid, operation))
+		if err == nil {
+			return
+		}
+		if time.Now().After(deadline) {
+			t.Fatal(err)
+		}
+	}
+}
+
+// readingOwner returns an operation that reads the owner of partition 3.
+func readingOwner(t *testing.T, l *Log) func() error {
+	return func() error {
+		_, err := l.Owner(t.Context(), 3)
+		return err
+	}
+}
+
 // startLockHolder starts a process that holds locks on the file at path, and returns its PID.
-func startLockHolder(t *testing.T, path string) int {
+func startLockHolder(t *testing.T, path string, env ...string) int {
 	t.Helper()
 	cmd := exec.Command(os.Args[0])
 	cmd.Env = append(os.Environ(), lockFileEnv+"="+path)
+	cmd.Env = append(cmd.Env, env...)
 	in, err := cmd.StdinPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -176,14 +246,14 @@ func startLockHolder(t *testing.T, path string) int {
 	return cmd.Process.Pid
 }
 
-// awaitBlocked reads partition 3 until the blocking process has been observed for long enough to be killed. The
-// kernel's lock list occasionally omits it.
-func awaitBlocked(t *testing.T, l *Log, pid int) (blocked *roomlog.BlockedError) {
+// awaitBlocked repeats an operation on partition 3 until the blocking process has been observed for long enough to be
+// killed. The kernel's lock list occasionally omits it.
+func awaitBlocked(t *testing.T, pid int, operation func() error) (blocked *roomlog.BlockedError) {
 	t.Helper()
 	for deadline := time.Now().Add(time.Minute); blocked == nil || blocked.OS.PID == 0 || blocked.For < 500*time.Millisecond; {
-		_, err := l.Owner(t.Context(), 3)
+		err := operation()
 		if !errors.As(err, &blocked) || !errors.Is(err, roomlog.ErrRefused) {
-			t.Fatalf("the owner record of a partition that another process has locked: %v", err)
+			t.Fatalf("got %v, want a BlockedError", err)
 		}
 		if blocked.OS.PID != pid && blocked.OS.PID != 0 || blocked.Partition != 3 {
 			t.Fatalf("blocked by %+v, want process %d", blocked, pid)

@@ -94,13 +94,20 @@ func (p *partitionFile) runTx(t transaction, synced bool, f func() error) (outco
 		}
 		defer t.setSync(p.log.sync) //nolint:errcheck // if restoring the mode fails, later commits are merely synced too
 	}
-	if err := retryBusy(t.begin); err != nil {
-		if isBusy(err) {
-			return true, p.blockedError(&p.writeBlocker)
-		}
-		return true, fmt.Errorf("%w: %w", roomlog.ErrRefused, err)
+	outcomeKnown, err = p.beginAndCommit(t, f)
+	if isBusy(err) {
+		// Even a commit can need a lock, but SQLite takes that lock before it writes anything.
+		return true, p.blockedError(&p.writeBlocker)
 	}
 	p.writeBlocker.clear()
+	return outcomeKnown, err
+}
+
+// beginAndCommit runs f inside t, and has released the write lock when it returns.
+func (p *partitionFile) beginAndCommit(t transaction, f func() error) (outcomeKnown bool, err error) {
+	if err := retryBusy(t.begin); err != nil {
+		return true, fmt.Errorf("%w: %w", roomlog.ErrRefused, err)
+	}
 	if err := f(); err != nil {
 		t.rollback()
 		return true, err
@@ -116,7 +123,7 @@ func (p *partitionFile) runTx(t transaction, synced bool, f func() error) (outco
 }
 
 // isBusy reports whether another process holds the lock. SQLite returns SQLITE_PROTOCOL if that process is suspended
-// while writing the header of the WAL index.
+// while writing the header of the WAL index or setting a read mark.
 func isBusy(err error) bool {
 	return hasCode(err, sqlite3.SQLITE_BUSY) || hasCode(err, sqlite3.SQLITE_PROTOCOL)
 }
