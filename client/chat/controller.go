@@ -152,7 +152,7 @@ func (c *Controller) FrameSent() { c.reads.recordFrame() }
 // LoadAround prefetches the active room's missing records above or below the view, after the user has scrolled.
 func (c *Controller) LoadAround(above bool) { c.history.loadAround(c.st.Current(), above) }
 
-// ReadAll marks all rooms as read. Called again soon afterwards, or while nothing is unread, it undoes that.
+// ReadAll marks all rooms as read. In a terminal, a second call soon afterwards, or while nothing is unread, undoes that.
 func (c *Controller) ReadAll() { c.reads.readAll() }
 
 // Maintain does the work that can wait until a frame is displayed: it loads the records that the view lacks, sends read

@@ -91,7 +91,7 @@ func unreadMarkIsObsolete(st state.State) bool {
 }
 
 // readAll marks all rooms as read. Called again within undoReadWindow, or while nothing is unread, it undoes the
-// previous call.
+// previous call, except in a browser.
 func (t *readMarks) readAll() {
 	news, now := t.st.News(), t.opts.Now()
 	if last := t.undo; last.before != nil && (len(news) == 0 || now.Sub(last.at) < undoReadWindow) {
@@ -104,7 +104,9 @@ func (t *readMarks) readAll() {
 		t.Say("no unread messages")
 		return
 	}
-	t.undo = readAllUndo{news, now}
+	if !t.opts.Browser {
+		t.undo = readAllUndo{news, now}
+	}
 	*t.st = t.st.ReadAll()
 	var facts []comms.Fact
 	for room := range news {

@@ -267,3 +267,18 @@ func TestReadAllUndoEndsWithTheLogin(t *testing.T) {
 		t.Errorf("it says %q", a.st.Notice)
 	}
 }
+
+// A key can toggle, but the browser's button only promises to mark rooms as read.
+func TestSecondReadAllUndoesOnlyInATerminal(t *testing.T) {
+	for isBrowser, want := range map[bool]int{false: 10, true: 0} {
+		c, st := newController(t)
+		c.opts.Browser = isBrowser
+		c.followMembership(joinedFact("tea", "1:0"))
+		*st = st.Apply(client.Joined{Room: "tea", Head: comms.Position{Seq: 10}})
+		c.ReadAll()
+		c.ReadAll()
+		if got := st.Room("tea").Unread(); got != want {
+			t.Errorf("browser %t: %d unread, want %d", isBrowser, got, want)
+		}
+	}
+}

@@ -67,6 +67,7 @@ export const actions = {
 	},
 	'read-all'() {
 		closePanel()
+		if (!state.online) return showOffline()
 		send({do: 'read-all'})
 	},
 }
