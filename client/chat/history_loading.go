@@ -175,7 +175,7 @@ func (h *historyLoader) unloadAboveView() {
 	for _, r := range h.st.Rooms {
 		keep := historyPage
 		if r.Name == h.st.Active {
-			isInUse := h.attention.inputCount > h.attention.loginInputs && h.Idle() < unloadDelay
+			isInUse := h.attention.hasInputSinceLogin() && h.Idle() < unloadDelay
 			if isInUse || h.view.Room != r.Name || h.view.HasSpace {
 				continue
 			}

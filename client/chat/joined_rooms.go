@@ -76,7 +76,7 @@ func (c *Controller) restoreRoomList(facts []comms.Fact) {
 // syncRoomList merges the stored list with this client's, once the personal room has been loaded.
 func (c *Controller) syncRoomList(facts []comms.Fact) {
 	for _, m := range membershipsIn(facts) {
-		requested := m.room == syntax.RoomName(c.opts.Room) && !c.opts.RoomIsResumed || m.room == c.st.Active && c.attention.inputCount > 0
+		requested := m.room == syntax.RoomName(c.opts.Room) && !c.opts.RoomIsResumed || m.room == c.st.Active && c.attention.hasInputSinceLogin()
 		if !m.left || !requested {
 			c.applyMembership(m)
 		}

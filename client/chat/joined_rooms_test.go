@@ -16,6 +16,7 @@ func TestStoredRoomListIsMerged(t *testing.T) {
 	for name, test := range map[string]struct {
 		requested string
 		resumed   bool
+		activity  userActivity
 		facts     []comms.Fact
 		want      []string
 	}{
@@ -23,10 +24,13 @@ func TestStoredRoomListIsMerged(t *testing.T) {
 		"left on another device":   {facts: []comms.Fact{joinedFact("go", "left"), joinedFact("a", "1:0")}, want: []string{"a"}},
 		"left, but asked for":      {requested: "go", facts: []comms.Fact{joinedFact("go", "left")}, want: []string{"go"}},
 		"left, and merely resumed": {requested: "go", resumed: true, facts: []comms.Fact{joinedFact("go", "left")}},
+		"left, but in use":         {activity: userActivity{inputCount: 5, loginInputs: 4}, facts: []comms.Fact{joinedFact("go", "left")}, want: []string{"go"}},
+		"left, after a login form": {activity: userActivity{inputCount: 4, loginInputs: 4}, facts: []comms.Fact{joinedFact("go", "left")}},
 		"invalid entries":          {facts: []comms.Fact{joinedFact("a", "x"), joinedFact("ada+bob", "1:0"), joinedFact("b", "")}, want: []string{"go"}},
 	} {
 		c, st := newController(t)
 		c.opts.Room, c.opts.RoomIsResumed = test.requested, test.resumed
+		c.attention = test.activity
 		if c.syncRoomList(test.facts); !slices.Equal(st.InRooms(), test.want) {
 			t.Errorf("%s: got %v, want %v", name, st.InRooms(), test.want)
 		}

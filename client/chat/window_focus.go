@@ -18,6 +18,8 @@ type userActivity struct {
 	reportsFocus bool
 }
 
+func (a userActivity) hasInputSinceLogin() bool { return a.inputCount > a.loginInputs }
+
 // RecordActivity records a key, click or paste, which implies that the window has focus. If the terminal had reported
 // losing focus, that report was wrong, so focus is inferred from activity until the next report.
 func (c *core) RecordActivity() {
