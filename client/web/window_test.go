@@ -121,7 +121,11 @@ func TestIncrementalRenderingEqualsFullRendering(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const seeds, frames = 8, 300
+	const frames = 300
+	seeds := 8
+	if testing.Short() {
+		seeds = 2
+	}
 	handler, walks := &Handler{templates: templates, seed: maphash.MakeSeed()}, 0
 	for seed := range uint64(seeds) {
 		s := &session{handler: handler, opts: chat.Options{Now: time.Now, Remote: true, Logger: slog.New(slog.DiscardHandler)}}

@@ -5,6 +5,7 @@ import (
 	"net/http/cookiejar"
 	"regexp"
 	"strings"
+	"syscall"
 	"testing"
 
 	"positivity-exchange/resources/testlevel"
@@ -175,4 +176,22 @@ func TestLongWebSignInForm(t *testing.T) {
 	p.do("Page.addScriptToEvaluateOnNewDocument", params{"source": "Object.defineProperty(window, 'localStorage', {get() { throw new Error }})"})
 	p.do("Page.navigate", params{"url": url})
 	p.see("#login-error", "requires cookies")
+}
+
+func TestLongWebPageIsNotBlankWhileTheLoginWaits(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	dir := t.TempDir()
+	startShard(t, dir, "s1")
+	router := startRouter(t, dir)
+	gateway := startWeb(t, dir, router.addr("client"))
+	p := startChromium(t).signUp(gateway.addr("url"), "ada")
+
+	router.cmd.Process.Signal(syscall.SIGSTOP)
+	p.eval("localStorage.clear()") // The lookup of a cookie never gives up.
+	p.reload()
+	p.see("#connecting", "Connecting")
+	router.cmd.Process.Signal(syscall.SIGCONT)
+	p.see("#me", "ada")
+	p.await("!$('#connecting').checkVisibility()")
 }
