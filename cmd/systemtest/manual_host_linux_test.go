@@ -6,8 +6,10 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 // manualHost is a disposable host on which the manual's commands work unchanged. It has its own /etc, /var/lib,
@@ -128,7 +130,16 @@ func (h *manualHost) run(t *testing.T, user, command string) {
 	term := &terminal{t: t, socket: h.term.socket}
 	w := term.open(name, 120, 50, fmt.Sprintf(`cd %s && sh /etc/login %s %s; echo "[exit status $?]"; exec cat`,
 		h.dir, user, h.write(t, name+".sh", command)))
-	t.Cleanup(func() { term.tmux("run-shell", "-t", name, "kill -TERM -#{pane_pid}") })
+	t.Cleanup(func() {
+		// Without -b, run-shell can hang: tmux may miss the exit of its shell while it closes the pane.
+		term.tmux("run-shell", "-b", "-t", name, "kill -TERM -#{pane_pid}")
+		deadline := time.Now().Add(commandTimeout) // The context that await uses has ended by now.
+		for slices.Contains(strings.Fields(term.tmux("list-sessions", "-F", "#S")), name) {
+			if time.Now().After(deadline) {
+				t.Fatalf("the terminal of %s is still open", command)
+			}
+		}
+	})
 	var works *regexp.Regexp
 	for _, l := range longRunning {
 		if works == nil && l.command.MatchString(command) {
