@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"sync"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -53,9 +54,14 @@ func testAgainstModel(t *testing.T, impl Implementation) {
 	})
 }
 
+// rapidFlags guards the flags of rapid, which are global, against suites that run in parallel.
+var rapidFlags sync.Mutex
+
 // reduceRapidRuns divides the number of random runs of the property-testing library rapid by impl.Share. Except in long
 // tests, it divides by at least 4.
 func reduceRapidRuns(t *testing.T, impl Implementation) {
+	rapidFlags.Lock()
+	t.Cleanup(rapidFlags.Unlock)
 	share := impl.Share
 	if !impl.long {
 		share = max(share, 4)
