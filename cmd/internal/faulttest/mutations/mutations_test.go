@@ -1,6 +1,7 @@
 package main
 
 import (
+	"os"
 	"os/exec"
 	"path/filepath"
 	"testing"
@@ -28,7 +29,7 @@ func checkMutations(t *testing.T, compile bool) {
 	for len(left) > 0 {
 		all := &mutatedFiles{root: root, text: map[string]string{}}
 		var next []mutation
-		build := exec.Command("go", "vet", "-overlay", "")
+		build := exec.Command("go", "build", "-overlay", "", "-o", os.DevNull)
 		for _, m := range left {
 			alone := &mutatedFiles{root: root, text: map[string]string{}}
 			if err := alone.apply(m); err != nil {
