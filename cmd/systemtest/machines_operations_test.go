@@ -1,11 +1,13 @@
 package systemtest
 
 import (
+	"os"
 	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
 
+	"positivity-exchange/client"
 	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/resources/testlevel"
 )
@@ -41,6 +43,7 @@ func TestLongThreeMachinesSurviveOperatorMistakes(t *testing.T) {
 	for _, h := range []machineHost{first, second, third} {
 		first.await(h.name()+"-s1", "status")
 	}
+	awaitRouterList(t, first.addr, second.addr, third.addr)
 
 	user := newMachineHost(t) // a device that runs only clients
 	user.addr = first.addr
@@ -69,6 +72,23 @@ func TestLongThreeMachinesSurviveOperatorMistakes(t *testing.T) {
 		p.kill()
 	}
 	user.expect(0, "a different cluster responds", "send", "--room", "general", "to the new cluster")
+}
+
+// awaitRouterList waits until a router tells its clients of the others. It updates that list once a second at most.
+func awaitRouterList(t *testing.T, router string, others ...string) {
+	t.Helper()
+	cache := filepath.Join(t.TempDir(), "routers")
+	session, err := client.Connect(testContext(t), client.Options{Routers: []string{router}, RouterCache: cache, EventBuffer: -1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer session.Close()
+	for _, other := range others {
+		await(t, "a list of routers with "+other, func() bool {
+			saved, err := os.ReadFile(cache)
+			return err == nil && strings.Contains(string(saved), other)
+		})
+	}
 }
 
 // A flag that restates its default must not be mistaken for a missing one, and silently inherited.
