@@ -17,8 +17,8 @@ import (
 	"positivity-exchange/shard/roomlog"
 )
 
-// The bytes of the -shm file that SQLite locks ("WAL-mode file format"). The bytes between the first two are omitted:
-// a checkpoint locks them for long, and blocks nobody.
+// The bytes of the -shm file that SQLite locks ("WAL-mode file format"). Bytes 121 to 123 are omitted, because their
+// holder either has the write lock too, or runs a checkpoint that blocks no transaction.
 const (
 	walWriteLock = 120
 	walReadLock  = 124 // the first of four; exclusive while a process sets a read mark
