@@ -3,12 +3,10 @@ package chattest
 import (
 	"context"
 	"fmt"
-	"io"
 	"net"
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -26,6 +24,9 @@ type Server struct {
 	Dial  func(context.Context, string) (net.Conn, error) // connects to the server; nil: use TCP
 	conns sync.WaitGroup
 	Kill  func() // stops the server and closes its connections
+
+	// Override, if set before a client connects, replaces the response to each command for which it returns an event.
+	Override func(comms.Command) comms.Event
 
 	Mu            sync.Mutex
 	Name          string            // cluster name sent in the Welcome event
@@ -69,50 +70,6 @@ func ServeInBubble(t *testing.T, rooms ...string) *Server {
 	f := serveOn(t, p, rooms...)
 	f.Dial = p.dial
 	return f
-}
-
-// pipeListenerCount counts the pipeListeners created so far, to give each a unique number.
-var pipeListenerCount atomic.Int64
-
-// pipeListener is an in-memory listener.
-type pipeListener struct {
-	number int64 // makes the listener's address unique
-	conns  chan net.Conn
-	closed chan struct{}
-}
-
-func (p pipeListener) Accept() (net.Conn, error) {
-	select {
-	case nc := <-p.conns:
-		return nc, nil
-	case <-p.closed:
-		return nil, net.ErrClosed
-	}
-}
-
-func (p pipeListener) Close() error {
-	close(p.closed)
-	return nil
-}
-
-func (p pipeListener) Addr() net.Addr {
-	return &net.UnixAddr{Name: fmt.Sprintf("pipes-%d:1", p.number)}
-}
-
-// dial connects to the listener. Any other address gets a connection that never responds, like that of a stopped
-// process.
-func (p pipeListener) dial(ctx context.Context, addr string) (net.Conn, error) {
-	near, far := net.Pipe()
-	if addr != p.Addr().String() {
-		go io.Copy(io.Discard, far) //nolint:errcheck // the copy ends when the connection closes
-		return near, nil
-	}
-	select {
-	case p.conns <- far:
-		return near, nil
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	}
 }
 
 // serveOn starts a server on a listener.
@@ -184,6 +141,11 @@ func (f *Server) GiveNames(name string, owners map[string]string) {
 func (f *Server) Addr() string { return f.ln.Addr().String() }
 
 func (f *Server) respond(c comms.Command) []comms.Event {
+	if f.Override != nil {
+		if e := f.Override(c); e != nil {
+			return []comms.Event{e}
+		}
+	}
 	switch c := c.(type) {
 	case comms.Hello:
 		f.Mu.Lock()
