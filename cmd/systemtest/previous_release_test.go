@@ -29,7 +29,10 @@ func TestLongFrozenOlderShardCannotWriteAfterVersion4(t *testing.T) {
 	previous := released.Px(t, lastBeforeVersion4)
 	ctx := testContext(t)
 	url := natstest.URLs(natstest.StartCluster(t, 3))
-	log, err := jetstreamlog.Open(jetstreamlog.Options{URL: url, Cluster: "px", Partitions: membership.Partitions})
+	log, err := jetstreamlog.Open(jetstreamlog.Options{
+		URL: url, Cluster: "px", Partitions: membership.Partitions,
+		TimeoutFactor: natstest.TimeoutFactor,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -36,7 +36,10 @@ func startTraceStore(t *testing.T, onNATS bool, export string) *traceStore {
 		server := natstest.Start(t, natstest.Config{})
 		s.storage, s.dir = append(s.storage, "--log", server.URL()), server.Config.Dir
 		s.open = func() (roomlog.Log, error) {
-			return jetstreamlog.Open(jetstreamlog.Options{URL: server.URL(), Cluster: "px", Partitions: membership.Partitions})
+			return jetstreamlog.Open(jetstreamlog.Options{
+				URL: server.URL(), Cluster: "px", Partitions: membership.Partitions,
+				TimeoutFactor: natstest.TimeoutFactor,
+			})
 		}
 	}
 	if export != "" {

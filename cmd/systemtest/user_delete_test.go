@@ -50,7 +50,10 @@ func testDeletedUserIsErasedFromAllFiles(t *testing.T, byShards bool) {
 		key := deleteAda(t, router.addr("client"), "--secret-file", a.secret, "--log", a.log)
 		if !byShards {
 			eraseFiles(t, []*process{shard, router}, func() (roomlog.Log, error) {
-				return jetstreamlog.Open(jetstreamlog.Options{URL: a.log, Cluster: "px", Partitions: membership.Partitions})
+				return jetstreamlog.Open(jetstreamlog.Options{
+					URL: a.log, Cluster: "px", Partitions: membership.Partitions,
+					TimeoutFactor: natstest.TimeoutFactor,
+				})
 			})
 		}
 		checkErased(t, key, byShards, server.Config.Dir, filepath.Dir(t.TempDir())) // The second holds all of the test's directories.

@@ -69,7 +69,10 @@ func TestLongStorageBackends(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer sqlite.Close()
-	nats, err := jetstreamlog.Open(jetstreamlog.Options{URL: natstest.Start(t, natstest.Config{}).URL(), Cluster: "px", Partitions: membership.Partitions})
+	nats, err := jetstreamlog.Open(jetstreamlog.Options{
+		URL: natstest.Start(t, natstest.Config{}).URL(), Cluster: "px", Partitions: membership.Partitions,
+		TimeoutFactor: natstest.TimeoutFactor,
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,16 +13,22 @@ import (
 type activeCalls struct {
 	ctx    context.Context // cancelling it cancels all calls
 	cancel context.CancelFunc
+	factor int // see Options.TimeoutFactor
 
 	mu     sync.Mutex
 	closed bool
 	wg     sync.WaitGroup
 }
 
-func newActiveCalls() *activeCalls {
-	c := &activeCalls{}
+func newActiveCalls(timeoutFactor int) *activeCalls {
+	c := &activeCalls{factor: timeoutFactor}
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	return c
+}
+
+// scale applies Options.TimeoutFactor to a time limit.
+func (c *activeCalls) scale(timeout time.Duration) time.Duration {
+	return timeout * time.Duration(c.factor)
 }
 
 // begin registers a call and returns its context, which expires after timeout. The caller must call done. After close,
@@ -34,7 +40,7 @@ func (c *activeCalls) begin(ctx context.Context, timeout time.Duration) (_ conte
 		return nil, nil, fmt.Errorf("%w: the log is closed", roomlog.ErrRefused)
 	}
 	c.wg.Add(1)
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := context.WithTimeout(ctx, c.scale(timeout))
 	stop := context.AfterFunc(c.ctx, cancel)
 	return ctx, func() {
 		stop()

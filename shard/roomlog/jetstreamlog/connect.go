@@ -42,6 +42,10 @@ type Options struct {
 
 	Embedded *Embedded // nil unless px runs the servers itself
 
+	// TimeoutFactor multiplies the time limits of calls and requests; 0 means 1. A test that does not retry sets it, so
+	// that a busy machine does not fail the test.
+	TimeoutFactor int
+
 	Logger  *slog.Logger
 	Opening context.Context // cancels Open, which may wait for the servers; may be nil
 
@@ -61,6 +65,7 @@ func (o *Options) applyDefaults() ([]string, error) {
 	if o.Opening == nil {
 		o.Opening = context.Background()
 	}
+	o.TimeoutFactor = max(o.TimeoutFactor, 1)
 	if !validToken(o.Cluster) {
 		return nil, fmt.Errorf("cluster name %q is not valid in a NATS stream name: use letters, digits, '-' and '_'", o.Cluster)
 	}
@@ -172,7 +177,7 @@ func connect(urls []string, o Options, onDisconnect func(), onPermissionError fu
 		// Buffer nothing while reconnecting, so that a failed publish was certainly not stored.
 		nats.ReconnectBufSize(-1),
 		// Switch servers if the current one stops responding.
-		nats.PingInterval(time.Second), nats.MaxPingsOutstanding(2),
+		nats.PingInterval(time.Second), nats.MaxPingsOutstanding(2*o.TimeoutFactor),
 		// Try the servers in the given order. The operator may list a server on this host first. Depending on it adds
 		// no risk, because a failure of the host would stop this process too.
 		nats.DontRandomize(),

@@ -12,6 +12,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
+	"positivity-exchange/shard/roomlog"
 	"positivity-exchange/shard/roomlog/jetstreamlog/natstest"
 )
 
@@ -113,5 +114,19 @@ func TestOpenWaitsForServerToStart(t *testing.T) {
 		if err := <-opened; err != nil {
 			t.Error(err)
 		}
+	}
+}
+
+func TestTimeoutFactorOutlastsAStalledServer(t *testing.T) {
+	t.Parallel()
+	server := natstest.Start(t, natstest.Config{})
+	l := mustOpen(t, Options{URL: server.URL(), Cluster: "px", Partitions: 1, TimeoutFactor: natstest.TimeoutFactor}).Log
+	server.Freeze(t)
+	time.AfterFunc(ownerTimeout+attemptTimeout, server.Thaw)
+	if _, err := l.Acquire(t.Context(), 0, roomlog.Owner{}, roomlog.Owner{Name: "s1", Boot: "b"}); err != nil {
+		t.Error(err)
+	}
+	if n := l.nc.Stats().Reconnects; n != 0 {
+		t.Errorf("the log has reconnected %d times, want 0", n)
 	}
 }

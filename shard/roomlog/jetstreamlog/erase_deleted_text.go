@@ -81,7 +81,7 @@ func (l *Log) eraseAll(ctx context.Context, p *partitionState, epoch uint64) err
 // after eraseStepTimeout.
 func (l *Log) beginErasing(ctx context.Context, p *partitionState, epoch uint64) (_ context.Context, done func(), err error) {
 	p.mu.Lock()
-	ctx, cancel := context.WithTimeout(ctx, eraseStepTimeout)
+	ctx, cancel := context.WithTimeout(ctx, l.calls.scale(eraseStepTimeout))
 	done = func() {
 		cancel()
 		p.mu.Unlock()

@@ -93,7 +93,9 @@ func Open(opts Options) (*Log, error) {
 	if err != nil {
 		return nil, err
 	}
-	attempts, denials := newRequestCanceler(), &permissionWatchers{watchers: map[*denialWatcher]bool{}}
+	calls := newActiveCalls(opts.TimeoutFactor)
+	attempts := newRequestCanceler(calls.scale(attemptTimeout))
+	denials := &permissionWatchers{watchers: map[*denialWatcher]bool{}}
 	opening, stop := denials.watch(opts.Opening, "")
 	defer stop()
 	nc, err := connect(urls, opts, attempts.connectionLost, denials.notify)
@@ -101,7 +103,7 @@ func Open(opts Options) (*Log, error) {
 		return nil, err
 	}
 	l := &Log{
-		nc: nc, canceler: attempts, denials: denials, logger: opts.Logger, embedded: opts.Embedded, cluster: opts.Cluster, apiPrefix: opts.apiPrefix(), calls: newActiveCalls(),
+		nc: nc, canceler: attempts, denials: denials, logger: opts.Logger, embedded: opts.Embedded, cluster: opts.Cluster, apiPrefix: opts.apiPrefix(), calls: calls,
 		positions: posCache{bySubject: map[string][]streamPos{}},
 		leaders:   leaderChecks{at: map[string]time.Time{}},
 		imports:   opts.Imports,

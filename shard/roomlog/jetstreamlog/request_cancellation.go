@@ -23,6 +23,8 @@ const leaderElectedPrefix = "$JS.EVENT.ADVISORY.STREAM.LEADER_ELECTED."
 // requestCanceler cancels pending requests when the connection is lost, or when their stream elects a new leader. Their
 // replies will never arrive, so callers can retry immediately.
 type requestCanceler struct {
+	timeout time.Duration // for the reply to one request
+
 	mu       sync.Mutex
 	byStream map[string]pendingRequests
 }
@@ -33,8 +35,8 @@ type pendingRequests struct {
 	cancel context.CancelFunc
 }
 
-func newRequestCanceler() *requestCanceler {
-	return &requestCanceler{byStream: map[string]pendingRequests{}}
+func newRequestCanceler(timeout time.Duration) *requestCanceler {
+	return &requestCanceler{timeout: timeout, byStream: map[string]pendingRequests{}}
 }
 
 // connectionLost cancels the requests sent so far.
@@ -67,7 +69,7 @@ func (a *requestCanceler) begin(ctx context.Context, stream string) (context.Con
 		a.byStream[stream] = pending
 	}
 	a.mu.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
+	ctx, cancel := context.WithTimeout(ctx, a.timeout)
 	stop := context.AfterFunc(pending.ctx, cancel)
 	return ctx, func() { stop(); cancel() }
 }

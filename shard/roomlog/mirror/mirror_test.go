@@ -268,7 +268,10 @@ func testRandomMigrationFromSQLiteToJetStream(t *testing.T, count uint64) {
 	server := natstest.Start(t, natstest.Config{})
 	for seed := range count {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
-			target, err := jetstreamlog.Open(jetstreamlog.Options{URL: server.URL(), Cluster: fmt.Sprint("px", seed), Partitions: partitions, Imports: true})
+			target, err := jetstreamlog.Open(jetstreamlog.Options{
+				URL: server.URL(), Cluster: fmt.Sprint("px", seed), Partitions: partitions, Imports: true,
+				TimeoutFactor: natstest.TimeoutFactor,
+			})
 			must(t, err)
 			defer target.Close()
 			runRandomMigration(t, seed, openSQLite(t), target, 8)

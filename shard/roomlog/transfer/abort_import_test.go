@@ -28,7 +28,10 @@ func TestIncompleteImportIsNotServed(t *testing.T) {
 		},
 		"JetStream": func(dir string, imports bool) (roomlog.Log, error) {
 			cluster := "px" + dir[len(dir)-3:]
-			return jetstreamlog.Open(jetstreamlog.Options{URL: url, Cluster: cluster, Partitions: partitions, Imports: imports})
+			return jetstreamlog.Open(jetstreamlog.Options{
+				URL: url, Cluster: cluster, Partitions: partitions, Imports: imports,
+				TimeoutFactor: natstest.TimeoutFactor,
+			})
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -114,6 +114,9 @@ func (c Config) host() string {
 	return c.Host
 }
 
+// TimeoutFactor is the jetstreamlog.Options.TimeoutFactor for a test that calls a log without retrying.
+const TimeoutFactor = 30
+
 // Server is one server process that a test owns.
 type Server struct {
 	Config Config
