@@ -13,10 +13,11 @@ import (
 type appendState struct {
 	rejections  *roomlog.Outage // logs why appends are rejected; users get only a generic error
 	reacquiring atomic.Bool     // the partition is being reacquired after data loss
+	confirmedAt time.Time       // start of the last write of confirmOwnership that succeeded; guarded by the load lock
 }
 
-// append stores records in the partition's log. All appends must go through it, because it tracks storage failures
-// and reacquires the partition after data loss.
+// append stores records in the partition's log. All appends of records must go through it, because it tracks storage
+// failures and reacquires the partition after data loss.
 func (p *partition) append(ctx context.Context, epoch uint64, records []roomlog.Record) error {
 	s := p.server
 	err := s.opts.Log.Append(ctx, p.id, epoch, records)
@@ -29,6 +30,34 @@ func (p *partition) append(ctx context.Context, epoch uint64, records []roomlog.
 	}
 	// Records are appended only to open rooms, so a missing room means that the log has lost data.
 	if errors.Is(err, roomlog.ErrLostTail) || errors.Is(err, roomlog.ErrNoRoom) {
+		p.reacquire(epoch, err)
+	}
+	return err
+}
+
+// confirmOwnership returns nil if this shard has owned the partition at some time since the call. Later reads then
+// include every record that was stored before. Reading the owner record would not prove that, because a replica that
+// has lost its leadership may answer. Callers that wait together share one write, so that clients cannot flood the log.
+func (p *partition) confirmOwnership(ctx context.Context) error {
+	s, called := p.server, time.Now()
+	if err := p.loadLock.acquireWithin(ctx, s.timing.commandTimeout); err != nil {
+		return err
+	}
+	defer p.loadLock.release()
+	if p.appends.confirmedAt.After(called) {
+		return nil
+	}
+	p.mu.Lock()
+	epoch := p.epoch
+	p.mu.Unlock()
+	began := time.Now()
+	err := s.opts.Log.Append(ctx, p.id, epoch, nil) // p.append would take success to mean that a full disk has space.
+	switch {
+	case err == nil:
+		p.appends.confirmedAt = began
+	case errors.Is(err, roomlog.ErrFenced):
+		s.manager.Recheck(p.id)
+	case errors.Is(err, roomlog.ErrLostTail):
 		p.reacquire(epoch, err)
 	}
 	return err

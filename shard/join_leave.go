@@ -7,28 +7,47 @@ import (
 	"positivity-exchange/shard/room"
 )
 
+var (
+	errAfterTooHigh = &comms.Error{
+		Code:    comms.CodeBadRange,
+		Message: "field \"after\" is greater than the room's newest sequence number; join without this field",
+	}
+	errUnconfirmed = &comms.Error{
+		Code:    comms.CodeNotReady,
+		Message: "this shard cannot confirm that it still owns the room; try again",
+		Retry:   200,
+	}
+)
+
 // join subscribes the session to a room's new records, or to all records after c.After. If a router joins on behalf of
 // a relayed client, that client is added to a room that the router has already joined.
 func (req request) join(c comms.JoinRoom) {
 	s := req.session
 	var from resumePoint
-	rechecked := false
+	var confirmed *partition // the partition whose ownership was confirmed during this join
 	for {
 		p, r, _, err := req.actor.enterRoom(c.Room, room.ActJoin)
 		if err != nil {
 			req.reject(err, c.Room)
 			return
 		}
-		if c.After != nil && c.After.Seq > r.Head().Seq && (c.After.Epoch == 0 || !rechecked) {
+		isAhead := c.After != nil && c.After.Seq > r.Head().Seq
+		if (isAhead || from.historyLost) && confirmed != p {
+			// The client has seen records that this shard cannot find. The shard may have been replaced, or its reads
+			// may be outdated, so it rules out both before it contradicts the client.
 			p.mu.Unlock()
-			if c.After.Epoch == 0 {
-				req.reject(&comms.Error{Code: comms.CodeBadRange, Message: "field \"after\" is greater than the room's newest sequence number; join without this field"}, c.Room)
+			s.out.Flush()
+			if err := p.confirmOwnership(s.ctx); err != nil && !p.hasEnded() {
+				req.reject(errUnconfirmed, c.Room)
 				return
 			}
-			// The client has seen records that this shard has not, so another shard may own the room.
-			rechecked = true
-			s.server.manager.Recheck(p.id)
+			from, confirmed = resumePoint{}, p
 			continue
+		}
+		if isAhead && c.After.Epoch == 0 {
+			p.mu.Unlock()
+			req.reject(errAfterTooHigh, c.Room)
+			return
 		}
 		first := r.First()
 		if after, known := r.ResumeAfter(c.After); c.After != nil && c.After.Seq < first {

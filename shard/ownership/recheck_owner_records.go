@@ -36,8 +36,8 @@ func (k *Manager) canSkipRecheck(h Holding) bool {
 	return readAgo < recheckSkipTime || !k.rooms.AnyOpen(h.Partition)
 }
 
-// Recheck rereads a partition's owner record immediately. Call it when a client has seen a later sequence than this
-// shard, which suggests that another shard has taken over.
+// Recheck rereads a partition's owner record immediately. Call it when there are signs that another shard has taken
+// over. If one has, Rooms.Lost is called before Recheck returns.
 func (k *Manager) Recheck(partition int) { k.recheck(k.background.ctx, partition) }
 
 // recheck rereads the owner record of an owned partition, and reports whether this shard still owns it. If the record

@@ -93,6 +93,9 @@ type Writer interface {
 	// To support importing truncated rooms, the first record may have any sequence in the call that creates the room.
 	// KindSet and KindTopic records with sequence 0 are not stored, and only set their fact or the topic: see
 	// Record.IsStateOnly.
+	//
+	// Without records, Append only confirms that the partition is held under epoch. Unlike the result of Owner, that is
+	// never outdated, and neither are the reads that follow.
 	Append(ctx context.Context, partition int, epoch uint64, records []Record) error
 
 	// Cut truncates a room by removing its records with sequences below before. It always keeps the newest record,

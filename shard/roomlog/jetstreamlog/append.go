@@ -28,7 +28,7 @@ func validRoom(name string) bool {
 // Append stores all records in one batch, or none.
 func (l *Log) Append(ctx context.Context, partition int, epoch uint64, records []roomlog.Record) error {
 	p, err := l.stateOf(partition)
-	if err != nil || len(records) == 0 {
+	if err != nil {
 		return err
 	}
 	ctx, done, err := l.calls.begin(ctx, appendTimeout)
@@ -71,6 +71,9 @@ func (l *Log) Append(ctx context.Context, partition int, epoch uint64, records [
 func (l *Log) tryAppend(ctx context.Context, p *partitionState, epoch uint64, records []roomlog.Record) error {
 	if err := l.prepareWrite(ctx, p, epoch); err != nil {
 		return err
+	}
+	if len(records) == 0 { // Only a write shows that a majority of the replicas agrees.
+		return l.publishAuxiliary(ctx, p, takeoverMarker(p))
 	}
 	if err := l.narrowFenceIfDue(ctx, p, len(records)); err != nil {
 		return err

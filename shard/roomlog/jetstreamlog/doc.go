@@ -9,7 +9,8 @@
 //	stream px-records-K    subjects px.<partition>.> of partitions K, K+8, K+16 ...
 //
 //	px.17._owner           the owner record, as JSON; only the newest is kept
-//	px.17._taken           written by a takeover from an owner that has appended; only the newest is kept
+//	px.17._taken           written by a takeover from an owner that has appended, and by an append
+//	                       without records; only the newest is kept
 //	px.17.<room>           the room's records in packs, starting with the creation
 //	px.17.<room>.topic     the topic; the newest message is current
 //	px.17.<room>.facts     the facts, as JSON; the newest message is current

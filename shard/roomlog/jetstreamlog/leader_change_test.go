@@ -146,3 +146,24 @@ func TestRejectionByDeposedLeaderIsNotLostTail(t *testing.T) {
 		}
 	}
 }
+
+// The former owner's cache, like a deposed leader, still says that it owns the partition.
+func TestAppendWithoutRecordsNoticesATakeover(t *testing.T) {
+	t.Parallel()
+	url, ctx := natstest.Start(t, natstest.Config{}).URL(), t.Context()
+	former := openOwned(t, url)
+	if err := former.Append(ctx, 0, 1, nil); err != nil {
+		t.Fatal(err)
+	}
+	next := mustOpen(t, Options{URL: url, Cluster: former.cluster, Partitions: len(former.partitions)})
+	owner, err := next.Owner(ctx, 0)
+	if err == nil {
+		_, err = next.Acquire(ctx, 0, owner, roomlog.Owner{Name: "next", Boot: "next"})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := former.Append(ctx, 0, 1, nil); !errors.Is(err, roomlog.ErrFenced) {
+		t.Errorf("got %v, want %v", err, roomlog.ErrFenced)
+	}
+}

@@ -93,6 +93,13 @@ func ownerMessage(p *partitionState, o roomlog.Owner, narrow bool) (*nats.Msg, e
 	return m, nil
 }
 
+// takeoverMarker returns an empty message that only carries a condition. Every release ignores it.
+func takeoverMarker(p *partitionState) *nats.Msg {
+	m := nats.NewMsg(p.takeoverSubject)
+	m.Header.Set(headerRollup, "sub")
+	return m
+}
+
 // Acquire replaces the partition's owner record "from" with "to", under a new epoch.
 //
 // Acquire must win against an owner that keeps writing, but never against another Acquire, so its write has two
@@ -176,8 +183,7 @@ func (l *Log) overwriteOwner(ctx context.Context, p *partitionState, expected *o
 			return at, err
 		}
 		if newest == expected.streamSeq {
-			taken := nats.NewMsg(p.takeoverSubject)
-			taken.Header.Set(headerRollup, "sub")
+			taken := takeoverMarker(p)
 			expectNewest(taken, p.ownerSubject, expected.streamSeq)
 			msgs = []*nats.Msg{taken, record}
 		}

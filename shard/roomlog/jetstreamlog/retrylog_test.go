@@ -142,7 +142,7 @@ func (p retryLog) Append(ctx context.Context, partition int, epoch uint64, recor
 		if errors.Is(err, roomlog.ErrUnknown) {
 			unknown, err = true, unreachableError("", err)
 		}
-		if unknown && (errors.Is(err, roomlog.ErrRefused) && !errors.Is(err, roomlog.ErrNoAnswer) || errors.Is(err, roomlog.ErrRoomExists)) {
+		if unknown && len(records) > 0 && (errors.Is(err, roomlog.ErrRefused) && !errors.Is(err, roomlog.ErrNoAnswer) || errors.Is(err, roomlog.ErrRoomExists)) {
 			if _, in, storedErr := p.findStored(ctx, p.partitions[partition], epoch, &records[len(records)-1], p.partitions[partition].minReadSeq.Load()); in && storedErr == nil {
 				err = nil // an earlier attempt stored it
 			}

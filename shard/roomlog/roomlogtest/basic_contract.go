@@ -142,6 +142,12 @@ func testOneWriter(t *testing.T, impl Implementation) {
 	if err := l.Append(ctx, 0, 1, []roomlog.Record{message("go", 1, "x")}); !errors.Is(err, roomlog.ErrFenced) {
 		t.Errorf("the former owner's append: %v", err)
 	}
+	if err := l.Append(ctx, 0, 1, nil); !errors.Is(err, roomlog.ErrFenced) {
+		t.Errorf("the former owner's append without records: %v", err)
+	}
+	if err := l.Append(ctx, 0, 2, nil); err != nil {
+		t.Errorf("the owner's append without records: %v", err)
+	}
 	if err := l.Release(ctx, 0, 1, roomlog.Release{}); !errors.Is(err, roomlog.ErrFenced) {
 		t.Errorf("the former owner's release: %v", err)
 	}

@@ -78,6 +78,9 @@ func (l *defectiveLog) Release(ctx context.Context, partition int, epoch uint64,
 }
 
 func (l *defectiveLog) Append(ctx context.Context, partition int, epoch uint64, records []roomlog.Record) error {
+	if len(records) == 0 {
+		return l.Log.Append(ctx, partition, epoch, nil)
+	}
 	l.appends++
 	now := l.appends%20 == 0
 	if records[0].Kind == roomlog.KindCreated {
