@@ -56,7 +56,7 @@
 // gaps and reach as far as the head that the leader reported; otherwise the read is
 // retried. There is no index by record sequence, so a record is found by interpolation
 // search with next-by-subject requests, starting from where earlier pages ended. Owner
-// records are trusted only while the leader hears from a majority.
+// records are trusted only while the leader hears from a majority (see also suspensions.go).
 //
 // # Erasing
 //

@@ -38,7 +38,12 @@ const rejoinGrace = 15 * time.Second
 
 // isRejoining reports whether server is the one in this process, and has only just started. e may be nil.
 func (e *Embedded) isRejoining(server string, now time.Time) bool {
-	return e != nil && server == e.LocalName && now.Sub(e.Opened) < rejoinGrace
+	return e.isLocal(server) && now.Sub(e.Opened) < rejoinGrace
+}
+
+// isLocal reports whether server is the one in this process. e may be nil.
+func (e *Embedded) isLocal(server string) bool {
+	return e != nil && e.LocalName != "" && server == e.LocalName
 }
 
 func (e *Embedded) connectOptions() []nats.Option {

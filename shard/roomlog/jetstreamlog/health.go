@@ -59,7 +59,7 @@ func (l *Log) Inspect(ctx context.Context) (h roomlog.Health) {
 		}
 		isFull := i >= firstRecordStream && info.Config.MaxBytes > 0 && info.State.Bytes+minFreeBytes > info.Config.MaxBytes
 		switch {
-		case errs[i] != nil || !info.leaderHasMajority():
+		case errs[i] != nil || !info.leaderHasMajority(followerTimeout):
 			silent = append(silent, stream)
 		case isFull:
 			full = append(full, stream)

@@ -185,6 +185,7 @@ type streamInfo struct {
 		Subjects map[string]uint64 `json:"subjects"`
 	} `json:"state"`
 	Cluster struct {
+		Leader   string    `json:"leader"`
 		Replicas []replica `json:"replicas"` // the stream's followers, without the leader
 	} `json:"cluster"`
 }

@@ -54,7 +54,7 @@ func (l *Log) checkLeader(ctx context.Context, stream string) error {
 	for {
 		now := time.Now()
 		info, err := l.fetchInfo(ctx, stream, "", 0)
-		if err == nil && !info.leaderHasMajority() {
+		if err == nil && !l.trustsLeader(info) {
 			err = errNoMajority
 		}
 		if err == nil {
@@ -67,10 +67,18 @@ func (l *Log) checkLeader(ctx context.Context, stream string) error {
 	}
 }
 
-// leaderHasMajority reports whether the leader that sent the information has recently heard from enough followers. A
-// stream without followers always has a majority.
-func (i *streamInfo) leaderHasMajority() bool {
-	return 2*(1+len(i.Cluster.Replicas)-len(i.offlineReplicas())) > len(i.Cluster.Replicas)+1
+// trustsLeader reports whether the leader that sent info cannot have been replaced yet.
+func (l *Log) trustsLeader(info streamInfo) bool {
+	if l.embedded.isLocal(info.Cluster.Leader) {
+		return info.leaderHasMajority(l.suspensions.maxSilence())
+	}
+	return info.leaderHasMajority(followerTimeout)
+}
+
+// leaderHasMajority reports whether the leader that sent the information has heard from enough followers within
+// maxSilence. A stream without followers always has a majority.
+func (i *streamInfo) leaderHasMajority(maxSilence time.Duration) bool {
+	return 2*(1+len(i.Cluster.Replicas)-len(i.silentReplicas(maxSilence))) > len(i.Cluster.Replicas)+1
 }
 
 // checkReplicas returns an error unless all replicas of a stream are online and lag by at most maxLag. An offline
@@ -108,9 +116,11 @@ func (l *Log) awaitReplicas(ctx context.Context, stream string, maxLag uint64) e
 }
 
 // offlineReplicas returns the names of the servers that the leader has not heard from recently.
-func (i *streamInfo) offlineReplicas() (names []string) {
+func (i *streamInfo) offlineReplicas() []string { return i.silentReplicas(followerTimeout) }
+
+func (i *streamInfo) silentReplicas(maxSilence time.Duration) (names []string) {
 	for _, r := range i.Cluster.Replicas {
-		if r.Offline || r.Active >= followerTimeout {
+		if r.Offline || r.Active >= maxSilence {
 			names = append(names, r.Name)
 		}
 	}

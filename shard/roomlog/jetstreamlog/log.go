@@ -43,6 +43,8 @@ type Log struct {
 	damage     roomlog.Damage    // partitions in which reads have found gaps
 	disks      diskReports       // free space of the embedded servers
 
+	suspensions suspensions // watched only if this process has an embedded server
+
 	predatesFiles bool // see roomlog.FileStorer
 	imports       bool // see Options.Imports
 
@@ -134,6 +136,9 @@ func Open(opts Options) (*Log, error) {
 		nc.Close()
 		return nil, fmt.Errorf("cannot open the storage at %s: %w", Redacted(opts.URL), err)
 	}
+	if opts.Embedded != nil && opts.Embedded.LocalName != "" {
+		l.suspensions.watch()
+	}
 	return l, nil
 }
 
@@ -167,6 +172,7 @@ func (l *Log) stateOf(partition int) (*partitionState, error) {
 // Close waits for calls in progress and closes the connection.
 func (l *Log) Close() error {
 	if l.calls.close() {
+		l.suspensions.stop()
 		l.nc.Close()
 	}
 	return nil

@@ -25,7 +25,7 @@ func (l *Log) endsBefore(ctx context.Context, p *partitionState, seq uint64, set
 		}
 		asked := time.Now()
 		info, err := l.fetchInfo(ctx, p.stream, "", 0)
-		if err == nil && !info.leaderHasMajority() {
+		if err == nil && !l.trustsLeader(info) {
 			err = errNoMajority
 		}
 		switch {

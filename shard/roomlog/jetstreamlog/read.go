@@ -155,7 +155,7 @@ func (l *Log) newestFromReplica(ctx context.Context, p *partitionState, seen uin
 // now reach.
 func (l *Log) lowerMinReadSeq(ctx context.Context, p *partitionState, seen uint64) uint64 {
 	info, err := l.fetchInfo(ctx, p.stream, "", 0)
-	if err != nil || !info.leaderHasMajority() || info.State.LastSeq >= seen {
+	if err != nil || !l.trustsLeader(info) || info.State.LastSeq >= seen {
 		return seen
 	}
 	if p.minReadSeq.CompareAndSwap(seen, info.State.LastSeq) {
