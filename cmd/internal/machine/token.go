@@ -64,8 +64,11 @@ func (t Token) IsFor(roster Roster, secret []byte) bool {
 	if len(roster.Members) == 1 && len(t.Addrs) > 1 { // The machine has founded a new cluster at an address of the old one.
 		return false
 	}
-	return t.signer == NewToken(secret, t.Expires, nil).signer || slices.ContainsFunc(roster.Members, func(m Member) bool { return slices.Contains(t.Addrs, m.Addr) })
+	return t.IsFrom(secret) || slices.ContainsFunc(roster.Members, func(m Member) bool { return slices.Contains(t.Addrs, m.Addr) })
 }
+
+// IsFrom reports whether the token was issued with the secret.
+func (t Token) IsFrom(secret []byte) bool { return t.signer == NewToken(secret, t.Expires, nil).signer }
 
 // Encode returns the token as one word.
 func (t Token) Encode() string {

@@ -98,7 +98,8 @@ func (a *Agent) resume(ctx context.Context, state machine.State) (machine.State,
 	}
 	client := machine.NewClient(keys)
 	defer client.Close()
-	if t := a.opts.Token; t != nil && (!t.IsFor(state.Roster, keys.Secret().Present) || leadsElsewhere(ctx, client, *t, state)) {
+	secret := keys.Secret().Present
+	if t := a.opts.Token; t != nil && (!t.IsFor(state.Roster, secret) || leadsElsewhere(ctx, client, *t, state, secret)) {
 		return state, fmt.Errorf("%w %s: to keep the directory's cluster, remove --join or PX_JOIN; "+
 			"to join the token's cluster, empty the directory or pass an empty one with --data", ErrForeignToken, a.cfg.Data)
 	}
@@ -117,13 +118,17 @@ func (a *Agent) resume(ctx context.Context, state machine.State) (machine.State,
 	return state, state.Save(a.cfg.Data)
 }
 
-// leadsElsewhere reports whether a new token's addresses belong to another cluster with the same secret, as after a
-// restore. A token that is merely left in the configuration proves nothing: a wiped machine may have its address.
-func leadsElsewhere(ctx context.Context, client *machine.Client, t machine.Token, state machine.State) bool {
+// leadsElsewhere reports whether a new token's addresses belong to another cluster, as after a restore. A token that is
+// merely left in the configuration proves nothing: a wiped machine may have its address.
+func leadsElsewhere(ctx context.Context, client *machine.Client, t machine.Token, state machine.State, secret []byte) bool {
 	if t.Expires.Unix() == state.JoinedWith || t.CheckExpiry(time.Now()) != nil {
 		return false
 	}
 	overview, err := machine.List.CallAny(ctx, client, t.Addrs, probeTimeout, machine.ListRequest{})
+	if wrong, ok := errors.AsType[*machine.WrongSecretError](err); ok {
+		_, known := state.Roster.Find(wrong.Peer) // This machine may have missed a rotation.
+		return !known && !t.IsFrom(secret)
+	}
 	return err == nil && !slices.ContainsFunc(overview.Machines, func(m machine.Status) bool {
 		_, known := state.Roster.Find(m.Name)
 		return known

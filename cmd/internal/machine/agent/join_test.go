@@ -83,6 +83,12 @@ func TestRetiredDirectoryDoesNotFoundACluster(t *testing.T) {
 
 func TestOldDirectoryRejectsTheTokenOfARestoredCluster(t *testing.T) {
 	t.Parallel()
+	t.Run("old secret", func(t *testing.T) { testTokenOfRestoredCluster(t, true) })
+	t.Run("new secret", func(t *testing.T) { testTokenOfRestoredCluster(t, false) })
+}
+
+func testTokenOfRestoredCluster(t *testing.T, keepsSecret bool) {
+	t.Parallel()
 	first := startMachine(t, t.TempDir(), Options{Addr: freeAddr(t), NewCluster: true})
 	second := first.join(t)
 	t.Logf("the second machine has stopped: %v", second.stop())
@@ -97,9 +103,14 @@ func TestOldDirectoryRejectsTheTokenOfARestoredCluster(t *testing.T) {
 	t.Logf("the first machine has stopped: %v", first.stop())
 
 	cfg := configFor(t, t.TempDir())
-	cfg.Secret = strings.TrimSpace(first.keys.Secret().String())
+	if keepsSecret {
+		cfg.Secret = strings.TrimSpace(first.keys.Secret().String())
+	}
 	restored := startWith(t, cfg, Options{Addr: first.Self().Addr, NewCluster: true})
 	eventually(t, "the new token is rejected", func() bool { return errors.Is(restart(restored.token(2*time.Hour)), ErrForeignToken) })
 	must(t, restart(second.opts.Token))
 	must(t, restart(first.token(-time.Hour)))
+	if !keepsSecret { // The machine at the token's address may only have been wiped.
+		must(t, restart(first.token(3*time.Hour)))
+	}
 }
