@@ -31,6 +31,13 @@ var (
 	ErrNameTaken  = errors.New("a newer process has taken over this node's name") // returned by Beat: a newer process has the node name
 )
 
+// EntryRemovedError returns the error for a node whose entry is no longer in the heartbeat registry. It wraps
+// ErrNameTaken.
+func EntryRemovedError(boot string) error {
+	return fmt.Errorf("%w, or storage was restored to an earlier state: this process (boot ID %s) is not in the "+
+		"heartbeat registry any more; restart it, with another --name if a second node has this name", ErrNameTaken, boot)
+}
+
 // MissingError reports that storage does not exist, to a caller that has asked not to create it.
 type MissingError string
 

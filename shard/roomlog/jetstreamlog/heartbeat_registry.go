@@ -132,7 +132,7 @@ func (l *Log) missingEntryError(ctx context.Context, boot string) error {
 		case err == nil && len(decodeEntries(stream, found)) > 0:
 			return errStale
 		case err == nil:
-			return fmt.Errorf("%w: this process (boot ID %s) is not in the heartbeat registry any more; restart it with a --name that no other node uses", roomlog.ErrNameTaken, boot)
+			return roomlog.EntryRemovedError(boot)
 		case ctx.Err() != nil || ctxtime.Sleep(ctx, 5*time.Millisecond) != nil:
 			return unreachableError(stream, err)
 		}

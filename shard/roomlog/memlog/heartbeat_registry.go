@@ -27,7 +27,7 @@ func (l *Log) Beat(ctx context.Context, boot string, wants []int) ([]roomlog.Ent
 	defer l.store.mu.Unlock()
 	own, ok := l.store.registry[boot]
 	if !ok {
-		return nil, fmt.Errorf("%w: this process (boot ID %s) is not in the heartbeat registry any more; restart it with a --name that no other node uses", roomlog.ErrNameTaken, boot)
+		return nil, roomlog.EntryRemovedError(boot)
 	}
 	for _, e := range l.store.registry {
 		if e.Name == own.Name && e.Boot > boot {
@@ -49,7 +49,7 @@ func (l *Log) Renew(ctx context.Context, boot string) (notice uint64, err error)
 	defer l.store.mu.Unlock()
 	own, ok := l.store.registry[boot]
 	if !ok {
-		return 0, fmt.Errorf("%w: this process (boot ID %s) is not in the heartbeat registry any more; restart it with a --name that no other node uses", roomlog.ErrNameTaken, boot)
+		return 0, roomlog.EntryRemovedError(boot)
 	}
 	l.store.registry[boot] = roomlog.Entry{Process: own.Process, Beat: own.Beat + 1}
 	return l.store.notice, nil

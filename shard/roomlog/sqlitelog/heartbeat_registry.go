@@ -120,7 +120,7 @@ func (l *Log) missingEntryError(boot string) error {
 	if _, err := os.ReadFile(entryPath(l.dir, boot)); errors.Is(err, fs.ErrPermission) {
 		return fmt.Errorf("roll: %w", err) // the entry exists but cannot be read
 	}
-	return fmt.Errorf("%w: this process (boot ID %s) is not in the heartbeat registry any more; restart it with a --name that no other node uses", roomlog.ErrNameTaken, boot)
+	return roomlog.EntryRemovedError(boot)
 }
 
 // writeNextBeat replaces the entry own with its next heartbeat.
