@@ -73,6 +73,8 @@ func export(c *cli.Context) error {
 		opts.Skip = c.IntSlice("skip-partition")
 		if stopped, ok := log.(*agent.StoppedReplicas); ok {
 			opts.Losses = stopped.Losses
+		} else if c.String("store") == "" {
+			opts.Losses = func(ctx context.Context) ([]string, error) { return divergences(ctx, c, opts.Note) }
 		}
 		var sum transfer.Summary
 		var err error
@@ -95,6 +97,23 @@ func export(c *cli.Context) error {
 		}
 		return sum, errors.Join(err, filesErr)
 	})
+}
+
+// divergences describes the diverged replicas of a running cluster of several machines. Any replica may answer a read.
+func divergences(ctx context.Context, c *cli.Context, note func(format string, args ...any)) ([]string, error) {
+	machines, err := openMachines(c)
+	if machines == nil {
+		return nil, err
+	}
+	defer machines.Close()
+	if !machines.IsReplicated() {
+		return nil, nil
+	}
+	overview, err := machines.List(ctx)
+	if err != nil && ctx.Err() == nil { // The rooms were readable, so the export is worth keeping.
+		note("warning: cannot check whether the replicas agree: %v", err)
+	}
+	return overview.Divergences(), ctx.Err()
 }
 
 // requireRooms returns an error if storage has no rooms, because an empty export could be mistaken for a backup. The

@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/resources/testlevel"
 )
 
@@ -160,4 +161,36 @@ func fillRoom(ctx context.Context, c *Cluster, room string, messages int) error 
 		return fmt.Errorf("px send: %w: %s", err, out)
 	}
 	return nil
+}
+
+func TestSoakExportReportsADivergedReplica(t *testing.T) {
+	testlevel.Soak(t)
+	c, _ := startEmptyMachines(t)
+	ctx, data := t.Context(), c.dataOf("host2")
+	export := func() error {
+		_, err := c.OnMachine(ctx, "host1", "export", filepath.Join(t.TempDir(), "rooms.jsonl"))
+		return err
+	}
+	path := filepath.Join(c.opts.Dir, "upload")
+	_, err := c.OnAnyMachine(ctx, "user", "register", fileOwner)
+	if err := cmp.Or(err, os.WriteFile(path, []byte("text"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	_, err = c.OnMachine(ctx, "host1", "send", "--user", fileOwner, "--room", fileRoom, "--file", path)
+	if err := errors.Join(err, export(), c.AwaitHealthyStreams(ctx), c.Named("host2").Terminate(machineTimeout)); err != nil {
+		t.Fatal(err)
+	}
+	// Without the inventory, nothing but the counts shows the loss, so the machine does not repair itself.
+	err = os.Remove(filepath.Join(data, "store", "inventory.json"))
+	for path := range messageFiles(data, "*-files") {
+		err = errors.Join(err, os.Remove(path))
+	}
+	_, startErr := c.StartMachine("host2")
+	hasDiverged := func(o machine.Overview) bool { return len(o.Divergences()) > 0 }
+	if err := errors.Join(err, startErr, c.AwaitMachines(ctx, "diverged replica", hasDiverged)); err != nil {
+		t.Fatal(err)
+	}
+	if err := wantFailure(export(), "have diverged"); err != nil {
+		t.Error(err)
+	}
 }

@@ -88,6 +88,17 @@ type Overview struct {
 	Machines       []Status `json:"machines"`
 }
 
+// Divergences describes the diverged replicas, for an export that may have read from them.
+func (o Overview) Divergences() (descriptions []string) {
+	for _, m := range o.Machines {
+		if m.State == StateDiverged {
+			descriptions = append(descriptions,
+				"the replicas on machine "+m.Name+" have diverged, so rooms may lack messages; see px help repair")
+		}
+	}
+	return descriptions
+}
+
 // Status describes one machine in an Overview.
 type Status struct {
 	Name     string `json:"name"`

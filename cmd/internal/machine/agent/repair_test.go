@@ -216,7 +216,7 @@ func TestLongReplicaThatMerelyDiffersIsReportedAndDoesNotLead(t *testing.T) {
 	must(t, errors.Join(os.Remove(second.messageFile()), os.Remove(filepath.Join(second.storeDir(), "inventory.json"))))
 	c[1:2].start(t)
 	c.await(t, "the machine is listed as diverged", func(o machine.Overview) bool {
-		return countState(o, machine.StateDiverged) == 1 && o.Streams > 0 && o.HealthyStreams == o.Streams-1
+		return len(o.Divergences()) == 1 && o.Streams > 0 && o.HealthyStreams == o.Streams-1
 	})
 
 	leader := func() string {
