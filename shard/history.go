@@ -3,6 +3,7 @@ package shard
 import (
 	"context"
 	"slices"
+	"time"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/shard/room"
@@ -67,7 +68,7 @@ func (h *historyPage) isRedundantReaction(i int) bool {
 
 // update implements logPage.
 func (h *historyPage) update(since *pendingRead) {
-	h.records = updateTextsWithinLimit(h.records, h.command.Before != 0, since.update)
+	h.records = updateTextsWithinLimit(h.records, h.command.Before != 0, time.Time{}, since.update)
 }
 
 // event implements logPage.

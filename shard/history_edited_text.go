@@ -2,6 +2,7 @@ package shard
 
 import (
 	"context"
+	"time"
 
 	"positivity-exchange/shard/room"
 	"positivity-exchange/shard/roomlog"
@@ -20,12 +21,14 @@ func (p *partition) readRecord(ctx context.Context, name string, seq uint64) (*r
 	return &found[0], nil
 }
 
-// fillEditTexts adds the current text of the edited message to each edit record in a page. If the page becomes too
-// large, its last records are dropped, or its first records if backward is true.
+// fillEditTexts adds the current text of the edited message to each edit record in a page. Each message outside the
+// page requires a read. If that takes too long or the page becomes too large, its last records are dropped, or its first
+// records if backward is true.
 func (p *partition) fillEditTexts(ctx context.Context, name string, page []roomlog.Record, backward bool) ([]roomlog.Record, error) {
+	deadline := time.Now().Add(p.server.timing.commandTimeout) // Clients soon give up waiting, and ask again.
 	var failed error
 	older := map[uint64]roomlog.Record{} // caches messages outside the page, since a bot may edit one repeatedly
-	updated := updateTextsWithinLimit(page, backward, func(r *roomlog.Record) bool {
+	updated := updateTextsWithinLimit(page, backward, deadline, func(r *roomlog.Record) bool {
 		seq, ok := room.ChangedMessage(r)
 		if !ok || failed != nil {
 			return false
@@ -48,8 +51,11 @@ func (p *partition) fillEditTexts(ctx context.Context, name string, page []rooml
 }
 
 // updateTextsWithinLimit calls update on each record of a page; update reports whether it changed the text. If the page
-// becomes too large, its last records are dropped, or its first records if backward is true.
-func updateTextsWithinLimit(page []roomlog.Record, backward bool, update func(*roomlog.Record) (updated bool)) []roomlog.Record {
+// becomes too large or the deadline passes, its last records are dropped, or its first records if backward is true. A
+// zero deadline never passes.
+func updateTextsWithinLimit(
+	page []roomlog.Record, backward bool, deadline time.Time, update func(*roomlog.Record) (updated bool),
+) []roomlog.Record {
 	updated := 0
 	for n := range page {
 		i := n
@@ -59,8 +65,9 @@ func updateTextsWithinLimit(page []roomlog.Record, backward bool, update func(*r
 		if update(&page[i]) {
 			updated += len(page[i].Content)
 		}
+		isLate := !deadline.IsZero() && time.Now().After(deadline)
 		switch {
-		case updated < maxEditTextBytes:
+		case updated < maxEditTextBytes && !isLate:
 		case backward:
 			return page[i:]
 		default:

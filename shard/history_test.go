@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"positivity-exchange/comms"
 	"positivity-exchange/membership"
@@ -91,4 +92,49 @@ func TestAMessageIsReadOnceForAllItsEdits(t *testing.T) {
 	if n := log.reads.Load() - before; n != 2 {
 		t.Errorf("%d reads for one page and one message", n)
 	}
+}
+
+// A client that waits too long for a page requests it again, and would never get it.
+func TestPageEndsEarlyIfItsEditsAreSlowToRead(t *testing.T) {
+	const n = 3
+	log := &slowReadLog{Log: memlog.NewStore().Open()}
+	ada := loginAccount(t, serveOn(t, log), "ada")
+	ada.join("go", nil)
+	var seqs []uint64
+	for i := range n {
+		seqs = append(seqs, ada.post(fmt.Sprint("a", i), "old"))
+	}
+	for _, seq := range seqs {
+		if code := ada.change(comms.ChangeOf(seq, "new")); code != "" {
+			t.Fatal(code)
+		}
+	}
+	first := ada.post("end", "x") - n // the first edit
+	log.slow.Store(true)
+	for want, command := range map[uint64]comms.History{
+		first:         {Room: "go", From: first, Limit: n},
+		first + n - 1: {Room: "go", Before: first + n, Limit: n},
+	} {
+		ada.send(command)
+		var page comms.HistoryPage
+		for ok := false; !ok; {
+			page, ok = ada.next().(comms.HistoryPage)
+		}
+		if len(page.Records) != 1 || page.Records[0].Seq != want || !page.More {
+			t.Errorf("%+v: got %+v, want only record %d, and more", command, page, want)
+		}
+	}
+}
+
+// slowReadLog takes longer than commandTimeout to read a single record, once slow is set.
+type slowReadLog struct {
+	*memlog.Log
+	slow atomic.Bool
+}
+
+func (l *slowReadLog) Read(ctx context.Context, partition int, room string, from uint64, limit, maxBytes int) ([]roomlog.Record, error) {
+	if l.slow.Load() && limit == 1 {
+		<-time.After(commandTimeout + time.Millisecond)
+	}
+	return l.Log.Read(ctx, partition, room, from, limit, maxBytes)
 }
