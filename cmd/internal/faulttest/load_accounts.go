@@ -26,6 +26,8 @@ func (l *Load) startAccountUsers(ctx context.Context) error {
 // checkAccountUsers verifies the rooms of the users that startAccountUsers has started, by reading the rooms through
 // newly started processes.
 func (l *Load) checkAccountUsers(ctx context.Context, router string) error {
+	ctx, cancel := context.WithTimeout(ctx, 3*startTimeout)
+	defer cancel()
 	before := len(l.errs)
 	s, err := client.Connect(ctx, client.Options{Routers: []string{router}})
 	if err != nil {
