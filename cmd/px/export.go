@@ -11,6 +11,7 @@ import (
 
 	"positivity-exchange/cmd/internal/app"
 	"positivity-exchange/cmd/internal/cmdline"
+	"positivity-exchange/cmd/internal/machine"
 	"positivity-exchange/cmd/internal/machine/agent"
 	"positivity-exchange/cmd/internal/service"
 	"positivity-exchange/membership"
@@ -101,14 +102,14 @@ func export(c *cli.Context) error {
 
 // divergences describes the diverged replicas of a running cluster of several machines. Any replica may answer a read.
 func divergences(ctx context.Context, c *cli.Context, note func(format string, args ...any)) ([]string, error) {
+	if state, err := machine.Load(c.String("data")); state == nil || !state.Roster.Replicated {
+		return nil, err
+	}
 	machines, err := openMachines(c)
 	if machines == nil {
 		return nil, err
 	}
 	defer machines.Close()
-	if !machines.IsReplicated() {
-		return nil, nil
-	}
 	overview, err := machines.List(ctx)
 	if err != nil && ctx.Err() == nil { // The rooms were readable, so the export is worth keeping.
 		note("warning: cannot check whether the replicas agree: %v", err)

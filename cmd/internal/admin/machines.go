@@ -44,9 +44,6 @@ func OpenMachines(dir, secretFile, secretEnv string) (*Machines, error) {
 // Close closes the connections.
 func (m *Machines) Close() { m.client.Close() }
 
-// IsReplicated reports whether the rooms have moved from the first machine to the replicas. It contacts no machine.
-func (m *Machines) IsReplicated() bool { return m.state.Roster.Replicated }
-
 func (m *Machines) admitters() []machine.Addr {
 	return machine.Addrs(m.state.Roster.Admitters(), m.state.Name)
 }
