@@ -31,8 +31,8 @@ func TestLongFirstReleaseOpensImportedStorage(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if router := p.addr("router client"); router != "" {
-					checkMessageCounts(t, router, map[string]int{"general": 6, "go": 8, "release-room": 6})
+				if strings.HasPrefix(p.ready, "ready router") {
+					checkMessageCounts(t, p.addr("client"), map[string]int{"general": 6, "go": 8, "release-room": 6})
 				}
 			}
 		})

@@ -28,6 +28,7 @@ func TestLongDataOfEveryReleaseOpens(t *testing.T) {
 		"0.2.0": {checkAccountsAndEdits, checkDraftAndQueuedMessage},
 		"0.3.0": {checkModerationAndIntegrations},
 		"0.4.0": {checkFilesPinsAndBrowser, checkThreeMachines},
+		"0.5.0": {checkPrivateServer, checkPrivateServerOnThreeMachines},
 	}
 	for _, r := range released.All()[1:] {
 		if checks[r.Number] == nil {
@@ -217,7 +218,10 @@ func checkFilesPinsAndBrowser(d *releaseData) {
 	d.expect("device list --data data noor", "web-linux")
 	d.expect("import --data second --files files export.jsonl",
 		"653cc0cba0725d0a3ff8743766fc3cda1284a22f71daa6ad42a0be21b3c6fcd9")
+	d.expectBrowserOfNoor()
+}
 
+func (d *releaseData) expectBrowserOfNoor() {
 	url := startWeb(d, filepath.Join(d.dir, "data"), d.router).addr("url")
 	page, frame := openSimulatedPageWithCookie(d, url, strings.TrimSpace(d.kept("cookie")), "noor", "general", "")
 	defer time.AfterFunc(commandTimeout, func() { page.conn.CloseNow() }).Stop()
@@ -236,12 +240,13 @@ func (d *releaseData) expectPlan(line string) {
 	}
 }
 
-// checkThreeMachines starts machines that were all killed. Their addresses are stored in their directories.
-func checkThreeMachines(d *releaseData) {
-	d.router = "127.0.28.3:8080"
-	ln, err := net.Listen("tcp", d.router)
+// upThreeMachines starts machines that were all killed. Their addresses are stored in their directories, and router is
+// one of them.
+func (d *releaseData) upThreeMachines(router string) {
+	d.router = router
+	ln, err := net.Listen("tcp", router)
 	if errors.Is(err, syscall.EADDRNOTAVAIL) {
-		d.Skip("this system has no loopback address 127.0.28.3")
+		d.Skip("this system has no loopback address for " + router)
 	}
 	if err != nil {
 		d.Fatal(err)
@@ -250,8 +255,56 @@ func checkThreeMachines(d *releaseData) {
 	for _, dir := range []string{"m1", "m2", "m3"} {
 		d.serve("up --no-client --http off --data " + dir)
 	}
-	d.awaitPort(d.router)
+	d.awaitPort(router)
+}
+
+func checkThreeMachines(d *releaseData) {
+	d.upThreeMachines("127.0.28.3:8080")
 	d.expect("tail --no-follow --room general", "stored on three machines")
 	d.expectPlan("get studio 3")
 	d.expect("send --room general --timeout 60s --json again", `"seq"`)
+}
+
+func checkPrivateServer(d *releaseData) {
+	d.up("23484", "")
+	d.expectPrivateServer("data")
+	d.expectBrowserOfNoor()
+	d.expect("import --data second --files files export.jsonl",
+		"b1d4e11a4f90bff9cf6e7b986eca8632317c9c7460059964c7252f7ce6b429d6")
+
+	// The unused invitation and the login code of ines are valid for a week, so only their records can be checked.
+	d.expect("export --data data --files again -",
+		"QdhAijYreVWvwB-yGIVT5rlOd8HEi1ZxPz-kDx4csVw", "aI2wNRaZkLldHjG1Qt3Fw6HwpB1WyJCWYF5mxSUfXQA")
+}
+
+func checkPrivateServerOnThreeMachines(d *releaseData) {
+	if err := os.Rename(filepath.Join(d.dir, "client"), filepath.Join(d.dir, "home")); err != nil {
+		d.Fatal(err)
+	}
+	name := machineHost{t: d.T, data: filepath.Join(d.dir, "m3")}.name
+	before := name()
+	d.upThreeMachines("127.0.23.3:23500")
+	await(d.T, "a new message", func() bool {
+		_, _, code := runCommand(d.command("home", "send --user ada --room general again"))
+		return code == 0
+	})
+	d.expect("tail --user ada --no-follow --room general", "stored on three machines")
+	d.expectPrivateServer("m3")
+	if got := name(); got != before {
+		d.Errorf("the machine has repaired itself as %s, want it to stay %s", got, before)
+	}
+}
+
+func (d *releaseData) expectPrivateServer(data string) {
+	d.expect("access --data "+data, "access: private", "recovery: operators", "Équipe Nord")
+	d.expectRejection("stranger", "tail --user eve --no-follow --room general", "private")
+	d.expect("tail --user ada --no-follow --json --room studio", "green, in a thread", `"answers":2`)
+	d.expectPlan("get --user ada studio 4")
+	d.expect("tail --user ada --no-follow --room group~txfdzwrt", "lunch for three")
+	d.expect("tail --user ada --no-follow --json --room old-times",
+		"written in another chat", `"time":1600000100000`, `"reactions":{"🎉":["jon"]}`, "an imported reply")
+	d.expect("user export --data "+data+" ines", "Inês Exemplo")
+	d.expect("user export --data "+data+" --files noor noor", "Noor Müller", `"notify.studio":"none"`)
+	d.expect("user list --data "+data, "operator")
+	d.expect("device list --data "+data+" noor", "web-linux", "passkey-linux")
 }
