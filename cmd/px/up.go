@@ -108,7 +108,6 @@ func runUp(c *cli.Context) error {
 			printShardReady(s)
 		}
 		printRouterReady(up.Router)
-		service.NotifySystemd()
 	}
 	opts := upClientOptions(c, up.Router.Addr())
 	printReady := func(ready string) {
@@ -126,6 +125,9 @@ func runUp(c *cli.Context) error {
 	defer sshEnded()
 	webEnded := web.start(ctx, c, cfg, up.Router.Addr(), printReady)
 	defer webEnded()
+	if !withClient {
+		service.NotifySystemd()
+	}
 	if stopAtOnce() {
 		context.AfterFunc(ctx, func() {
 			// Wait for the gateways to end before the shards stop, because the sessions save their state through

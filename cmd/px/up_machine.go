@@ -150,21 +150,25 @@ func serveMachineGateways(ctx context.Context, c *cli.Context, cfg app.Config, a
 	for _, s := range shards {
 		printShardReady(s)
 	}
-	if router != nil {
-		printRouterReady(router)
+	if router == nil {
+		service.NotifySystemd()
+		<-ctx.Done()
+		return nil
 	}
-	service.NotifySystemd()
-	if router != nil {
-		printReady := func(ready string) { fmt.Println(ready) }
-		if err := printUpSetupLink(ctx, c, cfg, router.Addr()); err != nil {
-			return err
-		}
-		_, sshEnded, err := startEmbeddedSSH(ctx, c, cfg, router.Addr(), printReady)
-		if err != nil {
-			return err
-		}
-		defer sshEnded()
-		defer web.start(ctx, c, cfg, router.Addr(), printReady)()
+	printRouterReady(router)
+	ctx, stopGateways := context.WithCancel(ctx)
+	defer stopGateways()
+	printReady := func(ready string) { fmt.Println(ready) }
+	_, sshEnded, err := startEmbeddedSSH(ctx, c, cfg, router.Addr(), printReady)
+	if err != nil {
+		return err
+	}
+	defer sshEnded()
+	defer web.start(ctx, c, cfg, router.Addr(), printReady)()
+	service.NotifySystemd() // All ports accept connections now.
+	if err := printUpSetupLink(ctx, c, cfg, router.Addr()); err != nil {
+		stopGateways()
+		return err
 	}
 	<-ctx.Done()
 	return nil
