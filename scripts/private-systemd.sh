@@ -25,7 +25,7 @@ prepare_machine() {
 	[ -d /sys/fs/cgroup/systemd ] || skip "it needs control groups of version 1"
 	dir=$(mktemp -d)
 	group=/sys/fs/cgroup/systemd/${dir##*/}
-	trap 'rm -rf "$dir"; find "$group" -depth -type d -exec rmdir {} + 2>/dev/null || true' EXIT
+	trap 'rm -rf "$dir"; [ ! -d "$group" ] || find "$group" -depth -type d -delete' EXIT
 	cp "$0" "$dir/script"
 	cd "$(dirname "$0")/.." || exit
 }
@@ -38,7 +38,10 @@ install_disk() {
 	cd "$dir/disk/root" || exit
 	# Start none of the host's services there, only systemd's early boot units.
 	rm -rf etc/systemd/system/*.wants
-	ln -sf /dev/null etc/systemd/system/systemd-udevd.service
+	# These units would change the kernel, which belongs to the host.
+	for unit in systemd-{udevd,sysctl,binfmt,modules-load}.service proc-sys-fs-binfmt_misc.{automount,mount}; do
+		ln -sf /dev/null "etc/systemd/system/$unit"
+	done
 	cat >etc/systemd/system/script.service <<-UNIT
 		[Unit]
 		Requires=dbus.socket
@@ -59,10 +62,13 @@ boot() {
 	mount --rbind . . # a root has to be a mount of this namespace
 	cd "$dir/disk/root" || exit
 	mount -t proc proc proc
+	mount --bind -o ro proc/sys proc/sys
 	mount -t sysfs -o ro sysfs sys
 	for at in sys/fs/cgroup run tmp dev; do mount -t tmpfs tmpfs "$at"; done
 	mkdir -p sys/fs/cgroup/systemd dev/shm
 	mount -t cgroup -o none,name=systemd cgroup sys/fs/cgroup/systemd
+	# Otherwise systemd would mount the host's other hierarchies, and leave its control groups in them.
+	mount -o remount,ro sys/fs/cgroup
 	for device in null zero full random urandom tty; do touch "dev/$device" && mount --bind "/dev/$device" "dev/$device"; done
 	mount --bind "$dir" packages
 	ip link set lo up
